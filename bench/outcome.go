@@ -5,41 +5,47 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// An Outcome is what a scenario gave.
+// An Outcome holds a scenario, its results and any failed assertions.
 type Outcome struct {
 	Schema     string          `json:"schema"`
-	Scenario   json.RawMessage `json:"scenario"` // with its defaults; it can be run again
+	Scenario   json.RawMessage `json:"scenario"` // includes defaults and can be run again
 	RandomSeed uint64          `json:"randomSeed"`
 	Results    []*Result       `json:"results"`
-	Breaches   []Breach        `json:"breaches"` // of assertions
+	Violations []Violation     `json:"breaches"`
 }
 
-// RunAll runs scenarios that a sweep has made of one file and joins their results.
-func RunAll(ctx context.Context, scenarios []*Scenario, o RunOptions) (*Outcome, error) {
-	first := scenarios[0]
-	text, err := plainJSON(first)
+// RunAll runs the scenarios of one sweep, which must not be empty, and checks their assertions.
+func RunAll(ctx context.Context, scs []*scenario.Scenario, o RunOptions) (*Outcome, error) {
+	first := scs[0]
+	text, err := marshalUnescaped(first)
 	if err != nil {
 		return nil, fmt.Errorf("scenario %s: %w", first.Name, err)
 	}
-	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // as a scenario writes it: $NAME is a variable there
-	out := &Outcome{Schema: ResultSchema, Scenario: text, RandomSeed: uint64(first.RandomSeed), Results: []*Result{}, Breaches: []Breach{}}
-	o.estimate(scenarios...)
+	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // Prevent variable expansion on a rerun.
+	out := &Outcome{Schema: ResultSchema, Scenario: text, RandomSeed: uint64(first.RandomSeed),
+		Results: []*Result{}, Violations: []Violation{}}
+	o.estimate(scs...)
 	o.Estimate = nil
-	for _, s := range scenarios {
+	for _, s := range scs {
 		results, err := Run(ctx, s, o)
 		if err != nil {
 			return nil, err
 		}
 		out.Results = append(out.Results, results...)
-		out.Breaches = append(out.Breaches, s.Breaches(results)...)
+		out.Violations = append(out.Violations, Violations(s, results)...)
 	}
 	return out, nil
 }
 
-// plainJSON is JSON in which <= stays as it is.
-func plainJSON(v any) (json.RawMessage, error) {
+// marshalUnescaped encodes JSON without HTML escaping, so that "<=" stays readable.
+func marshalUnescaped(v any) (json.RawMessage, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -49,8 +55,8 @@ func plainJSON(v any) (json.RawMessage, error) {
 	return bytes.TrimSpace(b.Bytes()), nil
 }
 
-// A ScenarioHead is what reports say of a scenario.
-type ScenarioHead struct {
+// ScenarioInfo holds the scenario fields that reports show.
+type ScenarioInfo struct {
 	Name     string `json:"name"`
 	Question string `json:"question"`
 	Workload struct {
@@ -68,15 +74,15 @@ type ScenarioHead struct {
 	} `json:"consumers"`
 }
 
-// Head returns the most important fields of the scenario, as far as they are there.
-func (o *Outcome) Head() ScenarioHead {
-	var h ScenarioHead
-	_ = json.Unmarshal(bytes.ReplaceAll(o.Scenario, []byte("$$"), []byte("$")), &h) // a file edited by hand: what is readable
+// Info extracts the main scenario fields. Missing or invalid fields are left empty.
+func (o *Outcome) Info() ScenarioInfo {
+	var h ScenarioInfo
+	_ = json.Unmarshal(bytes.ReplaceAll(o.Scenario, []byte("$$"), []byte("$")), &h)
 	return h
 }
 
-// Entity returns what has an order: key, user, or tenant.
-func (h ScenarioHead) Entity() string {
+// Entity returns "key", "user" or "tenant", whichever the ordering metrics are measured for.
+func (h ScenarioInfo) Entity() string {
 	switch {
 	case h.Workload.Order != "":
 		return h.Workload.Order
@@ -84,4 +90,139 @@ func (h ScenarioHead) Entity() string {
 		return "user"
 	}
 	return "key"
+}
+
+// A Violation is an assertion that a result fails.
+type Violation struct {
+	Assertion  string   `json:"assertion"`
+	Label      string   `json:"label"`
+	Partitions int      `json:"partitions"`
+	Metric     string   `json:"figure"`
+	Value      *float64 `json:"value"` // nil if the metric does not apply
+	Operator   string   `json:"operator"`
+	Limit      float64  `json:"limit"`
+	Incomplete bool     `json:"incomplete,omitempty"` // the limit fails only because of [Result.IncompleteLatencies]
+}
+
+// String describes the violation in one line.
+func (b Violation) String() string {
+	if b.Incomplete {
+		return fmt.Sprintf("%s with %d partitions: %s is incomplete because the quota blocked records",
+			b.Label, b.Partitions, b.Metric)
+	}
+	value := "not available"
+	if b.Value != nil {
+		value = fmt.Sprintf("%.6g", *b.Value)
+	}
+	return fmt.Sprintf("%s with %d partitions: %s is %s, expected %s %.6g",
+		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
+}
+
+// median combines runs with different seeds into medians and 95% ranges.
+func median(runs []*Result) *Result {
+	m := *runs[0]
+	m.Runs = len(runs)
+	if len(runs) == 1 {
+		return &m
+	}
+	m.Intervals = map[string][2]float64{}
+	for _, name := range metrics.Names() {
+		var values []float64
+		for _, r := range runs {
+			if slices.Contains(r.IncompleteLatencies, name) && !slices.Contains(m.IncompleteLatencies, name) {
+				m.IncompleteLatencies = append(m.IncompleteLatencies, name)
+			}
+			if x := r.Value(name); x != nil {
+				values = append(values, *x)
+			}
+		}
+		if len(values) == 0 {
+			continue
+		}
+		slices.Sort(values)
+		middle := values[len(values)/2]
+		if len(values)%2 == 0 {
+			middle = (values[len(values)/2-1] + middle) / 2
+		}
+		m.SetValue(name, middle)
+		m.Intervals[name] = [2]float64{quantileOf(values, 0.025), quantileOf(values, 0.975)}
+	}
+	return &m
+}
+
+// quantileOf interpolates a quantile linearly between sorted values.
+func quantileOf(sorted []float64, q float64) float64 {
+	at := q * float64(len(sorted)-1)
+	i := int(at)
+	if i+1 >= len(sorted) {
+		return sorted[len(sorted)-1]
+	}
+	return sorted[i] + (at-float64(i))*(sorted[i+1]-sorted[i])
+}
+
+// Violations checks the results of [Run] against the scenario's assertions.
+// A metric that has no value violates every assertion about it.
+func Violations(s *scenario.Scenario, results []*Result) (list []Violation) {
+	for _, l := range s.Limits {
+		for _, r := range results {
+			value := r.Value(l.Metric)
+			exceeded := value != nil && !l.Allows(*value)
+			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
+			if l.AppliesTo(r.variant) && (value == nil || exceeded || incomplete) {
+				list = append(list, Violation{l.Text, r.Label, r.Partitions, l.Metric, value, l.Operator, l.Value, incomplete})
+			}
+		}
+	}
+	return list
+}
+
+// markOptimal sets ParetoOptimal on each result. Metrics are rounded first, so that a difference
+// of a few records does not make one strategy better than another.
+func markOptimal(results []*Result) {
+	for _, r := range results {
+		r.ParetoOptimal = r.keepsUp()
+		for _, other := range results {
+			if other.Partitions == r.Partitions && other.keepsUp() && other.dominates(r) {
+				r.ParetoOptimal = false
+			}
+		}
+	}
+}
+
+// keepsUp reports whether no consumer is overloaded over the whole run.
+func (r *Result) keepsUp() bool { return r.LoadMax <= 1 }
+
+// tradeoff returns the rounded imbalance, reordered share and fan-out. Lower is better.
+func (r *Result) tradeoff() [3]float64 {
+	imbalance := 1.0
+	if r.Imbalance != nil {
+		imbalance = *r.Imbalance
+	}
+	return [3]float64{math.Round(imbalance * 100), math.Round(r.ReorderedShare * 1000), math.Round(r.FanOutMean * 100)}
+}
+
+// latencyTolerance is the ratio up to which two p99 latencies count as equal. They differ
+// by a few percent between random seeds.
+const latencyTolerance = 1.1
+
+// p99 returns the p99 latency in seconds, or infinity if the result has none.
+func (r *Result) p99() float64 {
+	if r.LatencyP99Seconds == nil {
+		return math.Inf(1)
+	}
+	return *r.LatencyP99Seconds
+}
+
+// dominates reports whether r is better than other in one metric and worse in none.
+func (r *Result) dominates(other *Result) bool {
+	if r.p99() > latencyTolerance*other.p99() {
+		return false
+	}
+	a, b := r.tradeoff(), other.tradeoff()
+	for i := range a {
+		if a[i] > b[i] {
+			return false
+		}
+	}
+	return a != b || other.p99() > latencyTolerance*r.p99()
 }

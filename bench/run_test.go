@@ -3,18 +3,20 @@ package bench_test
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/scenarios"
+	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// small is a scenario with everything that a run can have.
+// small is a short scenario that uses most features.
 const small = `
 name: small
 workload:
@@ -41,7 +43,7 @@ strategies:
 changes: [{at: 5s, partitions: 8}]
 `
 
-func run(t testing.TB, s *bench.Scenario, o bench.RunOptions) []*bench.Result {
+func run(t testing.TB, s *scenario.Scenario, o bench.RunOptions) []*bench.Result {
 	t.Helper()
 	results, err := bench.Run(context.Background(), s, o)
 	if err != nil {
@@ -59,9 +61,9 @@ func asJSON(t testing.TB, v any) string {
 	return string(text)
 }
 
-// TestRunIsDetermined asserts that neither the number of goroutines, nor where the
-// stream is cut into batches, nor what runs beside a strategy changes a byte.
-func TestRunIsDetermined(t *testing.T) {
+// Results must not depend on the number of workers, the batch size or the other strategies in the
+// run.
+func TestRunIsDeterministic(t *testing.T) {
 	want := run(t, read(t, small), bench.RunOptions{Workers: 1, Runs: 2})
 	for _, workers := range []int{2, 8} {
 		if got := run(t, read(t, small), bench.RunOptions{Workers: workers, Runs: 2}); asJSON(t, got) != asJSON(t, want) {
@@ -71,8 +73,7 @@ func TestRunIsDetermined(t *testing.T) {
 	want = run(t, read(t, small), bench.RunOptions{})
 	for _, batch := range []int{1, 20000} {
 		s := read(t, small)
-		bench.SetBatch(s, batch)
-		if got := run(t, s, bench.RunOptions{}); asJSON(t, got) != asJSON(t, want) {
+		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
 	}
@@ -83,25 +84,24 @@ func TestRunIsDetermined(t *testing.T) {
 		text := strings.Replace(small, "[4, 6]", "[6]", 1)
 		alone := read(t, text)
 		kept := alone.Strategies[i%len(alone.Strategies)]
-		scenario, err := bench.ParseScenario(strings.NewReader(text), "t.yaml")
+		sc, err := scenario.ReadFile(strings.NewReader(text), "t.yaml")
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := scenario.Scenario(bench.ReadOptions{Only: []string{kept.Name()}})
+		s, err := sc.Scenario(scenario.Options{Strategies: []string{kept.Name}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := run(t, s, bench.RunOptions{})
-		got[0].ParetoOptimal = row.ParetoOptimal // which is about the others
+		got[0].ParetoOptimal = row.ParetoOptimal // This field depends on the other strategies.
 		if len(got) != 1 || asJSON(t, got[0]) != asJSON(t, row) {
-			t.Errorf("%s alone: %s", kept.Name(), cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
+			t.Errorf("%s alone: %s", kept.Name, cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
 		}
 	}
 }
 
-// TestRunConserves asserts that every record is in one load, one window, and that
-// figures are within their bounds.
-func TestRunConserves(t *testing.T) {
+// Every record must be counted in exactly one partition and one window.
+func TestRunConservesRecords(t *testing.T) {
 	for _, r := range run(t, read(t, small), bench.RunOptions{}) {
 		var loads, windows, bytes int64
 		for _, l := range r.Load {
@@ -115,9 +115,12 @@ func TestRunConserves(t *testing.T) {
 			}
 		}
 		if loads != r.Records || windows != r.Records || bytes != r.Bytes || bytes == 0 {
-			t.Errorf("%s: %d records, of which %d in loads and %d in windows; %d of %d bytes", r.Label, r.Records, loads, windows, bytes, r.Bytes)
+			t.Errorf("%s: %d records, of which %d in loads and %d in windows; %d of %d bytes",
+				r.Label, r.Records, loads, windows, bytes, r.Bytes)
 		}
-		if *r.Imbalance < 1 || r.UtilisationMax < r.LoadMax || r.OrderedKeyShare > 1 || r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds || *r.LatencyP99Seconds > *r.LatencyMaxSeconds {
+		if *r.Imbalance < 1 || r.UtilisationMax < r.LoadMax || r.OrderedKeyShare > 1 ||
+			r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds ||
+			*r.LatencyP99Seconds > *r.LatencyMaxSeconds {
 			t.Errorf("%s: %s", r.Label, asJSON(t, r))
 		}
 		if want := map[string]int{"isolated": 10}[r.Strategy]; want == 0 {
@@ -131,9 +134,8 @@ func TestRunConserves(t *testing.T) {
 	}
 }
 
-// TestOneSaltIsTheClient asserts that a key that is split into one part is not
-// split.
-func TestOneSaltIsTheClient(t *testing.T) {
+// Salting with one salt must equal key hashing.
+func TestOneSaltEqualsKeyHash(t *testing.T) {
 	s := read(t, strings.Replace(small, "salts: 3", "salts: 1", 1))
 	results := run(t, s, bench.RunOptions{})
 	plain, salted := results[0], results[1]
@@ -144,8 +146,8 @@ func TestOneSaltIsTheClient(t *testing.T) {
 	}
 }
 
-// TestSaltsOfOneKey asserts what twelve salts of user-8831 do on six partitions, by
-// hand: they reach five, one of which has four of twelve records (W-K3).
+// Computed by hand: twelve salts of user-8831 reach five of six partitions, and one partition gets
+// four salts.
 func TestSaltsOfOneKey(t *testing.T) {
 	s := read(t, `
 name: one key
@@ -160,7 +162,8 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: turn}}, {
 		fanOut    int
 	}{{6, 1}, {2, 5}, {6, 1}} {
 		if r := results[i]; math.Abs(*r.Imbalance-want.imbalance) > 1e-4 || r.FanOutMax != want.fanOut {
-			t.Errorf("%s: imbalance %g over %d partitions, want %g over %d", r.Label, *r.Imbalance, r.FanOutMax, want.imbalance, want.fanOut)
+			t.Errorf("%s: imbalance %g over %d partitions, want %g over %d",
+				r.Label, *r.Imbalance, r.FanOutMax, want.imbalance, want.fanOut)
 		}
 	}
 	if hot := results[1].HotKeys; hot == nil || *hot != 1 {
@@ -168,8 +171,7 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: turn}}, {
 	}
 }
 
-// TestImbalanceAcrossGrowth asserts that a partition is held to the records that it
-// would have had if all partitions that existed had the same.
+// The load expected of an added partition must cover only the time since it was added.
 func TestImbalanceAcrossGrowth(t *testing.T) {
 	results := run(t, read(t, `
 name: grows
@@ -181,17 +183,16 @@ changes: [{at: 10s, partitions: 8}]
 `), bench.RunOptions{})
 	r := results[0]
 	if math.Abs(*r.Imbalance-1) > 1e-3 {
-		t.Errorf("imbalance %g of records in turn", *r.Imbalance)
+		t.Errorf("round-robin has imbalance %g", *r.Imbalance)
 	}
-	for i, l := range r.Load { // 50,000 over 4, then 50,000 over 8
+	for i, l := range r.Load { // 50,000 records on 4 partitions, then 50,000 on 8
 		if want := map[bool]int64{true: 18750, false: 6250}[i < 4]; l.Records < want-2 || l.Records > want+2 {
 			t.Errorf("partition %d has %d records, want %d", i, l.Records, want)
 		}
 	}
 }
 
-// TestTimesScale asserts that a run ten times as fast in all has a tenth of the
-// latencies: records are the same, since a time slice has as many of them.
+// Scaling all rates by ten must divide latencies by ten and leave counts unchanged.
 func TestTimesScale(t *testing.T) {
 	const form = `
 name: scales
@@ -200,36 +201,38 @@ topic: {partitions: [4], client: java}
 consumers: {service: {rate: SERVICE, distribution: exponential}}
 strategies: [key-hash, two-choices]
 `
-	slow := run(t, read(t, strings.NewReplacer("DURATION", "100s", "RATE", "200/s", "SERVICE", "80/s").Replace(form)), bench.RunOptions{})
-	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE", "800/s").Replace(form)), bench.RunOptions{})
+	slow := run(t, read(t,
+		strings.NewReplacer("DURATION", "100s", "RATE", "200/s", "SERVICE", "80/s").Replace(form)), bench.RunOptions{})
+	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE",
+		"800/s").Replace(form)), bench.RunOptions{})
 	for i := range slow {
 		for _, name := range []string{"latencyMeanSeconds", "latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
-			// Histograms have buckets of 1 in 128 or less.
-			if a, b := *slow[i].Figure(name), 10**fast[i].Figure(name); math.Abs(a-b) > 0.01*a {
-				t.Errorf("%s: %s is %g, and ten times %g", slow[i].Label, name, a, b/10)
+			// Histogram buckets have a relative width of at most 1/128.
+			if a, b := *slow[i].Value(name), 10**fast[i].Value(name); math.Abs(a-b) > 0.01*a {
+				t.Errorf("%s: %s = %g, but %g after scaling time by 10", slow[i].Label, name, a, b/10)
 			}
 		}
 		for _, name := range []string{"imbalance", "reorderedRecords", "records", "extentMax", "resequencerMax"} {
-			if a, b := *slow[i].Figure(name), *fast[i].Figure(name); math.Abs(a-b) > 0.001*a+1 {
+			if a, b := *slow[i].Value(name), *fast[i].Value(name); math.Abs(a-b) > 0.001*a+1 {
 				t.Errorf("%s: %s is %g and %g", slow[i].Label, name, a, b)
 			}
 		}
 	}
 }
 
-// TestEmbeddedScenarios plays a tenth of the traffic of each.
+// Each embedded scenario runs at a tenth of its rate.
 func TestEmbeddedScenarios(t *testing.T) {
-	for _, name := range scenarios.Names() {
+	for _, name := range scenario.Examples() {
 		t.Run(name, func(t *testing.T) {
-			content, file, err := scenarios.Scenario(name)
+			content, file, err := scenario.OpenExample(name)
 			if err != nil {
 				t.Fatal(err)
 			}
-			parsed, err := bench.ParseScenario(content, file)
+			parsed, err := scenario.ReadFile(content, file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			options := bench.ReadOptions{Open: openEmbedded}
+			options := scenario.Options{}
 			s, err := parsed.Scenario(options)
 			if err != nil {
 				t.Fatal(err)
@@ -249,8 +252,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 	}
 }
 
-// TestBreaches asserts which assertions are broken, by which value.
-func TestBreaches(t *testing.T) {
+func TestViolations(t *testing.T) {
 	s := read(t, small+`
 assert:
   - "imbalance <= 100"
@@ -261,8 +263,8 @@ assert:
 `)
 	results := run(t, s, bench.RunOptions{})
 	var got []string
-	for _, b := range s.Breaches(results) {
-		got = append(got, b.Label+" "+b.Figure+" "+b.Operator)
+	for _, b := range bench.Violations(s, results) {
+		got = append(got, b.Label+" "+b.Metric+" "+b.Operator)
 	}
 	want := []string{
 		"round-robin imbalance <=", "round-robin imbalance <=",
@@ -270,12 +272,12 @@ assert:
 		"two-choices orderedKeyShare >=", "two-choices orderedKeyShare >=",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("broken: %q, want %q", got, want)
+		t.Errorf("violations %q, want %q", got, want)
 	}
 }
 
-// TestRunsGiveIntervals asserts that medians lie within the range of the runs.
-func TestRunsGiveIntervals(t *testing.T) {
+// Each median must lie within its interval.
+func TestConfidenceIntervals(t *testing.T) {
 	s := read(t, strings.Replace(small, "[4, 6]", "[4]", 1))
 	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5})
 	for i, r := range several {
@@ -283,7 +285,7 @@ func TestRunsGiveIntervals(t *testing.T) {
 			t.Fatalf("%s: %d runs, %d intervals", r.Label, r.Runs, len(r.Intervals))
 		}
 		for name, interval := range r.Intervals {
-			if x := *r.Figure(name); x < interval[0]-0.51 || x > interval[1]+0.51 { // whole numbers are rounded
+			if x := *r.Value(name); x < interval[0]-0.51 || x > interval[1]+0.51 { // whole numbers are rounded
 				t.Errorf("%s: %s is %g, not in %v", r.Label, name, x, interval)
 			}
 		}
@@ -299,4 +301,110 @@ func TestRunStops(t *testing.T) {
 	if _, err := bench.Run(ctx, read(t, small), bench.RunOptions{}); err != context.Canceled {
 		t.Error(err)
 	}
+}
+
+func read(t testing.TB, text string, set ...string) *scenario.Scenario {
+	t.Helper()
+	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Set: set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// randomScenario generates a small scenario with a random combination of features.
+func randomScenario(t *rapid.T) string {
+	pick := func(what string, from ...string) string { return rapid.SampledFrom(from).Draw(t, what) }
+	var b strings.Builder
+	add := func(format string, values ...any) { fmt.Fprintf(&b, format+"\n", values...) }
+	add("name: random")
+	add("randomSeed: %d", rapid.Uint64().Draw(t, "random seed"))
+	key := pick("key", "user", "tenant", "tenant+user", "group", "session")
+	add("workload:\n  duration: 2s\n  key: %s\n  order: %s", key, pick("order", "key", "user", "tenant"))
+	add("  rate: %s", pick("rate", "1/s", "90/s", "1500/s"))
+	add("  arrivals: %s", pick("arrivals", "poisson", "constant", "bursts",
+		"{bursts: {onShare: 10 %, period: 300ms, exponential: true}}", "{diurnal: {amplitude: 1, day: 1s}}"))
+	add("  users: {count: %s, distribution: %q}",
+		pick("users", "5", "300"), pick("distribution", "uniform", "zipf:1.2", "hotset:10%,80%"))
+	add("  tenants: {count: 5, distribution: \"zipf:1\"}\n  groups: {count: 4}\n  sessions: {records: 3}")
+	if key != "session" {
+		add("  hot: %s", pick("hot", "[]", "[{key: user-3, rate: 500/s, from: 300ms, to: 1500ms}]",
+			"[{key: user-1, rate: 900/s}, {key: user-2, rate: 9/s, from: 1s}]"))
+	}
+	add("  producers: %s\n  nullShare: %s", pick("producers", "1", "3"), pick("null keys", "0", "0", "20 %", "100 %"))
+	add("  sizes: %s", pick("sizes", "{fixed: 1KiB}", "{lognormal: {median: 500B, sigma: 1}}"))
+	add("topic: {partitions: [%s], client: %s}",
+		pick("partitions", "2", "6", "13"), pick("client", "java", "librdkafka", "kafka-go", "jump"))
+	add("consumers:\n  members: %s\n  threads: %s\n  assignor: %s", pick("members", "2", "5", "20"),
+		pick("threads", "per-member", "per-partition"), pick("assignor", "cooperative-sticky", "round-robin", "range"))
+	add("  service: %s", pick("service", "{rate: 400/s}", "{rate: 5000/s, distribution: exponential}",
+		"{rate: 1MB/s}", "{quantiles: {0.5: 1ms, 1: 20ms}}"))
+	add("  changes: %s",
+		pick("members change", "[]", "[{at: 500ms, member: 1, speed: 0.3, until: 1s}]",
+			"[{at: 500ms, member: 0, stop: true, until: 1s}]", "[{at: 400ms, member: 1, stop: true, sessionTimeout: 200ms}]"))
+	add("changes: %s", pick("growth", "[]", "[{at: 600ms, members: 25}]", "[{at: 700ms, partitions: 15}]",
+		"[{at: 700ms, partitions: 15}, {at: 800ms, members: 21}]\nmigrations: [at-once, drain-first, new-topic]"))
+	add("strategies:\n  - key-hash\n  - %s\n  - %s\n  - %s",
+		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: turn, place: placed}",
+			"salted: {above: 5 %, choose: record}"),
+		pick("isolated", "isolated: {top: 1}",
+			"isolated: {above: 100/s, topic: hot, partitions: 3, members: 2, salts: 4}",
+			"isolated: {top: 3, topic: hot, partitions: 2, place: turn}"),
+		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "greedy-d", "round-robin-head",
+			"lag-choices: {every: 100ms}", "least-loaded"))
+	return b.String()
+}
+
+// Invariants must hold for any scenario, and the saved scenario must reproduce the result with
+// more workers.
+func TestRandomScenarios(t *testing.T) {
+	simulate := func(t *rapid.T, text string, workers int) *bench.Outcome {
+		s, err := scenario.Read(strings.NewReader(text), "random.yaml", scenario.Options{})
+		if err != nil {
+			t.Fatalf("%v\n%s", err, text)
+		}
+		o, err := bench.RunAll(context.Background(), []*scenario.Scenario{s}, bench.RunOptions{Workers: workers})
+		if err != nil {
+			t.Fatalf("%v\n%s", err, text)
+		}
+		return o
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		text := randomScenario(t)
+		first := simulate(t, text, 1)
+		for _, r := range first.Results {
+			var records int64
+			var even float64
+			for _, l := range r.Load {
+				records, even = records+l.Records, even+l.Even
+			}
+			split := r.FanOutMax > 1 && r.OrderedKeyShare < 1
+			switch {
+			case r.Records != first.Results[0].Records || records != r.Records || math.Abs(even-float64(records)) > 1e-6*even:
+				t.Errorf("%s: %d records, partition loads sum to %d, even loads to %g, key-hash has %d",
+					r.Label, r.Records, records, even, first.Results[0].Records)
+			case r.Records > 0 && *r.Imbalance < 1-1e-9:
+				t.Errorf("%s: imbalance %g", r.Label, *r.Imbalance)
+			case r.ReorderedRecords > 0 &&
+				(!split || r.HeldShare == 0 || r.ResequencerMax == 0 || r.ExtentMax == 0 || r.KeysReordered == 0):
+				t.Errorf("%s: %d records reordered: %s", r.Label, r.ReorderedRecords, asJSONText(r))
+			case r.ReorderedRecords == 0 && (r.HeldShare > 0 || r.ResequencerMax > 0 || r.ExtentMax > 0 || r.KeysReordered > 0):
+				t.Errorf("%s: no record reordered: %s", r.Label, asJSONText(r))
+			}
+		}
+		if again := simulate(t, string(first.Scenario), 3); asJSONText(again) != asJSONText(first) {
+			t.Errorf("rerunning the saved scenario gave a different result\n%s", text)
+		}
+		if t.Failed() {
+			t.Log(text)
+		}
+	})
+}
+
+func asJSONText(v any) string {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return err.Error()
+	}
+	return string(text)
 }

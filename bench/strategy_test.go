@@ -1,45 +1,23 @@
 package bench_test
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/strictyaml"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TestStrategiesAreRegistered asserts that every strategy has what a user needs: a
-// name, a sentence, and a place in the schema.
-func TestStrategiesAreRegistered(t *testing.T) {
-	schema := string(bench.ScenarioSchema())
-	var names []string
-	for _, s := range bench.Strategies() {
-		names = append(names, s[0])
-		if !strings.HasSuffix(s[1], ".") || !strings.Contains(schema, s[1]) {
-			t.Errorf("%s: %q is no sentence of the schema", s[0], s[1])
-		}
-		made, err := bench.NewStrategy(s[0])
-		if err != nil || made.Name() != s[0] || made.Label() != s[0] || !json.Valid(made.Parameters()) {
-			t.Errorf("%s: %v, %s, %s", s[0], err, made.Label(), made.Parameters())
-		}
-	}
-	if got, want := strings.Join(names, " "), "key-hash round-robin sticky salted isolated two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded shared dedicated tiered shuffle-shard"; got != want {
-		t.Errorf("%s, want %s", got, want)
-	}
-	if _, err := bench.NewStrategy("two-choises"); err == nil || !strings.Contains(err.Error(), "did you mean two-choices?") {
-		t.Error(err)
-	}
-}
-
-// TestStrategyParameters asserts labels, and which keys each selection calls hot:
-// user-0 has 3,333 of 5,000 records/s, user-1 has 1,667, and user-9 comes for a
-// while.
+// The rates are 3,333/s for user-0, 1,667/s for user-1, and 4,000/s for user-9 in the second half.
 func TestStrategyParameters(t *testing.T) {
 	const form = `
 name: parameters
@@ -59,26 +37,29 @@ strategies: [%s]
 		{"{salted: {top: 1}}", "salted(top=1)", 2}, // user-0, then user-9
 		{"{salted: {keys: [user-1, user-9], salts: 3}}", "salted(keys=2 listed, salts=3)", 2},
 		{"{isolated: {top: 2, partitions: 2, place: turn}}", "isolated(top=2, partitions=2, place=turn)", 3},
-		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, members: 2, salts: 4}}", "isolated(above=3000/s, partitions=3, topic=hot, members=2, salts=4)", 2},
+		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, members: 2, salts: 4}}",
+			"isolated(above=3000/s, partitions=3, topic=hot, members=2, salts=4)", 2},
 	} {
 		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.RunOptions{})
 		if r := results[0]; r.Label != row.label || r.HotKeys == nil || *r.HotKeys != row.hot {
 			t.Errorf("%s: %s with %d hot keys, want %s with %d", row.strategy, r.Label, *r.HotKeys, row.label, row.hot)
-		} else if warned := strings.Contains(strings.Join(r.Warnings, "\n"), "no key is hot"); warned != (row.hot == 0) {
+		} else if warned := strings.Contains(strings.Join(r.Warnings, "\n"), "No key is hot"); warned != (row.hot == 0) {
 			t.Errorf("%s: warnings %q", row.strategy, r.Warnings)
 		}
 	}
 	for _, row := range []struct{ label, text string }{
-		{"sticky(until=batch, batch=2KiB, linger=5ms)", "{sticky: {until: batch, batch: 2KiB, linger: 5ms}}"}, {"round-robin", "round-robin"},
+		{"sticky(until=batch, batch=2KiB, linger=5ms)", "{sticky: {until: batch, batch: 2KiB, linger: 5ms}}"},
+		{"round-robin", "round-robin"},
 	} {
-		if r := run(t, read(t, fmt.Sprintf(form, row.text)), bench.RunOptions{})[0]; r.Label != row.label || r.HotKeys != nil {
+		if r := run(t, read(t, fmt.Sprintf(form, row.text)), bench.RunOptions{})[0]; r.Label != row.label ||
+			r.HotKeys != nil {
 			t.Errorf("%s is %s", row.text, r.Label)
 		}
 	}
 }
 
-// TestListedKeys asserts that keys in strategies that no record has are refused with
-// their place, whatever the keys of a run are, and that those it has are found.
+// For every kind of key, listed keys must be found, and unknown keys must be reported with their
+// position.
 func TestListedKeys(t *testing.T) {
 	const form = `
 name: listed
@@ -86,28 +67,33 @@ workload: {%s}
 consumers: {service: {rate: 1000/s}}
 strategies: [{salted: {keys: [%s], place: placed}}]
 `
-	for _, row := range []struct{ workload, right, wrong, fix string }{
-		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1", "write one of the run's keys, each of which is a tenant"},
-		{"duration: 2s, rate: 500/s, users: {count: 5}, groups: {count: 2}, key: group", "country-0", "country-2", "write one of the run's keys, each of which is a group"},
-		{"duration: 2s, rate: 500/s, users: {count: 5}, sessions: {records: 3}, key: session", "user-0/s0", "user-0", "write one of the run's keys, each of which is a session"},
-		{`replay: {trace: "example:flights", speed: 10000}`, "LAX-LAS", "LAX-LOS", "write one of the run's keys"},
-		{`duration: 2s, rate: 500/s, profile: "example:npm"`, "react", "raect", "write one of the run's keys"},
+	for _, row := range []struct{ workload, valid, invalid, fix string }{
+		{"duration: 2s, rate: 500/s, users: {count: 5}, tenants: {count: 2}, key: tenant", "tenant-1", "user-1",
+			"use a key from the workload, which is keyed by tenant"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, groups: {count: 2}, key: group", "country-0", "country-2",
+			"use a key from the workload, which is keyed by group"},
+		{"duration: 2s, rate: 500/s, users: {count: 5}, sessions: {records: 3}, key: session", "user-0/s0", "user-0",
+			"use a key from the workload, which is keyed by session"},
+		{`replay: {trace: "example:flights", speed: 10000}`, "LAX-LAS", "LAX-LOS", "use a key from the workload"},
+		{`duration: 2s, rate: 500/s, profile: "example:npm"`, "react", "raect", "use a key from the workload"},
 	} {
-		s := read(t, fmt.Sprintf(form, row.workload, row.right))
+		s := read(t, fmt.Sprintf(form, row.workload, row.valid))
 		if r := run(t, s, bench.RunOptions{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
-			t.Errorf("%s: %d hot keys on %d partitions", row.right, *r.HotKeys, r.FanOutMax)
+			t.Errorf("%s: %d hot keys on %d partitions", row.valid, *r.HotKeys, r.FanOutMax)
 		}
-		_, err := bench.ReadScenario(strings.NewReader(fmt.Sprintf(form, row.workload, row.right+", "+row.wrong)), "t.yaml", bench.ReadOptions{Open: openEmbedded})
-		wrong := (*strictyaml.Error)(nil)
-		if !errors.As(err, &wrong) || wrong.Line != 5 || wrong.Field != "strategies[0].salted.keys[1]" || wrong.Fix != row.fix {
-			t.Errorf("%s: error %v", row.wrong, err)
+		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.valid+", "+row.invalid)), "t.yaml",
+			scenario.Options{})
+		invalid := (*config.Error)(nil)
+		if !errors.As(err, &invalid) || invalid.Line != 5 || invalid.Field != "strategies[0].salted.keys[1]" ||
+			invalid.Fix != row.fix {
+			t.Errorf("%s: error %v", row.invalid, err)
 		}
 	}
 }
 
-// TestListedHiddenKeys finds a key by its name in a profile that holds only hashes.
-func TestListedHiddenKeys(t *testing.T) {
-	p, _, err := workload.ReadProfile(strings.NewReader("key,count\nuser-1042,10\nuser-8831,500\n"), "-", workload.Options{})
+// Keys must be found by name in a redacted profile, which contains only hashes.
+func TestListedRedactedKeys(t *testing.T) {
+	p, _, err := ingest.ReadProfile(strings.NewReader("key,count\nuser-1042,10\nuser-8831,500\n"), "-", ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,7 +102,7 @@ func TestListedHiddenKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	hide := func(string) string { return "key-0" }
-	redacted, _, err := p.Redact(workload.Redaction{Key: hide, Tenant: hide, Hashes: []partition.Hash{murmur2}})
+	redacted, _, err := p.Redact(profile.Redaction{Key: hide, Tenant: hide, Hashes: []partition.Hash{murmur2}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,20 +120,20 @@ topic: {partitions: [6]}
 consumers: {service: {rate: 1000/s}}
 strategies: [{salted: {keys: [user-8831], salts: 3, choose: turn, place: placed}}]
 `
-	s, err := bench.ReadScenario(strings.NewReader(text), "t.yaml", bench.ReadOptions{Open: open})
+	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: open})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if r := run(t, s, bench.RunOptions{})[0]; r.FanOutMax != 3 || *r.Imbalance > 2.1 { // 3 of 6 partitions
 		t.Errorf("%d partitions, imbalance %g", r.FanOutMax, *r.Imbalance)
 	}
-	if _, err := bench.ReadScenario(strings.NewReader(strings.Replace(text, "user-8831", "user-8832", 1)), "t.yaml", bench.ReadOptions{Open: open}); err == nil || !strings.Contains(err.Error(), `no record has the key "user-8832"`) {
+	if _, err := scenario.Read(strings.NewReader(strings.Replace(text, "user-8831", "user-8832", 1)), "t.yaml",
+		scenario.Options{Open: open}); err == nil || !strings.Contains(err.Error(), `no record has the key "user-8832"`) {
 		t.Error(err)
 	}
 }
 
-// TestKeyEncodings asserts that keys are hashed as the encoding writes them, where
-// the users are synthetic: as JSON they have quotes.
+// Synthetic keys must be encoded before hashing. JSON adds quotes.
 func TestKeyEncodings(t *testing.T) {
 	const form = `
 name: encodings
@@ -163,14 +149,14 @@ consumers: {service: {rate: 100000/s}}
 		}
 		return -1
 	}
-	// murmur2 of user-0 and of "user-0", as keyspread map gives them.
-	if raw, quoted := slot("raw"), slot("json"); raw != placeOf(t, "user-0") || quoted != placeOf(t, `"user-0"`) || raw == quoted {
-		t.Errorf("on partitions %d and %d, want %d and %d", raw, quoted, placeOf(t, "user-0"), placeOf(t, `"user-0"`))
+	if raw, quoted := slot("raw"), slot("json"); raw != partitionOf(t, "user-0") || quoted != partitionOf(t, `"user-0"`) ||
+		raw == quoted {
+		t.Errorf("on partitions %d and %d, want %d and %d", raw, quoted, partitionOf(t, "user-0"), partitionOf(t, `"user-0"`))
 	}
 }
 
-// placeOf returns where the Java client puts a key of twelve partitions.
-func placeOf(t *testing.T, key string) int {
+// partitionOf returns the Java client's partition for a key, out of twelve.
+func partitionOf(t *testing.T, key string) int {
 	t.Helper()
 	client, err := partition.Lookup("java")
 	if err != nil {
@@ -183,71 +169,25 @@ func placeOf(t *testing.T, key string) int {
 	return p
 }
 
-// TestOwners follows who reads what while members leave and return.
-func TestOwners(t *testing.T) {
-	for _, row := range []struct {
-		assignor string
-		steps    []string // absent members: owners of 7 partitions
-	}{
-		{"range", []string{": 0001122", "1: 0000222", ": 0001122"}},
-		{"round-robin", []string{": 0120120", "1: 0202020", ": 0120120"}},
-		{"cooperative-sticky", []string{": 0120120", "1: 0020222", ": 0120120"}},
-		{"range,cooperative-sticky,round-robin", []string{": 0001122", ": 0001122", ": 0120120"}}, // another assignor, which keeps what is balanced
-	} {
-		got := bench.FollowOwners(row.assignor, 7, 3, row.steps)
-		if row.assignor == "cooperative-sticky" { // it is enough that it balances, and moves no more than it must
-			if !strings.HasPrefix(got[0], "0120120") || moved(got[0], got[1], "1") > 0 || !balanced(got[1]) || !balanced(got[2]) {
-				t.Errorf("%s: %q", row.assignor, got)
-			}
-			continue
-		}
-		for i, step := range row.steps {
-			if _, want, _ := strings.Cut(step, ": "); got[i] != want {
-				t.Errorf("%s: %q, want %q", row.assignor, got, row.steps)
-			}
-		}
-	}
-}
-
-// moved counts partitions that changed hands without need.
-func moved(before, after, gone string) (n int) {
-	for i := range before {
-		if before[i] != after[i] && string(before[i]) != gone {
-			n++
-		}
-	}
-	return n
-}
-
-func balanced(owners string) bool {
-	count := map[rune]int{}
-	for _, m := range owners {
-		count[m]++
-	}
-	least, most := len(owners), 0
-	for _, n := range count {
-		least, most = min(least, n), max(most, n)
-	}
-	return most-least <= 1
-}
-
-// byNumber is a strategy whose parameter has a meaning where it is 0.
+// byNumber is a custom strategy with parameters.
 type byNumber struct {
 	By   int    `json:"by,omitempty"`
 	Name string `json:"name,omitempty"`
 }
 
-func (byNumber) Builder(s bench.StreamFacts) (partition.Builder, error) { return s.Plain(), nil }
+func (byNumber) Builder(s strategy.StreamInfo) (partition.Builder, error) {
+	return s.ClientBuilder(), nil
+}
 
-// byChannel has a parameter that cannot be shown.
+// byChannel has a parameter that JSON cannot encode.
 type byChannel struct {
 	C chan int `json:"c"`
 }
 
-func (byChannel) Builder(s bench.StreamFacts) (partition.Builder, error) { return s.Plain(), nil }
+func (byChannel) Builder(s strategy.StreamInfo) (partition.Builder, error) {
+	return s.ClientBuilder(), nil
+}
 
-// TestAddStrategy asserts labels, parameters and results of strategies from outside,
-// and what is refused.
 func TestAddStrategy(t *testing.T) {
 	const form = `
 name: outside
@@ -258,10 +198,14 @@ consumers: {service: {rate: 100000/s}}
 	s := read(t, form)
 	for _, add := range []struct {
 		name string
-		bench.Strategy
+		strategy.Strategy
 	}{
 		{"numbers", &byNumber{By: 3}},
-		{"turns", bench.StrategyFunc(func(bench.StreamFacts) (partition.Builder, error) { return partition.NewRoundRobin(), nil })},
+		{
+			"turns", strategy.Func(func(strategy.StreamInfo) (partition.Builder, error) {
+				return partition.NewRoundRobin(), nil
+			}),
+		},
 	} {
 		if err := s.AddStrategy(add.name, add.Strategy); err != nil {
 			t.Fatal(err)
@@ -276,34 +220,219 @@ consumers: {service: {rate: 100000/s}}
 	if *results[0].Imbalance != *results[1].Imbalance || *results[2].Imbalance > 1.01 {
 		t.Errorf("imbalances %v, %v, %v", *results[0].Imbalance, *results[1].Imbalance, *results[2].Imbalance)
 	}
-	outcome, err := bench.RunAll(t.Context(), []*bench.Scenario{s}, bench.RunOptions{})
-	if err != nil || !strings.Contains(string(outcome.Scenario), `"strategies":["key-hash",{"numbers":{"by":3}},"turns"]`) {
+	outcome, err := bench.RunAll(t.Context(), []*scenario.Scenario{s}, bench.RunOptions{})
+	if err != nil ||
+		!strings.Contains(string(outcome.Scenario), `"strategies":["key-hash",{"numbers":{"by":3}},"turns"]`) {
 		t.Errorf("%v: %s", err, outcome.Scenario)
 	}
-	for _, wrong := range []struct {
+	for _, invalid := range []struct {
 		name string
-		bench.Strategy
+		strategy.Strategy
 	}{{"", &byNumber{}}, {"salted", &byNumber{}}, {"turns", &byNumber{}}, {"nothing", nil}, {"channel", byChannel{}}} {
-		if err := s.AddStrategy(wrong.name, wrong.Strategy); err == nil {
-			t.Errorf("%q is accepted", wrong.name)
+		if err := s.AddStrategy(invalid.name, invalid.Strategy); err == nil {
+			t.Errorf("%q is accepted", invalid.name)
 		}
 	}
 }
 
-// TestZeroIsNoDefault asserts that a 0 that is not the default is written and shown.
-func TestZeroIsNoDefault(t *testing.T) {
-	for _, row := range []struct {
-		parameters, defaults byNumber
-		label, text          string
-	}{
-		{byNumber{By: 0}, byNumber{By: 8}, "numbers(by=0)", `{"by":0}`},
-		{byNumber{By: 8}, byNumber{By: 8}, "numbers", `{"by":8}`},
-		{byNumber{}, byNumber{}, "numbers", `{}`},
-		{byNumber{Name: "a"}, byNumber{Name: "b"}, "numbers(name=a)", `{"name":"a"}`},
+// An explicit zero must survive in labels and saved scenarios, and must not overwrite the shared default.
+func TestExplicitZeroParameter(t *testing.T) {
+	s := read(t, steadyScenario, "strategies=[lag-choices: {delay: 0s}, lag-choices]")
+	for i, want := range []string{
+		`lag-choices(delay=0s) {"every":"1s","delay":"0s"}`, `lag-choices {"every":"1s","delay":"1s"}`,
 	} {
-		s := bench.WithDefaults("numbers", &row.parameters, &row.defaults)
-		if s.Label() != row.label || string(s.Parameters()) != row.text {
-			t.Errorf("%s with %s, want %s with %s", s.Label(), s.Parameters(), row.label, row.text)
+		if got := s.Strategies[i].Label() + " " + string(s.Strategies[i].Parameters()); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+const slowConsumer = `
+name: slow consumer
+workload: {duration: 40s, rate: 5000/s, users: {count: 2000, distribution: "zipf:0.4"}, producers: 3}
+topic: {partitions: [12], client: java}
+consumers: {members: 12, service: {rate: 600/s}, changes: [{member: 3, at: 10s, speed: 40 %}, {member: 3, at: 30s, speed: 100 %}]}
+strategies: [key-hash, two-choices, {lag-choices: {every: 200ms, delay: 200ms}}, {lag-choices: {every: 2s, delay: 4s}}, {lag-choices: {every: 2s, delay: 4s, addOwn: true}}]
+changes: [{at: 20s, partitions: 16}]
+`
+
+// Routing by lag must avoid a slow consumer, which routing by record counts cannot detect. Stale
+// lag reports must work less well, and addOwn must partly compensate.
+func TestLagChoices(t *testing.T) {
+	results := run(t, read(t, slowConsumer), bench.RunOptions{})
+	byCount, fresh, old, corrected := results[1], results[2], results[3], results[4]
+	if *fresh.LatencyP99Seconds > 0.2**byCount.LatencyP99Seconds {
+		t.Errorf("p99 = %v s when routing by lag, %v s when routing by count", *fresh.LatencyP99Seconds,
+			*byCount.LatencyP99Seconds)
+	}
+	if !(fresh.LagMax < corrected.LagMax && corrected.LagMax < old.LagMax) {
+		t.Errorf("maximum lag is %d when fresh, %d when stale with addOwn and %d when stale; want increasing values",
+			fresh.LagMax, corrected.LagMax, old.LagMax)
+	}
+	for _, r := range results[2:] {
+		if r.FanOutMax > 4 { // two choices before and two after the growth
+			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
+		}
+		if !strings.Contains(strings.Join(r.Warnings, "\n"), "reset their load counters") {
+			t.Errorf("%s: warnings %q", r.Label, r.Warnings)
+		}
+	}
+	s := read(t, slowConsumer)
+	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(11)) {
+		if asJSON(t, r) != asJSON(t, results[i]) {
+			t.Errorf("%s: batches of 11 change the result", r.Label)
+		}
+	}
+	for parameters, want := range map[string]string{"every: 1us": "less than", "every: 0s": "every",
+		"delays: 1s": "did you mean delay?"} {
+		invalid := strings.Replace(slowConsumer, "every: 200ms, delay: 200ms", parameters, 1)
+		if _, err := scenario.Read(strings.NewReader(invalid), "t.yaml", scenario.Options{}); err == nil ||
+			!strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", parameters, err, want)
+		}
+	}
+}
+
+// Strategies that spread frequent keys widely must beat two-choices, at the cost of higher
+// fan-out.
+func TestHeadStrategies(t *testing.T) {
+	results := run(t, read(t, `
+name: heads
+workload: {duration: 20s, rate: 10000/s, users: {count: 1000, distribution: "zipf:1.2"}, producers: 2}
+topic: {partitions: [24], client: java}
+consumers: {members: 12, service: {rate: 5000/s}}
+strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-choices, {d-choices: {head: known, above: 1 %}}, greedy-d, round-robin-head, {d-choices: {window: 5s}}, least-loaded, {least-loaded: {count: all}}]
+`), bench.RunOptions{})
+	const n, p1 = 24, 0.2321 // p1 is the share of user-0: 1 / Σ k^-1.2.
+	two := *results[1].Imbalance
+	if floor := p1 / 2 * n; two < 0.97*floor {
+		t.Errorf("two-choices imbalance %v is below the lower bound %v", two, floor)
+	}
+	for _, r := range results[2:] {
+		limit := 1.05
+		if r.Strategy == "greedy-d" {
+			limit = 1.6
+		}
+		if *r.Imbalance > limit || *r.Imbalance > two {
+			t.Errorf("%s: imbalance %v, want at most %v", r.Label, *r.Imbalance, limit)
+		}
+		if want := map[string]int{"greedy-d": 6}[r.Strategy]; want > 0 && r.FanOutMax > want+1 ||
+			r.Strategy == "w-choices" && r.FanOutMax != n {
+			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
+		}
+	}
+	if w, lowest := results[2].OrderedKeyShare, results[9].OrderedKeyShare; w <= lowest {
+		t.Errorf("%v of the keys keep their order with w-choices, %v if all are spread", w, lowest)
+	}
+	for parameters, want := range map[string]string{
+		"head: known, window: 5s": "window: applies only", "above: 0.0001 %": "d-choices.above: ",
+		"above: 100 %": "d-choices.above: ", "head: guessed": "guessed",
+	} {
+		prefix, _, _ := strings.Cut(slowConsumer, "strategies")
+		text := prefix + "strategies: [{d-choices: {" + parameters + "}}]\n"
+		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil ||
+			!strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", parameters, err, want)
+		}
+	}
+}
+
+// Custom mappings must preserve order. The bounded-load mapping must use key rates and beat a
+// plain ring.
+func TestCustomClients(t *testing.T) {
+	const text = `
+name: custom
+workload: {duration: 30s, rate: 3000/s, users: {count: 3000, distribution: "zipf:0.6"}}
+topic: {partitions: [6], client: "%s"}
+consumers: {service: {rate: 5000/s}}
+strategies: [key-hash]
+%s
+`
+	run := func(client, changes string) *bench.Result {
+		t.Helper()
+		s, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, client, changes)), "custom.yaml", scenario.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		results, err := bench.Run(t.Context(), s, bench.RunOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return results[0]
+	}
+	for _, client := range []string{"jump", "rendezvous", "rendezvous:2/1", "ring", "maglev", "bounded"} {
+		r := run(client, "")
+		if r.ReorderedRecords != 0 || r.OrderedKeyShare != 1 || r.FanOutMax != 1 {
+			t.Errorf("%s: %d records reordered, %v of the keys in order", client, r.ReorderedRecords, r.OrderedKeyShare)
+		}
+		grown := run(client, "changes: [{at: 15s, partitions: 8}]")
+		if moved := 1 - grown.OrderedKeyShare; moved < .05 || moved > .5 {
+			t.Errorf("%s: %v of the keys move from 6 to 8 partitions", client, moved)
+		}
+	}
+	// Allow 3% for sampling noise.
+	bounded, ring := run("bounded:1.1/1", ""), run("ring:1", "")
+	if *bounded.Imbalance > 1.1*1.03 || *ring.Imbalance < 1.3 {
+		t.Errorf("imbalance %.3f with bounded loads of 1.1, %.3f on the ring", *bounded.Imbalance, *ring.Imbalance)
+	}
+}
+
+// Imbalance must grow with skew as in the published curves. If the largest key has share p and
+// uses d of N partitions, the lower bound is max(1, N·p/d). Two-choices follows the bound, key
+// hashing exceeds it, and d-choices and w-choices stay near 1.
+func TestSkewCurves(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
+	const n, keys = 20, 10_000
+	file, err := scenario.ReadFile(strings.NewReader(`
+name: skew
+workload: {duration: 20s, rate: 10000/s, users: {count: 10000, distribution: "zipf:1"}, producers: 5}
+topic: {partitions: [20], client: java}
+consumers: {members: 20, service: {rate: 100000/s}}
+strategies: [key-hash, two-choices, d-choices, w-choices]
+`), "skew.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sweep, err := scenario.ParseSweep("workload.users.distribution=zipf:0.1..2.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	scs, err := file.Sweep(scenario.Options{}, []scenario.Sweep{sweep})
+	if err != nil || len(scs) != 20 {
+		t.Fatalf("%d scenarios, %v", len(scs), err)
+	}
+	before := 0.0 // previous imbalance of two-choices
+	for i, s := range scs {
+		z, sum := float64(i+1)/10, 0.0
+		for k := range keys {
+			sum += math.Pow(float64(k+1), -z)
+		}
+		p := 1 / sum
+		for _, r := range run(t, s, bench.RunOptions{}) {
+			d := map[string]float64{"key-hash": 1, "two-choices": 2}[r.Strategy]
+			if *r.Imbalance < *r.ImbalanceFloor*(1-1e-12) {
+				t.Errorf("z=%.1f, %s: imbalance %v is below the lower bound %v", z, r.Strategy, *r.Imbalance, *r.ImbalanceFloor)
+			}
+			if d == 0 {
+				if *r.Imbalance > map[string]float64{"w-choices": 1.02, "d-choices": 1.15}[r.Strategy] { // d is only an estimate.
+					t.Errorf("z=%.1f, %s: imbalance %v, want it even", z, r.Strategy, *r.Imbalance)
+				}
+				continue
+			}
+			// With 200,000 records, a share's standard deviation is at most 0.0011.
+			floor := max(1, n*p/d)
+			if math.Abs(*r.ImbalanceFloor-floor) > n*0.005/d {
+				t.Errorf("z=%.1f, %s: floor %v, want %v", z, r.Strategy, *r.ImbalanceFloor, floor)
+			}
+			if d == 2 {
+				if floor > 1.5 && *r.Imbalance > 1.05*floor || *r.Imbalance < before-0.02 {
+					t.Errorf("z=%.1f: two-choices imbalance = %v, want the lower bound %v and at least the previous value %v",
+						z, *r.Imbalance, floor, before)
+				}
+				before = *r.Imbalance
+			}
 		}
 	}
 }

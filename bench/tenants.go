@@ -2,106 +2,197 @@ package bench
 
 import (
 	"cmp"
-	"math/bits"
+	"fmt"
+	"math"
 	"slices"
-	"strings"
 
-	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/workload"
 )
 
-// TopTenants is how many of the heaviest tenants a [Spread] lists.
-const TopTenants = 20
-
-// A TenantSpread is how far the keys of one tenant reach.
-type TenantSpread struct {
-	Tenant     string  `json:"tenant"`     // valid UTF-8, with U+FFFD where the source's text is not
-	Records    int64   `json:"records"`    // of all its keys
-	Bytes      int64   `json:"bytes"`      // 0 if the source does not say
-	Keys       int     `json:"keys"`       // distinct
-	Partitions int     `json:"partitions"` // that at least one of its keys is placed on
-	Share      float64 `json:"share"`      // of the source, in Spread.By
+// A tenantShare compares a tenant's demand with the service it received, in the unit of the
+// consumer rate.
+type tenantShare struct {
+	tenant                       int
+	demand, processed, fairShare float64
+	slowdown                     float64 // p99 latency relative to baseline; infinite for noisy tenants
+	baseline                     *trial  // the baseline trial with this tenant's lowest p99; nil for noisy tenants
 }
 
-// tenants are those of the keys of a source.
-type tenants struct {
-	all int            // how many there are
-	top []TenantSpread // the heaviest first, without the partitions
-	of  []int8         // of each key the index in top, or -1
+func (t *trial) setFairness(r *Result) {
+	shares := t.shares()
+	if len(shares) == 0 {
+		return
+	}
+	var rates, relative []float64
+	var missed, fairShare float64
+	for _, s := range shares {
+		l := &t.tenants.Loads()[s.tenant]
+		rates = append(rates, float64(l.Records-l.Late))
+		relative = append(relative, s.processed/s.fairShare)
+		missed += max(0, s.fairShare-s.processed)
+		fairShare += s.fairShare
+	}
+	r.Fairness, r.ThroughputFairness = finite(metrics.Jain(relative)), finite(metrics.Jain(rates))
+	r.MissedShare = finite(missed / fairShare)
+	t.setVictims(r, shares)
+	r.TenantLoads = []TenantLoad{}
+	for _, s := range tenantsToList(shares) {
+		r.TenantLoads = append(r.TenantLoads, t.tenantLoad(s, r.VictimsAbove))
+	}
 }
 
-// newTenants sums the keys of tenants up. Keys without a tenant are left out.
-func newTenants(keys *partition.KeyTable, by Weight) *tenants {
-	index := map[string]int{}
-	var list []TenantSpread
-	of := make([]int32, 0, 1024)
-	for i := range keys.Len() {
-		name := keys.Tenant(i)
-		if name == "" {
-			of = append(of, -1)
+// shares computes the max-min fair share of every named tenant that has traffic.
+func (t *trial) shares() (list []tenantShare) {
+	var demand, weights []float64
+	for tenant, l := range t.tenants.Loads() {
+		work := l.Records
+		if t.service.PerByte {
+			work = l.Bytes
+		}
+		if work == 0 || t.stream.tenants.Names[tenant] == "" {
 			continue
 		}
-		at, known := index[name]
-		if !known {
-			at = len(list)
-			index[name] = at
-			list = append(list, TenantSpread{Tenant: strings.ToValidUTF8(name, "\uFFFD")})
+		done := float64(l.Records-l.Late) / float64(l.Records)
+		demand = append(demand, float64(work))
+		if t.weight != nil {
+			weights = append(weights, float64(t.weight(int32(tenant))))
 		}
-		of = append(of, int32(at))
-		t := &list[at]
-		t.Records += keys.Records(i)
-		t.Bytes += keys.Bytes(i)
-		t.Keys++
+		list = append(list,
+			tenantShare{tenant: tenant, demand: float64(work), processed: done * float64(work), slowdown: math.Inf(1)})
 	}
-	if len(list) == 0 {
-		return &tenants{}
+	var capacity float64
+	for _, server := range t.sim.Servers() {
+		capacity += float64(server.Capacity) / t.service.Mean()
 	}
-	order := make([]int, len(list))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Compare(by.Of(list[b].Records, list[b].Bytes), by.Of(list[a].Records, list[a].Bytes))
-	})
-	order = order[:min(TopTenants, len(order))]
-	t := &tenants{all: len(list), of: make([]int8, len(of))}
-	rank := make([]int8, len(list))
-	for i := range rank {
-		rank[i] = -1
-	}
-	total := by.Of(keys.Total())
-	for r, at := range order {
-		rank[at] = int8(r)
-		tenant := list[at]
-		if total > 0 {
-			tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(total)
-		}
-		t.top = append(t.top, tenant)
-	}
-	for i, at := range of {
-		if t.of[i] = -1; at >= 0 {
-			t.of[i] = rank[at]
-		}
-	}
-	return t
-}
-
-// spread returns the tenants with the partitions that their keys reach of n.
-func (t *tenants) spread(placements []partition.Placement, n int) []TenantSpread {
-	if len(t.top) == 0 {
-		return nil
-	}
-	words := (n + 63) / 64
-	reached := make([]uint64, words*len(t.top)) // a bit for each partition
-	for i, placement := range placements {
-		if p, ok := placement.Partition(); ok && t.of[i] >= 0 {
-			reached[int(t.of[i])*words+p/64] |= 1 << (p % 64)
-		}
-	}
-	list := slices.Clone(t.top)
-	for i := range list {
-		for _, word := range reached[i*words : (i+1)*words] {
-			list[i].Partitions += bits.OnesCount64(word)
-		}
+	for i, fairShare := range metrics.MaxMin(demand, weights, capacity) {
+		list[i].fairShare = fairShare
 	}
 	return list
+}
+
+// setVictims finds the tenants whose p99 latency is much higher than in a trial without a noisy tenant.
+func (t *trial) setVictims(r *Result, shares []tenantShare) {
+	worst := 0.0
+	if len(t.baselines) > 0 {
+		r.Victims = new(int)
+	}
+	r.NoisyTenants = []NoisyTenant{}
+	for _, other := range t.baselines {
+		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: t.stream.tenants.Names[other.spec.excluded]})
+	}
+	r.VictimsAbove = t.scenario.VictimThreshold()
+	for i := range shares {
+		s := &shares[i]
+		if slices.ContainsFunc(t.baselines, func(other *trial) bool { return other.spec.excluded == int32(s.tenant) }) {
+			continue
+		}
+		p99, noisiestIndex := t.p99(s.tenant), 0
+		if p99 > worst { // Unlike max, this ignores NaN.
+			worst = p99
+		}
+		for j, other := range t.baselines {
+			if slowdown := p99 / other.p99(s.tenant); s.baseline == nil || slowdown > s.slowdown {
+				s.slowdown, s.baseline, noisiestIndex = slowdown, other, j
+			}
+		}
+		if s.baseline != nil && s.slowdown > r.VictimsAbove {
+			*r.Victims++
+			r.NoisyTenants[noisiestIndex].Victims++
+		}
+	}
+	r.TenantP99MaxSeconds = finite(seconds(worst))
+}
+
+// p99 returns a tenant's p99 latency in nanoseconds, or NaN without samples.
+func (t *trial) p99(tenant int) float64 { return t.tenants.Loads()[tenant].Latency.Quantile(0.99) }
+
+// maxListedVictims is the number of affected tenants listed in addition to the largest ones.
+const maxListedVictims = 10
+
+// tenantsToList returns the largest tenants, followed by the noisy and most affected ones.
+func tenantsToList(shares []tenantShare) []tenantShare {
+	slices.SortStableFunc(shares, func(a, b tenantShare) int { return cmp.Compare(b.demand, a.demand) })
+	rest := shares[min(maxListedTenants, len(shares)):]
+	slices.SortStableFunc(rest, func(a, b tenantShare) int { return cmp.Compare(b.slowdown, a.slowdown) })
+	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]
+}
+
+func (t *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
+	l := &t.tenants.Loads()[s.tenant]
+	duration := seconds(t.stream.Duration())
+	load := TenantLoad{
+		Tenant: t.stream.tenants.Names[s.tenant], Records: l.Records, Bytes: l.Bytes,
+		DoneRate: float64(l.Records-l.Late) / duration, EntitledRate: s.fairShare / s.demand * float64(l.Records) / duration,
+		WorkShare: float64(l.Work) / float64(t.tenants.Work()), Partitions: t.tenants.Fanout(s.tenant),
+		LagMean: t.tenants.Lag(s.tenant), LagEnd: l.Late, Load: t.tenants.SlotRecords(s.tenant),
+	}
+	if h := &l.Latency; h.Count() > 0 {
+		load.LatencyP50Seconds, load.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
+		load.LatencyMaxSeconds = maxLatency(h)
+	}
+	if s.baseline != nil {
+		load.Noisy = t.stream.tenants.Names[s.baseline.spec.excluded]
+		load.BaselineP99Seconds = finite(seconds(s.baseline.p99(s.tenant)))
+		load.Victim = s.slowdown > above
+	}
+	return load
+}
+
+const maxListedTenants = 20
+
+// noTenant marks a trial that includes every tenant.
+const noTenant = -1
+
+// watchTenants selects the noisy and largest tenants for detailed reporting.
+func watchTenants(s *scenario.Scenario, stream *sharedStream) (err error) {
+	f := stream.tenants
+	if stream.noisy, err = noisyTenants(s, f, stream.rates); err != nil {
+		return err
+	}
+	stream.listed = slices.Clone(stream.noisy)
+	for _, tenant := range f.ByRate()[:min(maxListedTenants, len(f.Names))] {
+		if !slices.Contains(stream.listed, tenant) {
+			stream.listed = append(stream.listed, tenant)
+		}
+	}
+	return nil
+}
+
+// noisyTenants returns the tenants in victims.of, or by default the one with the highest peak
+// rate.
+func noisyTenants(s *scenario.Scenario, f *strategy.TenantInfo, rates *workload.Rates) ([]int32, error) {
+	if len(f.Names) < 2 {
+		return nil, nil
+	}
+	if s.Victims == nil || s.Victims.Of == nil {
+		return []int32{noisiest(f, rates)}, nil
+	}
+	var list []int32
+	for i, name := range s.Victims.Of {
+		tenant := slices.Index(f.Names, name)
+		if tenant < 0 {
+			return nil, fmt.Errorf("victims.of[%d]: unknown tenant %s", i, config.Quote(name))
+		}
+		list = append(list, int32(tenant))
+	}
+	return list, nil
+}
+
+// noisiest returns the tenant with the highest peak rate.
+func noisiest(f *strategy.TenantInfo, rates *workload.Rates) int32 {
+	peak := slices.Clone(f.Rates)
+	for tenant, rate := range rates.TenantPeaks() {
+		peak[tenant] = max(peak[tenant], rate)
+	}
+	for _, w := range rates.Windows {
+		if tenant, ok := f.Owner(int(w.Key)); ok {
+			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // Avoid counting the burst twice.
+			peak[tenant] = max(peak[tenant], f.Rates[tenant]+w.Rate*outside)
+		}
+	}
+	return int32(slices.Index(peak, slices.Max(peak)))
 }

@@ -1,4 +1,4 @@
-package partition_test
+package partition
 
 import (
 	"fmt"
@@ -7,12 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
 
-// TestBoundedCapacity asserts capacities of 10,000 items in 100 buckets, and that a
-// factor such as 1.1, which has no exact float64, is taken as it is written.
+// TestBoundedCapacity includes factors such as 1.1 that are inexact as float64.
 func TestBoundedCapacity(t *testing.T) {
 	for _, row := range []struct {
 		factor float64
@@ -23,25 +21,23 @@ func TestBoundedCapacity(t *testing.T) {
 		{1.10, 10_000, 100, 110}, {1.25, 10_000, 100, 125}, {1.5, 10_000, 100, 150}, {2, 10_000, 100, 200},
 		{1.25, 10, 4, 4}, {1.000001, 7, 7, 2}, {1.1, 0, 3, 0}, {1000, math.MaxInt64, 1, math.MaxInt64},
 	} {
-		if got := (partition.BoundedLoads{Factor: row.factor, Points: 1}).Capacity(row.total, row.n); got != row.want {
+		if got := (boundedLoads{Factor: row.factor, Points: 1}).Capacity(row.total, row.n); got != row.want {
 			t.Errorf("%v, %d in %d buckets: capacity %d, want %d", row.factor, row.total, row.n, got, row.want)
 		}
 	}
 }
 
-// TestBoundedLoads asserts, for any keys, loads and buckets: no bucket is above the
-// capacity but by a key that fits nowhere, every key is in the first bucket that had
-// room when its turn came, and none is too heavy as long as keys are light.
+// TestBoundedLoads checks the guarantees of Place on random inputs.
 func TestBoundedLoads(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := partition.BoundedLoads{Factor: rapid.SampledFrom([]float64{1.01, 1.1, 1.25, 2}).Draw(t, "factor"), Points: rapid.IntRange(1, 5).Draw(t, "points")}
+		b := boundedLoads{Factor: rapid.SampledFrom([]float64{1.01, 1.1, 1.25, 2}).Draw(t, "factor"), Points: rapid.IntRange(1, 5).Draw(t, "points")}
 		n := rapid.IntRange(1, 12).Draw(t, "buckets")
 		loads := rapid.SliceOf(rapid.OneOf(rapid.Just(int64(1)), rapid.Int64Range(0, 60))).Draw(t, "loads")
 		keys := make([]uint64, len(loads))
 		for i := range keys {
 			keys[i] = rapid.Uint64().Draw(t, "key")
 		}
-		ring, err := partition.NewRing(n, b.Points)
+		ring, err := newRing(n, b.Points)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -62,21 +58,21 @@ func TestBoundedLoads(t *testing.T) {
 		}
 		for bucket, load := range p.Loads {
 			if load > p.Capacity && !above[int32(bucket)] {
-				t.Fatalf("bucket %d has %d, above the capacity of %d, and no key that fits nowhere", bucket, load, p.Capacity)
+				t.Fatalf("bucket %d has load %d, above capacity %d, without an overflow key", bucket, load, p.Capacity)
 			}
 		}
 		if float64(heaviest) <= (b.Factor-1)*float64(total)/float64(n) && len(p.Over) > 0 {
-			t.Fatalf("keys up to %d of %d fit nowhere: %v", heaviest, total, p.Over)
+			t.Fatalf("heaviest key has load %d of %d, but keys %v overflowed", heaviest, total, p.Over)
 		}
-		if forwarded := replay(t, b, ring, keys, loads, p); forwarded != p.Forwarded {
+		if forwarded := checkByLinearSearch(t, b, ring, keys, loads, p); forwarded != p.Forwarded {
 			t.Fatalf("%d forwarded, want %d", p.Forwarded, forwarded)
 		}
 	})
 }
 
-// replay places the keys in the same order by a plain search: the bucket of a key is
-// that with room whose nearest point, clockwise, is the nearest.
-func replay(t *rapid.T, b partition.BoundedLoads, ring *partition.Ring, keys []uint64, loads []int64, p partition.BoundedPlacement) (forwarded int) {
+// checkByLinearSearch compares p with a brute-force placement. It returns the number of keys that
+// skipped a full bucket.
+func checkByLinearSearch(t *rapid.T, b boundedLoads, ring *hashRing, keys []uint64, loads []int64, p boundedPlacement) (forwarded int) {
 	order := make([]int, len(keys))
 	for i := range order {
 		order[i] = i
@@ -96,25 +92,24 @@ func replay(t *rapid.T, b partition.BoundedLoads, ring *partition.Ring, keys []u
 		if best < 0 {
 			best = slices.Index(now, slices.Min(now))
 			if !slices.Contains(p.Over, i) {
-				t.Fatalf("key %d fits nowhere and is not said to", i)
+				t.Fatalf("key %d fits nowhere but is missing from Over", i)
 			}
 		} else if best != ring.Bucket(keys[i]) {
 			forwarded++
 		}
 		if int(p.Buckets[i]) != best {
-			t.Fatalf("key %d with %d is in bucket %d, want %d", i, loads[i], p.Buckets[i], best)
+			t.Fatalf("key %d with load %d is in bucket %d, want %d", i, loads[i], p.Buckets[i], best)
 		}
 		now[best] += loads[i]
 	}
 	return forwarded
 }
 
-// TestBoundedLoadsForwardLess asserts that more room means less forwarding, with what
-// a ring of one point each leaves to do: at factor 1.1 a good fifth or more of the
-// keys, at 2 a good deal less.
+// TestBoundedLoadsForwardLess checks that fewer keys skip a full bucket when the capacity is
+// higher.
 func TestBoundedLoadsForwardLess(t *testing.T) {
 	const n, items = 100, 10_000
-	ring, err := partition.NewRing(n, 1)
+	ring, err := newRing(n, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,23 +119,23 @@ func TestBoundedLoadsForwardLess(t *testing.T) {
 	}
 	last := items
 	for _, factor := range []float64{1.1, 1.25, 1.5, 2} {
-		p := partition.BoundedLoads{Factor: factor, Points: 1}.Place(ring, keys, loads)
+		p := boundedLoads{Factor: factor, Points: 1}.Place(ring, keys, loads)
 		if most := slices.Max(p.Loads); most > p.Capacity || len(p.Over) > 0 {
-			t.Errorf("factor %v: a bucket has %d of a capacity of %d", factor, most, p.Capacity)
+			t.Errorf("factor %v: max load %d, capacity %d", factor, most, p.Capacity)
 		}
 		if p.Forwarded >= last || p.Forwarded < items/50 {
-			t.Errorf("factor %v: %d forwarded, %d with less room", factor, p.Forwarded, last)
+			t.Errorf("factor %v: forwarded %d keys; the previous factor forwarded %d", factor, p.Forwarded, last)
 		}
 		last = p.Forwarded
 	}
 }
 
-// TestBoundedTable asserts that a table is placed by its loads, the null key aside,
-// and that what asks for one key agrees.
+// TestBoundedTable checks that Place, PlaceKey and the router agree, respect the capacity and
+// ignore the null key's load.
 func TestBoundedTable(t *testing.T) {
-	c := named(t, "bounded:1.25/1")
+	c := client(t, "bounded:1.25/1")
 	for _, weighted := range []bool{true, false} {
-		var table partition.KeyTable
+		var table KeyTable
 		for i := range 300 {
 			load := int64(0)
 			if weighted {
@@ -153,12 +148,12 @@ func TestBoundedTable(t *testing.T) {
 		if _, err := table.Add(nil, 1000*table.Records(0), 0, 0); err != nil {
 			t.Fatal(err)
 		}
-		d := partition.NewDigests(&table, c)
-		placements, loads := make([]partition.Placement, d.Len()), make([]int64, 10)
+		d := NewDigests(&table, c)
+		placements, loads := make([]Placement, d.Len()), make([]int64, 10)
 		d.Place(placements, 10)
 		for i, p := range placements {
 			if d.PlaceKey(i, 10) != p {
-				t.Fatalf("key %d: %v alone, %v in the table", i, d.PlaceKey(i, 10), p)
+				t.Fatalf("key %d: PlaceKey = %v, Place = %v", i, d.PlaceKey(i, 10), p)
 			}
 			if at, ok := p.Partition(); ok && weighted {
 				loads[at] += table.Records(i)
@@ -168,19 +163,19 @@ func TestBoundedTable(t *testing.T) {
 				t.Fatalf("key %d: %v", i, p)
 			}
 		}
-		want := partition.BoundedLoads{Factor: 1.25, Points: 1}.Capacity(300, 10)
+		want := boundedLoads{Factor: 1.25, Points: 1}.Capacity(300, 10)
 		if weighted {
-			want = partition.BoundedLoads{Factor: 1.25, Points: 1}.Capacity(300*301/2, 10)
+			want = boundedLoads{Factor: 1.25, Points: 1}.Capacity(300*301/2, 10)
 		}
 		if most := slices.Max(loads); most > want {
-			t.Errorf("weighted %v: a partition has %d of a capacity of %d", weighted, most, want)
+			t.Errorf("weighted %v: max load %d exceeds capacity %d", weighted, most, want)
 		}
-		router, err := partition.NewMapping(c, partition.StickyPerBytes())(&table, 10)
+		router, err := NewMapping(c, StickyPerBytes())(&table, 10)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i, p := range placements[:300] {
-			if slot, ok := partition.FixedSlot(router, i); !ok || slot != int32(p) {
+			if slot, ok := FixedSlot(router, i); !ok || slot != int32(p) {
 				t.Fatalf("key %d: the router sends it to %d, want %v", i, slot, p)
 			}
 		}
@@ -189,16 +184,16 @@ func TestBoundedTable(t *testing.T) {
 
 func TestParseBoundedLoads(t *testing.T) {
 	for text, want := range map[string]string{"1.25": "1.25", "1.250/100": "1.25", "2/1": "2/1", "1.000001": "1.000001"} {
-		if b, err := partition.ParseBoundedLoads(text); err != nil || b.String() != want {
+		if b, err := parseBoundedLoads(text); err != nil || b.String() != want {
 			t.Errorf("%s: got %v, %v", text, b, err)
 		}
 	}
 	for text, want := range map[string]string{"1": "want above 1", "NaN": "want above 1", "x": "not a factor", "1.2/0": "want 1 to 10000", "1.2/": "not a number of points", "": "not a factor", "1001": "up to 1000"} {
-		if _, err := partition.ParseBoundedLoads(text); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseBoundedLoads(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
-	if c := named(t, "bounded"); c.Name != "bounded:1.25" || !c.NeedsLoads() || named(t, "ring").NeedsLoads() {
-		t.Errorf("bounded is %s", c.Name)
+	if c := client(t, "bounded"); c.Name != "bounded:1.25" || !c.NeedsLoads() || client(t, "ring").NeedsLoads() {
+		t.Errorf("bounded resolved to %s, want bounded:1.25 with NeedsLoads", c.Name)
 	}
 }

@@ -7,71 +7,57 @@ import (
 	"unicode/utf8"
 )
 
-// MaxPartitions is the largest partition count that a mapping accepts: Kafka
-// counts partitions in a signed 32-bit integer.
+// MaxPartitions is the largest valid partition count. Kafka stores the count as an int32.
 const MaxPartitions = math.MaxInt32
 
-// A Client is one way in which real clients of a partitioned system place a
-// key: a hash, a reduction to n partitions, and what happens to null and empty
-// keys. The registry holds one for every library and option; see [Clients].
+// A Client describes one partitioner of a client library: its hash, its reduction to a partition
+// number, and its handling of null and empty keys. Use [Lookup] or [Clients] to get one.
 type Client struct {
-	Name      string    // preset name, as in --client
-	Aliases   []string  // other names for the same mapping: wrappers and frameworks
-	System    string    // the partitioned system: Kafka, Pulsar, Flink, …
-	Unit      string    // what the number 0…n-1 counts: partition, shard, node, subtask
-	Hash      Hash      // hash of the serialized key
-	Reduction Reduction // from the hash to 0…n-1
-	Null      Rule      // what happens to a null key
-	Empty     Rule      // what happens to an empty key
-	Keyed     Rule      // what happens to any other key: Hashed, unless the client ignores keys
-	Default   bool      // the library does this unless told otherwise
-	Option    string    // how it is chosen in the library; empty if there is no choice
-	Custom    bool      // no client brings it, see [CustomMapping]
-	Text      bool      // keys are text: invalid UTF-8 is refused
-	MaxCount  int       // most partitions the system or a custom mapping allows, 0 if only [MaxPartitions] limits it
-	MaxRunes  int       // longest key in characters, 0 if only the system's record size limits it
-	Size      int       // length of every key in bytes, 0 if it is free: a Java Long has 8
-	Checked   Check     // how far this entry was verified
-	Version   string    // versions of the library it was verified against
-	Source    string    // where the mapping is defined
-	Caveats   []string  // what a reader of its placements must know each time
-	Notes     []string  // what else a user of this preset should know
+	Name      string       // preset name, as in --client
+	Aliases   []string     // wrappers and frameworks that use the same partitioner
+	System    string       // Kafka, Pulsar, Flink, …
+	Unit      string       // the system's term: partition, shard, node or subtask
+	Hash      Hash         // hash of the serialized key
+	Reduction Reduction    // converts the hash to a partition number
+	Null      Rule         // handling of null keys
+	Empty     Rule         // handling of empty keys
+	Keyed     Rule         // handling of other keys; Hashed unless the client ignores keys
+	Default   bool         // whether this is the library's default partitioner
+	Option    string       // library setting that selects this partitioner, if any
+	Custom    bool         // whether this is a [CustomMapping]
+	Text      bool         // whether keys must be valid UTF-8
+	MaxCount  int          // maximum partition count; 0 means [MaxPartitions]
+	MaxRunes  int          // maximum key length in characters; 0 means unlimited
+	Size      int          // required key length in bytes; 0 means any
+	Checked   Verification // how the preset was verified
+	Version   string       // library versions used for verification
+	Source    string       // URL of the partitioner's definition
+	Caveats   []string     // warnings to show with every result
+	Notes     []string     // background information for the client list
 }
 
-// A Check says how an entry of the registry was verified.
-type Check string
+// A Verification records how a preset was checked against the real client.
+type Verification string
 
 const (
-	Run  Check = "run"  // compared with the real client's code, key by key
-	Read Check = "read" // read in the client's source, not executed
-	Doc  Check = "doc"  // taken from documentation
+	VerifiedByRunning Verification = "run" // compared with the output of the real client
+	VerifiedByDocs    Verification = "doc" // taken from documentation
 )
 
-// A Digest is the hash of a key, before it is reduced to a partition count. A
-// 32-bit hash is in the low half of Lo, a 64-bit hash in Lo, a 128-bit hash in
-// both.
+// A Digest is a key hash of up to 128 bits. Shorter hashes use the low bits of Lo.
 type Digest struct{ Hi, Lo uint64 }
 
-// Place returns where the client puts key when the topic has n partitions: the
-// partition, or the rule by which the client decides without the key. A nil
-// key is a null key. Place panics if n is not in 1…[MaxPartitions], or if a custom
-// mapping does not allow it (see [Client.Allows]), because the count is the caller's
-// own; keys are data and never panic.
+// Place returns the placement of key among n partitions. A nil key is Kafka's null key.
+//
+// Place accepts any key, but may panic if [Client.Allows] rejects n.
 func (c *Client) Place(key []byte, n int) Placement {
-	checkCount(n)
-	switch rule := c.RuleOf(key); rule {
-	case Hashed:
-		return Placement(c.Reduction.Reduce(c.Hash.Sum(key), n))
-	case PartitionZero:
-		return 0
-	default:
-		return undecided(rule)
-	}
+	mustBeValidCount(n)
+	d, rule := c.Digest(key)
+	return c.PlaceDigest(d, rule, n)
 }
 
-// Digest hashes key once, for [Client.Reduce] at many partition counts. If the
-// client does not hash this key, rule says what it does instead and the digest
-// is zero.
+// Digest hashes key for use with [Client.PlaceDigest] at several partition counts. The digest is
+// zero unless rule is [Hashed].
 func (c *Client) Digest(key []byte) (d Digest, rule Rule) {
 	if rule = c.RuleOf(key); rule != Hashed {
 		return Digest{}, rule
@@ -79,29 +65,25 @@ func (c *Client) Digest(key []byte) (d Digest, rule Rule) {
 	return c.Hash.Sum(key), Hashed
 }
 
-// Reduce returns the partition of a key with digest d among n partitions, for a
-// digest obtained with rule Hashed. Together with [Client.Digest] it gives what
-// [Client.Place] gives.
+// Reduce returns the partition, in [0, n), of a hashed key.
 func (c *Client) Reduce(d Digest, n int) int {
-	checkCount(n)
+	mustBeValidCount(n)
 	return c.Reduction.Reduce(d, n)
 }
 
-// Settle returns the placement of a key that [Client.Digest] answered with d
-// and rule.
-func (c *Client) Settle(d Digest, rule Rule, n int) Placement {
+// PlaceDigest is like [Client.Place], but takes the results of [Client.Digest].
+func (c *Client) PlaceDigest(d Digest, rule Rule, n int) Placement {
 	switch rule {
 	case Hashed:
 		return Placement(c.Reduce(d, n))
 	case PartitionZero:
 		return 0
 	default:
-		return undecided(rule)
+		return rulePlacement(rule)
 	}
 }
 
-// RuleOf returns what the client does with key: a key is placed by its bytes if it
-// is [Hashed].
+// RuleOf returns the rule that the client applies to key.
 func (c *Client) RuleOf(key []byte) Rule {
 	switch {
 	case key == nil:
@@ -120,9 +102,9 @@ func (c *Client) RuleOf(key []byte) Rule {
 	return Hashed
 }
 
-// Why says in words why a key is not placed by its bytes: what the client does
-// instead, or why it cannot take the key. It is empty for a key that is placed.
-func (c *Client) Why(key []byte) string {
+// UnplacedReason explains why key has no fixed partition, for example "round robin" or "not valid
+// UTF-8". It returns "" if the key has a fixed partition.
+func (c *Client) UnplacedReason(key []byte) string {
 	rule := c.RuleOf(key)
 	switch {
 	case rule == Hashed || rule == PartitionZero:
@@ -142,16 +124,15 @@ func (c *Client) Why(key []byte) string {
 	}
 }
 
-// Raw returns in decimal the number that the client reduces to one of n
-// partitions: the signed 32-bit hash, or the slot, token, hash key or key group
-// of the system.
+// Raw formats the value that the client reduces to a partition. Depending on the system, this is a
+// signed 32-bit hash, slot, token, hash key or key group.
 func (c *Client) Raw(d Digest, n int) string {
-	if c.Reduction.Through != nil {
-		return strconv.Itoa(c.Reduction.Through(d, n))
+	if c.Reduction.Intermediate != nil {
+		return strconv.Itoa(c.Reduction.Intermediate(d, n))
 	}
 	switch c.Hash.Bits {
 	case 128:
-		return d.Big().String()
+		return d.bigInt().String()
 	case 64:
 		return strconv.FormatInt(int64(d.Lo), 10)
 	default:
@@ -159,32 +140,30 @@ func (c *Client) Raw(d Digest, n int) string {
 	}
 }
 
-// Like returns the preset that makes the client's library place keys as another
-// client does, if there is one and it is not c itself.
-func (c *Client) Like(other *Client) (alike *Client, ok bool) {
+// CompatiblePreset looks for another partitioner in c's library that places keys as other does.
+func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
 	for i := range registry {
 		r := &registry[i]
-		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name || r.Reduction.Name != other.Reduction.Name {
+		if r.Source != c.Source || r.Name == c.Name || r.Hash.Name != other.Hash.Name ||
+			r.Reduction.Name != other.Reduction.Name {
 			continue
 		}
-		// Of two, rather the one that spreads null keys, as defaults do.
-		if alike == nil || alike.Null == Hashed || alike.Null == PartitionZero {
-			alike = r
+		// Prefer a preset that spreads null keys, as default partitioners do.
+		if preset == nil || preset.Null == Hashed || preset.Null == PartitionZero {
+			preset = r
 		}
 	}
-	return alike, alike != nil
+	return preset, preset != nil
 }
 
-// IgnoresKey reports whether the client never looks at the key, so that records
-// of one key are spread and their order is lost.
+// IgnoresKey reports whether the client ignores keys, and so does not preserve per-key ordering.
 func (c *Client) IgnoresKey() bool { return c.Keyed != Hashed }
 
-// NeedsLoads reports whether the client places keys by the loads of all of them, so
-// that a [Digests] of a table can say where they go and [Client.Place] cannot.
+// NeedsLoads reports whether placement depends on the loads of all keys. If so, use [Digests]
+// instead of [Client.Place].
 func (c *Client) NeedsLoads() bool { return c.Reduction.Assign != nil }
 
-// Allows returns an error if the system behind the client cannot have n
-// partitions (nodes, subtasks, …), although a mapping to so many is defined.
+// Allows returns an error if the client does not support n partitions.
 func (c *Client) Allows(n int) error {
 	if c.MaxCount > 0 && n > c.MaxCount {
 		return fmt.Errorf("%s has at most %d %ss, not %d", c.Name, c.MaxCount, c.Unit, n)
@@ -192,8 +171,7 @@ func (c *Client) Allows(n int) error {
 	return CheckCount(n)
 }
 
-// CheckCount returns an error unless n is a possible partition count,
-// 1…[MaxPartitions].
+// CheckCount returns an error unless n is between 1 and [MaxPartitions].
 func CheckCount(n int) error {
 	if n < 1 || n > MaxPartitions {
 		return fmt.Errorf("partition count %d is out of range: want 1 to %d", n, MaxPartitions)
@@ -201,8 +179,100 @@ func CheckCount(n int) error {
 	return nil
 }
 
-func checkCount(n int) {
+func mustBeValidCount(n int) {
 	if n < 1 || n > MaxPartitions {
 		panic(CheckCount(n))
 	}
+}
+
+// A Rule describes how a client handles null, empty or ordinary keys. Only [Hashed] and
+// [PartitionZero] give a key a fixed partition.
+type Rule uint8
+
+const (
+	Hashed          Rule = iota // hashed; a null key is treated as empty
+	PartitionZero               // always partition 0
+	Sticky                      // one partition for a batch or a number of bytes, then another
+	StickyRandom                // one random partition for a linger time, then another
+	Random                      // a random partition for each record
+	RandomAvailable             // a random partition for each record, among those with a leader
+	RoundRobin                  // each partition in turn
+	Refused                     // the client rejects the key
+)
+
+var ruleNames = [...]string{
+	Hashed:          "hashed",
+	PartitionZero:   "partition 0",
+	Sticky:          "sticky",
+	StickyRandom:    "random, sticky",
+	Random:          "random",
+	RandomAvailable: "random among available",
+	RoundRobin:      "round robin",
+	Refused:         "refused",
+}
+
+// String returns the name used in output.
+func (r Rule) String() string {
+	if int(r) < len(ruleNames) {
+		return ruleNames[r]
+	}
+	return fmt.Sprintf("Rule(%d)", uint8(r))
+}
+
+// Decides reports whether the key alone determines the partition.
+func (r Rule) Decides() bool { return r == Hashed || r == PartitionZero }
+
+// A Placement is either a partition number or, if the key has no fixed partition, the [Rule] that
+// applies. Rules are encoded as negative values to save memory.
+type Placement int32
+
+func rulePlacement(r Rule) Placement { return -Placement(r) - 1 }
+
+// Decided reports whether the key alone determines the partition.
+func (p Placement) Decided() bool { return p >= 0 }
+
+// Partition returns the partition, or false if the key does not determine it.
+func (p Placement) Partition() (partition int, ok bool) {
+	if p < 0 {
+		return 0, false
+	}
+	return int(p), true
+}
+
+// Rule returns [Hashed] for a fixed partition, and otherwise the rule that applies.
+func (p Placement) Rule() Rule {
+	if p >= 0 {
+		return Hashed
+	}
+	return Rule(-p - 1)
+}
+
+// String returns the partition number or the rule name.
+func (p Placement) String() string {
+	if p >= 0 {
+		return fmt.Sprint(int32(p))
+	}
+	return p.Rule().String()
+}
+
+// CountWarning returns a warning if the client's hash is known to spread keys unevenly over n
+// partitions, or "" otherwise.
+//
+// Java's String.hashCode is a polynomial in 31. For short keys, its value modulo 31 depends mostly
+// on the last character. Modulo 30 and 32 it depends on the sum and the alternating sum of the
+// characters. The quoted imbalances were measured for user-0 to user-99999; see TestCountWarning.
+func (c *Client) CountWarning(n int) string {
+	if name := c.Hash.Name; name != "javahash" && name != "javahash-utf8" {
+		return ""
+	}
+	for _, known := range []struct {
+		divisor   int
+		imbalance string
+	}{{31, "2.8"}, {32, "1.8"}, {30, "1.7"}} { // worst first
+		if n%known.divisor == 0 {
+			return fmt.Sprintf("Java's hashCode spreads short numbered keys unevenly over multiples of %d partitions "+
+				"(imbalance %s×). Avoid multiples of 30, 31 and 32.", known.divisor, known.imbalance)
+		}
+	}
+	return ""
 }

@@ -1,4 +1,4 @@
-package partition_test
+package partition
 
 import (
 	"fmt"
@@ -7,12 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
 
-// TestJumpVectors asserts buckets that were computed with other software from the
-// published algorithm.
+// TestJumpVectors uses values from an independent implementation of the published algorithm.
 func TestJumpVectors(t *testing.T) {
 	counts := []int{2, 6, 8, 10, 12, 100, 1024}
 	for key, want := range map[uint64][]int{
@@ -24,31 +22,30 @@ func TestJumpVectors(t *testing.T) {
 		math.MaxUint64:     {1, 2, 7, 9, 10, 92, 313},
 	} {
 		for i, n := range counts {
-			if got := partition.Jump(key, n); got != want[i] {
+			if got := jump(key, n); got != want[i] {
 				t.Errorf("key %#x, %d buckets: got %d, want %d", key, n, got, want[i])
 			}
 		}
 	}
 }
 
-// TestConsistentVectors asserts buckets that a program of another language gives, which
-// was written from the formulas in the comments.
+// TestConsistentVectors uses values from an independent implementation of the documented formulas.
 func TestConsistentVectors(t *testing.T) {
-	ring := func(buckets, points int) *partition.Ring {
-		r, err := partition.NewRing(buckets, points)
+	ring := func(buckets, points int) *hashRing {
+		r, err := newRing(buckets, points)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return r
 	}
-	maglev := func(buckets, size int) *partition.Maglev {
-		m, err := partition.NewMaglev(buckets, size)
+	maglev := func(buckets, size int) *maglevTable {
+		m, err := newMaglev(buckets, size)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return m
 	}
-	weights := partition.Weights{3, 1, 50}
+	weights := bucketWeights{3, 1, 50}
 	ring6, ring100, maglev6, maglev100 := ring(6, 100), ring(100, 7), maglev(6, 211), maglev(100, 65537)
 	for key, want := range map[uint64][]int{
 		0:                  {3, 3, 3, 2, 26, 5, 89},
@@ -59,7 +56,7 @@ func TestConsistentVectors(t *testing.T) {
 		math.MaxUint64:     {4, 26, 26, 3, 27, 5, 38},
 	} {
 		got := []int{
-			partition.Rendezvous(key, 6), partition.Rendezvous(key, 100), weights.Rendezvous(key, 100),
+			rendezvous(key, 6), rendezvous(key, 100), weights.Rendezvous(key, 100),
 			ring6.Bucket(key), ring100.Bucket(key), maglev6.Bucket(key), maglev100.Bucket(key),
 		}
 		if !slices.Equal(got, want) {
@@ -68,38 +65,29 @@ func TestConsistentVectors(t *testing.T) {
 	}
 }
 
-// customClients are mappings of every family, some of them small or uneven.
-func customClients(t testing.TB, names ...string) []*partition.Client {
+// customClients returns the named clients, or by default a varied selection of custom mappings.
+func customClients(t testing.TB, names ...string) []*Client {
 	t.Helper()
 	if len(names) == 0 {
 		names = []string{"jump", "rendezvous", "rendezvous:3/1/0.5", "ring:1", "ring:7", "ring", "maglev:211", "maglev"}
 	}
-	var list []*partition.Client
+	var list []*Client
 	for _, name := range names {
-		list = append(list, named(t, name))
+		list = append(list, client(t, name))
 	}
 	return list
 }
 
-func named(t testing.TB, name string) *partition.Client {
-	t.Helper()
-	c, err := partition.Lookup(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
-
-// manyHashes is how many 32-bit hashes, evenly spaced, stand for all.
+// manyHashes is the number of evenly spaced hashes used to sample the 32-bit range.
 const manyHashes = 200_000
 
-// reduced calls use with the partitions of so many hashes on both sides of a change.
-func reduced(c partition.Change, hashes uint64, use func(from, to int)) {
-	at := func(s partition.Side) func(h uint32) int {
-		if prepare := s.Client.Reduction.For; prepare != nil {
+// forEachHash calls use with the old and new partition of evenly spaced hashes.
+func forEachHash(c Change, hashes uint64, use func(from, to int)) {
+	at := func(s Side) func(h uint32) int {
+		if prepare := s.Client.Reduction.Prepare; prepare != nil {
 			return prepare(int32(s.Partitions))
 		}
-		return func(h uint32) int { return s.Client.Reduction.Of32(h, int32(s.Partitions)) }
+		return func(h uint32) int { return s.Client.Reduction.Reduce32(h, int32(s.Partitions)) }
 	}
 	from, to := at(c.From), at(c.To)
 	for i := range hashes {
@@ -108,25 +96,24 @@ func reduced(c partition.Change, hashes uint64, use func(from, to int)) {
 	}
 }
 
-func changeOf(from *partition.Client, n int, to *partition.Client, m int) partition.Change {
-	return partition.Change{
-		From: partition.Side{Mapping: partition.Mapping{Client: from}, Partitions: n},
-		To:   partition.Side{Mapping: partition.Mapping{Client: to}, Partitions: m},
+func changeOf(from *Client, n int, to *Client, m int) Change {
+	return Change{
+		From: Side{Mapping: Mapping{Client: from}, Partitions: n},
+		To:   Side{Mapping: Mapping{Client: to}, Partitions: m},
 	}
 }
 
-// TestMovement compares what consistent hashes move with what they should, and
-// with the remainder, which moves nearly all.
+// TestMovement compares the fraction of moved keys with reference values.
 func TestMovement(t *testing.T) {
 	const (
 		near  = 0.003 // three standard deviations of a share of 200,000 keys
-		rough = 0.04  // what a ring's uneven arcs add
+		rough = 0.04  // allows for a ring's uneven arcs
 	)
 	for _, row := range []struct {
 		n, m    int
 		optimum float64
 		modulo  float64
-		maglev  float64 // of a table with 65537 slots, measured with other hashes
+		maglev  float64 // measured with 65537 slots and different hash functions
 	}{
 		{6, 7, .1429, .858, .1436}, {6, 12, .5, .498, .4990}, {10, 11, .0909, .908, .0934}, {100, 101, .0099, .990, .0158},
 	} {
@@ -138,10 +125,10 @@ func TestMovement(t *testing.T) {
 			{"java", row.modulo, near}, {"jump", row.optimum, near}, {"rendezvous", row.optimum, near},
 			{"ring", row.optimum, rough}, {"maglev", row.maglev, near},
 		} {
-			c := named(t, want.client)
+			c := client(t, want.client)
 			change := changeOf(c, row.n, c, row.m)
 			moved := 0
-			reduced(change, manyHashes, func(from, to int) {
+			forEachHash(change, manyHashes, func(from, to int) {
 				if from != to {
 					moved++
 				}
@@ -157,22 +144,20 @@ func TestMovement(t *testing.T) {
 	}
 }
 
-// TestMonotone asserts, for any change of count, that consistent hashes move keys
-// only to new partitions or from those that go, and that Maglev, which does not,
-// says so.
+// TestMonotone checks that no key moves between two partitions that survive a resize.
 func TestMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.SampledFrom([]string{"jump", "rendezvous", "rendezvous:3/1/0.5", "ring:1", "ring:7", "ring"}).Draw(t, "client")
-		c, err := partition.Lookup(name)
+		c, err := Lookup(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !c.Reduction.Monotone {
-			t.Fatalf("%s does not say that it is monotone", name)
+			t.Fatalf("%s is not marked as monotone", name)
 		}
 		n, m := rapid.IntRange(1, 60).Draw(t, "from"), rapid.IntRange(1, 60).Draw(t, "to")
 		for _, h := range rapid.SliceOfN(rapid.Uint32(), 50, 50).Draw(t, "hashes") {
-			from, to := c.Reduction.Of32(h, int32(n)), c.Reduction.Of32(h, int32(m))
+			from, to := c.Reduction.Reduce32(h, int32(n)), c.Reduction.Reduce32(h, int32(m))
 			if from < 0 || from >= n || to < 0 || to >= m {
 				t.Fatalf("%s, hash %08x: partitions %d of %d and %d of %d", name, h, from, n, to, m)
 			}
@@ -181,15 +166,14 @@ func TestMonotone(t *testing.T) {
 			}
 		}
 	})
-	if named(t, "maglev").Reduction.Monotone {
-		t.Error("maglev moves keys between old partitions, but says that it does not")
+	if client(t, "maglev").Reduction.Monotone {
+		t.Error("maglev is wrongly marked as monotone")
 	}
 }
 
-// TestWeightsMoveNoMore asserts that raising the weight of one bucket moves keys to it
-// only, and as many as it should.
-func TestWeightsMoveNoMore(t *testing.T) {
-	before, after := partition.Weights{1, 1, 1, 1}, partition.Weights{1, 1.5, 1, 1}
+// TestWeightIncrease checks that raising a bucket's weight moves keys only to that bucket.
+func TestWeightIncrease(t *testing.T) {
+	before, after := bucketWeights{1, 1, 1, 1}, bucketWeights{1, 1.5, 1, 1}
 	moved := 0
 	for key := range uint64(20000) {
 		from, to := before.Rendezvous(key, 5), after.Rendezvous(key, 5)
@@ -200,30 +184,33 @@ func TestWeightsMoveNoMore(t *testing.T) {
 			}
 		}
 	}
-	// It had 1/5 and has 1.5/5.5 of the keys.
+	// The bucket's share rises from 1/5 to 1.5/5.5.
 	if got, want := float64(moved)/20000, 1.5/5.5-.2; math.Abs(got-want) > 4*math.Sqrt(want/20000) {
 		t.Errorf("%.4f moved, want %.4f", got, want)
 	}
 }
 
-// TestRendezvousWithoutWeights asserts that equal weights change nothing.
 func TestRendezvousWithoutWeights(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key, n := rapid.Uint64().Draw(t, "key"), rapid.IntRange(1, 300).Draw(t, "n")
-		w := partition.Weights(slices.Repeat([]float64{rapid.SampledFrom([]float64{1, 1, 2.5}).Draw(t, "weight")}, n))
-		if got, want := w.Rendezvous(key, n), partition.Rendezvous(key, n); got != want {
+		w := bucketWeights(slices.Repeat([]float64{rapid.SampledFrom([]float64{1, 1, 2.5}).Draw(t, "weight")}, n))
+		if got, want := w.Rendezvous(key, n), rendezvous(key, n); got != want {
 			t.Fatalf("with equal weights %d, without %d", got, want)
 		}
 	})
 }
 
-// TestShares compares what each partition gets of many hashes with what theory says,
-// by Pearson's chi-square with a bound that a right mapping exceeds once in millions.
+// TestShares compares observed and predicted partition shares with a chi-squared test (α below
+// about 1e-6).
 func TestShares(t *testing.T) {
-	for _, c := range append(customClients(t), named(t, "java")) {
-		for _, n := range []int{1, 2, 6, 12, 100} {
+	counts := []int{1, 2, 6, 12, 100}
+	if testing.Short() {
+		counts = []int{12}
+	}
+	for _, c := range append(customClients(t), client(t, "java")) {
+		for _, n := range counts {
 			got := make([]float64, n)
-			reduced(changeOf(c, n, c, n), manyHashes, func(p, _ int) { got[p]++ })
+			forEachHash(changeOf(c, n, c, n), manyHashes, func(p, _ int) { got[p]++ })
 			want := slices.Repeat([]float64{1 / float64(n)}, n)
 			if c.Reduction.Shares != nil {
 				want = c.Reduction.Shares(n)
@@ -244,11 +231,11 @@ func TestShares(t *testing.T) {
 	}
 }
 
-// TestExpectedOfCustomMappings compares the theory of every pair of mappings with
-// many hashes.
+// TestExpectedOfCustomMappings compares predicted and observed movement for every pair of
+// mappings.
 func TestExpectedOfCustomMappings(t *testing.T) {
-	const hashes = 10_000 // of which a share has a standard deviation of 0.005 at most
-	all := append(customClients(t), named(t, "java"))
+	const hashes = 10_000 // gives a standard deviation of at most 0.005
+	all := append(customClients(t), client(t, "java"))
 	compared := 0
 	for _, from := range all {
 		for _, to := range all {
@@ -263,41 +250,42 @@ func TestExpectedOfCustomMappings(t *testing.T) {
 				}
 				compared++
 				moved := 0
-				fed := make([]int, count[1]) // 1 + the partition that feeds it, -1 if several do
-				reduced(change, hashes, func(a, b int) {
+				source := make([]int, count[1]) // old partition + 1 for each new one; -1 if its keys come from several
+				forEachHash(change, hashes, func(a, b int) {
 					if a != b {
 						moved++
 					}
 					switch {
-					case fed[b] == 0:
-						fed[b] = 1 + a
-					case fed[b] != 1+a:
-						fed[b] = -1
+					case source[b] == 0:
+						source[b] = 1 + a
+					case source[b] != 1+a:
+						source[b] = -1
 					}
 				})
 				if got := float64(moved) / hashes; math.Abs(got-want) > 0.02 {
 					t.Errorf("%s/%d to %s/%d: %.4f moved, want %.4f: %s", from.Name, count[0], to.Name, count[1], got, want, why)
 				}
-				if from.Name == "ring:1" { // few points may fall so that a split is clean by chance
+				if from.Name == "ring:1" { // with so few points, a split can be clean by chance
 					continue
 				}
-				if clean := count[1]%count[0] == 0 && !slices.Contains(fed, -1); change.CleanSplit() != clean {
-					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (%s)", from.Name, count[0], to.Name, count[1], change.CleanSplit(), clean, change.Split())
+				if clean := count[1]%count[0] == 0 && !slices.Contains(source, -1); change.CleanSplit() != clean {
+					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (%s)",
+						from.Name, count[0], to.Name, count[1], change.CleanSplit(), clean, change.Split())
 				}
 			}
 		}
 	}
 	if compared < 300 {
-		t.Errorf("only %d changes have a theory", compared)
+		t.Errorf("only %d changes have a prediction", compared)
 	}
 }
 
-// TestMaglevSlots asserts that slots are shared out evenly and all of them.
+// TestMaglevSlots checks that slot counts differ by at most one.
 func TestMaglevSlots(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := rapid.SampledFrom([]int{2, 3, 5, 7, 11, 211, 1009}).Draw(t, "size")
 		n := rapid.IntRange(1, size).Draw(t, "buckets")
-		m, err := partition.NewMaglev(n, size)
+		m, err := newMaglev(n, size)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -310,12 +298,12 @@ func TestMaglevSlots(t *testing.T) {
 	})
 }
 
-// TestRingIsUneven asserts the spread of a ring's shares: a coefficient of variation
-// of about 1/√V with V points, over many buckets.
+// TestRingIsUneven checks that V points per bucket give a coefficient of variation of about
+// 1/√V.
 func TestRingIsUneven(t *testing.T) {
 	for _, points := range []int{1, 25, 100, 400} {
 		const buckets = 1000
-		r, err := partition.NewRing(buckets, points)
+		r, err := newRing(buckets, points)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -323,8 +311,8 @@ func TestRingIsUneven(t *testing.T) {
 		for _, s := range r.Shares() {
 			square += (s*buckets - 1) * (s*buckets - 1)
 		}
-		// The standard error of a deviation of so many shares is some 1/√2000 of it, a
-		// few times more for one point, whose arcs have a long tail.
+		// The relative standard error is about 1/√2000. It is a few times larger with one point,
+		// where arc lengths have a long tail.
 		got, want := math.Sqrt(square/buckets), 1/math.Sqrt(float64(points))
 		if math.Abs(got/want-1) > 0.2 {
 			t.Errorf("%d points: coefficient of variation %.4f, want about %.4f", points, got, want)
@@ -332,11 +320,11 @@ func TestRingIsUneven(t *testing.T) {
 	}
 }
 
-// TestRingAgainstSearch compares a ring's table with a walk over all its points.
+// TestRingAgainstSearch compares ring lookups with a linear search.
 func TestRingAgainstSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		buckets, points := rapid.IntRange(1, 40).Draw(t, "buckets"), rapid.IntRange(1, 20).Draw(t, "points")
-		r, err := partition.NewRing(buckets, points)
+		r, err := newRing(buckets, points)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -365,10 +353,9 @@ func splitMix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// TestCustomDigests asserts that a table is placed as its keys are one by one, also
-// at many counts at once.
+// TestCustomDigests checks that Digests.Place and Sweep agree with Client.Place.
 func TestCustomDigests(t *testing.T) {
-	var table partition.KeyTable
+	var table KeyTable
 	for i := range 500 {
 		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), int64(i), 0, 0); err != nil {
 			t.Fatal(err)
@@ -379,23 +366,23 @@ func TestCustomDigests(t *testing.T) {
 	}
 	counts := []int{1, 2, 7, 12, 100}
 	for _, c := range customClients(t) {
-		d := partition.NewDigests(&table, c)
-		placements := make([]partition.Placement, d.Len())
+		d := NewDigests(&table, c)
+		placements := make([]Placement, d.Len())
 		want := map[int][]int64{}
 		for _, n := range counts {
 			d.Place(placements, n)
 			want[n] = make([]int64, n)
 			for i, p := range placements {
 				if one := c.Place(table.Key(i), n); one != p || d.PlaceKey(i, n) != p {
-					t.Fatalf("%s, %q among %d: %v in a table, %v alone", c.Name, table.Key(i), n, p, one)
+					t.Fatalf("%s, key %q, n=%d: Digests.Place = %v, Client.Place = %v", c.Name, table.Key(i), n, p, one)
 				}
 				if p.Decided() {
 					want[n][p] += table.Records(i)
 				}
 			}
 		}
-		got := make(chan partition.Histogram, len(counts))
-		if err := d.Sweep(t.Context(), &table, counts, func(h partition.Histogram) {
+		got := make(chan Histogram, len(counts))
+		if err := d.Sweep(t.Context(), &table, counts, func(h Histogram) {
 			h.Records = slices.Clone(h.Records)
 			got <- h
 		}); err != nil {
@@ -420,13 +407,13 @@ func TestLookupCustom(t *testing.T) {
 		"jump": "jump", "rendezvous": "rendezvous", "rendezvous:1/1": "rendezvous", "rendezvous:3/1.50/1": "rendezvous:3/1.5",
 		"ring": "ring:100", "ring:100": "ring:100", "ring:0100": "ring:100", "ring:1": "ring:1", "maglev": "maglev:65537", "maglev:7": "maglev:7",
 	} {
-		c, err := partition.Lookup(name)
+		c, err := Lookup(name)
 		if err != nil || c.Name != want || !c.Custom || c.Unit != "partition" || c.System != "Kafka" {
 			t.Errorf("%s: got %v, %v; want %s", name, c, err, want)
 			continue
 		}
-		if again := named(t, c.Name); again != c {
-			t.Errorf("%s and %s are two clients", name, c.Name)
+		if again := client(t, c.Name); again != c {
+			t.Errorf("%s and %s resolve to different clients", name, c.Name)
 		}
 	}
 	for name, want := range map[string]string{
@@ -435,49 +422,49 @@ func TestLookupCustom(t *testing.T) {
 		"maglev:99999999": "want a prime from 2 to 4194304", "rendezvous:0/1": `"0" is not a weight`, "rendezvous:1,2": "is not a weight", "rendezvous:NaN": "is not a weight",
 		"Ring": "did you mean ring", "jmup": "did you mean jump",
 	} {
-		if _, err := partition.Lookup(name); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Lookup(name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got error %v, want %q", name, err, want)
 		}
 	}
-	for name, most := range map[string]int{"jump": partition.MaxPartitions, "rendezvous": 10000, "ring": 10485, "ring:1": 1 << 20, "maglev": 65537} {
-		c := named(t, name)
+	for name, most := range map[string]int{"jump": MaxPartitions, "rendezvous": 10000, "ring": 10485, "ring:1": 1 << 20, "maglev": 65537} {
+		c := client(t, name)
 		if c.Allows(most) != nil || c.Allows(most+1) == nil {
-			t.Errorf("%s with %d and one more partition: %v, %v", name, most, c.Allows(most), c.Allows(most+1))
+			t.Errorf("%s: limit %d: got %v at the limit and %v above it", name, most, c.Allows(most), c.Allows(most+1))
 		}
 	}
-	for _, c := range partition.Clients() {
+	for _, c := range Clients() {
 		if c.Custom || strings.Contains(c.Name, ":") {
-			t.Errorf("%s is among the clients", c.Name)
+			t.Errorf("Clients includes the custom mapping %s", c.Name)
 		}
 	}
 }
 
-func TestNewRingRefused(t *testing.T) {
+func TestInvalidTableSizes(t *testing.T) {
 	for _, row := range []struct{ buckets, points int }{{0, 1}, {1, 0}, {1, 10_001}, {105, 10_000}, {math.MaxInt32, 1}} {
-		if _, err := partition.NewRing(row.buckets, row.points); err == nil {
-			t.Errorf("a ring of %d buckets with %d points", row.buckets, row.points)
+		if _, err := newRing(row.buckets, row.points); err == nil {
+			t.Errorf("accepted a ring of %d buckets with %d points", row.buckets, row.points)
 		}
 	}
 	for _, row := range []struct{ buckets, size int }{{0, 7}, {8, 7}, {1, 9}, {1, 1}, {1, 1 << 23}} {
-		if _, err := partition.NewMaglev(row.buckets, row.size); err == nil {
-			t.Errorf("a Maglev table of %d buckets with %d slots", row.buckets, row.size)
+		if _, err := newMaglev(row.buckets, row.size); err == nil {
+			t.Errorf("accepted a Maglev table of %d buckets with %d slots", row.buckets, row.size)
 		}
 	}
 }
 
-// FuzzLookup asserts that any name is looked up without a panic, and that the name of
-// what is found finds the same client, which places a key where it says it can.
+// FuzzLookup checks that Lookup never panics, canonical names round-trip and placements are in
+// range.
 func FuzzLookup(f *testing.F) {
 	for _, name := range []string{"java", "jump", "ring:7", "maglev:211", "rendezvous:3/1e-3", "bounded:1.25/3", "ring:", "maglev:-1", "rendezvous:1//2", "bounded:1.0000000001", "JAVA"} {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		c, err := partition.Lookup(name)
+		c, err := Lookup(name)
 		if err != nil {
 			return
 		}
-		if again, err := partition.Lookup(c.Name); err != nil || again != c {
-			t.Fatalf("%q is %s, which is %v, %v", name, c.Name, again, err)
+		if again, err := Lookup(c.Name); err != nil || again != c {
+			t.Fatalf("%q has the canonical name %s, which resolves to %v, %v", name, c.Name, again, err)
 		}
 		if err := c.Allows(2); err == nil && c.Hash.Bits == 32 {
 			if p := c.Place([]byte("user-1"), 2); p.Decided() && p > 1 {
@@ -485,4 +472,46 @@ func FuzzLookup(f *testing.F) {
 			}
 		}
 	})
+}
+
+// BenchmarkReduce compares Java's modulo reduction with the consistent hashes.
+func BenchmarkReduce(b *testing.B) {
+	var table KeyTable
+	for i := range 100_000 {
+		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), 1, 0, 0); err != nil {
+			b.Fatal(err)
+		}
+	}
+	for _, name := range []string{"java", "jump", "rendezvous", "rendezvous:3/2", "ring", "maglev"} {
+		d := NewDigests(&table, client(b, name))
+		placements := make([]Placement, d.Len())
+		for _, n := range []int{12, 100, 1000} {
+			b.Run(fmt.Sprintf("client=%s/partitions=%d", name, n), func(b *testing.B) {
+				for b.Loop() {
+					d.Place(placements, n)
+				}
+				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(len(placements)), "ns/key")
+			})
+		}
+	}
+}
+
+// BenchmarkTable measures the construction of lookup tables.
+func BenchmarkTable(b *testing.B) {
+	for _, n := range []int{12, 1000} {
+		b.Run(fmt.Sprintf("ring=100/partitions=%d", n), func(b *testing.B) {
+			for b.Loop() {
+				if _, err := newRing(n, 100); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+		b.Run(fmt.Sprintf("maglev=65537/partitions=%d", n), func(b *testing.B) {
+			for b.Loop() {
+				if _, err := newMaglev(n, 65537); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
 }

@@ -7,42 +7,38 @@ import (
 	"sync"
 )
 
-// A CustomMapping is a family of mappings that no client brings: consistent hashes,
-// for a partitioner of one's own. Each stands for a [Client] whose name is that of
-// the family, a colon and the parameter, if there is one: see [Lookup].
+// A CustomMapping is a consistent hashing algorithm that users can deploy as a custom partitioner.
+// [Lookup] accepts it as NAME or NAME:PARAMETER.
 //
-// All of them hash the key with murmur2, as the Java client does and as a partitioner
-// of one's own can by a call of the same function, and reduce that hash, read as an
-// unsigned number, in another way. So keys that are known by their murmur2 hash only
-// can be replayed, and a change of the client to such a partitioner is one of the
-// reduction. Records without a key are for a partitioner of one's own to place; what
-// is assumed is that it leaves them to the client's default.
+// Every custom mapping starts from the unsigned murmur2 hash of the key, so it also works with
+// redacted keys. Null keys are assumed to use sticky partitioning.
 type CustomMapping struct {
-	Name      string // of the family
-	Parameter string // what may stand after the colon, in words; empty if nothing may
-	Pattern   string // regular expression that parameters match
-	Default   string // parameter if none is given
-	About     string // in a sentence
-	Source    string // where it is published
+	Name        string
+	Parameter   string // description of the parameter; empty if it takes none
+	Pattern     string // regular expression for valid parameters
+	Default     string // default parameter
+	Description string // summary for the client list
+	Source      string // URL of the paper
 
-	make func(c *Client, parameter string) error // sets Reduction and MaxCount
+	configure func(c *Client, parameter string) error // sets Reduction and MaxCount
 }
 
 var customs = []CustomMapping{
 	{
-		Name: "jump", About: "moves the least when partitions are added at the end, and needs no memory",
-		Source: "https://arxiv.org/abs/1406.2294",
-		make:   func(c *Client, _ string) error { c.Reduction = jumpReduction; return nil },
+		Name: "jump", Description: "Moves the fewest possible keys when partitions are added, and needs no lookup table.",
+		Source:    "https://arxiv.org/abs/1406.2294",
+		configure: func(c *Client, _ string) error { c.Reduction = jumpReduction; return nil },
 	},
 	{
-		Name: "rendezvous", Parameter: "weights of partitions 0, 1, … as in 3/1/1.5, others weigh 1", Pattern: "[0-9][0-9eE.+/-]*",
-		About:  "the partition with the highest score for the key: moves the least, and knows weights",
-		Source: "https://doi.org/10.1109/90.663936",
-		make: func(c *Client, parameter string) error {
-			var w Weights
+		Name: "rendezvous", Parameter: "partition weights, such as 3/1/1.5 (unlisted partitions have weight 1)",
+		Pattern:     "[0-9][0-9eE.+/-]*",
+		Description: "Picks the highest-scoring partition. Moves the fewest possible keys and supports weights.",
+		Source:      "https://doi.org/10.1109/90.663936",
+		configure: func(c *Client, parameter string) error {
+			var w bucketWeights
 			if parameter != "" {
 				var err error
-				if w, err = ParseWeights(parameter); err != nil {
+				if w, err = parseWeights(parameter); err != nil {
 					return err
 				}
 			}
@@ -51,23 +47,23 @@ var customs = []CustomMapping{
 		},
 	},
 	{
-		Name: "ring", Parameter: "points of each partition, 1 to 10000", Pattern: "[0-9]+", Default: "100",
-		About:  "the next point on a circle: moves the least, but is not even",
-		Source: "https://doi.org/10.1145/258533.258660",
-		make: func(c *Client, parameter string) error {
-			points, err := strconv.Atoi(parameter)
-			if err != nil || points < 1 || points > ringMaxPoints {
-				return fmt.Errorf("%q is not a number of points for each partition: want 1 to %d, as in ring:100", parameter, ringMaxPoints)
+		Name: "ring", Parameter: "the number of ring points per partition, 1 to 10000", Pattern: "[0-9]+", Default: "100",
+		Description: "Picks the next point on a hash ring. Moves few keys, but partitions get unequal shares.",
+		Source:      "https://doi.org/10.1145/258533.258660",
+		configure: func(c *Client, parameter string) error {
+			points, err := parseRingPoints(parameter)
+			if err != nil {
+				return err
 			}
 			c.Reduction, c.MaxCount = ringReduction(points), ringMaxSize/points
 			return nil
 		},
 	},
 	{
-		Name: "maglev", Parameter: "slots of the table, a prime", Pattern: "[0-9]+", Default: "65537",
-		About:  "a table that partitions fill in turn: even, and moves a little more than the least",
-		Source: "https://www.usenix.org/conference/nsdi16/technical-sessions/presentation/eisenbud",
-		make: func(c *Client, parameter string) error {
+		Name: "maglev", Parameter: "the lookup table size, a prime number", Pattern: "[0-9]+", Default: "65537",
+		Description: "Uses an evenly filled lookup table. Moves slightly more keys than the minimum.",
+		Source:      "https://www.usenix.org/conference/nsdi16/technical-sessions/presentation/eisenbud",
+		configure: func(c *Client, parameter string) error {
 			size, err := strconv.Atoi(parameter)
 			if err != nil {
 				return fmt.Errorf("%q is not a number of slots: want a prime, as in maglev:65537", parameter)
@@ -80,26 +76,27 @@ var customs = []CustomMapping{
 		},
 	},
 	{
-		Name: "bounded", Parameter: "what a partition takes over the mean load, above 1, and maybe the points of each, as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
-		About:  "a ring on which full partitions are passed over: depends on the loads of all keys, so it places tables of keys and no key alone",
-		Source: "https://arxiv.org/abs/1608.01350",
-		make: func(c *Client, parameter string) error {
-			b, err := ParseBoundedLoads(parameter)
+		Name: "bounded", Parameter: "the load limit as a multiple of the mean, and optionally the ring points, " +
+			"as in 1.25/100", Pattern: "[0-9.]+(/[0-9]+)?", Default: "1.25",
+		Description: "Uses a hash ring and skips full partitions. Requires the load of every key.",
+		Source:      "https://arxiv.org/abs/1608.01350",
+		configure: func(c *Client, parameter string) error {
+			b, err := parseBoundedLoads(parameter)
 			if err != nil {
 				return err
 			}
 			c.Reduction, c.MaxCount = boundedReduction(b), ringMaxSize/b.Points
-			c.Caveats = []string{"depends on the loads of all keys: producers need a table of them, and a key that it lacks goes where an empty ring has it; a key that is heavier than a partition's capacity goes to the emptiest: isolate such keys"}
+			c.Caveats = []string{"Producers need a table of all key loads; unlisted keys use the plain ring. " +
+				"Isolate any key that exceeds a partition's capacity."}
 			return nil
 		},
 	},
 }
 
-// CustomMappings returns the families of mappings that no client brings. The slice is
-// the caller's.
+// CustomMappings returns a new slice of all custom mappings.
 func CustomMappings() []CustomMapping { return append([]CustomMapping(nil), customs...) }
 
-// CustomOf returns the family of a client's name, such as ring of ring:100.
+// CustomOf returns the custom mapping for a client name such as "ring:100".
 func CustomOf(name string) (m CustomMapping, ok bool) {
 	family, _, _ := strings.Cut(name, ":")
 	for _, m := range customs {
@@ -110,46 +107,45 @@ func CustomOf(name string) (m CustomMapping, ok bool) {
 	return CustomMapping{}, false
 }
 
-// Client returns the mapping of the family with its default parameter.
+// Client returns the mapping configured with its default parameter.
 func (m CustomMapping) Client() *Client {
-	c, err := m.With(m.Default)
+	c, err := m.with(m.Default)
 	if err != nil {
-		panic(err) // of the registry
+		panic(err) // default parameters are always valid
 	}
 	return c
 }
 
-// made are the clients of families that were asked for: a name has one.
-var made sync.Map // from the name to a *Client
+// customCache maps names to *Client, so that clients can be compared by pointer.
+var customCache sync.Map
 
-// With returns the mapping of the family with a parameter; none is the default. The
-// same parameter gives the same Client.
-func (m CustomMapping) With(parameter string) (*Client, error) {
+// with returns the cached client for a parameter. An empty parameter selects the default.
+func (m CustomMapping) with(parameter string) (*Client, error) {
 	if parameter == "" {
 		parameter = m.Default
 	}
 	if parameter != "" && m.Parameter == "" {
 		return nil, fmt.Errorf("client %s has no parameter: want %[1]s, not %[1]s:%[2]s", m.Name, parameter)
 	}
-	if c, ok := made.Load(m.Name + ":" + parameter); ok {
+	if c, ok := customCache.Load(m.Name + ":" + parameter); ok {
 		return c.(*Client), nil
 	}
 	c := &Client{
 		System: "Kafka", Unit: "partition", Hash: murmur2Hash, Null: Sticky, Custom: true,
-		Option: "a partitioner of your own", Checked: Doc, Source: m.Source,
-		Notes: []string{m.About, "no client brings it: every producer of the topic needs the same partitioner of your own"},
+		Option: "custom partitioner", Checked: VerifiedByDocs, Source: m.Source,
+		Notes: []string{m.Description, "No client includes this partitioner. " +
+			"Every producer of the topic must implement it."},
 	}
-	if err := m.make(c, parameter); err != nil {
+	if err := m.configure(c, parameter); err != nil {
 		return nil, fmt.Errorf("client %s:%s: %w", m.Name, parameter, err)
 	}
 	c.Name = c.Reduction.Name
-	kept, _ := made.LoadOrStore(c.Name, c)
-	made.Store(m.Name+":"+parameter, kept)
+	kept, _ := customCache.LoadOrStore(c.Name, c)
+	customCache.Store(m.Name+":"+parameter, kept)
 	return kept.(*Client), nil
 }
 
-// lookupCustom returns the mapping of a name such as jump, ring or ring:100; ok is
-// false if it names no family.
+// lookupCustom returns the custom mapping with a name such as "jump" or "ring:100", if one exists.
 func lookupCustom(name string) (c *Client, ok bool, err error) {
 	m, ok := CustomOf(name)
 	if !ok {
@@ -159,6 +155,55 @@ func lookupCustom(name string) (c *Client, ok bool, err error) {
 	if given && parameter == "" {
 		return nil, true, fmt.Errorf("client %q: the parameter is missing: want %s", name, m.Name)
 	}
-	c, err = m.With(parameter)
+	c, err = m.with(parameter)
 	return c, true, err
+}
+
+// A tableCache builds and caches one lookup table per partition count. It is safe for concurrent
+// use.
+type tableCache[T any] struct {
+	build func(n int) (table T, size int, err error)
+
+	mutex  sync.RWMutex
+	tables map[int]T
+	size   int // total entries in the cached tables
+}
+
+// maxCacheEntries is the size at which a tableCache is cleared. An entry takes about 16 bytes.
+const maxCacheEntries = 1 << 20
+
+func newTableCache[T any](build func(n int) (T, int, error)) *tableCache[T] {
+	return &tableCache[T]{build: build, tables: map[int]T{}}
+}
+
+// get returns the table for n partitions. It panics if [Client.Allows] would reject n.
+func (t *tableCache[T]) get(n int) T {
+	t.mutex.RLock()
+	table, ok := t.tables[n]
+	t.mutex.RUnlock()
+	if ok {
+		return table
+	}
+	table, size, err := t.build(n)
+	if err != nil {
+		panic(err)
+	}
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	if t.size += size; t.size > maxCacheEntries {
+		clear(t.tables)
+		t.size = size
+	}
+	t.tables[n] = table
+	return table
+}
+
+// reduction returns a Reduction that looks up hashes in the cached tables.
+func (t *tableCache[T]) reduction(name, formula string, bucket func(table T, key uint64) int) Reduction {
+	r := newReduction32(name, formula, func(h uint32, n int32) int { return bucket(t.get(int(n)), uint64(h)) })
+	r.Prepare = func(n int32) func(h uint32) int {
+		table := t.get(int(n))
+		return func(h uint32) int { return bucket(table, uint64(h)) }
+	}
+	return r
 }

@@ -1,33 +1,65 @@
 package partition
 
-// Digests holds the hash of every key of a table under one client, so that the
-// table can be placed at any number of partition counts for one pass of
-// hashing.
+// Digests caches one client's hashes for a key table, so that the table can be placed at many
+// partition counts without rehashing.
 type Digests struct {
 	client *Client
-	narrow []uint32 // digests of up to 32 bits, or
-	wide   []Digest // longer ones
-	rules  []Rule   // what happens to each key; nil if every key is hashed
+	narrow []uint32 // used for hashes of up to 32 bits
+	wide   []Digest // used for longer hashes
+	rules  []Rule   // rule per key; nil if every key is hashed
 
-	// assigned are the partitions of all keys where those depend on all loads; else nil.
-	assigned *tables[[]int32]
+	// assigned caches each key's partition if [Client.NeedsLoads] is true, and is nil otherwise.
+	assigned *tableCache[[]int32]
 }
 
-// NewDigests hashes every key of the table, or takes the digests of hidden keys. It
-// panics if these do not tell what the client does, see [KeyTable.Replays].
+// NewDigests hashes every key in the table. For redacted keys it reads the stored hashes, and
+// panics if [KeyTable.CheckClient] would fail.
 func NewDigests(t *KeyTable, c *Client) *Digests {
-	d := newDigests(t, c)
+	d := &Digests{client: c}
+	for i := range t.Len() {
+		if rule := t.RuleOf(i, c); rule != Hashed {
+			if d.rules == nil {
+				d.rules = make([]Rule, t.Len())
+			}
+			d.rules[i] = rule
+		}
+	}
+	d.hashKeys(t)
 	if c.NeedsLoads() {
 		loads := d.loads(t)
-		d.assigned = newTables(func(n int) ([]int32, int, error) {
+		d.assigned = newTableCache(func(n int) ([]int32, int, error) {
 			return c.Reduction.Assign(d.narrow, loads, n), d.Len(), nil
 		})
 	}
 	return d
 }
 
-// loads returns the records of each key that the client hashes, 0 for others. In a
-// table without records every key counts as one.
+func (d *Digests) hashKeys(t *KeyTable) {
+	hash := d.client.Hash
+	if hash.Sum32 != nil {
+		d.narrow = make([]uint32, t.Len())
+	} else {
+		d.wide = make([]Digest, t.Len())
+	}
+	if t.redacted != nil {
+		hash.Sum = t.redacted.storedSum(hash)
+	} else if hash.Name == murmur2Hash.Name {
+		t.murmur2All(d.narrow)
+		return
+	}
+	for i := range t.Len() {
+		switch {
+		case !d.hashes(i):
+		case d.narrow != nil:
+			d.narrow[i] = uint32(hash.Sum(t.Key(i)).Lo)
+		default:
+			d.wide[i] = hash.Sum(t.Key(i))
+		}
+	}
+}
+
+// loads returns the record count of each hashed key, and 0 for other keys. If the table has no
+// record counts, each hashed key counts as 1.
 func (d *Digests) loads(t *KeyTable) []int64 {
 	loads := make([]int64, d.Len())
 	records, _ := t.Total()
@@ -43,50 +75,10 @@ func (d *Digests) loads(t *KeyTable) []int64 {
 	return loads
 }
 
-func newDigests(t *KeyTable, c *Client) *Digests {
-	if t.hidden != nil {
-		return t.hidden.digests(t, c)
-	}
-	d := &Digests{client: c}
-	d.setRules(t)
-	switch {
-	case c.Hash.Name == murmur2Hash.Name: // by far the most common, and faster as a whole
-		d.narrow = make([]uint32, t.Len())
-		t.Murmur2(d.narrow)
-	case c.Hash.Sum32 != nil:
-		d.narrow = make([]uint32, t.Len())
-		for i := range d.narrow {
-			if d.hashes(i) {
-				d.narrow[i] = c.Hash.Sum32(t.Key(i))
-			}
-		}
-	default:
-		d.wide = make([]Digest, t.Len())
-		for i := range d.wide {
-			if d.hashes(i) {
-				d.wide[i] = c.Hash.Sum(t.Key(i))
-			}
-		}
-	}
-	return d
-}
-
-// setRules finds out what happens to each key.
-func (d *Digests) setRules(t *KeyTable) {
-	for i := range t.Len() {
-		if rule := t.RuleOf(i, d.client); rule != Hashed {
-			if d.rules == nil {
-				d.rules = make([]Rule, t.Len())
-			}
-			d.rules[i] = rule
-		}
-	}
-}
-
 // hashes reports whether the client hashes key i.
 func (d *Digests) hashes(i int) bool { return d.rules == nil || d.rules[i] == Hashed }
 
-// Rule returns what happens to key i.
+// Rule returns the rule that the client applies to key i.
 func (d *Digests) Rule(i int) Rule {
 	if d.rules == nil {
 		return Hashed
@@ -97,25 +89,24 @@ func (d *Digests) Rule(i int) Rule {
 // Len returns the number of keys.
 func (d *Digests) Len() int { return max(len(d.narrow), len(d.wide)) }
 
-// Client returns the client whose hashes these are.
+// Client returns the client passed to [NewDigests].
 func (d *Digests) Client() *Client { return d.client }
 
-// Place writes the placement of every key among n partitions to placements,
-// which must be [Digests.Len] long. It panics if n is not a possible partition
-// count.
+// Place writes each key's placement among n partitions to placements, which must have
+// [Digests.Len] elements. It panics if n is invalid.
 func (d *Digests) Place(placements []Placement, n int) {
-	checkCount(n)
+	mustBeValidCount(n)
 	placements = placements[:d.Len()]
 	if d.assigned != nil {
-		for i, p := range d.assigned.of(n) {
+		for i, p := range d.assigned.get(n) {
 			placements[i] = Placement(p)
 		}
-	} else if reduce := d.client.Reduction.For; d.narrow != nil && reduce != nil {
+	} else if reduce := d.client.Reduction.Prepare; d.narrow != nil && reduce != nil {
 		at := reduce(int32(n))
 		for i, h := range d.narrow {
 			placements[i] = Placement(at(h))
 		}
-	} else if of32 := d.client.Reduction.Of32; d.narrow != nil && of32 != nil {
+	} else if of32 := d.client.Reduction.Reduce32; d.narrow != nil && of32 != nil {
 		for i, h := range d.narrow {
 			placements[i] = Placement(of32(h, int32(n)))
 		}
@@ -126,17 +117,16 @@ func (d *Digests) Place(placements []Placement, n int) {
 	}
 	for i, rule := range d.rules {
 		if rule != Hashed {
-			placements[i] = d.client.Settle(Digest{}, rule, n)
+			placements[i] = d.client.PlaceDigest(Digest{}, rule, n)
 		}
 	}
 }
 
-// PlaceKey returns the placement of key i among n partitions. It panics if n is
-// not a possible partition count.
+// PlaceKey returns the placement of key i among n partitions. It panics if n is invalid.
 func (d *Digests) PlaceKey(i, n int) Placement {
 	if d.assigned != nil && d.hashes(i) {
-		checkCount(n)
-		return Placement(d.assigned.of(n)[i])
+		mustBeValidCount(n)
+		return Placement(d.assigned.get(n)[i])
 	}
 	digest := Digest{}
 	if d.narrow != nil {
@@ -144,5 +134,5 @@ func (d *Digests) PlaceKey(i, n int) Placement {
 	} else {
 		digest = d.wide[i]
 	}
-	return d.client.Settle(digest, d.Rule(i), n)
+	return d.client.PlaceDigest(digest, d.Rule(i), n)
 }

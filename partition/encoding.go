@@ -12,14 +12,13 @@ import (
 	"unicode/utf8"
 )
 
-// A KeyEncoding turns the text of a key, as it stands in a file or on the
-// command line, into the bytes that a serializer puts on the wire. Partitions
-// depend on the bytes: "8831" as text, as a long and as JSON are three keys.
+// A KeyEncoding converts a key from text to the bytes that a Kafka serializer would write. It
+// affects the partition: 8831 hashes differently as a string, a long and JSON.
 //
-// The zero value is Raw.
+// The zero value is [Raw].
 type KeyEncoding struct {
 	kind     encodingKind
-	schemaID uint32 // of avro
+	schemaID uint32 // Avro only
 }
 
 type encodingKind uint8
@@ -36,16 +35,16 @@ const (
 	base64Kind
 )
 
-// The encodings without a parameter; [ParseKeyEncoding] also makes avro:<id>.
+// Predefined encodings. Use [ParseKeyEncoding] for Avro, which needs a schema ID.
 var (
-	Raw        = KeyEncoding{kind: rawKind}        // the text's own bytes: String serializers
-	JSON       = KeyEncoding{kind: jsonKind}       // a JSON string, quoted, escaped as Jackson does
+	Raw        = KeyEncoding{kind: rawKind}        // unchanged text: StringSerializer
+	JSON       = KeyEncoding{kind: jsonKind}       // a JSON string, as written by Jackson
 	Int32      = KeyEncoding{kind: int32Kind}      // 4 bytes big-endian: IntegerSerializer
 	Int64      = KeyEncoding{kind: int64Kind}      // 8 bytes big-endian: LongSerializer
 	UUID       = KeyEncoding{kind: uuidKind}       // 36 lower-case characters: UUIDSerializer
 	UUIDBinary = KeyEncoding{kind: uuidBinaryKind} // the 16 bytes of a UUID
 	Hex        = KeyEncoding{kind: hexKind}        // bytes written in hexadecimal
-	Base64     = KeyEncoding{kind: base64Kind}     // bytes written in base64, padded or not, either alphabet
+	Base64     = KeyEncoding{kind: base64Kind}     // standard or URL-safe base64, with optional padding
 )
 
 var encodingNames = map[string]KeyEncoding{
@@ -53,8 +52,7 @@ var encodingNames = map[string]KeyEncoding{
 	"hex": Hex, "base64": Base64,
 }
 
-// KeyEncodingNames lists what [ParseKeyEncoding] takes, for usage texts.
-const KeyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, avro:<schema id>, hex, base64"
+const keyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, avro:<schema id>, hex, base64"
 
 // KeyEncodingHelp lists the bytes that each encoding produces, one encoding per line.
 const KeyEncodingHelp = `raw          the text unchanged (StringSerializer); also for keys that are already JSON
@@ -67,10 +65,8 @@ avro:ID      0x00, the 4-byte schema ID, then an Avro string (KafkaAvroSerialize
              a String); Avro records and numbers are not supported
 hex, base64  the bytes that the text decodes to`
 
-// ParseKeyEncoding returns the encoding with the given name: raw, json, int32,
-// int64, uuid, uuid-binary, hex, base64, or avro:<schema id> for the Confluent wire format of
-// an Avro string (a zero byte, the schema id in 4 bytes big-endian, the length
-// as a zigzag varint, the text), with an id from 0 to 2147483647.
+// ParseKeyEncoding returns the named encoding. [KeyEncodingHelp] lists the names. The name avro:ID
+// selects the Confluent wire format, with a schema ID from 0 to 2147483647.
 func ParseKeyEncoding(name string) (KeyEncoding, error) {
 	if e, ok := encodingNames[name]; ok {
 		return e, nil
@@ -78,14 +74,15 @@ func ParseKeyEncoding(name string) (KeyEncoding, error) {
 	if id, ok := strings.CutPrefix(name, "avro:"); ok {
 		n, err := strconv.ParseUint(id, 10, 31)
 		if err != nil {
-			return KeyEncoding{}, fmt.Errorf("key encoding %q: schema id %q is not a whole number from 0 to 2147483647, as in avro:42", name, id)
+			return KeyEncoding{}, fmt.Errorf("key encoding %q: schema id %q is not a whole number from 0 to 2147483647, "+
+				"as in avro:42", name, id)
 		}
 		return KeyEncoding{kind: avroKind, schemaID: uint32(n)}, nil
 	}
 	if name == "avro" {
 		return KeyEncoding{}, errors.New(`key encoding "avro" needs the schema id, as in avro:42`)
 	}
-	return KeyEncoding{}, fmt.Errorf("unknown key encoding %q: want one of %s", name, KeyEncodingNames)
+	return KeyEncoding{}, fmt.Errorf("unknown key encoding %q: want one of %s", name, keyEncodingNames)
 }
 
 // String returns the name that [ParseKeyEncoding] takes.
@@ -101,9 +98,8 @@ func (e KeyEncoding) String() string {
 	return "invalid"
 }
 
-// AppendKey appends the key bytes of text to dst. The result is never nil, so
-// that an empty text in an encoding that allows it is the empty key, not the
-// null key. The error says why text is not a value of the encoding.
+// AppendKey appends the encoded text to dst, or returns an error if the text is invalid for the
+// encoding. A successful result is never nil, so it cannot be mistaken for the null key.
 func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 	if dst == nil {
 		dst = []byte{}
@@ -111,7 +107,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 	switch e.kind {
 	case jsonKind:
 		if !utf8.ValidString(text) {
-			return nil, errors.New("not valid UTF-8, so it has no JSON form: give the bytes with --key-encoding hex")
+			return nil, errors.New("not valid UTF-8, which JSON requires: use --key-encoding hex for binary keys")
 		}
 		return appendJSON(dst, text), nil
 	case int32Kind:
@@ -127,7 +123,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 		return appendUUID(dst, text)
 	case avroKind:
 		if !utf8.ValidString(text) {
-			return nil, errors.New("not valid UTF-8, so it is no Avro string: give the bytes with --key-encoding hex")
+			return nil, errors.New("not valid UTF-8, which Avro requires: use --key-encoding hex for binary keys")
 		}
 		dst = append(dst, 0)
 		dst = binary.BigEndian.AppendUint32(dst, e.schemaID)
@@ -136,7 +132,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 	case hexKind:
 		b, err := hex.DecodeString(text)
 		if err != nil {
-			return nil, errors.New("not hexadecimal: want an even number of digits 0-9 a-f and nothing else")
+			return nil, errors.New("not hexadecimal: want an even number of the digits 0-9 and a-f")
 		}
 		return append(dst, b...), nil
 	case base64Kind:
@@ -151,15 +147,13 @@ func parseInt(text string, bits int) (int64, error) {
 	case errors.Is(err, strconv.ErrRange):
 		return 0, fmt.Errorf("does not fit in int%d", bits)
 	case err != nil:
-		return 0, fmt.Errorf("not a decimal integer, so not an int%d", bits)
+		return 0, fmt.Errorf("not a decimal integer, which int%d requires", bits)
 	}
 	return n, nil
 }
 
-// appendJSON appends text as a JSON string the way Jackson, Java's usual JSON
-// serializer, writes it: short escapes where JSON has them, \u00XX in capitals
-// for other control characters, everything else as it is. (Go's encoding/json
-// also escapes U+2028, and < > & by default, which would make other keys.)
+// appendJSON appends a JSON string exactly as Java's Jackson library writes it. Go's encoding/json
+// would change the hash, because it escapes more characters and uses lower-case hex digits.
 func appendJSON(dst []byte, text string) []byte {
 	const digits = "0123456789ABCDEF"
 	dst = append(dst, '"')
@@ -199,8 +193,8 @@ func appendUUID(dst []byte, text string) ([]byte, error) {
 	return append(dst, b...), nil
 }
 
-// appendBase64 accepts padded and unpadded text in the standard and the URL-safe
-// alphabet, since exports use all four.
+// appendBase64 decodes standard or URL-safe base64, with or without padding. Export tools use all
+// four forms.
 func appendBase64(dst []byte, text string) ([]byte, error) {
 	standard := strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(text, "="))
 	b, err := base64.RawStdEncoding.Strict().DecodeString(standard)
@@ -210,10 +204,9 @@ func appendBase64(dst []byte, text string) ([]byte, error) {
 	return append(dst, b...), nil
 }
 
-// Text returns the text whose key is the given bytes, the inverse of AppendKey up
-// to spelling: hexadecimal in lower case, base64 padded, UUIDs with hyphens.
-// Bytes that are no value of the encoding, and the null key, come back as they
-// are.
+// Text is the inverse of [KeyEncoding.AppendKey]. It returns the canonical form: lower-case hex,
+// padded base64 or a hyphenated UUID. Bytes that are invalid for the encoding are returned
+// unchanged.
 func (e KeyEncoding) Text(key []byte) string {
 	switch {
 	case e.kind == int32Kind && len(key) == 4:
@@ -240,11 +233,11 @@ func (e KeyEncoding) Text(key []byte) string {
 	return string(key)
 }
 
-// ForEncoding returns the client as it maps keys of encoding e. Only clients
-// that hash a Java object instead of bytes differ: with int32, int64 and uuid
-// the object is an Integer, a Long or a UUID, and its own hashCode counts. Pulsar's
-// Java client takes such keys as bytes, of which it hashes the Base64 text. Keys of
-// another length are refused.
+// ForEncoding adapts the client to keys in encoding e. Most clients hash bytes and are returned
+// unchanged.
+//
+// For integer and UUID keys, Spring and Flink use the Java object's hashCode. Pulsar's Java client
+// hashes the Base64 form of binary keys. An adapted client rejects keys of the wrong length.
 func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	var name string
 	var hashCode func([]byte) uint32
@@ -255,7 +248,7 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	case int64Kind:
 		name, hashCode, size = "Long.hashCode", javaLongHash, 8
 	case uuidKind:
-		if c.Name == "pulsar-java" { // It hashes a text key directly.
+		if c.Name == "pulsar-java" { // Pulsar hashes a text UUID as an ordinary string.
 			return c
 		}
 		name, hashCode, size = "UUID.hashCode", javaUUIDTextHash, 36
@@ -268,15 +261,77 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	object.Text, object.Size = false, size
 	switch c.Name {
 	case "spring-hashcode":
-		object.Hash = word(name, 32, hashCode)
+		object.Hash = newHash32(name, 32, hashCode)
 	case "flink":
-		object.Hash = flinkOf(name, hashCode)
+		object.Hash = newFlinkHash(name, hashCode)
 	case "pulsar-java":
-		object.Hash = word("javahash of Base64", 32, func(key []byte) uint32 {
+		object.Hash = newHash32("javahash of Base64", 32, func(key []byte) uint32 {
 			return javaStringHash([]byte(base64.StdEncoding.EncodeToString(key)))
 		})
 	default:
 		return c
 	}
 	return &object
+}
+
+// A KeyText is the JSON representation of a key. Result types embed it:
+//
+//	null key         {"key": null}
+//	valid UTF-8      {"key": "user-8831"}
+//	any other bytes  {"key": "\ufffd(", "keyHex": "c328"}
+type KeyText struct {
+	// Key is the text, or nil for the null key. Invalid UTF-8 is replaced by U+FFFD.
+	Key *string `json:"key"`
+	// KeyHex holds the exact bytes in hexadecimal if the key is not valid UTF-8.
+	KeyHex string `json:"keyHex,omitempty"`
+}
+
+// TextOf returns the KeyText for a non-null key.
+func TextOf(text string) KeyText {
+	if utf8.ValidString(text) {
+		return KeyText{Key: &text}
+	}
+	readable := strings.ToValidUTF8(text, "\uFFFD")
+	return KeyText{Key: &readable, KeyHex: hex.EncodeToString([]byte(text))}
+}
+
+// Bytes returns the exact bytes of the text, or nil for the null key. It fails if KeyHex is not
+// hexadecimal.
+func (k KeyText) Bytes() ([]byte, error) {
+	switch {
+	case k.KeyHex != "":
+		b, err := hex.DecodeString(k.KeyHex)
+		if err != nil {
+			return nil, fmt.Errorf("keyHex %q: %w", k.KeyHex, err)
+		}
+		return b, nil
+	case k.Key == nil:
+		return nil, nil
+	default:
+		return []byte(*k.Key), nil
+	}
+}
+
+// nameRunes is the length at which [KeyText.Name] truncates keys.
+const nameRunes = 64
+
+// Name formats the key for a message. It quotes ambiguous keys, shows binary keys in hexadecimal
+// and truncates long keys. The result is valid UTF-8, but is not escaped.
+func (k KeyText) Name() string {
+	switch {
+	case k.Key == nil:
+		return "null"
+	case k.KeyHex != "":
+		return truncate("0x" + k.KeyHex)
+	case *k.Key == "" || *k.Key == "null" || strings.ContainsAny(*k.Key, " \t\""):
+		return `"` + truncate(*k.Key) + `"`
+	}
+	return truncate(*k.Key)
+}
+
+func truncate(text string) string {
+	if utf8.RuneCountInString(text) <= nameRunes {
+		return text
+	}
+	return string([]rune(text)[:nameRunes]) + "…"
 }

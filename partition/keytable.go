@@ -9,67 +9,68 @@ import (
 // MaxKeys is the largest number of distinct keys that a [KeyTable] holds.
 const MaxKeys = math.MaxInt32
 
-// A KeyTable holds distinct keys with their weights, compactly: the key bytes
-// stand one after another in an arena. Keys are numbered from 0 in the order in
-// which they were added. The zero value is an empty table.
+// A KeyTable stores distinct keys with their record counts, sizes and tenants. Keys are indexed
+// from 0 in insertion order, and their bytes share one buffer (the arena). The zero value is an
+// empty table.
 //
-// A table does not look for duplicates; whoever fills it does (see the package
-// bench/workload).
+// The caller is responsible for avoiding duplicate keys.
 type KeyTable struct {
-	arena   []byte
-	ends    []int   // end of key i in the arena
-	null    int     // 1 + index of the null key, 0 if there is none
-	records []int64 // records with key i
-	bytes   []int64 // bytes of those records; nil as long as all are 0
-	tenant  []int32 // index into tenants; nil as long as all are 0
-	tenants []string
-	hidden  *Hidden // nil if the bytes of all keys are known
+	arena    []byte
+	ends     []int   // end of key i in the arena
+	null     int     // 1 + index of the null key, 0 if there is none
+	records  []int64 // number of records with key i
+	bytes    []int64 // total size of those records; nil while all are 0
+	tenant   []int32 // index into tenants; nil while all are 0
+	tenants  []string
+	redacted *Redacted // nil unless the keys are redacted
 
 	totalRecords, totalBytes int64
 }
 
 // KeyColumns are the columns of a [KeyTable].
 type KeyColumns struct {
-	Arena   []byte  // the bytes of all keys, one after another
+	Arena   []byte  // all keys, concatenated
 	Ends    []int   // end of key i in the arena
-	Records []int64 // records with key i
-	Bytes   []int64 // bytes of those records; nil if they are unknown
-	Tenant  []int32 // index into Tenants of the tenant of key i; nil if all are 0
+	Records []int64 // number of records with key i
+	Bytes   []int64 // total size of those records; nil if unknown
+	Tenant  []int32 // index into Tenants for key i; nil if all are 0
 	Tenants []string
-	Null    int // index of the null key, which has no bytes; -1 if there is none
+	Null    int // index of the null key, or -1
 }
 
-// NewKeyTable returns a table of distinct keys that are in columns already; it keeps
-// these. It fails where adding the keys one by one would have failed, and if the
-// columns do not fit together.
+// NewKeyTable returns a table that takes ownership of the columns. It fails if the columns are
+// inconsistent, a count is negative or a total overflows.
 func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 	n := len(c.Ends)
 	if n > MaxKeys {
 		return nil, errTooManyKeys
 	}
 	if len(c.Records) != n || c.Bytes != nil && len(c.Bytes) != n || c.Tenant != nil && len(c.Tenant) != n {
-		return nil, fmt.Errorf("columns of %d keys, %d records, %d bytes and %d tenants do not fit together", n, len(c.Records), len(c.Bytes), len(c.Tenant))
+		return nil, fmt.Errorf("column lengths differ: %d keys, %d record counts, %d byte counts, %d tenants",
+			n, len(c.Records), len(c.Bytes), len(c.Tenant))
 	}
 	t := &KeyTable{
-		arena: c.Arena, ends: c.Ends, records: c.Records, bytes: c.Bytes, tenant: c.Tenant, tenants: c.Tenants, null: c.Null + 1,
+		arena: c.Arena, ends: c.Ends, records: c.Records, bytes: c.Bytes, tenant: c.Tenant, tenants: c.Tenants,
+		null: c.Null + 1,
 	}
 	end := 0
 	for i, e := range c.Ends {
 		if e < end || e > len(c.Arena) || i == c.Null && e != end {
-			return nil, fmt.Errorf("key %d ends at %d, and the one before at %d of %d", i, e, end, len(c.Arena))
+			return nil, fmt.Errorf("key %d has invalid end offset %d (previous offset %d, arena size %d)",
+				i, e, end, len(c.Arena))
 		}
 		end = e
 		var bytes int64
 		if c.Bytes != nil {
 			bytes = c.Bytes[i]
 		}
-		if err := t.grow(c.Records[i], bytes); err != nil {
+		if err := t.addToTotals(c.Records[i], bytes); err != nil {
 			return nil, err
 		}
 	}
 	for i, tenant := range c.Tenant {
 		if tenant < 0 || int(tenant) >= len(c.Tenants) {
-			return nil, fmt.Errorf("key %d has tenant %d of %d", i, tenant, len(c.Tenants))
+			return nil, fmt.Errorf("key %d has tenant index %d, but there are %d tenants", i, tenant, len(c.Tenants))
 		}
 	}
 	if t.arena == nil {
@@ -80,10 +81,9 @@ func NewKeyTable(c KeyColumns) (*KeyTable, error) {
 
 var errTooManyKeys = fmt.Errorf("more than %d distinct keys", MaxKeys)
 
-// Add appends a key with its number of records and their total bytes, both
-// zero or more, and the index of its tenant (see [KeyTable.SetTenants]); it
-// returns the key's index. A nil key is the null key, of which a table holds at
-// most one.
+// Add appends a key and returns its index. The record and byte counts must not be negative. The
+// tenant is an index into the names given to [KeyTable.SetTenants]. The null key (nil) can be
+// added only once.
 func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error) {
 	i := len(t.ends)
 	if i == MaxKeys {
@@ -92,14 +92,14 @@ func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error
 	if key == nil && t.null != 0 {
 		return 0, errors.New("the null key was added twice")
 	}
-	if err := t.grow(records, bytes); err != nil {
+	if err := t.addToTotals(records, bytes); err != nil {
 		return 0, err
 	}
 	if key == nil {
 		t.null = i + 1
 	}
 	if t.arena == nil {
-		t.arena = []byte{} // so that Key of an empty key is not nil
+		t.arena = []byte{} // keeps the empty key distinct from the null key
 	}
 	t.arena = append(t.arena, key...)
 	t.ends = append(t.ends, len(t.arena))
@@ -109,8 +109,8 @@ func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error
 	return i, nil
 }
 
-// appendSparse appends the value of key i to a column that takes no memory until
-// its first value other than 0: many inputs have neither bytes nor tenants.
+// appendSparse appends element i to a column that stays nil until its first non-zero value. This
+// saves memory for inputs without sizes or tenants.
 func appendSparse[T int32 | int64](column []T, i int, value T) []T {
 	if column == nil {
 		if value == 0 {
@@ -124,7 +124,7 @@ func appendSparse[T int32 | int64](column []T, i int, value T) []T {
 // Count adds records and bytes to key i. It fails, and changes nothing, if a
 // total would exceed the range of int64.
 func (t *KeyTable) Count(i int, records, bytes int64) error {
-	if err := t.grow(records, bytes); err != nil {
+	if err := t.addToTotals(records, bytes); err != nil {
 		return err
 	}
 	t.records[i] += records
@@ -138,8 +138,7 @@ func (t *KeyTable) Count(i int, records, bytes int64) error {
 	return nil
 }
 
-// grow adds to the totals, or says why it cannot.
-func (t *KeyTable) grow(records, bytes int64) error {
+func (t *KeyTable) addToTotals(records, bytes int64) error {
 	if records < 0 || bytes < 0 {
 		return errors.New("records and bytes must not be negative")
 	}
@@ -154,17 +153,16 @@ func (t *KeyTable) grow(records, bytes int64) error {
 	return nil
 }
 
-// WithRecords returns the table with other numbers of records, one for each key: a view
-// that shares all else, to which no keys can be added. It fails where adding the keys
-// with these would have failed.
+// WithRecords returns a read-only view of the table with different record counts, one per key. It
+// fails if a count is negative or the total overflows.
 func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	if len(records) != t.Len() {
-		return nil, fmt.Errorf("%d numbers of records for %d keys", len(records), t.Len())
+		return nil, fmt.Errorf("got %d record counts for %d keys", len(records), t.Len())
 	}
 	view := *t
 	view.records, view.totalRecords, view.totalBytes = records, 0, 0
 	for i, n := range records {
-		if err := view.grow(n, t.Bytes(i)); err != nil {
+		if err := view.addToTotals(n, t.Bytes(i)); err != nil {
 			return nil, err
 		}
 	}
@@ -189,14 +187,14 @@ func (t *KeyTable) Encode(e KeyEncoding) (*KeyTable, error) {
 	return &view, nil
 }
 
-// SetTenants gives the names of the tenants that [KeyTable.Add] numbered.
+// SetTenants sets the names for the tenant indexes passed to [KeyTable.Add].
 func (t *KeyTable) SetTenants(names []string) { t.tenants = names }
 
 // Len returns the number of distinct keys.
 func (t *KeyTable) Len() int { return len(t.ends) }
 
-// Key returns the bytes of key i, nil for the null key; of a hidden key its
-// digests, see [KeyTable.Hide]. They must not be changed.
+// Key returns the bytes of key i, or nil for the null key. For a redacted key it returns the
+// digests. The caller must not modify the result.
 func (t *KeyTable) Key(i int) []byte {
 	if i == t.null-1 {
 		return nil
@@ -222,7 +220,7 @@ func (t *KeyTable) Bytes(i int) int64 {
 	return t.bytes[i]
 }
 
-// Tenant returns the name of the tenant of key i, empty if there are none.
+// Tenant returns the tenant name of key i, or "" if the table has no tenants.
 func (t *KeyTable) Tenant(i int) string {
 	switch {
 	case len(t.tenants) == 0:
@@ -233,5 +231,5 @@ func (t *KeyTable) Tenant(i int) string {
 	return t.tenants[t.tenant[i]]
 }
 
-// Total returns the records and bytes of all keys together.
+// Total returns the record and byte counts summed over all keys.
 func (t *KeyTable) Total() (records, bytes int64) { return t.totalRecords, t.totalBytes }

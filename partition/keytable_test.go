@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/partition"
+	"pgregory.net/rapid"
 )
 
 func TestKeyTable(t *testing.T) {
@@ -47,9 +48,8 @@ func TestKeyTable(t *testing.T) {
 	}
 }
 
-// TestKeyTableWithout asserts that bytes and tenants may be left out, and that
-// bytes may come late.
-func TestKeyTableWithout(t *testing.T) {
+// TestKeyTableOptionalColumns checks that sizes and tenants can be omitted or added later.
+func TestKeyTableOptionalColumns(t *testing.T) {
 	var table partition.KeyTable
 	for _, key := range []string{"a", "b"} {
 		if _, err := table.Add([]byte(key), 1, 0, 0); err != nil {
@@ -71,17 +71,17 @@ func TestKeyTableWithout(t *testing.T) {
 	}
 }
 
-// TestKeyTableLimits asserts that what exceeds a limit changes nothing.
+// TestKeyTableLimits checks that a failed update leaves the table unchanged.
 func TestKeyTableLimits(t *testing.T) {
 	var table partition.KeyTable
 	if _, err := table.Add(nil, math.MaxInt64, 1, 0); err != nil {
 		t.Fatal(err)
 	}
 	for what, err := range map[string]error{
-		"second null key":  second(table.Add(nil, 0, 0, 0)),
-		"too many records": second(table.Add([]byte("a"), 1, 0, 0)),
-		"too many bytes":   second(table.Add([]byte("a"), 0, math.MaxInt64, 0)),
-		"negative records": second(table.Add([]byte("a"), -1, 0, 0)),
+		"second null key":  errorOf(table.Add(nil, 0, 0, 0)),
+		"too many records": errorOf(table.Add([]byte("a"), 1, 0, 0)),
+		"too many bytes":   errorOf(table.Add([]byte("a"), 0, math.MaxInt64, 0)),
+		"negative records": errorOf(table.Add([]byte("a"), -1, 0, 0)),
 		"negative bytes":   table.Count(0, 0, -1),
 		"more records":     table.Count(0, 1, 0),
 		"more bytes":       table.Count(0, 0, math.MaxInt64),
@@ -95,10 +95,10 @@ func TestKeyTableLimits(t *testing.T) {
 	}
 }
 
-func second(_ int, err error) error { return err }
+func errorOf(_ int, err error) error { return err }
 
-// TestKeyOfTable asserts that appending to a key does not write into the next.
-func TestKeyOfTable(t *testing.T) {
+// TestKeyCapacity checks that appending to a key does not overwrite the next key.
+func TestKeyCapacity(t *testing.T) {
 	var table partition.KeyTable
 	for _, key := range []string{"a", "b"} {
 		if _, err := table.Add([]byte(key), 1, 0, 0); err != nil {
@@ -111,7 +111,6 @@ func TestKeyOfTable(t *testing.T) {
 	}
 }
 
-// TestNewKeyTable makes a table of columns, and of columns that do not fit together.
 func TestNewKeyTable(t *testing.T) {
 	good := partition.KeyColumns{
 		Arena: []byte("abcde"), Ends: []int{2, 2, 2, 5}, Records: []int64{1, 2, 3, 4}, Bytes: []int64{0, 9, 0, 0},
@@ -152,11 +151,11 @@ func TestNewKeyTable(t *testing.T) {
 		"too many bytes":      func(c *partition.KeyColumns) { c.Bytes = make([]int64, 5) },
 		"too few tenants":     func(c *partition.KeyColumns) { c.Tenant = c.Tenant[:1] },
 		"an unnamed tenant":   func(c *partition.KeyColumns) { c.Tenant = []int32{0, 1, 2, 0} },
-		"an end before":       func(c *partition.KeyColumns) { c.Ends = []int{2, 1, 2, 5} },
-		"an end outside":      func(c *partition.KeyColumns) { c.Ends = []int{2, 2, 2, 6} },
+		"decreasing offset":   func(c *partition.KeyColumns) { c.Ends = []int{2, 1, 2, 5} },
+		"offset past the end": func(c *partition.KeyColumns) { c.Ends = []int{2, 2, 2, 6} },
 		"null with bytes":     func(c *partition.KeyColumns) { c.Null = 3 },
 		"negative records":    func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, -4} },
-		"too large a total":   func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, math.MaxInt64} },
+		"total overflows":     func(c *partition.KeyColumns) { c.Records = []int64{1, 2, 3, math.MaxInt64} },
 		"negative byte count": func(c *partition.KeyColumns) { c.Bytes = []int64{1, 2, 3, -4} },
 	} {
 		c := good
@@ -167,8 +166,6 @@ func TestNewKeyTable(t *testing.T) {
 	}
 }
 
-// TestWithRecords asserts that a view has other numbers of records and the rest of the
-// table, which it does not change.
 func TestWithRecords(t *testing.T) {
 	var table partition.KeyTable
 	for i, key := range [][]byte{[]byte("a"), nil, {}} {
@@ -185,11 +182,52 @@ func TestWithRecords(t *testing.T) {
 		t.Errorf("%d records and %d bytes in total, %d of key 2", records, bytes, view.Records(2))
 	}
 	if records, _ := table.Total(); records != 3 || table.Records(2) != 2 {
-		t.Errorf("the table itself has %d records", records)
+		t.Errorf("the original table has %d records, want 3", records)
 	}
 	for _, wrong := range [][]int64{{1, 2}, {1, -2, 3}, {math.MaxInt64, 1, 0}} {
 		if _, err := table.WithRecords(wrong); err == nil {
-			t.Errorf("%v was taken", wrong)
+			t.Errorf("WithRecords accepted %v", wrong)
 		}
 	}
+}
+
+// TestDigests checks that Digests agrees with Client.Place for every client.
+func TestDigests(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		texts := rapid.SliceOfDistinct(rapid.String(), func(s string) string { return s }).Draw(t, "texts")
+		var table partition.KeyTable
+		for _, text := range texts {
+			if _, err := table.Add([]byte(text), 1, 0, 0); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if rapid.Bool().Draw(t, "invalid UTF-8") {
+			if _, err := table.Add([]byte{0xff, 0x80, 0}, 1, 0, 0); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if rapid.Bool().Draw(t, "null key") {
+			if _, err := table.Add(nil, 1, 0, 0); err != nil {
+				t.Fatal(err)
+			}
+		}
+		n := rapid.IntRange(1, partition.MaxPartitions).Draw(t, "partitions")
+		for _, client := range partition.Clients() {
+			digests := partition.NewDigests(&table, client)
+			placements := make([]partition.Placement, digests.Len())
+			digests.Place(placements, n)
+			if digests.Len() != table.Len() {
+				t.Fatalf("%s: %d digests of %d keys", client.Name, digests.Len(), table.Len())
+			}
+			for i, got := range placements {
+				if want := client.Place(table.Key(i), n); got != want {
+					t.Fatalf("%s, key %q at %d: got %v, want %v", client.Name, table.Key(i), n, got, want)
+				}
+				if alone := digests.PlaceKey(i, n); alone != got || digests.Rule(i).Decides() != got.Decided() {
+					t.Fatalf("%s, key %q at %d: PlaceKey = %v, rule %v, want %v",
+						client.Name, table.Key(i), n, alone, digests.Rule(i), got)
+				}
+			}
+		}
+	})
 }

@@ -6,37 +6,32 @@ import "golang.org/x/sys/cpu"
 
 const (
 	murmur2Lanes     = 8
-	murmur2CallMax   = 1 << 12 // groups in one call: assembly cannot be preempted
-	murmur2SingleMax = 64      // keys hashed one by one, at most, before groups are tried again
+	murmur2CallMax   = 1 << 12 // limit on groups of keys per call, because assembly cannot be preempted
+	murmur2SingleMax = 64      // maximum keys hashed by scalar code before SIMD is retried
 )
 
 var murmur2AVX2 = cpu.X86.HasAVX2
 
-// murmur2Groups hashes keys that stand one after another in the arena, eight in
-// the eight lanes of a register, and returns how many of the groups of eight,
-// at least one, it has done. The first key starts at *ends, four or more bytes
-// into the arena; the ends of the keys follow. It stops before a group
+// murmur2Groups hashes consecutive keys in groups of eight with AVX2, and returns the number of
+// groups completed. The groups argument must be positive. *ends is the offset of the first key and
+// must be at least 4; the end offsets of the keys follow it.
 //
-//   - in which one key is so much longer than the others that hashing them one
-//     by one is faster: 4 × longest > total + 256 bytes, which was measured;
-//   - that stands so near to the arena's end that lanes which go on with the
-//     longest key would leave the arena;
-//   - of more than 2³¹-1 bytes. Lengths have 32 bits, offsets in the arena 64, so
-//     that the size of the arena itself has no limit.
+// It stops at a group that would read past the arena or exceeds 2³¹-1 bytes. It also stops if 4
+// × longest key > total + 256 bytes, where scalar code was measured to be faster.
 //
-// It loads the lanes one by one: VPGATHERDD measured no faster, and microcode
-// against Downfall (CVE-2022-40982) slows it down on many processors.
+// It avoids VPGATHERDD, which was no faster and is slowed by the Downfall mitigation
+// (CVE-2022-40982).
 //
 //go:noescape
 func murmur2Groups(hashes *uint32, arena []byte, ends *int, groups int) (done int)
 
-// murmur2Wide hashes the first keys of the table, all but fewer than eight, and
-// returns how many.
-func (t *KeyTable) murmur2Wide(hashes []uint32) (done int) {
+// murmur2SIMD hashes keys from the start of the table and returns how many. With AVX2 it leaves
+// fewer than eight for the caller, and without AVX2 it hashes none.
+func (t *KeyTable) murmur2SIMD(hashes []uint32) (done int) {
 	if !murmur2AVX2 {
 		return 0
 	}
-	single := 1 // the first keys are hashed one by one, until four bytes are behind
+	single := 1 // start with scalar code, because the assembly needs four preceding bytes
 	for {
 		groups := min((len(hashes)-done)/murmur2Lanes, murmur2CallMax)
 		if groups == 0 {
@@ -47,14 +42,14 @@ func (t *KeyTable) murmur2Wide(hashes []uint32) (done int) {
 			n = murmur2Groups(&hashes[done], t.arena, &t.ends[done-1], groups)
 			done += n * murmur2Lanes
 		}
-		// Where groups are refused, the next ones may well be, and to ask costs a
-		// tenth of hashing them: ask less often, until more goes well than not.
+		// The assembly refuses groups with very unequal key lengths, and each attempt costs about
+		// 10% extra. Such groups tend to cluster, so double the scalar stretch after each refusal.
 		if n*murmur2Lanes >= single {
 			single = murmur2Lanes
 		}
 		if n < groups {
 			stop := min(done+single, len(hashes))
-			t.murmur2Each(hashes, done, stop)
+			t.murmur2Scalar(hashes, done, stop)
 			done = stop
 			single = min(2*single, murmur2SingleMax)
 		}

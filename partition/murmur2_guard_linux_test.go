@@ -8,10 +8,10 @@ import (
 	"unsafe"
 )
 
-// A fenced block of memory lies between two pages that cannot be touched.
-type fenced []byte
+// A guardedMemory block lies between two inaccessible pages.
+type guardedMemory []byte
 
-func newFenced(t *testing.T, pages int) fenced {
+func newGuardedMemory(t *testing.T, pages int) guardedMemory {
 	t.Helper()
 	page := syscall.Getpagesize()
 	all, err := syscall.Mmap(-1, 0, (pages+2)*page, syscall.PROT_NONE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
@@ -31,18 +31,17 @@ func newFenced(t *testing.T, pages int) fenced {
 }
 
 // lastOf returns the last n values that fit into the block.
-func lastOf[T any](block fenced, n int) []T {
+func lastOf[T any](block guardedMemory, n int) []T {
 	size := int(unsafe.Sizeof(*new(T)))
 	start := len(block) - n*size
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(block[start:]))), n)
 }
 
-// TestMurmur2TableFenced puts arenas directly behind and directly before a page
-// that cannot be read, and the ends and hashes of their keys likewise: a table's
-// hashes touch nothing beyond them.
-func TestMurmur2TableFenced(t *testing.T) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a fault names the key lengths
-	arena, ends, hashes := newFenced(t, 4), newFenced(t, 1), newFenced(t, 1)
+// TestMurmur2GuardPages places the inputs and outputs next to guard pages to detect out-of-bounds
+// access.
+func TestMurmur2GuardPages(t *testing.T) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // lets check report the failing lengths
+	arena, ends, hashes := newGuardedMemory(t, 4), newGuardedMemory(t, 1), newGuardedMemory(t, 1)
 	random := rand.New(rand.NewPCG(7, 5))
 	for i := range arena {
 		arena[i] = byte(random.Uint32())
@@ -64,7 +63,7 @@ func TestMurmur2TableFenced(t *testing.T) {
 			table.arena = arena[len(arena)-size:]
 		}
 		got := lastOf[uint32](hashes, len(lengths))
-		table.Murmur2(got)
+		table.murmur2All(got)
 		for i := range lengths {
 			if want := textbookMurmur2(table.Key(i)); got[i] != want {
 				t.Fatalf("lengths %d, key %d: got %08x, want %08x", lengths, i, got[i], want)
@@ -80,7 +79,7 @@ func TestMurmur2TableFenced(t *testing.T) {
 		check(lengths, false)
 		check(lengths, true)
 	}
-	for length := range 70 { // all of one length, both fences at once where that fills the block
+	for length := range 70 { // equal lengths; some fill the arena and touch both guard pages
 		count := min(len(arena)/max(length, 1), len(ends)/int(unsafe.Sizeof(0)))
 		lengths := make([]int, count)
 		for i := range lengths {

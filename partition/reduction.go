@@ -2,98 +2,71 @@ package partition
 
 // A Reduction maps the digest of a key to one of n partitions.
 type Reduction struct {
-	Name    string                      // mask, unsigned, abs-after, …
-	Formula string                      // in words of arithmetic: i signed, u unsigned 32-bit hash
-	Reduce  func(d Digest, n int) int   // n must be positive
-	Of32    func(h uint32, n int32) int // the same for a 32-bit hash; nil for wider ones
-	Through func(d Digest, n int) int   // the number in between that users know; nil if there is none
+	Name         string                      // mask, unsigned, abs-after, …
+	Formula      string                      // for display; i is the signed hash and u the unsigned hash
+	Reduce       func(d Digest, n int) int   // n must be positive
+	Reduce32     func(h uint32, n int32) int // like Reduce; nil for hashes wider than 32 bits
+	Intermediate func(d Digest, n int) int   // optional value to show instead of the hash, such as a key group
 
-	// For returns Of32 for one n where a table has to be made for it first; else it is
-	// nil, and Of32 is as fast.
-	For func(n int32) func(h uint32) int
+	// Prepare, if set, returns a faster Reduce32 that is bound to the lookup table for n
+	// partitions.
+	Prepare func(n int32) func(h uint32) int
 
-	// Assign returns the partition of every key of a table, where that depends on the
-	// loads of all of them; else it is nil. Of32 then is for keys in no table.
+	// Assign, if set, places a whole table of keys according to their loads. Reduce32 then applies
+	// only to keys outside the table.
 	Assign func(hashes []uint32, loads []int64, n int) []int32
 
-	// Monotone is set where a change of the count moves keys only to new partitions,
-	// or only from those that go.
+	// Monotone is true if a resize moves keys only to added or from removed partitions.
 	Monotone bool
 
-	// What theory says of uniform hashes, where that is not in [Change.Expected].
-	// Shares returns what each of n partitions gets, together 1; nil where it is 1/n.
-	// Moved returns the share that moves from n to m partitions, and why; nil where
-	// that is not known.
+	// Shares, if set, returns each partition's fraction of uniform hashes. The default is 1/n.
 	Shares func(n int) []float64
-	Moved  func(n, m int) (share float64, by string)
 
-	// Dividend returns the number of which the partition is the remainder by n; it
-	// is nil where the partition is no remainder.
+	// Moved, if set, returns the fraction of keys that move when n partitions
+	// become m, and the formula used.
+	Moved func(n, m int) (share float64, by string)
+
+	// Dividend is set only for modulo reductions. The partition is then Dividend(h) mod n.
 	Dividend func(h uint32) uint32
 }
 
-// narrow makes a Reduction of a 32-bit hash.
-func narrow(name, formula string, of32 func(h uint32, n int32) int) Reduction {
+func newReduction32(name, formula string, reduce32 func(h uint32, n int32) int) Reduction {
 	return Reduction{
-		Name:    name,
-		Formula: formula,
-		Of32:    of32,
-		Reduce:  func(d Digest, n int) int { return of32(uint32(d.Lo), int32(n)) },
+		Name:     name,
+		Formula:  formula,
+		Reduce32: reduce32,
+		Reduce:   func(d Digest, n int) int { return reduce32(uint32(d.Lo), int32(n)) },
 	}
 }
 
-// remainder returns r, which takes the remainder of the dividend.
-func (r Reduction) remainder(dividend func(h uint32) uint32) Reduction {
+// newModulo returns the reduction dividend(h) mod n.
+func newModulo(name, formula string, dividend func(h uint32) uint32) Reduction {
+	r := newReduction32(name, formula, func(h uint32, n int32) int { return int(dividend(h) % uint32(n)) })
 	r.Dividend = dividend
 	return r
 }
 
-// The reductions differ only for hashes whose sign bit is set; mask and
-// unsigned also agree for every hash when n is a power of two. That is why a
-// wrong one survives casual tests.
+// These reductions differ only for negative hashes, and mask equals unsigned when n is a power of
+// two. A wrong reduction is therefore easy to miss in tests.
 var (
-	// Java's Utils.toPositive. It is not an absolute value.
-	mask = narrow("mask", "(u & 0x7fffffff) mod n", func(h uint32, n int32) int {
-		return int((h & 0x7fffffff) % uint32(n))
-	}).remainder(func(h uint32) uint32 { return h & 0x7fffffff })
+	// mask clears the sign bit, like Java's Utils.toPositive. It does not take the absolute value.
+	mask = newModulo("mask", "(u & 0x7fffffff) mod n", func(h uint32) uint32 { return h & 0x7fffffff })
 
-	unsigned = narrow("unsigned", "u mod n", func(h uint32, n int32) int {
-		return int(h % uint32(n))
-	}).remainder(func(h uint32) uint32 { return h })
+	unsigned = newModulo("unsigned", "u mod n", func(h uint32) uint32 { return h })
 
-	// Sarama and kafka-go: signed remainder, truncated towards zero, then made
-	// positive.
-	absAfter = narrow("abs-after", "|i rem n|", func(h uint32, n int32) int {
-		r := int32(h) % n
-		if r < 0 {
-			r = -r
-		}
-		return int(r)
-	}).remainder(absolute)
+	// Sarama and kafka-go take the absolute value of the signed remainder.
+	absAfter = newModulo("abs-after", "|i rem n|", absolute)
 
-	// librdkafka's fnv1a. |-2^31| does not fit and stays 0x80000000, which is
-	// then read as unsigned; the result equals abs-after for every h and n.
-	absBefore = narrow("abs-before", "uint32(|i|) mod n", func(h uint32, n int32) int {
-		if int32(h) < 0 {
-			h = -h
-		}
-		return int(h % uint32(n))
-	}).remainder(absolute)
+	// librdkafka's fnv1a takes the absolute value first. The result always equals absAfter.
+	absBefore = newModulo("abs-before", "uint32(|i|) mod n", absolute)
 
-	// Spring: -2^31, which has no absolute value, becomes 0.
-	zeroMinAbs = narrow("zero-min-abs", "i = -2^31: 0, else |i| mod n", func(h uint32, n int32) int {
-		i := int32(h)
-		switch {
-		case i == -1<<31:
-			return 0
-		case i < 0:
-			i = -i
-		}
-		return int(i % n)
-	}).remainder(func(h uint32) uint32 { return absolute(h) & 0x7fffffff })
+	// Spring maps -2^31 to 0, because its absolute value overflows.
+	zeroMinAbs = newModulo("zero-min-abs", "i = -2^31: 0, else |i| mod n", func(h uint32) uint32 {
+		return absolute(h) & 0x7fffffff
+	})
 )
 
-// absolute returns |i| of a hash read as a signed i, 2^31 for -2^31.
+// absolute returns |int32(h)|, which is 2^31 for -2^31.
 func absolute(h uint32) uint32 {
 	if int32(h) < 0 {
 		return -h

@@ -7,15 +7,18 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"regexp"
+	"slices"
+	"strconv"
+
 	"pgregory.net/rapid"
 )
 
-// An edgeKey is a key whose hash is at an edge of int32, found by brute force,
-// with the partition among 12 that each client gives it. Most other keys cannot
-// tell the reductions apart.
+// An edgeKey has a hash at an int32 boundary, where reductions differ. These keys were found by
+// brute force.
 type edgeKey struct {
-	key  string // text, or
-	hex  string // bytes in hexadecimal
+	key  string // text key
+	hex  string // binary key, used instead if set
 	hash Hash
 	sum  uint32
 	want map[string]int // client → partition among 12
@@ -32,7 +35,7 @@ func (e edgeKey) bytes(t *testing.T) []byte {
 	return key
 }
 
-var javaHash = word("javahash", 32, javaStringHash)
+var javaHash = newHash32("javahash", 32, javaStringHash)
 
 var edgeKeys = []edgeKey{
 	{hex: "a7d6506c", hash: murmur2Hash, sum: 0x80000000, want: map[string]int{"java": 0, "unmasked-murmur2": 8}},
@@ -54,7 +57,7 @@ var edgeKeys = []edgeKey{
 	}},
 	{key: "user-1227980079", hash: fnv1aHash, sum: 0, want: map[string]int{
 		"sarama": 0, "sarama-reference": 0, "librdkafka-fnv1a": 0, "franz-go-sarama-hasher": 0,
-		"pulsar-java": 9, "pulsar-go": 5, // of its Java hash
+		"pulsar-java": 9, "pulsar-go": 5, // these use Java's hashCode
 	}},
 	{hex: "4e85ec36", hash: crc32Hash, sum: 0x80000000, want: map[string]int{"librdkafka": 8, "sarama-crc32": 8, "kafka-go-crc32": 8, "ruby-kafka": 8}},
 	{hex: "ffffffff", hash: crc32Hash, sum: 0xffffffff, want: map[string]int{"librdkafka": 3, "sarama-crc32": 3, "kafka-go-crc32": 3, "ruby-kafka": 3}},
@@ -83,14 +86,13 @@ func TestEdgeKeys(t *testing.T) {
 			}
 		}
 	}
-	// crc32 with the reduction of sarama's custom partitioner is another mapping.
-	if got := absAfter.Of32(0xffffffff, 12); got != 1 {
+	// Sarama's custom partitioner with crc32 differs from librdkafka, which gives 3.
+	if got := absAfter.Reduce32(0xffffffff, 12); got != 1 {
 		t.Errorf("abs-after of ffffffff: got %d, want 1", got)
 	}
 }
 
-// words are the reductions of a 32-bit hash that clients use.
-var words = []Reduction{mask, unsigned, absAfter, absBefore, zeroMinAbs}
+var moduloReductions = []Reduction{mask, unsigned, absAfter, absBefore, zeroMinAbs}
 
 // equal reports whether two reductions are the same function.
 func equal(a, b Reduction) bool {
@@ -103,20 +105,19 @@ func equal(a, b Reduction) bool {
 	return same(a) == same(b)
 }
 
-// TestEdgeKeysCatchWrongReductions gives each client each other client's
-// reduction and requires that an edge key notices.
+// TestEdgeKeysCatchWrongReductions checks that edgeKeys would detect any swapped reduction.
 func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 	checked := 0
 	for _, c := range Clients() {
-		for _, wrong := range words {
-			if c.Reduction.Of32 == nil || equal(c.Reduction, wrong) {
+		for _, wrong := range moduloReductions {
+			if c.Reduction.Reduce32 == nil || equal(c.Reduction, wrong) {
 				continue
 			}
 			rows, noticed := 0, false
 			for _, edge := range edgeKeys {
 				if want, ok := edge.want[c.Name]; ok {
 					rows++
-					noticed = noticed || wrong.Of32(c.Hash.Sum32(edge.bytes(t)), 12) != want
+					noticed = noticed || wrong.Reduce32(c.Hash.Sum32(edge.bytes(t)), 12) != want
 				}
 			}
 			if rows > 1 {
@@ -132,10 +133,9 @@ func TestEdgeKeysCatchWrongReductions(t *testing.T) {
 	}
 }
 
-// TestWhatCountsCanShow says which partition counts reveal which mistake, so
-// that nobody tests on powers of two alone: 1 and 2 hide every one, other powers
-// of two hide a missing mask, and keys with a non-negative hash hide all.
-func TestWhatCountsCanShow(t *testing.T) {
+// TestCountsThatHideBugs documents which partition counts hide a wrong reduction. Counts 1 and 2
+// hide all of them, and other powers of two hide a missing mask.
+func TestCountsThatHideBugs(t *testing.T) {
 	const keys = 400
 	random := rand.New(rand.NewPCG(7, 7))
 	groups := []struct {
@@ -148,7 +148,7 @@ func TestWhatCountsCanShow(t *testing.T) {
 	}
 	for _, mistake := range []struct {
 		right, wrong Reduction
-		hidden       string // a group that cannot show it, besides 1 and 2
+		hidden       string // group of counts that hides the bug, besides 1 and 2
 	}{
 		{mask, unsigned, "powers of two"},
 		{mask, absAfter, ""},
@@ -162,7 +162,7 @@ func TestWhatCountsCanShow(t *testing.T) {
 				negative, shown := 0, 0
 				for range keys {
 					h := random.Uint32()
-					differs := mistake.right.Of32(h, n) != mistake.wrong.Of32(h, n)
+					differs := mistake.right.Reduce32(h, n) != mistake.wrong.Reduce32(h, n)
 					if h < 1<<31 {
 						if differs {
 							t.Fatalf("%s and %s differ for %08x, n=%d, which is not negative", mistake.right.Name, mistake.wrong.Name, h, n)
@@ -175,8 +175,8 @@ func TestWhatCountsCanShow(t *testing.T) {
 					}
 				}
 				hidden := group.name == "1, 2" || group.name == mistake.hidden
-				// An absolute value coincides for few negative hashes at large counts,
-				// for half of them at n = 4; a missing mask never does.
+				// Omitting the sign mask moves every negative hash. Using the absolute value
+				// instead leaves up to half of them in place (at n = 4).
 				enough := negative / 3
 				if mistake.right.Name == mask.Name && mistake.wrong.Name == unsigned.Name {
 					enough = negative
@@ -190,19 +190,7 @@ func TestWhatCountsCanShow(t *testing.T) {
 	}
 }
 
-// TestNaiveAbs shows why no client's reduction is a plain absolute value: it is
-// not defined for one hash.
-func TestNaiveAbs(t *testing.T) {
-	h := int32(math.MinInt32)
-	if h < 0 {
-		h = -h
-	}
-	if p := h % 12; p >= 0 {
-		t.Errorf("|-2^31| rem 12 = %d; expected a negative partition", p)
-	}
-}
-
-// edgeHashes and edgeCounts are added to random ones.
+// Boundary values to mix with the random inputs.
 var (
 	edgeHashes = []uint32{0, 1, 2, 1<<31 - 2, 1<<31 - 1, 1 << 31, 1<<31 + 1, math.MaxUint32 - 1, math.MaxUint32}
 	edgeCounts = []int32{1, 2, 3, 6, 7, 12, 16, 97, 1 << 14, 1<<14 + 1, 1 << 30, math.MaxInt32 - 1, math.MaxInt32}
@@ -218,7 +206,7 @@ func drawCount(t *rapid.T) int32 {
 
 func TestAbsBeforeEqualsAbsAfter(t *testing.T) {
 	check := func(h uint32, n int32) error {
-		if before, after := absBefore.Of32(h, n), absAfter.Of32(h, n); before != after {
+		if before, after := absBefore.Reduce32(h, n), absAfter.Reduce32(h, n); before != after {
 			return fmt.Errorf("%08x, n=%d: abs-before gives %d, abs-after %d", h, n, before, after)
 		}
 		return nil
@@ -241,14 +229,14 @@ func TestMaskEqualsUnsignedForPowersOfTwo(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := drawHash(t)
 		for n := int32(1); n > 0; n <<= 1 {
-			if a, b := mask.Of32(h, n), unsigned.Of32(h, n); a != b {
+			if a, b := mask.Reduce32(h, n), unsigned.Reduce32(h, n); a != b {
 				t.Fatalf("%08x, n=%d: mask gives %d, unsigned %d", h, n, a, b)
 			}
 		}
 	})
 }
 
-// TestReductionsByDefinition compares each with its formula in wide integers.
+// TestReductionsByDefinition compares each reduction with its formula in 64-bit arithmetic.
 func TestReductionsByDefinition(t *testing.T) {
 	abs := func(i int64) int64 { return max(i, -i) }
 	rapid.Check(t, func(t *rapid.T) {
@@ -268,15 +256,13 @@ func TestReductionsByDefinition(t *testing.T) {
 			{absBefore, abs(i) % wide},
 			{zeroMinAbs, spring},
 		} {
-			if got := c.r.Of32(h, n); int64(got) != c.want {
+			if got := c.r.Reduce32(h, n); int64(got) != c.want {
 				t.Fatalf("%s of %08x, n=%d: got %d, want %d", c.r.Name, h, n, got, c.want)
 			}
 		}
 	})
 }
 
-// TestPlacementsAreInRange takes every client's reduction over the whole range of
-// its digest.
 func TestPlacementsAreInRange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := drawCount(t)
@@ -305,10 +291,10 @@ func TestCountsOutOfRangePanic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	beyond := uint64(MaxPartitions) + 1 // negative where int has 32 bits
+	beyond := uint64(MaxPartitions) + 1 // converts to a negative int on 32-bit platforms
 	for _, n := range []int{math.MinInt, -1, 0, int(beyond)} {
 		if CheckCount(n) == nil {
-			t.Errorf("CheckCount(%d) allows it", n)
+			t.Errorf("CheckCount(%d) returned no error", n)
 		}
 		func() {
 			defer func() {
@@ -321,8 +307,7 @@ func TestCountsOutOfRangePanic(t *testing.T) {
 	}
 }
 
-// TestFlinkKeyGroups asserts the default maximum parallelism at the values where
-// it steps.
+// TestFlinkKeyGroups checks the boundaries at which the number of key groups doubles.
 func TestFlinkKeyGroups(t *testing.T) {
 	for parallelism, want := range map[int]int{
 		1: 128, 2: 128, 85: 128, 86: 256, 170: 256, 171: 256, 172: 512, 341: 512, 342: 1024,
@@ -331,5 +316,56 @@ func TestFlinkKeyGroups(t *testing.T) {
 		if got := FlinkKeyGroups(parallelism); got != want {
 			t.Errorf("parallelism %d: got %d, want %d", parallelism, got, want)
 		}
+	}
+}
+
+// TestCountWarning measures the imbalances that the warning quotes, and checks that nearby counts
+// are balanced.
+func TestCountWarning(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
+	const keys = 100_000
+	imbalance := func(c *Client, format string, n int) float64 {
+		load := make([]int, n)
+		for i := range keys {
+			p, ok := c.Place(fmt.Appendf(nil, format, i), n).Partition()
+			if !ok {
+				t.Fatalf("%s did not place the key", c.Name)
+			}
+			load[p]++
+		}
+		return float64(slices.Max(load)) * float64(n) / keys
+	}
+	pattern := regexp.MustCompile(`imbalance ([0-9.]+)×`)
+	warned := 0
+	for _, c := range Clients() {
+		if c.CountWarning(31) == "" {
+			if c.Hash.Sum32 != nil && c.Reduction.Dividend != nil && !c.IgnoresKey() {
+				if got := imbalance(c, "user-%d", 31); got > 1.1 {
+					t.Errorf("%s: imbalance %.2f at 31, and no warning", c.Name, got)
+				}
+			}
+			continue
+		}
+		warned++
+		for _, n := range []int{30, 31, 32, 60, 62, 64, 93, 124} {
+			match := pattern.FindStringSubmatch(c.CountWarning(n))
+			if match == nil {
+				t.Fatalf("%s at %d: %q", c.Name, n, c.CountWarning(n))
+			}
+			want, _ := strconv.ParseFloat(match[1], 64)
+			if got := imbalance(c, "user-%d", n); got < want-0.1 || got > want+0.1 {
+				t.Errorf("%s at %d: imbalance %.2f, but the warning quotes %v", c.Name, n, got, want)
+			}
+		}
+		for _, n := range []int{12, 24, 29, 33, 36, 48, 61, 63} {
+			if got := imbalance(c, "user-%d", n); c.CountWarning(n) != "" || got > 1.1 {
+				t.Errorf("%s at %d: imbalance %.2f, warning %q", c.Name, n, got, c.CountWarning(n))
+			}
+		}
+	}
+	if warned < 3 {
+		t.Errorf("%d clients have a warning, want spring-hashcode, pulsar-java and pulsar-go", warned)
 	}
 }

@@ -28,8 +28,7 @@ func resize(t testing.TB, client string, n, m int) partition.Change {
 	return partition.Change{From: side(t, client, n, "raw"), To: side(t, client, m, "raw")}
 }
 
-// TestChurnTheory asserts the table of exact shares: moved, optimum and how many
-// times the optimum moves.
+// TestChurnTheory checks exact values for the moved share, its lower bound and their ratio.
 func TestChurnTheory(t *testing.T) {
 	for _, row := range []struct {
 		n, m                   int
@@ -40,8 +39,8 @@ func TestChurnTheory(t *testing.T) {
 		{30, 60, 1. / 2, 1. / 2, 1}, {10, 11, 10. / 11, 1. / 11, 10}, {100, 101, 100. / 101, 1. / 101, 100},
 		{16, 20, 4. / 5, 1. / 5, 4}, {24, 30, 4. / 5, 1. / 5, 4}, {3, 5, 4. / 5, 2. / 5, 2}, {50, 100, 1. / 2, 1. / 2, 1},
 		{1, 6, 5. / 6, 5. / 6, 1},
-		// R01 of the public cases: https://github.com/karafka/karafka/issues/2804 and
-		// https://github.com/apache/pulsar/issues/23603
+		// Resizes from https://github.com/karafka/karafka/issues/2804 and
+		// https://github.com/apache/pulsar/issues/23603.
 		{5, 10, .5, .5, 1}, {10, 15, 2. / 3, 1. / 3, 2}, {10, 20, .5, .5, 1}, {12, 18, 2. / 3, 1. / 3, 2},
 		{16, 17, 16. / 17, 1. / 17, 16}, {48, 64, .75, .25, 3},
 	} {
@@ -49,7 +48,8 @@ func TestChurnTheory(t *testing.T) {
 			c := resize(t, client, row.n, row.m)
 			moved, why := c.Expected()
 			if !near(moved, row.moved) || !near(c.Optimum(), row.optimum) || !near(moved/c.Optimum(), row.excess) {
-				t.Errorf("%s %d to %d: moved %v (%s), optimum %v; want %v, %v, excess %v", client, row.n, row.m, moved, why, c.Optimum(), row.moved, row.optimum, row.excess)
+				t.Errorf("%s %d to %d: moved %v (%s), optimum %v; want %v, %v, excess %v",
+					client, row.n, row.m, moved, why, c.Optimum(), row.moved, row.optimum, row.excess)
 			}
 		}
 	}
@@ -57,8 +57,7 @@ func TestChurnTheory(t *testing.T) {
 
 func near(a, b float64) bool { return math.Abs(a-b) < 1e-12 }
 
-// TestChurnTheoryBruteForce counts residues for all pairs of counts: the share
-// that moves, and whether each new partition is fed by one old one.
+// TestChurnTheoryBruteForce checks Expected and CleanSplit by enumerating all residues.
 func TestChurnTheoryBruteForce(t *testing.T) {
 	for n := 1; n <= 60; n++ {
 		for m := 1; m <= 60; m++ {
@@ -88,21 +87,25 @@ func TestChurnTheoryBruteForce(t *testing.T) {
 	}
 }
 
-// TestExpectedOfReductions runs every pair of reductions of one hash over evenly
-// spaced hashes and compares the share that moves with the formula.
+// TestExpectedOfReductions compares predicted and observed movement between reductions of the same
+// hash.
 func TestExpectedOfReductions(t *testing.T) {
-	const step = 40009 // hashes apart; a prime
+	oldCounts := []int{1, 2, 5, 6, 8, 12, 16, 50, 64}
+	if testing.Short() {
+		oldCounts = []int{6}
+	}
+	const step = 40009 // prime spacing between sampled hashes
 	for _, pair := range [][2]string{
 		{"java", "unmasked-murmur2"}, {"unmasked-murmur2", "java"}, {"sarama", "sarama-reference"},
 		{"librdkafka-fnv1a", "franz-go-sarama-hasher"}, {"sarama", "librdkafka-fnv1a"}, {"pulsar-java", "spring-hashcode"},
 		{"redis-cluster", "redis-cluster"}, {"flink", "flink"}, {"cassandra", "cassandra"}, {"kinesis", "kinesis"},
 	} {
-		for _, n := range []int{1, 2, 5, 6, 8, 12, 16, 50, 64} {
+		for _, n := range oldCounts {
 			for _, m := range []int{1, 2, 6, 7, 12, 16, 24, 96, 100} {
 				c := partition.Change{From: side(t, pair[0], n, "raw"), To: side(t, pair[1], m, "raw")}
 				want, why := c.Expected()
 				moved, total := 0, 0
-				fed := make([]int, m) // 1 + the partition that feeds it, -1 if several do
+				source := make([]int, m) // old partition + 1 for each new one; -1 if its keys come from several
 				for h := uint64(0); h < 1<<32; h += step {
 					d := partition.Digest{Lo: h}
 					switch c.From.Client.Hash.Bits {
@@ -120,28 +123,28 @@ func TestExpectedOfReductions(t *testing.T) {
 						moved++
 					}
 					switch {
-					case fed[to] == 0:
-						fed[to] = 1 + from
-					case fed[to] != 1+from:
-						fed[to] = -1
+					case source[to] == 0:
+						source[to] = 1 + from
+					case source[to] != 1+from:
+						source[to] = -1
 					}
 				}
 				if got := float64(moved) / float64(total); !(math.Abs(got-want) < 0.004) {
 					t.Errorf("%s/%d to %s/%d: %v moved, %s gives %v", pair[0], n, pair[1], m, got, why, want)
 				}
-				clean := m%n == 0 && !slices.Contains(fed, -1)
+				clean := m%n == 0 && !slices.Contains(source, -1)
 				if pair[0] == "flink" && n > 1 && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m) {
-					continue // key groups are cut anew; see CleanSplit
+					continue // the number of key groups changes; see CleanSplit
 				}
 				if c.CleanSplit() != clean {
-					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)", pair[0], n, pair[1], m, c.CleanSplit(), clean, fed)
+					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (fed by %v)",
+						pair[0], n, pair[1], m, c.CleanSplit(), clean, source)
 				}
 			}
 		}
 	}
 }
 
-// encodedKeys returns keys as bytes.
 func encodedKeys(t *testing.T, keys int, key func(i int) string, e partition.KeyEncoding) *partition.KeyTable {
 	t.Helper()
 	var table partition.KeyTable
@@ -158,8 +161,8 @@ func encodedKeys(t *testing.T, keys int, key func(i int) string, e partition.Key
 	return &table
 }
 
-// TestExpectedOfUnrelatedHashes compares 1 − 1/max(N, M) with keys of four kinds,
-// and shows for the pairs without an expectation that it would be wrong.
+// TestExpectedOfUnrelatedHashes checks that 1 − 1/max(N, M) holds for independent hashes and
+// fails for correlated ones.
 func TestExpectedOfUnrelatedHashes(t *testing.T) {
 	const keys = 20000
 	kinds := map[string]func(i int) string{
@@ -170,13 +173,13 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 	tables := map[string]*partition.KeyTable{}
 	for _, row := range []struct {
 		from, to, fromEncoding, toEncoding string
-		reason                             string // of those without an expectation
+		reason                             string // set if Expected should return NaN
 	}{
 		{"librdkafka", "java", "raw", "raw", ""}, {"sarama", "java", "raw", "raw", ""}, {"librdkafka", "sarama", "raw", "raw", ""},
 		{"kafkajs-legacy", "kafkajs", "raw", "raw", ""}, {"java", "spring-hashcode", "raw", "raw", ""}, {"librdkafka", "pulsar-go", "raw", "raw", ""},
 		{"java", "java", "raw", "json", ""}, {"java", "java", "avro:1", "avro:2", ""}, {"kafkajs-legacy", "kafkajs-legacy", "raw", "avro:7", ""},
 		{"java", "librdkafka", "raw", "avro:7", ""},
-		{"sarama", "spring-hashcode", "raw", "raw", "fnv1a and javahash are related"}, {"pulsar-go", "sarama", "raw", "raw", "javahash-utf8 and fnv1a are related"},
+		{"sarama", "spring-hashcode", "raw", "raw", "fnv1a and javahash are correlated"}, {"pulsar-go", "sarama", "raw", "raw", "javahash-utf8 and fnv1a are correlated"},
 		{"librdkafka", "librdkafka", "avro:1", "avro:2", "crc32 does not mix"}, {"sarama", "sarama", "avro:1", "avro:2", "fnv1a does not mix"},
 		{"sarama", "sarama", "raw", "json", "fnv1a does not mix"},
 	} {
@@ -202,7 +205,7 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 				t.Errorf("%v: expected %v (%s)", row, want, why)
 			}
 			naive := 1 - 1/float64(max(counts[0], counts[1]))
-			// Six standard deviations of a share of independent keys.
+			// Six binomial standard deviations.
 			tolerance := 6 * math.Sqrt(naive*(1-naive)/keys)
 			for kind, d := range digests {
 				d.from.Place(before, counts[0])
@@ -216,18 +219,18 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 				off := math.Abs(float64(moved)/keys - naive)
 				wrong = wrong || off > tolerance
 				if row.reason == "" && off > tolerance {
-					t.Errorf("%s/%d %s to %s/%d %s, %s: %v moved, want %v", row.from, counts[0], row.fromEncoding, row.to, counts[1], row.toEncoding, kind, float64(moved)/keys, want)
+					t.Errorf("%s/%d %s to %s/%d %s, %s: %v moved, want %v",
+						row.from, counts[0], row.fromEncoding, row.to, counts[1], row.toEncoding, kind, float64(moved)/keys, want)
 				}
 			}
 		}
 		if row.reason != "" && !wrong {
-			t.Errorf("%v: behaves as independent, so why is there no expectation?", row)
+			t.Errorf("%v: marked as correlated, but behaves as independent", row)
 		}
 	}
 }
 
-// TestUnmaskedExpectation asserts the published agreement of java with unmasked
-// murmur2: half at 12, all at 16.
+// TestUnmaskedExpectation checks the predictions for clients that differ only in sign handling.
 func TestUnmaskedExpectation(t *testing.T) {
 	for n, want := range map[int]float64{12: .5, 16: 0, 6: .5, 1: 0} {
 		c := partition.Change{From: side(t, "java", n, "raw"), To: side(t, "unmasked-murmur2", n, "raw")}
@@ -246,7 +249,7 @@ func TestUnmaskedExpectation(t *testing.T) {
 func TestNoExpectation(t *testing.T) {
 	for want, c := range map[string]partition.Change{
 		"kafka-go ignores the key": {From: side(t, "kafka-go", 6, "raw"), To: side(t, "java", 6, "raw")},
-		"are related hashes":       {From: side(t, "spring-hashcode", 6, "int32"), To: side(t, "spring-hashcode", 6, "int64")},
+		"are correlated":           {From: side(t, "spring-hashcode", 6, "int32"), To: side(t, "spring-hashcode", 6, "int64")},
 		"nothing changes":          resize(t, "kinesis", 6, 6),
 	} {
 		share, why := c.Expected()
@@ -256,7 +259,7 @@ func TestNoExpectation(t *testing.T) {
 	}
 }
 
-func TestSplitInWords(t *testing.T) {
+func TestSplitDescription(t *testing.T) {
 	other := func(from, to string, n, m int) partition.Change {
 		return partition.Change{From: side(t, from, n, "raw"), To: side(t, to, m, "raw")}
 	}
@@ -264,44 +267,42 @@ func TestSplitInWords(t *testing.T) {
 		change partition.Change
 		want   string
 	}{
-		{resize(t, "java", 12, 24), "clean split: partition p feeds exactly p and p+12"},
-		{resize(t, "java", 6, 18), "clean split: partition p feeds exactly p, p+6 and p+12"},
-		{resize(t, "java", 6, 24), "clean split: partition p feeds exactly p, p+6, …, p+18"},
-		{resize(t, "kinesis", 4, 8), "clean split: shard p feeds exactly 2p and 2p+1"},
-		{resize(t, "kinesis", 4, 12), "clean split: shard p feeds exactly 3p … 3p+2"},
-		{resize(t, "java", 12, 6), "clean merge: partition q receives exactly q and q+6"},
-		{resize(t, "kinesis", 8, 4), "clean merge: shard q receives exactly 2q and 2q+1"},
-		{resize(t, "java", 12, 18), "no clean split: each old partition feeds up to 3 new ones and each new one is fed by up to 2"},
+		{resize(t, "java", 12, 24), "clean split: partition p splits into p and p+12"},
+		{resize(t, "java", 6, 18), "clean split: partition p splits into p, p+6 and p+12"},
+		{resize(t, "java", 6, 24), "clean split: partition p splits into p, p+6, …, p+18"},
+		{resize(t, "kinesis", 4, 8), "clean split: shard p splits into 2p and 2p+1"},
+		{resize(t, "kinesis", 4, 12), "clean split: shard p splits into 3p … 3p+2"},
+		{resize(t, "java", 12, 6), "clean merge: partition q combines q and q+6"},
+		{resize(t, "kinesis", 8, 4), "clean merge: shard q combines 2q and 2q+1"},
+		{resize(t, "java", 12, 18), "no clean split: each old partition sends keys to up to 3 new ones, and each new one receives keys from up to 2"},
 		{resize(t, "java", 12, 12), "no key moves"},
 		{other("java", "kafkajs", 12, 12), "no key moves"},
-		{other("java", "unmasked-murmur2", 8, 16), "clean split: partition p feeds exactly p and p+8"},
+		{other("java", "unmasked-murmur2", 8, 16), "clean split: partition p splits into p and p+8"},
 		{other("java", "unmasked-murmur2", 6, 12), "no clean split"},
 		{other("java", "sarama", 6, 12), "no clean split"},
 		{other("java", "kafka-go", 6, 12), "records are not placed by their key"},
 	} {
 		if got := row.change.Split(); got != row.want {
-			t.Errorf("%s/%d to %s/%d: %q, want %q", row.change.From.Client.Name, row.change.From.Partitions, row.change.To.Client.Name, row.change.To.Partitions, got, row.want)
+			t.Errorf("%s/%d to %s/%d: %q, want %q", row.change.From.Client.Name, row.change.From.Partitions,
+				row.change.To.Client.Name, row.change.To.Partitions, got, row.want)
 		}
 	}
 }
 
-func TestSweepOfCounts(t *testing.T) {
+func TestForecast(t *testing.T) {
 	var got []string
-	for _, r := range resize(t, "java", 12, 12).Sweep(48)[:8] {
+	for _, m := range []int{24, 18, 36, 16, 48, 15, 20, 30} {
+		r := resize(t, "java", 12, 12).Forecast(m)
 		got = append(got, fmt.Sprintf("%d:%.4f:%v", r.Partitions, r.Expected, r.CleanSplit))
 	}
 	want := "24:0.5000:true 18:0.6667:false 36:0.6667:true 16:0.7500:false 48:0.7500:true 15:0.8000:false 20:0.8000:false 30:0.8000:false"
 	if strings.Join(got, " ") != want {
 		t.Errorf("got  %s\nwant %s", strings.Join(got, " "), want)
 	}
-	if list := resize(t, "java", 12, 12).Sweep(12); len(list) != 0 {
-		t.Errorf("a sweep to the present count lists %v", list)
-	}
 }
 
-// TestExpectedBounds asserts what holds for every change of count: no less than
-// the optimum moves, shrinking moves as much as growing back, and equality of
-// moved and optimum means that the larger count is a multiple.
+// TestExpectedBounds checks that movement is symmetric and at least the optimum. For modulo
+// reductions, it equals the optimum only if one count divides the other.
 func TestExpectedBounds(t *testing.T) {
 	clients := partition.Clients()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -321,8 +322,8 @@ func TestExpectedBounds(t *testing.T) {
 		if !near(moved, again) {
 			rt.Fatalf("%s: %d to %d moves %v, back %v", c.Name, n, m, moved, again)
 		}
-		// Redis slots and Flink key groups do not divide evenly, so they may move a
-		// little less than a share of partitions.
+		// Redis slots and Flink key groups divide unevenly, so they can move less than the
+		// optimum.
 		if moved < change.Optimum()-0.13 || moved > 1 {
 			rt.Fatalf("%s: %d to %d moves %v, optimum %v", c.Name, n, m, moved, change.Optimum())
 		}

@@ -2,27 +2,23 @@ package partition
 
 import "fmt"
 
-// A mappingRouter places records as a client does: keyed ones by a table of where
-// each key goes, others by the client's rule for them. P is as narrow as the
-// number of partitions allows: at a million keys most of the time goes into reading
-// the table, and a smaller one stays in nearer caches.
+// A mappingRouter applies a client's partitioner using a precomputed placement per key. P is the
+// smallest integer type that fits, because cache misses dominate with a million keys.
 type mappingRouter[P narrowInt] struct {
 	client *Client
-	// placements holds a [Placement] of a null key, then one of each key of the table.
+	// placements[k+1] is the [Placement] of key k. Index 0 is for the null key.
 	placements []P
-	unkeyed    *unkeyed
+	unkeyed    *unkeyedPlacer
 }
 
-// A narrowInt holds a partition or, below 0, a rule.
+// A narrowInt stores a [Placement].
 type narrowInt interface{ int8 | int16 | int32 }
 
-// NewMapping returns the Builder of what the client itself does: "key-hash". Keys
-// of another encoding than text need [Client.ForEncoding].
+// NewMapping returns a Builder for the "key-hash" strategy, which is the client's normal
+// behaviour. For keys that are not strings, pass the result of [Client.ForEncoding].
 //
-// The Builder refuses parameters and partition counts out of range, and keys that
-// the client cannot take: the first of them is named. That the client takes no
-// null key shows only when one is sent: [Router.Route] panics then, so whoever
-// sends null keys asks for [Client.Null] first.
+// The Builder fails if a parameter is out of range or the client rejects a key in the table.
+// [Router.Route] panics on a null key if c.Null is [Refused].
 func NewMapping(c *Client, u Unkeyed) Builder {
 	return func(keys *KeyTable, partitions int) (Router, error) {
 		if err := u.Check(); err != nil {
@@ -31,7 +27,7 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 		if err := c.Allows(partitions); err != nil {
 			return nil, err
 		}
-		if err := replays(keys, c); err != nil {
+		if err := checkRedacted(keys, c); err != nil {
 			return nil, err
 		}
 		placements := make([]Placement, 1+keys.Len())
@@ -39,7 +35,7 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 		NewDigests(keys, c).Place(placements[1:], partitions)
 		for i, p := range placements[1:] {
 			if p.Rule() == Refused {
-				return nil, refused(keys, i, c)
+				return nil, refusedKeyError(keys, i, c)
 			}
 		}
 		switch {
@@ -52,7 +48,7 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 	}
 }
 
-func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyed) *mappingRouter[P] {
+func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyedPlacer) *mappingRouter[P] {
 	m := &mappingRouter[P]{client: c, placements: make([]P, len(placements)), unkeyed: u}
 	for i, p := range placements {
 		m.placements[i] = P(p)
@@ -60,32 +56,32 @@ func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyed) *map
 	return m
 }
 
-// replays returns an error unless it can be said where the client, which may be one
-// for an encoding, puts every key of the table.
-func replays(keys *KeyTable, c *Client) error {
-	h := keys.Hidden()
+// checkRedacted is like [KeyTable.CheckClient] for a client that is already adapted to an
+// encoding.
+func checkRedacted(keys *KeyTable, c *Client) error {
+	h := keys.Redacted()
 	if h == nil {
 		return nil
 	}
-	if err := keys.Replays(c, h.Encoding); err != nil {
+	if err := keys.CheckClient(c, h.Encoding); err != nil {
 		return err
 	}
 	if hashed := c.ForEncoding(h.Encoding); hashed.Hash.Name != c.Hash.Name {
-		return fmt.Errorf("the keys are hidden and were hashed with key encoding %v: %s would hash others", h.Encoding, c.Name)
+		return fmt.Errorf("the keys were redacted with key encoding %v, but client %s uses a different encoding",
+			h.Encoding, c.Name)
 	}
 	return nil
 }
 
-// refused is the error about key i of the table.
-func refused(keys *KeyTable, i int, c *Client) error {
-	if keys.hides(i) {
-		return fmt.Errorf("client %s cannot take key %d: it is hidden, and not of %d bytes", c.Name, i, c.Size)
+func refusedKeyError(keys *KeyTable, i int, c *Client) error {
+	if keys.isRedacted(i) {
+		return fmt.Errorf("client %s rejects redacted key %d: it is not %d bytes long", c.Name, i, c.Size)
 	}
 	key := keys.Key(i)
 	if key == nil {
-		return fmt.Errorf("client %s cannot take the null key, which is key %d", c.Name, i)
+		return fmt.Errorf("client %s rejects the null key (key %d)", c.Name, i)
 	}
-	return fmt.Errorf("client %s cannot take key %d, %q: %s", c.Name, i, key[:min(len(key), 80)], c.Why(key))
+	return fmt.Errorf("client %s rejects key %d, %q: %s", c.Name, i, key[:min(len(key), 80)], c.UnplacedReason(key))
 }
 
 func (m *mappingRouter[P]) Route(b *Batch, slots []int32) {
@@ -100,7 +96,6 @@ func (m *mappingRouter[P]) Route(b *Batch, slots []int32) {
 	}
 }
 
-// RouteKey implements [Open].
 func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
 	p := m.client.Place(key, m.unkeyed.n)
 	switch {
@@ -112,21 +107,18 @@ func (m *mappingRouter[P]) RouteKey(key []byte, b *Batch) int32 {
 	return m.spread(p, b, 0)
 }
 
-// spread places a record that the client does not place by its key.
+// spread places a record whose key does not determine its partition.
 func (m *mappingRouter[P]) spread(p Placement, b *Batch, i int) int32 {
 	if p.Rule() == Refused {
-		panic(fmt.Sprintf("partition: client %s cannot take a record without a key", m.client.Name))
+		panic(fmt.Sprintf("partition: client %s rejects null keys", m.client.Name))
 	}
 	return m.unkeyed.place(p.Rule(), b, i)
 }
 
-// Splits implements [Splitter]: only keys that the client does not look at are
-// split.
 func (m *mappingRouter[P]) Splits(key int) bool {
 	return m.placements[key+1] < 0 && m.unkeyed.n > 1
 }
 
-// Fixed implements [Fixer].
 func (m *mappingRouter[P]) Fixed(key int) (slot int32, ok bool) {
 	p := m.placements[key+1]
 	return int32(p), p >= 0

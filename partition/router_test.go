@@ -12,7 +12,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// table returns a table of the keys.
 func table(t testing.TB, keys ...string) *KeyTable {
 	t.Helper()
 	table := new(KeyTable)
@@ -33,7 +32,7 @@ func build(t testing.TB, b Builder, keys *KeyTable, n int) Router {
 	return r
 }
 
-// keyless returns records without keys, one each step, of producers in turn.
+// keyless returns null-key records at a fixed interval, rotating over the producers.
 func keyless(records, sources int, step time.Duration, bytes int32) *Batch {
 	b := new(Batch)
 	for i := range records {
@@ -60,8 +59,7 @@ func client(t testing.TB, name string) *Client {
 	return c
 }
 
-// TestMappingAgreesWithClients compares with what the real clients answered for
-// four keys on 12 partitions.
+// TestMappingAgreesWithClients uses partitions recorded from the real clients.
 func TestMappingAgreesWithClients(t *testing.T) {
 	keys := table(t, "user-1042", "user-8831", "user-2207", "user-77519")
 	b := &Batch{Time: make([]int64, 6), Key: []int32{3, 0, 1, 2, 0, 3}}
@@ -84,9 +82,8 @@ func TestMappingAgreesWithClients(t *testing.T) {
 	}
 }
 
-// TestMappingIsPlace compares every client with its own Place, key by key, and
-// what it says about splitting with the rule.
-func TestMappingIsPlace(t *testing.T) {
+// TestMappingMatchesPlace checks Route, Splits and Fixed against Client.Place for every client.
+func TestMappingMatchesPlace(t *testing.T) {
 	keys := table(t, "")
 	for i := range 500 {
 		if _, err := keys.Add(fmt.Appendf(nil, "user-%d", i), 0, 0, 0); err != nil {
@@ -133,16 +130,16 @@ func TestMappingIsPlace(t *testing.T) {
 	}
 }
 
-func TestMappingNamesTheKeyThatIsRefused(t *testing.T) {
+func TestMappingReportsRejectedKey(t *testing.T) {
 	c := client(t, "spring-hashcode")
 	_, err := NewMapping(c, DefaultUnkeyed(c))(table(t, "good", "bad\xff", "worse\xff"), 3)
 	if err == nil || !strings.Contains(err.Error(), `key 1, "bad\xff": not valid UTF-8`) {
-		t.Errorf("error %v does not name the first bad key and why", err)
+		t.Errorf("got error %v, want the first invalid key and the reason", err)
 	}
 	r := build(t, NewMapping(c, DefaultUnkeyed(c)), table(t, "good"), 3)
 	defer func() {
-		if got := fmt.Sprint(recover()); !strings.Contains(got, "spring-hashcode cannot take a record without a key") {
-			t.Errorf("a null key: %s", got)
+		if got := fmt.Sprint(recover()); !strings.Contains(got, "spring-hashcode rejects null keys") {
+			t.Errorf("null key: got panic %s", got)
 		}
 	}()
 	route(r, keyless(1, 1, 0, 1))
@@ -170,11 +167,11 @@ func TestRoutersRefuseParametersOutOfRange(t *testing.T) {
 	flink := client(t, "flink")
 	for name, b := range map[string]Builder{"key-hash": NewMapping(java, good), "sticky": NewSticky(good), "round-robin": NewRoundRobin()} {
 		if _, err := b(new(KeyTable), 0); err == nil {
-			t.Errorf("%s takes 0 partitions", name)
+			t.Errorf("%s accepted 0 partitions", name)
 		}
 	}
 	if _, err := NewMapping(flink, good)(new(KeyTable), flink.MaxCount+1); err == nil {
-		t.Error("flink has more subtasks than key groups")
+		t.Error("flink accepted more subtasks than key groups")
 	}
 }
 
@@ -184,7 +181,7 @@ func TestRoundRobinTakesTurnsForEachProducer(t *testing.T) {
 	if got, want := route(build(t, NewRoundRobin(), nil, 3), b), []int32{0, 1, 0, 2, 0, 0, 1, 1, 2}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	// A client that takes turns for null keys only does not count the others.
+	// Keyed records do not advance the round-robin counter.
 	b.Key = []int32{NullKey, 0, NullKey, 0, NullKey, 0, 0, 0, NullKey}
 	c := client(t, "kafkajs")
 	r := build(t, NewMapping(c, DefaultUnkeyed(c)), table(t, "user-1042"), 6)
@@ -193,8 +190,8 @@ func TestRoundRobinTakesTurnsForEachProducer(t *testing.T) {
 	}
 }
 
-// stretches returns where the slots change.
-func stretches(slots []int32) (ends []int) {
+// switchPoints returns the indexes at which the slot changes.
+func switchPoints(slots []int32) (ends []int) {
 	for i := 1; i < len(slots); i++ {
 		if slots[i] != slots[i-1] {
 			ends = append(ends, i)
@@ -203,77 +200,72 @@ func stretches(slots []int32) (ends []int) {
 	return ends
 }
 
-// TestStickyUntilBytes: records of 1000 bytes reach 16384 with the 17th, so that
-// every stretch is a multiple of 17 records, and of those multiples one in n goes on
-// with the same partition.
+// With 1000-byte records, the 17th reaches the limit of 16384 bytes. The producer then picks a new
+// partition, which is the same one with probability 1/n.
 func TestStickyUntilBytes(t *testing.T) {
 	const n, turns = 8, 4000
 	b := keyless(17*turns, 1, time.Millisecond, 1000)
 	slots := route(build(t, NewSticky(StickyPerBytes()), nil, n), b)
-	ends := stretches(slots)
+	ends := switchPoints(slots)
 	for _, end := range ends {
 		if end%17 != 0 {
-			t.Fatalf("leaves a partition after record %d, which is no multiple of 17", end)
+			t.Fatalf("switched partition after record %d, want a multiple of 17", end)
 		}
 	}
-	// turns-1 trials that change with probability 7/8: 6 deviations are 125.
+	// Each trial switches with probability 7/8. The tolerance is six standard deviations.
 	if want := (turns - 1) * (n - 1) / n; math.Abs(float64(len(ends)-want)) > 125 {
 		t.Errorf("%d changes of partition, want about %d", len(ends), want)
 	}
 }
 
-// TestStickyUntilBatch: 16 records of 1000 bytes fit into 16384, the 17th opens a
-// batch at another partition.
+// A 16384-byte batch holds 16 records of 1000 bytes, so the 17th goes to another partition.
 func TestStickyUntilBatch(t *testing.T) {
-	u := StickyPerBatch()
+	u := stickyPerBatch()
 	u.Linger = time.Hour
 	b := keyless(16*1000, 1, time.Millisecond, 1000)
 	slots := route(build(t, NewSticky(u), nil, 8), b)
-	for i, end := range stretches(slots) {
+	for i, end := range switchPoints(slots) {
 		if end != 16*(i+1) {
 			t.Fatalf("batch %d ends after record %d, want %d", i, end, 16*(i+1))
 		}
 	}
-	if got := len(stretches(slots)); got != 999 {
+	if got := len(switchPoints(slots)); got != 999 {
 		t.Errorf("%d changes of partition, want 999", got)
 	}
 
-	// A record that alone is larger than a batch gets one of its own.
+	// An oversized record gets its own batch.
 	big := keyless(50, 1, time.Millisecond, 20_000)
-	if got := len(stretches(route(build(t, NewSticky(u), nil, 8), big))); got != 49 {
+	if got := len(switchPoints(route(build(t, NewSticky(u), nil, 8), big))); got != 49 {
 		t.Errorf("%d changes of partition between 50 records larger than a batch, want 49", got)
 	}
-	// With one partition there is no other.
-	if got := len(stretches(route(build(t, NewSticky(u), nil, 1), big))); got != 0 {
-		t.Errorf("%d changes of partition where there is one", got)
+	if got := len(switchPoints(route(build(t, NewSticky(u), nil, 1), big))); got != 0 {
+		t.Errorf("%d switches on a single-partition topic", got)
 	}
 }
 
-// TestStickyBatchesFillExactly: 16 records of 1024 bytes are exactly 16384, which
-// both kinds of producer send to one partition.
+// Sixteen records of 1024 bytes fill a batch exactly, so both sticky modes keep them together.
 func TestStickyBatchesFillExactly(t *testing.T) {
 	b := keyless(16*200, 1, time.Microsecond, 1024)
-	for _, u := range []Unkeyed{StickyPerBytes(), StickyPerBatch()} {
+	for _, u := range []Unkeyed{StickyPerBytes(), stickyPerBatch()} {
 		u.Linger = time.Hour
-		ends := stretches(route(build(t, NewSticky(u), nil, 50), b))
+		ends := switchPoints(route(build(t, NewSticky(u), nil, 50), b))
 		for _, end := range ends {
 			if end%16 != 0 {
-				t.Fatalf("until %v: leaves a partition after record %d, which is no multiple of 16", u.Until, end)
+				t.Fatalf("until %v: switched partition after record %d, want a multiple of 16", u.Until, end)
 			}
 		}
-		if len(ends) < 180 { // 199, of which few go on with the same partition
+		if len(ends) < 180 { // a few of the 199 draws repeat the partition
 			t.Errorf("until %v: %d changes of partition", u.Until, len(ends))
 		}
 	}
 }
 
-// TestStickyBatchEndsWithLinger: records every millisecond, a linger of 5 ms: records
-// 0 to 4 are in the first batch.
+// At one record per millisecond, a linger of 5 ms gives batches of five records.
 func TestStickyBatchEndsWithLinger(t *testing.T) {
 	for linger, records := range map[time.Duration]int{0: 1, 5 * time.Millisecond: 5} {
-		u := StickyPerBatch()
+		u := stickyPerBatch()
 		u.Linger = linger
-		ends := stretches(route(build(t, NewSticky(u), nil, 8), keyless(1000, 1, time.Millisecond, 10)))
+		ends := switchPoints(route(build(t, NewSticky(u), nil, 8), keyless(1000, 1, time.Millisecond, 10)))
 		if len(ends) != 1000/records-1 || ends[0] != records {
 			t.Errorf("linger %v: %d changes of partition, the first after %d records, want %d and %d",
 				linger, len(ends), ends[0], 1000/records-1, records)
@@ -281,8 +273,8 @@ func TestStickyBatchEndsWithLinger(t *testing.T) {
 	}
 }
 
-// TestStickyRandomKeepsForLinger: librdkafka chooses anew once more than 10 ms have
-// passed, so with records every millisecond after 11 of them.
+// librdkafka switches after more than 10 ms, which is every 11 records at one record per
+// millisecond.
 func TestStickyRandomKeepsForLinger(t *testing.T) {
 	c := client(t, "librdkafka")
 	const n, turns = 8, 4000
@@ -291,22 +283,22 @@ func TestStickyRandomKeepsForLinger(t *testing.T) {
 	for i := range b.Key {
 		b.Key[i] = int32(i%2) - 1 // null and empty keys share the partition
 	}
-	ends := stretches(route(r, b))
+	ends := switchPoints(route(r, b))
 	for _, end := range ends {
 		if end%11 != 0 {
-			t.Fatalf("leaves a partition after record %d, which is no multiple of 11", end)
+			t.Fatalf("switched partition after record %d, want a multiple of 11", end)
 		}
 	}
 	if want := (turns - 1) * (n - 1) / n; math.Abs(float64(len(ends)-want)) > 125 {
 		t.Errorf("%d changes of partition, want about %d", len(ends), want)
 	}
 	if !SplitsKey(r, 0) {
-		t.Error("the empty key is split, but the router denies it")
+		t.Error("SplitsKey is false for the empty key")
 	}
 }
 
-// TestRandomPartitionsAreUniform: chi-square of independent draws, α = 1e-6, and
-// the counter-test that one partition with 5 % more fails it.
+// TestRandomPartitionsAreUniform uses a chi-squared test with α = 1e-6, and checks that it would
+// detect a 5% bias.
 func TestRandomPartitionsAreUniform(t *testing.T) {
 	c := client(t, "sarama")
 	const n, records = 12, 600_000
@@ -314,7 +306,7 @@ func TestRandomPartitionsAreUniform(t *testing.T) {
 		u := DefaultUnkeyed(c)
 		u.Seed = seed
 		counts := make([]float64, n)
-		for _, slot := range route(build(t, NewMapping(c, u), nil0, n), keyless(records, 5, time.Millisecond, 10)) {
+		for _, slot := range route(build(t, NewMapping(c, u), noKeys, n), keyless(records, 5, time.Millisecond, 10)) {
 			counts[slot]++
 		}
 		chi := func() (sum float64) {
@@ -329,23 +321,22 @@ func TestRandomPartitionsAreUniform(t *testing.T) {
 		}
 		counts[0] += 0.05 * records / n
 		if got := chi(); got <= limit {
-			t.Errorf("seed %d: chi-square %.1f does not see 5 %% more on a partition", seed, got)
+			t.Errorf("seed %d: chi-square %.1f missed a 5%% bias", seed, got)
 		}
 	}
 }
 
-var nil0 = new(KeyTable)
+var noKeys = new(KeyTable)
 
-// TestProducersAreIndependent: what one producer does depends on no other.
 func TestProducersAreIndependent(t *testing.T) {
 	for name, builder := range routers(t) {
 		both := keyless(4000, 2, time.Millisecond/2, 700)
-		all := route(build(t, builder, nil0, 7), both)
+		all := route(build(t, builder, noKeys, 7), both)
 		for i := range both.Source {
 			both.Source[i] = 0
 		}
-		if slices.Equal(all, route(build(t, builder, nil0, 7), both)) && name != "mapping/sarama" {
-			t.Errorf("%s: two producers do what one does", name)
+		if slices.Equal(all, route(build(t, builder, noKeys, 7), both)) && name != "mapping/sarama" {
+			t.Errorf("%s: two producers share their state", name)
 		}
 	}
 }
@@ -355,7 +346,7 @@ func routers(t testing.TB) map[string]Builder {
 	builders := map[string]Builder{
 		"round-robin":      NewRoundRobin(),
 		"sticky per bytes": NewSticky(StickyPerBytes()),
-		"sticky per batch": NewSticky(StickyPerBatch()),
+		"sticky per batch": NewSticky(stickyPerBatch()),
 	}
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafkajs"} {
 		c := client(t, name)
@@ -364,8 +355,8 @@ func routers(t testing.TB) map[string]Builder {
 	return builders
 }
 
-// TestRoutingDoesNotDependOnBatches cuts a random stream anywhere, down to single
-// records with their keys given as bytes.
+// TestRoutingDoesNotDependOnBatches checks that random batch boundaries and RouteKey give the same
+// slots.
 func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 	keys := table(t, "", "user-1042", "user-8831", "user-2207")
 	for name, builder := range routers(t) {
@@ -379,15 +370,15 @@ func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 				b.Source = append(b.Source, rapid.Int32Range(0, 3).Draw(t, "source"))
 				b.Bytes = append(b.Bytes, rapid.Int32Range(0, 9000).Draw(t, "bytes"))
 			}
-			make1 := func() Router {
+			newRouter := func() Router {
 				r, err := builder(keys, n)
 				if err != nil {
 					t.Fatal(err)
 				}
 				return r
 			}
-			want := route(make1(), b)
-			cut, single := make1(), make1().(Open)
+			want := route(newRouter(), b)
+			cut, single := newRouter(), newRouter().(KeyRouter)
 			got := make([]int32, b.Len())
 			for from := 0; from < b.Len(); {
 				to := min(from+rapid.IntRange(1, 60).Draw(t, "length"), b.Len())
@@ -408,29 +399,53 @@ func TestRoutingDoesNotDependOnBatches(t *testing.T) {
 				got[i] = single.RouteKey(key, &one)
 			}
 			if !slices.Equal(got, want) {
-				t.Fatalf("by the bytes of keys: %v, want %v", got, want)
+				t.Fatalf("RouteKey: got %v, want %v", got, want)
 			}
 		}))
 	}
 }
 
-// TestRoutingDoesNotAllocate covers the paths that keep state.
 func TestRoutingDoesNotAllocate(t *testing.T) {
 	for name, builder := range routers(t) {
 		r := build(t, builder, table(t, "user-1042"), 12)
 		b := keyless(4096, 5, time.Millisecond, 800)
 		slots := make([]int32, b.Len())
 		if got := testing.AllocsPerRun(5, func() { r.Route(b, slots) }); got > 0 {
-			t.Errorf("%s: %v allocations a batch", name, got)
+			t.Errorf("%s: %v allocations per batch", name, got)
 		}
 	}
 }
 
-func TestPartKeepsNames(t *testing.T) {
+func TestBatchPart(t *testing.T) {
 	b := keyless(10, 3, 1, 5)
 	b.Slice, b.First = 4, 100
 	part := b.Part(3, 7)
 	if part.Slice != 4 || part.First != 103 || part.Len() != 4 || part.Time[0] != 3 || part.Source[0] != 0 || part.Tenant != nil || part.Entity != nil {
 		t.Errorf("part %+v", part)
 	}
+}
+
+// stickyPerBatch returns the defaults of Java 2.4 to 3.2 (KIP-480).
+func stickyPerBatch() Unkeyed {
+	u := StickyPerBytes()
+	u.Until, u.Linger = UntilBatch, 0
+	return u
+}
+
+func TestLayoutSlots(t *testing.T) {
+	l := Layout{{Partitions: 3}, {Name: "hot", Partitions: 2, Members: 2}}
+	if l.Slots() != 5 {
+		t.Fatalf("%d slots, want 5", l.Slots())
+	}
+	for slot, want := range [][2]int{{0, 0}, {0, 1}, {0, 2}, {1, 0}, {1, 1}} {
+		if topic, partition := l.At(slot); topic != want[0] || partition != want[1] {
+			t.Errorf("slot %d is partition %d of topic %d, want %v", slot, partition, topic, want)
+		}
+	}
+	defer func() {
+		if recover() == nil {
+			t.Error("slot 5 of 5 did not panic")
+		}
+	}()
+	l.At(5)
 }

@@ -5,21 +5,21 @@ import (
 	"math/bits"
 	"runtime"
 	"slices"
-	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 )
 
-// A Histogram is what each of a number of partitions receives.
+// A Histogram holds the load of each partition at one partition count.
 type Histogram struct {
 	Partitions int
-	Records    []int64 // of partition 0, 1, …
-	Keys       []int64 // how many distinct keys
-	Bytes      []int64 // nil if the table has none
+	Records    []int64 // records per partition
+	Keys       []int64 // distinct keys per partition
+	Bytes      []int64 // bytes per partition; nil if sizes are unknown
 }
 
-// sized returns the histogram for n partitions, all of them empty, in the same
-// memory if that is enough.
-func (h *Histogram) sized(n int, bytes bool) Histogram {
+// reset clears the histogram and resizes it to n partitions, reusing its memory.
+func (h *Histogram) reset(n int, bytes bool) Histogram {
 	zeros := func(list []int64) []int64 {
 		list = slices.Grow(list[:0], n)[:n]
 		clear(list)
@@ -32,59 +32,51 @@ func (h *Histogram) sized(n int, bytes bool) Histogram {
 	return *h
 }
 
-// Limits of a sweep. The first two follow from measurements: with more bins in a
-// histogram, or fewer keys in a block, the processor waits for memory.
+// The first two limits were tuned by benchmark to keep the working set in the CPU cache.
 const (
-	sweepBins  = 1 << 14 // of a histogram for several counts: 128 KiB
-	sweepBlock = 1 << 16 // keys that are counted in one histogram after another: 768 KiB
-	sweepBatch = 1 << 21 // bins that are held at a time, unless one histogram has more
+	sweepBins  = 1 << 14 // maximum bins in a shared histogram (128 KiB)
+	sweepBlock = 1 << 16 // keys processed per block (768 KiB)
+	sweepBatch = 1 << 21 // maximum bins per worker, unless a single histogram is larger
 )
 
-// Sweep calls yield with the histogram of the table at every count, each once, in
-// no particular order and from up to GOMAXPROCS goroutines at the same time; counts
-// are 1 to [MaxPartitions]. The digests must be those of the table. Keys that the
-// client does not place by their bytes are in no histogram. The histogram is yield's
-// only until it returns.
+// Sweep calls yield with the table's histogram at each distinct partition count. Calls are
+// concurrent and unordered, and yield must not retain the histogram. Keys without a fixed
+// partition are omitted.
 //
-// The result is that of [Digests.Place] at every count. Where the partition is a
-// remainder (see [Reduction.Dividend]) it is had faster: since h mod n =
-// (h mod L) mod n for every n that divides L, the keys are counted by remainder at
-// few common multiples L, and these histograms folded. Each key takes about a
-// nanosecond for each multiple, of which 1…1000 have 262. Each goroutine holds up to
-// 2^21 bins at a time, or as many as the largest count has partitions, of 8 bytes, of
-// 16 where totals are very large, and of 8 more where keys have bytes.
+// For modulo reductions, Sweep is much faster than calling [Digests.Place] per count. If n divides
+// L, then h mod n = (h mod L) mod n, so one histogram modulo L serves all divisors of L.
 //
-// The error is that of the context, which is looked at often enough to stop within
-// a tenth of a second.
+// Sweep returns an error only if ctx is cancelled. It panics if a count is invalid or d was built
+// from another table.
 func (d *Digests) Sweep(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	for _, n := range counts {
-		checkCount(n)
+		mustBeValidCount(n)
 	}
 	if d.Len() != t.Len() {
-		panic("the digests are those of another table")
+		panic("partition: the digests belong to a different key table")
 	}
 	if d.narrow == nil || d.client.Reduction.Dividend == nil {
-		return d.sweepSlowly(ctx, t, counts, yield)
+		return d.sweepEachCount(ctx, t, counts, yield)
 	}
 	multiples := commonMultiples(counts, max(1, min(sweepBins, d.Len())))
-	slices.SortStableFunc(multiples, func(a, b multiple) int { return a.bins - b.bins })
+	slices.SortStableFunc(multiples, func(a, b countGroup) int { return a.bins - b.bins })
 	workers := runtime.GOMAXPROCS(0)
 	batches := batched(multiples, workers)
-	return together(ctx, min(workers, len(batches)), len(batches), func() func(i int) error {
+	return runWorkers(ctx, len(batches), func() func(i int) error {
 		s := newSweep(d, t)
 		return func(i int) error { return s.run(ctx, batches[i], yield) }
 	})
 }
 
-// batched divides multiples among as many batches as keep the workers busy, none of
-// them larger than [sweepBatch] unless one multiple is.
-func batched(multiples []multiple, workers int) [][]multiple {
+// batched divides the histograms to compute into about one batch per worker, of up to sweepBatch
+// bins.
+func batched(multiples []countGroup, workers int) [][]countGroup {
 	all := 0
 	for _, m := range multiples {
 		all += m.bins
 	}
 	limit := min(sweepBatch, 1+all/workers)
-	var batches [][]multiple
+	var batches [][]countGroup
 	for len(multiples) > 0 {
 		batch, bins := 0, 0
 		for batch == 0 || batch < len(multiples) && bins+multiples[batch].bins <= limit {
@@ -97,47 +89,40 @@ func batched(multiples []multiple, workers int) [][]multiple {
 	return batches
 }
 
-// together calls the functions that so many workers have started with, each with the
-// next of so many jobs, until all are done, one fails or the context ends.
-func together(ctx context.Context, workers, jobs int, start func() func(job int) error) error {
+// runWorkers runs jobs on up to GOMAXPROCS goroutines. Each goroutine calls
+// newWorker once, so that it can reuse its buffers across jobs.
+func runWorkers(ctx context.Context, jobs int, newWorker func() func(job int) error) error {
 	var next atomic.Int64
-	var running sync.WaitGroup
-	errs := make([]error, workers)
-	for w := range workers {
-		running.Go(func() {
-			work := start()
-			for errs[w] == nil {
+	var group errgroup.Group
+	for range min(runtime.GOMAXPROCS(0), jobs) {
+		group.Go(func() error {
+			work := newWorker()
+			for ctx.Err() == nil {
 				job := int(next.Add(1)) - 1
 				if job >= jobs {
-					return
+					return nil
 				}
-				if errs[w] = ctx.Err(); errs[w] == nil {
-					errs[w] = work(job)
+				if err := work(job); err != nil {
+					return err
 				}
 			}
-			next.Store(int64(jobs)) // an error ends the others
+			return ctx.Err()
 		})
 	}
-	running.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return group.Wait()
 }
 
-// sweepSlowly places every key at every count.
-func (d *Digests) sweepSlowly(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
+// sweepEachCount places every key at every count. It works for any reduction.
+func (d *Digests) sweepEachCount(ctx context.Context, t *KeyTable, counts []int, yield func(Histogram)) error {
 	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
 	hasBytes := t.hasBytes()
-	return together(ctx, min(runtime.GOMAXPROCS(0), len(counts)), len(counts), func() func(i int) error {
+	return runWorkers(ctx, len(counts), func() func(i int) error {
 		placements := make([]Placement, d.Len())
 		var kept Histogram
 		return func(i int) error {
 			n := counts[i]
 			d.Place(placements, n)
-			h := kept.sized(n, hasBytes)
+			h := kept.reset(n, hasBytes)
 			for i, placement := range placements {
 				if p, ok := placement.Partition(); ok {
 					h.Records[p] += t.records[i]
@@ -153,31 +138,29 @@ func (d *Digests) sweepSlowly(ctx context.Context, t *KeyTable, counts []int, yi
 	})
 }
 
-// hasBytes reports whether the table has bytes.
 func (t *KeyTable) hasBytes() bool {
 	_, bytes := t.Total()
 	return bytes > 0
 }
 
-// A sweep counts the keys of a table by remainder.
+// A sweep holds one worker's buffers for counting keys by remainder.
 type sweep struct {
 	digests *Digests
 	table   *KeyTable
 
-	// A bin is one word with the number of keys in its low bits and the records
-	// above, as long as both totals fit; else records and keys are apart. Zero
-	// means apart.
+	// keyBits is the number of low bits in a bin that count keys; the higher bits count records.
+	// It is 0 if both counts do not fit in 64 bits, and keys then get their own histogram.
 	keyBits int
 
-	zero struct{ records, keys, bytes int64 } // of keys that are always in partition 0
+	zero struct{ records, keys, bytes int64 } // totals for keys with the PartitionZero rule
 
-	dividends []uint32 // of the block's keys
-	weights   []uint64 // what each key adds to its bin
-	ones      []uint64 // what each adds to a bin of keys; nil if they are not apart
-	bytes     []uint64 // what each adds to a bin of bytes; nil if there are none
+	dividends []uint32 // hash of each key in the current block, before the modulo
+	weights   []uint64 // amount that each key adds to its bin
+	ones      []uint64 // all ones, for counting keys separately; nil unless keyBits is 0
+	bytes     []uint64 // byte count increments; nil if sizes are unknown
 
 	yielded    Histogram
-	sums, more []uint64 // of folded bins
+	sums, more []uint64 // scratch space for foldBins
 }
 
 func newSweep(d *Digests, t *KeyTable) *sweep {
@@ -209,16 +192,16 @@ func newSweep(d *Digests, t *KeyTable) *sweep {
 	return s
 }
 
-// A tally is a histogram of remainders.
+// A tally is a histogram of key hashes modulo one divisor.
 type tally struct {
 	divisor
-	bins  []uint64 // as in sweep.keyBits
-	keys  []uint64 // nil if they are not apart
-	bytes []uint64 // nil if there are none
+	bins  []uint64 // record counts, and usually key counts too; see sweep.keyBits
+	keys  []uint64 // key counts; nil if bins already holds them
+	bytes []uint64 // nil if sizes are unknown
 }
 
-// run yields the histograms of the counts of the multiples.
-func (s *sweep) run(ctx context.Context, multiples []multiple, yield func(Histogram)) error {
+// run yields a histogram for every count in multiples.
+func (s *sweep) run(ctx context.Context, multiples []countGroup, yield func(Histogram)) error {
 	tallies := make([]tally, len(multiples))
 	for i, m := range multiples {
 		tallies[i] = tally{divisor: newDivisor(m.bins), bins: make([]uint64, m.bins)}
@@ -240,12 +223,12 @@ func (s *sweep) run(ctx context.Context, multiples []multiple, yield func(Histog
 				unused := make([]uint64, 1)
 				b = tally{newDivisor(1), unused, unused, unused}
 			}
-			count(a.divisor, b.divisor, a.bins, b.bins, s.dividends, s.weights)
+			countPair(a.divisor, b.divisor, a.bins, b.bins, s.dividends, s.weights)
 			if s.ones != nil {
-				count(a.divisor, b.divisor, a.keys, b.keys, s.dividends, s.ones)
+				countPair(a.divisor, b.divisor, a.keys, b.keys, s.dividends, s.ones)
 			}
 			if s.bytes != nil {
-				count(a.divisor, b.divisor, a.bytes, b.bytes, s.dividends, s.bytes)
+				countPair(a.divisor, b.divisor, a.bytes, b.bytes, s.dividends, s.bytes)
 			}
 		}
 	}
@@ -260,7 +243,7 @@ func (s *sweep) run(ctx context.Context, multiples []multiple, yield func(Histog
 	return nil
 }
 
-// load makes keys from…to-1 the current block.
+// load makes the keys in [from, to) the current block.
 func (s *sweep) load(from, to int) {
 	s.dividends, s.weights, s.bytes = s.dividends[:0], s.weights[:0], s.bytes[:0]
 	dividend := s.digests.client.Reduction.Dividend
@@ -280,9 +263,8 @@ func (s *sweep) load(from, to int) {
 	}
 }
 
-// count adds the weight of each key to the bin of its remainder by a, and to that
-// by b. Two at a time take less than twice the time of one.
-func count(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights []uint64) {
+// countPair adds each key's weight to two histograms, which is faster than two separate passes.
+func countPair(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights []uint64) {
 	binsOfA, binsOfB = binsOfA[:a.n], binsOfB[:b.n]
 	weights = weights[:len(dividends)]
 	for i, x := range dividends {
@@ -292,23 +274,22 @@ func count(a, b divisor, binsOfA, binsOfB []uint64, dividends []uint32, weights 
 	}
 }
 
-// histogram folds a tally to n partitions.
 func (s *sweep) histogram(t tally, n int) Histogram {
-	h := s.yielded.sized(n, t.bytes != nil)
-	s.sums = folded(s.sums, t.bins, n)
+	h := s.yielded.reset(n, t.bytes != nil)
+	s.sums = foldBins(s.sums, t.bins, n)
 	if t.keys == nil {
 		for p, bin := range s.sums {
 			h.Records[p] = int64(bin >> s.keyBits)
 			h.Keys[p] = int64(bin & (1<<s.keyBits - 1))
 		}
 	} else {
-		s.more = folded(s.more, t.keys, n)
+		s.more = foldBins(s.more, t.keys, n)
 		for p, bin := range s.sums {
 			h.Records[p], h.Keys[p] = int64(bin), int64(s.more[p])
 		}
 	}
 	if t.bytes != nil {
-		s.more = folded(s.more, t.bytes, n)
+		s.more = foldBins(s.more, t.bytes, n)
 		for p, bin := range s.more {
 			h.Bytes[p] = int64(bin)
 		}
@@ -319,9 +300,9 @@ func (s *sweep) histogram(t tally, n int) Histogram {
 	return h
 }
 
-// folded returns, in the memory of sums, those of the bins whose indexes have the same remainder by n,
-// which divides their number.
-func folded(sums, bins []uint64, n int) []uint64 {
+// foldBins sums the bins whose indexes are equal modulo n, reusing sums. The number of bins must
+// be a multiple of n.
+func foldBins(sums, bins []uint64, n int) []uint64 {
 	sums = append(sums[:0], bins[:n]...)
 	for from := n; from < len(bins); from += n {
 		part := bins[from : from+n]
@@ -330,4 +311,101 @@ func folded(sums, bins []uint64, n int) []uint64 {
 		}
 	}
 	return sums
+}
+
+// A countGroup is a group of partition counts and a common multiple of them, bins. One histogram of
+// hashes modulo bins is enough to derive the histogram for each count.
+type countGroup struct {
+	bins   int
+	counts []int
+}
+
+// commonMultiples groups the counts under a few common multiples no larger than limit. A count
+// above the limit forms its own group. For example, the counts 1 to 1000 need 262 multiples with a
+// limit of 2^14.
+func commonMultiples(counts []int, limit int) []countGroup {
+	counts = slices.Compact(slices.Sorted(slices.Values(counts)))
+	above, _ := slices.BinarySearch(counts, limit+1)
+	chosen := cover(counts[:above], limit)
+	multiples := make([]countGroup, 0, len(chosen)+len(counts)-above)
+	at := make([]int, limit+1) // at[bins] is the position of bins in multiples plus 1, or 0
+	for _, bins := range chosen {
+		multiples = append(multiples, countGroup{bins: bins})
+		at[bins] = len(multiples)
+	}
+	for _, n := range counts[:above] {
+		bins := n
+		for at[bins] == 0 {
+			bins += n
+		}
+		m := &multiples[at[bins]-1]
+		m.counts = append(m.counts, n)
+	}
+	for _, n := range counts[above:] {
+		multiples = append(multiples, countGroup{n, []int{n}})
+	}
+	return multiples
+}
+
+// cover returns a sorted set of numbers up to limit that includes a multiple of every count. It
+// solves this set cover problem greedily.
+func cover(counts []int, limit int) []int {
+	left := make([]bool, limit+1) // counts that still need a multiple
+	for _, n := range counts {
+		left[n] = true
+	}
+	gain := make([]int, limit+1) // gain[m] is the number of those counts that divide m
+	most := 0
+	for _, n := range counts {
+		for m := 2 * n; m <= limit && left[n]; m += n {
+			left[n] = !left[m] // Skip n if it divides another count, whose multiple serves both.
+		}
+		for m := n; m <= limit && left[n]; m += n {
+			gain[m]++
+			most = max(most, gain[m])
+		}
+	}
+	markCovered := func(n int) {
+		for m := n; m <= limit && left[n]; m += n {
+			gain[m]--
+		}
+		left[n] = false
+	}
+	var chosen []int
+	for ; most > 0; most-- { // Gains only fall, so one pass from the highest is enough.
+		for bins := range gain {
+			if gain[bins] < most {
+				continue
+			}
+			chosen = append(chosen, bins)
+			for d := 1; d*d <= bins; d++ {
+				if bins%d == 0 {
+					markCovered(d)
+					markCovered(bins / d)
+				}
+			}
+		}
+	}
+	slices.Sort(chosen)
+	return chosen
+}
+
+// A divisor computes x mod n with two multiplications instead of a division. The result is exact
+// for all 32-bit x and n.
+//
+// Source: Lemire, Kaser and Kurz, "Faster remainder by direct computation", Software: Practice and
+// Experience 49 (2019), theorem 1.
+type divisor struct {
+	n          uint64 // 1…2^32 - 1
+	reciprocal uint64 // ⌈2^64 / n⌉ mod 2^64, which is 0 for n = 1
+}
+
+func newDivisor(n int) divisor {
+	return divisor{uint64(n), ^uint64(0)/uint64(n) + 1}
+}
+
+func (d divisor) remainder(x uint32) uint64 {
+	fraction := d.reciprocal * uint64(x) // fractional part of x/n, in units of 2^-64
+	r, _ := bits.Mul64(fraction, d.n)
+	return r
 }

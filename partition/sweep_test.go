@@ -12,11 +12,13 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"flag"
+	"time"
+
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 )
 
-// TestDivisor compares with %, at the edges and for random numbers.
 func TestDivisor(t *testing.T) {
 	edges := []uint32{0, 1, 2, 1<<31 - 1, 1 << 31, 1<<31 + 1, 1<<32 - 2, 1<<32 - 1}
 	check := func(x uint32, n int) {
@@ -32,8 +34,8 @@ func TestDivisor(t *testing.T) {
 		for range 100 {
 			x := random.Uint32()
 			check(x, n)
-			check(x-x%uint32(n), n)   // the least with its quotient
-			check(x-x%uint32(n)-1, n) // the most with the one before
+			check(x-x%uint32(n), n)   // a multiple of n
+			check(x-x%uint32(n)-1, n) // just below a multiple of n
 		}
 	}
 	for range 1_000_000 {
@@ -45,7 +47,6 @@ func TestDivisor(t *testing.T) {
 	}
 }
 
-// TestDividend: a reduction that is a remainder is that of its dividend.
 func TestDividend(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 2))
 	remainders := map[string]bool{}
@@ -57,7 +58,7 @@ func TestDividend(t *testing.T) {
 		remainders[r.Name] = true
 		for _, h := range append([]uint32{0, 1, 1<<31 - 1, 1 << 31, 1<<31 + 1, 1<<32 - 1}, random.Uint32(), random.Uint32(), random.Uint32()) {
 			for _, n := range []int{1, 2, 3, 12, 1000, 1 << 20, 1<<31 - 1} {
-				if got, want := int(r.Dividend(h)%uint32(n)), r.Of32(h, int32(n)); got != want {
+				if got, want := int(r.Dividend(h)%uint32(n)), r.Reduce32(h, int32(n)); got != want {
 					t.Errorf("%s of %#x at %d: the dividend gives %d, the reduction %d", r.Name, h, n, got, want)
 				}
 			}
@@ -70,8 +71,7 @@ func TestDividend(t *testing.T) {
 	}
 }
 
-// TestCommonMultiples: every count is in one multiple, which it divides and which
-// keeps the limit, and 1…1000 take few.
+// TestCommonMultiples checks that each count is assigned to exactly one valid multiple.
 func TestCommonMultiples(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		counts := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(1, 50), rapid.IntRange(1, 3000)), 1, 300).Draw(t, "counts")
@@ -106,8 +106,7 @@ func upTo(n int) []int {
 	return counts
 }
 
-// weighted returns a table of keys with random records, among them the null and
-// the empty key and bytes that are no text.
+// weighted returns a table that includes a null key, an empty key and invalid UTF-8.
 func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *KeyTable {
 	t.Helper()
 	var table KeyTable
@@ -128,21 +127,24 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 	return &table
 }
 
-// TestSweep compares every client's histogram at every count 1…3000 with %, key by
-// key: few keys with totals that leave a bin's word room for keys, and totals that
-// do not.
+// TestSweep compares Sweep with Place for packed bins ("light"), unpacked bins ("heavy") and
+// several blocks ("many").
 func TestSweep(t *testing.T) {
+	largest := 3000
+	if testing.Short() {
+		largest = 200
+	}
 	random := rand.New(rand.NewPCG(3, 3))
 	for name, table := range map[string]*KeyTable{
 		"light": weighted(t, random, 500, func() int64 { return random.Int64N(1000) }),
 		"heavy": weighted(t, random, 60, func() int64 { return random.Int64N(math.MaxInt64 / 60) }),
 		"many":  weighted(t, random, sweepBlock+1000, func() int64 { return random.Int64N(3) }),
 	} {
-		counts := upTo(3000)
+		counts := upTo(largest)
 		if name == "many" {
 			counts = append(upTo(20), 997, 1000, 2999)
 		}
-		swept := map[string]bool{} // clients that share a mapping are taken once
+		swept := map[string]bool{} // test each distinct mapping once
 		for _, c := range Clients() {
 			mapping := fmt.Sprint(c.Hash.Name, c.Reduction.Name, c.Null, c.Empty, c.Keyed)
 			if swept[mapping] || name == "many" && c.Reduction.Dividend == nil {
@@ -150,7 +152,7 @@ func TestSweep(t *testing.T) {
 			}
 			swept[mapping] = true
 			counts := counts
-			if c.Reduction.Dividend == nil { // placed at one count after another
+			if c.Reduction.Dividend == nil { // these reductions are slower
 				counts = upTo(300)
 			}
 			t.Run(name+"/"+c.Name, func(t *testing.T) { checkSweep(t, table, c, counts) })
@@ -199,8 +201,12 @@ func checkSweep(t *testing.T, table *KeyTable, c *Client, counts []int) {
 	}
 }
 
-// TestSweepCounts takes few, repeated and very large counts, and no key at all.
+// TestSweepCounts covers duplicate counts, very large counts and empty tables.
 func TestSweepCounts(t *testing.T) {
+	huge := 3_000_000
+	if testing.Short() {
+		huge = 100_000
+	}
 	random := rand.New(rand.NewPCG(3, 4))
 	java, err := Lookup("java")
 	if err != nil {
@@ -209,7 +215,7 @@ func TestSweepCounts(t *testing.T) {
 	for _, keys := range []int{0, 1, 3, 5000} {
 		table := weighted(t, random, keys, func() int64 { return random.Int64N(10) })
 		checkSweep(t, table, java, []int{1})
-		checkSweep(t, table, java, []int{7, 13, 40_000, 80_000, 3_000_000})
+		checkSweep(t, table, java, []int{7, 13, 40_000, 80_000, huge})
 		var calls atomic.Int64
 		if err := NewDigests(table, java).Sweep(context.Background(), table, []int{6, 12, 6}, func(Histogram) { calls.Add(1) }); err != nil || calls.Load() != 2 {
 			t.Errorf("%d calls for 6, 12 and 6, %v", calls.Load(), err)
@@ -217,7 +223,7 @@ func TestSweepCounts(t *testing.T) {
 	}
 }
 
-// TestSweepStops: a sweep ends with its context, on both ways.
+// TestSweepStops checks cancellation for modulo and range reductions.
 func TestSweepStops(t *testing.T) {
 	table := weighted(t, rand.New(rand.NewPCG(3, 5)), 100, func() int64 { return 1 })
 	for _, name := range []string{"java", "cassandra"} {
@@ -232,9 +238,66 @@ func TestSweepStops(t *testing.T) {
 				cancel()
 			}
 		})
-		// Each goroutine may be in a call, and asks before the next.
+		// Workers may finish calls that are already in progress.
 		if most := 3 + 2*int64(runtime.GOMAXPROCS(0)); !errors.Is(err, context.Canceled) || calls.Load() > most {
-			t.Errorf("%s: %d calls and %v after cancelling in the third", name, calls.Load(), err)
+			t.Errorf("%s: got %d calls and error %v after cancelling in call 3", name, calls.Load(), err)
 		}
 	}
+}
+
+var sweepKeys = flag.Int("sweep-keys", 1_000_000, "number of keys in BenchmarkSweep")
+
+// BenchmarkSweep measures the CPU time to sweep 1 to 1000 partitions on one core. The baselines
+// are extrapolated from every tenth count.
+//
+//	ns/key/count      cost of Sweep
+//	x-modulo          speedup over a hash % n loop that counts records and keys
+//	x-modulo-records  speedup over a loop that counts only records
+func BenchmarkSweep(b *testing.B) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	random := rand.New(rand.NewPCG(42, 2))
+	var table KeyTable
+	for i := range *sweepKeys {
+		if _, err := table.Add(fmt.Appendf(nil, "user-%d", i), 1+int64(random.ExpFloat64()*100), 0, 0); err != nil {
+			b.Fatal(err)
+		}
+	}
+	java, err := Lookup("java")
+	if err != nil {
+		b.Fatal(err)
+	}
+	d := NewDigests(&table, java)
+	counts := upTo(1000)
+	sweep, modulo, recordsOnly := time.Duration(math.MaxInt64), time.Duration(math.MaxInt64), time.Duration(math.MaxInt64)
+	for b.Loop() {
+		start := cpuTime()
+		if err := d.Sweep(context.Background(), &table, counts, func(Histogram) {}); err != nil {
+			b.Fatal(err)
+		}
+		sweep = min(sweep, cpuTime()-start)
+
+		start = cpuTime()
+		for n := 10; n <= 1000; n += 10 {
+			records, keys := make([]int64, n), make([]int64, n)
+			for i, h := range d.narrow {
+				p := h & 0x7fffffff % uint32(n)
+				records[p] += table.records[i]
+				keys[p]++
+			}
+		}
+		modulo = min(modulo, 10*(cpuTime()-start))
+
+		start = cpuTime()
+		for n := 10; n <= 1000; n += 10 {
+			records := make([]int64, n)
+			for i, h := range d.narrow {
+				records[h&0x7fffffff%uint32(n)] += table.records[i]
+			}
+		}
+		recordsOnly = min(recordsOnly, 10*(cpuTime()-start))
+	}
+	b.ReportMetric(float64(sweep)/float64(*sweepKeys)/float64(len(counts)), "ns/key/count")
+	b.ReportMetric(float64(modulo)/float64(sweep), "x-modulo")
+	b.ReportMetric(float64(recordsOnly)/float64(sweep), "x-modulo-records")
+	b.ReportMetric(0, "ns/op")
 }

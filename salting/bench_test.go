@@ -34,14 +34,15 @@ func BenchmarkRoute(b *testing.B) {
 			s.Source = append(s.Source, int32(i%5))
 		}
 	}
-	hot, err := hotkeys.Top(rates, 100) // 36 % of the records
+	hot, err := hotkeys.Top(rates, 100) // 36% of the records
 	if err != nil {
 		b.Fatal(err)
 	}
 	java := plain(b, "java")
 	detect := hotkeys.Threshold{Share: .001, Window: 1e8}
-	heads := func(way salting.HeadWay, rates []float64) partition.Builder {
-		return salting.Heads{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes(), Way: way, Rates: rates}.Builder()
+	heads := func(policy salting.HeadPolicy, rates []float64) partition.Builder {
+		return salting.Heads{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes(), Policy: policy,
+			Rates: rates}.Builder()
 	}
 	slots := make([]int32, length)
 	for _, row := range []struct {
@@ -50,7 +51,7 @@ func BenchmarkRoute(b *testing.B) {
 	}{
 		{"plain", java},
 		{"salted/random", salting.Salted{Hot: hot, Salts: 8}.Builder(java)},
-		{"salted/turn", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByTurn}.Builder(java)},
+		{"salted/turn", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}.Builder(java)},
 		{"salted/placed", salting.Salted{Hot: hot, Salts: 8, Place: salting.Placed}.Builder(java)},
 		{"isolated", salting.Isolated{Hot: hot, Partitions: 8}.Builder(java)},
 		{"salted/detected", salting.Salted{Detect: detect, Salts: 8}.Builder(java)},
@@ -63,7 +64,7 @@ func BenchmarkRoute(b *testing.B) {
 		{"greedy-d/known", heads(salting.GreedyD, rates.Base)},
 		{"round-robin-head/known", heads(salting.RoundRobin, rates.Base)},
 		{"lag-choices", salting.LagChoices{
-			TwoChoices: salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}, Every: 1e9,
+			TwoChoices: salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}, Interval: 1e9,
 		}.Builder()},
 		{"least-loaded", salting.LeastLoaded{}.Builder()},
 		{"round-robin", partition.NewRoundRobin()},

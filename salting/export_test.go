@@ -1,7 +1,6 @@
 package salting
 
-// CandidatesOfHead is what DChoices computes.
-var CandidatesOfHead = candidatesOfHead
+var MinCandidates = minCandidates
 
-// Lowest returns a function that finds the first of the lowest of growing counts.
-func Lowest() func(counts []int64) int32 { return new(valley).lowest }
+// Lowest exposes minTracker.lowest to the external tests.
+func Lowest() func(counts []int64) int32 { return new(minTracker).lowest }

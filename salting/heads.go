@@ -11,89 +11,81 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Heads sends each record of a head key, one with a large share of all records, to
-// one of many partitions, and each other one to the less loaded of two, as
-// [TwoChoices] does. Loads are what this producer has sent, and every producer has
-// its own idea of the head unless it is known. The ways differ in where head keys
-// may go.
+// Heads spreads the most frequent keys (the head of the distribution) over many partitions, and
+// routes other keys like [TwoChoices]. Each producer counts only its own records as load.
 //
-// The most loaded partition has at least max(0, p1/d - 1/N) of all records more
-// than the mean, where p1 is the share of the most frequent key and d the number of
-// partitions it may use.
+// With N partitions, the busiest one exceeds the mean by at least p1/d - 1/N of all records, where
+// p1 is the share of the most frequent key and d is its number of candidate partitions.
 //
-// Source: Nasir et al., "When Two Choices Are not Enough: Balancing at Scale in
-// Distributed Stream Processing", ICDE 2016.
+// Source: Nasir et al., "When Two Choices Are not Enough: Balancing at Scale in Distributed Stream
+// Processing", ICDE 2016.
 type Heads struct {
-	// Client makes the first choice of each key.
+	// Client determines each key's first candidate partition.
 	Client *partition.Client
-	// Unkeyed says where records go that the client does not place by key.
+	// Unkeyed places the records that the client does not place by key.
 	Unkeyed partition.Unkeyed
-	// Way is what is done with head keys.
-	Way HeadWay
-	// Share is that of all records with a key above which a key is in the head, 0 to
-	// less than 1; 0 is a fifth of the even share of a partition, 1/(5N), as in the
-	// paper, whose range is up to 2/N.
+	// Policy selects how head keys are routed.
+	Policy HeadPolicy
+	// Share is the fraction of keyed records above which a key is a head key. It must be in [0,
+	// 1). The default is 1/(5N), as in the paper.
 	Share float64
-	// Rates of all keys of the table, in any unit, tell the head from the start. Nil:
-	// each producer finds it out by [hotkeys.Sliding]. A key is then in the head while
-	// its largest possible count is above Share, so none is missed, but not among the
-	// first 1/Share records, where each key would be.
+	// Rates holds the known rate of every key in the table, in any unit. If it is nil, each
+	// producer detects head keys with [hotkeys.Sliding] once it has seen 1/Share records.
+	// Detection uses upper bounds, so it misses no head key.
 	Rates []float64
-	// Counters of each producer that finds out the head; 0 is 10/Share. With fewer,
-	// keys that have just got a counter look frequent.
+	// Counters is the sketch size per producer. The default is 10/Share; smaller sketches mistake
+	// rare keys for head keys.
 	Counters int
-	// Window in ns that each producer looks back; 0 is all of the stream.
+	// Window is the detection window in ns, or 0 for the whole stream.
 	Window int64
-	// Seed determines the choices after the first.
+	// Seed seeds the hashes that choose a key's second and later candidate partitions.
 	Seed uint64
-	// Candidate, if it is set, makes choice j, from 0 on, of a key that the client
-	// places by it, each from 0 to n-1. It must know n choices of each.
+	// Candidate, if set, replaces hashing. It returns the j-th candidate partition of a key. Both
+	// j and the result are in [0, n).
 	Candidate func(key []byte, j, n int) int
 }
 
-// A HeadWay says where records of head keys go.
-type HeadWay uint8
+// A HeadPolicy selects the partition for a record with a head key. Ties go to the first candidate.
+type HeadPolicy uint8
 
 const (
-	// WChoices: to the least loaded of all partitions, the lowest if equal.
-	WChoices HeadWay = iota
-	// DChoices: to the least loaded of d choices of the key, the first if equal; d is
-	// the smallest number that promises an even load and the same for all head keys.
+	// WChoices picks the least loaded of all partitions.
+	WChoices HeadPolicy = iota
+	// DChoices picks the least loaded of d candidates, where d is the smallest number expected to
+	// balance the load.
 	DChoices
-	// GreedyD: the same, but each head key with a share p has max(2, p·N) choices.
+	// GreedyD is like DChoices, but a key with share p has max(2, ⌈p·N⌉) candidates.
 	GreedyD
-	// RoundRobin: to all partitions in turn, whatever their load. Each producer has one
-	// turn for all head keys and starts at 0.
+	// RoundRobin cycles through all partitions from 0. Each producer has one counter for all head
+	// keys.
 	RoundRobin
 )
 
-var headWays = [...]string{"w-choices", "d-choices", "greedy-d", "round-robin-head"}
+var headPolicyNames = [...]string{"w-choices", "d-choices", "greedy-d", "round-robin-head"}
 
 // String returns the name of the strategy.
-func (w HeadWay) String() string {
-	if int(w) < len(headWays) {
-		return headWays[w]
+func (w HeadPolicy) String() string {
+	if int(w) < len(headPolicyNames) {
+		return headPolicyNames[w]
 	}
-	return fmt.Sprintf("HeadWay(%d)", uint8(w))
+	return fmt.Sprintf("HeadPolicy(%d)", uint8(w))
 }
 
-// candidateStream is the stream of [partition.Draw] for the seeds of choices after
-// the second.
+// candidateStream is the [partition.Draw] stream for a key's third and later candidate partitions.
 const candidateStream = 112
 
-// of returns choice j of a key.
-func (h Heads) of(key []byte, j, n int) int {
+func (h Heads) candidate(key []byte, j, n int) int {
 	switch {
 	case h.Candidate != nil:
 		return h.Candidate(key, j, n)
 	case j < 2:
-		first, second := h.tail().Of(key, n)
+		first, second := h.tail().Partitions(key, n)
 		return [2]int{first, second}[j]
 	}
 	return int(murmur3.SeedSum64(partition.Draw(h.Seed, candidateStream, 0, j), key) % uint64(n))
 }
 
-// tail is what is done with other keys.
+// tail returns the strategy for the less frequent keys.
 func (h Heads) tail() TwoChoices {
 	t := TwoChoices{Client: h.Client, Unkeyed: h.Unkeyed, Seed: h.Seed}
 	if h.Candidate != nil {
@@ -102,12 +94,12 @@ func (h Heads) tail() TwoChoices {
 	return t
 }
 
-// Builder returns the Builder of the strategy. It refuses what that of
-// [partition.NewMapping] does, and parameters out of range.
+// Builder returns the strategy's Builder, which fails on invalid parameters, redacted keys and
+// errors from [partition.NewMapping].
 func (h Heads) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if err := h.check(keys.Len()); err != nil {
-			return nil, fmt.Errorf("%s: %w", h.Way, err)
+			return nil, fmt.Errorf("%s: %w", h.Policy, err)
 		}
 		switch {
 		case partitions <= 1<<7:
@@ -121,21 +113,69 @@ func (h Heads) Builder() partition.Builder {
 
 func (h Heads) check(keys int) error {
 	switch {
-	case int(h.Way) >= len(headWays):
-		return errors.New("unknown way")
+	case int(h.Policy) >= len(headPolicyNames):
+		return errors.New("unknown head policy")
 	case !(h.Share >= 0 && h.Share < 1):
-		return fmt.Errorf("share %v of a head key is out of range: want 0 to less than 1", h.Share)
+		return fmt.Errorf("head key share %v must be at least 0 and below 1", h.Share)
 	case h.Counters < 0 || h.Counters > hotkeys.MaxCounters:
-		return fmt.Errorf("%d counters: want 1 to %d, or 0 for ten by the share", h.Counters, hotkeys.MaxCounters)
+		return fmt.Errorf("%d counters: must be from 1 to %d, or 0 for the default of 10/share", h.Counters,
+			hotkeys.MaxCounters)
 	case h.Window < 0 || h.Window == 1:
-		return fmt.Errorf("window of %d ns: want 2 or more, or 0 for the whole stream", h.Window)
+		return fmt.Errorf("window of %d ns: must be 2 or more, or 0 for the whole stream", h.Window)
 	case h.Rates != nil && len(h.Rates) != keys:
-		return fmt.Errorf("%d rates of %d keys", len(h.Rates), keys)
+		return fmt.Errorf("got %d rates for %d keys", len(h.Rates), keys)
 	}
 	for k, rate := range h.Rates {
 		if !(rate >= 0) || math.IsInf(rate, 1) {
-			return fmt.Errorf("rate of key %d is %v: want a number of 0 or more", k, rate)
+			return fmt.Errorf("rate of key %d is %v: must be 0 or more", k, rate)
 		}
 	}
 	return nil
+}
+
+// balanceTolerance is the overload that DChoices accepts, as a fraction of all records.
+const balanceTolerance = 1e-4
+
+// minCandidates returns the smallest number d of candidates per head key that is expected to
+// balance n partitions, at most n. shares holds the head keys' traffic shares p1, p2, … in
+// descending order.
+//
+// The candidates of the first h keys cover an expected fraction B = 1 - ((n-1)/n)^(h·d) of the
+// partitions. These partitions must also carry every other key whose candidates all fall among
+// them. So d ≥ max(2, p1·n), and for every h,
+//
+//	p1 + … + ph + B^d · (rest of the head) + B² · (tail) ≤ B + balanceTolerance
+//
+// Source: Nasir et al., "When Two Choices Are not Enough", ICDE 2016, section IV. The authors'
+// program checks only two values of h.
+func minCandidates(shares []float64, n int) int {
+	if len(shares) == 0 {
+		return 2
+	}
+	head := 0.0
+	for _, p := range shares {
+		head += p
+	}
+	tail := math.Max(0, 1-head)
+	miss := math.Log1p(-1 / float64(n)) // log probability that one candidate misses a given partition
+	for d := max(2, partitionsNeeded(shares[0], n)); d < n; d++ {
+		if isBalanced(shares, head, tail, miss, d) {
+			return d
+		}
+	}
+	return n
+}
+
+func partitionsNeeded(share float64, n int) int { return int(math.Ceil(share * float64(n))) }
+
+func isBalanced(shares []float64, head, tail, miss float64, d int) bool {
+	first := 0.0
+	for i, p := range shares {
+		first += p
+		covered := -math.Expm1(float64((i+1)*d) * miss)
+		if first+math.Pow(covered, float64(d))*(head-first)+covered*covered*tail > covered+balanceTolerance {
+			return false
+		}
+	}
+	return true
 }

@@ -12,51 +12,50 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// A headRouter places head keys in a way of their own, and others as
-// choosingRouter does.
+// A headRouter implements [Heads].
 type headRouter[P narrowInt] struct {
-	choosingRouter[P]
+	twoChoicesRouter[P]
 	Heads
 	keys  *partition.KeyTable
 	share float64
 
-	// Known heads are marked in choices.
-	known numbering
-	reach [][]int32 // their candidates; nil: all partitions
+	// These fields are used if Rates gives the head keys in advance.
+	known           rankedSet
+	knownCandidates [][]int32 // candidate partitions of each head key; nil means all
 
-	// Others are found out by each producer.
+	// These fields are used if head keys are detected at run time.
 	counters int
-	found    map[uint64]*found // head keys of any producer, and what they may reach
+	cache    map[uint64]*cachedCandidates // shared by all producers
 	producer []producer
 
-	head   []hotkeys.Estimate // scratch
-	shares []float64          // scratch
+	head   []hotkeys.Estimate
+	shares []float64
 }
 
-// A producer is what one of them knows besides what it has sent.
+// A producer holds the per-producer state for head keys.
 type producer struct {
-	turn   int32
-	valley valley
-	seen   *hotkeys.Sliding // nil if heads are known
-	d      int              // choices of each head key
-	next   int64            // of how many records d is found out again
+	nextPartition int32
+	tracker       minTracker
+	sketch        *hotkeys.Sliding // counts keys; nil if head keys are known in advance
+	d             int              // number of candidates per head key
+	next          int64            // record count at which d is recomputed
 }
 
-// A found head key has its candidates, as many as any producer has asked for.
-type found struct{ reach []int32 }
+// cachedCandidates holds the candidates computed so far for a detected head key.
+type cachedCandidates struct{ list []int32 }
 
 func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.Router, error) {
-	choosing, err := newChoosing[P](h.Way.String(), h.tail(), keys, n)
+	base, err := newTwoChoicesRouter[P](h.Policy.String(), h.tail(), keys, n)
 	if err != nil {
 		return nil, err
 	}
-	r := &headRouter[P]{choosingRouter: *choosing, Heads: h, keys: keys, share: h.Share}
+	r := &headRouter[P]{twoChoicesRouter: *base, Heads: h, keys: keys, share: h.Share}
 	r.special = r.place
 	if r.share == 0 {
 		r.share = 1 / float64(5*n)
 	}
 	if h.Rates != nil {
-		if err := r.know(keys); err != nil {
+		if err := r.markHeadKeys(keys); err != nil {
 			return nil, err
 		}
 		return r, nil
@@ -64,16 +63,17 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 	if r.counters = h.Counters; r.counters == 0 {
 		c := math.Ceil(10 / r.share)
 		if c > hotkeys.MaxCounters {
-			return nil, fmt.Errorf("%s: a share of %v takes %.0f counters, more than %d", h.Way, r.share, c, hotkeys.MaxCounters)
+			return nil, fmt.Errorf("%s: share %v needs %.0f counters; the limit is %d", h.Policy, r.share, c,
+				hotkeys.MaxCounters)
 		}
 		r.counters = int(c)
 	}
-	r.found = make(map[uint64]*found)
+	r.cache = make(map[uint64]*cachedCandidates)
 	return r, nil
 }
 
-// know finds out the head by the rates and marks it.
-func (r *headRouter[P]) know(keys *partition.KeyTable) error {
+// markHeadKeys selects the head keys from Rates and computes their candidates.
+func (r *headRouter[P]) markHeadKeys(keys *partition.KeyTable) error {
 	total := 0.0
 	for _, rate := range r.Rates {
 		total += rate
@@ -84,7 +84,7 @@ func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 	}
 	var head []share
 	for k, rate := range r.Rates {
-		// A key that is left to the client is in no head.
+		// Skip keys that the client does not hash.
 		if p := rate / total; p > r.share && r.choices[k+1].first >= 0 {
 			head = append(head, share{int32(k), p})
 		}
@@ -94,78 +94,78 @@ func (r *headRouter[P]) know(keys *partition.KeyTable) error {
 	for i, s := range head {
 		set.add(s.key)
 		parts[i] = s.part
-		r.choices[s.key+1] = choices[P]{headMark, headMark}
+		r.choices[s.key+1] = choices[P]{headMarker, headMarker}
 	}
-	r.known = newNumbering(set)
-	r.reach = make([][]int32, len(head))
-	common := 0
-	if r.Way == DChoices {
-		common = candidatesOfHead(parts, r.n)
+	r.known = newRankedSet(set)
+	r.knownCandidates = make([][]int32, len(head))
+	sharedD := 0
+	if r.Policy == DChoices {
+		sharedD = minCandidates(parts, r.n)
 	}
 	for _, s := range head {
-		reach, err := r.candidates(nil, keys.Key(int(s.key)), r.degree(s.part, common))
+		candidates, err := r.candidates(nil, keys.Key(int(s.key)), r.candidateCount(s.part, sharedD))
 		if err != nil {
 			return err
 		}
-		r.reach[r.known.of(s.key)] = reach
+		r.knownCandidates[r.known.rank(s.key)] = candidates
 	}
 	return nil
 }
 
-// degree returns how many choices a head key has, n for all.
-func (r *headRouter[P]) degree(share float64, common int) int {
-	switch r.Way {
+// candidateCount returns the number of candidates for a head key. r.n means all partitions.
+func (r *headRouter[P]) candidateCount(share float64, sharedD int) int {
+	switch r.Policy {
 	case DChoices:
-		return common
+		return sharedD
 	case GreedyD:
-		return min(r.n, max(2, needed(share, r.n)))
+		return min(r.n, max(2, partitionsNeeded(share, r.n)))
 	}
 	return r.n
 }
 
-// candidates appends the choices of a key up to d of them to those that are there.
-// All partitions are no choice: then the list stays as it is.
+// candidates extends list to d candidate partitions. It does nothing if the key may use all
+// partitions.
 func (r *headRouter[P]) candidates(list []int32, key []byte, d int) ([]int32, error) {
 	if d >= r.n {
 		return list, nil
 	}
 	for j := len(list); j < d; j++ {
-		p := r.of(key, j, r.n)
-		if outside(p, r.n) {
-			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: want 0 to %d", r.Way, j, key, p, r.n-1)
+		p := r.candidate(key, j, r.n)
+		if outOfRange(p, r.n) {
+			return nil, fmt.Errorf("%s: candidate %d of key %q is %d: must be from 0 to %d", r.Policy, j, key, p, r.n-1)
 		}
 		list = append(list, int32(p))
 	}
 	return list, nil
 }
 
-// place chooses for record i, whose key is marked.
+// place routes record i, whose key is either a head key or not hashed by the client.
 func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
 	k := b.Key[i]
-	if r.choices[k+1].first != headMark {
-		return r.leave(b, i)
+	if r.choices[k+1].first != headMarker {
+		return r.routeByClient(b, i)
 	}
-	return only[P](r.best(sourceOf(b, i), r.reach[r.known.of(k)]))
+	return singleChoice[P](r.best(sourceOf(b, i), r.knownCandidates[r.known.rank(k)]))
 }
 
-// best returns where a producer sends the next record of a head key, given its
-// candidates, nil for all partitions.
-func (r *headRouter[P]) best(source int, reach []int32) int32 {
-	p := r.meets(source)
-	if r.Way == RoundRobin {
-		slot := p.turn
-		if p.turn++; int(p.turn) == r.n {
-			p.turn = 0
+// best picks the partition for a record with a head key. An empty candidate list means all
+// partitions.
+func (r *headRouter[P]) best(source int, candidates []int32) int32 {
+	p := r.producerState(source)
+	if r.Policy == RoundRobin {
+		slot := p.nextPartition
+		if p.nextPartition++; int(p.nextPartition) == r.n {
+			p.nextPartition = 0
 		}
 		return slot
 	}
 	sent := r.sent[source*r.n : (source+1)*r.n]
-	if len(reach) == 0 {
-		return p.valley.lowest(sent)
+	if len(candidates) == 0 {
+		return p.tracker.lowest(sent)
 	}
-	slot := reach[0]
+	slot := candidates[0]
 	least := sent[slot]
-	for _, other := range reach[1:] {
+	for _, other := range candidates[1:] {
 		if sent[other] < least {
 			slot, least = other, sent[other]
 		}
@@ -173,7 +173,7 @@ func (r *headRouter[P]) best(source int, reach []int32) int32 {
 	return slot
 }
 
-func (r *headRouter[P]) meets(source int) *producer {
+func (r *headRouter[P]) producerState(source int) *producer {
 	for source >= len(r.producer) {
 		r.producer = append(r.producer, producer{})
 	}
@@ -182,133 +182,132 @@ func (r *headRouter[P]) meets(source int) *producer {
 
 func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
 	if r.Rates != nil {
-		r.choosingRouter.Route(b, slots)
+		r.twoChoicesRouter.Route(b, slots)
 		return
 	}
-	r.meet(lastSource(b))
+	r.growProducers(lastSource(b))
 	for i, k := range b.Key[:len(slots)] {
 		c := r.choices[k+1]
 		source := sourceOf(b, i)
 		if c.first < 0 {
-			c = r.leave(b, i)
-		} else if d := r.see(source, uint64(k), b.Time[i]); d > 0 {
-			c = only[P](r.best(source, r.reached(uint64(k), r.keys.Key(int(k)), d)))
+			c = r.routeByClient(b, i)
+		} else if d := r.observe(source, uint64(k), b.Time[i]); d > 0 {
+			c = singleChoice[P](r.best(source, r.detectedCandidates(uint64(k), r.keys.Key(int(k)), d)))
 		}
 		slots[i] = c.choose(r.sent, source*r.n)
 	}
 }
 
-// see counts a record of a key and returns how many choices the key has if it is in
-// the producer's head, else 0.
-func (r *headRouter[P]) see(source int, id uint64, now int64) (d int) {
-	p := r.meets(source)
-	if p.seen == nil {
-		p.seen, _ = hotkeys.NewSliding(r.counters, r.Window) // both were checked
+// observe counts a record and returns its key's number of candidates, or 0 if it is not a head
+// key.
+func (r *headRouter[P]) observe(source int, id uint64, now int64) (d int) {
+	p := r.producerState(source)
+	if p.sketch == nil {
+		p.sketch, _ = hotkeys.NewSliding(r.counters, r.Window) // The Builder validated the arguments.
 	}
-	if p.seen.Advance(now) {
+	if p.sketch.Advance(now) {
 		p.next = 0
 	}
-	e, n := p.seen.Add(id), p.seen.N()
+	e, n := p.sketch.Add(id), p.sketch.N()
 	if least := r.share * float64(n); least < 1 || float64(e.Count) <= least {
 		return 0
 	}
-	if r.Way == DChoices && n >= p.next {
-		p.d = r.common(p.seen)
-		p.next = n + n/8 + 1 // what each record costs stays the same
+	if r.Policy == DChoices && n >= p.next {
+		p.d = r.estimateD(p.sketch)
+		p.next = n + n/8 + 1 // Recompute d ever less often, to keep the cost per record constant.
 	}
-	return r.degree(float64(e.Count)/float64(n), p.d)
+	return r.candidateCount(float64(e.Count)/float64(n), p.d)
 }
 
-// common returns the number of choices of all head keys of a producer.
-func (r *headRouter[P]) common(seen *hotkeys.Sliding) int {
+// estimateD computes the DChoices candidate count from a producer's sketch.
+func (r *headRouter[P]) estimateD(seen *hotkeys.Sliding) int {
 	n := float64(seen.N())
 	r.head = seen.AppendAbove(r.head[:0], r.share*n)
 	r.shares = r.shares[:0]
 	for _, e := range r.head {
 		r.shares = append(r.shares, float64(e.Count)/n)
 	}
-	return candidatesOfHead(r.shares, r.n)
+	return minCandidates(r.shares, r.n)
 }
 
-// reached returns the candidates of a head key that was found out.
-func (r *headRouter[P]) reached(id uint64, key []byte, d int) []int32 {
+// detectedCandidates returns d candidates for a detected head key, or nil for all partitions.
+func (r *headRouter[P]) detectedCandidates(id uint64, key []byte, d int) []int32 {
 	if d >= r.n {
 		return nil
 	}
-	f := r.found[id]
+	f := r.cache[id]
 	if f == nil {
-		if len(r.found) > 4*r.counters { // heads that came and went
-			clear(r.found)
+		if len(r.cache) > 4*r.counters { // Bound the cache, which accumulates former head keys.
+			clear(r.cache)
 		}
-		f = new(found)
-		r.found[id] = f
+		f = new(cachedCandidates)
+		r.cache[id] = f
 	}
-	if len(f.reach) < d {
-		list, err := r.candidates(f.reach, key, d)
+	if len(f.list) < d {
+		list, err := r.candidates(f.list, key, d)
 		if err != nil {
-			panic("salting: " + err.Error()) // Candidate broke its promise
+			panic("salting: " + err.Error()) // Heads.Candidate returned an invalid partition.
 		}
-		f.reach = list
+		f.list = list
 	}
-	return f.reach[:d]
+	return f.list[:d]
 }
 
-// unknownKey tells numbers of keys that the table lacks from indices.
+// unknownKey is the bit that distinguishes hashed key IDs from key table indexes.
 const unknownKey = 1 << 63
 
-// idOf returns the number of a key that the table lacks: that of another one with a
-// probability of 2^-63.
+// idOf returns an ID for a key outside the key table. Two keys collide with probability 2^-63.
 func idOf(key []byte) uint64 { return murmur3.Sum64(key) | unknownKey }
 
-// RouteKey implements [partition.Open]. If the head is known, a key that the table
-// lacks is not in it.
+// RouteKey implements [partition.KeyRouter]. If Rates is set, keys outside the table are never
+// head keys.
 func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
-	if r.Rates != nil || !r.places(key) {
-		return r.choosingRouter.RouteKey(key, b)
+	if r.Rates != nil || !r.hashesKey(key) {
+		return r.twoChoicesRouter.RouteKey(key, b)
 	}
 	source, id := sourceOf(b, 0), idOf(key)
-	r.meet(source)
+	r.growProducers(source)
 	c, _ := r.choicesOf(key, b)
-	if d := r.see(source, id, b.Time[0]); d > 0 {
-		c = only[P](r.best(source, r.reached(id, key, d)))
+	if d := r.observe(source, id, b.Time[0]); d > 0 {
+		c = singleChoice[P](r.best(source, r.detectedCandidates(id, key, d)))
 	}
 	return c.choose(r.sent, source*r.n)
 }
 
-// Splits implements [partition.Splitter]: any key may be found to be in the head.
+// Splits implements [partition.Splitter]. With detection, any key may become a head key.
 func (r *headRouter[P]) Splits(key int) bool {
 	c := r.choices[key+1]
 	switch {
-	case c.first == leftMark:
-		return partition.SplitsKey(r.plain, key)
-	case c.first != headMark:
+	case c.first == clientMarker:
+		return partition.SplitsKey(r.clientRouter, key)
+	case c.first != headMarker:
 		return c.first != c.second || r.Rates == nil && r.n > 1
 	}
-	reach := r.reach[r.known.of(int32(key))]
-	if r.Way == RoundRobin || len(reach) == 0 {
+	candidates := r.knownCandidates[r.known.rank(int32(key))]
+	if r.Policy == RoundRobin || len(candidates) == 0 {
 		return r.n > 1
 	}
-	return slices.ContainsFunc(reach, func(p int32) bool { return p != reach[0] })
+	return slices.ContainsFunc(candidates, func(p int32) bool { return p != candidates[0] })
 }
 
-// parts returns the choices of a key: those it has at the end if the head is found
-// out.
-func (r *headRouter[P]) parts(key int) (slots []int32, of int) {
+// parts returns a key's candidate partitions. For a detected key, they depend on its current
+// count.
+func (r *headRouter[P]) parts(key int) (slots []int32, available int) {
 	c := r.choices[key+1]
-	if c.first == leftMark {
+	if c.first == clientMarker {
 		return nil, 0
 	}
 	d := 0
-	if c.first == headMark {
-		if slots = slices.Clone(r.reach[r.known.of(int32(key))]); len(slots) > 0 {
+	if c.first == headMarker {
+		if slots = slices.Clone(r.knownCandidates[r.known.rank(int32(key))]); len(slots) > 0 {
 			return slots, r.n
 		}
 		d = r.n
 	}
 	for i := range r.producer {
-		if s := r.producer[i].seen; s != nil && s.N() > 0 {
+		if s := r.producer[i].sketch; s != nil && s.N() > 0 {
 			if share := float64(s.Estimate(uint64(key)).Count) / float64(s.N()); share > r.share {
-				d = max(d, r.degree(share, r.producer[i].d))
+				d = max(d, r.candidateCount(share, r.producer[i].d))
 			}
 		}
 	}
@@ -318,7 +317,7 @@ func (r *headRouter[P]) parts(key int) (slots []int32, of int) {
 			slots = append(slots, p)
 		}
 	case d > 0:
-		slots = slices.Clone(r.reached(uint64(key), r.keys.Key(key), d))
+		slots = slices.Clone(r.detectedCandidates(uint64(key), r.keys.Key(key), d))
 	default:
 		slots = []int32{int32(c.first), int32(c.second)}
 	}

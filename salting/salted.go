@@ -9,72 +9,68 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Salted splits hot keys into several, such as user-8831#0 to user-8831#7, and
-// sends each record of a hot key with one of them. The order of its records then
-// holds only among those with the same salt.
+// Salted splits each hot key into several keys, such as user-8831#0 to user-8831#7. Order is
+// preserved only among records with the same salt.
 type Salted struct {
-	// Hot says which keys are split, and when.
+	// Hot provides the keys to split. Set either Hot or Detect.
 	Hot hotkeys.Source
-	// Detect says how producers find that out instead, each by itself. A key into which
-	// a salt cannot be written stays as it is then.
+	// Detect makes each producer detect hot keys. A detected key that cannot be salted is left
+	// unchanged.
 	Detect hotkeys.Online
-	// Salts is into how many parts, 1 to 65536. 1 leaves every key as it is.
+	// Salts is the number of salts per key, from 1 to [MaxSalts]. 1 disables salting.
 	Salts int
-	// Choose says which salt a record gets.
+	// Choose selects each record's salt.
 	Choose Choice
-	// Place says where a salt leads.
+	// Place maps salts to partitions.
 	Place Place
-	// Codec writes the salts into keys. Keys that are not hot are not changed:
-	// those few that [Codec.AppendPlain] would change are placed as they are.
+	// Codec appends the salts. Other keys are routed unchanged, without the escaping of
+	// [Codec.AppendPlain].
 	Codec Codec
-	// Encoding turns the text of a key, into which salts are written, into its
-	// bytes.
+	// Encoding is the key serialisation. Salts are appended to the key's text before it is
+	// encoded.
 	Encoding partition.KeyEncoding
-	// Seed determines what is random.
+	// Seed is the seed for ByRandom.
 	Seed uint64
 }
 
-// MaxSalts is the largest number of parts of a key.
+// MaxSalts is the largest number of salts per key.
 const MaxSalts = 1 << 16
 
-// A Choice says which salt a record of a hot key gets.
+// A Choice is a method of selecting a record's salt.
 type Choice uint8
 
 const (
-	// ByRandom: a random one.
+	// ByRandom picks a random salt.
 	ByRandom Choice = iota
-	// ByTurn: each producer takes the salts of a key in turn, from 0 on.
-	ByTurn
-	// ByRecord: a hash of what identifies the record. A record that is sent twice
-	// gets the same salt, whatever the seed is, so that the same consumer sees it.
+	// ByRoundRobin cycles through the salts from 0, separately for each producer and key.
+	ByRoundRobin
+	// ByRecord hashes the record's identity, so that a resent record reaches the same consumer. It
+	// ignores Seed.
 	ByRecord
 )
 
-// A Place says which partition a salt of a key leads to.
+// A Place is a method of mapping salts to partitions.
 type Place uint8
 
 const (
-	// Hashed: that of the salted key, as for any other key. Two salts may meet on
-	// one partition, and more salts do not always help.
+	// Hashed hashes the salted key like any other key. Salts may collide, so more salts do not
+	// always help.
 	Hashed Place = iota
-	// Placed: salt i leads to the partition i after that of the key itself, around
-	// the topic: a key gets as many partitions as it has salts, up to all. The
-	// producer must choose the partition; the key stays as it is. All partitions
-	// of the topic of the wrapped router are used, so a router with partitions for
-	// some keys only, such as that of Isolated, cannot be wrapped.
+	// Placed sends salt i to partition (p + i) mod n, where p is the key's own partition. The key
+	// is unchanged, so it needs a custom partitioner. It uses the whole topic and must not wrap a
+	// router that reserves partitions, such as [Isolated].
 	Placed
 )
 
-// Streams of random draws, see [partition.Draw].
+// Stream numbers for [partition.Draw].
 const (
 	saltStream   = 110
 	recordStream = 111
 )
 
-// Builder returns the Builder of the strategy "salted" around another one, whose
-// router places all records, those of hot keys with their salts in the key. The
-// Builder refuses parameters out of range, and keys that a salt cannot be written
-// into, such as whole numbers of 8 bytes.
+// Builder returns the Builder for the "salted" strategy. wrapped routes all keys, including salted
+// ones. Building fails on invalid parameters and, with Hashed, on keys that cannot take a suffix,
+// such as int64 keys.
 func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		if err := s.check(); err != nil {
@@ -86,16 +82,16 @@ func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 		if s.Detect != nil {
 			return s.online(wrapped, keys, partitions)
 		}
-		hot, _, err := ever(s.Hot, keys.Len())
+		hot, _, err := knownHotKeys(s.Hot, keys.Len())
 		if err != nil {
 			return nil, err
 		}
 		r := &saltedRouter{
-			Salted: s,
-			now:    newHotSet(s.Hot, keys.Len()),
-			ever:   newNumbering(newKeySet(keys.Len(), hot...)),
-			hot:    len(hot),
-			first:  int32(keys.Len()),
+			Salted:     s,
+			classifier: newScheduledClassifier(s.Hot, keys.Len()),
+			everHot:    newRankedSet(newKeySet(keys.Len(), hot...)),
+			hot:        len(hot),
+			first:      int32(keys.Len()),
 		}
 		table := keys
 		if s.Place == Hashed {
@@ -111,30 +107,30 @@ func (s Salted) Builder(wrapped partition.Builder) partition.Builder {
 	}
 }
 
-func (s Salted) temperature() temperature { return temperature{s.Hot, s.Detect} }
+func (s Salted) hotKeyConfig() hotKeyConfig { return hotKeyConfig{s.Hot, s.Detect} }
 
 func (s Salted) check() error {
-	if err := s.temperature().check(); err != nil {
+	if err := s.hotKeyConfig().check(); err != nil {
 		return fmt.Errorf("salted: %w", err)
 	}
 	switch {
 	case s.Salts < 1 || s.Salts > MaxSalts:
-		return fmt.Errorf("salted: %d salts: want 1 to %d", s.Salts, MaxSalts)
+		return fmt.Errorf("salted: %d salts: must be from 1 to %d", s.Salts, MaxSalts)
 	case s.Choose > ByRecord:
-		return fmt.Errorf("salted: unknown choice %d of salts", s.Choose)
+		return fmt.Errorf("salted: unknown salt choice %d", s.Choose)
 	case s.Place > Placed:
-		return fmt.Errorf("salted: unknown place %d of salts", s.Place)
+		return fmt.Errorf("salted: unknown salt placement %d", s.Place)
 	}
 	return nil
 }
 
-// extend returns a copy of the table with all salts of each hot key behind it.
+// extend returns a copy of the key table with every salted variant of each hot key appended.
 func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTable, error) {
-	if keys.Hidden() != nil {
-		return nil, errHidden
+	if keys.Redacted() != nil {
+		return nil, errRedacted
 	}
 	if len(hot)*s.Salts > partition.MaxKeys-keys.Len() {
-		return nil, fmt.Errorf("%d salts of %d hot keys are too many", s.Salts, len(hot))
+		return nil, fmt.Errorf("%d salts for each of %d hot keys exceed the key table limit", s.Salts, len(hot))
 	}
 	table := new(partition.KeyTable)
 	for i := range keys.Len() {
@@ -156,44 +152,43 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 	return table, nil
 }
 
-var errHidden = errors.New("salted: of these keys only hashes are known, so they cannot be written with a salt: use salts that are placed, or a file made without --redact")
+var errRedacted = errors.New("salted: cannot append a salt to redacted keys; use placed salts or a file made without --redact")
 
-// salted returns the bytes of a key with a salt.
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	if key == nil {
-		return nil, errors.New("salted: the null key has no text to write a salt into")
+		return nil, errors.New("salted: cannot append a salt to the null key")
 	}
 	text := s.Encoding.Text(key)
 	salted, err := s.Encoding.AppendKey(nil, string(s.Codec.Append(nil, []byte(text), salt)))
 	if err != nil {
-		return nil, fmt.Errorf("salted: key %q with a salt is no key of encoding %s: %w; use salts that are placed", text, s.Encoding, err)
+		return nil, fmt.Errorf("salted: cannot append a salt to key %q in encoding %s: %w; use placed salts", text,
+			s.Encoding, err)
 	}
 	return salted, nil
 }
 
-// A choice is the number of a record's key among those that are ever hot, and its
-// salt.
-type choice struct{ number, salt int32 }
+// A saltChoice holds the salt chosen for a record, and its key's position among the hot keys.
+type saltChoice struct{ rank, salt int32 }
 
-// A saltedRouter gives each record of a hot key a salt.
+// A saltedRouter implements [Salted] for known hot keys.
 type saltedRouter struct {
 	Salted
-	wrapped partition.Router
-	layout  partition.Layout
-	now     heat
-	ever    numbering // of keys that are hot at some time
-	hot     int       // how many they are
-	first   int32     // first salt of the first of them in the wrapped router's table
+	wrapped    partition.Router
+	layout     partition.Layout
+	classifier hotKeyClassifier
+	everHot    rankedSet // keys that are hot at some time
+	hot        int       // size of everHot
+	first      int32     // index of the first salted key in the wrapped router's table
 
-	turns []uint16 // salt whose turn it is, of each producer and hot key
+	nextSalt []uint16 // round-robin position by producer and hot key
 
-	salted  partition.Batch // scratch
-	keys    []int32         // scratch
-	choices []choice        // scratch: of hot records
+	salted  partition.Batch // reused between batches
+	keys    []int32         // reused between batches
+	choices []saltChoice    // reused between batches
 }
 
 func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
-	list := r.now.mark(b)
+	list := r.classifier.hotRecords(b)
 	if len(list) == 0 {
 		r.wrapped.Route(b, slots)
 		return
@@ -202,38 +197,38 @@ func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
 	if r.Place == Placed {
 		r.wrapped.Route(b, slots)
 		for j, i := range list {
-			slots[i] = after(r.layout, slots[i], choices[j].salt)
+			slots[i] = offsetSlot(r.layout, slots[i], choices[j].salt)
 		}
 		return
 	}
 	r.keys = append(r.keys[:0], b.Key...)
 	for j, i := range list {
 		c := choices[j]
-		r.keys[i] = r.first + c.number*int32(r.Salts) + c.salt
+		r.keys[i] = r.first + c.rank*int32(r.Salts) + c.salt
 	}
 	r.salted = *b
 	r.salted.Key, r.salted.Entity = r.keys, b.Entities()
 	r.wrapped.Route(&r.salted, slots)
 }
 
-// choose chooses the salts of the records in the list.
-func (r *saltedRouter) choose(b *partition.Batch, list []int32) []choice {
+// choose selects a salt for each record index in list.
+func (r *saltedRouter) choose(b *partition.Batch, list []int32) []saltChoice {
 	if len(r.choices) < len(list) {
-		r.choices = make([]choice, b.Len())
+		r.choices = make([]saltChoice, b.Len())
 	}
 	choices := r.choices[:len(list)]
-	if r.Choose == ByTurn {
-		r.take(b, list, choices)
+	if r.Choose == ByRoundRobin {
+		r.chooseRoundRobin(b, list, choices)
 		return choices
 	}
 	d := r.draws(b)
 	for j, i := range list {
-		choices[j] = choice{r.ever.of(b.Key[i]), d.salt(b.First + int(i))}
+		choices[j] = saltChoice{r.everHot.rank(b.Key[i]), d.salt(b.First + int(i))}
 	}
 	return choices
 }
 
-// saltDraws draws the salts of the records of a slice that are not taken in turn.
+// saltDraws generates the ByRandom or ByRecord salts for one time slice of the stream.
 type saltDraws struct{ base, salts uint64 }
 
 func (s *Salted) draws(b *partition.Batch) saltDraws {
@@ -243,59 +238,52 @@ func (s *Salted) draws(b *partition.Batch) saltDraws {
 	return saltDraws{partition.DrawBase(s.Seed, saltStream, b.Slice), uint64(s.Salts)}
 }
 
-// salt returns that of a record by its index in the slice.
 func (d saltDraws) salt(index int) int32 {
 	hi, _ := bits.Mul64(partition.DrawAt(d.base, index), d.salts)
 	return int32(hi)
 }
 
-// take takes the salts whose turn it is.
-func (r *saltedRouter) take(b *partition.Batch, list []int32, choices []choice) {
+func (r *saltedRouter) chooseRoundRobin(b *partition.Batch, list []int32, choices []saltChoice) {
 	last := lastSource(b)
-	for len(r.turns) < (last+1)*r.hot {
-		r.turns = append(r.turns, make([]uint16, r.hot)...)
+	for len(r.nextSalt) < (last+1)*r.hot {
+		r.nextSalt = append(r.nextSalt, make([]uint16, r.hot)...)
 	}
-	turns, salts := r.turns, r.Salts
+	nextSalt, salts := r.nextSalt, r.Salts
 	for j, i := range list {
-		number := r.ever.of(b.Key[i])
+		number := r.everHot.rank(b.Key[i])
 		at := int(number)
 		if b.Source != nil {
 			at += int(b.Source[i]) * r.hot
 		}
-		salt := turns[at]
-		choices[j] = choice{number, int32(salt)}
+		salt := nextSalt[at]
+		choices[j] = saltChoice{number, int32(salt)}
 		if salt++; int(salt) == salts {
 			salt = 0
 		}
-		turns[at] = salt
+		nextSalt[at] = salt
 	}
 }
 
-// RouteKey implements [partition.Open]: an unknown key is not hot.
+// RouteKey implements [partition.KeyRouter]. Keys outside the table are never hot.
 func (r *saltedRouter) RouteKey(key []byte, b *partition.Batch) int32 {
-	return r.wrapped.(partition.Open).RouteKey(key, b)
+	return r.wrapped.(partition.KeyRouter).RouteKey(key, b)
 }
 
-// Splits implements [partition.Splitter]: keys that are hot at some time may be
-// split.
 func (r *saltedRouter) Splits(key int) bool {
-	return r.ever.set.has(int32(key)) != 0 || partition.SplitsKey(r.wrapped, key)
+	return r.everHot.set.has(int32(key)) != 0 || partition.SplitsKey(r.wrapped, key)
 }
 
-// Fixed implements [partition.Fixer]: a key that is never hot is as in the wrapped
-// router.
 func (r *saltedRouter) Fixed(key int) (slot int32, ok bool) {
-	if r.ever.set.has(int32(key)) != 0 {
+	if r.everHot.set.has(int32(key)) != 0 {
 		return 0, false
 	}
 	return partition.FixedSlot(r.wrapped, key)
 }
 
-// Layout implements [partition.LaidOut].
 func (r *saltedRouter) Layout() partition.Layout { return r.layout }
 
-// after returns the slot so many after another one, around its topic.
-func after(l partition.Layout, slot, salt int32) int32 {
+// offsetSlot returns slot + salt, wrapping around within the slot's topic.
+func offsetSlot(l partition.Layout, slot, salt int32) int32 {
 	topic := 0
 	start := int32(0)
 	for slot-start >= int32(l[topic].Partitions) {

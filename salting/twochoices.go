@@ -3,37 +3,37 @@ package salting
 import (
 	"github.com/twmb/murmur3"
 
+	"fmt"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TwoChoices sends each record of a key to that of two partitions to which this
-// producer has sent fewer records so far, to the first if they are equal. Every
-// key has its own two, so it is on at most two partitions, and no table of hot
-// keys is needed. No producer knows what the others send.
+// TwoChoices gives each key two candidate partitions. A producer sends each record to the
+// candidate to which it has sent fewer records, the first on a tie. It needs no hot key detection
+// or coordination between producers.
 //
-// The most loaded partition has at least max(0, p1/2 - 1/N) of all records more
-// than the mean, where p1 is the share of the most frequent key.
+// The first candidate is the client's usual partition, and the second comes from a seeded hash.
+// With N partitions, they coincide for about one key in N. Records that the client does not place
+// by key keep their usual placement and count as load.
 //
-// The first choice is the client's own partition, the second a seeded hash; for
-// about one key in N they are the same and the key is not split. Records that the
-// client does not place by key go where it sends them; they count as sent.
+// The busiest partition exceeds the mean by at least p1/2 - 1/N of all records, where p1 is the
+// share of the most frequent key.
 //
-// Source: partial key grouping in Nasir et al., "The Power of Both Choices",
-// ICDE 2015, whose two candidates are two hashes.
+// Source: partial key grouping in Nasir et al., "The Power of Both Choices", ICDE 2015, which uses
+// two seeded hashes.
 type TwoChoices struct {
-	// Client makes the first choice.
+	// Client determines the first candidate.
 	Client *partition.Client
-	// Unkeyed says where records go that the client does not place by key.
+	// Unkeyed places the records that the client does not place by key.
 	Unkeyed partition.Unkeyed
-	// Seed determines the second choice.
+	// Seed seeds the hash for the second candidate.
 	Seed uint64
-	// Candidates, if it is set, makes both choices of a key that the client places
-	// by it, each from 0 to n-1.
+	// Candidates, if set, replaces both hashes. It must return partitions in [0, n).
 	Candidates func(key []byte, n int) (first, second int)
 }
 
-// Of returns the two partitions of a key that the client places by it.
-func (t TwoChoices) Of(key []byte, n int) (first, second int) {
+// Partitions returns the two candidates for a key. The key must be one that the client hashes.
+func (t TwoChoices) Partitions(key []byte, n int) (first, second int) {
 	if t.Candidates != nil {
 		return t.Candidates(key, n)
 	}
@@ -45,17 +45,184 @@ func (t TwoChoices) second(key []byte, n int) int {
 	return int(murmur3.SeedSum64(t.Seed, key) % uint64(n))
 }
 
-// Builder returns the Builder of the strategy "two-choices". It refuses what that
-// of [partition.NewMapping] does.
+// Builder returns the Builder for the "two-choices" strategy, which fails on redacted keys,
+// invalid candidates and errors from [partition.NewMapping].
 func (t TwoChoices) Builder() partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		const name = "two-choices"
 		switch {
 		case partitions <= 1<<7:
-			return newChoosing[int8](name, t, keys, partitions)
+			return newTwoChoicesRouter[int8](name, t, keys, partitions)
 		case partitions <= 1<<15:
-			return newChoosing[int16](name, t, keys, partitions)
+			return newTwoChoicesRouter[int16](name, t, keys, partitions)
 		}
-		return newChoosing[int32](name, t, keys, partitions)
+		return newTwoChoicesRouter[int32](name, t, keys, partitions)
 	}
+}
+
+func outOfRange(p, n int) bool { return p < 0 || p >= n }
+
+// A narrowInt holds a partition number or a negative marker. Using the smallest type keeps tables
+// in the CPU cache.
+type narrowInt interface{ int8 | int16 | int32 }
+
+// choices holds the two candidate partitions of a key, or else clientMarker or headMarker.
+type choices[P narrowInt] struct{ first, second P }
+
+const (
+	clientMarker = -1 // the client's partitioner places the record
+	headMarker   = -2 // a frequent key, which Heads spreads over more partitions
+)
+
+// A twoChoicesRouter implements [TwoChoices]. [Heads] and [LagChoices] build on it.
+type twoChoicesRouter[P narrowInt] struct {
+	TwoChoices
+	clientRouter partition.Router
+	n            int
+	choices      []choices[P] // indexed by key + 1; entry 0 is the null key
+	sent         []int64      // records by producer and partition
+
+	// special returns the candidate partitions of record i if its entry in choices is negative.
+	special func(b *partition.Batch, i int) choices[P]
+
+	part partition.Batch // reused by routeByClient
+	slot [1]int32        // reused by routeByClient
+}
+
+// newTwoChoicesRouter builds the router. name is the strategy name used in errors.
+func newTwoChoicesRouter[P narrowInt](
+	name string, t TwoChoices, keys *partition.KeyTable, n int,
+) (*twoChoicesRouter[P], error) {
+	if keys.Redacted() != nil {
+		return nil, fmt.Errorf("%s: cannot compute a second hash of redacted keys; use a file made without --redact", name)
+	}
+	plain, err := partition.NewMapping(t.Client, t.Unkeyed)(keys, n)
+	if err != nil {
+		return nil, err
+	}
+	r := &twoChoicesRouter[P]{TwoChoices: t, clientRouter: plain, n: n, choices: make([]choices[P], 1+keys.Len())}
+	r.special = r.routeByClient
+	r.choices[0] = choices[P]{clientMarker, clientMarker}
+	for i := range keys.Len() {
+		key := keys.Key(i)
+		first, ok := partition.FixedSlot(plain, i)
+		if !ok || key == nil {
+			r.choices[1+i] = choices[P]{clientMarker, clientMarker}
+			continue
+		}
+		second := 0
+		if t.Candidates == nil {
+			second = t.second(key, n)
+		} else {
+			var one int
+			if one, second = t.Candidates(key, n); outOfRange(one, n) || outOfRange(second, n) {
+				return nil, fmt.Errorf("%s: candidates %d and %d of key %q: must be from 0 to %d", name, one, second, key, n-1)
+			}
+			first = int32(one)
+		}
+		r.choices[1+i] = choices[P]{P(first), P(second)}
+	}
+	return r, nil
+}
+
+func (r *twoChoicesRouter[P]) Route(b *partition.Batch, slots []int32) {
+	r.growProducers(lastSource(b))
+	all, sent, keys := r.choices, r.sent, b.Key
+	slots = slots[:len(keys)]
+	if b.Source == nil {
+		for i, k := range keys {
+			c := all[k+1]
+			if c.first < 0 {
+				c = r.special(b, i)
+			}
+			slots[i] = c.choose(sent, 0)
+		}
+		return
+	}
+	sources, n := b.Source[:len(keys)], r.n
+	for i, k := range keys {
+		c := all[k+1]
+		if c.first < 0 {
+			c = r.special(b, i)
+		}
+		slots[i] = c.choose(sent, int(sources[i])*n)
+	}
+}
+
+// choose returns the less loaded candidate and increments its count. The producer's counts start
+// at sent[from]. Updating both counts avoids an unpredictable branch and a data-dependent store
+// address.
+func (c choices[P]) choose(sent []int64, from int) int32 {
+	first, second := &sent[from+int(c.first)], &sent[from+int(c.second)]
+	isSecond := int64(uint64(*second-*first) >> 63)
+	*first += 1 - isSecond
+	*second += isSecond
+	return int32(c.first) ^ (int32(c.first)^int32(c.second))&-int32(isSecond)
+}
+
+func singleChoice[P narrowInt](slot int32) choices[P] { return choices[P]{P(slot), P(slot)} }
+
+// lastSource returns the highest producer number in the batch.
+func lastSource(b *partition.Batch) int {
+	last := int32(0)
+	for _, source := range b.Source {
+		last = max(last, source)
+	}
+	return int(last)
+}
+
+// sourceOf returns the producer of record i.
+func sourceOf(b *partition.Batch, i int) int {
+	if b.Source == nil {
+		return 0
+	}
+	return int(b.Source[i])
+}
+
+// growProducers allocates counts for producers 0 to last.
+func (r *twoChoicesRouter[P]) growProducers(last int) {
+	for len(r.sent) < (last+1)*r.n {
+		r.sent = append(r.sent, make([]int64, r.n)...)
+	}
+}
+
+// routeByClient returns the client's own placement of record i as the only candidate.
+func (r *twoChoicesRouter[P]) routeByClient(b *partition.Batch, i int) choices[P] {
+	r.part = b.Part(i, i+1)
+	r.clientRouter.Route(&r.part, r.slot[:])
+	return singleChoice[P](r.slot[0])
+}
+
+func (r *twoChoicesRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
+	source := sourceOf(b, 0)
+	r.growProducers(source)
+	c, ok := r.choicesOf(key, b)
+	if !ok {
+		return -1
+	}
+	return c.choose(r.sent, source*r.n)
+}
+
+// choicesOf returns the candidates for a key outside the key table. ok is false if the client
+// rejects the key.
+func (r *twoChoicesRouter[P]) choicesOf(key []byte, b *partition.Batch) (c choices[P], ok bool) {
+	if r.hashesKey(key) {
+		first, second := r.Partitions(key, r.n)
+		return choices[P]{P(first), P(second)}, true
+	}
+	slot := r.clientRouter.(partition.KeyRouter).RouteKey(key, b)
+	return singleChoice[P](slot), slot >= 0
+}
+
+// hashesKey reports whether the key alone determines the client's partition.
+func (r *twoChoicesRouter[P]) hashesKey(key []byte) bool {
+	return key != nil && r.Client.Place(key, r.n).Decided()
+}
+
+func (r *twoChoicesRouter[P]) Splits(key int) bool {
+	c := r.choices[key+1]
+	if c.first < 0 {
+		return partition.SplitsKey(r.clientRouter, key)
+	}
+	return c.first != c.second
 }

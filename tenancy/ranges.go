@@ -7,37 +7,36 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Ranges gives some tenants partitions that no others use: one tenant each, or
-// several that are served alike. All others share the rest, so that nobody has to
-// wait behind a tenant who has a range.
+// Ranges dedicates partitions to individual tenants or to tiers. All other tenants share the
+// remaining partitions.
 //
-// The assignment is static. A tenant whose traffic outgrows its range waits behind
-// itself while others' partitions are idle.
+// The assignment is static: a tenant that outgrows its range builds up lag even if other
+// partitions are idle.
 type Ranges struct {
-	Of     []int32 // the number of the range of each tenant, by the tenant's; [Shared] for none
+	Of     []int32 // index into Ranges per tenant, or [Shared]
 	Ranges []Range
-	Owner  TenantOf // whose keys are; nil if unknown, which is slower
+	Owner  TenantOf // optional; speeds up routing
 }
 
-// Shared is the range of tenants who have none.
+// Shared marks a tenant without a dedicated range.
 const Shared = -1
 
-// A Range is some partitions.
+// A Range is a set of dedicated partitions.
 type Range struct {
 	Partitions int    // 1 or more
-	Topic      string // whose they all are; empty: the last ones of the topic itself, range after range
-	Members    int    // of a consumer group of that topic; 0: the consumers of the first topic
+	Topic      string // name of a separate topic; if empty, the range is at the end of the main topic
+	Members    int    // size of the separate topic's consumer group; 0 shares the main group
 }
 
-// Builder returns the Builder of the strategies "dedicated" and "tiered" around
-// another one, which is built for each range and for the rest.
+// Builder returns a Builder for the "dedicated" and "tiered" strategies. It calls wrapped once per
+// range and once for the shared partitions.
 func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		rest, err := s.check(partitions)
 		if err != nil {
 			return nil, err
 		}
-		j := join{keys: keys, build: wrapped}
+		j := layoutBuilder{keys: keys, build: wrapped}
 		if err := j.add(Range{Partitions: rest}); err != nil {
 			return nil, err
 		}
@@ -46,16 +45,16 @@ func (s Ranges) Builder(wrapped partition.Builder) partition.Builder {
 				return nil, err
 			}
 		}
-		of := make([]int32, len(s.Of))
+		tenantPools := make([]int32, len(s.Of))
 		for tenant, r := range s.Of {
-			of[tenant] = 1 + r
+			tenantPools[tenant] = 1 + r
 		}
 		layout, pools := j.finish()
-		return newPooled(layout, pools, of, s.Owner, keys.Len())
+		return newPooled(layout, pools, tenantPools, s.Owner, keys.Len())
 	}
 }
 
-// check returns how many partitions of the topic are left for those who share them.
+// check validates the ranges and returns the number of shared partitions.
 func (s Ranges) check(partitions int) (rest int, err error) {
 	rest = partitions
 	for i, r := range s.Ranges {
@@ -65,26 +64,27 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 		case r.Members < 0:
 			return 0, fmt.Errorf("range %d has %d members: want 0 or more", i, r.Members)
 		case r.Members > 0 && r.Topic == "":
-			return 0, fmt.Errorf("range %d: members belong to a topic of its own", i)
+			return 0, fmt.Errorf("range %d: members requires a separate topic", i)
 		case r.Topic == "":
 			rest -= r.Partitions
 		}
 	}
 	if rest < 1 {
-		return 0, fmt.Errorf("%d of %d partitions are given to tenants, which leaves none for the others: want at most %d, or topics of their own",
+		return 0, fmt.Errorf("%d of %d partitions are dedicated, which leaves none for other tenants: "+
+			"dedicate at most %d, or use separate topics",
 			partitions-rest, partitions, partitions-1)
 	}
 	for tenant, r := range s.Of {
 		if r < Shared || int(r) >= len(s.Ranges) {
-			return 0, fmt.Errorf("tenant %d has range %d of %d", tenant, r, len(s.Ranges))
+			return 0, fmt.Errorf("tenant %d refers to range %d, but the range count is %d", tenant, r, len(s.Ranges))
 		}
 	}
 	return rest, nil
 }
 
-// A join puts routers side by side into one layout. Its first topic holds the first
-// topics of all that have none of their own; other topics follow.
-type join struct {
+// A layoutBuilder combines the routers of all ranges into one layout. The main topic comes first,
+// followed by any separate topics.
+type layoutBuilder struct {
 	keys  *partition.KeyTable
 	build partition.Builder
 
@@ -93,45 +93,45 @@ type join struct {
 	ranges  []Range
 }
 
-func (j *join) add(r Range) error {
+func (j *layoutBuilder) add(r Range) error {
 	router, err := j.build(j.keys, r.Partitions)
 	if err != nil {
 		return err
 	}
 	layout := partition.LayoutOf(router, r.Partitions)
 	if r.Topic != "" && len(layout) > 1 {
-		return errors.New("a topic of a tenant's own cannot hold a strategy that has further topics")
+		return errors.New("a tenant's separate topic cannot use a strategy that adds topics")
 	}
 	j.pools = append(j.pools, pool{router: router})
 	j.layouts, j.ranges = append(j.layouts, layout), append(j.ranges, r)
 	return nil
 }
 
-// finish numbers the slots of all.
-func (j *join) finish() (partition.Layout, []pool) {
+// finish assigns slots to every pool and returns the combined layout.
+func (j *layoutBuilder) finish() (partition.Layout, []pool) {
 	whole := partition.Layout{j.layouts[0][0]}
 	whole[0].Partitions = 0
 	for i, l := range j.layouts {
 		if j.ranges[i].Topic == "" {
-			j.number(i, whole[0].Partitions, l[0].Partitions)
+			j.appendSlots(i, whole[0].Partitions, l[0].Partitions)
 			whole[0].Partitions += l[0].Partitions
 		}
 	}
 	next := whole[0].Partitions
 	for i, l := range j.layouts {
-		further := l[1:]
+		extra := l[1:]
 		if r := j.ranges[i]; r.Topic != "" {
-			further = partition.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Members: r.Members}}
+			extra = partition.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Members: r.Members}}
 		}
-		whole = append(whole, further...)
-		j.number(i, next, further.Slots())
-		next += further.Slots()
+		whole = append(whole, extra...)
+		j.appendSlots(i, next, extra.Slots())
+		next += extra.Slots()
 	}
 	return whole, j.pools
 }
 
-// number gives the next n slots of a pool the numbers from first on.
-func (j *join) number(i, first, n int) {
+// appendSlots adds the slots in [first, first+n) to pool i.
+func (j *layoutBuilder) appendSlots(i, first, n int) {
 	for slot := range n {
 		j.pools[i].slots = append(j.pools[i].slots, int32(first+slot))
 	}

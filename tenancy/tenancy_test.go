@@ -13,13 +13,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A town has keys of tenants: key i is that of tenant i mod its number.
-type town struct {
+// A fixture is a key table in which key i belongs to tenant i mod tenants.
+type fixture struct {
 	keys    *partition.KeyTable
 	tenants int
 }
 
-func newTown(t testing.TB, keys, tenants int) town {
+func newFixture(t testing.TB, keys, tenants int) fixture {
 	t.Helper()
 	table := new(partition.KeyTable)
 	for i := range keys {
@@ -27,22 +27,20 @@ func newTown(t testing.TB, keys, tenants int) town {
 			t.Fatal(err)
 		}
 	}
-	return town{table, tenants}
+	return fixture{table, tenants}
 }
 
-func (w town) owner(key int) (int32, bool) { return int32(key % w.tenants), true }
+func (w fixture) owner(key int) (int32, bool) { return int32(key % w.tenants), true }
 
-// names returns those of the tenants.
-func (w town) names() (names []string) {
+func (w fixture) names() (names []string) {
 	for i := range w.tenants {
 		names = append(names, fmt.Sprint("tenant-", i))
 	}
 	return names
 }
 
-// batch returns a record of each key, in an order that mixes tenants, and one without
-// a key of each tenant.
-func (w town) batch() *partition.Batch {
+// batch returns keyed records with interleaved tenants, then one null-key record per tenant.
+func (w fixture) batch() *partition.Batch {
 	b := new(partition.Batch)
 	for i := range w.keys.Len() {
 		k := i * 7 % w.keys.Len()
@@ -73,8 +71,8 @@ func build(t testing.TB, b partition.Builder, keys *partition.KeyTable, partitio
 	return r
 }
 
-// used returns the slots that the records of each tenant go to.
-func (w town) used(r partition.Router) []map[int32]bool {
+// used returns the set of slots that each tenant uses.
+func (w fixture) used(r partition.Router) []map[int32]bool {
 	b := w.batch()
 	slots := make([]int32, b.Len())
 	r.Route(b, slots)
@@ -88,9 +86,9 @@ func (w town) used(r partition.Router) []map[int32]bool {
 	return used
 }
 
-// TestRanges: tenants 1 and 2 have ranges of the topic, tenant 4 a topic of its own.
+// Tenants 1 and 2 get ranges in the main topic, and tenant 4 gets a separate topic.
 func TestRanges(t *testing.T) {
-	w := newTown(t, 3000, 6)
+	w := newFixture(t, 3000, 6)
 	s := tenancy.Ranges{
 		Of:     []int32{tenancy.Shared, 0, 1, tenancy.Shared, 2},
 		Ranges: []tenancy.Range{{Partitions: 2}, {Partitions: 3}, {Partitions: 4, Topic: "vip", Members: 2}},
@@ -113,13 +111,13 @@ func TestRanges(t *testing.T) {
 }
 
 func TestRangesRefuses(t *testing.T) {
-	w := newTown(t, 10, 3)
+	w := newFixture(t, 10, 3)
 	for want, s := range map[string]tenancy.Ranges{
-		"12 of 12 partitions are given to tenants, which leaves none": {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
-		"range 0 has 0 partitions":                                    {Ranges: []tenancy.Range{{}}},
-		"range 0 has -1 members":                                      {Ranges: []tenancy.Range{{Partitions: 1, Members: -1}}},
-		"range 0: members belong to a topic of its own":               {Ranges: []tenancy.Range{{Partitions: 1, Members: 1}}},
-		"tenant 1 has range 1 of 1":                                   {Of: []int32{0, 1}, Ranges: []tenancy.Range{{Partitions: 1}}},
+		"12 of 12 partitions are dedicated":          {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
+		"range 0 has 0 partitions":                   {Ranges: []tenancy.Range{{}}},
+		"range 0 has -1 members":                     {Ranges: []tenancy.Range{{Partitions: 1, Members: -1}}},
+		"range 0: members requires a separate topic": {Ranges: []tenancy.Range{{Partitions: 1, Members: 1}}},
+		"tenant 1 refers to range 1":                 {Of: []int32{0, 1}, Ranges: []tenancy.Range{{Partitions: 1}}},
 	} {
 		if _, err := s.Builder(plain(t))(w.keys, 12); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
@@ -127,11 +125,9 @@ func TestRangesRefuses(t *testing.T) {
 	}
 }
 
-// TestSaltedWithinRange: a hot key of a tenant is split within the tenant's range, and
-// nobody else meets it there.
 func TestSaltedWithinRange(t *testing.T) {
-	w := newTown(t, 300, 3)
-	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByTurn, Place: salting.Placed}
+	w := newFixture(t, 300, 3)
+	salted := salting.Salted{Hot: hotkeys.List(4), Salts: 16, Choose: salting.ByRoundRobin, Place: salting.Placed}
 	s := tenancy.Ranges{Of: []int32{tenancy.Shared, 0}, Ranges: []tenancy.Range{{Partitions: 4}}, Owner: w.owner}
 	r := build(t, s.Builder(salted.Builder(plain(t))), w.keys, 12)
 	b := &partition.Batch{Time: make([]int64, 16), Key: slices.Repeat([]int32{4}, 16), Tenant: slices.Repeat([]int32{1}, 16)}
@@ -148,16 +144,16 @@ func TestSaltedWithinRange(t *testing.T) {
 		}
 	}
 	if !partition.SplitsKey(r, 4) || partition.SplitsKey(r, 5) {
-		t.Error("only the hot key is split")
+		t.Error("want only the hot key to be split")
 	}
 }
 
-// TestRoutersAgree: what is known of keys changes no placement, keys that the table
-// lacks are placed like those it has, and what is fixed is where records go.
+// TestRoutersAgree checks that setting Owner does not change placements, and that RouteKey and
+// Fixed agree with Route.
 func TestRoutersAgree(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		tenants := rapid.IntRange(1, 12).Draw(rt, "tenants")
-		w := newTown(t, rapid.IntRange(tenants, 200).Draw(rt, "keys"), tenants)
+		w := newFixture(t, rapid.IntRange(tenants, 200).Draw(rt, "keys"), tenants)
 		partitions := rapid.IntRange(4, 40).Draw(rt, "partitions")
 		var with func(tenancy.TenantOf) partition.Builder
 		if rapid.Bool().Draw(rt, "shuffle") {
@@ -177,21 +173,21 @@ func TestRoutersAgree(t *testing.T) {
 		fast.Route(b, got)
 		slow.Route(b, want)
 		if !slices.Equal(got, want) {
-			rt.Fatalf("knowing whose keys are, %v; not knowing, %v", got, want)
+			rt.Fatalf("got %v with Owner and %v without", got, want)
 		}
 		for i, k := range b.Key {
 			if k == partition.NullKey {
 				continue
 			}
 			one := b.Part(i, i+1)
-			if slot := fast.(partition.Open).RouteKey(w.keys.Key(int(k)), &one); slot != got[i] {
-				rt.Fatalf("key %d by its bytes: slot %d, want %d", k, slot, got[i])
+			if slot := fast.(partition.KeyRouter).RouteKey(w.keys.Key(int(k)), &one); slot != got[i] {
+				rt.Fatalf("key %d: RouteKey = %d, want %d", k, slot, got[i])
 			}
 			if slot, ok := partition.FixedSlot(fast, int(k)); !ok || slot != got[i] || partition.SplitsKey(fast, int(k)) {
-				rt.Fatalf("key %d is fixed at %d (%v) or split, and goes to %d", k, slot, ok, got[i])
+				rt.Fatalf("key %d: FixedSlot = %d, %v; want slot %d and no splitting", k, slot, ok, got[i])
 			}
 			if !partition.SplitsKey(slow, int(k)) {
-				rt.Fatalf("key %d of unknown tenants is not split", k)
+				rt.Fatalf("key %d: SplitsKey is false without Owner", k)
 			}
 		}
 	})

@@ -3,56 +3,56 @@ package metrics
 import (
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Lag samples how many records of each partition have arrived and are not done,
-// those in work included, and how old the oldest of them is. It is an observer of
-// a simulation.
+// Lag samples the number of waiting and in-progress records per partition, and the age of the
+// oldest one.
 //
-// The maximum is exact: it is updated at every arrival. That takes 8 bytes for each
-// record that is waiting and will be done before the last arrival.
+// The maximum is exact, because it is updated at every arrival. This takes 8 bytes for each
+// waiting record that will complete before the last arrival.
 type Lag struct {
 	step, end int64
 	slots     []slotLag
 	next      int64 // time of the next sample
 	samples   []LagSample
-	last      int64 // when the last record is done
-	horizon   int64 // no record arrives after it
+	last      int64 // latest completion time
+	horizon   int64 // upper bound on arrival times
 	peak      int64 // largest lag of a slot since the last sample
-	most      LagPeak
+	max       LagPeak
 	oldest    LagPeak
 
-	unordered *unordered // nil: slots do their records in the order of their arrival
+	unordered *unorderedLag // nil if slots are processed in FIFO order
 }
 
-// A LagSample is the state at one time.
+// A LagSample is the lag at one point in time.
 type LagSample struct {
 	Time  int64 // ns since the start of the run
-	Worst int64 // records, of the slot with most
-	Peak  int64 // records, the largest lag of a slot from the previous sample to this one
-	Total int64 // records, of all slots
-	Age   int64 // ns since the oldest record of any slot arrived, 0 if nothing waits
+	Worst int64 // largest lag of a slot, in records
+	Peak  int64 // largest lag of a slot since the previous sample
+	Total int64 // lag summed over all slots
+	Age   int64 // age of the oldest pending record in ns, or 0
 }
 
-// A LagPeak says where and when something was largest.
+// A LagPeak is a maximum lag or age, with the slot and time at which it occurred.
 type LagPeak struct {
 	Value int64
 	Slot  int
 	Time  int64
 }
 
-// slotLag follows a slot that does its records in the order of their arrival.
+// slotLag tracks the lag of a slot that is processed in FIFO order.
 type slotLag struct {
-	border  int64 // time of the first sample after the last record with a time is done
-	arrived int64
-	timed   int64 // arrived records that have a time
-	aside   int64 // when the first one without a time arrived; unknown if there is none
-	heads   []head
-	taken   int // heads that samples are through with
+	nextSample int64 // latest known completion time, rounded up to a sample time
+	arrived    int64
+	scheduled  int64 // number of records with a known completion time
+	deferred   int64 // arrival time of the first deferred record, or unknown
+	heads      []queueHead
+	front      int // heads before this index have completed
 
 	done    []int64 // completion times of consecutive records, in ascending order
-	dropped int64   // number of records before done[0]
+	dropped int64   // number of records removed from the front of done
 }
 
 // exceeds reports whether more than n records are waiting. Records complete in order, so
@@ -62,7 +62,7 @@ func (s *slotLag) exceeds(n, now int64) bool {
 	return i >= 0 && (i >= int64(len(s.done)) || s.done[i] > now)
 }
 
-// compact drops the records that are done by now and makes room for more.
+// compact removes completion times up to now from s.done and reserves space for new ones.
 func (s *slotLag) compact(now int64) {
 	n, _ := slices.BinarySearch(s.done, now+1)
 	s.dropped += int64(n)
@@ -70,55 +70,52 @@ func (s *slotLag) compact(now int64) {
 	s.done = slices.Grow(s.done, max(64, len(s.done)/8))
 }
 
-// A head is the record that is the first not done at some samples.
-type head struct {
-	until int64 // when it is done: it is not at samples before that
-	time  int64 // when it arrived
-	done  int64 // records of the slot that are done before
+// A queueHead is a record that will be at the front of its partition's queue when lag is sampled.
+type queueHead struct {
+	done     int64 // completion time
+	time     int64 // arrival time
+	position int64 // number of earlier records in the slot
 }
 
-// lagSamples is how many samples there are at most within a run, if they are taken
-// every second or more rarely, and as many after it.
-const lagSamples = 10_000
+// maxLagSamples limits the number of samples during the run, and again while the backlog drains.
+const maxLagSamples = 10_000
 
-// LagStep returns how far samples of a run are apart, in ns: a second; for long
-// runs the shortest whole number of seconds that makes no more than 10,000 of them;
-// a tenth of a run of less than ten seconds.
+// LagStep returns the sampling interval for a run, in ns. It is the smallest whole number of
+// seconds that gives at most 10,000 samples, or a tenth of the duration for runs under ten
+// seconds.
 func LagStep(duration int64) int64 {
 	const second = 1_000_000_000
 	if duration < 10*second {
 		return max(1, duration/10)
 	}
-	return second * max(1, (duration+lagSamples*second-1)/(lagSamples*second))
+	return second * max(1, (duration+maxLagSamples*second-1)/(maxLagSamples*second))
 }
 
-// NewLag returns a collector that samples at step, 2 step and so on, 1 ns or more
-// apart, until the end of the run. Then it samples on until everything is done, at a
-// multiple of the step that makes no more than 10,000 samples: when arrivals have
-// ended lag only falls.
+// NewLag returns a collector that samples every step ns; step must be positive. After duration,
+// sampling continues until the backlog has drained, at a longer interval if needed to stay within
+// 10,000 further samples.
 func NewLag(slots int, step, duration int64) *Lag {
 	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step, horizon: unknown - 1}
 	for i := range l.slots {
-		l.slots[i].border, l.slots[i].aside = step, unknown
+		l.slots[i].nextSample, l.slots[i].deferred = step, unknown
 	}
 	return l
 }
 
-// LastArrival promises that no record arrives after t, in ns, and returns l. This saves
+// LastArrival declares that no record arrives after t, in ns, and returns l. This saves
 // memory when consumers are overloaded.
 func (l *Lag) LastArrival(t int64) *Lag {
 	l.horizon = t
 	return l
 }
 
-// raise records that the lag of a slot exceeds the peak since the last sample by one.
-func (l *Lag) raise(slot int32, now int64) {
-	if l.peak++; l.peak > l.most.Value {
-		l.most = LagPeak{l.peak, int(slot), now}
+func (l *Lag) raisePeak(slot int32, now int64) {
+	if l.peak++; l.peak > l.max.Value {
+		l.max = LagPeak{l.peak, int(slot), now}
 	}
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	times := b.Time
 	if times[len(times)-1] <= l.next {
@@ -138,7 +135,7 @@ func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// arrive takes in records that are there at the next sample.
+// arrive adds records. None of them may arrive after the next sample time.
 func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 	slots, done = slots[:len(times)], done[:len(times)]
 	last := l.last
@@ -149,11 +146,11 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 		end := done[i]
 		if l.unordered != nil {
 			if l.unordered.arrive(slot, times[i], end) > l.peak {
-				l.raise(slot, times[i])
+				l.raisePeak(slot, times[i])
 			}
 		} else {
 			if s.exceeds(l.peak, times[i]) {
-				l.raise(slot, times[i])
+				l.raisePeak(slot, times[i])
 			}
 			if end <= l.horizon {
 				if len(s.done) == cap(s.done) {
@@ -161,12 +158,12 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 				}
 				s.done = append(s.done, end)
 			}
-			if end > s.border {
+			if end > s.nextSample {
 				if end == unknown {
-					s.aside = min(s.aside, times[i])
+					s.deferred = min(s.deferred, times[i])
 					continue
 				}
-				l.cross(s, times[i], end)
+				l.addHead(s, times[i], end)
 			}
 		}
 		if age := end - times[i]; age > oldest {
@@ -174,47 +171,47 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 			l.oldest = LagPeak{age, int(slot), end}
 		}
 		last = max(last, end)
-		s.timed++
+		s.scheduled++
 	}
 	l.last = last
 }
 
-// cross notes a record that is not done at the next sample of its slot.
-func (l *Lag) cross(s *slotLag, time, done int64) {
-	if s.taken > 64 && s.taken > len(s.heads)/2 {
-		s.heads = s.heads[:copy(s.heads, s.heads[s.taken:])]
-		s.taken = 0
+// addHead stores a record that will be the oldest in its slot at a future sample.
+func (l *Lag) addHead(s *slotLag, time, done int64) {
+	if s.front > 64 && s.front > len(s.heads)/2 {
+		s.heads = s.heads[:copy(s.heads, s.heads[s.front:])]
+		s.front = 0
 	}
-	s.heads = append(s.heads, head{done, time, s.timed})
-	s.border = (done + l.step - 1) / l.step * l.step
+	s.heads = append(s.heads, queueHead{done, time, s.scheduled})
+	s.nextSample = (done + l.step - 1) / l.step * l.step
 }
 
-// Settle implements the observer.
-func (l *Lag) Settle(b *partition.Batch, slots []int32, _, done []int64) {
+// Resolve implements sim.Observer.
+func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 	for i := range l.slots {
-		l.slots[i].aside = unknown
+		l.slots[i].deferred = unknown
 	}
 	for i, slot := range slots {
 		s := &l.slots[slot]
 		if done[i] == unknown {
-			s.aside = min(s.aside, b.Time[i])
+			s.deferred = min(s.deferred, b.Time[i])
 			continue
 		}
 		if done[i] <= l.horizon {
 			s.done = append(s.done, done[i])
 		}
-		if done[i] > s.border {
-			l.cross(s, b.Time[i], done[i])
+		if done[i] > s.nextSample {
+			l.addHead(s, b.Time[i], done[i])
 		}
 		if age := done[i] - b.Time[i]; age > l.oldest.Value {
 			l.oldest = LagPeak{age, int(slot), done[i]}
 		}
 		l.last = max(l.last, done[i])
-		s.timed++
+		s.scheduled++
 	}
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (l *Lag) Finish() {
 	for l.next <= l.end {
 		l.sample()
@@ -223,9 +220,10 @@ func (l *Lag) Finish() {
 	if now >= l.last {
 		return
 	}
-	// Slots know what they were at multiples of the step.
+	// Queue heads were stored only for multiples of l.step, so a longer interval must be a
+	// multiple too.
 	left := (l.last - now + l.step - 1) / l.step
-	step := l.step * ((left + lagSamples - 1) / lagSamples)
+	step := l.step * ((left + maxLagSamples - 1) / maxLagSamples)
 	for now < l.last {
 		now += step
 		l.next = now
@@ -233,7 +231,7 @@ func (l *Lag) Finish() {
 	}
 }
 
-// sample takes the next sample, when all that has arrived by then is known.
+// sample takes the next sample. All arrivals up to that time must have been added.
 func (l *Lag) sample() {
 	now := l.next
 	sample := LagSample{Time: now, Peak: l.peak}
@@ -242,13 +240,13 @@ func (l *Lag) sample() {
 	}
 	for i := range l.slots {
 		s := &l.slots[i]
-		for s.taken < len(s.heads) && s.heads[s.taken].until <= now {
-			s.taken++
+		for s.front < len(s.heads) && s.heads[s.front].done <= now {
+			s.front++
 		}
-		lag, since := s.arrived-s.timed, s.aside
-		if s.taken < len(s.heads) {
-			h := &s.heads[s.taken]
-			lag, since = s.arrived-h.done, h.time
+		lag, since := s.arrived-s.scheduled, s.deferred
+		if s.front < len(s.heads) {
+			h := &s.heads[s.front]
+			lag, since = s.arrived-h.position, h.time
 		}
 		if l.unordered != nil {
 			lag, since = l.unordered.waiting[i], now
@@ -265,39 +263,34 @@ func (l *Lag) sample() {
 	l.next += l.step
 }
 
-// Step returns how far samples are apart, in ns.
-func (l *Lag) Step() int64 { return l.step }
-
-// Samples returns the samples in rising order of time.
+// Samples returns the samples in time order.
 func (l *Lag) Samples() []LagSample { return l.samples }
 
 // Max returns the largest lag of a slot at any time, in records.
-func (l *Lag) Max() LagPeak { return l.most }
+func (l *Lag) Max() LagPeak { return l.max }
 
-// AgeMax returns the largest age in ns that a record reaches until it is done, and
-// when it is.
+// AgeMax returns the longest time from a record's arrival to its completion, in ns.
 func (l *Lag) AgeMax() LagPeak { return l.oldest }
 
-// Drained returns when the last record is done, in ns since the start of the run.
+// Drained returns the completion time of the last record.
 func (l *Lag) Drained() int64 { return l.last }
 
-// LagSpells are the times in which a slot lags.
-type LagSpells struct {
+// LagEpisodes summarises the periods in which lag exceeds a threshold. Times are in nanoseconds.
+type LagEpisodes struct {
 	Count       int
-	From, Until int64 // of the first spell, and of the last one, ns since the start of the run
-	Total       int64 // ns
-	Longest     int64 // ns
+	From, Until int64 // start of the first episode and end of the last
+	Total       int64
+	Longest     int64
 }
 
-// Spells returns when more than so many records waited on the worst slot. A spell
-// begins at the first sample with more and ends at the first with no more than half
-// of that: what goes up and down around the limit is one spell. A spell between two
-// samples lasts from one to the other.
-func (l *Lag) Spells(above int64) (s LagSpells) {
-	from, lags := int64(0), false
+// Episodes finds the periods in which the largest lag of a slot exceeds above. An episode ends
+// only when lag falls to half the threshold, so fluctuation around it counts once. An episode that
+// falls between two samples counts as one sampling interval.
+func (l *Lag) Episodes(above int64) (s LagEpisodes) {
+	from, inEpisode := int64(0), false
 	for _, sample := range l.samples {
-		if !lags && sample.Peak > above {
-			lags, from = true, sample.Time
+		if !inEpisode && sample.Peak > above {
+			inEpisode, from = true, sample.Time
 			if sample.Worst <= above/2 {
 				from -= l.step
 			}
@@ -305,12 +298,55 @@ func (l *Lag) Spells(above int64) (s LagSpells) {
 				s.From = from
 			}
 		}
-		if lags && sample.Worst <= above/2 {
-			lags = false
+		if inEpisode && sample.Worst <= above/2 {
+			inEpisode = false
 			s.Until = sample.Time
 			s.Total += sample.Time - from
 			s.Longest = max(s.Longest, sample.Time-from)
 		}
 	}
-	return s // the last sample is taken when all is done
+	return s // The last sample has no lag, so every episode has ended.
+}
+
+// unorderedLag tracks every pending record, for slots that are not processed in FIFO order.
+type unorderedLag struct {
+	waiting []int64                  // lag by slot
+	pending minheap.Heap[completion] // unprocessed records; completion.entity holds the slot here
+	oldest  []queueHead              // records in arrival order; some may have completed
+	front   int                      // index of the first pending record in oldest
+}
+
+// Unordered allows records to complete out of arrival order, as under fair queuing, and returns l.
+// All completion times passed to Arrive must be known.
+func (l *Lag) Unordered() *Lag {
+	l.unordered = &unorderedLag{waiting: make([]int64, len(l.slots))}
+	l.unordered.pending.Less = (*completion).before
+	return l
+}
+
+// arrive adds a record and returns the lag of its slot.
+func (u *unorderedLag) arrive(slot int32, time, done int64) int64 {
+	u.advance(time)
+	u.waiting[slot]++
+	u.pending.Push(completion{done: done, entity: slot})
+	if u.front > 64 && u.front > len(u.oldest)/2 {
+		u.oldest = u.oldest[:copy(u.oldest, u.oldest[u.front:])]
+		u.front = 0
+	}
+	u.oldest = append(u.oldest, queueHead{done: done, time: time})
+	return u.waiting[slot]
+}
+
+// advance drops the records completed by now and returns the oldest remaining arrival time.
+func (u *unorderedLag) advance(now int64) (since int64) {
+	for u.pending.Len() > 0 && u.pending.Items[0].done <= now {
+		u.waiting[u.pending.Pop().entity]--
+	}
+	for u.front < len(u.oldest) && u.oldest[u.front].done <= now {
+		u.front++
+	}
+	if u.front < len(u.oldest) {
+		return u.oldest[u.front].time
+	}
+	return now
 }

@@ -7,29 +7,28 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Loads counts what arrives at each slot, over the run and in windows of time. It
-// is an observer of a simulation.
+// Loads counts the records and bytes per slot, and measures imbalance per time window.
 type Loads struct {
 	records, bytes []int64
 	since          []int64
 	length         int64
 
-	window  []int64 // of each slot in the window that is open
-	end     int64   // of that window
+	window  []int64 // records per slot in the current window
+	end     int64   // end of the current window
 	windows []Window
 }
 
-// A Window is a stretch of the run.
+// A Window holds the load statistics of one time window.
 type Window struct {
 	Start     int64   // ns since the start of the run
-	Records   int64   // that arrived in it, 1 or more
-	Heaviest  int64   // of them on one slot
-	Slot      int     // the first such slot
-	Imbalance float64 // ≥ 1: heaviest / mean of the slots that existed when it began or got records
+	Records   int64   // number of arrivals, at least 1
+	Heaviest  int64   // records on the busiest slot
+	Slot      int     // busiest slot; the lowest one on a tie
+	Imbalance float64 // Heaviest / mean load; the mean omits idle slots created after Start
 }
 
-// NewLoads returns a collector for slots of which each exists from a time on.
-// Windows have the given length in ns, 1 or more, and begin at 0.
+// NewLoads returns a collector. since holds the creation time of each slot, and window is the
+// positive window length in ns.
 func NewLoads(since []int64, window int64) *Loads {
 	n := len(since)
 	return &Loads{
@@ -38,7 +37,7 @@ func NewLoads(since []int64, window int64) *Loads {
 	}
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	times := b.Time
 	if b.Bytes != nil {
@@ -57,25 +56,24 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 		}
 		times, slots = times[n:], slots[n:]
 		if len(times) > 0 {
-			l.close()
+			l.closeWindow()
 			l.end = times[0] - times[0]%l.length + l.length
 		}
 	}
 }
 
-// Settle implements the observer.
-func (l *Loads) Settle(*partition.Batch, []int32, []int64, []int64) {}
+// Resolve implements sim.Observer.
+func (l *Loads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
-// Finish implements the observer.
-func (l *Loads) Finish() { l.close() }
+// Finish implements sim.Observer.
+func (l *Loads) Finish() { l.closeWindow() }
 
-// close adds up the open window.
-func (l *Loads) close() {
+func (l *Loads) closeWindow() {
 	w := Window{Start: l.end - l.length}
-	exist := 0
+	activeSlots := 0
 	for slot, n := range l.window {
 		if l.since[slot] <= w.Start || n > 0 {
-			exist++
+			activeSlots++
 		}
 		w.Records += n
 		if n > w.Heaviest {
@@ -85,23 +83,22 @@ func (l *Loads) close() {
 		l.window[slot] = 0
 	}
 	if w.Records > 0 {
-		w.Imbalance = float64(w.Heaviest) * float64(exist) / float64(w.Records)
+		w.Imbalance = float64(w.Heaviest) * float64(activeSlots) / float64(w.Records)
 		l.windows = append(l.windows, w)
 	}
 }
 
-// Records returns the records of each slot over the run.
+// Records returns the total number of records written to each slot.
 func (l *Loads) Records() []int64 { return l.records }
 
-// Bytes returns the bytes of each slot over the run, all 0 if sizes are unknown.
+// Bytes returns the total bytes written to each slot, or zeros if record sizes are unknown.
 func (l *Loads) Bytes() []int64 { return l.bytes }
 
-// Windows returns the windows in which anything arrived, in rising order.
+// Windows returns the non-empty windows in time order.
 func (l *Loads) Windows() []Window { return l.windows }
 
-// WindowImbalance returns the quantile of the windows' imbalance: the smallest
-// that at least a share q of them, in (0, 1], do not exceed. It is NaN without
-// windows.
+// WindowImbalance returns the q-quantile of the per-window imbalance for q in (0, 1], or NaN
+// without records.
 func (l *Loads) WindowImbalance(q float64) float64 {
 	if len(l.windows) == 0 {
 		return math.NaN()
@@ -114,8 +111,73 @@ func (l *Loads) WindowImbalance(q float64) float64 {
 	return all[rank(q, int64(len(all)))-1]
 }
 
-// rank returns which of n values in rising order, counted from 1, is their
-// q-quantile: the first that at least a share q of them do not exceed.
-func rank(q float64, n int64) int64 {
-	return min(max(int64(math.Ceil(q*float64(n))), 1), n)
+// MaxWatchedKeys is the capacity of a [KeyWatch].
+const MaxWatchedKeys = 255
+
+// A KeyWatch selects the keys whose records are counted individually.
+type KeyWatch struct {
+	keys []int32
+	row  []uint8 // row in KeyLoads.counts, indexed by key + 1; 0 if not watched
+}
+
+// NewKeyWatch watches the first [MaxWatchedKeys] keys in list. keys is the size of the key table.
+func NewKeyWatch(keys int, list []int32) *KeyWatch {
+	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)], row: make([]uint8, 1+keys)}
+	for i, k := range w.keys {
+		w.row[1+k] = uint8(1 + i)
+	}
+	return w
+}
+
+// KeyLoads counts the records of each watched key on each slot.
+type KeyLoads struct {
+	*KeyWatch
+	slots  int
+	counts []int64 // one row of slots per watched key; row 0 counts all other keys
+}
+
+// NewKeyLoads returns a collector. Several collectors may share w.
+func NewKeyLoads(w *KeyWatch, slots int) *KeyLoads {
+	return &KeyLoads{w, slots, make([]int64, (1+len(w.keys))*slots)}
+}
+
+// Arrive implements sim.Observer.
+func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
+	keys, number, counts := b.Key, l.row, l.counts
+	slots = slots[:len(keys)]
+	for i, k := range keys {
+		counts[int(number[k+1])*l.slots+int(slots[i])]++
+	}
+}
+
+// Resolve implements sim.Observer.
+func (l *KeyLoads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
+
+// Finish implements sim.Observer.
+func (l *KeyLoads) Finish() {}
+
+// Heaviest returns the record count of the largest watched key and the number of slots it uses.
+func (l *KeyLoads) Heaviest() (records int64, slots int) {
+	for i := range l.keys {
+		sum, reached := int64(0), 0
+		for _, n := range l.counts[(1+i)*l.slots : (2+i)*l.slots] {
+			sum += n
+			reached += int(min(n, 1))
+		}
+		if sum > records {
+			records, slots = sum, reached
+		}
+	}
+	return records, slots
+}
+
+// Top returns the watched key with the most records on a slot, if any. Ties go to the key listed
+// first.
+func (l *KeyLoads) Top(slot int) (key int32, records int64, ok bool) {
+	for i, k := range l.keys {
+		if n := l.counts[(1+i)*l.slots+slot]; n > records {
+			key, records, ok = k, n, true
+		}
+	}
+	return key, records, ok
 }

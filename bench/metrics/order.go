@@ -4,82 +4,80 @@ import (
 	"cmp"
 	"slices"
 
+	"math/bits"
+
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Order finds out what becomes of the order of records of each entity, which is a
-// key unless the stream says otherwise. It is an observer of a simulation. The
-// definitions are those of RFC 4737 within an entity, in the order in which its
-// records are done; records that are done at the same time count as done in the
-// order in which they arrived. Beside it stands what somebody needs who restores
-// the order downstream, releasing a record when all before it are done (RFC 5236):
-// how many records wait, and for how long.
+// Order measures reordering within each entity by comparing completion order with arrival order,
+// as defined in RFC 4737. Records that complete at the same time count as in order. It also
+// measures the buffer size (RFC 5236) and delay of an unbounded resequencer that restores the
+// order downstream.
 //
-// Only entities whose records may reach several slots need to be watched, and of
-// those only records that are not done when the next one arrives: until the first
-// of them overtakes another a list is enough, then a [tangle] is kept. An entity
-// may have 4,294,967,295 records.
+// Only pending records are stored. An entity may have up to 2³²-1 records.
 type Order struct {
-	watched  watched
-	seen     []uint64 // a bit for each entity that is not watched and has records
-	sets     slotSets
-	entities []entityOrder
-	disorder disorders
-	pending  pool
-	tangles  []tangle
-	spare    []int32 // tangles that are not in use
-	aside    []asideRecord
+	watched      denseIndex
+	seen         []uint64 // bitset of the entities that have sent records but are not checked for order
+	sets         slotSets
+	entities     []entityOrder
+	stats        reorderTable
+	pending      pool
+	trackers     []reorderTracker
+	freeTrackers []int32 // indexes of unused trackers
+	deferred     []deferredRecord
 
-	touched    int64 // see touch
-	records    int64 // of any entity
-	reordered  int64
-	extentMax  uint32
-	degreeMax  uint32
-	lateMax    int64
-	freeRunMax uint32
-	held       int64
-	delay      wide
-	delayMax   int64
+	prefetchSink int64 // written by prefetch and never read
+	records      int64 // records that have an entity
+	reordered    int64
+	extentMax    uint32
+	lateMax      int64
+	freeRunMax   uint32
+	held         int64
+	delay        uint128
+	delayMax     int64
 }
 
-// entityOrder is what is looked at when a record of a watched entity arrives: 24
-// bytes.
+// entityOrder is the state of one entity. Every arrival reads it, so it is kept to 24 bytes.
+//
+// The state field locates the entity's unprocessed records. Zero means that it has at most one. A
+// positive value identifies a circular list in Order.pending, used while records complete in
+// order. A negative value means that Order.trackers[-1-state] holds them.
 type entityOrder struct {
-	reach
-	last    int64  // when the last of its records is done
-	arrived uint32 // records
-	state   int32  // 0: at most one record is not done; above: that and those of a ring before it are not; below: -1 - index of a tangle
+	slotUsage
+	last    int64  // latest completion time
+	arrived uint32 // number of records
+	state   int32
 }
 
-// An asideRecord is a record of a watched entity that has no time yet.
-type asideRecord struct {
+// A deferredRecord is a record whose completion time is not known yet.
+type deferredRecord struct {
 	entity   int32
 	sequence uint32
 }
 
-// NewOrder returns a collector for so many entities and slots. Of the entities
-// only those that may reach several slots need to be watched; nil: all.
+// NewOrder returns a collector. The split function reports whether an entity may use several
+// partitions; only those entities are checked for reordering. If split is nil, all are checked.
 func NewOrder(entities, slots int, split func(entity int) bool) *Order {
-	o := &Order{watched: newWatched(entities, split), sets: newSlotSets(slots)}
+	o := &Order{watched: newDenseIndex(entities, split), sets: newSlotSets(slots)}
 	o.entities = make([]entityOrder, o.watched.n)
-	o.disorder = newDisorders(o.watched.n)
+	o.stats = newReorderTable(o.watched.n)
 	if !o.watched.all {
 		o.seen = make([]uint64, (entities+63)/64)
 	}
 	return o
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	entities := b.Entities()
 	if o.watched.n == 0 {
-		o.see(entities)
+		o.markSeen(entities)
 		return
 	}
 	times, done, slots := b.Time[:len(entities)], done[:len(entities)], slots[:len(entities)]
 	for i, e := range entities {
-		if i%ahead == 0 && o.watched.all {
-			o.touch(entities[i:min(i+ahead, len(entities))])
+		if i%prefetchSize == 0 && o.watched.all {
+			o.prefetch(entities[i:min(i+prefetchSize, len(entities))])
 		}
 		if e < 0 {
 			continue
@@ -95,7 +93,7 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 		}
 		v := &o.entities[e]
 		if slot := slots[i] + 1; !v.has(slot) {
-			o.sets.add(&v.reach, slot)
+			o.sets.add(&v.slotUsage, slot)
 		}
 		if now, end := times[i], done[i]; now >= v.last && v.state == 0 && end != unknown {
 			v.arrived++
@@ -106,23 +104,21 @@ func (o *Order) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 	}
 }
 
-// ahead is how many entities are looked up at the same time.
-const ahead = 128
+const prefetchSize = 128
 
-// touch looks entities up together, before each is needed: one after another would wait
-// for memory, since what is done with one cannot be foretold.
-func (o *Order) touch(entities []int32) {
+// prefetch loads the state of the given entities into the CPU cache. The CPU can overlap cache
+// misses in this simple loop, but not in the loop of Arrive, whose branches are unpredictable.
+func (o *Order) prefetch(entities []int32) {
 	sum := int64(0)
 	for _, e := range entities {
 		if e >= 0 {
 			sum += o.entities[e].last
 		}
 	}
-	o.touched = sum // lest the compiler leave it out
+	o.prefetchSink = sum // Keep the compiler from removing the loads.
 }
 
-// see notes entities none of which is watched.
-func (o *Order) see(entities []int32) {
+func (o *Order) markSeen(entities []int32) {
 	for _, e := range entities {
 		if e >= 0 {
 			o.records++
@@ -131,25 +127,25 @@ func (o *Order) see(entities []int32) {
 	}
 }
 
-// arrive takes in a record that arrives before all others of its entity are known
-// to be done.
+// arrive is the slow path, used when the record is deferred or its entity may have pending
+// records.
 func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	if v.state < 0 {
-		t := &o.tangles[-1-v.state]
-		o.untangle(t, now)
+		t := &o.trackers[-1-v.state]
+		o.drain(t, now)
 		if t.size > 0 || done == unknown {
-			o.tangle(v, t, now, done)
+			o.track(v, t, done)
 			return
 		}
-		o.dissolve(v)
+		o.releaseTracker(v)
 	}
 	if v.state > 0 {
 		v.state = o.pending.dropUntil(v.state, now)
 	}
 	switch {
 	case done == unknown || done < v.last:
-		t := o.newTangle(e, v, now)
-		o.tangle(v, t, now, done)
+		t := o.newTracker(e, v, now)
+		o.track(v, t, done)
 	case now < v.last:
 		o.makeRoom(now)
 		v.state = o.pending.push(v.state, v.last, v.arrived)
@@ -160,38 +156,38 @@ func (o *Order) arrive(e int32, v *entityOrder, now, done int64) {
 	}
 }
 
-// Settle implements the observer.
-func (o *Order) Settle(b *partition.Batch, _ []int32, _, done []int64) {
+// Resolve implements sim.Observer.
+func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
 		if e < 0 || o.watched.index(e) < 0 {
 			continue
 		}
-		a := o.aside[from]
+		a := o.deferred[from]
 		from++
 		if done[i] == unknown {
-			o.aside[kept] = a
+			o.deferred[kept] = a
 			kept++
 			continue
 		}
 		v := &o.entities[a.entity]
-		o.settle(v, &o.tangles[-1-v.state], a.sequence, done[i])
+		o.resolve(v, &o.trackers[-1-v.state], a.sequence, done[i])
 	}
-	o.aside = o.aside[:kept]
+	o.deferred = o.deferred[:kept]
 	if kept == 0 {
-		o.aside = nil
+		o.deferred = nil
 	}
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (o *Order) Finish() {
 	o.sweep(unknown)
-	for i, d := range o.disorder.all() {
-		o.freeRunMax = max(o.freeRunMax, o.entities[i].arrived-d.freeFrom)
+	for i, d := range o.stats.all() {
+		o.freeRunMax = max(o.freeRunMax, o.entities[i].arrived-d.lastReordered)
 	}
 }
 
-// sweep lets go of all records that are done by a time.
+// sweep releases all records that have completed by now.
 func (o *Order) sweep(now int64) {
 	for i := range o.entities {
 		v := &o.entities[i]
@@ -199,17 +195,16 @@ func (o *Order) sweep(now int64) {
 		case v.state > 0:
 			v.state = o.pending.dropUntil(v.state, now)
 		case v.state < 0:
-			t := &o.tangles[-1-v.state]
-			o.untangle(t, now)
+			t := &o.trackers[-1-v.state]
+			o.drain(t, now)
 			if t.size == 0 {
-				o.dissolve(v)
+				o.releaseTracker(v)
 			}
 		}
 	}
 }
 
-// makeRoom sweeps before more memory is taken, if there are so many pending
-// records that a look at all entities is worth it.
+// makeRoom tries to reclaim completed records before the pool grows.
 func (o *Order) makeRoom(now int64) {
 	if o.pending.full() && o.pending.worthSweeping(len(o.entities)) {
 		o.sweep(now)
@@ -217,57 +212,53 @@ func (o *Order) makeRoom(now int64) {
 	}
 }
 
-// The results, once the run is finished.
-
 // Records returns how many records have an entity.
 func (o *Order) Records() int64 { return o.records }
 
-// Reordered returns how many of them a later one of their entity overtook.
+// Reordered returns the number of records overtaken by a later record of the same entity.
 func (o *Order) Reordered() int64 { return o.reordered }
 
-// ReorderedShare returns their share of the records, 0 if there are none.
+// ReorderedShare returns the fraction of records that were reordered, or 0 without records.
 func (o *Order) ReorderedShare() float64 { return share(o.reordered, o.records) }
 
-// EntitiesReordered returns how many entities have such records.
+// EntitiesReordered returns the number of entities with reordered records.
 func (o *Order) EntitiesReordered() int {
 	n := 0
-	for range o.disorder.all() {
+	for range o.stats.all() {
 		n++
 	}
 	return n
 }
 
-// ExtentMax returns the largest extent of a reordered record.
+// ExtentMax returns the largest distance, in records, between a record and the first one that
+// overtook it.
 func (o *Order) ExtentMax() int64 { return int64(o.extentMax) }
 
-// DegreeMax returns the largest n for which a record is n-reordered.
-func (o *Order) DegreeMax() int64 { return int64(o.degreeMax) }
-
-// LateTimeMax returns the largest late time of a reordered record, in ns.
+// LateTimeMax returns the longest time in ns by which a record trails the first one that overtook
+// it.
 func (o *Order) LateTimeMax() int64 { return o.lateMax }
 
-// FreeRunMax returns the longest stretch of records of an entity without a
-// reordered one, among the entities that have reordered records.
+// FreeRunMax returns the longest run of in-order records among entities that have reordered
+// records.
 func (o *Order) FreeRunMax() int64 { return int64(o.freeRunMax) }
 
-// ResequencerMax returns the largest number of records of one entity that wait at
-// the same time for an earlier one to be done.
+// ResequencerMax returns the peak number of records that a resequencer would buffer for one
+// entity.
 func (o *Order) ResequencerMax() int64 {
-	most := uint32(0)
-	for _, d := range o.disorder.all() {
-		most = max(most, d.buffer)
+	largest := uint32(0)
+	for _, d := range o.stats.all() {
+		largest = max(largest, d.buffer)
 	}
-	return int64(most)
+	return int64(largest)
 }
 
-// Held returns how many records must wait so.
+// Held returns the number of records that a resequencer would delay.
 func (o *Order) Held() int64 { return o.held }
 
-// HeldShare returns their share of the records, 0 if there are none.
+// HeldShare returns the fraction of records that a resequencer would delay, or 0 without records.
 func (o *Order) HeldShare() float64 { return share(o.held, o.records) }
 
-// DelayMean returns how long a record waits so on average, in ns, over all
-// records; 0 if there are none.
+// DelayMean returns the mean resequencing delay over all records in ns, or 0 without records.
 func (o *Order) DelayMean() float64 {
 	if o.records == 0 {
 		return 0
@@ -275,35 +266,33 @@ func (o *Order) DelayMean() float64 {
 	return o.delay.float() / float64(o.records)
 }
 
-// DelayMax returns the longest such wait, in ns.
+// DelayMax returns the longest resequencing delay in ns.
 func (o *Order) DelayMax() int64 { return o.delayMax }
 
-// An EntityOrder is what became of the order of one entity.
+// An EntityOrder holds the ordering metrics of one entity.
 type EntityOrder struct {
 	Entity         int
 	Records        int64
 	Reordered      int64
 	ExtentMax      int64
 	ResequencerMax int64
-	Fanout         int // slots that its records reach
 }
 
-// Worst returns up to n entities, those with the most reordered records first;
-// all of them have some.
+// Worst returns up to n entities that have reordered records, sorted by descending count.
 func (o *Order) Worst(n int) []EntityOrder {
 	var worst []EntityOrder
 	before := func(a, b EntityOrder) int {
 		return cmp.Or(cmp.Compare(b.Reordered, a.Reordered), cmp.Compare(a.Entity, b.Entity))
 	}
 	o.watched.each(func(entity, index int) {
-		if o.disorder[index/disorderPage] == nil {
+		if o.stats[index/reorderPageSize] == nil {
 			return
 		}
-		v := o.disorder.of(int32(index))
+		v := o.stats.at(int32(index))
 		if v.reordered == 0 || n < 1 || len(worst) == n && int64(v.reordered) <= worst[n-1].Reordered {
 			return
 		}
-		w := EntityOrder{entity, int64(o.entities[index].arrived), int64(v.reordered), int64(v.extent), int64(v.buffer), o.FanoutOf(entity)}
+		w := EntityOrder{entity, int64(o.entities[index].arrived), int64(v.reordered), int64(v.extent), int64(v.buffer)}
 		at, _ := slices.BinarySearchFunc(worst, w, before)
 		worst = slices.Insert(worst, at, w)
 		worst = worst[:min(len(worst), n)]
@@ -316,4 +305,68 @@ func share(part, whole int64) float64 {
 		return 0
 	}
 	return float64(part) / float64(whole)
+}
+
+// A denseIndex assigns consecutive indexes to a subset of the entities, using a bitset with prefix
+// counts.
+type denseIndex struct {
+	all   bool
+	words []indexWord
+	n     int // size of the subset
+}
+
+type indexWord struct {
+	set    uint64
+	before int32 // number of bits set in earlier words
+}
+
+// newDenseIndex indexes the wanted entities in [0, n). It includes all of them if wanted is nil or
+// selects nearly all.
+func newDenseIndex(n int, wanted func(int) bool) denseIndex {
+	if wanted == nil {
+		return denseIndex{all: true, n: n}
+	}
+	w := denseIndex{words: make([]indexWord, (n+63)/64)}
+	for i := range n {
+		word := &w.words[i/64]
+		if i%64 == 0 {
+			word.before = int32(w.n)
+		}
+		if wanted(i) {
+			word.set |= 1 << (i % 64)
+			w.n++
+		}
+	}
+	if w.n >= n-n/8 { // Omitting so few entities would save too little memory to justify slower lookups.
+		return denseIndex{all: true, n: n}
+	}
+	return w
+}
+
+// index returns the index of entity i, or -1 if it is not in the subset.
+func (w *denseIndex) index(i int32) int {
+	if w.all {
+		return int(i)
+	}
+	word := &w.words[i>>6]
+	if word.set>>(uint(i)&63)&1 == 0 {
+		return -1
+	}
+	return int(word.before) + bits.OnesCount64(word.set&(1<<(uint(i)&63)-1))
+}
+
+func (w *denseIndex) each(f func(entity, index int)) {
+	if w.all {
+		for i := range w.n {
+			f(i, i)
+		}
+		return
+	}
+	index := 0
+	for i, word := range w.words {
+		for set := word.set; set != 0; set &= set - 1 {
+			f(i*64+bits.TrailingZeros64(set), index)
+			index++
+		}
+	}
 }

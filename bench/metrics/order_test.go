@@ -6,13 +6,15 @@ import (
 	"testing"
 	"unsafe"
 
+	"maps"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
 
-// TestOrderRows feeds the rows of ORACLES.md, section 7, as completion times of one
-// entity.
-func TestOrderRows(t *testing.T) {
+func TestOrderKnownSequences(t *testing.T) {
 	for _, row := range sequences {
 		o := NewOrder(1, 1, nil)
 		b := partition.Batch{}
@@ -23,43 +25,42 @@ func TestOrderRows(t *testing.T) {
 		}
 		o.Arrive(&b, make([]int32, b.Len()), nil, done)
 		o.Finish()
-		reordered := Reordering(row.sequence)
-		extent, degree := 0, 0
+		reordered := orderref.Reordering(row.sequence)
+		extent := 0
 		for _, r := range reordered {
-			extent, degree = max(extent, r.Extent()), max(degree, r.Degree)
+			extent = max(extent, r.Extent())
 		}
 		longest := 0
 		if len(reordered) > 0 {
 			longest = slices.Max(append(row.runs, row.open))
 		}
-		got := fmt.Sprint(o.Reordered(), o.ExtentMax(), o.DegreeMax(), o.FreeRunMax(), o.ResequencerMax())
-		if want := fmt.Sprint(len(reordered), extent, degree, longest, row.buffer); got != want {
+		got := fmt.Sprint(o.Reordered(), o.ExtentMax(), o.FreeRunMax(), o.ResequencerMax())
+		if want := fmt.Sprint(len(reordered), extent, longest, row.buffer); got != want {
 			t.Errorf("%v: %s, want %s", row.sequence, got, want)
 		}
 	}
 }
 
-// disordered is a stream of entities whose records go to servers at random, some
-// of which are slow: for a while, or so that they never catch up.
-type disordered struct {
+// A randomStream sends records to random servers. Server 0 is periodically slow.
+type randomStream struct {
 	batch partition.Batch
 	slots []int32
 	done  []int64
 }
 
-func newDisordered(seed uint64, n, entities, servers int, work, slow int64) *disordered {
-	s := &disordered{}
+func newRandomStream(seed uint64, n, entities, servers int, work, slow int64) *randomStream {
+	s := &randomStream{}
 	free := make([]int64, servers)
 	now := int64(0)
 	for i := range n {
 		draw := partition.Draw(seed, 1, 0, i)
 		now += int64(draw >> 60)
 		server := int(draw>>8) & 0xffff % servers
-		takes := int64(draw>>32) % (2 * work)
+		serviceTime := int64(draw>>32) % (2 * work)
 		if server == 0 && (i/2000)%2 == 0 {
-			takes *= slow
+			serviceTime *= slow
 		}
-		free[server] = max(free[server], now) + takes + 1
+		free[server] = max(free[server], now) + serviceTime + 1
 		s.batch.Time = append(s.batch.Time, now)
 		s.batch.Key = append(s.batch.Key, int32(draw%uint64(entities)))
 		s.slots = append(s.slots, int32(server))
@@ -68,8 +69,7 @@ func newDisordered(seed uint64, n, entities, servers int, work, slow int64) *dis
 	return s
 }
 
-// feed hands the stream to a collector in batches.
-func (s *disordered) feed(o *Order) {
+func (s *randomStream) feed(o *Order) {
 	for from := 0; from < len(s.done); from += 100 {
 		to := min(from+100, len(s.done))
 		part := s.batch.Part(from, to)
@@ -78,39 +78,39 @@ func (s *disordered) feed(o *Order) {
 	o.Finish()
 }
 
-// plain applies the definitions to the records of each entity.
-func (s *disordered) plain(entities int) string {
-	var reordered, extent, degree, free, buffer, held, delayMax int
+// reference computes the expected summary with package orderref.
+func (s *randomStream) reference(entities int) string {
+	var reordered, extent, free, buffer, held, delayMax int
 	var late int64
 	for e := range entities {
-		var mine []int // records in order of arrival
+		var indexes []int // records in order of arrival
 		for i, k := range s.batch.Key {
 			if int(k) == e {
-				mine = append(mine, i)
+				indexes = append(indexes, i)
 			}
 		}
-		sequence := make([]int, len(mine))
+		sequence := make([]int, len(indexes))
 		for i := range sequence {
 			sequence[i] = i + 1
 		}
-		slices.SortStableFunc(sequence, func(a, b int) int { return int(s.done[mine[a-1]] - s.done[mine[b-1]]) })
-		times := make([]int64, len(mine))
+		slices.SortStableFunc(sequence, func(a, b int) int { return int(s.done[indexes[a-1]] - s.done[indexes[b-1]]) })
+		times := make([]int64, len(indexes))
 		for i, n := range sequence {
-			times[i] = s.done[mine[n-1]]
+			times[i] = s.done[indexes[n-1]]
 		}
-		for _, r := range Reordering(sequence) {
+		for _, r := range orderref.Reordering(sequence) {
 			reordered++
-			extent, degree, late = max(extent, r.Extent()), max(degree, r.Degree), max(late, r.LateTime(times))
+			extent, late = max(extent, r.Extent()), max(late, r.LateTime(times))
 		}
-		runs, open := FreeRuns(sequence)
+		runs, open := orderref.FreeRuns(sequence)
 		if len(runs) > 0 {
 			free = max(free, slices.Max(append(runs, open)))
 		}
-		for n := range BufferOccupancy(sequence) {
+		for n := range orderref.BufferOccupancy(sequence) {
 			buffer = max(buffer, n)
 		}
 		last := int64(0)
-		for _, i := range mine {
+		for _, i := range indexes {
 			last = max(last, s.done[i])
 			if wait := int(last - s.done[i]); wait > 0 {
 				held++
@@ -118,15 +118,15 @@ func (s *disordered) plain(entities int) string {
 			}
 		}
 	}
-	return fmt.Sprint(reordered, extent, degree, late, free, buffer, held, delayMax)
+	return fmt.Sprint(reordered, extent, late, free, buffer, held, delayMax)
 }
 
 func summary(o *Order) string {
-	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.DegreeMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(), o.DelayMax())
+	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(),
+		o.DelayMax())
 }
 
-// TestOrderOfLongStreams has more pending and held records than small scenarios,
-// so that what is no longer needed is thrown away on the way.
+// These streams are long enough to make Order free memory with its sweep and prune methods.
 func TestOrderOfLongStreams(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -135,36 +135,35 @@ func TestOrderOfLongStreams(t *testing.T) {
 		work := rapid.Int64Range(1, int64(12*servers)).Draw(t, "work")
 		slow := rapid.SampledFrom([]int64{1, 3, 50}).Draw(t, "slow")
 		n := rapid.SampledFrom([]int{300, 1000, 4000}).Draw(t, "records")
-		s := newDisordered(seed, n, entities, servers, work, slow)
+		s := newRandomStream(seed, n, entities, servers, work, slow)
 		o := NewOrder(entities, servers, nil)
 		s.feed(o)
-		if got, want := summary(o), s.plain(entities); got != want {
+		if got, want := summary(o), s.reference(entities); got != want {
 			t.Fatalf("%s, want %s", got, want)
 		}
-		if o.pending.inUse != 0 || len(o.spare) != len(o.tangles) {
-			t.Fatalf("%d records and %d of %d tangles are left", o.pending.inUse, len(o.tangles)-len(o.spare), len(o.tangles))
+		if o.pending.inUse != 0 || len(o.freeTrackers) != len(o.trackers) {
+			t.Fatalf("leaked %d records and %d of %d trackers", o.pending.inUse, len(o.trackers)-len(o.freeTrackers),
+				len(o.trackers))
 		}
 	})
 }
 
-// TestOrderIsThrownAway checks that the paths for long streams are taken.
-func TestOrderIsThrownAway(t *testing.T) {
-	s := newDisordered(1, 60_000, 1, 3, 10, 3) // one server falls behind and catches up again
+func TestOrderReclaimsMemory(t *testing.T) {
+	s := newRandomStream(1, 60_000, 1, 3, 10, 3) // one server falls behind and catches up again
 	o := NewOrder(1, 3, nil)
-	thinned, most := false, 0
+	largest := 0
 	for from := 0; from < len(s.done); from += 100 {
 		part := s.batch.Part(from, from+100)
 		o.Arrive(&part, s.slots[from:from+100], nil, s.done[from:from+100])
-		thinned = thinned || o.tangles[0].patient > 0
-		if rest := len(o.tangles[0].peaks) + len(o.tangles[0].steps); rest > 3*o.tangles[0].size+200 {
-			t.Fatalf("%d peaks and steps for %d pending records", rest, o.tangles[0].size)
+		if rest := len(o.trackers[0].jumps); rest > 3*o.trackers[0].size+200 {
+			t.Fatalf("%d jumps for %d pending records", rest, o.trackers[0].size)
 		}
-		most = max(most, o.tangles[0].size)
+		largest = max(largest, o.trackers[0].size)
 	}
-	if !thinned || most < 100 {
-		t.Errorf("thinned %v with at most %d pending records", thinned, most)
+	if largest < 100 {
+		t.Errorf("at most %d records were pending, too few to need pruning", largest)
 	}
-	// Entities that fall silent keep their last records until a sweep.
+	// Entities that stop sending keep their completed records until Order.sweep frees them.
 	const entities = 20_000
 	o = NewOrder(entities, 2, nil)
 	for e := range int32(entities) {
@@ -173,28 +172,26 @@ func TestOrderIsThrownAway(t *testing.T) {
 		o.Arrive(&b, []int32{0, 1, 0}, nil, []int64{now + 5, now + 3 + int64(e%4), now + 9})
 	}
 	if records := len(o.pending.records); records > entities/2 {
-		t.Errorf("%d records for entities of which none is active", records)
+		t.Errorf("%d records retained for inactive entities", records)
 	}
-	if tangles := len(o.tangles); tangles > entities/16 {
-		t.Errorf("%d tangles for entities of which none is active", tangles)
+	if trackers := len(o.trackers); trackers > entities/16 {
+		t.Errorf("%d trackers retained for inactive entities", trackers)
 	}
 }
 
-// TestOrderMemory holds the limits of DESIGN.md, section 8.
 func TestOrderMemory(t *testing.T) {
-	if size := unsafe.Sizeof(entityOrder{}) + unsafe.Sizeof(disorder{}); size > 40 {
-		t.Errorf("%d bytes for each entity, at most 40 are allowed", size)
+	if size := unsafe.Sizeof(entityOrder{}) + unsafe.Sizeof(reorderStats{}); size > 40 {
+		t.Errorf("%d bytes per entity, want at most 40", size)
 	}
 	if size := unsafe.Sizeof(pendingRecord{}); size > 16 {
-		t.Errorf("%d bytes for each pending record, at most 16 are allowed", size)
+		t.Errorf("%d bytes per pending record, want at most 16", size)
 	}
 }
 
-// TestWatched numbers some of many.
-func TestWatched(t *testing.T) {
+func TestDenseIndex(t *testing.T) {
 	for _, n := range []int{1, 63, 64, 65, 1000} {
 		for every := 1; every < 9; every++ {
-			w := newWatched(n, func(i int) bool { return i%every == 0 })
+			w := newDenseIndex(n, func(i int) bool { return i%every == 0 })
 			if (every == 1 || n == 1) != w.all {
 				t.Fatalf("n %d, every %d: all is %v", n, every, w.all)
 			}
@@ -210,9 +207,9 @@ func TestWatched(t *testing.T) {
 				}
 			}
 			next := 0
-			w.each(func(thing, number int) {
-				if thing != next*every || number != next {
-					t.Fatalf("n %d, every %d: %d is number %d", n, every, thing, number)
+			w.each(func(entity, number int) {
+				if entity != next*every || number != next {
+					t.Fatalf("n %d, every %d: %d is number %d", n, every, entity, number)
 				}
 				next++
 			})
@@ -223,7 +220,7 @@ func TestWatched(t *testing.T) {
 	}
 }
 
-// TestFanout reaches more slots than fit into one word.
+// 200 slots need more than one bitset word.
 func TestFanout(t *testing.T) {
 	o := NewOrder(10, 200, func(e int) bool { return e < 5 })
 	for e := range int32(5) {
@@ -235,17 +232,149 @@ func TestFanout(t *testing.T) {
 	o.Finish()
 	for e, want := range []int{0, 40, 80, 120, 160, 0, 0, 0, 0, 1} {
 		if got := o.FanoutOf(e); got != want {
-			t.Errorf("entity %d reaches %d slots, want %d", e, got, want)
+			t.Errorf("entity %d uses %d slots, want %d", e, got, want)
 		}
 	}
 	f := o.Fanout()
 	if want := (Fanout{Entities: 5, Split: 4, Max: 160, Mean: 100, Records: 800, Ordered: 400}); f != want {
 		t.Errorf("%+v, want %+v", f, want)
 	}
-	if f.MeanOfAll() != 401./5 || (Fanout{}).MeanOfAll() != 1 { // 40, 80, 120, 160 and 1
-		t.Errorf("an entity reaches %g slots on average", f.MeanOfAll())
+	if f.MeanOfAll() != 401./5 || (Fanout{}).MeanOfAll() != 1 { // The entities use 40, 80, 120, 160 and 1 slots.
+		t.Errorf("mean fan-out = %g", f.MeanOfAll())
 	}
 	if f.OrderedShare() != .2 || f.OrderedRecordShare() != .5 {
 		t.Errorf("ordered shares %g and %g", f.OrderedShare(), f.OrderedRecordShare())
 	}
+}
+
+// sequences lists completion orders with their known RFC 4737 and RFC 5236 metrics.
+var sequences = []struct {
+	sequence  []int
+	reordered string // each reordered record's sequence number, with its extent in parentheses
+	runs      []int
+	open      int
+	occupancy map[int]int
+	buffer    int
+}{
+	{[]int{1, 2, 3, 4, 5}, "", nil, 5, map[int]int{0: 5}, 0},
+	{[]int{1, 2, 3, 5, 6, 7, 8, 4, 9, 10}, "4(4)", []int{7}, 2,
+		map[int]int{0: 6, 1: 1, 2: 1, 3: 1, 4: 1}, 4},
+	{[]int{1, 2, 3, 4, 7, 5, 6, 8, 9, 10}, "5(1) 6(2)", []int{5, 0}, 3,
+		map[int]int{0: 8, 1: 2}, 1},
+	{[]int{1, 2, 3, 7, 8, 9, 10, 4, 5, 6, 11}, "4(4) 5(5) 6(6)", []int{7, 0, 0}, 1,
+		map[int]int{0: 5, 1: 1, 2: 1, 3: 1, 4: 3}, 4},
+	{[]int{1, 4, 2, 5, 3, 6, 7, 8}, "2(1) 3(3)", []int{2, 1}, 3,
+		map[int]int{0: 5, 1: 2, 2: 1}, 2},
+	{[]int{2, 1, 4, 3, 6, 5}, "1(1) 3(1) 5(1)", []int{1, 1, 1}, 0,
+		map[int]int{0: 3, 1: 3}, 1},
+	{[]int{5, 4, 3, 2, 1}, "4(1) 3(2) 2(3) 1(4)", []int{1, 0, 0, 0}, 0,
+		map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1}, 4},
+	{[]int{2, 3, 4, 5, 6, 1}, "1(5)", []int{5}, 0,
+		map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1, 5: 1}, 5},
+}
+
+func TestReferenceKnownSequences(t *testing.T) {
+	for _, row := range sequences {
+		var got []string
+		for _, r := range orderref.Reordering(row.sequence) {
+			got = append(got, fmt.Sprintf("%d(%d)", r.Sequence, r.Extent()))
+		}
+		if text := strings.Join(got, " "); text != row.reordered {
+			t.Errorf("%v: reordered %q, want %q", row.sequence, text, row.reordered)
+		}
+		runs, open := orderref.FreeRuns(row.sequence)
+		if !slices.Equal(runs, row.runs) || open != row.open {
+			t.Errorf("%v: free runs %v, %d, want %v, %d", row.sequence, runs, open, row.runs, row.open)
+		}
+		occupancy := orderref.BufferOccupancy(row.sequence)
+		if !maps.Equal(occupancy, row.occupancy) {
+			t.Errorf("%v: buffer %v, want %v", row.sequence, occupancy, row.occupancy)
+		}
+		if largest := slices.Max(slices.Collect(maps.Keys(occupancy))); largest != row.buffer {
+			t.Errorf("%v: at most %d in the buffer, want %d", row.sequence, largest, row.buffer)
+		}
+	}
+}
+
+// Record 4 completes at 210, and record 5, the first to overtake it, at 148.
+func TestLateTime(t *testing.T) {
+	row := sequences[1]
+	r := orderref.Reordering(row.sequence)[0]
+	times := []int64{68, 88, 108, 148, 168, 188, 208, 210, 228, 248}
+	if late := r.LateTime(times); late != 62 {
+		t.Errorf("late time %d, want 62", late)
+	}
+}
+
+func TestReorderingProperties(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		n := rapid.IntRange(1, 30).Draw(t, "n")
+		numbers := make([]int, n)
+		for i := range numbers {
+			numbers[i] = i + 1
+		}
+		sequence := rapid.Permutation(numbers).Draw(t, "sequence")
+		reordered := orderref.Reordering(sequence)
+		runs, open := orderref.FreeRuns(sequence)
+		sum := open + len(runs)
+		for _, r := range runs {
+			sum += r
+		}
+		if len(runs) != len(reordered) || sum != n {
+			t.Fatalf("free runs %v, %d of %v", runs, open, sequence)
+		}
+		late := 0
+		for _, r := range reordered {
+			if r.Extent() < 1 {
+				t.Fatalf("%+v", r)
+			}
+			late = max(late, r.Position-r.Sequence)
+		}
+		if largest := slices.Max(slices.Collect(maps.Keys(orderref.BufferOccupancy(sequence)))); largest != late {
+			t.Fatalf("peak buffer size %d differs from the largest displacement %d", largest, late)
+		}
+	})
+}
+
+// Ten entities use eight slots each, at about 50% utilisation.
+func BenchmarkOrderHot(b *testing.B) {
+	const n, entities, fan = 4096, 10, 8
+	var batches []partition.Batch
+	var slots [][]int32
+	var done [][]int64
+	free := make([]int64, 64)
+	now := int64(0)
+	for k := range 100 {
+		batch := partition.Batch{}
+		s, d := make([]int32, n), make([]int64, n)
+		for i := range n {
+			draw := partition.Draw(1, 1, int64(k), i)
+			e := int32(draw % entities)
+			now += int64(draw >> 16 % 2000)
+			s[i] = (e*5 + int32(draw>>32%fan)) % 64
+			free[s[i]] = max(free[s[i]], now) + int64(partition.Draw(1, 2, int64(k), i)%64000)
+			d[i] = free[s[i]]
+			batch.Time, batch.Key = append(batch.Time, now), append(batch.Key, e)
+		}
+		batches, slots, done = append(batches, batch), append(slots, s), append(done, d)
+	}
+	o := NewOrder(entities, 64, nil)
+	i, shift := 0, int64(0)
+	b.ReportAllocs()
+	for b.Loop() {
+		o.Arrive(&batches[i], slots[i], nil, done[i])
+		if i++; i == len(batches) {
+			i = 0
+			shift = now + 1
+			for k := range batches {
+				for j := range done[k] {
+					done[k][j] += shift
+					batches[k].Time[j] += shift
+				}
+			}
+		}
+	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/n, "ns/record")
+	b.ReportMetric(o.ReorderedShare(), "reordered")
+	b.ReportMetric(float64(o.pending.inUse)/entities, "pending")
 }

@@ -1,63 +1,46 @@
 package metrics
 
 import (
-	"container/heap"
-
+	"github.com/keyspread/keyspread/bench/internal/minheap"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/resequence"
 )
 
-// Resequencing plays a [resequence.Buffer] downstream of the consumers: every record
-// of a watched entity is handed to it when it is done. What [Order] says of a
-// re-sequencer is one with room and time without end; here both are limited, so that
-// the added latency and memory stand against the order that is restored. It is an
-// observer of a simulation.
+// Resequencing simulates a [resequence.Buffer] downstream of the consumers. Unlike the resequencer
+// assumed by [Order], it has size and time limits, so some records may remain out of order.
 type Resequencing struct {
-	watched watched
-	buffer  *resequence.Buffer[int32, struct{}]
-	sent    []uint64 // records of each watched entity
-	arrived int64    // records of watched entities
-	records int64    // of any entity
-	pending completions
-	aside   []completion // records that have no time yet
+	watched  denseIndex
+	buffer   *resequence.Buffer[int32, struct{}]
+	sent     []uint64 // records sent so far by each entity in watched
+	arrived  int64    // sum of sent
+	records  int64    // records that have an entity
+	pending  minheap.Heap[completion]
+	deferred []completion // records with an unknown completion time
 }
 
-// A completion is a record of a watched entity that is done, or will be.
 type completion struct {
 	done     int64
-	arrival  int64 // number among watched records
-	entity   int32 // as watched
+	arrival  int64 // arrival position, used to break ties
+	entity   int32 // index among the watched entities
 	sequence uint64
 }
 
-// completions is a heap, in the order in which records are done; those of one time in
-// the order in which they arrived.
-type completions []completion
-
-func (c completions) Len() int      { return len(c) }
-func (c completions) Swap(i, j int) { c[i], c[j] = c[j], c[i] }
-func (c completions) Less(i, j int) bool {
-	return c[i].done < c[j].done || c[i].done == c[j].done && c[i].arrival < c[j].arrival
-}
-func (c *completions) Push(x any) { *c = append(*c, x.(completion)) }
-func (c *completions) Pop() any {
-	last := (*c)[len(*c)-1]
-	*c = (*c)[:len(*c)-1]
-	return last
+func (c *completion) before(d *completion) bool {
+	return c.done < d.done || c.done == d.done && c.arrival < d.arrival
 }
 
-// NewResequencing returns a collector for so many entities. Of them only those that
-// may reach several slots need to be watched; nil: all. The error is that of the
-// limits.
+// NewResequencing returns a collector, or an error if limits are invalid. split is as in
+// [NewOrder].
 func NewResequencing(entities int, split func(entity int) bool, limits resequence.Limits) (*Resequencing, error) {
-	r := &Resequencing{watched: newWatched(entities, split)}
+	r := &Resequencing{watched: newDenseIndex(entities, split)}
 	r.sent = make([]uint64, r.watched.n)
+	r.pending.Less = (*completion).before
 	var err error
 	r.buffer, err = resequence.New(limits, func(int64, int32, uint64, struct{}) {})
 	return r, err
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (r *Resequencing) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 	for i, e := range b.Entities() {
 		if e < 0 {
@@ -73,33 +56,33 @@ func (r *Resequencing) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
 		r.sent[index]++
 		c := completion{done[i], r.arrived, int32(index), r.sent[index]}
 		if c.done == unknown {
-			r.aside = append(r.aside, c)
+			r.deferred = append(r.deferred, c)
 		} else {
-			heap.Push(&r.pending, c)
+			r.pending.Push(c)
 		}
 	}
 }
 
-// Settle implements the observer.
-func (r *Resequencing) Settle(b *partition.Batch, _ []int32, _, done []int64) {
+// Resolve implements sim.Observer.
+func (r *Resequencing) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 	from, kept := 0, 0
 	for i, e := range b.Entities() {
 		if e < 0 || r.watched.index(e) < 0 {
 			continue
 		}
-		c := r.aside[from]
+		c := r.deferred[from]
 		from++
 		if c.done = done[i]; c.done == unknown {
-			r.aside[kept] = c
+			r.deferred[kept] = c
 			kept++
 		} else {
-			heap.Push(&r.pending, c)
+			r.pending.Push(c)
 		}
 	}
-	r.aside = r.aside[:kept]
+	r.deferred = r.deferred[:kept]
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (r *Resequencing) Finish() {
 	r.advance(unknown)
 	for at, ok := r.buffer.Due(); ok; at, ok = r.buffer.Due() {
@@ -107,11 +90,11 @@ func (r *Resequencing) Finish() {
 	}
 }
 
-// advance hands the buffer what is done by a time: nothing that arrives later can be
-// done earlier.
+// advance passes the records completed by now to the buffer. No later arrival can complete before
+// them.
 func (r *Resequencing) advance(now int64) {
-	for len(r.pending) > 0 && r.pending[0].done <= now {
-		c := heap.Pop(&r.pending).(completion)
+	for r.pending.Len() > 0 && r.pending.Items[0].done <= now {
+		c := r.pending.Pop()
 		for at, ok := r.buffer.Due(); ok && at < c.done; at, ok = r.buffer.Due() {
 			r.buffer.Expire(at)
 		}
@@ -119,19 +102,15 @@ func (r *Resequencing) advance(now int64) {
 	}
 }
 
-// The results, once the run is finished. Nothing is lost in a simulation, so that every
-// number that was given up comes later, too late.
-
-// Counts returns what the buffer did. Records of entities that are not watched went by
-// it.
+// Counts returns the buffer's statistics. Entities that stay on one partition may bypass the
+// buffer.
 func (r *Resequencing) Counts() resequence.Counts { return r.buffer.Counts() }
 
-// LateShare returns the share of all records that came when their turn was over: what
-// is left out of order, or has to be dropped; 0 if there are no records.
-func (r *Resequencing) LateShare() float64 { return share(r.buffer.Counts().Passed, r.records) }
+// LateShare returns the fraction of records that arrived after the buffer had skipped them, or 0
+// without records.
+func (r *Resequencing) LateShare() float64 { return share(r.buffer.Counts().Late, r.records) }
 
-// DelayMean returns how long a record waits on average, in ns, over all records; 0 if
-// there are none.
+// DelayMean returns the mean buffering delay over all records in ns, or 0 without records.
 func (r *Resequencing) DelayMean() float64 {
 	if r.records == 0 {
 		return 0

@@ -1,59 +1,58 @@
 package metrics
 
 import (
-	"math"
 	"math/bits"
+
+	"cmp"
+	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Tenants collects what becomes of the records of each tenant. It is an observer of a
-// simulation whose records have tenants.
-//
-// It keeps a few hundred bytes for each tenant who has records, and a bit for each
-// slot.
+// Tenants collects load and latency per tenant. Each active tenant takes up to about 1.5 kB, plus
+// one bit per slot.
 type Tenants struct {
 	warmup, end int64
 	all         []TenantLoad
-	words       int      // of reach, for each tenant
-	reach       []uint64 // which slots each tenant has used, a bit each
-	row         []uint8  // of each tenant in onSlots, from 1; 0: it is not watched
-	onSlots     [][]int64
+	words       int      // bitset words per tenant
+	usedSlots   []uint64 // bitset of the slots used by each tenant
+	row         []uint8  // 1-based row of each tenant in slotRecords; 0 if not watched
+	slotRecords [][]int64
 }
 
-// A TenantLoad is what became of one tenant's records.
+// A TenantLoad holds the metrics of one tenant.
 type TenantLoad struct {
 	Records int64
-	Bytes   int64 // 0 if unknown
-	Work    int64 // how long consumers were at them, ns
-	Late    int64 // records that were not done when the traffic ended
-	Latency Rough // from the application's send until done, ns, without the warm-up
+	Bytes   int64            // 0 if unknown
+	Work    int64            // total processing time in ns
+	Late    int64            // records still pending when the traffic ended
+	Latency CompactHistogram // ns from send to completion, excluding the warm-up
 
-	there wide // how long its records were there within the run, ns
+	pendingTime uint128 // total time that records were pending during the run, in ns
 }
 
-// NewTenants returns a collector for so many tenants and slots. Latencies leave out
-// records that are sent before warmup; the traffic ends at duration.
+// NewTenants returns a collector for traffic that ends at duration. Latencies exclude records sent
+// before warmup.
 func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 	words := (slots + 63) / 64
 	return &Tenants{
 		warmup: warmup, end: duration, all: make([]TenantLoad, tenants),
-		words: words, reach: make([]uint64, tenants*words),
+		words: words, usedSlots: make([]uint64, tenants*words),
 	}
 }
 
-// Watch makes the collector count the records of up to 255 tenants on each slot, and
-// returns it.
+// Watch enables per-slot record counts for up to 255 tenants and returns t.
 func (t *Tenants) Watch(tenants []int32, slots int) *Tenants {
 	t.row = make([]uint8, len(t.all))
 	for i, tenant := range tenants {
 		t.row[tenant] = uint8(i + 1)
-		t.onSlots = append(t.onSlots, make([]int64, slots))
+		t.slotRecords = append(t.slotRecords, make([]int64, slots))
 	}
 	return t
 }
 
-// Arrive implements the observer.
+// Arrive implements sim.Observer.
 func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
@@ -61,7 +60,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 		if b.Bytes != nil {
 			l.Bytes += int64(b.Bytes[i])
 		}
-		t.reach[int(tenant)*t.words+int(slots[i])/64] |= 1 << (uint(slots[i]) % 64)
+		t.usedSlots[int(tenant)*t.words+int(slots[i])/64] |= 1 << (uint(slots[i]) % 64)
 		if done[i] > t.end {
 			l.Late++
 		}
@@ -72,53 +71,52 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 	}
 	for i, tenant := range b.Tenant {
 		if row := t.row[tenant]; row > 0 {
-			t.onSlots[row-1][slots[i]]++
+			t.slotRecords[row-1][slots[i]]++
 		}
 	}
 }
 
-// add counts a record that has a time; others come again.
+// add updates a tenant's work, lag and latency with one record, if its completion time is known.
 func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
 	if done == unknown {
 		return
 	}
 	l.Work += done - begun
-	l.there.add(uint64(min(done, t.end) - min(time, t.end)))
+	l.pendingTime.add(uint64(min(done, t.end) - min(time, t.end)))
 	if sent >= t.warmup {
 		l.Latency.Add(done - sent)
 	}
 }
 
-// Settle implements the observer.
-func (t *Tenants) Settle(b *partition.Batch, _ []int32, begun, done []int64) {
+// Resolve implements sim.Observer.
+func (t *Tenants) Resolve(b *partition.Batch, _ []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
 		l := &t.all[tenant]
 		if done[i] <= t.end {
-			l.Late-- // it was counted as one that waits
+			l.Late-- // Arrive counted the deferred record as late.
 		}
 		t.add(l, b.SendTimes()[i], b.Time[i], begun[i], done[i])
 	}
 }
 
-// Finish implements the observer.
+// Finish implements sim.Observer.
 func (t *Tenants) Finish() {}
 
-// Loads returns what became of each tenant's records.
+// Loads returns the metrics indexed by tenant.
 func (t *Tenants) Loads() []TenantLoad { return t.all }
 
-// Lag returns how many records of a tenant were there on average, those in work
-// included, until the traffic ended.
-func (t *Tenants) Lag(tenant int) float64 { return t.all[tenant].there.float() / float64(t.end) }
+// Lag returns a tenant's time-averaged number of waiting and in-progress records during the run.
+func (t *Tenants) Lag(tenant int) float64 { return t.all[tenant].pendingTime.float() / float64(t.end) }
 
-// OnSlots returns the records of a tenant on each slot, nil unless it is watched.
-func (t *Tenants) OnSlots(tenant int) []int64 {
+// SlotRecords returns a tenant's record count per slot, or nil if the tenant is not watched.
+func (t *Tenants) SlotRecords(tenant int) []int64 {
 	if t.row == nil || t.row[tenant] == 0 {
 		return nil
 	}
-	return t.onSlots[t.row[tenant]-1]
+	return t.slotRecords[t.row[tenant]-1]
 }
 
-// Work returns how long consumers were at records of all tenants, in ns.
+// Work returns the total processing time of all tenants in ns.
 func (t *Tenants) Work() (sum int64) {
 	for i := range t.all {
 		sum += t.all[i].Work
@@ -126,79 +124,95 @@ func (t *Tenants) Work() (sum int64) {
 	return sum
 }
 
-// Reach returns how many slots the records of a tenant went to.
-func (t *Tenants) Reach(tenant int) int {
+// Fanout returns the number of slots used by a tenant.
+func (t *Tenants) Fanout(tenant int) int {
 	n := 0
-	for _, word := range t.reach[tenant*t.words : (tenant+1)*t.words] {
+	for _, word := range t.usedSlots[tenant*t.words : (tenant+1)*t.words] {
 		n += bits.OnesCount64(word)
 	}
 	return n
 }
 
-// Rough is a [Histogram] for thousands of which there is room: a quantile is up to
-// 3.2 % off, and only buckets between the least and the largest number take memory.
-// The zero value is ready to use.
-type Rough struct {
-	first  int // bucket that counts begins with
-	counts []uint32
-	n      int64
-	most   int64
+// ThrottleStats counts the records that a producer quota delays or rejects. The zero value is
+// ready to use.
+type ThrottleStats struct {
+	Delayed  int64 // records written after waiting for quota
+	Rejected int64 // records never written
+	Held     int64 // records still waiting at the end of the run
+	DelayMax int64 // longest wait of a delayed or held record, in ns
+
+	delay uint128 // total delay in ns
 }
 
-const roughBits = 4
-
-// Add counts a number, 0 or more, or [Never].
-func (r *Rough) Add(x int64) {
-	r.n++
-	r.most = max(r.most, x)
-	if x == Never {
-		return
-	}
-	shift := max(bits.Len64(uint64(x))-roughBits-1, 0)
-	at := shift<<roughBits + int(x>>uint(shift)) - r.first
-	if uint(at) >= uint(len(r.counts)) {
-		at = r.makeRoom(at + r.first)
-	}
-	r.counts[at]++
+// Delay counts a record that was delayed by ns nanoseconds.
+func (h *ThrottleStats) Delay(ns int64) {
+	h.Delayed++
+	h.DelayMax = max(h.DelayMax, ns)
+	h.delay.add(uint64(ns))
 }
 
-// makeRoom makes room for a bucket and those of its power of two, and returns where
-// it is in counts.
-func (r *Rough) makeRoom(bucket int) int {
-	first := bucket >> roughBits << roughBits
-	end := first + 1<<roughBits
-	if r.counts != nil {
-		first, end = min(first, r.first), max(end, r.first+len(r.counts))
-	}
-	counts := make([]uint32, end-first)
-	if r.counts != nil {
-		copy(counts[r.first-first:], r.counts)
-	}
-	r.first, r.counts = first, counts
-	return bucket - first
+// Add merges other into h.
+func (h *ThrottleStats) Add(other ThrottleStats) {
+	h.Delayed += other.Delayed
+	h.Rejected += other.Rejected
+	h.Held += other.Held
+	h.DelayMax = max(h.DelayMax, other.DelayMax)
+	h.delay.add(other.delay.low)
+	h.delay.high += other.delay.high
 }
 
-// Count returns how many numbers were counted.
-func (r *Rough) Count() int64 { return r.n }
+// Total returns the number of delayed, rejected and held records.
+func (h *ThrottleStats) Total() int64 { return h.Delayed + h.Rejected + h.Held }
 
-// Max returns the largest number other than [Never], 0 if there are none.
-func (r *Rough) Max() int64 { return r.most }
-
-// Quantile returns the smallest number that at least a share q, in (0, 1], of all do
-// not exceed; NaN if there are no numbers.
-func (r *Rough) Quantile(q float64) float64 {
-	if r.n == 0 {
+// DelayMean returns the mean delay of the delayed records in ns, or NaN if none was delayed.
+func (h *ThrottleStats) DelayMean() float64 {
+	if h.Delayed == 0 {
 		return math.NaN()
 	}
-	left := rank(q, r.n)
-	for i, n := range r.counts {
-		if left -= int64(n); left <= 0 {
-			bucket := r.first + i
-			shift := max(bucket>>roughBits-1, 0)
-			low := int64(bucket-shift<<roughBits) << shift
-			high := min(low+1<<shift-1, r.most)
-			return float64(low) + float64(high-low)/2
-		}
+	return h.delay.float() / float64(h.Delayed)
+}
+
+// Jain returns Jain's fairness index, (Σx)² / (n Σx²) (Jain, Chiu and Hawe, 1984). It ranges
+// from 1/n, if only one value is positive, to 1, if all values are equal or x is empty.
+func Jain(x []float64) float64 {
+	largest := 0.0
+	for _, v := range x {
+		largest = max(largest, v)
 	}
-	return math.Inf(1)
+	if largest == 0 {
+		return 1
+	}
+	var sum, squares float64
+	for _, v := range x {
+		v /= largest // Scaling keeps the squares from overflowing.
+		sum += v
+		squares += v * v
+	}
+	return sum * sum / (float64(len(x)) * squares)
+}
+
+// MaxMin returns the weighted max-min fair allocation of capacity. Small demands are met in full,
+// and the others share the remainder in proportion to their weights. Weights must be positive; nil
+// means equal weights.
+func MaxMin(demands, weights []float64, capacity float64) []float64 {
+	weight := func(i int) float64 {
+		if weights == nil {
+			return 1
+		}
+		return weights[i]
+	}
+	order := make([]int, len(demands))
+	left := 0.0 // total weight of the demands not yet allocated
+	for i := range demands {
+		order[i] = i
+		left += weight(i)
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(demands[a]/weight(a), demands[b]/weight(b)) })
+	shares := make([]float64, len(demands))
+	for _, i := range order {
+		shares[i] = min(demands[i], capacity*weight(i)/left)
+		capacity = math.Max(capacity-shares[i], 0)
+		left -= weight(i)
+	}
+	return shares
 }

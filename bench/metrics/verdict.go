@@ -1,61 +1,61 @@
 package metrics
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Verdict is what is to be said of a balance, in one word.
+// A Verdict classifies how evenly load is distributed.
 type Verdict string
 
 const (
-	FewKeys Verdict = "few-keys" // too few distinct keys for any hash to be even
-	HotKey  Verdict = "hot-key"  // one key makes the imbalance
-	Uneven  Verdict = "uneven"   // a large imbalance, or a small one that is not chance
-	Fair    Verdict = "fair"     // nothing to see
+	FewKeys Verdict = "few-keys" // too few distinct keys to ensure an even spread
+	HotKey  Verdict = "hot-key"  // one key causes the imbalance
+	Uneven  Verdict = "uneven"   // the imbalance is large or statistically significant
+	Fair    Verdict = "fair"     // no problem found
 )
 
-// The limits between verdicts.
+// Thresholds used by [VerdictInput.Verdict].
 const (
-	FewKeysPerPartition = 10   // distinct keys per partition; fewer are few
-	UnevenImbalance     = 1.2  // larger is uneven whatever its cause
-	HotKeyExcess        = 0.5  // part of the excess that makes a key hot
-	Significance        = 0.01 // p below it is not chance
+	FewKeysPerPartition = 10   // minimum distinct keys per partition
+	UnevenImbalance     = 1.2  // largest acceptable imbalance
+	HotKeyExcess        = 0.5  // minimum [ExcessShare] of a hot key
+	Significance        = 0.01 // significance level for p-values
 )
 
-// Figures are what a verdict is made of. Keys and loads are those that are placed
-// by key.
-type Figures struct {
-	Unit       string // what is loaded: partition, shard, node, subtask
-	Of         string // what loads are made of: records, also if empty, or bytes
+// VerdictInput holds the statistics that determine a verdict. They cover only records that are
+// placed by key.
+type VerdictInput struct {
+	Unit       string // "partition", "shard", "node" or "subtask"
+	LoadUnit   string // "records" (the default) or "bytes"
 	Partitions int
-	Keys       int     // distinct
-	Load       int64   // of all partitions, at least 1
-	Imbalance  float64 // of the load
-	Idle       int     // partitions without load
+	Keys       int     // number of distinct keys
+	Load       int64   // total load, at least 1
+	Imbalance  float64 // see [Imbalance]
 	KeysMax    int     // most distinct keys on one partition
 
-	TopLoad int64 // of the heaviest key of all
+	TopLoad int64 // load of the largest key
 
-	// The heaviest key on the heaviest partition: its name as a reader should
-	// see it, its load, and [ExcessShare].
+	// Display name, load and [ExcessShare] of the largest key on the busiest partition.
 	HotKey       string
 	HotKeyLoad   int64
 	HotKeyExcess float64
 
-	PValue          float64 // of [KeyCounts]; NaN if undefined
-	ImbalancePValue float64 // of [Weights.PlacementTest]; NaN if not tested
+	PValue          float64 // from [KeyCounts]; NaN if undefined
+	ImbalancePValue float64 // from [Weights.PlacementTest]; NaN if not tested
+
+	// SplitKeys is set if a key appears on several partitions. Keys then counts it once per partition.
+	SplitKeys bool
 }
 
-// ExcessShare returns how much of a partition's excess over the mean load is one
-// key's doing: the part that would be gone if the key's records were spread over
-// all n partitions,
-//
-//	key · (1 - 1/n) / (load - mean)
-//
-// It is above 1 if the partition's other keys are lighter than their fair share,
-// and NaN if the partition has no excess.
+// ExcessShare returns the fraction of a partition's excess load that would disappear if one key
+// were spread over all n partitions: key · (1 - 1/n) / (load - mean). It can exceed 1, and is NaN
+// if load is not above mean.
 func ExcessShare(key, load int64, mean float64, n int) float64 {
 	if excess := float64(load) - mean; excess > 0 {
 		return float64(key) * (1 - 1/float64(n)) / excess
@@ -63,31 +63,9 @@ func ExcessShare(key, load int64, mean float64, n int) float64 {
 	return math.NaN()
 }
 
-// Judge returns the verdict, the first that applies:
-//
-//	few-keys  fewer than [FewKeysPerPartition] distinct keys per partition
-//	hot-key   imbalance > [UnevenImbalance], and the heaviest key of the heaviest
-//	          partition has at least [HotKeyExcess] of that partition's excess
-//	uneven    imbalance > [UnevenImbalance], or one of the two p-values that
-//	          exist is below [Significance]
-//	fair      otherwise
-//
-// and the reason, one sentence of words and figures: the imbalance, the share of
-// the top key, and whether chance does as much.
-func (f Figures) Judge() (Verdict, string) {
-	switch v := f.Verdict(); v {
-	case FewKeys:
-		return v, f.reason(f.share(f.hot()), f.fewKeys())
-	case HotKey:
-		return v, f.reason(f.share(true), f.floor())
-	default:
-		return v, f.reason(f.share(false), f.noise())
-	}
-}
-
-// Verdict returns the verdict of [Figures.Judge] without its reason, which may
-// take some milliseconds to find.
-func (f Figures) Verdict() Verdict {
+// Verdict returns the first of FewKeys, HotKey, Uneven and Fair that applies. It is cheaper than
+// [VerdictInput.Classify], which may take milliseconds.
+func (f VerdictInput) Verdict() Verdict {
 	chance := !(f.PValue < Significance) && !(f.ImbalancePValue < Significance)
 	switch {
 	case f.Keys < FewKeysPerPartition*f.Partitions:
@@ -101,164 +79,145 @@ func (f Figures) Verdict() Verdict {
 	}
 }
 
-func (f Figures) of() string {
-	if f.Of == "" {
-		return "records"
-	}
-	return f.Of
+// hot reports whether one key causes the imbalance.
+func (f VerdictInput) hot() bool {
+	return f.Imbalance > UnevenImbalance && f.HotKeyExcess >= HotKeyExcess
 }
 
-// hot reports whether one key makes the imbalance.
-func (f Figures) hot() bool { return f.Imbalance > UnevenImbalance && f.HotKeyExcess >= HotKeyExcess }
-
-// reason joins the parts of a sentence that are not empty.
-func (f Figures) reason(parts ...string) string {
-	var b strings.Builder
-	b.WriteString("imbalance " + ratio(f.Imbalance))
-	if f.Partitions == 1 {
-		return b.String() + ": one " + f.Unit + " takes everything"
-	}
-	for _, part := range parts {
-		if part != "" {
-			b.WriteString("; " + part)
-		}
-	}
-	return b.String()
-}
-
-// share tells of the heaviest key.
-func (f Figures) share(hot bool) string {
+// formatPValue returns "p = 0.23", "p = 0.0031" or "p < 0.0001".
+func formatPValue(p float64) string {
 	switch {
+	case p < 0.0001:
+		return "p < 0.0001"
+	case p >= 0.095:
+		return "p = " + strconv.FormatFloat(p, 'f', 2, 64)
+	}
+	decimals := 1 - int(math.Floor(math.Log10(p))) // two significant digits
+	return "p = " + strconv.FormatFloat(p, 'f', decimals, 64)
+}
+
+// Classify returns the verdict and a reason of one or two sentences. The reason gives the cause of the
+// imbalance and whether chance explains it. It is meant to follow a sentence that states the imbalance.
+func (f VerdictInput) Classify() (Verdict, string) {
+	verdict := f.Verdict()
+	switch {
+	case f.Partitions == 1:
+		return verdict, singlePartitionReason(f.Unit)
 	case f.Keys == 1:
-		return ""
-	case !hot:
-		return fmt.Sprintf("no key has more than %s of the %s", Percent(float64(f.TopLoad)/float64(f.Load)), f.of())
+		return verdict, fmt.Sprintf("A single key can use only one %s.", f.Unit)
+	case verdict == FewKeys:
+		return verdict, f.fewKeysReason()
+	case verdict == HotKey:
+		return verdict, f.hotKeyReason()
 	}
-	excess := "all of the excess"
-	if f.HotKeyExcess < 1 {
-		excess = Percent(f.HotKeyExcess) + " of the excess"
-	}
-	return fmt.Sprintf("key %s alone has %s of the %s, %s", f.HotKey, Percent(float64(f.HotKeyLoad)/float64(f.Load)), f.of(), excess)
+	return verdict, strings.TrimSpace(fmt.Sprintf("%s The largest key has %s.", f.chance(), f.share(f.TopLoad)))
 }
 
-// floor tells what no hash can mend: some partition has at least the heaviest key,
-// which need not be the hot one. A key below the fair share is heavy only by the company it has, which may
-// be chance.
-func (f Figures) floor() string {
-	floor := Floor(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions)
-	if floor <= 1 {
-		return f.noise()
-	}
-	return fmt.Sprintf("no hash of whole keys gets below %s", ratio(floor))
+func singlePartitionReason(unit string) string { return "A single " + unit + " receives all the load." }
+
+func (f VerdictInput) share(load int64) string {
+	return units.FormatPercent(float64(load)/float64(f.Load)) + " of the " + cmp.Or(f.LoadUnit, "records")
 }
 
-// fewKeys sets the occupancy beside the expected one.
-func (f Figures) fewKeys() string {
-	if f.Keys == 1 {
-		stay := "stay"
-		if f.Partitions == 2 {
-			stay = "stays"
-		}
-		return fmt.Sprintf("the only key can use one of %s, %s %s idle", Plural(int64(f.Partitions), f.Unit), Count(int64(f.Partitions-1)), stay)
+func (f VerdictInput) hotKeyReason() string {
+	cause := fmt.Sprintf("Key %s has %s", f.HotKey, f.share(f.HotKeyLoad))
+	if MinImbalance(f.HotKeyLoad, f.Load, f.Partitions) > UnevenImbalance {
+		cause += ", so no hash can balance them. "
+	} else {
+		cause += " and causes most of the excess. "
+	}
+	// The lower bound on imbalance depends on the largest key overall, which need not be the hot
+	// key.
+	if bound := MinImbalance(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions); bound > 1 {
+		return cause + "The lower bound is " + units.FormatRatio(bound) + "."
+	}
+	return strings.TrimSpace(cause + f.chance())
+}
+
+func (f VerdictInput) fewKeysReason() string {
+	if f.SplitKeys {
+		return "The input has few keys, and some of them appear on several partitions."
+	}
+	keys := units.Plural(f.Keys, "key")
+	cause := keys + " are too few to ensure an even spread"
+	if f.Keys < f.Partitions {
+		cause = keys + " can use at most " + units.Plural(f.Keys, f.Unit)
+	}
+	// Blame a single key only if it is clearly larger than the average key.
+	if f.hot() && float64(f.HotKeyLoad) > UnevenImbalance*float64(f.Load)/float64(f.Keys) {
+		cause = fmt.Sprintf("Key %s, one of only %s, has %s", f.HotKey, keys, f.share(f.HotKeyLoad))
 	}
 	occupancy := NewOccupancy(f.Keys, f.Partitions)
-	usable := ""
-	if f.Keys < f.Partitions {
-		usable = fmt.Sprintf("can use at most %s of ", Count(int64(f.Keys)))
-	} else {
-		usable = "on "
-	}
 	p := f.PValue
-	if math.IsNaN(p) { // too sparse for chi-square, so the most crowded partition alone decides
+	if math.IsNaN(p) { // The keys are too few for a chi-square test, so test the fullest partition.
 		p = 1 - occupancy.AtMost(f.KeysMax-1)
 	}
-	keys := Count(int64(f.Keys))
-	return fmt.Sprintf("%s keys %s%s: up to %s on one (expected %.1f) and %s idle (expected %.1f) is %s",
-		keys, usable, Plural(int64(f.Partitions), f.Unit), Count(int64(f.KeysMax)), occupancy.Mean(), Count(int64(f.Idle)), ExpectedIdle(f.Keys, f.Partitions),
-		judged(p, fmt.Sprintf("what %s random keys would do", keys), fmt.Sprintf("more uneven than %s random keys would be", keys)))
+	return fmt.Sprintf("%s. The key counts are %s for hashing (%s): the fullest %[5]s has %[4]s, and %.1[6]f is typical.",
+		cause, normalOrUnusual(p), formatPValue(p), units.FormatCount(int64(f.KeysMax)), f.Unit, occupancy.Mean())
 }
 
-// noise tells whether chance does as much.
-func (f Figures) noise() string {
-	placement := "random placement of these " + Plural(int64(f.Keys), "key")
-	weights := judged(f.ImbalancePValue, placement+" does as much", placement+" rarely does as much")
-	keys := judged(f.PValue, "the keys are spread as a fair hash spreads them", "the keys are spread less evenly than a fair hash spreads them")
-	switch {
-	case math.IsNaN(f.ImbalancePValue):
-		return keys
-	case f.PValue < Significance:
-		return weights + "; " + keys
-	default:
-		return weights
+// chance returns a sentence on whether chance explains the imbalance, or "" without a p-value.
+func (f VerdictInput) chance() string {
+	if p := f.ImbalancePValue; !math.IsNaN(p) && !(f.PValue < Significance) {
+		if p >= Significance {
+			return fmt.Sprintf("The hash is not at fault: %.0f%% of random hashes are at least this uneven.", 100*p)
+		}
+		return fmt.Sprintf("This is unusually uneven for hashing these keys (%s).", formatPValue(p))
 	}
+	if p := f.PValue; !math.IsNaN(p) {
+		return fmt.Sprintf("The key counts per %s are %s for hashing (%s).", f.Unit, normalOrUnusual(p), formatPValue(p))
+	}
+	return ""
 }
 
-// JudgeLoads returns the verdict on records per partition of which no keys are
-// known, its reason, and the warning that goes with it: few-keys for fewer than
-// [FewKeysPerPartition] records per partition, since keys are not more than
-// records; else uneven for an imbalance above [UnevenImbalance], else fair.
-// [RecordCounts] gives the p in the reason. It does not change the verdict,
-// because keys with many records make it small under any hash. There must be at
-// least one record.
-func JudgeLoads(unit string, loads []int64) (v Verdict, reason, warning string) {
+func normalOrUnusual(p float64) string {
+	if p < Significance {
+		return "unusually uneven"
+	}
+	return "normal"
+}
+
+// Warnings returned by [ClassifyLoads] and [ClassifyBytes].
+const (
+	LoadsWarning = "The input has no keys, so the p-value assumes independent records. It is too small if keys repeat."
+	BytesWarning = "The input has byte totals but no keys, so no significance test applies."
+)
+
+// ClassifyLoads classifies record counts per partition when the keys are unknown. The total must be positive.
+// The verdict is FewKeys below [FewKeysPerPartition] records per partition, Uneven above [UnevenImbalance],
+// and Fair otherwise. It ignores the p-value, which repeated keys make small under any hash.
+func ClassifyLoads(unit string, loads []int64) (v Verdict, reason, warning string) {
 	var records int64
 	for _, l := range loads {
 		records += l
 	}
-	imbalance := Imbalance(loads)
+	if p := RecordCounts(loads).P; p < Significance {
+		reason = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", formatPValue(p))
+	} else if !math.IsNaN(p) {
+		reason = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(records, "record"), formatPValue(p))
+	}
+	v = imbalanceVerdict(loads)
+	if records < FewKeysPerPartition*int64(len(loads)) {
+		v, reason = FewKeys, strings.TrimSpace(reason+" The input has too few records to ensure an even spread.")
+	}
 	if len(loads) == 1 {
-		v, reason = Fair, Figures{Unit: unit, Partitions: 1, Imbalance: imbalance}.reason()
-		if records < FewKeysPerPartition {
-			v = FewKeys
-		}
-		return v, reason, LoadsWarning
+		reason = singlePartitionReason(unit)
 	}
-	test := RecordCounts(loads)
-	subject := fmt.Sprintf("imbalance %s; %s on %s", ratio(imbalance), Plural(records, "record"), Plural(int64(len(loads)), unit))
-	switch {
-	case records < FewKeysPerPartition*int64(len(loads)):
-		v = FewKeys
-		subject += fmt.Sprintf(" have at most %s, too few for any hash to be even", Plural(records, "key"))
-		if records == 1 {
-			subject = strings.Replace(subject, " have ", " has ", 1)
-		}
-		if !math.IsNaN(test.P) {
-			subject += "; they are " + judged(test.P, "consistent with a fair hash", "more uneven than independent records make them")
-		}
-		return v, subject, LoadsWarning
-	case imbalance > UnevenImbalance:
-		v = Uneven
-	default:
-		v = Fair
-	}
-	return v, subject + " are " + judged(test.P, "consistent with a fair hash", "more uneven than independent records would be, as keys with many records are under any hash"), LoadsWarning
+	return v, reason, LoadsWarning
 }
 
-// JudgeBytes does the same with bytes, of which no test says what chance would do:
-// uneven for an imbalance above [UnevenImbalance], else fair. There must be at least
-// one byte.
-func JudgeBytes(unit string, loads []int64) (v Verdict, reason, warning string) {
-	f := Figures{Unit: unit, Partitions: len(loads), Imbalance: Imbalance(loads)}
-	if v = Fair; f.Imbalance > UnevenImbalance {
-		v = Uneven
+// ClassifyBytes classifies byte counts per partition when the keys are unknown. The total must be positive.
+// The verdict is Uneven above [UnevenImbalance] and Fair otherwise.
+func ClassifyBytes(unit string, loads []int64) (v Verdict, reason, warning string) {
+	if len(loads) == 1 {
+		return Fair, singlePartitionReason(unit), BytesWarning
 	}
-	return v, f.reason("no keys are known, so that chance is not judged"), BytesWarning
+	return imbalanceVerdict(loads), "Byte totals alone cannot show the cause.", BytesWarning
 }
 
-// LoadsWarning goes with the verdict of [JudgeLoads].
-const LoadsWarning = "no keys are known: p tests records as if they were independent, each with a key of its own; keys with many records make it too small"
-
-// BytesWarning goes with the verdict of [JudgeBytes].
-const BytesWarning = "no keys are known, and bytes do not come one by one: nothing is said about what chance would do"
-
-// judged returns one of two statements with its p; nothing without p.
-func judged(p float64, chance, significant string) string {
-	switch {
-	case math.IsNaN(p):
-		return ""
-	case p < Significance:
-		return significant + ": " + pValue(p)
-	default:
-		return chance + ": " + pValue(p)
+func imbalanceVerdict(loads []int64) Verdict {
+	if Imbalance(loads) > UnevenImbalance {
+		return Uneven
 	}
+	return Fair
 }

@@ -2,46 +2,53 @@ package metrics
 
 import (
 	"cmp"
-	"container/heap"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
+
+	"math"
+	"runtime"
+	"sync"
+	"sync/atomic"
+
+	"github.com/keyspread/keyspread/bench/internal/minheap"
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
-// Weights keeps what figures need of the records of every key, in memory that
-// does not grow with the number of keys: the [PlacementKeys] heaviest keys one by
-// one, power sums of the others. The zero value is ready to use.
+// Weights summarises per-key record counts in bounded memory. It stores the [PlacementKeys]
+// largest counts, and only the sums, squares and cubes of the rest. The zero value is ready to
+// use.
 type Weights struct {
 	Concentration
 	keys    int
 	records int64
-	most    int64 // of one key
-	head    lightestFirst
+	max     int64 // records of the largest key
+	head    minheap.Heap[int64]
 	split   []splitWeight
-	unit    int64 // greatest common divisor of all weights
+	gcd     int64 // greatest common divisor of all weights
 	tail    struct {
 		sum            int64
 		squares, cubes float64
 	}
 }
 
-// Add adds a key with the given number of records, zero or more. All records
-// together must be in the range of int64.
+// Add adds a key with a non-negative record count. The total must fit in an int64.
 func (w *Weights) Add(records int64) {
 	w.Concentration.Add(records)
 	w.keys++
 	w.records += records
-	w.most = max(w.most, records)
-	if w.unit != 1 {
-		w.unit = greatestCommonDivisor(w.unit, records)
+	w.max = max(w.max, records)
+	if w.gcd != 1 {
+		w.gcd = greatestCommonDivisor(w.gcd, records)
 	}
-	if len(w.head) < PlacementKeys {
-		heap.Push(&w.head, records)
+	if w.head.Len() < PlacementKeys {
+		w.head.Less = func(a, b *int64) bool { return *a < *b } // Set here because Weights has no constructor.
+		w.head.Push(records)
 		return
 	}
-	if records > w.head[0] {
-		records, w.head[0] = w.head[0], records
-		heap.Fix(&w.head, 0)
+	if records > w.head.Items[0] {
+		records, w.head.Items[0] = w.head.Items[0], records
+		w.head.FixTop()
 	}
 	x := float64(records)
 	w.tail.sum += records
@@ -52,7 +59,7 @@ func (w *Weights) Add(records int64) {
 // Clone returns a copy.
 func (w *Weights) Clone() *Weights {
 	c := *w
-	c.head, c.split = slices.Clone(w.head), slices.Clone(w.split)
+	c.head.Items, c.split = slices.Clone(w.head.Items), slices.Clone(w.split)
 	return &c
 }
 
@@ -62,19 +69,18 @@ type splitWeight struct {
 	parts   int
 }
 
-// AddSplit adds a key whose records are divided evenly among so many neighbouring
-// partitions, 1 or more, of which the first is random. All else of Weights takes it for
-// one key.
+// AddSplit adds a key whose records are divided evenly among parts ≥ 1 consecutive partitions,
+// starting at a random one. The split affects only random placements; other statistics count a
+// single key.
 func (w *Weights) AddSplit(records int64, parts int) {
 	w.Concentration.Add(records)
 	w.keys++
 	w.records += records
-	w.most = max(w.most, records)
-	w.unit = 1
+	w.max = max(w.max, records)
+	w.gcd = 1
 	w.split = append(w.split, splitWeight{records, parts})
 }
 
-// place adds the weight to the loads.
 func (s splitWeight) place(loads []int64, source *rand.PCG) {
 	first, _ := bits.Mul64(source.Uint64(), uint64(len(loads)))
 	each, more := s.records/int64(s.parts), int(s.records%int64(s.parts))
@@ -87,18 +93,18 @@ func (s splitWeight) place(loads []int64, source *rand.PCG) {
 	}
 }
 
-// Records returns the records of all keys.
+// Records returns the total record count.
 func (w *Weights) Records() int64 { return w.records }
 
-// Heaviest returns the records of the heaviest key, 0 if none was added.
-func (w *Weights) Heaviest() int64 { return w.most }
+// Heaviest returns the record count of the largest key, or 0 if no key was added.
+func (w *Weights) Heaviest() int64 { return w.max }
 
 // Keys returns how many keys were added.
 func (w *Weights) Keys() int { return w.keys }
 
-// heaviest returns the weights of the head, heaviest first.
+// heaviest returns the individually stored weights in descending order.
 func (w *Weights) heaviest() []int64 {
-	return slices.SortedFunc(slices.Values(w.head), func(a, b int64) int { return cmp.Compare(b, a) })
+	return slices.SortedFunc(slices.Values(w.head.Items), func(a, b int64) int { return cmp.Compare(b, a) })
 }
 
 func greatestCommonDivisor(a, b int64) int64 {
@@ -108,11 +114,155 @@ func greatestCommonDivisor(a, b int64) int64 {
 	return a
 }
 
-// lightestFirst is a heap.
-type lightestFirst []int64
+// Limits of [Weights.PlacementTest].
+const (
+	// Placements is the number of random placements drawn.
+	Placements = 10_000
+	// PlacementKeys is how many of the busiest keys each get a random partition.
+	PlacementKeys = 4096
+	// PlacementPartitionsMax is the largest partition count tested. More would take seconds.
+	PlacementPartitionsMax = 10_000
+)
 
-func (h lightestFirst) Len() int           { return len(h) }
-func (h lightestFirst) Less(i, j int) bool { return h[i] < h[j] }
-func (h lightestFirst) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *lightestFirst) Push(x any)        { *h = append(*h, x.(int64)) }
-func (h *lightestFirst) Pop() any          { panic("the head never shrinks") }
+// placementsPerStream is the number of placements per random stream. It must divide Placements.
+// Changing it changes the results for a given seed.
+const placementsPerStream = 100
+
+// PlacementTest estimates the probability that placing the keys at random puts at least heaviest
+// records on some partition. A small value means that chance does not explain the observed
+// imbalance. It returns
+//
+//	p = (1 + placements that reach heaviest) / (Placements + 1)
+//
+// which is never 0 (Davison and Hinkley, Bootstrap Methods and Their Application, 1997, section
+// 4.2). The standard error is 0.001 at p = 0.01.
+//
+// The [PlacementKeys] largest keys are placed individually. The remaining keys (the tail) add T/n
+// + X_i - mean(X) to partition i of n. T is the tail's total weight, S2 is its sum of squared
+// weights, and the X_i are independent normal variables with variance S2/n. This matches the exact
+// means and covariances. The tail's skewness γ is added by the Cornish-Fisher term γ/6 (z² -
+// 1), and half the weights' greatest common divisor serves as a continuity correction. For 20,000
+// equal keys on 50 or 500 partitions, p is within 10% of the exact value. With few keys per
+// partition, p is too large.
+//
+// The result does not depend on GOMAXPROCS or the order of the keys. It is NaN without records or
+// with more than [PlacementPartitionsMax] partitions.
+func (w *Weights) PlacementTest(partitions int, heaviest int64, seed uint64) float64 {
+	reached, ok := w.CountOverloads(partitions, heaviest, Placements, seed)
+	if !ok {
+		return math.NaN()
+	}
+	return float64(1+reached) / (Placements + 1)
+}
+
+// CountOverloads counts the random placements that put at least heaviest records on some
+// partition. placements must be a multiple of 100. ok is false in the cases where
+// [Weights.PlacementTest] returns NaN.
+func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, seed uint64) (reached int64, ok bool) {
+	switch {
+	case w.sum == 0 || partitions < 1 || partitions > PlacementPartitionsMax:
+		return 0, false
+	case partitions == 1: // One partition receives every record, so no sampling is needed.
+		if heaviest > w.records {
+			return 0, true
+		}
+		return placements, true
+	}
+	t := newPlacementSampler(w, partitions, heaviest, seed)
+	streams := placements / placementsPerStream
+	var next, all atomic.Int64
+	var workers sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), int(streams)) {
+		workers.Go(func() {
+			loads := make([]int64, partitions)
+			for {
+				i := next.Add(1) - 1
+				if i >= streams {
+					return
+				}
+				all.Add(t.stream(i, loads))
+			}
+		})
+	}
+	workers.Wait()
+	return all.Load(), true
+}
+
+// A placementSampler holds the precomputed parameters of [Weights.PlacementTest].
+type placementSampler struct {
+	head     []int64
+	split    []splitWeight
+	heaviest int64
+	seed     uint64
+
+	hasTail   bool
+	threshold float64 // heaviest minus the tail's mean load and the continuity correction
+	scale     float64 // scales the skewed normal variable to the tail's variance
+	skew      float64 // the tail's skewness divided by 6
+}
+
+func newPlacementSampler(w *Weights, partitions int, heaviest int64, seed uint64) *placementSampler {
+	t := &placementSampler{head: w.heaviest(), split: w.split, heaviest: heaviest, seed: seed, hasTail: w.tail.sum > 0}
+	if t.hasTail {
+		n := float64(partitions)
+		t.threshold = float64(heaviest) - float64(w.tail.sum)/n - float64(w.gcd)/2
+		t.skew = w.tail.cubes * math.Sqrt(n) / math.Pow(w.tail.squares, 1.5) / 6
+		t.scale = math.Sqrt(w.tail.squares / n / (1 + 2*t.skew*t.skew))
+	}
+	return t
+}
+
+// stream draws random placements with the i-th random generator and counts those that put at least
+// t.heaviest records on some partition. loads is scratch space.
+func (t *placementSampler) stream(i int64, loads []int64) int64 {
+	source := rand.NewPCG(t.seed, splitmix.Mix(uint64(i)+splitmix.Gamma))
+	normal := rand.New(source)
+	var reached int64
+	for range placementsPerStream {
+		clear(loads)
+		place(t.head, loads, source)
+		for _, s := range t.split {
+			s.place(loads, source)
+		}
+		if t.hasTail && t.reachesWithTail(loads, normal) || !t.hasTail && t.reaches(loads) {
+			reached++
+		}
+	}
+	return reached
+}
+
+// place adds each weight to a random partition, using 32 random bits per weight. The relative bias
+// is below len(loads)/2³², far less than the sampling error.
+func place(weights, loads []int64, source *rand.PCG) {
+	n := uint64(len(loads))
+	for ; len(weights) >= 2; weights = weights[2:] {
+		r := source.Uint64()
+		loads[r>>32*n>>32] += weights[0]
+		loads[r&math.MaxUint32*n>>32] += weights[1]
+	}
+	if len(weights) == 1 {
+		high, _ := bits.Mul64(source.Uint64(), n)
+		loads[high] += weights[0]
+	}
+}
+
+func (t *placementSampler) reaches(loads []int64) bool {
+	for _, l := range loads {
+		if l >= t.heaviest {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *placementSampler) reachesWithTail(loads []int64, normal *rand.Rand) bool {
+	var sum float64
+	heaviest := math.Inf(-1)
+	for _, l := range loads {
+		z := normal.NormFloat64()
+		x := t.scale * (z + t.skew*(z*z-1))
+		sum += x
+		heaviest = max(heaviest, float64(l)+x)
+	}
+	return heaviest-sum/float64(len(loads)) >= t.threshold
+}

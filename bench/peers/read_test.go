@@ -15,19 +15,18 @@ import (
 	duckdb "github.com/duckdb/duckdb-go-bindings"
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 )
 
 var rows = flag.Int("rows", 1_000_000, "rows of each input of BenchmarkRead")
 
-// A record is one row of an input.
 type record struct {
 	Key   string `parquet:"key,dict"`
 	Count int64  `parquet:"count"`
 }
 
-// records returns rows whose keys are all distinct, or return as in a trace.
+// records returns rows with distinct or Zipf-distributed keys.
 func records(repeated bool) []record {
 	random := rand.New(rand.NewPCG(1, 2))
 	zipf := rand.NewZipf(random, 1.05, 1, uint64(*rows/10))
@@ -64,33 +63,33 @@ func writeParquet(tb testing.TB, path string, list []record) {
 	}
 }
 
-// rewrite has DuckDB write the rows of a CSV file as Parquet.
+// rewrite converts a CSV file to Parquet with DuckDB.
 func rewrite(tb testing.TB, db *database, from, to string) {
 	db.run(tb, fmt.Sprintf("COPY (SELECT * FROM read_csv(%s, header = true, columns = {'key': 'VARCHAR', 'count': 'BIGINT'})) TO %s (FORMAT parquet)", literal(from), literal(to)))
 }
 
 // readKeys counts the records of a file with keyspread.
 func readKeys(tb testing.TB, path string) *partition.KeyTable {
-	in, err := workload.Open(path, nil)
+	in, err := ingest.Open(path, nil)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	defer in.Close()
-	table, _, err := workload.Read(in, path, workload.Options{})
+	table, _, err := ingest.Read(in, path, ingest.Options{})
 	if err != nil {
 		tb.Fatal(err)
 	}
 	return table
 }
 
-// A total is what every run must come to.
+// A total is the expected result of every run.
 type total struct {
 	keys    int
 	records int64
 }
 
-// agreed compares the peers' results key by key, and with the rows written.
-func agreed(tb testing.TB, db *database, path string, list []record) total {
+// verify compares both results with the input rows, key by key.
+func verify(tb testing.TB, db *database, path string, list []record) total {
 	want := map[string]int64{}
 	all := total{}
 	for _, r := range list {
@@ -123,7 +122,6 @@ func agreed(tb testing.TB, db *database, path string, list []record) total {
 	return all
 }
 
-// An input is a file and the peers that read it.
 type input struct {
 	path string
 	db   *database
@@ -140,8 +138,8 @@ func inputs(b *testing.B, f func(b *testing.B, in *input)) {
 }
 
 func newInput(b *testing.B, format string, repeated bool) *input {
-	folder := b.TempDir()
-	text, columnar := filepath.Join(folder, "keys.csv"), filepath.Join(folder, "keys.parquet")
+	dir := b.TempDir()
+	text, columnar := filepath.Join(dir, "keys.csv"), filepath.Join(dir, "keys.parquet")
 	in := &input{path: columnar, db: openDatabase(b, 1)}
 	list := records(repeated)
 	switch format {
@@ -154,21 +152,21 @@ func newInput(b *testing.B, format string, repeated bool) *input {
 		writeCSV(b, text, list)
 		rewrite(b, in.db, text, columnar)
 	}
-	in.want = agreed(b, in.db, in.path, list)
+	in.want = verify(b, in.db, in.path, list)
 	return in
 }
 
-// A spent is the time of one run.
-type spent struct{ wall, cpu time.Duration }
+// A timing is the duration of one run.
+type timing struct{ wall, cpu time.Duration }
 
-func measure(run func()) spent {
+func measure(run func()) timing {
 	wall, cpu := time.Now(), cpuTime()
 	run()
-	return spent{cpu: cpuTime() - cpu, wall: time.Since(wall)}
+	return timing{cpu: cpuTime() - cpu, wall: time.Since(wall)}
 }
 
 // keyspread runs keyspread once, its threads limited by GOMAXPROCS.
-func (in *input) keyspread(b *testing.B) spent {
+func (in *input) keyspread(b *testing.B) timing {
 	var table *partition.KeyTable
 	s := measure(func() { table = readKeys(b, in.path) })
 	records, _ := table.Total()
@@ -177,15 +175,15 @@ func (in *input) keyspread(b *testing.B) spent {
 }
 
 // duckDB runs DuckDB once. Reading its result back is not part of the time.
-func (in *input) duckDB(b *testing.B) spent {
+func (in *input) duckDB(b *testing.B) timing {
 	var result *duckdb.Result
 	statement := countStatement(in.path)
 	s := measure(func() { result = in.db.query(b, statement) })
-	in.check(b, sumUp(b, result))
+	in.check(b, sumResult(b, result))
 	return s.plus(measure(func() { duckdb.DestroyResult(result) }))
 }
 
-func (s spent) plus(more spent) spent { return spent{s.wall + more.wall, s.cpu + more.cpu} }
+func (s timing) plus(more timing) timing { return timing{s.wall + more.wall, s.cpu + more.cpu} }
 
 func (in *input) check(b *testing.B, got total) {
 	if got != in.want {
@@ -201,7 +199,6 @@ func (in *input) limit(b *testing.B, threads int) {
 	runtime.GC()
 }
 
-// threadCounts is one, and as many as there are processors.
 func threadCounts() []int { return slices.Compact([]int{1, runtime.NumCPU()}) }
 
 // BenchmarkRead reports the rows per second of each peer, and its processor time.
@@ -210,15 +207,15 @@ func BenchmarkRead(b *testing.B) {
 		for _, threads := range threadCounts() {
 			for _, peer := range []struct {
 				name string
-				run  func(*testing.B) spent
+				run  func(*testing.B) timing
 			}{{"keyspread", in.keyspread}, {"duckdb", in.duckDB}} {
 				b.Run(fmt.Sprintf("%s-%dthread", peer.name, threads), func(b *testing.B) {
 					in.limit(b, threads)
-					sum := spent{}
+					sum := timing{}
 					for b.Loop() {
 						sum = sum.plus(peer.run(b))
 					}
-					b.ReportMetric(0, "ns/op") // which includes the checks
+					b.ReportMetric(0, "ns/op") // Suppress the default metric, which includes verification.
 					b.ReportMetric(float64(*rows)*float64(b.N)/sum.wall.Seconds()/1e6, "Mrows/s")
 					b.ReportMetric(sum.cpu.Seconds()*1e3/float64(b.N), "cpu-ms/op")
 				})
@@ -227,25 +224,24 @@ func BenchmarkRead(b *testing.B) {
 	})
 }
 
-// BenchmarkReadRatio runs the peers in turn and reports the median of the ratios of
-// their times, DuckDB's divided by keyspread's: above 1, keyspread is faster. In turn,
-// because what else the machine does then slows down both.
+// BenchmarkReadRatio reports the median of DuckDB's time divided by keyspread's. The runs
+// alternate, so background load affects both equally.
 func BenchmarkReadRatio(b *testing.B) {
 	inputs(b, func(b *testing.B, in *input) {
 		for _, threads := range threadCounts() {
 			b.Run(fmt.Sprintf("%dthread", threads), func(b *testing.B) {
 				in.limit(b, threads)
-				var ours, theirs, wall, cpu []float64
+				var ownCPU, otherCPU, wall, cpu []float64
 				for b.Loop() {
-					mine, other := in.keyspread(b), in.duckDB(b)
-					wall = append(wall, other.wall.Seconds()/mine.wall.Seconds())
-					cpu = append(cpu, other.cpu.Seconds()/mine.cpu.Seconds())
-					ours, theirs = append(ours, mine.cpu.Seconds()*1e3), append(theirs, other.cpu.Seconds()*1e3)
+					own, other := in.keyspread(b), in.duckDB(b)
+					wall = append(wall, other.wall.Seconds()/own.wall.Seconds())
+					cpu = append(cpu, other.cpu.Seconds()/own.cpu.Seconds())
+					ownCPU, otherCPU = append(ownCPU, own.cpu.Seconds()*1e3), append(otherCPU, other.cpu.Seconds()*1e3)
 				}
 				b.ReportMetric(0, "ns/op")
 				b.ReportMetric(median(wall), "wall-ratio")
-				b.ReportMetric(median(ours), "keyspread-cpu-ms")
-				b.ReportMetric(median(theirs), "duckdb-cpu-ms")
+				b.ReportMetric(median(ownCPU), "keyspread-cpu-ms")
+				b.ReportMetric(median(otherCPU), "duckdb-cpu-ms")
 				if cpuTime() > 0 {
 					b.ReportMetric(median(cpu), "cpu-ratio")
 				}

@@ -5,40 +5,41 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
 )
 
-// TestCollectorsAgainstReference compares what collectors say with the plain
-// definitions applied to the records of the reference.
+// Each collector must match a direct computation on the reference simulator's records.
 func TestCollectorsAgainstReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		runReference(s.config, s.last, s.records)
 		n := s.last.Slots()
 		split := func(e int) bool { return true }
-		if rapid.Bool().Draw(t, "watch only what is split") {
+		if rapid.Bool().Draw(t, "watch only split entities") {
 			split = func(e int) bool { return fanout(s.records)[int32(e)] > 1 }
 		}
 		step := rapid.Int64Range(1, 500).Draw(t, "step")
 		warmup := rapid.Int64Range(0, longest).Draw(t, "warmup")
 		order := metrics.NewOrder(3, n, split)
 		lag := metrics.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
-		latency := metrics.NewLatency(warmup).WithWait()
-		loads := metrics.NewLoads(s.config.Since(), step)
-		changeover := metrics.NewChangeover(rapid.Int64Range(1, longest).Draw(t, "changeover"))
-		s.play(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, changeover)
+		latency := newLatencies(warmup)
+		loads := metrics.NewLoads(s.config.SlotStartTimes(), step)
+		migration := metrics.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "change time"))
+		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, migration)
 		checkOrder(t, s, order)
 		checkFanout(t, s, order)
-		checkLag(t, s, lag)
+		checkLag(t, s, lag, step)
 		checkLatency(t, s, latency, warmup)
 		checkLoads(t, s, loads, step)
-		checkChangeover(t, s, changeover)
+		checkMigrationStats(t, s, migration)
 	})
 }
 
 func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
-	type totals struct{ records, reordered, entities, extent, degree, late, free, buffer, held, delayMax int64 }
+	type totals struct{ records, reordered, entities, extent, late, free, buffer, held, delayMax int64 }
 	var want totals
 	var delay float64
 	var worst []metrics.EntityOrder
@@ -52,26 +53,25 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 			sequence = append(sequence, slices.Index(byArrival, r)+1)
 			times = append(times, r.done)
 		}
-		mine := metrics.EntityOrder{Entity: int(e), Records: int64(len(records)), Fanout: fanout(s.records)[e]}
-		for _, r := range metrics.Reordering(sequence) {
-			mine.Reordered++
-			mine.ExtentMax = max(mine.ExtentMax, int64(r.Extent()))
-			want.degree = max(want.degree, int64(r.Degree))
+		stats := metrics.EntityOrder{Entity: int(e), Records: int64(len(records))}
+		for _, r := range orderref.Reordering(sequence) {
+			stats.Reordered++
+			stats.ExtentMax = max(stats.ExtentMax, int64(r.Extent()))
 			want.late = max(want.late, r.LateTime(times))
 		}
-		for occupancy := range metrics.BufferOccupancy(sequence) {
-			mine.ResequencerMax = max(mine.ResequencerMax, int64(occupancy))
+		for occupancy := range orderref.BufferOccupancy(sequence) {
+			stats.ResequencerMax = max(stats.ResequencerMax, int64(occupancy))
 		}
-		if mine.Reordered > 0 {
+		if stats.Reordered > 0 {
 			want.entities++
-			worst = append(worst, mine)
-			runs, open := metrics.FreeRuns(sequence)
+			worst = append(worst, stats)
+			runs, open := orderref.FreeRuns(sequence)
 			want.free = max(want.free, int64(slices.Max(append(runs, open))))
 		}
-		want.records += mine.Records
-		want.reordered += mine.Reordered
-		want.extent = max(want.extent, mine.ExtentMax)
-		want.buffer = max(want.buffer, mine.ResequencerMax)
+		want.records += stats.Records
+		want.reordered += stats.Reordered
+		want.extent = max(want.extent, stats.ExtentMax)
+		want.buffer = max(want.buffer, stats.ResequencerMax)
 		released := int64(0)
 		for _, r := range byArrival {
 			released = max(released, r.done)
@@ -82,7 +82,7 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 			}
 		}
 	}
-	have := totals{got.Records(), got.Reordered(), int64(got.EntitiesReordered()), got.ExtentMax(), got.DegreeMax(),
+	have := totals{got.Records(), got.Reordered(), int64(got.EntitiesReordered()), got.ExtentMax(),
 		got.LateTimeMax(), got.FreeRunMax(), got.ResequencerMax(), got.Held(), got.DelayMax()}
 	if have != want {
 		t.Fatalf("order %+v, want %+v", have, want)
@@ -96,7 +96,7 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 	}
 }
 
-// fanout returns how many slots each entity reaches.
+// fanout returns the number of slots used by each entity.
 func fanout(records []*record) map[int32]int {
 	reached := map[int32]map[int]bool{}
 	for _, r := range records {
@@ -125,7 +125,7 @@ func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
 			want.Mean += float64(n)
 		}
 		if got.FanoutOf(int(e)) != n {
-			t.Fatalf("entity %d reaches %d slots, want %d", e, got.FanoutOf(int(e)), n)
+			t.Fatalf("entity %d uses %d slots, want %d", e, got.FanoutOf(int(e)), n)
 		}
 	}
 	for _, r := range s.records {
@@ -144,7 +144,7 @@ func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
 	}
 }
 
-func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
+func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
 	var last, most, oldest int64
 	for _, r := range s.records {
 		last = max(last, r.done)
@@ -155,8 +155,9 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 	before := int64(0)
 	for _, sample := range got.Samples() {
 		at := sample.Time
-		if at%got.Step() != 0 || at <= before || at-before > got.Step() && (before < s.config.Duration-got.Step() || last-s.config.Duration < 10_000*got.Step()) {
-			t.Fatalf("a sample at %d after that at %d, in steps of %d", at, before, got.Step())
+		if at%step != 0 || at <= before || at-before > step &&
+			(before < s.config.Duration-step || last-s.config.Duration < 10_000*step) {
+			t.Fatalf("sample at %d follows sample at %d; step is %d", at, before, step)
 		}
 		peak, _, _ := lagAt(s.records, s.last.Slots(), before)
 		for _, r := range s.records {
@@ -175,15 +176,15 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag) {
 	for _, r := range s.records {
 		oldest = max(oldest, r.done-r.time)
 	}
-	if before < last || before <= s.config.Duration-got.Step() {
-		t.Fatalf("no sample after %d of a run of %d that drains until %d", before, s.config.Duration, last)
+	if before < last || before <= s.config.Duration-step {
+		t.Fatalf("last sample at %d, but the run ends at %d and drains at %d", before, s.config.Duration, last)
 	}
 	if got.Max().Value != most || got.AgeMax().Value != oldest {
 		t.Fatalf("largest lag %+v and age %+v, want %d and %d", got.Max(), got.AgeMax(), most, oldest)
 	}
 }
 
-func checkLatency(t *rapid.T, s *scenario, got *metrics.Latency, warmup int64) {
+func checkLatency(t *rapid.T, s *scenario, got latencies, warmup int64) {
 	var totals, waits []int64
 	for _, r := range s.records {
 		if r.time >= warmup {
@@ -192,12 +193,12 @@ func checkLatency(t *rapid.T, s *scenario, got *metrics.Latency, warmup int64) {
 		}
 	}
 	checkHistogram(t, &got.Total, totals)
-	checkHistogram(t, &got.Wait, waits)
+	checkHistogram(t, &got.wait.Total, waits)
 }
 
-func checkChangeover(t *rapid.T, s *scenario, got *metrics.Changeover) {
-	type totals struct{ backlog, gone, during, behind, longest, overtaken int64 }
-	want := totals{gone: got.At()}
+func checkMigrationStats(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
+	type totals struct{ backlog, drained, during, blocked, longest, overtaken int64 }
+	want := totals{drained: got.At()}
 	var old, later []*record
 	for _, r := range s.records {
 		switch {
@@ -205,17 +206,17 @@ func checkChangeover(t *rapid.T, s *scenario, got *metrics.Changeover) {
 			later = append(later, r)
 		case r.done > got.At():
 			old = append(old, r)
-			want.gone = max(want.gone, r.done)
+			want.drained = max(want.drained, r.done)
 		}
 	}
 	want.backlog = int64(len(old))
 	same := func(a, b *record) bool { return a.entity >= 0 && a.entity == b.entity }
 	for _, l := range later {
-		if l.time < want.gone {
+		if l.time < want.drained {
 			want.during++
 		}
 		if slices.ContainsFunc(old, func(o *record) bool { return same(o, l) && l.time < o.done }) {
-			want.behind++
+			want.blocked++
 		}
 	}
 	for _, o := range old {
@@ -230,8 +231,10 @@ func checkChangeover(t *rapid.T, s *scenario, got *metrics.Changeover) {
 			want.overtaken++
 		}
 	}
-	have := totals{backlog: got.Backlog(), gone: got.Gone(), during: got.During(), overtaken: got.Overtaken()}
-	if have.behind, have.longest = got.Behind(); have != want {
+	have := totals{
+		backlog: got.Backlog(), drained: got.Drained(), during: got.SentWhileDraining(), overtaken: got.Overtaken(),
+	}
+	if have.blocked, have.longest = got.Blocked(); have != want {
 		t.Fatalf("change at %d: %+v, want %+v", got.At(), have, want)
 	}
 }
@@ -283,16 +286,18 @@ func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads, window int64) {
 	for _, w := range got.Windows() {
 		loads := inWindow[w.Start]
 		var sum, exist int64
-		for slot, since := range s.config.Since() {
+		for slot, since := range s.config.SlotStartTimes() {
 			sum += loads[slot]
 			if since <= w.Start || loads[slot] > 0 {
 				exist++
 			}
 		}
 		if w.Imbalance < 1 {
-			t.Fatalf("window %+v is more even than even", w)
+			t.Fatalf("window %+v has an imbalance below 1", w)
 		}
-		want := metrics.Window{Start: w.Start, Records: sum, Heaviest: slices.Max(loads), Slot: slices.Index(loads, slices.Max(loads))}
+		want := metrics.Window{
+			Start: w.Start, Records: sum, Heaviest: slices.Max(loads), Slot: slices.Index(loads, slices.Max(loads)),
+		}
 		want.Imbalance = float64(want.Heaviest) * float64(exist) / float64(sum)
 		if w != want {
 			t.Fatalf("window %+v, want %+v", w, want)
@@ -302,4 +307,24 @@ func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads, window int64) {
 	if got.WindowImbalance(1) != worst {
 		t.Fatalf("imbalance of the worst window %g, want %g", got.WindowImbalance(1), worst)
 	}
+}
+
+// latencies also collects waiting times, by passing start times as completion times to a second collector.
+type latencies struct {
+	*metrics.Latency
+	wait *metrics.Latency
+}
+
+func newLatencies(warmup int64) latencies {
+	return latencies{metrics.NewLatency(warmup), metrics.NewLatency(warmup)}
+}
+
+func (l latencies) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
+	l.Latency.Arrive(b, slots, begun, done)
+	l.wait.Arrive(b, slots, begun, begun)
+}
+
+func (l latencies) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+	l.Latency.Resolve(b, slots, begun, done)
+	l.wait.Resolve(b, slots, begun, begun)
 }

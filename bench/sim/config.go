@@ -8,33 +8,31 @@ import (
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
-// A Config describes a topic and those who read it. All times are in
-// nanoseconds since the start of the run.
+// A Config describes the topics and their consumers. Times are in nanoseconds since the start of
+// the run.
 type Config struct {
-	Layout   partition.Layout // what the slots are at the beginning; Members below, not the layout, says how many read the first topic
-	Members  int              // of the consumer group of the first topic, from 1; it reads the topics without members of their own too
-	Threads  Threads
-	Owners   Owners // nil: [Deal]
-	Regroups []Regroup
-	Service  Service
-	Speeds   []Speed
-	Stops    []Stop
-	Growths  []Growth // in rising order of time
+	Layout          partition.Layout // initial topics; Layout[0].Members is ignored
+	Members         int              // consumers in the main group, which reads every topic without a dedicated group
+	Threads         Threads
+	Assignor        Assignor // nil means [RoundRobin]
+	AssignorChanges []AssignorChange
+	Service         Service
+	Speeds          []SpeedChange
+	Stops           []Stop
+	Resizes         []Resize // in time order
 
-	// Fair makes servers take turns between tenants, instead of taking records in the
-	// order in which they arrived; costs are times at normal speed, in ns. A server then
-	// reads ahead as far as it must. Nothing may change hands during the run.
+	// Fair enables fair queuing: a consumer shares its processing time between tenants and may
+	// pick any waiting record. It cannot be combined with resizes, rebalances or assignor changes.
 	Fair *fairqueue.Options
 
-	// Intake holds servers back from tenants that are above their quotas. Nothing may
-	// change hands during the run.
-	Intake *Intake
+	// Quota throttles tenants at the consumers. It has the same restrictions as Fair.
+	Quota *ConsumerQuota
 
-	Seed     uint64 // random seed of the run
-	Duration int64  // of the run, above 0; what is left then is still worked off
+	Seed     uint64 // seed for service times
+	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards
 }
 
-// Threads says what a server is: who works on one record at a time.
+// Threads is the threading model of the consumers. Each thread is simulated as one server.
 type Threads int
 
 const (
@@ -42,7 +40,7 @@ const (
 	PerPartition                // one thread for each partition
 )
 
-// String returns the word of a scenario.
+// String returns the name used in scenario files.
 func (t Threads) String() string {
 	switch t {
 	case PerMember:
@@ -53,48 +51,44 @@ func (t Threads) String() string {
 	return fmt.Sprintf("Threads(%d)", int(t))
 }
 
-// Owners says which member reads each slot of a layout, given who is in the
-// group. Members are numbered from 0: first those of the group of the first
-// topic, then, topic after topic, those of the groups of the others. It must name
-// members that are present and of the group of the slot's topic.
-type Owners func(layout partition.Layout, members int, present []bool) []int32
+// An Assignor returns the owner of each slot, or -1 for none. members is the size of the main
+// group. Members are numbered from 0: the main group first, then each topic's own group. An owner
+// must be present and belong to the group that reads the topic.
+type Assignor func(layout partition.Layout, members int, present []bool) []int32
 
-// A Regroup is another assignor, which the group has from a time on.
-type Regroup struct {
-	At     int64 // above 0, in rising order
-	Owners Owners
+// An AssignorChange switches the group to another assignor.
+type AssignorChange struct {
+	At       int64 // must be positive and later than the previous change
+	Assignor Assignor
 }
 
-// A Speed makes a member faster or slower from a time on, until the next one
-// for it.
-type Speed struct {
+// A SpeedChange sets a member's processing speed until its next SpeedChange.
+type SpeedChange struct {
 	Member int
 	At     int64
-	Factor float64 // of the normal speed, from 0.000001 to 1000, taken in steps of 0.000001
+	Factor float64 // multiple of the normal speed, from 0.000001 to 1000, rounded to six decimals
 }
 
-// A Stop halts a member for a time. The record that it is at waits.
+// A Stop pauses a member of the consumer group, even in the middle of a record.
 //
-// With Rebalance the group waits for SessionTimeout, then gives its partitions to
-// the others. What the member had not finished by then, another does from the
-// beginning. It gets partitions again when it returns.
+// With Rebalance, the member's partitions are reassigned after SessionTimeout, and the new owner
+// restarts the interrupted record. The group rebalances again when the member returns.
 type Stop struct {
 	Member         int
-	From, To       int64 // To is after From; 0: it never returns, which takes Rebalance
+	From, To       int64 // To is 0 if the member never returns, which requires Rebalance
 	Rebalance      bool
-	SessionTimeout int64 // 0 or more; if To comes first, nobody notices
+	SessionTimeout int64 // a stop no longer than this causes no rebalance
 }
 
-// A Growth adds partitions. From At on slots are those of Layout, which has the
-// same topics as before with at least as many partitions each. Records that were
-// written before stay in their partition.
-type Growth struct {
-	At        int64 // above 0
+// A Resize adds partitions. Layout must have the same topics as before, none with fewer
+// partitions. Existing records stay in their partitions.
+type Resize struct {
+	At        int64 // must be positive
 	Layout    partition.Layout
 	Migration Migration
 }
 
-// A ConfigError says which field of a [Config] makes no sense and why.
+// A ConfigError reports an invalid field of a [Config].
 type ConfigError struct {
 	Field   string // such as Stops[0].To
 	Problem string
@@ -102,7 +96,7 @@ type ConfigError struct {
 
 func (e *ConfigError) Error() string { return "sim: " + e.Field + ": " + e.Problem }
 
-func wrong(field, problem string, values ...any) error {
+func configErrorf(field, problem string, values ...any) error {
 	return &ConfigError{Field: field, Problem: fmt.Sprintf(problem, values...)}
 }
 
@@ -110,19 +104,19 @@ func wrong(field, problem string, values ...any) error {
 const (
 	maxTime    = math.MaxInt64 / 4 // ns, 73 years
 	maxFactor  = 1000
-	speedUnit  = 1_000_000 // parts of the normal speed
+	speedUnit  = 1_000_000 // speeds are stored in millionths of the normal speed
 	maxMembers = 1 << 20
 )
 
 func (c *Config) check() error {
 	if c.Duration <= 0 || c.Duration > maxTime {
-		return wrong("Duration", "%d ns is not from 1 to %d", c.Duration, int64(maxTime))
+		return configErrorf("Duration", "%d ns must be from 1 to %d", c.Duration, int64(maxTime))
 	}
 	if c.Threads != PerMember && c.Threads != PerPartition {
-		return wrong("Threads", "%d is neither PerMember nor PerPartition", int(c.Threads))
+		return configErrorf("Threads", "%d is neither PerMember nor PerPartition", int(c.Threads))
 	}
 	if c.Members < 1 || c.Members > maxMembers {
-		return wrong("Members", "%d is not from 1 to %d", c.Members, maxMembers)
+		return configErrorf("Members", "%d must be from 1 to %d", c.Members, maxMembers)
 	}
 	if err := c.checkLayouts(); err != nil {
 		return err
@@ -135,34 +129,37 @@ func (c *Config) check() error {
 
 func (c *Config) checkLayouts() error {
 	if c.Layout.Slots() < 1 {
-		return wrong("Layout", "it has no slots")
+		return configErrorf("Layout", "the layout has no partitions")
 	}
 	for i, t := range c.Layout {
 		if t.Partitions < 1 || t.Members < 0 || t.Members > maxMembers {
-			return wrong(fmt.Sprintf("Layout[%d]", i), "%d partitions and %d members", t.Partitions, t.Members)
+			return configErrorf(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions,
+				t.Members)
 		}
 	}
-	if n := members(c.Layout, c.Members); n > maxMembers { // each of them takes memory
-		return wrong("Layout", "its topics have %d members together, which is above %d", n, maxMembers)
+	if n := totalMembers(c.Layout, c.Members); n > maxMembers {
+		return configErrorf("Layout", "the topics have %d members in total; the limit is %d", n, maxMembers)
 	}
 	before, at := c.Layout, int64(0)
-	for i, g := range c.Growths {
-		field := fmt.Sprintf("Growths[%d]", i)
+	for i, g := range c.Resizes {
+		field := fmt.Sprintf("Resizes[%d]", i)
 		if g.At <= at {
-			return wrong(field+".At", "%d ns is not after %d", g.At, at)
+			return configErrorf(field+".At", "%d ns must be after %d", g.At, at)
 		}
 		if g.Migration < AtOnce || g.Migration > NewTopic {
-			return wrong(field+".Migration", "%d is unknown", int(g.Migration))
+			return configErrorf(field+".Migration", "%d is unknown", int(g.Migration))
 		}
 		if len(g.Layout) != len(before) {
-			return wrong(field+".Layout", "it has %d topics, before there were %d", len(g.Layout), len(before))
+			return configErrorf(field+".Layout", "the number of topics cannot change (%d, was %d)", len(g.Layout), len(before))
 		}
 		for j, t := range g.Layout {
 			if t.Partitions < before[j].Partitions {
-				return wrong(field+".Layout", "topic %d shrinks from %d to %d partitions; partitions can only be added", j, before[j].Partitions, t.Partitions)
+				return configErrorf(field+".Layout", "topic %d shrinks from %d to %d partitions; partitions can only be added",
+					j, before[j].Partitions, t.Partitions)
 			}
 			if t.Members != before[j].Members {
-				return wrong(field+".Layout", "topic %d has %d members, before there were %d", j, t.Members, before[j].Members)
+				return configErrorf(field+".Layout", "the member count of topic %d cannot change (%d, was %d)", j, t.Members,
+					before[j].Members)
 			}
 		}
 		before, at = g.Layout, g.At
@@ -171,13 +168,13 @@ func (c *Config) checkLayouts() error {
 }
 
 func (c *Config) checkChanges() error {
-	members, at := members(c.Layout, c.Members), int64(0)
-	for i, r := range c.Regroups {
-		switch field := fmt.Sprintf("Regroups[%d]", i); {
+	members, at := totalMembers(c.Layout, c.Members), int64(0)
+	for i, r := range c.AssignorChanges {
+		switch field := fmt.Sprintf("AssignorChanges[%d]", i); {
 		case r.At <= at || r.At > maxTime:
-			return wrong(field+".At", "%d ns is not after %d and up to %d", r.At, at, int64(maxTime))
-		case r.Owners == nil:
-			return wrong(field+".Owners", "there is none")
+			return configErrorf(field+".At", "%d ns must be after %d and at most %d", r.At, at, int64(maxTime))
+		case r.Assignor == nil:
+			return configErrorf(field+".Assignor", "an assignor is required")
 		}
 		at = r.At
 	}
@@ -185,30 +182,31 @@ func (c *Config) checkChanges() error {
 		field := fmt.Sprintf("Speeds[%d]", i)
 		switch {
 		case s.Member < 0 || s.Member >= members:
-			return wrong(field+".Member", "%d is not from 0 to %d", s.Member, members-1)
+			return configErrorf(field+".Member", "%d must be from 0 to %d", s.Member, members-1)
 		case s.At < 0 || s.At > maxTime:
-			return wrong(field+".At", "%d ns is not from 0 to %d", s.At, int64(maxTime))
+			return configErrorf(field+".At", "%d ns must be from 0 to %d", s.At, int64(maxTime))
 		case !(s.Factor >= 1.0/speedUnit && s.Factor <= maxFactor):
-			return wrong(field+".Factor", "%g is not from 0.000001 to %d", s.Factor, maxFactor)
+			return configErrorf(field+".Factor", "%g must be from 0.000001 to %d", s.Factor, maxFactor)
 		}
 	}
 	for i, s := range c.Stops {
 		field := fmt.Sprintf("Stops[%d]", i)
 		switch {
 		case s.Member < 0 || s.Member >= members:
-			return wrong(field+".Member", "%d is not from 0 to %d", s.Member, members-1)
+			return configErrorf(field+".Member", "%d must be from 0 to %d", s.Member, members-1)
 		case s.From < 0 || s.From > maxTime:
-			return wrong(field+".From", "%d ns is not from 0 to %d", s.From, int64(maxTime))
+			return configErrorf(field+".From", "%d ns must be from 0 to %d", s.From, int64(maxTime))
 		case s.To == 0 && !s.Rebalance:
-			return wrong(field+".To", "member %d never returns, so that its partitions are never read; give a time or a rebalance", s.Member)
+			return configErrorf(field+".To",
+				"member %d never restarts, so its partitions are never read; set an end time or enable rebalance", s.Member)
 		case s.To != 0 && s.To <= s.From || s.To > maxTime:
-			return wrong(field+".To", "%d ns is not after %d and up to %d", s.To, s.From, int64(maxTime))
+			return configErrorf(field+".To", "%d ns must be after %d and at most %d", s.To, s.From, int64(maxTime))
 		case s.SessionTimeout < 0 || s.SessionTimeout > maxTime:
-			return wrong(field+".SessionTimeout", "%d ns is not from 0 to %d", s.SessionTimeout, int64(maxTime))
+			return configErrorf(field+".SessionTimeout", "%d ns must be from 0 to %d", s.SessionTimeout, int64(maxTime))
 		}
 		for _, other := range c.Stops[:i] {
 			if other.Member == s.Member && (other.To == 0 || s.From <= other.To) && (s.To == 0 || other.From <= s.To) {
-				return wrong(field, "member %d is stopped already at that time", s.Member)
+				return configErrorf(field, "member %d is already stopped at that time", s.Member)
 			}
 		}
 	}

@@ -10,12 +10,13 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Is one member for each of twelve partitions enough for a busy key?
+// This example simulates the lag caused by a 20-second burst on one key, with one consumer per
+// partition.
 func Example() {
 	traffic := workload.Traffic{
 		Duration: time.Minute, Rate: 10_000, Arrivals: workload.Constant{},
-		Users: workload.Population{Count: 100_000, Law: workload.Uniform{}},
-		Hot:   []workload.Hot{{Key: "user-8831", Rate: 500, From: 20 * time.Second, To: 40 * time.Second}},
+		Users: workload.Population{Count: 100_000, Distribution: workload.Uniform{}},
+		Hot:   []workload.HotKey{{Key: "user-8831", Rate: 500, From: 20 * time.Second, To: 40 * time.Second}},
 	}
 	stream, err := traffic.Open(42)
 	if err != nil {

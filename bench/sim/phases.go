@@ -1,32 +1,28 @@
 package sim
 
 import (
-	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"sort"
 
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A phase is a stretch of the run in which slots, members and who owns what stay
-// the same.
+// A phase is a period with a constant layout, membership and assignment.
 type phase struct {
 	from    int64
-	present []bool  // who is in the group
-	owner   []int32 // of each slot of the last layout; -1 where there is no such partition yet
-	slot    []int32 // of the last layout, for each slot of the phase's own; nil if they are the same
+	present []bool  // whether each member is in its group
+	owner   []int32 // member that reads each slot of the final layout; -1 if unassigned or not yet created
+	slot    []int32 // maps slot numbers of this phase to those of the final layout; nil if they are equal
 }
 
-// phases cuts the run at its growths, rebalances and changes of assignor.
+// phases divides the run at every resize, rebalance and assignor change.
 func (c *Config) phases() ([]phase, error) {
-	count := members(c.Layout, c.Members)
+	count := totalMembers(c.Layout, c.Members)
 	times := []int64{0}
-	for _, g := range c.Growths {
+	for _, g := range c.Resizes {
 		times = append(times, g.At)
 	}
-	for _, r := range c.Regroups {
+	for _, r := range c.AssignorChanges {
 		times = append(times, r.At)
 	}
 	for _, s := range c.Stops {
@@ -52,7 +48,7 @@ func (c *Config) phases() ([]phase, error) {
 				p.present[s.Member] = false
 			}
 		}
-		if err := c.own(&p, c.layoutAt(t), last); err != nil {
+		if err := c.assign(&p, c.layoutAt(t), last); err != nil {
 			return nil, err
 		}
 		all = append(all, p)
@@ -60,13 +56,13 @@ func (c *Config) phases() ([]phase, error) {
 	for slot, m := range all[len(all)-1].owner {
 		if m < 0 {
 			topic, partition := last.At(slot)
-			return nil, wrong("Stops", "nobody is left in the end to read partition %d of topic %d", partition, topic)
+			return nil, configErrorf("Stops", "no consumer is left to read partition %d of topic %d", partition, topic)
 		}
 	}
 	return all, nil
 }
 
-// absence returns from when to when a stopped member is out of the group.
+// absence returns the period in which a stopped member is out of the group.
 func (s *Stop) absence() (leave, back int64, away bool) {
 	leave, back = s.From+s.SessionTimeout, s.To
 	if back == 0 {
@@ -75,10 +71,9 @@ func (s *Stop) absence() (leave, back int64, away bool) {
 	return leave, back, s.Rebalance && leave < back
 }
 
-// layoutAt returns the layout at a time.
 func (c *Config) layoutAt(t int64) partition.Layout {
 	l := c.Layout
-	for _, g := range c.Growths {
+	for _, g := range c.Resizes {
 		if g.At <= t {
 			l = g.Layout
 		}
@@ -86,32 +81,33 @@ func (c *Config) layoutAt(t int64) partition.Layout {
 	return l
 }
 
-// own fills in who owns what, given the layout of the phase and the last one.
-func (c *Config) own(p *phase, l, last partition.Layout) error {
-	owners := c.Owners
-	for _, r := range c.Regroups {
+// assign records which consumer reads each partition during p. It also maps the slot numbers of
+// the phase's layout l to those of the final layout.
+func (c *Config) assign(p *phase, l, last partition.Layout) error {
+	owners := c.Assignor
+	for _, r := range c.AssignorChanges {
 		if r.At <= p.from {
-			owners = r.Owners
+			owners = r.Assignor
 		}
 	}
 	if owners == nil {
-		owners = Deal
+		owners = RoundRobin
 	}
 	owned := owners(l, c.Members, p.present)
 	if len(owned) != l.Slots() {
-		return wrong("Owners", "it returned %d owners for %d slots", len(owned), l.Slots())
+		return configErrorf("Assignor", "the assignor returned %d owners for %d slots", len(owned), l.Slots())
 	}
 	p.owner = make([]int32, last.Slots())
 	for slot := range p.owner {
 		p.owner[slot] = -1
 	}
 	p.slot = make([]int32, 0, len(owned))
-	same, start, following := true, 0, c.Members
+	same, start, nextMember := true, 0, c.Members
 	for i, t := range l {
-		low, high := 0, c.Members // of the members that may own it
+		low, high := 0, c.Members // range of members eligible for this topic
 		if i > 0 && t.Members > 0 {
-			low, high = following, following+t.Members
-			following = high
+			low, high = nextMember, nextMember+t.Members
+			nextMember = high
 		}
 		for n := range t.Partitions {
 			from := len(p.slot)
@@ -119,7 +115,7 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 			same = same && from == to
 			m := owned[from]
 			if m >= 0 && (int(m) < low || int(m) >= high || !p.present[m]) {
-				return wrong("Owners", "slot %d was given to member %d, who is not in its group", from, m)
+				return configErrorf("Assignor", "slot %d is assigned to member %d, which is not in its group", from, m)
 			}
 			p.owner[to] = m
 			p.slot = append(p.slot, int32(to))
@@ -132,104 +128,15 @@ func (c *Config) own(p *phase, l, last partition.Layout) error {
 	return nil
 }
 
-// A stretch is a time in which the speed of a member stays the same.
-type stretch struct {
-	from  int64
-	speed uint64 // in parts of a million of the normal one
-}
-
-// speeds returns the stretches of each member, from 0 on; behind the last one
-// stands another at the end of time.
-func (c *Config) speeds() [][]stretch {
-	all := make([][]stretch, members(c.Layout, c.Members))
-	for m := range all {
-		all[m] = c.speedsOf(m)
-	}
-	return all
-}
-
-func (c *Config) speedsOf(member int) []stretch {
-	factors := []stretch{{0, speedUnit}}
-	for _, s := range c.Speeds {
-		if s.Member == member {
-			factors = append(factors, stretch{s.At, uint64(math.Round(s.Factor * speedUnit))})
-		}
-	}
-	slices.SortStableFunc(factors, func(a, b stretch) int { return cmp.Compare(a.from, b.from) })
-	speedAt := func(t int64) uint64 {
-		for _, s := range c.Stops {
-			if s.Member == member && s.From <= t && (s.To == 0 || t < s.To) {
-				return 0
-			}
-		}
-		return factors[sort.Search(len(factors), func(i int) bool { return factors[i].from > t })-1].speed
-	}
-	var times []int64
-	for _, f := range factors {
-		times = append(times, f.from)
-	}
-	for _, s := range c.Stops {
-		if s.Member == member {
-			times = append(times, s.From)
-			if s.To != 0 {
-				times = append(times, s.To)
-			}
-		}
-	}
-	slices.Sort(times)
-	var all []stretch
-	for _, t := range slices.Compact(times) {
-		if speed := speedAt(t); len(all) == 0 || speed != all[len(all)-1].speed {
-			all = append(all, stretch{t, speed})
-		}
-	}
-	return append(all, stretch{math.MaxInt64, 0})
-}
-
-// finish returns when a record is really begun and done on which a member works
-// from a time on, how long the member is at it, and the stretch in which it ends.
-// What never happens has [Later]; ok is false then.
-func finish(stretches []stretch, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
-	for stretches[at].speed == 0 || stretches[at+1].from <= start {
-		at++
-		if at == len(stretches)-1 {
-			return Later, Later, 0, 0, false
-		}
-		start = max(start, stretches[at].from)
-	}
-	begun = start
-	for left := parts(work, speedUnit); at < len(stretches)-1; at++ {
-		s, until := stretches[at], stretches[at+1].from
-		start = max(start, s.from)
-		if s.speed == 0 {
-			continue
-		}
-		room := parts(until-start, s.speed)
-		if !room.less(left) {
-			took, ok := left.over(s.speed)
-			if !ok || start+took > 2*maxTime {
-				break
-			}
-			return begun, start + took, busy + took, at, true
-		}
-		left = left.minus(room)
-		busy += until - start
-	}
-	return begun, Later, 0, 0, false
-}
-
-var errNever = fmt.Errorf("records would take beyond %d years: the consumers are far too slow", 2*maxTime/(365*24*3600*second))
-
-// Since returns from when on each slot exists, by the last layout of the run,
-// which is how observers know slots.
-func (c *Config) Since() []int64 {
+// SlotStartTimes returns the creation time of each slot of the final layout.
+func (c *Config) SlotStartTimes() []int64 {
 	last := c.layoutAt(math.MaxInt64)
 	since := make([]int64, 0, last.Slots())
 	for i, t := range last {
 		for n := range t.Partitions {
 			from := int64(0)
 			if n >= c.Layout[i].Partitions {
-				for _, g := range c.Growths {
+				for _, g := range c.Resizes {
 					if n < g.Layout[i].Partitions {
 						from = g.At
 						break
@@ -240,4 +147,185 @@ func (c *Config) Since() []int64 {
 		}
 	}
 	return since
+}
+
+// totalMembers returns the size of all groups together, given the size of the main group.
+func totalMembers(l partition.Layout, first int) int {
+	for i, t := range l {
+		if i > 0 {
+			first += t.Members
+		}
+	}
+	return first
+}
+
+// RoundRobin is an [Assignor] that matches Kafka's round-robin assignor when all members of a
+// group have the same subscription.
+func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
+	owners := make([]int32, 0, l.Slots())
+	var main []int32
+	for m := range group {
+		if present[m] {
+			main = append(main, int32(m))
+		}
+	}
+	assigned := 0 // partitions assigned in the main group so far
+	nextMember := group
+	for i, t := range l {
+		eligible, next := main, &assigned
+		if i > 0 && t.Members > 0 {
+			eligible, next = nil, new(int)
+			for m := nextMember; m < nextMember+t.Members; m++ {
+				if present[m] {
+					eligible = append(eligible, int32(m))
+				}
+			}
+			nextMember += t.Members
+		}
+		for range t.Partitions {
+			owner := int32(-1)
+			if len(eligible) > 0 {
+				owner = eligible[*next%len(eligible)]
+			}
+			owners = append(owners, owner)
+			*next++
+		}
+	}
+	return owners
+}
+
+// noMember is the owner of unassigned partitions. Their records wait.
+const noMember = -1
+
+// deferredRecords holds the records that must wait for a later phase, in arrival order.
+type deferredRecords struct {
+	batch partition.Batch
+	slots []int32
+	works []int64
+	from  []int64 // earliest start times; an interrupted record waits until its consumer leaves the group
+}
+
+func (a *deferredRecords) len() int { return len(a.slots) }
+
+func (a *deferredRecords) add(b *partition.Batch, i int, slot int32, work, from int64) {
+	to := &a.batch
+	to.Time = append(to.Time, b.Time[i])
+	to.Sent = appendOptional(to.Sent, b.Sent, i)
+	to.Key = append(to.Key, b.Key[i])
+	to.Entity = appendOptional(to.Entity, b.Entity, i)
+	to.Tenant = appendOptional(to.Tenant, b.Tenant, i)
+	to.Bytes = appendOptional(to.Bytes, b.Bytes, i)
+	to.Source = appendOptional(to.Source, b.Source, i)
+	a.slots = append(a.slots, slot)
+	a.works = append(a.works, work)
+	a.from = append(a.from, from)
+}
+
+// appendOptional appends column[i] unless the column is nil.
+func appendOptional[T any](to, column []T, i int) []T {
+	if column == nil {
+		return to
+	}
+	return append(to, column[i])
+}
+
+// keep retains only the records whose completion time is still Unknown.
+func (a *deferredRecords) keep(done []int64) {
+	b := &a.batch
+	b.Time = keepUnresolved(b.Time, done)
+	b.Sent = keepUnresolved(b.Sent, done)
+	b.Key = keepUnresolved(b.Key, done)
+	b.Entity = keepUnresolved(b.Entity, done)
+	b.Tenant = keepUnresolved(b.Tenant, done)
+	b.Bytes = keepUnresolved(b.Bytes, done)
+	b.Source = keepUnresolved(b.Source, done)
+	a.slots = keepUnresolved(a.slots, done)
+	a.works = keepUnresolved(a.works, done)
+	a.from = keepUnresolved(a.from, done)
+	if len(a.slots) == 0 {
+		*a = deferredRecords{} // Free the buffers, which may be large.
+	}
+}
+
+func keepUnresolved[T any](column []T, done []int64) []T {
+	if len(column) == 0 {
+		return nil
+	}
+	kept := column[:0]
+	for i, d := range done {
+		if d == Unknown {
+			kept = append(kept, column[i])
+		}
+	}
+	return kept
+}
+
+// enterPhase reassigns the slots and schedules the deferred records in arrival order. To preserve
+// partition order, a new owner waits until the previous owner has finished its current record.
+func (s *Sim) enterPhase(next int) {
+	s.phase = next
+	p := &s.phases[next]
+	s.phaseEnd = math.MaxInt64
+	if next+1 < len(s.phases) {
+		s.phaseEnd = s.phases[next+1].from
+	}
+	for i := range s.servers {
+		v := &s.servers[i]
+		v.fastUntil = -1
+		if v.freeAt == v.afterHandover { // The server has started nothing since the last reassignment; undo its wait.
+			v.freeAt = v.beforeHandover
+		}
+		v.afterHandover, v.beforeHandover = 0, v.freeAt
+	}
+	for slot, owner := range p.owner {
+		switch s.config.Threads {
+		case PerMember:
+			if owner == noMember {
+				s.server[slot] = int32(len(s.servers) - 1)
+				continue
+			}
+			s.server[slot] = owner
+			if s.slotDone != nil {
+				v := &s.servers[owner]
+				v.freeAt = max(v.freeAt, s.slotDone[slot])
+				v.afterHandover = v.freeAt
+			}
+		case PerPartition:
+			if v := &s.servers[slot]; v.member != owner {
+				v.member, v.interval = owner, 0
+			}
+		}
+	}
+	if s.deferred.len() > 0 {
+		s.resolve(p.from)
+	}
+}
+
+// resolve schedules the deferred records and reports them to the observers.
+func (s *Sim) resolve(now int64) {
+	a := &s.deferred
+	n, entities := a.len(), a.batch.Entities()
+	begun, done := make([]int64, n), make([]int64, n)
+	for i, slot := range a.slots {
+		v := &s.servers[s.server[slot]]
+		if a.from[i] > now { // A stopped consumer still holds the record.
+			begun[i], done[i] = Unknown, Unknown
+			continue
+		}
+		start, end := s.serveGeneral(v, max(now, v.freeAt, s.earliestStart(entities[i], a.batch.Time[i])), a.works[i])
+		if end == Unknown {
+			s.block(v, slot, start)
+			a.from[i], start = start, Unknown
+		} else {
+			s.resolveInBarriers(entities[i], a.batch.Time[i], end)
+			if s.slotDone != nil {
+				s.slotDone[slot] = end
+			}
+		}
+		begun[i], done[i] = start, end
+	}
+	for _, o := range s.observers {
+		o.Resolve(&a.batch, a.slots, begun, done)
+	}
+	a.keep(done)
 }

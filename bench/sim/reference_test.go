@@ -14,35 +14,33 @@ import (
 type record struct {
 	index       int // in order of arrival
 	time        int64
-	slot        int // of the last layout
+	slot        int // in the final layout
 	entity      int32
 	work        int64
 	begun, done int64
 }
 
-// A reference plays the same model as package sim in the plain way: a heap of
-// events, a queue for each partition, and servers that look for work whenever
-// anything happened.
+// reference is an independent discrete-event implementation of the model, with an event heap and a
+// queue per partition.
 type reference struct {
 	config  sim.Config
 	last    partition.Layout
 	records []*record
 	events  events
-	sent    []*record   // by producers, who hold them while they pause
+	sent    []*record   // buffered by paused producers
 	queues  [][]*record // by slot
 	servers []*worker
-	owner   []int32 // of slots
+	owner   []int32 // by slot
 	present []bool
 	factors []float64
-	stopped []int // how many stops hold
+	stopped []int // number of active stops by member
 	members int
 }
 
-// A worker is at one record at most.
+// A worker processes one record at a time.
 type worker struct {
-	owner   int32 // that it works for from now on; -1 nobody
-	at      *record
-	member  int32 // who is at the record
+	current *record
+	member  int32 // member processing the current record
 	left    int64 // work left, in millionths of ns
 	since   int64
 	version int
@@ -50,7 +48,7 @@ type worker struct {
 
 type event struct {
 	time    int64
-	order   int // completions, then changes, then arrivals
+	order   int // at equal times, completions come first, then changes, then arrivals
 	worker  int
 	version int
 	change  func()
@@ -77,7 +75,7 @@ func (e *events) Pop() any {
 	return last
 }
 
-// runReference sets the times of all records.
+// runReference fills in the start and completion times of records.
 func runReference(c sim.Config, last partition.Layout, records []*record) {
 	r := &reference{config: c, last: last, records: records, queues: make([][]*record, last.Slots())}
 	r.members = c.Members
@@ -93,26 +91,26 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 		n = last.Slots()
 	}
 	for range n {
-		r.servers = append(r.servers, &worker{owner: -1})
+		r.servers = append(r.servers, &worker{})
 	}
 	layout := c.Layout
-	owners := c.Owners
+	owners := c.Assignor
 	assign := func() { r.assign(layout, owners) }
 	at := func(t int64, change func()) { heap.Push(&r.events, event{time: t, order: 1, change: change}) }
 	at(0, assign)
-	for _, g := range c.Growths {
+	for _, g := range c.Resizes {
 		at(g.At, func() { layout = g.Layout; assign() })
 	}
-	for _, g := range c.Regroups {
-		at(g.At, func() { owners = g.Owners; assign() })
+	for _, g := range c.AssignorChanges {
+		at(g.At, func() { owners = g.Assignor; assign() })
 	}
 	for _, s := range c.Speeds {
-		at(s.At, func() { r.pace(s.Member, func() { r.factors[s.Member] = s.Factor }) })
+		at(s.At, func() { r.changeSpeed(s.Member, func() { r.factors[s.Member] = s.Factor }) })
 	}
 	for _, s := range c.Stops {
-		at(s.From, func() { r.pace(s.Member, func() { r.stopped[s.Member]++ }) })
+		at(s.From, func() { r.changeSpeed(s.Member, func() { r.stopped[s.Member]++ }) })
 		if s.To != 0 {
-			at(s.To, func() { r.pace(s.Member, func() { r.stopped[s.Member]-- }) })
+			at(s.To, func() { r.changeSpeed(s.Member, func() { r.stopped[s.Member]-- }) })
 		}
 		if leave := s.From + s.SessionTimeout; s.Rebalance && (s.To == 0 || leave < s.To) {
 			at(leave, func() { r.leave(s.Member, leave); assign() })
@@ -130,14 +128,14 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 			e := heap.Pop(&r.events).(event)
 			switch {
 			case e.change != nil:
-				clock = now
+				changeTime = now
 				e.change()
 			case e.record != nil:
 				r.sent = append(r.sent, e.record)
-			case r.servers[e.worker].version == e.version && r.servers[e.worker].at != nil:
+			case r.servers[e.worker].version == e.version && r.servers[e.worker].current != nil:
 				w := r.servers[e.worker]
-				w.at.done = now
-				w.at = nil
+				w.current.done = now
+				w.current = nil
 			}
 		}
 		for len(r.sent) > 0 && !r.waits(r.sent[0], sim.DrainFirst) {
@@ -148,10 +146,9 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 	}
 }
 
-// waits reports whether a record that came after a growth must wait for one that is
-// not done and came before.
+// waits reports whether a migration of type m blocks rec behind an older record.
 func (r *reference) waits(rec *record, m sim.Migration) bool {
-	for _, g := range r.config.Growths {
+	for _, g := range r.config.Resizes {
 		if g.Migration != m || g.At > rec.time {
 			continue
 		}
@@ -164,17 +161,17 @@ func (r *reference) waits(rec *record, m sim.Migration) bool {
 	return false
 }
 
-// clock is the time of the change that is made.
-var clock int64
+// changeTime is the time of the change event being applied.
+var changeTime int64
 
-// pace changes the speed of a member and with it when its records will be done.
-func (r *reference) pace(member int, change func()) {
+// changeSpeed applies change and reschedules the member's records in progress.
+func (r *reference) changeSpeed(member int, change func()) {
 	before := r.speed(member)
 	change()
 	for i, w := range r.servers {
-		if w.at != nil && int(w.member) == member {
-			w.left -= (clock - w.since) * before
-			r.schedule(i, clock)
+		if w.current != nil && int(w.member) == member {
+			w.left -= (changeTime - w.since) * before
+			r.schedule(i, changeTime)
 		}
 	}
 }
@@ -186,7 +183,7 @@ func (r *reference) speed(member int) int64 {
 	return int64(math.Round(r.factors[member] * 1e6))
 }
 
-// schedule plans when a worker is done.
+// schedule queues the completion event of worker i and invalidates earlier ones.
 func (r *reference) schedule(i int, now int64) {
 	w := r.servers[i]
 	w.since = now
@@ -196,22 +193,21 @@ func (r *reference) schedule(i int, now int64) {
 	}
 }
 
-// leave takes a member out of the group; what it is at goes back.
+// leave removes a member from the group and requeues its records in progress.
 func (r *reference) leave(member int, now int64) {
 	r.present[member] = false
 	for _, w := range r.servers {
-		if w.at != nil && int(w.member) == member {
-			q := &r.queues[w.at.slot]
-			*q = append([]*record{w.at}, *q...)
-			w.at = nil
+		if w.current != nil && int(w.member) == member {
+			q := &r.queues[w.current.slot]
+			*q = append([]*record{w.current}, *q...)
+			w.current = nil
 			w.version++
 		}
 	}
 }
 
-// assign gives slots to the members that are present.
-func (r *reference) assign(layout partition.Layout, owners sim.Owners) {
-	owned := sim.Deal(layout, r.config.Members, r.present)
+func (r *reference) assign(layout partition.Layout, owners sim.Assignor) {
+	owned := sim.RoundRobin(layout, r.config.Members, r.present)
 	if owners != nil {
 		owned = owners(layout, r.config.Members, r.present)
 	}
@@ -232,10 +228,10 @@ func slotOf(l partition.Layout, topic, p int) int {
 	return p
 }
 
-// begin gives work to whoever can take it, until nobody can.
+// begin starts the oldest eligible record on each idle worker.
 func (r *reference) begin(now int64) {
 	for i, w := range r.servers {
-		if w.at != nil {
+		if w.current != nil {
 			continue
 		}
 		var own []int
@@ -249,7 +245,7 @@ func (r *reference) begin(now int64) {
 				}
 			}
 		}
-		if member < 0 || r.speed(int(member)) == 0 || r.held(own) {
+		if member < 0 || r.speed(int(member)) == 0 || r.inProgress(own) {
 			continue
 		}
 		var first *record
@@ -260,24 +256,24 @@ func (r *reference) begin(now int64) {
 		}
 		if first != nil && !r.waits(first, sim.NewTopic) {
 			r.queues[first.slot] = r.queues[first.slot][1:]
-			w.at, w.member, w.left, first.begun = first, member, first.work*1e6, now
+			w.current, w.member, w.left, first.begun = first, member, first.work*1e6, now
 			r.schedule(i, now)
 		}
 	}
 }
 
-// held reports whether somebody is still at a record of one of the slots.
-func (r *reference) held(slots []int) bool {
+// inProgress reports whether a record of any of the slots is being processed.
+func (r *reference) inProgress(slots []int) bool {
 	for _, w := range r.servers {
-		if w.at != nil && slices.Contains(slots, w.at.slot) {
+		if w.current != nil && slices.Contains(slots, w.current.slot) {
 			return true
 		}
 	}
 	return false
 }
 
-// lagAt returns the largest lag of a slot at a time, that of all together, and the
-// largest age of a record that is not done.
+// lagAt returns the largest lag of a slot, the total lag and the age of the oldest pending record
+// at time t.
 func lagAt(records []*record, slots int, t int64) (worst, total, age int64) {
 	lags := make([]int64, slots)
 	for _, r := range records {
@@ -290,8 +286,7 @@ func lagAt(records []*record, slots int, t int64) (worst, total, age int64) {
 	return slices.Max(lags), total, age
 }
 
-// completions returns the records of each entity in the order in which they are
-// done.
+// completions returns each entity's records in completion order.
 func completions(records []*record) map[int32][]*record {
 	all := map[int32][]*record{}
 	for _, r := range records {

@@ -12,12 +12,12 @@ import (
 type scenario struct {
 	config  sim.Config
 	last    partition.Layout
-	batch   partition.Batch // all records; names count through slices of seven
-	slots   []int32         // of the layout at the time of each
+	batch   partition.Batch // all records, seven per time slice
+	slots   []int32         // each record's slot, numbered as in the layout when it arrives
 	records []*record
 }
 
-const longest = 4000 // ns, of a random run
+const longest = 4000 // ns
 
 func drawScenario(t *rapid.T) *scenario {
 	s := &scenario{}
@@ -28,7 +28,9 @@ func drawScenario(t *rapid.T) *scenario {
 	c.Threads = rapid.SampledFrom([]sim.Threads{sim.PerMember, sim.PerPartition}).Draw(t, "threads")
 	c.Layout = partition.Layout{{Partitions: rapid.IntRange(1, 4).Draw(t, "partitions")}}
 	if rapid.Bool().Draw(t, "second topic") {
-		c.Layout = append(c.Layout, partition.Topic{Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Members: rapid.IntRange(0, 2).Draw(t, "own members")})
+		c.Layout = append(c.Layout, partition.Topic{
+			Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Members: rapid.IntRange(0, 2).Draw(t, "own members"),
+		})
 	}
 	members := c.Members
 	for _, topic := range c.Layout[1:] {
@@ -44,8 +46,8 @@ func drawScenario(t *rapid.T) *scenario {
 	}).Draw(t, "service")
 	drawChanges(t, c, members)
 	s.last = c.Layout
-	if len(c.Growths) > 0 {
-		s.last = c.Growths[len(c.Growths)-1].Layout
+	if len(c.Resizes) > 0 {
+		s.last = c.Resizes[len(c.Resizes)-1].Layout
 	}
 	s.drawRecords(t)
 	return s
@@ -54,7 +56,7 @@ func drawScenario(t *rapid.T) *scenario {
 func drawChanges(t *rapid.T, c *sim.Config, members int) {
 	time := rapid.Int64Range(1, longest)
 	for range rapid.IntRange(0, 2).Draw(t, "speeds") {
-		c.Speeds = append(c.Speeds, sim.Speed{
+		c.Speeds = append(c.Speeds, sim.SpeedChange{
 			Member: rapid.IntRange(0, members-1).Draw(t, "member"),
 			At:     time.Draw(t, "at"),
 			Factor: rapid.SampledFrom([]float64{0.1, 0.333, 1, 3, 0.7}).Draw(t, "factor"),
@@ -64,7 +66,7 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 		c.Speeds = c.Speeds[:1]
 	}
 	end := make([]int64, members)
-	gone := make([]bool, members) // for good; one member of each group stays
+	gone := make([]bool, members) // members that never return; each group keeps at least one
 	for range rapid.IntRange(0, 3).Draw(t, "stops") {
 		m := rapid.IntRange(0, members-1).Draw(t, "stopped")
 		s := sim.Stop{Member: m, From: end[m] + time.Draw(t, "from")/2, Rebalance: rapid.Bool().Draw(t, "rebalance")}
@@ -83,31 +85,31 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 	}
 	layout, at := c.Layout, int64(0)
 	migration := rapid.SampledFrom([]sim.Migration{sim.AtOnce, sim.DrainFirst, sim.NewTopic})
-	for range rapid.IntRange(0, 2).Draw(t, "growths") {
+	for range rapid.IntRange(0, 2).Draw(t, "resizes") {
 		grown := append(partition.Layout{}, layout...)
 		for i := range grown {
 			grown[i].Partitions += rapid.IntRange(0, 2).Draw(t, "grown")
 		}
-		at += time.Draw(t, "grown at") / 2
+		at += time.Draw(t, "resize time") / 2
 		at = max(at, 1)
-		if n := len(c.Growths); n > 0 && c.Growths[n-1].At >= at {
+		if n := len(c.Resizes); n > 0 && c.Resizes[n-1].At >= at {
 			break
 		}
-		c.Growths = append(c.Growths, sim.Growth{At: at, Layout: grown, Migration: migration.Draw(t, "migration")})
+		c.Resizes = append(c.Resizes, sim.Resize{At: at, Layout: grown, Migration: migration.Draw(t, "migration")})
 		layout = grown
 	}
 	if rapid.Bool().Draw(t, "reversed owners") {
-		c.Owners = reversed
+		c.Assignor = reversed
 	}
-	if at := time.Draw(t, "regroup"); at%2 == 0 {
-		c.Regroups = []sim.Regroup{{At: at / 2, Owners: sim.Deal}, {At: at, Owners: reversed}}
+	if at := time.Draw(t, "assignor change"); at%2 == 0 {
+		c.AssignorChanges = []sim.AssignorChange{{At: at / 2, Assignor: sim.RoundRobin}, {At: at, Assignor: reversed}}
 	}
 }
 
-// reversed deals partitions from the last one on where there is an even number, so
-// that they change hands at a growth.
+// reversed reverses the first topic's round-robin assignment if the slot count is even, so that
+// resizes change owners.
 func reversed(l partition.Layout, n int, present []bool) []int32 {
-	owners := sim.Deal(l, n, present)
+	owners := sim.RoundRobin(l, n, present)
 	if l.Slots()%2 == 0 {
 		for i, j := 0, l[0].Partitions-1; i < j; i, j = i+1, j-1 {
 			owners[i], owners[j] = owners[j], owners[i]
@@ -116,18 +118,18 @@ func reversed(l partition.Layout, n int, present []bool) []int32 {
 	return owners
 }
 
-// serviceTimes are the times of records by their names, which the reference is
-// given: an idle server takes just as long.
+// serviceTimes obtains each record's service time by running it alone on an idle server.
 func (s *scenario) serviceTimes() []int64 {
 	works := make([]int64, s.batch.Len())
 	for i := range works {
-		probe := &ends{}
-		alone, err := sim.New(sim.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service, Seed: s.config.Seed, Duration: 1 << 40}, probe)
+		probe := &recorder{}
+		alone, err := sim.New(sim.Config{Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: s.config.Service,
+			Seed: s.config.Seed, Duration: 1 << 40}, probe)
 		if err != nil {
 			panic(err)
 		}
 		one := s.batch.Part(i, i+1)
-		one.Slice, one.First = s.name(i)
+		one.Slice, one.First = s.position(i)
 		alone.Push(&one, []int32{0})
 		if err := alone.Finish(); err != nil {
 			panic(err)
@@ -137,8 +139,8 @@ func (s *scenario) serviceTimes() []int64 {
 	return works
 }
 
-// name returns the slice of record i and its index in it.
-func (s *scenario) name(i int) (slice int64, first int) { return int64(i / 7), i % 7 }
+// position returns record i's time slice and its index within that slice.
+func (s *scenario) position(i int) (slice int64, first int) { return int64(i / 7), i % 7 }
 
 func (s *scenario) drawRecords(t *rapid.T) {
 	n := rapid.IntRange(1, 120).Draw(t, "records")
@@ -149,7 +151,7 @@ func (s *scenario) drawRecords(t *rapid.T) {
 	for i := range n {
 		time += rapid.Int64Range(0, gap).Draw(t, "after")
 		layout := s.config.Layout
-		for _, g := range s.config.Growths {
+		for _, g := range s.config.Resizes {
 			if g.At <= time {
 				layout = g.Layout
 			}
@@ -166,21 +168,23 @@ func (s *scenario) drawRecords(t *rapid.T) {
 			s.batch.Bytes = append(s.batch.Bytes, rapid.Int32Range(1, 60).Draw(t, "size"))
 		}
 		topic, p := layout.At(slot)
-		s.records = append(s.records, &record{index: i, time: time, slot: slotOf(s.last, topic, p), entity: s.batch.Entities()[i]})
+		s.records = append(s.records, &record{
+			index: i, time: time, slot: slotOf(s.last, topic, p), entity: s.batch.Entities()[i],
+		})
 	}
 	for i, work := range s.serviceTimes() {
 		s.records[i].work = work
 	}
 }
 
-// play runs the simulator in batches of at most so many records.
-func (s *scenario) play(t rapid.TB, batch int, observers ...sim.Observer) *sim.Sim {
+// run simulates the scenario with the given maximum batch size.
+func (s *scenario) run(t rapid.TB, batch int, observers ...sim.Observer) *sim.Sim {
 	run, err := sim.New(s.config, observers...)
 	if err != nil {
 		t.Fatalf("%+v: %v", s.config, err)
 	}
 	for from := 0; from < s.batch.Len(); {
-		slice, first := s.name(from)
+		slice, first := s.position(from)
 		to := min(from+batch, s.batch.Len(), from+7-first)
 		part := s.batch.Part(from, to)
 		part.Slice, part.First = slice, first
@@ -193,48 +197,47 @@ func (s *scenario) play(t rapid.TB, batch int, observers ...sim.Observer) *sim.S
 	return run
 }
 
-// ends keeps what an observer is told.
-type ends struct {
+// A recorder is an Observer that stores every record's slot and times.
+type recorder struct {
 	slots       []int32
 	begun, done []int64
-	open        []int // records that have no time yet
+	open        []int // indexes of deferred records
 	finished    int
 }
 
-func (e *ends) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
+func (e *recorder) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i := range b.Time {
-		if done[i] == sim.Later {
+		if done[i] == sim.Unknown {
 			e.open = append(e.open, len(e.done))
 		}
 		e.slots, e.begun, e.done = append(e.slots, slots[i]), append(e.begun, begun[i]), append(e.done, done[i])
 	}
 }
 
-func (e *ends) Settle(b *partition.Batch, slots []int32, begun, done []int64) {
+func (e *recorder) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
 	var open []int
 	for i, at := range e.open {
 		if e.slots[at] != slots[i] {
-			panic("records that settle come in another order than they arrived")
+			panic("Resolve reported records out of arrival order")
 		}
 		e.begun[at], e.done[at] = begun[i], done[i]
-		if done[i] == sim.Later {
+		if done[i] == sim.Unknown {
 			open = append(open, at)
 		}
 	}
 	if len(e.open) != b.Len() {
-		panic("other records settle than were set aside")
+		panic("Resolve did not report exactly the deferred records")
 	}
 	e.open = open
 }
 
-func (e *ends) Finish() { e.finished++ }
+func (e *recorder) Finish() { e.finished++ }
 
-// TestAgainstReference compares all times with those of the reference.
 func TestAgainstReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
-		got := &ends{}
-		s.play(t, rapid.IntRange(1, 9).Draw(t, "batch"), got)
+		got := &recorder{}
+		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), got)
 		runReference(s.config, s.last, s.records)
 		for i, r := range s.records {
 			if got.begun[i] != r.begun || got.done[i] != r.done || int(got.slots[i]) != r.slot {
@@ -243,7 +246,7 @@ func TestAgainstReference(t *testing.T) {
 			}
 		}
 		if got.finished != 1 || len(got.open) != 0 {
-			t.Fatalf("finished %d times, %d records never settled", got.finished, len(got.open))
+			t.Fatalf("Finish called %d times, %d records unresolved", got.finished, len(got.open))
 		}
 	})
 }

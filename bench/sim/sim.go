@@ -7,46 +7,46 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Sim works off a stream of records. It is for one goroutine.
+// A Sim is one simulation run. It is not safe for concurrent use.
 type Sim struct {
 	config    Config
-	layout    partition.Layout // the last one
-	clock     clock
+	layout    partition.Layout // final layout
+	sampler   serviceSampler
 	phases    []phase
-	speeds    [][]stretch // of members
+	speeds    [][]speedInterval // each member's speed over time
 	observers []Observer
 
-	now     int     // index of the phase
-	change  int64   // when the next one begins
-	server  []int32 // of each slot
-	servers []server
-	meters  []peakMeter // of each server
-	handed  []int64     // when the last record of each slot that has a time is done; nil unless partitions change hands
+	phase    int     // index of the current phase
+	phaseEnd int64   // start of the next phase
+	server   []int32 // index of the server that reads each slot
+	servers  []server
+	meters   []peakMeter // one per server
+	slotDone []int64     // latest known completion time by slot; nil if slots never change servers
 
-	lines    *lines // nil if servers take records as they arrive
-	aside    aside
+	queues   *serverQueues // nil without fair queuing and quotas
+	deferred deferredRecords
 	barriers []*barrier
 	err      error
 
-	begun, done []int64 // columns for observers
+	begun, done []int64 // buffers passed to the observers
 	slots       []int32
 	part        partition.Batch
 }
 
-// A server works on one record at a time.
+// A server is a consumer thread. It processes one record at a time.
 type server struct {
-	free int64 // when what it has is done
-	calm int64 // a record that it begins next and has done by now takes just its service time; -1 if none
-	work int64 // of all that it was given, at normal speed
+	freeAt    int64 // when the last scheduled record completes
+	fastUntil int64 // until this time, speed is normal and serveGeneral is not needed; -1 forces its use
+	work      int64 // total service time at normal speed
 
-	held   int64 // when the partitions that it was handed are, see enter
-	before int64 // what free would be without that
+	afterHandover  int64 // value of freeAt after waiting for the previous owners of its partitions
+	beforeHandover int64 // value of freeAt before that wait, so that enterPhase can undo it
 
-	excess  int64 // how much longer than that it was at it
-	busy    int64 // how long it was at work within the run; known once closed
-	closed  bool
-	member  int32
-	stretch int32 // of the member's speeds, not after the one at free
+	excess   int64 // processing time added by speed changes; negative if they saved time
+	busy     int64 // processing time within Config.Duration; set by close
+	closed   bool
+	member   int32
+	interval int32 // index at which to start searching the member's speed intervals
 }
 
 // New prepares a run. The error is a [*ConfigError].
@@ -59,7 +59,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		return nil, err
 	}
 	s := &Sim{
-		config: c, layout: c.layoutAt(math.MaxInt64), clock: newClock(c.Service, c.Seed),
+		config: c, layout: c.layoutAt(math.MaxInt64), sampler: newServiceSampler(c.Service, c.Seed),
 		phases: phases, speeds: c.speeds(), observers: observers, barriers: c.barriers(),
 	}
 	if err := s.checkEnd(); err != nil {
@@ -73,9 +73,9 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		for m := range s.servers {
 			s.servers[m].member = int32(m)
 		}
-		s.servers[len(s.speeds)].member = nobody
+		s.servers[len(s.speeds)].member = noMember
 		if len(phases) > 1 {
-			s.handed = make([]int64, slots)
+			s.slotDone = make([]int64, slots)
 		}
 	case PerPartition:
 		s.servers = make([]server, slots)
@@ -83,40 +83,41 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 			s.server[slot] = int32(slot)
 		}
 	}
-	if s.lines = newLines(c.Fair, c.Intake, len(s.servers)); s.lines != nil && len(phases) > 1 {
+	if s.queues = newServerQueues(c.Fair, c.Quota, len(s.servers)); s.queues != nil && len(phases) > 1 {
 		field := "Fair"
 		if c.Fair == nil {
-			field = "Intake"
+			field = "Quota"
 		}
-		return nil, wrong(field, "partitions or members change during the run, and what waits for its turn cannot change hands: leave one of them out")
+		return nil, configErrorf(field, "fair queuing and consumer quotas cannot be combined with "+
+			"partition or membership changes; remove one of them")
 	}
 	s.meters = make([]peakMeter, len(s.servers))
-	s.enter(0)
+	s.enterPhase(0)
 	return s, nil
 }
 
-// checkEnd checks that whoever owns partitions in the end works.
+// checkEnd checks that no partition ends up assigned to a stopped member.
 func (s *Sim) checkEnd() error {
 	for slot, m := range s.phases[len(s.phases)-1].owner {
-		if stretches := s.speeds[m]; stretches[len(stretches)-2].speed == 0 {
-			return wrong("Stops", "member %d is stopped in the end and owns slot %d", m, slot)
+		if intervals := s.speeds[m]; intervals[len(intervals)-2].speed == 0 {
+			return configErrorf("Stops", "member %d never restarts but still owns slot %d", m, slot)
 		}
 	}
 	return nil
 }
 
-// Layout returns what the slots of observers are: the last layout of the run.
+// Layout returns the final layout, which defines the slot numbers passed to observers.
 func (s *Sim) Layout() partition.Layout { return s.layout }
 
-// Push hands records in. Times never fall, from one batch to the next either. Each
-// slot is one of the layout at the time of the record.
+// Push adds records. Times must not decrease within or between batches. slots[i] refers to the
+// layout in effect when record i arrives.
 func (s *Sim) Push(b *partition.Batch, slots []int32) {
 	n := b.Len()
 	if s.err != nil {
 		return
 	}
 	for from := 0; from < n; {
-		if b.Time[n-1] < s.change {
+		if b.Time[n-1] < s.phaseEnd {
 			if from > 0 {
 				s.part = b.Part(from, n)
 				b = &s.part
@@ -124,35 +125,35 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 			s.arrive(b, slots[from:n])
 			return
 		}
-		to := from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= s.change })
+		to := from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= s.phaseEnd })
 		if to > from {
 			s.part = b.Part(from, to)
 			s.arrive(&s.part, slots[from:to])
 		}
-		s.enter(s.now + 1)
+		s.enterPhase(s.phase + 1)
 		from = to
 	}
 }
 
-// Advance tells that no record before a time comes any more, so that changes up to
-// then take place. It need not be called; no result depends on it.
+// Advance runs the simulation up to now, so that observers are up to date. It does not change any
+// result. Records pushed afterwards must not be earlier than now.
 func (s *Sim) Advance(now int64) {
-	if s.lines != nil {
+	if s.queues != nil {
 		s.catchUp(now)
 	}
-	for s.change <= now && s.err == nil {
-		s.enter(s.now + 1)
+	for s.phaseEnd <= now && s.err == nil {
+		s.enterPhase(s.phase + 1)
 	}
 }
 
-// Finish works off what is left and tells observers. The error says that the
-// consumers are so slow that times are out of range.
+// Finish processes the remaining records and finishes the observers. It fails if the consumers are
+// so slow that completion times overflow.
 func (s *Sim) Finish() error {
-	if s.lines != nil {
+	if s.queues != nil {
 		s.catchUp(math.MaxInt64)
 	}
-	for s.aside.len() > 0 && s.err == nil {
-		s.enter(s.now + 1)
+	for s.deferred.len() > 0 && s.err == nil {
+		s.enterPhase(s.phase + 1)
 	}
 	for i := range s.servers {
 		s.closeMeter(i)
@@ -168,132 +169,130 @@ func (s *Sim) Finish() error {
 	return s.err
 }
 
-// arrive serves records that belong to the present phase.
+// arrive schedules records that all arrive in the current phase.
 func (s *Sim) arrive(b *partition.Batch, slots []int32) {
-	if s.lines != nil {
-		s.lineUp(b, slots, s.clock.times(b))
+	if s.queues != nil {
+		s.enqueue(b, slots, s.sampler.times(b))
 		s.meter(b, slots)
 		return
 	}
 	n := b.Len()
-	if translation := s.phases[s.now].slot; translation != nil {
-		s.slots = resize(s.slots, n)
+	if translation := s.phases[s.phase].slot; translation != nil {
+		s.slots = withLength(s.slots, n)
 		for i, slot := range slots {
 			s.slots[i] = translation[slot]
 		}
 		slots = s.slots
 	}
-	s.begun, s.done = resize(s.begun, n), resize(s.done, n)
-	if constant := s.clock.constant(); s.keptBack(b.Time[0]) {
-		s.serveKeptBack(b, slots, s.clock.times(b))
-	} else if constant > 0 && s.handed == nil {
+	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
+	if constant := s.sampler.constantTime(); s.anyBarrierClosed(b.Time[0]) {
+		s.serveBehindBarrier(b, slots, s.sampler.times(b))
+	} else if constant > 0 && s.slotDone == nil {
 		s.serveConstant(b, slots, constant)
 	} else {
-		s.serve(b, slots, s.clock.times(b))
+		s.serve(b, slots, s.sampler.times(b))
 	}
 	s.meter(b, slots)
-	s.waitedFor(b)
+	s.addToBarriers(b)
 	for _, o := range s.observers {
 		o.Arrive(b, slots, s.begun, s.done)
 	}
 }
 
-// serve finds out when records are begun and done, given how long each takes.
+// serve computes start and completion times from the service times in works.
 func (s *Sim) serve(b *partition.Batch, slots []int32, works []int64) {
 	n := len(b.Time)
 	slots, works = slots[:n], works[:n]
 	begun, done := s.begun[:n], s.done[:n]
-	servers, of, handed := s.servers, s.server, s.handed
+	servers, serverOf, slotDone := s.servers, s.server, s.slotDone
 	for i, time := range b.Time {
 		slot := slots[i]
-		v := &servers[of[slot]]
+		v := &servers[serverOf[slot]]
 		work := works[i]
-		start := max(time, v.free)
+		start := max(time, v.freeAt)
 		end := start + work
-		if end > v.calm {
-			if start, end = s.serveSlowly(v, start, work); end == Later {
-				s.setAside(v, b, i, slot, work, start)
-				begun[i], done[i] = Later, Later
+		if end > v.fastUntil {
+			if start, end = s.serveGeneral(v, start, work); end == Unknown {
+				s.deferRecord(v, b, i, slot, work, start)
+				begun[i], done[i] = Unknown, Unknown
 				continue
 			}
 		} else {
-			v.free = end
+			v.freeAt = end
 			v.work += work
 		}
 		begun[i], done[i] = start, end
-		if handed != nil {
-			handed[slot] = end
+		if slotDone != nil {
+			slotDone[slot] = end
 		}
 	}
 }
 
-// serveConstant is serve for records that all take the same time and never change
-// hands.
+// serveConstant is a faster serve for a constant service time and slots that never change servers.
 func (s *Sim) serveConstant(b *partition.Batch, slots []int32, work int64) {
 	n := len(b.Time)
 	slots = slots[:n]
 	begun, done := s.begun[:n], s.done[:n]
-	servers, of := s.servers, s.server
+	servers, serverOf := s.servers, s.server
 	for i, time := range b.Time {
-		v := &servers[of[slots[i]]]
-		start := max(time, v.free)
+		v := &servers[serverOf[slots[i]]]
+		start := max(time, v.freeAt)
 		end := start + work
-		if end > v.calm {
-			if start, end = s.serveSlowly(v, start, work); end == Later {
-				s.setAside(v, b, i, slots[i], work, start)
-				begun[i], done[i] = Later, Later
+		if end > v.fastUntil {
+			if start, end = s.serveGeneral(v, start, work); end == Unknown {
+				s.deferRecord(v, b, i, slots[i], work, start)
+				begun[i], done[i] = Unknown, Unknown
 				continue
 			}
 		} else {
-			v.free = end
+			v.freeAt = end
 			v.work += work
 		}
 		begun[i], done[i] = start, end
 	}
 }
 
-// serveSlowly serves a record that the server would begin at start. If it must
-// wait for a later phase, done is Later, and begun from when on somebody may begin
-// it.
-func (s *Sim) serveSlowly(v *server, start, work int64) (begun, done int64) {
-	v.calm = -1
-	if start >= s.change && s.change != math.MaxInt64 || v.member == nobody {
-		return s.change, Later
+// serveGeneral schedules one record, allowing for speed changes and phase boundaries. If the
+// record must be deferred, done is Unknown and begun is its earliest possible start.
+func (s *Sim) serveGeneral(v *server, start, work int64) (begun, done int64) {
+	v.fastUntil = -1
+	if start >= s.phaseEnd && s.phaseEnd != math.MaxInt64 || v.member == noMember {
+		return s.phaseEnd, Unknown
 	}
-	stretches := s.speeds[v.member]
-	for stretches[v.stretch+1].from <= start {
-		v.stretch++
+	intervals := s.speeds[v.member]
+	for intervals[v.interval+1].from <= start {
+		v.interval++
 	}
-	begun, done, busy, at, ok := finish(stretches, int(v.stretch), start, work)
-	if begun >= s.change && s.change != math.MaxInt64 {
-		return s.change, Later
+	begun, done, busy, at, ok := schedule(intervals, int(v.interval), start, work)
+	if begun >= s.phaseEnd && s.phaseEnd != math.MaxInt64 {
+		return s.phaseEnd, Unknown
 	}
-	if leave := s.leaves(v.member); leave != math.MaxInt64 && done > leave {
-		return leave, Later
+	if leave := s.nextDeparture(v.member); leave != math.MaxInt64 && done > leave {
+		return leave, Unknown
 	}
 	if !ok {
-		s.err = errNever
+		s.err = errTimeOverflow
 		return 2 * maxTime, 2 * maxTime
 	}
 	if done > s.config.Duration && !v.closed {
-		v.close(v.work + v.excess + atWork(stretches, begun, s.config.Duration))
+		v.close(v.work + v.excess + uptime(intervals, begun, s.config.Duration))
 	}
-	v.free = done
+	v.freeAt = done
 	v.work += work
 	v.excess += busy - work
-	v.stretch = int32(at)
-	if stretches[at].speed == speedUnit {
-		v.calm = min(stretches[at+1].from, s.change)
+	v.interval = int32(at)
+	if intervals[at].speed == speedUnit {
+		v.fastUntil = min(intervals[at+1].from, s.phaseEnd)
 		if !v.closed {
-			v.calm = min(v.calm, s.config.Duration)
+			v.fastUntil = min(v.fastUntil, s.config.Duration)
 		}
 	}
 	return begun, done
 }
 
-// leaves returns when a member that is present leaves the group next.
-func (s *Sim) leaves(member int32) int64 {
-	for _, p := range s.phases[s.now+1:] {
+// nextDeparture returns when a current member next leaves the group.
+func (s *Sim) nextDeparture(member int32) int64 {
+	for _, p := range s.phases[s.phase+1:] {
 		if !p.present[member] {
 			return p.from
 		}
@@ -301,24 +300,22 @@ func (s *Sim) leaves(member int32) int64 {
 	return math.MaxInt64
 }
 
-// setAside keeps record i of a batch until the phase in which it may be begun.
-// What comes to the server next waits behind it.
-func (s *Sim) setAside(v *server, b *partition.Batch, i int, slot int32, work, from int64) {
-	s.aside.add(b, i, slot, work, from)
+// deferRecord postpones record i to a later phase. The server's subsequent records wait behind it.
+func (s *Sim) deferRecord(v *server, b *partition.Batch, i int, slot int32, work, from int64) {
+	s.deferred.add(b, i, slot, work, from)
 	s.block(v, slot, from)
 }
 
-// block keeps a server from beginning anything before a time, and with it whoever
-// is handed the slot.
+// block prevents v and any later owner of slot from starting a record before until.
 func (s *Sim) block(v *server, slot int32, until int64) {
-	v.free = max(v.free, until)
-	if s.handed != nil {
-		s.handed[slot] = max(s.handed[slot], until)
+	v.freeAt = max(v.freeAt, until)
+	if s.slotDone != nil {
+		s.slotDone[slot] = max(s.slotDone[slot], until)
 	}
 }
 
-// resize returns a column of n values, which are not set.
-func resize[T any](column []T, n int) []T {
+// withLength returns a slice of length n with arbitrary contents, reusing column if possible.
+func withLength[T any](column []T, n int) []T {
 	if cap(column) < n {
 		return make([]T, n)
 	}

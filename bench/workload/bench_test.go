@@ -1,193 +1,282 @@
 package workload
 
 import (
-	"bytes"
-	"encoding/csv"
 	"fmt"
-	"io"
+	"math"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
-	"runtime"
-	"strconv"
 	"testing"
+	"time"
 
-	"github.com/parquet-go/parquet-go"
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
-// benchmarkCSV writes key,count rows. With repeat 1 every key is distinct, as in
-// a key list; above that keys return, skewed, as in a trace. Keys have 23 bytes.
-func benchmarkCSV(rows, repeat int, quoted bool) []byte {
-	random := rand.New(rand.NewPCG(1, 2))
-	zipf := rand.NewZipf(random, 1.05, 1, uint64(rows/repeat-1))
-	var b bytes.Buffer
-	b.WriteString("key,count\n")
-	for i := range rows {
-		key := i
-		if repeat > 1 {
-			key = int(zipf.Uint64())
-		}
-		if quoted {
-			fmt.Fprintf(&b, "\"user-%018d\",\"%d\"\r\n", key*7919, 1+random.IntN(100000))
-		} else {
-			fmt.Fprintf(&b, "user-%018d,%d\n", key*7919, 1+random.IntN(100000))
-		}
-	}
-	return b.Bytes()
+// A variant is one implementation in a comparative benchmark.
+type variant struct {
+	unit string
+	pass func()
+	best time.Duration
 }
 
-// readStandard does with the standard library what Read does: the peer that the
-// benchmark's ratio is measured against.
-func readStandard(r io.Reader) (map[string]int64, error) {
-	counts := map[string]int64{}
-	c := csv.NewReader(r)
-	c.ReuseRecord = true
-	if _, err := c.Read(); err != nil {
-		return nil, err
+// compareVariants interleaves the variants and takes the best CPU time of each, to reduce noise.
+// It reports the first in ns per item and the others relative to the first.
+func compareVariants(b *testing.B, items int, item string, variants ...variant) {
+	for i := range variants {
+		variants[i].best = math.MaxInt64
 	}
-	for {
-		record, err := c.Read()
-		if err == io.EOF {
-			return counts, nil
+	b.ReportAllocs()
+	for b.Loop() {
+		for i := range variants {
+			start := cpuTime()
+			variants[i].pass()
+			variants[i].best = min(variants[i].best, cpuTime()-start)
 		}
-		if err != nil {
-			return nil, err
-		}
-		n, err := strconv.ParseInt(record[1], 10, 64)
-		if err != nil {
-			return nil, err
-		}
-		counts[record[0]] += n
 	}
+	first := variants[0].best.Seconds()
+	b.ReportMetric(first*1e9/float64(items), "ns/"+item)
+	for _, r := range variants[1:] {
+		b.ReportMetric(r.best.Seconds()/first, r.unit)
+	}
+	b.ReportMetric(0, "ns/op") // Suppress the combined time of all variants.
 }
 
-// BenchmarkReadCSV reports MB/s beside encoding/csv with a map[string]int64.
-func BenchmarkReadCSV(b *testing.B) {
-	const rows = 1_000_000
-	for _, input := range []struct {
-		name string
-		text []byte
-	}{
-		{"distinct", benchmarkCSV(rows, 1, false)},
-		{"skewed", benchmarkCSV(rows, 10, false)},
-		{"quoted", benchmarkCSV(rows, 10, true)},
-	} {
-		b.Run(input.name+"/keyspread", func(b *testing.B) {
-			b.SetBytes(int64(len(input.text)))
-			b.ReportAllocs()
-			for b.Loop() {
-				if _, _, err := Read(bytes.NewReader(input.text), "list.csv", Options{}); err != nil {
-					b.Fatal(err)
-				}
-			}
-			b.ReportMetric(rows*float64(b.N)/b.Elapsed().Seconds()/1e6, "Mrows/s")
-		})
-		b.Run(input.name+"/standard", func(b *testing.B) {
-			b.SetBytes(int64(len(input.text)))
-			b.ReportAllocs()
-			for b.Loop() {
-				if _, err := readStandard(bytes.NewReader(input.text)); err != nil {
-					b.Fatal(err)
-				}
-			}
-			b.ReportMetric(rows*float64(b.N)/b.Elapsed().Seconds()/1e6, "Mrows/s")
-		})
-	}
-}
+var sink int // prevents dead-code elimination
 
-// BenchmarkReadFormats reads the same million rows in the other formats.
-func BenchmarkReadFormats(b *testing.B) {
-	const rows = 1_000_000
-	for _, input := range []struct {
-		name string
-		text []byte
-	}{
-		{"distinct", benchmarkCSV(rows, 1, false)},
-		{"skewed", benchmarkCSV(rows, 10, false)},
-	} {
-		for _, f := range []Format{NDJSON, Parquet, Uniq, KcatPK} {
-			text := benchmarkText(b, f, input.text)
-			b.Run(input.name+"/"+string(f), func(b *testing.B) {
-				b.SetBytes(int64(len(text)))
-				b.ReportAllocs()
-				path := filepath.Join(b.TempDir(), "input")
-				if err := os.WriteFile(path, text, 0o600); err != nil {
+// BenchmarkSamplers compares ways to draw Zipf-distributed keys.
+//
+//	ns/draw        alias table, in batches
+//	x-single       alias table, one at a time
+//	x-rand-zipf    math/rand/v2, which needs s > 1
+//	x-categorical  gonum's distuv.Categorical
+func BenchmarkSamplers(b *testing.B) {
+	const draws = 20_000
+	batch := make([]int32, 1000)
+	for _, keys := range []int{1000, 100_000, 1_000_000, 10_000_000} {
+		for _, s := range []float64{0.5, 0.99, 1, 1.05, 2} {
+			b.Run(fmt.Sprintf("keys=%d/s=%g", keys, s), func(b *testing.B) {
+				random := rand.NewPCG(1, 2)
+				weights, err := KeySpace{Zipf{s}, keys, 0}.Weights()
+				if err != nil {
 					b.Fatal(err)
 				}
-				for b.Loop() {
-					in, err := Open(path, nil)
-					if err != nil {
-						b.Fatal(err)
-					}
-					if _, _, err := Read(in, path, Options{Format: f}); err != nil {
-						b.Fatal(err)
-					}
-					in.Close()
+				alias, err := NewAlias(weights)
+				if err != nil {
+					b.Fatal(err)
 				}
-				b.ReportMetric(rows*float64(b.N)/b.Elapsed().Seconds()/1e6, "Mrows/s")
+				categorical := distuv.NewCategorical(weights, random)
+				variants := []variant{
+					{unit: "draw", pass: func() {
+						for range draws / len(batch) {
+							aliasFiller{alias}.fill(batch, nil, random.Uint64(), 0)
+						}
+					}},
+					{unit: "x-single", pass: func() {
+						for range draws {
+							sink += alias.Draw(random)
+						}
+					}},
+					{unit: "x-categorical", pass: func() {
+						for range draws {
+							sink += int(categorical.Rand())
+						}
+					}},
+				}
+				if s > 1 {
+					standard := rand.NewZipf(rand.New(random), s, 1, uint64(keys-1))
+					variants = append(variants, variant{unit: "x-rand-zipf", pass: func() {
+						for range draws {
+							sink += int(standard.Uint64())
+						}
+					}})
+				}
+				compareVariants(b, draws, "draw", variants...)
 			})
 		}
 	}
 }
 
-// benchmarkText turns CSV of key,count into another format.
-func benchmarkText(tb testing.TB, f Format, text []byte) []byte {
-	type record struct {
-		Key   string `parquet:"key,dict"`
-		Count int64  `parquet:"count"`
-	}
-	var b bytes.Buffer
-	var records []record
-	for line := range bytes.Lines(text[bytes.IndexByte(text, '\n')+1:]) {
-		key, count, _ := bytes.Cut(bytes.TrimSpace(line), []byte{','})
-		switch f {
-		case NDJSON:
-			fmt.Fprintf(&b, `{"key":"%s","count":%s}`+"\n", key, count)
-		case Uniq:
-			fmt.Fprintf(&b, "%7s %s\n", count, key)
-		case KcatPK:
-			fmt.Fprintf(&b, "%d %s\n", len(count), key)
-		case Parquet:
-			n, err := strconv.ParseInt(string(count), 10, 64)
-			if err != nil {
-				tb.Fatal(err)
-			}
-			records = append(records, record{string(key), n})
-		}
-	}
-	if f == Parquet {
-		return []byte(parquetOf(tb, records, parquet.Compression(&parquet.Snappy)))
-	}
-	return b.Bytes()
-}
-
-// BenchmarkCounterMemory reports the live bytes per distinct key of 23 bytes, the
-// table included.
-func BenchmarkCounterMemory(b *testing.B) {
-	for _, keys := range []int{800_000, 1_000_000, 1_600_000} {
-		b.Run(strconv.Itoa(keys), func(b *testing.B) {
-			for b.Loop() {
-				b.ReportMetric(bytesPerKey(b, keys), "B/key")
-			}
+// BenchmarkBinomial compares binomial with gonum's distuv.Binomial for 1e12 trials and various
+// means.
+func BenchmarkBinomial(b *testing.B) {
+	const draws = 2000
+	for _, mean := range []float64{0.01, 1, 5, 9.9, 10, 30, 1000, 1e6, 1e11} {
+		b.Run(fmt.Sprintf("mean=%g", mean), func(b *testing.B) {
+			random := rand.NewPCG(1, 2)
+			peer := distuv.Binomial{N: 1e12, P: mean / 1e12, Src: random}
+			compareVariants(b, draws, "draw",
+				variant{unit: "draw", pass: func() {
+					for range draws {
+						sink += int(drawBinomial(random, 1e12, mean/1e12))
+					}
+				}},
+				variant{unit: "x-gonum", pass: func() {
+					for range draws {
+						sink += int(peer.Rand())
+					}
+				}})
 		})
 	}
 }
 
-// bytesPerKey fills a counter and returns the live bytes per key.
-func bytesPerKey(tb testing.TB, keys int) float64 {
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	c := NewCounter()
-	key := make([]byte, 0, 23)
-	for i := range keys {
-		key = fmt.Appendf(key[:0], "user-%018d", i)
-		if err := c.Add(key, 1, 0, ""); err != nil {
-			tb.Fatal(err)
+// BenchmarkMultinomial draws the counts of 10 million keys. It also reports the relative times of
+// [KeySpace.Weights] and [KeySpace.Keys].
+func BenchmarkMultinomial(b *testing.B) {
+	const keys = 10_000_000
+	for _, dist := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
+		for _, records := range []int64{1e9, 1e10, 1e12} {
+			b.Run(fmt.Sprintf("%v/records=%.0e", dist, float64(records)), func(b *testing.B) {
+				d := KeySpace{dist, keys, records}
+				weights, err := d.Weights()
+				if err != nil {
+					b.Fatal(err)
+				}
+				compareVariants(b, keys, "key",
+					variant{unit: "key", pass: func() {
+						if _, err := multinomial(weights, records, 1, 1); err != nil {
+							b.Fatal(err)
+						}
+					}},
+					variant{unit: "x-weights", pass: func() {
+						if _, err := d.Weights(); err != nil {
+							b.Fatal(err)
+						}
+					}},
+					variant{unit: "x-keys", pass: func() {
+						if _, err := d.Keys(1); err != nil {
+							b.Fatal(err)
+						}
+					}})
+			})
 		}
 	}
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	runtime.KeepAlive(c)
-	return float64(after.HeapAlloc-before.HeapAlloc) / float64(keys)
+}
+
+// BenchmarkDistribute compares one block of multinomial with the same draws by gonum.
+func BenchmarkDistribute(b *testing.B) {
+	const keys = 10_000_000
+	for _, dist := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
+		weights, err := KeySpace{dist, keys, 0}.Weights()
+		if err != nil {
+			b.Fatal(err)
+		}
+		weights = weights[keys/2 : keys/2+blockSize]
+		for _, records := range []float64{1e9, 1e10, 1e12} {
+			b.Run(fmt.Sprintf("%v/records=%.0e", dist, records), func(b *testing.B) {
+				random := rand.NewPCG(1, 2)
+				var rest [blockSize + 1]float64
+				var counts [blockSize]int64
+				n := int64(records * pairwiseSum(weights))
+				compareVariants(b, blockSize, "key",
+					variant{unit: "key", pass: func() {
+						suffixSums(rest[:], weights)
+						distribute(counts[:], weights, rest[:], n, random)
+					}},
+					variant{unit: "x-gonum", pass: func() {
+						suffixSums(rest[:], weights)
+						left := float64(n)
+						for i, w := range weights {
+							if left == 0 {
+								break
+							}
+							k := left
+							if i+1 < blockSize {
+								k = distuv.Binomial{N: left, P: w / rest[i], Src: random}.Rand()
+							}
+							counts[i] = int64(k)
+							left -= k
+						}
+					}})
+			})
+		}
+	}
+}
+
+// BenchmarkStream generates records for a million Zipf-distributed users.
+//
+//	ns/record  Poisson arrivals and keys
+//	x-alias    relative time for drawing users only
+//	x-…        relative time with other arrivals or one more column
+func BenchmarkStream(b *testing.B) {
+	const records = 5 * DefaultBatchSize
+	users := Population{1_000_000, Zipf{1.05}}
+	weights, err := users.weights()
+	if err != nil {
+		b.Fatal(err)
+	}
+	alias, err := NewAlias(weights)
+	if err != nil {
+		b.Fatal(err)
+	}
+	keys := make([]int32, DefaultBatchSize)
+	random := newPCG(1, 2, 3)
+	shared := filler(aliasFiller{alias})
+	variants := []variant{{}, {unit: "x-alias", pass: func() {
+		for n := 0; n < records; n += len(keys) {
+			aliasFiller{alias}.fill(keys, nil, random.Uint64(), 0)
+		}
+	}}}
+	for _, c := range []struct {
+		unit   string
+		change func(*Traffic)
+	}{
+		{"", func(*Traffic) {}},
+		// Cases with large tables run first, because they evict the alias table from the cache.
+		{"x-sessions", func(t *Traffic) {
+			t.Key, t.Sessions, t.Duration = BySession, Sessions{Duration: 10 * time.Minute}, time.Minute
+		}},
+		{"x-tenants", func(t *Traffic) { t.Tenants = Population{200, Zipf{1.2}} }},
+		{"x-country", func(t *Traffic) { t.Groups, t.Key, t.Order = Population{30, nil}, ByGroup, ByUser }},
+		{"x-bursts", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, false} }},
+		{"x-diurnal", func(t *Traffic) { t.Arrivals = Diurnal{0.6, time.Hour, 0} }},
+		{"x-hot", func(t *Traffic) { t.Hot = []HotKey{{"user-8831", 5000, 0, 0}} }},
+		{"x-null", func(t *Traffic) { t.NullShare = 0.1 }},
+		{"x-producers", func(t *Traffic) { t.Producers = 5 }},
+		{"x-lognormal", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 800, Sigma: 1} }},
+		{"x-quantiles", func(t *Traffic) { t.Sizes = Quantiles{{0, 100}, {0.5, 400}, {0.9, 1000}, {0.99, 20_000}, {1, 1 << 20}} }},
+		{"x-constant", func(t *Traffic) { t.Arrivals = Constant{} }},
+	} {
+		t := Traffic{Rate: 50_000, Duration: time.Hour, Users: users}
+		c.change(&t)
+		s := openTraffic(b, t, uint64(len(variants))) // A new seed picks users that are not in the CPU cache.
+		s.components[0].userFiller = shared           // Separate tables would compete for the cache.
+		r := variant{unit: c.unit, pass: func() {
+			var batch partition.Batch
+			for n := 0; n < records; n += batch.Len() {
+				if !s.Next(&batch) {
+					s.slice = 0
+				}
+			}
+		}}
+		if c.unit == "" {
+			variants[0] = r
+		} else {
+			variants = append(variants, r)
+		}
+	}
+	compareVariants(b, records, "record", variants...)
+}
+
+func BenchmarkReplay(b *testing.B) {
+	tracer := NewTraceBuilder()
+	for i := range 1_000_000 {
+		if _, err := tracer.Add(int64(i)*1e9, fmt.Append(nil, "user-", mix(uint64(i))%100_000), "", 0); err != nil {
+			b.Fatal(err)
+		}
+	}
+	trace, err := tracer.Build(false, false)
+	if err != nil {
+		b.Fatal(err)
+	}
+	s := openTraffic(b, Traffic{Replay: &Replay{Trace: trace, Speed: 10}}, 1)
+	records := 0
+	compareVariants(b, 100_000, "record", variant{pass: func() {
+		var batch partition.Batch
+		for n := 0; n < 100_000; n += batch.Len() {
+			if !s.Next(&batch) {
+				s.slice = 0
+			}
+			records += batch.Len()
+		}
+	}})
 }

@@ -1,59 +1,164 @@
 package workload
 
 import (
-	"bytes"
-	"maps"
-	"slices"
+	"math"
+	"strconv"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
-// keysFormat is one key per line. It is only detected if the lines look like keys; see
-// [sample.checkKeys]. When the user selects it, every line is a key.
-var keysFormat = format{
-	name:   Keys,
-	layout: "bare keys, one a line",
-	sniff:  func(sample) (string, bool) { return "since nothing else fits", true },
-	read:   readKeys,
+// buildKeys builds the key table, with one key per user, session, tenant or group, as Traffic.Key
+// selects.
+func (s *streamPlan) buildKeys() error {
+	p := s.users
+	switch s.traffic.key() {
+	case ByTenant:
+		return s.buildGroupKeys(p.tenants, func(i int) int { return i })
+	case ByGroup:
+		return s.buildGroupKeys(p.groups, func(int) int { return 0 })
+	case ByTenantUser:
+		return s.buildUserKeys(p.appendTenantUser)
+	case BySession:
+		return s.buildSessionKeys()
+	}
+	if err := s.buildUserKeys(p.appendName); err != nil {
+		return err
+	}
+	if h := p.redacted(); h != nil {
+		s.keys.MarkRedacted(h)
+	}
+	return nil
 }
 
-func readKeys(src *source, in *intake) error {
-	detected := in.why != ""
-	if detected {
-		s := src.sample(sampleSize)
-		if wrong := s.checkKeys(); wrong != nil {
-			return src.refuse(wrong)
-		}
-		if warning := s.keysWarning(); warning != "" {
-			in.warn("%s", warning)
-		}
+// appendTenantUser appends "tenant/user" to b. Users that were added for hot keys get no tenant
+// prefix.
+func (p *userSet) appendTenantUser(b []byte, i int) []byte {
+	if i < p.base {
+		b = append(append(b, p.tenants[p.tenant[i]]...), '/')
 	}
-	in.announce()
-	lines := linesOf(src, in.note)
-	nullTexts := map[string]int{}
-	for number, text := range lines.All() {
-		var err *ReadError
-		switch {
-		case detected && isToolMessage(text):
-		case detected && bytes.IndexByte(text, '\t') >= 0:
-			err = &ReadError{Problem: "the line has several fields", Fix: bareKeysFix}
-		default:
-			err = in.add(row{key: text, null: in.isNull(text), records: 1})
-		}
-		if detected && !in.HasNullMarker && (len(text) == 0 || string(text) == "null" || string(text) == "NULL") {
-			nullTexts[string(text)]++
-		}
-		if err != nil {
-			err.Name, err.Line, err.Column, err.Text = src.name, number, 1, quote(text)
-		}
-		if err := in.tolerate(err); err != nil {
+	return p.appendName(b, i)
+}
+
+func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err error) {
+	p := s.users
+	n := p.len()
+	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
+		Tenants: p.tenants, Null: -1}
+	var arena []byte
+	if p.table == nil { // Estimate the buffer size from the name of the highest-numbered user.
+		arena = make([]byte, 0, p.base*len(appendName(nil, p.base-1)))
+	}
+	for i := range n {
+		arena = appendName(arena, i)
+		columns.Ends[i] = len(arena)
+	}
+	columns.Arena = arena
+	s.keys, err = partition.NewKeyTable(columns)
+	return err
+}
+
+func (s *streamPlan) buildGroupKeys(names []string, tenantOf func(int) int) error {
+	s.keys = new(partition.KeyTable)
+	for i, name := range names {
+		if _, err := s.keys.Add([]byte(name), 0, 0, tenantOf(i)); err != nil {
 			return err
 		}
 	}
-	// Values, or keys joined to values by a character such as a hyphen, look like keys.
-	if detected && lines.Err() == nil && in.sum.Rows >= minRows && int64(in.counter.Len()) == in.sum.Rows {
-		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
+	if s.traffic.key() == ByTenant {
+		s.nameTenants()
 	}
-	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellWord(text), plural(nullTexts[text], "line"))
+	return nil
+}
+
+func (s *streamPlan) nameTenants() { s.keys.SetTenants(s.users.tenants) }
+
+// tenantOf returns a user's tenant, or 0 if the traffic has no tenants.
+func (s *streamPlan) tenantOf(user int) int {
+	if s.users.tenant == nil {
+		return 0
 	}
-	return lines.Err()
+	return int(s.users.tenant[user])
+}
+
+// A sessionTracker tracks each user's current session.
+type sessionTracker struct {
+	limit int64 // session length: ns if timed, otherwise records
+	timed bool
+	users []session
+}
+
+type session struct {
+	until int64 // end time in ns, or the number of records left
+	key   int32 // key index, incremented when a session starts
+}
+
+// newSessionTracker returns a tracker. starts holds the key index of each user's first session.
+func newSessionTracker(sessions Sessions, starts []int32) *sessionTracker {
+	c := &sessionTracker{limit: int64(sessions.Records), users: make([]session, len(starts))}
+	first := int64(0)
+	if sessions.Duration > 0 {
+		c.limit, c.timed = int64(sessions.Duration), true
+		first = math.MinInt64
+	}
+	for i, start := range starts {
+		c.users[i] = session{first, start - 1}
+	}
+	return c
+}
+
+// fill sets each record's session key. Records without a user get the null key.
+func (c *sessionTracker) fill(key, user []int32, time []int64) {
+	for i, u := range user {
+		if u < 0 {
+			key[i] = partition.NullKey
+			continue
+		}
+		s := &c.users[u]
+		if c.timed {
+			if time[i] >= s.until {
+				s.key++
+				s.until = time[i] + c.limit
+			}
+		} else {
+			if s.until == 0 {
+				s.key++
+				s.until = c.limit
+			}
+			s.until--
+		}
+		key[i] = s.key
+	}
+}
+
+// buildSessionKeys adds one key per session. It runs the stream once to count the sessions.
+func (s *streamPlan) buildSessionKeys() error {
+	p := s.users
+	tracker := newSessionTracker(s.traffic.Sessions, make([]int32, p.len()))
+	bare := *s
+	bare.layout = recordColumns{}
+	st := bare.stream()
+	key := make([]int32, len(st.out.user))
+	for {
+		r, ok := st.next()
+		if !ok {
+			break
+		}
+		tracker.fill(key, r.user, r.time)
+	}
+	s.keys = new(partition.KeyTable)
+	s.starts = make([]int32, p.len())
+	var name []byte
+	for u := range s.starts {
+		s.starts[u] = int32(s.keys.Len())
+		name = append(p.appendName(name[:0], u), "/s"...)
+		prefix := len(name)
+		for n := range tracker.users[u].key + 1 {
+			name = strconv.AppendInt(name[:prefix], int64(n), 10)
+			if _, err := s.keys.Add(name, 0, 0, s.tenantOf(u)); err != nil {
+				return fieldError("sessions", "use longer sessions or a shorter duration", "%v", err)
+			}
+		}
+	}
+	s.nameTenants()
+	return nil
 }

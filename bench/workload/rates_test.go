@@ -17,29 +17,20 @@ func TestRates(t *testing.T) {
 	if diff := cmp.Diff([]float64{10, 30, 30, 4, 11.35}, r.Mean(), near); diff != "" {
 		t.Errorf("means differ (-want +got):\n%s", diff)
 	}
-	if got, want := r.Total(), 85.35*100/1e9; math.Abs(got-want) > 1e-15 {
-		t.Errorf("%g records, want %g", got, want)
-	}
-	if got := r.Share()[1]; math.Abs(got-30/85.35) > 1e-15 {
-		t.Errorf("share %g", got)
-	}
-	if got := (&Rates{Base: []float64{0, 0}, Duration: 1}).Share(); got[0] != 0 {
-		t.Errorf("share %g of nothing", got[0])
-	}
 }
 
-// TestStreamRates compares rates with what the stream has, for every kind of key.
+// TestStreamRates compares expected rates with generated records for each key scope.
 func TestStreamRates(t *testing.T) {
 	traffic := Traffic{
 		Duration: 100 * time.Second, Rate: 2000, Users: Population{40, Zipf{1}}, Tenants: Population{6, Zipf{1}}, Groups: Population{4, nil}, NullShare: 0.25,
-		Hot: []Hot{{"user-3", 500, 20 * time.Second, 70 * time.Second}, {"bot", 100, 0, 0}},
+		Hot: []HotKey{{"user-3", 500, 20 * time.Second, 70 * time.Second}, {"bot", 100, 0, 0}},
 	}
 	for _, key := range []Scope{ByUser, ByTenant, ByTenantUser, ByGroup, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}
 		if key == BySession {
 			traffic.Sessions.Records = 1000
 		}
-		f := flowOf(t, traffic, 2)
+		f := recordTraffic(t, traffic, 2)
 		r := f.Rates()
 		if len(r.Base) != f.Keys().Len() {
 			t.Fatalf("%s: %d rates of %d keys", key, len(r.Base), f.Keys().Len())
@@ -58,15 +49,66 @@ func TestStreamRates(t *testing.T) {
 			}
 			continue
 		}
-		if total := 100*(0.75*2000+100) + 50*500; math.Abs(r.Total()-total) > 1e-6 {
-			t.Errorf("%s: %g records, want %g", key, r.Total(), total)
+		if total := 100*(0.75*2000+100) + 50*500; math.Abs(100*pairwiseSum(r.Mean())-total) > 1e-6 {
+			t.Errorf("%s: %g records, want %g", key, 100*pairwiseSum(r.Mean()), total)
 		}
-		wrong := r.Mean()
-		for i := range wrong {
+		control := r.Mean()
+		for i := range control {
 			if i%2 == 0 {
-				wrong[i] *= 1.05
+				control[i] *= 1.05
 			}
 		}
-		wantFit(t, string(key), counts, r.Mean(), wrong)
+		wantFit(t, string(key), counts, r.Mean(), control)
+	}
+}
+
+// TestTenantOf checks that keys have one tenant, except group keys and trace keys that change
+// tenant.
+func TestTenantOf(t *testing.T) {
+	for _, key := range []Scope{ByUser, BySession, ByTenant, ByTenantUser, ByGroup} {
+		traffic := plainTraffic
+		traffic.Duration, traffic.Tenants, traffic.Groups, traffic.Key = 2*time.Second, Population{20, Zipf{1}}, Population{5, nil}, key
+		if key == BySession {
+			traffic.Sessions = Sessions{Records: 5}
+		}
+		f := recordTraffic(t, traffic, 3)
+		f.check(t)
+		for k := range f.Keys().Len() {
+			if _, ok := f.TenantOf(k); ok != (key != ByGroup) {
+				t.Fatalf("key %s, scope %s: TenantOf returned %v", f.Keys().Key(k), key, ok)
+			}
+		}
+	}
+	trace := traceOf(t, "a/x", "b/x", "a/y", "b/x")
+	f := recordTraffic(t, Traffic{Replay: &Replay{Trace: trace}}, 1)
+	f.check(t)
+	if _, ok := f.TenantOf(0); ok {
+		t.Error("key a has two tenants, but TenantOf returned one")
+	}
+	if tenant, ok := f.TenantOf(1); !ok || f.Tenants()[tenant] != "x" {
+		t.Errorf("key b has tenant %d (%v), want x", tenant, ok)
+	}
+	if _, ok := openTraffic(t, plainTraffic, 1).TenantOf(0); ok {
+		t.Error("the traffic has no tenants")
+	}
+}
+
+func TestTenantRates(t *testing.T) {
+	traffic := plainTraffic
+	traffic.Tenants = Population{10, Zipf{1}}
+	traffic.Hot = []HotKey{{"user-3", 3000, time.Second, 6 * time.Second}}
+	f := recordTraffic(t, traffic, 3)
+	counts := make([]float64, 10)
+	for _, tenant := range f.Tenant {
+		counts[tenant]++
+	}
+	for tenant, rate := range f.TenantRates() {
+		want := rate * traffic.Duration.Seconds()
+		if math.Abs(counts[tenant]-want) > 5*math.Sqrt(want) {
+			t.Errorf("tenant %d has %g records, want about %g", tenant, counts[tenant], want)
+		}
+	}
+	if rates := openTraffic(t, plainTraffic, 1).TenantRates(); len(rates) > 0 {
+		t.Errorf("got rates %v without tenants", rates)
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 )
@@ -24,9 +23,7 @@ func TestNoControlCharacters(t *testing.T) {
   strategies: [salted, isolated: {topic: "h\e\a"}]}`,
 		"bench.txt": "cpu: c" + controls + "\nBenchmarkX" + controls + " 1 5 u" + controls + "\n",
 	} {
-		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, name, text)
 	}
 	for _, c := range []struct {
 		command, formats string
@@ -38,8 +35,8 @@ func TestNoControlCharacters(t *testing.T) {
 		{"assign keys.csv -p 4 -m 2", "", exitOK},
 		{"plan keys.csv --rate 10/s --consumer-rate 5/s", "", exitOK},
 		{"simulate s.yaml", "bench", exitOK},
-		{"check c.yaml keys.csv --github", "junit", exitBroken},
-		{"report bench.txt", "bench", exitOK},
+		{"check c.yaml keys.csv --github", "junit", exitCheckFailed},
+		{"report bench.txt", "", exitOK},
 		{"simulate missing" + controls + ".yaml", "", exitFailure},
 	} {
 		for format := range strings.FieldsSeq("text markdown csv json " + c.formats) {

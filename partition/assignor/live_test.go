@@ -14,21 +14,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestLiveGroup lets real consumers join and leave one after another, and compares
-// what each of them is told to read with what Rebalance says. With several topics the
-// sticky assignors of franz-go choose at random, so theirs have one.
+// TestLiveGroup compares Rebalance with real consumers that join and leave a group. The sticky
+// cases use one topic, because franz-go is not deterministic with several.
 func TestLiveGroup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	for _, row := range []struct {
 		name     string
 		assignor Assignor
 		balancer func() kgo.GroupBalancer
 		topics   []Topic
-		forgets  bool // what members held
+		forgets  bool // members discard their assignment when they rejoin
 	}{
 		{"range", Range, kgo.RangeBalancer, topics(7, 4), false},
 		{"round-robin", RoundRobin, kgo.RoundRobinBalancer, topics(7, 4), false},
 		{"cooperative-sticky", CooperativeSticky, kgo.CooperativeStickyBalancer, topics(11), false},
-		{"sticky as in Java", Sticky, func() kgo.GroupBalancer { return &remembering{GroupBalancer: kgo.StickyBalancer()} }, topics(11), false},
+		{"sticky as in Java", Sticky, func() kgo.GroupBalancer { return &javaSticky{GroupBalancer: kgo.StickyBalancer()} }, topics(11), false},
 		{"sticky as in franz-go", Sticky, kgo.StickyBalancer, topics(11), true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -52,29 +54,28 @@ func TestLiveGroup(t *testing.T) {
 					owners = nil
 				}
 				owners = row.assignor.Rebalance(row.topics, members, owners)
-				g.settlesOn(owners)
+				g.waitFor(owners)
 			}
 		})
 	}
 }
 
-// remembering is an assignor that tells the leader what its member held, as Java's
-// StickyAssignor does. The consumer of franz-go forgets it when it gives everything up.
-type remembering struct {
+// javaSticky reports the member's previous assignment when it rejoins, like Java's StickyAssignor.
+type javaSticky struct {
 	kgo.GroupBalancer
 	held map[string][]int32
 }
 
-func (r *remembering) ParseSyncAssignment(given []byte) (held map[string][]int32, err error) {
-	r.held, err = r.GroupBalancer.ParseSyncAssignment(given)
+func (r *javaSticky) ParseSyncAssignment(assigned []byte) (held map[string][]int32, err error) {
+	r.held, err = r.GroupBalancer.ParseSyncAssignment(assigned)
 	return maps.Clone(r.held), err
 }
 
-func (r *remembering) JoinGroupMetadata(topics []string, _ map[string][]int32, generation int32) []byte {
+func (r *javaSticky) JoinGroupMetadata(topics []string, _ map[string][]int32, generation int32) []byte {
 	return r.GroupBalancer.JoinGroupMetadata(topics, r.held, generation)
 }
 
-// A liveGroup is a consumer group on a broker in this process.
+// A liveGroup is a consumer group on an in-process broker.
 type liveGroup struct {
 	*testing.T
 	ctx      context.Context
@@ -86,13 +87,13 @@ type liveGroup struct {
 
 	mu      sync.Mutex
 	reads   Owners
-	changed chan struct{} // has an element after a change
+	changed chan struct{} // signals a change of assignment
 }
 
 func newLiveGroup(t *testing.T, topics []Topic, balancer func() kgo.GroupBalancer) *liveGroup {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	t.Cleanup(cancel)
-	g := &liveGroup{T: t, ctx: ctx, balancer: balancer, members: map[int32]*kgo.Client{}, reads: nobody(topics), changed: make(chan struct{}, 1)}
+	g := &liveGroup{T: t, ctx: ctx, balancer: balancer, members: map[int32]*kgo.Client{}, reads: unassigned(topics), changed: make(chan struct{}, 1)}
 	options := []kfake.Opt{kfake.NumBrokers(1)}
 	for i, topic := range topics {
 		g.topics = append(g.topics, fmt.Sprintf("topic-%d", i))
@@ -119,18 +120,17 @@ func (g *liveGroup) client(options ...kgo.Opt) *kgo.Client {
 
 func instance(member int32) string { return fmt.Sprintf("member-%d", member) }
 
-// join starts a consumer whose name decides its place in the group.
+// join starts a consumer with a static instance ID, which fixes the member order.
 func (g *liveGroup) join(member int32) {
 	g.members[member] = g.client(
 		kgo.ConsumerGroup("group"), kgo.InstanceID(instance(member)), kgo.ConsumeTopics(g.topics...), kgo.Balancers(g.balancer()),
 		kgo.HeartbeatInterval(20*time.Millisecond),
-		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, given map[string][]int32) { g.set(given, None, member) }),
+		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, assigned map[string][]int32) { g.set(assigned, None, member) }),
 		kgo.OnPartitionsRevoked(func(_ context.Context, _ *kgo.Client, taken map[string][]int32) { g.set(taken, member, None) }),
 	)
 }
 
-// leave stops a consumer and takes it out of the group, which waits for one that has a
-// name to come back.
+// leave stops a consumer. Static members need an explicit LeaveGroup request.
 func (g *liveGroup) leave(member int32) {
 	g.members[member].Close()
 	name := instance(member)
@@ -142,7 +142,7 @@ func (g *liveGroup) leave(member int32) {
 	}
 }
 
-// set notes that partitions go from one reader to another, of whom one is nobody.
+// set records an assignment or a revocation.
 func (g *liveGroup) set(partitions map[string][]int32, from, to int32) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -150,7 +150,7 @@ func (g *liveGroup) set(partitions map[string][]int32, from, to int32) {
 		for _, p := range numbers {
 			owner := &g.reads[slices.Index(g.topics, topic)][p]
 			if *owner != from {
-				g.Errorf("partition %d of %s goes from %d to %d, but %d reads it", p, topic, from, to, *owner)
+				g.Errorf("partition %d of %s moved from member %d to %d, but its owner is %d", p, topic, from, to, *owner)
 			}
 			*owner = to
 		}
@@ -161,8 +161,7 @@ func (g *liveGroup) set(partitions map[string][]int32, from, to int32) {
 	}
 }
 
-// settlesOn waits until the members read what they should.
-func (g *liveGroup) settlesOn(want Owners) {
+func (g *liveGroup) waitFor(want Owners) {
 	g.Helper()
 	for {
 		g.mu.Lock()
@@ -174,7 +173,7 @@ func (g *liveGroup) settlesOn(want Owners) {
 		select {
 		case <-g.changed:
 		case <-g.ctx.Done():
-			g.Fatalf("the group reads %s, want %v", reads, want)
+			g.Fatalf("assignment is %s, want %v", reads, want)
 		}
 	}
 }

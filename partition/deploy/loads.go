@@ -11,29 +11,27 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Loads returns how many records of some keys, which are encoded, each partition of the
-// plan gets on average. Records that the client does not place by their key are left
-// out. With two choices a partition depends on the records before it, which is an
-// error.
+// Loads returns the expected number of records per partition for a table of encoded keys. It skips
+// keys that the client spreads or rejects. It fails for redacted keys and for two-choices plans.
 func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	switch {
 	case p.TwoChoices != nil:
-		return nil, errors.New("with two choices the partition of a record depends on those before it")
-	case keys.Hidden() != nil:
-		return nil, errors.New("of these keys only hashes are known")
+		return nil, errors.New("cannot compute loads for two choices: placement depends on record order")
+	case keys.Redacted() != nil:
+		return nil, errors.New("cannot compute loads for redacted keys")
 	}
 	salts, err := p.salts()
 	if err != nil {
 		return nil, err
 	}
-	inTurn := *p // of which one record for each salt shows what random ones do on average
-	inTurn.Salted = slices.Clone(p.Salted)
-	for i := range inTurn.Salted {
-		inTurn.Salted[i].Choose = "turn"
+	roundRobin := *p // Using each salt once gives the same expected loads as random salting.
+	roundRobin.Salted = slices.Clone(p.Salted)
+	for i := range roundRobin.Salted {
+		roundRobin.Salted[i].Choose = "turn"
 	}
 	var failed error
 	tenant := ""
-	partitioner, err := inTurn.Partitioner(Options{
+	partitioner, err := roundRobin.Partitioner(Options{
 		OnError: func(_ string, err error) { failed = err }, Tenant: func(*kgo.Record) string { return tenant },
 	})
 	if err != nil {
@@ -61,7 +59,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	return loads, nil
 }
 
-// salts returns how many salts each encoded key has that is split.
+// salts maps each salted key, after encoding, to its number of salts.
 func (p *Plan) salts() (map[string]int, error) {
 	encoding, err := partition.ParseKeyEncoding(cmp.Or(p.KeyEncoding, "raw"))
 	if err != nil {

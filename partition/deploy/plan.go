@@ -2,10 +2,12 @@ package deploy
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,11 +17,10 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Schema is the version of the format of a [Plan] file.
+// Schema identifies the format and version of [Plan] files.
 const Schema = "keyspread/plan/v1"
 
-// A Plan says for one topic which keys are not placed as the client does. Its file
-// is JSON:
+// A Plan lists the keys and tenants of a topic that need special placement. It is stored as JSON:
 //
 //	{
 //	  "schema": "keyspread/plan/v1",
@@ -32,39 +33,39 @@ const Schema = "keyspread/plan/v1"
 // A key that is both isolated and salted is split over the isolated partitions.
 type Plan struct {
 	Schema      string        `json:"schema"`
-	Client      string        `json:"client"`                // preset that places the other keys, of Kafka
-	KeyEncoding string        `json:"keyEncoding,omitempty"` // how texts of keys become bytes; empty is raw
-	Partitions  int           `json:"partitions"`            // of the topic the plan was made for
+	Client      string        `json:"client"`                // Kafka client preset for unlisted keys
+	KeyEncoding string        `json:"keyEncoding,omitempty"` // defaults to raw
+	Partitions  int           `json:"partitions"`            // planned partition count
 	Salted      []SaltedKey   `json:"salted,omitempty"`
 	Isolated    *IsolatedKeys `json:"isolated,omitempty"`
 	TwoChoices  *TwoChoices   `json:"twoChoices,omitempty"`
 
 	Tenants map[string]TenantPlan `json:"tenants,omitempty"`
-	Others  *TenantPlan           `json:"otherTenants,omitempty"` // each of them
-	QuotaBy string                `json:"quotaBy,omitempty"`      // records or bytes, which quotas count
+	Others  *TenantPlan           `json:"otherTenants,omitempty"` // quota for each unlisted tenant
+	QuotaBy string                `json:"quotaBy,omitempty"`      // quota unit: records or bytes
 }
 
-// A SaltedKey is split, see [salting.Salted].
+// A SaltedKey is a hot key that is split over several partitions. See [salting.Salted].
 type SaltedKey struct {
 	partition.KeyText
 	Salts  int    `json:"salts"`            // 1 to 65536
-	Place  string `json:"place,omitempty"`  // hashed (if empty) or placed
-	Choose string `json:"choose,omitempty"` // random (if empty), turn or record
+	Place  string `json:"place,omitempty"`  // hashed (default) or placed
+	Choose string `json:"choose,omitempty"` // random (default), turn or record
 }
 
-// IsolatedKeys have partitions of their own, see [salting.Isolated].
+// IsolatedKeys lists hot keys that use reserved partitions. See [salting.Isolated].
 type IsolatedKeys struct {
 	Keys       []partition.KeyText `json:"keys"`
-	Partitions int                 `json:"partitions"`      // the last ones of the topic
-	Place      string              `json:"place,omitempty"` // hashed (if empty) or turn, in the order of the file
+	Partitions int                 `json:"partitions"`      // number of partitions reserved at the end of the topic
+	Place      string              `json:"place,omitempty"` // hashed (default) or turn (round robin over Keys)
 }
 
-// TwoChoices gives every key a second partition, see [salting.TwoChoices].
+// TwoChoices gives every key a second candidate partition. See [salting.TwoChoices].
 type TwoChoices struct {
-	Seed uint64 `json:"seed"` // of the second choice, the same for all producers
+	Seed uint64 `json:"seed"` // seed of the second hash, shared by all producers
 }
 
-// Load reads a plan file and checks it.
+// Load reads and validates a plan file.
 func Load(r io.Reader) (*Plan, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
@@ -90,7 +91,8 @@ func Load(r io.Reader) (*Plan, error) {
 	}
 	p := &file.Plan
 	if p.Partitions == 0 && file.Plans != nil {
-		return nil, errors.New("plan: it has no placement, since none of its plans is feasible (see plans[0].because), or its hot keys are redacted or those of a distribution: make it from the keys themselves")
+		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].because), " +
+			"or the hot keys are redacted or synthetic and the plan must be made from real keys")
 	}
 	if err := p.Check(); err != nil {
 		return nil, err
@@ -98,7 +100,8 @@ func Load(r io.Reader) (*Plan, error) {
 	return p, nil
 }
 
-// advice is what keyspread plan writes beside a placement: why it is as it is.
+// advice lists the explanatory fields that "keyspread plan" also writes, so that strict decoding
+// accepts them.
 type advice struct {
 	Topic, Input, Basis, Parameters, Need, Plans, Contract, Counts, Explain, Notes json.RawMessage
 }
@@ -106,38 +109,37 @@ type advice struct {
 func wrongSchema(schema string) error {
 	switch {
 	case schema == "":
-		return fmt.Errorf("plan: there is no schema: want %q", Schema)
+		return fmt.Errorf("plan: missing schema: want %q", Schema)
 	case strings.HasPrefix(schema, "keyspread/plan/"):
-		return fmt.Errorf("plan: schema %q is another version than this program reads, %q", schema, Schema)
+		return fmt.Errorf("plan: schema %q is an unsupported version: want %q", schema, Schema)
 	}
-	return fmt.Errorf("plan: schema %q is no plan: want %q", schema, Schema)
+	return fmt.Errorf("plan: schema %q is not a plan: want %q", schema, Schema)
 }
 
-// Check returns an error that names the first field that is wrong.
+// Check returns an error for the first invalid field.
 func (p *Plan) Check() error {
 	_, _, err := p.Builder(0)
 	return err
 }
 
-// Partitioner returns the partitioner that the plan describes. Records that the
-// client does not place by key may go to any partition with a leader, as the client
-// itself sends them, unless some partitions are isolated or records are counted.
+// Partitioner returns a partitioner that implements the plan. Records that the client does not
+// hash may go to any available partition, unless the plan reserves partitions or uses two choices.
 func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 	keys, build, err := p.Builder(o.Seed)
 	if err != nil {
 		return nil, err
 	}
-	if names := p.ranges(); names != nil {
+	if names := p.dedicatedTenants(); names != nil {
 		if o.Tenant == nil {
-			return nil, errors.New("plan: some tenants have partitions of their own: say in Options.Tenant whose a record is")
+			return nil, errors.New("plan: Options.Tenant is required because some tenants have dedicated partitions")
 		}
 		o.tenants = make(map[string]int32, len(names))
 		for i, name := range names {
 			o.tenants[name] = int32(i)
 		}
 	} else if p.Isolated == nil && p.TwoChoices == nil {
-		c, _ := partition.Lookup(p.Client) // found above
-		o.free = func(key []byte) bool {
+		c, _ := partition.Lookup(p.Client) // validated by Builder
+		o.canReroute = func(key []byte) bool {
 			rule := c.RuleOf(key)
 			return !rule.Decides() && rule != partition.Refused
 		}
@@ -145,8 +147,8 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 	return New(keys, build, o)
 }
 
-// Builder returns the table of the keys that the plan names and the Builder of the
-// router it describes. The seed determines what is random.
+// Builder returns a table of the plan's keys and a Builder for its router, using the given random
+// seed.
 func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, error) {
 	if p.Schema != Schema {
 		return nil, nil, wrongSchema(p.Schema)
@@ -156,16 +158,15 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
 	if c.System != "Kafka" {
-		return nil, nil, fmt.Errorf("plan: client %s is one of %s, and plans are for Kafka", c.Name, c.System)
+		return nil, nil, fmt.Errorf("plan: client %s is for %s, but plans support only Kafka", c.Name, c.System)
 	}
-	encoding := partition.Raw
-	if p.KeyEncoding != "" {
-		if encoding, err = partition.ParseKeyEncoding(p.KeyEncoding); err != nil {
-			return nil, nil, fmt.Errorf("plan: %w", err)
-		}
+	encoding, err := partition.ParseKeyEncoding(cmp.Or(p.KeyEncoding, "raw"))
+	if err != nil {
+		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
 	if c.NeedsLoads() {
-		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which a plan does not hold: want a mapping of the key alone, such as ring", c.Name)
+		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which plans do not store: "+
+			"use another partitioner, such as ring", c.Name)
 	}
 	if err := c.Allows(p.Partitions); err != nil {
 		return nil, nil, fmt.Errorf("plan: %w", err)
@@ -178,7 +179,7 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		build = salting.TwoChoices{Client: c, Unkeyed: unkeyed, Seed: p.TwoChoices.Seed}.Builder()
 	}
 	keys := &namedKeys{client: c, encoding: encoding, index: make(map[string]int32), table: new(partition.KeyTable)}
-	isolated, err := p.isolated(keys) // first, so that their numbers are in the order of the file
+	isolated, err := p.isolated(keys) // Round robin follows key indexes, so add these keys first.
 	if err != nil {
 		return nil, nil, err
 	}
@@ -191,16 +192,16 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 	if err := p.checkTenants(); err != nil {
 		return nil, nil, err
 	}
-	build = p.apart(build)
+	build = p.dedicate(build)
 	if _, err := build(keys.table, p.Partitions); err != nil {
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
 	return keys.table, build, nil
 }
 
-// salted wraps a Builder for each way in which keys are salted.
+// salted adds the plan's salting to build, with one wrapper per group of keys with equal settings.
 func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (partition.Builder, error) {
-	var ways []salting.Salted // without keys
+	var configs []salting.Salted
 	hot := make(map[int][]int32)
 	seen := make(map[int32]bool)
 	for i, s := range p.Salted {
@@ -216,40 +217,37 @@ func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (pa
 		if s.Salts < 1 || s.Salts > salting.MaxSalts {
 			return nil, fmt.Errorf("%s: %d salts: want 1 to %d", where, s.Salts, salting.MaxSalts)
 		}
-		way := salting.Salted{Salts: s.Salts, Seed: seed, Encoding: keys.encoding}
+		config := salting.Salted{Salts: s.Salts, Seed: seed, Encoding: keys.encoding}
 		switch s.Place {
 		case "", "hashed":
 		case "placed":
-			way.Place = salting.Placed
+			config.Place = salting.Placed
 		default:
 			return nil, fmt.Errorf("%s: place %q: want hashed or placed", where, s.Place)
 		}
 		switch s.Choose {
 		case "", "random":
 		case "turn":
-			way.Choose = salting.ByTurn
+			config.Choose = salting.ByRoundRobin
 		case "record":
-			way.Choose = salting.ByRecord
+			config.Choose = salting.ByRecord
 		default:
 			return nil, fmt.Errorf("%s: choose %q: want random, turn or record", where, s.Choose)
 		}
-		at := 0
-		for at < len(ways) && ways[at] != way {
-			at++
-		}
-		if at == len(ways) {
-			ways = append(ways, way)
+		at := slices.Index(configs, config)
+		if at < 0 {
+			at = len(configs)
+			configs = append(configs, config)
 		}
 		hot[at] = append(hot[at], k)
 	}
-	for i, way := range ways {
-		way.Hot = hotkeys.List(hot[i]...)
-		build = way.Builder(build)
+	for i, config := range configs {
+		config.Hot = hotkeys.List(hot[i]...)
+		build = config.Builder(build)
 	}
 	return build, nil
 }
 
-// isolated returns how keys are isolated, if any are.
 func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) {
 	if p.Isolated == nil {
 		return isolated, nil
@@ -262,18 +260,18 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 		if err != nil {
 			return isolated, fmt.Errorf("%s.keys[%d]: %w", where, i, err)
 		}
-		if int(k) < i { // each new key has the next number
+		if int(k) < i { // The key was added earlier, or its index would be i.
 			return isolated, fmt.Errorf("%s.keys[%d]: key %q is isolated twice", where, i, keys.table.Key(int(k)))
 		}
 		hot = append(hot, k)
 	}
 	if len(hot) == 0 {
-		return isolated, fmt.Errorf("%s: there are no keys", where)
+		return isolated, fmt.Errorf("%s: the key list is empty", where)
 	}
 	switch p.Isolated.Place {
 	case "", "hashed":
 	case "turn":
-		isolated.InTurn = true
+		isolated.RoundRobin = true
 	default:
 		return isolated, fmt.Errorf("%s: place %q: want hashed or turn", where, p.Isolated.Place)
 	}
@@ -281,7 +279,7 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 	return isolated, nil
 }
 
-// namedKeys collects the keys that a plan names.
+// namedKeys collects the keys listed in a plan.
 type namedKeys struct {
 	client   *partition.Client
 	encoding partition.KeyEncoding
@@ -289,7 +287,7 @@ type namedKeys struct {
 	table    *partition.KeyTable
 }
 
-// add returns the number of a key, a new one the first time.
+// add returns the index of a key, adding it to the table if necessary.
 func (n *namedKeys) add(text partition.KeyText) (int32, error) {
 	b, err := text.Bytes()
 	if err != nil {
@@ -300,13 +298,13 @@ func (n *namedKeys) add(text partition.KeyText) (int32, error) {
 	}
 	key, err := n.encoding.AppendKey(nil, string(b))
 	if err != nil {
-		return 0, fmt.Errorf("key %q is no %s: %w", b, n.encoding, err)
+		return 0, fmt.Errorf("key %q is not a valid %s: %w", b, n.encoding, err)
 	}
 	if k, known := n.index[string(key)]; known {
 		return k, nil
 	}
-	if why := n.client.Why(key); why != "" {
-		return 0, fmt.Errorf("client %s does not place key %q by its bytes: %s", n.client.Name, b, why)
+	if why := n.client.UnplacedReason(key); why != "" {
+		return 0, fmt.Errorf("client %s does not hash key %q: %s", n.client.Name, b, why)
 	}
 	k, err := n.table.Add(key, 0, 0, 0)
 	if err != nil {

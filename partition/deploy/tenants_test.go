@@ -16,21 +16,21 @@ const tenantPlan = `{"schema":"keyspread/plan/v1","client":"java","partitions":1
 	"tenants":{"acme":{"partitions":3,"rate":700,"burst":900},"zeta":{"partitions":1},"small":{"rate":5,"burst":5}},
 	"otherTenants":{"rate":50,"burst":60},"quotaBy":"records"}`
 
-// TestTenantsOfPlan: tenants have the last partitions in the order of their names, and
-// salts of a hot key stay within them.
-func TestTenantsOfPlan(t *testing.T) {
+// TestPlanTenants checks that tenants get the last partitions in name order, and that salted keys
+// stay within them.
+func TestPlanTenants(t *testing.T) {
 	p, err := deploy.Load(strings.NewReader(tenantPlan))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := p.Partitioner(deploy.Options{}); err == nil || !strings.Contains(err.Error(), "Options.Tenant") {
-		t.Errorf("error %v: nobody says whose records are", err)
+		t.Errorf("got error %v, want one about Options.Tenant", err)
 	}
 	partitioner, err := p.Partitioner(deploy.Options{Tenant: func(r *kgo.Record) string { return string(r.Headers[0].Value) }})
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := partitioner.ForTopic("t")
+	tp := partitioner.ForTopic("t")
 	java, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestTenantsOfPlan(t *testing.T) {
 		reached := map[int]bool{}
 		for _, key := range []string{"a", "b", "c", "d", "e", "f", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale"} {
 			r := &kgo.Record{Key: []byte(key), Headers: []kgo.RecordHeader{{Key: "tenant", Value: []byte(tenant)}}}
-			got := of.Partition(r, 12)
+			got := tp.Partition(r, 12)
 			reached[got] = true
 			if home, _ := java.Place([]byte(key), own.partitions).Partition(); key != "whale" && got != own.first+home {
 				t.Errorf("%s of %q is on %d, want %d", key, tenant, got, own.first+home)
@@ -49,7 +49,7 @@ func TestTenantsOfPlan(t *testing.T) {
 			}
 		}
 		if tenant == "acme" && len(reached) != 3 {
-			t.Errorf("acme's keys, one of which is split, are on %d partitions", len(reached))
+			t.Errorf("acme uses %d partitions, want 3", len(reached))
 		}
 	}
 	for tenant, want := range map[string]tenancy.Quota{"acme": {Rate: 700, Burst: 900}, "zeta": {}, "small": {Rate: 5, Burst: 5}, "new": {Rate: 50, Burst: 60}} {
@@ -59,14 +59,14 @@ func TestTenantsOfPlan(t *testing.T) {
 	}
 }
 
-func TestWrongTenantsOfPlan(t *testing.T) {
+func TestPlanTenantErrors(t *testing.T) {
 	for _, row := range []struct{ old, new, want string }{
-		{`"partitions":3`, `"partitions":11`, "which leaves none for the others"},
+		{`"partitions":3`, `"partitions":11`, "12 of 12 partitions are dedicated"},
 		{`"partitions":3`, `"partitions":-3`, `tenants["acme"]: -3 partitions`},
-		{`"burst":900`, `"burst":0`, `tenants["acme"]: quota with a burst of 0`},
+		{`"burst":900`, `"burst":0`, `tenants["acme"]: quota burst of 0`},
 		{`"quotaBy":"records"`, `"quotaBy":"years"`, `quotaBy is "years"`},
-		{`"otherTenants":{`, `"otherTenants":{"partitions":2,`, "leave partitions out"},
-		{`"salted"`, `"isolated":{"keys":[{"key":"x"}],"partitions":1},"salted"`, "leave one of them out"},
+		{`"otherTenants":{`, `"otherTenants":{"partitions":2,`, "remove otherTenants.partitions"},
+		{`"salted"`, `"isolated":{"keys":[{"key":"x"}],"partitions":1},"salted"`, "cannot be combined"},
 	} {
 		if _, err := deploy.Load(strings.NewReader(strings.Replace(tenantPlan, row.old, row.new, 1))); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: error %v, want %s", row.new, err, row.want)

@@ -17,10 +17,10 @@ import (
 	"github.com/keyspread/keyspread/partition/detect"
 )
 
-// A writer puts key number i, which has the given text, on a partition.
+// A writer returns the partition for the key with index i.
 type writer func(i int, text string) int
 
-// client writes as a preset does, with n partitions and keys in an encoding.
+// client returns a writer that uses the named preset.
 func client(t testing.TB, name string, n int, encoding partition.KeyEncoding) writer {
 	c, err := partition.Lookup(name)
 	if err != nil {
@@ -42,7 +42,7 @@ func client(t testing.TB, name string, n int, encoding partition.KeyEncoding) wr
 
 func raw(t testing.TB, name string, n int) writer { return client(t, name, n, partition.Raw) }
 
-// share lets a write that share of the keys, in percent, and b the others.
+// share uses writer a for the given percentage of keys, and b for the rest.
 func share(percent int, a, b writer) writer {
 	return func(i int, text string) int {
 		if i*37%100 < percent {
@@ -78,7 +78,7 @@ func decimals(n int) []string {
 	return texts
 }
 
-// detect lets w write each of the texts once.
+// observe writes each key once with w and returns the detection.
 func observe(t testing.TB, counts []int, encodings []partition.KeyEncoding, texts []string, w writer) detect.Detection {
 	d := detect.New(nil, encodings, counts)
 	for i, text := range texts {
@@ -93,9 +93,8 @@ func add(t testing.TB, d *detect.Detector, text string, p int) {
 	}
 }
 
-// wrote returns the first client and the partition count of each writer, as in
-// "java/12", heaviest writer first.
-func wrote(det detect.Detection) string {
+// formatWriters formats the detected writers, as in "java/12 sarama/12".
+func formatWriters(det detect.Detection) string {
 	var names []string
 	for _, w := range det.Writers {
 		names = append(names, fmt.Sprintf("%s/%d", w.Clients[0], w.Partitions))
@@ -105,8 +104,9 @@ func wrote(det detect.Detection) string {
 
 func wantFinding(t testing.TB, det detect.Detection, finding detect.Finding, writers string) {
 	t.Helper()
-	if det.Finding != finding || wrote(det) != writers {
-		t.Errorf("got %v by %q, want %v by %q\n%s\n%s", det.Finding, wrote(det), finding, writers, det.Conclusion, strings.Join(det.Warnings, "\n"))
+	if det.Finding != finding || formatWriters(det) != writers {
+		t.Errorf("got %v by %q, want %v by %q\n%s\n%s",
+			det.Finding, formatWriters(det), finding, writers, det.Conclusion, strings.Join(det.Warnings, "\n"))
 	}
 }
 
@@ -130,30 +130,34 @@ func kafka(t testing.TB) []*partition.Client {
 	return hashing
 }
 
-// Every preset is recognised, in one group with exactly the presets that place
-// all these keys alike, whether or not the count is known.
+// Every preset must be detected, and grouped with exactly the presets that agree with it, with or
+// without a given count.
 func TestDetectPresets(t *testing.T) {
+	partitions := []int{6, 12, 16, 50, 97}
+	if testing.Short() {
+		partitions = []int{12}
+	}
 	texts := append(users(500), uuids(500)...)
-	for _, n := range []int{6, 12, 16, 50, 97} {
+	for _, n := range partitions {
 		for _, c := range kafka(t) {
-			var alike []string
+			var equivalent []string
 			for _, other := range kafka(t) {
 				differs := func(text string) bool { return c.Place([]byte(text), n) != other.Place([]byte(text), n) }
 				if !slices.ContainsFunc(texts, differs) {
-					alike = append(alike, other.Name)
+					equivalent = append(equivalent, other.Name)
 				}
 			}
-			slices.Sort(alike)
+			slices.Sort(equivalent)
 			for _, counts := range [][]int{{n}, nil} {
 				det := observe(t, counts, nil, texts, raw(t, c.Name, n))
 				best := det.Scores[0]
 				group := slices.Sorted(slices.Values(best.Clients))
-				if det.Finding != detect.OneWriter || best.Share != 1 || best.Keys != 1000 || best.Partitions != n || !slices.Equal(group, alike) {
+				if det.Finding != detect.OneWriter || best.Share != 1 || best.Keys != 1000 || best.Partitions != n || !slices.Equal(group, equivalent) {
 					t.Errorf("%s on %d, counts %v: %v, %d of %d keys, group %v on %d; want all keys, group %v",
-						c.Name, n, counts, det.Finding, best.Match, best.Keys, group, best.Partitions, alike)
+						c.Name, n, counts, det.Finding, best.Match, best.Keys, group, best.Partitions, equivalent)
 				}
 				if second := det.Scores[1]; second.Share > 0.9 {
-					t.Errorf("%s on %d: %v has %v of the keys", c.Name, n, second.Clients, second.Share)
+					t.Errorf("%s on %d: runner-up %v matches %v of the keys", c.Name, n, second.Clients, second.Share)
 				}
 			}
 		}
@@ -166,7 +170,7 @@ func TestDetectPowersOfTwo(t *testing.T) {
 	if w := det.Writers[0]; !slices.Contains(w.Clients, "unmasked-murmur2") || len(w.Mappings) != 2 {
 		t.Errorf("on 16 partitions: %v, %v; want both mappings", w.Clients, w.Mappings)
 	}
-	wantWarning(t, det, "with 17 they would differ")
+	wantWarning(t, det, "differ with 17")
 
 	det = observe(t, []int{12}, nil, users(500), raw(t, "unmasked-murmur2", 12))
 	wantFinding(t, det, detect.OneWriter, "unmasked-murmur2/12")
@@ -176,18 +180,21 @@ func TestDetectPowersOfTwo(t *testing.T) {
 }
 
 func TestDetectMixes(t *testing.T) {
+	partitions := []int{6, 12, 50}
+	if testing.Short() {
+		partitions = []int{12}
+	}
 	for _, pair := range [][2]string{{"java", "librdkafka"}, {"kafkajs-legacy", "java"}, {"sarama", "sarama-reference"}, {"java", "unmasked-murmur2"}} {
 		for _, percent := range []int{60, 90, 98} {
-			for _, n := range []int{6, 12, 50} {
+			for _, n := range partitions {
 				det := observe(t, []int{n}, nil, users(2000), share(percent, raw(t, pair[0], n), raw(t, pair[1], n)))
 				wantFinding(t, det, detect.SeveralWriters, fmt.Sprintf("%s/%d %s/%d", pair[0], n, pair[1], n))
 				if t.Failed() {
 					t.Fatal(pair, percent, n)
 				}
-				// The share of the keys that both place alike belongs to either
-				// writer: four standard deviations of 2,000 keys, at half of them.
+				// The tolerance is four standard deviations for a 50% share of 2,000 keys.
 				if got := det.Writers[0].Weight; math.Abs(got-float64(percent)/100) > 0.045 || det.Unexplained != 0 {
-					t.Errorf("%v %d %% on %d: weight %.3f, %d unexplained", pair, percent, n, got, det.Unexplained)
+					t.Errorf("%v %d%% on %d: weight %.3f, %d unexplained", pair, percent, n, got, det.Unexplained)
 				}
 			}
 		}
@@ -200,7 +207,7 @@ func TestDetectThreeWriters(t *testing.T) {
 	wantFinding(t, det, detect.SeveralWriters, "sarama/12 java/12 librdkafka/12")
 }
 
-// Two services write the same keys: every key is on two partitions.
+// Two services write the same keys, so most keys are on two partitions.
 func TestDetectSameKeysTwice(t *testing.T) {
 	d := detect.New(nil, nil, []int{12})
 	for i, text := range users(500) {
@@ -209,10 +216,11 @@ func TestDetectSameKeysTwice(t *testing.T) {
 	}
 	det := d.Verdict()
 	wantFinding(t, det, detect.SeveralWriters, "java/12 librdkafka/12")
-	if det.Writers[0].Share != 1 || det.Writers[1].Share != 1 || det.SeveralKeys < 400 || len(det.Several) != 10 {
-		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed", det.Writers[0].Share, det.Writers[1].Share, det.SeveralKeys, len(det.Several))
+	if det.Writers[0].Share != 1 || det.Writers[1].Share != 1 || det.SplitKeyCount < 400 || len(det.SplitKeys) != 10 {
+		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed",
+			det.Writers[0].Share, det.Writers[1].Share, det.SplitKeyCount, len(det.SplitKeys))
 	}
-	// A key on k of 12 partitions meets any mapping with probability k/12.
+	// A key on k of 12 partitions matches a random mapping with probability k/12.
 	if want := float64(det.Pairs) / 500 / 12; math.Abs(det.Scores[0].Chance-want) > 1e-12 {
 		t.Errorf("chance %v, want %v", det.Scores[0].Chance, want)
 	}
@@ -223,11 +231,11 @@ func TestDetectGrowth(t *testing.T) {
 	for _, counts := range [][]int{{12}, nil} {
 		det := observe(t, counts, nil, users(1000), grown)
 		wantFinding(t, det, detect.SeveralWriters, "java/12 java/6")
-		if !strings.Contains(det.Conclusion, "has grown") || det.Partitions != 12 {
+		if !strings.Contains(det.Conclusion, "Partitions were added") || det.Partitions != 12 {
 			t.Errorf("%d partitions: %s", det.Partitions, det.Conclusion)
 		}
 	}
-	// The same keys before and after.
+	// Write the same keys before and after the resize.
 	d := detect.New(nil, nil, []int{12})
 	for i, text := range users(500) {
 		add(t, d, text, raw(t, "librdkafka", 6)(i, text))
@@ -235,7 +243,7 @@ func TestDetectGrowth(t *testing.T) {
 	}
 	det := d.Verdict()
 	if det.Finding != detect.SeveralWriters || len(det.Writers) != 2 || det.Unexplained != 0 || det.Writers[0].Partitions+det.Writers[1].Partitions != 18 {
-		t.Errorf("same keys: %v by %s", det.Finding, wrote(det))
+		t.Errorf("same keys: %v by %s", det.Finding, formatWriters(det))
 	}
 }
 
@@ -243,14 +251,14 @@ func TestDetectWrongCount(t *testing.T) {
 	for _, given := range []int{10, 13, 18, 24, 36} {
 		det := observe(t, []int{given}, nil, users(500), raw(t, "java", 12))
 		wantFinding(t, det, detect.OneWriter, "java/12")
-		wantWarning(t, det, fmt.Sprintf("not a count given (%d)", given))
+		wantWarning(t, det, fmt.Sprintf("instead of the given %d", given))
 		if best := det.Scores[0]; best.Partitions != 12 || best.Share != 1 {
 			t.Errorf("given %d: best score is %s", given, best.Description)
 		}
 	}
 	det := observe(t, []int{11, 12}, nil, users(500), raw(t, "java", 12))
 	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "partition 11 was seen, which a topic of 11 partitions does not have")
+	wantWarning(t, det, "partition 11, so the topic cannot have 11 partitions")
 	for _, score := range det.Scores {
 		if score.Partitions != 12 {
 			t.Errorf("an impossible count was scored: %s", score.Description)
@@ -258,8 +266,12 @@ func TestDetectWrongCount(t *testing.T) {
 	}
 }
 
-// Writers that do not look at the key, or not as any client does, are nobody's.
+// Producers that ignore keys or use a custom partitioner must match no client.
 func TestDetectNoMatch(t *testing.T) {
+	partitions := []int{6, 12, 16, 50, 97}
+	if testing.Short() {
+		partitions = []int{6}
+	}
 	random := rand.New(rand.NewPCG(3, 4))
 	writers := map[string]func(n int) writer{
 		"random":      func(n int) writer { return func(int, string) int { return random.IntN(n) } },
@@ -272,7 +284,7 @@ func TestDetectNoMatch(t *testing.T) {
 		},
 	}
 	for name, w := range writers {
-		for _, n := range []int{6, 12, 16, 50, 97} {
+		for _, n := range partitions {
 			for _, texts := range [][]string{users(500), uuids(500), decimals(500)} {
 				for _, counts := range [][]int{{n}, nil} {
 					det := observe(t, counts, nil, texts, w(n))
@@ -290,7 +302,7 @@ func TestDetectIgnoredKeys(t *testing.T) {
 	spread := detect.New(nil, nil, []int{50})
 	fixed := detect.New(nil, nil, []int{50})
 	for i, text := range users(200) {
-		for range 5 * (1 + i%2*10) { // some keys on more partitions than are remembered
+		for range 5 * (1 + i%2*10) { // some keys exceed the limit of 16 tracked partitions
 			add(t, spread, text, random.IntN(50))
 		}
 		for range 3 {
@@ -299,25 +311,27 @@ func TestDetectIgnoredKeys(t *testing.T) {
 	}
 	det := spread.Verdict()
 	wantFinding(t, det, detect.NoMatch, "")
-	if !strings.Contains(det.Conclusion, "keys are ignored (round robin, random, sticky)") || det.SeveralKeys != 200 {
-		t.Errorf("%d keys on several partitions: %s", det.SeveralKeys, det.Conclusion)
+	if !strings.Contains(det.Conclusion, "ignores keys") || det.SplitKeyCount != 200 {
+		t.Errorf("%d keys on several partitions: %s", det.SplitKeyCount, det.Conclusion)
 	}
-	if len(det.Several[0].Partitions) != 0 || !slices.IsSortedFunc(det.Several, func(a, b detect.SplitKey) int { return strings.Compare(a.Key, b.Key) }) {
-		t.Errorf("keys on too many partitions to list come first: %v", det.Several)
+	if len(det.SplitKeys[0].Partitions) != 0 || !slices.IsSortedFunc(det.SplitKeys, func(a, b detect.SplitKey) int { return strings.Compare(a.Key, b.Key) }) {
+		t.Errorf("want the most widely spread keys first, sorted by name; got %v", det.SplitKeys)
 	}
 	det = fixed.Verdict()
 	wantFinding(t, det, detect.NoMatch, "")
-	if !strings.Contains(det.Conclusion, "so the key does decide") {
-		t.Errorf("every key keeps its partition: %s", det.Conclusion)
+	if !strings.Contains(det.Conclusion, "Each key stays on one partition") {
+		t.Errorf("wrong conclusion for a custom partitioner: %s", det.Conclusion)
 	}
 }
 
-// Of 2,000 random topics at most 2 on average may be given a writer
-// (Alpha); more than 8 have probability 2.4e-4 even then. Few keys are the
-// hardest, for there a quarter of the keys is soon reached.
+// Alpha allows 2 false positives in 2,000 random topics on average; more than 8 has probability
+// 2.4e-4. The samples are small because small samples reach the minimum effect most easily.
 func TestDetectFalsePositives(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	random := rand.New(rand.NewPCG(7, 8))
-	named := 0
+	falsePositives := 0
 	const topics = 2000
 	for topic := range topics {
 		n := []int{3, 6, 12, 16, 24}[topic%5]
@@ -330,18 +344,20 @@ func TestDetectFalsePositives(t *testing.T) {
 			}
 		}
 		if len(d.Verdict().Writers) > 0 {
-			named++
+			falsePositives++
 		}
 	}
-	t.Logf("%d of %d random topics were given a writer", named, topics)
-	if named > 8 {
-		t.Errorf("%d of %d random topics were given a writer, want at most 8", named, topics)
+	t.Logf("%d false positives in %d random topics", falsePositives, topics)
+	if falsePositives > 8 {
+		t.Errorf("%d false positives in %d random topics, want at most 8", falsePositives, topics)
 	}
 }
 
-// What one writer leaves over is no second writer: strays go anywhere. Each
-// topic has a false second writer with probability Alpha/2.
+// Random outliers must not be reported as a second writer. The allowed rate is Alpha/2 per topic.
 func TestDetectFalseMixes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	random := rand.New(rand.NewPCG(9, 10))
 	names := []string{"java", "librdkafka", "sarama", "kafkajs-legacy", "unmasked-murmur2", "spring-hashcode"}
 	mixed := 0
@@ -349,23 +365,23 @@ func TestDetectFalseMixes(t *testing.T) {
 	for topic := range topics {
 		n := []int{2, 3, 6, 12, 50}[topic%5]
 		w := raw(t, names[topic%len(names)], n)
-		stray := 1 + random.IntN(40)
+		outliers := 1 + random.IntN(40)
 		det := observe(t, [][]int{{n}, nil}[topic/5%2], nil, users(100+random.IntN(200)), func(i int, text string) int {
-			if random.IntN(100) < stray {
+			if random.IntN(100) < outliers {
 				return random.IntN(n)
 			}
 			return w(i, text)
 		})
 		if len(det.Writers) == 0 {
-			t.Errorf("%s with %d %% strays on %d: %v", names[topic%len(names)], stray, n, det.Finding)
+			t.Errorf("%s with %d%% outliers on %d: %v", names[topic%len(names)], outliers, n, det.Finding)
 		}
 		if len(det.Writers) > 1 {
 			mixed++
 		}
 	}
-	t.Logf("%d of %d topics with one writer and strays were given a second", mixed, topics)
-	if mixed > 4 { // probability 1.7e-4 at a mean of 0.5
-		t.Errorf("%d of %d topics with one writer and strays were given a second, want at most 4", mixed, topics)
+	t.Logf("%d of %d topics have a false second writer", mixed, topics)
+	if mixed > 4 { // 0.5 are expected; more than 4 has probability 1.7e-4
+		t.Errorf("%d of %d topics have a false second writer, want at most 4", mixed, topics)
 	}
 }
 
@@ -378,7 +394,7 @@ func TestDetectEncoding(t *testing.T) {
 	for _, name := range []string{"java", "librdkafka", "spring-hashcode"} {
 		for _, e := range encodings {
 			if name == "spring-hashcode" && (e == partition.Int32 || e == partition.Int64 || e == avro) {
-				continue // small Integers and Longs hash alike, and Avro is no text
+				continue // small Integers and Longs have equal hash codes, and Avro keys are binary
 			}
 			det := observe(t, []int{12}, encodings, decimals(500), client(t, name, 12, e))
 			wantFinding(t, det, detect.OneWriter, name+"/12")
@@ -395,33 +411,33 @@ func TestDetectEncoding(t *testing.T) {
 		t.Errorf("two encodings: %v and %v", det.Writers[0].Encoding, det.Writers[1].Encoding)
 	}
 
-	// Keys that an encoding cannot have written count against it.
+	// Keys that are invalid for an encoding lower its score.
 	texts := append(decimals(20), users(480)...)
 	det = observe(t, []int{12}, encodings, texts, raw(t, "java", 12))
 	wantFinding(t, det, detect.OneWriter, "java/12")
 	for _, score := range det.Scores {
-		if score.Encoding == partition.Int64 && (score.Keys != 20 || score.Undecided != 480) {
-			t.Errorf("int64: %d keys, %d undecided, want 20 and 480", score.Keys, score.Undecided)
+		if score.Encoding == partition.Int64 && (score.Keys != 20 || score.Skipped != 480) {
+			t.Errorf("int64: %d keys, %d skipped, want 20 and 480", score.Keys, score.Skipped)
 		}
 	}
 }
 
-// Reported keys, one or two at a time (kafkajs issue 1154, node-rdkafka issue
-// 616, kafkajs issue 357): they fit, and do not prove.
+// One or two keys can match a client but are not conclusive. These come from KafkaJS issues 1154
+// and 357 and node-rdkafka issue 616.
 func TestDetectFewKeys(t *testing.T) {
 	for _, row := range []struct {
 		n       int
 		samples map[string]int
-		fit     []string // a client of each mapping that fits
+		fit     []string // one client per matching mapping
 		need    string
 	}{
-		{15, map[string]int{"TT0124": 10}, []string{"java"}, "take at least 4 keys"},
-		{15, map[string]int{"TT0124": 9}, []string{"librdkafka", "spring-hashcode"}, "take at least 4 keys"},
-		{15, map[string]int{"TT0124": 3}, []string{"unmasked-murmur2"}, "take at least 4 keys"},
-		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 4, "f562ac3b-2224-4e25-a0ab-56094e10c239": 5}, []string{"java"}, "take at least 5 keys"},
-		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 9, "f562ac3b-2224-4e25-a0ab-56094e10c239": 6}, []string{"librdkafka"}, "take at least 5 keys"},
-		{12, map[string]int{"100:48069": 6}, []string{"kafkajs-legacy", "librdkafka"}, "take at least 4 keys"},
-		{12, map[string]int{"100:48069": 9}, []string{"java", "unmasked-murmur2"}, "take at least 4 keys"},
+		{15, map[string]int{"TT0124": 10}, []string{"java"}, "at least 4 keys"},
+		{15, map[string]int{"TT0124": 9}, []string{"librdkafka", "spring-hashcode"}, "at least 4 keys"},
+		{15, map[string]int{"TT0124": 3}, []string{"unmasked-murmur2"}, "at least 4 keys"},
+		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 4, "f562ac3b-2224-4e25-a0ab-56094e10c239": 5}, []string{"java"}, "at least 5 keys"},
+		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 9, "f562ac3b-2224-4e25-a0ab-56094e10c239": 6}, []string{"librdkafka"}, "at least 5 keys"},
+		{12, map[string]int{"100:48069": 6}, []string{"kafkajs-legacy", "librdkafka"}, "at least 4 keys"},
+		{12, map[string]int{"100:48069": 9}, []string{"java", "unmasked-murmur2"}, "at least 4 keys"},
 	} {
 		d := detect.New(nil, nil, []int{row.n})
 		for text, p := range row.samples {
@@ -432,7 +448,7 @@ func TestDetectFewKeys(t *testing.T) {
 		best := det.Scores[0]
 		for _, name := range row.fit {
 			if !slices.Contains(best.Clients, name) || !strings.Contains(det.Conclusion, name) {
-				t.Errorf("%v: %v do not hold %s: %s", row.samples, best.Clients, name, det.Conclusion)
+				t.Errorf("%v: clients %v or the conclusion omit %s: %s", row.samples, best.Clients, name, det.Conclusion)
 			}
 		}
 		if len(best.Mappings) != len(row.fit) || best.Significant || !strings.Contains(det.Conclusion, row.need) {
@@ -440,7 +456,7 @@ func TestDetectFewKeys(t *testing.T) {
 		}
 	}
 
-	// As many keys as the text asks for are enough.
+	// The suggested sample size must be the smallest that identifies the client.
 	for n, need := range map[int]int{12: 4, 10: 5} {
 		det := observe(t, []int{n}, nil, users(need), raw(t, "librdkafka", n))
 		wantFinding(t, det, detect.OneWriter, fmt.Sprintf("librdkafka/%d", n))
@@ -449,8 +465,8 @@ func TestDetectFewKeys(t *testing.T) {
 	}
 }
 
-// A client that forgets Java's sign mask (platformatic/kafka issue 121) beside
-// Java: half of the keys are elsewhere.
+// A client that omits Java's sign mask places half of the keys differently (platformatic/kafka
+// issue 121).
 func TestDetectForgottenMask(t *testing.T) {
 	det := observe(t, []int{10}, nil, users(1000), share(50, raw(t, "java", 10), raw(t, "unmasked-murmur2", 10)))
 	if det.Finding != detect.SeveralWriters || det.Unexplained != 0 {
@@ -463,13 +479,13 @@ func TestDetectForgottenMask(t *testing.T) {
 		}
 		det := observe(t, []int{n}, nil, users(5000), absolute)
 		if det.Finding != detect.PartlyExplained || !strings.Contains(det.Writers[0].Mappings[0], "murmur2") {
-			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Finding, wrote(det), det.Conclusion)
+			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Finding, formatWriters(det), det.Conclusion)
 		}
-		wantWarning(t, det, "another sign rule")
+		wantWarning(t, det, "sign rule other than")
 	}
 }
 
-// A hot key is one key.
+// A hot key counts once, regardless of its record count.
 func TestDetectHotKey(t *testing.T) {
 	d := detect.New(nil, nil, []int{12})
 	for i, text := range users(500) {
@@ -477,7 +493,7 @@ func TestDetectHotKey(t *testing.T) {
 	}
 	wrong := raw(t, "librdkafka", 12)(0, "vip")
 	if wrong == raw(t, "java", 12)(0, "vip") {
-		t.Fatal("choose another key")
+		t.Fatal("the test needs a key on which the clients disagree")
 	}
 	for range 10000 {
 		add(t, d, "vip", wrong)
@@ -485,13 +501,13 @@ func TestDetectHotKey(t *testing.T) {
 	det := d.Verdict()
 	wantFinding(t, det, detect.OneWriter, "java/12")
 	if det.Samples != 10500 || det.Keys != 501 || det.Writers[0].Match != 500 || det.Unexplained != 1 {
-		t.Errorf("%d samples, %d keys, %d match, %d unexplained", det.Samples, det.Keys, det.Writers[0].Match, det.Unexplained)
+		t.Errorf("%d samples, %d keys, %d match, %d unexplained",
+			det.Samples, det.Keys, det.Writers[0].Match, det.Unexplained)
 	}
-	wantWarning(t, det, "1 of 501 pairs")
+	wantWarning(t, det, "1 of 501 key-partition pairs")
 }
 
-// Null and empty keys are left out of the score, and tell clients of one mapping
-// apart.
+// Null and empty keys are not scored, but they distinguish clients that share a mapping.
 func TestDetectSpecialKeys(t *testing.T) {
 	run := func(name string, null, empty []int) detect.Detection {
 		d := detect.New(nil, nil, []int{12})
@@ -511,21 +527,21 @@ func TestDetectSpecialKeys(t *testing.T) {
 
 	det := run("librdkafka", nil, []int{3, 7, 3})
 	wantFinding(t, det, detect.OneWriter, "librdkafka/12")
-	wantWarning(t, det, "the empty key was on partitions 3, 7, which fits librdkafka, kafka-go-crc32, not ruby-kafka, librdkafka-consistent, sarama-crc32, kafka-go-crc32-consistent")
+	wantWarning(t, det, "empty key appears on partitions 3, 7. This matches librdkafka, kafka-go-crc32, but not ruby-kafka, librdkafka-consistent, sarama-crc32, kafka-go-crc32-consistent")
 	if det.EmptySamples != 3 || det.Keys != 300 || det.Samples != 303 {
 		t.Errorf("%d empty, %d keys, %d samples", det.EmptySamples, det.Keys, det.Samples)
 	}
 
 	det = run("java", []int{1, 2}, nil)
 	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "the null key was on partitions 1, 2, which fits java,")
+	wantWarning(t, det, "null key appears on partitions 1, 2. This matches java,")
 	wantWarning(t, det, "not librdkafka-murmur2, kafka-go-murmur2-consistent")
 	if det.NullSamples != 2 || det.Keys != 300 {
 		t.Errorf("%d null, %d keys", det.NullSamples, det.Keys)
 	}
 
 	if det = run("java", nil, []int{9}); len(det.Warnings) != 0 {
-		t.Errorf("all of them put the empty key on 9: %v", det.Warnings)
+		t.Errorf("unexpected warnings for an empty key on partition 9: %v", det.Warnings)
 	}
 	d := detect.New(nil, nil, nil)
 	add(t, d, "", 3)
@@ -536,7 +552,7 @@ func TestDetectSpecialKeys(t *testing.T) {
 func TestDetectOnePartition(t *testing.T) {
 	det := observe(t, []int{1}, nil, users(100), func(int, string) int { return 0 })
 	wantFinding(t, det, detect.Ambiguous, "")
-	if !strings.Contains(det.Conclusion, "with one partition") || len(det.Scores) != 1 {
+	if !strings.Contains(det.Conclusion, "partition 0") || len(det.Scores) != 1 {
 		t.Errorf("%d scores: %s", len(det.Scores), det.Conclusion)
 	}
 }
@@ -551,14 +567,14 @@ func TestDetectBadPartition(t *testing.T) {
 	if det := d.Verdict(); det.Samples != 0 {
 		t.Errorf("%d samples", det.Samples)
 	}
-	// A damaged line may hold any number: no search through a million counts.
+	// A corrupt partition number must not trigger a search over millions of counts.
 	add(t, d, "a", partition.MaxPartitions/2)
 	wantFinding(t, d.Verdict(), detect.NoMatch, "")
 	add(t, d, "a", partition.MaxPartitions-1)
 	wantFinding(t, d.Verdict(), detect.NoMatch, "")
 }
 
-// The stated probability is the binomial tail, exactly.
+// Log10P must equal the exact binomial tail.
 func TestDetectProbability(t *testing.T) {
 	zero := &partition.Client{
 		Name:      "zero",
@@ -640,33 +656,32 @@ func TestDetectOrder(t *testing.T) {
 	})
 }
 
-// Of more than a million keys a sample is scored, the same in any order.
+// Above a million keys, the detector must pick the same sample for any input order.
 func TestDetectManyKeys(t *testing.T) {
 	if testing.Short() {
-		t.Skip("1.2 million keys")
+		t.Skip("runs in make test-long")
 	}
 	const keys = 1_200_000
 	java := raw(t, "java", 12)
 	two := kafka(t)[:2]
-	forth, back := detect.New(two, nil, []int{12}), detect.New(two, nil, []int{12})
+	forward, backward := detect.New(two, nil, []int{12}), detect.New(two, nil, []int{12})
 	for i := range keys {
 		a, b := fmt.Sprintf("user-%d", i), fmt.Sprintf("user-%d", keys-1-i)
-		add(t, forth, a, java(i, a))
-		add(t, back, b, java(i, b))
+		add(t, forward, a, java(i, a))
+		add(t, backward, b, java(i, b))
 	}
-	det := forth.Verdict()
+	det := forward.Verdict()
 	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "more than 1048576 distinct keys: 1 of 2 is scored")
+	wantWarning(t, det, "more than 1048576 distinct keys, so 1 in 2")
 	if math.Abs(float64(det.Keys)-keys/2) > 5*math.Sqrt(keys)/2 || det.Sampled != 2 || det.Samples != keys || det.Writers[0].Share != 1 {
 		t.Errorf("%d keys, 1 of %d, %d samples, share %v", det.Keys, det.Sampled, det.Samples, det.Writers[0].Share)
 	}
-	if diff := cmp.Diff(det, back.Verdict(), cmp.Comparer(func(a, b partition.KeyEncoding) bool { return a == b })); diff != "" {
+	if diff := cmp.Diff(det, backward.Verdict(), cmp.Comparer(func(a, b partition.KeyEncoding) bool { return a == b })); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// BenchmarkDetect measures the verdict on a million distinct keys, the adding
-// apart.
+// BenchmarkDetect measures Verdict and Add separately on a million distinct keys.
 func BenchmarkDetect(b *testing.B) {
 	const keys = 1_000_000
 	texts := users(keys)
@@ -700,8 +715,7 @@ func BenchmarkDetect(b *testing.B) {
 	})
 }
 
-// TestOtherEncodings asserts that keys which a Java service wrote as longs are
-// recognised from their decimal text without being told.
+// TestOtherEncodings checks that the key encoding is detected when none is given.
 func TestOtherEncodings(t *testing.T) {
 	for name, texts := range map[string][]string{"int64": decimals(300), "uuid-binary": uuids(300), "json": users(300)} {
 		encoding, err := partition.ParseKeyEncoding(name)
@@ -713,16 +727,15 @@ func TestOtherEncodings(t *testing.T) {
 			t.Errorf("%s: %s", name, det.Conclusion)
 		}
 	}
-	// Keys that nobody placed are still nobody's, and what was tried is said.
+	// Round robin must still match nothing, and the conclusion lists the encodings tried.
 	det := observe(t, []int{24}, nil, decimals(300), func(i int, _ string) int { return i * 7 % 24 })
 	if det.Finding != detect.NoMatch || !strings.Contains(det.Conclusion, "raw, int64, int32, uuid-binary, json") {
 		t.Errorf("round robin: %s", det.Conclusion)
 	}
 }
 
-// TestStrays asserts that a single line with a partition beyond the topic's does
-// not make the topic's count impossible.
-func TestStrays(t *testing.T) {
+// TestOutliers checks that one out-of-range record does not invalidate the given partition count.
+func TestOutliers(t *testing.T) {
 	java := raw(t, "java", 24)
 	det := observe(t, []int{24}, nil, users(500), func(i int, text string) int {
 		if i == 77 {
@@ -733,11 +746,9 @@ func TestStrays(t *testing.T) {
 	if det.Finding != detect.OneWriter || det.Writers[0].Partitions != 24 || !slices.Contains(det.Writers[0].Clients, "java") {
 		t.Errorf("got %s", det.Conclusion)
 	}
-	wantWarning(t, det, "1 pair of key and partition beyond partition 23, up to 99")
+	wantWarning(t, det, "1 key-partition pair above partition 23 (up to partition 99)")
 }
 
-// TestOnlyClientsThatIgnoreKeys asserts that a detector without any hypothesis
-// finds no match, instead of failing.
 func TestOnlyClientsThatIgnoreKeys(t *testing.T) {
 	kafkaGo, err := partition.Lookup("kafka-go")
 	if err != nil {

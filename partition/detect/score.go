@@ -8,35 +8,34 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A mapping is one way from the text of a key to a partition, and the clients
-// that go it.
+// A mapping groups the clients that hash and reduce keys identically under one encoding.
 type mapping struct {
 	encoding partition.KeyEncoding
-	client   *partition.Client   // for the encoding; stands for all of clients
-	clients  []*partition.Client // in the detector's order
+	client   *partition.Client // the first of clients, adapted with ForEncoding
+	clients  []*partition.Client
 }
 
-// A hypothesis is a mapping on a topic with a number of partitions.
+// A hypothesis is a mapping with a partition count.
 type hypothesis struct {
 	*mapping
 	partitions int
 }
 
-// mappings returns the different ways in which the clients map keys, those of
-// one encoding together, and among those the ones with one hash together.
+// mappings returns the distinct mappings, sorted by encoding and then by hash function, so that
+// consecutive mappings can reuse a key's encoded bytes and hash.
 func (d *Detector) mappings() []*mapping {
-	type way struct {
+	type signature struct {
 		hash, reduction string
 		text            bool
 		maxRunes        int
 	}
 	var all []*mapping
 	for _, e := range d.encodings {
-		known := make(map[way]*mapping)
+		known := make(map[signature]*mapping)
 		start := len(all)
 		for _, c := range d.clients {
 			as := c.ForEncoding(e)
-			w := way{as.Hash.Name, as.Reduction.Name, as.Text, as.MaxRunes}
+			w := signature{as.Hash.Name, as.Reduction.Name, as.Text, as.MaxRunes}
 			if known[w] == nil {
 				known[w] = &mapping{encoding: e, client: as}
 				all = append(all, known[w])
@@ -50,7 +49,7 @@ func (d *Detector) mappings() []*mapping {
 	return all
 }
 
-// cross returns every mapping at every count, mappings in the outer loop.
+// cross returns every combination of mapping and count, grouped by mapping.
 func cross(mappings []*mapping, counts []int) []hypothesis {
 	all := make([]hypothesis, 0, len(mappings)*len(counts))
 	for _, m := range mappings {
@@ -61,25 +60,22 @@ func cross(mappings []*mapping, counts []int) []hypothesis {
 	return all
 }
 
-// A tally holds what one pass over the keys tells about a hypothesis. All
-// figures are integers, so that the order of the keys cannot matter.
+// A tally counts how often a hypothesis predicts key-partition pairs that no earlier writer
+// explains. It uses integers so that key order cannot affect the result.
 //
-// The yardstick is a mapping that has nothing to do with the keys. A pass looks
-// at pairs that the writers found so far leave over. Given that such a mapping
-// puts a key on a partition p which those writers have not claimed, and that the
-// key has k pairs left below n, of n partitions with m claimed, it meets one of
-// the pairs with probability k/(n-m). With neither writers nor keys on several
-// partitions that is 1/n.
+// Matches are compared with random placement. Suppose earlier writers predict m of the n
+// partitions for a key, and the key was also seen on k others. A random guess among the remaining
+// partitions then matches with probability k/(n-m), which is usually 1/n.
 type tally struct {
-	decided int                 // keys with a prediction
-	trials  int                 // keys that could match: not claimed, with a pair below n
-	match   int                 // of those, on a predicted partition
-	pairs   [maxWriters + 1]int // by m: sum of k over the trials
-	print   uint64              // fingerprint of all predictions
+	decided     int                 // keys with a prediction
+	trials      int                 // keys whose prediction could match an unexplained pair
+	match       int                 // trials that matched
+	pairs       [maxWriters + 1]int // unexplained pairs of those keys (k above), summed for each m
+	fingerprint uint64              // hash of all predictions
 }
 
 func (t *tally) add(p, n int, left, claimed []int32) {
-	t.print = (t.print ^ uint64(p+1)) * 0x100000001b3
+	t.fingerprint = (t.fingerprint ^ uint64(p+1)) * 0x100000001b3
 	t.decided++
 	if slices.Contains(claimed, int32(p)) {
 		return
@@ -95,7 +91,7 @@ func (t *tally) add(p, n int, left, claimed []int32) {
 	}
 }
 
-func (t *tally) skip() { t.print *= 0x100000001b3 }
+func (t *tally) skip() { t.fingerprint *= 0x100000001b3 }
 
 func below(list []int32, n int) int {
 	k := 0
@@ -107,7 +103,7 @@ func below(list []int32, n int) int {
 	return k
 }
 
-// expected returns the mean of match under the yardstick.
+// expected returns the expected number of matches under random placement.
 func (t *tally) expected(n int) float64 {
 	mean := 0.0
 	for m, k := range t.pairs {
@@ -118,11 +114,9 @@ func (t *tally) expected(n int) float64 {
 	return mean
 }
 
-// logP returns the natural logarithm of the probability of t.match or more
-// under the yardstick. For trials with different probabilities it is an upper
-// bound wherever it matters, at least one above the mean: among all of equal
-// mean, equal ones have the longest tail (Hoeffding 1956, On the distribution of
-// the number of successes in independent trials, theorem 4).
+// logP returns the natural logarithm of the p-value of t.match. If the trials have unequal
+// probabilities, this is an upper bound for counts at least one above the mean (Hoeffding 1956,
+// "On the distribution of the number of successes in independent trials", theorem 4).
 func (t *tally) logP(n int) float64 {
 	if t.trials == 0 {
 		return 0
@@ -130,17 +124,15 @@ func (t *tally) logP(n int) float64 {
 	return logBinomialTail(t.trials, t.match, min(1, t.expected(n)/float64(t.trials)))
 }
 
-// logLikelihood returns how probable the pairs are if a share of them was
-// written as predicted and the others anywhere among m partitions, for the best
-// such share. Unlike logP it compares hypotheses with one another: it does not
-// favour a large partition count, and keys without a prediction count against
-// a hypothesis.
+// logLikelihood returns the maximum log-likelihood of a model in which some pairs follow the
+// prediction and the rest are uniform over m partitions. It is better than logP for ranking,
+// because it does not favour large partition counts and it penalises keys without a prediction.
 func (t *tally) logLikelihood(pairs, m int) float64 {
 	x, n := float64(t.match), float64(pairs)
 	if m == 1 || n == 0 {
 		return 0
 	}
-	stray := min(1, (1-x/n)*float64(m)/float64(m-1)) / float64(m) // probability of each other partition
+	stray := min(1, (1-x/n)*float64(m)/float64(m-1)) / float64(m) // probability of each unpredicted partition
 	if stray == 0 {
 		return 0
 	}
@@ -148,18 +140,18 @@ func (t *tally) logLikelihood(pairs, m int) float64 {
 	return ll + x*math.Log(1-stray*float64(m-1))
 }
 
-// logBinomialTail returns ln P(X ≥ x) of a binomial X with n trials of
-// probability p.
+// logBinomialTail returns ln P(X ≥ x) for X ~ Binomial(n, p). It works in log space because
+// these probabilities underflow float64.
 func logBinomialTail(n, x int, p float64) float64 {
 	switch {
 	case x <= 0 || p >= 1:
 		return 0
 	case p <= 0:
 		return math.Inf(-1)
-	case float64(x) <= float64(n)*p: // the other tail is the shorter sum
+	case float64(x) <= float64(n)*p: // At or below the mean, the opposite tail converges faster.
 		return math.Log1p(-math.Exp(logBinomialTail(n, n-x+1, 1-p)))
 	}
-	// Terms fall from x on: sum them relative to the first.
+	// The terms decrease, so sum them relative to the first one.
 	sum, term := 1.0, 1.0
 	odds := p / (1 - p)
 	for j := x; j < n && term > sum*1e-17; j++ {
@@ -177,18 +169,17 @@ func logChoose(n, k int) float64 {
 	return a - b - c
 }
 
-// A result is a hypothesis with its tally, for all clients that predict the
-// same.
+// A result is a scored hypothesis, with all clients that make identical predictions.
 type result struct {
 	hypothesis
 	clients     []*partition.Client
 	tally       tally
-	likelihood  float64 // natural logarithm
-	logP        float64 // natural logarithm
+	likelihood  float64
+	logP        float64
 	significant bool
 }
 
-// effect returns the share of pairs that a result explains beyond chance.
+// effect scores the matches of a result from 0 (as many as by chance) to 1 (all pairs).
 func (r *result) effect(pairs int) float64 {
 	e := r.tally.expected(r.partitions)
 	return (float64(r.tally.match) - e) / (float64(pairs) - e)

@@ -11,64 +11,55 @@ import (
 const (
 	maxWriters = 3
 
-	// A writer must explain this share of the pairs that are left, beyond chance.
-	// Significance alone is not enough where chance is not what the yardstick
-	// assumes: numbered keys and round robin are both regular, and so is Java's
-	// string hash.
-	leastEffect = 0.25
+	// minEffect is the smallest share of unexplained key-partition pairs that a client must
+	// predict, beyond chance, to be reported. A significance test alone gives false positives,
+	// because Java's hashCode places sequential keys much like round robin.
+	minEffect = 0.25
 
-	// The same for a writer with the hash of another writer and another
-	// reduction. A variant that is in no registry (murmur2 with an absolute
-	// value, say) is a function of the same hash, so that its keys meet the
-	// reductions that are in the registry several times as often as by chance.
-	leastVariantEffect = 0.9
+	// minVariantEffect is the stricter minEffect for a client that shares its hash function with a
+	// writer already found, but converts hashes to partitions differently. Such clients agree on
+	// many keys, so a partial match is weak evidence.
+	minVariantEffect = 0.9
 
-	// Two results whose likelihoods differ by less than this factor are equally
-	// good.
+	// Two results are tied if their likelihood ratio is below tieRatio.
 	tieRatio = 20
 
-	strays     = 100     // a given count stands if at most 1 of so many pairs is beyond it
-	maxCounts  = 4096    // partition counts tried when none fits
-	workBudget = 1 << 27 // predictions per pass; more hypotheses are screened on a part of the keys
-	screened   = 64      // hypotheses that survive screening
-	maxScores  = 50
+	outlierRatio = 100     // a partition count is rejected if over 1 in this many pairs are out of its range
+	maxCounts    = 4096    // maximum number of partition counts to try
+	workBudget   = 1 << 27 // limit on keys × hypotheses; above it, a subsample picks the best hypotheses
+	screened     = 64      // number of hypotheses that search.screen keeps
+	maxScores    = 50
 )
 
-// A search looks for the writers of a detector's samples.
+// A search holds the state of one detection run.
 type search struct {
 	*Detector
 	mappings []*mapping
 	given    []int // partition counts to start with
-	all      []int // those and every other that may have been in force earlier
+	all      []int // the starting counts, plus those that the topic may have had before a resize
 
-	first    []result // with the given counts, over all keys
-	required int      // keys that would be enough for a finding with the given counts
-	tested   int      // hypotheses of the latest pass
+	first    []result // results for the starting partition counts, best first
+	required int      // minimum number of keys for a significant result
+	tested   int      // number of hypotheses in the latest pass
 	writers  []writer
-	regulars []result // rejected by regular
 	warnings []string
 }
 
 type writer struct {
 	result
-	rivals      []result // equally good in its place
-	predictions []int32  // of every key, -1 for none
+	rivals      []result // results tied with this one
+	predictions []int32  // predicted partition per key, or -1
 }
 
-// Verdict returns what the samples seen so far say. It takes time in proportion
-// to the number of distinct keys, seconds for a million.
+// Verdict analyses the samples added so far. A million distinct keys take a few seconds.
 //
-// A hypothesis (a mapping, an encoding, a partition count) is named only if the
-// probability of as many matches by chance, times the number of hypotheses
-// tried, is at most half of [Alpha] (the other half is for a second attempt
-// with other partition counts), and if the matches beyond chance are a quarter
-// of the pairs of key and partition. The search takes the likeliest such
-// hypothesis, then looks in the same way at the pairs that it leaves over, for
-// up to two more writers.
+// A hypothesis is accepted if its Bonferroni-corrected p-value is at most [Alpha]/2 and it matches
+// a quarter of the key-partition pairs beyond chance. The other half of Alpha covers a retry with
+// other partition counts. Verdict takes the most likely accepted hypothesis, then repeats the
+// search on the unexplained pairs for up to two more writers.
 //
-// If no encodings were given and the texts themselves explain nothing, the other
-// encodings without a parameter are tried, and taken if they explain 99% of the
-// pairs.
+// If no encoding was specified and raw keys do not match, other encodings are tried. They must
+// explain 99% of the pairs.
 func (d *Detector) Verdict() Detection {
 	verdict := d.verdict()
 	if !d.anyEncoding || verdict.Finding != NoMatch {
@@ -80,13 +71,11 @@ func (d *Detector) Verdict() Detection {
 	if second := other.verdict(); len(second.Writers) > 0 && second.Unexplained*100 <= second.Pairs {
 		return second
 	}
-	d.encodings = append([]partition.KeyEncoding{partition.Raw}, otherEncodings...)
-	verdict.Conclusion = (&search{Detector: d}).noMatch(&verdict)
-	d.encodings = d.encodings[:1]
+	verdict.Conclusion = d.describeNoMatch(&verdict, slices.Concat(d.encodings, otherEncodings))
 	return verdict
 }
 
-// otherEncodings are tried when texts do not explain what was seen.
+// otherEncodings are tried when raw keys match no client.
 var otherEncodings = []partition.KeyEncoding{
 	partition.Int64, partition.Int32, partition.UUIDBinary, partition.JSON, partition.Hex, partition.Base64,
 }
@@ -94,23 +83,23 @@ var otherEncodings = []partition.KeyEncoding{
 func (d *Detector) verdict() Detection {
 	s := &search{Detector: d, mappings: d.mappings()}
 	s.given, s.all = s.candidates()
-	s.explain()
+	s.findWriters()
 	return s.report()
 }
 
-// candidates returns the partition counts to begin with and all that are worth
-// trying. A count is impossible for the topic if a higher partition was seen,
-// but keys may have been written when the topic was smaller.
+// candidates returns the partition counts to try first, and a wider list. The wider list includes
+// smaller counts, because records may predate a resize.
 func (s *search) candidates() (given, all []int) {
 	limit := max(24, 2*(s.highest+1))
 	for _, n := range s.counts {
 		if n <= s.highest {
 			beyond, pairs := s.beyond(n)
-			if beyond*strays > pairs {
-				s.warn("partition %d was seen, which a topic of %d partitions does not have", s.highest, n)
+			if beyond*outlierRatio > pairs {
+				s.warn("The sample contains partition %d, so the topic cannot have %d partitions.", s.highest, n)
 				continue
 			}
-			s.warn("%s of key and partition beyond partition %d, up to %d: counted as strays", count(beyond, "pair"), n-1, s.highest)
+			s.warn("Ignored %s above partition %d (up to partition %d) as outliers.",
+				count(beyond, "key-partition pair"), n-1, s.highest)
 		}
 		given = append(given, n)
 		limit = max(limit, n)
@@ -129,8 +118,7 @@ func (s *search) candidates() (given, all []int) {
 	return given, all
 }
 
-// beyond returns how many pairs of key and partition there are with partition n
-// or a higher one, and how many in all.
+// beyond returns the number of pairs on partition n or above, and the total number of pairs.
 func (s *search) beyond(n int) (beyond, pairs int) {
 	var seen []int32
 	for i := range s.keys {
@@ -145,9 +133,9 @@ func (s *search) beyond(n int) (beyond, pairs int) {
 	return beyond, pairs
 }
 
-// explain finds the writers: first with the given counts, then with all.
-func (s *search) explain() {
-	if len(s.keys) == 0 || len(s.mappings) == 0 { // nothing to explain, or nothing to explain it with
+// findWriters tries the given partition counts first, and then all candidate counts.
+func (s *search) findWriters() {
+	if len(s.keys) == 0 || len(s.mappings) == 0 {
 		return
 	}
 	counts := s.given
@@ -155,7 +143,7 @@ func (s *search) explain() {
 		ranked, pairs := s.rank(cross(s.mappings, counts), round == 0)
 		if round == 0 {
 			s.first = ranked
-			s.required = required(s.given[0], s.tested)
+			s.required = requiredKeys(s.given[0], s.tested)
 		}
 		best, ok := s.choose(ranked, pairs)
 		if !ok && round > 0 {
@@ -169,20 +157,19 @@ func (s *search) explain() {
 	}
 }
 
-// choose returns the likeliest result that is significant and large enough, as a
-// writer.
+// choose returns the most likely result that is significant and has a large enough effect.
 func (s *search) choose(ranked []result, pairs int) (w writer, ok bool) {
 	for _, r := range ranked {
 		if ok && w.likelihood-r.likelihood > math.Log(tieRatio) {
 			break
 		}
-		if !r.significant || r.effect(pairs) < s.leastEffect(&r) {
+		if !r.significant || r.effect(pairs) < s.requiredEffect(&r) {
 			continue
 		}
 		predictions := s.predict(r.hypothesis)
 		switch {
-		case s.regular(&r, predictions):
-			s.regulars = append(s.regulars, r)
+		case s.isSpurious(&r, predictions):
+			continue
 		case ok:
 			w.rivals = append(w.rivals, r)
 		default:
@@ -192,17 +179,15 @@ func (s *search) choose(ranked []result, pairs int) (w writer, ok bool) {
 	return w, ok
 }
 
-// regular reports whether a result owes its matches to predictions and samples
-// that both prefer the same few partitions, as with numbered keys, of which
-// Java's string hash makes few values modulo some counts. It compares every
-// prediction with the pairs of all other keys, where it can be right by accident
-// only.
-func (s *search) regular(r *result, predictions []int32) bool {
+// isSpurious reports whether a result matches only because predictions and observations both
+// favour a few partitions. This happens with Java's hashCode on sequential keys. The accidental
+// match rate is estimated by comparing each prediction with the partitions of all other keys.
+func (s *search) isSpurious(r *result, predictions []int32) bool {
 	predicted, seen := make(map[int32]int), make(map[int32]int)
 	keys, match := 0, 0
 	var left, claimed []int32
 	for i, p := range predictions {
-		left, claimed = s.split(left[:0], claimed[:0], int32(i))
+		left, claimed = s.splitSightings(left[:0], claimed[:0], int32(i))
 		if p < 0 || below(left, r.partitions) == 0 || slices.Contains(claimed, p) {
 			continue
 		}
@@ -222,38 +207,37 @@ func (s *search) regular(r *result, predictions []int32) bool {
 	for p, n := range predicted {
 		accidents += n * seen[p]
 	}
-	// Both are means of matches per key. For uniform predictions the first has
-	// a standard deviation of about sqrt(2·chance)/keys around the second.
+	// accident is the rate at which a key's prediction matches another key's partition. If
+	// predictions are uniform, it equals chance, with a standard deviation of about
+	// sqrt(2·chance)/keys.
 	accident := float64(accidents) / float64(keys) / float64(keys-1)
 	chance := r.tally.expected(r.partitions) / float64(keys)
 	if accident <= chance+5*math.Sqrt(2*chance)/float64(keys) {
 		return false
 	}
 	return logBinomialTail(keys, match, min(1, accident)) > threshold(s.tested) ||
-		float64(match) < leastEffect*float64(keys)+(1-leastEffect)*accident*float64(keys)
+		float64(match) < minEffect*float64(keys)+(1-minEffect)*accident*float64(keys)
 }
 
-// leastEffect returns the effect that r must have beside the writers so far.
-func (s *search) leastEffect(r *result) float64 {
+func (s *search) requiredEffect(r *result) float64 {
 	for _, w := range s.writers {
 		if r.client.Hash.Name == w.client.Hash.Name && r.client.Reduction.Name != w.client.Reduction.Name {
-			return leastVariantEffect
+			return minVariantEffect
 		}
 	}
-	return leastEffect
+	return minEffect
 }
 
-// prune drops writers that the others make superfluous: with a wrong count
-// given, the right client explains a part of the keys, until the right count
-// explains them all.
+// prune removes redundant writers. For example, the right client with the wrong partition count
+// explains some keys, but becomes redundant once the right count is found.
 func (s *search) prune() {
 	for i := 0; i < len(s.writers) && len(s.writers) > 1; {
 		w := s.writers[i]
 		others := *s
 		others.writers = slices.Delete(slices.Clone(s.writers), i, i+1)
 		keys, _ := others.remaining()
-		alone := others.pass([]hypothesis{w.hypothesis}, keys)[0]
-		if alone.logP(w.partitions) > threshold(s.tested) {
+		baseline := others.evaluate([]hypothesis{w.hypothesis}, keys)[0]
+		if baseline.logP(w.partitions) > threshold(s.tested) {
 			s.writers = others.writers
 			continue
 		}
@@ -261,15 +245,13 @@ func (s *search) prune() {
 	}
 }
 
-// threshold returns the natural logarithm of the largest probability that is
-// significant among so many hypotheses (Bonferroni).
+// threshold returns the natural logarithm of the Bonferroni-corrected significance level.
 func threshold(hypotheses int) float64 {
 	return math.Log(Alpha/2) - math.Log(float64(max(1, hypotheses)))
 }
 
-// rank compares hypotheses with the pairs that the writers leave over, and
-// returns the likeliest first, with the number of those pairs: all results, or
-// the significant ones. Hypotheses that predict the same are one result.
+// rank scores hypotheses on the unexplained pairs. It returns the results, most likely first, and
+// the number of those pairs. Unless all is set, it keeps only significant results.
 func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs int) {
 	keys, pairs := s.remaining()
 	if pairs == 0 {
@@ -279,9 +261,9 @@ func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs
 	if affordable := max(64, workBudget/len(hypotheses)); affordable < len(keys) {
 		hypotheses = s.screen(hypotheses, keys, affordable)
 	}
-	tallies := s.pass(hypotheses, keys)
+	tallies := s.evaluate(hypotheses, keys)
 	if s.tested == len(hypotheses) {
-		s.tested = predicting(tallies)
+		s.tested = countPredicting(tallies)
 	}
 	ranked = s.merge(hypotheses, tallies, pairs)
 	for i := range ranked {
@@ -294,18 +276,17 @@ func (s *search) rank(hypotheses []hypothesis, all bool) (ranked []result, pairs
 	return ranked, pairs
 }
 
-// required returns how many keys a single writer must have for the finding to be
-// significant, with n partitions; 0 if no number is enough.
-func required(n, hypotheses int) int {
+// requiredKeys returns the fewest keys that can identify a client on n partitions, or 0 if n is 1.
+func requiredKeys(n, hypotheses int) int {
 	if n == 1 {
 		return 0
 	}
 	return int(math.Ceil(-threshold(hypotheses) / math.Log(float64(n))))
 }
 
-// predicting returns how many tallies have a prediction. The others, such as
-// int64 keys where all texts are names, cannot succeed by chance either.
-func predicting(tallies []tally) int {
+// countPredicting counts the tallies with at least one prediction. The others cannot match by
+// chance, so they need no Bonferroni correction.
+func countPredicting(tallies []tally) int {
 	n := 0
 	for i := range tallies {
 		if tallies[i].decided > 0 {
@@ -315,8 +296,7 @@ func predicting(tallies []tally) int {
 	return n
 }
 
-// screen returns the hypotheses that do best on a part of the keys, in their
-// order.
+// screen keeps the hypotheses that score best on a subsample of keys, in their original order.
 func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypothesis {
 	if len(hypotheses) <= screened {
 		return hypotheses
@@ -324,10 +304,10 @@ func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypot
 	sample := s.sample(keys, part)
 	pairs := 0
 	for _, i := range sample {
-		left, _ := s.split(nil, nil, i)
+		left, _ := s.splitSightings(nil, nil, i)
 		pairs += len(left)
 	}
-	tallies := s.pass(hypotheses, sample)
+	tallies := s.evaluate(hypotheses, sample)
 	order := make([]int, len(hypotheses))
 	likelihood := make([]float64, len(hypotheses))
 	for j, h := range hypotheses {
@@ -344,43 +324,42 @@ func (s *search) screen(hypotheses []hypothesis, keys []int32, part int) []hypot
 	return kept
 }
 
-// sample returns n of the keys: those with the smallest tokens, since the order
-// in which keys came must not matter.
+// sample returns the n keys with the smallest sampleHash, regardless of input order.
 func (s *search) sample(keys []int32, n int) []int32 {
-	type ticket struct {
+	type hashedKey struct {
 		token uint64
 		key   int32
 	}
-	tickets := make([]ticket, len(keys))
+	hashed := make([]hashedKey, len(keys))
 	for i, key := range keys {
-		tickets[i] = ticket{token(s.keys[key]), key}
+		hashed[i] = hashedKey{sampleHash(s.keys[key]), key}
 	}
-	slices.SortFunc(tickets, func(a, b ticket) int {
+	slices.SortFunc(hashed, func(a, b hashedKey) int {
 		return cmp.Or(cmp.Compare(a.token, b.token), cmp.Compare(s.keys[a.key], s.keys[b.key]))
 	})
 	drawn := make([]int32, n)
 	for i := range drawn {
-		drawn[i] = tickets[i].key
+		drawn[i] = hashed[i].key
 	}
 	return drawn
 }
 
-// merge makes results of tallies, one for all hypotheses of an encoding and a
-// count that predict the same.
+// merge converts tallies to results. It combines hypotheses with the same encoding, count and
+// predictions.
 func (s *search) merge(hypotheses []hypothesis, tallies []tally, pairs int) []result {
-	type same struct {
-		encoding   partition.KeyEncoding
-		partitions int
-		print      uint64
+	type identity struct {
+		encoding    partition.KeyEncoding
+		partitions  int
+		fingerprint uint64
 	}
 	var merged []result
-	known := make(map[same]int)
+	known := make(map[identity]int)
 	for j, h := range hypotheses {
 		t := tallies[j]
 		if t.decided == 0 {
 			continue
 		}
-		id := same{h.encoding, h.partitions, t.print}
+		id := identity{h.encoding, h.partitions, t.fingerprint}
 		if at, ok := known[id]; ok {
 			merged[at].clients = append(merged[at].clients, h.clients...)
 			continue
@@ -397,9 +376,8 @@ func (s *search) merge(hypotheses []hypothesis, tallies []tally, pairs int) []re
 	return merged
 }
 
-// sort puts the likeliest results first, among equals those of the first counts
-// and encodings, and in each the clients in the order in which a user thinks of
-// them: defaults before options.
+// sort orders results by descending likelihood, then by the order of the counts and encodings.
+// Within each result, default partitioners come first.
 func (s *search) sort(results []result) {
 	place := make(map[*partition.Client]int)
 	for i, c := range s.clients {
@@ -426,12 +404,11 @@ func (s *search) sort(results []result) {
 	})
 }
 
-// remaining returns the keys that have pairs which no writer explains, and the
-// number of those pairs.
+// remaining returns the keys with unexplained pairs, and the number of those pairs.
 func (s *search) remaining() (keys []int32, pairs int) {
 	var left, claimed []int32
 	for i := range int32(len(s.keys)) {
-		left, claimed = s.split(left[:0], claimed[:0], i)
+		left, claimed = s.splitSightings(left[:0], claimed[:0], i)
 		if len(left) > 0 {
 			keys = append(keys, i)
 			pairs += len(left)
@@ -440,9 +417,9 @@ func (s *search) remaining() (keys []int32, pairs int) {
 	return keys, pairs
 }
 
-// split appends to left the partitions of key i that no writer explains, and to
-// claimed those on which the writers put the key.
-func (s *search) split(left, claimed []int32, i int32) (l, c []int32) {
+// splitSightings appends to claimed the partitions that the writers found so far predict for key i, and to
+// left the other partitions on which the key was seen.
+func (s *search) splitSightings(left, claimed []int32, i int32) (l, c []int32) {
 	for w := range s.writers {
 		if p := s.writers[w].predictions[i]; p >= 0 && !slices.Contains(claimed, p) {
 			claimed = append(claimed, p)
@@ -455,23 +432,21 @@ func (s *search) split(left, claimed []int32, i int32) (l, c []int32) {
 	return left, claimed
 }
 
-// pass tallies the hypotheses, which stand in the order of the mappings, over
-// keys.
-func (s *search) pass(hypotheses []hypothesis, keys []int32) []tally {
+// evaluate tallies each hypothesis over keys. The hypotheses must be grouped by encoding.
+func (s *search) evaluate(hypotheses []hypothesis, keys []int32) []tally {
 	tallies := make([]tally, len(hypotheses))
 	for start := 0; start < len(hypotheses); {
 		end := start + 1
 		for end < len(hypotheses) && hypotheses[end].encoding == hypotheses[start].encoding {
 			end++
 		}
-		s.passEncoding(hypotheses[start:end], tallies[start:end], keys)
+		s.evaluateEncoding(hypotheses[start:end], tallies[start:end], keys)
 		start = end
 	}
 	return tallies
 }
 
-// passEncoding is pass for hypotheses of one encoding.
-func (s *search) passEncoding(hypotheses []hypothesis, tallies []tally, keys []int32) {
+func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys []int32) {
 	var key []byte
 	var left, claimed []int32
 	for _, i := range keys {
@@ -483,7 +458,7 @@ func (s *search) passEncoding(hypotheses []hypothesis, tallies []tally, keys []i
 			key = key[:0]
 			continue
 		}
-		left, claimed = s.split(left[:0], claimed[:0], i)
+		left, claimed = s.splitSightings(left[:0], claimed[:0], i)
 		var m *mapping
 		var d partition.Digest
 		var rule partition.Rule
@@ -501,7 +476,7 @@ func (s *search) passEncoding(hypotheses []hypothesis, tallies []tally, keys []i
 	}
 }
 
-// digest hashes a key for mapping m, unless the previous mapping has done it.
+// digest hashes a key, reusing the previous mapping's digest if possible.
 func (m *mapping) digest(key []byte, previous *mapping, d partition.Digest, rule partition.Rule) (partition.Digest, partition.Rule) {
 	if previous != nil && previous.client.Hash.Name == m.client.Hash.Name && m.client.RuleOf(key) == rule {
 		return d, rule
@@ -509,7 +484,7 @@ func (m *mapping) digest(key []byte, previous *mapping, d partition.Digest, rule
 	return m.client.Digest(key)
 }
 
-// predict returns where a hypothesis puts every key, -1 where it does not say.
+// predict returns the predicted partition of every key, or -1 for keys that are not hashed.
 func (s *search) predict(h hypothesis) []int32 {
 	predictions := make([]int32, len(s.keys))
 	var key []byte

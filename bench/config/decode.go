@@ -1,0 +1,269 @@
+package config
+
+import (
+	"cmp"
+	"encoding"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// An Enum is a string type with a fixed set of values.
+type Enum interface{ Names() []string }
+
+// Entries is a mapping with arbitrary keys and scalar values.
+type Entries interface {
+	// SetEntry stores one entry. The decoder adds the position to any error.
+	SetEntry(name, value string) error
+}
+
+// A Checker is a struct with constraints that its schema cannot express. Check runs after schema validation. It
+// returns the invalid field ("" for the whole struct) and its problem, which is nil if the struct is valid.
+type Checker interface {
+	Check() (field string, problem *Problem)
+}
+
+// Join appends a field name to a path. Either may be empty.
+func Join(path, field string) string {
+	if path == "" || field == "" {
+		return path + field
+	}
+	return path + "." + field
+}
+
+// Item appends a list index to a path.
+func Item(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]" }
+
+// decode stores n in v, which must be addressable.
+func (d *Document) decode(n *Node, path string, v reflect.Value) error {
+	if v.Kind() == reflect.Pointer {
+		// Decode into a copy, because defaults may be shared.
+		copied := reflect.New(v.Type().Elem())
+		if !v.IsNil() {
+			copied.Elem().Set(v.Elem())
+		}
+		v.Set(copied)
+		return d.decode(n, path, v.Elem())
+	}
+	if n.Kind == Null {
+		return d.errorAtNode(n, path, "has no value", "add a value or remove the field")
+	}
+	switch to := v.Addr().Interface().(type) {
+	case Choice:
+		return d.choice(n, path, to)
+	case Entries:
+		return d.entries(n, path, to)
+	case encoding.TextUnmarshaler:
+		if n.Kind != String && n.Kind != Number {
+			return d.errorAtNode(n, path, n.describe()+" is not a single value", "")
+		}
+		if err := to.UnmarshalText([]byte(n.Text)); err != nil {
+			return d.valueError(n, path, err)
+		}
+		return nil
+	}
+	switch v.Kind() {
+	case reflect.Struct:
+		return d.object(n, path, v)
+	case reflect.Slice:
+		if n.Kind != List {
+			return d.errorAtNode(n, path, n.describe()+" is not a list", "use brackets, as in [a, b]")
+		}
+		v.Set(reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items)))
+		var errs Errors
+		for i, item := range n.Items {
+			errs.Add(d.decode(item, Item(path, i), v.Index(i)))
+		}
+		return errs.Err()
+	}
+	return d.scalar(n, path, v)
+}
+
+// valueError adds the position of n to a parse error.
+func (d *Document) valueError(n *Node, path string, err error) error {
+	if p := (*Problem)(nil); errors.As(err, &p) {
+		return d.errorAtNode(n, path, p.Text, p.Fix)
+	}
+	if e, ok := errors.AsType[*units.Error](err); ok {
+		return d.errorAtNode(n, path, e.Problem, e.Fix)
+	}
+	return d.errorAtNode(n, path, err.Error(), "")
+}
+
+// A structField is a field that can be set from YAML.
+type structField struct {
+	reflect.StructField
+	name     string
+	required bool
+}
+
+// fieldsOf lists the fields of a struct, including the fields of embedded structs.
+func fieldsOf(t reflect.Type) (fields []structField) {
+	for _, f := range reflect.VisibleFields(t) {
+		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if !f.Anonymous && f.IsExported() && name != "-" && name != "" {
+			fields = append(fields, structField{f, name, options == ""})
+		}
+	}
+	return fields
+}
+
+// exampleFix suggests the example from the field's jsonschema tag, if it has one.
+func (f structField) exampleFix() string {
+	_, example, found := strings.Cut(f.Tag.Get("jsonschema"), "example=")
+	if !found {
+		return ""
+	}
+	example, _, _ = strings.Cut(example, ",")
+	if f.Type.Kind() == reflect.Slice {
+		example = "[" + example + "]"
+	}
+	return "use a value such as " + example
+}
+
+// fieldsFix suggests adding the first field of t. It returns "" unless t is a struct or a pointer to one.
+func fieldsFix(t reflect.Type) string {
+	if names := fieldNames(t); len(names) > 0 {
+		return "add fields such as " + names[0]
+	}
+	return ""
+}
+
+func (d *Document) object(n *Node, path string, v reflect.Value) error {
+	if n.Kind != Map {
+		return d.errorAtNode(n, path, n.describe()+" is not a mapping", fieldsFix(v.Type()))
+	}
+	fields, names, schema := fieldsOf(v.Type()), fieldNames(v.Type()), validatorFor(v.Type())
+	values := map[string]any{}
+	var errs Errors
+	unknown := false
+	for _, entry := range n.Fields {
+		i := slices.Index(names, entry.Name)
+		if i < 0 {
+			unknown = true
+			errs.Add(d.errorAtNode(entry.keyNode(), path, "unknown field "+Quote(entry.Name), Suggest(entry.Name, names)))
+			continue
+		}
+		f, path := fields[i], Join(path, entry.Name)
+		err := d.decode(entry.Value, path, v.FieldByIndex(f.Index))
+		if err == nil {
+			values[f.name] = instance(entry.Value, v.FieldByIndex(f.Index))
+			err = d.validateField(entry.Value, path, f, schema.Properties[f.name], values[f.name])
+		}
+		errs.Add(err)
+	}
+	for _, f := range fields {
+		// An unknown field is probably a misspelling of the missing one, so do not report both.
+		if f.required && n.field(f.name) == nil && !unknown {
+			errs.Add(d.ErrorAt(Join(path, f.name), "is missing", cmp.Or(f.exampleFix(), fieldsFix(f.Type))))
+		}
+	}
+	if len(errs) > 0 {
+		return errs.Err()
+	}
+	return d.validateStruct(path, v, values)
+}
+
+func (d *Document) entries(n *Node, path string, to Entries) error {
+	if n.Kind != Map {
+		return d.errorAtNode(n, path, n.describe()+" is not a mapping", "use braces, as in {a: b}")
+	}
+	if len(n.Fields) == 0 {
+		return d.errorAtNode(n, path, "must not be empty", "add an entry")
+	}
+	for _, f := range n.Fields {
+		if f.Value.Kind != String && f.Value.Kind != Number {
+			return d.errorAtNode(f.Value, Join(path, f.Name), f.Value.describe()+" is not a single value", "")
+		}
+		if err := to.SetEntry(f.Name, f.Value.Text); err != nil {
+			return d.valueError(f.Value, path, err)
+		}
+	}
+	return nil
+}
+
+func (d *Document) scalar(n *Node, path string, v reflect.Value) error {
+	switch v.Kind() {
+	case reflect.String:
+		if n.Kind != String && n.Kind != Number { // Accept numbers, because a topic may be named 2024.
+			return d.errorAtNode(n, path, n.describe()+" is not a string", "put it in quotes")
+		}
+		if e, ok := v.Addr().Interface().(Enum); ok {
+			if names := e.Names(); !slices.Contains(names, n.Text) {
+				return d.errorAtNode(n, path, "unknown value "+Quote(n.Text), Suggest(n.Text, names))
+			}
+		}
+		v.SetString(n.Text)
+		return nil
+	case reflect.Bool:
+		if n.Kind != Bool || n.Text != "true" && n.Text != "false" {
+			return d.errorAtNode(n, path, n.describe()+" is not a boolean", "use true or false without quotes")
+		}
+		v.SetBool(n.Text == "true")
+		return nil
+	}
+	const fix = "use a number without quotes"
+	if n.Kind != Number {
+		return d.errorAtNode(n, path, n.describe()+" is not a number", fix)
+	}
+	x, plain := parseNumber(n.Text)
+	if !plain {
+		return d.errorAtNode(n, path, n.describe()+" is not a finite decimal number", fix)
+	}
+	if v.Kind() == reflect.Float64 {
+		v.SetFloat(x)
+		return nil
+	}
+	if x != math.Trunc(x) {
+		return d.errorAtNode(n, path, n.describe()+" is not a whole number", fmt.Sprintf("use %.0f", x))
+	}
+	digits := strings.ReplaceAll(n.Text, "_", "")
+	if strings.ContainsAny(digits, ".eE") {
+		digits = strconv.FormatFloat(x, 'f', 0, 64)
+	}
+	switch v.Kind() {
+	case reflect.Uint64:
+		u, err := strconv.ParseUint(digits, 10, 64)
+		if err != nil {
+			return d.errorAtNode(n, path, n.describe()+" is out of range", "use a whole number from 0 to 18446744073709551615")
+		}
+		v.SetUint(u)
+	case reflect.Int, reflect.Int64:
+		i, err := strconv.ParseInt(digits, 10, 64)
+		if err != nil {
+			return d.errorAtNode(n, path, n.describe()+" is out of range", "use a smaller number")
+		}
+		v.SetInt(i)
+	default:
+		panic("config: cannot decode into " + v.Type().String())
+	}
+	return nil
+}
+
+// parseNumber rejects leading zeros, because YAML 1.1 reads 012 as octal and YAML 1.2 as decimal.
+func parseNumber(text string) (float64, bool) {
+	digits := strings.TrimPrefix(text, "-")
+	x, err := units.ParseNumber(text)
+	return x, err == nil && !(len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9')
+}
+
+// Fields returns the YAML field names of a struct or struct pointer, and nil for other types.
+func Fields(v any) []string { return fieldNames(reflect.TypeOf(v)) }
+
+func fieldNames(t reflect.Type) (names []string) {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t.Kind() == reflect.Struct {
+		for _, f := range fieldsOf(t) {
+			names = append(names, f.name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,31 @@
+package config
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+// Deep nesting must be rejected before parsing, which needs quadratic memory.
+func TestDepth(t *testing.T) {
+	brackets := func(n int) string { return "a: " + strings.Repeat("[", n) + strings.Repeat("]", n) + "\n" }
+	braces := func(n int) string { return "a: " + strings.Repeat("{b: ", n) + "1" + strings.Repeat("}", n) + "\n" }
+	dashes := func(n int) string { return "a:\n  " + strings.Repeat("- ", n) + "x\n" }
+	for _, row := range []struct {
+		text string
+		deep bool
+	}{
+		{brackets(maxDepth), false}, {brackets(maxDepth + 1), true}, {brackets(50_000), true},
+		{braces(maxDepth), false}, {braces(maxDepth + 1), true}, {braces(50_000), true},
+		{dashes(maxDepth), false}, {dashes(50_000), true},
+	} {
+		_, err := parseDocuments(strings.NewReader(row.text), "deep.yaml")
+		var configErr *Error
+		if deep := errors.As(err, &configErr) && strings.Contains(configErr.Problem, "nested more than"); deep != row.deep {
+			t.Errorf("%.20s…, %d bytes: %v", row.text, len(row.text), err)
+		}
+		if row.deep && configErr != nil && (configErr.Line == 0 || configErr.Column == 0 || configErr.Fix == "") {
+			t.Errorf("%.20s…: missing position or fix in %v", row.text, configErr)
+		}
+	}
+}

@@ -1,0 +1,125 @@
+// Package config loads YAML files into structs. Errors give the file, line, value and a fix.
+//
+//	scenario, doc, err := config.Load(file, "orders.yaml", Scenario{Seed: 1})
+//	...
+//	return doc.ErrorAt("workload.warmup", "10m is longer than the run", "use a shorter warm-up")
+//
+// Field names come from json tags. A field is required unless it has omitempty or omitzero,
+// and unknown fields are errors. Types customise decoding by implementing
+// [encoding.TextUnmarshaler], [Choice], [Enum], [Entries] or [Checker].
+//
+// Each struct is validated against a JSON schema that is generated from its [Rule] list and
+// these field tags:
+//
+//	jsonschema:"minimum=1,maximum=9,example=3"   ranges, lengths and an example for errors
+//	positive:"true"                              a value with a unit must not be zero
+//	help:"Number of salts."                      the description shown in editors
+//
+// YAML anchors, aliases, tags and merge keys are rejected, because they make files hard to review.
+package config
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"reflect"
+	"strings"
+)
+
+// An Edit changes a document before it is decoded. It can set Root to nil to skip the document.
+type Edit func(*Document) error
+
+// Overrides returns an Edit that applies --set flags of the form PATH=VALUE.
+func Overrides(assignments []string) Edit {
+	return func(d *Document) error {
+		for _, text := range assignments {
+			path, value, found := strings.Cut(text, "=")
+			if !found {
+				return &Error{Name: "--set " + text, Problem: "missing value", Fix: "use PATH=VALUE"}
+			}
+			if err := d.Set(strings.TrimSpace(path), value, "--set "+text); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// Load decodes a file with exactly one YAML document. Omitted fields keep their values from
+// defaults. The name appears in errors. Use the returned Document to report further errors with
+// their position. Invalid input yields an [*Error] or [Errors].
+func Load[T any](r io.Reader, name string, defaults T, edits ...Edit) (*T, *Document, error) {
+	docs, err := parseNonEmpty(r, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(docs) > 1 {
+		return nil, nil, docs[1].ErrorAt("", "unexpected second document", "move it to its own file")
+	}
+	if err := docs[0].load(&defaults, edits); err != nil {
+		return nil, nil, err
+	}
+	return &defaults, docs[0], nil
+}
+
+// LoadAll is like [Load] for a file with one or more documents. It returns one value per returned document.
+func LoadAll[T any](r io.Reader, name string, edits ...Edit) ([]*T, []*Document, error) {
+	docs, err := parseNonEmpty(r, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	var values []*T
+	var kept []*Document
+	for _, d := range docs {
+		value := new(T)
+		if err := d.load(value, edits); err != nil {
+			return nil, nil, err
+		}
+		if d.Root != nil {
+			values, kept = append(values, value), append(kept, d)
+		}
+	}
+	return values, kept, nil
+}
+
+func parseNonEmpty(r io.Reader, name string) ([]*Document, error) {
+	docs, err := parseDocuments(r, name)
+	if err == nil && len(docs) == 0 {
+		return nil, &Error{Name: name, Problem: "the file is empty", Fix: "add a YAML document"}
+	}
+	return docs, err
+}
+
+func (d *Document) load(v any, edits []Edit) error {
+	for _, edit := range edits {
+		if err := edit(d); err != nil || d.Root == nil {
+			return err
+		}
+	}
+	return d.decode(d.Root, "", reflect.ValueOf(v).Elem())
+}
+
+// A Library is a directory of embedded YAML files.
+type Library struct{ Files fs.FS }
+
+// Names returns the file names without extensions, in alphabetical order.
+func (l Library) Names() []string {
+	files, err := fs.Glob(l.Files, "*.yaml")
+	if err != nil {
+		panic(err)
+	}
+	for i := range files {
+		files[i] = strings.TrimSuffix(files[i], ".yaml")
+	}
+	return files
+}
+
+// Open returns the content and file name of a document. The error lists the valid names.
+func (l Library) Open(name string) (content io.Reader, file string, err error) {
+	file = name + ".yaml"
+	content, err = l.Files.Open(file)
+	if err != nil {
+		return nil, "", fmt.Errorf("no embedded scenario %q; choose from %s", name, strings.Join(l.Names(), ", "))
+	}
+	return content, file, nil
+}

@@ -1,0 +1,153 @@
+package config
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/token"
+)
+
+// A Kind is the YAML type of a [Node].
+type Kind int
+
+const (
+	Null Kind = iota
+	Bool
+	Number
+	String
+	List
+	Map
+)
+
+var exponential = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?[eE][+-]?[0-9]+$`)
+
+// A Node is a YAML value with its position.
+type Node struct {
+	Kind   Kind
+	Text   string  // source text of a scalar
+	Quoted bool    // the string is quoted or a block scalar
+	Items  []*Node // list items
+	Fields []Field // mapping entries, in source order
+
+	Line, Column int    // 1-based; 0 if a flag set the value
+	Origin       string // the flag that set the value, if any
+}
+
+// A Field is one entry of a mapping.
+type Field struct {
+	Name         string
+	Line, Column int // position of the name
+	Value        *Node
+}
+
+// keyNode returns a node with the position of the field name.
+func (f *Field) keyNode() *Node { return &Node{Line: f.Line, Column: f.Column, Origin: f.Value.Origin} }
+
+func (n *Node) field(name string) *Field {
+	for i := range n.Fields {
+		if n.Fields[i].Name == name {
+			return &n.Fields[i]
+		}
+	}
+	return nil
+}
+
+func (n *Node) describe() string {
+	switch n.Kind {
+	case Null:
+		return "nothing"
+	case String:
+		return Quote(n.Text)
+	case List:
+		return "a list"
+	case Map:
+		return "a mapping"
+	}
+	return truncate(printable(n.Text), quotedRunes)
+}
+
+func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
+	n := &Node{Origin: origin}
+	if t := v.GetToken(); t != nil && origin == "" {
+		n.Line, n.Column = t.Position.Line, t.Position.Column
+	}
+	var err error
+	switch v := v.(type) {
+	case *ast.NullNode:
+		n.Kind = Null
+	case *ast.BoolNode:
+		n.Kind, n.Text = Bool, v.Token.Value
+	case *ast.IntegerNode:
+		n.Kind, n.Text = Number, v.Token.Value
+	case *ast.FloatNode:
+		n.Kind, n.Text = Number, v.Token.Value
+	case *ast.InfinityNode, *ast.NanNode:
+		n.Kind, n.Text = Number, v.GetToken().Value
+	case *ast.StringNode:
+		n.Kind, n.Text = String, v.Value
+		n.Quoted = v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType
+		if !n.Quoted && exponential.MatchString(n.Text) { // The library reads 1e3 as a string.
+			n.Kind = Number
+		}
+	case *ast.LiteralNode:
+		n.Kind, n.Text, n.Quoted = String, v.Value.Value, true
+	case *ast.SequenceNode:
+		n.Kind, err = List, d.convertList(n, v)
+	case *ast.MappingNode:
+		n.Kind, err = Map, d.convertMap(n, v.Values)
+	case *ast.MappingValueNode:
+		n.Kind, err = Map, d.convertMap(n, []*ast.MappingValueNode{v})
+	default:
+		what := strings.ToLower(v.Type().String())
+		return nil, d.errorAtNode(n, "", "unsupported YAML "+what, "use a plain value")
+	}
+	return n, err
+}
+
+func (d *Document) convertList(n *Node, list *ast.SequenceNode) error {
+	for _, v := range list.Values {
+		item, err := d.convert(v, n.Origin)
+		if err != nil {
+			return err
+		}
+		n.Items = append(n.Items, item)
+	}
+	return nil
+}
+
+func (d *Document) convertMap(n *Node, values []*ast.MappingValueNode) error {
+	for _, v := range values {
+		key := v.Key.GetToken()
+		f := Field{Name: key.Value}
+		if n.Origin == "" {
+			f.Line, f.Column = key.Position.Line, key.Position.Column
+		}
+		at := &Node{Line: f.Line, Column: f.Column, Origin: n.Origin}
+		switch k := v.Key.(type) {
+		case *ast.StringNode:
+			f.Name = k.Value
+		case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.NullNode:
+		default:
+			return d.errorAtNode(at, "",
+				"unsupported field name of type "+strings.ToLower(v.Key.Type().String()), "list the fields explicitly")
+		}
+		if before := n.field(f.Name); before != nil {
+			problem := "is set twice"
+			if before.Line > 0 {
+				problem = "is already set on line " + strconv.Itoa(before.Line)
+			}
+			return d.errorAtNode(at, f.Name, problem, "remove one")
+		}
+		var err error
+		if f.Value, err = d.convert(v.Value, n.Origin); err != nil {
+			return err
+		}
+		n.Fields = append(n.Fields, f)
+	}
+	if len(n.Fields) > 0 && n.Origin == "" { // The library positions a mapping at its first colon.
+		n.Line, n.Column = n.Fields[0].Line, n.Fields[0].Column
+	}
+	return nil
+}

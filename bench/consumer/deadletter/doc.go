@@ -1,0 +1,45 @@
+// Package deadletter tracks dead-lettered messages in a journaled state machine. A message is
+// replayed only after two checks: it is compatible with the current schema, and its effect has not
+// been applied yet.
+//
+//	queue, err := deadletter.Open("orders.journal", deadletter.IdempotencyFirst)
+//	replayer, err := deadletter.NewReplayer(queue, store, deadletter.ReplayerOptions{…})
+//	err = queue.Move(deadletter.Arrival(id, now, "orders consumer", failure))
+//	approved, err := queue.ApproveBy(policy, now)
+//	disposition, err := replayer.Replay(ctx, approved[0], message, handle)
+//
+// [Queue.Move] validates each transition and journals it before it takes effect. [Order.Edges] and
+// [Order.Extensions] list the legal transitions. A [Replayer] runs both checks. It checks
+// idempotency by claiming the key in the consumer's own dedup store.
+//
+// # Replay safety
+//
+// A missing dedup entry proves that an effect was not applied only if the entry cannot have
+// expired. The message must be within the retention (see Origin and Retention of [Failure]), and
+// no earlier claim may have an unknown outcome. Otherwise the record is archived as [Unsafe], even
+// if it was approved. No policy selects such a record. An operator checks with the receiver and
+// calls [Replayer.ReplayUnsafe] or [Replayer.ConfirmApplied].
+//
+// The consumer applies the same rule with [dedup.Guard.DoAtMostOnce] and quarantines the messages
+// that it refuses. A consumer that calls [dedup.Guard.Do] can repeat an effect. The guarantee
+// assumes that all consumers and sweepers of the store use the same TTL and failure policy, and
+// that the store was not replaced or restored from a backup.
+//
+// # Operation
+//
+// Each [Queue.Move] syncs the journal. Quarantine all failures of a poll in one call, then commit
+// the offsets. After a crash between the two, Move returns [ErrDuplicate] for the redelivered
+// messages.
+//
+// Only one process can open a journal. The file is append-only, and each record uses a few hundred
+// bytes of memory. Start a new journal once all records are final.
+//
+// A crash between an effect and its journal entry leaves the record unchanged. The next replay
+// archives it as [AlreadyDone] if the completion was stored, and otherwise as [Unsafe].
+//
+// Anyone who can write the journal can recompute its hash chain. To detect that, store
+// [Tail].Chain elsewhere.
+//
+// The journal holds no payloads or keys, because it could never delete them. They stay in the
+// dead-letter topic, whose retention must exceed the retention passed to [Queue.Expire].
+package deadletter

@@ -1,0 +1,174 @@
+package deadletter
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// Time is a timestamp on the same clock as the dedup store.
+type Time = dedup.Time
+
+// An Entry is one state transition of a record, and one line of the journal.
+type Entry struct {
+	Time Time
+	ID   string
+	From State // must equal the record's current state
+	To   State
+
+	Actor  string // the responsible person, service or policy; required
+	Reason string // required
+	Note   string // manual follow-up; required for [Incompatible]
+
+	Failure     *Failure    // set only on arrival
+	ApprovedBy  string      // set only on the transition to the first check
+	Check       *Check      // set when the transition results from a check
+	Disposition Disposition // set only on the transition to a final state
+}
+
+// A Failure describes why a message was dead-lettered.
+type Failure struct {
+	Class   Class  `json:"class"`             // required
+	Service string `json:"service,omitempty"` // the failed service, e.g. payments
+	Error   string `json:"error,omitempty"`
+	Parent  string `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
+	Message string `json:"message,omitempty"` // location in the dead-letter topic, if it differs from the record ID
+
+	// Origin is the earliest time at which the effect could have been applied: when the first message
+	// with this dedup key was produced. Use the creation time of the event, minus any clock skew, and not
+	// the timestamp of a retry. It is 0 if unknown.
+	Origin Time `json:"-"`
+	// Retention is the consumer's [dedup.Guard.Retention] at the time of the failure. Once it has
+	// elapsed since Origin, a message without a dedup record is [Unsafe]. The journal stores the
+	// value because raising the TTL afterwards does not restore deleted records.
+	Retention time.Duration `json:"retentionNanos,omitempty"`
+}
+
+// A Check is the result of the schema check or the idempotency check.
+type Check struct {
+	Of      State  `json:"of"` // SchemaCheck or IdempotencyCheck
+	Passed  bool   `json:"passed"`
+	Finding string `json:"found"` // human-readable; required
+}
+
+// A Disposition is the detailed outcome of a record in a final state.
+type Disposition uint8
+
+const (
+	// Reprocessed means that the message was handled again or resent to its topic.
+	Reprocessed Disposition = iota + 1
+	// Transformed means that the message was converted to the current schema and reprocessed.
+	Transformed
+	// Bounced means that the replay failed. A new record tracks the message.
+	Bounced
+
+	// AlreadyDone means that the effect had already been applied.
+	AlreadyDone
+	// Incompatible means that the message failed the schema check and needs manual handling.
+	Incompatible
+	// Unsafe means that the effect may have been applied. An operator resolves the record with
+	// [Replayer.ReplayUnsafe] or [Replayer.ConfirmApplied].
+	Unsafe
+	// PastRetention means that the record expired before it was approved.
+	PastRetention
+	// Refused means that an operator rejected the replay.
+	Refused
+	// Superseded means that a later message with the same key made the replay obsolete.
+	Superseded
+)
+
+var dispositionNames = [...]string{
+	Reprocessed: "reprocessed", Transformed: "transformed", Bounced: "bounced",
+	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention",
+	Refused: "refused", Superseded: "superseded",
+}
+
+// State returns the final state that corresponds to d.
+func (d Disposition) State() State {
+	if d <= Bounced {
+		return Replayed
+	}
+	return Archived
+}
+
+// String returns the name used in journals.
+func (d Disposition) String() string { return nameOf(dispositionNames[:], int(d), "disposition") }
+
+// MarshalText implements encoding.TextMarshaler.
+func (d Disposition) MarshalText() ([]byte, error) {
+	return marshalName(dispositionNames[:], int(d), "disposition")
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (d *Disposition) UnmarshalText(text []byte) error {
+	return unmarshalName(d, dispositionNames[:], text, "disposition")
+}
+
+// Arrival returns the entry that quarantines a message after its retries are exhausted.
+func Arrival(id string, now Time, actor string, failure Failure) Entry {
+	return Entry{Time: now, ID: id, To: Quarantined, Actor: actor, Reason: "retries are exhausted", Failure: &failure}
+}
+
+var (
+	// ErrEvidence means that an entry lacks a field that the audit trail requires.
+	ErrEvidence = errors.New("evidence is missing")
+	// ErrUnchecked means that a transition requires a check that has not passed.
+	ErrUnchecked = errors.New("a check has not passed")
+	// ErrStateChanged means that the record is not in the expected state.
+	ErrStateChanged = errors.New("the record's state has changed")
+	// ErrNotFound means that no record has the given ID.
+	ErrNotFound = errors.New("no such record")
+	// ErrDuplicate means that a record with the ID exists. This is normal after a redelivery, and
+	// the consumer can continue with the next message.
+	ErrDuplicate = errors.New("the record already exists")
+)
+
+// A TransitionError reports a rejected transition and wraps the cause.
+type TransitionError struct {
+	ID       string
+	From, To State
+	Err      error
+}
+
+func (e *TransitionError) Error() string {
+	return fmt.Sprintf("record %q, from %s to %s: %v", e.ID, e.From, e.To, e.Err)
+}
+
+func (e *TransitionError) Unwrap() error { return e.Err }
+
+func (e *Entry) refused(cause error) error { return &TransitionError{e.ID, e.From, e.To, cause} }
+
+// A Class categorises the failure that sent a message to the queue. Use the same names as in the
+// consumer's metrics and alerts.
+type Class string
+
+// Common failure classes.
+const (
+	DependencyDown Class = "dependency-down" // a required service was unavailable
+	Undecodable    Class = "undecodable"     // the payload cannot be decoded
+	Rejected       Class = "rejected"        // a business rule rejected the message
+	Defect         Class = "defect"          // the consumer has a bug
+	// Unclassified is the class of errors that match no rule. A policy cannot name it.
+	Unclassified Class = "unclassified"
+)
+
+// A Classifier maps errors to classes. The first matching rule wins.
+type Classifier []Rule
+
+// A Rule assigns Class to errors that match Err, as reported by [errors.Is].
+type Rule struct {
+	Err   error
+	Class Class
+}
+
+// Classify returns the class of err, or [Unclassified] if no rule matches.
+func (c Classifier) Classify(err error) Class {
+	for _, rule := range c {
+		if errors.Is(err, rule.Err) {
+			return rule.Class
+		}
+	}
+	return Unclassified
+}

@@ -1,0 +1,158 @@
+package deadletter
+
+import (
+	"errors"
+	"fmt"
+	"time"
+	"unicode/utf8"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// A Policy automatically approves a limited number of records with a given service, failure class
+// and time window. The records must still pass both checks. All fields up to Max are required.
+type Policy struct {
+	Name       string `json:"name,omitempty"`       // journaled as the approver
+	ApprovedBy string `json:"approvedBy,omitempty"` // the person responsible for the policy
+
+	Service string    `json:"service,omitempty"` // the failed service
+	Class   Class     `json:"class,omitempty"`   // must not be [Unclassified]
+	From    Timestamp `json:"from,omitzero"`     // earliest quarantine time
+	To      Timestamp `json:"to,omitzero"`       // latest quarantine time, inclusive
+	Max     int       `json:"max,omitempty"`     // total approvals over all uses of the policy
+
+	// OlderThan selects records by age alone, and replaces Service, Class, From, To and Max. It
+	// requires Unsafe, because it also replays messages whose cause has not been fixed.
+	OlderThan units.Duration `json:"olderThan,omitempty" positive:"true"`
+	Unsafe    bool           `json:"-"` // cannot be set from a file
+}
+
+// ErrBroad means that a policy is invalid or matches more records than its Max.
+var ErrBroad = errors.New("the policy is too broad")
+
+// A PolicyError reports an invalid field of a policy.
+type PolicyError struct {
+	Field   string
+	Problem string
+	Fix     string
+}
+
+func (e *PolicyError) Error() string { return e.Field + ": " + e.Problem + "; " + e.Fix }
+
+// Is reports whether target is [ErrBroad].
+func (e *PolicyError) Is(target error) bool { return target == ErrBroad }
+
+// Validate returns a [*PolicyError] for the first missing or invalid field.
+func (p *Policy) Validate() error {
+	invalid := func(field, problem, fix string) error { return &PolicyError{field, problem, fix} }
+	switch {
+	case p.Name == "":
+		return invalid("name", "is missing", "add a name to identify the policy in the journal")
+	case p.ApprovedBy == "":
+		return invalid("approvedBy", "is missing", "name the person responsible for the policy")
+	case len(p.approver()) > maxText || !utf8.ValidString(p.approver()):
+		return invalid("name", "is too long for the journal, or not UTF-8", "use a shorter name")
+	case p.OlderThan < 0:
+		return invalid("olderThan", "is negative", "remove it")
+	case p.OlderThan > 0 && !p.Unsafe:
+		return invalid("olderThan", "selects records by age, even if their cause is not fixed",
+			"set service, class, from, to and max instead, or pass --unsafe")
+	case p.OlderThan > 0 && (p.Service != "" || p.Class != "" || p.From != 0 || p.To != 0 || p.Max != 0):
+		return invalid("olderThan", "cannot be combined with other limits", "remove olderThan or the other limits")
+	case p.OlderThan > 0:
+		return nil
+	case p.Service == "":
+		return invalid("service", "is missing", "name the failed service")
+	case p.Class == "":
+		return invalid("class", "is missing", "set the failure class, e.g. "+string(DependencyDown))
+	case p.Class == Unclassified:
+		return invalid("class", "must not be unclassified", "review unclassified failures manually")
+	case p.From <= 0:
+		return invalid("from", "is missing", "set the start of the incident")
+	case p.To <= 0:
+		return invalid("to", "is missing", "set the end of the incident")
+	case p.To < p.From:
+		return invalid("to", "is before from", "set the end of the incident")
+	case p.Max < 1:
+		return invalid("max", "is missing", "set the maximum number of records to replay")
+	}
+	return nil
+}
+
+// matches reports whether p selects r. Unless p selects by age, it skips messages whose replay has
+// already failed, because they need manual review.
+func (p *Policy) matches(r *Record, now Time) bool {
+	if p.OlderThan > 0 {
+		return now-r.Quarantined > Time(p.OlderThan)
+	}
+	return r.Replays == 0 && r.Failure.Service == p.Service && r.Failure.Class == p.Class &&
+		Time(p.From) <= r.Quarantined && r.Quarantined <= Time(p.To)
+}
+
+// Select returns the IDs of the records that p would approve at now, in arrival order. If they
+// exceed p.Max, it returns [ErrBroad] rather than an arbitrary subset.
+func (q *Queue) Select(p *Policy, now Time) ([]string, error) {
+	if err := p.Validate(); err != nil {
+		return nil, fmt.Errorf("policy %q: %w", p.Name, err)
+	}
+	ids, before := q.matching(p, now)
+	if p.exceeded(len(ids) + before) {
+		return nil, fmt.Errorf("policy %q: %w: %d records match and %d were approved before, but max is %d: narrow the window or raise max", p.Name, ErrBroad, len(ids), before, p.Max)
+	}
+	return ids, nil
+}
+
+// matching returns the unapproved records that match p and the number that p approved earlier.
+func (q *Queue) matching(p *Policy, now Time) (ids []string, before int) {
+	for _, r := range q.find(func(r *Record) bool { return p.matches(r, now) }) {
+		ids = append(ids, r.ID)
+	}
+	q.mu.RLock()
+	defer q.mu.RUnlock()
+	return ids, q.approvals[p.approver()]
+}
+
+func (p *Policy) exceeded(records int) bool { return p.OlderThan == 0 && records > p.Max }
+
+func (p *Policy) approver() string { return "policy " + p.Name + " of " + p.ApprovedBy }
+
+// ApproveBy approves the records that [Queue.Select] returns, and returns their IDs.
+func (q *Queue) ApproveBy(p *Policy, now Time) ([]string, error) {
+	ids, err := q.Select(p, now)
+	if err != nil || len(ids) == 0 {
+		return nil, err
+	}
+	return ids, q.Approve(ids, p.approver(), "matches the policy", now)
+}
+
+// Approve approves the given records for replay. If any of them is no longer awaiting approval, it
+// approves none.
+func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
+	first, _ := q.order.Checks()
+	var entries []Entry
+	for _, id := range ids {
+		r, ok := q.Get(id)
+		if !ok {
+			return fmt.Errorf("approve %q: %w", id, ErrNotFound)
+		}
+		if r.State == Quarantined {
+			entries = append(entries, Entry{Time: now, ID: id, From: Quarantined, To: UnderReview, Actor: by,
+				Reason: "selected for replay"})
+		}
+		entries = append(entries, Entry{Time: now, ID: id, From: UnderReview, To: first, Actor: by, Reason: reason,
+			ApprovedBy: by})
+	}
+	return q.Move(entries...)
+}
+
+// Expire archives unapproved records older than retention and returns their number.
+func (q *Queue) Expire(retention time.Duration, now Time) (int, error) {
+	var entries []Entry
+	for _, r := range q.find(func(r *Record) bool { return now-r.Quarantined > Time(retention) }) {
+		entries = append(entries, Entry{
+			Time: now, ID: r.ID, From: r.State, To: Archived, Disposition: PastRetention,
+			Actor: "retention", Reason: fmt.Sprintf("older than %s", retention),
+		})
+	}
+	return len(entries), q.Move(entries...)
+}

@@ -1,0 +1,167 @@
+package deadletter_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+)
+
+// outage returns a valid policy for times 50 to 150.
+func outage() deadletter.Policy {
+	return deadletter.Policy{
+		Name: "payments-down", ApprovedBy: "on-call",
+		Service: "payments", Class: deadletter.DependencyDown, From: 50, To: 150, Max: 3,
+	}
+}
+
+// Every limit is required, and selecting by age alone requires Unsafe.
+func TestNarrowPolicy(t *testing.T) {
+	narrow := outage()
+	if err := narrow.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	for field, corrupt := range map[string]func(p *deadletter.Policy){
+		"name":       func(p *deadletter.Policy) { p.Name = "" },
+		"approvedBy": func(p *deadletter.Policy) { p.ApprovedBy = "" },
+		"service":    func(p *deadletter.Policy) { p.Service = "" },
+		"class":      func(p *deadletter.Policy) { p.Class = "" },
+		"from":       func(p *deadletter.Policy) { p.From = 0 },
+		"to":         func(p *deadletter.Policy) { p.To = 49 },
+		"max":        func(p *deadletter.Policy) { p.Max = 0 },
+		"olderThan":  func(p *deadletter.Policy) { p.OlderThan = 10 },
+	} {
+		p := outage()
+		corrupt(&p)
+		var journalErr *deadletter.PolicyError
+		if err := p.Validate(); !errors.As(err, &journalErr) || journalErr.Field != field ||
+			!errors.Is(err, deadletter.ErrBroad) {
+			t.Errorf("%s: %v", field, err)
+		}
+		if _, err := newQueue(t, deadletter.SchemaFirst).ApproveBy(&p, 200); !errors.Is(err, deadletter.ErrBroad) {
+			t.Errorf("%s: approved: %v", field, err)
+		}
+	}
+	broad := deadletter.Policy{Name: "old", ApprovedBy: "on-call", OlderThan: 10}
+	if err := broad.Validate(); !errors.Is(err, deadletter.ErrBroad) {
+		t.Errorf("age alone: %v", err)
+	}
+	if broad.Unsafe = true; broad.Validate() != nil {
+		t.Error(broad.Validate())
+	}
+}
+
+// Lint must warn about a misspelled service or class.
+func TestLintNames(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	move(t, queue, deadletter.Arrival("first", 60, "consumer",
+		deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
+	right, journalErr := outage(), outage()
+	journalErr.Service, journalErr.Class = "payment", "dependancy-down"
+	lint := deadletter.LintPolicies([]*deadletter.Policy{&right, &journalErr}, queue, "journal", 200)
+	if warnings := lint.Policies[0].Warnings; len(warnings) > 0 {
+		t.Errorf("warnings %q", warnings)
+	}
+	want := []string{`No record has service "payment". The journal contains: payments.`,
+		`No record has class "dependancy-down". The journal contains: dependency-down.`}
+	if got := lint.Policies[1].Warnings; !slices.Equal(got, want) {
+		t.Errorf("warnings %q, want %q", got, want)
+	}
+}
+
+// A policy approves only matching records, up to its maximum.
+func TestSelection(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	arrive := func(id string, at deadletter.Time, service string, class deadletter.Class) {
+		move(t, queue, deadletter.Arrival(id, at, "consumer", deadletter.Failure{Class: class, Service: service}))
+	}
+	arrive("early", 49, "payments", deadletter.DependencyDown)
+	arrive("first", 50, "payments", deadletter.DependencyDown)
+	arrive("other service", 60, "mail", deadletter.DependencyDown)
+	arrive("other class", 60, "payments", deadletter.Defect)
+	arrive("last", 150, "payments", deadletter.DependencyDown)
+	arrive("late", 151, "payments", deadletter.DependencyDown)
+	policy := outage()
+	want := []string{"first", "last"}
+	if got, err := queue.ApproveBy(&policy, 200); err != nil || !slices.Equal(got, want) {
+		t.Fatalf("%v, %v, want %v", got, err, want)
+	}
+	for r := range queue.All() {
+		if state := r.State; (state == deadletter.SchemaCheck) != slices.Contains(want, r.ID) {
+			t.Errorf("%s is %s", r.ID, state)
+		}
+	}
+	if r, _ := queue.Get("first"); r.ApprovedBy != "policy payments-down of on-call" {
+		t.Errorf("approved by %q", r.ApprovedBy)
+	}
+
+	// Earlier approvals count towards the maximum.
+	arrive("third", 70, "payments", deadletter.DependencyDown)
+	arrive("fourth", 70, "payments", deadletter.DependencyDown)
+	if got, err := queue.ApproveBy(&policy, 200); !errors.Is(err, deadletter.ErrBroad) || len(got) != 0 {
+		t.Errorf("policy limit exceeded: %v, %v", got, err)
+	}
+	broad := deadletter.Policy{Name: "old", ApprovedBy: "on-call", OlderThan: 100, Unsafe: true}
+	if got, err := queue.Select(&broad, 161); err != nil ||
+		!slices.Equal(got, []string{"early", "other service", "other class"}) {
+		t.Errorf("older than 100 at 161: %v, %v", got, err)
+	}
+
+	// Approved records must leave the index that policies scan.
+	if got := queue.Undecided(); got != 6 {
+		t.Errorf("policies consider %d records, want 6 of 8", got)
+	}
+}
+
+// Approval is all or nothing.
+func TestFrozenSelection(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	for _, id := range []string{"a", "b", "c"} {
+		advanceTo(t, queue, id, deadletter.Quarantined)
+	}
+	chosen := []string{"a", "b"}
+	move(t, queue, step("b", deadletter.Quarantined, deadletter.Archived, deadletter.SchemaFirst)) // a concurrent change
+	if err := queue.Approve(chosen, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrStateChanged) {
+		t.Errorf("%v, want %v", err, deadletter.ErrStateChanged)
+	}
+	for r := range queue.All() {
+		if r.ApprovedBy != "" {
+			t.Errorf("%s was approved", r.ID)
+		}
+	}
+	if err := queue.Approve([]string{"a", "z"}, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrNotFound) {
+		t.Errorf("%v, want %v", err, deadletter.ErrNotFound)
+	}
+}
+
+// Only unapproved records expire.
+func TestRetention(t *testing.T) {
+	queue := newQueue(t, deadletter.SchemaFirst)
+	for id, state := range map[string]deadletter.State{"a": deadletter.Quarantined, "b": deadletter.UnderReview,
+		"c": deadletter.SchemaCheck} {
+		advanceTo(t, queue, id, state)
+	}
+	for _, row := range []struct {
+		now  deadletter.Time
+		want int
+	}{{105, 0}, {106, 2}, {107, 0}} { // the records arrived at time 5
+		if got, err := queue.Expire(100, row.now); got != row.want || err != nil {
+			t.Errorf("at %d: %d, %v, want %d", row.now, got, err, row.want)
+		}
+	}
+	if r, _ := queue.Get("a"); r.State != deadletter.Archived || r.Disposition != deadletter.PastRetention ||
+		r.Reason == "" {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestClassifier(t *testing.T) {
+	classes := deadletter.Classifier{{Err: errProvider, Class: deadletter.DependencyDown}}
+	if got := classes.Classify(errors.Join(errors.New("charge"), errProvider)); got != deadletter.DependencyDown {
+		t.Errorf("%s", got)
+	}
+	if got := classes.Classify(errors.New("charge")); got != deadletter.Unclassified {
+		t.Errorf("%s", got)
+	}
+}

@@ -1,0 +1,202 @@
+package deadletter
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"unicode/utf8"
+)
+
+// A Queue holds the state of every record of one dead-letter queue. It is safe for concurrent use.
+type Queue struct {
+	order Order
+
+	mu      sync.RWMutex
+	records map[string]*Record
+	ids     []string // in arrival order
+	journal *journal // nil for an in-memory queue
+
+	// These indexes let policies and Expire avoid scanning all records.
+	undecided []string       // IDs awaiting approval; find removes stale IDs
+	approvals map[string]int // record count by approver
+}
+
+// New returns an in-memory queue for simulations and tests.
+func New(order Order) (*Queue, error) {
+	if _, err := order.MarshalText(); err != nil {
+		return nil, fmt.Errorf("check order: %w", err)
+	}
+	return &Queue{order: order, records: make(map[string]*Record), approvals: make(map[string]int)}, nil
+}
+
+// Order returns the order in which the two replay checks run.
+func (q *Queue) Order() Order { return q.order }
+
+// Move applies the entries atomically and syncs the journal. It returns a [*TransitionError] if an
+// entry is invalid, or an I/O error.
+func (q *Queue) Move(entries ...Entry) error {
+	if len(entries) == 0 {
+		return nil
+	}
+	entries = slices.Clone(entries)
+	for i := range entries {
+		if err := entries[i].sanitize(); err != nil {
+			return err
+		}
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	b := q.batch()
+	for _, e := range entries {
+		if err := b.add(e); err != nil {
+			return err
+		}
+	}
+	if q.journal != nil {
+		if err := q.journal.append(entries); err != nil {
+			return err
+		}
+	}
+	b.commit()
+	return nil
+}
+
+// A batch stages transitions until they are committed together.
+type batch struct {
+	queue *Queue
+	moved map[string]*Record // copies of the records that the batch changes, by ID
+	ids   []string           // IDs of the records that the batch creates
+}
+
+func (q *Queue) batch() *batch { return &batch{queue: q, moved: map[string]*Record{}} }
+
+// find returns the batch's copy of a record, or nil if the ID is unknown.
+func (b *batch) find(id string) *Record {
+	if b.moved[id] == nil {
+		r := b.queue.records[id]
+		if r == nil {
+			return nil
+		}
+		changed := *r
+		b.moved[id] = &changed
+	}
+	return b.moved[id]
+}
+
+func (b *batch) add(e Entry) error {
+	r := b.find(e.ID)
+	switch {
+	case r == nil && e.From != Start:
+		return e.refused(ErrNotFound)
+	case r != nil && e.From == Start:
+		return e.refused(ErrDuplicate)
+	case r == nil:
+		r = &Record{}
+	}
+	if err := b.queue.order.transition(r, e); err != nil {
+		return e.refused(err)
+	}
+	if e.From != Start {
+		return nil
+	}
+	if r.Failure.Parent != "" {
+		parent := b.find(r.Failure.Parent)
+		if parent == nil || parent.State != Replayed {
+			return e.refused(fmt.Errorf("%w: its parent %q was not replayed", ErrEvidence, r.Failure.Parent))
+		}
+		parent.Disposition = Bounced
+		r.Failure.Origin = parent.Failure.Origin
+		r.Failure.Retention = min(r.Failure.Retention, parent.Failure.Retention)
+		r.Quarantined, r.Replays = min(parent.Quarantined, r.Quarantined), parent.Replays+1
+	}
+	b.moved[e.ID] = r
+	b.ids = append(b.ids, e.ID)
+	return nil
+}
+
+func (b *batch) commit() {
+	q := b.queue
+	for id, r := range b.moved {
+		if before := q.records[id]; r.ApprovedBy != "" && (before == nil || before.ApprovedBy == "") {
+			q.approvals[r.ApprovedBy]++
+		}
+	}
+	maps.Copy(q.records, b.moved)
+	q.ids = append(q.ids, b.ids...)
+	q.undecided = append(q.undecided, b.ids...)
+}
+
+// find returns the matching records that await approval, in arrival order.
+func (q *Queue) find(match func(*Record) bool) (found []Record) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.undecided = slices.DeleteFunc(q.undecided, func(id string) bool {
+		r := q.records[id]
+		if !r.undecided() {
+			return true
+		}
+		if match(r) {
+			found = append(found, *r)
+		}
+		return false
+	})
+	return found
+}
+
+// Get returns the record with the given ID and reports whether it exists.
+func (q *Queue) Get(id string) (Record, bool) {
+	q.mu.RLock()
+	defer q.mu.RUnlock()
+	if r := q.records[id]; r != nil {
+		return *r, true
+	}
+	return Record{}, false
+}
+
+// All yields every record in arrival order. The queue is not locked while the loop body runs.
+func (q *Queue) All() iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		q.mu.RLock()
+		ids := q.ids[:len(q.ids):len(q.ids)]
+		q.mu.RUnlock()
+		for _, id := range ids {
+			if r, _ := q.Get(id); !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// sanitize truncates long strings and replaces invalid UTF-8. A long or invalid ID is an error
+// instead, because a changed ID would name a different record.
+func (e *Entry) sanitize() error {
+	names := []string{e.ID}
+	texts := []*string{&e.Actor, &e.Reason, &e.Note, &e.ApprovedBy}
+	if e.Failure != nil {
+		f := *e.Failure // do not modify the caller's value
+		e.Failure = &f
+		names = append(names, f.Parent, f.Message)
+		texts = append(texts, &f.Service, &f.Error, (*string)(&f.Class))
+	}
+	if e.Check != nil {
+		c := *e.Check
+		e.Check = &c
+		texts = append(texts, &c.Finding)
+	}
+	for _, name := range names {
+		if !utf8.ValidString(name) || len(name) > maxText {
+			return e.refused(fmt.Errorf("invalid ID of %d bytes: use at most %d bytes of UTF-8, e.g. topic/partition/offset",
+				len(name), maxText))
+		}
+	}
+	for _, text := range texts {
+		if len(*text) > maxText {
+			*text = strings.ToValidUTF8((*text)[:maxText-len("…")], "") + "…"
+		}
+		*text = strings.ToValidUTF8(*text, "\uFFFD")
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package deadletter
+
+import "fmt"
+
+// A Record is the current state of a dead-lettered message. Actor, Reason and Note describe its
+// last transition.
+type Record struct {
+	ID      string
+	Failure Failure
+
+	// Quarantined is when the message first entered the queue. A failed replay does not reset it.
+	Quarantined Time
+	// Replays counts earlier replays of the same message.
+	Replays int
+
+	State       State
+	Since       Time // time of the last transition
+	ApprovedBy  string
+	Disposition Disposition // set in final states
+
+	Actor, Reason, Note string
+
+	passed [End]bool // indexed by SchemaCheck and IdempotencyCheck
+}
+
+// Passed reports whether the record has passed the given check.
+func (r *Record) Passed(check State) bool { return check < End && r.passed[check] }
+
+func (r *Record) undecided() bool {
+	return r.ApprovedBy == "" && (r.State == Quarantined || r.State == UnderReview)
+}
+
+// transition validates e and applies it to r. [Queue.Move] and [Read] both use it, so journals
+// obey the same rules as live changes.
+func (o Order) transition(r *Record, e Entry) error {
+	if e.From != r.State {
+		return fmt.Errorf("%w: it is in %s", ErrStateChanged, r.State)
+	}
+	if e.From == Archived && r.Disposition != Unsafe {
+		return fmt.Errorf("%w: %s is final", ErrNotAllowed, Archived)
+	}
+	if err := checkEdge(allowed[o], e.From, e.To); err != nil {
+		return err
+	}
+	if err := o.validate(r, e); err != nil {
+		return err
+	}
+	if e.From == Start {
+		r.ID, r.Failure, r.Quarantined = e.ID, *e.Failure, e.Time
+	}
+	if e.From == Archived {
+		clear(r.passed[:])
+	}
+	if e.ApprovedBy != "" {
+		r.ApprovedBy = e.ApprovedBy
+	}
+	if e.Check != nil && e.Check.Passed {
+		r.passed[e.Check.Of] = true
+	}
+	r.State, r.Since, r.Disposition = e.To, e.Time, e.Disposition
+	r.Actor, r.Reason, r.Note = e.Actor, e.Reason, e.Note
+	return nil
+}
+
+// validate checks that e has the fields that its transition requires.
+func (o Order) validate(r *Record, e Entry) error {
+	missing := func(what string, values ...any) error {
+		return fmt.Errorf("%w: %s", ErrEvidence, fmt.Sprintf(what, values...))
+	}
+	first, _ := o.Checks()
+	switch {
+	case e.ID == "":
+		return missing("ID is required")
+	case e.Time < 0:
+		return missing("time must not be negative")
+	case e.Actor == "":
+		return missing("actor is required")
+	case e.Reason == "":
+		return missing("reason is required")
+	case (e.From == Start) != (e.Failure != nil):
+		return missing("failure must be set on arrival, and only then")
+	case e.From == Start && e.Failure.Class == "":
+		return missing("failure class is required")
+	case (e.To == first && e.From == UnderReview) != (e.ApprovedBy != ""):
+		return missing("approvedBy must be set on entering the first check, and only then")
+	case e.To.Final() != (e.Disposition != 0):
+		return missing("disposition must be set on entering a final state, and only then")
+	case e.To.Final() && e.Disposition.State() != e.To:
+		return missing("disposition %s is invalid in state %s", e.Disposition, e.To)
+	}
+	if err := validateCheck(e); err != nil {
+		return err
+	}
+	if e.To == Replayed {
+		for _, check := range []State{SchemaCheck, IdempotencyCheck} {
+			if !r.Passed(check) && e.Check.Of != check {
+				return fmt.Errorf("%w: %s", ErrUnchecked, check)
+			}
+		}
+	}
+	return nil
+}
+
+func validateCheck(e Entry) error {
+	c := e.Check
+	forward := (e.From == SchemaCheck || e.From == IdempotencyCheck) && e.To != Archived
+	failed := func(check State) bool { return c != nil && c.Of == check && !c.Passed }
+	switch {
+	case c != nil && c.Of != SchemaCheck && c.Of != IdempotencyCheck:
+		return fmt.Errorf("%w: %s is not a check", ErrEvidence, c.Of)
+	case c != nil && c.Finding == "":
+		return fmt.Errorf("%w: the %s has no finding", ErrEvidence, c.Of)
+	case forward && (c == nil || c.Of != e.From || !c.Passed):
+		return fmt.Errorf("%w: %s", ErrUnchecked, e.From)
+	case !forward && c != nil && c.Passed:
+		return fmt.Errorf("%w: a passed check cannot lead to %s", ErrEvidence, e.To)
+	case e.Disposition == Incompatible && (!failed(SchemaCheck) || e.Note == ""):
+		return fmt.Errorf("%w: a failed schema check and a note are required", ErrEvidence)
+	case (e.Disposition == AlreadyDone || e.Disposition == Unsafe) && !failed(IdempotencyCheck):
+		return fmt.Errorf("%w: a failed idempotency check is required", ErrEvidence)
+	}
+	return nil
+}

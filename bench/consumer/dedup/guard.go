@@ -1,0 +1,354 @@
+package dedup
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// A Guard claims a key, applies an effect and records its completion.
+//
+// If a consumer crashes during an effect or exceeds its lease, the store cannot determine whether
+// the effect was applied. The same is true after the TTL. [Guard.Do] then applies the effect again
+// (at-least-once). Use it if a repeat is acceptable, if the effect shares the store's transaction,
+// or if the receiver rejects repeats. [Guard.DoAtMostOnce] returns [ErrUnknownOutcome] instead.
+// Use it if a repeat does harm, as for a payment.
+//
+// # Waiting
+//
+// Do not acknowledge a message with the verdict [Wait]. Retry it, and hold back later messages
+// with the same key. [ErrInProgress] lasts at most until the other consumer's lease expires.
+// Retrying once per second is reasonable.
+//
+// # Store failures
+//
+// A guard and a [TwoTier] each have a [FailurePolicy]. The TwoTier's policy applies first. The
+// guard's policy applies if the TwoTier returns an error:
+//
+//	guard        TwoTier       hot down     durable down            both down
+//	fail-closed  fail-closed   wait         skip, else wait         wait
+//	fail-closed  durable-only  use durable  skip, else wait         wait
+//	fail-closed  fail-open     use durable  use hot                 wait
+//	fail-open    fail-closed   unprotected  skip, else unprotected  unprotected
+//	fail-open    durable-only  use durable  skip, else unprotected  unprotected
+//	fail-open    fail-open     use durable  use hot                 unprotected
+//
+// "Skip" applies to keys that are done in the hot tier, unless their result is only in the durable
+// tier. "Use hot" deduplicates only within this process, and its verdict is [Unprotected]. The
+// recommended TwoTier settings are [DurableOnly] and [ClaimsDurable].
+//
+// # Shutdown
+//
+// Stop taking messages and wait for all calls to return. Then close the stores, commit offsets and
+// leave the group. A started effect is recorded even if its context is cancelled, which can take
+// [FinishTimeout]. Allow at least that termination grace period.
+//
+// # Transactions
+//
+// If the store runs in the caller's transaction, a verdict holds only after the commit. Roll back
+// after a failed effect. Store.Apply in package postgres does both, and [TwoTier.DoInTx] adds a
+// hot tier.
+type Guard struct {
+	store  Store
+	policy FailurePolicy
+	clock  func() Time
+	inTx   bool // the store runs in the caller's transaction
+}
+
+// An Effect is work that should happen once, such as a charge. Its result is stored and returned
+// for duplicates. It should finish within half the lease.
+//
+// Pass token to receivers that support fencing. It is 0 when the guard fails open, so the receiver
+// must handle that case.
+//
+// An error means that nothing happened, and the next delivery can retry immediately. If the effect
+// may have happened, as after a broken connection, the error must wrap [ErrMaybeApplied].
+// Timeouts, context cancellation and panics are treated that way automatically.
+type Effect func(ctx context.Context, token Token) (result []byte, err error)
+
+var (
+	// ErrInProgress means that another consumer holds the claim, or crashed while holding it.
+	// The message is not processed. Do not acknowledge it; deliver it again later.
+	ErrInProgress = errors.New("another consumer holds the claim: deliver the message again later")
+
+	// ErrMaybeApplied marks an effect error with an unknown outcome. The guard keeps the claim
+	// until its lease expires.
+	ErrMaybeApplied = errors.New("the effect may have been applied")
+
+	// ErrUnknownOutcome means that [Guard.DoAtMostOnce] refused an effect that may have been applied before.
+	// Redelivery does not help. Quarantine the message, so that a person can check with the receiver.
+	ErrUnknownOutcome = errors.New("the effect may have been applied before")
+
+	// ErrStoreDown means that a store call failed. The returned error also wraps the store's
+	// error.
+	ErrStoreDown = errors.New("the dedup store is unavailable")
+
+	// ErrLate means that claiming took more than half the lease, so the effect was not started.
+	ErrLate = errors.New("the claim used over half of its lease: retry, and shorten the store timeout or lengthen the lease")
+)
+
+// A Verdict is the outcome of one delivery.
+type Verdict uint8
+
+const (
+	// Wait means that the message was not processed. Do not acknowledge it. Retry it, or
+	// quarantine it after [ErrUnknownOutcome].
+	Wait Verdict = iota + 1
+	// Applied means that the effect was applied and recorded.
+	Applied
+	// Skipped means that the effect was applied earlier. The stored result is returned.
+	Skipped
+	// Unprotected means that the effect was applied but not recorded, so a redelivery may repeat
+	// it. The error wraps [ErrStoreDown].
+	Unprotected
+	// Overtaken means that the effect was applied after another consumer took over the expired
+	// claim, so it may have been applied twice. The error wraps [ErrLost].
+	Overtaken
+)
+
+func (v Verdict) String() string {
+	switch v {
+	case Wait:
+		return "wait"
+	case Applied:
+		return "applied"
+	case Skipped:
+		return "skipped"
+	case Unprotected:
+		return "unprotected"
+	case Overtaken:
+		return "overtaken"
+	}
+	return fmt.Sprintf("verdict %d", uint8(v))
+}
+
+// Acknowledge reports whether the effect has been applied, so that the message can be
+// acknowledged.
+func (v Verdict) Acknowledge() bool {
+	return v == Applied || v == Skipped || v == Unprotected || v == Overtaken
+}
+
+// NewGuard returns a guard for store. All consumers of the store must use the same clock, normally
+// [Now].
+func NewGuard(store Store, policy FailurePolicy, clock func() Time) (*Guard, error) {
+	switch {
+	case store == nil:
+		return nil, errors.New("guard: no store")
+	case clock == nil:
+		return nil, errors.New("guard: no clock: pass dedup.Now")
+	}
+	if err := policy.Validate(); err != nil {
+		return nil, fmt.Errorf("guard: %w", err)
+	}
+	inTx := isTransactional(store)
+	if inTx && policy == FailOpen {
+		return nil, errors.New("guard: fail-open cannot be used within a transaction: choose fail-closed")
+	}
+	return &Guard{store: store, policy: policy, clock: clock, inTx: inTx}, nil
+}
+
+// Transactional reports whether the store uses the caller's transaction. If so, a verdict is valid
+// only after the commit.
+func (g *Guard) Transactional() bool { return g.inTx }
+
+// Now returns the wall-clock time.
+func Now() Time { return Time(time.Now().UnixNano()) }
+
+// Do applies the effect unless the key is done, and returns the verdict and the effect's result.
+//
+// A nil error means that the effect was applied, now or earlier. [Wait] always comes with an
+// error: [ErrInProgress], [ErrStoreDown], [ErrLate], or the error from the effect or context.
+// Other verdicts have an error if the completion could not be written, the result was too long or
+// the claim was lost. Use [Verdict.Acknowledge] to decide whether to acknowledge.
+//
+// Cancelling ctx prevents the effect from starting, but does not prevent recording its outcome.
+//
+// Do takes over an expired claim and applies the effect. If the effect then fails, the claim is
+// kept until its lease ends, so that the store still shows that an earlier attempt has an unknown
+// outcome.
+func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte, error) {
+	return g.do(ctx, key, effect, nil)
+}
+
+// DoAtMostOnce is like [Guard.Do], but applies the effect only if the store proves that it was never applied.
+// It returns Wait and [ErrUnknownOutcome] if an earlier claim expired unfinished, or if the key has no
+// completion and the message is older than [Guard.Retention]. Refusing an expired claim renews it for one lease.
+//
+// Origin is when the first message with this key was created, minus any clock skew. Do not pass the timestamp
+// of a retry. It may be 0 if the store has no TTL.
+//
+// With Redis, an in-memory store or [FailOpen] the retention is 0, so no effect is ever applied. The guarantee
+// assumes that the store was not replaced or restored, and that its TTL was not raised, since origin.
+func (g *Guard) DoAtMostOnce(ctx context.Context, key Key, origin Time, effect Effect) (Verdict, []byte, error) {
+	return g.do(ctx, key, effect, func(claim Claim) error { return g.checkNeverApplied(claim, origin) })
+}
+
+// do implements Do and DoAtMostOnce. If check is not nil, the effect runs only if check accepts
+// the claim.
+func (g *Guard) do(ctx context.Context, key Key, effect Effect, check func(Claim) error) (Verdict, []byte, error) {
+	if err := CheckKey(key); err != nil {
+		return Wait, nil, err
+	}
+	began := g.clock()
+	claim, err := g.store.Claim(ctx, key, began)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return Wait, nil, err
+	case err != nil && g.policy == FailOpen && check == nil:
+		return g.unprotected(ctx, key, effect, err)
+	case err != nil:
+		return Wait, nil, fmt.Errorf("%w (%s): %w", ErrStoreDown, g.policy, err)
+	}
+	switch claim.Outcome {
+	case Done:
+		return Skipped, claim.Result, nil
+	case InProgress:
+		return Wait, nil, fmt.Errorf("apply %x: %w", shortKey(key), ErrInProgress)
+	}
+	if check != nil {
+		if err := check(claim); err != nil {
+			return Wait, nil, errors.Join(err, g.release(context.WithoutCancel(ctx), key, claim))
+		}
+	}
+	if err := g.mayBegin(ctx, claim, began); err != nil {
+		err = fmt.Errorf("apply %x: %w", shortKey(key), err)
+		return Wait, nil, errors.Join(err, g.release(context.WithoutCancel(ctx), key, claim))
+	}
+	return g.apply(ctx, key, claim, effect)
+}
+
+// mayBegin returns an error unless half the lease remains. Otherwise a slow store or a paused
+// process could let the effect overlap a takeover. A claim inside a transaction cannot be taken
+// over.
+func (g *Guard) mayBegin(ctx context.Context, claim Claim, began Time) error {
+	if err := ctx.Err(); err != nil || g.inTx {
+		return err
+	}
+	lease := claim.Lease
+	if lease == 0 {
+		lease = time.Duration(claim.Expires - began)
+	}
+	if took := time.Duration(g.clock() - began); took > lease/2 {
+		return fmt.Errorf("%w: it took %s of %s", ErrLate, took, lease)
+	}
+	return nil
+}
+
+// unprotected applies an effect without a claim while the store is down.
+func (g *Guard) unprotected(ctx context.Context, key Key, effect Effect, down error) (Verdict, []byte, error) {
+	down = fmt.Errorf("%w: %w", ErrStoreDown, down)
+	result, err := effect(ctx, 0)
+	if err != nil {
+		return Wait, nil, errors.Join(fmt.Errorf("apply %x without a claim: %w", shortKey(key), err), down)
+	}
+	err = fmt.Errorf("applied %x without a claim: %w", shortKey(key), down)
+	return Unprotected, result, unrecordedError{err}
+}
+
+// apply runs the effect and then completes or releases the claim, even if ctx has been cancelled.
+func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) (Verdict, []byte, error) {
+	after := context.WithoutCancel(ctx)
+	result, err := effect(ctx, claim.Token)
+	if err != nil {
+		err = fmt.Errorf("apply %x: %w", shortKey(key), err)
+		if errors.Is(err, ErrMaybeApplied) || errors.Is(err, context.Canceled) || isTimeout(err) {
+			return Wait, nil, err
+		}
+		return Wait, nil, errors.Join(err, g.release(after, key, claim))
+	}
+	kept, tooLong := result, error(nil)
+	if len(kept) > MaxResultBytes {
+		kept, tooLong = nil, fmt.Errorf("applied %x, but its result of %d bytes is not kept (limit %d): return a reference instead", shortKey(key), len(result), MaxResultBytes)
+	}
+	switch err := g.complete(after, key, claim.Token, kept); {
+	case errors.Is(err, ErrLost):
+		err = fmt.Errorf("applied %x: %w", shortKey(key), err)
+		return Overtaken, result, unrecordedError{err}
+	case err != nil:
+		if g.inTx { // the failed transaction rolls the effect back
+			return Wait, nil, fmt.Errorf("apply %x: %w: %w", shortKey(key), ErrStoreDown, err)
+		}
+		err = fmt.Errorf("applied %x, which is not recorded: %w: %w", shortKey(key), ErrStoreDown, err)
+		return Unprotected, result, unrecordedError{err}
+	}
+	return Applied, result, tooLong
+}
+
+// An unrecordedError reports an effect that was applied but not recorded as complete. It matches
+// ErrMaybeApplied so that, when guard calls are nested, the outer call does not release its claim.
+type unrecordedError struct{ error }
+
+func (e unrecordedError) Unwrap() []error { return []error{e.error, ErrMaybeApplied} }
+
+// FinishTimeout limits the store call after an effect. That call ignores the caller's
+// cancellation, because an unrecorded effect could be repeated.
+const FinishTimeout = 10 * time.Second
+
+func (g *Guard) complete(ctx context.Context, key Key, token Token, result []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, FinishTimeout)
+	defer cancel()
+	return g.store.Complete(ctx, key, token, result, g.clock())
+}
+
+// release frees a claim whose effect was not applied. It ignores ErrLost. In a transaction it
+// ignores all errors, because the rollback frees the key.
+func (g *Guard) release(ctx context.Context, key Key, claim Claim) error {
+	if claim.TookOver {
+		return nil // This claim is the only evidence that the previous holder may have applied the effect.
+	}
+	ctx, cancel := context.WithTimeout(ctx, FinishTimeout)
+	defer cancel()
+	if err := g.store.Release(ctx, key, claim.Token, g.clock()); err != nil && !errors.Is(err, ErrLost) && !g.inTx {
+		return fmt.Errorf("release failed, so the claim ends with its lease: %w", err)
+	}
+	return nil
+}
+
+// shortKey truncates a key for error messages.
+func shortKey(key Key) Key { return key[:min(len(key), 24)] }
+
+// ErrMismatch means that a completed key was reused with different parameters.
+var ErrMismatch = errors.New("the same dedup key was used for other parameters")
+
+// digestBytes is the length of the parameter digest that prefixes a stored result.
+const digestBytes = 16
+
+// DoMatching is like [Guard.Do] but also detects key reuse. parameters is a canonical encoding of
+// the request, such as amount and currency. If the key was completed with different parameters,
+// DoMatching returns Wait and [ErrMismatch], and the message should be quarantined.
+//
+// The store must keep results, and all callers must use DoMatching for the key. Like Do, it is
+// at-least-once.
+func (g *Guard) DoMatching(ctx context.Context, key Key, parameters []byte, effect Effect) (Verdict, []byte, error) {
+	sum := sha256.Sum256(parameters)
+	digest := sum[:digestBytes]
+	var own []byte // the result of this delivery's effect
+	var tooLong error
+	verdict, kept, err := g.Do(ctx, key, func(ctx context.Context, token Token) ([]byte, error) {
+		result, err := effect(ctx, token)
+		if err != nil {
+			return nil, err
+		}
+		own = result
+		if len(result) > MaxResultBytes-digestBytes {
+			tooLong = fmt.Errorf("applied %x, but its result of %d bytes is not kept (limit %d): return a reference instead",
+				shortKey(key), len(result), MaxResultBytes-digestBytes)
+			result = nil
+		}
+		return append(bytes.Clone(digest), result...), nil
+	})
+	switch {
+	case verdict != Skipped:
+		return verdict, own, errors.Join(err, tooLong)
+	case len(kept) < digestBytes:
+		return Wait, nil, fmt.Errorf("key %x is done but has no digest: always use DoMatching, with a store that keeps results", shortKey(key))
+	case !bytes.Equal(kept[:digestBytes], digest):
+		return Wait, nil, fmt.Errorf("key %x: %w", shortKey(key), ErrMismatch)
+	case len(kept) == digestBytes:
+		return Skipped, nil, err
+	}
+	return Skipped, kept[digestBytes:], err
+}

@@ -1,0 +1,183 @@
+package postgres
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// statements holds the SQL for one table. Unless noted, $1 is the key or keys, and $2 is the time
+// in nanoseconds or -1 for the server's clock.
+type statements struct {
+	migrate                                      []string
+	claim, renew, complete, release, peek, sweep string
+}
+
+// Status codes returned by completeSQL and releaseSQL.
+const (
+	endDone  = iota // success
+	endLost         // another consumer owns the key
+	endAgain        // the row changed concurrently; retry
+)
+
+// clockCTE evaluates the current time once per statement.
+const clockCTE = `clock AS MATERIALIZED (
+	SELECT CASE WHEN $2::bigint >= 0 THEN $2::bigint
+		ELSE (extract(epoch FROM clock_timestamp()) * 1000000000)::bigint END AS now
+)`
+
+// maxTime is the value at which expiry times saturate. Such a record never expires.
+const maxTime = "9223372036854775807"
+
+// newStatements builds the SQL for a table, with all identifiers quoted.
+func newStatements(options Options) (s statements, name string, err error) {
+	table := options.Table
+	if table == "" {
+		table = DefaultTable
+	}
+	for _, n := range []string{options.Schema, table} {
+		if strings.ContainsRune(n, 0) {
+			return s, "", fmt.Errorf("name %q: Postgres allows no zero byte in names", n)
+		}
+	}
+	if len(table) > MaxTableBytes {
+		return s, "", fmt.Errorf("table name %q has %d bytes: use at most %d", table, len(table), MaxTableBytes)
+	}
+	qualified := func(name string) string {
+		if options.Schema == "" {
+			return pgx.Identifier{name}.Sanitize()
+		}
+		return pgx.Identifier{options.Schema, name}.Sanitize()
+	}
+	name = qualified(table)
+	sequence := qualified(table + "_token")
+	fill := strings.NewReplacer(
+		"{table}", name,
+		"{sequence}", sequence,
+		"{index}", pgx.Identifier{table + "_expires"}.Sanitize(),
+		"{nextval}", "nextval('"+strings.ReplaceAll(sequence, "'", "''")+"'::regclass)",
+		"{clock}", clockCTE,
+		"{max}", maxTime,
+	)
+	s = statements{
+		claim: fill.Replace(claimSQL), renew: fill.Replace(renewSQL), complete: fill.Replace(completeSQL),
+		release: fill.Replace(releaseSQL), peek: fill.Replace(peekSQL), sweep: fill.Replace(sweepSQL),
+	}
+	for _, statement := range migrateSQL {
+		s.migrate = append(s.migrate, fill.Replace(statement))
+	}
+	return s, name, nil
+}
+
+// migrateSQL creates the schema. The index omits rows that never expire. The sequence needs CACHE
+// 1, or connections would issue tokens out of order.
+var migrateSQL = []string{`
+CREATE TABLE IF NOT EXISTS {table} (
+	key bytea PRIMARY KEY,
+	token bigint NOT NULL,
+	expires bigint NOT NULL,
+	done boolean NOT NULL,
+	result bytea
+)`, `
+COMMENT ON TABLE {table} IS
+	'dedup claims: expires is the last valid instant, in nanoseconds since 1970, of an unfinished claim or of a completion'`, `
+CREATE INDEX IF NOT EXISTS {index} ON {table} (expires) WHERE expires < {max}`, `
+CREATE SEQUENCE IF NOT EXISTS {sequence} CACHE 1 OWNED BY {table}.token`,
+}
+
+// claimSQL claims keys with lease $3. LATERAL and LIMIT force an index lookup per key, even with
+// stale statistics. A key whose row changed concurrently is missing from the result and must be
+// retried.
+const claimSQL = `
+WITH {clock},
+found AS MATERIALIZED (
+	SELECT i.key, clock.now, r.token, r.expires, r.done, r.result, coalesce(r.expires >= clock.now, false) AS alive
+	FROM clock CROSS JOIN unnest($1::bytea[]) WITH ORDINALITY AS i (key, n)
+	LEFT JOIN LATERAL (
+		SELECT t.token, t.expires, t.done, t.result FROM {table} AS t WHERE t.key = i.key LIMIT 1
+	) AS r ON true
+	ORDER BY i.n
+),
+claimed AS (
+	INSERT INTO {table} AS t (key, token, expires, done)
+	SELECT f.key, {nextval}, f.now + least($3::bigint, {max} - f.now), false FROM found AS f WHERE NOT f.alive
+	ON CONFLICT (key) DO UPDATE
+	SET token = greatest({nextval}, t.token + 1), expires = excluded.expires, done = false, result = NULL
+	WHERE t.expires < (SELECT now FROM clock)
+	RETURNING t.key, t.token, t.expires
+)
+SELECT f.key, c.key IS NOT NULL, coalesce(NOT f.done, false), coalesce(f.done, false),
+	coalesce(c.token, f.token), coalesce(c.expires, f.expires), CASE WHEN f.alive THEN f.result END
+FROM found AS f LEFT JOIN claimed AS c ON c.key = f.key
+WHERE f.alive OR c.key IS NOT NULL`
+
+// renewSQL restarts the TTL ($3) of completed keys. It locks the rows in key order to avoid
+// deadlocks.
+const renewSQL = `
+WITH {clock},
+met AS MATERIALIZED (
+	SELECT r.key, clock.now + least($3::bigint, {max} - clock.now) AS until
+	FROM clock CROSS JOIN unnest($1::bytea[]) WITH ORDINALITY AS i (key, n)
+	CROSS JOIN LATERAL (
+		SELECT t.key FROM {table} AS t
+		WHERE t.key = i.key AND t.done AND t.expires >= clock.now
+			AND t.expires < clock.now + least($3::bigint, {max} - clock.now)
+		LIMIT 1 FOR UPDATE
+	) AS r
+	ORDER BY i.n
+)
+UPDATE {table} AS t SET expires = met.until FROM met WHERE t.key = met.key
+RETURNING t.key, t.expires`
+
+// completeSQL stores a completion with token $3, result $4 and TTL $5.
+const completeSQL = `
+WITH {clock},
+written AS (
+	INSERT INTO {table} AS t (key, token, expires, done, result)
+	SELECT $1::bytea, $3::bigint, clock.now + least($5::bigint, {max} - clock.now), true, $4::bytea FROM clock
+	ON CONFLICT (key) DO UPDATE
+	SET token = excluded.token, expires = excluded.expires, done = true, result = excluded.result
+	WHERE t.expires < (SELECT now FROM clock) OR t.token = excluded.token AND NOT t.done
+	RETURNING 1
+)
+SELECT CASE
+	WHEN EXISTS (SELECT FROM written) THEN 0
+	WHEN r.expires >= clock.now AND r.token <> $3::bigint THEN 1
+	WHEN r.expires >= clock.now AND r.done THEN 0
+	ELSE 2 END
+FROM clock LEFT JOIN LATERAL (
+	SELECT t.token, t.expires, t.done FROM {table} AS t WHERE t.key = $1::bytea LIMIT 1
+) AS r ON true`
+
+// releaseSQL deletes the claim with token $3.
+const releaseSQL = `
+WITH {clock},
+gone AS (
+	DELETE FROM {table} AS t
+	WHERE t.key = $1::bytea AND t.token = $3::bigint AND NOT t.done AND t.expires >= (SELECT now FROM clock)
+	RETURNING 1
+)
+SELECT CASE
+	WHEN EXISTS (SELECT FROM gone) THEN 0
+	WHEN EXISTS (SELECT FROM {table} AS t WHERE t.key = $1::bytea AND t.expires >= clock.now) THEN 1
+	ELSE 0 END
+FROM clock`
+
+const peekSQL = `
+WITH {clock}
+SELECT t.done, t.token, t.expires, t.result FROM {table} AS t
+WHERE t.key = $1::bytea AND t.expires >= (SELECT now FROM clock)`
+
+// sweepSQL deletes up to $1 expired rows, but keeps unfinished claims for a further $3
+// nanoseconds. Comparing with {max} lets Postgres use the partial index. Locked rows are being
+// claimed and are skipped.
+const sweepSQL = `
+WITH {clock}
+DELETE FROM {table} WHERE ctid = ANY (ARRAY(
+	SELECT t.ctid FROM {table} AS t
+	WHERE t.expires < (SELECT now FROM clock) AND t.expires < {max}
+		AND (t.done OR t.expires < (SELECT now FROM clock) - $3::bigint)
+	ORDER BY t.expires LIMIT $1::bigint
+	FOR UPDATE SKIP LOCKED
+))`

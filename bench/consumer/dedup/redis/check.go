@@ -1,0 +1,101 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/redis/rueidis"
+)
+
+// A Finding is a server setting that can lose records.
+type Finding struct {
+	Server  string // address
+	Setting string
+	Value   string
+	Risk    string // consequence and fix
+}
+
+func (f Finding) String() string {
+	return fmt.Sprintf("%s: %s %s: %s", f.Server, f.Setting, f.Value, f.Risk)
+}
+
+// Check returns the unsafe settings of every known server, sorted by server and setting. It cannot
+// check appendfsync on servers that forbid CONFIG GET.
+func (s *Store) Check(ctx context.Context) ([]Finding, error) {
+	var findings []Finding
+	for address, node := range s.client.Nodes() {
+		found, err := check(ctx, node)
+		if err != nil {
+			return nil, explain("check "+address, err)
+		}
+		for _, f := range found {
+			f.Server = address
+			findings = append(findings, f)
+		}
+	}
+	slices.SortFunc(findings, func(a, b Finding) int {
+		return strings.Compare(a.Server+a.Setting, b.Server+b.Setting)
+	})
+	return findings, nil
+}
+
+func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
+	text, err := node.Do(ctx, node.B().Info().Build()).ToString()
+	if err != nil {
+		return nil, err
+	}
+	info := make(map[string]string)
+	for line := range strings.Lines(text) {
+		if name, value, found := strings.Cut(strings.TrimSpace(line), ":"); found {
+			info[name] = value
+		}
+	}
+	var findings []Finding
+	add := func(setting, value, risk string) {
+		findings = append(findings, Finding{Setting: setting, Value: value, Risk: risk})
+	}
+
+	version := info["redis_version"]
+	major, _, _ := strings.Cut(version, ".")
+	if n, err := strconv.Atoi(major); err == nil && n < 7 {
+		add("redis_version", version, "the scripts of this store need Redis 7.0")
+	}
+	if policy := info["maxmemory_policy"]; policy != "noeviction" {
+		risk := "evicts completions when memory is full, and their messages are applied again"
+		switch {
+		case strings.HasPrefix(policy, "allkeys-"):
+			risk += "; evicts the counters, so tokens may be reused"
+		case policy == "volatile-ttl":
+			risk = "evicts claims in progress first when memory is full, so two consumers may apply one message"
+		}
+		if info["maxmemory"] == "0" {
+			risk = "as soon as maxmemory is set: " + risk
+		}
+		add("maxmemory-policy", policy, risk+": set noeviction")
+	}
+	if evicted := info["evicted_keys"]; evicted != "" && evicted != "0" {
+		add("evicted_keys", evicted, "the server has evicted keys, possibly dedup records")
+	}
+	if info["aof_enabled"] != "1" {
+		add("appendonly", "no", "a restart loses all writes since the last snapshot: set appendonly yes")
+	} else if sync, known := setting(ctx, node, "appendfsync"); known && sync != "always" {
+		add("appendfsync", sync, "a machine crash can lose a second or more of writes: set always")
+	}
+	if replicas := info["connected_slaves"]; replicas != "" && replicas != "0" {
+		add("replicas", replicas, "replication is asynchronous, so a failover can lose recent writes")
+	}
+	return findings, nil
+}
+
+// setting reads a configuration value. Managed servers often forbid this.
+func setting(ctx context.Context, node rueidis.Client, name string) (value string, known bool) {
+	values, err := node.Do(ctx, node.B().ConfigGet().Parameter(name).Build()).AsStrMap()
+	if err != nil {
+		return "", false
+	}
+	value, known = values[name]
+	return value, known
+}

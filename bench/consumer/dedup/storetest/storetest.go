@@ -1,0 +1,124 @@
+// Package storetest is the conformance suite for [dedup.Store]. It covers mutual exclusion,
+// expiry, fencing, key handling and durability.
+//
+//	func TestStore(t *testing.T) {
+//	    storetest.Run(t, storetest.Subject{Open: openStore})
+//	}
+//
+// Its own tests verify that it rejects deliberately broken stores.
+package storetest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A Subject is a store under test.
+type Subject struct {
+	// Open returns an empty, isolated store and registers its cleanup with t.
+	Open func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store
+
+	// Reopen simulates a crash and reopens the store's data. It is nil for in-memory stores.
+	Reopen func(t testing.TB, store dedup.Store, lifetimes dedup.Lifetimes) dedup.Store
+
+	// OwnClock means that the store ignores the caller's time. The suite then sleeps and does not
+	// test exact expiry boundaries.
+	OwnClock bool
+
+	// Tick is the store's time resolution (default 1 ns).
+	Tick time.Duration
+
+	// Latest is the maximum supported time, if limited. The suite then starts at time 0 instead of
+	// in 2025.
+	Latest dedup.Time
+
+	// NeedsTTL means that the store rejects a TTL of 0.
+	NeedsTTL bool
+
+	// NoSliding means that the store does not support a sliding TTL.
+	NoSliding bool
+
+	// EarlyExpires means that the store may report an expiry before the true one, as a TwoTier
+	// does for a hot hit.
+	EarlyExpires bool
+
+	// ForgetsResults means that the store keeps HasResult but not Result.
+	ForgetsResults bool
+
+	// ForgetsExpired means that Claim.TookOver may be false after a takeover.
+	ForgetsExpired bool
+
+	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
+	Rounds int
+
+	step    time.Duration // real duration of one time unit if OwnClock is set
+	tooSlow *bool         // set by skipIfSlow to make runTimed retry
+	only    string        // space-separated tests to run; empty for all
+}
+
+// Run runs the whole suite.
+func Run(t *testing.T, subject Subject) {
+	if subject.Tick == 0 {
+		subject.Tick = 1
+	}
+	if subject.Rounds == 0 {
+		subject.Rounds = 1000
+	}
+	for _, test := range []struct {
+		name string
+		run  func(*testing.T, Subject)
+	}{
+		{"OneWinner", oneWinner},
+		{"StrictExpiry", strictExpiry},
+		{"LeaseAndTTLApart", leaseAndTTLApart},
+		{"Forever", forever},
+		{"Sliding", sliding},
+		{"Fixed", fixed},
+		{"ExpiredThenClaimedOnce", expiredThenClaimedOnce},
+		{"Takeover", takeover},
+		{"CompleteAfterLeaseUntaken", completeAfterLeaseUntaken},
+		{"TokensIncrease", tokensIncrease},
+		{"ReleaseFrees", releaseFrees},
+		{"DoneReturnsResult", doneReturnsResult},
+		{"CompleteAgain", completeAgain},
+		{"BuffersReused", buffersReused},
+		{"NoOverMatching", noOverMatching},
+		{"ManyKeys", manyKeys},
+		{"BadArguments", badArguments},
+		{"ConcurrentMixed", concurrentMixed},
+		{"Batch", batch},
+		{"BatchRace", batchRace},
+		{"Cache", cache},
+		{"Restart", restart},
+		{"History", history},
+	} {
+		if subject.only != "" && !slices.Contains(strings.Fields(subject.only), test.name) {
+			continue
+		}
+		t.Run(test.name, func(t *testing.T) {
+			if subject.OwnClock {
+				t.Parallel() // these tests mostly sleep
+				runTimed(t, subject, test.run)
+				return
+			}
+			test.run(t, subject)
+		})
+	}
+}
+
+// runTimed runs a test against a real clock. If the machine is too slow for the result to be
+// meaningful, it retries with longer lifetimes and eventually fails.
+func runTimed(t *testing.T, subject Subject, test func(*testing.T, Subject)) {
+	for _, ticks := range []time.Duration{50, 200, 800} {
+		tooSlow := false
+		subject.step, subject.tooSlow = ticks*max(subject.Tick, time.Millisecond), &tooSlow
+		if !t.Run("step="+subject.step.String(), func(t *testing.T) { test(t, subject) }) || !tooSlow {
+			return
+		}
+	}
+	t.Errorf("the store or this machine is too slow, even with steps of %s", subject.step)
+}

@@ -1,0 +1,358 @@
+package dedup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+)
+
+// A TwoTier is a [Store] that combines a fast hot tier with an authoritative durable tier.
+//
+// A key is new only if the durable tier does not have it. Completions are written to the durable
+// tier first, and durable hits are copied (promoted) to the hot tier. Results that the hot tier
+// does not keep are read from the durable tier.
+//
+// Size the hot TTL to cover most redeliveries. A hot hit reports the copy's expiry, which may be
+// earlier than the durable one. The durable TTL must not slide, because hot hits would not renew
+// it. A sliding hot tier needs a durable tier without expiry.
+//
+// Tokens come from the tier selected by [Claims]. Bit 62 marks a fallback claim, which the other
+// tier issued during an outage.
+//
+// Under [FailClosed] and [DurableOnly], a completed key is not claimed again within the durable
+// TTL. Under [FailOpen] the guarantee is weaker while the durable tier is down. If a key was
+// completed within its lease and no other claim overlapped that lease, this process does not claim
+// it again for HotTTL, provided that the hot tier keeps its data. The time counts from the first
+// completion of the key. If the durable tier does not report [Claim].Written, it may count from
+// the start of a concurrent Claim call.
+//
+// A tier cannot run in the caller's transaction, because the hot tier would cache rolled-back
+// completions. Use [TwoTier.DoInTx] instead.
+type TwoTier struct {
+	hot                      Cache
+	hotTier, durableTier     tier
+	options                  TwoTierOptions
+	filterSaved, unprotected atomic.Uint64
+	floor                    atomic.Uint64 // time of the first claim plus 1, or 0 before it; see raiseFirstToken
+	lease                    atomic.Int64  // the hot tier's lease; 0 until known
+	fallbackUntil            atomic.Int64  // latest expiry of a fallback claim in the durable tier
+}
+
+// TwoTierOptions configures a [TwoTier].
+type TwoTierOptions struct {
+	// Claims selects the tier that arbitrates claims.
+	Claims Claims
+	// HotTTL must equal the hot tier's TTL. It must be positive and at most the durable TTL.
+	HotTTL time.Duration
+	// Promotion selects the lifetime of records copied from the durable tier to the hot tier.
+	Promotion Promotion
+	// Filter optionally saves durable reads for new keys. It requires ClaimsHot.
+	Filter Prefilter
+	// FailurePolicy applies when a tier fails or times out, but not when the caller's context
+	// ends.
+	FailurePolicy FailurePolicy
+	// HotTimeout and DurableTimeout limit each call to a tier, or are 0 for no limit. If a tier
+	// hangs, each new message times out twice, so keep twice the timeout well below half the
+	// lease. Typical values are 10 ms for a remote hot tier and 1 s for a durable tier.
+	HotTimeout, DurableTimeout time.Duration
+}
+
+// Claims selects the tier that arbitrates claims.
+type Claims uint8
+
+const (
+	// ClaimsDurable claims in the durable tier, at the cost of a durable write per new message.
+	// Use it if several processes can receive the same key.
+	//
+	// Under FailOpen, claims fall back to the hot tier during an outage. Their tokens exceed all
+	// durable tokens and do not fence other processes.
+	ClaimsDurable Claims = iota + 1
+	// ClaimsHot claims in the hot tier and writes only completions to the durable tier. Use it
+	// only if one process at a time receives a key and claims need not survive a restart.
+	//
+	// After a restart, tokens continue from the current Unix time in nanoseconds, so they keep
+	// increasing if the clock does. During a rebalance two processes can hold the same key. The
+	// first to complete wins, and the other gets ErrLost. A durable write that takes longer than
+	// half the lease can let another consumer claim the key.
+	//
+	// If the hot tier is down, FailClosed waits. FailOpen falls back to claims in the durable
+	// tier, which ignore existing hot claims and have larger tokens. DurableOnly is not allowed.
+	ClaimsHot
+)
+
+func (c Claims) String() string {
+	switch c {
+	case ClaimsDurable:
+		return "durable"
+	case ClaimsHot:
+		return "hot"
+	}
+	return fmt.Sprintf("Claims(%d)", uint8(c))
+}
+
+// Promotion selects the lifetime of a completion that is copied to the hot tier.
+type Promotion uint8
+
+const (
+	// PromotionRefreshes restarts the hot TTL, so a burst of redeliveries costs one durable read.
+	PromotionRefreshes Promotion = iota + 1
+	// PromotionKeepsTime counts the hot TTL from the completion. After that, every redelivery
+	// costs a durable read.
+	PromotionKeepsTime
+)
+
+func (p Promotion) String() string {
+	switch p {
+	case PromotionRefreshes:
+		return "refreshes"
+	case PromotionKeepsTime:
+		return "keeps-time"
+	}
+	return fmt.Sprintf("Promotion(%d)", uint8(p))
+}
+
+var _ Store = (*TwoTier)(nil)
+
+// NewTwoTier combines two stores. It returns an error if the options or the stores' lifetimes are
+// inconsistent.
+func NewTwoTier(hot Cache, durable Store, options TwoTierOptions) (*TwoTier, error) {
+	if hot == nil || durable == nil {
+		return nil, errors.New("two tiers: a tier is missing: pass a hot and a durable store")
+	}
+	if err := options.validate(); err != nil {
+		return nil, fmt.Errorf("two tiers: %w", err)
+	}
+	if err := checkTiers(hot, durable, options.HotTTL); err != nil {
+		return nil, fmt.Errorf("two tiers: %w", err)
+	}
+	t := &TwoTier{
+		hot: hot, options: options,
+		hotTier:     tier{name: "hot", store: hot, timeout: options.HotTimeout},
+		durableTier: tier{name: "durable", store: durable, timeout: options.DurableTimeout},
+	}
+	t.fallbackUntil.Store(-1)
+	if known, ok := capability[hasLifetimes](hot); ok {
+		t.lease.Store(int64(known.Lifetimes().Lease))
+	}
+	return t, nil
+}
+
+// checkTiers rejects transactional tiers and inconsistent TTLs, as far as the stores report them.
+func checkTiers(hot Cache, durable Store, hotTTL time.Duration) error {
+	if isTransactional(hot) || isTransactional(durable) {
+		return errors.New("a store within a transaction cannot be a tier: pass the plain store and use DoInTx")
+	}
+	if known, ok := capability[hasLifetimes](hot); ok {
+		if l := known.Lifetimes(); l.TTL != hotTTL {
+			return fmt.Errorf("the hot tier has a ttl of %s and HotTTL is %s: they must be equal", l.TTL, hotTTL)
+		}
+	}
+	if known, ok := capability[hasLifetimes](durable); ok {
+		switch l := known.Lifetimes(); {
+		case l.Sliding:
+			return errors.New("the durable tier slides, but hot hits would not renew it: use a longer fixed ttl")
+		case !l.Forever() && l.TTL < hotTTL:
+			return fmt.Errorf("the hot ttl %s exceeds the durable ttl %s: give the durable tier the longer ttl", hotTTL, l.TTL)
+		}
+	}
+	return nil
+}
+
+func (o TwoTierOptions) validate() error {
+	switch {
+	case o.Claims != ClaimsDurable && o.Claims != ClaimsHot:
+		return errors.New("claims: choose ClaimsDurable (several processes) or ClaimsHot (one process per key)")
+	case o.Promotion != PromotionRefreshes && o.Promotion != PromotionKeepsTime:
+		return errors.New("promotion: choose PromotionRefreshes or PromotionKeepsTime")
+	case o.HotTTL <= 0:
+		return fmt.Errorf("hot ttl %s: must be positive", o.HotTTL)
+	case o.HotTimeout < 0 || o.DurableTimeout < 0:
+		return fmt.Errorf("timeouts %s and %s: must not be negative", o.HotTimeout, o.DurableTimeout)
+	case o.Claims == ClaimsHot && o.FailurePolicy == DurableOnly:
+		return errors.New("durable-only with ClaimsHot could claim a key twice: choose fail-closed, or ClaimsDurable")
+	case o.Filter != nil && o.Claims == ClaimsDurable:
+		return errors.New("filter: not supported with ClaimsDurable: remove it or use ClaimsHot")
+	}
+	return o.FailurePolicy.Validate()
+}
+
+// Claim implements [Store].
+func (t *TwoTier) Claim(ctx context.Context, key Key, now Time) (Claim, error) {
+	if err := CheckKey(key); err != nil {
+		return Claim{}, err
+	}
+	if t.options.Claims == ClaimsHot {
+		return t.claimHot(ctx, key, now)
+	}
+	return t.claimDurable(ctx, key, now)
+}
+
+// Complete implements [Store]. An error other than [ErrLost] means that the completion may not be
+// durable, and the call can be repeated. Under [FailOpen] the hot tier still records it.
+//
+// Completing a fallback claim also fails while the key is in progress in the durable tier. That
+// claim may belong to another process, or to this one if its response was lost.
+func (t *TwoTier) Complete(ctx context.Context, key Key, token Token, result []byte, now Time) error {
+	if err := CheckCompletion(key, token, result); err != nil {
+		return err
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return t.complete(ctx, key, token, result, now)
+}
+
+// Release implements [Store].
+func (t *TwoTier) Release(ctx context.Context, key Key, token Token, now Time) error {
+	if err := CheckCompletion(key, token, nil); err != nil {
+		return err
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if t.options.Claims == ClaimsHot {
+		return t.releaseHot(ctx, key, token, now)
+	}
+	return t.releaseDurable(ctx, key, token, now)
+}
+
+// Peek implements [Store]. It checks the hot tier and then the durable tier, and does not promote.
+func (t *TwoTier) Peek(ctx context.Context, key Key, now Time) (Record, bool, error) {
+	if err := CheckKey(key); err != nil {
+		return Record{}, false, err
+	}
+	record, ok, err := t.hotTier.peek(ctx, key, now)
+	if err != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
+		return Record{}, false, err
+	}
+	if ok {
+		found, err := t.fetchResult(ctx, key, &record, now)
+		if err != nil || !found {
+			return Record{}, false, err
+		}
+		return record, true, nil
+	}
+	if t.certainlyNew(key) {
+		return Record{}, false, nil
+	}
+	record, ok, err = t.durableTier.peek(ctx, key, now)
+	return t.markFallback(record), ok, err
+}
+
+// hotHit answers a claim from an unexpired record in the hot tier. If the record's result is
+// missing from the durable tier, it returns InProgress until the hot record expires, because
+// claiming could repeat the effect.
+func (t *TwoTier) hotHit(ctx context.Context, key Key, record Record, now Time) (Claim, error) {
+	found, err := t.fetchResult(ctx, key, &record, now)
+	if err != nil {
+		return Claim{}, err
+	}
+	if !found {
+		return Claim{Outcome: InProgress, Token: record.Token, Expires: record.Expires}, nil
+	}
+	return record.asClaim(), nil
+}
+
+// certainlyNew reports whether the filter proves that the key is not in the durable tier.
+func (t *TwoTier) certainlyNew(key Key) bool {
+	filter := t.options.Filter
+	if filter == nil || !filter.Trusted() || filter.MayContain(key) {
+		return false
+	}
+	t.filterSaved.Add(1)
+	return true
+}
+
+// promote copies a completion to the hot tier. The copy never outlives the durable record.
+func (t *TwoTier) promote(ctx context.Context, key Key, record Record, now Time) {
+	from := max(now, record.Written) // The key may have been completed after this call began.
+	if t.options.Promotion == PromotionKeepsTime {
+		from = record.Written
+	}
+	record.Expires = min(record.Expires, from.Add(t.options.HotTTL))
+	if !Expired(record.Expires, now) {
+		t.tryRemember(ctx, key, record, now)
+	}
+}
+
+// fetchResult fills in record.Result from the durable tier if the hot tier did not keep it. It
+// returns false if the durable tier has no completion, except under [FailOpen], where only the hot
+// tier may have one.
+func (t *TwoTier) fetchResult(ctx context.Context, key Key, record *Record, now Time) (found bool, err error) {
+	if record.Outcome != Done || !record.HasResult || record.Result != nil {
+		return true, nil
+	}
+	open := t.options.FailurePolicy == FailOpen
+	durable, ok, err := t.durableTier.peek(ctx, key, now)
+	switch {
+	case err != nil && open && ctx.Err() == nil:
+		return true, nil // the key is done, even though its result is unavailable
+	case err != nil:
+		return false, fmt.Errorf("fetch the result: %w", err)
+	case ok && durable.Outcome == Done:
+		record.Result = durable.Result
+		return true, nil
+	}
+	return open, nil
+}
+
+// ErrNotCommitted means that a transaction reported success but left no completion in the durable
+// tier.
+var ErrNotCommitted = errors.New("the completion is not in the durable tier: the transaction was rolled back or not committed")
+
+// DoInTx adds the hot tier to an effect that commits atomically with its claim. It skips keys that
+// are done in the hot tier. Otherwise it calls transaction, which must claim, apply, complete and
+// commit:
+//
+//	tiers.DoInTx(ctx, key, dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
+//	    return store.Apply(ctx, key, dedup.Now, charge)
+//	})
+//
+// It then reads the completion back from the durable tier, so a rolled-back completion is never
+// cached. If the completion is missing, it returns Wait and [ErrNotCommitted]. Wait always comes
+// with an error.
+//
+// It requires [ClaimsDurable]. The durable tier must be a non-transactional store on the same
+// table.
+func (t *TwoTier) DoInTx(
+	ctx context.Context, key Key, now Time, transaction func(ctx context.Context) (Verdict, []byte, error),
+) (Verdict, []byte, error) {
+	if err := CheckKey(key); err != nil {
+		return Wait, nil, err
+	}
+	if t.options.Claims != ClaimsDurable {
+		return Wait, nil, errors.New("two tiers: DoInTx requires ClaimsDurable")
+	}
+	record, ok, err := t.hotTier.peek(ctx, key, now)
+	hangs := isTimeout(err)
+	if err != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
+		return Wait, nil, fmt.Errorf("%w: %w", ErrStoreDown, err)
+	}
+	if ok && record.Outcome == Done {
+		found, err := t.fetchResult(ctx, key, &record, now)
+		if err != nil || !found { // as in hotHit, wait if the stored result is missing
+			return Wait, nil, cmp.Or(err, ErrInProgress)
+		}
+		return Skipped, record.Result, nil
+	}
+	verdict, result, err := transaction(ctx)
+	if !verdict.Acknowledge() {
+		return Wait, nil, cmp.Or(err, ErrInProgress)
+	}
+	after, cancel := context.WithTimeout(context.WithoutCancel(ctx), FinishTimeout)
+	defer cancel()
+	switch record, ok, readErr := t.durableTier.peek(after, key, now); {
+	case readErr != nil && err != nil: // the commit may have failed, and the store cannot confirm it
+		return Wait, nil, errors.Join(err, readErr)
+	case readErr != nil:
+		return verdict, result, nil
+	case !ok || record.Outcome != Done:
+		return Wait, nil, errors.Join(fmt.Errorf("apply %x: %w", shortKey(key), ErrNotCommitted), err)
+	case !hangs:
+		t.promote(after, key, record, now)
+	}
+	return verdict, result, err
+}

@@ -1,0 +1,293 @@
+package contract
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Baseline is an earlier version of a contract.
+type Baseline struct {
+	Name     string    // file or git revision
+	Contract *Contract // nil if the topic is new
+}
+
+// An Acknowledgement accepts a change that would otherwise fail the check, such as one that mixes
+// keys from different partitions. From and To are partition counts, clients or key encodings. The
+// YAML field takes one or a list:
+//
+//	acknowledged: {from: 12, to: 18, because: "consumers are drained first"}
+type Acknowledgement struct {
+	From    string `json:"from" jsonschema:"minLength=1,example=12"`
+	To      string `json:"to" jsonschema:"minLength=1,example=18"`
+	Because string `json:"because" jsonschema:"minLength=1,example='consumers are drained first'"`
+}
+
+// A Change describes the difference from a [Baseline].
+type Change struct {
+	Since             string         `json:"since"` // file or git revision
+	New               bool           `json:"new"`   // the topic is new, and the other fields are empty
+	From              placement.Side `json:"from"`
+	To                placement.Side `json:"to"`
+	ExpectedShare     *float64       `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	ExpectedBy        string         `json:"expectedBy"`     // formula for ExpectedShare, or why none applies
+	KeysMoved         int            `json:"keysMoved"`      // counted in the sample
+	KeysMovedShare    *float64       `json:"keysMovedShare"` // nil without keys
+	RecordsMoved      int64          `json:"recordsMoved"`
+	RecordsMovedShare *float64       `json:"recordsMovedShare"`
+	CleanSplit        bool           `json:"cleanSplit"` // see partition.Change.CleanSplit
+	Split             string         `json:"split"`      // describes how old partitions map to new ones
+	Acknowledged      []string       `json:"acknowledged,omitempty"`
+}
+
+func (k *checker) change() *Change {
+	c := &Change{Since: k.baseline.Name, New: k.baseline.Contract == nil}
+	if c.New {
+		return c
+	}
+	change := partition.Change{From: k.sideOf(k.baseline.Contract), To: k.proposed()}
+	c.From, c.To = placement.SideOf(change.From), placement.SideOf(change.To)
+	c.ExpectedShare, c.ExpectedBy = expected(change)
+	c.CleanSplit, c.Split = change.CleanSplit(), change.Split()
+	if churner := k.churner(change.From, change.To.Mapping); churner != nil {
+		churn := churner.Churn(change.To.Partitions)
+		c.KeysMoved, c.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
+		c.RecordsMoved, c.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
+	}
+	return c
+}
+
+// expected returns the share of keys that move under a uniform hash, or nil if unknown, and an
+// explanation.
+func expected(c partition.Change) (*float64, string) {
+	share, by := c.Expected()
+	if math.IsNaN(share) {
+		return nil, by
+	}
+	return &share, by
+}
+
+// A step is a change to one field.
+type step struct {
+	field      string
+	from, to   string
+	reshuffles bool // on its own, this step mixes keys from different partitions
+}
+
+func (s step) String() string { return s.field + " from " + s.from + " to " + s.to }
+
+// steps lists the fields that differ.
+func steps(from, to partition.Side) (list []step) {
+	add := func(field, before, after string, change func(*partition.Side)) {
+		if before != after {
+			alone := from
+			change(&alone)
+			list = append(list, step{field, before, after, !(partition.Change{From: from, To: alone}).CleanSplit()})
+		}
+	}
+	add(RulePartitions, fmt.Sprint(from.Partitions), fmt.Sprint(to.Partitions),
+		func(s *partition.Side) { s.Partitions = to.Partitions })
+	add(clientField, from.Client.Name, to.Client.Name, func(s *partition.Side) { s.Client = to.Client })
+	add(keyEncodingField, from.Encoding.String(), to.Encoding.String(),
+		func(s *partition.Side) { s.Encoding = to.Encoding })
+	return list
+}
+
+// changeRule compares the contract with its baseline. Shrinking always fails. A change needs an acknowledgement if
+// it mixes keys from different partitions or grows to a count that the baseline's allowedGrowth does not list.
+func (k *checker) changeRule() *RuleResult {
+	if k.baseline == nil {
+		return nil
+	}
+	r, c := k.result(RuleChange, Share), k.verdict.Change
+	r.Allowed, r.Passed = []string{"clean split"}, true
+	if c.New {
+		r.Message = fmt.Sprintf("The topic is new: %s does not define %s.", c.Since, k.Topic)
+		return r
+	}
+	from, to := k.sideOf(k.baseline.Contract), k.proposed()
+	list := steps(from, to)
+	if len(list) == 0 {
+		r.Observed = new(0.0)
+		r.Message = fmt.Sprintf("The topic still has %s and client %s, as in %s.",
+			units.Plural(to.Partitions, to.Client.Unit), to.Client.Name, c.Since)
+		return r
+	}
+	r.Line = k.LineOf(list[0].field)
+	if r.Observed = c.KeysMovedShare; r.Observed == nil {
+		r.Observed = c.ExpectedShare
+	}
+	allowed := k.baseline.Contract.AllowedGrowth
+	listed := allowed == nil || from.Partitions == to.Partitions || slices.Contains(allowed, to.Partitions)
+	r.Message = fmt.Sprintf("Changing %s moves %s.",
+		joinSteps(list), describeMove(c.KeysMovedShare, c.ExpectedShare, c.CleanSplit))
+	switch {
+	case to.Partitions < from.Partitions:
+		r.Passed, r.Message = false, shrinkMessage(from.Partitions, to.Partitions)
+		return r
+	case from.Client.IgnoresKey() && to.Client.IgnoresKey():
+		r.Message = "Changing " + joinSteps(list) + " is safe because the client ignores keys."
+		return r
+	case c.CleanSplit && listed:
+		return r
+	}
+	list[0].reshuffles = list[0].reshuffles || !listed // If the partition count changed, it is step 0.
+	missing := k.unacknowledged(list)
+	if r.Passed = len(missing) == 0; r.Passed {
+		r.Message += " This is acknowledged: " + strings.Join(c.Acknowledged, "; ") + "."
+		return r
+	}
+	advice := suggestAlternative(from, to)
+	if !listed {
+		advice = fmt.Sprintf("Follow the contract in %s (%s)", c.Since, describeGrowth(allowed))
+	}
+	accept := fmt.Sprintf("add acknowledged: {from: %s, to: %s, because: …}", missing[0].from, missing[0].to)
+	if k.manifest {
+		accept = "accept it with --warn-only"
+	}
+	r.Message += " " + advice + ", or " + accept + "."
+	return r
+}
+
+// unacknowledged returns the steps that still need an acknowledgement. It adds the reasons for
+// acknowledged steps to the verdict.
+func (k *checker) unacknowledged(list []step) (missing []step) {
+	for _, s := range list {
+		at := slices.IndexFunc(k.Acknowledged, func(a Acknowledgement) bool { return a.From == s.from && a.To == s.to })
+		switch {
+		case at >= 0:
+			k.verdict.Change.Acknowledged = append(k.verdict.Change.Acknowledged, k.Acknowledged[at].Because)
+		case s.reshuffles:
+			missing = append(missing, s)
+		}
+	}
+	return missing
+}
+
+// describeMove describes the share of keys that move. It uses the expected share only if sampled is nil.
+func describeMove(sampled, expected *float64, cleanSplit bool) string {
+	text := "keys"
+	if sampled != nil {
+		text = sampleShareText(*sampled)
+	} else if expected != nil {
+		text = expectedShareText(*expected)
+	}
+	if cleanSplit {
+		return text + " in a clean split"
+	}
+	return text + " and mixes keys from different partitions"
+}
+
+func describeGrowth(allowed []int) string {
+	if len(allowed) == 0 {
+		return "no growth"
+	}
+	var counts []string
+	for _, n := range allowed {
+		counts = append(counts, count(n))
+	}
+	return "growth to " + join(counts, "or")
+}
+
+func shrinkMessage(from, to int) string {
+	return fmt.Sprintf("A topic cannot shrink from %s to %s partitions. Create a new topic.", count(from), count(to))
+}
+
+// suggestAlternative recommends a safer change.
+func suggestAlternative(from, to partition.Side) string {
+	if to.Partitions%from.Partitions != 0 {
+		clean := (to.Partitions/from.Partitions + 1) * from.Partitions
+		return "Grow to " + count(clean)
+	}
+	return "Migrate to a new topic"
+}
+
+func joinSteps(list []step) string {
+	var texts []string
+	for _, s := range list {
+		texts = append(texts, s.String())
+	}
+	return join(texts, "and")
+}
+
+// proposed returns the configuration being checked.
+func (k *checker) proposed() partition.Side {
+	return partition.Side{Mapping: partition.Mapping{Client: k.client, Encoding: k.KeyEncoding},
+		Partitions: k.checked.Partitions}
+}
+
+// sideOf returns the client, key encoding and partition count of another topic or version. If
+// either file names no client, both are assumed to use the same client and encoding.
+func (k *checker) sideOf(other *Contract) partition.Side {
+	side := other.side()
+	if k.encodingDetected && !other.statesEncoding() {
+		side.Encoding = k.KeyEncoding
+	}
+	if other.ClientAssumed || k.ClientAssumed {
+		side.Mapping = k.proposed().Mapping
+	}
+	return side
+}
+
+// churner returns a Churner that counts the sampled keys that change partition between from and
+// to. It returns nil if a key cannot be encoded.
+func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.Churner {
+	keys := k.keys
+	switch {
+	case keys.Redacted() != nil: // Redacted keys need no conversion.
+	case from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding:
+		// The keys are already encoded.
+		from.Mapping, to = forEncodedKeys(from.Mapping), forEncodedKeys(to)
+	default:
+		if keys = k.texts(); keys == nil {
+			return nil
+		}
+	}
+	churner, err := placement.NewChurner(keys, from, to)
+	if err != nil {
+		return nil
+	}
+	return churner
+}
+
+// forEncodedKeys adapts a mapping so that it does not encode keys a second time.
+func forEncodedKeys(m partition.Mapping) partition.Mapping {
+	return partition.Mapping{Client: m.Client.ForEncoding(m.Encoding), Encoding: partition.Raw}
+}
+
+// texts returns the sampled keys as text, as they were before key encoding.
+func (k *checker) texts() *partition.KeyTable {
+	table := new(partition.KeyTable)
+	for i := range k.keys.Len() {
+		key := k.keys.Key(i)
+		if key != nil {
+			key = []byte(k.KeyEncoding.Text(key))
+		}
+		if _, err := table.Add(key, k.keys.Records(i), 0, 0); err != nil {
+			return nil
+		}
+	}
+	return table
+}
+
+// movedShare returns the share of keys that change partition, and a matching formatter. It uses
+// the sample, or else the formula for uniform hashes. The share is nil if neither is available.
+func (k *checker) movedShare(from, to partition.Side) (moved *float64, format func(float64) string) {
+	if churner := k.churner(from, to.Mapping); churner != nil {
+		if moved = churner.Churn(to.Partitions).KeysMovedShare; moved != nil {
+			return moved, sampleShareText
+		}
+	}
+	moved, _ = expected(partition.Change{From: from, To: to})
+	return moved, expectedShareText
+}
+
+func sampleShareText(share float64) string { return units.FormatPercent(share) + " of the keys" }
+func expectedShareText(share float64) string {
+	return "about " + units.FormatPercent(share) + " of keys"
+}

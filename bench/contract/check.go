@@ -1,0 +1,301 @@
+package contract
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Rule names, in the order in which a [Verdict] lists them. They match the YAML fields.
+const (
+	RuleMaxImbalance    = "maxImbalance"
+	RuleMaxKeyShare     = "maxKeyShare"
+	RuleMinDistinctKeys = "minDistinctKeys"
+	RulePartitions      = "partitions"
+	RuleAllowedGrowth   = "allowedGrowth"
+	RuleAllowedClients  = "allowedClients"
+
+	RuleMaxReorderedShare = "maxReorderedShare"
+	RuleCoPartitionedWith = "coPartitionedWith"
+	RuleDeadLetterOf      = "deadLetterOf"
+	RuleWorkers           = "workers"
+	RuleOffsetAsVersion   = "offsetAsVersion"
+
+	// RuleChange has no YAML field. It applies whenever a baseline is given.
+	RuleChange = "change"
+)
+
+// Options configures a check. The zero value checks the contract as written.
+type Options struct {
+	// Partitions and Client, if set, propose a change to the topic. Partitions is at most
+	// [MaxPartitions].
+	Partitions int
+	Client     *partition.Client
+
+	// Topic, if set, describes the partitions that the keys were read from.
+	Topic *ingest.Topic
+
+	// Baseline, if set, is the earlier version to compare with.
+	Baseline *Baseline
+
+	// Simulation is the result of [Contract.Simulate]. The maxReorderedShare rule fails without
+	// it.
+	Simulation *Simulation
+
+	// ShowKey, if set, redacts the keys that appear in the verdict.
+	ShowKey func(partition.KeyText) partition.KeyText
+}
+
+// Check evaluates the contract's rules after applying any proposal in o. The keys must be in the
+// contract's key encoding. If keys is nil, rules that need a sample are skipped with a warning. If
+// a sample exists but a metric cannot be measured, its rule fails.
+//
+// A proposed count or client must be listed in allowedGrowth or allowedClients.
+//
+// Check panics if redacted keys lack a required hash; call [Contract.CheckClients] first.
+func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
+	return newChecker(c, keys, o).check(keys != nil)
+}
+
+// CheckClients checks that every client in c and o can place the keys. It fails if redaction did not
+// keep a client's hash.
+func (c *Contract) CheckClients(keys *partition.KeyTable, o Options) error {
+	for _, client := range append([]*partition.Client{c.Client, cmp.Or(o.Client, c.Client)}, c.AllowedClients...) {
+		if err := keys.CheckClient(client, c.KeyEncoding); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type checker struct {
+	*Contract
+	keys    *partition.KeyTable
+	checked Side
+	client  *partition.Client // the proposed client, or else the contract's
+	showKey func(partition.KeyText) partition.KeyText
+	sample  sample
+	spread  *placement.Spread // partition loads for the client and partition count being checked
+	verdict *Verdict
+
+	topic      *ingest.Topic
+	baseline   *Baseline
+	simulation *Simulation
+}
+
+func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
+	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey,
+		baseline: o.Baseline, simulation: o.Simulation}
+	k.topic = o.Topic
+	if keys == nil {
+		k.keys = new(partition.KeyTable)
+	}
+	if k.showKey == nil {
+		k.showKey = func(key partition.KeyText) partition.KeyText { return key }
+	}
+	k.checked = Side{k.client.Name, cmp.Or(o.Partitions, c.Partitions)}
+	k.sample = newSample(k.keys, k.client.ForEncoding(c.KeyEncoding), c.By)
+	return k
+}
+
+func (k *checker) check(sampled bool) *Verdict {
+	spreader := placement.NewSpreader(k.keys, k.client, k.KeyEncoding)
+	spreader.Topic = k.observedTopic()
+	spreader.WeighBy(cmp.Or(k.By, placement.Records))
+	k.spread = spreader.Spread(k.checked.Partitions)
+	k.verdict = &Verdict{
+		Topic: k.Topic, Contract: k.Name, Line: k.Line,
+		Client: k.checked.Client, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
+		Present: Side{k.Client.Name, k.Contract.Partitions}, KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
+		Basis: k.spread.Basis, NoKeys: !sampled, Records: k.sample.records, Keys: k.sample.keys, Passed: true,
+		Growth: k.growth(spreader), Clients: []ClientResult{}, Warnings: slices.Clone(k.spread.Warnings),
+	}
+	if k.topic != nil {
+		k.verdict.Warnings = append(k.verdict.Warnings, k.topic.Warnings...)
+	}
+	if k.baseline != nil {
+		k.verdict.Change = k.change()
+	}
+	if sampled {
+		k.verdict.Clients = k.compareClients()
+		k.evaluate(k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
+	}
+	k.evaluate(k.allowedGrowth)
+	if sampled {
+		k.evaluate(k.allowedClients)
+	}
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.changeRule)
+	if sampled {
+		k.addWarnings()
+	} else {
+		k.warnUnchecked()
+	}
+	return k.verdict
+}
+
+// evaluate runs rules and records their results. A rule returns nil if it does not apply.
+func (k *checker) evaluate(rules ...func() *RuleResult) {
+	for _, rule := range rules {
+		if r := rule(); r != nil {
+			k.verdict.Rules = append(k.verdict.Rules, *r)
+			k.verdict.Passed = k.verdict.Passed && r.Passed
+		}
+	}
+}
+
+// warnUnchecked lists the rules that were skipped for lack of a sample.
+func (k *checker) warnUnchecked() {
+	var stated []string
+	for _, rule := range []string{RuleMaxImbalance, RuleMaxKeyShare, RuleMinDistinctKeys, RuleAllowedClients} {
+		if k.lines[rule] > 0 {
+			stated = append(stated, rule)
+		}
+	}
+	if len(stated) > 0 {
+		k.warn("Not checked without keys: %s. Pass a key file.", join(stated, "and"))
+	}
+}
+
+// A sample summarises the input keys. It excludes keys without records and keys that do not determine a partition.
+type sample struct {
+	keys    int
+	records int64
+	load    int64 // records or bytes, as selected by Contract.By
+	topLoad int64
+	top     int // index of the largest key, or -1
+}
+
+func newSample(keys *partition.KeyTable, client *partition.Client, by placement.Weight) sample {
+	s := sample{top: -1}
+	for i := range keys.Len() {
+		rule := keys.RuleOf(i, client)
+		if rule != partition.Hashed && rule != partition.PartitionZero || keys.Records(i) == 0 {
+			continue
+		}
+		s.keys++
+		s.records += keys.Records(i)
+		load := by.Of(keys.Records(i), keys.Bytes(i))
+		s.load += load
+		if load > s.topLoad {
+			s.top, s.topLoad = i, load
+		}
+	}
+	return s
+}
+
+// growth evaluates every allowed or proposed partition count.
+func (k *checker) growth(spreader *placement.Spreader) []Growth {
+	list := []Growth{}
+	for _, n := range k.AllowedGrowth {
+		if n > k.Contract.Partitions {
+			list = append(list, Growth{Partitions: n, Allowed: true})
+		}
+	}
+	if n := k.checked.Partitions; n != k.Contract.Partitions && !k.mayGrowTo(n) {
+		list = append(list, Growth{Partitions: n})
+	}
+	slices.SortFunc(list, func(a, b Growth) int { return cmp.Compare(a.Partitions, b.Partitions) })
+	if len(list) == 0 {
+		return list
+	}
+	churner := k.churner(k.side(), partition.Mapping{Client: k.client, Encoding: k.KeyEncoding})
+	for i := range list {
+		g := &list[i]
+		g.Proposed = g.Partitions == k.checked.Partitions
+		churn := churner.Churn(g.Partitions)
+		g.KeysMoved, g.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
+		g.RecordsMoved, g.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
+		g.CleanSplit, g.ExpectedShare = churn.CleanSplit, churn.ExpectedShare
+		g.Imbalance = spreader.Spread(g.Partitions).Imbalance
+	}
+	return list
+}
+
+func (k *checker) mayGrowTo(n int) bool {
+	return n > k.Contract.Partitions && slices.Contains(k.AllowedGrowth, n)
+}
+
+// compareClients evaluates every allowed or proposed client.
+func (k *checker) compareClients() []ClientResult {
+	list := []ClientResult{}
+	others := slices.Clone(k.AllowedClients)
+	if !slices.Contains(others, k.client) {
+		others = append(others, k.client)
+	}
+	for _, other := range others {
+		if other == k.Client {
+			continue
+		}
+		r := k.compare(other, k.checked.Partitions)
+		r.Allowed, r.Proposed = slices.Contains(k.AllowedClients, other), other == k.client
+		list = append(list, r)
+	}
+	return list
+}
+
+// compare compares another client with the contract's client at n partitions.
+func (k *checker) compare(other *partition.Client, n int) ClientResult {
+	ownPlacements, otherPlacements := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
+	partition.NewDigests(k.keys, k.Client.ForEncoding(k.KeyEncoding)).Place(ownPlacements, n)
+	partition.NewDigests(k.keys, other.ForEncoding(k.KeyEncoding)).Place(otherPlacements, n)
+	r := ClientResult{Client: other.Name}
+	for i := range ownPlacements {
+		switch {
+		case !ownPlacements[i].Decided() && !otherPlacements[i].Decided():
+			continue
+		case ownPlacements[i] == otherPlacements[i]:
+			r.Matching++
+		case r.First == nil:
+			r.First = &Difference{
+				k.showKey(k.keys.Text(i, k.KeyEncoding)), ownPlacements[i].String(), otherPlacements[i].String(),
+			}
+		}
+		r.Keys++
+	}
+	if r.Keys > 0 {
+		share := float64(r.Matching) / float64(r.Keys)
+		r.Share = &share
+	}
+	return r
+}
+
+// observedTopic returns the topic whose measured loads the check uses, or nil. A contract
+// describes the real topic, so the measured loads apply even if the contract names the wrong
+// client. Loads are simulated only for a change to the topic.
+func (k *checker) observedTopic() *ingest.Topic {
+	if k.topic == nil || k.Placement != nil {
+		return nil
+	}
+	t := *k.topic
+	t.WhatIf = k.client != k.Client ||
+		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Mapping != k.proposed().Mapping
+	return &t
+}
+
+// Allows returns an error if any client involved does not support a partition count that the check
+// needs. Call it before [Contract.Check].
+func (c *Contract) Allows(o Options) error {
+	now := cmp.Or(o.Client, c.Client)
+	counts := append([]int{c.Partitions, cmp.Or(o.Partitions, c.Partitions)}, c.AllowedGrowth...)
+	for _, client := range append([]*partition.Client{c.Client, now}, c.AllowedClients...) {
+		for _, n := range counts {
+			if err := client.Allows(n); err != nil {
+				return err
+			}
+		}
+	}
+	others := c.related()
+	if o.Baseline != nil && o.Baseline.Contract != nil {
+		others = append(others, o.Baseline.Contract)
+	}
+	for _, other := range others {
+		if err := other.Client.Allows(other.Partitions); err != nil {
+			return fmt.Errorf("%s: %w", other.Name, err)
+		}
+	}
+	return nil
+}

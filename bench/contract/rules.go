@@ -1,0 +1,300 @@
+package contract
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// result returns a new, failing result for a rule.
+func (k *checker) result(rule string, unit Unit) *RuleResult {
+	line := k.lines[rule]
+	if line == 0 { // If the contract omits the rule, report the line of its partitions or client field.
+		line = k.LineOf(map[string]string{RuleAllowedGrowth: RulePartitions, RuleAllowedClients: clientField}[rule])
+	}
+	return &RuleResult{Rule: rule, Unit: unit, Line: line}
+}
+
+// unmeasured explains why a metric has no value.
+func (k *checker) unmeasured() string {
+	if records, _ := k.keys.Total(); records == 0 {
+		return "the sample has no records"
+	}
+	if k.sample.records > 0 && k.sample.load == 0 {
+		return "the contract is in bytes and the sample has no bytes column"
+	}
+	if k.client.IgnoresKey() {
+		return fmt.Sprintf("%s ignores the key (%s)", k.client.Name, k.client.Keyed)
+	}
+	return fmt.Sprintf("%s partitions no records by key", k.client.Name)
+}
+
+// limitResult compares a ratio or share with its limit. The message starts with subject.
+func (k *checker) limitResult(rule string, unit Unit, subject string, observed *float64, limit float64) *RuleResult {
+	r := k.result(rule, unit)
+	r.Limit, r.Observed = &limit, observed
+	if observed == nil {
+		r.Message = subject + " cannot be measured because " + k.unmeasured() + "."
+		return r
+	}
+	relation := "above"
+	if r.Passed = *observed <= limit; r.Passed {
+		relation = "within"
+	}
+	value, bound := formatAgainstLimit(*observed, limit, 1, "×")
+	if unit == Share {
+		value, bound = formatAgainstLimit(*observed, limit, 100, "%")
+	}
+	r.Message = fmt.Sprintf("%s is %s, %s the limit of %s.", subject, value, relation, bound)
+	return r
+}
+
+func (k *checker) maxImbalance() *RuleResult {
+	if k.MaxImbalance == 0 {
+		return nil
+	}
+	subject, imbalance, hot := "Imbalance", k.spread.Imbalance, k.spread.HotKey
+	var loads []float64
+	for _, l := range k.spread.Load {
+		loads = append(loads, float64(k.By.Of(l.Records, l.Bytes)))
+	}
+	if planned, err := k.plannedLoads(); err != nil {
+		k.warn("The imbalance ignores the plan's routing: %v.", err)
+	} else if total := floats.Sum(planned); total > 0 {
+		subject, loads, hot = "Imbalance with the plan's routing", planned, nil
+		imbalance = new(max(1, slices.Max(loads)*float64(len(loads))/total))
+		if math.Abs(*imbalance/k.MaxImbalance-1) <= 1e-9 { // Do not fail because of rounding.
+			imbalance = &k.MaxImbalance
+		}
+	}
+	r := k.limitResult(RuleMaxImbalance, Ratio, subject, imbalance, k.MaxImbalance)
+	if imbalance == nil {
+		return r
+	}
+	total := floats.Sum(loads)
+	r.Message += fmt.Sprintf(" %s of the %s go to %s %d",
+		units.FormatPercent(slices.Max(loads)/total), k.spread.By, k.spread.Unit, floats.MaxIdx(loads))
+	if !r.Passed && hot != nil {
+		share := float64(k.By.Of(hot.Records, hot.Bytes)) / total
+		r.Message += fmt.Sprintf(", and key %s alone has %s", k.showKey(hot.KeyText).Name(), units.FormatPercent(share))
+	}
+	r.Message += "."
+	return r
+}
+
+// plannedLoads returns the partition loads under a plan file's custom routing, or nil without one.
+func (k *checker) plannedLoads() ([]float64, error) {
+	if k.redactedPlacement {
+		return nil, errors.New("its hot keys are redacted; regenerate it without --redact")
+	}
+	if k.Placement == nil {
+		return nil, nil
+	}
+	weights := make([]int64, k.keys.Len())
+	for i := range weights {
+		weights[i] = k.By.Of(k.keys.Records(i), k.keys.Bytes(i))
+	}
+	weighted, err := k.keys.WithRecords(weights)
+	if err != nil {
+		return nil, err
+	}
+	plan := *k.Placement
+	plan.Client, plan.Partitions = k.client.Name, k.checked.Partitions
+	return plan.Loads(weighted)
+}
+
+func (k *checker) maxKeyShare() *RuleResult {
+	if k.MaxKeyShare == 0 {
+		return nil
+	}
+	const subject = "The largest key's share"
+	if k.sample.top < 0 {
+		return k.limitResult(RuleMaxKeyShare, Share, subject, nil, float64(k.MaxKeyShare))
+	}
+	share := float64(k.sample.topLoad) / float64(k.sample.load)
+	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
+	r.Message += fmt.Sprintf(" Key %s has %s of %s %s.", k.showKey(k.keys.Text(k.sample.top, k.KeyEncoding)).Name(),
+		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
+	return r
+}
+
+func (k *checker) minDistinctKeys() *RuleResult {
+	if k.MinDistinctKeys == 0 {
+		return nil
+	}
+	r := k.countKeys(RuleMinDistinctKeys, k.MinDistinctKeys)
+	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
+	if k.client.IgnoresKey() {
+		r.Message += " Client " + k.client.Name + " ignores keys."
+	}
+	return r
+}
+
+// enoughKeys implements the partitions rule, which requires at least one key per partition.
+func (k *checker) enoughKeys() *RuleResult {
+	n := k.checked.Partitions
+	r := k.countKeys(RulePartitions, n)
+	r.Message += " for " + units.Plural(n, k.spread.Unit) + "."
+	if !r.Passed {
+		r.Message += " At least " + count(n-k.sample.keys) + " will be idle."
+		if r.Passed = k.acceptsIdle(); r.Passed {
+			k.warn("%s", r.Message)
+		}
+	}
+	return r
+}
+
+// acceptsIdle reports whether the contract explicitly allows fewer keys than partitions.
+func (k *checker) acceptsIdle() bool {
+	return k.MinDistinctKeys > 0 && k.MinDistinctKeys < k.Contract.Partitions
+}
+
+// countKeys evaluates a rule that requires a minimum number of distinct keys.
+func (k *checker) countKeys(rule string, lower int) *RuleResult {
+	r := k.result(rule, Keys)
+	limit, observed := float64(lower), float64(k.sample.keys)
+	r.Limit, r.Observed, r.Passed = &limit, &observed, k.sample.keys >= lower
+	r.Message = "The sample has " + units.Plural(k.sample.keys, "distinct key")
+	return r
+}
+
+func (k *checker) allowedGrowth() *RuleResult {
+	n, present := k.checked.Partitions, k.Contract.Partitions
+	if k.AllowedGrowth == nil && n == present {
+		return nil
+	}
+	r := k.result(RuleAllowedGrowth, Partitions)
+	observed := float64(n)
+	r.Observed, r.Passed = &observed, n == present || k.mayGrowTo(n)
+	for _, allowed := range k.AllowedGrowth {
+		r.Allowed = append(r.Allowed, strconv.Itoa(allowed))
+	}
+	r.Message = "The topic has " + units.Plural(present, k.spread.Unit) + "."
+	for _, g := range k.verdict.Growth {
+		if g.Proposed {
+			r.Message = fmt.Sprintf("Growing from %s to %s moves %s.",
+				count(present), count(n), describeMove(g.KeysMovedShare, g.ExpectedShare, g.CleanSplit))
+		}
+	}
+	if n < present {
+		r.Message = shrinkMessage(present, n)
+	} else {
+		r.Message += " From " + count(present) + ", the contract allows " + describeGrowth(k.AllowedGrowth) + "."
+	}
+	return r
+}
+
+func (k *checker) allowedClients() *RuleResult {
+	if k.AllowedClients == nil && k.client == k.Client {
+		return nil
+	}
+	r := k.result(RuleAllowedClients, Share)
+	all := 1.0
+	r.Limit, r.Observed, r.Passed = &all, &all, true
+	for _, client := range k.AllowedClients {
+		r.Allowed = append(r.Allowed, client.Name)
+	}
+	var problems []string
+	for _, c := range k.verdict.Clients {
+		if c.Share == nil {
+			r.Observed = nil
+		} else if r.Observed != nil && *c.Share < *r.Observed {
+			r.Observed = c.Share
+		}
+		agreement := fmt.Sprintf("Client %s %s.", c.Client, k.describeAgreement(c))
+		if !c.Allowed {
+			agreement += " It is not in allowedClients."
+		}
+		if !c.Allowed || c.First != nil || c.Keys == 0 {
+			problems = append(problems, agreement)
+		}
+	}
+	if r.Passed, r.Message = len(problems) == 0, strings.Join(problems, " "); r.Passed {
+		r.Message = "All allowed clients place the keys as " + k.Client.Name + " does."
+	}
+	return r
+}
+
+func (k *checker) describeAgreement(c ClientResult) string {
+	if records, _ := k.keys.Total(); records == 0 {
+		return fmt.Sprintf("cannot be compared with %s: the sample has no records", k.Client.Name)
+	}
+	if c.Keys == 0 {
+		return fmt.Sprintf("cannot be compared with %s: neither client hashes these keys", k.Client.Name)
+	}
+	if c.First == nil {
+		return fmt.Sprintf("matches %s on all keys", k.Client.Name)
+	}
+	return fmt.Sprintf("matches %s on only %s of keys: key %s goes to %s instead of %s",
+		k.Client.Name, units.FormatPercent(*c.Share), c.First.Name(), c.First.Other, c.First.Present)
+}
+
+// addWarnings reports risks that do not fail any rule.
+func (k *checker) addWarnings() {
+	if k.acceptsIdle() && k.sample.keys >= k.checked.Partitions { // Otherwise enoughKeys has already warned.
+		k.warn("With minDistinctKeys %s and %s, the contract allows idle partitions.",
+			count(k.MinDistinctKeys), units.Plural(k.Contract.Partitions, k.spread.Unit))
+	}
+	if s := k.sample; s.keys < k.keys.Len() && len(k.spread.Undecided) == 0 {
+		k.warn("Ignored %s without records.", units.Plural(k.keys.Len()-s.keys, "key"))
+	}
+	var past []string
+	for _, n := range k.AllowedGrowth {
+		if n <= k.Contract.Partitions {
+			past = append(past, count(n))
+		}
+	}
+	if len(past) > 0 {
+		k.warn("Remove %s from allowedGrowth. The topic already has %s.",
+			join(past, "and"), units.Plural(k.Contract.Partitions, k.spread.Unit))
+	}
+	balanced := k.MaxImbalance > 0 && k.spread.Imbalance != nil && *k.spread.Imbalance <= k.MaxImbalance
+	for _, g := range k.verdict.Growth {
+		if !g.Allowed || g.Proposed {
+			continue
+		}
+		// Warn only if a limit holds at the checked partition count but would fail after growth.
+		if balanced && g.Imbalance != nil && *g.Imbalance > k.MaxImbalance {
+			observed, limit := formatAgainstLimit(*g.Imbalance, k.MaxImbalance, 1, "×")
+			k.warn("Growth to %s is allowed, but the imbalance would be %s > %s.", count(g.Partitions), observed, limit)
+		}
+		if k.sample.keys >= k.checked.Partitions && g.Partitions > k.sample.keys && !k.acceptsIdle() {
+			k.warn("Growth to %s is allowed, but at least %s would be idle.",
+				count(g.Partitions), units.Plural(g.Partitions-k.sample.keys, k.spread.Unit))
+		}
+	}
+	for _, client := range k.AllowedClients {
+		k.warnClient(client)
+	}
+}
+
+// warnClient warns if client places the sampled keys as the contract's client does, but with a different algorithm.
+func (k *checker) warnClient(client *partition.Client) {
+	at := slices.IndexFunc(k.verdict.Clients, func(c ClientResult) bool { return c.Client == client.Name })
+	own := partition.Mapping{Client: k.Client, Encoding: k.KeyEncoding}
+	if at < 0 || k.verdict.Clients[at].First != nil ||
+		own.Equal(partition.Mapping{Client: client, Encoding: k.KeyEncoding}) {
+		return
+	}
+	for _, g := range k.verdict.Growth {
+		if r := k.compare(client, g.Partitions); g.Allowed && r.First != nil {
+			k.warn("Client %s matches %s at %s partitions. At the allowed count %s, only %s of keys match.",
+				client.Name, k.Client.Name, count(k.checked.Partitions), count(g.Partitions), units.FormatPercent(*r.Share))
+			return
+		}
+	}
+	k.warn("Client %s matches %s at %s partitions but uses another mapping (%s, %s). Other keys or counts may differ.",
+		client.Name, k.Client.Name, count(k.checked.Partitions), client.Hash.Name, client.Reduction.Name)
+}
+
+func (k *checker) warn(format string, args ...any) {
+	k.verdict.Warnings = append(k.verdict.Warnings, fmt.Sprintf(format, args...))
+}

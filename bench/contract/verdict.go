@@ -1,0 +1,132 @@
+package contract
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Verdict is the result of a check. Imbalance is measured if the sample records partitions, and
+// otherwise computed from the keys.
+type Verdict struct {
+	Topic       string         `json:"topic"`
+	Contract    string         `json:"contract"`   // path of the contract file
+	Line        int            `json:"line"`       // first line of the contract
+	Input       string         `json:"input"`      // name of the key source
+	Client      string         `json:"client"`     // after applying any proposal
+	Partitions  int            `json:"partitions"` // after applying any proposal
+	Unit        string         `json:"unit"`       // partition, shard, node or subtask
+	Present     Side           `json:"present"`    // as declared in the contract
+	KeyEncoding string         `json:"keyEncoding"`
+	Basis       string         `json:"basis"`                   // modelled or measured
+	NoKeys      bool           `json:"noKeys,omitempty"`        // rules that need a sample were skipped
+	Assumed     bool           `json:"clientAssumed,omitempty"` // the file names no client
+	Records     int64          `json:"records"`                 // records partitioned by key
+	Keys        int            `json:"keys"`                    // distinct keys among those records
+	Passed      bool           `json:"kept"`                    // every rule passed
+	Rules       []RuleResult   `json:"rules"`
+	Growth      []Growth       `json:"growth"`           // allowed and proposed counts, ascending
+	Clients     []ClientResult `json:"clients"`          // allowed and proposed other clients
+	Change      *Change        `json:"change,omitempty"` // nil without a baseline
+	Warnings    []string       `json:"warnings"`         // risks that do not fail the check
+}
+
+// A Side is a client and a partition count.
+type Side struct {
+	Client     string `json:"client"`
+	Partitions int    `json:"partitions"`
+}
+
+// A RuleResult is the outcome of one rule.
+type RuleResult struct {
+	Rule     string   `json:"rule"`
+	Limit    *float64 `json:"limit"`             // nil if the rule is a list of Allowed values
+	Observed *float64 `json:"observed"`          // nil if it cannot be measured
+	Unit     Unit     `json:"unit"`              // unit of Limit and Observed
+	Allowed  []string `json:"allowed,omitempty"` // partition counts or client names
+	Passed   bool     `json:"passed"`
+	Message  string   `json:"message"`
+	Line     int      `json:"line"` // line of the rule in the contract file
+}
+
+// A Unit is the unit of a limit.
+type Unit string
+
+// The units of limits.
+const (
+	Ratio      Unit = "ratio" // a multiple of the mean
+	Share      Unit = "share" // in [0, 1]
+	Keys       Unit = "keys"
+	Partitions Unit = "partitions"
+	Threads    Unit = "workers"
+)
+
+// A Growth describes the topic at an allowed or proposed partition count.
+type Growth struct {
+	Partitions        int      `json:"partitions"`
+	Allowed           bool     `json:"allowed"`        // listed in the contract
+	Proposed          bool     `json:"proposed"`       // requested in Options
+	ExpectedShare     *float64 `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	KeysMoved         int      `json:"keysMoved"`      // relative to the declared client and count
+	KeysMovedShare    *float64 `json:"keysMovedShare"` // nil without keys
+	RecordsMoved      int64    `json:"recordsMoved"`
+	RecordsMovedShare *float64 `json:"recordsMovedShare"`
+	CleanSplit        bool     `json:"cleanSplit"` // see partition.Change.CleanSplit
+	Imbalance         *float64 `json:"imbalance"`  // at this count; nil without load
+}
+
+// A ClientResult compares another client's key placement with the contract's client. It ignores
+// keys that neither client hashes.
+type ClientResult struct {
+	Client   string      `json:"client"`
+	Allowed  bool        `json:"allowed"`  // listed in the contract
+	Proposed bool        `json:"proposed"` // requested in Options
+	Keys     int         `json:"keys"`     // keys compared
+	Matching int         `json:"alike"`    // keys that get the same partition
+	Share    *float64    `json:"share"`    // Matching / Keys; nil without keys
+	First    *Difference `json:"first"`    // first mismatch, or nil
+}
+
+// A Difference is a key that two clients place differently.
+type Difference struct {
+	partition.KeyText
+	Present string `json:"present"` // where the contract's client sends the key
+	Other   string `json:"other"`   // where the other client sends the key
+}
+
+// formatAgainstLimit formats a value and its limit, both multiplied by factor. It uses enough
+// decimals to show which is larger, and never rounds a positive value to zero.
+func formatAgainstLimit(observed, limit, factor float64, unit string) (string, string) {
+	written := strconv.FormatFloat(limit*factor, 'g', 12, 64)
+	limit, _ = strconv.ParseFloat(written, 64)
+	observed *= factor
+	if math.Abs(observed-limit) <= 1e-11*limit {
+		return written + unit, written + unit
+	}
+	decimals := 1
+	if factor == 1 && observed < 9.995 {
+		decimals = 2
+	}
+	for ; ; decimals++ {
+		text := strconv.FormatFloat(observed, 'f', decimals, 64)
+		if shown, _ := strconv.ParseFloat(text, 64); cmp.Compare(shown, limit) == cmp.Compare(observed, limit) &&
+			(shown > 0 || observed <= 0) || decimals == 15 {
+			return text + unit, written + unit
+		}
+	}
+}
+
+func count(n int) string { return units.FormatCount(int64(n)) }
+
+// join formats a list such as "a, b or c".
+func join(names []string, conjunction string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " " + conjunction + " " + names[last]
+}

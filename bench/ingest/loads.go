@@ -1,0 +1,434 @@
+package ingest
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// PartitionLoads holds the load of each partition of a topic, from an input without keys.
+type PartitionLoads struct {
+	Topic string // empty if the input does not name it
+	Group string // consumer group that the lag refers to; may be empty
+
+	Partitions []PartitionLoad // sorted by partition
+
+	// These flags report which quantities the input has. Missing quantities are 0 in Partitions.
+	HasRecords, HasBytes, HasLag bool
+}
+
+// A PartitionLoad is the load of one partition.
+type PartitionLoad struct {
+	Partition int
+
+	// Records is the end offset minus the start offset, if known. It is an upper bound for
+	// compacted and transactional topics.
+	Records int64
+
+	Bytes int64 // size of the largest replica
+	Lag   int64 // records that the group has not consumed; negative lag counts as 0
+
+	Consumer string // ID of the assigned group member, or empty
+}
+
+type loadTable struct {
+	topics       map[loadKey]map[int]*load
+	negativeLags int
+}
+
+type loadKey struct{ topic, group string }
+
+// A load holds the quantities of one partition. Missing ones are unknownLoad.
+type load struct {
+	start, end, bytes, lag int64
+	consumer               string
+}
+
+const unknownLoad = -1
+
+// A quantity selects a field of a load.
+type quantity int
+
+const (
+	startOffset quantity = iota
+	endOffset
+	sizeBytes
+	consumerLag
+)
+
+func (l *load) at(q quantity) *int64 {
+	return [...]*int64{startOffset: &l.start, endOffset: &l.end, sizeBytes: &l.bytes, consumerLag: &l.lag}[q]
+}
+
+// finish returns the loads, sorted by topic and group.
+func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
+	var all []PartitionLoads
+	for key, byNumber := range t.topics {
+		p := PartitionLoads{Topic: key.topic, Group: key.group}
+		for _, l := range byNumber {
+			p.HasRecords = p.HasRecords || l.end >= 0
+			p.HasBytes = p.HasBytes || l.bytes >= 0
+			p.HasLag = p.HasLag || l.lag >= 0
+		}
+		for number, l := range byNumber {
+			p.Partitions = append(p.Partitions, PartitionLoad{
+				Partition: number,
+				Records:   max(l.end, 0) - min(max(l.start, 0), max(l.end, 0)),
+				Bytes:     max(l.bytes, 0),
+				Lag:       max(l.lag, 0),
+				Consumer:  l.consumer,
+			})
+		}
+		slices.SortFunc(p.Partitions, func(a, b PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
+		all = append(all, p)
+	}
+	slices.SortFunc(all, func(a, b PartitionLoads) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
+	})
+	for i, p := range all {
+		in.sum.HasBytes = in.sum.HasBytes || p.HasBytes
+		if i < 5 { // Limit the warnings, because a cluster may have thousands of topics.
+			t.warnIncomplete(in, p)
+		}
+	}
+	if t.negativeLags > 0 {
+		in.warn("negative lag counts as 0 on %s", units.Plural(t.negativeLags, "partition"))
+	}
+	if t.lacksStartOffsets() {
+		in.warn("end offsets include deleted and compacted records; " +
+			"for retained records, subtract kafka-get-offsets --time earliest")
+	}
+	in.addWarnings()
+	if len(all) == 0 {
+		return nil, in.emptyError("no partitions")
+	}
+	return all, nil
+}
+
+func (t *loadTable) lacksStartOffsets() bool {
+	for _, byNumber := range t.topics {
+		for _, l := range byNumber {
+			if l.end > 0 && l.start < 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
+	topic := "the topic"
+	if p.Topic != "" {
+		topic = "topic " + quote([]byte(p.Topic))
+	}
+	last := p.Partitions[len(p.Partitions)-1].Partition
+	if missing := last + 1 - len(p.Partitions); missing > 0 {
+		in.warn("%s is missing %d of partitions 0 to %d", topic, missing, last)
+	}
+	var end, bytes, lag int64
+	for _, l := range t.topics[loadKey{p.Topic, p.Group}] {
+		end -= min(l.end, 0)
+		bytes -= min(l.bytes, 0)
+		lag -= min(l.lag, 0)
+	}
+	for _, u := range []struct {
+		has   bool
+		n     int64
+		label string
+	}{{p.HasRecords, end, "end offset"}, {p.HasBytes, bytes, "size"}, {p.HasLag, lag, "lag"}} {
+		if u.has && u.n > 0 {
+			in.warn("%s has %s with unknown %s, counted as 0", topic, units.Plural(u.n, "partition"), u.label)
+		}
+	}
+}
+
+// forEachLine calls parse for each line, skipping blank lines and status messages. It adds
+// positions to errors.
+func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError) error {
+	in.reportFormat()
+	lines := linesOf(src, nil)
+	for number, line := range lines.All() {
+		if len(line) == 0 || isToolMessage(line) {
+			continue
+		}
+		readErr := parse(line)
+		if readErr != nil {
+			readErr.Name, readErr.Line = src.name, number
+			if readErr.Text == "" {
+				readErr.Text = quote(line)
+			}
+		}
+		if err := in.tolerate(readErr); err != nil {
+			return err
+		}
+	}
+	return lines.Err()
+}
+
+// parseLag parses a lag. Tools report a negative one when the committed offset is
+// ahead of the end offset that they fetched. It counts as 0.
+func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
+	if isInteger(text) && text[0] == '-' {
+		t.negativeLags++
+		return 0, nil
+	}
+	return parseCount(text, "lag", "records")
+}
+
+// isTopic reports whether text is a valid topic name.
+func isTopic(text []byte) bool {
+	const longest = 249 // bytes, org.apache.kafka.common.internals.Topic
+	for _, c := range text {
+		if c-'0' > 9 && c|0x20-'a' > 'z'-'a' && c != '.' && c != '_' && c != '-' {
+			return false
+		}
+	}
+	return len(text) > 0 && len(text) <= longest
+}
+
+// noLoad has no known quantities.
+var noLoad = load{start: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
+
+// addLoad records the load of a partition. It returns an error if the partition was already listed.
+func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
+	t := &in.loads
+	switch {
+	case t.topics[key][partition] != nil:
+		fix := "pass the output of a single run"
+		if in.sum.Format == LoadTable {
+			fix = "use one row per partition, or name the key column with --columns"
+		}
+		return &ReadError{Problem: fmt.Sprintf("partition %d is listed twice", partition), Fix: fix}
+	case in.sum.Rows == profile.MaxPartitions:
+		return &ReadError{Problem: fmt.Sprintf("more than %d partitions", in.sum.Rows), Fix: "select fewer topics"}
+	case t.topics[key] == nil:
+		t.topics[key] = map[int]*load{}
+	}
+	t.topics[key][partition] = &l
+	in.sum.Rows++
+	return nil
+}
+
+// maxLoad records a value reported by one replica. It keeps the largest, because followers may be
+// behind the leader.
+func (in *collector) maxLoad(key loadKey, partition int, q quantity, value int64) *ReadError {
+	if in.loads.topics[key][partition] == nil {
+		if readErr := in.addLoad(key, partition, noLoad); readErr != nil {
+			return readErr
+		}
+	}
+	at := in.loads.topics[key][partition].at(q)
+	*at = max(*at, value)
+	return nil
+}
+
+// loadTableFormat is a delimited table with one row per partition. It has the column
+// partition, at least one of count, bytes and lag, optionally topic, and no key.
+var loadTableFormat = format{
+	name:      LoadTable,
+	layout:    "a table of partition loads",
+	columns:   true,
+	loadsOnly: true,
+	sniff: func(s sample) (string, bool) {
+		t, _ := s.table()
+		_, ok := findLoadColumns(t, s.names)
+		return "because it has a partition column and no key column", ok
+	},
+	read: readLoadTable,
+}
+
+// loadColumns holds the index of each column, or -1.
+type loadColumns struct {
+	topic, partition, count, bytes, lag int
+
+	hasHeader bool
+}
+
+func findLoadColumns(t table, names Columns) (c loadColumns, ok bool) {
+	header, names, isData := t.header(names)
+	index := func(r role, fallback func(string) bool) int {
+		if name, ok := names.find(header, r); ok && r != unused {
+			return slices.Index(header, name)
+		}
+		return slices.IndexFunc(header, fallback)
+	}
+	called := func(list ...string) func(string) bool {
+		return func(name string) bool { return slices.Contains(list, columnName([]byte(name))) }
+	}
+	c = loadColumns{
+		topic: index(unused, called("topic")), partition: index(partitionRole, called()),
+		count: index(countRole, looksLikeCount), bytes: index(bytesRole, called("size", "size_bytes")),
+		lag: index(unused, called("lag")), hasHeader: !isData,
+	}
+	hasKey := index(keyRole, called()) >= 0
+	return c, !hasKey && names.missing(header) == nil && c.partition >= 0 && max(c.count, c.bytes, c.lag) >= 0
+}
+
+func readLoadTable(src *source, in *collector) error {
+	t, _ := src.sample(sampleSize).table()
+	c, ok := findLoadColumns(t, in.Columns)
+	if !ok {
+		return &ReadError{Name: src.name, Line: 1, Problem: "want the column partition and one of count, bytes and lag"}
+	}
+	src.skipExcelSeparator()
+	return forEachLine(src, in, func(line []byte) *ReadError {
+		if c.hasHeader && !in.header {
+			in.header = true
+			return nil
+		}
+		r := csv.NewReader(bytes.NewReader(line))
+		r.Comma, r.FieldsPerRecord = rune(t.separator), len(t.first())
+		cells, err := r.Read()
+		if err != nil {
+			return &ReadError{Problem: fmt.Sprintf("want %d fields, as in the first row", len(t.first()))}
+		}
+		return c.add(in, cells)
+	})
+}
+
+func (c loadColumns) add(in *collector, cells []string) *ReadError {
+	cell := func(i int) []byte {
+		if i < 0 {
+			return nil
+		}
+		return []byte(strings.TrimSpace(cells[i]))
+	}
+	n, readErr := parsePartition(cell(c.partition))
+	row := load{end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
+	if readErr == nil && c.count >= 0 {
+		row.end, readErr = parseCount(cell(c.count), countColumn, "records")
+	}
+	if readErr == nil && c.bytes >= 0 {
+		row.bytes, readErr = parseCount(cell(c.bytes), bytesColumn, "bytes")
+	}
+	if readErr == nil && c.lag >= 0 {
+		row.lag, readErr = in.loads.parseLag(cell(c.lag))
+	}
+	if readErr != nil {
+		return readErr
+	}
+	return in.addLoad(loadKey{topic: string(cell(c.topic))}, n, row)
+}
+
+// prometheusFormat is the Prometheus text format. Unknown metrics are ignored.
+var prometheusFormat = format{
+	name:      Prometheus,
+	layout:    "Prometheus metrics: topic, partition, offsets, bytes, lag",
+	sniff:     sniffPrometheus,
+	read:      readPrometheus,
+	loadsOnly: true,
+}
+
+// metrics maps lower-case metric names to quantities.
+var metrics = map[string]quantity{
+	// danielqsj/kafka_exporter
+	"kafka_topic_partition_current_offset": endOffset,
+	"kafka_topic_partition_oldest_offset":  startOffset,
+	"kafka_consumergroup_lag":              consumerLag,
+	// Kafka's MBeans, through the JMX exporter
+	"kafka_log_log_size":           sizeBytes,
+	"kafka_log_log_logendoffset":   endOffset,
+	"kafka_log_log_logstartoffset": startOffset,
+	// kminion
+	"kminion_kafka_topic_partition_high_water_mark":    endOffset,
+	"kminion_kafka_topic_partition_low_water_mark":     startOffset,
+	"kminion_kafka_consumer_group_topic_partition_lag": consumerLag,
+	// klag
+	"klag_consumer_lag": consumerLag,
+	// kafka-lag-exporter
+	"kafka_partition_latest_offset":   endOffset,
+	"kafka_partition_earliest_offset": startOffset,
+	"kafka_consumergroup_group_lag":   consumerLag,
+	// Redpanda
+	"redpanda_kafka_max_offset": endOffset,
+}
+
+var (
+	metricLine    = regexp.MustCompile(`^[a-zA-Z_:][\w:]*(\{.*\})?\s+([-+.\deE]+|NaN|[-+]?Inf)(\s|$)`)
+	metricComment = regexp.MustCompile(`^# (TYPE|HELP) `)
+)
+
+// sniffPrometheus requires a known metric or a HELP or TYPE comment, because "user 7" is also a valid metric line.
+func sniffPrometheus(s sample) (reason string, ok bool) {
+	for line := range s.lines() {
+		if len(line) > 0 && line[0] != '#' && !metricLine.Match(line) {
+			return "", false
+		}
+		_, known := metricQuantity(line)
+		ok = ok || known || metricComment.Match(line)
+	}
+	return "because every line is a Prometheus metric", ok
+}
+
+func metricQuantity(line []byte) (quantity, bool) {
+	name, _, _ := bytes.Cut(line, []byte("{"))
+	q, ok := metrics[strings.ToLower(string(name))]
+	return q, ok
+}
+
+// readPrometheus parses known metrics one line at a time, because the Prometheus parser stops at its first error.
+func readPrometheus(src *source, in *collector) error {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	return forEachLine(src, in, func(line []byte) *ReadError {
+		q, known := metricQuantity(line)
+		if !known {
+			return nil
+		}
+		line, _, _ = bytes.Cut(line, []byte(" # {")) // Remove an OpenMetrics exemplar.
+		line = metricTimestamp.ReplaceAll(line, []byte("$1"))
+		families, err := parser.TextToMetricFamilies(strings.NewReader(strings.TrimSpace(string(line)) + "\n"))
+		if err != nil {
+			parse, _ := errors.AsType[expfmt.ParseError](err)
+			return &ReadError{Problem: cmp.Or(parse.Msg, "not a valid metric"), Err: err}
+		}
+		for _, family := range families { // One line has one metric.
+			m := family.GetMetric()[0]
+			labels := map[string]string{}
+			for _, l := range m.GetLabel() {
+				labels[l.GetName()] = l.GetValue()
+			}
+			return in.addMetric(q, labels, m.GetUntyped().GetValue())
+		}
+		return nil
+	})
+}
+
+// metricTimestamp matches the timestamp after a value. OpenMetrics allows fractions there, which
+// expfmt rejects.
+var metricTimestamp = regexp.MustCompile(`((?:^\w+\s|\})\s*[^\s{}]+)\s+[0-9][0-9.eE+]*\s*$`)
+
+func (in *collector) addMetric(q quantity, l map[string]string, value float64) *ReadError {
+	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
+	if partition == "" {
+		return nil // The metric is a sum over partitions.
+	}
+	n, readErr := parsePartition([]byte(partition))
+	switch {
+	case readErr != nil:
+		return readErr
+	case value >= 1<<63:
+		return &ReadError{Problem: "the value is too large"}
+	case value < 0 && q == consumerLag:
+		in.loads.negativeLags++
+		value = 0
+	case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
+		value = unknownLoad
+	}
+	topic, group := cmp.Or(l["topic"], l["topic_name"], l["redpanda_topic"]), ""
+	if q == consumerLag {
+		group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
+	}
+	return in.maxLoad(loadKey{topic, group}, n, q, int64(value))
+}

@@ -1,0 +1,336 @@
+package ingest
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/detect"
+)
+
+// Settings holds the topic properties that the user has stated in flags or a file. Nil fields are
+// unstated.
+type Settings struct {
+	Clients    []*partition.Client
+	Encoding   *partition.KeyEncoding
+	Partitions []int
+}
+
+// A Topic combines the user's [Settings] with the partitions observed in the input.
+type Topic struct {
+	Clients    []*partition.Client   // stated, else detected, else java
+	Encoding   partition.KeyEncoding // stated, else detected, else raw
+	Partitions int                   // partition count of the input's topic; 0 if unknown
+
+	Observed *Observed // nil if the input has no partitions
+	Detected string    // a sentence that names the detected producer, or empty
+	Warnings []string
+
+	// WhatIf reports that a client or key encoding was stated. If it contradicts the input,
+	// results are simulated instead of measured.
+	WhatIf bool
+
+	producer *partition.Side // nil if none was detected
+	exact    bool            // one client explains the observed partitions; see profile.Producer
+}
+
+// ResolveTopic fills in the settings that are not stated, using the observed partitions
+// if o is not nil. Stated settings always win, with a warning if o contradicts them.
+func ResolveTopic(o *Observed, s Settings) *Topic {
+	java, _ := partition.Lookup("java")
+	t := &Topic{Clients: []*partition.Client{java}, WhatIf: s.Clients != nil || s.Encoding != nil}
+	if s.Encoding != nil {
+		t.Encoding = *s.Encoding
+	}
+	if s.Clients != nil {
+		t.Clients = s.Clients
+	}
+	if o == nil {
+		return t
+	}
+	if o.minPartitions() > profile.MaxPartitions {
+		t.warn("the partition column is ignored, because %d is too large for a Kafka partition", o.minPartitions()-1)
+		return t
+	}
+	t.Observed, t.Partitions = o, o.minPartitions()
+	if p, evidence := o.producer(t.Encoding); p != nil {
+		t.useProducer(p, evidence, s)
+	} else {
+		t.assumeProducer(s)
+	}
+	if len(s.Partitions) > 0 && !slices.Contains(s.Partitions, t.Partitions) {
+		t.warn("the records were written for %s, not %d; other counts are simulated",
+			units.Plural(t.Partitions, "partition"), s.Partitions[0])
+	}
+	if len(o.Totals) < t.Partitions {
+		t.warn("the sample covers only %d of %d partitions; "+
+			"unless the others are empty, the results are wrong: sample every partition",
+			len(o.Totals), t.Partitions)
+	}
+	if t.Partitions == 1 {
+		t.warn("every record is on partition 0; if the topic has more partitions, state their number")
+	}
+	if !o.Complete {
+		t.warn("some records have no partition, so all results are simulated")
+	}
+	return t
+}
+
+func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
+	side, _ := p.Side() // p is valid: it was either detected or checked when the profile was read.
+	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
+	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding,
+		units.Plural(t.Partitions, "partition"))
+	if s.Clients == nil {
+		t.Clients = []*partition.Client{side.Client}
+	}
+	if s.Encoding == nil {
+		t.Encoding = side.Encoding
+	}
+	if !p.Exact {
+		t.warn("no single client explains the observed partitions (%s), so simulated results differ from them. %s",
+			t.imbalance(), cmp.Or(evidence, "The best match is "+p.Client+"."))
+	}
+	if !slices.ContainsFunc(t.Clients, t.matches) {
+		t.warn("the input contradicts client %s with %v keys: it was written by %s with %s keys (%s)",
+			t.Clients[0].Name, t.Encoding, p.Client, p.KeyEncoding, t.imbalance())
+	}
+}
+
+// assumeProducer is the fallback when no client was detected, as with a custom partitioner or a small sample. It
+// looks for a partition count at which t.Clients explain the input, and warns if it finds none.
+func (t *Topic) assumeProducer(s Settings) {
+	lowest := t.Partitions
+	counts := slices.DeleteFunc(slices.Sorted(slices.Values(s.Partitions)), func(n int) bool { return n < lowest })
+	if lowest > 1 || len(counts) == 0 { // Avoid a count of 1, which every client would match.
+		counts = append(counts, lowest)
+	}
+	for _, t.Partitions = range counts {
+		if t.exact = slices.ContainsFunc(t.Clients, t.matches); t.exact {
+			return
+		}
+	}
+	t.Partitions = counts[0]
+	t.warn("cannot identify the client from these keys (%s); simulated results assume %s with %v keys",
+		t.imbalance(), t.Clients[0].Name, t.Encoding)
+}
+
+// Explains reports whether the client, with t.Encoding, reproduces the observed partitions.
+func (t *Topic) Explains(client *partition.Client) bool { return t.exact && t.matches(client) }
+
+// IsObserved reports whether the measured loads can be reported for this client and partition count. Every record
+// must have a partition, and the user must not have asked about a different configuration.
+func (t *Topic) IsObserved(client *partition.Client, partitions int) bool {
+	return t.Observed != nil && t.Observed.Complete && partitions == t.Partitions && (!t.WhatIf || t.matches(client))
+}
+
+// matches reports whether the client agrees with the detected producer on the sampled keys.
+// Without a detected producer, it compares with the observed partitions.
+func (t *Topic) matches(client *partition.Client) bool {
+	if client.NeedsLoads() || client.Allows(t.Partitions) != nil {
+		return false
+	}
+	o := t.Observed
+	if o.keys.Redacted() != nil {
+		p := t.producer
+		return p != nil && p.Encoding == t.Encoding && p.Client.Hash.Name == client.Hash.Name &&
+			p.Client.Reduction.Name == client.Reduction.Name
+	}
+	for i, text := range o.sample {
+		got := t.place(partition.Mapping{Client: client, Encoding: t.Encoding}, text)
+		if t.producer != nil {
+			if got != t.place(t.producer.Mapping, text) {
+				return false
+			}
+		} else if !o.HasKeys() || slices.ContainsFunc(o.AppendKey(nil, i),
+			func(p profile.PartitionTotal) bool { return p.Partition != got }) {
+			return false
+		}
+	}
+	return true
+}
+
+// place returns the partition of a key, or -1 if the mapping does not determine one.
+func (t *Topic) place(m partition.Mapping, text string) int {
+	if key, err := m.Encoding.AppendKey(nil, text); err == nil {
+		if p, ok := m.Client.ForEncoding(m.Encoding).Place(key, t.Partitions).Partition(); ok {
+			return p
+		}
+	}
+	return -1
+}
+
+// Encode returns the input's keys in t.Encoding. The keys must have been read with the
+// stated encoding, or as raw if none was stated. It fails if a key does not fit a detected encoding.
+func (t *Topic) Encode(keys *partition.KeyTable) (*partition.KeyTable, error) {
+	if t.Observed == nil || t.Observed.encoding == t.Encoding || keys.Redacted() != nil {
+		return keys, nil
+	}
+	encoded, err := keys.Encode(t.Encoding)
+	if err != nil {
+		return nil, fmt.Errorf("most keys match key encoding %v, but %w; remove such keys from the input", t.Encoding, err)
+	}
+	return encoded, nil
+}
+
+// Notify passes the detected producer and the warnings to note, prefixed with the input's name.
+func (t *Topic) Notify(name string, note func(string)) {
+	for _, line := range append([]string{t.Detected}, t.Warnings...) {
+		if line != "" && note != nil {
+			note(displayName(name) + ": " + line)
+		}
+	}
+}
+
+func (t *Topic) imbalance() string {
+	var sum, highest int64
+	for _, p := range t.Observed.Totals {
+		sum, highest = sum+p.Records, max(highest, p.Records)
+	}
+	return "measured imbalance " + units.FormatRatio(float64(highest)*float64(t.Partitions)/float64(max(sum, 1)))
+}
+
+func (t *Topic) warn(format string, args ...any) {
+	t.Warnings = append(t.Warnings, fmt.Sprintf(format, args...))
+}
+
+// Observed holds the partitions that an input's records were read from.
+type Observed struct {
+	Totals   []profile.PartitionTotal // sorted by partition, never empty
+	Complete bool                     // every record of the input has a partition
+
+	keys     *partition.KeyTable
+	encoding partition.KeyEncoding // already applied to keys
+	placed   keyPartitions         // empty for a profile
+	saved    *profile.Producer     // from a profile
+}
+
+// keyPartitions records the partitions of each key, by key index. Most keys have one.
+type keyPartitions struct {
+	first  []int32                          // 1 + the first partition, or 0 if none is known
+	others map[int][]profile.PartitionTotal // sorted by partition
+}
+
+func (k *keyPartitions) add(key int, t profile.PartitionTotal) {
+	for len(k.first) <= key {
+		k.first = append(k.first, 0)
+	}
+	if first := int(k.first[key]); first == 0 || first == t.Partition+1 {
+		k.first[key] = int32(t.Partition + 1)
+		return
+	}
+	if k.others == nil {
+		k.others = map[int][]profile.PartitionTotal{}
+	}
+	list := k.others[key]
+	i, found := slices.BinarySearchFunc(list, t.Partition,
+		func(a profile.PartitionTotal, n int) int { return a.Partition - n })
+	if !found {
+		k.others[key] = slices.Insert(list, i, t)
+		return
+	}
+	list[i].Records += t.Records
+	list[i].Bytes += t.Bytes
+}
+
+// HasKeys reports whether the partitions of individual keys are known. A profile only has totals.
+func (o *Observed) HasKeys() bool { return len(o.placed.first) > 0 }
+
+// AppendKey appends the load of key i on each partition it was read from. The index refers to the
+// key table of the same input. Loads are exact only if o is Complete.
+func (o *Observed) AppendKey(dst []profile.PartitionTotal, i int) []profile.PartitionTotal {
+	if i >= len(o.placed.first) || o.placed.first[i] == 0 {
+		return dst
+	}
+	first := profile.PartitionTotal{Partition: int(o.placed.first[i]) - 1, Records: o.keys.Records(i),
+		Bytes: o.keys.Bytes(i)}
+	for _, t := range o.placed.others[i] {
+		first.Records -= t.Records
+		first.Bytes -= t.Bytes
+	}
+	return append(append(dst, first), o.placed.others[i]...)
+}
+
+// minPartitions returns the smallest partition count that the topic can have.
+func (o *Observed) minPartitions() int { return o.Totals[len(o.Totals)-1].Partition + 1 }
+
+// detectionKeys is the number of keys used to detect the client. A few dozen identify
+// one client. More are needed to notice a second one.
+const detectionKeys = 500
+
+// sample yields the index and text of keys from all parts of the input. It leaves out
+// null and empty keys, which clients do not hash.
+func (o *Observed) sample(yield func(int, string) bool) {
+	n := o.keys.Len()
+	size := min(n, detectionKeys)
+	for j := range size {
+		// Pick pseudo-randomly, because a fixed stride could hit only one partition of a round-robin topic.
+		from, to := int(int64(j)*int64(n)/int64(size)), int(int64(j+1)*int64(n)/int64(size))
+		i := from + int(crc32.ChecksumIEEE(o.keys.Key(from))>>1)%(to-from)
+		if key := o.keys.Key(i); len(key) > 0 && !yield(i, o.encoding.Text(key)) {
+			return
+		}
+	}
+}
+
+// producer detects the producer and describes the evidence. It returns nil if no known
+// client fits. The likely encoding is tried first.
+func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, string) {
+	if !o.HasKeys() || o.minPartitions() > profile.MaxPartitions {
+		return o.saved, ""
+	}
+	attempts := [][]partition.KeyEncoding{{likely}, nil}
+	if likely == partition.Raw {
+		attempts = attempts[1:]
+	}
+	for _, encodings := range attempts {
+		detector := detect.New(nil, encodings, nil)
+		for i, text := range o.sample {
+			for _, t := range o.AppendKey(nil, i) {
+				_ = detector.Add(text, false, t.Partition) // The reader has checked the range.
+			}
+		}
+		if s, ok := detector.Exact(); ok && s.Partitions >= o.minPartitions() && s.Partitions <= profile.MaxPartitions {
+			return &profile.Producer{Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: s.Partitions,
+				Exact: true}, ""
+		}
+		d := detector.Verdict()
+		for _, w := range d.Writers { // If the topic has grown, the latest count applies.
+			if w.Partitions == d.Partitions && w.Partitions <= profile.MaxPartitions {
+				exact := len(d.Writers) == 1 && d.Unexplained*100 <= d.Pairs && w.Partitions >= o.minPartitions()
+				return &profile.Producer{Client: w.Clients[0], KeyEncoding: w.Encoding.String(), Partitions: w.Partitions,
+					Exact: exact}, d.Conclusion
+			}
+		}
+	}
+	return nil, ""
+}
+
+// notePartition records the partition of a row. key is the index of the row's key, or -1 to update only the totals.
+func (in *collector) notePartition(key int, r *row) {
+	t := profile.PartitionTotal{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
+	if err := in.totals.Add(t); err != nil {
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+	}
+	if key >= 0 {
+		in.placed.add(key, t)
+	}
+}
+
+// observed returns the partition data collected from the input, or nil if it had none. records is
+// the input's total.
+func (in *collector) observed(keys *partition.KeyTable, records int64) *Observed {
+	if len(in.totals) == 0 {
+		return nil
+	}
+	o := &Observed{Totals: in.totals.Sorted(), keys: keys, encoding: in.Encoding, placed: in.placed, saved: in.producer}
+	for _, t := range o.Totals {
+		records -= t.Records
+	}
+	o.Complete = records == 0
+	return o
+}

@@ -1,0 +1,26 @@
+//go:build !unix
+
+package testserver
+
+import "testing"
+
+// Server and the functions below are stubs that let tests compile on systems without Unix signals.
+type Server struct{}
+
+func unsupported(tb testing.TB) *Server {
+	SkipIfShort(tb)
+	tb.Fatal("test servers need a Unix system: use go test -short")
+	return nil
+}
+
+func Redis(tb testing.TB) string                     { return unsupported(tb).Address() }
+func Postgres(tb testing.TB) string                  { return unsupported(tb).Address() }
+func NewRedis(tb testing.TB, _ ...string) *Server    { return unsupported(tb) }
+func NewPostgres(tb testing.TB, _ ...string) *Server { return unsupported(tb) }
+
+func (*Server) Address() string { return "" }
+func (*Server) Kill()           {}
+func (*Server) Pause()          {}
+func (*Server) Resume()         {}
+func (*Server) Stop()           {}
+func (*Server) Restart()        {}

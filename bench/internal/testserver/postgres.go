@@ -1,0 +1,129 @@
+//go:build unix
+
+package testserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+var sharedPostgres struct {
+	once   sync.Once
+	server *Server
+	err    error
+	next   atomic.Int64
+}
+
+// Postgres returns the DSN of an empty schema on the shared server, which has fsync enabled. The
+// schema is dropped when the test ends.
+func Postgres(tb testing.TB) (dsn string) {
+	tb.Helper()
+	SkipIfShort(tb)
+	s := &sharedPostgres
+	s.once.Do(func() { s.server, s.err = startPostgres() })
+	if s.err != nil {
+		tb.Fatal(s.err)
+	}
+	schema := fmt.Sprintf("test_%d", s.next.Add(1))
+	if err := postgresCommand(s.server.address, "create schema "+schema); err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() {
+		if err := postgresCommand(s.server.address, "drop schema "+schema+" cascade"); err != nil {
+			tb.Error(err)
+		}
+	})
+	return s.server.address + " search_path=" + schema
+}
+
+// NewPostgres starts a server for one test, with settings such as "fsync=off".
+func NewPostgres(tb testing.TB, settings ...string) *Server {
+	tb.Helper()
+	SkipIfShort(tb)
+	server, err := startPostgres(settings...)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	server.own(tb)
+	return server
+}
+
+// postgresSocket is the socket name for the default port.
+const postgresSocket = ".s.PGSQL.5432"
+
+func startPostgres(settings ...string) (server *Server, err error) {
+	path, err := find("postgres")
+	if err != nil {
+		return nil, err
+	}
+	initdb, err := find("initdb")
+	if err != nil {
+		return nil, err
+	}
+	owner, err := unprivileged()
+	if err != nil {
+		return nil, err
+	}
+	server = new(Server)
+	if err := server.prepare(owner, postgresSocket); err != nil {
+		return nil, err
+	}
+	dir := server.dir
+	data := filepath.Join(dir, "data")
+	server.address = fmt.Sprintf("host=%s user=keyspread dbname=postgres", dir)
+	args := []string{
+		"-D", data, "-c", "listen_addresses=", "-c", "unix_socket_directories=" + dir, "-c", "port=5432",
+		// With mmap, a killed server leaves nothing outside its directory.
+		"-c", "dynamic_shared_memory_type=mmap",
+		"-c", "max_connections=200", "-c", "shared_buffers=128MB",
+	}
+	for _, setting := range settings {
+		args = append(args, "-c", setting)
+	}
+	server.program = program{
+		name: "postgres", path: path, args: args, account: owner,
+		stop: syscall.SIGINT, abort: syscall.SIGQUIT, // Postgres's "fast" and "immediate" shutdown modes
+		ready: func() error { return postgresCommand(server.address, "select 1") },
+	}
+	if err := initialise(initdb, dir, data, owner); err != nil {
+		return nil, errors.Join(err, server.discard())
+	}
+	return server, server.begin()
+}
+
+// initialise creates an empty database cluster.
+func initialise(initdb, dir, data string, owner *account) error {
+	command := exec.Command(initdb, "-D", data, "-U", "keyspread", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync")
+	command.Dir = dir
+	command.Env = append(os.Environ(), "LC_ALL=C", "LANG=C")
+	command.SysProcAttr = attributes(owner)
+	if out, err := command.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", initdb, err, out)
+	}
+	return nil
+}
+
+func postgresCommand(dsn, sql string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	conn, err := pgx.Connect(ctx, dsn)
+	if err != nil {
+		return fmt.Errorf("postgres: %w", err)
+	}
+	defer conn.Close(ctx)
+	if _, err := conn.Exec(ctx, sql); err != nil {
+		return fmt.Errorf("postgres: %s: %w", sql, err)
+	}
+	return nil
+}

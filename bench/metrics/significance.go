@@ -1,0 +1,221 @@
+package metrics
+
+import (
+	"math"
+
+	"math/bits"
+
+	"gonum.org/v1/gonum/stat/distuv"
+)
+
+// A ChiSquare is the result of Pearson's chi-square test against a uniform distribution.
+type ChiSquare struct {
+	// Statistic is Σ (count - mean)²/mean. It is close to DF for a uniform hash, and NaN if all
+	// counts are 0.
+	Statistic float64
+	// DF is the number of degrees of freedom, partitions - 1.
+	DF int
+	// P is the p-value, or 1 for a single partition. It is NaN if total < 10 or total² < 10 ·
+	// partitions, where the approximation is unreliable and [Occupancy] should be used. See
+	// Koehler and Larntz, "An Empirical Investigation of Goodness-of-Fit Statistics for Sparse
+	// Multinomials", JASA 75 (1980).
+	P float64
+}
+
+// KeyCounts tests whether the numbers of distinct keys per partition are consistent with a uniform
+// hash. Do not pass record counts, because the records of a key are not placed independently. For
+// weighted keys, use [Weights.PlacementTest].
+func KeyCounts(keys []int64) ChiSquare { return chiSquare(keys) }
+
+// RecordCounts applies the test of [KeyCounts] to records per partition, for inputs without keys.
+// It assumes that every key occurs once. Repeated keys make P too small, so a small P is
+// inconclusive.
+func RecordCounts(records []int64) ChiSquare { return chiSquare(records) }
+
+func chiSquare(counts []int64) ChiSquare {
+	n := float64(len(counts))
+	var total float64
+	for _, c := range counts {
+		total += float64(c)
+	}
+	c := ChiSquare{Statistic: math.NaN(), DF: max(len(counts)-1, 0), P: math.NaN()}
+	if total == 0 {
+		return c
+	}
+	mean := total / n
+	c.Statistic = 0
+	for _, count := range counts {
+		d := float64(count) - mean
+		c.Statistic += d * d / mean
+	}
+	switch {
+	case c.DF == 0:
+		c.P = 1
+	case total >= 10 && total*total >= 10*n:
+		c.P = distuv.ChiSquared{K: float64(c.DF)}.Survival(c.Statistic)
+	}
+	return c
+}
+
+// Wilson returns the 95% Wilson score interval for a proportion. Unlike the normal approximation,
+// it remains usable near 0 and 1. See Wilson, "Probable Inference, the Law of Succession, and
+// Statistical Inference", JASA 22 (1927).
+func Wilson(hits, trials int64) (low, high float64) {
+	const z = 1.959963984540054 // 97.5th percentile of the standard normal distribution
+	n := float64(trials)
+	p := float64(hits) / n
+	middle := p + z*z/(2*n)
+	width := z * math.Sqrt(p*(1-p)/n+z*z/(4*n*n))
+	low, high = (middle-width)/(1+z*z/n), (middle+width)/(1+z*z/n)
+	if hits == 0 {
+		low = 0 // Avoid rounding error.
+	}
+	if hits == trials {
+		high = 1
+	}
+	return low, high
+}
+
+// An Occupancy is the exact distribution of the largest key count on a partition under random
+// hashing. It applies even when keys are too few for a chi-square test.
+type Occupancy struct {
+	min int       // smallest possible maximum, ⌈keys/partitions⌉
+	cdf []float64 // P(max ≤ o.min + i); the last entry is 1
+}
+
+// NewOccupancy returns the distribution for K = keys ≥ 0 and N = partitions ≥ 1.
+//
+// The number of placements with at most c keys per partition is K! [x^K] (Σ_{k≤c} x^k/k!)^N,
+// where [x^K] selects a coefficient. In terms of Poisson probabilities with λ = K/N,
+//
+//	P(max ≤ c) = [x^K] (Σ_{k≤c} Pois(λ; k) x^k)^N / Pois(K; K)
+//
+// The coefficient is computed as a discrete Fourier sum on the unit circle, with enough points to
+// keep aliasing below 1e-30. The tested absolute error is below 1e-11. It takes about 0.2 ms for
+// 100 keys on 10 partitions and 10 ms for 100,000 keys on 10,000.
+func NewOccupancy(keys, partitions int) *Occupancy {
+	smallest := (keys + partitions - 1) / partitions
+	if keys <= 1 || partitions == 1 {
+		return &Occupancy{min: smallest, cdf: []float64{1}}
+	}
+	o := &Occupancy{min: smallest}
+	g := newGeneratingFunction(keys, partitions)
+	for c := g.low; ; c++ {
+		g.addTerm(c)
+		if c < smallest {
+			continue
+		}
+		p := g.coefficient()
+		if len(o.cdf) > 0 { // Keep the CDF monotonic despite rounding.
+			p = max(p, o.cdf[len(o.cdf)-1])
+		}
+		if c == keys || g.tailNegligible(c) {
+			p = 1
+		}
+		o.cdf = append(o.cdf, p)
+		if p == 1 {
+			return o
+		}
+	}
+}
+
+// AtMost returns the probability that no partition has more than c keys.
+func (o *Occupancy) AtMost(c int) float64 {
+	switch i := c - o.min; {
+	case i < 0:
+		return 0
+	case i >= len(o.cdf):
+		return 1
+	default:
+		return o.cdf[i]
+	}
+}
+
+// Mean returns the expected largest number of keys on one partition.
+func (o *Occupancy) Mean() float64 {
+	mean := float64(o.min)
+	for _, p := range o.cdf {
+		mean += 1 - p
+	}
+	return mean
+}
+
+// ExpectedIdle returns the number of partitions that are expected to get no key
+// if keys are hashed at random: partitions · (1 - 1/partitions)^keys.
+func ExpectedIdle(keys, partitions int) float64 {
+	if keys == 0 {
+		return float64(partitions)
+	}
+	return float64(partitions) * math.Exp(float64(keys)*math.Log1p(-1/float64(partitions)))
+}
+
+// A generatingFunction holds the polynomial Σ_{k≤c} Pois(λ; k) x^k from [NewOccupancy],
+// evaluated at evenly spaced points on the upper half of the complex unit circle.
+type generatingFunction struct {
+	keys, partitions int
+	lambda           float64
+	low              int // first term that is not negligible
+	points           int // number of points on the full circle; always even
+	cos, sin         []float64
+	re, im           []float64 // real and imaginary parts at points 0 to points/2
+}
+
+func newGeneratingFunction(keys, partitions int) *generatingFunction {
+	k := float64(keys)
+	g := &generatingFunction{keys: keys, partitions: partitions, lambda: k / float64(partitions)}
+	g.low = max(0, int(g.lambda-14*math.Sqrt(g.lambda)-60)) // Lower terms sum to less than 1e-30.
+	g.points = 2 * int(math.Ceil(6*math.Sqrt(k)+20))        // Pois(K; K ± points) < 1e-30
+	g.cos, g.sin = make([]float64, g.points), make([]float64, g.points)
+	for i := range g.points {
+		g.sin[i], g.cos[i] = math.Sincos(2 * math.Pi * float64(i) / float64(g.points))
+	}
+	g.re, g.im = make([]float64, g.points/2+1), make([]float64, g.points/2+1)
+	return g
+}
+
+func (g *generatingFunction) addTerm(k int) {
+	q := math.Exp(logPoisson(g.lambda, k))
+	step, at := k%g.points, 0
+	for j := range g.re {
+		g.re[j] += q * g.cos[at]
+		g.im[j] += q * g.sin[at]
+		if at += step; at >= g.points {
+			at -= g.points
+		}
+	}
+}
+
+// tailNegligible reports whether P(max > c) is below 1e-13. As an upper bound it uses the number
+// of partitions times the Poisson probability that one partition has more than c keys.
+func (g *generatingFunction) tailNegligible(c int) bool {
+	ratio := g.lambda / float64(c+2) // upper bound on the ratio of consecutive tail terms
+	return ratio < 1 && float64(g.partitions)*math.Exp(logPoisson(g.lambda, c+1))/(1-ratio) < 1e-13
+}
+
+// coefficient returns P(max ≤ c), where x^c is the last term added.
+func (g *generatingFunction) coefficient() float64 {
+	n := float64(g.partitions)
+	var sum float64
+	for j := range g.re {
+		size := n * math.Log(math.Hypot(g.re[j], g.im[j]))
+		if size < -60 {
+			continue
+		}
+		high, low := bits.Mul64(uint64(j), uint64(g.keys))
+		_, turn := bits.Div64(high%uint64(g.points), low, uint64(g.points))
+		angle := n*math.Atan2(g.im[j], g.re[j]) - 2*math.Pi*float64(turn)/float64(g.points)
+		term := math.Exp(size) * math.Cos(angle)
+		if j > 0 && j < g.points/2 {
+			term *= 2 // The mirrored point on the lower half of the circle contributes the same amount.
+		}
+		sum += term
+	}
+	k := g.keys
+	return min(max(sum/float64(g.points)/math.Exp(logPoisson(float64(k), k)), 0), 1)
+}
+
+// logPoisson returns the logarithm of the Poisson probability of k.
+func logPoisson(lambda float64, k int) float64 {
+	factorial, _ := math.Lgamma(float64(k) + 1)
+	return float64(k)*math.Log(lambda) - lambda - factorial
+}

@@ -1,0 +1,229 @@
+package metrics_test
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"math/big"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"pgregory.net/rapid"
+)
+
+// The critical values come from a chi-square table. Moving two counts by ±d from the mean e gives
+// the statistic 2d²/e.
+func TestChiSquareCriticalValues(t *testing.T) {
+	for _, row := range []struct {
+		df       int
+		at5, at1 float64
+	}{{5, 11.070, 15.086}, {11, 19.675, 24.725}, {23, 35.172, 41.638}, {49, 66.339, 74.919}, {99, 123.225, 134.642}} {
+		for p, critical := range map[float64]float64{.05: row.at5, .01: row.at1} {
+			const e = 1e14
+			counts := make([]int64, row.df+1)
+			for i := range counts {
+				counts[i] = e
+			}
+			d := int64(math.Sqrt(critical * e / 2))
+			counts[0] += d
+			counts[1] -= d
+			got := metrics.KeyCounts(counts)
+			near(t, "statistic", got.Statistic, critical, 1e-6*critical)
+			// The tolerance allows for the table's three decimals.
+			near(t, fmt.Sprintf("P of %v at df %d", critical, row.df), got.P, p, p*0.0006)
+			if got.DF != row.df {
+				t.Errorf("df %d, want %d", got.DF, row.df)
+			}
+		}
+	}
+}
+
+func TestChiSquarePublishedCases(t *testing.T) {
+	for _, row := range []struct {
+		url          string
+		counts       []int64
+		statistic, p float64
+	}{
+		{"https://gist.github.com/mageddo/343e3da94be8305f200d7d2111fef6d5",
+			[]int64{1, 2, 2, 4, 0, 3, 7, 2, 2, 5, 6, 1, 5, 4, 3, 1, 5, 1, 3, 5}, 23.16, .23},
+		{"https://github.com/travisdesell/ngafid2.0/pull/307",
+			[]int64{97, 73, 81, 76, 93, 79}, 5.59, .35},
+		{"https://github.com/spring-cloud/spring-cloud-stream/issues/3117",
+			[]int64{0, 1, 1, 1, 4, 4, 6, 3}, 12, .10},
+	} {
+		got := metrics.KeyCounts(row.counts)
+		near(t, row.url+": statistic", got.Statistic, row.statistic, .0051)
+		near(t, row.url+": p", got.P, row.p, .0051)
+	}
+}
+
+func TestChiSquareUndefined(t *testing.T) {
+	if got := metrics.KeyCounts([]int64{7}); got != (metrics.ChiSquare{P: 1}) {
+		t.Errorf("one partition: %+v, want statistic 0, df 0, p 1", got)
+	}
+	if got := metrics.KeyCounts([]int64{0, 0, 0}); !math.IsNaN(got.Statistic) || !math.IsNaN(got.P) || got.DF != 2 {
+		t.Errorf("all counts zero: %+v", got)
+	}
+	// Two keys on 100 partitions collide with probability 0.01, but chi-square would give about
+	// 1e-8.
+	collision := make([]int64, 100)
+	collision[3] = 2
+	if got := metrics.KeyCounts(collision); !math.IsNaN(got.P) || math.Abs(got.Statistic-198) > 1e-9 {
+		t.Errorf("two keys on 100 partitions: %+v", got)
+	}
+	if got := metrics.KeyCounts([]int64{9, 0}); !math.IsNaN(got.P) {
+		t.Errorf("nine keys: %+v", got)
+	}
+}
+
+func TestChiSquareProperties(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		counts := rapid.SliceOfN(rapid.Int64Range(0, 1000), 2, 40).Draw(rt, "counts")
+		counts[0] += 1000
+		got := metrics.KeyCounts(counts)
+		if !(got.Statistic >= 0) || !(got.P >= 0 && got.P <= 1) {
+			rt.Fatalf("%+v", got)
+		}
+		counts[0]++ // Raising the largest count must not raise p.
+		if more := metrics.KeyCounts(counts); more.P > got.P+1e-12 {
+			rt.Fatalf("p rose from %v to %v", got.P, more.P)
+		}
+	})
+}
+
+// TestWilson compares with the solutions p of |hits/trials - p| = 1.96 sqrt(p(1-p)/trials),
+// found by bisection.
+func TestWilson(t *testing.T) {
+	for _, row := range []struct {
+		hits, trials int64
+		low, high    float64
+	}{{95, 100, 0.888250, 0.978456}, {0, 10, 0, 0.277533}, {10, 10, 0.722467, 1}, {1, 2, 0.094531, 0.905469}} {
+		low, high := metrics.Wilson(row.hits, row.trials)
+		if math.Abs(low-row.low) > 1e-5 || math.Abs(high-row.high) > 1e-5 {
+			t.Errorf("%d of %d: %.6f to %.6f, want %.6f to %.6f", row.hits, row.trials, low, high, row.low, row.high)
+		}
+	}
+}
+
+// The expected values were computed independently in rational arithmetic.
+func TestOccupancy(t *testing.T) {
+	for _, row := range []struct {
+		keys, partitions int
+		mean             float64
+		median, p99      int
+	}{
+		{6, 6, 2.408179, 2, 4}, {12, 6, 3.929197, 4, 6}, {60, 6, 14.160827, 14, 19}, {600, 6, 112.836578, 112, 128},
+		{10, 10, 2.748689, 3, 5}, {100, 10, 15.124527, 15, 20}, {1000, 10, 115.663582, 115, 130},
+		{12, 12, 2.875992, 3, 5}, {120, 12, 15.451174, 15, 21}, {1200, 12, 116.611319, 116, 131},
+		{50, 50, 3.805455, 4, 6}, {500, 50, 17.761747, 18, 23},
+		{100, 100, 4.232595, 4, 6}, {1000, 100, 18.761660, 19, 24},
+	} {
+		o := metrics.NewOccupancy(row.keys, row.partitions)
+		near(t, fmt.Sprintf("E[max] of %d on %d", row.keys, row.partitions), o.Mean(), row.mean, 5.1e-7)
+		if median, p99 := o.Quantile(.5), o.Quantile(.99); median != row.median || p99 != row.p99 {
+			t.Errorf("%d on %d: median %d, p99 %d; want %d, %d", row.keys, row.partitions, median, p99, row.median, row.p99)
+		}
+	}
+	near(t, "P(max = 1) of 6 on 6", metrics.NewOccupancy(6, 6).AtMost(1), 5./324, 1e-12)
+}
+
+// The reference counts W(m, N), the placements of m keys on N partitions with at most c keys each.
+// A new key has N choices, minus those where its partition is already full:
+//
+//	W(m+1, N) = N W(m, N) - N C(m, c) W(m-c, N-1)
+func TestOccupancyMatchesExactCount(t *testing.T) {
+	worst := 0.0
+	for partitions := 1; partitions <= 12; partitions++ {
+		for _, keys := range []int{0, 1, 2, 3, 7, 12, 25, 60} {
+			o := metrics.NewOccupancy(keys, partitions)
+			for c := 0; c <= keys+1; c++ {
+				want := atMost(keys, partitions, c)
+				worst = max(worst, math.Abs(o.AtMost(c)-want))
+				near(t, fmt.Sprintf("P(max ≤ %d) of %d on %d", c, keys, partitions), o.AtMost(c), want, 1e-11)
+			}
+		}
+	}
+	for _, row := range [][3]int{{600, 60, 20}, {600, 60, 17}, {1500, 150, 22}, {900, 3, 330}} {
+		got, want := metrics.NewOccupancy(row[0], row[1]).AtMost(row[2]), atMost(row[0], row[1], row[2])
+		worst = max(worst, math.Abs(got-want))
+		near(t, fmt.Sprintf("P(max ≤ %d) of %d on %d", row[2], row[0], row[1]), got, want, 1e-11)
+	}
+	t.Logf("largest error: %.2g", worst)
+}
+
+// atMost returns P(max ≤ c) by counting placements.
+func atMost(keys, partitions, c int) float64 {
+	ways := make([]*big.Int, keys+1) // ways[m] is W(m, N-1), starting with zero partitions
+	for m := range ways {
+		ways[m] = big.NewInt(0)
+	}
+	ways[0] = big.NewInt(1)
+	for n := int64(1); n <= int64(partitions); n++ {
+		next := make([]*big.Int, keys+1)
+		next[0] = big.NewInt(1)
+		choose := big.NewInt(0) // the binomial coefficient C(m, c)
+		for m := range keys {
+			switch {
+			case m == c:
+				choose.SetInt64(1)
+			case m > c:
+				choose.Mul(choose, big.NewInt(int64(m)))
+				choose.Div(choose, big.NewInt(int64(m-c)))
+			}
+			next[m+1] = new(big.Int).Set(next[m])
+			if m >= c {
+				next[m+1].Sub(next[m+1], new(big.Int).Mul(choose, ways[m-c]))
+			}
+			next[m+1].Mul(next[m+1], big.NewInt(n))
+		}
+		ways = next
+	}
+	all := new(big.Int).Exp(big.NewInt(int64(partitions)), big.NewInt(int64(keys)), nil)
+	p, _ := new(big.Rat).SetFrac(ways[keys], all).Float64()
+	return p
+}
+
+func TestOccupancyIsADistribution(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		keys := rapid.IntRange(0, 3000).Draw(rt, "keys")
+		partitions := rapid.IntRange(1, 500).Draw(rt, "partitions")
+		o := metrics.NewOccupancy(keys, partitions)
+		smallest := (keys + partitions - 1) / partitions
+		last := 0.0
+		for c := -1; c <= keys; c++ {
+			p := o.AtMost(c)
+			if p < last || p > 1 {
+				rt.Fatalf("P(max ≤ %d) = %v after %v", c, p, last)
+			}
+			last = p
+		}
+		if last != 1 || o.AtMost(smallest-1) != 0 {
+			rt.Fatalf("CDF ranges from %v to %v, want 0 to 1", o.AtMost(smallest-1), last)
+		}
+		if m := o.Mean(); m < float64(smallest) || m > float64(keys) {
+			rt.Fatalf("mean %v", m)
+		}
+		if q := o.Quantile(.9); o.AtMost(q) < .9 || o.AtMost(q-1) >= .9 && q > smallest {
+			rt.Fatalf("wrong 0.9-quantile: P(max ≤ %d) = %v", q, o.AtMost(q))
+		}
+	})
+}
+
+// The case of 12 country codes on 48 partitions comes from
+// https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/.
+func TestExpectedIdle(t *testing.T) {
+	near(t, "idle", metrics.ExpectedIdle(12, 48), 37.28, 0.005)
+	near(t, "idle without keys", metrics.ExpectedIdle(0, 1), 1, 0)
+	near(t, "idle of one partition", metrics.ExpectedIdle(1, 1), 0, 0)
+	near(t, "idle of two", metrics.ExpectedIdle(2, 2), .5, 1e-15)
+}
+
+func BenchmarkOccupancy(b *testing.B) {
+	for _, size := range [][2]int{{100, 10}, {1200, 12}, {10_000, 1000}, {100_000, 10_000}} {
+		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
+			for b.Loop() {
+				metrics.NewOccupancy(size[0], size[1])
+			}
+		})
+	}
+}

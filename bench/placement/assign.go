@@ -1,0 +1,256 @@
+package placement
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// Assignments compares consumer loads under several assignors and group sizes. It is computed from
+// partition loads without contacting a broker.
+type Assignments struct {
+	Basis       string        `json:"basis"`       // always "modelled"
+	By          Weight        `json:"by"`          // unit of load
+	Load        int64         `json:"load"`        // total over all topics
+	Topics      []GroupTopic  `json:"topics"`      // sorted by name
+	Assignments []*Assignment `json:"assignments"` // in the order of the group sizes, then of the assignors
+	Warnings    []string      `json:"warnings"`
+}
+
+// A GroupTopic is a topic that a consumer group reads.
+type GroupTopic struct {
+	Topic  string  `json:"topic"`
+	Client string  `json:"client"` // set only for modelled loads
+	Basis  string  `json:"basis"`  // modelled, measured, or assumed (equal loads)
+	Load   []int64 `json:"load"`   // indexed by partition
+}
+
+// An Assignment is the state of a consumer group after a rebalance.
+type Assignment struct {
+	Assignor      string       `json:"assignor"`
+	MembersBefore int          `json:"membersBefore"` // 0 for a new group
+	Members       []MemberLoad `json:"members"`
+	Heaviest      int64        `json:"heaviest"`      // load of the busiest member
+	Imbalance     *float64     `json:"imbalance"`     // Heaviest / mean load; nil without load
+	Floor         *float64     `json:"floor"`         // lower bound on Imbalance for any assignor
+	Speedup       *float64     `json:"speedup"`       // throughput relative to a single consumer
+	Idle          int          `json:"idle"`          // members without a partition
+	UsefulMembers *int         `json:"usefulMembers"` // smallest group that minimises Heaviest; see SearchedPartitions
+	Moved         int          `json:"moved"`         // partitions that changed owner
+}
+
+// A MemberLoad holds one consumer's partitions and their total load.
+type MemberLoad struct {
+	Member     int              `json:"member"` // index in join order
+	Partitions []TopicPartition `json:"partitions"`
+	Load       int64            `json:"load"`
+}
+
+// A TopicPartition identifies a partition.
+type TopicPartition struct {
+	Topic     string `json:"topic"`
+	Partition int    `json:"partition"`
+}
+
+// SearchedPartitions is the largest partition count for which [Assign] searches for
+// [Assignment.UsefulMembers]. With more partitions, that field is nil.
+const SearchedPartitions = 500
+
+// groupTopicOf returns a topic with the partition loads in s.
+func groupTopicOf(name string, s *Spread) GroupTopic {
+	topic := GroupTopic{Topic: name, Basis: s.Basis}
+	if s.Basis == "modelled" {
+		topic.Client = s.Client
+	}
+	for _, l := range s.Load {
+		topic.Load = append(topic.Load, s.Of(l.Records, l.Bytes))
+	}
+	return topic
+}
+
+// EvenTopic returns a topic in which every partition has load 1.
+func EvenTopic(name string, partitions int) GroupTopic {
+	return GroupTopic{Topic: name, Basis: "assumed", Load: slices.Repeat([]int64{1}, partitions)}
+}
+
+// Assign resizes a consumer group to each size in members in turn, and reports each assignor's
+// result. When the group shrinks, the newest members leave. It fails if a topic is listed twice,
+// the total load overflows, or ctx ends.
+func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
+	members []int) (*Assignments, error) {
+	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
+	r := &Assignments{Basis: "modelled", By: by, Topics: topics, Warnings: []string{}}
+	g, err := newGroupLoads(topics)
+	if err != nil {
+		return nil, err
+	}
+	r.Load = g.total
+	before, useful := make([]assignor.Owners, len(assignors)), make([]*int, len(assignors))
+	for i, a := range assignors {
+		if useful[i], err = g.usefulMembers(ctx, a); err != nil {
+			return nil, err
+		}
+	}
+	present := 0
+	for _, n := range members {
+		for i, a := range assignors {
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			owners := a.Rebalance(g.topics, groupOf(n), before[i])
+			item := g.assignment(owners, n)
+			item.Assignor, item.MembersBefore, item.UsefulMembers = string(a), present, useful[i]
+			item.Moved = moved(before[i], owners)
+			r.Assignments = append(r.Assignments, item)
+			before[i] = owners
+		}
+		present = n
+	}
+	return r, nil
+}
+
+func (g *groupLoads) assignment(owners assignor.Owners, n int) *Assignment {
+	r := &Assignment{Members: make([]MemberLoad, n)}
+	for m := range r.Members {
+		r.Members[m] = MemberLoad{Member: m, Partitions: []TopicPartition{}}
+	}
+	for t, partitions := range owners {
+		for p, owner := range partitions {
+			m := &r.Members[owner]
+			m.Partitions = append(m.Partitions, TopicPartition{g.names[t], p})
+			m.Load += g.topics[t].Load[p]
+		}
+	}
+	loads := make([]int64, n)
+	for m, member := range r.Members {
+		loads[m] = member.Load
+		if len(member.Partitions) == 0 {
+			r.Idle++
+		}
+	}
+	r.Heaviest = slices.Max(loads)
+	r.Imbalance = finite(metrics.Imbalance(loads))
+	r.Floor = finite(float64(g.lowerBound(n)) * float64(n) / float64(g.total))
+	r.Speedup = finite(float64(g.total) / float64(r.Heaviest))
+	return r
+}
+
+// moved counts the partitions that changed owner.
+func moved(before, after assignor.Owners) int {
+	n := 0
+	for t := range before {
+		for p, owner := range before[t] {
+			if after[t][p] != owner {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+func groupOf(n int) []assignor.Member {
+	members := make([]assignor.Member, n)
+	for m := range members {
+		members[m].ID = int32(m)
+	}
+	return members
+}
+
+// groupLoads holds the partition loads of all topics in a group.
+type groupLoads struct {
+	names  []string
+	topics []assignor.Topic
+	total  int64
+	sums   []int64 // sums[i] is the load of the i heaviest partitions
+}
+
+func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
+	g := &groupLoads{sums: []int64{0}}
+	var loads []int64
+	for _, t := range topics {
+		if slices.Contains(g.names, t.Topic) {
+			return nil, fmt.Errorf("topic %q is listed twice", t.Topic)
+		}
+		g.names = append(g.names, t.Topic)
+		g.topics = append(g.topics, assignor.Topic{Partitions: len(t.Load), Load: t.Load})
+		loads = append(loads, t.Load...)
+	}
+	slices.SortFunc(loads, func(a, b int64) int { return cmp.Compare(b, a) })
+	for _, load := range loads {
+		if load > math.MaxInt64-g.total {
+			return nil, fmt.Errorf("the load of all topics exceeds %d", int64(math.MaxInt64))
+		}
+		g.total += load
+		g.sums = append(g.sums, g.total)
+	}
+	return g, nil
+}
+
+// lowerBound returns a lower bound on the load of the busiest of n members. One bound is the mean
+// load. Also, for any j, some member must get j+1 of the j·n+1 largest partitions (the pigeonhole
+// principle), so its load is at least the sum of the j+1 smallest partitions in that set.
+func (g *groupLoads) lowerBound(n int) int64 {
+	lowest := (g.total + int64(n) - 1) / int64(n)
+	for j := 0; j*n < len(g.sums)-1; j++ {
+		lowest = max(lowest, g.sums[j*n+1]-g.sums[j*n-j])
+	}
+	return lowest
+}
+
+// usefulMembers returns the smallest group size that minimises the busiest member's load.
+func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*int, error) {
+	partitions := len(g.sums) - 1
+	if partitions > SearchedPartitions {
+		return nil, nil
+	}
+	useful, lowest := 0, int64(math.MaxInt64)
+	for n := 1; n <= partitions && lowest > g.sums[1]; n++ { // No size can beat the largest partition's load.
+		if g.lowerBound(n) >= lowest {
+			continue
+		}
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		load := make([]int64, n)
+		for t, owners := range a.Rebalance(g.topics, groupOf(n), nil) {
+			for p, owner := range owners {
+				load[owner] += g.topics[t].Load[p]
+			}
+		}
+		if heaviest := slices.Max(load); heaviest < lowest {
+			useful, lowest = n, heaviest
+		}
+	}
+	return &useful, nil
+}
+
+// A Group collects the topics that a consumer group reads, as input for [Assign].
+type Group struct {
+	Topics   []GroupTopic
+	By       Weight
+	Warnings []string
+}
+
+// Add adds the partition loads of s as a topic. It uses defaultName if s does not name a topic.
+// All topics must use the same unit of load.
+func (g *Group) Add(s *Spread, defaultName string) error {
+	name, _, _ := strings.Cut(s.Input, " (") // Drop the list of consumer groups.
+	name = cmp.Or(name, defaultName)
+	if len(g.Topics) > 0 && g.By != s.By {
+		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", name, s.By, g.By)
+	}
+	g.By, g.Topics = s.By, append(g.Topics, groupTopicOf(name, s))
+	for _, warning := range s.Warnings {
+		// These two warnings concern the verdict, which assignments do not report.
+		if warning != metrics.LoadsWarning && warning != metrics.BytesWarning {
+			g.Warnings = append(g.Warnings, name+": "+warning)
+		}
+	}
+	return nil
+}

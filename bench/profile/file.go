@@ -1,0 +1,246 @@
+package profile
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Schema identifies the file format and its version.
+const Schema = "keyspread/profile/v1"
+
+const profileVersion = 1
+
+// DefaultTopKeys is the default length of [File.TopKeys].
+const DefaultTopKeys = 100
+
+// MaxTopKeys is the maximum length of [File.TopKeys].
+const MaxTopKeys = 1_000_000
+
+const topTenants = 100
+
+// A File is the JSON form of a [Profile]: a readable summary and a compressed block with all keys.
+// The checksum detects edits and corruption, but does not authenticate the file.
+type File struct {
+	Schema       string `json:"schema"`
+	Basis        string `json:"basis"`
+	Records      int64  `json:"records"`
+	Keys         int    `json:"keys"`         // number of distinct keys
+	Bytes        int64  `json:"bytes"`        // 0 if unknown
+	RecordsError int64  `json:"recordsError"` // maximum overcount; 0 if all counts are exact
+	Tenants      int    `json:"tenants"`      // number of distinct tenants; 0 if unknown
+
+	Redacted *RedactedFile `json:"redacted"` // null unless the keys are redacted
+
+	TopKeys    []Key            `json:"topKeys"`    // heaviest first
+	Tail       Tail             `json:"tail"`       // all remaining keys
+	TopTenants []Tenant         `json:"topTenants"` // up to 100, heaviest first; "" means no tenant
+	Partitions []PartitionTotal `json:"partitions"` // ascending; empty if unknown
+	Timeline   *TimelineFile    `json:"timeline"`   // null if no time is known
+	Sources    []Source         `json:"sources"`
+
+	Producer *Producer `json:"producer,omitempty"` // detected from the partitions
+
+	Checksum   string `json:"checksum"`   // SHA-256 of all other fields
+	BlockBytes int64  `json:"blockBytes"` // uncompressed size of Block
+	Block      []byte `json:"block"`      // all keys; see block.go
+}
+
+// A RedactedFile describes the digests that replace the keys of a redacted profile.
+type RedactedFile struct {
+	KeyEncoding string     `json:"keyEncoding"` // applied before hashing
+	Hashes      []HashFile `json:"hashes"`      // in the order of the block
+	UTF8        bool       `json:"utf8"`        // every key is valid UTF-8
+	RunesMax    int        `json:"runesMax"`    // longest key in characters
+	Size        int        `json:"size"`        // common key length in bytes, or 0 if lengths differ
+	Secret      string     `json:"secret"`      // fingerprint of the redaction secret
+}
+
+// A HashFile names one hash function of a redacted profile.
+type HashFile struct {
+	Name string `json:"name"`
+	Bits int    `json:"bits"`
+}
+
+// A Key is one of the heaviest keys.
+type Key struct {
+	partition.KeyText
+	Records      int64   `json:"records"`
+	RecordsError int64   `json:"recordsError"` // maximum overcount
+	Bytes        int64   `json:"bytes"`
+	Share        float64 `json:"share"` // share of all records, 0 to 1
+	Tenant       string  `json:"tenant,omitempty"`
+}
+
+// A Tail summarises the keys that are not in [File.TopKeys].
+type Tail struct {
+	Keys       int   `json:"keys"`
+	Records    int64 `json:"records"`
+	Bytes      int64 `json:"bytes"`
+	RecordsMax int64 `json:"recordsMax"` // largest count of one key
+}
+
+// A Tenant is one of the heaviest tenants.
+type Tenant struct {
+	Tenant  string  `json:"tenant"` // valid UTF-8
+	Keys    int     `json:"keys"`
+	Records int64   `json:"records"`
+	Bytes   int64   `json:"bytes"`
+	Share   float64 `json:"share"` // share of all records, 0 to 1
+}
+
+// A TimelineFile is the JSON form of a [Timeline].
+type TimelineFile struct {
+	Start         string  `json:"start"` // start of the first bucket, RFC 3339
+	BucketSeconds int64   `json:"bucketSeconds"`
+	Records       []int64 `json:"records"` // per bucket
+	Bytes         []int64 `json:"bytes"`   // per bucket
+}
+
+// Timeline converts t to a [Timeline]. It fails if the start or bucket width is invalid.
+func (t *TimelineFile) Timeline() (*Timeline, error) {
+	if t.BucketSeconds < 1 {
+		return nil, fmt.Errorf("timeline.bucketSeconds is %d: want 1 or more", t.BucketSeconds)
+	}
+	start, err := time.Parse(time.RFC3339, t.Start)
+	if err != nil || start.Unix()%t.BucketSeconds != 0 || t.Start != timeText(start.Unix()) {
+		return nil, fmt.Errorf("timeline.start is %.60q: want a multiple of bucketSeconds %d since 1970, "+
+			"as in 2026-12-01T13:00:00Z", t.Start, t.BucketSeconds)
+	}
+	return &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records,
+		Bytes: t.Bytes}, nil
+}
+
+// File returns the JSON form with the given number of top keys, up to [MaxTopKeys]. It fails
+// unless the keys are raw or redacted.
+func (p *Profile) File(topKeys int) (*File, error) {
+	f := &File{
+		Schema: Schema, Basis: "measured", Producer: p.Producer,
+		Partitions: append([]PartitionTotal{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
+	}
+	for i := range f.Sources {
+		f.Sources[i].Name = validText(f.Sources[i].Name)
+	}
+	switch h := p.Keys.Redacted(); {
+	case topKeys < 0 || topKeys > MaxTopKeys:
+		return nil, fmt.Errorf("%d top keys: want 0 to %d", topKeys, MaxTopKeys)
+	case h != nil:
+		f.Redacted = &RedactedFile{KeyEncoding: h.Encoding.String(), UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size,
+			Secret: p.Secret}
+		for _, hash := range h.Hashes {
+			f.Redacted.Hashes = append(f.Redacted.Hashes, HashFile{hash.Name, hash.Bits})
+		}
+	case p.Encoding != partition.Raw:
+		return nil, fmt.Errorf("cannot save unredacted keys with key encoding %v; use %v", p.Encoding, partition.Raw)
+	}
+	if t := p.Timeline; t != nil {
+		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records,
+			Bytes: t.Bytes}
+	}
+
+	f.summarise(p, topKeys)
+	var err error
+	if f.Block, f.BlockBytes, err = encodeBlock(p, f.shape()); err != nil {
+		return nil, err
+	}
+	f.Checksum, err = f.sum()
+	return f, err
+}
+
+// sum hashes the re-encoded JSON without checksum and block, followed by the raw block. Formatting
+// and unknown fields therefore do not affect it.
+func (f *File) sum() (string, error) {
+	rest := *f
+	rest.Checksum, rest.Block = "", nil
+	h := sha256.New()
+	if err := json.NewEncoder(h).Encode(&rest); err != nil {
+		return "", err
+	}
+	h.Write(f.Block)
+	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
+}
+
+func (f *File) shape() blockShape {
+	return blockShape{bytes: f.Bytes > 0, errors: f.RecordsError > 0, tenants: f.Tenants > 0}
+}
+
+func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
+
+// summarise sets the fields that are derived from the keys.
+func (f *File) summarise(p *Profile, topKeys int) {
+	keys := p.Keys
+	f.Keys = keys.Len()
+	f.Records, f.Bytes = keys.Total()
+	for _, n := range p.Errors {
+		f.RecordsError += n
+	}
+	f.TopKeys, f.Tail = []Key{}, Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
+	for rank, i := range largest(topKeys+1, keys.Len(), keys.Records) {
+		if rank == topKeys {
+			f.Tail.RecordsMax = keys.Records(i)
+			break
+		}
+		f.Tail.Keys--
+		f.Tail.Records -= keys.Records(i)
+		f.Tail.Bytes -= keys.Bytes(i)
+		f.TopKeys = append(f.TopKeys, Key{
+			KeyText: keys.Text(i, partition.Raw), Records: keys.Records(i), RecordsError: p.ErrorOf(i),
+			Bytes: keys.Bytes(i), Share: f.share(keys.Records(i)), Tenant: validText(keys.Tenant(i)),
+		})
+	}
+	f.summariseTenants(keys)
+}
+
+func (f *File) summariseTenants(keys *partition.KeyTable) {
+	var tenants []*Tenant
+	byName := map[string]*Tenant{}
+	for i := range keys.Len() {
+		name := keys.Tenant(i)
+		t := byName[name]
+		if t == nil {
+			t = &Tenant{Tenant: validText(name)}
+			byName[name], tenants = t, append(tenants, t)
+		}
+		t.Keys++
+		t.Records += keys.Records(i)
+		t.Bytes += keys.Bytes(i)
+	}
+	delete(byName, "")
+	f.Tenants, f.TopTenants = len(byName), []Tenant{}
+	if f.Tenants == 0 {
+		return
+	}
+	for _, i := range largest(topTenants, len(tenants), func(i int) int64 { return tenants[i].Records }) {
+		tenants[i].Share = f.share(tenants[i].Records)
+		f.TopTenants = append(f.TopTenants, *tenants[i])
+	}
+}
+
+func (f *File) share(records int64) float64 {
+	return float64(records) / float64(max(f.Records, 1))
+}
+
+// largest returns the k indexes below n with the largest weights, in descending order. Ties go to the lower index.
+func largest(k, n int, weight func(i int) int64) []int {
+	var top []int
+	trim := func() {
+		slices.SortFunc(top, func(a, b int) int { return cmp.Or(cmp.Compare(weight(b), weight(a)), a-b) })
+		top = top[:min(k, len(top))]
+	}
+	for i := 0; i < n && k > 0; i++ {
+		if len(top) < k || weight(i) > weight(top[k-1]) {
+			if top = append(top, i); len(top) == k || len(top) == 2*k {
+				trim()
+			}
+		}
+	}
+	trim()
+	return top
+}

@@ -1,0 +1,105 @@
+// Package profile counts records by key, partition and time, and saves the counts in a mergeable file.
+//
+// A [Counter] and a [Timeline] collect the counts of a [Profile]. A [Merger] sums profiles, and [Profile.Redact]
+// replaces keys with hashes. [Profile.File] and [Decode] convert to and from JSON. Package ingest builds profiles
+// from files and tool output.
+package profile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Profile summarises recorded traffic: records and bytes per key, per partition and over time.
+type Profile struct {
+	Keys     *partition.KeyTable
+	Encoding partition.KeyEncoding // the encoding that was applied to Keys
+
+	// Errors holds the maximum overcount of each key, in records. It is nil if all counts are
+	// exact.
+	Errors []int64
+
+	// Partitions is sorted by partition. It and Timeline cover only records whose partition or
+	// time is known, and may be nil.
+	Partitions []PartitionTotal
+	Timeline   *Timeline
+
+	Producer *Producer // detected from the partitions; nil if unknown
+
+	Sources []Source
+
+	// Secret is a fingerprint of the redaction secret, or empty. See [Redaction].
+	Secret string
+}
+
+// A PartitionTotal is the load of one partition.
+type PartitionTotal struct {
+	Partition int   `json:"partition"`
+	Records   int64 `json:"records"`
+	Bytes     int64 `json:"bytes"`
+}
+
+// A Source is an input that a profile was made from.
+type Source struct {
+	Name    string `json:"name"` // valid UTF-8
+	Records int64  `json:"records"`
+}
+
+func byPartition(a, b PartitionTotal) int { return cmp.Compare(a.Partition, b.Partition) }
+
+// A Producer is the detected configuration of the producer that wrote a topic.
+type Producer struct {
+	Client      string `json:"client"` // name of a preset
+	KeyEncoding string `json:"keyEncoding"`
+	Partitions  int    `json:"partitions"`
+	Exact       bool   `json:"exact"` // reproduces the partitions of at least 99% of the sampled keys
+}
+
+// Side resolves the client and key encoding. It fails if a name is unknown or the partition count is invalid.
+func (p *Producer) Side() (s partition.Side, err error) {
+	s.Partitions = p.Partitions
+	if s.Client, err = partition.Lookup(p.Client); err != nil {
+		return s, err
+	}
+	if p.Partitions < 1 || p.Partitions > MaxPartitions {
+		return s, fmt.Errorf("%d is not a partition count", p.Partitions)
+	}
+	s.Encoding, err = partition.ParseKeyEncoding(p.KeyEncoding)
+	return s, err
+}
+
+// Totals sums records and bytes by partition.
+type Totals map[int]PartitionTotal
+
+// Add adds t to its partition's total. It fails beyond [MaxPartitions] partitions.
+func (p Totals) Add(t PartitionTotal) error {
+	sum, ok := p[t.Partition]
+	if !ok && len(p) == MaxPartitions {
+		return fmt.Errorf("more than %d partitions", MaxPartitions)
+	}
+	p[t.Partition] = PartitionTotal{t.Partition, sum.Records + t.Records, sum.Bytes + t.Bytes}
+	return nil
+}
+
+// Sorted returns the totals in partition order.
+func (p Totals) Sorted() []PartitionTotal {
+	return slices.SortedFunc(maps.Values(p), byPartition)
+}
+
+// ErrorOf returns the maximum amount by which the record count of key i is too high.
+func (p *Profile) ErrorOf(i int) int64 {
+	if p.Errors == nil {
+		return 0
+	}
+	return p.Errors[i]
+}
+
+// Limits on the contents of a profile.
+const (
+	MaxPartitions = 1_000_000 // about five times the size of a large cluster
+	MaxKeySize    = 16 << 20  // bytes
+)

@@ -1,0 +1,95 @@
+package profile
+
+import (
+	"fmt"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Redaction configures the removal of key texts and tenant names from a profile.
+//
+// Redaction is not encryption. Partitioner hashes are public, so short or guessable keys can be
+// recovered. Replace confidential keys at the source instead, for example with an HMAC. That
+// changes their partitions.
+type Redaction struct {
+	Hashes []partition.Hash         // at least one; their digests replace each key
+	Key    func(text string) string // returns the pseudonym of a non-empty key
+	Tenant func(name string) string // returns the pseudonym of a tenant
+	Named  int                      // number of top keys that get a pseudonym
+	Secret string                   // fingerprint of the secret that Key and Tenant use
+}
+
+// Redact returns a copy in which digests replace the keys. Clients that use one of the hashes
+// still give the same partitions. Keys with equal digests are merged. The warnings count merged
+// and recoverable keys. A profile that is already redacted is returned unchanged.
+func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err error) {
+	if p.Keys.Redacted() != nil {
+		return p, nil, nil
+	}
+	h := &partition.Redacted{Hashes: r.Hashes, Encoding: p.Encoding, UTF8: true, Names: map[int]string{}}
+	counter := NewCounter()
+	tenants := map[string]string{"": ""}
+	var digests []byte
+	for i := range p.Keys.Len() {
+		key := p.Keys.Key(i)
+		if len(key) > 0 {
+			digests = h.AppendDigests(digests[:0], key)
+			key = digests
+		}
+		name := p.Keys.Tenant(i)
+		tenant, known := tenants[name]
+		if !known {
+			tenant = r.Tenant(name)
+			tenants[name] = tenant
+		}
+		if err := counter.Add(key, p.Keys.Records(i), p.Keys.Bytes(i), tenant); err != nil {
+			return nil, nil, err
+		}
+		counter.AddError(key, p.ErrorOf(i))
+	}
+	for _, i := range largest(r.Named, p.Keys.Len(), p.Keys.Records) {
+		if key := p.Keys.Key(i); len(key) > 0 {
+			h.Names[counter.Index(h.AppendDigests(digests[:0], key))] = validText(r.Key(p.Encoding.Text(key)))
+		}
+	}
+	if warning := p.recoverable(h); warning != "" {
+		warnings = append(warnings, warning)
+	}
+	if lost := p.Keys.Len() - counter.Len(); lost > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s collisions merged %d of the keys; redact with more hashes",
+			hashNames(h), lost))
+	}
+	copied := *p
+	copied.Keys = counter.Table()
+	copied.Keys.MarkRedacted(h)
+	copied.Errors = counter.Errors()
+	copied.Secret = r.Secret
+	return &copied, warnings, nil
+}
+
+// shortKey is the key length, in bytes, up to which a search of 2^32 steps can recover a key from
+// its murmur2 and crc32 digests.
+const shortKey = 8
+
+// recoverable returns a warning if keys can be recovered from their digests, and "" otherwise.
+func (p *Profile) recoverable(h *partition.Redacted) string {
+	short, keys := 0, 0
+	for i := range p.Keys.Len() {
+		n := len(p.Keys.Key(i))
+		if n > 0 {
+			keys++
+		}
+		if n > 0 && n <= shortKey {
+			short++
+		}
+	}
+	if short == 0 {
+		return ""
+	}
+	kind := fmt.Sprintf("keys of up to %d bytes", shortKey)
+	if p.Encoding == partition.Int32 || p.Encoding == partition.Int64 {
+		kind = p.Encoding.String() + " keys"
+	}
+	return fmt.Sprintf("%s can be recovered from their hashes (%s): %d of %d; treat the file as confidential",
+		kind, hashNames(h), short, keys)
+}

@@ -1,0 +1,235 @@
+package profile
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+)
+
+// Maximum number of buckets in a [Timeline] with an adaptive width, and with a fixed width.
+const (
+	MaxBuckets      = 2_000
+	MaxFixedBuckets = 1_000_000
+)
+
+// A Timeline counts records and bytes in consecutive time buckets. Buckets are aligned to the Unix
+// epoch, so timelines can be merged. The zero value is empty and adapts its width.
+type Timeline struct {
+	Width   int64   // seconds per bucket; 0 until it is chosen
+	First   int64   // the first bucket starts at Unix time First*Width
+	Records []int64 // per bucket
+	Bytes   []int64 // per bucket
+	Fixed   bool    // the width does not adapt
+}
+
+// widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. At
+// the last width, MaxBuckets buckets cover all valid times.
+var widths = func() []int64 {
+	const minute, hour, day = 60, 3600, 86400
+	list := []int64{1, 5, 15, minute, 5 * minute, 15 * minute, hour, 6 * hour, day, 7 * day}
+	for list[len(list)-1] < (MaxSecond-MinSecond)/(MaxBuckets-1) {
+		list = append(list, 4*list[len(list)-1])
+	}
+	return list
+}()
+
+// MinSecond and MaxSecond bound the valid Unix times, which have four-digit years.
+var (
+	MinSecond = time.Date(1000, 1, 1, 0, 0, 0, 0, time.UTC).Unix()
+	MaxSecond = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).Unix()
+)
+
+// ErrBucketWidth reports a fixed width that is not a multiple of the input's bucket width.
+var ErrBucketWidth = errors.New("choose a multiple")
+
+// NewTimeline returns an empty timeline. It fails unless width is a whole number of seconds. A
+// width of 0 adapts to the data: it is the smallest of 1s, 5s, 15s, 1m, 5m and so on that needs at
+// most [MaxBuckets].
+func NewTimeline(width time.Duration) (*Timeline, error) {
+	if width == 0 {
+		return &Timeline{}, nil
+	}
+	if limit := seconds(widths[len(widths)-1]); width < time.Second || width%time.Second != 0 || width > limit {
+		return nil, fmt.Errorf("a bucket of %v: want whole seconds, from 1s to %v", width, limit)
+	}
+	return &Timeline{Width: int64(width / time.Second), Fixed: true}, nil
+}
+
+// Add counts records at a Unix time between [MinSecond] and [MaxSecond], in any order. It fails if
+// a fixed width would need too many buckets. The caller must keep the totals within int64.
+func (t *Timeline) Add(second, records, bytes int64) error {
+	if t.Width == 0 {
+		t.Width = widths[0]
+	}
+	at := floorDiv(second, t.Width) - t.First
+	if at < 0 || at >= int64(len(t.Records)) {
+		if err := t.cover(second, second); err != nil {
+			return err
+		}
+		at = floorDiv(second, t.Width) - t.First
+	}
+	t.Records[at] += records
+	t.Bytes[at] += bytes
+	return nil
+}
+
+// cover extends the timeline to include the given Unix times, and widens the buckets if necessary.
+func (t *Timeline) cover(from, to int64) error {
+	if n := len(t.Records); n > 0 {
+		from, to = min(from, t.First*t.Width), max(to, (t.First+int64(n)-1)*t.Width)
+	}
+	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
+	switch {
+	case t.Fixed && need(t.Width) > MaxFixedBuckets:
+		return fmt.Errorf("%s to %s needs %d buckets of %v, but the limit is %d; use wider buckets",
+			timeText(from), timeText(to), need(t.Width), seconds(t.Width), MaxFixedBuckets)
+	case !t.Fixed && need(t.Width) > MaxBuckets:
+		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && need(w) <= MaxBuckets })
+		if at < 0 {
+			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s: set a bucket width",
+				seconds(t.Width), MaxBuckets, timeText(from), timeText(to))
+		}
+		t.widen(widths[at])
+	}
+	first, n := floorDiv(from, t.Width), int(need(t.Width))
+	switch before := int(t.First - first); {
+	case len(t.Records) == 0:
+		t.Records, t.Bytes = make([]int64, n), make([]int64, n)
+	case before > 0:
+		t.Records, t.Bytes = shifted(t.Records, before, n), shifted(t.Bytes, before, n)
+	default:
+		t.Records, t.Bytes = shifted(t.Records, 0, n), shifted(t.Bytes, 0, n)
+	}
+	t.First = first
+	return nil
+}
+
+// shifted moves the contents of list right by before positions, and pads it with zeros to length n.
+func shifted(list []int64, before, n int) []int64 {
+	if before == 0 {
+		return append(list, make([]int64, n-len(list))...)
+	}
+	wider := make([]int64, n)
+	copy(wider[before:], list)
+	return wider
+}
+
+// widen combines buckets. The new width must be a multiple of the current one.
+func (t *Timeline) widen(width int64) {
+	if width == t.Width {
+		return
+	}
+	first := floorDiv(t.First*t.Width, width)
+	n := 0
+	for i := range t.Records {
+		at := int(floorDiv((t.First+int64(i))*t.Width, width) - first)
+		records, bytes := t.Records[i], t.Bytes[i]
+		t.Records[i], t.Bytes[i] = 0, 0
+		t.Records[at] += records
+		t.Bytes[at] += bytes
+		n = at + 1
+	}
+	t.Width, t.First, t.Records, t.Bytes = width, first, t.Records[:n], t.Bytes[:n]
+}
+
+// Merge adds the counts of other to t and widens t's buckets if necessary. It fails if the widths
+// are incompatible.
+func (t *Timeline) Merge(other *Timeline) error {
+	if len(other.Records) == 0 {
+		return nil
+	}
+	if t.Width == 0 {
+		t.Width = other.Width
+	}
+	width := t.Width
+	if t.Fixed {
+		if width%other.Width != 0 {
+			return fmt.Errorf("buckets of %v do not fit into buckets of %v: %w", seconds(other.Width), seconds(width),
+				ErrBucketWidth)
+		}
+	} else if width = commonWidth(t.Width, other.Width); width == 0 {
+		return fmt.Errorf("buckets of %v and of %v are incompatible: set a bucket width", seconds(t.Width),
+			seconds(other.Width))
+	}
+	t.widen(width)
+	from := other.First * other.Width
+	if err := t.cover(from, from+int64(len(other.Records)-1)*other.Width); err != nil {
+		return err
+	}
+	for i, records := range other.Records {
+		if err := t.Add((other.First+int64(i))*other.Width, records, other.Bytes[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// commonWidth returns a bucket width that is a multiple of a and b, or 0 if it finds none.
+func commonWidth(a, b int64) int64 {
+	a, b = max(a, b), min(a, b)
+	if a%b == 0 {
+		return a
+	}
+	at := slices.IndexFunc(widths, func(w int64) bool { return w%a == 0 && w%b == 0 })
+	if at < 0 {
+		return 0
+	}
+	return widths[at]
+}
+
+// Start returns the start time of bucket i.
+func (t *Timeline) Start(i int) time.Time {
+	return time.Unix((t.First+int64(i))*t.Width, 0).UTC()
+}
+
+// check validates a loaded timeline against the profile's totals.
+func (t *Timeline) check(records, bytes int64) error {
+	switch {
+	case t.Width < 1 || t.Width > widths[len(widths)-1]:
+		return fmt.Errorf("bucketSeconds is %d: want 1 to %d", t.Width, widths[len(widths)-1])
+	case len(t.Records) == 0 || len(t.Records) > MaxFixedBuckets:
+		return fmt.Errorf("records has %d buckets: want 1 to %d", len(t.Records), MaxFixedBuckets)
+	case len(t.Bytes) != len(t.Records):
+		return fmt.Errorf("bytes has %d buckets, records %d", len(t.Bytes), len(t.Records))
+	case t.First*t.Width < MinSecond-t.Width || t.Start(len(t.Records)-1).Unix() > MaxSecond:
+		return fmt.Errorf("start is %s: all buckets must have four-digit years", timeText(t.First*t.Width))
+	}
+	if err := sumUpTo("records", t.Records, records); err != nil {
+		return err
+	}
+	return sumUpTo("bytes", t.Bytes, bytes)
+}
+
+// sumUpTo checks that the numbers are non-negative and sum to at most total.
+func sumUpTo(name string, list []int64, total int64) error {
+	left := total
+	for i, n := range list {
+		if n < 0 {
+			return fmt.Errorf("%s[%d] is %d: want 0 or more", name, i, n)
+		}
+		if n > left {
+			return fmt.Errorf("%s add up to more than the profile's %d", name, total)
+		}
+		left -= n
+	}
+	return nil
+}
+
+func floorDiv(a, b int64) int64 {
+	q := a / b
+	if a%b < 0 {
+		q--
+	}
+	return q
+}
+
+func seconds(n int64) time.Duration {
+	if n > math.MaxInt64/int64(time.Second) {
+		return math.MaxInt64
+	}
+	return time.Duration(n) * time.Second
+}
+
+func timeText(second int64) string { return time.Unix(second, 0).UTC().Format(time.RFC3339) }

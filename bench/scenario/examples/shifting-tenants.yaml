@@ -1,0 +1,26 @@
+# Tenant-1 is busy in the morning and tenant-2 in the evening. A partition dedicated to
+# tenant-1 is idle for most of the day and does not help in the evening. A quota works
+# for whichever tenant is busy.
+name: shifting-tenants
+question: Tenants peak at different times of day. Does a dedicated partition help?
+randomSeed: 42
+workload:
+  duration: 1d
+  rate: 10/s
+  users: {count: 5000}
+  tenants: {count: 200}
+  key: tenant
+  hot:
+    - {key: tenant-1, rate: 4/s, from: 8h, to: 12h}
+    - {key: tenant-2, rate: 4/s, from: 18h, to: 22h}
+topic: {partitions: [12], client: java}
+consumers: {members: 12, service: {rate: 3/s}}
+victims: {of: [tenant-1, tenant-2], above: 10}
+strategies:
+  - key-hash
+  - dedicated: {tenants: [tenant-1]}
+  - shared: {quota: {rate: 1/s, burst: 1m}}
+assert:
+  - "key-hash: victims >= 25"
+  - "dedicated: victims >= 10"
+  - "shared: victims <= 0"

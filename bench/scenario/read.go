@@ -1,0 +1,323 @@
+package scenario
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Options controls how a scenario is read. The zero value uses the file as written.
+type Options struct {
+	// Set holds PATH=VALUE overrides, such as workload.rate=80000/s or
+	// strategies[1].salted.salts=16.
+	Set []string
+
+	// Partitions, if not nil, replaces topic.partitions.
+	Partitions []int
+
+	// RandomSeed, if not nil, replaces the scenario's seed.
+	RandomSeed *uint64
+
+	// Strategies, if not nil, selects strategies by name. A strategy that the file does not list
+	// gets default parameters. See also [AllStrategies].
+	Strategies []string
+
+	// Variable looks up $NAME, as os.LookupEnv does. If it is nil, no variables are set.
+	Variable func(name string) (value string, ok bool)
+
+	// Open returns the decompressed content of a trace or profile, and its name for messages. The
+	// default is [Opener] for the scenario's directory.
+	Open func(name string) (io.ReadCloser, string, error)
+
+	// Profile, if not nil, supplies encoded keys that replace the scenario's users or profile. It
+	// does not replace a replayed trace.
+	Profile *partition.KeyTable
+
+	// Files configures the input readers. Its Encoding and Note fields are ignored.
+	Files ingest.Options
+
+	// Note, if not nil, receives warnings.
+	Note func(string)
+}
+
+// Read reads and validates a scenario and fills in defaults. The name appears in errors. Invalid
+// input yields a [*config.Error] or [config.Errors].
+func Read(r io.Reader, name string, o Options) (*Scenario, error) {
+	file, err := ReadFile(r, name)
+	if err != nil {
+		return nil, err
+	}
+	return file.Scenario(o)
+}
+
+// A File is an undecoded scenario. It can be decoded several times with different options.
+type File struct {
+	name string
+	text []byte
+}
+
+// ReadFile reads a scenario file into memory without decoding it. The name appears in errors.
+func ReadFile(r io.Reader, name string) (*File, error) {
+	text, err := io.ReadAll(io.LimitReader(r, config.MaxFileSize+1))
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", name, err)
+	}
+	return &File{name, text}, nil
+}
+
+// Scenario decodes and validates the file, as [Read] does.
+func (f *File) Scenario(o Options) (*Scenario, error) {
+	return f.scenario(o, nil, false)
+}
+
+// override returns an edit that sets one value on behalf of a command-line flag.
+func override(path, value, flag string) config.Edit {
+	return func(d *config.Document) error { return d.Set(path, value, flag) }
+}
+
+// scenario decodes the file with additional edits. If swept is set, duplicate strategies are
+// allowed.
+func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scenario, error) {
+	if o.Note == nil {
+		o.Note = func(string) {}
+	}
+	if o.Open == nil {
+		o.Open = Opener(filepath.Dir(f.name))
+	}
+	edits := []config.Edit{func(d *config.Document) error { return selectStrategies(d, o.Strategies) },
+		config.Overrides(o.Set)}
+	if o.Partitions != nil {
+		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
+		edits = append(edits, override("topic.partitions", list, "--partitions"))
+	}
+	if o.RandomSeed != nil {
+		edits = append(edits, override("randomSeed", fmt.Sprint(*o.RandomSeed), "--random-seed"))
+	}
+	edits = append(append(edits, sweepEdits...), config.Variables(o.Variable))
+	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), edits...)
+	if err != nil {
+		return nil, err
+	}
+	if o.Profile != nil {
+		s.useProfile()
+	}
+	s.setDefaults()
+	if err := s.loadInputs(d, o); err != nil {
+		return nil, err
+	}
+	if err := s.check(d, o, swept); err != nil {
+		return nil, err
+	}
+	var variants []Variant
+	for _, spec := range s.Strategies {
+		variants = append(variants, Variant{Spec: spec})
+	}
+	s.setVariants(variants)
+	return s, nil
+}
+
+// Question returns the scenario's question without opening its inputs, or "" if the file is invalid.
+func (f *File) Question() string {
+	s, _, err := config.Load(bytes.NewReader(f.text), f.name, Scenario{})
+	if err != nil {
+		return ""
+	}
+	return s.Question
+}
+
+// AllStrategies selects every strategy. Tenant strategies are included only if the scenario lists
+// them, because their tenant selection has no default.
+const AllStrategies = "all"
+
+// selectStrategies applies [Options.Strategies] to the document.
+func selectStrategies(d *config.Document, names []string) error {
+	if names == nil {
+		return nil
+	}
+	known := strategy.All().Names()
+	if slices.Equal(names, []string{AllStrategies}) {
+		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
+			return strategy.ForTenants(name) && d.Choices("strategies", name) == nil
+		})
+	}
+	for i, name := range names {
+		problem := func(text, fix string) error {
+			return &config.Error{Name: "--strategy " + strings.Join(names, ","), Problem: text, Fix: fix}
+		}
+		if name == AllStrategies {
+			return problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
+		}
+		if !slices.Contains(known, name) {
+			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
+		}
+		if slices.Contains(names[:i], name) {
+			return problem(name+" is listed twice", "remove one")
+		}
+	}
+	d.Select("strategies", names, "--strategy")
+	return nil
+}
+
+func (s *Scenario) setDefaults() {
+	if s.Strategies == nil {
+		s.Strategies = make([]strategy.Spec, 1)
+		s.Strategies[0].Choose("key-hash")
+	}
+	if s.Workload.Arrivals == nil && s.Workload.Replay == nil {
+		s.Workload.Arrivals = new(Arrivals)
+		s.Workload.Arrivals.Choose("poisson")
+	}
+	if s.Workload.Key == "" {
+		s.Workload.Key = KeyScope(workload.ByUser)
+	}
+	if s.Workload.Producers == 0 {
+		s.Workload.Producers = 1
+	}
+}
+
+// inputs holds the data files that a scenario refers to.
+type inputs struct {
+	trace    *workload.Trace
+	profile  *partition.KeyTable
+	hasBytes bool // the input includes record sizes
+	hasNull  bool // some records have no key
+}
+
+const tracePath = "workload.replay.trace"
+
+// profileRE matches the start of a profile file.
+var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`)
+
+// loadInputs resolves the client and key encoding, and reads the trace or profile.
+func (s *Scenario) loadInputs(d *config.Document, o Options) error {
+	var err error
+	if s.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err != nil {
+		return d.ErrorAt("topic.keyEncoding", err.Error(), "")
+	}
+	client, err := partition.Lookup(string(s.Topic.Client))
+	if err != nil {
+		return d.ErrorAt("topic.client", err.Error(), "")
+	}
+	s.Client = client.ForEncoding(s.Encoding)
+	if replay := s.Workload.Replay; replay != nil {
+		if err := s.readInput(d, o, tracePath, replay.Trace); err != nil {
+			return err
+		}
+	}
+	switch {
+	case s.Workload.Profile == "":
+		return nil
+	case o.Profile == nil:
+		return s.readInput(d, o, "workload.profile", s.Workload.Profile)
+	}
+	_, size := o.Profile.Total()
+	s.inputs.profile, s.inputs.hasBytes, s.inputs.hasNull = o.Profile, size > 0, o.Profile.HasNull()
+	return nil
+}
+
+// readInput reads the trace or profile that the field at path names.
+func (s *Scenario) readInput(d *config.Document, o Options, path, name string) error {
+	fix := ""
+	fail := func(err error) error {
+		e := d.ErrorAt(path, err.Error(), fix)
+		e.Err = err
+		return e
+	}
+	r, displayName, err := o.Open(name)
+	if err != nil {
+		return fail(err)
+	}
+	defer r.Close()
+	in := bufio.NewReader(r)
+	if start, _ := in.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
+		return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace",
+			"replace replay with profile, duration and rate")
+	}
+	if s.Encoding != partition.Raw {
+		fix = "check topic.keyEncoding"
+	}
+	o.Files.Encoding, o.Files.Note = s.Encoding, o.Note
+	var summary ingest.Summary
+	if path == tracePath {
+		s.inputs.trace, summary, err = ingest.ReadTrace(in, displayName, o.Files)
+	} else {
+		s.inputs.profile, summary, err = ingest.Read(in, displayName, o.Files)
+	}
+	for _, warning := range summary.Warnings {
+		o.Note(warning)
+	}
+	if err != nil {
+		return fail(err)
+	}
+	s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
+	topic := s.detectTopic(d, summary)
+	topic.Notify(name, o.Note)
+	if path == tracePath {
+		err = s.inputs.trace.Encode(topic.Encode)
+	} else {
+		s.inputs.profile, err = topic.Encode(s.inputs.profile)
+	}
+	if err != nil {
+		return fail(err)
+	}
+	return nil
+}
+
+// detectTopic fills in the topic settings that the file omits, if the input records partitions.
+func (s *Scenario) detectTopic(d *config.Document, summary ingest.Summary) *ingest.Topic {
+	var stated ingest.Settings
+	if d.At("topic.client") != nil {
+		client, _ := partition.Lookup(string(s.Topic.Client)) // loadInputs has checked the name.
+		stated.Clients = []*partition.Client{client}
+	}
+	if d.At("topic.keyEncoding") != nil {
+		stated.Encoding = &s.Encoding
+	}
+	if d.At("topic.partitions") != nil {
+		stated.Partitions = s.Topic.Partitions
+	}
+	topic := ingest.ResolveTopic(summary.Observed, stated)
+	if topic.Observed != nil {
+		s.Client, s.Encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
+		s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.Client.Name), s.Encoding.String()
+		if stated.Partitions == nil {
+			s.Topic.Partitions = []int{topic.Partitions}
+		}
+	}
+	return topic
+}
+
+// Opener returns a function for [Options.Open] that opens embedded inputs and files relative to dir.
+func Opener(dir string) func(name string) (io.ReadCloser, string, error) {
+	return func(name string) (io.ReadCloser, string, error) {
+		switch {
+		case name == "-":
+			return nil, "", errStdin
+		case strings.HasPrefix(name, ExamplePrefix):
+			content, file, err := OpenInput(name)
+			if err != nil {
+				return nil, "", err
+			}
+			r, err := ingest.Open("-", content)
+			return r, file, err
+		case !filepath.IsAbs(name):
+			name = filepath.Join(dir, name)
+		}
+		r, err := ingest.Open(name, nil)
+		return r, name, err
+	}
+}
+
+var errStdin = errors.New("a scenario cannot refer to standard input; save the input to a file")

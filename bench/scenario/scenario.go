@@ -1,0 +1,291 @@
+// Package scenario reads and validates YAML descriptions of simulations.
+//
+// Use [Read] for one scenario, or [ReadFile] and [File.Sweep] to vary its settings. [Examples] lists
+// the embedded scenarios. Package bench runs them.
+package scenario
+
+import (
+	"encoding/json"
+	"strings"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Scenario describes a workload, a topic, its consumers and the strategies to compare. Create
+// one with [Read] or [File.Scenario]. The json tags are the YAML field names.
+type Scenario struct {
+	Name       string          `json:"name" jsonschema:"minLength=1,example=black-friday" help:"Short name, such as black-friday."`
+	Question   string          `json:"question,omitempty" help:"The question that the scenario answers."`
+	RandomSeed Seed            `json:"randomSeed,omitzero" jsonschema:"minimum=0" help:"Seed for all random choices. Default 1."`
+	Workload   Workload        `json:"workload" help:"The traffic to simulate."`
+	Topic      TopicSpec       `json:"topic,omitempty" help:"The topic and its producer client."`
+	Consumers  Consumers       `json:"consumers" help:"The consumer group."`
+	Strategies []strategy.Spec `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default [key-hash]."`
+	Changes    []TopicChange   `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
+	Migrations []Migration     `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
+	Victims    *Victims        `json:"victims,omitempty" help:"How to identify tenants that a noisy tenant slows down."`
+	Assert     []Assertion     `json:"assert,omitempty" help:"Limits such as 'salted: imbalance <= 1.5'. Omit the strategy to cover all results."`
+
+	// The remaining fields are resolved when the scenario is read.
+	Client   *partition.Client     `json:"-"`
+	Encoding partition.KeyEncoding `json:"-"`
+	Limits   []Limit               `json:"-"`
+	Variants []Variant             `json:"-"`
+
+	inputs inputs
+}
+
+// A Seed determines all random choices in a run. Zero is a valid seed.
+type Seed uint64
+
+// IsZero always returns false, so that encoding/json does not omit a seed of 0.
+func (Seed) IsZero() bool { return false }
+
+// A Workload describes the traffic of a [Scenario]. See [workload.Traffic] for details.
+type Workload struct {
+	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
+	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
+	Arrivals  *Arrivals        `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
+	Users     *Population      `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
+	Profile   string           `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
+	Replay    *ReplaySpec      `json:"replay,omitempty" help:"Trace to replay instead of users."`
+	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants. The distribution sets each tenant's share of the users."`
+	Groups    *Groups          `json:"groups,omitempty" help:"Another grouping of users, such as country."`
+	Key       KeyScope         `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
+	Order     OrderScope       `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
+	Sessions  *Sessions        `json:"sessions,omitempty" help:"Session length. Applies only to key: session."`
+	Hot       []HotKeySpec     `json:"hot,omitempty" help:"Extra traffic for individual keys."`
+	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
+	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
+	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
+	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency metrics."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (Workload) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!replay !duration", "duration", "is missing", "use a value such as 10m"),
+		config.Forbid("!replay !rate", "rate", "is missing", "use a value such as 50000/s"),
+	}
+}
+
+// A Population is a number of users or tenants with a popularity distribution. Each user or tenant
+// needs 30 to 80 bytes of memory.
+type Population struct {
+	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"`
+	Distribution Distribution `json:"distribution,omitempty" help:"uniform (default), zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%."`
+}
+
+// Groups is a named [Population] of user groups.
+type Groups struct {
+	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=30"`
+	Distribution Distribution `json:"distribution,omitempty" help:"Distribution of users over groups. Default uniform."`
+	Name         string       `json:"name,omitempty" help:"Prefix of group names. Default country."`
+}
+
+// Sessions sets the length of each user's consecutive sessions, in time or records.
+type Sessions struct {
+	Duration units.Duration `json:"duration,omitempty" positive:"true" jsonschema:"example=30m"`
+	Records  int            `json:"records,omitempty" jsonschema:"minimum=1,example=20"`
+}
+
+// A HotKeySpec adds traffic for one key during part of the run.
+type HotKeySpec struct {
+	Key  string           `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
+	Rate units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
+	From units.Duration   `json:"from,omitempty"`
+	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`
+}
+
+// A ReplaySpec selects a recorded trace as the workload.
+type ReplaySpec struct {
+	Trace  string  `json:"trace" jsonschema:"minLength=1,example=trace.csv" help:"File of time,key[,tenant][,bytes] relative to the scenario, or example:flights."`
+	Speed  float64 `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=10" help:"Speed-up factor. Default 1."`
+	Repeat bool    `json:"repeat,omitempty" help:"Repeat the trace until the run ends."`
+}
+
+// A TopicSpec describes the topic and its producer client.
+type TopicSpec struct {
+	Partitions  []int                  `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" help:"Partition counts to compare. Default [12]."`
+	Client      ClientName             `json:"client,omitempty" help:"Producer client preset. Default java."`
+	KeyEncoding string                 `json:"keyEncoding,omitempty" help:"Key serialisation. Default raw."`
+	Producer    *strategy.ProducerSpec `json:"producer,omitempty" help:"Batching settings, which affect records without a key. Default: the client's."`
+}
+
+// Consumers describes a consumer group.
+type Consumers struct {
+	Members  int            `json:"members,omitempty" jsonschema:"minimum=1,example=12" help:"Group size. Default: one member per partition."`
+	Threads  Threads        `json:"threads,omitempty" help:"One processing thread per-member (default) or per-partition."`
+	Assignor Assignor       `json:"assignor,omitempty" help:"Partition assignor. Default cooperative-sticky."`
+	Service  Service        `json:"service" help:"Processing speed."`
+	Changes  []MemberChange `json:"changes,omitempty" help:"Members that slow down or stop."`
+
+	Resequencer *Resequencer `json:"resequencer,omitempty" help:"Optional bounded buffer that restores per-key order downstream."`
+}
+
+// A Service describes the processing time of records.
+type Service struct {
+	Rate         *units.Rate               `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" help:"Throughput of one thread, such as 6000/s or 20MB/s."`
+	Distribution ServiceDistribution       `json:"distribution,omitempty" help:"Distribution of processing times. Default constant."`
+	Quantiles    Quantiles[units.Duration] `json:"quantiles,omitempty" help:"Processing times to use instead of rate, such as {0.5: 1ms, 0.99: 20ms, 1: 1s}."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (Service) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!rate !quantiles", "rate", "is missing", "use a value such as 6000/s"),
+		config.Forbid("rate quantiles", "quantiles", "cannot be combined with rate", "remove one"),
+	}
+}
+
+// A MemberChange changes the speed of one consumer or stops it.
+type MemberChange struct {
+	At             units.Duration  `json:"at"`
+	Member         int             `json:"member" jsonschema:"minimum=0,example=3" help:"Member index, starting at 0."`
+	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
+	Stop           bool            `json:"stop,omitempty" help:"The member stops processing."`
+	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the member returns to normal. Default: never."`
+	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the member's partitions. Default: never."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (MemberChange) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("stop=true speed", "", "stop cannot be combined with speed", "remove one"),
+		config.Forbid("!stop=true !speed", "", "the change is empty", "add stop: true or speed: 0.5"),
+		config.Forbid("sessionTimeout !stop=true", "sessionTimeout", "applies only to a stopped member",
+			"add stop: true"),
+		config.Forbid("stop=true !until !sessionTimeout", "until", "the member's partitions would never be read again",
+			"add until: 2m or sessionTimeout: 10s"),
+	}
+}
+
+// A TopicChange adds partitions, resizes the consumer group or changes its assignor. A departing
+// member stops immediately, and its current record is processed again.
+type TopicChange struct {
+	At         units.Duration `json:"at" positive:"true" jsonschema:"example=5m"`
+	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" help:"New partition count. It must be larger."`
+	Members    int            `json:"members,omitempty" jsonschema:"minimum=1,example=24" help:"New group size. The newest members leave first."`
+	Assignor   Assignor       `json:"assignor,omitempty" help:"New partition assignor."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (TopicChange) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!partitions !members !assignor", "", "the change is empty",
+			"add partitions, members or assignor"),
+	}
+}
+
+func defaultScenario() *Scenario {
+	return &Scenario{
+		RandomSeed: 1,
+		Topic:      TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
+		Consumers: Consumers{Threads: "per-member", Assignor: "cooperative-sticky",
+			Service: Service{Distribution: "constant"}},
+	}
+}
+
+// Schema returns the JSON schema of scenario files, for use in editors. Reading a scenario makes
+// further checks, for example that hot keys start before the run ends.
+func Schema() json.RawMessage {
+	s := config.Schema[Scenario]()
+	s.ID = "https://github.com/keyspread/keyspread/scenario/v1"
+	s.Title = "keyspread scenario"
+	text, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
+
+// A Resequencer is a bounded buffer that restores per-key order after the consumers. At least one
+// limit must be set.
+type Resequencer struct {
+	Records int            `json:"records,omitempty" jsonschema:"minimum=1,maximum=2147483647,example=10000" help:"Buffer capacity over all keys. Default: unlimited."`
+	Wait    units.Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" help:"Maximum wait for a missing record. Default: unlimited."`
+}
+
+// Rules lists the invalid combinations of fields.
+func (Resequencer) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("!records !wait", "", "no limit is set", "add records: 10000 or wait: 2s"),
+	}
+}
+
+// Victims configures noisy-neighbour analysis. A victim is a tenant whose p99 latency is much
+// higher than in the same run without the noisy tenant.
+type Victims struct {
+	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" help:"Noisy tenants; each adds a simulation. Default: the tenant with the highest peak rate."`
+	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" help:"Factor by which a victim's p99 latency increases. Default 2."`
+}
+
+const defaultVictimsAbove = 2
+
+// VictimThreshold returns victims.above or its default.
+func (s *Scenario) VictimThreshold() float64 {
+	if s.Victims == nil || s.Victims.Above == 0 {
+		return defaultVictimsAbove
+	}
+	return s.Victims.Above
+}
+
+// Enumerated string fields.
+type (
+	KeyScope            string // attribute used as the record key
+	OrderScope          string // scope in which ordering is measured
+	Threads             string // consumer threading model
+	Assignor            string // partition assignor
+	Migration           string // method of adding partitions
+	ServiceDistribution string // distribution of processing times
+	ClientName          string // a name accepted by partition.Lookup
+)
+
+// Names implements config.Enum.
+func (KeyScope) Names() []string {
+	return []string{string(workload.ByUser), string(workload.BySession), string(workload.ByTenant),
+		string(workload.ByTenantUser), string(workload.ByGroup)}
+}
+
+// Names implements config.Enum.
+func (OrderScope) Names() []string {
+	return []string{string(workload.ByKey), string(workload.ByUser), string(workload.ByTenant)}
+}
+
+// Names implements config.Enum.
+func (Threads) Names() []string { return []string{"per-member", "per-partition"} }
+
+// Names implements config.Enum.
+func (Assignor) Names() []string { return []string{"cooperative-sticky", "round-robin", "range"} }
+
+// Names implements config.Enum.
+func (Migration) Names() []string {
+	return []string{sim.AtOnce.String(), sim.DrainFirst.String(), sim.NewTopic.String()}
+}
+
+// Names implements config.Enum.
+func (ServiceDistribution) Names() []string { return []string{"constant", "exponential"} }
+
+// JSONSchema accepts client presets and custom mappings.
+func (ClientName) JSONSchema() *jsonschema.Schema {
+	var names []string
+	for _, c := range partition.Clients() {
+		names = append(names, c.Name)
+	}
+	var with []string
+	for _, m := range partition.CustomMappings() {
+		names = append(names, m.Name)
+		if m.Parameter != "" {
+			with = append(with, m.Name+":"+m.Pattern)
+		}
+	}
+	custom := &jsonschema.Schema{Type: "string", Pattern: "^(" + strings.Join(with, "|") + ")$"}
+	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{config.EnumSchema(names), custom}}
+}

@@ -1,0 +1,110 @@
+package scenario
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/strategy"
+)
+
+// setVariants combines each strategy with each migration, removes duplicates and makes the labels
+// unique.
+func (s *Scenario) setVariants(variants []Variant) {
+	migrations := s.Migrations
+	if len(migrations) == 0 {
+		migrations = []Migration{""}
+	}
+	s.Variants = nil
+	var strategies []strategy.Spec
+	for _, r := range variants {
+		for _, r.Migration = range migrations {
+			if !slices.ContainsFunc(s.Variants,
+				func(other Variant) bool { return other.Equal(r.Spec) && other.Migration == r.Migration }) {
+				s.Variants = append(s.Variants, r)
+				strategies = append(strategies, r.Spec)
+			}
+		}
+	}
+	count := map[string]int{}
+	for i := range s.Variants {
+		r := &s.Variants[i]
+		r.distinguishing = r.Differences(strategies)
+		label := r.FullLabel()
+		if count[label]++; count[label] > 1 { // Variants that differ only in list items have the same label.
+			r.ordinal = count[label]
+		}
+	}
+}
+
+// AddStrategy adds a custom strategy to the comparison. Its name must be unique, and its JSON
+// fields appear as parameters in results. The scenario saved with those results cannot be read
+// back, because the strategy is not built in.
+func (s *Scenario) AddStrategy(name string, custom strategy.Strategy) error {
+	known := strategy.All().Names()
+	for _, r := range s.Variants {
+		known = append(known, r.Name)
+	}
+	switch {
+	case name == "" || custom == nil:
+		return fmt.Errorf("scenario %s: a strategy needs a name and a value", s.Name)
+	case slices.Contains(known, name):
+		return fmt.Errorf("scenario %s: strategy %s already exists; choose another name", s.Name, config.Quote(name))
+	}
+	if _, err := json.Marshal(custom); err != nil {
+		return fmt.Errorf("scenario %s: strategy %s: %w", s.Name, config.Quote(name), err)
+	}
+	spec := strategy.Spec{Selected: config.Selected[strategy.Strategy]{Name: name, Value: custom}}
+	s.Strategies = append(s.Strategies, spec)
+	s.setVariants(append(slices.Clone(s.Variants), Variant{Spec: spec}))
+	return nil
+}
+
+// A Variant is a strategy combined with a migration method and swept values. Each variant gives
+// one result per partition count.
+type Variant struct {
+	strategy.Spec
+	Migration      Migration // empty if the scenario lists no migrations
+	parameterSweep []Setting
+	scenarioSweep  []Setting // swept values outside the strategy
+	distinguishing []string  // parameters that differ between variants of the strategy
+	ordinal        int       // 2, 3, … if an earlier variant has the same label
+}
+
+// A Setting is one value of a [Sweep].
+type Setting struct {
+	Path  string `json:"path"`
+	Value string `json:"value"`
+}
+
+// FullLabel returns a label that is unique within a sweep.
+func (r Variant) FullLabel() string {
+	named := slices.Clone(r.distinguishing)
+	for _, s := range r.parameterSweep {
+		named = append(named, s.Path)
+	}
+	label := r.Label(named...)
+	if r.ordinal > 0 {
+		label += fmt.Sprintf(" #%d", r.ordinal)
+	}
+	if r.Migration != "" {
+		label += " " + string(r.Migration)
+	}
+	for _, s := range r.scenarioSweep {
+		label += " " + shortPath(s.Path) + "=" + s.Value
+	}
+	return label
+}
+
+// shortPath returns the last two elements of a path.
+func shortPath(path string) string {
+	names := strings.Split(path, ".")
+	return strings.Join(names[max(0, len(names)-2):], ".")
+}
+
+// Settings returns all swept values of the variant.
+func (r Variant) Settings() []Setting {
+	return append(append([]Setting(nil), r.scenarioSweep...), r.parameterSweep...)
+}

@@ -1,0 +1,340 @@
+package strategy
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+	"github.com/keyspread/keyspread/salting/hotkeys"
+)
+
+// A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and
+// Keys.
+type HotSelection struct {
+	Above *Threshold `json:"above,omitempty" help:"Hot-key threshold, such as 500/s or 1%. Default: half the mean partition load."`
+	Top   int        `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
+	Keys  []string   `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
+
+	Detect HotDetection    `json:"detect,omitempty" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
+	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" help:"Window for online detection. Default 10s."`
+	Cool   *units.Share    `json:"cool,omitempty" jsonschema:"exclusiveMinimum=0,example=80%" help:"A key stops being hot below this fraction of the threshold. Default 80%."`
+}
+
+// HotDetection selects whether hot keys are known in advance or detected by producers.
+type HotDetection string
+
+const (
+	hotKnown  HotDetection = "known"
+	hotOnline HotDetection = "online"
+)
+
+// Names implements config.Enum.
+func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
+
+func (h HotSelection) online() bool { return h.Detect == hotOnline }
+
+// Rules lists the invalid combinations of fields.
+func (HotSelection) Rules() []config.Rule {
+	return []config.Rule{
+		config.Forbid("above top", "", "above cannot be combined with top", "remove one"),
+		config.Forbid("above keys", "", "above cannot be combined with keys", "remove one"),
+		config.Forbid("top keys", "", "top cannot be combined with keys", "remove one"),
+		config.Forbid("window !detect=online", "window", "applies only to online detection", "add detect: online"),
+		config.Forbid("cool !detect=online", "cool", "applies only to online detection", "add detect: online"),
+		config.Forbid("detect=online top", "detect", "online detection needs a threshold",
+			"replace top with above: 500/s"),
+		config.Forbid("detect=online keys", "detect", "online detection needs a threshold",
+			"replace keys with above: 500/s"),
+	}
+}
+
+// Check implements config.Checker.
+func (h HotSelection) Check() (string, *config.Problem) {
+	const fix = "use a value such as 500/s or 1%"
+	switch {
+	case h.Above != nil && h.Above.Share >= 1:
+		return "above", config.Problemf(fix, "no key can exceed %s", h.Above)
+	case h.Above != nil && h.online() && *h.Above == Threshold{}:
+		return "above", config.Problemf(fix, "every key is above %s", h.Above)
+	}
+	return "", nil
+}
+
+// threshold returns the rate or share above which a key is hot. The default is half the mean
+// partition load, because larger keys cause a noticeable imbalance on their own.
+func (h HotSelection) threshold(s StreamInfo) Threshold {
+	if h.Above != nil {
+		return *h.Above
+	}
+	return Threshold{Share: 0.5 / float64(max(1, s.Partitions))}
+}
+
+// source returns either the schedule of known hot keys or an online detector.
+func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, error) {
+	source, err := h.find(s)
+	if err != nil {
+		return nil, nil, err
+	}
+	if h.online() {
+		online, err := h.detect(s, source)
+		return nil, online, err
+	}
+	if s.OnHotKeys != nil {
+		ever, _ := hotkeys.Ever(source)
+		s.OnHotKeys(len(ever))
+	}
+	return source, nil, nil
+}
+
+const defaultWindow = units.Duration(10e9)
+
+// detect configures online detection. Each producer gets ten counters per possible hot key, which
+// bounds the estimation error at a tenth of the threshold.
+func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online, error) {
+	producers := max(1, s.Producers)
+	above := h.threshold(s)
+	t := hotkeys.Threshold{Share: above.Share, Window: int64(defaultWindow)}
+	if h.Window != nil {
+		t.Window = int64(*h.Window)
+	}
+	if h.Cool != nil {
+		t.CoolRatio = float64(*h.Cool)
+	}
+	upper := 10 / t.Share
+	if above.Share == 0 {
+		t.Rate = above.Rate / float64(producers)
+		upper = 10 * peakRate(s.Rates) / above.Rate
+	}
+	t.Counters = counters(upper, s.Keys)
+	if err := checkCounters(t.Counters, producers); err != nil {
+		return nil, fmt.Errorf("above %s: %w; use a higher threshold", above, err)
+	}
+	if s.OnDetect != nil {
+		t.OnTransition = s.OnDetect(truth)
+	}
+	return t, t.Check()
+}
+
+// peakRate returns the highest total rate during the run.
+func peakRate(r *workload.Rates) float64 {
+	total := r.BasePeak()
+	upper := total
+	for _, info := range r.Windows {
+		now := total
+		for _, w := range r.Windows {
+			if w.From <= info.From && info.From < w.To {
+				now += w.Rate
+			}
+		}
+		upper = max(upper, now)
+	}
+	return upper
+}
+
+func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
+	known := func(overrides []workload.Window) hotkeys.Rates {
+		r := hotkeys.Rates{Base: s.Rates.Base}
+		for _, w := range s.Rates.Windows {
+			r.Windows = append(r.Windows, hotkeys.Window(w))
+		}
+		for _, w := range overrides {
+			if w.To >= s.Rates.Duration { // Keep the last rate for records that are delayed past the end.
+				w.To = hotkeys.Forever
+			}
+			r.Overrides = append(r.Overrides, hotkeys.Window(w))
+		}
+		return r
+	}
+	if h.Top > 0 {
+		return hotkeys.Top(known(s.Rates.ShareWindows(0)), h.Top)
+	}
+	if h.Keys == nil {
+		above := h.threshold(s)
+		if above.Share > 0 {
+			return hotkeys.AboveShare(known(s.Rates.ShareWindows(above.Share)), above.Share)
+		}
+		return hotkeys.AboveRate(known(s.Rates.RateWindows(above.Rate)), above.Rate)
+	}
+	list, err := FindKeys(s.Keys, s.Encoding, h.Keys)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.Index(list, -1); i >= 0 { // Scenario validation saw only the first seed's keys.
+		return nil, fmt.Errorf("keys[%d]: no record has the key %s", i, config.Quote(h.Keys[i]))
+	}
+	return hotkeys.List(list...), nil
+}
+
+// ListedKeys returns the keys that are selected by name.
+func (h HotSelection) ListedKeys() []string { return h.Keys }
+
+// FindKeys returns the table index of each named key, or -1 if it is absent. In a redacted table
+// it compares hashes.
+func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []string) ([]int32, error) {
+	written := make([]string, len(names))
+	numbers := make(map[string]int32, len(names))
+	for i, name := range names {
+		key, err := encoding.AppendKey(nil, name)
+		if err != nil {
+			return nil, fmt.Errorf("keys[%d]: %w", i, err)
+		}
+		if hidden := keys.Redacted(); hidden != nil && len(key) > 0 {
+			key = (&partition.Redacted{Hashes: hidden.Hashes}).AppendDigests(nil, key)
+		}
+		written[i] = string(key)
+		numbers[written[i]] = -1
+	}
+	for i := range keys.Len() {
+		if _, named := numbers[string(keys.Key(i))]; named {
+			numbers[string(keys.Key(i))] = int32(i)
+		}
+	}
+	list := make([]int32, len(names))
+	for i, key := range written {
+		list[i] = numbers[key]
+	}
+	return list, nil
+}
+
+// A Threshold is the rate, or share of all records, above which a key is hot.
+type Threshold struct {
+	Rate  float64 // records/s
+	Share float64 // 0 if Rate applies
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (t *Threshold) UnmarshalText(text []byte) (err error) {
+	*t = Threshold{}
+	if bytes.HasSuffix(text, []byte("%")) {
+		t.Share, err = units.ParseShare(string(text))
+	} else {
+		t.Rate, err = units.ParseRecordRate(string(text))
+	}
+	// A bare 0.01 could mean 1% or 0.01/s.
+	if err != nil || t.Rate < 1 && !bytes.ContainsAny(text, "/%") {
+		return config.Problemf("use a value such as 500/s or 1%", "%s is not a rate or percentage",
+			config.Quote(string(text)))
+	}
+	return nil
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (t Threshold) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+func (t Threshold) String() string {
+	if t.Share > 0 {
+		return units.Factor(math.Round(t.Share*1e14)/1e12).String() + "%"
+	}
+	return units.RecordRate(t.Rate).String()
+}
+
+// JSONSchema accepts a rate or a percentage.
+func (Threshold) JSONSchema() *jsonschema.Schema {
+	return &jsonschema.Schema{Type: "number", Pattern: units.RecordRatePattern + "|" + units.SharePattern}
+}
+
+// Salted splits each hot key into several subkeys. See [salting.Salted].
+type Salted struct {
+	HotSelection
+	Salts  int       `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Number of subkeys per hot key. Default 8."`
+	Choose SaltBy    `json:"choose,omitempty" help:"Salt selection: random (default), turn (round-robin) or record (hash of the record ID)."`
+	Place  SaltPlace `json:"place,omitempty" help:"Subkeys are hashed like any key (default) or placed on consecutive partitions."`
+}
+
+// defaultSalts is the default number of salts, also when Salted is nested in a tenant strategy.
+const defaultSalts = 8
+
+// SaltBy selects how a record's salt is chosen.
+type SaltBy string
+
+// SaltPlace selects how salted keys map to partitions.
+type SaltPlace string
+
+var (
+	saltChoices = map[SaltBy]salting.Choice{
+		"random": salting.ByRandom, "turn": salting.ByRoundRobin, "record": salting.ByRecord,
+	}
+	saltPlaces = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
+)
+
+// Names implements config.Enum.
+func (SaltBy) Names() []string { return []string{"random", "turn", "record"} }
+
+// Names implements config.Enum.
+func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
+
+// Builder implements Strategy.
+func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
+	hot, online, err := s.source(info)
+	if err != nil {
+		return nil, err
+	}
+	return salting.Salted{
+		Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, defaultSalts),
+		Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place],
+		Encoding: info.Encoding, Seed: info.Seed,
+	}.Builder(info.ClientBuilder()), nil
+}
+
+// Isolated reserves partitions for hot keys. See [salting.Isolated].
+type Isolated struct {
+	HotSelection
+	Partitions int           `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Number of partitions reserved for hot keys. Default 1."`
+	Topic      string        `json:"topic,omitempty" help:"Separate topic for hot keys. Default: the last partitions of the main topic."`
+	Members    int           `json:"members,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
+	Place      IsolatedPlace `json:"place,omitempty" help:"Hot keys are hashed (default) or assigned to the reserved partitions in turn."`
+	Salts      int           `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Number of subkeys per hot key. Default 1."`
+}
+
+// IsolatedPlace selects how hot keys map to the reserved partitions.
+type IsolatedPlace string
+
+// Names implements config.Enum.
+func (IsolatedPlace) Names() []string { return []string{"hashed", "turn"} }
+
+// Rules lists the invalid combinations of fields.
+func (Isolated) Rules() []config.Rule {
+	return append(HotSelection{}.Rules(),
+		config.Forbid("members !topic", "members", "a separate consumer group needs a separate topic",
+			"add topic: NAME"),
+		config.Forbid("detect=online place=turn", "place", "turn cannot be combined with online detection",
+			"set place: hashed"),
+	)
+}
+
+// Check implements config.Checker.
+func (s *Isolated) Check() (string, *config.Problem) {
+	if s.Salts > 1 && s.Place == "turn" {
+		return "salts", config.Problemf("set place: hashed", "cannot be combined with place: turn")
+	}
+	return s.HotSelection.Check()
+}
+
+// Builder implements Strategy.
+func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
+	hot, online, err := s.source(info)
+	if err != nil {
+		return nil, err
+	}
+	isolated := salting.Isolated{
+		Hot: hot, Detect: online, Partitions: s.Partitions, OwnTopic: s.Topic != "",
+		Name: s.Topic, Members: s.Members, RoundRobin: s.Place == "turn",
+	}
+	if s.Salts > 1 {
+		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Encoding, Seed: info.Seed}
+		if online != nil {
+			within.Detect = hotkeys.Always{}
+		}
+		isolated.Within = within.Builder(info.ClientBuilder())
+	}
+	return isolated.Builder(info.ClientBuilder()), nil
+}

@@ -1,0 +1,31 @@
+package strategy_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
+)
+
+// Every strategy needs a description that also appears in the schema.
+func TestStrategiesAreRegistered(t *testing.T) {
+	schema := string(scenario.Schema())
+	var names []string
+	for _, s := range strategy.All() {
+		names = append(names, s.Name)
+		if !strings.HasSuffix(s.Help, ".") || !strings.Contains(schema, s.Help) {
+			t.Errorf("%s: description %q is not a sentence or is missing from the schema", s.Name, s.Help)
+		}
+		var spec strategy.Spec
+		spec.Choose(s.Name)
+		if spec.Name != s.Name || spec.Label() != s.Name || !json.Valid(spec.Parameters()) {
+			t.Errorf("%s: label %s, parameters %s", s.Name, spec.Label(), spec.Parameters())
+		}
+	}
+	if got, want := strings.Join(names,
+		" "), "key-hash round-robin sticky salted isolated two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded shared dedicated tiered shuffle-shard"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

@@ -1,0 +1,135 @@
+// Package strategy is the registry of partitioning strategies that scenarios can compare.
+// It defines their parameters; the routers are in packages partition, salting and tenancy.
+//
+// To add a strategy, write a parameter struct that implements [Strategy] and add one entry to
+// registry.go. The YAML syntax, JSON schema and result labels follow from its struct tags.
+package strategy
+
+import (
+	"time"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting/hotkeys"
+)
+
+// A Strategy assigns records to partitions. Built-in strategies are pointers to parameter structs
+// that package config can decode.
+type Strategy interface {
+	// Builder returns a router builder for the stream, or an error if the strategy does not apply
+	// to it.
+	Builder(StreamInfo) (partition.Builder, error)
+}
+
+// Func adapts a function to a Strategy without parameters.
+type Func func(StreamInfo) (partition.Builder, error)
+
+// Builder implements Strategy.
+func (f Func) Builder(s StreamInfo) (partition.Builder, error) { return f(s) }
+
+// MarshalJSON encodes an empty set of parameters.
+func (Func) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
+
+// A LoadCounting strategy balances by per-producer load counters, which reset when partitions are added.
+type LoadCounting interface{ CountsLoad() }
+
+// StreamInfo describes the stream that a strategy routes.
+type StreamInfo struct {
+	Client     *partition.Client // the producer client, configured for Encoding
+	Unkeyed    partition.Unkeyed // placement of records without a key
+	Encoding   partition.KeyEncoding
+	Keys       *partition.KeyTable // the table that the builder will receive
+	Rates      *workload.Rates     // true rate of each key
+	Seed       uint64              // random seed for the router
+	Partitions int                 // largest partition count during the run
+
+	OnHotKeys func(keys int) // if set, receives the number of keys that are ever hot
+
+	Tenants   *TenantInfo // nil if the workload has no tenants
+	Producers int         // number of producers; 0 means 1
+	// OnDetect, if set, is used to score online detection. It receives the keys that are really
+	// hot, and returns a function to call whenever a producer flags or unflags a key.
+	OnDetect func(truth hotkeys.Source) func(hotkeys.Transition)
+}
+
+// ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
+// Load-aware clients receive the mean key rates.
+func (s StreamInfo) ClientBuilder() partition.Builder {
+	plain := partition.NewMapping(s.Client, s.Unkeyed)
+	if !s.Client.NeedsLoads() || s.Rates == nil {
+		return plain
+	}
+	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+		if keys != s.Keys { // Rates does not cover keys derived by another strategy, such as salted keys.
+			return plain(keys, partitions)
+		}
+		loads := make([]int64, keys.Len())
+		for i, rate := range s.Rates.Mean() {
+			loads[i] = int64(rate*1e6 + 0.5)
+		}
+		weighed, err := keys.WithRecords(loads)
+		if err != nil {
+			return nil, err
+		}
+		return plain(weighed, partitions)
+	}
+}
+
+// KeyHash uses the client's own partitioner.
+type KeyHash struct{}
+
+// Builder implements Strategy.
+func (*KeyHash) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
+
+// RoundRobin ignores keys and cycles through the partitions.
+type RoundRobin struct{}
+
+// Builder implements Strategy.
+func (*RoundRobin) Builder(StreamInfo) (partition.Builder, error) {
+	return partition.NewRoundRobin(), nil
+}
+
+// Sticky ignores keys and fills one batch at a time. Its fields override topic.producer.
+type Sticky struct {
+	Until  StickyUntil     `json:"until,omitempty" help:"Switch partitions after batch.size bytes (KIP-794) or after each batch (KIP-480)."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"Overrides topic.producer.batch."`
+	Linger *units.Duration `json:"linger,omitempty" help:"Overrides topic.producer.linger."`
+}
+
+// Builder implements Strategy.
+func (s *Sticky) Builder(info StreamInfo) (partition.Builder, error) {
+	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.Apply(info.Unkeyed)), nil
+}
+
+// Apply returns a copy of u in which the fields that are set in p are overridden.
+func (p ProducerSpec) Apply(u partition.Unkeyed) partition.Unkeyed {
+	switch p.Sticky {
+	case StickyUntil(partition.UntilBatch.String()):
+		u.Until = partition.UntilBatch
+	case StickyUntil(partition.UntilBytes.String()):
+		u.Until = partition.UntilBytes
+	}
+	if p.Batch != nil {
+		u.BatchBytes = int(*p.Batch)
+	}
+	if p.Linger != nil {
+		u.Linger = time.Duration(*p.Linger)
+	}
+	return u
+}
+
+// A ProducerSpec holds a producer's batching settings.
+type ProducerSpec struct {
+	Sticky StickyUntil     `json:"sticky,omitempty" help:"Switch partitions after batch.size bytes (KIP-794) or after each batch (KIP-480)."`
+	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"The producer's batch.size."`
+	Linger *units.Duration `json:"linger,omitempty" help:"The producer's linger.ms."`
+}
+
+// Names implements config.Enum.
+func (StickyUntil) Names() []string {
+	return []string{partition.UntilBytes.String(), partition.UntilBatch.String()}
+}
+
+// StickyUntil selects when a sticky producer switches partitions: "bytes" or "batch".
+type StickyUntil string
