@@ -110,6 +110,13 @@ func (in *collector) add(r row) *ReadError {
 	}
 	in.counter.AddError(key, r.overcount)
 	in.countRow(&r)
+	if in.OnRow != nil && r.at.known {
+		at, readErr := r.at.unixNano()
+		if readErr != nil {
+			return readErr
+		}
+		in.OnRow(profile.Row{Time: at, Key: in.counter.Index(key), Records: r.records, Bytes: r.bytes})
+	}
 	return nil
 }
 

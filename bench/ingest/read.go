@@ -33,6 +33,9 @@ type Options struct {
 	// Bucket is the timeline's bucket width for [ReadProfile]. See [profile.NewTimeline].
 	Bucket time.Duration
 
+	// OnRow, if set, receives every row that has a time from [ReadProfile], in input order.
+	OnRow func(profile.Row)
+
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
 
@@ -242,20 +245,28 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 
 const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header or with --columns"
 
-func (in *collector) addToTrace(key []byte, r *row) *ReadError {
+func (t timestamp) unixNano() (int64, *ReadError) {
 	const maxSecond = math.MaxInt64/int64(time.Second) - 1
+	if t.second > maxSecond || t.second < -maxSecond {
+		return 0, &ReadError{Problem: "the time is not between 1678 and 2262"}
+	}
+	return t.second*int64(time.Second) + int64(t.nano), nil
+}
+
+func (in *collector) addToTrace(key []byte, r *row) *ReadError {
+	at, readErr := r.at.unixNano()
 	switch {
 	case !r.at.known:
 		return &ReadError{Problem: "no time", Fix: traceFix}
-	case r.at.second > maxSecond || r.at.second < -maxSecond:
-		return &ReadError{Problem: "the time is not between 1678 and 2262"}
+	case readErr != nil:
+		return readErr
 	case r.records != 1:
 		return &ReadError{
 			Problem: fmt.Sprintf("%d records in one row", r.records),
 			Fix:     "a trace has one row for each record: remove the count column, or repeat the row",
 		}
 	}
-	i, err := in.trace.Add(r.at.second*int64(time.Second)+int64(r.at.nano), key, string(r.tenant), r.bytes)
+	i, err := in.trace.Add(at, key, string(r.tenant), r.bytes)
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}

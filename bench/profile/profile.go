@@ -36,6 +36,14 @@ type Profile struct {
 	Secret string
 }
 
+// A Row is one or more records with the same key and time.
+type Row struct {
+	Time    int64 // Unix time in nanoseconds
+	Key     int   // index in Profile.Keys
+	Records int64
+	Bytes   int64 // total size; 0 if unknown
+}
+
 // A PartitionTotal is the load of one partition.
 type PartitionTotal struct {
 	Partition int   `json:"partition"`
