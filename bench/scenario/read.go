@@ -45,6 +45,9 @@ type Options struct {
 	// does not replace a replayed trace.
 	Profile *partition.KeyTable
 
+	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
+	Trace *workload.Trace
+
 	// Files configures the input readers. Its Encoding and Note fields are ignored.
 	Files ingest.Options
 
@@ -211,7 +214,9 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 		return d.ErrorAt("topic.client", err.Error(), "")
 	}
 	s.Client = client.ForEncoding(s.Encoding)
-	if replay := s.Workload.Replay; replay != nil {
+	if replay := s.Workload.Replay; replay != nil && o.Trace != nil {
+		s.inputs.trace, s.inputs.hasBytes, s.inputs.hasNull = o.Trace, o.Trace.HasSizes(), o.Trace.HasNull()
+	} else if replay != nil {
 		if err := s.readInput(d, o, tracePath, replay.Trace); err != nil {
 			return err
 		}

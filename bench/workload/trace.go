@@ -25,6 +25,12 @@ type Trace struct {
 // Len returns the number of records.
 func (t *Trace) Len() int { return len(t.time) }
 
+// HasSizes reports whether the records have sizes.
+func (t *Trace) HasSizes() bool { return t.bytes != nil }
+
+// HasNull reports whether any record has the null key.
+func (t *Trace) HasNull() bool { return slices.Contains(t.key, partition.NullKey) }
+
 // Keys returns the distinct non-null keys, without counts.
 func (t *Trace) Keys() *partition.KeyTable { return t.keys }
 
