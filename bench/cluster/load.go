@@ -1,0 +1,146 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Traffic is what producers write to a topic. Mean and each window of Peak have one finite value for
+// every partition of the layout. With the zero value, a report only counts leaders and replicas.
+type Traffic struct {
+	Peak             [][]float64 // rate by time window and partition, for the network
+	Mean             []float64   // rate by partition, for disk; without a retention time, any unit will do
+	Bytes            bool        // the rates are in bytes/s instead of records/s
+	RetentionSeconds float64     // 0 if unknown
+}
+
+// A Report gives the load on each broker.
+type Report struct {
+	Topic           string   `json:"topic,omitempty"`
+	Partitions      int      `json:"partitions"`
+	Assumed         int      `json:"assumed"`         // partitions whose placement is assumed; see Layout.Grow
+	Offline         int      `json:"offline"`         // partitions without a leader, which have no network traffic
+	UnderReplicated int      `json:"underReplicated"` // other partitions with a replica outside the ISR
+	Bytes           bool     `json:"bytes"`           // network and disk are in bytes instead of records
+	LeaderImbalance float64  `json:"leaderImbalance"` // most leaders on a broker / mean; 0 without leaders
+	Brokers         []Broker `json:"brokers"`         // busiest first: by NetworkOut, LeaderShare, then Leaders
+	WorstFailure    *Failure `json:"worstFailure"`    // nil with a single broker or without leaders
+}
+
+// A Broker is the load on one broker. Each network rate is the maximum over the time windows, and
+// counts only in-sync replicas.
+type Broker struct {
+	ID          int     `json:"id"`
+	Leaders     int     `json:"leaders"`
+	Replicas    int     `json:"replicas"`              // includes the leaders
+	LeaderShare float64 `json:"leaderShare,omitempty"` // share of Traffic.Mean in the partitions that it leads
+	NetworkIn   float64 `json:"networkIn,omitempty"`   // per second, from producers and leaders
+	NetworkOut  float64 `json:"networkOut,omitempty"`  // per second, to followers and one consumer group
+	Disk        float64 `json:"disk,omitempty"`        // retained by all its replicas
+}
+
+// A Failure is the state with one broker down. The worst failure takes the most partitions offline.
+// Among equals, it has the busiest remaining broker.
+type Failure struct {
+	Broker  int    `json:"broker"`  // ID of the broker that is down
+	Offline int    `json:"offline"` // partitions that lose their last in-sync replica
+	Busiest Broker `json:"busiest"`
+}
+
+// Load returns the load on each broker, and the worst case with one broker down.
+func (l *Layout) Load(t Traffic) *Report {
+	r := &Report{
+		Topic: l.Topic, Partitions: len(l.Partitions), Assumed: l.assumed, Offline: l.offline(),
+		Bytes: t.Bytes, Brokers: l.brokers(t),
+	}
+	for _, p := range l.Partitions {
+		if p.Leader != NoLeader && len(p.ISR) < len(p.Replicas) {
+			r.UnderReplicated++
+		}
+	}
+	for _, b := range r.Brokers {
+		if b.Leaders > 0 {
+			imbalance := float64(b.Leaders) * float64(len(r.Brokers)) / float64(r.Partitions-r.Offline)
+			r.LeaderImbalance = max(r.LeaderImbalance, imbalance)
+		}
+	}
+	if len(l.Brokers) > 1 && r.Offline < r.Partitions {
+		r.WorstFailure = l.worstFailure(t)
+	}
+	return r
+}
+
+func (l *Layout) worstFailure(t Traffic) (worst *Failure) {
+	offline := l.offline()
+	for _, id := range l.Brokers {
+		if !slices.ContainsFunc(l.Partitions, func(p Partition) bool { return slices.Contains(p.ISR, id) }) {
+			continue // The broker is unused or already down.
+		}
+		after := l.without(id)
+		remaining := slices.DeleteFunc(after.brokers(t), func(b Broker) bool { return b.ID == id })
+		f := &Failure{Broker: id, Offline: after.offline() - offline, Busiest: remaining[0]}
+		if worst == nil || cmp.Or(worst.Offline-f.Offline, busiestFirst(f.Busiest, worst.Busiest)) < 0 {
+			worst = f
+		}
+	}
+	return worst
+}
+
+func (l *Layout) offline() (n int) {
+	for _, p := range l.Partitions {
+		if p.Leader == NoLeader {
+			n++
+		}
+	}
+	return n
+}
+
+func busiestFirst(a, b Broker) int {
+	return cmp.Or(
+		cmp.Compare(b.NetworkOut, a.NetworkOut), cmp.Compare(b.LeaderShare, a.LeaderShare), b.Leaders-a.Leaders)
+}
+
+// brokers returns the load on each broker, busiest first.
+func (l *Layout) brokers(t Traffic) []Broker {
+	led, inSync, held := map[int][]int{}, map[int][]int{}, map[int][]int{} // partitions by broker ID
+	for i, p := range l.Partitions {
+		for _, id := range p.Replicas {
+			held[id] = append(held[id], i)
+		}
+		if p.Leader != NoLeader {
+			led[p.Leader] = append(led[p.Leader], i)
+			for _, id := range p.ISR {
+				inSync[id] = append(inSync[id], i)
+			}
+		}
+	}
+	total := 0.0
+	for _, rate := range t.Mean {
+		total += rate
+	}
+	var brokers []Broker
+	for _, id := range l.Brokers {
+		b := Broker{ID: id, Leaders: len(led[id]), Replicas: len(held[id])}
+		if total > 0 {
+			b.LeaderShare, b.Disk = sum(t.Mean, led[id])/total, sum(t.Mean, held[id])*t.RetentionSeconds
+		}
+		for _, rates := range t.Peak {
+			out := 0.0
+			for _, i := range led[id] {
+				// The leader sends one copy to each follower and one to the consumer group.
+				out += rates[i] * float64(len(l.Partitions[i].ISR))
+			}
+			b.NetworkIn, b.NetworkOut = max(b.NetworkIn, sum(rates, inSync[id])), max(b.NetworkOut, out)
+		}
+		brokers = append(brokers, b)
+	}
+	slices.SortStableFunc(brokers, busiestFirst)
+	return brokers
+}
+
+func sum(rates []float64, partitions []int) (total float64) {
+	for _, i := range partitions {
+		total += rates[i]
+	}
+	return total
+}
