@@ -428,7 +428,7 @@ func FuzzLoads(f *testing.F) {
 			checkMessage(t, err)
 			return
 		}
-		if diff := cmp.Diff(loads, again); diff != "" {
+		if diff := cmp.Diff(loads, again, cmp.Exporter(func(reflect.Type) bool { return true })); diff != "" {
 			t.Fatalf("loads differ:\n%s", diff)
 		}
 		if diff := cmp.Diff(sum, sum2, cmp.Exporter(func(reflect.Type) bool { return true })); diff != "" {

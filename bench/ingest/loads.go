@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -27,6 +28,9 @@ type PartitionLoads struct {
 
 	// These flags report which quantities the input has. Missing quantities are 0 in Partitions.
 	HasRecords, HasBytes, HasLag bool
+
+	// Layout is set only for kafka-topics --describe. It has the brokers of all topics in the input.
+	Layout *cluster.Layout
 }
 
 // A PartitionLoad is the load of one partition.
@@ -45,6 +49,7 @@ type PartitionLoad struct {
 
 type loadTable struct {
 	topics       map[loadKey]map[int]*load
+	layouts      map[string]*cluster.Layout // by topic
 	negativeLags int
 }
 
@@ -76,7 +81,7 @@ func (l *load) at(q quantity) *int64 {
 func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	var all []PartitionLoads
 	for key, byNumber := range t.topics {
-		p := PartitionLoads{Topic: key.topic, Group: key.group}
+		p := PartitionLoads{Topic: key.topic, Group: key.group, Layout: t.layouts[key.topic]}
 		for _, l := range byNumber {
 			p.HasRecords = p.HasRecords || l.end >= 0
 			p.HasBytes = p.HasBytes || l.bytes >= 0

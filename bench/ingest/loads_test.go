@@ -94,8 +94,8 @@ func TestReadLoads(t *testing.T) {
 		{"consumer-groups", ConsumerGroups, ConsumerGroups, groupsOutput, []string{"orders/audit 0:1250,,1249,", "orders/billing 0:1250,,250, 1:20,,0,"}, []string{`x: topic "orders" has 1 partition with unknown lag, counted as 0`, everWritten}},
 		{"topics-describe", TopicsDescribe, TopicsDescribe, topicsOutput, []string{"orders/ 0:,,, 1:,,,"}, nil},
 		{
-			"topics-describe, one line", TopicsDescribe, TopicsDescribe,
-			"Topic: orders Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n", []string{"orders/ 0:,,,"}, nil,
+			"topics-describe, spaces", TopicsDescribe, TopicsDescribe,
+			"Topic: orders PartitionCount: 1\nTopic: orders Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2\n", []string{"orders/ 0:,,,"}, nil,
 		},
 		{
 			"topics-describe, old", TopicsDescribe, TopicsDescribe,
