@@ -1,0 +1,82 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// addBrokers adds the load on each broker and the worst case with one broker down. A nil report adds nothing.
+func addBrokers(d *reports.Document, r *cluster.Report) {
+	if r == nil {
+		return
+	}
+	const maxRows, busiest = 9, 5
+	if rows := brokerRows(r); len(rows) <= maxRows {
+		d.Table("").Rows = rows
+	} else {
+		d.Table(fmt.Sprintf("The %d busiest of %d brokers", busiest, len(rows))).Rows = rows[:busiest]
+		d.VerboseTable("The other brokers").Rows = rows[busiest:]
+	}
+	if r.WorstFailure != nil {
+		d.Note("%s", describeFailure(r))
+	}
+	if r.Assumed > 0 {
+		d.Note("The placement of %s on brokers is assumed, because Kafka randomises it.",
+			units.Plural(r.Assumed, "new partition"))
+	}
+	if r.Offline > 0 {
+		d.Warnings = append(d.Warnings, "the input has "+units.Plural(r.Offline, "offline partition"))
+	}
+	if r.UnderReplicated > 0 {
+		d.Warnings = append(d.Warnings, "the input has "+units.Plural(r.UnderReplicated, "under-replicated partition")+
+			"; broker loads will change when all replicas are in sync")
+	}
+	if r.Brokers[0].LeaderShare > 0 {
+		d.Explain("Leader load is the share of the topic's load in the partitions that a broker leads.")
+	}
+	if r.Brokers[0].NetworkOut > 0 {
+		d.Explain("Network rates are each broker's peak. They include replication and one consumer group.")
+	}
+	d.Explain("Leader imbalance is %s: the most leaders on one broker, divided by the mean.",
+		units.FormatRatio(r.LeaderImbalance))
+}
+
+func brokerRows(r *cluster.Report) (rows []reports.Row) {
+	hasShare, hasNetwork := r.Brokers[0].LeaderShare > 0, r.Brokers[0].NetworkOut > 0
+	hasDisk := slices.ContainsFunc(r.Brokers, func(b cluster.Broker) bool { return b.Disk > 0 })
+	for _, b := range r.Brokers {
+		in, out := rate("records in", b.NetworkIn), rate("records out", b.NetworkOut)
+		disk := number("records on disk", b.Disk)
+		if r.Bytes {
+			in, out, disk = size("network in/s", b.NetworkIn), size("network out/s", b.NetworkOut), size("disk", b.Disk)
+		}
+		rows = append(rows, reports.Row{
+			text("broker", strconv.Itoa(b.ID)), count("leaders", b.Leaders), count("replicas", b.Replicas),
+			share("leader load", b.LeaderShare).If(hasShare), in.If(hasNetwork), out.If(hasNetwork), disk.If(hasDisk),
+		})
+	}
+	return rows
+}
+
+func describeFailure(r *cluster.Report) string {
+	f, b := r.WorstFailure, r.WorstFailure.Busiest
+	load, offline := "", ""
+	switch {
+	case b.NetworkOut > 0 && r.Bytes:
+		load = " and sends " + units.FormatBytes(b.NetworkOut) + "/s"
+	case b.NetworkOut > 0:
+		load = " and sends " + units.FormatNumber(b.NetworkOut) + " records/s"
+	case b.LeaderShare > 0:
+		load = " with " + units.FormatPercent(b.LeaderShare) + " of the load"
+	}
+	if f.Offline > 0 {
+		offline = ", which takes " + units.Plural(f.Offline, "partition") + " offline"
+	}
+	return fmt.Sprintf("The worst single failure is broker %d%s. Broker %d then leads %s%s.",
+		f.Broker, offline, b.ID, units.Plural(b.Leaders, "partition"), load)
+}
