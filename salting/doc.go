@@ -2,6 +2,7 @@
 //
 //   - [Salted] splits a hot key into several keys, such as user-8831#0 to #7.
 //   - [Isolated] gives hot keys dedicated partitions.
+//   - [Table] pins or splits the largest keys on partitions that a [Packing] chooses by load.
 //   - [TwoChoices] sends each record to the less loaded of two partitions.
 //   - [Heads] extends TwoChoices with more partitions for frequent keys.
 //   - [LagChoices] chooses between two partitions by consumer lag.

@@ -76,3 +76,10 @@ func (r *isolatedRouter) parts(key int) (slots []int32, available int) {
 	}
 	return slots, available
 }
+
+func (r *tableRouter) parts(key int) (slots []int32, available int) {
+	if route := r.routeOf(key); len(route) > 1 {
+		return append(slots, route...), r.layout[0].Partitions
+	}
+	return nil, 0
+}

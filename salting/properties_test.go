@@ -42,6 +42,8 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 		"salted, round robin":    nextSalt.Builder(key),
 		"salted, by record":      record.Builder(key),
 		"isolated":               isolated.Builder(key),
+		"table":                  salting.Table{0: {1, 2, 3}}.Builder(key),
+		"table over two choices": salting.Table{0: {2}}.Builder(two),
 		"own topic":              own.Builder(key),
 		"two choices":            two,
 		"w-choices":              head(salting.WChoices, nil, 0),
