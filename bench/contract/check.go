@@ -119,6 +119,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	}
 	if k.baseline != nil {
 		k.verdict.Change = k.change()
+		k.warnTableChange()
 	}
 	if sampled {
 		k.verdict.Clients = k.compareClients()

@@ -173,7 +173,8 @@ func extractManifest(d *config.Document, namePath string) error {
 // readPlacement reads the custom routing of a plan file, if it has any.
 func (c *Contract) readPlacement(plan *config.Document, text []byte) error {
 	c.redactedPlacement = plan.At("partitions") == nil
-	if cmp.Or(plan.At("salted"), plan.At("isolated"), plan.At("twoChoices"), plan.At("tenants")) == nil {
+	if cmp.Or(plan.At("table"), plan.At("salted"), plan.At("isolated"), plan.At("twoChoices"),
+		plan.At("tenants")) == nil {
 		return nil
 	}
 	if err := json.Unmarshal(text, &c.Placement); err != nil {

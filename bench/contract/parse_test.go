@@ -297,6 +297,7 @@ func TestPlanFile(t *testing.T) {
 	for routing, want := range map[string]float64{
 		"": 0.75 * 4, // the hot key plus a quarter of the users
 		`"salted": [{"key": "hot", "salts": 4, "place": "placed"}],`: 1,
+		`"table": [{"key": "hot", "partitions": [0, 1, 3]}],`:        11. / 36 * 4,
 		`"salted": [{"key": "hot", "salts": 2, "place": "placed"}],`: 5. / 12 * 4,
 		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`:   8. / 12 * 4,
 	} {

@@ -20,7 +20,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	case keys.Redacted() != nil:
 		return nil, errors.New("cannot compute loads for redacted keys")
 	}
-	salts, err := p.salts()
+	cycles, err := p.cycles()
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 			continue
 		}
 		tenant = keys.Tenant(i)
-		records := max(1, salts[string(keys.Key(i))])
+		records := max(1, cycles[string(keys.Key(i))])
 		for range records {
 			at := topic.Partition(&kgo.Record{Key: keys.Key(i)}, p.Partitions)
 			if at < 0 {
@@ -59,23 +59,23 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	return loads, nil
 }
 
-// salts maps each salted key, after encoding, to its number of salts.
-func (p *Plan) salts() (map[string]int, error) {
+// cycles maps each listed key, after encoding, to its number of salts or partitions.
+func (p *Plan) cycles() (map[string]int, error) {
 	encoding, err := partition.ParseKeyEncoding(cmp.Or(p.KeyEncoding, "raw"))
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
-	salts := make(map[string]int, len(p.Salted))
-	for _, s := range p.Salted {
-		text, err := s.Bytes()
-		if err != nil {
-			return nil, err
-		}
-		key, err := encoding.AppendKey(nil, string(text))
-		if err != nil {
-			return nil, err
-		}
-		salts[string(key)] = s.Salts
+	cycles := map[string]int{}
+	add := func(name partition.KeyText, records int) {
+		text, textErr := name.Bytes()
+		key, keyErr := encoding.AppendKey(nil, string(text))
+		cycles[string(key)], err = records, cmp.Or(err, textErr, keyErr)
 	}
-	return salts, nil
+	for _, s := range p.Salted {
+		add(s.KeyText, s.Salts)
+	}
+	for _, r := range p.Table {
+		add(r.KeyText, len(r.Partitions))
+	}
+	return cycles, err
 }

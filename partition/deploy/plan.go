@@ -31,11 +31,16 @@ const Schema = "keyspread/plan/v1"
 //	}
 //
 // A key that is both isolated and salted is split over the isolated partitions.
+//
+// A routing table names the partitions of each key. It cannot be combined with other placements:
+//
+//	"table": [{"key": "user-8831", "partitions": [0, 5, 7]}, {"key": "bot-1", "partitions": [3]}]
 type Plan struct {
 	Schema      string        `json:"schema"`
 	Client      string        `json:"client"`                // Kafka client preset for unlisted keys
 	KeyEncoding string        `json:"keyEncoding,omitempty"` // defaults to raw
 	Partitions  int           `json:"partitions"`            // planned partition count
+	Table       []Route       `json:"table,omitempty"`
 	Salted      []SaltedKey   `json:"salted,omitempty"`
 	Isolated    *IsolatedKeys `json:"isolated,omitempty"`
 	TwoChoices  *TwoChoices   `json:"twoChoices,omitempty"`
@@ -104,6 +109,7 @@ func Load(r io.Reader) (*Plan, error) {
 // accepts them.
 type advice struct {
 	Topic, Input, Basis, Parameters, Need, Plans, Contract, Counts, Explain, Notes json.RawMessage
+	Window, Backtest, Skew, Brokers, Command, Sample, Warnings                     json.RawMessage
 }
 
 func wrongSchema(schema string) error {
@@ -179,6 +185,9 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 		build = salting.TwoChoices{Client: c, Unkeyed: unkeyed, Seed: p.TwoChoices.Seed}.Builder()
 	}
 	keys := &namedKeys{client: c, encoding: encoding, index: make(map[string]int32), table: new(partition.KeyTable)}
+	if build, err = p.table(keys, seed, build); err != nil {
+		return nil, nil, err
+	}
 	isolated, err := p.isolated(keys) // Round robin follows key indexes, so add these keys first.
 	if err != nil {
 		return nil, nil, err
@@ -294,7 +303,7 @@ func (n *namedKeys) add(text partition.KeyText) (int32, error) {
 		return 0, err
 	}
 	if b == nil {
-		return 0, errors.New("the null key cannot be salted or isolated")
+		return 0, errors.New("the null key cannot be salted or isolated, or be listed in a table")
 	}
 	key, err := n.encoding.AppendKey(nil, string(b))
 	if err != nil {

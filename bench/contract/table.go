@@ -1,0 +1,41 @@
+package contract
+
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// routes returns the sorted partitions of each key in a plan file's routing table.
+func (c *Contract) routes() map[string][]int {
+	routes := map[string][]int{}
+	if c.Placement != nil {
+		for _, r := range c.Placement.Table {
+			key, _ := r.Bytes() // validated by readPlacement
+			routes[string(key)] = slices.Sorted(slices.Values(r.Partitions))
+		}
+	}
+	return routes
+}
+
+// changedRoutes counts the keys that are in only one of two routing tables, or have different partitions.
+func changedRoutes(a, b *Contract) (changed int) {
+	others := b.routes()
+	for key, partitions := range a.routes() {
+		if !slices.Equal(partitions, others[key]) {
+			changed++
+		}
+		delete(others, key)
+	}
+	return changed + len(others)
+}
+
+func (k *checker) warnTableChange() {
+	if k.baseline.Contract == nil {
+		return
+	}
+	if n := changedRoutes(k.baseline.Contract, k.Contract); n > 0 {
+		k.warn("The routing table differs from %s for %s. Records of a key that moves can be reordered at rollout.",
+			k.baseline.Name, units.Plural(n, "key"))
+	}
+}
