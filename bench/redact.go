@@ -81,7 +81,7 @@ func renameJSON(text json.RawMessage, rename Renaming) json.RawMessage {
 
 // These patterns match the JSON paths that hold key or tenant names, such as ".workload.hot[].key".
 var (
-	keyPathRE    = regexp.MustCompile(`(\.keys\[\]|\[\].*\.keys?|\.groups\.name)$`)
+	keyPathRE    = regexp.MustCompile(`(\.keys\[\]|\[\].*\.key(s|Hex)?|\.groups\.name)$`)
 	tenantPathRE = regexp.MustCompile(`\.(tenants|of)\[\]$`)
 )
 

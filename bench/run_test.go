@@ -351,7 +351,7 @@ func randomScenario(t *rapid.T) string {
 			"isolated: {above: 100/s, topic: hot, partitions: 3, members: 2, salts: 4}",
 			"isolated: {top: 3, topic: hot, partitions: 2, place: turn}"),
 		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "greedy-d", "round-robin-head",
-			"lag-choices: {every: 100ms}", "least-loaded"))
+			"lag-choices: {every: 100ms}", "least-loaded", "load-aware"))
 	return b.String()
 }
 

@@ -23,6 +23,7 @@ var registry = config.Options[Strategy]{
 	option("salted", &Salted{Salts: defaultSalts, Choose: "random", Place: "hashed"},
 		"Splits each hot key into several, such as user-8831#0 to #7."),
 	option("isolated", &Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."),
+	option("load-aware", &LoadAware{}, "Pins or splits the largest keys by load, and hashes the others."),
 	option("two-choices", &TwoChoices{}, "Picks the less loaded of two partitions per key."),
 	option("w-choices", newHeads(salting.WChoices), "Like two-choices, but frequent keys may use any partition."),
 	option("d-choices", newHeads(salting.DChoices), "Like two-choices, but frequent keys get just enough extra choices."),

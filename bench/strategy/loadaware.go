@@ -1,0 +1,196 @@
+package strategy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// LoadAware routes the largest keys by a table and hashes the others. See [salting.Table].
+type LoadAware struct {
+	Top   int     `json:"top,omitempty" jsonschema:"minimum=1,maximum=1000,example=32" help:"Compute a table for this many of the busiest keys, from their true rates. Default 32."`
+	Table []Route `json:"table,omitempty" jsonschema:"minItems=1" help:"Use this routing table, such as one from keyspread plan."`
+}
+
+// A Route lists the partitions of one key. Key and KeyHex are as in [partition.KeyText].
+type Route struct {
+	Key        *string `json:"key,omitempty" jsonschema:"example=user-8831" help:"The key, before key encoding."`
+	KeyHex     string  `json:"keyHex,omitempty" jsonschema:"example=c328" help:"The key in hexadecimal, if it is not UTF-8. Overrides key."`
+	Partitions []int   `json:"partitions" jsonschema:"minItems=1,example=3" help:"Partitions that the key uses in turn. A key with one partition keeps its order."`
+}
+
+const (
+	defaultTop = 32
+	// splitTolerance is the factor by which the busiest partition's load may grow so that fewer keys are split.
+	splitTolerance = 1.05
+)
+
+// Rules lists the invalid combinations of fields.
+func (LoadAware) Rules() []config.Rule {
+	return []config.Rule{config.Forbid("top table", "", "top cannot be combined with table", "remove one")}
+}
+
+// Rules lists the invalid combinations of fields.
+func (Route) Rules() []config.Rule {
+	return []config.Rule{config.Forbid("!key !keyHex", "", "the key is missing", "add key: NAME")}
+}
+
+// Builder implements Strategy.
+func (s *LoadAware) Builder(info StreamInfo) (partition.Builder, error) {
+	hash := info.ClientBuilder()
+	if len(s.Table) > 0 {
+		table, err := s.listed(info)
+		if err != nil {
+			return nil, err
+		}
+		return table.Builder(hash), nil
+	}
+	peaks := findPeaks(info.Rates, cmp.Or(s.Top, defaultTop))
+	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
+		hashed, err := hash(keys, partitions)
+		if err != nil {
+			return nil, err
+		}
+		table := salting.Table{}
+		if len(peaks.keys) > 0 {
+			for i, route := range placeWithFewSplits(peaks.packing(hashed, partitions)) {
+				table[peaks.keys[i]] = route
+			}
+		}
+		return table.Builder(hash)(keys, partitions)
+	}, nil
+}
+
+// listed returns the routes of the keys that occur in the stream.
+func (s *LoadAware) listed(info StreamInfo) (salting.Table, error) {
+	names := make([]string, len(s.Table))
+	for i, r := range s.Table {
+		key, err := partition.KeyText{Key: r.Key, KeyHex: r.KeyHex}.Bytes()
+		if err != nil {
+			return nil, fmt.Errorf("table[%d]: keyHex %s is not hexadecimal", i, config.Quote(r.KeyHex))
+		}
+		names[i] = string(key)
+	}
+	indexes, err := FindKeys(info.Keys, info.Encoding, names)
+	if err != nil {
+		return nil, fmt.Errorf("table: %w", err)
+	}
+	table := salting.Table{}
+	for i, k := range indexes {
+		if table[k] != nil {
+			return nil, fmt.Errorf("table[%d]: key %s is listed twice; remove one", i, config.Quote(names[i]))
+		}
+		if k >= 0 {
+			table[k] = s.Table[i].Partitions
+		}
+	}
+	if len(table) == 0 {
+		return nil, errors.New("table: no record has any of the listed keys; remove table to compute one")
+	}
+	return table, nil
+}
+
+// keyPeaks describes a stream at the times when its largest keys peak.
+type keyPeaks struct {
+	keys    []int32      // highest peak first
+	times   []int64      // distinct, in ns
+	base    []float64    // records/s of every key before any change
+	changes []rateChange // in time order
+}
+
+type rateChange struct {
+	time int64
+	key  int32
+	by   float64 // records/s
+}
+
+func findPeaks(rates *workload.Rates, top int) keyPeaks {
+	p := keyPeaks{base: rates.Base}
+	windows := rates.ShareWindows(0)
+	for i, w := range windows {
+		windows[i].Rate -= p.base[w.Key]
+	}
+	for _, w := range append(windows, rates.Windows...) {
+		p.changes = append(p.changes, rateChange{w.From, w.Key, w.Rate}, rateChange{w.To, w.Key, -w.Rate})
+	}
+	// Decreases come first, so that adjacent windows do not add up to a false peak.
+	slices.SortStableFunc(p.changes, func(a, b rateChange) int {
+		return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.by, b.by))
+	})
+	now, peak, when := slices.Clone(p.base), slices.Clone(p.base), map[int32]int64{}
+	for _, c := range p.changes {
+		if now[c.key] += c.by; now[c.key] > peak[c.key] {
+			peak[c.key], when[c.key] = now[c.key], c.time
+		}
+	}
+	for key, rate := range peak {
+		if at := sort.Search(len(p.keys), func(i int) bool { return peak[p.keys[i]] < rate }); at < top && rate > 0 {
+			p.keys = slices.Insert(p.keys[:min(len(p.keys), top-1)], at, int32(key))
+		}
+	}
+	for _, key := range p.keys {
+		if !slices.Contains(p.times, when[key]) {
+			p.times = append(p.times, when[key])
+		}
+	}
+	return p
+}
+
+// packing returns a problem with one window per peak time and the same limit for all n partitions.
+func (p keyPeaks) packing(hashed partition.Router, n int) salting.Packing {
+	packing := salting.Packing{Keys: make([][]float64, len(p.keys))}
+	rates, total := make([]float64, len(p.base)), 0.0
+	for _, time := range p.times {
+		copy(rates, p.base)
+		for _, c := range p.changes {
+			if c.time <= time {
+				rates[c.key] += c.by
+			}
+		}
+		total = max(total, floats.Sum(rates))
+		for i, key := range p.keys {
+			packing.Keys[i], rates[key] = append(packing.Keys[i], rates[key]), 0
+		}
+		loads := make([]float64, n)
+		for key, rate := range rates {
+			if slot, ok := partition.FixedSlot(hashed, key); ok { // The client spreads other keys evenly.
+				loads[slot] += rate
+			}
+		}
+		packing.Hashed = append(packing.Hashed, loads)
+	}
+	for i := range n {
+		packing.Limits = append(packing.Limits, salting.Limit{Partitions: []int{i}, Load: total / float64(n)})
+	}
+	return packing
+}
+
+// placeWithFewSplits splits just enough keys to balance nearly as well as when all keys may be split.
+func placeWithFewSplits(p salting.Packing) [][]int {
+	busiest := func(split int) (highest float64) {
+		p.Split = split
+		routes := p.Place()
+		for w, hashed := range p.Hashed {
+			loads := slices.Clone(hashed)
+			for k, route := range routes {
+				for _, at := range route {
+					loads[at] += p.Keys[k][w] / float64(len(route))
+				}
+			}
+			highest = max(highest, slices.Max(loads))
+		}
+		return highest
+	}
+	limit := splitTolerance * busiest(len(p.Keys))
+	p.Split = sort.Search(len(p.Keys), func(split int) bool { return busiest(split) <= limit })
+	return p.Place()
+}
