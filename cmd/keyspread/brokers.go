@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -8,6 +9,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/views"
 )
 
 // maxBrokers bounds the time to try the failure of every broker.
@@ -60,4 +64,81 @@ func selectTopic(loads []ingest.PartitionLoads, name, topic string) ([]ingest.Pa
 		return nil, usagef("%s has no topic %q; select one that it has, such as --topic %q", name, topic, last)
 	}
 	return loads, nil
+}
+
+// spreadBrokers holds the broker flags of spread.
+type spreadBrokers struct {
+	value, topic string
+	replication  int
+}
+
+func (r *runner) spreadBrokerFlags() *spreadBrokers {
+	b := new(spreadBrokers)
+	r.group = "Brokers"
+	bind(r, &b.value, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
+	replication := bind(r, &b.replication, partitionCount, "replication N", "replication factor for --brokers N")
+	replication.def(3)
+	replication.requires("brokers")
+	bind(r, &b.topic, nonEmpty, "topic NAME", "topic to select from partition loads or kafka-topics --describe")
+	return b
+}
+
+// leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
+func (b *spreadBrokers) leaders(r *runner, in *input) (_ *reports.Document, err error) {
+	for _, flag := range []string{"partitions", "client", "by", "brokers"} {
+		if r.isSet(flag) {
+			return nil, usagef("%s has leaders and replicas, but no keys or loads; remove --%s", in.name, flag)
+		}
+	}
+	if b.topic != "" {
+		if in.loads, err = selectTopic(in.loads, in.name, b.topic); err != nil {
+			return nil, err
+		}
+	}
+	all := in.loads[0].Layout
+	for _, l := range in.loads[1:] {
+		all.Topic, all.Partitions = "", append(all.Partitions, l.Layout.Partitions...)
+	}
+	return views.Spread(&views.SpreadResults{Results: []*placement.Spread{}, Brokers: all.Load(cluster.Traffic{})}), nil
+}
+
+// layout narrows the input to the selected topic and returns its layout, or nil without --brokers.
+func (b *spreadBrokers) layout(r *runner, in *input) (_ *cluster.Layout, err error) {
+	if in.loads != nil && r.isSet("brokers", "topic") {
+		if in.loads, err = selectTopic(in.loads, in.name, b.topic); err != nil {
+			return nil, err
+		}
+		b.topic = cmp.Or(b.topic, in.loads[0].Topic)
+	}
+	switch {
+	case b.value != "":
+		return r.readLayout(b.value, b.topic, b.replication)
+	case b.topic != "" && in.keys != nil:
+		return nil, usagef("keys cannot be selected by topic; remove --topic")
+	}
+	return nil, nil
+}
+
+// brokerShares puts the partition loads of one result on the brokers. It returns nil without a layout.
+func brokerShares(layout *cluster.Layout, in *input, results []*placement.Spread) (*cluster.Report, error) {
+	if layout == nil {
+		return nil, nil
+	}
+	s := results[0]
+	switch n := len(layout.Partitions); {
+	case s.By == placement.Lag || s.Imbalance == nil:
+		return nil, usagef("--brokers needs the records or bytes of each partition; remove --brokers")
+	case len(results) > 1:
+		return nil, usagef("--brokers needs one client and one partition count; give one of each")
+	case in.keys == nil && n > 0 && n != s.Partitions:
+		return nil, fmt.Errorf("topic %q has %d partitions, but %s has %d; give the load of each partition of this topic",
+			layout.Topic, n, in.name, s.Partitions)
+	case n > s.Partitions:
+		return nil, usagef("topic %q has %d partitions and cannot shrink; use -p %[2]d", layout.Topic, n)
+	}
+	var loads []float64
+	for _, l := range s.Load {
+		loads = append(loads, float64(s.Of(l.Records, l.Bytes)))
+	}
+	return layout.Grow(s.Partitions).Load(cluster.Traffic{Mean: loads, Bytes: s.By == placement.Bytes}), nil
 }

@@ -39,6 +39,7 @@ func defineSpread(r *runner) action {
 	bind(r, &stated.Clients, parseClients, "client,c NAME,...|all", clientUsage)
 	r.encodingFlag(&stated)
 	r.byFlag(&by)
+	brokers := r.spreadBrokerFlags()
 	r.inputFlags()
 	r.seedFlag()
 	r.outputFlags(reports.Bench)
@@ -52,7 +53,21 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		if in.loads != nil && in.loads[0].Layout != nil {
+			return brokers.leaders(r, in)
+		}
+		layout, err := brokers.layout(r, in)
+		if err != nil {
+			return nil, err
+		}
+		if stated.Partitions == nil && in.keys != nil && layout != nil && len(layout.Partitions) > 0 {
+			stated.Partitions = []int{len(layout.Partitions)}
+		}
 		results, err := spreadInput(r, in, stated.Partitions, by)
+		if err != nil {
+			return nil, err
+		}
+		report, err := brokerShares(layout, in, results)
 		if err != nil {
 			return nil, err
 		}
@@ -61,7 +76,7 @@ func defineSpread(r *runner) action {
 			s.Input = cmp.Or(s.Input, inputName(r.args[0]))
 			s.Warnings = append(s.Warnings, in.topic.Warnings...)
 		}
-		return views.Spread(&views.SpreadResults{Results: results}), nil
+		return views.Spread(&views.SpreadResults{Results: results, Brokers: report}), nil
 	}
 }
 

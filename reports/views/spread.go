@@ -7,23 +7,29 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// SpreadResults is the saved form of the spread command. The view fills in all fields but Results.
+// SpreadResults is the saved form of the spread command. The view fills in Schema and LoadsOmitted.
 type SpreadResults struct {
 	Schema       string              `json:"schema"`
 	LoadsOmitted bool                `json:"loadsOmitted,omitempty"`
 	Results      []*placement.Spread `json:"results"`
+	Brokers      *cluster.Report     `json:"brokers,omitempty"`
 }
 
-// Spread shows the balance of one or more placements of the same input.
+// Spread shows the balance of one or more placements of the same input. Without placements,
+// it shows the balance of leaders.
 func Spread(s *SpreadResults) *reports.Document {
 	results := s.Results
 	s.Schema, s.LoadsOmitted = schema("spread"), slices.ContainsFunc(results, (*placement.Spread).Compact)
+	if len(results) == 0 && s.Brokers != nil {
+		return leaderBalance(s)
+	}
 	d := &reports.Document{Title: "Partition balance", Result: s, Rows: spreadRows(s), Basis: spreadBasis(results)}
 	if oneInput(results) {
 		d.Title = join(": ", d.Title, results[0].Input)
@@ -35,6 +41,13 @@ func Spread(s *SpreadResults) *reports.Document {
 	} else {
 		balanceTable(d, results)
 		topKeyTables(d, first(results, 12))
+	}
+	if s.Brokers != nil {
+		b := s.Brokers.Brokers
+		d.Summarize("Broker %d leads partitions with %s of the load: %s the mean of %s.", b[0].ID,
+			units.FormatPercent(b[0].LeaderShare), units.FormatRatio(b[0].LeaderShare*float64(len(b))),
+			units.Plural(len(b), "broker"))
+		addBrokers(d, s.Brokers)
 	}
 	manyCounts := s.LoadsOmitted || len(groupBy(results,
 		func(r *placement.Spread) int { return r.Partitions })) > placement.TestedCounts
