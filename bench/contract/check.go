@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
@@ -212,6 +214,9 @@ func (k *checker) growth(spreader *placement.Spreader) []Growth {
 		g.RecordsMoved, g.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
 		g.CleanSplit, g.ExpectedShare = churn.CleanSplit, churn.ExpectedShare
 		g.Imbalance = spreader.Spread(g.Partitions).Imbalance
+		if loads, _ := k.plannedLoads(g.Partitions); floats.Sum(loads) > 0 { // maxImbalance reports errors.
+			g.Imbalance = new(slices.Max(loads) * float64(len(loads)) / floats.Sum(loads))
+		}
 	}
 	return list
 }

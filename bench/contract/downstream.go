@@ -24,6 +24,11 @@ func (k *checker) coPartitionedWith() *RuleResult {
 			problems, r.Observed = append(problems, unknownTopic(topic)), nil
 			continue
 		}
+		if !tablesAgree(k.Contract, other) {
+			problem := fmt.Sprintf("A routing table puts keys on other partitions than in %s.", topic)
+			problems, r.Observed = append(problems, problem), nil
+			continue
+		}
 		from, to := k.proposed(), k.sideOf(other)
 		if from.Partitions == to.Partitions && (partition.Change{From: from, To: to}).CleanSplit() {
 			continue

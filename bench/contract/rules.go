@@ -66,7 +66,7 @@ func (k *checker) maxImbalance() *RuleResult {
 	for _, l := range k.spread.Load {
 		loads = append(loads, float64(k.By.Of(l.Records, l.Bytes)))
 	}
-	if planned, err := k.plannedLoads(); err != nil {
+	if planned, err := k.plannedLoads(k.checked.Partitions); err != nil {
 		k.warn("The imbalance ignores the plan's routing: %v.", err)
 	} else if total := floats.Sum(planned); total > 0 {
 		subject, loads, hot = "Imbalance with the plan's routing", planned, nil
@@ -90,8 +90,8 @@ func (k *checker) maxImbalance() *RuleResult {
 	return r
 }
 
-// plannedLoads returns the partition loads under a plan file's custom routing, or nil without one.
-func (k *checker) plannedLoads() ([]float64, error) {
+// plannedLoads returns the loads of n partitions under a plan file's custom routing, or nil without one.
+func (k *checker) plannedLoads(n int) ([]float64, error) {
 	if k.redactedPlacement {
 		return nil, errors.New("its hot keys are redacted; regenerate it without --redact")
 	}
@@ -107,7 +107,7 @@ func (k *checker) plannedLoads() ([]float64, error) {
 		return nil, err
 	}
 	plan := *k.Placement
-	plan.Client, plan.Partitions = k.client.Name, k.checked.Partitions
+	plan.Client, plan.Partitions = k.client.Name, n
 	return plan.Loads(weighted)
 }
 

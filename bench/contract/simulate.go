@@ -56,6 +56,9 @@ func (k *checker) maxReorderedShare() *RuleResult {
 		r.Limit, r.Message = &limit, "Scenario "+k.Scenario+" was not simulated."
 		return r
 	}
+	if len(k.routes()) > 0 {
+		k.warn("The share of reordered records comes from the scenario's strategy, not from the plan's routing table.")
+	}
 	worst, keys := k.simulation.Worst, "the sampled keys"
 	if k.simulation.OwnKeys {
 		keys = "its own keys"

@@ -39,3 +39,13 @@ func (k *checker) warnTableChange() {
 			k.baseline.Name, units.Plural(n, "key"))
 	}
 }
+
+// tablesAgree reports whether two routing tables pin the same keys to the same partitions and split none.
+func tablesAgree(a, b *Contract) bool {
+	for _, partitions := range a.routes() {
+		if len(partitions) > 1 {
+			return false
+		}
+	}
+	return changedRoutes(a, b) == 0
+}
