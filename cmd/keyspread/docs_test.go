@@ -108,6 +108,9 @@ func generate(t *testing.T, section string) (text string) {
 	switch section {
 	case "encodings":
 		return "```text\n" + partition.KeyEncodingHelp + "\n```\n"
+	case "java", "python":
+		name := map[string]string{"java": "RoutingTable.java", "python": "routing_table.py"}[section]
+		return "```" + section + "\n" + readText(t, "../../partition/deploy/testdata/producers/"+name) + "```\n"
 	case "metrics":
 		for _, m := range metrics.Table {
 			text += fmt.Sprintf("| `%s` | %s | %s |\n", m.Name, m.Label, m.Help)
