@@ -2,7 +2,7 @@ package salting
 
 import (
 	"cmp"
-	"math"
+	"container/heap"
 	"slices"
 )
 
@@ -121,26 +121,44 @@ func (b *packer) choose(key []float64, windows []int, parts int) (partitions []i
 		}
 		return u
 	}
-	utilisation := make([]float64, len(b.limitsOf))
-	for partition := range utilisation {
-		utilisation[partition] = utilisationWithPart(partition)
+	candidates := make(candidateHeap, len(b.limitsOf))
+	for partition := range candidates {
+		candidates[partition] = packCandidate{partition, utilisationWithPart(partition)}
 	}
-	for len(partitions) < parts {
-		best := 0
-		for partition, u := range utilisation {
-			if u < utilisation[best] {
-				best = partition
-			}
-		}
-		if now := utilisationWithPart(best); now > utilisation[best] { // An earlier part went to the same consumer.
-			utilisation[best] = now
+	for heap.Init(&candidates); len(partitions) < parts; {
+		best := candidates[0].partition
+		if now := utilisationWithPart(best); now > candidates[0].utilisation {
+			candidates[0].utilisation = now // An earlier part went to the same consumer.
+			heap.Fix(&candidates, 0)
 			continue
 		}
-		partitions, highest = append(partitions, best), max(highest, utilisation[best])
-		utilisation[best] = math.Inf(1)
+		partitions, highest = append(partitions, best), max(highest, candidates[0].utilisation)
+		heap.Pop(&candidates)
 		for _, l := range b.limitsOf[best] {
 			taken[l]++
 		}
 	}
 	return partitions, highest
+}
+
+type packCandidate struct {
+	partition   int
+	utilisation float64
+}
+
+// A candidateHeap has the least utilised partition first. Ties go to the lowest number.
+type candidateHeap []packCandidate
+
+func (h candidateHeap) Len() int      { return len(h) }
+func (h candidateHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
+func (h *candidateHeap) Push(x any)   { *h = append(*h, x.(packCandidate)) }
+
+func (h candidateHeap) Less(i, j int) bool {
+	return h[i].utilisation < h[j].utilisation || h[i].utilisation == h[j].utilisation && h[i].partition < h[j].partition
+}
+
+// Pop returns nothing, because callers read the first element beforehand.
+func (h *candidateHeap) Pop() any {
+	*h = (*h)[:len(*h)-1]
+	return nil
 }
