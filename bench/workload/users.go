@@ -4,9 +4,8 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/bits"
-	"strconv"
-
 	"sort"
+	"strconv"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -109,8 +108,7 @@ func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error)
 	var tenants []string
 	number := map[string]int32{}
 	names := map[int]string{} // pseudonyms of redacted keys
-	var tenant membership
-	var weights []float64
+	tenant, weights := make(membership, 0, table.Len()), make([]float64, 0, table.Len())
 	for i := range table.Len() {
 		key := table.Key(i)
 		if key == nil {
