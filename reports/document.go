@@ -25,6 +25,8 @@ type Document struct {
 	Details []string
 	// Warnings are reasons to doubt the result.
 	Warnings []string
+	// Command is a shell command that applies the result.
+	Command string
 	// Basis states whether the result is simulated or measured, and from which input.
 	Basis  string
 	Charts []*Chart

@@ -37,6 +37,7 @@ func (m *markdownWriter) document(d *Document, heading string) error {
 			}
 		}
 	}
+	m.block(commandLines(d.Command)...) // After a list, it would become part of the last item.
 	m.lines("- ", d.Notes...)
 	for _, c := range d.Charts {
 		if c.Link != "" {

@@ -67,6 +67,7 @@ func (t *textWriter) document(d *Document) error {
 		t.sentences("- ", d.Details...)
 	}
 	t.sentences("Warning: ", d.Warnings...)
+	t.block(commandLines(d.Command)...)
 	t.sentences("", d.Basis)
 	for _, section := range d.Sections {
 		t.heading(section.Title, "-")
@@ -203,4 +204,22 @@ func Wrap(s string, width int, indent string) string {
 		used += size
 	}
 	return b.String()
+}
+
+// commandLines indents a shell command, and continues it on a new line before a flag that does not fit.
+func commandLines(command string) (lines []string) {
+	const indent = "    " // Markdown shows such lines as code.
+	if command == "" {
+		return nil
+	}
+	for i, part := range strings.Split(EscapeText(command), " --") {
+		if last := len(lines) - 1; i == 0 {
+			lines = []string{indent + part}
+		} else if longer := lines[last] + " --" + part; len(longer) <= lineWidth-2 {
+			lines[last] = longer
+		} else {
+			lines = append(lines[:last], lines[last]+` \`, indent+"  --"+part)
+		}
+	}
+	return lines
 }
