@@ -82,6 +82,7 @@ type Contract struct {
 	lines             map[string]int // line of each field that the file sets
 	others            []*Contract    // contracts that this one can refer to; see Link
 	manifest          bool           // a Strimzi or topicctl file, which cannot acknowledge a change
+	planned           bool           // the contract is part of a plan file
 	encodingDetected  bool           // KeyEncoding comes from a sample, not from the file
 	redactedPlacement bool           // the plan file omits its hot keys because it is redacted
 }

@@ -102,7 +102,7 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 		}
 		c.manifest = original.At("spec") != nil
 		c.ClientAssumed = c.manifest
-		if original.At("schema") != nil {
+		if c.planned = original.At("schema") != nil; c.planned {
 			if err := c.readPlacement(original, text.Bytes()); err != nil {
 				return nil, &config.Error{Name: name, Problem: err.Error(), Fix: "regenerate it with keyspread plan"}
 			}

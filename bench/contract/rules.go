@@ -140,6 +140,9 @@ func (k *checker) minDistinctKeys() *RuleResult {
 
 // enoughKeys implements the partitions rule, which requires at least one key per partition.
 func (k *checker) enoughKeys() *RuleResult {
+	if k.planned && k.MinDistinctKeys == 0 && k.MaxImbalance == 0 {
+		return nil // The plan is for records that are not partitioned by key.
+	}
 	n := k.checked.Partitions
 	r := k.countKeys(RulePartitions, n)
 	r.Message += " for " + units.Plural(n, k.spread.Unit) + "."
