@@ -1,17 +1,23 @@
 package plan
 
 import (
+	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/workload"
 )
 
 // A Demand holds the traffic, capacity and goals to plan for. Rates are per second in the unit By.
 // Optional fields are ignored when zero.
 type Demand struct {
 	By   placement.Weight `json:"by"`   // records or bytes
-	Rate float64          `json:"rate"` // current peak rate of the topic
+	Rate float64          `json:"rate"` // current peak rate of the topic; 0 takes it from Source.Trace
+	// WindowSeconds is the period over which rates in a trace are averaged. The default is [DefaultWindow], or longer
+	// if Rate is set and the trace is sparse.
+	WindowSeconds float64 `json:"windowSeconds,omitempty"`
 
 	GrowthPerYear float64 `json:"growthPerYear,omitempty"` // compound growth; 0.3 means 30% per year
 	HorizonYears  float64 `json:"horizonYears,omitempty"`  // how long the plan must last
@@ -26,9 +32,11 @@ type Demand struct {
 	MaxImbalance      float64 `json:"maxImbalance,omitempty"`      // highest partition load / mean
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
 	KeepOrder         bool    `json:"keepOrder,omitempty"`         // rules out strategies that reorder a key's records
-	Members           []int   `json:"members,omitempty"`           // group sizes to support; default one member per partition
+	Members           []int   `json:"members,omitempty"`           // group sizes to support; the largest must keep up
+	Choice            Choice  `json:"choice,omitempty"`            // overrides the recommendation
+	TableOnly         bool    `json:"tableOnly,omitempty"`         // rules out reserved partitions for hot keys
+	PerTenant         bool    `json:"perTenant,omitempty"`         // dedicate partitions to large tenants, and set quotas
 
-	Brokers          int     `json:"brokers,omitempty"`
 	Replication      int     `json:"replication,omitempty"` // replication factor; 0 means 1
 	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
 	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
@@ -40,8 +48,10 @@ type Demand struct {
 // DefaultMaxPartitions is the recommended value of [Demand.MaxPartitions].
 const DefaultMaxPartitions = 1000
 
-// Check validates the demand.
-func (d *Demand) Check() error {
+// DefaultWindow is the default of [Demand.WindowSeconds].
+const DefaultWindow = time.Minute
+
+func (d *Demand) check() error {
 	lower, upper := 1e-4, 1e7 // consumer rates that the simulator supports
 	if d.By == placement.Bytes {
 		lower, upper = 1000, 1e9
@@ -76,8 +86,8 @@ func (d *Demand) Check() error {
 		return fmt.Errorf("maximum partition count %d must be from 1 to %d", d.MaxPartitions, maxSearched)
 	case d.From < 0 || d.From > d.MaxPartitions:
 		return fmt.Errorf("the current count of %d partitions must not exceed the maximum of %d", d.From, d.MaxPartitions)
-	case d.Brokers < 0 || d.Replication < 0 || d.Brokers > 0 && d.Replication > d.Brokers:
-		return fmt.Errorf("replication factor %d is not possible with %d brokers", d.Replication, d.Brokers)
+	case d.PerTenant && d.MaxImbalance > 0:
+		return errors.New("dedicated partitions are uneven by design; remove --max-imbalance")
 	}
 	for _, m := range d.Members {
 		if m < 1 {
@@ -87,11 +97,14 @@ func (d *Demand) Check() error {
 	if design := d.designRate(); !(design >= 1e-6 && design <= 1e15) {
 		return fmt.Errorf("the future rate of %g/s is out of range", design)
 	}
+	if rate := d.recordRate(); !(rate >= workload.MinRate && rate <= workload.MaxRate) {
+		return fmt.Errorf("the rate of %g records/s must be from %g to %g", rate, workload.MinRate, float64(workload.MaxRate))
+	}
 	return nil
 }
 
 // maxSearched is the upper limit for Demand.MaxPartitions.
-const maxSearched = maxReplicasPerBroker
+const maxSearched = 4000
 
 // growth returns the growth factor over the planning horizon.
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }
@@ -134,9 +147,6 @@ const roundingSlack = 1e-9
 // throughputBound returns the partition count needed for perfectly even load.
 func (d *Demand) throughputBound() int { return ceil(d.designRate() / d.partitionLimit()) }
 
-// minPartitions returns the smallest count to try. It is at least the current count, because a topic cannot shrink.
-func (d *Demand) minPartitions() int { return max(1, d.throughputBound(), d.From) }
-
 // ceil rounds up, ignoring floating-point error.
 func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))) }
 
@@ -148,33 +158,9 @@ func (d *Demand) largestGroup() int {
 	return largest
 }
 
-// consumers returns the effective group size for n partitions. For example, 6 members on 8
-// partitions perform like 4, because some members read two partitions.
-func (d *Demand) consumers(n int) int {
-	group := d.largestGroup()
-	if group == 0 || group >= n {
-		return n
-	}
-	return n / ((n + group - 1) / group)
-}
-
-// dividesEvenly reports whether n is a multiple of every group size.
-func (d *Demand) dividesEvenly(n int) bool {
-	for _, m := range d.Members {
-		if n%m != 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // divisor returns the number by which partition counts should be divisible: the least common
-// multiple of the group sizes, or the largest size if that multiple is too big. Without group
-// sizes it is 6, which suits 2, 3 or 6 members.
+// multiple of the group sizes, or the largest size if that multiple is too big.
 func (d *Demand) divisor() int {
-	if len(d.Members) == 0 {
-		return 6
-	}
 	unit := 1
 	for _, m := range d.Members {
 		for step := unit; unit%m != 0; unit += step {
@@ -185,11 +171,6 @@ func (d *Demand) divisor() int {
 	}
 	return unit
 }
-
-// nextDivisible returns the next multiple of the divisor above n.
-func (d *Demand) nextDivisible(n int) int { return (n/d.divisor() + 1) * d.divisor() }
-
-func (d *Demand) isDivisible(n int) bool { return n%d.divisor() == 0 }
 
 // assumedRecordBytes is the default record size for byte rates. It affects latency but not load.
 const assumedRecordBytes = 1000
@@ -212,13 +193,8 @@ func (d *Demand) recordRate() float64 {
 // serviceRate returns one consumer's throughput in records per second.
 func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
 
-// byteRate returns designRate in bytes per second, or NaN if record sizes are unknown.
-func (d *Demand) byteRate() float64 {
-	switch {
-	case d.By == placement.Bytes:
-		return d.designRate()
-	case d.RecordBytes > 0:
-		return d.designRate() * d.RecordBytes
-	}
-	return math.NaN()
-}
+// processingP99 returns the 99th percentile of exponential processing times, in seconds.
+func (d *Demand) processingP99() float64 { return math.Log(100) / d.serviceRate() }
+
+// tooSlow reports whether even an idle consumer misses the latency target.
+func (d *Demand) tooSlow() bool { return d.processingP99()*latencyMargin > d.LatencyP99Seconds }

@@ -1,12 +1,13 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
-	"strings"
+	"time"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -17,180 +18,6 @@ func (d *Demand) FormatRate(rate float64) string {
 		return units.FormatBytes(rate) + "/s"
 	}
 	return units.FormatRate(rate)
-}
-
-// infeasibleReason explains why no strategy can meet the demand, or returns "".
-func (d *Demand) infeasibleReason() string {
-	bound, consumers, group := d.throughputBound(), ceil(d.designRate()/d.consumerLimit()), d.largestGroup()
-	switch {
-	case group > 0 && consumers > group:
-		return fmt.Sprintf("%s can process %s, but the topic receives %s. At least %d consumers are needed.",
-			units.Plural(group, "consumer"), d.FormatRate(float64(group)*d.consumerLimit()), d.FormatRate(d.designRate()),
-			consumers)
-	case bound > d.MaxPartitions:
-		return fmt.Sprintf("%s needs %s partitions at %s each, but the search stops at %s.",
-			d.FormatRate(d.designRate()), units.FormatCount(int64(bound)), d.FormatRate(d.partitionLimit()),
-			units.FormatCount(int64(d.MaxPartitions)))
-	case d.LatencyP99Seconds > 0 && d.LatencyP99Seconds < math.Log(100)/d.serviceRate():
-		return fmt.Sprintf("Processing time alone exceeds the p99 latency target of %s.",
-			units.FormatSeconds(d.LatencyP99Seconds))
-	}
-	return ""
-}
-
-// infeasibleReason explains why a strategy has no plan.
-func (a *planner) infeasibleReason(w candidate) string {
-	d := a.demand
-	if text := d.infeasibleReason(); text != "" {
-		return text
-	}
-	if oversized := a.keysAbove(1); oversized > 0 && w.strategy != salted {
-		key := a.loads.hot[0]
-		rate := key.share * d.designRate()
-		problem := fmt.Sprintf("Key %s alone has %s, above the partition limit of %s.",
-			a.keyName(key).Name(), d.FormatRate(rate), d.FormatRate(d.partitionLimit()))
-		if w.strategy == isolated {
-			return problem + " A dedicated partition is not enough."
-		}
-		return fmt.Sprintf("%s It must be split over at least %d partitions.", problem, ceil(rate/d.partitionLimit()))
-	}
-	if a.keysAbove(1) == maxHot {
-		return fmt.Sprintf("At least %d keys exceed the partition limit of %s. Try w-choices with keyspread simulate.",
-			maxHot, d.FormatRate(d.partitionLimit()))
-	}
-	if a.keysAbove(hotFraction) > 0 {
-		heaviest := a.loads.hot[0]
-		return fmt.Sprintf("Key %s uses %s of the %s partition limit. Its partition is overloaded at every count up to %d.",
-			a.keyName(heaviest).Name(), d.FormatRate(heaviest.share*d.designRate()), d.FormatRate(d.partitionLimit()),
-			d.MaxPartitions)
-	}
-	return fmt.Sprintf("No partition count up to %d spreads the keys evenly enough.", d.MaxPartitions)
-}
-
-// reasons explains a feasible plan.
-func (a *planner) reasons(p *Proposal) []string {
-	d, bound := a.demand, a.demand.throughputBound()
-	list := []string{
-		fmt.Sprintf("%s at %s per partition needs at least %s.",
-			d.FormatRate(d.designRate()), d.FormatRate(d.partitionLimit()), units.Plural(bound, "partition")),
-		fmt.Sprintf("The busiest partition receives %s.", d.FormatRate(p.HottestRate)),
-	}
-	list = append(list, a.change(p)...)
-	switch {
-	case a.Client.IgnoresKey():
-		list = append(list, fmt.Sprintf("%s of records are reordered because %s ignores keys.",
-			units.FormatPercent(*p.ReorderedShare), a.Client.Name))
-	case p.Strategy == keyHash:
-		list = append(list, "Per-key order is preserved, and producers need no changes.")
-	case p.Strategy == isolated:
-		list = append(list, fmt.Sprintf("Isolating %s preserves order. Every producer must load the plan.", a.names(p)))
-	case p.Strategy == salted:
-		list = append(list,
-			fmt.Sprintf("Splitting %s over %d partitions reorders %s of records. Every producer must load the plan.",
-				a.names(p), p.candidate.salts, units.FormatPercent(*p.ReorderedShare)))
-	}
-	if g := p.Growth; g != nil && g.KeysMovedShare != nil {
-		list = append(list, fmt.Sprintf("Growing to %d partitions later moves %s of keys and %s of records.",
-			g.Partitions, units.FormatPercent(*g.KeysMovedShare), units.FormatPercent(*g.RecordsMovedShare)))
-	}
-	return append(list, p.Cost.text())
-}
-
-func (c Cost) text() string {
-	return fmt.Sprintf("Overhead is %s, up to %s of indexes, %d open files and %s of controller failover time.",
-		units.Plural(c.Replicas, "replica"), units.FormatBytes(c.IndexBytes), c.OpenFiles,
-		units.FormatSeconds(c.FailoverSeconds))
-}
-
-// change describes the effect of a plan on an existing topic.
-func (a *planner) change(p *Proposal) []string {
-	d := a.demand
-	if d.From == 0 {
-		return nil
-	}
-	var list []string
-	heaviest := slices.Max(a.loads.keyHash[d.From]) * d.designRate()
-	if heaviest > d.partitionLimitAt(d.From)*(1+roundingSlack) {
-		list = append(list, fmt.Sprintf("With the current %s, the busiest would receive %s, above the limit of %s.",
-			units.Plural(d.From, "partition"), d.FormatRate(heaviest), d.FormatRate(d.partitionLimitAt(d.From))))
-	}
-	switch {
-	case p.KeysMovedShare == nil:
-	case *p.KeysMovedShare > 0:
-		list = append(list, fmt.Sprintf("%s of keys move to another partition. Use keyspread churn for details.",
-			units.FormatPercent(*p.KeysMovedShare)))
-	case len(p.HotKeys) > 0:
-		list = append(list, "Only the hot keys move.")
-	default:
-		list = append(list, "No keys move.")
-	}
-	return list
-}
-
-// explainPreference adds a sentence to the best plan for each smaller feasible plan, explaining why that one lost.
-func (a *planner) explainPreference(plans []*Proposal) {
-	best := plans[0]
-	for _, p := range plans[1:] {
-		if !best.Feasible || !p.Feasible || p.Strategy != best.Strategy || p.Partitions >= best.Partitions {
-			continue
-		}
-		reason := fmt.Sprintf("%d partitions fit today's keys, but have a %s risk of overload if the keys change.",
-			p.Partitions, units.FormatPercent(1-p.SimilarKeys))
-		if !a.demand.isDivisible(p.Partitions) {
-			reason += " They also divide unevenly among consumers."
-		}
-		best.Because = slices.Insert(best.Because, 2, reason)
-	}
-}
-
-func (a *planner) names(p *Proposal) string {
-	var names []string
-	for _, key := range p.HotKeys {
-		if len(names) == 2 {
-			return strings.Join(names, ", ") + " and " + units.Plural(len(p.HotKeys)-2, "more key")
-		}
-		names = append(names, fmt.Sprintf("%s (%s)", key.Name(), units.FormatPercent(key.Share)))
-	}
-	return strings.Join(names, " and ")
-}
-
-func (a *planner) warnings(p *Proposal) []string {
-	d, list, shares := a.demand, []string{}, a.loads.shares(p.candidate)
-	allowed := d.consumerLimit() * (1 + roundingSlack)
-	for _, m := range d.Members {
-		busiest, ranged := slices.Max(roundRobinShares(shares, m))*d.designRate(), slices.Max(rangeShares(shares,
-			m))*d.designRate()
-		switch {
-		case busiest > d.ConsumerRate:
-			list = append(list, fmt.Sprintf("%s cannot keep up with %s: utilisation would reach %s.",
-				units.Plural(m, "consumer"), d.FormatRate(d.designRate()), units.FormatPercent(busiest/d.ConsumerRate)))
-		case busiest <= allowed && ranged > allowed:
-			list = append(list,
-				fmt.Sprintf("With %s, use the cooperative-sticky assignor. Java's default, range, gives %s utilisation.",
-					units.Plural(m, "consumer"), units.FormatPercent(ranged/d.ConsumerRate)))
-		}
-		switch {
-		case m > p.Partitions:
-			list = append(list, fmt.Sprintf("With %d members, %d would be idle.", m, m-p.Partitions))
-		case p.Partitions%m != 0:
-			list = append(list, fmt.Sprintf("%d partitions divide unevenly among %d members: some get %d and others %d.",
-				p.Partitions, m, p.Partitions/m+1, p.Partitions/m))
-		}
-	}
-	if !a.Random && p.SimilarKeys < confidence {
-		list = append(list,
-			fmt.Sprintf("If the keys change, the risk of exceeding the utilisation limit is %s.",
-				units.FormatPercent(1-p.SimilarKeys)))
-	}
-	if keys := a.Keys.Len(); keys < 10*p.Partitions {
-		list = append(list, fmt.Sprintf("With only %s on %d partitions, a single new key can change the balance.",
-			units.Plural(keys, "key"), p.Partitions))
-	}
-	if p.Cost.ReplicasPerBroker > maxReplicasPerBroker {
-		list = append(list, fmt.Sprintf("%.0f replicas per broker exceed the recommended total of %d.",
-			p.Cost.ReplicasPerBroker, maxReplicasPerBroker))
-	}
-	return list
 }
 
 // explain returns the capacity calculation, one step per line.
@@ -219,48 +46,250 @@ func (d *Demand) explain() []string {
 	return append(list, fmt.Sprintf("Partitions for even load: %s, rounded up to %d", bound, d.throughputBound()))
 }
 
-// explainPlan returns the calculation for one plan.
-func (a *planner) explainPlan(p *Proposal) []string {
-	d, c := a.demand, p.Cost
-	return []string{
-		fmt.Sprintf("Busiest of %d partitions: %s × %s = %s (limit %s)",
-			p.Partitions, units.FormatPercent(p.Imbalance/float64(p.Partitions)), d.FormatRate(d.designRate()),
-			d.FormatRate(p.HottestRate), d.FormatRate(d.partitionLimitAt(p.Partitions))),
-		fmt.Sprintf("Busiest consumer: %s / %s = %s",
-			d.FormatRate(p.Utilisation*d.ConsumerRate), d.FormatRate(d.ConsumerRate), units.FormatPercent(p.Utilisation)),
-		fmt.Sprintf("Replicas: %d × %d = %d, with two 10 MB indexes each = %s (segment.index.bytes)",
-			p.Partitions, max(1, d.Replication), c.Replicas, units.FormatBytes(c.IndexBytes)),
-		fmt.Sprintf("Controller failover: %d × 2 ms = %s (conduktor.io/blog/stop-over-partitioning-kafka)",
-			p.Partitions, units.FormatSeconds(c.FailoverSeconds)),
+// reasons returns Proposal.Because.
+func (p *planner) reasons(o option, r *Proposal) []string {
+	if !r.Feasible {
+		return []string{p.obstacle(o, r)}
 	}
+	d, c := p.demand, r.Cost
+	list := []string{
+		p.producerChange(o, r),
+		fmt.Sprintf("The busiest partition receives %s, and its limit is %s.",
+			d.FormatRate(r.HottestRate), d.FormatRate(d.partitionLimitAt(r.Partitions))),
+		fmt.Sprintf("The brokers hold %s, with up to %s of indexes and at least %d open files.",
+			units.Plural(c.Replicas, "replica"), units.FormatBytes(c.IndexBytes), c.OpenFiles),
+	}
+	if g := r.Growth; g != nil {
+		list = append(list, fmt.Sprintf("Growing to %d partitions later moves %s of keys and %s of records.",
+			g.Partitions, units.FormatPercent(g.KeysMovedShare), units.FormatPercent(g.RecordsMovedShare)))
+	}
+	return list
 }
 
-// notes lists the assumptions behind the advice.
-func (a *planner) notes() []string {
-	d := a.demand
-	list := []string{}
-	switch _, size := a.Keys.Total(); {
-	case d.By == placement.Bytes && size > 0:
-		list = append(list, "Loads and contract limits are in bytes.")
-	case d.By == placement.Bytes:
+func (p *planner) producerChange(o option, r *Proposal) string {
+	split := slices.DeleteFunc(slices.Clone(r.HotKeys), func(k HotKey) bool { return len(k.Partitions) == 1 })
+	table := "Producers need a routing table with " + units.Plural(len(r.HotKeys), "key") + "."
+	switch {
+	case o.method == isolateTenants && len(r.Pools) == 1:
+		return "No tenant needs its own partitions. Producers must enforce the quota."
+	case o.method == isolateTenants:
+		return "Producers must route by tenant and enforce the quotas."
+	case o.method == isolateKeys:
+		return fmt.Sprintf("Producers must reserve %s for %s, and hash all other keys to the first %d.",
+			units.Plural(len(o.table), "partition"), names(r.HotKeys), o.hashed)
+	case len(split) > 0:
+		return fmt.Sprintf("%s The records of %s lose their order.", table, names(split))
+	case o.table != nil:
+		return table + " No key is split."
+	case p.source.Client.IgnoresKey():
+		return fmt.Sprintf("Client %s ignores keys, so their records are not kept in order.", p.source.Client.Name)
+	}
+	return "Each key has one partition, which keeps its order."
+}
+
+func names(keys []HotKey) string {
+	switch len(keys) {
+	case 1:
+		return keys[0].Name()
+	case 2:
+		return keys[0].Name() + " and " + keys[1].Name()
+	}
+	return keys[0].Name() + " and " + units.Plural(len(keys)-1, "other key")
+}
+
+// obstacle says why an option is infeasible, and what to change.
+func (p *planner) obstacle(o option, r *Proposal) string {
+	d := p.demand
+	switch {
+	case o.layout == nil:
+		return p.noCountFits(o.method)
+	case o.slow && d.tooSlow():
+		return fmt.Sprintf("Exponential processing times alone have a p99 of %s. Use faster consumers, "+
+			"or raise --latency-p99.", units.FormatSeconds(d.processingP99()))
+	case o.slow:
+		fix := "Use faster consumers, or raise --latency-p99."
+		if p.replays() && p.width > int64(time.Second) {
+			fix = "Plan for short bursts with --peak 1s, use faster consumers, or raise --latency-p99."
+		}
+		return fmt.Sprintf("Even with %s, p99 latency is not safely below %s. %s",
+			units.Plural(r.Partitions, "partition"), units.FormatSeconds(d.LatencyP99Seconds), fix)
+	case p.breaksOrder(o) && p.source.Client.IgnoresKey():
+		return fmt.Sprintf("Client %s ignores keys. Use --client java, or remove --keep-order.", p.source.Client.Name)
+	case p.breaksOrder(o):
+		return "Splitting hot keys reorders their records. Remove --keep-order, use faster consumers, or change the key."
+	}
+	text := fmt.Sprintf("Add consumers: grow the group from %d to %d (--members %[2]d).", d.largestGroup(), o.consumers)
+	if o.hashed < o.partitions {
+		text += " Isolation needs one consumer per partition."
+	}
+	return text
+}
+
+func (p *planner) noCountFits(m method) string {
+	d := p.demand
+	limit := d.partitionLimitAt(max(d.throughputBound(), d.From))
+	fix := fmt.Sprintf("Use faster consumers, or try --max-partitions %d.", maxSearched)
+	if d.MaxImbalance > 0 {
+		fix = "Raise --max-imbalance."
+	} else if d.MaxPartitions == maxSearched || d.throughputBound() > maxSearched {
+		fix = "Use faster consumers or several topics."
+	}
+	key, rate := p.largestKey(m != splitKeys)
+	if d.throughputBound() > d.MaxPartitions || rate <= dedicatedFraction*limit {
+		return fmt.Sprintf("No count up to %s fits. %s", units.Plural(d.MaxPartitions, "partition"), fix)
+	}
+	relation := "above"
+	if rate <= limit {
+		relation = "too close to"
+	}
+	text := fmt.Sprintf("Key %s alone has %s, %s the %s that one partition may receive.",
+		p.keyName(key).Name(), d.FormatRate(rate), relation, d.FormatRate(limit))
+	switch {
+	case key == p.null:
+		return text + " Give these records distinct keys."
+	case m == isolateTenants:
+		return text + " Plan without --per-tenant to split it."
+	}
+	return text
+}
+
+// largestKey returns the largest key that the client sends to one partition, and its peak rate.
+func (p *planner) largestKey(includeTop bool) (largest int, highest float64) {
+	if includeTop && len(p.top) > 0 {
+		largest, highest = p.top[0].key, p.top[0].peak
+	}
+	if p.null >= 0 && p.digests.Rule(p.null).Decides() && slices.Max(p.rates(p.null)) > highest {
+		return p.null, slices.Max(p.rates(p.null))
+	}
+	return largest, highest
+}
+
+// warnings lists the weaknesses of one plan.
+func (p *planner) warnings(l layout, simulated *bench.Result) []string {
+	d, list := p.demand, []string{}
+	for _, members := range d.Members {
+		smaller := l
+		if smaller.consumers = members; members > l.partitions {
+			list = append(list, fmt.Sprintf("With %d consumers, %d would be idle.", members, members-l.partitions))
+		} else if u := p.utilisation(smaller); members < d.largestGroup() && u > d.Utilisation {
+			list = append(list, fmt.Sprintf("With %s, peak utilisation would be %s.",
+				units.Plural(members, "consumer"), units.FormatPercent(u)))
+		}
+	}
+	if p.measured && p.replays() && simulated.UtilisationMax > 1 &&
+		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
+		list = append(list, fmt.Sprintf("Bursts shorter than %v load a consumer to %s. To plan for them, use --peak 1s.",
+			units.Duration(p.width), units.FormatPercent(simulated.UtilisationMax)))
+	}
+	if l.partitions == d.From && l.table == nil && l.tenants == nil && p.hashRisk(l) > maxHashRisk {
+		list = append(list, fmt.Sprintf(
+			"The topic fits today's keys, but %.0f%% of similar key sets would exceed the limit. "+
+				"Plan again if the keys change.", 100*p.hashRisk(l)))
+	}
+	if slices.ContainsFunc(l.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
+		list = append(list, "The empty key is hot. If these records have no key, add --null-marker ''.")
+	}
+	if c := p.source.Cluster; c != nil && l.partitions < len(c.Brokers) {
+		list = append(list, "There are fewer partitions than brokers. To limit the load of each, set --partition-rate.")
+	}
+	if l.table != nil && p.source.Synthetic {
+		list = append(list, "The keys are synthetic. Plan with real keys before you deploy the routing.")
+	}
+	return list
+}
+
+// inputWarnings lists the reasons to doubt the sample.
+func (p *planner) inputWarnings(backtest *Backtest) []string {
+	const tooLarge, wanted = 0.05, 0.02 // standard errors of the load of a full partition, relative to that load
+	d, list := p.demand, []string{}
+	records, _ := p.source.Keys.Total()
+	if e := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate; e > tooLarge {
+		needed := float64(records) * e * e / wanted / wanted
+		magnitude := math.Pow10(int(math.Log10(needed)))
+		list = append(list, fmt.Sprintf("The sample of %s is too small: partition loads are uncertain by up to %.0f%%. "+
+			"Another sample may give another plan. Use about %s records.",
+			units.Plural(records, "record"), 100*e, units.FormatCount(int64(math.Ceil(needed/magnitude)*magnitude))))
+	}
+	if p.measured && p.width == p.covered() {
+		list = append(list, fmt.Sprintf("The trace covers only %s, so it may miss the peak. Use a longer one, or set --rate.",
+			units.FormatSeconds(float64(p.width)/1e9)))
+	}
+	if step := p.resolution(); p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
+		list = append(list, fmt.Sprintf("The timestamps are rounded to %v, so the replay overstates the latency.",
+			units.Duration(step)))
+	}
+	if backtest != nil && !backtest.Passed {
+		list = append(list, "The first half of the trace did not predict the second. "+
+			"The plan covers both, but not a higher peak or a new hot key.")
+	}
+	return list
+}
+
+// notes explains the missing choices and lists the assumptions.
+func (p *planner) notes(options []option, counts []Count) []string {
+	d, list := p.demand, []string{}
+	if d.From > 0 && options[0].layout != nil && !d.PerTenant &&
+		(options[0].partitions > d.From || options[0].table != nil) {
+		now := keyHash(d.From)
+		now.consumers = min(d.From, cmp.Or(d.largestGroup(), d.From))
+		list = append(list, fmt.Sprintf("Without a change, %s on %s would reach %s utilisation.",
+			units.Plural(now.consumers, "consumer"), units.Plural(d.From, "partition"), units.FormatPercent(p.utilisation(now))))
+		if options[0].hashed > d.From {
+			list = append(list, fmt.Sprintf("With a multiple of %d, each new partition takes keys from only one old one.",
+				d.From))
+		}
+	}
+	if d.PerTenant && options[0].layout != nil {
+		list = append(list, "The shared partitions have room for one tenant at its full quota, but not for all at once.")
+	}
+	if note := p.narrowFit(options, counts); note != "" {
+		list = append(list, note)
+	}
+	switch {
+	case !p.feasible(options[0]) || d.PerTenant || len(p.top) == 0 || len(options) == 3:
+	case len(options) == 1 && !p.hasHotKeys():
+		list = append(list, "No key is hot enough to pin or split.")
+	case len(options) == 1:
+		list = append(list, "Pinning or splitting hot keys would save few or no partitions.")
+	case options[0].method == splitKeys || options[1].method == splitKeys:
+		list = append(list, "Pinning hot keys would save few or no partitions.")
+	default:
+		list = append(list, "Splitting hot keys would save few or no partitions.")
+	}
+	if p.by != d.By {
 		list = append(list, fmt.Sprintf("The input has no sizes, so each record is assumed to be %s.",
 			units.FormatBytes(d.recordBytes())))
 	}
-	if a.loads.undecided > 0 {
+	if p.tail(p.windows[0]); p.windows[0].unkeyed > 0 {
 		list = append(list, fmt.Sprintf("%s of the load is not partitioned by key and is assumed to spread evenly.",
-			units.FormatPercent(a.loads.undecided)))
+			units.FormatPercent(p.windows[0].unkeyed/p.peakRate())))
 	}
-	if a.Random {
-		list = append(list,
-			fmt.Sprintf("The keys are synthetic. A plan is feasible if %s of %s random placements fit.",
-				units.FormatPercent(confidence), units.FormatCount(metrics.Placements)))
-	}
-	if b := d.broker(); b != nil && b.WriteBytesPerSecond != nil {
-		text := fmt.Sprintf("Each of %d brokers writes %s/s", d.Brokers, units.FormatBytes(*b.WriteBytesPerSecond))
-		if b.DiskBytes != nil {
-			text += fmt.Sprintf(" and stores %s", units.FormatBytes(*b.DiskBytes))
-		}
-		list = append(list, text+".")
+	if d.RetentionSeconds > 0 && !p.timed() {
+		list = append(list, "Disk usage assumes that the peak rate lasts for the whole retention time.")
+	} else if d.RetentionSeconds > 0 {
+		list = append(list, "Disk usage follows the mean rate of the trace, not its peak.")
 	}
 	return list
+}
+
+// narrowFit describes the smallest count that fits the sample but was rejected as a risk, or returns "".
+func (p *planner) narrowFit(options []option, counts []Count) string {
+	i := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && o.layout != nil })
+	if i < 0 || p.source.Synthetic || p.demand.LatencyP99Seconds > 0 {
+		return ""
+	}
+	n := p.demand.From
+	if first := slices.IndexFunc(counts, func(c Count) bool { return c.Imbalance <= c.Allowed }); n == 0 && first >= 0 {
+		n = counts[first].Partitions
+	}
+	l := keyHash(n)
+	if n == 0 || n >= options[i].partitions || p.fullness(l) > 1 || p.fits(l) {
+		return ""
+	}
+	reason := "leave no margin for sampling error"
+	if risk := p.hashRisk(l); risk > maxHashRisk {
+		reason = fmt.Sprintf("%.0f%% of similar key sets would exceed the limit", 100*risk)
+	}
+	return fmt.Sprintf("%d consumers on %[1]d partitions fit today's keys narrowly (%s), but %s.",
+		n, units.FormatPercent(p.utilisation(l)), reason)
 }

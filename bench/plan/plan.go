@@ -1,122 +1,51 @@
-// Package plan recommends a partition count and hot-key strategy for a topic.
+// Package plan recommends a partition count, a consumer count and a hot-key strategy for a topic.
 //
 //	advice, err := plan.Advise(ctx, plan.Source{Keys: keys, Client: java}, demand)
 //	fmt.Println(advice.Plans[0].Partitions, advice.Plans[0].Because)
 //
-// It considers key hashing, isolation and salting. It does not consider strategies that split
-// every key, such as two-choices.
+// The planner works in four steps:
+//
+//  1. It estimates the rate of every key in the worst time windows (sample.go, traffic.go).
+//  2. For each [Choice], it finds the fewest partitions that fit (search.go). A count fits if every partition and
+//     consumer is within its limit, and would stay there with another sample or other key hashes (fit.go).
+//  3. It simulates each result, and lowers the limits if the latency is too high (simulate.go).
+//  4. It recommends the simplest choice that is not much larger than the smallest.
+//
+// README.md shows how well the advice holds on generated workloads.
 package plan
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"time"
 
-	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/deploy"
 )
-
-// Advice holds ranked partition plans and the reasoning behind them.
-//
-// Its JSON form is a plan file. [deploy.Load] reads the routing of the best plan from it, and
-// package contract reads the Contract field.
-type Advice struct {
-	Schema       string `json:"schema"` // deploy.Schema
-	*deploy.Plan        // routing of the best plan; nil if infeasible or if hot keys cannot be named
-
-	Topic      string          `json:"topic"`
-	Input      string          `json:"input"` // name of the key source
-	Basis      string          `json:"basis"` // always "modelled"
-	Parameters Demand          `json:"parameters"`
-	Need       Need            `json:"need"`
-	Plans      []*Proposal     `json:"plans"`              // best first, infeasible last
-	Contract   *ContractFields `json:"contract,omitempty"` // nil if no plan is feasible
-	Counts     []Count         `json:"counts"`             // imbalance at each count from Need.Partitions upwards
-	Explain    []string        `json:"explain"`            // the calculation, one step per line
-	Notes      []string        `json:"notes"`
-}
-
-// A Need is the capacity required if load were perfectly even. Rates are per second, in the unit
-// Demand.By.
-type Need struct {
-	Rate          float64 `json:"rate"`             // at the planning horizon
-	ConsumerRate  float64 `json:"consumerRate"`     // usable throughput of one consumer
-	PartitionRate float64 `json:"partitionRate"`    // usable throughput of one partition
-	Partitions    int     `json:"partitions"`       // Rate / PartitionRate, rounded up
-	Consumers     int     `json:"consumers"`        // Rate / ConsumerRate, rounded up
-	Broker        *Broker `json:"broker,omitempty"` // nil if the number of brokers is unknown
-}
-
-// A Proposal is an evaluated partition count and strategy.
-type Proposal struct {
-	Partitions int             `json:"partitions"`
-	Strategy   string          `json:"strategy"` // key-hash, isolated, salted or tiered
-	Label      string          `json:"label"`
-	Parameters json.RawMessage `json:"parameters"`
-	Feasible   bool            `json:"feasible"`
-
-	// WithinCapacity is the probability that no partition or consumer exceeds its limit, and
-	// WithinCapacityInterval is its 95% confidence interval. The probability is 0 or 1 for real
-	// keys. For synthetic keys it is estimated from random placements.
-	WithinCapacity         float64    `json:"withinCapacity"`
-	WithinCapacityInterval [2]float64 `json:"withinCapacityInterval"`
-	SimilarKeys            float64    `json:"similarKeys"` // WithinCapacity if other keys had the same rates
-	HottestRate            float64    `json:"hottestRate"` // rate of the busiest partition at the horizon
-	Utilisation            float64    `json:"utilisation"` // utilisation of the busiest consumer at the horizon
-	Imbalance              float64    `json:"imbalance"`   // highest partition load / mean
-
-	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // nil if the plan was not simulated
-	ReorderedShare    *float64 `json:"reorderedShare"`    // nil if the plan was not simulated
-
-	HotKeys []HotKey `json:"hotKeys"` // isolated or salted keys, largest first
-	Growth  *Step    `json:"growth"`  // nil if the client cannot grow further
-	// KeysMovedShare is the share of keys that move from Demand.From partitions. It is nil for a
-	// new topic.
-	KeysMovedShare *float64 `json:"keysMovedShare,omitempty"`
-
-	Cost     Cost     `json:"cost"`
-	Because  []string `json:"because"`
-	Warnings []string `json:"warnings"`
-
-	candidate candidate
-}
-
-// A Count compares the imbalance of key hashing at one partition count with the highest imbalance
-// that keeps every partition within its limit.
-type Count struct {
-	Partitions int     `json:"partitions"`
-	Imbalance  float64 `json:"imbalance"`
-	Allowed    float64 `json:"allowed"`
-}
-
-// A HotKey is a key that a plan isolates or salts.
-type HotKey struct {
-	partition.KeyText
-	Share float64 `json:"share"` // share of the total load
-	Rate  float64 `json:"rate"`  // at the planning horizon
-}
-
-// A Step is the suggested next resize. It doubles the number of partitions that are not reserved for hot keys.
-type Step struct {
-	Partitions        int      `json:"partitions"`
-	KeysMovedShare    *float64 `json:"keysMovedShare"`
-	RecordsMovedShare *float64 `json:"recordsMovedShare"`
-}
 
 // A Source holds the keys and client to plan for.
 type Source struct {
-	Keys     *partition.KeyTable
-	Client   *partition.Client
-	Encoding partition.KeyEncoding // encoding of Keys
-	Random   bool                  // Keys are synthetic, so only their weights are meaningful
+	// Keys holds a sample of the traffic. If it is nil, the planner assumes a million equally busy keys.
+	Keys *partition.KeyTable
+	// Trace optionally holds the same records with their times. Advise sorts and modifies it.
+	Trace     []profile.Row
+	Client    *partition.Client
+	Encoding  partition.KeyEncoding // encoding of Keys
+	Synthetic bool                  // Keys are generated, so a routing table for them is only an example
+	Cluster   *cluster.Layout       // brokers and existing partitions; may be nil
 
-	RandomSeed uint64                                    // for simulations and random placements
-	ShowKey    func(partition.KeyText) partition.KeyText // if set, redacts keys
-	ShowTenant func(string) string                       // if set, redacts tenants
+	Input, Topic string                                    // names for the result
+	RandomSeed   uint64                                    // affects only the simulated metrics
+	ShowKey      func(partition.KeyText) partition.KeyText // if set, redacts keys
+	ShowTenant   func(string) string                       // if set, redacts tenants
 }
 
 // A DemandError reports an invalid demand or an unsupported client.
@@ -128,109 +57,174 @@ func demandErrorf(format string, args ...any) error {
 	return DemandError{fmt.Errorf(format, args...)}
 }
 
-// Advise ranks partition counts and strategies for a demand. Every feasible plan has met the
-// demand in a simulation. Invalid parameters yield a [DemandError].
-func Advise(ctx context.Context, s Source, d Demand) (*Advice, error) {
-	a, err := newPlanner(s, &d)
-	if err != nil {
-		return nil, err
-	}
-	if d.From > 0 {
-		if err := a.loads.compute(ctx, d.From); err != nil {
+// Advise returns the choices that meet a demand, best first. If none does, the result says what to change.
+// Invalid parameters yield a [DemandError].
+func Advise(ctx context.Context, s Source, d Demand) (a *Advice, err error) {
+	assumed := s.Keys == nil
+	if assumed {
+		if d.Rate == 0 {
+			return nil, demandErrorf("give the peak rate, for example --rate 10000/s, or an input with timestamps")
+		}
+		if s.Keys, err = syntheticKeys("uniform,keys=1e6"); err != nil {
 			return nil, err
 		}
+		s.Synthetic = true
 	}
-	plans, err := a.plans(ctx)
+	p, err := newPlanner(s, d)
 	if err != nil {
 		return nil, err
 	}
-	counts, err := a.counts(ctx, plans[0].Partitions)
+	options, err := p.options(ctx)
 	if err != nil {
 		return nil, err
 	}
-	advice := a.advice(plans, counts)
-	if best := plans[0]; best.Feasible {
-		advice.Plan = a.routingPlan(best)
-		advice.Contract = a.contract(best)
+	backtest, err := p.backtest(ctx, options[0])
+	if err != nil {
+		return nil, err
 	}
-	return advice, nil
-}
-
-func (a *planner) advice(plans []*Proposal, counts []Count) *Advice {
-	d := a.demand
-	return &Advice{
-		Schema: deploy.Schema, Basis: "modelled", Parameters: *d, Plans: plans, Counts: counts,
-		Need: Need{Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(),
-			Partitions: d.throughputBound(), Consumers: ceil(d.designRate() / d.consumerLimit()), Broker: d.broker()},
-		Explain: append(d.explain(), a.explainPlan(plans[0])...), Notes: a.notes(),
+	if backtest != nil && backtest.HotKeysChanged && d.Choice == "" {
+		// A table of past hot keys would not help with the next ones.
+		unchanged := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && p.feasible(o) })
+		options = moveToFront(options, max(0, unchanged))
 	}
+	if a, err = p.advice(ctx, options, backtest); err == nil && assumed && p.feasible(options[0]) {
+		a.Skew, err = skews(ctx, s, d, options[0])
+	}
+	return a, err
 }
 
 type planner struct {
-	Source
-	demand *Demand
-	loads  *loads
-	tried  map[candidate]*Proposal
+	fitter
+	source    Source
+	trace     *workload.Trace          // built for the first replay
+	simulated map[string]*bench.Result // by layout and seed
 }
 
-// newPlanner validates its inputs and sets d.RecordBytes if the keys have sizes.
-func newPlanner(s Source, d *Demand) (*planner, error) {
-	if err := d.Check(); err != nil {
-		return nil, DemandError{err}
+// newPlanner validates its inputs. It takes the rate and the record size from the source where possible.
+func newPlanner(source Source, d Demand) (_ *planner, err error) {
+	if source.Keys, err = withRecordCounts(source, d.RecordBytes); err != nil {
+		return nil, err
 	}
-	records, size := s.Keys.Total()
-	switch {
-	case s.Client.System != "Kafka":
-		return nil, demandErrorf("client %s is for %s; plans support only Kafka", s.Client.Name, s.Client.System)
-	case s.Client.NeedsLoads():
+	records, size := source.Keys.Total()
+	switch client := source.Client; {
+	case client.System != "Kafka":
+		return nil, demandErrorf("client %s is for %s; plans support only Kafka", client.Name, client.System)
+	case client.NeedsLoads():
 		return nil, demandErrorf(
-			"%s needs the load of every key, which producers do not know; use a mapping such as ring", s.Client.Name)
+			"%s needs the load of every key, which producers do not know; use a mapping such as ring", client.Name)
+	case d.PerTenant && !hasTenants(source.Keys):
+		return nil, errors.New("the keys have no tenants; add a tenant column")
 	case records == 0:
 		return nil, errors.New("the input has no records")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
 	}
-	if rate := d.recordRate(); !(rate >= workload.MinRate && rate <= workload.MaxRate) {
-		return nil, demandErrorf("the rate of %g records/s must be from %g to %g",
-			rate, workload.MinRate, float64(workload.MaxRate))
+	s := newSample(source, &d)
+	switch {
+	case s.measured && !s.timed():
+		return nil, demandErrorf("the input has no timestamps, or only one; give the peak rate, for example --rate 10000/s")
+	case s.measured && s.covered() < int64(time.Second):
+		return nil, demandErrorf("the input covers only %v; give the peak rate, for example --rate 10000/s",
+			units.Duration(s.covered()))
+	case s.measured && s.by != d.By:
+		return nil, demandErrorf("the input has no sizes; give --rate, or give --consumer-rate in records")
+	case s.peak() == 0:
+		return nil, errors.New("the rows with a time have no load; ignore the times with --columns time=-")
+	case s.measured:
+		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
-	by := d.By
-	if size == 0 {
-		by = placement.Records // Assume equal record sizes.
+	if err := d.check(); err != nil {
+		return nil, DemandError{err}
 	}
-	client := s.Client.ForEncoding(s.Encoding)
-	return &planner{Source: s, demand: d, loads: newLoads(s.Keys, client, by, d.MaxPartitions),
-		tried: map[candidate]*Proposal{}}, nil
+	digests := partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding))
+	return plannerFor(source, s, digests, d), nil
 }
 
-// plans returns the proposals of all strategies, ranked.
-func (a *planner) plans(ctx context.Context) ([]*Proposal, error) {
-	var all []*Proposal
-	largest := a.demand.MaxPartitions
-	for _, strategy := range []string{keyHash, isolated, salted} {
-		list, err := a.strategyPlans(ctx, strategy, largest)
+// withRecordCounts derives the counts of a list that has only the total bytes of each key.
+func withRecordCounts(s Source, recordBytes float64) (*partition.KeyTable, error) {
+	const maxRecordBytes = 1 << 20 // about the default of message.max.bytes
+	if records, size := s.Keys.Total(); s.Trace != nil || size == 0 || records != int64(s.Keys.Len()) {
+		return s.Keys, nil
+	}
+	counts := make([]int64, s.Keys.Len())
+	for key := range counts {
+		size := float64(s.Keys.Bytes(key))
+		if recordBytes == 0 && size > maxRecordBytes {
+			return nil, demandErrorf("a row has %s but no record count; give the mean size, such as --record-size 1kB",
+				units.FormatBytes(size))
+		}
+		counts[key] = int64(max(1, math.Round(size/cmp.Or(recordBytes, maxRecordBytes))))
+	}
+	return s.Keys.WithRecords(counts)
+}
+
+func plannerFor(source Source, s sample, digests *partition.Digests, d Demand) *planner {
+	if s.measured {
+		d.Rate = s.peak() / float64(s.width) * 1e9
+	}
+	t := newTraffic(s, digests, d.designRate()/s.peak(), d.partitionLimit())
+	return &planner{fitter: fitter{t, &d, 1}, source: source, simulated: map[string]*bench.Result{}}
+}
+
+// backtest plans on the first half of a trace and evaluates the plan on the second. It returns nil without a trace,
+// or if no count fits the first half.
+func (p *planner) backtest(ctx context.Context, whole option) (*Backtest, error) {
+	first, second, ok := p.halves()
+	if !ok || whole.layout == nil || whole.slow {
+		return nil, nil
+	}
+	before, after := plannerFor(p.source, first, p.digests, *p.demand), plannerFor(p.source, second, p.digests, *p.demand)
+	options, err := before.optionsLike(ctx, whole)
+	if err != nil || options[0].layout == nil {
+		return nil, err
+	}
+	best := options[0]
+	fullness, growth := after.fullness(*best.layout), after.peakRate()/before.peakRate()
+	return &Backtest{
+		Choice: best.method.choice(), Partitions: best.partitions, Consumers: best.consumers,
+		Utilisation: after.utilisation(*best.layout), Passed: fullness <= 1, RateRatio: growth,
+		HotKeysChanged: best.table != nil && fullness > 1.1*max(1, growth),
+	}, nil
+}
+
+// optionsLike is like options, but reuses the utilisation at which o meets the latency target. It needs no simulation.
+func (p *planner) optionsLike(ctx context.Context, o option) ([]option, error) {
+	p.usable, p.demand.LatencyP99Seconds = o.usable, 0
+	return p.options(ctx)
+}
+
+// skews shows how Zipf distributions would change the plan for even load.
+func skews(ctx context.Context, s Source, d Demand, even option) (list []Skew, err error) {
+	d.Members = nil
+	for _, distribution := range []string{"zipf:0.6,keys=1e5", "zipf:0.8,keys=1e5", "zipf:1.1,keys=1e5"} {
+		if s.Keys, err = syntheticKeys(distribution); err != nil {
+			return nil, err
+		}
+		p, err := newPlanner(s, d)
 		if err != nil {
 			return nil, err
 		}
-		for _, p := range list {
-			if p.Feasible {
-				largest = min(largest, p.Partitions*3/4) // A later strategy must save at least 25% of the partitions.
+		options, err := p.optionsLike(ctx, even)
+		if err != nil {
+			return nil, err
+		}
+		skew := Skew{Keys: distribution, TopKeyShare: p.steady[0].rate / p.sum.rate}
+		for _, o := range options {
+			if p.feasible(o) && o.method == hashKeys {
+				skew.Unchanged = &o.partitions
+			} else if p.feasible(o) && (skew.Routed == nil || o.partitions < *skew.Routed) {
+				skew.Routed = &o.partitions
 			}
 		}
-		all = append(all, list...)
-		if a.demand.infeasibleReason() != "" {
-			break // No strategy can help.
-		}
+		list = append(list, skew)
 	}
-	slices.SortStableFunc(all, a.compare)
-	a.explainPreference(all)
-	return all, nil
+	return list, nil
 }
 
-// SetNames sets the names of the key source and topic.
-func (a *Advice) SetNames(input, topic string) {
-	a.Input, a.Topic = input, topic
-	if a.Contract != nil {
-		a.Contract.Topic = topic
+func syntheticKeys(distribution string) (*partition.KeyTable, error) {
+	space, err := workload.ParseKeySpace(distribution)
+	if err != nil {
+		return nil, err
 	}
+	return space.Keys(searchSeed)
 }

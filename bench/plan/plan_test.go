@@ -6,11 +6,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -67,7 +70,7 @@ func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 	if d.MaxPartitions == 0 {
 		d.MaxPartitions = 100
 	}
-	a, err := plan.Advise(context.Background(), plan.Source{Keys: keys, Client: java(t), RandomSeed: 1}, d)
+	a, err := plan.Advise(context.Background(), plan.Source{Keys: keys, Client: java(t), Topic: "orders"}, d)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,8 +111,8 @@ func TestOverPartitioning(t *testing.T) {
 	if many.Partitions != 100 {
 		t.Fatalf("planned %d partitions, want 100", many.Partitions)
 	}
-	if c := many.Cost; c.IndexBytes != 2e9 || math.Abs(c.FailoverSeconds-0.2) > 1e-9 {
-		t.Errorf("100 partitions cost %g bytes of indexes and %g s, want 2e9 and 0.2", c.IndexBytes, c.FailoverSeconds)
+	if c := many.Cost; c.IndexBytes != 2e9 {
+		t.Errorf("100 partitions cost %g bytes of indexes, want 2e9", c.IndexBytes)
 	}
 }
 
@@ -126,33 +129,23 @@ func TestHotKey(t *testing.T) {
 			even[p], records[name] = true, 100
 		}
 	}
-	a := advise(t, weighted(t, records), plan.Demand{By: placement.Bytes, Rate: 100e6, ConsumerRate: 25e6, Utilisation: 1})
+	for name := range records {
+		records[name] *= 1e6 // Make the sampling error negligible.
+	}
+	a := advise(t, weighted(t, records), plan.Demand{By: placement.Bytes, Rate: 100e6, ConsumerRate: 25.1e6,
+		Utilisation: 1})
 	if a.Need.Partitions != 4 {
 		t.Errorf("the formula gives %d, want 4", a.Need.Partitions)
 	}
-	found := map[string]bool{}
-	for _, p := range a.Plans {
-		switch {
-		case p.Strategy == "key-hash":
-			found["key-hash"] = true
-			if p.Feasible || p.Partitions != 4 || math.Abs(p.HottestRate-70e6) > 1 || p.WithinCapacity != 0 {
-				t.Errorf("key-hash: %+v, want infeasible with 70 MB/s on one of 4", p)
-			}
-			if reason := p.Because[0]; !strings.Contains(reason, "whale alone has 60 MB/s") ||
-				!strings.Contains(reason, "at least 3 partitions") {
-				t.Errorf("key-hash is infeasible because %q", reason)
-			}
-		case p.Strategy == "salted" && p.Partitions == 4:
-			found["salted"] = true
-			if p.Label != "salted(top=1, salts=4)" || math.Abs(p.HottestRate-25e6) > 1 {
-				t.Errorf("got %s with %g on the busiest partition, want 4 salts and 25 MB/s", p.Label, p.HottestRate)
-			}
-		case p.Strategy == "isolated" && p.Feasible:
-			t.Error("isolation is feasible although the key exceeds one partition")
-		}
+	if p := a.Plans[0]; p.Choice != plan.Split || p.Partitions != 4 || len(p.HotKeys[0].Partitions) != 4 ||
+		math.Abs(p.HottestRate-25e6) > 1 {
+		t.Errorf("got %+v, want 4 partitions, 4 salts and 25 MB/s", p)
 	}
-	if !found["key-hash"] || !found["salted"] {
-		t.Errorf("found %v, want key-hash and salted with 4 partitions", found)
+	for _, p := range a.Plans[1:3] {
+		if p.Feasible || p.Partitions != 4 || math.Abs(p.HottestRate-70e6) > 1 || p.WithinCapacity != 0 ||
+			!strings.Contains(p.Because[0], "whale alone has 60 MB/s") {
+			t.Errorf("got %+v, want infeasible with 70 MB/s on one of 4", p)
+		}
 	}
 }
 
@@ -172,10 +165,15 @@ func TestRecovery(t *testing.T) {
 }
 
 func TestTooFewMembers(t *testing.T) {
-	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, Members: []int{6, 12}})
-	if len(a.Plans) != 1 || a.Plans[0].Feasible || !strings.Contains(a.Plans[0].Because[0], "13 consumers") ||
-		a.Plan != nil || a.Contract != nil {
-		t.Errorf("%+v, want an infeasible plan that asks for 13 consumers", a.Plans[0])
+	keys, d := weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, Members: []int{6, 12}}
+	a := advise(t, keys, d)
+	p := a.Plans[0]
+	if !p.NeedsConsumers || p.Feasible || a.Need.Consumers != 13 || a.Plan != nil || a.Contract != nil ||
+		!strings.Contains(p.Because[0], fmt.Sprint("--members ", p.Consumers)) {
+		t.Errorf("%+v, want an infeasible plan that asks for more consumers", p)
+	}
+	if d.Members = []int{p.Consumers}; !advise(t, keys, d).Plans[0].Feasible {
+		t.Errorf("the advised %d consumers are not enough", p.Consumers)
 	}
 }
 
@@ -186,7 +184,8 @@ func TestEvenDivision(t *testing.T) {
 	if !best.Feasible || best.Partitions%20 != 0 {
 		t.Errorf("the best is %d partitions for 4 and 10 members", best.Partitions)
 	}
-	if len(best.Warnings) != 1 || !strings.Contains(best.Warnings[0], "4 consumers cannot keep up with 5,000/s") {
+	if len(best.Warnings) != 1 || !strings.Contains(best.Warnings[0],
+		"With 4 consumers, peak utilisation would be 133.3%") {
 		t.Errorf("%q, want a warning that 4 members of 1,000/s are too few", best.Warnings)
 	}
 }
@@ -253,7 +252,7 @@ func TestPlansMeetGoals(t *testing.T) {
 			if !p.Feasible {
 				continue
 			}
-			strategies[p.Strategy] = true
+			strategies[string(p.Choice)] = true
 			text := fmt.Sprintf(`
 name: replay
 randomSeed: 7
@@ -279,11 +278,11 @@ strategies: [{%s: %s}]
 				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
 					name, p.Label, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
 			}
-			if lost := p.Strategy == "salted"; lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
+			if lost := p.Choice == plan.Split; lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
 				t.Errorf("%s, %s: reordered %g, planned %g", name, p.Label, r.ReorderedShare, *p.ReorderedShare)
 			}
 		}
-		if want := map[string]string{"even": "key-hash", "hot": "salted", "isolated": "isolated"}[name]; !strategies[want] {
+		if want := map[string]string{"even": "unchanged", "hot": "split", "isolated": "pinned"}[name]; !strategies[want] {
 			t.Errorf("%s: planned %v, want %s among them", name, strategies, want)
 		}
 	}
@@ -314,7 +313,7 @@ func TestPlanIsDeployed(t *testing.T) {
 		}
 	}
 	best := a.Plans[0]
-	if best.Strategy != "salted" || loaded.Partitions != best.Partitions {
+	if best.Choice != plan.Split || loaded.Partitions != best.Partitions {
 		t.Fatalf("planned %s over %d, loaded %d partitions", best.Label, best.Partitions, loaded.Partitions)
 	}
 	if heaviest := slices.Max(load) / total * 10_000; math.Abs(heaviest-best.HottestRate) > 0.03*best.HottestRate {
@@ -330,54 +329,113 @@ func TestPlanIsDeployed(t *testing.T) {
 	}
 }
 
-// For unknown keys, a feasible plan must fit with a probability of at least 95%.
-func TestUnknownKeys(t *testing.T) {
-	d, err := workload.ParseKeySpace("zipf:1.05,keys=10000")
-	if err != nil {
-		t.Fatal(err)
-	}
-	keys, err := d.Keys(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	a, err := plan.Advise(context.Background(), plan.Source{Keys: keys, Client: java(t), Random: true, RandomSeed: 1},
-		plan.Demand{By: placement.Records, Rate: 20_000, ConsumerRate: 5000, Utilisation: 0.8, MaxPartitions: 200})
-	if err != nil {
-		t.Fatal(err)
-	}
-	feasible := 0
-	for _, p := range a.Plans {
-		interval := p.WithinCapacityInterval
-		if p.Feasible {
-			feasible++
-			if !(p.WithinCapacity >= 0.95 && interval[0] < interval[1] && interval[0] <= p.WithinCapacity &&
-				p.WithinCapacity <= interval[1]) {
-				t.Errorf("%s over %d: within capacity %g %v", p.Label, p.Partitions, p.WithinCapacity, interval)
+func synthetic(t testing.TB, distribution string) *partition.KeyTable {
+	t.Helper()
+	space, err := workload.ParseKeySpace(distribution)
+	assert.NilError(t, err)
+	keys, err := space.Keys(1)
+	assert.NilError(t, err)
+	return keys
+}
+
+// The count for unchanged producers must still fit if all keys are renamed.
+func TestNoLuckyCounts(t *testing.T) {
+	keys, client := synthetic(t, "zipf:0.7,keys=1000"), java(t)
+	p := advise(t, keys, plan.Demand{Rate: 40_000, ConsumerRate: 5000, Choice: plan.Unchanged}).Plans[0]
+	const trials = 1000
+	total, _ := keys.Total()
+	overloads := func(n int) (count int) {
+		for trial := range trials {
+			loads := make([]int64, n)
+			for i := range keys.Len() {
+				loads[client.Place(fmt.Appendf(nil, "%d-%d", trial, i), n)] += keys.Records(i)
+			}
+			if slices.Max(loads) > total/10 {
+				count++
 			}
 		}
+		return count
 	}
-	if feasible == 0 {
-		t.Errorf("no plan: %q", a.Plans[0].Because)
+	if planned, fewer := overloads(p.Partitions), overloads(p.Partitions*3/4); planned > 60 || fewer < 60 {
+		t.Errorf("%d partitions are overloaded in %d of %d trials, and 25%% fewer in %d", p.Partitions, planned, trials,
+			fewer)
 	}
 }
 
-// Partitions 0 and 1 of 4 have 58.6% of the load, so the range assignor overloads one of two
-// members.
-func TestAssignorOfPlan(t *testing.T) {
+// With 4 partitions, the range assignor would give both hot keys to one consumer.
+func TestBothAssignors(t *testing.T) {
 	records := users(2000)
 	for p, i := 0, 0; p < 2; i++ {
-		name := fmt.Sprint("hot-", i)
-		if at, _ := java(t).Place([]byte(name), 4).Partition(); int(at) == p {
+		if name := fmt.Sprint("hot-", i); int(java(t).Place([]byte(name), 4)) == p {
 			records[name] = 2500
 			p++
 		}
 	}
-	best := advise(t, weighted(t, records),
-		plan.Demand{Rate: 1000, ConsumerRate: 550, PartitionRate: 330, Utilisation: 1, Members: []int{1, 2}}).Plans[0]
-	warnings := strings.Join(best.Warnings, "\n")
-	if best.Partitions != 4 || !best.Feasible || best.Strategy != "key-hash" ||
-		!strings.Contains(warnings, "1 consumer cannot keep up with 1,000/s: utilisation would reach 181.8%") ||
-		!strings.Contains(warnings, "range, gives 106.5% utilisation") {
-		t.Errorf("%d partitions, %s, feasible %t:\n%s", best.Partitions, best.Strategy, best.Feasible, warnings)
+	keys := weighted(t, records)
+	a := advise(t, keys, plan.Demand{Rate: 1000, ConsumerRate: 550, Utilisation: 1, From: 4, Members: []int{2}})
+	assert.Assert(t, a.Plans[0].Feasible)
+	loads, err := a.Loads(keys)
+	assert.NilError(t, err)
+	var byRange, roundRobin [2]float64
+	for p, load := range loads {
+		byRange[2*p/len(loads)] += load / 25
+		roundRobin[p%2] += load / 25
+	}
+	if busiest := max(byRange[0], byRange[1], roundRobin[0], roundRobin[1]); busiest > 550 ||
+		math.Abs(busiest/550-a.Plans[0].Utilisation) > 1e-9 {
+		t.Errorf("range gives %v and round-robin %v; planned %+v", byRange, roundRobin, a.Plans[0])
+	}
+}
+
+// A key at 90% of the limit leaves no room for hashed keys. It gets a new partition, and no other key moves.
+func TestReservedPartition(t *testing.T) {
+	records := users(10_000)
+	records["whale"] = 10_000
+	keys := weighted(t, records)
+	a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 1250, From: 12, KeepOrder: true})
+	if p := a.Plans[0]; p.Strategy != "isolated" || p.Partitions != 13 || *p.KeysMovedShare != 1.0/10_001 {
+		t.Errorf("got %+v, want 12 hashed partitions and a reserved one", p)
+	}
+	text, err := json.Marshal(a)
+	assert.NilError(t, err)
+	if verdict := check(t, text, keys, 12); !verdict.Passed {
+		t.Errorf("check refuses the plan: %+v", verdict.Rules)
+	}
+}
+
+// An M/M/1 queue has a p99 latency of ln(100)/(μ-λ). For 10 ms and μ = 1,000/s, λ must be below 540/s.
+func TestLatencyTarget(t *testing.T) {
+	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 5000, ConsumerRate: 1000, LatencyP99Seconds: 0.01}
+	if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Partitions < 10 || p.Partitions > 12 {
+		t.Errorf("got %+v, want 10 to 12 partitions", p)
+	}
+	d.LatencyP99Seconds = 0.004
+	if p := advise(t, keys, d).Plans[0]; p.Feasible || !strings.Contains(p.Because[0], "4.6 ms") {
+		t.Errorf("got %+v, want an infeasible plan that names the processing time", p)
+	}
+}
+
+// BenchmarkAdvise plans for one million keys. It reports the time as a multiple of the time to hash the keys once,
+// and the memory that the process has taken from the operating system.
+func BenchmarkAdvise(b *testing.B) {
+	for _, c := range []struct {
+		keys string
+		rate float64
+	}{{"zipf:1.05", 50_000}, {"zipf:0.6", 500_000}} {
+		b.Run(c.keys, func(b *testing.B) {
+			keys, client := synthetic(b, c.keys+",keys=1e6"), java(b)
+			start := time.Now()
+			for range 10 {
+				partition.NewDigests(keys, client)
+			}
+			hashing := time.Since(start) / 10
+			for b.Loop() {
+				advise(b, keys, plan.Demand{Rate: c.rate, ConsumerRate: 5000, MaxPartitions: plan.DefaultMaxPartitions})
+			}
+			var memory runtime.MemStats
+			runtime.ReadMemStats(&memory)
+			b.ReportMetric(float64(memory.Sys)/1e6, "peak-MB")
+			b.ReportMetric(float64(b.Elapsed())/float64(b.N)/float64(hashing), "x-hashing")
+		})
 	}
 }

@@ -1,267 +1,274 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
+	"time"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// describe computes the metrics of a candidate that need no simulation.
-func (a *planner) describe(ctx context.Context, w candidate) (*Proposal, error) {
-	if err := a.loads.compute(ctx, w.hashedPartitions()); err != nil {
-		return nil, err
+// advice simulates and describes the ranked options.
+func (p *planner) advice(ctx context.Context, options []option, backtest *Backtest) (*Advice, error) {
+	d, best := p.demand, options[0]
+	a := &Advice{
+		Schema: deploy.Schema, Topic: p.source.Topic, Input: p.source.Input, Basis: "modelled", Parameters: *d,
+		Need: Need{
+			Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(),
+			Partitions: d.throughputBound(), Consumers: ceil(d.designRate() / d.consumerLimit()),
+		},
+		Backtest: backtest, Explain: d.explain(), Warnings: p.inputWarnings(backtest),
 	}
-	d := a.demand
-	shares := a.loads.shares(w)
-	hottest := slices.Max(shares)
-	p := &Proposal{
-		candidate: w, Partitions: w.partitions, Strategy: w.strategy, Label: w.label(), HotKeys: []HotKey{},
-		Because: []string{}, Warnings: []string{},
-		HottestRate: hottest * d.designRate(), Imbalance: hottest * float64(w.partitions),
-		Utilisation: slices.Max(roundRobinShares(shares, d.largestGroup())) * d.designRate() / d.ConsumerRate,
-		Cost:        d.cost(w.partitions),
-	}
-	within, all := a.countFittingPlacements(w, metrics.Placements)
-	p.SimilarKeys = float64(within) / float64(all)
-	switch {
-	case a.Random:
-		p.WithinCapacity = p.SimilarKeys
-		p.WithinCapacityInterval[0], p.WithinCapacityInterval[1] = metrics.Wilson(within, all)
-	case a.withinCapacity(shares):
-		p.WithinCapacity, p.WithinCapacityInterval = 1, [2]float64{1, 1}
-	}
-	for _, key := range a.loads.hot[:w.hot] {
-		p.HotKeys = append(p.HotKeys, HotKey{a.keyName(key), key.share, key.share * d.designRate()})
-	}
-	var err error
-	if p.Parameters, err = w.parameters(); err != nil {
-		return nil, err
-	}
-	if d.From > 0 {
-		churn, err := a.churn(d.From, w.hashedPartitions())
+	for _, o := range options {
+		proposal, err := p.proposal(ctx, o)
 		if err != nil {
 			return nil, err
 		}
-		if churn != nil {
-			p.KeysMovedShare = churn.KeysMovedShare
+		a.Plans = append(a.Plans, proposal)
+	}
+	a.Counts = p.keyHashCounts(a.Plans[0].Partitions)
+	a.Notes = p.notes(options, a.Counts)
+	if p.timed() {
+		start := time.Unix(0, p.rows[p.windows[0].from].Time).UTC()
+		a.Window = &Window{start, float64(p.width) / 1e9, !p.measured, p.replays()}
+	}
+	if p.feasible(best) {
+		a.Plan, a.Contract = p.routing(best), p.contract(*best.layout)
+		a.Command, a.Brokers = p.command(best.partitions), p.brokers(*best.layout)
+	}
+	return a, nil
+}
+
+func (p *planner) proposal(ctx context.Context, o option) (_ *Proposal, err error) {
+	d := p.demand
+	l := *cmp.Or(o.layout, new(keyHash(min(max(d.throughputBound(), d.From), d.MaxPartitions))))
+	hottest := p.highestRate(l, l.eachPartition())
+	r := &Proposal{
+		Choice: o.method.choice(), Partitions: l.partitions, Feasible: p.feasible(o),
+		Utilisation: p.utilisation(l), HottestRate: hottest, Imbalance: hottest * float64(l.partitions) / p.peakRate(),
+		WithinCapacity: 1 - p.samplingRisk(l), HotKeys: []HotKey{}, Cost: d.cost(l.partitions), Warnings: []string{},
+	}
+	for i, route := range l.table {
+		peak := p.top[i].peak
+		r.HotKeys = append(r.HotKeys, HotKey{p.keyName(route.key), peak, peak / p.peakRate(), route.partitions})
+	}
+	if err := p.setStrategy(r, o.method, l); err != nil {
+		return nil, err
+	}
+	if o.layout != nil {
+		result, err := p.simulate(ctx, l, p.source.RandomSeed)
+		if err != nil {
+			return nil, err
+		}
+		r.Consumers, r.LatencyP99Seconds, r.ReorderedShare = l.consumers, result.LatencyP99Seconds, &result.ReorderedShare
+		r.Warnings, r.NeedsConsumers = p.warnings(l, result), p.lacksConsumers(o) && !o.slow && !p.breaksOrder(o)
+		if d.From > 0 {
+			r.KeysMovedShare = new(p.step(keyHash(d.From), l).KeysMovedShare)
+		}
+		if o.method == hashKeys {
+			r.SimilarKeys = new(1 - p.hashRisk(l))
+			r.Growth = new(p.step(l, keyHash(2*l.partitions)))
 		}
 	}
-	p.Growth, err = a.growth(w)
-	return p, err
+	r.Because = p.reasons(o, r)
+	return r, nil
+}
+
+// setStrategy describes the routing in the syntax of a scenario.
+func (p *planner) setStrategy(r *Proposal, m method, l layout) (err error) {
+	var parameters any = struct{}{}
+	r.Strategy = []string{"key-hash", "load-aware", "isolated", "load-aware", "tiered"}[m]
+	r.Label = r.Strategy
+	switch {
+	case l.tenants != nil:
+		parameters = l.tenants.strategy(p.tenantName)
+		r.Label += "(" + units.Plural(len(l.tenants.pools)-1, "large tenant") + ")"
+		for _, o := range l.tenants.pools {
+			quota := float64(o.wholeQuota().Rate)
+			r.Pools = append(r.Pools, Pool{p.tenantName(o.tenant), o.tenants, len(o.partitions), o.peak, quota})
+		}
+	case m == isolateKeys:
+		isolated := strategy.Isolated{Partitions: len(l.table), Place: "turn"}
+		for _, key := range r.HotKeys {
+			isolated.Keys = append(isolated.Keys, *key.Key)
+		}
+		parameters = isolated
+	case l.table != nil:
+		parameters = map[string]any{"table": p.routes(l)}
+	}
+	if l.table != nil {
+		r.Label += "(" + units.Plural(len(l.table), "key") + ")"
+	}
+	r.Parameters, err = json.Marshal(parameters)
+	return err
 }
 
 // keyName returns a key's name, redacted if requested.
-func (a *planner) keyName(key hotKey) partition.KeyText {
-	text := a.Keys.Text(key.index, a.Encoding)
-	if a.ShowKey != nil {
-		return a.ShowKey(text)
+func (p *planner) keyName(key int) partition.KeyText {
+	text := p.source.Keys.Text(key, p.source.Encoding)
+	if p.source.ShowKey != nil {
+		return p.source.ShowKey(text)
 	}
 	return text
 }
 
-func (w candidate) label() string {
-	switch w.strategy {
-	case isolated:
-		return fmt.Sprintf("isolated(top=%d)", w.hot)
-	case salted:
-		return fmt.Sprintf("salted(top=%d, salts=%d)", w.hot, w.salts)
+// tenantName returns a tenant's name, redacted if requested.
+func (p *planner) tenantName(name string) string {
+	if p.source.ShowTenant != nil && name != "" {
+		return p.source.ShowTenant(name)
 	}
-	return w.strategy
+	return strings.ToValidUTF8(name, "\uFFFD")
 }
 
-// parameters returns the strategy parameters in scenario syntax.
-func (w candidate) parameters() (json.RawMessage, error) {
-	type parameters struct {
-		Top        int    `json:"top,omitempty"`
-		Partitions int    `json:"partitions,omitempty"`
-		Salts      int    `json:"salts,omitempty"`
-		Place      string `json:"place,omitempty"`
+func (p *planner) routes(l layout) (routes []deploy.Route) {
+	for _, r := range l.table {
+		routes = append(routes, deploy.Route{KeyText: p.keyName(r.key), Partitions: r.partitions})
 	}
-	switch w.strategy {
-	case isolated:
-		return json.Marshal(parameters{Top: w.hot, Partitions: w.hot, Place: "turn"})
-	case salted:
-		return json.Marshal(parameters{Top: w.hot, Salts: w.salts, Place: "placed"})
-	}
-	return json.Marshal(parameters{})
+	return routes
 }
 
-// growth evaluates doubling the partitions that are not reserved for hot keys. Half of the keys then stay in place.
-func (a *planner) growth(w candidate) (*Step, error) {
-	now := w.hashedPartitions()
-	churn, err := a.churn(now, 2*now)
-	if err != nil || churn == nil {
-		return nil, err
-	}
-	return &Step{w.partitions + now, churn.KeysMovedShare, churn.RecordsMovedShare}, nil
-}
-
-// churn returns the key movement between two counts, or nil if the client does not support the new
-// one.
-func (a *planner) churn(from, to int) (*placement.Churn, error) {
-	if to > partition.MaxPartitions || a.Client.Allows(to) != nil {
-		return nil, nil
-	}
-	mapping := partition.Mapping{Client: a.Client, Encoding: a.Encoding}
-	if a.Keys.Redacted() == nil { // The keys are already encoded.
-		mapping = partition.Mapping{Client: a.Client.ForEncoding(a.Encoding), Encoding: partition.Raw}
-	}
-	churner, err := placement.NewChurner(a.Keys, partition.Side{Mapping: mapping, Partitions: from}, mapping)
-	if err != nil {
-		return nil, err
-	}
-	return churner.Churn(to), nil
-}
-
-// routingPlan returns the routing configuration for producers. It returns nil if the plan has hot
-// keys that are redacted or synthetic.
-func (a *planner) routingPlan(p *Proposal) *deploy.Plan {
-	if len(p.HotKeys) > 0 && (a.ShowKey != nil || a.Random || a.Keys.Redacted() != nil) {
-		return nil
-	}
-	routing := &deploy.Plan{Schema: deploy.Schema, Client: a.Client.Name, KeyEncoding: a.Encoding.String(),
-		Partitions: p.Partitions}
-	for _, key := range p.HotKeys {
-		switch p.Strategy {
-		case isolated:
-			if routing.Isolated == nil {
-				routing.Isolated = &deploy.IsolatedKeys{Partitions: len(p.HotKeys), Place: "turn"}
-			}
-			routing.Isolated.Keys = append(routing.Isolated.Keys, key.KeyText)
-		case salted:
-			routing.Salted = append(routing.Salted,
-				deploy.SaltedKey{KeyText: key.KeyText, Salts: p.candidate.salts, Place: "placed"})
+// step measures the movement of the keys that the client hashes.
+func (p *planner) step(from, to layout) Step {
+	var keys, records, keysMoved, recordsMoved float64
+	before, after := from.router(p.digests), to.router(p.digests)
+	for key := range p.keys {
+		if !p.digests.Rule(key).Decides() {
+			continue
+		}
+		n := float64(p.source.Keys.Records(key))
+		if keys, records = keys+1, records+n; !slices.Equal(before(key), after(key)) {
+			keysMoved, recordsMoved = keysMoved+1, recordsMoved+n
 		}
 	}
-	return routing
+	return Step{to.partitions, keysMoved / max(1, keys), recordsMoved / max(1, records)}
 }
 
-// ContractFields is the contract embedded in a plan file.
-type ContractFields struct {
-	Topic           string           `json:"topic"`
-	Client          string           `json:"client"`
-	Partitions      int              `json:"partitions"`
-	KeyEncoding     string           `json:"keyEncoding"`
-	By              placement.Weight `json:"by"`
-	MaxImbalance    float64          `json:"maxImbalance"`
-	MaxKeyShare     float64          `json:"maxKeyShare"`
-	MinDistinctKeys int              `json:"minDistinctKeys"`
-}
-
-// contract returns the limits under which a plan stays within capacity. It requires ten keys per
-// partition if the input has that many.
-func (a *planner) contract(p *Proposal) *ContractFields {
-	d, n := a.demand, p.Partitions
-	c := &ContractFields{
-		Client: a.Client.Name, Partitions: n, KeyEncoding: a.Encoding.String(), By: a.loads.by,
-		MaxImbalance:    min(roundUp(d.partitionLimitAt(n)/d.designRate()*float64(n)), float64(n)),
-		MaxKeyShare:     min(1, roundUp(d.partitionLimitAt(n)/d.designRate()*float64(max(1, p.candidate.salts)))),
-		MinDistinctKeys: 10 * n,
+// keyHashCounts evaluates unchanged producers from the lower bound to twice the planned count.
+func (p *planner) keyHashCounts(planned int) []Count {
+	d, list := p.demand, []Count{}
+	for n := range sizes(d.throughputBound(), min(max(4, 2*planned), d.MaxPartitions), 12) {
+		l, mean := keyHash(n), p.peakRate()/float64(n)
+		list = append(list, Count{n, p.highestRate(l, l.eachPartition()) / mean, d.partitionLimitAt(n) / mean})
 	}
-	if a.Keys.Len() < c.MinDistinctKeys {
-		c.MinDistinctKeys = min(n, a.Keys.Len())
+	return list
+}
+
+// routing returns the configuration for producers, or nil if it would have redacted names.
+func (p *planner) routing(o option) *deploy.Plan {
+	s := p.source
+	if o.method != hashKeys && (s.ShowKey != nil || s.ShowTenant != nil || s.Keys.Redacted() != nil) {
+		return nil
+	}
+	plan := &deploy.Plan{
+		Schema: deploy.Schema, Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: o.partitions,
+	}
+	switch o.method {
+	case pinKeys, splitKeys:
+		plan.Table = p.routes(*o.layout)
+		plan.AddSaltedKeys()
+	case isolateKeys:
+		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table), Place: "turn"}
+		for _, r := range o.table {
+			plan.Isolated.Keys = append(plan.Isolated.Keys, p.keyName(r.key))
+		}
+	case isolateTenants:
+		plan.Tenants, plan.QuotaBy = map[string]deploy.TenantPlan{}, string(p.demand.By)
+		plan.Others = new(o.tenants.pools[0].wholeQuota())
+		for _, pool := range o.tenants.pools[1:] {
+			own := pool.wholeQuota()
+			own.Partitions = len(pool.partitions)
+			plan.Tenants[pool.tenant] = own
+		}
+	}
+	return plan
+}
+
+// contract returns limits for later samples. A check sees only the average shares of the hashed keys, so the
+// limits are those of this sample, raised by the headroom that the plan has in its worst window.
+func (p *planner) contract(l layout) *ContractFields {
+	s, n, from := p.source, l.partitions, p.demand.From
+	c := &ContractFields{Topic: s.Topic, Client: s.Client.Name, Partitions: n, KeyEncoding: s.Encoding.String(), By: p.by}
+	amounts, keys, parts := make([]load, p.keys), 0, 1
+	for key := range amounts {
+		if p.digests.Rule(key).Decides() && s.Keys.Records(key) > 0 {
+			amounts[key].rate = float64(p.by.Of(s.Keys.Records(key), s.Keys.Bytes(key)))
+			keys++
+		}
+	}
+	for _, r := range l.table {
+		parts = max(parts, len(r.partitions))
+	}
+	if loads := ratesOf(p.byPartition(l, amounts)); floats.Sum(loads) > 0 {
+		share := slices.Max(loads) / floats.Sum(loads) / p.fullness(l)
+		c.MaxImbalance, c.MaxKeyShare = min(roundUp(share*float64(n)), float64(n)), min(roundUp(share*float64(parts)), 1)
+	}
+	if c.MinDistinctKeys = 10 * n; keys < 20*n {
+		c.MinDistinctKeys = min(n, keys)
+	}
+	mapping := partition.Mapping{Client: s.Client, Encoding: s.Encoding}
+	change := partition.Change{
+		From: partition.Side{Mapping: mapping, Partitions: from}, To: partition.Side{Mapping: mapping, Partitions: n},
+	}
+	if from > 0 && !change.CleanSplit() { // This happens with reserved partitions and with consistent hashing.
+		c.Acknowledged = []contract.Acknowledgement{{
+			From: strconv.Itoa(from), To: strconv.Itoa(n),
+			Because: "the plan moves " + units.FormatPercent(p.step(keyHash(from), l).KeysMovedShare) + " of the keys",
+		}}
 	}
 	return c
 }
 
-func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-roundingSlack)) / 1e4 }
+func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-2*roundingSlack)) / 1e4 }
 
-// infeasible returns a proposal that explains why a strategy fails. Its metrics are for the
-// partition count that perfectly even load would need.
-func (a *planner) infeasible(ctx context.Context, strategy string) (*Proposal, error) {
-	d := a.demand
-	w := candidate{strategy: strategy, partitions: min(d.minPartitions(), d.MaxPartitions)}
-	if strategy != keyHash {
-		w.hot = min(max(1, a.keysAbove(1)), len(a.loads.hot))
-	}
-	switch strategy {
-	case isolated:
-		w.partitions += w.hot
-	case salted:
-		w.salts = w.partitions
-	}
-	p, err := a.describe(ctx, w)
-	if err != nil {
-		return nil, err
-	}
-	p.Because = []string{a.infeasibleReason(w)}
-	return p, nil
-}
-
-// counts evaluates key hashing at a range of partition counts. The range starts at the count that even load would
-// need, and ends at four times that count or twice the planned count, whichever is larger.
-func (a *planner) counts(ctx context.Context, planned int) ([]Count, error) {
-	d, list := a.demand, []Count{}
-	first := max(1, d.throughputBound())
-	for n := first; n <= min(max(4*first, 2*planned), d.MaxPartitions); n++ {
-		if err := a.loads.compute(ctx, n); err != nil {
-			return nil, err
+// command returns the shell command that gives the topic n partitions, or "" if it has them.
+func (p *planner) command(n int) string {
+	const format = `kafka-topics.sh --bootstrap-server localhost:9092 --%s --topic %s --partitions %d`
+	d, topic := p.demand, ingest.ShellQuote(p.source.Topic)
+	switch d.From {
+	case n:
+		return ""
+	case 0:
+		create := fmt.Sprintf(format+" --replication-factor %d", "create", topic, n, max(1, d.Replication))
+		if d.RetentionSeconds > 0 {
+			create += fmt.Sprintf(" --config retention.ms=%.0f", 1000*d.RetentionSeconds)
 		}
-		list = append(list,
-			Count{n, slices.Max(a.loads.keyHash[n]) * float64(n), d.partitionLimitAt(n) / d.designRate() * float64(n)})
+		return create
 	}
-	return list, nil
+	return fmt.Sprintf(format, "alter", topic, n)
 }
 
-// A Cost estimates the fixed broker overhead of a partition count, using published rules of thumb.
-type Cost struct {
-	Replicas          int     `json:"replicas"`                    // partitions × replication factor
-	ReplicasPerBroker float64 `json:"replicasPerBroker,omitempty"` // 0 if the broker count is unknown
-	IndexBytes        float64 `json:"indexBytes"`                  // index size of active segments, over all brokers
-	OpenFiles         int     `json:"openFiles"`                   // lower bound, summed over all brokers
-	FailoverSeconds   float64 `json:"failoverSeconds"`             // added controller failover time
-}
-
-const (
-	// Each active segment has an offset index and a time index of up to 10 MB each; see
-	// segment.index.bytes in https://kafka.apache.org/documentation/#topicconfigs and
-	// https://conduktor.io/blog/stop-over-partitioning-kafka.
-	indexBytes = 2 * 10e6
-	// Each replica keeps its log and two indexes open.
-	openFiles = 3
-	// The Conduktor article reports 2 s of failover time per 1,000 partitions.
-	failoverSeconds = 0.002
-	// KIP-578 quotes this recommended limit, which covers all topics on a broker.
-	maxReplicasPerBroker = 4000
-)
-
-func (d *Demand) cost(n int) Cost {
-	replicas := n * max(1, d.Replication)
-	c := Cost{Replicas: replicas, IndexBytes: indexBytes * float64(replicas), OpenFiles: openFiles * replicas,
-		FailoverSeconds: failoverSeconds * float64(n)}
-	if d.Brokers > 0 {
-		c.ReplicasPerBroker = float64(replicas) / float64(d.Brokers)
-	}
-	return c
-}
-
-// A Broker is the load on each broker if replicas are spread evenly. Unknown values are nil.
-type Broker struct {
-	WriteBytesPerSecond *float64 `json:"writeBytesPerSecond"` // includes replication
-	DiskBytes           *float64 `json:"diskBytes"`           // size of retained records
-}
-
-// broker returns the load on each broker, or nil if the number of brokers is unknown.
-func (d *Demand) broker() *Broker {
-	if d.Brokers == 0 {
+// brokers returns the load on each broker, in bytes if record sizes are known.
+func (p *planner) brokers(l layout) *cluster.Report {
+	if p.source.Cluster == nil {
 		return nil
 	}
-	b := new(Broker)
-	rate := d.byteRate() * float64(max(1, d.Replication)) / float64(d.Brokers)
-	if math.IsNaN(rate) {
-		return b
+	d, s, scale := p.demand, p.sample, p.scale
+	if _, size := p.source.Keys.Total(); size > 0 {
+		s.by = placement.Bytes
+	} else if d.By == placement.Records {
+		scale *= cmp.Or(d.RecordBytes, 1)
 	}
-	b.WriteBytesPerSecond = &rate
-	if d.RetentionSeconds > 0 {
-		disk := rate * d.RetentionSeconds
-		b.DiskBytes = &disk
-	}
-	return b
+	t := newTraffic(s, p.digests, scale, 0)
+	totals, _ := s.totals()
+	mean := ratesOf(t.byPartition(l, totals))
+	floats.Scale(scale*float64(s.width)/float64(s.length()), mean)
+	return p.source.Cluster.Grow(l.partitions).Load(cluster.Traffic{
+		Peak: t.partitionRates(l), Mean: mean,
+		Bytes: d.By == placement.Bytes || d.RecordBytes > 0, RetentionSeconds: d.RetentionSeconds,
+	})
 }

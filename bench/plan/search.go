@@ -4,313 +4,357 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/salting"
 )
 
-// strategyPlans returns a strategy's smallest plan and a more robust alternative. If nothing fits,
-// it returns an infeasible proposal with the reason, unless another strategy has already
-// succeeded.
-func (a *planner) strategyPlans(ctx context.Context, strategy string, largest int) ([]*Proposal, error) {
-	lower, err := a.smallest(ctx, strategy, largest)
+// A method is a way to route keys. Later methods ask more of producers and consumers.
+type method int
+
+const (
+	hashKeys    method = iota
+	pinKeys            // a table sends each large key to one partition
+	isolateKeys        // each very large key has a reserved partition
+	splitKeys          // a table sends hot keys to several partitions
+	isolateTenants
+)
+
+const (
+	// searchSeed is used for all randomness that decides a plan, so that advice does not depend on the caller's seed.
+	searchSeed = 1
+	// hotFraction is the fraction of the partition limit above which a key is hot.
+	hotFraction = 0.1
+	// dedicatedFraction is the fraction above which a key or tenant can get partitions of its own.
+	dedicatedFraction = 0.5
+)
+
+// An option is the smallest layout of one method.
+type option struct {
+	method  method
+	*layout         // nil if no count is within the limits
+	slow    bool    // the layout misses the latency target
+	usable  float64 // see fitter
+}
+
+// tolerable returns the highest partition count that is preferred to a more intrusive plan with n partitions.
+func tolerable(n int) int { return max(2*n, n+12) }
+
+// options returns the useful options, best first. Each must save at least 5% over any simpler, feasible one.
+func (p *planner) options(ctx context.Context) ([]option, error) {
+	if p.demand.PerTenant {
+		o, err := p.search(ctx, isolateTenants, p.demand.MaxPartitions)
+		return []option{o}, err
+	}
+	var list []option
+	upper, smallest := p.demand.MaxPartitions, math.MaxInt
+	for _, m := range []method{hashKeys, pinKeys, splitKeys} {
+		o, err := p.search(ctx, m, upper)
+		if err == nil && m == pinKeys {
+			o, err = p.pinOrIsolate(ctx, o, upper)
+		}
+		if err != nil {
+			return nil, err
+		}
+		switch {
+		case p.feasible(o) && o.partitions < smallest:
+			list, upper, smallest = append(list, o), o.partitions*19/20, o.partitions
+		case smallest == math.MaxInt:
+			list = append(list, o)
+		}
+		if len(p.top) == 0 || !p.hasHotKeys() && p.feasible(o) && p.demand.Choice == "" {
+			break // Without hot keys, a table saves little and would need constant updates.
+		}
+	}
+	return p.rank(list), nil
+}
+
+func (p *planner) hasHotKeys() bool { return p.keysAbove(hotFraction*p.demand.partitionLimit()) > 0 }
+
+// pinOrIsolate replaces a routing table with reserved partitions if that saves many partitions. It does when a key
+// leaves no room for hashed keys. Reserving partitions needs a custom partitioner, so a table is preferred.
+func (p *planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (option, error) {
+	if p.demand.TableOnly {
+		return pinned, nil
+	}
+	isolated, err := p.search(ctx, isolateKeys, upper)
 	switch {
-	case err != nil:
-		return nil, err
-	case lower == nil && (largest < a.demand.MaxPartitions || strategy != keyHash && a.keysAbove(hotFraction) == 0):
-		return nil, nil
-	case lower == nil:
-		p, err := a.infeasible(ctx, strategy)
-		return []*Proposal{p}, err
+	case isolated.layout == nil, p.feasible(pinned) && !p.feasible(isolated):
+	case pinned.layout == nil, p.feasible(isolated) && !p.feasible(pinned),
+		pinned.partitions > tolerable(isolated.partitions),
+		isolated.hashed == p.demand.From && pinned.partitions > isolated.partitions: // Only the hot keys move.
+		return isolated, err
 	}
-	p, err := a.evaluate(ctx, *lower)
-	if err != nil || a.forbidden(strategy) {
-		return []*Proposal{p}, err
-	}
-	var list []*Proposal
-	if !p.Feasible {
-		list = append(list, p)
-		if p, err = a.smallestSimulated(ctx, strategy, lower.partitions, largest); err != nil || p == nil {
-			return list, err
-		}
-	}
-	list = append(list, p)
-	if p, err = a.robustAlternative(ctx, strategy, p, largest); err == nil && p != nil {
-		list = append(list, p)
-	}
-	return list, err
+	return pinned, err
 }
 
-// robustAlternative returns a plan larger than base that divides evenly among consumers and stays within capacity
-// if the keys change, or nil. If base already has both properties, the search starts at twice its partition count.
-func (a *planner) robustAlternative(ctx context.Context, strategy string, base *Proposal,
-	largest int) (*Proposal, error) {
-	next := a.demand.nextDivisible(base.Partitions)
-	if base.SimilarKeys >= confidence && a.demand.isDivisible(base.Partitions) {
-		next = 2 * base.Partitions
-	}
-	for ; next <= min(largest, 4*base.Partitions); next = a.demand.nextDivisible(next) {
-		for hot := range a.hotKeys(strategy, next) {
-			w, err := a.fitAt(ctx, candidate{strategy: strategy, hot: hot}, next)
-			if err != nil {
-				return nil, err
-			}
-			if w == nil || !a.isRobust(w) {
-				continue
-			}
-			if p, err := a.evaluate(ctx, *w); err != nil || p.Feasible {
-				return p, err
-			}
+// rank puts feasible options first, and then those that lack only consumers or permission to reorder. The first
+// place goes to the simplest option that is not much larger than the smallest.
+func (p *planner) rank(list []option) []option {
+	class := func(o option) int {
+		switch {
+		case o.layout == nil:
+			return 4
+		case o.slow:
+			return 3
+		case p.breaksOrder(o):
+			return 2
+		case p.lacksConsumers(o):
+			return 1
 		}
+		return 0
 	}
-	return nil, nil
-}
-
-// isRobust reports whether w is likely to stay within capacity if other keys have the same rates.
-// It increases w.salts if that is necessary.
-func (a *planner) isRobust(w *candidate) bool {
-	for w.salts > 0 && w.salts < w.partitions && a.fitProbability(*w) < confidence {
-		w.salts = min(w.salts+1+w.salts/4, w.partitions)
-	}
-	return a.fitProbability(*w) >= confidence && a.fits(*w)
-}
-
-// forbidden reports whether the demand rules out a strategy.
-func (a *planner) forbidden(strategy string) bool {
-	return a.demand.KeepOrder && a.losesOrder(strategy)
-}
-
-// losesOrder reports whether a strategy can reorder the records of a key.
-func (a *planner) losesOrder(strategy string) bool {
-	return strategy == salted || a.Client.IgnoresKey()
-}
-
-// smallest returns the candidate with the fewest partitions that is within capacity, or nil. In this comparison
-// each hot key costs as much as one partition, because someone must maintain the list of hot keys.
-func (a *planner) smallest(ctx context.Context, strategy string, largest int) (best *candidate, err error) {
-	for hot := range a.hotKeys(strategy, largest) {
-		if best != nil {
-			largest = best.partitions + best.hot - hot - 1
+	slices.SortStableFunc(list, func(a, b option) int { return cmp.Compare(class(a), class(b)) })
+	best := slices.IndexFunc(list, func(o option) bool {
+		if o.layout == nil || o.partitions <= p.demand.largestGroup() {
+			return true // Fewer partitions would only leave consumers idle.
 		}
-		w, err := a.smallestWith(ctx, candidate{strategy: strategy, hot: hot}, largest)
-		if err != nil {
-			return nil, err
-		}
-		if w != nil {
-			best = w
-		}
-	}
-	return best, nil
-}
-
-// smallestWith is like smallest for a fixed number of hot keys.
-func (a *planner) smallestWith(ctx context.Context, w candidate, largest int) (*candidate, error) {
-	first := a.demand.minPartitions()
-	if a.Random { // The chance of fitting grows with the count, so use binary search.
-		return searchFirst(largest-first+1, func(i int) (*candidate, error) { return a.fitAt(ctx, w, first+i) })
-	}
-	for n := first; n <= largest; n++ {
-		if found, err := a.fitAt(ctx, w, n); err != nil || found != nil {
-			return found, err
-		}
-	}
-	return nil, nil
-}
-
-// smallestSimulated returns the smallest plan that passes the simulation, or nil. It tries counts in (above,
-// largest] that divide evenly among consumers. Its binary search assumes that more partitions never hurt.
-func (a *planner) smallestSimulated(ctx context.Context, strategy string, above, largest int) (*Proposal, error) {
-	var counts []int
-	for n := a.demand.nextDivisible(above); n <= largest; n = a.demand.nextDivisible(n) {
-		counts = append(counts, n)
-	}
-	return searchFirst(len(counts), func(i int) (*Proposal, error) {
-		w, err := a.choose(ctx, strategy, counts[i])
-		if err != nil || w == nil {
-			return nil, err
-		}
-		p, err := a.evaluate(ctx, *w)
-		if err != nil || !p.Feasible {
-			return nil, err
-		}
-		return p, nil
+		return !slices.ContainsFunc(list, func(other option) bool {
+			return class(other) == class(o) && o.partitions > tolerable(other.partitions)
+		})
 	})
-}
-
-// searchFirst returns the first non-nil result of find in [0, n) by binary search, or nil.
-func searchFirst[T any](n int, find func(i int) (*T, error)) (best *T, err error) {
-	for from := 0; from < n; {
-		middle := (from + n) / 2
-		found, err := find(middle)
-		if err != nil {
-			return nil, err
-		}
-		if found != nil {
-			best, n = found, middle
-		} else {
-			from = middle + 1
+	// A selected choice is missing if it saves nothing. The next simpler one then takes its place.
+	selected := false
+	for m := splitKeys; m >= hashKeys; m-- {
+		selected = selected || m.choice() == p.demand.Choice
+		if i := slices.IndexFunc(list, func(o option) bool { return o.method == m }); selected && i >= 0 {
+			return moveToFront(list, i)
 		}
 	}
-	return best, nil
+	return moveToFront(list, best)
 }
 
-// choose returns the candidate with n partitions that is within capacity and has the fewest hot keys, or nil.
-func (a *planner) choose(ctx context.Context, strategy string, n int) (*candidate, error) {
-	for hot := range a.hotKeys(strategy, n) {
-		if w, err := a.fitAt(ctx, candidate{strategy: strategy, hot: hot}, n); err != nil || w != nil {
-			return w, err
+func moveToFront(list []option, i int) []option {
+	return slices.Concat(list[i:i+1], list[:i], list[i+1:])
+}
+
+func (p *planner) feasible(o option) bool {
+	return o.layout != nil && !o.slow && !p.lacksConsumers(o) && !p.breaksOrder(o)
+}
+
+func (p *planner) lacksConsumers(o option) bool {
+	return len(p.demand.Members) > 0 && o.consumers > p.demand.largestGroup()
+}
+
+func (p *planner) breaksOrder(o option) bool {
+	return p.demand.KeepOrder && (o.method == splitKeys || p.source.Client.IgnoresKey())
+}
+
+// search finds the option of one method. If it misses the latency target, a bisection finds how much of the
+// capacity can be used.
+func (p *planner) search(ctx context.Context, m method, upper int) (option, error) {
+	const steps = 6
+	best, f, low, high := option{method: m}, p.fitter, 0.0, p.usable
+	for range steps {
+		l := p.smallest(ctx, f, m, upper)
+		fast, err := p.meetsLatency(ctx, l)
+		switch {
+		case err != nil:
+			return best, err
+		case l == nil:
+			low = f.usable
+		case fast:
+			best, low = option{m, l, false, f.usable}, f.usable
+		default:
+			if high = f.usable; best.layout == nil || best.slow {
+				best = option{m, l, true, f.usable}
+			}
+		}
+		if low == high || best.slow && p.demand.tooSlow() {
+			break
+		}
+		f.usable = (low + high) / 2
+	}
+	return best, ctx.Err()
+}
+
+// smallest returns the smallest layout that suits the consumer group, or else one with as many consumers as it
+// needs. It returns nil if no count up to upper fits.
+func (p *planner) smallest(ctx context.Context, f fitter, m method, upper int) *layout {
+	if m == isolateTenants {
+		return p.tenantLayout(ctx, f)
+	}
+	l := f.first(ctx, m, f.counts(m, upper), math.MaxInt)
+	if l == nil || m == isolateKeys {
+		return l
+	}
+	fewest, group := f.withFewestConsumers(*l), f.demand.largestGroup()
+	if group == 0 {
+		return fewest
+	}
+	// An existing topic rarely divides evenly among the group, so slightly fewer consumers can fit better.
+	for consumers := group; f.demand.From > 0 && consumers > max(0, group-4); consumers-- {
+		if shared := f.first(ctx, m, []int{l.partitions}, consumers); shared != nil {
+			return shared
 		}
 	}
-	return nil, nil
+	if shared := f.first(ctx, m, f.groupCounts(l.partitions), group); shared != nil || f.demand.From == 0 {
+		return cmp.Or(shared, fewest)
+	}
+	for consumers := range sizes(group+1, fewest.consumers-1, 12) {
+		if shared := f.first(ctx, m, []int{l.partitions}, consumers); shared != nil {
+			return shared
+		}
+	}
+	return fewest
 }
 
-// hotKeys yields the numbers of hot keys to try with up to n partitions.
-func (a *planner) hotKeys(strategy string, n int) iter.Seq[int] {
-	first, last := 1, a.keysAbove(hotFraction)
-	switch strategy {
-	case keyHash:
-		first, last = 0, 0
-	case isolated:
-		last = min(last, n-1)
-	case salted:
-		first = max(1, a.keysAbove(1)) // Every key above the partition limit must be salted.
+// withFewestConsumers gives each consumer more partitions for as long as the layout fits.
+func (f fitter) withFewestConsumers(l layout) *layout {
+	for each := 2; l.consumers > 1; each++ {
+		fewer := l
+		fewer.consumers = ceil(float64(l.partitions) / float64(each))
+		if fewer.consumers < l.consumers && !f.fits(fewer) {
+			break
+		}
+		l = fewer
 	}
+	return &l
+}
+
+// counts lists the numbers of hashed partitions to try, in ascending order.
+func (f fitter) counts(m method, upper int) (list []int) {
+	lower, from := ceil(f.peakRate()/(f.usable*f.demand.partitionLimit())), f.demand.From
+	if m == isolateKeys {
+		lower, upper = lower-f.dedicatedKeys(), upper-f.dedicatedKeys()
+	}
+	for n := max(1, lower); n <= upper; n++ {
+		var try bool
+		switch {
+		case from > 0: // Only a multiple keeps the keys of different partitions apart.
+			try = n%from == 0
+		case m == hashKeys:
+			try = isRegular(n) || n == upper
+		default: // Larger steps keep the search fast when the count is far above the lower bound.
+			try = list == nil || n > list[len(list)-1]+(n-lower)/12 || n == upper
+		}
+		if try {
+			list = append(list, n)
+		}
+	}
+	return list
+}
+
+// isRegular reports whether n has no prime factor above 5. Such counts divide evenly among many group sizes.
+func isRegular(n int) bool {
+	for _, prime := range []int{2, 3, 5} {
+		for n%prime == 0 {
+			n /= prime
+		}
+	}
+	return n == 1
+}
+
+// groupCounts lists the counts to try for the stated consumer group, given that n partitions suffice. The list is
+// short, because more partitions do not reduce the load of a consumer.
+func (f fitter) groupCounts(n int) (list []int) {
+	step := cmp.Or(f.demand.From, f.demand.divisor())
+	for count := max(1, n/step) * step; count <= min(3*max(n, step), f.demand.MaxPartitions); count += step {
+		list = append(list, count)
+	}
+	return list
+}
+
+func (f fitter) dedicatedKeys() int {
+	return f.keysAbove(dedicatedFraction * f.usable * f.demand.partitionLimit())
+}
+
+// first returns the layout for the first count that fits, or nil.
+func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers int) *layout {
+	for _, n := range counts {
+		l := keyHash(n)
+		l.consumers = min(n, maxConsumers)
+		if ctx.Err() != nil || m != splitKeys && f.mustSplit(n) ||
+			m == isolateKeys && f.dedicatedKeys() == 0 || f.peakRate() > float64(maxConsumers)*f.consumerLimit() {
+			return nil
+		}
+		if m == isolateKeys {
+			for _, k := range f.top[:f.dedicatedKeys()] {
+				l.table = append(l.table, route{k.key, []int{l.partitions}})
+				l.partitions++
+				l.consumers++
+			}
+		}
+		if m == pinKeys || m == splitKeys {
+			if routed := f.withTable(l, m == splitKeys); routed != nil {
+				return routed
+			}
+		} else if f.fits(l) || f.canKeep(l) {
+			return &l
+		}
+	}
+	return nil
+}
+
+// withTable adds a routing table that makes l fit, or returns nil. It splits as few keys as possible, and then
+// lists as few as possible.
+func (f fitter) withTable(l layout, maySplit bool) *layout {
+	largest, limit := min(len(f.top), max(64, 4*l.partitions)), f.partitionLimit(l.partitions)
+	fewest, most := 0, 0
+	if maySplit {
+		fewest, most = max(1, f.keysAbove(limit)), min(largest, max(1, f.keysAbove(hotFraction*limit)))
+	}
+	// Packing is slow, so rule out what cannot fit first.
+	unplaced := f.unplaced(l, largest)
+	if fewest > most || f.samplingRisk(unplaced) > maxSamplingRisk || f.hashRisk(unplaced) > maxHashRisk {
+		return nil
+	}
+	hashed := f.partitionRates(unplaced)
+	for i, k := range f.top[:largest] {
+		if w := floats.MaxIdx(k.rates); k.rates[w]+slices.Min(hashed[w]) > limit {
+			fewest = max(fewest, i+1)
+		}
+	}
+	for extra := range sizes(0, most-fewest, 1) {
+		split := fewest + extra
+		if !f.fitsTheseKeys(f.pack(l, largest, split)) {
+			continue
+		}
+		for keys := range sizes(max(1, split), largest, 2) {
+			if packed := f.pack(l, keys, split); f.fitsTheseKeys(packed) && f.hashRisk(packed) <= maxHashRisk {
+				return &packed
+			}
+		}
+	}
+	return nil
+}
+
+// sizes yields numbers from lower to upper, inclusive. Each step is 1/divisor of the number, and at least 1.
+func sizes(lower, upper, divisor int) iter.Seq[int] {
 	return func(yield func(int) bool) {
-		for hot := first; hot <= last && yield(hot); hot++ {
+		for n := lower; n <= upper && yield(n) && n < upper; {
+			n = min(n+max(1, n/divisor), upper)
 		}
 	}
 }
 
-// hotFraction is the fraction of the partition limit above which a key counts as hot.
-const hotFraction = 0.25
-
-// keysAbove counts the keys that exceed a fraction of the partition limit.
-func (a *planner) keysAbove(part float64) int {
-	n := 0
-	for n < len(a.loads.hot) &&
-		a.loads.hot[n].share*a.demand.designRate() > part*a.demand.partitionLimit()*(1+roundingSlack) {
-		n++
+// unplaced lists top keys in the table without partitions, which removes their load.
+func (f fitter) unplaced(l layout, keys int) layout {
+	for _, k := range f.top[:keys] {
+		l.table = append(l.table, route{key: k.key})
 	}
-	return n
+	return l
 }
 
-// fitAt returns w with n partitions and the fewest salts that keep it within capacity, or nil if it cannot fit.
-func (a *planner) fitAt(ctx context.Context, w candidate, n int) (*candidate, error) {
-	w.partitions = n
-	if w.hashedPartitions() < 1 {
-		return nil, nil
+// pack routes the given number of top keys, of which the largest may be split.
+func (f fitter) pack(l layout, keys, split int) layout {
+	l = f.unplaced(l, keys)
+	packing := salting.Packing{Hashed: f.partitionRates(l), Split: split}
+	for _, k := range f.top[:keys] {
+		packing.Keys = append(packing.Keys, k.rates)
 	}
-	if !a.Random {
-		if err := a.loads.compute(ctx, w.hashedPartitions()); err != nil {
-			return nil, err
+	for _, c := range f.constraints(l) {
+		limits := make([]salting.Limit, slices.Max(c.owners)+1)
+		for p, owner := range c.owners {
+			limits[owner] = salting.Limit{Partitions: append(limits[owner].Partitions, p), Load: c.limit}
 		}
+		packing.Limits = append(packing.Limits, limits...)
 	}
-	if w.strategy != salted {
-		if a.fits(w) {
-			return &w, nil
-		}
-		return nil, nil
+	for i, partitions := range packing.Place() {
+		l.table[i].partitions = partitions
 	}
-	lower, upper := a.salts(w)
-	for w.salts = lower; w.salts <= upper; w.salts++ {
-		if a.fits(w) {
-			return &w, nil
-		}
-	}
-	return nil, nil
-}
-
-// salts returns the range of salt counts to try. For synthetic keys the range is a single count, chosen so that
-// each part of the largest key uses at most half of the spare capacity of an average partition.
-func (a *planner) salts(w candidate) (lower, upper int) {
-	heaviest, allowed := a.loads.hot[0].share, a.demand.partitionLimitAt(w.partitions)/a.demand.designRate()
-	if a.Random {
-		others := 1.0
-		for _, key := range a.loads.hot[:w.hot] {
-			others -= key.share
-		}
-		headroom := max(allowed-others/float64(w.partitions), heaviest/float64(w.partitions))
-		lower = min(max(2, ceil(2*heaviest/headroom)), w.partitions)
-		return lower, lower
-	}
-	if !a.withinCapacity(a.loads.shares(w)) { // The unsalted keys already exceed capacity.
-		return 1, 0
-	}
-	return max(2, ceil(heaviest/allowed)), w.partitions
-}
-
-// fits reports whether a candidate is within capacity. For synthetic keys, this must hold in 95%
-// of random placements.
-func (a *planner) fits(w candidate) bool {
-	if !a.Random {
-		return a.withinCapacity(a.loads.shares(w))
-	}
-	low, _ := metrics.Wilson(a.countFittingPlacements(w, metrics.Placements/10))
-	return low >= confidence
-}
-
-// confidence is the share of random placements that must be within capacity.
-const confidence = 0.95
-
-// withinCapacity reports whether every partition and consumer stays within its limit.
-func (a *planner) withinCapacity(shares []float64) bool {
-	d := a.demand
-	return d.designRate()*slices.Max(shares) <= d.partitionLimitAt(len(shares))*(1+roundingSlack) &&
-		d.designRate()*slices.Max(roundRobinShares(shares, d.largestGroup())) <= d.consumerLimit()*(1+roundingSlack)
-}
-
-// fitProbability estimates the share of random placements that are within capacity.
-func (a *planner) fitProbability(w candidate) float64 {
-	within, all := a.countFittingPlacements(w, metrics.Placements/10)
-	return float64(within) / float64(all)
-}
-
-// countFittingPlacements draws random placements. It returns the number within capacity and the number drawn.
-func (a *planner) countFittingPlacements(w candidate, all int64) (within, _ int64) {
-	d := a.demand
-	if w.strategy == isolated && d.designRate()*a.loads.hot[0].share > d.partitionLimitAt(w.partitions)*(1+roundingSlack) {
-		return 0, all
-	}
-	weights := a.loads.weights(w)
-	over := int64(0)
-	for _, limit := range []struct {
-		places int
-		rate   float64
-	}{{w.hashedPartitions(), d.partitionLimitAt(w.partitions)}, {d.consumers(w.hashedPartitions()), d.consumerLimit()}} {
-		share := limit.rate/d.designRate()*(1+roundingSlack) - a.loads.undecided/float64(limit.places)
-		if reached, ok := weights.CountOverloads(limit.places, int64(max(0, share*a.loads.total))+1, all, a.RandomSeed); ok {
-			over = max(over, reached)
-		}
-	}
-	return all - over, all
-}
-
-// compare ranks proposals by feasibility, preserved ordering, even division among members, and
-// finally score.
-func (a *planner) compare(x, y *Proposal) int {
-	rank := func(p *Proposal) []float64 {
-		return []float64{indicator(!p.Feasible), indicator(a.losesOrder(p.Strategy)),
-			indicator(!a.demand.dividesEvenly(p.Partitions)), a.score(p)}
-	}
-	return cmp.Or(slices.Compare(rank(x), rank(y)), cmp.Compare(x.Partitions, y.Partitions))
-}
-
-// score returns the partition count multiplied by three penalties; lower is better. They are up to 2 for the risk
-// of overload if the keys change, 1.25 for uneven division among consumers, and 2 for needing a custom partitioner.
-func (a *planner) score(p *Proposal) float64 {
-	score := float64(p.Partitions) * (2 - p.SimilarKeys)
-	if !a.demand.isDivisible(p.Partitions) {
-		score *= 1.25
-	}
-	if p.Strategy != keyHash {
-		score *= 2
-	}
-	return score
-}
-
-func indicator(is bool) float64 {
-	if is {
-		return 1
-	}
-	return 0
+	return l
 }

@@ -1,143 +1,217 @@
 package plan
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
-	"time"
+
+	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/salting"
-	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// These constants set the number of records in a simulation.
+// These constants set the number of records in a simulation of constant traffic.
 const (
 	simulatedPerPartition = 10_000
 	minSimulatedRecords   = 200_000
 	maxSimulatedRecords   = 2_000_000
 )
 
-// evaluate simulates a candidate and caches the proposal.
-func (a *planner) evaluate(ctx context.Context, w candidate) (*Proposal, error) {
-	if p := a.tried[w]; p != nil {
-		return p, nil
+// meetsLatency reports whether a layout meets the latency target with a margin for the noise of a simulation.
+func (p *planner) meetsLatency(ctx context.Context, l *layout) (bool, error) {
+	if l == nil || p.demand.LatencyP99Seconds == 0 {
+		return true, nil
 	}
-	p, err := a.describe(ctx, w)
-	if err != nil {
-		return nil, err
+	for seed := range uint64(latencyRuns) {
+		r, err := p.simulate(ctx, *l, searchSeed+seed)
+		if err != nil || p99(r)*latencyMargin > p.demand.LatencyP99Seconds {
+			return false, err
+		}
+		if r.Records >= maxSimulatedRecords/2 {
+			break // One long run is as precise as several short ones.
+		}
 	}
-	result, err := a.simulate(ctx, w)
-	if err != nil {
-		return nil, err
-	}
-	p.LatencyP99Seconds, p.ReorderedShare = result.LatencyP99Seconds, &result.ReorderedShare
-	problem := a.demand.overload(result)
-	if a.forbidden(w.strategy) {
-		problem = "This plan reorders records, but per-key order is required."
-	}
-	if p.Feasible = problem == ""; p.Feasible {
-		p.Because, p.Warnings = a.reasons(p), a.warnings(p)
-	} else {
-		p.Because = []string{problem}
-	}
-	a.tried[w] = p
-	return p, nil
+	return true, nil
 }
 
-// simulate runs a candidate at the design rate, with Poisson arrivals and exponential processing
-// times.
-func (a *planner) simulate(ctx context.Context, w candidate) (*bench.Result, error) {
-	sc, err := a.scenario(w)
-	if err != nil {
-		return nil, fmt.Errorf("simulate %s with %d partitions: %w", w.strategy, w.partitions, err)
+// A plan must beat the latency target by a factor of latencyMargin in each of latencyRuns simulations.
+const (
+	latencyRuns   = 3
+	latencyMargin = 1.1
+)
+
+func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)) }
+
+// speed returns the factor by which a replay must be faster than the trace.
+func (p *planner) speed() float64 { return p.scale * float64(p.width) / 1e9 / p.unit() }
+
+// unit converts the amounts of the sample to the unit of the demand.
+func (p *planner) unit() float64 {
+	if p.by != p.demand.By {
+		return p.demand.recordBytes()
 	}
-	if w.strategy != keyHash {
-		if err := sc.AddStrategy("planned", strategy.Func(func(at strategy.StreamInfo) (partition.Builder, error) {
-			return a.builder(w, at), nil
-		})); err != nil {
+	return 1
+}
+
+// replays reports whether the trace can be replayed. Aggregated rows cannot. Slowing a trace down much would turn
+// the producer's batches into bursts.
+func (p *planner) replays() bool {
+	return p.timed() && p.speed() >= 0.5 && slices.ContainsFunc(p.rows,
+		func(r profile.Row) bool { return r.Key != p.null }) &&
+		!p.aggregated()
+}
+
+// simulate returns the slower of two simulations: a replay of the trace, and the worst window as constant traffic.
+// A measured trace needs only the first. A trace that is sped up needs both, because its bursts become shorter.
+func (p *planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench.Result, err error) {
+	id := fmt.Sprintf("%v %d", l, seed)
+	if r = p.simulated[id]; r != nil && l.tenants == nil {
+		return r, nil
+	}
+	if p.replays() {
+		if r, err = p.replay(ctx, l, seed); err != nil {
 			return nil, err
 		}
 	}
-	results, err := bench.Run(ctx, sc, bench.RunOptions{SkipVictims: true})
+	if r == nil || !p.measured {
+		constant, err := p.simulateWorstWindow(ctx, l, seed)
+		if err != nil {
+			return nil, err
+		}
+		if r == nil || p99(constant) > p99(r) {
+			r = constant
+		}
+	}
+	p.simulated[id] = r
+	return r, nil
+}
+
+func (p *planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.Result, err error) {
+	if p.trace == nil {
+		b, keys := workload.NewTraceBuilder(), p.source.Keys
+		for _, r := range p.rows {
+			if _, err := b.Add(r.Time, keys.Key(r.Key), keys.Tenant(r.Key), r.Bytes); err != nil {
+				return nil, err
+			}
+		}
+		_, size := keys.Total()
+		if p.trace, err = b.Build(p.demand.PerTenant, size > 0); err != nil {
+			return nil, err
+		}
+	}
+	fields := fmt.Sprintf("replay: {trace: input, speed: %f}", p.speed())
+	return p.run(ctx, l, fields, scenario.Options{Trace: p.trace, RandomSeed: &seed})
+}
+
+// simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
+func (p *planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64) (*bench.Result, error) {
+	var highest []float64
+	for _, rates := range p.partitionRates(l) {
+		highest = append(highest, slices.Max(rates))
+	}
+	keys, rate, err := p.keysOf(p.windows[floats.MaxIdx(highest)])
 	if err != nil {
 		return nil, err
 	}
-	return results[len(results)-1], nil
+	records := min(max(simulatedPerPartition*float64(l.partitions), minSimulatedRecords), maxSimulatedRecords)
+	duration := units.Duration(math.Ceil(min(records/rate*1e9, float64(workload.MaxDuration/2))))
+	fields := fmt.Sprintf("profile: input, duration: %v, warmup: %v, rate: %v",
+		duration, duration/10, units.RecordRate(rate))
+	return p.run(ctx, l, fields, scenario.Options{Profile: keys, RandomSeed: &seed})
 }
 
-// scenario returns the workload and consumers for a candidate.
-func (a *planner) scenario(w candidate) (*scenario.Scenario, error) {
-	d := a.demand
-	rate, sizes := d.recordRate(), ""
-	if _, size := a.Keys.Total(); d.By == placement.Bytes && size == 0 {
-		sizes = fmt.Sprintf("sizes: {fixed: %.0fB}", d.recordBytes())
+// keysOf returns a table with the key shares of a window, and the window's rate in records per second.
+func (p *planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err error) {
+	keys := p.source.Keys
+	records, size := keys.Total()
+	if !p.timed() {
+		return keys, w.total.rate / p.unit() * float64(records) / float64(p.by.Of(records, size)), nil
 	}
-	length := min(max(simulatedPerPartition*float64(w.partitions), minSimulatedRecords), maxSimulatedRecords)
-	duration := time.Duration(math.Ceil(length / rate * 1e9))
-	text := fmt.Sprintf(`
-name: plan
-randomSeed: %d
-workload: {duration: %v, warmup: %v, rate: %v, profile: keys, %s}
-topic: {partitions: [%d], client: "%s", keyEncoding: "%v"}
-consumers: {members: %d, service: {rate: %s, distribution: exponential}}
-`, a.RandomSeed, units.Duration(duration), units.Duration(duration/10), units.RecordRate(rate), sizes,
-		w.partitions, a.Client.Name, a.Encoding, d.members(w.partitions),
-		units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes})
-	return scenario.Read(strings.NewReader(text), "plan", scenario.Options{Profile: a.Keys})
-}
-
-// members returns the size of the consumer group for a partition count.
-func (d *Demand) members(partitions int) int {
-	if group := d.largestGroup(); group > 0 {
-		return group
+	const precision = 1e9 // records in the table at the peak rate
+	table, tenants := new(partition.KeyTable), make([]string, keys.Len())
+	for key := range tenants {
+		tenants[key] = keys.Tenant(key)
 	}
-	return partitions
-}
-
-// builder returns the router builder for a candidate's hot keys.
-func (a *planner) builder(w candidate, at strategy.StreamInfo) partition.Builder {
-	var hot []int32
-	for i := range at.Keys.Len() { // Match by content, because the stream numbers its keys differently.
-		for _, key := range a.loads.hot[:w.hot] {
-			if bytes.Equal(at.Keys.Key(i), a.Keys.Key(key.index)) {
-				hot = append(hot, int32(i))
-			}
+	tenants = slices.Compact(slices.Sorted(slices.Values(tenants)))
+	table.SetTenants(tenants)
+	for key := range keys.Len() {
+		count, bytes := keys.Records(key), keys.Bytes(key)
+		factor := p.loadOf(key, w).rate / p.unit() / float64(max(1, p.by.Of(count, bytes)))
+		rate += factor * float64(count)
+		factor *= precision / p.demand.recordRate()
+		tenant, _ := slices.BinarySearch(tenants, keys.Tenant(key))
+		if _, err := table.Add(keys.Key(key), int64(factor*float64(count)), int64(factor*float64(bytes)),
+			tenant); err != nil {
+			return nil, 0, err
 		}
 	}
-	if w.strategy == isolated {
-		return salting.Isolated{Hot: hotkeys.List(hot...), Partitions: w.hot, RoundRobin: true}.Builder(at.ClientBuilder())
-	}
-	return salting.Salted{Hot: hotkeys.List(hot...), Salts: w.salts, Place: salting.Placed, Encoding: at.Encoding,
-		Seed: at.Seed}.Builder(at.ClientBuilder())
+	return table, rate, nil
 }
 
-// overload returns the first goal that a simulation misses, or "". Utilisation and imbalance
-// targets get a margin of five standard errors for sampling noise.
-func (d *Demand) overload(r *bench.Result) string {
-	heaviest := int64(1)
-	for _, l := range r.Load {
-		heaviest = max(heaviest, l.Records)
+// run simulates a layout with exponential processing times. The fields are the scenario's workload.
+func (p *planner) run(ctx context.Context, l layout, fields string, o scenario.Options) (*bench.Result, error) {
+	d := p.demand
+	if p.by != d.By {
+		fields += fmt.Sprintf(", sizes: {fixed: %.0fB}", d.recordBytes())
 	}
-	slack := 1 + 5/math.Sqrt(float64(heaviest))
-	switch {
-	case r.LoadMax > 1:
-		return fmt.Sprintf("A consumer is overloaded, with a simulated utilisation of %s.", units.FormatPercent(r.LoadMax))
-	case r.LoadMax > d.Utilisation*slack:
-		return fmt.Sprintf("Simulated utilisation is %s, above the target of %s.",
-			units.FormatPercent(r.LoadMax), units.FormatPercent(d.Utilisation))
-	case d.MaxImbalance > 0 && r.Imbalance != nil && *r.Imbalance > d.MaxImbalance*slack:
-		return fmt.Sprintf("Simulated imbalance is %.3g×, above the target of %.3g×.", *r.Imbalance, d.MaxImbalance)
-	case d.LatencyP99Seconds > 0 && r.LatencyP99Seconds != nil && *r.LatencyP99Seconds > d.LatencyP99Seconds:
-		return fmt.Sprintf("Simulated p99 latency is %s, above the target of %s.",
-			units.FormatSeconds(*r.LatencyP99Seconds), units.FormatSeconds(d.LatencyP99Seconds))
+	// Use the assignor that gives the higher load.
+	assign, both := assignor.Range, l.assignments()
+	if len(both) > 1 && p.highestRate(l, both[1]) > p.highestRate(l, both[0]) {
+		assign = assignor.RoundRobin
 	}
-	return ""
+	text := fmt.Sprintf(`
+name: plan
+workload: {%s}
+topic: {partitions: [%d], client: "%s", keyEncoding: "%v"}
+consumers: {members: %d, assignor: %s, service: {rate: %s, distribution: exponential}}
+`, fields, l.partitions, p.source.Client.Name, p.source.Encoding, l.consumers, assign,
+		units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes})
+	s, err := scenario.Read(strings.NewReader(text), "simulation", o)
+	if err != nil {
+		return nil, err
+	}
+	s.Variants = nil
+	if err := s.AddStrategy("planned", p.strategy(l)); err != nil {
+		return nil, err
+	}
+	results, err := bench.Run(ctx, s, bench.RunOptions{SkipVictims: true})
+	if err != nil {
+		return nil, err
+	}
+	return results[0], nil
+}
+
+func (p *planner) strategy(l layout) strategy.Strategy {
+	if l.tenants != nil && len(l.tenants.pools) > 1 {
+		return l.tenants.strategy(func(name string) string { return name })
+	} else if l.table == nil {
+		return &strategy.KeyHash{}
+	}
+	routes := map[string][]int{} // The stream numbers its keys differently, and redacted keys have no text.
+	for _, r := range l.table {
+		routes[string(p.source.Keys.Key(r.key))] = r.partitions
+	}
+	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
+		table := salting.Table{}
+		for key := range stream.Keys.Len() {
+			if partitions, listed := routes[string(stream.Keys.Key(key))]; listed {
+				table[int32(key)] = partitions
+			}
+		}
+		return table.Builder(func(keys *partition.KeyTable, _ int) (partition.Router, error) {
+			return stream.ClientBuilder()(keys, l.hashed)
+		}), nil
+	})
 }

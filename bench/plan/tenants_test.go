@@ -51,15 +51,16 @@ func TestAdviseTenants(t *testing.T) {
 		keys := tenantKeys(t, records...)
 		total, _ := keys.Total()
 		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
-			MaxPartitions: 500}
-		a, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: keys, Client: java(t), RandomSeed: 1}, d)
+			MaxPartitions: 500, PerTenant: true}
+		d.From = int(seed % 2 * 7)
+		a, err := plan.Advise(context.Background(), plan.Source{Keys: keys, Client: java(t), Topic: "orders"}, d)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !a.Plans[0].Feasible {
 			t.Fatalf("not feasible: %s", a.Plans[0].Because)
 		}
-		a.SetNames("keys.csv", "orders")
+
 		text, err := json.Marshal(a)
 		if err != nil {
 			t.Fatal(err)
@@ -86,14 +87,14 @@ func TestAdviseTenants(t *testing.T) {
 		}
 		for tenant, n := range records {
 			name := fmt.Sprint("tenant-", tenant)
-			if quota, limited := file.Quota(name); !limited || quota.Rate < n {
+			if quota, limited := file.Quota(name); !limited || quota.Rate < n*12/10 {
 				t.Errorf("%s sends %d/s but has quota %+v", name, n, quota)
 			}
 			if own := file.Tenants[name]; (own.Partitions > 0) != (n >= 1000) {
 				t.Errorf("%s sends %d/s and has %d dedicated partitions", name, n, own.Partitions)
 			}
 		}
-		verdict := check(t, text, keys)
+		verdict := check(t, text, keys, d.From)
 		if !verdict.Passed {
 			t.Errorf("the plan fails its own contract: %+v", verdict.Rules)
 		}
@@ -103,18 +104,23 @@ func TestAdviseTenants(t *testing.T) {
 	}
 }
 
-// check evaluates the contract in a plan file.
-func check(t testing.TB, text []byte, keys *partition.KeyTable) *contract.Verdict {
+// check evaluates the contract in a plan file, as a change from a partition count if that is not 0.
+func check(t testing.TB, text []byte, keys *partition.KeyTable, from int) *contract.Verdict {
 	contracts, err := contract.Parse(bytes.NewReader(text), "plan.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return contracts[0].Check(keys, contract.Options{})
+	var o contract.Options
+	if from > 0 {
+		o.Baseline = &contract.Baseline{Contract: &contract.Contract{Client: contracts[0].Client, Partitions: from}}
+	}
+	return contracts[0].Check(keys, o)
 }
 
 func TestAdviseTenantsErrors(t *testing.T) {
-	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500}
-	if _, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: weighted(t, users(100)),
+	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500,
+		PerTenant: true}
+	if _, err := plan.Advise(context.Background(), plan.Source{Keys: weighted(t, users(100)),
 		Client: java(t)}, d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
 		t.Errorf("error %v", err)
 	}
@@ -122,7 +128,7 @@ func TestAdviseTenantsErrors(t *testing.T) {
 	if _, err := whale.Add([]byte("whale"), 5000, 0, 2); err != nil {
 		t.Fatal(err)
 	}
-	a, err := plan.AdviseTenants(context.Background(), plan.Source{Keys: whale, Client: java(t)}, d)
+	a, err := plan.Advise(context.Background(), plan.Source{Keys: whale, Client: java(t)}, d)
 	if err != nil {
 		t.Fatal(err)
 	}

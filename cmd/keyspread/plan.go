@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -21,68 +22,86 @@ import (
 
 var planCommand = command{
 	name:    "plan",
-	args:    "INPUT",
-	summary: "Recommend a partition count, and which hot keys to salt or isolate",
+	args:    "[INPUT]",
+	summary: "Recommend a partition count, a consumer count and what to do with hot keys",
 	help: inputHelp + `
+Without INPUT, plan assumes even load and shows how skew would change the answer.
 
-Give all rates in records (10000/s) or all in bytes (20MB/s).
-The JSON output is also a contract for check, and a partitioner for the package partition/deploy.
+Give all rates in records (10000/s) or all in bytes (20MB/s). The exit code is 3 if no plan fits.
+The JSON output is also a contract for check. See "keyspread guide partition-count".
 
 Examples:
-  keyspread plan example:flights --rate 10000/s --consumer-rate 2500/s
-  keyspread plan example:flights --rate 10000/s --consumer-rate 2500/s --growth 30%/y --horizon 2y`,
+  keyspread plan --rate 50000/s --consumer-rate 2000/s
+  keyspread plan example:flights --rate 1000/s --processing-time 20ms --growth 30%/y --horizon 2y`,
 	define: definePlan,
 }
 
+type planOptions struct {
+	demand          plan.Demand
+	source          plan.Source
+	stated          ingest.Settings
+	brokers, export string
+}
+
 func definePlan(r *runner) action {
-	var (
-		demand    plan.Demand
-		stated    ingest.Settings
-		topic     string
-		perTenant bool
-	)
-	demandFlags(r, &demand)
-	r.boolFlag(&perTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")
+	var o planOptions
+	d := &o.demand
+	demandFlags(r, d)
 	r.group = "Topic"
-	bind(r, &demand.From, partitionCount, "from N", "current partition count (default: a new topic)")
-	bind(r, &topic, nonEmpty, "topic NAME", "topic name in the plan (default: the file name)")
-	r.clientFlag(&stated)
-	r.encodingFlag(&stated)
-	bind(r, &demand.Brokers, partitionCount, "brokers N", "number of brokers, to estimate their load")
-	bind(r, &demand.Replication, partitionCount, "replication N", "replication factor").def(3)
-	bind(r, &demand.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d").requires("brokers")
+	bind(r, &d.From, partitionCount, "from N", "current partition count (default: a new topic)")
+	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
+	r.clientFlag(&o.stated)
+	r.encodingFlag(&o.stated)
+	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
+	bind(r, &d.Replication, partitionCount, "replication N", "replication factor").def(3)
+	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d").requires("brokers")
 	r.flag("record-size SIZE", "mean record size, if the input has no sizes", func(text string) error {
 		size, err := positiveSize(text)
-		demand.RecordBytes = float64(size)
+		d.RecordBytes = float64(size)
 		return err
 	})
 	r.inputFlags()
-	r.seedFlag()
+	bind(r, &o.source.RandomSeed, parseSeed, "random-seed SEED",
+		"seed for the simulated latency; the plan does not depend on it").def(1)
 	r.outputFlags()
+	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
 	r.figuresFlag()
 	r.redactFlags()
-	return func() (*reports.Document, error) {
-		path := r.args[0]
-		source, err := planSource(r, path, stated, &demand)
-		if err != nil {
-			return nil, err
-		}
-		advise := plan.Advise
-		if perTenant {
-			advise = plan.AdviseTenants
-		}
-		advice, err := advise(r.ctx, source, demand)
-		if _, invalid := errors.AsType[plan.DemandError](err); invalid {
-			return nil, usageError(err)
-		} else if err != nil {
-			return nil, err
-		}
-		if path == "-" || source.Random {
-			topic = cmp.Or(topic, "topic")
-		}
-		advice.SetNames(inputName(path), cmp.Or(topic, fileStem(path)))
-		return views.Plan(advice), nil
+	return func() (*reports.Document, error) { return o.run(r) }
+}
+
+func (o *planOptions) run(r *runner) (*reports.Document, error) {
+	if err := cmp.Or(r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant")); err != nil {
+		return nil, err
 	}
+	if o.demand.ConsumerRate == 0 {
+		return nil, usagef("give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms")
+	}
+	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
+		return nil, usagef("the table needs its own file; use --export table.csv")
+	}
+	if err := o.readCluster(r); err != nil {
+		return nil, err
+	}
+	if err := o.readKeys(r); err != nil {
+		return nil, err
+	}
+	if r.redactor != nil {
+		o.source.ShowKey, o.source.ShowTenant = r.redactor.Key, r.redactor.Tenant
+	}
+	advice, err := plan.Advise(r.ctx, o.source, o.demand)
+	if err == nil && o.export != "" && advice.Plan != nil && advice.Isolated != nil {
+		r.note("the best plan reserves partitions, which a table cannot express; exporting the best plan that does not")
+		o.demand.TableOnly = true
+		o.demand.Choice = cmp.Or(o.demand.Choice, plan.Pinned) // The replacement must not give up ordering unnoticed.
+		advice, err = plan.Advise(r.ctx, o.source, o.demand)
+	}
+	if _, invalid := errors.AsType[plan.DemandError](err); invalid {
+		return nil, usageError(err)
+	} else if err != nil {
+		return nil, err
+	}
+	return views.Plan(advice), o.exportTable(r, advice)
 }
 
 func demandFlags(r *runner, d *plan.Demand) {
@@ -94,14 +113,20 @@ func demandFlags(r *runner, d *plan.Demand) {
 			by = placement.Bytes
 		}
 		if d.By = cmp.Or(d.By, by); err == nil && d.By != by {
-			err = fmt.Errorf("%q is in %s, but --consumer-rate is in %s; use one unit for all rates", text, by, d.By)
+			err = fmt.Errorf("%q is in %s, but consumer throughput is in %s; use one unit for all rates", text, by, d.By)
 		}
 		return rate.PerSecond, err
 	})
 	r.group = "Traffic"
-	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer").required("2500/s")
+	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer")
+	r.flag("processing-time TIME", "mean time to process a record, instead of --consumer-rate", func(text string) error {
+		seconds, err := parseSeconds(text)
+		d.By, d.ConsumerRate = placement.Records, 1/seconds
+		return err
+	})
 	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
-	bind(r, &r.input.Bucket, positiveDuration, "peak TIME", "window for finding the peak rate in the input").def("1m")
+	bind(r, &d.WindowSeconds, parseSeconds, "peak TIME",
+		"plan for the busiest period of this length in a trace (default: 1m)")
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
 		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
 	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the plan must last, such as 2y").requires("growth")
@@ -109,7 +134,7 @@ func demandFlags(r *runner, d *plan.Demand) {
 	bind(r, &d.Utilisation, units.ParseShare, "utilisation SHARE",
 		"maximum utilisation of any partition or consumer").def("80%")
 	bind(r, &d.Members, countList(maxMembers), "members,m N,...",
-		"sizes of the consumer group (default: one per partition)")
+		"sizes of the consumer group (default: as many as needed)")
 	bind(r, &d.PartitionRate, rate, "partition-rate RATE", "maximum write throughput of one partition")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
 		outage, drain, _ := strings.Cut(text, "/")
@@ -127,6 +152,9 @@ func demandFlags(r *runner, d *plan.Demand) {
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
 		"largest count to consider").def(plan.DefaultMaxPartitions)
 	r.boolFlag(&d.KeepOrder, "keep-order", "never split a key")
+	bind(r, &d.Choice, oneOf(plan.Unchanged, plan.Pinned, plan.Split), "choice NAME",
+		"select unchanged, pinned or split instead of the recommendation")
+	r.boolFlag(&d.PerTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")
 }
 
 func parseYears(text string) (float64, error) {
@@ -149,59 +177,120 @@ func parseGrowth(text string) (float64, error) {
 	return math.Pow(1+growth, 1/years) - 1, err
 }
 
-// planSource reads the keys. Without --rate, it also sets the demand's rate from their timestamps.
-func planSource(r *runner, path string, stated ingest.Settings, d *plan.Demand) (s plan.Source, err error) {
-	if err := r.conflict("peak", "rate"); err != nil {
-		return s, err
+// readCluster reads --brokers. A described topic also supplies its name, partition count and replication factor.
+func (o *planOptions) readCluster(r *runner) (err error) {
+	if o.brokers == "" {
+		return nil
 	}
-	if d.From > 0 {
-		stated.Partitions = []int{d.From}
-	}
-	read := readProfile
-	if d.Rate > 0 {
-		read, r.input.Bucket = readKeys, 0
-	}
-	in, err := r.readInput(path, stated, read)
-	if errors.Is(err, profile.ErrBucketWidth) {
-		err = usagef("--peak %v: %w", units.Duration(r.input.Bucket), err)
-	}
-	if err == nil && d.Rate == 0 {
-		err = usePeakRate(r, in, d)
-	}
+	d := &o.demand
+	layout, err := r.readLayout(o.brokers, o.source.Topic, d.Replication)
 	if err != nil {
-		return s, err
+		return err
 	}
-	if d.From == 0 && in.topic.Detected != "" && !r.isSet("per-tenant") {
-		r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
+	o.source.Cluster = layout
+	switch n := len(layout.Partitions); {
+	case n == 0:
+	case d.From > 0 && d.From != n:
+		return usagef("%s has %d partitions, not %d; remove --from", o.brokers, n, d.From)
+	default:
+		d.From, d.Replication, o.source.Topic = n, layout.Replication(), layout.Topic
 	}
-	s = plan.Source{
-		Keys: in.keys, Client: in.topic.Clients[0], Encoding: in.topic.Encoding, RandomSeed: r.seed,
-		Random: workload.IsKeySpace(path),
-	}
-	if r.redactor != nil {
-		s.ShowKey, s.ShowTenant = r.redactor.Key, r.redactor.Tenant
-	}
-	return s, in.supports(s.Client, s.Encoding)
+	return nil
 }
 
-func usePeakRate(r *runner, in *input, d *plan.Demand) error {
-	if in.profile == nil || in.profile.Timeline == nil {
-		return usagef("%s has no timestamps; give the peak rate, for example --rate 10000/s", in.name)
+// readKeys fills in the keys, trace and client of the source.
+func (o *planOptions) readKeys(r *runner) (err error) {
+	s, d := &o.source, &o.demand
+	if d.From > 0 {
+		o.stated.Partitions = []int{d.From}
 	}
-	timeline := in.profile.Timeline
+	if len(r.args) == 0 {
+		s.Client, s.Topic = ingest.ResolveTopic(nil, o.stated).Clients[0], cmp.Or(s.Topic, "topic")
+		if r.isSet("key-encoding", "peak", "per-tenant") {
+			return usagef("--key-encoding, --peak and --per-tenant need keys; give an INPUT")
+		}
+		return nil
+	}
+	path := r.args[0]
+	r.seed = 1 // Synthetic keys must not change with --random-seed, or the plan could.
+	r.input.OnRow = func(row profile.Row) { s.Trace = append(s.Trace, row) }
+	in, err := r.readInput(path, o.stated, readProfile)
+	if errors.Is(err, ingest.ErrMemory) && s.Trace != nil {
+		return fmt.Errorf("%w; or ignore the timestamps with --columns time=- and set --rate", err)
+	} else if err != nil {
+		return err
+	}
+	if d.From == 0 && in.topic.Detected != "" {
+		r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
+	}
+	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
+	s.Input, s.Synthetic = inputName(path), workload.IsKeySpace(path)
+	if path == "-" || s.Synthetic {
+		path = "topic"
+	}
+	s.Topic = cmp.Or(s.Topic, fileStem(path))
+	return cmp.Or(in.supports(s.Client, s.Encoding), o.checkTimes(r, in))
+}
+
+// checkTimes handles input that has times for only some records, or only in total.
+func (o *planOptions) checkTimes(r *runner, in *input) error {
+	d := &o.demand
+	total, _ := in.keys.Total()
+	untimed := total
+	for _, row := range o.source.Trace {
+		untimed -= row.Records
+	}
+	switch {
+	case o.source.Trace != nil && untimed > total/100:
+		return usagef("%s: %d of %d records have no time; use --columns time=- and set --rate", in.name, untimed, total)
+	case o.source.Trace != nil && untimed > 0:
+		r.notef("ignoring %s without a time", units.Plural(untimed, "record"))
+	case o.source.Trace != nil:
+	case d.Rate > 0 && r.isSet("peak"):
+		return usagef("%s has no timestamps for its keys; remove --peak", in.name)
+	case in.profile != nil && in.profile.Timeline != nil:
+		r.note("a profile has only the average share of each key; to allow for bursts, plan from the trace")
+		if d.Rate == 0 {
+			return usePeakRate(in, d)
+		}
+	}
+	return nil
+}
+
+// usePeakRate takes the rate from the timeline of a saved profile.
+func usePeakRate(in *input, d *plan.Demand) error {
+	window := cmp.Or(time.Duration(d.WindowSeconds*1e9), plan.DefaultWindow)
+	timeline, err := profile.NewTimeline(window)
+	if err == nil {
+		err = timeline.Merge(in.profile.Timeline)
+	}
+	if err != nil {
+		return usagef("--peak %v: %s: %w", units.Duration(window), in.name, err)
+	}
 	amounts := timeline.Records
 	if d.By == placement.Bytes {
 		amounts = timeline.Bytes
 	}
-	peak := slices.Max(amounts)
-	if peak == 0 {
+	if len(amounts) <= 2 {
+		return usagef("%s may cover less than one window of %v; set --rate", in.name, units.Duration(window))
+	}
+	if d.Rate = float64(slices.Max(amounts)) / float64(timeline.Width); d.Rate == 0 {
 		return usagef("%s has no sizes; give --rate, or give --consumer-rate in records", in.name)
 	}
-	if len(amounts) <= 2 {
-		r.note("the input may cover less than one --peak window, which makes the rate too low; use a longer input or set --rate")
-	}
-	d.Rate = float64(peak) / float64(timeline.Width)
-	r.notef("the busiest %v starts at %s and has %s", units.Duration(r.input.Bucket),
-		timeline.Start(slices.Index(amounts, peak)).Format(time.RFC3339), d.FormatRate(d.Rate))
 	return nil
+}
+
+// exportTable writes the routing table of a feasible plan to the --export file.
+func (o *planOptions) exportTable(r *runner, a *plan.Advice) error {
+	switch best := a.Plans[0]; {
+	case o.export == "" || !best.Feasible:
+		return nil
+	case a.Plan == nil:
+		return usagef("redacted keys cannot be exported; plan with the real keys, or remove --export")
+	case a.Tenants != nil:
+		return usagef("a table cannot express tenants; replace --export with --format json -o plan.json")
+	case a.Table == nil:
+		r.notef("the plan routes no keys, so %s has no rows; see --choice", o.export)
+	}
+	return reports.WriteFile(o.export, a.WriteTable)
 }

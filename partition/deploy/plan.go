@@ -97,7 +97,7 @@ func Load(r io.Reader) (*Plan, error) {
 	p := &file.Plan
 	if p.Partitions == 0 && file.Plans != nil {
 		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].because), " +
-			"or the hot keys are redacted or synthetic and the plan must be made from real keys")
+			"or the hot keys are redacted and the plan must be made from real keys")
 	}
 	if err := p.Check(); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func Load(r io.Reader) (*Plan, error) {
 // accepts them.
 type advice struct {
 	Topic, Input, Basis, Parameters, Need, Plans, Contract, Counts, Explain, Notes json.RawMessage
-	Window, Backtest, Skew, Brokers, Command, Sample, Warnings                     json.RawMessage
+	Window, Backtest, Skew, Brokers, Command, Warnings                             json.RawMessage
 }
 
 func wrongSchema(schema string) error {

@@ -59,7 +59,7 @@ func addBrokers(d *reports.Document, r *cluster.Report) {
 	}
 	if r.Assumed > 0 {
 		d.Note("The placement of %s on brokers is assumed, because Kafka randomises it.",
-			units.Plural(r.Assumed, "new partition"))
+			units.Plural(r.Assumed, "partition"))
 	}
 	if r.Offline > 0 {
 		d.Warnings = append(d.Warnings, "the input has "+units.Plural(r.Offline, "offline partition"))

@@ -10,7 +10,7 @@ class RoutingTable {
   private final int start = new Random().nextInt();
 
   RoutingTable(File plan) throws IOException {
-    JsonNode table = new ObjectMapper().readTree(plan).path("table");
+    JsonNode table = new ObjectMapper().readTree(plan).required("table");
     for (JsonNode route : table) routes.put(route.get("key").asText(), route);
   }
 

@@ -1,0 +1,258 @@
+package plan
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/stat"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/profile"
+)
+
+// A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
+type sample struct {
+	rows  []profile.Row
+	keys  int // upper bound of the key indexes
+	null  int // index of the null key, or -1
+	by    placement.Weight
+	width int64 // length of a window, in ns
+	// measured is true if the rows are all of the topic's records. Otherwise they are scaled to a stated rate.
+	measured bool
+}
+
+// minWindowRecords is the number of records that a window needs before it is scaled to a stated rate.
+const minWindowRecords = 1000
+
+func newSample(source Source, d *Demand) sample {
+	s := sample{rows: source.Trace, keys: source.Keys.Len(), null: -1, by: d.By, measured: d.Rate == 0}
+	for key := range s.keys {
+		if source.Keys.Key(key) == nil {
+			s.null = key
+		}
+	}
+	if _, size := source.Keys.Total(); size == 0 {
+		s.by = placement.Records // Assume equal record sizes.
+	}
+	slices.SortStableFunc(s.rows, func(a, b profile.Row) int { return cmp.Compare(a.Time, b.Time) })
+	if !s.timed() {
+		s.rows, s.width = make([]profile.Row, s.keys), 1
+		for k := range s.rows {
+			s.rows[k] = profile.Row{Key: k, Records: source.Keys.Records(k), Bytes: source.Keys.Bytes(k)}
+		}
+		return s
+	}
+	if s.aggregated() {
+		s.removeJitter()
+	}
+	width := int64(cmp.Or(d.WindowSeconds*1e9, float64(DefaultWindow)))
+	s.width = min(s.wholeSteps(width), s.covered())
+	// A longer window estimates the rates of a sparse sample better, but would dilute a burst.
+	for !s.measured && d.WindowSeconds == 0 && s.width < s.covered() && s.sparse() && len(s.bursts(s.totals())) == 0 {
+		s.width = min(2*s.width, s.covered())
+	}
+	return s
+}
+
+func (s sample) sparse() bool {
+	s.by = placement.Records
+	return s.peak() < minWindowRecords
+}
+
+func (s sample) aggregated() bool {
+	return slices.ContainsFunc(s.rows, func(r profile.Row) bool { return r.Records != 1 })
+}
+
+// removeJitter aligns counts that were collected at regular intervals, such as metrics scrapes. Otherwise a window of
+// one interval could hold two counts of the same key.
+func (s sample) removeJitter() {
+	rows, key := make([]int, s.keys), s.rows[0].Key
+	for _, r := range s.rows {
+		if rows[r.Key]++; rows[r.Key] > rows[key] {
+			key = r.Key
+		}
+	}
+	var gaps []float64 // between the rows of the most frequent key, in seconds
+	previous := int64(math.MaxInt64)
+	for _, r := range s.rows {
+		if r.Key != key {
+			continue
+		}
+		if r.Time > previous {
+			gaps = append(gaps, float64(r.Time-previous)/1e9)
+		}
+		previous = r.Time
+	}
+	if len(gaps) == 0 {
+		return
+	}
+	all, median := len(gaps), slices.Sorted(slices.Values(gaps))[len(gaps)/2]
+	gaps = slices.DeleteFunc(gaps, func(gap float64) bool { return math.Abs(gap-median) > median/10 })
+	interval, start := stat.Mean(gaps, nil), s.rows[0].Time
+	seconds := math.Round(interval)
+	if len(gaps) < all*4/5 || math.Abs(seconds-interval) > interval/100 {
+		return // The intervals are not regular.
+	}
+	for i, r := range s.rows {
+		s.rows[i].Time = start + int64(math.Round(float64(r.Time-start)/1e9/interval)*seconds)*1e9
+	}
+}
+
+// wholeSteps rounds a time up to a multiple of the resolution. Hourly timestamps say nothing about minutes.
+func (s sample) wholeSteps(ns int64) int64 {
+	step := s.resolution()
+	return (ns + step - 1) / step * step
+}
+
+// covered is like length, but is not affected by a few stray timestamps.
+func (s sample) covered() int64 {
+	stray := len(s.rows) / 100
+	central := s.rows[len(s.rows)-1-stray].Time - s.rows[stray].Time
+	return min(s.length(), s.wholeSteps(central+central/49+1))
+}
+
+func (s sample) timed() bool { return len(s.rows) > 0 && s.rows[0].Time < s.rows[len(s.rows)-1].Time }
+
+// resolution returns the greatest common divisor of the times between rows, in ns.
+func (s sample) resolution() (step int64) {
+	for _, r := range s.rows {
+		for rest := r.Time - s.rows[0].Time; rest != 0; {
+			step, rest = rest, step%rest
+		}
+	}
+	return max(1, step)
+}
+
+// length returns the time that the sample covers, in ns.
+func (s sample) length() int64 { return s.rows[len(s.rows)-1].Time - s.rows[0].Time + s.resolution() }
+
+// amount returns the records or bytes of a row.
+func (s sample) amount(r profile.Row) float64 { return float64(s.by.Of(r.Records, r.Bytes)) }
+
+// load returns the amount of a row, and its variance if records arrive independently.
+func (s sample) load(r profile.Row) load {
+	x := s.amount(r)
+	return load{rate: x, variance: x * x / float64(max(1, r.Records))}
+}
+
+// totals returns the amount of each key, and their sum.
+func (s sample) totals() (byKey []load, sum load) {
+	byKey = make([]load, s.keys)
+	for _, r := range s.rows {
+		byKey[r.Key].add(s.load(r), 1)
+		sum.add(s.load(r), 1)
+	}
+	return byKey, sum
+}
+
+// A span is a window of a sample: rows[from:to].
+type span struct {
+	from, to int
+	amount   float64
+}
+
+// slide moves a window over the sample, and stops at each distinct time. It calls change with the amount of each
+// row that enters, and with the negative amount of each row that leaves. It yields the window and its new rows.
+func (s sample) slide(change func(key int, amount float64)) iter.Seq2[span, []profile.Row] {
+	return func(yield func(span, []profile.Row) bool) {
+		var w span
+		apply := func(r profile.Row, sign float64) {
+			w.amount += sign * s.amount(r)
+			change(r.Key, sign*s.amount(r))
+		}
+		for w.to < len(s.rows) {
+			first, now := w.to, s.rows[w.to].Time
+			for ; s.rows[w.from].Time <= now-s.width; w.from++ {
+				apply(s.rows[w.from], -1)
+			}
+			for ; w.to < len(s.rows) && s.rows[w.to].Time == now; w.to++ {
+				apply(s.rows[w.to], 1)
+			}
+			if !yield(w, s.rows[first:w.to]) {
+				return
+			}
+		}
+	}
+}
+
+// peaks returns the highest amount that each of n groups of keys has in any window.
+func (s sample) peaks(n int, groupOf func(key int) int) []float64 {
+	now, peaks := make([]float64, n), make([]float64, n)
+	for _, rows := range s.slide(func(key int, amount float64) { now[groupOf(key)] += amount }) {
+		for _, r := range rows {
+			g := groupOf(r.Key)
+			peaks[g] = max(peaks[g], now[g])
+		}
+	}
+	return peaks
+}
+
+// peak returns the amount in the busiest window.
+func (s sample) peak() float64 { return s.peaks(1, func(int) int { return 0 })[0] }
+
+// burstDeviance is the log-likelihood ratio above which a key's share of a window is not due to chance.
+// It equals about six standard deviations.
+const burstDeviance = 20
+
+// bursts finds the keys whose share of some window is significantly above their overall share. It returns each
+// one's busiest window, with the key's own amount.
+func (s sample) bursts(totals []load, sum load) map[int]span {
+	if !s.timed() {
+		return nil
+	}
+	now, busiest, bursts := make([]float64, s.keys), make([]span, s.keys), map[int]span{}
+	for w, rows := range s.slide(func(key int, amount float64) { now[key] += amount }) {
+		for _, r := range rows {
+			x, total := now[r.Key], totals[r.Key]
+			if x > busiest[r.Key].amount {
+				busiest[r.Key] = span{w.from, w.to, x}
+			}
+			expected, recordSize := w.amount*total.rate/sum.rate, total.variance/total.rate
+			if x > expected && x*math.Log(x/expected)-(x-expected) > burstDeviance*recordSize {
+				bursts[r.Key] = span{}
+			}
+		}
+	}
+	for key := range bursts {
+		bursts[key] = busiest[key]
+	}
+	return bursts
+}
+
+// busiestWindows divides the sample into periods of one window length. It returns the busiest window that ends in
+// each period, busiest first, and the window in which the keys without bursts are busiest.
+func (s sample) busiestWindows(bursts map[int]span) (busiest []span, steady span) {
+	period, now, highest := int64(-1), 0.0, -1.0
+	for w, rows := range s.slide(func(key int, amount float64) {
+		if _, bursty := bursts[key]; !bursty {
+			now += amount
+		}
+	}) {
+		if now > highest {
+			highest, steady = now, w
+		}
+		if p := (rows[0].Time - s.rows[0].Time) / s.width; p != period {
+			period, busiest = p, append(busiest, w)
+		} else if last := &busiest[len(busiest)-1]; w.amount > last.amount {
+			*last = w
+		}
+	}
+	slices.SortStableFunc(busiest, func(a, b span) int { return cmp.Compare(b.amount, a.amount) })
+	return busiest, steady
+}
+
+// halves divides the sample in time. It reports false if a half has no duration or no load.
+func (s sample) halves() (first, second sample, ok bool) {
+	// A few very old or very new timestamps must not leave one half almost empty.
+	middle := min(max(s.rows[0].Time+s.length()/2, s.rows[len(s.rows)/4].Time), s.rows[len(s.rows)*3/4].Time)
+	i := slices.IndexFunc(s.rows, func(r profile.Row) bool { return r.Time >= middle })
+	first, second = s, s
+	first.rows, second.rows = s.rows[:i], s.rows[i:]
+	if !first.timed() || !second.timed() || first.peak() == 0 || second.peak() == 0 {
+		return first, second, false
+	}
+	first.width, second.width = min(s.width, first.covered()), min(s.width, second.covered())
+	return first, second, true
+}

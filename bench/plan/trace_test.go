@@ -1,0 +1,79 @@
+package plan_test
+
+import (
+	"fmt"
+	"math"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/profile"
+)
+
+// A stream sends a row every interval during [from, to), in seconds. It cycles through its keys.
+type stream struct {
+	prefix             string
+	keys               int
+	from, to, interval float64
+	records            int64 // per row
+}
+
+func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...stream) *plan.Advice {
+	t.Helper()
+	s, counter := plan.Source{Client: java(t)}, profile.NewCounter()
+	for _, st := range streams {
+		for i := range int(math.Round((st.to - st.from) / st.interval)) {
+			key := fmt.Append(nil, st.prefix, i%st.keys)
+			assert.NilError(t, counter.Add(key, st.records, 0, ""))
+			at := int64(math.Round((st.from+float64(i)*st.interval)*1e9)) + int64(i%3)*int64(jitter)
+			s.Trace = append(s.Trace, profile.Row{Time: at, Key: counter.Index(key), Records: st.records})
+		}
+	}
+	s.Keys, d.By, d.Utilisation, d.MaxPartitions = counter.Table(), placement.Records, 0.8, 200
+	a, err := plan.Advise(t.Context(), s, d)
+	assert.NilError(t, err)
+	return a
+}
+
+func TestPeakRate(t *testing.T) {
+	for name, test := range map[string]struct {
+		jitter  time.Duration
+		streams []stream
+	}{
+		"a burst across two clock minutes":    {0, []stream{{"u", 500, 0, 600, 0.1, 1}, {"v", 500, 90, 150, 1.0 / 90, 1}}},
+		"a short capture with an old record":  {0, []stream{{"old", 1, 0, 1, 1, 1}, {"u", 500, 3600, 3610, 0.01, 1}}},
+		"counts per minute with jitter":       {10 * time.Millisecond, []stream{{"u", 1, 0, 3600, 60, 6000}}},
+		"counts per five minutes with jitter": {time.Second, []stream{{"u", 1, 0, 3600, 300, 30_000}}},
+	} {
+		a := adviseTrace(t, plan.Demand{ConsumerRate: 200}, test.jitter, test.streams...)
+		if math.Abs(a.Need.Rate-100) > 1 {
+			t.Errorf("%s: the peak rate is %.1f/s, want 100/s", name, a.Need.Rate)
+		}
+	}
+}
+
+// The worst window for a partition need not be the busiest for the topic. A stated rate must not dilute it.
+func TestBurstInQuietPeriod(t *testing.T) {
+	for _, rate := range []float64{0, 5} {
+		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2}, 0,
+			stream{"u", 500, 0, 1800, 0.2, 1}, stream{"u", 500, 1800, 3600, 2, 1}, stream{"bot", 1, 3000, 3060, 0.25, 1},
+		).Plans[0]
+		if p.Choice != plan.Split || p.HotKeys[0].Name() != "bot0" || math.Abs(p.HotKeys[0].Rate-4) > 0.01 {
+			t.Errorf("rate %g: got %+v, want bot0 split at 4/s", rate, p)
+		}
+	}
+}
+
+func TestBacktest(t *testing.T) {
+	for second, changed := range map[string]bool{"bot": false, "other": true} {
+		b := adviseTrace(t, plan.Demand{ConsumerRate: 20}, 0,
+			stream{"u", 500, 0, 600, 0.05, 1}, stream{"bot", 1, 60, 120, 0.025, 1}, stream{second, 1, 400, 460, 0.025, 1},
+		).Backtest
+		if b.Passed == changed || b.HotKeysChanged != changed || b.Utilisation > 2 != changed {
+			t.Errorf("second burst by %s: got %+v", second, b)
+		}
+	}
+}
