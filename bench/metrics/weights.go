@@ -2,12 +2,11 @@ package metrics
 
 import (
 	"cmp"
+	"math"
 	"math/bits"
 	"math/rand/v2"
-	"slices"
-
-	"math"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -24,7 +23,6 @@ type Weights struct {
 	records int64
 	max     int64 // records of the largest key
 	head    minheap.Heap[int64]
-	split   []splitWeight
 	gcd     int64 // greatest common divisor of all weights
 	tail    struct {
 		sum            int64
@@ -59,38 +57,8 @@ func (w *Weights) Add(records int64) {
 // Clone returns a copy.
 func (w *Weights) Clone() *Weights {
 	c := *w
-	c.head.Items, c.split = slices.Clone(w.head.Items), slices.Clone(w.split)
+	c.head.Items = slices.Clone(w.head.Items)
 	return &c
-}
-
-// A splitWeight is a key whose records are divided among neighbouring partitions.
-type splitWeight struct {
-	records int64
-	parts   int
-}
-
-// AddSplit adds a key whose records are divided evenly among parts ≥ 1 consecutive partitions,
-// starting at a random one. The split affects only random placements; other statistics count a
-// single key.
-func (w *Weights) AddSplit(records int64, parts int) {
-	w.Concentration.Add(records)
-	w.keys++
-	w.records += records
-	w.max = max(w.max, records)
-	w.gcd = 1
-	w.split = append(w.split, splitWeight{records, parts})
-}
-
-func (s splitWeight) place(loads []int64, source *rand.PCG) {
-	first, _ := bits.Mul64(source.Uint64(), uint64(len(loads)))
-	each, more := s.records/int64(s.parts), int(s.records%int64(s.parts))
-	for part := range s.parts {
-		records := each
-		if part < more {
-			records++
-		}
-		loads[(int(first)+part)%len(loads)] += records
-	}
 }
 
 // Records returns the total record count.
@@ -191,7 +159,6 @@ func (w *Weights) CountOverloads(partitions int, heaviest, placements int64, see
 // A placementSampler holds the precomputed parameters of [Weights.PlacementTest].
 type placementSampler struct {
 	head     []int64
-	split    []splitWeight
 	heaviest int64
 	seed     uint64
 
@@ -202,7 +169,7 @@ type placementSampler struct {
 }
 
 func newPlacementSampler(w *Weights, partitions int, heaviest int64, seed uint64) *placementSampler {
-	t := &placementSampler{head: w.heaviest(), split: w.split, heaviest: heaviest, seed: seed, hasTail: w.tail.sum > 0}
+	t := &placementSampler{head: w.heaviest(), heaviest: heaviest, seed: seed, hasTail: w.tail.sum > 0}
 	if t.hasTail {
 		n := float64(partitions)
 		t.threshold = float64(heaviest) - float64(w.tail.sum)/n - float64(w.gcd)/2
@@ -221,9 +188,6 @@ func (t *placementSampler) stream(i int64, loads []int64) int64 {
 	for range placementsPerStream {
 		clear(loads)
 		place(t.head, loads, source)
-		for _, s := range t.split {
-			s.place(loads, source)
-		}
 		if t.hasTail && t.reachesWithTail(loads, normal) || !t.hasTail && t.reaches(loads) {
 			reached++
 		}

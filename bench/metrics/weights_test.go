@@ -8,9 +8,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"gonum.org/v1/gonum/stat/distuv"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/metrics"
 )
 
 func weights(records ...int64) *metrics.Weights {
@@ -269,32 +270,6 @@ func TestPlacementUndefined(t *testing.T) {
 		}
 	}
 	near(t, "p of one partition", equal(5000, 3).PlacementTest(1, 15_000, 1), 1, 0)
-}
-
-// With a single split key, the maximum load is the same in every placement.
-func TestSplitKeys(t *testing.T) {
-	for _, row := range []struct {
-		parts          int
-		load, heaviest int64
-	}{{12, 1200, 100}, {6, 1200, 200}, {5, 1204, 241}, {1, 1200, 1200}} {
-		var w metrics.Weights
-		w.AddSplit(row.load, row.parts)
-		for heaviest, want := range map[int64]int64{row.heaviest: 1000, row.heaviest + 1: 0} {
-			if reached, ok := w.CountOverloads(12, heaviest, 1000, 7); !ok || reached != want {
-				t.Errorf("%d records in %d parts reach %d in %d placements of 1000, want %d", row.load, row.parts, heaviest,
-					reached, want)
-			}
-		}
-	}
-	// Two keys that each cover 2 of 12 consecutive partitions overlap with probability 3/12.
-	var w metrics.Weights
-	w.AddSplit(200, 2)
-	w.AddSplit(200, 2)
-	const all = 100_000
-	reached, _ := w.CountOverloads(12, 200, all, 7)
-	if share := float64(reached) / all; math.Abs(share-0.25) > 5*math.Sqrt(0.25*0.75/all) {
-		t.Errorf("the keys overlap in %.4f of the placements, want 0.25", share)
-	}
 }
 
 // With 4,096 keys, every key is placed individually. Larger cases approximate the small keys.
