@@ -168,10 +168,11 @@ func (p *planner) largestKey(includeTop bool) (largest int, highest float64) {
 func (p *planner) warnings(l layout, simulated *bench.Result) []string {
 	d, list := p.demand, []string{}
 	for _, members := range d.Members {
-		smaller := l
-		if smaller.consumers = members; members > l.partitions {
+		// More consumers than planned can also be worse, because the assignor then combines other partitions.
+		reassigned, explained := l, members == d.largestGroup() && members <= l.consumers
+		if reassigned.consumers = members; members > l.partitions {
 			list = append(list, fmt.Sprintf("With %d consumers, %d would be idle.", members, members-l.partitions))
-		} else if u := p.utilisation(smaller); members < d.largestGroup() && u > d.Utilisation {
+		} else if u := p.utilisation(reassigned); !explained && u > d.Utilisation {
 			list = append(list, fmt.Sprintf("With %s, peak utilisation would be %s.",
 				units.Plural(members, "consumer"), units.FormatPercent(u)))
 		}
@@ -214,7 +215,8 @@ func (p *planner) inputWarnings(backtest *Backtest) []string {
 		list = append(list, fmt.Sprintf("The trace covers only %s, so it may miss the peak. Use a longer one, or set --rate.",
 			units.FormatSeconds(float64(p.width)/1e9)))
 	}
-	if step := p.resolution(); p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
+	if step := p.resolution(); p.replays() && float64(step)/p.speed() >= float64(time.Second/2) &&
+		len(p.rows) > int(p.length()/step) {
 		list = append(list, fmt.Sprintf("The timestamps are rounded to %v, so the replay overstates the latency.",
 			units.Duration(step)))
 	}
