@@ -434,37 +434,41 @@ func TestTwoTierHotLosesEntries(t *testing.T) {
 		store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 1})
 		var clock atomic.Int64
 		var effects [keys]atomic.Int32
+		deliver := func(k int, fail bool) error {
+			key, now := dedup.Key(fmt.Sprint(k)), dedup.Time(clock.Add(1))
+			claim, err := store.Claim(t.Context(), key, now)
+			switch {
+			case err != nil:
+				return err
+			case claim.Outcome == dedup.Done && effects[k].Load() == 0:
+				return fmt.Errorf("claims %s: key %d is done but was not applied", claims, k)
+			case claim.Outcome != dedup.Claimed:
+				return nil
+			}
+			defer fast.Sweep(now)
+			if fail {
+				return store.Release(t.Context(), key, claim.Token, now)
+			}
+			effects[k].Add(1)
+			return store.Complete(t.Context(), key, claim.Token, []byte("r"), now)
+		}
 		var group sync.WaitGroup
 		for c := range consumers {
 			group.Go(func() {
 				for step := range keys * 8 {
-					k := (step*7 + c) % keys
-					now := dedup.Time(clock.Add(1))
-					key := dedup.Key(fmt.Sprint(k))
-					claim, err := store.Claim(t.Context(), key, now)
-					if err != nil {
+					if err := deliver((step*7+c)%keys, step%3 == 0); err != nil {
 						t.Error(err)
 						return
 					}
-					if claim.Outcome != dedup.Claimed {
-						continue
-					}
-					if step%3 == 0 {
-						err = store.Release(t.Context(), key, claim.Token, now)
-					} else {
-						effects[k].Add(1)
-						err = store.Complete(t.Context(), key, claim.Token, []byte("r"), now)
-					}
-					if err != nil {
-						t.Error(err)
-						return
-					}
-					fast.Sweep(now)
 				}
 			})
 		}
 		group.Wait()
 		for k := range keys {
+			// A consumer may release a key after all others have finished. Kafka would redeliver it.
+			if err := deliver(k, false); err != nil {
+				t.Error(err)
+			}
 			if n := effects[k].Load(); n != 1 {
 				t.Errorf("claims %s: key %d was applied %d times", claims, k, n)
 			}
