@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -73,14 +74,16 @@ func (h *hangingStore) Forget(ctx context.Context, key dedup.Key) error {
 }
 
 // shortTimeout is the store timeout. longTimeout is much longer, to expose calls that ignore the
-// timeout.
+// timeout. Use them with synctest: on a real clock, a responsive store can also time out.
 const (
 	shortTimeout = 5 * time.Millisecond
 	longTimeout  = time.Minute
 )
 
 // A timeout counts as a store failure, but cancellation by the caller does not.
-func TestWithTimeout(t *testing.T) {
+func TestWithTimeout(t *testing.T) { synctest.Test(t, testWithTimeout) }
+
+func testWithTimeout(t *testing.T) {
 	inner := &hangingStore{Cache: newReference(t, dedup.Lifetimes{Lease: 50, TTL: 100})}
 	store, err := dedup.WithTimeout(inner, shortTimeout)
 	if err != nil {
@@ -202,7 +205,7 @@ func TestTwoTierHangs(t *testing.T) {
 		{dedup.ClaimsHot, "durable", dedup.FailOpen, true, []string{"peek"}, []string{"complete"}},
 		{dedup.ClaimsHot, "durable", dedup.FailClosed, false, []string{"peek"}, []string{"complete"}},
 	} {
-		t.Run(fmt.Sprintf("claims=%s/hangs=%s/%s", row.claims, row.hangs, row.policy), func(t *testing.T) {
+		test := func(t *testing.T) {
 			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 			fast := &hangingStore{Cache: newReference(t, lifetimes)}
 			durable := &hangingStore{Cache: newReference(t, lifetimes)}
@@ -241,6 +244,9 @@ func TestTwoTierHangs(t *testing.T) {
 			if claim, err := store.Claim(t.Context(), dedup.Key("held"), 51); err != nil || claim.Outcome != dedup.Done {
 				t.Errorf("final delivery: %s, %v", claim.Outcome, err)
 			}
+		}
+		t.Run(fmt.Sprintf("claims=%s/hangs=%s/%s", row.claims, row.hangs, row.policy), func(t *testing.T) {
+			synctest.Test(t, test)
 		})
 	}
 }
