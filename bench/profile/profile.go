@@ -55,6 +55,7 @@ type PartitionTotal struct {
 type Source struct {
 	Name    string `json:"name"` // valid UTF-8
 	Records int64  `json:"records"`
+	Scan    *Scan  `json:"scan,omitempty"` // nil unless the input was a topic
 }
 
 func byPartition(a, b PartitionTotal) int { return cmp.Compare(a.Partition, b.Partition) }
