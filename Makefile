@@ -15,7 +15,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 # These tests are slow under the race detector and add no concurrency of their own.
 SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$)
 
-.PHONY: help demo build test test-random test-long race fuzz bench speed measure-dedup bench-dedup \
+.PHONY: help demo build test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
 	bench-dedup-gate peers vectors golden lint
 
 help: ## list the targets
@@ -50,6 +50,10 @@ test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/internal/testserver
 	$(MAKE) fuzz FUZZTIME=5s
+
+test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python and OpenSSL
+	$(GO) test -tags kafka -p 1 -count 1 -timeout 20m -run '^TestKafka' \
+		$$(grep -rl '^//go:build kafka' --include '*_test.go' . | xargs -n 1 dirname | sort -u)
 
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
 	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)
@@ -93,6 +97,6 @@ golden: ## regenerate golden files and documentation output; review the diff aft
 
 lint: ## run gofmt, go vet and staticcheck
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
-	$(GO) vet ./...
-	$(GO) tool staticcheck ./...
+	$(GO) vet -tags kafka ./...
+	$(GO) tool staticcheck -tags kafka ./...
 	@cd bench/peers && $(GO) list -m all > /dev/null || { echo 'run go mod tidy in bench/peers'; exit 1; }

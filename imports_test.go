@@ -16,12 +16,13 @@ var (
 	allowedImporters = map[string]string{
 		`github.com/urfave/cli/.*`:    `cmd/.*`,
 		`gonum.org/v1/plot.*`:         `reports/figures`,
-		`github.com/twmb/franz-go/.*`: `partition/(assignor|deploy)`,
+		`github.com/twmb/franz-go/.*`: `partition/(assignor|deploy)|bench/kafka.*`,
 		`github.com/parquet-go/.*`:    `bench/ingest.*`,
 		`github.com/goccy/go-yaml.*`:  `bench/config`,
 		`github.com/jackc/pgx/.*`:     `bench/consumer/dedup/postgres|bench/internal/testserver`,
 		`github.com/redis/rueidis`:    `bench/consumer/dedup/redis|bench/internal/testserver`,
 		`go.etcd.io/bbolt.*`:          `bench/consumer/dedup/bolt`,
+		`bench/internal/testserver`:   `bench/kafka/kafkatest`,
 		`reports.*`:                   `(cmd|reports)/.*`,
 		`bench.*`:                     `(cmd|reports|bench).*`,
 	}
@@ -34,7 +35,7 @@ var (
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
 	}
 	// Only tests and other programs may link a database store or a test server.
-	neverImported = `bench/consumer/dedup/(bolt|redis|postgres)|bench/internal/testserver`
+	neverImported = `bench/consumer/dedup/(bolt|redis|postgres)|bench/kafka/kafkatest`
 )
 
 func matches(pattern, path string) bool {

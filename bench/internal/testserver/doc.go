@@ -5,5 +5,5 @@
 // socket, and are removed even if the test binary crashes.
 //
 // Under -short these functions skip the test. Otherwise a missing server fails the test. Run
-// .ci/services to install both.
+// .ci/services to install both. [Launch] runs any other server with the same cleanup.
 package testserver

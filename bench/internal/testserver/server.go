@@ -48,6 +48,33 @@ type program struct {
 	ready func() error
 }
 
+// Launch runs a shell script in a temporary directory, with args as its parameters. The script must exec
+// the server. Launch does not wait, so that the nodes of a cluster can start together: call [Server.Await].
+func Launch(tb testing.TB, name, script string, args ...string) *Server {
+	tb.Helper()
+	s := &Server{program: program{
+		name: name, path: "/bin/sh", args: append([]string{"-ec", script, name}, args...),
+		stop: syscall.SIGTERM, abort: syscall.SIGKILL,
+	}}
+	if err := s.prepare(nil, ""); err != nil {
+		tb.Fatal(err)
+	}
+	s.own(tb)
+	if err := s.launch(); err != nil {
+		tb.Fatal(err)
+	}
+	return s
+}
+
+// Await polls until ready returns nil. It fails the test if the server exits first.
+func (s *Server) Await(ready func() error) {
+	s.tb.Helper()
+	s.program.ready = ready
+	if _, err := s.await(time.Now().Add(startTimeout)); err != nil {
+		s.tb.Fatal(err)
+	}
+}
+
 // Address returns the Redis URL or Postgres DSN. It is stable across restarts.
 func (s *Server) Address() string { return s.address }
 

@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 cd "$work"
-cp "$here"/* "$here/../../../../bench/ingest/testdata/kafka/pom.xml" .
+cp "$here"/* "$here/../../../../bench/kafka/kafkatest/testdata/pom.xml" .
 mvn -q dependency:copy-dependencies -DoutputDirectory=libs
 python3 -m pip install -q --target . confluent-kafka==2.16.2
 javac -proc:none -cp 'libs/*' ./*.java
