@@ -23,6 +23,8 @@ type KeyTable struct {
 	tenant   []int32 // index into tenants; nil while all are 0
 	tenants  []string
 	redacted *Redacted // nil unless the keys are redacted
+	sampling *Sampling // nil unless keys are omitted
+	omitted  []int32   // with sampling, the number of omitted keys that key i stands for
 
 	totalRecords, totalBytes int64
 }
@@ -190,7 +192,7 @@ func (t *KeyTable) Encode(e KeyEncoding) (*KeyTable, error) {
 // SetTenants sets the names for the tenant indexes passed to [KeyTable.Add].
 func (t *KeyTable) SetTenants(names []string) { t.tenants = names }
 
-// Len returns the number of distinct keys.
+// Len returns the number of keys in the table. See also [KeyTable.Distinct].
 func (t *KeyTable) Len() int { return len(t.ends) }
 
 // Key returns the bytes of key i, or nil for the null key. For a redacted key it returns the

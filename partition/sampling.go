@@ -1,0 +1,71 @@
+package partition
+
+import "math"
+
+// A Sampling describes a [KeyTable] that holds only the heavy keys and a weighted sample of the others. The sampled
+// keys carry the load of the omitted keys, so the totals are exact and the load of a partition is an estimate.
+type Sampling struct {
+	Keys    int  `json:"keys"`              // estimated number of distinct keys in the input
+	AtLeast bool `json:"atLeast,omitempty"` // Keys estimates only a lower bound
+
+	// Undercount is the most records that any key can have beyond [KeyTable.Counted]. It also bounds the
+	// records of an omitted key.
+	Undercount int64 `json:"undercount"`
+
+	// Sketch is a HyperLogLog sketch of all keys, which package profile uses to merge Keys. It may be nil.
+	Sketch []byte `json:"sketch,omitempty"`
+
+	// Extra holds the part of each key's load that belongs to omitted keys. It has one element per key.
+	Extra []Extra `json:"-"`
+}
+
+// An Extra is the load that a sampled key carries for omitted keys. It is zero for a key that was always heavy.
+type Extra struct{ Records, Bytes int64 }
+
+// MarkSampled declares that the table is a sample, or that it is exact if s is nil. Call it after adding all keys.
+func (t *KeyTable) MarkSampled(s *Sampling) {
+	if t.sampling = s; s == nil {
+		return
+	}
+	// A sampled key stands for keys of about its own size.
+	others := func(i int) float64 {
+		return float64(s.Extra[i].Records) / float64(max(1, t.records[i]-s.Extra[i].Records))
+	}
+	var total, sum float64
+	for i := range t.Len() {
+		total += others(i)
+	}
+	t.omitted = make([]int32, t.Len())
+	for i, assigned := 0, 0; i < t.Len() && total > 0; i++ {
+		sum += others(i)
+		next := int(math.Round(sum / total * float64(t.Distinct()-t.Len())))
+		t.omitted[i], assigned = int32(min(next-assigned, math.MaxInt32)), next
+	}
+}
+
+// Sampling returns nil if the table has every key of its input.
+func (t *KeyTable) Sampling() *Sampling { return t.sampling }
+
+// Counted returns the records and bytes that are known to belong to key i itself. Use it to rank or show keys.
+func (t *KeyTable) Counted(i int) (records, bytes int64) {
+	if t.sampling == nil {
+		return t.records[i], t.Bytes(i)
+	}
+	return t.records[i] - t.sampling.Extra[i].Records, t.Bytes(i) - t.sampling.Extra[i].Bytes
+}
+
+// Distinct returns the number of distinct keys in the input. It is an estimate if the table is sampled.
+func (t *KeyTable) Distinct() int {
+	if t.sampling == nil {
+		return t.Len()
+	}
+	return max(t.Len(), t.sampling.Keys)
+}
+
+// Represents returns the part of [KeyTable.Distinct] that key i accounts for. It is 1 unless the table is sampled.
+func (t *KeyTable) Represents(i int) int {
+	if t.sampling == nil {
+		return 1
+	}
+	return 1 + int(t.omitted[i])
+}
