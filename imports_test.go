@@ -14,17 +14,18 @@ const module = "github.com/keyspread/keyspread/"
 var (
 	// allowedImporters restricts who may import a package directly.
 	allowedImporters = map[string]string{
-		`github.com/urfave/cli/.*`:    `cmd/.*`,
-		`gonum.org/v1/plot.*`:         `reports/figures`,
-		`github.com/twmb/franz-go/.*`: `partition/(assignor|deploy)|bench/kafka.*`,
-		`github.com/parquet-go/.*`:    `bench/ingest.*`,
-		`github.com/goccy/go-yaml.*`:  `bench/config`,
-		`github.com/jackc/pgx/.*`:     `bench/consumer/dedup/postgres|bench/internal/testserver`,
-		`github.com/redis/rueidis`:    `bench/consumer/dedup/redis|bench/internal/testserver`,
-		`go.etcd.io/bbolt.*`:          `bench/consumer/dedup/bolt`,
-		`bench/internal/testserver`:   `bench/kafka/kafkatest`,
-		`reports.*`:                   `(cmd|reports)/.*`,
-		`bench.*`:                     `(cmd|reports|bench).*`,
+		`github.com/urfave/cli/.*`:           `cmd/.*`,
+		`gonum.org/v1/plot.*`:                `reports/figures`,
+		`github.com/twmb/franz-go/.*`:        `partition/(assignor|deploy)|bench/kafka.*`,
+		`github.com/(twmb/avro|bufbuild/.*)`: `bench/kafka/serde`,
+		`github.com/parquet-go/.*`:           `bench/ingest.*`,
+		`github.com/goccy/go-yaml.*`:         `bench/config`,
+		`github.com/jackc/pgx/.*`:            `bench/consumer/dedup/postgres|bench/internal/testserver`,
+		`github.com/redis/rueidis`:           `bench/consumer/dedup/redis|bench/internal/testserver`,
+		`go.etcd.io/bbolt.*`:                 `bench/consumer/dedup/bolt`,
+		`bench/internal/testserver`:          `bench/kafka/kafkatest`,
+		`reports.*`:                          `(cmd|reports)/.*`,
+		`bench.*`:                            `(cmd|reports|bench).*`,
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{

@@ -17,8 +17,34 @@ import (
 //
 // The zero value is [Raw].
 type KeyEncoding struct {
-	kind     encodingKind
-	schemaID uint32 // Avro only
+	kind   encodingKind
+	schema KeySchema
+	codec  KeyCodec // nil unless set by WithCodec
+}
+
+// A KeySchema names a schema in the Confluent wire format.
+type KeySchema struct {
+	Format  string // avro or protobuf
+	ID      int
+	Message string // full name of a Protobuf message; empty for the first in its file
+}
+
+// A KeyCodec implements [KeyEncoding.AppendKey] and [KeyEncoding.Text] for one schema. Its type must be
+// comparable. Package bench/kafka/serde provides codecs.
+type KeyCodec interface {
+	AppendKey(dst []byte, text string) ([]byte, error)
+	Text(key []byte) string
+}
+
+// WithCodec returns the encoding that serialises keys of schema s with c.
+func (s KeySchema) WithCodec(c KeyCodec) KeyEncoding { return KeyEncoding{schemaKind, s, c} }
+
+// Schema returns the schema that e names, and reports whether e needs one.
+func (e KeyEncoding) Schema() (KeySchema, bool) { return e.schema, e.kind == schemaKind }
+
+// Equal reports whether two encodings have the same name. Unlike ==, it ignores their codecs.
+func (e KeyEncoding) Equal(other KeyEncoding) bool {
+	return e.kind == other.kind && e.schema == other.schema
 }
 
 type encodingKind uint8
@@ -30,12 +56,13 @@ const (
 	int64Kind
 	uuidKind
 	uuidBinaryKind
-	avroKind
+	avroStringKind
+	schemaKind
 	hexKind
 	base64Kind
 )
 
-// Predefined encodings. Use [ParseKeyEncoding] for Avro, which needs a schema ID.
+// Predefined encodings. Use [ParseKeyEncoding] for Avro and Protobuf, which need a schema ID.
 var (
 	Raw        = KeyEncoding{kind: rawKind}        // unchanged text: StringSerializer
 	JSON       = KeyEncoding{kind: jsonKind}       // a JSON string, as written by Jackson
@@ -52,7 +79,7 @@ var encodingNames = map[string]KeyEncoding{
 	"hex": Hex, "base64": Base64,
 }
 
-const keyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, avro:<schema id>, hex, base64"
+const keyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, hex, base64, avro:ID, protobuf:ID, avro-string:ID"
 
 // KeyEncodingHelp lists the bytes that each encoding produces, one encoding per line.
 const KeyEncodingHelp = `raw          the text unchanged (StringSerializer); also for keys that are already JSON
@@ -61,34 +88,45 @@ int32        4 bytes, big-endian (IntegerSerializer)
 int64        8 bytes, big-endian (LongSerializer)
 uuid         36 characters of lower-case text with hyphens (UUIDSerializer)
 uuid-binary  the 16 bytes of the UUID, most significant first
-avro:ID      0x00, the 4-byte schema ID, then an Avro string (KafkaAvroSerializer given
-             a String); Avro records and numbers are not supported
-hex, base64  the bytes that the text decodes to`
+hex, base64  the bytes that the text decodes to
+avro:ID, protobuf:ID, protobuf:ID:MESSAGE
+             the Confluent wire format; needs --key-schema or --schema-registry
+avro-string:ID
+             the same for the Avro schema "string", which needs neither`
 
-// ParseKeyEncoding returns the named encoding. [KeyEncodingHelp] lists the names. The name avro:ID
-// selects the Confluent wire format, with a schema ID from 0 to 2147483647.
+// ParseKeyEncoding returns the named encoding. [KeyEncodingHelp] lists the names. A schema ID is
+// from 0 to 2147483647. The results for avro:ID and protobuf:ID have no [KeyCodec] and reject every key.
 func ParseKeyEncoding(name string) (KeyEncoding, error) {
 	if e, ok := encodingNames[name]; ok {
 		return e, nil
 	}
-	if id, ok := strings.CutPrefix(name, "avro:"); ok {
-		n, err := strconv.ParseUint(id, 10, 31)
-		if err != nil {
-			return KeyEncoding{}, fmt.Errorf("key encoding %q: schema id %q is not a whole number from 0 to 2147483647, "+
-				"as in avro:42", name, id)
-		}
-		return KeyEncoding{kind: avroKind, schemaID: uint32(n)}, nil
+	format, id, hasID := strings.Cut(name, ":")
+	e := KeySchema{Format: format}.WithCodec(nil)
+	switch format {
+	case "avro":
+	case "avro-string":
+		e.kind = avroStringKind
+	case "protobuf":
+		id, e.schema.Message, _ = strings.Cut(id, ":")
+	default:
+		return Raw, fmt.Errorf("unknown key encoding %q: want one of %s", name, keyEncodingNames)
 	}
-	if name == "avro" {
-		return KeyEncoding{}, errors.New(`key encoding "avro" needs the schema id, as in avro:42`)
+	if !hasID {
+		return Raw, fmt.Errorf("key encoding %q needs the schema id, as in %[1]s:42", name)
 	}
-	return KeyEncoding{}, fmt.Errorf("unknown key encoding %q: want one of %s", name, keyEncodingNames)
+	n, err := strconv.ParseUint(id, 10, 31)
+	if err != nil {
+		return Raw, fmt.Errorf("key encoding %q: schema id %q is not a whole number from 0 to 2147483647, "+
+			"as in %s:42", name, id, format)
+	}
+	e.schema.ID = int(n)
+	return e, nil
 }
 
 // String returns the name that [ParseKeyEncoding] takes.
 func (e KeyEncoding) String() string {
-	if e.kind == avroKind {
-		return fmt.Sprintf("avro:%d", e.schemaID)
+	if s := e.schema; s.Format != "" {
+		return strings.TrimSuffix(fmt.Sprintf("%s:%d:%s", s.Format, s.ID, s.Message), ":")
 	}
 	for name, known := range encodingNames {
 		if known == e {
@@ -121,14 +159,19 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 		return append(dst, UUIDBinary.Text(id)...), err
 	case uuidBinaryKind:
 		return appendUUID(dst, text)
-	case avroKind:
+	case avroStringKind:
 		if !utf8.ValidString(text) {
 			return nil, errors.New("not valid UTF-8, which Avro requires: use --key-encoding hex for binary keys")
 		}
 		dst = append(dst, 0)
-		dst = binary.BigEndian.AppendUint32(dst, e.schemaID)
+		dst = binary.BigEndian.AppendUint32(dst, uint32(e.schema.ID))
 		dst = binary.AppendVarint(dst, int64(len(text)))
 		return append(dst, text...), nil
+	case schemaKind:
+		if e.codec == nil {
+			return nil, fmt.Errorf("%v needs its schema: add --key-schema FILE or --schema-registry URL", e)
+		}
+		return e.codec.AppendKey(dst, text)
 	case hexKind:
 		b, err := hex.DecodeString(text)
 		if err != nil {
@@ -209,6 +252,8 @@ func appendBase64(dst []byte, text string) ([]byte, error) {
 // unchanged.
 func (e KeyEncoding) Text(key []byte) string {
 	switch {
+	case e.codec != nil:
+		return e.codec.Text(key)
 	case e.kind == int32Kind && len(key) == 4:
 		return strconv.Itoa(int(int32(binary.BigEndian.Uint32(key))))
 	case e.kind == int64Kind && len(key) == 8:
@@ -225,7 +270,7 @@ func (e KeyEncoding) Text(key []byte) string {
 		if json.Unmarshal(key, &text) == nil {
 			return text
 		}
-	case e.kind == avroKind && len(key) > 5:
+	case e.kind == avroStringKind && len(key) > 5:
 		if length, n := binary.Varint(key[5:]); n > 0 && int64(len(key)-5-n) == length {
 			return string(key[5+n:])
 		}

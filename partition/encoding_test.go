@@ -41,8 +41,8 @@ func TestKeyEncodings(t *testing.T) {
 		{"uuid-binary", "fd7af248-ce5c-46a5-93d7-1c0c9005b99d", "fd7af248ce5c46a593d71c0c9005b99d"},
 		{"uuid", "FD7AF248CE5C46A593D71C0C9005B99D", hex.EncodeToString([]byte("fd7af248-ce5c-46a5-93d7-1c0c9005b99d"))},
 		{"uuid-binary", "FD7AF248CE5C46A593D71C0C9005B99D", "fd7af248ce5c46a593d71c0c9005b99d"},
-		{"avro:1", "user-7", "00000000010c" + hex.EncodeToString([]byte("user-7"))},
-		{"avro:2147483647", strings.Repeat("x", 64), "007fffffff8001" + strings.Repeat("78", 64)},
+		{"avro-string:1", "user-7", "00000000010c" + hex.EncodeToString([]byte("user-7"))},
+		{"avro-string:2147483647", strings.Repeat("x", 64), "007fffffff8001" + strings.Repeat("78", 64)},
 		{"hex", "00FF", "00ff"},
 		{"hex", "", ""},
 		{"base64", "AP8=", "00ff"},
@@ -88,7 +88,7 @@ func TestBadKeys(t *testing.T) {
 		{"base64", "AP9=", "not base64"}, // non-zero padding bits
 		{"base64", "AP8\n", "not base64"},
 		{"json", "\xff", "not valid UTF-8"},
-		{"avro:1", "\xff", "not valid UTF-8"},
+		{"avro-string:1", "\xff", "not valid UTF-8"},
 	} {
 		if _, err := encoding(t, row.encoding).AppendKey(nil, row.text); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s of %q: got error %v, want %q", row.encoding, row.text, err, row.want)
@@ -98,13 +98,13 @@ func TestBadKeys(t *testing.T) {
 
 func TestBadEncodingNames(t *testing.T) {
 	for name, want := range map[string]string{
-		"int":             "want one of raw, json",
-		"avro":            "needs the schema id",
-		"avro:":           "not a whole number",
-		"avro:-1":         "not a whole number",
-		"avro:4294967296": "not a whole number",
-		"RAW":             "unknown key encoding",
-		"avro:1,avro:2":   "not a whole number",
+		"int":                         "want one of raw, json",
+		"avro":                        "needs the schema id",
+		"avro:":                       "not a whole number",
+		"avro:-1":                     "not a whole number",
+		"avro-string:4294967296":      "not a whole number",
+		"RAW":                         "unknown key encoding",
+		"avro-string:1,avro-string:2": "not a whole number",
 	} {
 		if _, err := partition.ParseKeyEncoding(name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got error %v, want %q", name, err, want)
@@ -114,7 +114,7 @@ func TestBadEncodingNames(t *testing.T) {
 
 func TestEncodingRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		name := rapid.SampledFrom([]string{"raw", "json", "int32", "int64", "uuid-binary", "avro:7", "hex", "base64"}).Draw(t, "encoding")
+		name := rapid.SampledFrom([]string{"raw", "json", "int32", "int64", "uuid-binary", "avro-string:7", "hex", "base64"}).Draw(t, "encoding")
 		e, err := partition.ParseKeyEncoding(name)
 		if err != nil {
 			t.Fatal(err)
@@ -124,7 +124,7 @@ func TestEncodingRoundTrip(t *testing.T) {
 		switch {
 		case size > 0:
 			key = rapid.SliceOfN(rapid.Byte(), size, size).Draw(t, "key")
-		case name == "json" || name == "avro:7":
+		case name == "json" || name == "avro-string:7":
 			if key, err = e.AppendKey(nil, rapid.String().Draw(t, "text")); err != nil {
 				t.Fatal(err)
 			}

@@ -164,7 +164,7 @@ func (t *KeyTable) CheckClient(c *Client, e KeyEncoding) error {
 	switch {
 	case h == nil:
 		return nil
-	case h.Encoding != e:
+	case !h.Encoding.Equal(e):
 		return fmt.Errorf("the keys were redacted with key encoding %v, not %v: use --key-encoding %[1]v, "+
 			"or recreate the profile", h.Encoding, e)
 	case h.RunesMax == 0:

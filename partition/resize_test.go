@@ -177,10 +177,10 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 	}{
 		{"librdkafka", "java", "raw", "raw", ""}, {"sarama", "java", "raw", "raw", ""}, {"librdkafka", "sarama", "raw", "raw", ""},
 		{"kafkajs-legacy", "kafkajs", "raw", "raw", ""}, {"java", "spring-hashcode", "raw", "raw", ""}, {"librdkafka", "pulsar-go", "raw", "raw", ""},
-		{"java", "java", "raw", "json", ""}, {"java", "java", "avro:1", "avro:2", ""}, {"kafkajs-legacy", "kafkajs-legacy", "raw", "avro:7", ""},
-		{"java", "librdkafka", "raw", "avro:7", ""},
+		{"java", "java", "raw", "json", ""}, {"java", "java", "avro-string:1", "avro-string:2", ""}, {"kafkajs-legacy", "kafkajs-legacy", "raw", "avro-string:7", ""},
+		{"java", "librdkafka", "raw", "avro-string:7", ""},
 		{"sarama", "spring-hashcode", "raw", "raw", "fnv1a and javahash are correlated"}, {"pulsar-go", "sarama", "raw", "raw", "javahash-utf8 and fnv1a are correlated"},
-		{"librdkafka", "librdkafka", "avro:1", "avro:2", "crc32 does not mix"}, {"sarama", "sarama", "avro:1", "avro:2", "fnv1a does not mix"},
+		{"librdkafka", "librdkafka", "avro-string:1", "avro-string:2", "crc32 does not mix"}, {"sarama", "sarama", "avro-string:1", "avro-string:2", "fnv1a does not mix"},
 		{"sarama", "sarama", "raw", "json", "fnv1a does not mix"},
 	} {
 		wrong := false

@@ -53,8 +53,8 @@ func TestChange(t *testing.T) {
 		{topic("java", 12, ""), topic("librdkafka", 18, acknowledged), false, 17. / 18,
 			"acknowledged: {from: java, to: librdkafka"},
 		{topic("java", 12, ""), topic("java", 12, ", keyEncoding: json"), false, 11. / 12, "raw to json"},
-		{topic("java", 12, ", keyEncoding: avro:1"), topic("java", 12, ", keyEncoding: avro:2"), false, 11. / 12,
-			"avro:1 to avro:2"},
+		{topic("java", 12, ", keyEncoding: avro-string:1"), topic("java", 12, ", keyEncoding: avro-string:2"), false, 11. / 12,
+			"avro-string:1 to avro-string:2"},
 		{topic("kafka-go", 12, ""), topic("kafka-go", 18, ""), true, math.NaN(), "ignores keys"},
 		{topic("kafka-go", 12, ""), topic("java", 12, ""), false, math.NaN(), "kafka-go to java"},
 	} {

@@ -17,6 +17,9 @@ type Options struct {
 	Format   Format                // empty means Auto
 	Encoding partition.KeyEncoding // converts the text of a key to bytes
 
+	// Resolve, if not nil, adds the codec to a key encoding that a file names, as serde.Schemas.Resolve does.
+	Resolve func(partition.KeyEncoding) (partition.KeyEncoding, error)
+
 	// NullMarker is the text of the null key if HasNullMarker is set. It may be empty. In CSV and
 	// TSV it must be unquoted, and an unquoted \N is always null. For kafka-console-consumer it
 	// defaults to "null". JSON and Parquet ignore it.

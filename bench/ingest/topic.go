@@ -82,6 +82,9 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 
 func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 	side, _ := p.Side() // p is valid: it was either detected or checked when the profile was read.
+	if side.Encoding.Equal(t.Encoding) {
+		side.Encoding = t.Encoding // Only the stated encoding has a codec.
+	}
 	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
 	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding,
 		units.Plural(t.Partitions, "partition"))

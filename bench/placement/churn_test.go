@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// mapping parses a client with an optional encoding, such as "java/avro:1".
+// mapping parses a client with an optional encoding, such as "java/avro-string:1".
 func mapping(t testing.TB, name string) partition.Mapping {
 	t.Helper()
 	name, encoding, ok := strings.Cut(name, "/")
@@ -145,7 +145,7 @@ func TestChangeOfMapping(t *testing.T) {
 		same     bool
 	}{
 		{"kafkajs-legacy", 12, "kafkajs", 12, 11. / 12, false},
-		{"java/avro:1", 12, "java/avro:2", 12, 11. / 12, false},
+		{"java/avro-string:1", 12, "java/avro-string:2", 12, 11. / 12, false},
 		{"java/raw", 12, "java/int64", 12, 11. / 12, false},
 		{"java/raw", 12, "java/json", 24, 23. / 24, false},
 		{"librdkafka", 12, "java", 18, 17. / 18, false},
@@ -154,7 +154,7 @@ func TestChangeOfMapping(t *testing.T) {
 		{"java", 12, "kafkajs", 12, 0, true},
 		{"java", 12, "java", 12, 0, true},
 		{"java/int64", 12, "franz-go/int64", 24, .5, true},
-		{"sarama/avro:1", 12, "sarama/avro:2", 12, math.NaN(), false},
+		{"sarama/avro-string:1", 12, "sarama/avro-string:2", 12, math.NaN(), false},
 		{"spring-hashcode/int32", 12, "spring-hashcode/int64", 12, math.NaN(), false},
 	} {
 		got := churner(t, ids, row.from, row.n, row.to).Churn(row.m)
@@ -358,7 +358,7 @@ func TestSweep(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	// Without a formula, counts are sorted by actual movement.
-	ids, err := churner(t, users(t, 1000), "sarama/avro:1", 12, "sarama/avro:2").Sweep(20, func() error { return nil })
+	ids, err := churner(t, users(t, 1000), "sarama/avro-string:1", 12, "sarama/avro-string:2").Sweep(20, func() error { return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -373,7 +373,7 @@ func TestSweep(t *testing.T) {
 func TestChurnConservesTotals(t *testing.T) {
 	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra",
 		"redis-cluster", "flink", "unmasked-murmur2"}
-	encodings := []string{"raw", "json", "avro:1", "avro:2"}
+	encodings := []string{"raw", "json", "avro-string:1", "avro-string:2"}
 	rapid.Check(t, func(rt *rapid.T) {
 		source := rapid.SliceOfNDistinct(rapid.StringN(0, 12, -1), 1, 60, rapid.ID[string]).Draw(rt, "keys")
 		var keys [][]byte

@@ -177,14 +177,20 @@ func (p *planner) routing(o option) *deploy.Plan {
 	plan := &deploy.Plan{
 		Schema: deploy.Schema, Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: o.partitions,
 	}
+	encoding := s.Encoding
+	if _, needed := encoding.Schema(); needed { // A partitioner has the serialised key, but no schema.
+		encoding, plan.KeyEncoding = partition.Hex, partition.Hex.String()
+	}
 	switch o.method {
 	case pinKeys, splitKeys:
-		plan.Table = p.routes(*o.layout)
+		for _, r := range o.table {
+			plan.Table = append(plan.Table, deploy.Route{KeyText: s.Keys.Text(r.key, encoding), Partitions: r.partitions})
+		}
 		plan.AddSaltedKeys()
 	case isolateKeys:
 		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table), Place: "turn"}
 		for _, r := range o.table {
-			plan.Isolated.Keys = append(plan.Isolated.Keys, p.keyName(r.key))
+			plan.Isolated.Keys = append(plan.Isolated.Keys, s.Keys.Text(r.key, encoding))
 		}
 	case isolateTenants:
 		plan.Tenants, plan.QuotaBy = map[string]deploy.TenantPlan{}, string(p.demand.By)

@@ -67,7 +67,7 @@ func (m *Merger) Add(p *Profile) error {
 			return err
 		}
 	}
-	if p.Encoding != m.encoding {
+	if !p.Encoding.Equal(m.encoding) {
 		return fmt.Errorf("it has key encoding %v, but earlier profiles have %v", p.Encoding, m.encoding)
 	}
 	h := p.Keys.Redacted()

@@ -206,7 +206,10 @@ var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`
 // loadInputs resolves the client and key encoding, and reads the trace or profile.
 func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	var err error
-	if s.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err != nil {
+	if s.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err == nil && o.Files.Resolve != nil {
+		s.Encoding, err = o.Files.Resolve(s.Encoding)
+	}
+	if err != nil {
 		return d.ErrorAt("topic.keyEncoding", err.Error(), "")
 	}
 	client, err := partition.Lookup(string(s.Topic.Client))

@@ -107,6 +107,12 @@ func (o *checkOptions) prepare(
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, c := range all {
+		c.KeyEncoding, err = r.resolveEncoding(c.KeyEncoding)
+		if err != nil && hasSample && cmp.Or(o.topic, c.Topic) == c.Topic {
+			return nil, nil, fmt.Errorf("%s:%d: %w", c.Name, c.LineOf("keyEncoding"), err)
+		}
+	}
 	selected, err = contract.Select(all, o.topic, hasSample)
 	if err == nil && !hasSample && base == nil &&
 		!slices.ContainsFunc(selected, func(c *contract.Contract) bool { return !c.NeedsKeys() }) {
@@ -150,6 +156,9 @@ func checkContract(
 ) (_ *contract.Verdict, err error) {
 	if o.Baseline, err = base.Baseline(r.ctx, c); err != nil {
 		return nil, usageError(err)
+	}
+	if b := o.Baseline; b != nil && b.Contract != nil { // Without the old schema, a formula gives the keys that move.
+		b.Contract.KeyEncoding, _ = r.resolveEncoding(b.Contract.KeyEncoding)
 	}
 	if keys != nil {
 		if err := c.CheckClients(keys, o); err != nil {

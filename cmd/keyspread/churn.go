@@ -43,7 +43,7 @@ type churnOptions struct {
 func defineChurn(r *runner) action {
 	const maxSweep = 10_000 // Each count takes one pass over the keys.
 	var o churnOptions
-	encoding, e := optional(partition.ParseKeyEncoding), &o.effects
+	encoding, e := optional(r.parseEncoding), &o.effects
 	bind(r, &o.from, partitionCount, "from N", "current partition count").required("12")
 	bind(r, &o.to, partitionCounts, "to N,...", "new partition counts")
 	bind(r, &o.sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/kafka/serde"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
@@ -49,6 +50,7 @@ type runner struct {
 	verbose, warnOnly, github bool
 
 	input    ingest.Options
+	schemas  func() (keys, values *serde.Schemas, err error) // set by schemaFlags
 	seed     uint64
 	redact   bool
 	secret   string
@@ -96,9 +98,14 @@ func (r *runner) checkArguments(spec string) error {
 }
 
 func (r *runner) run(act action) error {
-	for _, o := range r.options {
-		if err := o.apply(r); err != nil {
-			return err
+	for _, encodings := range []bool{false, true} { // Key encodings need the flags that supply schemas.
+		for _, o := range r.options {
+			if strings.HasSuffix(o.names[0], "key-encoding") != encodings {
+				continue
+			}
+			if err := o.apply(r); err != nil {
+				return err
+			}
 		}
 	}
 	if r.redact || r.secret != "" {

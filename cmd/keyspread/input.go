@@ -57,6 +57,7 @@ func (r *runner) inputFlags() {
 		o.Memory = ingest.NewMemoryLimit(size)
 		return err
 	}).def("2GiB")
+	r.schemaFlags()
 }
 
 func (r *runner) seedFlag() {
@@ -69,7 +70,7 @@ const (
 )
 
 func (r *runner) encodingFlag(s *ingest.Settings) {
-	bind(r, &s.Encoding, optional(partition.ParseKeyEncoding), "key-encoding NAME", encodingUsage)
+	bind(r, &s.Encoding, optional(r.parseEncoding), "key-encoding NAME", encodingUsage)
 }
 
 func (r *runner) clientFlag(s *ingest.Settings) {

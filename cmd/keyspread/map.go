@@ -42,7 +42,7 @@ func defineMap(r *runner) action {
 	var o mapOptions
 	bind(r, &o.partitions, distinct(countList(partition.MaxPartitions)), "partitions,p N,...", partitionsUsage)
 	bind(r, &o.clients, parseClients, "client,c NAME,...|all", clientUsage)
-	bind(r, &o.encodings, listOf(partition.ParseKeyEncoding), "key-encoding NAME", encodingUsage)
+	bind(r, &o.encodings, listOf(r.parseEncoding), "key-encoding NAME", encodingUsage)
 	r.boolFlag(&o.onlyDifferent, "only-different", "show only keys on which the clients disagree")
 	r.boolFlag(&o.list, "clients", "list the client presets")
 	r.boolFlag(&o.detect, "detect", "detect the client, key encoding and partition count")

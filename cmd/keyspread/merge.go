@@ -130,7 +130,7 @@ func readPart(r *runner, path string, stated ingest.Settings, redaction *profile
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		p.Encoding = in.topic.Encoding
-	} else if existing.Encoding != in.topic.Encoding {
+	} else if !existing.Encoding.Equal(in.topic.Encoding) {
 		return nil, usagef("%s was redacted with another key encoding; use --key-encoding %v", path, existing.Encoding)
 	}
 	p, warnings, err := p.Redact(*redaction)

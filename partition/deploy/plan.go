@@ -305,6 +305,10 @@ func (n *namedKeys) add(text partition.KeyText) (int32, error) {
 	if b == nil {
 		return 0, errors.New("the null key cannot be salted or isolated, or be listed in a table")
 	}
+	if _, needed := n.encoding.Schema(); needed {
+		return 0, fmt.Errorf("keyEncoding %v needs a schema, which plans do not store: "+
+			"use hex with serialised keys, or avro-string:ID if the key is a plain string", n.encoding)
+	}
 	key, err := n.encoding.AppendKey(nil, string(b))
 	if err != nil {
 		return 0, fmt.Errorf("key %q is not a valid %s: %w", b, n.encoding, err)

@@ -63,7 +63,7 @@ func TestSaltedKeysReachTheirPartitions(t *testing.T) {
 		routes = append(routes, []int{at})
 	}
 	for _, c := range []struct{ client, encoding, key string }{
-		{"java", "raw", "bot"}, {"java", "raw", "bot#7"}, {"librdkafka", "json", "bot"}, {"sarama", "avro:7", "bot"},
+		{"java", "raw", "bot"}, {"java", "raw", "bot#7"}, {"librdkafka", "json", "bot"}, {"sarama", "avro-string:7", "bot"},
 	} {
 		client, _ := partition.Lookup(c.client)
 		encoding, _ := partition.ParseKeyEncoding(c.encoding)

@@ -386,7 +386,7 @@ func TestDetectFalseMixes(t *testing.T) {
 }
 
 func TestDetectEncoding(t *testing.T) {
-	avro, err := partition.ParseKeyEncoding("avro:42")
+	avro, err := partition.ParseKeyEncoding("avro-string:42")
 	if err != nil {
 		t.Fatal(err)
 	}

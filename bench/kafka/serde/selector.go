@@ -1,0 +1,122 @@
+package serde
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// A Selector names a part of a record. Create one with [ParseSelector].
+type Selector struct {
+	part, name string
+	pattern    *regexp.Regexp
+}
+
+// ParseSelector parses one of these forms:
+//
+//	header:NAME          the last header of that name
+//	value:a.b, key:a.b   a field of plain JSON, or of Avro, Protobuf or JSON in the wire format
+//	key:/REGEX/          the first group of the first match in the key's text
+func ParseSelector(text string) (s Selector, err error) {
+	s.part, s.name, _ = strings.Cut(text, ":")
+	switch isPattern := strings.HasPrefix(s.name, "/"); {
+	case s.part == "header" && s.name != "":
+	case s.part == "key" && isPattern && strings.HasSuffix(s.name[1:], "/"):
+		if s.pattern, err = regexp.Compile(s.name[1 : len(s.name)-1]); err == nil && s.pattern.NumSubexp() == 0 {
+			err = fmt.Errorf("%q has no group; put parentheses around a part, as in 'key:/^([^:]+):/'", text)
+		}
+	case s.part != "key" && s.part != "value", isPattern, slices.Contains(strings.Split(s.name, "."), ""):
+		err = fmt.Errorf("%q is not a selector; use header:NAME, value:FIELD, key:FIELD or key:/REGEX/", text)
+	}
+	return s, err
+}
+
+// String returns the text that [ParseSelector] takes.
+func (s Selector) String() string { return s.part + ":" + s.name }
+
+// Bind returns a function that selects from a record. It is safe for concurrent use, and its result can share
+// memory with the record. A string field has no quotes, and any other field is JSON. The result is nil if
+// the part is missing or null, as in a tombstone. Data that cannot be decoded is an error.
+func (s Selector) Bind(keys, values *Schemas) func(*kgo.Record) ([]byte, error) {
+	switch {
+	case s.part == "header":
+		return func(r *kgo.Record) ([]byte, error) {
+			for _, h := range slices.Backward(r.Headers) {
+				if h.Key == s.name {
+					return h.Value, nil
+				}
+			}
+			return nil, nil
+		}
+	case s.pattern != nil:
+		return func(r *kgo.Record) ([]byte, error) {
+			e, err := keys.Encoding(r.Key)
+			if match := s.pattern.FindSubmatch([]byte(e.Text(r.Key))); match != nil && r.Key != nil {
+				return match[1], err
+			}
+			return nil, err
+		}
+	case s.part == "key":
+		return s.bindField(keys, func(r *kgo.Record) []byte { return r.Key })
+	}
+	return s.bindField(values, func(r *kgo.Record) []byte { return r.Value })
+}
+
+func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) func(*kgo.Record) ([]byte, error) {
+	path := strings.Split(s.name, ".")
+	var firstID atomic.Int64
+	return func(r *kgo.Record) ([]byte, error) {
+		data := part(r)
+		switch id := schemaID(data); {
+		case len(data) == 0:
+			return nil, nil
+		case id != 0 && schemas == nil:
+			return nil, fmt.Errorf("the %s has schema %d; add --schema-registry URL or --%[1]s-schema FILE", s.part, id)
+		case id != 0:
+			c, document, err := schemas.decode(data)
+			// Avro has no field tags, so another version of a schema can decode to wrong values without an error.
+			firstID.CompareAndSwap(0, int64(id))
+			if first := int(firstID.Load()); first != id && schemas.file && c.name.Format == "avro" {
+				return nil, fmt.Errorf("the %ss have schemas %d and %d; replace --%[1]s-schema with --schema-registry URL",
+					s.part, first, id)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("the %s has %w", s.part, err)
+			}
+			data = document
+		}
+		text, err := fieldText(data, path)
+		if err != nil {
+			return nil, fmt.Errorf("cannot read field %s of the %s %.40q; fields need a JSON object or a record "+
+				"in the Confluent wire format, so select header:NAME or key:/REGEX/", s.name, s.part, data)
+		}
+		return text, nil
+	}
+}
+
+// fieldText returns the text of the value at path, or nil if it is missing or null. Numbers keep their digits.
+func fieldText(value jsontext.Value, path []string) ([]byte, error) {
+	for _, name := range path {
+		var object map[string]jsontext.Value
+		if err := json.Unmarshal(value, &object, jsontext.AllowDuplicateNames(true)); err != nil {
+			return nil, err
+		}
+		if value = object[name]; value == nil {
+			return nil, nil
+		}
+	}
+	switch value.Kind() {
+	case 'n':
+		return nil, nil
+	case '"':
+		return jsontext.AppendUnquote([]byte{}, value)
+	}
+	err := value.Compact(jsontext.ReorderRawObjects(true))
+	return value, err
+}
