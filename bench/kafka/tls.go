@@ -1,0 +1,193 @@
+package kafka
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pavlo-v-chernykh/keystore-go/v4"
+	"github.com/youmark/pkcs8"
+	"software.sslmate.com/src/go-pkcs12"
+)
+
+// tls builds the configuration from the ssl.* properties after a prefix.
+func (c *Config) tls(prefix string) (*tls.Config, error) {
+	ssl := prefix + "ssl."
+	trusted, trustErr := c.store(ssl+"truststore.location", ssl+"truststore.password", "")
+	identity, keyErr := c.store(ssl+"keystore.location", ssl+"keystore.password", ssl+"key.password")
+	chain, chainErr := c.store(ssl+"certificate.location", ssl+"keystore.password", "")
+	if err := cmp.Or(trustErr, keyErr, chainErr); err != nil {
+		return nil, err
+	}
+	t := new(tls.Config)
+	if trusted != nil {
+		t.RootCAs = x509.NewCertPool()
+		t.RootCAs.AppendCertsFromPEM(trusted)
+	}
+	if both := slices.Concat(chain, identity); len(both) > 0 {
+		pair, err := tls.X509KeyPair(both, both)
+		if err != nil {
+			return nil, fmt.Errorf("the client needs a certificate and its private key: %w;\n"+
+				"set %skeystore.location, or both %[2]scertificate.location and %[2]skey.location", err, ssl)
+		}
+		t.Certificates = []tls.Certificate{pair}
+	}
+	if c.Get(ssl+"enabled.protocols") == "TLSv1.3" {
+		t.MinVersion = tls.VersionTLS13
+	}
+	if c.Get(prefix+"enable.ssl.certificate.verification") == "false" {
+		t.InsecureSkipVerify = true
+	} else if c.Get(ssl+"endpoint.identification.algorithm") == "none" {
+		// crypto/tls cannot skip only the host name, so verify the chain here.
+		t.InsecureSkipVerify = true
+		t.VerifyConnection = func(state tls.ConnectionState) error {
+			options := x509.VerifyOptions{Roots: t.RootCAs, Intermediates: x509.NewCertPool()}
+			for _, certificate := range state.PeerCertificates[1:] {
+				options.Intermediates.AddCert(certificate)
+			}
+			_, err := state.PeerCertificates[0].Verify(options)
+			return err
+		}
+	}
+	return t, nil
+}
+
+// store converts the PEM, JKS or PKCS#12 data of a property to unencrypted PEM. All arguments are property
+// names. Without keyPassword, it reads only certificates.
+func (c *Config) store(name, password, keyPassword string) (out []byte, err error) {
+	value := c.Get(name)
+	if value == "" {
+		return nil, nil
+	}
+	place, data := c.settings[name].name, []byte(value)
+	if strings.HasSuffix(place, ".location") && !pemBoundary.Match(data) {
+		if len(value) < 256 { // A longer value may be a key in base64.
+			place += fmt.Sprintf(" %q", value)
+		}
+		if data, err = os.ReadFile(value); err != nil {
+			return nil, fmt.Errorf("%s: %w; give the path of a file", place, errors.Unwrap(err))
+		}
+	}
+	s := store{password: c.Get(password), withKey: keyPassword != ""}
+	s.keyPassword = []byte(cmp.Or(c.Get(keyPassword), s.password))
+	switch {
+	case pemBoundary.Match(data):
+		err = s.readPEM(data)
+	case bytes.HasPrefix(data, []byte{0xfe, 0xed, 0xfe, 0xed}):
+		err = s.readJKS(data)
+	default:
+		err = s.readPKCS12(data)
+	}
+	switch {
+	case errors.Is(err, errKeyPassword):
+		return nil, fmt.Errorf("%s: %w; check %s", place, err, keyPassword)
+	case errors.Is(err, pkcs12.ErrIncorrectPassword):
+		return nil, fmt.Errorf("%s: wrong password; check %s", place, password)
+	case err != nil || s.pem == nil:
+		return nil, fmt.Errorf("%s: found no usable certificate or key; use PEM, PKCS#12 or JKS", place)
+	}
+	return s.pem, nil
+}
+
+var (
+	errKeyPassword = errors.New("cannot decrypt the private key")
+	pemBoundary    = regexp.MustCompile(`\s*(-----(BEGIN|END) [A-Z0-9 ]+-----)\s*`)
+)
+
+// A store collects the entries of a key store or trust store.
+type store struct {
+	password    string
+	keyPassword []byte
+	withKey     bool
+	pem         []byte
+}
+
+func (s *store) add(kind string, der []byte) {
+	s.pem = append(s.pem, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})...)
+}
+
+func (s *store) addKey(key any) error {
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	s.add("PRIVATE KEY", der)
+	return err
+}
+
+func (s *store) readPEM(data []byte) error {
+	// The continuation lines of a properties file lose their line breaks.
+	data = pemBoundary.ReplaceAll(data, []byte("\n$1\n"))
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		switch {
+		case block.Type != "CERTIFICATE" && !s.withKey:
+		case block.Type == "ENCRYPTED PRIVATE KEY":
+			key, err := pkcs8.ParsePKCS8PrivateKey(block.Bytes, s.keyPassword)
+			if err != nil && strings.Contains(err.Error(), "supported") {
+				return fmt.Errorf("%w: unsupported cipher;\nconvert it with openssl pkcs8 -topk8 -v2 aes256",
+					errKeyPassword)
+			}
+			if err != nil || s.addKey(key) != nil {
+				return errKeyPassword
+			}
+		case block.Headers["DEK-Info"] != "":
+			//lint:ignore SA1019 OpenSSL 1 writes this format, and the file is the user's own.
+			der, err := x509.DecryptPEMBlock(block, s.keyPassword)
+			if err != nil {
+				return errKeyPassword
+			}
+			s.add(block.Type, der)
+		default:
+			s.add(block.Type, block.Bytes)
+		}
+	}
+	return nil
+}
+
+func (s *store) readJKS(data []byte) error {
+	jks := keystore.New(keystore.WithOrderedAliases())
+	if err := jks.Load(bytes.NewReader(data), []byte(s.password)); err != nil {
+		if !strings.Contains(err.Error(), "invalid digest") {
+			return err
+		}
+		if s.password != "" { // Java also skips the integrity check without a password.
+			return pkcs12.ErrIncorrectPassword
+		}
+	}
+	for _, alias := range jks.Aliases() {
+		if s.withKey && jks.IsPrivateKeyEntry(alias) {
+			entry, err := jks.GetPrivateKeyEntry(alias, s.keyPassword)
+			if err != nil {
+				return errKeyPassword
+			}
+			s.add("PRIVATE KEY", entry.PrivateKey)
+			for _, certificate := range entry.CertificateChain {
+				s.add("CERTIFICATE", certificate.Content)
+			}
+			break
+		}
+		if entry, err := jks.GetTrustedCertificateEntry(alias); err == nil && !s.withKey {
+			s.add("CERTIFICATE", entry.Certificate.Content)
+		}
+	}
+	return nil
+}
+
+func (s *store) readPKCS12(data []byte) error {
+	key, leaf, certificates, err := pkcs12.DecodeChain(data, s.password)
+	if err == nil {
+		s.add("CERTIFICATE", leaf.Raw)
+		err = s.addKey(key)
+	} else if !s.withKey {
+		certificates, err = pkcs12.DecodeTrustStore(data, s.password)
+	}
+	for _, certificate := range certificates {
+		s.add("CERTIFICATE", certificate.Raw)
+	}
+	return err
+}
