@@ -5,7 +5,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 // Sends six records per key and method. The value names the client and the method.
-class Capture {
+class Send {
   public static void main(String[] args) throws Exception {
     var table = new RoutingTable(new File("plan.json"));
     Map<String, Object> config = Map.of("bootstrap.servers", System.getenv("BROKERS"));
