@@ -1,6 +1,7 @@
 package serde
 
 import (
+	"encoding/binary"
 	"fmt"
 
 	"github.com/twmb/avro"
@@ -9,20 +10,28 @@ import (
 // compileAvro compiles the last text. Each text can refer to the types of earlier ones.
 func compileAvro(texts ...string) (s schema, err error) {
 	var cache avro.SchemaCache
+	s.avro = new(avroFormat)
 	for _, text := range texts {
-		if s.avro, err = cache.Parse(text); err != nil {
+		if s.avro.Schema, err = cache.Parse(text); err != nil {
 			return s, err
 		}
 	}
 	if fields := s.avro.Root().Fields; len(fields) == 1 {
 		s.field = fields[0].Name
 	}
+	s.avro.bytes = s.avro.Root().Type == "bytes"
 	return s, nil
 }
 
-type avroFormat struct{ *avro.Schema }
+type avroFormat struct {
+	*avro.Schema
+	bytes bool // Confluent's serialisers write the schema "bytes" without its length.
+}
 
 func (f avroFormat) toJSON(payload []byte) ([]byte, error) {
+	if f.bytes {
+		payload = append(binary.AppendVarint(nil, int64(len(payload))), payload...)
+	}
 	var value any
 	rest, err := f.Decode(payload, &value)
 	if err != nil {
@@ -39,5 +48,9 @@ func (f avroFormat) appendPayload(dst, document []byte) ([]byte, error) {
 	if err := f.DecodeJSON(document, &value, avro.RejectUnknownKeys(), avro.TaggedUnions()); err != nil {
 		return nil, err
 	}
-	return f.AppendEncode(dst, value)
+	payload, err := f.Encode(value)
+	if _, n := binary.Varint(payload); f.bytes {
+		payload = payload[n:]
+	}
+	return append(dst, payload...), err
 }

@@ -40,7 +40,7 @@ func (s schema) codec(id int, index []int) (codec, error) {
 	c := codec{name: partition.KeySchema{ID: id}, prefix: string(prefix), field: s.field}
 	switch {
 	case s.avro != nil:
-		c.name.Format, c.format = "avro", avroFormat{s.avro}
+		c.name.Format, c.format = "avro", s.avro
 	case s.proto != nil:
 		message, err := messageAt(s.proto, index)
 		if err != nil {

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/bufbuild/protocompile"
-	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/sr"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -34,7 +33,7 @@ type Schemas struct {
 
 // A schema has one field set, or none for JSON Schema.
 type schema struct {
-	avro  *avro.Schema
+	avro  *avroFormat
 	field string // the name of the field, if avro is a record that has only one
 	proto protoreflect.FileDescriptor
 }
