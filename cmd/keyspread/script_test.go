@@ -59,6 +59,7 @@ func absolute(t *testing.T, path string) string {
 func TestScripts(t *testing.T) {
 	variables := map[string]string{
 		"JOURNAL":  absolute(t, "../../bench/consumer/deadletter/testdata/payments.journal"),
+		"SCHEMAS":  absolute(t, "../../bench/kafka/serde/testdata"),
 		"INPUTS":   absolute(t, inputs),
 		"CAPTURED": absolute(t, filepath.Join(inputs, captured)),
 	}
