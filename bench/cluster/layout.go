@@ -17,17 +17,17 @@ const NoLeader = -1
 
 // A Partition lists the IDs of the brokers that hold one partition.
 type Partition struct {
-	Leader   int   // one of Replicas, or NoLeader
-	Replicas []int // in order of preference for leadership
-	ISR      []int // the replicas that are in sync
-	Adding   []int // the replicas that a reassignment is adding
+	Leader   int   `json:"leader"`           // one of Replicas, or NoLeader
+	Replicas []int `json:"replicas"`         // in order of preference for leadership
+	ISR      []int `json:"isr"`              // the replicas that are in sync
+	Adding   []int `json:"adding,omitempty"` // the replicas that a reassignment is adding
 }
 
 // A Layout is the replica assignment of a topic.
 type Layout struct {
-	Topic      string
-	Brokers    []int       // sorted IDs, including those of all replicas
-	Partitions []Partition // indexed by partition
+	Topic      string      `json:"topic"`
+	Brokers    []int       `json:"brokers"`    // sorted IDs, including those of all replicas
+	Partitions []Partition `json:"partitions"` // indexed by partition
 
 	replication int // applies while there are no partitions
 	assumed     int // partitions that Grow placed

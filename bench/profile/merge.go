@@ -48,8 +48,8 @@ func NewMerger(bucket time.Duration) (*Merger, error) {
 }
 
 // Add adds a profile, which the caller must not modify afterwards. It fails if the redaction, key
-// encoding or bucket width is incompatible with earlier profiles. The merger is unusable after an
-// error.
+// encoding or bucket width is incompatible with earlier profiles, or if their scans overlap.
+// The merger is unusable after an error.
 func (m *Merger) Add(p *Profile) error {
 	switch {
 	case m.counter == nil && m.only == nil:
@@ -138,6 +138,9 @@ func hashNames(h *partition.Redacted) string {
 }
 
 func (m *Merger) add(p *Profile) error {
+	if err := checkDisjoint(m.sources, p.Sources); err != nil {
+		return err
+	}
 	if h := p.Keys.Redacted(); h != nil {
 		for i, name := range h.Names {
 			m.name(h.Project(nil, p.Keys.Key(i), m.redacted), name)

@@ -1,5 +1,15 @@
 package profile
 
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+)
+
 // A Scan describes the part of a Kafka topic that a [Source] covers.
 type Scan struct {
 	Cluster    string  `json:"cluster,omitempty"` // cluster ID; empty if unknown
@@ -8,6 +18,21 @@ type Scan struct {
 	Partitions int     `json:"partitions"`        // of the whole topic
 	Ranges     []Range `json:"ranges"`            // one per selected partition, ascending; a range can be empty
 	Tombstones int64   `json:"tombstones"`        // records with a null value
+
+	NullKeys  int64 `json:"nullKeys,omitempty"`  // records; 0 if not counted
+	EmptyKeys int64 `json:"emptyKeys,omitempty"` // records; 0 if not counted
+
+	Sampled bool `json:"sampled,omitempty"` // the counts are estimated from some of the records
+	Partial bool `json:"partial,omitempty"` // the scan ended early; Ranges has what it read
+
+	// KeyFrom names the field that replaced the keys. If it is empty, the keys are the bytes that the producer wrote.
+	KeyFrom string `json:"keyFrom,omitempty"`
+	// Client is the preset that explains the original keys, if KeyFrom is set and one was detected.
+	Client string `json:"client,omitempty"`
+
+	Layout   *cluster.Layout `json:"layout,omitempty"` // nil if unknown
+	Group    *Group          `json:"group,omitempty"`
+	Warnings []string        `json:"warnings,omitempty"`
 }
 
 // A Range is the offsets of one partition from Start up to, but not including, End.
@@ -15,4 +40,105 @@ type Range struct {
 	Partition int   `json:"partition"`
 	Start     int64 `json:"start"`
 	End       int64 `json:"end"`
+}
+
+// A Group is the state of a consumer group on one topic.
+type Group struct {
+	Name       string           `json:"name"`
+	State      string           `json:"state"`
+	Members    []string         `json:"members"`    // the members that subscribe to the topic, sorted
+	Partitions []GroupPartition `json:"partitions"` // indexed by partition
+}
+
+// A GroupPartition is the assignment and lag of one partition.
+type GroupPartition struct {
+	Member string `json:"member"` // empty if unassigned
+	Lag    *int64 `json:"lag"`    // end offset minus committed offset; nil without a committed offset
+}
+
+// CombinedScan describes all sources as one scan, whose ranges can include gaps. It returns nil unless
+// all sources are scans of the same topic.
+func CombinedScan(sources []Source) *Scan {
+	var all *Scan
+	ranges := map[int]Range{}
+	for _, source := range sources {
+		switch s := source.Scan; {
+		case s == nil || all != nil && !all.sameTopic(s):
+			return nil
+		case all == nil:
+			all = new(*s)
+		default:
+			if s.Partitions > all.Partitions || s.Partitions == all.Partitions && all.Layout == nil {
+				all.Partitions, all.Layout, all.Group = s.Partitions, s.Layout, s.Group
+			}
+			all.Tombstones += s.Tombstones
+			all.NullKeys += s.NullKeys
+			all.EmptyKeys += s.EmptyKeys
+			all.Sampled, all.Partial, all.Client = all.Sampled || s.Sampled, all.Partial || s.Partial,
+				cmp.Or(all.Client, s.Client)
+			all.Warnings = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Warnings, s.Warnings))))
+		}
+		for _, r := range source.Scan.Ranges {
+			if known, ok := ranges[r.Partition]; ok {
+				r.Start, r.End = min(r.Start, known.Start), max(r.End, known.End)
+			}
+			ranges[r.Partition] = r
+		}
+	}
+	if all != nil {
+		all.Ranges = slices.SortedFunc(maps.Values(ranges), func(a, b Range) int { return a.Partition - b.Partition })
+	}
+	return all
+}
+
+// Caveats returns the scan's warnings, and the reasons why it does not represent the whole topic.
+func (s *Scan) Caveats() (lines []string) {
+	if s.Partial {
+		lines = append(lines, "the scan is partial, so its counts and balance do not represent the topic")
+	}
+	if len(s.Ranges) < s.Partitions {
+		lines = append(lines, fmt.Sprintf("the scan covers only %d of %d partitions; "+
+			"for results about the topic, merge it with scans of the others", len(s.Ranges), s.Partitions))
+	}
+	if s.Sampled {
+		lines = append(lines, "the counts are estimated from a sample, which misses many of the rare keys")
+	}
+	return append(lines, s.Warnings...)
+}
+
+// sameTopic treats an unknown ID as a match, so that an overlap is never missed.
+func (s *Scan) sameTopic(other *Scan) bool {
+	same := func(a, b string) bool { return a == b || a == "" || b == "" }
+	return s.Topic == other.Topic && same(s.Cluster, other.Cluster) && same(s.TopicID, other.TopicID)
+}
+
+// checkDisjoint returns an error if an added source has records in common with an earlier one, or other kinds of keys.
+func checkDisjoint(earlier, added []Source) error {
+	for _, a := range added {
+		for _, b := range earlier {
+			if a.Scan == nil || b.Scan == nil || !a.Scan.sameTopic(b.Scan) {
+				continue
+			}
+			if a.Scan.KeyFrom != b.Scan.KeyFrom {
+				return errors.New("an earlier input was scanned with another --key-from; use the same one for all scans")
+			}
+			if r, ok := overlap(a.Scan.Ranges, b.Scan.Ranges); ok {
+				return fmt.Errorf("offsets %d to %d of partition %d of topic %s are also in an earlier input; "+
+					"scan separate partitions with --only-partitions, or separate times with --since and --until",
+					r.Start, r.End-1, r.Partition, a.Scan.Topic)
+			}
+		}
+	}
+	return nil
+}
+
+func overlap(a, b []Range) (Range, bool) {
+	for _, r := range a {
+		if i, ok := slices.BinarySearchFunc(b, r.Partition, func(r Range, p int) int { return r.Partition - p }); ok {
+			if r.Start, r.End = max(r.Start, b[i].Start), min(r.End, b[i].End); r.Start < r.End {
+				return r, true
+			}
+		}
+	}
+	return Range{}, false
 }
