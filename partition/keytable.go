@@ -174,13 +174,26 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 
 // Encode returns a read-only view of the table in which the text of every key is replaced
 // by its bytes in encoding e. Indexes do not change. It fails if a key is not valid in e.
-func (t *KeyTable) Encode(e KeyEncoding) (*KeyTable, error) {
+func (t *KeyTable) Encode(e KeyEncoding) (*KeyTable, error) { return t.convert(e.AppendKey) }
+
+// Decode is the inverse of [KeyTable.Encode]. It fails if a key is not what e would have written.
+func (t *KeyTable) Decode(e KeyEncoding) (*KeyTable, error) {
+	return t.convert(func(dst []byte, key string) ([]byte, error) {
+		text := e.Text([]byte(key))
+		if again, err := e.AppendKey(nil, text); err != nil || string(again) != key {
+			return nil, fmt.Errorf("not serialised as %v; use --key-encoding raw to take the bytes as they are", e)
+		}
+		return append(dst, text...), nil
+	})
+}
+
+func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*KeyTable, error) {
 	view := *t
 	view.arena, view.ends = []byte{}, make([]int, t.Len())
 	for i := range view.ends {
 		if key := t.Key(i); key != nil {
 			var err error
-			if view.arena, err = e.AppendKey(view.arena, string(key)); err != nil {
+			if view.arena, err = appendKey(view.arena, string(key)); err != nil {
 				return nil, fmt.Errorf("key %.60q: %w", key, err)
 			}
 		}

@@ -37,6 +37,9 @@ type collector struct {
 	placed   keyPartitions
 	producer *profile.Producer // the producer saved in the input, if it is a profile
 
+	scan       *profile.Scan // set for a topic, or a profile of one
+	serialized bool          // the keys are the producer's bytes and need no encoding
+
 	firstBad *ReadError // first bad line after the SkipBad allowance ran out
 	badLines int        // number of bad lines after the SkipBad allowance ran out
 
@@ -134,7 +137,7 @@ func (in *collector) keyBytes(r row) ([]byte, *ReadError) {
 	switch {
 	case r.null:
 		return nil, nil
-	case in.Encoding != partition.Raw && in.redacted == nil:
+	case in.Encoding != partition.Raw && in.redacted == nil && !in.serialized:
 		encoded, err := in.Encoding.AppendKey(in.encoded[:0], string(r.key))
 		if err != nil {
 			return nil, &ReadError{

@@ -167,6 +167,8 @@ func readProfile(src *source, in *collector) error {
 func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
 	in.redacted, in.producer = keys.Redacted(), p.Producer
+	in.scan = profile.CombinedScan(p.Sources)
+	in.serialized = in.scan != nil && in.scan.KeyFrom == ""
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		readErr := in.add(row{

@@ -125,6 +125,10 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	}
 	in := newCollector(src.name, o)
 	in.onSample, src.memory = use, o.Memory
+	if _, ok := src.r.(Records); ok {
+		in.sum.Format, in.layout = topicFormat.name, topicFormat.layout
+		return in, topicFormat, nil
+	}
 	if src.skipBOM(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
 		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}

@@ -26,6 +26,10 @@ type Topic struct {
 	Encoding   partition.KeyEncoding // stated, else detected, else raw
 	Partitions int                   // partition count of the input's topic; 0 if unknown
 
+	Scan *profile.Scan // nil unless the input is a topic, or a profile of one
+	// Serialized reports that the input has the producer's bytes. Encoding then only says how to decode them.
+	Serialized bool
+
 	Observed *Observed // nil if the input has no partitions
 	Detected string    // a sentence that names the detected producer, or empty
 	Warnings []string
@@ -50,6 +54,10 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 		t.Clients = s.Clients
 	}
 	if o == nil {
+		return t
+	}
+	if o.scan != nil {
+		t.useScan(o, s)
 		return t
 	}
 	if o.minPartitions() > profile.MaxPartitions {
@@ -78,6 +86,31 @@ func ResolveTopic(o *Observed, s Settings) *Topic {
 		t.warn("some records have no partition, so all results are simulated")
 	}
 	return t
+}
+
+// useScan resolves a topic whose partition count is known.
+func (t *Topic) useScan(o *Observed, s Settings) {
+	t.Observed, t.Scan, t.Serialized = o, o.scan, o.serialized
+	t.Partitions, t.Warnings, t.WhatIf = o.scan.Partitions, o.scan.Caveats(), s.Clients != nil
+	if len(s.Partitions) > 0 && !slices.Contains(s.Partitions, t.Partitions) {
+		t.warn("the topic has %s, not %d; other counts are simulated", units.Plural(t.Partitions, "partition"),
+			s.Partitions[0])
+	}
+	switch p, evidence := o.producer(partition.Raw); {
+	case !o.serialized && s.Clients != nil:
+	case !o.serialized:
+		if client, err := partition.Lookup(o.scan.Client); err == nil {
+			t.Clients = []*partition.Client{client}
+		} else {
+			t.warn("cannot identify the client from the original keys; simulated results assume java")
+		}
+	case p == nil:
+		t.assumeProducer(Settings{})
+	case p.Partitions < t.Partitions:
+		t.useProducer(p, fmt.Sprintf("The records were written for %d partitions.", p.Partitions), s)
+	default:
+		t.useProducer(p, evidence, s)
+	}
 }
 
 func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
@@ -140,7 +173,7 @@ func (t *Topic) matches(client *partition.Client) bool {
 	o := t.Observed
 	if o.keys.Redacted() != nil {
 		p := t.producer
-		return p != nil && p.Encoding == t.Encoding && p.Client.Hash.Name == client.Hash.Name &&
+		return p != nil && (t.Serialized || p.Encoding == t.Encoding) && p.Client.Hash.Name == client.Hash.Name &&
 			p.Client.Reduction.Name == client.Reduction.Name
 	}
 	for i, text := range o.sample {
@@ -159,6 +192,9 @@ func (t *Topic) matches(client *partition.Client) bool {
 
 // place returns the partition of a key, or -1 if the mapping does not determine one.
 func (t *Topic) place(m partition.Mapping, text string) int {
+	if t.Serialized {
+		m.Encoding = partition.Raw
+	}
 	if key, err := m.Encoding.AppendKey(nil, text); err == nil {
 		if p, ok := m.Client.ForEncoding(m.Encoding).Place(key, t.Partitions).Partition(); ok {
 			return p
@@ -170,14 +206,29 @@ func (t *Topic) place(m partition.Mapping, text string) int {
 // Encode returns the input's keys in t.Encoding. The keys must have been read with the
 // stated encoding, or as raw if none was stated. It fails if a key does not fit a detected encoding.
 func (t *Topic) Encode(keys *partition.KeyTable) (*partition.KeyTable, error) {
+	if t.Serialized {
+		_, err := t.Decode(keys)
+		return keys, err
+	}
 	if t.Observed == nil || t.Observed.encoding == t.Encoding || keys.Redacted() != nil {
 		return keys, nil
 	}
 	encoded, err := keys.Encode(t.Encoding)
 	if err != nil {
+		if t.Scan != nil {
+			return nil, fmt.Errorf("%w; choose another key encoding than %v", err, t.Encoding)
+		}
 		return nil, fmt.Errorf("most keys match key encoding %v, but %w; remove such keys from the input", t.Encoding, err)
 	}
 	return encoded, nil
+}
+
+// Decode returns the text of keys that were read as raw. It fails if serialised keys are not in t.Encoding.
+func (t *Topic) Decode(keys *partition.KeyTable) (*partition.KeyTable, error) {
+	if !t.Serialized || t.Encoding == partition.Raw || keys.Redacted() != nil {
+		return keys, nil
+	}
+	return keys.Decode(t.Encoding)
 }
 
 // Notify passes the detected producer and the warnings to note, prefixed with the input's name.
@@ -203,13 +254,16 @@ func (t *Topic) warn(format string, args ...any) {
 
 // Observed holds the partitions that an input's records were read from.
 type Observed struct {
-	Totals   []profile.PartitionTotal // sorted by partition, never empty
+	Totals   []profile.PartitionTotal // sorted by partition; empty only for a scan with replaced keys
 	Complete bool                     // every record of the input has a partition
 
 	keys     *partition.KeyTable
 	encoding partition.KeyEncoding // already applied to keys
 	placed   keyPartitions         // empty for a profile
 	saved    *profile.Producer     // from a profile
+
+	scan       *profile.Scan
+	serialized bool
 }
 
 // keyPartitions records the partitions of each key, by key index. Most keys have one.
@@ -259,7 +313,12 @@ func (o *Observed) AppendKey(dst []profile.PartitionTotal, i int) []profile.Part
 }
 
 // minPartitions returns the smallest partition count that the topic can have.
-func (o *Observed) minPartitions() int { return o.Totals[len(o.Totals)-1].Partition + 1 }
+func (o *Observed) minPartitions() int {
+	if o.scan != nil {
+		return o.scan.Partitions
+	}
+	return o.Totals[len(o.Totals)-1].Partition + 1
+}
 
 // detectionKeys is the number of keys used to detect the client. A few dozen identify
 // one client. More are needed to notice a second one.
@@ -286,24 +345,27 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, st
 	if !o.HasKeys() || o.minPartitions() > profile.MaxPartitions {
 		return o.saved, ""
 	}
-	attempts := [][]partition.KeyEncoding{{likely}, nil}
-	if likely == partition.Raw {
+	attempts := []*detect.Detector{detect.New(nil, []partition.KeyEncoding{likely}, nil), detect.New(nil, nil, nil)}
+	highest, raw := profile.MaxPartitions, []partition.KeyEncoding{partition.Raw}
+	if o.serialized { // Any count shows that a topic has grown, but the known count needs fewer keys.
+		highest = o.scan.Partitions
+		attempts = []*detect.Detector{detect.New(nil, raw, nil), detect.New(nil, raw, []int{highest})}
+	} else if likely == partition.Raw {
 		attempts = attempts[1:]
 	}
-	for _, encodings := range attempts {
-		detector := detect.New(nil, encodings, nil)
+	for _, detector := range attempts {
 		for i, text := range o.sample {
 			for _, t := range o.AppendKey(nil, i) {
 				_ = detector.Add(text, false, t.Partition) // The reader has checked the range.
 			}
 		}
-		if s, ok := detector.Exact(); ok && s.Partitions >= o.minPartitions() && s.Partitions <= profile.MaxPartitions {
+		if s, ok := detector.Exact(); ok && s.Partitions >= o.minPartitions() && s.Partitions <= highest {
 			return &profile.Producer{Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: s.Partitions,
 				Exact: true}, ""
 		}
 		d := detector.Verdict()
 		for _, w := range d.Writers { // If the topic has grown, the latest count applies.
-			if w.Partitions == d.Partitions && w.Partitions <= profile.MaxPartitions {
+			if w.Partitions == d.Partitions && w.Partitions <= highest {
 				exact := len(d.Writers) == 1 && d.Unexplained*100 <= d.Pairs && w.Partitions >= o.minPartitions()
 				return &profile.Producer{Client: w.Clients[0], KeyEncoding: w.Encoding.String(), Partitions: w.Partitions,
 					Exact: exact}, d.Conclusion
@@ -327,10 +389,13 @@ func (in *collector) notePartition(key int, r *row) {
 // observed returns the partition data collected from the input, or nil if it had none. records is
 // the input's total.
 func (in *collector) observed(keys *partition.KeyTable, records int64) *Observed {
-	if len(in.totals) == 0 {
+	if len(in.totals) == 0 && in.scan == nil {
 		return nil
 	}
 	o := &Observed{Totals: in.totals.Sorted(), keys: keys, encoding: in.Encoding, placed: in.placed, saved: in.producer}
+	if o.scan, o.serialized = in.scan, in.serialized; o.serialized {
+		o.encoding = partition.Raw
+	}
 	for _, t := range o.Totals {
 		records -= t.Records
 	}

@@ -123,7 +123,8 @@ func RelativeSource(file, source string) (string, error) {
 	switch {
 	case source == "-":
 		return "", errStdin
-	case strings.HasPrefix(source, ExamplePrefix), workload.IsKeySpace(source), filepath.IsAbs(source):
+	case strings.HasPrefix(source, ExamplePrefix), workload.IsKeySpace(source), filepath.IsAbs(source),
+		strings.Contains(source, "://"):
 		return source, nil
 	}
 	if named, err := filepath.Rel(filepath.Dir(file), source); err == nil {

@@ -248,8 +248,11 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 		return fail(err)
 	}
 	defer r.Close()
-	in := bufio.NewReader(r)
-	if start, _ := in.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
+	buffered := bufio.NewReader(r)
+	var in io.Reader = buffered
+	if _, isTopic := r.(ingest.Records); isTopic {
+		in = r
+	} else if start, _ := buffered.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
 		return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace",
 			"replace replay with profile, duration and rate")
 	}
