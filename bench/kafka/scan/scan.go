@@ -1,0 +1,266 @@
+// Package scan reads the keys of a Kafka topic. It writes nothing and joins no consumer group.
+//
+// [Read] passes records to package ingest, which counts them. [Rank] compares topics without reading records.
+package scan
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/kafka"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/detect"
+)
+
+// Options selects the records of a scan. The zero value reads all committed records.
+type Options struct {
+	// Since and Until select offsets as Kafka's tools do: from the first record at or after Since, up to the first
+	// record at or after Until. A zero time sets no limit.
+	Since, Until time.Time
+	Partitions   []int // ascending; nil means all
+	Uncommitted  bool  // include aborted and open transactions
+
+	// SampleShare, from 0 to 1, or else SampleRecords, sets the approximate size of a sample. The sample has
+	// at least 100 offsets of each partition. Its records have weights, but no times.
+	SampleShare   float64
+	SampleRecords int64
+
+	MaxRate units.Rate // limits the fetched records or compressed bytes; zero means no limit
+	Group   string     // a consumer group to describe
+
+	// Key, if set, returns the key to count instead of the real one, and KeyName describes it.
+	// Tenant, if set, returns a record's tenant. Both return nil for a missing field.
+	Key, Tenant func(*kgo.Record) ([]byte, error)
+	KeyName     string
+
+	// Progress, if set, receives the finished share of the scan, from another goroutine.
+	Progress func(done float64)
+}
+
+type scanner struct {
+	Options
+	client *kafka.Client
+	topic  string
+	result profile.Scan
+
+	offsets  int64 // in the snapshot
+	unstable int64 // offsets after the start of an open transaction
+
+	// These fields belong to the fetching goroutine.
+	detail  kadm.TopicDetail
+	stale   bool // the leaders in detail may have changed
+	cursors []*cursor
+	deleted int64 // offsets that retention removed before they were read
+
+	// These fields belong to the counting goroutine.
+	record            ingest.Record
+	records, markers  int64 // data records and transaction markers
+	noTenant          int64
+	tooEarly, tooLate int64 // records on the wrong side of Since and of Until
+	detector          *detect.Detector
+}
+
+// Read calls add for each selected record, up to the end offsets that the topic has now. Records are in offset order
+// within each partition, and are valid only during the call. Read needs the Read and Describe ACLs on the topic.
+//
+// Read follows leader changes, and fails if it makes no progress for the client's timeout. If that happens after some
+// records, or ctx is cancelled, it returns a scan that is marked partial as well as the error.
+func Read(
+	ctx context.Context, c *kafka.Client, topic string, o Options, add func(*ingest.Record) error,
+) (*profile.Scan, error) {
+	s := &scanner{
+		Options: o, client: c, topic: topic, detector: detect.New(nil, []partition.KeyEncoding{partition.Raw}, nil),
+	}
+	if err := s.prepare(ctx); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var fetchErr, countErr error
+	rounds := make(chan []batch)
+	go func() {
+		defer close(rounds)
+		fetchErr = c.Explain(s.fetchAll(ctx, rounds), topic)
+	}()
+	for batches := range rounds {
+		for i := 0; i < len(batches) && countErr == nil; i++ {
+			if countErr = s.count(batches[i], add); countErr != nil {
+				cancel()
+			}
+		}
+	}
+	if countErr != nil {
+		return nil, countErr
+	}
+	if err := s.finish(); err != nil {
+		return nil, cmp.Or(fetchErr, err)
+	}
+	s.result.Partial = fetchErr != nil
+	return &s.result, fetchErr
+}
+
+func (s *scanner) prepare(ctx context.Context) error {
+	m, err := s.client.Topic(ctx, s.topic)
+	if err != nil {
+		return err
+	}
+	s.detail = m.Topics[s.topic]
+	n := len(s.detail.Partitions)
+	s.result = profile.Scan{
+		Cluster: m.Cluster, Topic: s.topic, Partitions: n, KeyFrom: s.KeyName, Layout: layoutOf(m, s.topic),
+	}
+	if s.detail.ID != (kadm.TopicID{}) {
+		s.result.TopicID = base64.RawURLEncoding.EncodeToString(s.detail.ID[:]) // as Kafka's tools print it
+	}
+	if s.Partitions == nil {
+		for p := range n {
+			s.Partitions = append(s.Partitions, p)
+		}
+	} else if last := slices.Max(s.Partitions); last >= n {
+		return fmt.Errorf("topic %s has no partition %d; select partitions from 0..%d", s.topic, last, n-1)
+	}
+	if err := retry(ctx, s.client, s.snapshot); err != nil || s.Group == "" {
+		return s.client.Explain(err, s.topic)
+	}
+	s.result.Group, err = describeGroup(ctx, s.client, s.Group, s.topic, n)
+	return err
+}
+
+// clockSkew is the disorder of timestamps that is normal with several producers.
+const clockSkew = time.Minute
+
+func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
+	since, until := s.Since.Add(-clockSkew).Unix(), s.Until.Add(-clockSkew).Unix()
+	for _, r := range b.records {
+		for r.Offset >= b.blocks[0].end {
+			if b.blocks = b.blocks[1:]; len(b.blocks) == 0 {
+				return nil
+			}
+		}
+		switch weight := b.blocks[0].weight(r.Offset); {
+		case r.Offset < b.blocks[0].start:
+		case r.Attrs.IsControl():
+			s.markers += weight
+		case weight == 0:
+			if r.Timestamp.Unix() < until {
+				s.tooLate++
+			}
+		default:
+			if r.Timestamp.Unix() < since {
+				s.tooEarly += weight
+			}
+			if s.Key != nil && b.cursor.detected < 100 {
+				b.cursor.detected++
+				_ = s.detector.Add(string(r.Key), r.Key == nil, int(r.Partition)) // The partition is valid.
+			}
+			err := s.convert(r, weight)
+			if err == nil {
+				err = add(&s.record)
+			}
+			if err != nil {
+				return fmt.Errorf("topic %s, partition %d, offset %d: %w", s.topic, r.Partition, r.Offset, err)
+			}
+		}
+	}
+	return nil
+}
+
+// maxTimestamp, in Unix seconds, excludes the timestamps of producers that confuse their units.
+const maxTimestamp = math.MaxUint32
+
+// convert sets s.record.
+func (s *scanner) convert(r *kgo.Record, weight int64) (err error) {
+	out := &s.record
+	*out = ingest.Record{Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: int64(len(r.Key) + len(r.Value))}
+	for _, h := range r.Headers {
+		out.Size += int64(len(h.Key) + len(h.Value))
+	}
+	// The weighted blocks of a sample would look like bursts.
+	if second := r.Timestamp.Unix(); second > 0 && second < maxTimestamp && !s.result.Sampled {
+		out.Time = r.Timestamp
+	}
+	if s.records += weight; r.Value == nil {
+		s.result.Tombstones += weight
+	}
+	if s.Key != nil {
+		out.Partition = -1
+		out.Key, err = s.Key(r)
+	}
+	if out.Key == nil {
+		s.result.NullKeys += weight
+	} else if len(out.Key) == 0 {
+		s.result.EmptyKeys += weight
+	}
+	if s.Tenant != nil && err == nil {
+		if out.Tenant, err = s.Tenant(r); out.Tenant == nil {
+			s.noTenant += weight
+		}
+	}
+	return err
+}
+
+// passed returns the number of offsets before the cursors.
+func (s *scanner) passed() (n int64) {
+	for _, c := range s.cursors {
+		n += min(c.next, c.End) - c.Start
+	}
+	return n
+}
+
+// finish completes the result. It fails if nothing useful was read.
+func (s *scanner) finish() error {
+	r := &s.result
+	for _, c := range s.cursors {
+		r.Ranges = append(r.Ranges, profile.Range{Partition: c.Partition, Start: c.Start, End: min(c.next, c.End)})
+	}
+	if side, ok := s.detector.Exact(); ok {
+		r.Client = side.Client.Name
+	}
+	warn := func(n int64, noun, format string) {
+		if n > 0 {
+			r.Warnings = append(r.Warnings, fmt.Sprintf(format, units.Plural(n, noun)))
+		}
+	}
+	warn(s.deleted, "offset", "retention deleted %s during the scan, so some partitions are undercounted")
+	// A busy transactional producer always has a few open or aborted records.
+	if s.unstable > s.offsets/100 {
+		warn(s.unstable, "offset", "open transactions hide the last %s; include them with -X isolation.level=read_uncommitted")
+	}
+	if gaps := s.passed() - s.records - s.markers - s.deleted; gaps > s.offsets/100 {
+		warn(gaps, "record", "compaction or aborted transactions removed %s, so the counts understate what producers sent")
+	}
+	warn(s.tooEarly, "record", "timestamps are out of order: the scan includes %s from before --since")
+	warn(s.tooLate, "record", "timestamps are out of order: the scan misses at least %s from before --until")
+	var noKey int64
+	if s.Key != nil {
+		noKey = r.NullKeys
+	}
+	warn(noKey, "record", "--key-from finds no value in %s, counted under the null key")
+	warn(s.noTenant, "record", "--tenant-from finds no value in %s")
+	switch s.records {
+	case 0:
+		fixes := r.Warnings
+		if !s.Since.IsZero() || !s.Until.IsZero() {
+			fixes = append(fixes, "widen the time range, or remove --since and --until")
+		}
+		return errors.New(strings.Join(append([]string{"found no records in topic " + s.topic}, fixes...), "; "))
+	case noKey:
+		return fmt.Errorf("no record of topic %s has a value for --key-from; check the name of the field", s.topic)
+	case s.noTenant:
+		return fmt.Errorf("no record of topic %s has a value for --tenant-from; check the name of the field", s.topic)
+	}
+	return nil
+}

@@ -1,0 +1,161 @@
+package scan
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/profile"
+)
+
+// A block is a run of offsets to read, from start up to end. It stands for size offsets of its partition.
+type block struct{ start, end, size int64 }
+
+// weight returns the number of offsets that one offset stands for. The weights of a block add up to its size.
+func (b block) weight(offset int64) int64 {
+	n := b.end - b.start
+	if offset-b.start < b.size%n {
+		return b.size/n + 1
+	}
+	return b.size / n
+}
+
+// A cursor is the position of a scan in one partition.
+type cursor struct {
+	profile.Range
+	next   int64   // the offset to fetch
+	blocks []block // the blocks that end after next
+
+	detected int // records that the counting goroutine has used to detect the client
+}
+
+// seek moves the cursor to the first wanted offset at or after the given one.
+func (c *cursor) seek(offset int64) {
+	for len(c.blocks) > 0 && c.blocks[0].end <= offset {
+		c.blocks = c.blocks[1:]
+	}
+	if c.next = c.End; len(c.blocks) > 0 {
+		c.next = max(offset, c.blocks[0].start)
+	}
+}
+
+func (c *cursor) progress() float64 { return float64(c.next-c.Start) / float64(c.End-c.Start+1) }
+
+// sampleBlocks selects about the given share of a range by stratified sampling: it divides the range evenly, and
+// takes one block at a random position in each part. Blocks suit Kafka, which returns whole batches.
+func sampleBlocks(r profile.Range, share float64) (blocks []block) {
+	const minOffsets, blockOffsets, minBlocks, maxBlocks = 100, 50, 20, 200
+	total := r.End - r.Start
+	wanted := max(minOffsets, int64(share*float64(total)))
+	if wanted >= total {
+		return []block{{r.Start, r.End, total}}
+	}
+	n := min(max(wanted/blockOffsets, minBlocks), maxBlocks)
+	random := rand.New(rand.NewPCG(1, uint64(r.Partition)))
+	for i := range n {
+		from, to := total*i/n, total*(i+1)/n
+		start := r.Start + from + random.Int64N(to-from-wanted/n+1)
+		blocks = append(blocks, block{start, start + wanted/n, to - from})
+	}
+	return blocks
+}
+
+// bounds holds the offsets of a time range, and the end of the log.
+type bounds struct{ start, until, end kadm.ListedOffsets }
+
+// listBounds uses Kafka's time index, in which a time stands for the first record at or after that time.
+func listBounds(ctx context.Context, admin *kadm.Client, since, until time.Time, topics ...string) (bounds, error) {
+	var b bounds
+	var errs [3]error
+	if since.IsZero() {
+		b.start, errs[0] = admin.ListStartOffsets(ctx, topics...)
+	} else {
+		b.start, errs[0] = admin.ListOffsetsAfterMilli(ctx, max(0, since.UnixMilli()), topics...)
+	}
+	b.end, errs[1] = admin.ListEndOffsets(ctx, topics...)
+	if b.until = b.end; !until.IsZero() {
+		b.until, errs[2] = admin.ListOffsetsAfterMilli(ctx, max(0, until.UnixMilli()), topics...)
+	}
+	return b, cmp.Or(errs[:]...)
+}
+
+// of returns the range of one partition, or an error if its leader did not answer.
+func (b bounds) of(topic string, p int) (profile.Range, error) {
+	var offsets [3]int64
+	for i, list := range []kadm.ListedOffsets{b.start, b.until, b.end} {
+		o, ok := list.Lookup(topic, int32(p))
+		if !ok || o.Err != nil {
+			return profile.Range{}, fmt.Errorf("partition %d: %w", p, cmp.Or[error](o.Err, kerr.LeaderNotAvailable))
+		}
+		offsets[i] = o.Offset
+	}
+	return profile.Range{Partition: p, Start: slices.Min(offsets[:]), End: min(offsets[1], offsets[2])}, nil
+}
+
+// snapshot fixes the offsets to read. Records that arrive later are not counted.
+func (s *scanner) snapshot(ctx context.Context) error {
+	admin := kadm.NewClient(s.client.Client)
+	b, err := listBounds(ctx, admin, s.Since, s.Until, s.topic)
+	if err != nil {
+		return err
+	}
+	visible := b
+	if !s.Uncommitted {
+		if visible.end, err = admin.ListCommittedOffsets(ctx, s.topic); err != nil {
+			return err
+		}
+	}
+	s.cursors, s.offsets, s.unstable = nil, 0, 0
+	for _, p := range s.Partitions {
+		r, err := visible.of(s.topic, p)
+		if err != nil {
+			return err
+		}
+		all, err := b.of(s.topic, p)
+		if err != nil {
+			return err
+		}
+		s.cursors = append(s.cursors, &cursor{Range: r})
+		s.offsets += r.End - r.Start
+		s.unstable += max(0, all.End-max(all.Start, r.End))
+	}
+	share := cmp.Or(s.SampleShare, float64(s.SampleRecords)/float64(max(1, s.offsets)), 1)
+	for _, c := range s.cursors {
+		c.blocks = sampleBlocks(c.Range, min(1, share))
+		s.result.Sampled = s.result.Sampled || len(c.blocks) > 1
+		if c.End < visible.end[s.topic][int32(c.Partition)].Offset && !s.Until.IsZero() {
+			// Look past the end, to notice if one wrong timestamp has ended the range early.
+			c.blocks = append(c.blocks, block{
+				start: c.End, end: min(c.End+100, visible.end[s.topic][int32(c.Partition)].Offset),
+			})
+		}
+		c.seek(c.Start)
+	}
+	return nil
+}
+
+func layoutOf(m kadm.Metadata, topic string) *cluster.Layout {
+	ints := func(ids []int32) (list []int) {
+		for _, id := range ids {
+			list = append(list, int(id))
+		}
+		return list
+	}
+	l := &cluster.Layout{Topic: topic, Brokers: ints(m.Brokers.NodeIDs())}
+	for _, p := range m.Topics[topic].Partitions.Sorted() {
+		l.Partitions = append(l.Partitions, cluster.Partition{
+			Leader: int(p.Leader), Replicas: ints(p.Replicas), ISR: ints(p.ISR),
+		})
+		l.Brokers = append(l.Brokers, ints(p.Replicas)...) // Metadata does not list a broker that is down.
+	}
+	slices.Sort(l.Brokers)
+	l.Brokers = slices.Compact(l.Brokers)
+	return l
+}
