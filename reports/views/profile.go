@@ -27,14 +27,28 @@ func Profile(p *profile.File) (*reports.Document, error) {
 			size("bytes", k.Bytes).If(p.Bytes > 0), text("tenant", k.Tenant))
 	}
 	d.Table("").Rows = first(csv.Rows, 10)
-	t := d.VerboseTable("Largest of " + units.Plural(p.Tenants, "tenant"))
-	for _, n := range first(p.TopTenants, 10) {
+	tenantTable(d.VerboseTable(""), p, 10)
+	t := d.VerboseTable("Partitions in the input")
+	for _, n := range p.Partitions {
+		t.Add(count("partition", n.Partition), count("records", n.Records))
+	}
+	if s := profile.CombinedScan(p.Sources); s != nil {
+		d.Warnings = append(d.Warnings, s.Caveats()...)
+	}
+	return d, profileDetails(d, p)
+}
+
+func tenantTable(t *reports.Table, p *profile.File, rows int) {
+	t.Title = "Largest of " + units.Plural(p.Tenants, "tenant")
+	for _, n := range first(p.TopTenants, rows) {
 		t.Add(text("tenant", cmp.Or(n.Tenant, "(none)")), count("keys", n.Keys), count("records", n.Records),
 			share("share", fraction(n.Records, p.Records)))
 	}
-	t = d.VerboseTable("Partitions in the input")
-	for _, n := range p.Partitions {
-		t.Add(count("partition", n.Partition), count("records", n.Records))
+}
+
+func profileDetails(d *reports.Document, p *profile.File) error {
+	if s := profile.CombinedScan(p.Sources); s != nil {
+		showScan(d, p, s)
 	}
 	if r := p.Redacted; r != nil {
 		var hashes []string
@@ -45,16 +59,16 @@ func Profile(p *profile.File) (*reports.Document, error) {
 			r.KeyEncoding)
 	}
 	if p.Timeline == nil {
-		return d, nil
+		return nil
 	}
 	timeline, err := p.Timeline.Timeline()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(timeline.Records) > 0 {
 		showTimeline(d, timeline)
 	}
-	return d, nil
+	return nil
 }
 
 func showTimeline(d *reports.Document, t *profile.Timeline) {

@@ -41,6 +41,7 @@ var loaders = map[string]func([]byte) (*reports.Document, error){
 	"redrive-verify": loader(RedriveVerify),
 	"result":         loader(Simulate),
 	"spread":         loader(Spread),
+	"topics":         loader(Topics),
 }
 
 func schema(kind string) string { return "keyspread/" + kind + "/v1" }

@@ -1,0 +1,131 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/kafka/scan"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Scan shows the profile of a topic with its balance. It returns an error if the profile's timeline is corrupt.
+func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
+	s := profile.CombinedScan(p.Sources)
+	d := &reports.Document{
+		Title: "Topic " + s.Topic, Result: p, Warnings: r.Warnings, Basis: spreadBasis([]*placement.Spread{r}),
+		Rows: spreadRows(&SpreadResults{Results: []*placement.Spread{r}}),
+	}
+	if s.Sampled {
+		d.Basis = "Estimated from a sample: " + units.Plural(p.Records, "record") + " in total."
+	}
+	if s.KeyFrom != "" {
+		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyFrom, r.Client)
+	}
+	if len(s.Ranges) < s.Partitions || s.Partial {
+		d.Summarize("This is only a part of topic %s, so its balance is unknown.", s.Topic)
+	} else if summarizeSpreads(d, []*placement.Spread{r}); r.Imbalance != nil {
+		loadTables(d, r)
+		d.AddChart(spreadChart(r))
+	}
+	if producer := p.Producer; producer != nil && producer.Exact {
+		d.Summarize("The producer's partitioner matches the %s client.", producer.Client)
+	}
+	t := d.Table("")
+	for _, k := range first(r.TopKeys, 5) {
+		t.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", fraction(k.Records, p.Records)),
+			size("bytes", k.Bytes), count("partition", k.Partition))
+	}
+	tenantTable(d.Table(""), p, 5)
+	return d, profileDetails(d, p)
+}
+
+// showScan adds what a profile knows about its topic, brokers and consumer group.
+func showScan(d *reports.Document, p *profile.File, s *profile.Scan) {
+	note := func(n int64, kind string) {
+		if n > 0 {
+			d.Note("%s: %s (%s).", kind, units.Plural(n, "record"), units.FormatPercent(fraction(n, p.Records)))
+		}
+	}
+	note(s.NullKeys, "Null keys")
+	note(s.EmptyKeys, "Empty keys")
+	note(s.Tombstones, "Tombstones")
+	shares := make([]float64, s.Partitions)
+	for _, t := range p.Partitions {
+		shares[t.Partition] = fraction(t.Records, p.Records)
+	}
+	known := len(p.Partitions) > 0 && len(s.Ranges) == s.Partitions && !s.Partial
+	if known && s.Layout != nil && len(s.Layout.Brokers) > 1 {
+		addBrokers(d, s.Layout.Load(cluster.Traffic{Mean: shares}))
+	}
+	if s.Group != nil {
+		groupTable(d, s.Group, shares, known)
+	}
+}
+
+func groupTable(d *reports.Document, g *profile.Group, shares []float64, sharesKnown bool) {
+	members := d.Table(fmt.Sprintf("Group %s (%s)", g.Name, g.State))
+	partitions := d.VerboseTable("Lag by partition")
+	uncommitted := 0
+	for _, member := range append(slices.Clone(g.Members), "") {
+		name := text("member", cmp.Or(member, "(unassigned)"))
+		var assigned []string
+		var load float64
+		var lag *int64
+		for i, p := range g.Partitions {
+			if p.Member != member {
+				continue
+			}
+			assigned, load = append(assigned, strconv.Itoa(i)), load+shares[i]
+			partitions.Add(count("partition", i), name, count("lag", p.Lag))
+			if p.Lag == nil {
+				uncommitted++
+			} else {
+				lag = new(*cmp.Or(lag, new(int64)) + *p.Lag)
+			}
+		}
+		if member != "" || assigned != nil {
+			members.Add(name, text("partitions", list(assigned, 4)), share("load", load).If(sharesKnown), count("lag", lag))
+		}
+	}
+	if uncommitted > 0 {
+		d.Note("The lag leaves out %s without a committed offset.", units.Plural(uncommitted, "partition"))
+	}
+}
+
+// Topics shows the topics of a cluster, most skewed first.
+func Topics(r *scan.Ranking) *reports.Document {
+	const shown = 20
+	r.Schema = schema("topics")
+	var all reports.Table
+	d := &reports.Document{
+		Title: "Topics by skew", Result: r, Rows: all.Each, Warnings: r.Warnings,
+		Basis: "Measured from offsets and log sizes.",
+	}
+	if top := r.Topics[0]; top.Small() {
+		d.Summarize("No topic has enough records to judge its balance.")
+	} else {
+		d.Summarize("The most skewed of %s is %s: its largest partition has %s the mean.",
+			units.Plural(len(r.Topics), "topic"),
+			top.Topic, units.FormatRatio(max(top.Imbalance, top.BytesImbalance)))
+		d.Note("To see a topic's hot keys, add its name to this command.")
+	}
+	for _, t := range r.Topics {
+		all.Add(text("topic", t.Topic), count("partitions", t.Partitions), count("offsets", t.Offsets),
+			ratio("imbalance", t.Imbalance).If(t.Offsets > 0), count("busiest partition", t.Busiest).If(t.Offsets > 0),
+			size("size", t.Bytes).If(t.Bytes > 0), ratio("size imbalance", t.BytesImbalance).If(t.Bytes > 0))
+	}
+	d.Table("").Rows = first(all.Rows, shown)
+	d.VerboseTable("The other topics").Rows = all.Rows[min(shown, len(all.Rows)):]
+	if slices.ContainsFunc(r.Topics, scan.TopicLoad.Small) {
+		d.Note("Topics with fewer than 100 offsets per partition come last, because chance can skew them.")
+	}
+	d.Explain("Offsets include transaction markers and compacted records. Sizes are those on the leaders' disks.")
+	d.Explain("Retention by size can hide skew. To compare recent traffic, use --since 1h.")
+	return d
+}
