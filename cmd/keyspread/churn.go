@@ -44,7 +44,7 @@ func defineChurn(r *runner) action {
 	const maxSweep = 10_000 // Each count takes one pass over the keys.
 	var o churnOptions
 	encoding, e := optional(r.parseEncoding), &o.effects
-	bind(r, &o.from, partitionCount, "from N", "current partition count").required("12")
+	bind(r, &o.from, partitionCount, "from N", "current partition count (default: that of a scanned topic)")
 	bind(r, &o.to, partitionCounts, "to N,...", "new partition counts")
 	bind(r, &o.sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")
 	bind(r, &o.both.Clients, parseClients, "client,c NAME,...", clientUsage)
@@ -97,8 +97,6 @@ func (o *churnOptions) validate(r *runner) error {
 		return usagef("--from-client, --to-client and --sweep need a single --client")
 	case clients*len(o.to) > maxResults:
 		return usagef("--client and --to give more than %d combinations; use fewer", maxResults)
-	case o.sweep > 0 && o.sweep <= o.from:
-		return usagef("--sweep %d must be greater than --from %d", o.sweep, o.from)
 	case o.sweep > 0 && o.to != nil && r.format == reports.CSV:
 		return usagef("--format csv holds one table; remove --to or --sweep")
 	case o.scenario == "":
@@ -112,8 +110,9 @@ func (o *churnOptions) validate(r *runner) error {
 }
 
 func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) {
-	stated := ingest.Settings{
-		Partitions: []int{o.from}, Clients: o.both.Clients, Encoding: cmp.Or(o.fromEncoding, o.both.Encoding),
+	stated := ingest.Settings{Clients: o.both.Clients, Encoding: cmp.Or(o.fromEncoding, o.both.Encoding)}
+	if o.from > 0 {
+		stated.Partitions = []int{o.from}
 	}
 	if o.fromClient != nil {
 		stated.Clients = []*partition.Client{o.fromClient}
@@ -124,6 +123,18 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		return nil, err
 	}
 	in.topic.Notify(in.name, r.note)
+	if in.keys, err = in.topic.Decode(in.keys); err != nil {
+		return nil, fmt.Errorf("%s: %w", in.name, err)
+	}
+	if in.topic.Scan != nil {
+		o.from = cmp.Or(o.from, in.topic.Partitions)
+	}
+	if o.from == 0 {
+		return nil, usagef("--from is required (current partition count), for example --from %d",
+			cmp.Or(in.topic.Partitions, 12))
+	} else if o.sweep > 0 && o.sweep <= o.from {
+		return nil, usagef("--sweep %d must be greater than --from %d", o.sweep, o.from)
+	}
 	if _, bytes := in.keys.Total(); bytes == 0 && r.isSet("restore-rate") && !r.isSet("state-bytes") {
 		return nil, usagef("--restore-rate also needs --state-bytes, because %s has no sizes", in.name)
 	}
@@ -196,7 +207,10 @@ func saveChurnScenario(r *runner, file string, change *placement.Churn) error {
 		return err
 	}
 	next := "keyspread simulate " + ingest.ShellQuote(file)
-	for _, flag := range []string{"null-marker", "input-format", "columns", "skip-bad"} {
+	for _, flag := range []string{
+		"null-marker", "input-format", "columns", "skip-bad",
+		"since", "until", "sample", "max-rate", "key-from", "tenant-from", "command-config",
+	} {
 		if r.isSet(flag) { // The "=" keeps redactQuotes from rewriting the value of --columns.
 			next += fmt.Sprintf(" --%s=%s", flag, ingest.ShellQuote(r.cli.String(flag)))
 		}

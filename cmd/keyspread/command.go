@@ -50,6 +50,7 @@ type runner struct {
 	verbose, warnOnly, github bool
 
 	input    ingest.Options
+	kafka    kafkaOptions
 	schemas  func() (keys, values *serde.Schemas, err error) // set by schemaFlags
 	seed     uint64
 	redact   bool
@@ -112,7 +113,7 @@ func (r *runner) run(act action) error {
 		r.redactor = views.NewRedactor(cmp.Or(r.secret, os.Getenv(secretVariable)))
 	}
 	d, err := act()
-	if err == nil && d != nil {
+	if err = cmp.Or(err, r.checkRecordFlags()); err == nil && d != nil {
 		err = r.emit(d)
 	}
 	if err != nil && exitCode(err) == exitFailure {

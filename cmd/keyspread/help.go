@@ -36,10 +36,16 @@ func helpText(c command, r *runner) string {
 		entry(sub.name, sub.summary, 14)
 	}
 	for i, o := range r.options {
+		if c.name != "scan" && (o.group == recordsGroup || o.group == connectionGroup) {
+			if o.names[0] == "since" {
+				b.WriteString("  A topic also takes the Records and Connection flags of \"keyspread scan --help\".\n")
+			}
+			continue
+		}
 		if i == 0 || o.group != r.options[i-1].group {
 			fmt.Fprintf(&b, "\n%s:\n", o.group)
 		}
-		term, usage := "--"+o.names[0]+" "+o.placeholder, o.usage
+		term, usage := dashed(o.names[0])+" "+o.placeholder, o.usage
 		if len(o.names) > 1 && len(o.names[1]) == 1 {
 			term = "-" + o.names[1] + ", " + term
 		}
@@ -60,9 +66,12 @@ func commandNames(commands []*cli.Command) (names []string) {
 	return names
 }
 
+// dashed returns a flag name as the user writes it.
+func dashed(name string) string { return "--"[:min(2, len(name))] + name }
+
 func flagNames(c *cli.Command) (names []string) {
 	for _, f := range c.Flags {
-		names = append(names, "--"+f.Names()[0])
+		names = append(names, dashed(f.Names()[0]))
 	}
 	return names
 }

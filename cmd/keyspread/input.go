@@ -27,9 +27,9 @@ const (
 	defaultPartitions = 12
 )
 
-const inputHelp = `INPUT is a file, - for standard input, example:npm, example:flights, or a distribution such as
-zipf:1.05,keys=1e6. A file can hold key counts, a trace, or the output of a Kafka tool.
-See "keyspread guide inputs".`
+const inputHelp = `INPUT is kafka://HOST:PORT/TOPIC, a file, - for standard input, example:npm, example:flights, or a
+distribution such as zipf:1.05,keys=1e6. A file can hold a profile, key counts, a trace, or the
+output of a Kafka tool. See "keyspread guide inputs".`
 
 const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name of a built-in scenario."
 
@@ -52,12 +52,18 @@ func (r *runner) inputFlags() {
 		return nil
 	})
 	bind(r, &o.SkipBad, intRange(0, math.MaxInt32), "skip-bad N", "skip up to N invalid lines, with a warning")
+	r.memoryFlag()
+	r.schemaFlags()
+	r.kafkaFlags()
+}
+
+func (r *runner) memoryFlag() {
+	o := &r.input
 	r.flag("memory SIZE", "fail if more than about SIZE of memory is needed", func(text string) error {
 		size, err := positiveSize(text)
 		o.Memory = ingest.NewMemoryLimit(size)
 		return err
 	}).def("2GiB")
-	r.schemaFlags()
 }
 
 func (r *runner) seedFlag() {
@@ -99,8 +105,11 @@ func (r *runner) supportedClients(
 	return supported, nil
 }
 
-// open opens a file, "-" or a built-in example, and decompresses it. The name is for messages.
+// open opens a topic, a file, "-" or a built-in example, and decompresses it. The name is for messages.
 func (r *runner) open(path string) (file io.ReadCloser, name string, err error) {
+	if isTopic(path) {
+		return r.openTopic(path)
+	}
 	if strings.HasPrefix(path, scenario.ExamplePrefix) {
 		content, _, err := scenario.OpenInput(path)
 		if err != nil {
@@ -239,6 +248,11 @@ func (r *runner) readEncoded(
 			return nil, err
 		}
 		in.topic = ingest.ResolveTopic(summary.Observed, stated)
+		if in.topic.Serialized && stated.Encoding == nil && in.keys.Redacted() == nil {
+			if err := r.useKeySchema(in); err != nil {
+				return nil, err
+			}
+		}
 		if summary.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
 			r.addEmptyPartitions(in.loads, stated.Partitions[0])
 		}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -32,15 +33,21 @@ var rootCommand = command{
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.`,
 	subcommands: []command{
-		mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand, checkCommand,
+		scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand, checkCommand,
 		mergeCommand, dedupCommand, redriveCommand, rebuildCommand, reportCommand, guideCommand, completionCommand,
 	},
 }
+
+// handlesInterrupt is set by a command that needs time to save its work after a signal.
+var handlesInterrupt atomic.Bool
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
 		stop() // A second signal kills the process.
+		if handlesInterrupt.Load() {
+			return
+		}
 		// A command that is blocked on a pipe cannot notice the cancellation.
 		time.Sleep(300 * time.Millisecond)
 		reports.RemoveUnfinished()

@@ -124,18 +124,27 @@ func readPart(r *runner, path string, stated ingest.Settings, redaction *profile
 	if redaction == nil {
 		return p, nil
 	}
+	return redactProfile(r, in, *p, redaction)
+}
+
+func redactProfile(
+	r *runner, in *input, p profile.Profile, redaction *profile.Redaction,
+) (_ *profile.Profile, err error) {
+	path := in.name
 	if existing := p.Keys.Redacted(); existing == nil {
 		// The hashes must be computed from the real key bytes.
 		if p.Keys, err = in.topic.Encode(p.Keys); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		p.Encoding = in.topic.Encoding
+		if p.Encoding = in.topic.Encoding; in.topic.Serialized && !r.isSet("key-encoding") {
+			p.Encoding = partition.Raw // Reading the profile must not need the schema.
+		}
 	} else if !existing.Encoding.Equal(in.topic.Encoding) {
 		return nil, usagef("%s was redacted with another key encoding; use --key-encoding %v", path, existing.Encoding)
 	}
-	p, warnings, err := p.Redact(*redaction)
+	redacted, warnings, err := p.Redact(*redaction)
 	for _, w := range warnings {
 		r.notef("%s: %s", path, w)
 	}
-	return p, err
+	return redacted, err
 }

@@ -137,6 +137,9 @@ func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, 
 	dir := filepath.Dir(path)
 	o.Variable, o.Files, o.Note = os.LookupEnv, r.input, r.note
 	o.Open = func(name string) (io.ReadCloser, string, error) {
+		if isTopic(name) {
+			return r.openTopic(name)
+		}
 		file, resolved, err := scenario.Opener(dir)(name)
 		if err == nil {
 			if err = r.protectInput(resolved); err != nil {
@@ -151,7 +154,7 @@ func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, 
 	}
 	defer file.Close()
 	if slices.Contains([]string{".csv", ".tsv", ".parquet", ".ndjson"}, filepath.Ext(path)) ||
-		strings.HasPrefix(path, scenario.ExamplePrefix) {
+		strings.HasPrefix(path, scenario.ExamplePrefix) || isTopic(path) {
 		return nil, usagef("%s holds keys, not a scenario; name it in workload.profile (see keyspread guide hot-key)", path)
 	}
 	return scenario.ReadFile(file, name)

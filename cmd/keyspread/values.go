@@ -126,12 +126,14 @@ func distinct[T comparable](parse func(string) ([]T, error)) func(string) ([]T, 
 }
 
 // countList parses numbers and inclusive ranges, such as "6,12,24..48".
-func countList(limit int) func(string) ([]int, error) {
+func countList(limit int) func(string) ([]int, error) { return intList(1, limit) }
+
+func intList(lowest, limit int) func(string) ([]int, error) {
 	return func(text string) (counts []int, err error) {
 		for part := range strings.SplitSeq(text, ",") {
 			bounds := strings.SplitN(part, "..", 2)
-			low, lowErr := intRange(1, limit)(bounds[0])
-			high, highErr := intRange(1, limit)(bounds[len(bounds)-1])
+			low, lowErr := intRange(lowest, limit)(bounds[0])
+			high, highErr := intRange(lowest, limit)(bounds[len(bounds)-1])
 			switch err := cmp.Or(lowErr, highErr); {
 			case err != nil && len(bounds) == 2:
 				return nil, fmt.Errorf("in the range %q, %w; write it like 24..48", part, err)

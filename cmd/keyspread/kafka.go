@@ -1,0 +1,220 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/kafka"
+	"github.com/keyspread/keyspread/bench/kafka/scan"
+	"github.com/keyspread/keyspread/bench/kafka/serde"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+const (
+	topicScheme = "kafka://"
+	demoAddress = "demo" // stands for the in-process cluster
+)
+
+// kafkaOptions holds the flags for reading a topic.
+type kafkaOptions struct {
+	scan.Options
+	configFile          string
+	properties          []string
+	timeout             time.Duration
+	keyFrom, tenantFrom *serde.Selector
+	keepPartial         bool  // continue with the records of a scan that ended early
+	stopped             error // why the scan ended early
+	opened              bool
+}
+
+// Help headings of the flags that apply only to topics.
+const (
+	recordsGroup    = "Records"
+	connectionGroup = "Connection"
+)
+
+func (r *runner) kafkaFlags() {
+	o, now := &r.kafka, time.Now()
+	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }
+	r.group = recordsGroup
+	bind(r, &o.Since, parseTime, "since TIME", "start at this time, such as 1h (ago) or 2026-01-05T12:00:00Z")
+	bind(r, &o.Until, parseTime, "until TIME", "end before this time")
+	r.flag("sample SHARE|N", "read about this much, such as 1% or 1e6 records, from all partitions",
+		func(text string) (err error) {
+			if strings.HasSuffix(text, "%") {
+				o.SampleShare, err = positive(units.ParseShare)(text)
+			} else if o.SampleRecords, err = positive(units.ParseCount)(text); err != nil {
+				err = fmt.Errorf("%q is not a percentage or a number of records; write it like 1%% or 100000", text)
+			}
+			return err
+		})
+	r.flag("max-rate RATE", "read at most this fast, such as 20MB/s or 50000/s", func(text string) (err error) {
+		if o.MaxRate, err = units.ParseRate(text); err == nil && o.MaxRate.PerSecond < 1 {
+			err = fmt.Errorf("%q is less than 1/s; write it like 20MB/s", text)
+		}
+		return err
+	})
+	bind(r, &o.keyFrom, optional(serde.ParseSelector), "key-from FIELD",
+		"use this as the key: header:NAME, value:PATH, key:PATH or key:/REGEX/")
+	bind(r, &o.tenantFrom, optional(serde.ParseSelector), "tenant-from FIELD", "use this as the tenant; see --key-from")
+	r.group = connectionGroup
+	bind(r, &o.configFile, nonEmpty, "command-config FILE", "client properties; see keyspread guide connect")
+	bindRepeated(r, &o.properties, nonEmpty, "X KEY=VALUE", "set a client property")
+	bind(r, &o.timeout, positiveDuration, "timeout TIME", "fail after this long without progress").def("30s")
+}
+
+func parseTime(text string, now time.Time) (time.Time, error) {
+	if ago, err := units.ParseDuration(text); err == nil {
+		return now.Add(-ago), nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateOnly} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t, nil
+		}
+	}
+	return now, fmt.Errorf("%q is not a duration, a date or a time with a zone; write it like 1h or 2026-01-05T12:00:00Z", text)
+}
+
+// checkRecordFlags returns an error if a flag that selects records had no topic to apply to.
+func (r *runner) checkRecordFlags() error {
+	for _, o := range r.options {
+		if o.group == recordsGroup && r.isSet(o.names[0]) && !r.kafka.opened {
+			return usagef("--%s applies only to a topic, such as kafka://localhost:9092/orders; remove it", o.names[0])
+		}
+	}
+	return nil
+}
+
+func (r *runner) kafkaConfig(overrides ...string) (*kafka.Config, error) {
+	if err := r.protectInput(r.kafka.configFile); err != nil {
+		return nil, err
+	}
+	config, err := kafka.LoadConfig(r.kafka.configFile, slices.Concat(r.kafka.properties, overrides), os.Environ())
+	if err != nil {
+		return nil, usageError(err)
+	}
+	return config, nil
+}
+
+// withCluster connects to a cluster for the duration of use.
+func (r *runner) withCluster(address string, use func(*kafka.Client) error) error {
+	o := &r.kafka
+	if o.opened = true; !o.Until.IsZero() && !o.Since.Before(o.Until) {
+		return usagef("--since must be earlier than --until, as in --since 2h --until 1h")
+	}
+	config, err := r.kafkaConfig()
+	if address == demoAddress && err == nil {
+		demo, err := scan.StartDemo(r.ctx)
+		if err != nil {
+			return err
+		}
+		defer demo.Close()
+		address, config = demo.ListenAddrs()[0], new(kafka.Config)
+	}
+	if err != nil {
+		return err
+	}
+	if level := config.Get("isolation.level"); level != "" {
+		if _, err := oneOf("read_committed", "read_uncommitted")(level); err != nil {
+			return usagef("isolation.level: %w", err)
+		}
+		o.Uncommitted = level == "read_uncommitted"
+	}
+	client, err := kafka.Connect(r.ctx, config, address, o.timeout)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return use(client)
+}
+
+func isTopic(path string) bool { return strings.HasPrefix(path, topicScheme) }
+
+func splitTopicURL(url string) (address, topic string) {
+	url = strings.TrimPrefix(url, topicScheme)
+	i := strings.LastIndexByte(url, '/')
+	if i < 0 {
+		return url, ""
+	}
+	return url[:i], url[i+1:]
+}
+
+// openTopic returns the records of kafka://ADDRESS/TOPIC. It connects when they are read.
+func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
+	address, topic := splitTopicURL(url)
+	switch {
+	case strings.ContainsAny(url, "@?"): // The message leaves out the URL, which may hold a password.
+		return nil, "", usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
+	case r.schemas == nil:
+		return nil, "", usagef("this command reads files, not topics; save a result with -o first")
+	case topic == "":
+		return nil, "", usagef("%s names no topic; write it like kafka://localhost:9092/orders", url)
+	case r.isSet("columns", "input-format", "null-marker", "skip-bad"):
+		return nil, "", usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
+	}
+	keys, values, err := r.schemas()
+	if err != nil {
+		return nil, "", err
+	}
+	o := &r.kafka
+	if o.keyFrom != nil {
+		o.Key, o.KeyName = o.keyFrom.Bind(keys, values), r.cli.String("key-from")
+	}
+	if o.tenantFrom != nil {
+		o.Tenant = o.tenantFrom.Bind(keys, values)
+	}
+	return ingest.Records(func(add func(*ingest.Record) error) (result *profile.Scan, err error) {
+		const steps = 1000
+		bar, shown := r.progress(topic, steps), 0.0
+		defer bar.close()
+		o.Progress = func(done float64) {
+			for ; shown+1 <= done*steps; shown++ {
+				bar.step()
+			}
+		}
+		err = r.withCluster(address, func(c *kafka.Client) error {
+			result, err = scan.Read(r.ctx, c, topic, o.Options, add)
+			return err
+		})
+		if result != nil && address == demoAddress {
+			result.TopicID = "" // Each run has a new ID, but the same records.
+		}
+		if result != nil && o.keepPartial {
+			o.stopped, err = err, nil
+		}
+		return result, err
+	}), url, nil
+}
+
+// useKeySchema sets the encoding of a topic's keys, if they all have the same known schema.
+func (r *runner) useKeySchema(in *input) error {
+	schemas, _, err := r.schemas()
+	if err != nil || schemas == nil {
+		return err
+	}
+	seen := map[partition.KeyEncoding]bool{}
+	var names []string
+	for i := range in.keys.Len() {
+		if key := in.keys.Key(i); len(key) > 0 {
+			if in.topic.Encoding, err = schemas.Encoding(key); err != nil {
+				return fmt.Errorf("%s: %w", in.name, err)
+			}
+			if e := in.topic.Encoding; !seen[e] {
+				seen[e], names = true, append(names, e.String())
+			}
+		}
+	}
+	if len(names) > 1 {
+		in.topic.Encoding = partition.Raw
+		in.topic.Warnings = append(in.topic.Warnings, fmt.Sprintf("the keys have several encodings (%s); "+
+			"the schema ID is hashed with the key, so equal keys can be on different partitions", joinNames(names)))
+	}
+	return nil
+}

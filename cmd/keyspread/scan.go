@@ -1,0 +1,163 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/kafka"
+	"github.com/keyspread/keyspread/bench/kafka/scan"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/views"
+)
+
+var scanCommand = command{
+	name:    "scan",
+	args:    "[TOPIC]",
+	summary: "Show the hot keys and balance of a live topic, or rank all topics by skew",
+	help: `scan only reads, joins no consumer group, and stops at the topic's current end.
+-o FILE saves a profile, which other commands accept as INPUT. Ctrl-C saves what has been read.
+See "keyspread guide scan".
+
+To scan your own topic, replace --demo with the brokers, such as -b localhost:9092.
+
+Examples:
+  keyspread scan --demo
+  keyspread scan orders --demo --group billing -o orders.json`,
+	define: defineScan,
+}
+
+func defineScan(r *runner) action {
+	var (
+		address string
+		demo    bool
+		stated  ingest.Settings
+	)
+	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: bootstrap.servers)")
+	r.boolFlag(&demo, "demo", "use an in-process cluster with synthetic topics")
+	bind(r, &r.kafka.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
+	bind(r, &r.kafka.Partitions, distinct(intList(0, profile.MaxPartitions)), "only-partitions N,...",
+		"scan only these partitions, such as 0..5; combine the profiles with merge")
+	r.encodingFlag(&stated)
+	r.memoryFlag()
+	r.schemaFlags()
+	r.kafkaFlags()
+	r.outputFlags()
+	r.figuresFlag()
+	r.redactFlags()
+	return func() (*reports.Document, error) {
+		if err := r.conflict("demo", "bootstrap-server"); err != nil {
+			return nil, err
+		} else if demo {
+			address = demoAddress
+		}
+		switch {
+		case len(r.args) == 0:
+			return rankTopics(r, address)
+		case !isTopic(r.args[0]):
+			return scanTopic(r, topicScheme+address+"/"+r.args[0], stated)
+		case address != "":
+			return nil, usagef("the URL names the brokers; remove -b and --demo")
+		}
+		return scanTopic(r, r.args[0], stated)
+	}
+}
+
+func rankTopics(r *runner, address string) (d *reports.Document, err error) {
+	for _, flag := range []string{"group", "only-partitions", "sample", "key-from", "tenant-from"} {
+		if r.isSet(flag) {
+			return nil, usagef("--%s needs a topic, as in keyspread scan orders", flag)
+		}
+	}
+	err = r.withCluster(address, func(c *kafka.Client) error {
+		ranking, err := scan.Rank(r.ctx, c, r.kafka.Since, r.kafka.Until)
+		if err == nil {
+			d = views.Topics(ranking)
+		}
+		return err
+	})
+	return d, err
+}
+
+func scanTopic(r *runner, url string, stated ingest.Settings) (*reports.Document, error) {
+	if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long scan, not after it.
+		return nil, usagef("cannot write %s; name a file in an existing directory", r.output)
+	}
+	handlesInterrupt.Store(true)
+	slices.Sort(r.kafka.Partitions)
+	r.kafka.keepPartial, r.seed = true, 1
+	in, err := r.readEncoded(url, partition.Raw, stated, readProfile)
+	if err != nil {
+		return nil, err
+	}
+	r.ctx = context.WithoutCancel(r.ctx)
+	file, err := scanProfile(r, in)
+	if err != nil {
+		return nil, err
+	}
+	if r.output != "" && !r.isSet("format") {
+		r.format = reports.JSON
+	}
+	if r.format == reports.JSON && r.output != "" && r.output != "-" { // Save first, and then print the summary.
+		if err := r.write(func(w io.Writer) error {
+			return reports.Encode(w, r.format,
+				&reports.Document{Result: file})
+		}); err != nil {
+			return nil, err
+		}
+		r.notef("saved the profile to %s", r.output)
+		r.format, r.output = reports.Text, ""
+	}
+	spread, err := scanSpread(r, in)
+	if err != nil {
+		return nil, err
+	}
+	d, err := views.Scan(file, spread)
+	if err != nil {
+		return nil, err
+	}
+	return nil, cmp.Or(r.emit(d), r.kafka.stopped)
+}
+
+func isDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+func scanProfile(r *runner, in *input) (*profile.File, error) {
+	p := in.profile
+	if r.redactor != nil {
+		hashes := []string{"murmur2", "crc32", in.topic.Clients[0].Name}
+		redaction, err := newRedaction(r, hashes, in.topic.Encoding, profile.DefaultTopKeys)
+		if err != nil {
+			return nil, err
+		}
+		if p, err = redactProfile(r, in, *p, redaction); err != nil {
+			return nil, err
+		}
+	}
+	return p.File(profile.DefaultTopKeys)
+}
+
+// scanSpread returns the measured balance or, with --key-from, the simulated one.
+func scanSpread(r *runner, in *input) (_ *placement.Spread, err error) {
+	if in.keys, err = in.topic.Encode(in.keys); err != nil {
+		return nil, fmt.Errorf("%s: %w", in.name, err)
+	}
+	results, err := spreadInput(r, in, nil, placement.Records)
+	if err != nil {
+		return nil, err
+	}
+	r.redactor.Spreads(results)
+	s := results[0]
+	s.Input, s.Warnings = in.name, append(s.Warnings, in.topic.Warnings...)
+	return s, nil
+}
