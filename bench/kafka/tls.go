@@ -3,6 +3,7 @@ package kafka
 import (
 	"bytes"
 	"cmp"
+	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -87,6 +88,8 @@ func (c *Config) store(name, password, keyPassword string) (out []byte, err erro
 		err = s.readPKCS12(data)
 	}
 	switch {
+	case errors.Is(err, errKeyCipher):
+		return nil, fmt.Errorf("%s: %w;\nconvert it with openssl pkcs8 -topk8 -v2 aes256 -in OLD -out NEW", place, err)
 	case errors.Is(err, errKeyPassword):
 		return nil, fmt.Errorf("%s: %w; check %s", place, err, keyPassword)
 	case errors.Is(err, pkcs12.ErrIncorrectPassword):
@@ -99,6 +102,7 @@ func (c *Config) store(name, password, keyPassword string) (out []byte, err erro
 
 var (
 	errKeyPassword = errors.New("cannot decrypt the private key")
+	errKeyCipher   = errors.New("the private key has an unsupported cipher")
 	pemBoundary    = regexp.MustCompile(`\s*(-----(BEGIN|END) [A-Z0-9 ]+-----)\s*`)
 )
 
@@ -129,8 +133,7 @@ func (s *store) readPEM(data []byte) error {
 		case block.Type == "ENCRYPTED PRIVATE KEY":
 			key, err := pkcs8.ParsePKCS8PrivateKey(block.Bytes, s.keyPassword)
 			if err != nil && strings.Contains(err.Error(), "supported") {
-				return fmt.Errorf("%w: unsupported cipher;\nconvert it with openssl pkcs8 -topk8 -v2 aes256",
-					errKeyPassword)
+				return errKeyCipher
 			}
 			if err != nil || s.addKey(key) != nil {
 				return errKeyPassword
@@ -179,15 +182,29 @@ func (s *store) readJKS(data []byte) error {
 }
 
 func (s *store) readPKCS12(data []byte) error {
-	key, leaf, certificates, err := pkcs12.DecodeChain(data, s.password)
-	if err == nil {
-		s.add("CERTIFICATE", leaf.Raw)
-		err = s.addKey(key)
-	} else if !s.withKey {
-		certificates, err = pkcs12.DecodeTrustStore(data, s.password)
+	key, first, certificates, err := pkcs12.DecodeChain(data, s.password)
+	certificates = append(certificates, first)
+	if !s.withKey {
+		if err != nil {
+			certificates, err = pkcs12.DecodeTrustStore(data, s.password)
+		}
+		for _, certificate := range certificates {
+			s.add("CERTIFICATE", certificate.Raw)
+		}
+		return err
 	}
-	for _, certificate := range certificates {
-		s.add("CERTIFICATE", certificate.Raw)
+	signer, ok := key.(crypto.Signer)
+	if !ok {
+		return err
 	}
-	return err
+	// keytool mixes trusted certificates with the chain, so start at the key and follow the issuers.
+	public := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
+	i := slices.IndexFunc(certificates, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })
+	for i >= 0 {
+		last := certificates[i]
+		s.add("CERTIFICATE", last.Raw)
+		certificates = slices.DeleteFunc(certificates, last.Equal)
+		i = slices.IndexFunc(certificates, func(c *x509.Certificate) bool { return last.CheckSignatureFrom(c) == nil })
+	}
+	return s.addKey(key)
 }
