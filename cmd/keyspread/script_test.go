@@ -1,7 +1,6 @@
 package main
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,9 +9,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/diff"
 	"github.com/rogpeppe/go-internal/testscript"
+	"gotest.tools/v3/golden"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files and the output in the documentation")
 
 // TestMain puts the command on the PATH of all tests.
 func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"keyspread": main}) }
@@ -20,7 +18,7 @@ func TestMain(m *testing.M) { testscript.Main(m, map[string]func(){"keyspread": 
 // checkGolden fails the test if got differs from the contents of the file.
 func checkGolden(t *testing.T, path, got string) {
 	t.Helper()
-	if *update {
+	if golden.FlagUpdate() {
 		writeFile(t, path, got)
 	}
 	if d := diff.Diff(path, []byte(readText(t, path)), "got", []byte(got)); d != nil {
