@@ -193,7 +193,7 @@ func (t *trial) setOrdering(r *Result) {
 }
 
 func (t *trial) setWarnings(r *Result) {
-	r.Warnings = []string{}
+	r.Warnings = append([]string{}, t.scenario.InputWarnings()...)
 	add := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
 	unit := "consumer"
 	if t.scenario.Consumers.Threads == "per-partition" {

@@ -69,3 +69,48 @@ func (t *KeyTable) Represents(i int) int {
 	}
 	return 1 + int(t.omitted[i])
 }
+
+// Combine adds the load of each key i to key into[i], and removes key i unless into[i] is i. A key that receives load
+// must stay, and so must the null key. Tenants without keys are removed too.
+//
+// Combine overwrites into[i] with the new index of key i, or -1, and returns the remaining tenants. It works in
+// place, so earlier views and results of Key become invalid.
+func (t *KeyTable) Combine(into []int32) (tenants []string) {
+	for i, to := range into {
+		if int(to) != i {
+			t.records[to] += t.records[i]
+			if into[i] = -1; t.bytes != nil {
+				t.bytes[to] += t.bytes[i]
+			}
+		}
+	}
+	numbers := make([]int32, len(t.tenants)) // 1 + the new index
+	n, start, used := 0, 0, 0
+	for i, end := range t.ends {
+		key := t.arena[start:end]
+		if start = end; into[i] < 0 {
+			continue
+		}
+		used += copy(t.arena[used:], key)
+		into[i], t.ends[n], t.records[n] = int32(n), used, t.records[i]
+		if t.bytes != nil {
+			t.bytes[n] = t.bytes[i]
+		}
+		if t.tenant != nil {
+			if numbers[t.tenant[i]] == 0 {
+				tenants = append(tenants, t.Tenant(i))
+				numbers[t.tenant[i]] = int32(len(tenants))
+			}
+			t.tenant[n] = numbers[t.tenant[i]] - 1
+		}
+		n++
+	}
+	t.arena, t.ends, t.records, t.bytes = t.arena[:used], t.ends[:n], t.records[:n], t.bytes[:min(n, len(t.bytes))]
+	if t.tenant != nil {
+		t.tenant, t.tenants = t.tenant[:n], tenants
+	}
+	if t.null > 0 {
+		t.null = int(into[t.null-1]) + 1
+	}
+	return t.tenants
+}

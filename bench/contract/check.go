@@ -179,11 +179,10 @@ func newSample(keys *partition.KeyTable, client *partition.Client, by placement.
 		if rule != partition.Hashed && rule != partition.PartitionZero || keys.Records(i) == 0 {
 			continue
 		}
-		s.keys++
+		s.keys += keys.Represents(i)
 		s.records += keys.Records(i)
-		load := by.Of(keys.Records(i), keys.Bytes(i))
-		s.load += load
-		if load > s.topLoad {
+		s.load += by.Of(keys.Records(i), keys.Bytes(i))
+		if load := by.Of(keys.Counted(i)); load > s.topLoad {
 			s.top, s.topLoad = i, load
 		}
 	}
@@ -254,13 +253,13 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 		case !ownPlacements[i].Decided() && !otherPlacements[i].Decided():
 			continue
 		case ownPlacements[i] == otherPlacements[i]:
-			r.Matching++
+			r.Matching += k.keys.Represents(i)
 		case r.First == nil:
 			r.First = &Difference{
 				k.showKey(k.keys.Text(i, k.KeyEncoding)), ownPlacements[i].String(), otherPlacements[i].String(),
 			}
 		}
-		r.Keys++
+		r.Keys += k.keys.Represents(i)
 	}
 	if r.Keys > 0 {
 		share := float64(r.Matching) / float64(r.Keys)

@@ -87,7 +87,16 @@ func (k *checker) maxImbalance() *RuleResult {
 		r.Message += fmt.Sprintf(", and key %s alone has %s", k.showKey(hot.KeyText).Name(), units.FormatPercent(share))
 	}
 	r.Message += "."
+	if e := k.spread.ImbalanceError; e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
+		r.inconclusive()
+	}
 	return r
+}
+
+// inconclusive fails a rule whose limit is within the error of sampled keys.
+func (r *RuleResult) inconclusive() {
+	r.Passed = false
+	r.Message += " Too few keys were kept to decide this rule; read the original data with a higher --memory."
 }
 
 // plannedLoads returns the loads of n partitions under a plan file's custom routing, or nil without one.
@@ -123,6 +132,9 @@ func (k *checker) maxKeyShare() *RuleResult {
 	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
 	r.Message += fmt.Sprintf(" Key %s has %s of %s %s.", k.showKey(k.keys.Text(k.sample.top, k.KeyEncoding)).Name(),
 		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
+	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.sample.records) > *r.Limit {
+		r.inconclusive()
+	}
 	return r
 }
 
@@ -134,6 +146,8 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
 	if k.client.IgnoresKey() {
 		r.Message += " Client " + k.client.Name + " ignores keys."
+	} else if s := k.keys.Sampling(); s != nil && (s.AtLeast && !r.Passed || math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
+		r.inconclusive() // The margin is three standard errors of the sketch.
 	}
 	return r
 }

@@ -34,6 +34,7 @@ type collector struct {
 	encoded  []byte                 // buffer for the current key
 
 	totals   profile.Totals
+	pending  profile.PartitionTotal // not yet in totals
 	placed   keyPartitions
 	producer *profile.Producer // the producer saved in the input, if it is a profile
 
@@ -58,9 +59,9 @@ type row struct {
 	bytes   int64
 	tenant  []byte // only if Summary.HasTenant
 
-	observed  int       // 1 + the partition that the record was read from, 0 if unknown
-	overcount int64     // maximum amount by which records is too high; only profiles set it
-	at        timestamp // set only for profiles and traces
+	observed int             // 1 + the partition that the record was read from, 0 if unknown
+	extra    partition.Extra // the part of the load that may belong to other keys; only profiles set it
+	at       timestamp       // set only for profiles and traces
 }
 
 func newCollector(name string, o Options) *collector {
@@ -98,42 +99,56 @@ func (in *collector) add(r row) *ReadError {
 		in.emitSample(r)
 		return nil
 	}
-	key, readErr := in.keyBytes(r)
+	key, readErr := in.keyBytes(&r)
 	if readErr = cmp.Or(readErr, in.checkTime(r.at)); readErr != nil {
 		return readErr
 	}
 	if in.trace != nil {
 		return in.addToTrace(key, &r)
 	}
-	if err := in.counter.Add(key, r.records, r.bytes, string(r.tenant)); err != nil {
+	in.shrink()
+	i, err := in.counter.Put(key, r.records, r.bytes, r.tenant, r.extra)
+	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
 	if r.observed > 0 {
-		in.notePartition(in.counter.Index(key), &r)
+		in.notePartition(i, &r)
 	}
-	in.counter.AddError(key, r.overcount)
-	in.countRow(&r)
+	in.countRow(i, &r)
 	if in.OnRow != nil && r.at.known {
 		at, readErr := r.at.unixNano()
 		if readErr != nil {
 			return readErr
 		}
-		in.OnRow(profile.Row{Time: at, Key: in.counter.Index(key), Records: r.records, Bytes: r.bytes})
+		in.OnRow(profile.Row{Time: at, Key: i, Records: r.records, Bytes: r.bytes})
 	}
 	return nil
 }
 
-func (in *collector) countRow(r *row) {
+// shrink samples the keys if they exceed the memory limit.
+func (in *collector) shrink() {
+	if in.Memory == nil {
+		return
+	}
+	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.size)); index != nil {
+		in.placed.renumber(index)
+		if in.profile != nil {
+			in.profile.Timeline = in.profile.Timeline.Renumber(func(i int) int { return int(index[i]) })
+		}
+	}
+}
+
+func (in *collector) countRow(key int, r *row) {
 	in.sum.Rows++
 	if in.profile != nil && r.at.known {
-		if err := in.profile.Timeline.Add(r.at.second, r.records, r.bytes); err != nil {
+		if err := in.profile.Timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
 			in.fatal = fmt.Errorf("%s: %w", in.name, err)
 		}
 	}
 }
 
 // keyBytes returns the encoded key of a row, or nil for the null key.
-func (in *collector) keyBytes(r row) ([]byte, *ReadError) {
+func (in *collector) keyBytes(r *row) ([]byte, *ReadError) {
 	switch {
 	case r.null:
 		return nil, nil
@@ -171,6 +186,9 @@ const maxBadLines = 1000
 // run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
 // The error suggests --skip-bad only if that would succeed and keep most of the input.
 func (in *collector) run(src *source, f format) error {
+	if in.trace == nil && in.onSample == nil && !f.loadsOnly {
+		src.memory = nil // The counter limits itself.
+	}
 	err := f.read(src, in)
 	if in.firstBad == nil {
 		return err
@@ -213,13 +231,16 @@ func (in *collector) tolerate(err *ReadError) error {
 }
 
 func (in *collector) finish() (*partition.KeyTable, error) {
-	c := in.counter
-	in.sum.Keys, in.sum.HasNull, in.sum.SharedKeys = c.Len(), c.Index(nil) >= 0, c.SharedKeys()
+	in.shrink()
+	c, table := in.counter, in.counter.Table()
+	in.sum.Keys, in.sum.HasNull, in.sum.SharedKeys = table.Distinct(), c.Index(nil) >= 0, c.SharedKeys()
 	in.addWarnings()
 	if c.Len() == 0 {
 		return nil, in.emptyError("no keys")
 	}
-	table := c.Table()
+	for _, w := range profile.SamplingWarnings(table.Sampling()) {
+		in.warn("%s", w)
+	}
 	in.warnOfPartitionNumbers(table)
 	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) == in.sum.Rows {
 		in.warn("no key repeats and each row counts 1, " +

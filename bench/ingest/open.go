@@ -163,8 +163,8 @@ func (e *compressionError) Unwrap() error { return e.err }
 // ErrMemory reports that an input does not fit a [MemoryLimit].
 var ErrMemory = errors.New("the data does not fit in memory")
 
-// A MemoryLimit stops reading before the process uses too much memory. It measures the
-// growth of the whole Go heap, so it covers every format and all inputs that share it.
+// A MemoryLimit bounds the memory for reading. Key counts are sampled to fit [MemoryLimit.ForKeys]. Other
+// data, such as a trace, causes [ErrMemory] if the whole Go heap grows too much.
 // The limit is approximate. A nil limit allows everything. It is not safe for concurrent use.
 type MemoryLimit struct {
 	bytes   int64
@@ -178,6 +178,15 @@ type MemoryLimit struct {
 func NewMemoryLimit(bytes int64) *MemoryLimit {
 	maxHeap := heapBytes() + bytes/2
 	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
+}
+
+// ForKeys returns the bytes that one table of key counts may use, or 0 for no limit. It is a quarter of the limit,
+// because merging holds up to three tables.
+func (m *MemoryLimit) ForKeys() int64 {
+	if m == nil {
+		return 0
+	}
+	return max(1, m.bytes/4)
 }
 
 func heapBytes() int64 { return readMetric("/memory/classes/heap/objects:bytes") }
@@ -243,10 +252,13 @@ func (l limitedReader) Read(p []byte) (int, error) {
 	return n, cmp.Or(l.limit.check(n), err)
 }
 
-// checkMemory checks the limit in formats that decompress their own data. It is called
+// checkMemory checks the size of a trace in formats that decompress their own data. It is called
 // for each row with the size of its key.
 func (in *collector) checkMemory(bytes int) error {
 	const rowBytes = 32
+	if in.trace == nil {
+		return nil
+	}
 	if err := in.Memory.check(rowBytes + bytes); err != nil {
 		in.fatal = fmt.Errorf("%s: %w", in.name, err)
 	}

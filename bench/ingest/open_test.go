@@ -207,10 +207,10 @@ func TestMemoryLimit(t *testing.T) {
 	}
 	inputs := map[string]string{"csv": csv.String(), "ndjson": ndjson.String(), "profile": string(saved), "parquet": parquetOf(t, records)}
 	for name, text := range inputs {
-		if _, _, err := Read(strings.NewReader(text), "x", limit(4<<20)); !errors.Is(err, ErrMemory) {
-			t.Errorf("%s: 8 MB of keys in 4 MiB: got %v, want ErrMemory", name, err)
+		if keys, _, err := Read(strings.NewReader(text), "x", limit(4<<20)); err != nil || keys.Len()*400 > 1<<20 {
+			t.Errorf("%s: 8 MB of keys in 4 MiB: got %v, want a sample of 1 MiB", name, err)
 		}
-		if _, _, err := Read(strings.NewReader(text), "x", limit(256<<20)); err != nil {
+		if keys, _, err := Read(strings.NewReader(text), "x", limit(256<<20)); err != nil || keys.Len() != rows {
 			t.Errorf("%s: 8 MB of keys in 256 MiB: %v", name, err)
 		}
 	}

@@ -2,7 +2,6 @@ package ingest
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // isUTF16JSON reports whether text starts like JSON in UTF-16, with either byte order.
@@ -138,6 +138,9 @@ func readProfile(src *source, in *collector) error {
 	if err != nil {
 		return err
 	}
+	if err := in.Memory.Fits(2 * int64(len(text))); err != nil { // The text and its block are held whole.
+		return fmt.Errorf("%s: %w", in.name, err)
+	}
 	if isUTF16JSON(text) {
 		return &ReadError{Name: in.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
@@ -147,9 +150,9 @@ func readProfile(src *source, in *collector) error {
 			Fix: "recreate it with keyspread merge; " + bareKeysFix,
 		}
 	}
-	p, f, err := profile.Decode(text, in.checkMemory)
+	p, f, err := profile.Decode(text, in.Memory.ForKeys())
 	if err != nil {
-		return cmp.Or(in.fatal, damagedProfile(in.name, text, err))
+		return damagedProfile(in.name, text, err)
 	}
 	in.layout = "a profile of " + units.Plural(f.Keys, "key")
 	if f.Redacted != nil {
@@ -157,7 +160,7 @@ func readProfile(src *source, in *collector) error {
 	}
 	in.reportFormat()
 	in.sum.HasBytes, in.sum.HasTenant = f.Bytes > 0, f.Tenants > 0
-	if f.RecordsError > 0 {
+	if p.Errors != nil {
 		in.warn("key counts are upper bounds: up to %d of %d records may be overcounted", f.RecordsError, f.Records)
 	}
 	return in.addProfile(p)
@@ -169,11 +172,13 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	in.redacted, in.producer = keys.Redacted(), p.Producer
 	in.scan = profile.CombinedScan(p.Sources)
 	in.serialized = in.scan != nil && in.scan.KeyFrom == ""
+
+	in.counter.Include(keys.Sampling(), in.Encoding == partition.Raw)
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		readErr := in.add(row{
 			key: key, null: key == nil, records: keys.Records(i), bytes: keys.Bytes(i),
-			tenant: []byte(keys.Tenant(i)), overcount: p.ErrorOf(i),
+			tenant: []byte(keys.Tenant(i)), extra: p.Extra(i),
 		})
 		if readErr != nil {
 			readErr.Name, readErr.Line, readErr.Text = in.name, i+1, quote(key)
@@ -192,6 +197,12 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	if p.Timeline == nil {
 		return nil
 	}
+	p.Timeline = p.Timeline.Renumber(func(i int) int {
+		if key, err := in.keyBytes(&row{key: keys.Key(i), null: keys.Key(i) == nil}); err == nil {
+			return in.counter.Index(key)
+		}
+		return -1
+	})
 	if !in.profile.Timeline.Fixed {
 		in.profile.Timeline = p.Timeline
 	} else if err := in.profile.Timeline.Merge(p.Timeline); err != nil {

@@ -36,7 +36,8 @@ type Options struct {
 	// Bucket is the timeline's bucket width for [ReadProfile]. See [profile.NewTimeline].
 	Bucket time.Duration
 
-	// OnRow, if set, receives every row that has a time from [ReadProfile], in input order.
+	// OnRow, if set, receives every row that has a time from [ReadProfile], in input order. Its key
+	// indexes are invalid if the resulting table is sampled.
 	OnRow func(profile.Row)
 
 	// Memory limits the memory used for reading. Nil means no limit.
@@ -81,8 +82,9 @@ type Summary struct {
 // row without a count is one record. Bytes are the row's total and are not multiplied by the
 // count.
 //
-// Memory grows with the number of distinct keys. Piped or compressed Parquet also needs a
-// temporary file. Invalid input, or input without keys, causes a [*ReadError].
+// If the keys exceed Options.Memory, the table is sampled; see [partition.Sampling].
+// Piped or compressed Parquet also needs a temporary file.
+// Invalid input, or input without keys, causes a [*ReadError].
 func Read(r io.Reader, name string, o Options) (*partition.KeyTable, Summary, error) {
 	return read(newSource(r, name, bufferSize), name, o)
 }

@@ -270,6 +270,21 @@ type Observed struct {
 type keyPartitions struct {
 	first  []int32                          // 1 + the first partition, or 0 if none is known
 	others map[int][]profile.PartitionTotal // sorted by partition
+	size   int64                            // approximate memory of others, in bytes
+}
+
+// renumber applies the result of [profile.Counter.Shrink].
+func (k *keyPartitions) renumber(index []int32) {
+	old := *k
+	*k = keyPartitions{first: old.first[:0]}
+	for i, first := range old.first {
+		if index[i] >= 0 {
+			k.first = append(k.first, first)
+			for _, t := range old.others[i] {
+				k.add(int(index[i]), t)
+			}
+		}
+	}
 }
 
 func (k *keyPartitions) add(key int, t profile.PartitionTotal) {
@@ -288,6 +303,9 @@ func (k *keyPartitions) add(key int, t profile.PartitionTotal) {
 		func(a profile.PartitionTotal, n int) int { return a.Partition - n })
 	if !found {
 		k.others[key] = slices.Insert(list, i, t)
+		if k.size += 32; list == nil {
+			k.size += 64
+		}
 		return
 	}
 	list[i].Records += t.Records
@@ -303,8 +321,8 @@ func (o *Observed) AppendKey(dst []profile.PartitionTotal, i int) []profile.Part
 	if i >= len(o.placed.first) || o.placed.first[i] == 0 {
 		return dst
 	}
-	first := profile.PartitionTotal{Partition: int(o.placed.first[i]) - 1, Records: o.keys.Records(i),
-		Bytes: o.keys.Bytes(i)}
+	first := profile.PartitionTotal{Partition: int(o.placed.first[i]) - 1}
+	first.Records, first.Bytes = o.keys.Counted(i)
 	for _, t := range o.placed.others[i] {
 		first.Records -= t.Records
 		first.Bytes -= t.Bytes
@@ -378,18 +396,32 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, st
 // notePartition records the partition of a row. key is the index of the row's key, or -1 to update only the totals.
 func (in *collector) notePartition(key int, r *row) {
 	t := profile.PartitionTotal{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
-	if err := in.totals.Add(t); err != nil {
-		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+	// Records arrive in runs per partition, so most of them need no map access.
+	if t.Partition != in.pending.Partition || len(in.totals) == 0 {
+		in.flushTotals()
+		in.pending.Partition = t.Partition
+		if err := in.totals.Add(in.pending); err != nil {
+			in.fatal = fmt.Errorf("%s: %w", in.name, err)
+		}
 	}
+	in.pending.Records += t.Records
+	in.pending.Bytes += t.Bytes
 	if key >= 0 {
 		in.placed.add(key, t)
+	}
+}
+
+func (in *collector) flushTotals() {
+	if p := &in.pending; p.Records > 0 || p.Bytes > 0 {
+		_ = in.totals.Add(*p) // notePartition has added the partition.
+		p.Records, p.Bytes = 0, 0
 	}
 }
 
 // observed returns the partition data collected from the input, or nil if it had none. records is
 // the input's total.
 func (in *collector) observed(keys *partition.KeyTable, records int64) *Observed {
-	if len(in.totals) == 0 && in.scan == nil {
+	if in.flushTotals(); len(in.totals) == 0 && in.scan == nil {
 		return nil
 	}
 	o := &Observed{Totals: in.totals.Sorted(), keys: keys, encoding: in.Encoding, placed: in.placed, saved: in.producer}

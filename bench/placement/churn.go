@@ -180,6 +180,9 @@ func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partiti
 // merge encodes the keys and combines any that become equal.
 func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	keys, err := encode(texts, encoding)
+	if texts.Sampling() != nil {
+		return keys, err // Equal keys would change only the numbers of keys, which are estimates.
+	}
 	counter := profile.NewCounter()
 	for i := 0; err == nil && i < keys.Len(); i++ {
 		err = counter.Add(keys.Key(i), texts.Records(i), texts.Bytes(i), texts.Tenant(i))
@@ -209,23 +212,23 @@ func (c *Churner) Churn(m int) *Churn {
 		if !before.Decided() || !after.Decided() {
 			rules := [2]partition.Rule{before.Rule(), after.Rule()}
 			u := undecided[rules]
-			u.Keys++
+			u.Keys += c.keys.Represents(i)
 			u.Records += records
 			undecided[rules] = u
 			continue
 		}
 		cell := [2]partition.Placement{before, after}
 		f := flows[cell]
-		f.Keys++
+		f.Keys += c.keys.Represents(i)
 		f.Records += records
 		flows[cell] = f
 
 		moved := before != after
-		r.Keys++
+		r.Keys += c.keys.Represents(i)
 		r.Records += records
 		r.Bytes += c.keys.Bytes(i)
 		if moved {
-			r.KeysMoved++
+			r.KeysMoved += c.keys.Represents(i)
 			r.RecordsMoved += records
 			r.BytesMoved += c.keys.Bytes(i)
 		}
@@ -247,7 +250,7 @@ func (c *Churner) Churn(m int) *Churn {
 	if hasTopics(c.from.Client) && hasTopics(c.to.Client) {
 		r.Effects = effects(r, c.Parameters)
 	}
-	r.Warnings = changeWarnings(change, r.Undecided)
+	r.Warnings = append(changeWarnings(change, r.Undecided), profile.SamplingWarnings(c.keys.Sampling())...)
 	return r
 }
 
@@ -257,13 +260,13 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() {
 			return -1
 		}
-		return c.keys.Records(i)
+		return Records.Of(c.keys.Counted(i))
 	}
 	top := slices.DeleteFunc(heaviestKeys(len(c.before), TopKeys, weight), func(i int) bool { return weight(i) < 0 })
 	list := make([]MovedKey, len(top))
 	for at, i := range top {
 		list[at] = MovedKey{
-			KeyText: c.keys.Text(i, c.displayEncoding), Records: c.keys.Records(i),
+			KeyText: c.keys.Text(i, c.displayEncoding), Records: weight(i),
 			From: int(c.before[i]), To: int(c.after[i]),
 		}
 		if total > 0 {
@@ -279,7 +282,7 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 	r := &ChurnSweep{
 		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
-		Basis: "modelled", Counts: []SweepPoint{}, Warnings: []string{},
+		Basis: "modelled", Counts: []SweepPoint{}, Warnings: append([]string{}, profile.SamplingWarnings(c.keys.Sampling())...),
 	}
 	for m := c.from.Partitions + 1; m <= largest; m++ {
 		if err := stop(); err != nil {
@@ -297,10 +300,10 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 			if !before.Decided() || !after.Decided() {
 				continue
 			}
-			r.Keys++
+			r.Keys += c.keys.Represents(i)
 			r.Records += c.keys.Records(i)
 			if before != after {
-				count.KeysMoved++
+				count.KeysMoved += c.keys.Represents(i)
 				count.RecordsMoved += c.keys.Records(i)
 			}
 		}

@@ -57,6 +57,17 @@ func (r *Spread) Classify() {
 		verdict, r.Reason = r.verdictInput(load, keys).Classify()
 	}
 	r.Verdict = &verdict
+	if r.inconclusive() {
+		r.Verdict, r.Reason = nil, "Too few keys were kept for a verdict."
+	}
+	if e := orNaN(r.ImbalanceError); e > 0 {
+		r.Reason += fmt.Sprintf(" Sampling can change the imbalance by up to %.2f.", max(e, 0.01))
+	}
+}
+
+// inconclusive reports whether the exact imbalance of sampled keys could have another verdict.
+func (r *Spread) inconclusive() bool {
+	return math.Abs(orNaN(r.Imbalance)-metrics.UnevenImbalance) < orNaN(r.ImbalanceError)
 }
 
 // classifyLoads judges the balance from partition loads alone, for inputs without keys.
@@ -82,6 +93,7 @@ func (r *Spread) measure(meter *metrics.Meter, load, keys, bytes []int64) {
 	}
 	test := metrics.ChiSquare{Statistic: math.NaN(), P: math.NaN()}
 	switch {
+	case r.ImbalanceError != nil:
 	case r.Keys > 0 || r.Records == 0 && r.By == Records:
 		r.Counted, test = "keys", metrics.KeyCounts(keys)
 	case r.By == Records:
@@ -112,6 +124,9 @@ func (r *Spread) verdictInput(load, keys []int64) metrics.VerdictInput {
 		HotKey: r.HotKey.Name(), HotKeyLoad: hot, HotKeyExcess: orNaN(r.HotKey.ExcessShare),
 		TopLoad: hot, SplitKeys: sum(keys) > int64(r.Keys),
 		PValue: orNaN(r.PValue), ImbalancePValue: orNaN(r.ImbalancePValue),
+	}
+	if r.ImbalanceError != nil {
+		f.Keys = r.Keys // A sweep counts only the keys of the sample.
 	}
 	for _, k := range r.TopKeys { // Find the largest key that has a partition.
 		if k.Partition != nil {

@@ -21,6 +21,9 @@ func (s *Spreader) observe(r *Spread) {
 	observed := s.Topic.Observed
 	explained := s.Topic.Explains(s.client)
 	r.Basis, r.Undecided, r.Warnings, r.HotKey = "measured", []Undecided{}, []string{}, nil
+	if sampling := s.keys.Sampling(); sampling != nil {
+		r.ImbalanceError, r.Warnings = new(0.0), profile.SamplingWarnings(sampling)
+	}
 	for p := range r.Load {
 		r.Load[p] = Load{Partition: p}
 	}
@@ -36,10 +39,11 @@ func (s *Spreader) observe(r *Spread) {
 	for i := range s.keys.Len() {
 		parts = observed.AppendKey(parts[:0], i)
 		if p, ok := s.placements[i].Partition(); ok && explained && !observed.HasKeys() {
-			parts = append(parts, profile.PartitionTotal{Partition: p, Records: s.keys.Records(i), Bytes: s.keys.Bytes(i)})
+			records, bytes := s.keys.Counted(i)
+			parts = append(parts, profile.PartitionTotal{Partition: p, Records: records, Bytes: bytes})
 		}
 		for _, part := range parts {
-			r.Load[part.Partition].Keys++
+			r.Load[part.Partition].Keys += s.keys.Represents(i)
 			if part.Partition == busiest && s.keys.Key(i) != nil &&
 				r.Of(part.Records, part.Bytes) > r.Of(hot.Records, hot.Bytes) {
 				hot, hotIndex = part, i

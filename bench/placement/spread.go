@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -61,6 +62,10 @@ type Spread struct {
 	Undecided       []Undecided      `json:"undecided"`             // records not partitioned by key
 	Consumers       []ConsumerLag    `json:"consumers,omitempty"`   // if By is Lag and the input names consumers
 	Warnings        []string         `json:"warnings"`
+
+	// ImbalanceError is set if the keys are sampled. The exact imbalance is within this distance of Imbalance with
+	// about 99% confidence. Numbers of keys are then estimates, and no significance test applies.
+	ImbalanceError *float64 `json:"imbalanceError,omitempty"`
 }
 
 // A ConsumerLag is the total lag of one member of a consumer group.
@@ -142,6 +147,7 @@ type Spreader struct {
 	undecided  []Undecided      // keys that the client does not hash
 	heaviest   []int            // like top, but with up to sweepHeaviest keys; set by Sweep
 	tenants    *tenantIndex     // built on first use
+	variance   float64          // sampling variance, summed over the hashed keys; set by prepare
 	meter      metrics.Meter
 }
 
@@ -164,12 +170,7 @@ func (s *Spreader) WeighBy(by Weight) {
 	s.top, s.weights, s.heaviest, s.tenants = nil, nil, nil, nil
 }
 
-func (s *Spreader) weightOf(i int) int64 {
-	if s.by == Bytes {
-		return s.keys.Bytes(i)
-	}
-	return s.keys.Records(i)
-}
+func (s *Spreader) weightOf(i int) int64 { return s.by.Of(s.keys.Counted(i)) }
 
 // Spreads returns one spread per partition count, in order. With at most [TestedCounts] counts, it
 // also calls [Spreader.Test]. Beyond [ListedCounts] or [ListedPartitions], it uses
@@ -219,7 +220,7 @@ func (s *Spreader) Spread(n int) *Spread {
 		l := &result.Load[p]
 		l.Records += s.keys.Records(i)
 		l.Bytes += s.keys.Bytes(i)
-		l.Keys++
+		l.Keys += s.keys.Represents(i)
 		if h := heaviestOf[p]; h == 0 || s.weightOf(i) > s.weightOf(int(h-1)) {
 			heaviestOf[p] = int32(i + 1)
 		}
@@ -254,19 +255,21 @@ func (s *Spreader) prepare() {
 	if s.weights != nil {
 		return
 	}
-	s.weights = &metrics.Weights{}
+	s.weights, s.variance = &metrics.Weights{}, 0
 	s.top = heaviestKeys(s.keys.Len(), TopKeys, s.weightOf)
 	undecided := map[partition.Rule]Undecided{}
 	for i := range s.keys.Len() {
 		rule := s.digests.Rule(i)
 		if rule.Decides() {
-			s.weights.Add(s.weightOf(i))
+			w := s.by.Of(s.keys.Records(i), s.keys.Bytes(i))
+			s.weights.Add(w)
+			s.variance += float64(w) * float64(w-s.weightOf(i))
 			continue
 		}
 		u := undecided[rule]
 		u.Records += s.keys.Records(i)
 		u.Bytes += s.keys.Bytes(i)
-		u.Keys++
+		u.Keys += s.keys.Represents(i)
 		undecided[rule] = u
 	}
 	s.undecided = sortUndecided(undecided)
@@ -275,26 +278,35 @@ func (s *Spreader) prepare() {
 func (s *Spreader) newSpread(n int) *Spread {
 	client := s.digests.Client()
 	records, bytes := s.keys.Total()
-	return &Spread{
+	r := &Spread{
 		Client: client.Name, Partitions: n, Unit: client.Unit,
 		KeyEncoding: s.encoding.String(), Basis: "modelled", By: s.by,
-		Records: records, Keys: s.keys.Len(), Bytes: bytes,
+		Records: records, Keys: s.keys.Distinct(), Bytes: bytes,
 		TopKeys: []TopKey{}, Load: []Load{},
 		Undecided: slices.Clone(s.undecided), Warnings: spreadWarnings(client, s.undecided, n),
 	}
+	if sampling := s.keys.Sampling(); sampling != nil {
+		z := math.Sqrt(2 * math.Log(100*float64(n))) // standard errors that none of n partitions is likely to exceed
+		r.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.weights.Records())))
+		r.Warnings = append(r.Warnings, profile.SamplingWarnings(sampling)...)
+	}
+	return r
 }
 
 // measure sets the balance metrics and their expected values. The bytes slice may be nil.
 func (s *Spreader) measure(r *Spread, meter *metrics.Meter, load, keys, bytes []int64) {
 	r.measure(meter, load, keys, bytes)
-	r.CVExpected = finite(metrics.ExpectedCV(r.Partitions, s.weights.S2()))
+	if r.ImbalanceError == nil {
+		r.CVExpected = finite(metrics.ExpectedCV(r.Partitions, s.weights.S2()))
+	}
 	r.Floor = finite(metrics.MinImbalance(s.weights.Heaviest(), s.weights.Records(), r.Partitions))
 }
 
 // Test compares r with random placements of the same keys and updates its verdict. It does nothing
-// if r is empty, compact or has too many partitions to test.
+// if r is empty, sampled, compact or has too many partitions to test.
 func (s *Spreader) Test(r *Spread, seed uint64) {
-	if r.Imbalance == nil || r.Compact() || r.Basis == "measured" && (r.HotKey == nil || len(s.undecided) > 0) {
+	if r.Imbalance == nil || r.ImbalanceError != nil || r.Compact() ||
+		r.Basis == "measured" && (r.HotKey == nil || len(s.undecided) > 0) {
 		return
 	}
 	load, _ := r.loads()
@@ -319,7 +331,8 @@ func (s *Spreader) hotKey(i, n int, load int64) *HotKey {
 }
 
 func (s *Spreader) topKey(i, n int) TopKey {
-	k := TopKey{KeyText: s.keys.Text(i, s.encoding), Records: s.keys.Records(i), Bytes: s.keys.Bytes(i)}
+	k := TopKey{KeyText: s.keys.Text(i, s.encoding)}
+	k.Records, k.Bytes = s.keys.Counted(i)
 	if total := s.by.Of(s.keys.Total()); total > 0 {
 		k.Share = float64(s.weightOf(i)) / float64(total)
 	}

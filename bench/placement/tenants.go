@@ -49,7 +49,7 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 		t := &list[at]
 		t.Records += keys.Records(i)
 		t.Bytes += keys.Bytes(i)
-		t.Keys++
+		t.Keys += keys.Represents(i)
 	}
 	if len(list) == 0 {
 		return &tenantIndex{}

@@ -11,6 +11,8 @@ import (
 	"math"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // The block of a profile file holds all keys in order of first occurrence, so a profile gives the
@@ -24,13 +26,14 @@ import (
 //	n record counts
 //	n byte counts        omitted if File.Bytes is 0
 //	n error bounds       omitted if File.RecordsError is 0
+//	n extra bytes        omitted unless File.Sampling is set; the error bounds are then the extra records
 //	n tenant indexes     omitted if File.Tenants is 0
 
 const pageKeys = 1 << 16
 
 // blockShape lists the optional columns that a block has.
 type blockShape struct {
-	bytes, errors, tenants bool
+	bytes, errors, sampled, tenants bool
 }
 
 // encodeBlock returns the compressed block and its uncompressed size.
@@ -93,7 +96,10 @@ func appendPage(page []byte, p *Profile, from, to int, shape blockShape, tenants
 		page = binary.AppendUvarint(page, uint64(keys.Bytes(i)))
 	}
 	for i := from; i < to && shape.errors; i++ {
-		page = binary.AppendUvarint(page, uint64(p.Errors[i]))
+		page = binary.AppendUvarint(page, uint64(p.Extra(i).Records))
+	}
+	for i := from; i < to && shape.sampled; i++ {
+		page = binary.AppendUvarint(page, uint64(p.Extra(i).Bytes))
 	}
 	for _, number := range numbers {
 		page = binary.AppendUvarint(page, number)
@@ -142,9 +148,10 @@ func readBlock(block []byte, size int64, shape blockShape, use func(row *blockRo
 }
 
 type blockRow struct {
-	key                    []byte // nil for the null key
-	records, bytes, errors int64
-	tenant                 []byte
+	key            []byte // nil for the null key
+	records, bytes int64
+	extra          partition.Extra
+	tenant         []byte
 }
 
 // A blockReader decodes pages. After the first error, its methods return zero values.
@@ -207,7 +214,10 @@ func (b *blockReader) page() []blockRow {
 		rows[i].bytes = x
 	}
 	for i := range optional(b.shape.errors) {
-		rows[i].errors = b.numbers(1, "error bound", rows[i].records)[0]
+		rows[i].extra.Records = b.numbers(1, "error bound", rows[i].records)[0]
+	}
+	for i := range optional(b.shape.sampled) {
+		rows[i].extra.Bytes = b.numbers(1, "extra bytes", rows[i].bytes)[0]
 	}
 	for i, x := range b.numbers(optional(b.shape.tenants), "tenant index", int64(len(b.tenants)-1)) {
 		if b.err == nil {

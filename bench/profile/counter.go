@@ -3,19 +3,27 @@ package profile
 import (
 	"bytes"
 	"hash/maphash"
-	"strings"
+
+	"github.com/axiomhq/hyperloglog"
 
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Counter counts records by key, exactly. It needs about 40 bytes per distinct key, plus the key itself.
+// A Counter counts records by key. It is exact until [Counter.Shrink] omits keys.
 type Counter struct {
 	table   *partition.KeyTable
-	null    int            // index of the null key, or -1
-	names   []string       // tenant names in order of first use
-	tenants map[string]int // index into names
-	shared  map[int]bool   // keys that occurred under several tenants
-	errors  []int64        // see Profile.Errors; may be shorter than the table
+	null    int               // index of the null key, or -1
+	names   []string          // tenant names in order of first use
+	tenants map[string]int    // index into names
+	shared  map[int]bool      // keys that occurred under several tenants
+	extra   []partition.Extra // overcounts; may be shorter than the table
+	size    int64             // accounted memory in bytes
+
+	sketch     *hyperloglog.Sketch // nil until a key is omitted
+	unsketched bool                // the sketch lacks some omitted keys
+	distinct   int                 // most distinct keys of any included table
+	atLeast    bool                // see partition.Sampling
+	undercount int64               // see partition.Sampling
 
 	// slots is a hash index with linear probing. A Go map would need a second copy of every key.
 	slots []slot
@@ -40,30 +48,44 @@ func NewCounter() *Counter {
 //
 // Add fails without counting if a number is negative, a total overflows or the keys exceed [partition.MaxKeys].
 func (c *Counter) Add(key []byte, records, bytes int64, tenant string) error {
-	return c.add(key, c.hash(key), records, bytes, tenant)
+	_, err := c.Put(key, records, bytes, []byte(tenant), partition.Extra{})
+	return err
+}
+
+// Put is like Add, but returns the index of the key. Extra is the part of the load that may belong to other keys.
+func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra partition.Extra) (int, error) {
+	i, err := c.add(key, c.hash(key), records, bytes, tenant)
+	if err == nil && extra != (partition.Extra{}) {
+		c.padExtra()
+		c.extra[i].Records += extra.Records
+		c.extra[i].Bytes += extra.Bytes
+	}
+	return i, err
 }
 
 func (c *Counter) hash(key []byte) uint32 { return uint32(maphash.Bytes(c.seed, key)) }
 
-func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant string) error {
+func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byte) (int, error) {
 	i, free := c.find(key, hash)
 	if i >= 0 {
 		err := c.table.Count(i, records, size)
-		if err == nil && c.table.Tenant(i) != tenant {
+		if err == nil && c.table.Tenant(i) != string(tenant) {
 			c.shared[i] = true
 		}
-		return err
+		return i, err
 	}
-	number, known := c.tenants[tenant]
+	number, known := c.tenants[string(tenant)]
 	if !known {
 		number = len(c.names)
 	}
 	i, err := c.table.Add(key, records, size, number)
 	if err != nil {
-		return err
+		return i, err
 	}
+	c.size += entryBytes + int64(len(key))
 	if !known {
-		name := strings.Clone(tenant)
+		name := string(tenant)
+		c.size += entryBytes + int64(len(name))
 		c.tenants[name], c.names = number, append(c.names, name)
 		c.table.SetTenants(c.names)
 	}
@@ -73,9 +95,9 @@ func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant strin
 		*free = slot{hash, int32(i + 1)}
 	}
 	if c.Len() > len(c.slots)/4*3 {
-		c.grow()
+		c.rehash(2 * len(c.slots))
 	}
-	return nil
+	return i, nil
 }
 
 // find returns the index of a key, or -1 and the free slot for it. The null key has no slot.
@@ -91,9 +113,9 @@ func (c *Counter) find(key []byte, hash uint32) (int, *slot) {
 	}
 }
 
-func (c *Counter) grow() {
+func (c *Counter) rehash(size int) {
 	old := c.slots
-	c.slots = make([]slot, 2*len(old))
+	c.slots = make([]slot, size)
 	mask := len(c.slots) - 1
 	for _, s := range old {
 		if s.key == 0 {
@@ -120,20 +142,24 @@ func (c *Counter) Len() int { return c.table.Len() }
 func (c *Counter) SharedKeys() int { return len(c.shared) }
 
 // Table returns the keys in the order in which they were first added. Later calls to Add modify the table.
-func (c *Counter) Table() *partition.KeyTable { return c.table }
-
-// AddError records that the count of a key, which must have been added, may be up to n too high.
-func (c *Counter) AddError(key []byte, n int64) {
-	if n > 0 {
-		c.errors = append(c.errors, make([]int64, c.Len()-len(c.errors))...)
-		c.errors[c.Index(key)] += n
-	}
+// If the table is sampled, call Table again after them.
+func (c *Counter) Table() *partition.KeyTable {
+	c.table.MarkSampled(c.sampling())
+	return c.table
 }
 
-// Errors returns the error bound of each key, or nil if all counts are exact.
+func (c *Counter) padExtra() {
+	c.extra = append(c.extra, make([]partition.Extra, c.Len()-len(c.extra))...)
+}
+
+// Errors returns the value for [Profile.Errors].
 func (c *Counter) Errors() []int64 {
-	if c.errors == nil {
+	if c.extra == nil || c.sketch != nil {
 		return nil
 	}
-	return append(c.errors, make([]int64, c.Len()-len(c.errors))...)
+	errors := make([]int64, c.Len())
+	for i, e := range c.extra {
+		errors[i] = e.Records
+	}
+	return errors
 }

@@ -86,7 +86,7 @@ func TestCounterEqualHashes(t *testing.T) {
 	for round := range 2 {
 		for i := range 2000 {
 			key := fmt.Append(nil, i)
-			if err := c.add(key, math.MaxUint32, 1, 0, ""); err != nil {
+			if _, err := c.add(key, math.MaxUint32, 1, 0, nil); err != nil {
 				t.Fatal(err)
 			}
 			if i >= c.Len() || string(c.table.Key(i)) != string(key) || c.table.Records(i) != int64(1+round) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -14,14 +15,14 @@ import (
 
 // Parse parses and verifies a profile file, like [Decode], and returns its fields.
 func Parse(text []byte) (*File, error) {
-	_, f, err := Decode(text, func(int) error { return nil })
+	_, f, err := Decode(text, 0)
 	return f, err
 }
 
-// Decode parses a profile file and verifies its keys, summary and checksum. It calls reserve with the size of each
-// key in bytes, so that the caller can enforce a memory limit, and returns any error from it. JSON of another kind
+// Decode parses a profile file and verifies its keys, summary and checksum. If the keys exceed limit, it samples
+// them as [Counter.Shrink] does, and cannot verify the summary. JSON of another kind
 // or version causes a [*SchemaError].
-func Decode(text []byte, reserve func(bytes int) error) (*Profile, *File, error) {
+func Decode(text []byte, limit int64) (*Profile, *File, error) {
 	f, err := parseHead(text)
 	if err != nil {
 		return nil, nil, err
@@ -30,39 +31,54 @@ func Decode(text []byte, reserve func(bytes int) error) (*Profile, *File, error)
 	if f.Timeline != nil {
 		p.Timeline, _ = f.Timeline.Timeline() // parseHead has validated the timeline.
 	}
-	if err := f.readKeys(p, reserve); err != nil {
+	shrunk, err := f.readKeys(p, limit)
+	if err != nil {
 		return nil, nil, err
 	}
 	if f.Redacted != nil {
-		if err := f.restoreRedaction(p); err != nil {
+		if err := f.restoreRedaction(p, shrunk); err != nil {
 			return nil, nil, err
 		}
 	}
-	if err := f.verify(p); err != nil {
+	if err := f.verify(p, shrunk); err != nil {
 		return nil, nil, err
 	}
 	return p, f, nil
 }
 
-func (f *File) readKeys(p *Profile, reserve func(bytes int) error) error {
-	c := NewCounter()
-	err := readBlock(f.Block, f.BlockBytes, f.shape(), func(r *blockRow) error {
-		n := c.Len()
-		if err := c.Add(r.key, r.records, r.bytes, string(r.tenant)); err != nil {
-			return err
+func (f *File) readKeys(p *Profile, limit int64) (shrunk bool, err error) {
+	c, read := NewCounter(), 0
+	c.Include(f.Sampling, true)
+	var positions []int32 // of the counter's keys in the block
+	err = readBlock(f.Block, f.BlockBytes, f.shape(), func(r *blockRow) error {
+		if i, err := c.Put(r.key, r.records, r.bytes, r.tenant, r.extra); err != nil || i < len(positions) {
+			return cmp.Or(err, fmt.Errorf("key %d of the block is a duplicate", read+1))
 		}
-		if c.Len() == n {
-			return fmt.Errorf("key %d of the block is a duplicate", n+1)
+		positions, read = append(positions, int32(read)), read+1
+		for i, to := range c.Shrink(limit) {
+			if to >= 0 {
+				positions[to] = positions[i]
+			}
 		}
-		c.AddError(r.key, r.errors)
-		return reserve(len(r.key) + len(r.tenant))
+		positions = positions[:c.Len()]
+		return nil
 	})
 	p.Keys, p.Errors = c.Table(), c.Errors()
-	return err
+	if s := p.Keys.Sampling(); s != nil {
+		s.Keys = f.Keys
+		p.Keys.MarkSampled(s)
+	}
+	p.Timeline = p.Timeline.Renumber(func(position int) int {
+		if i, kept := slices.BinarySearch(positions, int32(position)); kept {
+			return i
+		}
+		return -1
+	})
+	return c.Len() < read, err
 }
 
 // restoreRedaction marks the keys as digests and takes their pseudonyms from the list of top keys.
-func (f *File) restoreRedaction(p *Profile) error {
+func (f *File) restoreRedaction(p *Profile, shrunk bool) error {
 	h, err := f.Redacted.parse()
 	if err != nil {
 		return err
@@ -72,7 +88,10 @@ func (f *File) restoreRedaction(p *Profile) error {
 			return fmt.Errorf("the block has %d bytes of digests for key %d: want %d", n, i+1, h.Len())
 		}
 	}
-	for rank, i := range largest(len(f.TopKeys), p.Keys.Len(), p.Keys.Records) {
+	for rank, i := range largest(len(f.TopKeys), p.Keys.Len(), p.counted) {
+		if shrunk && p.counted(i) <= p.Keys.Sampling().Undercount {
+			break // An omitted key may have had this rank.
+		}
 		if key, name := p.Keys.Key(i), f.TopKeys[rank].Key; len(key) > 0 && name != nil && *name != h.Short(key) {
 			h.Names[i] = *name
 		}
@@ -84,14 +103,14 @@ func (f *File) restoreRedaction(p *Profile) error {
 
 // verify checks the checksum. It also compares the summary with the keys, because an editor can
 // recompute the checksum.
-func (f *File) verify(p *Profile) error {
+func (f *File) verify(p *Profile, shrunk bool) error {
 	if sum, err := f.sum(); err != nil || sum != f.Checksum {
 		return cmp.Or(err, errors.New("the checksum does not match"))
 	}
 	want := *f
 	want.RecordsError = 0
 	want.summarise(p, len(f.TopKeys))
-	if !reflect.DeepEqual(f, &want) {
+	if !shrunk && !reflect.DeepEqual(f, &want) {
 		return errors.New("the summary does not match the block")
 	}
 	return nil

@@ -32,7 +32,7 @@ type File struct {
 	Schema       string `json:"schema"`
 	Basis        string `json:"basis"`
 	Records      int64  `json:"records"`
-	Keys         int    `json:"keys"`         // number of distinct keys
+	Keys         int    `json:"keys"`         // number of distinct keys; estimated if Sampling is set
 	Bytes        int64  `json:"bytes"`        // 0 if unknown
 	RecordsError int64  `json:"recordsError"` // maximum overcount; 0 if all counts are exact
 	Tenants      int    `json:"tenants"`      // number of distinct tenants; 0 if unknown
@@ -47,6 +47,8 @@ type File struct {
 	Sources    []Source         `json:"sources"`
 
 	Producer *Producer `json:"producer,omitempty"` // detected from the partitions
+
+	Sampling *partition.Sampling `json:"sampling,omitempty"` // set if the block omits keys
 
 	Checksum   string `json:"checksum"`   // SHA-256 of all other fields
 	BlockBytes int64  `json:"blockBytes"` // uncompressed size of Block
@@ -102,9 +104,11 @@ type TimelineFile struct {
 	BucketSeconds int64   `json:"bucketSeconds"`
 	Records       []int64 `json:"records"` // per bucket
 	Bytes         []int64 `json:"bytes"`   // per bucket
+
+	HotKeys []HotKey `json:"hotKeys,omitempty"` // see Timeline.HotKeys
 }
 
-// Timeline converts t to a [Timeline]. It fails if the start or bucket width is invalid.
+// Timeline converts t to a [Timeline]. It fails if a field is invalid.
 func (t *TimelineFile) Timeline() (*Timeline, error) {
 	if t.BucketSeconds < 1 {
 		return nil, fmt.Errorf("timeline.bucketSeconds is %d: want 1 or more", t.BucketSeconds)
@@ -114,15 +118,25 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 		return nil, fmt.Errorf("timeline.start is %.60q: want a multiple of bucketSeconds %d since 1970, "+
 			"as in 2026-12-01T13:00:00Z", t.Start, t.BucketSeconds)
 	}
-	return &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records,
-		Bytes: t.Bytes}, nil
+	timeline := &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records,
+		Bytes: t.Bytes}
+	if len(t.Bytes) != len(t.Records) {
+		return nil, fmt.Errorf("timeline.bytes has %d buckets, records %d", len(t.Bytes), len(t.Records))
+	}
+	for i, k := range t.HotKeys {
+		if min(k.Bucket, k.Index) < 0 || min(k.Records, k.Bytes) < 0 || k.Bucket >= len(t.Records) {
+			return nil, fmt.Errorf("timeline.hotKeys[%d] is out of range", i)
+		}
+		timeline.addHot(int64(k.Bucket), k.Index, k.Records, k.Bytes)
+	}
+	return timeline, nil
 }
 
 // File returns the JSON form with the given number of top keys, up to [MaxTopKeys]. It fails
 // unless the keys are raw or redacted.
 func (p *Profile) File(topKeys int) (*File, error) {
 	f := &File{
-		Schema: Schema, Basis: "measured", Producer: p.Producer,
+		Schema: Schema, Basis: "measured", Producer: p.Producer, Sampling: p.Keys.Sampling(),
 		Partitions: append([]PartitionTotal{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
 	}
 	for i := range f.Sources {
@@ -142,7 +156,7 @@ func (p *Profile) File(topKeys int) (*File, error) {
 	}
 	if t := p.Timeline; t != nil {
 		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records,
-			Bytes: t.Bytes}
+			Bytes: t.Bytes, HotKeys: t.HotKeys(p.Keys)}
 	}
 
 	f.summarise(p, topKeys)
@@ -168,7 +182,7 @@ func (f *File) sum() (string, error) {
 }
 
 func (f *File) shape() blockShape {
-	return blockShape{bytes: f.Bytes > 0, errors: f.RecordsError > 0, tenants: f.Tenants > 0}
+	return blockShape{bytes: f.Bytes > 0, errors: f.RecordsError > 0, sampled: f.Sampling != nil, tenants: f.Tenants > 0}
 }
 
 func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
@@ -176,23 +190,24 @@ func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") 
 // summarise sets the fields that are derived from the keys.
 func (f *File) summarise(p *Profile, topKeys int) {
 	keys := p.Keys
-	f.Keys = keys.Len()
+	f.Keys = keys.Distinct()
 	f.Records, f.Bytes = keys.Total()
-	for _, n := range p.Errors {
-		f.RecordsError += n
+	for i := range keys.Len() {
+		f.RecordsError += p.Extra(i).Records
 	}
 	f.TopKeys, f.Tail = []Key{}, Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
-	for rank, i := range largest(topKeys+1, keys.Len(), keys.Records) {
+	for rank, i := range largest(topKeys+1, keys.Len(), p.counted) {
+		records, bytes := keys.Counted(i)
 		if rank == topKeys {
-			f.Tail.RecordsMax = keys.Records(i)
+			f.Tail.RecordsMax = records
 			break
 		}
 		f.Tail.Keys--
-		f.Tail.Records -= keys.Records(i)
-		f.Tail.Bytes -= keys.Bytes(i)
+		f.Tail.Records -= records
+		f.Tail.Bytes -= bytes
 		f.TopKeys = append(f.TopKeys, Key{
-			KeyText: keys.Text(i, partition.Raw), Records: keys.Records(i), RecordsError: p.ErrorOf(i),
-			Bytes: keys.Bytes(i), Share: f.share(keys.Records(i)), Tenant: validText(keys.Tenant(i)),
+			KeyText: keys.Text(i, partition.Raw), Records: records, RecordsError: p.Extra(i).Records + records - keys.Records(i),
+			Bytes: bytes, Share: f.share(records), Tenant: validText(keys.Tenant(i)),
 		})
 	}
 	f.summariseTenants(keys)
@@ -208,7 +223,7 @@ func (f *File) summariseTenants(keys *partition.KeyTable) {
 			t = &Tenant{Tenant: validText(name)}
 			byName[name], tenants = t, append(tenants, t)
 		}
-		t.Keys++
+		t.Keys += keys.Represents(i)
 		t.Records += keys.Records(i)
 		t.Bytes += keys.Bytes(i)
 	}

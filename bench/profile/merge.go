@@ -15,11 +15,14 @@ import (
 var ErrMixedRedaction = errors.New("cannot merge redacted and unredacted profiles")
 
 // A Merger sums profiles. The order in which they are added affects only the order of the keys,
-// and which tenant is kept for a key that has several.
+// and which tenant is kept for a key that has several. Samples and the hot keys of buckets can also differ.
 //
 // Redacted keys are matched by the hashes that all profiles have, and the result keeps only those
 // hashes.
 type Merger struct {
+	// Limit is the memory for keys in bytes, or 0 for no limit. See [Counter.Shrink].
+	Limit int64
+
 	only      *Profile // the first profile, until a second is added
 	counter   *Counter
 	redacted  *partition.Redacted
@@ -106,7 +109,9 @@ func (m *Merger) keepCommonHashes(h *partition.Redacted) error {
 	for digests, name := range names {
 		m.name(before.Project(nil, []byte(digests), common), name)
 	}
-	return m.addKeys(&Profile{Keys: old, Errors: errs})
+	timeline := m.timeline
+	m.timeline = &Timeline{Width: timeline.Width, Fixed: timeline.Fixed}
+	return m.addKeys(&Profile{Keys: old, Errors: errs, Timeline: timeline})
 }
 
 // name records the pseudonym of a redacted key. If profiles disagree, it keeps the name that sorts
@@ -158,27 +163,34 @@ func (m *Merger) add(p *Profile) error {
 		m.producers = append(m.producers, *p.Producer)
 	}
 	m.sources = append(m.sources, p.Sources...)
-	if p.Timeline == nil {
-		return nil
-	}
-	return m.timeline.Merge(p.Timeline)
+	return nil
 }
 
+// addKeys adds the keys of p and its timeline, which refers to them.
 func (m *Merger) addKeys(p *Profile) error {
 	h := p.Keys.Redacted()
 	var scratch []byte
-	for i := range p.Keys.Len() {
-		key := p.Keys.Key(i)
-		if h != nil && len(key) > 0 {
-			scratch = h.Project(scratch[:0], key, m.redacted)
-			key = scratch
+	key := func(i int) []byte {
+		if h == nil || len(p.Keys.Key(i)) == 0 {
+			return p.Keys.Key(i)
 		}
-		if err := m.counter.Add(key, p.Keys.Records(i), p.Keys.Bytes(i), p.Keys.Tenant(i)); err != nil {
+		scratch = h.Project(scratch[:0], p.Keys.Key(i), m.redacted)
+		return scratch
+	}
+	m.counter.Include(p.Keys.Sampling(), h == nil)
+	for i := range p.Keys.Len() {
+		_, err := m.counter.Put(key(i), p.Keys.Records(i), p.Keys.Bytes(i), []byte(p.Keys.Tenant(i)), p.Extra(i))
+		if err != nil {
 			return err
 		}
-		m.counter.AddError(key, p.ErrorOf(i))
+		if index := m.counter.Shrink(m.Limit); index != nil {
+			m.timeline = m.timeline.Renumber(func(i int) int { return int(index[i]) })
+		}
 	}
-	return nil
+	if p.Timeline == nil {
+		return nil
+	}
+	return m.timeline.Merge(p.Timeline.Renumber(func(i int) int { return m.counter.Index(key(i)) }))
 }
 
 // Profile returns the merged profile and any warnings. Call it once, after at least one call to
@@ -209,8 +221,11 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 	}
 	named := map[int]string{}
 	for digests, name := range m.names {
-		named[m.counter.Index([]byte(digests))] = name
+		if i := m.counter.Index([]byte(digests)); i >= 0 {
+			named[i] = name
+		}
 	}
+	m.counter.atLeast = m.counter.unsketched // Without sketches, the overlap of the profiles is unknown.
 	keys := m.counter.Table()
 	if m.redacted != nil {
 		m.redacted.Names = named

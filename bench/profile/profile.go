@@ -20,7 +20,7 @@ type Profile struct {
 	Encoding partition.KeyEncoding // the encoding that was applied to Keys
 
 	// Errors holds the maximum overcount of each key, in records. It is nil if all counts are
-	// exact.
+	// exact, and if Keys is sampled.
 	Errors []int64
 
 	// Partitions is sorted by partition. It and Timeline cover only records whose partition or
@@ -99,12 +99,20 @@ func (p Totals) Sorted() []PartitionTotal {
 	return slices.SortedFunc(maps.Values(p), byPartition)
 }
 
-// ErrorOf returns the maximum amount by which the record count of key i is too high.
-func (p *Profile) ErrorOf(i int) int64 {
-	if p.Errors == nil {
-		return 0
+// Extra returns the maximum amounts by which the load of key i is too high.
+func (p *Profile) Extra(i int) partition.Extra {
+	if s := p.Keys.Sampling(); s != nil {
+		return s.Extra[i]
+	} else if p.Errors != nil {
+		return partition.Extra{Records: p.Errors[i]}
 	}
-	return p.Errors[i]
+	return partition.Extra{}
+}
+
+// counted returns the records by which key i is ranked.
+func (p *Profile) counted(i int) int64 {
+	records, _ := p.Keys.Counted(i)
+	return records
 }
 
 // Limits on the contents of a profile.

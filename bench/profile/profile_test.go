@@ -15,6 +15,7 @@ import (
 	"unicode"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/klauspost/compress/zstd"
 	"pgregory.net/rapid"
 
@@ -75,7 +76,7 @@ func diffProfiles(want, got *profile.Profile) string {
 		return p.Encoding.String()
 	}
 	return cmp.Diff([]any{plainKeys(want), want.Partitions, want.Timeline, names(want), want.Secret},
-		[]any{plainKeys(got), got.Partitions, got.Timeline, names(got), got.Secret})
+		[]any{plainKeys(got), got.Partitions, got.Timeline, names(got), got.Secret}, cmpopts.IgnoreUnexported(profile.Timeline{}))
 }
 
 // TestReadProfile reads one record in each format, with its time and partition where available.
@@ -321,7 +322,7 @@ func TestMerge(t *testing.T) {
 			if diff := cmp.Diff(want, keys(got)); diff != "" {
 				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
 			}
-			if diff := cmp.Diff([]any{whole.Partitions, whole.Timeline}, []any{got.Partitions, got.Timeline}); diff != "" {
+			if diff := cmp.Diff([]any{whole.Partitions, whole.Timeline}, []any{got.Partitions, got.Timeline}, cmpopts.IgnoreUnexported(profile.Timeline{})); diff != "" {
 				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
 			}
 		}

@@ -28,6 +28,8 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 	}
 	h := &partition.Redacted{Hashes: r.Hashes, Encoding: p.Encoding, UTF8: true, Names: map[int]string{}}
 	counter := NewCounter()
+	counter.Include(p.Keys.Sampling(), false)
+	index := make([]int, p.Keys.Len())
 	tenants := map[string]string{"": ""}
 	var digests []byte
 	for i := range p.Keys.Len() {
@@ -42,14 +44,13 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 			tenant = r.Tenant(name)
 			tenants[name] = tenant
 		}
-		if err := counter.Add(key, p.Keys.Records(i), p.Keys.Bytes(i), tenant); err != nil {
+		if index[i], err = counter.Put(key, p.Keys.Records(i), p.Keys.Bytes(i), []byte(tenant), p.Extra(i)); err != nil {
 			return nil, nil, err
 		}
-		counter.AddError(key, p.ErrorOf(i))
 	}
-	for _, i := range largest(r.Named, p.Keys.Len(), p.Keys.Records) {
+	for _, i := range largest(r.Named, p.Keys.Len(), p.counted) {
 		if key := p.Keys.Key(i); len(key) > 0 {
-			h.Names[counter.Index(h.AppendDigests(digests[:0], key))] = validText(r.Key(p.Encoding.Text(key)))
+			h.Names[index[i]] = validText(r.Key(p.Encoding.Text(key)))
 		}
 	}
 	if warning := p.recoverable(h); warning != "" {
@@ -63,6 +64,7 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 	copied.Keys = counter.Table()
 	copied.Keys.MarkRedacted(h)
 	copied.Errors = counter.Errors()
+	copied.Timeline = p.Timeline.Renumber(func(i int) int { return index[i] })
 	copied.Secret = r.Secret
 	return &copied, warnings, nil
 }

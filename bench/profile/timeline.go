@@ -22,6 +22,8 @@ type Timeline struct {
 	Records []int64 // per bucket
 	Bytes   []int64 // per bucket
 	Fixed   bool    // the width does not adapt
+
+	hot []*hotTable // per bucket; may be shorter than Records
 }
 
 // widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. At
@@ -60,6 +62,11 @@ func NewTimeline(width time.Duration) (*Timeline, error) {
 // Add counts records at a Unix time between [MinSecond] and [MaxSecond], in any order. It fails if
 // a fixed width would need too many buckets. The caller must keep the totals within int64.
 func (t *Timeline) Add(second, records, bytes int64) error {
+	return t.AddKey(second, -1, records, bytes)
+}
+
+// AddKey is like Add, and also counts the key with the given index for [Timeline.HotKeys].
+func (t *Timeline) AddKey(second int64, key int, records, bytes int64) error {
 	if t.Width == 0 {
 		t.Width = widths[0]
 	}
@@ -72,6 +79,7 @@ func (t *Timeline) Add(second, records, bytes int64) error {
 	}
 	t.Records[at] += records
 	t.Bytes[at] += bytes
+	t.addHot(at, key, records, bytes)
 	return nil
 }
 
@@ -99,6 +107,7 @@ func (t *Timeline) cover(from, to int64) error {
 		t.Records, t.Bytes = make([]int64, n), make([]int64, n)
 	case before > 0:
 		t.Records, t.Bytes = shifted(t.Records, before, n), shifted(t.Bytes, before, n)
+		t.hot = shifted(t.hot, before, n)
 	default:
 		t.Records, t.Bytes = shifted(t.Records, 0, n), shifted(t.Bytes, 0, n)
 	}
@@ -107,11 +116,11 @@ func (t *Timeline) cover(from, to int64) error {
 }
 
 // shifted moves the contents of list right by before positions, and pads it with zeros to length n.
-func shifted(list []int64, before, n int) []int64 {
+func shifted[T any](list []T, before, n int) []T {
 	if before == 0 {
-		return append(list, make([]int64, n-len(list))...)
+		return append(list, make([]T, n-len(list))...)
 	}
-	wider := make([]int64, n)
+	wider := make([]T, n)
 	copy(wider[before:], list)
 	return wider
 }
@@ -122,7 +131,7 @@ func (t *Timeline) widen(width int64) {
 		return
 	}
 	first := floorDiv(t.First*t.Width, width)
-	n := 0
+	narrow, n := *t, 0
 	for i := range t.Records {
 		at := int(floorDiv((t.First+int64(i))*t.Width, width) - first)
 		records, bytes := t.Records[i], t.Bytes[i]
@@ -132,10 +141,14 @@ func (t *Timeline) widen(width int64) {
 		n = at + 1
 	}
 	t.Width, t.First, t.Records, t.Bytes = width, first, t.Records[:n], t.Bytes[:n]
+	t.hot = nil
+	if len(narrow.Records) <= maxHotBuckets {
+		t.mergeHot(&narrow, sameIndex)
+	}
 }
 
 // Merge adds the counts of other to t and widens t's buckets if necessary. It fails if the widths
-// are incompatible.
+// are incompatible. Both must refer to the same key table; see [Timeline.Renumber].
 func (t *Timeline) Merge(other *Timeline) error {
 	if len(other.Records) == 0 {
 		return nil
@@ -163,6 +176,7 @@ func (t *Timeline) Merge(other *Timeline) error {
 			return err
 		}
 	}
+	t.mergeHot(other, sameIndex)
 	return nil
 }
 
@@ -191,8 +205,6 @@ func (t *Timeline) check(records, bytes int64) error {
 		return fmt.Errorf("bucketSeconds is %d: want 1 to %d", t.Width, widths[len(widths)-1])
 	case len(t.Records) == 0 || len(t.Records) > MaxFixedBuckets:
 		return fmt.Errorf("records has %d buckets: want 1 to %d", len(t.Records), MaxFixedBuckets)
-	case len(t.Bytes) != len(t.Records):
-		return fmt.Errorf("bytes has %d buckets, records %d", len(t.Bytes), len(t.Records))
 	case t.First*t.Width < MinSecond-t.Width || t.Start(len(t.Records)-1).Unix() > MaxSecond:
 		return fmt.Errorf("start is %s: all buckets must have four-digit years", timeText(t.First*t.Width))
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 )
 
@@ -62,7 +63,7 @@ func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events := drawEvents(t)
 		want := referenceTimeline(events)
-		if diff := cmp.Diff(want, timelineOf(t, events)); diff != "" {
+		if diff := cmp.Diff(want, timelineOf(t, events), cmpopts.IgnoreUnexported(Timeline{})); diff != "" {
 			t.Fatalf("added (-want +got):\n%s", diff)
 		}
 		cut := rapid.IntRange(0, len(events)).Draw(t, "cut")
@@ -81,7 +82,7 @@ func TestTimeline(t *testing.T) {
 			"(a b) c": merge(a, b, c), "a (b c)": merge(a, merge(b, c)), "c (b a)": merge(c, merge(b, a)),
 			"merged into an empty timeline": merge(&Timeline{}, c, a, b),
 		} {
-			if diff := cmp.Diff(want, got); diff != "" {
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Timeline{})); diff != "" {
 				t.Fatalf("merged as %s (-want +got):\n%s", name, diff)
 			}
 		}

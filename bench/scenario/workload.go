@@ -12,6 +12,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
@@ -81,6 +82,14 @@ func (s *Scenario) hotKey(name string) (string, error) {
 
 // keysEncoded reports whether the stream's keys are already serialised.
 func (s *Scenario) keysEncoded() bool { return s.inputs.trace != nil || s.inputs.profile != nil }
+
+// InputWarnings returns the warnings about the workload's keys that belong in every result.
+func (s *Scenario) InputWarnings() []string {
+	if s.inputs.profile == nil {
+		return nil
+	}
+	return profile.SamplingWarnings(s.inputs.profile.Sampling())
+}
 
 func (g *Groups) population() *Population {
 	if g == nil {

@@ -59,9 +59,10 @@ func (r *runner) inputFlags() {
 
 func (r *runner) memoryFlag() {
 	o := &r.input
-	r.flag("memory SIZE", "fail if more than about SIZE of memory is needed", func(text string) error {
+	r.flag("memory SIZE", "memory limit, beyond which rare keys are sampled", func(text string) error {
 		size, err := positiveSize(text)
 		o.Memory = ingest.NewMemoryLimit(size)
+		limitHeap(size)
 		return err
 	}).def("2GiB")
 }

@@ -41,7 +41,14 @@ Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.
 // handlesInterrupt is set by a command that needs time to save its work after a signal.
 var handlesInterrupt atomic.Bool
 
+// limitHeap applies --memory to the garbage collector. Only main sets it, because tests share one process.
+var limitHeap = func(bytes int64) {}
+
 func main() {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		// The rest is for the executable, and for large allocations between collections.
+		limitHeap = func(bytes int64) { debug.SetMemoryLimit(max(64<<20, bytes/4*3)) }
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
 		stop() // A second signal kills the process.

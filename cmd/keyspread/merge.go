@@ -95,6 +95,7 @@ func mergeInputs(r *runner, stated ingest.Settings, redaction *profile.Redaction
 	if err != nil {
 		return nil, usagef("--bucket: %w", err)
 	}
+	merger.Limit = r.input.Memory.ForKeys()
 	for _, path := range r.distinctArguments() {
 		p, err := readPart(r, path, stated, redaction)
 		if err != nil {

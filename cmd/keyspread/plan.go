@@ -220,6 +220,9 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 	} else if err != nil {
 		return err
 	}
+	if in.keys.Sampling() != nil {
+		s.Trace = nil
+	}
 	if d.From == 0 && in.topic.Detected != "" {
 		r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
 	}

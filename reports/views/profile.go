@@ -22,6 +22,7 @@ func Profile(p *profile.File) (*reports.Document, error) {
 		Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(sources, 4)) + ".",
 	}
 	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
+	d.Warnings = append(d.Warnings, profile.SamplingWarnings(p.Sampling)...)
 	for _, k := range p.TopKeys {
 		csv.Add(text("key", keyName(k.KeyText)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
 			size("bytes", k.Bytes).If(p.Bytes > 0), text("tenant", k.Tenant))
@@ -67,6 +68,7 @@ func profileDetails(d *reports.Document, p *profile.File) error {
 	}
 	if len(timeline.Records) > 0 {
 		showTimeline(d, timeline)
+		showHotKeys(d, timeline, p.Timeline.HotKeys)
 	}
 	return nil
 }
@@ -88,6 +90,20 @@ func showTimeline(d *reports.Document, t *profile.Timeline) {
 		c.AddPoint("records", float64(i)*width, float64(slices.Max(first(t.Records[i:], step)))/width)
 	}
 	d.AddChart(c)
+}
+
+// showHotKeys lists the keys with the highest rates in any window.
+func showHotKeys(d *reports.Document, t *profile.Timeline, keys []profile.HotKey) {
+	keys = slices.Clone(keys)
+	slices.SortStableFunc(keys, func(a, b profile.HotKey) int { return cmp.Compare(b.Records, a.Records) })
+	table, shown := d.Table("Peaks of keys in windows of "+units.FormatSeconds(float64(t.Width))), map[int]bool{}
+	for _, k := range keys {
+		if !shown[k.Index] && len(shown) < 3 {
+			shown[k.Index] = true
+			table.Add(text("key", keyName(k.KeyText)), text("window", t.Start(k.Bucket).Format(time.RFC3339)),
+				rate("rate", float64(k.Records)/float64(t.Width)), share("share", fraction(k.Records, t.Records[k.Bucket])))
+		}
+	}
 }
 
 func loadProfile(data []byte) (*reports.Document, error) {

@@ -1,0 +1,29 @@
+package ingest
+
+import (
+	"encoding/binary"
+	"fmt"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/profile"
+)
+
+// BenchmarkAdd measures the work per record of a topic, which arrives in runs per partition.
+func BenchmarkAdd(b *testing.B) {
+	for _, keys := range []uint64{1e3, 1e5, 1e9} {
+		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
+			in := newCollector("topic", Options{Memory: NewMemoryLimit(512e6)})
+			in.profile = &profile.Profile{Timeline: new(profile.Timeline)}
+			key := []byte("customer00000000")
+			b.ReportAllocs()
+			for i := uint64(0); b.Loop(); i++ {
+				p := i / 5000 % 10
+				binary.BigEndian.PutUint64(key[8:], i*0x9E3779B97F4A7C15>>20%(keys/10)*10+p)
+				at := timestamp{second: int64(i / 10_000), known: true}
+				if err := in.add(row{key: key, records: 1, bytes: 100, observed: int(p + 1), at: at}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

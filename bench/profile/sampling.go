@@ -1,0 +1,178 @@
+package profile
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+
+	"github.com/axiomhq/hyperloglog"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+const (
+	entryBytes = 48   // accounted size of a key or tenant, without its text
+	minKeys    = 2048 // a table of this size never shrinks
+	strata     = 256  // the totals of this many tenants stay exact
+)
+
+// Shrink omits about half of the keys if the counter needs more than limit bytes. It then returns the new index of
+// each key, or -1 for an omitted key. Otherwise, or if the limit is 0, it returns nil. The result is deterministic.
+//
+// Keys that are heavy in records or bytes do not change, nor do the null and empty keys. The others are grouped by
+// tenant, and one key of each group, drawn in proportion to its load, takes the load of the group. This is a batch
+// form of Unbiased Space Saving (Ting, "Data Sketches for Disaggregated Subset Sum and Frequent Item Estimation",
+// SIGMOD 2018).
+func (c *Counter) Shrink(limit int64) []int32 {
+	if limit == 0 || c.size <= limit || c.Len() <= minKeys {
+		return nil
+	}
+	return c.halve()
+}
+
+func (c *Counter) halve() []int32 {
+	c.startSampling()
+	c.padExtra()
+	t, index, lost := c.table, c.draw(), int64(0)
+	for i, to := range index {
+		if int(to) != i {
+			c.sketch.Insert(t.Key(i))
+			lost = max(lost, t.Records(i)-c.extra[i].Records)
+			c.extra[to].Records += t.Records(i)
+			c.extra[to].Bytes += t.Bytes(i)
+		}
+	}
+	c.undercount += lost // The same key can be omitted every time.
+	c.names, c.size = t.Combine(index), 0
+	clear(c.tenants)
+	for number, name := range c.names {
+		c.tenants[name] = number
+		c.size += entryBytes + int64(len(name))
+	}
+	shared := map[int]bool{}
+	for i, to := range index {
+		if to >= 0 {
+			c.extra[to] = c.extra[i]
+			c.size += entryBytes + int64(len(t.Key(int(to))))
+			if c.shared[i] {
+				shared[int(to)] = true
+			}
+		}
+	}
+	c.extra, c.shared = c.extra[:t.Len()], shared
+	if c.null >= 0 {
+		c.null = int(index[c.null])
+	}
+	for at, s := range c.slots {
+		if s.key != 0 {
+			c.slots[at].key = index[s.key-1] + 1
+		}
+	}
+	c.rehash(len(c.slots))
+	return index
+}
+
+// draw returns the index of the key that takes the load of each key.
+func (c *Counter) draw() []int32 {
+	t := c.table
+	records, bytes := t.Total()
+	perByte := float64(records) / float64(max(1, bytes)) // Records and bytes get the same total weight.
+	weight := func(i int) float64 { return float64(max(1, t.Records(i))) + float64(float64(t.Bytes(i))*perByte) }
+	threshold := math.Inf(1)
+	for range 4 { // Each pass lowers the threshold towards the one that keeps half of the keys.
+		light, groups := 0.0, t.Len()/2
+		for i := range t.Len() {
+			if w := weight(i); w < threshold {
+				light += w
+			} else {
+				groups--
+			}
+		}
+		threshold = light / float64(max(1, groups))
+	}
+	var open [strata]struct {
+		first  int
+		weight float64
+	}
+	random := rand.New(rand.NewPCG(uint64(records), uint64(t.Len())))
+	// Until the last loop, the first key of a group points to the drawn key, and the others point to the first.
+	into, g, tenant := make([]int32, t.Len()), &open[0], c.names[0]
+	for i := range into {
+		w := weight(i)
+		if into[i] = int32(i); w >= threshold || len(t.Key(i)) == 0 {
+			continue
+		}
+		if name := t.Tenant(i); name != tenant {
+			g, tenant = &open[c.tenants[name]%strata], name
+		}
+		if g.weight == 0 || g.weight >= threshold {
+			g.first, g.weight = i, 0
+		}
+		into[i] = int32(g.first)
+		if g.weight += w; random.Float64()*g.weight < w {
+			into[g.first] = int32(i)
+		}
+	}
+	for i, first := range into {
+		if int(first) < i {
+			into[i] = into[first]
+		}
+	}
+	return into
+}
+
+func (c *Counter) startSampling() {
+	if c.sketch == nil {
+		c.sketch = hyperloglog.NewNoSparse() // 16 KiB, with a standard error of 0.8%
+	}
+}
+
+// Include declares that the counter receives the keys of a sampled table. It does nothing if s is nil. The sketch of
+// s is used only if sameKeys is set, which means that the keys are neither encoded nor redacted on the way.
+func (c *Counter) Include(s *partition.Sampling, sameKeys bool) {
+	if s == nil {
+		return
+	}
+	c.startSampling()
+	c.undercount += s.Undercount
+	c.distinct, c.atLeast = max(c.distinct, s.Keys), c.atLeast || s.AtLeast
+	var sketch hyperloglog.Sketch
+	if !sameKeys || sketch.UnmarshalBinary(s.Sketch) != nil || c.sketch.Merge(&sketch) != nil {
+		c.unsketched = true
+	}
+}
+
+// sampling returns nil if no key was omitted.
+func (c *Counter) sampling() *partition.Sampling {
+	if c.sketch == nil {
+		return nil
+	}
+	for i := range c.Len() {
+		c.sketch.Insert(c.table.Key(i))
+	}
+	c.padExtra()
+	s := &partition.Sampling{AtLeast: c.atLeast, Undercount: c.undercount, Extra: c.extra}
+	records, _ := c.table.Total()
+	s.Keys = max(c.Len(), c.distinct, int(min(int64(c.sketch.Estimate()), records)))
+	if !c.unsketched {
+		s.Sketch, _ = c.sketch.MarshalBinary() // It cannot fail.
+	}
+	return s
+}
+
+// SamplingWarnings returns the warning that belongs in every result that is computed from a sampled table. It
+// returns nil if s is nil.
+func SamplingWarnings(s *partition.Sampling) []string {
+	if s == nil {
+		return nil
+	}
+	about := "about"
+	if s.AtLeast {
+		about = "at least"
+	}
+	return []string{fmt.Sprintf("Only the heavy keys and a sample of the others were kept, out of %s %s. "+
+		"Numbers of keys and simulated loads are estimates, and a key's count can be up to %s too low. "+
+		"For exact results, read the original data with a higher --memory.",
+		about, units.Plural(s.Keys, "key"), units.Plural(s.Undercount, "record"))}
+}
