@@ -55,12 +55,7 @@ func (c *Client) Explain(err error, topic string) error {
 	case err == nil, errors.Is(err, context.Canceled), is[*explained](err):
 		return err
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		return c.denied(err, "read the topic, or it does not exist", "DescribeTopic and ReadData",
-			fmt.Sprintf("--operation Read --topic %q", cmp.Or(topic, "*")))
-	case errors.Is(err, kerr.GroupAuthorizationFailed):
-		return c.denied(err, "describe the consumer group", "DescribeGroup", "--group GROUP")
-	case errors.Is(err, kerr.ClusterAuthorizationFailed):
-		return c.denied(err, "describe the cluster", "DescribeCluster", "--cluster")
+		return c.denied(err, topic)
 	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.UnknownTopicID):
 		return explainf(err, "unknown topic %q; check whether it was deleted", topic)
 	case errors.Is(err, kerr.LeaderNotAvailable), errors.Is(err, kerr.NotLeaderForPartition):
@@ -78,13 +73,15 @@ func (c *Client) Explain(err error, topic string) error {
 	return c.explainAttempt(failed)
 }
 
-func (c *Client) denied(err error, action, iamActions, resource string) error {
+func (c *Client) denied(err error, topic string) error {
+	const problem = "missing ACL: not authorised to read the topic, or it does not exist;\n"
 	if c.mechanism == "AWS_MSK_IAM" {
-		return explainf(err, "not authorised to %s;\nallow kafka-cluster:%s in the IAM policy", action, iamActions)
+		return explainf(err, problem+"allow kafka-cluster:DescribeTopic and kafka-cluster:ReadData on %q in IAM", topic)
 	}
-	return explainf(err, "not authorised to %s; an administrator can add the ACL:\n"+
+	return explainf(err, problem+"an administrator can run:\n"+
 		"  kafka-acls.sh --bootstrap-server %s --command-config admin.properties --add \\\n"+
-		"    --allow-principal %q --operation Describe %s", action, c.seed, "User:"+c.principal, resource)
+		"    --allow-principal %q --operation Describe --operation Read --topic %q",
+		c.seed, "User:"+c.principal, cmp.Or(topic, "TOPIC"))
 }
 
 func (c *Client) explainAttempt(a attempt) error {
