@@ -3,8 +3,8 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"sync"
 
-	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/serde"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -13,27 +13,33 @@ import (
 // A file takes precedence over the registry.
 func (r *runner) schemaFlags() {
 	var url string
-	var keys, values, registry *serde.Schemas
-	bind(r, &url, nonEmpty, "schema-registry URL", "Schema Registry for Avro and Protobuf; see keyspread guide key-formats")
+	var keys, values *serde.Schemas
+	bind(r, &url, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide key-formats")
 	bind(r, &keys, serde.Open, "key-schema FILE", "schema of the keys, as .avsc or .proto")
 	bind(r, &values, serde.Open, "value-schema FILE", "schema of the values, as .avsc or .proto")
-	r.schemas = func() (_, _ *serde.Schemas, err error) {
-		if registry == nil && url != "" {
-			config, err := kafka.LoadConfig("", []string{"schema.registry.url=" + url}, nil)
-			if err != nil {
-				return nil, nil, err
-			}
-			options, err := config.Registry()
-			if err == nil {
-				registry, err = serde.Registry(r.ctx, options...)
-			}
-			if err != nil {
-				return nil, nil, err
-			}
-		}
-		return cmp.Or(keys, registry), cmp.Or(values, registry), err
+	registry := sync.OnceValues(func() (*serde.Schemas, error) { return r.registry(url) })
+	r.schemas = func() (_, _ *serde.Schemas, _ error) {
+		remote, err := registry()
+		return cmp.Or(keys, remote), cmp.Or(values, remote), err
 	}
 	r.input.Resolve = r.resolveEncoding
+}
+
+// registry returns nil unless url or the client properties name a Schema Registry.
+func (r *runner) registry(url string) (*serde.Schemas, error) {
+	var overrides []string
+	if url != "" {
+		overrides = []string{"schema.registry.url=" + url}
+	}
+	config, err := r.kafkaConfig(overrides...)
+	if err != nil {
+		return nil, err
+	}
+	options, err := config.Registry()
+	if err != nil || options == nil {
+		return nil, err
+	}
+	return serde.Registry(r.ctx, options...)
 }
 
 // resolveEncoding adds the schema to a key encoding that needs one.
