@@ -28,6 +28,7 @@ const (
 	KcatJSON        Format = "kcat-json"        // kcat -J
 	RpkJSON         Format = "rpk-json"         // default output of rpk topic consume
 	ProfileFormat   Format = "profile"          // keyspread/profile/v1, which keyspread merge writes
+	Spark           Format = "spark"            // the output of bench/spark/summarize.py
 	ConsoleConsumer Format = "console-consumer" // kafka-console-consumer with print.key
 	DumpLog         Format = "dump-log"         // kafka-dump-log --print-data-log
 )
@@ -64,7 +65,7 @@ type format struct {
 
 // formats is in detection order, with the most distinctive formats first.
 var formats = []format{
-	parquetFormat, dumpLogFormat, consoleFormat, profileFormat,
+	parquetFormat, dumpLogFormat, consoleFormat, sparkFormat, profileFormat,
 	kcatJSONFormat, rpkJSONFormat, ndjsonFormat,
 	logDirsFormat, consumerGroupsFormat, topicsDescribeFormat, prometheusFormat,
 	uniqFormat, kcatPOKSFormat, getOffsetsFormat, kcatPKFormat,

@@ -168,7 +168,7 @@ func (f *File) check() error {
 	if f.Keys < 1 {
 		return fmt.Errorf("keys is %d: want 1 or more", f.Keys)
 	}
-	if err := f.checkPartitions(); err != nil {
+	if err := f.CheckPartitions(); err != nil {
 		return err
 	}
 	if f.Timeline != nil {
@@ -183,7 +183,8 @@ func (f *File) check() error {
 	return nil
 }
 
-func (f *File) checkPartitions() error {
+// CheckPartitions returns an error if the producer, the partition totals or the sources are invalid.
+func (f *File) CheckPartitions() error {
 	if f.Producer != nil {
 		if _, err := f.Producer.Side(); err != nil {
 			return fmt.Errorf("producer: %w", err)

@@ -173,6 +173,6 @@ func SamplingWarnings(s *partition.Sampling) []string {
 	}
 	return []string{fmt.Sprintf("Only the heavy keys and a sample of the others were kept, out of %s %s. "+
 		"Numbers of keys and simulated loads are estimates, and a key's count can be up to %s too low. "+
-		"For exact results, read the original data with a higher --memory.",
+		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
 		about, units.Plural(s.Keys, "key"), units.Plural(s.Undercount, "record"))}
 }

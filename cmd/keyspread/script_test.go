@@ -58,6 +58,7 @@ func TestScripts(t *testing.T) {
 	variables := map[string]string{
 		"JOURNAL":  absolute(t, "../../bench/consumer/deadletter/testdata/payments.journal"),
 		"SCHEMAS":  absolute(t, "../../bench/kafka/serde/testdata"),
+		"INGEST":   absolute(t, "../../bench/ingest/testdata"),
 		"INPUTS":   absolute(t, inputs),
 		"CAPTURED": absolute(t, filepath.Join(inputs, captured)),
 	}

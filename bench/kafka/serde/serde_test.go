@@ -178,7 +178,9 @@ func TestSelectors(t *testing.T) {
 }
 
 func TestSelectorErrors(t *testing.T) {
-	for _, text := range []string{"", "id", "header:", "value:", "value:a..b", "value:/(a)/", "key:/", "key:/a/", "key:/(/"} {
+	for _, text := range []string{
+		"", "id", "header:", "value:", "value:a..b", "value:/(a)/", "key:/", "key:/a/", "key:/(/",
+	} {
 		_, err := serde.ParseSelector(text)
 		assert.Assert(t, err != nil, text)
 	}

@@ -1,0 +1,121 @@
+package ingest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+var sparkSchema = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/spark/v1"`)
+
+var sparkFormat = format{
+	name: Spark, layout: "a Spark summary", read: readSpark, hasPartitions: true,
+	sniff: func(s sample) (string, bool) { return "because of its schema", sparkSchema.Match(s.text) },
+}
+
+// A sparkSummary is the output of bench/spark/summarize.py. Keys are in base64.
+type sparkSummary struct {
+	Records, Bytes   int64
+	DistinctKeys     int
+	Undercount       int64
+	Scan             *profile.Scan
+	Partitions       []profile.PartitionTotal
+	BucketSeconds    uint32
+	Buckets, HotKeys []struct {
+		Key                    []byte
+		Second, Records, Bytes int64
+	}
+	Pairs []struct {
+		Key       []byte
+		Partition int32
+	}
+	Keys []struct {
+		Key                                      []byte
+		Records, Bytes, ExtraRecords, ExtraBytes int64
+	}
+}
+
+func readSpark(src *source, in *collector) error {
+	text, err := src.readAll()
+	if err != nil {
+		return err
+	}
+	var s sparkSummary
+	var p *profile.Profile
+	if err = json.Unmarshal(text, &s); err == nil {
+		p, err = s.profile(in.name)
+	}
+	if err != nil {
+		return &ReadError{Name: in.name, Problem: err.Error(), Err: err,
+			Fix: "the file is truncated or damaged: copy it again, or rerun the Spark job"}
+	}
+	in.reportFormat()
+	in.sum.HasBytes = s.Bytes > 0
+	// A second collector detects the client, because the pairs are not part of the load.
+	pairs := newCollector(in.name, Options{Encoding: in.Encoding})
+	if in.onSample != nil {
+		pairs = in
+	}
+	pairs.scan, pairs.serialized = s.Scan, s.Scan != nil
+	for _, pair := range s.Pairs {
+		// addProfile reports keys that do not fit the encoding.
+		_ = pairs.add(row{key: pair.Key, records: 1, observed: max(-1, int(pair.Partition)) + 1})
+		if pairs.fatal != nil {
+			return pairs.fatal
+		}
+	}
+	if in.onSample != nil {
+		return nil
+	}
+	if o := pairs.observed(pairs.counter.Table(), 0); o != nil && len(p.Partitions) > 0 {
+		o.Totals = p.Partitions
+		p.Producer, _ = o.producer(in.Encoding)
+	}
+	return in.addProfile(p)
+}
+
+var errSparkCounts = errors.New("the counts of the summary do not add up")
+
+func (s *sparkSummary) profile(name string) (*profile.Profile, error) {
+	keys, sampling := profile.NewCounter(), &partition.Sampling{Keys: s.DistinctKeys, Undercount: s.Undercount}
+	for _, k := range s.Keys {
+		err := keys.Add(k.Key, k.Records+k.ExtraRecords, k.Bytes+k.ExtraBytes, "")
+		if err != nil || min(k.Records, k.Bytes, k.ExtraRecords, k.ExtraBytes) < 0 {
+			return nil, errSparkCounts
+		}
+		sampling.Extra = append(sampling.Extra, partition.Extra{Records: k.ExtraRecords, Bytes: k.ExtraBytes})
+	}
+	p := &profile.Profile{
+		Keys: keys.Table(), Partitions: s.Partitions,
+		Sources: []profile.Source{{Name: strings.ToValidUTF8(name, "\uFFFD"), Records: s.Records, Scan: s.Scan}},
+	}
+	if records, bytes := p.Keys.Total(); records != s.Records || bytes != s.Bytes || keys.Len() != len(s.Keys) {
+		return nil, errSparkCounts
+	}
+	if s.DistinctKeys > len(s.Keys) {
+		p.Keys.MarkSampled(sampling)
+	}
+	if len(s.Buckets) > 0 {
+		p.Timeline = &profile.Timeline{Width: int64(s.BucketSeconds)}
+	}
+	for i, b := range slices.Concat(s.Buckets, s.HotKeys) {
+		if p.Timeline == nil || min(b.Second, b.Records, b.Bytes) < 0 || b.Second > profile.MaxSecond {
+			return nil, fmt.Errorf("the time bucket at second %d is invalid", b.Second)
+		}
+		key := -1
+		if i >= len(s.Buckets) { // The bucket already includes its hot keys. AddKey reports the same errors.
+			key, _ = keys.Index(b.Key), p.Timeline.Add(b.Second, -b.Records, -b.Bytes)
+		}
+		if err := p.Timeline.AddKey(b.Second, key, b.Records, b.Bytes); err != nil {
+			return nil, err
+		}
+	}
+	head := profile.File{Records: s.Records, Bytes: s.Bytes, Partitions: s.Partitions, Sources: p.Sources}
+	return p, head.CheckPartitions()
+}
