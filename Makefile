@@ -16,7 +16,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$)
 
 .PHONY: help demo build test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	bench-dedup-gate peers vectors golden lint
+	test-spark bench-dedup-gate peers vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -54,6 +54,9 @@ test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci
 test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python and OpenSSL
 	$(GO) test -tags kafka -p 1 -count 1 -timeout 20m -run '^TestKafka' \
 		$$(grep -rl '^//go:build kafka' --include '*_test.go' . | xargs -n 1 dirname | sort -u)
+
+test-spark: ## run the Spark job and compare it with scan; needs JDK 17, Maven and Python
+	$(GO) test -tags spark -count 1 -timeout 20m -run '^TestSpark' ./cmd/keyspread
 
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
 	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)
@@ -97,6 +100,6 @@ golden: ## regenerate golden files and documentation output; review the diff aft
 
 lint: ## run gofmt, go vet and staticcheck
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
-	$(GO) vet -tags kafka ./...
-	$(GO) tool staticcheck -tags kafka ./...
+	$(GO) vet -tags kafka,spark ./...
+	$(GO) tool staticcheck -tags kafka,spark ./...
 	@cd bench/peers && $(GO) list -m all > /dev/null || { echo 'run go mod tidy in bench/peers'; exit 1; }
