@@ -22,6 +22,7 @@ type collector struct {
 	header       bool   // a header has been read
 	mayHaveCount bool   // the input has ignored columns and no count column
 	unixTimes    bool   // an unambiguous time has been read; see checkTime
+	percent      int64  // calls of Progress so far
 
 	counter  *profile.Counter
 	loads    loadTable          // for formats without keys
@@ -74,6 +75,13 @@ func newCollector(name string, o Options) *collector {
 func (in *collector) note(line string) {
 	if in.Note != nil {
 		in.Note(line)
+	}
+}
+
+// advance reports that done out of total units of the input have been read.
+func (in *collector) advance(done, total int64) {
+	for ; in.Progress != nil && in.percent < min(100, 100*done/max(1, total)); in.percent++ {
+		in.Progress()
 	}
 }
 

@@ -1,9 +1,16 @@
 package ingest
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/binary"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/profile"
 )
@@ -25,5 +32,24 @@ func BenchmarkAdd(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestProgress(t *testing.T) {
+	text := bytes.Repeat([]byte(strings.Repeat("k", 99)+"\n"), bufferSize/20)
+	var compressed bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&compressed, gzip.NoCompression)
+	z.Write(text)
+	z.Close()
+	for name, content := range map[string][]byte{"keys": text, "keys.gz": compressed.Bytes()} {
+		path := filepath.Join(t.TempDir(), name)
+		assert.NilError(t, os.WriteFile(path, content, 0o600))
+		file, err := Open(path, nil)
+		assert.NilError(t, err)
+		defer file.Close()
+		steps, atStart := 0, 0
+		_, _, err = Read(file, name, Options{Progress: func() { steps++ }, Note: func(string) { atStart = steps }})
+		assert.NilError(t, err)
+		assert.Assert(t, steps == 100 && atStart < 50, "%s: %d steps, %d at the start", name, steps, atStart)
 	}
 }

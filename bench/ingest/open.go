@@ -123,6 +123,20 @@ type plainFile struct {
 	io.Closer
 }
 
+// regularFile returns the file behind a result of [Open] and its size, or nil if it is not a regular file.
+func regularFile(r io.Reader) (file *os.File, size int64) {
+	switch r := r.(type) {
+	case *plainFile:
+		file, _ = r.Closer.(*os.File)
+	case *decompressor:
+		file, _ = r.file.(*os.File)
+	}
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+		return file, info.Size()
+	}
+	return nil, 0
+}
+
 type decompressor struct {
 	compression
 	r    io.ReadCloser

@@ -39,11 +39,9 @@ const maxSpool = 16 << 30
 
 // readParquet needs random access, so it copies anything but a regular file to a temporary file.
 func readParquet(src *source, in *collector) error {
-	if p, ok := src.r.(*plainFile); ok {
-		if file, ok := p.Closer.(*os.File); ok {
-			if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-				return readParquetFile(file, info.Size(), in)
-			}
+	if _, plain := src.r.(*plainFile); plain {
+		if file, size := regularFile(src.r); file != nil {
+			return readParquetFile(file, size, in)
 		}
 	}
 	file, err := os.CreateTemp("", "keyspread-*")
@@ -85,6 +83,7 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 		if err := p.group(group, &f.Metadata().RowGroups[i]); err != nil {
 			return err
 		}
+		in.advance(int64(p.line), f.NumRows())
 	}
 	return nil
 }

@@ -43,6 +43,9 @@ type Options struct {
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
 
+	// Progress, if set, is called after each percent of a regular file from [Open].
+	Progress func()
+
 	// Note, if set, receives one-line messages during reading, such as the detected format. Calls
 	// never overlap, but may come from another goroutine.
 	Note func(string)
@@ -127,6 +130,12 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	}
 	in := newCollector(src.name, o)
 	in.onSample, src.memory = use, o.Memory
+	if file, size := regularFile(src.r); file != nil && o.Progress != nil {
+		src.onRead = func() {
+			offset, _ := file.Seek(0, io.SeekCurrent) // An error only stops the progress reports.
+			in.advance(offset, size)
+		}
+	}
 	if _, ok := src.r.(Records); ok {
 		in.sum.Format, in.layout = topicFormat.name, topicFormat.layout
 		return in, topicFormat, nil

@@ -26,6 +26,7 @@ type source struct {
 	r        io.Reader
 	name     string // for messages
 	memory   *MemoryLimit
+	onRead   func() // may be nil
 	buf      []byte
 	pos, end int   // buf[pos:end] is unread
 	err      error // first error from r, including io.EOF
@@ -72,6 +73,9 @@ func (s *source) makeRoom() {
 // read buffers at least one more byte or sets s.err.
 func (s *source) read() {
 	const emptyReads = 100 // the same limit as in bufio
+	if s.onRead != nil {
+		defer s.onRead()
+	}
 	for range emptyReads {
 		n, err := limitedReader{s.r, s.memory}.Read(s.buf[s.end:])
 		s.end += n

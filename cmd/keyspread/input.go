@@ -243,7 +243,10 @@ func (r *runner) readEncoded(
 		if strings.HasPrefix(path, scenario.ExamplePrefix) {
 			options.Note = func(string) {} // The format of an example is not in doubt.
 		}
+		bar := r.progress(name, 100)
+		options.Progress = bar.step
 		summary, err := read(in, file, options)
+		bar.close()
 		r.notes(summary.Warnings)
 		if err != nil {
 			return nil, err
