@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -204,7 +205,9 @@ func (p *planner) inputWarnings(backtest *Backtest) []string {
 	const tooLarge, wanted = 0.05, 0.02 // standard errors of the load of a full partition, relative to that load
 	d, list := p.demand, []string{}
 	records, _ := p.source.Keys.Total()
-	if e := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate; e > tooLarge {
+	if sampling := p.source.Keys.Sampling(); sampling != nil {
+		list = profile.SamplingWarnings(sampling)
+	} else if e := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate; e > tooLarge {
 		needed := float64(records) * e * e / wanted / wanted
 		magnitude := math.Pow10(int(math.Log10(needed)))
 		list = append(list, fmt.Sprintf("The sample of %s is too small: partition loads are uncertain by up to %.0f%%. "+
@@ -214,6 +217,15 @@ func (p *planner) inputWarnings(backtest *Backtest) []string {
 	if p.measured && p.width == p.covered() {
 		list = append(list, fmt.Sprintf("The trace covers only %s, so it may miss the peak. Use a longer one, or set --rate.",
 			units.FormatSeconds(float64(p.width)/1e9)))
+	}
+	if seconds := float64(p.bucket) / 1e9; seconds > cmp.Or(d.WindowSeconds, DefaultWindow.Seconds()) {
+		list = append(list, fmt.Sprintf("The input has only totals per %s, so it hides shorter peaks. "+
+			"Read a shorter period to see them.", units.FormatSeconds(seconds)))
+	}
+	if p.bucket > 0 && !slices.ContainsFunc(p.rows, func(r profile.Row) bool { return r.Key != otherKeys }) {
+		list = append(list, "The input lists no hot keys per time window, so the plan assumes that no key has bursts.")
+	} else if p.bucket > 0 && d.PerTenant {
+		list = append(list, "The input hides bursts of a tenant that involve many keys. Plan from a trace to include them.")
 	}
 	if step := p.resolution(); p.replays() && float64(step)/p.speed() >= float64(time.Second/2) &&
 		len(p.rows) > int(p.length()/step) {

@@ -36,7 +36,9 @@ type Source struct {
 	// Keys holds a sample of the traffic. If it is nil, the planner assumes a million equally busy keys.
 	Keys *partition.KeyTable
 	// Trace optionally holds the same records with their times. Advise sorts and modifies it.
-	Trace     []profile.Row
+	Trace []profile.Row
+	// Timeline optionally holds the records by time bucket. It is used if Trace is nil.
+	Timeline  *profile.Timeline
 	Client    *partition.Client
 	Encoding  partition.KeyEncoding // encoding of Keys
 	Synthetic bool                  // Keys are generated, so a routing table for them is only an example
@@ -143,7 +145,8 @@ func newPlanner(source Source, d Demand) (_ *planner, err error) {
 // withRecordCounts derives the counts of a list that has only the total bytes of each key.
 func withRecordCounts(s Source, recordBytes float64) (*partition.KeyTable, error) {
 	const maxRecordBytes = 1 << 20 // about the default of message.max.bytes
-	if records, size := s.Keys.Total(); s.Trace != nil || size == 0 || records != int64(s.Keys.Len()) {
+	if records, size := s.Keys.Total(); s.Trace != nil || s.Timeline != nil || size == 0 ||
+		records != int64(s.Keys.Len()) {
 		return s.Keys, nil
 	}
 	counts := make([]int64, s.Keys.Len())

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
@@ -21,7 +22,16 @@ type sample struct {
 	width int64 // length of a window, in ns
 	// measured is true if the rows are all of the topic's records. Otherwise they are scaled to a stated rate.
 	measured bool
+	sampled  *partition.Sampling // set if each row is a key of a sampled table
+
+	// A sample from a timeline has rows only for the hot keys of each bucket, and a row of otherKeys for the rest.
+	bucket int64   // width in ns; 0 without a timeline
+	others []load  // by key, its part of each record or byte of otherKeys
+	part   float64 // fraction of otherKeys that belongs to the sample
 }
+
+// otherKeys is the key of a row that stands for many keys.
+const otherKeys = -1
 
 // minWindowRecords is the number of records that a window needs before it is scaled to a stated rate.
 const minWindowRecords = 1000
@@ -42,9 +52,11 @@ func newSample(source Source, d *Demand) sample {
 		for k := range s.rows {
 			s.rows[k] = profile.Row{Key: k, Records: source.Keys.Records(k), Bytes: source.Keys.Bytes(k)}
 		}
-		return s
-	}
-	if s.aggregated() {
+		if s.sampled = source.Keys.Sampling(); source.Trace != nil || source.Timeline == nil {
+			return s
+		}
+		s.useTimeline(source.Timeline, source.Keys)
+	} else if s.aggregated() {
 		s.removeJitter()
 	}
 	width := int64(cmp.Or(d.WindowSeconds*1e9, float64(DefaultWindow)))
@@ -56,13 +68,39 @@ func newSample(source Source, d *Demand) sample {
 	return s
 }
 
+// useTimeline replaces one row per key with rows per bucket.
+func (s *sample) useTimeline(t *profile.Timeline, keys *partition.KeyTable) {
+	byKey, hot := s.rows, t.HotKeys(keys)
+	s.rows, s.bucket, s.part = nil, t.Width*1e9, 1
+	for i, records := range t.Records {
+		rest := profile.Row{Time: t.Start(i).UnixNano(), Key: otherKeys, Records: records, Bytes: t.Bytes[i]}
+		for ; len(hot) > 0 && hot[0].Bucket == i; hot = hot[1:] {
+			k := hot[0]
+			s.rows = append(s.rows, profile.Row{Time: rest.Time, Key: k.Index, Records: k.Records, Bytes: k.Bytes})
+			for _, r := range []*profile.Row{&rest, &byKey[k.Index]} {
+				r.Records, r.Bytes = max(0, r.Records-k.Records), max(0, r.Bytes-k.Bytes)
+			}
+		}
+		s.rows = append(s.rows, rest)
+	}
+	total := 0.0
+	for _, r := range byKey {
+		total += s.amount(r)
+	}
+	s.others = make([]load, s.keys)
+	for key, r := range byKey {
+		s.others[key].add(s.load(r), 1/max(1, total))
+	}
+	s.sampled = nil
+}
+
 func (s sample) sparse() bool {
 	s.by = placement.Records
 	return s.peak() < minWindowRecords
 }
 
 func (s sample) aggregated() bool {
-	return slices.ContainsFunc(s.rows, func(r profile.Row) bool { return r.Records != 1 })
+	return s.bucket > 0 || slices.ContainsFunc(s.rows, func(r profile.Row) bool { return r.Records != 1 })
 }
 
 // removeJitter aligns counts that were collected at regular intervals, such as metrics scrapes. Otherwise a window of
@@ -113,10 +151,13 @@ func (s sample) covered() int64 {
 	return min(s.length(), s.wholeSteps(central+central/49+1))
 }
 
-func (s sample) timed() bool { return len(s.rows) > 0 && s.rows[0].Time < s.rows[len(s.rows)-1].Time }
+func (s sample) timed() bool {
+	return len(s.rows) > 0 && (s.bucket > 0 || s.rows[0].Time < s.rows[len(s.rows)-1].Time)
+}
 
 // resolution returns the greatest common divisor of the times between rows, in ns.
 func (s sample) resolution() (step int64) {
+	step = s.bucket
 	for _, r := range s.rows {
 		for rest := r.Time - s.rows[0].Time; rest != 0; {
 			step, rest = rest, step%rest
@@ -129,20 +170,38 @@ func (s sample) resolution() (step int64) {
 func (s sample) length() int64 { return s.rows[len(s.rows)-1].Time - s.rows[0].Time + s.resolution() }
 
 // amount returns the records or bytes of a row.
-func (s sample) amount(r profile.Row) float64 { return float64(s.by.Of(r.Records, r.Bytes)) }
+func (s sample) amount(r profile.Row) float64 {
+	if r.Key == otherKeys {
+		return s.part * float64(s.by.Of(r.Records, r.Bytes))
+	}
+	return float64(s.by.Of(r.Records, r.Bytes))
+}
 
 // load returns the amount of a row, and its variance if records arrive independently.
 func (s sample) load(r profile.Row) load {
 	x := s.amount(r)
-	return load{rate: x, variance: x * x / float64(max(1, r.Records))}
+	l := load{rate: x, variance: x * x / float64(max(1, r.Records))}
+	if s.sampled != nil { // This also makes the key rare, which keeps it out of routing tables.
+		l.variance += x * float64(s.by.Of(s.sampled.Extra[r.Key].Records, s.sampled.Extra[r.Key].Bytes))
+	}
+	return l
 }
 
 // totals returns the amount of each key, and their sum.
 func (s sample) totals() (byKey []load, sum load) {
 	byKey = make([]load, s.keys)
+	others := 0.0
 	for _, r := range s.rows {
+		if r.Key == otherKeys {
+			others += s.amount(r) / s.part
+			continue
+		}
 		byKey[r.Key].add(s.load(r), 1)
 		sum.add(s.load(r), 1)
+	}
+	for key, l := range s.others {
+		byKey[key].add(l, others)
+		sum.add(l, others)
 	}
 	return byKey, sum
 }
@@ -180,17 +239,37 @@ func (s sample) slide(change func(key int, amount float64)) iter.Seq2[span, []pr
 // peaks returns the highest amount that each of n groups of keys has in any window.
 func (s sample) peaks(n int, groupOf func(key int) int) []float64 {
 	now, peaks := make([]float64, n), make([]float64, n)
-	for _, rows := range s.slide(func(key int, amount float64) { now[groupOf(key)] += amount }) {
+	others, shares := 0.0, make([]float64, n)
+	for key, l := range s.others {
+		shares[groupOf(key)] += l.rate / s.part
+	}
+	for _, rows := range s.slide(func(key int, amount float64) {
+		if key == otherKeys {
+			others += amount
+		} else {
+			now[groupOf(key)] += amount
+		}
+	}) {
 		for _, r := range rows {
-			g := groupOf(r.Key)
-			peaks[g] = max(peaks[g], now[g])
+			from, to := 0, n
+			if r.Key != otherKeys {
+				from, to = groupOf(r.Key), groupOf(r.Key)+1
+			}
+			for g := from; g < to; g++ {
+				peaks[g] = max(peaks[g], now[g]+others*shares[g])
+			}
 		}
 	}
 	return peaks
 }
 
 // peak returns the amount in the busiest window.
-func (s sample) peak() float64 { return s.peaks(1, func(int) int { return 0 })[0] }
+func (s sample) peak() (highest float64) {
+	for w := range s.slide(func(int, float64) {}) {
+		highest = max(highest, w.amount)
+	}
+	return highest
+}
 
 // burstDeviance is the log-likelihood ratio above which a key's share of a window is not due to chance.
 // It equals about six standard deviations.
@@ -203,8 +282,15 @@ func (s sample) bursts(totals []load, sum load) map[int]span {
 		return nil
 	}
 	now, busiest, bursts := make([]float64, s.keys), make([]span, s.keys), map[int]span{}
-	for w, rows := range s.slide(func(key int, amount float64) { now[key] += amount }) {
+	for w, rows := range s.slide(func(key int, amount float64) {
+		if key != otherKeys {
+			now[key] += amount
+		}
+	}) {
 		for _, r := range rows {
+			if r.Key == otherKeys {
+				continue
+			}
 			x, total := now[r.Key], totals[r.Key]
 			if x > busiest[r.Key].amount {
 				busiest[r.Key] = span{w.from, w.to, x}

@@ -27,6 +27,7 @@ type pool struct {
 	tenants    int
 	peak       float64 // highest rate of any one tenant
 	rows       []profile.Row
+	part       float64 // see sample.part
 	partitions []int
 	quota      float64 // per tenant
 }
@@ -59,8 +60,17 @@ func (p *planner) tenantPools(limit float64) *tenantLayout {
 	for _, tenant := range tenantOf {
 		t.poolOf = append(t.poolOf, byTenant[tenant])
 	}
+	for key, l := range p.others {
+		t.poolOf[key].part += l.rate
+	}
 	for _, r := range p.rows {
-		if p.amount(r) > 0 {
+		if r.Key == otherKeys {
+			for _, pool := range t.pools {
+				if pool.part*p.amount(r) > 0 {
+					pool.rows = append(pool.rows, r)
+				}
+			}
+		} else if p.amount(r) > 0 {
 			t.poolOf[r.Key].rows = append(t.poolOf[r.Key].rows, r)
 		}
 	}
@@ -80,7 +90,7 @@ func (p *planner) tenantLayout(ctx context.Context, f fitter) *layout {
 				candidates = append(candidates, n)
 			}
 		}
-		if counts[i] = pool.size(ctx, f, candidates); counts[i] == 0 {
+		if counts[i] = pool.size(ctx, f, candidates, t.poolOf); counts[i] == 0 {
 			return nil
 		}
 		total += counts[i]
@@ -97,7 +107,7 @@ func (p *planner) tenantLayout(ctx context.Context, f fitter) *layout {
 //
 // A large tenant's quota is the capacity of its partitions. A small tenant's quota is the spare capacity of the
 // busiest shared partition, so it does no harm even if all its records have one key.
-func (o *pool) size(ctx context.Context, whole fitter, counts []int) int {
+func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*pool) int {
 	limit := whole.usable * whole.demand.partitionLimit()
 	if len(counts) == 0 {
 		return 0
@@ -106,7 +116,12 @@ func (o *pool) size(ctx context.Context, whole fitter, counts []int) int {
 		return counts[0]
 	}
 	f, s := whole, whole.sample
-	s.rows = o.rows
+	s.rows, s.part, s.others = o.rows, o.part, slices.Clone(s.others)
+	for key := range s.others {
+		if poolOf[key] != o {
+			s.others[key] = load{}
+		}
+	}
 	f.traffic = newTraffic(s, whole.digests, whole.scale, limit)
 	if o.tenant == "" {
 		f.usable *= 1 - tenantHeadroom*o.peak/limit

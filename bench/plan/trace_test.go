@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A stream sends a row every interval during [from, to), in seconds. It cycles through its keys.
@@ -75,5 +76,26 @@ func TestBacktest(t *testing.T) {
 		if b.Passed == changed || b.HotKeysChanged != changed || b.Utilisation > 2 != changed {
 			t.Errorf("second burst by %s: got %+v", second, b)
 		}
+	}
+}
+
+func TestTimelineAgreesWithTrace(t *testing.T) {
+	for _, seconds := range []int{2, 90} {
+		counter, timeline := profile.NewCounter(), new(profile.Timeline)
+		var rows []profile.Row
+		for i := range 1000 * seconds {
+			tenant := fmt.Append(nil, max(19, i%40)) // One tenant has half of the records.
+			key, err := counter.Put(fmt.Append(nil, i%1000), 1, 0, tenant, partition.Extra{})
+			assert.NilError(t, err)
+			assert.NilError(t, timeline.AddKey(int64(i/1000), key, 1, 0))
+			rows = append(rows, profile.Row{Time: int64(i) * 1e6, Key: key, Records: 1})
+		}
+		d := plan.Demand{By: placement.Records, ConsumerRate: 300, Utilisation: 0.8, MaxPartitions: 50, PerTenant: true}
+		want, err := plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Trace: rows}, d)
+		assert.NilError(t, err)
+		got, err := plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Timeline: timeline}, d)
+		assert.NilError(t, err)
+		assert.Assert(t, math.Abs(got.Need.Rate-1000) < 1 && got.Plans[0].Feasible)
+		assert.Equal(t, got.Plans[0].Partitions, want.Plans[0].Partitions, "%d seconds", seconds)
 	}
 }

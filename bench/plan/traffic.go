@@ -292,7 +292,7 @@ func (t *traffic) partitionRates(l layout) (rates [][]float64) {
 
 // highestRate returns the highest rate of any owner. For a measured trace, it is exact and covers every window.
 func (t *traffic) highestRate(l layout, o owners) (highest float64) {
-	if !t.measured {
+	if !t.measured || t.bucket > 0 {
 		for _, loads := range t.loads(l) {
 			highest = max(highest, slices.Max(ratesOf(o.sum(loads))))
 		}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -213,15 +212,22 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 	}
 	path := r.args[0]
 	r.seed = 1 // Synthetic keys must not change with --random-seed, or the plan could.
-	r.input.OnRow = func(row profile.Row) { s.Trace = append(s.Trace, row) }
+	const rowBytes = 32
+	var rows int64
+	r.input.OnRow = func(row profile.Row) {
+		if rows++; rows*rowBytes <= r.input.Memory.ForKeys() {
+			s.Trace = append(s.Trace, row)
+		} else {
+			s.Trace = nil
+		}
+	}
 	in, err := r.readInput(path, o.stated, readProfile)
-	if errors.Is(err, ingest.ErrMemory) && s.Trace != nil {
-		return fmt.Errorf("%w; or ignore the timestamps with --columns time=- and set --rate", err)
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
-	if in.keys.Sampling() != nil {
+	if rows > 0 && (s.Trace == nil || in.keys.Sampling() != nil) {
 		s.Trace = nil
+		r.notef("%s: the trace does not fit in --memory; planning from the hot keys of each time window", in.name)
 	}
 	if d.From == 0 && in.topic.Detected != "" {
 		r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
@@ -235,51 +241,29 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 	return cmp.Or(in.supports(s.Client, s.Encoding), o.checkTimes(r, in))
 }
 
-// checkTimes handles input that has times for only some records, or only in total.
+// checkTimes handles input that has times for only some records, and supplies the timeline.
 func (o *planOptions) checkTimes(r *runner, in *input) error {
-	d := &o.demand
+	if in.profile == nil || in.profile.Timeline == nil {
+		if o.demand.Rate > 0 && r.isSet("peak") {
+			return usagef("%s has no timestamps for its keys; remove --peak", in.name)
+		}
+		return nil
+	}
 	total, _ := in.keys.Total()
 	untimed := total
-	for _, row := range o.source.Trace {
-		untimed -= row.Records
+	for _, records := range in.profile.Timeline.Records {
+		untimed -= records
 	}
 	switch {
-	case o.source.Trace != nil && untimed > total/100:
+	case untimed > total/100 && o.source.Trace != nil:
 		return usagef("%s: %d of %d records have no time; use --columns time=- and set --rate", in.name, untimed, total)
-	case o.source.Trace != nil && untimed > 0:
+	case untimed > total/100:
+		r.notef("ignoring the timestamps, because %d of %d records have none", untimed, total)
+		return nil
+	case untimed > 0:
 		r.notef("ignoring %s without a time", units.Plural(untimed, "record"))
-	case o.source.Trace != nil:
-	case d.Rate > 0 && r.isSet("peak"):
-		return usagef("%s has no timestamps for its keys; remove --peak", in.name)
-	case in.profile != nil && in.profile.Timeline != nil:
-		r.note("a profile has only the average share of each key; to allow for bursts, plan from the trace")
-		if d.Rate == 0 {
-			return usePeakRate(in, d)
-		}
 	}
-	return nil
-}
-
-// usePeakRate takes the rate from the timeline of a saved profile.
-func usePeakRate(in *input, d *plan.Demand) error {
-	window := cmp.Or(time.Duration(d.WindowSeconds*1e9), plan.DefaultWindow)
-	timeline, err := profile.NewTimeline(window)
-	if err == nil {
-		err = timeline.Merge(in.profile.Timeline)
-	}
-	if err != nil {
-		return usagef("--peak %v: %s: %w", units.Duration(window), in.name, err)
-	}
-	amounts := timeline.Records
-	if d.By == placement.Bytes {
-		amounts = timeline.Bytes
-	}
-	if len(amounts) <= 2 {
-		return usagef("%s may cover less than one window of %v; set --rate", in.name, units.Duration(window))
-	}
-	if d.Rate = float64(slices.Max(amounts)) / float64(timeline.Width); d.Rate == 0 {
-		return usagef("%s has no sizes; give --rate, or give --consumer-rate in records", in.name)
-	}
+	o.source.Timeline = in.profile.Timeline
 	return nil
 }
 
