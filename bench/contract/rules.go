@@ -146,7 +146,8 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
 	if k.client.IgnoresKey() {
 		r.Message += " Client " + k.client.Name + " ignores keys."
-	} else if s := k.keys.Sampling(); s != nil && (s.AtLeast && !r.Passed || math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
+	} else if s := k.keys.Sampling(); s != nil && (s.AtLeast && !r.Passed ||
+		math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
 		r.inconclusive() // The margin is three standard errors of the sketch.
 	}
 	return r

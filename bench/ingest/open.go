@@ -194,13 +194,13 @@ func NewMemoryLimit(bytes int64) *MemoryLimit {
 	return &MemoryLimit{bytes: bytes, maxHeap: maxHeap, nextGC: maxHeap}
 }
 
-// ForKeys returns the bytes that one table of key counts may use, or 0 for no limit. It is a quarter of the limit,
-// because merging holds up to three tables.
+// ForKeys returns the bytes that one table of key counts may use, or 0 for no limit. It is a fifth of the limit,
+// because merging holds up to three tables and a file.
 func (m *MemoryLimit) ForKeys() int64 {
 	if m == nil {
 		return 0
 	}
-	return max(1, m.bytes/4)
+	return max(1, m.bytes/5)
 }
 
 func heapBytes() int64 { return readMetric("/memory/classes/heap/objects:bytes") }

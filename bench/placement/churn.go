@@ -282,7 +282,8 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 	r := &ChurnSweep{
 		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
-		Basis: "modelled", Counts: []SweepPoint{}, Warnings: append([]string{}, profile.SamplingWarnings(c.keys.Sampling())...),
+		Basis: "modelled", Counts: []SweepPoint{},
+		Warnings: append([]string{}, profile.SamplingWarnings(c.keys.Sampling())...),
 	}
 	for m := c.from.Partitions + 1; m <= largest; m++ {
 		if err := stop(); err != nil {

@@ -206,8 +206,9 @@ func (f *File) summarise(p *Profile, topKeys int) {
 		f.Tail.Records -= records
 		f.Tail.Bytes -= bytes
 		f.TopKeys = append(f.TopKeys, Key{
-			KeyText: keys.Text(i, partition.Raw), Records: records, RecordsError: p.Extra(i).Records + records - keys.Records(i),
-			Bytes: bytes, Share: f.share(records), Tenant: validText(keys.Tenant(i)),
+			KeyText: keys.Text(i, partition.Raw), Records: records,
+			RecordsError: p.Extra(i).Records + records - keys.Records(i),
+			Bytes:        bytes, Share: f.share(records), Tenant: validText(keys.Tenant(i)),
 		})
 	}
 	f.summariseTenants(keys)

@@ -76,7 +76,8 @@ func diffProfiles(want, got *profile.Profile) string {
 		return p.Encoding.String()
 	}
 	return cmp.Diff([]any{plainKeys(want), want.Partitions, want.Timeline, names(want), want.Secret},
-		[]any{plainKeys(got), got.Partitions, got.Timeline, names(got), got.Secret}, cmpopts.IgnoreUnexported(profile.Timeline{}))
+		[]any{plainKeys(got), got.Partitions, got.Timeline, names(got), got.Secret},
+		cmpopts.IgnoreUnexported(profile.Timeline{}))
 }
 
 // TestReadProfile reads one record in each format, with its time and partition where available.
@@ -322,7 +323,8 @@ func TestMerge(t *testing.T) {
 			if diff := cmp.Diff(want, keys(got)); diff != "" {
 				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
 			}
-			if diff := cmp.Diff([]any{whole.Partitions, whole.Timeline}, []any{got.Partitions, got.Timeline}, cmpopts.IgnoreUnexported(profile.Timeline{})); diff != "" {
+			if diff := cmp.Diff([]any{whole.Partitions, whole.Timeline}, []any{got.Partitions, got.Timeline},
+				cmpopts.IgnoreUnexported(profile.Timeline{})); diff != "" {
 				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
 			}
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-const smallMemory = 2 << 20 // about 9,000 keys
+const smallMemory = 2560 << 10 // about 9,000 keys
 
 // manyKeys returns 40 minutes of records in time order. Key "late-key" has 10% of the last 10 seconds.
 func manyKeys(client *partition.Client) (lines []string) {
@@ -62,7 +62,7 @@ func mergeWithin(t *testing.T, bucket time.Duration, parts ...*profile.Profile) 
 	t.Helper()
 	m, err := profile.NewMerger(bucket)
 	assert.NilError(t, err)
-	m.Limit = smallMemory / 4
+	m.Limit = smallMemory / 5
 	for _, p := range parts {
 		assert.NilError(t, m.Add(p))
 	}
