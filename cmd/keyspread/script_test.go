@@ -2,8 +2,10 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,7 +70,8 @@ func TestScripts(t *testing.T) {
 		Cmds:            map[string]func(*testscript.TestScript, bool, []string){"golden": recordCommand},
 		Setup: func(env *testscript.Env) error {
 			replacements := []string{env.WorkDir, "$WORK"}
-			for name, path := range variables {
+			for _, name := range slices.Sorted(maps.Keys(variables)) { // CAPTURED must precede INGEST, its parent.
+				path := variables[name]
 				env.Setenv(name, path)
 				replacements = append(replacements, path, "$"+name)
 			}
