@@ -39,7 +39,7 @@ func fillDemo(ctx context.Context, c *kfake.Cluster) error {
 			return err
 		}
 	}
-	// A single flush gives the same batches, and so the same sizes, in every run.
+	// Manual flushing gives the same batches, and so the same sizes, in every run.
 	producer, err := kgo.NewClient(kgo.SeedBrokers(c.ListenAddrs()...), kgo.ManualFlushing(), kgo.MaxBufferedRecords(1e6),
 		kgo.ProducerBatchMaxBytes(16<<10), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
@@ -47,12 +47,16 @@ func fillDemo(ctx context.Context, c *kfake.Cluster) error {
 	}
 	defer producer.Close()
 	var results kgo.FirstErrPromise
+	started := map[string]bool{}
 	send := func(topic string, customer, order int, at time.Time) {
 		producer.Produce(ctx, &kgo.Record{
 			Topic: topic, Key: fmt.Appendf(nil, "customer-%d", customer), Timestamp: at,
 			Value:   fmt.Appendf(nil, `{"order":"o-%d"}`, order),
 			Headers: []kgo.RecordHeader{{Key: "tenant", Value: fmt.Appendf(nil, "shop-%d", customer%5)}},
 		}, results.Promise())
+		if !started[topic] { // Wait for the metadata, which could otherwise arrive during the last flush.
+			started[topic] = producer.Flush(ctx) == nil
+		}
 	}
 	customers := rand.NewZipf(rand.New(rand.NewPCG(1, 1)), 1.1, 20, 5000)
 	for i := range 30_000 {
