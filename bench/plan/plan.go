@@ -45,6 +45,7 @@ type Source struct {
 	Cluster   *cluster.Layout       // brokers and existing partitions; may be nil
 
 	Input, Topic string                                    // names for the result
+	Bootstrap    string                                    // for the suggested command; may be empty
 	RandomSeed   uint64                                    // affects only the simulated metrics
 	ShowKey      func(partition.KeyText) partition.KeyText // if set, redacts keys
 	ShowTenant   func(string) string                       // if set, redacts tenants

@@ -243,19 +243,20 @@ func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-2*roundingSlack)) / 
 
 // command returns the shell command that gives the topic n partitions, or "" if it has them.
 func (p *planner) command(n int) string {
-	const format = `kafka-topics.sh --bootstrap-server localhost:9092 --%s --topic %s --partitions %d`
+	const format = `kafka-topics.sh --bootstrap-server %s --%s --topic %s --partitions %d`
 	d, topic := p.demand, ingest.ShellQuote(p.source.Topic)
+	brokers := ingest.ShellQuote(cmp.Or(p.source.Bootstrap, "localhost:9092"))
 	switch d.From {
 	case n:
 		return ""
 	case 0:
-		create := fmt.Sprintf(format+" --replication-factor %d", "create", topic, n, max(1, d.Replication))
+		create := fmt.Sprintf(format+" --replication-factor %d", brokers, "create", topic, n, max(1, d.Replication))
 		if d.RetentionSeconds > 0 {
 			create += fmt.Sprintf(" --config retention.ms=%.0f", 1000*d.RetentionSeconds)
 		}
 		return create
 	}
-	return fmt.Sprintf(format, "alter", topic, n)
+	return fmt.Sprintf(format, brokers, "alter", topic, n)
 }
 
 // brokers returns the load on each broker, in bytes if record sizes are known.

@@ -31,6 +31,9 @@ func (r *runner) readLayout(value, topic string, replication int) (*cluster.Layo
 		layout.Topic = topic
 		return layout, nil
 	}
+	if isTopic(value) {
+		return nil, usagef("--brokers takes a number or a file; scan and plan find the brokers of a topic without it")
+	}
 	layout, err := readFile(r, value, func(file io.Reader, name string) (*cluster.Layout, error) {
 		_, topics, _, err := ingest.ReadEither(file, name, ingest.Options{Format: ingest.TopicsDescribe})
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/ingest"
@@ -40,6 +41,7 @@ type planOptions struct {
 	source          plan.Source
 	stated          ingest.Settings
 	brokers, export string
+	caveats         []string // of a scanned input
 }
 
 func definePlan(r *runner) action {
@@ -47,13 +49,14 @@ func definePlan(r *runner) action {
 	d := &o.demand
 	demandFlags(r, d)
 	r.group = "Topic"
-	bind(r, &d.From, partitionCount, "from N", "current partition count (default: a new topic)")
+	bind(r, &d.From, intRange(0, placement.MaxPartitions), "from N",
+		"current partition count, or 0 for a new topic (default: that of a scanned topic, or 0)")
 	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
 	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
 	bind(r, &d.Replication, partitionCount, "replication N", "replication factor").def(3)
-	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d").requires("brokers")
+	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
 	r.flag("record-size SIZE", "mean record size, if the input has no sizes", func(text string) error {
 		size, err := positiveSize(text)
 		d.RecordBytes = float64(size)
@@ -85,6 +88,9 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if err := o.readKeys(r); err != nil {
 		return nil, err
 	}
+	if r.isSet("retention") && o.source.Cluster == nil {
+		return nil, usagef("--retention also needs --brokers; see %s --help", r.path)
+	}
 	if r.redactor != nil {
 		o.source.ShowKey, o.source.ShowTenant = r.redactor.Key, r.redactor.Tenant
 	}
@@ -100,6 +106,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	advice.Warnings = append(advice.Warnings, o.caveats...)
 	return views.Plan(advice), o.exportTable(r, advice)
 }
 
@@ -189,7 +196,7 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 	o.source.Cluster = layout
 	switch n := len(layout.Partitions); {
 	case n == 0:
-	case d.From > 0 && d.From != n:
+	case r.isSet("from") && d.From != n:
 		return usagef("%s has %d partitions, not %d; remove --from", o.brokers, n, d.From)
 	default:
 		d.From, d.Replication, o.source.Topic = n, layout.Replication(), layout.Topic
@@ -229,7 +236,11 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 		s.Trace = nil
 		r.notef("%s: the trace does not fit in --memory; planning from the hot keys of each time window", in.name)
 	}
-	if d.From == 0 && in.topic.Detected != "" {
+	if in.topic.Scan != nil {
+		if err := o.useScan(r, in); err != nil {
+			return err
+		}
+	} else if !r.isSet("from") && d.From == 0 && in.topic.Detected != "" {
 		r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
 	}
 	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
@@ -239,6 +250,38 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 	}
 	s.Topic = cmp.Or(s.Topic, fileStem(path))
 	return cmp.Or(in.supports(s.Client, s.Encoding), o.checkTimes(r, in))
+}
+
+// useScan takes the name, partition count and brokers from a scanned topic, unless flags set them.
+func (o *planOptions) useScan(r *runner, in *input) (err error) {
+	s, d, scan := &o.source, &o.demand, in.topic.Scan
+	switch {
+	case len(scan.Ranges) < scan.Partitions:
+		return usagef("%s lacks some partitions; scan the others, and combine the profiles with keyspread merge", in.name)
+	case (scan.Sampled || scan.Partial) && d.Rate == 0:
+		return usagef("a sampled or partial scan has no peak rate; set it, as in --rate 10000/s")
+	case scan.Partial: // Its last windows have only some partitions, whose keys would seem to be in a burst.
+		s.Trace, in.profile.Timeline = nil, nil
+	}
+	s.Topic, o.caveats = cmp.Or(s.Topic, scan.Topic), scan.Caveats()
+	if url := in.profile.Sources[0].Name; isTopic(url) {
+		s.Bootstrap, _ = splitTopicURL(url)
+	}
+	if !r.isSet("from") {
+		d.From = cmp.Or(d.From, scan.Partitions)
+	}
+	if scan.Layout == nil || s.Cluster != nil {
+		return nil
+	}
+	if !r.isSet("replication") {
+		d.Replication = scan.Layout.Replication()
+	}
+	if s.Cluster = scan.Layout; d.From != scan.Partitions || d.Replication != scan.Layout.Replication() {
+		if s.Cluster, err = r.readLayout(strconv.Itoa(len(scan.Layout.Brokers)), s.Topic, d.Replication); err == nil {
+			s.Cluster.Brokers = scan.Layout.Brokers
+		}
+	}
+	return err
 }
 
 // checkTimes handles input that has times for only some records, and supplies the timeline.
@@ -255,10 +298,11 @@ func (o *planOptions) checkTimes(r *runner, in *input) error {
 		untimed -= records
 	}
 	switch {
-	case untimed > total/100 && o.source.Trace != nil:
+	case untimed > total/100 && o.source.Trace != nil && in.topic.Scan == nil:
 		return usagef("%s: %d of %d records have no time; use --columns time=- and set --rate", in.name, untimed, total)
 	case untimed > total/100:
 		r.notef("ignoring the timestamps, because %d of %d records have none", untimed, total)
+		o.source.Trace = nil
 		return nil
 	case untimed > 0:
 		r.notef("ignoring %s without a time", units.Plural(untimed, "record"))
