@@ -10,6 +10,11 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/kafka/scan"
 )
 
 // After a signal, a blocked or busy command stops promptly, fails, and leaves no file behind.
@@ -74,4 +79,29 @@ func interrupt(t *testing.T, args []string, sig os.Signal) (code int, elapsed ti
 			return cmd.ProcessState.ExitCode(), elapsed
 		}
 	}
+}
+
+func TestInterruptSavesPartialScan(t *testing.T) {
+	demo, err := scan.StartDemo(t.Context())
+	assert.NilError(t, err)
+	defer demo.Close()
+	fetches, running := 0, make(chan struct{})
+	demo.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+		if fetches++; fetches == 4 { // The three brokers have answered one round.
+			close(running)
+		}
+		return nil, nil, false
+	})
+	path := filepath.Join(t.TempDir(), "orders.json")
+	cmd := exec.CommandContext(t.Context(), "keyspread", "scan", "orders", "-b", demo.ListenAddrs()[0],
+		"--max-rate", "1000/s", "-o", path)
+	assert.NilError(t, cmd.Start())
+	go func() {
+		<-running
+		cmd.Process.Signal(os.Interrupt)
+	}()
+	assert.ErrorContains(t, cmd.Wait(), "exit status 1")
+	out, err := exec.Command("keyspread", "spread", path).CombinedOutput()
+	assert.NilError(t, err)
+	assert.Assert(t, strings.Contains(string(out), "the scan is partial"), "%s", out)
 }

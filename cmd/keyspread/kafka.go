@@ -121,12 +121,7 @@ func (r *runner) withCluster(address string, use func(*kafka.Client) error) erro
 	if err != nil {
 		return err
 	}
-	if level := config.Get("isolation.level"); level != "" {
-		if _, err := oneOf("read_committed", "read_uncommitted")(level); err != nil {
-			return usagef("isolation.level: %w", err)
-		}
-		o.Uncommitted = level == "read_uncommitted"
-	}
+	o.Uncommitted = config.Get("isolation.level") == "read_uncommitted"
 	client, err := kafka.Connect(r.ctx, config, address, o.timeout)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
 		d.AddChart(spreadChart(r))
 	}
 	if producer := p.Producer; producer != nil && producer.Exact {
-		d.Summarize("The producer's partitioner matches the %s client.", producer.Client)
+		d.Summarize("The keys are on the partitions that the %s client chooses.", producer.Client)
 	}
 	t := d.Table("")
 	for _, k := range first(r.TopKeys, 5) {
