@@ -22,9 +22,11 @@ import (
 // position, a scan cannot tell a slow broker from a range that ends in aborted or compacted records.
 
 const (
-	roundBytes  = 4 << 20  // fetched from all brokers at once, before decompression
-	sampleBytes = 64 << 10 // fetched from one partition of a sampled topic
-	backoff     = 250 * time.Millisecond
+	roundBytes   = 4 << 20  // fetched from all brokers at once, before decompression
+	roundMemory  = 32 << 20 // for the decoded records of a round
+	recordMemory = 200      // for a kgo.Record
+	sampleBytes  = 64 << 10 // fetched from one partition of a sampled topic
+	backoff      = 250 * time.Millisecond
 )
 
 // A batch is the result of fetching from one partition.
@@ -33,6 +35,7 @@ type batch struct {
 	blocks  []block // of the cursor, before the fetch
 	records []*kgo.Record
 	bytes   int   // as sent by the broker
+	memory  int   // bytes after decoding
 	next    int64 // the offset after the fetched ones
 	err     error
 }
@@ -82,7 +85,9 @@ func (s *scanner) round(ctx context.Context) (fetched []batch, failure error) {
 		}
 		s.detail, s.stale = m.Topics[s.topic], false
 	}
+	var bytes, memory float64
 	for _, b := range s.fetchFromLeaders(ctx) {
+		bytes, memory = bytes+float64(b.bytes), memory+float64(b.memory)
 		c := b.cursor
 		if errors.Is(b.err, kerr.OffsetOutOfRange) {
 			b.next, b.err = s.skipDeleted(ctx, c)
@@ -95,6 +100,7 @@ func (s *scanner) round(ctx context.Context) (fetched []batch, failure error) {
 		}
 	}
 	if fetched != nil {
+		s.roundSize = min(roundBytes, 4*bytes, roundMemory*bytes/(1+memory))
 		return fetched, nil
 	}
 	return nil, cmp.Or(failure, errTruncated)
@@ -122,7 +128,7 @@ func (s *scanner) fetchFromLeaders(ctx context.Context) []batch {
 			led[leader] = append(led[leader], c)
 		}
 	}
-	size := float64(roundBytes)
+	size := s.roundSize
 	if rate := s.MaxRate; rate.Bytes {
 		size = min(size, rate.PerSecond/4)
 	} else if rate.PerSecond > 0 {
@@ -175,8 +181,11 @@ func (s *scanner) fetch(ctx context.Context, leader int32, cursors []*cursor, si
 		for _, p := range t.Partitions {
 			c := byPartition[p.Partition]
 			options.Partition, options.Offset = p.Partition, c.next
-			fetched, next := kgo.ProcessFetchPartition(options, &p, decompressor, nil)
-			batches = append(batches, batch{c, c.blocks, fetched.Records, len(p.RecordBatches), next, fetched.Err})
+			memory := 0
+			fetched, next := kgo.ProcessFetchPartition(options, &p, decompressor, func(m kgo.FetchBatchMetrics) {
+				memory += m.UncompressedBytes + recordMemory*m.NumRecords
+			})
+			batches = append(batches, batch{c, c.blocks, fetched.Records, len(p.RecordBatches), memory, next, fetched.Err})
 		}
 	}
 	return batches, kerr.ErrorForCode(response.ErrorCode)

@@ -60,10 +60,11 @@ type scanner struct {
 	unstable int64 // offsets after the start of an open transaction
 
 	// These fields belong to the fetching goroutine.
-	detail  kadm.TopicDetail
-	stale   bool // the leaders in detail may have changed
-	cursors []*cursor
-	deleted int64 // offsets that retention removed before they were read
+	detail    kadm.TopicDetail
+	stale     bool // the leaders in detail may have changed
+	cursors   []*cursor
+	roundSize float64 // bytes to fetch; it grows from one batch as far as the compression ratio allows
+	deleted   int64   // offsets that retention removed before they were read
 
 	// These fields belong to the counting goroutine.
 	record            ingest.Record

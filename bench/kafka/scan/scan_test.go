@@ -224,7 +224,7 @@ func (c testCluster) retention(t *testing.T) {
 		assert.Check(t, err)
 	}))
 	assert.Equal(t, got["new"], int64(700))
-	wantWarning(t, s, fmt.Sprintf("retention deleted %d offsets", 1500-got["old"]))
+	wantWarning(t, s, "retention deleted "+units.Plural(1500-got["old"], "offset"))
 }
 
 func (c testCluster) times(t *testing.T) {
