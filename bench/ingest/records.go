@@ -36,6 +36,9 @@ var topicFormat = format{name: "topic", layout: "a Kafka topic", read: readRecor
 
 func readRecords(src *source, in *collector) error {
 	in.sum.HasBytes = true
+	if in.profile != nil {
+		in.profile.Timeline.Fine = true
+	}
 	var total int64
 	scan, err := src.r.(Records)(func(r *Record) error {
 		total += r.Weight

@@ -163,6 +163,7 @@ func (m *Merger) add(p *Profile) error {
 		m.producers = append(m.producers, *p.Producer)
 	}
 	m.sources = append(m.sources, p.Sources...)
+	m.timeline.Fine = m.timeline.Fine || CombinedScan(p.Sources) != nil
 	return nil
 }
 

@@ -22,6 +22,7 @@ type Timeline struct {
 	Records []int64 // per bucket
 	Bytes   []int64 // per bucket
 	Fixed   bool    // the width does not adapt
+	Fine    bool    // allow up to 11,000 buckets from a width of 1m, so that a week keeps its minutes
 
 	hot []*hotTable // per bucket; may be shorter than Records
 }
@@ -89,12 +90,13 @@ func (t *Timeline) cover(from, to int64) error {
 		from, to = min(from, t.First*t.Width), max(to, (t.First+int64(n)-1)*t.Width)
 	}
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
+	fits := func(w int64) bool { return need(w) <= MaxBuckets || t.Fine && w >= 60 && need(w) <= maxHotBuckets }
 	switch {
 	case t.Fixed && need(t.Width) > MaxFixedBuckets:
 		return fmt.Errorf("%s to %s needs %d buckets of %v, but the limit is %d; use wider buckets",
 			timeText(from), timeText(to), need(t.Width), seconds(t.Width), MaxFixedBuckets)
-	case !t.Fixed && need(t.Width) > MaxBuckets:
-		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && need(w) <= MaxBuckets })
+	case !t.Fixed && !fits(t.Width):
+		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && fits(w) })
 		if at < 0 {
 			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s: set a bucket width",
 				seconds(t.Width), MaxBuckets, timeText(from), timeText(to))

@@ -135,7 +135,7 @@ def select_columns(frame, args):
     return frame.select(
         F.expr("key" if types["key"] == "binary" else "binary(string(key))").alias("key"),
         F.col("partition").cast("int"),
-        F.when(time >= 0, time).alias("time"),  # Kafka writes -1 for no timestamp.
+        F.when(time.between(10**10, 10**13), time).alias("time"),  # Other values are missing or in a wrong unit.
         F.expr("coalesce(bigint(bytes), 0) AS bytes"),
         "tombstone",
     )

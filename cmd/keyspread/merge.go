@@ -19,7 +19,7 @@ var mergeCommand = command{
 	summary: "Combine inputs into one compact profile",
 	help: inputHelp + `
 
-Every command that reads keys also reads a profile and gives the same result.
+Every command that reads keys also reads a profile. It has time windows instead of timestamps.
 With --redact, the profile stores partitioner hashes instead of keys. This is not encryption:
 keys of up to 8 bytes can be computed from the hashes, and longer keys can be guessed.
 

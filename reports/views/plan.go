@@ -119,7 +119,8 @@ func addChoices(d *reports.Document, a *plan.Advice) {
 			ratio("imbalance", p.Imbalance), seconds("latencyP99Seconds", p.LatencyP99Seconds),
 			share("reorderedShare", p.ReorderedShare), text("choice", p.Choice), count("consumers", p.Consumers),
 		)
-		if reason := p.Because[0]; !explained[reason] && !(p.Strategy == "key-hash" && (p.Feasible || p.NeedsConsumers && a.Plans[0].Feasible)) {
+		if reason := p.Because[0]; !explained[reason] &&
+			!(p.Strategy == "key-hash" && (p.Feasible || p.NeedsConsumers && a.Plans[0].Feasible)) {
 			d.Note("With %s: %s", choiceName(p), reason)
 			explained[reason] = true
 		}
@@ -138,6 +139,9 @@ func addTrace(d *reports.Document, a *plan.Advice) {
 			note += ". The trace was replayed"
 		}
 		d.Note("%s.", note)
+		if !w.Replayed {
+			d.Note("Latency and reordering are simulated for one window only, and can differ in others.")
+		}
 	}
 	if b := a.Backtest; b != nil {
 		d.Note("Back-test: the plan for the first half of the trace (%s, %s) reaches %s utilisation in the second half.",

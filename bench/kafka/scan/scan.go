@@ -9,7 +9,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -179,8 +178,8 @@ func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
 	return nil
 }
 
-// maxTimestamp, in Unix seconds, excludes the timestamps of producers that confuse their units.
-const maxTimestamp = math.MaxUint32
+// These limits, in Unix seconds, exclude the timestamps of producers that write seconds or microseconds.
+const minTimestamp, maxTimestamp = 1e7, 1e10
 
 // convert sets s.record.
 func (s *scanner) convert(r *kgo.Record, weight int64) (err error) {
@@ -190,7 +189,7 @@ func (s *scanner) convert(r *kgo.Record, weight int64) (err error) {
 		out.Size += int64(len(h.Key) + len(h.Value))
 	}
 	// The weighted blocks of a sample would look like bursts.
-	if second := r.Timestamp.Unix(); second > 0 && second < maxTimestamp && !s.result.Sampled {
+	if second := r.Timestamp.Unix(); second > minTimestamp && second < maxTimestamp && !s.result.Sampled {
 		out.Time = r.Timestamp
 	}
 	if s.records += weight; r.Value == nil {

@@ -341,3 +341,13 @@ func TestSampleWeights(t *testing.T) {
 		assert.Equal(t, total, r.End-r.Start)
 	})
 }
+
+func TestWeekKeepsMinutes(t *testing.T) {
+	c, _ := startFake(t)
+	topic, now := c.topic(t, 1), time.Now()
+	for _, at := range []time.Time{now.Add(-7 * units.Day), time.UnixMilli(now.Unix()), now} { // One has the wrong unit.
+		topic.write(1, kgo.Record{Key: []byte("a"), Timestamp: at})
+	}
+	p, _, _ := topic.profile(t.Context(), Options{})
+	assert.Equal(t, len(p.Timeline.Records), 7*24*60+1)
+}
