@@ -96,7 +96,7 @@ func (k *checker) maxImbalance() *RuleResult {
 // inconclusive fails a rule whose limit is within the error of sampled keys.
 func (r *RuleResult) inconclusive() {
 	r.Passed = false
-	r.Message += " Too few keys were kept to decide this rule; read the original data with a higher --memory."
+	r.Message += " Too few keys were kept to decide this rule; read the data with a higher --memory or --sample."
 }
 
 // plannedLoads returns the loads of n partitions under a plan file's custom routing, or nil without one.

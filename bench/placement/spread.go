@@ -285,10 +285,14 @@ func (s *Spreader) newSpread(n int) *Spread {
 		TopKeys: []TopKey{}, Load: []Load{},
 		Undecided: slices.Clone(s.undecided), Warnings: spreadWarnings(client, s.undecided, n),
 	}
+	z := math.Sqrt(2 * math.Log(100*float64(n))) // standard errors that none of n partitions is likely to exceed
 	if sampling := s.keys.Sampling(); sampling != nil {
-		z := math.Sqrt(2 * math.Log(100*float64(n))) // standard errors that none of n partitions is likely to exceed
 		r.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.weights.Records())))
 		r.Warnings = append(r.Warnings, profile.SamplingWarnings(sampling)...)
+	}
+	if t := s.Topic; t != nil && t.Scan != nil && t.Scan.SampleWeight > 1 {
+		e := z * math.Sqrt(float64(n-1)*float64(t.Scan.SampleWeight-1)/float64(records))
+		r.ImbalanceError = new(math.Hypot(e, *cmp.Or(r.ImbalanceError, new(0.0))))
 	}
 	return r
 }

@@ -22,7 +22,9 @@ type Scan struct {
 	NullKeys  int64 `json:"nullKeys,omitempty"`  // records; 0 if not counted
 	EmptyKeys int64 `json:"emptyKeys,omitempty"` // records; 0 if not counted
 
-	Sampled bool `json:"sampled,omitempty"` // the counts are estimated from some of the records
+	// SampleWeight is about the number of records that each record of a sample stands for, or 0 without sampling.
+	SampleWeight int64 `json:"sampleWeight,omitempty"`
+
 	Partial bool `json:"partial,omitempty"` // the scan ended early; Ranges has what it read
 
 	// KeyFrom names the field that replaced the keys. If it is empty, the keys are the bytes that the producer wrote.
@@ -74,7 +76,8 @@ func CombinedScan(sources []Source) *Scan {
 			all.Tombstones += s.Tombstones
 			all.NullKeys += s.NullKeys
 			all.EmptyKeys += s.EmptyKeys
-			all.Sampled, all.Partial, all.Client = all.Sampled || s.Sampled, all.Partial || s.Partial,
+			all.SampleWeight = max(all.SampleWeight, s.SampleWeight)
+			all.Partial, all.Client = all.Partial || s.Partial,
 				cmp.Or(all.Client, s.Client)
 			all.Warnings = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Warnings, s.Warnings))))
 		}
@@ -100,11 +103,15 @@ func (s *Scan) Caveats() (lines []string) {
 		lines = append(lines, fmt.Sprintf("the scan covers only %d of %d partitions; "+
 			"for results about the topic, merge it with scans of the others", len(s.Ranges), s.Partitions))
 	}
-	if s.Sampled {
-		lines = append(lines, "the counts are estimated from a sample, which misses many of the rare keys")
+	if w := s.SampleWeight; w > 0 {
+		lines = append(lines, fmt.Sprintf("the counts are estimated from a sample of about 1 in %d records; "+
+			"counts below %d are unreliable, and many rare keys are missing", w, s.ReliableCount()))
 	}
 	return append(lines, s.Warnings...)
 }
+
+// ReliableCount returns the smallest count that is based on at least ten sampled records.
+func (s *Scan) ReliableCount() int64 { return 10 * s.SampleWeight }
 
 // sameTopic treats an unknown ID as a match, so that an overlap is never missed.
 func (s *Scan) sameTopic(other *Scan) bool {

@@ -42,6 +42,7 @@ type planOptions struct {
 	stated          ingest.Settings
 	brokers, export string
 	caveats         []string // of a scanned input
+	sampled         int64    // records that a sampled scan has read
 }
 
 func definePlan(r *runner) action {
@@ -105,6 +106,12 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		return nil, usageError(err)
 	} else if err != nil {
 		return nil, err
+	}
+	// Sampling noise looks like skew, and must not be the reason for adding partitions.
+	const minPerPartition = 1000
+	if n := advice.Plans[0].Partitions; o.sampled > 0 && o.sampled < minPerPartition*int64(n) && n != o.demand.From {
+		return nil, usagef("a sample of %s is too small for this plan; scan with --sample %d",
+			units.Plural(o.sampled, "record"), 2*minPerPartition*n)
 	}
 	advice.Warnings = append(advice.Warnings, o.caveats...)
 	return views.Plan(advice), o.exportTable(r, advice)
@@ -258,12 +265,15 @@ func (o *planOptions) useScan(r *runner, in *input) (err error) {
 	switch {
 	case len(scan.Ranges) < scan.Partitions:
 		return usagef("%s lacks some partitions; scan the others, and combine the profiles with keyspread merge", in.name)
-	case (scan.Sampled || scan.Partial) && d.Rate == 0:
+	case (scan.SampleWeight > 0 || scan.Partial) && d.Rate == 0:
 		return usagef("a sampled or partial scan has no peak rate; set it, as in --rate 10000/s")
 	case scan.Partial: // Its last windows have only some partitions, whose keys would seem to be in a burst.
 		s.Trace, in.profile.Timeline = nil, nil
 	}
 	s.Topic, o.caveats = cmp.Or(s.Topic, scan.Topic), scan.Caveats()
+	if total, _ := in.keys.Total(); scan.SampleWeight > 1 {
+		o.sampled = total / scan.SampleWeight
+	}
 	if url := in.profile.Sources[0].Name; isTopic(url) {
 		s.Bootstrap, _ = splitTopicURL(url)
 	}

@@ -21,7 +21,7 @@ func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
 		Title: "Topic " + s.Topic, Result: p, Warnings: r.Warnings, Basis: spreadBasis([]*placement.Spread{r}),
 		Rows: spreadRows(&SpreadResults{Results: []*placement.Spread{r}}),
 	}
-	if s.Sampled {
+	if s.SampleWeight > 0 {
 		d.Basis = "Estimated from a sample: " + units.Plural(p.Records, "record") + " in total."
 	}
 	if s.KeyFrom != "" {
@@ -38,6 +38,9 @@ func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
 	}
 	t := d.Table("")
 	for _, k := range first(r.TopKeys, 5) {
+		if k.Records < s.ReliableCount() {
+			break
+		}
 		t.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", fraction(k.Records, p.Records)),
 			size("bytes", k.Bytes), count("partition", k.Partition))
 	}

@@ -161,7 +161,7 @@ func (s *scanner) fetch(ctx context.Context, leader int32, cursors []*cursor, si
 	for _, c := range cursors {
 		p := kmsg.NewFetchRequestTopicPartition()
 		p.Partition, p.FetchOffset, p.PartitionMaxBytes = int32(c.Partition), c.next, 1<<20
-		if s.result.Sampled {
+		if s.result.SampleWeight > 0 {
 			p.PartitionMaxBytes = sampleBytes
 		}
 		topic.Partitions, byPartition[p.Partition] = append(topic.Partitions, p), c

@@ -189,7 +189,7 @@ func (s *scanner) convert(r *kgo.Record, weight int64) (err error) {
 		out.Size += int64(len(h.Key) + len(h.Value))
 	}
 	// The weighted blocks of a sample would look like bursts.
-	if second := r.Timestamp.Unix(); second > minTimestamp && second < maxTimestamp && !s.result.Sampled {
+	if second := r.Timestamp.Unix(); second > minTimestamp && second < maxTimestamp && s.result.SampleWeight == 0 {
 		out.Time = r.Timestamp
 	}
 	if s.records += weight; r.Value == nil {

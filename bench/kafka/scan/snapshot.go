@@ -51,7 +51,7 @@ func (c *cursor) progress() float64 { return float64(c.next-c.Start) / float64(c
 // sampleBlocks selects about the given share of a range by stratified sampling: it divides the range evenly, and
 // takes one block at a random position in each part. Blocks suit Kafka, which returns whole batches.
 func sampleBlocks(r profile.Range, share float64) (blocks []block) {
-	const minOffsets, blockOffsets, minBlocks, maxBlocks = 100, 50, 20, 200
+	const minOffsets, blockOffsets, minBlocks, maxBlocks = 100, 250, 20, 200
 	total := r.End - r.Start
 	wanted := max(minOffsets, int64(share*float64(total)))
 	if wanted >= total {
@@ -129,7 +129,9 @@ func (s *scanner) snapshot(ctx context.Context) error {
 	share := cmp.Or(s.SampleShare, float64(s.SampleRecords)/float64(max(1, s.offsets)), 1)
 	for _, c := range s.cursors {
 		c.blocks = sampleBlocks(c.Range, min(1, share))
-		s.result.Sampled = s.result.Sampled || len(c.blocks) > 1
+		if b := c.blocks[0]; len(c.blocks) > 1 {
+			s.result.SampleWeight = max(s.result.SampleWeight, b.size/(b.end-b.start))
+		}
 		if c.End < visible.end[s.topic][int32(c.Partition)].Offset && !s.Until.IsZero() {
 			// Look past the end, to notice if one wrong timestamp has ended the range early.
 			c.blocks = append(c.blocks, block{
