@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 )
@@ -26,6 +27,9 @@ type Scan struct {
 	SampleWeight int64 `json:"sampleWeight,omitempty"`
 
 	Partial bool `json:"partial,omitempty"` // the scan ended early; Ranges has what it read
+
+	// CommonStart is set if retention has cut partitions at different times. All have their records from this time on.
+	CommonStart time.Time `json:"commonStart,omitzero"`
 
 	// KeyFrom names the field that replaced the keys. If it is empty, the keys are the bytes that the producer wrote.
 	KeyFrom string `json:"keyFrom,omitempty"`
@@ -73,6 +77,9 @@ func CombinedScan(sources []Source) *Scan {
 			if s.Partitions > all.Partitions || s.Partitions == all.Partitions && all.Layout == nil {
 				all.Partitions, all.Layout, all.Group = s.Partitions, s.Layout, s.Group
 			}
+			if s.CommonStart.After(all.CommonStart) {
+				all.CommonStart = s.CommonStart
+			}
 			all.Tombstones += s.Tombstones
 			all.NullKeys += s.NullKeys
 			all.EmptyKeys += s.EmptyKeys
@@ -94,15 +101,26 @@ func CombinedScan(sources []Source) *Scan {
 	return all
 }
 
-// Caveats returns the scan's warnings, and the reasons why it does not represent the whole topic.
-func (s *Scan) Caveats() (lines []string) {
+// Biases returns the reasons why the scan's balance can differ widely from that of the topic's traffic.
+func (s *Scan) Biases() (lines []string) {
 	if s.Partial {
-		lines = append(lines, "the scan is partial, so its counts and balance do not represent the topic")
+		lines = append(lines, "the scan is partial, so its counts and balance do not represent the topic; "+
+			"for a shorter scan, use --since or --sample")
 	}
 	if len(s.Ranges) < s.Partitions {
 		lines = append(lines, fmt.Sprintf("the scan covers only %d of %d partitions; "+
 			"for results about the topic, merge it with scans of the others", len(s.Ranges), s.Partitions))
 	}
+	if !s.CommonStart.IsZero() {
+		lines = append(lines, "retention has left some partitions a shorter history, which can hide a hot partition; "+
+			"to compare equal periods, scan with --since "+s.CommonStart.Format(time.RFC3339))
+	}
+	return lines
+}
+
+// Caveats returns the biases and all other warnings.
+func (s *Scan) Caveats() []string {
+	lines := s.Biases()
 	if w := s.SampleWeight; w > 0 {
 		lines = append(lines, fmt.Sprintf("the counts are estimated from a sample of about 1 in %d records; "+
 			"counts below %d are unreliable, and many rare keys are missing", w, s.ReliableCount()))

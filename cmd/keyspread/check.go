@@ -73,6 +73,9 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		if err != nil {
 			return nil, err
 		}
+		if s := in.topic.Scan; s != nil && s.Biases() != nil {
+			return nil, fmt.Errorf("cannot check %s: %s", in.name, s.Biases()[0])
+		}
 		keys, o.Topic = in.keys, in.topic
 		for _, c := range contracts {
 			c.UseDetected(in.topic)

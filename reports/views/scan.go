@@ -29,6 +29,8 @@ func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
 	}
 	if len(s.Ranges) < s.Partitions || s.Partial {
 		d.Summarize("This is only a part of topic %s, so its balance is unknown.", s.Topic)
+	} else if !s.CommonStart.IsZero() {
+		d.Summarize("The partitions of topic %s cover different periods, so their loads cannot be compared.", s.Topic)
 	} else if summarizeSpreads(d, []*placement.Spread{r}); r.Imbalance != nil {
 		loadTables(d, r)
 		d.AddChart(spreadChart(r))
@@ -62,7 +64,7 @@ func showScan(d *reports.Document, p *profile.File, s *profile.Scan) {
 	for _, t := range p.Partitions {
 		shares[t.Partition] = fraction(t.Records, p.Records)
 	}
-	known := len(p.Partitions) > 0 && len(s.Ranges) == s.Partitions && !s.Partial
+	known := len(p.Partitions) > 0 && s.Biases() == nil
 	if known && s.Layout != nil && len(s.Layout.Brokers) > 1 {
 		addBrokers(d, s.Layout.Load(cluster.Traffic{Mean: shares}))
 	}
@@ -129,6 +131,6 @@ func Topics(r *scan.Ranking) *reports.Document {
 		d.Note("Topics with fewer than 100 offsets per partition come last, because chance can skew them.")
 	}
 	d.Explain("Offsets include transaction markers and compacted records. Sizes are those on the leaders' disks.")
-	d.Explain("Retention by size can hide skew. To compare recent traffic, use --since 1h.")
+	d.Note("Retention by size can hide skew. To compare recent traffic, use --since 1h.")
 	return d
 }

@@ -55,6 +55,7 @@ func (c testCluster) runCases(t *testing.T) {
 	t.Run("transactions", c.transactions)
 	t.Run("compaction", c.compaction)
 	t.Run("retention", c.retention)
+	t.Run("history", c.history)
 	t.Run("times", c.times)
 	t.Run("sample", c.sample)
 	t.Run("cancel", c.cancel)
@@ -225,6 +226,28 @@ func (c testCluster) retention(t *testing.T) {
 	}))
 	assert.Equal(t, got["new"], int64(700))
 	wantWarning(t, s, "retention deleted "+units.Plural(1500-got["old"], "offset"))
+}
+
+// Partition 0 has twice the rate, but retention has left both partitions the same size.
+func (c testCluster) history(t *testing.T) {
+	topic, now := c.topic(t, 2), time.Now()
+	for _, at := range []time.Time{now.Add(-time.Hour), now} {
+		topic.write(20, kgo.Record{Partition: 0, Key: []byte("hot"), Timestamp: at})
+		topic.write(10, kgo.Record{Partition: 1, Key: []byte("cold"), Timestamp: at})
+	}
+	topic.deleteBefore(20)
+	_, s := topic.read(Options{})
+	wantWarning(t, s, "--since "+now.UTC().Format(time.RFC3339))
+	got, s := topic.read(Options{Since: s.CommonStart})
+	assert.DeepEqual(t, got, tally{"hot": 20, "cold": 10})
+	assert.Equal(t, len(s.Caveats()), 0)
+}
+
+func (t testTopic) deleteBefore(offset int64) {
+	var start kadm.Offsets
+	start.AddOffset(t.name, 0, offset, -1)
+	_, err := kadm.NewClient(t.client.Client).DeleteRecords(t.Context(), start)
+	assert.Check(t, err)
 }
 
 func (c testCluster) times(t *testing.T) {

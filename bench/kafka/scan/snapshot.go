@@ -140,7 +140,32 @@ func (s *scanner) snapshot(ctx context.Context) error {
 		}
 		c.seek(c.Start)
 	}
-	return nil
+	return s.checkRetention(ctx, admin)
+}
+
+// checkRetention sets CommonStart if over a tenth of the scan is older than the first record of a busy partition
+// whose start was deleted. retention.bytes does that to a hot partition, and so makes all partitions look alike.
+func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client) error {
+	first, err := admin.ListOffsetsAfterMilli(ctx, 0, s.topic)
+	var start, older int64
+	for _, c := range s.cursors {
+		busy := 2*(c.End-c.Start)*int64(len(s.cursors)) >= s.offsets
+		if o := first[s.topic][int32(c.Partition)]; busy && o.Offset > 0 && c.Start > 0 {
+			start = max(start, o.Timestamp)
+		}
+	}
+	if err != nil || start == 0 {
+		return cmp.Or(err, first.Error())
+	}
+	common := time.Unix(start/1000, 0).UTC()
+	after, err := admin.ListOffsetsAfterMilli(ctx, common.UnixMilli(), s.topic)
+	for _, c := range s.cursors {
+		older += max(0, min(c.End, after[s.topic][int32(c.Partition)].Offset)-c.Start)
+	}
+	if older > s.offsets/10 {
+		s.result.CommonStart = common
+	}
+	return cmp.Or(err, after.Error())
 }
 
 func layoutOf(m kadm.Metadata, topic string) *cluster.Layout {
