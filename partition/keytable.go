@@ -181,7 +181,7 @@ func (t *KeyTable) Decode(e KeyEncoding) (*KeyTable, error) {
 	return t.convert(func(dst []byte, key string) ([]byte, error) {
 		text := e.Text([]byte(key))
 		if again, err := e.AppendKey(nil, text); err != nil || string(again) != key {
-			return nil, fmt.Errorf("not serialised as %v; use --key-encoding raw to take the bytes as they are", e)
+			return nil, fmt.Errorf("not serialised as %v; remove the key encoding, or choose the producer's", e)
 		}
 		return append(dst, text...), nil
 	})

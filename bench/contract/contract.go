@@ -191,7 +191,7 @@ func (c *Contract) statesEncoding() bool {
 
 // UseDetected fills in an undeclared client or key encoding with the one detected in a sample.
 func (c *Contract) UseDetected(t *ingest.Topic) {
-	if t.Detected == "" {
+	if t.Detected == "" && t.Scan == nil {
 		return
 	}
 	if c.ClientAssumed {

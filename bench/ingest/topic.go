@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
@@ -29,6 +30,8 @@ type Topic struct {
 	Scan *profile.Scan // nil unless the input is a topic, or a profile of one
 	// Serialized reports that the input has the producer's bytes. Encoding then only says how to decode them.
 	Serialized bool
+	// Unexplained reports that Clients are not known to give a scanned topic's keys their partitions.
+	Unexplained bool
 
 	Observed *Observed // nil if the input has no partitions
 	Detected string    // a sentence that names the detected producer, or empty
@@ -96,6 +99,10 @@ func (t *Topic) useScan(o *Observed, s Settings) {
 		t.warn("the topic has %s, not %d; other counts are simulated", units.Plural(t.Partitions, "partition"),
 			s.Partitions[0])
 	}
+	if s.Encoding == nil {
+		t.Encoding = o.scanEncoding()
+		s.Encoding = &t.Encoding
+	}
 	switch p, evidence := o.producer(partition.Raw); {
 	case !o.serialized && s.Clients != nil:
 	case !o.serialized:
@@ -105,11 +112,53 @@ func (t *Topic) useScan(o *Observed, s Settings) {
 			t.warn("cannot identify the client from the original keys; simulated results assume java")
 		}
 	case p == nil:
-		t.assumeProducer(Settings{})
+		t.guessClient(s)
 	case p.Partitions < t.Partitions:
 		t.useProducer(p, fmt.Sprintf("The records were written for %d partitions.", p.Partitions), s)
 	default:
 		t.useProducer(p, evidence, s)
+	}
+}
+
+// scanEncoding returns the saved encoding of a scan. Binary keys that cannot be decoded get [partition.Hex].
+func (o *Observed) scanEncoding() partition.KeyEncoding {
+	if r := o.keys.Redacted(); r != nil {
+		return r.Encoding
+	}
+	saved, err := partition.ParseKeyEncoding(o.scan.KeyEncoding)
+	if _, needsSchema := saved.Schema(); !o.serialized || err == nil && !needsSchema {
+		return saved
+	}
+	keys, binary := 0, 0
+	for _, key := range o.sample {
+		if keys++; !utf8.ValidString(key) || key[0] == 0 {
+			binary++
+		}
+	}
+	if 2*binary > keys {
+		return partition.Hex
+	}
+	return partition.Raw
+}
+
+// guessClient handles a topic with a custom partitioner, or with too few keys to identify a client.
+func (t *Topic) guessClient(s Settings) {
+	candidates := t.Clients
+	if s.Clients == nil {
+		others := slices.DeleteFunc(partition.Clients(), func(c *partition.Client) bool {
+			return !c.Default || c.System != "Kafka"
+		})
+		candidates = append(candidates, others...)
+	}
+	i := slices.IndexFunc(candidates, t.matches)
+	switch t.exact = i >= 0; {
+	case !t.exact:
+		t.Unexplained = true
+		t.warn("cannot identify the client from these keys (%s); simulated results assume %s", t.imbalance(),
+			t.Clients[0].Name)
+	case s.Clients == nil:
+		t.Clients = candidates[i : i+1]
+		t.warn("there are too few keys or partitions to identify the client; simulated results assume %s", t.Clients[0].Name)
 	}
 }
 
@@ -121,6 +170,9 @@ func (t *Topic) useProducer(p *profile.Producer, evidence string, s Settings) {
 	t.producer, t.exact, t.Partitions = &side, p.Exact, max(t.Partitions, p.Partitions)
 	t.Detected = fmt.Sprintf("detected client %s, key encoding %s and %s", p.Client, p.KeyEncoding,
 		units.Plural(t.Partitions, "partition"))
+	if t.Serialized {
+		t.Detected = fmt.Sprintf("detected client %s on %s", p.Client, units.Plural(t.Partitions, "partition"))
+	}
 	if s.Clients == nil {
 		t.Clients = []*partition.Client{side.Client}
 	}

@@ -33,6 +33,8 @@ type Scan struct {
 
 	// KeyFrom names the field that replaced the keys. If it is empty, the keys are the bytes that the producer wrote.
 	KeyFrom string `json:"keyFrom,omitempty"`
+	// KeyEncoding names the serialisation of the keys, if it is known.
+	KeyEncoding string `json:"keyEncoding,omitempty"`
 	// Client is the preset that explains the original keys, if KeyFrom is set and one was detected.
 	Client string `json:"client,omitempty"`
 
@@ -79,6 +81,9 @@ func CombinedScan(sources []Source) *Scan {
 			}
 			if s.CommonStart.After(all.CommonStart) {
 				all.CommonStart = s.CommonStart
+			}
+			if all.KeyEncoding != s.KeyEncoding {
+				all.KeyEncoding = ""
 			}
 			all.Tombstones += s.Tombstones
 			all.NullKeys += s.NullKeys

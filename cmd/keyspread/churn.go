@@ -123,6 +123,9 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		return nil, err
 	}
 	in.topic.Notify(in.name, r.note)
+	if in.undecoded(stated) && o.toEncoding != nil {
+		return nil, usagef("--to-key-encoding needs the values of the keys; " + decodeHint)
+	}
 	if in.keys, err = in.topic.Decode(in.keys); err != nil {
 		return nil, fmt.Errorf("%s: %w", in.name, err)
 	}

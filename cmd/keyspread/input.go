@@ -252,10 +252,13 @@ func (r *runner) readEncoded(
 			return nil, err
 		}
 		in.topic = ingest.ResolveTopic(summary.Observed, stated)
-		if in.topic.Serialized && stated.Encoding == nil && in.keys.Redacted() == nil {
+		if in.topic.Scan != nil && stated.Encoding == nil && in.keys.Redacted() == nil {
 			if err := r.useKeySchema(in); err != nil {
 				return nil, err
 			}
+		}
+		if in.undecoded(stated) {
+			r.notef("%s: showing the binary keys in hex; "+decodeHint, name)
 		}
 		if summary.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
 			r.addEmptyPartitions(in.loads, stated.Partitions[0])

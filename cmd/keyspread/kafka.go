@@ -188,10 +188,21 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 	}), url, nil
 }
 
+const decodeHint = "decode them with --schema-registry, --key-schema, or an encoding such as --key-encoding int64"
+
+// undecoded reports whether the input is a topic with binary keys of an unknown type.
+func (in *input) undecoded(stated ingest.Settings) bool {
+	return in.topic.Serialized && stated.Encoding == nil && in.topic.Encoding == partition.Hex
+}
+
 // useKeySchema sets the encoding of a topic's keys, if they all have the same known schema.
-func (r *runner) useKeySchema(in *input) error {
+func (r *runner) useKeySchema(in *input) (err error) {
+	if !in.topic.Serialized {
+		in.topic.Encoding, err = r.resolveEncoding(in.topic.Encoding)
+		return err
+	}
 	schemas, _, err := r.schemas()
-	if err != nil || schemas == nil {
+	if err != nil || schemas == nil || in.topic.Encoding != partition.Hex {
 		return err
 	}
 	seen := map[partition.KeyEncoding]bool{}
@@ -206,8 +217,10 @@ func (r *runner) useKeySchema(in *input) error {
 			}
 		}
 	}
+	if len(names) > 1 || seen[partition.Raw] {
+		in.topic.Encoding = partition.Hex
+	}
 	if len(names) > 1 {
-		in.topic.Encoding = partition.Raw
 		in.topic.Warnings = append(in.topic.Warnings, fmt.Sprintf("the keys have several encodings (%s); "+
 			"the schema ID is hashed with the key, so equal keys can be on different partitions", joinNames(names)))
 	}

@@ -137,7 +137,9 @@ func redactProfile(
 		if p.Keys, err = in.topic.Encode(p.Keys); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		if p.Encoding = in.topic.Encoding; in.topic.Serialized && !r.isSet("key-encoding") {
+		p.Encoding = in.topic.Encoding
+		if _, schema := p.Encoding.Schema(); in.topic.Serialized && (schema || p.Encoding == partition.Hex) &&
+			!r.isSet("key-encoding") {
 			p.Encoding = partition.Raw // Reading the profile must not need the schema.
 		}
 	} else if !existing.Encoding.Equal(in.topic.Encoding) {

@@ -267,10 +267,12 @@ func (o *planOptions) useScan(r *runner, in *input) (err error) {
 		return usagef("%s lacks some partitions; scan the others, and combine the profiles with keyspread merge", in.name)
 	case (scan.SampleWeight > 0 || scan.Partial) && d.Rate == 0:
 		return usagef("a sampled or partial scan has no peak rate; set it, as in --rate 10000/s")
+	case in.topic.Unexplained && !r.isSet("client"):
+		return usagef("%s has an unknown partitioner; name the client to plan for, as in --client java", in.name)
 	case scan.Partial: // Its last windows have only some partitions, whose keys would seem to be in a burst.
 		s.Trace, in.profile.Timeline = nil, nil
 	}
-	s.Topic, o.caveats = cmp.Or(s.Topic, scan.Topic), scan.Caveats()
+	s.Topic, o.caveats = cmp.Or(s.Topic, scan.Topic), in.topic.Warnings
 	if total, _ := in.keys.Total(); scan.SampleWeight > 1 {
 		o.sampled = total / scan.SampleWeight
 	}

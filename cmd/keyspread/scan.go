@@ -120,7 +120,7 @@ func scanTopic(r *runner, url string, stated ingest.Settings) (*reports.Document
 	if err != nil {
 		return nil, err
 	}
-	d, err := views.Scan(file, spread)
+	d, err := views.Scan(file, spread, in.topic.Encoding)
 	if err != nil {
 		return nil, err
 	}
@@ -134,6 +134,10 @@ func isDirectory(path string) bool {
 
 func scanProfile(r *runner, in *input) (*profile.File, error) {
 	p := in.profile
+	// A wrong encoding must not be saved, nor cost the scan.
+	if _, err := in.topic.Encode(in.keys); err == nil && in.topic.Encoding != partition.Raw {
+		p.Sources[0].Scan.KeyEncoding = in.topic.Encoding.String()
+	}
 	if r.redactor != nil {
 		hashes := []string{"murmur2", "crc32", in.topic.Clients[0].Name}
 		redaction, err := newRedaction(r, hashes, in.topic.Encoding, profile.DefaultTopKeys)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -23,8 +24,12 @@ func Profile(p *profile.File) (*reports.Document, error) {
 	}
 	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
 	d.Warnings = append(d.Warnings, profile.SamplingWarnings(p.Sampling)...)
+	name := keyName
+	if s := profile.CombinedScan(p.Sources); s != nil {
+		name = keyNamer(p, summarizeSavedScan(d, p, s))
+	}
 	for _, k := range p.TopKeys {
-		csv.Add(text("key", keyName(k.KeyText)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
+		csv.Add(text("key", name(k.KeyText)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
 			size("bytes", k.Bytes).If(p.Bytes > 0), text("tenant", k.Tenant))
 	}
 	d.Table("").Rows = first(csv.Rows, 10)
@@ -33,10 +38,7 @@ func Profile(p *profile.File) (*reports.Document, error) {
 	for _, n := range p.Partitions {
 		t.Add(count("partition", n.Partition), count("records", n.Records))
 	}
-	if s := profile.CombinedScan(p.Sources); s != nil {
-		d.Warnings = append(d.Warnings, s.Caveats()...)
-	}
-	return d, profileDetails(d, p)
+	return d, profileDetails(d, p, name)
 }
 
 func tenantTable(t *reports.Table, p *profile.File, rows int) {
@@ -47,7 +49,7 @@ func tenantTable(t *reports.Table, p *profile.File, rows int) {
 	}
 }
 
-func profileDetails(d *reports.Document, p *profile.File) error {
+func profileDetails(d *reports.Document, p *profile.File, name func(partition.KeyText) string) error {
 	if s := profile.CombinedScan(p.Sources); s != nil {
 		showScan(d, p, s)
 	}
@@ -68,7 +70,7 @@ func profileDetails(d *reports.Document, p *profile.File) error {
 	}
 	if len(timeline.Records) > 0 {
 		showTimeline(d, timeline)
-		showHotKeys(d, timeline, p.Timeline.HotKeys)
+		showHotKeys(d, timeline, p.Timeline.HotKeys, name)
 	}
 	return nil
 }
@@ -93,14 +95,14 @@ func showTimeline(d *reports.Document, t *profile.Timeline) {
 }
 
 // showHotKeys lists the keys with the highest rates in any window.
-func showHotKeys(d *reports.Document, t *profile.Timeline, keys []profile.HotKey) {
+func showHotKeys(d *reports.Document, t *profile.Timeline, keys []profile.HotKey, name func(partition.KeyText) string) {
 	keys = slices.Clone(keys)
 	slices.SortStableFunc(keys, func(a, b profile.HotKey) int { return cmp.Compare(b.Records, a.Records) })
-	table, shown := d.Table("Peaks of keys in windows of "+units.FormatSeconds(float64(t.Width))), map[int]bool{}
+	table, shown := d.Table("Each key's busiest window of "+units.FormatSeconds(float64(t.Width))), map[int]bool{}
 	for _, k := range keys {
 		if !shown[k.Index] && len(shown) < 3 {
 			shown[k.Index] = true
-			table.Add(text("key", keyName(k.KeyText)), text("window", t.Start(k.Bucket).Format(time.RFC3339)),
+			table.Add(text("key", name(k.KeyText)), text("window", t.Start(k.Bucket).Format(time.RFC3339)),
 				rate("rate", float64(k.Records)/float64(t.Width)), share("share", fraction(k.Records, t.Records[k.Bucket])))
 		}
 	}

@@ -11,11 +11,13 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Scan shows the profile of a topic with its balance. It returns an error if the profile's timeline is corrupt.
-func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
+// Scan shows the profile of a topic with its balance, and decodes its keys with e.
+// It returns an error if the profile's timeline is corrupt.
+func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*reports.Document, error) {
 	s := profile.CombinedScan(p.Sources)
 	d := &reports.Document{
 		Title: "Topic " + s.Topic, Result: p, Warnings: r.Warnings, Basis: spreadBasis([]*placement.Spread{r}),
@@ -35,9 +37,7 @@ func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
 		loadTables(d, r)
 		d.AddChart(spreadChart(r))
 	}
-	if producer := p.Producer; producer != nil && producer.Exact {
-		d.Summarize("The keys are on the partitions that the %s client chooses.", producer.Client)
-	}
+	summarizeProducer(d, p)
 	t := d.Table("")
 	for _, k := range first(r.TopKeys, 5) {
 		if k.Records < s.ReliableCount() {
@@ -47,7 +47,44 @@ func Scan(p *profile.File, r *placement.Spread) (*reports.Document, error) {
 			size("bytes", k.Bytes), count("partition", k.Partition))
 	}
 	tenantTable(d.Table(""), p, 5)
-	return d, profileDetails(d, p)
+	return d, profileDetails(d, p, keyNamer(p, e))
+}
+
+func summarizeProducer(d *reports.Document, p *profile.File) {
+	if p.Producer != nil && p.Producer.Exact {
+		d.Summarize("Placement matches the partitioner of the %s client.", p.Producer.Client)
+	}
+}
+
+// keyNamer returns a function that names the keys of a profile. Those of a topic are decoded with e.
+func keyNamer(p *profile.File, e partition.KeyEncoding) func(partition.KeyText) string {
+	if s := profile.CombinedScan(p.Sources); s == nil || s.KeyFrom != "" || p.Redacted != nil {
+		return keyName
+	}
+	return func(k partition.KeyText) string {
+		if key, _ := k.Bytes(); key != nil {
+			k = partition.TextOf(e.Text(key))
+		}
+		return keyName(k)
+	}
+}
+
+// summarizeSavedScan adds the findings of a saved scan, and returns the encoding in which to show its keys.
+func summarizeSavedScan(d *reports.Document, p *profile.File, s *profile.Scan) partition.KeyEncoding {
+	d.Warnings = append(d.Warnings, s.Caveats()...)
+	if len(p.Partitions) > 0 && s.Biases() == nil {
+		top := slices.MaxFunc(p.Partitions, func(a, b profile.PartitionTotal) int {
+			return cmp.Compare(a.Records, b.Records)
+		})
+		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(s.Partitions, "partition"),
+			top.Partition, units.FormatRatio(fraction(top.Records, p.Records)*float64(s.Partitions)))
+	}
+	summarizeProducer(d, p)
+	e, _ := partition.ParseKeyEncoding(s.KeyEncoding) // It is raw if none was saved.
+	if _, needsSchema := e.Schema(); needsSchema {
+		return partition.Hex
+	}
+	return e
 }
 
 // showScan adds what a profile knows about its topic, brokers and consumer group.

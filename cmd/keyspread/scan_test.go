@@ -1,0 +1,64 @@
+package main
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+)
+
+// TestScannedKeys covers topics that the demo cluster lacks.
+func TestScannedKeys(t *testing.T) {
+	cluster := kfake.MustCluster(kfake.SeedTopics(12, "longs", "avro", "versions", "custom", "few"))
+	defer cluster.Close()
+	producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	assert.NilError(t, err)
+	defer producer.Close()
+	var records []*kgo.Record
+	add := func(topic string, key []byte, p int) {
+		r := &kgo.Record{Topic: topic, Key: key}
+		if p < 0 {
+			p = kgo.StickyKeyPartitioner(nil).ForTopic(topic).Partition(r, 12)
+		}
+		r.Partition, records = int32(p), append(records, r)
+	}
+	for i := range 1000 {
+		id, name := int64(max(2001, 1500+i)), fmt.Append(nil, "region-", i%3)
+		add("longs", binary.BigEndian.AppendUint64(nil, uint64(id)), -1)
+		add("avro", binary.AppendVarint([]byte{0, 0, 0, 0, 7}, id), -1)
+		add("versions", binary.AppendVarint([]byte{0, 0, 0, 0, byte(7 + i%2)}, id), -1)
+		add("custom", fmt.Append(nil, i), i/100)
+		add("few", name, int(crc32.ChecksumIEEE(name)%12))
+	}
+	assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
+	t.Chdir(t.TempDir())
+	writeFile(t, "key.avsc", `"int"`)
+	const demand = " --rate 100/s --consumer-rate 100/s"
+	for _, c := range []struct{ line, want string }{
+		{"scan URL/longs", "Key 00000000000007d1 has"},
+		{"churn URL/longs --to-key-encoding raw", "needs the values of the keys"},
+		{"scan URL/longs --key-encoding int64 -o longs.json", "Key 2001 has"},
+		{"spread longs.json", "Key 2001 has"},
+		{"report longs.json", "\n2001 "},
+		{"churn longs.json --to-key-encoding raw", "java/12 int64 to java/12 moves 9"},
+		{"scan URL/avro --key-schema key.avsc -o avro.json", "Key 2001 has"},
+		{"plan avro.json --format json" + demand, `"keyEncoding": "hex"`},
+		{"merge avro.json --redact -o redacted.json", ""},
+		{"spread redacted.json", "Measured: 1,000 records"},
+		{"scan URL/versions --key-schema key.avsc", "several encodings"},
+		{"plan URL/custom" + demand, "unknown partitioner"},
+		{"plan URL/few --format json" + demand, `"client": "librdkafka"`},
+	} {
+		var out bytes.Buffer
+		run(t.Context(), strings.Fields(strings.Replace(c.line, "URL", topicScheme+cluster.ListenAddrs()[0], 1)), nil,
+			&out, &out)
+		assert.Check(t, strings.Contains(out.String(), c.want), "%s: want %q in:\n%s", c.line, c.want, &out)
+	}
+}
