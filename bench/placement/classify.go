@@ -53,8 +53,12 @@ func (r *Spread) Classify() {
 	load, keys := r.loads()
 	if r.HotKey == nil {
 		verdict, r.Reason, _ = r.classifyLoads(load)
-		if r.Basis == "measured" && len(r.TopKeys) > 0 && r.TopKeys[0].Key != nil {
-			r.Reason = fmt.Sprintf("The largest key has %s of the %s.", units.FormatPercent(r.TopKeys[0].Share), r.By)
+		if r.Basis == "measured" && len(r.TopKeys) > 0 {
+			format := "The largest key has %s of the %s."
+			if r.TopKeys[0].Key == nil {
+				format = "%s of the %s have no key, so the producer chose their partitions."
+			}
+			r.Reason = fmt.Sprintf(format, units.FormatPercent(r.TopKeys[0].Share), r.By)
 		}
 	} else {
 		verdict, r.Reason = r.verdictInput(load, keys).Classify()

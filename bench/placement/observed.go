@@ -21,8 +21,8 @@ func (s *Spreader) observe(r *Spread) {
 	observed := s.Topic.Observed
 	explained := s.Topic.Explains(s.client)
 	r.Basis, r.Undecided, r.Warnings, r.HotKey = "measured", []Undecided{}, []string{}, nil
-	if sampling := s.keys.Sampling(); sampling != nil {
-		r.ImbalanceError, r.Warnings = new(0.0), profile.SamplingWarnings(sampling)
+	if r.ImbalanceError != nil { // Sampling does not affect the totals of the partitions.
+		r.ImbalanceError, r.Warnings = new(0.0), profile.SamplingWarnings(s.keys.Sampling())
 	}
 	for p := range r.Load {
 		r.Load[p] = Load{Partition: p}

@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -218,12 +219,7 @@ func (c testCluster) retention(t *testing.T) {
 	topic := c.topic(t, 1)
 	topic.write(1500, record(0, "old", 1000))
 	topic.write(700, record(0, "new", 1000))
-	got, s := topic.read(midScan(t, func() {
-		var offsets kadm.Offsets
-		offsets.AddOffset(topic.name, 0, 1500, -1)
-		_, err := kadm.NewClient(topic.client.Client).DeleteRecords(t.Context(), offsets)
-		assert.Check(t, err)
-	}))
+	got, s := topic.read(midScan(t, func() { topic.deleteBefore(1500) }))
 	assert.Equal(t, got["new"], int64(700))
 	wantWarning(t, s, "retention deleted "+units.Plural(1500-got["old"], "offset"))
 }
@@ -308,7 +304,13 @@ func (c testCluster) group(t *testing.T) {
 		member := c.connect(t, append(opts, kgo.ConsumerGroup(name), kgo.ConsumeTopics(topic.name),
 			kgo.DisableAutoCommit())...)
 		assert.NilError(t, member.CommitRecords(t.Context(), member.PollRecords(t.Context(), 1).Records()...))
-		_, s := topic.read(Options{Group: name})
+		var s *profile.Scan
+		kafkatest.Eventually(t, func() error { // A member can consume before it acknowledges its assignment.
+			if _, s = topic.read(Options{Group: name}); s.Group.Partitions[0].Member == "" {
+				return errors.New("partition 0 is unassigned")
+			}
+			return nil
+		})
 		assert.Equal(t, len(s.Group.Members), 1)
 		id := s.Group.Members[0]
 		assert.DeepEqual(t, s.Group.Partitions, []profile.GroupPartition{{Member: id, Lag: new(int64(9))}, {Member: id}})
