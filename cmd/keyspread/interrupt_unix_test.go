@@ -95,13 +95,15 @@ func TestInterruptSavesPartialScan(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "orders.json")
 	cmd := exec.CommandContext(t.Context(), "keyspread", "scan", "orders", "-b", demo.ListenAddrs()[0],
 		"--max-rate", "1000/s", "-o", path)
+	writeFile(t, path, "an earlier scan")
 	assert.NilError(t, cmd.Start())
 	go func() {
 		<-running
 		cmd.Process.Signal(os.Interrupt)
 	}()
 	assert.ErrorContains(t, cmd.Wait(), "exit status 1")
-	out, err := exec.Command("keyspread", "spread", path).CombinedOutput()
+	assert.Equal(t, readText(t, path), "an earlier scan")
+	out, err := exec.Command("keyspread", "spread", path+".partial").CombinedOutput()
 	assert.NilError(t, err)
 	assert.Assert(t, strings.Contains(string(out), "the scan is partial"), "%s", out)
 }

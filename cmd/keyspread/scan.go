@@ -24,8 +24,8 @@ var scanCommand = command{
 	args:    "[TOPIC]",
 	summary: "Show the hot keys and balance of a live topic, or rank all topics by skew",
 	help: `scan only reads, joins no consumer group, and stops at the topic's current end.
--o FILE saves a profile, which other commands accept as INPUT. Ctrl-C saves what has been read.
-See "keyspread guide scan".
+-o FILE saves a JSON profile, which other commands accept as INPUT. With another --format, it saves
+the report instead. Ctrl-C saves what has been read. See "keyspread guide scan".
 
 To scan your own topic, replace --demo with the brokers, such as -b localhost:9092.
 
@@ -107,6 +107,9 @@ func scanTopic(r *runner, url string, stated ingest.Settings) (*reports.Document
 		r.format = reports.JSON
 	}
 	if r.format == reports.JSON && r.output != "" && r.output != "-" { // Save first, and then print the summary.
+		if old, err := os.Stat(r.output); err == nil && old.Size() > 0 && r.kafka.stopped != nil {
+			r.output += ".partial" // The existing file may be a complete scan.
+		}
 		if err := r.write(func(w io.Writer) error {
 			return reports.Encode(w, r.format,
 				&reports.Document{Result: file})
