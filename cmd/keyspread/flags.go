@@ -180,6 +180,9 @@ func unknownFlag(c *cli.Command, arg string) error {
 	if _, err := strconv.ParseFloat(arg, 64); err == nil {
 		return fmt.Errorf("unknown flag %s; put negative keys after --", arg)
 	}
+	if c.Name == "scan" && (arg == "-t" || arg == "--topic") {
+		return fmt.Errorf("unknown flag %s; the topic is an argument, as in keyspread scan orders", arg)
+	}
 	if c.Name == "churn" && (arg == "-p" || arg == "--partitions") {
 		return fmt.Errorf("unknown flag %s; use --from and --to, for example --from 12 --to 24", arg)
 	}

@@ -66,7 +66,7 @@ func (p *progress) step() {
 	if p.bar == nil && elapsed >= progressDelay && p.done < p.total {
 		p.bar = progressbar.NewOptions(p.total,
 			progressbar.OptionSetWriter(p.terminal), progressbar.OptionSetDescription(p.label),
-			progressbar.OptionShowCount(), progressbar.OptionSetWidth(30), progressbar.OptionThrottle(progressDelay/10),
+			progressbar.OptionSetWidth(30), progressbar.OptionThrottle(progressDelay/10),
 			progressbar.OptionSetPredictTime(true), progressbar.OptionClearOnFinish())
 	}
 	if p.bar != nil {

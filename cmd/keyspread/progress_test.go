@@ -29,8 +29,8 @@ func TestProgressBar(t *testing.T) {
 		p.step()
 		p.close()
 		got := out.String()
-		if !strings.Contains(got, "401/1000") || strings.TrimSpace(got[strings.LastIndex(got, "\r"):]) != "" {
-			t.Errorf("got %q, want a bar at 401/1000 that is erased", got)
+		if !strings.Contains(got, " 40% ") || strings.TrimSpace(got[strings.LastIndex(got, "\r"):]) != "" {
+			t.Errorf("got %q, want a bar at 40%% that is erased", got)
 		}
 	})
 }

@@ -152,9 +152,9 @@ func Topics(r *scan.Ranking) *reports.Document {
 	if top := r.Topics[0]; top.Small() {
 		d.Summarize("No topic has enough records to judge its balance.")
 	} else {
-		d.Summarize("The most skewed of %s is %s: its largest partition has %s the mean.",
+		d.Summarize("The most skewed of %s is %s.",
 			units.Plural(len(r.Topics), "topic"),
-			top.Topic, units.FormatRatio(max(top.Imbalance, top.BytesImbalance)))
+			top.Topic)
 		d.Note("To see a topic's hot keys, add its name to this command.")
 	}
 	for _, t := range r.Topics {
