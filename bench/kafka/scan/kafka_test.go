@@ -25,6 +25,8 @@ func startKafka(tb testing.TB, brokers int) (testCluster, *kafkatest.Cluster) {
 func TestKafkaScan(t *testing.T) {
 	c, broker := startKafka(t, 1)
 	c.runCases(t)
+	// kfake omits the topic names from the assignments of these groups.
+	t.Run("kip848", func(t *testing.T) { c.group(t, "consumer", kgo.ServerSideBalancer()) })
 
 	var keys []string
 	want := tally{}

@@ -2,7 +2,6 @@ package scan
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -60,7 +59,7 @@ func (c testCluster) runCases(t *testing.T) {
 	t.Run("times", c.times)
 	t.Run("sample", c.sample)
 	t.Run("cancel", c.cancel)
-	t.Run("group", c.group)
+	t.Run("group", func(t *testing.T) { c.group(t, "classic") })
 }
 
 func (c testCluster) connect(tb testing.TB, opts ...kgo.Opt) *kafka.Client {
@@ -297,25 +296,23 @@ func (c testCluster) cancel(t *testing.T) {
 	assert.Assert(t, p.Keys.Records(0) < 3000)
 }
 
-func (c testCluster) group(t *testing.T) {
+func (c testCluster) group(t *testing.T, protocol string, opts ...kgo.Opt) {
 	topic := c.topic(t, 2)
 	topic.write(10, record(0, "a", 1))
-	for name, opts := range map[string][]kgo.Opt{"classic": nil, "consumer": {kgo.ServerSideBalancer()}} {
-		member := c.connect(t, append(opts, kgo.ConsumerGroup(name), kgo.ConsumeTopics(topic.name),
-			kgo.DisableAutoCommit())...)
-		assert.NilError(t, member.CommitRecords(t.Context(), member.PollRecords(t.Context(), 1).Records()...))
-		var s *profile.Scan
-		kafkatest.Eventually(t, func() error { // A member can consume before it acknowledges its assignment.
-			if _, s = topic.read(Options{Group: name}); s.Group.Partitions[0].Member == "" {
-				return errors.New("partition 0 is unassigned")
-			}
-			return nil
-		})
-		assert.Equal(t, len(s.Group.Members), 1)
-		id := s.Group.Members[0]
-		assert.DeepEqual(t, s.Group.Partitions, []profile.GroupPartition{{Member: id, Lag: new(int64(9))}, {Member: id}})
-	}
-	_, err := Read(t.Context(), topic.client, topic.name, Options{Group: "nobody"}, nil)
+	member, err := kgo.NewClient(append(opts, kgo.SeedBrokers(strings.Split(c.addr, ",")...),
+		kgo.ConsumerGroup(protocol), kgo.ConsumeTopics(topic.name), kgo.DisableAutoCommit())...)
+	assert.NilError(t, err)
+	defer member.Close()
+	assert.NilError(t, member.CommitRecords(t.Context(), member.PollRecords(t.Context(), 1).Records()...))
+	listed, err := kadm.NewClient(member).ListGroupsByType(t.Context(), []string{protocol})
+	assert.NilError(t, err)
+	assert.DeepEqual(t, listed.Groups(), []string{protocol})
+
+	_, s := topic.read(Options{Group: protocol})
+	assert.Equal(t, len(s.Group.Members), 1)
+	id := s.Group.Members[0]
+	assert.DeepEqual(t, s.Group.Partitions, []profile.GroupPartition{{Member: id, Lag: new(int64(9))}, {Member: id}})
+	_, err = Read(t.Context(), topic.client, topic.name, Options{Group: "nobody"}, nil)
 	assert.ErrorContains(t, err, `group "nobody" does not exist`)
 }
 
