@@ -17,6 +17,9 @@ const (
 	strata     = 256  // the totals of this many tenants stay exact
 )
 
+// moduli are multiples of common partition counts. Each divides the next.
+var moduli = []int{1, 12, 120, 2400, 28_800, 288_000}
+
 // Shrink omits about half of the keys if the counter needs more than limit bytes. It then returns the new index of
 // each key, or -1 for an omitted key. Otherwise, or if the limit is 0, it returns nil. The result is deterministic.
 //
@@ -24,6 +27,9 @@ const (
 // tenant, and one key of each group, drawn in proportion to its load, takes the load of the group. This is a batch
 // form of Unbiased Space Saving (Ting, "Data Sketches for Disaggregated Subset Sum and Frequent Item Estimation",
 // SIGMOD 2018).
+//
+// The keys of a group also have the same murmur2 hash modulo M, where M grows with the keys per tenant. For the Java
+// client, partition loads therefore stay exact if the partition count divides M.
 func (c *Counter) Shrink(limit int64) []int32 {
 	if limit == 0 || c.size <= limit || c.Len() <= minKeys {
 		return nil
@@ -91,21 +97,28 @@ func (c *Counter) draw() []int32 {
 		}
 		threshold = light / float64(max(1, groups))
 	}
-	var open [strata]struct {
+	tenants, modulus := min(len(c.names), strata), 1
+	for _, m := range moduli {
+		if 16*tenants*m <= t.Len() { // Each open group keeps a key, so they must be few.
+			modulus = m
+		}
+	}
+	open := make([]struct {
 		first  int
 		weight float64
-	}
+	}, tenants*modulus)
 	random := rand.New(rand.NewPCG(uint64(records), uint64(t.Len())))
 	// Until the last loop, the first key of a group points to the drawn key, and the others point to the first.
-	into, g, tenant := make([]int32, t.Len()), &open[0], c.names[0]
+	into, stratum, tenant := make([]int32, t.Len()), 0, c.names[0]
 	for i := range into {
 		w := weight(i)
 		if into[i] = int32(i); w >= threshold || len(t.Key(i)) == 0 {
 			continue
 		}
 		if name := t.Tenant(i); name != tenant {
-			g, tenant = &open[c.tenants[name]%strata], name
+			stratum, tenant = int(c.tenants[name])%strata, name
 		}
+		g := &open[stratum*modulus+int(partition.Murmur2(t.Key(i))&math.MaxInt32)%modulus]
 		if g.weight == 0 || g.weight >= threshold {
 			g.first, g.weight = i, 0
 		}

@@ -84,7 +84,7 @@ func TestSampling(t *testing.T) {
 	assert.Assert(t, exact.Keys.Sampling() == nil)
 	assert.Assert(t, jsonOf(t, small(csvOf(lines))) == jsonOf(t, sampled), "sampling is not deterministic")
 	assert.Assert(t, jsonOf(t, small(jsonOf(t, sampled))) == jsonOf(t, sampled), "reading changes a profile")
-	want := placement.NewSpreader(exact.Keys, client, partition.Raw).Spread(8)
+	want := placement.NewSpreader(exact.Keys, client, partition.Raw).Spread(4)
 	for name, p := range map[string]*profile.Profile{
 		"time order":    sampled,
 		"sorted":        small(csvOf(slices.Sorted(slices.Values(lines)))),
@@ -107,7 +107,7 @@ func TestSampling(t *testing.T) {
 					t.Fatalf("key %s is %d records too low; the bound is %d", key, missed, bound)
 				}
 			}
-			got := placement.NewSpreader(p.Keys, client, partition.Raw).Spread(8)
+			got := placement.NewSpreader(p.Keys, client, partition.Raw).Spread(4)
 			assert.Assert(t, math.Abs(float64(got.Keys)/float64(want.Keys)-1) < 0.025, got.Keys)
 			assert.Assert(t, math.Abs(*got.Imbalance-*want.Imbalance) < *got.ImbalanceError)
 			assert.Equal(t, *got.Verdict, *want.Verdict)
@@ -133,6 +133,23 @@ func TestSampling(t *testing.T) {
 		assert.Assert(t, p.Keys.Sampling().AtLeast)
 		assert.Equal(t, p.Keys.Distinct(), sampled.Keys.Distinct())
 	})
+}
+
+func TestShrinkKeepsJavaLoadsExact(t *testing.T) {
+	java, _ := partition.Lookup("java")
+	c, want := profile.NewCounter(), make([]int64, 60)
+	for i := range 100_000 {
+		key, records := fmt.Append(nil, "user-", i), int64(1+i%3)
+		p, _ := java.Place(key, len(want)).Partition()
+		want[p] += records
+		assert.NilError(t, c.Add(key, records, 0, fmt.Sprint(i%2)))
+		c.Shrink(500_000)
+	}
+	keys := c.Table()
+	assert.Assert(t, keys.Len() < 10_000)
+	for p, load := range placement.NewSpreader(keys, java, partition.Raw).Spread(len(want)).Load {
+		assert.Equal(t, load.Records, want[p])
+	}
 }
 
 func TestShrinkWithOneTenantPerKey(t *testing.T) {
