@@ -16,7 +16,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$)
 
 .PHONY: help demo build test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-spark bench-dedup-gate peers vectors golden lint
+	test-spark bench-scan bench-dedup-gate peers vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -72,6 +72,10 @@ speed: ## measure the hot loops against their targets, and update bench/speed
 	bench/speed/measure.sh $(ROUNDS) > bench/speed/new.txt
 	mv bench/speed/new.txt bench/speed/bench.txt
 	$(GO) run ./cmd/keyspread report bench/speed/bench.txt --title 'Speed' --format markdown -o bench/speed/README.md
+
+bench-scan: ## compare scan with a franz-go loop on Apache Kafka, and count 50 M keys in 512 MB
+	$(GO) test -tags kafka -run '^$$' -bench KafkaScan -benchtime 5x -timeout 30m ./bench/kafka/scan
+	$(GO) test -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
 
 measure-dedup: ## measure the bytes per entry in Redis and Postgres
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \

@@ -20,25 +20,39 @@ import (
 	"github.com/keyspread/keyspread/reports/views"
 )
 
-var distinctKeys = flag.Int64("keys", 100_000, "distinct keys in BenchmarkMemory; the full size is 50000000")
+var distinctKeys = flag.Int64("keys", 100_000, "distinct keys in BenchmarkMemory; make bench-scan uses 50000000")
 
 // BenchmarkMemory measures the peak RSS and the error of the command with --memory 512MB and keys of 32 bytes.
+// The keys are equally busy, which is the hardest case for sampling.
 func BenchmarkMemory(b *testing.B) {
-	java, _ := partition.Lookup("java")
-	var exact map[int][]int64
+	type topic struct {
+		client     string
+		partitions int
+	}
+	var exact map[topic][]int64
 	input := func(seed uint64) io.Reader {
-		exact = map[int][]int64{12: make([]int64, 12), 48: make([]int64, 48), 200: make([]int64, 200)}
+		exact = map[topic][]int64{}
+		var counters []func(key []byte)
+		for _, name := range []string{"java", "librdkafka"} {
+			client, _ := partition.Lookup(name)
+			for _, n := range []int{12, 48, 199, 200} {
+				loads := make([]int64, n)
+				exact[topic{name, n}] = loads
+				counters = append(counters, func(key []byte) {
+					p, _ := client.Place(key, n).Partition()
+					loads[p]++
+				})
+			}
+		}
 		r, w := io.Pipe()
 		go func() {
 			out, random := bufio.NewWriter(w), rand.NewPCG(seed, 2)
-			fmt.Fprintln(out, "key,count,bytes,time")
+			fmt.Fprintln(out, "key,bytes,time")
 			for i := range *distinctKeys {
 				key := fmt.Appendf(nil, "%016x%016x", random.Uint64(), random.Uint64())
-				count := 1 + 1e6/(1+i*7919%*distinctKeys)
-				fmt.Fprintf(out, "%s,%d,%d,%d\n", key, count, 100*count, 1796130000+i/1000)
-				for n, loads := range exact {
-					p, _ := java.Place(key, n).Partition()
-					loads[p] += count
+				fmt.Fprintf(out, "%s,100,%d\n", key, 1796130000+i/1000)
+				for _, count := range counters {
+					count(key)
 				}
 			}
 			w.CloseWithError(out.Flush())
@@ -56,10 +70,11 @@ func BenchmarkMemory(b *testing.B) {
 	saved := filepath.Join(b.TempDir(), "profile.json")
 	for b.Loop() {
 		var spreads views.SpreadResults
-		assert.NilError(b, json.Unmarshal(run("spread", input(1), "spread", "-", "-p", "12,48,200"), &spreads))
+		out := run("spread", input(1), "spread", "-", "-p", "12,48,199,200", "-c", "java,librdkafka")
+		assert.NilError(b, json.Unmarshal(out, &spreads))
 		for _, r := range spreads.Results {
-			ratio := *r.Imbalance / metrics.Imbalance(exact[r.Partitions])
-			b.ReportMetric(100*math.Abs(ratio-1), fmt.Sprintf("%%error-p%d", r.Partitions))
+			ratio := *r.Imbalance / metrics.Imbalance(exact[topic{r.Client, r.Partitions}])
+			b.ReportMetric(100*math.Abs(ratio-1), fmt.Sprintf("%%error-%s-%d", r.Client, r.Partitions))
 		}
 		run("merge", input(1), "merge", "-", "-o", saved)
 		run("merge-two", input(2), "merge", "-", saved, "-o", saved+"2")
