@@ -202,8 +202,12 @@ func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*Key
 	return &view, nil
 }
 
-// SetTenants sets the names for the tenant indexes passed to [KeyTable.Add].
-func (t *KeyTable) SetTenants(names []string) { t.tenants = names }
+// SetTenants sets the names for the tenant indexes passed to [KeyTable.Add]. Nil removes the tenants of all keys.
+func (t *KeyTable) SetTenants(names []string) {
+	if t.tenants = names; names == nil {
+		t.tenant = nil
+	}
+}
 
 // Len returns the number of keys in the table. See also [KeyTable.Distinct].
 func (t *KeyTable) Len() int { return len(t.ends) }

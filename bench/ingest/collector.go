@@ -241,7 +241,8 @@ func (in *collector) tolerate(err *ReadError) error {
 func (in *collector) finish() (*partition.KeyTable, error) {
 	in.shrink()
 	c, table := in.counter, in.counter.Table()
-	in.sum.Keys, in.sum.HasNull, in.sum.SharedKeys = table.Distinct(), c.Index(nil) >= 0, c.SharedKeys()
+	in.sum.Keys, in.sum.HasNull = table.Distinct(), c.Index(nil) >= 0
+	in.checkTenants(table)
 	in.addWarnings()
 	if c.Len() == 0 {
 		return nil, in.emptyError("no keys")
@@ -281,6 +282,28 @@ func (in *collector) addWarnings() {
 	if in.noPartition > 0 {
 		in.warn("skipped %s without a partition", units.Plural(in.noPartition, "row"))
 	}
+}
+
+// checkTenants reports keys that several tenants use. A table has one tenant per key, so such keys can hide the
+// largest tenant.
+func (in *collector) checkTenants(keys *partition.KeyTable) {
+	const tolerated = 0.1
+	if in.counter.Shared() == 0 {
+		return
+	}
+	records, _ := keys.Total()
+	share := float64(in.counter.Shared()) / float64(records)
+	warning := units.FormatPercent(share) + " of the records count for the wrong tenant, because tenants share keys"
+	if in.scan == nil {
+		in.warn("%s", warning)
+		return
+	}
+	if share > tolerated {
+		keys.SetTenants(nil)
+		warning = "the tenants are left out, because " + units.FormatPercent(share) + " of the records share their key " +
+			"with another tenant; to compare tenants, replace --tenant-from with --key-from"
+	}
+	in.scan.Warnings = append(in.scan.Warnings, warning) // A profile keeps these.
 }
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.

@@ -60,10 +60,9 @@ type Summary struct {
 	Skipped int   // see Options.SkipBad
 	Keys    int   // distinct keys; 0 for partition loads and Samples
 
-	HasBytes   bool // the input has record sizes
-	HasTenant  bool
-	HasNull    bool
-	SharedKeys int // keys with several tenants; the table keeps the first tenant
+	HasBytes  bool // the input has record sizes
+	HasTenant bool
+	HasNull   bool
 
 	// IntegerKeys reports that the keys have an integer type in Parquet or JSON. The key encoding
 	// was applied to their decimal text.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Record is a record of a Kafka topic, without its value.
@@ -60,11 +59,6 @@ func readRecords(src *source, in *collector) error {
 	})
 	if err != nil {
 		return err
-	}
-	if n := in.counter.SharedKeys(); n > 0 {
-		scan.Warnings = append(scan.Warnings,
-			"the tenants' shares are inexact, because a key counts only for its first tenant; "+
-				"keys with several tenants: "+units.FormatCount(int64(n)))
 	}
 	if in.scan = scan; in.profile != nil {
 		in.profile.Sources = []profile.Source{{Name: in.name, Records: total, Scan: scan}}

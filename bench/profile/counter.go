@@ -15,7 +15,7 @@ type Counter struct {
 	null    int               // index of the null key, or -1
 	names   []string          // tenant names in order of first use
 	tenants map[string]int    // index into names
-	shared  map[int]bool      // keys that occurred under several tenants
+	shared  int64             // see Shared
 	extra   []partition.Extra // overcounts; may be shorter than the table
 	size    int64             // accounted memory in bytes
 
@@ -38,7 +38,7 @@ type slot struct {
 // NewCounter returns an empty counter.
 func NewCounter() *Counter {
 	return &Counter{
-		table: new(partition.KeyTable), null: -1, tenants: map[string]int{}, shared: map[int]bool{},
+		table: new(partition.KeyTable), null: -1, tenants: map[string]int{},
 		slots: make([]slot, 1024), seed: maphash.MakeSeed(),
 	}
 }
@@ -70,7 +70,7 @@ func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byt
 	if i >= 0 {
 		err := c.table.Count(i, records, size)
 		if err == nil && c.table.Tenant(i) != string(tenant) {
-			c.shared[i] = true
+			c.shared += records
 		}
 		return i, err
 	}
@@ -138,8 +138,8 @@ func (c *Counter) Index(key []byte) int {
 // Len returns the number of distinct keys, including the null key.
 func (c *Counter) Len() int { return c.table.Len() }
 
-// SharedKeys returns the number of keys that were added under several tenants.
-func (c *Counter) SharedKeys() int { return len(c.shared) }
+// Shared returns the number of records that count for the wrong tenant, because their key already had another one.
+func (c *Counter) Shared() int64 { return c.shared }
 
 // Table returns the keys in the order in which they were first added. Later calls to Add modify the table.
 // If the table is sampled, call Table again after them.

@@ -56,17 +56,13 @@ func (c *Counter) halve() []int32 {
 		c.tenants[name] = number
 		c.size += entryBytes + int64(len(name))
 	}
-	shared := map[int]bool{}
 	for i, to := range index {
 		if to >= 0 {
 			c.extra[to] = c.extra[i]
 			c.size += entryBytes + int64(len(t.Key(int(to))))
-			if c.shared[i] {
-				shared[int(to)] = true
-			}
 		}
 	}
-	c.extra, c.shared = c.extra[:t.Len()], shared
+	c.extra = c.extra[:t.Len()]
 	if c.null >= 0 {
 		c.null = int(index[c.null])
 	}
