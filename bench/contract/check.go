@@ -113,8 +113,12 @@ func (k *checker) check(sampled bool) *Verdict {
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
 		Client: k.checked.Client, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: Side{k.Client.Name, k.Contract.Partitions}, KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
-		Basis: k.spread.Basis, NoKeys: !sampled, Records: k.sample.records, Keys: k.sample.keys, Passed: true,
+		Basis: k.spread.Basis, Sampled: k.spread.Sampled, NoKeys: !sampled,
+		Records: k.sample.records, Keys: k.sample.keys, Passed: true,
 		Growth: k.growth(spreader), Clients: []ClientResult{}, Warnings: slices.Clone(k.spread.Warnings),
+	}
+	if k.spread.Basis == "measured" {
+		k.verdict.Records = k.spread.Records // These loads include null keys.
 	}
 	if k.topic != nil {
 		k.verdict.Warnings = append(k.verdict.Warnings, k.topic.Warnings...)
@@ -268,14 +272,16 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 	return r
 }
 
-// observedTopic returns the topic whose measured loads the check uses, or nil. A contract
-// describes the real topic, so the measured loads apply even if the contract names the wrong
-// client. Loads are simulated only for a change to the topic.
+// observedTopic returns the topic of the sample, or nil. A contract describes the real topic, so the measured loads
+// apply even if the contract names the wrong client. Loads are simulated only for a change, or for a plan's routing.
 func (k *checker) observedTopic() *ingest.Topic {
-	if k.topic == nil || k.Placement != nil {
+	if k.topic == nil {
 		return nil
 	}
 	t := *k.topic
+	if k.Placement != nil {
+		t.Observed = nil
+	}
 	t.WhatIf = k.client != k.Client ||
 		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Mapping != k.proposed().Mapping
 	return &t

@@ -87,7 +87,7 @@ func (k *checker) maxImbalance() *RuleResult {
 		r.Message += fmt.Sprintf(", and key %s alone has %s", k.showKey(hot.KeyText).Name(), units.FormatPercent(share))
 	}
 	r.Message += "."
-	if e := k.spread.ImbalanceError; e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
+	if e := k.spread.ImbalanceError; k.spread.Biased || e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
 		r.inconclusive()
 	}
 	return r
@@ -96,7 +96,7 @@ func (k *checker) maxImbalance() *RuleResult {
 // inconclusive fails a rule whose limit is within the error of sampled keys.
 func (r *RuleResult) inconclusive() {
 	r.Passed = false
-	r.Message += " Too few keys were kept to decide this rule; read the data with a higher --memory or --sample."
+	r.Message += " A sample cannot decide this rule; read the data with a higher --memory, or without --sample."
 }
 
 // plannedLoads returns the loads of n partitions under a plan file's custom routing, or nil without one.
@@ -134,6 +134,12 @@ func (k *checker) maxKeyShare() *RuleResult {
 		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
 	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.sample.records) > *r.Limit {
 		r.inconclusive()
+	} else if k.spread.Sampled {
+		// The margin is three standard errors.
+		margin := 3 * math.Sqrt(max(share, *r.Limit)*float64(k.topic.Scan.EffectiveWeight)/float64(k.sample.records))
+		if k.spread.Biased || math.Abs(share-*r.Limit) < margin {
+			r.inconclusive()
+		}
 	}
 	return r
 }
@@ -146,7 +152,7 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
 	if k.client.IgnoresKey() {
 		r.Message += " Client " + k.client.Name + " ignores keys."
-	} else if s := k.keys.Sampling(); s != nil && (s.AtLeast && !r.Passed ||
+	} else if s := k.keys.Sampling(); k.spread.Sampled && !r.Passed || s != nil && (s.AtLeast && !r.Passed ||
 		math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
 		r.inconclusive() // The margin is three standard errors of the sketch.
 	}

@@ -24,6 +24,7 @@ type Verdict struct {
 	KeyEncoding string         `json:"keyEncoding"`
 	Basis       string         `json:"basis"`                   // modelled or measured
 	NoKeys      bool           `json:"noKeys,omitempty"`        // rules that need a sample were skipped
+	Sampled     bool           `json:"sampled,omitempty"`       // the counts are estimated from a sample of a topic
 	Assumed     bool           `json:"clientAssumed,omitempty"` // the file names no client
 	Records     int64          `json:"records"`                 // records partitioned by key
 	Keys        int            `json:"keys"`                    // distinct keys among those records

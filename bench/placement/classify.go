@@ -46,6 +46,10 @@ func (r *Spread) Classify() {
 		}
 		return
 	}
+	if r.Biased {
+		r.Verdict, r.Reason = nil, "The scan may not represent the topic, so there is no verdict."
+		return
+	}
 	if r.Compact() {
 		return
 	}
@@ -136,7 +140,7 @@ func (r *Spread) verdictInput(load, keys []int64) metrics.VerdictInput {
 		f.Keys = r.Keys // A sweep counts only the keys of the sample.
 	}
 	for _, k := range r.TopKeys { // Find the largest key that has a partition.
-		if k.Partition != nil {
+		if k.Partition != nil && (k.Key != nil || r.Basis != "measured") {
 			f.TopLoad = max(f.TopLoad, r.Of(k.Records, k.Bytes))
 			break
 		}

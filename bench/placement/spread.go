@@ -66,6 +66,9 @@ type Spread struct {
 	// ImbalanceError is set if the keys are sampled. The exact imbalance is within this distance of Imbalance with
 	// about 99% confidence. Numbers of keys are then estimates, and no significance test applies.
 	ImbalanceError *float64 `json:"imbalanceError,omitempty"`
+
+	Sampled bool `json:"sampled,omitempty"` // the loads are estimated from a sample of a topic's records
+	Biased  bool `json:"biased,omitempty"`  // the error of the loads is unknown, so there is no verdict
 }
 
 // A ConsumerLag is the total lag of one member of a consumer group.
@@ -290,9 +293,13 @@ func (s *Spreader) newSpread(n int) *Spread {
 		r.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.weights.Records())))
 		r.Warnings = append(r.Warnings, profile.SamplingWarnings(sampling)...)
 	}
-	if t := s.Topic; t != nil && t.Scan != nil && t.Scan.SampleWeight > 1 {
-		e := z * math.Sqrt(float64(n-1)*float64(t.Scan.SampleWeight-1)/float64(records))
-		r.ImbalanceError = new(math.Hypot(e, *cmp.Or(r.ImbalanceError, new(0.0))))
+	if t := s.Topic; t != nil && t.Scan != nil && t.Scan.SampleWeight > 0 {
+		e := z * math.Sqrt(float64(n-1)*float64(max(0, t.Scan.EffectiveWeight-1))/float64(records))
+		r.ImbalanceError, r.Sampled = new(math.Hypot(e, *cmp.Or(r.ImbalanceError, new(0.0)))), true
+	}
+	if t := s.Topic; t != nil && t.Scan != nil {
+		// A few large records can hold most of the bytes, and a sample gives no sign of those that it has missed.
+		r.Biased = t.Scan.Biases() != nil || r.Sampled && s.by == Bytes
 	}
 	return r
 }

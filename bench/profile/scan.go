@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Scan describes the part of a Kafka topic that a [Source] covers.
@@ -25,6 +26,9 @@ type Scan struct {
 
 	// SampleWeight is about the number of records that each record of a sample stands for, or 0 without sampling.
 	SampleWeight int64 `json:"sampleWeight,omitempty"`
+	// EffectiveWeight is the SampleWeight at which independent records would give equally precise counts. It is higher
+	// if the records of a key come in runs.
+	EffectiveWeight int64 `json:"effectiveWeight,omitempty"`
 
 	Partial bool `json:"partial,omitempty"` // the scan ended early; Ranges has what it read
 
@@ -89,8 +93,8 @@ func CombinedScan(sources []Source) *Scan {
 			all.NullKeys += s.NullKeys
 			all.EmptyKeys += s.EmptyKeys
 			all.SampleWeight = max(all.SampleWeight, s.SampleWeight)
-			all.Partial, all.Client = all.Partial || s.Partial,
-				cmp.Or(all.Client, s.Client)
+			all.EffectiveWeight = max(all.EffectiveWeight, s.EffectiveWeight)
+			all.Partial, all.Client = all.Partial || s.Partial, cmp.Or(all.Client, s.Client)
 			all.Warnings = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Warnings, s.Warnings))))
 		}
 		for _, r := range source.Scan.Ranges {
@@ -128,13 +132,14 @@ func (s *Scan) Caveats() []string {
 	lines := s.Biases()
 	if w := s.SampleWeight; w > 0 {
 		lines = append(lines, fmt.Sprintf("the counts are estimated from a sample of about 1 in %d records; "+
-			"counts below %d are unreliable, and many rare keys are missing", w, s.ReliableCount()))
+			"counts below %s are unreliable, and rare keys, rare large records and short bursts can be missing",
+			w, units.FormatCount(s.ReliableCount())))
 	}
 	return append(lines, s.Warnings...)
 }
 
-// ReliableCount returns the smallest count that is based on at least ten sampled records.
-func (s *Scan) ReliableCount() int64 { return 10 * s.SampleWeight }
+// ReliableCount returns the smallest count whose standard error is below a third of it. It is 0 without sampling.
+func (s *Scan) ReliableCount() int64 { return 10 * s.EffectiveWeight }
 
 // sameTopic treats an unknown ID as a match, so that an overlap is never missed.
 func (s *Scan) sameTopic(other *Scan) bool {

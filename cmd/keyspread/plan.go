@@ -41,8 +41,8 @@ type planOptions struct {
 	source          plan.Source
 	stated          ingest.Settings
 	brokers, export string
-	caveats         []string // of a scanned input
-	sampled         int64    // records that a sampled scan has read
+	caveats         []string      // of the scan
+	scan            *profile.Scan // nil unless the input is a scan
 }
 
 func definePlan(r *runner) action {
@@ -107,14 +107,30 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	// Sampling noise looks like skew, and must not be the reason for adding partitions.
-	const minPerPartition = 1000
-	if n := advice.Plans[0].Partitions; o.sampled > 0 && o.sampled < minPerPartition*int64(n) && n != o.demand.From {
-		return nil, usagef("a sample of %s is too small for this plan; scan with --sample %d",
-			units.Plural(o.sampled, "record"), 2*minPerPartition*n)
+	if err := o.checkSample(advice.Plans[0].Partitions); err != nil {
+		return nil, err
 	}
 	advice.Warnings = append(advice.Warnings, o.caveats...)
 	return views.Plan(advice), o.exportTable(r, advice)
+}
+
+// checkSample returns an error if sampling noise, which looks like skew, could be the reason for the partition count.
+func (o *planOptions) checkSample(partitions int) error {
+	const minPerPartition = 1000 // independent records
+	if o.scan == nil || o.scan.EffectiveWeight <= 1 || partitions == o.demand.From {
+		return nil
+	}
+	total, _ := o.source.Keys.Total()
+	needed := minPerPartition * int64(partitions) * o.scan.EffectiveWeight
+	if total >= needed {
+		return nil
+	}
+	fix := "scan without --sample"
+	if size := 2 * needed / o.scan.SampleWeight; size < total/2 {
+		fix = fmt.Sprintf("scan with --sample %d", size)
+	}
+	return usagef("a sample of about %s is too small for this plan; %s",
+		units.Plural(total/o.scan.SampleWeight, "record"), fix)
 }
 
 func demandFlags(r *runner, d *plan.Demand) {
@@ -272,9 +288,10 @@ func (o *planOptions) useScan(r *runner, in *input) (err error) {
 	case scan.Partial: // Its last windows have only some partitions, whose keys would seem to be in a burst.
 		s.Trace, in.profile.Timeline = nil, nil
 	}
-	s.Topic, o.caveats = cmp.Or(s.Topic, scan.Topic), in.topic.Warnings
-	if total, _ := in.keys.Total(); scan.SampleWeight > 1 {
-		o.sampled = total / scan.SampleWeight
+	s.Topic, o.scan, o.caveats = cmp.Or(s.Topic, scan.Topic), scan, in.topic.Warnings
+	if scan.SampleWeight > 0 || scan.Partial {
+		o.caveats = append(o.caveats, "This scan does not show bursts, so the plan assumes that each key has a constant "+
+			"share. Before you add partitions, plan from a full scan of a busy period, such as --since 1d.")
 	}
 	if url := in.profile.Sources[0].Name; isTopic(url) {
 		s.Bootstrap, _ = splitTopicURL(url)

@@ -82,6 +82,9 @@ func checkBasis(v *contract.Verdict) string {
 	if v.Basis == "measured" {
 		basis = "Measured"
 	}
+	if v.Sampled {
+		basis = "Estimated from a sample"
+	}
 	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, units.Plural(v.Records, "record"),
 		units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)
 }

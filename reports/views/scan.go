@@ -23,9 +23,6 @@ func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*repor
 		Title: "Topic " + s.Topic, Result: p, Warnings: r.Warnings, Basis: spreadBasis([]*placement.Spread{r}),
 		Rows: spreadRows(&SpreadResults{Results: []*placement.Spread{r}}),
 	}
-	if s.SampleWeight > 0 {
-		d.Basis = "Estimated from a sample: " + units.Plural(p.Records, "record") + " in total."
-	}
 	if s.KeyFrom != "" {
 		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyFrom, r.Client)
 	}

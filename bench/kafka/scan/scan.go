@@ -170,6 +170,9 @@ func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
 			if err == nil {
 				err = add(&s.record)
 			}
+			if s.result.SampleWeight > 0 {
+				b.cursor.variance.add(b.blocks[0], s.record.Key, weight)
+			}
 			if err != nil {
 				return fmt.Errorf("topic %s, partition %d, offset %d: %w", s.topic, r.Partition, r.Offset, err)
 			}
@@ -222,9 +225,13 @@ func (s *scanner) passed() (n int64) {
 
 // finish completes the result. It fails if nothing useful was read.
 func (s *scanner) finish() error {
-	r := &s.result
+	r, variance := &s.result, 0.0
 	for _, c := range s.cursors {
+		variance += c.variance.total()
 		r.Ranges = append(r.Ranges, profile.Range{Partition: c.Partition, Start: c.Start, End: min(c.next, c.End)})
+	}
+	if r.SampleWeight > 0 {
+		r.EffectiveWeight = max(r.SampleWeight, 1+int64(variance/float64(max(1, s.records))))
 	}
 	if side, ok := s.detector.Exact(); ok {
 		r.Client = side.Client.Name

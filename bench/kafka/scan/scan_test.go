@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
+	"math/rand/v2"
 	"path"
 	"strings"
 	"sync"
@@ -346,6 +348,32 @@ func TestMaxRate(t *testing.T) {
 		start := time.Now()
 		topic.read(Options{MaxRate: rate})
 		assert.Assert(t, time.Since(start) > 240*time.Millisecond, "%+v", rate)
+	}
+}
+
+// The same keys need a much larger sample if their records come in runs.
+func TestSampleOfRuns(t *testing.T) {
+	const keys, perKey = 500, 200
+	c, _ := startFake(t)
+	random := rand.New(rand.NewPCG(1, 1))
+	for name, keyOf := range map[string]func(int) int{
+		"mixed": func(int) int { return random.IntN(keys) },
+		"runs":  func(i int) int { return i / perKey },
+	} {
+		t.Run(name, func(t *testing.T) {
+			topic, records := c.topic(t, 1), make([]*kgo.Record, keys*perKey)
+			for i := range records {
+				records[i] = new(record(0, fmt.Sprint(keyOf(i)), 1))
+			}
+			assert.NilError(t, topic.client.ProduceSync(t.Context(), records...).FirstErr())
+			got, s := topic.read(Options{SampleShare: 0.02})
+			squares := 0.0
+			for key := range keys {
+				squares += math.Pow(float64(got[fmt.Sprint(key)]-perKey), 2)
+			}
+			ratio := float64(s.EffectiveWeight) / (squares / float64(len(records)))
+			assert.Assert(t, ratio > 0.7 && ratio < 1.4, "the stated variance is %.2f times the real one", ratio)
+		})
 	}
 }
 

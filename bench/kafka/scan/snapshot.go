@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -15,25 +14,15 @@ import (
 	"github.com/keyspread/keyspread/bench/profile"
 )
 
-// A block is a run of offsets to read, from start up to end. It stands for size offsets of its partition.
-type block struct{ start, end, size int64 }
-
-// weight returns the number of offsets that one offset stands for. The weights of a block add up to its size.
-func (b block) weight(offset int64) int64 {
-	n := b.end - b.start
-	if offset-b.start < b.size%n {
-		return b.size/n + 1
-	}
-	return b.size / n
-}
-
 // A cursor is the position of a scan in one partition.
 type cursor struct {
 	profile.Range
 	next   int64   // the offset to fetch
 	blocks []block // the blocks that end after next
 
-	detected int // records that the counting goroutine has used to detect the client
+	// These fields belong to the counting goroutine.
+	detected int // records used to detect the client
+	variance sampleVariance
 }
 
 // seek moves the cursor to the first wanted offset at or after the given one.
@@ -47,25 +36,6 @@ func (c *cursor) seek(offset int64) {
 }
 
 func (c *cursor) progress() float64 { return float64(c.next-c.Start) / float64(c.End-c.Start+1) }
-
-// sampleBlocks selects about the given share of a range by stratified sampling: it divides the range evenly, and
-// takes one block at a random position in each part. Blocks suit Kafka, which returns whole batches.
-func sampleBlocks(r profile.Range, share float64) (blocks []block) {
-	const minOffsets, blockOffsets, minBlocks, maxBlocks = 100, 250, 20, 200
-	total := r.End - r.Start
-	wanted := max(minOffsets, int64(share*float64(total)))
-	if wanted >= total {
-		return []block{{r.Start, r.End, total}}
-	}
-	n := min(max(wanted/blockOffsets, minBlocks), maxBlocks)
-	random := rand.New(rand.NewPCG(1, uint64(r.Partition)))
-	for i := range n {
-		from, to := total*i/n, total*(i+1)/n
-		start := r.Start + from + random.Int64N(to-from-wanted/n+1)
-		blocks = append(blocks, block{start, start + wanted/n, to - from})
-	}
-	return blocks
-}
 
 // bounds holds the offsets of a time range, and the end of the log.
 type bounds struct{ start, until, end kadm.ListedOffsets }
