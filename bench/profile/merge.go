@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -194,8 +195,25 @@ func (m *Merger) addKeys(p *Profile) error {
 	return m.timeline.Merge(p.Timeline.Renumber(func(i int) int { return m.counter.Index(key(i)) }))
 }
 
+// checkScans compares the scans among the sources. It drops the partition loads if they are from several topics.
+func (m *Merger) checkScans() (warnings []string, _ error) {
+	scans := slices.DeleteFunc(slices.Clone(m.sources), func(s Source) bool { return s.Scan == nil })
+	if len(scans) < 2 {
+		return nil, nil
+	}
+	all := CombinedScan(scans)
+	if all == nil {
+		m.totals, m.producers = Totals{}, nil
+		return []string{"the scans are of different topics, so the profile has their keys but no partitions"}, nil
+	}
+	if n := missingOffsets(scans, all); n > 0 {
+		warnings = append(warnings, "the profile lacks "+units.Plural(n, "offset")+" between the scans")
+	}
+	return warnings, checkPeriods(scans, m.timeline)
+}
+
 // Profile returns the merged profile and any warnings. Call it once, after at least one call to
-// Add.
+// Add. It fails if scans of one topic cover different periods for different partitions.
 func (m *Merger) Profile() (*Profile, []string, error) {
 	if m.only != nil {
 		p := m.only
@@ -208,7 +226,10 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 		}
 		return p, nil, nil
 	}
-	var warnings []string
+	warnings, err := m.checkScans()
+	if err != nil {
+		return nil, nil, err
+	}
 	if m.dropped {
 		warnings = append(warnings, fmt.Sprintf("kept only the hashes that all profiles have: %s", hashNames(m.redacted)))
 	}

@@ -21,6 +21,10 @@ type Scan struct {
 	Ranges     []Range `json:"ranges"`            // one per selected partition, ascending; a range can be empty
 	Tombstones int64   `json:"tombstones"`        // records with a null value
 
+	// Since and Until are the period that was selected. Until is not after the start of the scan. Zero means no limit.
+	Since time.Time `json:"since,omitzero"`
+	Until time.Time `json:"until,omitzero"`
+
 	NullKeys  int64 `json:"nullKeys,omitempty"`  // records; 0 if not counted
 	EmptyKeys int64 `json:"emptyKeys,omitempty"` // records; 0 if not counted
 
@@ -165,6 +169,54 @@ func checkDisjoint(earlier, added []Source) error {
 		}
 	}
 	return nil
+}
+
+// checkPeriods returns an error if the scans cover different periods for different partitions. The loads of those
+// partitions could not be compared. The timeline limits the periods to those with records, and may be empty.
+func checkPeriods(sources []Source, t *Timeline) error {
+	const tolerance = 0.02 // share of the whole period
+	since, until, now := map[int]int64{}, map[int]int64{}, time.Now().Unix()
+	for _, source := range sources {
+		from, to := max(0, source.Scan.Since.Unix()), cmp.Or(max(0, source.Scan.Until.Unix()), now)
+		if len(t.Records) > 0 {
+			first, end := t.Start(0).Unix(), t.Start(len(t.Records)).Unix()
+			from, to = min(max(from, first), end), min(max(to, first), end)
+		}
+		for _, r := range source.Scan.Ranges {
+			if known, ok := since[r.Partition]; !ok || from < known {
+				since[r.Partition] = from
+			}
+			until[r.Partition] = max(until[r.Partition], to)
+		}
+	}
+	starts, ends := slices.Sorted(maps.Values(since)), slices.Sorted(maps.Values(until))
+	if len(starts) == 0 {
+		return nil
+	}
+	last := len(starts) - 1
+	if common, whole := ends[0]-starts[last], ends[last]-starts[0]; float64(common) >= (1-tolerance)*float64(whole) {
+		return nil
+	}
+	format := func(second int64) string { return time.Unix(second, 0).UTC().Format(time.RFC3339) }
+	from, to := starts[last], ends[0]
+	if from >= to {
+		from = starts[0]
+	}
+	return fmt.Errorf("the scans cover different periods, so their partitions cannot be compared; "+
+		"scan all partitions with --since %s --until %s", format(from), format(to))
+}
+
+// missingOffsets returns the number of offsets between the scans of each partition, which must not overlap.
+func missingOffsets(sources []Source, all *Scan) (n int64) {
+	for _, r := range all.Ranges {
+		n += r.End - r.Start
+	}
+	for _, source := range sources {
+		for _, r := range source.Scan.Ranges {
+			n -= r.End - r.Start
+		}
+	}
+	return n
 }
 
 func overlap(a, b []Range) (Range, bool) {

@@ -8,7 +8,7 @@ import base64
 import json
 import sys
 import uuid
-from datetime import datetime
+from datetime import datetime, timezone
 
 from py4j.protocol import Py4JJavaError
 from pyspark.errors import AnalysisException
@@ -30,6 +30,10 @@ def milliseconds(text):
         return int(datetime.strptime(text, "%Y-%m-%dT%H:%M:%S%z").timestamp() * 1000)
     except ValueError:
         raise argparse.ArgumentTypeError(f'"{text}" is not a time; write it like 2026-01-31T00:00:00Z') from None
+
+
+def timestamp(ms):
+    return datetime.fromtimestamp(ms // 1000, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def parse_arguments():
@@ -68,6 +72,8 @@ class Topic:
             sys.exit(f"add --packages org.apache.spark:spark-sql-kafka-0-10_{scala}:{spark.version} to spark-submit")
         self.description = self.admin.describeTopics([self.name]).allTopicNames().get()[self.name]
         self.spec = self.kafka.clients.admin.OffsetSpec
+        now = datetime.now().timestamp() * 1000
+        self.period = {"since": args.since, "until": min(now, args.until or now)}
         latest = self.offsets(self.spec.latest())
         self.end = latest if args.until is None else self.offsets(self.spec.forTimestamp(args.until), latest)
         first = self.spec.earliest() if args.since is None else self.spec.forTimestamp(args.since)
@@ -108,6 +114,7 @@ class Topic:
             "topicId": topic_id if topic_id.strip("A") else None,  # Old brokers return zero.
             "partitions": len(self.start),
             "ranges": [{"partition": p, "start": start, "end": self.end[p]} for p, start in enumerate(self.start)],
+            **{name: timestamp(ms) for name, ms in self.period.items() if ms},
             **{name: total[name] for name in ("tombstones", "nullKeys", "emptyKeys")},
             "warnings": warnings,
         }

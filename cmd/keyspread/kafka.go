@@ -179,7 +179,7 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 			return err
 		})
 		if result != nil && address == demoAddress {
-			result.TopicID = "" // Each run has a new ID, but the same records.
+			result.TopicID, result.Until = "", o.Until.UTC() // Each run has a new ID and time, but the same records.
 		}
 		if result != nil && o.keepPartial {
 			o.stopped, err = err, nil

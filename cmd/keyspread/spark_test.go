@@ -135,6 +135,9 @@ func TestSparkAgreesWithScan(t *testing.T) {
 		assert.DeepEqual(t, got.Producer, want.Producer)
 		warnings := got.Sources[0].Scan.Warnings // Spark cannot tell aborted records from transaction markers.
 		assert.Assert(t, len(warnings) == 1 && strings.Contains(warnings[0], "have no committed record"), warnings)
+		until := got.Sources[0].Scan.Until // the start of the job, which is after that of the scan
+		assert.Assert(t, !until.Before(want.Sources[0].Scan.Until) && until.Before(time.Now()), until)
+		want.Sources[0].Scan.Until = until
 		want.Sources[0].Scan.Layout, want.Sources[0].Scan.Warnings = nil, warnings
 		assert.DeepEqual(t, got.Sources[0].Scan, want.Sources[0].Scan)
 		assert.Assert(t, strings.Contains(shell(t, dir, "! keyspread merge scan.json spark.json 2>&1"), "earlier input"))

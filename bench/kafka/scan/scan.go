@@ -121,6 +121,10 @@ func (s *scanner) prepare(ctx context.Context) error {
 	n := len(s.detail.Partitions)
 	s.result = profile.Scan{
 		Cluster: m.Cluster, Topic: s.topic, Partitions: n, KeyFrom: s.KeyName, Layout: layoutOf(m, s.topic),
+		Since: s.Since.UTC().Truncate(time.Second), Until: time.Now().UTC().Truncate(time.Second),
+	}
+	if !s.Until.IsZero() && s.Until.Before(s.result.Until) {
+		s.result.Until = s.Until.UTC()
 	}
 	if s.detail.ID != (kadm.TopicID{}) {
 		s.result.TopicID = base64.RawURLEncoding.EncodeToString(s.detail.ID[:]) // as Kafka's tools print it
