@@ -30,7 +30,7 @@ type Topic struct {
 	Scan *profile.Scan // nil unless the input is a topic, or a profile of one
 	// Serialized reports that the input has the producer's bytes. Encoding then only says how to decode them.
 	Serialized bool
-	// Unexplained reports that Clients are not known to give a scanned topic's keys their partitions.
+	// Unexplained reports that Clients are not known to give a scanned topic's partitions their loads.
 	Unexplained bool
 
 	Observed *Observed // nil if the input has no partitions
@@ -118,6 +118,45 @@ func (t *Topic) useScan(o *Observed, s Settings) {
 	default:
 		t.useProducer(p, evidence, s)
 	}
+	if t.Explains(t.Clients[0]) && o.scan.Biases() == nil {
+		t.checkNullKeys()
+	}
+}
+
+// checkNullKeys warns if the records without a key load one partition much more than the even share that
+// simulations give it.
+func (t *Topic) checkNullKeys() {
+	const tolerance = 1.1
+	o, client := t.Observed, t.Clients[0]
+	if t.Scan.NullKeys == 0 || o.keys.CheckClient(client, t.Encoding) != nil {
+		return
+	}
+	placements, expected := make([]partition.Placement, o.keys.Len()), make([]int64, t.Partitions)
+	partition.NewDigests(o.keys, client).Place(placements, t.Partitions)
+	var unkeyed int64
+	for i, placement := range placements {
+		if p, ok := placement.Partition(); ok {
+			expected[p] += o.keys.Records(i)
+		} else {
+			unkeyed += o.keys.Records(i)
+		}
+	}
+	busiest := slices.MaxFunc(o.Totals, func(a, b profile.PartitionTotal) int { return cmp.Compare(a.Records, b.Records) })
+	highest := slices.Max(expected) + unkeyed/int64(t.Partitions)
+	if excess := busiest.Records - highest; unkeyed >= excess && float64(busiest.Records) > tolerance*float64(highest) {
+		t.Unexplained = true
+		t.warn("records without a key give partition %d an extra load (%s); simulated results spread them evenly",
+			busiest.Partition, t.imbalance())
+	}
+}
+
+// CheckCoverage returns an error if the input is a scan of only some partitions, which says nothing about the topic.
+func (t *Topic) CheckCoverage() error {
+	if s := t.Scan; s != nil && len(s.Ranges) < s.Partitions {
+		return fmt.Errorf("the scan covers only %d of %d partitions; scan the others, and combine the profiles with "+
+			"keyspread merge", len(s.Ranges), s.Partitions)
+	}
+	return nil
 }
 
 // scanEncoding returns the saved encoding of a scan. Binary keys that cannot be decoded get [partition.Hex].
@@ -209,6 +248,11 @@ func (t *Topic) assumeProducer(s Settings) {
 
 // Explains reports whether the client, with t.Encoding, reproduces the observed partitions.
 func (t *Topic) Explains(client *partition.Client) bool { return t.exact && t.matches(client) }
+
+// Contradicts reports whether a producer was detected, and the client would place the keys differently.
+func (t *Topic) Contradicts(client *partition.Client) bool {
+	return t.producer != nil && !t.matches(client)
+}
 
 // IsObserved reports whether the measured loads can be reported for this client and partition count. Every record
 // must have a partition, and the user must not have asked about a different configuration.

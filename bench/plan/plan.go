@@ -119,6 +119,8 @@ func newPlanner(source Source, d Demand) (_ *planner, err error) {
 		return nil, errors.New("the keys have no tenants; add a tenant column")
 	case records == 0:
 		return nil, errors.New("the input has no records")
+	case source.Keys.Len() == 1 && source.Keys.HasNull():
+		return nil, demandErrorf("no record has a key; to plan for even load, leave out the input and set --rate")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
 	}

@@ -274,6 +274,9 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 	}
 	s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
 	topic := s.detectTopic(d, summary)
+	if err := topic.CheckCoverage(); err != nil {
+		return fail(err)
+	}
 	topic.Notify(name, o.Note)
 	if path == tracePath {
 		err = s.inputs.trace.Encode(topic.Encode)

@@ -122,7 +122,9 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	if err != nil {
 		return nil, err
 	}
-	in.topic.Notify(in.name, r.note)
+	if err := r.announce(in); err != nil {
+		return nil, err
+	}
 	if in.undecoded(stated) && o.toEncoding != nil {
 		return nil, usagef("--to-key-encoding needs the values of the keys; " + decodeHint)
 	}

@@ -222,11 +222,22 @@ func (r *runner) readInput(path string, stated ingest.Settings, read inputReader
 	if err != nil {
 		return nil, err
 	}
-	in.topic.Notify(in.name, r.note)
+	if err := r.announce(in); err != nil {
+		return nil, err
+	}
 	if in.keys, err = in.topic.Encode(in.keys); err != nil {
 		return nil, fmt.Errorf("%s: %w", in.name, err)
 	}
 	return in, nil
+}
+
+// announce prints what was detected in an input, or returns an error if the input cannot be analysed.
+func (r *runner) announce(in *input) error {
+	if err := in.topic.CheckCoverage(); err != nil {
+		return usagef("%s: %w", in.name, err)
+	}
+	in.topic.Notify(in.name, r.note)
+	return nil
 }
 
 // readEncoded reads a source with a fixed key encoding, even if it detects another one.

@@ -279,12 +279,11 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 func (o *planOptions) useScan(r *runner, in *input) (err error) {
 	s, d, scan := &o.source, &o.demand, in.topic.Scan
 	switch {
-	case len(scan.Ranges) < scan.Partitions:
-		return usagef("%s lacks some partitions; scan the others, and combine the profiles with keyspread merge", in.name)
 	case (scan.SampleWeight > 0 || scan.Partial) && d.Rate == 0:
 		return usagef("a sampled or partial scan has no peak rate; set it, as in --rate 10000/s")
 	case in.topic.Unexplained && !r.isSet("client"):
-		return usagef("%s has an unknown partitioner; name the client to plan for, as in --client java", in.name)
+		return usagef("no known partitioner explains the loads of %s; to plan for one anyway, add --client %s",
+			in.name, in.topic.Clients[0].Name)
 	case scan.Partial: // Its last windows have only some partitions, whose keys would seem to be in a burst.
 		s.Trace, in.profile.Timeline = nil, nil
 	}

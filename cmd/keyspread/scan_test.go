@@ -15,7 +15,7 @@ import (
 
 // TestScannedKeys covers topics that the demo cluster lacks.
 func TestScannedKeys(t *testing.T) {
-	cluster := kfake.MustCluster(kfake.SeedTopics(12, "longs", "avro", "versions", "custom", "few"))
+	cluster := kfake.MustCluster(kfake.SeedTopics(12, "longs", "avro", "versions", "custom", "few", "nulls", "unkeyed"))
 	defer cluster.Close()
 	producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -36,6 +36,9 @@ func TestScannedKeys(t *testing.T) {
 		add("versions", binary.AppendVarint([]byte{0, 0, 0, 0, byte(7 + i%2)}, id), -1)
 		add("custom", fmt.Append(nil, i), i/100)
 		add("few", name, int(crc32.ChecksumIEEE(name)%12))
+		add("nulls", fmt.Append(nil, i), -1)
+		add("nulls", nil, 3)
+		add("unkeyed", nil, i%12)
 	}
 	assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
 	t.Chdir(t.TempDir())
@@ -53,7 +56,11 @@ func TestScannedKeys(t *testing.T) {
 		{"merge avro.json --redact -o redacted.json", ""},
 		{"spread redacted.json", "Measured: 1,000 records"},
 		{"scan URL/versions --key-schema key.avsc", "several encodings"},
-		{"plan URL/custom" + demand, "unknown partitioner"},
+		{"plan URL/custom" + demand, "no known partitioner"},
+		{"scan URL/nulls", "records without a key give partition 3 an extra load"},
+		{"plan URL/nulls" + demand, "no known partitioner"},
+		{"plan URL/nulls --client java" + demand, "keep 12 partitions"},
+		{"plan URL/unkeyed" + demand, "leave out the input"},
 		{"plan URL/few --format json" + demand, `"client": "librdkafka"`},
 	} {
 		var out bytes.Buffer
