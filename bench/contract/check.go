@@ -29,6 +29,8 @@ const (
 
 	// RuleChange has no YAML field. It applies whenever a baseline is given.
 	RuleChange = "change"
+	// RuleTopic has no YAML field. It applies whenever the sample is a scan of a topic.
+	RuleTopic = "topic"
 )
 
 // Options configures a check. The zero value checks the contract as written.
@@ -135,7 +137,8 @@ func (k *checker) check(sampled bool) *Verdict {
 	if sampled {
 		k.evaluate(k.allowedClients)
 	}
-	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.changeRule)
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.changeRule,
+		k.scannedTopic)
 	if sampled {
 		k.addWarnings()
 	} else {

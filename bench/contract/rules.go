@@ -168,7 +168,12 @@ func (k *checker) enoughKeys() *RuleResult {
 	r := k.countKeys(RulePartitions, n)
 	r.Message += " for " + units.Plural(n, k.spread.Unit) + "."
 	if !r.Passed {
-		r.Message += " At least " + count(n-k.sample.keys) + " will be idle."
+		if records, _ := k.keys.Total(); records > k.sample.records && !k.client.IgnoresKey() {
+			r.Message += " " + units.FormatPercent(1-float64(k.sample.records)/float64(records)) +
+				" of the records are not partitioned by key."
+		} else {
+			r.Message += " At least " + count(n-k.sample.keys) + " will be idle."
+		}
 		if r.Passed = k.acceptsIdle(); r.Passed {
 			k.warn("%s", r.Message)
 		}
@@ -187,6 +192,37 @@ func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	limit, observed := float64(lower), float64(k.sample.keys)
 	r.Limit, r.Observed, r.Passed = &limit, &observed, k.sample.keys >= lower
 	r.Message = "The sample has " + units.Plural(k.sample.keys, "distinct key")
+	return r
+}
+
+// scannedTopic fails if the real topic has more partitions than the contract, or a client that it does not allow.
+// A topic with fewer partitions passes, because the contract may describe growth that is still to be applied.
+func (k *checker) scannedTopic() *RuleResult {
+	if k.topic == nil || k.topic.Scan == nil || k.planned {
+		return nil
+	}
+	scan, clients := k.topic.Scan, append([]*partition.Client{k.Client}, k.AllowedClients...)
+	if k.baseline != nil && k.baseline.Contract != nil {
+		clients = append(clients, k.baseline.Contract.Client)
+	}
+	r := k.result(RuleTopic, Partitions)
+	limit, observed := float64(k.Contract.Partitions), float64(scan.Partitions)
+	r.Limit, r.Observed, r.Passed = &limit, &observed, observed <= limit
+	r.Message = fmt.Sprintf("Topic %s has %s", scan.Topic, units.Plural(scan.Partitions, "partition"))
+	if observed != limit {
+		r.Message += ", but the contract says " + count(k.Contract.Partitions)
+	}
+	if r.Message += "."; observed < limit {
+		r.Message += " The other rules assume that it has grown."
+	}
+	if !slices.ContainsFunc(clients, func(c *partition.Client) bool { return !k.topic.Contradicts(c) }) {
+		r.Passed = false
+		r.Message += fmt.Sprintf(" Its records were not partitioned by client %s. Correct the contract or the producer.",
+			k.Client.Name)
+	}
+	if scan.Topic != k.Topic {
+		k.warn("The contract is for topic %s, but the scan is of %s.", k.Topic, scan.Topic)
+	}
 	return r
 }
 
@@ -267,8 +303,8 @@ func (k *checker) addWarnings() {
 		k.warn("With minDistinctKeys %s and %s, the contract allows idle partitions.",
 			count(k.MinDistinctKeys), units.Plural(k.Contract.Partitions, k.spread.Unit))
 	}
-	if s := k.sample; s.keys < k.keys.Len() && len(k.spread.Undecided) == 0 {
-		k.warn("Ignored %s without records.", units.Plural(k.keys.Len()-s.keys, "key"))
+	if records, _ := k.keys.Total(); k.sample.keys < k.keys.Len() && records == k.sample.records {
+		k.warn("Ignored %s without records.", units.Plural(k.keys.Len()-k.sample.keys, "key"))
 	}
 	var past []string
 	for _, n := range k.AllowedGrowth {
