@@ -247,7 +247,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 	if in.sum.Rows == 0 {
 		return nil, in.summary(), &ReadError{Name: src.name, Problem: "no records with a time", Fix: traceFix}
 	}
-	if t.Late > 0 {
+	if t.Late > 0 && in.scan == nil { // A scan reads several partitions in turn.
 		in.warn("out-of-order rows that were sorted: %d", t.Late)
 	}
 	trace, err := t.Build(in.sum.HasTenant, in.sum.HasBytes)

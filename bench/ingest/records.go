@@ -40,7 +40,9 @@ func readRecords(src *source, in *collector) error {
 	}
 	var total int64
 	scan, err := src.r.(Records)(func(r *Record) error {
-		total += r.Weight
+		if total += r.Weight; in.trace != nil && r.Time.IsZero() {
+			return nil // The scan has a warning about these records.
+		}
 		in.sum.HasTenant = in.sum.HasTenant || r.Tenant != nil
 		in.serialized = r.Partition >= 0
 		readErr := in.add(row{

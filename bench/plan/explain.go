@@ -189,7 +189,8 @@ func (p *planner) warnings(l layout, simulated *bench.Result) []string {
 				"Plan again if the keys change.", 100*p.hashRisk(l)))
 	}
 	if slices.ContainsFunc(l.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
-		list = append(list, "The empty key is hot. If these records have no key, add --null-marker ''.")
+		list = append(list, "The empty key is hot. Unlike a null key, it is hashed to one partition. "+
+			"If the input is a file in which it means null, add --null-marker ''.")
 	}
 	if c := p.source.Cluster; c != nil && l.partitions < len(c.Brokers) {
 		list = append(list, "There are fewer partitions than brokers. To limit the load of each, set --partition-rate.")
@@ -226,6 +227,10 @@ func (p *planner) inputWarnings(backtest *Backtest) []string {
 		list = append(list, "The input lists no hot keys per time window, so the plan assumes that no key has bursts.")
 	} else if p.bucket > 0 && d.PerTenant {
 		list = append(list, "The input hides bursts of a tenant that involve many keys. Plan from a trace to include them.")
+	}
+	if p.capped {
+		list = append(list, fmt.Sprintf("Some time windows have more hot keys than the %d that a profile keeps, so the "+
+			"peak utilisation may be too low. Plan from the topic itself, or from a trace.", profile.MaxHotKeys))
 	}
 	if step := p.resolution(); p.replays() && float64(step)/p.speed() >= float64(time.Second/2) &&
 		len(p.rows) > int(p.length()/step) {

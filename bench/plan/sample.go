@@ -28,6 +28,7 @@ type sample struct {
 	bucket int64   // width in ns; 0 without a timeline
 	others []load  // by key, its part of each record or byte of otherKeys
 	part   float64 // fraction of otherKeys that belongs to the sample
+	capped bool    // some bucket has more hot keys than the timeline lists
 }
 
 // otherKeys is the key of a row that stands for many keys.
@@ -74,6 +75,7 @@ func (s *sample) useTimeline(t *profile.Timeline, keys *partition.KeyTable) {
 	s.rows, s.bucket, s.part = nil, t.Width*1e9, 1
 	for i, records := range t.Records {
 		rest := profile.Row{Time: t.Start(i).UnixNano(), Key: otherKeys, Records: records, Bytes: t.Bytes[i]}
+		s.capped = s.capped || len(hot) >= profile.MaxHotKeys && hot[profile.MaxHotKeys-1].Bucket == i
 		for ; len(hot) > 0 && hot[0].Bucket == i; hot = hot[1:] {
 			k := hot[0]
 			s.rows = append(s.rows, profile.Row{Time: rest.Time, Key: k.Index, Records: k.Records, Bytes: k.Bytes})
@@ -97,6 +99,15 @@ func (s *sample) useTimeline(t *profile.Timeline, keys *partition.KeyTable) {
 func (s sample) sparse() bool {
 	s.by = placement.Records
 	return s.peak() < minWindowRecords
+}
+
+// stretched reports whether stray timestamps have made the buckets so wide that one holds much of the load.
+func (s sample) stretched() bool {
+	if s.bucket <= int64(DefaultWindow) || s.length()/100 < s.bucket {
+		return false
+	}
+	_, sum := s.totals()
+	return 3*s.peak() > sum.rate
 }
 
 func (s sample) aggregated() bool {

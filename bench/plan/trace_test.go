@@ -3,6 +3,7 @@ package plan_test
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 	"time"
 
@@ -98,4 +99,35 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 		assert.Assert(t, math.Abs(got.Need.Rate-1000) < 1 && got.Plans[0].Feasible)
 		assert.Equal(t, got.Plans[0].Partitions, want.Plans[0].Partitions, "%d seconds", seconds)
 	}
+}
+
+// adviseTimeline plans from a timeline. Each record is a time in seconds and a key.
+func adviseTimeline(t *testing.T, records [][2]int) (*plan.Advice, error) {
+	counter, timeline := profile.NewCounter(), new(profile.Timeline)
+	for _, r := range records {
+		key, err := counter.Put(fmt.Append(nil, r[1]), 1, 0, nil, partition.Extra{})
+		assert.NilError(t, err)
+		assert.NilError(t, timeline.AddKey(int64(r[0]), key, 1, 0))
+	}
+	return plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Timeline: timeline},
+		plan.Demand{By: placement.Records, ConsumerRate: 1000, Utilisation: 0.8, MaxPartitions: 50})
+}
+
+func TestTimelineLimits(t *testing.T) {
+	var steady, job [][2]int
+	for i := range 60_000 {
+		steady = append(steady, [2]int{i / 100, i % 5000})
+	}
+	for i := range 1000 {
+		job = append(job, [2]int{300, 5000 + i%20})
+	}
+	capped := func(records [][2]int) bool {
+		a, err := adviseTimeline(t, records)
+		assert.NilError(t, err)
+		return strings.Contains(fmt.Sprint(a.Warnings), "more hot keys than")
+	}
+	assert.Assert(t, !capped(steady) && capped(append(job, steady...)))
+
+	_, err := adviseTimeline(t, append(steady, [2]int{-400 * 86400, 0}))
+	assert.ErrorContains(t, err, "a few timestamps are far from the others")
 }

@@ -8,11 +8,13 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+// MaxHotKeys is the most keys that [Timeline.HotKeys] lists for one bucket.
+const MaxHotKeys = 16
+
 const (
 	maxHotBuckets = 11_000 // Longer timelines have no hot keys. A week of minutes fits, in 45 MB.
 	minHotKeys    = 3      // keys per bucket that are listed even if they have their usual share
-	maxHotKeys    = 16
-	hotDeviance   = 5 // log-likelihood ratio of an unusual share; about three standard deviations
+	hotDeviance   = 5      // log-likelihood ratio of an unusual share; about three standard deviations
 )
 
 // A hotTable finds the heavy keys of one bucket. Each key maps to one set of four Space-Saving counters, so an update
@@ -115,7 +117,7 @@ func (t *Timeline) HotKeys(keys *partition.KeyTable) (list []HotKey) {
 		}) {
 			x, usual := float64(r.Records), float64(t.Records[i])*float64(keys.Records(r.Key))/float64(total)
 			unusual := x > usual && x*math.Log(x/usual)-(x-usual) > hotDeviance
-			if hotScore(r.Records, r.Bytes) > 1 && (rank < minHotKeys || unusual && len(list)-first < maxHotKeys) {
+			if hotScore(r.Records, r.Bytes) > 1 && (rank < minHotKeys || unusual && len(list)-first < MaxHotKeys) {
 				list = append(list, HotKey{i, keys.Text(r.Key, partition.Raw), r.Key, r.Records, r.Bytes})
 			}
 		}

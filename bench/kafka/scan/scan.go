@@ -57,6 +57,7 @@ type scanner struct {
 
 	offsets  int64 // in the snapshot
 	unstable int64 // offsets after the start of an open transaction
+	latest   int64 // the present or Until, whichever is later, in Unix seconds
 
 	// These fields belong to the fetching goroutine.
 	detail    kadm.TopicDetail
@@ -68,7 +69,7 @@ type scanner struct {
 	// These fields belong to the counting goroutine.
 	record            ingest.Record
 	records, markers  int64 // data records and transaction markers
-	noTenant          int64
+	noTenant, noTime  int64
 	tooEarly, tooLate int64 // records on the wrong side of Since and of Until
 	detector          *detect.Detector
 }
@@ -126,6 +127,7 @@ func (s *scanner) prepare(ctx context.Context) error {
 	if !s.Until.IsZero() && s.Until.Before(s.result.Until) {
 		s.result.Until = s.Until.UTC()
 	}
+	s.latest = max(time.Now().Unix(), s.Until.Unix())
 	if s.detail.ID != (kadm.TopicID{}) {
 		s.result.TopicID = base64.RawURLEncoding.EncodeToString(s.detail.ID[:]) // as Kafka's tools print it
 	}
@@ -170,7 +172,7 @@ func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
 				b.cursor.detected++
 				_ = s.detector.Add(string(r.Key), r.Key == nil, int(r.Partition)) // The partition is valid.
 			}
-			err := s.convert(r, weight)
+			err := s.convert(b.cursor, r, weight)
 			if err == nil {
 				err = add(&s.record)
 			}
@@ -188,16 +190,34 @@ func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
 // These limits, in Unix seconds, exclude the timestamps of producers that write seconds or microseconds.
 const minTimestamp, maxTimestamp = 1e7, 1e10
 
+// maxDisorder is how far, in seconds, a timestamp may precede the start of its partition or follow the present.
+const maxDisorder = 24 * 3600
+
+// plausible reports whether a record can have been written at this Unix time. One stray timestamp would stretch
+// the time windows of a profile, and so hide the peak rate.
+func (s *scanner) plausible(c *cursor, second int64) bool {
+	if second <= minTimestamp || second >= maxTimestamp || second > s.latest+maxDisorder {
+		return false
+	}
+	if c.earliest == 0 {
+		c.earliest = max(second, s.Since.Unix())
+	}
+	return second >= c.earliest-maxDisorder
+}
+
 // convert sets s.record.
-func (s *scanner) convert(r *kgo.Record, weight int64) (err error) {
+func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 	out := &s.record
 	*out = ingest.Record{Key: r.Key, Partition: int(r.Partition), Weight: weight, Size: int64(len(r.Key) + len(r.Value))}
 	for _, h := range r.Headers {
 		out.Size += int64(len(h.Key) + len(h.Value))
 	}
-	// The weighted blocks of a sample would look like bursts.
-	if second := r.Timestamp.Unix(); second > minTimestamp && second < maxTimestamp && s.result.SampleWeight == 0 {
+	switch {
+	case s.result.SampleWeight > 0: // The weighted blocks of a sample would look like bursts.
+	case s.plausible(c, r.Timestamp.Unix()):
 		out.Time = r.Timestamp
+	default:
+		s.noTime += weight
 	}
 	if s.records += weight; r.Value == nil {
 		s.result.Tombstones += weight
@@ -255,6 +275,7 @@ func (s *scanner) finish() error {
 	}
 	warn(s.tooEarly, "record", "timestamps are out of order: the scan includes %s from before --since")
 	warn(s.tooLate, "record", "timestamps are out of order: the scan misses at least %s from before --until")
+	warn(s.noTime, "record", "rates and replays leave out %s with a timestamp that is missing or more than a day out of order")
 	var noKey int64
 	if s.Key != nil {
 		noKey = r.NullKeys

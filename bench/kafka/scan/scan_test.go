@@ -395,9 +395,11 @@ func TestSampleWeights(t *testing.T) {
 func TestWeekKeepsMinutes(t *testing.T) {
 	c, _ := startFake(t)
 	topic, now := c.topic(t, 1), time.Now()
-	for _, at := range []time.Time{now.Add(-7 * units.Day), time.UnixMilli(now.Unix()), now} { // One has the wrong unit.
+	stray := []time.Time{time.UnixMilli(now.Unix()), now.Add(-400 * units.Day), now.Add(400 * units.Day)}
+	for _, at := range append([]time.Time{now.Add(-7 * units.Day), now}, stray...) {
 		topic.write(1, kgo.Record{Key: []byte("a"), Timestamp: at})
 	}
-	p, _, _ := topic.profile(t.Context(), Options{})
+	p, resolved, _ := topic.profile(t.Context(), Options{})
 	assert.Equal(t, len(p.Timeline.Records), 7*24*60+1)
+	wantWarning(t, resolved.Scan, "leave out 3 records")
 }

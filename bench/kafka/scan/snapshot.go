@@ -21,7 +21,8 @@ type cursor struct {
 	blocks []block // the blocks that end after next
 
 	// These fields belong to the counting goroutine.
-	detected int // records used to detect the client
+	detected int   // records used to detect the client
+	earliest int64 // Unix time of the first record, but not before Since
 	variance sampleVariance
 }
 
