@@ -123,6 +123,9 @@ func (t *trial) setLatency(r *Result) {
 		r.LatencyP50Seconds, r.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
 	}
 	t.setLagEpisodes(r)
+	if slot := t.lag.Max().Slot; r.LagEpisodes > 0 && r.Heaviest != nil && slot != r.Heaviest.Slot {
+		r.MostLagged = t.heaviest(slot)
+	}
 	samples := t.lag.Samples()
 	within := sort.Search(len(samples), func(i int) bool { return samples[i].Time > t.stream.Duration() })
 	after := min(len(samples)-within, max(drainPoints, seriesPoints-within))

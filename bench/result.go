@@ -52,6 +52,9 @@ type Result struct {
 	Series    []SeriesPoint         `json:"series"`
 	Warnings  []string              `json:"warnings"`
 
+	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
+	MostLagged *Heaviest `json:"mostLagged,omitempty"`
+
 	variant scenario.Variant
 }
 
@@ -189,7 +192,8 @@ type TenantDelay struct {
 	DelayMaxSeconds  *float64 `json:"delayMaxSeconds"`  // over delayed and held records
 }
 
-// Heaviest identifies the partition with the highest load relative to an even share.
+// Heaviest identifies a partition and its largest key. In [Result.Heaviest], it is the partition with the highest
+// load relative to an even share.
 type Heaviest struct {
 	Slot   int      `json:"slot"`   // index into Result.Load
 	TopKey *KeyLoad `json:"topKey"` // its largest key; nil if it has none of the tracked top keys

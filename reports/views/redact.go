@@ -89,8 +89,10 @@ func (r *Redactor) Outcome(o *bench.Outcome) {
 		for i, k := range result.HeavyKeys {
 			result.HeavyKeys[i].KeyText = r.Key(k.KeyText)
 		}
-		if h := result.Heaviest; h != nil && h.TopKey != nil {
-			h.TopKey.KeyText = r.Key(h.TopKey.KeyText)
+		for _, h := range []*bench.Heaviest{result.Heaviest, result.MostLagged} {
+			if h != nil && h.TopKey != nil {
+				h.TopKey.KeyText = r.Key(h.TopKey.KeyText)
+			}
 		}
 	}
 	o.Rename(bench.Renaming{Key: r.Name, Tenant: r.Tenant})

@@ -77,10 +77,15 @@ func (v simulation) summarize() {
 	base := v.results[0]
 	v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
 		units.FormatSeconds(value(base.LatencyP99Seconds)), units.FormatPercent(base.UtilisationMax))
-	if h := base.Heaviest; h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance {
+	h, which := base.Heaviest, "busiest partition"
+	if base.MostLagged != nil { // A burst can cause the latency without making its partition the busiest.
+		h, which = base.MostLagged, "partition with the highest lag"
+	}
+	if h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance {
 		load := base.Load[h.Slot]
-		v.Summarize("Key %s sends %s of the records on the busiest partition (%s).", keyName(h.TopKey.KeyText),
-			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), join("-", load.Topic, strconv.Itoa(load.Partition)))
+		v.Summarize("Key %s sends %s of the records on the %s (%s).", keyName(h.TopKey.KeyText),
+			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), which,
+			join("-", load.Topic, strconv.Itoa(load.Partition)))
 	}
 	// Rows with another swept workload are not alternatives to the first row.
 	alternatives := groupBy(v.results, sweptWorkload)[0]
