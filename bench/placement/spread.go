@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TopKeys is the number of largest keys that a result lists.
+// TopKeys is the default number of largest keys that a result lists.
 const TopKeys = 10
 
 // Beyond these limits, [Spreader.Spreads] reports less detail.
@@ -139,6 +139,9 @@ type Spreader struct {
 	// partition count match the input's topic. [Spreader.Sweep] ignores it.
 	Topic *ingest.Topic
 
+	// Top, if set before the first result, replaces [TopKeys].
+	Top int
+
 	client     *partition.Client
 	keys       *partition.KeyTable
 	encoding   partition.KeyEncoding
@@ -259,7 +262,7 @@ func (s *Spreader) prepare() {
 		return
 	}
 	s.weights, s.variance = &metrics.Weights{}, 0
-	s.top = heaviestKeys(s.keys.Len(), TopKeys, s.weightOf)
+	s.top = heaviestKeys(s.keys.Len(), cmp.Or(s.Top, TopKeys), s.weightOf)
 	undecided := map[partition.Rule]Undecided{}
 	for i := range s.keys.Len() {
 		rule := s.digests.Rule(i)

@@ -24,8 +24,8 @@ var scanCommand = command{
 	args:    "[TOPIC]",
 	summary: "Show the hot keys and balance of a live topic, or rank all topics by skew",
 	help: `scan only reads, joins no consumer group, and stops at the topic's current end.
--o FILE saves a JSON profile, which other commands accept as INPUT. With another --format, it saves
-the report instead. Ctrl-C saves what has been read. See "keyspread guide scan".
+-o FILE saves a JSON profile, which other commands accept as INPUT. With --format text, markdown or
+csv, it saves the report instead. Ctrl-C saves what has been read. See "keyspread guide scan".
 
 To scan your own topic, replace --demo with the brokers, such as -b localhost:9092.
 
@@ -39,6 +39,7 @@ func defineScan(r *runner) action {
 	var (
 		address string
 		demo    bool
+		top     int
 		stated  ingest.Settings
 	)
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: bootstrap.servers)")
@@ -46,6 +47,7 @@ func defineScan(r *runner) action {
 	bind(r, &r.kafka.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
 	bind(r, &r.kafka.Partitions, distinct(intList(0, profile.MaxPartitions)), "only-partitions N,...",
 		"scan only these partitions, such as 0..5; combine the profiles with merge")
+	bind(r, &top, intRange(1, profile.DefaultTopKeys), "top N", "number of hot keys to show").def(5)
 	r.encodingFlag(&stated)
 	r.memoryFlag()
 	r.schemaFlags()
@@ -63,16 +65,16 @@ func defineScan(r *runner) action {
 		case len(r.args) == 0:
 			return rankTopics(r, address)
 		case !isTopic(r.args[0]):
-			return scanTopic(r, topicScheme+address+"/"+r.args[0], stated)
+			return scanTopic(r, topicScheme+address+"/"+r.args[0], stated, top)
 		case address != "":
 			return nil, usagef("the URL names the brokers; remove -b and --demo")
 		}
-		return scanTopic(r, r.args[0], stated)
+		return scanTopic(r, r.args[0], stated, top)
 	}
 }
 
 func rankTopics(r *runner, address string) (d *reports.Document, err error) {
-	for _, flag := range []string{"group", "only-partitions", "sample", "key-from", "tenant-from"} {
+	for _, flag := range []string{"group", "only-partitions", "sample", "key-from", "tenant-from", "top"} {
 		if r.isSet(flag) {
 			return nil, usagef("--%s needs a topic, as in keyspread scan orders", flag)
 		}
@@ -87,7 +89,7 @@ func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 	return d, err
 }
 
-func scanTopic(r *runner, url string, stated ingest.Settings) (*reports.Document, error) {
+func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports.Document, error) {
 	if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long scan, not after it.
 		return nil, usagef("cannot write %s; name a file in an existing directory", r.output)
 	}
@@ -110,16 +112,14 @@ func scanTopic(r *runner, url string, stated ingest.Settings) (*reports.Document
 		if old, err := os.Stat(r.output); err == nil && old.Size() > 0 && r.kafka.stopped != nil {
 			r.output += ".partial" // The existing file may be a complete scan.
 		}
-		if err := r.write(func(w io.Writer) error {
-			return reports.Encode(w, r.format,
-				&reports.Document{Result: file})
-		}); err != nil {
+		saved := &reports.Document{Result: file}
+		if err := r.write(func(w io.Writer) error { return reports.Encode(w, r.format, saved) }); err != nil {
 			return nil, err
 		}
 		r.notef("saved the profile to %s", r.output)
 		r.format, r.output = reports.Text, ""
 	}
-	spread, err := scanSpread(r, in)
+	spread, err := scanSpread(r, in, top)
 	if err != nil {
 		return nil, err
 	}
@@ -155,16 +155,15 @@ func scanProfile(r *runner, in *input) (*profile.File, error) {
 }
 
 // scanSpread returns the measured balance or, with --key-from, the simulated one.
-func scanSpread(r *runner, in *input) (_ *placement.Spread, err error) {
+func scanSpread(r *runner, in *input, top int) (_ *placement.Spread, err error) {
 	if in.keys, err = in.topic.Encode(in.keys); err != nil {
 		return nil, fmt.Errorf("%s: %w", in.name, err)
 	}
-	results, err := spreadInput(r, in, nil, placement.Records)
-	if err != nil {
-		return nil, err
-	}
-	r.redactor.Spreads(results)
-	s := results[0]
+	spreader := placement.NewSpreader(in.keys, in.topic.Clients[0], in.topic.Encoding)
+	spreader.Topic, spreader.Top = in.topic, top
+	s := spreader.Spread(in.topic.Partitions)
+	spreader.Test(s, r.seed)
+	r.redactor.Spreads([]*placement.Spread{s})
 	s.Input, s.Warnings = in.name, append(s.Warnings, in.topic.Warnings...)
 	return s, nil
 }

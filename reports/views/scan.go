@@ -36,14 +36,14 @@ func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*repor
 	}
 	summarizeProducer(d, p)
 	t := d.Table("")
-	for _, k := range first(r.TopKeys, 5) {
+	for _, k := range r.TopKeys {
 		if k.Records < s.ReliableCount() {
 			break
 		}
 		t.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", fraction(k.Records, p.Records)),
 			size("bytes", k.Bytes), count("partition", k.Partition))
 	}
-	tenantTable(d.Table(""), p, 5)
+	tenantTable(d.Table(""), p, max(5, len(r.TopKeys)))
 	return d, profileDetails(d, p, keyNamer(p, e))
 }
 
