@@ -2,6 +2,7 @@ package profile
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -15,6 +16,7 @@ type Redaction struct {
 	Hashes []partition.Hash         // at least one; their digests replace each key
 	Key    func(text string) string // returns the pseudonym of a non-empty key
 	Tenant func(name string) string // returns the pseudonym of a tenant
+	Member func(id string) string   // returns the pseudonym of a group member; nil removes consumer groups
 	Named  int                      // number of top keys that get a pseudonym
 	Secret string                   // fingerprint of the secret that Key and Tenant use
 }
@@ -65,8 +67,32 @@ func (p *Profile) Redact(r Redaction) (redacted *Profile, warnings []string, err
 	copied.Keys.MarkRedacted(h)
 	copied.Errors = counter.Errors()
 	copied.Timeline = p.Timeline.Renumber(func(i int) int { return index[i] })
-	copied.Secret = r.Secret
+	copied.Secret, copied.Sources = r.Secret, slices.Clone(p.Sources)
+	for i, source := range copied.Sources {
+		if source.Scan != nil {
+			copied.Sources[i].Scan = new(*source.Scan)
+			copied.Sources[i].Scan.Group = source.Scan.Group.redact(r.Member)
+		}
+	}
 	return &copied, warnings, nil
+}
+
+// redact returns a copy without member IDs, which often contain host names.
+func (g *Group) redact(pseudonym func(string) string) *Group {
+	if g == nil || pseudonym == nil {
+		return nil
+	}
+	copied := &Group{Name: g.Name, State: g.State, Partitions: slices.Clone(g.Partitions)}
+	for _, id := range g.Members {
+		copied.Members = append(copied.Members, pseudonym(id))
+	}
+	slices.Sort(copied.Members)
+	for i, p := range g.Partitions {
+		if p.Member != "" {
+			copied.Partitions[i].Member = pseudonym(p.Member)
+		}
+	}
+	return copied
 }
 
 // shortKey is the key length, in bytes, up to which a search of 2^32 steps can recover a key from

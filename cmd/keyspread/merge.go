@@ -71,7 +71,7 @@ func newRedaction(r *runner, hashes []string, encoding partition.KeyEncoding, to
 		return nil, nil
 	}
 	redaction := &profile.Redaction{
-		Key: r.redactor.Name, Tenant: r.redactor.Tenant, Named: top, Secret: r.redactor.Name(""),
+		Key: r.redactor.Name, Tenant: r.redactor.Tenant, Member: r.redactor.Member, Named: top, Secret: r.redactor.Name(""),
 	}
 	seen := map[string]bool{}
 	for _, name := range hashes {

@@ -41,6 +41,11 @@ func TestScannedKeys(t *testing.T) {
 		add("unkeyed", nil, i%12)
 	}
 	assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
+	member, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.ClientID("secret-host"),
+		kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("longs"))
+	assert.NilError(t, err)
+	defer member.Close()
+	assert.NilError(t, member.PollRecords(t.Context(), 1).Err())
 	t.Chdir(t.TempDir())
 	writeFile(t, "key.avsc", `"int"`)
 	const demand = " --rate 100/s --consumer-rate 100/s"
@@ -48,6 +53,8 @@ func TestScannedKeys(t *testing.T) {
 		{"scan URL/longs", "Key 00000000000007d1 has"},
 		{"churn URL/longs --to-key-encoding raw", "needs the values of the keys"},
 		{"scan URL/longs --key-encoding int64 -o longs.json", "Key 2001 has"},
+		{"scan URL/longs --group billing", "\nsecret-host-"},
+		{"scan URL/longs --group billing --redact -o group.json", "\nmember-"},
 		{"spread longs.json", "Key 2001 has"},
 		{"report longs.json", "\n2001 "},
 		{"churn longs.json --to-key-encoding raw", "java/12 int64 to java/12 moves 9"},
@@ -68,4 +75,5 @@ func TestScannedKeys(t *testing.T) {
 			&out, &out)
 		assert.Check(t, strings.Contains(out.String(), c.want), "%s: want %q in:\n%s", c.line, c.want, &out)
 	}
+	assert.Assert(t, !strings.Contains(readText(t, "group.json"), "secret-host"))
 }

@@ -31,6 +31,9 @@ func (r *Redactor) Name(key string) string { return r.pseudonym("key", key) }
 // Tenant returns the pseudonym of a tenant: "tenant-" and 16 hexadecimal digits.
 func (r *Redactor) Tenant(name string) string { return r.pseudonym("tenant", name) }
 
+// Member returns the pseudonym of a member of a consumer group: "member-" and 16 hexadecimal digits.
+func (r *Redactor) Member(id string) string { return r.pseudonym("member", id) }
+
 func (r *Redactor) pseudonym(kind, name string) string {
 	r.mac.Reset()
 	r.mac.Write([]byte(kind + "\x00" + name))
