@@ -89,9 +89,12 @@ func (in *collector) warn(format string, args ...any) {
 	in.sum.Warnings = append(in.sum.Warnings, in.name+": "+fmt.Sprintf(format, args...))
 }
 
+// bySchema is the reason for a format that the file names itself, and that is therefore not in doubt.
+const bySchema = "because of its schema"
+
 // reportFormat reports the detected format to the user.
 func (in *collector) reportFormat() {
-	if in.reason != "" {
+	if in.reason != "" && in.reason != bySchema {
 		in.note(fmt.Sprintf("%s: reading %s; format chosen %s", in.name, in.layout, in.reason))
 	}
 }

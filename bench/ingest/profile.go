@@ -64,7 +64,7 @@ func sniffProfile(s sample) (reason string, ok bool) {
 		ok = ok || string(m.name) == "schema" && bytes.HasPrefix(m.value, []byte(`"keyspread/`))
 	}
 	if ok {
-		return "because of its schema", true
+		return bySchema, true
 	}
 	if members[keyColumn] {
 		return "", false

@@ -16,7 +16,7 @@ var sparkSchema = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/spark/v
 
 var sparkFormat = format{
 	name: Spark, layout: "a Spark summary", read: readSpark, hasPartitions: true,
-	sniff: func(s sample) (string, bool) { return "because of its schema", sparkSchema.Match(s.text) },
+	sniff: func(s sample) (string, bool) { return bySchema, sparkSchema.Match(s.text) },
 }
 
 // A sparkSummary is the output of bench/spark/summarize.py. Keys are in base64.
@@ -55,7 +55,6 @@ func readSpark(src *source, in *collector) error {
 		return &ReadError{Name: in.name, Problem: err.Error(), Err: err,
 			Fix: "the file is truncated or damaged: copy it again, or rerun the Spark job"}
 	}
-	in.reportFormat()
 	in.sum.HasBytes = s.Bytes > 0
 	// A second collector detects the client, because the pairs are not part of the load.
 	pairs := newCollector(in.name, Options{Encoding: in.Encoding})

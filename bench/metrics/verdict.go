@@ -122,14 +122,14 @@ func (f VerdictInput) share(load int64) string {
 func (f VerdictInput) hotKeyReason() string {
 	cause := fmt.Sprintf("Key %s has %s", f.HotKey, f.share(f.HotKeyLoad))
 	if MinImbalance(f.HotKeyLoad, f.Load, f.Partitions) > UnevenImbalance {
-		cause += ", so no hash can balance them. "
+		cause += ", so hashing cannot balance the load. "
 	} else {
-		cause += " and causes most of the excess. "
+		cause += " and causes most of the imbalance. "
 	}
 	// The lower bound on imbalance depends on the largest key overall, which need not be the hot
 	// key.
 	if bound := MinImbalance(max(f.TopLoad, f.HotKeyLoad), f.Load, f.Partitions); bound > 1 {
-		return cause + "The lower bound is " + units.FormatRatio(bound) + "."
+		return cause + "The lowest possible imbalance is " + units.FormatRatio(bound) + "."
 	}
 	return strings.TrimSpace(cause + f.chance())
 }
@@ -160,7 +160,7 @@ func (f VerdictInput) fewKeysReason() string {
 func (f VerdictInput) chance() string {
 	if p := f.ImbalancePValue; !math.IsNaN(p) && !(f.PValue < Significance) {
 		if p >= Significance {
-			return fmt.Sprintf("The hash is not at fault: %.0f%% of random hashes are at least this uneven.", 100*p)
+			return fmt.Sprintf("This is normal: %.0f%% of hash functions would be at least this uneven.", 100*p)
 		}
 		return fmt.Sprintf("This is unusually uneven for hashing these keys (%s).", formatPValue(p))
 	}

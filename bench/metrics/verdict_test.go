@@ -18,7 +18,7 @@ var fair = metrics.VerdictInput{
 
 func TestVerdict(t *testing.T) {
 	const (
-		chance  = "The hash is not at fault: 31% of random hashes are at least this uneven."
+		chance  = "This is normal: 31% of hash functions would be at least this uneven."
 		largest = " The largest key has 0.9% of the records."
 		normal  = chance + largest
 		few     = "119 keys are too few to ensure an even spread. The key counts are "
@@ -43,9 +43,9 @@ func TestVerdict(t *testing.T) {
 		{func(f *metrics.VerdictInput) {
 			f.Imbalance, f.HotKeyExcess, f.HotKeyLoad, f.TopLoad = 2.6, .96, 80_000, 80_000
 		}, metrics.HotKey,
-			"Key user-7 has 80.0% of the records, so no hash can balance them. The lower bound is 9.60×."},
+			"Key user-7 has 80.0% of the records, so hashing cannot balance the load. The lowest possible imbalance is 9.60×."},
 		{func(f *metrics.VerdictInput) { f.Imbalance, f.HotKeyExcess, f.HotKeyLoad = 1.3, 1.01, 5_000 }, metrics.HotKey,
-			"Key user-7 has 5.0% of the records and causes most of the excess. " + chance},
+			"Key user-7 has 5.0% of the records and causes most of the imbalance. " + chance},
 		{func(f *metrics.VerdictInput) { f.Imbalance, f.HotKeyExcess = 1.3, .4999 }, metrics.Uneven,
 			normal},
 		{func(f *metrics.VerdictInput) { f.Keys, f.KeysMax = 120, 15 }, metrics.Fair,
@@ -116,7 +116,7 @@ func TestLowerBoundUsesLargestKey(t *testing.T) {
 		PValue: 0.5, ImbalancePValue: 0.5,
 	}
 	verdict, reason := f.Classify()
-	if verdict != metrics.HotKey || !strings.Contains(reason, "lower bound is 2.00×") {
+	if verdict != metrics.HotKey || !strings.Contains(reason, "lowest possible imbalance is 2.00×") {
 		t.Errorf("%s: %s", verdict, reason)
 	}
 }

@@ -136,7 +136,7 @@ func TestHotKeyVerdict(t *testing.T) {
 	for n, imbalance := range map[int]float64{3: 2.6, 6: 5.01, 12: 9.81} {
 		r := spread(t, table(t, keys, records), "java", n)
 		checkVerdict(t, r, metrics.HotKey, fmt.Sprintf(
-			"Key hot-key has 80.0%% of the records, so no hash can balance them. The lower bound is %.2f×.",
+			"Key hot-key has 80.0%% of the records, so hashing cannot balance the load. The lowest possible imbalance is %.2f×.",
 			.8*float64(n)))
 		check(t, "excess share", r.HotKey.ExcessShare, map[int]float64{3: 1, 6: .998, 12: .998}[n], .0005)
 		check(t, "ceiling share", r.CeilingShare, 1/imbalance, .005/imbalance)
@@ -193,7 +193,7 @@ func TestUUIDs(t *testing.T) {
 		check(t, "imbalance", r.Imbalance, imbalance, .01)
 		if n == 24 {
 			hashed.Test(r, 1)
-			checkVerdict(t, r, metrics.Fair, "hash is not at fault")
+			checkVerdict(t, r, metrics.Fair, "This is normal")
 		}
 		checkVerdict(t, r, metrics.Fair, "")
 	}

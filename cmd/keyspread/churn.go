@@ -126,7 +126,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		return nil, err
 	}
 	if in.undecoded(stated) && o.toEncoding != nil {
-		return nil, usagef("--to-key-encoding needs the values of the keys; " + decodeHint)
+		return nil, usagef("--to-key-encoding needs the values of the keys; %s", in.decodeHint())
 	}
 	if in.keys, err = in.topic.Decode(in.keys); err != nil {
 		return nil, fmt.Errorf("%s: %w", in.name, err)

@@ -183,6 +183,11 @@ func unknownFlag(c *cli.Command, arg string) error {
 	if c.Name == "scan" && (arg == "-t" || arg == "--topic") {
 		return fmt.Errorf("unknown flag %s; the topic is an argument, as in keyspread scan orders", arg)
 	}
+	if hasFlag := slices.Contains(flagNames(c), "--command-config"); hasFlag && arg == "-F" {
+		return fmt.Errorf("unknown flag %s; use --command-config FILE", arg)
+	} else if hasFlag && (arg == "-b" || arg == "--bootstrap-server") {
+		return fmt.Errorf("unknown flag %s; name the brokers in the input, as in kafka://localhost:9092/orders", arg)
+	}
 	if c.Name == "churn" && (arg == "-p" || arg == "--partitions") {
 		return fmt.Errorf("unknown flag %s; use --from and --to, for example --from 12 --to 24", arg)
 	}

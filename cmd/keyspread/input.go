@@ -193,6 +193,8 @@ type input struct {
 	loads   []ingest.PartitionLoads
 	profile *profile.Profile // set by readProfile
 	topic   *ingest.Topic
+
+	mixedSchemas bool // the keys have several schema IDs
 }
 
 // An inputReader fills an input from an open file.
@@ -269,7 +271,7 @@ func (r *runner) readEncoded(
 			}
 		}
 		if in.undecoded(stated) {
-			r.notef("%s: showing the binary keys in hex; "+decodeHint, name)
+			r.notef("%s: showing the binary keys in hex; %s", name, in.decodeHint())
 		}
 		if summary.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
 			r.addEmptyPartitions(in.loads, stated.Partitions[0])

@@ -188,7 +188,13 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 	}), url, nil
 }
 
-const decodeHint = "decode them with --schema-registry, --key-schema, or an encoding such as --key-encoding int64"
+// decodeHint says how to get the values of binary keys.
+func (in *input) decodeHint() string {
+	if in.mixedSchemas {
+		return "to decode them, select a period with one schema ID with --since and --until"
+	}
+	return "decode them with --schema-registry, --key-schema, or an encoding such as --key-encoding int64"
+}
 
 // undecoded reports whether the input is a topic with binary keys of an unknown type.
 func (in *input) undecoded(stated ingest.Settings) bool {
@@ -220,7 +226,7 @@ func (r *runner) useKeySchema(in *input) (err error) {
 	if len(names) > 1 || seen[partition.Raw] {
 		in.topic.Encoding = partition.Hex
 	}
-	if len(names) > 1 {
+	if in.mixedSchemas = len(names) > 1; in.mixedSchemas {
 		in.topic.Warnings = append(in.topic.Warnings, fmt.Sprintf("the keys have several encodings (%s); "+
 			"the schema ID is hashed with the key, so equal keys can be on different partitions", joinNames(names)))
 	}

@@ -63,6 +63,7 @@ func TestScannedKeys(t *testing.T) {
 		{"merge avro.json --redact -o redacted.json", ""},
 		{"spread redacted.json", "Measured: 1,000 records"},
 		{"scan URL/versions --key-schema key.avsc", "several encodings"},
+		{"churn URL/versions --key-schema key.avsc --to-key-encoding avro:9", "a period with one schema ID"},
 		{"plan URL/custom" + demand, "no known partitioner"},
 		{"scan URL/nulls", "records without a key give partition 3 an extra load"},
 		{"plan URL/nulls" + demand, "no known partitioner"},

@@ -107,8 +107,8 @@ func describeFailure(r *cluster.Report) string {
 		load = " with " + units.FormatPercent(b.LeaderShare) + " of the load"
 	}
 	if f.Offline > 0 {
-		offline = ", which takes " + units.Plural(f.Offline, "partition") + " offline"
+		offline = " That failure takes " + units.Plural(f.Offline, "partition") + " offline."
 	}
-	return fmt.Sprintf("The worst single failure is broker %d%s. Broker %d then leads %s%s.",
-		f.Broker, offline, b.ID, units.Plural(b.Leaders, "partition"), load)
+	return fmt.Sprintf("If broker %d fails (the worst case), broker %d leads %s%s.%s",
+		f.Broker, b.ID, units.Plural(b.Leaders, "partition"), load, offline)
 }

@@ -24,7 +24,7 @@ func Plan(a *plan.Advice) *reports.Document {
 		Result: a,
 	}
 	summarizePlan(d, a)
-	d.Note("The lower bound is %s and %s, for perfectly even load.",
+	d.Note("With perfectly even load, %s and %s would be enough.",
 		units.Plural(a.Need.Partitions, "partition"), units.Plural(a.Need.Consumers, "consumer"))
 	addChoices(d, a)
 	d.Notes = append(d.Notes, a.Notes...)
@@ -60,7 +60,9 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 		rate += " (after growth)"
 	}
 	if !best.Feasible {
-		if best.Consumers > 0 || a.Parameters.Choice != "" {
+		if a.Parameters.KeepOrder && best.Choice == plan.Split {
+			rate += " with every key in order"
+		} else if best.Consumers > 0 || a.Parameters.Choice != "" {
 			rate += " with " + choiceName(best)
 		}
 		d.Summarize("Your limits cannot be met at %s.", rate)
@@ -85,7 +87,7 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 	}
 	d.Summarize("%s", best.Because[0])
 	if a.Backtest != nil && a.Backtest.HotKeysChanged && len(best.HotKeys) > 0 {
-		d.Summarize("The hot keys change during the trace, so this fits only past traffic. " +
+		d.Summarize("Different keys are hot at different times, so this plan fits only past traffic. " +
 			`Producers must detect new hot keys instead; see "keyspread guide hot-key".`)
 	}
 	for _, p := range a.Plans[1:] {
@@ -140,7 +142,7 @@ func addTrace(d *reports.Document, a *plan.Advice) {
 		}
 		d.Note("%s.", note)
 		if !w.Replayed {
-			d.Note("Latency and reordering are simulated for one window only, and can differ in others.")
+			d.Note("Latency and reordering are for the worst window. Over the whole period, they can be much lower.")
 		}
 	}
 	if b := a.Backtest; b != nil {

@@ -78,9 +78,14 @@ func profileDetails(d *reports.Document, p *profile.File, name func(partition.Ke
 func showTimeline(d *reports.Document, t *profile.Timeline) {
 	start := func(bucket int) string { return t.Start(bucket).UTC().Format(time.RFC3339) }
 	width, peak := float64(t.Width), slices.Max(t.Records)
-	d.Note("The timestamps run from %s to %s.", start(0), start(len(t.Records)))
-	d.Note("The busiest %s window starts at %s and has %s.", units.FormatSeconds(width),
-		start(slices.Index(t.Records, peak)), units.FormatRate(float64(peak)/width))
+	var total int64
+	for _, records := range t.Records {
+		total += records
+	}
+	d.Note("The mean rate is %s, from %s to %s.", units.FormatRate(float64(total)/width/float64(len(t.Records))),
+		start(0), start(len(t.Records)))
+	d.Note("The peak rate is %s, in the %s window that starts at %s.", units.FormatRate(float64(peak)/width),
+		units.FormatSeconds(width), start(slices.Index(t.Records, peak)))
 	c := &reports.Chart{
 		Name: "timeline", Title: "Record rate over time", Subtitle: d.Basis,
 		X: axis("time since "+start(0), units.KindSeconds),
@@ -98,7 +103,7 @@ func showTimeline(d *reports.Document, t *profile.Timeline) {
 func showHotKeys(d *reports.Document, t *profile.Timeline, keys []profile.HotKey, name func(partition.KeyText) string) {
 	keys = slices.Clone(keys)
 	slices.SortStableFunc(keys, func(a, b profile.HotKey) int { return cmp.Compare(b.Records, a.Records) })
-	table, shown := d.Table("Each key's busiest window of "+units.FormatSeconds(float64(t.Width))), map[int]bool{}
+	table, shown := d.Table("Highest rates of single keys, in windows of "+units.FormatSeconds(float64(t.Width))), map[int]bool{}
 	for _, k := range keys {
 		if !shown[k.Index] && len(shown) < 3 {
 			shown[k.Index] = true

@@ -27,7 +27,7 @@ func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*repor
 		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyFrom, r.Client)
 	}
 	if len(s.Ranges) < s.Partitions || s.Partial {
-		d.Summarize("This is only a part of topic %s, so its balance is unknown.", s.Topic)
+		d.Summarize("The scan read only part of topic %s, so its balance is unknown.", s.Topic)
 	} else if !s.CommonStart.IsZero() {
 		d.Summarize("The partitions of topic %s cover different periods, so their loads cannot be compared.", s.Topic)
 	} else if summarizeSpreads(d, []*placement.Spread{r}); r.Imbalance != nil {
@@ -49,7 +49,7 @@ func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*repor
 
 func summarizeProducer(d *reports.Document, p *profile.File) {
 	if p.Producer != nil && p.Producer.Exact {
-		d.Summarize("Placement matches the partitioner of the %s client.", p.Producer.Client)
+		d.Summarize("The records are on the partitions that the %s client chooses.", p.Producer.Client)
 	}
 }
 
@@ -133,7 +133,7 @@ func groupTable(d *reports.Document, g *profile.Group, shares []float64, sharesK
 		}
 	}
 	if uncommitted > 0 {
-		d.Note("The lag leaves out %s without a committed offset.", units.Plural(uncommitted, "partition"))
+		d.Note("The lag does not include %s for which the group has no committed offset.", units.Plural(uncommitted, "partition"))
 	}
 }
 
@@ -149,9 +149,7 @@ func Topics(r *scan.Ranking) *reports.Document {
 	if top := r.Topics[0]; top.Small() {
 		d.Summarize("No topic has enough records to judge its balance.")
 	} else {
-		d.Summarize("The most skewed of %s is %s.",
-			units.Plural(len(r.Topics), "topic"),
-			top.Topic)
+		d.Summarize("The most skewed of %s is %s.", units.Plural(len(r.Topics), "topic"), top.Topic)
 		d.Note("To see a topic's hot keys, add its name to this command.")
 	}
 	for _, t := range r.Topics {
@@ -165,6 +163,11 @@ func Topics(r *scan.Ranking) *reports.Document {
 		d.Note("Topics with fewer than 100 offsets per partition come last, because chance can skew them.")
 	}
 	d.Explain("Offsets include transaction markers and compacted records. Sizes are those on the leaders' disks.")
-	d.Note("Retention by size can hide skew. To compare recent traffic, use --since 1h.")
+	if r.TimeRange {
+		d.Basis = "Measured from offsets."
+		d.Note("One record with a wrong timestamp can shift the range of its partition. Scan the topic to confirm.")
+	} else {
+		d.Note("With retention.bytes, a hot partition can look normal. To compare recent traffic, use --since 1h.")
+	}
 	return d
 }

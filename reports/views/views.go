@@ -131,6 +131,8 @@ func loadResult(raw json.RawMessage) ([]*reports.Document, error) {
 	}
 	kind, _, _ := strings.Cut(strings.TrimPrefix(header.Schema, "keyspread/"), "/")
 	switch load := loaders[kind]; {
+	case kind == "spark":
+		return nil, errors.New("this is a Spark summary; convert it to a profile with keyspread merge FILE -o profile.json")
 	case load == nil && kind != "report":
 		return nil, fmt.Errorf("unknown schema %.60q; give a result that keyspread saved with --format json", header.Schema)
 	case header.Schema != schema(kind):

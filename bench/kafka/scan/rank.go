@@ -18,6 +18,8 @@ type Ranking struct {
 	Schema   string      `json:"schema"`
 	Topics   []TopicLoad `json:"topics"`
 	Warnings []string    `json:"warnings"`
+
+	TimeRange bool `json:"timeRange,omitempty"` // the offsets are those of a period, and sizes are left out
 }
 
 // A TopicLoad is the balance of a topic. An imbalance is the largest partition divided by the mean, or 0 without data.
@@ -46,10 +48,10 @@ func Rank(parent context.Context, c *kafka.Client, since, until time.Time) (*Ran
 	} else if len(topics) == 0 {
 		return nil, errors.New("the cluster has no topics, or this user lacks the Describe ACL for all of them")
 	}
-	r := &Ranking{Warnings: []string{}}
+	r := &Ranking{Warnings: []string{}, TimeRange: !since.IsZero() || !until.IsZero()}
 	b, listErr := listBounds(ctx, admin, since, until, topics.Names()...)
 	var dirs kadm.DescribedAllLogDirs
-	if since.IsZero() && until.IsZero() {
+	if !r.TimeRange {
 		if dirs, err = admin.DescribeAllLogDirs(ctx, nil); err != nil {
 			r.Warnings = append(r.Warnings, "some sizes are unknown; they need all brokers and the Describe ACL on the cluster")
 		}
