@@ -78,8 +78,11 @@ type testTopic struct {
 	client *kafka.Client
 }
 
+// topics numbers the topics, because -count repeats a benchmark on the same cluster.
+var topics atomic.Int32
+
 func (c testCluster) topic(tb testing.TB, partitions int, configs ...string) testTopic {
-	name := path.Base(tb.Name())
+	name := fmt.Sprint(path.Base(tb.Name()), "-", topics.Add(1))
 	c.create(tb, name, partitions, 1, configs...)
 	return c.open(tb, name)
 }
