@@ -68,8 +68,14 @@ func (r *Spread) Classify() {
 		verdict, r.Reason = r.verdictInput(load, keys).Classify()
 	}
 	r.Verdict = &verdict
+	if len(r.TopKeys) > 0 && r.TopKeys[0].Records < r.ReliableCount {
+		r.Reason = "No key is frequent enough for this sample to count it reliably."
+		if verdict == metrics.HotKey || verdict == metrics.FewKeys {
+			r.Verdict = nil
+		}
+	}
 	if r.inconclusive() {
-		r.Verdict, r.Reason = nil, "Too few keys were kept for a verdict."
+		r.Verdict, r.Reason = nil, "The sample is too small for a verdict."
 	}
 	if e := orNaN(r.ImbalanceError); e > 0 {
 		r.Reason += fmt.Sprintf(" Sampling can change the imbalance by up to %.2f.", max(e, 0.01))

@@ -69,6 +69,9 @@ type Spread struct {
 
 	Sampled bool `json:"sampled,omitempty"` // the loads are estimated from a sample of a topic's records
 	Biased  bool `json:"biased,omitempty"`  // the error of the loads is unknown, so there is no verdict
+
+	// ReliableCount is set with Sampled. Keys with fewer records may be sampling noise.
+	ReliableCount int64 `json:"reliableCount,omitempty"`
 }
 
 // A ConsumerLag is the total lag of one member of a consumer group.
@@ -303,6 +306,7 @@ func (s *Spreader) newSpread(n int) *Spread {
 	if t := s.Topic; t != nil && t.Scan != nil {
 		// A few large records can hold most of the bytes, and a sample gives no sign of those that it has missed.
 		r.Biased = t.Scan.Biases() != nil || r.Sampled && s.by == Bytes
+		r.ReliableCount = t.Scan.ReliableCount()
 	}
 	return r
 }
