@@ -77,6 +77,9 @@ func ReadFile(r io.Reader, name string) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
+	if profileRE.Match(text) {
+		return nil, fmt.Errorf("%s is a profile, not a scenario; name it in workload.profile (see keyspread guide scan)", name)
+	}
 	return &File{name, text}, nil
 }
 
@@ -200,8 +203,8 @@ type inputs struct {
 
 const tracePath = "workload.replay.trace"
 
-// profileRE matches the start of a profile file.
-var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/profile/`)
+// profileRE matches the start of a profile or a Spark summary.
+var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/(profile|spark)/`)
 
 // loadInputs resolves the client and key encoding, and reads the trace or profile.
 func (s *Scenario) loadInputs(d *config.Document, o Options) error {

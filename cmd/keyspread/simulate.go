@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bufio"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -158,16 +156,12 @@ func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, 
 	if isTopic(path) {
 		return nil, usagef("%s is a topic, not a scenario; name it in workload.replay.trace (see keyspread guide scan)", path)
 	}
-	buffered := bufio.NewReader(file)
-	start, _ := buffered.Peek(100) // Reading the file reports any error.
 	if slices.Contains([]string{".csv", ".tsv", ".parquet", ".ndjson"}, filepath.Ext(path)) ||
-		strings.HasPrefix(path, scenario.ExamplePrefix) || profileSchema.Match(start) {
+		strings.HasPrefix(path, scenario.ExamplePrefix) {
 		return nil, usagef("%s holds keys, not a scenario; name it in workload.profile (see keyspread guide hot-key)", path)
 	}
-	return scenario.ReadFile(buffered, name)
+	return scenario.ReadFile(file, name)
 }
-
-var profileSchema = regexp.MustCompile(`"keyspread/(profile|spark)/`)
 
 // redactSweeps removes swept keys and tenants, which errors mention without quotes.
 func redactSweeps(err error, sweeps []scenario.Sweep) error {
