@@ -115,7 +115,7 @@ func (k *checker) check(sampled bool) *Verdict {
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
 		Client: k.checked.Client, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: Side{k.Client.Name, k.Contract.Partitions}, KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
-		Basis: k.spread.Basis, Sampled: k.spread.Sampled, NoKeys: !sampled,
+		Basis: k.spread.Basis, Sampled: k.spread.Sampled(), NoKeys: !sampled,
 		Records: k.sample.records, Keys: k.sample.keys, Passed: true,
 		Growth: k.growth(spreader), Clients: []ClientResult{}, Warnings: slices.Clone(k.spread.Warnings),
 	}

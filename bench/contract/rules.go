@@ -134,7 +134,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
 	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.sample.records) > *r.Limit {
 		r.inconclusive()
-	} else if k.spread.Sampled {
+	} else if k.spread.Sampled() {
 		// The margin is three standard errors.
 		margin := 3 * math.Sqrt(max(share, *r.Limit)*float64(k.topic.Scan.EffectiveWeight)/float64(k.sample.records))
 		if k.spread.Biased || math.Abs(share-*r.Limit) < margin {
@@ -152,7 +152,7 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
 	if k.client.IgnoresKey() {
 		r.Message += " Client " + k.client.Name + " ignores keys."
-	} else if s := k.keys.Sampling(); k.spread.Sampled && !r.Passed || s != nil && (s.AtLeast && !r.Passed ||
+	} else if s := k.keys.Sampling(); k.spread.Sampled() && !r.Passed || s != nil && (s.AtLeast && !r.Passed ||
 		math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
 		r.inconclusive() // The margin is three standard errors of the sketch.
 	}

@@ -70,11 +70,8 @@ func (r *Spread) Classify() {
 	r.Verdict = &verdict
 	if len(r.TopKeys) > 0 && r.TopKeys[0].Records < r.ReliableCount {
 		r.Reason = "No key is frequent enough for this sample to count it reliably."
-		if verdict == metrics.HotKey || verdict == metrics.FewKeys {
-			r.Verdict = nil
-		}
 	}
-	if r.inconclusive() {
+	if r.inconclusive(verdict) {
 		r.Verdict, r.Reason = nil, "The sample is too small for a verdict."
 	}
 	if e := orNaN(r.ImbalanceError); e > 0 {
@@ -82,8 +79,11 @@ func (r *Spread) Classify() {
 	}
 }
 
-// inconclusive reports whether the exact imbalance of sampled keys could have another verdict.
-func (r *Spread) inconclusive() bool {
+// inconclusive reports whether a verdict from a sample could differ for the complete data.
+func (r *Spread) inconclusive(v metrics.Verdict) bool {
+	if (v == metrics.HotKey || v == metrics.FewKeys) && r.HotKey != nil && r.HotKey.Records < r.ReliableCount {
+		return true
+	}
 	return math.Abs(orNaN(r.Imbalance)-metrics.UnevenImbalance) < orNaN(r.ImbalanceError)
 }
 

@@ -67,12 +67,14 @@ type Spread struct {
 	// about 99% confidence. Numbers of keys are then estimates, and no significance test applies.
 	ImbalanceError *float64 `json:"imbalanceError,omitempty"`
 
-	Sampled bool `json:"sampled,omitempty"` // the loads are estimated from a sample of a topic's records
-	Biased  bool `json:"biased,omitempty"`  // the error of the loads is unknown, so there is no verdict
-
-	// ReliableCount is set with Sampled. Keys with fewer records may be sampling noise.
+	// ReliableCount is set if the input is a sample of a topic's records. Smaller counts may be sampling noise.
 	ReliableCount int64 `json:"reliableCount,omitempty"`
+	// Biased reports that the error of the loads is unknown, so there is no verdict.
+	Biased bool `json:"biased,omitempty"`
 }
+
+// Sampled reports whether the loads are estimated from a sample of a topic's records.
+func (r *Spread) Sampled() bool { return r.ReliableCount > 0 }
 
 // A ConsumerLag is the total lag of one member of a consumer group.
 type ConsumerLag struct {
@@ -299,15 +301,16 @@ func (s *Spreader) newSpread(n int) *Spread {
 		r.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.weights.Records())))
 		r.Warnings = append(r.Warnings, profile.SamplingWarnings(sampling)...)
 	}
-	if t := s.Topic; t != nil && t.Scan != nil && t.Scan.SampleWeight > 0 {
-		e := z * math.Sqrt(float64(n-1)*float64(max(0, t.Scan.EffectiveWeight-1))/float64(records))
-		r.ImbalanceError, r.Sampled = new(math.Hypot(e, *cmp.Or(r.ImbalanceError, new(0.0)))), true
+	if s.Topic == nil || s.Topic.Scan == nil {
+		return r
 	}
-	if t := s.Topic; t != nil && t.Scan != nil {
-		// A few large records can hold most of the bytes, and a sample gives no sign of those that it has missed.
-		r.Biased = t.Scan.Biases() != nil || r.Sampled && s.by == Bytes
-		r.ReliableCount = t.Scan.ReliableCount()
+	scan := s.Topic.Scan
+	if r.ReliableCount = scan.ReliableCount(); r.Sampled() {
+		e := z * math.Sqrt(float64(n-1)*float64(scan.EffectiveWeight-1)/float64(records))
+		r.ImbalanceError = new(math.Hypot(e, *cmp.Or(r.ImbalanceError, new(0.0))))
 	}
+	// A few large records can hold most of the bytes, and a sample gives no sign of those that it has missed.
+	r.Biased = scan.Biases() != nil || r.Sampled() && s.by == Bytes
 	return r
 }
 

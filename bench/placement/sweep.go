@@ -63,7 +63,7 @@ func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread 
 	p := heaviest(load)
 	r.HotKey = s.hotKey(s.heaviestKey(p, h.Partitions), h.Partitions, load[p])
 	verdict := r.verdictInput(load, h.Keys).Verdict()
-	if !r.Biased && !r.inconclusive() {
+	if !r.Biased && !r.inconclusive(verdict) {
 		r.Verdict = &verdict
 	}
 	return r

@@ -142,9 +142,9 @@ func spreadBasis(results []*placement.Spread) string {
 		}
 	}
 	switch {
-	case r.Sampled && len(measured) == len(results):
+	case r.Sampled() && len(measured) == len(results):
 		return "Estimated from a sample: " + units.Plural(r.Records, "record") + " in total."
-	case r.Sampled:
+	case r.Sampled():
 		return "Simulated placement of a sample: " + units.Plural(r.Records, "record") + " in total."
 	case len(measured) == 0:
 		return "Simulated placement of " + input + "."
