@@ -187,16 +187,15 @@ func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
 	return nil
 }
 
-// These limits, in Unix seconds, exclude the timestamps of producers that write seconds or microseconds.
-const minTimestamp, maxTimestamp = 1e7, 1e10
-
-// maxDisorder is how far, in seconds, a timestamp may precede the start of its partition or follow the present.
-const maxDisorder = 24 * 3600
+const (
+	minTimestamp = 1e7       // Unix seconds; a producer that writes seconds instead of milliseconds stays below it
+	maxDisorder  = 24 * 3600 // seconds by which a timestamp may precede its partition's first one, or follow the present
+)
 
 // plausible reports whether a record can have been written at this Unix time. One stray timestamp would stretch
 // the time windows of a profile, and so hide the peak rate.
 func (s *scanner) plausible(c *cursor, second int64) bool {
-	if second <= minTimestamp || second >= maxTimestamp || second > s.latest+maxDisorder {
+	if second <= minTimestamp || second > s.latest+maxDisorder {
 		return false
 	}
 	if c.earliest == 0 {
