@@ -26,8 +26,8 @@ type Verdict struct {
 	NoKeys      bool           `json:"noKeys,omitempty"`        // rules that need a sample were skipped
 	Sampled     bool           `json:"sampled,omitempty"`       // the counts are estimated from a sample of a topic
 	Assumed     bool           `json:"clientAssumed,omitempty"` // the file names no client
-	Records     int64          `json:"records"`                 // records partitioned by key
-	Keys        int            `json:"keys"`                    // distinct keys among those records
+	Records     int64          `json:"records"`                 // all records if measured, else those partitioned by key
+	Keys        int            `json:"keys"`                    // distinct keys that the client hashes
 	Passed      bool           `json:"kept"`                    // every rule passed
 	Rules       []RuleResult   `json:"rules"`
 	Growth      []Growth       `json:"growth"`           // allowed and proposed counts, ascending

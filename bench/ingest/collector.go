@@ -291,11 +291,11 @@ func (in *collector) addWarnings() {
 // largest tenant.
 func (in *collector) checkTenants(keys *partition.KeyTable) {
 	const tolerated = 0.1
-	if in.counter.Shared() == 0 {
+	if in.counter.WrongTenant() == 0 {
 		return
 	}
 	records, _ := keys.Total()
-	share := float64(in.counter.Shared()) / float64(records)
+	share := float64(in.counter.WrongTenant()) / float64(records)
 	warning := units.FormatPercent(share) + " of the records count for the wrong tenant, because tenants share keys"
 	if in.scan == nil {
 		in.warn("%s", warning)

@@ -30,7 +30,7 @@ type Topic struct {
 	Scan *profile.Scan // nil unless the input is a topic, or a profile of one
 	// Serialized reports that the input has the producer's bytes. Encoding then only says how to decode them.
 	Serialized bool
-	// Unexplained reports that Clients are not known to give a scanned topic's partitions their loads.
+	// Unexplained reports that no client reproduces the measured partition loads of a scanned topic.
 	Unexplained bool
 
 	Observed *Observed // nil if the input has no partitions

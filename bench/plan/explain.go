@@ -229,7 +229,7 @@ func (p *planner) inputWarnings(backtest *Backtest) []string {
 		list = append(list, "The input hides bursts of a tenant that involve many keys. Plan from a trace to include them.")
 	}
 	if p.capped {
-		list = append(list, fmt.Sprintf("Some time windows have more hot keys than the %d that a profile keeps, so the "+
+		list = append(list, fmt.Sprintf("Some time windows reach the limit of %d hot keys in a profile, so the "+
 			"peak utilisation may be too low. Plan from the topic itself, or from a trace.", profile.MaxHotKeys))
 	}
 	if step := p.resolution(); p.replays() && float64(step)/p.speed() >= float64(time.Second/2) &&

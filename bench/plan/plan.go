@@ -131,7 +131,7 @@ func newPlanner(source Source, d Demand) (_ *planner, err error) {
 	case s.measured && s.covered() < int64(time.Second):
 		return nil, demandErrorf("the input covers only %v; give the peak rate, for example --rate 10000/s",
 			units.Duration(s.covered()))
-	case s.measured && s.stretched():
+	case s.measured && s.hasOutliers():
 		return nil, demandErrorf("a few timestamps are far from the others, so the input has only totals per %v; "+
 			"give the peak rate, for example --rate 10000/s, or scan again with --since", units.Duration(s.bucket))
 	case s.measured && s.by != d.By:

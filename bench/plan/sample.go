@@ -28,7 +28,7 @@ type sample struct {
 	bucket int64   // width in ns; 0 without a timeline
 	others []load  // by key, its part of each record or byte of otherKeys
 	part   float64 // fraction of otherKeys that belongs to the sample
-	capped bool    // some bucket has more hot keys than the timeline lists
+	capped bool    // some bucket lists the maximum number of hot keys
 }
 
 // otherKeys is the key of a row that stands for many keys.
@@ -101,8 +101,8 @@ func (s sample) sparse() bool {
 	return s.peak() < minWindowRecords
 }
 
-// stretched reports whether stray timestamps have made the buckets so wide that one holds much of the load.
-func (s sample) stretched() bool {
+// hasOutliers reports whether outlying timestamps have made the buckets so wide that one holds much of the load.
+func (s sample) hasOutliers() bool {
 	if s.bucket <= int64(DefaultWindow) || s.length()/100 < s.bucket {
 		return false
 	}

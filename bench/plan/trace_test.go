@@ -124,7 +124,7 @@ func TestTimelineLimits(t *testing.T) {
 	capped := func(records [][2]int) bool {
 		a, err := adviseTimeline(t, records)
 		assert.NilError(t, err)
-		return strings.Contains(fmt.Sprint(a.Warnings), "more hot keys than")
+		return strings.Contains(fmt.Sprint(a.Warnings), "limit of 16 hot keys")
 	}
 	assert.Assert(t, !capped(steady) && capped(append(job, steady...)))
 

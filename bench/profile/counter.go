@@ -15,9 +15,10 @@ type Counter struct {
 	null    int               // index of the null key, or -1
 	names   []string          // tenant names in order of first use
 	tenants map[string]int    // index into names
-	shared  int64             // see Shared
 	extra   []partition.Extra // overcounts; may be shorter than the table
 	size    int64             // accounted memory in bytes
+
+	wrongTenant int64 // records
 
 	sketch     *hyperloglog.Sketch // nil until a key is omitted
 	unsketched bool                // the sketch lacks some omitted keys
@@ -70,7 +71,7 @@ func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byt
 	if i >= 0 {
 		err := c.table.Count(i, records, size)
 		if err == nil && c.table.Tenant(i) != string(tenant) {
-			c.shared += records
+			c.wrongTenant += records
 		}
 		return i, err
 	}
@@ -138,8 +139,8 @@ func (c *Counter) Index(key []byte) int {
 // Len returns the number of distinct keys, including the null key.
 func (c *Counter) Len() int { return c.table.Len() }
 
-// Shared returns the number of records that count for the wrong tenant, because their key already had another one.
-func (c *Counter) Shared() int64 { return c.shared }
+// WrongTenant returns the number of records that count for the wrong tenant, because their key already had another one.
+func (c *Counter) WrongTenant() int64 { return c.wrongTenant }
 
 // Table returns the keys in the order in which they were first added. Later calls to Add modify the table.
 // If the table is sampled, call Table again after them.

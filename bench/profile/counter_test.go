@@ -36,8 +36,8 @@ func TestCounter(t *testing.T) {
 	if diff := cmp.Diff(want, content(c.Table())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if c.Len() != 3 || c.Shared() != 4 {
-		t.Errorf("%d keys, %d shared, want 3 and 4", c.Len(), c.Shared())
+	if c.Len() != 3 || c.WrongTenant() != 4 {
+		t.Errorf("%d keys, %d records with the wrong tenant, want 3 and 4", c.Len(), c.WrongTenant())
 	}
 }
 
@@ -51,7 +51,7 @@ func TestCounterOverflow(t *testing.T) {
 			t.Errorf("%s: no error", key)
 		}
 	}
-	if diff := cmp.Diff([]string{`"a" 9223372036854775807 0`}, content(c.Table())); diff != "" || c.Shared() != 0 {
+	if diff := cmp.Diff([]string{`"a" 9223372036854775807 0`}, content(c.Table())); diff != "" || c.WrongTenant() != 0 {
 		t.Errorf("a failed Add changed the table (-want +got):\n%s", diff)
 	}
 }

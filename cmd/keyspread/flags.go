@@ -183,9 +183,9 @@ func unknownFlag(c *cli.Command, arg string) error {
 	if c.Name == "scan" && (arg == "-t" || arg == "--topic") {
 		return fmt.Errorf("unknown flag %s; the topic is an argument, as in keyspread scan orders", arg)
 	}
-	if hasFlag := slices.Contains(flagNames(c), "--command-config"); hasFlag && arg == "-F" {
+	if connects := slices.Contains(flagNames(c), "--command-config"); connects && arg == "-F" {
 		return fmt.Errorf("unknown flag %s; use --command-config FILE", arg)
-	} else if hasFlag && (arg == "-b" || arg == "--bootstrap-server") {
+	} else if connects && (arg == "-b" || arg == "--bootstrap-server") {
 		return fmt.Errorf("unknown flag %s; name the brokers in the input, as in kafka://localhost:9092/orders", arg)
 	}
 	if c.Name == "churn" && (arg == "-p" || arg == "--partitions") {

@@ -79,11 +79,13 @@ func checkBasis(v *contract.Verdict) string {
 		return "Simulated without keys, assuming a uniform hash."
 	}
 	basis := "Simulated placement"
-	if v.Basis == "measured" {
-		basis = "Measured"
-	}
-	if v.Sampled {
+	switch measured := v.Basis == "measured"; {
+	case measured && v.Sampled:
 		basis = "Estimated from a sample"
+	case measured:
+		basis = "Measured"
+	case v.Sampled:
+		basis += " of a sample"
 	}
 	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, units.Plural(v.Records, "record"),
 		units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)

@@ -49,7 +49,7 @@ func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*repor
 
 func summarizeProducer(d *reports.Document, p *profile.File) {
 	if p.Producer != nil && p.Producer.Exact {
-		d.Summarize("The records are on the partitions that the %s client chooses.", p.Producer.Client)
+		d.Summarize("The keys are on the partitions that the %s client chooses.", p.Producer.Client)
 	}
 }
 
@@ -133,7 +133,8 @@ func groupTable(d *reports.Document, g *profile.Group, shares []float64, sharesK
 		}
 	}
 	if uncommitted > 0 {
-		d.Note("The lag does not include %s for which the group has no committed offset.", units.Plural(uncommitted, "partition"))
+		d.Note("The lag does not include %s for which the group has no committed offset.",
+			units.Plural(uncommitted, "partition"))
 	}
 }
 
