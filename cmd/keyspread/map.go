@@ -197,6 +197,8 @@ func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, 
 	for i, text := range r.args {
 		if isFile(text) {
 			r.notef("%q is read as a key; to read the file, use keyspread map < FILE", text)
+		} else if isTopic(text) {
+			r.note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
 		}
 		key, err := encode(text)
 		if err != nil {
