@@ -65,6 +65,8 @@ type trial struct {
 
 	keyLoads *metrics.KeyLoads
 	service  sim.Service
+
+	sink func(b *partition.Batch, slots []int32) // if set, receives the routed records instead of sim
 }
 
 // A phase is a period with a constant partition count.
@@ -271,7 +273,11 @@ func (t *trial) route(b *partition.Batch) {
 		for _, bytes := range part.Bytes {
 			p.bytes += int64(bytes)
 		}
-		t.sim.Push(&part, slots)
+		if t.sink != nil {
+			t.sink(&part, slots)
+		} else {
+			t.sim.Push(&part, slots)
+		}
 		if to == n {
 			return
 		}

@@ -110,6 +110,13 @@ func (s Service) checkQuantiles() error {
 	return nil
 }
 
+// Times returns a function that gives each record of a batch the service time, in ns, that a simulation with this
+// seed would use. Each call of the function reuses the slice.
+func (s Service) Times(seed uint64) func(*partition.Batch) []int64 {
+	sampler := newServiceSampler(s, seed)
+	return sampler.times
+}
+
 // A serviceSampler draws service times.
 type serviceSampler struct {
 	Service

@@ -1,0 +1,138 @@
+package bench
+
+import (
+	"context"
+	"errors"
+
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Record is one record of a scenario's workload, as a producer would send it.
+type Record struct {
+	Time   int64  // ns since the start of the run, after any producer quota
+	Key    []byte // in the scenario's key encoding, without a salt; nil is the null key
+	Tenant string // empty if the record has none
+	Bytes  int    // 0 if unknown
+	Work   int64  // processing time in ns, the same as in the simulation
+
+	// Slots holds the record's slot under each of the [Layouts]. All of them are numbered as in the last layout.
+	// A producer picks the one for the partition count that its metadata shows.
+	Slots []int32
+}
+
+// Layouts returns the topics that a strategy writes to: first at the start of the run, and then after each change
+// in [scenario.Scenario.Resizes]. It fails if the strategy cannot route the workload.
+func Layouts(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) ([]partition.Layout,
+	error) {
+	t, err := openTrial(ctx, s, v, partitions)
+	if err != nil {
+		return nil, err
+	}
+	return t.layouts(), nil
+}
+
+// Generate calls emit for each record that the simulation of a strategy would send, in time order. The record is
+// valid only during the call. A lag-aware strategy sees simulated lag.
+//
+// It fails if the keys are redacted, if the strategy cannot route the workload, if emit fails, or if ctx ends.
+func Generate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int,
+	emit func(*Record) error) error {
+	t, err := openTrial(ctx, s, v, partitions)
+	if err != nil {
+		return err
+	}
+	if t.stream.keys.Redacted() != nil {
+		return errors.New("the profile is redacted, so its keys cannot be written; use the original profile")
+	}
+	// The trial uses one router at a time. Those of a second trial give the slots under the other layouts.
+	others := t
+	if len(t.phases) > 1 {
+		if others, err = newTrial(s, t.spec, t.stream, uint64(s.RandomSeed)); err != nil {
+			return err
+		}
+	}
+	layouts, works := t.layouts(), t.service.Times(uint64(s.RandomSeed))
+	final, slots := make([][]int32, len(layouts)), make([][]int32, len(layouts))
+	for i, l := range layouts {
+		final[i] = renumber(l, layouts[len(layouts)-1])
+	}
+	r := Record{Slots: make([]int32, len(layouts))}
+	return t.drain(ctx, func(b *partition.Batch, current []int32) error {
+		for p := range slots {
+			slots[p] = append(slots[p][:0], current...)
+			if others != t {
+				others.phases[p].router.Route(b, slots[p])
+			}
+		}
+		copy(slots[t.phase], current)
+		for i, work := range works(b) {
+			r = Record{Time: b.Time[i], Work: work, Slots: r.Slots}
+			if b.Key[i] != partition.NullKey {
+				r.Key = t.stream.keys.Key(int(b.Key[i]))
+			}
+			if b.Tenant != nil {
+				r.Tenant = t.stream.tenants.Names[b.Tenant[i]]
+			}
+			if b.Bytes != nil {
+				r.Bytes = int(b.Bytes[i])
+			}
+			for p := range slots {
+				r.Slots[p] = final[p][slots[p][i]]
+			}
+			if err := emit(&r); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// openTrial prepares the trial that [Run] would use for the scenario's own seed.
+func openTrial(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) (*trial, error) {
+	stream, err := openStream(ctx, s, uint64(s.RandomSeed), RunOptions{SkipVictims: true})
+	if err != nil {
+		return nil, err
+	}
+	return newTrial(s, trialSpec{v, partitions, noTenant}, stream, uint64(s.RandomSeed))
+}
+
+func (t *trial) layouts() (list []partition.Layout) {
+	for _, p := range t.phases {
+		list = append(list, partition.LayoutOf(p.router, p.partitions))
+	}
+	return list
+}
+
+// renumber returns the slot in the last layout of each slot of l.
+func renumber(l, last partition.Layout) (slots []int32) {
+	first := 0
+	for i, topic := range l {
+		for p := range topic.Partitions {
+			slots = append(slots, int32(first+p))
+		}
+		first += last[i].Partitions
+	}
+	return slots
+}
+
+// drain passes the whole workload through the trial's quota and routers to sink.
+func (t *trial) drain(ctx context.Context, sink func(b *partition.Batch, slots []int32) error) (err error) {
+	t.sink = func(b *partition.Batch, slots []int32) {
+		if t.lagPoller != nil {
+			t.sim.Push(b, slots)
+		}
+		if err == nil {
+			err = sink(b, slots)
+		}
+	}
+	for b := new(partition.Batch); err == nil && t.stream.Next(b); {
+		if err = ctx.Err(); err == nil {
+			t.push(b)
+		}
+	}
+	if t.quota != nil {
+		t.quota.close(t.route)
+	}
+	return err
+}
