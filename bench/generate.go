@@ -42,6 +42,11 @@ func Generate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 	if err != nil {
 		return err
 	}
+	return t.generate(ctx, emit)
+}
+
+func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err error) {
+	s := t.scenario
 	if t.stream.keys.Redacted() != nil {
 		return errors.New("the profile is redacted, so its keys cannot be written; use the original profile")
 	}
