@@ -92,7 +92,9 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 	}
 	r.Load = g.total
 	before, useful := make([]assignor.Owners, len(assignors)), make([]*int, len(assignors))
+	groups := make([]*assignor.Group, len(assignors))
 	for i, a := range assignors {
+		groups[i] = assignor.NewGroup(0)
 		if useful[i], err = g.usefulMembers(ctx, a); err != nil {
 			return nil, err
 		}
@@ -103,7 +105,7 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
-			owners := a.Rebalance(g.topics, groupOf(n), before[i])
+			owners := groups[i].Rebalance(a, g.topics, groupOf(n))
 			item := g.assignment(owners, n)
 			item.Assignor, item.MembersBefore, item.UsefulMembers = string(a), present, useful[i]
 			item.Moved = moved(before[i], owners)
@@ -154,10 +156,10 @@ func moved(before, after assignor.Owners) int {
 	return n
 }
 
-func groupOf(n int) []assignor.Member {
-	members := make([]assignor.Member, n)
+func groupOf(n int) []int32 {
+	members := make([]int32, n)
 	for m := range members {
-		members[m].ID = int32(m)
+		members[m] = int32(m)
 	}
 	return members
 }
@@ -218,7 +220,7 @@ func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*i
 			return nil, err
 		}
 		load := make([]int64, n)
-		for t, owners := range a.Rebalance(g.topics, groupOf(n), nil) {
+		for t, owners := range assignor.NewGroup(0).Rebalance(a, g.topics, groupOf(n)) {
 			for p, owner := range owners {
 				load[owner] += g.topics[t].Load[p]
 			}

@@ -81,13 +81,13 @@ func (l *layout) assignments() (list []owners) {
 	if l.consumers == l.partitions {
 		return []owners{l.eachPartition()}
 	}
-	members := make([]assignor.Member, l.consumers)
+	members := make([]int32, l.consumers)
 	for i := range members {
-		members[i].ID = int32(i)
+		members[i] = int32(i)
 	}
 	for _, a := range []assignor.Assignor{assignor.Range, assignor.RoundRobin} {
 		var o owners
-		for _, member := range a.Rebalance([]assignor.Topic{{Partitions: l.partitions}}, members, nil)[0] {
+		for _, member := range assignor.NewGroup(0).Rebalance(a, []assignor.Topic{{Partitions: l.partitions}}, members)[0] {
 			o = append(o, int(member))
 		}
 		list = append(list, o)

@@ -107,7 +107,7 @@ func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 // applyGroupChanges adds assignor and group size changes to config. The simulator has a fixed set
 // of members, so absent members are represented as stopped and rebalanced.
 func (s *Scenario) applyGroupChanges(config *sim.Config) {
-	owned := new(assignor.Owners)
+	owned := assignor.NewGroup(config.Seed)
 	config.Assignor = ownersFunc(s.Consumers.Assignor, owned)
 	members, highest := config.Members, config.Members
 	for _, c := range s.Changes {
@@ -222,24 +222,19 @@ func (s *Scenario) simulationPath(field string) string {
 	return "consumers"
 }
 
-// ownersFunc adapts an assignor for the simulator. It stores each assignment in *now, where the
-// next rebalance finds it. Topics with their own consumer group use round-robin assignment.
-func ownersFunc(a Assignor, now *assignor.Owners) sim.Assignor {
+// ownersFunc adapts an assignor for the simulator. Topics with their own consumer group use
+// round-robin assignment.
+func ownersFunc(a Assignor, g *assignor.Group) sim.Assignor {
 	return func(l partition.Layout, group int, present []bool) []int32 {
-		var members []assignor.Member
+		var members []int32
 		for m := range group {
 			if present[m] {
-				members = append(members, assignor.Member{ID: int32(m)})
+				members = append(members, int32(m))
 			}
 		}
-		assign := assignor.Assignor(a)
-		if *now == nil && assign == assignor.CooperativeSticky { // For a new group, Java's result is round-robin.
-			assign = assignor.RoundRobin
-		}
 		topics, slots := sharedTopics(l)
-		*now = assign.Rebalance(topics, members, *now)
 		all := sim.RoundRobin(l, group, present)
-		for t, owners := range *now {
+		for t, owners := range g.Rebalance(assignor.Assignor(a), topics, members) {
 			copy(all[slots[t]:], owners)
 		}
 		return all

@@ -11,7 +11,7 @@ import (
 // FollowOwners returns the owner of each partition after each rebalance. Each step starts with the
 // absent members and uses the next assignor in the comma-separated list.
 func FollowOwners(assignors string, partitions, members int, steps []string) (list []string) {
-	names, now := strings.Split(assignors, ","), new(assignor.Owners)
+	names, now := strings.Split(assignors, ","), assignor.NewGroup(1)
 	for i, step := range steps {
 		owners := ownersFunc(Assignor(names[min(i, len(names)-1)]), now)
 		absent, _, _ := strings.Cut(step, ":")

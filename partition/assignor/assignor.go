@@ -1,18 +1,16 @@
 // Package assignor computes which member of a consumer group reads each partition.
 //
-// Start with [Assignor.Rebalance]. It runs franz-go's implementations of Kafka's assignors without
-// a broker. [ByLoad] shows for comparison how well a load-aware assignor could do. Rack awareness
-// (KIP-881) and broker-side assignment (KIP-848) are not supported.
+// Start with [NewGroup]. The assignors give the results of Apache Kafka 4.4.0 for groups whose members
+// subscribe to the same topics and have no rack (KIP-881). Other clients differ: franz-go, for example,
+// has another sticky algorithm. [ByLoad] shows for comparison how well a load-aware assignor could do.
 package assignor
 
 import (
+	"cmp"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
-
-	"cmp"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // An Assignor is a partition assignment strategy.
@@ -20,15 +18,22 @@ type Assignor string
 
 // Supported assignors.
 const (
-	Range             Assignor = "range"
-	RoundRobin        Assignor = "round-robin"
-	Sticky            Assignor = "sticky"
-	CooperativeSticky Assignor = "cooperative-sticky"
-	ByLoad            Assignor = "by-load" // not available in real clients
+	Range             Assignor = "range"              // RangeAssignor, the default of the Java consumer
+	RoundRobin        Assignor = "round-robin"        // RoundRobinAssignor
+	Sticky            Assignor = "sticky"             // StickyAssignor
+	CooperativeSticky Assignor = "cooperative-sticky" // CooperativeStickyAssignor, after its last round
+	Uniform           Assignor = "uniform"            // the broker's default for group.protocol=consumer
+	ServerRange       Assignor = "server-range"       // group.protocol=consumer, group.remote.assignor=range
+	ByLoad            Assignor = "by-load"            // not available in Kafka
 )
 
-// All returns every assignor, with Kafka's built-in ones first.
-func All() []Assignor { return []Assignor{Range, RoundRobin, Sticky, CooperativeSticky, ByLoad} }
+// All returns every assignor, with Kafka's first.
+func All() []Assignor {
+	return []Assignor{Range, RoundRobin, Sticky, CooperativeSticky, Uniform, ServerRange, ByLoad}
+}
+
+// ServerSide reports whether the broker runs a, in the consumer protocol of KIP-848.
+func (a Assignor) ServerSide() bool { return a == Uniform || a == ServerRange }
 
 // Parse returns the named assignor. It also accepts Kafka's spelling "roundrobin".
 func Parse(name string) (Assignor, error) {
@@ -51,97 +56,137 @@ type Topic struct {
 	Load       []int64 // load per partition, used only by ByLoad; nil means equal loads
 }
 
-// A Member is a consumer in a group.
-type Member struct {
-	ID     int32 // non-negative and stable across rebalances
-	Topics []int // indexes of the subscribed topics; nil means all
-}
-
-// Owners holds the ID of the assigned member, indexed by topic and then by partition.
+// Owners holds the number of the assigned member, indexed by topic and then by partition.
 type Owners [][]int32
 
-// None marks an unassigned partition in [Owners].
+// None marks an unassigned partition in [Owners]. It occurs only in a group without members.
 const None int32 = -1
 
-// Rebalance returns the assignment after a completed rebalance. The before argument is the
-// previous assignment, or nil for a new group. Members and partition counts may have changed since
-// then.
-//
-// Pass topics and members sorted by name (group.instance.id, or else the member ID). The order
-// decides which members get an extra partition.
-//
-// [Sticky] keeps previous assignments, as the Java client does. The franz-go consumer discards
-// them when it rejoins under Sticky; pass nil for before to reproduce that.
-//
-// The result is deterministic, except that sticky assignors break ties randomly when members have
-// different subscriptions.
-func (a Assignor) Rebalance(topics []Topic, members []Member, before Owners) Owners {
-	switch {
-	case len(members) == 0:
-		return unassigned(topics)
-	case a == ByLoad:
-		return byLoad(topics, members)
-	case a == Range:
-		return balance(kgo.RangeBalancer(), topics, members, nil)
-	case a == RoundRobin:
-		return balance(kgo.RoundRobinBalancer(), topics, members, nil)
-	case a == Sticky:
-		return asOneTopic(topics, members, before, func(topics []Topic, before Owners) Owners {
-			return balance(kgo.StickyBalancer(), topics, members, before)
-		})
-	case a == CooperativeSticky:
-		return asOneTopic(topics, members, before, func(topics []Topic, before Owners) Owners {
-			return balanceCooperatively(topics, members, before)
-		})
-	}
-	panic(fmt.Sprintf("assignor %q: want one of %v", a, All()))
+// A Group tracks the assignment of one consumer group across rebalances.
+type Group struct {
+	random    *rand.Rand
+	members   map[int32]*member
+	topicHash []uint64 // position of each topic ID in the broker's hash tables
 }
 
-func unassigned(topics []Topic) Owners {
+// A member is a consumer. Kafka's results depend on its member ID in two ways, and IDs are random.
+type member struct {
+	number int32
+	id     uint64 // position in sorted order
+	hash   uint64 // position in hash tables
+	owned  []topicPartition
+}
+
+type topicPartition struct{ topic, partition int32 }
+
+// NewGroup returns an empty group. The seed decides what is random in Kafka: member IDs, topic IDs,
+// and which members of a new group join together.
+func NewGroup(seed uint64) *Group { return &Group{random: rand.New(rand.NewPCG(seed, 848))} }
+
+// Rebalance returns the assignment after a completed rebalance. Topics are sorted by name. Later calls
+// may add topics and partitions, and use another assignor, which starts from the current assignment.
+// They do not modify the result. Rebalance panics if a is not in [All].
+//
+// The members are the numbers of the present members, in ascending order. In the first call, their
+// member IDs have the same order, so member 0 owns the first partitions under [Range]. A member that
+// joins later, or leaves and returns, gets a random member ID.
+//
+// The first call forms the group. A classic group forms in one rebalance. Under [Uniform], the first
+// member gets all partitions, and the others join in order, alone or in batches: the broker computes at
+// most one assignment per group.consumer.assignment.interval.ms.
+func (g *Group) Rebalance(a Assignor, topics []Topic, members []int32) Owners {
+	for len(g.topicHash) < len(topics) {
+		g.topicHash = append(g.topicHash, g.random.Uint64())
+	}
+	isNew := g.members == nil
+	present := g.admit(members)
+	if isNew && a == Uniform && len(present) > 1 {
+		for _, size := range g.sizesWhileJoining(len(present)) {
+			g.assign(a, topics, present[:size])
+		}
+	}
+	return g.assign(a, topics, present)
+}
+
+// admit makes numbers the members of the group, and returns them in the same order.
+func (g *Group) admit(numbers []int32) []*member {
+	ids := make([]uint64, len(numbers))
+	for i := range ids {
+		ids[i] = g.random.Uint64()
+	}
+	if g.members == nil {
+		slices.Sort(ids)
+	}
+	before, present := g.members, make([]*member, len(numbers))
+	g.members = make(map[int32]*member, len(numbers))
+	for i, number := range numbers {
+		if present[i] = before[number]; present[i] == nil {
+			present[i] = &member{number: number, id: ids[i], hash: g.random.Uint64()}
+		}
+		g.members[number] = present[i]
+	}
+	return present
+}
+
+// maxJoinBatches limits the work for large groups. With the default interval, it covers a start of 32 s.
+const maxJoinBatches = 32
+
+// sizesWhileJoining returns the sizes below n at which a new group gets an assignment, in ascending order.
+// Any number of batches is equally likely.
+func (g *Group) sizesWhileJoining(n int) []int {
+	sizes := []int{1}
+	for _, i := range g.random.Perm(n - 2)[:g.random.IntN(min(n-1, maxJoinBatches))] {
+		sizes = append(sizes, i+2)
+	}
+	slices.Sort(sizes)
+	return sizes
+}
+
+// assign runs an assignor once.
+func (g *Group) assign(a Assignor, topics []Topic, members []*member) Owners {
+	byID := slices.SortedFunc(slices.Values(members), func(a, b *member) int { return cmp.Compare(a.id, b.id) })
+	byHash := slices.SortedFunc(slices.Values(members), func(a, b *member) int { return cmp.Compare(a.hash, b.hash) })
+	switch {
+	case len(members) == 0:
+	case a == Range || a == ServerRange:
+		assignRanges(topics, byID)
+	case a == RoundRobin:
+		assignRoundRobin(topics, byID)
+	case a == Sticky:
+		assignSticky(topics, byID, byHash)
+	case a == CooperativeSticky:
+		assignCooperatively(topics, byID, byHash)
+	case a == Uniform:
+		assignUniform(topics, g.topicHash, byHash)
+	case a == ByLoad:
+		assignByLoad(topics, members)
+	default:
+		panic(fmt.Sprintf("assignor %q: want one of %v", a, All()))
+	}
+	return ownersOf(topics, members)
+}
+
+func ownersOf(topics []Topic, members []*member) Owners {
 	owners := make(Owners, len(topics))
 	for t, topic := range topics {
 		owners[t] = slices.Repeat([]int32{None}, topic.Partitions)
 	}
+	for _, m := range members {
+		for _, p := range m.owned {
+			owners[p.topic][p.partition] = m.number
+		}
+	}
 	return owners
 }
 
-// byLoad assigns partitions, heaviest first, to the least loaded member. Ties go to the member
-// with fewer partitions. If all members subscribe to all topics, the maximum load is within 4/3 of
-// the optimum (R. L. Graham, "Bounds on Multiprocessing Timing Anomalies", 1969).
-func byLoad(topics []Topic, members []Member) Owners {
-	type part struct {
-		topic, number int
-		load          int64
-	}
-	var parts []part
-	for t, topic := range topics {
-		for p := range topic.Partitions {
-			load := int64(1)
-			if topic.Load != nil {
-				load = topic.Load[p]
-			}
-			parts = append(parts, part{t, p, load})
-		}
-	}
-	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(b.load, a.load) })
-
-	owners := unassigned(topics)
-	load, count := make([]int64, len(members)), make([]int, len(members))
-	for _, p := range parts {
-		least := -1
-		for i, m := range members {
-			if m.Topics != nil && !slices.Contains(m.Topics, p.topic) {
-				continue
-			}
-			if least < 0 || cmp.Or(cmp.Compare(load[i], load[least]), cmp.Compare(count[i], count[least])) < 0 {
-				least = i
+// unowned returns the partitions without an owner, sorted by topic and then by partition.
+func unowned(topics []Topic, members []*member) (free []topicPartition) {
+	for t, owners := range ownersOf(topics, members) {
+		for p, owner := range owners {
+			if owner == None {
+				free = append(free, topicPartition{int32(t), int32(p)})
 			}
 		}
-		if least >= 0 {
-			owners[p.topic][p.number] = members[least].ID
-			load[least] += p.load
-			count[least]++
-		}
 	}
-	return owners
+	return free
 }

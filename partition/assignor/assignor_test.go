@@ -5,15 +5,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// group returns n members that subscribe to all topics.
-func group(n int) []Member {
-	members := make([]Member, n)
+// group returns the numbers of n members.
+func group(n int) []int32 {
+	members := make([]int32, n)
 	for i := range members {
-		members[i].ID = int32(i)
+		members[i] = int32(i)
 	}
 	return members
 }
@@ -54,57 +52,40 @@ func TestPublishedAssignments(t *testing.T) {
 		{"ruby-kafka 647", RoundRobin, topics(4, 1, 1), 3, []int{2, 2, 2}},
 		{"ruby-kafka 647", Range, topics(4, 1, 1), 6, []int{3, 1, 1, 1, 0, 0}},
 	} {
-		if got := partitionsPerMember(row.assignor.Rebalance(row.topics, group(row.members), nil), row.members); !slices.Equal(got, row.want) {
+		owners := NewGroup(1).Rebalance(row.assignor, row.topics, group(row.members))
+		if got := partitionsPerMember(owners, row.members); !slices.Equal(got, row.want) {
 			t.Errorf("%s, %s: %v, want %v", row.name, row.assignor, got, row.want)
 		}
-	}
-}
-
-// TestSubscriptions uses the second example in Kafka's StickyAssignor documentation.
-func TestSubscriptions(t *testing.T) {
-	members := []Member{{0, []int{0}}, {1, []int{1, 0}}, {2, []int{0, 1, 2}}}
-	for assignor, want := range map[Assignor]Owners{
-		Range:             {{0}, {1, 2}, {2, 2, 2}},
-		RoundRobin:        {{0}, {1, 2}, {2, 2, 2}},
-		Sticky:            {{0}, {1, 1}, {2, 2, 2}},
-		CooperativeSticky: {{0}, {1, 1}, {2, 2, 2}},
-		ByLoad:            {{0}, {1, 2}, {2, 2, 2}},
-	} {
-		if got := assignor.Rebalance(topics(1, 2, 3), members, nil); fmt.Sprint(got) != fmt.Sprint(want) {
-			t.Errorf("%s: %v, want %v", assignor, got, want)
-		}
-	}
-	unread := CooperativeSticky.Rebalance(topics(1, 2, 3), members[:2], Owners{{0}, {1, 1}, {2, 2, 2}})
-	if want := (Owners{{0}, {1, 1}, {None, None, None}}); fmt.Sprint(unread) != fmt.Sprint(want) {
-		t.Errorf("topic without subscribers: got %v, want %v", unread, want)
 	}
 }
 
 // TestStickyMovesLeast checks that sticky assignments stay balanced and move the fewest possible
 // partitions as members and topics change.
 func TestStickyMovesLeast(t *testing.T) {
-	for _, assignor := range []Assignor{Sticky, CooperativeSticky} {
+	for _, assignor := range []Assignor{Sticky, CooperativeSticky, Uniform} {
 		for seed := range uint64(300) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			read, before := topics(r.IntN(30), 1+r.IntN(9)), Owners(nil)
+			g, twin := NewGroup(seed), NewGroup(seed)
 			for range 4 {
-				var members []Member
+				var members []int32
 				for _, m := range r.Perm(9)[:1+r.IntN(9)] {
-					members = append(members, Member{ID: int32(m)})
+					members = append(members, int32(m))
 				}
-				after := assignor.Rebalance(read, members, before)
-				if again := assignor.Rebalance(read, members, before); fmt.Sprint(again) != fmt.Sprint(after) {
+				slices.Sort(members)
+				after := g.Rebalance(assignor, read, members)
+				if again := twin.Rebalance(assignor, read, members); fmt.Sprint(again) != fmt.Sprint(after) {
 					t.Fatalf("seed %d, %s: not deterministic: got %v, then %v", seed, assignor, after, again)
 				}
 				all := read[0].Partitions + read[1].Partitions
 				fair, more := all/len(members), all%len(members)
 				now, had, keep, above := partitionsPerMember(after, 9), partitionsPerMember(before, 9), 0, 0
 				for _, m := range members {
-					if n := now[m.ID]; n != fair && (n != fair+1 || more == 0) {
+					if n := now[m]; n != fair && (n != fair+1 || more == 0) {
 						t.Fatalf("seed %d, %s: a member has %d of %d partitions in a group of %d", seed, assignor, n, all, len(members))
 					}
-					keep += min(had[m.ID], fair)
-					if had[m.ID] > fair {
+					keep += min(had[m], fair)
+					if had[m] > fair {
 						above++
 					}
 				}
@@ -131,23 +112,6 @@ func kept(before, after Owners) (n int) {
 	return n
 }
 
-// TestMergingTopics checks that asOneTopic affects neither balance nor stickiness.
-func TestMergingTopics(t *testing.T) {
-	for seed := range uint64(200) {
-		r := rand.New(rand.NewPCG(seed, 2))
-		read := topics(1+r.IntN(9), 1+r.IntN(9), 1+r.IntN(9))
-		before := Sticky.Rebalance(read, group(1+r.IntN(6)), nil)
-		n := 1 + r.IntN(6)
-		one, several := Sticky.Rebalance(read, group(n), before), balance(kgo.StickyBalancer(), read, group(n), before)
-		counts := [2][]int{partitionsPerMember(one, n), partitionsPerMember(several, n)}
-		slices.Sort(counts[0])
-		slices.Sort(counts[1])
-		if !slices.Equal(counts[0], counts[1]) || kept(before, one) != kept(before, several) {
-			t.Errorf("seed %d: %v as one topic, %v as three, before %v", seed, one, several, before)
-		}
-	}
-}
-
 // TestByLoad checks the 4/3 bound against a brute-force optimum.
 func TestByLoad(t *testing.T) {
 	for seed := range uint64(200) {
@@ -157,7 +121,7 @@ func TestByLoad(t *testing.T) {
 			load[p] = r.Int64N(100)
 		}
 		carried := make([]int64, members)
-		for p, m := range ByLoad.Rebalance([]Topic{{len(load), load}}, group(members), nil)[0] {
+		for p, m := range NewGroup(1).Rebalance(ByLoad, []Topic{{len(load), load}}, group(members))[0] {
 			carried[m] += load[p]
 		}
 		if got, best := slices.Max(carried), optimalMaxLoad(load, make([]int64, members)); got < best || 3*got > 4*best {
@@ -182,7 +146,7 @@ func optimalMaxLoad(left, carried []int64) int64 {
 
 func TestEmptyGroupAndParse(t *testing.T) {
 	for _, a := range All() {
-		if got := a.Rebalance(topics(2, 1), nil, nil); fmt.Sprint(got) != "[[-1 -1] [-1]]" {
+		if got := NewGroup(1).Rebalance(a, topics(2, 1), nil); fmt.Sprint(got) != "[[-1 -1] [-1]]" {
 			t.Errorf("%s without members: %v", a, got)
 		}
 		if got, err := Parse(string(a)); got != a || err != nil {
@@ -192,7 +156,19 @@ func TestEmptyGroupAndParse(t *testing.T) {
 	if a, err := Parse("roundrobin"); a != RoundRobin || err != nil {
 		t.Errorf("Parse(roundrobin) = %s, %v", a, err)
 	}
-	if _, err := Parse("uniform"); err == nil {
+	if _, err := Parse("fair"); err == nil {
 		t.Error("Parse accepted an unknown assignor")
+	}
+}
+
+func BenchmarkRebalance(b *testing.B) {
+	for _, a := range All() {
+		b.Run(string(a), func(b *testing.B) {
+			for seed := uint64(0); b.Loop(); seed++ {
+				g := NewGroup(seed)
+				g.Rebalance(a, topics(10_000), group(1000))
+				g.Rebalance(a, topics(10_000), group(999))
+			}
+		})
 	}
 }
