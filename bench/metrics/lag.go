@@ -148,6 +148,10 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 			if l.unordered.arrive(slot, times[i], end) > l.peak {
 				l.raisePeak(slot, times[i])
 			}
+			if end == unknown {
+				s.deferred = min(s.deferred, times[i])
+				continue
+			}
 		} else {
 			if s.exceeds(l.peak, times[i]) {
 				l.raisePeak(slot, times[i])
@@ -197,11 +201,18 @@ func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 			s.deferred = min(s.deferred, b.Time[i])
 			continue
 		}
-		if done[i] <= l.horizon {
-			s.done = append(s.done, done[i])
-		}
-		if done[i] > s.nextSample {
-			l.addHead(s, b.Time[i], done[i])
+		if l.unordered != nil {
+			l.unordered.schedule(slot, b.Time[i], done[i])
+		} else {
+			if done[i] <= l.horizon {
+				if len(s.done) == cap(s.done) {
+					s.compact(b.Time[i])
+				}
+				s.done = append(s.done, done[i])
+			}
+			if done[i] > s.nextSample {
+				l.addHead(s, b.Time[i], done[i])
+			}
 		}
 		if age := done[i] - b.Time[i]; age > l.oldest.Value {
 			l.oldest = LagPeak{age, int(slot), done[i]}
@@ -236,7 +247,8 @@ func (l *Lag) sample() {
 	now := l.next
 	sample := LagSample{Time: now, Peak: l.peak}
 	if l.unordered != nil {
-		sample.Age = now - l.unordered.advance(now)
+		l.unordered.advance(now)
+		sample.Age = now - l.unordered.oldest(now)
 	}
 	for i := range l.slots {
 		s := &l.slots[i]
@@ -249,7 +261,7 @@ func (l *Lag) sample() {
 			lag, since = s.arrived-h.position, h.time
 		}
 		if l.unordered != nil {
-			lag, since = l.unordered.waiting[i], now
+			lag = l.unordered.waiting[i]
 		}
 		sample.Total += lag
 		if lag == 0 {
@@ -311,16 +323,16 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 // unorderedLag tracks every pending record, for slots that are not processed in FIFO order.
 type unorderedLag struct {
 	waiting []int64                  // lag by slot
-	pending minheap.Heap[completion] // unprocessed records; completion.entity holds the slot here
-	oldest  []queueHead              // records in arrival order; some may have completed
-	front   int                      // index of the first pending record in oldest
+	pending minheap.Heap[completion] // unprocessed records with a known time; entity holds the slot
+	sampled minheap.Heap[queueHead]  // records that are pending at some sample, by arrival time
+	step    int64
 }
 
 // Unordered allows records to complete out of arrival order, as under fair queuing, and returns l.
-// All completion times passed to Arrive must be known.
 func (l *Lag) Unordered() *Lag {
-	l.unordered = &unorderedLag{waiting: make([]int64, len(l.slots))}
+	l.unordered = &unorderedLag{waiting: make([]int64, len(l.slots)), step: l.step}
 	l.unordered.pending.Less = (*completion).before
+	l.unordered.sampled.Less = func(a, b *queueHead) bool { return a.time < b.time }
 	return l
 }
 
@@ -328,25 +340,34 @@ func (l *Lag) Unordered() *Lag {
 func (u *unorderedLag) arrive(slot int32, time, done int64) int64 {
 	u.advance(time)
 	u.waiting[slot]++
-	u.pending.Push(completion{done: done, entity: slot})
-	if u.front > 64 && u.front > len(u.oldest)/2 {
-		u.oldest = u.oldest[:copy(u.oldest, u.oldest[u.front:])]
-		u.front = 0
+	if done != unknown {
+		u.schedule(slot, time, done)
 	}
-	u.oldest = append(u.oldest, queueHead{done: done, time: time})
 	return u.waiting[slot]
 }
 
-// advance drops the records completed by now and returns the oldest remaining arrival time.
-func (u *unorderedLag) advance(now int64) (since int64) {
+// schedule stores the completion time of a record that has arrived.
+func (u *unorderedLag) schedule(slot int32, time, done int64) {
+	u.pending.Push(completion{done: done, entity: slot})
+	if done > (time+u.step-1)/u.step*u.step {
+		u.sampled.Push(queueHead{done: done, time: time})
+	}
+}
+
+// advance drops the records completed by now.
+func (u *unorderedLag) advance(now int64) {
 	for u.pending.Len() > 0 && u.pending.Items[0].done <= now {
 		u.waiting[u.pending.Pop().entity]--
 	}
-	for u.front < len(u.oldest) && u.oldest[u.front].done <= now {
-		u.front++
+}
+
+// oldest returns the earliest arrival of a record that is pending at a sample time, or that time.
+func (u *unorderedLag) oldest(now int64) int64 {
+	for u.sampled.Len() > 0 && u.sampled.Items[0].done <= now {
+		u.sampled.Pop()
 	}
-	if u.front < len(u.oldest) {
-		return u.oldest[u.front].time
+	if u.sampled.Len() == 0 {
+		return now
 	}
-	return now
+	return u.sampled.Items[0].time
 }

@@ -2,13 +2,13 @@ package metrics
 
 import (
 	"math"
-
 	"math/bits"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Latency collects end-to-end record latencies.
+// Latency collects end-to-end record latencies. It leaves out lost records.
 type Latency struct {
 	Total Histogram // ns from the application's send to completion
 
@@ -19,8 +19,13 @@ type Latency struct {
 func NewLatency(warmup int64) *Latency { return &Latency{warmup: warmup} }
 
 // Arrive implements sim.Observer.
-func (l *Latency) Arrive(b *partition.Batch, _ []int32, _, done []int64) {
-	l.add(b.SendTimes(), done)
+func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
+	times := b.SendTimes()
+	for i := slices.Index(begun, lost); i >= 0; i = slices.Index(begun, lost) {
+		l.add(times[:i], done[:i])
+		times, begun, done = times[i+1:], begun[i+1:], done[i+1:]
+	}
+	l.add(times, done)
 }
 
 // Resolve implements sim.Observer.
@@ -46,8 +51,10 @@ func (l *Latency) add(times, done []int64) {
 	}
 }
 
-// unknown equals sim.Unknown, the completion time of a deferred record.
-const unknown = math.MaxInt64
+const (
+	unknown = math.MaxInt64 // equals sim.Unknown, the completion time of a deferred record
+	lost    = -1            // equals sim.Lost, the start time of a record that is never delivered
+)
 
 // A Histogram counts non-negative integers. Quantiles are accurate to 0.4%; the mean and maximum
 // are exact. The zero value is ready to use.

@@ -136,22 +136,19 @@ func (o *Order) insert(t *reorderTracker, sequence uint32, done int64) {
 	}
 }
 
-// resolve sets the completion time of a deferred record. Resequencing delays are counted once all
-// times are known.
+// resolve sets the completion time of a deferred record. A record's resequencing delay is counted
+// once its own time and all earlier ones are known.
 func (o *Order) resolve(v *entityOrder, t *reorderTracker, sequence uint32, done int64) {
 	t.waiting[sequence-t.first] = done
 	v.last = max(v.last, done)
 	o.insert(t, sequence, done)
-	if t.deferred--; t.deferred > 0 {
-		return
-	}
-	released := t.from
-	for _, d := range t.waiting {
-		if released = max(released, d); d < released {
-			o.countHeld(released - d)
+	t.deferred--
+	for ; len(t.waiting) > 0 && t.waiting[0] != unknown; t.waiting = t.waiting[1:] {
+		if t.from = max(t.from, t.waiting[0]); t.waiting[0] < t.from {
+			o.countHeld(t.from - t.waiting[0])
 		}
+		t.first++
 	}
-	t.waiting = nil
 }
 
 // drain processes the records completed by now, in completion order.

@@ -14,6 +14,7 @@ type Summary struct {
 	BalanceSummary
 	LagSummary
 	LatencySummary
+	DeliverySummary
 	QuotaSummary
 	OrderingSummary
 	ChangeSummary
@@ -62,6 +63,14 @@ type LatencySummary struct {
 	LatencyP50Seconds  *float64 `json:"latencyP50Seconds"`
 	LatencyP99Seconds  *float64 `json:"latencyP99Seconds"`
 	LatencyMaxSeconds  *float64 `json:"latencyMaxSeconds"`
+}
+
+// DeliverySummary describes commits and their consequences. Its fields are nil in the FIFO model.
+type DeliverySummary struct {
+	CommittedLagMax  *int `json:"committedLagMax"`
+	DuplicateRecords *int `json:"duplicateRecords"`
+	LostRecords      *int `json:"lostRecords"`
+	Evictions        *int `json:"evictions"`
 }
 
 // QuotaSummary describes the effect of tenant quotas. Its fields are nil without a quota.
@@ -205,6 +214,15 @@ var Table = []Metric{
 		"99th percentile of the time from send to end of processing."},
 	{"latencyMaxSeconds", "max latency", units.KindSeconds, LowerIsBetter,
 		"Longest time from send to end of processing; null if a quota rejects records."},
+
+	{"committedLagMax", "committed lag", units.KindCount, LowerIsBetter,
+		"Highest log end offset minus committed offset of any partition, as dashboards show it."},
+	{"duplicateRecords", "duplicates", units.KindCount, LowerIsBetter,
+		"Times that a record is processed again because its offset was not committed."},
+	{"lostRecords", "lost", units.KindCount, LowerIsBetter,
+		"Acknowledged records that an offset reset skips. Latency, lag and order exclude them."},
+	{"evictions", "evictions", units.KindCount, LowerIsBetter,
+		"Times that a member is removed from its group for exceeding max.poll.interval.ms."},
 
 	{"quotaDelayed", "delayed by quota", units.KindCount, LowerIsBetter,
 		"Records that a quota delays but admits before the run ends."},

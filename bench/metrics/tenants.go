@@ -26,7 +26,7 @@ type TenantLoad struct {
 	Records int64
 	Bytes   int64            // 0 if unknown
 	Work    int64            // total processing time in ns
-	Late    int64            // records still pending when the traffic ended
+	Late    int64            // records that were lost, or still pending when the traffic ended
 	Latency CompactHistogram // ns from send to completion, excluding the warm-up
 
 	pendingTime uint128 // total time that records were pending during the run, in ns
@@ -61,7 +61,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 			l.Bytes += int64(b.Bytes[i])
 		}
 		t.usedSlots[int(tenant)*t.words+int(slots[i])/64] |= 1 << (uint(slots[i]) % 64)
-		if done[i] > t.end {
+		if done[i] > t.end || begun[i] == lost {
 			l.Late++
 		}
 		t.add(l, b.SendTimes()[i], b.Time[i], begun[i], done[i])
@@ -78,7 +78,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 
 // add updates a tenant's work, lag and latency with one record, if its completion time is known.
 func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
-	if done == unknown {
+	if done == unknown || begun == lost {
 		return
 	}
 	l.Work += done - begun
