@@ -177,12 +177,23 @@ func (d *Document) entries(n *Node, path string, to Entries) error {
 	if len(n.Fields) == 0 {
 		return d.errorAtNode(n, path, "must not be empty", "add an entry")
 	}
+	return d.setEntries(n, path, "", to)
+}
+
+// setEntries joins the names of nested mappings with dots, because an override such as a.b=1 creates them.
+func (d *Document) setEntries(n *Node, path, prefix string, to Entries) error {
 	for _, f := range n.Fields {
-		if f.Value.Kind != String && f.Value.Kind != Number {
-			return d.errorAtNode(f.Value, Join(path, f.Name), f.Value.describe()+" is not a single value", "")
-		}
-		if err := to.SetEntry(f.Name, f.Value.Text); err != nil {
-			return d.valueError(f.Value, path, err)
+		switch name := Join(prefix, f.Name); {
+		case f.Value.Kind == Map && len(f.Value.Fields) > 0:
+			if err := d.setEntries(f.Value, path, name, to); err != nil {
+				return err
+			}
+		case f.Value.Kind != String && f.Value.Kind != Number && f.Value.Kind != Bool:
+			return d.errorAtNode(f.Value, Join(path, name), f.Value.describe()+" is not a single value", "")
+		default:
+			if err := to.SetEntry(name, f.Value.Text); err != nil {
+				return d.valueError(f.Value, path, err)
+			}
 		}
 	}
 	return nil

@@ -177,9 +177,10 @@ func (d *Document) ErrorAt(path, problem, fix string) *Error {
 // find returns the node at a path, or its closest existing ancestor.
 func (d *Document) find(path string) (at *Node, exact bool) {
 	at = d.Root
-	for _, step := range parsePath(path) {
+	for steps := parsePath(path); len(steps) > 0; {
+		var step step
 		var next *Node
-		switch {
+		switch step, steps = at.nextStep(steps); {
 		case step.name == "" && at.Kind == List && step.index < len(at.Items):
 			next = at.Items[step.index]
 		case step.name != "" && at.Kind == Map:

@@ -54,9 +54,10 @@ func (d *Document) Set(path, value, origin string) error {
 	}
 	at := &d.Root
 	walked := ""
-	for i, s := range list {
+	for len(list) > 0 {
 		n := *at
-		switch {
+		var s step
+		switch s, list = n.nextStep(list); {
 		case s.name == "":
 			walked += fmt.Sprintf("[%d]", s.index)
 			if n.Kind == Null {
@@ -89,11 +90,23 @@ func (d *Document) Set(path, value, origin string) error {
 			}
 			at = &f.Value
 		}
-		if i == len(list)-1 {
-			*at = set
+	}
+	*at = set
+	return nil
+}
+
+// nextStep returns the first step and the others. It joins steps that together name a field of n,
+// such as linger.ms.
+func (n *Node) nextStep(steps []step) (step, []step) {
+	name := ""
+	for i, s := range steps {
+		if name = Join(name, s.name); s.name == "" {
+			break
+		} else if n.field(name) != nil {
+			return step{name: name}, steps[i+1:]
 		}
 	}
-	return nil
+	return steps[0], steps[1:]
 }
 
 func describeLength(n *Node) string {
