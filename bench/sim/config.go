@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -27,6 +28,9 @@ type Config struct {
 
 	// Quota throttles tenants at the consumers. It has the same restrictions as Fair.
 	Quota *ConsumerQuota
+
+	// Kafka selects the Kafka client model. If it is nil, each consumer thread is an ideal FIFO queue.
+	Kafka *Kafka
 
 	Seed     uint64 // seed for service times
 	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards
@@ -60,6 +64,7 @@ type Assignor func(layout partition.Layout, members int, present []bool) []int32
 type AssignorChange struct {
 	At       int64 // must be positive and later than the previous change
 	Assignor Assignor
+	Protocol Protocol // for the Kafka model only
 }
 
 // A SpeedChange sets a member's processing speed until its next SpeedChange.
@@ -72,7 +77,9 @@ type SpeedChange struct {
 // A Stop pauses a member of the consumer group, even in the middle of a record.
 //
 // With Rebalance, the member's partitions are reassigned after SessionTimeout, and the new owner
-// restarts the interrupted record. The group rebalances again when the member returns.
+// restarts the interrupted record. The group rebalances again when the member returns. In the Kafka
+// model, the member crashes, and the new owner starts at the committed offset. If SessionTimeout is
+// 0, the member shuts down cleanly instead.
 type Stop struct {
 	Member         int
 	From, To       int64 // To is 0 if the member never returns, which requires Rebalance
@@ -121,10 +128,7 @@ func (c *Config) check() error {
 	if err := c.checkLayouts(); err != nil {
 		return err
 	}
-	if err := c.Service.check(); err != nil {
-		return err
-	}
-	return c.checkChanges()
+	return cmp.Or(c.Service.check(), c.checkKafka(), c.checkChanges())
 }
 
 func (c *Config) checkLayouts() error {

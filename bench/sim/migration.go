@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -169,6 +170,67 @@ func (s *Sim) resolveInBarriers(entity int32, sent, done int64) {
 	for _, w := range s.barriers {
 		if sent < w.at {
 			w.resolve(entity, done)
+		}
+	}
+}
+
+// A logGate is the Kafka model's barrier. It keeps a partition's records from being fetched,
+// starting at the first one that has to wait for a record from before the resize.
+type logGate struct {
+	barrier
+	pending  map[int32]int // unfinished old records by backlogKey
+	from, to []int64       // by slot, the offsets of the old records that pending may count
+}
+
+func newLogGate(logs []partitionLog, r Resize) *logGate {
+	g := &logGate{barrier: barrier{perEntity: r.Migration == NewTopic}, pending: map[int32]int{}}
+	for i := range logs {
+		p := &logs[i]
+		g.from, g.to = append(g.from, p.committed), append(g.to, p.next)
+		for offset := p.committed; offset < p.next; offset++ {
+			if key, ok := g.backlogKey(p.label(offset).entity); ok {
+				g.pending[key]++
+			}
+		}
+	}
+	return g
+}
+
+// update removes a partition's old records from pending once they are done.
+func (g *logGate) update(p *partitionLog, now int64) {
+	for from := &g.from[p.slot]; *from < g.to[p.slot] && p.at(*from).done < now; *from++ {
+		if key, ok := g.backlogKey(p.label(*from).entity); ok {
+			if g.pending[key]--; g.pending[key] == 0 {
+				delete(g.pending, key)
+			}
+		}
+	}
+}
+
+func (g *logGate) blocks(p *partitionLog, offset int64) bool {
+	key, ok := g.backlogKey(p.label(offset).entity)
+	return ok && offset >= g.to[p.slot] && g.pending[key] > 0
+}
+
+// openGates releases the records that no longer have to wait.
+func (k *kafkaModel) openGates() {
+	if len(k.gates) == 0 {
+		return
+	}
+	for _, g := range k.gates {
+		for i := range k.logs {
+			g.update(&k.logs[i], k.now)
+		}
+	}
+	k.gates = slices.DeleteFunc(k.gates, func(g *logGate) bool { return len(g.pending) == 0 })
+	for i := range k.logs {
+		for p := &k.logs[i]; p.end < p.next; p.end++ {
+			e := p.at(p.end)
+			if len(k.gates) > 0 && e.written >= k.now ||
+				slices.ContainsFunc(k.gates, func(g *logGate) bool { return g.blocks(p, p.end) }) {
+				break
+			}
+			e.written = max(e.written, k.now)
 		}
 	}
 }

@@ -8,14 +8,14 @@ import (
 
 // An Observer receives the start and completion time of every record. Slots always refer to the
 // final layout, so a partition's number never changes. Observers must not modify or retain the
-// arguments.
+// arguments, or use the Slice, First and Source of a batch.
 type Observer interface {
-	// Arrive reports records in arrival order. Both times are [Unknown] for records deferred until
-	// after the next resize or rebalance.
+	// Arrive reports records in arrival order. Both times are [Unknown] for deferred records, whose
+	// schedule depends on later events. A deferred record is resolved before any record arrives that
+	// was sent after its completion.
 	Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 
-	// Resolve reports all deferred records after a resize or rebalance, in arrival order. Records
-	// deferred again still have Unknown times. b.Slice and b.First are not set.
+	// Resolve reports all deferred records again, in arrival order. Some may still have Unknown times.
 	Resolve(b *partition.Batch, slots []int32, begun, done []int64)
 
 	// Finish is called once, when all records are done.
@@ -24,6 +24,10 @@ type Observer interface {
 
 // Unknown is the start and completion time of a deferred record.
 const Unknown = math.MaxInt64
+
+// Lost is the start time of a record that is never delivered. Arrive reports such a record without an
+// entity, and with its arrival time as its completion time.
+const Lost = -1
 
 // A LagFeed is an [Observer] that provides consumer lag during the run, for lag-aware routers. It
 // stores 16 bytes for each record until a call to At finds it completed.

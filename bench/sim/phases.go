@@ -15,8 +15,17 @@ type phase struct {
 	slot    []int32 // maps slot numbers of this phase to those of the final layout; nil if they are equal
 }
 
-// phases divides the run at every resize, rebalance and assignor change.
+// phases divides the run at every resize, rebalance and assignor change. The Kafka model uses them
+// only for validation, because its rebalances take time.
 func (c *Config) phases() ([]phase, error) {
+	if c.Kafka != nil { // Leave the state of the assignors untouched.
+		plain := *c
+		plain.Kafka, plain.Assignor, plain.AssignorChanges = nil, nil, nil
+		for _, r := range c.AssignorChanges {
+			plain.AssignorChanges = append(plain.AssignorChanges, AssignorChange{At: r.At})
+		}
+		return plain.phases()
+	}
 	count := totalMembers(c.Layout, c.Members)
 	times := []int64{0}
 	for _, g := range c.Resizes {
@@ -41,12 +50,7 @@ func (c *Config) phases() ([]phase, error) {
 	for _, t := range times {
 		p := phase{from: t, present: make([]bool, count)}
 		for m := range p.present {
-			p.present[m] = true
-		}
-		for _, s := range c.Stops {
-			if leave, back, away := s.absence(); away && leave <= t && t < back {
-				p.present[s.Member] = false
-			}
+			p.present[m] = c.presentAt(m, t)
 		}
 		if err := c.assign(&p, c.layoutAt(t), last); err != nil {
 			return nil, err
@@ -69,6 +73,25 @@ func (s *Stop) absence() (leave, back int64, away bool) {
 		back = math.MaxInt64
 	}
 	return leave, back, s.Rebalance && leave < back
+}
+
+// presentAt reports whether a member is in its group at time t.
+func (c *Config) presentAt(member int, t int64) bool {
+	return !slices.ContainsFunc(c.Stops, func(s Stop) bool {
+		leave, back, away := s.absence()
+		return s.Member == member && away && leave <= t && t < back
+	})
+}
+
+// nextKill returns the first time, no earlier than t, at which a member crashes, or Unknown.
+func (c *Config) nextKill(member int, t int64) int64 {
+	next := int64(Unknown)
+	for _, s := range c.Stops {
+		if _, _, away := s.absence(); s.Member == member && away && s.SessionTimeout > 0 && s.From >= t {
+			next = min(next, s.From)
+		}
+	}
+	return next
 }
 
 func (c *Config) layoutAt(t int64) partition.Layout {
@@ -101,8 +124,8 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	for slot := range p.owner {
 		p.owner[slot] = -1
 	}
-	p.slot = make([]int32, 0, len(owned))
-	same, start, nextMember := true, 0, c.Members
+	p.slot = renumbering(l, last)
+	from, start, nextMember := 0, 0, c.Members
 	for i, t := range l {
 		low, high := 0, c.Members // range of members eligible for this topic
 		if i > 0 && t.Members > 0 {
@@ -110,25 +133,34 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 			nextMember = high
 		}
 		for n := range t.Partitions {
-			from := len(p.slot)
-			to := start + n
-			same = same && from == to
 			m := owned[from]
 			if m >= 0 && (int(m) < low || int(m) >= high || !p.present[m]) {
 				return configErrorf("Assignor", "slot %d is assigned to member %d, which is not in its group", from, m)
 			}
-			p.owner[to] = m
-			p.slot = append(p.slot, int32(to))
+			p.owner[start+n] = m
+			from++
 		}
 		start += last[i].Partitions
-	}
-	if same {
-		p.slot = nil
 	}
 	return nil
 }
 
-// SlotStartTimes returns the creation time of each slot of the final layout.
+// renumbering returns the number in the layout last of each slot of l, or nil if no number changes.
+func renumbering(l, last partition.Layout) (slots []int32) {
+	start := 0
+	for i, t := range l {
+		for n := range t.Partitions {
+			slots = append(slots, int32(start+n))
+		}
+		start += last[i].Partitions
+	}
+	if int(slots[len(slots)-1]) == len(slots)-1 {
+		return nil
+	}
+	return slots
+}
+
+// SlotStartTimes returns when producers start to use each slot of the final layout.
 func (c *Config) SlotStartTimes() []int64 {
 	last := c.layoutAt(math.MaxInt64)
 	since := make([]int64, 0, last.Slots())
@@ -136,9 +168,9 @@ func (c *Config) SlotStartTimes() []int64 {
 		for n := range t.Partitions {
 			from := int64(0)
 			if n >= c.Layout[i].Partitions {
-				for _, g := range c.Resizes {
+				for r, g := range c.Resizes {
 					if n < g.Layout[i].Partitions {
-						from = g.At
+						from = c.ProducersSee(r)
 						break
 					}
 				}
@@ -208,17 +240,19 @@ type deferredRecords struct {
 func (a *deferredRecords) len() int { return len(a.slots) }
 
 func (a *deferredRecords) add(b *partition.Batch, i int, slot int32, work, from int64) {
-	to := &a.batch
+	appendRecord(&a.batch, b, i)
+	a.slots = append(a.slots, slot)
+	a.works = append(a.works, work)
+	a.from = append(a.from, from)
+}
+
+func appendRecord(to, b *partition.Batch, i int) {
 	to.Time = append(to.Time, b.Time[i])
 	to.Sent = appendOptional(to.Sent, b.Sent, i)
 	to.Key = append(to.Key, b.Key[i])
 	to.Entity = appendOptional(to.Entity, b.Entity, i)
 	to.Tenant = appendOptional(to.Tenant, b.Tenant, i)
 	to.Bytes = appendOptional(to.Bytes, b.Bytes, i)
-	to.Source = appendOptional(to.Source, b.Source, i)
-	a.slots = append(a.slots, slot)
-	a.works = append(a.works, work)
-	a.from = append(a.from, from)
 }
 
 // appendOptional appends column[i] unless the column is nil.
@@ -238,7 +272,6 @@ func (a *deferredRecords) keep(done []int64) {
 	b.Entity = keepUnresolved(b.Entity, done)
 	b.Tenant = keepUnresolved(b.Tenant, done)
 	b.Bytes = keepUnresolved(b.Bytes, done)
-	b.Source = keepUnresolved(b.Source, done)
 	a.slots = keepUnresolved(a.slots, done)
 	a.works = keepUnresolved(a.works, done)
 	a.from = keepUnresolved(a.from, done)

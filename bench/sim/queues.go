@@ -13,7 +13,7 @@ import (
 // then depend on later arrivals, so each batch is buffered until all its records are scheduled.
 // Observers receive the batches in arrival order.
 type serverQueues struct {
-	byServer     []serverQueue
+	byServer     []bufferedQueue
 	batches      []*bufferedBatch
 	free         []*bufferedBatch // batches available for reuse
 	records      int              // number of buffered records
@@ -23,22 +23,53 @@ type serverQueues struct {
 	reordered bool
 }
 
-type serverQueue struct {
-	*fairqueue.Queue[waitingRecord]
-	fair     bool           // if false, all tenants share one FIFO queue
-	since    int64          // when the queue last became non-empty
-	last     int64          // index in the stream of the most recently started record
-	throttle *throttleQueue // nil without a quota
+type bufferedQueue struct {
+	serverQueue[bufferedRecord]
+	last int64 // index in the stream of the most recently started record
 }
 
-type waitingRecord struct {
-	batch  *bufferedBatch
-	i      int32
+type bufferedRecord struct {
+	batch *bufferedBatch
+	i     int32
+}
+
+// A serverQueue holds the records that wait for one server. T identifies a record.
+type serverQueue[T any] struct {
+	*fairqueue.Queue[waitingRecord[T]]
+	fair     bool              // if false, all tenants share one FIFO queue
+	since    int64             // when the queue last became non-empty
+	throttle *throttleQueue[T] // nil without a quota
+}
+
+type waitingRecord[T any] struct {
+	ref    T
 	tenant int32
+	bytes  int32
 	work   int64
 }
 
-func (l *serverQueue) enqueue(now int64, r waitingRecord) {
+func newServerQueue[T any](fair *fairqueue.Options, quota *ConsumerQuota) serverQueue[T] {
+	l := serverQueue[T]{fair: fair != nil}
+	if fair == nil {
+		fair = &fairqueue.Options{Quantum: 1}
+	}
+	l.Queue = fairqueue.New[waitingRecord[T]](*fair)
+	if quota != nil {
+		l.throttle = &throttleQueue[T]{Admission: quota.New(), bytes: quota.Bytes, overtaking: l.fair}
+		l.throttle.held.Less = (*throttledRecord[T]).before
+	}
+	return l
+}
+
+func (l *serverQueue[T]) arrive(now int64, r waitingRecord[T]) {
+	if l.throttle != nil {
+		l.throttle.arrive(now, r)
+	} else {
+		l.enqueue(now, r)
+	}
+}
+
+func (l *serverQueue[T]) enqueue(now int64, r waitingRecord[T]) {
 	if l.Len() == 0 {
 		l.since = now
 	}
@@ -63,24 +94,17 @@ func newServerQueues(fair *fairqueue.Options, quota *ConsumerQuota, servers int)
 	if fair == nil && quota == nil {
 		return nil
 	}
-	queues := &serverQueues{byServer: make([]serverQueue, servers)}
+	queues := &serverQueues{byServer: make([]bufferedQueue, servers)}
 	for i := range queues.byServer {
-		l := &queues.byServer[i]
-		if l.fair = fair != nil; l.fair {
-			l.Queue = fairqueue.New[waitingRecord](*fair)
-		} else {
-			l.Queue = fairqueue.New[waitingRecord](fairqueue.Options{Quantum: 1})
-		}
-		if quota != nil {
-			l.throttle = &throttleQueue{Admission: quota.New(), bytes: quota.Bytes, overtaking: l.fair}
-			l.throttle.held.Less = (*throttledRecord).before
-		}
+		queues.byServer[i].serverQueue = newServerQueue[bufferedRecord](fair, quota)
 	}
 	return queues
 }
 
 // Reordered reports whether fair queuing made a server take records out of arrival order.
-func (s *Sim) Reordered() bool { return s.queues != nil && s.queues.reordered }
+func (s *Sim) Reordered() bool {
+	return s.queues != nil && s.queues.reordered || s.kafka != nil && s.kafka.reordered
+}
 
 func (s *Sim) enqueue(b *partition.Batch, slots []int32, works []int64) {
 	queues := s.queues
@@ -88,16 +112,9 @@ func (s *Sim) enqueue(b *partition.Batch, slots []int32, works []int64) {
 	for i, now := range b.Time {
 		server := s.server[slots[i]]
 		s.workUntil(server, now)
-		tenant := int32(noMember)
-		if b.Tenant != nil {
-			tenant = b.Tenant[i]
-		}
-		l, r := &queues.byServer[server], waitingRecord{batch, int32(i), tenant, works[i]}
-		if l.throttle != nil {
-			l.throttle.arrive(now, r)
-		} else {
-			l.enqueue(now, r)
-		}
+		queues.byServer[server].arrive(now, waitingRecord[bufferedRecord]{
+			bufferedRecord{batch, int32(i)}, valueOr(b.Tenant, i, noMember), valueOr(b.Bytes, i, 0), works[i],
+		})
 	}
 	if queues.records > 2*queues.afterCatchUp+1<<14 {
 		s.catchUp(b.Time[b.Len()-1])
@@ -134,7 +151,7 @@ func (s *Sim) workUntil(server int32, now int64) {
 			return
 		}
 		r, _ := l.Pop()
-		position := r.batch.first + int64(r.i)
+		position := r.ref.batch.first + int64(r.ref.i)
 		s.queues.reordered = s.queues.reordered || position < l.last
 		l.last = position
 		end := start + r.work
@@ -144,8 +161,8 @@ func (s *Sim) workUntil(server int32, now int64) {
 			v.freeAt = end
 			v.work += r.work
 		}
-		r.batch.begun[r.i], r.batch.done[r.i] = start, end
-		r.batch.unscheduled--
+		r.ref.batch.begun[r.ref.i], r.ref.batch.done[r.ref.i] = start, end
+		r.ref.batch.unscheduled--
 	}
 }
 
@@ -177,7 +194,7 @@ func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedB
 		from []int32
 	}{
 		{&batch.Key, b.Key}, {&batch.Entity, b.Entity}, {&batch.Tenant, b.Tenant},
-		{&batch.Bytes, b.Bytes}, {&batch.Source, b.Source},
+		{&batch.Bytes, b.Bytes},
 	} {
 		if column.from != nil {
 			*column.to = append((*column.to)[:0], column.from...)
@@ -199,19 +216,19 @@ type ConsumerQuota struct {
 }
 
 // A throttleQueue holds a server's records until the quota admits them.
-type throttleQueue struct {
+type throttleQueue[T any] struct {
 	tenancy.Admission
 	bytes      bool
 	overtaking bool // other tenants may overtake a throttled record
 	last       int64
-	held       minheap.Heap[throttledRecord]
+	held       minheap.Heap[throttledRecord[T]]
 	count      int64 // number of arrivals
 }
 
-func (in *throttleQueue) arrive(now int64, r waitingRecord) {
+func (in *throttleQueue[T]) arrive(now int64, r waitingRecord[T]) {
 	units := int64(1)
 	if in.bytes {
-		units = int64(r.batch.Bytes[r.i])
+		units = int64(r.bytes)
 	}
 	at, _ := in.Admit(r.tenant, now, units)
 	if !in.overtaking {
@@ -219,43 +236,40 @@ func (in *throttleQueue) arrive(now int64, r waitingRecord) {
 		in.last = at
 	}
 	in.count++
-	in.held.Push(throttledRecord{at, in.count, r})
+	in.held.Push(throttledRecord[T]{at, in.count, r})
 }
 
 // admitNext admits the earliest throttled records if they are due before the given time, and
 // reports whether it did.
-func (l *serverQueue) admitNext(before int64) bool {
-	if l.throttle == nil || l.throttle.next() >= before {
+func (l *serverQueue[T]) admitNext(before int64) bool {
+	if l.nextAdmission() >= before {
 		return false
 	}
-	l.admitUntil(l.throttle.next())
+	l.admitUntil(l.nextAdmission())
 	return true
 }
 
-func (l *serverQueue) admitUntil(now int64) {
-	if l.throttle == nil {
-		return
-	}
-	for l.throttle.next() <= now {
+func (l *serverQueue[T]) admitUntil(now int64) {
+	for l.throttle != nil && l.nextAdmission() <= now {
 		r := l.throttle.held.Pop()
 		l.enqueue(r.at, r.waitingRecord)
 	}
 }
 
-// next returns the earliest admission time.
-func (in *throttleQueue) next() int64 {
-	if in.held.Len() == 0 {
+// nextAdmission returns when the quota admits the next record, or math.MaxInt64.
+func (l *serverQueue[T]) nextAdmission() int64 {
+	if l.throttle == nil || l.throttle.held.Len() == 0 {
 		return math.MaxInt64
 	}
-	return in.held.Items[0].at
+	return l.throttle.held.Items[0].at
 }
 
-type throttledRecord struct {
+type throttledRecord[T any] struct {
 	at     int64
 	number int64 // arrival position, used to break ties
-	waitingRecord
+	waitingRecord[T]
 }
 
-func (r *throttledRecord) before(s *throttledRecord) bool {
+func (r *throttledRecord[T]) before(s *throttledRecord[T]) bool {
 	return r.at < s.at || r.at == s.at && r.number < s.number
 }

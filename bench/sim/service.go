@@ -40,7 +40,10 @@ const serviceStream = 200
 // even with a 2 GiB record at 1,000 bytes/s.
 const maxService = 100_000_000 * second // 3 years
 
-const second = 1_000_000_000
+const (
+	microsecond = 1000
+	second      = 1_000_000_000
+)
 
 // Mean returns the mean service time in ns per record, or per byte if PerByte is set.
 func (s Service) Mean() float64 {

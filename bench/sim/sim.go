@@ -23,6 +23,8 @@ type Sim struct {
 	meters   []peakMeter // one per server
 	slotDone []int64     // latest known completion time by slot; nil if slots never change servers
 
+	kafka *kafkaModel // nil in the FIFO model
+
 	queues   *serverQueues // nil without fair queuing and quotas
 	deferred deferredRecords
 	barriers []*barrier
@@ -83,13 +85,20 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 			s.server[slot] = int32(slot)
 		}
 	}
-	if s.queues = newServerQueues(c.Fair, c.Quota, len(s.servers)); s.queues != nil && len(phases) > 1 {
-		field := "Fair"
-		if c.Fair == nil {
-			field = "Quota"
+	const noChanges = "%s cannot be combined with partition or membership changes; remove one of them"
+	switch changes := len(phases) > 1; {
+	case changes && c.Fair != nil:
+		return nil, configErrorf("Fair", noChanges, "fair queuing")
+	case changes && c.Quota != nil:
+		return nil, configErrorf("Quota", noChanges, "a consumer quota")
+	case changes && c.Kafka != nil && c.Kafka.Share:
+		return nil, configErrorf("Kafka.Share", noChanges, "a share group")
+	case c.Kafka == nil:
+		s.queues = newServerQueues(c.Fair, c.Quota, len(s.servers))
+	default:
+		if s.kafka, err = newKafkaModel(s); err != nil {
+			return nil, err
 		}
-		return nil, configErrorf(field, "fair queuing and consumer quotas cannot be combined with "+
-			"partition or membership changes; remove one of them")
 	}
 	s.meters = make([]peakMeter, len(s.servers))
 	s.enterPhase(0)
@@ -113,7 +122,11 @@ func (s *Sim) Layout() partition.Layout { return s.layout }
 // layout in effect when record i arrives.
 func (s *Sim) Push(b *partition.Batch, slots []int32) {
 	n := b.Len()
-	if s.err != nil {
+	if s.err != nil || n == 0 {
+		return
+	}
+	if s.kafka != nil {
+		s.kafka.push(b, slots)
 		return
 	}
 	for from := 0; from < n; {
@@ -138,6 +151,10 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 // Advance runs the simulation up to now, so that observers are up to date. It does not change any
 // result. Records pushed afterwards must not be earlier than now.
 func (s *Sim) Advance(now int64) {
+	if s.kafka != nil {
+		s.kafka.advance(now)
+		return
+	}
 	if s.queues != nil {
 		s.catchUp(now)
 	}
@@ -149,6 +166,9 @@ func (s *Sim) Advance(now int64) {
 // Finish processes the remaining records and finishes the observers. It fails if the consumers are
 // so slow that completion times overflow.
 func (s *Sim) Finish() error {
+	if s.kafka != nil {
+		s.kafka.finish()
+	}
 	if s.queues != nil {
 		s.catchUp(math.MaxInt64)
 	}

@@ -55,6 +55,13 @@ func (c *Config) speeds() [][]speedInterval {
 	return all
 }
 
+func (c *Config) lastSpeedChange() (at int64) {
+	for _, s := range c.Speeds {
+		at = max(at, s.At)
+	}
+	return at
+}
+
 func (c *Config) speedsOf(member int) []speedInterval {
 	factors := []speedInterval{{0, speedUnit}}
 	for _, s := range c.Speeds {

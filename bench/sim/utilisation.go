@@ -12,7 +12,7 @@ type ServerLoad struct {
 	Member   int   // member that runs the thread at the end of the run
 	Slot     int   // partition that the thread reads; -1 with PerMember threads
 	Work     int64 // total service time at normal speed, in ns
-	Busy     int64 // time spent processing during the run, in ns
+	Busy     int64 // time spent processing during the run, in ns; for the FIFO model only
 	Capacity int64 // work possible during the run, in ns, allowing for speed changes, stops and late creation
 	Peak     Peak  // busiest time window; zero unless significantly busier than the whole run
 }
@@ -35,13 +35,21 @@ func (s *Sim) Servers() []ServerLoad {
 		if s.config.Threads == PerPartition {
 			l.Slot = i
 		}
-		l.Capacity = s.sumOverOwners(i, 0, s.config.Duration, capacity)
+		l.Capacity = int64(min(maxTime, s.threads()*float64(s.sumOverOwners(i, 0, s.config.Duration, capacity))))
 		if peak := s.meters[i].peak; peak.LowerBound > l.Load(s.config.Duration) {
 			l.Peak = peak
 		}
 		loads = append(loads, l)
 	}
 	return loads
+}
+
+// threads returns the number of records that a server can process at a time.
+func (s *Sim) threads() float64 {
+	if s.kafka == nil {
+		return 1
+	}
+	return float64(max(1, s.kafka.Concurrency))
 }
 
 func (v *server) close(busy int64) { v.busy, v.closed = busy, true }
@@ -191,7 +199,7 @@ func (s *Sim) considerPeak(server int, from, to int64, t tally) {
 	// Count a stopped consumer as running at normal speed. Otherwise its utilisation would be
 	// infinite.
 	available := s.sumOverOwners(server, from, to, capacity) + to - from - s.sumOverOwners(server, from, to, uptime)
-	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available))
+	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available)) / s.threads()
 	certain := 1 - noiseMargin/root
 	if m, bound := &s.meters[server], utilisation*certain*certain; bound > m.peak.LowerBound {
 		m.peak = Peak{from, to, utilisation, bound}

@@ -1,0 +1,381 @@
+package sim
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// A group is a consumer group as its coordinator sees it.
+//
+// In the classic protocol, a member learns of a rebalance from a heartbeat, and joins in its next
+// poll. When all members have joined, the leader computes the assignment. An eager member gives up
+// all partitions when it joins, and waits. A cooperative member keeps processing, so each step of
+// the protocol takes it another poll. If it has to give up partitions, it starts a second round.
+//
+// With KIP-848, the coordinator computes the assignment at once. A heartbeat tells a member which
+// partitions to give up and which are free for it, and the member applies this in its next poll.
+type group struct {
+	main     bool // the group reads the first topic
+	members  []*member
+	logs     []*partitionLog
+	leader   *member
+	protocol Protocol
+	resizes  int // number of resizes that the leader or coordinator knows of
+
+	stable   bool // no member has anything to do in the group protocol
+	stale    bool // the leader has to request a rebalance
+	joining  bool // the coordinator is waiting for members to join
+	assigned bool // the assignment of the current round is known
+}
+
+// membership is a member's state in the group protocol.
+type membership struct {
+	step       step
+	heartbeats timer
+	noticeAt   int64           // when the member next hears from the coordinator
+	leaving    bool            // the member shuts down after its current poll
+	granted    []*partitionLog // the assignment that the member has yet to apply
+}
+
+type step int
+
+const (
+	outside step = iota // not running
+	evicted             // running, but removed from the group
+	working             // no request is outstanding
+	joined              // has sent JoinGroup
+	syncing             // has sent SyncGroup, or has received a KIP-848 assignment
+)
+
+// addGroups forms the groups, which are stable when the run starts.
+func (k *kafkaModel) addGroups() error {
+	c := &k.sim.config
+	add := func(first, count int) *group {
+		g := &group{main: first == 0, protocol: k.Protocol, stable: true}
+		for i := first; i < first+count; i++ {
+			m := &k.members[i]
+			m.group, g.members = g, append(g.members, m)
+			if c.presentAt(i, 0) {
+				m.step = working
+			}
+		}
+		g.leader = g.members[int(k.Timing.phase(0, math.Sqrt(11))*float64(count))]
+		k.groups = append(k.groups, g)
+		return g
+	}
+	main, nextMember, slot := add(0, c.Members), c.Members, 0
+	for i, topic := range k.sim.layout {
+		g := main
+		if i > 0 && topic.Members > 0 {
+			g, nextMember = add(nextMember, topic.Members), nextMember+topic.Members
+		}
+		for n := range topic.Partitions {
+			p := &k.logs[slot+n]
+			g.logs = append(g.logs, p)
+			if r := slices.IndexFunc(c.Resizes, func(r Resize) bool { return n < r.Layout[i].Partitions }); r >= 0 {
+				p.reset = k.ResetLatest && n >= c.Layout[i].Partitions && c.Resizes[r].Migration == AtOnce
+			}
+		}
+		slot += topic.Partitions
+	}
+	k.sim.phases = nil
+	for _, g := range k.groups {
+		if k.assign(g, 0); k.Share {
+			k.assignShares(g)
+			continue
+		}
+		for _, m := range g.members {
+			k.apply(m, k.grant(m))
+		}
+	}
+	return k.sim.err
+}
+
+// scheduleChanges turns the changes in the configuration into events.
+func (k *kafkaModel) scheduleChanges() {
+	c := &k.sim.config
+	add := func(at int64, apply func()) { k.events = append(k.events, event{at, apply}) }
+	for i, r := range c.Resizes {
+		add(r.At, func() {}) // A migration needs a tick at this time.
+		add(c.consumersSee(i), func() {
+			for _, g := range k.groups {
+				if g.resizes = max(g.resizes, i+1); g.protocol == ServerSide {
+					k.rebalance(g, k.now)
+				} else if slices.ContainsFunc(g.logs, func(p *partitionLog) bool { return k.target[p.slot] == noMember }) {
+					g.stale, g.stable = true, false
+				}
+			}
+		})
+	}
+	for _, r := range c.AssignorChanges {
+		add(r.At, func() {
+			k.groups[0].protocol = r.Protocol
+			k.rebalance(k.groups[0], k.now)
+		})
+	}
+	for _, stop := range c.Stops {
+		_, back, away := stop.absence()
+		m := &k.members[stop.Member]
+		switch {
+		case !away:
+			continue
+		case stop.SessionTimeout > 0:
+			lastHeartbeat := m.heartbeats.next(stop.From) - k.Heartbeat
+			add(max(stop.From, lastHeartbeat+stop.SessionTimeout), func() { k.remove(m, outside, k.now) })
+		case stop.From > 0:
+			add(stop.From, func() { m.leaving, m.group.stable = true, false })
+		}
+		if back != math.MaxInt64 {
+			add(back, func() { k.restart(m) })
+		}
+	}
+	slices.SortStableFunc(k.events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
+}
+
+func (k *kafkaModel) restart(m *member) {
+	m.leaving = false
+	if m.step != outside { // It has not finished its last poll yet, so it simply stays.
+		return
+	}
+	m.now, m.polling, m.commits.first = k.now, true, k.now+m.commits.period
+	m.killedAt, m.fastUntil = k.sim.config.nextKill(int(m.id), k.now), -1
+	m.step, m.group.stable = evicted, false // It joins in the same way as after an eviction.
+}
+
+// coordinate does the coordinators' work at a tick, and schedules the next tick.
+func (k *kafkaModel) coordinate() {
+	for ; len(k.events) > 0 && k.events[0].at <= k.now; k.events = k.events[1:] {
+		k.events[0].apply()
+	}
+	k.openGates()
+	// No poll that starts from now on can lead to an eviction before this time.
+	k.nextTick = k.now + k.MaxPollInterval
+	for _, g := range k.groups {
+		for _, m := range g.members {
+			if m.evictedAt <= k.now {
+				k.stats.Evictions++
+				k.stalled++
+				k.remove(m, evicted, k.now)
+			}
+			k.nextTick = min(k.nextTick, m.evictedAt)
+		}
+		if !g.stable {
+			k.step(g)
+		}
+	}
+	if len(k.events) > 0 {
+		k.nextTick = min(k.nextTick, k.events[0].at)
+	}
+	if !k.stable() {
+		k.nextTick = min(k.nextTick, k.now+tick)
+	}
+}
+
+func (k *kafkaModel) stable() bool {
+	return len(k.gates) == 0 && !slices.ContainsFunc(k.groups, func(g *group) bool { return !g.stable })
+}
+
+// step advances a rebalance by one tick.
+func (k *kafkaModel) step(g *group) {
+	missing := func(m *member) bool { return m.step >= working && m.step != joined }
+	if g.joining && !slices.ContainsFunc(g.members, missing) {
+		g.joining, g.assigned = false, false
+	}
+	for _, m := range g.members {
+		if m.killedAt <= k.now {
+			continue
+		}
+		if g.protocol == ServerSide && m.step >= working && m.noticeAt <= k.now {
+			m.granted, m.noticeAt = k.grant(m), m.heartbeats.next(k.now+1)
+			unowned := func(p *partitionLog) bool { return p.owner == nil }
+			if len(m.granted) != len(m.partitions) || slices.ContainsFunc(m.granted, unowned) {
+				m.step = syncing
+			}
+		}
+		if m.polling { // A member that is waiting for records reacts at once.
+			m.now = max(m.now, k.now)
+			k.takePart(m)
+		}
+	}
+	busy := func(m *member) bool { return m.step != outside && (m.step != working || m.leaving) }
+	moving := func(p *partitionLog) bool {
+		return k.target[p.slot] != noMember && p.owner != &k.members[k.target[p.slot]]
+	}
+	g.stable = !g.stale && !g.joining && !slices.ContainsFunc(g.members, busy) && !slices.ContainsFunc(g.logs, moving)
+}
+
+// takePart does a member's part of the group protocol during a poll.
+func (k *kafkaModel) takePart(m *member) {
+	g := m.group
+	switch {
+	case m.step == outside:
+		return
+	case m.leaving:
+		k.apply(m, nil)
+		k.remove(m, outside, m.now)
+		return
+	case m.step == evicted:
+		m.step = working
+		k.rebalance(g, m.now)
+		m.noticeAt = m.now
+	case g.stale && m == g.leaderNow():
+		k.rebalance(g, m.now)
+		m.noticeAt = m.now
+	}
+	if m.step == syncing && g.assigned {
+		revoked := k.apply(m, m.granted)
+		if m.step = working; revoked && g.protocol != ServerSide {
+			k.rebalance(g, m.now)
+			m.noticeAt = m.now
+		}
+	}
+	switch {
+	case m.step == working && g.joining && m.noticeAt <= m.now:
+		if m.step = joined; g.protocol == Eager {
+			k.apply(m, nil)
+		} else {
+			k.commit(m, m.now)
+		}
+	case m.step == joined && !g.joining:
+		if m.step = syncing; m == g.leaderNow() {
+			k.assign(g, m.now)
+			for _, each := range g.members {
+				each.granted = k.grant(each)
+			}
+		}
+	}
+}
+
+// leaderNow returns the leader. If it has left, the first remaining member takes over.
+func (g *group) leaderNow() *member {
+	for i := 0; g.leader.step < working && i < len(g.members); i++ {
+		g.leader = g.members[i]
+	}
+	return g.leader
+}
+
+// rebalance starts a rebalance at time t, unless members are already joining one.
+func (k *kafkaModel) rebalance(g *group, t int64) {
+	g.stable, g.stale = false, false
+	if g.joining {
+		return
+	}
+	for _, m := range g.members {
+		m.noticeAt = m.heartbeats.next(t)
+		if m.step == joined || m.step == syncing && !g.assigned { // Its SyncGroup request fails.
+			m.step, m.noticeAt = working, t
+		}
+	}
+	if g.protocol == ServerSide {
+		k.assign(g, t)
+	} else {
+		g.joining = true
+	}
+}
+
+// remove takes a member out of its group without a commit.
+func (k *kafkaModel) remove(m *member, next step, t int64) {
+	wasMember := m.step >= working
+	m.step, m.evictedAt, m.granted = next, Unknown, nil
+	m.leaving = m.leaving && next == evicted
+	k.keepOnly(m, nil)
+	if wasMember {
+		k.rebalance(m.group, t)
+	}
+}
+
+// assign computes the group's target assignment at time t.
+func (k *kafkaModel) assign(g *group, t int64) {
+	s := k.sim
+	c, layout := s.config, s.config.Layout
+	if g.resizes > 0 {
+		layout = c.Resizes[g.resizes-1].Layout
+	}
+	if !g.main { // The assignor has state, which only the main group may change.
+		c.Assignor, c.AssignorChanges = nil, nil
+	}
+	next := phase{from: t, present: make([]bool, len(k.members))}
+	for _, m := range g.members {
+		next.present[m.id] = m.step >= working
+	}
+	if err := c.assign(&next, layout, s.layout); err != nil {
+		s.err = err
+		return
+	}
+	for _, p := range g.logs {
+		k.target[p.slot] = next.owner[p.slot]
+	}
+	g.assigned = true
+	if n := len(s.phases); n > 0 && s.phases[n-1].from >= t {
+		copy(s.phases[n-1].owner, k.target)
+	} else if t < c.Duration {
+		s.phases = append(s.phases, phase{from: t, owner: slices.Clone(k.target)})
+	}
+}
+
+// grant returns the partitions of a member's target assignment that no other member still owns.
+func (k *kafkaModel) grant(m *member) (list []*partitionLog) {
+	for _, p := range m.group.logs {
+		if k.target[p.slot] == m.id && (p.owner == nil || p.owner == m) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// apply commits and revokes the partitions that are not granted, and starts to read the new ones
+// at their committed offsets. It reports whether it revoked any.
+func (k *kafkaModel) apply(m *member, granted []*partitionLog) (revoked bool) {
+	for _, pool := range m.pools {
+		k.work(pool, m.now)
+	}
+	for _, p := range m.partitions {
+		if !slices.Contains(granted, p) {
+			revoked = true
+			k.commitOffset(p, p.firstUnfinished(Unknown-1), m.now) // Records in progress are completed first.
+			if p.pool != nil {
+				p.idleAt = p.pool.idleAt
+			}
+		}
+	}
+	k.keepOnly(m, granted)
+	for _, p := range granted {
+		if p.owner != nil {
+			continue
+		}
+		if p.reset {
+			k.stats.Lost += p.skipTo(m.now)
+		}
+		p.owner, p.reset, p.position, p.fetched = m, false, p.committed, p.committed
+		m.partitions = slices.Insert(m.partitions, m.buffered, p)
+		m.buffered++
+		m.fetchSent = max(m.fetchSent, m.now, p.idleAt)
+		if k.sim.config.Threads == PerPartition {
+			p.pool.member, m.pools = m, append(m.pools, p.pool)
+		} else if m.pools != nil {
+			p.pool = m.pools[0]
+		}
+	}
+	return revoked
+}
+
+// keepOnly drops a member's other partitions, together with their buffered records.
+func (k *kafkaModel) keepOnly(m *member, keep []*partitionLog) {
+	for i := len(m.partitions) - 1; i >= 0; i-- {
+		p := m.partitions[i]
+		if slices.Contains(keep, p) {
+			continue
+		}
+		p.owner = nil
+		p.epoch++
+		if m.partitions = slices.Delete(m.partitions, i, i+1); i < m.buffered {
+			m.buffered--
+		} else {
+			m.fetchSent = max(m.fetchSent, m.now)
+		}
+		if k.sim.config.Threads == PerPartition {
+			m.pools = slices.DeleteFunc(m.pools, func(pool *workerPool) bool { return pool == p.pool })
+		}
+	}
+}

@@ -1,0 +1,379 @@
+package sim
+
+import (
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// tick is the time resolution of group coordination. It also stands for the round trips of a
+// rebalance step.
+const tick = second / 100
+
+// Sizes in Kafka's record batch format, version 2.
+const (
+	batchHeaderBytes  = 61
+	recordHeaderBytes = 9 // lengths, attributes and deltas; they are variable-length integers
+)
+
+// A kafkaModel simulates Java clients and one broker.
+//
+// Members affect each other only through their group's coordinator, which acts at ticks. Between
+// two ticks, each member therefore runs on its own. A stable group needs hardly any ticks.
+type kafkaModel struct {
+	*Kafka
+	sim     *Sim
+	logs    []partitionLog // by slot of the final layout
+	members []member
+	groups  []*group
+	target  []int32    // latest assignment by slot
+	events  []event    // future changes, in time order
+	gates   []*logGate // migrations that are holding records back
+
+	now      int64 // everything before this time has been simulated
+	nextTick int64
+	batchEnd int64 // when the producer sends the records that it is collecting
+
+	resizes int     // number of resizes that producers know of
+	slotOf  []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
+
+	fresh    loggedRecords // not yet reported to the observers
+	deferred loggedRecords // reported with an Unknown completion time
+	entities []int32       // scratch space for reportFresh
+	scratch  []*partitionLog
+
+	keyWork   []int64 // processing time by key; only for parallel consumers
+	stalled   int     // evictions since the last commit that advanced an offset
+	reordered bool    // a worker pool has taken records out of arrival order
+	stats     KafkaStats
+}
+
+// KafkaStats holds the results that only the Kafka model has.
+type KafkaStats struct {
+	CommittedLagMax int64 // highest log end offset minus committed offset of any partition
+	Duplicates      int64 // number of times that a record was processed again
+	Lost            int64 // records that an offset reset skipped
+	Evictions       int64 // number of times that a member exceeded MaxPollInterval
+	ExpiredLocks    int64 // records that a member of a share group held for longer than LockDuration
+
+	// KeyWorkMax is the processing time of the busiest key in ns, if keys are processed in parallel.
+	// One key can use only one thread.
+	KeyWorkMax int64
+
+	// Livelock is set if the simulation gave up because evictions prevented every commit. The
+	// observers receive the time at which it gave up as the completion time of unprocessed records.
+	Livelock bool
+}
+
+// KafkaStats returns the results of a finished run, or nil for the FIFO model.
+func (s *Sim) KafkaStats() *KafkaStats {
+	if s.kafka == nil {
+		return nil
+	}
+	return &s.kafka.stats
+}
+
+type event struct {
+	at    int64
+	apply func()
+}
+
+func newKafkaModel(s *Sim) (*kafkaModel, error) {
+	c := &s.config
+	k := &kafkaModel{Kafka: c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots()), batchEnd: -1}
+	k.slotOf = renumbering(c.Layout, s.layout)
+	k.target = slices.Repeat([]int32{noMember}, len(k.logs))
+	labelled := c.Fair != nil || c.Quota != nil || k.Concurrency > 0 ||
+		slices.ContainsFunc(c.Resizes, func(r Resize) bool { return r.Migration != AtOnce })
+	for slot := range k.logs {
+		const initialSize = 16
+		k.logs[slot] = partitionLog{slot: int32(slot), entries: make([]logEntry, initialSize)}
+		if labelled {
+			k.logs[slot].labels = make([]logLabel, initialSize)
+		}
+	}
+	k.addMembers()
+	if err := k.addGroups(); err != nil {
+		return nil, err
+	}
+	k.scheduleChanges()
+	return k, nil
+}
+
+// push appends records to the logs. The consumers catch up when enough records have accumulated.
+func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
+	c, works := &k.sim.config, k.sim.sampler.times(b)
+	for from, n := 0, b.Len(); from < n; {
+		to := n
+		if k.resizes < len(c.Resizes) {
+			at := c.ProducersSee(k.resizes)
+			to = from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= at })
+		}
+		part := b.Part(from, to)
+		k.write(&part, slots[from:to], works[from:to])
+		if from = to; from < n {
+			k.switchLayout()
+		}
+	}
+	// Each report visits all deferred records and all slots, so it must cover enough new records.
+	if len(k.fresh.slots) >= max(minReport, len(k.deferred.slots)/2, 4*len(k.logs)) {
+		k.advance(b.Time[b.Len()-1])
+	}
+}
+
+const minReport = 1 << 13
+
+// switchLayout makes the producers use the next resize.
+func (k *kafkaModel) switchLayout() {
+	r := k.sim.config.Resizes[k.resizes]
+	k.resizes++
+	k.slotOf = renumbering(r.Layout, k.sim.layout)
+	if r.Migration != AtOnce {
+		k.run(r.At)
+		k.gates = append(k.gates, newLogGate(k.logs, r))
+		k.nextTick = min(k.nextTick, k.now+tick)
+	}
+}
+
+// write models the producer. It collects records for linger.ms from the first one, and then sends
+// the batches of all partitions in one request.
+func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
+	slots, offsets := k.fresh.add(b, slots)
+	for i, time := range b.Time {
+		if k.slotOf != nil {
+			slots[i] = k.slotOf[slots[i]]
+		}
+		if time > k.batchEnd {
+			k.batchEnd = time + k.Linger
+		}
+		p := &k.logs[slots[i]]
+		if p.full() {
+			p.grow()
+		}
+		e := logEntry{k.batchEnd + k.Delay, works[i], Unknown, DefaultRecordBytes + recordHeaderBytes}
+		if b.Bytes != nil {
+			e.bytes = int64(b.Bytes[i]) + recordHeaderBytes
+		}
+		if p.batchEnd != e.written {
+			p.batchEnd = e.written
+			e.bytes += batchHeaderBytes
+		}
+		*p.at(p.next), offsets[i] = e, p.next
+		if p.labels != nil {
+			*p.label(p.next) = logLabel{b.Key[i], b.Entities()[i], valueOr(b.Tenant, i, noMember), valueOr(b.Bytes, i, 0)}
+		}
+		if p.next++; len(k.gates) == 0 {
+			p.end = p.next
+		}
+	}
+}
+
+// valueOr returns column[i], or fallback if the column is nil.
+func valueOr(column []int32, i int, fallback int32) int32 {
+	if column == nil {
+		return fallback
+	}
+	return column[i]
+}
+
+// run simulates the consumers up to until. All earlier records must be in the logs. During a
+// rebalance it stops at a tick, so that results do not depend on the values of until.
+func (k *kafkaModel) run(until int64) {
+	for k.sim.err == nil && k.nextTick <= until {
+		k.runMembers(k.nextTick)
+		k.coordinate()
+	}
+	if until > k.now && k.stable() {
+		k.runMembers(until)
+	}
+}
+
+func (k *kafkaModel) runMembers(until int64) {
+	if k.Share {
+		k.runShareGroup(until)
+	} else {
+		for i := range k.members {
+			k.consume(&k.members[i], until)
+		}
+	}
+	k.now = until
+}
+
+// advance simulates the consumers up to now and reports to the observers.
+func (k *kafkaModel) advance(now int64) {
+	k.run(now)
+	for i := range k.logs {
+		if p := &k.logs[i]; p.reset {
+			k.stats.Lost += p.skipTo(k.now - 1)
+		}
+	}
+	// A record that is not yet in its log may or may not be lost, so it has to wait.
+	written := k.now - k.Linger - k.Delay
+	k.report(sort.Search(len(k.fresh.slots), func(i int) bool { return k.fresh.batch.Time[i] >= written }))
+}
+
+// maxStalled is the number of evictions per member, without any progress, that counts as a livelock.
+const maxStalled = 10
+
+// finish runs until the groups have committed all records.
+func (k *kafkaModel) finish() {
+	k.run(k.sim.config.Duration)
+	for k.sim.err == nil && !k.allCommitted() {
+		if k.now > 2*maxTime {
+			k.sim.err = errTimeOverflow
+		} else if k.stalled > maxStalled*len(k.members) && len(k.events) == 0 && k.now > k.sim.config.lastSpeedChange() {
+			k.giveUp()
+			break
+		}
+		k.run(k.nextTick)
+	}
+	if k.sim.err == nil {
+		k.now = Unknown
+		k.report(len(k.fresh.slots))
+	}
+}
+
+func (k *kafkaModel) allCommitted() bool {
+	for i := range k.logs {
+		if p := &k.logs[i]; p.committed < p.next || p.reset && p.next > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (k *kafkaModel) giveUp() {
+	k.stats.Livelock = true
+	for i := range k.logs {
+		p, last := &k.logs[i], k.now
+		for offset := p.reported; offset < p.next; offset++ {
+			if e := p.at(offset); e.done == Unknown {
+				e.done = last
+			} else {
+				last = max(last, e.done)
+			}
+		}
+	}
+}
+
+// loggedRecords holds records in arrival order, with their places in the logs.
+type loggedRecords struct {
+	batch   partition.Batch
+	slots   []int32
+	offsets []int64
+}
+
+// add appends records, and returns their slots and offsets for the caller to set.
+func (r *loggedRecords) add(b *partition.Batch, slots []int32) ([]int32, []int64) {
+	to, n := &r.batch, len(r.slots)
+	to.Time, to.Sent = append(to.Time, b.Time...), append(to.Sent, b.Sent...)
+	to.Key, to.Entity = append(to.Key, b.Key...), append(to.Entity, b.Entity...)
+	to.Tenant, to.Bytes = append(to.Tenant, b.Tenant...), append(to.Bytes, b.Bytes...)
+	r.slots = append(r.slots, slots...)
+	r.offsets = slices.Grow(r.offsets, len(slots))[:len(r.slots)]
+	return r.slots[n:], r.offsets[n:]
+}
+
+// addUnknown appends those of the first len(done) records of from whose completion time is Unknown.
+// r may be a truncated copy of from.
+func (r *loggedRecords) addUnknown(from *loggedRecords, done []int64) {
+	for i := 0; i < len(done); i++ {
+		if done[i] == Unknown {
+			appendRecord(&r.batch, &from.batch, i)
+			r.slots, r.offsets = append(r.slots, from.slots[i]), append(r.offsets, from.offsets[i])
+		}
+	}
+}
+
+// clear removes all records and keeps the memory.
+func (r *loggedRecords) clear() { *r = loggedRecords{r.batch.Part(0, 0), r.slots[:0], r.offsets[:0]} }
+
+// report passes the deferred records and the first n fresh ones to the observers.
+func (k *kafkaModel) report(n int) {
+	s := k.sim
+	if old := k.deferred; len(old.slots) > 0 {
+		k.lookUp(&old, len(old.slots))
+		for _, o := range s.observers {
+			o.Resolve(&old.batch, old.slots, s.begun, s.done)
+		}
+		k.deferred.clear()
+		k.deferred.addUnknown(&old, s.done)
+	}
+	if n > 0 {
+		k.reportFresh(n)
+	}
+	for i := range k.logs {
+		k.logs[i].reported = k.logs[i].next
+	}
+	for _, r := range []*loggedRecords{&k.fresh, &k.deferred} {
+		for i, slot := range r.slots {
+			k.logs[slot].reported = min(k.logs[slot].reported, r.offsets[i])
+		}
+	}
+}
+
+func (k *kafkaModel) reportFresh(n int) {
+	s, all := k.sim, k.fresh
+	b, slots := all.batch.Part(0, n), all.slots[:n]
+	if lost := k.lookUp(&all, n); lost {
+		k.entities = append(k.entities[:0], b.Entities()...)
+		for i, begun := range s.begun {
+			if begun == Lost {
+				k.entities[i] = -1
+			}
+		}
+		b.Entity = k.entities
+	}
+	k.meter(&b, slots)
+	for _, o := range s.observers {
+		o.Arrive(&b, slots, s.begun, s.done)
+	}
+	k.deferred.addUnknown(&all, s.done)
+	rest := all.batch.Part(n, len(all.slots))
+	k.fresh.clear()
+	_, offsets := k.fresh.add(&rest, all.slots[n:])
+	copy(offsets, all.offsets[n:])
+}
+
+// lookUp stores the start and completion times of the first n records in the Sim's buffers, and
+// reports whether any is lost. A completion in the future is Unknown, because a rebalance could
+// give the record to a member that completes it sooner.
+func (k *kafkaModel) lookUp(r *loggedRecords, n int) (lost bool) {
+	s := k.sim
+	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
+	for i, slot := range r.slots[:n] {
+		switch e := k.logs[slot].at(r.offsets[i]); {
+		case e.done == Lost:
+			s.begun[i], s.done[i], lost = Lost, r.batch.Time[i], true
+		case e.done >= k.now:
+			s.begun[i], s.done[i] = Unknown, Unknown
+		default:
+			s.begun[i], s.done[i] = e.done-e.work, e.done
+		}
+	}
+	return lost
+}
+
+// meter counts each record towards the utilisation of the member to which its partition was
+// assigned when it arrived.
+func (k *kafkaModel) meter(b *partition.Batch, slots []int32) {
+	s := k.sim
+	if k.Share {
+		k.meterShareGroup(b, slots)
+		return
+	}
+	for from := 0; from < len(slots); {
+		end := int64(math.MaxInt64)
+		if s.phase+1 < len(s.phases) {
+			end = s.phases[s.phase+1].from
+		}
+		to := from + sort.Search(len(slots)-from, func(i int) bool { return b.Time[from+i] >= end })
+		part := b.Part(from, to)
+		s.meter(&part, slots[from:to])
+		if from = to; from < len(slots) {
+			s.enterPhase(s.phase + 1)
+		}
+	}
+}

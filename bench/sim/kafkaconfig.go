@@ -1,0 +1,156 @@
+package sim
+
+import (
+	"math"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Kafka holds the settings of the Kafka client model, which follows the Java clients of Kafka 4.4.
+// Times are in nanoseconds, and the comments name the corresponding properties.
+type Kafka struct {
+	Delay int64 // one-way time between a client and the broker; must be positive
+
+	Linger              int64 // linger.ms
+	ProducerMetadataAge int64 // the producer's metadata.max.age.ms
+
+	ConsumerMetadataAge int64 // the consumer's metadata.max.age.ms
+	MaxPollRecords      int64 // max.poll.records
+	MaxPollInterval     int64 // max.poll.interval.ms
+	PartitionFetchBytes int64 // max.partition.fetch.bytes
+	FetchBytes          int64 // fetch.max.bytes
+	FetchMinBytes       int64 // fetch.min.bytes
+	FetchWait           int64 // fetch.max.wait.ms
+	CommitInterval      int64 // auto.commit.interval.ms; 0 commits after every poll
+	Heartbeat           int64 // heartbeat.interval.ms, or group.consumer.heartbeat.interval.ms
+	ResetLatest         bool  // auto.offset.reset is latest, not earliest
+	Protocol            Protocol
+
+	// Concurrency, if positive, is the number of threads per member that process different keys in
+	// parallel. A member stops fetching while it holds Buffer or more unfinished records.
+	Concurrency, Buffer int
+
+	// Share replaces the consumer group with a share group (KIP-932). It cannot be combined with
+	// resizes or rebalances.
+	Share        bool
+	RecordLocks  int64 // group.share.partition.max.record.locks
+	LockDuration int64 // group.share.record.lock.duration.ms
+
+	Timing Timing
+}
+
+// DefaultRecordBytes is the size that the Kafka model assumes if a stream has no record sizes.
+const DefaultRecordBytes = 100
+
+// A Protocol is a rebalance protocol.
+type Protocol int
+
+const (
+	Eager       Protocol = iota // all members stop and give up their partitions
+	Cooperative                 // partitions move in two rounds, and the others are not interrupted (KIP-429)
+	ServerSide                  // the coordinator moves partitions through heartbeats (KIP-848)
+)
+
+// A Timing selects the phases of the clients' periodic timers: metadata refresh, heartbeat and
+// commit. Nobody controls these phases in a real system, but they decide the cost of a change.
+//
+// With Timing 0, clients see new partitions half a refresh interval after their creation. Timing 1
+// is the worst case for data loss: producers see them at once, and consumers as late as possible.
+// Timing 2 is the opposite. Higher values cover the remaining combinations evenly.
+type Timing int
+
+// phase returns a fraction in [0, 1). Multiples of an irrational step are equidistributed, so a few
+// timings cover the interval more evenly than random numbers would.
+func (t Timing) phase(start, step float64) float64 {
+	_, fraction := math.Modf(start + float64(float64(t)*step))
+	return fraction
+}
+
+// metadataPhases returns when producers and consumers first refresh their metadata after the first
+// resize, as fractions of their refresh intervals.
+func (t Timing) metadataPhases() (producer, consumer float64) {
+	switch t {
+	case 1:
+		return 0, 1
+	case 2:
+		return 1, 0
+	}
+	return t.phase(0.5, math.Phi), t.phase(0.5, math.Sqrt2)
+}
+
+// A timer fires every period, including at first.
+type timer struct{ first, period int64 }
+
+func newTimer(from, period int64, phase float64) timer {
+	return timer{from + int64(phase*float64(period)), period}
+}
+
+// next returns the first time, no earlier than t, at which the timer fires.
+func (r timer) next(t int64) int64 {
+	if t <= r.first || r.period == 0 {
+		return max(t, r.first)
+	}
+	return r.first + (t-r.first+r.period-1)/r.period*r.period
+}
+
+// memberTimer returns one of a member's timers. Different steps give independent phases.
+func (k *Kafka) memberTimer(member int, period int64, step float64) timer {
+	start := float64(partition.Draw(math.Float64bits(step), 0, 0, member)>>11) / (1 << 53)
+	return newTimer(-period, period, k.Timing.phase(start, step))
+}
+
+// ProducersSee returns when producers start to use the layout of c.Resizes[i]. In the Kafka model,
+// that is their next metadata refresh, unless the migration restarts them.
+func (c *Config) ProducersSee(i int) int64 {
+	at := c.Resizes[i].At
+	if k := c.Kafka; k != nil && c.Resizes[i].Migration == AtOnce {
+		phase, _ := k.Timing.metadataPhases()
+		at = newTimer(c.Resizes[0].At, k.ProducerMetadataAge, phase).next(at)
+	}
+	return at
+}
+
+// consumersSee returns when the groups learn of c.Resizes[i].
+func (c *Config) consumersSee(i int) int64 {
+	at := c.Resizes[i].At
+	if k := c.Kafka; k.Protocol != ServerSide && c.Resizes[i].Migration == AtOnce {
+		_, phase := k.Timing.metadataPhases()
+		at = newTimer(c.Resizes[0].At, k.ConsumerMetadataAge, phase).next(at)
+	}
+	return at
+}
+
+func (c *Config) checkKafka() error {
+	k := c.Kafka
+	if k == nil {
+		return nil
+	}
+	for _, f := range []struct {
+		name       string
+		value, min int64
+	}{
+		{"Delay", k.Delay, 1}, {"Linger", k.Linger, 0}, {"ProducerMetadataAge", k.ProducerMetadataAge, 0},
+		{"ConsumerMetadataAge", k.ConsumerMetadataAge, 0}, {"MaxPollRecords", k.MaxPollRecords, 1},
+		{"MaxPollInterval", k.MaxPollInterval, tick}, {"PartitionFetchBytes", k.PartitionFetchBytes, 0},
+		{"FetchBytes", k.FetchBytes, 0}, {"FetchMinBytes", k.FetchMinBytes, 0}, {"FetchWait", k.FetchWait, 0},
+		{"CommitInterval", k.CommitInterval, 0}, {"Heartbeat", k.Heartbeat, 1}, {"RecordLocks", k.RecordLocks, 1},
+		{"LockDuration", k.LockDuration, 1}, {"Concurrency", int64(k.Concurrency), 0},
+		{"Buffer", int64(k.Buffer), int64(min(1, k.Concurrency))},
+	} {
+		const limit = math.MaxInt32 * (second / 1000) // Kafka's limit for most durations
+		if f.value < f.min || f.value > limit {
+			return configErrorf("Kafka."+f.name, "%d must be from %d to %d", f.value, f.min, int64(limit))
+		}
+	}
+	for _, r := range c.AssignorChanges {
+		if (r.Protocol == ServerSide) != (k.Protocol == ServerSide) {
+			return configErrorf("AssignorChanges", "a change between the classic and the consumer group protocol is "+
+				"not simulated; compare them in separate runs")
+		}
+	}
+	if (k.Share || k.Concurrency > 0) && c.Threads != PerMember {
+		return configErrorf("Threads", "share groups and parallel consumers have their own threading; "+
+			"set consumers.threads to per-member")
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package sim
+
+import "sort"
+
+// A partitionLog holds a partition's records from the committed offset on, and the state of its
+// consumer. The offsets satisfy committed ≤ position ≤ fetched ≤ end ≤ next.
+type partitionLog struct {
+	entries []logEntry // ring buffer indexed by offset; the length is a power of two
+	labels  []logLabel // parallel to entries; nil if the run does not need them
+
+	next      int64 // offset of the next record to be sent
+	end       int64 // records from here on are held back by a migration
+	fetched   int64 // end of the records in the owner's fetch buffer
+	position  int64 // next offset that a poll returns
+	committed int64
+	reported  int64 // the observers know the completion times of all earlier records
+
+	batchEnd int64 // when the latest producer batch reaches the log
+	idleAt   int64 // when the previous owner's threads are done with the partition
+
+	pool  *workerPool     // nil if the polling thread processes the records
+	share *sharePartition // nil in a consumer group
+	slot  int32
+	owner *member // nil while the partition is revoked
+	epoch int32   // incremented when the partition is revoked
+	reset bool    // the partition has no committed offset, so its first owner skips to the end
+}
+
+type logEntry struct {
+	written int64 // when the record reaches the log
+	work    int64 // processing time at normal speed
+	done    int64 // first completion, Unknown or Lost
+	bytes   int64 // size in a fetch response
+}
+
+type logLabel struct{ key, entity, tenant, bytes int32 }
+
+func (p *partitionLog) at(offset int64) *logEntry {
+	return &p.entries[offset&int64(len(p.entries)-1)]
+}
+
+func (p *partitionLog) label(offset int64) *logLabel {
+	return &p.labels[offset&int64(len(p.labels)-1)]
+}
+
+func (p *partitionLog) full() bool {
+	return p.next-min(p.committed, p.reported) >= int64(len(p.entries))
+}
+
+func (p *partitionLog) grow() {
+	from := min(p.committed, p.reported)
+	p.entries = doubled(p.entries, from, p.next)
+	if p.labels != nil {
+		p.labels = doubled(p.labels, from, p.next)
+	}
+}
+
+// doubled returns a ring buffer of twice the size that has the elements in [from, to).
+func doubled[T any](ring []T, from, to int64) []T {
+	larger := make([]T, 2*len(ring))
+	for i := from; i < to; i++ {
+		larger[i&int64(len(larger)-1)] = ring[i&int64(len(ring)-1)]
+	}
+	return larger
+}
+
+// endAt returns the log end offset at time t, but at least from.
+func (p *partitionLog) endAt(from, t int64) int64 {
+	return from + int64(sort.Search(int(p.end-from), func(i int) bool { return p.at(from+int64(i)).written > t }))
+}
+
+// read returns the end and size of a fetch from the position at time t. Kafka returns the first
+// record even if it exceeds the limit, so that the consumer can make progress.
+func (p *partitionLog) read(t, limit int64) (end, bytes int64) {
+	for end = p.position; end < p.end; end++ {
+		e := p.at(end)
+		if e.written > t || bytes+e.bytes > limit && bytes > 0 {
+			break
+		}
+		bytes += e.bytes
+	}
+	return end, bytes
+}
+
+// firstUnfinished returns the first uncommitted offset that is not done by time t, or the position.
+func (p *partitionLog) firstUnfinished(t int64) int64 {
+	offset := p.committed
+	for offset < p.position && p.at(offset).done <= t {
+		offset++
+	}
+	return offset
+}
+
+// skipTo marks the records written by time t as lost, and returns their number.
+func (p *partitionLog) skipTo(t int64) int64 {
+	from := p.committed
+	for ; p.committed < p.end && p.at(p.committed).written <= t; p.committed++ {
+		p.at(p.committed).done = Lost
+	}
+	return p.committed - from
+}

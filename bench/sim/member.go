@@ -1,0 +1,272 @@
+package sim
+
+import (
+	"math"
+	"sort"
+)
+
+// A member is a Java consumer in a poll loop.
+//
+// It has at most one fetch in flight, and sends the next one when a poll has emptied its buffer. A
+// poll returns the buffered records one partition after the other. Records that arrive during a
+// poll's processing therefore miss the next fetch.
+type member struct {
+	id    int32
+	group *group
+	pools []*workerPool // nil if the polling thread processes the records itself
+
+	// partitions has the order of the broker's fetch session, which moves a partition to the end
+	// whenever it returns records. Those from index buffered on have records in the buffer.
+	partitions []*partitionLog
+	buffered   int
+
+	now       int64 // start of the current or next call of poll
+	polling   bool  // the call at now has started
+	fetchSent int64
+	commits   timer // first is the time of the next commit
+	killedAt  int64 // next time that the process dies
+	evictedAt int64 // when max.poll.interval.ms expires, if it does before the next poll
+
+	speeds    []speedInterval
+	interval  int   // index at which to start searching speeds
+	fastUntil int64 // until this time, speed is normal and the member is alive
+
+	membership
+}
+
+// pollTimeout is how often a member with worker threads can commit while no records arrive.
+const pollTimeout = second / 10
+
+func (k *kafkaModel) addMembers() {
+	c := &k.sim.config
+	pauses := *c // A member that leaves its group is handled by the coordinator, not by its speed.
+	pauses.Stops = nil
+	for _, stop := range c.Stops {
+		if _, _, away := stop.absence(); !away {
+			pauses.Stops = append(pauses.Stops, stop)
+		}
+	}
+	pooled, commitInterval := c.Fair != nil || c.Quota != nil || k.Concurrency > 0, k.CommitInterval
+	if pooled || c.Threads == PerPartition {
+		commitInterval = max(commitInterval, pollTimeout)
+	}
+	k.members = make([]member, len(k.sim.speeds))
+	for i := range k.members {
+		m := &k.members[i]
+		*m = member{id: int32(i), speeds: pauses.speedsOf(i), evictedAt: Unknown}
+		m.commits = timer{k.memberTimer(i, commitInterval, math.Sqrt(3)).next(0), commitInterval}
+		m.heartbeats = k.memberTimer(i, k.Heartbeat, math.Sqrt(7))
+		m.killedAt = c.nextKill(i, 0)
+		if pooled && c.Threads == PerMember {
+			m.pools = []*workerPool{k.newPool(m, int32(i))}
+		}
+	}
+	if c.Threads == PerPartition {
+		for slot := range k.logs {
+			k.logs[slot].pool = k.newPool(nil, int32(slot))
+		}
+	}
+}
+
+// consume runs the polls that start before until.
+func (k *kafkaModel) consume(m *member, until int64) {
+	until = min(until, m.killedAt)
+	for m.now < until {
+		if !m.polling {
+			m.polling = true
+			if !m.group.stable {
+				k.takePart(m)
+			}
+			if m.commits.first <= m.now {
+				k.commit(m, m.now)
+				m.commits.first = m.now + m.commits.period
+			}
+		}
+		at, ok := k.nextRecords(m, until)
+		if m.commits.first < at && m.commits.period > 0 { // A poll that is waiting for records commits on time.
+			k.commitWhileWaiting(m, at)
+		}
+		if !ok {
+			break
+		}
+		m.now, m.polling = at, false
+		k.process(m)
+	}
+	for _, pool := range m.pools {
+		k.work(pool, until)
+	}
+}
+
+// nextRecords returns when the current poll returns records. If that is not yet known, it returns
+// until and false.
+func (k *kafkaModel) nextRecords(m *member, until int64) (at int64, ok bool) {
+	at = m.now
+	if k.Concurrency > 0 {
+		if at = max(at, k.waitForRoom(m.pools[0], until)); at >= until {
+			return until, false
+		}
+	}
+	if m.buffered < len(m.partitions) {
+		return at, true
+	}
+	answered := k.answerTime(m, until)
+	if answered >= until {
+		return until, false
+	}
+	k.fetch(m, answered)
+	return max(at, answered+k.Delay), true
+}
+
+// answerTime returns when the broker answers the member's fetch with records. A result of until or
+// later is not final.
+func (k *kafkaModel) answerTime(m *member, until int64) int64 {
+	first := int64(Unknown)
+	for _, p := range m.partitions {
+		if p.position < p.end {
+			first = min(first, p.at(p.position).written)
+		}
+	}
+	if first >= until {
+		return until
+	}
+	received := m.fetchSent + k.Delay
+	if first > received+k.FetchWait { // The answer was empty. The member repeats the fetch while it polls.
+		cycle := k.FetchWait + 2*k.Delay
+		deadlines := timer{max(m.fetchSent+cycle, m.now) + k.Delay + k.FetchWait, cycle}
+		received = deadlines.next(first) - k.FetchWait
+	}
+	from := max(received, first)
+	if k.FetchMinBytes <= batchHeaderBytes {
+		return from
+	}
+	wait := max(0, min(received+k.FetchWait, until)-from) + microsecond - 1
+	return from + int64(sort.Search(int(min(wait/microsecond, math.MaxInt32)), func(i int) bool {
+		available := int64(0)
+		for _, p := range m.partitions {
+			_, bytes := p.read(from+int64(i)*microsecond, k.PartitionFetchBytes)
+			available += bytes
+		}
+		return available >= k.FetchMinBytes
+	}))*microsecond
+}
+
+// fetch fills the buffer with the broker's answer at time t.
+func (k *kafkaModel) fetch(m *member, t int64) {
+	empty, filled, room := m.partitions[:0], k.scratch[:0], k.FetchBytes
+	for _, p := range m.partitions {
+		if p.position == p.end || p.at(p.position).written > t || room <= 0 && len(filled) > 0 {
+			empty = append(empty, p)
+			continue
+		}
+		var bytes int64
+		p.fetched, bytes = p.read(t, min(room, k.PartitionFetchBytes))
+		filled, room = append(filled, p), room-bytes
+	}
+	m.buffered, k.scratch = len(empty), filled
+	for i, p := range filled {
+		m.partitions[m.buffered+i] = p
+	}
+}
+
+// process handles the records of one poll, and sets the time of the next.
+func (k *kafkaModel) process(m *member) {
+	start := m.now
+	for left := k.MaxPollRecords; left > 0 && m.buffered < len(m.partitions); {
+		p := m.partitions[m.buffered]
+		end := min(p.fetched, p.position+left)
+		if m.pools == nil {
+			m.now = k.processInOrder(m, p, end, m.now)
+		} else {
+			k.handOver(m, p, end)
+		}
+		left -= end - p.position
+		if p.position = end; end == p.fetched {
+			m.buffered++
+		}
+	}
+	m.fetchSent = start // This matters only if the poll has emptied the buffer.
+	if deadline := start + k.MaxPollInterval; m.now > deadline && deadline < m.killedAt {
+		m.evictedAt = deadline
+	}
+}
+
+// processInOrder processes a partition's records from its position up to end, starting at time t.
+// It returns the completion time of the last one.
+func (k *kafkaModel) processInOrder(m *member, p *partitionLog, end, t int64) int64 {
+	server := &k.sim.servers[m.id]
+	for offset := p.position; offset < end; offset++ {
+		e := p.at(offset)
+		if e.done == Unknown && t+e.work <= m.fastUntil {
+			t += e.work
+			e.done = t
+			server.work += e.work
+		} else {
+			t = k.processOne(m, server, e, t)
+		}
+	}
+	return t
+}
+
+// processOne processes a record from start on, and returns when its thread is free again.
+func (k *kafkaModel) processOne(m *member, server *server, e *logEntry, start int64) int64 {
+	for m.speeds[m.interval+1].from <= start {
+		m.interval++
+	}
+	for m.speeds[m.interval].from > start { // Threads of one member start records in any order.
+		m.interval--
+	}
+	_, done, _, last, ok := schedule(m.speeds, m.interval, start, e.work)
+	if m.fastUntil = -1; done > m.killedAt {
+		return m.killedAt
+	} else if !ok {
+		k.sim.err = errTimeOverflow
+		return 2 * maxTime
+	}
+	if m.speeds[last].speed == speedUnit {
+		m.fastUntil = min(m.speeds[last+1].from, m.killedAt, 2*maxTime)
+	}
+	if e.done == Unknown {
+		server.work += e.work
+	} else {
+		k.stats.Duplicates++
+	}
+	e.done = min(e.done, done)
+	return done
+}
+
+// commitWhileWaiting makes the commits that are due before until.
+func (k *kafkaModel) commitWhileWaiting(m *member, until int64) {
+	for m.commits.first < until {
+		k.commit(m, m.commits.first)
+		m.commits.first += m.commits.period
+		if m.pools == nil { // Without worker threads, the offsets do not change during a poll.
+			m.commits.first = m.commits.next(until)
+		}
+	}
+}
+
+// commit commits the member's offsets at time t. With worker threads, a partition's offset is that
+// of its first unfinished record.
+func (k *kafkaModel) commit(m *member, t int64) {
+	for _, pool := range m.pools {
+		k.work(pool, t)
+	}
+	for _, p := range m.partitions {
+		offset := p.position
+		if m.pools != nil {
+			offset = p.firstUnfinished(t)
+		}
+		k.commitOffset(p, offset, t)
+	}
+}
+
+func (k *kafkaModel) commitOffset(p *partitionLog, offset, t int64) {
+	if offset == p.committed {
+		return
+	}
+	// The lag peaks just before the commit. One lookup tells whether it exceeds the maximum so far.
+	if beyond := p.committed + k.stats.CommittedLagMax; beyond < p.end && p.at(beyond).written <= t {
+		k.stats.CommittedLagMax = p.endAt(beyond, t) - p.committed
+	}
+	p.committed, k.stalled = offset, 0
+}

@@ -1,0 +1,132 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/internal/minheap"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A sharePartition is the state of a partition in a share group (KIP-932).
+//
+// A member acquires up to max.poll.records available records, processes them, and acknowledges them
+// with its next fetch. The broker hands out no record that is more than RecordLocks beyond the
+// first unacknowledged one.
+type sharePartition struct {
+	members  []int32
+	inFlight []acquisition // in offset order; the first starts at the committed offset
+	acquired int64         // time of the latest acquisition
+	turn     int           // index in members for the next record's utilisation
+}
+
+type acquisition struct{ end, acknowledged int64 }
+
+// assignShares follows Kafka's SimpleAssignor: every partition gets ⌈members/partitions⌉ members,
+// and all members get about the same number of partitions.
+func (k *kafkaModel) assignShares(g *group) {
+	each := (len(g.members) + len(g.logs) - 1) / len(g.logs)
+	for i, p := range g.logs {
+		p.share = new(sharePartition)
+		for j := range each {
+			m := g.members[(i*each+j)%len(g.members)]
+			m.partitions, p.share.members = append(m.partitions, p), append(p.share.members, m.id)
+		}
+	}
+}
+
+// A shareFetch is a member's pending fetch.
+type shareFetch struct {
+	member *member
+	at     int64 // lower bound for the time of the answer
+}
+
+// runShareGroup answers the fetches in time order, because members compete for the same records.
+// Of several waiting members, the one that asked first gets them.
+func (k *kafkaModel) runShareGroup(until int64) {
+	fetches := minheap.Heap[shareFetch]{Less: func(a, b *shareFetch) bool {
+		if a.at != b.at {
+			return a.at < b.at
+		}
+		return a.member.now < b.member.now || a.member.now == b.member.now && a.member.id < b.member.id
+	}}
+	for i := range k.members {
+		fetches.Push(shareFetch{&k.members[i], 0})
+	}
+	for f := &fetches.Items[0]; f.at < until && k.sim.err == nil; fetches.FixTop() {
+		at := int64(Unknown)
+		for _, p := range f.member.partitions {
+			at = min(at, k.availableAt(p))
+		}
+		if at = max(at, f.member.now+k.Delay); at == f.at {
+			k.acquire(f.member, at)
+		}
+		f.at = at
+	}
+	for i := range k.logs {
+		k.logs[i].acknowledge(until - 1)
+	}
+}
+
+// availableAt returns when a partition's next record can be acquired, or Unknown.
+func (k *kafkaModel) availableAt(p *partitionLog) int64 {
+	if p.position == p.end {
+		return Unknown
+	}
+	at, start := max(p.at(p.position).written, p.share.acquired), p.committed
+	for _, a := range p.share.inFlight {
+		if p.position-start < k.RecordLocks {
+			break
+		}
+		at, start = max(at, a.acknowledged), a.end
+	}
+	return at
+}
+
+// acknowledge advances the partition's start offset to time t.
+func (p *partitionLog) acknowledge(t int64) {
+	for s := p.share; len(s.inFlight) > 0 && s.inFlight[0].acknowledged <= t; s.inFlight = s.inFlight[1:] {
+		p.committed = s.inFlight[0].end
+	}
+}
+
+// acquire answers a member's fetch at time t, and processes the records.
+func (k *kafkaModel) acquire(m *member, t int64) {
+	m.now = t + k.Delay
+	left, room, taken := k.MaxPollRecords, k.FetchBytes, k.scratch[:0]
+	for _, p := range m.partitions {
+		if left <= 0 || room <= 0 && len(taken) > 0 || k.availableAt(p) > t {
+			continue
+		}
+		p.acknowledge(t)
+		end := p.position
+		for limit := min(p.end, p.position+left, p.committed+k.RecordLocks); end < limit; end++ {
+			if p.at(end).written > t || room <= 0 && end > p.position {
+				break
+			}
+			room -= p.at(end).bytes
+		}
+		m.now = k.processInOrder(m, p, end, m.now)
+		p.share.inFlight, p.share.acquired = append(p.share.inFlight, acquisition{end: end}), t
+		left, p.position, taken = left-(end-p.position), end, append(taken, p)
+	}
+	for _, p := range taken {
+		p.share.inFlight[len(p.share.inFlight)-1].acknowledged = m.now + k.Delay
+	}
+	if m.now+k.Delay > t+k.LockDuration {
+		k.stats.ExpiredLocks += k.MaxPollRecords - left
+	}
+	// The broker rotates the partitions, so that a backlog on one does not starve the others.
+	first := m.partitions[0]
+	m.partitions, k.scratch = append(slices.Delete(m.partitions, 0, 1), first), taken
+}
+
+// meterShareGroup counts a partition's records towards its members in turn.
+func (k *kafkaModel) meterShareGroup(b *partition.Batch, slots []int32) {
+	for i, slot := range slots {
+		share := k.logs[slot].share
+		share.turn = (share.turn + 1) % len(share.members)
+		k.sim.server[slot] = share.members[share.turn]
+		record := b.Part(i, i+1)
+		k.sim.meter(&record, slots[i:i+1])
+	}
+}

@@ -1,0 +1,197 @@
+package sim
+
+import (
+	"math"
+
+	"github.com/keyspread/keyspread/bench/internal/minheap"
+)
+
+// A workerPool processes records apart from the polling thread, which therefore never misses a poll.
+type workerPool struct {
+	member  *member
+	server  *server
+	threads int
+	queue   taskQueue
+	running minheap.Heap[runningTask]
+
+	now        int64
+	idleAt     int64 // when all records in progress are done
+	unfinished int
+	pushed     int64 // number of tasks so far
+	latest     int64 // highest number of a started task
+}
+
+// A task is a record that was handed to a pool.
+type task struct {
+	log    *partitionLog
+	offset int64
+	number int64 // position in the order of handover
+	epoch  int32 // the task is void if the partition has since been revoked
+	key    int32
+}
+
+type runningTask struct {
+	task
+	done int64
+}
+
+// A taskQueue decides which waiting record a free thread takes.
+type taskQueue interface {
+	push(now int64, t task)
+	pop(now int64) (task, bool)
+	finish(t task)
+	nextAdmission() int64 // when a throttled record becomes available, or math.MaxInt64
+}
+
+func (k *kafkaModel) newPool(m *member, server int32) *workerPool {
+	pool := &workerPool{member: m, server: &k.sim.servers[server], threads: max(1, k.Concurrency)}
+	pool.running.Less = func(a, b *runningTask) bool { return a.done < b.done || a.done == b.done && a.number < b.number }
+	if k.Concurrency > 0 {
+		q := &keyQueue{waiting: map[int32][]task{}}
+		q.ready.Less = func(a, b *task) bool { return a.number < b.number }
+		pool.queue = q
+	} else {
+		pool.queue = &tenantQueue{newServerQueue[task](k.sim.config.Fair, k.sim.config.Quota)}
+	}
+	return pool
+}
+
+// handOver passes a partition's records from its position up to end to its pool.
+func (k *kafkaModel) handOver(m *member, p *partitionLog, end int64) {
+	pool := p.pool
+	k.work(pool, m.now)
+	pool.now = max(pool.now, m.now)
+	for offset := p.position; offset < end; offset++ {
+		pool.pushed++
+		pool.unfinished++
+		t := task{log: p, offset: offset, number: pool.pushed, epoch: p.epoch}
+		if k.Concurrency > 0 {
+			t.key = p.label(offset).key
+		}
+		pool.queue.push(pool.now, t)
+	}
+}
+
+// work simulates a pool's threads before until.
+func (k *kafkaModel) work(pool *workerPool, until int64) {
+	for k.workOnce(pool, until) {
+	}
+}
+
+// waitForRoom returns when the pool has fewer than Buffer unfinished records, or until.
+func (k *kafkaModel) waitForRoom(pool *workerPool, until int64) int64 {
+	if pool.unfinished < k.Buffer {
+		return 0
+	}
+	for pool.unfinished >= k.Buffer {
+		if !k.workOnce(pool, until) {
+			return until
+		}
+	}
+	return pool.now
+}
+
+// workOnce starts waiting records, and moves on to the next completion or admission. It reports
+// whether there is one before until.
+func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
+	if pool.now >= until {
+		return false
+	}
+	for pool.running.Len() < pool.threads {
+		t, ok := pool.queue.pop(pool.now)
+		if !ok {
+			break
+		}
+		pool.running.Push(runningTask{t, k.start(pool, t)})
+	}
+	next := int64(math.MaxInt64)
+	if pool.running.Len() < pool.threads {
+		next = pool.queue.nextAdmission()
+	}
+	if pool.running.Len() > 0 {
+		next = min(next, pool.running.Items[0].done)
+	}
+	if next >= until {
+		return false
+	}
+	for pool.now = next; pool.running.Len() > 0 && pool.running.Items[0].done <= next; pool.unfinished-- {
+		pool.queue.finish(pool.running.Pop().task)
+	}
+	return true
+}
+
+// start returns the completion time of a task that starts now.
+func (k *kafkaModel) start(pool *workerPool, t task) int64 {
+	if t.epoch != t.log.epoch || t.offset < t.log.committed { // The log may no longer have a committed duplicate.
+		return pool.now
+	}
+	e := t.log.at(t.offset)
+	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
+		if missing := int(t.key) + 1 - len(k.keyWork); missing > 0 {
+			k.keyWork = append(k.keyWork, make([]int64, missing)...)
+		}
+		k.keyWork[t.key] += e.work
+		k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, k.keyWork[t.key])
+	}
+	k.reordered = k.reordered || t.number < pool.latest
+	pool.latest = max(pool.latest, t.number)
+	done := max(pool.now, k.processOne(pool.member, pool.server, e, pool.now))
+	pool.idleAt = max(pool.idleAt, done)
+	return done
+}
+
+// A tenantQueue is in arrival order, except as fair queuing and quotas require.
+type tenantQueue struct{ serverQueue[task] }
+
+func (q *tenantQueue) push(now int64, t task) {
+	r := waitingRecord[task]{ref: t, tenant: noMember, work: t.log.at(t.offset).work}
+	if t.log.labels != nil {
+		r.tenant, r.bytes = t.log.label(t.offset).tenant, t.log.label(t.offset).bytes
+	}
+	q.arrive(now, r)
+}
+
+func (q *tenantQueue) pop(now int64) (task, bool) {
+	q.admitUntil(now)
+	r, ok := q.Pop()
+	return r.ref, ok
+}
+
+func (q *tenantQueue) finish(task) {}
+
+// A keyQueue offers the oldest record whose key is not in progress. Records without a key have no
+// order.
+type keyQueue struct {
+	ready   minheap.Heap[task]
+	waiting map[int32][]task // has an entry for each key with a record that is ready or in progress
+}
+
+func (q *keyQueue) push(_ int64, t task) {
+	if t.key >= 0 {
+		later, busy := q.waiting[t.key]
+		if busy {
+			q.waiting[t.key] = append(later, t)
+			return
+		}
+		q.waiting[t.key] = nil
+	}
+	q.ready.Push(t)
+}
+
+func (q *keyQueue) pop(int64) (task, bool) {
+	if q.ready.Len() == 0 {
+		return task{}, false
+	}
+	return q.ready.Pop(), true
+}
+
+func (q *keyQueue) finish(t task) {
+	if later := q.waiting[t.key]; len(later) > 0 {
+		q.ready.Push(later[0])
+		q.waiting[t.key] = later[1:]
+	} else {
+		delete(q.waiting, t.key)
+	}
+}
+
+func (q *keyQueue) nextAdmission() int64 { return math.MaxInt64 }
