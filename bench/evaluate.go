@@ -49,8 +49,8 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 	}
 	const loadObservers = 2
 
-	works := t.service.Times(uint64(s.RandomSeed))
-	var n int
+	works := t.config.Service.Times(uint64(s.RandomSeed))
+	var n, lost int
 	var sent, begun, done [1]int64
 	err = t.drain(ctx, func(b *partition.Batch, _ []int32) error {
 		for i, work := range works(b) {
@@ -70,6 +70,7 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 				o.Arrive(&one, slot, begun[:], done[:])
 			}
 			if m.Done[n-1] < 0 {
+				lost++
 				continue
 			}
 			one.Sent, one.Time = one.SendTimes(), sent[:]
@@ -94,6 +95,10 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 	}
 	r.DurationSeconds, r.Tenants = seconds(t.stream.Duration()), len(t.stream.Tenants())
 	t.setQuotas(r)
+	r.DuplicateRecords, r.LostRecords = new(int(m.Duplicates)), &lost
+	if !(t.config.Kafka != nil && t.config.Kafka.Share) {
+		r.CommittedLagMax = new(int(m.CommittedLagMax))
+	}
 	t.setBalance(r)
 	r.UtilisationMax, r.LoadMax = 0, 0
 	t.setLatency(r)

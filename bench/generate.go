@@ -57,7 +57,7 @@ func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err err
 			return err
 		}
 	}
-	layouts, works := t.layouts(), t.service.Times(uint64(s.RandomSeed))
+	layouts, works := t.layouts(), t.config.Service.Times(uint64(s.RandomSeed))
 	final, slots := make([][]int32, len(layouts)), make([][]int32, len(layouts))
 	for i, l := range layouts {
 		final[i] = renumber(l, layouts[len(layouts)-1])
@@ -99,7 +99,7 @@ func openTrial(ctx context.Context, s *scenario.Scenario, v scenario.Variant, pa
 	if err != nil {
 		return nil, err
 	}
-	return newTrial(s, trialSpec{v, partitions, noTenant}, stream, uint64(s.RandomSeed))
+	return newTrial(s, trialSpec{v, partitions, noTenant, 0}, stream, uint64(s.RandomSeed))
 }
 
 func (t *trial) layouts() (list []partition.Layout) {

@@ -136,8 +136,8 @@ func (t *trial) setLatency(r *Result) {
 const minLagThreshold = 100
 
 func (t *trial) setLagEpisodes(r *Result) {
-	second := 1e9 / t.service.Mean() // records processed per second
-	if t.service.PerByte {
+	second := 1e9 / t.config.Service.Mean() // records processed per second
+	if t.config.Service.PerByte {
 		second *= float64(r.Records) / max(float64(r.Bytes), 1)
 	}
 	r.LagAbove = max(minLagThreshold, int64(second+0.5))
@@ -231,7 +231,8 @@ func (t *trial) setChangeCosts(r *Result) {
 	for i, m := range t.migrations {
 		change := t.scenario.Changes[i]
 		cost := ChangeCost{
-			AtSeconds: seconds(m.At()), Partitions: change.Partitions, Members: change.Members, Assignor: change.Assignor,
+			AtSeconds: seconds(int64(change.At)), EffectiveSeconds: seconds(m.At()),
+			Partitions: change.Partitions, Members: change.Members, Assignor: change.Assignor,
 			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Drained() - m.At()), Reordered: int(m.Overtaken()),
 		}
 		switch migration := t.spec.Migration.Mode(); {
@@ -287,7 +288,7 @@ func (t *trial) noEffectWarnings(r *Result) (warnings []string) {
 	}
 	warn(noHotKey, "No key is hot, so hot-key handling has no effect.")
 	warn(t.quotaStats != nil && !throttled, "The quota has no effect because no tenant exceeds it.")
-	warn(t.fair && !t.sim.Reordered(), "Fair queuing has no effect: all records are processed in arrival order.")
+	warn(t.config.Fair != nil && !t.sim.Reordered(), "Fair queuing has no effect: all records are processed in arrival order.")
 	warn(t.rerouted && len(t.sim.Servers()) == 1,
 		"Partitioning has no effect on latency because one consumer reads all partitions.")
 	shard, is := t.spec.Value.(*strategy.ShuffleShard)

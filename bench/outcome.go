@@ -107,7 +107,7 @@ type Violation struct {
 // String describes the violation in one line.
 func (b Violation) String() string {
 	if b.Incomplete {
-		return fmt.Sprintf("%s with %d partitions: %s is incomplete because the quota blocked records",
+		return fmt.Sprintf("%s with %d partitions: %s is incomplete because some records were not processed",
 			b.Label, b.Partitions, b.Metric)
 	}
 	value := "not available"
@@ -118,12 +118,14 @@ func (b Violation) String() string {
 		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
 }
 
-// median combines runs with different seeds into medians and 95% ranges.
-func median(runs []*Result) *Result {
-	m := *runs[0]
-	m.Runs = len(runs)
+// median combines runs, with the given number of timings for each seed, into medians and ranges.
+func median(runs []*Result, timings int) *Result {
+	m, tail := *runs[0], 0.025
+	m.Runs = len(runs) / timings
 	if len(runs) == 1 {
 		return &m
+	} else if timings > 1 {
+		m.Timings, tail = timings, 0
 	}
 	m.Intervals = map[string][2]float64{}
 	for _, name := range metrics.Names() {
@@ -145,7 +147,7 @@ func median(runs []*Result) *Result {
 			middle = (values[len(values)/2-1] + middle) / 2
 		}
 		m.SetValue(name, middle)
-		m.Intervals[name] = [2]float64{quantileOf(values, 0.025), quantileOf(values, 0.975)}
+		m.Intervals[name] = [2]float64{quantileOf(values, tail), quantileOf(values, 1-tail)}
 	}
 	return &m
 }

@@ -14,8 +14,8 @@ import (
 // ResultSchema identifies the JSON format of an [Outcome].
 const ResultSchema = "keyspread/result/v1"
 
-// A Result holds the metrics of one strategy at one partition count. With several runs, the
-// Summary holds medians and the other fields come from the first run.
+// A Result holds the metrics of one strategy at one partition count. With several seeds or timings
+// (see sim.Timing), the Summary holds medians and the other fields come from the first run.
 type Result struct {
 	Strategy   string             `json:"strategy"`            // registry name
 	Label      string             `json:"label"`               // name with non-default parameters and swept values
@@ -24,6 +24,7 @@ type Result struct {
 	Partitions int                `json:"partitions"`          // initial partition count
 	Migration  scenario.Migration `json:"migration,omitempty"` // empty means at-once
 	Runs       int                `json:"runs"`                // number of random seeds
+	Timings    int                `json:"timings,omitempty"`   // number of timings per seed; 0 if timing does not matter
 	Sweep      []scenario.Setting `json:"sweep,omitempty"`
 
 	metrics.Summary
@@ -42,15 +43,18 @@ type Result struct {
 	TenantLoads  []TenantLoad  `json:"tenantLoads,omitempty"`  // largest, noisy and most affected tenants
 	TenantDelays []TenantDelay `json:"tenantDelays,omitempty"` // most throttled tenants
 
-	Intervals map[string][2]float64 `json:"intervals,omitempty"` // 2.5th and 97.5th percentile of each metric over runs
-	Changes   []ChangeCost          `json:"changes,omitempty"`   // in time order
-	WorstKeys []ReorderedKey        `json:"worstKeys"`           // most reordered keys
-	Heaviest  *Heaviest             `json:"heaviest"`            // nil without records
-	HeavyKeys []HeavyKey            `json:"heavyKeys"`           // largest first
-	Load      []SlotLoad            `json:"load"`                // one entry per partition
-	Windows   []WindowLoad          `json:"windows"`
-	Series    []SeriesPoint         `json:"series"`
-	Warnings  []string              `json:"warnings"`
+	// Intervals holds each metric's range: from the lowest to the highest value if there are several timings, and
+	// otherwise from the 2.5th to the 97.5th percentile over the seeds.
+	Intervals map[string][2]float64 `json:"intervals,omitempty"`
+
+	Changes   []ChangeCost   `json:"changes,omitempty"` // in time order
+	WorstKeys []ReorderedKey `json:"worstKeys"`         // most reordered keys
+	Heaviest  *Heaviest      `json:"heaviest"`          // nil without records
+	HeavyKeys []HeavyKey     `json:"heavyKeys"`         // largest first
+	Load      []SlotLoad     `json:"load"`              // one entry per partition
+	Windows   []WindowLoad   `json:"windows"`
+	Series    []SeriesPoint  `json:"series"`
+	Warnings  []string       `json:"warnings"`
 
 	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
 	MostLagged *Heaviest `json:"mostLagged,omitempty"`
@@ -137,6 +141,9 @@ type ChangeCost struct {
 	Partitions int               `json:"partitions,omitempty"` // new count; 0 if unchanged
 	Members    int               `json:"members,omitempty"`
 	Assignor   scenario.Assignor `json:"assignor,omitempty"`
+
+	// EffectiveSeconds is the time to which the costs refer. For added partitions, it is when producers see them.
+	EffectiveSeconds float64 `json:"effectiveSeconds"`
 
 	Backlog        int64   `json:"backlog"`        // records pending at the change
 	BacklogSeconds float64 `json:"backlogSeconds"` // time to process the backlog

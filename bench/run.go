@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -43,7 +44,7 @@ const seedStream = 300
 
 // Passes returns the number of times that [Run] generates the workload.
 func Passes(s *scenario.Scenario, o RunOptions) int {
-	variants := len(s.Topic.Partitions) * len(s.Variants)
+	variants := len(s.Topic.Partitions) * len(s.Variants) * timings(s)
 	return max(1, o.Runs) * ((variants + trialsPerPass - 1) / trialsPerPass)
 }
 
@@ -61,7 +62,7 @@ func (o RunOptions) estimate(scs ...*scenario.Scenario) {
 		if err != nil {
 			return // Run reports this error.
 		}
-		trials := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.Variants)
+		trials := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.Variants) * timings(s)
 		if s.Victims != nil && !o.SkipVictims {
 			trials *= 1 + max(1, len(s.Victims.Of))
 		} else if s.Workload.Tenants != nil && !o.SkipVictims {
@@ -81,9 +82,12 @@ func (o RunOptions) estimate(scs ...*scenario.Scenario) {
 func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, error) {
 	o.estimate(s)
 	var specs []trialSpec
+	each := timings(s)
 	for _, n := range s.Topic.Partitions {
 		for _, variant := range s.Variants {
-			specs = append(specs, trialSpec{variant, n, noTenant})
+			for timing := range each {
+				specs = append(specs, trialSpec{variant, n, noTenant, sim.Timing(timing)})
+			}
 		}
 	}
 	bySeed := make([][]*Result, max(1, o.Runs))
@@ -112,13 +116,14 @@ func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, er
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	results := make([]*Result, len(specs))
-	for i := range specs {
+	results := make([]*Result, len(specs)/each)
+	for i := range results {
 		var runs []*Result
 		for _, all := range bySeed {
-			runs = append(runs, all[i])
+			runs = append(runs, all[i*each:(i+1)*each]...)
 		}
-		results[i] = median(runs)
+		results[i] = median(runs, each)
+		results[i].warnOfDelivery()
 	}
 	markOptimal(results)
 	return results, nil
@@ -195,4 +200,5 @@ type trialSpec struct {
 	scenario.Variant
 	partitions int
 	excluded   int32 // tenant whose records are left out (see trial.baselines), or noTenant
+	timing     sim.Timing
 }

@@ -50,7 +50,7 @@ func (t *trial) shares() (list []tenantShare) {
 	var demand, weights []float64
 	for tenant, l := range t.tenants.Loads() {
 		work := l.Records
-		if t.service.PerByte {
+		if t.config.Service.PerByte {
 			work = l.Bytes
 		}
 		if work == 0 || t.stream.tenants.Names[tenant] == "" {
@@ -58,15 +58,15 @@ func (t *trial) shares() (list []tenantShare) {
 		}
 		done := float64(l.Records-l.Late) / float64(l.Records)
 		demand = append(demand, float64(work))
-		if t.weight != nil {
-			weights = append(weights, float64(t.weight(int32(tenant))))
+		if fair := t.config.Fair; fair != nil && fair.Weight != nil {
+			weights = append(weights, float64(fair.Weight(int32(tenant))))
 		}
 		list = append(list,
 			tenantShare{tenant: tenant, demand: float64(work), processed: done * float64(work), slowdown: math.Inf(1)})
 	}
 	var capacity float64
 	for _, server := range t.sim.Servers() {
-		capacity += float64(server.Capacity) / t.service.Mean()
+		capacity += float64(server.Capacity) / t.config.Service.Mean()
 	}
 	for i, fairShare := range metrics.MaxMin(demand, weights, capacity) {
 		list[i].fairShare = fairShare

@@ -36,18 +36,17 @@ type trial struct {
 	stream     *sharedStream
 	baselines  []*trial // copies of this trial, each without one noisy tenant
 	hotKeys    *int
-	detection  *detectionScore          // nil unless producers detect hot keys
-	lagPoller  *lagPoller               // nil unless the router uses lag
-	quotaStats *quotaStats              // nil without a quota
-	quota      *producerQuota           // nil without a producer-side quota
-	unfinished []int64                  // per tenant, records sent after warm-up and still throttled at the end
-	fair       bool                     // consumers use fair queuing
-	weight     func(tenant int32) int64 // fair-queuing weights; nil if equal
+	detection  *detectionScore // nil unless producers detect hot keys
+	lagPoller  *lagPoller      // nil unless the router uses lag
+	quotaStats *quotaStats     // nil without a quota
+	quota      *producerQuota  // nil without a producer-side quota
+	unfinished []int64         // per tenant, records sent after warm-up and still throttled at the end
 
 	phases   []phase
 	phase    int   // index into phases
 	phaseEnd int64 // start time of the next phase
 
+	config       sim.Config
 	sim          *sim.Sim
 	latency      *metrics.Latency
 	loads        *metrics.Loads
@@ -64,7 +63,6 @@ type trial struct {
 	clientSlots []int32
 
 	keyLoads *metrics.KeyLoads
-	service  sim.Service
 
 	sink func(b *partition.Batch, slots []int32) // if set, receives the routed records instead of sim
 }
@@ -88,15 +86,16 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 	fail := func(err error) error {
 		return fmt.Errorf("strategy %s with %d partitions: %w", spec.FullLabel(), spec.partitions, err)
 	}
-	unkeyed := partition.DefaultUnkeyed(s.Client)
-	if p := s.Topic.Producer; p != nil {
-		unkeyed = p.Apply(unkeyed)
-	}
+	unkeyed := s.Producer().Apply(partition.DefaultUnkeyed(s.Client))
 	unkeyed.Seed = seed
 	duration := stream.Duration()
+	t.config = s.SimConfig(spec.partitions, seed, spec.timing, duration)
+	config := &t.config
+	configureGroup(config, spec.Value)
 	t.phases = []phase{{partitions: spec.partitions}}
-	for _, growth := range s.Resizes(duration) {
-		t.phases = append(t.phases, phase{from: int64(growth.At), partitions: growth.Partitions})
+	for i, growth := range s.Resizes(duration) {
+		config.Resizes = append(config.Resizes, sim.Resize{At: int64(growth.At), Migration: spec.Migration.Mode()})
+		t.phases = append(t.phases, phase{from: config.ProducersSee(i), partitions: growth.Partitions})
 	}
 	info := strategy.StreamInfo{
 		Client: s.Client, Unkeyed: unkeyed, Encoding: s.Encoding, Keys: stream.keys, Rates: stream.rates, Seed: seed,
@@ -120,15 +119,11 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 	if t.quota != nil {
 		t.quota.recordUnadmitted, t.unfinished = t.recordUnadmitted, make([]int64, len(stream.tenants.Names))
 	}
-	config := s.SimConfig(spec.partitions, seed, duration)
-	if err := configureConsumers(&config, spec.Value, info, t.quotaStats, s.HasSizes()); err != nil {
+	if err := configureConsumers(config, spec.Value, info, t.quotaStats, s.HasSizes()); err != nil {
 		return nil, fail(err)
 	}
 	if t.quota == nil && config.Quota == nil {
 		t.quotaStats = nil
-	}
-	if t.fair = config.Fair != nil; t.fair {
-		t.weight = config.Fair.Weight
 	}
 	for i := range t.phases {
 		p := &t.phases[i]
@@ -144,12 +139,12 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 		if i == 0 {
 			config.Layout = layout
 		} else {
-			config.Resizes = append(config.Resizes, sim.Resize{At: p.from, Layout: layout, Migration: spec.Migration.Mode()})
+			config.Resizes[i-1].Layout = layout
 		}
 	}
 	t.lagPoller = newLagPoller(t.phases, config.SlotStartTimes())
 	t.enterPhase(0)
-	t.createdAt, t.service = config.SlotStartTimes(), config.Service
+	t.createdAt = config.SlotStartTimes()
 	observers, err := t.newCollectors(duration)
 	if err != nil {
 		return nil, fail(err)
@@ -157,12 +152,13 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 	if t.lagPoller != nil {
 		observers = append(observers, t.lagPoller.feed)
 	}
-	if t.sim, err = sim.New(config, observers...); err != nil {
+	if t.sim, err = sim.New(*config, observers...); err != nil {
 		return nil, fail(err)
 	}
 	if spec.excluded == noTenant {
 		for _, tenant := range stream.noisy {
-			baseline, err := newTrial(s, trialSpec{spec.Variant, spec.partitions, tenant}, stream, seed)
+			spec.excluded = tenant
+			baseline, err := newTrial(s, spec, stream, seed)
 			if err != nil {
 				return nil, err
 			}
@@ -196,7 +192,7 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	t.latency = metrics.NewLatency(warmup)
 	t.loads = metrics.NewLoads(t.createdAt, max(1, (duration+windowsPerRun-1)/windowsPerRun))
 	t.lag = metrics.NewLag(len(t.createdAt), metrics.LagStep(duration), duration).LastArrival(duration)
-	if t.fair {
+	if k := t.config.Kafka; t.config.Fair != nil || k != nil && (k.Share || k.Concurrency > 0) {
 		t.lag.Unordered()
 	}
 	t.order = metrics.NewOrder(entities, len(t.createdAt), splits)
@@ -210,7 +206,11 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 		list = append(list, t.resequencing)
 	}
 	for _, change := range t.scenario.Changes {
-		m := metrics.NewMigrationStats(int64(change.At))
+		at := int64(change.At)
+		if i := slices.IndexFunc(t.config.Resizes, func(r sim.Resize) bool { return r.At == at }); i >= 0 {
+			at = t.config.ProducersSee(i)
+		}
+		m := metrics.NewMigrationStats(at)
 		t.migrations, list = append(t.migrations, m), append(list, m)
 	}
 	return list, nil
@@ -315,6 +315,7 @@ func (t *trial) result() (*Result, error) {
 	}
 	t.setWarnings(r)
 	t.markIncompleteLatencies(r)
+	t.setDelivery(r)
 	return r, nil
 }
 
@@ -368,9 +369,13 @@ func (t *trial) send(b *partition.Batch) {
 	}
 }
 
-// mayReorder reports whether a key's records can be reordered because they use several partitions or fair queues.
+// mayReorder reports whether a key's records can be reordered because they use several partitions, fair queues
+// or several members of a share group.
 func (t *trial) mayReorder(router partition.Router, key int) bool {
-	if t.fair && t.stream.tenants != nil {
+	if k := t.config.Kafka; k != nil && k.Share {
+		return true
+	}
+	if t.config.Fair != nil && t.stream.tenants != nil {
 		if _, one := t.stream.tenants.Owner(key); !one {
 			return true
 		}
@@ -395,7 +400,11 @@ func (t *trial) compareWithClient(b *partition.Batch, slots []int32) {
 	}
 }
 
+// isKeyHash reports whether the strategy is meant to place records as the client does.
 func (t *trial) isKeyHash() bool {
-	_, is := t.spec.Value.(*strategy.KeyHash)
-	return is
+	switch t.spec.Value.(type) {
+	case *strategy.KeyHash, *strategy.ParallelConsumer, *strategy.ShareGroup:
+		return true
+	}
+	return false
 }

@@ -116,6 +116,12 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 					"reserving %d of %d partitions leaves none for other keys", isolated.Partitions, lowest)
 			}
 		}
+		switch spec.Value.(type) {
+		case *strategy.ParallelConsumer, *strategy.ShareGroup:
+			if s.Consumers.Model == FIFO {
+				return path, config.Problemf("set consumers.model: kafka", "%s needs the Kafka model", spec.Name)
+			}
+		}
 		for _, other := range s.Strategies[:i] {
 			if other.Equal(spec) && !swept {
 				return path, config.Problemf("remove one", "%s is listed twice", spec.Label())
@@ -138,6 +144,9 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 		path := config.Item("consumers.changes", i)
 		run := s.duration()
 		switch {
+		case c.Model == FIFO && m.Stop && m.Until == nil && m.SessionTimeout == nil:
+			return path + ".until", config.Problemf("add until: 2m or sessionTimeout: 10s",
+				"the member's partitions would never be read again")
 		case run > 0 && m.At >= run:
 			return path + ".at", config.Problemf("use a time before "+run.String(),
 				"%s is outside the run, which lasts %s", m.At, run)
@@ -149,7 +158,7 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 		}
 	}
 	for _, n := range s.Topic.Partitions {
-		simConfig := s.SimConfig(n, 0, 1<<40)
+		simConfig := s.SimConfig(n, 0, 0, 1<<40)
 		simConfig.Layout = partition.Layout{{Partitions: n}}
 		simConfig.Resizes = nil
 		_, err := sim.New(simConfig)

@@ -106,8 +106,7 @@ func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 
 // applyGroupChanges adds assignor and group size changes to config. The simulator has a fixed set
 // of members, so absent members are represented as stopped and rebalanced.
-func (s *Scenario) applyGroupChanges(config *sim.Config) {
-	owned := assignor.NewGroup(config.Seed)
+func (s *Scenario) applyGroupChanges(config *sim.Config, owned *assignor.Group) {
 	config.Assignor = ownersFunc(s.Consumers.Assignor, owned)
 	members, highest := config.Members, config.Members
 	for _, c := range s.Changes {
@@ -120,7 +119,7 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 	for _, c := range s.Changes {
 		if c.Assignor != "" {
 			config.AssignorChanges = append(config.AssignorChanges, sim.AssignorChange{
-				At: int64(c.At), Assignor: ownersFunc(c.Assignor, owned),
+				At: int64(c.At), Assignor: ownersFunc(c.Assignor, owned), Protocol: c.Assignor.protocol(),
 			})
 		}
 		if c.Members == 0 {
@@ -141,10 +140,10 @@ func (s *Scenario) applyGroupChanges(config *sim.Config) {
 }
 
 // SimConfig returns the simulator settings for n partitions and a duration in nanoseconds. The
-// caller sets the layout.
-func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
+// caller sets the layout and the resizes.
+func (s *Scenario) SimConfig(n int, seed uint64, timing sim.Timing, duration int64) sim.Config {
 	c := s.Consumers
-	config := sim.Config{Members: c.Members, Seed: seed, Duration: duration}
+	config := sim.Config{Members: c.Members, Kafka: s.kafkaConfig(timing), Seed: seed, Duration: duration}
 	if config.Members == 0 {
 		config.Members = n
 	}
@@ -173,6 +172,8 @@ func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
 			}
 			if m.SessionTimeout != nil {
 				stop.Rebalance, stop.SessionTimeout = true, int64(*m.SessionTimeout)
+			} else if config.Kafka != nil {
+				stop.Rebalance, stop.SessionTimeout = true, s.Kafka.duration(s.groupProperty("session.timeout.ms"))
 			}
 			config.Stops = append(config.Stops, stop)
 			continue
@@ -182,7 +183,7 @@ func (s *Scenario) SimConfig(n int, seed uint64, duration int64) sim.Config {
 			config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Member, At: int64(*m.Until), Factor: 1})
 		}
 	}
-	s.applyGroupChanges(&config)
+	s.applyGroupChanges(&config, assignor.NewGroup(seed+uint64(timing)))
 	return config
 }
 
@@ -216,6 +217,8 @@ func (s *Scenario) simulationPath(field string) string {
 		return "consumers.service.quantiles"
 	case strings.HasPrefix(field, "Service.Rate"):
 		return "consumers.service.rate"
+	case field == "AssignorChanges":
+		return "changes"
 	case field == "Members":
 		return "consumers.members"
 	}

@@ -123,6 +123,9 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if err := s.loadInputs(d, o); err != nil {
 		return nil, err
 	}
+	if path, problem := s.resolveKafka(); problem != nil {
+		return nil, d.ErrorAt(path, problem.Text, problem.Fix)
+	}
 	if err := s.check(d, o, swept); err != nil {
 		return nil, err
 	}
@@ -197,8 +200,9 @@ func (s *Scenario) setDefaults() {
 type inputs struct {
 	trace    *workload.Trace
 	profile  *partition.KeyTable
-	hasBytes bool // the input includes record sizes
-	hasNull  bool // some records have no key
+	hasBytes bool     // the input includes record sizes
+	hasNull  bool     // some records have no key
+	warnings []string // about the settings
 }
 
 const tracePath = "workload.replay.trace"

@@ -27,6 +27,7 @@ type Scenario struct {
 	Workload   Workload        `json:"workload" help:"The traffic to simulate."`
 	Topic      TopicSpec       `json:"topic,omitempty" help:"The topic and its producer client."`
 	Consumers  Consumers       `json:"consumers" help:"The consumer group."`
+	Kafka      Kafka           `json:"kafka,omitzero" help:"Properties of the Kafka clients and the broker. Default: Kafka's defaults."`
 	Strategies []strategy.Spec `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default [key-hash]."`
 	Changes    []TopicChange   `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
 	Migrations []Migration     `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
@@ -121,9 +122,10 @@ type TopicSpec struct {
 
 // Consumers describes a consumer group.
 type Consumers struct {
+	Model    Model          `json:"model,omitempty" help:"kafka (default) models the Java clients. With fifo, each thread is an ideal queue."`
 	Members  int            `json:"members,omitempty" jsonschema:"minimum=1,example=12" help:"Group size. Default: one member per partition."`
 	Threads  Threads        `json:"threads,omitempty" help:"One processing thread per-member (default) or per-partition."`
-	Assignor Assignor       `json:"assignor,omitempty" help:"Partition assignor. Default cooperative-sticky."`
+	Assignor Assignor       `json:"assignor,omitempty" help:"Partition assignor. Default range, or uniform with group.protocol: consumer."`
 	Service  Service        `json:"service" help:"Processing speed."`
 	Changes  []MemberChange `json:"changes,omitempty" help:"Members that slow down or stop."`
 
@@ -150,9 +152,9 @@ type MemberChange struct {
 	At             units.Duration  `json:"at"`
 	Member         int             `json:"member" jsonschema:"minimum=0,example=3" help:"Member index, starting at 0."`
 	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
-	Stop           bool            `json:"stop,omitempty" help:"The member stops processing."`
+	Stop           bool            `json:"stop,omitempty" help:"The member crashes or hangs."`
 	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the member returns to normal. Default: never."`
-	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the member's partitions. Default: never."`
+	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the member's partitions. Default: session.timeout.ms, or never with model: fifo."`
 }
 
 // Rules lists the invalid combinations of fields.
@@ -162,13 +164,11 @@ func (MemberChange) Rules() []config.Rule {
 		config.Forbid("!stop=true !speed", "", "the change is empty", "add stop: true or speed: 0.5"),
 		config.Forbid("sessionTimeout !stop=true", "sessionTimeout", "applies only to a stopped member",
 			"add stop: true"),
-		config.Forbid("stop=true !until !sessionTimeout", "until", "the member's partitions would never be read again",
-			"add until: 2m or sessionTimeout: 10s"),
 	}
 }
 
 // A TopicChange adds partitions, resizes the consumer group or changes its assignor. A departing
-// member stops immediately, and its current record is processed again.
+// member finishes its poll and commits. In the FIFO model, it stops immediately.
 type TopicChange struct {
 	At         units.Duration `json:"at" positive:"true" jsonschema:"example=5m"`
 	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" help:"New partition count. It must be larger."`
@@ -188,8 +188,7 @@ func defaultScenario() *Scenario {
 	return &Scenario{
 		RandomSeed: 1,
 		Topic:      TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
-		Consumers: Consumers{Threads: "per-member", Assignor: "cooperative-sticky",
-			Service: Service{Distribution: "constant"}},
+		Consumers:  Consumers{Model: KafkaClients, Threads: "per-member", Service: Service{Distribution: "constant"}},
 	}
 }
 
@@ -241,6 +240,7 @@ func (s *Scenario) VictimThreshold() float64 {
 type (
 	KeyScope            string // attribute used as the record key
 	OrderScope          string // scope in which ordering is measured
+	Model               string // model of the producers and consumers
 	Threads             string // consumer threading model
 	Assignor            string // partition assignor
 	Migration           string // method of adding partitions
@@ -259,11 +259,22 @@ func (OrderScope) Names() []string {
 	return []string{string(workload.ByKey), string(workload.ByUser), string(workload.ByTenant)}
 }
 
+// The models of package sim.
+const (
+	KafkaClients Model = "kafka"
+	FIFO         Model = "fifo"
+)
+
+// Names implements config.Enum.
+func (Model) Names() []string { return []string{string(KafkaClients), string(FIFO)} }
+
 // Names implements config.Enum.
 func (Threads) Names() []string { return []string{"per-member", "per-partition"} }
 
 // Names implements config.Enum.
-func (Assignor) Names() []string { return []string{"cooperative-sticky", "round-robin", "range"} }
+func (Assignor) Names() []string {
+	return []string{"range", "round-robin", "sticky", "cooperative-sticky", "uniform", "server-range"}
+}
 
 // Names implements config.Enum.
 func (Migration) Names() []string {

@@ -83,12 +83,12 @@ func (s *Scenario) hotKey(name string) (string, error) {
 // keysEncoded reports whether the stream's keys are already serialised.
 func (s *Scenario) keysEncoded() bool { return s.inputs.trace != nil || s.inputs.profile != nil }
 
-// InputWarnings returns the warnings about the workload's keys that belong in every result.
+// InputWarnings returns the warnings about the settings and keys that belong in every result.
 func (s *Scenario) InputWarnings() []string {
 	if s.inputs.profile == nil {
-		return nil
+		return s.inputs.warnings
 	}
-	return profile.SamplingWarnings(s.inputs.profile.Sampling())
+	return slices.Concat(s.inputs.warnings, profile.SamplingWarnings(s.inputs.profile.Sampling()))
 }
 
 func (g *Groups) population() *Population {

@@ -1,0 +1,105 @@
+package bench
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// Limits of the number of timings. Three cover the typical case and both extremes of data loss.
+const (
+	minTimings    = 3
+	maxTimings    = 31
+	timingRecords = 4_000_000 // records per strategy that further timings may cost
+)
+
+// timings returns how many values of [sim.Timing] to simulate. The number is odd, so that a median
+// is the result of a run.
+func timings(s *scenario.Scenario) int {
+	t, err := s.Traffic()
+	if err != nil || !s.TimingMatters() { // Run reports the error.
+		return 1
+	}
+	return int(min(max(timingRecords/max(1, t.Records()), minTimings), maxTimings)) | 1
+}
+
+// configureGroup applies the strategies that change the consumers instead of the placement.
+func configureGroup(c *sim.Config, s strategy.Strategy) {
+	if c.Kafka == nil {
+		return
+	}
+	switch s := s.(type) {
+	case *strategy.ParallelConsumer:
+		c.Kafka.Concurrency, c.Kafka.Buffer = s.Concurrency, s.Buffer
+	case *strategy.ShareGroup:
+		if c.Kafka.Share = true; s.Members > 0 {
+			c.Members = s.Members
+		}
+	}
+}
+
+// setDelivery adds the results of the Kafka model.
+func (t *trial) setDelivery(r *Result) {
+	stats, k := t.sim.KafkaStats(), t.config.Kafka
+	if stats == nil {
+		return
+	}
+	warn := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
+	r.DuplicateRecords, r.LostRecords = new(int(stats.Duplicates)), new(int(stats.Lost))
+	if !k.Share {
+		r.CommittedLagMax, r.Evictions = new(int(stats.CommittedLagMax)), new(int(stats.Evictions))
+	} else if t.config.Members <= t.spec.partitions {
+		warn("No partition is shared, because the share group has no more members than partitions.")
+	}
+	if load := float64(stats.KeyWorkMax) / float64(t.stream.Duration()); load > r.LoadMax {
+		r.LoadMax, r.UtilisationMax = load, max(r.UtilisationMax, load)
+		if load > 1 {
+			warn("The busiest key needs %s of one thread, so more threads cannot help it.", units.FormatPercent(load))
+		}
+	}
+	if stats.ExpiredLocks > 0 {
+		r.DuplicateRecords = nil
+		warn("The locks of %s expire during processing. Their redelivery is not simulated. Lower max.poll.records.",
+			units.Plural(stats.ExpiredLocks, "record"))
+	}
+	if stats.Livelock {
+		warn("The group never recovers: each poll exceeds max.poll.interval.ms, so nothing is committed. " +
+			"Latencies and duplicates are lower bounds.")
+		r.IncompleteLatencies = slices.DeleteFunc(metrics.Names(), func(name string) bool {
+			return !strings.HasPrefix(name, "latency") && name != "tenantP99MaxSeconds"
+		})
+	}
+	if n := len(t.config.Resizes); n > 0 && t.config.Resizes[0].Migration == sim.AtOnce &&
+		t.config.Resizes[n-1].At+k.ProducerMetadataAge > t.stream.Duration() {
+		warn("Producers see new partitions up to %s late (metadata.max.age.ms), which can be after the run.",
+			units.FormatSeconds(seconds(k.ProducerMetadataAge)))
+	}
+}
+
+// Highest returns the upper end of a metric's range over all runs, or 0 if it has no value.
+func (r *Result) Highest(metric string) float64 {
+	if interval, ok := r.Intervals[metric]; ok {
+		return interval[1]
+	} else if value := r.Value(metric); value != nil {
+		return *value
+	}
+	return 0
+}
+
+// warnOfDelivery adds the warnings that apply if any of the runs lost records or evicted a member.
+func (r *Result) warnOfDelivery() {
+	if lost := int64(r.Highest("lostRecords") + 0.5); lost > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("Up to %s can be lost on the new partitions. "+
+			"Set auto.offset.reset=earliest on the consumers before you add them.", units.Plural(lost, "record")))
+	}
+	if r.Highest("evictions") > 0 {
+		r.Warnings = append(r.Warnings, "Members are evicted because a poll takes longer than max.poll.interval.ms. "+
+			"Lower max.poll.records.")
+	}
+}
