@@ -12,21 +12,31 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// Limits of the number of timings. Three cover the typical case and both extremes of data loss.
+// Limits for the number of timings. The budgets are in records per strategy.
 const (
-	minTimings    = 3
 	maxTimings    = 31
-	timingRecords = 4_000_000 // records per strategy that further timings may cost
+	changeTimings = 3 // the typical case and both extremes of data loss
+	changeBudget  = 4_000_000
+	steadyBudget  = 400_000 // Without a change, timing matters little, and only for a small backlog.
 )
 
 // timings returns how many values of [sim.Timing] to simulate. The number is odd, so that a median
 // is the result of a run.
 func timings(s *scenario.Scenario) int {
 	t, err := s.Traffic()
-	if err != nil || !s.TimingMatters() { // Run reports the error.
+	if err != nil || s.Consumers.Model == scenario.FIFO { // Run reports the error.
 		return 1
 	}
-	return int(min(max(timingRecords/max(1, t.Records()), minTimings), maxTimings)) | 1
+	// A key costs about as much as a record, and a partition as much as its row of watched keys.
+	cost := t.Records() + float64(t.Users.Count+s.MaxPartitions()*metrics.MaxWatchedKeys)
+	if t.Profile != nil {
+		cost += float64(t.Profile.Len())
+	}
+	n := steadyBudget / cost
+	if s.Rebalances() {
+		n = max(changeBudget/cost, changeTimings)
+	}
+	return int(min(n, maxTimings)) | 1
 }
 
 // configureGroup applies the strategies that change the consumers instead of the placement.

@@ -25,7 +25,7 @@ type Kafka struct {
 	Producer       Properties     `json:"producer,omitempty" help:"Properties of the Java producer, such as linger.ms."`
 	Consumer       Properties     `json:"consumer,omitempty" help:"Properties of the Java consumer, such as max.poll.records."`
 	Broker         Properties     `json:"broker,omitempty" help:"Broker properties of KIP-848 groups and share groups."`
-	TransportDelay units.Duration `json:"transportDelay,omitempty" positive:"true" jsonschema:"maximum=60000000000,example=1ms" help:"One-way time between a client and the broker. Default 1ms."`
+	TransportDelay units.Duration `json:"transportDelay,omitempty" positive:"true" jsonschema:"maximum=60000000000,example=2ms" help:"Mean one-way time between a client and the broker, with the broker's own work. Default 2ms."`
 }
 
 // Properties maps the names of Kafka properties to their values. Reading a scenario removes the
@@ -44,7 +44,7 @@ func (p *Properties) SetEntry(name, value string) error {
 // JSONSchema accepts any property. Reading a scenario checks the names and values.
 func (Properties) JSONSchema() *jsonschema.Schema { return &jsonschema.Schema{} }
 
-const defaultTransportDelay = int64(time.Millisecond)
+const defaultTransportDelay = int64(2 * time.Millisecond)
 
 // propertyNames has one paragraph per section, with every property that Kafka 4.4 defines for it.
 //
@@ -319,9 +319,9 @@ func (s *Scenario) kafkaConfig(timing sim.Timing) *sim.Kafka {
 	return c
 }
 
-// TimingMatters reports whether results depend on the phases of client timers or on member IDs.
-// See [sim.Timing].
-func (s *Scenario) TimingMatters() bool {
+// Rebalances reports whether the scenario has changes that can cause a rebalance. A KIP-848 group
+// always counts, because its members join one at a time.
+func (s *Scenario) Rebalances() bool {
 	stops := slices.ContainsFunc(s.Consumers.Changes, func(c MemberChange) bool { return c.Stop || *c.Speed < 1 })
-	return s.Consumers.Model != FIFO && (stops || len(s.Changes) > 0 || s.Consumers.Assignor.protocol() == sim.ServerSide)
+	return stops || len(s.Changes) > 0 || s.Consumers.Assignor.protocol() == sim.ServerSide
 }

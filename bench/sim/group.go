@@ -11,7 +11,8 @@ import (
 // In the classic protocol, a member learns of a rebalance from a heartbeat, and joins in its next
 // poll. When all members have joined, the leader computes the assignment. An eager member gives up
 // all partitions when it joins, and waits. A cooperative member keeps processing, so each step of
-// the protocol takes it another poll. If it has to give up partitions, it starts a second round.
+// the protocol takes it another poll: commit, JoinGroup, SyncGroup and the new assignment.
+// If it has to give up partitions, it starts a second round.
 //
 // With KIP-848, the coordinator computes the assignment at once. A heartbeat tells a member which
 // partitions to give up and which are free for it, and the member applies this in its next poll.
@@ -34,6 +35,7 @@ type membership struct {
 	step       step
 	heartbeats timer
 	noticeAt   int64           // when the member next hears from the coordinator
+	outdated   bool            // a new round has started, so the member's SyncGroup request fails
 	leaving    bool            // the member shuts down after its current poll
 	granted    []*partitionLog // the assignment that the member has yet to apply
 }
@@ -41,11 +43,12 @@ type membership struct {
 type step int
 
 const (
-	outside step = iota // not running
-	evicted             // running, but removed from the group
-	working             // no request is outstanding
-	joined              // has sent JoinGroup
-	syncing             // has sent SyncGroup, or has received a KIP-848 assignment
+	outside   step = iota // not running
+	evicted               // running, but removed from the group
+	working               // no request is outstanding
+	preparing             // waits for the commit that precedes JoinGroup
+	joined                // has sent JoinGroup
+	syncing               // has sent SyncGroup, or has received a KIP-848 assignment
 )
 
 // addGroups forms the groups, which are stable when the run starts.
@@ -60,7 +63,7 @@ func (k *kafkaModel) addGroups() error {
 				m.step = working
 			}
 		}
-		g.leader = g.members[int(k.Timing.phase(0, math.Sqrt(11))*float64(count))]
+		g.leader = g.members[k.random.IntN(count)]
 		k.groups = append(k.groups, g)
 		return g
 	}
@@ -85,8 +88,9 @@ func (k *kafkaModel) addGroups() error {
 			k.assignShares(g)
 			continue
 		}
+		k.grantAll(g)
 		for _, m := range g.members {
-			k.apply(m, k.grant(m))
+			k.apply(m, m.granted, false)
 		}
 	}
 	return k.sim.err
@@ -178,7 +182,7 @@ func (k *kafkaModel) stable() bool {
 
 // step advances a rebalance by one tick.
 func (k *kafkaModel) step(g *group) {
-	missing := func(m *member) bool { return m.step >= working && m.step != joined }
+	missing := func(m *member) bool { return m.step >= working && (m.step != joined || m.outdated) }
 	if g.joining && !slices.ContainsFunc(g.members, missing) {
 		g.joining, g.assigned = false, false
 	}
@@ -208,41 +212,52 @@ func (k *kafkaModel) step(g *group) {
 // takePart does a member's part of the group protocol during a poll.
 func (k *kafkaModel) takePart(m *member) {
 	g := m.group
+	rejoin := func() {
+		k.rebalance(g, m.now)
+		m.noticeAt = m.now
+	}
 	switch {
 	case m.step == outside:
 		return
 	case m.leaving:
-		k.apply(m, nil)
+		k.apply(m, nil, true)
 		k.remove(m, outside, m.now)
 		return
 	case m.step == evicted:
-		m.step = working
-		k.rebalance(g, m.now)
-		m.noticeAt = m.now
+		m.step, m.heartbeats.first = working, m.now
+		rejoin()
 	case g.stale && m == g.leaderNow():
-		k.rebalance(g, m.now)
-		m.noticeAt = m.now
+		rejoin()
 	}
-	if m.step == syncing && g.assigned {
-		revoked := k.apply(m, m.granted)
-		if m.step = working; revoked && g.protocol != ServerSide {
-			k.rebalance(g, m.now)
-			m.noticeAt = m.now
+	if m.step == syncing && g.assigned && !m.outdated {
+		// With the cooperative protocol, auto-commit does not commit the partitions that it revokes.
+		revoked := k.apply(m, m.granted, g.protocol != Cooperative || k.CommitInterval == 0 || m.pools != nil)
+		if m.step = working; g.protocol == ServerSide {
+			return
+		}
+		m.heartbeats.first, m.commits.first = m.now+k.Heartbeat, m.now+m.commits.period
+		if revoked {
+			rejoin()
 		}
 	}
 	switch {
+	case m.step == working && g.joining && m.noticeAt <= m.now && g.protocol == Eager:
+		k.apply(m, nil, true)
+		m.step = joined
 	case m.step == working && g.joining && m.noticeAt <= m.now:
-		if m.step = joined; g.protocol == Eager {
-			k.apply(m, nil)
+		if k.commit(m, m.now); k.CommitInterval > 0 {
+			m.step = preparing
 		} else {
-			k.commit(m, m.now)
+			m.step = joined
 		}
+	case m.step == preparing, m.step == syncing && m.outdated:
+		m.step, m.outdated = joined, false
+	case m.step == joined && m.outdated:
+		m.step = syncing
 	case m.step == joined && !g.joining:
 		if m.step = syncing; m == g.leaderNow() {
 			k.assign(g, m.now)
-			for _, each := range g.members {
-				each.granted = k.grant(each)
-			}
+			k.grantAll(g)
 		}
 	}
 }
@@ -263,9 +278,7 @@ func (k *kafkaModel) rebalance(g *group, t int64) {
 	}
 	for _, m := range g.members {
 		m.noticeAt = m.heartbeats.next(t)
-		if m.step == joined || m.step == syncing && !g.assigned { // Its SyncGroup request fails.
-			m.step, m.noticeAt = working, t
-		}
+		m.outdated = m.step == joined || m.step == syncing && !g.assigned
 	}
 	if g.protocol == ServerSide {
 		k.assign(g, t)
@@ -277,7 +290,7 @@ func (k *kafkaModel) rebalance(g *group, t int64) {
 // remove takes a member out of its group without a commit.
 func (k *kafkaModel) remove(m *member, next step, t int64) {
 	wasMember := m.step >= working
-	m.step, m.evictedAt, m.granted = next, Unknown, nil
+	m.step, m.evictedAt, m.granted, m.outdated = next, Unknown, nil, false
 	m.leaving = m.leaving && next == evicted
 	k.keepOnly(m, nil)
 	if wasMember {
@@ -324,16 +337,23 @@ func (k *kafkaModel) grant(m *member) (list []*partitionLog) {
 	return list
 }
 
-// apply commits and revokes the partitions that are not granted, and starts to read the new ones
-// at their committed offsets. It reports whether it revoked any.
-func (k *kafkaModel) apply(m *member, granted []*partitionLog) (revoked bool) {
+func (k *kafkaModel) grantAll(g *group) {
+	for _, m := range g.members {
+		m.granted = k.grant(m)
+	}
+}
+
+// apply revokes the partitions that are not granted, optionally with a commit, and starts to read
+// the new ones at their committed offsets. It reports whether it revoked any.
+func (k *kafkaModel) apply(m *member, granted []*partitionLog, commit bool) (revoked bool) {
 	for _, pool := range m.pools {
 		k.work(pool, m.now)
 	}
 	for _, p := range m.partitions {
 		if !slices.Contains(granted, p) {
-			revoked = true
-			k.commitOffset(p, p.firstUnfinished(Unknown-1), m.now) // Records in progress are completed first.
+			if revoked = true; commit {
+				k.commitOffset(p, p.firstUnfinished(Unknown-1), m.now) // Records in progress are completed first.
+			}
 			if p.pool != nil {
 				p.idleAt = p.pool.idleAt
 			}
@@ -348,7 +368,8 @@ func (k *kafkaModel) apply(m *member, granted []*partitionLog) (revoked bool) {
 			k.stats.Lost += p.skipTo(m.now)
 		}
 		p.owner, p.reset, p.position, p.fetched = m, false, p.committed, p.committed
-		m.partitions = slices.Insert(m.partitions, m.buffered, p)
+		// The client's initial order of partitions is arbitrary.
+		m.partitions = slices.Insert(m.partitions, k.random.IntN(m.buffered+1), p)
 		m.buffered++
 		m.fetchSent = max(m.fetchSent, m.now, p.idleAt)
 		if k.sim.config.Threads == PerPartition {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"math"
+	"math/rand/v2"
 	"slices"
 	"sort"
 
@@ -23,18 +24,21 @@ const (
 // Members affect each other only through their group's coordinator, which acts at ticks. Between
 // two ticks, each member therefore runs on its own. A stable group needs hardly any ticks.
 type kafkaModel struct {
-	*Kafka
-	sim     *Sim
-	logs    []partitionLog // by slot of the final layout
-	members []member
-	groups  []*group
-	target  []int32    // latest assignment by slot
-	events  []event    // future changes, in time order
-	gates   []*logGate // migrations that are holding records back
+	Kafka
+	random    *rand.Rand // seeded with the Timing
+	delaySeed uint64
+	sim       *Sim
+	logs      []partitionLog // by slot of the final layout
+	members   []member
+	groups    []*group
+	target    []int32    // latest assignment by slot
+	events    []event    // future changes, in time order
+	gates     []*logGate // migrations that are holding records back
 
 	now      int64 // everything before this time has been simulated
 	nextTick int64
 	batchEnd int64 // when the producer sends the records that it is collecting
+	written  int64 // when they reach the log
 
 	resizes int     // number of resizes that producers know of
 	slotOf  []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
@@ -82,7 +86,9 @@ type event struct {
 
 func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	c := &s.config
-	k := &kafkaModel{Kafka: c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots()), batchEnd: -1}
+	k := &kafkaModel{Kafka: *c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots()), batchEnd: -1}
+	k.random = rand.New(rand.NewPCG(uint64(k.Timing), 0))
+	k.delaySeed = k.random.Uint64()
 	k.slotOf = renumbering(c.Layout, s.layout)
 	k.target = slices.Repeat([]int32{noMember}, len(k.logs))
 	labelled := c.Fair != nil || c.Quota != nil || k.Concurrency > 0 ||
@@ -147,12 +153,13 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 		}
 		if time > k.batchEnd {
 			k.batchEnd = time + k.Linger
+			k.written = max(k.written, k.batchEnd+k.delay(time))
 		}
 		p := &k.logs[slots[i]]
 		if p.full() {
 			p.grow()
 		}
-		e := logEntry{k.batchEnd + k.Delay, works[i], Unknown, DefaultRecordBytes + recordHeaderBytes}
+		e := logEntry{k.written, works[i], Unknown, DefaultRecordBytes + recordHeaderBytes}
 		if b.Bytes != nil {
 			e.bytes = int64(b.Bytes[i]) + recordHeaderBytes
 		}
@@ -168,6 +175,19 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 			p.end = p.next
 		}
 	}
+}
+
+// Message delays vary by an exponential amount with a mean of up to meanJitter. Under a backlog, a
+// millisecond can change the size of all later fetches.
+const (
+	meanJitter = second / 1000
+	maxJitter  = 45 * meanJitter // the largest value of exponential is 63 ln 2
+)
+
+// delay returns the transport delay of a message that is sent at time t.
+func (k *kafkaModel) delay(t int64) int64 {
+	jitter := min(k.Delay, meanJitter)
+	return k.Delay - jitter + toTime(float64(jitter)*exponential(partition.DrawAt(k.delaySeed^uint64(t), 0)))
 }
 
 // valueOr returns column[i], or fallback if the column is nil.
@@ -210,7 +230,7 @@ func (k *kafkaModel) advance(now int64) {
 		}
 	}
 	// A record that is not yet in its log may or may not be lost, so it has to wait.
-	written := k.now - k.Linger - k.Delay
+	written := k.now - k.Linger - k.Delay - maxJitter
 	k.report(sort.Search(len(k.fresh.slots), func(i int) bool { return k.fresh.batch.Time[i] >= written }))
 }
 

@@ -1,15 +1,13 @@
 package sim
 
-import (
-	"math"
-
-	"github.com/keyspread/keyspread/partition"
-)
+import "math"
 
 // Kafka holds the settings of the Kafka client model, which follows the Java clients of Kafka 4.4.
 // Times are in nanoseconds, and the comments name the corresponding properties.
 type Kafka struct {
-	Delay int64 // one-way time between a client and the broker; must be positive
+	// Delay is the mean one-way time between a client and the broker, and must be positive. Up to a
+	// millisecond of it is exponentially distributed.
+	Delay int64
 
 	Linger              int64 // linger.ms
 	ProducerMetadataAge int64 // the producer's metadata.max.age.ms
@@ -51,8 +49,8 @@ const (
 	ServerSide                  // the coordinator moves partitions through heartbeats (KIP-848)
 )
 
-// A Timing selects the phases of the clients' periodic timers: metadata refresh, heartbeat and
-// commit. Nobody controls these phases in a real system, but they decide the cost of a change.
+// A Timing selects what nobody controls in a real system: the phases of the timers for metadata
+// refresh, heartbeats and commits, the order of partitions in a fetch, and network jitter.
 //
 // With Timing 0, clients see new partitions half a refresh interval after their creation. Timing 1
 // is the worst case for data loss: producers see them at once, and consumers as late as possible.
@@ -93,10 +91,10 @@ func (r timer) next(t int64) int64 {
 	return r.first + (t-r.first+r.period-1)/r.period*r.period
 }
 
-// memberTimer returns one of a member's timers. Different steps give independent phases.
-func (k *Kafka) memberTimer(member int, period int64, step float64) timer {
-	start := float64(partition.Draw(math.Float64bits(step), 0, 0, member)>>11) / (1 << 53)
-	return newTimer(-period, period, k.Timing.phase(start, step))
+// groupTimer returns a timer that all members share, because a rebalance restarts their timers
+// together. Different steps give independent phases.
+func (t Timing) groupTimer(period int64, step float64) timer {
+	return newTimer(-period, period, t.phase(0.5, step))
 }
 
 // ProducersSee returns when producers start to use the layout of c.Resizes[i]. In the Kafka model,

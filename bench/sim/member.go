@@ -54,8 +54,8 @@ func (k *kafkaModel) addMembers() {
 	for i := range k.members {
 		m := &k.members[i]
 		*m = member{id: int32(i), speeds: pauses.speedsOf(i), evictedAt: Unknown}
-		m.commits = timer{k.memberTimer(i, commitInterval, math.Sqrt(3)).next(0), commitInterval}
-		m.heartbeats = k.memberTimer(i, k.Heartbeat, math.Sqrt(7))
+		m.commits = timer{k.Timing.groupTimer(commitInterval, math.Sqrt(3)).next(0), commitInterval}
+		m.heartbeats = k.Timing.groupTimer(k.Heartbeat, math.Sqrt(7))
 		m.killedAt = c.nextKill(i, 0)
 		if pooled && c.Threads == PerMember {
 			m.pools = []*workerPool{k.newPool(m, int32(i))}
@@ -114,7 +114,7 @@ func (k *kafkaModel) nextRecords(m *member, until int64) (at int64, ok bool) {
 		return until, false
 	}
 	k.fetch(m, answered)
-	return max(at, answered+k.Delay), true
+	return max(at, answered+k.delay(answered)), true
 }
 
 // answerTime returns when the broker answers the member's fetch with records. A result of until or
@@ -129,7 +129,7 @@ func (k *kafkaModel) answerTime(m *member, until int64) int64 {
 	if first >= until {
 		return until
 	}
-	received := m.fetchSent + k.Delay
+	received := m.fetchSent + k.delay(m.fetchSent)
 	if first > received+k.FetchWait { // The answer was empty. The member repeats the fetch while it polls.
 		cycle := k.FetchWait + 2*k.Delay
 		deadlines := timer{max(m.fetchSent+cycle, m.now) + k.Delay + k.FetchWait, cycle}
@@ -248,6 +248,9 @@ func (k *kafkaModel) commitWhileWaiting(m *member, until int64) {
 // commit commits the member's offsets at time t. With worker threads, a partition's offset is that
 // of its first unfinished record.
 func (k *kafkaModel) commit(m *member, t int64) {
+	if m.step > preparing && m.group.protocol != ServerSide { // Commits fail while the member rejoins.
+		return
+	}
 	for _, pool := range m.pools {
 		k.work(pool, t)
 	}

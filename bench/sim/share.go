@@ -22,13 +22,19 @@ type sharePartition struct {
 type acquisition struct{ end, acknowledged int64 }
 
 // assignShares follows Kafka's SimpleAssignor: every partition gets ⌈members/partitions⌉ members,
-// and all members get about the same number of partitions.
+// and all members get about the same number of partitions. Which ones depends on the join order.
 func (k *kafkaModel) assignShares(g *group) {
 	each := (len(g.members) + len(g.logs) - 1) / len(g.logs)
-	for i, p := range g.logs {
+	var order []int
+	for _, p := range g.logs {
 		p.share = new(sharePartition)
-		for j := range each {
-			m := g.members[(i*each+j)%len(g.members)]
+		for range each {
+			if len(order) == 0 {
+				order = k.random.Perm(len(g.members))
+			}
+			i := slices.IndexFunc(order, func(i int) bool { return !slices.Contains(p.share.members, g.members[i].id) })
+			m := g.members[order[i]]
+			order = slices.Delete(order, i, i+1)
 			m.partitions, p.share.members = append(m.partitions, p), append(p.share.members, m.id)
 		}
 	}
@@ -91,7 +97,7 @@ func (p *partitionLog) acknowledge(t int64) {
 
 // acquire answers a member's fetch at time t, and processes the records.
 func (k *kafkaModel) acquire(m *member, t int64) {
-	m.now = t + k.Delay
+	m.now = t + k.delay(t)
 	left, room, taken := k.MaxPollRecords, k.FetchBytes, k.scratch[:0]
 	for _, p := range m.partitions {
 		if left <= 0 || room <= 0 && len(taken) > 0 || k.availableAt(p) > t {
