@@ -104,9 +104,9 @@ func (r *Result) Highest(metric string) float64 {
 
 // warnOfDelivery adds the warnings that apply if any of the runs lost records or evicted a member.
 func (r *Result) warnOfDelivery() {
-	if lost := int64(r.Highest("lostRecords") + 0.5); lost > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("Up to %s can be lost on the new partitions. "+
-			"Set auto.offset.reset=earliest on the consumers before you add them.", units.Plural(lost, "record")))
+	if r.Highest("lostRecords") > 0 {
+		r.Warnings = append(r.Warnings, "Records on the new partitions can be lost. "+
+			"Set auto.offset.reset=earliest on the consumers before you add partitions.")
 	}
 	if r.Highest("evictions") > 0 {
 		r.Warnings = append(r.Warnings, "Members are evicted because a poll takes longer than max.poll.interval.ms. "+

@@ -155,6 +155,7 @@ func (k *kafkaModel) coordinate() {
 	k.openGates()
 	// No poll that starts from now on can lead to an eviction before this time.
 	k.nextTick = k.now + k.MaxPollInterval
+	nextStep := int64(Unknown)
 	for _, g := range k.groups {
 		for _, m := range g.members {
 			if m.evictedAt <= k.now {
@@ -166,24 +167,50 @@ func (k *kafkaModel) coordinate() {
 		}
 		if !g.stable {
 			k.step(g)
+			nextStep = min(nextStep, k.nextStep(g))
 		}
 	}
 	if len(k.events) > 0 {
 		k.nextTick = min(k.nextTick, k.events[0].at)
 	}
-	if !k.stable() {
-		k.nextTick = min(k.nextTick, k.now+tick)
+	k.interacting = nextStep < k.now+tick || len(k.gates) > 0
+	if k.interacting {
+		nextStep = k.now + tick
 	}
+	k.nextTick = min(k.nextTick, nextStep)
 }
 
-func (k *kafkaModel) stable() bool {
-	return len(k.gates) == 0 && !slices.ContainsFunc(k.groups, func(g *group) bool { return !g.stable })
+// nextStep returns the earliest time at which a rebalance can make progress.
+func (k *kafkaModel) nextStep(g *group) int64 {
+	if g.allJoined() {
+		return k.now
+	}
+	next := int64(Unknown)
+	for _, m := range g.members {
+		switch {
+		case m.step == outside || m.killedAt <= k.now:
+		case g.protocol == ServerSide && m.step == working && !m.leaving:
+			next = min(next, m.noticeAt)
+		case g.protocol == ServerSide && m.step == syncing:
+			next = min(next, m.noticeAt, m.now)
+		case m.leaving, m.step == evicted, m.step == preparing, m.outdated, g.stale && m == g.leaderNow(),
+			m.step == joined && !g.joining, m.step == syncing && g.assigned:
+			next = min(next, m.now)
+		case m.step == working && g.joining:
+			next = min(next, max(m.now, m.noticeAt))
+		}
+	}
+	return next
+}
+
+func (g *group) allJoined() bool {
+	return g.joining &&
+		!slices.ContainsFunc(g.members, func(m *member) bool { return m.step >= working && (m.step != joined || m.outdated) })
 }
 
 // step advances a rebalance by one tick.
 func (k *kafkaModel) step(g *group) {
-	missing := func(m *member) bool { return m.step >= working && (m.step != joined || m.outdated) }
-	if g.joining && !slices.ContainsFunc(g.members, missing) {
+	if g.allJoined() {
 		g.joining, g.assigned = false, false
 	}
 	for _, m := range g.members {

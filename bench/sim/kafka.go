@@ -21,8 +21,8 @@ const (
 
 // A kafkaModel simulates Java clients and one broker.
 //
-// Members affect each other only through their group's coordinator, which acts at ticks. Between
-// two ticks, each member therefore runs on its own. A stable group needs hardly any ticks.
+// Members affect each other only in rebalances, which advance at ticks. Between two ticks, each
+// member therefore runs on its own. A stable group needs hardly any ticks.
 type kafkaModel struct {
 	Kafka
 	random    *rand.Rand // seeded with the Timing
@@ -35,10 +35,11 @@ type kafkaModel struct {
 	events    []event    // future changes, in time order
 	gates     []*logGate // migrations that are holding records back
 
-	now      int64 // everything before this time has been simulated
-	nextTick int64
-	batchEnd int64 // when the producer sends the records that it is collecting
-	written  int64 // when they reach the log
+	now         int64 // everything before this time has been simulated
+	nextTick    int64
+	interacting bool  // members can affect each other before the next tick
+	batchEnd    int64 // when the producer sends the records that it is collecting
+	written     int64 // when they reach the log
 
 	resizes int     // number of resizes that producers know of
 	slotOf  []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
@@ -139,7 +140,7 @@ func (k *kafkaModel) switchLayout() {
 	if r.Migration != AtOnce {
 		k.run(r.At)
 		k.gates = append(k.gates, newLogGate(k.logs, r))
-		k.nextTick = min(k.nextTick, k.now+tick)
+		k.nextTick, k.interacting = min(k.nextTick, k.now+tick), true
 	}
 }
 
@@ -198,14 +199,14 @@ func valueOr(column []int32, i int, fallback int32) int32 {
 	return column[i]
 }
 
-// run simulates the consumers up to until. All earlier records must be in the logs. During a
-// rebalance it stops at a tick, so that results do not depend on the values of until.
+// run simulates the consumers up to until. All earlier records must be in the logs. While members
+// interact, it stops at a tick, so that results do not depend on the values of until.
 func (k *kafkaModel) run(until int64) {
 	for k.sim.err == nil && k.nextTick <= until {
 		k.runMembers(k.nextTick)
 		k.coordinate()
 	}
-	if until > k.now && k.stable() {
+	if until > k.now && !k.interacting {
 		k.runMembers(until)
 	}
 }
@@ -223,6 +224,9 @@ func (k *kafkaModel) runMembers(until int64) {
 
 // advance simulates the consumers up to now and reports to the observers.
 func (k *kafkaModel) advance(now int64) {
+	for c := &k.sim.config; k.resizes < len(c.Resizes) && c.ProducersSee(k.resizes) <= now; {
+		k.switchLayout()
+	}
 	k.run(now)
 	for i := range k.logs {
 		if p := &k.logs[i]; p.reset {

@@ -32,6 +32,11 @@ func Simulate(o *bench.Outcome) *reports.Document {
 	if v.severalCounts {
 		facts[1] = ""
 	}
+	if r.LostRecords == nil {
+		facts = append(facts, "ideal queues")
+	} else {
+		facts = append(facts, "Java clients")
+	}
 	v.Basis = "Simulated: " + join(", ", facts...) + "."
 	v.subtitle = join(". ", header.Name, v.Basis)
 	v.Warnings = mergeWarnings(o.Results, func(r *bench.Result) (string, []string) { return v.name(r), r.Warnings })
@@ -43,13 +48,23 @@ func Simulate(o *bench.Outcome) *reports.Document {
 	}
 	v.summarize()
 	v.overview()
+	v.delivery()
 	v.allMetrics(header.Name)
 	v.changes()
 	v.keys()
 	v.tenants()
 	v.charts()
-	if r.Runs > 1 {
+	if r.Timings > 1 {
+		report := v.Explain
+		if v.showsRanges || r.Runs > 1 {
+			report = v.Note
+		}
+		report("Values are medians of %d runs that differ in the timing of the clients. Brackets show the full range.",
+			r.Runs*r.Timings)
+	} else if r.Runs > 1 {
 		v.Note("Values are medians of %d runs. The brackets contain 95%% of the runs.", r.Runs)
+	}
+	if r.Runs > 1 {
 		v.Note("All runs use the same key names. Named keys, tenants and charts come from the first run.")
 	}
 	v.Explain(`"keyspread guide metrics" defines every metric.`)
@@ -62,6 +77,7 @@ type simulation struct {
 	results       []*bench.Result
 	entity        string // unit of ordering, such as "key" or "user"
 	severalCounts bool
+	showsRanges   bool
 	subtitle      string
 }
 
@@ -143,16 +159,48 @@ func metricCell(column string, m metrics.Metric, r *bench.Result) reports.Cell {
 	return c
 }
 
+// briefCell leaves out a range over timings that is within the accuracy of the model: 10%, 25 ms,
+// 15 records, or one point of a share.
+func (v *simulation) briefCell(m metrics.Metric, r *bench.Result) reports.Cell {
+	c := metricCell(m.Label, m, r)
+	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 {
+		floor := map[units.Kind]float64{units.KindSeconds: 0.025, units.KindCount: 15, units.KindShare: 0.01}[m.Unit]
+		if max(i.High-i.Median, i.Median-i.Low) <= max(0.1*i.Median, floor) && i.Median > 0 {
+			return cell(m.Label, m.Unit, &i.Median)
+		}
+		v.showsRanges = true
+	}
+	return c
+}
+
+// delivery shows duplicates and lost records, if there can be any.
+func (v *simulation) delivery() {
+	if !slices.ContainsFunc(v.results, func(r *bench.Result) bool {
+		return r.Highest("duplicateRecords")+r.Highest("lostRecords") > 0
+	}) {
+		return
+	}
+	t := v.Table("")
+	for _, r := range v.results {
+		row := reports.Row{text("strategy", v.name(r))}
+		for _, name := range []string{"committedLagMax", "duplicateRecords", "lostRecords"} {
+			m, _ := metrics.Lookup(name)
+			row = append(row, v.briefCell(m, r))
+		}
+		t.Add(row...)
+	}
+}
+
 // overviewMetrics are the columns of the main table. Metrics that do not apply are left out.
 var overviewMetrics = []string{"imbalance", "lagMax", "latencyP99Seconds", "reorderedShare", "fairness", "victims"}
 
-func (v simulation) overview() {
+func (v *simulation) overview() {
 	t := v.Table("")
 	for _, r := range v.results {
 		row := reports.Row{text("strategy", r.Label), count("partitions", r.Partitions).If(v.severalCounts)}
 		for _, m := range metrics.Table {
 			if slices.Contains(overviewMetrics, m.Name) {
-				row = append(row, metricCell(m.Label, m, r))
+				row = append(row, v.briefCell(m, r))
 			}
 		}
 		t.Add(append(row, boolean("Pareto-optimal", r.ParetoOptimal).If(len(v.results) > 1).Verbose())...)
@@ -207,6 +255,7 @@ func (v simulation) changes() {
 	for _, r := range v.results {
 		for _, c := range r.Changes {
 			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds),
+				seconds("in use from", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				count("partitions", c.Partitions).If(c.Partitions > 0),
 				count("consumers", c.Members).If(c.Members > 0), text("assignor", c.Assignor), count("backlog", c.Backlog),
 				seconds("drain time", c.BacklogSeconds), count("reordered", c.Reordered),
