@@ -1,0 +1,48 @@
+package assignor
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/golden"
+)
+
+// TestVectors replays the rebalances that testdata/Vectors.java recorded from Kafka 4.4.0. Each line gives the
+// order of the real member IDs and topic IDs, so the results must be equal.
+func TestVectors(t *testing.T) {
+	var g *Group
+	steps := map[Assignor]int{}
+	for i, line := range strings.Split(strings.TrimSpace(string(golden.Get(t, "vectors.jsonl"))), "\n") {
+		var v struct {
+			Assignor                   Assignor
+			Step                       int
+			TopicsByHash, ByID, ByHash []int32
+			Owners                     Owners
+		}
+		assert.NilError(t, json.Unmarshal([]byte(line), &v))
+		if v.Step == 0 {
+			g = NewGroup(0)
+			g.topicHash = make([]uint64, len(v.Owners))
+		}
+		var read []Topic
+		for position, topic := range v.TopicsByHash {
+			g.topicHash[topic] = uint64(position)
+			read = append(read, Topic{Partitions: len(v.Owners[position])})
+		}
+		members := g.admit(v.ByID)
+		for position := range members {
+			g.members[v.ByID[position]].id = uint64(position)
+			g.members[v.ByHash[position]].hash = uint64(position)
+		}
+		if got := g.assign(v.Assignor, read, members); fmt.Sprint(got) != fmt.Sprint(v.Owners) {
+			t.Fatalf("line %d, %s:\n got %v\nwant %v", i+1, v.Assignor, got, v.Owners)
+		}
+		steps[v.Assignor]++
+	}
+	for _, a := range All() {
+		assert.Check(t, steps[a] >= 60 || a == ByLoad, "%s has %d vectors", a, steps[a])
+	}
+}
