@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ type Assignments struct {
 	By          Weight        `json:"by"`          // unit of load
 	Load        int64         `json:"load"`        // total over all topics
 	Topics      []GroupTopic  `json:"topics"`      // sorted by name
+	Groups      int           `json:"groups"`      // groups simulated where results vary, with seeds 0, 1, …
 	Assignments []*Assignment `json:"assignments"` // in the order of the group sizes, then of the assignors
 	Warnings    []string      `json:"warnings"`
 }
@@ -31,7 +33,8 @@ type GroupTopic struct {
 	Load   []int64 `json:"load"`   // indexed by partition
 }
 
-// An Assignment is the state of a consumer group after a rebalance.
+// An Assignment is the state of a consumer group after a rebalance. Random member IDs and the timing of joins
+// can decide it, so it describes the group with the median Heaviest, and gives the extremes of all groups.
 type Assignment struct {
 	Assignor      string       `json:"assignor"`
 	MembersBefore int          `json:"membersBefore"` // 0 for a new group
@@ -42,12 +45,17 @@ type Assignment struct {
 	Speedup       *float64     `json:"speedup"`       // throughput relative to a single consumer
 	Idle          int          `json:"idle"`          // members without a partition
 	UsefulMembers *int         `json:"usefulMembers"` // smallest group that minimises Heaviest; see SearchedPartitions
-	Moved         int          `json:"moved"`         // partitions that changed owner
+	Moved         int          `json:"moved"`         // median number of partitions that changed owner
+
+	ImbalanceMin *float64 `json:"imbalanceMin"`
+	ImbalanceMax *float64 `json:"imbalanceMax"`
+	MovedMin     int      `json:"movedMin"`
+	MovedMax     int      `json:"movedMax"`
 }
 
 // A MemberLoad holds one consumer's partitions and their total load.
 type MemberLoad struct {
-	Member     int              `json:"member"` // index in join order
+	Member     int              `json:"member"` // members are numbered in the order of their first partitions
 	Partitions []TopicPartition `json:"partitions"`
 	Load       int64            `json:"load"`
 }
@@ -59,7 +67,8 @@ type TopicPartition struct {
 }
 
 // SearchedPartitions is the largest partition count for which [Assign] searches for
-// [Assignment.UsefulMembers]. With more partitions, that field is nil.
+// [Assignment.UsefulMembers]. With more partitions, that field is nil. It is also nil for
+// [assignor.Uniform], whose result for a new group varies.
 const SearchedPartitions = 500
 
 // groupTopicOf returns a topic with the partition loads in s.
@@ -80,8 +89,8 @@ func EvenTopic(name string, partitions int) GroupTopic {
 }
 
 // Assign resizes a consumer group to each size in members in turn, and reports each assignor's
-// result. When the group shrinks, the newest members leave. It fails if a topic is listed twice,
-// the total load overflows, or ctx ends.
+// result. Each change is one rebalance, and random members leave. It fails if a topic is listed
+// twice, the total load overflows, or ctx ends.
 func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
 	members []int) (*Assignments, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
@@ -91,56 +100,103 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 		return nil, err
 	}
 	r.Load = g.total
-	before, useful := make([]assignor.Owners, len(assignors)), make([]*int, len(assignors))
-	groups := make([]*assignor.Group, len(assignors))
+	// Large groups get fewer seeds, to answer within seconds. The count is odd, so that one group is the median.
+	r.Groups = min(1001, max(5, 200_000/len(members)/(len(g.sums)+slices.Max(members)))) | 1
+	r.Assignments = make([]*Assignment, len(members)*len(assignors))
 	for i, a := range assignors {
-		groups[i] = assignor.NewGroup(0)
-		if useful[i], err = g.usefulMembers(ctx, a); err != nil {
+		useful, err := g.usefulMembers(ctx, a)
+		if err != nil {
 			return nil, err
 		}
-	}
-	present := 0
-	for _, n := range members {
-		for i, a := range assignors {
-			if err := ctx.Err(); err != nil {
-				return nil, err
-			}
-			owners := groups[i].Rebalance(a, g.topics, groupOf(n))
-			item := g.assignment(owners, n)
-			item.Assignor, item.MembersBefore, item.UsefulMembers = string(a), present, useful[i]
-			item.Moved = moved(before[i], owners)
-			r.Assignments = append(r.Assignments, item)
-			before[i] = owners
+		groups := make([]*simulatedGroup, r.Groups)
+		if a == assignor.ByLoad || len(members) == 1 && a != assignor.Uniform {
+			groups = groups[:1] // The seed cannot change the loads.
 		}
-		present = n
+		for seed := range groups {
+			groups[seed] = newSimulatedGroup(uint64(seed))
+		}
+		for step, n := range members {
+			before := len(groups[0].members)
+			for _, group := range groups {
+				if err := ctx.Err(); err != nil {
+					return nil, err
+				}
+				group.resize(a, g.topics, n)
+			}
+			item := g.summarize(groups, n)
+			item.Assignor, item.MembersBefore, item.UsefulMembers = string(a), before, useful
+			r.Assignments[step*len(assignors)+i] = item
+		}
 	}
 	return r, nil
 }
 
-func (g *groupLoads) assignment(owners assignor.Owners, n int) *Assignment {
-	r := &Assignment{Members: make([]MemberLoad, n)}
-	for m := range r.Members {
-		r.Members[m] = MemberLoad{Member: m, Partitions: []TopicPartition{}}
+// A simulatedGroup is one outcome of the random events in a consumer group.
+type simulatedGroup struct {
+	group   *assignor.Group
+	random  *rand.Rand
+	members []int32
+	joined  int32 // members so far, including those that left
+
+	owners   assignor.Owners
+	heaviest int64
+	moved    int
+}
+
+func newSimulatedGroup(seed uint64) *simulatedGroup {
+	return &simulatedGroup{group: assignor.NewGroup(seed), random: rand.New(rand.NewPCG(seed, 0))}
+}
+
+func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n int) {
+	for ; len(s.members) < n; s.joined++ {
+		s.members = append(s.members, s.joined)
 	}
+	for len(s.members) > n {
+		i := s.random.IntN(len(s.members))
+		s.members = slices.Delete(s.members, i, i+1)
+	}
+	owners, load := s.group.Rebalance(a, topics, s.members), make([]int64, s.joined)
+	for t := range owners {
+		for p, owner := range owners[t] {
+			load[owner] += topics[t].Load[p]
+		}
+	}
+	s.owners, s.heaviest, s.moved = owners, slices.Max(load), moved(s.owners, owners)
+}
+
+// summarize returns the median and the extremes of groups with n members.
+func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
+	groups = slices.Clone(groups)
+	middle, last := len(groups)/2, len(groups)-1
+	imbalance := func(heaviest int64) *float64 { return finite(float64(heaviest) * float64(n) / float64(g.total)) }
+
+	slices.SortStableFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.heaviest, b.heaviest) })
+	r := &Assignment{Heaviest: groups[middle].heaviest, Floor: imbalance(g.lowerBound(n))}
+	r.Members, r.Idle = g.memberLoads(groups[middle].owners, n)
+	r.Imbalance, r.Speedup = imbalance(r.Heaviest), finite(float64(g.total)/float64(r.Heaviest))
+	r.ImbalanceMin, r.ImbalanceMax = imbalance(groups[0].heaviest), imbalance(groups[last].heaviest)
+
+	slices.SortFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.moved, b.moved) })
+	r.MovedMin, r.Moved, r.MovedMax = groups[0].moved, groups[middle].moved, groups[last].moved
+	return r
+}
+
+func (g *groupLoads) memberLoads(owners assignor.Owners, n int) (members []MemberLoad, idle int) {
+	for m := range n {
+		members = append(members, MemberLoad{Member: m, Partitions: []TopicPartition{}})
+	}
+	index := map[int32]int{}
 	for t, partitions := range owners {
 		for p, owner := range partitions {
-			m := &r.Members[owner]
+			if _, seen := index[owner]; !seen {
+				index[owner] = len(index)
+			}
+			m := &members[index[owner]]
 			m.Partitions = append(m.Partitions, TopicPartition{g.names[t], p})
 			m.Load += g.topics[t].Load[p]
 		}
 	}
-	loads := make([]int64, n)
-	for m, member := range r.Members {
-		loads[m] = member.Load
-		if len(member.Partitions) == 0 {
-			r.Idle++
-		}
-	}
-	r.Heaviest = slices.Max(loads)
-	r.Imbalance = finite(metrics.Imbalance(loads))
-	r.Floor = finite(float64(g.lowerBound(n)) * float64(n) / float64(g.total))
-	r.Speedup = finite(float64(g.total) / float64(r.Heaviest))
-	return r
+	return members, n - len(index)
 }
 
 // moved counts the partitions that changed owner.
@@ -154,14 +210,6 @@ func moved(before, after assignor.Owners) int {
 		}
 	}
 	return n
-}
-
-func groupOf(n int) []int32 {
-	members := make([]int32, n)
-	for m := range members {
-		members[m] = int32(m)
-	}
-	return members
 }
 
 // groupLoads holds the partition loads of all topics in a group.
@@ -208,7 +256,7 @@ func (g *groupLoads) lowerBound(n int) int64 {
 // usefulMembers returns the smallest group size that minimises the busiest member's load.
 func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*int, error) {
 	partitions := len(g.sums) - 1
-	if partitions > SearchedPartitions {
+	if partitions > SearchedPartitions || a == assignor.Uniform {
 		return nil, nil
 	}
 	useful, lowest := 0, int64(math.MaxInt64)
@@ -219,14 +267,9 @@ func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*i
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		load := make([]int64, n)
-		for t, owners := range assignor.NewGroup(0).Rebalance(a, g.topics, groupOf(n)) {
-			for p, owner := range owners {
-				load[owner] += g.topics[t].Load[p]
-			}
-		}
-		if heaviest := slices.Max(load); heaviest < lowest {
-			useful, lowest = n, heaviest
+		group := newSimulatedGroup(0)
+		if group.resize(a, g.topics, n); group.heaviest < lowest {
+			useful, lowest = n, group.heaviest
 		}
 	}
 	return &useful, nil

@@ -131,6 +131,40 @@ func TestAssignSteps(t *testing.T) {
 	}
 }
 
+// Java's sticky assignors take partitions from every topic. The uniform assignor takes whole topics.
+func TestAssignThreeTopics(t *testing.T) {
+	topics := []placement.GroupTopic{{Topic: "clicks", Load: slices.Repeat([]int64{100}, 6)},
+		placement.EvenTopic("invoices", 6), placement.EvenTopic("refunds", 6)}
+	got := assign(t, topics, []assignor.Assignor{assignor.CooperativeSticky, assignor.Uniform}, 1, 3)[2:]
+	for i, want := range []float64{1, 600.0 / 204} {
+		if a := got[i]; *a.ImbalanceMin != want || *a.ImbalanceMax != want {
+			t.Errorf("%s: imbalance %g to %g, want %g", a.Assignor, *a.ImbalanceMin, *a.ImbalanceMax, want)
+		}
+	}
+}
+
+func TestAssignExtremes(t *testing.T) {
+	// Three members that join together get partitions 0-1, 2-3 and 4-5. If the third joins later, it gets 2 and 5.
+	topics := []placement.GroupTopic{{Topic: "t", Load: []int64{1, 1, 4, 1, 1, 4}}}
+	got := assign(t, topics, []assignor.Assignor{assignor.Uniform, assignor.Range}, 3, 2)
+	if a := got[0]; *a.ImbalanceMin != 1.25 || *a.ImbalanceMax != 2 {
+		t.Errorf("uniform: imbalance %g to %g, want 1.25 to 2", *a.ImbalanceMin, *a.ImbalanceMax)
+	}
+	if a := got[1]; *a.ImbalanceMin != 1.25 || *a.ImbalanceMax != 1.25 {
+		t.Errorf("range: imbalance %g to %g, want 1.25", *a.ImbalanceMin, *a.ImbalanceMax)
+	}
+	// If the middle member leaves, only its partitions move. Otherwise one more does.
+	if a := got[3]; a.MovedMin != 2 || a.Moved != 3 || a.MovedMax != 3 {
+		t.Errorf("range moves %d (%d to %d), want 3 (2 to 3)", a.Moved, a.MovedMin, a.MovedMax)
+	}
+	for _, a := range got {
+		heaviest := slices.MaxFunc(a.Members, func(a, b placement.MemberLoad) int { return int(a.Load - b.Load) })
+		if heaviest.Load != a.Heaviest {
+			t.Errorf("%s: the members shown have a maximum of %d, want %d", a.Assignor, heaviest.Load, a.Heaviest)
+		}
+	}
+}
+
 func TestAssignLimits(t *testing.T) {
 	huge := []placement.GroupTopic{{Topic: "a", Load: []int64{math.MaxInt64}}, {Topic: "b", Load: []int64{1}}}
 	if _, err := placement.Assign(context.Background(), huge, placement.Records, assignor.All(),
@@ -150,8 +184,11 @@ func TestAssignLimits(t *testing.T) {
 	}
 	idle := assign(t, []placement.GroupTopic{{Topic: "t", Load: []int64{0, 0}}}, assignor.All(), 3)
 	for _, a := range idle {
-		if a.Imbalance != nil || a.Floor != nil || a.Speedup != nil || a.Idle != 1 || *a.UsefulMembers != 1 {
+		if a.Imbalance != nil || a.Floor != nil || a.Speedup != nil || a.ImbalanceMax != nil || a.Idle != 1 {
 			t.Errorf("without load: %+v", a)
+		}
+		if varies := a.Assignor == "uniform"; varies != (a.UsefulMembers == nil) || !varies && *a.UsefulMembers != 1 {
+			t.Errorf("%s without load: useful members %v", a.Assignor, a.UsefulMembers)
 		}
 	}
 }

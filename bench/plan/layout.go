@@ -76,7 +76,8 @@ func (o owners) sum(loads []load) []load {
 func (l *layout) eachPartition() owners { return partitionNumbers[:l.partitions] }
 
 // assignments returns the consumer of each partition under the range and round-robin assignors. A plan must fit
-// both. Java's cooperative-sticky assignor starts a new group as round-robin does.
+// both. With one topic, server-range equals range, and the sticky assignors start a new group as round-robin does.
+// Later sticky assignments, and those of uniform, depend on the order of joins and are not covered.
 func (l *layout) assignments() (list []owners) {
 	if l.consumers == l.partitions {
 		return []owners{l.eachPartition()}

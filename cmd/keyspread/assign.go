@@ -19,7 +19,8 @@ var assignCommand = command{
 	summary: "Show the load of each consumer under each assignor",
 	help: inputHelp + `
 
-Each INPUT is one topic. by-load is not a Kafka assignor: it balances the actual loads.
+Each INPUT is one topic. range is the default of the Java consumer. The broker runs uniform and
+server-range for group.protocol=consumer. by-load is not in Kafka: it balances the actual loads.
 --members 4,6 simulates a group that grows from 4 to 6 consumers.
 
 Examples:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -22,7 +23,7 @@ func Assign(r *placement.Assignments) *reports.Document {
 	}
 	d := &reports.Document{
 		Title: "Consumer assignment: " + list(topics, 4),
-		Basis: fmt.Sprintf("Simulated with the assignors of franz-go: %s.",
+		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
 			join(", client ", units.Plural(partitions, "partition"), client)),
 		Warnings: r.Warnings,
 		Rows:     assignRows(r, loads),
@@ -31,28 +32,52 @@ func Assign(r *placement.Assignments) *reports.Document {
 			*placement.Assignments
 		}{schema("assign"), r},
 	}
-	a := r.Assignments[0]
-	d.Summarize("With %s and the %s assignor, the busiest consumer has %s the mean load.",
-		units.Plural(len(a.Members), "consumer"), a.Assignor, units.FormatRatio(value(a.Imbalance)))
+	a, role := r.Assignments[0], ""
+	if a.Assignor == string(assignor.Range) {
+		role = " (Java's default)"
+	}
+	d.Summarize("With %s and the %s assignor%s, the busiest has %s the mean load.",
+		units.Plural(len(a.Members), "consumer"), a.Assignor, role,
+		cmp.Or(imbalanceRange(a, " to "), units.FormatRatio(value(a.Imbalance))))
 	d.Summarize("No assignment of whole partitions can do better than %s.", units.FormatRatio(value(a.Floor)))
 	if a.Imbalance == nil {
 		d.Summary = []string{"The balance is unknown, because no partition has a known load."}
 	}
-	t := d.Table("")
+	t, varies := d.Table(""), false
 	for _, a := range r.Assignments {
+		imbalances, moves := imbalanceRange(a, "–"), ""
+		if a.MovedMin != a.MovedMax {
+			moves = fmt.Sprintf("%d–%d", a.MovedMin, a.MovedMax)
+		}
+		varies = varies || imbalances+moves != ""
 		t.Add(
 			text("assignor", a.Assignor), count("consumers", len(a.Members)),
 			cell("max "+string(r.By), loadUnit(r.By), a.Heaviest), ratio("imbalance", a.Imbalance),
-			ratio("speed-up", a.Speedup), count("idle", a.Idle), count("partitions moved", a.Moved).If(a.MembersBefore > 0),
+			text("min–max", imbalances), ratio("speed-up", a.Speedup), count("idle", a.Idle),
+			count("moved", a.Moved).If(a.MembersBefore > 0), text("moved min–max", moves),
 			ratio("lower bound", a.Floor).Verbose(), count("useful consumers", a.UsefulMembers).Verbose(),
 		)
 		memberLoads(d, r, a)
 	}
+	if varies {
+		d.Note("Member IDs and the timing of joins change some results. The table shows the median of %s.",
+			units.Plural(r.Groups, "group"))
+	}
+	d.Explain("With group.protocol=consumer (KIP-848), the broker runs uniform (its default) or server-range.")
 	d.Explain("Speed-up is the throughput of the group divided by the throughput of one consumer.")
 	d.Explain("Useful consumers is the group size beyond which the maximum load no longer falls.")
-	d.Explain("When the group shrinks, the newest consumers leave.")
-	d.Explain("During a rebalance, cooperative-sticky pauses only the partitions that move. The other assignors pause all.")
+	d.Explain("Moved counts the partitions that change owner in one rebalance. Random consumers leave.")
+	d.Explain("A rebalance pauses all partitions with range, round-robin and sticky, and otherwise only those that move.")
 	return d
+}
+
+// imbalanceRange returns the lowest and the highest imbalance, or "" if they look the same.
+func imbalanceRange(a *placement.Assignment, separator string) string {
+	low, high := units.FormatRatio(value(a.ImbalanceMin)), units.FormatRatio(value(a.ImbalanceMax))
+	if low == high {
+		return ""
+	}
+	return low + separator + high
 }
 
 func memberLoads(d *reports.Document, r *placement.Assignments, a *placement.Assignment) {

@@ -26,6 +26,10 @@ func Plan(a *plan.Advice) *reports.Document {
 	summarizePlan(d, a)
 	d.Note("With perfectly even load, %s and %s would be enough.",
 		units.Plural(a.Need.Partitions, "partition"), units.Plural(a.Need.Consumers, "consumer"))
+	if 0 < best.Consumers && best.Consumers < best.Partitions {
+		d.Explain("Utilisation holds for the range (Java's default) and round-robin assignors. " +
+			`For the others, run "keyspread assign".`)
+	}
 	addChoices(d, a)
 	d.Notes = append(d.Notes, a.Notes...)
 	addTrace(d, a)
