@@ -98,6 +98,7 @@ peers: ## compare the readers with DuckDB; needs a C compiler
 
 vectors: ## regenerate the test vectors with the real clients; needs their toolchains
 	partition/testdata/clients/generate.sh
+	$(GO) test -tags kafka -count 1 -run TestKafkaVectors ./partition/assignor -update
 
 golden: ## regenerate golden files and documentation output; review the diff afterwards
 	$(GO) test $$(grep -rlE 'flag.Bool\("update"|/golden"' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update

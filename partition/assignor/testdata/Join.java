@@ -6,7 +6,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * Forms groups with group.protocol=consumer, and prints the partitions of their members as JSON. The arguments are
- * the broker, the topic, its partition count, and per group the sizes at which it waits for its assignment, as in 1,3,4.
+ * the broker, the topic, its partition count, and per group the sizes at which it awaits an assignment, as in 1,3,4.
  */
 public class Join {
     public static void main(String[] args) {

@@ -111,7 +111,8 @@ public class Vectors {
             Member m = members.get(e.getKey());
             revoked |= !e.getValue().partitions().containsAll(m.owned);
             m.owned = e.getValue().partitions();
-            m.assignor.onAssignment(e.getValue(), new ConsumerGroupMetadata("g", generation, e.getKey(), Optional.empty()));
+            m.assignor.onAssignment(
+                e.getValue(), new ConsumerGroupMetadata("g", generation, e.getKey(), Optional.empty()));
         }
         return cooperative && revoked;
     }
