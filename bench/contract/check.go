@@ -125,9 +125,14 @@ func (k *checker) check(sampled bool) *Verdict {
 	if k.topic != nil {
 		k.verdict.Warnings = append(k.verdict.Warnings, k.topic.Warnings...)
 	}
+	present := k.Contract.Partitions
 	if k.baseline != nil {
 		k.verdict.Change = k.change()
 		k.warnTableChange()
+		present = k.verdict.Change.From.Partitions
+	}
+	if present > 0 { // A new topic has no partitions yet.
+		k.verdict.Warnings = append(k.verdict.Warnings, placement.GrowthWarnings(k.client, present, k.checked.Partitions)...)
 	}
 	if sampled {
 		k.verdict.Clients = k.compareClients()

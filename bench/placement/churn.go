@@ -285,6 +285,9 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 		Basis: "modelled", Counts: []SweepPoint{},
 		Warnings: append([]string{}, profile.SamplingWarnings(c.keys.Sampling())...),
 	}
+	if c.from.Client.System == c.to.Client.System {
+		r.Warnings = append(r.Warnings, GrowthWarnings(c.to.Client, c.from.Partitions, largest)...)
+	}
 	for m := c.from.Partitions + 1; m <= largest; m++ {
 		if err := stop(); err != nil {
 			return nil, err
@@ -370,6 +373,8 @@ func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string
 	if from.System != to.System {
 		list = append(list, fmt.Sprintf("%s and %s are different systems, so this change needs a data migration.",
 			from.System, to.System))
+	} else {
+		list = append(list, GrowthWarnings(to, change.From.Partitions, change.To.Partitions)...)
 	}
 	for _, u := range undecided {
 		list = append(list, fmt.Sprintf("Excluded %s with %s not partitioned by key (before: %s, after: %s).",
@@ -386,6 +391,18 @@ func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string
 			"Flink's default key-group count changes. A job restored from a savepoint keeps its count, so fewer keys move.")
 	}
 	return list
+}
+
+// GrowthWarnings returns the risks of changing a topic from one partition count to another, and the steps that avoid
+// them. It returns nil unless the count grows and the client is a Kafka client.
+func GrowthWarnings(client *partition.Client, from, to int) []string {
+	if client.System != "Kafka" || to <= from {
+		return nil
+	}
+	return []string{"Adding partitions can lose records. With auto.offset.reset=latest (Java's default), a group skips " +
+		"what reaches a new partition before the group discovers it, which can take 5 minutes. " +
+		"First check that every partition has a committed offset, then restart the consumers with " +
+		`auto.offset.reset=earliest, and only then add partitions. See "keyspread guide add-partitions".`}
 }
 
 // hasTopics reports whether the client's system leaves existing records in place after a resize.

@@ -80,6 +80,9 @@ func (p *planner) proposal(ctx context.Context, o option) (_ *Proposal, err erro
 		if d.From > 0 {
 			r.KeysMovedShare = new(p.step(keyHash(d.From), l).KeysMovedShare)
 		}
+		if d.From > 0 && r.Feasible {
+			r.Warnings = append(r.Warnings, placement.GrowthWarnings(p.source.Client, d.From, l.partitions)...)
+		}
 		if o.method == hashKeys {
 			r.SimilarKeys = new(1 - p.hashRisk(l))
 			r.Growth = new(p.step(l, keyHash(2*l.partitions)))

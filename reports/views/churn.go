@@ -128,7 +128,11 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	const shown = 15
 	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.", units.Plural(s.Largest, "partition"),
 		sideName(s.From), s.Counts[0].Partitions, units.FormatPercent(value(s.Counts[0].KeysMovedShare)))
-	d.Warnings = append(d.Warnings, s.Warnings...)
+	for _, w := range s.Warnings {
+		if !slices.Contains(d.Warnings, w) {
+			d.Warnings = append(d.Warnings, w)
+		}
+	}
 	t, csv := d.Table(""), new(reports.Table)
 	for i, r := range s.Counts {
 		if i < shown {

@@ -1,0 +1,35 @@
+//go:build kafka
+
+package placement_test
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+)
+
+// TestKafkaGrowth checks the loss and the steps that GrowthWarnings describes, with Java clients.
+func TestKafkaGrowth(t *testing.T) {
+	// The last digit of a value is its partition. 22 and 23 reach the new partitions before the groups do.
+	all, skipped := []int{10, 11, 20, 21, 22, 23, 30, 31, 32, 33}, []int{10, 11, 20, 21, 30, 31, 32, 33}
+	want := map[string][]int{}
+	for _, protocol := range []string{"classic", "consumer"} {
+		want[protocol+"/latest"], want[protocol+"/earliest"], want[protocol+"/by_duration:PT1H"] = skipped, all, all
+	}
+	c := kafkatest.Start(t, kafkatest.Options{Properties: map[string]string{
+		"group.consumer.min.heartbeat.interval.ms": "500", "group.consumer.heartbeat.interval.ms": "500",
+	}})
+	c.CreateTopic(t, "t", 2, 1)
+	grow := kafkatest.Java(t, slices.AppendSeq([]string{"testdata/Grow.java", c.Addr}, maps.Keys(want))...)
+	var got map[string][]int
+	assert.NilError(t, json.Unmarshal([]byte(kafkatest.Run(t, grow)), &got))
+	for _, values := range got {
+		slices.Sort(values)
+	}
+	assert.DeepEqual(t, got, want)
+}
