@@ -109,32 +109,26 @@ func assignUniform(topics []Topic, topicHash []uint64, byHash []*member) {
 		if len(m.owned) == target[i] {
 			continue
 		}
-		had, n := countByTopic(m.owned), max(0, target[i]-len(m.owned))
+		n := max(0, target[i]-len(m.owned))
 		m.owned, free = append(m.owned[:target[i]-n], free[:n]...), free[n:]
 		slices.SortStableFunc(m.owned, byTopic)
-		// The broker edits a copy of each topic's set, and then stores a copy of the result. The order
-		// of the stored set decides which partitions the member will keep.
-		for rest, has := m.owned, countByTopic(m.owned); len(rest) > 0; rest = rest[has[rest[0].topic]:] {
-			set := rest[:has[rest[0].topic]]
-			sortAsHashSet(set, max(had[set[0].topic], len(set)-1))
-			sortAsHashSet(set, len(set))
+		sortAsHashSets(m.owned)
+	}
+}
+
+// sortAsHashSets gives the partitions of each topic the iteration order of a java.util.HashSet in JDK 17. The broker
+// stores them in such sets, so this order decides which partitions a member keeps in the next rebalance.
+func sortAsHashSets(byTopic []topicPartition) {
+	for len(byTopic) > 0 {
+		n := 1
+		for n < len(byTopic) && byTopic[n].topic == byTopic[0].topic {
+			n++
 		}
+		mask := int32(1)<<max(4, bits.Len(uint(n*4/3))) - 1
+		bucket := func(p topicPartition) int32 { return (p.partition ^ p.partition>>16) & mask }
+		slices.SortStableFunc(byTopic[:n], func(a, b topicPartition) int { return cmp.Compare(bucket(a), bucket(b)) })
+		byTopic = byTopic[n:]
 	}
-}
-
-func countByTopic(partitions []topicPartition) map[int32]int {
-	count := map[int32]int{}
-	for _, p := range partitions {
-		count[p.topic]++
-	}
-	return count
-}
-
-// sortAsHashSet gives partitions the iteration order of a java.util.HashSet that JDK 17 sized for n elements.
-func sortAsHashSet(partitions []topicPartition, n int) {
-	mask := int32(1)<<max(4, bits.Len(uint(n*4/3))) - 1
-	bucket := func(p topicPartition) int32 { return (p.partition ^ p.partition>>16) & mask }
-	slices.SortStableFunc(partitions, func(a, b topicPartition) int { return cmp.Compare(bucket(a), bucket(b)) })
 }
 
 // assignByLoad assigns partitions, heaviest first, to the least loaded member. Ties go to the member
