@@ -3,6 +3,7 @@ package bench_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -43,5 +44,39 @@ func BenchmarkStrategy(b *testing.B) {
 				})
 			}
 		}
+	}
+}
+
+// BenchmarkModel times the whole pipeline with the Kafka model and with ideal queues, in turns, and
+// reports the ratio.
+func BenchmarkModel(b *testing.B) {
+	const text = `
+name: model
+workload: {duration: 1m, rate: 80000/s, users: {count: 1000000, distribution: "zipf:1.05"}}
+topic: {partitions: [64]}
+consumers: {service: {rate: 12000/s, distribution: exponential}}
+`
+	for _, row := range []struct{ name, set string }{
+		{"steady", "strategies=[key-hash]"},
+		{"two-choices", "strategies=[two-choices]"},
+		{"backlog", "consumers.service.rate=4000/s"},
+		{"few-members", "consumers={members: 4, service: {rate: 50000/s}}"},
+		{"few-keys", "workload.users={count: 1000}"},
+		{"low-rate", "workload={duration: 10h, rate: 100/s, users: {count: 1000000}}"},
+		{"thread-per-partition", "consumers.threads=per-partition"},
+		{"rebalance", "changes=[{at: 30s, members: 32}]"},
+	} {
+		b.Run("case="+row.name, func(b *testing.B) {
+			kafka, fifo := read(b, text, row.set), read(b, text, row.set, "consumers.model=fifo")
+			var elapsed [2]time.Duration
+			for b.Loop() {
+				for i, s := range []*scenario.Scenario{kafka, fifo} {
+					start := time.Now()
+					run(b, s, bench.RunOptions{Workers: 1})
+					elapsed[i] += time.Since(start)
+				}
+			}
+			b.ReportMetric(float64(elapsed[0])/float64(elapsed[1]), "kafka/fifo")
+		})
 	}
 }

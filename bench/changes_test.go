@@ -26,7 +26,7 @@ workload:
   users: {count: 500, distribution: "zipf:0.6"}
   nullShare: 5 %
 topic: {partitions: [4], client: java}
-consumers: {members: 3, service: {rate: 1000/s, distribution: exponential}}
+consumers: {members: 3, assignor: cooperative-sticky, service: {rate: 1000/s, distribution: exponential}}
 strategies: [key-hash, {salted: {top: 3, salts: 3}}]
 changes:
   - {at: 4s, members: 5}
@@ -97,7 +97,7 @@ func TestMembersJoinAndLeave(t *testing.T) {
 name: members
 workload: {duration: 100s, rate: 20/s, arrivals: constant, users: {count: 1}}
 topic: {partitions: [2], client: java}
-consumers: {members: 1, service: {rate: 10/s}}
+consumers: {model: fifo, members: 1, service: {rate: 10/s}}
 strategies: [round-robin]
 changes: [{at: 10s, members: 3}, {at: 50s, members: 1}]
 `), bench.RunOptions{})

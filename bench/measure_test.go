@@ -17,7 +17,7 @@ const slow = `
 name: slow
 workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, arrivals: constant}
 topic: {partitions: [2]}
-consumers: {members: 2, service: {rate: 2000/s}, changes: [CHANGE]}
+consumers: {model: fifo, members: 2, service: {rate: 2000/s}, changes: [CHANGE]}
 strategies: [round-robin]
 assert: ["loadMax <= 1"]
 `
@@ -59,7 +59,7 @@ func TestLoadOfAddedPartitions(t *testing.T) {
 name: grows
 workload: {duration: 20s, rate: 4000/s, arrivals: constant, users: {count: 10}}
 topic: {partitions: [4]}
-consumers: {members: 8, threads: per-partition, service: {rate: 2000/s}}
+consumers: {model: fifo, members: 8, threads: per-partition, service: {rate: 2000/s}}
 strategies: [round-robin]
 changes: [{at: 10s, partitions: 8}]
 `), bench.RunOptions{})[0]
@@ -81,7 +81,7 @@ func TestSeriesCoversDrain(t *testing.T) {
 name: drains
 workload: {duration: 20s, rate: 1000/s, arrivals: constant, users: {count: 10}}
 topic: {partitions: [1]}
-consumers: {members: 1, service: {rate: 2000/s}, changes: [{at: 0s, member: 0, speed: `+speed+`}]}
+consumers: {model: fifo, members: 1, service: {rate: 2000/s}, changes: [{at: 0s, member: 0, speed: `+speed+`}]}
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
 		last := r.Series[len(r.Series)-1]

@@ -161,6 +161,7 @@ func (p *planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 }
 
 // run simulates a layout with exponential processing times. The fields are the scenario's workload.
+// It uses ideal queues: without a backlog, real clients add only a delay that no partition count changes.
 func (p *planner) run(ctx context.Context, l layout, fields string, o scenario.Options) (*bench.Result, error) {
 	d := p.demand
 	if p.by != d.By {
@@ -175,7 +176,7 @@ func (p *planner) run(ctx context.Context, l layout, fields string, o scenario.O
 name: plan
 workload: {%s}
 topic: {partitions: [%d], client: "%s", keyEncoding: "%v"}
-consumers: {members: %d, assignor: %s, service: {rate: %s, distribution: exponential}}
+consumers: {model: fifo, members: %d, assignor: %s, service: {rate: %s, distribution: exponential}}
 `, fields, l.partitions, p.source.Client.Name, p.source.Encoding, l.consumers, assign,
 		units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes})
 	s, err := scenario.Read(strings.NewReader(text), "simulation", o)

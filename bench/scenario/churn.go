@@ -33,6 +33,7 @@ workload:
   {{.Users}}
 topic: {partitions: [{{.From}}], client: {{.Client}}, keyEncoding: {{.KeyEncoding}}}
 consumers: # one member with a thread for each partition
+  model: fifo # ideal queues, as in the estimate of churn
   members: 1
   threads: per-partition
   service: {rate: {{.Service}}}

@@ -263,6 +263,9 @@ func (k *kafkaModel) takePart(m *member) {
 			return
 		}
 		m.heartbeats.first, m.commits.first = m.now+k.Heartbeat, m.now+m.commits.period
+		if m.commits.period == 0 { // The application repeats the commit that failed.
+			k.commit(m, m.now)
+		}
 		if revoked {
 			rejoin()
 		}

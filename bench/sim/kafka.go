@@ -125,7 +125,7 @@ func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
 		}
 	}
 	// Each report visits all deferred records and all slots, so it must cover enough new records.
-	if len(k.fresh.slots) >= max(minReport, len(k.deferred.slots)/2, 4*len(k.logs)) {
+	if len(k.fresh.slots) >= max(minReport, len(k.deferred.slots), 4*len(k.logs)) {
 		k.advance(b.Time[b.Len()-1])
 	}
 }
@@ -139,7 +139,7 @@ func (k *kafkaModel) switchLayout() {
 	k.slotOf = renumbering(r.Layout, k.sim.layout)
 	if r.Migration != AtOnce {
 		k.run(r.At)
-		k.gates = append(k.gates, newLogGate(k.logs, r))
+		k.gates = append(k.gates, newLogGate(k.logs, r, k.now))
 		k.nextTick, k.interacting = min(k.nextTick, k.now+tick), true
 	}
 }

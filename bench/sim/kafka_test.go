@@ -233,7 +233,7 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 		c.Speeds[i].At *= factor
 	}
 	for i := range c.Resizes {
-		c.Resizes[i].At *= factor
+		c.Resizes[i].At, c.Resizes[i].Migration = c.Resizes[i].At*factor, c.Resizes[0].Migration
 	}
 	for i := range c.AssignorChanges {
 		c.AssignorChanges[i].At = (c.AssignorChanges[i].At + 1) * factor

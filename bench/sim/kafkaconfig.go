@@ -146,6 +146,11 @@ func (c *Config) checkKafka() error {
 				"not simulated; compare them in separate runs")
 		}
 	}
+	for _, r := range c.Resizes {
+		if r.Migration != c.Resizes[0].Migration {
+			return configErrorf("Resizes", "the Kafka model needs the same migration for all resizes")
+		}
+	}
 	if (k.Share || k.Concurrency > 0) && c.Threads != PerMember {
 		return configErrorf("Threads", "share groups and parallel consumers have their own threading; "+
 			"set consumers.threads to per-member")

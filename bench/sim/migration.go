@@ -182,16 +182,17 @@ type logGate struct {
 	from, to []int64       // by slot, the offsets of the old records that pending may count
 }
 
-func newLogGate(logs []partitionLog, r Resize) *logGate {
+func newLogGate(logs []partitionLog, r Resize, now int64) *logGate {
 	g := &logGate{barrier: barrier{perEntity: r.Migration == NewTopic}, pending: map[int32]int{}}
 	for i := range logs {
 		p := &logs[i]
-		g.from, g.to = append(g.from, p.committed), append(g.to, p.next)
-		for offset := p.committed; offset < p.next; offset++ {
+		g.from, g.to = append(g.from, p.reported), append(g.to, p.next)
+		for offset := p.reported; offset < p.next; offset++ {
 			if key, ok := g.backlogKey(p.label(offset).entity); ok {
 				g.pending[key]++
 			}
 		}
+		g.update(p, now)
 	}
 	return g
 }

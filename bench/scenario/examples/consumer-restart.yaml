@@ -1,6 +1,6 @@
 # One of six consumers hangs for 40 s. After 10 s the group reassigns its partitions to
-# the others, which have little spare capacity. Remove sessionTimeout to simulate static
-# membership, where two partitions wait for the full 40 s.
+# the others, which have little spare capacity. Remove sessionTimeout to use Kafka's default
+# of 45 s, with which two partitions wait for the full 40 s.
 name: consumer-restart
 question: A consumer hangs and the group rebalances. How much lag builds up, and for how long?
 randomSeed: 42

@@ -12,7 +12,9 @@ workload:
   users: {count: 20000, distribution: "zipf:0.9"}
   warmup: 1h
 topic: {partitions: [12], client: java}
-consumers: {members: 18, threads: per-partition, service: {rate: 1.6/s, distribution: exponential}}
+consumers: {members: 18, service: {rate: 1.6/s, distribution: exponential}}
+kafka:
+  consumer: {max.poll.records: 100, auto.offset.reset: earliest} # 500 records would take over 5 minutes.
 changes: [{at: 12h, partitions: 18}]
 strategies:
   - key-hash
