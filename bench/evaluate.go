@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -39,6 +41,9 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 	if err != nil {
 		return nil, err
 	}
+	if err := t.useMeasuredPhases(m); err != nil {
+		return nil, err
+	}
 	// Real consumers may reorder any key and any partition.
 	t.lag.Unordered()
 	t.order = metrics.NewOrder(cmp.Or(t.stream.Entities(), t.stream.keys.Len()), len(t.createdAt), nil)
@@ -58,9 +63,6 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 				continue
 			}
 			slot := m.Slot[n-1 : n]
-			if slot[0] < 0 || int(slot[0]) >= len(t.createdAt) {
-				return fmt.Errorf("record %d was measured on slot %d, which does not exist", n-1, slot[0])
-			}
 			// The collectors need ascending arrivals that precede completion.
 			sent[0] = max(sent[0], m.Sent[n-1], b.Time[i])
 			done[0] = max(sent[0], m.Done[n-1])
@@ -108,4 +110,32 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 	}
 	t.markIncompleteLatencies(r)
 	return r, nil
+}
+
+// useMeasuredPhases starts each phase when the real producers first used one of its added partitions. Otherwise
+// imbalance would count a partition as idle before they knew of it.
+func (t *trial) useMeasuredPhases(m *Measurement) error {
+	layouts := t.layouts()
+	addedIn := make([]int, len(t.createdAt))
+	for p, layout := range slices.Backward(layouts) {
+		for _, slot := range renumber(layout, layouts[len(layouts)-1]) {
+			addedIn[slot] = p
+		}
+		if p > 0 {
+			t.phases[p].from = math.MaxInt64
+		}
+	}
+	for i, slot := range m.Slot {
+		if slot < 0 || int(slot) >= len(addedIn) {
+			return fmt.Errorf("record %d was measured on slot %d, which does not exist", i, slot)
+		}
+		for p := range t.phases[:addedIn[slot]+1] {
+			t.phases[p].from = min(t.phases[p].from, m.Sent[i])
+		}
+	}
+	for slot, p := range addedIn {
+		t.createdAt[slot] = t.phases[p].from // The load collector shares this slice.
+	}
+	t.enterPhase(0)
+	return nil
 }

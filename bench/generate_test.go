@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -59,9 +60,11 @@ func TestMeasuredQueuesMatchSimulation(t *testing.T) {
 			t.Fatal(err)
 		}
 		figures := func(r *bench.Result) []any {
-			return []any{r.Load, r.LatencySummary, r.LagSummary, r.OrderingSummary, r.QuotaSummary, r.Imbalance, r.Series}
+			return []any{r.Load, r.LatencySummary, r.LagSummary, r.OrderingSummary, r.QuotaSummary, r.Series}
 		}
-		if diff := cmp.Diff(figures(want), figures(got)); diff != "" || got.Basis != "measured" {
+		// A measured partition starts with its first record, so its even load is slightly lower.
+		even := cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Even" }, cmpopts.EquateApprox(0.01, 0))
+		if diff := cmp.Diff(figures(want), figures(got), even); diff != "" || got.Basis != "measured" {
 			t.Errorf("%s, basis %s (-simulated +measured):\n%s", want.Label, got.Basis, diff)
 		}
 	}
@@ -98,7 +101,8 @@ func TestEvaluateLeavesOutLostRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Records != int64(len(m.Done)) || r.LagMax != 1 || *r.LatencyMaxSeconds != 1e-9 || r.ReorderedRecords != 0 {
+	if r.Records != int64(len(m.Done)) || r.LagMax != 1 || *r.LatencyMaxSeconds != 1e-9 || r.ReorderedRecords != 0 ||
+		*r.LostRecords != (len(m.Done)+9)/10 {
 		t.Errorf("%d records of %d, max lag %d, max latency %g s, %d reordered", r.Records, len(m.Done), r.LagMax,
 			*r.LatencyMaxSeconds, r.ReorderedRecords)
 	}
@@ -106,5 +110,19 @@ func TestEvaluateLeavesOutLostRecords(t *testing.T) {
 	if _, err := bench.Evaluate(t.Context(), s, s.Variants[0], 4, short); err == nil ||
 		!strings.Contains(err.Error(), "but the workload has") {
 		t.Errorf("a measurement without its first record gave error %v", err)
+	}
+}
+
+func TestEvaluateIgnoresPartitionsThatProducersNeverSaw(t *testing.T) {
+	s := read(t, generated)
+	m := new(bench.Measurement)
+	if err := bench.Generate(t.Context(), s, s.Variants[0], 4, func(r *bench.Record) error {
+		m.Slot, m.Sent, m.Done = append(m.Slot, int32(len(m.Slot)%4)), append(m.Sent, r.Time), append(m.Done, r.Time)
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := bench.Evaluate(t.Context(), s, s.Variants[0], 4, m); err != nil || *r.Imbalance > 1.001 {
+		t.Errorf("round-robin on the first partitions has the imbalance %v; error %v", r.Value("imbalance"), err)
 	}
 }
