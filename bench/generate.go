@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -30,6 +31,15 @@ func Layouts(ctx context.Context, s *scenario.Scenario, v scenario.Variant, part
 		return nil, err
 	}
 	return t.layouts(), nil
+}
+
+// SimConfig returns the settings with which a strategy is simulated. Its errors are those of [Layouts].
+func SimConfig(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) (sim.Config, error) {
+	t, err := openTrial(ctx, s, v, partitions)
+	if err != nil {
+		return sim.Config{}, err
+	}
+	return t.config, nil
 }
 
 // Generate calls emit for each record that the simulation of a strategy would send, in time order. The record is

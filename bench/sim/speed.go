@@ -100,6 +100,16 @@ func (c *Config) speedsOf(member int) []speedInterval {
 	return append(all, speedInterval{math.MaxInt64, 0})
 }
 
+// Completion returns a function that gives the time at which a member finishes work that is ready at start, given
+// its speed changes and stops. All times are in ns. The result is [Unknown] if the member never finishes.
+func (c *Config) Completion(member int) func(start, work int64) int64 {
+	intervals := c.speedsOf(member)
+	return func(start, work int64) int64 {
+		_, done, _, _, _ := schedule(intervals, 0, start, work)
+		return done
+	}
+}
+
 // schedule computes when a record starts and completes while its consumer's speed changes. The
 // record is ready at start, which lies in intervals[at]. busy is the time spent working, and end
 // indexes the last interval used. If the record never completes, done is [Unknown] and ok is
