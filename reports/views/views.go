@@ -42,6 +42,7 @@ var loaders = map[string]func([]byte) (*reports.Document, error){
 	"result":         loader(Simulate),
 	"spread":         loader(Spread),
 	"topics":         loader(Topics),
+	"verify":         loader(Verify),
 }
 
 func schema(kind string) string { return "keyspread/" + kind + "/v1" }
