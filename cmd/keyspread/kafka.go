@@ -166,14 +166,9 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 		o.Tenant = o.tenantFrom.Bind(keys, values)
 	}
 	return ingest.Records(func(add func(*ingest.Record) error) (result *profile.Scan, err error) {
-		const steps = 1000
-		bar, shown := r.progress(topic, steps), 0.0
+		bar := r.progress(topic, shareSteps)
 		defer bar.close()
-		o.Progress = func(done float64) {
-			for ; shown+1 <= done*steps; shown++ {
-				bar.step()
-			}
-		}
+		o.Progress = bar.reach
 		err = r.withCluster(address, func(c *kafka.Client) error {
 			result, err = scan.Read(r.ctx, c, topic, o.Options, add)
 			return err

@@ -74,6 +74,16 @@ func (p *progress) step() {
 	}
 }
 
+// shareSteps is the total of a progress that is driven by reach.
+const shareSteps = 1000
+
+// reach records that a share of the work is finished. Unlike step, it is not safe for concurrent use.
+func (p *progress) reach(share float64) {
+	for float64(p.done+1) <= share*float64(p.total) {
+		p.step()
+	}
+}
+
 // close erases the bar.
 func (p *progress) close() {
 	p.mutex.Lock()
