@@ -34,7 +34,8 @@ var rootCommand = command{
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.`,
 	subcommands: []command{
 		scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand, checkCommand,
-		mergeCommand, dedupCommand, redriveCommand, rebuildCommand, reportCommand, guideCommand, completionCommand,
+		generateCommand, verifyCommand, mergeCommand, dedupCommand, redriveCommand, rebuildCommand, reportCommand,
+		guideCommand, completionCommand,
 	},
 }
 

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/kafka/verify"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/views"
+)
+
+var verifyCommand = command{
+	name:    "verify",
+	args:    "SCENARIO",
+	summary: "Run a scenario with real clients, and compare the result with the simulation",
+	help: scenarioHelp + `
+verify runs in real time. It creates a temporary topic and group for each strategy, and deletes them
+afterwards, also on Ctrl-C. Without -b it uses kfake, which is not a real broker.
+See "keyspread guide verify".
+
+Examples:
+  keyspread verify bot-among-users -b localhost:9092 --dry-run
+  keyspread verify quiet-baseline --set workload.duration=3s --figures out`,
+	define: defineVerify,
+}
+
+func defineVerify(r *runner) action {
+	var o simulateOptions
+	var address string
+	var dryRun bool
+	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: in-process kfake)")
+	r.boolFlag(&dryRun, "dry-run", "show what would be written, without connecting")
+	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
+		"strategies to run in turn (default: those in the scenario)")
+	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "override the partition counts")
+	o.overrideFlags(r)
+	r.inputFlags()
+	r.outputFlags()
+	r.figuresFlag()
+	return func() (*reports.Document, error) {
+		if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long run.
+			return nil, usagef("cannot write %s; name a file in an existing directory", r.output)
+		}
+		loaded, err := o.load(r, r.args[0])
+		if err != nil {
+			return nil, err
+		}
+		report, err := verify.Prepare(r.ctx, loaded[0], bench.RunOptions{Memory: r.input.Memory, Estimate: r.printEstimate})
+		if err != nil {
+			return nil, err
+		}
+		r.notes(loaded[0].InputWarnings())
+		if report.Broker = address; dryRun {
+			return views.VerifyPlan(report), nil
+		}
+		if err := measure(r, report); err != nil {
+			return nil, err
+		}
+		if !slices.ContainsFunc(report.Comparisons, func(c *verify.Comparison) bool { return c.Measured != nil }) {
+			first := report.Comparisons[0]
+			return nil, usagef("cannot measure %s: %s", first.Label, first.Skipped)
+		}
+		return views.Verify(report), nil
+	}
+}
+
+func (o *simulateOptions) overrideFlags(r *runner) {
+	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
+	bind(r, &o.RandomSeed, optional(parseSeed), "random-seed SEED", "override the random seed")
+}
+
+func measure(r *runner, report *verify.Report) (err error) {
+	var cluster *verify.Cluster
+	if report.Broker != "" {
+		if cluster, err = r.cluster(report.Broker); err != nil {
+			return err
+		}
+	}
+	for _, c := range report.Comparisons {
+		if c.Skipped == "" {
+			r.notef("%s: will write %s to the temporary topic %s on %s, for about %s", c.Label,
+				describeWorkload(c.Workload), c.Topic, cmp.Or(report.Broker, "kfake"),
+				units.FormatSeconds(c.ExpectedSeconds))
+		}
+	}
+	handlesInterrupt.Store(true)
+	for _, c := range report.Comparisons {
+		bar := r.progress(c.Label, shareSteps)
+		bar.note = nil // An estimate would include the time in which the group forms.
+		err := c.Measure(r.ctx, cluster, bar.reach)
+		if bar.close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *runner) cluster(address string) (*verify.Cluster, error) {
+	config, err := r.kafkaConfig()
+	return &verify.Cluster{Config: config, Address: address, Timeout: r.kafka.timeout}, err
+}
+
+func describeWorkload(w *verify.Workload) string {
+	return fmt.Sprintf("%s (%s, %s)", units.Plural(w.Records, "record"), units.FormatBytes(float64(w.Bytes)),
+		units.Plural(w.Partitions, "partition"))
+}
