@@ -4,6 +4,9 @@ BENCH    ?= .
 COUNT    ?= 6
 GATE     ?= 0.7
 ROUNDS   ?= 3
+CASES    ?= .
+RUNS     ?= 3
+AT_ONCE  ?= 4
 
 # The seed of all randomised tests. The value 0 selects a random seed.
 export RAPID_SEED ?= 1
@@ -16,7 +19,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$)
 
 .PHONY: help demo build test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-spark bench-scan bench-dedup-gate peers vectors golden lint
+	test-spark fidelity bench-scan bench-dedup-gate peers vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -57,6 +60,11 @@ test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python a
 
 test-spark: ## run the Spark job and compare it with scan; needs JDK 17, Maven and Python
 	$(GO) test -tags spark -count 1 -timeout 20m -run '^TestSpark' ./cmd/keyspread
+
+fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table
+	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./bench/kafka/fidelity \
+		-cases '$(value CASES)' -runs $(RUNS) -concurrent $(AT_ONCE)
+	$(GO) test ./bench/kafka/fidelity -update
 
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
 	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)

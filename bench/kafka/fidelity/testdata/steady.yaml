@@ -1,0 +1,5 @@
+name: steady
+question: Six members run at 70% utilisation.
+workload: {replay: {trace: even.csv.gz}}
+topic: {partitions: [6]}
+consumers: {members: 6, service: {rate: 100/s}}
