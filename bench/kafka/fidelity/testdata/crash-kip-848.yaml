@@ -1,0 +1,10 @@
+name: crash-kip-848
+question: One of four members is killed, with the consumer protocol of KIP-848.
+workload: {duration: 45s, rate: 240/s, users: {count: 5000}}
+topic: {partitions: [12]}
+consumers:
+  members: 4
+  service: {rate: 100/s}
+  changes: [{at: 12s, member: 3, stop: true}]
+kafka:
+  consumer: {group.protocol: consumer}
