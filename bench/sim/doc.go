@@ -14,17 +14,22 @@
 //	fmt.Println(latency.Total.Quantile(0.99))
 //
 // A slot is a partition, numbered consecutively across all topics. A server, as in queueing
-// theory, is a consumer thread that processes one record at a time. Servers are FIFO unless
-// [Config.Fair] is set, and speed changes are known in advance. A record's completion time can
-// therefore be computed on arrival, without an event queue.
-//
-// Resizes and rebalances divide the run into phases. A record that cannot start in the current
-// phase is deferred and scheduled on its partition's next owner.
+// theory, is a consumer thread that processes one record at a time.
 //
 // Times are integer nanoseconds. Service times depend on a record's position in the stream (see
 // [partition.Draw]), so they are the same for every strategy and batch size.
 //
-// The model omits brokers, replication, network delay, fetch and commit batching, retries,
-// group-wide rebalance pauses (unless given as stops), and the delay before producers see new
-// partitions.
+// # The FIFO model
+//
+// Without [Config.Kafka], each server is an ideal queue. It is FIFO unless [Config.Fair] is set,
+// and speed changes are known in advance. A record's completion time can therefore be computed on
+// arrival, without an event queue. Resizes and rebalances take no time, and divide the run into
+// phases. A record that cannot start in the current phase is deferred to its partition's next owner.
+//
+// # The Kafka model
+//
+// With [Config.Kafka], the simulator follows the Java clients: the producer's linger (kafka.go),
+// fetches, polls and commits (member.go), the group protocols (group.go), worker threads
+// (workers.go) and share groups (share.go). It keeps each partition's uncommitted records, so its
+// memory follows the backlog. It has one broker, which is never a bottleneck.
 package sim

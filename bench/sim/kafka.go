@@ -44,10 +44,11 @@ type kafkaModel struct {
 	resizes int     // number of resizes that producers know of
 	slotOf  []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
 
-	fresh    loggedRecords // not yet reported to the observers
-	deferred loggedRecords // reported with an Unknown completion time
-	entities []int32       // scratch space for reportFresh
-	scratch  []*partitionLog
+	fresh    loggedRecords   // not yet reported to the observers
+	deferred loggedRecords   // reported with an Unknown completion time
+	entities []int32         // scratch space for reportFresh
+	filled   []*partitionLog // scratch space for fetch
+	polled   []pollPart      // scratch space for polls
 
 	keyWork   []int64 // processing time by key; only for parallel consumers
 	stalled   int     // evictions since the last commit that advanced an offset
@@ -94,9 +95,9 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	k.target = slices.Repeat([]int32{noMember}, len(k.logs))
 	labelled := c.Fair != nil || c.Quota != nil || k.Concurrency > 0 ||
 		slices.ContainsFunc(c.Resizes, func(r Resize) bool { return r.Migration != AtOnce })
-	for slot := range k.logs {
+	for slot, rank := range k.random.Perm(len(k.logs)) {
 		const initialSize = 16
-		k.logs[slot] = partitionLog{slot: int32(slot), entries: make([]logEntry, initialSize)}
+		k.logs[slot] = partitionLog{slot: int32(slot), rank: rank, entries: make([]logEntry, initialSize)}
 		if labelled {
 			k.logs[slot].labels = make([]logLabel, initialSize)
 		}
@@ -130,7 +131,7 @@ func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
 	}
 }
 
-const minReport = 1 << 13
+const minReport = 1 << 14
 
 // switchLayout makes the producers use the next resize.
 func (k *kafkaModel) switchLayout() {
@@ -279,6 +280,7 @@ func (k *kafkaModel) giveUp() {
 				last = max(last, e.done)
 			}
 		}
+		p.untouched = p.next
 	}
 }
 
@@ -287,6 +289,7 @@ type loggedRecords struct {
 	batch   partition.Batch
 	slots   []int32
 	offsets []int64
+	indexes []int32 // scratch space for addUnknown
 }
 
 // add appends records, and returns their slots and offsets for the caller to set.
@@ -303,16 +306,34 @@ func (r *loggedRecords) add(b *partition.Batch, slots []int32) ([]int32, []int64
 // addUnknown appends those of the first len(done) records of from whose completion time is Unknown.
 // r may be a truncated copy of from.
 func (r *loggedRecords) addUnknown(from *loggedRecords, done []int64) {
-	for i := 0; i < len(done); i++ {
-		if done[i] == Unknown {
-			appendRecord(&r.batch, &from.batch, i)
-			r.slots, r.offsets = append(r.slots, from.slots[i]), append(r.offsets, from.offsets[i])
+	r.indexes = r.indexes[:0]
+	for i, d := range done {
+		if d == Unknown {
+			r.indexes = append(r.indexes, int32(i))
 		}
 	}
+	to, b := &r.batch, &from.batch
+	to.Time, to.Sent = appendAt(to.Time, b.Time, r.indexes), appendAt(to.Sent, b.Sent, r.indexes)
+	to.Key, to.Entity = appendAt(to.Key, b.Key, r.indexes), appendAt(to.Entity, b.Entity, r.indexes)
+	to.Tenant, to.Bytes = appendAt(to.Tenant, b.Tenant, r.indexes), appendAt(to.Bytes, b.Bytes, r.indexes)
+	r.slots, r.offsets = appendAt(r.slots, from.slots, r.indexes), appendAt(r.offsets, from.offsets, r.indexes)
+}
+
+// appendAt appends the elements of column at the given indexes, unless the column is nil.
+func appendAt[T any](to, column []T, indexes []int32) []T {
+	if column == nil {
+		return to
+	}
+	for _, i := range indexes {
+		to = append(to, column[i])
+	}
+	return to
 }
 
 // clear removes all records and keeps the memory.
-func (r *loggedRecords) clear() { *r = loggedRecords{r.batch.Part(0, 0), r.slots[:0], r.offsets[:0]} }
+func (r *loggedRecords) clear() {
+	r.batch, r.slots, r.offsets = r.batch.Part(0, 0), r.slots[:0], r.offsets[:0]
+}
 
 // report passes the deferred records and the first n fresh ones to the observers.
 func (k *kafkaModel) report(n int) {
@@ -367,14 +388,16 @@ func (k *kafkaModel) reportFresh(n int) {
 func (k *kafkaModel) lookUp(r *loggedRecords, n int) (lost bool) {
 	s := k.sim
 	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
+	logs, now, offsets, begun, done := k.logs, k.now, r.offsets[:n], s.begun[:n], s.done[:n]
 	for i, slot := range r.slots[:n] {
-		switch e := k.logs[slot].at(r.offsets[i]); {
-		case e.done == Lost:
-			s.begun[i], s.done[i], lost = Lost, r.batch.Time[i], true
-		case e.done >= k.now:
-			s.begun[i], s.done[i] = Unknown, Unknown
+		switch p, offset := &logs[slot], offsets[i]; {
+		case offset >= p.untouched || p.at(offset).done >= now: // The first test saves reading a long backlog.
+			begun[i], done[i] = Unknown, Unknown
+		case p.at(offset).done == Lost:
+			begun[i], done[i], lost = Lost, r.batch.Time[i], true
 		default:
-			s.begun[i], s.done[i] = e.done-e.work, e.done
+			e := p.at(offset)
+			begun[i], done[i] = e.done-e.work, e.done
 		}
 	}
 	return lost

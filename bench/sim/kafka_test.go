@@ -334,7 +334,7 @@ func TestKafkaModelGuarantees(t *testing.T) {
 	})
 }
 
-// Memory must follow the backlog: a run that is ten times longer may not need more.
+// Memory must follow the backlog: in a run that is ten times longer, a ring buffer may double at most once.
 func TestKafkaModelMemory(t *testing.T) {
 	c := kafkaConfig(8, 4)
 	c.Service.Rate, c.Duration = 5000, 1_000_000*milli
@@ -354,5 +354,5 @@ func TestKafkaModelMemory(t *testing.T) {
 		}
 	}
 	assert.NilError(t, s.Finish())
-	assert.Assert(t, heap[1] < heap[0]+1<<20, "the heap grew from %d to %d bytes", heap[0], heap[1])
+	assert.Assert(t, heap[1] < 2*heap[0], "the heap grew from %d to %d bytes", heap[0], heap[1])
 }

@@ -13,6 +13,7 @@ type partitionLog struct {
 	fetched   int64 // end of the records in the owner's fetch buffer
 	position  int64 // next offset that a poll returns
 	committed int64
+	untouched int64 // no record from here on has been polled or skipped
 	reported  int64 // the observers know the completion times of all earlier records
 
 	batchEnd int64 // when the latest producer batch reaches the log
@@ -21,6 +22,7 @@ type partitionLog struct {
 	pool  *workerPool     // nil if the polling thread processes the records
 	share *sharePartition // nil in a consumer group
 	slot  int32
+	rank  int     // position of the partition in the result of a poll
 	owner *member // nil while the partition is revoked
 	epoch int32   // incremented when the partition is revoked
 	reset bool    // the partition has no committed offset, so its first owner skips to the end
@@ -97,5 +99,6 @@ func (p *partitionLog) skipTo(t int64) int64 {
 	for ; p.committed < p.end && p.at(p.committed).written <= t; p.committed++ {
 		p.at(p.committed).done = Lost
 	}
+	p.untouched = max(p.untouched, p.committed)
 	return p.committed - from
 }

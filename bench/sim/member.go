@@ -2,6 +2,7 @@ package sim
 
 import (
 	"math"
+	"slices"
 	"sort"
 )
 
@@ -39,13 +40,6 @@ const pollTimeout = second / 10
 
 func (k *kafkaModel) addMembers() {
 	c := &k.sim.config
-	pauses := *c // A member that leaves its group is handled by the coordinator, not by its speed.
-	pauses.Stops = nil
-	for _, stop := range c.Stops {
-		if _, _, away := stop.absence(); !away {
-			pauses.Stops = append(pauses.Stops, stop)
-		}
-	}
 	pooled, commitInterval := c.Fair != nil || c.Quota != nil || k.Concurrency > 0, k.CommitInterval
 	if pooled || c.Threads == PerPartition {
 		commitInterval = max(commitInterval, pollTimeout)
@@ -53,9 +47,12 @@ func (k *kafkaModel) addMembers() {
 	k.members = make([]member, len(k.sim.speeds))
 	for i := range k.members {
 		m := &k.members[i]
-		*m = member{id: int32(i), speeds: pauses.speedsOf(i), evictedAt: Unknown}
+		*m = member{id: int32(i), speeds: c.runningSpeeds(i), evictedAt: Unknown}
 		m.commits = timer{k.Timing.groupTimer(commitInterval, math.Sqrt(3)).next(0), commitInterval}
 		m.heartbeats = k.Timing.groupTimer(k.Heartbeat, math.Sqrt(7))
+		if k.Protocol == ServerSide { // No rebalance restarts the timers of all members.
+			m.heartbeats = newTimer(-k.Heartbeat, k.Heartbeat, k.random.Float64())
+		}
 		m.killedAt = c.nextKill(i, 0)
 		if pooled && c.Threads == PerMember {
 			m.pools = []*workerPool{k.newPool(m, int32(i))}
@@ -152,7 +149,7 @@ func (k *kafkaModel) answerTime(m *member, until int64) int64 {
 
 // fetch fills the buffer with the broker's answer at time t.
 func (k *kafkaModel) fetch(m *member, t int64) {
-	empty, filled, room := m.partitions[:0], k.scratch[:0], k.FetchBytes
+	empty, filled, room := m.partitions[:0], k.filled[:0], k.FetchBytes
 	for _, p := range m.partitions {
 		if p.position == p.end || p.at(p.position).written > t || room <= 0 && len(filled) > 0 {
 			empty = append(empty, p)
@@ -162,7 +159,7 @@ func (k *kafkaModel) fetch(m *member, t int64) {
 		p.fetched, bytes = p.read(t, min(room, k.PartitionFetchBytes))
 		filled, room = append(filled, p), room-bytes
 	}
-	m.buffered, k.scratch = len(empty), filled
+	m.buffered, k.filled = len(empty), filled
 	for i, p := range filled {
 		m.partitions[m.buffered+i] = p
 	}
@@ -170,23 +167,40 @@ func (k *kafkaModel) fetch(m *member, t int64) {
 
 // process handles the records of one poll, and sets the time of the next.
 func (k *kafkaModel) process(m *member) {
-	start := m.now
+	start, polled := m.now, k.polled[:0]
 	for left := k.MaxPollRecords; left > 0 && m.buffered < len(m.partitions); {
 		p := m.partitions[m.buffered]
 		end := min(p.fetched, p.position+left)
-		if m.pools == nil {
-			m.now = k.processInOrder(m, p, end, m.now)
-		} else {
-			k.handOver(m, p, end)
-		}
-		left -= end - p.position
-		if p.position = end; end == p.fetched {
+		if polled, left = append(polled, pollPart{p, end}), left-(end-p.position); end == p.fetched {
 			m.buffered++
 		}
 	}
+	k.processAll(m, polled)
 	m.fetchSent = start // This matters only if the poll has emptied the buffer.
 	if deadline := start + k.MaxPollInterval; m.now > deadline && deadline < m.killedAt {
 		m.evictedAt = deadline
+	}
+}
+
+// A pollPart is a partition's records in one poll, from its position up to end.
+type pollPart struct {
+	*partitionLog
+	end int64
+}
+
+// processAll processes the records of a poll from m.now on. The application receives the partitions
+// in the order of a hash map, which is arbitrary but the same in every poll.
+func (k *kafkaModel) processAll(m *member, polled []pollPart) {
+	if k.polled = polled; len(polled) > 1 {
+		slices.SortFunc(polled, func(a, b pollPart) int { return a.rank - b.rank })
+	}
+	for _, part := range polled {
+		if m.pools == nil {
+			m.now = k.processInOrder(m, part.partitionLog, part.end, m.now)
+		} else {
+			k.handOver(m, part.partitionLog, part.end)
+		}
+		part.position, part.untouched = part.end, max(part.untouched, part.end)
 	}
 }
 

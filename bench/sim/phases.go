@@ -66,8 +66,14 @@ func (c *Config) phases() ([]phase, error) {
 	return all, nil
 }
 
+// LeavesGroup reports whether the stop causes a rebalance. Otherwise it only pauses the member.
+func (s Stop) LeavesGroup() bool {
+	_, _, away := s.absence()
+	return away
+}
+
 // absence returns the period in which a stopped member is out of the group.
-func (s *Stop) absence() (leave, back int64, away bool) {
+func (s Stop) absence() (leave, back int64, away bool) {
 	leave, back = s.From+s.SessionTimeout, s.To
 	if back == 0 {
 		back = math.MaxInt64
@@ -87,7 +93,7 @@ func (c *Config) presentAt(member int, t int64) bool {
 func (c *Config) nextKill(member int, t int64) int64 {
 	next := int64(Unknown)
 	for _, s := range c.Stops {
-		if _, _, away := s.absence(); s.Member == member && away && s.SessionTimeout > 0 && s.From >= t {
+		if s.Member == member && s.LeavesGroup() && s.SessionTimeout > 0 && s.From >= t {
 			next = min(next, s.From)
 		}
 	}
@@ -240,19 +246,16 @@ type deferredRecords struct {
 func (a *deferredRecords) len() int { return len(a.slots) }
 
 func (a *deferredRecords) add(b *partition.Batch, i int, slot int32, work, from int64) {
-	appendRecord(&a.batch, b, i)
-	a.slots = append(a.slots, slot)
-	a.works = append(a.works, work)
-	a.from = append(a.from, from)
-}
-
-func appendRecord(to, b *partition.Batch, i int) {
+	to := &a.batch
 	to.Time = append(to.Time, b.Time[i])
 	to.Sent = appendOptional(to.Sent, b.Sent, i)
 	to.Key = append(to.Key, b.Key[i])
 	to.Entity = appendOptional(to.Entity, b.Entity, i)
 	to.Tenant = appendOptional(to.Tenant, b.Tenant, i)
 	to.Bytes = appendOptional(to.Bytes, b.Bytes, i)
+	a.slots = append(a.slots, slot)
+	a.works = append(a.works, work)
+	a.from = append(a.from, from)
 }
 
 // appendOptional appends column[i] unless the column is nil.

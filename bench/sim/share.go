@@ -98,7 +98,7 @@ func (p *partitionLog) acknowledge(t int64) {
 // acquire answers a member's fetch at time t, and processes the records.
 func (k *kafkaModel) acquire(m *member, t int64) {
 	m.now = t + k.delay(t)
-	left, room, taken := k.MaxPollRecords, k.FetchBytes, k.scratch[:0]
+	left, room, taken := k.MaxPollRecords, k.FetchBytes, k.polled[:0]
 	for _, p := range m.partitions {
 		if left <= 0 || room <= 0 && len(taken) > 0 || k.availableAt(p) > t {
 			continue
@@ -111,10 +111,10 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 			}
 			room -= p.at(end).bytes
 		}
-		m.now = k.processInOrder(m, p, end, m.now)
 		p.share.inFlight, p.share.acquired = append(p.share.inFlight, acquisition{end: end}), t
-		left, p.position, taken = left-(end-p.position), end, append(taken, p)
+		left, taken = left-(end-p.position), append(taken, pollPart{p, end})
 	}
+	k.processAll(m, taken)
 	for _, p := range taken {
 		p.share.inFlight[len(p.share.inFlight)-1].acknowledged = m.now + k.Delay
 	}
@@ -123,7 +123,7 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 	}
 	// The broker rotates the partitions, so that a backlog on one does not starve the others.
 	first := m.partitions[0]
-	m.partitions, k.scratch = append(slices.Delete(m.partitions, 0, 1), first), taken
+	m.partitions = append(slices.Delete(m.partitions, 0, 1), first)
 }
 
 // meterShareGroup counts a partition's records towards its members in turn.

@@ -100,10 +100,17 @@ func (c *Config) speedsOf(member int) []speedInterval {
 	return append(all, speedInterval{math.MaxInt64, 0})
 }
 
+// runningSpeeds is like speedsOf, but ignores the stops in which the member leaves its group.
+func (c *Config) runningSpeeds(member int) []speedInterval {
+	pauses := *c
+	pauses.Stops = slices.DeleteFunc(slices.Clone(c.Stops), Stop.LeavesGroup)
+	return pauses.speedsOf(member)
+}
+
 // Completion returns a function that gives the time at which a member finishes work that is ready at start, given
-// its speed changes and stops. All times are in ns. The result is [Unknown] if the member never finishes.
+// its speed changes and pauses. All times are in ns. The result is [Unknown] if the member never finishes.
 func (c *Config) Completion(member int) func(start, work int64) int64 {
-	intervals := c.speedsOf(member)
+	intervals := c.runningSpeeds(member)
 	return func(start, work int64) int64 {
 		_, done, _, _, _ := schedule(intervals, 0, start, work)
 		return done

@@ -45,16 +45,11 @@ type session struct {
 	timeout     int64 // session timeout if the session ends in a crash, or 0
 }
 
-// leavesGroup reports whether a stop ends a session. Other stops only pause the processing, as in the simulation.
-func leavesGroup(s sim.Stop) bool {
-	return s.Rebalance && (s.To == 0 || s.From+s.SessionTimeout < s.To)
-}
-
 func (r *run) sessions(member int) (list []session) {
 	var from int64
 	byTime := func(a, b sim.Stop) int { return cmp.Compare(a.From, b.From) }
 	for _, stop := range slices.SortedFunc(slices.Values(r.config.Stops), byTime) {
-		if stop.Member != member || !leavesGroup(stop) {
+		if stop.Member != member || !stop.LeavesGroup() {
 			continue
 		}
 		if stop.From > 0 || stop.SessionTimeout > 0 {
@@ -90,9 +85,7 @@ func (r *run) runMember(ctx context.Context, g *group, number int) error {
 }
 
 func (r *run) runSession(ctx context.Context, g *group, number int, s session) (err error) {
-	pauses := r.config
-	pauses.Stops = slices.DeleteFunc(slices.Clone(pauses.Stops), leavesGroup)
-	m := &member{run: r, completion: pauses.Completion(number), offsets: map[string]map[int32]kgo.EpochOffset{}}
+	m := &member{run: r, completion: r.config.Completion(number), offsets: map[string]map[int32]kgo.EpochOffset{}}
 	// A client whose context has ended sends nothing more, not even LeaveGroup.
 	connected, crash := context.WithCancel(ctx)
 	defer crash()

@@ -119,7 +119,7 @@ func (r *run) brokerSettings() (list [][2]string) {
 	if r.kafka.Protocol == sim.ServerSide {
 		add("group.consumer.heartbeat.interval.ms", r.kafka.Heartbeat)
 		for _, stop := range r.config.Stops {
-			if leavesGroup(stop) && stop.SessionTimeout > 0 {
+			if stop.LeavesGroup() && stop.SessionTimeout > 0 {
 				add("group.consumer.session.timeout.ms", stop.SessionTimeout)
 			}
 		}
