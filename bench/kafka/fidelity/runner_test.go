@@ -69,7 +69,7 @@ func measure(t *testing.T, cases []*testCase, dir string) {
 	queue := slices.Repeat(cases, *runs)
 	for batch := 0; len(queue) > 0; batch++ {
 		// One JVM runs several cases, but kafkatest ends a command after ten minutes.
-		next := queue[:min(len(queue), *concurrent*5)]
+		next := queue[:min(len(queue), atOnce(cases[0])*5)]
 		queue = queue[len(next):]
 		for i, out := range run(t, cluster, next, dir, batch) {
 			c := next[i]
@@ -90,6 +90,9 @@ func measure(t *testing.T, cases []*testCase, dir string) {
 		}
 	}
 }
+
+// atOnce returns the number of simultaneous runs. Replication multiplies the CPU time of each.
+func atOnce(c *testCase) int { return max(1, *concurrent/c.input.Replication) }
 
 func start(t *testing.T, c *testCase) *kafkatest.Cluster {
 	properties := map[string]string{
@@ -115,7 +118,7 @@ func run(t *testing.T, cluster *kafkatest.Cluster, cases []*testCase, dir string
 	log, err := os.Create(filepath.Join(dir, fmt.Sprintf("clients-%d.log", batch)))
 	assert.NilError(t, err)
 	defer log.Close()
-	args := []string{"-Dlog4j2.level=INFO", "testdata/Runner.java", cluster.Addr, fmt.Sprint(*concurrent)}
+	args := []string{"-Dlog4j2.level=INFO", "testdata/Runner.java", cluster.Addr, fmt.Sprint(atOnce(cases[0]))}
 	cmd := kafkatest.Java(t, append(args, dirs...)...)
 	cmd.Stdout, cmd.Stderr = log, os.Stderr
 	assert.NilError(t, cmd.Run(), "Runner.java failed; see %s", log.Name())
