@@ -24,11 +24,16 @@ type Simulation struct {
 
 // Simulate runs a scenario with the contract's client, key encoding and partition count, or the
 // proposed ones. If keys is not nil, it replaces the scenario's users, except in a trace replay.
+//
+// Clients use new partitions at once and skip no records. Otherwise a short scenario could end before
+// any record is reordered, and lost records would hide reordering.
 func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options,
 	read scenario.Options, run bench.RunOptions) (*Simulation, error) {
 	read.Set = append(slices.Clone(read.Set),
 		fmt.Sprintf("topic.client=%q", cmp.Or(o.Client, c.Client).Name),
-		fmt.Sprintf("topic.keyEncoding=%q", c.KeyEncoding))
+		fmt.Sprintf("topic.keyEncoding=%q", c.KeyEncoding),
+		"kafka.producer.metadata.max.age.ms=0", "kafka.consumer.metadata.max.age.ms=0",
+		"kafka.consumer.auto.offset.reset=earliest")
 	read.Partitions = []int{cmp.Or(o.Partitions, c.Partitions)}
 	read.Strategies = []string{cmp.Or(c.Strategy, DefaultStrategy)}
 	read.Profile = keys
@@ -41,8 +46,9 @@ func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *part
 	if err != nil {
 		return nil, err
 	}
-	worst := slices.MaxFunc(results,
-		func(a, b *bench.Result) int { return cmp.Compare(a.ReorderedShare, b.ReorderedShare) })
+	worst := slices.MaxFunc(results, func(a, b *bench.Result) int {
+		return cmp.Compare(a.Highest("reorderedShare"), b.Highest("reorderedShare"))
+	})
 	return &Simulation{Scenario: s.Name, OwnKeys: keys == nil || s.Workload.Replay != nil, Worst: worst}, nil
 }
 
@@ -63,7 +69,8 @@ func (k *checker) maxReorderedShare() *RuleResult {
 	if k.simulation.OwnKeys {
 		keys = "its own keys"
 	}
-	r := k.limitResult(RuleMaxReorderedShare, Share, "The share of reordered records", &worst.ReorderedShare, limit)
+	r := k.limitResult(RuleMaxReorderedShare, Share, "The share of reordered records",
+		new(worst.Highest("reorderedShare")), limit)
 	r.Message += fmt.Sprintf(" Scenario %s was simulated with %s and %s.", k.simulation.Scenario, keys, worst.Label)
 	return r
 }

@@ -47,7 +47,7 @@ func TestMaxReorderedShare(t *testing.T) {
 			w.ReorderedShare)
 	}
 	r := result(t, c.Check(keys, contract.Options{Simulation: s}), contract.RuleMaxReorderedShare)
-	if r.Passed || *r.Observed != s.Worst.ReorderedShare ||
+	if r.Passed || *r.Observed != s.Worst.Highest("reorderedShare") ||
 		!strings.Contains(r.Message, "growing was simulated with the sampled keys and key-hash") {
 		t.Errorf("%+v", r)
 	}
@@ -66,8 +66,8 @@ func TestMaxReorderedShare(t *testing.T) {
 	}
 	// Without a resize, nothing is reordered.
 	noGrowth := strings.Replace(growing, "changes: [{at: 10s, partitions: 24}]\n", "", 1)
-	if s := simulated(t, c, noGrowth, keys, contract.Options{}); s.Worst.ReorderedShare != 0 {
-		t.Errorf("%v reordered though nothing changes", s.Worst.ReorderedShare)
+	if s := simulated(t, c, noGrowth, keys, contract.Options{}); s.Worst.Highest("reorderedShare") != 0 {
+		t.Errorf("%v reordered though nothing changes", s.Worst.Highest("reorderedShare"))
 	}
 }
 
