@@ -20,6 +20,7 @@ type tenantShare struct {
 	demand, processed, fairShare float64
 	slowdown                     float64 // p99 latency relative to baseline; infinite for noisy tenants
 	baseline                     *trial  // the baseline trial with this tenant's lowest p99; nil for noisy tenants
+	victim                       bool
 }
 
 func (t *trial) setFairness(r *Result) {
@@ -41,7 +42,7 @@ func (t *trial) setFairness(r *Result) {
 	t.setVictims(r, shares)
 	r.TenantLoads = []TenantLoad{}
 	for _, s := range tenantsToList(shares) {
-		r.TenantLoads = append(r.TenantLoads, t.tenantLoad(s, r.VictimsAbove))
+		r.TenantLoads = append(r.TenantLoads, t.tenantLoad(s))
 	}
 }
 
@@ -99,12 +100,22 @@ func (t *trial) setVictims(r *Result, shares []tenantShare) {
 				s.slowdown, s.baseline, noisiestIndex = slowdown, other, j
 			}
 		}
-		if s.baseline != nil && s.slowdown > r.VictimsAbove {
+		if s.victim = s.baseline != nil && s.slowdown > r.VictimsAbove &&
+			p99-s.baseline.p99(s.tenant) > t.latencyNoise(); s.victim {
 			*r.Victims++
 			r.NoisyTenants[noisiestIndex].Victims++
 		}
 	}
 	r.TenantP99MaxSeconds = finite(seconds(worst))
+}
+
+// latencyNoise returns by how many ns the Kafka model's latency can differ without any queueing. For a
+// tenant with few records, that can double the p99.
+func (t *trial) latencyNoise() float64 {
+	if k := t.config.Kafka; k != nil {
+		return float64(k.Linger + 4*k.Delay)
+	}
+	return 0
 }
 
 // p99 returns a tenant's p99 latency in nanoseconds, or NaN without samples.
@@ -121,7 +132,7 @@ func tenantsToList(shares []tenantShare) []tenantShare {
 	return shares[:min(maxListedTenants+maxListedVictims, len(shares))]
 }
 
-func (t *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
+func (t *trial) tenantLoad(s tenantShare) TenantLoad {
 	l := &t.tenants.Loads()[s.tenant]
 	duration := seconds(t.stream.Duration())
 	load := TenantLoad{
@@ -137,7 +148,7 @@ func (t *trial) tenantLoad(s tenantShare, above float64) TenantLoad {
 	if s.baseline != nil {
 		load.Noisy = t.stream.tenants.Names[s.baseline.spec.excluded]
 		load.BaselineP99Seconds = finite(seconds(s.baseline.p99(s.tenant)))
-		load.Victim = s.slowdown > above
+		load.Victim = s.victim
 	}
 	return load
 }

@@ -55,7 +55,7 @@ func TestBaselineRun(t *testing.T) {
 	s := read(t, tenantScenario+`
 victims: {of: [tenant-0, tenant-2], above: 1}
 strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, members: 1}]
-`)
+`, "consumers.model=fifo")
 	results := run(t, s, bench.RunOptions{})
 	shared, isolated := results[0], results[1]
 	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 ||
@@ -70,6 +70,15 @@ strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1,
 			!noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
 			t.Errorf("%s: p99 %v, baseline %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
 		}
+	}
+}
+
+// Without any queueing, linger and jitter must not turn small tenants into victims.
+func TestNoVictimsOnAnIdleTopic(t *testing.T) {
+	r := run(t, read(t, tenantScenario, "workload.tenants.count=2000", "workload.rate=1000/s",
+		"consumers.service={rate: 100000/s}"), bench.RunOptions{})[0]
+	if *r.Victims != 0 {
+		t.Errorf("%d victims", *r.Victims)
 	}
 }
 
