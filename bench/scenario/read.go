@@ -146,8 +146,8 @@ func (f *File) Question() string {
 	return s.Question
 }
 
-// AllStrategies selects every strategy. Tenant strategies are included only if the scenario lists
-// them, because their tenant selection has no default.
+// AllStrategies selects every strategy. Those for tenants and consumers are included only if the
+// scenario lists them.
 const AllStrategies = "all"
 
 // selectStrategies applies [Options.Strategies] to the document.
@@ -158,7 +158,7 @@ func selectStrategies(d *config.Document, names []string) error {
 	known := strategy.All().Names()
 	if slices.Equal(names, []string{AllStrategies}) {
 		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
-			return strategy.ForTenants(name) && d.Choices("strategies", name) == nil
+			return !strategy.RoutesKeys(name) && d.Choices("strategies", name) == nil
 		})
 	}
 	for i, name := range names {

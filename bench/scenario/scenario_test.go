@@ -69,7 +69,7 @@ func TestScenarioErrors(t *testing.T) {
 		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "max: 2kB", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
 		"{at: 5m, members: 24}", "members: 12}", "assignor: coop", "migrations: [new-topic]",
 		"zipf:0", "zopf", "key: session", "key: group", "101 %", "{2: 5B}", "above: 0.01", "<=", "imbalance", "replay",
-		"name: ' '",
+		"name: ' '", "model: fifo",
 	}
 	var messages []string
 	for _, row := range []struct{ old, new, at, field string }{
@@ -158,7 +158,7 @@ func TestScenarioErrors(t *testing.T) {
 		{"salts: 8", "salts: 70000", `70000`, "strategies[1].salted.salts"},
 		{"top: 10,", "top: 0,", `0,`, "strategies[2].isolated.top"},
 		{"top: 10,", "keys: [user-1, usr-2],", `usr-2`, "strategies[2].isolated.keys[1]"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true}],",
+		{"members: 12,", "members: 12, model: fifo, changes: [{at: 9m, member: 4, stop: true}],",
 			`consumers`, "consumers.changes[0].until"},
 		{"top: 10,", "keys: [],", `keys`, "strategies[2].isolated.keys"},
 		{"top: 10,", "top: 10, members: 0,", `0,`, "strategies[2].isolated.members"},

@@ -231,8 +231,12 @@ func (s Sharing) Scheduling(info StreamInfo) (d Scheduling, err error) {
 	return d, err
 }
 
-// ForTenants reports whether the named built-in strategy requires a workload with tenants.
-func ForTenants(name string) bool {
-	_, ok := new(Spec).Choose(name).(TenantPolicy)
-	return ok
+// RoutesKeys reports whether the named built-in strategy only places keys, and so suits any
+// scenario. The others need tenants or change the consumers.
+func RoutesKeys(name string) bool {
+	switch new(Spec).Choose(name).(type) {
+	case TenantPolicy, *ParallelConsumer, *ShareGroup:
+		return false
+	}
+	return true
 }
