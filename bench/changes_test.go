@@ -27,6 +27,9 @@ workload:
   nullShare: 5 %
 topic: {partitions: [4], client: java}
 consumers: {members: 3, assignor: cooperative-sticky, service: {rate: 1000/s, distribution: exponential}}
+kafka: # Producers switch at once, as they do in the other migrations.
+  producer: {metadata.max.age.ms: 0}
+  consumer: {metadata.max.age.ms: 0, heartbeat.interval.ms: 100, auto.offset.reset: earliest}
 strategies: [key-hash, {salted: {top: 3, salts: 3}}]
 changes:
   - {at: 4s, members: 5}
@@ -57,8 +60,8 @@ func TestMigrationsOfKeys(t *testing.T) {
 		seeds = 3
 	}
 	for seed := range seeds {
-		results := run(t, read(t, strings.Replace(changingScenario, "name: changing",
-			fmt.Sprintf("name: changing\nrandomSeed: %d", seed+1), 1)), bench.RunOptions{})
+		results := run(t, read(t, changingScenario, fmt.Sprint("randomSeed=", seed+1),
+			"consumers.model="+[]string{"kafka", "fifo"}[seed%2]), bench.RunOptions{})
 		once, drained, replaced := results[0], results[1], results[2]
 		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic",
 			"salted(top=3, salts=3) at-once"} {

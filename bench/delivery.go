@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ const (
 
 // timings returns how many values of [sim.Timing] to simulate. The number is odd, so that a median
 // is the result of a run.
-func timings(s *scenario.Scenario) int {
+func (o RunOptions) timings(s *scenario.Scenario) int {
 	t, err := s.Traffic()
 	if err != nil || s.Consumers.Model == scenario.FIFO { // Run reports the error.
 		return 1
@@ -36,7 +37,7 @@ func timings(s *scenario.Scenario) int {
 	if s.Rebalances() {
 		n = max(changeBudget/cost, changeTimings)
 	}
-	return int(min(n, maxTimings)) | 1
+	return int(min(n, float64(cmp.Or(o.maxTimings, maxTimings)))) | 1
 }
 
 // configureGroup applies the strategies that change the consumers instead of the placement.
@@ -57,10 +58,16 @@ func configureGroup(c *sim.Config, s strategy.Strategy) {
 // setDelivery adds the results of the Kafka model.
 func (t *trial) setDelivery(r *Result) {
 	stats, k := t.sim.KafkaStats(), t.config.Kafka
+	warn := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
+	resizes := t.config.Resizes
+	grows := len(resizes) > 0 && resizes[0].Migration == sim.AtOnce
 	if stats == nil {
+		if grows {
+			warn("Ideal queues cannot lose records, but real consumers can when partitions are added. " +
+				"To see how many, set consumers.model: kafka.")
+		}
 		return
 	}
-	warn := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
 	r.DuplicateRecords, r.LostRecords = new(int(stats.Duplicates)), new(int(stats.Lost))
 	if !k.Share {
 		r.CommittedLagMax, r.Evictions = new(int(stats.CommittedLagMax)), new(int(stats.Evictions))
@@ -85,8 +92,7 @@ func (t *trial) setDelivery(r *Result) {
 			return !strings.HasPrefix(name, "latency") && name != "tenantP99MaxSeconds"
 		})
 	}
-	if n := len(t.config.Resizes); n > 0 && t.config.Resizes[0].Migration == sim.AtOnce &&
-		t.config.Resizes[n-1].At+k.ProducerMetadataAge > t.stream.Duration() {
+	if grows && resizes[len(resizes)-1].At+k.ProducerMetadataAge > t.stream.Duration() {
 		warn("Producers see new partitions up to %s late (metadata.max.age.ms), which can be after the run.",
 			units.FormatSeconds(seconds(k.ProducerMetadataAge)))
 	}

@@ -94,14 +94,15 @@ func (h ScenarioInfo) Entity() string {
 
 // A Violation is an assertion that a result fails.
 type Violation struct {
-	Assertion  string   `json:"assertion"`
-	Label      string   `json:"label"`
-	Partitions int      `json:"partitions"`
-	Metric     string   `json:"figure"`
-	Value      *float64 `json:"value"` // nil if the metric does not apply
-	Operator   string   `json:"operator"`
-	Limit      float64  `json:"limit"`
-	Incomplete bool     `json:"incomplete,omitempty"` // the limit fails only because of [Result.IncompleteLatencies]
+	Assertion   string   `json:"assertion"`
+	Label       string   `json:"label"`
+	Partitions  int      `json:"partitions"`
+	Metric      string   `json:"figure"`
+	Value       *float64 `json:"value"` // nil if the metric does not apply
+	Operator    string   `json:"operator"`
+	Limit       float64  `json:"limit"`
+	Incomplete  bool     `json:"incomplete,omitempty"`  // the limit fails only because of [Result.IncompleteLatencies]
+	WorstTiming bool     `json:"worstTiming,omitempty"` // the median meets the limit, and Value is from the worst timing
 }
 
 // String describes the violation in one line.
@@ -113,6 +114,9 @@ func (b Violation) String() string {
 	value := "not available"
 	if b.Value != nil {
 		value = fmt.Sprintf("%.6g", *b.Value)
+	}
+	if b.WorstTiming {
+		value += " in the worst timing"
 	}
 	return fmt.Sprintf("%s with %d partitions: %s is %s, expected %s %.6g",
 		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
@@ -163,15 +167,22 @@ func quantileOf(sorted []float64, q float64) float64 {
 }
 
 // Violations checks the results of [Run] against the scenario's assertions.
-// A metric that has no value violates every assertion about it.
+// A metric that has no value violates every assertion about it. A limit must hold for every timing.
 func Violations(s *scenario.Scenario, results []*Result) (list []Violation) {
 	for _, l := range s.Limits {
 		for _, r := range results {
 			value := r.Value(l.Metric)
+			worst := false
+			for _, end := range r.Intervals[l.Metric] {
+				if r.Timings > 1 && value != nil && l.Allows(*value) && !l.Allows(end) {
+					value, worst = &end, true
+				}
+			}
 			exceeded := value != nil && !l.Allows(*value)
 			incomplete := !exceeded && l.Operator[0] == '<' && slices.Contains(r.IncompleteLatencies, l.Metric)
 			if l.AppliesTo(r.variant) && (value == nil || exceeded || incomplete) {
-				list = append(list, Violation{l.Text, r.Label, r.Partitions, l.Metric, value, l.Operator, l.Value, incomplete})
+				list = append(list,
+					Violation{l.Text, r.Label, r.Partitions, l.Metric, value, l.Operator, l.Value, incomplete, worst})
 			}
 		}
 	}

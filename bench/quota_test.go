@@ -2,6 +2,7 @@ package bench_test
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -61,6 +62,7 @@ func TestQuotasConserveRecords(t *testing.T) {
 	}
 	unreached.Label, unreached.Parameters = free.Label, free.Parameters
 	unreached.QuotaDelayed, unreached.QuotaRejected, unreached.QuotaHeld = nil, nil, nil
+	maps.DeleteFunc(unreached.Intervals, func(name string, _ [2]float64) bool { return strings.HasPrefix(name, "quota") })
 	if asJSON(t, free) != asJSON(t, unreached) {
 		t.Error(cmp.Diff(asJSON(t, free), asJSON(t, unreached)))
 	}
@@ -262,7 +264,7 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 		{"rejected", "quota: {rate: 1/s, over: reject}", "", 200, 0, 3},
 	} {
 		s := replay(t, c.seconds, send, fmt.Sprintf(`
-consumers: {members: 1, threads: per-partition, service: {rate: 10/s}%s}
+consumers: {model: fifo, members: 1, threads: per-partition, service: {rate: 10/s}%s}
 strategies: [shared: {%s}]
 victims: {of: ["y"]}
 assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
@@ -285,7 +287,7 @@ const crowdedScenario = `
 name: crowded
 workload: {duration: 10s, rate: 3000/s, users: {count: 500}, tenants: {count: 10, distribution: "hotset:10%,50%"}, sizes: {uniform: {min: 10B, max: 2KiB}}}
 topic: {partitions: [4], client: java}
-consumers: {members: 2, service: {rate: 1000/s, distribution: exponential}, changes: [{at: 3s, member: 1, speed: 0.5, until: 5s}, {at: 6s, member: 0, stop: true, until: 7s}]}
+consumers: {model: fifo, members: 2, service: {rate: 1000/s, distribution: exponential}, changes: [{at: 3s, member: 1, speed: 0.5, until: 5s}, {at: 6s, member: 0, stop: true, until: 7s}]}
 strategies:
   - shared
   - shared: {fair: true}

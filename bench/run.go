@@ -32,7 +32,8 @@ type RunOptions struct {
 
 	SkipVictims bool // skips the extra simulations that identify victims of noisy tenants
 
-	batchSize int // records per batch; 0 selects the default
+	batchSize  int // records per batch; 0 selects the default
+	maxTimings int // 0 selects the default
 }
 
 // trialsPerPass limits how many trials run together on one generated workload. Each trial needs
@@ -44,7 +45,7 @@ const seedStream = 300
 
 // Passes returns the number of times that [Run] generates the workload.
 func Passes(s *scenario.Scenario, o RunOptions) int {
-	variants := len(s.Topic.Partitions) * len(s.Variants) * timings(s)
+	variants := len(s.Topic.Partitions) * len(s.Variants) * o.timings(s)
 	return max(1, o.Runs) * ((variants + trialsPerPass - 1) / trialsPerPass)
 }
 
@@ -62,7 +63,7 @@ func (o RunOptions) estimate(scs ...*scenario.Scenario) {
 		if err != nil {
 			return // Run reports this error.
 		}
-		trials := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.Variants) * timings(s)
+		trials := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.Variants) * o.timings(s)
 		if s.Victims != nil && !o.SkipVictims {
 			trials *= 1 + max(1, len(s.Victims.Of))
 		} else if s.Workload.Tenants != nil && !o.SkipVictims {
@@ -82,7 +83,7 @@ func (o RunOptions) estimate(scs ...*scenario.Scenario) {
 func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, error) {
 	o.estimate(s)
 	var specs []trialSpec
-	each := timings(s)
+	each := o.timings(s)
 	for _, n := range s.Topic.Partitions {
 		for _, variant := range s.Variants {
 			for timing := range each {

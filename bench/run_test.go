@@ -40,12 +40,13 @@ strategies:
   - two-choices
   - sticky
   - round-robin
+kafka: {producer: {metadata.max.age.ms: 1000}, consumer: {metadata.max.age.ms: 1000}}
 changes: [{at: 5s, partitions: 8}]
 `
 
 func run(t testing.TB, s *scenario.Scenario, o bench.RunOptions) []*bench.Result {
 	t.Helper()
-	results, err := bench.Run(context.Background(), s, o)
+	results, err := bench.Run(context.Background(), s, o.WithFewTimings())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,6 +180,7 @@ workload: {duration: 20s, rate: 5000/s, arrivals: constant, users: {count: 100}}
 topic: {partitions: [4], client: java}
 consumers: {service: {rate: 100000/s}}
 strategies: [round-robin]
+kafka: {producer: {metadata.max.age.ms: 0}}
 changes: [{at: 10s, partitions: 8}]
 `), bench.RunOptions{})
 	r := results[0]
@@ -198,7 +200,7 @@ func TestTimesScale(t *testing.T) {
 name: scales
 workload: {duration: DURATION, rate: RATE, users: {count: 1000, distribution: "zipf:1"}}
 topic: {partitions: [4], client: java}
-consumers: {service: {rate: SERVICE, distribution: exponential}}
+consumers: {model: fifo, service: {rate: SERVICE, distribution: exponential}}
 strategies: [key-hash, two-choices]
 `
 	slow := run(t, read(t,
@@ -278,7 +280,7 @@ assert:
 
 // Each median must lie within its interval.
 func TestConfidenceIntervals(t *testing.T) {
-	s := read(t, strings.Replace(small, "[4, 6]", "[4]", 1))
+	s := read(t, strings.Replace(small, "[4, 6]", "[4]", 1), "consumers.model=fifo")
 	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5})
 	for i, r := range several {
 		if r.Runs != 5 || len(r.Intervals) < 20 || len(one[i].Intervals) > 0 {
@@ -337,6 +339,7 @@ func randomScenario(t *rapid.T) string {
 		pick("partitions", "2", "6", "13"), pick("client", "java", "librdkafka", "kafka-go", "jump"))
 	add("consumers:\n  members: %s\n  threads: %s\n  assignor: %s", pick("members", "2", "5", "20"),
 		pick("threads", "per-member", "per-partition"), pick("assignor", "cooperative-sticky", "round-robin", "range"))
+	add("  model: %s", pick("model", "kafka", "fifo"))
 	add("  service: %s", pick("service", "{rate: 400/s}", "{rate: 5000/s, distribution: exponential}",
 		"{rate: 1MB/s}", "{quantiles: {0.5: 1ms, 1: 20ms}}"))
 	add("  changes: %s",
@@ -344,6 +347,7 @@ func randomScenario(t *rapid.T) string {
 			"[{at: 500ms, member: 0, stop: true, until: 1s}]", "[{at: 400ms, member: 1, stop: true, sessionTimeout: 200ms}]"))
 	add("changes: %s", pick("growth", "[]", "[{at: 600ms, members: 25}]", "[{at: 700ms, partitions: 15}]",
 		"[{at: 700ms, partitions: 15}, {at: 800ms, members: 21}]\nmigrations: [at-once, drain-first, new-topic]"))
+	add("kafka: {producer: {metadata.max.age.ms: 300}, consumer: {metadata.max.age.ms: 300}}")
 	add("strategies:\n  - key-hash\n  - %s\n  - %s\n  - %s",
 		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: turn, place: placed}",
 			"salted: {above: 5 %, choose: record}"),
@@ -363,7 +367,8 @@ func TestRandomScenarios(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		o, err := bench.RunAll(context.Background(), []*scenario.Scenario{s}, bench.RunOptions{Workers: workers})
+		o, err := bench.RunAll(context.Background(), []*scenario.Scenario{s},
+			bench.RunOptions{Workers: workers}.WithFewTimings())
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}

@@ -344,7 +344,7 @@ func TestCustomClients(t *testing.T) {
 name: custom
 workload: {duration: 30s, rate: 3000/s, users: {count: 3000, distribution: "zipf:0.6"}}
 topic: {partitions: [6], client: "%s"}
-consumers: {service: {rate: 5000/s}}
+consumers: {model: fifo, service: {rate: 5000/s}}
 strategies: [key-hash]
 %s
 `
