@@ -91,6 +91,9 @@ func (c Cell) String() string {
 	case float64:
 		return c.Unit.Format(v)
 	case Interval:
+		if c.Unit.Format(v.Low) == c.Unit.Format(v.High) {
+			return c.Unit.Format(v.Median)
+		}
 		return fmt.Sprintf("%s [%s, %s]", c.Unit.Format(v.Median), c.Unit.Format(v.Low), c.Unit.Format(v.High))
 	}
 	return fmt.Sprint(c.Value)

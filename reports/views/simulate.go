@@ -93,6 +93,10 @@ func (v simulation) summarize() {
 	base := v.results[0]
 	v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
 		units.FormatSeconds(value(base.LatencyP99Seconds)), units.FormatPercent(base.UtilisationMax))
+	if i := slices.IndexFunc(v.results, func(r *bench.Result) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
+		v.Summarize("With %s, consumers can lose up to %s.", v.name(v.results[i]),
+			units.Plural(int64(v.results[i].Highest("lostRecords")), "acknowledged record"))
+	}
 	h, which := base.Heaviest, "busiest partition"
 	if base.MostLagged != nil { // A burst can cause the latency without making its partition the busiest.
 		h, which = base.MostLagged, "partition with the highest lag"
