@@ -81,7 +81,11 @@ func (d *Document) Set(path, value, origin string) error {
 				n.Kind, n.Origin = Map, origin
 			}
 			if n.Kind != Map {
-				return fail(fmt.Sprintf("cannot set %s: its parent is %s", walked, n.describe()), "")
+				fix := ""
+				if n.Kind == List {
+					fix = "select an item with brackets, as in changes[0].at"
+				}
+				return fail(fmt.Sprintf("cannot set %s: its parent is %s", walked, n.describe()), fix)
 			}
 			f := n.field(s.name)
 			if f == nil {

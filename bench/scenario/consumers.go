@@ -166,16 +166,7 @@ func (s *Scenario) SimConfig(n int, seed uint64, timing sim.Timing, duration int
 	}
 	for _, m := range c.Changes {
 		if m.Stop {
-			stop := sim.Stop{Member: m.Member, From: int64(m.At)}
-			if m.Until != nil {
-				stop.To = int64(*m.Until)
-			}
-			if m.SessionTimeout != nil {
-				stop.Rebalance, stop.SessionTimeout = true, int64(*m.SessionTimeout)
-			} else if config.Kafka != nil {
-				stop.Rebalance, stop.SessionTimeout = true, s.Kafka.duration(s.groupProperty("session.timeout.ms"))
-			}
-			config.Stops = append(config.Stops, stop)
+			config.Stops = append(config.Stops, s.stop(m))
 			continue
 		}
 		config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Member, At: int64(m.At), Factor: float64(*m.Speed)})
@@ -185,6 +176,19 @@ func (s *Scenario) SimConfig(n int, seed uint64, timing sim.Timing, duration int
 	}
 	s.applyGroupChanges(&config, assignor.NewGroup(seed+uint64(timing)))
 	return config
+}
+
+func (s *Scenario) stop(m MemberChange) sim.Stop {
+	stop := sim.Stop{Member: m.Member, From: int64(m.At), Restart: m.Restart != nil && *m.Restart}
+	if m.Until != nil {
+		stop.To = int64(*m.Until)
+	}
+	if m.SessionTimeout != nil {
+		stop.Rebalance, stop.SessionTimeout = true, int64(*m.SessionTimeout)
+	} else if s.Consumers.Model != FIFO || stop.Restart {
+		stop.Rebalance, stop.SessionTimeout = true, s.Kafka.duration(s.groupProperty("session.timeout.ms"))
+	}
+	return stop
 }
 
 // simulationPath converts a field name in a simulator error to a scenario path.

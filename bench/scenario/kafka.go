@@ -64,10 +64,11 @@ type property struct {
 	choices  []string // allowed values; nil for a number
 }
 
-// assignorClasses maps the classes in org.apache.kafka.clients.consumer to assignors.
+// assignorClasses has the classes in org.apache.kafka.clients.consumer, and librdkafka's names for them.
 var assignorClasses = map[string]assignor.Assignor{
 	"RangeAssignor": assignor.Range, "RoundRobinAssignor": assignor.RoundRobin,
 	"StickyAssignor": assignor.Sticky, "CooperativeStickyAssignor": assignor.CooperativeSticky,
+	"range": assignor.Range, "roundrobin": assignor.RoundRobin, "cooperative-sticky": assignor.CooperativeSticky,
 }
 
 var modelled = map[string]property{
@@ -162,6 +163,12 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 	if path, problem := s.resolveAssignor(); problem != nil {
 		return path, problem
 	}
+	for i, c := range s.Consumers.Changes {
+		if s.Consumers.Model != FIFO && c.Stop && c.Restart == nil && !s.stop(c).LeavesGroup() {
+			s.inputs.warnings = append(s.inputs.warnings, fmt.Sprintf("consumers.changes[%d] is a pause, because it ends "+
+				"within the session timeout. For a crash and a restart, add restart: true.", i))
+		}
+	}
 	return s.checkGroupProtocol()
 }
 
@@ -240,7 +247,7 @@ func (s *Scenario) checkGroupProtocol() (string, *config.Problem) {
 			{"partition.assignment.strategy", "group.remote.assignor"},
 		} {
 			if k.isSet("consumer." + p[0]) {
-				return "kafka.consumer." + p[0], config.Problemf("use "+p[1], "does not apply with group.protocol=consumer")
+				return "kafka.consumer." + p[0], config.Problemf("replace it with "+p[1], "does not apply with group.protocol=consumer")
 			}
 		}
 	}
@@ -295,6 +302,7 @@ func (s *Scenario) kafkaConfig(timing sim.Timing) *sim.Kafka {
 	c := &sim.Kafka{
 		Delay:               cmp.Or(int64(k.TransportDelay), defaultTransportDelay),
 		Linger:              k.duration("producer.linger.ms"),
+		BatchBytes:          k.number("producer.batch.size"),
 		ProducerMetadataAge: k.duration("producer.metadata.max.age.ms"),
 		ConsumerMetadataAge: k.duration("consumer.metadata.max.age.ms"),
 		MaxPollRecords:      k.number("consumer.max.poll.records"),
@@ -313,8 +321,12 @@ func (s *Scenario) kafkaConfig(timing sim.Timing) *sim.Kafka {
 	if k.text("consumer.enable.auto.commit") == "true" {
 		c.CommitInterval = k.duration("consumer.auto.commit.interval.ms")
 	}
-	if linger := s.Producer().Linger; linger != nil {
-		c.Linger = int64(*linger)
+	p := s.Producer()
+	if p.Linger != nil {
+		c.Linger = int64(*p.Linger)
+	}
+	if p.Batch != nil {
+		c.BatchBytes = int64(*p.Batch)
 	}
 	return c
 }

@@ -63,7 +63,7 @@ func TestPropertyErrors(t *testing.T) {
 		{"auto.offset.reset: earlyest", "did you mean earliest?"},
 		{"auto.offset.reset: 'by_duration:PT1H'", "by_duration is not modelled"},
 		{"session.timeout.ms: 3000", "set kafka.consumer.heartbeat.interval.ms to 1000"},
-		{"group.protocol: consumer, session.timeout.ms: 9000", "use kafka.broker.group.consumer.session.timeout.ms"},
+		{"group.protocol: consumer, session.timeout.ms: 9000", "with kafka.broker.group.consumer.session.timeout.ms"},
 		{"group.remote.assignor: uniform", "add group.protocol: consumer"},
 	} {
 		_, err := scenario.Read(strings.NewReader(plain+"kafka: {consumer: {"+row[0]+"}}"), "t.yaml", scenario.Options{})

@@ -152,8 +152,9 @@ type MemberChange struct {
 	At             units.Duration  `json:"at"`
 	Member         int             `json:"member" jsonschema:"minimum=0,example=3" help:"Member index, starting at 0."`
 	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
-	Stop           bool            `json:"stop,omitempty" help:"The member crashes or hangs."`
+	Stop           bool            `json:"stop,omitempty" help:"The member crashes, or pauses if it returns within the session timeout."`
 	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the member returns to normal. Default: never."`
+	Restart        *bool           `json:"restart,omitempty" help:"The member returns as a new process, so the group waits for its old session to expire. Default: the same process continues."`
 	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the member's partitions. Default: session.timeout.ms, or never with model: fifo."`
 }
 
@@ -164,6 +165,8 @@ func (MemberChange) Rules() []config.Rule {
 		config.Forbid("!stop=true !speed", "", "the change is empty", "add stop: true or speed: 0.5"),
 		config.Forbid("sessionTimeout !stop=true", "sessionTimeout", "applies only to a stopped member",
 			"add stop: true"),
+		config.Forbid("restart !stop=true", "restart", "applies only to a stopped member", "add stop: true"),
+		config.Forbid("restart !until", "restart", "needs the time of the restart", "add until: 2m"),
 	}
 }
 

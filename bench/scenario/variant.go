@@ -98,9 +98,12 @@ func (r Variant) FullLabel() string {
 	return label
 }
 
-// shortPath returns the last two elements of a path.
+// shortPath returns the last two elements of a path, or the name of a Kafka property.
 func shortPath(path string) string {
 	names := strings.Split(path, ".")
+	if names[0] == "kafka" && len(names) > 2 {
+		return strings.Join(names[2:], ".")
+	}
 	return strings.Join(names[max(0, len(names)-2):], ".")
 }
 

@@ -84,7 +84,11 @@ type Stop struct {
 	Member         int
 	From, To       int64 // To is 0 if the member never returns, which requires Rebalance
 	Rebalance      bool
-	SessionTimeout int64 // a stop no longer than this causes no rebalance
+	SessionTimeout int64 // a stop no longer than this causes no rebalance, except with Restart
+
+	// Restart makes the member return with a new member ID. The rebalance that it starts cannot end
+	// before its old session has expired.
+	Restart bool
 }
 
 // A Resize adds partitions. Layout must have the same topics as before, none with fewer

@@ -126,7 +126,12 @@ func (k *kafkaModel) scheduleChanges() {
 			continue
 		case stop.SessionTimeout > 0:
 			lastHeartbeat := m.heartbeats.next(stop.From) - k.Heartbeat
-			add(max(stop.From, lastHeartbeat+stop.SessionTimeout), func() { k.remove(m, outside, k.now) })
+			expiry := max(stop.From, lastHeartbeat+stop.SessionTimeout)
+			add(expiry, func() { k.remove(m, outside, k.now) })
+			if stop.Restart && stop.To != 0 && stop.To < back { // The new process joins, and waits with the others.
+				add(min(stop.To, expiry), func() { k.rebalance(m.group, k.now) })
+				back = max(stop.To, expiry)
+			}
 		case stop.From > 0:
 			add(stop.From, func() { m.leaving, m.group.stable = true, false })
 		}
@@ -173,9 +178,11 @@ func (k *kafkaModel) coordinate() {
 	if len(k.events) > 0 {
 		k.nextTick = min(k.nextTick, k.events[0].at)
 	}
-	k.interacting = nextStep < k.now+tick || len(k.gates) > 0
-	if k.interacting {
+	if k.interacting = nextStep < k.now+tick; k.interacting {
 		nextStep = k.now + tick
+	}
+	for _, g := range k.gates { // A long migration needs only a relative precision.
+		nextStep = min(nextStep, k.now+max(tick, (k.now-g.at)/1000))
 	}
 	k.nextTick = min(k.nextTick, nextStep)
 }
@@ -240,8 +247,10 @@ func (k *kafkaModel) step(g *group) {
 func (k *kafkaModel) takePart(m *member) {
 	g := m.group
 	rejoin := func() {
-		k.rebalance(g, m.now)
-		m.noticeAt = m.now
+		// With KIP-848, the assignment is computed in the background and comes with a later heartbeat.
+		if k.rebalance(g, m.now); g.protocol != ServerSide {
+			m.noticeAt = m.now
+		}
 	}
 	switch {
 	case m.step == outside:
@@ -251,7 +260,7 @@ func (k *kafkaModel) takePart(m *member) {
 		k.remove(m, outside, m.now)
 		return
 	case m.step == evicted:
-		m.step, m.heartbeats.first = working, m.now
+		m.step = working
 		rejoin()
 	case g.stale && m == g.leaderNow():
 		rejoin()

@@ -25,21 +25,20 @@ const (
 // member therefore runs on its own. A stable group needs hardly any ticks.
 type kafkaModel struct {
 	Kafka
-	random    *rand.Rand // seeded with the Timing
-	delaySeed uint64
-	sim       *Sim
-	logs      []partitionLog // by slot of the final layout
-	members   []member
-	groups    []*group
-	target    []int32    // latest assignment by slot
-	events    []event    // future changes, in time order
-	gates     []*logGate // migrations that are holding records back
+	random  *rand.Rand  // seeded with the Timing
+	delays  [1024]int64 // quantiles of the transport delay, in random order
+	sim     *Sim
+	logs    []partitionLog // by slot of the final layout
+	members []member
+	groups  []*group
+	target  []int32    // latest assignment by slot
+	events  []event    // future changes, in time order
+	gates   []*logGate // migrations that are holding records back
 
 	now         int64 // everything before this time has been simulated
 	nextTick    int64
-	interacting bool  // members can affect each other before the next tick
-	batchEnd    int64 // when the producer sends the records that it is collecting
-	written     int64 // when they reach the log
+	interacting bool // members can affect each other before the next tick
+	request     produceRequest
 
 	resizes int     // number of resizes that producers know of
 	slotOf  []int32 // maps the producers' slot numbers to those of the final layout; nil if they are equal
@@ -63,10 +62,15 @@ type KafkaStats struct {
 	Lost            int64 // records that an offset reset skipped
 	Evictions       int64 // number of times that a member exceeded MaxPollInterval
 	ExpiredLocks    int64 // records that a member of a share group held for longer than LockDuration
+	LockLimited     int64 // records in acquisitions that RecordLocks cut short
 
 	// KeyWorkMax is the processing time of the busiest key in ns, if keys are processed in parallel.
 	// One key can use only one thread.
 	KeyWorkMax int64
+
+	// FetchBoundMax is the longest time in ns that a member needs to fetch and process its records, among the
+	// members that spend a tenth of it waiting because fetches are too small for their backlog.
+	FetchBoundMax int64
 
 	// Livelock is set if the simulation gave up because evictions prevented every commit. The
 	// observers receive the time at which it gave up as the completion time of unprocessed records.
@@ -88,9 +92,10 @@ type event struct {
 
 func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	c := &s.config
-	k := &kafkaModel{Kafka: *c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots()), batchEnd: -1}
+	k := &kafkaModel{Kafka: *c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots())}
+	k.request.due = -1
 	k.random = rand.New(rand.NewPCG(uint64(k.Timing), 0))
-	k.delaySeed = k.random.Uint64()
+	k.setDelays()
 	k.slotOf = renumbering(c.Layout, s.layout)
 	k.target = slices.Repeat([]int32{noMember}, len(k.logs))
 	labelled := c.Fair != nil || c.Quota != nil || k.Concurrency > 0 ||
@@ -141,32 +146,38 @@ func (k *kafkaModel) switchLayout() {
 	if r.Migration != AtOnce {
 		k.run(r.At)
 		k.gates = append(k.gates, newLogGate(k.logs, r, k.now))
-		k.nextTick, k.interacting = min(k.nextTick, k.now+tick), true
+		k.nextTick = min(k.nextTick, k.now+tick)
 	}
 }
 
-// write models the producer. It collects records for linger.ms from the first one, and then sends
-// the batches of all partitions in one request.
+// A produceRequest has the records that the producer is collecting.
+type produceRequest struct {
+	number   int64
+	records  int
+	due      int64 // when linger.ms ends; -1 if the request has been sent
+	written  int64 // when the records reach the log
+	earliest int64 // when the previous request reaches the log
+}
+
+// write models the producer. It sends the batches of all partitions in one request, when linger.ms
+// has passed since the first record or when one batch is full.
 func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 	slots, offsets := k.fresh.add(b, slots)
+	r := &k.request
 	for i, time := range b.Time {
 		if k.slotOf != nil {
 			slots[i] = k.slotOf[slots[i]]
 		}
-		if time > k.batchEnd {
-			k.batchEnd = time + k.Linger
-			k.written = max(k.written, k.batchEnd+k.delay(time))
+		if time > r.due {
+			*r = produceRequest{r.number + 1, 0, time + k.Linger, max(r.written, time+k.Linger+k.delay(time)), r.written}
 		}
 		p := &k.logs[slots[i]]
 		if p.full() {
 			p.grow()
 		}
-		e := logEntry{k.written, works[i], Unknown, DefaultRecordBytes + recordHeaderBytes}
-		if b.Bytes != nil {
-			e.bytes = int64(b.Bytes[i]) + recordHeaderBytes
-		}
-		if p.batchEnd != e.written {
-			p.batchEnd = e.written
+		e := logEntry{r.written, works[i], Unknown, int64(valueOr(b.Bytes, i, DefaultRecordBytes)) + recordHeaderBytes}
+		if p.request != r.number {
+			p.request, p.batchBytes = r.number, 0
 			e.bytes += batchHeaderBytes
 		}
 		*p.at(p.next), offsets[i] = e, p.next
@@ -176,6 +187,19 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 		if p.next++; len(k.gates) == 0 {
 			p.end = p.next
 		}
+		r.records++
+		if p.batchBytes += e.bytes; p.batchBytes >= k.BatchBytes {
+			k.sendEarly(time, len(k.fresh.slots)-len(slots)+i+1)
+		}
+	}
+}
+
+// sendEarly sends the request at time t. Its records are those before index end in k.fresh.
+func (k *kafkaModel) sendEarly(t int64, end int) {
+	r := &k.request
+	r.due, r.written = -1, max(r.earliest, t+k.delay(t))
+	for i := end - r.records; i < end; i++ {
+		k.logs[k.fresh.slots[i]].at(k.fresh.offsets[i]).written = r.written
 	}
 }
 
@@ -183,13 +207,19 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 // millisecond can change the size of all later fetches.
 const (
 	meanJitter = second / 1000
-	maxJitter  = 45 * meanJitter // the largest value of exponential is 63 ln 2
+	maxJitter  = 8 * meanJitter // above the highest of the quantiles in kafkaModel.delays
 )
+
+func (k *kafkaModel) setDelays() {
+	jitter := min(k.Delay, meanJitter)
+	for i, rank := range k.random.Perm(len(k.delays)) {
+		k.delays[i] = k.Delay - jitter + toTime(-float64(jitter)*math.Log((float64(rank)+0.5)/float64(len(k.delays))))
+	}
+}
 
 // delay returns the transport delay of a message that is sent at time t.
 func (k *kafkaModel) delay(t int64) int64 {
-	jitter := min(k.Delay, meanJitter)
-	return k.Delay - jitter + toTime(float64(jitter)*exponential(partition.DrawAt(k.delaySeed^uint64(t), 0)))
+	return k.delays[uint64(t)*0x9E3779B97F4A7C15>>54] // Fibonacci hashing
 }
 
 // valueOr returns column[i], or fallback if the column is nil.
@@ -233,6 +263,9 @@ func (k *kafkaModel) advance(now int64) {
 		if p := &k.logs[i]; p.reset {
 			k.stats.Lost += p.skipTo(k.now - 1)
 		}
+		for _, g := range k.gates { // The logs may drop the records that are reported next.
+			g.update(&k.logs[i], k.now)
+		}
 	}
 	// A record that is not yet in its log may or may not be lost, so it has to wait.
 	written := k.now - k.Linger - k.Delay - maxJitter
@@ -254,6 +287,16 @@ func (k *kafkaModel) finish() {
 		}
 		k.run(k.nextTick)
 	}
+	for i := range k.members {
+		m := &k.members[i]
+		busy := m.fetchWait
+		if m.pools == nil && k.sim.config.Threads == PerMember {
+			busy += k.sim.servers[i].work
+		}
+		if m.fetchWait > busy/10 {
+			k.stats.FetchBoundMax = max(k.stats.FetchBoundMax, busy)
+		}
+	}
 	if k.sim.err == nil {
 		k.now = Unknown
 		k.report(len(k.fresh.slots))
@@ -273,9 +316,15 @@ func (k *kafkaModel) giveUp() {
 	k.stats.Livelock = true
 	for i := range k.logs {
 		p, last := &k.logs[i], k.now
+		k.stats.CommittedLagMax = max(k.stats.CommittedLagMax, p.next-p.committed)
+		server := int32(i) // Unprocessed records still count as load.
+		if k.sim.config.Threads == PerMember {
+			server = max(0, k.sim.phases[0].owner[i]) // The latest assignment may have a single member.
+		}
 		for offset := p.reported; offset < p.next; offset++ {
 			if e := p.at(offset); e.done == Unknown {
 				e.done = last
+				k.sim.servers[server].work += e.work
 			} else {
 				last = max(last, e.done)
 			}

@@ -22,7 +22,7 @@ const milli = int64(1e6)
 // instant has Java's defaults, except that records reach the consumers within nanoseconds.
 func instant() *sim.Kafka {
 	return &sim.Kafka{
-		Delay: 1, ProducerMetadataAge: 300_000 * milli, ConsumerMetadataAge: 300_000 * milli,
+		Delay: 1, BatchBytes: 16384, ProducerMetadataAge: 300_000 * milli, ConsumerMetadataAge: 300_000 * milli,
 		MaxPollRecords: 500, MaxPollInterval: 300_000 * milli, PartitionFetchBytes: 1 << 20, FetchBytes: 50 << 20,
 		FetchMinBytes: 1, FetchWait: 500 * milli, CommitInterval: 5000 * milli, Heartbeat: 3000 * milli,
 		ResetLatest: true, RecordLocks: 2000, LockDuration: 30_000 * milli,
@@ -78,6 +78,15 @@ func TestPolls(t *testing.T) {
 		{
 			"the producer lingers from the first record", func(k *sim.Kafka) { k.Linger = 50 * milli },
 			[]sent{{0, 0, 0}, {40, 0, 0}, {60, 0, 0}}, []int64{60, 70, 120},
+		},
+		{
+			"a full batch ends the linger", func(k *sim.Kafka) { k.Linger, k.BatchBytes = 500*milli, 300 },
+			[]sent{{0, 0, 0}, {30, 0, 0}, {40, 0, 0}, {100, 0, 0}}, []int64{50, 60, 70, 610},
+		},
+		{
+			"a full partition satisfies fetch.min.bytes",
+			func(k *sim.Kafka) { k.FetchMinBytes, k.PartitionFetchBytes = 300, 300 },
+			[]sent{{0, 0, 0}, {100, 0, 0}}, []int64{110, 610},
 		},
 		{
 			// The record at 2 answers the fetch that the first poll sent. The next fetch has the other three. It
@@ -137,6 +146,13 @@ func TestCrash(t *testing.T) {
 	assert.Equal(t, stats, sim.KafkaStats{CommittedLagMax: 200 - 75, Duplicates: 25})
 	assert.Equal(t, done[100], int64(52_500+20+26*10))
 
+	// After a quick restart, the healthy member also waits for the old session.
+	restart := c
+	restart.Stops = []sim.Stop{c.Stops[0]}
+	restart.Stops[0].To, restart.Stops[0].Restart = 12_000*milli, true
+	done, _ = runKafka(t, restart, []sent{{ms: 11_000}, {ms: 15_000}})
+	assert.Assert(t, done[0] == 11_010 && done[1] > 52_500 && done[1] < 52_600, "%v", done)
+
 	c.Stops[0].SessionTimeout = 0 // a clean shutdown
 	done, stats = runKafka(t, c, records)
 	assert.Equal(t, stats.Duplicates, int64(0))
@@ -152,7 +168,11 @@ func TestLossOnNewPartitions(t *testing.T) {
 	assert.Equal(t, stats.Lost, int64(100))
 	assert.DeepEqual(t, done[99:101], []int64{sim.Lost, 11_060})
 
-	c.Kafka.ResetLatest = false
+	c.Kafka.Protocol = sim.ServerSide // The worst case is one heartbeat of 3 s.
+	_, stats = runKafka(t, c, records)
+	assert.Equal(t, stats.Lost, int64(30))
+
+	c.Kafka.Protocol, c.Kafka.ResetLatest = sim.Eager, false
 	done, stats = runKafka(t, c, records)
 	assert.Equal(t, stats.Lost, int64(0))
 	assert.Equal(t, done[0], int64(11_030))
@@ -165,10 +185,13 @@ func TestRebalanceWaitsForPolls(t *testing.T) {
 		// The first round takes polls for the commit, JoinGroup, SyncGroup and the assignment. The last of
 		// these also commits for the second round, whose JoinGroup follows one poll later.
 		sim.Cooperative: 25_000,
-		sim.ServerSide:  7000, // the joining member's first heartbeat after the revocation at 5 s
+		sim.ServerSide:  5000, // plus up to one heartbeat of the joining member
 	} {
 		c := kafkaConfig(2, 2)
-		c.Kafka.Protocol, c.Kafka.Linger = protocol, milli
+		c.Kafka.Protocol, c.Kafka.Linger, c.Kafka.BatchBytes = protocol, milli, 1e6
+		if protocol == sim.ServerSide {
+			c.Kafka.Heartbeat = 20 * milli
+		}
 		c.Stops = []sim.Stop{{Member: 1, To: 1000 * milli, Rebalance: true}}
 		// Member 1 must be the leader, or the assignment waits for one more poll.
 		for c.Kafka.Timing = 0; ; c.Kafka.Timing++ {
@@ -184,10 +207,11 @@ func TestRebalanceWaitsForPolls(t *testing.T) {
 
 func TestEviction(t *testing.T) {
 	c := kafkaConfig(1, 1)
-	c.Kafka.MaxPollInterval, c.Kafka.Linger = 4000*milli, milli
+	c.Kafka.MaxPollInterval, c.Kafka.Linger, c.Kafka.BatchBytes = 4000*milli, milli, 1e6
 	records := slices.Repeat([]sent{{}}, 1000)
 	_, stats := runKafka(t, c, records)
 	assert.Assert(t, stats.Livelock && stats.Duplicates == 500*(stats.Evictions-1), "%+v", stats)
+	assert.Equal(t, stats.CommittedLagMax, int64(1000))
 
 	c.Kafka.MaxPollRecords = 300
 	done, stats := runKafka(t, c, records)
@@ -210,7 +234,7 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 	k.FetchMinBytes, k.FetchWait = choose("min bytes", 1, 400), choose("wait", 0, 500*milli)
 	k.CommitInterval, k.ResetLatest = choose("commit", 0, 5000*milli), rapid.Bool().Draw(t, "latest")
 	k.Protocol, k.Timing = sim.Protocol(choose("protocol", 0, 1, 2)), sim.Timing(rapid.IntRange(0, 9).Draw(t, "timing"))
-	k.RecordLocks = choose("locks", 3, 2000)
+	k.RecordLocks, k.BatchBytes = choose("locks", 3, 2000), choose("batch", 1, 250, 16384)
 	switch mode := rapid.IntRange(0, 5).Draw(t, "mode"); mode {
 	case 3:
 		c.Threads, k.Concurrency, k.Buffer = sim.PerMember, 3, int(choose("buffer", 1, 1000))
@@ -228,6 +252,7 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 	for i := range c.Stops {
 		stop := &c.Stops[i]
 		stop.From, stop.To, stop.SessionTimeout = stop.From*factor, stop.To*factor, stop.SessionTimeout*factor
+		stop.Restart = rapid.Bool().Draw(t, "restart")
 	}
 	for i := range c.Speeds {
 		c.Speeds[i].At *= factor

@@ -10,6 +10,7 @@ type Kafka struct {
 	Delay int64
 
 	Linger              int64 // linger.ms
+	BatchBytes          int64 // batch.size
 	ProducerMetadataAge int64 // the producer's metadata.max.age.ms
 
 	ConsumerMetadataAge int64 // the consumer's metadata.max.age.ms
@@ -57,6 +58,11 @@ const (
 // Timing 2 is the opposite. Higher values cover the remaining combinations evenly.
 type Timing int
 
+const (
+	mostLoss  Timing = 1
+	leastLoss Timing = 2
+)
+
 // phase returns a fraction in [0, 1). Multiples of an irrational step are equidistributed, so a few
 // timings cover the interval more evenly than random numbers would.
 func (t Timing) phase(start, step float64) float64 {
@@ -68,9 +74,9 @@ func (t Timing) phase(start, step float64) float64 {
 // resize, as fractions of their refresh intervals.
 func (t Timing) metadataPhases() (producer, consumer float64) {
 	switch t {
-	case 1:
+	case mostLoss:
 		return 0, 1
-	case 2:
+	case leastLoss:
 		return 1, 0
 	}
 	return t.phase(0.5, math.Phi), t.phase(0.5, math.Sqrt2)
@@ -127,7 +133,8 @@ func (c *Config) checkKafka() error {
 		name       string
 		value, min int64
 	}{
-		{"Delay", k.Delay, 1}, {"Linger", k.Linger, 0}, {"ProducerMetadataAge", k.ProducerMetadataAge, 0},
+		{"Delay", k.Delay, 1}, {"Linger", k.Linger, 0}, {"BatchBytes", k.BatchBytes, 1},
+		{"ProducerMetadataAge", k.ProducerMetadataAge, 0},
 		{"ConsumerMetadataAge", k.ConsumerMetadataAge, 0}, {"MaxPollRecords", k.MaxPollRecords, 1},
 		{"MaxPollInterval", k.MaxPollInterval, tick}, {"PartitionFetchBytes", k.PartitionFetchBytes, 0},
 		{"FetchBytes", k.FetchBytes, 0}, {"FetchMinBytes", k.FetchMinBytes, 0}, {"FetchWait", k.FetchWait, 0},

@@ -16,8 +16,9 @@ type partitionLog struct {
 	untouched int64 // no record from here on has been polled or skipped
 	reported  int64 // the observers know the completion times of all earlier records
 
-	batchEnd int64 // when the latest producer batch reaches the log
-	idleAt   int64 // when the previous owner's threads are done with the partition
+	request    int64 // number of the latest produce request with records for the partition
+	batchBytes int64 // size of those records
+	idleAt     int64 // when the previous owner's threads are done with the partition
 
 	pool  *workerPool     // nil if the polling thread processes the records
 	share *sharePartition // nil in a consumer group
@@ -71,17 +72,19 @@ func (p *partitionLog) endAt(from, t int64) int64 {
 	return from + int64(sort.Search(int(p.end-from), func(i int) bool { return p.at(from+int64(i)).written > t }))
 }
 
-// read returns the end and size of a fetch from the position at time t. Kafka returns the first
-// record even if it exceeds the limit, so that the consumer can make progress.
-func (p *partitionLog) read(t, limit int64) (end, bytes int64) {
+// read returns the end and size of a fetch from the position at time t, and whether the limit left
+// records behind. Kafka returns the first record even if it exceeds the limit.
+func (p *partitionLog) read(t, limit int64) (end, bytes int64, full bool) {
 	for end = p.position; end < p.end; end++ {
 		e := p.at(end)
-		if e.written > t || bytes+e.bytes > limit && bytes > 0 {
+		if e.written > t {
 			break
+		} else if bytes+e.bytes > limit && bytes > 0 {
+			return end, bytes, true
 		}
 		bytes += e.bytes
 	}
-	return end, bytes
+	return end, bytes, false
 }
 
 // firstUnfinished returns the first uncommitted offset that is not done by time t, or the position.

@@ -25,6 +25,8 @@ type member struct {
 	polling   bool  // the call at now has started
 	fetchSent int64
 	commits   timer // first is the time of the next commit
+	behind    bool  // the last fetch left records behind
+	fetchWait int64 // total time spent waiting for a fetch while behind
 	killedAt  int64 // next time that the process dies
 	evictedAt int64 // when max.poll.interval.ms expires, if it does before the next poll
 
@@ -52,6 +54,10 @@ func (k *kafkaModel) addMembers() {
 		m.heartbeats = k.Timing.groupTimer(k.Heartbeat, math.Sqrt(7))
 		if k.Protocol == ServerSide { // No rebalance restarts the timers of all members.
 			m.heartbeats = newTimer(-k.Heartbeat, k.Heartbeat, k.random.Float64())
+			if len(c.Resizes) > 0 && (k.Timing == mostLoss || k.Timing == leastLoss) {
+				_, phase := k.Timing.metadataPhases()
+				m.heartbeats.first = (c.Resizes[0].At+int64(phase*float64(k.Heartbeat-1)))%k.Heartbeat - k.Heartbeat
+			}
 		}
 		m.killedAt = c.nextKill(i, 0)
 		if pooled && c.Threads == PerMember {
@@ -79,11 +85,11 @@ func (k *kafkaModel) consume(m *member, until int64) {
 				m.commits.first = m.now + m.commits.period
 			}
 		}
-		at, ok := k.nextRecords(m, until)
-		if m.commits.first < at && m.commits.period > 0 { // A poll that is waiting for records commits on time.
-			k.commitWhileWaiting(m, at)
+		waited, at := k.nextRecords(m, until)
+		if m.commits.first < waited && m.commits.period > 0 { // A poll that is waiting for records commits on time.
+			k.commitWhileWaiting(m, waited)
 		}
-		if !ok {
+		if at == Unknown {
 			break
 		}
 		m.now, m.polling = at, false
@@ -94,24 +100,28 @@ func (k *kafkaModel) consume(m *member, until int64) {
 	}
 }
 
-// nextRecords returns when the current poll returns records. If that is not yet known, it returns
-// until and false.
-func (k *kafkaModel) nextRecords(m *member, until int64) (at int64, ok bool) {
+// nextRecords returns when the current poll returns records, or Unknown. The poll lasts at least
+// until waited, which is no later than until.
+func (k *kafkaModel) nextRecords(m *member, until int64) (waited, at int64) {
 	at = m.now
 	if k.Concurrency > 0 {
 		if at = max(at, k.waitForRoom(m.pools[0], until)); at >= until {
-			return until, false
+			return until, Unknown
 		}
 	}
 	if m.buffered < len(m.partitions) {
-		return at, true
+		return at, at
 	}
 	answered := k.answerTime(m, until)
 	if answered >= until {
-		return until, false
+		return until, Unknown
+	}
+	received := max(at, answered+k.delay(answered))
+	if m.behind {
+		m.fetchWait += min(received-at, 2*k.Delay+maxJitter) // A longer wait is part of a rebalance.
 	}
 	k.fetch(m, answered)
-	return max(at, answered+k.delay(answered)), true
+	return max(at, answered), received
 }
 
 // answerTime returns when the broker answers the member's fetch with records. A result of until or
@@ -140,7 +150,10 @@ func (k *kafkaModel) answerTime(m *member, until int64) int64 {
 	return from + int64(sort.Search(int(min(wait/microsecond, math.MaxInt32)), func(i int) bool {
 		available := int64(0)
 		for _, p := range m.partitions {
-			_, bytes := p.read(from+int64(i)*microsecond, k.PartitionFetchBytes)
+			_, bytes, full := p.read(from+int64(i)*microsecond, k.PartitionFetchBytes)
+			if full { // The broker counts bytes up to the limit, not whole records.
+				bytes = max(bytes, k.PartitionFetchBytes)
+			}
 			available += bytes
 		}
 		return available >= k.FetchMinBytes
@@ -149,15 +162,15 @@ func (k *kafkaModel) answerTime(m *member, until int64) int64 {
 
 // fetch fills the buffer with the broker's answer at time t.
 func (k *kafkaModel) fetch(m *member, t int64) {
+	m.behind = false
 	empty, filled, room := m.partitions[:0], k.filled[:0], k.FetchBytes
 	for _, p := range m.partitions {
 		if p.position == p.end || p.at(p.position).written > t || room <= 0 && len(filled) > 0 {
 			empty = append(empty, p)
 			continue
 		}
-		var bytes int64
-		p.fetched, bytes = p.read(t, min(room, k.PartitionFetchBytes))
-		filled, room = append(filled, p), room-bytes
+		end, bytes, full := p.read(t, min(room, k.PartitionFetchBytes))
+		p.fetched, filled, room, m.behind = end, append(filled, p), room-bytes, m.behind || full
 	}
 	m.buffered, k.filled = len(empty), filled
 	for i, p := range filled {

@@ -183,7 +183,7 @@ type logGate struct {
 }
 
 func newLogGate(logs []partitionLog, r Resize, now int64) *logGate {
-	g := &logGate{barrier: barrier{perEntity: r.Migration == NewTopic}, pending: map[int32]int{}}
+	g := &logGate{barrier: barrier{at: r.At, perEntity: r.Migration == NewTopic}, pending: map[int32]int{}}
 	for i := range logs {
 		p := &logs[i]
 		g.from, g.to = append(g.from, p.reported), append(g.to, p.next)

@@ -77,6 +77,8 @@ func (s Stop) absence() (leave, back int64, away bool) {
 	leave, back = s.From+s.SessionTimeout, s.To
 	if back == 0 {
 		back = math.MaxInt64
+	} else if s.Restart {
+		back = max(back, leave+1)
 	}
 	return leave, back, s.Rebalance && leave < back
 }

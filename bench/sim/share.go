@@ -111,6 +111,9 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 			}
 			room -= p.at(end).bytes
 		}
+		if end == p.committed+k.RecordLocks {
+			k.stats.LockLimited += end - p.position
+		}
 		p.share.inFlight, p.share.acquired = append(p.share.inFlight, acquisition{end: end}), t
 		left, taken = left-(end-p.position), append(taken, pollPart{p, end})
 	}

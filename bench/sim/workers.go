@@ -16,6 +16,7 @@ type workerPool struct {
 
 	now        int64
 	idleAt     int64 // when all records in progress are done
+	roomAt     int64 // when the member last resumed fetching
 	unfinished int
 	pushed     int64 // number of tasks so far
 	latest     int64 // highest number of a started task
@@ -25,6 +26,7 @@ type workerPool struct {
 type task struct {
 	log    *partitionLog
 	offset int64
+	work   int64
 	number int64 // position in the order of handover
 	epoch  int32 // the task is void if the partition has since been revoked
 	key    int32
@@ -64,7 +66,7 @@ func (k *kafkaModel) handOver(m *member, p *partitionLog, end int64) {
 	for offset := p.position; offset < end; offset++ {
 		pool.pushed++
 		pool.unfinished++
-		t := task{log: p, offset: offset, number: pool.pushed, epoch: p.epoch}
+		t := task{log: p, offset: offset, work: p.at(offset).work, number: pool.pushed, epoch: p.epoch}
 		if k.Concurrency > 0 {
 			t.key = p.label(offset).key
 		}
@@ -81,13 +83,14 @@ func (k *kafkaModel) work(pool *workerPool, until int64) {
 // waitForRoom returns when the pool has fewer than Buffer unfinished records, or until.
 func (k *kafkaModel) waitForRoom(pool *workerPool, until int64) int64 {
 	if pool.unfinished < k.Buffer {
-		return 0
+		return pool.roomAt
 	}
 	for pool.unfinished >= k.Buffer {
 		if !k.workOnce(pool, until) {
 			return until
 		}
 	}
+	pool.roomAt = pool.now
 	return pool.now
 }
 
@@ -122,10 +125,13 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 
 // start returns the completion time of a task that starts now.
 func (k *kafkaModel) start(pool *workerPool, t task) int64 {
-	if t.epoch != t.log.epoch || t.offset < t.log.committed { // The log may no longer have a committed duplicate.
+	if t.epoch != t.log.epoch {
 		return pool.now
 	}
 	e := t.log.at(t.offset)
+	if t.offset < t.log.committed { // The log may no longer have this duplicate.
+		e = &logEntry{work: t.work}
+	}
 	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
 		if missing := int(t.key) + 1 - len(k.keyWork); missing > 0 {
 			k.keyWork = append(k.keyWork, make([]int64, missing)...)
@@ -144,7 +150,7 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 type tenantQueue struct{ serverQueue[task] }
 
 func (q *tenantQueue) push(now int64, t task) {
-	r := waitingRecord[task]{ref: t, tenant: noMember, work: t.log.at(t.offset).work}
+	r := waitingRecord[task]{ref: t, tenant: noMember, work: t.work}
 	if t.log.labels != nil {
 		r.tenant, r.bytes = t.log.label(t.offset).tenant, t.log.label(t.offset).bytes
 	}
