@@ -33,6 +33,7 @@ type Workload struct {
 	variant  scenario.Variant
 	config   sim.Config
 	layouts  []partition.Layout
+	largest  int // record size in bytes
 }
 
 // NewWorkload counts the records that a strategy would send. Its errors are those of [bench.Generate].
@@ -51,6 +52,7 @@ func NewWorkload(ctx context.Context, s *scenario.Scenario, v scenario.Variant, 
 	return w, bench.Generate(ctx, s, v, partitions, func(r *bench.Record) error {
 		w.Records++
 		w.Bytes += int64(len(r.Key) + valueSize(r))
+		w.largest = max(w.largest, len(r.Key)+valueSize(r))
 		return nil
 	})
 }
@@ -139,9 +141,14 @@ func (p *producer) connect(ctx context.Context, cluster Cluster) (*kafka.Client,
 			}
 		})),
 	}
+	batch := int64(1_000_000) // kgo's default
 	if k := p.config.Kafka; k != nil {
+		batch = k.BatchBytes
 		opts = append(append(opts, kgo.ProducerLinger(time.Duration(k.Linger))), metadataAge(k.ProducerMetadataAge)...)
 	}
+	// Like Java, allow a record that is larger than batch.size. The margin is for headers.
+	const margin, limit = 1024, 100 << 20 // kgo's limit for a request
+	opts = append(opts, kgo.ProducerBatchMaxBytes(int32(min(max(batch, int64(p.largest)+margin), limit))))
 	return cluster.connect(ctx, opts...)
 }
 

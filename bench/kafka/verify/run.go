@@ -355,7 +355,7 @@ func (r *run) addPartitions(ctx context.Context, admin *kadm.Client) error {
 func (r *run) warnings() []string {
 	c := r.scenario.Consumers
 	if c.Assignor != "range" && c.Assignor != "round-robin" && (len(r.slots) > r.config.Members || c.Changes != nil) {
-		r.caveats = append(r.caveats, fmt.Sprintf("With %s, members can own other partitions than in the simulation.",
+		r.caveats = append(r.caveats, fmt.Sprintf("With %s, members may get different partitions from those simulated.",
 			c.Assignor))
 	}
 	return append(r.caveats, r.producer.warning(), r.slow.warning("The consumers finished"))
