@@ -64,7 +64,7 @@ func (t *trial) setDelivery(r *Result) {
 	if stats == nil {
 		if grows {
 			warn("Ideal queues cannot lose records, but real consumers can when partitions are added. " +
-				"To see how many, set consumers.model: kafka.")
+				`See "keyspread guide kafka-model".`)
 		}
 		return
 	}
@@ -74,27 +74,43 @@ func (t *trial) setDelivery(r *Result) {
 	} else if t.config.Members <= t.spec.partitions {
 		warn("No partition is shared, because the share group has no more members than partitions.")
 	}
-	if load := float64(stats.KeyWorkMax) / float64(t.stream.Duration()); load > r.LoadMax {
-		r.LoadMax, r.UtilisationMax = load, max(r.UtilisationMax, load)
+	bottleneck := func(busy int64, text string) {
+		load := float64(busy) / float64(t.stream.Duration())
+		r.LoadMax, r.UtilisationMax = max(r.LoadMax, load), max(r.UtilisationMax, load)
 		if load > 1 {
-			warn("The busiest key needs %s of one thread, so more threads cannot help it.", units.FormatPercent(load))
+			warn(text, units.FormatPercent(load))
 		}
+	}
+	bottleneck(stats.KeyWorkMax, "The busiest key needs %s of one thread, so more threads cannot help it.")
+	bottleneck(stats.FetchBoundMax, "Fetches are too small: with the wait for them, a consumer's utilisation is %s. "+
+		"Raise kafka.consumer.max.partition.fetch.bytes.")
+	if stats.LockLimited > r.Records/100 {
+		warn("Members are idle because a partition has too few record locks. Lower kafka.consumer.max.poll.records.")
 	}
 	if stats.ExpiredLocks > 0 {
 		r.DuplicateRecords = nil
-		warn("The locks of %s expire during processing. Their redelivery is not simulated. Lower max.poll.records.",
+		warn("The locks of %s expire during processing. Their redelivery is not simulated. "+
+			"Lower kafka.consumer.max.poll.records.",
 			units.Plural(stats.ExpiredLocks, "record"))
 	}
-	if stats.Livelock {
+	if r.livelock = stats.Livelock; r.livelock {
 		warn("The group never recovers: each poll exceeds max.poll.interval.ms, so nothing is committed. " +
 			"Latencies and duplicates are lower bounds.")
 		r.IncompleteLatencies = slices.DeleteFunc(metrics.Names(), func(name string) bool {
 			return !strings.HasPrefix(name, "latency") && name != "tenantP99MaxSeconds"
 		})
 	}
-	if grows && resizes[len(resizes)-1].At+k.ProducerMetadataAge > t.stream.Duration() {
-		warn("Producers see new partitions up to %s late (metadata.max.age.ms), which can be after the run.",
-			units.FormatSeconds(seconds(k.ProducerMetadataAge)))
+	if !grows {
+		return
+	}
+	refresh := k.ProducerMetadataAge
+	if k.Protocol != sim.ServerSide {
+		refresh = max(refresh, k.ConsumerMetadataAge)
+	}
+	if needed := resizes[len(resizes)-1].At + refresh; needed > t.stream.Duration() {
+		warn("Clients see new partitions up to %s late (metadata.max.age.ms). The run can end before that, so it "+
+			"understates loss and reordering. Make it last longer than %s.",
+			units.FormatSeconds(seconds(refresh)), units.Duration(needed))
 	}
 }
 
@@ -112,10 +128,10 @@ func (r *Result) Highest(metric string) float64 {
 func (r *Result) warnOfDelivery() {
 	if r.Highest("lostRecords") > 0 {
 		r.Warnings = append(r.Warnings, "Records on the new partitions can be lost. "+
-			"Set auto.offset.reset=earliest on the consumers before you add partitions.")
+			"To prevent this, set kafka.consumer.auto.offset.reset=earliest.")
 	}
 	if r.Highest("evictions") > 0 {
 		r.Warnings = append(r.Warnings, "Members are evicted because a poll takes longer than max.poll.interval.ms. "+
-			"Lower max.poll.records.")
+			"Raise it, or lower kafka.consumer.max.poll.records.")
 	}
 }

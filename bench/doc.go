@@ -10,7 +10,7 @@
 //	scenario   the YAML description of an experiment
 //	workload   synthetic or replayed traffic
 //	strategy   routers that assign records to partitions
-//	sim        consumers that process the records
+//	sim        Kafka clients, or ideal queues, that process the records
 //	metrics    collectors and the metric table
 //
 // The other subpackages are:
@@ -21,5 +21,6 @@
 //	consumer, study   deduplication and dead-letter libraries, and their simulations
 //	config, units     YAML loading; durations, sizes and rates
 //
-// Brokers are not simulated. Producing, fetching and committing take no time.
+// Brokers are never a bottleneck in a simulation. [Generate] and [Evaluate] let real clients take the
+// place of package sim; package kafka/verify uses them.
 package bench

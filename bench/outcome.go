@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -124,13 +125,17 @@ func (b Violation) String() string {
 
 // median combines runs, with the given number of timings for each seed, into medians and ranges.
 func median(runs []*Result, timings int) *Result {
-	m, tail := *runs[0], 0.025
+	byLatency := slices.SortedStableFunc(slices.Values(runs[:timings]), func(a, b *Result) int {
+		return cmp.Compare(a.p99(), b.p99())
+	})
+	m, tail := *byLatency[timings/2], 0.025
 	m.Runs = len(runs) / timings
 	if len(runs) == 1 {
 		return &m
 	} else if timings > 1 {
 		m.Timings, tail = timings, 0
 	}
+	m.livelock = slices.ContainsFunc(runs, func(r *Result) bool { return r.livelock })
 	m.Intervals = map[string][2]float64{}
 	for _, name := range metrics.Names() {
 		var values []float64
@@ -203,7 +208,7 @@ func markOptimal(results []*Result) {
 }
 
 // keepsUp reports whether no consumer is overloaded over the whole run.
-func (r *Result) keepsUp() bool { return r.LoadMax <= 1 }
+func (r *Result) keepsUp() bool { return r.LoadMax <= 1 && !r.livelock }
 
 // tradeoff returns the rounded imbalance, reordered share and fan-out. Lower is better.
 func (r *Result) tradeoff() [3]float64 {

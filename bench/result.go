@@ -15,7 +15,8 @@ import (
 const ResultSchema = "keyspread/result/v1"
 
 // A Result holds the metrics of one strategy at one partition count. With several seeds or timings
-// (see sim.Timing), the Summary holds medians and the other fields come from the first run.
+// (see sim.Timing), the Summary holds medians. The other fields come from the first seed, and from its
+// timing with the median p99 latency.
 type Result struct {
 	Strategy   string             `json:"strategy"`            // registry name
 	Label      string             `json:"label"`               // name with non-default parameters and swept values
@@ -59,7 +60,8 @@ type Result struct {
 	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
 	MostLagged *Heaviest `json:"mostLagged,omitempty"`
 
-	variant scenario.Variant
+	variant  scenario.Variant
+	livelock bool // in at least one run, the group never recovered from evictions
 }
 
 // A ReorderedKey holds the ordering metrics of one key, user or tenant.

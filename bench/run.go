@@ -103,8 +103,12 @@ func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, er
 		if i > 0 {
 			seed = partition.Draw(seed, seedStream, 0, i)
 		}
+		own := slices.Clone(specs)
+		for j := range own { // Each seed also has timings of its own.
+			own[j].timing += sim.Timing(i * each)
+		}
 		group.Go(func() error {
-			for pass := range slices.Chunk(specs, trialsPerPass) {
+			for pass := range slices.Chunk(own, trialsPerPass) {
 				results, err := runPass(ctx, s, pass, seed, o)
 				if err != nil {
 					return err

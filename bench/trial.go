@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -153,6 +154,9 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 		observers = append(observers, t.lagPoller.feed)
 	}
 	if t.sim, err = sim.New(*config, observers...); err != nil {
+		if invalid, ok := errors.AsType[*sim.ConfigError](err); ok { // Its field is not one of the scenario.
+			err = errors.New(invalid.Problem)
+		}
 		return nil, fail(err)
 	}
 	if spec.excluded == noTenant {

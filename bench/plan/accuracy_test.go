@@ -149,7 +149,7 @@ name: accuracy
 randomSeed: 77
 workload: {%s}
 topic: {partitions: [%d]}
-consumers: {members: %d, service: {rate: %v, distribution: exponential}}
+consumers: {model: fifo, members: %d, service: {rate: %v, distribution: exponential}}
 strategies: [{%s: %s}]
 `, fields, p.Partitions, p.Consumers, units.Rate{PerSecond: g.demand.ConsumerRate, Bytes: size > 0},
 		p.Strategy, p.Parameters)), g.name, o)

@@ -1,0 +1,47 @@
+package bench_test
+
+import (
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench"
+)
+
+// healthy has four consumers at 50% utilisation.
+const healthy = `
+name: healthy
+workload: {duration: 60s, rate: 200/s, users: {count: 5000}}
+topic: {partitions: [4]}
+consumers: {members: 4, service: {rate: 100/s}}
+`
+
+func TestBottlenecksAreNamed(t *testing.T) {
+	for _, row := range []struct {
+		set, warning string
+		overloaded   bool
+	}{
+		{"workload.sizes.fixed=1MB workload.rate=1600/s consumers.service.rate=2000/s", "Fetches are too small", true},
+		{"workload.users.count=1 strategies=[parallel-consumer]", "more threads cannot help", true},
+		{"workload.rate=20/s workload.duration=30m consumers.service.rate=1/s", "never recovers", true},
+		{"strategies=[share-group] consumers.members=200 consumers.service.rate=20/s workload.rate=2000/s " +
+			"workload.arrivals=bursts", "too few record locks", false},
+	} {
+		r := run(t, read(t, healthy, strings.Fields(row.set)...), bench.RunOptions{})[0]
+		assert.Check(t, is.Contains(strings.Join(r.Warnings, " "), row.warning))
+		assert.Check(t, r.LoadMax > 1 == row.overloaded && r.ParetoOptimal != row.overloaded, "%s: %g", row.set, r.LoadMax)
+		assert.Check(t, r.CommittedLagMax == nil || int64(*r.CommittedLagMax) >= r.LagMax, row.set)
+	}
+	assert.Check(t, is.Len(run(t, read(t, healthy), bench.RunOptions{})[0].Warnings, 0))
+}
+
+// A migration of many hours must end, and must keep every key in order.
+func TestLongMigration(t *testing.T) {
+	r := run(t, read(t, healthy, "workload.duration=24h", "workload.rate=4/s", "topic.partitions=[100]",
+		"consumers={members: 50, service: {rate: 0.05/s}}", "changes=[{at: 12h, partitions: 200}]",
+		"migrations=[new-topic]", "kafka.consumer.max.poll.records=1"), bench.RunOptions{})[0]
+	assert.Equal(t, r.Highest("reorderedRecords"), 0.0)
+	assert.Assert(t, r.DrainSeconds < 3*24*3600, "%g s", r.DrainSeconds)
+}
