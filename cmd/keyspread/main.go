@@ -50,9 +50,14 @@ func main() {
 		// The rest is for the executable, and for large allocations between collections.
 		limitHeap = func(bytes int64) { debug.SetMemoryLimit(max(64<<20, bytes/4*3)) }
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it.
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	context.AfterFunc(ctx, func() {
-		stop() // A second signal kills the process.
+		// A second signal kills the process, but not one that timeout(1) or a shell sends along with the first.
+		time.AfterFunc(250*time.Millisecond, stop)
 		if handlesInterrupt.Load() {
 			return
 		}
