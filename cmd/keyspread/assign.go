@@ -20,8 +20,8 @@ var assignCommand = command{
 	help: inputHelp + `
 
 Each INPUT is one topic. range is the default of the Java consumer. The broker runs uniform and
-server-range for group.protocol=consumer. by-load is not in Kafka: it balances the actual loads.
---members 4,6 simulates a group that grows from 4 to 6 consumers.
+server-range for group.protocol=consumer. by-load is a load-aware heuristic, not in Kafka.
+--members 4,6 simulates one group that grows from 4 to 6 consumers, not two separate groups.
 
 Examples:
   keyspread assign example:flights -p 12 --members 5

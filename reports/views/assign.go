@@ -39,7 +39,17 @@ func Assign(r *placement.Assignments) *reports.Document {
 	d.Summarize("With %s and the %s assignor%s, the busiest has %s the mean load.",
 		units.Plural(len(a.Members), "consumer"), a.Assignor, role,
 		cmp.Or(imbalanceRange(a, " to "), units.FormatRatio(value(a.Imbalance))))
-	d.Summarize("No assignment of whole partitions can do better than %s.", units.FormatRatio(value(a.Floor)))
+	d.Summarize("The lower bound for any assignment of whole partitions is %s.", units.FormatRatio(value(a.Floor)))
+	best := a
+	for _, other := range r.Assignments {
+		if len(other.Members) == len(a.Members) && other.Assignor != string(assignor.ByLoad) &&
+			value(other.Imbalance) < value(best.Imbalance)-0.005 {
+			best = other
+		}
+	}
+	if best != a {
+		d.Summarize("%s balances best, with %s.", best.Assignor, units.FormatRatio(value(best.Imbalance)))
+	}
 	if a.Imbalance == nil {
 		d.Summary = []string{"The balance is unknown, because no partition has a known load."}
 	}
@@ -61,7 +71,7 @@ func Assign(r *placement.Assignments) *reports.Document {
 	}
 	if varies {
 		d.Note("Member IDs and the timing of joins change some results. The table shows the median of %s.",
-			units.Plural(r.Groups, "group"))
+			units.Plural(r.Groups, "simulated group"))
 	}
 	d.Explain("With group.protocol=consumer (KIP-848), the broker runs uniform (its default) or server-range.")
 	d.Explain("Speed-up is the throughput of the group divided by the throughput of one consumer.")

@@ -24,7 +24,7 @@ func Plan(a *plan.Advice) *reports.Document {
 		Result: a,
 	}
 	summarizePlan(d, a)
-	d.Note("Latency is queueing and processing only. Kafka's clients add about 10 ms with default settings.")
+	d.Note("These figures assume ideal queues. Real clients add about 10 ms, and reorder split keys more often.")
 	d.Note("With perfectly even load, %s and %s would be enough.",
 		units.Plural(a.Need.Partitions, "partition"), units.Plural(a.Need.Consumers, "consumer"))
 	if 0 < best.Consumers && best.Consumers < best.Partitions {

@@ -59,7 +59,7 @@ func Simulate(o *bench.Outcome) *reports.Document {
 		if v.showsRanges || r.Runs > 1 {
 			report = v.Note
 		}
-		report("Values are medians of %d runs that differ in the timing of the clients. Brackets show the full range.",
+		report("Values are medians of %d repetitions with different client timings. Brackets show the range.",
 			r.Runs*r.Timings)
 	} else if r.Runs > 1 {
 		v.Note("Values are medians of %d runs. The brackets contain 95%% of the runs.", r.Runs)
@@ -89,13 +89,25 @@ func (v simulation) name(r *bench.Result) string {
 }
 
 func (v simulation) summarize() {
-	p99 := func(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(math.Inf(1))) }
-	base := v.results[0]
+	incomplete := func(r *bench.Result) bool { return slices.Contains(r.IncompleteLatencies, "latencyP99Seconds") }
+	p99 := func(r *bench.Result) float64 {
+		if r.LatencyP99Seconds == nil || incomplete(r) {
+			return math.Inf(1)
+		}
+		return *r.LatencyP99Seconds
+	}
+	base, bound := v.results[0], ""
+	if base.LatencyP99Seconds != nil && incomplete(base) {
+		bound = "at least "
+	}
 	v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
-		units.FormatSeconds(value(base.LatencyP99Seconds)), units.FormatPercent(base.UtilisationMax))
+		bound+units.FormatSeconds(value(base.LatencyP99Seconds)), units.FormatPercent(base.UtilisationMax))
 	if i := slices.IndexFunc(v.results, func(r *bench.Result) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
 		v.Summarize("With %s, consumers can lose up to %s.", v.name(v.results[i]),
 			units.Plural(int64(v.results[i].Highest("lostRecords")), "acknowledged record"))
+	}
+	if n := int64(base.Highest("duplicateRecords")); n > 0 {
+		v.Summarize("With %s, consumers can process up to %s again.", v.name(base), units.Plural(n, "record"))
 	}
 	h, which := base.Heaviest, "busiest partition"
 	if base.MostLagged != nil { // A burst can cause the latency without making its partition the busiest.
@@ -128,7 +140,8 @@ func (v simulation) summarize() {
 	}
 	// A gain below 10% is within the noise of one run.
 	if best := slices.MinFunc(alternatives,
-		func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) {
+		func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) &&
+		(bound == "" || p99(best) < 0.9**base.LatencyP99Seconds) {
 		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), units.FormatSeconds(p99(best)), v.ordering(best))
 	} else if base.ReorderedRecords > 0 {
 		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
@@ -163,13 +176,18 @@ func metricCell(column string, m metrics.Metric, r *bench.Result) reports.Cell {
 	return c
 }
 
-// briefCell leaves out a range over timings that is within the accuracy of the model: 10%, 25 ms,
-// 15 records, or one point of a share.
+// withinAccuracy reports whether x is within 10%, 25 ms, 15 records or one percentage point of the
+// reference. That is the accuracy of the Kafka model.
+func withinAccuracy(unit units.Kind, x, reference float64) bool {
+	floor := map[units.Kind]float64{units.KindSeconds: 0.025, units.KindCount: 15, units.KindShare: 0.01}[unit]
+	return math.Abs(x-reference) <= max(0.1*reference, floor)
+}
+
+// briefCell leaves out a range over timings that is within the accuracy of the model.
 func (v *simulation) briefCell(m metrics.Metric, r *bench.Result) reports.Cell {
 	c := metricCell(m.Label, m, r)
 	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 {
-		floor := map[units.Kind]float64{units.KindSeconds: 0.025, units.KindCount: 15, units.KindShare: 0.01}[m.Unit]
-		if max(i.High-i.Median, i.Median-i.Low) <= max(0.1*i.Median, floor) && i.Median > 0 {
+		if withinAccuracy(m.Unit, i.Low, i.Median) && withinAccuracy(m.Unit, i.High, i.Median) && i.Median > 0 {
 			return cell(m.Label, m.Unit, &i.Median)
 		}
 		v.showsRanges = true
@@ -255,14 +273,18 @@ func (v simulation) allMetrics(name string) {
 }
 
 func (v simulation) changes() {
-	t := v.Table("Changes during the run")
+	title := "Changes during the run"
+	if v.results[0].Timings > 1 {
+		title += ", for the timing with the median p99 latency"
+	}
+	t := v.Table(title)
 	for _, r := range v.results {
 		for _, c := range r.Changes {
 			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds),
-				seconds("in use from", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
+				seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				count("partitions", c.Partitions).If(c.Partitions > 0),
 				count("consumers", c.Members).If(c.Members > 0), text("assignor", c.Assignor), count("backlog", c.Backlog),
-				seconds("drain time", c.BacklogSeconds), count("reordered", c.Reordered),
+				seconds("backlog time", c.BacklogSeconds), count("reordered", c.Reordered),
 				count("held back", c.Held).Verbose(), seconds("pause", c.PauseSeconds))
 		}
 	}

@@ -3,7 +3,6 @@ package views
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/keyspread/keyspread/bench/kafka/verify"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -43,10 +42,13 @@ func Verify(v *verify.Report) *reports.Document {
 		}
 		table := d.Table(name(c))
 		for _, metric := range verifiedMetrics {
-			m := metrics.Table[slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.Name == metric })]
-			table.Add(text("metric", m.Label), metricCell("simulated", m, c.Simulated),
-				metricCell("measured", m, c.Measured))
+			m, _ := metrics.Lookup(metric)
 			simulated, ranged := c.Simulated.Intervals[metric]
+			x := value(c.Measured.Value(metric))
+			agrees := withinAccuracy(m.Unit, value(c.Simulated.Value(metric)), x) ||
+				ranged && simulated[0] <= x && x <= simulated[1]
+			table.Add(text("metric", m.Label), metricCell("simulated", m, c.Simulated),
+				metricCell("measured", m, c.Measured), boolean("agrees", agrees))
 			csv.Add(text("strategy", c.Label), count("partitions", c.Partitions), text("metric", metric),
 				number("simulated", c.Simulated.Value(metric)), number("simulatedLow", simulated[0]).If(ranged),
 				number("simulatedHigh", simulated[1]).If(ranged), number("measured", c.Measured.Value(metric)))
@@ -72,6 +74,7 @@ func Verify(v *verify.Report) *reports.Document {
 		d.Summarize("Nothing was measured.")
 		return d
 	}
+	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, 15 records or one percentage point.")
 	d.Warnings = mergeWarnings(measured, func(c *verify.Comparison) (string, []string) {
 		return name(c), c.Measured.Warnings
 	})
