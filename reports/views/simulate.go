@@ -124,7 +124,11 @@ func (v simulation) summarize() {
 	migrations := groupBy(alternatives, func(r *bench.Result) scenario.Migration { return r.Migration })
 	if len(migrations) > 1 {
 		for _, same := range migrations {
-			v.Summarize("%s reorders %s of the records.", v.name(same[0]), units.FormatPercent(same[0].ReorderedShare))
+			share := units.FormatPercent(same[0].Highest("reorderedShare"))
+			if share != units.FormatPercent(same[0].ReorderedShare) {
+				share = "up to " + share
+			}
+			v.Summarize("%s reorders %s of the records.", v.name(same[0]), share)
 		}
 		return
 	}

@@ -45,8 +45,9 @@ func Verify(v *verify.Report) *reports.Document {
 			m, _ := metrics.Lookup(metric)
 			simulated, ranged := c.Simulated.Intervals[metric]
 			x := value(c.Measured.Value(metric))
-			agrees := withinAccuracy(m.Unit, value(c.Simulated.Value(metric)), x) ||
-				ranged && simulated[0] <= x && x <= simulated[1]
+			exact, median := metric == "duplicateRecords" || metric == "lostRecords", value(c.Simulated.Value(metric))
+			agrees := x == median || ranged && simulated[0] <= x && x <= simulated[1] ||
+				!exact && withinAccuracy(m.Unit, median, x)
 			table.Add(text("metric", m.Label), metricCell("simulated", m, c.Simulated),
 				metricCell("measured", m, c.Measured), boolean("agrees", agrees))
 			csv.Add(text("strategy", c.Label), count("partitions", c.Partitions), text("metric", metric),
@@ -74,7 +75,7 @@ func Verify(v *verify.Report) *reports.Document {
 		d.Summarize("Nothing was measured.")
 		return d
 	}
-	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, 15 records or one percentage point.")
+	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, a lag of 15 or one percentage point.")
 	d.Warnings = mergeWarnings(measured, func(c *verify.Comparison) (string, []string) {
 		return name(c), c.Measured.Warnings
 	})
