@@ -115,10 +115,10 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 // useMeasuredPhases starts each phase when the real producers first used one of its added partitions. Otherwise
 // imbalance would count a partition as idle before they knew of it.
 func (t *trial) useMeasuredPhases(m *Measurement) error {
-	layouts := t.layouts()
+	layouts := t.config.Layouts()
 	addedIn := make([]int, len(t.createdAt))
 	for p, layout := range slices.Backward(layouts) {
-		for _, slot := range renumber(layout, layouts[len(layouts)-1]) {
+		for _, slot := range layout.SlotsIn(layouts[len(layouts)-1]) {
 			addedIn[slot] = p
 		}
 		if p > 0 {

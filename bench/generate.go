@@ -17,23 +17,13 @@ type Record struct {
 	Bytes  int    // 0 if unknown
 	Work   int64  // processing time in ns, the same as in the simulation
 
-	// Slots holds the record's slot under each of the [Layouts]. All of them are numbered as in the last layout.
+	// Slots holds the record's slot under each of [sim.Config.Layouts], numbered as in the last one.
 	// A producer picks the one for the partition count that its metadata shows.
 	Slots []int32
 }
 
-// Layouts returns the topics that a strategy writes to: first at the start of the run, and then after each change
-// in [scenario.Scenario.Resizes]. It fails if the strategy cannot route the workload.
-func Layouts(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) ([]partition.Layout,
-	error) {
-	t, err := openTrial(ctx, s, v, partitions)
-	if err != nil {
-		return nil, err
-	}
-	return t.layouts(), nil
-}
-
-// SimConfig returns the settings with which a strategy is simulated. Its errors are those of [Layouts].
+// SimConfig returns the settings with which a strategy is simulated. It fails if the strategy cannot
+// route the workload.
 func SimConfig(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) (sim.Config, error) {
 	t, err := openTrial(ctx, s, v, partitions)
 	if err != nil {
@@ -67,10 +57,10 @@ func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err err
 			return err
 		}
 	}
-	layouts, works := t.layouts(), t.config.Service.Times(uint64(s.RandomSeed))
+	layouts, works := t.config.Layouts(), t.config.Service.Times(uint64(s.RandomSeed))
 	final, slots := make([][]int32, len(layouts)), make([][]int32, len(layouts))
 	for i, l := range layouts {
-		final[i] = renumber(l, layouts[len(layouts)-1])
+		final[i] = l.SlotsIn(layouts[len(layouts)-1])
 	}
 	r := Record{Slots: make([]int32, len(layouts))}
 	return t.drain(ctx, func(b *partition.Batch, current []int32) error {
@@ -110,25 +100,6 @@ func openTrial(ctx context.Context, s *scenario.Scenario, v scenario.Variant, pa
 		return nil, err
 	}
 	return newTrial(s, trialSpec{v, partitions, noTenant, 0}, stream, uint64(s.RandomSeed))
-}
-
-func (t *trial) layouts() (list []partition.Layout) {
-	for _, p := range t.phases {
-		list = append(list, partition.LayoutOf(p.router, p.partitions))
-	}
-	return list
-}
-
-// renumber returns the slot in the last layout of each slot of l.
-func renumber(l, last partition.Layout) (slots []int32) {
-	first := 0
-	for i, topic := range l {
-		for p := range topic.Partitions {
-			slots = append(slots, int32(first+p))
-		}
-		first += last[i].Partitions
-	}
-	return slots
 }
 
 // drain passes the whole workload through the trial's quota and routers to sink.

@@ -72,8 +72,8 @@ func TestMeasuredQueuesMatchSimulation(t *testing.T) {
 
 func TestGenerateGivesSlotsUnderEveryLayout(t *testing.T) {
 	s := read(t, generated)
-	layouts, err := bench.Layouts(t.Context(), s, s.Variants[2], 4)
-	if got := fmt.Sprint(layouts); err != nil || got != "[[{ 4 0} {hot 2 0}] [{ 6 0} {hot 2 0}]]" {
+	config, err := bench.SimConfig(t.Context(), s, s.Variants[2], 4)
+	if got := fmt.Sprint(config.Layouts()); err != nil || got != "[[{ 4 0} {hot 2 0}] [{ 6 0} {hot 2 0}]]" {
 		t.Fatalf("layouts %s, error %v", got, err)
 	}
 	var before, after [8]bool

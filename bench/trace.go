@@ -22,7 +22,7 @@ func WriteTrace(ctx context.Context, w io.Writer, s *scenario.Scenario, v scenar
 	if err != nil {
 		return 0, err
 	}
-	layout := t.layouts()[len(t.phases)-1]
+	layout := t.config.Layouts()[len(t.phases)-1]
 	tenants, sizes, topics := t.stream.tenants != nil, s.HasSizes(), len(layout) > 1
 	out := bufio.NewWriter(w)
 	optional := func(present bool, field any) {

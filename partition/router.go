@@ -129,6 +129,19 @@ func (l Layout) Slots() int {
 	return n
 }
 
+// SlotsIn returns the number that each slot of l has in grown, which has the same topics and at
+// least as many partitions in each.
+func (l Layout) SlotsIn(grown Layout) (slots []int32) {
+	first := 0
+	for i, topic := range l {
+		for p := range topic.Partitions {
+			slots = append(slots, int32(first+p))
+		}
+		first += grown[i].Partitions
+	}
+	return slots
+}
+
 // At returns the topic index and partition of a slot. It panics if the slot is out of range.
 func (l Layout) At(slot int) (topic, partition int) {
 	rest := slot

@@ -102,6 +102,15 @@ func (c *Config) nextKill(member int, t int64) int64 {
 	return next
 }
 
+// Layouts returns the initial layout, followed by the one after each resize.
+func (c *Config) Layouts() []partition.Layout {
+	layouts := []partition.Layout{c.Layout}
+	for _, r := range c.Resizes {
+		layouts = append(layouts, r.Layout)
+	}
+	return layouts
+}
+
 func (c *Config) layoutAt(t int64) partition.Layout {
 	l := c.Layout
 	for _, g := range c.Resizes {
@@ -154,14 +163,8 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 }
 
 // renumbering returns the number in the layout last of each slot of l, or nil if no number changes.
-func renumbering(l, last partition.Layout) (slots []int32) {
-	start := 0
-	for i, t := range l {
-		for n := range t.Partitions {
-			slots = append(slots, int32(start+n))
-		}
-		start += last[i].Partitions
-	}
+func renumbering(l, last partition.Layout) []int32 {
+	slots := l.SlotsIn(last)
 	if int(slots[len(slots)-1]) == len(slots)-1 {
 		return nil
 	}

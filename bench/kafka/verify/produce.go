@@ -44,10 +44,7 @@ func NewWorkload(ctx context.Context, s *scenario.Scenario, v scenario.Variant, 
 	}
 	w := &Workload{
 		Label: v.FullLabel(), Partitions: partitions, Seconds: time.Duration(config.Duration).Seconds(),
-		scenario: s, variant: v, config: config, layouts: []partition.Layout{config.Layout},
-	}
-	for _, resize := range config.Resizes {
-		w.layouts = append(w.layouts, resize.Layout)
+		scenario: s, variant: v, config: config, layouts: config.Layouts(),
 	}
 	return w, bench.Generate(ctx, s, v, partitions, func(r *bench.Record) error {
 		w.Records++
