@@ -21,9 +21,17 @@ type Chart struct {
 	HeatMap *HeatMap
 	Panels  *Panels
 
+	// Selection identifies the result that the chart shows, if a document has one such chart for each
+	// of several results. HTML output has a control for each name, and shows the charts that match all controls.
+	// The first value of each name is the default.
+	Selection []Option
+
 	// Link is the URL path of the drawn figure. If it is set, Markdown output embeds the figure.
 	Link string
 }
+
+// An Option is one value of a control, such as {"partitions", "12"}.
+type Option struct{ Name, Value string }
 
 // An Axis describes the values along one side of a chart.
 type Axis struct {

@@ -21,6 +21,8 @@ type Document struct {
 	Tables  []*Table
 	// Notes are sentences that follow the tables.
 	Notes []string
+	// Steps are instructions to follow in order.
+	Steps []string
 	// Details are definitions and explanations that only verbose output shows.
 	Details []string
 	// Warnings are reasons to doubt the result.

@@ -39,6 +39,7 @@ func (m *markdownWriter) document(d *Document, heading string) error {
 	}
 	m.block(commandLines(d.Command)...) // After a list, it would become part of the last item.
 	m.lines("- ", d.Notes...)
+	m.lines("1. ", d.Steps...)
 	for _, c := range d.Charts {
 		if c.Link != "" {
 			m.block(fmt.Sprintf("![%s](%s)", escapeMarkdown(c.Title), &url.URL{Path: c.Link}))

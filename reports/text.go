@@ -63,6 +63,11 @@ func (t *textWriter) document(d *Document) error {
 		}
 	}
 	t.sentences("", d.Notes...)
+	var steps []string
+	for i, step := range d.Steps {
+		steps = append(steps, Wrap(fmt.Sprintf("%d. %s", i+1, EscapeText(step)), lineWidth, "   "))
+	}
+	t.block(steps...)
 	if t.verbose {
 		t.sentences("- ", d.Details...)
 	}
