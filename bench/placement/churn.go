@@ -165,6 +165,18 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 	return c, nil
 }
 
+// NewResizer is like [NewChurner] for a change of only the partition count. The keys are already encoded. It panics
+// if they are redacted and lack the client's hash.
+func NewResizer(keys *partition.KeyTable, from partition.Side) *Churner {
+	c := &Churner{
+		from: from, to: from.Mapping, keys: keys, displayEncoding: from.Encoding,
+		digests: partition.NewDigests(keys, from.Client.ForEncoding(from.Encoding)),
+		before:  make([]partition.Placement, keys.Len()), after: make([]partition.Placement, keys.Len()),
+	}
+	c.digests.Place(c.before, from.Partitions)
+	return c
+}
+
 // encode encodes the keys and preserves their indexes.
 func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	if encoding == partition.Raw {
@@ -399,11 +411,14 @@ func GrowthWarnings(client *partition.Client, from, to int) []string {
 	if client.System != "Kafka" || to <= from {
 		return nil
 	}
-	return []string{"Adding partitions can lose records. With auto.offset.reset=latest (Java's default), a group skips " +
-		"what reaches a new partition before the group discovers it, which can take 5 minutes. " +
-		"First check that every partition has a committed offset, then restart the consumers with " +
-		`auto.offset.reset=earliest, and only then add partitions. See "keyspread guide add-partitions".`}
+	return []string{GrowthWarning}
 }
+
+// GrowthWarning is the warning that [GrowthWarnings] returns.
+const GrowthWarning = "Adding partitions can lose records. With auto.offset.reset=latest (Java's default), a group skips " +
+	"what reaches a new partition before the group discovers it, which can take 5 minutes. " +
+	"First check that every partition has a committed offset, then restart the consumers with " +
+	`auto.offset.reset=earliest, and only then add partitions. See "keyspread guide add-partitions".`
 
 // hasTopics reports whether the client's system leaves existing records in place after a resize.
 func hasTopics(client *partition.Client) bool {
