@@ -78,7 +78,7 @@ func ReadFile(r io.Reader, name string) (*File, error) {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
 	if profileRE.Match(text) {
-		return nil, fmt.Errorf("%s is a profile, not a scenario; name it in workload.profile (see keyspread guide scan)", name)
+		return nil, fmt.Errorf("%s is a profile, not a scenario; give it to keyspread simulate with --consumer-rate 2500/s", name)
 	}
 	return &File{name, text}, nil
 }

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"errors"
@@ -118,7 +119,7 @@ func (s *Scenario) HasSizes() bool { return s.Workload.Sizes != nil || s.inputs.
 func (s *Scenario) useProfile() {
 	if w := &s.Workload; w.Replay == nil {
 		w.Users, w.Tenants, w.Groups, w.Sessions = nil, nil, nil, nil
-		w.Key, w.Order, w.Profile = "", "", "keys"
+		w.Key, w.Order, w.Profile = "", "", cmp.Or(w.Profile, "keys")
 	}
 }
 

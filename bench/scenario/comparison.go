@@ -1,0 +1,59 @@
+package scenario
+
+import (
+	"strings"
+	"text/template"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Comparison describes a scenario that compares key hashing, salting and isolation under constant traffic.
+type Comparison struct {
+	Name     string
+	Source   string // key file (see [RelativeSource]) or distribution
+	Mapping  partition.Mapping
+	Rate     units.RecordRate
+	Duration units.Duration
+	// RecordSize is the size of every record. It is 0 if the source has sizes, or if they do not matter.
+	RecordSize units.Size
+
+	Partitions, Consumers int
+	ConsumerRate          units.Rate
+
+	// Salted keys are each split over Salts consecutive partitions. Unlike a suffix, this works for every key encoding.
+	Salted, Salts int
+	Isolated      int // number of keys that get a partition of their own; 0 leaves out isolation
+}
+
+var comparisonScenario = template.Must(template.New("scenario").Funcs(template.FuncMap{
+	"quoted": quoted, "users": scenarioUsers,
+}).Parse(`name: {{quoted .Name}}
+question: What do salting and isolation gain and cost?
+workload:
+  {{users .Source}}
+  rate: {{.Rate}}
+  duration: {{.Duration}}
+{{- if .RecordSize}}
+  sizes: {fixed: {{.RecordSize}}}
+{{- end}}
+topic: {partitions: [{{.Partitions}}], client: {{quoted .Mapping.Client.Name}}, keyEncoding: {{quoted .Mapping.Encoding.String}}}
+consumers:
+{{- if ne .Consumers .Partitions}}
+  members: {{.Consumers}}
+{{- end}}
+  service: {rate: {{.ConsumerRate}}, distribution: exponential}
+strategies:
+  - key-hash
+  - salted: {top: {{.Salted}}, salts: {{.Salts}}, place: placed}
+{{- if .Isolated}}
+  - isolated: {top: {{.Isolated}}, partitions: {{.Isolated}}, place: turn}
+{{- end}}
+`))
+
+// YAML returns the scenario file. It fails if Source is an invalid distribution.
+func (c Comparison) YAML() (string, error) {
+	var text strings.Builder
+	err := comparisonScenario.Execute(&text, c)
+	return text.String(), err
+}
