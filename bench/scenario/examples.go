@@ -21,6 +21,8 @@ var examples, _ = fs.Sub(embedded, "examples")
 
 // exampleInputs maps the name of an embedded input to its file.
 var exampleInputs = map[string]string{
+	// The first 100,000 US domestic flights of 2001, counted by origin airport. The source is that of "flights".
+	"airports": "airports-2001.csv.zst",
 	// The first 25,000 US domestic flights of 2001, in order of departure. The key is the route, the
 	// tenant is the origin airport, and the distance in miles serves as the record size. Source: US
 	// Bureau of Transportation Statistics on-time data (public US government data), from the npm
@@ -43,7 +45,7 @@ func OpenExample(name string) (content io.Reader, file string, err error) {
 func OpenInput(name string) (content io.Reader, file string, err error) {
 	file, ok := exampleInputs[strings.TrimPrefix(name, ExamplePrefix)]
 	if !ok {
-		return nil, "", fmt.Errorf("no embedded input %q; use example:flights or example:npm", name)
+		return nil, "", fmt.Errorf("no embedded input %q; use example:airports, example:flights or example:npm", name)
 	}
 	data, err := fs.ReadFile(examples, file)
 	return bytes.NewReader(data), file, err
