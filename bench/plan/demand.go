@@ -97,7 +97,7 @@ func (d *Demand) check() error {
 	if design := d.designRate(); !(design >= 1e-6 && design <= 1e15) {
 		return fmt.Errorf("the future rate of %g/s is out of range", design)
 	}
-	if rate := d.recordRate(); !(rate >= workload.MinRate && rate <= workload.MaxRate) {
+	if rate := d.RecordRate(); !(rate >= workload.MinRate && rate <= workload.MaxRate) {
 		return fmt.Errorf("the rate of %g records/s must be from %g to %g", rate, workload.MinRate, float64(workload.MaxRate))
 	}
 	return nil
@@ -182,8 +182,8 @@ func (d *Demand) recordBytes() float64 {
 	return d.RecordBytes
 }
 
-// recordRate returns designRate in records per second.
-func (d *Demand) recordRate() float64 {
+// RecordRate returns designRate in records per second.
+func (d *Demand) RecordRate() float64 {
 	if d.By == placement.Bytes {
 		return d.designRate() / d.recordBytes()
 	}
@@ -191,7 +191,7 @@ func (d *Demand) recordRate() float64 {
 }
 
 // serviceRate returns one consumer's throughput in records per second.
-func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
+func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.RecordRate() / d.designRate() }
 
 // processingP99 returns the 99th percentile of exponential processing times, in seconds.
 func (d *Demand) processingP99() float64 { return math.Log(100) / d.serviceRate() }

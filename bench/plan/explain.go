@@ -48,7 +48,7 @@ func (d *Demand) explain() []string {
 }
 
 // reasons returns Proposal.Because.
-func (p *planner) reasons(o option, r *Proposal) []string {
+func (p *Planner) reasons(o option, r *Proposal) []string {
 	if !r.Feasible {
 		return []string{p.obstacle(o, r)}
 	}
@@ -67,7 +67,7 @@ func (p *planner) reasons(o option, r *Proposal) []string {
 	return list
 }
 
-func (p *planner) producerChange(o option, r *Proposal) string {
+func (p *Planner) producerChange(o option, r *Proposal) string {
 	split := slices.DeleteFunc(slices.Clone(r.HotKeys), func(k HotKey) bool { return len(k.Partitions) == 1 })
 	table := "Producers need a routing table with " + units.Plural(len(r.HotKeys), "key") + "."
 	switch {
@@ -99,7 +99,7 @@ func names(keys []HotKey) string {
 }
 
 // obstacle says why an option is infeasible, and what to change.
-func (p *planner) obstacle(o option, r *Proposal) string {
+func (p *Planner) obstacle(o option, r *Proposal) string {
 	d := p.demand
 	switch {
 	case o.layout == nil:
@@ -126,7 +126,7 @@ func (p *planner) obstacle(o option, r *Proposal) string {
 	return text
 }
 
-func (p *planner) noCountFits(m method) string {
+func (p *Planner) noCountFits(m method) string {
 	d := p.demand
 	limit := d.partitionLimitAt(max(d.throughputBound(), d.From))
 	fix := fmt.Sprintf("Use faster consumers, or try --max-partitions %d.", maxSearched)
@@ -155,7 +155,7 @@ func (p *planner) noCountFits(m method) string {
 }
 
 // largestKey returns the largest key that the client sends to one partition, and its peak rate.
-func (p *planner) largestKey(includeTop bool) (largest int, highest float64) {
+func (p *Planner) largestKey(includeTop bool) (largest int, highest float64) {
 	if includeTop && len(p.top) > 0 {
 		largest, highest = p.top[0].key, p.top[0].peak
 	}
@@ -166,7 +166,7 @@ func (p *planner) largestKey(includeTop bool) (largest int, highest float64) {
 }
 
 // warnings lists the weaknesses of one plan.
-func (p *planner) warnings(l layout, simulated *bench.Result) []string {
+func (p *Planner) warnings(l layout, simulated *bench.Result) []string {
 	d, list := p.demand, []string{}
 	for _, members := range d.Members {
 		// More consumers than planned can also be worse, because the assignor then combines other partitions.
@@ -202,7 +202,7 @@ func (p *planner) warnings(l layout, simulated *bench.Result) []string {
 }
 
 // inputWarnings lists the reasons to doubt the sample.
-func (p *planner) inputWarnings(backtest *Backtest) []string {
+func (p *Planner) inputWarnings(backtest *Backtest) []string {
 	const tooLarge, wanted = 0.05, 0.02 // standard errors of the load of a full partition, relative to that load
 	d, list := p.demand, []string{}
 	records, _ := p.source.Keys.Total()
@@ -245,14 +245,13 @@ func (p *planner) inputWarnings(backtest *Backtest) []string {
 }
 
 // notes explains the missing choices and lists the assumptions.
-func (p *planner) notes(options []option, counts []Count) []string {
+func (p *Planner) notes(options []option, counts []Count) []string {
 	d, list := p.demand, []string{}
 	if d.From > 0 && options[0].layout != nil && !d.PerTenant &&
 		(options[0].partitions > d.From || options[0].table != nil) {
-		now := keyHash(d.From)
-		now.consumers = min(d.From, cmp.Or(d.largestGroup(), d.From))
+		now := p.Unchanged(d.From)
 		list = append(list, fmt.Sprintf("Without a change, %s on %s would reach %s utilisation.",
-			units.Plural(now.consumers, "consumer"), units.Plural(d.From, "partition"), units.FormatPercent(p.utilisation(now))))
+			units.Plural(now.Consumers, "consumer"), units.Plural(d.From, "partition"), units.FormatPercent(now.Utilisation)))
 		if options[0].hashed > d.From {
 			list = append(list, fmt.Sprintf("With a multiple of %d, each new partition takes keys from only one old one.",
 				d.From))
@@ -292,7 +291,7 @@ func (p *planner) notes(options []option, counts []Count) []string {
 }
 
 // narrowFit describes the smallest count that fits the sample but was rejected as a risk, or returns "".
-func (p *planner) narrowFit(options []option, counts []Count) string {
+func (p *Planner) narrowFit(options []option, counts []Count) string {
 	i := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && o.layout != nil })
 	if i < 0 || p.source.Synthetic || p.demand.LatencyP99Seconds > 0 {
 		return ""

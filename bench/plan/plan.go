@@ -73,10 +73,18 @@ func Advise(ctx context.Context, s Source, d Demand) (a *Advice, err error) {
 		}
 		s.Synthetic = true
 	}
-	p, err := newPlanner(s, d)
+	p, err := New(s, d)
 	if err != nil {
 		return nil, err
 	}
+	if a, err = p.Advise(ctx); err == nil && assumed && a.Plans[0].Feasible {
+		a.Skew, err = skews(ctx, s, d, p.best)
+	}
+	return a, err
+}
+
+// Advise is like the function [Advise], for the source and demand of p.
+func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
 	options, err := p.options(ctx)
 	if err != nil {
 		return nil, err
@@ -85,26 +93,28 @@ func Advise(ctx context.Context, s Source, d Demand) (a *Advice, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if backtest != nil && backtest.HotKeysChanged && d.Choice == "" {
+	if backtest != nil && backtest.HotKeysChanged && p.demand.Choice == "" {
 		// A table of past hot keys would not help with the next ones.
 		unchanged := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && p.feasible(o) })
 		options = moveToFront(options, max(0, unchanged))
 	}
-	if a, err = p.advice(ctx, options, backtest); err == nil && assumed && p.feasible(options[0]) {
-		a.Skew, err = skews(ctx, s, d, options[0])
-	}
-	return a, err
+	p.best = options[0]
+	return p.advice(ctx, options, backtest)
 }
 
-type planner struct {
+// A Planner holds the estimated rate of every key, for several questions about the same traffic.
+// It is not safe for concurrent use.
+type Planner struct {
 	fitter
 	source    Source
 	trace     *workload.Trace          // built for the first replay
 	simulated map[string]*bench.Result // by layout and seed
+	best      option                   // set by Advise
 }
 
-// newPlanner validates its inputs. It takes the rate and the record size from the source where possible.
-func newPlanner(source Source, d Demand) (_ *planner, err error) {
+// New returns a planner for a source that has keys. It takes the rate and the record size from the source where
+// possible. Invalid parameters yield a [DemandError].
+func New(source Source, d Demand) (_ *Planner, err error) {
 	if source.Keys, err = withRecordCounts(source, d.RecordBytes); err != nil {
 		return nil, err
 	}
@@ -167,17 +177,17 @@ func withRecordCounts(s Source, recordBytes float64) (*partition.KeyTable, error
 	return s.Keys.WithRecords(counts)
 }
 
-func plannerFor(source Source, s sample, digests *partition.Digests, d Demand) *planner {
+func plannerFor(source Source, s sample, digests *partition.Digests, d Demand) *Planner {
 	if s.measured {
 		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
 	t := newTraffic(s, digests, d.designRate()/s.peak(), d.partitionLimit())
-	return &planner{fitter: fitter{t, &d, 1}, source: source, simulated: map[string]*bench.Result{}}
+	return &Planner{fitter: fitter{t, &d, 1}, source: source, simulated: map[string]*bench.Result{}}
 }
 
 // backtest plans on the first half of a trace and evaluates the plan on the second. It returns nil without a trace,
 // or if no count fits the first half.
-func (p *planner) backtest(ctx context.Context, whole option) (*Backtest, error) {
+func (p *Planner) backtest(ctx context.Context, whole option) (*Backtest, error) {
 	first, second, ok := p.halves()
 	if !ok || whole.layout == nil || whole.slow {
 		return nil, nil
@@ -197,7 +207,7 @@ func (p *planner) backtest(ctx context.Context, whole option) (*Backtest, error)
 }
 
 // optionsLike is like options, but reuses the utilisation at which o meets the latency target. It needs no simulation.
-func (p *planner) optionsLike(ctx context.Context, o option) ([]option, error) {
+func (p *Planner) optionsLike(ctx context.Context, o option) ([]option, error) {
 	p.usable, p.demand.LatencyP99Seconds = o.usable, 0
 	return p.options(ctx)
 }
@@ -209,7 +219,7 @@ func skews(ctx context.Context, s Source, d Demand, even option) (list []Skew, e
 		if s.Keys, err = syntheticKeys(distribution); err != nil {
 			return nil, err
 		}
-		p, err := newPlanner(s, d)
+		p, err := New(s, d)
 		if err != nil {
 			return nil, err
 		}

@@ -24,7 +24,7 @@ import (
 )
 
 // advice simulates and describes the ranked options.
-func (p *planner) advice(ctx context.Context, options []option, backtest *Backtest) (*Advice, error) {
+func (p *Planner) advice(ctx context.Context, options []option, backtest *Backtest) (*Advice, error) {
 	d, best := p.demand, options[0]
 	a := &Advice{
 		Schema: deploy.Schema, Topic: p.source.Topic, Input: p.source.Input, Basis: "modelled", Parameters: *d,
@@ -54,7 +54,7 @@ func (p *planner) advice(ctx context.Context, options []option, backtest *Backte
 	return a, nil
 }
 
-func (p *planner) proposal(ctx context.Context, o option) (_ *Proposal, err error) {
+func (p *Planner) proposal(ctx context.Context, o option) (_ *Proposal, err error) {
 	d := p.demand
 	l := *cmp.Or(o.layout, new(keyHash(min(max(d.throughputBound(), d.From), d.MaxPartitions))))
 	hottest := p.highestRate(l, l.eachPartition())
@@ -93,7 +93,7 @@ func (p *planner) proposal(ctx context.Context, o option) (_ *Proposal, err erro
 }
 
 // setStrategy describes the routing in the syntax of a scenario.
-func (p *planner) setStrategy(r *Proposal, m method, l layout) (err error) {
+func (p *Planner) setStrategy(r *Proposal, m method, l layout) (err error) {
 	var parameters any = struct{}{}
 	r.Strategy = []string{"key-hash", "load-aware", "isolated", "load-aware", "tiered"}[m]
 	r.Label = r.Strategy
@@ -122,7 +122,7 @@ func (p *planner) setStrategy(r *Proposal, m method, l layout) (err error) {
 }
 
 // keyName returns a key's name, redacted if requested.
-func (p *planner) keyName(key int) partition.KeyText {
+func (p *Planner) keyName(key int) partition.KeyText {
 	text := p.source.Keys.Text(key, p.source.Encoding)
 	if p.source.ShowKey != nil {
 		return p.source.ShowKey(text)
@@ -131,14 +131,14 @@ func (p *planner) keyName(key int) partition.KeyText {
 }
 
 // tenantName returns a tenant's name, redacted if requested.
-func (p *planner) tenantName(name string) string {
+func (p *Planner) tenantName(name string) string {
 	if p.source.ShowTenant != nil && name != "" {
 		return p.source.ShowTenant(name)
 	}
 	return strings.ToValidUTF8(name, "\uFFFD")
 }
 
-func (p *planner) routes(l layout) (routes []deploy.Route) {
+func (p *Planner) routes(l layout) (routes []deploy.Route) {
 	for _, r := range l.table {
 		routes = append(routes, deploy.Route{KeyText: p.keyName(r.key), Partitions: r.partitions})
 	}
@@ -146,7 +146,7 @@ func (p *planner) routes(l layout) (routes []deploy.Route) {
 }
 
 // step measures the movement of the keys that the client hashes.
-func (p *planner) step(from, to layout) Step {
+func (p *Planner) step(from, to layout) Step {
 	var keys, records, keysMoved, recordsMoved float64
 	before, after := from.router(p.digests), to.router(p.digests)
 	for key := range p.keys {
@@ -162,7 +162,7 @@ func (p *planner) step(from, to layout) Step {
 }
 
 // keyHashCounts evaluates unchanged producers from the lower bound to twice the planned count.
-func (p *planner) keyHashCounts(planned int) []Count {
+func (p *Planner) keyHashCounts(planned int) []Count {
 	d, list := p.demand, []Count{}
 	for n := range sizes(d.throughputBound(), min(max(4, 2*planned), d.MaxPartitions), 12) {
 		l, mean := keyHash(n), p.peakRate()/float64(n)
@@ -172,7 +172,7 @@ func (p *planner) keyHashCounts(planned int) []Count {
 }
 
 // routing returns the configuration for producers, or nil if it would have redacted names.
-func (p *planner) routing(o option) *deploy.Plan {
+func (p *Planner) routing(o option) *deploy.Plan {
 	s := p.source
 	if o.method != hashKeys && (s.ShowKey != nil || s.ShowTenant != nil || s.Keys.Redacted() != nil) {
 		return nil
@@ -209,7 +209,7 @@ func (p *planner) routing(o option) *deploy.Plan {
 
 // contract returns limits for later samples. A check sees only the average shares of the hashed keys, so the
 // limits are those of this sample, raised by the headroom that the plan has in its worst window.
-func (p *planner) contract(l layout) *ContractFields {
+func (p *Planner) contract(l layout) *ContractFields {
 	s, n, from := p.source, l.partitions, p.demand.From
 	c := &ContractFields{Topic: s.Topic, Client: s.Client.Name, Partitions: n, KeyEncoding: s.Encoding.String(), By: p.by}
 	amounts, keys, parts := make([]load, p.keys), 0, 1
@@ -245,7 +245,7 @@ func (p *planner) contract(l layout) *ContractFields {
 func roundUp(x float64) float64 { return math.Ceil(x*1e4*(1-2*roundingSlack)) / 1e4 }
 
 // command returns the shell command that gives the topic n partitions, or "" if it has them.
-func (p *planner) command(n int) string {
+func (p *Planner) command(n int) string {
 	const format = `kafka-topics.sh --bootstrap-server %s --%s --topic %s --partitions %d`
 	d, topic := p.demand, ingest.ShellQuote(p.source.Topic)
 	brokers := ingest.ShellQuote(cmp.Or(p.source.Bootstrap, "localhost:9092"))
@@ -263,7 +263,7 @@ func (p *planner) command(n int) string {
 }
 
 // brokers returns the load on each broker, in bytes if record sizes are known.
-func (p *planner) brokers(l layout) *cluster.Report {
+func (p *Planner) brokers(l layout) *cluster.Report {
 	if p.source.Cluster == nil {
 		return nil
 	}

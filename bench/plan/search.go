@@ -44,7 +44,7 @@ type option struct {
 func tolerable(n int) int { return max(2*n, n+12) }
 
 // options returns the useful options, best first. Each must save at least 5% over any simpler, feasible one.
-func (p *planner) options(ctx context.Context) ([]option, error) {
+func (p *Planner) options(ctx context.Context) ([]option, error) {
 	if p.demand.PerTenant {
 		o, err := p.search(ctx, isolateTenants, p.demand.MaxPartitions)
 		return []option{o}, err
@@ -72,11 +72,11 @@ func (p *planner) options(ctx context.Context) ([]option, error) {
 	return p.rank(list), nil
 }
 
-func (p *planner) hasHotKeys() bool { return p.keysAbove(hotFraction*p.demand.partitionLimit()) > 0 }
+func (p *Planner) hasHotKeys() bool { return p.keysAbove(hotFraction*p.demand.partitionLimit()) > 0 }
 
 // pinOrIsolate replaces a routing table with reserved partitions if that saves many partitions. It does when a key
 // leaves no room for hashed keys. Reserving partitions needs a custom partitioner, so a table is preferred.
-func (p *planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (option, error) {
+func (p *Planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (option, error) {
 	if p.demand.TableOnly {
 		return pinned, nil
 	}
@@ -93,7 +93,7 @@ func (p *planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (o
 
 // rank puts feasible options first, and then those that lack only consumers or permission to reorder. The first
 // place goes to the simplest option that is not much larger than the smallest.
-func (p *planner) rank(list []option) []option {
+func (p *Planner) rank(list []option) []option {
 	class := func(o option) int {
 		switch {
 		case o.layout == nil:
@@ -131,21 +131,21 @@ func moveToFront(list []option, i int) []option {
 	return slices.Concat(list[i:i+1], list[:i], list[i+1:])
 }
 
-func (p *planner) feasible(o option) bool {
+func (p *Planner) feasible(o option) bool {
 	return o.layout != nil && !o.slow && !p.lacksConsumers(o) && !p.breaksOrder(o)
 }
 
-func (p *planner) lacksConsumers(o option) bool {
+func (p *Planner) lacksConsumers(o option) bool {
 	return len(p.demand.Members) > 0 && o.consumers > p.demand.largestGroup()
 }
 
-func (p *planner) breaksOrder(o option) bool {
+func (p *Planner) breaksOrder(o option) bool {
 	return p.demand.KeepOrder && (o.method == splitKeys || p.source.Client.IgnoresKey())
 }
 
 // search finds the option of one method. If it misses the latency target, a bisection finds how much of the
 // capacity can be used.
-func (p *planner) search(ctx context.Context, m method, upper int) (option, error) {
+func (p *Planner) search(ctx context.Context, m method, upper int) (option, error) {
 	const steps = 6
 	best, f, low, high := option{method: m}, p.fitter, 0.0, p.usable
 	for range steps {
@@ -173,7 +173,7 @@ func (p *planner) search(ctx context.Context, m method, upper int) (option, erro
 
 // smallest returns the smallest layout that suits the consumer group, or else one with as many consumers as it
 // needs. It returns nil if no count up to upper fits.
-func (p *planner) smallest(ctx context.Context, f fitter, m method, upper int) *layout {
+func (p *Planner) smallest(ctx context.Context, f fitter, m method, upper int) *layout {
 	if m == isolateTenants {
 		return p.tenantLayout(ctx, f)
 	}

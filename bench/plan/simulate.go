@@ -30,7 +30,7 @@ const (
 )
 
 // meetsLatency reports whether a layout meets the latency target with a margin for the noise of a simulation.
-func (p *planner) meetsLatency(ctx context.Context, l *layout) (bool, error) {
+func (p *Planner) meetsLatency(ctx context.Context, l *layout) (bool, error) {
 	if l == nil || p.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
@@ -55,10 +55,10 @@ const (
 func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)) }
 
 // speed returns the factor by which a replay must be faster than the trace.
-func (p *planner) speed() float64 { return p.scale * float64(p.width) / 1e9 / p.unit() }
+func (p *Planner) speed() float64 { return p.scale * float64(p.width) / 1e9 / p.unit() }
 
 // unit converts the amounts of the sample to the unit of the demand.
-func (p *planner) unit() float64 {
+func (p *Planner) unit() float64 {
 	if p.by != p.demand.By {
 		return p.demand.recordBytes()
 	}
@@ -67,7 +67,7 @@ func (p *planner) unit() float64 {
 
 // replays reports whether the trace can be replayed. Aggregated rows cannot. Slowing a trace down much would turn
 // the producer's batches into bursts.
-func (p *planner) replays() bool {
+func (p *Planner) replays() bool {
 	return p.timed() && p.speed() >= 0.5 && slices.ContainsFunc(p.rows,
 		func(r profile.Row) bool { return r.Key != p.null }) &&
 		!p.aggregated()
@@ -75,7 +75,7 @@ func (p *planner) replays() bool {
 
 // simulate returns the slower of two simulations: a replay of the trace, and the worst window as constant traffic.
 // A measured trace needs only the first. A trace that is sped up needs both, because its bursts become shorter.
-func (p *planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench.Result, err error) {
+func (p *Planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench.Result, err error) {
 	id := fmt.Sprintf("%v %d", l, seed)
 	if r = p.simulated[id]; r != nil && l.tenants == nil {
 		return r, nil
@@ -98,7 +98,7 @@ func (p *planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench
 	return r, nil
 }
 
-func (p *planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.Result, err error) {
+func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.Result, err error) {
 	if p.trace == nil {
 		b, keys := workload.NewTraceBuilder(), p.source.Keys
 		for _, r := range p.rows {
@@ -116,12 +116,8 @@ func (p *planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.R
 }
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
-func (p *planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64) (*bench.Result, error) {
-	var highest []float64
-	for _, rates := range p.partitionRates(l) {
-		highest = append(highest, slices.Max(rates))
-	}
-	keys, rate, err := p.keysOf(p.windows[floats.MaxIdx(highest)])
+func (p *Planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64) (*bench.Result, error) {
+	keys, rate, err := p.keysOf(p.windows[p.worstWindow(l)])
 	if err != nil {
 		return nil, err
 	}
@@ -132,11 +128,20 @@ func (p *planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64
 	return p.run(ctx, l, fields, scenario.Options{Profile: keys, RandomSeed: &seed})
 }
 
+// worstWindow returns the index of the window with the busiest partition.
+func (p *Planner) worstWindow(l layout) int {
+	var highest []float64
+	for _, rates := range p.partitionRates(l) {
+		highest = append(highest, slices.Max(rates))
+	}
+	return floats.MaxIdx(highest)
+}
+
 // keysOf returns a table with the key shares of a window, and the window's rate in records per second.
-func (p *planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err error) {
+func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err error) {
 	keys := p.source.Keys
 	records, size := keys.Total()
-	if !p.timed() {
+	if !p.bursty {
 		return keys, w.total.rate / p.unit() * float64(records) / float64(p.by.Of(records, size)), nil
 	}
 	const precision = 1e9 // records in the table at the peak rate
@@ -150,19 +155,22 @@ func (p *planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 		count, bytes := keys.Records(key), keys.Bytes(key)
 		factor := p.loadOf(key, w).rate / p.unit() / float64(max(1, p.by.Of(count, bytes)))
 		rate += factor * float64(count)
-		factor *= precision / p.demand.recordRate()
+		factor *= precision / p.demand.RecordRate()
 		tenant, _ := slices.BinarySearch(tenants, keys.Tenant(key))
 		if _, err := table.Add(keys.Key(key), int64(factor*float64(count)), int64(factor*float64(bytes)),
 			tenant); err != nil {
 			return nil, 0, err
 		}
 	}
+	if h := keys.Redacted(); h != nil { // Otherwise the stored hashes would be hashed again.
+		table.MarkRedacted(h)
+	}
 	return table, rate, nil
 }
 
 // run simulates a layout with exponential processing times. The fields are the scenario's workload.
 // It uses ideal queues: without a backlog, real clients add only a delay that no partition count changes.
-func (p *planner) run(ctx context.Context, l layout, fields string, o scenario.Options) (*bench.Result, error) {
+func (p *Planner) run(ctx context.Context, l layout, fields string, o scenario.Options) (*bench.Result, error) {
 	d := p.demand
 	if p.by != d.By {
 		fields += fmt.Sprintf(", sizes: {fixed: %.0fB}", d.recordBytes())
@@ -194,7 +202,7 @@ consumers: {model: fifo, members: %d, assignor: %s, service: {rate: %s, distribu
 	return results[0], nil
 }
 
-func (p *planner) strategy(l layout) strategy.Strategy {
+func (p *Planner) strategy(l layout) strategy.Strategy {
 	if l.tenants != nil && len(l.tenants.pools) > 1 {
 		return l.tenants.strategy(func(name string) string { return name })
 	} else if l.table == nil {

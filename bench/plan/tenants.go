@@ -33,7 +33,7 @@ type pool struct {
 }
 
 // tenantPools gives each large tenant a pool, in order of name.
-func (p *planner) tenantPools(limit float64) *tenantLayout {
+func (p *Planner) tenantPools(limit float64) *tenantLayout {
 	keys, indexes := p.source.Keys, map[string]int{}
 	tenantOf := make([]int, keys.Len())
 	for key := range tenantOf {
@@ -78,7 +78,7 @@ func (p *planner) tenantPools(limit float64) *tenantLayout {
 }
 
 // tenantLayout sizes every pool, or returns nil if one does not fit.
-func (p *planner) tenantLayout(ctx context.Context, f fitter) *layout {
+func (p *Planner) tenantLayout(ctx context.Context, f fitter) *layout {
 	d := f.demand
 	t := p.tenantPools(f.usable * d.partitionLimit())
 	counts, total := make([]int, len(t.pools)), 0

@@ -39,6 +39,7 @@ type traffic struct {
 	scale   float64 // converts an amount in one window to a rate
 	sum     load    // amount of the whole sample
 
+	bursty  bool      // some key has bursts
 	steady  []load    // amount of each steady key in the whole sample; zero for bursty keys
 	windows []*window // the busiest is first
 	top     []topKey  // largest first
@@ -83,6 +84,7 @@ func newTraffic(s sample, digests *partition.Digests, scale, limit float64) *tra
 	t := &traffic{sample: s, digests: digests, scale: scale, steadyByCount: map[int][]load{}}
 	t.steady, t.sum = s.totals()
 	bursts := s.bursts(t.steady, t.sum)
+	t.bursty = len(bursts) > 0
 	for key := range bursts {
 		t.steady[key] = load{}
 	}
@@ -105,7 +107,7 @@ func newTraffic(s sample, digests *partition.Digests, scale, limit float64) *tra
 			addWindow(at)
 		}
 	}
-	if len(bursts) > 0 { // Otherwise all windows have the same key shares.
+	if t.bursty { // Otherwise all windows have the same key shares.
 		for _, at := range busiest[:min(len(busiest), busyWindows)] {
 			addWindow(at)
 		}
