@@ -198,17 +198,17 @@ func Violations(s *scenario.Scenario, results []*Result) (list []Violation) {
 // of a few records does not make one strategy better than another.
 func markOptimal(results []*Result) {
 	for _, r := range results {
-		r.ParetoOptimal = r.keepsUp()
+		r.ParetoOptimal = r.KeepsUp()
 		for _, other := range results {
-			if other.Partitions == r.Partitions && other.keepsUp() && other.dominates(r) {
+			if other.Partitions == r.Partitions && other.KeepsUp() && other.dominates(r) {
 				r.ParetoOptimal = false
 			}
 		}
 	}
 }
 
-// keepsUp reports whether no consumer is overloaded over the whole run.
-func (r *Result) keepsUp() bool { return r.LoadMax <= 1 && !r.livelock }
+// KeepsUp reports whether no consumer is overloaded over the whole run.
+func (r *Result) KeepsUp() bool { return r.LoadMax <= 1 && !r.livelock }
 
 // tradeoff returns the rounded imbalance, reordered share and fan-out. Lower is better.
 func (r *Result) tradeoff() [3]float64 {
