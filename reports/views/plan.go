@@ -12,7 +12,10 @@ import (
 )
 
 // Plan shows the recommended plan and its alternatives. It has a failed finding if no plan is feasible.
-func Plan(a *plan.Advice) *reports.Document {
+func Plan(a *plan.Advice) *reports.Document { return planDocument(a, true) }
+
+// planDocument optionally leaves out the latency and reordering, which the planner simulates with ideal queues.
+func planDocument(a *plan.Advice, queues bool) *reports.Document {
 	best, demand := a.Plans[0], &a.Parameters
 	d := &reports.Document{
 		Title:    "Capacity plan: " + cmp.Or(a.Input, a.Topic),
@@ -24,14 +27,16 @@ func Plan(a *plan.Advice) *reports.Document {
 		Result: a,
 	}
 	summarizePlan(d, a)
-	d.Note("These figures assume ideal queues. Real clients add about 10 ms, and reorder split keys more often.")
+	if queues {
+		d.Note("These figures assume ideal queues. Real clients add about 10 ms, and reorder split keys more often.")
+	}
 	d.Note("With perfectly even load, %s and %s would be enough.",
 		units.Plural(a.Need.Partitions, "partition"), units.Plural(a.Need.Consumers, "consumer"))
 	if 0 < best.Consumers && best.Consumers < best.Partitions {
 		d.Explain("Utilisation holds for the range (Java's default) and round-robin assignors. " +
 			`For the others, run "keyspread assign".`)
 	}
-	addChoices(d, a)
+	addChoices(d, a, queues)
 	d.Notes = append(d.Notes, a.Notes...)
 	addTrace(d, a)
 	addRouting(d, a)
@@ -109,7 +114,7 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 	}
 }
 
-func addChoices(d *reports.Document, a *plan.Advice) {
+func addChoices(d *reports.Document, a *plan.Advice, queues bool) {
 	var csv reports.Table
 	t, explained := d.Table(""), map[string]bool{a.Plans[0].Because[0]: true}
 	for _, p := range a.Plans {
@@ -117,7 +122,7 @@ func addChoices(d *reports.Document, a *plan.Advice) {
 		t.Add(
 			text("choice", choiceName(p)), boolean("feasible", p.Feasible), count("partitions", p.Partitions).If(found),
 			count("consumers", p.Consumers).If(p.Consumers > 0), share("peak utilisation", p.Utilisation).If(found),
-			seconds("p99 latency", p.LatencyP99Seconds), share("reordered", p.ReorderedShare),
+			seconds("p99 latency", p.LatencyP99Seconds).If(queues), share("reordered", p.ReorderedShare).If(queues),
 			ratio("imbalance", p.Imbalance).If(found).Verbose(), share("keys moved", p.KeysMovedShare).Verbose(),
 		)
 		csv.Add(

@@ -140,6 +140,9 @@ func (v simulation) summarize() {
 		if best != base {
 			v.Summarize("%s reduces that to %d.", v.name(best), *best.Victims)
 		}
+		if best != base && best.ReorderedRecords > 0 {
+			v.Summarize("%s", v.ordering(best))
+		}
 		return
 	}
 	// A gain below 10% is within the noise of one run.

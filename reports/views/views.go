@@ -40,6 +40,7 @@ var loaders = map[string]func([]byte) (*reports.Document, error){
 	"redrive-states": loader(redriveStates),
 	"redrive-verify": loader(RedriveVerify),
 	"result":         loader(Simulate),
+	"review":         loader(Review),
 	"spread":         loader(Spread),
 	"topics":         loader(Topics),
 	"verify":         loader(Verify),
