@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -33,20 +34,46 @@ type progress struct {
 	terminal io.Writer    // nil if standard error is not a terminal
 	note     func(string) // nil after the estimate is printed
 	label    string
-	total    int
+	total    int // 0 if unknown, which shows a spinner
 	started  time.Time
 
 	mutex sync.Mutex
 	done  int
 	bar   *progressbar.ProgressBar
+	timer *time.Timer // redraws the bar during long steps; nil after close
 }
 
 func (r *runner) progress(label string, total int) *progress {
 	p := &progress{note: r.note, label: reports.EscapeText(label), total: total, started: time.Now()}
 	if file, ok := r.cli.App.ErrWriter.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		p.terminal = file
+		p.start()
 	}
 	return p
+}
+
+func (p *progress) start() {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	p.timer = time.AfterFunc(progressDelay, p.tick)
+}
+
+func (p *progress) tick() {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	if p.timer != nil {
+		if p.draw(); p.bar != nil {
+			p.bar.Describe(p.label) // This redraws the bar even if nothing has changed.
+		}
+		p.timer.Reset(progressDelay / 5)
+	}
+}
+
+// describe replaces the label.
+func (p *progress) describe(label string) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	p.label = label
 }
 
 // step records one finished step. It is safe for concurrent use.
@@ -63,8 +90,12 @@ func (p *progress) step() {
 		}
 		return
 	}
-	if p.bar == nil && elapsed >= progressDelay && p.done < p.total {
-		p.bar = progressbar.NewOptions(p.total,
+	p.draw()
+}
+
+func (p *progress) draw() {
+	if p.bar == nil && time.Since(p.started) >= progressDelay && p.done < max(1, p.total) {
+		p.bar = progressbar.NewOptions(cmp.Or(p.total, -1), progressbar.OptionSetSpinnerChangeInterval(0),
 			progressbar.OptionSetWriter(p.terminal), progressbar.OptionSetDescription(p.label),
 			progressbar.OptionSetWidth(30), progressbar.OptionThrottle(progressDelay/10),
 			progressbar.OptionSetPredictTime(true), progressbar.OptionClearOnFinish())
@@ -88,7 +119,11 @@ func (p *progress) reach(share float64) {
 func (p *progress) close() {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
+	if p.timer != nil {
+		p.timer.Stop()
+	}
 	if p.bar != nil {
 		p.bar.Clear()
 	}
+	p.timer, p.bar = nil, nil
 }

@@ -35,6 +35,26 @@ func TestProgressBar(t *testing.T) {
 	})
 }
 
+// A step that reports no progress must not look like a hang.
+func TestSpinner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		p := &progress{terminal: &out, label: "review", started: time.Now()}
+		p.start()
+		p.describe("planning")
+		time.Sleep(2 * time.Second)
+		p.describe("simulating")
+		time.Sleep(time.Second)
+		p.close()
+		got := out.String()
+		time.Sleep(time.Second)
+		if !strings.Contains(got, "planning") || !strings.Contains(got, "simulating") || out.String() != got ||
+			strings.TrimSpace(got[strings.LastIndex(got, "\r"):]) != "" {
+			t.Errorf("got %q, want a spinner with both labels that is erased", &out)
+		}
+	})
+}
+
 func TestTimeLeftWithoutTerminal(t *testing.T) {
 	for total, want := range map[int]string{50: "", 155: "keyspread: x: estimated time left: 2.5 min\n"} {
 		synctest.Test(t, func(t *testing.T) {
