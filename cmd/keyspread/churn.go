@@ -211,15 +211,6 @@ func saveChurnScenario(r *runner, file string, change *placement.Churn) error {
 	if err := reports.WriteFile(file, copyFrom(strings.NewReader(text))); err != nil {
 		return err
 	}
-	next := "keyspread simulate " + ingest.ShellQuote(file)
-	for _, flag := range []string{
-		"null-marker", "input-format", "columns", "skip-bad",
-		"since", "until", "sample", "max-rate", "key-from", "tenant-from", "command-config",
-	} {
-		if r.isSet(flag) { // The "=" keeps redactQuotes from rewriting the value of --columns.
-			next += fmt.Sprintf(" --%s=%s", flag, ingest.ShellQuote(r.cli.String(flag)))
-		}
-	}
-	r.note("to simulate this change, run: " + next)
+	r.note("to simulate this change, run: keyspread simulate " + ingest.ShellQuote(file) + r.readingFlags())
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
 )
 
 // An option is a flag with its parser. urfave/cli only collects the text, so that every flag
@@ -59,6 +60,27 @@ func (r *runner) boolFlag(target *bool, spec, usage string) *option {
 }
 
 func (r *runner) isSet(names ...string) bool { return slices.ContainsFunc(names, r.cli.IsSet) }
+
+// commandLine returns the command as a shell would take it, without the flags that can hold secrets.
+func (r *runner) commandLine() string {
+	words := strings.Fields(r.path)
+	for _, arg := range r.args {
+		words = append(words, ingest.ShellQuote(arg))
+	}
+	for _, o := range r.options {
+		switch name, value := o.names[0], r.cli.String(o.names[0]); {
+		case !r.isSet(name), name == "X", name == "schema-registry" && strings.Contains(value, "@"):
+		case name == "redact-secret" && r.redact, o.placeholder == "" && !r.cli.Bool(name):
+		case name == "redact-secret":
+			words = append(words, "--redact")
+		case o.placeholder == "":
+			words = append(words, "--"+name)
+		default:
+			words = append(words, "--"+name, ingest.ShellQuote(value))
+		}
+	}
+	return strings.Join(words, " ")
+}
 
 // conflict returns an error if a flag is set together with any of the others.
 func (r *runner) conflict(name string, others ...string) error {

@@ -57,6 +57,19 @@ func (r *runner) inputFlags() {
 	r.kafkaFlags()
 }
 
+// readingFlags returns the flags that another command needs to read the same records, each after a space.
+func (r *runner) readingFlags() (flags string) {
+	for _, flag := range []string{
+		"null-marker", "input-format", "columns", "skip-bad",
+		"since", "until", "sample", "max-rate", "key-from", "tenant-from", "command-config",
+	} {
+		if r.isSet(flag) { // The "=" keeps redactQuotes from rewriting the value of --columns.
+			flags += fmt.Sprintf(" --%s=%s", flag, ingest.ShellQuote(r.cli.String(flag)))
+		}
+	}
+	return flags
+}
+
 func (r *runner) memoryFlag() {
 	o := &r.input
 	r.flag("memory SIZE", "memory limit, beyond which rare keys are sampled", func(text string) error {

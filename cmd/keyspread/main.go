@@ -29,13 +29,13 @@ const (
 var rootCommand = command{
 	name:    "keyspread",
 	summary: "Show where Kafka keys land, what that costs, and what happens when it changes",
-	help: `Start with "keyspread spread example:npm -p 12", or read a guide with "keyspread guide".
+	help: `Start with "keyspread review --help", or read a guide with "keyspread guide".
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.`,
 	subcommands: []command{
-		scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand, checkCommand,
-		generateCommand, verifyCommand, mergeCommand, dedupCommand, redriveCommand, rebuildCommand, reportCommand,
-		guideCommand, completionCommand,
+		reviewCommand, scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand,
+		checkCommand, generateCommand, verifyCommand, mergeCommand, dedupCommand, redriveCommand, rebuildCommand,
+		reportCommand, guideCommand, completionCommand,
 	},
 }
 
@@ -118,8 +118,13 @@ func usageError(err error) error { return exitError{err, exitUsage} }
 
 func usagef(format string, args ...any) error { return usageError(fmt.Errorf(format, args...)) }
 
+// release is the version that "make dist" sets with the linker.
+var release string
+
 func version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
+	if release != "" {
+		return release
+	} else if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
 		return info.Main.Version
 	}
 	return "unknown"

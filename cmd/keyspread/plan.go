@@ -41,31 +41,15 @@ type planOptions struct {
 	source          plan.Source
 	stated          ingest.Settings
 	brokers, export string
+	countFlag       string        // name of the flag for the current partition count
+	topic           *ingest.Topic // nil without an input
 	caveats         []string      // of the scan
 	scan            *profile.Scan // nil unless the input is a scan
 }
 
 func definePlan(r *runner) action {
 	var o planOptions
-	d := &o.demand
-	demandFlags(r, d)
-	r.group = "Topic"
-	bind(r, &d.From, intRange(0, placement.MaxPartitions), "from N",
-		"current partition count, or 0 for a new topic (default: that of a scanned topic, or 0)")
-	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
-	r.clientFlag(&o.stated)
-	r.encodingFlag(&o.stated)
-	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
-	bind(r, &d.Replication, partitionCount, "replication N", "replication factor").def(3)
-	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
-	r.flag("record-size SIZE", "mean record size, if the input has no sizes", func(text string) error {
-		size, err := positiveSize(text)
-		d.RecordBytes = float64(size)
-		return err
-	})
-	r.inputFlags()
-	bind(r, &o.source.RandomSeed, parseSeed, "random-seed SEED",
-		"seed for the simulated latency; the plan does not depend on it").def(1)
+	o.flags(r, "from N")
 	r.outputFlags()
 	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
 	r.figuresFlag()
@@ -73,28 +57,57 @@ func definePlan(r *runner) action {
 	return func() (*reports.Document, error) { return o.run(r) }
 }
 
-func (o *planOptions) run(r *runner) (*reports.Document, error) {
+// flags declares the flags for the traffic, limits, topic and input. The spec names the current partition count.
+func (o *planOptions) flags(r *runner, countSpec string) {
+	d := &o.demand
+	o.countFlag, _, _ = strings.Cut(strings.Fields(countSpec)[0], ",")
+	limitFlags(r, d, trafficFlags(r, d))
+	r.group = "Topic"
+	bind(r, &d.From, intRange(0, placement.MaxPartitions), countSpec,
+		"current partition count, or 0 for a new topic (default: that of a scanned topic, or 0)")
+	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
+	r.clientFlag(&o.stated)
+	r.encodingFlag(&o.stated)
+	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
+	bind(r, &d.Replication, partitionCount, "replication N", "replication factor").def(3)
+	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
+	r.inputFlags()
+	bind(r, &o.source.RandomSeed, parseSeed, "random-seed SEED",
+		"seed for the simulated latency; the plan does not depend on it").def(1)
+}
+
+// read checks the flags, and reads the input and the cluster.
+func (o *planOptions) read(r *runner) error {
 	if err := cmp.Or(r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant")); err != nil {
-		return nil, err
+		return err
 	}
 	if o.demand.ConsumerRate == 0 {
-		return nil, usagef("give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms")
-	}
-	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
-		return nil, usagef("the table needs its own file; use --export table.csv")
+		return usagef("give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms")
 	}
 	if err := o.readCluster(r); err != nil {
-		return nil, err
+		return err
 	}
 	if err := o.readKeys(r); err != nil {
-		return nil, err
+		return err
 	}
 	if r.isSet("retention") && o.source.Cluster == nil {
-		return nil, usagef("--retention also needs --brokers; see %s --help", r.path)
+		return usagef("--retention also needs --brokers; see %s --help", r.path)
 	}
 	if r.redactor != nil {
 		o.source.ShowKey, o.source.ShowTenant = r.redactor.Key, r.redactor.Tenant
 	}
+	return nil
+}
+
+func (o *planOptions) run(r *runner) (*reports.Document, error) {
+	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
+		return nil, usagef("the table needs its own file; use --export table.csv")
+	}
+	if err := o.read(r); err != nil {
+		return nil, err
+	}
+	spinner := r.progress("planning", 0)
+	defer spinner.close()
 	advice, err := plan.Advise(r.ctx, o.source, o.demand)
 	if err == nil && o.export != "" && advice.Plan != nil && advice.Isolated != nil {
 		r.note("the best plan reserves partitions, which a table cannot express; exporting the best plan that does not")
@@ -102,21 +115,29 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		o.demand.Choice = cmp.Or(o.demand.Choice, plan.Pinned) // The replacement must not give up ordering unnoticed.
 		advice, err = plan.Advise(r.ctx, o.source, o.demand)
 	}
-	if _, invalid := errors.AsType[plan.DemandError](err); invalid {
-		return nil, usageError(err)
-	} else if err != nil {
-		return nil, err
+	if err == nil {
+		err = o.checkAdvice(advice)
 	}
-	if err := o.checkSample(advice.Plans[0].Partitions); err != nil {
-		return nil, err
+	if err != nil {
+		return nil, demandError(err)
 	}
-	advice.Warnings = append(advice.Warnings, o.caveats...)
 	return views.Plan(advice), o.exportTable(r, advice)
 }
 
-// checkSample returns an error if sampling noise, which looks like skew, could be the reason for the partition count.
-func (o *planOptions) checkSample(partitions int) error {
+// demandError turns invalid parameters of the planner into a usage error.
+func demandError(err error) error {
+	if _, invalid := errors.AsType[plan.DemandError](err); invalid {
+		return usageError(err)
+	}
+	return err
+}
+
+// checkAdvice adds the caveats of a scan. It returns an error if sampling noise, which looks like skew, could be the
+// reason for the partition count.
+func (o *planOptions) checkAdvice(a *plan.Advice) error {
 	const minPerPartition = 1000 // independent records
+	a.Warnings = append(a.Warnings, o.caveats...)
+	partitions := a.Plans[0].Partitions
 	if o.scan == nil || o.scan.EffectiveWeight <= 1 || partitions == o.demand.From {
 		return nil
 	}
@@ -133,9 +154,11 @@ func (o *planOptions) checkSample(partitions int) error {
 		units.Plural(total/o.scan.SampleWeight, "record"), fix)
 }
 
-func demandFlags(r *runner, d *plan.Demand) {
-	// The first rate sets the unit of the plan, and the others must match it.
-	rate := positive(func(text string) (float64, error) {
+const trafficGroup = "Traffic"
+
+// trafficFlags returns the parser for rates. The first rate sets the unit of the demand, and the others must match it.
+func trafficFlags(r *runner, d *plan.Demand) (rate func(string) (float64, error)) {
+	rate = positive(func(text string) (float64, error) {
 		rate, err := units.ParseRate(text)
 		by := placement.Records
 		if rate.Bytes {
@@ -146,7 +169,7 @@ func demandFlags(r *runner, d *plan.Demand) {
 		}
 		return rate.PerSecond, err
 	})
-	r.group = "Traffic"
+	r.group = trafficGroup
 	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer")
 	r.flag("processing-time TIME", "mean time to process a record, instead of --consumer-rate", func(text string) error {
 		seconds, err := parseSeconds(text)
@@ -155,10 +178,19 @@ func demandFlags(r *runner, d *plan.Demand) {
 	})
 	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
 	bind(r, &d.WindowSeconds, parseSeconds, "peak TIME",
-		"plan for the busiest period of this length in a trace (default: 1m)")
+		"use the busiest period of this length in a trace (default: 1m)")
 	bind(r, &d.GrowthPerYear, parseGrowth, "growth SHARE/PERIOD",
 		"compound growth, such as 30%/y or 2%/mo").requires("horizon")
 	bind(r, &d.HorizonYears, parseYears, "horizon TIME", "how long the plan must last, such as 2y").requires("growth")
+	r.flag("record-size SIZE", "mean record size, if the input has no sizes", func(text string) error {
+		size, err := positiveSize(text)
+		d.RecordBytes = float64(size)
+		return err
+	})
+	return rate
+}
+
+func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	r.group = "Limits"
 	bind(r, &d.Utilisation, units.ParseShare, "utilisation SHARE",
 		"maximum utilisation of any partition or consumer").def("80%")
@@ -219,8 +251,8 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 	o.source.Cluster = layout
 	switch n := len(layout.Partitions); {
 	case n == 0:
-	case r.isSet("from") && d.From != n:
-		return usagef("%s has %d partitions, not %d; remove --from", o.brokers, n, d.From)
+	case r.isSet(o.countFlag) && d.From != n:
+		return usagef("%s has %d partitions, not %d; remove --%s", o.brokers, n, d.From, o.countFlag)
 	default:
 		d.From, d.Replication, o.source.Topic = n, layout.Replication(), layout.Topic
 	}
@@ -263,9 +295,14 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 		if err := o.useScan(r, in); err != nil {
 			return err
 		}
-	} else if !r.isSet("from") && d.From == 0 && in.topic.Detected != "" {
-		r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
+	} else if !r.isSet(o.countFlag) && d.From == 0 && in.topic.Detected != "" {
+		if o.countFlag == "from" {
+			r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
+		} else {
+			d.From = in.topic.Partitions
+		}
 	}
+	o.topic = in.topic
 	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
 	s.Input, s.Synthetic = inputName(path), workload.IsKeySpace(path)
 	if path == "-" || s.Synthetic {
@@ -295,7 +332,7 @@ func (o *planOptions) useScan(r *runner, in *input) (err error) {
 	if url := in.profile.Sources[0].Name; isTopic(url) {
 		s.Bootstrap, _ = splitTopicURL(url)
 	}
-	if !r.isSet("from") {
+	if !r.isSet(o.countFlag) {
 		d.From = cmp.Or(d.From, scan.Partitions)
 	}
 	if scan.Layout == nil || s.Cluster != nil {

@@ -1,28 +1,37 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
 
 var simulateCommand = command{
 	name:    "simulate",
-	args:    "[SCENARIO...]",
+	args:    "[INPUT|SCENARIO...]",
 	summary: "Compare partitioning strategies on lag, latency, ordering and fairness",
-	help: scenarioHelp + `
+	help: `With --consumer-rate or --processing-time, simulate compares key hashing, salting and isolation for
+the keys of INPUT. Otherwise it runs one SCENARIO.
+
+` + inputHelp + "\n" + scenarioHelp + `
 See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.
 
 Examples:
+  keyspread simulate example:airports -p 12 --rate 20000/s --consumer-rate 2500/s
   keyspread simulate --list
   keyspread simulate bot-among-users --figures out
   keyspread simulate bot-among-users --strategy salted --sweep salts=2,4,8`,
@@ -35,6 +44,7 @@ type simulateOptions struct {
 	scenario.Options
 	sweeps []scenario.Sweep
 	runs   int
+	keys   planOptions // for an INPUT
 }
 
 func defineSimulate(r *runner) action {
@@ -42,7 +52,7 @@ func defineSimulate(r *runner) action {
 	var list, show, schema, validate bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to compare (default: those in the scenario)")
-	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "override the partition counts")
+	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts (default: those in the scenario, detected, or 12)")
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
 	bindRepeated(r, &o.sweeps, scenario.ParseSweep, "sweep PATH=VALUE,...", "run once per value, such as salts=1..8")
 	r.flag("skew DISTRIBUTION,...", "sweep the user distribution, such as zipf:0.5..1.5", func(text string) error {
@@ -53,9 +63,17 @@ func defineSimulate(r *runner) action {
 	bind(r, &o.runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
 	bind(r, &o.RandomSeed, optional(parseSeed), "random-seed SEED", "override the random seed")
 	r.warnOnlyFlag()
+	trafficFlags(r, &o.keys.demand)
+	r.flag("members,m N", "size of the consumer group (default: one per partition)", func(text string) error {
+		members, err := intRange(1, maxMembers)(text)
+		o.keys.demand.Members = []int{members}
+		return err
+	})
+	r.clientFlag(&o.keys.stated)
+	r.encodingFlag(&o.keys.stated)
 	r.group = "Scenario files"
 	r.boolFlag(&list, "list", "list the built-in scenarios and strategies")
-	r.boolFlag(&show, "show", "print the scenario file")
+	r.boolFlag(&show, "show", "print the scenario file, or the equivalent scenario for an INPUT")
 	r.boolFlag(&validate, "validate", "check one or more scenarios without running them")
 	r.boolFlag(&schema, "schema", "print the JSON schema of scenario files")
 	r.inputFlags()
@@ -74,6 +92,8 @@ func defineSimulate(r *runner) action {
 			return nil, usagef("give one scenario, not %d", len(r.args))
 		case show && r.redactor != nil:
 			return nil, usagef("--show prints the file unchanged; remove --show or --redact")
+		case show && hasKeys(r):
+			return nil, o.show(r)
 		case show:
 			file, _, err := r.openScenario(scenarios, r.cli.Args().First())
 			if err != nil {
@@ -112,11 +132,94 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 
 // load returns one scenario for each combination of swept values.
 func (o *simulateOptions) load(r *runner, path string) (variants []*scenario.Scenario, err error) {
-	file, err := readScenario(r, path, &o.Options)
-	if err == nil {
-		variants, err = file.Sweep(o.Options, o.sweeps)
+	if !hasKeys(r) {
+		file, err := readScenario(r, path, &o.Options)
+		if err == nil {
+			variants, err = file.Sweep(o.Options, o.sweeps)
+		}
+		return variants, r.configError(err)
 	}
-	return variants, r.configError(err)
+	comparisons, err := o.compare(r)
+	if err != nil {
+		return nil, err
+	}
+	options := o.Options
+	options.Partitions, options.Files, options.Note = nil, r.input, r.note
+	for _, c := range comparisons {
+		file, err := c.File(&options)
+		if err != nil {
+			return nil, err
+		}
+		more, err := file.Sweep(options, o.sweeps)
+		if err != nil {
+			return nil, r.configError(err)
+		}
+		variants = append(variants, more...)
+	}
+	return variants, nil
+}
+
+// hasKeys reports whether the argument is an INPUT instead of a scenario.
+func hasKeys(r *runner) bool {
+	return slices.ContainsFunc(r.options, func(o *option) bool { return o.group == trafficGroup && r.isSet(o.names[0]) })
+}
+
+// compare reads the INPUT, and returns one scenario for each partition count.
+func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, err error) {
+	k, path := &o.keys, r.cli.Args().First()
+	switch {
+	case len(r.args) != 1:
+		return nil, usagef("give one INPUT, such as keys.csv or example:airports")
+	case slices.Contains(scenarios.names, path) || slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(path)):
+		return nil, usagef("%s is a scenario, which sets its own traffic; change it with --set, "+
+			"as in --set workload.rate=8000/s --set consumers.service.rate=2500/s", path)
+	}
+	k.countFlag, k.stated.Partitions, k.demand.Utilisation, k.demand.MaxPartitions = "partitions", o.Partitions, 1, 1
+	if err := k.read(r); err != nil {
+		return nil, err
+	}
+	k.demand.From = 0 // The planner only estimates the rates.
+	p, err := plan.New(k.source, k.demand)
+	if err != nil {
+		return nil, demandError(err)
+	}
+	for _, n := range r.partitionsOrDefault(o.Partitions, k.topic) {
+		c, err := p.Compare(n)
+		if err != nil {
+			return nil, err
+		}
+		comparisons = append(comparisons, c)
+	}
+	if r.notes(k.caveats); comparisons[0].Bursts {
+		r.note("some keys have bursts; simulating the key shares of the window with the busiest partition")
+	}
+	return comparisons, nil
+}
+
+// show prints the scenario that is equivalent to an INPUT and its flags.
+func (o *simulateOptions) show(r *runner) error {
+	if err := r.conflict("show", "set", "sweep", "skew", "strategy", "random-seed"); err != nil {
+		return err
+	} else if len(o.Partitions) > 1 {
+		return usagef("each partition count has its own scenario; use --show with -p %d", o.Partitions[0])
+	}
+	comparisons, err := o.compare(r)
+	if err != nil {
+		return err
+	}
+	c := comparisons[0]
+	if c.Source, err = scenario.RelativeSource(r.output, c.Source); err != nil {
+		return usagef("--show: %w", err)
+	}
+	text, err := c.YAML()
+	if flags := r.readingFlags(); flags != "" {
+		text = "# Run this scenario with" + reports.EscapeText(flags) + "\n" + text
+	}
+	if c.Bursts {
+		r.note("a scenario file cannot select that window, so it understates the bursts; for them, use workload.replay")
+		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
+	}
+	return cmp.Or(err, r.print(text))
 }
 
 func (o *simulateOptions) validate(r *runner) error {
@@ -148,19 +251,28 @@ func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, 
 		}
 		return file, resolved, err
 	}
+	if isTopic(path) || workload.IsKeySpace(path) || strings.HasPrefix(path, scenario.ExamplePrefix) || keyFile.MatchString(path) {
+		return nil, keysNotScenario(r, path)
+	}
 	file, name, err := r.openScenario(scenarios, path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	if isTopic(path) {
-		return nil, usagef("%s is a topic, not a scenario; name it in workload.replay.trace (see keyspread guide scan)", path)
-	}
-	if slices.Contains([]string{".csv", ".tsv", ".parquet", ".ndjson"}, filepath.Ext(path)) ||
-		strings.HasPrefix(path, scenario.ExamplePrefix) {
-		return nil, usagef("%s holds keys, not a scenario; name it in workload.profile (see keyspread guide hot-key)", path)
-	}
 	return scenario.ReadFile(file, name)
+}
+
+var keyFile = regexp.MustCompile(`\.(csv|tsv|parquet|ndjson)(\.gz|\.zst)?$`)
+
+func keysNotScenario(r *runner, path string) error {
+	if strings.Contains(path, "@") && isTopic(path) { // The address may hold a password.
+		path = "the topic"
+	}
+	if r.cli.Command.Name == "simulate" {
+		return usagef("%s holds keys, not a scenario; add the rates, as in --rate 10000/s --consumer-rate 2500/s", path)
+	}
+	return usagef("%s holds keys, not a scenario; make one with keyspread simulate %s --rate 10000/s "+
+		"--consumer-rate 2500/s --show", path, ingest.ShellQuote(path))
 }
 
 // redactSweeps removes swept keys and tenants, which errors mention without quotes.

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/review"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
+	"github.com/keyspread/keyspread/reports/views"
+)
+
+// jsonResult runs a command in dir and decodes its JSON output.
+func jsonResult[T any](t *testing.T, dir, format string, args ...any) *T {
+	t.Helper()
+	result := new(T)
+	assert.NilError(t, json.Unmarshal([]byte(shell(t, dir, "keyspread "+fmt.Sprintf(format, args...)+" --format json")), result))
+	return result
+}
+
+// assertSameJSON compares the fields that results expose.
+func assertSameJSON(t *testing.T, name string, got, want any) {
+	t.Helper()
+	var decoded [2]any
+	for i, v := range []any{got, want} {
+		text, err := json.Marshal(v)
+		assert.NilError(t, err)
+		assert.NilError(t, json.Unmarshal(text, &decoded[i]))
+	}
+	if diff := cmp.Diff(decoded[1], decoded[0]); diff != "" {
+		t.Errorf("%s differs (-want +got):\n%.3000s", name, diff)
+	}
+}
+
+func TestReviewEqualsSingleCommands(t *testing.T) {
+	for name, c := range map[string]struct{ setup, input, rates, by string }{
+		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
+		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 5ms --members 16"},
+		"bytes":        {input: "example:flights", rates: "--rate 1MB/s --consumer-rate 90kB/s", by: "--by bytes"},
+		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s"},
+		"integer keys": {
+			setup: "(echo key,count; seq -f %g,500 300) > ids.csv", input: "ids.csv --key-encoding int64 -c librdkafka",
+			rates: "--rate 1500/s --consumer-rate 200/s --growth 30%/y --horizon 2y",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "key counts" && name != "live topic" {
+				t.Skip("runs in make test-long")
+			}
+			t.Parallel()
+			dir := t.TempDir()
+			shell(t, dir, c.setup)
+			r := jsonResult[review.Review](t, dir, "review %s -p 12 %s --ttl 1h --entry-size 100B", c.input, c.rates)
+			var counts []string
+			for _, b := range r.Baselines {
+				counts = append(counts, fmt.Sprint(b.Partitions))
+			}
+			assertSameJSON(t, "plan", r.Plan, jsonResult[plan.Advice](t, dir, "plan %s --from 12 %s", c.input, c.rates))
+			assertSameJSON(t, "spread", r.Spreads,
+				jsonResult[views.SpreadResults](t, dir, "spread %s -p %s %s", c.input, strings.Join(counts, ","), c.by).Results)
+			assertSameJSON(t, "churn", r.Churns,
+				jsonResult[views.ChurnResults](t, dir, "churn %s --from 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
+			assertSameJSON(t, "dedup size", r.Dedup, jsonResult[dedupsim.SizeResult](t, dir,
+				"dedup size --rate %v/s --ttl 1h --entry-size 100B", r.Plan.Parameters.RecordRate()))
+
+			got := slices.DeleteFunc(r.Simulation.Results, func(r *bench.Result) bool { return r.Strategy == review.Recommended })
+			want := jsonResult[bench.Outcome](t, dir, "simulate %s -p 12,%d %s", c.input, r.OtherCount(), c.rates).Results
+			for _, result := range slices.Concat(got, want) {
+				result.ParetoOptimal = false // It depends on the other rows, and a review does not show it.
+			}
+			assertSameJSON(t, "simulate", got, want)
+		})
+	}
+}
+
+// The planner calculates the utilisation, and the simulator measures it from the records that it generates.
+func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	shell(t, dir, "keyspread scan orders --demo --redact -o redacted.json")
+	for _, input := range []string{
+		"example:airports -p 12 --rate 3000/s --consumer-rate 250/s",
+		"redacted.json --consumer-rate 40/s", // One key has a burst, and the keys are only hashes.
+	} {
+		r := jsonResult[review.Review](t, dir, "review %s", input)
+		planned := map[string]float64{"key-hash": r.Baselines[0].Utilisation, review.Recommended: r.Plan.Plans[0].Utilisation}
+		for _, result := range r.Simulation.Results {
+			if want, ok := planned[result.Strategy]; ok {
+				if delete(planned, result.Strategy); result.LoadMax < 0.95*want || result.LoadMax > 1.08*want {
+					t.Errorf("%s: %s has a simulated utilisation of %.3f, want about %.3f", input, result.Label, result.LoadMax, want)
+				}
+			}
+		}
+		assert.Equal(t, len(planned), 0, "%s: results are missing", input)
+		hashed := r.Simulation.Results[0]
+		assert.Equal(t, hashed.Heaviest.Slot, *r.Spreads[0].HotKey.Partition, input)
+	}
+}
+
+func TestShownScenarioIsEquivalent(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "$a b.csv"), "id,n\n1,900\n2,50\n3,50\n")
+	for input, reading := range map[string]string{
+		"example:airports --rate 2000/s --consumer-rate 250/s --members 5":    "",
+		"zipf:1.2,keys=1000 --rate 1MB/s --consumer-rate 200kB/s -c sarama":   "",
+		"'$a b.csv' --rate 100/s --processing-time 20ms --key-encoding int32": "--columns key=id,count=n",
+	} {
+		shell(t, dir, fmt.Sprintf("mkdir -p sub; keyspread simulate %s %s -p 6 --show -o sub/s.yaml", input, reading))
+		assertSameJSON(t, input, jsonResult[bench.Outcome](t, dir, "simulate sub/s.yaml %s", reading).Results,
+			jsonResult[bench.Outcome](t, dir, "simulate %s %s -p 6", input, reading).Results)
+	}
+}
+
+func TestReviewCommandReproducesIt(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")
+	r := jsonResult[review.Review](t, dir, `review 'my keys.csv' --columns "key=it's,count=n" -p 2 --rate 100/s `+
+		"--consumer-rate 200/s --keep-order --per-tenant=false --random-seed 7")
+	again := new(review.Review)
+	assert.NilError(t, json.Unmarshal([]byte(shell(t, dir, r.Command)), again))
+	assertSameJSON(t, r.Command, again, r)
+
+	r = jsonResult[review.Review](t, dir, "review kafka://demo/orders --consumer-rate 200/s --redact-secret sEcret "+
+		"-X sasl.password=sEcret --schema-registry http://me:sEcret@localhost:1")
+	assert.Equal(t, r.Command, "keyspread review kafka://demo/orders --consumer-rate 200/s --format json --redact")
+}
