@@ -7,6 +7,9 @@ ROUNDS   ?= 3
 CASES    ?= .
 RUNS     ?= 3
 AT_ONCE  ?= 4
+TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
+VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+SHA256   ?= $(if $(shell command -v sha256sum),sha256sum,shasum -a 256)
 
 # The seed of all randomised tests. The value 0 selects a random seed.
 export RAPID_SEED ?= 1
@@ -18,26 +21,29 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 # These tests are slow under the race detector and add no concurrency of their own.
 SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$)
 
-.PHONY: help demo build test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
+.PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
 	test-spark fidelity bench-scan bench-dedup-gate peers vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-demo: build ## analyse real data, and write a report with figures to out/
+demo: build ## review a topic that is keyed by real airports, and write out/review.html
 	@mkdir -p out
-	bin/keyspread spread example:npm -p 12,50 --format json -o out/balance.json
-	bin/keyspread churn example:flights --from 12 --to 18,24 --format json -o out/growth.json
-	bin/keyspread simulate bot-among-users --format json -o out/hot-key.json
-	@echo
-	@bin/keyspread report out/balance.json out/growth.json out/hot-key.json
-	@echo
-	@bin/keyspread report out/balance.json out/growth.json out/hot-key.json \
-		--format markdown -o out/report.md --figures out/figures
-	@echo 'The report with figures is out/report.md.'
+	bin/keyspread review example:airports -p 12 --rate 20000/s --consumer-rate 2500/s \
+		--ttl 1h --entry-size 150B -o out/review.html
 
 build: ## build bin/keyspread
 	$(GO) build -o bin/keyspread ./cmd/keyspread
+
+dist: ## build static binaries for Linux, macOS and Windows, with checksums, in dist/
+	rm -rf dist
+	for target in $(TARGETS); do \
+		os=$${target%/*} arch=$${target#*/} suffix=; [ $$os != windows ] || suffix=.exe; \
+		CGO_ENABLED=0 GOOS=$$os GOARCH=$$arch $(GO) build -trimpath -ldflags '-s -w -X main.release=$(VERSION)' \
+			-o dist/keyspread-$(VERSION)-$$os-$$arch$$suffix ./cmd/keyspread || exit 1; \
+	done
+	cp LICENSE dist
+	cd dist && $(SHA256) keyspread-* > SHA256SUMS
 
 test: ## run the quick tests, which start no server
 	$(GO) test -short ./...
