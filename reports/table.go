@@ -99,8 +99,32 @@ func (c Cell) String() string {
 	return fmt.Sprint(c.Value)
 }
 
+// A Column is a visible column of a table.
+type Column struct {
+	Name    string
+	Numeric bool
+}
+
+// Layout returns the visible columns of rows, split as in text output into parts that fit a page.
+// Each part repeats the columns that identify a row.
+func Layout(rows []Row, verbose bool) (parts [][]Column) {
+	columns := columnsOf(rows, verbose, EscapeText)
+	if len(columns) == 0 {
+		return nil
+	}
+	splitColumns(columns, func(columns []column) {
+		var part []Column
+		for _, c := range columns {
+			part = append(part, Column{c.name, c.numeric})
+		}
+		parts = append(parts, part)
+	})
+	return parts
+}
+
 // A column holds formatted and escaped cells. The first one is the header.
 type column struct {
+	name    string
 	cells   []string
 	numeric bool
 }
@@ -134,7 +158,7 @@ func columnsOf(rows []Row, verbose bool, escape func(string) string) []column {
 		for _, cell := range row {
 			if _, ok := index[cell.Column]; !ok {
 				index[cell.Column] = len(columns)
-				columns = append(columns, column{})
+				columns = append(columns, column{name: cell.Column})
 			}
 			if cell.Value == nil || cell.verbose && !verbose {
 				continue

@@ -112,25 +112,29 @@ func (t *textWriter) table(table *Table) error {
 	}
 	t.sentences("", table.Title)
 	return table.eachPage(t.verbose, EscapeText, func(columns []column) {
-		wrapColumns(columns)
-		// Columns that still do not fit continue in another table, which repeats the first column.
-		// It also repeats the second if the first does not identify the rows.
-		repeated := 1
-		if names := columns[0].cells; len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names) {
-			repeated = 2
-		}
-		for {
-			n := min(repeated+1, len(columns))
-			for n < len(columns) && tableWidth(columns[:n+1]) <= lineWidth {
-				n++
-			}
-			t.block(alignColumns(columns[:n]))
-			if n == len(columns) {
-				return
-			}
-			columns = slices.Delete(columns, repeated, n)
-		}
+		splitColumns(columns, func(part []column) { t.block(alignColumns(part)) })
 	})
+}
+
+// splitColumns calls write with parts of a table that fit the line width. Each part repeats the
+// first column, and also the second if the first does not identify the rows.
+func splitColumns(columns []column, write func([]column)) {
+	wrapColumns(columns)
+	repeated := 1
+	if names := columns[0].cells; len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names) {
+		repeated = 2
+	}
+	for {
+		n := min(repeated+1, len(columns))
+		for n < len(columns) && tableWidth(columns[:n+1]) <= lineWidth {
+			n++
+		}
+		write(columns[:n])
+		if n == len(columns) {
+			return
+		}
+		columns = slices.Delete(columns, repeated, n)
+	}
 }
 
 // wrapColumns narrows a table that is too wide. It wraps the headers first, and then the text
