@@ -31,6 +31,7 @@ var (
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
 		`reports|reports/figures`:   `reports|bench/units`,
+		`reports/html`:              `reports|reports/figures|bench/units`,
 		`bench/workload`:            `partition|salting/hotkeys|bench/(units|profile|cluster|internal/.*)`,
 		`bench/consumer/.*`:         `bench/(consumer/.*|units|config|internal/.*)`,
 		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|internal/.*)`,

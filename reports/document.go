@@ -1,8 +1,8 @@
 // Package reports writes results as text, Markdown, CSV, JSON, JUnit XML and Go benchmark output.
 //
 // A [Document] describes a result without reference to any format. Package views builds documents,
-// [Encode] writes them, and package figures draws their charts. Keys and tenant names are untrusted,
-// so every encoder escapes every string. Callers pass strings unescaped.
+// [Encode] writes them, package figures draws their charts, and package html writes a page with both.
+// Keys and tenant names are untrusted, so every encoder escapes every string. Callers pass strings unescaped.
 package reports
 
 import (
@@ -109,6 +109,7 @@ type Format string
 const (
 	Text     Format = "text"     // for a terminal of 100 columns
 	Markdown Format = "markdown" // GitHub Flavored Markdown
+	HTML     Format = "html"     // one page with charts; package html writes it, and [Encode] does not
 	CSV      Format = "csv"      // RFC 4180, with unrounded numbers
 	JSON     Format = "json"     // the complete result, with a schema version
 	Bench    Format = "bench"    // Go benchmark format, for benchstat
@@ -117,7 +118,7 @@ const (
 )
 
 // CommonFormats returns the formats that every result supports.
-func CommonFormats() []Format { return []Format{Text, Markdown, CSV, JSON} }
+func CommonFormats() []Format { return []Format{Text, Markdown, HTML, CSV, JSON} }
 
 var encoders = map[Format]func(io.Writer, *Document) error{
 	Text:     encodeText,

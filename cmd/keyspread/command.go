@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
+	"github.com/keyspread/keyspread/reports/html"
 	"github.com/keyspread/keyspread/reports/views"
 )
 
@@ -122,7 +123,7 @@ func (r *runner) run(act action) error {
 	return err
 }
 
-// outputFlags declares the output flags. Every command has text, Markdown, CSV and JSON.
+// outputFlags declares the output flags. Every command has text, Markdown, HTML, CSV and JSON.
 func (r *runner) outputFlags(more ...reports.Format) {
 	r.group = "Output"
 	formats := append(reports.CommonFormats(), more...)
@@ -133,8 +134,22 @@ func (r *runner) outputFlags(more ...reports.Format) {
 		return oneOf(formats...)(s)
 	}
 	bind(r, &r.format, parse, "format FORMAT", joinNames(formats)).def(cmp.Or(r.format, reports.Text))
-	bind(r, &r.output, nonEmpty, "output,o FILE", "write to FILE instead of standard output")
+	parseOutput := func(path string) (string, error) {
+		if f := formatOf(path); !r.isSet("format") && slices.Contains(formats, f) {
+			r.format = f
+		}
+		return nonEmpty(path)
+	}
+	bind(r, &r.output, parseOutput, "output,o FILE", "write to FILE; its extension sets the default format")
 	r.boolFlag(&r.verbose, "verbose,v", "show all metrics, tables and definitions")
+}
+
+// formatOf returns the format that the extension of path stands for, or "" if there is none.
+func formatOf(path string) reports.Format {
+	return map[string]reports.Format{
+		".txt": reports.Text, ".md": reports.Markdown, ".html": reports.HTML, ".htm": reports.HTML,
+		".csv": reports.CSV, ".json": reports.JSON, ".xml": reports.JUnit,
+	}[strings.ToLower(filepath.Ext(path))]
 }
 
 func (r *runner) figuresFlag() {
@@ -148,7 +163,7 @@ func (r *runner) warnOnlyFlag() {
 // emit writes a document and its figures, and returns an error if it has failed findings.
 func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
-	if r.format != reports.Markdown && r.output == "" {
+	if r.format != reports.Markdown && r.format != reports.HTML && r.output == "" {
 		// Warnings about the input were printed while it was read.
 		for line := range r.noted {
 			d.Warnings = slices.DeleteFunc(slices.Clone(d.Warnings), func(w string) bool { return strings.HasSuffix(line, w) })
@@ -157,10 +172,16 @@ func (r *runner) emit(d *reports.Document) error {
 	if err := r.saveFigures(d); err != nil {
 		return err
 	}
-	if err := r.write(func(w io.Writer) error { return reports.Encode(w, r.format, d) }); err != nil {
+	encode := func(w io.Writer) error {
+		if r.format == reports.HTML {
+			return html.Encode(w, d)
+		}
+		return reports.Encode(w, r.format, d)
+	}
+	if err := r.write(encode); err != nil {
 		return err
 	}
-	if r.format != reports.Text && r.format != reports.Markdown {
+	if r.format != reports.Text && r.format != reports.Markdown && r.format != reports.HTML {
 		r.notes(d.Warnings)
 	}
 	var failures []string

@@ -39,7 +39,7 @@ func TestNoControlCharacters(t *testing.T) {
 		{"report bench.txt", "", exitOK},
 		{"simulate missing" + controls + ".yaml", "", exitFailure},
 	} {
-		for format := range strings.FieldsSeq("text markdown csv json " + c.formats) {
+		for format := range strings.FieldsSeq("text markdown html csv json " + c.formats) {
 			var out bytes.Buffer
 			args := append(strings.Fields(c.command), "--format", format)
 			exit := run(t.Context(), args, strings.NewReader(""), &out, &out)

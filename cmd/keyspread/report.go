@@ -12,12 +12,12 @@ var reportCommand = command{
 	name:    "report",
 	args:    "FILE...",
 	summary: "Combine saved results into one document",
-	help: `FILE is a result saved with --format json, a profile, or the output of go test -bench.
+	help: `FILE is a result saved as JSON, a profile, or the output of go test -bench.
 
 Examples:
-  keyspread spread example:npm -p 12 --format json -o spread.json
-  keyspread churn example:npm --from 12 --to 24 --format json -o churn.json
-  keyspread report spread.json churn.json --format markdown -o report.md --figures figures`,
+  keyspread spread example:npm -p 12 -o spread.json
+  keyspread churn example:npm --from 12 --to 24 -o churn.json
+  keyspread report spread.json churn.json -o report.html`,
 	define: defineReport,
 }
 

@@ -24,8 +24,8 @@ var scanCommand = command{
 	args:    "[TOPIC]",
 	summary: "Show the hot keys and balance of a live topic, or rank all topics by skew",
 	help: `scan only reads, joins no consumer group, and stops at the topic's current end.
--o FILE saves a JSON profile, which other commands accept as INPUT. With --format text, markdown or
-csv, it saves the report instead. Ctrl-C saves what has been read. See "keyspread guide scan".
+-o FILE saves a JSON profile, which other commands accept as INPUT. If FILE ends in .html, .md, .txt
+or .csv, it gets the report instead. Ctrl-C saves what has been read. See "keyspread guide scan".
 
 To scan your own topic, replace --demo with the brokers, such as -b localhost:9092.
 
@@ -105,7 +105,7 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 	if err != nil {
 		return nil, err
 	}
-	if r.output != "" && !r.isSet("format") {
+	if r.output != "" && !r.isSet("format") && formatOf(r.output) != r.format {
 		r.format = reports.JSON
 	}
 	if r.format == reports.JSON && r.output != "" && r.output != "-" { // Save first, and then print the summary.

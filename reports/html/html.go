@@ -1,0 +1,167 @@
+// Package html writes a document as one HTML page with its charts. The page needs no network, and
+// it is readable without JavaScript. The same document always produces the same bytes.
+package html
+
+import (
+	"bufio"
+	"cmp"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+var (
+	//go:embed page.html
+	markup string
+	//go:embed page.css
+	style string
+	//go:embed page.js
+	script string
+)
+
+// Encode writes d as an HTML page. The details are collapsed unless d is verbose. Of a streamed
+// table, the page shows the first 1,000 rows and the number of all rows.
+// Encode returns an error if a chart cannot be drawn, or if a row source or w fails.
+func Encode(w io.Writer, d *reports.Document) error {
+	page, err := template.New("page").Funcs(template.FuncMap{"text": reports.EscapeText}).Parse(markup)
+	if err != nil {
+		return err
+	}
+	root, err := newSection(d, "section", 1, d.Verbose)
+	if err != nil {
+		return err
+	}
+	// A browser normalises line endings before it checks the hash.
+	js := strings.ReplaceAll(script, "\r", "")
+	hash := sha256.Sum256([]byte(js))
+	b := bufio.NewWriter(w)
+	err = page.Execute(b, map[string]any{
+		"Root": root, "Style": template.CSS(style), "Script": template.JS(js),
+		"ScriptHash": base64.StdEncoding.EncodeToString(hash[:]),
+	})
+	return cmp.Or(err, b.Flush())
+}
+
+// A section is a document as the template needs it. The template escapes all strings.
+type section struct {
+	*reports.Document
+	ID, Heading            string
+	Level                  int
+	Open                   bool // whether the details are expanded
+	Failures               []reports.Finding
+	MainTables, MoreTables []table
+	Figures                charts
+	Children               []*section
+}
+
+func newSection(d *reports.Document, id string, level int, verbose bool) (*section, error) {
+	s := &section{Document: d, ID: id, Heading: cmp.Or(d.Title, "Result"), Level: level, Open: verbose}
+	for _, f := range d.Findings {
+		if f.Status == reports.Failed {
+			s.Failures = append(s.Failures, f)
+		}
+	}
+	for _, t := range d.Tables {
+		if err := s.addTable(t); err != nil {
+			return nil, err
+		}
+	}
+	var err error
+	if s.Figures, err = newCharts(d.Charts); err != nil {
+		return nil, err
+	}
+	for i, part := range d.Sections {
+		child, err := newSection(part, fmt.Sprintf("%s-%d", id, i+1), level+1, verbose)
+		if err != nil {
+			return nil, err
+		}
+		s.Children = append(s.Children, child)
+	}
+	return s, nil
+}
+
+// Words returns the words of the command, so that a line never breaks inside a flag.
+func (s *section) Words() []string { return strings.Split(reports.EscapeText(s.Command), " ") }
+
+type table struct {
+	Title   string
+	Omitted string // says which rows are missing
+	Columns []reports.Column
+	Rows    [][]cell
+}
+
+type cell struct {
+	Text    string
+	Numeric bool
+	Value   string // the unrounded number by which the cell sorts, if it has one
+}
+
+// maxStreamedRows keeps the page usable if a stream has millions of rows.
+const maxStreamedRows = 1000
+
+func (s *section) addTable(t *reports.Table) error {
+	var rows []reports.Row
+	var total int64
+	err := t.Each(func(cells ...reports.Cell) bool {
+		if total++; t.Stream == nil || total <= maxStreamedRows {
+			rows = append(rows, cells)
+		}
+		return true // The notes of a stream are complete only at its end.
+	})
+	if err != nil {
+		return err
+	}
+	brief, all := reports.Layout(rows, s.Open), reports.Layout(rows, true)
+	if t.Verbose {
+		s.MoreTables = append(s.MoreTables, newTables(t.Title, rows, all)...)
+		return nil
+	}
+	tables := newTables(t.Title, rows, brief)
+	if total > int64(len(rows)) {
+		tables[0].Omitted = fmt.Sprintf("This page shows only the first %s of %s rows. Use --format csv for all rows.",
+			units.FormatCount(maxStreamedRows), units.FormatCount(total))
+	}
+	s.MainTables = append(s.MainTables, tables...)
+	if !slices.EqualFunc(brief, all, slices.Equal) {
+		s.MoreTables = append(s.MoreTables, newTables(cmp.Or(t.Title, "Results")+", all columns", rows, all)...)
+	}
+	return nil
+}
+
+func newTables(title string, rows []reports.Row, parts [][]reports.Column) (tables []table) {
+	for _, columns := range parts {
+		t := table{Title: title, Columns: columns}
+		for _, row := range rows {
+			cells := make([]cell, len(columns))
+			for i, column := range columns {
+				cells[i] = newCell(row, column)
+			}
+			t.Rows = append(t.Rows, cells)
+		}
+		tables, title = append(tables, t), ""
+	}
+	return tables
+}
+
+func newCell(row reports.Row, column reports.Column) cell {
+	var source reports.Cell
+	if i := slices.IndexFunc(row, func(c reports.Cell) bool { return c.Column == column.Name }); i >= 0 {
+		source = row[i]
+	}
+	c := cell{Text: source.String(), Numeric: column.Numeric}
+	switch v := source.Value.(type) {
+	case int64, float64:
+		c.Value = fmt.Sprint(v)
+	case reports.Interval:
+		c.Value = fmt.Sprint(v.Median)
+	}
+	return c
+}

@@ -1,0 +1,104 @@
+package html_test
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/html"
+)
+
+// encode returns the body of the page, without the script.
+func encode(t *testing.T, d *reports.Document) string {
+	t.Helper()
+	var b strings.Builder
+	assert.NilError(t, html.Encode(&b, d))
+	page := b.String()
+	return page[strings.Index(page, "<main"):strings.LastIndex(page, "</main>")]
+}
+
+func chart(title string, selection ...reports.Option) *reports.Chart {
+	return &reports.Chart{Name: title, Title: title, Bars: &reports.Bars{Values: []float64{1, 2}}, Selection: selection}
+}
+
+func TestEveryStringIsEscaped(t *testing.T) {
+	const s = "</script><img src=x onerror='a'>\"\x1b\u202e\xff"
+	section := reports.Document{
+		Title: s, Summary: []string{s, s, s}, Notes: []string{s}, Steps: []string{s}, Details: []string{s},
+		Warnings: []string{s}, Command: s, Basis: s,
+		Findings: []reports.Finding{{Subject: s, Rule: s, Message: s, Status: reports.Failed}},
+		Charts: []*reports.Chart{
+			chart(s, reports.Option{Name: s, Value: s}), chart(s, reports.Option{Name: s, Value: s + s}),
+		},
+	}
+	section.Table(s).Add(reports.Cell{Column: s, Value: reports.Key(s)})
+	d := section
+	d.Sections = []*reports.Document{&section, &section}
+	page := encode(t, &d)
+	for _, raw := range []string{"</script", "<img", "\x1b", "\u202e", "\xff", "\ufffd", "ZgotmplZ"} {
+		assert.Check(t, !strings.Contains(page, raw), "the page contains %q", raw)
+	}
+	assert.Check(t, is.Contains(page, `&lt;/script&gt;&lt;img src=x onerror=&#39;a&#39;&gt;&#34;\x1b\u202e\xff`))
+	assert.Check(t, page == encode(t, &d), "the same document gives different pages")
+}
+
+func TestVerbose(t *testing.T) {
+	d := &reports.Document{Details: []string{"definition"}}
+	d.Table("").Add(reports.Cell{Column: "lag", Value: 1234.5678, Unit: units.KindCount},
+		reports.Cell{Column: "extra", Value: "column"}.Verbose())
+	d.VerboseTable("").Add(reports.Cell{Column: "a", Value: "table"})
+	visible, collapsed, _ := strings.Cut(encode(t, d), "<details>")
+	assert.Check(t, is.Contains(visible, `data-value="1234.5678"`))
+	for _, text := range []string{">definition<", ">column<", ">table<"} {
+		assert.Check(t, !strings.Contains(visible, text) && strings.Contains(collapsed, text), text)
+	}
+	d.Verbose = true
+	visible, expanded, _ := strings.Cut(encode(t, d), "<details open>")
+	assert.Check(t, strings.Contains(visible, ">column<") && !strings.Contains(expanded, ">column<"))
+	assert.Check(t, is.Contains(expanded, ">table<"))
+}
+
+func TestStream(t *testing.T) {
+	d := &reports.Document{}
+	var failure error
+	d.Table("").Stream = func(add func(...reports.Cell) bool) error {
+		for i := 0; i < 25_000 && add(reports.Cell{Column: "key", Value: fmt.Sprint(i)}); i++ {
+			d.Notes = []string{fmt.Sprintf("%d keys", i+1)}
+		}
+		return failure
+	}
+	page := encode(t, d)
+	assert.Equal(t, strings.Count(page, "<td"), 1000)
+	assert.Check(t, is.Contains(page, "only the first 1,000 of 25,000 rows"))
+	assert.Check(t, is.Contains(page, "25000 keys"))
+
+	failure = errors.New("bad line")
+	var b strings.Builder
+	assert.ErrorIs(t, html.Encode(&b, d), failure)
+	assert.Equal(t, b.String(), "")
+}
+
+func TestSelection(t *testing.T) {
+	option := func(name, value string) reports.Option { return reports.Option{Name: name, Value: value} }
+	java := option("client", "java")
+	page := encode(t, &reports.Document{Charts: []*reports.Chart{
+		chart("hash-12", java, option("partitions", "12"), option("strategy", "hash")),
+		chart("salted-12", java, option("partitions", "12"), option("strategy", "salted")),
+		chart("all-24", option("partitions", "24")),
+		chart("all-12", option("partitions", "12")),
+		chart("ranks", java),
+	}})
+	var got []string
+	for _, m := range regexp.MustCompile(`(?:data-name="|<option>|<summary>)([^"<]+)`).FindAllStringSubmatch(page, -1) {
+		got = append(got, m[1])
+	}
+	assert.DeepEqual(t, got,
+		[]string{"ranks", "12", "24", "hash", "salted", "hash-12", "all-12", "Other charts", "salted-12", "all-24"})
+}
