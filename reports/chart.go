@@ -8,7 +8,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Chart is the data of a figure. Set exactly one of Lines, Bars, Dots, HeatMap and Panels.
+// A Chart is the data of a figure. Set exactly one of Lines, Marks, Bars, Panels, Dots and HeatMap,
+// or both Lines and Marks.
 type Chart struct {
 	// Name is the base of the file name, such as "spread-java-12".
 	Name            string
@@ -16,10 +17,11 @@ type Chart struct {
 	X, Y            Axis
 
 	Lines   []Line
+	Marks   []Mark
 	Bars    *Bars
+	Panels  []*Bars // drawn side by side on one scale
 	Dots    []Dot
 	HeatMap *HeatMap
-	Panels  *Panels
 
 	// Selection identifies the result that the chart shows, if a document has one such chart for each
 	// of several results. HTML output has a control for each name, and shows the charts that match all controls.
@@ -51,8 +53,17 @@ type Line struct {
 // A Point is a position in the units of the axes.
 type Point struct{ X, Y float64 }
 
+// A Mark is a labelled point.
+type Mark struct {
+	Name string
+	Point
+	// Warning says why the position is misleading. It may be empty.
+	Warning string
+}
+
 // Bars is the load of each partition or consumer.
 type Bars struct {
+	Name   string // title of a panel
 	Values []float64
 	// Even is the value of each bar under an even distribution. If it is nil, the mean is used.
 	Even []float64
@@ -72,9 +83,21 @@ type Dot struct {
 type HeatMap struct {
 	Rows, Columns int
 	Cells         []HeatCell
-	// RowNames labels the rows. If it is nil, the matrix shows keys that move from one partition
-	// (row) to another (column), and the diagonal gets its own colour.
+	// Value names the values of the cells, such as "keys".
+	Value string
+	// RowNames labels the rows. If it and Timeline are nil, the matrix shows keys that move from one
+	// partition (row) to another (column), and the diagonal gets its own colour.
 	RowNames []string
+	Timeline *Timeline
+}
+
+// A Timeline declares that each cell of a heat map is a maximum over a time interval (column) and a group of
+// partitions (row). The colours then follow a logarithmic scale.
+type Timeline struct {
+	Seconds    float64 // length of an interval
+	Partitions int     // number of partitions in all rows
+	Group      int     // number of partitions per row
+	Max        float64 // top of the colour scale, which charts can share
 }
 
 // Validate returns an error if the matrix is empty or a cell lies outside it.
@@ -96,19 +119,6 @@ type HeatCell struct {
 	Value       float64
 }
 
-// Panels compares alternatives in several bar charts side by side, one for each metric.
-type Panels struct {
-	Metrics []Axis
-	Rows    []PanelRow
-}
-
-// A PanelRow is one alternative.
-type PanelRow struct {
-	Name    string
-	Values  []float64 // one per metric
-	Optimal bool      // Pareto-optimal among the rows
-}
-
 // AddPoint appends a point to the named line, which it creates if necessary, and returns the line.
 // The result is valid until the next call.
 func (c *Chart) AddPoint(name string, x, y float64) *Line {
@@ -123,7 +133,7 @@ func (c *Chart) AddPoint(name string, x, y float64) *Line {
 
 // AddChart appends c unless it has no data.
 func (d *Document) AddChart(c *Chart) {
-	if len(c.Lines) > 0 || len(c.Dots) > 0 || c.Bars != nil || c.HeatMap != nil || c.Panels != nil {
+	if len(c.Lines)+len(c.Marks)+len(c.Panels)+len(c.Dots) > 0 || c.Bars != nil || c.HeatMap != nil {
 		d.Charts = append(d.Charts, c)
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"image/color"
+	"maps"
 	"slices"
+	"strings"
 
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
@@ -37,9 +39,10 @@ func truncate[T any](c *canvas, items []T, n int) []T {
 }
 
 func (c *canvas) lines(chart *reports.Chart) error {
-	p := c.newPlot(chart.X, chart.Y)
+	p := newPlot(chart.X, chart.Y)
 	var legend []legendEntry
-	for i, series := range truncate(c, chart.Lines, maxLines) {
+	lines, marks := truncate(c, chart.Lines, maxLines), truncate(c, chart.Marks, maxLines)
+	for i, series := range lines {
 		var points plotter.XYs
 		for _, point := range series.Points {
 			if err := cmp.Or(checkValues(chart.X, point.X), checkValues(chart.Y, point.Y)); err != nil {
@@ -57,19 +60,121 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			style.Width, style.Dashes = 0.8, nil
 		}
 		p.Add(&plotter.Line{XYs: points, LineStyle: style})
-		if len(points) == 1 {
+		if len(points) == 1 && !series.Reference {
 			p.Add(markers(points, style.Color, 5))
 			legend = append(legend, swatch(series.Name, style.Color))
 		} else {
 			legend = append(legend, legendEntry{series.Name, style})
 		}
 	}
+	for _, m := range marks {
+		if err := cmp.Or(checkValues(chart.X, m.X), checkValues(chart.Y, m.Y)); err != nil {
+			return err
+		}
+		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, markColour(m), 4))
+		if entry := swatch(m.Warning, vermillion); m.Warning != "" &&
+			!slices.ContainsFunc(legend, func(e legendEntry) bool { return e.label == entry.label }) {
+			legend = append(legend, entry)
+		}
+	}
 	extend(&p.X, chart.X.Log, 1.02)
+	if len(marks) > 0 && chart.Y.Log {
+		extend(&p.Y, true, 1.5) // Leave room for the labels.
+	}
 	extend(&p.Y, chart.Y.Log, 1.1)
 	c.legend(legend...)
 	c.caption(chart.Y.Label, axisStyle)
-	p.Draw(c.Canvas)
+	f := c.plot(p, max(c.plotHeight(), 22*vg.Length(len(marks))), chart.X.Label)
+	c.hoverLines(f, chart, lines)
+	c.labelMarks(f, chart, marks)
 	return nil
+}
+
+// hoverLines divides the plot into vertical strips. Each names the highest point of every line within it.
+func (c *canvas) hoverLines(f frame, chart *reports.Chart, lines []reports.Line) {
+	width := f.Size().X / vg.Length(min(60, 180/max(1, len(lines))))
+	strips := map[int][]string{}
+	for _, line := range lines {
+		highest := map[int]reports.Point{}
+		for _, p := range line.Points {
+			i := int((f.x(p.X) - f.Min.X) / width)
+			if other, ok := highest[i]; !ok || p.Y > other.Y {
+				highest[i] = p
+			}
+		}
+		for i, p := range highest {
+			strips[i] = append(strips[i], describePoint(chart, line.Name, p))
+		}
+	}
+	// A strip extends halfway to the next one that has points.
+	left, used := f.Min.X, slices.Sorted(maps.Keys(strips))
+	for n, i := range used {
+		right := f.Max.X
+		if n+1 < len(used) {
+			right = f.Min.X + width*vg.Length(i+1+used[n+1])/2
+		}
+		c.hover(rectangle(left, f.Min.Y, right, f.Max.Y), strips[i]...)
+		left = right
+	}
+}
+
+func describePoint(chart *reports.Chart, name string, p reports.Point) string {
+	return fmt.Sprintf("%s: %s at %s", shorten(name, 80), quantity(chart.Y, p.Y), quantity(chart.X, p.X))
+}
+
+func markColour(m reports.Mark) color.Color {
+	if m.Warning != "" {
+		return vermillion
+	}
+	return darkBlue
+}
+
+// labelMarks writes each name at the nearest free place beside its point.
+func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark) {
+	const rowHeight, gap = 15, 12
+	var taken []vg.Rectangle // the points, and then the labels
+	for _, m := range marks {
+		taken = append(taken, rectangle(f.x(m.X)-6, f.y(m.Y)-6, f.x(m.X)+6, f.y(m.Y)+6))
+	}
+	describe := func(m reports.Mark) string {
+		return strings.TrimSuffix(describePoint(chart, m.Name, m.Point)+"; "+m.Warning, "; ")
+	}
+	for i, m := range marks {
+		x, y := f.x(m.X), f.y(m.Y)
+		style := legendStyle
+		if style.YAlign = draw.YCenter; m.Warning != "" {
+			style.Color = warningInk
+		}
+		text := fit(shorten(c.escape(m.Name), 60), style, max(x-f.Min.X, f.Max.X-x)-gap-1)
+		// The candidates alternate between right and left, and between above and below.
+		for n := range 8 * maxLines {
+			side, row := vg.Length(1-n%2*2), vg.Length((n/2+1)/2*(n/2%2*2-1))
+			at := vg.Point{X: x + side*gap, Y: y + row*rowHeight}
+			box := rectangle(at.X, at.Y-7, at.X+side*style.Width(text), at.Y+7)
+			if box.Min.X < f.Min.X || box.Max.X > f.Max.X || box.Min.Y < f.Min.Y || box.Max.Y > f.Max.Y ||
+				slices.ContainsFunc(taken, func(r vg.Rectangle) bool { return overlap(r, box) }) {
+				continue
+			}
+			if row != 0 {
+				c.StrokeLine2(draw.LineStyle{Color: muted, Width: 0.6}, x, y, at.X-2*side, at.Y)
+			}
+			c.FillText(style, vg.Point{X: box.Min.X, Y: at.Y}, text)
+			c.hover(box, describe(m))
+			taken = append(taken, box)
+			break
+		}
+		var here []string
+		for j, other := range marks {
+			if overlap(taken[i], taken[j]) {
+				here = append(here, describe(other))
+			}
+		}
+		c.hover(taken[i], here...)
+	}
+}
+
+func overlap(a, b vg.Rectangle) bool {
+	return a.Min.X < b.Max.X && b.Min.X < a.Max.X && a.Min.Y < b.Max.Y && b.Min.Y < a.Max.Y
 }
 
 func markers(points plotter.XYs, fill color.Color, radius vg.Length) plot.Plotter {
@@ -86,87 +191,144 @@ func label(x, y float64, s string, style text.Style, offset vg.Point) plot.Plott
 	}
 }
 
-func (c *canvas) bars(chart *reports.Chart) error {
-	b, n := chart.Bars, len(chart.Bars.Values)
-	even := b.Even
-	if len(even) != n {
-		even = slices.Repeat([]float64{stat.Mean(b.Values, nil)}, n)
+// evenShares returns the value of each bar under an even distribution.
+func evenShares(b *reports.Bars) []float64 {
+	if len(b.Even) == len(b.Values) {
+		return b.Even
 	}
-	if err := cmp.Or(checkValues(chart.Y, slices.Concat(b.Values, even)...),
-		checkValues(chart.Y, b.HighlightValue)); err != nil {
-		return err
-	}
-	// Beyond maxBars partitions, each bar shows the maximum of a group, so that no peak is lost.
-	const maxBars = 300
-	group := (n + maxBars - 1) / maxBars
-	bin := func(i int, value float64) plotter.HistogramBin {
-		first := i / group * group
-		return plotter.HistogramBin{Min: float64(first) - 0.39, Max: float64(min(first+group, n)) - 0.61, Weight: value}
-	}
-	normal, high := &plotter.Histogram{FillColor: blue}, &plotter.Histogram{FillColor: orange}
-	reference := &plotter.Line{LineStyle: referenceLine}
-	for first := 0; first < n; first += group {
-		end := min(first+group, n)
-		i := first + floats.MaxIdx(b.Values[first:end])
-		layer := normal
-		if b.Values[i] > overloaded*even[i] {
-			layer = high
+	return slices.Repeat([]float64{stat.Mean(b.Values, nil)}, len(b.Values))
+}
+
+// bars draws the panels in a grid, with the same axes.
+func (c *canvas) bars(chart *reports.Chart, panels []*reports.Bars) error {
+	const minPanelWidth, gap = 260, 16
+	panels = truncate(c, panels, maxLines)
+	top, n, anyHigh := 0.0, 0, false
+	var highlights []legendEntry
+	for _, b := range panels {
+		even := evenShares(b)
+		if err := cmp.Or(checkValues(chart.Y, slices.Concat(b.Values, even)...),
+			checkValues(chart.Y, b.HighlightValue)); err != nil {
+			return err
 		}
-		layer.Bins = append(layer.Bins, bin(i, b.Values[i]))
-		reference.XYs = append(reference.XYs, plotter.XY{X: float64(first) - 0.5, Y: even[i]}, plotter.XY{
-			X: float64(end) - 0.5, Y: even[i],
-		})
+		n = max(n, len(b.Values))
+		for i, value := range b.Values {
+			top, anyHigh = max(top, value, even[i]), anyHigh || value > overloaded*even[i]
+		}
+		if b.Highlight != "" {
+			highlights = append(highlights, swatch(shorten(b.Highlight, 50), vermillion))
+		}
 	}
-	p := c.newPlot(chart.X, chart.Y)
-	p.Add(normal, high)
 	legend := []legendEntry{{"even share", referenceLine}}
-	if len(high.Bins) > 0 {
+	if anyHigh {
 		legend = append(legend, swatch(fmt.Sprintf("above %g× the even share", overloaded), orange))
 	}
-	if b.Highlight != "" && b.HighlightIndex >= 0 && b.HighlightIndex < n {
-		p.Add(&plotter.Histogram{
-			FillColor: vermillion, Bins: []plotter.HistogramBin{bin(b.HighlightIndex, b.HighlightValue)},
-		})
-		legend = append(legend, swatch(shorten(b.Highlight, 50), vermillion))
+	c.legend(append(legend, highlights...)...)
+
+	rows := ceilDiv(len(panels), int(c.Size().X/minPanelWidth))
+	columns := ceilDiv(len(panels), rows)
+	width, height := (c.Size().X+gap)/vg.Length(columns)-gap, c.plotHeight()
+	if rows > 1 {
+		height = 150
 	}
-	p.Add(reference)
-	if peak := floats.MaxIdx(b.Values); even[peak] > 0 {
-		style := noteStyle
-		style.XAlign = draw.XCenter
-		p.Add(label(float64(peak), b.Values[peak], units.FormatRatio(b.Values[peak]/even[peak]), style, vg.Point{Y: 9}))
-	}
-	p.X.Tick.Marker = indexTicks(n)
-	extend(&p.Y, false, 1.12)
-	c.legend(legend...)
+	// With many partitions, each bar shows the maximum of a group, so that no peak is lost.
+	group := ceilDiv(n, min(150, int(width/2.5), 400/len(panels)))
 	if group > 1 {
-		c.caption(fmt.Sprintf("%s (each bar is the maximum of %d)", chart.Y.Label, group), axisStyle)
+		c.caption(fmt.Sprintf("%s (each bar is the maximum of %d %ss)", chart.Y.Label, group, name(chart.X)), axisStyle)
 	} else {
 		c.caption(chart.Y.Label, axisStyle)
 	}
-	p.Draw(c.Canvas)
+	for row := range slices.Chunk(panels, columns) {
+		areas, start := make([]canvas, len(row)), *c
+		for i, b := range row {
+			areas[i] = start
+			areas[i].Min.X += vg.Length(i) * (width + gap)
+			areas[i].Max.X = areas[i].Min.X + width
+			areas[i].caption(b.Name, noteStyle)
+			c.Max.Y = min(c.Max.Y, areas[i].Max.Y)
+		}
+		below := c.Max.Y // Titles can differ in height, but the plots must be level.
+		for i, b := range row {
+			areas[i].Max.Y = below
+			areas[i].panel(chart, b, n, group, top, height)
+			c.Max.Y = areas[i].Max.Y
+		}
+	}
 	return nil
+}
+
+func ceilDiv(a, b int) int { return (a-1)/b + 1 }
+
+// panel draws one bar chart whose axes have room for n values up to top.
+func (c *canvas) panel(chart *reports.Chart, b *reports.Bars, n, group int, top float64, height vg.Length) {
+	p := newPlot(chart.X, chart.Y)
+	// A few bars would be very wide without padding.
+	padding := 0.5 + max(0, 4-float64(n))/2
+	p.X.Min, p.X.Max, p.X.Tick.Marker, p.Y.Max = -padding, float64(n-1)+padding, indexTicks(n), top
+	extend(&p.Y, false, float64(1+24/height))
+	f, even := c.plot(p, height, chart.X.Label), evenShares(b)
+	bar := func(i int, value float64, fill color.Color) {
+		left, right := f.x(float64(i/group*group)-0.5), f.x(float64(min(i/group*group+group, len(b.Values)))-0.5)
+		space := (right - left) / 10
+		c.SetColor(fill)
+		c.Fill(rectangle(left+space, f.y(0), right-space, f.y(value)).Path())
+	}
+	var reference []vg.Point
+	for first := 0; first < len(b.Values); first += group {
+		end := min(first+group, len(b.Values))
+		i := first + floats.MaxIdx(b.Values[first:end])
+		fill := blue
+		if b.Values[i] > overloaded*even[i] {
+			fill = orange
+		}
+		bar(i, b.Values[i], fill)
+		left, right, y := f.x(float64(first)-0.5), f.x(float64(end)-0.5), f.y(even[i])
+		if last := len(reference) - 1; last > 0 && reference[last].Y == y {
+			reference[last].X = right
+		} else {
+			reference = append(reference, vg.Point{X: left, Y: y}, vg.Point{X: right, Y: y})
+		}
+		text := span(chart.X, i, i+1) + ": " + quantity(chart.Y, b.Values[i])
+		if even[i] > 0 {
+			text += ", " + units.FormatRatio(b.Values[i]/even[i]) + " the even share"
+		}
+		c.hover(rectangle(left, f.Min.Y, right, f.Max.Y), text)
+	}
+	if b.Highlight != "" && b.HighlightIndex >= 0 && b.HighlightIndex < len(b.Values) {
+		bar(b.HighlightIndex, b.HighlightValue, vermillion)
+	}
+	c.StrokeLines(referenceLine, reference)
+	if peak := floats.MaxIdx(b.Values); even[peak] > 0 {
+		text := units.FormatRatio(b.Values[peak] / even[peak])
+		width := noteStyle.Width(text)
+		x := min(max(f.x(float64(peak))-width/2, f.Min.X), f.Max.X-width)
+		c.FillText(noteStyle, vg.Point{X: x, Y: f.y(b.Values[peak]) + 16}, text)
+	}
 }
 
 // nameRows labels the Y axis with one name per row, from top to bottom.
 func (c *canvas) nameRows(p *plot.Plot, names []string) {
 	var ticks plot.ConstantTicks
 	for i, name := range names {
-		ticks = append(ticks, plot.Tick{Value: float64(-i), Label: shorten(c.escape(name), 38)})
+		ticks = append(ticks, plot.Tick{Value: float64(-i), Label: shorten(c.escape(name), min(38, int(c.Size().X/16)))})
 	}
 	p.Y.Min, p.Y.Max, p.Y.Tick.Marker = 0.5-float64(len(names)), 0.5, ticks
 }
 
+func rowsHeight(rows int) vg.Length { return 24 + 22*vg.Length(max(2, rows)) }
+
 func (c *canvas) dots(chart *reports.Chart) error {
-	p := c.newPlot(chart.X, chart.Y)
+	p, dots := newPlot(chart.X, chart.Y), truncate(c, chart.Dots, maxRows)
 	var names []string
-	for i, dot := range truncate(c, chart.Dots, maxRows) {
+	for i, dot := range dots {
 		if err := checkValues(chart.X, dot.Value, dot.Low, dot.High); err != nil {
 			return err
 		}
 		y := float64(-i)
 		p.Add(
 			&plotter.Line{
-				XYs: plotter.XYs{{X: dot.Low, Y: y}, {X: dot.High, Y: y}}, LineStyle: draw.LineStyle{Color: darkBlue, Width: 1.6},
+				XYs:       plotter.XYs{{X: dot.Low, Y: y}, {X: dot.High, Y: y}},
+				LineStyle: draw.LineStyle{Color: darkBlue, Width: 1.6},
 			},
 			markers(plotter.XYs{{X: dot.Value, Y: y}}, darkBlue, 4.5),
 			label(dot.High, y, chart.X.Unit.Format(dot.Value), legendStyle, vg.Point{X: 8}),
@@ -175,48 +337,13 @@ func (c *canvas) dots(chart *reports.Chart) error {
 	}
 	c.nameRows(p, names)
 	extend(&p.X, chart.X.Log, 1.1)
-	p.Draw(c.Canvas)
-	return nil
-}
-
-func (c *canvas) panels(panels *reports.Panels) error {
-	rows := truncate(c, panels.Rows, maxRows)
-	c.legend(swatch("Pareto-optimal", darkBlue), swatch("dominated or overloaded", grey))
-	var names []string
-	var nameWidth vg.Length
-	for _, row := range rows {
-		names = append(names, row.Name)
-		nameWidth = max(nameWidth, tickStyle.Width(shorten(c.escape(row.Name), 38)))
-	}
-	panelWidth := (c.Size().X - nameWidth) / vg.Length(len(panels.Metrics))
-	for m, metric := range panels.Metrics {
-		area := *c
-		area.Min.X += nameWidth + vg.Length(m)*panelWidth + 8
-		area.Max.X = area.Min.X + panelWidth - 16
-		area.caption(metric.Label, noteStyle)
-		p := plot.New()
-		p.BackgroundColor, p.Y = nil, c.newPlot(metric, reports.Axis{}).Y
-		for i, row := range rows {
-			value := row.Values[m]
-			if err := checkValues(metric, value); err != nil {
-				return err
-			}
-			bar := &plotter.BarChart{Values: plotter.Values{value}, XMin: float64(-i), Horizontal: true, Color: grey}
-			bar.Width = min(22, 0.6*area.Size().Y/vg.Length(len(rows)))
-			if row.Optimal {
-				bar.Color = darkBlue
-			}
-			p.Add(bar, label(value, float64(-i), metric.Unit.Format(value), legendStyle, vg.Point{X: 4}))
+	f := c.plot(p, rowsHeight(len(dots)), chart.X.Label)
+	for i, dot := range dots {
+		text := shorten(dot.Name, 80) + ": " + quantity(chart.X, dot.Value)
+		if dot.Low < dot.High {
+			text += fmt.Sprintf(", line from %s to %s", format(chart.X, dot.Low), format(chart.X, dot.High))
 		}
-		c.nameRows(p, names)
-		extend(&p.X, false, 1)
-		p.HideX()
-		if m == 0 {
-			area.Min.X = c.Min.X
-		} else {
-			p.HideY()
-		}
-		p.Draw(area.Canvas)
+		c.hover(rectangle(c.Min.X, f.y(float64(-i)-0.5), c.Max.X, f.y(float64(-i)+0.5)), text)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"image/color"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,45 +22,62 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 	"gonum.org/v1/plot/vg/vgimg"
 	"gonum.org/v1/plot/vg/vgpdf"
-	"gonum.org/v1/plot/vg/vgsvg"
 
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Dimensions are in points.
+// Lengths are in points, which are CSS pixels in SVG.
 const (
-	width  vg.Length = 720
-	height vg.Length = 400
-	margin vg.Length = 20
-	dpi              = 192
+	fileWidth          = 720
+	minWidth, maxWidth = 340, 960
+	dpi                = 192
 )
 
-// Render draws a chart in the format "svg", "png" or "pdf". It returns an error if the chart is
-// empty or has a value that its axes cannot show.
+// Inline draws a chart as one svg element for an HTML page. The width is in CSS pixels, from 340 to 960, and the
+// height follows from the content. The element has no ids and no style sheet. Its transparent rectangles of the
+// class "value" each have a title element with the values at that place, on one or more lines.
+// Inline returns an error if the chart is empty or has a value that its axes cannot show.
+func Inline(chart *reports.Chart, width int) ([]byte, error) {
+	if width < minWidth || width > maxWidth {
+		return nil, fmt.Errorf("draw %s: the width is %d; use %d to %d", chart.Name, width, minWidth, maxWidth)
+	}
+	svg := new(svgCanvas)
+	height, err := (&canvas{svg: svg}).draw(svg, chart, vg.Length(width))
+	if err != nil {
+		return nil, err
+	}
+	name := strings.TrimSpace(reports.EscapeText(chart.Title + ". " + chart.Subtitle))
+	return svg.element(vg.Length(width), height, name), nil
+}
+
+// Render draws a chart in the format "svg", "png" or "pdf". It fails in the same cases as [Inline].
 func Render(chart *reports.Chart, format string) ([]byte, error) {
+	if format == "svg" {
+		return Inline(chart, fileWidth)
+	}
+	// The other formats need the height in advance.
+	height, err := new(canvas).draw(new(svgCanvas), chart, fileWidth)
+	if err != nil {
+		return nil, err
+	}
 	var target vg.CanvasWriterTo
 	switch format {
-	case "svg":
-		target = &measuredSVG{Canvas: vgsvg.New(width, height)}
 	case "png":
-		target = vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(dpi))}
+		target = vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(fileWidth, height), vgimg.UseDPI(dpi))}
 	case "pdf":
-		target = outlinedPDF{vgpdf.New(width, height)}
+		target = outlinedPDF{vgpdf.New(fileWidth, height)}
 	default:
 		return nil, fmt.Errorf("unknown figure format %q; use svg, png or pdf", format)
 	}
-	c := &canvas{Canvas: draw.New(target), viewerFonts: format == "svg"}
-	if err := c.draw(chart); err != nil {
-		return nil, fmt.Errorf("draw %s: %w", chart.Name, err)
+	target.Translate(vg.Point{Y: height})
+	if _, err := new(canvas).draw(target, chart, fileWidth); err != nil {
+		return nil, err
 	}
 	var b bytes.Buffer
 	if _, err := target.WriteTo(&b); err != nil {
 		return nil, err
 	}
-	switch format {
-	case "svg":
-		return describe(b.Bytes(), reports.EscapeText(chart.Title), reports.EscapeText(chart.Subtitle)), nil
-	case "pdf":
+	if format == "pdf" {
 		return pdfDate.ReplaceAll(b.Bytes(), []byte("Date (D:20000101000000)")), nil
 	}
 	return b.Bytes(), nil
@@ -103,40 +121,90 @@ func Save(dir string, charts []*reports.Chart) ([]string, error) {
 	return names, nil
 }
 
-// A canvas is the free area of a figure. Titles and legends take space from its top.
+// A canvas is the free area of a figure. Titles, legends and plots take space from its top. It has no bottom.
 type canvas struct {
 	draw.Canvas
-	viewerFonts bool // The viewer supplies glyphs that our font lacks.
+	svg *svgCanvas // nil for other formats, which have no hover regions and only the glyphs of our font
 }
 
-func (c *canvas) draw(chart *reports.Chart) error {
-	c.SetColor(color.White)
-	c.Fill(c.Rectangle.Path())
-	c.Canvas = draw.Crop(c.Canvas, margin, -margin, margin, -margin)
+// draw draws the chart downwards from the origin of target, and returns its height.
+func (c *canvas) draw(target vg.Canvas, chart *reports.Chart, width vg.Length) (height vg.Length, err error) {
+	margin := min(20, width/40)
+	c.Canvas.Canvas, c.Min.X, c.Max = target, margin, vg.Point{X: width - margin, Y: -margin}
 	c.caption(chart.Title, titleStyle)
 	c.caption(chart.Subtitle, subtitleStyle)
 	switch {
-	case len(chart.Lines) > 0:
-		return c.lines(chart)
+	case len(chart.Lines)+len(chart.Marks) > 0:
+		err = c.lines(chart)
 	case len(chart.Dots) > 0:
-		return c.dots(chart)
+		err = c.dots(chart)
 	case chart.Bars != nil:
-		return c.bars(chart)
+		err = c.bars(chart, []*reports.Bars{chart.Bars})
+	case len(chart.Panels) > 0:
+		err = c.bars(chart, chart.Panels)
 	case chart.HeatMap != nil:
-		return c.heatMap(chart)
-	case chart.Panels != nil:
-		return c.panels(chart.Panels)
+		err = c.heatMap(chart)
+	default:
+		err = errors.New("the chart has no data")
 	}
-	return errors.New("the chart has no data")
+	if err != nil {
+		return 0, fmt.Errorf("draw %s: %w", chart.Name, err)
+	}
+	return vg.Length(math.Ceil(float64(margin - c.Max.Y))), nil
 }
 
-// caption writes one line of text at the top of the free area.
+// caption writes wrapped text at the top of the free area.
 func (c *canvas) caption(s string, style text.Style) {
 	if s == "" {
 		return
 	}
-	c.FillText(style, vg.Point{X: c.Min.X, Y: c.Max.Y}, fit(c.escape(s), style, c.Size().X))
-	c.Max.Y -= style.Height(" ") + 7
+	for _, line := range wrap(c.escape(s), style, c.Size().X) {
+		c.FillText(style, vg.Point{X: c.Min.X, Y: c.Max.Y}, line)
+		c.Max.Y -= 1.25 * style.Font.Size
+	}
+	c.Max.Y -= 5
+}
+
+// plotHeight is the usual height of a plot with its axes.
+func (c *canvas) plotHeight() vg.Length { return min(300, max(240, c.Size().X/2)) }
+
+// A frame is the data area of a drawn plot.
+type frame struct {
+	draw.Canvas
+	x, y func(float64) vg.Length // convert values to positions
+}
+
+// plot draws p at the top of the free area. The label of the X axis goes below it.
+func (c *canvas) plot(p *plot.Plot, height vg.Length, xLabel string) frame {
+	area := c.Canvas
+	area.Min.Y = area.Max.Y - height
+	data := p.DataCanvas(area)
+	p.X.Tick.Marker = spacedTicks(p.X, data.Size().X, func(label string) vg.Length { return tickStyle.Width(label) + 12 })
+	p.Y.Tick.Marker = spacedTicks(p.Y, data.Size().Y, func(string) vg.Length { return 14 })
+	p.Draw(area)
+	f := frame{Canvas: p.DataCanvas(area)}
+	f.x, f.y = p.Transforms(&f.Canvas)
+	c.Max.Y = area.Min.Y - 4
+	below := *c
+	below.Min.X = max(c.Min.X, f.Center().X-axisStyle.Width(c.escape(xLabel))/2)
+	below.caption(xLabel, axisStyle)
+	c.Max.Y = below.Max.Y
+	return f
+}
+
+func rectangle(x0, y0, x1, y1 vg.Length) vg.Rectangle {
+	return vg.Rectangle{Min: vg.Point{X: min(x0, x1), Y: min(y0, y1)}, Max: vg.Point{X: max(x0, x1), Y: max(y0, y1)}}
+}
+
+// hover shows lines of text while the pointer is within r.
+func (c *canvas) hover(r vg.Rectangle, lines ...string) {
+	if c.svg == nil {
+		return
+	}
+	for i, line := range lines {
+		lines[i] = shorten(c.escape(line), 200)
+	}
+	c.svg.region(r, strings.Join(lines, "\n"))
 }
 
 type legendEntry struct {
@@ -144,16 +212,25 @@ type legendEntry struct {
 	line  draw.LineStyle
 }
 
+const swatchSize = 11
+
 func swatch(label string, fill color.Color) legendEntry {
-	return legendEntry{label, draw.LineStyle{Color: fill, Width: 10}}
+	return legendEntry{label, draw.LineStyle{Color: fill, Width: swatchSize}}
 }
 
 // legend lays out entries in rows above the plot. The legend of gonum/plot would cover the data.
 func (c *canvas) legend(entries ...legendEntry) {
-	const sample, gap, rowHeight vg.Length = 22, 6, 17
+	const gap, rowHeight vg.Length = 5, 17
+	if len(entries) == 0 {
+		return
+	}
 	x := c.Min.X
 	for _, e := range entries {
-		label := fit(c.escape(e.label), legendStyle, c.Size().X/2)
+		sample := vg.Length(22)
+		if e.line.Width == swatchSize {
+			sample = swatchSize
+		}
+		label := fit(c.escape(e.label), legendStyle, c.Size().X-sample-gap-1)
 		size := sample + gap + legendStyle.Width(label)
 		if x+size > c.Max.X {
 			x, c.Max.Y = c.Min.X, c.Max.Y-rowHeight
@@ -170,7 +247,7 @@ func (c *canvas) escape(s string) string {
 	face := axisStyle.Handler.Cache().Lookup(axisStyle.Font, axisStyle.Font.Size)
 	var b strings.Builder
 	for _, r := range reports.EscapeText(s) {
-		if c.viewerFonts || drawable(face, r) {
+		if c.svg != nil || drawable(face, r) {
 			b.WriteRune(r)
 		} else {
 			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
@@ -196,6 +273,7 @@ func checkValues(axis reports.Axis, values ...float64) error {
 func extend(axis *plot.Axis, log bool, factor float64) {
 	axis.Max *= factor
 	if log {
+		axis.Min /= factor
 		return
 	}
 	if axis.Min = 0; axis.Max < 1e-30 {

@@ -27,11 +27,8 @@ func charts(s string, x float64) []*reports.Chart {
 				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
 			},
 		},
-		{
-			Name: "panels", Panels: &reports.Panels{
-				Metrics: []reports.Axis{axis}, Rows: []reports.PanelRow{{Name: s, Values: []float64{x}}},
-			},
-		},
+		{Name: "panels", Panels: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
+		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: 1, Y: x}, Warning: s}}},
 	}
 	for _, c := range all {
 		c.Title, c.Subtitle, c.X, c.Y = s, s, axis, axis
@@ -93,17 +90,8 @@ func TestManyPartitionsKeepThePeak(t *testing.T) {
 	c := &reports.Chart{Bars: &reports.Bars{Values: slices.Repeat([]float64{1}, 1_000_000)}}
 	c.Bars.Values[777_777] = 3
 	svg := render(t, c, "svg")
-	if len(svg) > 100<<10 || !bytes.Contains(svg, []byte("3.00×")) || !bytes.Contains(svg, []byte("fill:#E69F00")) {
+	if len(svg) > 100<<10 || !bytes.Contains(svg, []byte("3.00×")) || !bytes.Contains(svg, []byte("#e69f00")) {
 		t.Errorf("got %d bytes, want a small file with an orange bar labelled 3.00×", len(svg))
-	}
-}
-
-func TestHeatMapBins(t *testing.T) {
-	g, err := binCells(&reports.HeatMap{Rows: 128, Columns: 128, Cells: []reports.HeatCell{
-		{Row: 0, Column: 0, Value: 5}, {Row: 1, Column: 0, Value: 2}, {Row: 127, Column: 1, Value: 4},
-	}})
-	if err != nil || g.At(0, 0) != 7 || g.At(63, 0) != -4 {
-		t.Errorf("got %v, %v and error %v, want 7 (staying) and -4 (moving)", g.At(0, 0), g.At(63, 0), err)
 	}
 }
 

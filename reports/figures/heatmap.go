@@ -1,15 +1,15 @@
 package figures
 
 import (
-	"cmp"
 	"fmt"
 	"image/color"
 	"math"
+	"slices"
+	"strings"
 
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
-	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/palette/brewer"
-	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 
@@ -17,101 +17,226 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// maxBins is the largest number of rows or columns drawn. Larger matrices are summed into bins.
-const maxBins = 64
+// Larger matrices are combined into bins.
+const (
+	maxBins    = 100 // rows or columns
+	maxRegions = 150 // bins that are not empty and have a hover region
+)
 
-// A heatGrid adapts a binned matrix to plotter.GridXYZ. Row 0 is at the top. Empty bins are NaN.
+// A heatGrid is a binned matrix. Row 0 is at the top.
 type heatGrid struct {
 	*mat.Dense
-	rowBin, columnBin int // matrix rows and columns per bin
+	moved             *mat.Dense // the part of each bin that is off the diagonal
+	rowBin, columnBin int        // matrix rows and columns per bin
 }
 
-func (g heatGrid) Dims() (columns, rows int) {
-	rows, columns = g.Dense.Dims()
-	return columns, rows
-}
-
-func (g heatGrid) X(column int) float64      { return (float64(column)+0.5)*float64(g.columnBin) - 0.5 }
-func (g heatGrid) Y(row int) float64         { return 0.5 - (float64(row)+0.5)*float64(g.rowBin) }
-func (g heatGrid) Z(column, row int) float64 { return cmp.Or(g.At(row, column), math.NaN()) }
-
-// binCells sums the cells into bins. In a matrix of key movements, a bin is negative if most of its
-// keys move, which selects the red half of the palette.
-func binCells(m *reports.HeatMap) (heatGrid, error) {
-	if err := m.Validate(); err != nil {
-		return heatGrid{}, err
-	}
-	g := heatGrid{rowBin: (m.Rows-1)/maxBins + 1, columnBin: (m.Columns-1)/maxBins + 1}
-	g.Dense = mat.NewDense((m.Rows-1)/g.rowBin+1, (m.Columns-1)/g.columnBin+1, nil)
-	moved := mat.DenseCopyOf(g.Dense)
+// binCells sums the cells into bins. For a timeline, it takes their maximum.
+func binCells(m *reports.HeatMap, rowBin, columnBin int) heatGrid {
+	rows, columns := ceilDiv(m.Rows, rowBin), ceilDiv(m.Columns, columnBin)
+	g := heatGrid{mat.NewDense(rows, columns, nil), mat.NewDense(rows, columns, nil), rowBin, columnBin}
 	for _, cell := range m.Cells {
-		if err := checkValues(reports.Axis{Label: "colour"}, cell.Value); err != nil {
-			return g, err
+		i, j := cell.Row/rowBin, cell.Column/columnBin
+		if m.Timeline != nil {
+			g.Set(i, j, max(g.At(i, j), cell.Value))
+			continue
 		}
-		i, j := cell.Row/g.rowBin, cell.Column/g.columnBin
 		g.Set(i, j, g.At(i, j)+cell.Value)
 		if m.RowNames == nil && cell.Row != cell.Column {
-			moved.Set(i, j, moved.At(i, j)+cell.Value)
+			g.moved.Set(i, j, g.moved.At(i, j)+cell.Value)
 		}
 	}
-	g.Apply(func(i, j int, total float64) float64 { return math.Copysign(total, total-2*moved.At(i, j)) }, g.Dense)
-	return g, nil
+	return g
+}
+
+// used counts the bins that are not empty.
+func (g heatGrid) used() int {
+	return floats.Count(func(x float64) bool { return x > 0 }, g.RawMatrix().Data)
+}
+
+// shades returns the n darkest colours of a sequential Brewer palette, from light to dark.
+func shades(name string, n int) []color.Color {
+	p, _ := brewer.GetPalette(brewer.TypeSequential, name, n+1) // It fails only for unknown palettes.
+	return p.Colors()[1:]
+}
+
+// heatColours returns the colour of each bin, which is nil for the background, and the legend.
+func heatColours(m *reports.HeatMap, g heatGrid) (colour func(i, j int) color.Color, legend []legendEntry) {
+	if m.Timeline != nil {
+		// The scale reaches at least 10,000, so that short random queues stay pale.
+		var steps []float64
+		for x := 1.0; x <= max(m.Timeline.Max, 1e4); x *= 10 {
+			steps = append(steps, x, 3*x)
+		}
+		steps = slices.DeleteFunc(steps, func(x float64) bool { return x > max(m.Timeline.Max, 1e4) })
+		steps, colours := steps[len(steps)-8:], shades("YlOrRd", 8)
+		legend = []legendEntry{swatch("under "+quantity(reports.Axis{Label: m.Value, Unit: units.KindCount}, steps[0]), pale)}
+		for i, x := range steps {
+			legend = append(legend, swatch(units.KindCount.Format(x)+"+", colours[i]))
+		}
+		return func(i, j int) color.Color {
+			for k, x := range slices.Backward(steps) {
+				if g.At(i, j) >= x {
+					return colours[k]
+				}
+			}
+			return nil
+		}, legend
+	}
+	peak, blues, reds := max(mat.Max(g.Dense), 1), shades("Blues", 5), shades("Reds", 5)
+	scale := fmt.Sprintf(" (darkest: %s)", units.KindCount.Format(peak))
+	legend = []legendEntry{swatch(m.Value+scale, blues[4])}
+	if m.RowNames == nil {
+		legend = []legendEntry{swatch("keys that stay", blues[4]), swatch("keys that move"+scale, reds[4])}
+	}
+	return func(i, j int) color.Color {
+		value := g.At(i, j)
+		if shade := min(4, int(5*value/peak)); 2*g.moved.At(i, j) > value {
+			return reds[shade]
+		} else if value > 0 {
+			return blues[shade]
+		}
+		return nil
+	}, legend
+}
+
+// A heatPlot is a drawn heat map.
+type heatPlot struct {
+	frame
+	*reports.HeatMap
+	rowHeight float64 // in the unit of the Y axis
+}
+
+// bounds returns the area of the bins from column j up to but excluding end. It has whole coordinates, which
+// avoids seams between bins.
+func (h heatPlot) bounds(g heatGrid, i, j, end int) vg.Rectangle {
+	whole := func(x vg.Length) vg.Length { return vg.Length(math.Round(float64(x))) }
+	x := func(j int) vg.Length { return whole(h.X(min(1, float64(j*g.columnBin)/float64(h.Columns)))) }
+	y := func(i int) vg.Length { return whole(max(h.Min.Y, h.y(0.5-float64(i*g.rowBin)*h.rowHeight))) }
+	return rectangle(x(j), y(i), x(end), y(i+1))
 }
 
 func (c *canvas) heatMap(chart *reports.Chart) error {
 	m := chart.HeatMap
-	g, err := binCells(m)
-	if err != nil {
+	if err := m.Validate(); err != nil {
 		return err
 	}
-	colours, err := brewer.GetPalette(brewer.TypeDiverging, "RdBu", 10)
-	if err != nil {
-		return err
+	for _, cell := range m.Cells {
+		if err := checkValues(reports.Axis{Label: "colour"}, cell.Value); err != nil {
+			return err
+		}
 	}
-	peak := max(mat.Max(g.Dense), -mat.Min(g.Dense), 1)
-	p := c.newPlot(chart.X, chart.Y)
-	// The range is wider than the data, because the ends of the palette are almost black.
-	p.Add(&plotter.HeatMap{GridXYZ: g, Palette: colours, Min: -1.3 * peak, Max: 1.3 * peak})
-	columns, rows := g.Dims()
-	p.X.Min, p.X.Max, p.X.Tick.Marker = -0.5, float64(columns)*float64(g.columnBin)-0.5, indexTicks(m.Columns)
-	p.Y.Min, p.Y.Max = 0.5-float64(rows)*float64(g.rowBin), 0.5
-	labelCells(p, g, peak)
-
-	scale := fmt.Sprintf(" (darkest: %s)", units.FormatNumber(peak))
-	red, blue := colours.Colors()[1], colours.Colors()[8]
+	g := binCells(m, ceilDiv(m.Rows, maxBins), ceilDiv(m.Columns, maxBins))
+	if m.Timeline == nil && g.used() > 2000 { // Such detail is noise, and makes the file large.
+		g = binCells(m, ceilDiv(m.Rows, 40), ceilDiv(m.Columns, 50))
+	}
+	p, height, indexes := newPlot(chart.X, chart.Y), c.plotHeight(), m.Rows
+	h := heatPlot{HeatMap: m, rowHeight: 1}
+	if t := m.Timeline; t != nil {
+		if err := checkValues(reports.Axis{Label: "time", Log: true}, t.Seconds, max(1, t.Max)); err != nil {
+			return err
+		}
+		p.X.Min, p.X.Max, h.rowHeight, indexes = 0, t.Seconds*float64(m.Columns), float64(t.Group), t.Partitions
+	} else {
+		p.X.Min, p.X.Max, p.X.Tick.Marker = -0.5, float64(m.Columns)-0.5, indexTicks(m.Columns)
+	}
 	if m.RowNames != nil {
 		c.nameRows(p, m.RowNames)
-		c.legend(swatch("records"+scale, blue))
+		height = rowsHeight(m.Rows)
 	} else {
-		ticks := indexTicks(m.Rows)
+		ticks := indexTicks(indexes)
 		for i := range ticks {
 			ticks[i].Value *= -1
 		}
-		p.Y.Tick.Marker = ticks
-		c.legend(swatch("keys that stay", blue), swatch("keys that move"+scale, red))
+		p.Y.Min, p.Y.Max, p.Y.Tick.Marker = 0.5-float64(indexes), 0.5, ticks
+		height = min(height, rowsHeight(m.Rows))
 	}
-	c.caption(chart.Y.Label, axisStyle)
-	p.Draw(c.Canvas)
+	colour, legend := heatColours(m, g)
+	c.legend(legend...)
+	if n := g.rowBin * int(h.rowHeight); n > 1 && m.Timeline != nil {
+		c.caption(fmt.Sprintf("%s (each row is the maximum of %d)", chart.Y.Label, n), axisStyle)
+	} else if g.rowBin*g.columnBin > 1 {
+		c.caption(strings.TrimSpace(fmt.Sprintf("%s (each cell is the sum of %d × %d)", chart.Y.Label, g.rowBin,
+			g.columnBin)), axisStyle)
+	} else {
+		c.caption(chart.Y.Label, axisStyle)
+	}
+	h.frame = c.plot(p, height, chart.X.Label)
+	c.fillCells(h, g, colour)
+	if m.Timeline == nil {
+		c.labelCells(h, g)
+	}
+	c.hoverCells(chart, h, g)
 	return nil
 }
 
+// fillCells draws one path per colour, and joins equal neighbours in a row.
+func (c *canvas) fillCells(h heatPlot, g heatGrid, colour func(i, j int) color.Color) {
+	rows, columns := g.Dims()
+	order, paths := []color.Color{pale}, map[color.Color]vg.Path{pale: h.Rectangle.Path()}
+	for i := range rows {
+		for j, end := 0, 0; j < columns; j = end {
+			fill := colour(i, j)
+			for end < columns && colour(i, end) == fill {
+				end++
+			}
+			if fill == nil {
+				continue
+			} else if paths[fill] == nil {
+				order = append(order, fill)
+			}
+			paths[fill] = append(paths[fill], h.bounds(g, i, j, end).Path()...)
+		}
+	}
+	for _, fill := range order {
+		c.SetColor(fill)
+		c.Fill(paths[fill])
+	}
+}
+
 // labelCells writes the value into each cell if there is room.
-func labelCells(p *plot.Plot, g heatGrid, peak float64) {
-	style := tickStyle
-	style.Font.Size, style.XAlign = 9, draw.XCenter
-	columns, rows := g.Dims()
-	if rows > maxRows || (style.Width(units.FormatNumber(peak))+6)*vg.Length(columns) > width-5*margin {
+func (c *canvas) labelCells(h heatPlot, g heatGrid) {
+	style, peak := tickStyle, mat.Max(g.Dense)
+	style.Font.Size, style.XAlign, style.YAlign = 10, draw.XCenter, draw.YCenter
+	room := h.bounds(g, 0, 0, 1).Size()
+	if room.Y < 13 || room.X < style.Width(units.KindCount.Format(peak))+6 || g.used() > maxRegions {
 		return
 	}
-	for i := range rows {
-		for j := range columns {
-			value := math.Abs(g.At(i, j))
-			if style.Color = ink; value > 0.58*peak {
-				style.Color = color.White
-			}
-			if value > 0 {
-				p.Add(label(g.X(j), g.Y(i), units.FormatNumber(value), style, vg.Point{}))
-			}
+	for n, value := range g.RawMatrix().Data {
+		i, j := n/g.RawMatrix().Cols, n%g.RawMatrix().Cols
+		if style.Color = ink; value >= 0.6*peak {
+			style.Color = color.White
 		}
+		if r := h.bounds(g, i, j, j+1); value > 0 {
+			c.FillText(style, r.Min.Add(r.Size().Scale(0.5)), units.KindCount.Format(value))
+		}
+	}
+}
+
+// hoverCells describes the bins that are not empty, after enlarging them until they are few enough.
+func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
+	for g.used() > maxRegions {
+		rows, columns := g.Dims()
+		if columns > 1 && (h.RowNames != nil || 2*columns > rows) {
+			g = binCells(h.HeatMap, g.rowBin, 2*g.columnBin)
+		} else {
+			g = binCells(h.HeatMap, 2*g.rowBin, g.columnBin)
+		}
+	}
+	for n, value := range g.RawMatrix().Data {
+		if value == 0 {
+			continue
+		}
+		i, j := n/g.RawMatrix().Cols, n%g.RawMatrix().Cols
+		top, bottom := i*g.rowBin, min((i+1)*g.rowBin, h.Rows)
+		left, right := j*g.columnBin, min((j+1)*g.columnBin, h.Columns)
+		row, column := span(chart.Y, top, bottom), span(chart.X, left, right)
+		amount := quantity(reports.Axis{Label: h.Value, Unit: units.KindCount}, value)
+		if t := h.Timeline; t != nil {
+			row, amount = span(chart.Y, top*t.Group, min(bottom*t.Group, t.Partitions)), "up to "+amount
+			column = format(chart.X, float64(left)*t.Seconds) + " to " + format(chart.X, float64(right)*t.Seconds)
+		} else if h.RowNames != nil {
+			row = shorten(h.RowNames[top], 80)
+		}
+		c.hover(h.bounds(g, i, j, j+1), row+", "+column+": "+amount)
 	}
 }

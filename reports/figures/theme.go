@@ -30,6 +30,7 @@ var (
 
 	ink   = color.NRGBA{0x1f, 0x23, 0x28, 0xff} // titles and reference lines
 	muted = color.NRGBA{0x57, 0x60, 0x6a, 0xff} // axes and labels; contrast 6:1 on white
+	pale  = color.NRGBA{0xf3, 0xf5, 0xf7, 0xff} // empty cells
 	grid  = color.NRGBA{0xe4, 0xe7, 0xea, 0xff}
 )
 
@@ -47,7 +48,7 @@ func style(size vg.Length, ink color.Color, weight xfont.Weight) text.Style {
 }
 
 var (
-	titleStyle    = style(17, ink, xfont.WeightBold)
+	titleStyle    = style(15, ink, xfont.WeightBold)
 	subtitleStyle = style(12, muted, xfont.WeightNormal)
 	legendStyle   = style(11.5, ink, xfont.WeightNormal)
 	axisStyle     = style(11.5, muted, xfont.WeightNormal)
@@ -72,6 +73,54 @@ func fit(s string, sty text.Style, width vg.Length) string {
 	return strings.TrimRight(string(runes[:low]), " ") + "…"
 }
 
+// wrap breaks s into lines of the given width, at spaces where possible. It truncates the eighth line.
+func wrap(s string, sty text.Style, width vg.Length) (lines []string) {
+	for sty.Width(s) > width && len(lines) < 7 {
+		line := strings.TrimSuffix(fit(s, sty, width), "…")
+		if i := strings.LastIndexByte(s[:len(line)+1], ' '); i > 0 {
+			line = s[:i]
+		}
+		lines, s = append(lines, line), strings.TrimLeft(s[len(line):], " ")
+	}
+	return append(lines, fit(s, sty, width))
+}
+
+// format is like [units.Kind.Format], but keeps the very small shares of a logarithmic axis apart.
+func format(a reports.Axis, x float64) string {
+	if a.Log && a.Unit == units.KindShare {
+		percent, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", 100*x), 64)
+		return strconv.FormatFloat(percent, 'f', -1, 64) + "%"
+	}
+	return a.Unit.Format(x)
+}
+
+// name returns the label of an axis without the explanation that may follow a comma.
+func name(a reports.Axis) string {
+	s, _, _ := strings.Cut(a.Label, ",")
+	return s
+}
+
+// quantity returns a value with the name of its axis, such as "1,200 records" or "imbalance 2.10×".
+func quantity(a reports.Axis, x float64) string {
+	if noun, plural := strings.CutSuffix(name(a), "s"); plural && a.Unit == units.KindCount {
+		if x == 1 {
+			return "1 " + noun
+		}
+		return format(a, x) + " " + name(a)
+	} else if a.Label == "bytes" {
+		return format(a, x)
+	}
+	return strings.TrimSpace(name(a) + " " + format(a, x))
+}
+
+// span names the indexes from first up to but excluding end, such as "partition 3" or "partitions 0 to 9".
+func span(a reports.Axis, first, end int) string {
+	if end-first == 1 {
+		return fmt.Sprint(name(a), " ", first)
+	}
+	return fmt.Sprintf("%ss %d to %d", name(a), first, end-1)
+}
+
 // shorten removes the middle of a string that is longer than limit, because keys often differ only
 // at the end.
 func shorten(s string, limit int) string {
@@ -92,7 +141,7 @@ func drawable(face font.Face, r rune) bool {
 
 var (
 	darkBlue    = color.NRGBA{0x00, 0x72, 0xb2, 0xff}
-	grey        = color.NRGBA{0xb4, 0xbc, 0xc4, 0xff}
+	warningInk  = color.NRGBA{0xa8, 0x42, 0x00, 0xff} // vermillion with enough contrast for text
 	lineColours = []color.NRGBA{darkBlue, vermillion, {0x00, 0x9e, 0x73, 0xff}, {0xcc, 0x79, 0xa7, 0xff}, orange, blue}
 	// Dashes keep overlapping lines visible.
 	lineDashes = [][]vg.Length{nil, {9, 3}, {4, 2}, {9, 3, 2, 3}, {14, 3}}
@@ -101,13 +150,11 @@ var (
 	gridLine      = draw.LineStyle{Color: grid, Width: 0.8}
 )
 
-// newPlot returns an empty plot with horizontal grid lines. The Y axis has no label, because
-// [canvas.caption] writes it horizontally above the plot.
-func (c *canvas) newPlot(x, y reports.Axis) *plot.Plot {
+// newPlot returns an empty plot with horizontal grid lines. The axes have no labels, because [canvas.caption]
+// wraps them and writes that of the Y axis horizontally above the plot.
+func newPlot(x, y reports.Axis) *plot.Plot {
 	p := plot.New()
 	p.BackgroundColor = nil
-	p.X.Label.Text, p.X.Label.Padding = c.escape(x.Label), 4
-	p.X.Label.TextStyle.Font, p.X.Label.TextStyle.Color = axisStyle.Font, muted
 	p.X.Width, p.X.Color, p.X.Tick.Color, p.X.Tick.Length, p.X.Padding = 1, muted, muted, 4, 0
 	p.Y.Width, p.Y.Tick.Length = 0, 0
 	for axis, a := range map[*plot.Axis]reports.Axis{&p.X: x, &p.Y: y} {
@@ -147,9 +194,30 @@ func (t ticker) Ticks(low, high float64) []plot.Tick {
 		ticks = slices.DeleteFunc(ticks, plot.Tick.IsMinor)
 	}
 	for i, tick := range ticks {
-		ticks[i] = plot.Tick{Value: tick.Value * scale, Label: t.Unit.Format(tick.Value * scale)}
+		ticks[i] = plot.Tick{Value: tick.Value * scale, Label: format(reports.Axis(t), tick.Value*scale)}
 	}
 	return ticks
+}
+
+// spacedTicks keeps every n-th tick of an axis of the given length, so that the labels do not overlap.
+func spacedTicks(axis plot.Axis, length vg.Length, size func(label string) vg.Length) plot.ConstantTicks {
+	if axis.Min == axis.Max {
+		return nil
+	}
+	all := axis.Tick.Marker.Ticks(axis.Min, axis.Max)
+	for n := 1; ; n++ {
+		var ticks []plot.Tick
+		fits := true
+		for i := 0; i < len(all); i += n {
+			if ticks = append(ticks, all[i]); i > 0 {
+				distance := length * vg.Length(math.Abs(axis.Norm(all[i].Value)-axis.Norm(all[i-n].Value)))
+				fits = fits && 2*distance >= size(all[i].Label)+size(all[i-n].Label)
+			}
+		}
+		if fits {
+			return ticks
+		}
+	}
 }
 
 // indexTicks labels up to 25 of the positions 0 to n-1.

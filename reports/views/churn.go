@@ -170,7 +170,7 @@ func flowRows(changes []*placement.Churn) reports.RowSource {
 }
 
 func flowChart(r *placement.Churn) *reports.Chart {
-	m := &reports.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions}
+	m := &reports.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions, Value: "keys"}
 	for _, f := range r.Flow {
 		m.Cells = append(m.Cells, reports.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
 	}

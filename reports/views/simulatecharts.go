@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
@@ -29,59 +29,87 @@ func (v simulation) charts() {
 		return
 	}
 	for _, results := range groupBy(v.results, func(r *bench.Result) int { return r.Partitions }) {
-		v.tradeoffChart(results)
-	}
-	lag := v.chart("lag", "Lag of the worst partition", axis("time", units.KindSeconds), axis("records", units.KindCount))
-	for _, r := range v.results {
-		for _, p := range r.Series {
-			lag.AddPoint(v.name(r), p.Seconds, float64(p.LagMax))
-		}
-	}
-	v.AddChart(lag)
-	for i, r := range first(v.results, 12) {
-		suffix := fmt.Sprintf("-%d-%s-%d", i+1, r.Strategy, r.Partitions)
-		c := v.chart("load"+suffix, "Load per partition: "+v.name(r), axis("partition", units.KindCount),
-			axis("records", units.KindCount))
-		c.Bars = new(reports.Bars)
-		for _, l := range r.Load {
-			c.Bars.Values, c.Bars.Even = append(c.Bars.Values, float64(l.Records)), append(c.Bars.Even, l.Even)
-			if l.Topic != "" {
-				c.X.Label = "partition (topic " + l.Topic + " comes last)"
+		n := results[0].Partitions
+		start := len(v.Charts)
+		v.loadChart(results)
+		v.latencyChart(results)
+		v.lagChart(results)
+		v.identify(start, fmt.Sprint("-", n), reports.Option{Name: "partitions", Value: strconv.Itoa(n)})
+		for _, r := range first(results, 12) {
+			strategy := r.Strategy
+			if slices.ContainsFunc(results, func(o *bench.Result) bool { return o != r && o.Strategy == r.Strategy }) {
+				strategy = r.Label
 			}
+			start = len(v.Charts)
+			v.tenantCharts(r)
+			v.identify(start, fmt.Sprintf("-%d-%s", n, strategy),
+				reports.Option{Name: "partitions", Value: strconv.Itoa(n)}, reports.Option{Name: "strategy", Value: strategy})
 		}
-		v.AddChart(c)
-		v.tenantCharts(r, suffix)
 	}
 }
 
-func (v simulation) tradeoffChart(results []*bench.Result) {
-	if len(results) < 2 {
-		return
+// identify says which results the charts from the given index on belong to.
+func (v simulation) identify(start int, suffix string, selection ...reports.Option) {
+	for _, c := range v.Charts[start:] {
+		c.Name, c.Selection = c.Name+suffix, selection
 	}
-	c := &reports.Chart{
-		Name: "tradeoff", Title: "Strategies on " + units.Plural(results[0].Partitions,
-			"partition") + " (lower is better)", Subtitle: v.subtitle, Panels: new(reports.Panels),
-	}
-	if v.severalCounts {
-		c.Name += fmt.Sprint("-", results[0].Partitions)
-	}
+}
+
+func onPartitions(r *bench.Result) string { return " on " + units.Plural(r.Partitions, "partition") }
+
+// partitionAxis explains the numbers of the partitions if a strategy has a second topic.
+func partitionAxis(results ...*bench.Result) reports.Axis {
 	for _, r := range results {
-		c.Panels.Rows = append(c.Panels.Rows, reports.PanelRow{Name: r.Label, Optimal: r.ParetoOptimal})
+		if n := len(r.Load); n > 0 && r.Load[n-1].Topic != "" {
+			return axis("partition, with topic "+r.Load[n-1].Topic+" last", units.KindCount)
+		}
 	}
-	for _, m := range metrics.Table {
-		unknown := func(r *bench.Result) bool { return r.Value(m.Name) == nil }
-		if !slices.Contains(tradeoffMetrics, m.Name) || slices.ContainsFunc(results, unknown) {
-			continue
+	return axis("partition", units.KindCount)
+}
+
+func (v simulation) loadChart(results []*bench.Result) {
+	c := v.chart("load", "Load per partition", partitionAxis(results...), axis("records", units.KindCount))
+	for _, r := range results {
+		bars := &reports.Bars{Name: v.name(r)}
+		for _, l := range r.Load {
+			bars.Values, bars.Even = append(bars.Values, float64(l.Records)), append(bars.Even, l.Even)
 		}
-		c.Panels.Metrics = append(c.Panels.Metrics, axis(m.Label, m.Unit))
-		for i, r := range results {
-			c.Panels.Rows[i].Values = append(c.Panels.Rows[i].Values, *r.Value(m.Name))
-		}
+		c.Panels = append(c.Panels, bars)
 	}
 	v.AddChart(c)
 }
 
-var tradeoffMetrics = []string{"imbalance", "latencyP99Seconds", "reorderedShare", "fanOutMean"}
+func (v simulation) latencyChart(results []*bench.Result) {
+	c := v.chart("latency-ordering", "Latency against reordering"+onPartitions(results[0]),
+		axis("reordered records", units.KindShare), logAxis("p99 latency", units.KindSeconds))
+	for _, r := range results {
+		m := reports.Mark{Name: r.Label, Point: reports.Point{X: r.ReorderedShare, Y: value(r.LatencyP99Seconds)}}
+		if r.LoadMax > 1 {
+			m.Warning = "cannot keep up, so latency grows with the run"
+		} else if slices.Contains(r.IncompleteLatencies, "latencyP99Seconds") {
+			m.Warning = "latency is a lower bound"
+		}
+		if m.Y > 0 {
+			c.Marks = append(c.Marks, m)
+		} else {
+			c.Subtitle += " " + r.Label + " has no p99 latency."
+		}
+	}
+	if len(results) > 1 {
+		v.AddChart(c)
+	}
+}
+
+func (v simulation) lagChart(results []*bench.Result) {
+	c := v.chart("lag", "Lag of the worst of "+units.Plural(results[0].Partitions, "partition"),
+		axis("time", units.KindSeconds), axis("records", units.KindCount))
+	for _, r := range results {
+		for _, p := range r.Series {
+			c.AddPoint(r.Label, p.Seconds, float64(p.LagMax))
+		}
+	}
+	v.AddChart(c)
+}
 
 // sweepCharts plots imbalance and reordering against one swept parameter, if it is numeric.
 func (v simulation) sweepCharts(path string) {
@@ -138,17 +166,17 @@ func sweepValue(s string) (float64, units.Kind) {
 	return math.NaN(), units.KindNumber
 }
 
-func (v simulation) tenantCharts(r *bench.Result, suffix string) {
-	latency := v.chart("tenant-latency"+suffix, "Latency per tenant: "+v.name(r),
+func (v simulation) tenantCharts(r *bench.Result) {
+	latency := v.chart("tenant-latency", "Latency per tenant: "+v.name(r),
 		logAxis("p99 latency, with a line to its value without the noisy tenant", units.KindSeconds), reports.Axis{})
-	throughput := v.chart("tenant-share"+suffix, "Throughput per tenant: "+v.name(r),
+	throughput := v.chart("tenant-share", "Throughput per tenant: "+v.name(r),
 		axis("throughput, with a line to the fair share", units.KindRate), reports.Axis{})
-	partitions := v.chart("tenant-map"+suffix, "Records per tenant and partition: "+v.name(r),
+	partitions := v.chart("tenant-map", "Records per tenant and partition: "+v.name(r),
 		axis("partition", units.KindCount), reports.Axis{})
 	dot := func(name string, x, reference float64) reports.Dot {
 		return reports.Dot{Name: name, Value: x, Low: min(x, reference), High: max(x, reference)}
 	}
-	m := &reports.HeatMap{Columns: len(r.Load)}
+	m := &reports.HeatMap{Columns: len(r.Load), Value: "records"}
 	for _, t := range r.TenantLoads {
 		if d := dot(t.Tenant, value(t.LatencyP99Seconds), value(t.BaselineP99Seconds)); d.Low > 0 {
 			latency.Dots = append(latency.Dots, d)

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -58,7 +59,15 @@ func Spread(s *SpreadResults) *reports.Document {
 		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))
 		if r.Imbalance != nil && !manyCounts {
 			loadTables(d, r)
-			d.AddChart(spreadChart(r))
+			selection := []reports.Option{{Name: "partitions", Value: strconv.Itoa(r.Partitions)}}
+			if len(placement.ByClient(results)) > 1 {
+				selection = append(selection, reports.Option{Name: "client", Value: r.Client})
+			}
+			c := spreadChart(r)
+			if oneInput(results) { // Topics are not alternatives to each other.
+				c.Selection = selection
+			}
+			d.AddChart(c)
 		}
 	}
 	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
