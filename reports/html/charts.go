@@ -1,7 +1,6 @@
 package html
 
 import (
-	"bytes"
 	"encoding/json"
 	"html/template"
 	"slices"
@@ -82,7 +81,6 @@ func indexOf(controls []control, name string) int {
 
 // draw returns trusted markup, because package figures escapes all text.
 func draw(chart *reports.Chart, width int) (template.HTML, error) {
-	svg, err := figures.Render(chart, "svg")
-	svg = svg[max(0, bytes.Index(svg, []byte("<svg"))):]
+	svg, err := figures.Inline(chart, width)
 	return template.HTML(svg), err
 }
