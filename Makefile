@@ -22,7 +22,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$)
 
 .PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-spark fidelity bench-scan bench-dedup-gate peers vectors golden lint
+	test-spark test-browser fidelity bench-scan bench-dedup-gate peers vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -66,6 +66,9 @@ test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python a
 
 test-spark: ## run the Spark job and compare it with scan; needs JDK 17, Maven and Python
 	$(GO) test -tags spark -count 1 -timeout 20m -run '^TestSpark' ./cmd/keyspread
+
+test-browser: ## test the HTML output in Chromium; needs npm; SCREENSHOTS=DIR saves the pages
+	$(GO) test -tags browser -count 1 -run '^TestBrowser' ./cmd/keyspread -screenshots '$(abspath $(SCREENSHOTS))'
 
 fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table
 	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./bench/kafka/fidelity \
@@ -119,6 +122,6 @@ golden: ## regenerate golden files and documentation output; review the diff aft
 
 lint: ## run gofmt, go vet and staticcheck
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
-	$(GO) vet -tags kafka,spark ./...
-	$(GO) tool staticcheck -tags kafka,spark ./...
+	$(GO) vet -tags kafka,spark,browser ./...
+	$(GO) tool staticcheck -tags kafka,spark,browser ./...
 	@cd bench/peers && $(GO) list -m all > /dev/null || { echo 'run go mod tidy in bench/peers'; exit 1; }

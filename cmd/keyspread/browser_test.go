@@ -1,0 +1,412 @@
+//go:build browser
+
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/csv"
+	"encoding/xml"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+	"gotest.tools/v3/poll"
+
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/html"
+)
+
+var screenshots = flag.String("screenshots", "", "write each page with screenshots and a PDF to this absolute `directory`")
+
+// A testPage is the output of a command line. The other fields state what the page must have.
+type testPage struct {
+	name, command    string
+	charts, controls bool
+	hostile          bool // It shows the names in hostile.csv, unless --redact is added.
+	exit             int
+}
+
+var testPages = []testPage{
+	{name: "report", command: "report plan.json spread.json simulate.json churn.json dedup.json", charts: true, controls: true},
+	{name: "hostile-spread", command: "spread hostile.csv -p 3,12 --verbose", charts: true, controls: true, hostile: true},
+	{name: "hostile-tenants", command: "simulate tenants.yaml", charts: true, controls: true, hostile: true},
+	{name: "hostile-check", command: "check contract.yaml hostile.csv", hostile: true, exit: exitCheckFailed},
+}
+
+// savedResults are the inputs of testPages.
+var savedResults = []string{
+	"plan example:flights --rate 5000/s --consumer-rate 500/s -o plan.json",
+	"spread example:npm -p 12,50,1000 -o spread.json",
+	"simulate bot-among-users -o simulate.json",
+	"churn example:flights --from 12 --to 18,24 -o churn.json",
+	"dedup size --rate 5000/s --ttl 24h --entry-size 150B --retention 168h -o dedup.json",
+}
+
+// Each hostile name contains "sEcret", by which a leak is recognised.
+var hostileNames = []string{
+	`sEcret</script><script>window.hacked=1</script>`,
+	`sEcret<img src=//example.invalid/ onerror=window.hacked=1>`,
+	`sEcret"' onfocus="window.hacked=1</title></svg><!--`,
+	"sEcret\u202e\x1b\x00\xff]]>&amp;{{.}}",
+	"sEcret" + strings.Repeat("W", 500),
+}
+
+func writeHostileInputs(t *testing.T) {
+	var trace strings.Builder
+	w := csv.NewWriter(&trace)
+	w.Write([]string{"time", "key", "tenant"})
+	for i := range int64(600) {
+		name := hostileNames[max(0, i%8-3)]
+		w.Write([]string{fmt.Sprint(1_700_000_000_000 + 20*i), name, strings.ToValidUTF8(name, "")})
+	}
+	w.Flush()
+	writeFile(t, "hostile.csv", trace.String())
+	writeFile(t, "contract.yaml", "{topic: t, client: java, partitions: 3, maxKeyShare: 0.1}")
+	writeFile(t, "tenants.yaml", `{name: tenants, workload: {replay: {trace: hostile.csv}}, topic: {partitions: [4]},
+  consumers: {service: {rate: 20/s}}, strategies: [key-hash, shared: {quota: {rate: 10/s}}]}`)
+}
+
+func mustExit(t *testing.T, line string, want int) {
+	t.Helper()
+	var out bytes.Buffer
+	assert.Equal(t, run(t.Context(), strings.Fields(line), strings.NewReader(""), &out, &out), want, "%s\n%s", line, &out)
+}
+
+func TestBrowser(t *testing.T) {
+	axe, chromium := fetchAxe(t), startChromium(t)
+	t.Chdir(t.TempDir())
+	writeHostileInputs(t)
+	for _, line := range savedResults {
+		mustExit(t, line, exitOK)
+	}
+	for _, page := range testPages {
+		t.Run(page.name, func(t *testing.T) {
+			path := filepath.Join(cmp.Or(*screenshots, t.TempDir()), page.name+".html")
+			assert.NilError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+			mustExit(t, page.command+" -o "+path, page.exit)
+			assert.Check(t, len(readText(t, path)) < 2e6, "the page has %d bytes", len(readText(t, path)))
+			check := func(name string, applies, scripts bool, f func(tab)) {
+				if applies {
+					t.Run(name, func(t *testing.T) { f(openTab(t, chromium, path, scripts)) })
+				}
+			}
+			check("screenshots", *screenshots != "", true, func(b tab) { b.saveScreenshots(strings.TrimSuffix(path, ".html")) })
+			check("layout", true, true, tab.checkLayout)
+			check("print", true, true, tab.checkPrint)
+			check("keyboard", true, true, tab.checkKeyboard)
+			check("accessibility", true, true, func(b tab) { b.checkAccessibility(axe) })
+			check("no-script", true, false, func(b tab) { b.checkWithoutScript(page) })
+			check("controls", page.controls, true, tab.checkControls)
+			check("values", page.charts, true, tab.checkValues)
+			check("download", page.charts, true, tab.checkDownload)
+			check("hostile", page.hostile, true, tab.checkHostile)
+			check("failure", page.exit == exitCheckFailed, true, func(b tab) { assert.Check(b, b.count(".failure") > 0) })
+			if page.hostile {
+				mustExit(t, page.command+" --redact -o redacted.html", page.exit)
+				assert.Check(t, !strings.Contains(strings.ToLower(readText(t, "redacted.html")), "secret"), "--redact left a name")
+			}
+		})
+	}
+
+	// The counts have separators and the shares are rounded, so their text sorts in another order.
+	t.Run("sort", func(t *testing.T) {
+		writeFile(t, "counts.csv", "key,count\na,1000001\nb,1000002\nc,999\nd,20000\ne,1000000\n")
+		mustExit(t, "merge counts.csv -o counts.html", exitOK)
+		b := openTab(t, chromium, absolute(t, "counts.html"), true)
+		const header = `all("th").find(th => th.textContent === "share")`
+		b.eval(header + `.querySelector("button").focus()`)
+		for _, want := range []string{"ascending cdeab", "descending baedc"} {
+			b.do(chromedp.KeyEvent(kb.Enter))
+			assert.Equal(t, value[string](b, header+`.ariaSort + " " +
+				[...`+header+`.closest("table").tBodies[0].rows].map(row => row.cells[0].textContent).join("")`), want)
+		}
+	})
+
+	t.Run("missing-combination", func(t *testing.T) {
+		var d reports.Document
+		for _, name := range []string{"12 hash", "12 salted", "24 hash", "48 isolated"} {
+			partitions, strategy, _ := strings.Cut(name, " ")
+			d.AddChart(&reports.Chart{Name: name, Title: name, Bars: &reports.Bars{Values: []float64{1, 2}},
+				Selection: []reports.Option{{Name: "partitions", Value: partitions}, {Name: "strategy", Value: strategy}}})
+		}
+		assert.NilError(t, reports.WriteFile("sparse.html", func(w io.Writer) error { return html.Encode(w, &d) }))
+		b := openTab(t, chromium, absolute(t, "sparse.html"), true)
+		for _, step := range []struct {
+			control   int
+			key, want string
+		}{{1, kb.ArrowDown, "12 salted"}, {0, kb.ArrowDown, "24 hash"}, {1, kb.End, "48 isolated"}, {0, kb.Home, "12 hash"}} {
+			b.eval(`all("select")[%d].focus()`, step.control)
+			b.do(chromedp.KeyEvent(step.key))
+			assert.Equal(t, value[string](b, `visible("figure").map(f => f.ariaLabel).join()`), step.want)
+			assert.Equal(t, value[string](b, `all("select").map(s => s.value).join(" ")`), step.want)
+		}
+	})
+}
+
+// fetchAxe returns the source of axe-core. Npm keeps the package in its cache.
+func fetchAxe(t *testing.T) string {
+	const version, sum = "4.14.1", "29348999450cdf2849a8e70b7912fc2da85a849da39c0d0d5394f51d4a9ed95c"
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec",
+		`tar -xzOf "$(npm pack --prefer-offline axe-core@`+version+`)" package/axe.min.js`)
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stderr = t.TempDir(), &stderr
+	source, err := cmd.Output()
+	assert.NilError(t, err, "fetch axe-core; .ci/services installs npm\n%s", &stderr)
+	assert.Equal(t, fmt.Sprintf("%x", sha256.Sum256(source)), sum)
+	return string(source)
+}
+
+func startChromium(t *testing.T) context.Context {
+	// The sandbox does not start in a container. The browser opens only our own files.
+	ctx, cancel := chromedp.NewExecAllocator(context.Background(),
+		append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox)...)
+	t.Cleanup(cancel)
+	ctx, cancel = chromedp.NewContext(ctx)
+	t.Cleanup(cancel)
+	assert.NilError(t, chromedp.Do(ctx), "start Chromium; .ci/services installs it")
+	return ctx
+}
+
+type tab struct {
+	*testing.T
+	ctx context.Context
+}
+
+// openTab opens a file at 1280 px. The test fails if the page logs anything or requests another resource.
+func openTab(t *testing.T, chromium context.Context, path string, scripts bool) tab {
+	ctx, closeTab := chromedp.NewContext(chromium)
+	t.Cleanup(closeTab)
+	var mu sync.Mutex
+	var problems []string
+	assert.NilError(t, chromedp.Listen(ctx, func(event any) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch e := event.(type) {
+		case *network.EventRequestWillBeSent:
+			problems = append(problems, "request "+e.Request.URL)
+		case *log.EventEntryAdded: // This includes violations of the Content Security Policy.
+			problems = append(problems, e.Entry.Text)
+		case *runtime.EventExceptionThrown:
+			problems = append(problems, fmt.Sprintf("exception %+v", e.ExceptionDetails.Exception))
+		case *runtime.EventConsoleAPICalled:
+			problems = append(problems, "console."+string(e.Type))
+		}
+	}))
+	t.Cleanup(func() {
+		mu.Lock()
+		defer mu.Unlock()
+		assert.Check(t, is.DeepEqual(problems, []string{"request file://" + path}))
+	})
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	t.Cleanup(cancel)
+	b := tab{t, ctx}
+	_, err := chromedp.Call(ctx, emulation.SetScriptExecutionDisabled,
+		emulation.SetScriptExecutionDisabledParams{Value: !scripts})
+	assert.NilError(t, err)
+	b.do(chromedp.EmulateViewport(1280, 900), chromedp.Navigate("file://"+path))
+	return b
+}
+
+func (b tab) do(actions ...chromedp.Action[chromedp.Void]) {
+	b.Helper()
+	assert.NilError(b, chromedp.Do(b.ctx, actions...))
+}
+
+func result[T any](b tab, action chromedp.Action[T]) T {
+	b.Helper()
+	v, err := chromedp.Run(b.ctx, action)
+	assert.NilError(b, err)
+	return v
+}
+
+// value evaluates JavaScript, which works even if the scripts of the page are disabled.
+func value[T any](b tab, format string, args ...any) T {
+	b.Helper()
+	const helpers = `const all = s => [...document.querySelectorAll(s)];
+		const visible = s => all(s).filter(e => e.checkVisibility() && e.getClientRects().length > 0);`
+	return result(b, chromedp.Evaluate[T]("{"+helpers+fmt.Sprintf(format, args...)+"}", chromedp.EvalAwaitPromise))
+}
+
+func (b tab) eval(format string, args ...any) { b.Helper(); value[chromedp.Void](b, format, args...) }
+func (b tab) count(selector string) int       { return value[int](b, `visible(%q).length`, selector) }
+func (b tab) openDetails()                    { b.eval(`all("details").forEach(d => d.open = true)`) }
+func (b tab) tooltip() string                 { return value[string](b, `all(".tooltip")[0].textContent`) }
+
+func (b tab) checkNoOverflow(width int) {
+	b.Helper()
+	assert.Check(b, is.Equal(value[int](b, `document.documentElement.scrollWidth`), width))
+}
+
+func (b tab) checkLayout() {
+	b.openDetails()
+	for _, width := range []int{400, 700, 1280} {
+		b.do(chromedp.EmulateViewport(int64(width), 900))
+		b.checkNoOverflow(width)
+		assert.Check(b, is.Equal(b.count("figure svg"), b.count("figure")))
+		scale := value[float64](b, `Math.min(1, ...visible("figure svg").map(s => s.getScreenCTM().a))`)
+		assert.Check(b, scale > 0.75, "at %d px, a chart is scaled to %.2f", width, scale)
+	}
+	assert.Check(b, value[bool](b, `all("a").every(a => document.getElementById(a.getAttribute("href").slice(1)))`))
+}
+
+func (b tab) checkPrint() {
+	b.openDetails()
+	assert.Check(b, bytes.HasPrefix(result(b, chromedp.PrintToPDF()), []byte("%PDF-")))
+	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
+	assert.NilError(b, err)
+	const a4 = 672 // without the margins
+	b.do(chromedp.EmulateViewport(a4, 900))
+	b.checkNoOverflow(a4)
+	assert.Check(b, is.Equal(value[int](b, `all(".table, pre").filter(e => e.scrollWidth > e.clientWidth).length`), 0))
+	assert.Check(b, is.Equal(b.count("select, .action"), 0))
+}
+
+// checkKeyboard requires that Tab reaches every control in order, and that the focus is visible.
+func (b tab) checkKeyboard() {
+	const controls = "a, button, select, summary, .table, figure > div:has(.value)"
+	n := b.count(controls)
+	assert.Assert(b, n > 0)
+	b.eval(`window.reached = []; addEventListener("focusin", e => reached.push(
+		visible(%q).indexOf(e.target) + " " + getComputedStyle(e.target).outlineStyle))`, controls)
+	b.do(chromedp.KeyEvent(strings.Repeat(kb.Tab, n)))
+	var want []string
+	for i := range n {
+		want = append(want, strconv.Itoa(i)+" solid")
+	}
+	assert.DeepEqual(b, value[[]string](b, `reached`), want)
+}
+
+func (b tab) checkAccessibility(axe string) {
+	b.do(chromedp.Evaluate[chromedp.Void](axe))
+	for _, width := range []int64{1280, 400} {
+		b.do(chromedp.EmulateViewport(width, 900))
+		findings := value[[]string](b, `axe.run({resultTypes: ["violations"]}).then(r => r.violations
+			.filter(v => ["serious", "critical"].includes(v.impact))
+			.map(v => v.id + ": " + v.nodes[0].html.slice(0, 200) + v.nodes[0].failureSummary))`)
+		assert.Check(b, is.Len(findings, 0), "at %d px", width)
+		b.openDetails()
+	}
+}
+
+func (b tab) checkWithoutScript(page testPage) {
+	assert.Check(b, is.Equal(b.count("button, select"), 0))
+	assert.Check(b, b.count("h1") == 1 && b.count(".answer") > 0 && b.count("td") > 0)
+	assert.Check(b, is.Equal(b.count("figure svg") > 0, page.charts))
+	assert.Check(b, is.Equal(b.count(".selectable > figure") > 0, page.controls))
+	b.openDetails()
+	assert.Check(b, is.Equal(b.count("figure svg"), value[int](b, `all("figure").length`)))
+}
+
+// checkControls steps through all values of each control with the keyboard.
+func (b tab) checkControls() {
+	assert.Assert(b, b.count("select") > 0)
+	for i := range b.count("select") {
+		var seen []string
+		b.eval(`all("select")[%d].focus()`, i)
+		b.do(chromedp.KeyEvent(kb.Home))
+		for range value[int](b, `document.activeElement.length`) {
+			charts := value[string](b, `visible("figure svg")
+				.filter(s => document.activeElement.closest(".selectable").contains(s)).map(s => s.textContent).join()`)
+			assert.Check(b, charts != "" && !slices.Contains(seen, charts), "control %d, value %d", i, len(seen))
+			seen = append(seen, charts)
+			b.do(chromedp.KeyEvent(kb.ArrowDown))
+		}
+	}
+}
+
+// checkValues reads a value of every chart with the mouse, the keyboard and a finger.
+func (b tab) checkValues() {
+	type mark struct {
+		X, Y  float64
+		Title string
+	}
+	// Scrolling hides the tooltip, so the position is taken after the scroll event.
+	find := func(chart int) mark {
+		return value[mark](b, `const mark = [...visible("figure svg")[%d].querySelectorAll(".value")].at(-1);
+			mark.scrollIntoView({block: "center"});
+			new Promise(requestAnimationFrame).then(() => new Promise(requestAnimationFrame)).then(() => {
+				const box = mark.getBoundingClientRect();
+				return {X: box.x + box.width / 2, Y: box.y + box.height / 2, Title: mark.textContent.trim()};
+			})`, chart)
+	}
+	assert.Assert(b, b.count("figure") > 0)
+	for i := range b.count("figure") {
+		m := find(i)
+		assert.Check(b, strings.ContainsAny(m.Title, "0123456789"), "chart %d: %q", i, m.Title)
+		b.do(chromedp.MouseEvent(chromedp.MouseMoved, m.X, m.Y))
+		assert.Check(b, is.Equal(b.tooltip(), m.Title), "mouse, chart %d", i)
+		b.do(chromedp.MouseEvent(chromedp.MouseMoved, 1, 1))
+		assert.Check(b, is.Equal(b.tooltip(), ""))
+		b.eval(`visible("figure svg")[%d].parentNode.focus({preventScroll: true})`, i)
+		b.do(chromedp.KeyEvent(kb.ArrowLeft))
+		assert.Check(b, is.Equal(b.tooltip(), m.Title), "keyboard, chart %d", i)
+		b.do(chromedp.KeyEvent(kb.Escape))
+	}
+	b.do(chromedp.EmulateViewport(400, 900, chromedp.EmulateTouch, chromedp.EmulateMobile))
+	m := find(0)
+	b.do(chromedp.TapXY(m.X, m.Y))
+	assert.Check(b, is.Equal(b.tooltip(), m.Title), "touch")
+	assert.Check(b, value[bool](b, `const box = all(".tooltip")[0].getBoundingClientRect(); box.x >= 0 && box.right <= 400`))
+}
+
+func (b tab) checkDownload() {
+	dir := b.TempDir()
+	_, err := chromedp.CallBrowser(b.ctx, browser.SetDownloadBehavior,
+		browser.SetDownloadBehaviorParams{Behavior: browser.SetDownloadBehaviorBehaviorAllow, DownloadPath: dir})
+	assert.NilError(b, err)
+	b.eval(`visible("figure button").at(-1).focus()`)
+	b.do(chromedp.KeyEvent(kb.Enter))
+	var files []string
+	poll.WaitOn(b, func(poll.LogT) poll.Result {
+		files, _ = filepath.Glob(filepath.Join(dir, "*.svg"))
+		return poll.Compare(is.Len(files, 1))
+	}, poll.WithTimeout(time.Minute))
+	var svg struct {
+		XMLName xml.Name `xml:"http://www.w3.org/2000/svg svg"`
+		ViewBox string   `xml:"viewBox,attr"`
+		Content string   `xml:",innerxml"`
+	}
+	assert.NilError(b, xml.Unmarshal([]byte(readText(b.T, files[0])), &svg))
+	assert.Check(b, svg.ViewBox != "")
+	assert.Check(b, is.Equal(strings.Count(svg.Content, "<text"),
+		value[int](b, `visible("figure svg").at(-1).querySelectorAll("text").length`)))
+}
+
+// checkHostile does not rely on the Content Security Policy, which would block an injected script.
+func (b tab) checkHostile() {
+	b.openDetails()
+	text := value[string](b, `document.body.innerText`)
+	assert.Check(b, is.Contains(text, "sEcret</script>"))
+	assert.Check(b, !strings.ContainsAny(text, "\u202e\x1b\x00\ufffd"))
+	assert.Check(b, is.Equal(value[int](b, `all("script, img, [onerror], [onfocus]").length`), 1))
+	assert.Check(b, value[bool](b, `window.hacked === undefined`))
+}
+
+func (b tab) saveScreenshots(base string) {
+	writeFile(b.T, base+".pdf", string(result(b, chromedp.PrintToPDF(chromedp.PDFPaper(chromedp.PaperA4)))))
+	for _, width := range []int64{1280, 400} {
+		b.do(chromedp.EmulateViewport(width, 900))
+		writeFile(b.T, fmt.Sprintf("%s-%d.png", base, width), string(result(b, chromedp.FullScreenshot(100))))
+	}
+}
