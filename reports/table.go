@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -108,7 +109,8 @@ type Column struct {
 // Layout returns the visible columns of rows, split as in text output into parts that fit a page.
 // Each part repeats the columns that identify a row.
 func Layout(rows []Row, verbose bool) (parts [][]Column) {
-	columns := columnsOf(rows, verbose, EscapeText)
+	// Unlike a terminal, a page can break a long key.
+	columns := columnsOf(rows, verbose, func(s string) string { return longWord.ReplaceAllString(EscapeText(s), "$0 ") })
 	if len(columns) == 0 {
 		return nil
 	}
@@ -121,6 +123,8 @@ func Layout(rows []Row, verbose bool) (parts [][]Column) {
 	})
 	return parts
 }
+
+var longWord = regexp.MustCompile(`\S{24}`)
 
 // A column holds formatted and escaped cells. The first one is the header.
 type column struct {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/emulation"
+	cdpinput "github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
@@ -35,6 +36,7 @@ import (
 
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/html"
+	"github.com/keyspread/keyspread/reports/views"
 )
 
 var screenshots = flag.String("screenshots", "", "write each page with screenshots and a PDF to this absolute `directory`")
@@ -141,6 +143,20 @@ func TestBrowser(t *testing.T) {
 			assert.Equal(t, value[string](b, header+`.ariaSort + " " +
 				[...`+header+`.closest("table").tBodies[0].rows].map(row => row.cells[0].textContent).join("")`), want)
 		}
+	})
+
+	t.Run("copy", func(t *testing.T) {
+		mustExit(t, "report plan.json -o plan.html", exitOK)
+		b := openTab(t, chromium, absolute(t, "plan.html"), true)
+		b.do(chromedp.Click(chromedp.CSS(".command button")),
+			chromedp.Poll[chromedp.Void](`document.querySelector(".command button").textContent === "Copied"`))
+		b.eval(`document.body.appendChild(document.createElement("textarea")).focus()`)
+		_, err := chromedp.Call(b.ctx, cdpinput.DispatchKeyEvent,
+			cdpinput.DispatchKeyEventParams{Type: cdpinput.DispatchKeyEventTypeKeyDown, Commands: []string{"paste"}})
+		assert.NilError(t, err)
+		sections, err := views.Load(strings.NewReader(readText(t, "plan.json")), "plan.json")
+		assert.NilError(t, err)
+		assert.Equal(t, value[string](b, `document.activeElement.value`), sections[0].Command)
 	})
 
 	t.Run("missing-combination", func(t *testing.T) {

@@ -80,10 +80,10 @@ assert: ["imbalance <= 1"]`,
 	} {
 		writeFile(t, name, text)
 	}
-	formats := []string{"text", "text --verbose", "markdown --verbose", "csv", "json", "bench", "junit"}
+	formats := []string{"text", "html", "text --verbose", "markdown --verbose", "csv", "json", "bench", "junit"}
 	redactions := [][]string{{"--redact"}, {"--redact-secret", "a long random text"}}
 	if testing.Short() {
-		formats, redactions = formats[1:], redactions[:1] // The first format draws figures, which is slow.
+		formats, redactions = formats[2:], redactions[:1] // The first two formats draw figures, which is slow.
 	}
 	unredacted := map[string]int{}
 	for _, line := range []string{

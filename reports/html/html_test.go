@@ -65,6 +65,18 @@ func TestVerbose(t *testing.T) {
 	assert.Check(t, is.Contains(expanded, ">table<"))
 }
 
+func TestWideTables(t *testing.T) {
+	tables := func(key string, columns int) int {
+		row := reports.Row{{Column: "key", Value: key}}
+		for i := range columns {
+			row = append(row, reports.Cell{Column: fmt.Sprint("c", i), Value: "12345678"})
+		}
+		return strings.Count(encode(t, &reports.Document{Tables: []*reports.Table{{Rows: []reports.Row{row}}}}), "<table>")
+	}
+	assert.Equal(t, tables("a", 20), 3)
+	assert.Equal(t, tables(strings.Repeat("a", 500), 5), 1)
+}
+
 func TestStream(t *testing.T) {
 	d := &reports.Document{}
 	var failure error
