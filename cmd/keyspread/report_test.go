@@ -71,6 +71,9 @@ strategies: [key-hash, salted, shared: {quota: {rate: 50/s}}]`,
 			if got, want := tables("report saved.json"), tables(command); len(want) == 0 || !slices.Equal(got, want) {
 				t.Errorf("got tables\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
+			if !strings.Contains(output("report saved.json --format html"), "<td") {
+				t.Error("the HTML page has no table")
+			}
 			if strings.HasPrefix(command, "merge") { // merge has no CSV output.
 				return
 			}
