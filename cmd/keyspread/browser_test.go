@@ -50,10 +50,13 @@ type testPage struct {
 }
 
 var testPages = []testPage{
-	{name: "report", command: "report plan.json spread.json simulate.json churn.json dedup.json", charts: true, controls: true},
-	{name: "hostile-spread", command: "spread hostile.csv -p 3,12 --verbose", charts: true, controls: true, hostile: true},
-	{name: "hostile-tenants", command: "simulate tenants.yaml", charts: true, controls: true, hostile: true},
-	{name: "hostile-check", command: "check contract.yaml hostile.csv", hostile: true, exit: exitCheckFailed},
+	{name: "review", charts: true, controls: true,
+		command: "review example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --ttl 1h --entry-size 150B"},
+	{name: "report", charts: true, controls: true,
+		command: "report plan.json spread.json simulate.json churn.json dedup.json"},
+	{name: "hostile-review", charts: true, controls: true, hostile: true,
+		command: "review hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --verbose"},
+	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv"},
 }
 
 // savedResults are the inputs of testPages.
@@ -85,8 +88,6 @@ func writeHostileInputs(t *testing.T) {
 	w.Flush()
 	writeFile(t, "hostile.csv", trace.String())
 	writeFile(t, "contract.yaml", "{topic: t, client: java, partitions: 3, maxKeyShare: 0.1}")
-	writeFile(t, "tenants.yaml", `{name: tenants, workload: {replay: {trace: hostile.csv}}, topic: {partitions: [4]},
-  consumers: {service: {rate: 20/s}}, strategies: [key-hash, shared: {quota: {rate: 10/s}}]}`)
 }
 
 func mustExit(t *testing.T, line string, want int) {
