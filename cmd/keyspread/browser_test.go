@@ -34,12 +34,13 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 	"gotest.tools/v3/poll"
 
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/html"
 	"github.com/keyspread/keyspread/reports/views"
 )
 
-var screenshots = flag.String("screenshots", "", "write each page with screenshots and a PDF to this absolute `directory`")
+var screenshots = flag.String("screenshots", "", "save the pages, screenshots and PDFs in this absolute `directory`")
 
 // A testPage is the output of a command line. The other fields state what the page must have.
 type testPage struct {
@@ -114,7 +115,7 @@ func TestBrowser(t *testing.T) {
 					t.Run(name, func(t *testing.T) { f(openTab(t, chromium, path, scripts)) })
 				}
 			}
-			check("screenshots", *screenshots != "", true, func(b tab) { b.saveScreenshots(strings.TrimSuffix(path, ".html")) })
+			check("screenshots", *screenshots != "", true, func(b tab) { b.saveScreenshots(path) })
 			check("layout", true, true, tab.checkLayout)
 			check("print", true, true, tab.checkPrint)
 			check("keyboard", true, true, tab.checkKeyboard)
@@ -127,22 +128,26 @@ func TestBrowser(t *testing.T) {
 			check("failure", page.exit == exitCheckFailed, true, func(b tab) { assert.Check(b, b.count(".failure") > 0) })
 			if page.hostile {
 				mustExit(t, page.command+" --redact -o redacted.html", page.exit)
-				assert.Check(t, !strings.Contains(strings.ToLower(readText(t, "redacted.html")), "secret"), "--redact left a name")
+				redacted := strings.ToLower(readText(t, "redacted.html"))
+				assert.Check(t, !strings.Contains(redacted, "secret"), "--redact left a name")
 			}
 		})
 	}
 
-	// The counts have separators and the shares are rounded, so their text sorts in another order.
+	// The text of these cells is rounded and has several units, so it sorts in another order.
 	t.Run("sort", func(t *testing.T) {
-		writeFile(t, "counts.csv", "key,count\na,1000001\nb,1000002\nc,999\nd,20000\ne,1000000\n")
-		mustExit(t, "merge counts.csv -o counts.html", exitOK)
-		b := openTab(t, chromium, absolute(t, "counts.html"), true)
-		const header = `all("th").find(th => th.textContent === "share")`
-		b.eval(header + `.querySelector("button").focus()`)
-		for _, want := range []string{"ascending cdeab", "descending baedc"} {
+		var d reports.Document
+		table := d.Table("")
+		for i, latency := range []any{nil, 30.002, "growing", 30.001, 0.9, reports.Interval{Median: 2, Low: 0, High: 99}} {
+			table.Add(reports.Cell{Column: "row", Value: fmt.Sprint(i)},
+				reports.Cell{Column: "latency", Value: latency, Unit: units.KindSeconds})
+		}
+		b := openDocument(t, chromium, &d)
+		b.eval(`all("th button")[1].focus()`)
+		for _, want := range []string{"ascending 453120", "descending 213540"} {
 			b.do(chromedp.KeyEvent(kb.Enter))
-			assert.Equal(t, value[string](b, header+`.ariaSort + " " +
-				[...`+header+`.closest("table").tBodies[0].rows].map(row => row.cells[0].textContent).join("")`), want)
+			got := value[string](b, `all("th")[1].ariaSort + " " + all("td:first-child").map(td => td.textContent).join("")`)
+			assert.Equal(t, got, want)
 		}
 	})
 
@@ -167,12 +172,14 @@ func TestBrowser(t *testing.T) {
 			d.AddChart(&reports.Chart{Name: name, Title: name, Bars: &reports.Bars{Values: []float64{1, 2}},
 				Selection: []reports.Option{{Name: "partitions", Value: partitions}, {Name: "strategy", Value: strategy}}})
 		}
-		assert.NilError(t, reports.WriteFile("sparse.html", func(w io.Writer) error { return html.Encode(w, &d) }))
-		b := openTab(t, chromium, absolute(t, "sparse.html"), true)
+		b := openDocument(t, chromium, &d)
 		for _, step := range []struct {
 			control   int
 			key, want string
-		}{{1, kb.ArrowDown, "12 salted"}, {0, kb.ArrowDown, "24 hash"}, {1, kb.End, "48 isolated"}, {0, kb.Home, "12 hash"}} {
+		}{
+			{1, kb.ArrowDown, "12 salted"}, {0, kb.ArrowDown, "24 hash"},
+			{1, kb.End, "48 isolated"}, {0, kb.Home, "12 hash"},
+		} {
 			b.eval(`all("select")[%d].focus()`, step.control)
 			b.do(chromedp.KeyEvent(step.key))
 			assert.Equal(t, value[string](b, `visible("figure").map(f => f.ariaLabel).join()`), step.want)
@@ -243,6 +250,12 @@ func openTab(t *testing.T, chromium context.Context, path string, scripts bool) 
 	assert.NilError(t, err)
 	b.do(chromedp.EmulateViewport(1280, 900), chromedp.Navigate("file://"+path))
 	return b
+}
+
+func openDocument(t *testing.T, chromium context.Context, d *reports.Document) tab {
+	path := filepath.Join(t.TempDir(), "page.html")
+	assert.NilError(t, reports.WriteFile(path, func(w io.Writer) error { return html.Encode(w, d) }))
+	return openTab(t, chromium, path, true)
 }
 
 func (b tab) do(actions ...chromedp.Action[chromedp.Void]) {
@@ -384,7 +397,8 @@ func (b tab) checkValues() {
 	m := find(0)
 	b.do(chromedp.TapXY(m.X, m.Y))
 	assert.Check(b, is.Equal(b.tooltip(), m.Title), "touch")
-	assert.Check(b, value[bool](b, `const box = all(".tooltip")[0].getBoundingClientRect(); box.x >= 0 && box.right <= 400`))
+	assert.Check(b, value[bool](b, `const box = all(".tooltip")[0].getBoundingClientRect();
+		box.x >= 0 && box.right <= 400`))
 }
 
 func (b tab) checkDownload() {
@@ -420,7 +434,8 @@ func (b tab) checkHostile() {
 	assert.Check(b, value[bool](b, `window.hacked === undefined`))
 }
 
-func (b tab) saveScreenshots(base string) {
+func (b tab) saveScreenshots(path string) {
+	base := strings.TrimSuffix(path, ".html")
 	writeFile(b.T, base+".pdf", string(result(b, chromedp.PrintToPDF(chromedp.PDFPaper(chromedp.PaperA4)))))
 	for _, width := range []int64{1280, 400} {
 		b.do(chromedp.EmulateViewport(width, 900))

@@ -88,8 +88,10 @@ func newSection(d *reports.Document, id string, level int, verbose bool) (*secti
 	return s, nil
 }
 
-// Words returns the words of the command, so that a line never breaks inside a flag.
-func (s *section) Words() []string { return strings.Split(reports.EscapeText(s.Command), " ") }
+// CommandParts splits the command before each flag and drops its dashes, so that lines break between flags.
+func (s *section) CommandParts() []string {
+	return strings.Split(reports.EscapeText(s.Command), " --")
+}
 
 type table struct {
 	Title   string

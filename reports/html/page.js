@@ -9,8 +9,10 @@ function addButton(parent, text, action, className = "action") {
   parent.append(button);
 }
 
-// Tables sort by the unrounded value. Cells without a number come last in both directions.
+// Tables sort by the unrounded value. Text such as "growing" is above all numbers, and "-" comes last.
 const collator = new Intl.Collator("en", { numeric: true });
+const ascending = (a, b) =>
+  isNaN(a.value) - isNaN(b.value) || (isNaN(a.value) ? collator.compare(a.text, b.text) : a.value - b.value);
 
 function sortBy(header) {
   const table = header.closest("table");
@@ -21,8 +23,7 @@ function sortBy(header) {
     const cell = row.cells[header.cellIndex];
     return { row, text: cell.textContent, value: Number(cell.dataset.value?.replace("Inf", "Infinity")) };
   });
-  rows.sort((a, b) => isNaN(a.value) - isNaN(b.value) ||
-    sign * (isNaN(a.value) ? collator.compare(a.text, b.text) : a.value - b.value));
+  rows.sort((a, b) => (a.text === "-") - (b.text === "-") || sign * ascending(a, b));
   table.tBodies[0].append(...rows.map(r => r.row));
 }
 
@@ -93,7 +94,7 @@ for (const type of ["scroll", "beforeprint"]) addEventListener(type, () => showV
 addEventListener("keydown", event => ["Escape", "Tab"].includes(event.key) && showValue(null));
 
 for (const chart of all("figure > div:has(.value)")) {
-  Object.assign(chart, { tabIndex: 0, role: "group", ariaLabel: "Chart. The left and right arrow keys show its values." });
+  Object.assign(chart, { tabIndex: 0, role: "group", ariaLabel: "Chart. The left and right arrow keys show values." });
   chart.addEventListener("keydown", event => {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (!step || event.altKey || event.metaKey) return;
