@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strconv"
@@ -61,7 +62,8 @@ func (r *runner) boolFlag(target *bool, spec, usage string) *option {
 
 func (r *runner) isSet(names ...string) bool { return slices.ContainsFunc(names, r.cli.IsSet) }
 
-// commandLine returns the command as a shell would take it, without the flags that can hold secrets.
+// commandLine returns the command as a shell would take it. It leaves out the flags that can hold secrets, and the
+// directory of the output.
 func (r *runner) commandLine() string {
 	words := strings.Fields(r.path)
 	for _, arg := range r.args {
@@ -75,6 +77,8 @@ func (r *runner) commandLine() string {
 			words = append(words, "--redact")
 		case o.placeholder == "":
 			words = append(words, "--"+name)
+		case name == "output":
+			words = append(words, "-o", ingest.ShellQuote(filepath.Base(value)))
 		default:
 			words = append(words, "--"+name, ingest.ShellQuote(value))
 		}

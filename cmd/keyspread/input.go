@@ -27,9 +27,9 @@ const (
 	defaultPartitions = 12
 )
 
-const inputHelp = `INPUT is kafka://HOST:PORT/TOPIC, a file, - for standard input, example:npm, example:flights, or a
-distribution such as zipf:1.05,keys=1e6. A file can hold a profile, key counts, a trace, or the
-output of a Kafka tool. See "keyspread guide inputs".`
+const inputHelp = `INPUT is kafka://HOST:PORT/TOPIC, a file, - for standard input, a distribution such as
+zipf:1.05,keys=1e6, or example:airports, example:flights or example:npm. A file can hold a profile,
+key counts, a trace, or the output of a Kafka tool. See "keyspread guide inputs".`
 
 const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name of a built-in scenario."
 
