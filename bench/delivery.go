@@ -93,7 +93,7 @@ func (t *trial) setDelivery(r *Result) {
 			"Lower kafka.consumer.max.poll.records.",
 			units.Plural(stats.ExpiredLocks, "record"))
 	}
-	if r.livelock = stats.Livelock; r.livelock {
+	if r.Livelock = stats.Livelock; r.Livelock {
 		warn("The group never recovers: each poll exceeds max.poll.interval.ms, so nothing is committed. " +
 			"Latencies and duplicates are lower bounds.")
 		r.IncompleteLatencies = slices.DeleteFunc(metrics.Names(), func(name string) bool {

@@ -126,6 +126,8 @@ func (t *trial) setLatency(r *Result) {
 	if slot := t.lag.Max().Slot; r.LagEpisodes > 0 && r.Heaviest != nil && slot != r.Heaviest.Slot {
 		r.MostLagged = t.heaviest(slot)
 	}
+	grid := t.lag.Grid()
+	r.PartitionLag = &PartitionLag{seconds(grid.Interval), grid.Group, grid.Rows}
 	samples := t.lag.Samples()
 	within := sort.Search(len(samples), func(i int) bool { return samples[i].Time > t.stream.Duration() })
 	after := min(len(samples)-within, max(drainPoints, seriesPoints-within))

@@ -135,7 +135,7 @@ func median(runs []*Result, timings int) *Result {
 	} else if timings > 1 {
 		m.Timings, tail = timings, 0
 	}
-	m.livelock = slices.ContainsFunc(runs, func(r *Result) bool { return r.livelock })
+	m.Livelock = slices.ContainsFunc(runs, func(r *Result) bool { return r.Livelock })
 	m.Intervals = map[string][2]float64{}
 	for _, name := range metrics.Names() {
 		var values []float64
@@ -207,8 +207,8 @@ func markOptimal(results []*Result) {
 	}
 }
 
-// KeepsUp reports whether no consumer is overloaded over the whole run.
-func (r *Result) KeepsUp() bool { return r.LoadMax <= 1 && !r.livelock }
+// KeepsUp reports whether no consumer is overloaded over the whole run, and the group recovers from evictions.
+func (r *Result) KeepsUp() bool { return r.LoadMax <= 1 && !r.Livelock }
 
 // tradeoff returns the rounded imbalance, reordered share and fan-out. Lower is better.
 func (r *Result) tradeoff() [3]float64 {

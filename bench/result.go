@@ -60,8 +60,12 @@ type Result struct {
 	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
 	MostLagged *Heaviest `json:"mostLagged,omitempty"`
 
-	variant  scenario.Variant
-	livelock bool // in at least one run, the group never recovered from evictions
+	// PartitionLag is nil in results of older versions.
+	PartitionLag *PartitionLag `json:"partitionLag,omitempty"`
+	// Livelock is true if, in at least one run, the group never recovered from evictions.
+	Livelock bool `json:"livelock,omitempty"`
+
+	variant scenario.Variant
 }
 
 // A ReorderedKey holds the ordering metrics of one key, user or tenant.
@@ -97,6 +101,14 @@ type SeriesPoint struct {
 	LagMax     int64   `json:"lagMax"`   // records pending on the worst partition
 	LagTotal   int64   `json:"lagTotal"` // records pending on all partitions
 	AgeSeconds float64 `json:"ageSeconds"`
+}
+
+// PartitionLag is the sampled lag per partition while traffic arrives. A burst between two samples can exceed it.
+type PartitionLag struct {
+	IntervalSeconds float64 `json:"intervalSeconds"`
+	Group           int     `json:"group"` // consecutive entries of Result.Load per row
+	// Records has at most 100 rows and 30 intervals per row. Each value is the highest lag of one partition.
+	Records [][]int64 `json:"records"`
 }
 
 // BenchmarkNames gives results the same names as BenchmarkStrategy does, so that benchstat can

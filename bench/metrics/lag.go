@@ -22,6 +22,7 @@ type Lag struct {
 	peak      int64 // largest lag of a slot since the last sample
 	max       LagPeak
 	oldest    LagPeak
+	grid      LagGrid
 
 	unordered *unorderedLag // nil if slots are processed in FIFO order
 }
@@ -40,6 +41,30 @@ type LagPeak struct {
 	Value int64
 	Slot  int
 	Time  int64
+}
+
+// A LagGrid holds the highest sampled lag of groups of slots in equal intervals. It covers the run, without the
+// time that the backlog takes to drain afterwards.
+type LagGrid struct {
+	Interval int64     // in ns; column j has the samples after j·Interval, up to and including (j+1)·Interval
+	Group    int       // number of consecutive slots per row
+	Rows     [][]int64 // in records
+}
+
+// These limits keep saved results small.
+const (
+	lagGridRows    = 100
+	lagGridColumns = 30
+)
+
+func newLagGrid(slots int, step, duration int64) LagGrid {
+	samples := max(1, duration/step)
+	each := (samples-1)/lagGridColumns + 1
+	g := LagGrid{Interval: each * step, Group: (slots-1)/lagGridRows + 1}
+	for range (slots-1)/g.Group + 1 {
+		g.Rows = append(g.Rows, make([]int64, (samples-1)/each+1))
+	}
+	return g
 }
 
 // slotLag tracks the lag of a slot that is processed in FIFO order.
@@ -96,6 +121,7 @@ func LagStep(duration int64) int64 {
 // 10,000 further samples.
 func NewLag(slots int, step, duration int64) *Lag {
 	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step, horizon: unknown - 1}
+	l.grid = newLagGrid(slots, step, duration)
 	for i := range l.slots {
 		l.slots[i].nextSample, l.slots[i].deferred = step, unknown
 	}
@@ -245,7 +271,7 @@ func (l *Lag) Finish() {
 // sample takes the next sample. All arrivals up to that time must have been added.
 func (l *Lag) sample() {
 	now := l.next
-	sample := LagSample{Time: now, Peak: l.peak}
+	sample, column := LagSample{Time: now, Peak: l.peak}, (now-1)/l.grid.Interval
 	if l.unordered != nil {
 		l.unordered.advance(now)
 		sample.Age = now - l.unordered.oldest(now)
@@ -269,6 +295,10 @@ func (l *Lag) sample() {
 		}
 		sample.Worst = max(sample.Worst, lag)
 		sample.Age = max(sample.Age, now-since)
+		if now <= l.end {
+			cell := &l.grid.Rows[i/l.grid.Group][column]
+			*cell = max(*cell, lag)
+		}
 	}
 	l.peak = sample.Worst
 	l.samples = append(l.samples, sample)
@@ -277,6 +307,9 @@ func (l *Lag) sample() {
 
 // Samples returns the samples in time order.
 func (l *Lag) Samples() []LagSample { return l.samples }
+
+// Grid returns the lag by slot and time, in at most 100 rows and 30 columns.
+func (l *Lag) Grid() LagGrid { return l.grid }
 
 // Max returns the largest lag of a slot at any time, in records.
 func (l *Lag) Max() LagPeak { return l.max }

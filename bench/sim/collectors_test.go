@@ -182,6 +182,22 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
 	if got.Max().Value != most || got.AgeMax().Value != oldest {
 		t.Fatalf("largest lag %+v and age %+v, want %d and %d", got.Max(), got.AgeMax(), most, oldest)
 	}
+	grid := got.Grid()
+	for slot, row := range grid.Rows {
+		want := make([]int64, len(row))
+		for at := step; at <= s.config.Duration; at += step {
+			var lag int64
+			for _, r := range s.records {
+				if int(r.slot) == slot && r.time <= at && at < r.done {
+					lag++
+				}
+			}
+			want[(at-1)/grid.Interval] = max(want[(at-1)/grid.Interval], lag)
+		}
+		if len(grid.Rows) != s.last.Slots() || len(row) > 30 || !slices.Equal(row, want) {
+			t.Fatalf("row %d of %d is %v, want %v", slot, len(grid.Rows), row, want)
+		}
+	}
 }
 
 func checkLatency(t *rapid.T, s *scenario, got latencies, warmup int64) {
