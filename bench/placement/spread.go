@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -63,6 +64,10 @@ type Spread struct {
 	Consumers       []ConsumerLag    `json:"consumers,omitempty"`   // if By is Lag and the input names consumers
 	Warnings        []string         `json:"warnings"`
 
+	// KeyRanks samples the keys in order of decreasing load: the first 10, about five per factor of 10 after them, and
+	// the last. If the input is a sample, it leaves out keys whose counts are too small to be reliable.
+	KeyRanks []KeyRank `json:"keyRanks,omitempty"`
+
 	// ImbalanceError is set if the keys are sampled. The exact imbalance is within this distance of Imbalance with
 	// about 99% confidence. Numbers of keys are then estimates, and no significance test applies.
 	ImbalanceError *float64 `json:"imbalanceError,omitempty"`
@@ -114,6 +119,12 @@ type TopKey struct {
 	Partition *int    `json:"partition"` // nil if the key has no fixed partition
 }
 
+// A KeyRank is the load of the key at one position in the ranking. The largest key has rank 1.
+type KeyRank struct {
+	Rank  int     `json:"rank"`
+	Share float64 `json:"share"` // share of the total load; always positive
+}
+
 // A Load is the traffic on one partition.
 type Load struct {
 	Partition int   `json:"partition"`
@@ -157,6 +168,7 @@ type Spreader struct {
 	weights    *metrics.Weights // weights of hashed keys; set by prepare
 	undecided  []Undecided      // keys that the client does not hash
 	heaviest   []int            // like top, but with up to sweepHeaviest keys; set by Sweep
+	ranks      []KeyRank        // built on first use
 	tenants    *tenantIndex     // built on first use
 	variance   float64          // sampling variance, summed over the hashed keys; set by prepare
 	meter      metrics.Meter
@@ -178,7 +190,7 @@ func NewSpreader(keys *partition.KeyTable, client *partition.Client, encoding pa
 // WeighBy sets the unit of load. The default is [Records].
 func (s *Spreader) WeighBy(by Weight) {
 	s.by = by
-	s.top, s.weights, s.heaviest, s.tenants = nil, nil, nil, nil
+	s.top, s.weights, s.heaviest, s.tenants, s.ranks = nil, nil, nil, nil, nil
 }
 
 func (s *Spreader) weightOf(i int) int64 { return s.by.Of(s.keys.Counted(i)) }
@@ -250,6 +262,10 @@ func (s *Spreader) Spread(n int) *Spread {
 	for _, i := range s.top {
 		result.TopKeys = append(result.TopKeys, s.topKey(i, n))
 	}
+	if s.ranks == nil {
+		s.ranks = s.keyRanks(result.ReliableCount)
+	}
+	result.KeyRanks = s.ranks
 	if result.Imbalance != nil {
 		p := heaviest(load)
 		result.HotKey = s.hotKey(int(heaviestOf[p]-1), n, load[p])
@@ -259,6 +275,33 @@ func (s *Spreader) Spread(n int) *Spread {
 	}
 	result.Classify()
 	return result
+}
+
+// keyRanks samples the ranking of the keys that have at least the given number of records.
+func (s *Spreader) keyRanks(minRecords int64) []KeyRank {
+	if sampling := s.keys.Sampling(); sampling != nil { // Omitted keys could outrank smaller keys.
+		minRecords = max(minRecords, sampling.Undercount+1)
+	}
+	// Most keys share their load with many others, so there are far fewer loads to sort than keys.
+	keysWith, keys := map[int64]int{}, 0
+	for i := range s.keys.Len() {
+		if records, bytes := s.keys.Counted(i); records >= minRecords && s.by.Of(records, bytes) > 0 {
+			keysWith[s.by.Of(records, bytes)]++
+			keys++
+		}
+	}
+	ranks, next, seen, total := []KeyRank{}, 1, 0, float64(s.by.Of(s.keys.Total()))
+	for _, load := range slices.Backward(slices.Sorted(maps.Keys(keysWith))) {
+		for seen += keysWith[load]; next <= seen; {
+			ranks = append(ranks, KeyRank{next, float64(load) / total})
+			if next < 10 || next == keys {
+				next++
+			} else {
+				next = min(keys, next+next*3/5)
+			}
+		}
+	}
+	return ranks
 }
 
 // prepare caches the values that do not depend on the partition count.
