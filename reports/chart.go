@@ -105,6 +105,9 @@ func (m *HeatMap) Validate() error {
 	if m.Rows < 1 || m.Columns < 1 {
 		return errors.New("the matrix is empty")
 	}
+	if t := m.Timeline; t != nil && (t.Group < 1 || t.Group > t.Partitions || (t.Partitions-1)/t.Group+1 != m.Rows) {
+		return fmt.Errorf("%d partitions do not form %d groups of %d", t.Partitions, m.Rows, t.Group)
+	}
 	for _, c := range m.Cells {
 		if c.Row < 0 || c.Row >= m.Rows || c.Column < 0 || c.Column >= m.Columns {
 			return fmt.Errorf("cell (%d, %d) is outside the %d × %d matrix", c.Row, c.Column, m.Rows, m.Columns)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"image/color"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -54,7 +55,7 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		style := draw.LineStyle{Color: lineColours[i%len(lineColours)], Width: 1.8, Dashes: lineDashes[i%len(lineDashes)]}
 		if series.Reference {
 			style.Width, style.Dashes = 1.4, []vg.Length{2, 3}
-		} else if len(points) <= 25 {
+		} else if len(points) <= 25 && len(marks) == 0 {
 			p.Add(markers(points, style.Color, 3))
 		} else if len(points) > 500 {
 			style.Width, style.Dashes = 0.8, nil
@@ -67,26 +68,34 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			legend = append(legend, legendEntry{series.Name, style})
 		}
 	}
+	var warnings, names []string
 	for _, m := range marks {
 		if err := cmp.Or(checkValues(chart.X, m.X), checkValues(chart.Y, m.Y)); err != nil {
 			return err
 		}
-		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, markColour(m), 4))
-		if entry := swatch(m.Warning, vermillion); m.Warning != "" &&
-			!slices.ContainsFunc(legend, func(e legendEntry) bool { return e.label == entry.label }) {
-			legend = append(legend, entry)
+		fill, name := darkBlue, shorten(c.escape(m.Name), 60)
+		if m.Warning != "" {
+			if !slices.Contains(warnings, m.Warning) {
+				warnings = append(warnings, m.Warning)
+				legend = append(legend, swatch(strings.Repeat("*", len(warnings))+" "+m.Warning, vermillion))
+			}
+			fill, name = vermillion, strings.Repeat("*", 1+slices.Index(warnings, m.Warning))+" "+name
 		}
+		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, fill, 4))
+		names = append(names, name)
 	}
 	extend(&p.X, chart.X.Log, 1.02)
 	if len(marks) > 0 && chart.Y.Log {
-		extend(&p.Y, true, 1.5) // Leave room for the labels.
+		extend(&p.Y, true, max(1.5, math.Pow(p.Y.Max/p.Y.Min, 0.12))) // Leave room for the labels.
 	}
 	extend(&p.Y, chart.Y.Log, 1.1)
 	c.legend(legend...)
 	c.caption(chart.Y.Label, axisStyle)
 	f := c.plot(p, max(c.plotHeight(), 22*vg.Length(len(marks))), chart.X.Label)
 	c.hoverLines(f, chart, lines)
-	c.labelMarks(f, chart, marks)
+	if len(marks) > 0 {
+		c.labelMarks(f, chart, marks, names)
+	}
 	return nil
 }
 
@@ -122,19 +131,22 @@ func describePoint(chart *reports.Chart, name string, p reports.Point) string {
 	return fmt.Sprintf("%s: %s at %s", shorten(name, 80), quantity(chart.Y, p.Y), quantity(chart.X, p.X))
 }
 
-func markColour(m reports.Mark) color.Color {
-	if m.Warning != "" {
-		return vermillion
-	}
-	return darkBlue
-}
-
 // labelMarks writes each name at the nearest free place beside its point.
-func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark) {
+func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark, names []string) {
 	const rowHeight, gap = 15, 12
-	var taken []vg.Rectangle // the points, and then the labels
+	var taken []vg.Rectangle // the marks, then points along the lines, and then the labels
 	for _, m := range marks {
 		taken = append(taken, rectangle(f.x(m.X)-6, f.y(m.Y)-6, f.x(m.X)+6, f.y(m.Y)+6))
+	}
+	for _, line := range chart.Lines {
+		for i := 1; i < len(line.Points); i++ {
+			a, b := line.Points[i-1], line.Points[i]
+			from, step := vg.Point{X: f.x(a.X), Y: f.y(a.Y)}, vg.Point{X: f.x(b.X) - f.x(a.X), Y: f.y(b.Y) - f.y(a.Y)}
+			for t := 0.0; t <= 1; t += 5 / (1 + math.Hypot(float64(step.X), float64(step.Y))) {
+				at := from.Add(step.Scale(vg.Length(t)))
+				taken = append(taken, rectangle(at.X-2, at.Y-2, at.X+2, at.Y+2))
+			}
+		}
 	}
 	describe := func(m reports.Mark) string {
 		return strings.TrimSuffix(describePoint(chart, m.Name, m.Point)+"; "+m.Warning, "; ")
@@ -145,20 +157,24 @@ func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark)
 		if style.YAlign = draw.YCenter; m.Warning != "" {
 			style.Color = warningInk
 		}
-		text := fit(shorten(c.escape(m.Name), 60), style, max(x-f.Min.X, f.Max.X-x)-gap-1)
+		text := fit(names[i], style, f.Size().X-1)
+		width := style.Width(text)
 		// The candidates alternate between right and left, and between above and below.
 		for n := range 8 * maxLines {
 			side, row := vg.Length(1-n%2*2), vg.Length((n/2+1)/2*(n/2%2*2-1))
-			at := vg.Point{X: x + side*gap, Y: y + row*rowHeight}
-			box := rectangle(at.X, at.Y-7, at.X+side*style.Width(text), at.Y+7)
-			if box.Min.X < f.Min.X || box.Max.X > f.Max.X || box.Min.Y < f.Min.Y || box.Max.Y > f.Max.Y ||
+			left := min(max(x+side*(gap+width/2)-width/2, f.Min.X), f.Max.X-width)
+			at := vg.Point{X: left, Y: y + row*rowHeight}
+			box := rectangle(left, at.Y-7, left+width, at.Y+7)
+			if box.Min.Y < f.Min.Y || box.Max.Y > f.Max.Y ||
 				slices.ContainsFunc(taken, func(r vg.Rectangle) bool { return overlap(r, box) }) {
 				continue
 			}
-			if row != 0 {
-				c.StrokeLine2(draw.LineStyle{Color: muted, Width: 0.6}, x, y, at.X-2*side, at.Y)
+			if end := min(max(x, left-2), box.Max.X+2); row != 0 && end != x {
+				c.StrokeLine2(leaderLine, x, y, end, at.Y)
+			} else if row != 0 {
+				c.StrokeLine2(leaderLine, x, y, x, min(max(y, box.Min.Y), box.Max.Y))
 			}
-			c.FillText(style, vg.Point{X: box.Min.X, Y: at.Y}, text)
+			c.FillText(style, at, text)
 			c.hover(box, describe(m))
 			taken = append(taken, box)
 			break
@@ -232,7 +248,7 @@ func (c *canvas) bars(chart *reports.Chart, panels []*reports.Bars) error {
 		height = 150
 	}
 	// With many partitions, each bar shows the maximum of a group, so that no peak is lost.
-	group := ceilDiv(n, min(150, int(width/2.5), 400/len(panels)))
+	group := ceilDiv(n, min(150, int(width/2.5), 300/len(panels)))
 	if group > 1 {
 		c.caption(fmt.Sprintf("%s (each bar is the maximum of %d %ss)", chart.Y.Label, group, name(chart.X)), axisStyle)
 	} else {
@@ -298,7 +314,13 @@ func (c *canvas) panel(chart *reports.Chart, b *reports.Bars, n, group int, top 
 		bar(b.HighlightIndex, b.HighlightValue, vermillion)
 	}
 	c.StrokeLines(referenceLine, reference)
-	if peak := floats.MaxIdx(b.Values); even[peak] > 0 {
+	peak := 0 // Partitions that were added later have a smaller even share.
+	for i, value := range b.Values {
+		if value*even[peak] > b.Values[peak]*even[i] {
+			peak = i
+		}
+	}
+	if even[peak] > 0 {
 		text := units.FormatRatio(b.Values[peak] / even[peak])
 		width := noteStyle.Width(text)
 		x := min(max(f.x(float64(peak))-width/2, f.Min.X), f.Max.X-width)

@@ -235,7 +235,7 @@ func (c *canvas) legend(entries ...legendEntry) {
 		if x+size > c.Max.X {
 			x, c.Max.Y = c.Min.X, c.Max.Y-rowHeight
 		}
-		c.StrokeLine2(e.line, x, c.Max.Y-7, x+sample, c.Max.Y-7)
+		c.StrokeLine2(e.line, x, c.Max.Y-8, x+sample, c.Max.Y-8)
 		c.FillText(legendStyle, vg.Point{X: x + sample + gap, Y: c.Max.Y}, label)
 		x += size + 3*gap
 	}

@@ -3,12 +3,16 @@ package figures
 import (
 	"bytes"
 	"encoding/xml"
+	"fmt"
 	"math"
+	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"gonum.org/v1/plot/vg"
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -24,11 +28,17 @@ func charts(s string, x float64) []*reports.Chart {
 		{Name: "dots", Dots: []reports.Dot{{Name: s, Value: x, Low: x / 2, High: x}}},
 		{
 			Name: "heatmap", HeatMap: &reports.HeatMap{
-				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
+				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}}, Value: s,
 			},
 		},
 		{Name: "panels", Panels: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
 		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: 1, Y: x}, Warning: s}}},
+		{
+			Name: "timeline", HeatMap: &reports.HeatMap{
+				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: 5 * x}}, Value: s,
+				Timeline: &reports.Timeline{Seconds: 2, Partitions: 3, Group: 3, Max: x},
+			},
+		},
 	}
 	for _, c := range all {
 		c.Title, c.Subtitle, c.X, c.Y = s, s, axis, axis
@@ -92,6 +102,121 @@ func TestManyPartitionsKeepThePeak(t *testing.T) {
 	svg := render(t, c, "svg")
 	if len(svg) > 100<<10 || !bytes.Contains(svg, []byte("3.00×")) || !bytes.Contains(svg, []byte("#e69f00")) {
 		t.Errorf("got %d bytes, want a small file with an orange bar labelled 3.00×", len(svg))
+	}
+}
+
+// An image is a parsed SVG element.
+type image struct {
+	Width float64 `xml:"width,attr"`
+	Texts []struct {
+		X      float64 `xml:"x,attr"`
+		Y      float64 `xml:"y,attr"`
+		Length float64 `xml:"textLength,attr"`
+		Text   string  `xml:",chardata"`
+	} `xml:"text"`
+	Values []string `xml:"g>rect>title"`
+}
+
+func inline(t *testing.T, c *reports.Chart, width int) (parsed image, size int) {
+	t.Helper()
+	svg, err := Inline(c, width)
+	if err == nil {
+		err = xml.Unmarshal(svg, &parsed)
+	}
+	if err != nil || !bytes.HasPrefix(svg, []byte("<svg ")) || regexp.MustCompile(`<style|<!| id=`).Match(svg) {
+		t.Fatalf("%s cannot be embedded: %v\n%s", c.Name, err, svg)
+	}
+	return parsed, len(svg)
+}
+
+func TestTextWrapsAndFits(t *testing.T) {
+	title := strings.Repeat("several words and ", 4) + strings.Repeat("x", 60)
+	for _, c := range charts(title, 80) {
+		for _, width := range []int{340, 960} {
+			got, _ := inline(t, c, width)
+			var all string
+			for _, text := range got.Texts {
+				if all += text.Text; text.X < 0 || text.X+text.Length > float64(width) {
+					t.Errorf("%s: %+v is outside the width of %d", c.Name, text, width)
+				}
+			}
+			if !strings.HasPrefix(strings.ReplaceAll(all, " ", ""), strings.ReplaceAll(title+title, " ", "")) {
+				t.Errorf("%s: the title or subtitle is incomplete at width %d: %s", c.Name, width, all)
+			}
+			if len(got.Values) == 0 {
+				t.Errorf("%s has no hover regions", c.Name)
+			}
+		}
+	}
+}
+
+func TestLabelsOfEqualPointsDoNotCollide(t *testing.T) {
+	c := &reports.Chart{Y: reports.Axis{Log: true}}
+	for i := range maxLines {
+		c.Marks = append(c.Marks, reports.Mark{Name: fmt.Sprint("strategy number ", i), Point: reports.Point{Y: 2}})
+	}
+	got, _ := inline(t, c, 340)
+	var boxes []vg.Rectangle
+	for _, text := range got.Texts {
+		if strings.HasPrefix(text.Text, "strategy") {
+			box := rectangle(vg.Length(text.X), vg.Length(text.Y), vg.Length(text.X+text.Length), vg.Length(text.Y+12))
+			if slices.ContainsFunc(boxes, func(other vg.Rectangle) bool { return overlap(box, other) }) {
+				t.Errorf("%+v overlaps another label", text)
+			}
+			boxes = append(boxes, box)
+		}
+	}
+	if len(boxes) != maxLines {
+		t.Errorf("got %d labels, want %d", len(boxes), maxLines)
+	}
+}
+
+func TestPanelsShareTheirScale(t *testing.T) {
+	got, _ := inline(t, &reports.Chart{Panels: []*reports.Bars{{Values: []float64{800}}, {Values: []float64{3}}}}, 900)
+	var heights []float64
+	for _, text := range got.Texts {
+		if text.Text == "800" {
+			heights = append(heights, text.Y)
+		}
+	}
+	if len(heights) != 2 || heights[0] != heights[1] {
+		t.Errorf("the tick 800 is at %v, want the same height in both panels", heights)
+	}
+}
+
+func TestLargeHeatMapKeepsItsTotal(t *testing.T) {
+	m, random, want := &reports.HeatMap{Rows: 500, Columns: 999, Value: "keys"}, rand.New(rand.NewPCG(1, 2)), 0
+	for i := range 20_000 {
+		m.Cells = append(m.Cells, reports.HeatCell{Row: random.IntN(500), Column: random.IntN(999), Value: float64(i % 3)})
+		want += i % 3
+	}
+	got, size := inline(t, &reports.Chart{HeatMap: m}, 900)
+	total := 0
+	for _, value := range got.Values {
+		var keys int
+		fmt.Sscanf(value[strings.Index(value, ":"):], ": %d keys", &keys)
+		total += keys
+	}
+	if total != want || len(got.Values) > maxRegions || size > 50<<10 {
+		t.Errorf("got %d keys in %d regions and %d bytes, want %d keys", total, len(got.Values), size, want)
+	}
+}
+
+func TestHeatMapColours(t *testing.T) {
+	m := &reports.HeatMap{Rows: 128, Columns: 128, Cells: []reports.HeatCell{
+		{Row: 0, Column: 0, Value: 5}, {Row: 1, Column: 0, Value: 2}, {Row: 127, Column: 1, Value: 4},
+	}}
+	colour, _ := heatColours(m, binCells(m, 2, 2))
+	if colour(0, 0) != shades("Blues", 5)[4] || colour(63, 0) != shades("Reds", 5)[2] || colour(1, 1) != nil {
+		t.Error("want dark blue for 7 keys that mostly stay, medium red for 4 that move, and no colour without keys")
+	}
+	m = &reports.HeatMap{Rows: 1, Columns: 3, Timeline: &reports.Timeline{Max: 1e6}, Cells: []reports.HeatCell{
+		{Column: 0, Value: 2999}, {Column: 1, Value: 3000}, {Column: 2, Value: 1e5},
+	}}
+	colour, legend := heatColours(m, binCells(m, 1, 1))
+	if colour(0, 0) != nil || colour(0, 1) != legend[1].line.Color || colour(0, 2) != legend[4].line.Color ||
+		legend[1].label != "3,000+" || legend[4].label != "100,000+" {
+		t.Errorf("the colours do not follow the legend %v", legend)
 	}
 }
 

@@ -62,13 +62,11 @@ func shades(name string, n int) []color.Color {
 // heatColours returns the colour of each bin, which is nil for the background, and the legend.
 func heatColours(m *reports.HeatMap, g heatGrid) (colour func(i, j int) color.Color, legend []legendEntry) {
 	if m.Timeline != nil {
-		// The scale reaches at least 10,000, so that short random queues stay pale.
-		var steps []float64
-		for x := 1.0; x <= max(m.Timeline.Max, 1e4); x *= 10 {
-			steps = append(steps, x, 3*x)
+		// The scale starts at 100 or more, so that short random queues have no colour.
+		steps, colours := []float64{100, 300, 1e3, 3e3, 1e4, 3e4}, shades("YlOrRd", 6)
+		for 10*steps[4] <= m.Timeline.Max {
+			steps = append(steps[1:], 10*steps[4])
 		}
-		steps = slices.DeleteFunc(steps, func(x float64) bool { return x > max(m.Timeline.Max, 1e4) })
-		steps, colours := steps[len(steps)-8:], shades("YlOrRd", 8)
 		legend = []legendEntry{swatch("under "+quantity(reports.Axis{Label: m.Value, Unit: units.KindCount}, steps[0]), pale)}
 		for i, x := range steps {
 			legend = append(legend, swatch(units.KindCount.Format(x)+"+", colours[i]))
@@ -232,7 +230,13 @@ func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
 		row, column := span(chart.Y, top, bottom), span(chart.X, left, right)
 		amount := quantity(reports.Axis{Label: h.Value, Unit: units.KindCount}, value)
 		if t := h.Timeline; t != nil {
-			row, amount = span(chart.Y, top*t.Group, min(bottom*t.Group, t.Partitions)), "up to "+amount
+			rows := func(from, to int) string { return span(chart.Y, from*t.Group, min(to*t.Group, t.Partitions)) }
+			if row, amount = rows(top, bottom), "up to "+amount; bottom-top > 1 {
+				peak := h.Cells[slices.IndexFunc(h.Cells, func(c reports.HeatCell) bool {
+					return c.Value == value && c.Row/g.rowBin == i && c.Column/g.columnBin == j
+				})]
+				amount += ", on " + rows(peak.Row, peak.Row+1)
+			}
 			column = format(chart.X, float64(left)*t.Seconds) + " to " + format(chart.X, float64(right)*t.Seconds)
 		} else if h.RowNames != nil {
 			row = shorten(h.RowNames[top], 80)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"image/color"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -85,9 +84,9 @@ func wrap(s string, sty text.Style, width vg.Length) (lines []string) {
 	return append(lines, fit(s, sty, width))
 }
 
-// format is like [units.Kind.Format], but keeps the very small shares of a logarithmic axis apart.
+// format is like [units.Kind.Format], but gives shares three significant digits, to keep small ones apart.
 func format(a reports.Axis, x float64) string {
-	if a.Log && a.Unit == units.KindShare {
+	if a.Unit == units.KindShare {
 		percent, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", 100*x), 64)
 		return strconv.FormatFloat(percent, 'f', -1, 64) + "%"
 	}
@@ -147,6 +146,7 @@ var (
 	lineDashes = [][]vg.Length{nil, {9, 3}, {4, 2}, {9, 3, 2, 3}, {14, 3}}
 
 	referenceLine = draw.LineStyle{Color: ink, Width: 1.2, Dashes: []vg.Length{5, 4}}
+	leaderLine    = draw.LineStyle{Color: muted, Width: 0.6}
 	gridLine      = draw.LineStyle{Color: grid, Width: 0.8}
 )
 
@@ -168,42 +168,51 @@ func newPlot(x, y reports.Axis) *plot.Plot {
 	return p
 }
 
-// A ticker labels gonum's ticks in the unit of an axis.
+// A ticker places ticks at round values of an axis. Those of gonum/plot have uneven steps such as 60,000, and omit
+// the lowest decade of a logarithmic axis.
 type ticker reports.Axis
 
 // Ticks implements plot.Ticker.
-func (t ticker) Ticks(low, high float64) []plot.Tick {
+func (t ticker) Ticks(low, high float64) (ticks []plot.Tick) {
+	add := func(x float64) {
+		if x >= low && x <= high && !(t.Unit == units.KindCount && x < 1 && x > 0) &&
+			!(t.Unit == units.KindShare && t.Log && x > 1.001) {
+			ticks = append(ticks, plot.Tick{Value: x, Label: format(reports.Axis(t), x)})
+		}
+	}
+	if t.Log && high/low > 8 {
+		for e := int(math.Floor(math.Log10(low))); math.Pow10(e) <= high; e++ {
+			if add(math.Pow10(e)); high/low < 1000 {
+				add(2 * math.Pow10(e))
+				add(5 * math.Pow10(e))
+			}
+		}
+		return ticks
+	}
 	// Long times get ticks at round numbers of minutes, hours or days.
 	scale := 1.0
 	for _, seconds := range []float64{60, 3600, 86400} {
-		if t.Unit == units.KindSeconds && !t.Log && high > 4*seconds {
+		if t.Unit == units.KindSeconds && high > 4*seconds {
 			scale = seconds
 		}
 	}
-	ticks := plot.DefaultTicks{}.Ticks(low/scale, high/scale)
-	if t.Log && high/low > 8 {
-		ticks = slices.DeleteFunc(plot.LogTicks{}.Ticks(low, high), func(tick plot.Tick) bool {
-			return tick.IsMinor() && !strings.ContainsAny(fmt.Sprintf("%e", tick.Value)[:1], "25")
-		})
+	step := scale * math.Pow10(int(math.Floor(math.Log10((high-low)/scale/10))))
+	for _, factor := range []float64{2, 2.5, 2} {
+		if (high-low)/step > 10 {
+			step *= factor
+		}
 	}
-	ticks = slices.DeleteFunc(ticks, func(tick plot.Tick) bool {
-		fractional := t.Unit == units.KindCount && math.Abs(tick.Value-math.Round(tick.Value)) > 1e-6
-		return fractional || tick.Value*scale < low || tick.Value*scale > high
-	})
-	if len(ticks) > 12 {
-		ticks = slices.DeleteFunc(ticks, plot.Tick.IsMinor)
+	if t.Unit == units.KindCount {
+		step = max(1, math.Round(step))
 	}
-	for i, tick := range ticks {
-		ticks[i] = plot.Tick{Value: tick.Value * scale, Label: format(reports.Axis(t), tick.Value*scale)}
+	for i := range 11 {
+		add((math.Ceil(low/step) + float64(i)) * step)
 	}
 	return ticks
 }
 
 // spacedTicks keeps every n-th tick of an axis of the given length, so that the labels do not overlap.
 func spacedTicks(axis plot.Axis, length vg.Length, size func(label string) vg.Length) plot.ConstantTicks {
-	if axis.Min == axis.Max {
-		return nil
-	}
 	all := axis.Tick.Marker.Ticks(axis.Min, axis.Max)
 	for n := 1; ; n++ {
 		var ticks []plot.Tick

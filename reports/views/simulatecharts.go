@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
@@ -28,34 +27,46 @@ func (v simulation) charts() {
 	if len(v.Charts) > 0 {
 		return
 	}
-	for _, results := range groupBy(v.results, func(r *bench.Result) int { return r.Partitions }) {
+	const limit = 12
+	counts := groupBy(v.results, func(r *bench.Result) int { return r.Partitions })
+	if len(counts) > limit || len(counts[0]) > limit {
+		v.Explain("Charts of single results cover only the first %d partition counts and strategies.", limit)
+	}
+	for _, results := range first(counts, limit) {
 		n := results[0].Partitions
 		start := len(v.Charts)
 		v.loadChart(results)
 		v.latencyChart(results)
 		v.lagChart(results)
-		v.identify(start, fmt.Sprint("-", n), reports.Option{Name: "partitions", Value: strconv.Itoa(n)})
-		for _, r := range first(results, 12) {
+		v.identify(start, fmt.Sprint("-", n), partitionSelection(n))
+		for _, r := range first(results, limit) {
 			strategy := r.Strategy
 			if slices.ContainsFunc(results, func(o *bench.Result) bool { return o != r && o.Strategy == r.Strategy }) {
 				strategy = r.Label
 			}
 			start = len(v.Charts)
+			v.partitionLagChart(r, results)
 			v.tenantCharts(r)
 			v.identify(start, fmt.Sprintf("-%d-%s", n, strategy),
-				reports.Option{Name: "partitions", Value: strconv.Itoa(n)}, reports.Option{Name: "strategy", Value: strategy})
+				append(partitionSelection(n), reports.Option{Name: "strategy", Value: strategy}))
 		}
 	}
 }
 
 // identify says which results the charts from the given index on belong to.
-func (v simulation) identify(start int, suffix string, selection ...reports.Option) {
+func (v simulation) identify(start int, suffix string, selection []reports.Option) {
 	for _, c := range v.Charts[start:] {
 		c.Name, c.Selection = c.Name+suffix, selection
 	}
 }
 
-func onPartitions(r *bench.Result) string { return " on " + units.Plural(r.Partitions, "partition") }
+// title adds the partition count unless the subtitle has it.
+func (v simulation) title(s string, r *bench.Result) string {
+	if v.severalCounts {
+		return s + ", " + units.Plural(r.Partitions, "partition")
+	}
+	return s
+}
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
 func partitionAxis(results ...*bench.Result) reports.Axis {
@@ -68,9 +79,10 @@ func partitionAxis(results ...*bench.Result) reports.Axis {
 }
 
 func (v simulation) loadChart(results []*bench.Result) {
-	c := v.chart("load", "Load per partition", partitionAxis(results...), axis("records", units.KindCount))
+	c := v.chart("load", v.title("Load per partition", results[0]), partitionAxis(results...),
+		axis("records", units.KindCount))
 	for _, r := range results {
-		bars := &reports.Bars{Name: v.name(r)}
+		bars := &reports.Bars{Name: r.Label}
 		for _, l := range r.Load {
 			bars.Values, bars.Even = append(bars.Values, float64(l.Records)), append(bars.Even, l.Even)
 		}
@@ -80,12 +92,12 @@ func (v simulation) loadChart(results []*bench.Result) {
 }
 
 func (v simulation) latencyChart(results []*bench.Result) {
-	c := v.chart("latency-ordering", "Latency against reordering"+onPartitions(results[0]),
+	c := v.chart("latency-ordering", v.title("Latency against reordering", results[0]),
 		axis("reordered records", units.KindShare), logAxis("p99 latency", units.KindSeconds))
 	for _, r := range results {
 		m := reports.Mark{Name: r.Label, Point: reports.Point{X: r.ReorderedShare, Y: value(r.LatencyP99Seconds)}}
-		if r.LoadMax > 1 {
-			m.Warning = "cannot keep up, so latency grows with the run"
+		if !r.KeepsUp() {
+			m.Warning = "cannot keep up; latency depends on the run length"
 		} else if slices.Contains(r.IncompleteLatencies, "latencyP99Seconds") {
 			m.Warning = "latency is a lower bound"
 		}
@@ -101,13 +113,37 @@ func (v simulation) latencyChart(results []*bench.Result) {
 }
 
 func (v simulation) lagChart(results []*bench.Result) {
-	c := v.chart("lag", "Lag of the worst of "+units.Plural(results[0].Partitions, "partition"),
+	c := v.chart("lag", v.title("Lag of the worst partition", results[0]),
 		axis("time", units.KindSeconds), axis("records", units.KindCount))
 	for _, r := range results {
 		for _, p := range r.Series {
 			c.AddPoint(r.Label, p.Seconds, float64(p.LagMax))
 		}
 	}
+	v.AddChart(c)
+}
+
+// partitionLagChart uses the same colours for r as for its alternatives.
+func (v simulation) partitionLagChart(r *bench.Result, alternatives []*bench.Result) {
+	lag := r.PartitionLag
+	if lag == nil {
+		return
+	}
+	m := &reports.HeatMap{
+		Rows: len(lag.Records), Columns: len(lag.Records[0]), Value: "records",
+		Timeline: &reports.Timeline{Seconds: lag.IntervalSeconds, Partitions: len(r.Load), Group: lag.Group},
+	}
+	for _, other := range alternatives {
+		m.Timeline.Max = max(m.Timeline.Max, other.Highest("lagMax"))
+	}
+	for i, row := range lag.Records {
+		for j, records := range row {
+			m.Cells = append(m.Cells, reports.HeatCell{Row: i, Column: j, Value: float64(records)})
+		}
+	}
+	c := v.chart("lag-partitions", v.title("Lag per partition: "+r.Label, r), axis("time", units.KindSeconds),
+		partitionAxis(r))
+	c.HeatMap = m
 	v.AddChart(c)
 }
 
