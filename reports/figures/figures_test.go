@@ -202,6 +202,22 @@ func TestLargeHeatMapKeepsItsTotal(t *testing.T) {
 	}
 }
 
+func TestMergedRegionsNameThePeak(t *testing.T) {
+	m := &reports.HeatMap{
+		Rows: 100, Columns: 30, Value: "records", Timeline: &reports.Timeline{Seconds: 1, Partitions: 100, Group: 1},
+	}
+	for i := range 3000 {
+		m.Cells = append(m.Cells, reports.HeatCell{Row: i / 30, Column: i % 30, Value: 1})
+	}
+	m.Cells[42*30+1].Value = 900
+	got, _ := inline(t, &reports.Chart{
+		X: reports.Axis{Unit: units.KindSeconds}, Y: reports.Axis{Label: "partition"}, HeatMap: m,
+	}, 900)
+	if want := "partitions 40 to 47, 0 s to 4 s: up to 900 records, on partition 42"; !slices.Contains(got.Values, want) {
+		t.Errorf("got %q, want %q among them", got.Values, want)
+	}
+}
+
 func TestHeatMapColours(t *testing.T) {
 	m := &reports.HeatMap{Rows: 128, Columns: 128, Cells: []reports.HeatCell{
 		{Row: 0, Column: 0, Value: 5}, {Row: 1, Column: 0, Value: 2}, {Row: 127, Column: 1, Value: 4},

@@ -66,7 +66,8 @@ strategies: [key-hash, round-robin]
 		wantChart(t, d, fmt.Sprint("load-", n), "["+count+"]", fmt.Sprintf("partition %d: %s, %s the even share",
 			r.Heaviest.Slot, units.Plural(r.Load[r.Heaviest.Slot].Records, "record"), units.FormatRatio(*r.Imbalance)))
 		point := fmt.Sprintf("%s: p99 latency %s at ", r.Label, units.FormatSeconds(*r.LatencyP99Seconds))
-		marks := wantChart(t, d, fmt.Sprint("latency-ordering-", n), "["+count+"]", point, "* key-hash", "cannot keep up").Marks
+		marks := wantChart(t, d, fmt.Sprint("latency-ordering-", n), "["+count+"]", point, "* key-hash",
+			"cannot keep up").Marks
 		if marks[0].Warning == "" || marks[1].Warning != "" || marks[0].X != 0 || marks[1].X == 0 {
 			t.Errorf("got %v, want a warning only for key-hash, and reordering only for round-robin", marks)
 		}
@@ -83,7 +84,7 @@ strategies: [key-hash, round-robin]
 			wantChart(t, d, fmt.Sprint("lag-", n), "["+count+"]", "key-hash: "+lag+" at time 10 s")
 			if first := r.Heaviest.Slot / 10 * 10; n == 1000 {
 				wantChart(t, d, "lag-partitions-1000-key-hash", "["+count+" {strategy key-hash}]",
-					fmt.Sprintf("to 10 s: up to %s, on partitions %d to %d<", lag, first, first+9))
+					fmt.Sprintf(">partitions %d to %d, 9 s to 10 s: up to %s<", first, first+9, lag))
 			}
 			want := reports.HeatCell{Row: r.Heaviest.Slot / m.Timeline.Group, Column: 9, Value: float64(peak)}
 			if scales[n] = m.Timeline.Max; !slices.Contains(m.Cells, want) {
