@@ -118,10 +118,10 @@ func TestKeyRankChart(t *testing.T) {
 		return load(t, string(saved))[0]
 	}
 	// The mean excludes the null key, which the client does not hash.
-	wantChart(t, view(), "key-ranks-2", "[{partitions 2}]", "&lt;a&gt;: share of the records 40% at rank 1",
+	wantChart(t, view(), "key-ranks", "[{partitions 2}]", "&lt;a&gt;: share of the records 40% at rank 1",
 		"(null): share of the records 30% at rank 2; has no fixed partition", "keys: share of the records 10% at rank 4",
 		"mean of 2 partitions: share of the records 35%")
 	s.WeighBy(placement.Bytes)
-	wantChart(t, view(), "key-ranks-2-bytes", "[{partitions 2}]", "c: share of the bytes 40% at rank 1",
+	wantChart(t, view(), "key-ranks-bytes", "[{partitions 2}]", "c: share of the bytes 40% at rank 1",
 		"mean of 2 partitions: share of the bytes 40%")
 }

@@ -50,8 +50,8 @@ func Spread(s *SpreadResults) *reports.Document {
 			units.Plural(len(b), "broker"))
 		addBrokers(d, s.Brokers)
 	}
-	manyCounts := s.LoadsOmitted || len(groupBy(results,
-		func(r *placement.Spread) int { return r.Partitions })) > placement.TestedCounts
+	counts := groupBy(results, func(r *placement.Spread) int { return r.Partitions })
+	manyCounts := s.LoadsOmitted || len(counts) > placement.TestedCounts
 	if manyCounts {
 		d.AddChart(imbalanceChart(results))
 	}
@@ -70,8 +70,12 @@ func Spread(s *SpreadResults) *reports.Document {
 		}
 	}
 	if !manyCounts {
-		for _, same := range groupBy(results, func(r *placement.Spread) int { return r.Partitions }) {
-			d.AddChart(keyRankChart(same[0]))
+		for _, same := range counts {
+			c := keyRankChart(same[0])
+			if len(counts) > 1 {
+				c.Name += fmt.Sprint("-", same[0].Partitions)
+			}
+			d.AddChart(c)
 		}
 	}
 	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
@@ -368,7 +372,7 @@ func partitionSelection(n int) []reports.Option {
 // keyRankChart has no data if the keys are unknown.
 func keyRankChart(r *placement.Spread) *reports.Chart {
 	c := &reports.Chart{
-		Name:      fmt.Sprint("key-ranks-", r.Partitions, weightSuffix(r.By)),
+		Name:      "key-ranks" + weightSuffix(r.By),
 		Title:     "Keys by share of the " + string(r.By),
 		Subtitle:  join(". ", r.Input, spreadBasis([]*placement.Spread{r})),
 		X:         logAxis("rank", units.KindCount),
