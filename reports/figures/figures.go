@@ -41,7 +41,7 @@ func Inline(chart *reports.Chart, width int) ([]byte, error) {
 	if width < minWidth || width > maxWidth {
 		return nil, fmt.Errorf("draw %s: the width is %d; use %d to %d", chart.Name, width, minWidth, maxWidth)
 	}
-	svg := new(svgCanvas)
+	svg := newSVGCanvas()
 	height, err := (&canvas{svg: svg}).draw(svg, chart, vg.Length(width))
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func Render(chart *reports.Chart, format string) ([]byte, error) {
 		return Inline(chart, fileWidth)
 	}
 	// The other formats need the height in advance.
-	height, err := new(canvas).draw(new(svgCanvas), chart, fileWidth)
+	height, err := new(canvas).draw(newSVGCanvas(), chart, fileWidth)
 	if err != nil {
 		return nil, err
 	}
