@@ -346,9 +346,13 @@ func spreadChart(r *placement.Spread) *reports.Chart {
 	for _, l := range r.Load {
 		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
 	}
-	for _, k := range r.TopKeys {
+	keys := r.TopKeys
+	if r.HotKey != nil { // The summary blames this key, which need not be the largest.
+		keys = []placement.TopKey{r.HotKey.TopKey}
+	}
+	for _, k := range keys {
 		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("top key %s (%s)", keyName(k.KeyText),
+			bars.Highlight = fmt.Sprintf("key %s (%s)", keyName(k.KeyText),
 				units.FormatPercent(placedShare(r, k.Records, k.Bytes)))
 			bars.HighlightIndex, bars.HighlightValue = *k.Partition, float64(r.Of(k.Records, k.Bytes))
 			break
