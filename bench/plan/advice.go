@@ -90,9 +90,10 @@ type Proposal struct {
 	HotKeys []HotKey `json:"hotKeys"`         // largest first
 	Pools   []Pool   `json:"pools,omitempty"` // only for PerTenant; the shared pool is first
 	// KeysMovedShare is the share of keys that move from Demand.From hashed partitions. It is nil for a new topic.
-	KeysMovedShare *float64 `json:"keysMovedShare,omitempty"`
-	Growth         *Step    `json:"growth"` // nil for custom routing
-	Cost           Cost     `json:"cost"`
+	KeysMovedShare    *float64 `json:"keysMovedShare,omitempty"`
+	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
+	Growth            *Step    `json:"growth"`                      // nil for custom routing
+	Cost              Cost     `json:"cost"`
 
 	// Because starts with what the plan asks of producers or, if it is infeasible, with what to change.
 	Because  []string `json:"because"`

@@ -78,7 +78,8 @@ func (p *Planner) proposal(ctx context.Context, o option) (_ *Proposal, err erro
 		r.Consumers, r.LatencyP99Seconds, r.ReorderedShare = l.consumers, result.LatencyP99Seconds, &result.ReorderedShare
 		r.Warnings, r.NeedsConsumers = p.warnings(l, result), p.lacksConsumers(o) && !o.slow && !p.breaksOrder(o)
 		if d.From > 0 {
-			r.KeysMovedShare = new(p.step(keyHash(d.From), l).KeysMovedShare)
+			moved := p.step(keyHash(d.From), l)
+			r.KeysMovedShare, r.RecordsMovedShare = &moved.KeysMovedShare, &moved.RecordsMovedShare
 		}
 		if d.From > 0 && r.Feasible {
 			r.Warnings = append(r.Warnings, placement.GrowthWarnings(p.source.Client, d.From, l.partitions)...)
