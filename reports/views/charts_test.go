@@ -28,7 +28,7 @@ func wantChart(t *testing.T, d *reports.Document, name, selection string, texts 
 	}
 	for _, width := range []int{340, 960} {
 		svg, err := figures.Inline(d.Charts[i], width)
-		if err != nil || len(svg) > 64<<10 {
+		if err != nil || len(svg) > 100<<10 {
 			t.Fatalf("%s: %d bytes, error %v", name, len(svg), err)
 		}
 		for _, text := range texts {

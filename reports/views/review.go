@@ -2,6 +2,7 @@ package views
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,7 +19,7 @@ import (
 // Review presents all analyses of a topic, with one section for each. The document's own summary has the conclusions,
 // and fits ten lines unless keys are long. It has a failed finding if no plan is feasible.
 func Review(r *review.Review) *reports.Document {
-	v := topicReview{r, r.Plan.Plans[0], &reports.Document{
+	v := topicReview{r, r.Plan.Plans[0], withPlainLabels(*r.Simulation), &reports.Document{
 		Title: "Partitioning review: " + r.Plan.Topic, Result: r, Warnings: r.Plan.Warnings,
 	}}
 	v.d.Sections = slices.DeleteFunc([]*reports.Document{
@@ -36,8 +37,9 @@ func Review(r *review.Review) *reports.Document {
 // A topicReview builds the sections of a review. Each adds its conclusion to the summary of d.
 type topicReview struct {
 	*review.Review
-	best *plan.Proposal
-	d    *reports.Document
+	best       *plan.Proposal
+	simulation *bench.Outcome
+	d          *reports.Document
 }
 
 func (v topicReview) exists() bool { return v.Plan.Parameters.From > 0 }
@@ -52,7 +54,7 @@ func (v topicReview) churn(n int) *placement.Churn   { return v.Churns[v.index(n
 
 // simulated returns the results for n partitions. The first is key hashing.
 func (v topicReview) simulated(n int) []*bench.Result {
-	return slices.DeleteFunc(slices.Clone(v.Simulation.Results), func(r *bench.Result) bool { return r.Partitions != n })
+	return slices.DeleteFunc(slices.Clone(v.simulation.Results), func(r *bench.Result) bool { return r.Partitions != n })
 }
 
 // charts returns the charts of d whose names start with one of the prefixes, in the order of the prefixes.
@@ -110,6 +112,12 @@ func (v topicReview) recommendation() *reports.Document {
 	}
 	v.d.Summary = append(v.d.Summary, s.Summary...)
 	s.Notes = slices.DeleteFunc(s.Notes, func(note string) bool { return strings.HasPrefix(note, "Without a change,") })
+	s.Notes = slices.Insert(s.Notes, 0, "Utilisation is the rate that a consumer receives divided by its throughput. "+
+		"Above 100%, the consumer falls behind, and latency keeps growing.")
+	if len(v.Plan.Plans) > 1 && !demand.PerTenant {
+		s.Notes = slices.Insert(s.Notes, 1, "Producers send a pinned key to one chosen partition, which keeps its order. "+
+			"They spread a split key over several partitions, which loses its order.")
+	}
 	return s
 }
 
@@ -135,7 +143,15 @@ func (v topicReview) balance() *reports.Document {
 func (v topicReview) counts() *reports.Document {
 	all, demand := Spread(&SpreadResults{Results: v.Spreads}), v.Plan.Parameters
 	s := &reports.Document{Title: "Partition counts", Basis: all.Basis}
-	s.Summarize("These counts are compared with producers unchanged. The utilisation limit is %s.",
+	unchanged := v.Plan.Plans[slices.IndexFunc(v.Plan.Plans, func(p *plan.Proposal) bool {
+		return p.Choice == plan.Unchanged || demand.PerTenant
+	})]
+	if unchanged.Choice == plan.Unchanged && unchanged.Feasible {
+		s.Summarize("With producers unchanged, the topic needs %s.", units.Plural(unchanged.Partitions, "partition"))
+	} else if unchanged.Choice == plan.Unchanged {
+		s.Summarize("With producers unchanged, no count meets the limits. %s", unchanged.Because[0])
+	}
+	s.Summarize("The table shows each count with all keys hashed. The utilisation limit is %s.",
 		units.FormatPercent(demand.Utilisation))
 	t := s.Table("")
 	for i, b := range v.Baselines {
@@ -164,42 +180,81 @@ func (v topicReview) counts() *reports.Document {
 		s.Note("A smaller count is within the utilisation limit for these keys. The plan must also meet any other " +
 			"limits, and leave a margin for sampling error and for new keys.")
 	}
-	s.AddChart(planChart(v.Plan, v.d.Summary[0]))
-	s.Charts = append(s.Charts, charts(all, "spread")...)
+	main := partitionSelection(v.MainCount()) // The previous section shows it.
+	s.Charts = append([]*reports.Chart{v.utilisationChart()}, slices.DeleteFunc(charts(all, "spread"),
+		func(c *reports.Chart) bool { return slices.Equal(c.Selection, main) })...)
 	return s
 }
 
-var strategyNames = map[string]string{"key-hash": "key hashing", "salted": "salting", "isolated": "isolation"}
+func (v topicReview) utilisationChart() *reports.Chart {
+	c := &reports.Chart{
+		Name: "utilisation", Title: "Peak utilisation by partition count", Subtitle: "Calculated for the busiest consumer.",
+		X: axis("partitions", units.KindCount), Y: axis("utilisation", units.KindShare),
+	}
+	for _, b := range v.Baselines {
+		c.AddPoint(choiceNames[plan.Unchanged], float64(b.Partitions), b.Utilisation)
+		c.AddPoint("limit", float64(b.Partitions), v.Plan.Parameters.Utilisation).Reference = true
+	}
+	if v.best.Feasible {
+		c.AddPoint("recommended plan", float64(v.best.Partitions), v.best.Utilisation)
+	}
+	return c
+}
+
+var strategyNames = map[string]string{
+	"key-hash": "key hashing", "salted": "salting", "isolated": "isolation", review.Recommended: "recommended plan",
+}
+
+// withPlainLabels returns a copy of o whose labels do not use the syntax of scenarios.
+func withPlainLabels(o bench.Outcome) *bench.Outcome {
+	o.Results = slices.Clone(o.Results)
+	for i, r := range o.Results {
+		plain := *r
+		plain.Label, o.Results[i] = strategyNames[r.Strategy], &plain
+		var p struct{ Top, Salts int }
+		if json.Unmarshal(r.Parameters, &p) == nil && p.Top > 0 {
+			plain.Label += " of " + units.Plural(p.Top, "key")
+		}
+		if p.Salts > 0 {
+			plain.Label += " over " + units.Plural(p.Salts, "partition")
+		}
+	}
+	return &o
+}
 
 func (v topicReview) strategies() *reports.Document {
-	all, n := Simulate(v.Simulation), v.MainCount()
+	all, n := Simulate(v.simulation), v.MainCount()
 	s := &reports.Document{
-		Title: "Salting and isolation", Basis: all.Basis, Charts: charts(all, "latency-ordering", "load", "lag-partitions"),
+		Title: "Salting and isolation", Basis: all.Basis, Charts: charts(all, "lag-partitions", "load", "latency-ordering"),
 	}
 	// The table already shows which strategies fall behind.
-	stable := slices.DeleteFunc(slices.Clone(v.Simulation.Results), func(r *bench.Result) bool { return !r.KeepsUp() })
+	stable := slices.DeleteFunc(slices.Clone(v.simulation.Results), func(r *bench.Result) bool { return !r.KeepsUp() })
 	s.Warnings = mergeWarnings(stable, func(r *bench.Result) (string, []string) {
 		return fmt.Sprintf("%s on %d", r.Label, r.Partitions), r.Warnings
 	})
 	s.Summarize("Salting spreads a hot key over several partitions, which loses its order. " +
 		"Isolation gives a hot key a partition of its own, which keeps its order.")
-	var brief []string
-	for _, r := range v.simulated(n) {
-		name, effect := strategyNames[r.Strategy], "has a p99 latency of "+units.FormatSeconds(value(r.LatencyP99Seconds))
+	var effects []string
+	for _, r := range v.simulated(n)[1:] {
+		effect := "keeps up"
 		if !r.KeepsUp() {
 			effect = "falls behind"
 		} else if r.ReorderedRecords > 0 {
-			effect += " and reorders " + units.FormatPercent(r.ReorderedShare) + " of the records"
+			effect += " but reorders " + units.FormatPercent(r.ReorderedShare) + " of the records"
 		}
 		if r.Strategy != review.Recommended {
-			brief = append(brief, name+" "+effect)
+			effects = append(effects, strategyNames[r.Strategy]+" "+effect)
 		}
 	}
-	conclusion := fmt.Sprintf("On %s, %s.", units.Plural(n, "partition"), strings.Join(brief, "; "))
+	conclusion := fmt.Sprintf("On %s, %s.", units.Plural(n, "partition"), strings.Join(effects, "; "))
+	if v.simulated(n)[0].KeepsUp() {
+		conclusion = fmt.Sprintf("On %s, consumers keep up without salting or isolation, with a p99 latency of %s.",
+			units.Plural(n, "partition"), units.FormatSeconds(value(v.simulated(n)[0].LatencyP99Seconds)))
+	}
 	s.Summary, v.d.Summary = slices.Insert(s.Summary, 0, conclusion), append(v.d.Summary, conclusion)
 	t := s.Table("")
 	lag, _ := metrics.Lookup("lagMax")
-	for _, r := range v.Simulation.Results {
+	for _, r := range v.simulation.Results {
 		consumers := v.best.Consumers
 		if r.Strategy != review.Recommended {
 			consumers = v.Baselines[v.index(r.Partitions)].Consumers
@@ -208,14 +263,13 @@ func (v topicReview) strategies() *reports.Document {
 			ratio("imbalance", r.Imbalance), cell(lag.Label, lag.Unit, r.Value(lag.Name)), latencyCell(r),
 			share("reordered", r.ReorderedShare))
 	}
-	s.Note(`"top" is the number of keys that are treated as hot. Salting spreads each over 8 consecutive partitions, or over "salts". ` +
-		"Isolation also moves most other keys, because it hashes them to fewer partitions.")
+	s.Note("Isolation also moves most other keys, because it hashes them to fewer partitions.")
 	if v.Bursts {
 		s.Note("These results are for the window with the busiest partition, so they differ from the overall balance.")
 	}
-	if len(stable) < len(v.Simulation.Results) {
+	if len(stable) < len(v.simulation.Results) {
 		s.Note("Where latency is growing, a consumer falls behind for as long as the peak lasts. The run lasts %s.",
-			units.FormatSeconds(v.Simulation.Results[0].DurationSeconds))
+			units.FormatSeconds(v.simulation.Results[0].DurationSeconds))
 	}
 	return s
 }
@@ -225,7 +279,7 @@ func (v topicReview) tenants() *reports.Document {
 	if len(r.Tenants) == 0 {
 		return nil
 	}
-	s, simulated := &reports.Document{Title: "Tenants"}, *v.Simulation
+	s, simulated := &reports.Document{Title: "Tenants"}, *v.simulation
 	simulated.Results = simulated.Results[:1]
 	s.Summarize("The largest of %s, %s, has %s of the load and uses %d of %s.", units.Plural(r.TenantCount, "tenant"),
 		r.Tenants[0].Tenant, units.FormatPercent(r.Tenants[0].Share), r.Tenants[0].Partitions,
@@ -268,16 +322,17 @@ func (v topicReview) migration() *reports.Document {
 		s.Summarize("No migration is recommended, so no keys move.")
 		return s
 	}
-	risk := "reordered"
+	risk := "reorder"
 	if grows {
-		risk, s.Warnings, s.Charts = "lost or reordered", churn.Warnings, churn.Charts
+		risk, s.Warnings, s.Charts = "lose or reorder", churn.Warnings, churn.Charts
 	}
 	if grows && routes {
 		s.Note("The chart shows only the effect of hashing, without the new routing.")
 	}
-	s.Summarize("The change moves %s of the keys. Without the migration steps, records can be %s.",
-		units.FormatPercent(value(v.best.KeysMovedShare)), risk)
+	s.Summarize("The plan moves %s of the keys, with %s of the records. That can %s records.",
+		units.FormatPercent(value(v.best.KeysMovedShare)), units.FormatPercent(value(v.best.RecordsMovedShare)), risk)
 	v.d.Summary, s.Steps = append(v.d.Summary, s.Summary...), migrationSteps(grows, routes, v.best.Consumers)
+	s.Summarize("The numbered steps prevent this.")
 	return s
 }
 
@@ -304,10 +359,10 @@ func (v topicReview) dedup() *reports.Document {
 		s.Summarize("To size the store of an idempotent consumer, add --ttl and --entry-size, as in --ttl 24h --entry-size 150B.")
 		return s
 	}
-	s.Summarize("A dedup store with a TTL of %s needs up to %s, or %s with typical overhead.", r.Parameters.TTL,
+	s.Summarize("At the peak rate, a dedup store with a TTL of %s needs %s, or %s with typical overhead.", r.Parameters.TTL,
 		units.FormatBytes(float64(r.Estimates[0].Bytes)), units.FormatBytes(float64(r.Estimates[1].Bytes)))
 	v.d.Summary = append(v.d.Summary, s.Summary...)
-	s.Summarize("It holds %s if the peak rate lasts for the whole TTL. The TTL must cover the longest outage or replay.",
+	s.Summarize("It holds %s, or fewer if the peak is shorter than the TTL. The TTL must cover the longest outage or replay.",
 		units.Plural(r.Keys, "ID"))
 	t := s.Table("Size in common stores, without a stored result")
 	for _, store := range r.Stores {
