@@ -134,3 +134,19 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 		"-X sasl.password=sEcret --schema-registry http://me:sEcret@localhost:1")
 	assert.Equal(t, r.Command, "keyspread review kafka://demo/orders --consumer-rate 200/s --format json --redact")
 }
+
+func TestReviewSummaryHasTenLines(t *testing.T) {
+	t.Parallel()
+	// This review has a sentence for every section.
+	summary := shell(t, "", "keyspread review example:npm -p 12 --rate 5000/s --consumer-rate 250/s --choice pinned "+
+		"--ttl 1h --entry-size 150B")
+	assert.Check(t, strings.Count(summary, "\n") <= 10 && strings.Contains(summary, "tenants") &&
+		strings.Contains(summary, "routing table"), summary)
+}
+
+func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
+	t.Parallel()
+	page := shell(t, "", "keyspread review example:npm -p 1000 --rate 20000/s --consumer-rate 200/s --format html")
+	assert.Check(t, strings.Count(page, "<svg") >= 30 && len(page) < 2e6, "%d charts in %d bytes",
+		strings.Count(page, "<svg"), len(page))
+}
