@@ -254,8 +254,8 @@ func (in *collector) finish() (*partition.KeyTable, error) {
 		in.warn("%s", w)
 	}
 	in.warnOfPartitionNumbers(table)
-	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) == in.sum.Rows {
-		in.warn("no key repeats and each row counts 1, " +
+	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) >= in.sum.Rows-in.sum.Rows/50 {
+		in.warn("few or no keys repeat and each row counts 1, " +
 			"so this input cannot show a hot key; if a column holds counts, choose it with --columns")
 	}
 	if in.redacted != nil {
