@@ -41,7 +41,7 @@ func feed(ctx context.Context, stream *workload.Stream, trials []*trial, o RunOp
 		progress.advance(current.until)
 		if err := o.Memory.CheckLive(); err != nil {
 			if trials[0].config.Kafka != nil {
-				err = fmt.Errorf("%w; for a large backlog, --set consumers.model=fifo needs far less", err)
+				err = fmt.Errorf("%w; for a large backlog, a scenario with consumers.model=fifo needs far less", err)
 			}
 			return fmt.Errorf("after %s of simulated time: %w", units.FormatSeconds(seconds(current.until)), err)
 		}

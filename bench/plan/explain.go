@@ -185,8 +185,7 @@ func (p *Planner) warnings(l layout, simulated *bench.Result) []string {
 	}
 	if l.partitions == d.From && l.table == nil && l.tenants == nil && p.hashRisk(l) > maxHashRisk {
 		list = append(list, fmt.Sprintf(
-			"The topic fits today's keys, but %.0f%% of similar key sets would exceed the limit. "+
-				"Plan again if the keys change.", 100*p.hashRisk(l)))
+			"The topic fits today's keys, but has a %.0f%% risk of exceeding the limit if the keys change.", 100*p.hashRisk(l)))
 	}
 	if slices.ContainsFunc(l.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
 		list = append(list, "The empty key is hot. Unlike a null key, it is hashed to one partition. "+
@@ -306,8 +305,8 @@ func (p *Planner) narrowFit(options []option, counts []Count) string {
 	}
 	reason := "leave no margin for sampling error"
 	if risk := p.hashRisk(l); risk > maxHashRisk {
-		reason = fmt.Sprintf("%.0f%% of similar key sets would exceed the limit", 100*risk)
+		reason = fmt.Sprintf("have a %.0f%% risk of exceeding the limit if the keys change", 100*risk)
 	}
-	return fmt.Sprintf("%d consumers on %[1]d partitions fit today's keys narrowly (%s), but %s.",
+	return fmt.Sprintf("%d partitions fit today's keys at %s utilisation, but %s.",
 		n, units.FormatPercent(p.utilisation(l)), reason)
 }

@@ -98,16 +98,20 @@ func (p *Planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench
 	return r, nil
 }
 
+func (p *Planner) buildTrace(withTenants bool) (*workload.Trace, error) {
+	b, keys := workload.NewTraceBuilder(), p.source.Keys
+	for _, r := range p.rows {
+		if _, err := b.Add(r.Time, keys.Key(r.Key), keys.Tenant(r.Key), r.Bytes); err != nil {
+			return nil, err
+		}
+	}
+	_, size := keys.Total()
+	return b.Build(withTenants, size > 0)
+}
+
 func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.Result, err error) {
 	if p.trace == nil {
-		b, keys := workload.NewTraceBuilder(), p.source.Keys
-		for _, r := range p.rows {
-			if _, err := b.Add(r.Time, keys.Key(r.Key), keys.Tenant(r.Key), r.Bytes); err != nil {
-				return nil, err
-			}
-		}
-		_, size := keys.Total()
-		if p.trace, err = b.Build(p.demand.PerTenant, size > 0); err != nil {
+		if p.trace, err = p.buildTrace(p.demand.PerTenant); err != nil {
 			return nil, err
 		}
 	}
@@ -117,7 +121,7 @@ func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.R
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
 func (p *Planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64) (*bench.Result, error) {
-	keys, rate, err := p.keysOf(p.windows[p.worstWindow(l)])
+	keys, rate, err := p.keysOf(p.worstWindow(l))
 	if err != nil {
 		return nil, err
 	}
@@ -128,13 +132,15 @@ func (p *Planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64
 	return p.run(ctx, l, fields, scenario.Options{Profile: keys, RandomSeed: &seed})
 }
 
-// worstWindow returns the index of the window with the busiest partition.
-func (p *Planner) worstWindow(l layout) int {
-	var highest []float64
-	for _, rates := range p.partitionRates(l) {
-		highest = append(highest, slices.Max(rates))
+// worstWindow returns the window in which the busiest partitions of the layouts have the highest sum.
+func (p *Planner) worstWindow(layouts ...layout) *window {
+	highest := make([]float64, len(p.windows))
+	for _, l := range layouts {
+		for i, rates := range p.partitionRates(l) {
+			highest[i] += slices.Max(rates)
+		}
 	}
-	return floats.MaxIdx(highest)
+	return p.windows[floats.MaxIdx(highest)]
 }
 
 // keysOf returns a table with the key shares of a window, and the window's rate in records per second.

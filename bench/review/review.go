@@ -40,9 +40,14 @@ type Options struct {
 // A Review holds the analyses of one topic. Its main partition count is the current one or, for a new topic, the
 // recommended one.
 type Review struct {
-	Schema  string       `json:"schema"`
-	Command string       `json:"command,omitempty"` // reproduces the review; set by the caller
-	Plan    *plan.Advice `json:"plan"`
+	Schema string `json:"schema"`
+
+	// The caller sets the command that reproduces the review, its version, and the warnings from reading the input.
+	Command  string   `json:"command,omitempty"`
+	Version  string   `json:"version,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+
+	Plan *plan.Advice `json:"plan"`
 
 	// Baselines, Spreads and Churns compare partition counts with unchanged producers, in ascending order. The first
 	// two have the same counts. Churns has those above the current count, and is empty for a new topic.
@@ -54,7 +59,10 @@ type Review struct {
 	// count or, if that is the same, at twice the count. These results have the consumers of Baselines. One more
 	// result, named [Recommended], has the recommended routing and consumers, unless it would equal another.
 	Simulation *bench.Outcome `json:"simulation"`
-	Bursts     bool           `json:"bursts"` // see plan.Comparison
+	// Utilisation has the calculated peak utilisation for each result of Simulation, over all time windows.
+	Utilisation []float64 `json:"utilisation"`
+	Replayed    bool      `json:"replayed"`  // the simulation replays the input
+	OneWindow   bool      `json:"oneWindow"` // see plan.Comparison
 
 	Dedup *dedupsim.SizeResult `json:"dedup,omitempty"` // nil without Options.Dedup
 }
@@ -156,10 +164,13 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 		if err != nil {
 			return err
 		}
-		r.Bursts = c.Bursts
+		r.Replayed, r.OneWindow = c.Speed > 0, c.OneWindow
 		s, err := add(c)
 		if err != nil {
 			return err
+		}
+		for _, variant := range s.Variants {
+			r.Utilisation = append(r.Utilisation, c.Utilisation[variant.Name])
 		}
 		if !best.Feasible || n != best.Partitions || best.Choice == plan.Unchanged && best.Consumers == c.Consumers {
 			continue // There is no recommended plan at this count, or it is the row for key hashing.
@@ -171,6 +182,7 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 			}
 			s.Variants = nil
 		}
+		r.Utilisation = append(r.Utilisation, best.Utilisation)
 		if err := s.AddStrategy(Recommended, p.Strategy()); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"strings"
 	"text/template"
 
@@ -8,11 +9,14 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Comparison describes a scenario that compares key hashing, salting and isolation under constant traffic.
+// A Comparison describes a scenario that compares key hashing, salting and isolation.
 type Comparison struct {
-	Name     string
-	Source   string // key file (see [RelativeSource]) or distribution
-	Mapping  partition.Mapping
+	Name    string
+	Source  string // key file (see [RelativeSource]) or distribution
+	Mapping partition.Mapping
+
+	// Speed is the speed-up at which Source is replayed as a trace. If it is 0, the traffic is constant instead.
+	Speed    float64
 	Rate     units.RecordRate
 	Duration units.Duration
 	// RecordSize is the size of every record. It is 0 if the source has sizes, or if they do not matter.
@@ -24,16 +28,36 @@ type Comparison struct {
 	// Salted keys are each split over Salts consecutive partitions. Unlike a suffix, this works for every key encoding.
 	Salted, Salts int
 	Isolated      int // number of keys that get a partition of their own; 0 leaves out isolation
+
+	// Keys optionally names the hottest keys, largest first. Without it, the simulator selects them by their
+	// number of records, anew in each period.
+	Keys []string
+}
+
+// hottest returns the YAML field that selects the n hottest keys.
+func hottest(keys []string, n int) string {
+	if n > len(keys) {
+		return fmt.Sprint("top: ", n)
+	}
+	var names []string
+	for _, key := range keys[:n] {
+		names = append(names, quoted(key))
+	}
+	return "keys: [" + strings.Join(names, ", ") + "]"
 }
 
 var comparisonScenario = template.Must(template.New("scenario").Funcs(template.FuncMap{
-	"quoted": quoted, "users": scenarioUsers,
+	"quoted": quoted, "users": scenarioUsers, "hottest": hottest,
 }).Parse(`name: {{quoted .Name}}
 question: What do salting and isolation gain and cost?
 workload:
+{{- if .Speed}}
+  replay: {trace: {{quoted .Source}}, speed: {{.Speed}}}
+{{- else}}
   {{users .Source}}
   rate: {{.Rate}}
   duration: {{.Duration}}
+{{- end}}
 {{- if .RecordSize}}
   sizes: {fixed: {{.RecordSize}}}
 {{- end}}
@@ -45,9 +69,9 @@ consumers:
   service: {rate: {{.ConsumerRate}}, distribution: exponential}
 strategies:
   - key-hash
-  - salted: {top: {{.Salted}}, salts: {{.Salts}}, place: placed}
+  - salted: { {{- hottest .Keys .Salted}}, salts: {{.Salts}}, place: placed}
 {{- if .Isolated}}
-  - isolated: {top: {{.Isolated}}, partitions: {{.Isolated}}, place: turn}
+  - isolated: { {{- hottest .Keys .Isolated}}, partitions: {{.Isolated}}, place: turn}
 {{- end}}
 `))
 
