@@ -161,9 +161,11 @@ func addTrace(d *reports.Document, a *plan.Advice) {
 	}
 }
 
+const routedKeys = "Routed keys"
+
 func addRouting(d *reports.Document, a *plan.Advice) {
 	best, rate := a.Plans[0], a.Parameters.FormatRate
-	keys, pools := d.VerboseTable("Routed keys"), d.Table("")
+	keys, pools := d.VerboseTable(routedKeys), d.Table("")
 	for _, k := range best.HotKeys {
 		keys.Add(text("key", keyName(k.KeyText)), text("peak rate", rate(k.Rate)), text("partitions", list(k.Partitions, 12)))
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/review"
@@ -16,20 +15,34 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Review presents all analyses of a topic, with one section for each. The document's own summary has the conclusions,
-// and fits ten lines unless keys are long. It has a failed finding if no plan is feasible.
+// Review presents all analyses of a topic, with one section for each. The document itself has the conclusions, in at
+// most eight sentences, and the warnings that affect them. It has a failed finding if no plan is feasible.
 func Review(r *review.Review) *reports.Document {
-	v := topicReview{r, r.Plan.Plans[0], withPlainLabels(*r.Simulation), &reports.Document{
-		Title: "Partitioning review: " + r.Plan.Topic, Result: r, Warnings: r.Plan.Warnings,
+	v := topicReview{Review: r, best: r.Plan.Plans[0], simulation: withPlainLabels(*r.Simulation), d: &reports.Document{
+		Title: "Partitioning review: " + r.Plan.Topic, Result: r,
 	}}
+	for i, result := range v.simulation.Results {
+		consumers := v.best.Consumers
+		if result.Strategy != review.Recommended {
+			consumers = r.Baselines[v.index(result.Partitions)].Consumers
+		}
+		v.options = append(v.options, option{result, consumers, r.Utilisation[i], r.Replayed})
+	}
+	v.d.Warnings = slices.Concat(r.Warnings, r.Plan.Warnings, slices.DeleteFunc(slices.Clone(v.best.Warnings),
+		func(w string) bool { return w == placement.GrowthWarning })) // The migration section has that one.
 	v.d.Sections = slices.DeleteFunc([]*reports.Document{
 		v.recommendation(), v.balance(), v.counts(), v.strategies(), v.tenants(), v.migration(), v.dedup(), v.assumptions(),
 	}, func(s *reports.Document) bool { return s == nil })
-	// Several analyses have the same doubts about the input.
-	seen := slices.Clone(v.d.Warnings)
-	for _, s := range v.d.Sections {
-		s.Warnings = slices.DeleteFunc(slices.Clone(s.Warnings), func(w string) bool { return slices.Contains(seen, w) })
-		seen = append(seen, s.Warnings...)
+	// Several analyses have the same doubts about the input. The reader's warnings start with its name.
+	var seen []string
+	for _, d := range slices.Concat([]*reports.Document{v.d}, v.d.Sections) {
+		start := len(seen)
+		for _, w := range d.Warnings {
+			if !slices.ContainsFunc(seen, func(earlier string) bool { return strings.HasSuffix(earlier, w) }) {
+				seen = append(seen, w)
+			}
+		}
+		d.Warnings = slices.Clone(seen[start:])
 	}
 	return v.d
 }
@@ -38,8 +51,41 @@ func Review(r *review.Review) *reports.Document {
 type topicReview struct {
 	*review.Review
 	best       *plan.Proposal
-	simulation *bench.Outcome
+	simulation *bench.Outcome // with plain labels
+	options    []option       // one per result; the first is key hashing at the main count
 	d          *reports.Document
+}
+
+// An option is a simulated strategy with its calculated peak utilisation.
+type option struct {
+	*bench.Result
+	consumers   int
+	utilisation float64
+	replayed    bool
+}
+
+func (o option) overloaded() bool { return o.utilisation > 1 || !o.KeepsUp() }
+
+func (o option) row(column, name string) reports.Row {
+	latency := seconds("p99 latency", o.LatencyP99Seconds)
+	// A number would only reflect the length of the run, unless the real overload ends within it.
+	if o.overloaded() && !(o.replayed && o.KeepsUp()) {
+		latency.Value = "unbounded"
+	}
+	return reports.Row{
+		text(column, name), count("partitions", o.Partitions), share("peak utilisation", o.utilisation),
+		share("reordered", o.ReorderedShare), latency, count("consumers", o.consumers),
+	}
+}
+
+// recommended returns the option of the best plan, which must be feasible.
+func (v topicReview) recommended() (found option) {
+	for _, o := range v.options {
+		if o.Partitions == v.best.Partitions && (o.Strategy == "key-hash" || o.Strategy == review.Recommended) {
+			found = o
+		}
+	}
+	return found
 }
 
 func (v topicReview) exists() bool { return v.Plan.Parameters.From > 0 }
@@ -51,11 +97,6 @@ func (v topicReview) index(n int) int {
 
 func (v topicReview) spread(n int) *placement.Spread { return v.Spreads[v.index(n)] }
 func (v topicReview) churn(n int) *placement.Churn   { return v.Churns[v.index(n)-1] }
-
-// simulated returns the results for n partitions. The first is key hashing.
-func (v topicReview) simulated(n int) []*bench.Result {
-	return slices.DeleteFunc(slices.Clone(v.simulation.Results), func(r *bench.Result) bool { return r.Partitions != n })
-}
 
 // charts returns the charts of d whose names start with one of the prefixes, in the order of the prefixes.
 func charts(d *reports.Document, prefixes ...string) (list []*reports.Chart) {
@@ -69,56 +110,66 @@ func charts(d *reports.Document, prefixes ...string) (list []*reports.Chart) {
 	return list
 }
 
-// latencyCell has no number if the consumers fall behind, because it would only reflect the length of the run.
-func latencyCell(r *bench.Result) reports.Cell {
-	if !r.KeepsUp() {
-		return text("p99 latency", "growing")
-	}
-	return seconds("p99 latency", r.LatencyP99Seconds)
-}
-
 func (v topicReview) recommendation() *reports.Document {
-	// The simulation has a more accurate latency than the planner, unless a latency limit decided the plan.
-	s, demand := planDocument(v.Plan, v.Plan.Parameters.LatencyP99Seconds > 0), v.Plan.Parameters
-	s.Title, s.Command, s.Charts, s.Tables[0].Title = "Recommendation", "", nil, "Smallest plan for each choice"
-	s.Warnings = slices.DeleteFunc(s.Warnings, func(w string) bool { return w == placement.GrowthWarning })
-	v.d.Summary, v.d.Findings, s.Summary, s.Findings = s.Summary, s.Findings, nil, nil
+	s, now := planDocument(v.Plan, false), v.options[0]
+	s.Title, s.Command, s.Charts, s.Warnings = "Recommendation", "", nil, nil
+	s.Tables[0].Title, v.d.Findings, s.Findings = "Fewest partitions for each choice", s.Findings, nil
+	for _, t := range s.Tables {
+		t.Verbose = t.Verbose && (t.Title != routedKeys || len(t.Rows) > 20)
+	}
+	v.d.Summary = slices.Clone(s.Summary[:2])
 	if v.best.Feasible && v.best.Choice == plan.Unchanged {
-		v.d.Summary = slices.Delete(v.d.Summary, 1, 2) // It only says that keys stay in order.
+		v.d.Summary = v.d.Summary[:1] // The second sentence only says that keys stay in order.
 	}
-	t := new(reports.Table)
-	add := func(name string, consumers int, utilisation float64, r *bench.Result) {
-		t.Add(text("option", name), count("partitions", r.Partitions), count("consumers", consumers),
-			share("peak utilisation", utilisation), latencyCell(r), share("reordered", r.ReorderedShare))
-	}
-	now, limit := v.Baselines[0], units.FormatPercent(demand.Utilisation)
+	t, limit := new(reports.Table), units.FormatPercent(v.Plan.Parameters.Utilisation)
 	if v.exists() {
-		add("no change", now.Consumers, now.Utilisation, v.simulated(now.Partitions)[0])
+		state := "keeps up"
+		if now.overloaded() {
+			state = "falls behind"
+		}
+		t.Add(now.row("option", "no change")...)
+		v.d.Summarize("Without a change, the busiest of %s %s, at %s utilisation (limit: %s).",
+			units.Plural(now.consumers, "consumer"), state, units.FormatPercent(now.utilisation), limit)
 	}
 	if v.best.Feasible {
-		results := v.simulated(v.best.Partitions)
-		i := slices.IndexFunc(results, func(r *bench.Result) bool { return r.Strategy == review.Recommended })
-		add("recommended", v.best.Consumers, v.best.Utilisation, results[max(0, i)])
+		o := v.recommended()
+		t.Add(o.row("option", "recommended")...)
+		order := "and keys stay in order"
+		if o.ReorderedRecords > 0 {
+			order = "and " + units.FormatPercent(o.ReorderedShare) + " of the records are reordered"
+		}
+		v.d.Summarize("With the plan, utilisation is %s, p99 latency is %s, %s.", units.FormatPercent(o.utilisation),
+			units.FormatSeconds(value(o.LatencyP99Seconds)), order)
+		v.checkLatency(value(o.LatencyP99Seconds))
+	}
+	if b := v.Plan.Backtest; b != nil && b.HotKeysChanged && len(v.best.HotKeys) > 0 {
+		v.d.Warnings = append(v.d.Warnings, "Different keys are hot at different times, so this plan fits only past traffic.")
 	}
 	s.Tables = slices.Insert(s.Tables, 0, t)
-	switch after := units.FormatPercent(v.best.Utilisation); {
-	case v.exists() && !v.best.Feasible:
-		s.Summarize("Without a change, the busiest consumer peaks at %s utilisation.", units.FormatPercent(now.Utilisation))
-	case v.exists() && now.Utilisation > v.best.Utilisation:
-		s.Summarize("With this plan, the busiest consumer peaks at %s utilisation instead of %s (limit: %s).", after,
-			units.FormatPercent(now.Utilisation), limit)
-	case v.best.Feasible:
-		s.Summarize("With this plan, the busiest consumer peaks at %s utilisation (limit: %s).", after, limit)
-	}
-	v.d.Summary = append(v.d.Summary, s.Summary...)
 	s.Notes = slices.DeleteFunc(s.Notes, func(note string) bool { return strings.HasPrefix(note, "Without a change,") })
-	s.Notes = slices.Insert(s.Notes, 0, "Utilisation is the rate that a consumer receives divided by its throughput. "+
-		"Above 100%, the consumer falls behind, and latency keeps growing.")
-	if len(v.Plan.Plans) > 1 && !demand.PerTenant {
-		s.Notes = slices.Insert(s.Notes, 1, "Producers send a pinned key to one chosen partition, which keeps its order. "+
-			"They spread a split key over several partitions, which loses its order.")
+	definitions := []string{"Utilisation is the rate that the busiest consumer receives divided by its throughput. " +
+		"Above 100%, its lag and latency grow for as long as the peak lasts."}
+	if v.exists() && v.Plan.Parameters.Members == nil {
+		definitions = append(definitions, `"No change" assumes one consumer per partition. The plan uses as few as fit.`)
 	}
+	if len(v.Plan.Plans) > 1 {
+		definitions = append(definitions, "Pinning and splitting change the code of all producers. A pinned key goes to one "+
+			"chosen partition and keeps its order. A split key goes to several and loses it.")
+	}
+	s.Notes = append(definitions, s.Notes...)
 	return s
+}
+
+// checkLatency warns if the planner's ideal queues and the simulated clients disagree in a way that matters.
+func (v topicReview) checkLatency(simulated float64) {
+	planned, limit := value(v.best.LatencyP99Seconds), v.Plan.Parameters.LatencyP99Seconds
+	if limit > 0 && simulated > limit {
+		v.d.Warnings = append(v.d.Warnings, fmt.Sprintf("With Java clients, the plan misses the p99 latency limit of %s. "+
+			"It meets it only with ideal queues (%s).", units.FormatSeconds(limit), units.FormatSeconds(planned)))
+	} else if planned > 2*simulated {
+		v.d.Warnings = append(v.d.Warnings, fmt.Sprintf("The latencies are for constant traffic. With the short bursts "+
+			"of the input, the plan has a p99 latency of %s.", units.FormatSeconds(planned)))
+	}
 }
 
 func (v topicReview) balance() *reports.Document {
@@ -133,9 +184,13 @@ func (v topicReview) balance() *reports.Document {
 	if !v.exists() {
 		s.Note("This is the balance of a new topic. For an existing one, add its partition count, as in -p 12.")
 	}
-	if r.Imbalance != nil {
-		v.d.Summarize("Hashing gives the busiest of %s %s the mean load. The top key has %s.",
-			units.Plural(r.Partitions, "partition"), units.FormatRatio(*r.Imbalance), units.FormatPercent(r.TopKeys[0].Share))
+	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return k.Partition != nil }); i >= 0 {
+		format := "Hashing gives the busiest of %s %s the mean load. The top key has a share of %s."
+		if v.Plan.Window != nil {
+			format = "On average, the busiest of %s has %s the mean load. The top key has a share of %s."
+		}
+		v.d.Summarize(format, units.Plural(r.Partitions, "partition"), units.FormatRatio(value(r.Imbalance)),
+			units.FormatPercent(r.TopKeys[i].Share))
 	}
 	return s
 }
@@ -151,7 +206,7 @@ func (v topicReview) counts() *reports.Document {
 	} else if unchanged.Choice == plan.Unchanged {
 		s.Summarize("With producers unchanged, no count meets the limits. %s", unchanged.Because[0])
 	}
-	s.Summarize("The table shows each count with all keys hashed. The utilisation limit is %s.",
+	s.Summarize("Each row uses the client's own partitioner. The utilisation limit is %s.",
 		units.FormatPercent(demand.Utilisation))
 	t := s.Table("")
 	for i, b := range v.Baselines {
@@ -166,14 +221,18 @@ func (v topicReview) counts() *reports.Document {
 			roles = append(roles, "enough for even load")
 		}
 		if b.Partitions == v.best.Partitions && v.best.Feasible {
-			roles = append(roles, "recommended, with "+choiceName(v.best))
+			role := "recommended"
+			if v.best.Choice != plan.Unchanged {
+				role += " only with " + choiceName(v.best)
+			}
+			roles = append(roles, role)
 		}
 		t.Add(count("partitions", b.Partitions), count("consumers", b.Consumers), ratio("imbalance", v.Spreads[i].Imbalance),
 			share("peak utilisation", b.Utilisation), share("keys moved", moved), text("remark", strings.Join(roles, "; ")))
 	}
 	v.d.Rows = t.Each
 	s.Note("Imbalance is the load of the busiest partition divided by the mean load. It tends to rise with the count, " +
-		"because a large key stays on one partition.")
+		"because a large key stays on one partition. Utilisation can rise too, if large keys then share a partition.")
 	if v.best.Feasible && slices.ContainsFunc(v.Baselines, func(b plan.Baseline) bool {
 		return b.Partitions < v.best.Partitions && b.Utilisation <= demand.Utilisation
 	}) {
@@ -187,16 +246,19 @@ func (v topicReview) counts() *reports.Document {
 }
 
 func (v topicReview) utilisationChart() *reports.Chart {
+	limit := v.Plan.Parameters.Utilisation
 	c := &reports.Chart{
 		Name: "utilisation", Title: "Peak utilisation by partition count", Subtitle: "Calculated for the busiest consumer.",
-		X: axis("partitions", units.KindCount), Y: axis("utilisation", units.KindShare),
+		X: axis("utilisation, with a line to the limit of "+units.FormatPercent(limit), units.KindShare),
+	}
+	add := func(name string, x float64) {
+		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: min(x, limit), High: max(x, limit)})
 	}
 	for _, b := range v.Baselines {
-		c.AddPoint(choiceNames[plan.Unchanged], float64(b.Partitions), b.Utilisation)
-		c.AddPoint("limit", float64(b.Partitions), v.Plan.Parameters.Utilisation).Reference = true
+		add(units.Plural(b.Partitions, "partition"), b.Utilisation)
 	}
 	if v.best.Feasible {
-		c.AddPoint("recommended plan", float64(v.best.Partitions), v.best.Utilisation)
+		add("recommended plan", v.best.Utilisation)
 	}
 	return c
 }
@@ -211,12 +273,15 @@ func withPlainLabels(o bench.Outcome) *bench.Outcome {
 	for i, r := range o.Results {
 		plain := *r
 		plain.Label, o.Results[i] = strategyNames[r.Strategy], &plain
-		var p struct{ Top, Salts int }
-		if json.Unmarshal(r.Parameters, &p) == nil && p.Top > 0 {
-			plain.Label += " of " + units.Plural(p.Top, "key")
+		var p struct {
+			Top, Salts int
+			Keys       []string
+		}
+		if json.Unmarshal(r.Parameters, &p) == nil && p.Top+len(p.Keys) > 0 {
+			plain.Label += " of " + units.Plural(p.Top+len(p.Keys), "key")
 		}
 		if p.Salts > 0 {
-			plain.Label += " over " + units.Plural(p.Salts, "partition")
+			plain.Label += ", " + units.Plural(p.Salts, "salt")
 		}
 	}
 	return &o
@@ -227,50 +292,30 @@ func (v topicReview) strategies() *reports.Document {
 	s := &reports.Document{
 		Title: "Salting and isolation", Basis: all.Basis, Charts: charts(all, "lag-partitions", "load", "latency-ordering"),
 	}
-	// The table already shows which strategies fall behind.
-	stable := slices.DeleteFunc(slices.Clone(v.simulation.Results), func(r *bench.Result) bool { return !r.KeepsUp() })
-	s.Warnings = mergeWarnings(stable, func(r *bench.Result) (string, []string) {
-		return fmt.Sprintf("%s on %d", r.Label, r.Partitions), r.Warnings
-	})
-	s.Summarize("Salting spreads a hot key over several partitions, which loses its order. " +
-		"Isolation gives a hot key a partition of its own, which keeps its order.")
-	var effects []string
-	for _, r := range v.simulated(n)[1:] {
-		effect := "keeps up"
-		if !r.KeepsUp() {
-			effect = "falls behind"
-		} else if r.ReorderedRecords > 0 {
-			effect += " but reorders " + units.FormatPercent(r.ReorderedShare) + " of the records"
-		}
-		if r.Strategy != review.Recommended {
-			effects = append(effects, strategyNames[r.Strategy]+" "+effect)
-		}
-	}
-	conclusion := fmt.Sprintf("On %s, %s.", units.Plural(n, "partition"), strings.Join(effects, "; "))
-	if v.simulated(n)[0].KeepsUp() {
-		conclusion = fmt.Sprintf("On %s, consumers keep up without salting or isolation, with a p99 latency of %s.",
-			units.Plural(n, "partition"), units.FormatSeconds(value(v.simulated(n)[0].LatencyP99Seconds)))
-	}
-	s.Summary, v.d.Summary = slices.Insert(s.Summary, 0, conclusion), append(v.d.Summary, conclusion)
 	t := s.Table("")
-	lag, _ := metrics.Lookup("lagMax")
-	for _, r := range v.simulation.Results {
-		consumers := v.best.Consumers
-		if r.Strategy != review.Recommended {
-			consumers = v.Baselines[v.index(r.Partitions)].Consumers
+	var effects []string
+	for _, o := range v.options {
+		t.Add(append(o.row("strategy", o.Label), count("max lag", o.LagMax))...)
+		effect := " keeps up"
+		if o.overloaded() {
+			effect = " falls behind at the peak"
+		} else if o.ReorderedRecords > 0 {
+			effect += " but reorders " + units.FormatPercent(o.ReorderedShare) + " of the records"
 		}
-		t.Add(text("strategy", r.Label), count("partitions", r.Partitions), count("consumers", consumers),
-			ratio("imbalance", r.Imbalance), cell(lag.Label, lag.Unit, r.Value(lag.Name)), latencyCell(r),
-			share("reordered", r.ReorderedShare))
+		if o.Partitions == n && o.Strategy != review.Recommended {
+			effects = append(effects, strategyNames[o.Strategy]+effect)
+		}
 	}
-	s.Note("Isolation also moves most other keys, because it hashes them to fewer partitions.")
-	if v.Bursts {
-		s.Note("These results are for the window with the busiest partition, so they differ from the overall balance.")
-	}
-	if len(stable) < len(v.simulation.Results) {
-		s.Note("Where latency is growing, a consumer falls behind for as long as the peak lasts. The run lasts %s.",
-			units.FormatSeconds(v.simulation.Results[0].DurationSeconds))
-	}
+	s.Summarize("On %s, %s.", units.Plural(n, "partition"), strings.Join(effects, "; "))
+	s.Summarize("Salting splits the hottest keys over several partitions, which loses their order. " +
+		"Isolation gives each of them a partition of its own, which keeps their order.")
+	// The table already shows which strategies fall behind.
+	s.Warnings = mergeWarnings(slices.DeleteFunc(slices.Clone(v.options), option.overloaded), func(o option) (string, []string) {
+		return fmt.Sprintf("%s, with %s in total", o.Label, units.Plural(o.Partitions, "partition")), o.Warnings
+	})
+	s.Note("Salting and isolation are tuned to these keys. Unlike the recommended plan, they have no margin for " +
+		"sampling error or new keys.")
+	s.Note("Isolation also changes the partition of most other keys, because fewer partitions remain for them.")
 	return s
 }
 
@@ -287,8 +332,8 @@ func (v topicReview) tenants() *reports.Document {
 	v.d.Summarize("%s", s.Summary[0])
 	if hashed := simulated.Results[0]; len(hashed.NoisyTenants) > 0 && hashed.NoisyTenants[0].Victims > 0 {
 		noisy := hashed.NoisyTenants[0]
-		s.Summarize("With key hashing, tenant %s multiplies the p99 latency of %s by more than %g.", noisy.Tenant,
-			units.Plural(noisy.Victims, "other tenant"), hashed.VictimsAbove)
+		s.Summarize("With key hashing, the p99 latency of %s is over %g times as high as without tenant %s.",
+			units.Plural(noisy.Victims, "other tenant"), hashed.VictimsAbove, noisy.Tenant)
 	}
 	t := s.Table("Largest tenants")
 	for _, tenant := range first(r.Tenants, 10) {
@@ -329,10 +374,13 @@ func (v topicReview) migration() *reports.Document {
 	if grows && routes {
 		s.Note("The chart shows only the effect of hashing, without the new routing.")
 	}
-	s.Summarize("The plan moves %s of the keys, with %s of the records. That can %s records.",
+	s.Summarize("The plan reassigns %s of the keys (%s of the traffic), which can %s records.",
 		units.FormatPercent(value(v.best.KeysMovedShare)), units.FormatPercent(value(v.best.RecordsMovedShare)), risk)
 	v.d.Summary, s.Steps = append(v.d.Summary, s.Summary...), migrationSteps(grows, routes, v.best.Consumers)
-	s.Summarize("The numbered steps prevent this.")
+	s.Summarize("The numbered steps make the switch safe.")
+	if v.best.Choice == plan.Split {
+		s.Summarize("The split keys stay out of order afterwards.")
+	}
 	return s
 }
 
@@ -359,12 +407,13 @@ func (v topicReview) dedup() *reports.Document {
 		s.Summarize("To size the store of an idempotent consumer, add --ttl and --entry-size, as in --ttl 24h --entry-size 150B.")
 		return s
 	}
-	s.Summarize("At the peak rate, a dedup store with a TTL of %s needs %s, or %s with typical overhead.", r.Parameters.TTL,
+	s.Summarize("A dedup store with a TTL of %s needs up to %[3]s: %[2]s of entries plus typical overhead.", r.Parameters.TTL,
 		units.FormatBytes(float64(r.Estimates[0].Bytes)), units.FormatBytes(float64(r.Estimates[1].Bytes)))
 	v.d.Summary = append(v.d.Summary, s.Summary...)
-	s.Summarize("It holds %s, or fewer if the peak is shorter than the TTL. The TTL must cover the longest outage or replay.",
-		units.Plural(r.Keys, "ID"))
-	t := s.Table("Size in common stores, without a stored result")
+	s.Summarize("That is %s at the peak rate, each with %d bytes and a typical overhead of %d bytes.",
+		units.Plural(r.Keys, "ID"), r.Parameters.EntryBytes, r.Parameters.OverheadBytes)
+	s.Note("The TTL must cover the longest outage or replay.")
+	t := s.Table("Size by store, if an entry is only the ID")
 	for _, store := range r.Stores {
 		t.Add(text("store", store.Store), number("bytes/entry", store.BytesPerEntry).If(store.Bytes != nil),
 			size("size", store.Bytes), text("basis", store.Basis))
@@ -379,18 +428,22 @@ func (v topicReview) assumptions() *reports.Document {
 	s.Note("The keys come from %s, with %s and %s. Future traffic is assumed to be like it.",
 		cmp.Or(v.Plan.Input, "standard input"), units.Plural(r.Records, "record"), units.Plural(r.Keys, "key"))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.", r.Client, r.KeyEncoding)
-	s.Note("The peak rate is %s. One consumer processes %s with one thread, and its processing times are exponential.",
+	s.Note("The peak rate is %s. One consumer processes %s with one thread, and its processing times vary (exponentially).",
 		d.FormatRate(v.Plan.Need.Rate), d.FormatRate(d.ConsumerRate))
 	if d.Members == nil && v.exists() {
 		s.Note("The topic now has one consumer per partition. If the group is smaller, add its size, as in --members 6.")
 	}
-	if v.Bursts {
-		s.Note("Some keys have bursts. Utilisation, lag and latency are for the window with the busiest partition. " +
-			"The balance, the largest keys and key movement are for the whole input.")
-	} else {
-		s.Note("Each key has a constant share of the traffic.")
+	switch {
+	case v.Replayed:
+		s.Note("Utilisation is for the worst time window. Lag, latency and reordering come from a replay of the whole input.")
+	case v.OneWindow:
+		s.Note("Some keys have bursts. Utilisation is for the worst time window of each option. Lag, latency and " +
+			"reordering are simulated for one busy window, at a constant rate.")
+	default:
+		s.Note("Each key has a constant share of the traffic, and the simulation runs at the peak rate.")
 	}
 	s.Note("Lag and latency are simulated for Java clients with default settings. Brokers are never a bottleneck.")
 	s.Summarize("These assumptions apply to all sections. The command reproduces this review.")
+	s.Basis = join(" ", "Made with keyspread", v.Version) + "."
 	return s
 }

@@ -145,6 +145,8 @@ func (v simulation) summarize() {
 		}
 		return
 	}
+	// A short run can hide an overload from the p99 latency.
+	alternatives = slices.DeleteFunc(slices.Clone(alternatives), func(r *bench.Result) bool { return r != base && !r.KeepsUp() })
 	// A gain below 10% is within the noise of one run.
 	if best := slices.MinFunc(alternatives,
 		func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) &&

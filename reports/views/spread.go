@@ -360,7 +360,7 @@ func spreadChart(r *placement.Spread) *reports.Chart {
 	}
 	return &reports.Chart{
 		Name: "spread-" + spreadName(r) + weightSuffix(r.By),
-		Title: fmt.Sprintf("%s, %s: imbalance %s", r.Client, units.Plural(r.Partitions, r.Unit),
+		Title: fmt.Sprintf("Load on %s (%s): imbalance %s", units.Plural(r.Partitions, r.Unit), r.Client,
 			units.FormatRatio(*r.Imbalance)),
 		Subtitle: join(". ", r.Input, spreadBasis([]*placement.Spread{r})),
 		X:        axis(r.Unit, units.KindCount),
