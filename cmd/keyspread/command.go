@@ -164,10 +164,7 @@ func (r *runner) warnOnlyFlag() {
 func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
 	if r.format != reports.Markdown && r.format != reports.HTML && r.output == "" {
-		// Warnings about the input were printed while it was read.
-		for line := range r.noted {
-			d.Warnings = slices.DeleteFunc(slices.Clone(d.Warnings), func(w string) bool { return strings.HasSuffix(line, w) })
-		}
+		d.Warnings = r.unprinted(d.Warnings)
 	}
 	if err := r.saveFigures(d); err != nil {
 		return err
@@ -207,6 +204,14 @@ func (r *runner) emit(d *reports.Document) error {
 	return exitError{errors.New(message), exitCheckFailed}
 }
 
+// unprinted leaves out the warnings that were printed while the input was read.
+func (r *runner) unprinted(warnings []string) []string {
+	for line := range r.noted {
+		warnings = slices.DeleteFunc(slices.Clone(warnings), func(w string) bool { return strings.HasSuffix(line, w) })
+	}
+	return warnings
+}
+
 // write calls encode with standard output, or with the --output file, which it replaces atomically.
 func (r *runner) write(encode func(io.Writer) error) error {
 	if r.output == "" || r.output == "-" {
@@ -237,7 +242,9 @@ func (r *runner) saveFigures(d *reports.Document) error {
 		r.note("this result has no figures")
 		return nil
 	}
+	spinner := r.progress("drawing figures", 0)
 	names, err := figures.Save(r.figures, charts)
+	spinner.close()
 	if err != nil {
 		return err
 	}
@@ -247,6 +254,10 @@ func (r *runner) saveFigures(d *reports.Document) error {
 		}
 	}
 	r.notef("wrote %s to %s as SVG and PNG", units.Plural(len(names), "figure"), r.figures)
+	if files, _ := os.ReadDir(r.figures); r.redactor != nil && len(files) > 2*len(names) {
+		r.notef("%s also has %s that may not be redacted; to remove them, delete the directory and run this again",
+			r.figures, units.Plural(len(files)-2*len(names), "older file"))
+	}
 	return nil
 }
 

@@ -62,8 +62,8 @@ func (r *runner) boolFlag(target *bool, spec, usage string) *option {
 
 func (r *runner) isSet(names ...string) bool { return slices.ContainsFunc(names, r.cli.IsSet) }
 
-// commandLine returns the command as a shell would take it. It leaves out the flags that can hold secrets, and the
-// directory of the output.
+// commandLine returns the command as a shell would take it. It leaves out the flags that can hold secrets, and an
+// output path outside the working directory.
 func (r *runner) commandLine() string {
 	words := strings.Fields(r.path)
 	for _, arg := range r.args {
@@ -77,8 +77,8 @@ func (r *runner) commandLine() string {
 			words = append(words, "--redact")
 		case o.placeholder == "":
 			words = append(words, "--"+name)
-		case name == "output":
-			words = append(words, "-o", ingest.ShellQuote(filepath.Base(value)))
+		case name == "output" && !filepath.IsLocal(value):
+			words = append(words, "--output", ingest.ShellQuote("review"+filepath.Ext(value)))
 		default:
 			words = append(words, "--"+name, ingest.ShellQuote(value))
 		}

@@ -207,7 +207,8 @@ type input struct {
 	profile *profile.Profile // set by readProfile
 	topic   *ingest.Topic
 
-	mixedSchemas bool // the keys have several schema IDs
+	warnings     []string // from reading
+	mixedSchemas bool     // the keys have several schema IDs
 }
 
 // An inputReader fills an input from an open file.
@@ -274,6 +275,7 @@ func (r *runner) readEncoded(
 		summary, err := read(in, file, options)
 		bar.close()
 		r.notes(summary.Warnings)
+		in.warnings = summary.Warnings
 		if err != nil {
 			return nil, err
 		}

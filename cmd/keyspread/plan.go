@@ -42,7 +42,7 @@ type planOptions struct {
 	stated          ingest.Settings
 	brokers, export string
 	countFlag       string        // name of the flag for the current partition count
-	topic           *ingest.Topic // nil without an input
+	input           *input        // nil without an INPUT
 	caveats         []string      // of the scan
 	scan            *profile.Scan // nil unless the input is a scan
 }
@@ -64,7 +64,7 @@ func (o *planOptions) flags(r *runner, countSpec string) {
 	limitFlags(r, d, trafficFlags(r, d))
 	r.group = "Topic"
 	bind(r, &d.From, intRange(0, placement.MaxPartitions), countSpec,
-		"current partition count, or 0 for a new topic (default: that of a scanned topic, or 0)")
+		"current partition count; 0 means a new topic (default: read from the topic, or 0)")
 	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
@@ -195,7 +195,7 @@ func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	bind(r, &d.Utilisation, units.ParseShare, "utilisation SHARE",
 		"maximum utilisation of any partition or consumer").def("80%")
 	bind(r, &d.Members, countList(maxMembers), "members,m N,...",
-		"sizes of the consumer group (default: as many as needed)")
+		"number of consumers in the group, or several to check (default: as many as needed)")
 	bind(r, &d.PartitionRate, rate, "partition-rate RATE", "maximum write throughput of one partition")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
 		outage, drain, _ := strings.Cut(text, "/")
@@ -302,7 +302,7 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 			d.From = in.topic.Partitions
 		}
 	}
-	o.topic = in.topic
+	o.input = in
 	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
 	s.Input, s.Synthetic = inputName(path), workload.IsKeySpace(path)
 	if path == "-" || s.Synthetic {

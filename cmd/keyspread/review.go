@@ -46,7 +46,7 @@ func defineReview(r *runner) action {
 		spinner := r.progress("review", 0)
 		defer spinner.close()
 		options := review.Options{
-			Source: o.source, Demand: o.demand, Topic: o.topic, Progress: spinner.describe,
+			Source: o.source, Demand: o.demand, Topic: o.input.topic, Progress: spinner.describe,
 			Scenario: scenario.Options{Files: r.input}, Run: bench.RunOptions{Memory: r.input.Memory},
 		}
 		if store.EntryBytes > 0 {
@@ -59,7 +59,13 @@ func defineReview(r *runner) action {
 		if err != nil {
 			return nil, demandError(err)
 		}
-		result.Command = r.commandLine()
+		result.Command, result.Version = r.commandLine(), version()
+		for _, warning := range o.input.warnings {
+			if r.redactor != nil {
+				warning = redactQuotes(warning)
+			}
+			result.Warnings = append(result.Warnings, warning)
+		}
 		r.redactor.Spreads(result.Spreads)
 		r.redactor.Churns(result.Churns)
 		r.redactor.Outcome(result.Simulation)
@@ -70,7 +76,7 @@ func defineReview(r *runner) action {
 
 // emitReview writes the report, and prints its summary unless the report takes standard output.
 func emitReview(r *runner, d *reports.Document) error {
-	summary := &reports.Document{Summary: d.Summary, Warnings: d.Warnings, Findings: d.Findings}
+	summary := &reports.Document{Summary: d.Summary, Warnings: r.unprinted(d.Warnings), Findings: d.Findings}
 	warnings := 0
 	for _, s := range d.Sections {
 		warnings += len(s.Warnings)

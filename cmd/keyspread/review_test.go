@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -109,13 +111,16 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "$a b.csv"), "id,n\n1,900\n2,50\n3,50\n")
+	writeFile(t, filepath.Join(dir, "trace.csv"), burstTrace(burst{"$bot", 30, 35, 200}))
 	for input, reading := range map[string]string{
+		"trace.csv --consumer-rate 50/s":                                      "",
 		"example:airports --rate 2000/s --consumer-rate 250/s --members 5":    "",
 		"zipf:1.2,keys=1000 --rate 1MB/s --consumer-rate 200kB/s -c sarama":   "",
 		"'$a b.csv' --rate 100/s --processing-time 20ms --key-encoding int32": "--columns key=id,count=n",
 	} {
 		shell(t, dir, fmt.Sprintf("mkdir -p sub; keyspread simulate %s %s -p 6 --show -o sub/s.yaml", input, reading))
-		assertSameJSON(t, input, jsonResult[bench.Outcome](t, dir, "simulate sub/s.yaml %s", reading).Results,
+		_, hint, _ := strings.Cut(strings.Split(readText(t, filepath.Join(dir, "sub/s.yaml")), "\n")[0], "Run this scenario with")
+		assertSameJSON(t, input, jsonResult[bench.Outcome](t, dir, "simulate sub/s.yaml %s", hint).Results,
 			jsonResult[bench.Outcome](t, dir, "simulate %s %s -p 6", input, reading).Results)
 	}
 }
@@ -133,6 +138,82 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 	r = jsonResult[review.Review](t, dir, "review kafka://demo/orders --consumer-rate 200/s --redact-secret sEcret "+
 		"-X sasl.password=sEcret --schema-registry http://me:sEcret@localhost:1")
 	assert.Equal(t, r.Command, "keyspread review kafka://demo/orders --consumer-rate 200/s --format json --redact")
+}
+
+// A burst adds traffic for one key or, if that is empty, evenly over all keys. Times are in seconds.
+type burst struct {
+	key            string
+	from, to, rate int
+}
+
+// burstTrace returns three minutes of 100 records/s over 500 keys, plus the bursts.
+func burstTrace(bursts ...burst) string {
+	text, random := []byte("time,key\n"), rand.New(rand.NewPCG(1, 2))
+	for second := range 180 {
+		for _, b := range append(bursts, burst{"", 0, 180, 100}) {
+			for i := 0; b.from <= second && second < b.to && i < b.rate; i++ {
+				key := b.key
+				if key == "" {
+					key = fmt.Sprint("user-", random.IntN(500))
+				}
+				text = fmt.Appendf(text, "%d,%s\n", 1_700_000_000_000+int64(second*1000+i*1000/b.rate), key)
+			}
+		}
+	}
+	return string(text)
+}
+
+// Each of these reviews once had a confident wrong answer.
+func TestReviewFindsOverloads(t *testing.T) {
+	twoPeaks := burstTrace(burst{"bot", 0, 60, 70}, burst{"", 120, 180, 600})
+	for name, c := range map[string]struct{ trace, command, want string }{
+		"short burst": { // The partition gets 1,000 extra records, and has 33/s to spare.
+			burstTrace(burst{"bot", 30, 35, 200}), "review trace.csv -p 6 --consumer-rate 50/s", `p99 latency is \d\d s`,
+		},
+		"peak without the hot key": { // 700/s exceed the 660/s of 12 consumers.
+			twoPeaks, "review trace.csv -p 12 --consumer-rate 55/s -v", "salting falls behind",
+		},
+		"scaled peak without the hot key": {
+			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up|overloaded",
+		},
+		"hot keys in turn": { // Salting only one of them is not enough.
+			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
+			"review trace.csv -p 6 --consumer-rate 50/s -v", "salting of 3 keys",
+		},
+		"latency limit": {
+			command: "review example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms",
+			want:    "Warning: With Java clients, the plan misses",
+		},
+		"small group": {
+			command: "review example:airports -p 24 -m 16 --rate 2000/s --consumer-rate 250/s -v", want: "salting keeps up",
+		},
+		"barely overloaded": {
+			command: "review example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s", want: "falls behind, at 101.3%",
+		},
+		"hopeless": {
+			command: "review example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB || test $? = 3",
+			want:    "Your limits cannot be met",
+		},
+		"counts in an unused column": {
+			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),
+			"review trace.csv --columns key=id --rate 100/s --consumer-rate 80/s --format markdown", "Warning.*cannot show a hot key",
+		},
+		"older figures": {
+			command: "mkdir r-figures; echo > r-figures/old.svg; " +
+				"keyspread review example:airports --rate 9/s --consumer-rate 80/s --redact -o r.md 2>&1",
+			want: "also has 1 older file that may not be redacted",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			writeFile(t, filepath.Join(dir, "trace.csv"), c.trace)
+			if !strings.Contains(c.command, "keyspread") {
+				c.command = "keyspread " + c.command
+			}
+			assert.Check(t, is.Regexp(c.want, strings.ReplaceAll(shell(t, dir, c.command), "\n  ", " ")))
+		})
+	}
 }
 
 func TestReviewSummaryHasTenLines(t *testing.T) {

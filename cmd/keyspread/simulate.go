@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -44,7 +45,10 @@ type simulateOptions struct {
 	scenario.Options
 	sweeps []scenario.Sweep
 	runs   int
-	keys   planOptions // for an INPUT
+
+	// These are for an INPUT.
+	keys        planOptions
+	comparisons []*plan.Comparison
 }
 
 func defineSimulate(r *runner) action {
@@ -126,8 +130,23 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !r.isSet("set", "sweep", "skew") { // The calculation does not know of other parameters.
+		o.warnOfOtherWindows(outcome)
+	}
 	r.redactor.Outcome(outcome)
 	return views.Simulate(outcome), nil
+}
+
+// warnOfOtherWindows names the strategies that keep up in the simulated window, but not in all.
+func (o *simulateOptions) warnOfOtherWindows(outcome *bench.Outcome) {
+	for _, c := range o.comparisons {
+		for _, result := range outcome.Results {
+			if u := c.Utilisation[result.Strategy]; c.OneWindow && c.Partitions == result.Partitions && u > 1 && result.KeepsUp() {
+				result.Warnings = append(result.Warnings,
+					"In a time window that is not simulated, a consumer is overloaded, at "+units.FormatPercent(u)+".")
+			}
+		}
+	}
 }
 
 // load returns one scenario for each combination of swept values.
@@ -179,20 +198,25 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 		return nil, err
 	}
 	k.demand.From = 0 // The planner only estimates the rates.
+	counts := r.partitionsOrDefault(o.Partitions, k.input.topic)
+	spinner := r.progress("choosing parameters", 0)
+	defer spinner.close()
 	p, err := plan.New(k.source, k.demand)
 	if err != nil {
 		return nil, demandError(err)
 	}
-	for _, n := range r.partitionsOrDefault(o.Partitions, k.topic) {
+	for _, n := range counts {
 		c, err := p.Compare(n)
 		if err != nil {
-			return nil, err
+			return nil, demandError(err)
 		}
 		comparisons = append(comparisons, c)
 	}
-	if r.notes(k.caveats); comparisons[0].Bursts {
-		r.note("some keys have bursts; simulating the key shares of the window with the busiest partition")
+	spinner.close()
+	if r.notes(k.caveats); comparisons[0].OneWindow {
+		r.note("some keys have bursts; simulating only the worst time window")
 	}
+	o.comparisons = comparisons
 	return comparisons, nil
 }
 
@@ -213,10 +237,10 @@ func (o *simulateOptions) show(r *runner) error {
 	}
 	text, err := c.YAML()
 	if flags := r.readingFlags(); flags != "" {
-		text = "# Run this scenario with" + reports.EscapeText(flags) + "\n" + text
+		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
 	}
-	if c.Bursts {
-		r.note("a scenario file cannot select that window, so it understates the bursts; for them, use workload.replay")
+	if c.OneWindow {
+		r.note("a scenario file cannot select that window, so this one is not equivalent")
 		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
 	}
 	return cmp.Or(err, r.print(text))
