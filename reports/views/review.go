@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Review presents all analyses of a topic, with one section for each. The document itself has the conclusions, in at
-// most eight sentences, and the warnings that affect them. It has a failed finding if no plan is feasible.
+// Review presents all analyses of a topic, with one section for each. The document itself has the conclusions, in about
+// eight lines, and the warnings that affect them. It has a failed finding if no plan is feasible.
 func Review(r *review.Review) *reports.Document {
 	v := topicReview{Review: r, best: r.Plan.Plans[0], simulation: withPlainLabels(*r.Simulation), d: &reports.Document{
 		Title: "Partitioning review: " + r.Plan.Topic, Result: r,
@@ -115,7 +115,7 @@ func (v topicReview) recommendation() *reports.Document {
 	s.Title, s.Command, s.Charts, s.Warnings = "Recommendation", "", nil, nil
 	s.Tables[0].Title, v.d.Findings, s.Findings = "Fewest partitions for each choice", s.Findings, nil
 	for _, t := range s.Tables {
-		t.Verbose = t.Verbose && (t.Title != routedKeys || len(t.Rows) > 20)
+		t.Verbose = t.Verbose && (t.Title != routedKeys || len(t.Rows) > 10)
 	}
 	v.d.Summary = slices.Clone(s.Summary[:2])
 	if v.best.Feasible && v.best.Choice == plan.Unchanged {
@@ -359,12 +359,10 @@ func (v topicReview) migration() *reports.Document {
 	change := v.churn(v.OtherCount())
 	churn := Churn(&ChurnResults{Changes: []*placement.Churn{change}})
 	s.Details, s.Basis = churn.Details, churn.Basis
-	if !grows {
-		s.Note("A later doubling to %s would move %s of the keys.", units.Plural(change.To.Partitions, "partition"),
-			units.FormatPercent(value(change.KeysMovedShare)))
-	}
 	if !grows && !routes {
 		s.Summarize("No migration is recommended, so no keys move.")
+		s.Summarize("A later doubling to %s would move %s of the keys.", units.Plural(change.To.Partitions, "partition"),
+			units.FormatPercent(value(change.KeysMovedShare)))
 		return s
 	}
 	risk := "reorder"
@@ -374,10 +372,12 @@ func (v topicReview) migration() *reports.Document {
 	if grows && routes {
 		s.Note("The chart shows only the effect of hashing, without the new routing.")
 	}
-	s.Summarize("The plan reassigns %s of the keys (%s of the traffic), which can %s records.",
+	s.Summarize("The plan reassigns %s of keys (%s of traffic). The switch can %s records.",
 		units.FormatPercent(value(v.best.KeysMovedShare)), units.FormatPercent(value(v.best.RecordsMovedShare)), risk)
 	v.d.Summary, s.Steps = append(v.d.Summary, s.Summary...), migrationSteps(grows, routes, v.best.Consumers)
-	s.Summarize("The numbered steps make the switch safe.")
+	s.Summarize("The numbered steps prevent this.")
+	s.Warnings = append(s.Warnings, "The steps do not cover compacted topics, joins or state that is stored by partition. "+
+		`All three depend on the partition of a key. See "keyspread guide add-partitions".`)
 	if v.best.Choice == plan.Split {
 		s.Summarize("The split keys stay out of order afterwards.")
 	}
@@ -429,7 +429,10 @@ func (v topicReview) assumptions() *reports.Document {
 		cmp.Or(v.Plan.Input, "standard input"), units.Plural(r.Records, "record"), units.Plural(r.Keys, "key"))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.", r.Client, r.KeyEncoding)
 	s.Note("The peak rate is %s. One consumer processes %s with one thread, and its processing times vary (exponentially).",
-		d.FormatRate(v.Plan.Need.Rate), d.FormatRate(d.ConsumerRate))
+		d.FormatRate(d.Rate), d.FormatRate(d.ConsumerRate))
+	if v.Plan.Need.Rate != d.Rate {
+		s.Note("Growth raises the peak rate to %s. All results are for that rate.", d.FormatRate(v.Plan.Need.Rate))
+	}
 	if d.Members == nil && v.exists() {
 		s.Note("The topic now has one consumer per partition. If the group is smaller, add its size, as in --members 6.")
 	}
