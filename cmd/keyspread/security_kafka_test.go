@@ -203,6 +203,12 @@ func TestKafkaSecurity(t *testing.T) {
 		t.Setenv("KAFKA_SSL_KEY_PEM", readText(t, "pkcs8.key"))
 		check(t, scanned, "scan", "orders", "--command-config", "pem")
 	})
+	t.Run("review", func(t *testing.T) { // The report has the command line, and is meant to be shared.
+		page := shell(t, "", "keyspread review kafka://"+cluster.Listeners["SASL"]+"/orders --command-config plain "+
+			"-X sasl.password=hunter2 --rate 10/s --consumer-rate 100/s --format html")
+		assert.Check(t, strings.Contains(page, scanned) && strings.Contains(page, "keep 3 partitions"))
+		assert.Equal(t, secrets.FindString(page), "")
+	})
 	t.Run("advertised listener", func(t *testing.T) {
 		check(t, `"127.0.0.1:1": this advertised listener`, append(arguments("DOCKER none"), "--timeout", "5s")...)
 	})
