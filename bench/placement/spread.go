@@ -66,6 +66,7 @@ type Spread struct {
 
 	// KeyRanks samples the keys in order of decreasing load: the first 10, about five per factor of 10 after them, and
 	// the last. If the input is a sample, it leaves out keys whose counts are too small to be reliable.
+	// It is empty if Compact.
 	KeyRanks []KeyRank `json:"keyRanks,omitempty"`
 
 	// ImbalanceError is set if the keys are sampled. The exact imbalance is within this distance of Imbalance with

@@ -45,6 +45,7 @@ func TestSpreaderSweep(t *testing.T) {
 				want := spreader.Spread(n)
 				want.Load, want.TopKeys, want.Occupancy, want.TenantCount, want.Tenants = []placement.Load{},
 					[]placement.TopKey{}, nil, 0, nil
+				want.KeyRanks = nil
 				if want.Imbalance != nil {
 					want.Reason = ""
 				}
