@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"path/filepath"
 	"strings"
@@ -40,7 +41,8 @@ func defineReview(r *runner) action {
 	r.figuresFlag()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if err := o.read(r); err != nil {
+		// The runner would check the record flags only after this action has written the report.
+		if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
 			return nil, err
 		}
 		spinner := r.progress("review", 0)
