@@ -19,7 +19,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 	sed -nE 's/ .*[[ /]sync[] /].*//p')
 
 # These tests are slow under the race detector and add no concurrency of their own.
-SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$)
+SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$|Review(Equals|Finds|Of)|Shown)
 
 .PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
 	test-spark test-browser fidelity bench-scan bench-dedup-gate peers vectors golden lint
