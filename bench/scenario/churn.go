@@ -71,13 +71,12 @@ func FromChurn(r *placement.Churn, source string) (string, error) {
 	}
 	at := units.Duration(wait * 1e6)
 	rate := service / 2 * float64(r.Records) / fullest
-	unit := math.Pow10(int(math.Log10(rate)) - 3) // Round to four significant digits.
 	var text bytes.Buffer
 	err = churnScenario.Execute(&text, map[string]any{
 		"From": r.From.Partitions, "To": r.To.Partitions, "Client": quoted(r.From.Client),
 		"KeyEncoding": quoted(r.From.KeyEncoding),
 		"Waiting":     units.Plural(lag, "record"), "Users": users, "At": at, "Duration": 3 * at,
-		"Rate": units.RecordRate(math.Round(rate/unit) * unit), "Service": units.RecordRate(service),
+		"Rate": units.RecordRate(units.Round(rate, 4)), "Service": units.RecordRate(service),
 	})
 	if err != nil {
 		return "", err

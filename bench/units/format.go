@@ -127,6 +127,12 @@ func withUnit(number, unit string) string {
 	return number + unit
 }
 
+// Round rounds x to the given number of significant digits, which must be positive.
+func Round(x float64, digits int) float64 {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'g', digits, 64), 64) // It parses every formatted number.
+	return rounded
+}
+
 // significant rounds x to the given number of significant digits, but keeps all integer digits.
 func significant(x float64, digits int) string {
 	size := math.Abs(x)
