@@ -1,9 +1,11 @@
 package figures
 
 import (
+	"cmp"
 	"fmt"
 	"image/color"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -87,8 +89,7 @@ func wrap(s string, sty text.Style, width vg.Length) (lines []string) {
 // format is like [units.Kind.Format], but gives shares three significant digits, to keep small ones apart.
 func format(a reports.Axis, x float64) string {
 	if a.Unit == units.KindShare {
-		percent, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", 100*x), 64)
-		return strconv.FormatFloat(percent, 'f', -1, 64) + "%"
+		return strconv.FormatFloat(units.Round(100*x, 3), 'f', -1, 64) + "%"
 	}
 	return a.Unit.Format(x)
 }
@@ -168,46 +169,36 @@ func newPlot(x, y reports.Axis) *plot.Plot {
 	return p
 }
 
-// A ticker places ticks at round values of an axis. Those of gonum/plot have uneven steps such as 60,000, and omit
-// the lowest decade of a logarithmic axis.
+// A ticker labels gonum's ticks in the unit of an axis.
 type ticker reports.Axis
 
-// Ticks implements plot.Ticker.
-func (t ticker) Ticks(low, high float64) (ticks []plot.Tick) {
-	add := func(x float64) {
-		if x >= low && x <= high && !(t.Unit == units.KindCount && x < 1 && x > 0) &&
-			!(t.Unit == units.KindShare && t.Log && x > 1.001) {
-			ticks = append(ticks, plot.Tick{Value: x, Label: format(reports.Axis(t), x)})
-		}
-	}
-	if t.Log && high/low > 8 {
-		for e := int(math.Floor(math.Log10(low))); math.Pow10(e) <= high; e++ {
-			if add(math.Pow10(e)); high/low < 1000 {
-				add(2 * math.Pow10(e))
-				add(5 * math.Pow10(e))
-			}
-		}
-		return ticks
-	}
+// Ticks implements plot.Ticker. The ticks are in ascending order.
+func (t ticker) Ticks(low, high float64) []plot.Tick {
 	// Long times get ticks at round numbers of minutes, hours or days.
 	scale := 1.0
 	for _, seconds := range []float64{60, 3600, 86400} {
-		if t.Unit == units.KindSeconds && high > 4*seconds {
+		if t.Unit == units.KindSeconds && !t.Log && high > 4*seconds {
 			scale = seconds
 		}
 	}
-	step := scale * math.Pow10(int(math.Floor(math.Log10((high-low)/scale/10))))
-	for _, factor := range []float64{2, 2.5, 2} {
-		if (high-low)/step > 10 {
-			step *= factor
-		}
+	ticks := plot.DefaultTicks{}.Ticks(low/scale, high/scale)
+	if t.Log && high/low > 8 { // LogTicks can omit the lowest decade, so it gets one more.
+		ticks = slices.DeleteFunc(plot.LogTicks{}.Ticks(low/10, high), func(tick plot.Tick) bool {
+			return tick.IsMinor() && (high/low >= 1000 || !strings.ContainsAny(fmt.Sprintf("%e", tick.Value)[:1], "25"))
+		})
 	}
-	if t.Unit == units.KindCount {
-		step = max(1, math.Round(step))
+	ticks = slices.DeleteFunc(ticks, func(tick plot.Tick) bool {
+		fractional := t.Unit == units.KindCount && math.Abs(tick.Value-math.Round(tick.Value)) > 1e-6
+		impossible := t.Unit == units.KindShare && t.Log && tick.Value > 1.001
+		return fractional || impossible || tick.Value*scale < low || tick.Value*scale > high
+	})
+	if len(ticks) > 12 {
+		ticks = slices.DeleteFunc(ticks, plot.Tick.IsMinor)
 	}
-	for i := range 11 {
-		add((math.Ceil(low/step) + float64(i)) * step)
+	for i, tick := range ticks {
+		ticks[i] = plot.Tick{Value: tick.Value * scale, Label: format(reports.Axis(t), tick.Value*scale)}
 	}
+	slices.SortFunc(ticks, func(a, b plot.Tick) int { return cmp.Compare(a.Value, b.Value) })
 	return ticks
 }
 
