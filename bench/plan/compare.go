@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -50,7 +51,7 @@ type Comparison struct {
 
 // These constants set the length of a comparison.
 const (
-	comparedRecords     = 400_000 // the aim for constant traffic, which keeps a run well under a second
+	comparedRecords     = 400_000 // the aim for constant traffic
 	comparedSeconds     = 60      // the length if the aim would take longer
 	comparedPerConsumer = 2000    // the minimum per fully loaded consumer, which limits the noise
 	maxComparedRecords  = 1e6     // the limit for constant traffic, which bounds the memory for a backlog
@@ -74,7 +75,7 @@ func (p *Planner) Compare(n int) (_ *Comparison, err error) {
 		c.RecordSize = units.Size(math.Round(d.recordBytes()))
 	}
 	salted, isolated := p.salted(hashed), p.isolated(hashed)
-	if c.Salted, c.Salts, c.Isolated = 1, min(defaultSalts, n), min(1, n-1); len(p.top) > 0 {
+	if c.Salted, c.Salts, c.Isolated = 1, min(strategy.DefaultSalts, n), min(1, n-1); len(p.top) > 0 {
 		c.Salted, c.Salts, c.Isolated = len(salted.table), len(salted.table[0].partitions), len(isolated.table)
 	}
 	for name, l := range map[string]layout{"key-hash": hashed, "salted": salted, "isolated": isolated} {
@@ -85,7 +86,7 @@ func (p *Planner) Compare(n int) (_ *Comparison, err error) {
 		c.Keys = p.hottestNames()
 	}
 	if replay {
-		c.Speed = roundDigits(p.speed(), 6)
+		c.Speed = units.Round(p.speed(), 6)
 		c.trace, err = p.buildTrace(hasTenants(s.Keys))
 		return c, err
 	}
@@ -95,11 +96,11 @@ func (p *Planner) Compare(n int) (_ *Comparison, err error) {
 	}
 	loaded := min(math.Ceil(d.designRate()/d.ConsumerRate), float64(n))
 	records := min(max(min(comparedRecords, comparedSeconds*rate), comparedPerConsumer*loaded), maxComparedRecords)
-	seconds := roundDigits(records/rate, 2)
+	seconds := units.Round(records/rate, 2)
 	if p.bursty && p.measured { // A longer run would exaggerate the backlog of a burst.
 		seconds = min(seconds, float64(p.width)/1e9)
 	}
-	c.Rate, c.Duration = units.RecordRate(roundDigits(rate, 6)), units.Duration(math.Round(seconds*1e9))
+	c.Rate, c.Duration = units.RecordRate(units.Round(rate, 6)), units.Duration(math.Round(seconds*1e9))
 	return c, err
 }
 
@@ -117,7 +118,6 @@ func (p *Planner) hottestNames() (names []string) {
 
 const (
 	maxTreatedKeys = 64
-	defaultSalts   = 8
 	headroom       = 0.8 // the utilisation that salting and isolation aim at
 )
 
@@ -144,7 +144,7 @@ func (p *Planner) fewestKeys(hashed layout, limit int, treat func(l *layout, top
 
 // salted routes keys as salting.Placed does.
 func (p *Planner) salted(hashed layout) layout {
-	n, salts := hashed.partitions, defaultSalts
+	n, salts := hashed.partitions, strategy.DefaultSalts
 	if len(p.top) > 0 { // Each part must leave room for the other keys of its partition.
 		salts = max(salts, ceil(4*p.top[0].peak/p.demand.ConsumerRate/p.enough(hashed)))
 	}
@@ -171,9 +171,15 @@ func (p *Planner) isolated(hashed layout) layout {
 	})
 }
 
-func roundDigits(x float64, digits int) float64 {
-	scale := math.Pow10(digits - 1 - int(math.Floor(math.Log10(x))))
-	return math.Round(x*scale) / scale
+// Warn adds a warning to each result of c whose consumers keep up in the simulated window, but not in all.
+// It assumes that the scenario ran with its own traffic and parameters.
+func (c *Comparison) Warn(results []*bench.Result) {
+	for _, r := range results {
+		if u := c.Utilisation[r.Strategy]; c.OneWindow && r.Partitions == c.Partitions && u > 1 && r.KeepsUp() {
+			r.Warnings = append(r.Warnings,
+				"In a time window that is not simulated, a consumer is overloaded, at "+units.FormatPercent(u)+".")
+		}
+	}
 }
 
 // File returns the scenario file. It sets o.Profile and o.Trace, so that the source is not read again.

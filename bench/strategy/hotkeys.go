@@ -250,8 +250,8 @@ type Salted struct {
 	Place  SaltPlace `json:"place,omitempty" help:"Subkeys are hashed like any key (default) or placed on consecutive partitions."`
 }
 
-// defaultSalts is the default number of salts, also when Salted is nested in a tenant strategy.
-const defaultSalts = 8
+// DefaultSalts is the default number of salts, also when Salted is nested in a tenant strategy.
+const DefaultSalts = 8
 
 // SaltBy selects how a record's salt is chosen.
 type SaltBy string
@@ -279,7 +279,7 @@ func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 		return nil, err
 	}
 	return salting.Salted{
-		Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, defaultSalts),
+		Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, DefaultSalts),
 		Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place],
 		Encoding: info.Encoding, Seed: info.Seed,
 	}.Builder(info.ClientBuilder()), nil

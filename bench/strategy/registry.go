@@ -20,7 +20,7 @@ var registry = config.Options[Strategy]{
 	option("key-hash", &KeyHash{}, "Uses the client's partitioner, so each key stays on one partition."),
 	option("round-robin", &RoundRobin{}, "Ignores keys and cycles through the partitions."),
 	option("sticky", &Sticky{}, "Ignores keys and fills one batch per partition."),
-	option("salted", &Salted{Salts: defaultSalts, Choose: "random", Place: "hashed"},
+	option("salted", &Salted{Salts: DefaultSalts, Choose: "random", Place: "hashed"},
 		"Splits each hot key into several, such as user-8831#0 to #7."),
 	option("isolated", &Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."),
 	option("load-aware", &LoadAware{}, "Pins or splits the largest keys by load, and hashes the others."),

@@ -174,7 +174,11 @@ func TestReviewFindsOverloads(t *testing.T) {
 			twoPeaks, "review trace.csv -p 12 --consumer-rate 55/s -v", "salting falls behind",
 		},
 		"scaled peak without the hot key": {
-			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up|overloaded",
+			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up",
+		},
+		"overload outside the simulated window": { // Key hashing and isolation are worst in the first minute.
+			burstTrace(burst{"bot", 0, 60, 200}, burst{"", 120, 180, 600}),
+			"simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "window that is not simulated",
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),

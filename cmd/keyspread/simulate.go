@@ -15,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -131,22 +130,12 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 		return nil, err
 	}
 	if !r.isSet("set", "sweep", "skew") { // The calculation does not know of other parameters.
-		o.warnOfOtherWindows(outcome)
+		for _, c := range o.comparisons {
+			c.Warn(outcome.Results)
+		}
 	}
 	r.redactor.Outcome(outcome)
 	return views.Simulate(outcome), nil
-}
-
-// warnOfOtherWindows names the strategies that keep up in the simulated window, but not in all.
-func (o *simulateOptions) warnOfOtherWindows(outcome *bench.Outcome) {
-	for _, c := range o.comparisons {
-		for _, result := range outcome.Results {
-			if u := c.Utilisation[result.Strategy]; c.OneWindow && c.Partitions == result.Partitions && u > 1 && result.KeepsUp() {
-				result.Warnings = append(result.Warnings,
-					"In a time window that is not simulated, a consumer is overloaded, at "+units.FormatPercent(u)+".")
-			}
-		}
-	}
 }
 
 // load returns one scenario for each combination of swept values.
@@ -158,13 +147,12 @@ func (o *simulateOptions) load(r *runner, path string) (variants []*scenario.Sce
 		}
 		return variants, r.configError(err)
 	}
-	comparisons, err := o.compare(r)
-	if err != nil {
+	if o.comparisons, err = o.compare(r); err != nil {
 		return nil, err
 	}
 	options := o.Options
 	options.Partitions, options.Files, options.Note = nil, r.input, r.note
-	for _, c := range comparisons {
+	for _, c := range o.comparisons {
 		file, err := c.File(&options)
 		if err != nil {
 			return nil, err
@@ -216,7 +204,6 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 	if r.notes(k.caveats); comparisons[0].OneWindow {
 		r.note("some keys have bursts; simulating only the worst time window")
 	}
-	o.comparisons = comparisons
 	return comparisons, nil
 }
 
