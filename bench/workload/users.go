@@ -90,8 +90,7 @@ func (p *userSet) newFiller(dist Distribution) (filler, error) {
 	if err != nil {
 		return nil, err
 	}
-	alias, err := NewAlias(weights)
-	return aliasFiller{alias}, err
+	return newWeightedFiller(weights)
 }
 
 func syntheticUsers(users Population) *userSet {
