@@ -33,7 +33,7 @@ func watchKeys(s *scenario.Scenario, rates *workload.Rates) *metrics.KeyWatch {
 		list = slices.Insert(list, at, k)
 		list = list[:min(len(list), n)]
 	}
-	return metrics.NewKeyWatch(len(mean), list)
+	return metrics.NewKeyWatch(list)
 }
 
 func (t *trial) heaviest(slot int) *Heaviest {

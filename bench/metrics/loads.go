@@ -117,12 +117,15 @@ const MaxWatchedKeys = 255
 // A KeyWatch selects the keys whose records are counted individually.
 type KeyWatch struct {
 	keys []int32
-	row  []uint8 // row in KeyLoads.counts, indexed by key + 1; 0 if not watched
+	// row holds the row in KeyLoads.counts at index key + 1, or 0 if the key is not watched. Its last entry stands
+	// for all later keys. Hot keys usually come first, so this keeps the table in the CPU cache.
+	row []uint8
 }
 
-// NewKeyWatch watches the first [MaxWatchedKeys] keys in list. keys is the size of the key table.
-func NewKeyWatch(keys int, list []int32) *KeyWatch {
-	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)], row: make([]uint8, 1+keys)}
+// NewKeyWatch watches the first [MaxWatchedKeys] keys in list.
+func NewKeyWatch(list []int32) *KeyWatch {
+	w := &KeyWatch{keys: list[:min(len(list), MaxWatchedKeys)]}
+	w.row = make([]uint8, 3+slices.Max(append([]int32{0}, w.keys...)))
 	for i, k := range w.keys {
 		w.row[1+k] = uint8(1 + i)
 	}
@@ -143,10 +146,13 @@ func NewKeyLoads(w *KeyWatch, slots int) *KeyLoads {
 
 // Arrive implements sim.Observer.
 func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
-	keys, number, counts := b.Key, l.row, l.counts
+	keys, row, counts, width := b.Key, l.row, l.counts, l.slots
 	slots = slots[:len(keys)]
+	last := len(row) - 1
 	for i, k := range keys {
-		counts[int(number[k+1])*l.slots+int(slots[i])]++
+		// This is min(k+1, last), which the compiler would turn into an unpredictable branch.
+		beyond := int(k) + 1 - last
+		counts[int(row[last+beyond&(beyond>>63)])*width+int(slots[i])]++
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 func TestKeyLoads(t *testing.T) {
 	list := []int32{4, 0, 2}
-	l := NewKeyLoads(NewKeyWatch(5, list), 3)
+	l := NewKeyLoads(NewKeyWatch(list), 3)
 	l.Arrive(&partition.Batch{Key: []int32{0, 0, 1, 1, 1, 2, partition.NullKey, 4, 4}},
 		[]int32{0, 2, 0, 0, 0, 0, 1, 2, 2}, nil, nil)
 	l.Arrive(&partition.Batch{Key: []int32{0}}, []int32{0}, nil, nil)
@@ -26,14 +26,14 @@ func TestKeyLoads(t *testing.T) {
 	if records, slots := l.Heaviest(); records != 3 || slots != 2 { // Key 0 has records on slots 0, 0 and 2.
 		t.Errorf("the heaviest key has %d records on %d slots, want 3 on 2", records, slots)
 	}
-	if records, slots := NewKeyLoads(NewKeyWatch(5, list), 3).Heaviest(); records != 0 || slots != 0 {
+	if records, slots := NewKeyLoads(NewKeyWatch(list), 3).Heaviest(); records != 0 || slots != 0 {
 		t.Errorf("empty collector: got %d records on %d slots", records, slots)
 	}
 	many := make([]int32, 1000)
 	for i := range many {
 		many[i] = int32(i)
 	}
-	l = NewKeyLoads(NewKeyWatch(1000, many), 1)
+	l = NewKeyLoads(NewKeyWatch(many), 1)
 	l.Arrive(&partition.Batch{Key: []int32{254, 255, 255}}, []int32{0, 0, 0}, nil, nil)
 	if key, records, ok := l.Top(0); key != 254 || records != 1 || !ok {
 		t.Errorf("Top(0): %d records, key %d, ok %v", records, key, ok)
@@ -52,7 +52,7 @@ func BenchmarkKeyLoads(b *testing.B) {
 	for i := range list {
 		list[i] = int32(i)
 	}
-	l := NewKeyLoads(NewKeyWatch(keys, list), slots)
+	l := NewKeyLoads(NewKeyWatch(list), slots)
 	for b.Loop() {
 		l.Arrive(&batch, assigned, nil, nil)
 	}
