@@ -1,9 +1,10 @@
 package salting
 
 import (
-	"github.com/twmb/murmur3"
-
 	"fmt"
+	"slices"
+
+	"github.com/twmb/murmur3"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -85,8 +86,9 @@ type twoChoicesRouter[P narrowInt] struct {
 	// special returns the candidate partitions of record i if its entry in choices is negative.
 	special func(b *partition.Batch, i int) choices[P]
 
-	part partition.Batch // reused by routeByClient
-	slot [1]int32        // reused by routeByClient
+	batch []choices[P]    // reused by Route
+	part  partition.Batch // reused by routeByClient
+	slot  [1]int32        // reused by routeByClient
 }
 
 // newTwoChoicesRouter builds the router. name is the strategy name used in errors.
@@ -127,25 +129,18 @@ func newTwoChoicesRouter[P narrowInt](
 
 func (r *twoChoicesRouter[P]) Route(b *partition.Batch, slots []int32) {
 	r.growProducers(lastSource(b))
-	all, sent, keys := r.choices, r.sent, b.Key
-	slots = slots[:len(keys)]
-	if b.Source == nil {
-		for i, k := range keys {
-			c := all[k+1]
-			if c.first < 0 {
-				c = r.special(b, i)
-			}
-			slots[i] = c.choose(sent, 0)
-		}
-		return
+	r.batch = slices.Grow(r.batch[:0], len(b.Key))
+	all, batch := r.choices, r.batch[:len(b.Key)]
+	for i, k := range b.Key { // In a loop of their own, the cache misses of these lookups overlap.
+		batch[i] = all[k+1]
 	}
-	sources, n := b.Source[:len(keys)], r.n
-	for i, k := range keys {
-		c := all[k+1]
+	sent, n := r.sent, r.n
+	slots = slots[:len(batch)]
+	for i, c := range batch {
 		if c.first < 0 {
 			c = r.special(b, i)
 		}
-		slots[i] = c.choose(sent, int(sources[i])*n)
+		slots[i] = c.choose(sent, sourceOf(b, i)*n)
 	}
 }
 
