@@ -2,9 +2,8 @@ package metrics
 
 import (
 	"cmp"
-	"slices"
-
 	"math/bits"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -112,7 +111,8 @@ func (o *Order) prefetch(entities []int32) {
 	sum := int64(0)
 	for _, e := range entities {
 		if e >= 0 {
-			sum += o.entities[e].last
+			v := &o.entities[e]
+			sum += int64(v.first) + int64(v.state) // The first and last fields can be in different cache lines.
 		}
 	}
 	o.prefetchSink = sum // Keep the compiler from removing the loads.
