@@ -331,9 +331,9 @@ func randomKeys(random *rand.Rand, count int, length func() int) *keySet {
 	return set
 }
 
-// BenchmarkMurmur2 measures hashing a key table. The x-franz-go-table metric is the speedup over
-// calling franz-go's hash in a loop. To reduce noise, the two alternate and the fastest pass of
-// each is used.
+// BenchmarkMurmur2 measures hashing a key table. One operation is one key. The x-franz-go-table metric is the
+// speedup over calling franz-go's hash in a loop. To reduce noise, the two alternate and the fastest pass of each
+// is used.
 func BenchmarkMurmur2(b *testing.B) {
 	const count = 1 << 14 // too many lengths for the branch predictor to learn
 	random := rand.New(rand.NewPCG(42, 0))
@@ -342,14 +342,9 @@ func BenchmarkMurmur2(b *testing.B) {
 		name   string
 		length func() int
 	}{
-		{"4", fixed(4)},
-		{"8", fixed(8)},
-		{"16", fixed(16)},
-		{"23", fixed(23)},
-		{"36", fixed(36)},
-		{"64", fixed(64)},
-		{"mixed-8-40", func() int { return 8 + random.IntN(33) }},
-		{"mixed-user", func() int { return len(fmt.Sprint("user-", int(random.ExpFloat64()*1e4))) }},
+		{"bytes=16", fixed(16)},
+		{"bytes=36", fixed(36)},
+		{"bytes=8-40", func() int { return 8 + random.IntN(33) }},
 	} {
 		b.Run(c.name, func(b *testing.B) { benchmarkMurmur2(b, randomKeys(random, count, c.length)) })
 	}
@@ -371,9 +366,8 @@ func benchmarkMurmur2(b *testing.B, set *keySet) {
 		franz = min(franz, time.Since(start).Seconds())
 	}
 	b.ReportMetric(franz/ours, "x-franz-go-table")
-	b.ReportMetric(ours*1e9/float64(len(set.keys)), "ns/key")
+	b.ReportMetric(ours*1e9/float64(len(set.keys)), "ns/op")
 	b.ReportMetric(float64(set.bytes)/ours/1e6, "MB/s")
-	b.ReportMetric(0, "ns/op") // suppressed, because it covers both implementations
 }
 
 // BenchmarkPlace places one key of 16 bytes at a time.
@@ -384,7 +378,7 @@ func BenchmarkPlace(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		b.Run(name, func(b *testing.B) {
+		b.Run("client="+name, func(b *testing.B) {
 			b.ReportAllocs()
 			var sum Placement
 			i := 0

@@ -1,9 +1,11 @@
 package salting_test
 
 import (
+	"flag"
 	"math"
 	"runtime"
 	"sort"
+	"strings"
 	"testing"
 
 	"github.com/keyspread/keyspread/partition"
@@ -11,10 +13,13 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// BenchmarkRoute routes batches of 4096 records with a million keys of a Zipf
+var routeKeys = flag.Int("route-keys", 10_000, "distinct keys in BenchmarkRoute")
+
+// BenchmarkRoute routes batches of 4096 records with keys of a Zipf
 // distribution to 64 partitions, from five producers.
 func BenchmarkRoute(b *testing.B) {
-	const all, n, length, batches = 1_000_000, 64, 4096, 64
+	const n, length, batches = 64, 4096, 16
+	all := *routeKeys
 	keys := users(b, all)
 	rates := hotkeys.Rates{Base: make([]float64, all)}
 	cdf, sum := make([]float64, all), 0.0
@@ -34,7 +39,7 @@ func BenchmarkRoute(b *testing.B) {
 			s.Source = append(s.Source, int32(i%5))
 		}
 	}
-	hot, err := hotkeys.Top(rates, 100) // 36% of the records
+	hot, err := hotkeys.Top(rates, 100)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -75,13 +80,18 @@ func BenchmarkRoute(b *testing.B) {
 			r := build(b, row.builder, keys, n)
 			bytes := float64(heap() - before)
 			b.ReportAllocs()
-			i := 0
-			for b.Loop() {
-				r.Route(&stream[i%batches], slots)
-				i++
+			detects := strings.HasSuffix(row.name, "detected")
+			for i := 0; b.Loop(); i++ {
+				batch := &stream[i%batches]
+				if detects { // A sliding window needs time to advance when the batches repeat.
+					for j := range batch.Time {
+						batch.Time[j] = int64(i*length+j) * 1000
+					}
+				}
+				r.Route(batch, slots)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/length, "ns/record")
-			b.ReportMetric(bytes/all, "B/key")
+			b.ReportMetric(bytes/float64(all), "B/key")
 			runtime.KeepAlive(r)
 		})
 	}

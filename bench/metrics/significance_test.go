@@ -219,7 +219,7 @@ func TestExpectedIdle(t *testing.T) {
 }
 
 func BenchmarkOccupancy(b *testing.B) {
-	for _, size := range [][2]int{{100, 10}, {1200, 12}, {10_000, 1000}, {100_000, 10_000}} {
+	for _, size := range [][2]int{{1200, 12}, {100_000, 10_000}} {
 		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
 			for b.Loop() {
 				metrics.NewOccupancy(size[0], size[1])

@@ -274,7 +274,7 @@ func TestPlacementUndefined(t *testing.T) {
 
 // With 4,096 keys, every key is placed individually. Larger cases approximate the small keys.
 func BenchmarkPlacementTest(b *testing.B) {
-	for _, size := range [][2]int{{4096, 50}, {100_000, 50}, {100_000, 1000}, {200_000, 10_000}} {
+	for _, size := range [][2]int{{4096, 50}, {100_000, 1000}} {
 		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
 			var w metrics.Weights
 			for i := range size[0] {

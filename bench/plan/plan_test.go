@@ -6,11 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
@@ -412,30 +410,5 @@ func TestLatencyTarget(t *testing.T) {
 	d.LatencyP99Seconds = 0.004
 	if p := advise(t, keys, d).Plans[0]; p.Feasible || !strings.Contains(p.Because[0], "4.6 ms") {
 		t.Errorf("got %+v, want an infeasible plan that names the processing time", p)
-	}
-}
-
-// BenchmarkAdvise plans for one million keys. It reports the time as a multiple of the time to hash the keys once,
-// and the memory that the process has taken from the operating system.
-func BenchmarkAdvise(b *testing.B) {
-	for _, c := range []struct {
-		keys string
-		rate float64
-	}{{"zipf:1.05", 50_000}, {"zipf:0.6", 500_000}} {
-		b.Run(c.keys, func(b *testing.B) {
-			keys, client := synthetic(b, c.keys+",keys=1e6"), java(b)
-			start := time.Now()
-			for range 10 {
-				partition.NewDigests(keys, client)
-			}
-			hashing := time.Since(start) / 10
-			for b.Loop() {
-				advise(b, keys, plan.Demand{Rate: c.rate, ConsumerRate: 5000, MaxPartitions: plan.DefaultMaxPartitions})
-			}
-			var memory runtime.MemStats
-			runtime.ReadMemStats(&memory)
-			b.ReportMetric(float64(memory.Sys)/1e6, "peak-MB")
-			b.ReportMetric(float64(b.Elapsed())/float64(b.N)/float64(hashing), "x-hashing")
-		})
 	}
 }

@@ -15,7 +15,6 @@ import (
 
 // The benchmarks use Zipf-distributed keys with exponent 1.
 const (
-	benchKeys       = 1_000_000
 	benchPartitions = 64
 	benchRate       = 100_000 // records/s
 )
@@ -26,19 +25,18 @@ func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partit
 		b.Fatal(err)
 	}
 	builder := partition.NewMapping(java, partition.StickyPerBytes())
-	hot := map[string]int{"salted-1": 1, "salted-10": 10}[strategy]
-	switch {
-	case hot > 0:
+	switch strategy {
+	case "salted":
 		rates := hotkeys.Rates{Base: make([]float64, keys.Len())}
 		for i := range rates.Base {
 			rates.Base[i] = 1 / float64(i+1)
 		}
-		top, err := hotkeys.Top(rates, hot)
+		top, err := hotkeys.Top(rates, 10)
 		if err != nil {
 			b.Fatal(err)
 		}
 		builder = salting.Salted{Hot: top, Salts: 8}.Builder(builder)
-	case strategy == "two-choices":
+	case "two-choices":
 		builder = salting.TwoChoices{Client: java, Unkeyed: partition.StickyPerBytes()}.Builder()
 	}
 	r, err := builder(keys, benchPartitions)
@@ -48,10 +46,10 @@ func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partit
 	return r
 }
 
-func benchStream(b *testing.B) *workload.Stream {
+func benchStream(b *testing.B, keys int) *workload.Stream {
 	traffic := workload.Traffic{
 		Duration: 100 * time.Hour, Rate: benchRate,
-		Users: workload.Population{Count: benchKeys, Distribution: workload.Zipf{S: 1}},
+		Users: workload.Population{Count: keys, Distribution: workload.Zipf{S: 1}},
 	}
 	stream, err := traffic.Open(1)
 	if err != nil {
@@ -60,42 +58,57 @@ func benchStream(b *testing.B) *workload.Stream {
 	return stream
 }
 
+// BenchmarkEvents generates, routes, simulates and measures the records of 100,000 keys. One operation is one batch.
 func BenchmarkEvents(b *testing.B) {
-	stream := benchStream(b)
+	const ms = int64(time.Millisecond)
+	javaDefaults := &sim.Kafka{
+		Delay: ms / 2, Linger: 5 * ms, BatchBytes: 16 << 10, ProducerMetadataAge: 300_000 * ms,
+		ConsumerMetadataAge: 300_000 * ms, MaxPollRecords: 500, MaxPollInterval: 300_000 * ms,
+		PartitionFetchBytes: 1 << 20, FetchBytes: 50 << 20, FetchMinBytes: 1, FetchWait: 500 * ms,
+		CommitInterval: 5000 * ms, Heartbeat: 3000 * ms, RecordLocks: 2000, LockDuration: 30_000 * ms,
+	}
 	for _, c := range []struct {
-		strategy string
-		rate     float64 // records/s per server, high enough to avoid overload
-	}{{"plain", 10_000}, {"salted-1", 6_000}, {"salted-10", 4_000}, {"two-choices", 4_000}} {
-		for _, d := range []struct {
-			name string
-			sim.Distribution
-		}{{"constant", sim.Constant}, {"exponential", sim.Exponential}} {
-			b.Run(c.strategy+"/"+d.name, func(b *testing.B) {
-				router := benchRouter(b, stream.Keys(), c.strategy)
-				benchEvents(b, stream, router, sim.Service{Distribution: d.Distribution, Rate: c.rate})
-			})
-		}
+		model, strategy string
+		kafka           *sim.Kafka
+	}{
+		{"fifo", "key-hash", nil}, {"fifo", "salted", nil}, {"fifo", "two-choices", nil},
+		{"kafka", "key-hash", javaDefaults},
+	} {
+		b.Run("model="+c.model+"/strategy="+c.strategy, func(b *testing.B) {
+			stream := benchStream(b, 100_000)
+			push, _ := startEvents(b, stream, benchRouter(b, stream.Keys(), c.strategy), c.kafka)
+			for range 60 { // Buffers grow during the first batches.
+				push()
+			}
+			b.ReportAllocs()
+			records := 0
+			for b.Loop() {
+				records += push()
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(records), "ns/record")
+		})
 	}
 }
 
 // BenchmarkMemory reports live heap per key. B/key-known covers the workload, which strategies
 // share. B/key covers one strategy's router, simulator and collectors.
 func BenchmarkMemory(b *testing.B) {
-	for _, strategy := range []string{"plain", "two-choices"} {
-		b.Run(strategy, func(b *testing.B) {
+	const keys = 1_000_000
+	for _, strategy := range []string{"key-hash", "two-choices"} {
+		b.Run("strategy="+strategy, func(b *testing.B) {
 			for b.Loop() {
 				before := liveHeap()
-				stream := benchStream(b)
+				stream := benchStream(b, keys)
 				known := liveHeap()
 				router := benchRouter(b, stream.Keys(), strategy)
-				push, order := startEvents(b, stream, router, sim.Service{Rate: 10_000})
+				push, order := startEvents(b, stream, router, nil)
 				for range 500 {
 					push()
 				}
 				all := liveHeap()
 				runtime.KeepAlive([]any{stream, router, push, order})
-				b.ReportMetric((known-before)/benchKeys, "B/key-known")
-				b.ReportMetric((all-known)/benchKeys, "B/key")
+				b.ReportMetric((known-before)/keys, "B/key-known")
+				b.ReportMetric((all-known)/keys, "B/key")
 			}
 			b.ReportMetric(0, "ns/op")
 		})
@@ -112,18 +125,15 @@ func liveHeap() float64 {
 
 // startEvents sets up a run. push simulates the next batch and returns its length.
 func startEvents(
-	b *testing.B, stream *workload.Stream, router partition.Router, service sim.Service,
+	b *testing.B, stream *workload.Stream, router partition.Router, kafka *sim.Kafka,
 ) (push func() int, order *metrics.Order) {
-	stream, err := stream.From(0)
-	if err != nil {
-		b.Fatal(err)
-	}
 	config := sim.Config{
 		Layout: partition.Layout{{Partitions: benchPartitions}}, Members: benchPartitions,
-		Service: service, Seed: 1, Duration: stream.Duration(),
+		Service: sim.Service{Distribution: sim.Exponential, Rate: 15_000}, // No consumer is overloaded.
+		Kafka:   kafka, Seed: 1, Duration: stream.Duration(),
 	}
 	split := func(k int) bool { return partition.SplitsKey(router, k) }
-	order = metrics.NewOrder(benchKeys, benchPartitions, split)
+	order = metrics.NewOrder(stream.Keys().Len(), benchPartitions, split)
 	latency := metrics.NewLatency(0)
 	loads := metrics.NewLoads(config.SlotStartTimes(), 10_000_000_000)
 	lag := metrics.NewLag(benchPartitions, metrics.LagStep(1000_000_000_000), stream.Duration())
@@ -139,23 +149,4 @@ func startEvents(
 		s.Push(&batch, slots[:batch.Len()])
 		return batch.Len()
 	}, order
-}
-
-func benchEvents(b *testing.B, stream *workload.Stream, router partition.Router, service sim.Service) {
-	push, order := startEvents(b, stream, router, service)
-	for range 500 {
-		push()
-	}
-	b.ReportAllocs()
-	records, before := 0, cpuTime()
-	for b.Loop() {
-		records += push()
-	}
-	used := cpuTime() - before
-	if used <= 0 {
-		used = b.Elapsed()
-	}
-	b.ReportMetric(float64(records)/used.Seconds()/1e6, "Mevents/cpu-s")
-	b.ReportMetric(float64(used.Nanoseconds())/float64(records), "cpu-ns/event")
-	b.ReportMetric(order.ReorderedShare(), "reordered")
 }

@@ -1,3 +1,5 @@
+//go:build large
+
 package bench_test
 
 import (
@@ -12,7 +14,7 @@ import (
 // BenchmarkStrategy times the whole pipeline for every strategy in every embedded scenario. With
 // -cpu 1, its names match keyspread simulate --format bench:
 //
-//	go test -run '^$' -bench Strategy -cpu 1 -count 6 ./bench > strategies.txt
+//	go test -tags large -run '^$' -bench Strategy -cpu 1 -count 6 ./bench > strategies.txt
 //	go tool benchstat -col /strategy strategies.txt
 func BenchmarkStrategy(b *testing.B) {
 	for _, name := range scenario.Examples() {

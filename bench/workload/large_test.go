@@ -1,3 +1,5 @@
+//go:build large
+
 package workload
 
 import (
@@ -45,7 +47,8 @@ var sink int // prevents dead-code elimination
 
 // BenchmarkSamplers compares ways to draw Zipf-distributed keys.
 //
-//	ns/draw        alias table, in batches
+//	ns/draw        the sampler of a stream
+//	x-alias        alias table, in batches
 //	x-single       alias table, one at a time
 //	x-rand-zipf    math/rand/v2, which needs s > 1
 //	x-categorical  gonum's distuv.Categorical
@@ -64,9 +67,18 @@ func BenchmarkSamplers(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
+				sampler, err := newWeightedFiller(weights)
+				if err != nil {
+					b.Fatal(err)
+				}
 				categorical := distuv.NewCategorical(weights, random)
 				variants := []variant{
 					{unit: "draw", pass: func() {
+						for range draws / len(batch) {
+							sampler.fill(batch, nil, random.Uint64(), 0)
+						}
+					}},
+					{unit: "x-alias", pass: func() {
 						for range draws / len(batch) {
 							aliasFiller{alias}.fill(batch, nil, random.Uint64(), 0)
 						}
@@ -192,70 +204,6 @@ func BenchmarkDistribute(b *testing.B) {
 	}
 }
 
-// BenchmarkStream generates records for a million Zipf-distributed users.
-//
-//	ns/record  Poisson arrivals and keys
-//	x-alias    relative time for drawing users only
-//	x-…        relative time with other arrivals or one more column
-func BenchmarkStream(b *testing.B) {
-	const records = 5 * DefaultBatchSize
-	users := Population{1_000_000, Zipf{1.05}}
-	weights, err := users.weights()
-	if err != nil {
-		b.Fatal(err)
-	}
-	alias, err := NewAlias(weights)
-	if err != nil {
-		b.Fatal(err)
-	}
-	keys := make([]int32, DefaultBatchSize)
-	random := newPCG(1, 2, 3)
-	shared := filler(aliasFiller{alias})
-	variants := []variant{{}, {unit: "x-alias", pass: func() {
-		for n := 0; n < records; n += len(keys) {
-			aliasFiller{alias}.fill(keys, nil, random.Uint64(), 0)
-		}
-	}}}
-	for _, c := range []struct {
-		unit   string
-		change func(*Traffic)
-	}{
-		{"", func(*Traffic) {}},
-		// Cases with large tables run first, because they evict the alias table from the cache.
-		{"x-sessions", func(t *Traffic) {
-			t.Key, t.Sessions, t.Duration = BySession, Sessions{Duration: 10 * time.Minute}, time.Minute
-		}},
-		{"x-tenants", func(t *Traffic) { t.Tenants = Population{200, Zipf{1.2}} }},
-		{"x-country", func(t *Traffic) { t.Groups, t.Key, t.Order = Population{30, nil}, ByGroup, ByUser }},
-		{"x-bursts", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, false} }},
-		{"x-diurnal", func(t *Traffic) { t.Arrivals = Diurnal{0.6, time.Hour, 0} }},
-		{"x-hot", func(t *Traffic) { t.Hot = []HotKey{{"user-8831", 5000, 0, 0}} }},
-		{"x-null", func(t *Traffic) { t.NullShare = 0.1 }},
-		{"x-producers", func(t *Traffic) { t.Producers = 5 }},
-		{"x-lognormal", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 800, Sigma: 1} }},
-		{"x-quantiles", func(t *Traffic) { t.Sizes = Quantiles{{0, 100}, {0.5, 400}, {0.9, 1000}, {0.99, 20_000}, {1, 1 << 20}} }},
-		{"x-constant", func(t *Traffic) { t.Arrivals = Constant{} }},
-	} {
-		t := Traffic{Rate: 50_000, Duration: time.Hour, Users: users}
-		c.change(&t)
-		s := openTraffic(b, t, uint64(len(variants))) // A new seed picks users that are not in the CPU cache.
-		s.components[0].userFiller = shared           // Separate tables would compete for the cache.
-		r := variant{unit: c.unit, pass: func() {
-			var batch partition.Batch
-			for n := 0; n < records; n += batch.Len() {
-				if !s.Next(&batch) {
-					s.slice = 0
-				}
-			}
-		}}
-		if c.unit == "" {
-			variants[0] = r
-		} else {
-			variants = append(variants, r)
-		}
-	}
-	compareVariants(b, records, "record", variants...)
-}
 
 func BenchmarkReplay(b *testing.B) {
 	tracer := NewTraceBuilder()
