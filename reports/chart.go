@@ -22,6 +22,8 @@ type Chart struct {
 	Panels  []*Bars // drawn side by side on one scale
 	Dots    []Dot
 	HeatMap *HeatMap
+	// Limit, if positive, is a value on the X axis of Dots that is marked with a dashed line.
+	Limit float64
 
 	// Selection identifies the result that the chart shows, if a document has one such chart for each
 	// of several results. HTML output has a control for each name, and shows the charts that match all controls.

@@ -57,7 +57,11 @@ func encodeJUnit(w io.Writer, d *Document) error {
 		case Passed:
 			test.Output = message
 		case Failed:
-			test.Failure = &junitFailure{message, test.Name, fmt.Sprintf("%s:%d: %s", EscapeText(f.File), f.Line, message)}
+			details := message
+			if f.File != "" {
+				details = fmt.Sprintf("%s:%d: %s", EscapeText(f.File), f.Line, message)
+			}
+			test.Failure = &junitFailure{message, test.Name, details}
 			suite.Failures++
 			report.Failures++
 		}

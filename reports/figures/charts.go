@@ -353,9 +353,13 @@ func (c *canvas) dots(chart *reports.Chart) error {
 				LineStyle: draw.LineStyle{Color: darkBlue, Width: 1.6},
 			},
 			markers(plotter.XYs{{X: dot.Value, Y: y}}, darkBlue, 4.5),
-			label(dot.High, y, chart.X.Unit.Format(dot.Value), legendStyle, vg.Point{X: 8}),
+			label(max(dot.High, chart.Limit), y, chart.X.Unit.Format(dot.Value), legendStyle, vg.Point{X: 8}),
 		)
 		names = append(names, dot.Name)
+	}
+	if chart.Limit > 0 {
+		ends := plotter.XYs{{X: chart.Limit, Y: 0.5}, {X: chart.Limit, Y: 0.5 - float64(len(dots))}}
+		p.Add(&plotter.Line{XYs: ends, LineStyle: referenceLine})
 	}
 	c.nameRows(p, names)
 	extend(&p.X, chart.X.Log, 1.1)
