@@ -50,7 +50,7 @@ func defineCheck(r *runner) action {
 	r.inputFlags()
 	r.seedFlag()
 	r.outputFlags(reports.JUnit)
-	r.boolFlag(&r.github, "github", "write GitHub Actions annotations and a job summary")
+	r.githubFlag()
 	r.redactFlags()
 	return func() (*reports.Document, error) { return o.run(r) }
 }

@@ -160,6 +160,10 @@ func (r *runner) warnOnlyFlag() {
 	r.boolFlag(&r.warnOnly, "warn-only", "exit with 0 even if a check fails")
 }
 
+func (r *runner) githubFlag() {
+	r.boolFlag(&r.github, "github", "write GitHub Actions annotations and a job summary")
+}
+
 // emit writes a document and its figures, and returns an error if it has failed findings.
 func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
@@ -285,6 +289,9 @@ func (r *runner) reportToGitHub(d *reports.Document) error {
 	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return fmt.Errorf("append to $GITHUB_STEP_SUMMARY: %w", err)
+	}
+	for _, c := range d.Charts {
+		c.Link = "" // A job summary cannot show local files.
 	}
 	if err = reports.Encode(file, reports.Markdown, d); err == nil {
 		_, err = fmt.Fprintln(file)

@@ -59,6 +59,7 @@ func absolute(t *testing.T, path string) string {
 func TestScripts(t *testing.T) {
 	variables := map[string]string{
 		"JOURNAL":  absolute(t, "../../bench/consumer/deadletter/testdata/payments.journal"),
+		"BENCH":    absolute(t, "../../bench/regression/testdata"),
 		"SCHEMAS":  absolute(t, "../../bench/kafka/serde/testdata"),
 		"INGEST":   absolute(t, "../../bench/ingest/testdata"),
 		"INPUTS":   absolute(t, inputs),

@@ -24,6 +24,7 @@ var loaders = map[string]func([]byte) (*reports.Document, error){
 	"check":          loader(Check),
 	"churn":          loader(Churn),
 	"clients":        loader(clients),
+	"compare":        loader(Compare),
 	"dedup-crash":    loader(DedupCrash),
 	"dedup-demo":     loader(DedupDemo),
 	"dedup-race":     loader(DedupRace),

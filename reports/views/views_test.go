@@ -18,8 +18,8 @@ import (
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
-// savedResults returns the files in testdata/saved by name. Commit 39843eb wrote them. They test
-// that old files still load, so they must not be regenerated.
+// savedResults returns the files in testdata/saved by name. Commit 39843eb, or the later commit that added a
+// kind, wrote them. They test that old files still load, so they must not be regenerated.
 func savedResults(t testing.TB) map[string][]byte {
 	t.Helper()
 	results := map[string][]byte{}

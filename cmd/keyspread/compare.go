@@ -1,0 +1,52 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/keyspread/keyspread/bench/regression"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/views"
+)
+
+var compareCommand = command{
+	name:    "compare",
+	args:    "BASE HEAD",
+	summary: "Compare two outputs of go test -bench, and exit with 3 on a regression",
+	help: `A benchmark fails if it allocates more, or if it is significantly slower by more than the threshold.
+Each file needs at least 5 runs of each benchmark. "keyspread guide benchmarks" has a script for CI.
+
+Example:
+  go test -run '^$' -bench . -benchmem -count 10 > base.txt
+  git switch my-change
+  go test -run '^$' -bench . -benchmem -count 10 > head.txt
+  keyspread compare base.txt head.txt`,
+	define: defineCompare,
+}
+
+func defineCompare(r *runner) action {
+	o := regression.Options{Threshold: 0.1}
+	bind(r, &o.Threshold, units.ParseShare, "threshold SHARE", "slowdown that is tolerated").def("10%")
+	r.boolFlag(&o.AllocsOnly, "allocs-only", "ignore times; one run from any machine is then enough")
+	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has")
+	r.warnOnlyFlag()
+	r.outputFlags(reports.JUnit)
+	r.githubFlag()
+	r.figuresFlag()
+	return func() (*reports.Document, error) {
+		if len(r.distinctArguments()) != 2 {
+			return nil, usagef("give two different files; usage: %s BASE HEAD [flags]", r.path)
+		}
+		base, baseErr := readFile(r, r.args[0], regression.Read)
+		head, headErr := readFile(r, r.args[1], regression.Read)
+		if err := cmp.Or(errors.Join(baseErr, headErr), r.conflict("threshold", "allocs-only")); err != nil {
+			return nil, err
+		}
+		c, err := regression.Compare(base, head, o)
+		if err != nil {
+			return nil, usageError(err)
+		}
+		return views.Compare(&views.CompareResults{Comparison: c}), nil
+	}
+}
