@@ -191,6 +191,7 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 			}
 			t.Add(row...)
 		}
+		t.Verbose = !slices.ContainsFunc(group, func(b benchmarkSummary) bool { return b.Targets == nil })
 		d.AddChart(chart)
 	}
 	return d
