@@ -2,7 +2,6 @@ GO       ?= go
 FUZZTIME ?= 30s
 BENCH    ?= .
 COUNT    ?= 6
-GATE     ?= 0.7
 ROUNDS   ?= 3
 CASES    ?= .
 RUNS     ?= 3
@@ -10,6 +9,9 @@ AT_ONCE  ?= 4
 TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 SHA256   ?= $(if $(shell command -v sha256sum),sha256sum,shasum -a 256)
+
+# Many short runs detect a slowdown on a busy machine better than a few long ones.
+GATE_ROUNDS ?= 50
 
 # The seed of all randomised tests. The value 0 selects a random seed.
 export RAPID_SEED ?= 1
@@ -22,7 +24,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 SEQUENTIAL = ^Test(Scripts$$|Documentation$$|Redacted|Expected|Sweep$$|BytesPerEntry$$|Review(Equals|Finds|Of)|Shown)
 
 .PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-spark test-browser fidelity bench-scan bench-dedup-gate peers vectors golden lint
+	test-spark test-browser fidelity bench-scan bench-ci bench-check vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -82,17 +84,32 @@ race: ## run the concurrent tests with the race detector; needs Redis and Postgr
 fuzz: ## run each fuzz target for FUZZTIME
 	@sh .ci/fuzz $(FUZZTIME)
 
-bench: ## run the benchmarks that match BENCH, COUNT times
-	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) ./...
+bench: ## run the benchmarks that match BENCH, COUNT times; TAGS=large adds the long ones
+	$(GO) test -tags '$(TAGS)' -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) -timeout 2h ./...
 
-speed: ## measure the hot loops against their targets, and update bench/speed
+bench-ci: build ## fail if this tree is slower than the commit BASE, or allocates more; writes out/bench
+	@git rev-parse --quiet --verify '$(BASE)^{commit}' || { echo 'BASE=$(BASE) is not a commit; try BASE=HEAD^'; exit 2; }
+	rm -rf out/bench && mkdir -p out/bench
+	base=$$(mktemp -d) && trap 'rm -rf "$$base"' EXIT && git archive '$(BASE)' | tar -x -C "$$base" && \
+		bench/speed/gate.sh $(GATE_ROUNDS) "$$base" out/bench/base.txt . out/bench/head.txt
+	bin/keyspread compare out/bench/base.txt out/bench/head.txt --allow-missing --warn-only
+	bin/keyspread compare out/bench/base.txt out/bench/head.txt --allow-missing \
+		-o out/bench/summary.md --figures out/bench $(if $(GITHUB_ACTIONS),--github)
+
+bench-check: build ## run each short benchmark once, and check the allocations in bench/speed/gate.txt
+	$(GO) test -run '^$$' -bench . -benchtime 1x ./...
+	@mkdir -p out
+	bench/speed/gate.sh 1 . out/allocs.txt
+	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only
+
+speed: ## measure the speed targets, and update bench/speed; needs git and a C compiler
 	bench/speed/measure.sh $(ROUNDS) > bench/speed/new.txt
 	mv bench/speed/new.txt bench/speed/bench.txt
-	$(GO) run ./cmd/keyspread report bench/speed/bench.txt --title 'Speed' --format markdown -o bench/speed/README.md
+	$(GO) run ./cmd/keyspread report bench/speed/bench.txt --title 'Speed' -o bench/speed/README.md
 
 bench-scan: ## compare scan with a franz-go loop on Apache Kafka, and count 50 M keys in 512 MB
 	$(GO) test -tags kafka -run '^$$' -bench KafkaScan -benchtime 5x -timeout 30m ./bench/kafka/scan
-	$(GO) test -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
+	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
 
 measure-dedup: ## measure the bytes per entry in Redis and Postgres
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \
@@ -107,12 +124,6 @@ bench-dedup: ## compare the dedup stores with their peers, and write out/bench-d
 	done
 	$(GO) tool benchstat -filter '.name:Claim' -col /store out/bench-dedup.txt
 
-bench-dedup-gate: ## fail if an in-memory claim takes more than GATE times the CPU time of otter
-	$(GO) test -count 1 -v -run TestRatioGate ./bench/consumer/dedup -gate $(GATE)
-
-peers: ## compare the readers with DuckDB; needs a C compiler
-	cd bench/peers && $(GO) test -run '^$$' -bench ReadRatio -count 3
-
 vectors: ## regenerate the test vectors with the real clients; needs their toolchains
 	partition/testdata/clients/generate.sh
 	$(GO) test -tags kafka -count 1 -run TestKafkaVectors ./partition/assignor -update
@@ -122,6 +133,6 @@ golden: ## regenerate golden files and documentation output; review the diff aft
 
 lint: ## run gofmt, go vet and staticcheck
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
-	$(GO) vet -tags kafka,spark,browser ./...
-	$(GO) tool staticcheck -tags kafka,spark,browser ./...
+	$(GO) vet -tags kafka,spark,browser,large ./...
+	$(GO) tool staticcheck -tags kafka,spark,browser,large ./...
 	@cd bench/peers && $(GO) list -m all > /dev/null || { echo 'run go mod tidy in bench/peers'; exit 1; }

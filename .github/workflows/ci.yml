@@ -21,29 +21,17 @@ jobs:
   bench:
     if: github.event_name == 'pull_request'
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0
+          fetch-depth: 2
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - name: run benchmarks on base and head in turn, to cancel drift
-        env:
-          BASE: ${{ github.event.pull_request.base.sha }}
-        run: |
-          .ci/services
-          git worktree add ../base "$BASE"
-          for round in 1 2 3 4 5 6; do
-            (cd ../base && go test -run '^$' -bench . -benchmem ./...) >> base.txt
-            go test -run '^$' -bench . -benchmem ./... >> change.txt
-          done
-      - name: compare
-        run: |
-          {
-            echo '## Benchmarks: base against this change'
-            echo '```'
-            go tool benchstat base.txt change.txt
-            echo '```'
-          } >> "$GITHUB_STEP_SUMMARY"
+      - run: make bench-ci BASE=HEAD^1 # HEAD merges the pull request into its first parent.
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: benchmarks
+          path: out/bench
