@@ -1,10 +1,7 @@
 package deadletter
 
 // Undecided returns the size of the index of unapproved records.
-func (q *Queue) Undecided() int {
-	q.find(func(*Record) bool { return false })
-	return len(q.undecided)
-}
+func (q *Queue) Undecided() int { return max(q.byAge.tree.Len(), q.byCause.tree.Len()) }
 
 // States returns the six states that a record can be in.
 func States() []State {

@@ -51,9 +51,11 @@ func LintPolicies(policies []*Policy, queue *Queue, journal string, now Time) *L
 					window.Hours(), p.Service))
 		}
 		if queue != nil {
-			ids, before := queue.matching(p, now)
-			matches, approved := int64(len(ids)), int64(before)
-			one.Matches, one.Approved, one.Exceeded = &matches, &approved, p.exceeded(len(ids)+before)
+			queue.mu.RLock()
+			found, before := queue.matching(p, now)
+			queue.mu.RUnlock()
+			matches, approved := int64(found.len()), int64(before)
+			one.Matches, one.Approved, one.Exceeded = &matches, &approved, p.exceeded(found.len()+before)
 			one.Warnings = append(one.Warnings, queue.unknownNames(p)...)
 		}
 		l.Policies = append(l.Policies, one)

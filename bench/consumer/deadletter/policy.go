@@ -79,37 +79,40 @@ func (p *Policy) Validate() error {
 	return nil
 }
 
-// matches reports whether p selects r. Unless p selects by age, it skips messages whose replay has
-// already failed, because they need manual review.
-func (p *Policy) matches(r *Record, now Time) bool {
-	if p.OlderThan > 0 {
-		return now-r.Quarantined > Time(p.OlderThan)
-	}
-	return r.Replays == 0 && r.Failure.Service == p.Service && r.Failure.Class == p.Class &&
-		Time(p.From) <= r.Quarantined && r.Quarantined <= Time(p.To)
-}
-
 // Select returns the IDs of the records that p would approve at now, in arrival order. If they
 // exceed p.Max, it returns [ErrBroad] rather than an arbitrary subset.
 func (q *Queue) Select(p *Policy, now Time) ([]string, error) {
 	if err := p.Validate(); err != nil {
 		return nil, fmt.Errorf("policy %q: %w", p.Name, err)
 	}
-	ids, before := q.matching(p, now)
-	if p.exceeded(len(ids) + before) {
-		return nil, fmt.Errorf("policy %q: %w: %d records match and %d were approved before, but max is %d: narrow the window or raise max", p.Name, ErrBroad, len(ids), before, p.Max)
+	q.mu.RLock()
+	defer q.mu.RUnlock()
+	matches, before := q.matching(p, now)
+	if p.exceeded(matches.len() + before) {
+		return nil, fmt.Errorf("policy %q: %w: %d records match and %d were approved before, but max is %d: "+
+			"narrow the window or raise max", p.Name, ErrBroad, matches.len(), before, p.Max)
+	}
+	var ids []string
+	for _, r := range matches.records() {
+		ids = append(ids, r.ID)
 	}
 	return ids, nil
 }
 
-// matching returns the unapproved records that match p and the number that p approved earlier.
-func (q *Queue) matching(p *Policy, now Time) (ids []string, before int) {
-	for _, r := range q.find(func(r *Record) bool { return p.matches(r, now) }) {
-		ids = append(ids, r.ID)
+// matching returns the unapproved records that match p and the number that p approved earlier. Unless p selects
+// by age, it skips messages whose replay has already failed, because they need manual review. q must be locked.
+func (q *Queue) matching(p *Policy, now Time) (matches span, before int) {
+	before = q.approvals[p.approver()]
+	if p.OlderThan > 0 {
+		return q.olderThan(Time(p.OlderThan), now), before
 	}
-	q.mu.RLock()
-	defer q.mu.RUnlock()
-	return ids, q.approvals[p.approver()]
+	cause := Failure{Service: p.Service, Class: p.Class}
+	return q.byCause.between(&Record{Failure: cause, Quarantined: Time(p.From)},
+		&Record{Failure: cause, Quarantined: Time(p.To)}), before
+}
+
+func (q *Queue) olderThan(age, now Time) span {
+	return q.byAge.between(&Record{}, &Record{Quarantined: now - age - 1})
 }
 
 func (p *Policy) exceeded(records int) bool { return p.OlderThan == 0 && records > p.Max }
@@ -145,14 +148,19 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 	return q.Move(entries...)
 }
 
-// Expire archives unapproved records older than retention and returns their number.
-func (q *Queue) Expire(retention time.Duration, now Time) (int, error) {
+// Expire archives unapproved records older than retention and returns their IDs in arrival order.
+func (q *Queue) Expire(retention time.Duration, now Time) ([]string, error) {
+	q.mu.RLock()
+	expired := q.olderThan(Time(retention), now).records()
+	q.mu.RUnlock()
+	var ids []string
 	var entries []Entry
-	for _, r := range q.find(func(r *Record) bool { return now-r.Quarantined > Time(retention) }) {
+	for _, r := range expired {
+		ids = append(ids, r.ID)
 		entries = append(entries, Entry{
 			Time: now, ID: r.ID, From: r.State, To: Archived, Disposition: PastRetention,
 			Actor: "retention", Reason: fmt.Sprintf("older than %s", retention),
 		})
 	}
-	return len(entries), q.Move(entries...)
+	return ids, q.Move(entries...)
 }

@@ -146,8 +146,8 @@ func TestRetention(t *testing.T) {
 		now  deadletter.Time
 		want int
 	}{{105, 0}, {106, 2}, {107, 0}} { // the records arrived at time 5
-		if got, err := queue.Expire(100, row.now); got != row.want || err != nil {
-			t.Errorf("at %d: %d, %v, want %d", row.now, got, err, row.want)
+		if got, err := queue.Expire(100, row.now); len(got) != row.want || err != nil {
+			t.Errorf("at %d: %q, %v, want %d", row.now, got, err, row.want)
 		}
 	}
 	if r, _ := queue.Get("a"); r.State != deadletter.Archived || r.Disposition != deadletter.PastRetention ||

@@ -3,7 +3,6 @@ package deadletter
 import (
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -19,9 +18,8 @@ type Queue struct {
 	ids     []string // in arrival order
 	journal *journal // nil for an in-memory queue
 
-	// These indexes let policies and Expire avoid scanning all records.
-	undecided []string       // IDs awaiting approval; find removes stale IDs
-	approvals map[string]int // record count by approver
+	byAge, byCause index          // records that await approval
+	approvals      map[string]int // record count by approver
 }
 
 // New returns an in-memory queue for simulations and tests.
@@ -29,7 +27,10 @@ func New(order Order) (*Queue, error) {
 	if _, err := order.MarshalText(); err != nil {
 		return nil, fmt.Errorf("check order: %w", err)
 	}
-	return &Queue{order: order, records: make(map[string]*Record), approvals: make(map[string]int)}, nil
+	return &Queue{
+		order: order, records: make(map[string]*Record), approvals: make(map[string]int),
+		byAge: newIndex(compareAge), byCause: newIndex(compareCause),
+	}, nil
 }
 
 // Order returns the order in which the two replay checks run.
@@ -94,7 +95,7 @@ func (b *batch) add(e Entry) error {
 	case r != nil && e.From == Start:
 		return e.refused(ErrDuplicate)
 	case r == nil:
-		r = &Record{}
+		r = &Record{arrival: len(b.queue.ids) + len(b.ids)}
 	}
 	if err := b.queue.order.transition(r, e); err != nil {
 		return e.refused(err)
@@ -120,30 +121,20 @@ func (b *batch) add(e Entry) error {
 func (b *batch) commit() {
 	q := b.queue
 	for id, r := range b.moved {
-		if before := q.records[id]; r.ApprovedBy != "" && (before == nil || before.ApprovedBy == "") {
+		before := q.records[id]
+		if r.ApprovedBy != "" && (before == nil || before.ApprovedBy == "") {
 			q.approvals[r.ApprovedBy]++
 		}
+		if r.undecided() {
+			q.byAge.tree.Load(r)
+			q.byCause.tree.Load(r)
+		} else if before != nil && before.undecided() {
+			q.byAge.tree.Delete(r)
+			q.byCause.tree.Delete(r)
+		}
+		q.records[id] = r
 	}
-	maps.Copy(q.records, b.moved)
 	q.ids = append(q.ids, b.ids...)
-	q.undecided = append(q.undecided, b.ids...)
-}
-
-// find returns the matching records that await approval, in arrival order.
-func (q *Queue) find(match func(*Record) bool) (found []Record) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.undecided = slices.DeleteFunc(q.undecided, func(id string) bool {
-		r := q.records[id]
-		if !r.undecided() {
-			return true
-		}
-		if match(r) {
-			found = append(found, *r)
-		}
-		return false
-	})
-	return found
 }
 
 // Get returns the record with the given ID and reports whether it exists.

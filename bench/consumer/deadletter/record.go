@@ -20,7 +20,8 @@ type Record struct {
 
 	Actor, Reason, Note string
 
-	passed [End]bool // indexed by SchemaCheck and IdempotencyCheck
+	passed  [End]bool // indexed by SchemaCheck and IdempotencyCheck
+	arrival int       // position in the queue
 }
 
 // Passed reports whether the record has passed the given check.

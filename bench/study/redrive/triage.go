@@ -28,11 +28,12 @@ type triage struct {
 	versions []deadletter.Version
 	policy   *deadletter.Policy // nil for manual approval
 
-	letters  int       // total records created
-	waiting  []*letter // awaiting approval, in arrival order
-	approved []*letter // awaiting replay, in arrival order
-	backlog  []int     // approved records per partition
-	credit   float64   // messages that the rate limit still allows to be sent
+	letters  int                // total records created
+	waiting  map[string]*letter // awaiting approval, by ID
+	recent   []string           // IDs created since the last manual approval, in arrival order
+	approved []*letter          // awaiting replay, in arrival order
+	backlog  []int              // approved records per partition
+	credit   float64            // messages that the rate limit still allows to be sent
 	rate     Rate
 
 	open             []int   // per key: records that are queued or in flight
@@ -46,7 +47,7 @@ func (r *run) open() error {
 	}
 	d := &r.triage
 	d.open, d.cause = make([]int, r.Messages.Keys), make([]error, r.Messages.Keys)
-	d.backlog = make([]int, r.partitions())
+	d.waiting, d.backlog = map[string]*letter{}, make([]int, r.partitions())
 	d.quarantined.counts, d.age.counts = make([]int, r.Ticks), make([]int, r.Ticks)
 	d.policy, d.rate = r.policy(r.redrive), cmp.Or(r.redrive.Rate, Unlimited)
 	d.versions = versions(r.Schema.Changes, r.redrive.Checks == BothChecks || r.redrive.Checks == SchemaOnly ||
@@ -112,7 +113,8 @@ func (r *run) quarantine(d delivery, cause error) error {
 	if err := r.triage.queue.Move(deadletter.Arrival(l.id, r.clock(), "consumer", failure)); err != nil {
 		return err
 	}
-	r.triage.waiting = append(r.triage.waiting, l)
+	r.triage.waiting[l.id] = l
+	r.triage.recent = append(r.triage.recent, l.id)
 	r.triage.open[m.key]++
 	r.triage.quarantined.add(l.since)
 	r.triage.age.add(int(m.tick))
@@ -145,22 +147,20 @@ func (r *run) replay() error {
 // expire archives unapproved records older than the retention.
 func (r *run) expire() error {
 	d := &r.triage
-	if r.redrive.Retention == 0 || len(d.waiting) == 0 || d.quarantined.at(r.now) <= r.redrive.Retention {
+	if r.redrive.Retention == 0 {
 		return nil
 	}
-	if _, err := d.queue.Expire(time.Duration(r.redrive.Retention), r.clock()); err != nil {
+	ids, err := d.queue.Expire(time.Duration(r.redrive.Retention), r.clock())
+	if err != nil {
 		return err
 	}
-	d.waiting = slices.DeleteFunc(d.waiting, func(l *letter) bool {
-		record, _ := d.queue.Get(l.id)
-		if !record.State.Final() {
-			return false
-		}
+	for _, id := range ids {
+		l := d.waiting[id]
+		delete(d.waiting, id)
 		r.untrack(l)
 		r.messages[l.message].lost = true
 		r.result.PastRetention++
-		return true
-	})
+	}
 	return nil
 }
 
@@ -178,25 +178,19 @@ func (r *run) approve() error {
 			return nil
 		}
 	} else {
-		for _, l := range d.waiting {
-			ids = append(ids, l.id)
-		}
+		ids = slices.DeleteFunc(d.recent, func(id string) bool { return d.waiting[id] == nil })
+		d.recent = nil
 		err = d.queue.Approve(ids, "on-call", "the cause is fixed", r.clock())
 	}
 	if err != nil {
 		return err
 	}
-	chosen := make(map[string]bool, len(ids))
 	for _, id := range ids {
-		chosen[id] = true
+		l := d.waiting[id]
+		delete(d.waiting, id)
+		d.approved = append(d.approved, l)
+		d.backlog[r.partitionOf(l)]++
 	}
-	d.waiting = slices.DeleteFunc(d.waiting, func(l *letter) bool {
-		if chosen[l.id] {
-			d.approved = append(d.approved, l)
-			d.backlog[r.partitionOf(l)]++
-		}
-		return chosen[l.id]
-	})
 	r.plan()
 	return nil
 }
