@@ -3,6 +3,7 @@ package redrive
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
@@ -12,34 +13,39 @@ import (
 type traffic struct {
 	*Scenario
 	places  []int32   // partition of each key
-	weights []float64 // share of each key
+	keys    []int     // per partition: the number of keys
+	live    []float64 // per partition: the mean number of new messages in a tick
 	sampler *workload.Alias
 }
 
 func keyName(key int) string { return fmt.Sprintf("user-%d", key) }
 
 func newTraffic(s *Scenario) (*traffic, error) {
-	t := &traffic{Scenario: s}
+	t := &traffic{Scenario: s, keys: make([]int, s.partitions()), live: make([]float64, s.partitions())}
 	client, err := s.client()
 	if err != nil {
 		return nil, err
 	}
-	for key := range s.Messages.Keys {
-		t.places = append(t.places, int32(client.Place([]byte(keyName(key)), s.partitions())))
-		t.weights = append(t.weights, 1/float64(s.Messages.Keys))
+	weights := slices.Repeat([]float64{1 / float64(s.Messages.Keys)}, s.Messages.Keys)
+	if s.Messages.Distribution != "" {
+		distribution, err := workload.ParseDistribution(s.Messages.Distribution)
+		if err != nil {
+			return nil, err
+		}
+		if weights, err = (workload.KeySpace{Distribution: distribution, KeyCount: s.Messages.Keys}).Weights(); err != nil {
+			return nil, err
+		}
+		if t.sampler, err = workload.NewAlias(weights); err != nil {
+			return nil, err
+		}
 	}
-	if s.Messages.Distribution == "" {
-		return t, nil
+	for key, weight := range weights {
+		p := client.Place([]byte(keyName(key)), s.partitions())
+		t.places = append(t.places, int32(p))
+		t.keys[p]++
+		t.live[p] += weight * float64(s.Messages.PerTick)
 	}
-	distribution, err := workload.ParseDistribution(s.Messages.Distribution)
-	if err != nil {
-		return nil, err
-	}
-	if t.weights, err = (workload.KeySpace{Distribution: distribution, KeyCount: s.Messages.Keys}).Weights(); err != nil {
-		return nil, err
-	}
-	t.sampler, err = workload.NewAlias(t.weights)
-	return t, err
+	return t, nil
 }
 
 func (t *traffic) keyOf(message int) int {
@@ -55,15 +61,6 @@ func (t *traffic) capacity() int {
 		return math.MaxInt
 	}
 	return t.Topic.Capacity
-}
-
-// live returns the mean number of new messages that each partition gets in a tick.
-func (t *traffic) live() []float64 {
-	live := make([]float64, t.partitions())
-	for key, p := range t.places {
-		live[p] += t.weights[key] * float64(t.Messages.PerTick)
-	}
-	return live
 }
 
 // A Drain estimates, from mean rates, how a replayed backlog drains alongside live traffic.
@@ -89,12 +86,9 @@ type PartitionDrain struct {
 func (t *traffic) drain(backlog []int) Drain {
 	var d Drain
 	all := 0
-	for p, live := range t.live() {
-		d.Partitions = append(d.Partitions, PartitionDrain{Partition: p, Live: live, Backlog: backlog[p]})
+	for p, live := range t.live {
+		d.Partitions = append(d.Partitions, PartitionDrain{Partition: p, Keys: t.keys[p], Live: live, Backlog: backlog[p]})
 		all += backlog[p]
-	}
-	for _, p := range t.places {
-		d.Partitions[p].Keys++
 	}
 	if t.Topic.Capacity == 0 || all == 0 {
 		return d
