@@ -24,6 +24,7 @@ var (
 		`github.com/redis/rueidis`:           `bench/consumer/dedup/redis|bench/internal/testserver`,
 		`go.etcd.io/bbolt.*`:                 `bench/consumer/dedup/bolt`,
 		`bench/internal/testserver`:          `bench/kafka/kafkatest`,
+		`github.com/hashicorp/.*`:            `bench/contract`,
 		`github.com/aws/.*`:                  `bench/kafka`,
 		`reports.*`:                          `(cmd|reports)/.*`,
 		`bench.*`:                            `(cmd|reports|bench).*`,

@@ -18,8 +18,8 @@ type Baseline struct {
 }
 
 // An Acknowledgement accepts a change that would otherwise fail the check, such as one that mixes
-// keys from different partitions. From and To are partition counts, clients or key encodings. The
-// YAML field takes one or a list:
+// keys from different partitions. From and To are partition counts, clients or key encodings. To is
+// "deleted" if a Terraform plan deletes or replaces the topic. The YAML field takes one or a list:
 //
 //	acknowledged: {from: 12, to: 18, because: "consumers are drained first"}
 type Acknowledgement struct {
@@ -111,6 +111,10 @@ func (k *checker) changeRule() *RuleResult {
 		return r
 	}
 	from, to := k.sideOf(k.baseline.Contract), k.proposed()
+	if k.deleted() {
+		r.Message = "Terraform deletes the topic and all its records."
+		return k.acknowledge(r, "Keep the topic", step{from: fmt.Sprint(from.Partitions), to: "deleted", reshuffles: true})
+	}
 	list := steps(from, to)
 	if len(list) == 0 {
 		r.Observed = new(0.0)
@@ -137,17 +141,28 @@ func (k *checker) changeRule() *RuleResult {
 		return r
 	}
 	list[0].reshuffles = list[0].reshuffles || !listed // If the partition count changed, it is step 0.
-	missing := k.unacknowledged(list)
-	if r.Passed = len(missing) == 0; r.Passed {
-		r.Message += " This is acknowledged: " + strings.Join(c.Acknowledged, "; ") + "."
-		return r
-	}
 	advice := suggestAlternative(from, to)
 	if !listed {
-		advice = fmt.Sprintf("Follow the contract in %s (%s)", c.Since, describeGrowth(allowed))
+		source := c.Since
+		if k.resource != nil {
+			source = k.baseline.Contract.Name
+		}
+		advice = fmt.Sprintf("Follow the contract in %s (%s)", source, describeGrowth(allowed))
+	}
+	return k.acknowledge(r, advice, list...)
+}
+
+// acknowledge passes a rule if all its risky steps are acknowledged. Otherwise it adds the advice to the message.
+func (k *checker) acknowledge(r *RuleResult, advice string, list ...step) *RuleResult {
+	missing := k.unacknowledged(list)
+	if r.Passed = len(missing) == 0; r.Passed {
+		r.Message += " This is acknowledged: " + strings.Join(k.verdict.Change.Acknowledged, "; ") + "."
+		return r
 	}
 	accept := fmt.Sprintf("add acknowledged: {from: %s, to: %s, because: …}", missing[0].from, missing[0].to)
-	if k.manifest {
+	if k.planOnly() {
+		accept += " to a contract for the topic"
+	} else if k.manifest {
 		accept = "accept it with --warn-only"
 	}
 	r.Message += " " + advice + ", or " + accept + "."

@@ -144,6 +144,13 @@ func (k *checker) check(sampled bool) *Verdict {
 	}
 	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.changeRule,
 		k.scannedTopic)
+	if r := k.resource; r != nil {
+		k.verdict.Resource = r.address
+		if !k.planOnly() && r.declared != k.Contract.Partitions {
+			k.warn("The contract has %s partitions, but the plan has %s. The plan's count is checked.",
+				count(r.declared), count(k.Contract.Partitions))
+		}
+	}
 	if sampled {
 		k.addWarnings()
 	} else {

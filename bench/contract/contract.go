@@ -6,11 +6,14 @@
 //	fmt.Println(verdict.Passed)
 //
 // Rules can also compare a contract with related topics ([Link]), with an earlier version
-// ([ReadRevision]) or with a proposed change ([Options]). The package never contacts a broker.
+// ([ReadRevision], [ParseTerraform]) or with a proposed change ([Options]). The package never contacts a broker.
 package contract
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/ingest"
@@ -82,6 +85,8 @@ type Contract struct {
 	lines             map[string]int // line of each field that the file sets
 	others            []*Contract    // contracts that this one can refer to; see Link
 	manifest          bool           // a Strimzi or topicctl file, which cannot acknowledge a change
+	resource          *resource      // set for a topic in a Terraform plan
+	ignoresSample     bool           // see Select
 	planned           bool           // the contract is part of a plan file
 	encodingDetected  bool           // KeyEncoding comes from a sample, not from the file
 	redactedPlacement bool           // the plan file omits its hot keys because it is redacted
@@ -151,25 +156,39 @@ func AssumeClient(contracts []*Contract, client *partition.Client, hasBaseline b
 	return proposed, nil
 }
 
-// Select returns the contract for a topic, or all contracts if topic is empty.
+// Select returns the contracts for a topic, or all contracts if topic is empty.
 // Contracts that are checked against the same sample must have the same key encoding.
-func Select(contracts []*Contract, topic string, hasSample bool) ([]*Contract, error) {
+//
+// A Terraform plan lists many unrelated topics. Unless topic names one, those without a contract file
+// are omitted if they keep their partitions, and otherwise ignore the sample.
+func Select(contracts []*Contract, topic string, hasSample bool) (selected []*Contract, err error) {
 	var topics []string
+	var first *Contract // the first that uses the sample
 	for _, c := range contracts {
-		if c.Topic == topic {
-			return []*Contract{c}, nil
+		topics = append(topics, c.Topic)
+		c.ignoresSample = c.deleted() || topic == "" && c.planOnly()
+		if cmp.Or(topic, c.Topic) != c.Topic || c.ignoresSample && !c.deleted() && c.resource.before == c.Partitions {
+			continue
 		}
-		if first := contracts[0]; topic == "" && hasSample && c.KeyEncoding != first.KeyEncoding {
+		if selected = append(selected, c); !hasSample || c.ignoresSample {
+			continue
+		}
+		if first = cmp.Or(first, c); c.KeyEncoding != first.KeyEncoding {
 			return nil, fmt.Errorf("%s:%d: %s has keyEncoding %s, but %s has %s; select one with --topic",
 				c.Name, c.LineOf(keyEncodingField), c.Topic, c.KeyEncoding, first.Topic, first.KeyEncoding)
 		}
-		topics = append(topics, c.Topic)
 	}
-	if topic != "" {
+	switch {
+	case topic != "" && selected == nil:
 		return nil, fmt.Errorf("--topic: no contract for %q; %s", topic, config.Suggest(topic, topics))
+	case hasSample && topic == "" && !slices.ContainsFunc(contracts, (*Contract).hasFile):
+		return nil, errors.New("the topic of the sample is unknown; add a contract for it, or name it with --topic")
 	}
-	return contracts, nil
+	return selected, nil
 }
+
+// IgnoresSample reports whether [Select] has found that the sample does not belong to this topic.
+func (c *Contract) IgnoresSample() bool { return c.ignoresSample }
 
 // Settings returns the declared topic settings, for reading a sample.
 func Settings(contracts []*Contract) (s ingest.Settings) {

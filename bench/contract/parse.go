@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -84,9 +85,15 @@ func (f *contractFile) Check() (string, *config.Problem) {
 // Parse also accepts plan files, Strimzi KafkaTopic resources and topicctl topics. The last two
 // supply only a topic name and partition count. Other Kubernetes resources are skipped.
 func Parse(r io.Reader, name string) ([]*Contract, error) {
+	buffered := bufio.NewReader(r)
+	if is, _ := IsTerraform(buffered, name); is {
+		return nil, &config.Error{Name: name, Problem: "this is Terraform output, not a contract",
+			Fix: "pass a plan as the first argument, without --base"}
+	}
 	var text bytes.Buffer
+	input := io.TeeReader(buffered, &text)
 	originals := map[*config.Document]*config.Document{}
-	files, docs, err := config.LoadAll[contractFile](io.TeeReader(r, &text), name, func(d *config.Document) error {
+	files, docs, err := config.LoadAll[contractFile](input, name, func(d *config.Document) error {
 		originals[d] = new(*d)
 		return extractContract(d)
 	})

@@ -29,7 +29,7 @@ func ReadRevision(ctx context.Context, name string, current []*Contract, note fu
 	r := &Revision{name, map[string][]*Contract{}, note}
 	var removed []*Contract
 	for _, c := range current {
-		if r.contracts[c.Name] != nil {
+		if r.contracts[c.Name] != nil || !c.hasFile() {
 			continue
 		}
 		source := name
@@ -62,13 +62,21 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// Baseline returns the earlier version of a contract, matched by topic name, or nil if r is nil.
-// It looks in the contract's own file first, because a repository may define a topic for several
-// clusters.
-func (r *Revision) Baseline(ctx context.Context, c *Contract) (*Baseline, error) {
-	if r == nil {
-		return nil, nil
+// Baseline returns the earlier version of a contract, matched by topic name. It returns nil if r is
+// nil, unless a Terraform plan gives the earlier version.
+func (r *Revision) Baseline(ctx context.Context, c *Contract) (b *Baseline, err error) {
+	if r != nil && !c.planOnly() {
+		b, err = r.find(ctx, c)
 	}
+	if c.resource != nil && err == nil {
+		b = c.terraformBaseline(b)
+	}
+	return b, err
+}
+
+// find looks in the contract's own file first, because a repository may define a topic for several
+// clusters.
+func (r *Revision) find(ctx context.Context, c *Contract) (*Baseline, error) {
 	if old := findTopic(r.contracts[c.Name], c.Topic); old != nil || isFile(r.name) {
 		return &Baseline{Name: r.name, Contract: old}, nil
 	}

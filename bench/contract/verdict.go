@@ -14,13 +14,14 @@ import (
 // otherwise computed from the keys.
 type Verdict struct {
 	Topic       string         `json:"topic"`
-	Contract    string         `json:"contract"`   // path of the contract file
-	Line        int            `json:"line"`       // first line of the contract
-	Input       string         `json:"input"`      // name of the key source
-	Client      string         `json:"client"`     // after applying any proposal
-	Partitions  int            `json:"partitions"` // after applying any proposal
-	Unit        string         `json:"unit"`       // partition, shard, node or subtask
-	Present     Side           `json:"present"`    // as declared in the contract
+	Contract    string         `json:"contract"`           // path of the contract file
+	Line        int            `json:"line"`               // first line of the contract
+	Resource    string         `json:"resource,omitempty"` // address in a Terraform plan
+	Input       string         `json:"input"`              // name of the key source
+	Client      string         `json:"client"`             // after applying any proposal
+	Partitions  int            `json:"partitions"`         // after applying any proposal
+	Unit        string         `json:"unit"`               // partition, shard, node or subtask
+	Present     Side           `json:"present"`            // as declared in the contract
 	KeyEncoding string         `json:"keyEncoding"`
 	Basis       string         `json:"basis"`                   // modelled or measured
 	NoKeys      bool           `json:"noKeys,omitempty"`        // rules that need a sample were skipped

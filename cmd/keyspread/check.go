@@ -1,9 +1,12 @@
 package main
 
 import (
+	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,8 +25,8 @@ var checkCommand = command{
 	name:    "check",
 	args:    "CONTRACT... [INPUT]",
 	summary: "Check a topic against its contract, and exit with 3 if it fails",
-	help: `CONTRACT is a YAML file like the one below, a Strimzi or topicctl topic, or a saved plan.
-"keyspread guide ci" lists all rules.
+	help: `CONTRACT is a YAML file like the one below, a Strimzi or topicctl topic, a saved plan, or the
+output of "terraform show -json PLAN". "keyspread guide ci" lists all rules.
 
   topic: orders
   client: java
@@ -38,6 +41,7 @@ var checkCommand = command{
 type checkOptions struct {
 	contract.Options
 	base, topic string
+	terraform   bool // an argument is a Terraform plan
 }
 
 func defineCheck(r *runner) action {
@@ -56,7 +60,7 @@ func defineCheck(r *runner) action {
 }
 
 func (o *checkOptions) run(r *runner) (*reports.Document, error) {
-	contracts, sample, err := readContracts(r)
+	contracts, sample, err := o.readContracts(r)
 	if err != nil {
 		return nil, usageError(err)
 	}
@@ -65,9 +69,10 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		return nil, usageError(err)
 	}
 	var keys *partition.KeyTable
-	if sample != "" {
-		in, err := r.readInput(sample, contract.Settings(contracts), readKeys)
-		if _, ok := errors.AsType[*ingest.ReadError](err); ok && contracts[0].KeyEncoding != partition.Raw {
+	sampled := slices.DeleteFunc(slices.Clone(contracts), (*contract.Contract).IgnoresSample)
+	if sample != "" && len(sampled) > 0 {
+		in, err := r.readInput(sample, contract.Settings(sampled), readKeys)
+		if _, ok := errors.AsType[*ingest.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
 		}
 		if err != nil {
@@ -77,17 +82,19 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 			return nil, fmt.Errorf("cannot check %s: %s", in.name, s.Biases()[0])
 		}
 		keys, o.Topic = in.keys, in.topic
-		for _, c := range contracts {
+		for _, c := range sampled {
 			c.UseDetected(in.topic)
 		}
 	}
-	results := new(views.CheckResults)
+	results := &views.CheckResults{Verdicts: []*contract.Verdict{}}
 	for _, c := range contracts {
 		verdict, err := checkContract(r, c, keys, base, o.Options)
 		if err != nil {
 			return nil, err
 		}
-		verdict.Input = inputName(sample)
+		if !c.IgnoresSample() {
+			verdict.Input = inputName(sample)
+		}
 		results.Verdicts = append(results.Verdicts, verdict)
 	}
 	return views.Check(results), nil
@@ -99,6 +106,9 @@ func (o *checkOptions) prepare(
 ) (selected []*contract.Contract, base *contract.Revision, err error) {
 	if err := cmp.Or(r.conflict("base", "partitions"), r.protectInput(o.base)); err != nil {
 		return nil, nil, err
+	}
+	if o.terraform && o.Partitions > 0 {
+		return nil, nil, errors.New("the Terraform plan already sets the partition count; remove --partitions")
 	}
 	if r.redactor != nil {
 		o.ShowKey = r.redactor.Key
@@ -117,27 +127,42 @@ func (o *checkOptions) prepare(
 		}
 	}
 	selected, err = contract.Select(all, o.topic, hasSample)
-	if err == nil && !hasSample && base == nil &&
+	if err == nil && !hasSample && base == nil && !o.terraform &&
 		!slices.ContainsFunc(selected, func(c *contract.Contract) bool { return !c.NeedsKeys() }) {
 		err = errors.New("nothing to check; add a file of keys, or compare revisions with --base")
 	}
 	return selected, base, err
 }
 
-// readContracts parses the first argument and all YAML files. The one remaining argument is the sample.
-func readContracts(r *runner) (all []*contract.Contract, sample string, err error) {
+// readContracts parses the first argument, all YAML files and all Terraform plans. The one remaining argument is
+// the sample.
+func (o *checkOptions) readContracts(r *runner) (all []*contract.Contract, sample string, err error) {
 	if r.args[0] == "-" {
 		return nil, "", errors.New("the contract must be a file; standard input is for the keys")
 	}
+	var resources []*contract.Contract
+	parse := func(file io.Reader, name string) ([]*contract.Contract, error) {
+		buffered := bufio.NewReader(file)
+		if is, _ := contract.IsTerraform(buffered, name); !is {
+			return contract.Parse(buffered, name)
+		}
+		found, err := contract.ParseTerraform(buffered, name, r.note)
+		o.terraform, resources = true, append(resources, found...)
+		return nil, err
+	}
 	for i, path := range r.args {
-		if extension := strings.ToLower(filepath.Ext(path)); i > 0 && extension != ".yaml" && extension != ".yml" {
+		plan, err := isTerraformFile(path)
+		if err != nil {
+			return nil, "", err
+		}
+		if extension := strings.ToLower(filepath.Ext(path)); i > 0 && !plan && extension != ".yaml" && extension != ".yml" {
 			if sample != "" {
 				return nil, "", fmt.Errorf("%s and %s both look like key files; give one, and name contracts *.yaml", sample, path)
 			}
 			sample = path
 			continue
 		}
-		contracts, err := readFile(r, path, contract.Parse)
+		contracts, err := readFile(r, path, parse)
 		if e, ok := errors.AsType[*config.Error](err); ok {
 			finding := reports.Finding{
 				Subject: path, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name,
@@ -150,13 +175,29 @@ func readContracts(r *runner) (all []*contract.Contract, sample string, err erro
 		}
 		all = append(all, contracts...)
 	}
-	contract.Link(all)
-	return all, sample, nil
+	all, err = contract.Merge(all, resources, r.note)
+	return all, sample, err
+}
+
+// isTerraformFile looks only at regular files, because a pipe cannot be read twice.
+func isTerraformFile(path string) (bool, error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false, nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false, nil // The reader of the file reports this.
+	}
+	defer file.Close()
+	return contract.IsTerraform(bufio.NewReader(file), path)
 }
 
 func checkContract(
 	r *runner, c *contract.Contract, keys *partition.KeyTable, base *contract.Revision, o contract.Options,
 ) (_ *contract.Verdict, err error) {
+	if c.IgnoresSample() {
+		keys, o.Topic = nil, nil
+	}
 	if o.Baseline, err = base.Baseline(r.ctx, c); err != nil {
 		return nil, usageError(err)
 	}

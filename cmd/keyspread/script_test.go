@@ -62,6 +62,7 @@ func TestScripts(t *testing.T) {
 		"BENCH":    absolute(t, "../../bench/regression/testdata"),
 		"SCHEMAS":  absolute(t, "../../bench/kafka/serde/testdata"),
 		"INGEST":   absolute(t, "../../bench/ingest/testdata"),
+		"PLANS":    absolute(t, "../../bench/contract/testdata/terraform"),
 		"INPUTS":   absolute(t, inputs),
 		"CAPTURED": absolute(t, filepath.Join(inputs, captured)),
 	}

@@ -1,7 +1,9 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/contract"
@@ -20,7 +22,12 @@ type CheckResults struct {
 func Check(s *CheckResults) *reports.Document {
 	var csv reports.Table
 	s.Schema, s.Passed = schema("check"), true
-	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each, Basis: checkBasis(s.Verdicts[0])}
+	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each}
+	if s.Verdicts != nil && len(s.Verdicts) == 0 { // Only an incomplete result has no list.
+		d.Summarize("No rule was checked: the plan does not create, resize or delete a topic that can be checked.")
+		return d
+	}
+	d.Basis = checkBasis(s.Verdicts[0])
 	t := d.Table("")
 	var checked, unchecked []string
 	for _, v := range s.Verdicts {
@@ -31,6 +38,9 @@ func Check(s *CheckResults) *reports.Document {
 		}
 		var failed []string
 		for _, r := range v.Rules {
+			if v.Resource != "" { // Topics on several clusters can have the same name.
+				r.Message = v.Resource + ": " + r.Message
+			}
 			finding, result := reports.Finding{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract,
 				Line: r.Line}, "pass"
 			if !r.Passed {
@@ -52,7 +62,7 @@ func Check(s *CheckResults) *reports.Document {
 				list(failed, 8))
 		}
 		for _, w := range v.Warnings {
-			d.Warnings = append(d.Warnings, v.Topic+": "+w)
+			d.Warnings = append(d.Warnings, cmp.Or(v.Resource, v.Topic)+": "+w)
 			d.Findings = append(d.Findings, reports.Finding{
 				Subject: v.Topic, Rule: "contract", Status: reports.Warning, Message: w, File: v.Contract, Line: v.Line,
 			})
@@ -60,7 +70,7 @@ func Check(s *CheckResults) *reports.Document {
 		checkDetails(d, v)
 	}
 	if s.Passed && checked != nil {
-		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(checked, 4))
+		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(slices.Compact(checked), 4))
 	}
 	if unchecked != nil {
 		d.Summarize("No rule was checked for %s.", list(unchecked, 4))
@@ -68,7 +78,7 @@ func Check(s *CheckResults) *reports.Document {
 	if len(groupBy(s.Verdicts, checkBasis)) > 1 {
 		d.Basis = ""
 		for _, v := range s.Verdicts {
-			d.Note("%s: %s", v.Topic, checkBasis(v))
+			d.Note("%s: %s", cmp.Or(v.Resource, v.Topic), checkBasis(v))
 		}
 	}
 	return d
@@ -92,8 +102,9 @@ func checkBasis(v *contract.Verdict) string {
 }
 
 func checkDetails(d *reports.Document, v *contract.Verdict) {
-	if v.Assumed {
-		d.Note("%s: the file names no client, so %s is assumed.", v.Topic, v.Client)
+	// The client does not matter if a Terraform plan only creates or deletes the topic.
+	if v.Assumed && (v.Resource == "" || !v.NoKeys || v.Change.From != v.Change.To) {
+		d.Note("%s: the file names no client, so %s is assumed.", cmp.Or(v.Resource, v.Topic), v.Client)
 	}
 	if v.Present.Partitions != v.Partitions || v.Present.Client != v.Client {
 		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client,
