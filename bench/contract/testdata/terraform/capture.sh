@@ -43,3 +43,8 @@ tool=terraform
 
 cd "$work/confluent"
 plan confluent -refresh=false
+
+# Provider addresses get their short form. Only the start of a binary plan is ever read.
+cd "$out"
+sed -i -E 's#registry\.[a-z]+\.(io|org)/##g' ./*.json state.tfstate
+truncate -s 100 binary.tfplan
