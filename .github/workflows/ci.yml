@@ -35,3 +35,12 @@ jobs:
         with:
           name: benchmarks
           path: out/bench
+
+  action:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/check
+        with:
+          files: bench/contract/testdata/terraform/create.json
