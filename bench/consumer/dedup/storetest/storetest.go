@@ -1,8 +1,12 @@
-// Package storetest is the conformance suite for [dedup.Store]. It covers mutual exclusion,
-// expiry, fencing, key handling and durability.
+// Package storetest tests and benchmarks a [dedup.Store]. The conformance suite covers mutual
+// exclusion, expiry, fencing, key handling and durability.
 //
 //	func TestStore(t *testing.T) {
 //	    storetest.Run(t, storetest.Subject{Open: openStore})
+//	}
+//
+//	func BenchmarkStore(b *testing.B) {
+//	    storetest.Benchmark(b, storetest.Subject{Open: openStore})
 //	}
 //
 // Its own tests verify that it rejects deliberately broken stores.
@@ -54,6 +58,13 @@ type Subject struct {
 
 	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
+
+	// Entries is the number of completed keys that [Benchmark] starts with (default 100,000).
+	Entries int
+
+	// OnHeap means that the store keeps all its records on the Go heap. [Benchmark] then reports
+	// their size. Leave it false if any record is in a file or on a server.
+	OnHeap bool
 
 	step    time.Duration // real duration of one time unit if OwnClock is set
 	tooSlow *bool         // set by skipIfSlow to make runTimed retry

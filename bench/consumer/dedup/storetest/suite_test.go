@@ -68,13 +68,7 @@ func subtestName(name string) string { return strings.ReplaceAll(name, " ", "_")
 // expired claims.
 func TestSuiteWithOwnClock(t *testing.T) {
 	storetest.Run(t, storetest.Subject{
-		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
-			reference, err := dedup.NewReference(lifetimes)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return &ownClock{store: reference, began: time.Now()}
-		},
+		Open:     openOwnClock,
 		OwnClock: true, Tick: time.Millisecond, ForgetsResults: true, ForgetsExpired: true, NeedsTTL: true, Rounds: 100,
 	})
 }

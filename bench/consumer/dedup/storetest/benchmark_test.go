@@ -1,0 +1,133 @@
+package storetest_test
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/perf/benchfmt"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+)
+
+// benchmarked lists stores, and the failure that Benchmark must report for each wrong one.
+var benchmarked = []struct {
+	name, failure string
+	subject       storetest.Subject
+}{
+	{"heap", "", storetest.Subject{
+		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store { return open(t, l) }, OnHeap: true,
+	}},
+	{"own-clock", "", storetest.Subject{Open: openOwnClock, OwnClock: true}},
+	{"not-on-heap", "1000 entries use no heap", storetest.Subject{OnHeap: true,
+		Open: patched(func(c *patchedStore) {
+			c.claim = always(dedup.Claimed, nil)
+			c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return nil }
+		}),
+	}},
+	{"down", "connection refused", storetest.Subject{
+		Open: patched(func(c *patchedStore) { c.claim = always(0, errors.New("connection refused")) }),
+	}},
+	{"short-keys", "done, want claimed", storetest.Subject{
+		Open: patched(func(c *patchedStore) { c.key = func(key dedup.Key) dedup.Key { return key[:2] } }),
+	}},
+	{"forgets/claims=zipf", "claimed, want done", storetest.Subject{
+		Open: patched(func(c *patchedStore) { c.claim = always(dedup.Claimed, nil) }),
+	}},
+	{"never-completes/claims=hot-key", "in progress, want done", storetest.Subject{
+		Open: patched(func(c *patchedStore) {
+			c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return nil }
+		}),
+	}},
+	{"skips-last/claims=batch", "outcome 0, want claimed", storetest.Subject{
+		Open: patched(func(c *patchedStore) {
+			c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+				return c.Reference.ClaimBatch(ctx, keys[:len(keys)-1], now, claims[:len(keys)-1])
+			}
+		}),
+	}},
+}
+
+func patched(change func(*patchedStore)) func(testing.TB, dedup.Lifetimes) dedup.Store {
+	return func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+		c := &patchedStore{Reference: open(t, l)}
+		change(c)
+		return c
+	}
+}
+
+func always(o dedup.Outcome, err error) func(context.Context, dedup.Key, dedup.Time) (dedup.Claim, error) {
+	return func(context.Context, dedup.Key, dedup.Time) (dedup.Claim, error) {
+		return dedup.Claim{Outcome: o, Token: 1}, err
+	}
+}
+
+func openOwnClock(t testing.TB, l dedup.Lifetimes) dedup.Store {
+	return &ownClock{store: open(t, l), began: time.Now()}
+}
+
+// BenchmarkChild has sub-benchmarks only in the child process of TestBenchmark.
+func BenchmarkChild(b *testing.B) {
+	if os.Getenv(inChild) == "" {
+		b.Skip("runs in TestBenchmark")
+	}
+	for _, c := range benchmarked {
+		name, _, _ := strings.Cut(c.name, "/")
+		c.subject.Entries = 1000
+		b.Run(name, func(b *testing.B) { storetest.Benchmark(b, c.subject) })
+	}
+}
+
+func TestBenchmark(t *testing.T) {
+	// Three times as many new keys as entries make all completed keys expire.
+	command := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=Child", "-test.benchtime=3001x", "-test.cpu=1,3")
+	command.Env = append(os.Environ(), inChild+"=1")
+	out, err := command.CombinedOutput()
+	if err == nil || regexp.MustCompile("panic:|DATA RACE").Match(out) {
+		t.Fatalf("%v, want only failed benchmarks:\n%s", err, out)
+	}
+	for _, c := range benchmarked {
+		if c.failure == "" && strings.Contains(string(out), "FAIL: BenchmarkChild/"+c.name) ||
+			c.failure != "" && !regexp.MustCompile("FAIL: BenchmarkChild/"+c.name+"\n.*"+c.failure).Match(out) {
+			t.Errorf("%s: want the failure %q", c.name, c.failure)
+		}
+	}
+	results := map[string]*benchfmt.Result{}
+	for reader := benchfmt.NewReader(strings.NewReader(string(out)), "output"); reader.Scan(); {
+		if r, ok := reader.Result().(*benchfmt.Result); ok {
+			results[strings.TrimPrefix(r.Name.String(), "Child/")] = r.Clone()
+		}
+	}
+	for _, claims := range []string{"uniform", "zipf", "hot-key", "new-3", "batch"} {
+		r, ok := results["heap/claims="+claims]
+		if !ok {
+			t.Fatalf("no result for %s in %v", claims, slices.Sorted(maps.Keys(results)))
+		}
+		seconds, _ := r.Value("sec/op")
+		rate, _ := r.Value("claims/s")
+		entries, _ := r.Value("entries")
+		// A map entry has a key of 48 bytes, a string header and a Record of 64 bytes, at a load above 7/16.
+		bytes, _ := r.Value("B/entry")
+		product := seconds * rate
+		if product < 0.99 || product > 1.01 || entries != 1000 || bytes < 128 || bytes > 250 {
+			t.Errorf("%s: %v", claims, r.Values)
+		}
+	}
+	if _, ok := results["own-clock/claims=new"].Value("B/entry"); ok {
+		t.Error("a store without OnHeap has an entry size")
+	}
+	if results["own-clock/claims=batch"] != nil {
+		t.Error("a store without batches has a result for them")
+	}
+	if t.Failed() {
+		t.Logf("%s", out)
+	}
+}
