@@ -77,23 +77,32 @@ func (b *block) prefetch() {
 }
 
 // matches returns a bit mask of the slots whose tag matches lo.
-func (b *block) matches(lo uint64) (mask uint32) {
-	want := lo & tagMask
-	for i := range b.states {
-		// Branch-free comparison: the subtraction borrows only if the tags are equal.
-		_, same := bits.Sub64(atomic.LoadUint64(&b.states[i])^want, 1<<tagShift, 0)
-		mask |= uint32(same) << i
-	}
-	return mask
+func (b *block) matches(lo uint64) uint32 {
+	return b.carries(tagMask, ^lo, 1<<tagShift) // only an equal tag becomes all ones
 }
 
 // free returns a bit mask of the empty and expired slots.
-func (b *block) free(at uint64) (mask uint32) {
-	for i := range b.states {
-		_, over := bits.Sub64(atomic.LoadUint64(&b.states[i])&endMask, at, 0)
-		mask |= uint32(over) << i
+func (b *block) free(at uint64) uint32 {
+	return b.carries(endMask, ^uint64(0), at) // ^end + at overflows if end < at
+}
+
+// carries returns a bit mask of the slots for which (state&keep ^ flip) + add overflows. It is
+// unrolled and has no branches, because it runs at least twice in every claim.
+func (b *block) carries(keep, flip, add uint64) uint32 {
+	var mask uint64
+	test := func(i int) {
+		_, carry := bits.Add64(atomic.LoadUint64(&b.states[i])&keep^flip, add, 0)
+		mask, _ = bits.Add64(mask, mask, carry)
 	}
-	return mask
+	test(7)
+	test(6)
+	test(5)
+	test(4)
+	test(3)
+	test(2)
+	test(1)
+	test(0)
+	return uint32(mask)
 }
 
 // expired reports whether a slot is empty or expired.
