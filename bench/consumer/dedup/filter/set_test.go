@@ -256,52 +256,27 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// BenchmarkSets times each set at a million keys, with the hash alone as a baseline.
-func BenchmarkSets(b *testing.B) {
-	const n = 1 << 20
-	keys := make([]dedup.Key, 2*n)
-	for i := range keys {
-		keys[i] = dedup.Key(fmt.Sprintf("%08x-0000-4000-8000-%012x", uint32(i)*2654435761, i))
-	}
-	s := newSeed([16]byte{})
-	var sink uint64
-	b.Run("set=murmur3-only", func(b *testing.B) {
-		b.ReportAllocs()
-		for i := 0; b.Loop(); i++ {
-			h, _ := s.hash(keys[i%len(keys)])
-			sink += h
+// BenchmarkMayContain looks up absent keys, which is what a filter does for each new message. The
+// build tag "large" adds a million keys and the other operations.
+func BenchmarkMayContain(b *testing.B) {
+	const n = 10_000
+	filters := sets(b, n)
+	for _, name := range []string{"bloom", "cuckoo16"} {
+		set := filters[name]
+		for i := range uint64(n) {
+			if err := set.Add(numbered(i)); err != nil {
+				b.Fatal(err)
+			}
 		}
-	})
-	for name, set := range sets(b, n) {
-		b.Run("set="+name+"/op=add", func(b *testing.B) {
+		b.Run("set="+name, func(b *testing.B) {
+			key := numbered(n)
 			b.ReportAllocs()
-			i := 0
-			for ; b.Loop(); i++ {
-				_ = set.Add(keys[i%n])
-				if i%n == n-1 && name != "bloom" && name != "rotating" {
-					b.StopTimer() // start a new set, because a cuckoo filter would overflow
-					set = sets(b, n)[name]
-					b.StartTimer()
-				}
-			}
-			for ; i < n; i++ {
-				_ = set.Add(keys[i])
-			}
-		})
-		b.Run("set="+name+"/op=hit", func(b *testing.B) {
-			b.ReportAllocs()
-			for i := 0; b.Loop(); i++ {
-				set.MayContain(keys[i%n])
-			}
-		})
-		b.Run("set="+name+"/op=miss", func(b *testing.B) {
-			b.ReportAllocs()
-			for i := 0; b.Loop(); i++ {
-				set.MayContain(keys[n+i%n])
+			for i := uint64(n); b.Loop(); i++ {
+				binary.LittleEndian.PutUint64(key[8:], i)
+				set.MayContain(key)
 			}
 		})
 	}
-	_ = sink
 }
 
 func TestNoAllocations(t *testing.T) {

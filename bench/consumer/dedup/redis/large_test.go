@@ -1,0 +1,20 @@
+//go:build large
+
+package redis_test
+
+import (
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+func BenchmarkRedisStore(b *testing.B) {
+	storetest.Benchmark(b, storetest.Subject{
+		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
+			return newStore(t, dial(t, testserver.Redis(t)), l)
+		},
+		OwnClock: true,
+	})
+}
