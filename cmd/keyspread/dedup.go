@@ -60,6 +60,7 @@ func dedupDuration(text string) (d dedupsim.Duration, err error) {
 
 func defineDedupSize(r *runner) action {
 	var p dedupsim.SizeParameters
+	var benchmark string
 	duration := positive(dedupDuration)
 	bind(r, &p.Rate, positiveRate, "rate RATE", "rate of new messages").required("500/s")
 	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "size of one entry").required("150B")
@@ -68,6 +69,7 @@ func defineDedupSize(r *runner) action {
 	bind(r, &p.Margin, optional(dedupDuration), "margin TIME",
 		"safety margin (default 10% of --redelivery)").requires("redelivery")
 	bind(r, &p.OverheadBytes, positiveSize, "overhead SIZE", "store overhead per entry (default 112B)")
+	bind(r, &benchmark, nonEmpty, "benchmark FILE", "results of storetest.Benchmark for your own store")
 	r.group = "Deployment"
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
 	bind(r, &p.HottestShare, positive(units.ParseShare), "hot-share SHARE", "share of the busiest partition, such as 20%")
@@ -85,6 +87,12 @@ func defineDedupSize(r *runner) action {
 	return func() (*reports.Document, error) {
 		if !r.isSet("ttl", "redelivery") {
 			return nil, usagef("--ttl or --redelivery is required, for example --ttl 24h")
+		}
+		if benchmark != "" {
+			var err error
+			if p.Benchmarked, err = readFile(r, benchmark, dedupsim.ReadBenchmark); err != nil {
+				return nil, err
+			}
 		}
 		result, err := dedupsim.Size(p)
 		if err != nil {

@@ -111,6 +111,9 @@ func generate(t *testing.T, section string) (text string) {
 	case "java", "python":
 		name := map[string]string{"java": "RoutingTable.java", "python": "routing_table.py"}[section]
 		return "```" + section + "\n" + readText(t, "../../partition/deploy/testdata/producers/"+name) + "```\n"
+	case "storebenchmark":
+		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/dedup/bolt/store_large_test.go"), "\nfunc ")
+		return "```go\nfunc " + code + "```\n"
 	case "metrics":
 		for _, m := range metrics.Table {
 			text += fmt.Sprintf("| `%s` | %s | %s |\n", m.Name, m.Label, m.Help)

@@ -60,6 +60,7 @@ func TestScripts(t *testing.T) {
 	variables := map[string]string{
 		"JOURNAL":  absolute(t, "../../bench/consumer/deadletter/testdata/payments.journal"),
 		"BENCH":    absolute(t, "../../bench/regression/testdata"),
+		"DEDUP":    absolute(t, "../../bench/study/dedupsim/testdata"),
 		"SCHEMAS":  absolute(t, "../../bench/kafka/serde/testdata"),
 		"INGEST":   absolute(t, "../../bench/ingest/testdata"),
 		"PLANS":    absolute(t, "../../bench/contract/testdata/terraform"),

@@ -34,15 +34,25 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 		d.Note("%s", sentence(r.TTL.Text))
 	}
 	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
+	if r.Benchmarked() {
+		d.Note(`All claim rates come from your benchmark. The "measured" and "published" sizes are built in.`)
+		if slices.ContainsFunc(r.Stores, func(s dedupsim.StoreSize) bool { return s.Bytes == nil }) {
+			d.Note("A benchmark measures the entry size only of a store on the Go heap.")
+		}
+	}
 	d.Note(`The "hot" store is the in-memory table of keyspread.`)
 	t := d.Table("")
 	for _, s := range r.Stores {
 		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),
 			count("nodes", s.Nodes), share("throughput used", s.Load), share("if batched", s.BatchLoad), text("basis", s.Basis))
-		d.Explain("%s: %s", s.Store, join(" ", sentence(s.Source), sentence(s.ClaimsSource), "Expiry: "+sentence(s.Expires)))
+		about := join(" ", sentence(s.Source), sentence(s.ClaimsSource))
+		if s.Expires != "" {
+			about += " Expiry: " + sentence(s.Expires)
+		}
+		d.Explain("%s: %s", s.Store, about)
 	}
 	d.Explain("Store sizes are for completed keys without a stored result.")
-	d.Explain("Claim rates were measured on %s.", dedupsim.ClaimsCaveat)
+	d.Explain("Claim rates were measured on %s.", r.ClaimsCaveat())
 	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", dedupsim.ClaimBatch)
 	if n := r.Partitions; n != nil {
 		d.Note("With %s, the mean partition needs %s and the busiest needs %s.", units.Plural(n.Count, "partition"),
@@ -80,7 +90,7 @@ func sizeCharts(d *reports.Document, r *dedupsim.SizeResult) {
 		X: axis("size", units.KindBytes),
 	}
 	claims := &reports.Chart{
-		Name: "dedup-claims", Title: "Claim throughput by store", Subtitle: "Measured on " + dedupsim.ClaimsCaveat,
+		Name: "dedup-claims", Title: "Claim throughput by store", Subtitle: "Measured on " + r.ClaimsCaveat(),
 		X: logAxis("claims", units.KindRate),
 	}
 	add := func(c *reports.Chart, name string, x float64) {

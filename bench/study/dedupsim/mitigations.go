@@ -86,7 +86,7 @@ func (r *SizeResult) advise() {
 			continue
 		}
 		text := fmt.Sprintf("%s: %s claims/s exceeds the measured %s/s (%s).",
-			s.Store, units.FormatNumber(p.Rate), units.FormatCount(ceilOf(s.ClaimsPerSecond)), ClaimsCaveat)
+			s.Store, units.FormatNumber(p.Rate), units.FormatCount(ceilOf(s.ClaimsPerSecond)), r.ClaimsCaveat())
 		if s.BatchLoad != nil {
 			text += fmt.Sprintf(" Batches of %d reach %s/s.", ClaimBatch, units.FormatCount(ceilOf(s.BatchClaimsPerSecond)))
 		}

@@ -57,6 +57,10 @@ type SizeParameters struct {
 	Retention     Duration `json:"retentionSeconds"`
 	SweepInterval Duration `json:"sweepIntervalSeconds"`
 	SweepBatch    int64    `json:"sweepBatch"`
+
+	// Benchmarked holds the stores from [ReadBenchmark]. Their claim rates replace all built-in
+	// rates, which come from another machine. The built-in entry sizes remain.
+	Benchmarked []StoreConstant `json:"-"`
 }
 
 // A SizeResult is the computed size of a dedup store. Parameters includes the defaults.
@@ -303,7 +307,11 @@ func (r *SizeResult) count() error {
 }
 
 func (r *SizeResult) stores() error {
-	for _, c := range storeConstants {
+	own := r.Parameters.Benchmarked
+	for i, c := range slices.Concat(own, storeConstants) {
+		if len(own) > 0 && i >= len(own) {
+			c.ClaimsPerSecond, c.BatchClaimsPerSecond, c.ClaimsSource = 0, 0, ""
+		}
 		s := StoreSize{StoreConstant: c}
 		if c.BytesPerEntry > 0 {
 			total := new(big.Rat).Mul(decimal(c.BytesPerEntry), new(big.Rat).SetInt64(r.Keys))

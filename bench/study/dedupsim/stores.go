@@ -4,7 +4,7 @@ package dedupsim
 // measured.
 type StoreConstant struct {
 	Store    string `json:"store"`    // hot, bolt, postgres, redis, …
-	Tier     string `json:"tier"`     // hot or durable
+	Tier     string `json:"tier"`     // hot or durable; empty for BasisBenchmark
 	InMemory bool   `json:"inMemory"` // entries are in memory, not on disk
 	// BytesPerEntry is the space used by a completed key of KeyBytes bytes with no result.
 	// BytesPerEntryMin and BytesPerEntryMax give its range over store sizes and write patterns.
@@ -17,7 +17,7 @@ type StoreConstant struct {
 	ClaimsPerSecond      float64 `json:"claimsPerSecond"`
 	BatchClaimsPerSecond float64 `json:"batchClaimsPerSecond"`
 	ClaimsSource         string  `json:"claimsSource"` // when and how claims were timed
-	Basis                string  `json:"basis"`        // measured or published
+	Basis                string  `json:"basis"`        // measured, published or BasisBenchmark
 	Source               string  `json:"source"`       // where BytesPerEntry comes from
 	Expires              string  `json:"expires"`
 }
@@ -25,8 +25,18 @@ type StoreConstant struct {
 // ClaimBatch is the batch size used in throughput measurements.
 const ClaimBatch = 64
 
+// Benchmarked reports whether the claim rates come from the user's benchmark.
+func (r *SizeResult) Benchmarked() bool {
+	return len(r.Stores) > 0 && r.Stores[0].Basis == BasisBenchmark
+}
+
 // ClaimsCaveat describes the conditions of all throughput measurements.
-const ClaimsCaveat = "one process and a local store on two shared cores"
+func (r *SizeResult) ClaimsCaveat() string {
+	if r.Benchmarked() {
+		return "the machine of your benchmark"
+	}
+	return "one process and a local store on two shared cores"
+}
 
 var storeConstants = []StoreConstant{
 	{
