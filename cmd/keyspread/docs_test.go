@@ -190,13 +190,14 @@ func TestBashCompletion(t *testing.T) {
 	}
 }
 
-// TestGuideWorkflow runs the GitHub Actions step of the CI guide in a real git repository.
+// TestGuideWorkflow runs check with the action inputs of the CI guide, in a real git repository.
 func TestGuideWorkflow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs git; runs in make test-long")
 	}
 	guide := readText(t, "guides/ci.md")
-	dir, step := exampleDirectory(t, guide), regexp.MustCompile(`run: (keyspread check .*)`).FindStringSubmatch(guide)[1]
+	with := regexp.MustCompile(`files: .*\s+(\S+)\s+sample: (\S+).*\s+base: (\S+)`).FindStringSubmatch(guide)
+	dir, step := exampleDirectory(t, guide), "keyspread check --github "+with[1]+" "+with[2]+" --base "+with[3]
 	path := filepath.Join(dir, "orders.yaml")
 	original := readText(t, path)
 	const commit = "git add orders.yaml; git -c user.name=test -c user.email=test@example.com commit -qm change; "
