@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"golang.org/x/perf/benchmath"
+
+	"github.com/keyspread/keyspread/bench/internal/benchfile"
 )
 
 const (
@@ -140,10 +142,10 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 	change := Change{Package: b.pkg, Name: b.name}
 	if counted {
 		increased := slices.Min(after.allocs) > slices.Max(before.allocs)
-		change.Allocs = &Allocs{median(before.allocs), median(after.allocs), increased}
+		change.Allocs = &Allocs{benchfile.Median(before.allocs), benchfile.Median(after.allocs), increased}
 	}
 	if timed {
-		if median(before.seconds) == 0 || median(after.seconds) == 0 {
+		if benchfile.Median(before.seconds) == 0 || benchfile.Median(after.seconds) == 0 {
 			return fmt.Errorf("the time of %s is 0; make it do some work", b)
 		}
 		change.Time = compareTimes(before.seconds, after.seconds, c.Threshold)
@@ -157,9 +159,9 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 }
 
 func compareTimes(base, head []float64, threshold float64) *Time {
-	before, after := newSample(base), newSample(head)
+	before, after := benchfile.Sample(base), benchfile.Sample(head)
 	t := &Time{
-		BaseSeconds: median(base), HeadSeconds: median(head), Runs: min(len(base), len(head)),
+		BaseSeconds: benchfile.Median(base), HeadSeconds: benchfile.Median(head), Runs: min(len(base), len(head)),
 		P: benchmath.AssumeNothing.Compare(before, after).P, Verdict: Unchanged,
 	}
 	quarter := len(head) / 4
@@ -173,13 +175,4 @@ func compareTimes(base, head []float64, threshold float64) *Time {
 		t.Verdict = Faster
 	}
 	return t
-}
-
-// newSample returns a sorted copy of values.
-func newSample(values []float64) *benchmath.Sample {
-	return benchmath.NewSample(slices.Clone(values), &benchmath.DefaultThresholds)
-}
-
-func median(values []float64) float64 {
-	return benchmath.AssumeNothing.Summary(newSample(values), 1-Alpha).Center
 }

@@ -1,13 +1,13 @@
 package regression
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"math"
-	"regexp"
 
 	"golang.org/x/perf/benchfmt"
+
+	"github.com/keyspread/keyspread/bench/internal/benchfile"
 )
 
 // Results holds the output of go test -bench.
@@ -23,37 +23,17 @@ type benchmark struct{ pkg, name string }
 
 type samples struct{ seconds, allocs []float64 }
 
-// failure matches the lines with which go test reports a failed, crashed or interrupted run.
-var failure = regexp.MustCompile(`(?m)^(FAIL\b|panic: |fatal error: |signal: ).*|--- FAIL: .*`)
-
 // Read parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
 // is malformed, if the run failed, or if the results come from different machines.
 func Read(r io.Reader, name string) (*Results, error) {
-	data, err := io.ReadAll(r)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	if at := failure.FindIndex(data); at != nil {
-		return nil, fmt.Errorf("%s:%d: the benchmarks failed with %.80q; fix them and run them again",
-			name, 1+bytes.Count(data[:at[0]], []byte("\n")), bytes.TrimSpace(data[at[0]:at[1]]))
-	}
 	results := &Results{name: name, samples: map[benchmark]*samples{}}
-	reader := benchfmt.NewReader(bytes.NewReader(data), name)
-	for reader.Scan() {
-		switch record := reader.Result().(type) {
-		case *benchfmt.SyntaxError:
-			return nil, fmt.Errorf("%w; the run was cut off, or a benchmark printed something instead of using b.Log", record)
-		case *benchfmt.Result:
-			if err := results.add(record); err != nil {
-				_, line := record.Pos()
-				return nil, fmt.Errorf("%s:%d: %w", name, line, err)
-			}
-		}
+	if err := benchfile.Read(r, name, results.add); err != nil {
+		return nil, err
 	}
-	if reader.Err() == nil && results.benchmarks == nil {
+	if results.benchmarks == nil {
 		return nil, fmt.Errorf("%s has no benchmark results; write it with: %s", name, goTest)
 	}
-	return results, reader.Err()
+	return results, nil
 }
 
 const goTest = "go test -run '^$' -bench . -benchmem -count 10"

@@ -1,7 +1,6 @@
 package dedupsim
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -11,20 +10,16 @@ import (
 	"strings"
 
 	"golang.org/x/perf/benchfmt"
-	"golang.org/x/perf/benchmath"
 
+	"github.com/keyspread/keyspread/bench/internal/benchfile"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
 // BasisBenchmark is the Basis of the stores that [ReadBenchmark] returns.
 const BasisBenchmark = "your benchmark"
 
-var (
-	// The benchmark format has no record for a failure, so benchfmt skips these lines of go test.
-	failureLine = regexp.MustCompile(`(?m)^(.*--- FAIL.*|FAIL\b.*|panic: .*)`)
-	// storeBenchmark matches the store, the workload and the -cpu value in a name from storetest.Benchmark.
-	storeBenchmark = regexp.MustCompile(`^(.+)/claims=(new|batch)(?:-([0-9]+))?$`)
-)
+// storeBenchmark matches the store, the workload and the -cpu value in a name from storetest.Benchmark.
+var storeBenchmark = regexp.MustCompile(`^(.+)/claims=(new|batch)(?:-([0-9]+))?$`)
 
 // minBenchmarkSeconds excludes trial runs such as -benchtime 1x, which mostly time the start.
 const minBenchmarkSeconds = 0.04
@@ -42,37 +37,23 @@ type storeRuns struct {
 // It returns an error if a run failed or was too short, if there are no such results, or if results
 // with the same name come from different machines or packages.
 func ReadBenchmark(r io.Reader, name string) ([]StoreConstant, error) {
-	data, err := io.ReadAll(r)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	if at := failureLine.FindIndex(data); at != nil {
-		return nil, fmt.Errorf("%s:%d: the run failed with %q: fix the failure and run the benchmark again",
-			name, bytes.Count(data[:at[0]], []byte("\n"))+1, bytes.TrimSpace(data[at[0]:at[1]]))
-	}
 	var all []*storeRuns
-	reader := benchfmt.NewReader(bytes.NewReader(data), name)
-	for reader.Scan() {
-		switch result := reader.Result().(type) {
-		case *benchfmt.SyntaxError:
-			return nil, fmt.Errorf("%w: the line is cut off or mixed with a log; run the benchmark again", result)
-		case *benchfmt.Result:
-			parts := storeBenchmark.FindStringSubmatch(result.Name.String())
-			if parts == nil {
-				continue
-			}
-			store, workload, consumers := parts[1], parts[2], cmp.Or(parts[3], "1")
-			i := slices.IndexFunc(all, func(s *storeRuns) bool { return s.store == store && s.consumers == consumers })
-			if i < 0 {
-				i, all = len(all), append(all, &storeRuns{store, consumers, result.Clone(), map[string][]float64{}})
-			}
-			if err := all[i].add(workload, result); err != nil {
-				_, line := result.Pos()
-				return nil, fmt.Errorf("%s:%d: %q %w", name, line, "Benchmark"+store, err)
-			}
+	err := benchfile.Read(r, name, func(result *benchfmt.Result) error {
+		parts := storeBenchmark.FindStringSubmatch(result.Name.String())
+		if parts == nil {
+			return nil
 		}
-	}
-	if err := reader.Err(); err != nil {
+		store, workload, consumers := parts[1], parts[2], cmp.Or(parts[3], "1")
+		i := slices.IndexFunc(all, func(s *storeRuns) bool { return s.store == store && s.consumers == consumers })
+		if i < 0 {
+			i, all = len(all), append(all, &storeRuns{store, consumers, result.Clone(), map[string][]float64{}})
+		}
+		if err := all[i].add(workload, result); err != nil {
+			return fmt.Errorf("%q %w", "Benchmark"+store, err)
+		}
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
 	if len(all) == 0 {
@@ -112,14 +93,7 @@ func (s *storeRuns) add(workload string, r *benchfmt.Result) error {
 	return nil
 }
 
-// median returns 0 if there are no values.
-func (s *storeRuns) median(key string) float64 {
-	if s.values[key] == nil {
-		return 0
-	}
-	sample := benchmath.NewSample(s.values[key], &benchmath.DefaultThresholds)
-	return benchmath.AssumeNothing.Summary(sample, 0.95).Center
-}
+func (s *storeRuns) median(key string) float64 { return benchfile.Median(s.values[key]) }
 
 func (s *storeRuns) summary() StoreConstant {
 	c := StoreConstant{

@@ -71,15 +71,15 @@ func TestReadBenchmarkErrors(t *testing.T) {
 	for _, c := range []struct{ input, want string }{
 		{"", "in: no results of storetest.Benchmark"},
 		{captured(t, "other"), "in: no results of storetest.Benchmark"},
-		{captured(t, "failed"), `in:1: the run failed with "--- FAIL: BenchmarkChild/never-completes/claims=uniform"`},
-		{bolt + captured(t, "unbuilt"), "in:37: the run failed"},
+		{captured(t, "failed"), `in:1: the benchmarks failed with "--- FAIL: BenchmarkChild/never-completes/claims=uniform"`},
+		{bolt + captured(t, "unbuilt"), "in:37: the benchmarks failed"},
 		{captured(t, "short"), `in:8: "BenchmarkHot" timed only 1 claim: run it with -benchtime 1s`},
 		{bolt + strings.Replace(bolt, "AMD EPYC", "Apple M2", 1), `has results for cpu "AMD EPYC" and "Apple M2"`},
 		{bolt + strings.Replace(bolt, "dedup/bolt", "dedup/fork", 1), `"BenchmarkBoltStore" has results for pkg`},
 		{strings.ReplaceAll(bolt, "claims=new", "claims=old"), "has no result for claims=new"},
 		{strings.Replace(bolt, "389.0", "+Inf", 1), "in:23: \"BenchmarkBoltStore\" has no positive value for claims/s"},
 		{bolt[:strings.Index(bolt, "389.0")], "has no positive value for claims/s"},
-		{bolt[:strings.Index(bolt, "389.0")+2], "in:23: missing units: the line is cut off"},
+		{bolt[:strings.Index(bolt, "389.0")+2], "in:23: missing units; the run was cut off"},
 	} {
 		_, err := ReadBenchmark(strings.NewReader(c.input), "in")
 		if err == nil || !strings.Contains(err.Error(), c.want) {
