@@ -115,14 +115,8 @@ measure-dedup: ## measure the bytes per entry in Redis and Postgres
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \
 		./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
 
-bench-dedup: ## compare the dedup stores with their peers, and write out/bench-dedup.txt
-	@mkdir -p out
-	@: > out/bench-dedup.txt
-	for round in $$(seq $(COUNT)); do \
-		$(GO) test -run '^$$' -bench 'Claim|Path' -cpu 1,2 -timeout 60m ./bench/consumer/dedup \
-			>> out/bench-dedup.txt || { tail out/bench-dedup.txt; exit 1; }; \
-	done
-	$(GO) tool benchstat -filter '.name:Claim' -col /store out/bench-dedup.txt
+bench-dedup: ## benchmark all dedup stores and their peers; needs Redis and Postgres
+	$(GO) test -tags large -p 1 -run '^$$' -bench 'Store$$' -cpu 1,2 ./bench/consumer/dedup/...
 
 vectors: ## regenerate the test vectors with the real clients; needs their toolchains
 	partition/testdata/clients/generate.sh
