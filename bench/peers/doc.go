@@ -1,12 +1,17 @@
-// Package peers benchmarks keyspread's readers against DuckDB. It is a separate module, so that keyspread needs
-// neither cgo nor DuckDB. Run it with make peers, which needs a C compiler.
+// Package peers compares the keyspread command with DuckDB. It is a separate module, so that keyspread needs neither
+// cgo nor DuckDB. Run it with make peers, which needs a C compiler.
 //
-// BenchmarkRead/FORMAT/KEYS/PEER sums counts by key, with ingest.Read or with GROUP BY. The flag -rows sets the
-// input size. Results are compared key by key before timing.
+// BenchmarkSpread/format=FORMAT runs "keyspread spread FILE -p 64" and DuckDB in turns. Each is a new process that may
+// use all cores. DuckDB writes the file, which has the columns time, key, tenant and bytes. The flag -rows sets its
+// size. It has one distinct 23-byte key for every ten rows, and the keys follow Zipf's law with exponent 1.
 //
-//	csv             key,count with unquoted 23-byte keys; DuckDB is given the dialect and types
-//	parquet         written by parquet-go with a dictionary and Snappy
-//	parquet-duckdb  written by DuckDB with its defaults
-//	repeated        Zipf keys with exponent 1.05, ten rows per possible key
-//	distinct        every key occurs once
+// The command reports bytes and tenants as well as records, so DuckDB also sums the bytes and keeps a tenant for each
+// key. The load of every partition is compared before timing.
+//
+//	ns/op             wall time of keyspread
+//	x-duckdb          wall time of keyspread divided by that of DuckDB; lower is better
+//	x-duckdb-count    the same, if DuckDB only counts the records of each key
+//	cpu-sec/op        user and system time of keyspread
+//	peak-RSS-B        largest resident set size of keyspread
+//	duckdb-cpu-sec/op, duckdb-peak-RSS-B   the same for DuckDB
 package peers
