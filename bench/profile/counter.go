@@ -29,6 +29,8 @@ type Counter struct {
 	// slots is a hash index with linear probing. A Go map would need a second copy of every key.
 	slots []slot
 	seed  maphash.Seed
+
+	prefetched int // keeps the compiler from removing the loads of Prefetch
 }
 
 type slot struct {
@@ -62,6 +64,44 @@ func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra par
 		c.extra[i].Bytes += extra.Bytes
 	}
 	return i, err
+}
+
+// PrefetchKeys is the largest number of keys that one call of [Counter.Prefetch] handles.
+const PrefetchKeys = 128
+
+// Prefetch makes it faster to add key(0) to key(n-1) next, and does not change any result. Adding a rare key waits for
+// several cache misses in turn. Prefetch loads the same memory for many keys at once, so that the misses overlap.
+func (c *Counter) Prefetch(n int, key func(i int) []byte) {
+	var hashBuffer [PrefetchKeys]uint32
+	var indexBuffer [PrefetchKeys]int
+	hashes, indexes := hashBuffer[:min(n, PrefetchKeys)], indexBuffer[:0]
+	t, mask, sum := c.table, len(c.slots)-1, 0
+	for i := range hashes {
+		hashes[i] = c.hash(key(i))
+	}
+	for _, hash := range hashes {
+		sum += int(c.slots[int(hash)&mask].key)
+	}
+	for _, hash := range hashes {
+		for at := int(hash); c.slots[at&mask].key != 0; at++ {
+			if s := c.slots[at&mask]; s.hash == hash {
+				indexes = append(indexes, int(s.key-1))
+				break
+			}
+		}
+	}
+	for _, i := range indexes {
+		sum += len(t.Key(i))
+	}
+	for _, i := range indexes {
+		sum += int(t.Records(i)+t.Bytes(i)) + len(t.Tenant(i))
+	}
+	for _, i := range indexes {
+		if k := t.Key(i); len(k) > 0 {
+			sum += int(k[0] + k[len(k)-1])
+		}
+	}
+	c.prefetched = sum
 }
 
 func (c *Counter) hash(key []byte) uint32 { return uint32(maphash.Bytes(c.seed, key)) }
