@@ -22,6 +22,7 @@ type collector struct {
 	header       bool   // a header has been read
 	mayHaveCount bool   // the input has ignored columns and no count column
 	unixTimes    bool   // an unambiguous time has been read; see checkTime
+	raw          bool   // the encoding is raw, which is slow to check for every row
 	percent      int64  // calls of Progress so far
 
 	counter  *profile.Counter
@@ -67,8 +68,8 @@ type row struct {
 
 func newCollector(name string, o Options) *collector {
 	return &collector{
-		Options: o, name: name, counter: profile.NewCounter(), totals: profile.Totals{},
-		loads: loadTable{topics: map[loadKey]map[int]*load{}},
+		Options: o, name: name, raw: o.Encoding == partition.Raw, counter: profile.NewCounter(),
+		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}},
 	}
 }
 
@@ -105,17 +106,17 @@ func (in *collector) isNull(text []byte) bool {
 }
 
 // add counts a row. The caller adds the position to the error.
-func (in *collector) add(r row) *ReadError {
+func (in *collector) add(r *row) *ReadError {
 	if in.onSample != nil {
 		in.emitSample(r)
 		return nil
 	}
-	key, readErr := in.keyBytes(&r)
+	key, readErr := in.keyBytes(r)
 	if readErr = cmp.Or(readErr, in.checkTime(r.at)); readErr != nil {
 		return readErr
 	}
 	if in.trace != nil {
-		return in.addToTrace(key, &r)
+		return in.addToTrace(key, r)
 	}
 	in.shrink()
 	i, err := in.counter.Put(key, r.records, r.bytes, r.tenant, r.extra)
@@ -123,9 +124,9 @@ func (in *collector) add(r row) *ReadError {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
 	if r.observed > 0 {
-		in.notePartition(i, &r)
+		in.notePartition(i, r)
 	}
-	in.countRow(i, &r)
+	in.countRow(i, r)
 	if in.OnRow != nil && r.at.known {
 		at, readErr := r.at.unixNano()
 		if readErr != nil {
@@ -134,6 +135,14 @@ func (in *collector) add(r row) *ReadError {
 		in.OnRow(profile.Row{Time: at, Key: i, Records: r.records, Bytes: r.bytes})
 	}
 	return nil
+}
+
+// prefetch must be called before row i of n is added. It tells the counter the keys of the following rows. A wrong key
+// only costs time.
+func (in *collector) prefetch(i, n int, key func(row int) []byte) {
+	if i%profile.PrefetchKeys == 0 && in.raw {
+		in.counter.Prefetch(n-i, func(j int) []byte { return key(i + j) })
+	}
 }
 
 // shrink samples the keys if they exceed the memory limit.
@@ -163,7 +172,7 @@ func (in *collector) keyBytes(r *row) ([]byte, *ReadError) {
 	switch {
 	case r.null:
 		return nil, nil
-	case in.Encoding != partition.Raw && in.redacted == nil && !in.serialized:
+	case !in.raw && in.redacted == nil && !in.serialized:
 		encoded, err := in.Encoding.AppendKey(in.encoded[:0], string(r.key))
 		if err != nil {
 			return nil, &ReadError{
@@ -180,7 +189,7 @@ func (in *collector) keyBytes(r *row) ([]byte, *ReadError) {
 }
 
 // emitSample passes a row to the callback of [Samples].
-func (in *collector) emitSample(r row) {
+func (in *collector) emitSample(r *row) {
 	if r.observed == 0 {
 		in.noPartition++
 		return

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -137,7 +138,29 @@ func readDelimited(src *source, in *collector) error {
 	}
 	src.skipExcelSeparator()
 	d := &tableReader{in: in, sample: t}
-	return newCSVReader(src, t.separator).forEach(d.add)
+	parse := func(b *csvBatch, text []byte, err error) { b.parse(text, t.separator, err == io.EOF) }
+	return readChunks(src, "\n", parse, func(b *csvBatch) error { return d.addBatch(src, b) })
+}
+
+func (d *tableReader) addBatch(src *source, b *csvBatch) error {
+	key := func(i int) []byte {
+		r := &b.records[i]
+		text, _ := r.field(min(d.columns[keyRole], len(r.fields)-1))
+		return text
+	}
+	for i := range b.records {
+		d.in.prefetch(i, len(b.records), key)
+		b.records[i].line += src.line
+		if err := d.add(&b.records[i]); err != nil {
+			return err
+		}
+	}
+	if b.err != nil {
+		b.err.Name, b.err.Line = src.name, src.line+b.err.Line
+		return b.err
+	}
+	src.pos, src.line = b.length, src.line+b.lines
+	return nil
 }
 
 func (d *tableReader) add(record *csvRecord) error {
@@ -181,10 +204,10 @@ func (d *tableReader) start(t table) error {
 // findColumns sets the columns from the header, from the user's positions or by default.
 func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 	in := d.in
-	if in.onSample != nil && !in.Columns.isSet() && len(d.fields) == 2 && isInteger(d.fields[1].text) {
+	header := d.texts()
+	if in.onSample != nil && !in.Columns.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
 		in.Columns = Columns{Key: "1", Partition: "2"}
 	}
-	header := d.texts()
 	isData := in.Columns.byPosition() && !t.hasHeader()
 	if isData {
 		header = columnNumbers(len(header))
@@ -227,7 +250,7 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 	case !names.isSet() && isTraceRow(first):
 		d.columns = newColumnIndex([]role{timeRole, keyRole, tenantRole, bytesRole}[:d.width]...)
 		return nil
-	case !names.isSet() && (d.width == 1 || d.width <= headerlessWidth && isInteger(d.fields[1].text)):
+	case !names.isSet() && (d.width == 1 || d.width <= headerlessWidth && isInteger([]byte(first[1]))):
 		d.columns = newColumnIndex(roleOrder[:d.width]...)
 		if d.width > 1 && d.in.reason != "" {
 			return d.sample.checkKeyList()
@@ -252,16 +275,16 @@ func (d *tableReader) row() *ReadError {
 		if i < 0 {
 			continue
 		}
-		f := &d.fields[i]
-		null := string(f.text) == nullText || d.in.isNull(f.text)
-		if null && f.quoted && role == keyRole {
+		text, quoted := d.field(i)
+		null := string(text) == nullText || d.in.isNull(text)
+		if null && quoted && role == keyRole {
 			d.in.quotedNull++
 		}
-		if readErr := d.in.setField(&r, role, f.text, null && !f.quoted); readErr != nil {
+		if readErr := d.in.setField(&r, role, text, null && !quoted); readErr != nil {
 			return d.fieldError(i, readErr)
 		}
 	}
-	if readErr := d.in.add(r); readErr != nil {
+	if readErr := d.in.add(&r); readErr != nil {
 		role := slices.Index(roleNames[:], cmp.Or(readErr.Field, countColumn))
 		return d.fieldError(max(d.columns[role], 0), readErr)
 	}
@@ -270,9 +293,9 @@ func (d *tableReader) row() *ReadError {
 
 // fieldError adds the position and text of a field to err.
 func (d *tableReader) fieldError(column int, err *ReadError) *ReadError {
-	f := d.fields[column]
-	line, offset := position(d.raw, f.at)
-	err.Name, err.Line, err.Column, err.Text = d.in.name, d.line+line, offset, quote(f.text)
+	text, _ := d.field(column)
+	line, offset := position(d.raw, int(d.fields[column].start))
+	err.Name, err.Line, err.Column, err.Text = d.in.name, d.line+line, offset, quote(text)
 	return err
 }
 

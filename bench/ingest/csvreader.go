@@ -2,168 +2,144 @@ package ingest
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/csv"
 	"io"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // maxFields limits the number of columns of a table.
 const maxFields = 4096
 
-// A csvRecord is a parsed record together with its raw text. A blank line has one empty field.
+// maxSeparators limits the fields of any record, because the parser allocates about 40 bytes for each.
+const maxSeparators = 1_000_000
+
+// A csvRecord is a record as raw text. A blank line has one empty field.
 type csvRecord struct {
 	line   int    // number of its first line
 	raw    []byte // without the final line ending
 	fields []csvField
 }
 
-type csvField struct {
-	text   []byte
-	at     int // offset in the raw record
-	quoted bool
+// A csvField is the range of a field in the raw record, including its quotes.
+type csvField struct{ start, end int32 }
+
+// field returns the text of field i, and reports whether it was quoted.
+func (r *csvRecord) field(i int) (text []byte, quoted bool) {
+	text = r.raw[r.fields[i].start:r.fields[i].end]
+	if quoted = len(text) > 0 && text[0] == '"'; quoted {
+		text, _ = unquote(text)
+	}
+	return text, quoted
 }
 
 func (r *csvRecord) texts() (texts []string) {
-	for _, f := range r.fields {
-		texts = append(texts, string(f.text))
+	for i := range r.fields {
+		text, _ := r.field(i)
+		texts = append(texts, string(text))
 	}
 	return texts
 }
 
-// A csvBatch holds consecutive records, which share its buffers.
+// A csvBatch holds the records of a chunk. It uses encoding/csv to find records and fields, and keeps their raw text.
+// Keys need details that encoding/csv discards: blank lines, whether \N was quoted, and CR LF inside quotes.
+//
+// Lines are counted from 0 at the start of the chunk.
 type csvBatch struct {
-	records []csvRecord
-	fields  []csvField
-	raw     []byte
+	records       []csvRecord
+	fields        []csvField
+	length, lines int        // bytes and lines of the records
+	err           *ReadError // the error after the records, without the name of the input
+
+	separator  byte
+	unread     []byte
+	separators int // number of separators that the parser has read for the current record
 }
 
-// A csvReader uses encoding/csv to find records and fields, and keeps their raw text. Keys need details that
-// encoding/csv discards: blank lines, whether \N was quoted, and CR LF inside quotes.
-type csvReader struct {
-	src        *source
-	parser     *csv.Reader
-	raw        []byte // text of the current record
-	separators int    // number of separators in raw
+// Read passes the chunk to the parser. It ends early in a record with too many separators.
+func (b *csvBatch) Read(p []byte) (int, error) {
+	if len(b.unread) == 0 || b.separators > maxSeparators {
+		return 0, io.EOF
+	}
+	n := copy(p, b.unread)
+	b.unread = b.unread[n:]
+	b.separators += bytes.Count(p[:n], []byte{b.separator})
+	return n, nil
 }
 
-func newCSVReader(src *source, separator byte) *csvReader {
-	r := &csvReader{src: src}
-	r.parser = csv.NewReader(r)
-	r.parser.Comma, r.parser.FieldsPerRecord, r.parser.ReuseRecord = rune(separator), -1, true
-	r.parser.LazyQuotes = true // TSV often has quotes in unquoted fields. Quoted fields are checked by unquote.
-	return r
-}
-
-// Read passes at most one line to the parser, so that it never reads beyond the current record.
-func (r *csvReader) Read(p []byte) (int, error) {
-	s := r.src
-	if len(r.raw) > MaxLine+len("\r\n") {
-		return 0, io.EOF // csvReader.next will report that the record is too long.
-	}
-	if s.sample(1); len(s.window()) == 0 {
-		return 0, cmp.Or(s.failure(), io.EOF)
-	}
-	w := s.window()
-	w = w[:min(len(w), len(p))]
-	if i := bytes.IndexByte(w, '\n'); i >= 0 {
-		w = w[:i+1]
-		s.line++
-	}
-	// Limit the number of fields, because the parser allocates about 40 bytes for each.
-	if r.separators += bytes.Count(w, []byte{byte(r.parser.Comma)}); r.separators > 1e6 {
-		return 0, &ReadError{Name: s.name, Line: s.line, Problem: "a record has over a million separators", Fix: bareKeysFix}
-	}
-	s.pos += len(w)
-	r.raw = append(r.raw, w...)
-	return copy(p, w), nil
-}
-
-// forEach calls use for each record in order. It parses the next batch while another goroutine calls use.
-func (r *csvReader) forEach(use func(*csvRecord) error) error {
-	var batches [2]csvBatch
-	var consumer errgroup.Group
-	var err error
-	for i := 0; err == nil; i++ {
-		b := &batches[i%2]
-		*b = csvBatch{b.records[:0], b.fields[:0], b.raw[:0]}
-		for err == nil && len(b.records) < 2048 && len(b.raw) < 64<<10 {
-			err = r.next(b)
+// parse finds the records of text, up to the first that is invalid or that may continue in the next chunk.
+func (b *csvBatch) parse(text []byte, separator byte, last bool) {
+	*b = csvBatch{records: b.records[:0], fields: b.fields[:0], separator: separator, unread: text}
+	parser := csv.NewReader(b)
+	parser.Comma, parser.FieldsPerRecord, parser.ReuseRecord = rune(separator), -1, true
+	parser.LazyQuotes = true // TSV often has quotes in unquoted fields. Quoted fields are checked by unquote.
+	for b.length < len(text) {
+		cells, end := []string{""}, b.length+blankLine(text[b.length:])
+		if end == b.length {
+			b.separators = 0
+			cells, _ = parser.Read() // With lazy quotes, it fails only if no record is left.
+			end = int(parser.InputOffset())
 		}
-		if err := consumer.Wait(); err != nil {
-			return err
+		raw, terminated := bytes.CutSuffix(text[b.length:end], newlineByte)
+		raw = dropCR(raw)
+		first := len(b.fields)
+		lines, err := b.addFields(raw[:min(len(raw), MaxLine+1)], cells)
+		if !last && end == len(text) && len(raw) <= MaxLine && (!terminated || err != nil) {
+			return
 		}
-		consumer.Go(func() (err error) {
-			for i := 0; i < len(b.records) && err == nil; i++ {
-				err = use(&b.records[i])
-			}
-			return err
-		})
+		if b.err = err; err != nil {
+			err.Line += b.lines
+			return
+		}
+		b.records = append(b.records, csvRecord{b.lines, raw, b.fields[first:]})
+		b.length, b.lines = end, b.lines+lines
 	}
-	if err == io.EOF {
-		err = nil
-	}
-	return cmp.Or(consumer.Wait(), err)
 }
 
-// next appends one record to the batch. It returns io.EOF at the end of the input.
-func (r *csvReader) next(b *csvBatch) error {
-	record := csvRecord{line: r.src.line}
-	if r.skipBlankLine() {
-		record.fields = []csvField{{}}
-		b.records = append(b.records, record)
-		return nil
+// blankLine returns the length of the blank line at the start of text, or 0. The text must not be empty.
+func blankLine(text []byte) int {
+	switch {
+	case text[0] == '\n', string(text) == "\r":
+		return 1
+	case text[0] == '\r' && text[1] == '\n':
+		return 2
 	}
-	r.raw, r.separators = r.raw[:0], 0
-	cells, err := r.parser.Read()
-	if err != nil {
-		return err
+	return 0
+}
+
+// addFields locates the cells in a raw record, and returns its number of lines. A record that is too long may be cut.
+func (b *csvBatch) addFields(raw []byte, cells []string) (lines int, err *ReadError) {
+	if len(raw) > maxSeparators && bytes.Count(raw, []byte{b.separator}) > maxSeparators {
+		return 0, &ReadError{Problem: "a record has over a million separators", Fix: bareKeysFix}
 	}
-	start, firstField := len(b.raw), len(b.fields)
-	b.raw = append(b.raw, dropCR(bytes.TrimSuffix(r.raw, newlineByte))...)
-	record.raw = b.raw[start:]
-	if line, _, _ := bytes.Cut(record.raw, newlineByte); len(line) > MaxLine {
-		return r.src.tooLong(record.line, line)
+	if len(raw) > MaxLine && !bytes.Contains(raw, newlineByte) {
+		return 0, lineTooLong(raw)
 	}
 	at := 0
 	for _, cell := range cells {
-		f, length := csvField{at: at}, len(cell)
-		if f.quoted = at < len(record.raw) && record.raw[at] == '"'; !f.quoted {
-			f.text = record.raw[at : at+length]
-		} else if f.text, length = unquote(record.raw[at:]); length == 0 {
-			return r.errorAt(record, at, "this quote is never closed", "close it; "+bareKeysFix)
+		end := at + len(cell)
+		if at < len(raw) && raw[at] == '"' {
+			text, length := unquote(raw[at:])
+			if length == 0 {
+				return 0, quoteError(raw, at, "this quote is never closed", "close it; "+bareKeysFix)
+			}
+			if end = at + length; end < len(raw) && raw[end] != b.separator {
+				return 0, quoteError(raw, end, "text after the closing quote of a field",
+					"double any quote inside a quoted field")
+			}
+			lines += bytes.Count(text, newlineByte)
 		}
-		if at += length; at < len(record.raw) && rune(record.raw[at]) != r.parser.Comma {
-			return r.errorAt(record, at, "text after the closing quote of a field", "double any quote inside a quoted field")
-		}
-		at++
-		b.fields = append(b.fields, f)
+		b.fields = append(b.fields, csvField{int32(at), int32(end)})
+		at = end + 1
 	}
-	if len(record.raw) > MaxLine {
-		return r.src.tooLong(record.line, record.raw)
+	if len(raw) > MaxLine {
+		return 0, lineTooLong(raw)
 	}
-	record.fields = b.fields[firstField:]
-	b.records = append(b.records, record)
-	return nil
+	return lines + 1, nil
 }
 
-func (r *csvReader) skipBlankLine() bool {
-	start := r.src.sample(2).text
-	rest, blank := bytes.CutPrefix(bytes.TrimPrefix(start, []byte("\r")), newlineByte)
-	if blank = blank || string(start) == "\r"; blank {
-		r.src.pos += len(start) - len(rest)
-		r.src.line++
-	}
-	return blank
-}
-
-func (r *csvReader) errorAt(record csvRecord, at int, problem, fix string) error {
-	line, column := position(record.raw, at)
-	text, _, _ := bytes.Cut(record.raw[at:], newlineByte)
-	return &ReadError{
-		Name: r.src.name, Line: record.line + line, Column: column, Text: quote(dropCR(text)), Problem: problem, Fix: fix,
-	}
+func quoteError(raw []byte, at int, problem, fix string) *ReadError {
+	line, column := position(raw, at)
+	text, _, _ := bytes.Cut(raw[at:], newlineByte)
+	return &ReadError{Line: line, Column: column, Text: quote(dropCR(text)), Problem: problem, Fix: fix}
 }
 
 // unquote parses the quoted field at the start of raw. The length includes the quotes, or is 0 for
@@ -174,7 +150,10 @@ func unquote(raw []byte) (text []byte, length int) {
 			continue
 		}
 		if i++; i == len(raw) || raw[i] != '"' {
-			return bytes.ReplaceAll(raw[1:i-1], []byte(`""`), []byte(`"`)), i
+			if text = raw[1 : i-1]; bytes.IndexByte(text, '"') >= 0 { // ReplaceAll always allocates.
+				text = bytes.ReplaceAll(text, []byte(`""`), []byte(`"`))
+			}
+			return text, i
 		}
 	}
 	return nil, 0

@@ -76,12 +76,15 @@ func (s sample) firstObject() (has func(name string) bool) {
 }
 
 type jsonReader struct {
-	jsonScanner
+	scanner jsonScanner
 	src     *source
 	in      *collector
 	columns Columns
 	roles   []memberRole // cached role of each member position, because most objects have the same members
 	column  int          // bytes of the current line that have been consumed
+	key     int          // position of the key among the members of the previous object
+
+	skipping, lineStart bool // see skipBadObject
 
 	formatReported bool
 	firstNames     []string // members of the first object
@@ -100,12 +103,7 @@ type memberRole struct {
 
 func readJSON(src *source, in *collector, columns Columns) error {
 	j := &jsonReader{src: src, in: in, columns: columns, unseen: in.Columns.roles()}
-	for j.skipSpace() {
-		if err := j.next(); err != nil {
-			return err
-		}
-	}
-	if err := src.failure(); err != nil {
+	if err := readChunks(src, "\n{", (*jsonBatch).parse, j.addBatch); err != nil {
 		return err
 	}
 	// Some tools omit null members, so a selected member counts as missing only if no object had it.
@@ -125,16 +123,63 @@ func readJSON(src *source, in *collector, columns Columns) error {
 	return nil
 }
 
-// skipSpace consumes white space and reports whether more input follows.
-func (j *jsonReader) skipSpace() bool {
-	for len(j.src.sample(1).text) > 0 {
+// A jsonBatch holds the objects at the start of a chunk, up to the first that is incomplete or not strictly valid.
+type jsonBatch struct {
+	jsonScanner
+	objects []jsonObject
+	length  int // bytes up to the end of the last object
+}
+
+type jsonObject struct {
+	text    []byte
+	members []jsonMember
+}
+
+func (b *jsonBatch) parse(text []byte, _ error) {
+	b.objects, b.members, b.length = b.objects[:0], b.members[:0], 0
+	b.decoder.Reset(bytes.NewBuffer(text), lenientJSON...)
+	for b.decoder.PeekKind() == '{' {
+		start, first := b.length+bytes.IndexByte(text[b.length:], '{'), len(b.members)
+		err := b.readValue(text)
+		end := int(b.decoder.InputOffset())
+		if err != nil || end-start > MaxLine {
+			return
+		}
+		b.objects, b.length = append(b.objects, jsonObject{text[start:end], b.members[first:]}), end
+	}
+}
+
+// addBatch adds the objects of a batch, and then reads the rest of its chunk one object at a time.
+func (j *jsonReader) addBatch(b *jsonBatch) error {
+	key := func(i int) []byte {
+		if members := b.objects[i].members; j.key < len(members) {
+			value := members[j.key].value
+			if value[0] == '"' {
+				return value[1 : len(value)-1]
+			}
+			return value
+		}
+		return nil
+	}
+	if !j.skipping {
+		for i, object := range b.objects {
+			j.in.prefetch(i, len(b.objects), key)
+			if err := j.in.tolerate(j.row(object)); err != nil {
+				return err
+			}
+		}
+		j.consume(b.length)
+	}
+	for {
+		j.skipBadObject()
 		w := j.src.window()
-		rest := bytes.TrimLeft(w, jsonSpace)
-		if j.consume(len(w) - len(rest)); len(rest) > 0 {
-			return true
+		if j.consume(len(w) - len(bytes.TrimLeft(w, jsonSpace))); len(j.src.window()) == 0 {
+			return nil
+		}
+		if complete, err := j.next(); !complete || err != nil {
+			return err
 		}
 	}
-	return false
 }
 
 func (j *jsonReader) consume(n int) {
@@ -149,12 +194,12 @@ func (j *jsonReader) consume(n int) {
 
 var errNotObject = errors.New("not a JSON object")
 
-// next reads one object. If the object is incomplete, it buffers more input instead, and the caller must try again.
-func (j *jsonReader) next() error {
+// next reads one object, unless the result may depend on the next chunk.
+func (j *jsonReader) next() (complete bool, err error) {
 	s, w := j.src, j.src.window()
 	n, err := 0, errNotObject
 	if w[0] == '{' {
-		n, err = j.scan(w)
+		n, err = j.scanner.scan(w)
 	}
 	if err == io.ErrUnexpectedEOF {
 		n = len(w)
@@ -162,17 +207,16 @@ func (j *jsonReader) next() error {
 	const quotedBytes = utf8.UTFMax * (shownRunes + 1) // An error quotes this much text after its position.
 	switch {
 	case n > MaxLine:
-		return s.tooLong(s.line, w)
+		return true, s.tooLong()
 	case err == nil:
 		defer j.consume(n)
-		return j.in.tolerate(j.row(w[:n]))
+		return true, j.in.tolerate(j.row(jsonObject{w[:n], j.scanner.members}))
 	case s.err != io.EOF && len(w)-n < quotedBytes:
-		s.fill()
-		return s.failure()
+		return false, nil
 	}
 	j.reportFormat()
-	defer j.skipBadObject()
-	return j.in.tolerate(j.syntaxError(w[n:], err))
+	j.skipping, j.lineStart = true, false
+	return true, j.in.tolerate(j.syntaxError(w[n:], err))
 }
 
 func (j *jsonReader) reportFormat() {
@@ -214,23 +258,24 @@ func truncatedJSON() *ReadError {
 	return &ReadError{Problem: "the JSON ends in the middle of a value", Fix: "check whether the input was truncated"}
 }
 
-// skipBadObject advances to the next line that does not look like the inside of an object.
+// skipBadObject advances to the next line that does not look like the inside of an object, if j.skipping is set.
 func (j *jsonReader) skipBadObject() {
-	for lineStart := false; len(j.src.sample(1).text) > 0; {
-		w := j.src.window()
-		if lineStart && strings.IndexByte(" \t}]\"", w[0]) < 0 {
+	for w := j.src.window(); j.skipping && len(w) > 0; w = j.src.window() {
+		if j.lineStart && strings.IndexByte(" \t}]\"", w[0]) < 0 {
+			j.skipping = false
 			return
 		}
 		n := bytes.IndexByte(w, '\n') + 1
-		lineStart = n > 0
+		j.lineStart = n > 0
 		j.consume(cmp.Or(n, len(w)))
 	}
 }
 
-// findMembers returns the position of each role among the members of the scanned object.
-func (j *jsonReader) findMembers() (columnIndex, *ReadError) {
+// findMembers returns the position of each role among the members of an object.
+func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError) {
 	index := newColumnIndex()
-	for i, m := range j.members {
+	for i := range members {
+		m := &members[i]
 		if i == len(j.roles) || j.roles[i].name != string(m.name) {
 			r, rank := j.columns.role(columnName(m.name))
 			j.roles = append(j.roles[:i], memberRole{string(m.name), r, rank})
@@ -250,11 +295,11 @@ func (j *jsonReader) findMembers() (columnIndex, *ReadError) {
 	return index, nil
 }
 
-func (j *jsonReader) row(object []byte) *ReadError {
-	in := j.in
-	index, readErr := j.findMembers()
-	if j.firstNames == nil && len(j.members) > 0 && in.sum.Format == NDJSON {
-		j.firstNames = j.names()
+func (j *jsonReader) row(o jsonObject) *ReadError {
+	in, object, members := j.in, o.text, o.members
+	index, readErr := j.findMembers(members)
+	if j.firstNames == nil && len(members) > 0 && in.sum.Format == NDJSON {
+		j.firstNames = jsonNames(members)
 		in.layout += ": " + in.describe(index, j.firstNames)
 	}
 	if j.reportFormat(); readErr != nil {
@@ -263,20 +308,20 @@ func (j *jsonReader) row(object []byte) *ReadError {
 	r, key := row{records: 1, null: true}, object
 	switch {
 	case index[keyRole] >= 0:
-		key = j.members[index[keyRole]].value
+		j.key, key = index[keyRole], members[index[keyRole]].value
 	case in.sum.Format == RpkJSON:
 		j.keyless++
 	default:
-		return j.errorAt(object, j.missingKey(object))
+		return j.errorAt(object, j.missingKey(object, members))
 	}
 	for _, role := range roleOrder {
 		if i := index[role]; i >= 0 {
-			if readErr := j.setField(&r, role, j.members[i]); readErr != nil {
-				return j.errorAt(j.members[i].value, readErr)
+			if readErr := j.setField(&r, role, &members[i]); readErr != nil {
+				return j.errorAt(members[i].value, readErr)
 			}
 		}
 	}
-	if readErr := in.add(r); readErr != nil {
+	if readErr := in.add(&r); readErr != nil {
 		if readErr.Field == keyColumn {
 			readErr.Text = quote(r.key)
 		}
@@ -291,7 +336,7 @@ func (j *jsonReader) row(object []byte) *ReadError {
 	return nil
 }
 
-func (j *jsonReader) setField(r *row, column role, m jsonMember) *ReadError {
+func (j *jsonReader) setField(r *row, column role, m *jsonMember) *ReadError {
 	text, ok := jsonText(m.value)
 	switch {
 	case !ok:
@@ -307,12 +352,12 @@ func (j *jsonReader) setField(r *row, column role, m jsonMember) *ReadError {
 	return j.in.setField(r, column, text, string(m.value) == "null")
 }
 
-func (j *jsonReader) missingKey(object []byte) *ReadError {
+func (j *jsonReader) missingKey(object []byte, members []jsonMember) *ReadError {
 	names := j.in.Columns
 	key := quote([]byte(cmp.Or(names.Key, keyColumn)))
 	fix := "write " + key + ":null for the null key"
-	if names.Key = ""; j.in.sum.Format == NDJSON && names.likely(j.names(), keyRole) != "" {
-		fix = "choose the key member, as in " + names.suggestKey(j.names()) + " or " + fix
+	if names.Key = ""; j.in.sum.Format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
+		fix = "choose the key member, as in " + names.suggestKey(jsonNames(members)) + " or " + fix
 	}
 	return &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
 }
@@ -389,8 +434,8 @@ func (s *jsonScanner) readValue(text []byte) error {
 	return err
 }
 
-func (s *jsonScanner) names() (names []string) {
-	for _, m := range s.members {
+func jsonNames(members []jsonMember) (names []string) {
+	for _, m := range members {
 		names = append(names, string(m.name))
 	}
 	return names
@@ -418,7 +463,7 @@ func jsonText(value []byte) (text []byte, ok bool) {
 func memberNames(object []byte) []string {
 	var s jsonScanner
 	_, _ = s.scan(object) // The names before an error are enough for a hint.
-	return s.names()
+	return jsonNames(s.members)
 }
 
 // scanners avoids allocating a decoder for every line of console output.

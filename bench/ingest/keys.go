@@ -41,7 +41,7 @@ func readKeys(src *source, in *collector) error {
 		case detected && bytes.IndexByte(text, '\t') >= 0:
 			err = &ReadError{Problem: "the line has several fields", Fix: bareKeysFix}
 		default:
-			err = in.add(row{key: text, null: in.isNull(text), records: 1})
+			err = in.add(&row{key: text, null: in.isNull(text), records: 1})
 		}
 		if detected && !in.HasNullMarker && (len(text) == 0 || string(text) == "null" || string(text) == "NULL") {
 			nullTexts[string(text)]++

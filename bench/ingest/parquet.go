@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
@@ -58,12 +60,7 @@ func readParquet(src *source, in *collector) error {
 }
 
 func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
-	// parquet-go can panic on corrupt files.
-	defer func() {
-		if p := recover(); p != nil {
-			err = damagedParquet(in.name, fmt.Errorf("%v", p))
-		}
-	}()
+	defer recoverParquet(in.name, &err)
 	if err := checkFooter(file, size); err != nil {
 		return damagedParquet(in.name, err)
 	}
@@ -73,19 +70,40 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 	if err != nil {
 		return damagedParquet(in.name, err)
 	}
-	p := &parquetReader{in: in, file: file}
+	p := &parquetReader{in: in, file: file, parquet: f}
 	if readErr := p.columns(f.Root()); readErr != nil {
 		readErr.Name = in.name
 		return readErr
 	}
 	in.reportFormat()
-	for i, group := range f.RowGroups() {
-		if err := p.group(group, &f.Metadata().RowGroups[i]); err != nil {
-			return err
+	defer p.closeGroup()
+	// The columns are streams, so each batch waits for the previous one. They are decoded ahead of the counter.
+	previous := new(sync.WaitGroup)
+	start := func(b *parquetBatch) func() {
+		before, done := previous, new(sync.WaitGroup)
+		previous = done
+		done.Add(1)
+		return func() {
+			defer done.Done()
+			before.Wait()
+			*b = parquetBatch{rows: b.rows[:0], text: b.text[:0]}
+			if p.err == nil {
+				p.err = p.decode(b)
+			}
+			b.err = p.err
 		}
-		in.advance(int64(p.line), f.NumRows())
+	}
+	if err := inOrder(start, p.addBatch); err != io.EOF {
+		return err
 	}
 	return nil
+}
+
+// recoverParquet must be deferred around calls of parquet-go, which can panic on corrupt files.
+func recoverParquet(name string, err *error) {
+	if p := recover(); p != nil {
+		*err = damagedParquet(name, fmt.Errorf("%v", p))
+	}
 }
 
 func damagedParquet(name string, err error) error {
@@ -97,10 +115,29 @@ func damagedParquet(name string, err error) error {
 
 // A parquetReader reads only the key, count, bytes, tenant, time and partition columns.
 type parquetReader struct {
-	in   *collector
-	used []*parquetColumn
-	file io.ReaderAt
-	line int // number of the current row, from 1
+	in      *collector
+	file    io.ReaderAt
+	parquet *parquet.File
+	line    int // rows before the current batch
+
+	// Only decode uses these fields once it has started.
+	used   []*parquetColumn
+	groups int   // row groups that have been opened
+	left   int64 // unread rows of the open group
+	err    error // io.EOF after the last row
+}
+
+// A parquetBatch holds consecutive rows.
+type parquetBatch struct {
+	rows   []parquetRow
+	text   []byte    // keys and tenants, which would not outlive their page
+	fields collector // receives what setField notes about the rows
+	err    error     // the error after the rows
+}
+
+type parquetRow struct {
+	row
+	err *ReadError
 }
 
 func (p *parquetReader) columns(root *parquet.Column) *ReadError {
@@ -128,44 +165,84 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	return nil
 }
 
-func (p *parquetReader) group(group parquet.RowGroup, m *parquetformat.RowGroup) error {
+// nextGroup opens the next row group, or returns io.EOF.
+func (p *parquetReader) nextGroup() error {
+	if p.closeGroup(); p.groups == len(p.parquet.RowGroups()) {
+		return io.EOF
+	}
+	group, m := p.parquet.RowGroups()[p.groups], &p.parquet.Metadata().RowGroups[p.groups]
 	for _, c := range p.used {
 		if err := checkPages(p.file, &m.Columns[c.index].MetaData); err != nil {
 			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
 		}
 		c.reader, c.values = parquet.NewColumnChunkValueReader(group.ColumnChunks()[c.index]), nil
-		defer c.reader.Close()
 	}
-	for range group.NumRows() {
-		if err := p.row(); err != nil {
-			return err
+	p.groups, p.left = p.groups+1, group.NumRows()
+	return nil
+}
+
+func (p *parquetReader) closeGroup() {
+	for _, c := range p.used {
+		if c.reader != nil {
+			c.reader.Close()
 		}
+	}
+}
+
+// decode appends the next rows to an empty batch. It returns io.EOF after the last row.
+func (p *parquetReader) decode(b *parquetBatch) (err error) {
+	defer recoverParquet(p.in.name, &err)
+	const maxRows = 2048
+	b.rows = slices.Grow(b.rows, maxRows)
+	for ; len(b.rows) < maxRows && len(b.text) < chunkSize; p.left-- {
+		for p.left <= 0 {
+			if err := p.nextGroup(); err != nil {
+				return err
+			}
+		}
+		r := &b.rows[:len(b.rows)+1][len(b.rows)] // Filling a row in place is faster than appending it.
+		*r = parquetRow{}
+		r.records = 1
+		for _, c := range p.used {
+			v, err := c.next()
+			if err != nil {
+				return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
+			}
+			if r.err == nil {
+				r.err = c.set(b, &r.row, v)
+			}
+		}
+		b.rows = b.rows[:len(b.rows)+1]
 	}
 	return nil
 }
 
-func (p *parquetReader) row() error {
-	p.line++
-	r := row{records: 1}
-	var readErr *ReadError
-	for _, c := range p.used {
-		v, err := c.next()
-		if err != nil {
-			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
+func (p *parquetReader) addBatch(b *parquetBatch) error {
+	in := p.in
+	in.noBytes += b.fields.noBytes
+	in.sum.HasBytes = in.sum.HasBytes || b.fields.sum.HasBytes
+	in.sum.HasTenant = in.sum.HasTenant || b.fields.sum.HasTenant
+	for i := range b.rows {
+		in.prefetch(i, len(b.rows), func(i int) []byte { return b.rows[i].key })
+		r := &b.rows[i]
+		if r.err == nil {
+			if r.err = in.add(&r.row); r.err != nil {
+				r.err.Text = quote(r.key)
+			}
 		}
-		if readErr == nil {
-			readErr = c.set(p.in, &r, v)
+		if r.err != nil {
+			r.err.Name, r.err.Line = in.name, p.line+i+1
+		}
+		if err := in.tolerate(r.err); err != nil {
+			return err
+		}
+		if err := in.checkMemory(len(r.key)); err != nil {
+			return err
 		}
 	}
-	if readErr == nil {
-		if readErr = p.in.add(r); readErr != nil {
-			readErr.Text = quote(r.key)
-		}
-	}
-	if readErr != nil {
-		readErr.Name, readErr.Line = p.in.name, p.line
-	}
-	return cmp.Or(p.in.tolerate(readErr), p.in.checkMemory(len(r.key)))
+	p.line += len(b.rows)
+	in.advance(int64(p.line), p.parquet.NumRows())
+	return b.err
 }
 
 // parquet-go allocates the sizes that a file declares, so they are checked first. Lengths inside a page are not
@@ -276,22 +353,27 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
 
 // next returns the next value, which is valid until the following call.
-func (c *parquetColumn) next() (parquet.Value, error) {
+func (c *parquetColumn) next() (*parquet.Value, error) {
 	if len(c.values) == 0 {
 		n, err := c.reader.ReadValues(c.buffer[:])
 		if n == 0 {
-			return parquet.Value{}, fmt.Errorf("fewer values than rows: %w", cmp.Or(err, io.ErrNoProgress))
+			return nil, fmt.Errorf("fewer values than rows: %w", cmp.Or(err, io.ErrNoProgress))
 		}
 		c.values = c.buffer[:n]
 	}
-	v := c.values[0]
+	v := &c.values[0]
 	c.values = c.values[1:]
 	return v, nil
 }
 
-func (c *parquetColumn) set(in *collector, r *row, v parquet.Value) *ReadError {
+func (c *parquetColumn) set(b *parquetBatch, r *row, v *parquet.Value) *ReadError {
+	in := &b.fields
 	if v.IsNull() {
 		return in.setField(r, c.role, []byte("null"), true)
+	}
+	if c.role == bytesRole && c.kind == parquet.Int64 && v.Int64() >= 0 { // This avoids a conversion to text and back.
+		r.bytes, in.sum.HasBytes = v.Int64(), true
+		return nil
 	}
 	text := c.text(v)
 	if len(text) > MaxLine {
@@ -300,7 +382,8 @@ func (c *parquetColumn) set(in *collector, r *row, v parquet.Value) *ReadError {
 	var err error
 	switch {
 	case c.unit == 0:
-		return in.setField(r, c.role, text, false)
+		b.text = append(b.text, text...)
+		return in.setField(r, c.role, b.text[len(b.text)-len(text):], false)
 	case c.unit == perDay:
 		r.at, err = newTimestamp(int64(v.Int32())*-perDay, 0)
 	default:
@@ -313,7 +396,7 @@ func (c *parquetColumn) set(in *collector, r *row, v parquet.Value) *ReadError {
 }
 
 // text formats a value as it would appear in a CSV file.
-func (c *parquetColumn) text(v parquet.Value) []byte {
+func (c *parquetColumn) text(v *parquet.Value) []byte {
 	b := c.scratch[:0]
 	switch {
 	case c.uuid:

@@ -176,7 +176,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	in.counter.Include(keys.Sampling(), in.Encoding == partition.Raw)
 	for i := range keys.Len() {
 		key := keys.Key(i)
-		readErr := in.add(row{
+		readErr := in.add(&row{
 			key: key, null: key == nil, records: keys.Records(i), bytes: keys.Bytes(i),
 			tenant: []byte(keys.Tenant(i)), extra: p.Extra(i),
 		})

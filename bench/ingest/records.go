@@ -45,7 +45,7 @@ func readRecords(src *source, in *collector) error {
 		}
 		in.sum.HasTenant = in.sum.HasTenant || r.Tenant != nil
 		in.serialized = r.Partition >= 0
-		readErr := in.add(row{
+		readErr := in.add(&row{
 			key: r.Key, null: r.Key == nil, records: r.Weight, bytes: r.Size * r.Weight, tenant: r.Tenant,
 			observed: r.Partition + 1,
 			at:       timestamp{second: r.Time.Unix(), nano: int32(r.Time.Nanosecond()), known: !r.Time.IsZero()},

@@ -32,11 +32,12 @@ type source struct {
 	err      error // first error from r, including io.EOF
 	line     int   // number of the line at pos, from 1
 
+	chunkSize       int  // see readChunks
 	started, hasBOM bool // skipBOM has been called, and has found a byte-order mark
 }
 
 func newSource(r io.Reader, name string, size int) *source {
-	return &source{r: r, name: displayName(name), buf: make([]byte, size), line: 1}
+	return &source{r: r, name: displayName(name), buf: make([]byte, size), line: 1, chunkSize: min(size, chunkSize)}
 }
 
 // window returns the buffered, unread bytes. They are valid until the next read.
@@ -126,11 +127,16 @@ func (s *source) failure() error {
 	return e
 }
 
-func (s *source) tooLong(line int, text []byte) error {
+func (s *source) tooLong() error {
+	err := lineTooLong(s.window())
+	err.Name, err.Line = s.name, s.line
+	return err
+}
+
+func lineTooLong(text []byte) *ReadError {
 	return &ReadError{
-		Name: s.name, Line: line, Text: quote(text),
-		Problem: fmt.Sprintf("the line is longer than %d MiB", MaxLine>>20),
-		Fix:     "check that the file is text with one record per line",
+		Text: quote(text), Problem: fmt.Sprintf("the line is longer than %d MiB", MaxLine>>20),
+		Fix: "check that the file is text with one record per line",
 	}
 }
 
@@ -234,7 +240,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 		searched = len(w)
 		switch {
 		case searched > MaxLine+len("\r"):
-			l.err = s.tooLong(s.line, s.window())
+			l.err = s.tooLong()
 		case s.err == nil:
 			s.extend()
 		case s.failure() != nil:
@@ -252,7 +258,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	text := dropCR(line)
 	if len(text) > MaxLine {
-		l.err = l.src.tooLong(l.src.line, l.src.window())
+		l.err = l.src.tooLong()
 		return nil, false
 	}
 	if len(text) < len(line) && !l.crlf {
@@ -282,7 +288,7 @@ func readRows(src *source, in *collector, parse lineParser) error {
 		r = row{records: 1}
 		ok, readErr := parse(line, &r)
 		if ok && readErr == nil {
-			if readErr = in.add(r).at(line, r.key); readErr != nil {
+			if readErr = in.add(&r).at(line, r.key); readErr != nil {
 				readErr.Text = quote(r.key)
 			}
 		}

@@ -64,7 +64,7 @@ func readSpark(src *source, in *collector) error {
 	pairs.scan, pairs.serialized = s.Scan, s.Scan != nil
 	for _, pair := range s.Pairs {
 		// addProfile reports keys that do not fit the encoding.
-		_ = pairs.add(row{key: pair.Key, records: 1, observed: max(-1, int(pair.Partition)) + 1})
+		_ = pairs.add(&row{key: pair.Key, records: 1, observed: max(-1, int(pair.Partition)) + 1})
 		if pairs.fatal != nil {
 			return pairs.fatal
 		}
