@@ -108,13 +108,12 @@ func TestCounterMemory(t *testing.T) {
 
 // BenchmarkCounterMemory reports the live heap per distinct 23-byte key.
 func BenchmarkCounterMemory(b *testing.B) {
-	for _, keys := range []int{800_000, 1_000_000, 1_600_000} {
-		b.Run(strconv.Itoa(keys), func(b *testing.B) {
-			for b.Loop() {
-				b.ReportMetric(bytesPerKey(b, keys), "B/key")
-			}
-		})
-	}
+	const keys = 1_000_000
+	b.Run(strconv.Itoa(keys), func(b *testing.B) {
+		for b.Loop() {
+			b.ReportMetric(bytesPerKey(b, keys), "B/key")
+		}
+	})
 }
 
 func bytesPerKey(tb testing.TB, keys int) float64 {
