@@ -58,8 +58,7 @@ func outcome(r io.Reader, size int, o Options) string {
 	var b strings.Builder
 	o.Note = func(note string) { fmt.Fprintln(&b, note) }
 	o.OnRow = func(r profile.Row) { fmt.Fprintln(&b, r) }
-	src := newSource(r, "x", bufferSize)
-	src.chunkSize = size
+	src := newSource(r, "x", size)
 	in, f, err := begin(src, "x", o, nil)
 	if err != nil {
 		return err.Error()
@@ -92,10 +91,23 @@ func TestChunks(t *testing.T) {
 				`{"key":"a","time":1,"bytes":5}` + "\n", `{"time":2,"key":7}` + "\r\n", `{"key":null}`, "\n", " ",
 				"{\n  \"key\": \"b\\u00e9\",\n  \"value\":\n{\"key\":\"c\"}\n}\n", "{\"key\":\"raw\t\x01\xff\"}\n",
 			},
-			[]string{`{"key":"a","bytes":-1}`, "{}\n", `{"key":"a`, `{"key":tru`, "[1,\n 2]\n", "x\n", "}\n", "{", `"`},
+			[]string{
+				`{"key":"a","bytes":-1}`, "{}\n", `{"key":"a`, `{"key":tru`, "[1,\n 2]\n", "x\n", "}\n", "{", `"`,
+				strings.Repeat("x", 300), "[\n" + strings.Repeat(" 1,\n", 75), // longer than an error quotes
+			},
 		},
 	}
 	for format, input := range inputs {
+		// Random inputs rarely put a border directly after a bad record, so try every size on each pair.
+		for _, bad := range input.bad {
+			for _, good := range input.good {
+				text, o := input.header+bad+good+input.good[0], Options{Format: format, SkipBad: 2}
+				want := outcome(strings.NewReader(text), len(text)+1, o)
+				for size := 1; size <= len(text); size++ {
+					assert.Equal(t, outcome(strings.NewReader(text), size, o), want, "%q in chunks of %d", text, size)
+				}
+			}
+		}
 		t.Run(string(format), rapid.MakeCheck(func(t *rapid.T) {
 			good := rapid.SampledFrom(input.good)
 			piece := rapid.OneOf(good, good, good, good, good, good, good, rapid.SampledFrom(input.bad))
