@@ -1,5 +1,5 @@
 // Package peers compares the keyspread command with DuckDB. It is a separate module, so that keyspread needs neither
-// cgo nor DuckDB. Run it with make peers, which needs a C compiler.
+// cgo nor DuckDB. Run it with make speed, which needs a C compiler.
 //
 // BenchmarkSpread/format=FORMAT runs "keyspread spread FILE -p 64" and DuckDB in turns. Each is a new process that may
 // use all cores. DuckDB writes the file, which has the columns time, key, tenant and bytes. The flag -rows sets its

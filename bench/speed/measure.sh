@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Benchmarks the hot loops, and prints each target before its results.
+# Benchmarks the hot loops and whole commands, and prints each target before its results.
 # "make speed" saves the output as bench.txt and renders it as README.md.
 #
 #   bench/speed/measure.sh ROUNDS
@@ -16,48 +16,46 @@ run() {
   local package=$1 pattern=$2
   shift 2
   local program=$tests/${package//\//-}.test
-  [ -e "$program" ] || (cd "$package" && go test -c -o "$program" .)
+  [ -e "$program" ] || (cd "$package" && go test -c -tags large -o "$program" .)
   (cd "$package" && "$program" -test.run '^$' -test.bench "$pattern" -test.timeout 20m "$@") | grep -v '^PASS$'
 }
 
-peers="$(version . github.com/twmb/franz-go), $(version . github.com/maypok86/otter/v2), $(version . gonum.org/v1/gonum)"
-if command -v "$(go env CC)" > /dev/null; then
-  peers="$peers, DuckDB by $(version bench/peers github.com/duckdb/duckdb-go-bindings)"
-else
-  duckdb=missing
-  echo 'note: DuckDB is left out: it needs a C compiler'
-fi
 echo "go: $(go env GOVERSION)"
-echo "processors: $(getconf _NPROCESSORS_ONLN)"
-echo "note-peers: Peers: $peers. A metric named x-PEER is a ratio to that peer in the same run."
-echo 'note-repeat: Run "make speed" to repeat these measurements.'
-
-# Readers have no speed target, so they run before the first one is printed.
-[ -n "${duckdb:-}" ] || run bench/peers 'ReadRatio/(csv|parquet)$/.*/1thread' -test.count "$rounds"
+echo "note-1: x-PEER is a ratio to that peer in the same run, on $(getconf _NPROCESSORS_ONLN) cores." \
+  "The peers are $(version . github.com/twmb/franz-go), $(version . github.com/maypok86/otter/v2)," \
+  "$(version bench/peers github.com/duckdb/duckdb-go-bindings) and commit 768712e of keyspread."
+echo 'note-2: simulate has no single bottleneck. Its time is spread over ten passes through each batch.' \
+  'It also measures more than 768712e did: the exact maximum lag and the peak utilisation.'
+echo 'note-3: spread parses on all cores, but counts on one, in input order. Counting limits it most for Parquet,' \
+  'and more cores help DuckDB more. For x-duckdb, DuckDB also sums bytes and keeps a tenant per key, as spread does.' \
+  'For x-duckdb-count, it only counts.'
+echo 'note-4: A single claim spends half its time on cache misses in a table of 34 MB. With one hot key,' \
+  'both stores stay in the cache, and the keyed 128-bit fingerprint takes much of the time.'
+echo 'note-5: Run "make speed" to repeat these measurements, and "make bench-scan" for those of scan.'
 
 for _ in $(seq "$rounds"); do
-  echo 'target: hash 16-byte keys, relative to franz-go: x-franz-go-table >= 2.5; allocs/op <= 0'
-  run partition 'Murmur2/16$'
+  echo 'target: speedup in hashing keys: x-franz-go-table >= 2.5; allocs/op <= 0'
+  run partition 'Murmur2/bytes=16$'
   echo 'target: 10 M keys at 1 to 1000 partitions, one core: ns/key/count <= 0.4'
   run partition '^BenchmarkSweep$' -test.benchtime 1x -sweep-keys 10000000
-  echo 'target: sample a Zipf distribution of 1 M keys: ns/draw <= 10'
-  run bench/workload 'Samplers/keys=1000000$/s=(0.99|1)$' -test.cpu 1
-  echo 'target: sample record counts for 10 M keys: ns/key <= 60'
-  run bench/workload 'Multinomial/zipf:1.05/records=1e.(09|12)' -test.cpu 1
-  echo 'target: simulate records of 1 M keys on 64 partitions, one core: Mevents/cpu-s >= 25'
-  run bench/sim 'Events/plain/constant' -test.cpu 1
-  echo 'target: simulate with salted hot keys: Mevents/cpu-s >= 20'
-  run bench/sim 'Events/salted-1$/constant' -test.cpu 1
-  echo 'target: simulate with two choices: Mevents/cpu-s >= 12'
-  run bench/sim 'Events/two-choices/constant' -test.cpu 1
-  echo 'target: memory of a simulation by key hash: B/key <= 24'
-  run bench/sim 'Memory/plain' -test.benchtime 1x
-  echo 'target: memory of a simulation that splits keys: B/key <= 40'
-  run bench/sim 'Memory/two-choices' -test.benchtime 1x
-  echo 'target: memory of counting 1 M keys of 23 bytes: B/key <= 90'
+  echo 'target: memory of a simulation: B/key <= 24'
+  run bench/sim 'Memory/strategy=key-hash' -test.benchtime 1x
+  echo 'target: memory of a simulation: B/key <= 40'
+  run bench/sim 'Memory/strategy=two-choices' -test.benchtime 1x
+  echo 'target: memory of counting keys of 23 bytes: B/key <= 90'
   run bench/profile 'CounterMemory/1000000$' -test.benchtime 1x
-  echo 'target: claim a message among 1 M, relative to otter: x-otter <= 0.35'
-  run bench/consumer/dedup 'ClaimRatio' -test.benchtime 1x -test.cpu 1
-  echo 'target: memory of a claim: B/entry <= 36; allocs/op <= 0'
-  run bench/consumer/dedup 'Claim/store=hot/n=1e6/dup=10/keys=uniform/batch=1$' -test.cpu 1
+  claims=$(run bench/consumer/dedup ClaimRatio -test.benchtime 2000000x -test.cpu 1)
+  echo 'target: one claim among 1 M entries: x-otter <= 0.35; B/entry <= 36; allocs/op <= 0'
+  grep -F /miss <<< "$claims"
+  echo 'target: one claim among 1 M entries: x-otter <= 0.35'
+  grep -F -v /miss <<< "$claims"
 done
+
+echo 'target: CPU time for 50 M records, 1 M keys and 64 partitions: x-768712e <= 0.5; x-fifo <= 2'
+run bench/speed Simulate -test.benchtime 1x -test.count "$rounds"
+echo 'target: wall time for 10 M rows with 1 M keys: x-duckdb <= 1.5; x-duckdb-count <= 1.5'
+run bench/peers 'Spread/format=(csv|parquet)' -test.benchtime 1x -test.count "$rounds"
+echo 'target: wall time for 10 M rows with 1 M keys: x-duckdb <= 2; x-duckdb-count <= 2'
+run bench/peers 'Spread/format=ndjson' -test.benchtime 1x -test.count "$rounds"
+echo 'target:'
+run bench/speed Growth -test.benchtime 1x -test.count "$rounds"
