@@ -46,7 +46,7 @@ for _ in $(seq "$rounds"); do
   run bench/profile 'CounterMemory/1000000$' -test.benchtime 1x
   claims=$(run bench/consumer/dedup ClaimRatio -test.benchtime 2000000x -test.cpu 1)
   echo 'target: one claim among 1 M entries: x-otter <= 0.35; B/entry <= 36; allocs/op <= 0'
-  grep -F /miss <<< "$claims"
+  grep -E '^pkg:|/miss' <<< "$claims"
   echo 'target: one claim among 1 M entries: x-otter <= 0.35'
   grep -F -v /miss <<< "$claims"
 done

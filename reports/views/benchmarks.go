@@ -168,7 +168,10 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 		}
 	}
 	d.Basis = join(" on ", "Measured", list(machine, 6)) + ". Values are medians, with the range of the runs in brackets."
-	d.Note("Metrics such as imbalance and lag are simulated by the benchmarks, not timed.")
+	isImbalance := func(v benchmarkValue) bool { return v.Unit == "imbalance" }
+	if slices.ContainsFunc(s.Results, func(b benchmarkSummary) bool { return slices.ContainsFunc(b.Values, isImbalance) }) {
+		d.Note("Metrics such as imbalance and lag are simulated by the benchmarks, not timed.")
+	}
 	targets := d.Table("Targets")
 	function := func(b benchmarkSummary) string { return string(benchfmt.Name(b.Name).Base()) }
 	for _, group := range groupBy(s.Results, function) {
@@ -199,8 +202,10 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 
 func (v benchmarkValue) cell(column string) reports.Cell {
 	c := number(column, v.Median)
-	if strings.Contains(v.Unit, "sec/") {
+	if strings.Contains(v.Unit, "sec/") || strings.HasSuffix(v.Unit, "-sec") {
 		c.Unit = units.KindSeconds
+	} else if strings.HasSuffix(v.Unit, "-B") {
+		c.Unit = units.KindBytes
 	}
 	if v.Low != v.High {
 		c.Value = reports.Interval{Median: v.Median, Low: v.Low, High: v.High}
