@@ -108,11 +108,15 @@ func (k *checker) changeRule() *RuleResult {
 	r.Allowed, r.Passed = []string{"clean split"}, true
 	if c.New {
 		r.Message = fmt.Sprintf("The topic is new: %s does not define %s.", c.Since, k.Topic)
+		if k.resource != nil {
+			r.Message = fmt.Sprintf("Terraform creates the topic with %s.", units.Plural(k.Contract.Partitions, "partition"))
+		}
 		return r
 	}
 	from, to := k.sideOf(k.baseline.Contract), k.proposed()
 	if k.deleted() {
-		r.Message = "Terraform deletes the topic and all its records."
+		r.Message = fmt.Sprintf("Terraform deletes the topic, with its %s and all its records.",
+			units.Plural(from.Partitions, "partition"))
 		return k.acknowledge(r, "Keep the topic", step{from: fmt.Sprint(from.Partitions), to: "deleted", reshuffles: true})
 	}
 	list := steps(from, to)

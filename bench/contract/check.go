@@ -144,6 +144,10 @@ func (k *checker) check(sampled bool) *Verdict {
 	}
 	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.changeRule,
 		k.scannedTopic)
+	if k.notInPlan {
+		k.warn("The Terraform plan has no topic of this name, so the contract does not apply to any of its changes. " +
+			"If the plan manages the topic, use the name that it has there.")
+	}
 	if r := k.resource; r != nil {
 		k.verdict.Resource = r.address
 		if !k.planOnly() && r.declared != k.Contract.Partitions {

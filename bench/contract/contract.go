@@ -86,6 +86,7 @@ type Contract struct {
 	others            []*Contract    // contracts that this one can refer to; see Link
 	manifest          bool           // a Strimzi or topicctl file, which cannot acknowledge a change
 	resource          *resource      // set for a topic in a Terraform plan
+	notInPlan         bool           // a Terraform plan has topics, but not this one
 	ignoresSample     bool           // see Select
 	planned           bool           // the contract is part of a plan file
 	encodingDetected  bool           // KeyEncoding comes from a sample, not from the file

@@ -308,7 +308,7 @@ func (k *checker) addWarnings() {
 	}
 	var past []string
 	for _, n := range k.AllowedGrowth {
-		if n <= k.Contract.Partitions {
+		if n <= k.Contract.Partitions && (k.resource == nil || n <= k.resource.before) { // A plan is not applied yet.
 			past = append(past, count(n))
 		}
 	}

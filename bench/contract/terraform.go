@@ -31,7 +31,7 @@ var (
 	terraformOutput = regexp.MustCompile(`"(terraform_version|applyable|resource_changes)"\s*:|"(terraform|tofu)\.ui"`)
 	binaryPlan      = regexp.MustCompile(`(?s)^PK\x03\x04.{1,26}tfplan`) // a zip file that starts with this entry
 	possibleTopic   = regexp.MustCompile(`topic|eventhub|manifest`)
-	possibleCount   = regexp.MustCompile(`partition(s|_count|_num)\w*"?: ?\d+`)
+	possibleCount   = regexp.MustCompile(`partition(s|_count|_num)\w*[\\"]*: ?[\\"]*\d+`)
 )
 
 const showPlan = "run terraform plan -out=tfplan && terraform show -json tfplan > plan.json"
@@ -41,6 +41,7 @@ type resource struct {
 	address  string
 	before   int  // partition count before the plan is applied; 0 for a new topic
 	deleted  bool // the contract describes a topic that the plan deletes
+	replaces bool // the plan also deletes an earlier topic at this address
 	declared int  // partition count in the merged contract file; 0 without one
 }
 
@@ -119,7 +120,7 @@ func ParseTerraform(r io.Reader, name string, note func(string)) ([]*Contract, e
 		case after == 0:
 			note(fmt.Sprintf("%s is not checked: %s is sensitive, unset or unknown until apply", r.Address, count))
 		case creates:
-			add(topic, after, resource{address: r.Address})
+			add(topic, after, resource{address: r.Address, replaces: deletes})
 		default:
 			add(topic, after, resource{address: r.Address, before: before})
 		}
@@ -176,15 +177,15 @@ func changesUnsupportedTopic(r *tfjson.ResourceChange) bool {
 
 // Merge combines the results of [Parse] and [ParseTerraform], and links them. A contract supplies the client, limits
 // and acknowledgements for each resource with its topic name. The resource supplies the partition count.
-// If there are resources, it calls note for each contract that matches none.
-func Merge(contracts, resources []*Contract, note func(string)) ([]*Contract, error) {
-	var all []*Contract
+// A Strimzi or topicctl topic is deployed on its own, so it is never combined with a resource.
+func Merge(contracts, resources []*Contract) ([]*Contract, error) {
+	var all, declared []*Contract
 	for _, c := range contracts {
-		if findTopic(resources, c.Topic) == nil {
-			if all = append(all, c); len(resources) > 0 {
-				note(fmt.Sprintf("topic %s of %s is not in the Terraform plan", c.Topic, c.Name))
-			}
+		if c.manifest || findTopic(resources, c.Topic) == nil {
+			all, c.notInPlan = append(all, c), !c.manifest && len(resources) > 0
+			continue
 		}
+		declared = append(declared, c)
 		for _, r := range resources {
 			if r.Topic != c.Topic {
 				continue
@@ -200,7 +201,7 @@ func Merge(contracts, resources []*Contract, note func(string)) ([]*Contract, er
 		}
 	}
 	for _, r := range resources {
-		if findTopic(contracts, r.Topic) == nil {
+		if findTopic(declared, r.Topic) == nil {
 			all = append(all, r)
 		}
 	}
@@ -232,6 +233,9 @@ func (c *Contract) planOnly() bool { return !c.hasFile() || c.deleted() }
 func (c *Contract) terraformBaseline(earlier *Baseline) *Baseline {
 	b := &Baseline{Name: "the Terraform state"}
 	if c.resource.before == 0 {
+		if earlier != nil && !c.resource.replaces { // CI often plans without the state, and every topic then looks new.
+			return earlier
+		}
 		return b
 	}
 	b.Contract = new(*c)

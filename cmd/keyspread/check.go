@@ -175,7 +175,7 @@ func (o *checkOptions) readContracts(r *runner) (all []*contract.Contract, sampl
 		}
 		all = append(all, contracts...)
 	}
-	all, err = contract.Merge(all, resources, r.note)
+	all, err = contract.Merge(all, resources)
 	return all, sample, err
 }
 
