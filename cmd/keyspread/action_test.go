@@ -60,6 +60,8 @@ func TestAction(t *testing.T) {
 			0, "from 12 to 24", "distinct keys for 24 partitions"},
 		{"shell syntax", with{"files": "-$(exit 9); old.yaml", "base": "-$(exit 9); old.yaml"},
 			0, "still has 9 partitions", "1 check passed"},
+		{"topic", with{"files": "my plan.json", "topic": "payments", "sample": "my keys.csv"},
+			0, "checks passed for payments.", "distinct keys for 12 partitions"},
 		{"no match", with{"files": "topics/*.yaml"}, 2, "topics/*.yaml", ""},
 		{"no files", with{}, 2, "CONTRACT", ""},
 		{"invalid boolean", with{"files": "orders.yaml", "warn-only": "perhaps"}, 2, "warn-only", ""},

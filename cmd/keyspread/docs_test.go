@@ -196,7 +196,7 @@ func TestGuideWorkflow(t *testing.T) {
 		t.Skip("needs git; runs in make test-long")
 	}
 	guide := readText(t, "guides/ci.md")
-	with := regexp.MustCompile(`files: .*\s+(\S+)\s+sample: (\S+).*\s+base: (\S+)`).FindStringSubmatch(guide)
+	with := regexp.MustCompile(`files: .*\s+(\S+)\s+sample: (\S+).*\s+topic: .*\s+base: (\S+)`).FindStringSubmatch(guide)
 	dir, step := exampleDirectory(t, guide), "keyspread check --github "+with[1]+" "+with[2]+" --base "+with[3]
 	path := filepath.Join(dir, "orders.yaml")
 	original := readText(t, path)

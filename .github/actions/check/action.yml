@@ -6,7 +6,10 @@ inputs:
     description: Contracts, Strimzi or topicctl topics, and Terraform plans in JSON. One path or pattern per line.
     required: true
   sample:
-    description: A file of keys.
+    description: A file of keys. It applies to every contract, unless topic selects one.
+    default: ''
+  topic:
+    description: Check only this topic.
     default: ''
   base:
     description: An earlier file or git revision to compare the contracts with, such as HEAD^1.
@@ -27,10 +30,12 @@ runs:
         ACTION_PATH: ${{ github.action_path }}
         FILES: ${{ inputs.files }}
         SAMPLE: ${{ inputs.sample }}
+        TOPIC: ${{ inputs.topic }}
         BASE: ${{ inputs.base }}
         WARN_ONLY: ${{ inputs.warn-only }}
       run: |
         keyspread="$RUNNER_TEMP/keyspread$(go env GOEXE)"
         GOWORK=off go build -C "$ACTION_PATH/../../.." -buildvcs=false -o "$keyspread" ./cmd/keyspread
         IFS=$'\n' # $FILES is split into lines, and its patterns are expanded.
-        "$keyspread" check --github --warn-only="$WARN_ONLY" ${BASE:+"--base=$BASE"} -- $FILES ${SAMPLE:+"$SAMPLE"}
+        "$keyspread" check --github --warn-only="$WARN_ONLY" ${TOPIC:+"--topic=$TOPIC"} ${BASE:+"--base=$BASE"} \
+          -- $FILES ${SAMPLE:+"$SAMPLE"}
