@@ -74,7 +74,7 @@ const (
 type Allocs struct {
 	Base float64 `json:"base"`
 	Head float64 `json:"head"`
-	// Increased is true if every run of the head allocates more than every run of the base.
+	// Increased is true if the median has risen, and either the rise is significant or the samples do not overlap.
 	Increased bool `json:"increased"`
 }
 
@@ -141,8 +141,7 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 	}
 	change := Change{Package: b.pkg, Name: b.name}
 	if counted {
-		increased := slices.Min(after.allocs) > slices.Max(before.allocs)
-		change.Allocs = &Allocs{benchfile.Median(before.allocs), benchfile.Median(after.allocs), increased}
+		change.Allocs = compareAllocs(before.allocs, after.allocs)
 	}
 	if timed {
 		if benchfile.Median(before.seconds) == 0 || benchfile.Median(after.seconds) == 0 {
@@ -152,20 +151,32 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 	}
 	if timed || counted {
 		c.Benchmarks = append(c.Benchmarks, change)
-	} else {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("Benchmark %s reports nothing that can be compared.", b))
+	}
+	if !timed && !c.AllocsOnly {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("Benchmark %s reports no ns/op, so its time was not compared.", b))
+	} else if !counted && c.AllocsOnly {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("Benchmark %s reports no allocs/op, so it was not compared.", b))
 	}
 	return nil
 }
 
+func compareAllocs(base, head []float64) *Allocs {
+	a := &Allocs{Base: benchfile.Median(base), Head: benchfile.Median(head)}
+	a.Increased = a.Head > a.Base && (slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha)
+	return a
+}
+
+func pValue(base, head []float64) float64 {
+	return benchmath.AssumeNothing.Compare(benchfile.Sample(base), benchfile.Sample(head)).P
+}
+
 func compareTimes(base, head []float64, threshold float64) *Time {
-	before, after := benchfile.Sample(base), benchfile.Sample(head)
 	t := &Time{
 		BaseSeconds: benchfile.Median(base), HeadSeconds: benchfile.Median(head), Runs: min(len(base), len(head)),
-		P: benchmath.AssumeNothing.Compare(before, after).P, Verdict: Unchanged,
+		P: pValue(base, head), Verdict: Unchanged,
 	}
-	quarter := len(head) / 4
-	t.LowRatio, t.HighRatio = after.Values[quarter]/t.BaseSeconds, after.Values[len(head)-1-quarter]/t.BaseSeconds
+	sorted, quarter := slices.Sorted(slices.Values(head)), len(head)/4
+	t.LowRatio, t.HighRatio = sorted[quarter]/t.BaseSeconds, sorted[len(head)-1-quarter]/t.BaseSeconds
 	switch slower, significant := t.Ratio() > 1+threshold, t.P < Alpha; {
 	case slower && significant:
 		t.Verdict = Slower

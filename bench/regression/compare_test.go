@@ -64,6 +64,7 @@ func TestErrors(t *testing.T) {
 		{"panicked", captured(t, "panic")},
 		{"printed", captured(t, "print")},
 		{"truncated", same[:strings.LastIndex(same, " ns/op")]},
+		{"killed", same[:strings.LastIndex(same, "PASS")] + same},
 		{"one run", same[:strings.Index(same, "ok  \texample.com/shop/store")]},
 		{"removed", without(same, `BenchmarkEncode.*\n`)},
 		{"added", same + "BenchmarkNew-2 1 5 ns/op\n"},
@@ -91,6 +92,12 @@ func TestPartialComparisons(t *testing.T) {
 	_, err = compare(base, "BenchmarkOther 1 5 ns/op\n", regression.Options{AllowMissing: true, AllocsOnly: true})
 	assert.ErrorContains(t, err, "no benchmark is in both files")
 
+	untimed := without(base, `[\d.]+ ns/op`)
+	c, err = compare(untimed, untimed, regression.Options{})
+	assert.NilError(t, err)
+	assert.Equal(t, c.Warnings[1],
+		`Benchmark "Encode-2" of "example.com/shop/parse" reports no ns/op, so its time was not compared.`)
+
 	base, same := without(base, `\d+ B/op.*`), without(captured(t, "same"), `\d+ B/op.*`)
 	c, err = compare(base, same, regression.Options{})
 	assert.NilError(t, err)
@@ -113,6 +120,7 @@ func TestAllocations(t *testing.T) {
 		{lines(0), lines(1), true},
 		{lines(1), lines(0), false},
 		{lines(10_000, 10_000), lines(10_001, 10_001), true},
+		{lines(0, 0, 3, 0, 0, 0, 0, 0), lines(3, 3, 3, 3, 3, 3, 3, 3), true},
 		{lines(2240, 2241, 2240), lines(2241, 2242, 2241), false},
 	} {
 		got, err := compare(c.base, c.head, regression.Options{AllocsOnly: true})

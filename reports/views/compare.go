@@ -31,16 +31,16 @@ func Compare(s *CompareResults) *reports.Document {
 		Subtitle: "Measured: medians, the middle half of the head's runs, and the limit (dashed)", Limit: 1 + s.Threshold,
 	}
 	table, names := d.Table(""), changeNames(s.Benchmarks)
-	var failed []string
+	var failed, inconclusive int
 	for i, b := range s.Benchmarks {
 		result, findings := judgeChange(names[i], b)
 		for _, f := range findings {
 			if f.Status == reports.Warning {
-				d.Warnings = append(d.Warnings, f.Subject+": "+f.Message)
+				d.Warnings, inconclusive = append(d.Warnings, f.Subject+": "+f.Message), inconclusive+1
 			}
 		}
 		if slices.ContainsFunc(findings, func(f reports.Finding) bool { return f.Status == reports.Failed }) {
-			result, failed = "FAIL", append(failed, names[i])
+			result, failed = "FAIL", failed+1
 		}
 		d.Findings = append(d.Findings, findings...)
 		timed, counted := b.Time != nil, b.Allocs != nil
@@ -61,10 +61,13 @@ func Compare(s *CompareResults) *reports.Document {
 			chart.Dots = append(chart.Dots, reports.Dot{Name: names[i], Value: t.Ratio(), Low: t.LowRatio, High: t.HighRatio})
 		}
 	}
-	if all := units.Plural(len(names), "benchmark"); failed == nil {
+	switch all := units.Plural(len(names), "benchmark"); {
+	case failed > 0:
+		d.Summarize("%d of %s regressed.", failed, all)
+	case inconclusive > 0:
+		d.Summarize("%d of %s may be slower, but the runs vary too much to tell.", inconclusive, all)
+	default:
 		d.Summarize("No regression was found in %s.", all)
-	} else {
-		d.Summarize("%d of %s regressed.", len(failed), all)
 	}
 	for _, f := range d.Findings {
 		if f.Status == reports.Failed {
@@ -109,7 +112,7 @@ func judgeChange(name string, b regression.Change) (result string, findings []re
 			f.Status = reports.Failed
 		case regression.Inconclusive:
 			f.Status, result = reports.Warning, "inconclusive"
-			f.Message += " The runs vary too much to confirm this. Use more runs or a quieter machine."
+			f.Message += " To confirm this, use more runs or a quieter machine."
 		case regression.Faster:
 			result = "faster"
 		}
