@@ -43,6 +43,7 @@ const (
 //	B/entry   the heap size per completed key, only if Subject.OnHeap is set
 func Benchmark(b *testing.B, subject Subject) {
 	subject.Tick = cmp.Or(subject.Tick, 1)
+	isDefault := subject.Entries == 0
 	subject.Entries = cmp.Or(subject.Entries, 100_000)
 	if subject.Entries < 0 {
 		b.Fatalf("Subject.Entries is %d: must be positive, or 0 for the default", subject.Entries)
@@ -56,12 +57,16 @@ func Benchmark(b *testing.B, subject Subject) {
 		store: subject.Open(b, dedup.Lifetimes{Lease: lifetime, TTL: lifetime}),
 		epoch: subject.epoch(), tick: dedup.Time(subject.Tick),
 	}
+	empty := heapBytes() - before
 	if err := f.fill(b.Context(), uint64(subject.Entries)); err != nil {
 		b.Fatal(err)
 	}
 	if subject.OnHeap {
 		if f.entryBytes = (heapBytes() - before) / float64(f.entries); f.entryBytes < 1 {
 			b.Fatalf("%d entries use no heap: leave Subject.OnHeap false, or allocate the store in Open", f.entries)
+		}
+		if isDefault && empty > f.entryBytes*float64(f.entries)/2 {
+			b.Fatalf("the empty store uses %.0f bytes, which would distort B/entry: set Subject.Entries to its capacity", empty)
 		}
 	}
 

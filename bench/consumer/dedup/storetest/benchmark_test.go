@@ -33,6 +33,12 @@ var benchmarked = []struct {
 			c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return nil }
 		}),
 	}},
+	{"preallocated", "set Subject.Entries to its capacity", storetest.Subject{OnHeap: true,
+		Open: patched(func(c *patchedStore) {
+			capacity := make([]byte, 100<<20)
+			c.key = func(key dedup.Key) dedup.Key { return append(capacity[:0], key...) }
+		}),
+	}},
 	{"down", "connection refused", storetest.Subject{
 		Open: patched(func(c *patchedStore) { c.claim = always(0, errors.New("connection refused")) }),
 	}},
@@ -81,7 +87,9 @@ func BenchmarkChild(b *testing.B) {
 	}
 	for _, c := range benchmarked {
 		name, _, _ := strings.Cut(c.name, "/")
-		c.subject.Entries = 1000
+		if name != "preallocated" {
+			c.subject.Entries = 1000
+		}
 		b.Run(name, func(b *testing.B) { storetest.Benchmark(b, c.subject) })
 	}
 }

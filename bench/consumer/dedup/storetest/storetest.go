@@ -60,6 +60,7 @@ type Subject struct {
 	Rounds int
 
 	// Entries is the number of completed keys that [Benchmark] starts with (default 100,000).
+	// If the store allocates its capacity in advance, set it to that capacity.
 	Entries int
 
 	// OnHeap means that the store keeps all its records on the Go heap. [Benchmark] then reports
