@@ -21,26 +21,27 @@ run() {
 }
 
 echo "go: $(go env GOVERSION)"
-echo "note-1: x-PEER is a ratio to that peer in the same run, on $(getconf _NPROCESSORS_ONLN) cores." \
-  "The peers are $(version . github.com/twmb/franz-go), $(version . github.com/maypok86/otter/v2)," \
-  "$(version bench/peers github.com/duckdb/duckdb-go-bindings) and commit 768712e of keyspread."
-echo 'note-2: simulate has no single bottleneck. Its time is spread over ten passes through each batch.' \
-  'It also measures more than 768712e did: the exact maximum lag and the peak utilisation.'
-echo 'note-3: spread parses on all cores, but counts on one, in input order. Counting limits it most for Parquet,' \
-  'and more cores help DuckDB more. For x-duckdb, DuckDB also sums bytes and keeps a tenant per key, as spread does.' \
-  'For x-duckdb-count, it only counts.'
+echo "note-1: x-PEER is our time divided by that of the peer in the same run, on $(getconf _NPROCESSORS_ONLN) cores." \
+  'For Murmur2 it is the inverse. x-fifo compares the Kafka model with the FIFO model.' \
+  "The peers are $(version . github.com/twmb/franz-go), $(version . github.com/maypok86/otter/v2)" \
+  "and $(version bench/peers github.com/duckdb/duckdb-go-bindings)."
+echo 'note-2: The target for simulate was set at commit 768712e, which had neither the exact maximum lag nor the peak' \
+  'utilisation. No single bottleneck is left: the time is spread over ten passes through each batch of records.'
+echo 'note-3: spread parses on all cores, but counts on one, in input order. Cache misses in counting are the' \
+  'bottleneck, so more cores would widen the lead of DuckDB. For x-duckdb, DuckDB also sums bytes and keeps a tenant' \
+  'per key, as spread does. For x-duckdb-count, it only counts.'
 echo 'note-4: A single claim spends half its time on cache misses in a table of 34 MB. With one hot key,' \
   'both stores stay in the cache, and the keyed 128-bit fingerprint takes much of the time.'
 echo 'note-5: Run "make speed" to repeat these measurements, and "make bench-scan" for those of scan.'
 
 for _ in $(seq "$rounds"); do
-  echo 'target: speedup in hashing keys: x-franz-go-table >= 2.5; allocs/op <= 0'
+  echo 'target: hashing a table of keys: x-franz-go-table >= 2.5; allocs/op <= 0'
   run partition 'Murmur2/bytes=16$'
   echo 'target: 10 M keys at 1 to 1000 partitions, one core: ns/key/count <= 0.4'
   run partition '^BenchmarkSweep$' -test.benchtime 1x -sweep-keys 10000000
-  echo 'target: memory of a simulation: B/key <= 24'
+  echo 'target: memory of one strategy, without the shared workload: B/key <= 24'
   run bench/sim 'Memory/strategy=key-hash' -test.benchtime 1x
-  echo 'target: memory of a simulation: B/key <= 40'
+  echo 'target: memory of one strategy, without the shared workload: B/key <= 40'
   run bench/sim 'Memory/strategy=two-choices' -test.benchtime 1x
   echo 'target: memory of counting keys of 23 bytes: B/key <= 90'
   run bench/profile 'CounterMemory/1000000$' -test.benchtime 1x
