@@ -204,7 +204,6 @@ func BenchmarkDistribute(b *testing.B) {
 	}
 }
 
-
 func BenchmarkReplay(b *testing.B) {
 	tracer := NewTraceBuilder()
 	for i := range 1_000_000 {

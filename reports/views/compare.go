@@ -58,7 +58,8 @@ func Compare(s *CompareResults) *reports.Document {
 			number("baseAllocs", a.Base).If(counted), number("headAllocs", a.Head).If(counted),
 			boolean("allocsIncreased", a.Increased).If(counted))
 		if timed {
-			chart.Dots = append(chart.Dots, reports.Dot{Name: names[i], Value: t.Ratio(), Low: t.LowRatio, High: t.HighRatio})
+			dot := reports.Dot{Name: names[i], Value: t.Ratio(), Low: t.LowRatio, High: t.HighRatio}
+			chart.Dots = append(chart.Dots, dot)
 		}
 	}
 	switch all := units.Plural(len(names), "benchmark"); {
@@ -120,7 +121,8 @@ func judgeChange(name string, b regression.Change) (result string, findings []re
 	}
 	if a := b.Allocs; a != nil {
 		f := reports.Finding{Subject: name, Rule: "allocs", Message: fmt.Sprintf(
-			"Allocations per operation went from %s to %s.", units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
+			"Allocations per operation went from %s to %s.",
+			units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
 		if a.Increased {
 			f.Status = reports.Failed
 		}

@@ -46,7 +46,7 @@ func Read(r io.Reader, name string, add func(*benchfmt.Result) error) error {
 	bounds := boundary.FindAllIndex(data, -1)
 	for i, at := range bounds {
 		if data[at[0]] == 'g' && (i+1 == len(bounds) || data[bounds[i+1][0]] == 'g') {
-			return fmt.Errorf("%s:%d: the run that starts here does not end with PASS; it may have been killed, so repeat it",
+			return fmt.Errorf("%s:%d: this run does not end with PASS; it may have been killed, so repeat it",
 				name, line(at[0]))
 		}
 	}

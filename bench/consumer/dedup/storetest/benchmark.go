@@ -66,7 +66,7 @@ func Benchmark(b *testing.B, subject Subject) {
 			b.Fatalf("%d entries use no heap: leave Subject.OnHeap false, or allocate the store in Open", f.entries)
 		}
 		if isDefault && empty > f.entryBytes*float64(f.entries)/2 {
-			b.Fatalf("the empty store uses %.0f bytes, which would distort B/entry: set Subject.Entries to its capacity", empty)
+			b.Fatalf("the empty store uses %.0f bytes: set Subject.Entries to its capacity", empty)
 		}
 	}
 
