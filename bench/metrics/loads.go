@@ -148,10 +148,10 @@ func NewKeyLoads(w *KeyWatch, slots int) *KeyLoads {
 func (l *KeyLoads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 	keys, row, counts, width := b.Key, l.row, l.counts, l.slots
 	slots = slots[:len(keys)]
-	last := len(row) - 1
+	last := int64(len(row) - 1)
 	for i, k := range keys {
 		// This is min(k+1, last), which the compiler would turn into an unpredictable branch.
-		beyond := int(k) + 1 - last
+		beyond := int64(k) + 1 - last
 		counts[int(row[last+beyond&(beyond>>63)])*width+int(slots[i])]++
 	}
 }
