@@ -13,7 +13,7 @@ import (
 // TestAction runs the script of the composite action as a GitHub runner does.
 func TestAction(t *testing.T) {
 	if testing.Short() {
-		t.Skip("needs bash, and builds the command")
+		t.Skip("needs bash, and builds the command; runs in make test-long")
 	}
 	path := absolute(t, "../../.github/actions/check")
 	var action struct {

@@ -61,7 +61,7 @@ func TestLinearWork(t *testing.T) {
 		return
 	}
 	if testing.Short() {
-		t.Skip("compiles the package again")
+		t.Skip("compiles the package again; runs in make test-long")
 	}
 	run := func(t *testing.T, name string, args ...string) {
 		if out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput(); err != nil {
