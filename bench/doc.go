@@ -18,6 +18,7 @@
 //	ingest, profile   input files and key counts
 //	placement         analyses without time: spread, churn and assignment
 //	plan, contract    capacity planning and CI checks
+//	regression        comparison of Go benchmarks, which package benchfile reads
 //	review            all analyses of one topic
 //	consumer, study   deduplication and dead-letter libraries, and their simulations
 //	config, units     YAML loading; durations, sizes and rates

@@ -9,8 +9,9 @@ import (
 	"slices"
 
 	"golang.org/x/perf/benchmath"
+	"gonum.org/v1/gonum/stat"
 
-	"github.com/keyspread/keyspread/bench/internal/benchfile"
+	"github.com/keyspread/keyspread/bench/benchfile"
 )
 
 const (
@@ -175,8 +176,9 @@ func compareTimes(base, head []float64, threshold float64) *Time {
 		BaseSeconds: benchfile.Median(base), HeadSeconds: benchfile.Median(head), Runs: min(len(base), len(head)),
 		P: pValue(base, head), Verdict: Unchanged,
 	}
-	sorted, quarter := slices.Sorted(slices.Values(head)), len(head)/4
-	t.LowRatio, t.HighRatio = sorted[quarter]/t.BaseSeconds, sorted[len(head)-1-quarter]/t.BaseSeconds
+	sorted := slices.Sorted(slices.Values(head))
+	t.LowRatio = stat.Quantile(0.25, stat.Empirical, sorted, nil) / t.BaseSeconds
+	t.HighRatio = stat.Quantile(0.75, stat.Empirical, sorted, nil) / t.BaseSeconds
 	switch slower, significant := t.Ratio() > 1+threshold, t.P < Alpha; {
 	case slower && significant:
 		t.Verdict = Slower

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strings"
 
 	"golang.org/x/perf/benchfmt"
 
-	"github.com/keyspread/keyspread/bench/internal/benchfile"
+	"github.com/keyspread/keyspread/bench/benchfile"
 )
 
 // Results holds the output of go test -bench.
@@ -24,16 +25,37 @@ type benchmark struct{ pkg, name string }
 type samples struct{ seconds, allocs []float64 }
 
 // Read parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
-// is malformed, if the run failed, or if the results come from different machines.
+// is malformed, if a run failed or did not finish, or if the results come from different machines.
 func Read(r io.Reader, name string) (*Results, error) {
 	results := &Results{name: name, samples: map[benchmark]*samples{}}
-	if err := benchfile.Read(r, name, results.add); err != nil {
+	var text strings.Builder
+	if err := benchfile.Read(io.TeeReader(r, &text), name, results.add); err != nil {
 		return nil, err
+	}
+	if line := unfinishedRun(text.String()); line > 0 {
+		return nil, fmt.Errorf("%s:%d: this run does not end with PASS; it may have been killed, so repeat it", name, line)
 	}
 	if results.benchmarks == nil {
 		return nil, fmt.Errorf("%s has no benchmark results; write it with: %s", name, goTest)
 	}
 	return results, nil
+}
+
+// unfinishedRun returns the first line of a run that has no last line, or 0. Its missing benchmarks would look as if
+// they had been removed.
+func unfinishedRun(text string) (start int) {
+	for i, line := range strings.Split(text, "\n") {
+		switch {
+		case strings.HasPrefix(line, "PASS"), strings.HasPrefix(line, "ok "):
+			start = 0
+		case strings.HasPrefix(line, "goos:"):
+			if start > 0 {
+				return start
+			}
+			start = i + 1
+		}
+	}
+	return start
 }
 
 const goTest = "go test -run '^$' -bench . -benchmem -count 10"

@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"golang.org/x/perf/benchfmt"
-	"golang.org/x/perf/benchmath"
 	"golang.org/x/perf/benchproc"
 	"golang.org/x/perf/benchunit"
 
+	"github.com/keyspread/keyspread/bench/benchfile"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -75,16 +75,17 @@ func parseTargets(line string) (targets []benchmarkTarget, err error) {
 func parseBenchmarks(data []byte, name string) (*benchmarkResults, error) {
 	s := &benchmarkResults{Schema: schema("benchmark"), Basis: "measured"}
 	var runs []*benchfmt.Result
-	reader := benchfmt.NewReader(bytes.NewReader(data), name)
-	for reader.Scan() {
-		if run, ok := reader.Result().(*benchfmt.Result); ok {
-			runs = append(runs, run.Clone())
-			for _, c := range run.Config {
-				if entry := (benchmarkConfig{c.Key, string(c.Value)}); !slices.Contains(s.Config, entry) {
-					s.Config = append(s.Config, entry)
-				}
+	err := benchfile.Read(bytes.NewReader(data), name, func(run *benchfmt.Result) error {
+		runs = append(runs, run.Clone())
+		for _, c := range run.Config {
+			if entry := (benchmarkConfig{c.Key, string(c.Value)}); !slices.Contains(s.Config, entry) {
+				s.Config = append(s.Config, entry)
 			}
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	if len(runs) == 0 {
 		return nil, fmt.Errorf("%s: no results found; give a file saved with --format json, or the output of go test -bench", name)
@@ -102,7 +103,7 @@ func parseBenchmarks(data []byte, name string) (*benchmarkResults, error) {
 			s.Results = append(s.Results, summary)
 		}
 	}
-	return s, reader.Err()
+	return s, nil
 }
 
 // distinctNames appends the configuration in which runs differ to their names, so that runs on
@@ -149,7 +150,7 @@ func summarizeRuns(name string, runs []*benchfmt.Result) (s benchmarkSummary, er
 			}
 			values = append(values, v.Value)
 		}
-		median := benchmath.AssumeNothing.Summary(benchmath.NewSample(values, &benchmath.DefaultThresholds), 0.95).Center
+		median := benchfile.Median(values)
 		s.Values = append(s.Values, benchmarkValue{group[0].Unit, median, slices.Min(values), slices.Max(values)})
 	}
 	s.Targets, err = parseTargets(runs[0].GetConfig("target"))

@@ -84,7 +84,7 @@ func TestLoadErrors(t *testing.T) {
 		`{"schema": "keyspread/report/v1", "results": [{"schema": "keyspread/churn/v1"}]}`,
 		`{"schema": "keyspread/churn/v1", "changes": [{"from": {"partitions": 3}, "to": {"partitions": 6},` +
 			`"flow": [{"to": 6}]}]}`,
-		"BenchmarkA 1 NaN ns/op\n", "target: fast\nBenchmarkA 1 5 ns/op\n",
+		"BenchmarkA 1 5 ns/op\n--- FAIL: BenchmarkB\n", "BenchmarkA 1 NaN ns/op\n", "target: fast\nBenchmarkA 1 5 ns/op\n",
 	} {
 		_, err := Load(strings.NewReader(data), "x.json")
 		if err == nil {

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/perf/benchfmt"
 
-	"github.com/keyspread/keyspread/bench/internal/benchfile"
+	"github.com/keyspread/keyspread/bench/benchfile"
 	"github.com/keyspread/keyspread/bench/units"
 )
 

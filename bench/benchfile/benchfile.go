@@ -16,20 +16,16 @@ import (
 // no record for them, so benchfmt skips them.
 var failure = regexp.MustCompile(`(?m)^(FAIL\b|panic: |fatal error: |signal: ).*|--- FAIL: .*`)
 
-// boundary matches the first and the last line of a run.
-var boundary = regexp.MustCompile(`(?m)^(goos:|PASS|ok )`)
-
-// Read calls add for each result, which is valid only during the call. It fails if a run failed or did not finish,
-// if a result is malformed, or if add fails. Errors start with the name and the line.
+// Read calls add for each result, which is valid only during the call. It fails if a run failed, if a result is
+// malformed, or if add fails. Errors start with the name and the line.
 func Read(r io.Reader, name string, add func(*benchfmt.Result) error) error {
 	data, err := io.ReadAll(r)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	line := func(offset int) int { return 1 + bytes.Count(data[:offset], []byte("\n")) }
 	if at := failure.FindIndex(data); at != nil {
 		return fmt.Errorf("%s:%d: the benchmarks failed with %.80q; fix them and run them again",
-			name, line(at[0]), bytes.TrimSpace(data[at[0]:at[1]]))
+			name, 1+bytes.Count(data[:at[0]], []byte("\n")), bytes.TrimSpace(data[at[0]:at[1]]))
 	}
 	reader := benchfmt.NewReader(bytes.NewReader(data), name)
 	for reader.Scan() {
@@ -41,13 +37,6 @@ func Read(r io.Reader, name string, add func(*benchfmt.Result) error) error {
 				_, line := record.Pos()
 				return fmt.Errorf("%s:%d: %w", name, line, err)
 			}
-		}
-	}
-	bounds := boundary.FindAllIndex(data, -1)
-	for i, at := range bounds {
-		if data[at[0]] == 'g' && (i+1 == len(bounds) || data[bounds[i+1][0]] == 'g') {
-			return fmt.Errorf("%s:%d: this run does not end with PASS; it may have been killed, so repeat it",
-				name, line(at[0]))
 		}
 	}
 	return reader.Err()
