@@ -19,6 +19,9 @@ const (
 	keyBytes  = 36 // the length of a UUID in text form
 	batchSize = 64
 	fillLimit = 5 * time.Second
+	// The runtime keeps about 6 kB on the heap for each thread that it starts. A store must be much
+	// larger than that to be measured.
+	minHeapBytes = 256 << 10
 )
 
 // Benchmark times the claims of a store, and fails if an outcome is wrong. It opens one store and
@@ -62,10 +65,12 @@ func Benchmark(b *testing.B, subject Subject) {
 		b.Fatal(err)
 	}
 	if subject.OnHeap {
-		if f.entryBytes = (heapBytes() - before) / float64(f.entries); f.entryBytes < 1 {
-			b.Fatalf("%d entries use no heap: leave Subject.OnHeap false, or allocate the store in Open", f.entries)
+		full := heapBytes() - before
+		if f.entryBytes = full / float64(f.entries); f.entryBytes < 1 || full < minHeapBytes {
+			b.Fatalf("%d entries use too little heap to measure (%.0f bytes): raise Subject.Entries, "+
+				"allocate the store in Open, or leave Subject.OnHeap false", f.entries, full)
 		}
-		if isDefault && empty > f.entryBytes*float64(f.entries)/2 {
+		if isDefault && empty > full/2 {
 			b.Fatalf("the empty store uses %.0f bytes: set Subject.Entries to its capacity", empty)
 		}
 	}

@@ -27,8 +27,10 @@ var benchmarked = []struct {
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store { return open(t, l) }, OnHeap: true,
 	}},
 	{"own-clock", "", storetest.Subject{Open: openOwnClock, OwnClock: true}},
-	{"not-on-heap", "1000 entries use no heap", storetest.Subject{OnHeap: true,
+	{"not-on-heap", "10000 entries use too little heap", storetest.Subject{OnHeap: true,
 		Open: patched(func(c *patchedStore) {
+			buffer := make([]byte, 20<<10) // as the client of a remote store has
+			c.key = func(key dedup.Key) dedup.Key { return append(buffer[:0], key...) }
 			c.claim = always(dedup.Claimed, nil)
 			c.complete = func(context.Context, dedup.Key, dedup.Token, []byte, dedup.Time) error { return nil }
 		}),
@@ -88,7 +90,7 @@ func BenchmarkChild(b *testing.B) {
 	for _, c := range benchmarked {
 		name, _, _ := strings.Cut(c.name, "/")
 		if name != "preallocated" {
-			c.subject.Entries = 1000
+			c.subject.Entries = 10_000
 		}
 		b.Run(name, func(b *testing.B) { storetest.Benchmark(b, c.subject) })
 	}
@@ -96,7 +98,7 @@ func BenchmarkChild(b *testing.B) {
 
 func TestBenchmark(t *testing.T) {
 	// Three times as many new keys as entries make all completed keys expire.
-	command := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=Child", "-test.benchtime=3001x", "-test.cpu=1,3")
+	command := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=Child", "-test.benchtime=30001x", "-test.cpu=1,3")
 	command.Env = append(os.Environ(), inChild+"=1")
 	out, err := command.CombinedOutput()
 	if err == nil || regexp.MustCompile("panic:|DATA RACE").Match(out) {
@@ -125,7 +127,7 @@ func TestBenchmark(t *testing.T) {
 		// A map entry has a key of 48 bytes, a string header and a Record of 64 bytes, at a load above 7/16.
 		bytes, _ := r.Value("B/entry")
 		product := seconds * rate
-		if product < 0.99 || product > 1.01 || entries != 1000 || bytes < 128 || bytes > 250 {
+		if product < 0.99 || product > 1.01 || entries != 10_000 || bytes < 128 || bytes > 250 {
 			t.Errorf("%s: %v", claims, r.Values)
 		}
 	}
