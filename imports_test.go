@@ -16,7 +16,7 @@ var (
 	allowedImporters = map[string]string{
 		`github.com/urfave/cli/.*`:           `cmd/.*`,
 		`gonum.org/v1/plot.*`:                `reports/figures`,
-		`github.com/twmb/franz-go/.*`:        `partition/deploy|bench/kafka.*`,
+		`github.com/twmb/franz-go/.*`:        `partition/deploy|bench/kafka.*|bench/consumer(/deadletter/headers|/examples/.*)?`,
 		`github.com/(twmb/avro|bufbuild/.*)`: `bench/kafka/serde`,
 		`github.com/parquet-go/.*`:           `bench/ingest.*`,
 		`github.com/goccy/go-yaml.*`:         `bench/config`,

@@ -150,6 +150,8 @@ const (
 	Undecodable    Class = "undecodable"     // the payload cannot be decoded
 	Rejected       Class = "rejected"        // a business rule rejected the message
 	Defect         Class = "defect"          // the consumer has a bug
+	// UnknownOutcome means that an attempt may have applied the effect, as after a timeout.
+	UnknownOutcome Class = "unknown-outcome"
 	// Unclassified is the class of errors that match no rule. A policy cannot name it.
 	Unclassified Class = "unclassified"
 )
