@@ -28,17 +28,24 @@ type avroFormat struct {
 	bytes bool // Confluent's serialisers write the schema "bytes" without its length.
 }
 
-func (f avroFormat) toJSON(payload []byte) ([]byte, error) {
+func (f avroFormat) decode(payload []byte) (value any, err error) {
 	if f.bytes {
 		payload = append(binary.AppendVarint(nil, int64(len(payload))), payload...)
 	}
-	var value any
 	rest, err := f.Decode(payload, &value)
 	if err != nil {
 		return nil, err
 	}
 	if len(rest) > 0 {
 		return nil, fmt.Errorf("the value ends after %d of %d bytes", len(payload)-len(rest), len(payload))
+	}
+	return value, nil
+}
+
+func (f avroFormat) toJSON(payload []byte) ([]byte, error) {
+	value, err := f.decode(payload)
+	if err != nil {
+		return nil, err
 	}
 	return f.EncodeJSON(value)
 }

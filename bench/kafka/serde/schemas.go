@@ -1,4 +1,5 @@
-// Package serde reads and writes Avro and Protobuf in the Confluent wire format, and selects fields of records.
+// Package serde reads and writes Avro and Protobuf in the Confluent wire format, selects fields of records, and
+// checks payloads against a consumer's schema.
 //
 // The wire format is a zero byte, a 4-byte schema ID, the message indexes for Protobuf, and the payload. See
 // https://docs.confluent.io/platform/current/schema-registry/fundamentals/serdes-develop/.
@@ -24,8 +25,8 @@ import (
 
 // Schemas finds schemas by ID. It is safe for concurrent use. A nil *Schemas knows no schema.
 type Schemas struct {
-	fetch func(id int) (schema, error)
-	file  bool // fetch returns the same schema for every ID
+	fetch  func(id int) (schema, error)
+	client *sr.Client // nil for a file, for which fetch returns the same schema for every ID
 
 	mu   sync.Mutex
 	byID map[int]func() (schema, error)
@@ -55,7 +56,7 @@ func Open(path string) (*Schemas, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; give a complete .avsc or .proto file", path, err)
 	}
-	return &Schemas{file: true, fetch: func(int) (schema, error) { return only, nil }}, nil
+	return &Schemas{fetch: func(int) (schema, error) { return only, nil }}, nil
 }
 
 var errUnknownID = errors.New("the Schema Registry has no such schema; use the registry of the topic's producers")
@@ -67,15 +68,14 @@ func Registry(ctx context.Context, options ...sr.ClientOpt) (*Schemas, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Schemas{fetch: func(id int) (schema, error) {
+	return &Schemas{client: client, fetch: func(id int) (schema, error) {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
 		root, err := client.SchemaByID(ctx, id)
 		if err != nil {
 			return schema{}, registryError(err)
 		}
-		// A referenced version can be soft-deleted while its records are still in the topic.
-		return compile(sr.WithParams(ctx, sr.ShowDeleted), client, root)
+		return compile(ctx, client, root)
 	}}, nil
 }
 
@@ -97,7 +97,23 @@ func compile(ctx context.Context, client *sr.Client, root sr.Schema) (schema, er
 	if root.Type == sr.TypeJSON {
 		return schema{}, nil
 	}
-	var ordered []string // references first
+	ordered, byName, err := withReferences(ctx, client, root)
+	if err != nil {
+		return schema{}, err
+	}
+	if root.Type == sr.TypeAvro {
+		return compileAvro(ordered...)
+	}
+	return compileProto(rootName, &protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(byName)})
+}
+
+const rootName = "registered schema"
+
+// withReferences returns the texts of root and of all that it refers to, with references first and by name.
+func withReferences(ctx context.Context, client *sr.Client, root sr.Schema) ([]string, map[string]string, error) {
+	// A referenced version can be soft-deleted while its records are still in the topic.
+	ctx = sr.WithParams(ctx, sr.ShowDeleted)
+	var ordered []string
 	byName := map[string]string{}
 	var visit func(string, sr.Schema) error
 	visit = func(name string, s sr.Schema) error {
@@ -117,14 +133,8 @@ func compile(ctx context.Context, client *sr.Client, root sr.Schema) (schema, er
 		ordered = append(ordered, s.Schema)
 		return nil
 	}
-	const rootName = "registered schema"
-	if err := visit(rootName, root); err != nil {
-		return schema{}, err
-	}
-	if root.Type == sr.TypeAvro {
-		return compileAvro(ordered...)
-	}
-	return compileProto(rootName, &protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(byName)})
+	err := visit(rootName, root)
+	return ordered, byName, err
 }
 
 func (s *Schemas) schema(id int) (schema, error) {
@@ -181,7 +191,8 @@ func (s *Schemas) Encoding(key []byte) (partition.KeyEncoding, error) {
 		return partition.Raw, nil
 	}
 	c, _, err := s.decode(key)
-	if (len(key) == 8 || len(key) == 16) && !s.file && (errors.Is(err, errUnknownID) || errors.Is(err, errMismatch)) {
+	if (len(key) == 8 || len(key) == 16) && s.client != nil &&
+		(errors.Is(err, errUnknownID) || errors.Is(err, errMismatch)) {
 		return partition.Raw, nil // A long or a binary UUID can also start with a zero byte.
 	}
 	if err != nil || c.format == nil {

@@ -82,7 +82,7 @@ func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) fun
 			c, document, err := schemas.decode(data)
 			// Avro has no field tags, so another version of a schema can decode to wrong values without an error.
 			firstID.CompareAndSwap(0, int64(id))
-			if first := int(firstID.Load()); first != id && schemas.file && c.name.Format == "avro" {
+			if first := int(firstID.Load()); first != id && schemas.client == nil && c.name.Format == "avro" {
 				return nil, fmt.Errorf("the %ss have schemas %d and %d; replace --%[1]s-schema with --schema-registry URL",
 					s.part, first, id)
 			}

@@ -34,6 +34,7 @@ func unhex(text string) []byte { return must(hex.DecodeString(text)) }
 // A capture is the output of testdata/capture.py.
 type capture struct {
 	Keys      []struct{ Encoding, Text, Hex string }
+	Values    map[string]string
 	Responses map[string]json.RawMessage
 	requests  atomic.Int64
 }

@@ -1,4 +1,4 @@
-"""Writes captured.json: keys from Confluent's serialisers, and the responses of a real registry.
+"""Writes captured.json: keys and values from Confluent's serialisers, and the responses of a real registry.
 
     pip install 'confluent-kafka[avro,protobuf,json]==2.16.2' grpcio-tools
     python capture.py http://localhost:8080/apis/ccompat/v6  # an empty Apicurio Registry 2.3.1
@@ -80,4 +80,47 @@ for suffix, message, text in [
 
 schema = '{"$schema": "http://json-schema.org/draft-07/schema#", "title": "Order", "type": "object"}'
 add("raw", register("json", "JSON", schema), JSONSerializer(schema, client()), {"order_id": BIG, "customer": {"region": "eu"}}, "")
-Path("captured.json").write_text(json.dumps({"keys": keys, "responses": responses}, indent=1) + "\n")
+
+
+def history(subject, kind, schemas, *references):
+    """Registers the versions of a subject, and returns their IDs."""
+    numbers = [register(subject, kind, schema, *references) for schema in schemas]
+    for suffix in ["", "/latest"] + [f"/{i + 1}" for i in range(len(numbers))]:
+        responses[f"/subjects/{subject}/versions{suffix}"] = call(f"/subjects/{subject}/versions{suffix}")
+    return numbers
+
+
+def add_value(name, number, serializer, value):
+    data = serializer(value, SerializationContext("payments", "value"))
+    values[name] = (data[:1] + number.to_bytes(4, "big") + data[5:]).hex()
+
+
+values = {}
+payments = {
+    "no amount": (record("Payment", card="string"), {}),
+    "string amount": (record("Payment", card="string", amount="string"), {"amount": "4242"}),
+    "optional amount": (record("Payment", card="string", amount=["null", "long"]), {"amount": 4242}),
+    "int amount": (record("Payment", card="string", amount="int", note="string"), {"amount": 4242, "note": ""}),
+    "latest": (record("Payment", card="string", amount="long"), {"amount": 4242}),
+}
+numbers = history("avro-value", "AVRO", [json.dumps(schema) for schema, _ in payments.values()])
+for number, (name, (schema, value)) in zip(numbers, payments.items()):
+    add_value("avro " + name, number, AvroSerializer(client(), json.dumps(schema)), {"card": "secret"} | value)
+
+draft = {"$schema": "http://json-schema.org/draft-07/schema#"}
+register("money.json", "JSON", json.dumps(draft | {"type": "integer", "maximum": 1000}))
+old = draft | {"title": "Payment", "type": "object"}
+latest = old | {"required": ["amount"], "properties": {"amount": {"$ref": "money.json"}}, "additionalProperties": {"type": "string"}}
+number, _ = history("json-value", "JSON", [json.dumps(old), json.dumps(latest)], "money.json")
+for name, value in {"valid": {"amount": 5}, "no amount": {"card": "secret"}, "large": {"amount": 4242, "secret": 1}}.items():
+    add_value("json " + name, number, JSONSerializer(json.dumps(old), client()), value)
+
+# The second version adds a field and changes the type of another.
+texts = [Path("customer.proto").read_text().replace("shop", "crm")]
+texts += [texts[0].replace("int64 phone", "string phone").replace("region = 2;", "region = 2;\n  string name = 4;")]
+number, _ = history("protobuf-value", "PROTOBUF", texts)
+Customer = grpc.protos("customer.proto").Customer
+for name, message in {"email": Customer(email="secret"), "phone": Customer(phone=4242)}.items():
+    add_value("protobuf " + name, number, ProtobufSerializer(Customer, client()), message)
+
+Path("captured.json").write_text(json.dumps({"keys": keys, "values": values, "responses": responses}, indent=1) + "\n")
