@@ -49,7 +49,7 @@ func JSONSchemaValidator(path string) (Validator, error) {
 		id, body, err := header.DecodeID(payload)
 		if err == nil && id != 0 {
 			if payload = body; !json.Valid(body) {
-				return "", fmt.Errorf("the payload has schema %d and is not JSON; check it with the Schema Registry", id)
+				return "", fmt.Errorf("the payload has schema %d and is not JSON; use the Schema Registry", id)
 			}
 		}
 		if err := validateJSON(reader, payload); err != nil {
@@ -97,7 +97,7 @@ func (s *Schemas) Validator(ctx context.Context, subject string) (Validator, err
 			return "", fmt.Errorf("%w: not in the wire format of the Schema Registry", ErrIncompatible)
 		}
 		if !slices.ContainsFunc(versions, func(v sr.SubjectSchema) bool { return v.ID == id }) {
-			return "", fmt.Errorf("schema %d is not a version of subject %q; check the subject and the registry", id, subject)
+			return "", fmt.Errorf("schema %d is not a version of subject %q; check subject and registry", id, subject)
 		}
 		writer, err := s.schema(id)
 		switch {
