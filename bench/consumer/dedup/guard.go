@@ -90,6 +90,12 @@ var (
 	ErrLate = errors.New("the claim used over half of its lease: retry, and shorten the store timeout or lengthen the lease")
 )
 
+// MaybeApplied reports whether an effect that returned err has an unknown outcome. That is the case for
+// [ErrMaybeApplied], timeouts and context cancellation.
+func MaybeApplied(err error) bool {
+	return errors.Is(err, ErrMaybeApplied) || errors.Is(err, context.Canceled) || isTimeout(err)
+}
+
 // A Verdict is the outcome of one delivery.
 type Verdict uint8
 
@@ -254,7 +260,7 @@ func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) 
 	result, err := effect(ctx, claim.Token)
 	if err != nil {
 		err = fmt.Errorf("apply %x: %w", shortKey(key), err)
-		if errors.Is(err, ErrMaybeApplied) || errors.Is(err, context.Canceled) || isTimeout(err) {
+		if MaybeApplied(err) {
 			return Wait, nil, err
 		}
 		return Wait, nil, errors.Join(err, g.release(after, key, claim))

@@ -1,6 +1,7 @@
 package dedup
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -21,6 +22,23 @@ func (g *Guard) Retention() time.Duration {
 		return 0
 	}
 	return retention(g.store)
+}
+
+// CompletionTTL returns how long the store keeps a completion, or [Forever]. Unlike [Guard.Retention], it
+// says nothing about unfinished claims, so it is also positive for Redis. It is 0 if the store does not report
+// its lifetimes, and under [FailOpen], which does not record every effect.
+func (g *Guard) CompletionTTL() time.Duration {
+	if retention := g.Retention(); retention > 0 || g.policy == FailOpen {
+		return retention
+	}
+	store := g.store
+	if tiers, ok := capability[*TwoTier](store); ok && tiers.options.FailurePolicy != FailOpen {
+		store = tiers.durableTier.store
+	}
+	if known, ok := capability[hasLifetimes](store); ok {
+		return cmp.Or(known.Lifetimes().TTL, Forever)
+	}
+	return 0
 }
 
 // checkNeverApplied returns nil if a successful claim proves that the effect was never applied.

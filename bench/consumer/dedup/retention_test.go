@@ -24,29 +24,40 @@ func TestRetention(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	wrapped, err := dedup.WithTimeout(newReference(t, dedup.Lifetimes{Lease: 5}), time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
 	twoTier := func(claims dedup.Claims, policy dedup.FailurePolicy) dedup.Store {
 		options := dedup.TwoTierOptions{Claims: claims, HotTTL: 10, FailurePolicy: policy}
 		return tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 10}), durable, options)
 	}
 	for name, row := range map[string]struct {
-		store dedup.Store
-		want  time.Duration
+		store               dedup.Store
+		want, completionTTL time.Duration
 	}{
-		"bolt":            {durable, 100},
-		"no TTL":          {open(bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 5}}), dedup.Forever},
-		"NoSync":          {open(bolt.Options{Lifetimes: lifetimes, NoSync: true}), 0},
-		"timeout":         {bounded, 100},
-		"reference":       {newReference(t, lifetimes), 0},
-		"hot":             {newTable(t, lifetimes), 0},
-		"two tiers":       {twoTier(dedup.ClaimsDurable, dedup.DurableOnly), 100},
-		"hot claims":      {twoTier(dedup.ClaimsHot, dedup.FailClosed), 0},
-		"fail-open tiers": {twoTier(dedup.ClaimsDurable, dedup.FailOpen), 0},
+		"bolt":            {durable, 100, 100},
+		"no TTL":          {open(bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 5}}), dedup.Forever, dedup.Forever},
+		"NoSync":          {open(bolt.Options{Lifetimes: lifetimes, NoSync: true}), 0, 100},
+		"timeout":         {bounded, 100, 100},
+		"reference":       {newReference(t, lifetimes), 0, 100},
+		"wrapped, no TTL": {wrapped, 0, dedup.Forever},
+		"hot":             {newTable(t, lifetimes), 0, 0},
+		"two tiers":       {twoTier(dedup.ClaimsDurable, dedup.DurableOnly), 100, 100},
+		"hot claims":      {twoTier(dedup.ClaimsHot, dedup.FailClosed), 0, 100},
+		"fail-open tiers": {twoTier(dedup.ClaimsDurable, dedup.FailOpen), 0, 0},
 	} {
 		if got := newGuard(t, row.store, dedup.FailClosed).Retention(); got != row.want {
 			t.Errorf("%s: retention %s, want %s", name, got, row.want)
 		}
 		if got := newGuard(t, row.store, dedup.FailOpen).Retention(); got != 0 {
 			t.Errorf("%s: retention %s under fail-open, want 0", name, got)
+		}
+		if got := newGuard(t, row.store, dedup.FailClosed).CompletionTTL(); got != row.completionTTL {
+			t.Errorf("%s: completion TTL %s, want %s", name, got, row.completionTTL)
+		}
+		if got := newGuard(t, row.store, dedup.FailOpen).CompletionTTL(); got != 0 {
+			t.Errorf("%s: completion TTL %s under fail-open, want 0", name, got)
 		}
 	}
 }
