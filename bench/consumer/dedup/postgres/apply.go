@@ -12,7 +12,7 @@ import (
 
 // An Effect makes its changes through tx, so they commit atomically with the claim. External calls
 // cannot be rolled back and need a [dedup.Guard] instead.
-type Effect func(ctx context.Context, tx pgx.Tx, token dedup.Token) (result []byte, err error)
+type Effect = func(ctx context.Context, tx pgx.Tx, token dedup.Token) (result []byte, err error)
 
 // Apply claims key, runs effect and records the completion in one transaction. It returns Applied
 // or Skipped after the commit. Otherwise it returns Wait with [dedup.ErrInProgress], the effect's
