@@ -1,0 +1,263 @@
+package consumer_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/poll"
+
+	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+)
+
+const (
+	group, topic, deadLetterTopic = "mailer", "emails", "emails.dlt"
+
+	// private starts the key and the value of each record. It must never be logged.
+	private = "private-"
+)
+
+// A cluster has the two topics. It also collects the logs of its consumers and the calls of their handlers.
+type cluster struct {
+	testing.TB
+	fake   *kfake.Cluster // nil on Apache Kafka
+	seeds  kgo.Opt
+	client *kgo.Client
+	admin  *kadm.Client
+
+	mu    sync.Mutex
+	logs  strings.Builder
+	calls []string
+}
+
+func newCluster(tb testing.TB, partitions int32) *cluster {
+	fake, err := kfake.NewCluster(
+		kfake.NumBrokers(1), kfake.SeedTopics(partitions, topic), kfake.SeedTopics(1, deadLetterTopic))
+	assert.NilError(tb, err)
+	tb.Cleanup(fake.Close)
+	c := connect(tb, fake.ListenAddrs()...)
+	c.fake = fake
+	return c
+}
+
+func connect(tb testing.TB, brokers ...string) *cluster {
+	c := &cluster{TB: tb, seeds: kgo.SeedBrokers(brokers...)}
+	c.client = c.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
+		kgo.ProducerBatchCompression(kgo.NoCompression()))
+	c.admin = kadm.NewClient(c.client)
+	tb.Cleanup(func() {
+		logs := c.logged()
+		assert.Check(tb, !strings.Contains(logs, private) && !strings.Contains(logs, fmt.Sprintf("%x", private)))
+		if tb.Failed() {
+			tb.Log(logs[max(0, len(logs)-4096):])
+		}
+	})
+	return c
+}
+
+func (c *cluster) newClient(options ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(options, c.seeds)...)
+	assert.NilError(c, err)
+	c.Cleanup(client.Close)
+	return client
+}
+
+func record(partition int32, id string) *kgo.Record {
+	return &kgo.Record{Topic: topic, Partition: partition, Key: key(id), Value: []byte(private + "value")}
+}
+
+func key(id string) dedup.Key { return dedup.Key(private + id) }
+
+func idOf(r *kgo.Record) string { return strings.TrimPrefix(string(r.Key), private) }
+
+func (c *cluster) produce(partition int32, ids ...string) {
+	var records []*kgo.Record
+	for _, id := range ids {
+		records = append(records, record(partition, id))
+	}
+	c.produceRecords(records...)
+}
+
+func (c *cluster) produceRecords(records ...*kgo.Record) {
+	assert.NilError(c, c.client.ProduceSync(c.Context(), records...).FirstErr())
+}
+
+// config allows one attempt, so that anything that wrongly counts as an attempt causes a dead letter.
+func (c *cluster) config(handler consumer.Handler) consumer.Config {
+	return consumer.Config{
+		Group: group, Topics: []string{topic}, DeadLetterTopic: deadLetterTopic, Handler: handler,
+		Key:      func(r *kgo.Record) (dedup.Key, error) { return r.Key, nil },
+		Attempts: 1, MinBackoff: time.Millisecond, MaxBackoff: 10 * time.Millisecond, GracePeriod: time.Hour,
+		Logger: slog.New(slog.NewTextHandler(c, &slog.HandlerOptions{Level: slog.LevelDebug})),
+	}
+}
+
+// start runs a consumer. The function stop shuts it down and waits for that.
+func (c *cluster) start(config consumer.Config, options ...kgo.Opt) (stop func()) {
+	return c.startContext(c.Context(), config, options...)
+}
+
+func (c *cluster) startContext(ctx context.Context, config consumer.Config, options ...kgo.Opt) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	defaults := []kgo.Opt{
+		c.seeds, kgo.AutoCommitInterval(100 * time.Millisecond), kgo.HeartbeatInterval(100 * time.Millisecond),
+	}
+	done := make(chan error, 1)
+	go func() { done <- consumer.Run(ctx, config, append(defaults, options...)...) }()
+	stop = sync.OnceFunc(func() {
+		cancel()
+		assert.Check(c, receive(c, done))
+	})
+	c.Cleanup(stop)
+	return stop
+}
+
+// noPeriodicCommit leaves only the commits at a rebalance and at shutdown.
+var noPeriodicCommit = kgo.AutoCommitInterval(time.Hour)
+
+// Write collects a log line.
+func (c *cluster) Write(line []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.logs.Write(line)
+}
+
+func (c *cluster) logged() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.logs.String()
+}
+
+// send is a handler function that always succeeds.
+func (c *cluster) send(_ context.Context, r *kgo.Record) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.calls = append(c.calls, idOf(r))
+	return nil
+}
+
+// sent returns the IDs of the records that were passed to send.
+func (c *cluster) sent() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.calls)
+}
+
+const patience = time.Minute
+
+func (c *cluster) await(what string, done func() bool) {
+	c.Helper()
+	poll.WaitOn(c, func(poll.LogT) poll.Result {
+		if done() {
+			return poll.Success()
+		}
+		return poll.Continue("waiting for %s", what)
+	}, poll.WithTimeout(patience), poll.WithDelay(2*time.Millisecond))
+}
+
+func (c *cluster) awaitLog(text string, times int) {
+	c.Helper()
+	c.await(text, func() bool { return strings.Count(c.logged(), text) >= times })
+}
+
+func (c *cluster) awaitSent(n int) {
+	c.Helper()
+	c.await(fmt.Sprint(n, " calls"), func() bool { return len(c.sent()) >= n })
+}
+
+func (c *cluster) awaitCommit(partition int32, offset int64) {
+	c.Helper()
+	c.await(fmt.Sprint("a commit of offset ", offset), func() bool { return c.committed(partition) == offset })
+}
+
+func receive[T any](tb testing.TB, from <-chan T) (value T) {
+	tb.Helper()
+	select {
+	case value = <-from:
+	case <-time.After(patience):
+		tb.Fatal("nothing was received")
+	}
+	return value
+}
+
+// committed returns 0 if the group has not committed.
+func (c *cluster) committed(partition int32) int64 {
+	offsets, _ := c.admin.FetchOffsets(c.Context(), group) // fails until the group exists
+	offset, _ := offsets.Lookup(topic, partition)
+	return max(offset.At, 0)
+}
+
+func (c *cluster) deadLetters() (letters []headers.Letter) {
+	ends, err := c.admin.ListEndOffsets(c.Context(), deadLetterTopic)
+	assert.NilError(c, errors.Join(err, ends.Error()))
+	client := c.newClient(kgo.ConsumeTopics(deadLetterTopic))
+	for int64(len(letters)) < ends[deadLetterTopic][0].Offset {
+		for r := range client.PollFetches(c.Context()).RecordsAll() {
+			letter, err := headers.Parse(r)
+			assert.NilError(c, err)
+			assert.Equal(c, string(r.Value), private+"value")
+			letters = append(letters, letter)
+		}
+	}
+	return letters
+}
+
+var longLease = dedup.Lifetimes{Lease: time.Hour, TTL: 24 * time.Hour}
+
+func newTable(tb testing.TB) *hot.Table {
+	table, err := hot.New(hot.Options{Lifetimes: longLease})
+	assert.NilError(tb, err)
+	return table
+}
+
+// A testStore is a bolt store with outages, and with a clock that tests advance to end leases and TTLs.
+type testStore struct {
+	dedup.Store
+	down  atomic.Bool
+	ahead atomic.Int64
+}
+
+func newStore(tb testing.TB) *testStore {
+	file, err := bolt.Open(filepath.Join(tb.TempDir(), "claims"), bolt.Options{Lifetimes: longLease})
+	assert.NilError(tb, err)
+	tb.Cleanup(func() { file.Close() })
+	return &testStore{Store: file}
+}
+
+var errRefused = errors.New("connection refused")
+
+func (s *testStore) Unwrap() dedup.Store { return s.Store }
+
+func (s *testStore) advance(d time.Duration) { s.ahead.Add(int64(d)) }
+
+func (s *testStore) expireLeases() { s.advance(2 * longLease.Lease) }
+
+func (s *testStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if s.down.Load() {
+		return dedup.Claim{}, errRefused
+	}
+	return s.Store.Claim(ctx, key, now+dedup.Time(s.ahead.Load()))
+}
+
+func (s *testStore) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	if s.down.Load() {
+		return errRefused
+	}
+	return s.Store.Complete(ctx, key, token, result, now+dedup.Time(s.ahead.Load()))
+}

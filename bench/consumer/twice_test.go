@@ -1,0 +1,140 @@
+package consumer_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A mailer is a consumer whose first call runs afterSend once the e-mail is sent.
+type mailer struct {
+	*cluster
+	store      *testStore
+	atMostOnce bool
+	policy     dedup.FailurePolicy
+}
+
+func (m *mailer) run(afterSend func() error) (stop func()) {
+	var called atomic.Bool
+	handle := func(ctx context.Context, r *kgo.Record) error {
+		if m.send(ctx, r); afterSend != nil && !called.Swap(true) {
+			return afterSend()
+		}
+		return nil
+	}
+	config := m.config(consumer.AtLeastOnce(m.store, m.policy, handle))
+	if m.atMostOnce {
+		config.Handler = consumer.AtMostOnce(m.store, handle)
+	}
+	config.Attempts = 2
+	return m.start(config)
+}
+
+// deliver produces r to partition 0 and waits for its commit.
+func (m *mailer) deliver(r *kgo.Record) {
+	m.produceRecords(r)
+	m.awaitCommit(0, r.Offset+1)
+}
+
+// TestSentTwice runs the numbered cases of the package documentation. TestDecision in package deadletter
+// covers case 10.
+func TestSentTwice(t *testing.T) {
+	email := func() *kgo.Record { return record(0, "a") }
+	for name, row := range map[string]struct {
+		scenario             func(*mailer)
+		sent, unknownOutcome int // with AtMostOnce; AtLeastOnce always sends twice
+	}{
+		"1 not recorded": {func(m *mailer) {
+			m.run(func() error { m.store.down.Store(true); return nil })
+			m.deliver(email())
+			m.store.down.Store(false)
+			m.store.expireLeases()
+			m.deliver(email())
+		}, 1, 1},
+		"2 timeout": {func(m *mailer) {
+			m.run(func() error { m.store.expireLeases(); return timeout })
+			m.deliver(email())
+		}, 1, 1},
+		"3 slower than the lease": {func(m *mailer) {
+			slow, finish := context.WithCancel(m.Context())
+			m.run(func() error { <-slow.Done(); return nil })
+			m.produce(0, "a")
+			m.awaitSent(1)
+			m.store.expireLeases()
+			m.produce(1, "a")
+			m.awaitCommit(1, 1)
+			finish()
+			m.awaitCommit(0, 1)
+		}, 1, 1},
+		"4 fail-open": {func(m *mailer) {
+			m.policy = dedup.FailOpen
+			m.run(nil)
+			m.deliver(email())
+			m.store.down.Store(true)
+			m.produce(0, "a")
+			m.awaitLog(errRefused.Error(), 1)
+			m.store.down.Store(false)
+			m.awaitCommit(0, 2)
+		}, 1, 0},
+		"5 redelivered after the TTL": {func(m *mailer) {
+			past := time.Now().Add(-2 * longLease.TTL)
+			claim, err := m.store.Claim(m.Context(), key("a"), dedup.Time(past.UnixNano()))
+			assert.NilError(m, err)
+			m.send(m.Context(), email())
+			assert.NilError(m, m.store.Complete(m.Context(), key("a"), claim.Token, nil, dedup.Time(past.UnixNano())))
+			m.run(nil)
+			// A replay has a new timestamp, and the first one in a header.
+			m.deliver(headers.Replay("id", email(), headers.Letter{Topic: topic, Produced: past}))
+		}, 1, 1},
+		"6 misleading error": {func(m *mailer) {
+			m.run(func() error { return errBusy })
+			m.deliver(email())
+		}, 2, 0},
+		"7 produced again after the TTL": {func(m *mailer) {
+			m.run(nil)
+			m.deliver(email())
+			m.store.advance(2 * longLease.TTL)
+			m.deliver(email())
+		}, 2, 0},
+		"8 different keys": {func(m *mailer) {
+			m.run(nil)
+			m.deliver(email())
+			m.deliver(record(0, "A"))
+		}, 2, 0},
+		"9 different stores": {func(m *mailer) {
+			stop := m.run(nil)
+			m.deliver(email())
+			stop()
+			m.store = newStore(m)
+			m.run(nil)
+			m.deliver(email())
+		}, 2, 0},
+	} {
+		for guarantee, atMostOnce := range map[string]bool{"AtLeastOnce": false, "AtMostOnce": true} {
+			t.Run(name+"/"+guarantee, func(t *testing.T) {
+				t.Parallel()
+				m := &mailer{cluster: newCluster(t, 2), store: newStore(t), atMostOnce: atMostOnce, policy: dedup.FailClosed}
+				row.scenario(m)
+				sent, unknownOutcome := 2, 0
+				if atMostOnce {
+					sent, unknownOutcome = row.sent, row.unknownOutcome
+				}
+				assert.Equal(t, len(m.sent()), sent)
+				letters := m.deadLetters()
+				assert.Equal(t, len(letters), unknownOutcome)
+				for _, letter := range letters {
+					assert.Equal(t, letter.Class, deadletter.UnknownOutcome)
+				}
+			})
+		}
+	}
+}
