@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// An attempt is one replay of a record. Its transitions are journaled in a single write, so a
-// crash leaves the record unchanged and the next attempt reads the outcome from the dedup store.
+// An attempt is one replay of a record. A crash leaves the record unfinished, and the next attempt
+// reads the outcome from the dedup store.
 type attempt struct {
 	replayer    *Replayer
 	record      *Record
@@ -90,26 +90,66 @@ func (f *attempt) bounced(cause error) (Disposition, error) {
 	return disposition, errors.Join(cause, err)
 }
 
+func (f *attempt) passed(check State) *Check {
+	if check == SchemaCheck {
+		return &Check{Of: check, Passed: true, Finding: f.schema.Finding}
+	}
+	return &Check{Of: check, Passed: true, Finding: f.idempotency}
+}
+
+// toSecondCheck returns the transition from the first check to the second.
+func (f *attempt) toSecondCheck() Entry {
+	first, second := f.replayer.queue.order.Checks()
+	return Entry{
+		Time: f.replayer.o.Clock(), ID: f.record.ID, From: first, To: second, Actor: f.replayer.o.Actor,
+		Reason: "passed", Check: f.passed(first),
+	}
+}
+
+// beforeSend journals that the message is about to be sent. See [Queue.MaybeSent].
+func (f *attempt) beforeSend() error {
+	e := f.toSecondCheck()
+	if f.record.State == e.To {
+		return nil
+	}
+	f.record.State = e.To
+	return f.replayer.queue.Move(e)
+}
+
+// MaybeSent reports whether [Replayer.Resend] began to send the record and has not journaled the result.
+func (q *Queue) MaybeSent(id string) bool {
+	r, _ := q.Get(id)
+	_, second := q.order.Checks()
+	return r.State == second
+}
+
+// ConfirmSent finishes a record for which [Queue.MaybeSent] is true. The reason gives the evidence.
+func (q *Queue) ConfirmSent(id, actor, reason string, now Time) (Disposition, error) {
+	_, second := q.order.Checks()
+	if err := q.Move(Entry{
+		Time: now, ID: id, From: second, To: Replayed, Disposition: Reprocessed, Actor: actor, Reason: reason,
+		Check: &Check{Of: second, Passed: true, Finding: "passed before the send"},
+	}); err != nil {
+		return 0, err
+	}
+	return Reprocessed, nil
+}
+
 // write atomically journals the checks that passed, the final transition last, and the entries in
 // more.
 func (f *attempt) write(last Entry, more ...Entry) (Disposition, error) {
 	if err := f.reopen(); err != nil {
 		return 0, err
 	}
-	found := map[State]string{SchemaCheck: f.schema.Finding, IdempotencyCheck: f.idempotency}
 	first, second := f.replayer.queue.order.Checks()
 	at := f.record.State
 	var entries []Entry
 	if at == first && (last.Check == nil || last.Check.Of != first) {
-		entries = append(entries, Entry{
-			ID: f.record.ID, From: first, To: second, Reason: "passed",
-			Check: &Check{Of: first, Passed: true, Finding: found[first]},
-		})
-		at = second
+		entries, at = append(entries, f.toSecondCheck()), second
 	}
 	last.ID, last.From, last.To = f.record.ID, at, last.Disposition.State()
 	if last.Check == nil {
-		last.Check = &Check{Of: at, Passed: true, Finding: found[at]}
+		last.Check = f.passed(at)
 	}
 	entries = append(append(entries, last), more...)
 	now := f.replayer.o.Clock()

@@ -69,20 +69,22 @@ const (
 	// Incompatible means that the message failed the schema check and needs manual handling.
 	Incompatible
 	// Unsafe means that the effect may have been applied. An operator resolves the record with
-	// [Replayer.ReplayUnsafe] or [Replayer.ConfirmApplied].
+	// [Replayer.ReplayUnsafe], [Replayer.ResendUnsafe], [Replayer.ConfirmApplied] or [Queue.Refuse].
 	Unsafe
-	// PastRetention means that the record expired before it was approved.
+	// PastRetention means that the record expired, or was deleted from its topic, before a replay.
 	PastRetention
 	// Refused means that an operator rejected the replay.
 	Refused
 	// Superseded means that a later message with the same key made the replay obsolete.
 	Superseded
+	// Malformed means that the message lacks what a replay needs, such as its original topic.
+	Malformed
 )
 
 var dispositionNames = [...]string{
 	Reprocessed: "reprocessed", Transformed: "transformed", Bounced: "bounced",
 	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention",
-	Refused: "refused", Superseded: "superseded",
+	Refused: "refused", Superseded: "superseded", Malformed: "malformed",
 }
 
 // State returns the final state that corresponds to d.

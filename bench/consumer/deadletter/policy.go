@@ -148,6 +148,22 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 	return q.Move(entries...)
 }
 
+// Refuse archives the given records as [Refused]. Each must be unfinished or [Unsafe], or none is archived.
+func (q *Queue) Refuse(ids []string, by, reason string, now Time) error {
+	var entries []Entry
+	for _, id := range ids {
+		r, _ := q.Get(id)
+		e := Entry{Time: now, ID: id, From: r.State, To: UnderReview, Actor: by, Reason: reason}
+		if r.State == Quarantined || r.State == Archived {
+			entries = append(entries, e)
+			e.From = UnderReview
+		}
+		e.To, e.Disposition = Archived, Refused
+		entries = append(entries, e)
+	}
+	return q.Move(entries...)
+}
+
 // Expire archives unapproved records older than retention and returns their IDs in arrival order.
 func (q *Queue) Expire(retention time.Duration, now Time) ([]string, error) {
 	q.mu.RLock()

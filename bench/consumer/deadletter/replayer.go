@@ -34,9 +34,12 @@ type Replayer struct {
 // ReplayerOptions configures a [Replayer]. Actor, Schemas and Clock are required.
 type ReplayerOptions struct {
 	Actor      string // name written to the journal
-	Schemas    *Schemas
+	Schemas    SchemaChecker
 	Clock      func() Time // the store's clock, normally [dedup.Now]
 	Classifier Classifier  // classifies failed replays; the default is [Unclassified]
+
+	// Retention applies to records whose [Failure] has none.
+	Retention time.Duration
 
 	// RepeatsAreSafe declares that the effect is idempotent, however late it is repeated. No record is
 	// then archived as [Unsafe]. Do not set it if the receiver's idempotency keys expire.
@@ -50,8 +53,8 @@ func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer,
 		return nil, errors.New("replayer: queue is required")
 	case o.Actor == "":
 		return nil, errors.New("replayer: Actor is required")
-	case o.Schemas == nil || len(o.Schemas.Versions) == 0:
-		return nil, errors.New("replayer: Schemas needs at least one version")
+	case o.Schemas == nil:
+		return nil, errors.New("replayer: Schemas is required")
 	}
 	guard, err := dedup.NewGuard(store, dedup.FailClosed, o.Clock)
 	if err != nil {
@@ -114,17 +117,28 @@ type Sender func(ctx context.Context, payload []byte) error
 //
 // The check does not cover the time until the copy is consumed. A consumer that must not repeat
 // the effect has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
+//
+// The record moves to the second check before it is sent, and stays there after a crash or a failed send.
+// The next call counts it as replayed if its effect has been applied since, and otherwise sends it again.
 func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
-	return p.replay(ctx, id, m, nil, func(f *attempt) outcome {
-		verdict, err := p.claim(ctx, m.Key, f,
+	return p.replay(ctx, id, m, nil, p.sending(ctx, m.Key, send))
+}
+
+func (p *Replayer) sending(ctx context.Context, key dedup.Key, send Sender) func(*attempt) outcome {
+	return func(f *attempt) outcome {
+		verdict, err := p.claim(ctx, key, f,
 			func(context.Context, dedup.Token) ([]byte, error) { return nil, errUnclaimed })
-		if errors.Is(err, errUnclaimed) {
-			if err = send(ctx, f.schema.Payload); err == nil {
-				verdict = dedup.Applied
-			}
+		if !errors.Is(err, errUnclaimed) {
+			return outcome{verdict: verdict, err: err, maybeSent: p.queue.MaybeSent(f.record.ID)}
 		}
-		return outcome{verdict: verdict, err: err}
-	})
+		if err = f.beforeSend(); err == nil {
+			err = send(ctx, f.schema.Payload)
+		}
+		if err != nil {
+			return outcome{verdict: dedup.Wait, err: err}
+		}
+		return outcome{verdict: dedup.Applied}
+	}
 }
 
 // These errors make the guard release a claim without applying an effect.
@@ -163,9 +177,11 @@ type outcome struct {
 	verdict dedup.Verdict
 	bounced error // the handler's error
 	err     error
+
+	maybeSent bool // an earlier attempt began to send the message
 }
 
-// replay implements Replay, Resend and ReplayUnsafe.
+// replay implements Replay, Resend and their variants for unsafe records.
 func (p *Replayer) replay(
 	ctx context.Context, id string, m Message, d *Decision, apply func(*attempt) outcome,
 ) (Disposition, error) {
@@ -178,6 +194,9 @@ func (p *Replayer) replay(
 		return 0, err
 	}
 	f := attempt{replayer: p, record: &r, decision: d, schema: p.o.Schemas.Check(m.Version, m.Payload)}
+	if f.schema.Err != nil {
+		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", id, f.schema.Err)
+	}
 	if !f.schema.Compatible && p.queue.order == SchemaFirst {
 		return f.incompatible()
 	}
@@ -185,6 +204,8 @@ func (p *Replayer) replay(
 	switch {
 	case errors.Is(found.err, errSchemaFailed):
 		return f.incompatible()
+	case found.verdict == dedup.Skipped && found.maybeSent:
+		return p.queue.ConfirmSent(id, p.o.Actor, "the effect was applied after an interrupted send", p.o.Clock())
 	case found.verdict == dedup.Skipped:
 		return f.alreadyDone()
 	case found.bounced != nil:

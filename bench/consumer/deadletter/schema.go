@@ -1,6 +1,14 @@
 package deadletter
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
+
+// A SchemaChecker runs the schema check. [Schemas] implements it.
+type SchemaChecker interface {
+	Check(version int, payload []byte) SchemaResult
+}
 
 // Schemas describes a payload's schema history for the schema check.
 type Schemas struct {
@@ -27,11 +35,15 @@ type SchemaResult struct {
 	Payload    []byte // converted to the current schema
 	Converted  int    // number of upcasts
 	Finding    string // human-readable
+	Err        error  // set if the check could not be made; the record is then left unchanged
 }
 
 // Check reports whether a payload is compatible with the current schema, converting it if
 // necessary. Versions start at 1.
 func (s *Schemas) Check(version int, payload []byte) SchemaResult {
+	if len(s.Versions) == 0 {
+		return SchemaResult{Err: errors.New("the schema history has no versions")}
+	}
 	if version < 1 || version > len(s.Versions) {
 		return SchemaResult{Finding: fmt.Sprintf("unknown version %d (the latest is %d)", version, len(s.Versions))}
 	}

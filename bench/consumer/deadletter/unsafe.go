@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,22 +12,26 @@ import (
 // atMostOnce calls Guard.DoAtMostOnce with one extra condition: the message must be no older than
 // the dedup retention recorded with its failure, which may be shorter than the current retention.
 func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, r *Record, e dedup.Effect) (dedup.Verdict, error) {
-	origin, retention := min(r.Failure.Origin, r.Quarantined), r.Failure.Retention
+	origin, retention := min(r.Failure.Origin, r.Quarantined), cmp.Or(r.Failure.Retention, p.o.Retention)
+	var refusal error
 	verdict, _, err := p.guard.DoAtMostOnce(ctx, key, origin, func(ctx context.Context, t dedup.Token) ([]byte, error) {
 		var cause string
 		switch age := time.Duration(p.o.Clock() - origin); {
 		case retention <= 0:
 			cause = "the consumer fails open or did not set Failure.Retention"
 		case retention != dedup.Forever && origin <= 0:
-			cause = "the consumer did not set Failure.Origin"
+			cause = "dedup entries expire and the age of the message is unknown"
 		case age > retention:
-			cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age, retention)
+			cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age.Round(time.Millisecond), retention)
+		case r.Failure.Class == UnknownOutcome:
+			cause = "an attempt of the consumer ended without a result"
 		default:
 			return e(ctx, t)
 		}
-		return nil, fmt.Errorf("%w: %s", dedup.ErrUnknownOutcome, cause)
+		refusal = fmt.Errorf("%w: %s", dedup.ErrUnknownOutcome, cause)
+		return nil, refusal
 	})
-	return verdict, err
+	return verdict, cmp.Or(refusal, err) // The guard adds the dedup key, which must stay out of the journal.
 }
 
 // A Decision records who verified whether the effect of an [Unsafe] record was applied. Both
@@ -39,7 +44,6 @@ type Decision struct {
 
 // ReplayUnsafe replays an [Unsafe] record after a person has confirmed that its effect was not applied.
 // The schema check still applies, and a completion in the store still gives [AlreadyDone].
-// An unsafe record cannot be resent, because the consumer would not know the decision.
 //
 // The decision is journaled before the handler runs and covers only this call. After a crash or a bounce,
 // [Replayer.Replay] checks the record again. After [ErrBusy] the record is still unsafe; wait for the lease
@@ -47,6 +51,12 @@ type Decision struct {
 // [ErrStateChanged] if the record is not unsafe.
 func (p *Replayer) ReplayUnsafe(ctx context.Context, id string, d Decision, m Message, h Handler) (Disposition, error) {
 	return p.replay(ctx, id, m, &d, p.handling(ctx, m.Key, h))
+}
+
+// ResendUnsafe is like [Replayer.ReplayUnsafe], but sends the message as [Replayer.Resend] does. The consumer does
+// not know the decision, so one that calls [dedup.Guard.DoAtMostOnce] refuses the message again.
+func (p *Replayer) ResendUnsafe(ctx context.Context, id string, d Decision, m Message, s Sender) (Disposition, error) {
+	return p.replay(ctx, id, m, &d, p.sending(ctx, m.Key, s))
 }
 
 // ConfirmApplied changes an [Unsafe] record to [AlreadyDone] after a person has confirmed that its effect

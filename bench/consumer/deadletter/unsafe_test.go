@@ -257,7 +257,7 @@ func TestUnsafeReasons(t *testing.T) {
 			s.must(s.deliver(p, refuses))
 			s.ttl = 0
 			s.restart()
-		}, "Failure.Origin"},
+		}, "the age of the message is unknown"},
 		"origin in the future": {func(s *system, p payment) {
 			p.Created = s.now.Add(9 * day)
 			s.must(s.deliver(p, refuses))

@@ -55,7 +55,8 @@ func (g *Guard) checkNeverApplied(claim Claim, origin Time) error {
 	case origin <= 0:
 		return fmt.Errorf("%w: dedup entries expire and the origin of the message is not set", ErrUnknownOutcome)
 	case age > retention:
-		return fmt.Errorf("%w: the message is %s old and dedup entries are kept for %s", ErrUnknownOutcome, age, retention)
+		return fmt.Errorf("%w: the message is %s old and dedup entries are kept for %s",
+			ErrUnknownOutcome, age.Round(time.Millisecond), retention)
 	}
 	return nil
 }
