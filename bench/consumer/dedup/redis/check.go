@@ -1,13 +1,17 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/rueidis"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
 // A Finding is a server setting that can lose records.
@@ -42,7 +46,41 @@ func (s *Store) Check(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
+// History returns how far back the servers are known to have lost no completion before its TTL. That is 0
+// after an eviction, the uptime of a server without an append-only file, and otherwise [dedup.Forever].
+// It returns an error if no consumer has used the store's prefix, which suggests a wrong address.
+func (s *Store) History(ctx context.Context) (time.Duration, error) {
+	var counters rueidis.Commands
+	for tag := range Tags {
+		counters = append(counters, s.client.B().Exists().Key(fmt.Sprintf("%s:{%02x}", s.prefix, tag)).Build())
+	}
+	used := false
+	for _, reply := range s.client.DoMulti(ctx, counters...) {
+		exists, err := reply.AsBool()
+		if err != nil {
+			return 0, explain("exists", err)
+		}
+		used = used || exists
+	}
+	if !used {
+		return 0, fmt.Errorf("redis has no dedup keys with the prefix %q", s.prefix)
+	}
+	history := dedup.Forever
+	for address, node := range s.client.Nodes() {
+		info, err := readInfo(ctx, node)
+		switch uptime, _ := strconv.Atoi(info["uptime_in_seconds"]); {
+		case err != nil:
+			return 0, explain("check "+address, err)
+		case cmp.Or(info["evicted_keys"], "0") != "0":
+			history = 0
+		case info["aof_enabled"] != "1":
+			history = min(history, time.Duration(uptime)*time.Second)
+		}
+	}
+	return history, nil
+}
+
+func readInfo(ctx context.Context, node rueidis.Client) (map[string]string, error) {
 	text, err := node.Do(ctx, node.B().Info().Build()).ToString()
 	if err != nil {
 		return nil, err
@@ -52,6 +90,14 @@ func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
 		if name, value, found := strings.Cut(strings.TrimSpace(line), ":"); found {
 			info[name] = value
 		}
+	}
+	return info, nil
+}
+
+func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
+	info, err := readInfo(ctx, node)
+	if err != nil {
+		return nil, err
 	}
 	var findings []Finding
 	add := func(setting, value, risk string) {

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"strconv"
@@ -53,8 +54,8 @@ const DefaultTimeout = time.Second
 // responses. Use [dedup.WithTimeout] to limit the total duration of a call.
 func Dial(url string) (rueidis.Client, error) {
 	option, err := rueidis.ParseURL(url)
-	if err != nil {
-		return nil, fmt.Errorf("redis url: %w", err)
+	if err != nil { // The error can quote the password.
+		return nil, errors.New("redis url: invalid: write it like redis://USER:PASSWORD@HOST:6379/0, with %-encoded symbols")
 	}
 	option.DisableCache = true
 	if option.Dialer.Timeout == 0 {
