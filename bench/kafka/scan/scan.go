@@ -88,21 +88,7 @@ func Read(
 	if err := s.prepare(ctx); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var fetchErr, countErr error
-	rounds := make(chan []batch)
-	go func() {
-		defer close(rounds)
-		fetchErr = c.Explain(s.fetchAll(ctx, rounds), topic)
-	}()
-	for batches := range rounds {
-		for i := 0; i < len(batches) && countErr == nil; i++ {
-			if countErr = s.count(batches[i], add); countErr != nil {
-				cancel()
-			}
-		}
-	}
+	fetchErr, countErr := s.each(ctx, func(b batch) error { return s.count(b, add) })
 	if countErr != nil {
 		return nil, countErr
 	}
@@ -111,6 +97,46 @@ func Read(
 	}
 	s.result.Partial = fetchErr != nil
 	return &s.result, fetchErr
+}
+
+// Records calls add for each committed record of a topic, up to the end offsets that it has now, and returns
+// those offsets by partition. Unlike [Read], it passes whole records, which add may keep, and accepts an empty topic.
+func Records(ctx context.Context, c *kafka.Client, topic string, add func(*kgo.Record)) (ends []int64, _ error) {
+	s := &scanner{client: c, topic: topic}
+	if err := s.prepare(ctx); err != nil {
+		return nil, err
+	}
+	for _, c := range s.cursors {
+		ends = append(ends, c.End)
+	}
+	err, _ := s.each(ctx, func(b batch) error {
+		for _, r := range b.records {
+			if !r.Attrs.IsControl() && r.Offset < ends[r.Partition] {
+				add(r)
+			}
+		}
+		return nil
+	})
+	return ends, err
+}
+
+// each calls use for each batch, while another goroutine fetches the next ones.
+func (s *scanner) each(ctx context.Context, use func(batch) error) (fetchErr, useErr error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	rounds := make(chan []batch)
+	go func() {
+		defer close(rounds)
+		fetchErr = s.client.Explain(s.fetchAll(ctx, rounds), s.topic)
+	}()
+	for batches := range rounds {
+		for i := 0; i < len(batches) && useErr == nil; i++ {
+			if useErr = use(batches[i]); useErr != nil {
+				cancel()
+			}
+		}
+	}
+	return fetchErr, useErr
 }
 
 func (s *scanner) prepare(ctx context.Context) error {
