@@ -14,20 +14,21 @@ const module = "github.com/keyspread/keyspread/"
 var (
 	// allowedImporters restricts who may import a package directly.
 	allowedImporters = map[string]string{
-		`github.com/urfave/cli/.*`:           `cmd/.*`,
-		`gonum.org/v1/plot.*`:                `reports/figures`,
-		`github.com/twmb/franz-go/.*`:        `partition/deploy|bench/kafka.*|bench/consumer(/deadletter/headers|/examples/.*)?`,
-		`github.com/(twmb/avro|bufbuild/.*)`: `bench/kafka/serde`,
-		`github.com/parquet-go/.*`:           `bench/ingest.*`,
-		`github.com/goccy/go-yaml.*`:         `bench/config`,
-		`github.com/jackc/pgx/.*`:            `bench/consumer/dedup/postgres|bench/internal/testserver`,
-		`github.com/redis/rueidis`:           `bench/consumer/dedup/redis|bench/internal/testserver`,
-		`go.etcd.io/bbolt.*`:                 `bench/consumer/dedup/bolt`,
-		`bench/internal/testserver`:          `bench/kafka/kafkatest`,
-		`github.com/hashicorp/.*`:            `bench/contract`,
-		`github.com/aws/.*`:                  `bench/kafka`,
-		`reports.*`:                          `(cmd|reports)/.*`,
-		`bench.*`:                            `(cmd|reports|bench).*`,
+		`github.com/urfave/cli/.*`:              `cmd/.*`,
+		`gonum.org/v1/plot.*`:                   `reports/figures`,
+		`github.com/twmb/franz-go/.*`:           `partition/deploy|bench/kafka.*|bench/consumer(/deadletter/headers|/examples/.*)?`,
+		`github.com/(twmb/avro|bufbuild/.*)`:    `bench/kafka/serde`,
+		`github.com/parquet-go/.*`:              `bench/ingest.*`,
+		`github.com/goccy/go-yaml.*`:            `bench/config`,
+		`github.com/jackc/pgx/.*`:               `bench/(consumer/dedup/postgres|kafka/redrive|internal/testserver)`,
+		`github.com/redis/rueidis`:              `bench/consumer/dedup/redis|bench/internal/testserver`,
+		`bench/consumer/dedup/(redis|postgres)`: `bench/kafka/redrive`,
+		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
+		`bench/internal/testserver`:             `bench/kafka/kafkatest`,
+		`github.com/hashicorp/.*`:               `bench/contract`,
+		`github.com/aws/.*`:                     `bench/kafka`,
+		`reports.*`:                             `(cmd|reports)/.*`,
+		`bench.*`:                               `(cmd|reports|bench).*`,
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
@@ -38,8 +39,8 @@ var (
 		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|internal/.*)`,
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
 	}
-	// Only tests and other programs may link a database store or a test server.
-	neverImported = `bench/consumer/dedup/(bolt|redis|postgres)|bench/kafka/kafkatest`
+	// Only tests and other programs may link an embedded database or a test server.
+	neverImported = `bench/consumer/dedup/bolt|bench/kafka/kafkatest`
 )
 
 func matches(pattern, path string) bool {

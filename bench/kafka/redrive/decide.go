@@ -1,0 +1,161 @@
+package redrive
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A Filter selects the records that match all of its fields. The zero value selects every record.
+type Filter struct {
+	IDs   []string
+	Group string
+	Class deadletter.Class
+	// Since and Until limit the record's timestamp in the dead-letter topic. Until is exclusive.
+	Since, Until time.Time
+}
+
+// find returns the records that match f and are eligible. It returns an error if f has an ID that is unknown or not
+// eligible, or a group or class that no record has, because a misspelling would look like finished work.
+func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*letter, _ error) {
+	ids := map[string]bool{}
+	for _, id := range f.IDs {
+		switch r, known := t.queue.Get(id); {
+		case !known:
+			return nil, fmt.Errorf("unknown record %q; keyspread redrive status --format csv lists the IDs", id)
+		case !eligible(r):
+			return nil, fmt.Errorf("the record %q has the state %s, so this command does not apply to it", id, describe(r))
+		}
+		ids[id] = true
+	}
+	if f.Group != "" && !slices.ContainsFunc(t.letters, func(l *letter) bool { return l.Group == f.Group }) {
+		return nil, fmt.Errorf("no record has the group %q; keyspread redrive status lists the groups", f.Group)
+	}
+	if f.Class != "" && !slices.ContainsFunc(t.letters, func(l *letter) bool { return l.Class == f.Class }) {
+		return nil, fmt.Errorf("no record has the class %q; keyspread redrive status lists the classes", f.Class)
+	}
+	for _, l := range t.letters {
+		switch at := time.Unix(0, int64(l.timestamp)); {
+		case len(ids) > 0 && !ids[l.id], f.Group != "" && l.Group != f.Group, f.Class != "" && l.Class != f.Class:
+		case at.Before(f.Since), !f.Until.IsZero() && !at.Before(f.Until):
+		case eligible(t.state(l.id)):
+			found = append(found, l)
+		}
+	}
+	return found, nil
+}
+
+// ResultSchema identifies the JSON format of a [Result].
+const ResultSchema = "keyspread/redrive-result/v1"
+
+// A Result lists the records that a command selected, and their new states.
+type Result struct {
+	Schema   string    `json:"schema"`
+	Basis    string    `json:"basis"` // always "measured"
+	Topic    string    `json:"topic"`
+	Action   Action    `json:"action"`
+	Records  []Outcome `json:"records"`
+	Warnings []string  `json:"warnings,omitempty"`
+}
+
+// An Action is what a command did.
+type Action string
+
+// The actions.
+const (
+	Approve Action = "approve"
+	Archive Action = "archive"
+	DryRun  Action = "dry-run"
+	Execute Action = "execute"
+)
+
+// An Outcome is the new state of one record.
+type Outcome struct {
+	ID    string           `json:"id"`
+	Topic string           `json:"topic,omitempty"` // the original topic
+	Group string           `json:"group,omitempty"`
+	Class deadletter.Class `json:"class"`
+	// State is approved, [Replayed], [NotChecked] or the name of a [deadletter.Disposition].
+	State  string `json:"state"`
+	Reason string `json:"reason"`
+}
+
+// States that are not the name of a disposition.
+const (
+	Replayed   = "replayed"    // sent to its original topic, and not dead-lettered again
+	NotChecked = "not-checked" // a check could not be made, so the record is unchanged
+)
+
+func (t *Topic) result(action Action, letters []*letter) *Result {
+	result := &Result{Schema: ResultSchema, Basis: "measured", Topic: t.name, Action: action, Records: []Outcome{}}
+	for _, l := range letters {
+		result.Records = append(result.Records, t.outcome(l))
+	}
+	return result
+}
+
+func (t *Topic) outcome(l *letter) Outcome {
+	r := t.state(l.id)
+	o := Outcome{ID: l.id, Topic: l.Topic, Group: l.Group, Class: l.Class, State: describe(r), Reason: r.Reason}
+	if r.Disposition == deadletter.Incompatible {
+		o.Reason = r.Note
+	}
+	return o
+}
+
+func idsOf(letters []*letter) (ids []string) {
+	for _, l := range letters {
+		ids = append(ids, l.id)
+	}
+	return ids
+}
+
+// Approve approves the waiting records that match f. Records that arrive later are not approved.
+// The journal records the person and the reason, which are both required.
+func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
+	found, err := t.find(f, waiting)
+	if err == nil {
+		err = t.queue.Approve(idsOf(found), by, reason, dedup.Now())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t.result(Approve, found), nil
+}
+
+// ApproveBy approves the records that the policies select. It approves none if a policy exceeds its maximum.
+func (t *Topic) ApproveBy(policies []*deadletter.Policy) (*Result, error) {
+	now := dedup.Now()
+	for _, p := range policies {
+		if _, err := t.queue.Select(p, now); err != nil {
+			return nil, err
+		}
+	}
+	candidates, _ := t.find(Filter{}, waiting)
+	for _, p := range policies {
+		if _, err := t.queue.ApproveBy(p, now); err != nil {
+			return nil, err
+		}
+	}
+	result := t.result(Approve, slices.DeleteFunc(candidates, func(l *letter) bool { return waiting(t.state(l.id)) }))
+	for _, lint := range deadletter.LintPolicies(policies, t.queue, "", now).Policies {
+		result.Warnings = append(result.Warnings, lint.Warnings...)
+	}
+	return result, nil
+}
+
+// Archive archives the waiting, approved and unsafe records that match f, so that they are never replayed.
+// The journal records the person and the reason, which are both required.
+func (t *Topic) Archive(f Filter, by, reason string) (*Result, error) {
+	found, err := t.find(f, unresolved)
+	if err == nil {
+		err = t.queue.Refuse(idsOf(found), by, reason, dedup.Now())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return t.result(Archive, found), nil
+}

@@ -1,0 +1,229 @@
+//go:build kafka
+
+package redrive_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+)
+
+var lifetimes = dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
+
+func postgresStore(t *testing.T) (dedup.Store, string) {
+	url := testserver.Postgres(t)
+	pool, err := pgxpool.New(t.Context(), url)
+	assert.NilError(t, err)
+	t.Cleanup(pool.Close)
+	store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
+	assert.NilError(t, err)
+	assert.NilError(t, store.Migrate(t.Context()))
+	return store, url
+}
+
+func redisStore(t *testing.T) (dedup.Store, string) {
+	url := testserver.NewRedis(t, "--appendonly", "yes").Address()
+	client, err := redis.Dial(url + "?write_timeout=30s")
+	assert.NilError(t, err)
+	t.Cleanup(client.Close)
+	store, err := redis.New(client, redis.Options{Lifetimes: lifetimes})
+	assert.NilError(t, err)
+	return store, url
+}
+
+// In the incident, 200 payments fail while the bank is down. Three have an old schema, and 12 others succeed on a
+// delayed retry. The operator uses the command line while the consumer runs.
+func TestKafkaIncident(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "keyspread")
+	kafkatest.Run(t, exec.Command("go", "build", "-o", binary, "github.com/keyspread/keyspread/cmd/keyspread"))
+	cluster := kafkatest.Start(t, kafkatest.Options{})
+	for name, row := range map[string]struct {
+		store   func(*testing.T) (dedup.Store, string)
+		killsAt []int // the numbers of replays after which run is killed
+	}{
+		"postgres":        {postgresStore, nil},
+		"postgres-killed": {postgresStore, []int{92}},
+		"redis":           {redisStore, nil},
+		"redis-killed":    {redisStore, []int{20, 40, 60, 80, 100}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store, storeURL := row.store(t)
+			b := startBank(t, cluster, name, store)
+			b.pay(0, 200)
+			journal, url := filepath.Join(t.TempDir(), "journal"), "kafka://"+cluster.Addr+"/"+name+".dlt"
+			command := func(args ...string) *exec.Cmd {
+				return exec.CommandContext(t.Context(), binary, append([]string{"redrive"}, args...)...)
+			}
+			output := func(args ...string) string {
+				out := kafkatest.Run(t, command(args...))
+				t.Logf("keyspread redrive %s\n%s", strings.Join(args, " "), out)
+				return out
+			}
+			b.awaitEnd(name+".dlt", 200)
+			b.down.Store(false)
+			b.pay(0, 12)
+			b.awaitConsumer()
+
+			assert.Check(t, is.Contains(output("status", url), "has 200 unresolved records"))
+			assert.Check(t, is.Contains(
+				output("approve", url, "--journal", journal, "--class", "dependency-down", "--reason", "the bank is up"),
+				"Approved 200 records."))
+			const sum = "200 records = 12 already done + 3 incompatible + 185 replayed."
+			run := []string{"run", url, "--journal", journal, "--store", storeURL, "--json-schema", schemaFile}
+			approved, _ := os.ReadFile(journal)
+			assert.Check(t, is.Contains(output(run...), "Dry run: "+sum))
+			afterDryRun, _ := os.ReadFile(journal)
+			assert.Check(t, bytes.Equal(afterDryRun, approved))
+			assert.Equal(t, b.end(name), int64(212))
+
+			run = append(run, "--execute")
+			for _, replays := range row.killsAt {
+				cmd := command(append(run, "--max-rate", "20/s")...)
+				assert.NilError(t, cmd.Start())
+				b.awaitEnd(name, int64(212+replays))
+				assert.NilError(t, cmd.Process.Signal(syscall.SIGSTOP)) // It keeps the lock on the journal.
+				assert.Check(t, is.Contains(output("status", url, "--journal", journal), "approved"))
+				assert.NilError(t, cmd.Process.Kill())
+				assert.ErrorContains(t, cmd.Wait(), "killed")
+				b.awaitConsumer()
+			}
+			if out := output(run...); row.killsAt == nil {
+				assert.Check(t, is.Contains(out, sum))
+			}
+			b.awaitConsumer()
+
+			metrics := output("status", url, "--journal", journal, "--format", "prometheus")
+			for _, line := range []string{
+				`records{state="already-done",topic="%s.dlt"} 12`, `records{state="incompatible",topic="%s.dlt"} 3`,
+				`records{state="replayed",topic="%s.dlt"} 185`, `depth{topic="%s.dlt"} 0`,
+				`replay_success_ratio{topic="%s.dlt"} 1`,
+			} {
+				assert.Check(t, is.Contains(metrics, "\nkeyspread_dlt_"+fmt.Sprintf(line, name)+"\n"))
+			}
+			assert.Check(t, is.Contains(output("verify", journal), "The journal is intact and has 200 records."))
+			assert.Check(t, is.Contains(output(run...), "No record is ready"))
+			assert.Assert(t, b.end(name) <= int64(212+185+len(row.killsAt)))
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			assert.Equal(t, len(b.charges), 197)
+			for payment, n := range b.charges {
+				assert.Check(t, n == 1, "%s was charged %d times", payment, n)
+			}
+		})
+	}
+}
+
+// A bank is a consumer that counts the charges of each payment. Its topic and its group have the same name.
+type bank struct {
+	*testing.T
+	cluster *kafkatest.Cluster
+	name    string
+	down    atomic.Bool
+	mu      sync.Mutex
+	charges map[string]int
+}
+
+func startBank(t *testing.T, cluster *kafkatest.Cluster, name string, store dedup.Store) *bank {
+	cluster.CreateTopic(t, name, 6, 1)
+	cluster.CreateTopic(t, name+".dlt", 2, 1)
+	b := &bank{T: t, cluster: cluster, name: name, charges: map[string]int{}}
+	b.down.Store(true)
+	errDown := errors.New("the bank is down")
+	paymentID := func(r *kgo.Record) (dedup.Key, error) {
+		var payment struct{ ID string }
+		err := json.Unmarshal(r.Value, &payment)
+		return dedup.Key(payment.ID), err
+	}
+	config := consumer.Config{
+		Group: name, Topics: []string{name}, DeadLetterTopic: name + ".dlt", Key: paymentID, Attempts: 1,
+		Classifier: deadletter.Classifier{{Err: errDown, Class: deadletter.DependencyDown}},
+		Logger:     slog.New(slog.DiscardHandler),
+		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r *kgo.Record) error {
+			if b.down.Load() {
+				return errDown
+			}
+			id, err := paymentID(r)
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.charges[string(id)]++
+			return err
+		}),
+	}
+	stopped := make(chan error)
+	go func() {
+		stopped <- consumer.Run(t.Context(), config, kgo.SeedBrokers(cluster.Addr), kgo.AutoCommitInterval(100*time.Millisecond))
+	}()
+	t.Cleanup(func() { assert.Check(t, <-stopped) })
+	return b
+}
+
+func (b *bank) pay(from, to int) {
+	var records []*kgo.Record
+	for i := from; i < to; i++ {
+		amount := `"cents":100`
+		if 12 <= i && i < 15 {
+			amount = `"euros":"1.00"`
+		}
+		records = append(records, &kgo.Record{
+			Topic: b.name, Key: fmt.Append(nil, "account-", i%40), Value: fmt.Appendf(nil, `{"id":"p-%d",%s}`, i, amount),
+		})
+	}
+	assert.NilError(b, b.cluster.Client.ProduceSync(b.Context(), records...).FirstErr())
+}
+
+func (b *bank) end(topic string) (sum int64) {
+	ends, err := b.cluster.Admin.ListEndOffsets(b.Context(), topic)
+	assert.NilError(b, err)
+	for _, end := range ends[topic] {
+		sum += end.Offset
+	}
+	return sum
+}
+
+func (b *bank) awaitEnd(topic string, want int64) {
+	kafkatest.Eventually(b, func() error {
+		if got := b.end(topic); got < want {
+			return fmt.Errorf("topic %s has %d of %d records", topic, got, want)
+		}
+		return nil
+	})
+}
+
+func (b *bank) awaitConsumer() {
+	kafkatest.Eventually(b, func() error {
+		commits, err := b.cluster.Admin.FetchOffsets(b.Context(), b.name)
+		lag := b.end(b.name)
+		for _, commit := range commits[b.name] {
+			lag -= commit.At
+		}
+		if err == nil && lag > 0 {
+			err = fmt.Errorf("the consumer has a lag of %d", lag)
+		}
+		return err
+	})
+}

@@ -1,0 +1,243 @@
+package redrive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/time/rate"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/kafka/serde"
+)
+
+// RunOptions configures [Topic.Run]. Store, Schema and Rate are required.
+type RunOptions struct {
+	Filter
+	// Execute sends the records. Without it, Run changes only the queue, which must then be in memory.
+	Execute bool
+	Rate    float64 // records sent per second, at most
+
+	Store  *Store          // the consumer's dedup store
+	Schema serde.Validator // the consumer's current schema
+
+	// Key and TTL give the dedup key and the store's TTL for records whose headers do not have them.
+	// Key returns nil if a record has no key. TTL is [dedup.Forever] if the store has none.
+	Key func(*kgo.Record) ([]byte, error)
+	TTL time.Duration
+
+	// NotApplied, if set, selects the unsafe records instead of the approved ones. It says who has confirmed
+	// that their effects were not applied.
+	NotApplied *deadletter.Decision
+
+	Progress func(done float64) // if set, receives the finished share of the records
+}
+
+type run struct {
+	*Topic
+	RunOptions
+	replayer   *deadletter.Replayer
+	limiter    *rate.Limiter
+	sent       bool           // the previous record was sent
+	partitions map[string]int // of the original topics
+}
+
+// Run checks the approved records that match the filter, in the order of their original offsets. It sends those
+// that pass to their original partitions with their key, value and headers, and archives those that fail.
+// A record for which a check cannot be made stays approved and is reported as [NotChecked].
+//
+// Run stops at an error of the store, the journal or the producer. It can be repeated after an error or a crash.
+// It may then send the interrupted record a second time, which the consumer skips as a duplicate.
+func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
+	letters, err := t.findReplays(o)
+	if err != nil {
+		return nil, err
+	}
+	r := &run{Topic: t, RunOptions: o, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1), partitions: map[string]int{}}
+	r.limiter.Allow() // The first record does not wait.
+	r.replayer, err = deadletter.NewReplayer(t.queue, readOnly{o.Store.store, o.Store.history},
+		deadletter.ReplayerOptions{Actor: actor, Schemas: validator(o.Schema), Clock: dedup.Now, Retention: o.TTL})
+	if err != nil {
+		return nil, err
+	}
+	result := t.result(DryRun, nil)
+	if result.Warnings = o.Store.warnings; o.Execute {
+		result.Action = Execute
+	}
+	for i, l := range letters {
+		err := r.replay(ctx, l)
+		outcome := t.outcome(l)
+		if cause, ok := errors.AsType[notChecked](err); ok {
+			outcome.State, outcome.Reason = NotChecked, cause.Error()
+		} else if err != nil {
+			return nil, fmt.Errorf("stopped after %d of %d records; repeat the command to resume: %w", i, len(letters), err)
+		}
+		if result.Records = append(result.Records, outcome); o.Progress != nil {
+			o.Progress(float64(i+1) / float64(len(letters)))
+		}
+	}
+	return result, nil
+}
+
+func (t *Topic) findReplays(o RunOptions) ([]*letter, error) {
+	eligible := approved
+	if o.NotApplied != nil {
+		eligible = unsafe
+	}
+	letters, err := t.find(o.Filter, eligible)
+	group := ""
+	for _, l := range letters {
+		if group = cmp.Or(group, l.Group); l.Group != "" && l.Group != group {
+			return nil, fmt.Errorf("the records are from the groups %q and %q, and each has its own dedup store; "+
+				"replay one at a time, as with --group %[1]q", group, l.Group)
+		}
+		if l.record == nil {
+			return nil, fmt.Errorf("the record %q changed its state after the topic was loaded; load it again", l.id)
+		}
+	}
+	slices.SortStableFunc(letters, func(a, b *letter) int { return cmp.Compare(a.Offset, b.Offset) })
+	return letters, err
+}
+
+// A notChecked error says why a check could not be made for one record.
+type notChecked struct{ error }
+
+func (r *run) replay(ctx context.Context, l *letter) error {
+	// Waiting before the checks keeps their results fresh. Only records that were sent count towards the rate.
+	if r.sent {
+		if err := r.limiter.Wait(ctx); err != nil {
+			return err
+		}
+	}
+	if r.sent = false; ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if l.invalid {
+		return r.archiveMalformed(l, l.Error)
+	}
+	if i := slices.IndexFunc(l.record.Headers, isSchemaID); i >= 0 {
+		if _, err := r.Schema(l.record.Value); err != nil {
+			return notChecked{fmt.Errorf("a schema ID in the header %q is not supported", l.record.Headers[i].Key)}
+		}
+	}
+	key, err := r.dedupKey(l)
+	if err != nil {
+		if _, invalid := r.Schema(l.record.Value); errors.Is(invalid, serde.ErrIncompatible) {
+			return r.archiveMalformed(l, "no dedup key, and "+invalid.Error())
+		}
+		return notChecked{err}
+	}
+	if cmp.Or(r.state(l.id).Failure.Retention, r.TTL) == 0 {
+		return notChecked{errors.New("the headers do not have the TTL of the dedup store; give it with --ttl")}
+	}
+	if err := r.checkPartition(ctx, l); err != nil {
+		return err
+	}
+	message := deadletter.Message{Key: key, Payload: l.record.Value}
+	send := func(ctx context.Context, _ []byte) error { return r.send(ctx, l) }
+	if r.NotApplied != nil {
+		_, err = r.replayer.ResendUnsafe(ctx, l.id, *r.NotApplied, message, send)
+	} else {
+		_, err = r.replayer.Resend(ctx, l.id, message, send)
+	}
+	switch {
+	case errors.Is(err, deadletter.ErrUnsafe), errors.Is(err, deadletter.ErrIncompatible):
+		return nil // The record is archived.
+	case errors.Is(err, deadletter.ErrBusy):
+		return notChecked{errors.New("a consumer holds a claim on the dedup key; repeat the command after its lease")}
+	}
+	return err
+}
+
+// isSchemaID recognises the headers in which the Confluent and Apicurio serialisers can put a schema ID. The value
+// is then not in the wire format, and would look malformed.
+func isSchemaID(h kgo.RecordHeader) bool {
+	return h.Key == "__value_schema_id" || h.Key == "apicurio.value.globalId" || h.Key == "apicurio.value.contentId"
+}
+
+func (r *run) archiveMalformed(l *letter, reason string) error {
+	from := r.state(l.id).State
+	if from.Final() {
+		return notChecked{errors.New(reason)}
+	}
+	return r.queue.Move(deadletter.Entry{
+		Time: dedup.Now(), ID: l.id, From: from, To: deadletter.Archived, Disposition: deadletter.Malformed,
+		Actor: actor, Reason: reason,
+	})
+}
+
+func (r *run) dedupKey(l *letter) (dedup.Key, error) {
+	if len(l.DedupKey) > 0 {
+		return l.DedupKey, dedup.CheckKey(l.DedupKey)
+	}
+	if r.Key == nil {
+		return nil, errors.New("the headers do not have the dedup key; give its field with --key, such as value:id")
+	}
+	key, err := r.Key(l.record)
+	if err == nil && len(key) == 0 {
+		err = errors.New("--key finds no value; check the name of the field")
+	}
+	return key, cmp.Or(err, dedup.CheckKey(key))
+}
+
+// checkPartition checks that the original partition exists, so that a dry run reports it too.
+func (r *run) checkPartition(ctx context.Context, l *letter) error {
+	n, known := r.partitions[l.Topic]
+	if !known {
+		m, err := r.client.Topic(ctx, l.Topic)
+		if err != nil && !errors.Is(err, kerr.UnknownTopicOrPartition) && !errors.Is(err, kerr.InvalidTopicException) {
+			return err
+		}
+		n = len(m.Topics[l.Topic].Partitions)
+		r.partitions[l.Topic] = n
+	}
+	if int(l.Partition) >= n {
+		return notChecked{fmt.Errorf("this cluster has no topic %q with a partition %d", l.Topic, l.Partition)}
+	}
+	return nil
+}
+
+func (r *run) send(ctx context.Context, l *letter) error {
+	if !r.Execute {
+		return nil
+	}
+	r.sent = true
+	// An idempotent producer does not give up on a request that it has sent, so ProduceSync could wait forever.
+	ctx, cancel := context.WithTimeout(ctx, r.client.Timeout)
+	defer cancel()
+	done := make(chan error, 1)
+	r.client.Produce(ctx, headers.Replay(l.id, l.record, l.Letter), func(_ *kgo.Record, err error) { done <- err })
+	var err error
+	select {
+	case err = <-done:
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return fmt.Errorf("not authorised to write to topic %q; add the Write ACL", l.Topic)
+	} else if err != nil {
+		return fmt.Errorf("produce to topic %q: %w", l.Topic, r.client.Explain(err, l.Topic))
+	}
+	return nil
+}
+
+// A validator is a [deadletter.SchemaChecker] that never converts payloads.
+type validator serde.Validator
+
+func (v validator) Check(_ int, payload []byte) deadletter.SchemaResult {
+	switch finding, err := v(payload); {
+	case errors.Is(err, serde.ErrIncompatible):
+		return deadletter.SchemaResult{Finding: err.Error()}
+	case err != nil:
+		return deadletter.SchemaResult{Err: notChecked{err}}
+	default:
+		return deadletter.SchemaResult{Compatible: true, Payload: payload, Finding: finding}
+	}
+}

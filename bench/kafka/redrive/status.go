@@ -1,0 +1,77 @@
+package redrive
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// StatusSchema identifies the JSON format of a [Status].
+const StatusSchema = "keyspread/redrive-status/v1"
+
+// A Status summarises a dead-letter topic and its journal.
+type Status struct {
+	Schema string               `json:"schema"`
+	Basis  string               `json:"basis"` // always "measured"
+	Topic  string               `json:"topic"`
+	Time   deadletter.Timestamp `json:"time"`
+
+	// Journal is the journal's file name, which the caller sets. Without a journal, every record is waiting.
+	Journal string `json:"journal,omitempty"`
+	// States counts the records by state: waiting, approved, replayed, or a [deadletter.Disposition].
+	States map[string]int64 `json:"states"`
+	// Records are those that still need an operator: the waiting, approved and unsafe ones. Their number is the depth.
+	Records []Pending `json:"records"`
+
+	WindowSeconds float64 `json:"windowSeconds"`
+	Arrivals      int64   `json:"arrivals"` // records of the topic with a timestamp in the window before Time
+
+	// UnknownFailureTimes counts the records whose timestamp is not the time of the failure, as with Kafka Connect.
+	UnknownFailureTimes int64 `json:"unknownFailureTimes"`
+}
+
+// A Pending record still needs an operator.
+type Pending struct {
+	ID    string           `json:"id"`
+	State string           `json:"state"`
+	Topic string           `json:"topic,omitempty"` // the original topic
+	Group string           `json:"group,omitempty"`
+	Class deadletter.Class `json:"class"`
+	Error string           `json:"error,omitempty"`
+	// Failed is when the record was first dead-lettered, and Produced is when it was first produced. A failed
+	// replay changes neither. They are zero if unknown.
+	Failed   deadletter.Timestamp `json:"failed,omitzero"`
+	Produced deadletter.Timestamp `json:"produced,omitzero"`
+	Replays  int                  `json:"replays"`
+}
+
+// Status returns the state of the topic at now, with the arrivals in the window before it. Records are sorted by
+// the time of their first failure.
+func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
+	s := &Status{
+		Schema: StatusSchema, Basis: "measured", Topic: t.name, Time: deadletter.Timestamp(now),
+		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(),
+	}
+	for r := range t.queue.All() {
+		s.States[describe(r)]++
+	}
+	for _, l := range t.letters {
+		if l.timestamp > now.Add(-window) {
+			s.Arrivals++
+		}
+		if l.Failed.IsZero() && !l.invalid {
+			s.UnknownFailureTimes++
+		}
+		if r := t.state(l.id); unresolved(r) {
+			s.Records = append(s.Records, Pending{
+				ID: l.id, State: describe(r), Topic: l.Topic, Group: r.Failure.Service, Class: r.Failure.Class, Error: l.Error,
+				Failed: deadletter.Timestamp(r.Quarantined), Produced: deadletter.Timestamp(r.Failure.Origin), Replays: r.Replays,
+			})
+		}
+	}
+	slices.SortStableFunc(s.Records, func(a, b Pending) int { return cmp.Compare(a.Failed, b.Failed) })
+	return s
+}
