@@ -1,4 +1,4 @@
-// Package reports writes results as text, Markdown, CSV, JSON, JUnit XML and Go benchmark output.
+// Package reports writes results as text, Markdown, CSV, JSON, JUnit XML, Prometheus metrics and Go benchmark output.
 //
 // A [Document] describes a result without reference to any format. Package views builds documents,
 // [Encode] writes them, package figures draws their charts, and package html writes a page with both.
@@ -43,6 +43,8 @@ type Document struct {
 	Rows RowSource
 	// Benchmarks are the lines of the Go benchmark output.
 	Benchmarks []Benchmark
+	// Gauges are the samples of the Prometheus output.
+	Gauges []Gauge
 	// Findings are the checks for JUnit output, GitHub annotations and the exit code.
 	Findings []Finding
 }
@@ -115,6 +117,8 @@ const (
 	Bench    Format = "bench"    // Go benchmark format, for benchstat
 	JUnit    Format = "junit"    // JUnit XML, for CI servers
 	GitHub   Format = "github"   // GitHub Actions annotations
+
+	Prometheus Format = "prometheus" // the text exposition format, as for the node exporter's textfile collector
 )
 
 // CommonFormats returns the formats that every result supports.
@@ -128,6 +132,8 @@ var encoders = map[Format]func(io.Writer, *Document) error{
 	Bench:    encodeBench,
 	JUnit:    encodeJUnit,
 	GitHub:   encodeGitHub,
+
+	Prometheus: encodePrometheus,
 }
 
 // Encode writes d in format f. It returns an error if the format is unknown, if d has no data for
