@@ -49,7 +49,7 @@ func command(tb testing.TB, name string, args ...string) *exec.Cmd {
 }
 
 // Java returns a command that runs a class or a source file. The class path has the broker, its tools,
-// the Java client and the command's directory.
+// the Java client, Kafka Connect, Spring Kafka and the command's directory.
 func Java(tb testing.TB, args ...string) *exec.Cmd {
 	tb.Helper()
 	const maven = "mvn -B -q -U dependency:copy-dependencies -DoutputDirectory=."
