@@ -1,26 +1,32 @@
 // Package headers reads and writes the Kafka headers that describe a dead letter.
 //
+// [Parse] and [Replay] accept the dead letters of:
+//
+//   - the consumer loop of this module;
+//   - the DeadLetterPublishingRecoverer of Spring Kafka, with kafka_dlt-* headers;
+//   - its @RetryableTopic, with kafka_original-* and kafka_exception-* headers;
+//   - a Kafka Connect sink with errors.deadletterqueue.context.headers.enable=true, with __connect.errors.* headers.
+//
 // The consumer loop writes these headers, whose values are text except for the dedup key:
 //
 //	keyspread.dlt.topic      original topic
 //	keyspread.dlt.partition  original partition
 //	keyspread.dlt.offset     original offset
-//	keyspread.dlt.timestamp  when the record was first produced, in Unix milliseconds
+//	keyspread.dlt.timestamp  when the record was first produced, in Unix milliseconds; absent if unknown
 //	keyspread.dlt.group      consumer group
 //	keyspread.dlt.class      failure class
 //	keyspread.dlt.error      last error
 //	keyspread.dlt.dedup-key  dedup key; absent if the consumer could not compute it
 //	keyspread.dlt.dedup-ttl  TTL of the dedup store, e.g. 24h0m0s, or "forever"; absent if unknown
 //
-// A replayed record has none of them, and has these instead:
+// A replayed record has no failure or retry headers of any format. It has these instead, and Spring Kafka and
+// Kafka Connect keep them if the record fails again:
 //
 //	keyspread.replay.id         ID of the dead letter, as topic/partition/offset
-//	keyspread.replay.timestamp  when the record was first produced, in Unix milliseconds
+//	keyspread.replay.timestamp  when the record was first produced, in Unix milliseconds; absent if unknown
 package headers
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,17 +46,20 @@ const (
 
 // A Letter is what the headers of a dead letter say about it.
 type Letter struct {
-	// Topic, Partition and Offset locate the record that failed.
+	// Topic, Partition and Offset locate the record that failed. With @RetryableTopic, that is the record in
+	// the main topic.
 	Topic     string
 	Partition int32
 	Offset    int64
 
+	// Kafka Connect copies the record's timestamp to the dead letter, so Failed is unknown. If its dead-letter
+	// topic has message.timestamp.type=LogAppendTime, Produced is unknown instead.
 	Produced time.Time // when the record was first produced, before any replay; zero if unknown
 	Failed   time.Time // when it was dead-lettered; zero if unknown
 
-	Group string // consumer group or connector; empty if unknown
-	Class deadletter.Class
-	Error string
+	Group string           // consumer group or connector; empty if unknown
+	Class deadletter.Class // for Java, the exception that the application or plugin threw; [Parse] always sets it
+	Error string           // can contain data of the record
 
 	DedupKey dedup.Key     // nil if unknown
 	DedupTTL time.Duration // [dedup.Forever] without a TTL; 0 if unknown
@@ -58,12 +67,11 @@ type Letter struct {
 	ReplayOf string // ID of the dead letter whose replay failed, if any
 }
 
-// Produced returns when r was first produced. It differs from r.Timestamp if r is a replay.
+// Produced returns when r was first produced, or the zero time if that is unknown. It differs from r.Timestamp
+// if r is a replay or has failed before.
 func Produced(r *kgo.Record) time.Time {
-	if ms, err := strconv.ParseInt(string(last(r, replayTimestamp)), 10, 64); err == nil {
-		return time.UnixMilli(ms)
-	}
-	return r.Timestamp
+	t, _ := firstProduced(r.Headers, r.Timestamp) // An invalid header makes the time unknown.
+	return t
 }
 
 // DeadLetter returns a record for topic with the key, value and headers of r, and the headers of l.
@@ -76,7 +84,9 @@ func DeadLetter(topic string, r *kgo.Record, l Letter) *kgo.Record {
 	add("topic", r.Topic)
 	add("partition", strconv.Itoa(int(r.Partition)))
 	add("offset", strconv.FormatInt(r.Offset, 10))
-	add("timestamp", strconv.FormatInt(Produced(r).UnixMilli(), 10))
+	if t := Produced(r); !t.IsZero() {
+		add("timestamp", strconv.FormatInt(t.UnixMilli(), 10))
+	}
 	add("group", l.Group)
 	add("class", string(l.Class))
 	add("error", strings.ToValidUTF8(l.Error[:min(len(l.Error), maxErrorBytes)], ""))
@@ -99,8 +109,7 @@ const maxErrorBytes = 1 << 10
 // [kgo.ManualPartitioner].
 func Replay(id string, r *kgo.Record, l Letter) *kgo.Record {
 	out := &kgo.Record{Topic: l.Topic, Partition: l.Partition, Key: r.Key, Value: r.Value}
-	out.Headers = append(without(r.Headers, ownPrefix, replayID, replayTimestamp),
-		kgo.RecordHeader{Key: replayID, Value: []byte(id)})
+	out.Headers = append(without(r.Headers, failurePrefixes...), kgo.RecordHeader{Key: replayID, Value: []byte(id)})
 	if !l.Produced.IsZero() {
 		out.Headers = append(out.Headers,
 			kgo.RecordHeader{Key: replayTimestamp, Value: strconv.AppendInt(nil, l.Produced.UnixMilli(), 10)})
@@ -108,41 +117,12 @@ func Replay(id string, r *kgo.Record, l Letter) *kgo.Record {
 	return out
 }
 
-// Parse reads the headers of a record of a dead-letter topic. It returns an error if they do not
-// say where the record came from, or have an invalid value.
-func Parse(r *kgo.Record) (Letter, error) {
-	get := func(name string) string { return string(last(r, ownPrefix+name)) }
-	if get("topic") == "" {
-		return Letter{}, errors.New("no header names the original topic")
-	}
-	l := Letter{
-		Topic: get("topic"), Failed: r.Timestamp, Group: get("group"), Class: deadletter.Class(get("class")),
-		Error: get("error"), DedupKey: last(r, ownPrefix+"dedup-key"), ReplayOf: string(last(r, replayID)),
-	}
-	partition, err1 := strconv.ParseInt(get("partition"), 10, 32)
-	offset, err2 := strconv.ParseInt(get("offset"), 10, 64)
-	ms, err3 := strconv.ParseInt(get("timestamp"), 10, 64)
-	l.Partition, l.Offset, l.Produced = int32(partition), offset, time.UnixMilli(ms)
-	var err4 error
-	if ttl := get("dedup-ttl"); ttl == "forever" {
-		l.DedupTTL = dedup.Forever
-	} else if ttl != "" {
-		l.DedupTTL, err4 = time.ParseDuration(ttl)
-	}
-	if err := errors.Join(err1, err2, err3, err4); err != nil {
-		return Letter{}, fmt.Errorf("invalid header: %w", err)
-	}
-	return l, nil
-}
-
-// last returns the value of the last header with the given key, or nil.
-func last(r *kgo.Record, key string) []byte {
-	for _, h := range slices.Backward(r.Headers) {
-		if h.Key == key {
-			return h.Value
-		}
-	}
-	return nil
+// failurePrefixes match the headers that earlier failures, retries and replays have added.
+var failurePrefixes = []string{
+	ownPrefix, replayID, replayTimestamp,
+	"kafka_dlt-", "kafka_original-", "kafka_exception-", "kafka_key-exception-", "kafka_deliveryAttempt",
+	"retry_topic-", "springDeserializerException",
+	"__connect.errors.",
 }
 
 // without returns a copy of headers without those whose keys have one of the prefixes.

@@ -1,0 +1,227 @@
+package headers
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// A format holds the header keys of one kind of dead letter.
+type format struct {
+	topic, partition, offset, timestamp, group string
+
+	class, message []string // The last header with any of these keys counts.
+	binary         bool     // Numbers are big-endian and not decimal.
+}
+
+var (
+	own = &format{
+		topic: ownPrefix + "topic", partition: ownPrefix + "partition", offset: ownPrefix + "offset",
+		timestamp: ownPrefix + "timestamp", group: ownPrefix + "group",
+		class: []string{ownPrefix + "class"}, message: []string{ownPrefix + "error"},
+	}
+	connect = &format{
+		topic: "__connect.errors.topic", partition: "__connect.errors.partition", offset: "__connect.errors.offset",
+		group:   "__connect.errors.connector.name",
+		class:   []string{"__connect.errors.exception.class.name"},
+		message: []string{"__connect.errors.exception.message"},
+	}
+	recoverer  = spring("kafka_dlt-")
+	retryTopic = spring("kafka_")
+)
+
+func spring(prefix string) *format {
+	return &format{
+		topic: prefix + "original-topic", partition: prefix + "original-partition", offset: prefix + "original-offset",
+		timestamp: prefix + "original-timestamp", group: "kafka_dlt-original-consumer-group",
+		// The cause follows the exception that wraps it.
+		class:   []string{prefix + "exception-fqcn", prefix + "key-exception-fqcn", prefix + "exception-cause-fqcn"},
+		message: []string{prefix + "exception-message", prefix + "key-exception-message"},
+		binary:  true,
+	}
+}
+
+// Parse reads the headers of a record of a dead-letter topic. It returns an error if they do not
+// say where the record came from, or have an invalid value.
+//
+// A record that failed in several topics has several sets of headers, possibly of several formats. Produced
+// comes from the oldest set. All else comes from the newest, because only its topic is known to have held
+// this value: applications often copy the headers of their input to their output. By default,
+// @RetryableTopic does not replace or add to the kafka_original-* headers that a record already has.
+func Parse(r *kgo.Record) (Letter, error) {
+	f := newest(r.Headers)
+	if f == nil {
+		return Letter{}, errors.New("no header names the original topic; " +
+			"for Kafka Connect, set errors.deadletterqueue.context.headers.enable=true")
+	}
+	text := func(keys ...string) string { return string(last(r.Headers, keys...)) }
+	l := Letter{
+		Topic: text(f.topic), Error: text(f.message...), ReplayOf: text(replayID),
+		Class: cmp.Or(deadletter.Class(text(f.class...)), deadletter.Unclassified),
+	}
+	if l.Topic == "" {
+		return Letter{}, invalid(f.topic, last(r.Headers, f.topic), "a topic")
+	}
+	// Both Spring formats use one key for the group, so take the one that belongs to the topic.
+	at := lastIndex(r.Headers, f.topic)
+	l.Group = string(first(r.Headers[at:], f.group))
+	partition, err1 := f.position(r.Headers, f.partition, 32)
+	offset, err2 := f.position(r.Headers, f.offset, 64)
+	l.Partition, l.Offset = int32(partition), offset
+
+	var err3, err4 error
+	if f == connect && r.Attrs.TimestampType() != logAppendTime {
+		// Without Connect's headers, this is the record that failed, with its timestamp.
+		l.Produced, err3 = firstProduced(r.Headers[:at], r.Timestamp)
+	} else {
+		l.Failed = known(r.Timestamp)
+		l.Produced, err3 = firstProduced(r.Headers, time.Time{})
+	}
+	if f == own {
+		l.DedupKey = last(r.Headers, ownPrefix+"dedup-key")
+		l.DedupTTL, err4 = parseTTL(last(r.Headers, ownPrefix+"dedup-ttl"))
+	}
+	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+		return Letter{}, err
+	}
+	return l, nil
+}
+
+const logAppendTime = 1 // a value of [kgo.RecordAttrs.TimestampType]
+
+// newest returns the format of the newest failure, or nil. All writers append their headers. The class counts
+// too, because @RetryableTopic writes the topic only for the first failure.
+func newest(headers []kgo.RecordHeader) *format {
+	for _, h := range slices.Backward(headers) {
+		for _, f := range []*format{own, connect, recoverer, retryTopic} {
+			if h.Key == f.topic || slices.Contains(f.class, h.Key) {
+				return f
+			}
+		}
+	}
+	return nil
+}
+
+// firstProduced returns the original timestamp of a record that has been replayed or has failed before, or the
+// zero time if its headers do not have it. For any other record, it returns the given timestamp.
+func firstProduced(headers []kgo.RecordHeader, timestamp time.Time) (time.Time, error) {
+	if lastIndex(headers, replayID, replayTimestamp) >= 0 {
+		return own.time(headers, replayTimestamp)
+	}
+	if lastIndex(headers, own.topic) >= 0 { // DeadLetter has already found the oldest timestamp.
+		return own.time(headers, own.timestamp)
+	}
+	for _, h := range headers {
+		if h.Key == connect.topic {
+			return time.Time{}, nil
+		}
+		for _, f := range []*format{recoverer, retryTopic} {
+			if h.Key == f.topic {
+				return f.time(headers, f.timestamp)
+			}
+		}
+	}
+	return known(timestamp), nil
+}
+
+// known returns the zero time for a negative timestamp. Kafka uses -1 for a record without one.
+func known(t time.Time) time.Time {
+	if t.UnixMilli() < 0 {
+		return time.Time{}
+	}
+	return t
+}
+
+// time returns the time in the first header with the key, or the zero time if there is none.
+func (f *format) time(headers []kgo.RecordHeader, key string) (time.Time, error) {
+	value := first(headers, key)
+	if value == nil {
+		return time.Time{}, nil
+	}
+	ms, err := f.integer(key, value, 64)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return known(time.UnixMilli(ms)), nil
+}
+
+// position returns a partition or an offset.
+func (f *format) position(headers []kgo.RecordHeader, key string, bits int) (int64, error) {
+	value := last(headers, key)
+	n, err := f.integer(key, value, bits)
+	if err == nil && n < 0 {
+		err = invalid(key, value, "a number that is not negative")
+	}
+	return n, err
+}
+
+func (f *format) integer(key string, value []byte, bits int) (int64, error) {
+	switch {
+	case !f.binary:
+		n, err := strconv.ParseInt(string(value), 10, bits)
+		if err != nil {
+			return 0, invalid(key, value, fmt.Sprintf("a decimal %d-bit integer", bits))
+		}
+		return n, nil
+	case len(value) != bits/8:
+		return 0, invalid(key, value, fmt.Sprintf("a big-endian integer of %d bytes", bits/8))
+	case bits == 32:
+		return int64(int32(binary.BigEndian.Uint32(value))), nil
+	}
+	return int64(binary.BigEndian.Uint64(value)), nil
+}
+
+func parseTTL(value []byte) (time.Duration, error) {
+	switch string(value) {
+	case "":
+		return 0, nil
+	case "forever":
+		return dedup.Forever, nil
+	}
+	ttl, err := time.ParseDuration(string(value))
+	if err != nil || ttl <= 0 {
+		return 0, invalid(ownPrefix+"dedup-ttl", value, `a positive duration or "forever"`)
+	}
+	return ttl, nil
+}
+
+func invalid(key string, value []byte, want string) error {
+	if value == nil {
+		return fmt.Errorf("header %s is missing or null; it must be %s", key, want)
+	}
+	return fmt.Errorf("header %s is %.40q; it must be %s", key, value, want)
+}
+
+// first returns the value of the first header with the key, or nil.
+func first(headers []kgo.RecordHeader, key string) []byte {
+	if i := slices.IndexFunc(headers, func(h kgo.RecordHeader) bool { return h.Key == key }); i >= 0 {
+		return headers[i].Value
+	}
+	return nil
+}
+
+// last returns the value of the last header that has one of the keys, or nil.
+func last(headers []kgo.RecordHeader, keys ...string) []byte {
+	if i := lastIndex(headers, keys...); i >= 0 {
+		return headers[i].Value
+	}
+	return nil
+}
+
+func lastIndex(headers []kgo.RecordHeader, keys ...string) int {
+	for i, h := range slices.Backward(headers) {
+		if slices.Contains(keys, h.Key) {
+			return i
+		}
+	}
+	return -1
+}
