@@ -302,6 +302,9 @@ func TestBounceAndStatus(t *testing.T) {
 	assert.DeepEqual(t, s.Records, []redrive.Pending{first})
 	assert.Equal(t, s.Arrivals, int64(3))
 	assert.Equal(t, f.status(time.Now().Add(61*time.Minute)).Arrivals, int64(0))
+
+	f.deadLetter(f.replayed()[1], "b", func(_ *kgo.Record, l *headers.Letter) { l.Group = "audit" })
+	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"bounced": 1, "replayed": 1, "waiting": 2})
 }
 
 // The process dies after the broker has the record, and before the journal does.

@@ -140,14 +140,18 @@ func (t *Topic) findArrivals() (entries []deadletter.Entry, _ error) {
 		if _, known := t.queue.Get(l.id); known {
 			continue
 		}
-		if t.queue.MaybeSent(l.ReplayOf) {
-			if _, err := t.queue.ConfirmSent(l.ReplayOf, actor, "came back as "+l.id, dedup.Now()); err != nil {
+		var parent string
+		if t.state(l.ReplayOf).Failure.Service == l.Group { // Other groups receive a replay too.
+			parent = l.ReplayOf
+		}
+		if t.queue.MaybeSent(parent) {
+			if _, err := t.queue.ConfirmSent(parent, actor, "came back as "+l.id, dedup.Now()); err != nil {
 				return nil, err
 			}
 		}
 		failure := deadletter.Failure{Class: l.Class, Service: l.Group, Origin: toTime(l.Produced), Retention: l.DedupTTL}
-		if t.state(l.ReplayOf).State == deadletter.Replayed {
-			failure.Parent = l.ReplayOf
+		if t.state(parent).State == deadletter.Replayed {
+			failure.Parent = parent
 		}
 		entries = append(entries, deadletter.Arrival(l.id, l.timestamp, actor, failure))
 	}
