@@ -1,0 +1,189 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/kafka/redrive"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// RedriveStatus shows the depth, ages, arrival rate, replay success and failure classes of a dead-letter topic.
+func RedriveStatus(s *redrive.Status) *reports.Document {
+	var csv reports.Table
+	d := &reports.Document{
+		Title: "Dead letters: " + s.Topic, Result: s, Rows: csv.Each,
+		Basis: fmt.Sprintf("Measured in %s.", join(" and ", "topic "+s.Topic, s.Journal)),
+	}
+	gauge := func(name, help string, value float64, labels ...string) {
+		g := reports.Gauge{
+			Name: "keyspread_dlt_" + name, Help: help, Value: value, Labels: map[string]string{"topic": s.Topic},
+		}
+		for pair := range slices.Chunk(labels, 2) {
+			g.Labels[pair[0]] = pair[1]
+		}
+		d.Gauges = append(d.Gauges, g)
+	}
+	failed := func(p redrive.Pending) deadletter.Timestamp { return p.Failed }
+	produced := func(p redrive.Pending) deadletter.Timestamp { return p.Produced }
+
+	oldest, oldestProduced := oldestAge(s.Records, s.Time, failed), oldestAge(s.Records, s.Time, produced)
+	d.Summarize("Topic %s has %s.", s.Topic, units.Plural(len(s.Records), "unresolved record"))
+	if oldest != nil {
+		d.Summarize("The oldest failed %s ago.", units.FormatSeconds(*oldest))
+	}
+	arrivalRate := float64(s.Arrivals) / s.WindowSeconds
+	d.Summarize("In the last %s, %s arrived (%s).", units.Duration(s.WindowSeconds*float64(time.Second)),
+		units.Plural(s.Arrivals, "record"), units.FormatRate(arrivalRate))
+	gauge("depth", "Records that are waiting, approved or unsafe.", float64(len(s.Records)))
+	gauge("oldest_age_seconds", "Time since the first failure of the oldest unresolved record.", *cmp.Or(oldest, new(0.0)))
+	gauge("oldest_produced_age_seconds", "Time since the oldest unresolved record was produced.",
+		*cmp.Or(oldestProduced, new(0.0)))
+	gauge("arrivals_per_second", "Arrival rate over the window.", arrivalRate)
+
+	classes, records := d.Table(""), d.VerboseTable("Unresolved records")
+	for _, same := range groupBy(s.Records, func(p redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }) {
+		last := same[len(same)-1]
+		classes.Add(text("group", last.Group), text("class", last.Class), count("records", len(same)),
+			seconds("oldest", oldestAge(same, s.Time, failed)),
+			seconds("sinceProduced", oldestAge(same, s.Time, produced)).Verbose(), text("lastError", firstLine(last.Error)))
+		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
+			"group", last.Group, "class", string(last.Class))
+	}
+	for _, p := range s.Records {
+		records.Add(text("id", p.ID), text("state", p.State), text("class", p.Class), text("error", firstLine(p.Error)))
+		csv.Add(text("id", p.ID), text("state", p.State), text("topic", p.Topic), text("group", p.Group),
+			text("class", p.Class), text("error", p.Error), text("failed", p.Failed.String()).If(p.Failed != 0),
+			text("produced", p.Produced.String()).If(p.Produced != 0), count("replays", p.Replays))
+	}
+
+	if s.Journal == "" {
+		d.Note("Without --journal, records that were replayed or archived also count as unresolved.")
+	} else {
+		states := d.Table("")
+		for _, state := range slices.Sorted(maps.Keys(s.States)) {
+			states.Add(text("state", state), count("records", s.States[state]))
+			gauge("records", "Records by state.", float64(s.States[state]), "state", state)
+		}
+	}
+	if bounced := s.States[deadletter.Bounced.String()]; bounced+s.States[redrive.Replayed] > 0 {
+		sent := bounced + s.States[redrive.Replayed]
+		d.Note("Replay success is %s: %s of %s came back. This does not reveal duplicates, and counts a record "+
+			"that is not consumed yet as a success.", units.FormatPercent(fraction(sent-bounced, sent)),
+			units.FormatCount(bounced), units.Plural(sent, "replay"))
+		gauge("replay_success_ratio", "Share of replays that have not come back. It does not reveal duplicates.",
+			fraction(sent-bounced, sent))
+	}
+	if n := s.States[deadletter.PastRetention.String()]; n > 0 {
+		d.Warnings = append(d.Warnings,
+			fmt.Sprintf("The topic deleted %s before a replay. Raise its retention.", units.Plural(n, "record")))
+	}
+	if n := s.UnknownFailureTimes; n > 0 {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("The time of the failure is unknown for %s, as with Kafka Connect. "+
+			"The ages and the arrival rate use the time when they were produced.", units.Plural(n, "record")))
+	}
+	d.Explain("A record is unresolved if it is waiting for approval, approved but not yet replayed, or unsafe.")
+	d.Explain("A failed replay keeps the time of its first failure.")
+	return d
+}
+
+// oldestAge returns the largest age in seconds, or nil if no record has a known time.
+func oldestAge(
+	records []redrive.Pending, now deadletter.Timestamp, at func(redrive.Pending) deadletter.Timestamp,
+) (age *float64) {
+	for _, p := range records {
+		if seconds := time.Duration(max(0, now-at(p))).Seconds(); at(p) != 0 && (age == nil || seconds > *age) {
+			age = &seconds
+		}
+	}
+	return age
+}
+
+// firstLine shortens an error message for a table.
+func firstLine(message string) string {
+	line, _, _ := strings.Cut(message, "\n")
+	if runes := []rune(line); len(runes) > 80 {
+		return string(runes[:79]) + "…"
+	}
+	return line
+}
+
+// RedriveResult shows what approve, archive or run did. Records that could not be checked are a failed finding.
+func RedriveResult(r *redrive.Result) *reports.Document {
+	var csv reports.Table
+	d := &reports.Document{
+		Title: "Redrive: " + r.Topic, Result: r, Rows: csv.Each, Warnings: r.Warnings,
+		Basis: fmt.Sprintf("Measured in topic %s.", r.Topic),
+	}
+	byState := slices.SortedStableFunc(slices.Values(r.Records),
+		func(a, b redrive.Outcome) int { return cmp.Compare(a.State, b.State) })
+	var sum, topics []string
+	for _, same := range groupBy(byState, func(o redrive.Outcome) string { return o.State }) {
+		state := same[0].State
+		sum = append(sum, units.FormatCount(int64(len(same)))+" "+strings.ReplaceAll(state, "-", " "))
+		switch state {
+		case redrive.Replayed:
+			for _, o := range groupBy(same, func(o redrive.Outcome) string { return o.Topic }) {
+				topics = append(topics, o[0].Topic)
+			}
+		case redrive.NotChecked:
+			d.Findings = append(d.Findings, reports.Finding{
+				Subject: r.Topic, Rule: "checks", Status: reports.Failed,
+				Message: fmt.Sprintf("%s could not be checked: %s", units.Plural(len(same), "record"), same[0].Reason),
+			})
+			d.Note("Records that were not checked keep their state. Fix the cause and repeat the command.")
+		case deadletter.Unsafe.String():
+			d.Note("Ask the receiver whether an unsafe record was applied. If not, replay it with --not-applied.")
+		}
+	}
+	total := units.Plural(len(r.Records), "record")
+	summary := d.Table("")
+	switch r.Action {
+	case redrive.Approve, redrive.Archive:
+		d.Summarize("%s %s.", map[redrive.Action]string{redrive.Approve: "Approved", redrive.Archive: "Archived"}[r.Action],
+			total)
+		for _, same := range groupBy(r.Records, func(o redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }) {
+			summary.Add(text("group", same[0].Group), text("class", same[0].Class), count("records", len(same)))
+		}
+	default:
+		if len(r.Records) == 0 {
+			d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
+			break
+		}
+		d.Summarize("%s = %s.", total, strings.Join(sum, " + "))
+		if r.Action == redrive.DryRun {
+			d.Summary[0] = "Dry run: " + d.Summary[0]
+			d.Summarize("Nothing was sent or archived. Add --execute to do so.")
+		}
+		reasons := groupBy(byState, func(o redrive.Outcome) string { return o.State + "\x00" + o.Reason })
+		shown := map[string]int{}
+		for _, same := range reasons {
+			o := same[0]
+			if shown[o.State]++; shown[o.State] <= maxReasons {
+				summary.Add(text("state", o.State), count("records", len(same)), text("first", o.ID), text("reason", o.Reason))
+			}
+		}
+		if len(summary.Rows) < len(reasons) {
+			d.Note("The table has the first %d reasons of each state. Use --verbose for all records.", maxReasons)
+		}
+	}
+	if topics != nil {
+		d.Note("The replay goes to topic %s. All its consumer groups receive the records, after any newer ones with the same key.",
+			strings.Join(topics, " and "))
+	}
+	records := d.VerboseTable("Records")
+	for _, o := range r.Records {
+		records.Add(text("id", o.ID), text("state", o.State), text("reason", o.Reason))
+		csv.Add(text("id", o.ID), text("state", o.State), text("topic", o.Topic), text("group", o.Group),
+			text("class", o.Class), text("reason", o.Reason))
+	}
+	return d
+}
+
+const maxReasons = 5
