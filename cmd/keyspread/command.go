@@ -148,7 +148,7 @@ func (r *runner) outputFlags(more ...reports.Format) {
 func formatOf(path string) reports.Format {
 	return map[string]reports.Format{
 		".txt": reports.Text, ".md": reports.Markdown, ".html": reports.HTML, ".htm": reports.HTML,
-		".csv": reports.CSV, ".json": reports.JSON, ".xml": reports.JUnit,
+		".csv": reports.CSV, ".json": reports.JSON, ".xml": reports.JUnit, ".prom": reports.Prometheus,
 	}[strings.ToLower(filepath.Ext(path))]
 }
 

@@ -64,6 +64,11 @@ func (r *runner) kafkaFlags() {
 	bind(r, &o.keyFrom, optional(serde.ParseSelector), "key-from FIELD",
 		"use this as the key: header:NAME, value:PATH, key:PATH or key:/REGEX/")
 	bind(r, &o.tenantFrom, optional(serde.ParseSelector), "tenant-from FIELD", "use this as the tenant; see --key-from")
+	r.connectionFlags()
+}
+
+func (r *runner) connectionFlags() {
+	o := &r.kafka
 	r.group = connectionGroup
 	bind(r, &o.configFile, nonEmpty, "command-config FILE", "client properties; see keyspread guide connect")
 	bindRepeated(r, &o.properties, nonEmpty, "X KEY=VALUE", "set a client property")
@@ -141,16 +146,24 @@ func splitTopicURL(url string) (address, topic string) {
 	return url[:i], url[i+1:]
 }
 
+func parseTopicURL(url string) (address, topic string, err error) {
+	switch address, topic = splitTopicURL(url); {
+	case strings.ContainsAny(url, "@?"): // The message leaves out the URL, which may hold a password.
+		err = usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
+	case topic == "" || !isTopic(url):
+		err = usagef("%s names no topic; write it like kafka://localhost:9092/orders", url)
+	}
+	return address, topic, err
+}
+
 // openTopic returns the records of kafka://ADDRESS/TOPIC. It connects when they are read.
 func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
-	address, topic := splitTopicURL(url)
+	address, topic, err := parseTopicURL(url)
 	switch {
-	case strings.ContainsAny(url, "@?"): // The message leaves out the URL, which may hold a password.
-		return nil, "", usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
 	case r.schemas == nil:
 		return nil, "", usagef("this command reads files, not topics; save a result with -o first")
-	case topic == "":
-		return nil, "", usagef("%s names no topic; write it like kafka://localhost:9092/orders", url)
+	case err != nil:
+		return nil, "", err
 	case r.isSet("columns", "input-format", "null-marker", "skip-bad"):
 		return nil, "", usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
 	}

@@ -5,7 +5,6 @@ import (
 	"io"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/deadletter/policyfile"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/study/redrive"
 	"github.com/keyspread/keyspread/reports"
@@ -14,9 +13,9 @@ import (
 
 var redriveCommand = command{
 	name:    "redrive",
-	summary: "Audit a dead-letter queue and simulate its replay",
-	help:    `Consumers write journals with the package bench/consumer/deadletter. See "keyspread guide redrive".`,
-	subcommands: []command{{
+	summary: "Inspect and replay a dead-letter topic",
+	help:    `Start with status, then approve and run. See "keyspread guide redrive".`,
+	subcommands: []command{redriveStatus, redriveApprove, redriveRun, redriveArchive, {
 		name:    "simulate",
 		args:    "[SCENARIO]",
 		summary: "Compare ways to replay a dead-letter queue",
@@ -42,7 +41,7 @@ The journal is only read, so it may be in use.`,
 
   name: payments-down
   approvedBy: on-call lead
-  service: payments
+  service: payments   # the consumer group or connector
   class: dependency-down
   from: 2026-03-01T10:00:00Z
   to: 2026-03-01T11:30:00Z
@@ -111,14 +110,9 @@ func defineRedriveLint(r *runner) action {
 	r.boolFlag(&unsafe, "unsafe", "allow a policy that selects records by age alone (olderThan)")
 	r.outputFlags()
 	return func() (*reports.Document, error) {
-		file, name, err := r.open(r.args[0])
+		policies, err := r.readPolicies(r.args[0], unsafe)
 		if err != nil {
 			return nil, err
-		}
-		defer file.Close()
-		policies, err := policyfile.Read(file, name, unsafe)
-		if err != nil {
-			return nil, usageError(err)
 		}
 		var queue *deadletter.Queue
 		if journal != "" {

@@ -1,0 +1,332 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/policyfile"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/kafka"
+	"github.com/keyspread/keyspread/bench/kafka/redrive"
+	"github.com/keyspread/keyspread/bench/kafka/serde"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/views"
+)
+
+const storeVariable = "KEYSPREAD_DEDUP_STORE"
+
+var redriveStatus = command{
+	name:    "status",
+	args:    "TOPIC",
+	summary: "Show the depth, age and failure classes of a dead-letter topic",
+	help: `Reads the headers of keyspread's consumer, Spring Kafka and Kafka Connect. It changes nothing.
+TOPIC has the form kafka://HOST:PORT/NAME. --format csv lists the IDs of the records.
+
+Example:
+  keyspread redrive status kafka://localhost:9092/payments.dlt --journal dlt.journal -o dlt.prom`,
+	define: defineRedriveStatus,
+}
+
+var redriveApprove = command{
+	name:    "approve",
+	args:    "TOPIC [ID...]",
+	summary: "Approve dead letters for a replay",
+	help: `Approves the selected records that are waiting now. It sends nothing, and creates the journal
+if it is missing.
+
+Example:
+  keyspread redrive approve kafka://localhost:9092/payments.dlt --journal dlt.journal \
+    --class dependency-down --reason "the bank is up again"`,
+	define: defineRedriveApprove,
+}
+
+var redriveRun = command{
+	name:    "run",
+	args:    "TOPIC [ID...]",
+	summary: "Check approved dead letters and replay them",
+	help: `This is a dry run unless you give --execute. A record is sent to its original partition only if
+the consumer's dedup store does not have it and the current schema can read it. Records that
+fail a check are archived. If a check cannot be made, the record stays approved and the exit
+code is 3. After a crash, repeat the command.
+
+Example:
+  keyspread redrive run kafka://localhost:9092/payments.dlt --journal dlt.journal \
+    --store postgres://app@localhost/shop --json-schema payment.schema.json --execute`,
+	define: defineRedriveRun,
+}
+
+var redriveArchive = command{
+	name:    "archive",
+	args:    "TOPIC [ID...]",
+	summary: "Archive dead letters without a replay",
+	help: `Records in the journal that the selected records will not be replayed. This cannot be undone.
+The records stay in the topic.
+
+Example:
+  keyspread redrive archive kafka://localhost:9092/payments.dlt payments.dlt/0/17 \
+    --journal dlt.journal --reason "refunded by hand"`,
+	define: defineRedriveArchive,
+}
+
+// deadLetterOptions holds the flags that the commands on a dead-letter topic share.
+type deadLetterOptions struct {
+	journal    string
+	filter     redrive.Filter
+	by, reason string
+}
+
+func (r *runner) journalFlag(o *deadLetterOptions) *option {
+	return bind(r, &o.journal, nonEmpty, "journal FILE", "the record of all decisions on this topic")
+}
+
+func (r *runner) deciderFlag(o *deadLetterOptions) {
+	bind(r, &o.by, nonEmpty, "by NAME", "the person who decides, if it is not the current user")
+}
+
+func (o *deadLetterOptions) decider() (string, error) {
+	if o.by != "" {
+		return o.by, nil
+	}
+	if current, err := user.Current(); err == nil && current.Username != "" {
+		return current.Username, nil
+	}
+	return "", usagef("the current user has no name; give one with --by NAME")
+}
+
+var filterFlags = []string{"group", "class", "since", "until"}
+
+func (r *runner) filterFlags(f *redrive.Filter) {
+	now := time.Now()
+	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }
+	r.group = "Selection"
+	bind(r, &f.Group, nonEmpty, "group NAME", "select this consumer group or connector")
+	bind(r, (*string)(&f.Class), nonEmpty, "class CLASS", "select this failure class")
+	bind(r, &f.Since, parseTime, "since TIME", "start at this time, such as 1h (ago) or 2026-01-05T12:00:00Z")
+	bind(r, &f.Until, parseTime, "until TIME", "end before this time")
+}
+
+// withDeadLetters loads the topic that the first argument names. Only a command that writes locks the journal.
+func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*redrive.Topic) error) error {
+	address, name, err := parseTopicURL(r.args[0])
+	if err != nil {
+		return err
+	}
+	if err := r.protectJournal(o.journal); err != nil {
+		return err
+	}
+	o.filter.IDs, r.kafka.Since, r.kafka.Until = r.args[1:], o.filter.Since, o.filter.Until
+	return r.withCluster(address, func(c *kafka.Client) error {
+		if _, err := c.Topic(r.ctx, name); err != nil { // A misspelled topic must not leave a journal behind.
+			return err
+		}
+		queue, err := deadletter.New(deadletter.IdempotencyFirst)
+		if write {
+			queue, err = deadletter.Open(o.journal, deadletter.IdempotencyFirst)
+		} else if o.journal != "" {
+			queue, err = readFile(r, o.journal, readQueue)
+		}
+		if err != nil {
+			return err
+		}
+		defer queue.Close()
+		topic, err := redrive.Load(r.ctx, c, name, queue)
+		if err != nil {
+			return err
+		}
+		return use(topic)
+	})
+}
+
+// protectJournal returns an error if --output would replace the journal, which may not exist yet.
+func (r *runner) protectJournal(path string) error {
+	journal, _ := filepath.Abs(path)
+	if output, _ := filepath.Abs(r.output); path != "" && journal == output {
+		return usagef("--output %s would overwrite the journal; choose another file", r.output)
+	}
+	return r.protectInput(path)
+}
+
+func requireJournal(path string) error {
+	if _, err := os.Stat(path); path != "" && errors.Is(err, fs.ErrNotExist) {
+		return usagef("the journal %q does not exist; check the path, or create it with keyspread redrive approve", path)
+	}
+	return nil
+}
+
+func defineRedriveStatus(r *runner) action {
+	var o deadLetterOptions
+	var window time.Duration
+	r.journalFlag(&o)
+	bind(r, &window, positiveDuration, "window TIME", "period of the arrival rate").def("1h")
+	r.connectionFlags()
+	r.outputFlags(reports.Prometheus)
+	return func() (d *reports.Document, err error) {
+		if err := requireJournal(o.journal); err != nil {
+			return nil, err
+		}
+		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
+			status := t.Status(dedup.Now(), window)
+			status.Journal = o.journal
+			d = views.RedriveStatus(status)
+			return nil
+		})
+		return d, err
+	}
+}
+
+// changeDeadLetters is like withDeadLetters for a command that has a [redrive.Result].
+func (r *runner) changeDeadLetters(
+	o *deadLetterOptions, write bool, change func(*redrive.Topic) (*redrive.Result, error),
+) (d *reports.Document, _ error) {
+	err := r.withDeadLetters(o, write, func(t *redrive.Topic) error {
+		result, err := change(t)
+		if err == nil {
+			d = views.RedriveResult(result)
+		}
+		return err
+	})
+	return d, err
+}
+
+// A decision is [redrive.Topic.Approve] or [redrive.Topic.Archive].
+type decision func(t *redrive.Topic, f redrive.Filter, by, reason string) (*redrive.Result, error)
+
+// defineDecision declares the flags that approve and archive share, and returns their action.
+func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
+	var all bool
+	r.journalFlag(o).required("dlt.journal")
+	bind(r, &o.reason, nonEmpty, "reason TEXT", "the reason, for the journal")
+	r.deciderFlag(o)
+	r.filterFlags(&o.filter)
+	r.boolFlag(&all, "all", "select all records")
+	r.connectionFlags()
+	r.outputFlags()
+	return func() (*reports.Document, error) {
+		by, err := o.decider()
+		switch {
+		case err != nil:
+			return nil, err
+		case all == (len(r.args) > 1 || r.isSet(filterFlags...)):
+			return nil, usagef("select records with IDs, --group, --class, --since or --until, or else with --all")
+		case o.reason == "":
+			return nil, usagef(`--reason is required, for example --reason "incident 4711"`)
+		}
+		return r.changeDeadLetters(o, true, func(t *redrive.Topic) (*redrive.Result, error) {
+			return decide(t, o.filter, by, o.reason)
+		})
+	}
+}
+
+func defineRedriveArchive(r *runner) action {
+	return defineDecision(r, new(deadLetterOptions), (*redrive.Topic).Archive)
+}
+
+func defineRedriveApprove(r *runner) action {
+	var o deadLetterOptions
+	var policyFile string
+	var unsafe bool
+	bind(r, &policyFile, nonEmpty, "policy FILE", "approve what a policy selects; see keyspread redrive lint --help")
+	r.boolFlag(&unsafe, "unsafe", "allow a policy that selects records by age alone (olderThan)").requires("policy")
+	manually := defineDecision(r, &o, (*redrive.Topic).Approve)
+	return func() (*reports.Document, error) {
+		if policyFile == "" {
+			return manually()
+		}
+		if err := r.conflict("policy", append(filterFlags, "all", "reason", "by")...); err != nil {
+			return nil, err
+		} else if len(r.args) > 1 {
+			return nil, usagef("--policy cannot be combined with IDs; remove %q", r.args[1])
+		}
+		policies, err := r.readPolicies(policyFile, unsafe)
+		if err != nil {
+			return nil, err
+		}
+		return r.changeDeadLetters(&o, true, func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(policies) })
+	}
+}
+
+func (r *runner) readPolicies(path string, unsafe bool) ([]*deadletter.Policy, error) {
+	return readFile(r, path, func(file io.Reader, name string) ([]*deadletter.Policy, error) {
+		policies, err := policyfile.Read(file, name, unsafe)
+		if err != nil {
+			return nil, usageError(err)
+		}
+		return policies, nil
+	})
+}
+
+func defineRedriveRun(r *runner) action {
+	var o deadLetterOptions
+	var run redrive.RunOptions
+	var storeURL, storeName, subject, registryURL string
+	var key *serde.Selector
+	r.journalFlag(&o).required("dlt.journal")
+	r.boolFlag(&run.Execute, "execute", "send the records and write the journal")
+	bind(r, &run.Rate, positive(units.ParseRecordRate), "max-rate RATE", "send at most this fast").def("100/s")
+	r.group = "Idempotency check"
+	bind(r, &storeURL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
+	bind(r, &storeName, nonEmpty, "store-name NAME", "its table or key prefix, if it is not the default")
+	bind(r, &key, optional(serde.ParseSelector), "key FIELD",
+		"dedup key, if no header has it: header:NAME, value:PATH or key:PATH")
+	bind(r, &run.TTL, parseTTL, "ttl TIME", "TTL of the store, or forever, if no header has it")
+	bind(r, &o.reason, nonEmpty, "not-applied TEXT", "replay unsafe records; TEXT is the evidence, for the journal")
+	r.deciderFlag(&o)
+	r.group = "Schema check"
+	bind(r, &run.Schema, serde.JSONSchemaValidator, "json-schema FILE", "the consumer's current JSON Schema")
+	bind(r, &subject, nonEmpty, "subject NAME", "use the latest version of this Schema Registry subject")
+	bind(r, &registryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide key-formats")
+	r.filterFlags(&o.filter)
+	r.connectionFlags()
+	r.outputFlags()
+	return func() (*reports.Document, error) {
+		registry, err := r.registry(registryURL)
+		storeURL = cmp.Or(storeURL, os.Getenv(storeVariable))
+		switch err = cmp.Or(err, r.conflict("json-schema", "subject"), requireJournal(o.journal)); {
+		case err != nil:
+		case storeURL == "":
+			err = usagef("the idempotency check needs the consumer's dedup store; " +
+				"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0")
+		case run.Schema != nil:
+		case subject == "" || registry == nil:
+			err = usagef("the schema check needs the consumer's schema; " +
+				"add --json-schema FILE, or --subject NAME with --schema-registry URL")
+		default:
+			run.Schema, err = registry.Validator(r.ctx, subject)
+		}
+		if err == nil && o.reason != "" {
+			run.NotApplied = &deadletter.Decision{Reason: o.reason}
+			run.NotApplied.By, err = o.decider()
+		}
+		if err != nil {
+			return nil, err
+		}
+		if key != nil {
+			run.Key = key.Bind(registry, registry)
+		}
+		if run.Store, err = redrive.OpenStore(r.ctx, storeURL, storeName, r.kafka.timeout); err != nil {
+			return nil, err
+		}
+		defer run.Store.Close()
+		return r.changeDeadLetters(&o, run.Execute, func(t *redrive.Topic) (*redrive.Result, error) {
+			bar := r.progress("records", shareSteps)
+			defer bar.close()
+			run.Filter, run.Progress = o.filter, bar.reach
+			return t.Run(r.ctx, run)
+		})
+	}
+}
+
+func parseTTL(text string) (time.Duration, error) {
+	if text == "forever" {
+		return dedup.Forever, nil
+	}
+	return positiveDuration(text)
+}
