@@ -20,7 +20,7 @@
 //	plan, contract    capacity planning and CI checks
 //	regression        comparison of Go benchmarks, which package benchfile reads
 //	review            all analyses of one topic
-//	consumer, study   deduplication and dead-letter libraries, and their simulations
+//	consumer, study   an idempotent consumer with dead letters, and its simulations
 //	config, units     YAML loading; durations, sizes and rates
 //
 // Brokers are never a bottleneck in a simulation. [Generate] and [Evaluate] let real clients take the

@@ -4,7 +4,7 @@
 //
 //	queue, err := deadletter.Open("orders.journal", deadletter.IdempotencyFirst)
 //	replayer, err := deadletter.NewReplayer(queue, store, deadletter.ReplayerOptions{…})
-//	err = queue.Move(deadletter.Arrival(id, now, "orders consumer", failure))
+//	err = queue.Move(deadletter.Arrival(id, now, "operator", failure))
 //	approved, err := queue.ApproveBy(policy, now)
 //	disposition, err := replayer.Replay(ctx, approved[0], message, handle)
 //
@@ -27,12 +27,11 @@
 //
 // # Operation
 //
-// Each [Queue.Move] syncs the journal. Quarantine all failures of a poll in one call, then commit
-// the offsets. After a crash between the two, Move returns [ErrDuplicate] for the redelivered
-// messages.
+// With Kafka, consumers write only to the dead-letter topic (see package consumer), and the journal
+// belongs to the command keyspread redrive (see package kafka/redrive).
 //
-// Only one process can open a journal. The file is append-only, and each record uses a few hundred
-// bytes of memory. Start a new journal once all records are final.
+// Each [Queue.Move] syncs the journal. Only one process can open a journal, but any number can [Read]
+// it. The file is append-only, and each record uses a few hundred bytes of memory.
 //
 // A crash between an effect and its journal entry leaves the record unchanged. The next replay
 // archives it as [AlreadyDone] if the completion was stored, and otherwise as [Unsafe].
