@@ -36,7 +36,7 @@ func helpText(c command, r *runner) string {
 		entry(sub.name, sub.summary, 14)
 	}
 	for i, o := range r.options {
-		if c.name != "scan" && (o.group == recordsGroup || o.group == connectionGroup) {
+		if c.name != "scan" && r.schemas != nil && (o.group == recordsGroup || o.group == connectionGroup) {
 			if o.names[0] == "since" {
 				b.WriteString("  A topic also takes the Records and Connection flags of \"keyspread scan --help\".\n")
 			}
