@@ -19,6 +19,12 @@ import (
 // earlier than the durable one. The durable TTL must not slide, because hot hits would not renew
 // it. A sliding hot tier needs a durable tier without expiry.
 //
+// A TwoTier is not linearizable, because a call takes several steps. Claim and Peek may report
+// InProgress, Complete may return [ErrLost], and Release may return either nil or ErrLost, in two
+// cases: the key is done and another call on it is running, or the key is free and another call is
+// completing it after its lease. Such a call changes nothing. While both tiers are up, responses
+// of Claimed and Done are always linearizable, so this causes no duplicate and no loss.
+//
 // Tokens come from the tier selected by [Claims]. Bit 62 marks a fallback claim, which the other
 // tier issued during an outage.
 //

@@ -1,7 +1,10 @@
 package dedup_test
 
 import (
+	"context"
 	"fmt"
+	"runtime"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -81,16 +84,16 @@ func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Durat
 		fast := hotLifetimes(lifetimes, ttl)
 		options := dedup.TwoTierOptions{Claims: claims, HotTTL: fast.TTL, Promotion: promotion}
 		if kind == "table" {
-			return recorded{tiers(t, newTable(t, fast), durable, options), durable}
+			return recorded{tiers(t, yielding{newTable(t, fast)}, durable, options), durable}
 		}
-		return recorded{tiers(t, newReference(t, fast), durable, options), durable}
+		return recorded{tiers(t, yielding{newReference(t, fast)}, durable, options), durable}
 	}
 	subject := storetest.Subject{
 		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
-			return compose(t, newReference(t, lifetimes), lifetimes)
+			return compose(t, yielding{newReference(t, lifetimes)}, lifetimes)
 		},
 		NoSliding: true, EarlyExpires: true, ForgetsExpired: kind == "table" && claims == dedup.ClaimsHot,
-		Rounds: 50, Latest: 1 << 40,
+		TransientClaims: true, Rounds: 50, Latest: 1 << 40,
 	}
 	if claims == dedup.ClaimsDurable { // hot claims do not survive a restart
 		subject.Reopen = func(t testing.TB, store dedup.Store, lifetimes dedup.Lifetimes) dedup.Store {
@@ -104,4 +107,44 @@ func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Durat
 type recorded struct {
 	*dedup.TwoTier
 	durable dedup.Store
+}
+
+// yielding is a tier that yields the processor before each call, so that the steps of concurrent
+// TwoTier calls interleave even on one core.
+type yielding struct{ dedup.Cache }
+
+var yields atomic.Uint64
+
+// yield varies its length, so that one call can overtake another.
+func yield() {
+	for range []int{0, 1, 0, 8, 0, 2, 0}[yields.Add(1)%7] {
+		runtime.Gosched()
+	}
+}
+
+func (y yielding) Unwrap() dedup.Store { return y.Cache }
+
+func (y yielding) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	yield()
+	return y.Cache.Claim(ctx, key, now)
+}
+
+func (y yielding) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	yield()
+	return y.Cache.Complete(ctx, key, token, result, now)
+}
+
+func (y yielding) Release(ctx context.Context, key dedup.Key, token dedup.Token, now dedup.Time) error {
+	yield()
+	return y.Cache.Release(ctx, key, token, now)
+}
+
+func (y yielding) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	yield()
+	return y.Cache.Peek(ctx, key, now)
+}
+
+func (y yielding) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+	yield()
+	return y.Cache.Remember(ctx, key, record, now)
 }

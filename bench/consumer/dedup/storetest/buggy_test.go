@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -129,6 +130,28 @@ func withLifetimeBug(name, fails string, change func(l *dedup.Lifetimes)) buggyS
 	})
 }
 
+// checkThenSet returns a Claim that reads and then writes. The first two calls both write as if
+// the key were free, whatever the schedule.
+func checkThenSet(store *dedup.Reference) func(context.Context, dedup.Key, dedup.Time) (dedup.Claim, error) {
+	var calls atomic.Int32
+	var mu sync.Mutex
+	second := make(chan struct{})
+	return func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+		switch calls.Add(1) {
+		case 1:
+			<-second
+		case 2:
+			close(second)
+		default:
+			return store.Claim(ctx, key, now)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		_ = store.Forget(ctx, key)
+		return store.Claim(ctx, key, now)
+	}
+}
+
 var errRefused = errors.New("refused")
 
 // unbounded is a lifetime that never expires during the suite.
@@ -138,37 +161,16 @@ var buggyStores = []buggyStore{
 	newBuggyStore("right", "", func(*patchedStore, dedup.Lifetimes) {}),
 
 	// Stores whose claims are not atomic.
-	newBuggyStore("check-then-set", "OneWinner ConcurrentMixed", func(c *patchedStore, _ dedup.Lifetimes) {
-		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
-			if _, exists, err := c.Peek(ctx, key, now); exists || err != nil {
-				return c.Reference.Claim(ctx, key, now)
-			}
-			time.Sleep(time.Microsecond)
-			if err := dedup.CheckKey(key); err == nil {
-				_ = c.Reference.Forget(ctx, key)
-			}
-			return c.Reference.Claim(ctx, key, now)
-		}
+	newBuggyStore("check-then-set", "Linearizable", func(c *patchedStore, _ dedup.Lifetimes) {
+		c.claim = checkThenSet(c.Reference)
 	}),
-	newBuggyStore("batch of check-then-set", "BatchRace", func(c *patchedStore, _ dedup.Lifetimes) {
-		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
-			if err := dedup.CheckBatch(keys, claims); err != nil {
-				return err
+	newBuggyStore("batch of check-then-set", "Linearizable BatchRace", func(c *patchedStore, _ dedup.Lifetimes) {
+		claim := checkThenSet(c.Reference)
+		c.batch = func(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) (err error) {
+			for i := 0; i < len(keys) && err == nil; i++ {
+				claims[i], err = claim(ctx, keys[i], now)
 			}
-			for i, key := range keys {
-				_, exists, err := c.Peek(ctx, key, now)
-				if err != nil {
-					return err
-				}
-				time.Sleep(time.Microsecond)
-				if !exists {
-					_ = c.Reference.Forget(ctx, key)
-				}
-				if claims[i], err = c.Reference.Claim(ctx, key, now); err != nil {
-					return err
-				}
-			}
-			return nil
+			return err
 		}
 	}),
 	newBuggyStore("last of equal keys in a batch wins", "Batch History", func(c *patchedStore, _ dedup.Lifetimes) {
@@ -319,7 +321,7 @@ var buggyStores = []buggyStore{
 			return c.Reference.Release(ctx, key, token, now)
 		}
 	}),
-	newBuggyStore("release does nothing", "ReleaseFrees OneWinner", func(c *patchedStore, _ dedup.Lifetimes) {
+	newBuggyStore("release does nothing", "ReleaseFrees", func(c *patchedStore, _ dedup.Lifetimes) {
 		c.release = func(ctx context.Context, key dedup.Key, token dedup.Token, _ dedup.Time) error {
 			if err := dedup.CheckCompletion(key, token, nil); err != nil {
 				return err

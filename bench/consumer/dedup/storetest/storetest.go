@@ -1,5 +1,5 @@
-// Package storetest tests and benchmarks a [dedup.Store]. The conformance suite covers mutual
-// exclusion, expiry, fencing, key handling and durability.
+// Package storetest tests and benchmarks a [dedup.Store]. The conformance suite covers
+// linearizability, expiry, fencing, key handling and durability.
 //
 //	func TestStore(t *testing.T) {
 //	    storetest.Run(t, storetest.Subject{Open: openStore})
@@ -56,6 +56,10 @@ type Subject struct {
 	// ForgetsExpired means that Claim.TookOver may be false after a takeover.
 	ForgetsExpired bool
 
+	// TransientClaims means that the store has only the weaker guarantee of [dedup.TwoTier] for
+	// concurrent calls.
+	TransientClaims bool
+
 	// Rounds scales the concurrency tests (default 1,000). Use fewer for network stores.
 	Rounds int
 
@@ -84,7 +88,6 @@ func Run(t *testing.T, subject Subject) {
 		name string
 		run  func(*testing.T, Subject)
 	}{
-		{"OneWinner", oneWinner},
 		{"StrictExpiry", strictExpiry},
 		{"LeaseAndTTLApart", leaseAndTTLApart},
 		{"Forever", forever},
@@ -101,7 +104,7 @@ func Run(t *testing.T, subject Subject) {
 		{"NoOverMatching", noOverMatching},
 		{"ManyKeys", manyKeys},
 		{"BadArguments", badArguments},
-		{"ConcurrentMixed", concurrentMixed},
+		{"Linearizable", linearizable},
 		{"Batch", batch},
 		{"BatchRace", batchRace},
 		{"Cache", cache},
