@@ -83,7 +83,8 @@ type Claim struct {
 	// HasResult reports whether the completion had a non-empty result.
 	HasResult bool
 	// TookOver reports that the claim replaced an expired claim, whose effect may have been
-	// applied. Stores that delete expired claims may leave it false.
+	// applied. Stores that delete expired claims may leave it false. The Postgres store may also
+	// set it if a concurrent caller took the claim over and released it first.
 	TookOver bool
 }
 
