@@ -281,7 +281,8 @@ assert:
 // Each median must lie within its interval.
 func TestConfidenceIntervals(t *testing.T) {
 	s := read(t, strings.Replace(small, "[4, 6]", "[4]", 1), "consumers.model=fifo")
-	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5})
+	// With this many workers, the seeds run concurrently on any machine.
+	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5, Workers: 32})
 	for i, r := range several {
 		if r.Runs != 5 || len(r.Intervals) < 20 || len(one[i].Intervals) > 0 {
 			t.Fatalf("%s: %d runs, %d intervals", r.Label, r.Runs, len(r.Intervals))
