@@ -66,7 +66,7 @@ transaction.state.log.min.isr=1
 
 const startScript = `printf %s "$1" > server.properties
 shift
-"$@" kafka.tools.StorageTool format -t a2V5c3ByZWFkLXRlc3RzMQ -c server.properties
+[ -d data ] || "$@" kafka.tools.StorageTool format -t a2V5c3ByZWFkLXRlc3RzMQ -c server.properties
 exec "$@" kafka.Kafka server.properties`
 
 // Start starts a cluster and waits for all brokers. With several brokers, the controller is a separate
@@ -148,6 +148,12 @@ func freeAddress(tb testing.TB) string {
 func (c *Cluster) Kill(brokerID int) {
 	c.nodes[brokerID].Kill()
 	delete(c.nodes, brokerID)
+}
+
+// Restart sends SIGKILL to a running broker, starts it on the same data and ports, and waits until it answers.
+func (c *Cluster) Restart(brokerID int) {
+	c.nodes[brokerID].Kill()
+	c.nodes[brokerID].Restart()
 }
 
 // CreateTopic creates a topic with configs such as "cleanup.policy=compact". It waits until all brokers
