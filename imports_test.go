@@ -20,9 +20,9 @@ var (
 		`github.com/(twmb/avro|bufbuild/.*)`:    `bench/kafka/serde`,
 		`github.com/parquet-go/.*`:              `bench/ingest.*`,
 		`github.com/goccy/go-yaml.*`:            `bench/config`,
-		`github.com/jackc/pgx/.*`:               `bench/(consumer/dedup/postgres|kafka/redrive|internal/testserver)`,
+		`github.com/jackc/pgx/.*`:               `bench/(consumer/(dedup/postgres|examples/.*)|kafka/redrive|internal/testserver)`,
 		`github.com/redis/rueidis`:              `bench/consumer/dedup/redis|bench/internal/testserver`,
-		`bench/consumer/dedup/(redis|postgres)`: `bench/kafka/redrive`,
+		`bench/consumer/dedup/(redis|postgres)`: `bench/(kafka/redrive|consumer/examples/.*)`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
 		`bench/internal/testserver`:             `bench/kafka/kafkatest`,
 		`github.com/hashicorp/.*`:               `bench/contract`,
@@ -35,11 +35,11 @@ var (
 		`reports|reports/figures`:   `reports|bench/units`,
 		`reports/html`:              `reports|reports/figures|bench/units`,
 		`bench/workload`:            `partition|salting/hotkeys|bench/(units|profile|cluster|internal/.*)`,
-		`bench/consumer/.*`:         `bench/(consumer/.*|units|config|internal/.*)`,
+		`bench/consumer.*`:          `bench/(consumer.*|units|config|internal/.*)`,
 		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|internal/.*)`,
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
 	}
-	// Only tests and other programs may link an embedded database or a test server.
+	// Only tests, examples and other programs may link an embedded database or a test server.
 	neverImported = `bench/consumer/dedup/bolt|bench/kafka/kafkatest`
 )
 
@@ -57,7 +57,7 @@ func TestImports(t *testing.T) {
 		fields := strings.Split(line, ";")
 		pkg := fields[0]
 		for imported := range strings.FieldsSeq(fields[1]) {
-			if matches(neverImported, imported) {
+			if matches(neverImported, imported) && !matches(`bench/consumer/examples/.*`, pkg) {
 				t.Errorf("%s imports %s outside a test", pkg, imported)
 			}
 			for pattern, importers := range allowedImporters {

@@ -10,6 +10,8 @@
 //	key, err := fields.Key(message.Get)
 //	verdict, receipt, err := guard.DoAtMostOnce(ctx, key, payment.Created, charge) // Do is at-least-once.
 //
+// Package consumer runs a guard on a Kafka topic, with commits, retries and a dead-letter topic.
+//
 // Each store has its own package, so a program links only the drivers that it uses:
 //
 //	hot       a compact in-memory table
