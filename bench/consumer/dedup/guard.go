@@ -294,8 +294,11 @@ func (e unrecordedError) Unwrap() []error { return []error{e.error, ErrMaybeAppl
 const FinishTimeout = 10 * time.Second
 
 func (g *Guard) complete(ctx context.Context, key Key, token Token, result []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, FinishTimeout)
-	defer cancel()
+	if _, ok := g.store.(interface{ NeverBlocks() }); !ok { // The timer costs more than an in-memory call.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, FinishTimeout)
+		defer cancel()
+	}
 	return g.store.Complete(ctx, key, token, result, g.clock())
 }
 

@@ -161,6 +161,7 @@ func Expired(expires, now Time) bool { return now > expires }
 //	Lifetimes() Lifetimes     lets NewTwoTier check that its tiers are compatible
 //	Transactional() bool      true if the store runs in the caller's transaction
 //	Retention() time.Duration see Guard.Retention
+//	NeverBlocks()             lets a Guard omit FinishTimeout; not looked up through Unwrap
 //	Unwrap() Store            exposes the optional methods of a wrapped store
 type Store interface {
 	// Claim atomically acquires a key that is neither held nor done. Exactly one concurrent caller

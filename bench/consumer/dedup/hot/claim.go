@@ -189,6 +189,9 @@ func (t *Table) write(
 	return token, true, nil
 }
 
+// NeverBlocks tells a [dedup.Guard] that calls need no timeout.
+func (*Table) NeverBlocks() {}
+
 // Complete implements [dedup.Store]. It stores only whether the result was non-empty.
 func (t *Table) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
 	if err := ctx.Err(); err != nil {
