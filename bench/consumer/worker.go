@@ -63,12 +63,14 @@ func (w *worker) enqueue(records []*kgo.Record) {
 	}
 }
 
-// updatePause pauses the partition while the queue is full. It resumes a revoked partition, because a pause
-// would outlast the assignment.
+// updatePause pauses the partition when the queue is full, and resumes it when the queue is nearly empty.
+// Pauses should be rare, because each can discard a fetch. It also resumes a revoked partition, because the
+// pause would outlast the assignment.
 func (w *worker) updatePause() {
 	w.pauseMu.Lock()
 	defer w.pauseMu.Unlock()
-	pause := len(w.queue) == maxQueued && w.owned.Err() == nil
+	queued := len(w.queue)
+	pause := w.owned.Err() == nil && (queued == maxQueued || w.paused && queued > 1)
 	if pause == w.paused {
 		return
 	}
