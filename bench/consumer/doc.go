@@ -16,7 +16,7 @@
 // Commits happen every [kgo.AutoCommitInterval], before a partition is revoked, and at shutdown.
 //
 // Each partition has one goroutine, which processes its records in order. A slow partition does not delay
-// the others. Fetching pauses while four fetches wait behind the current one, so memory is bounded by
+// the others. Fetching pauses when four fetches wait behind the current one, so memory is bounded by
 // [kgo.FetchMaxPartitionBytes], [kgo.FetchMaxBytes] and the compression ratio, whatever the lag is.
 //
 // # Failures
@@ -64,7 +64,7 @@
 //  8. The two records have different dedup keys.
 //  9. The two deliveries do not see the same store contents. Stores in memory or in a file are not shared
 //     between processes. Redis can evict keys or lose them in a failover, and a restored backup lacks recent keys.
-//  10. An operator replays a dead letter with an unknown outcome, although the e-mail was sent.
+//  10. An operator overrides an unknown outcome with [deadletter.Replayer.ReplayUnsafe], although the e-mail was sent.
 //
 // If the mail provider accepts an idempotency key, pass it the dedup key. That covers all cases except 8 for
 // as long as the provider keeps the key.

@@ -45,8 +45,8 @@ func (m *mailer) deliver(r *kgo.Record) {
 	m.awaitCommit(0, r.Offset+1)
 }
 
-// TestSentTwice runs the numbered cases of the package documentation. TestDecision in package deadletter
-// covers case 10.
+// TestSentTwice runs the numbered cases of the package documentation. Case 10 is TestWrongDecisionRepeatsTheEffect
+// in package deadletter.
 func TestSentTwice(t *testing.T) {
 	email := func() *kgo.Record { return record(0, "a") }
 	for name, row := range map[string]struct {

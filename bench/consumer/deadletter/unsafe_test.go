@@ -314,6 +314,19 @@ func TestRedeliveryAfterCrash(t *testing.T) {
 	s.want(p, s.replayUnsafe(p, alice, succeeds), nil, deadletter.Reprocessed, 1)
 }
 
+func TestWrongDecisionRepeatsTheEffect(t *testing.T) {
+	s := newSystem(t, t.TempDir(), day)
+	defer s.close()
+	p := payment{ID: "p", Version: 2, Created: s.now}
+	s.want(p, s.deliver(p, crashesAfterCharge), errCrash, 0, 1)
+	s.sweepAfter(2 * time.Minute)
+	s.want(p, s.deliver(p, succeeds), nil, 0, 1)
+	s.sweepAfter(2 * time.Minute)
+	s.want(p, s.replay(p, succeeds), deadletter.ErrUnsafe, deadletter.Unsafe, 1)
+	s.sweepAfter(2 * time.Minute)
+	s.want(p, s.replayUnsafe(p, alice, succeeds), nil, deadletter.Reprocessed, 2)
+}
+
 // Each case charges once and leaves no completion in the store. A duplicate must then be held for
 // manual review.
 func TestDuplicateAfterUnknownOutcome(t *testing.T) {

@@ -258,7 +258,7 @@ func (s *system) killDuringTransaction() bool {
 	return false
 }
 
-// feed tops up the backlog, and returns the number of the latest payment in the ledger, but at most the number of rows.
+// feed tops up the backlog, and returns about how many payments are booked.
 func (s *system) feed() (progress int) {
 	assert.NilError(s, s.pool.QueryRow(s.Context(), `SELECT coalesce(max(least(cents, serial)), 0)
 		FROM (SELECT * FROM ledger ORDER BY serial DESC LIMIT 50) AS latest`).Scan(&progress))
