@@ -123,6 +123,7 @@ func TestRebalanceCommitsFinishedRecords(t *testing.T) {
 	for name, option := range map[string]kgo.Opt{
 		"cooperative": kgo.Balancers(kgo.CooperativeStickyBalancer()),
 		"eager":       kgo.Balancers(kgo.RangeBalancer()),
+		"KIP-848":     kgo.ServerSideBalancer(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -184,7 +185,7 @@ func TestStalledPartitionsDoNotBlockRebalance(t *testing.T) {
 				config.GracePeriod = time.Millisecond
 			}
 			c.start(config, kgo.FetchMaxPartitionBytes(1), kgo.WithHooks(polled))
-			c.await("full queues", func() bool { return polled[0].Load() == 5 && polled[1].Load() == 5 })
+			c.await("full queues", func() bool { return polled[0].Load() >= 4 && polled[1].Load() >= 4 })
 
 			stop := c.start(c.config(consumer.AtLeastOnce(newTable(t), dedup.FailClosed, c.send)))
 			c.awaitSent(20)

@@ -48,6 +48,7 @@ type cluster struct {
 
 func newCluster(tb testing.TB, partitions int32) *cluster {
 	fake, err := kfake.NewCluster(
+		kfake.BrokerConfigs(map[string]string{"group.consumer.heartbeat.interval.ms": "100"}),
 		kfake.NumBrokers(1), kfake.SeedTopics(partitions, topic), kfake.SeedTopics(1, deadLetterTopic))
 	assert.NilError(tb, err)
 	tb.Cleanup(fake.Close)
