@@ -70,7 +70,10 @@ func AtMostOnce(store dedup.Store, handle func(context.Context, *kgo.Record) err
 		return Handler{invalid: err}
 	}
 	deliver := func(ctx context.Context, key dedup.Key, r *kgo.Record) (dedup.Verdict, error) {
-		origin := dedup.Time(headers.Produced(r).UnixNano())
+		var origin dedup.Time // 0 means unknown
+		if produced := headers.Produced(r); !produced.IsZero() {
+			origin = dedup.Time(produced.UnixNano())
+		}
 		verdict, _, err := guard.DoAtMostOnce(ctx, key, origin, func(ctx context.Context, _ dedup.Token) ([]byte, error) {
 			return nil, call(func() error { return handle(ctx, r) })
 		})
