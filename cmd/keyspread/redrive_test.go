@@ -35,7 +35,7 @@ func TestRedriveCommands(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "policy.yaml"), `{name: p, approvedBy: on-call, service: billing, class: defect,
   from: 2026-03-01T10:00:00Z, to: 2026-03-01T11:00:00Z, max: 5}`)
 	expand := strings.NewReplacer("@", "kafka://"+cluster.ListenAddrs()[0]+"/", "$J", "--journal DIR/journal").Replace
-	const schema = " --json-schema ../../bench/kafka/redrive/testdata/payment.schema.json"
+	const schema = " --json-schema ../../bench/consumer/examples/payments/payment.schema.json"
 	for _, c := range []struct {
 		command, output string
 		code            int
@@ -47,7 +47,7 @@ func TestRedriveCommands(t *testing.T) {
 		{"status @dlt", "The time of the failure is unknown", 0},
 		{"status dlt", "write it like kafka://", 2},
 		{"approve @dl $J --all --reason x", `did you mean "dlt"?`, 1},
-		{"status @dlt $J", "does not exist", 2},
+		{"status @dlt $J", "does not exist yet", 0},
 		{"run @dlt $J --store redis://127.0.0.1:1 --execute" + schema, "does not exist", 2},
 		{"approve @dlt $J --reason x", "or else with --all", 2},
 		{"approve @dlt dlt/0/1 $J --all --reason x", "or else with --all", 2},
@@ -56,10 +56,11 @@ func TestRedriveCommands(t *testing.T) {
 		{"approve @dlt $J --policy DIR/policy.yaml --all", "cannot be combined", 2},
 		{"approve @dlt $J --policy DIR/policy.yaml", `No record has class "defect"`, 0},
 		{"archive @dlt dlt/0/0 dlt/0/2 $J --reason x --by on-call", "Archived 2 records", 0},
-		{"approve @dlt dlt/0/2 $J --reason x --by on-call", "has the state refused", 1},
+		{"approve @dlt dlt/0/2 $J --reason x --by on-call", "is refused", 1},
 		{"approve @dlt $J --all --reason x --by on-call", "Approved 15 records", 0},
 		{"status @dlt $J -o DIR/journal", "would overwrite the journal", 2},
 		{"status @empty $J", `not of topic "empty"`, 1},
+		{"run @dlt $J --store redis://127.0.0.1:1 --not-applied x" + schema, "select the records", 2},
 		{"run @dlt $J" + schema, "add --store", 2},
 		{"run @dlt $J --store redis://127.0.0.1:1", "add --json-schema", 2},
 		{"run @dlt $J --store redis://127.0.0.1:1 --execute" + schema, "dedup store: redis: connect", 1},

@@ -54,8 +54,9 @@ var redriveRun = command{
 	summary: "Check approved dead letters and replay them",
 	help: `This is a dry run unless you give --execute. A record is sent to its original partition only if
 the consumer's dedup store does not have it and the current schema can read it. Records that
-fail a check are archived. If a check cannot be made, the record stays approved and the exit
-code is 3. After a crash, repeat the command.
+fail a check are archived. A record is unsafe if the store cannot show whether it was processed;
+see "keyspread guide redrive". The exit code is 3 if some records could not be checked. They stay
+approved. After an error or a crash, repeat the command.
 
 Example:
   keyspread redrive run kafka://localhost:9092/payments.dlt --journal dlt.journal \
@@ -67,7 +68,7 @@ var redriveArchive = command{
 	name:    "archive",
 	args:    "TOPIC [ID...]",
 	summary: "Archive dead letters without a replay",
-	help: `Records in the journal that the selected records will not be replayed. This cannot be undone.
+	help: `Marks the selected records as refused, so that they are never replayed. This cannot be undone.
 The records stay in the topic.
 
 Example:
@@ -108,7 +109,7 @@ func (r *runner) filterFlags(f *redrive.Filter) {
 	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }
 	r.group = "Selection"
 	bind(r, &f.Group, nonEmpty, "group NAME", "select this consumer group or connector")
-	bind(r, (*string)(&f.Class), nonEmpty, "class CLASS", "select this failure class")
+	bind(r, (*string)(&f.Class), nonEmpty, "class CLASS", "select this failure class, as status shows it")
 	bind(r, &f.Since, parseTime, "since TIME", "start at this time, such as 1h (ago) or 2026-01-05T12:00:00Z")
 	bind(r, &f.Until, parseTime, "until TIME", "end before this time")
 }
@@ -154,11 +155,9 @@ func (r *runner) protectJournal(path string) error {
 	return r.protectInput(path)
 }
 
-func requireJournal(path string) error {
-	if _, err := os.Stat(path); path != "" && errors.Is(err, fs.ErrNotExist) {
-		return usagef("the journal %q does not exist; check the path, or create it with keyspread redrive approve", path)
-	}
-	return nil
+func isMissing(path string) bool {
+	_, err := os.Stat(path)
+	return path != "" && errors.Is(err, fs.ErrNotExist)
 }
 
 func defineRedriveStatus(r *runner) action {
@@ -169,8 +168,9 @@ func defineRedriveStatus(r *runner) action {
 	r.connectionFlags()
 	r.outputFlags(reports.Prometheus)
 	return func() (d *reports.Document, err error) {
-		if err := requireJournal(o.journal); err != nil {
-			return nil, err
+		if isMissing(o.journal) { // Monitoring starts before the first decision.
+			r.notef("the journal %q does not exist yet, so all records count as unresolved", o.journal)
+			o.journal = ""
 		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
 			status := t.Status(dedup.Now(), window)
@@ -273,11 +273,11 @@ func defineRedriveRun(r *runner) action {
 	bind(r, &run.Rate, positive(units.ParseRecordRate), "max-rate RATE", "send at most this fast").def("100/s")
 	r.group = "Idempotency check"
 	bind(r, &storeURL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
-	bind(r, &storeName, nonEmpty, "store-name NAME", "its table or key prefix, if it is not the default")
+	bind(r, &storeName, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
 	bind(r, &key, optional(serde.ParseSelector), "key FIELD",
-		"dedup key, if no header has it: header:NAME, value:PATH or key:PATH")
-	bind(r, &run.TTL, parseTTL, "ttl TIME", "TTL of the store, or forever, if no header has it")
-	bind(r, &o.reason, nonEmpty, "not-applied TEXT", "replay unsafe records; TEXT is the evidence, for the journal")
+		"dedup key of Spring or Connect records, such as value:id")
+	bind(r, &run.TTL, parseTTL, "ttl TIME", "TTL of the store for such records, such as 7d or forever")
+	bind(r, &o.reason, nonEmpty, "not-applied TEXT", "replay the selected unsafe records instead; TEXT is the evidence")
 	r.deciderFlag(&o)
 	r.group = "Schema check"
 	bind(r, &run.Schema, serde.JSONSchemaValidator, "json-schema FILE", "the consumer's current JSON Schema")
@@ -289,8 +289,12 @@ func defineRedriveRun(r *runner) action {
 	return func() (*reports.Document, error) {
 		registry, err := r.registry(registryURL)
 		storeURL = cmp.Or(storeURL, os.Getenv(storeVariable))
-		switch err = cmp.Or(err, r.conflict("json-schema", "subject"), requireJournal(o.journal)); {
+		switch err = cmp.Or(err, r.conflict("json-schema", "subject")); {
 		case err != nil:
+		case isMissing(o.journal):
+			err = usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
+		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
+			err = usagef("select the records that --not-applied is about, with IDs, --group, --class, --since or --until")
 		case storeURL == "":
 			err = usagef("the idempotency check needs the consumer's dedup store; " +
 				"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0")

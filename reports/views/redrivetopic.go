@@ -74,10 +74,9 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	}
 	if bounced := s.States[deadletter.Bounced.String()]; bounced+s.States[redrive.Replayed] > 0 {
 		sent := bounced + s.States[redrive.Replayed]
-		d.Note("Replay success is %s: %s of %s came back. This does not reveal duplicates, and counts a record "+
-			"that is not consumed yet as a success.", units.FormatPercent(fraction(sent-bounced, sent)),
-			units.FormatCount(bounced), units.Plural(sent, "replay"))
-		gauge("replay_success_ratio", "Share of replays that have not come back. It does not reveal duplicates.",
+		d.Note("Replay success is %s: %s of %s failed again so far. This figure does not reveal duplicates.",
+			units.FormatPercent(fraction(sent-bounced, sent)), units.FormatCount(bounced), units.Plural(sent, "replayed record"))
+		gauge("replay_success_ratio", "Share of replays that have not failed again. It does not reveal duplicates.",
 			fraction(sent-bounced, sent))
 	}
 	if n := s.States[deadletter.PastRetention.String()]; n > 0 {
@@ -135,7 +134,7 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		case redrive.NotChecked:
 			d.Findings = append(d.Findings, reports.Finding{
 				Subject: r.Topic, Rule: "checks", Status: reports.Failed,
-				Message: fmt.Sprintf("%s could not be checked: %s", units.Plural(len(same), "record"), same[0].Reason),
+				Message: fmt.Sprintf("%s could not be checked; the first reason is: %s", units.Plural(len(same), "record"), same[0].Reason),
 			})
 			d.Note("Records that were not checked keep their state. Fix the cause and repeat the command.")
 		case deadletter.Unsafe.String():
@@ -156,17 +155,22 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 			d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
 			break
 		}
-		d.Summarize("%s = %s.", total, strings.Join(sum, " + "))
+		if len(sum) > 1 {
+			total += " = " + strings.Join(sum, " + ")
+		} else {
+			total += " " + strings.ReplaceAll(byState[0].State, "-", " ")
+		}
+		d.Summarize("%s.", total)
 		if r.Action == redrive.DryRun {
 			d.Summary[0] = "Dry run: " + d.Summary[0]
-			d.Summarize("Nothing was sent or archived. Add --execute to do so.")
+			d.Summarize("This is what would happen. To send and archive the records, add --execute.")
 		}
 		reasons := groupBy(byState, func(o redrive.Outcome) string { return o.State + "\x00" + o.Reason })
 		shown := map[string]int{}
 		for _, same := range reasons {
 			o := same[0]
 			if shown[o.State]++; shown[o.State] <= maxReasons {
-				summary.Add(text("state", o.State), count("records", len(same)), text("first", o.ID), text("reason", o.Reason))
+				summary.Add(text("state", o.State), count("records", len(same)), text("firstID", o.ID), text("reason", o.Reason))
 			}
 		}
 		if len(summary.Rows) < len(reasons) {

@@ -27,7 +27,7 @@ func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*
 		case !known:
 			return nil, fmt.Errorf("unknown record %q; keyspread redrive status --format csv lists the IDs", id)
 		case !eligible(r):
-			return nil, fmt.Errorf("the record %q has the state %s, so this command does not apply to it", id, describe(r))
+			return nil, fmt.Errorf("the record %q is %s, so this command cannot change it", id, describe(r))
 		}
 		ids[id] = true
 	}

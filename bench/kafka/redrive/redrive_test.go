@@ -30,7 +30,7 @@ import (
 const (
 	source     = "payments"
 	dlt        = "payments.dlt"
-	schemaFile = "testdata/payment.schema.json"
+	schemaFile = "../../consumer/examples/payments/payment.schema.json"
 )
 
 // A fixture has a dead-letter topic with one partition, so the nth record has the ID id(n).
@@ -403,7 +403,7 @@ func TestSelection(t *testing.T) {
 	assert.Equal(t, f.states(f.approve(redrive.Filter{Since: time.Now().Add(time.Hour)})), "")
 	assert.Equal(t, f.states(f.approve(redrive.Filter{Group: "ledger", Class: deadletter.Rejected})), "approved")
 	_, err := f.approve(redrive.Filter{IDs: []string{id(1)}})
-	assert.ErrorContains(t, err, "has the state approved")
+	assert.ErrorContains(t, err, "is approved")
 
 	policy := func(group string) *deadletter.Policy {
 		return &deadletter.Policy{

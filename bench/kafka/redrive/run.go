@@ -151,7 +151,7 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 	case errors.Is(err, deadletter.ErrUnsafe), errors.Is(err, deadletter.ErrIncompatible):
 		return nil // The record is archived.
 	case errors.Is(err, deadletter.ErrBusy):
-		return notChecked{errors.New("a consumer holds a claim on the dedup key; repeat the command after its lease")}
+		return notChecked{errors.New("a consumer holds a claim on the dedup key; repeat the command after its lease expires")}
 	}
 	return err
 }

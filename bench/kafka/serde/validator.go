@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -38,6 +39,9 @@ const tombstone = "a tombstone has no schema"
 // JSONSchemaValidator returns a validator for the JSON Schema in a file. Payloads are JSON, plain or in the
 // wire format. Other payloads in the wire format cannot be checked.
 func JSONSchemaValidator(path string) (Validator, error) {
+	if _, err := os.Stat(path); err != nil { // The compiler's message repeats the path as a URL.
+		return nil, err
+	}
 	reader, err := jsonschema.NewCompiler().Compile(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; give a JSON Schema file", path, err)
