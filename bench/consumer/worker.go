@@ -29,6 +29,8 @@ type worker struct {
 	queue   chan []*kgo.Record
 	backoff backoff.ExponentialBackOff
 
+	// parent is the context of Run.
+	parent context.Context
 	// owned ends with the assignment or at shutdown. No attempt starts after that.
 	owned context.Context
 	stop  context.CancelFunc
@@ -44,6 +46,7 @@ func (c *consumer) startWorker(ctx context.Context, id topicPartition) *worker {
 		InitialInterval: c.MinBackoff, MaxInterval: c.MaxBackoff, Multiplier: 2, RandomizationFactor: 0.5,
 	}}
 	var abort context.CancelFunc
+	w.parent = ctx
 	w.owned, w.stop = context.WithCancel(ctx)
 	w.work, abort = context.WithCancel(context.WithoutCancel(ctx))
 	context.AfterFunc(w.owned, func() { time.AfterFunc(c.GracePeriod, abort) })
@@ -53,6 +56,9 @@ func (c *consumer) startWorker(ctx context.Context, id topicPartition) *worker {
 	})
 	return w
 }
+
+// stopped also checks the parent, because a handler can see it end before the cancellation reaches owned.
+func (w *worker) stopped() bool { return w.parent.Err() != nil || w.owned.Err() != nil }
 
 // enqueue does not block, because the client returns no records of a paused partition.
 func (w *worker) enqueue(records []*kgo.Record) {
@@ -91,7 +97,7 @@ func (w *worker) run() {
 			w.updatePause()
 			for i, r := range records {
 				// After the grace period the partition may have a new worker, which does its own marking.
-				if w.owned.Err() != nil || !w.process(r) || w.work.Err() != nil {
+				if w.stopped() || !w.process(r) || w.work.Err() != nil {
 					return
 				}
 				w.client.MarkCommitRecords(records[i : i+1]...)
@@ -128,7 +134,7 @@ func (w *worker) process(r *kgo.Record) bool {
 		}
 		failure, failed := errors.AsType[handlerError](err)
 		switch {
-		case w.owned.Err() != nil: // The stop may have caused the error, so the next owner decides.
+		case w.stopped(): // The stop may have caused the error, so the next owner decides.
 			return false
 		case failed:
 			failures++
@@ -184,7 +190,7 @@ func (w *worker) sleep() bool {
 	case <-w.owned.Done():
 	case <-time.After(w.backoff.NextBackOff()):
 	}
-	return w.owned.Err() == nil
+	return !w.stopped()
 }
 
 func (w *worker) log(level slog.Level, message string, r *kgo.Record, args ...any) {
