@@ -174,7 +174,7 @@ func TestStalledPartitionsDoNotBlockRebalance(t *testing.T) {
 			}
 			store, polled := newStore(t), new(polledRecords)
 			recovered, endStall := context.WithCancel(t.Context())
-			config := c.config(consumer.AtLeastOnce(store, dedup.FailClosed, func(ctx context.Context, r *kgo.Record) error {
+			config := c.config(atLeastOnce(store, func(ctx context.Context, r *kgo.Record) error {
 				<-recovered.Done() // ignores ctx
 				if ctx.Err() != nil {
 					return ctx.Err()
@@ -270,8 +270,8 @@ func TestShutdown(t *testing.T) {
 				}))
 			config.GracePeriod = row.grace
 			// The last two options would prevent the commit if Run did not override them.
-			stop := c.startContext(run, config, noPeriodicCommit,
-				kgo.WithContext(run), kgo.OnPartitionsRevoked(func(context.Context, *kgo.Client, map[string][]int32) {}))
+			stop := c.startContext(run, config, noPeriodicCommit, kgo.WithContext(run),
+				kgo.OnPartitionsRevoked(func(context.Context, *kgo.Client, map[string][]int32) {}))
 			c.awaitSent(2)
 			cancel()
 			stop()
@@ -324,7 +324,7 @@ func TestStalledPartitionHasBoundedMemory(t *testing.T) {
 	recovered, endStall := context.WithCancel(t.Context())
 	defer endStall()
 	var fetched fetchedBytes
-	c.start(c.config(consumer.AtLeastOnce(newTable(t), dedup.FailClosed, func(ctx context.Context, r *kgo.Record) error {
+	c.start(c.config(atLeastOnce(newTable(t), func(ctx context.Context, r *kgo.Record) error {
 		if r.Partition == 0 {
 			<-recovered.Done()
 		}

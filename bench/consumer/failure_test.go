@@ -3,7 +3,6 @@ package consumer_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -92,7 +91,7 @@ func TestRetriesAtLeastOnce(t *testing.T) {
 		"the last attempt succeeds": {[]error{errBusy, errBusy, nil}, ""},
 		"the last error counts":     {[]error{errOther, errOther, errBusy}, deadletter.DependencyDown},
 		"a rule without a class":    {[]error{errBusy, errBusy, errOther}, deadletter.Unclassified},
-		"permanent":                 {[]error{fmt.Errorf("send: %w", consumer.Permanent(errBusy))}, deadletter.DependencyDown},
+		"permanent":                 {[]error{errors.Join(consumer.Permanent(errBusy))}, deadletter.DependencyDown},
 		"permanent nil":             {[]error{consumer.Permanent(nil)}, ""},
 		"timeout, then success":     {[]error{timeout, nil}, ""},
 		"timeout, then errors":      {[]error{timeout, errBusy, errBusy}, deadletter.UnknownOutcome},
@@ -103,7 +102,7 @@ func TestRetriesAtLeastOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			store := newStore(t)
-			row.run(t, func(handle handleFunc) consumer.Handler { return atLeastOnce(store, handle) }, store.expireLeases)
+			row.run(t, func(f handleFunc) consumer.Handler { return atLeastOnce(store, f) }, store.expireLeases)
 		})
 	}
 }
@@ -115,7 +114,7 @@ func TestRetriesAtMostOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			row.run(t, func(handle handleFunc) consumer.Handler { return consumer.AtMostOnce(newStore(t), handle) }, nil)
+			row.run(t, func(f handleFunc) consumer.Handler { return consumer.AtMostOnce(newStore(t), f) }, nil)
 		})
 	}
 }

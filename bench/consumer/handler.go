@@ -74,9 +74,10 @@ func AtMostOnce(store dedup.Store, handle func(context.Context, *kgo.Record) err
 		if produced := headers.Produced(r); !produced.IsZero() {
 			origin = dedup.Time(produced.UnixNano())
 		}
-		verdict, _, err := guard.DoAtMostOnce(ctx, key, origin, func(ctx context.Context, _ dedup.Token) ([]byte, error) {
-			return nil, call(func() error { return handle(ctx, r) })
-		})
+		verdict, _, err := guard.DoAtMostOnce(ctx, key, origin,
+			func(ctx context.Context, _ dedup.Token) ([]byte, error) {
+				return nil, call(func() error { return handle(ctx, r) })
+			})
 		return verdict, err
 	}
 	return Handler{deliver: deliver, guarantee: atMostOnce, dedupTTL: guard.CompletionTTL()}
@@ -114,9 +115,10 @@ func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, *kg
 		return Handler{invalid: errNoFunction}
 	}
 	deliver := func(ctx context.Context, key dedup.Key, r *kgo.Record) (dedup.Verdict, error) {
-		verdict, _, err := store.Apply(ctx, key, dedup.Now, func(ctx context.Context, tx Tx, _ dedup.Token) ([]byte, error) {
-			return nil, call(func() error { return handle(ctx, tx, r) })
-		})
+		verdict, _, err := store.Apply(ctx, key, dedup.Now,
+			func(ctx context.Context, tx Tx, _ dedup.Token) ([]byte, error) {
+				return nil, call(func() error { return handle(ctx, tx, r) })
+			})
 		return verdict, err
 	}
 	return Handler{deliver: deliver, guarantee: exactlyOnce, dedupTTL: store.Retention()}

@@ -256,7 +256,9 @@ func (s *testStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (d
 	return s.Store.Claim(ctx, key, now+dedup.Time(s.ahead.Load()))
 }
 
-func (s *testStore) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+func (s *testStore) Complete(
+	ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time,
+) error {
 	if s.down.Load() {
 		return errRefused
 	}

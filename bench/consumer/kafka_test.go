@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/internal/testserver"
@@ -41,7 +40,7 @@ func TestKafkaRedisOutageAndRebalances(t *testing.T) {
 
 	var calls [2]atomic.Int32
 	start := func(i int) func() {
-		return c.start(c.config(consumer.AtLeastOnce(store, dedup.FailClosed, func(ctx context.Context, r *kgo.Record) error {
+		return c.start(c.config(atLeastOnce(store, func(ctx context.Context, r *kgo.Record) error {
 			if idOf(r) == "poison" {
 				return errBusy
 			}

@@ -122,7 +122,7 @@ func TestSentTwice(t *testing.T) {
 		for guarantee, atMostOnce := range map[string]bool{"AtLeastOnce": false, "AtMostOnce": true} {
 			t.Run(name+"/"+guarantee, func(t *testing.T) {
 				t.Parallel()
-				m := &mailer{cluster: newCluster(t, 2), store: newStore(t), atMostOnce: atMostOnce, policy: dedup.FailClosed}
+				m := &mailer{newCluster(t, 2), newStore(t), atMostOnce, dedup.FailClosed}
 				row.scenario(m)
 				sent, unknownOutcome := 2, 0
 				if atMostOnce {

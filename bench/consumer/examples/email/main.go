@@ -46,7 +46,8 @@ func main() {
 	defer file.Close()
 	memory := must(hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}}))
 	store := must(dedup.NewTwoTier(memory, file, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: time.Hour, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.DurableOnly,
+		Claims: dedup.ClaimsDurable, HotTTL: time.Hour, Promotion: dedup.PromotionRefreshes,
+		FailurePolicy: dedup.DurableOnly,
 	}))
 
 	send := func(_ context.Context, r *kgo.Record) error {

@@ -151,7 +151,9 @@ func runCrashes(t *testing.T, setup string) result {
 		case 2 * kills / 3:
 			s.database.Kill()
 			s.produce(s.produced + 1000)
-			s.await("the consumers to wait", func() bool { return strings.Count(s.logged(), "store is unavailable") > 20 })
+			s.await("the consumers to wait", func() bool {
+				return strings.Count(s.logged(), "store is unavailable") > 20
+			})
 			s.database.Restart()
 			s.pool.Reset()
 		}
@@ -275,8 +277,9 @@ func (s *system) produce(n int) {
 	add := func(i int) {
 		id, json, _ := value(i)
 		s.copies[id]++
-		records = append(records,
-			&kgo.Record{Topic: "payments", Partition: s.random.Int32N(partitions), Key: []byte(id), Value: []byte(json)})
+		records = append(records, &kgo.Record{
+			Topic: "payments", Partition: s.random.Int32N(partitions), Key: []byte(id), Value: []byte(json),
+		})
 	}
 	for ; s.produced < min(n, payments); s.produced++ {
 		switch add(s.produced); s.produced % 20 {
