@@ -146,6 +146,16 @@ func TestRetriesExactlyOnce(t *testing.T) {
 			assert.Equal(t, rows, map[bool]int{true: 3, false: 2}[row.class == ""])
 		})
 	}
+	t.Run("the handler ignores a failed statement", func(t *testing.T) {
+		c := newCluster(t, 1)
+		c.produce(0, "ignored")
+		c.start(c.config(consumer.ExactlyOnce(store, func(ctx context.Context, tx pgx.Tx, _ *kgo.Record) error {
+			tx.Exec(ctx, "SELECT 1/0")
+			return nil
+		})))
+		c.awaitCommit(0, 1)
+		assert.Equal(t, c.deadLetters()[0].Error, dedup.ErrAborted.Error())
+	})
 }
 
 func TestUndecodableRecords(t *testing.T) {

@@ -119,6 +119,9 @@ func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, *kg
 			func(ctx context.Context, tx Tx, _ dedup.Token) ([]byte, error) {
 				return nil, call(func() error { return handle(ctx, tx, r) })
 			})
+		if errors.Is(err, dedup.ErrAborted) {
+			err = handlerError{dedup.ErrAborted}
+		}
 		return verdict, err
 	}
 	return Handler{deliver: deliver, guarantee: exactlyOnce, dedupTTL: store.Retention()}

@@ -16,7 +16,7 @@ type Effect = func(ctx context.Context, tx pgx.Tx, token dedup.Token) (result []
 
 // Apply claims key, runs effect and records the completion in one transaction. It returns Applied
 // or Skipped after the commit. Otherwise it returns Wait with [dedup.ErrInProgress], the effect's
-// error or a database error. If the connection breaks during the commit, the next delivery finds
+// error, [dedup.ErrAborted] or a database error. If the connection breaks during the commit, the next delivery finds
 // out whether it succeeded.
 //
 // All consumers must use the same clock, normally [dedup.Now].
@@ -41,7 +41,11 @@ func (s *Store) Apply(
 		return dedup.Wait, nil, err
 	}
 	verdict, result, err := guard.Do(ctx, key, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		return effect(ctx, tx, token)
+		result, err := effect(ctx, tx, token)
+		if err == nil && tx.Conn().PgConn().TxStatus() == 'E' { // The completion would fail as if the store were down.
+			err = dedup.ErrAborted
+		}
+		return result, err
 	})
 	if verdict != dedup.Applied && verdict != dedup.Skipped {
 		return dedup.Wait, nil, err
