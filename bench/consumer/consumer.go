@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
@@ -22,11 +23,12 @@ import (
 type Config struct {
 	Group  string
 	Topics []string
-	// DeadLetterTopic must exist. Its max.message.bytes and [kgo.ProducerBatchMaxBytes] must allow the
-	// largest record plus 4 kB of headers. Otherwise such a record blocks its partition.
+	// DeadLetterTopic must exist and must not be compacted. Its max.message.bytes and [kgo.ProducerBatchMaxBytes]
+	// must allow the largest record plus 4 kB of headers. Otherwise such a record blocks its partition.
 	DeadLetterTopic string
 	// Key returns the dedup key of a record. It is called concurrently. After an error the record is
-	// dead-lettered with the class [deadletter.Undecodable].
+	// dead-lettered with the class [deadletter.Undecodable]. The key must not depend on the offset or
+	// the timestamp, because a duplicate or a replay has new ones.
 	Key     func(*kgo.Record) (dedup.Key, error)
 	Handler Handler
 
@@ -176,7 +178,7 @@ func (c *consumer) check(ctx context.Context) error {
 			return fmt.Errorf("topic %q is not available: create it or grant access to it: %w", *topic.Topic, err)
 		}
 	}
-	return nil
+	return headers.CheckTopic(ctx, c.client, c.DeadLetterTopic)
 }
 
 // dispatch hands the records of a poll to the workers. It does not wait for them, because rebalances are

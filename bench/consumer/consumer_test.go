@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -68,6 +69,10 @@ func TestStartErrors(t *testing.T) {
 	} {
 		assert.ErrorContains(t, run(valid, options...), want)
 	}
+	_, err := c.admin.AlterTopicConfigs(t.Context(),
+		[]kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}, deadLetterTopic)
+	assert.NilError(t, err)
+	assert.ErrorContains(t, run(valid), "is compacted")
 	assert.Equal(t, len(c.sent()), 0)
 }
 
