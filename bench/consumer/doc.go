@@ -7,16 +7,24 @@
 //		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, send),
 //	}, kgo.SeedBrokers("localhost:9092"))
 //
-// The programs in the directory examples are complete.
+// The programs in the directory examples are complete. Choose the handler by the side effect:
+//
+//	ExactlyOnce  changes to the Postgres database that also holds the store
+//	AtLeastOnce  external calls for which a rare duplicate is acceptable, such as e-mail
+//	AtMostOnce   external calls that must not be repeated, such as a card charge
+//
+// The stores are in the packages dedup/postgres, dedup/redis, dedup/bolt and dedup/hot. One is enough.
 //
 // # Processing
 //
-// For each record, [Run] claims the key, calls the handler and completes the claim. It commits an offset
-// only if all earlier records of the partition were processed, skipped as duplicates or dead-lettered.
+// For each record, [Run] claims the key, calls the handler and completes the claim. A claim locks the key
+// for a limited time, the lease. Completing it marks the key as processed until the store's TTL ends.
+//
+// Run commits an offset only if all earlier records of the partition were processed, skipped or dead-lettered.
 // Commits happen every [kgo.AutoCommitInterval], before a partition is revoked, and at shutdown.
 //
 // Each partition has one goroutine, which processes its records in order. A slow partition does not delay
-// the others. Fetching pauses when four fetches wait behind the current one, so memory is bounded by
+// the others. A partition is paused when four fetched batches are queued, so memory is bounded by
 // [kgo.FetchMaxPartitionBytes], [kgo.FetchMaxBytes] and the compression ratio, whatever the lag is.
 //
 // # Failures
@@ -29,11 +37,13 @@
 //	the key is invalid, or Key fails        dead-letter at once, as undecodable
 //	the dead letter cannot be published     the partition waits
 //
-// Waiting has no limit and uses no attempts, so alert on consumer lag. Use [dedup.WithTimeout] to detect a
-// store that hangs.
+// A partition can wait indefinitely, so alert on consumer lag. Waiting does not count towards Config.Attempts.
+// Use [dedup.WithTimeout] to detect a store that hangs. By default the retries of a record last about 1.5 s.
+// Raise Config.Attempts to outlast an outage of the handler's own dependencies.
 //
 // A dead letter has the class unknown-outcome if an attempt outside a transaction timed out, was cancelled
-// or panicked. A panic in a transaction has the class defect. Package headers describes the format.
+// or panicked. With [AtLeastOnce], that covers only the attempts since the last restart or rebalance.
+// A panic in a transaction has the class defect. Package headers describes the format.
 // Dead letters are published at least once. If the consumer crashes before the commit, the record is
 // delivered again, and may then succeed or be dead-lettered again.
 //
@@ -50,16 +60,17 @@
 // [AtLeastOnce] sends an e-mail twice in these cases:
 //
 //  1. The e-mail is sent but its completion is not recorded, because the process crashes or the store fails.
-//     A redelivery or a duplicate is sent after the lease has expired.
+//     If the record arrives again, the e-mail is sent again once the lease expires.
 //  2. The e-mail is sent but the handler times out or is cancelled. The retry is sent after the lease has expired.
 //  3. The handler runs longer than the lease, and another consumer or partition takes over the claim.
-//  4. The policy is fail-open, and the store is down for either of two deliveries.
+//  4. The failure policy is fail-open, the record arrives twice, and the store is down one of those times.
 //  5. A record is delivered again after the TTL of the store, e.g. after an offset reset.
 //
-// [AtMostOnce] does not send in these cases. It waits in case 4, and otherwise publishes a dead letter with
-// the class unknown-outcome. Both send an e-mail twice in these cases:
+// [AtMostOnce] avoids cases 1 to 5, but may leave an e-mail unsent. It waits in case 4, and otherwise
+// publishes a dead letter with the class unknown-outcome. The following cases apply to both handlers:
 //
-//  6. The e-mail is sent, but the handler returns an error for which [dedup.MaybeApplied] is false.
+//  6. The e-mail is sent, but the handler returns an error other than a timeout or a cancellation,
+//     such as a connection reset. Wrap [dedup.ErrMaybeApplied] in such errors.
 //  7. The producer writes the event again after the TTL, with a new timestamp.
 //  8. The two records have different dedup keys.
 //  9. The two deliveries do not see the same store contents. Stores in memory or in a file are not shared

@@ -37,7 +37,7 @@ func main() {
 		kgo.KeyStringRecord("order-2", "no address"), kgo.KeyStringRecord("order-3", "b@example.com"),
 	).First())
 
-	// A file serves one process. Several consumers need a shared durable tier, such as Postgres.
+	// Memory caches the file. Only one process can use the file, so several instances need Postgres instead.
 	// A service also calls Sweep on both tiers periodically.
 	dir := must(os.MkdirTemp("", "email"))
 	defer os.RemoveAll(dir)
