@@ -19,7 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A Client is connected to a cluster. It never creates topics, and produces a record to the partition that it names.
+// A Client is connected to a cluster. It never creates topics.
 type Client struct {
 	*kgo.Client
 	Timeout time.Duration // the limit for one operation, including retries
@@ -59,9 +59,7 @@ func Connect(ctx context.Context, c *Config, bootstrap string, timeout time.Dura
 	attempt := min(max(timeout/2, 100*time.Millisecond), 15*time.Minute)
 	all = append(all, kgo.SeedBrokers(seeds...), kgo.ClientID(cmp.Or(c.Get("client.id"), "keyspread")),
 		kgo.DialTimeout(timeout/3), kgo.RequestTimeoutOverhead(attempt), kgo.RetryTimeout(timeout),
-		kgo.DisableClientMetrics(), kgo.WithHooks(&client.failures),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
-		kgo.ProducerBatchMaxBytes(64<<20)) // The broker enforces the topic's limit.
+		kgo.DisableClientMetrics(), kgo.WithHooks(&client.failures))
 	if client.Client, err = kgo.NewClient(append(all, opts...)...); err != nil {
 		return nil, err
 	}

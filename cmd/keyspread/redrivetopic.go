@@ -102,12 +102,13 @@ func (o *deadLetterOptions) decider() (string, error) {
 	return "", usagef("the current user has no name; give one with --by NAME")
 }
 
-var filterFlags = []string{"group", "class", "since", "until"}
+var filterFlags = []string{"source", "group", "class", "since", "until"}
 
 func (r *runner) filterFlags(f *redrive.Filter) {
 	now := time.Now()
 	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }
 	r.group = "Selection"
+	bind(r, &f.Topic, nonEmpty, "source TOPIC", "select this original topic")
 	bind(r, &f.Group, nonEmpty, "group NAME", "select this consumer group or connector")
 	bind(r, (*string)(&f.Class), nonEmpty, "class CLASS", "select this failure class, as status shows it")
 	bind(r, &f.Since, parseTime, "since TIME", "start at this time, such as 1h (ago) or 2026-01-05T12:00:00Z")
@@ -129,6 +130,10 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 			return err
 		}
 		queue, err := deadletter.New(deadletter.IdempotencyFirst)
+		if write && isMissing(o.journal) {
+			path, _ := filepath.Abs(o.journal)
+			r.notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
+		}
 		if write {
 			queue, err = deadletter.Open(o.journal, deadletter.IdempotencyFirst)
 		} else if o.journal != "" {
@@ -215,7 +220,7 @@ func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
 		case err != nil:
 			return nil, err
 		case all == (len(r.args) > 1 || r.isSet(filterFlags...)):
-			return nil, usagef("select records with IDs, --group, --class, --since or --until, or else with --all")
+			return nil, usagef("select records with IDs or with flags such as --class and --since, or else with --all")
 		case o.reason == "":
 			return nil, usagef(`--reason is required, for example --reason "incident 4711"`)
 		}
@@ -294,7 +299,7 @@ func defineRedriveRun(r *runner) action {
 		case isMissing(o.journal):
 			err = usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
 		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
-			err = usagef("select the records that --not-applied is about, with IDs, --group, --class, --since or --until")
+			err = usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
 		case storeURL == "":
 			err = usagef("the idempotency check needs the consumer's dedup store; " +
 				"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0")

@@ -18,7 +18,7 @@ import (
 func RedriveStatus(s *redrive.Status) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
-		Title: "Dead letters: " + s.Topic, Result: s, Rows: csv.Each,
+		Title: "Dead letters: " + s.Topic, Result: s, Rows: csv.Each, Warnings: slices.Clone(s.Warnings),
 		Basis: fmt.Sprintf("Measured in %s.", join(" and ", "topic "+s.Topic, s.Journal)),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
@@ -138,7 +138,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 			})
 			d.Note("Records that were not checked keep their state. Fix the cause and repeat the command.")
 		case deadletter.Unsafe.String():
-			d.Note("Ask the receiver whether an unsafe record was applied. If not, replay it with --not-applied.")
+			d.Note("Ask the receiver whether an unsafe record was applied. If it was, archive it. " +
+				"If not, run it with its ID and --not-applied.")
 		}
 	}
 	total := units.Plural(len(r.Records), "record")

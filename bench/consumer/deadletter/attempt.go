@@ -13,6 +13,7 @@ type attempt struct {
 	schema      SchemaResult
 	idempotency string    // finding of the idempotency check, if it passed
 	decision    *Decision // nil unless a person replays an unsafe record
+	doubt       string    // see Message.MaybeApplied
 	reason      string    // why the replay was allowed
 }
 

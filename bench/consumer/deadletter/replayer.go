@@ -15,6 +15,10 @@ type Message struct {
 	Key     dedup.Key // the dedup key that the consumer uses
 	Version int       // schema version, starting at 1
 	Payload []byte
+
+	// MaybeApplied, if set, says why the effect may have been applied without a trace in the dedup store.
+	// The record is then [Unsafe], unless the store shows that it is done.
+	MaybeApplied string
 }
 
 // A Replayer runs both checks on approved records and replays the records that pass.
@@ -165,7 +169,7 @@ func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *attempt, effect 
 		f.reason = "the effect is declared idempotent"
 	default:
 		f.reason, f.idempotency = "both checks passed", "not applied yet"
-		return p.atMostOnce(ctx, key, f.record, apply)
+		return p.atMostOnce(ctx, key, f, apply)
 	}
 	f.idempotency = f.reason
 	verdict, _, err := p.guard.Do(ctx, key, apply)
@@ -193,7 +197,7 @@ func (p *Replayer) replay(
 	if err != nil {
 		return 0, err
 	}
-	f := attempt{replayer: p, record: &r, decision: d, schema: p.o.Schemas.Check(m.Version, m.Payload)}
+	f := attempt{replayer: p, record: &r, decision: d, doubt: m.MaybeApplied, schema: p.o.Schemas.Check(m.Version, m.Payload)}
 	if f.schema.Err != nil {
 		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", id, f.schema.Err)
 	}

@@ -11,7 +11,8 @@ import (
 
 // atMostOnce calls Guard.DoAtMostOnce with one extra condition: the message must be no older than
 // the dedup retention recorded with its failure, which may be shorter than the current retention.
-func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, r *Record, e dedup.Effect) (dedup.Verdict, error) {
+func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, f *attempt, e dedup.Effect) (dedup.Verdict, error) {
+	r := f.record
 	origin, retention := min(r.Failure.Origin, r.Quarantined), cmp.Or(r.Failure.Retention, p.o.Retention)
 	var refusal error
 	verdict, _, err := p.guard.DoAtMostOnce(ctx, key, origin, func(ctx context.Context, t dedup.Token) ([]byte, error) {
@@ -25,6 +26,8 @@ func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, r *Record, e d
 			cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age.Round(time.Millisecond), retention)
 		case r.Failure.Class == UnknownOutcome:
 			cause = "an attempt of the consumer ended without a result"
+		case f.doubt != "":
+			cause = f.doubt
 		default:
 			return e(ctx, t)
 		}

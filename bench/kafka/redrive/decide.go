@@ -12,6 +12,7 @@ import (
 // A Filter selects the records that match all of its fields. The zero value selects every record.
 type Filter struct {
 	IDs   []string
+	Topic string // the original topic
 	Group string
 	Class deadletter.Class
 	// Since and Until limit the record's timestamp in the dead-letter topic. Until is exclusive.
@@ -19,7 +20,7 @@ type Filter struct {
 }
 
 // find returns the records that match f and are eligible. It returns an error if f has an ID that is unknown or not
-// eligible, or a group or class that no record has, because a misspelling would look like finished work.
+// eligible, or a name that no record has, because a misspelling would look like finished work.
 func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*letter, _ error) {
 	ids := map[string]bool{}
 	for _, id := range f.IDs {
@@ -31,21 +32,28 @@ func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*
 		}
 		ids[id] = true
 	}
-	if f.Group != "" && !slices.ContainsFunc(t.letters, func(l *letter) bool { return l.Group == f.Group }) {
-		return nil, fmt.Errorf("no record has the group %q; keyspread redrive status lists the groups", f.Group)
-	}
-	if f.Class != "" && !slices.ContainsFunc(t.letters, func(l *letter) bool { return l.Class == f.Class }) {
-		return nil, fmt.Errorf("no record has the class %q; keyspread redrive status lists the classes", f.Class)
-	}
-	for _, l := range t.letters {
-		switch at := time.Unix(0, int64(l.timestamp)); {
-		case len(ids) > 0 && !ids[l.id], f.Group != "" && l.Group != f.Group, f.Class != "" && l.Class != f.Class:
-		case at.Before(f.Since), !f.Until.IsZero() && !at.Before(f.Until):
-		case eligible(t.state(l.id)):
-			found = append(found, l)
+	found = slices.Clone(t.letters)
+	for _, field := range []struct {
+		name, want string
+		of         func(*letter) string
+	}{
+		{"topic", f.Topic, func(l *letter) string { return l.Topic }},
+		{"group", f.Group, func(l *letter) string { return l.Group }},
+		{"class", string(f.Class), func(l *letter) string { return string(l.Class) }},
+	} {
+		if field.want == "" {
+			continue
 		}
+		if !slices.ContainsFunc(t.letters, func(l *letter) bool { return field.of(l) == field.want }) {
+			return nil, fmt.Errorf("no record has the %s %q; see keyspread redrive status --format csv", field.name, field.want)
+		}
+		found = slices.DeleteFunc(found, func(l *letter) bool { return field.of(l) != field.want })
 	}
-	return found, nil
+	return slices.DeleteFunc(found, func(l *letter) bool {
+		at := time.Unix(0, int64(l.timestamp))
+		return len(ids) > 0 && !ids[l.id] || at.Before(f.Since) || !f.Until.IsZero() && !at.Before(f.Until) ||
+			!eligible(t.state(l.id))
+	}), nil
 }
 
 // ResultSchema identifies the JSON format of a [Result].
@@ -90,7 +98,10 @@ const (
 )
 
 func (t *Topic) result(action Action, letters []*letter) *Result {
-	result := &Result{Schema: ResultSchema, Basis: "measured", Topic: t.name, Action: action, Records: []Outcome{}}
+	result := &Result{
+		Schema: ResultSchema, Basis: "measured", Topic: t.name, Action: action, Records: []Outcome{},
+		Warnings: slices.Clone(t.warnings),
+	}
 	for _, l := range letters {
 		result.Records = append(result.Records, t.outcome(l))
 	}

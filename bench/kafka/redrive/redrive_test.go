@@ -149,7 +149,7 @@ func (f *fixture) states(r *redrive.Result, err error) string {
 func (f *fixture) approveAll() { f.states(f.approve(redrive.Filter{})) }
 
 func (f *fixture) replayed() (records []*kgo.Record) {
-	_, err := scan.Records(f.Context(), f.client, source, func(r *kgo.Record) { records = append(records, r) })
+	_, _, err := scan.Records(f.Context(), f.client, source, func(r *kgo.Record) { records = append(records, r) })
 	assert.NilError(f, err)
 	return records
 }
@@ -340,6 +340,29 @@ func (downStore) Peek(context.Context, dedup.Key, dedup.Time) (dedup.Record, boo
 	return dedup.Record{}, false, errors.New("connection refused")
 }
 
+func (f *fixture) rejectNextProduce(cause *kerr.Error) {
+	f.fake.ControlKey(int16(kmsg.Produce), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		topic := request.(*kmsg.ProduceRequest).Topics[0]
+		response := request.ResponseKind().(*kmsg.ProduceResponse)
+		response.Topics = []kmsg.ProduceResponseTopic{{
+			Topic: topic.Topic, TopicID: topic.TopicID,
+			Partitions: []kmsg.ProduceResponseTopicPartition{{Partition: 3, ErrorCode: cause.Code}},
+		}}
+		return response, nil, true
+	})
+}
+
+func TestLargeRecordDoesNotBlockOthers(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a")
+	f.fail("b")
+	f.approveAll()
+	f.rejectNextProduce(kerr.MessageTooLarge)
+	assert.Equal(t, f.states(f.run()), "not-checked replayed")
+	assert.Equal(t, f.states(f.run()), "replayed")
+	assert.Equal(t, len(f.replayed()), 2)
+}
+
 func TestRunStopsAndResumes(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a")
@@ -350,15 +373,7 @@ func TestRunStopsAndResumes(t *testing.T) {
 	assert.ErrorIs(t, err, dedup.ErrStoreDown)
 
 	f.options.Store = up
-	f.fake.ControlKey(int16(kmsg.Produce), func(request kmsg.Request) (kmsg.Response, error, bool) {
-		topic := request.(*kmsg.ProduceRequest).Topics[0]
-		response := request.ResponseKind().(*kmsg.ProduceResponse)
-		response.Topics = []kmsg.ProduceResponseTopic{{
-			Topic: topic.Topic, TopicID: topic.TopicID,
-			Partitions: []kmsg.ProduceResponseTopicPartition{{Partition: 3, ErrorCode: kerr.TopicAuthorizationFailed.Code}},
-		}}
-		return response, nil, true
-	})
+	f.rejectNextProduce(kerr.TopicAuthorizationFailed)
 	_, err = f.run()
 	assert.ErrorContains(t, err, `not authorised to write to topic "payments"`)
 	assert.Equal(t, len(f.replayed()), 0)
@@ -384,6 +399,20 @@ func TestUnsafeRecordsNeedADecision(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "already-done replayed")
 	assert.Equal(t, len(f.replayed()), 1)
 	assert.Equal(t, len(f.status(time.Now()).Records), 0)
+}
+
+func TestDuplicateOfADoubtfulRecordIsUnsafe(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a")
+	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
+	f.fail("b")
+	f.fail("b")
+	f.fail("c")
+	f.states(f.command(func(t *redrive.Topic) (*redrive.Result, error) {
+		return t.Archive(redrive.Filter{IDs: []string{id(2)}}, "operator", "paid by hand")
+	}))
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "unsafe unsafe unsafe replayed")
 }
 
 func TestSelection(t *testing.T) {
@@ -422,20 +451,48 @@ func TestSelection(t *testing.T) {
 	_, err = f.run()
 	assert.ErrorContains(t, err, `the groups "ledger" and "audit"`)
 	f.options.Group = "audit"
+	f.fail("e", func(r *kgo.Record, l *headers.Letter) { r.Topic, l.Group = "other", "audit" })
+	f.approveAll()
+	_, err = f.run()
+	assert.ErrorContains(t, err, `the topics "payments" and "other"`)
+	f.options.Topic = source
 	assert.Equal(t, f.states(f.run()), "replayed")
 }
 
 func TestDeletedRecords(t *testing.T) {
 	f := newFixture(t)
-	f.fail("a")
-	f.fail("b")
+	f.fail("unsafe", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
 	f.approveAll()
+	f.states(f.run())
+	f.fail("approved")
+	f.approveAll()
+	f.fail("unseen")
+	f.fail("kept")
 	var until kadm.Offsets
-	until.AddOffset(dlt, 0, 1, -1)
+	until.AddOffset(dlt, 0, 3, -1)
 	_, err := kadm.NewClient(f.client.Client).DeleteRecords(t.Context(), until)
 	assert.NilError(t, err)
-	assert.Equal(t, f.states(f.run()), "replayed")
-	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"past-retention": 1, "replayed": 1})
+	s := f.status(time.Now())
+	assert.DeepEqual(t, s.States, map[string]int64{"past-retention": 2, "waiting": 1})
+	assert.DeepEqual(t, s.Warnings,
+		[]string{"The topic deleted up to 1 record that the journal has never seen. Raise its retention."})
+}
+
+func TestHiddenRecordsCauseWarnings(t *testing.T) {
+	f := newFixture(t)
+	assert.Equal(t, len(f.status(time.Now()).Warnings), 0)
+	producer, err := kgo.NewClient(kgo.SeedBrokers(f.fake.ListenAddrs()...), kgo.TransactionalID("open"))
+	assert.NilError(t, err)
+	defer producer.Close()
+	assert.NilError(t, producer.BeginTransaction())
+	assert.NilError(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: dlt}).FirstErr())
+	f.fail("a")
+	_, err = kadm.NewClient(producer).AlterTopicConfigs(t.Context(),
+		[]kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}, dlt)
+	assert.NilError(t, err)
+	warnings := strings.Join(f.status(time.Now()).Warnings, "\n")
+	assert.Assert(t, strings.Contains(warnings, "hides the last 2 offsets") && strings.Contains(warnings, "is compacted"),
+		warnings)
 }
 
 func TestJournalOfAnotherTopic(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/kafka/scan"
 	"github.com/keyspread/keyspread/bench/kafka/serde"
 )
 
@@ -43,7 +44,9 @@ type RunOptions struct {
 type run struct {
 	*Topic
 	RunOptions
+	producer   *kgo.Client
 	replayer   *deadletter.Replayer
+	doubts     map[string]string
 	limiter    *rate.Limiter
 	sent       bool           // the previous record was sent
 	partitions map[string]int // of the original topics
@@ -53,22 +56,32 @@ type run struct {
 // that pass to their original partitions with their key, value and headers, and archives those that fail.
 // A record for which a check cannot be made stays approved and is reported as [NotChecked].
 //
-// Run stops at an error of the store, the journal or the producer. It can be repeated after an error or a crash.
+// Run stops at an error of the store, the journal or the connection. It can be repeated after an error or a crash.
 // It may then send the interrupted record a second time, which the consumer skips as a duplicate.
 func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
-	letters, err := t.findReplays(o)
+	letters, err := t.findReplays(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	r := &run{Topic: t, RunOptions: o, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1), partitions: map[string]int{}}
+	r := &run{
+		Topic: t, RunOptions: o, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1),
+		partitions: map[string]int{}, doubts: t.findDoubts(),
+	}
 	r.limiter.Allow() // The first record does not wait.
-	r.replayer, err = deadletter.NewReplayer(t.queue, readOnly{o.Store.store, o.Store.history},
+	// The broker enforces the size limit, after compression. Every client can read gzip.
+	if r.producer, err = kgo.NewClient(append(t.client.Opts(), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(64<<20), kgo.ProducerBatchCompression(kgo.GzipCompression()),
+	)...); err != nil {
+		return nil, err
+	}
+	defer r.producer.Close()
+	r.replayer, err = deadletter.NewReplayer(t.queue, &readOnly{Store: o.Store.store, history: o.Store.history},
 		deadletter.ReplayerOptions{Actor: actor, Schemas: validator(o.Schema), Clock: dedup.Now, Retention: o.TTL})
 	if err != nil {
 		return nil, err
 	}
 	result := t.result(DryRun, nil)
-	if result.Warnings = o.Store.warnings; o.Execute {
+	if result.Warnings = append(result.Warnings, o.Store.warnings...); o.Execute {
 		result.Action = Execute
 	}
 	for i, l := range letters {
@@ -83,30 +96,69 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 			o.Progress(float64(i+1) / float64(len(letters)))
 		}
 	}
+	notDone := func(l *letter) bool { return t.state(l.id).Disposition != deadletter.AlreadyDone }
+	if len(letters) > 1 && !slices.ContainsFunc(letters, notDone) {
+		result.Warnings = append(result.Warnings, "All records are already done. Check that the store is this consumer's.")
+	}
 	return result, nil
 }
 
-func (t *Topic) findReplays(o RunOptions) ([]*letter, error) {
+// findReplays returns the selected records with their payloads.
+func (t *Topic) findReplays(ctx context.Context, o RunOptions) ([]*letter, error) {
 	eligible := approved
 	if o.NotApplied != nil {
 		eligible = unsafe
 	}
 	letters, err := t.find(o.Filter, eligible)
-	group := ""
+	if err != nil || len(letters) == 0 {
+		return nil, err
+	}
+	var group, topic string
+	byID := map[string]*letter{}
 	for _, l := range letters {
 		if group = cmp.Or(group, l.Group); l.Group != "" && l.Group != group {
 			return nil, fmt.Errorf("the records are from the groups %q and %q, and each has its own dedup store; "+
 				"replay one at a time, as with --group %[1]q", group, l.Group)
 		}
-		if l.record == nil {
-			return nil, fmt.Errorf("the record %q changed its state after the topic was loaded; load it again", l.id)
+		if topic = cmp.Or(topic, l.Topic); l.Topic != "" && l.Topic != topic {
+			return nil, fmt.Errorf("the records are from the topics %q and %q, and each has its own schema; "+
+				"replay one at a time, as with --source %[1]q", topic, l.Topic)
 		}
+		byID[l.id] = l
 	}
+	_, _, err = scan.Records(ctx, t.client, t.name, func(r *kgo.Record) {
+		if l := byID[t.idOf(r)]; l != nil {
+			l.record = r
+		}
+	})
 	slices.SortStableFunc(letters, func(a, b *letter) int { return cmp.Compare(a.Offset, b.Offset) })
 	return letters, err
 }
 
-// A notChecked error says why a check could not be made for one record.
+// identity is equal for two dead letters of the same effect. A consumer writes a second one if the producer sent a
+// duplicate, or if it crashed before its commit.
+func (l *letter) identity() string {
+	if len(l.DedupKey) > 0 {
+		return fmt.Sprintf("%q %q", l.Group, l.DedupKey)
+	}
+	return fmt.Sprintf("%q %s/%d/%d", l.Group, l.Topic, l.Partition, l.Offset)
+}
+
+// findDoubts returns, by identity, why an effect may have been applied although the store does not show it.
+func (t *Topic) findDoubts() map[string]string {
+	doubts := map[string]string{}
+	for _, l := range t.letters {
+		switch r := t.state(l.id); {
+		case r.Disposition == deadletter.Refused:
+			doubts[l.identity()] = fmt.Sprintf("an operator archived its duplicate %s", l.id)
+		case l.Class == deadletter.UnknownOutcome && r.State != deadletter.Replayed:
+			doubts[l.identity()] = fmt.Sprintf("its duplicate %s has an unknown outcome", l.id)
+		}
+	}
+	return doubts
+}
+
+// A notChecked error says why one record could not be checked, or does not fit its topic.
 type notChecked struct{ error }
 
 func (r *run) replay(ctx context.Context, l *letter) error {
@@ -121,6 +173,8 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 	}
 	if l.invalid {
 		return r.archiveMalformed(l, l.Error)
+	} else if l.record == nil {
+		return notChecked{errors.New("the topic has just deleted the record")}
 	}
 	if i := slices.IndexFunc(l.record.Headers, isSchemaID); i >= 0 {
 		if _, err := r.Schema(l.record.Value); err != nil {
@@ -140,7 +194,7 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 	if err := r.checkPartition(ctx, l); err != nil {
 		return err
 	}
-	message := deadletter.Message{Key: key, Payload: l.record.Value}
+	message := deadletter.Message{Key: key, Payload: l.record.Value, MaybeApplied: r.doubts[l.identity()]}
 	send := func(ctx context.Context, _ []byte) error { return r.send(ctx, l) }
 	if r.NotApplied != nil {
 		_, err = r.replayer.ResendUnsafe(ctx, l.id, *r.NotApplied, message, send)
@@ -213,16 +267,21 @@ func (r *run) send(ctx context.Context, l *letter) error {
 	ctx, cancel := context.WithTimeout(ctx, r.client.Timeout)
 	defer cancel()
 	done := make(chan error, 1)
-	r.client.Produce(ctx, headers.Replay(l.id, l.record, l.Letter), func(_ *kgo.Record, err error) { done <- err })
+	r.producer.Produce(ctx, headers.Replay(l.id, l.record, l.Letter), func(_ *kgo.Record, err error) { done <- err })
 	var err error
 	select {
 	case err = <-done:
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
-	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+	switch {
+	case errors.Is(err, kerr.MessageTooLarge):
+		return notChecked{fmt.Errorf("the record is too large for topic %q; raise its max.message.bytes", l.Topic)}
+	case errors.Is(err, kerr.InvalidRecord):
+		return notChecked{fmt.Errorf("topic %q rejects the record: %w", l.Topic, err)}
+	case errors.Is(err, kerr.TopicAuthorizationFailed):
 		return fmt.Errorf("not authorised to write to topic %q; add the Write ACL", l.Topic)
-	} else if err != nil {
+	case err != nil:
 		return fmt.Errorf("produce to topic %q: %w", l.Topic, r.client.Explain(err, l.Topic))
 	}
 	return nil

@@ -31,6 +31,8 @@ type Status struct {
 
 	// UnknownFailureTimes counts the records whose timestamp is not the time of the failure, as with Kafka Connect.
 	UnknownFailureTimes int64 `json:"unknownFailureTimes"`
+
+	Warnings []string `json:"warnings,omitempty"` // reasons why records may be missing
 }
 
 // A Pending record still needs an operator.
@@ -53,7 +55,7 @@ type Pending struct {
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	s := &Status{
 		Schema: StatusSchema, Basis: "measured", Topic: t.name, Time: deadletter.Timestamp(now),
-		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(),
+		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(), Warnings: t.warnings,
 	}
 	for r := range t.queue.All() {
 		s.States[describe(r)]++

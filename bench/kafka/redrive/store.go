@@ -1,6 +1,7 @@
 package redrive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,14 +19,18 @@ import (
 // A Store is a consumer's dedup store. The idempotency check only reads it.
 type Store struct {
 	store    dedup.Store
-	history  time.Duration // how far back the store has lost nothing before its TTL
+	history  historyFunc
 	warnings []string
 	close    func()
 }
 
+// A historyFunc returns how far back a store has lost nothing before its TTL.
+type historyFunc func(context.Context) (time.Duration, error)
+
 // NewStore returns a Store for a durable dedup store, which keeps expired claims until it is swept.
 func NewStore(store dedup.Store) *Store {
-	return &Store{store: store, history: dedup.Forever, close: func() {}}
+	forever := func(context.Context) (time.Duration, error) { return dedup.Forever, nil }
+	return &Store{store: store, history: forever, close: func() {}}
 }
 
 // Close closes the connections that [OpenStore] opened.
@@ -42,6 +47,8 @@ func OpenStore(ctx context.Context, url, name string, timeout time.Duration) (s 
 	defer cancel()
 	s = NewStore(nil)
 	switch scheme, _, isURL := strings.Cut(url, "://"); {
+	case isURL && strings.Count(url, "@") > 1: // A part of the password would be taken for the host.
+		err = errors.New("invalid URL; write an @ in the user or the password as %40")
 	case scheme == "postgres", scheme == "postgresql", !isURL && strings.Contains(url, "="):
 		err = s.openPostgres(ctx, url, name)
 	case scheme == "redis", scheme == "rediss", scheme == "unix":
@@ -94,14 +101,15 @@ func (s *Store) openRedis(ctx context.Context, url, name string) error {
 	if err != nil {
 		return err
 	}
-	if s.history, err = store.History(ctx); err != nil {
-		return fmt.Errorf("%w; check the database number, and give the consumer's prefix with --store-name", err)
+	if used, err := store.Used(ctx); err != nil || !used {
+		return cmp.Or(err, fmt.Errorf("no Redis key has the prefix %q; check the database number, "+
+			"and give the consumer's prefix with --store-name", cmp.Or(name, redis.DefaultPrefix)))
 	}
 	findings, err := store.Check(ctx)
 	for _, f := range findings {
 		s.warnings = append(s.warnings, fmt.Sprintf("Redis has %s %s: %s.", f.Setting, f.Value, f.Risk))
 	}
-	s.store = store
+	s.store, s.history = store, store.History
 	return err
 }
 
@@ -109,18 +117,20 @@ func (s *Store) openRedis(ctx context.Context, url, name string) error {
 // store. A claim would not protect the replay anyway: the consumer claims the key when the record arrives.
 type readOnly struct {
 	dedup.Store
-	history time.Duration
+	history   historyFunc
+	retention time.Duration // the history at the last claim
 }
 
-func (s readOnly) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+func (s *readOnly) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
 	// At time 0 no record has expired. An expired record that is still stored is evidence too.
 	r, found, err := s.Peek(ctx, key, 0)
 	if err != nil || r.Outcome == dedup.Done || found && !dedup.Expired(r.Expires, now) {
 		return dedup.Claim{Outcome: r.Outcome}, err
 	}
-	return dedup.Claim{Outcome: dedup.Claimed, Token: 1, Lease: dedup.Forever, TookOver: found}, nil
+	s.retention, err = s.history(ctx) // Redis may have restarted or evicted keys since the last claim.
+	return dedup.Claim{Outcome: dedup.Claimed, Token: 1, Lease: dedup.Forever, TookOver: found}, err
 }
 
-func (readOnly) Release(context.Context, dedup.Key, dedup.Token, dedup.Time) error { return nil }
+func (*readOnly) Release(context.Context, dedup.Key, dedup.Token, dedup.Time) error { return nil }
 
-func (s readOnly) Retention() time.Duration { return s.history }
+func (s *readOnly) Retention() time.Duration { return s.retention }

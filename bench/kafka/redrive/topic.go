@@ -13,7 +13,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,6 +23,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/scan"
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // malformed is the class of a record whose headers cannot be read.
@@ -38,6 +39,8 @@ type Topic struct {
 	name    string
 	queue   *deadletter.Queue
 	letters []*letter // by partition and offset
+
+	warnings []string // reasons why records may be missing
 }
 
 // A letter is a record of the dead-letter topic.
@@ -47,21 +50,27 @@ type letter struct {
 	partition int32
 	timestamp dedup.Time
 	invalid   bool        // the headers cannot be read, and Error says why
-	record    *kgo.Record // nil unless Run can select the record, so that other payloads use no memory
+	record    *kgo.Record // set only by Run, so that other commands keep no payloads in memory
 }
 
 // Load reads a dead-letter topic up to its current end, and updates the queue. It adds new records, marks a replay
-// as bounced if its record has come back, and archives unfinished records that the topic no longer has.
+// as bounced if its record has come back, and archives unresolved records that the topic no longer has.
 //
 // It returns an error if the queue belongs to another topic, or to an earlier topic of the same name.
 func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Queue) (*Topic, error) {
 	t := &Topic{client: c, name: name, queue: queue}
-	ends, err := scan.Records(ctx, c, name, t.add)
+	ranges, hidden, err := scan.Records(ctx, c, name, t.add)
 	if err != nil {
 		return nil, err
 	}
+	if hidden > 0 {
+		t.warn("An open transaction hides the last %s of the topic.", units.Plural(hidden, "offset"))
+	}
+	if err := headers.CheckTopic(ctx, c.Client, name); err != nil {
+		t.warn("Records may be missing: %v.", err)
+	}
 	slices.SortStableFunc(t.letters, func(a, b *letter) int { return cmp.Compare(a.partition, b.partition) })
-	deleted, err := t.findDeleted(ends)
+	deleted, err := t.findDeleted(ranges)
 	if err != nil {
 		return nil, err
 	}
@@ -69,24 +78,21 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 	if err != nil {
 		return nil, err
 	}
-	// A bounce may have finished a record that the topic no longer has.
-	deleted = slices.DeleteFunc(deleted, func(e deadletter.Entry) bool { return t.state(e.ID).State.Final() })
-	return t, queue.Move(append(arrivals, deleted...)...)
+	return t, queue.Move(append(arrivals, t.expire(deleted)...)...)
 }
 
 func (t *Topic) add(r *kgo.Record) {
-	l := &letter{
-		id: fmt.Sprintf("%s/%d/%d", t.name, r.Partition, r.Offset), partition: r.Partition, timestamp: toTime(r.Timestamp),
-	}
+	l := &letter{id: t.idOf(r), partition: r.Partition, timestamp: toTime(r.Timestamp)}
 	var err error
 	if l.Letter, err = headers.Parse(r); err != nil {
 		l.Letter, l.invalid = headers.Letter{Class: malformed, Error: err.Error()}, true
 	}
 	l.DedupKey = slices.Clone(l.DedupKey)
-	if state := t.state(l.id); approved(state) || unsafe(state) {
-		l.record = r
-	}
 	t.letters = append(t.letters, l)
+}
+
+func (t *Topic) idOf(r *kgo.Record) string {
+	return fmt.Sprintf("%s/%d/%d", t.name, r.Partition, r.Offset)
 }
 
 // toTime returns 0, which stands for an unknown time, if t is not a valid [dedup.Time].
@@ -97,40 +103,64 @@ func toTime(t time.Time) dedup.Time {
 	return dedup.Time(t.UnixNano())
 }
 
-// findDeleted returns the entries that archive the unfinished records that are missing from the topic.
-// It also checks that the queue belongs to the topic, whose partitions end at the given offsets.
-func (t *Topic) findDeleted(ends []int64) (entries []deadletter.Entry, _ error) {
+// findDeleted returns the IDs of the queue's records that are missing from the topic, whose partitions have the given
+// offsets. It also checks that the queue belongs to the topic.
+func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 	present := make(map[string]*letter, len(t.letters))
 	for _, l := range t.letters {
 		present[l.id] = l
 	}
+	next := map[int]int64{} // by partition, the offset after the queue's last record
 	for r := range t.queue.All() {
+		var partition int
+		var offset int64
 		position, ok := strings.CutPrefix(r.ID, t.name+"/")
-		if !ok {
+		if _, err := fmt.Sscanf(position, "%d/%d", &partition, &offset); !ok || err != nil || partition < 0 {
 			return nil, fmt.Errorf("the journal has the record %q, which is not of topic %q; "+
 				"use one journal for each dead-letter topic", r.ID, t.name)
 		}
 		l := present[r.ID]
-		if l == nil && !before(position, ends) || l != nil && r.Replays == 0 && r.Quarantined != l.timestamp {
+		if partition >= len(ranges) || offset >= ranges[partition].End ||
+			l != nil && r.Replays == 0 && r.Quarantined != l.timestamp {
 			return nil, fmt.Errorf("the record %q of the journal differs from the topic; "+
 				"check the cluster's address, or start a new journal if the topic was created again", r.ID)
 		}
-		if l == nil && !r.State.Final() {
-			entries = append(entries, deadletter.Entry{
-				Time: dedup.Now(), ID: r.ID, From: r.State, To: deadletter.Archived, Disposition: deadletter.PastRetention,
-				Actor: actor, Reason: "deleted from the dead-letter topic",
-			})
+		if next[partition] = max(next[partition], offset+1); l == nil {
+			ids = append(ids, r.ID)
 		}
 	}
-	return entries, nil
+	var unseen int64
+	for partition, offset := range next {
+		unseen += max(0, ranges[partition].Start-offset)
+	}
+	if unseen > 0 {
+		t.warn("The topic deleted up to %s that the journal has never seen. Raise its retention.", units.Plural(unseen, "record"))
+	}
+	return ids, nil
 }
 
-// before reports whether a position, written as partition/offset, is before the end of its partition.
-func before(position string, ends []int64) bool {
-	first, second, _ := strings.Cut(position, "/")
-	partition, err := strconv.ParseUint(first, 10, 31)
-	offset, _ := strconv.ParseInt(second, 10, 64)
-	return err == nil && int(partition) < len(ends) && offset < ends[partition]
+// expire returns the entries that archive those of the deleted records that are unresolved.
+func (t *Topic) expire(ids []string) (entries []deadletter.Entry) {
+	for _, id := range ids {
+		r := t.state(id)
+		if !unresolved(r) {
+			continue
+		}
+		e := deadletter.Entry{
+			Time: dedup.Now(), ID: id, From: r.State, To: deadletter.UnderReview,
+			Actor: actor, Reason: "deleted from the dead-letter topic",
+		}
+		if unsafe(r) {
+			entries, e.From = append(entries, e), e.To
+		}
+		e.To, e.Disposition = deadletter.Archived, deadletter.PastRetention
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+func (t *Topic) warn(format string, args ...any) {
+	t.warnings = append(t.warnings, fmt.Sprintf(format, args...))
 }
 
 // findArrivals returns the entries for the records that the queue does not have. It leaves out their error

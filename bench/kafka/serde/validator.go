@@ -40,7 +40,7 @@ const tombstone = "a tombstone has no schema"
 // wire format. Other payloads in the wire format cannot be checked.
 func JSONSchemaValidator(path string) (Validator, error) {
 	if _, err := os.Stat(path); err != nil { // The compiler's message repeats the path as a URL.
-		return nil, err
+		return nil, fmt.Errorf("%w; give a JSON Schema file", err)
 	}
 	reader, err := jsonschema.NewCompiler().Compile(path)
 	if err != nil {

@@ -46,25 +46,25 @@ func (s *Store) Check(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-// History returns how far back the servers are known to have lost no completion before its TTL. That is 0
-// after an eviction, the uptime of a server without an append-only file, and otherwise [dedup.Forever].
-// It returns an error if no consumer has used the store's prefix, which suggests a wrong address.
-func (s *Store) History(ctx context.Context) (time.Duration, error) {
+// Used reports whether any key was ever claimed with the store's prefix.
+func (s *Store) Used(ctx context.Context) (used bool, _ error) {
 	var counters rueidis.Commands
 	for tag := range Tags {
 		counters = append(counters, s.client.B().Exists().Key(fmt.Sprintf("%s:{%02x}", s.prefix, tag)).Build())
 	}
-	used := false
 	for _, reply := range s.client.DoMulti(ctx, counters...) {
 		exists, err := reply.AsBool()
 		if err != nil {
-			return 0, explain("exists", err)
+			return false, explain("exists", err)
 		}
 		used = used || exists
 	}
-	if !used {
-		return 0, fmt.Errorf("redis has no dedup keys with the prefix %q", s.prefix)
-	}
+	return used, nil
+}
+
+// History returns how far back the servers are known to have lost no completion before its TTL. That is 0
+// after an eviction, the uptime of a server without an append-only file, and otherwise [dedup.Forever].
+func (s *Store) History(ctx context.Context) (time.Duration, error) {
 	history := dedup.Forever
 	for address, node := range s.client.Nodes() {
 		info, err := readInfo(ctx, node)
@@ -74,7 +74,7 @@ func (s *Store) History(ctx context.Context) (time.Duration, error) {
 		case cmp.Or(info["evicted_keys"], "0") != "0":
 			history = 0
 		case info["aof_enabled"] != "1":
-			history = min(history, time.Duration(uptime)*time.Second)
+			history = min(history, time.Duration(max(0, uptime-1))*time.Second) // Redis can round up.
 		}
 	}
 	return history, nil
