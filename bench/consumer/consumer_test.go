@@ -275,10 +275,9 @@ func TestShutdown(t *testing.T) {
 				}))
 			config.GracePeriod = row.grace
 			// The last two options would prevent the commit if Run did not override them.
-			stop := c.startContext(run, config, noPeriodicCommit, kgo.WithContext(run),
+			stop := c.startContext(run, cancel, config, noPeriodicCommit, kgo.WithContext(run),
 				kgo.OnPartitionsRevoked(func(context.Context, *kgo.Client, map[string][]int32) {}))
 			c.awaitSent(2)
-			cancel()
 			stop()
 			assert.Assert(t, returned.Load())
 			assert.DeepEqual(t, c.sent(), []string{"a", "b"})

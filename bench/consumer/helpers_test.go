@@ -111,11 +111,13 @@ func (c *cluster) config(handler consumer.Handler) consumer.Config {
 
 // start runs a consumer. The function stop shuts it down and waits for that.
 func (c *cluster) start(config consumer.Config, options ...kgo.Opt) (stop func()) {
-	return c.startContext(c.Context(), config, options...)
+	ctx, cancel := context.WithCancel(c.Context())
+	return c.startContext(ctx, cancel, config, options...)
 }
 
-func (c *cluster) startContext(ctx context.Context, config consumer.Config, options ...kgo.Opt) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
+func (c *cluster) startContext(
+	ctx context.Context, cancel func(), config consumer.Config, options ...kgo.Opt,
+) (stop func()) {
 	defaults := []kgo.Opt{
 		c.seeds, kgo.AutoCommitInterval(100 * time.Millisecond), kgo.HeartbeatInterval(100 * time.Millisecond),
 	}
