@@ -52,7 +52,7 @@ func TestApply(t *testing.T) {
 		_, _ = tx.Exec(ctx, "insert into nowhere values (1)")
 		return nil, nil // the effect ignores the error
 	})
-	if verdict != dedup.Wait || !errors.Is(err, dedup.ErrStoreDown) {
+	if verdict != dedup.Wait || !errors.Is(err, dedup.ErrAborted) || errors.Is(err, dedup.ErrStoreDown) {
 		t.Errorf("aborted and not noticed: %s, %v, want wait", verdict, err)
 	}
 	for i, want := range []dedup.Verdict{dedup.Applied, dedup.Skipped, dedup.Skipped} {
