@@ -3,6 +3,7 @@ package redrive_test
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -148,8 +149,10 @@ func (f *fixture) states(r *redrive.Result, err error) string {
 
 func (f *fixture) approveAll() { f.states(f.approve(redrive.Filter{})) }
 
-func (f *fixture) replayed() (records []*kgo.Record) {
-	_, _, err := scan.Records(f.Context(), f.client, source, func(r *kgo.Record) { records = append(records, r) })
+func (f *fixture) replayed() []*kgo.Record { return f.read(source) }
+
+func (f *fixture) read(topic string) (records []*kgo.Record) {
+	_, _, err := scan.Records(f.Context(), f.client, topic, func(r *kgo.Record) { records = append(records, r) })
 	assert.NilError(f, err)
 	return records
 }
@@ -272,6 +275,34 @@ func TestReplayKeepsTheRecordAndItsOrder(t *testing.T) {
 	assert.Equal(t, fmt.Sprintf("%d %s %s", got[0].Partition, got[0].Key, got[0].Value), `3 account {"id":"first","cents":100}`)
 	assert.DeepEqual(t, got[0].Headers[:3], own)
 	assert.Assert(t, got[1].Partition == 3 && got[1].Key == nil && got[1].Value == nil)
+}
+
+// The real libraries wrote these dead letters. Their originals are in partition 1 of a topic with the same name.
+func TestReplayOfSpringAndConnect(t *testing.T) {
+	data, err := os.ReadFile("../../consumer/deadletter/headers/testdata/letters.json")
+	assert.NilError(t, err)
+	var letters map[string]*kgo.Record
+	assert.NilError(t, json.Unmarshal(data, &letters))
+	for topic, name := range map[string]string{"spring": "spring", "retry": "retry", "connect": "connect-errant"} {
+		t.Run(name, func(t *testing.T) {
+			f, letter := newFixture(t), letters[name]
+			_, err := kadm.NewClient(f.client.Client).CreateTopic(t.Context(), 2, 1, nil, topic)
+			assert.NilError(t, err)
+			letter.Topic = dlt
+			f.produce(letter)
+			f.approveAll()
+			f.options.Schema = func([]byte) (string, error) { return "any schema", nil }
+			assert.Equal(t, f.states(f.run()), "not-checked")
+			f.options.Key, f.options.TTL = func(r *kgo.Record) ([]byte, error) { return r.Key, nil }, dedup.Forever
+			assert.Equal(t, f.states(f.run()), "replayed")
+
+			got := f.read(topic)[0]
+			assert.Equal(t, fmt.Sprintf("%d %s %s", got.Partition, got.Key, got.Value), `1 "order-7" {"amount":5}`)
+			assert.DeepEqual(t, got.Headers, append(letter.Headers[:3:3],
+				kgo.RecordHeader{Key: "keyspread.replay.id", Value: []byte(id(0))},
+				kgo.RecordHeader{Key: "keyspread.replay.timestamp", Value: []byte("1700000000123")}))
+		})
+	}
 }
 
 func TestRateLimit(t *testing.T) {
