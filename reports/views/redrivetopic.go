@@ -134,7 +134,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		case redrive.NotChecked:
 			d.Findings = append(d.Findings, reports.Finding{
 				Subject: r.Topic, Rule: "checks", Status: reports.Failed,
-				Message: fmt.Sprintf("%s could not be checked; the first reason is: %s", units.Plural(len(same), "record"), same[0].Reason),
+				Message: fmt.Sprintf("%s could not be checked; the first reason is: %s",
+					units.Plural(len(same), "record"), same[0].Reason),
 			})
 			d.Note("Records that were not checked keep their state. Fix the cause and repeat the command.")
 		case deadletter.Unsafe.String():
@@ -148,7 +149,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 	case redrive.Approve, redrive.Archive:
 		d.Summarize("%s %s.", map[redrive.Action]string{redrive.Approve: "Approved", redrive.Archive: "Archived"}[r.Action],
 			total)
-		for _, same := range groupBy(r.Records, func(o redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }) {
+		byClass := func(o redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }
+		for _, same := range groupBy(r.Records, byClass) {
 			summary.Add(text("group", same[0].Group), text("class", same[0].Class), count("records", len(same)))
 		}
 	default:
@@ -179,7 +181,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		}
 	}
 	if topics != nil {
-		d.Note("The replay goes to topic %s. All its consumer groups receive the records, after any newer ones with the same key.",
+		d.Note("The replay goes to topic %s. All its consumer groups receive the records, "+
+			"after any newer ones with the same key.",
 			strings.Join(topics, " and "))
 	}
 	records := d.VerboseTable("Records")

@@ -36,6 +36,9 @@ func New(order Order) (*Queue, error) {
 // Order returns the order in which the two replay checks run.
 func (q *Queue) Order() Order { return q.order }
 
+// Journaled reports whether changes are written to a journal, which is the case after [Open].
+func (q *Queue) Journaled() bool { return q.journal != nil }
+
 // Move applies the entries atomically and syncs the journal. It returns a [*TransitionError] if an
 // entry is invalid, or an I/O error.
 func (q *Queue) Move(entries ...Entry) error {

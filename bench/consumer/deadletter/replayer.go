@@ -197,7 +197,8 @@ func (p *Replayer) replay(
 	if err != nil {
 		return 0, err
 	}
-	f := attempt{replayer: p, record: &r, decision: d, doubt: m.MaybeApplied, schema: p.o.Schemas.Check(m.Version, m.Payload)}
+	f := attempt{replayer: p, record: &r, decision: d, doubt: m.MaybeApplied}
+	f.schema = p.o.Schemas.Check(m.Version, m.Payload)
 	if f.schema.Err != nil {
 		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", id, f.schema.Err)
 	}

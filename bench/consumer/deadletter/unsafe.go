@@ -23,7 +23,8 @@ func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, f *attempt, e 
 		case retention != dedup.Forever && origin <= 0:
 			cause = "dedup entries expire and the age of the message is unknown"
 		case age > retention:
-			cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age.Round(time.Millisecond), retention)
+			cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s",
+				age.Round(time.Millisecond), retention)
 		case r.Failure.Class == UnknownOutcome:
 			cause = "an attempt of the consumer ended without a result"
 		case f.doubt != "":

@@ -176,7 +176,8 @@ func startBank(t *testing.T, cluster *kafkatest.Cluster, name string, store dedu
 	}
 	stopped := make(chan error)
 	go func() {
-		stopped <- consumer.Run(t.Context(), config, kgo.SeedBrokers(cluster.Addr), kgo.AutoCommitInterval(100*time.Millisecond))
+		stopped <- consumer.Run(t.Context(), config, kgo.SeedBrokers(cluster.Addr),
+			kgo.AutoCommitInterval(100*time.Millisecond))
 	}()
 	t.Cleanup(func() { assert.Check(t, <-stopped) })
 	return b

@@ -272,7 +272,8 @@ func TestReplayKeepsTheRecordAndItsOrder(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "replayed replayed")
 	got := f.replayed()
 	assert.Equal(t, len(got), 2)
-	assert.Equal(t, fmt.Sprintf("%d %s %s", got[0].Partition, got[0].Key, got[0].Value), `3 account {"id":"first","cents":100}`)
+	assert.Equal(t, fmt.Sprintf("%d %s %s", got[0].Partition, got[0].Key, got[0].Value),
+		`3 account {"id":"first","cents":100}`)
 	assert.DeepEqual(t, got[0].Headers[:3], own)
 	assert.Assert(t, got[1].Partition == 3 && got[1].Key == nil && got[1].Value == nil)
 }
@@ -398,9 +399,13 @@ func TestRunStopsAndResumes(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a")
 	f.approveAll()
-	up := f.options.Store
-	f.options.Store = redrive.NewStore(downStore{})
+	f.options.Execute = false
 	_, err := f.run()
+	assert.ErrorContains(t, err, "a dry run would journal")
+
+	up := f.options.Store
+	f.options.Store, f.options.Execute = redrive.NewStore(downStore{}), true
+	_, err = f.run()
 	assert.ErrorIs(t, err, dedup.ErrStoreDown)
 
 	f.options.Store = up

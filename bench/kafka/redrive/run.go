@@ -59,6 +59,9 @@ type run struct {
 // Run stops at an error of the store, the journal or the connection. It can be repeated after an error or a crash.
 // It may then send the interrupted record a second time, which the consumer skips as a duplicate.
 func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
+	if !o.Execute && t.queue.Journaled() {
+		return nil, errors.New("a dry run would journal records as replayed; load the queue with deadletter.Read")
+	}
 	letters, err := t.findReplays(ctx, o)
 	if err != nil {
 		return nil, err

@@ -69,14 +69,17 @@ func TestRedisHistory(t *testing.T) {
 	}{
 		"append-only file": {[]string{"--appendonly", "yes"}, "replayed"},
 		"started since":    {nil, "unsafe"},
-		"evicted keys":     {[]string{"--appendonly", "yes", "--maxmemory", "3mb", "--maxmemory-policy", "volatile-lru"}, "unsafe"},
+		"evicted keys": {
+			[]string{"--appendonly", "yes", "--maxmemory", "3mb", "--maxmemory-policy", "volatile-lru"}, "unsafe",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, url := newFixture(t), testserver.NewRedis(t, row.settings...).Address()
 			client, err := redis.Dial(url)
 			assert.NilError(t, err)
 			defer client.Close()
-			store, err := redis.New(client, redis.Options{Lifetimes: dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}, Prefix: "p"})
+			store, err := redis.New(client,
+				redis.Options{Lifetimes: dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}, Prefix: "p"})
 			assert.NilError(t, err)
 			for i := range byte(60) { // 6 MB
 				claim, err := store.Claim(t.Context(), dedup.Key{i}, 0)

@@ -134,7 +134,8 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 		unseen += max(0, ranges[partition].Start-offset)
 	}
 	if unseen > 0 {
-		t.warn("The topic deleted up to %s that the journal has never seen. Raise its retention.", units.Plural(unseen, "record"))
+		t.warn("The topic deleted up to %s that the journal has never seen. Raise its retention.",
+			units.Plural(unseen, "record"))
 	}
 	return ids, nil
 }
