@@ -31,6 +31,7 @@ func hostileDocument() *Document {
 		Verbose: true, Result: s,
 		Charts:     []*Chart{{Title: s, Link: "my figures/(a).svg"}},
 		Benchmarks: []Benchmark{{s, []BenchmarkValue{{"imbalance", "lower", 1.25}}}},
+		Gauges:     []Gauge{{"depth", "Records.", map[string]string{"class": s}, 3}},
 		Findings:   []Finding{{s, "a", Passed, s, s, 1}, {s, "b", Failed, s, s, 2}, {"other", "c", Warning, s, "", 0}},
 	}
 	t := d.Table(s)

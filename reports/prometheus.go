@@ -28,7 +28,7 @@ func encodePrometheus(w io.Writer, d *Document) error {
 		}
 		sample := &dto.Metric{Gauge: &dto.Gauge{Value: &g.Value}}
 		for _, name := range slices.Sorted(maps.Keys(g.Labels)) {
-			sample.Label = append(sample.Label, &dto.LabelPair{Name: &name, Value: new(g.Labels[name])})
+			sample.Label = append(sample.Label, &dto.LabelPair{Name: &name, Value: new(EscapeControls(g.Labels[name]))})
 		}
 		families[g.Name].Metric = append(families[g.Name].Metric, sample)
 	}
