@@ -69,7 +69,7 @@ const (
 	// Incompatible means that the message failed the schema check and needs manual handling.
 	Incompatible
 	// Unsafe means that the effect may have been applied. An operator resolves the record with
-	// [Replayer.ReplayUnsafe], [Replayer.ResendUnsafe], [Replayer.ConfirmApplied] or [Queue.Refuse].
+	// [Replayer.ReplayUnsafe], [Replayer.ResendUnsafe], [Replayer.ConfirmApplied] or [Queue.Archive].
 	Unsafe
 	// PastRetention means that the record expired, or was deleted from its topic, before a replay.
 	PastRetention

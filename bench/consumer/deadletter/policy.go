@@ -148,8 +148,9 @@ func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 	return q.Move(entries...)
 }
 
-// Refuse archives the given records as [Refused]. Each must be unfinished or [Unsafe], or none is archived.
-func (q *Queue) Refuse(ids []string, by, reason string, now Time) error {
+// Archive archives the given records with a disposition that needs no check, such as [Refused]. Each record must be
+// unfinished or [Unsafe], or none is archived.
+func (q *Queue) Archive(ids []string, d Disposition, by, reason string, now Time) error {
 	var entries []Entry
 	for _, id := range ids {
 		r, _ := q.Get(id)
@@ -158,7 +159,7 @@ func (q *Queue) Refuse(ids []string, by, reason string, now Time) error {
 			entries = append(entries, e)
 			e.From = UnderReview
 		}
-		e.To, e.Disposition = Archived, Refused
+		e.To, e.Disposition = Archived, d
 		entries = append(entries, e)
 	}
 	return q.Move(entries...)

@@ -163,7 +163,7 @@ func (t *Topic) ApproveBy(policies []*deadletter.Policy) (*Result, error) {
 func (t *Topic) Archive(f Filter, by, reason string) (*Result, error) {
 	found, err := t.find(f, unresolved)
 	if err == nil {
-		err = t.queue.Refuse(idsOf(found), by, reason, dedup.Now())
+		err = t.queue.Archive(idsOf(found), deadletter.Refused, by, reason, dedup.Now())
 	}
 	if err != nil {
 		return nil, err

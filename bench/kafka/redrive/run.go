@@ -220,14 +220,7 @@ func isSchemaID(h kgo.RecordHeader) bool {
 }
 
 func (r *run) archiveMalformed(l *letter, reason string) error {
-	from := r.state(l.id).State
-	if from.Final() {
-		return notChecked{errors.New(reason)}
-	}
-	return r.queue.Move(deadletter.Entry{
-		Time: dedup.Now(), ID: l.id, From: from, To: deadletter.Archived, Disposition: deadletter.Malformed,
-		Actor: actor, Reason: reason,
-	})
+	return r.queue.Archive([]string{l.id}, deadletter.Malformed, actor, reason, dedup.Now())
 }
 
 func (r *run) dedupKey(l *letter) (dedup.Key, error) {

@@ -78,7 +78,11 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 	if err != nil {
 		return nil, err
 	}
-	return t, queue.Move(append(arrivals, t.expire(deleted)...)...)
+	if err := queue.Move(arrivals...); err != nil {
+		return nil, err
+	}
+	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !unresolved(t.state(id)) })
+	return t, queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", dedup.Now())
 }
 
 func (t *Topic) add(r *kgo.Record) {
@@ -138,26 +142,6 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 			units.Plural(unseen, "record"))
 	}
 	return ids, nil
-}
-
-// expire returns the entries that archive those of the deleted records that are unresolved.
-func (t *Topic) expire(ids []string) (entries []deadletter.Entry) {
-	for _, id := range ids {
-		r := t.state(id)
-		if !unresolved(r) {
-			continue
-		}
-		e := deadletter.Entry{
-			Time: dedup.Now(), ID: id, From: r.State, To: deadletter.UnderReview,
-			Actor: actor, Reason: "deleted from the dead-letter topic",
-		}
-		if unsafe(r) {
-			entries, e.From = append(entries, e), e.To
-		}
-		e.To, e.Disposition = deadletter.Archived, deadletter.PastRetention
-		entries = append(entries, e)
-	}
-	return entries
 }
 
 func (t *Topic) warn(format string, args ...any) {
