@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
@@ -178,7 +177,7 @@ func (c *consumer) check(ctx context.Context) error {
 			return fmt.Errorf("topic %q is not available: create it or grant access to it: %w", *topic.Topic, err)
 		}
 	}
-	return headers.CheckTopic(ctx, c.client, c.DeadLetterTopic)
+	return CheckDeadLetterTopic(ctx, c.client, c.DeadLetterTopic)
 }
 
 // dispatch hands the records of a poll to the workers. It does not wait for them, because rebalances are

@@ -18,6 +18,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -66,7 +67,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 	if hidden > 0 {
 		t.warn("An open transaction hides the last %s of the topic.", units.Plural(hidden, "offset"))
 	}
-	if err := headers.CheckTopic(ctx, c.Client, name); err != nil {
+	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
 		t.warn("Records may be missing: %v.", err)
 	}
 	slices.SortStableFunc(t.letters, func(a, b *letter) int { return cmp.Compare(a.partition, b.partition) })

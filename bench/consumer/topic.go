@@ -1,4 +1,4 @@
-package headers
+package consumer
 
 import (
 	"context"
@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// CheckTopic returns an error if a dead-letter topic is compacted. Dead letters keep their keys, so compaction would
-// delete all but the last of each key. It returns nil if the client cannot read the topic's configuration.
-func CheckTopic(ctx context.Context, client *kgo.Client, topic string) error {
+// CheckDeadLetterTopic returns an error if a dead-letter topic is compacted. Dead letters keep their keys, so
+// compaction would delete all but the last of each key. It returns nil if the client cannot read the configuration.
+func CheckDeadLetterTopic(ctx context.Context, client *kgo.Client, topic string) error {
 	topics, _ := kadm.NewClient(client).DescribeTopicConfigs(ctx, topic)
 	for _, t := range topics {
 		for _, config := range t.Configs {
