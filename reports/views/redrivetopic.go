@@ -122,15 +122,14 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 	}
 	byState := slices.SortedStableFunc(slices.Values(r.Records),
 		func(a, b redrive.Outcome) int { return cmp.Compare(a.State, b.State) })
-	var sum, topics []string
+	var sum []string
 	for _, same := range groupBy(byState, func(o redrive.Outcome) string { return o.State }) {
 		state := same[0].State
 		sum = append(sum, units.FormatCount(int64(len(same)))+" "+strings.ReplaceAll(state, "-", " "))
 		switch state {
 		case redrive.Replayed:
-			for _, o := range groupBy(same, func(o redrive.Outcome) string { return o.Topic }) {
-				topics = append(topics, o[0].Topic)
-			}
+			d.Note("The replay goes to topic %s. All its consumer groups receive the records, "+
+				"after any newer ones with the same key.", same[0].Topic)
 		case redrive.NotChecked:
 			d.Findings = append(d.Findings, reports.Finding{
 				Subject: r.Topic, Rule: "checks", Status: reports.Failed,
@@ -179,11 +178,6 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		if len(summary.Rows) < len(reasons) {
 			d.Note("The table has the first %d reasons of each state. Use --verbose for all records.", maxReasons)
 		}
-	}
-	if topics != nil {
-		d.Note("The replay goes to topic %s. All its consumer groups receive the records, "+
-			"after any newer ones with the same key.",
-			strings.Join(topics, " and "))
 	}
 	records := d.VerboseTable("Records")
 	for _, o := range r.Records {

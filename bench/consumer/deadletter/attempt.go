@@ -8,13 +8,13 @@ import (
 // An attempt is one replay of a record. A crash leaves the record unfinished, and the next attempt
 // reads the outcome from the dedup store.
 type attempt struct {
-	replayer    *Replayer
-	record      *Record
-	schema      SchemaResult
-	idempotency string    // finding of the idempotency check, if it passed
-	decision    *Decision // nil unless a person replays an unsafe record
-	doubt       string    // see Message.MaybeApplied
-	reason      string    // why the replay was allowed
+	replayer     *Replayer
+	record       *Record
+	schema       SchemaResult
+	idempotency  string    // finding of the idempotency check, if it passed
+	decision     *Decision // nil unless a person replays an unsafe record
+	maybeApplied string    // see Message.MaybeApplied
+	reason       string    // why the replay was allowed
 }
 
 func (f *attempt) incompatible() (Disposition, error) {

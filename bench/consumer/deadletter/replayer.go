@@ -23,8 +23,8 @@ type Message struct {
 
 // A Replayer runs both checks on approved records and replays the records that pass.
 //
-// It claims the key in the consumer's dedup store. A lookup would not be enough, because a delayed
-// retry could apply the effect between the lookup and the replay.
+// [Replayer.Replay] holds a claim in the consumer's dedup store, because a delayed retry could apply the effect
+// between a lookup and the replay. After [Replayer.Resend], the consumer's own claim prevents that.
 type Replayer struct {
 	queue *Queue
 	store dedup.Store
@@ -197,7 +197,7 @@ func (p *Replayer) replay(
 	if err != nil {
 		return 0, err
 	}
-	f := attempt{replayer: p, record: &r, decision: d, doubt: m.MaybeApplied}
+	f := attempt{replayer: p, record: &r, decision: d, maybeApplied: m.MaybeApplied}
 	f.schema = p.o.Schemas.Check(m.Version, m.Payload)
 	if f.schema.Err != nil {
 		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", id, f.schema.Err)

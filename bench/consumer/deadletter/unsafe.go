@@ -27,8 +27,8 @@ func (p *Replayer) atMostOnce(ctx context.Context, key dedup.Key, f *attempt, e 
 				age.Round(time.Millisecond), retention)
 		case r.Failure.Class == UnknownOutcome:
 			cause = "an attempt of the consumer ended without a result"
-		case f.doubt != "":
-			cause = f.doubt
+		case f.maybeApplied != "":
+			cause = f.maybeApplied
 		default:
 			return e(ctx, t)
 		}

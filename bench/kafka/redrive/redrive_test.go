@@ -437,7 +437,7 @@ func TestUnsafeRecordsNeedADecision(t *testing.T) {
 	assert.Equal(t, len(f.status(time.Now()).Records), 0)
 }
 
-func TestDuplicateOfADoubtfulRecordIsUnsafe(t *testing.T) {
+func TestDuplicateOfUnsafeOrRefusedRecordIsUnsafe(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a")
 	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })

@@ -44,12 +44,12 @@ type RunOptions struct {
 type run struct {
 	*Topic
 	RunOptions
-	producer   *kgo.Client
-	replayer   *deadletter.Replayer
-	doubts     map[string]string
-	limiter    *rate.Limiter
-	sent       bool           // the previous record was sent
-	partitions map[string]int // of the original topics
+	producer     *kgo.Client
+	replayer     *deadletter.Replayer
+	maybeApplied map[string]string
+	limiter      *rate.Limiter
+	sent         bool           // the previous record was sent
+	partitions   map[string]int // of the original topics
 }
 
 // Run checks the approved records that match the filter, in the order of their original offsets. It sends those
@@ -68,7 +68,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	}
 	r := &run{
 		Topic: t, RunOptions: o, limiter: rate.NewLimiter(rate.Limit(o.Rate), 1),
-		partitions: map[string]int{}, doubts: t.findDoubts(),
+		partitions: map[string]int{}, maybeApplied: t.findMaybeApplied(),
 	}
 	r.limiter.Allow() // The first record does not wait.
 	// The broker enforces the size limit, after compression. Every client can read gzip.
@@ -147,18 +147,18 @@ func (l *letter) identity() string {
 	return fmt.Sprintf("%q %s/%d/%d", l.Group, l.Topic, l.Partition, l.Offset)
 }
 
-// findDoubts returns, by identity, why an effect may have been applied although the store does not show it.
-func (t *Topic) findDoubts() map[string]string {
-	doubts := map[string]string{}
+// findMaybeApplied returns, by identity, why an effect may have been applied although the store does not show it.
+func (t *Topic) findMaybeApplied() map[string]string {
+	maybeApplied := map[string]string{}
 	for _, l := range t.letters {
 		switch r := t.state(l.id); {
 		case r.Disposition == deadletter.Refused:
-			doubts[l.identity()] = fmt.Sprintf("an operator archived its duplicate %s", l.id)
+			maybeApplied[l.identity()] = fmt.Sprintf("an operator archived its duplicate %s", l.id)
 		case l.Class == deadletter.UnknownOutcome && r.State != deadletter.Replayed:
-			doubts[l.identity()] = fmt.Sprintf("its duplicate %s has an unknown outcome", l.id)
+			maybeApplied[l.identity()] = fmt.Sprintf("its duplicate %s has an unknown outcome", l.id)
 		}
 	}
-	return doubts
+	return maybeApplied
 }
 
 // A notChecked error says why one record could not be checked, or does not fit its topic.
@@ -197,7 +197,7 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 	if err := r.checkPartition(ctx, l); err != nil {
 		return err
 	}
-	message := deadletter.Message{Key: key, Payload: l.record.Value, MaybeApplied: r.doubts[l.identity()]}
+	message := deadletter.Message{Key: key, Payload: l.record.Value, MaybeApplied: r.maybeApplied[l.identity()]}
 	send := func(ctx context.Context, _ []byte) error { return r.send(ctx, l) }
 	if r.NotApplied != nil {
 		_, err = r.replayer.ResendUnsafe(ctx, l.id, *r.NotApplied, message, send)
