@@ -109,7 +109,7 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 		edits = append(edits, override("topic.partitions", list, "--partitions"))
 	}
 	if o.RandomSeed != nil {
-		edits = append(edits, override("randomSeed", fmt.Sprint(*o.RandomSeed), "--random-seed"))
+		edits = append(edits, override("randomSeed", fmt.Sprint(*o.RandomSeed), "--seed"))
 	}
 	edits = append(append(edits, sweepEdits...), config.Variables(o.Variable))
 	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), edits...)

@@ -208,7 +208,7 @@ func dedupTrafficFlags(r *runner, p *dedupsim.SimulateParameters) {
 	bind(r, &p.Users, positiveCount, "users N", "distinct values of user_id")
 	bind(r, &p.Amounts, positiveCount, "amounts N", "distinct values of amount")
 	bind(r, &p.Recipients, positiveCount, "recipients N", "messages per email_id")
-	bind(r, &p.Seed, parseSeed, "random-seed SEED", "random seed")
+	bind(r, &p.Seed, parseSeed, "seed SEED", "random seed")
 	bind(r, &p.Drain, dedupDuration, "drain TIME", "simulated time after the last delivery")
 	bind(r, &p.Tick, dedupDuration, "tick TIME", "resolution of the simulated clock")
 	r.group = "Consumer"

@@ -81,7 +81,7 @@ func (r *runner) memoryFlag() {
 }
 
 func (r *runner) seedFlag() {
-	bind(r, &r.seed, parseSeed, "random-seed SEED", "seed for synthetic keys and random sampling").def(1)
+	bind(r, &r.seed, parseSeed, "seed SEED", "seed for synthetic keys and random sampling").def(1)
 }
 
 const (

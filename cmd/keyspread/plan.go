@@ -72,7 +72,7 @@ func (o *planOptions) flags(r *runner, countSpec string) {
 	bind(r, &d.Replication, partitionCount, "replication N", "replication factor").def(3)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
 	r.inputFlags()
-	bind(r, &o.source.RandomSeed, parseSeed, "random-seed SEED",
+	bind(r, &o.source.RandomSeed, parseSeed, "seed SEED",
 		"seed for the simulated latency; the plan does not depend on it").def(1)
 }
 
@@ -273,7 +273,7 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 		return nil
 	}
 	path := r.args[0]
-	r.seed = 1 // Synthetic keys must not change with --random-seed, or the plan could.
+	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	const rowBytes = 32
 	var rows int64
 	r.input.OnRow = func(row profile.Row) {

@@ -130,7 +130,7 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")
 	r := jsonResult[review.Review](t, dir, `review 'my keys.csv' --columns "key=it's,count=n" -p 2 --rate 100/s `+
-		"--consumer-rate 200/s --keep-order --per-tenant=false --random-seed 7")
+		"--consumer-rate 200/s --keep-order --per-tenant=false --seed 7")
 	again := new(review.Review)
 	assert.NilError(t, json.Unmarshal([]byte(shell(t, dir, r.Command)), again))
 	assertSameJSON(t, r.Command, again, r)

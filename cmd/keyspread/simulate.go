@@ -64,7 +64,7 @@ func defineSimulate(r *runner) action {
 		return err
 	})
 	bind(r, &o.runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
-	bind(r, &o.RandomSeed, optional(parseSeed), "random-seed SEED", "override the random seed")
+	bind(r, &o.RandomSeed, optional(parseSeed), "seed SEED", "override the random seed")
 	r.warnOnlyFlag()
 	trafficFlags(r, &o.keys.demand)
 	r.flag("members,m N", "size of the consumer group (default: one per partition)", func(text string) error {
@@ -209,7 +209,7 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 
 // show prints the scenario that is equivalent to an INPUT and its flags.
 func (o *simulateOptions) show(r *runner) error {
-	if err := r.conflict("show", "set", "sweep", "skew", "strategy", "random-seed"); err != nil {
+	if err := r.conflict("show", "set", "sweep", "skew", "strategy", "seed"); err != nil {
 		return err
 	} else if len(o.Partitions) > 1 {
 		return usagef("each partition count has its own scenario; use --show with -p %d", o.Partitions[0])

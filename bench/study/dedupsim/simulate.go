@@ -48,7 +48,7 @@ type setting struct {
 }
 
 var settings = []setting{
-	{"random-seed", func(p *SimulateParameters) string { return fmt.Sprint(p.Seed) }},
+	{"seed", func(p *SimulateParameters) string { return fmt.Sprint(p.Seed) }},
 	{"key", func(p *SimulateParameters) string { return p.Key }},
 	{"messages", func(p *SimulateParameters) string { return fmt.Sprint(p.Messages) }},
 	{"rate", func(p *SimulateParameters) string { return fmt.Sprintf("%g/s", p.Rate) }},
