@@ -21,7 +21,7 @@ type Result struct {
 	Strategy   string             `json:"strategy"`            // registry name
 	Label      string             `json:"label"`               // name with non-default parameters and swept values
 	Parameters json.RawMessage    `json:"parameters"`          // all strategy parameters
-	Basis      string             `json:"basis"`               // "modelled" or "measured"
+	Basis      string             `json:"basis"`               // "simulated" or "measured"
 	Partitions int                `json:"partitions"`          // initial partition count
 	Migration  scenario.Migration `json:"migration,omitempty"` // empty means at-once
 	Runs       int                `json:"runs"`                // number of random seeds

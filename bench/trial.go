@@ -301,7 +301,7 @@ func (t *trial) result() (*Result, error) {
 		}
 	}
 	r := &Result{
-		Strategy: t.spec.Name, Label: t.spec.FullLabel(), Parameters: t.spec.Parameters(), Basis: "modelled",
+		Strategy: t.spec.Name, Label: t.spec.FullLabel(), Parameters: t.spec.Parameters(), Basis: "simulated",
 		Partitions: t.spec.partitions, Runs: 1,
 		Migration: t.spec.Migration, Sweep: t.spec.Settings(), HotKeys: t.hotKeys, variant: t.spec.Variant,
 	}

@@ -23,7 +23,7 @@ type Verdict struct {
 	Unit        string         `json:"unit"`               // partition, shard, node or subtask
 	Present     Side           `json:"present"`            // as declared in the contract
 	KeyEncoding string         `json:"keyEncoding"`
-	Basis       string         `json:"basis"`                   // modelled or measured
+	Basis       string         `json:"basis"`                   // simulated or measured
 	NoKeys      bool           `json:"noKeys,omitempty"`        // rules that need a sample were skipped
 	Sampled     bool           `json:"sampled,omitempty"`       // the counts are estimated from a sample of a topic
 	Assumed     bool           `json:"clientAssumed,omitempty"` // the file names no client

@@ -16,7 +16,7 @@ import (
 // Assignments compares consumer loads under several assignors and group sizes. It is computed from
 // partition loads without contacting a broker.
 type Assignments struct {
-	Basis       string        `json:"basis"`       // always "modelled"
+	Basis       string        `json:"basis"`       // always "simulated"
 	By          Weight        `json:"by"`          // unit of load
 	Load        int64         `json:"load"`        // total over all topics
 	Topics      []GroupTopic  `json:"topics"`      // sorted by name
@@ -28,8 +28,8 @@ type Assignments struct {
 // A GroupTopic is a topic that a consumer group reads.
 type GroupTopic struct {
 	Topic  string  `json:"topic"`
-	Client string  `json:"client"` // set only for modelled loads
-	Basis  string  `json:"basis"`  // modelled, measured, or assumed (equal loads)
+	Client string  `json:"client"` // set only for simulated loads
+	Basis  string  `json:"basis"`  // simulated, measured, or assumed (equal loads)
 	Load   []int64 `json:"load"`   // indexed by partition
 }
 
@@ -74,7 +74,7 @@ const SearchedPartitions = 500
 // groupTopicOf returns a topic with the partition loads in s.
 func groupTopicOf(name string, s *Spread) GroupTopic {
 	topic := GroupTopic{Topic: name, Basis: s.Basis}
-	if s.Basis == "modelled" {
+	if s.Basis == "simulated" {
 		topic.Client = s.Client
 	}
 	for _, l := range s.Load {
@@ -94,7 +94,7 @@ func EvenTopic(name string, partitions int) GroupTopic {
 func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
 	members []int) (*Assignments, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
-	r := &Assignments{Basis: "modelled", By: by, Topics: topics, Warnings: []string{}}
+	r := &Assignments{Basis: "simulated", By: by, Topics: topics, Warnings: []string{}}
 	g, err := newGroupLoads(topics)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ type Churn struct {
 	Input             string          `json:"input"` // name of the key source
 	From              Side            `json:"from"`
 	To                Side            `json:"to"`
-	Basis             string          `json:"basis"` // always "modelled"
+	Basis             string          `json:"basis"` // always "simulated"
 	Keys              int             `json:"keys"`
 	KeysMoved         int             `json:"keysMoved"`
 	KeysMovedShare    *float64        `json:"keysMovedShare"` // nil without keys
@@ -81,7 +81,7 @@ type ChurnSweep struct {
 	From     Side         `json:"from"`
 	To       Mapping      `json:"to"`
 	Largest  int          `json:"largest"`
-	Basis    string       `json:"basis"` // always "modelled"
+	Basis    string       `json:"basis"` // always "simulated"
 	Keys     int          `json:"keys"`
 	Records  int64        `json:"records"`
 	Counts   []SweepPoint `json:"counts"` // least movement first
@@ -212,7 +212,7 @@ func (c *Churner) Churn(m int) *Churn {
 	change := c.change(m)
 	expected, by := change.Expected()
 	r := &Churn{
-		From: SideOf(c.from), To: SideOf(change.To), Basis: "modelled",
+		From: SideOf(c.from), To: SideOf(change.To), Basis: "simulated",
 		ExpectedShare: finite(expected), ExpectedBy: by, OptimumShare: change.Optimum(),
 		CleanSplit: change.CleanSplit(), Split: change.Split(), SameMapping: change.From.Equal(c.to),
 	}
@@ -294,7 +294,7 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 	r := &ChurnSweep{
 		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
-		Basis: "modelled", Counts: []SweepPoint{},
+		Basis: "simulated", Counts: []SweepPoint{},
 		Warnings: append([]string{}, profile.SamplingWarnings(c.keys.Sampling())...),
 	}
 	if c.from.Client.System == c.to.Client.System {

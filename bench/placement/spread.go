@@ -33,7 +33,7 @@ type Spread struct {
 	Partitions      int              `json:"partitions"`
 	Unit            string           `json:"unit"` // partition, shard, node or subtask
 	KeyEncoding     string           `json:"keyEncoding"`
-	Basis           string           `json:"basis"` // modelled or measured
+	Basis           string           `json:"basis"` // simulated or measured
 	By              Weight           `json:"by"`    // unit of all load metrics
 	Records         int64            `json:"records"`
 	Keys            int              `json:"keys"`            // distinct keys; 0 if unknown
@@ -335,7 +335,7 @@ func (s *Spreader) newSpread(n int) *Spread {
 	records, bytes := s.keys.Total()
 	r := &Spread{
 		Client: client.Name, Partitions: n, Unit: client.Unit,
-		KeyEncoding: s.encoding.String(), Basis: "modelled", By: s.by,
+		KeyEncoding: s.encoding.String(), Basis: "simulated", By: s.by,
 		Records: records, Keys: s.keys.Distinct(), Bytes: bytes,
 		TopKeys: []TopKey{}, Load: []Load{},
 		Undecided: slices.Clone(s.undecided), Warnings: spreadWarnings(client, s.undecided, n),

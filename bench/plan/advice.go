@@ -22,7 +22,7 @@ type Advice struct {
 
 	Topic      string      `json:"topic"`
 	Input      string      `json:"input"` // name of the key source
-	Basis      string      `json:"basis"` // always "modelled"
+	Basis      string      `json:"basis"` // always "simulated"
 	Parameters Demand      `json:"parameters"`
 	Need       Need        `json:"need"`
 	Plans      []*Proposal `json:"plans"` // the recommendation first, infeasible plans last

@@ -27,7 +27,7 @@ import (
 func (p *Planner) advice(ctx context.Context, options []option, backtest *Backtest) (*Advice, error) {
 	d, best := p.demand, options[0]
 	a := &Advice{
-		Schema: deploy.Schema, Topic: p.source.Topic, Input: p.source.Input, Basis: "modelled", Parameters: *d,
+		Schema: deploy.Schema, Topic: p.source.Topic, Input: p.source.Input, Basis: "simulated", Parameters: *d,
 		Need: Need{
 			Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(),
 			Partitions: d.throughputBound(), Consumers: ceil(d.designRate() / d.consumerLimit()),

@@ -29,7 +29,7 @@ type Kafka struct {
 }
 
 // Properties maps the names of Kafka properties to their values. Reading a scenario removes the
-// properties that are not modelled, because they may be secrets.
+// properties that are not simulated, because they may be secrets.
 type Properties map[string]string
 
 // SetEntry implements config.Entries.
@@ -71,7 +71,7 @@ var assignorClasses = map[string]assignor.Assignor{
 	"range": assignor.Range, "roundrobin": assignor.RoundRobin, "cooperative-sticky": assignor.CooperativeSticky,
 }
 
-var modelled = map[string]property{
+var simulated = map[string]property{
 	"producer.batch.size":          {standard: "16384", min: 1},
 	"producer.linger.ms":           {standard: "5"},
 	"producer.metadata.max.age.ms": {standard: "300000"},
@@ -104,11 +104,11 @@ func (k *Kafka) section(name string) Properties {
 	return map[string]Properties{"producer": k.Producer, "consumer": k.Consumer, "broker": k.Broker}[name]
 }
 
-// lookup returns a modelled property, such as "consumer.max.poll.records", or else its default.
+// lookup returns a simulated property, such as "consumer.max.poll.records", or else its default.
 func (k *Kafka) lookup(path string) (value string, set bool) {
 	section, name, _ := strings.Cut(path, ".")
 	if value, set = k.section(section)[name]; !set {
-		return modelled[path].standard, false
+		return simulated[path].standard, false
 	}
 	if name == "partition.assignment.strategy" { // A group whose members agree uses the first class.
 		value, _, _ = strings.Cut(value, ",")
@@ -144,7 +144,7 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 	for _, section := range []string{"producer", "consumer", "broker"} {
 		for _, name := range slices.Sorted(maps.Keys(k.section(section))) {
 			path := section + "." + name
-			if _, ok := modelled[path]; !ok && slices.Contains(knownProperties(section), name) {
+			if _, ok := simulated[path]; !ok && slices.Contains(knownProperties(section), name) {
 				ignored = append(ignored, "kafka."+path)
 				delete(k.section(section), name)
 			} else if problem := k.checkProperty(section, name); problem != nil {
@@ -153,7 +153,7 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 		}
 	}
 	if len(ignored) > 0 {
-		s.inputs.warnings = append(s.inputs.warnings, "Not modelled, and therefore ignored: "+strings.Join(ignored, ", ")+".")
+		s.inputs.warnings = append(s.inputs.warnings, "Not simulated, and therefore ignored: "+strings.Join(ignored, ", ")+".")
 	}
 	if p := s.Topic.Producer; p != nil && p.Linger != nil && k.isSet("producer.linger.ms") {
 		return "topic.producer.linger", config.Problemf("remove one", "kafka.producer.linger.ms sets the same value")
@@ -174,7 +174,7 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 
 func (k *Kafka) checkProperty(section, name string) *config.Problem {
 	path := section + "." + name
-	p, ok := modelled[path]
+	p, ok := simulated[path]
 	if !ok {
 		return unknownProperty(section, name)
 	}
@@ -182,7 +182,7 @@ func (k *Kafka) checkProperty(section, name string) *config.Problem {
 	switch n, err := strconv.ParseInt(value, 10, 32); {
 	case name == "auto.offset.reset" && strings.HasPrefix(value, "by_duration:"):
 		return config.Problemf("use earliest, which behaves the same if the duration exceeds metadata.max.age.ms",
-			"by_duration is not modelled")
+			"by_duration is not simulated")
 	case p.choices != nil && !slices.Contains(p.choices, value):
 		return config.Problemf(config.Suggest(value, p.choices), "unsupported value %s", config.Quote(value))
 	case p.choices == nil && (err != nil || n < p.min):
@@ -195,7 +195,7 @@ func (k *Kafka) checkProperty(section, name string) *config.Problem {
 func unknownProperty(section, name string) *config.Problem {
 	fix := config.Suggest(name, knownProperties(section))
 	if !strings.HasPrefix(fix, "did you mean") {
-		fix = "see keyspread guide kafka-model for the modelled properties"
+		fix = "see keyspread guide kafka-model for the simulated properties"
 	}
 	for _, other := range []string{"broker", "producer", "consumer"} {
 		if slices.Contains(knownProperties(other), name) {

@@ -27,7 +27,7 @@ kafka:
 	assert.DeepEqual(t, []any{k.Linger, k.MaxPollRecords, k.FetchMinBytes, k.ResetLatest, k.CommitInterval, k.Delay},
 		[]any{int64(20e6), int64(9), int64(2000), false, int64(0), int64(7e6)})
 	assert.Equal(t, s.Producer().Linger.String(), "20ms")
-	assert.DeepEqual(t, s.InputWarnings(), []string{"Not modelled, and therefore ignored: kafka.producer.sasl.jaas.config."})
+	assert.DeepEqual(t, s.InputWarnings(), []string{"Not simulated, and therefore ignored: kafka.producer.sasl.jaas.config."})
 	saved, err := json.Marshal(s)
 	assert.NilError(t, err)
 	assert.Assert(t, !strings.Contains(string(saved), "secret"))
@@ -61,7 +61,7 @@ func TestPropertyErrors(t *testing.T) {
 		{"max.poll.records: 0", `"0" is not a whole number from 1`},
 		{"session.timeout.ms: 10s", "use a value such as 45000"},
 		{"auto.offset.reset: earlyest", "did you mean earliest?"},
-		{"auto.offset.reset: 'by_duration:PT1H'", "by_duration is not modelled"},
+		{"auto.offset.reset: 'by_duration:PT1H'", "by_duration is not simulated"},
 		{"session.timeout.ms: 3000", "set kafka.consumer.heartbeat.interval.ms to 1000"},
 		{"group.protocol: consumer, session.timeout.ms: 9000", "with kafka.broker.group.consumer.session.timeout.ms"},
 		{"group.remote.assignor: uniform", "add group.protocol: consumer"},

@@ -27,7 +27,7 @@ func TestKafkaProperties(t *testing.T) {
 		}
 	}
 	assert.DeepEqual(t, known, slices.Sorted(maps.Keys(defaults)))
-	for path, p := range modelled {
+	for path, p := range simulated {
 		first, _, _ := strings.Cut(strings.TrimPrefix(defaults[path], "[class org.apache.kafka.clients.consumer."), ",")
 		assert.Equal(t, p.standard, strings.TrimSuffix(first, "null"), path)
 	}

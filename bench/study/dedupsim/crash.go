@@ -117,7 +117,7 @@ func CrashMatrix(ctx context.Context, p CrashParameters) (*CrashResult, error) {
 		return nil, fmt.Errorf("dedup crash: %w", err)
 	}
 	r := &CrashResult{
-		Schema: CrashSchema, Basis: "modelled", Parameters: p,
+		Schema: CrashSchema, Basis: "simulated", Parameters: p,
 		Choices: storeChoices(), Warnings: []string{}, Advice: []string{},
 	}
 	for _, rules := range crashRules() {

@@ -57,7 +57,7 @@ const demoTTL = 5
 // messages.
 func Demo(ctx context.Context) (*DemoResult, error) {
 	r := &DemoResult{
-		Schema: DemoSchema, Basis: "modelled", Parameters: DemoParameters{TTL: demoTTL},
+		Schema: DemoSchema, Basis: "simulated", Parameters: DemoParameters{TTL: demoTTL},
 		Warnings: []string{
 			"This consumer treats an unfinished claim as a duplicate, so a crash before sending can lose the e-mail. See keyspread dedup crash.",
 		},

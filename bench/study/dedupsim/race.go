@@ -65,7 +65,7 @@ func Race(ctx context.Context, p RaceParameters) (*RaceResult, error) {
 		return nil, fmt.Errorf("dedup race: %d consumers: must be between 2 and %d", p.Consumers, MaxRaceConsumers)
 	}
 	r := &RaceResult{
-		Schema: RaceSchema, Basis: "modelled", Parameters: p,
+		Schema: RaceSchema, Basis: "simulated", Parameters: p,
 		Interleavings: interleavings(p.Consumers), Warnings: []string{}, Advice: []string{},
 	}
 	for _, protocol := range []protocol{getThenSet, atomicClaim} {

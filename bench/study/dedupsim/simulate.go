@@ -32,7 +32,7 @@ func Simulate(ctx context.Context, sets []SimulateParameters, o SimulateOptions)
 		return nil, err
 	}
 	r := &SimulateResult{
-		Schema: SimulateSchema, Basis: "modelled", Runs: runs, ByTTL: []TTLPoint{},
+		Schema: SimulateSchema, Basis: "simulated", Runs: runs, ByTTL: []TTLPoint{},
 		Warnings: []string{}, Advice: []string{},
 	}
 	for _, run := range r.Runs {

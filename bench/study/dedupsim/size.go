@@ -200,7 +200,7 @@ func Size(p SizeParameters) (*SizeResult, error) {
 		return nil, fmt.Errorf("dedup size: %w", err)
 	}
 	r := &SizeResult{
-		Schema: SizeSchema, Basis: "modelled", Parameters: p,
+		Schema: SizeSchema, Basis: "simulated", Parameters: p,
 		Stores: []StoreSize{}, Filters: []FilterSize{}, Mitigations: []Mitigation{}, Warnings: []string{}, Advice: []string{},
 	}
 	for _, part := range []func(*SizeResult) error{

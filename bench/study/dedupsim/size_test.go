@@ -66,7 +66,7 @@ func TestSizeJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`"schema":"keyspread/dedup-size/v1"`, `"basis":"modelled"`, `"keys":43200000`,
+	for _, want := range []string{`"schema":"keyspread/dedup-size/v1"`, `"basis":"simulated"`, `"keys":43200000`,
 		`"bytes":6480000000`} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("no %s in %s", want, text)

@@ -51,7 +51,7 @@ func Advise(s *Scenario) (*Advice, error) {
 	}
 	m, feed := s.ReadModels, s.feed(keys)
 	a := &Advice{
-		Schema: AdviceSchema, Basis: "modelled", Scenario: s.Name, Fits: ChangeFeed, Rules: []Rule{}, Remedies: []string{},
+		Schema: AdviceSchema, Basis: "simulated", Scenario: s.Name, Fits: ChangeFeed, Rules: []Rule{}, Remedies: []string{},
 		Feed: feed,
 		Costs: Costs{
 			ReadModels: m.Count, BackDays: float64(m.Back), Rebuilds: float64(m.Changes) * float64(m.Back) / daysPerYear,

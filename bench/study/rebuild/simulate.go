@@ -52,7 +52,7 @@ func Simulate(ctx context.Context, s *Scenario, clock func() time.Time) (*Result
 		return nil, err
 	}
 	r := &Result{
-		Schema: Schema, Basis: "modelled", Scenario: s.Name, Question: s.Question, RandomSeed: uint64(s.RandomSeed),
+		Schema: Schema, Basis: "simulated", Scenario: s.Name, Question: s.Question, RandomSeed: uint64(s.RandomSeed),
 		Events: int64(s.History.Events), Backlog: s.backlog(), BackDays: float64(s.lookback()),
 		EventsPerDay: s.History.eventsPerDay(),
 		Partitions:   s.Partitions, Rate: float64(s.Rate), Live: float64(s.Live),

@@ -64,7 +64,7 @@ func Simulate(ctx context.Context, s *Scenario) (*Result, error) {
 		return nil, err
 	}
 	without := map[Redrive]*Run{}
-	result := &Result{Schema: ResultSchema, Basis: "modelled", Scenario: s, Warnings: []string{}}
+	result := &Result{Schema: ResultSchema, Basis: "simulated", Scenario: s, Warnings: []string{}}
 	for i := range s.Redrives {
 		r := &s.Redrives[i]
 		out, err := runRedrive(ctx, t, r)
