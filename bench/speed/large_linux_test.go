@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"syscall"
 	"testing"
 
@@ -106,13 +105,5 @@ func BenchmarkGrowth(b *testing.B) {
 			measure(fmt.Sprintf("spread/keys=%gM/partitions=%s", keys, partitions),
 				"spread", fmt.Sprintf("zipf:1,keys=%g,records=1e10", keys*1e6), "-p", partitions)
 		}
-	}
-	for _, ticks := range []int{1000, 10_000} { // Each tick adds 90 records that no policy matches.
-		text, err := os.ReadFile("../study/redrive/testdata/unmatched.yaml")
-		assert.NilError(b, err)
-		path := filepath.Join(b.TempDir(), "unmatched.yaml")
-		text = regexp.MustCompile(`(?m)^ticks: .*`).ReplaceAll(text, fmt.Appendf(nil, "ticks: %d", ticks))
-		assert.NilError(b, os.WriteFile(path, text, 0o644))
-		measure(fmt.Sprintf("redrive/records=%dk", 90*ticks/1000), "redrive", "simulate", path)
 	}
 }

@@ -65,7 +65,7 @@ func TestRedriveCommands(t *testing.T) {
 		{"run @dlt $J --store redis://127.0.0.1:1", "add --json-schema", 2},
 		{"run @dlt $J --store redis://127.0.0.1:1 --execute" + schema, "dedup store: redis: connect", 1},
 		{"status @dlt $J -o DIR/dlt.prom", "", 0},
-		{"verify DIR/journal", "intact and has 17 records", 0},
+		{"status @dlt $J", "The journal is intact.", 0},
 	} {
 		var output strings.Builder
 		args := strings.Fields("redrive " + expand(c.command))

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -22,6 +23,13 @@ import (
 )
 
 const storeVariable = "KEYSPREAD_DEDUP_STORE"
+
+var redriveCommand = command{
+	name:        "redrive",
+	summary:     "Inspect and replay a dead-letter topic",
+	help:        `Start with status, then approve and run. See "keyspread guide redrive".`,
+	subcommands: []command{redriveStatus, redriveApprove, redriveRun, redriveArchive},
+}
 
 var redriveStatus = command{
 	name:    "status",
@@ -82,6 +90,7 @@ type deadLetterOptions struct {
 	journal    string
 	filter     redrive.Filter
 	by, reason string
+	tail       deadletter.Tail // of a journal that was only read
 }
 
 func (r *runner) journalFlag(o *deadLetterOptions) *option {
@@ -137,7 +146,7 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 		if write {
 			queue, err = deadletter.Open(o.journal, deadletter.IdempotencyFirst)
 		} else if o.journal != "" {
-			queue, err = readFile(r, o.journal, readQueue)
+			queue, err = readFile(r, o.journal, o.readJournal)
 		}
 		if err != nil {
 			return err
@@ -149,6 +158,14 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 		}
 		return use(topic)
 	})
+}
+
+func (o *deadLetterOptions) readJournal(file io.Reader, name string) (queue *deadletter.Queue, err error) {
+	queue, o.tail, err = deadletter.Read(file, name)
+	if err == nil && queue == nil {
+		err = fmt.Errorf("%s: the journal is empty", name)
+	}
+	return queue, err
 }
 
 // protectJournal returns an error if --output would replace the journal, which may not exist yet.
@@ -179,7 +196,7 @@ func defineRedriveStatus(r *runner) action {
 		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
 			status := t.Status(dedup.Now(), window)
-			status.Journal = o.journal
+			status.Journal, status.Chain, status.TornBytes = o.journal, o.tail.Chain, o.tail.Torn
 			d = views.RedriveStatus(status)
 			return nil
 		})
@@ -238,7 +255,7 @@ func defineRedriveApprove(r *runner) action {
 	var o deadLetterOptions
 	var policyFile string
 	var unsafe bool
-	bind(r, &policyFile, nonEmpty, "policy FILE", "approve what a policy selects; see keyspread redrive lint --help")
+	bind(r, &policyFile, nonEmpty, "policy FILE", "approve what a policy selects; see keyspread guide redrive")
 	r.boolFlag(&unsafe, "unsafe", "allow a policy that selects records by age alone (olderThan)").requires("policy")
 	manually := defineDecision(r, &o, (*redrive.Topic).Approve)
 	return func() (*reports.Document, error) {

@@ -9,16 +9,12 @@ import (
 
 // For every kind of result, report shows the same CSV and Markdown tables as the command that saved it.
 func TestSavedResultsMatchLiveOutput(t *testing.T) {
-	journal := readText(t, "../../bench/consumer/deadletter/testdata/payments.journal")
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
-		"journal":       journal,
 		"keys.csv":      "key,count,bytes,tenant\na,80,900,x\nb,10,50,x\nc,5,700,y\nd\xff,5,10,z\n",
 		"pairs.csv":     "key,partition\nuser-1042,4\na,4\nb,8\n",
 		"bench.txt":     "BenchmarkA 1 5 ns/op\nBenchmarkA 1 7 ns/op\n",
 		"contract.yaml": "{topic: t, client: java, partitions: 3, allowedGrowth: [6], allowedClients: [sarama]}",
-		"policy.yaml": `{name: p, approvedBy: me, service: payments, class: dependency-down, max: 9,
-  from: "2026-03-01T10:00:00Z", to: "2026-03-01T11:30:00Z"}`,
 		"scenario.yaml": `name: s
 workload: {duration: 3s, rate: 300/s, users: {count: 50, distribution: "zipf:1"}, tenants: {count: 4}}
 consumers: {service: {rate: 50/s}}
@@ -48,10 +44,6 @@ strategies: [key-hash, salted, shared: {quota: {rate: 50/s}}]`,
 		"dedup race",
 		"dedup crash",
 		"dedup demo",
-		"redrive simulate incident",
-		"redrive verify journal",
-		"redrive lint policy.yaml --journal journal",
-		"redrive states",
 		"rebuild simulate catalog",
 		"rebuild advise catalog",
 		"report bench.txt",

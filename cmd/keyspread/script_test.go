@@ -58,7 +58,6 @@ func absolute(t *testing.T, path string) string {
 // "golden -stderr" leaves out standard output.
 func TestScripts(t *testing.T) {
 	variables := map[string]string{
-		"JOURNAL":  absolute(t, "../../bench/consumer/deadletter/testdata/payments.journal"),
 		"BENCH":    absolute(t, "../../bench/regression/testdata"),
 		"DEDUP":    absolute(t, "../../bench/study/dedupsim/testdata"),
 		"SCHEMAS":  absolute(t, "../../bench/kafka/serde/testdata"),

@@ -71,6 +71,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 			states.Add(text("state", state), count("records", s.States[state]))
 			gauge("records", "Records by state.", float64(s.States[state]), "state", state)
 		}
+		describeJournal(d, s)
 	}
 	if bounced := s.States[deadletter.Bounced.String()]; bounced+s.States[redrive.Replayed] > 0 {
 		sent := bounced + s.States[redrive.Replayed]
@@ -90,6 +91,20 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	d.Explain("A record is unresolved if it is waiting for approval, approved but not yet replayed, or unsafe.")
 	d.Explain("A failed replay keeps the time of its first failure.")
 	return d
+}
+
+// describeJournal adds what an audit needs.
+func describeJournal(d *reports.Document, s *redrive.Status) {
+	archived := d.VerboseTable("Archived records")
+	for _, a := range s.Archived {
+		archived.Add(text("id", a.ID), text("state", a.State), text("by", a.By), text("reason", a.Reason))
+	}
+	d.Note("The journal is intact.")
+	if s.TornBytes > 0 {
+		d.Note("An unfinished write of %s at its end was ignored.", units.Plural(s.TornBytes, "byte"))
+	}
+	d.Explain("The journal's last hash is %s.", s.Chain)
+	d.Explain("Store the hash elsewhere to detect a later rewrite of the journal.")
 }
 
 // oldestAge returns the largest age in seconds, or nil if no record has a known time.

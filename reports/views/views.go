@@ -36,12 +36,8 @@ var loaders = map[string]func([]byte) (*reports.Document, error){
 	"profile":        loadProfile,
 	"rebuild":        loader(Rebuild),
 	"rebuild-advice": loader(RebuildAdvice),
-	"redrive":        loader(RedriveSimulate),
-	"redrive-lint":   loader(RedriveLint),
 	"redrive-result": loader(RedriveResult),
-	"redrive-states": loader(redriveStates),
 	"redrive-status": loader(RedriveStatus),
-	"redrive-verify": loader(RedriveVerify),
 	"result":         loader(Simulate),
 	"review":         loader(Review),
 	"spread":         loader(Spread),
@@ -208,12 +204,5 @@ func Catalog(scenarios, strategies []Entry) *reports.Document {
 	}
 	add("scenario", scenarios)
 	add("strategy", strategies)
-	if strategies == nil { // The JSON of redrive scenarios is a plain list with capitalised names.
-		var entries []map[string]string
-		for _, e := range scenarios {
-			entries = append(entries, map[string]string{"Name": e.Name, "Text": e.Text})
-		}
-		d.Result = entries
-	}
 	return d
 }

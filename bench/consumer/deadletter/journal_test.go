@@ -284,16 +284,6 @@ func TestNotAJournal(t *testing.T) {
 	}
 }
 
-// Empty counts must be encoded as [], not null.
-func TestEmptyAudit(t *testing.T) {
-	text, _ := written(t)
-	header, _, _ := bytes.Cut(text, []byte("\n"))
-	audit, err := deadletter.ReadAudit(bytes.NewReader(append(header, '\n')), "new.journal")
-	if err != nil || audit.Lines != 1 || audit.Counts == nil || len(audit.Counts) != 0 {
-		t.Errorf("%+v, %v", audit, err)
-	}
-}
-
 // CRLF line endings get a specific error.
 func TestConvertedJournal(t *testing.T) {
 	text, _ := written(t)
@@ -333,17 +323,5 @@ func TestJournalFormat(t *testing.T) {
 	}
 	if !bytes.Equal(got, want) {
 		t.Errorf("the journal is\n%s\nwant\n%s", got, want)
-	}
-}
-
-// earlier.journal was written by an earlier version and must never be regenerated.
-func TestReadEarlierJournal(t *testing.T) {
-	data, err := os.ReadFile("testdata/earlier.journal")
-	if err != nil {
-		t.Fatal(err)
-	}
-	audit, err := deadletter.ReadAudit(bytes.NewReader(data), "earlier.journal")
-	if err != nil || len(audit.Records) != 4 || audit.TornBytes != 0 {
-		t.Errorf("got %+v, %v", audit, err)
 	}
 }

@@ -52,20 +52,18 @@ func TestNarrowPolicy(t *testing.T) {
 	}
 }
 
-// Lint must warn about a misspelled service or class.
-func TestLintNames(t *testing.T) {
+func TestMisspelledNames(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	move(t, queue, deadletter.Arrival("first", 60, "consumer",
 		deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
-	right, journalErr := outage(), outage()
-	journalErr.Service, journalErr.Class = "payment", "dependancy-down"
-	lint := deadletter.LintPolicies([]*deadletter.Policy{&right, &journalErr}, queue, "journal", 200)
-	if warnings := lint.Policies[0].Warnings; len(warnings) > 0 {
+	right, wrong := outage(), outage()
+	wrong.Service, wrong.Class = "payment", "dependancy-down"
+	if warnings := queue.Warnings(&right); len(warnings) > 0 {
 		t.Errorf("warnings %q", warnings)
 	}
 	want := []string{`No record has service "payment". The journal contains: payments.`,
 		`No record has class "dependancy-down". The journal contains: dependency-down.`}
-	if got := lint.Policies[1].Warnings; !slices.Equal(got, want) {
+	if got := queue.Warnings(&wrong); !slices.Equal(got, want) {
 		t.Errorf("warnings %q, want %q", got, want)
 	}
 }

@@ -152,8 +152,8 @@ func (t *Topic) ApproveBy(policies []*deadletter.Policy) (*Result, error) {
 		}
 	}
 	result := t.result(Approve, slices.DeleteFunc(candidates, func(l *letter) bool { return waiting(t.state(l.id)) }))
-	for _, lint := range deadletter.LintPolicies(policies, t.queue, "", now).Policies {
-		result.Warnings = append(result.Warnings, lint.Warnings...)
+	for _, p := range policies {
+		result.Warnings = append(result.Warnings, t.queue.Warnings(p)...)
 	}
 	return result, nil
 }

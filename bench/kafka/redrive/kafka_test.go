@@ -125,7 +125,7 @@ func TestKafkaIncident(t *testing.T) {
 			} {
 				assert.Check(t, is.Contains(metrics, "\nkeyspread_dlt_"+fmt.Sprintf(line, name)+"\n"))
 			}
-			assert.Check(t, is.Contains(output("verify", journal), "The journal is intact and has 200 records."))
+			assert.Check(t, is.Contains(output("status", url, "--journal", journal), "The journal is intact."))
 			assert.Check(t, is.Contains(output(run...), "No record is ready"))
 			assert.Assert(t, b.end(name) <= int64(212+185+len(row.killsAt)))
 			b.mu.Lock()

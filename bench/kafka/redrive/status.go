@@ -19,12 +19,18 @@ type Status struct {
 	Topic  string               `json:"topic"`
 	Time   deadletter.Timestamp `json:"time"`
 
-	// Journal is the journal's file name, which the caller sets. Without a journal, every record is waiting.
-	Journal string `json:"journal,omitempty"`
+	// The caller sets the journal's file name, and these fields of its [deadletter.Tail]. Without a journal,
+	// every record is waiting.
+	Journal   string `json:"journal,omitempty"`
+	Chain     string `json:"chain,omitempty"`
+	TornBytes int64  `json:"tornBytes,omitempty"`
+
 	// States counts the records by state: waiting, approved, replayed, or a [deadletter.Disposition].
 	States map[string]int64 `json:"states"`
 	// Records are those that still need an operator: the waiting, approved and unsafe ones. Their number is the depth.
 	Records []Pending `json:"records"`
+	// Archived are the resolved records that were not replayed, in the order of their arrival.
+	Archived []Archived `json:"archived,omitempty"`
 
 	WindowSeconds float64 `json:"windowSeconds"`
 	Arrivals      int64   `json:"arrivals"` // records of the topic with a timestamp in the window before Time
@@ -50,6 +56,14 @@ type Pending struct {
 	Replays  int                  `json:"replays"`
 }
 
+// An Archived record says who decided against its replay, and why.
+type Archived struct {
+	ID     string `json:"id"`
+	State  string `json:"state"`
+	By     string `json:"by"`
+	Reason string `json:"reason"`
+}
+
 // Status returns the state of the topic at now, with the arrivals in the window before it. Records are sorted by
 // the time of their first failure.
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
@@ -59,6 +73,9 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	}
 	for r := range t.queue.All() {
 		s.States[describe(r)]++
+		if r.State == deadletter.Archived && !unresolved(r) {
+			s.Archived = append(s.Archived, Archived{r.ID, describe(r), r.Actor, cmp.Or(r.Note, r.Reason)})
+		}
 	}
 	for _, l := range t.letters {
 		if l.timestamp > now.Add(-window) {
