@@ -26,15 +26,15 @@ workload:
   users: {count: 500, distribution: "zipf:0.6"}
   nullShare: 5 %
 topic: {partitions: [4], client: java}
-consumers: {members: 3, assignor: cooperative-sticky, service: {rate: 1000/s, distribution: exponential}}
+consumers: {count: 3, assignor: cooperative-sticky, service: {rate: 1000/s, distribution: exponential}}
 kafka: # Producers switch at once, as they do in the other migrations.
   producer: {metadata.max.age.ms: 0}
   consumer: {metadata.max.age.ms: 0, heartbeat.interval.ms: 100, auto.offset.reset: earliest}
 strategies: [key-hash, {salted: {top: 3, salts: 3}}]
 changes:
-  - {at: 4s, members: 5}
+  - {at: 4s, consumers: 5}
   - {at: 5s, partitions: 6, assignor: range}
-  - {at: 5500ms, partitions: 8, members: 4}
+  - {at: 5500ms, partitions: 8, consumers: 4}
 migrations: [at-once, drain-first, new-topic]
 `
 
@@ -60,7 +60,7 @@ func TestMigrationsOfKeys(t *testing.T) {
 		seeds = 3
 	}
 	for seed := range seeds {
-		results := run(t, read(t, changingScenario, fmt.Sprint("randomSeed=", seed+1),
+		results := run(t, read(t, changingScenario, fmt.Sprint("seed=", seed+1),
 			"consumers.model="+[]string{"kafka", "fifo"}[seed%2]), bench.RunOptions{})
 		once, drained, replaced := results[0], results[1], results[2]
 		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic",
@@ -100,9 +100,9 @@ func TestMembersJoinAndLeave(t *testing.T) {
 name: members
 workload: {duration: 100s, rate: 20/s, arrivals: constant, users: {count: 1}}
 topic: {partitions: [2], client: java}
-consumers: {model: fifo, members: 1, service: {rate: 10/s}}
+consumers: {model: fifo, count: 1, service: {rate: 10/s}}
 strategies: [round-robin]
-changes: [{at: 10s, members: 3}, {at: 50s, members: 1}]
+changes: [{at: 10s, consumers: 3}, {at: 50s, consumers: 1}]
 `), bench.RunOptions{})
 	r := results[0]
 	join, leave := r.Changes[0], r.Changes[1]

@@ -46,12 +46,11 @@ func configureGroup(c *sim.Config, s strategy.Strategy) {
 		return
 	}
 	switch s := s.(type) {
-	case *strategy.ParallelConsumer:
-		c.Kafka.Concurrency, c.Kafka.Buffer = s.Concurrency, s.Buffer
+	case *strategy.Threads:
+		c.Kafka.Concurrency, c.Kafka.Buffer = s.Count, s.Buffer
 	case *strategy.ShareGroup:
-		if c.Kafka.Share = true; s.Members > 0 {
-			c.Members = s.Members
-		}
+		c.Kafka.Share = true
+		c.Members = cmp.Or(s.Consumers, c.Members)
 	}
 }
 
@@ -72,7 +71,7 @@ func (t *trial) setDelivery(r *Result) {
 	if !k.Share {
 		r.CommittedLagMax, r.Evictions = new(int(stats.CommittedLagMax)), new(int(stats.Evictions))
 	} else if t.config.Members <= t.spec.partitions {
-		warn("No partition is shared, because the share group has no more members than partitions.")
+		warn("No partition is shared, because the share group has no more consumers than partitions.")
 	}
 	bottleneck := func(busy int64, text string) {
 		load := float64(busy) / float64(t.stream.Duration())
@@ -85,7 +84,7 @@ func (t *trial) setDelivery(r *Result) {
 	bottleneck(stats.FetchBoundMax, "Fetches are too small: with the wait for them, a consumer's utilisation is %s. "+
 		"Raise kafka.consumer.max.partition.fetch.bytes.")
 	if stats.LockLimited > r.Records/100 {
-		warn("Members are idle because a partition has too few record locks. Lower kafka.consumer.max.poll.records.")
+		warn("Consumers are idle because a partition has too few record locks. Lower kafka.consumer.max.poll.records.")
 	}
 	if stats.ExpiredLocks > 0 {
 		r.DuplicateRecords = nil
@@ -124,14 +123,14 @@ func (r *Result) Highest(metric string) float64 {
 	return 0
 }
 
-// warnOfDelivery adds the warnings that apply if any of the runs lost records or evicted a member.
+// warnOfDelivery adds the warnings that apply if any of the runs lost records or evicted a consumer.
 func (r *Result) warnOfDelivery() {
 	if r.Highest("lostRecords") > 0 {
 		r.Warnings = append(r.Warnings, "Records on the new partitions can be lost. "+
 			"To prevent this, set kafka.consumer.auto.offset.reset=earliest.")
 	}
 	if r.Highest("evictions") > 0 {
-		r.Warnings = append(r.Warnings, "Members are evicted because a poll takes longer than max.poll.interval.ms. "+
+		r.Warnings = append(r.Warnings, "Consumers are evicted because a poll takes longer than max.poll.interval.ms. "+
 			"Raise it, or lower kafka.consumer.max.poll.records.")
 	}
 }

@@ -15,7 +15,7 @@ const healthy = `
 name: healthy
 workload: {duration: 60s, rate: 200/s, users: {count: 5000}}
 topic: {partitions: [4]}
-consumers: {members: 4, service: {rate: 100/s}}
+consumers: {count: 4, service: {rate: 100/s}}
 `
 
 func TestBottlenecksAreNamed(t *testing.T) {
@@ -24,9 +24,9 @@ func TestBottlenecksAreNamed(t *testing.T) {
 		overloaded   bool
 	}{
 		{"workload.sizes.fixed=1MB workload.rate=1600/s consumers.service.rate=2000/s", "Fetches are too small", true},
-		{"workload.users.count=1 strategies=[parallel-consumer]", "more threads cannot help", true},
+		{"workload.users.count=1 strategies=[threads]", "more threads cannot help", true},
 		{"workload.rate=20/s workload.duration=30m consumers.service.rate=1/s", "never recovers", true},
-		{"strategies=[share-group] consumers.members=200 consumers.service.rate=20/s workload.rate=2000/s " +
+		{"strategies=[share-group] consumers.count=200 consumers.service.rate=20/s workload.rate=2000/s " +
 			"workload.arrivals=bursts", "too few record locks", false},
 	} {
 		r := run(t, read(t, healthy, strings.Fields(row.set)...), bench.RunOptions{})[0]
@@ -40,7 +40,7 @@ func TestBottlenecksAreNamed(t *testing.T) {
 // A migration of many hours must end, and must keep every key in order.
 func TestLongMigration(t *testing.T) {
 	r := run(t, read(t, healthy, "workload.duration=24h", "workload.rate=4/s", "topic.partitions=[100]",
-		"consumers={members: 50, service: {rate: 0.05/s}}", "changes=[{at: 12h, partitions: 200}]",
+		"consumers={count: 50, service: {rate: 0.05/s}}", "changes=[{at: 12h, partitions: 200}]",
 		"migrations=[new-topic]", "kafka.consumer.max.poll.records=1"), bench.RunOptions{})[0]
 	assert.Equal(t, r.Highest("reorderedRecords"), 0.0)
 	assert.Assert(t, r.DrainSeconds < 3*24*3600, "%g s", r.DrainSeconds)

@@ -54,7 +54,7 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 	}
 	const loadObservers = 2
 
-	works := t.config.Service.Times(uint64(s.RandomSeed))
+	works := t.config.Service.Times(uint64(s.Seed))
 	var n, lost int
 	var sent, begun, done [1]int64
 	err = t.drain(ctx, func(b *partition.Batch, _ []int32) error {

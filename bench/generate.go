@@ -53,11 +53,11 @@ func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err err
 	// The trial uses one router at a time. Those of a second trial give the slots under the other layouts.
 	others := t
 	if len(t.phases) > 1 {
-		if others, err = newTrial(s, t.spec, t.stream, uint64(s.RandomSeed)); err != nil {
+		if others, err = newTrial(s, t.spec, t.stream, uint64(s.Seed)); err != nil {
 			return err
 		}
 	}
-	layouts, works := t.config.Layouts(), t.config.Service.Times(uint64(s.RandomSeed))
+	layouts, works := t.config.Layouts(), t.config.Service.Times(uint64(s.Seed))
 	final, slots := make([][]int32, len(layouts)), make([][]int32, len(layouts))
 	for i, l := range layouts {
 		final[i] = l.SlotsIn(layouts[len(layouts)-1])
@@ -95,11 +95,11 @@ func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err err
 
 // openTrial prepares the trial that [Run] would use for the scenario's own seed.
 func openTrial(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) (*trial, error) {
-	stream, err := openStream(ctx, s, uint64(s.RandomSeed), RunOptions{SkipVictims: true})
+	stream, err := openStream(ctx, s, uint64(s.Seed), RunOptions{SkipVictims: true})
 	if err != nil {
 		return nil, err
 	}
-	return newTrial(s, trialSpec{v, partitions, noTenant, 0}, stream, uint64(s.RandomSeed))
+	return newTrial(s, trialSpec{v, partitions, noTenant, 0}, stream, uint64(s.Seed))
 }
 
 // drain passes the whole workload through the trial's quota and routers to sink.

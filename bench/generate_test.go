@@ -23,7 +23,7 @@ workload:
   sizes: {uniform: {min: 10B, max: 2KiB}}
   nullShare: 5%
 topic: {partitions: [4]}
-consumers: {model: fifo, threads: per-partition, service: {rate: 800/s, distribution: exponential}}
+consumers: {model: fifo, parallelPartitions: true, service: {rate: 800/s, distribution: exponential}}
 strategies:
   - key-hash
   - salted: {above: 500/s, salts: 3}

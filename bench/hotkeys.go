@@ -44,17 +44,17 @@ func (t *trial) heaviest(slot int) *Heaviest {
 	return h
 }
 
-// heavyKeys lists the dominant keys and how the strategy splits them.
+// heavyKeys lists the dominant keys and how the strategy salts them.
 func (t *trial) heavyKeys() []HeavyKey {
 	partitions := t.phases[len(t.phases)-1].partitions
 	list := []HeavyKey{}
 	for _, k := range peaks(t.stream.rates, 0.5/float64(partitions)) {
-		h := HeavyKey{KeyText: t.stream.keys.Text(int(k.key), t.scenario.Encoding), PeakShare: k.share, Splits: []KeySplit{}}
+		h := HeavyKey{KeyText: t.stream.keys.Text(int(k.key), t.scenario.Encoding), PeakShare: k.share, Salting: []KeySalting{}}
 		for _, p := range t.phases {
 			slots, available := salting.Parts(p.router, int(k.key))
 			if parts := len(slots); parts > 0 {
 				slices.Sort(slots)
-				h.Splits = append(h.Splits, KeySplit{p.partitions, parts, min(parts, available), len(slices.Compact(slots))})
+				h.Salting = append(h.Salting, KeySalting{p.partitions, parts, min(parts, available), len(slices.Compact(slots))})
 			}
 		}
 		list = append(list, h)

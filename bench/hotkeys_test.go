@@ -49,7 +49,7 @@ workload:
   hot: [{key: user-8831, rate: 900/s, from: 10s, to: 25s}]
   producers: 3
 topic: {partitions: [12], client: java}
-consumers: {members: 4, service: {rate: 1200/s}}
+consumers: {count: 4, service: {rate: 1200/s}}
 strategies: [key-hash, {salted: {above: 300/s, salts: 4}}, {salted: {above: 300/s, salts: 4, detect: online, window: 6s}},
   {isolated: {above: 300/s, partitions: 3, salts: 3, detect: online, window: 6s}}]
 changes: [{at: 18s, partitions: 18}]

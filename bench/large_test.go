@@ -62,11 +62,11 @@ consumers: {service: {rate: 12000/s, distribution: exponential}}
 		{"steady", "strategies=[key-hash]"},
 		{"two-choices", "strategies=[two-choices]"},
 		{"backlog", "consumers.service.rate=4000/s"},
-		{"few-members", "consumers={members: 4, service: {rate: 50000/s}}"},
+		{"few-consumers", "consumers={count: 4, service: {rate: 50000/s}}"},
 		{"few-keys", "workload.users={count: 1000}"},
 		{"low-rate", "workload={duration: 10h, rate: 100/s, users: {count: 1000000}}"},
-		{"thread-per-partition", "consumers.threads=per-partition"},
-		{"rebalance", "changes=[{at: 30s, members: 32}]"},
+		{"thread-per-partition", "consumers.parallelPartitions=true"},
+		{"rebalance", "changes=[{at: 30s, consumers: 32}]"},
 	} {
 		b.Run("case="+row.name, func(b *testing.B) {
 			kafka, fifo := read(b, text, row.set), read(b, text, row.set, "consumers.model=fifo")

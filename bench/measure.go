@@ -201,7 +201,7 @@ func (t *trial) setWarnings(r *Result) {
 	r.Warnings = append([]string{}, t.scenario.InputWarnings()...)
 	add := func(format string, values ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, values...)) }
 	unit := "consumer"
-	if t.scenario.Consumers.Threads == "per-partition" {
+	if t.scenario.Consumers.ParallelPartitions {
 		unit = "partition"
 	}
 	peak := slices.MaxFunc(t.sim.Servers(), func(a, b sim.ServerLoad) int {
@@ -220,9 +220,9 @@ func (t *trial) setWarnings(r *Result) {
 	if _, is := t.spec.Value.(strategy.LoadCounting); is && len(t.phases) > 1 {
 		add("Producers reset their load counters when partitions are added.")
 	}
-	if t.scenario.Consumers.Threads == "per-partition" &&
-		slices.ContainsFunc(t.scenario.Changes, func(c scenario.TopicChange) bool { return c.Members > 0 }) {
-		add("The number of members has no effect because each partition has its own thread.")
+	if t.scenario.Consumers.ParallelPartitions &&
+		slices.ContainsFunc(t.scenario.Changes, func(c scenario.TopicChange) bool { return c.Consumers > 0 }) {
+		add("The number of consumers has no effect because all partitions are processed in parallel.")
 	}
 	if r.Records == 0 {
 		add("The workload produced no records.")
@@ -234,7 +234,7 @@ func (t *trial) setChangeCosts(r *Result) {
 		change := t.scenario.Changes[i]
 		cost := ChangeCost{
 			AtSeconds: seconds(int64(change.At)), EffectiveSeconds: seconds(m.At()),
-			Partitions: change.Partitions, Members: change.Members, Assignor: change.Assignor,
+			Partitions: change.Partitions, Consumers: change.Consumers, Assignor: change.Assignor,
 			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Drained() - m.At()), Reordered: int(m.Overtaken()),
 		}
 		switch migration := t.spec.Migration.Mode(); {

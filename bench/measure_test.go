@@ -17,7 +17,7 @@ const slow = `
 name: slow
 workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, arrivals: constant}
 topic: {partitions: [2]}
-consumers: {model: fifo, members: 2, service: {rate: 2000/s}, changes: [CHANGE]}
+consumers: {model: fifo, count: 2, service: {rate: 2000/s}, changes: [CHANGE]}
 strategies: [round-robin]
 assert: ["loadMax <= 1"]
 `
@@ -25,29 +25,29 @@ assert: ["loadMax <= 1"]
 // Each consumer receives 30 s of work. Its capacity is the sum of speed × time.
 func TestLoadIncludesSlowdowns(t *testing.T) {
 	for change, want := range map[string]float64{
-		"":                                0.5,
-		"{at: 1s, member: 1, speed: 0.2}": 30 / (1 + 59*0.2),
-		"{at: 10s, member: 1, speed: 0.5, until: 30s}":         30 / (40 + 20*0.5),
-		"{at: 10s, member: 1, stop: true, until: 40s}":         30.0 / 30,
-		"{at: 10s, member: 1, stop: true, until: 50s}":         30.0 / 20,
-		"{at: 10s, member: 0, speed: 2}":                       30.0 / 60, // member 1 is the busiest
-		"{at: 0s, member: 1, speed: 0.000001}":                 30 / 60e-6,
-		"{at: 30s, member: 1, stop: true, sessionTimeout: 0s}": 45.0 / 60, // member 0 takes over
+		"":                                  0.5,
+		"{at: 1s, consumer: 1, speed: 0.2}": 30 / (1 + 59*0.2),
+		"{at: 10s, consumer: 1, speed: 0.5, until: 30s}":         30 / (40 + 20*0.5),
+		"{at: 10s, consumer: 1, stop: true, until: 40s}":         30.0 / 30,
+		"{at: 10s, consumer: 1, stop: true, until: 50s}":         30.0 / 20,
+		"{at: 10s, consumer: 0, speed: 2}":                       30.0 / 60, // member 1 is the busiest
+		"{at: 0s, consumer: 1, speed: 0.000001}":                 30 / 60e-6,
+		"{at: 30s, consumer: 1, stop: true, sessionTimeout: 0s}": 45.0 / 60, // member 0 takes over
 	} {
-		for _, threads := range []string{"per-member", "per-partition"} {
-			if strings.Contains(change, "sessionTimeout") && threads == "per-partition" {
+		for _, parallel := range []string{"false", "true"} {
+			if strings.Contains(change, "sessionTimeout") && parallel == "true" {
 				want = 30.0 / 60 // The partition's thread continues on another member.
 			}
-			s := read(t, strings.Replace(slow, "CHANGE", change, 1), "consumers.threads="+threads)
+			s := read(t, strings.Replace(slow, "CHANGE", change, 1), "consumers.parallelPartitions="+parallel)
 			results := run(t, s, bench.RunOptions{})
 			r := results[0]
 			if math.Abs(r.LoadMax-want) > 0.002*want {
-				t.Errorf("%q %s: load %g, want %g", change, threads, r.LoadMax, want)
+				t.Errorf("%q %s: load %g, want %g", change, parallel, r.LoadMax, want)
 			}
 			warned := len(r.Warnings) > 0 && strings.Contains(r.Warnings[0], "cannot keep up")
 			if over := r.LoadMax > 1; warned != over || len(bench.Violations(s, results)) > 0 != over {
 				t.Errorf("%q %s: load %g, warnings %q, violations %v",
-					change, threads, r.LoadMax, r.Warnings, bench.Violations(s, results))
+					change, parallel, r.LoadMax, r.Warnings, bench.Violations(s, results))
 			}
 		}
 	}
@@ -59,7 +59,7 @@ func TestLoadOfAddedPartitions(t *testing.T) {
 name: grows
 workload: {duration: 20s, rate: 4000/s, arrivals: constant, users: {count: 10}}
 topic: {partitions: [4]}
-consumers: {model: fifo, members: 8, threads: per-partition, service: {rate: 2000/s}}
+consumers: {model: fifo, count: 8, parallelPartitions: true, service: {rate: 2000/s}}
 strategies: [round-robin]
 changes: [{at: 10s, partitions: 8}]
 `), bench.RunOptions{})[0]
@@ -81,7 +81,7 @@ func TestSeriesCoversDrain(t *testing.T) {
 name: drains
 workload: {duration: 20s, rate: 1000/s, arrivals: constant, users: {count: 10}}
 topic: {partitions: [1]}
-consumers: {model: fifo, members: 1, service: {rate: 2000/s}, changes: [{at: 0s, member: 0, speed: `+speed+`}]}
+consumers: {model: fifo, count: 1, service: {rate: 2000/s}, changes: [{at: 0s, consumer: 0, speed: `+speed+`}]}
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
 		last := r.Series[len(r.Series)-1]
@@ -151,10 +151,10 @@ strategies: [key-hash, {salted: {keys: [user-8831], salts: 12}}, two-choices]
 	if n := results[0].Heaviest.TopKey.Records; n < 11_600 || n > 12_400 {
 		t.Errorf("%d records of the hot key, want 12,000", n)
 	}
-	want := [][]bench.KeySplit{{}, {{Partitions: 6, Parts: 12, Possible: 6, Reached: 5}},
+	want := [][]bench.KeySalting{{}, {{Partitions: 6, Parts: 12, Possible: 6, Reached: 5}},
 		{{Partitions: 6, Parts: 2, Possible: 2, Reached: results[2].FanOutMax}}}
 	for i, r := range results {
-		if got := asJSON(t, r.HeavyKeys[0].Splits); got != asJSON(t, want[i]) {
+		if got := asJSON(t, r.HeavyKeys[0].Salting); got != asJSON(t, want[i]) {
 			t.Errorf("%s: %s, want %s", r.Label, got, asJSON(t, want[i]))
 		}
 	}
@@ -271,7 +271,7 @@ assert: ["busiest <= 100 %"]
 const bursts = "workload.arrivals={bursts: {onShare: 0.2, period: 10s}}"
 
 func TestPeakUtilisation(t *testing.T) {
-	const slowed = "consumers.changes=[{at: 10s, member: 1, speed: 0.25, until: 20s}]"
+	const slowed = "consumers.changes=[{at: 10s, consumer: 1, speed: 0.25, until: 20s}]"
 	for name, c := range map[string]struct {
 		scenario *scenario.Scenario
 		want     float64
@@ -283,7 +283,7 @@ func TestPeakUtilisation(t *testing.T) {
 		"bytes":       {read(t, steadyScenario, bursts, "consumers.service.rate=1MB/s"), 2.5},
 		"diurnal":     {read(t, steadyScenario, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
 		"slow member": {read(t, steadyScenario, slowed), 2},
-		"slow thread": {read(t, steadyScenario, slowed, "consumers.threads=per-partition"), 2},
+		"slow thread": {read(t, steadyScenario, slowed, "consumers.parallelPartitions=true"), 2},
 		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [busiest <= 1]"),
 			(40 + 20.0/6) / 20},
 	} {
@@ -382,7 +382,7 @@ func TestNoEffectWarning(t *testing.T) {
 		{"salted: {above: 1000/s}", "workload.nullShare=0.2", "No key is hot. " + none},
 		{"isolated: {above: 1000/s}", "", "hot-key handling has no effect"},
 		{"two-choices", "topic.partitions=[1]", none},
-		{"two-choices", "consumers.members=1", "one consumer reads all partitions"},
+		{"two-choices", "consumers.count=1", "one consumer reads all partitions"},
 		{"shared: {quota: {rate: 1e6/s}}", "", none},
 		{"shared: {fair: true}", "workload.tenants.count=1", none},
 		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "The quota has no effect"},
@@ -407,7 +407,7 @@ func runResequencer(t *testing.T, limits string) *bench.Result {
 name: split
 workload: {duration: 20s, rate: 2000/s, arrivals: poisson, users: {count: 500, distribution: "zipf:1"}}
 topic: {partitions: [6]}
-consumers: {members: 6, service: {rate: 500/s, distribution: exponential}%s}
+consumers: {count: 6, service: {rate: 500/s, distribution: exponential}%s}
 strategies: [two-choices]
 changes: [{at: 10s, partitions: 8}]
 `, limits)

@@ -17,7 +17,7 @@ import (
 type Outcome struct {
 	Schema     string          `json:"schema"`
 	Scenario   json.RawMessage `json:"scenario"` // includes defaults and can be run again
-	RandomSeed uint64          `json:"randomSeed"`
+	Seed       uint64          `json:"seed"`
 	Results    []*Result       `json:"results"`
 	Violations []Violation     `json:"breaches"`
 }
@@ -30,7 +30,7 @@ func RunAll(ctx context.Context, scs []*scenario.Scenario, o RunOptions) (*Outco
 		return nil, fmt.Errorf("scenario %s: %w", first.Name, err)
 	}
 	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // Prevent variable expansion on a rerun.
-	out := &Outcome{Schema: ResultSchema, Scenario: text, RandomSeed: uint64(first.RandomSeed),
+	out := &Outcome{Schema: ResultSchema, Scenario: text, Seed: uint64(first.Seed),
 		Results: []*Result{}, Violations: []Violation{}}
 	o.estimate(scs...)
 	o.Estimate = nil
@@ -69,10 +69,6 @@ type ScenarioInfo struct {
 	Topic struct {
 		Client string `json:"client"`
 	} `json:"topic"`
-	Consumers struct {
-		Members int    `json:"members"`
-		Threads string `json:"threads"`
-	} `json:"consumers"`
 }
 
 // Info extracts the main scenario fields. Missing or invalid fields are left empty.

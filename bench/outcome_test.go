@@ -22,7 +22,7 @@ name: costs $$5
 question: "$QUESTION"
 workload: {duration: 1s, rate: 100/s, users: {count: 10}, hot: [{key: "$$HOME", rate: 50/s}]}
 topic: {partitions: [6]}
-consumers: {members: 2, service: {rate: 200/s}}
+consumers: {count: 2, service: {rate: 200/s}}
 strategies: [key-hash, salted: {keys: ["$$HOME"]}]
 `
 	run := func(text string, variable func(string) (string, bool)) *bench.Outcome {
@@ -131,7 +131,7 @@ func TestParetoProperties(t *testing.T) {
 }
 
 func TestRenameScenario(t *testing.T) {
-	const text = `{"randomSeed":18446744073709551615,"strategies":[{"dedicated":{"salted":{"keys":["K"]},` +
+	const text = `{"seed":18446744073709551615,"strategies":[{"dedicated":{"salted":{"keys":["K"]},` +
 		`"tenants":["T"]}}],"victims":{"of":["T"]},"workload":{"groups":{"name":"K"},"hot":[{"key":"K"}],"key":"user"}}`
 	o := bench.Outcome{Scenario: json.RawMessage(text)}
 	o.Rename(bench.Renaming{Key: func(string) string { return "k" }, Tenant: func(string) string { return "t" }})

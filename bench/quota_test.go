@@ -259,12 +259,12 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 		{"delayed", "quota: {rate: 1/s}", "", 200, 99.1, 0},
 		{"fair", "fair: true, quota: {rate: 1/s}", "", 200, 99.1, 0},
 		{"rebalance", "quota: {rate: 1/s}",
-			", changes: [{at: 90s, member: 0, stop: true, until: 150s, sessionTimeout: 20s}]", 200, 151, 0},
+			", changes: [{at: 90s, consumer: 0, stop: true, until: 150s, sessionTimeout: 20s}]", 200, 151, 0},
 		{"held", "quota: {rate: 1/s}", "", 10, 99, 3},
 		{"rejected", "quota: {rate: 1/s, over: reject}", "", 200, 0, 3},
 	} {
 		s := replay(t, c.seconds, send, fmt.Sprintf(`
-consumers: {model: fifo, members: 1, threads: per-partition, service: {rate: 10/s}%s}
+consumers: {model: fifo, count: 1, parallelPartitions: true, service: {rate: 10/s}%s}
 strategies: [shared: {%s}]
 victims: {of: ["y"]}
 assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
@@ -287,7 +287,7 @@ const crowdedScenario = `
 name: crowded
 workload: {duration: 10s, rate: 3000/s, users: {count: 500}, tenants: {count: 10, distribution: "hotset:10%,50%"}, sizes: {uniform: {min: 10B, max: 2KiB}}}
 topic: {partitions: [4], client: java}
-consumers: {model: fifo, members: 2, service: {rate: 1000/s, distribution: exponential}, changes: [{at: 3s, member: 1, speed: 0.5, until: 5s}, {at: 6s, member: 0, stop: true, until: 7s}]}
+consumers: {model: fifo, count: 2, service: {rate: 1000/s, distribution: exponential}, changes: [{at: 3s, consumer: 1, speed: 0.5, until: 5s}, {at: 6s, consumer: 0, stop: true, until: 7s}]}
 strategies:
   - shared
   - shared: {fair: true}

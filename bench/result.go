@@ -153,7 +153,7 @@ func benchmarkPart(s string) string {
 type ChangeCost struct {
 	AtSeconds  float64           `json:"atSeconds"`
 	Partitions int               `json:"partitions,omitempty"` // new count; 0 if unchanged
-	Members    int               `json:"members,omitempty"`
+	Consumers  int               `json:"consumers,omitempty"`
 	Assignor   scenario.Assignor `json:"assignor,omitempty"`
 
 	// EffectiveSeconds is the time to which the costs refer. For added partitions, it is when producers see them.
@@ -229,12 +229,12 @@ type KeyLoad struct {
 // A HeavyKey is a key that reaches at least half the mean partition load at some time.
 type HeavyKey struct {
 	partition.KeyText
-	PeakShare float64    `json:"peakShare"` // highest share of the keyed records
-	Splits    []KeySplit `json:"splits"`    // one per partition count; empty if the key is not split
+	PeakShare float64      `json:"peakShare"` // highest share of the keyed records
+	Salting   []KeySalting `json:"salting"`   // one per partition count; empty if the key is not salted
 }
 
-// A KeySplit describes how a strategy spreads one key.
-type KeySplit struct {
+// A KeySalting describes how a strategy spreads one key.
+type KeySalting struct {
 	Partitions int `json:"partitions"` // partition count of the topic
 	Parts      int `json:"parts"`      // number of salts or choices
 	Possible   int `json:"possible"`   // upper bound on Reached

@@ -99,7 +99,7 @@ func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, er
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(seeds)
 	for i := range bySeed {
-		seed := uint64(s.RandomSeed)
+		seed := uint64(s.Seed)
 		if i > 0 {
 			seed = partition.Draw(seed, seedStream, 0, i)
 		}

@@ -30,13 +30,13 @@ workload:
   nullShare: 5 %
 topic: {partitions: [4, 6], client: java}
 consumers:
-  members: 4
+  count: 4
   service: {rate: 1000/s, distribution: exponential}
-  changes: [{at: 3s, member: 1, speed: 0.5, until: 5s}, {at: 6s, member: 2, stop: true, until: 8s, sessionTimeout: 500ms}]
+  changes: [{at: 3s, consumer: 1, speed: 0.5, until: 5s}, {at: 6s, consumer: 2, stop: true, until: 8s, sessionTimeout: 500ms}]
 strategies:
   - key-hash
   - salted: {above: 500/s, salts: 3}
-  - isolated: {top: 2, topic: hot, partitions: 2, members: 1}
+  - isolated: {top: 2, topic: hot, partitions: 2, consumers: 1}
   - two-choices
   - sticky
   - round-robin
@@ -155,7 +155,7 @@ name: one key
 workload: {duration: 20s, rate: 0.001/s, users: {count: 1}, hot: [{key: user-8831, rate: 30000/s}]}
 topic: {partitions: [6], client: java}
 consumers: {service: {rate: 100000/s}}
-strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: turn}}, {isolated: {keys: [user-8831], partitions: 2}}]
+strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: round-robin}}, {isolated: {keys: [user-8831], partitions: 2}}]
 `)
 	results := run(t, s, bench.RunOptions{})
 	for i, want := range []struct {
@@ -321,7 +321,7 @@ func randomScenario(t *rapid.T) string {
 	var b strings.Builder
 	add := func(format string, values ...any) { fmt.Fprintf(&b, format+"\n", values...) }
 	add("name: random")
-	add("randomSeed: %d", rapid.Uint64().Draw(t, "random seed"))
+	add("seed: %d", rapid.Uint64().Draw(t, "random seed"))
 	key := pick("key", "user", "tenant", "tenant+user", "group", "session")
 	add("workload:\n  duration: 2s\n  key: %s\n  order: %s", key, pick("order", "key", "user", "tenant"))
 	add("  rate: %s", pick("rate", "1/s", "90/s", "1500/s"))
@@ -338,23 +338,23 @@ func randomScenario(t *rapid.T) string {
 	add("  sizes: %s", pick("sizes", "{fixed: 1KiB}", "{lognormal: {median: 500B, sigma: 1}}"))
 	add("topic: {partitions: [%s], client: %s}",
 		pick("partitions", "2", "6", "13"), pick("client", "java", "librdkafka", "kafka-go", "jump"))
-	add("consumers:\n  members: %s\n  threads: %s\n  assignor: %s", pick("members", "2", "5", "20"),
-		pick("threads", "per-member", "per-partition"), pick("assignor", "cooperative-sticky", "round-robin", "range"))
+	add("consumers:\n  count: %s\n  parallelPartitions: %s\n  assignor: %s", pick("members", "2", "5", "20"),
+		pick("parallel partitions", "false", "true"), pick("assignor", "cooperative-sticky", "round-robin", "range"))
 	add("  model: %s", pick("model", "kafka", "fifo"))
 	add("  service: %s", pick("service", "{rate: 400/s}", "{rate: 5000/s, distribution: exponential}",
 		"{rate: 1MB/s}", "{quantiles: {0.5: 1ms, 1: 20ms}}"))
 	add("  changes: %s",
-		pick("members change", "[]", "[{at: 500ms, member: 1, speed: 0.3, until: 1s}]",
-			"[{at: 500ms, member: 0, stop: true, until: 1s}]", "[{at: 400ms, member: 1, stop: true, sessionTimeout: 200ms}]"))
-	add("changes: %s", pick("growth", "[]", "[{at: 600ms, members: 25}]", "[{at: 700ms, partitions: 15}]",
-		"[{at: 700ms, partitions: 15}, {at: 800ms, members: 21}]\nmigrations: [at-once, drain-first, new-topic]"))
+		pick("members change", "[]", "[{at: 500ms, consumer: 1, speed: 0.3, until: 1s}]",
+			"[{at: 500ms, consumer: 0, stop: true, until: 1s}]", "[{at: 400ms, consumer: 1, stop: true, sessionTimeout: 200ms}]"))
+	add("changes: %s", pick("growth", "[]", "[{at: 600ms, consumers: 25}]", "[{at: 700ms, partitions: 15}]",
+		"[{at: 700ms, partitions: 15}, {at: 800ms, consumers: 21}]\nmigrations: [at-once, drain-first, new-topic]"))
 	add("kafka: {producer: {metadata.max.age.ms: 300}, consumer: {metadata.max.age.ms: 300}}")
 	add("strategies:\n  - key-hash\n  - %s\n  - %s\n  - %s",
-		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: turn, place: placed}",
+		pick("salted", "salted: {top: 2, salts: 3}", "salted: {above: 100/s, choose: round-robin, place: placed}",
 			"salted: {above: 5 %, choose: record}"),
 		pick("isolated", "isolated: {top: 1}",
-			"isolated: {above: 100/s, topic: hot, partitions: 3, members: 2, salts: 4}",
-			"isolated: {top: 3, topic: hot, partitions: 2, place: turn}"),
+			"isolated: {above: 100/s, topic: hot, partitions: 3, consumers: 2, salts: 4}",
+			"isolated: {top: 3, topic: hot, partitions: 2, place: round-robin}"),
 		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "greedy-d", "round-robin-head",
 			"lag-choices: {every: 100ms}", "least-loaded", "load-aware"))
 	return b.String()

@@ -36,9 +36,9 @@ strategies: [%s]
 		{"{salted: {above: 90 %}}", "salted(above=90%)", 0},
 		{"{salted: {top: 1}}", "salted(top=1)", 2}, // user-0, then user-9
 		{"{salted: {keys: [user-1, user-9], salts: 3}}", "salted(keys=2 listed, salts=3)", 2},
-		{"{isolated: {top: 2, partitions: 2, place: turn}}", "isolated(top=2, partitions=2, place=turn)", 3},
-		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, members: 2, salts: 4}}",
-			"isolated(above=3000/s, partitions=3, topic=hot, members=2, salts=4)", 2},
+		{"{isolated: {top: 2, partitions: 2, place: round-robin}}", "isolated(top=2, partitions=2, place=round-robin)", 3},
+		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, consumers: 2, salts: 4}}",
+			"isolated(above=3000/s, partitions=3, topic=hot, consumers=2, salts=4)", 2},
 	} {
 		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.RunOptions{})
 		if r := results[0]; r.Label != row.label || r.HotKeys == nil || *r.HotKeys != row.hot {
@@ -118,7 +118,7 @@ name: hidden
 workload: {duration: 2s, rate: 500/s, profile: redacted.json}
 topic: {partitions: [6]}
 consumers: {service: {rate: 1000/s}}
-strategies: [{salted: {keys: [user-8831], salts: 3, choose: turn, place: placed}}]
+strategies: [{salted: {keys: [user-8831], salts: 3, choose: round-robin, place: placed}}]
 `
 	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: open})
 	if err != nil {
@@ -251,7 +251,7 @@ const slowConsumer = `
 name: slow consumer
 workload: {duration: 40s, rate: 5000/s, users: {count: 2000, distribution: "zipf:0.4"}, producers: 3}
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 600/s}, changes: [{member: 3, at: 10s, speed: 40 %}, {member: 3, at: 30s, speed: 100 %}]}
+consumers: {count: 12, service: {rate: 600/s}, changes: [{consumer: 3, at: 10s, speed: 40 %}, {consumer: 3, at: 30s, speed: 100 %}]}
 strategies: [key-hash, two-choices, {lag-choices: {every: 200ms, delay: 200ms}}, {lag-choices: {every: 2s, delay: 4s}}, {lag-choices: {every: 2s, delay: 4s, addOwn: true}}]
 changes: [{at: 20s, partitions: 16}]
 `
@@ -300,7 +300,7 @@ func TestHeadStrategies(t *testing.T) {
 name: heads
 workload: {duration: 20s, rate: 10000/s, users: {count: 1000, distribution: "zipf:1.2"}, producers: 2}
 topic: {partitions: [24], client: java}
-consumers: {members: 12, service: {rate: 5000/s}}
+consumers: {count: 12, service: {rate: 5000/s}}
 strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-choices, {d-choices: {head: known, above: 1 %}}, greedy-d, round-robin-head, {d-choices: {window: 5s}}, least-loaded, {least-loaded: {count: all}}]
 `), bench.RunOptions{})
 	const n, p1 = 24, 0.2321 // p1 is the share of user-0: 1 / Σ k^-1.2.
@@ -389,7 +389,7 @@ func TestSkewCurves(t *testing.T) {
 name: skew
 workload: {duration: 20s, rate: 10000/s, users: {count: 10000, distribution: "zipf:1"}, producers: 5}
 topic: {partitions: [20], client: java}
-consumers: {members: 20, service: {rate: 100000/s}}
+consumers: {count: 20, service: {rate: 100000/s}}
 strategies: [key-hash, two-choices, d-choices, w-choices]
 `), "skew.yaml")
 	if err != nil {

@@ -20,7 +20,7 @@ consumers: {service: {rate: 600/s, distribution: exponential}}
 // Per-tenant metrics must add up to the totals under every tenant strategy.
 func TestTenantsAddUp(t *testing.T) {
 	s := read(t, tenantScenario+`
-strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicated: {top: 2, topics: true, members: 1}, shuffle-shard: {partitions: 2}]
+strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicated: {top: 2, topics: true, consumers: 1}, shuffle-shard: {partitions: 2}]
 `)
 	for _, r := range run(t, s, bench.RunOptions{}) {
 		var records, bytes, late int64
@@ -54,7 +54,7 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 func TestBaselineRun(t *testing.T) {
 	s := read(t, tenantScenario+`
 victims: {of: [tenant-0, tenant-2], above: 1}
-strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, members: 1}]
+strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, consumers: 1}]
 `, "consumers.model=fifo")
 	results := run(t, s, bench.RunOptions{})
 	shared, isolated := results[0], results[1]

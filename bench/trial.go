@@ -407,7 +407,7 @@ func (t *trial) compareWithClient(b *partition.Batch, slots []int32) {
 // isKeyHash reports whether the strategy is meant to place records as the client does.
 func (t *trial) isKeyHash() bool {
 	switch t.spec.Value.(type) {
-	case *strategy.KeyHash, *strategy.ParallelConsumer, *strategy.ShareGroup:
+	case *strategy.KeyHash, *strategy.Threads, *strategy.ShareGroup:
 		return true
 	}
 	return false

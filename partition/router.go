@@ -101,7 +101,7 @@ type Layout []Topic
 type Topic struct {
 	Name       string `json:"name"`       // empty for the main topic
 	Partitions int    `json:"partitions"` // 1 to [MaxPartitions]
-	Members    int    `json:"members"`    // size of a separate consumer group; 0 shares the main topic's group
+	Consumers  int    `json:"consumers"`  // size of a separate consumer group; 0 shares the main topic's group
 }
 
 // A LayoutRouter is a Router that may use additional topics or partitions.

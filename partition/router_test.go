@@ -433,7 +433,7 @@ func stickyPerBatch() Unkeyed {
 }
 
 func TestLayoutSlots(t *testing.T) {
-	l := Layout{{Partitions: 3}, {Name: "hot", Partitions: 2, Members: 2}}
+	l := Layout{{Partitions: 3}, {Name: "hot", Partitions: 2, Consumers: 2}}
 	if l.Slots() != 5 {
 		t.Fatalf("%d slots, want 5", l.Slots())
 	}

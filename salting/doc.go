@@ -1,8 +1,8 @@
 // Package salting provides routing strategies for hot keys:
 //
-//   - [Salted] splits a hot key into several keys, such as user-8831#0 to #7.
+//   - [Salted] spreads a hot key over several keys, such as user-8831#0 to #7.
 //   - [Isolated] gives hot keys dedicated partitions.
-//   - [Table] pins or splits the largest keys on partitions that a [Packing] chooses by load.
+//   - [Table] pins or salts the largest keys on partitions that a [Packing] chooses by load.
 //   - [TwoChoices] sends each record to the less loaded of two partitions.
 //   - [Heads] extends TwoChoices with more partitions for frequent keys.
 //   - [LagChoices] chooses between two partitions by consumer lag.
@@ -16,6 +16,6 @@
 //	build := salting.Salted{Hot: hot, Salts: 8}.Builder(partition.NewMapping(java, unkeyed))
 //	router, err := build(keys, 12)
 //
-// Applications that salt keys themselves can use a [Codec]. Splitting a key gives up its ordering
+// Applications that salt keys themselves can use a [Codec]. Salting a key gives up its ordering
 // guarantee; package resequence restores the order downstream.
 package salting

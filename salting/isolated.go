@@ -19,10 +19,10 @@ type Isolated struct {
 	// last partitions of the topic, and at least one other must remain.
 	Partitions int
 	// OwnTopic puts the dedicated partitions in a separate topic called Name. A separate group of
-	// Members consumers reads it, or the main group if Members is 0.
-	OwnTopic bool
-	Name     string
-	Members  int
+	// Consumers consumers reads it, or the main group if Consumers is 0.
+	OwnTopic  bool
+	Name      string
+	Consumers int
 	// Within routes hot keys among the dedicated partitions. The default is the wrapped Builder.
 	// To split the keys too, use a [Salted] with the same Hot, or with Detect set to
 	// [hotkeys.Always].
@@ -91,10 +91,10 @@ func (s Isolated) check(partitions int) error {
 	case !s.OwnTopic && s.Partitions >= partitions:
 		return fmt.Errorf("isolated: %d of %d partitions for hot keys leave none for other keys; use at most %d, or a separate topic",
 			s.Partitions, partitions, partitions-1)
-	case s.Members < 0:
-		return fmt.Errorf("isolated: %d members: must be 0 or more", s.Members)
-	case !s.OwnTopic && (s.Members > 0 || s.Name != ""):
-		return errors.New("isolated: members and name require a separate topic")
+	case s.Consumers < 0:
+		return fmt.Errorf("isolated: %d consumers: must be 0 or more", s.Consumers)
+	case !s.OwnTopic && (s.Consumers > 0 || s.Name != ""):
+		return errors.New("isolated: consumers and name require a separate topic")
 	case s.Within != nil && s.RoundRobin:
 		return errors.New("isolated: set either RoundRobin or Within, not both")
 	}
@@ -133,9 +133,9 @@ func (r *isolatedRouter) combineLayouts(s Isolated, others int) {
 	a := partition.LayoutOf(r.cold.router, others)
 	b := partition.LayoutOf(r.hot.router, s.Partitions)
 	if s.OwnTopic {
-		r.layout = partition.Layout{a[0], {Name: s.Name, Partitions: b[0].Partitions, Members: s.Members}}
+		r.layout = partition.Layout{a[0], {Name: s.Name, Partitions: b[0].Partitions, Consumers: s.Consumers}}
 	} else {
-		r.layout = partition.Layout{{Name: a[0].Name, Partitions: a[0].Partitions + b[0].Partitions, Members: a[0].Members}}
+		r.layout = partition.Layout{{Name: a[0].Name, Partitions: a[0].Partitions + b[0].Partitions, Consumers: a[0].Consumers}}
 	}
 	r.layout = append(append(r.layout, a[1:]...), b[1:]...)
 	r.cold.slots, r.hot.slots = int32(a.Slots()), int32(b.Slots())

@@ -48,10 +48,10 @@ func TestIsolatedRoundRobin(t *testing.T) {
 
 // With OwnTopic, cold keys keep all partitions of the main topic.
 func TestIsolatedTopic(t *testing.T) {
-	isolated := salting.Isolated{Hot: hotkeys.List(1), Partitions: 3, OwnTopic: true, Name: "hot", Members: 2}
+	isolated := salting.Isolated{Hot: hotkeys.List(1), Partitions: 3, OwnTopic: true, Name: "hot", Consumers: 2}
 	r := build(t, isolated.Builder(plain(t, "java")), table(t, "user-1042", "user-8831"), 12)
 	if got, want := partition.LayoutOf(r, 12),
-		(partition.Layout{{Partitions: 12}, {Name: "hot", Partitions: 3, Members: 2}}); !reflect.DeepEqual(got, want) {
+		(partition.Layout{{Partitions: 12}, {Name: "hot", Partitions: 3, Consumers: 2}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
 	hot, _ := client(t, "java").Place([]byte("user-8831"), 3).Partition()
@@ -141,8 +141,8 @@ func TestIsolatedErrors(t *testing.T) {
 		"no hot keys are configured":       func(s *salting.Isolated) { s.Hot = nil },
 		"0 partitions for hot keys":        func(s *salting.Isolated) { s.Partitions = 0 },
 		"3 of 3 partitions for hot keys":   func(s *salting.Isolated) { s.Partitions = 3 },
-		"-1 members":                       func(s *salting.Isolated) { s.OwnTopic, s.Members = true, -1 },
-		"require a separate topic":         func(s *salting.Isolated) { s.Members = 1 },
+		"-1 consumers":                     func(s *salting.Isolated) { s.OwnTopic, s.Consumers = true, -1 },
+		"require a separate topic":         func(s *salting.Isolated) { s.Consumers = 1 },
 		"hot keys 0 to 9 are out of range": func(s *salting.Isolated) { s.Hot = hotkeys.List(0, 9) },
 		"either RoundRobin or Within":      func(s *salting.Isolated) { s.RoundRobin, s.Within = true, plain(t, "java") },
 	} {

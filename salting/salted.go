@@ -9,10 +9,10 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Salted splits each hot key into several keys, such as user-8831#0 to user-8831#7. Order is
+// Salted spreads each hot key over several keys, such as user-8831#0 to user-8831#7. Order is
 // preserved only among records with the same salt.
 type Salted struct {
-	// Hot provides the keys to split. Set either Hot or Detect.
+	// Hot provides the keys to salt. Set either Hot or Detect.
 	Hot hotkeys.Source
 	// Detect makes each producer detect hot keys. A detected key that cannot be salted is left
 	// unchanged.

@@ -10,7 +10,7 @@ import (
 
 // A Table is a routing table. It maps indexes in a key table to partitions, which a [Packing] can choose.
 //
-// A key with one partition is pinned and keeps its order. A key with several is split: each producer
+// A key with one partition is pinned and keeps its order. A key with several is salted: each producer
 // cycles through them, and producer i starts at position i.
 type Table map[int32][]int
 

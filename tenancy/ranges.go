@@ -25,7 +25,7 @@ const Shared = -1
 type Range struct {
 	Partitions int    // 1 or more
 	Topic      string // name of a separate topic; if empty, the range is at the end of the main topic
-	Members    int    // size of the separate topic's consumer group; 0 shares the main group
+	Consumers  int    // size of the separate topic's consumer group; 0 shares the main group
 }
 
 // Builder returns a Builder for the "dedicated" and "tiered" strategies. It calls wrapped once per
@@ -61,10 +61,10 @@ func (s Ranges) check(partitions int) (rest int, err error) {
 		switch {
 		case r.Partitions < 1 || r.Partitions > partition.MaxPartitions:
 			return 0, fmt.Errorf("range %d has %d partitions: want 1 or more", i, r.Partitions)
-		case r.Members < 0:
-			return 0, fmt.Errorf("range %d has %d members: want 0 or more", i, r.Members)
-		case r.Members > 0 && r.Topic == "":
-			return 0, fmt.Errorf("range %d: members requires a separate topic", i)
+		case r.Consumers < 0:
+			return 0, fmt.Errorf("range %d has %d consumers: want 0 or more", i, r.Consumers)
+		case r.Consumers > 0 && r.Topic == "":
+			return 0, fmt.Errorf("range %d: consumers requires a separate topic", i)
 		case r.Topic == "":
 			rest -= r.Partitions
 		}
@@ -121,7 +121,7 @@ func (j *layoutBuilder) finish() (partition.Layout, []pool) {
 	for i, l := range j.layouts {
 		extra := l[1:]
 		if r := j.ranges[i]; r.Topic != "" {
-			extra = partition.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Members: r.Members}}
+			extra = partition.Layout{{Name: r.Topic, Partitions: l[0].Partitions, Consumers: r.Consumers}}
 		}
 		whole = append(whole, extra...)
 		j.appendSlots(i, next, extra.Slots())

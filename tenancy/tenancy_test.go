@@ -91,11 +91,11 @@ func TestRanges(t *testing.T) {
 	w := newFixture(t, 3000, 6)
 	s := tenancy.Ranges{
 		Of:     []int32{tenancy.Shared, 0, 1, tenancy.Shared, 2},
-		Ranges: []tenancy.Range{{Partitions: 2}, {Partitions: 3}, {Partitions: 4, Topic: "vip", Members: 2}},
+		Ranges: []tenancy.Range{{Partitions: 2}, {Partitions: 3}, {Partitions: 4, Topic: "vip", Consumers: 2}},
 		Owner:  w.owner,
 	}
 	r := build(t, s.Builder(plain(t)), w.keys, 12)
-	want := partition.Layout{{Partitions: 12}, {Name: "vip", Partitions: 4, Members: 2}}
+	want := partition.Layout{{Partitions: 12}, {Name: "vip", Partitions: 4, Consumers: 2}}
 	if got := partition.LayoutOf(r, 12); !slices.Equal(got, want) {
 		t.Errorf("layout %v, want %v", got, want)
 	}
@@ -113,11 +113,11 @@ func TestRanges(t *testing.T) {
 func TestRangesRefuses(t *testing.T) {
 	w := newFixture(t, 10, 3)
 	for want, s := range map[string]tenancy.Ranges{
-		"12 of 12 partitions are dedicated":          {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
-		"range 0 has 0 partitions":                   {Ranges: []tenancy.Range{{}}},
-		"range 0 has -1 members":                     {Ranges: []tenancy.Range{{Partitions: 1, Members: -1}}},
-		"range 0: members requires a separate topic": {Ranges: []tenancy.Range{{Partitions: 1, Members: 1}}},
-		"tenant 1 refers to range 1":                 {Of: []int32{0, 1}, Ranges: []tenancy.Range{{Partitions: 1}}},
+		"12 of 12 partitions are dedicated":            {Ranges: []tenancy.Range{{Partitions: 6}, {Partitions: 6}}},
+		"range 0 has 0 partitions":                     {Ranges: []tenancy.Range{{}}},
+		"range 0 has -1 consumers":                     {Ranges: []tenancy.Range{{Partitions: 1, Consumers: -1}}},
+		"range 0: consumers requires a separate topic": {Ranges: []tenancy.Range{{Partitions: 1, Consumers: 1}}},
+		"tenant 1 refers to range 1":                   {Of: []int32{0, 1}, Ranges: []tenancy.Range{{Partitions: 1}}},
 	} {
 		if _, err := s.Builder(plain(t))(w.keys, 12); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

@@ -323,7 +323,7 @@ func TestPlanFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	alone := fmt.Sprintf(text, `"isolated": {"keys": [{"key": "a"}, {"key": "b"}], "partitions": 2, "place": "turn"},`)
+	alone := fmt.Sprintf(text, `"isolated": {"keys": [{"key": "a"}, {"key": "b"}], "partitions": 2, "place": "round-robin"},`)
 	if r := result(t, parse(t, alone)[0].Check(few, contract.Options{}), contract.RuleMaxImbalance); !r.Passed ||
 		*r.Observed != 1.2 {
 		t.Errorf("40 of 100 records on one of 3 partitions, limit 1.2: %+v, observed %v", r, *r.Observed)

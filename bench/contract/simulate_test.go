@@ -15,7 +15,7 @@ import (
 const growing = `name: growing
 workload: {duration: 20s, rate: 6000/s, users: {count: 1000}}
 topic: {partitions: [4]}
-consumers: {members: 24, threads: per-partition, service: {rate: 475/s, distribution: exponential}}
+consumers: {count: 24, parallelPartitions: true, service: {rate: 475/s, distribution: exponential}}
 changes: [{at: 10s, partitions: 24}]
 strategies: [key-hash, two-choices]
 `

@@ -49,7 +49,7 @@ type LagSummary struct {
 	AgeMaxSeconds     float64  `json:"ageMaxSeconds"`
 	DrainSeconds      float64  `json:"drainSeconds"`
 	LagAbove          int64    `json:"lagAbove"`
-	LagEpisodes       int      `json:"lagSpells"`
+	LagEpisodes       int      `json:"lagEpisodes"`
 	LagFromSeconds    *float64 `json:"lagFromSeconds"`
 	LagUntilSeconds   *float64 `json:"lagUntilSeconds"`
 	LagTotalSeconds   float64  `json:"lagTotalSeconds"`
@@ -195,7 +195,7 @@ var Table = []Metric{
 		"Time from the end of the traffic until all records are processed."},
 	{"lagAbove", "lag threshold", units.KindCount, Neutral,
 		"Lag that starts an episode: one second of consumer throughput, at least 100 records."},
-	{"lagSpells", "lag episodes", units.KindCount, LowerIsBetter,
+	{"lagEpisodes", "lag episodes", units.KindCount, LowerIsBetter,
 		"Number of periods from lag exceeding the threshold until it falls to half of it."},
 	{"lagFromSeconds", "lag start", units.KindSeconds, Neutral,
 		"Start of the first lag episode; null without episodes."},
@@ -222,7 +222,7 @@ var Table = []Metric{
 	{"lostRecords", "lost", units.KindCount, LowerIsBetter,
 		"Acknowledged records that an offset reset skips. Latency, lag and order exclude them."},
 	{"evictions", "evictions", units.KindCount, LowerIsBetter,
-		"Times that a member is removed from its group for exceeding max.poll.interval.ms."},
+		"Times that a consumer is removed from its group for exceeding max.poll.interval.ms."},
 
 	{"quotaDelayed", "delayed by quota", units.KindCount, LowerIsBetter,
 		"Records that a quota delays but admits before the run ends."},
@@ -292,9 +292,9 @@ var Table = []Metric{
 		"Most partitions used by one key."},
 	{"fanOutMean", "mean fan-out", units.KindRatio, LowerIsBetter,
 		"Mean number of partitions per key, and so of copies of per-key state."},
-	{"orderedKeyShare", "unsplit keys", units.KindShare, HigherIsBetter,
+	{"orderedKeyShare", "keys on one partition", units.KindShare, HigherIsBetter,
 		"Share of keys that stay on one partition."},
-	{"orderedRecordShare", "unsplit records", units.KindShare, HigherIsBetter,
+	{"orderedRecordShare", "records of those keys", units.KindShare, HigherIsBetter,
 		"Share of records whose key stays on one partition."},
 
 	{"fairness", "fairness", units.KindNumber, HigherIsBetter,

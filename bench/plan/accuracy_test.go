@@ -146,10 +146,10 @@ func (g *generator) simulate(t *testing.T, s plan.Source, p *plan.Proposal) *ben
 	}
 	sc, err := scenario.Read(strings.NewReader(fmt.Sprintf(`
 name: accuracy
-randomSeed: 77
+seed: 77
 workload: {%s}
 topic: {partitions: [%d]}
-consumers: {model: fifo, members: %d, service: {rate: %v, distribution: exponential}}
+consumers: {model: fifo, count: %d, service: {rate: %v, distribution: exponential}}
 strategies: [{%s: %s}]
 `, fields, p.Partitions, p.Consumers, units.Rate{PerSecond: g.demand.ConsumerRate, Bytes: size > 0},
 		p.Strategy, p.Parameters)), g.name, o)

@@ -253,7 +253,7 @@ func TestPlansMeetGoals(t *testing.T) {
 			strategies[string(p.Choice)] = true
 			text := fmt.Sprintf(`
 name: replay
-randomSeed: 7
+seed: 7
 workload: {duration: 30s, rate: 20000/s, profile: keys}
 topic: {partitions: [%d]}
 consumers: {service: {rate: 4000/s, distribution: exponential}}

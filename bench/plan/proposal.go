@@ -107,7 +107,7 @@ func (p *Planner) setStrategy(r *Proposal, m method, l layout) (err error) {
 			r.Pools = append(r.Pools, Pool{p.tenantName(o.tenant), o.tenants, len(o.partitions), o.peak, quota})
 		}
 	case m == isolateKeys:
-		isolated := strategy.Isolated{Partitions: len(l.table), Place: "turn"}
+		isolated := strategy.Isolated{Partitions: len(l.table), Place: "round-robin"}
 		for _, key := range r.HotKeys {
 			isolated.Keys = append(isolated.Keys, *key.Key)
 		}
@@ -192,7 +192,7 @@ func (p *Planner) routing(o option) *deploy.Plan {
 		}
 		plan.AddSaltedKeys()
 	case isolateKeys:
-		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table), Place: "turn"}
+		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table), Place: "round-robin"}
 		for _, r := range o.table {
 			plan.Isolated.Keys = append(plan.Isolated.Keys, s.Keys.Text(r.key, encoding))
 		}

@@ -116,7 +116,7 @@ func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.R
 		}
 	}
 	fields := fmt.Sprintf("replay: {trace: input, speed: %f}", p.speed())
-	return p.run(ctx, l, fields, scenario.Options{Trace: p.trace, RandomSeed: &seed})
+	return p.run(ctx, l, fields, scenario.Options{Trace: p.trace, Seed: &seed})
 }
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
@@ -129,7 +129,7 @@ func (p *Planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64
 	duration := units.Duration(math.Ceil(min(records/rate*1e9, float64(workload.MaxDuration/2))))
 	fields := fmt.Sprintf("profile: input, duration: %v, warmup: %v, rate: %v",
 		duration, duration/10, units.RecordRate(rate))
-	return p.run(ctx, l, fields, scenario.Options{Profile: keys, RandomSeed: &seed})
+	return p.run(ctx, l, fields, scenario.Options{Profile: keys, Seed: &seed})
 }
 
 // worstWindow returns the window in which the busiest partitions of the layouts have the highest sum.
@@ -190,7 +190,7 @@ func (p *Planner) run(ctx context.Context, l layout, fields string, o scenario.O
 name: plan
 workload: {%s}
 topic: {partitions: [%d], client: "%s", keyEncoding: "%v"}
-consumers: {model: fifo, members: %d, assignor: %s, service: {rate: %s, distribution: exponential}}
+consumers: {model: fifo, count: %d, assignor: %s, service: {rate: %s, distribution: exponential}}
 `, fields, l.partitions, p.source.Client.Name, p.source.Encoding, l.consumers, assign,
 		units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes})
 	s, err := scenario.Read(strings.NewReader(text), "simulation", o)

@@ -148,7 +148,7 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) (err err
 
 func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err error) {
 	var scenarios []*scenario.Scenario
-	o.Scenario.RandomSeed = &o.Source.RandomSeed
+	o.Scenario.Seed = &o.Source.RandomSeed
 	add := func(c *plan.Comparison) (*scenario.Scenario, error) {
 		file, err := c.File(&o.Scenario)
 		if err != nil {

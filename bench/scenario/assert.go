@@ -38,8 +38,7 @@ const limitFix = `use a form such as "salted: imbalance <= 1.5"`
 var metricAliases = map[string]string{
 	"busiest": "utilisationMax", "lag": "lagMax", "latency p50": "latencyP50Seconds", "p50": "latencyP50Seconds",
 	"latency p99": "latencyP99Seconds", "p99": "latencyP99Seconds",
-	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean", "unsplit keys": "orderedKeyShare",
-	"unsplit users": "orderedKeyShare", "unsplit tenants": "orderedKeyShare",
+	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean",
 }
 
 // UnmarshalText implements encoding.TextUnmarshaler.

@@ -117,7 +117,7 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 			}
 		}
 		switch spec.Value.(type) {
-		case *strategy.ParallelConsumer, *strategy.ShareGroup:
+		case *strategy.Threads, *strategy.ShareGroup:
 			if s.Consumers.Model == FIFO {
 				return path, config.Problemf("set consumers.model: kafka", "%s needs the Kafka model", spec.Name)
 			}
@@ -146,7 +146,7 @@ func (s *Scenario) checkConsumers() (string, *config.Problem) {
 		switch {
 		case c.Model == FIFO && m.Stop && m.Until == nil && m.SessionTimeout == nil:
 			return path + ".until", config.Problemf("add until: 2m or sessionTimeout: 10s",
-				"the member's partitions would never be read again")
+				"the consumer's partitions would never be read again")
 		case run > 0 && m.At >= run:
 			return path + ".at", config.Problemf("use a time before "+run.String(),
 				"%s is outside the run, which lasts %s", m.At, run)
@@ -261,7 +261,7 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 			if err != nil {
 				return "", nil // checkTraffic reports this error.
 			}
-			stream, err := t.Open(uint64(s.RandomSeed))
+			stream, err := t.Open(uint64(s.Seed))
 			if err != nil {
 				return "", nil
 			}

@@ -32,12 +32,12 @@ workload:
   rate: {{.Rate}} # assumes 50% utilisation of the busiest partition
   {{.Users}}
 topic: {partitions: [{{.From}}], client: {{.Client}}, keyEncoding: {{.KeyEncoding}}}
-consumers: # one member with a thread for each partition
+consumers: # one consumer with a queue for each partition
   model: fifo # ideal queues, as in the estimate of churn
-  members: 1
-  threads: per-partition
+  count: 1
+  parallelPartitions: true
   service: {rate: {{.Service}}}
-  changes: [{at: 0s, member: 0, stop: true, until: {{.At}}}]
+  changes: [{at: 0s, consumer: 0, stop: true, until: {{.At}}}]
 changes: [{at: {{.At}}, partitions: {{.To}}}]
 migrations: [at-once, drain-first, new-topic]
 `))

@@ -64,14 +64,14 @@ workload:
 topic: {partitions: [{{.Partitions}}], client: {{quoted .Mapping.Client.Name}}, keyEncoding: {{quoted .Mapping.Encoding.String}}}
 consumers:
 {{- if ne .Consumers .Partitions}}
-  members: {{.Consumers}}
+  count: {{.Consumers}}
 {{- end}}
   service: {rate: {{.ConsumerRate}}, distribution: exponential}
 strategies:
   - key-hash
   - salted: { {{- hottest .Keys .Salted}}, salts: {{.Salts}}, place: placed}
 {{- if .Isolated}}
-  - isolated: { {{- hottest .Keys .Isolated}}, partitions: {{.Isolated}}, place: turn}
+  - isolated: { {{- hottest .Keys .Isolated}}, partitions: {{.Isolated}}, place: round-robin}
 {{- end}}
 `))
 

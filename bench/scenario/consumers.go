@@ -51,7 +51,7 @@ func (s *Scenario) MaxPartitions() int {
 
 // checkChanges validates the sequence of changes, starting from n partitions.
 func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
-	at, members, assignor := units.Duration(0), s.Consumers.Members, s.Consumers.Assignor
+	at, members, assignor := units.Duration(0), s.Consumers.Count, s.Consumers.Assignor
 	if members == 0 {
 		members = n
 	}
@@ -64,14 +64,14 @@ func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 		case s.duration() > 0 && c.At >= s.duration():
 			return path + ".at", config.Problemf("use a time before "+s.duration().String(),
 				"%s is outside the run, which lasts %s", c.At, s.duration())
-		case c.Members == members:
-			return path + ".members", config.Problemf("change or remove the field", "the group already has %d members", members)
+		case c.Consumers == members:
+			return path + ".consumers", config.Problemf("change or remove the field", "the group already has %d consumers", members)
 		case c.Assignor != "" && c.Assignor == assignor:
 			return path + ".assignor", config.Problemf("change or remove the field", "the group already uses %s", assignor)
 		}
 		at = c.At
-		if c.Members > 0 {
-			members = c.Members
+		if c.Consumers > 0 {
+			members = c.Consumers
 		}
 		if c.Assignor != "" {
 			assignor = c.Assignor
@@ -110,7 +110,7 @@ func (s *Scenario) applyGroupChanges(config *sim.Config, owned *assignor.Group) 
 	config.Assignor = ownersFunc(s.Consumers.Assignor, owned)
 	members, highest := config.Members, config.Members
 	for _, c := range s.Changes {
-		highest = max(highest, c.Members)
+		highest = max(highest, c.Consumers)
 	}
 	leftAt := make([]int64, highest) // time at which each member left
 	absent := func(m int, until int64) {
@@ -122,16 +122,16 @@ func (s *Scenario) applyGroupChanges(config *sim.Config, owned *assignor.Group) 
 				At: int64(c.At), Assignor: ownersFunc(c.Assignor, owned), Protocol: c.Assignor.protocol(),
 			})
 		}
-		if c.Members == 0 {
+		if c.Consumers == 0 {
 			continue
 		}
-		for m := members; m < c.Members; m++ {
+		for m := members; m < c.Consumers; m++ {
 			absent(m, int64(c.At))
 		}
-		for m := c.Members; m < members; m++ {
+		for m := c.Consumers; m < members; m++ {
 			leftAt[m] = int64(c.At)
 		}
-		members = c.Members
+		members = c.Consumers
 	}
 	for m := members; m < highest; m++ {
 		absent(m, 0)
@@ -143,12 +143,9 @@ func (s *Scenario) applyGroupChanges(config *sim.Config, owned *assignor.Group) 
 // caller sets the layout and the resizes.
 func (s *Scenario) SimConfig(n int, seed uint64, timing sim.Timing, duration int64) sim.Config {
 	c := s.Consumers
-	config := sim.Config{Members: c.Members, Kafka: s.kafkaConfig(timing), Seed: seed, Duration: duration}
+	config := sim.Config{Members: c.Count, ParallelPartitions: c.ParallelPartitions, Kafka: s.kafkaConfig(timing), Seed: seed, Duration: duration}
 	if config.Members == 0 {
 		config.Members = n
-	}
-	if c.Threads == "per-partition" {
-		config.Threads = sim.PerPartition
 	}
 	config.Service.Distribution = sim.Constant
 	if c.Service.Distribution == "exponential" {
@@ -169,17 +166,17 @@ func (s *Scenario) SimConfig(n int, seed uint64, timing sim.Timing, duration int
 			config.Stops = append(config.Stops, s.stop(m))
 			continue
 		}
-		config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Member, At: int64(m.At), Factor: float64(*m.Speed)})
+		config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Consumer, At: int64(m.At), Factor: float64(*m.Speed)})
 		if m.Until != nil {
-			config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Member, At: int64(*m.Until), Factor: 1})
+			config.Speeds = append(config.Speeds, sim.SpeedChange{Member: m.Consumer, At: int64(*m.Until), Factor: 1})
 		}
 	}
 	s.applyGroupChanges(&config, assignor.NewGroup(seed+uint64(timing)))
 	return config
 }
 
-func (s *Scenario) stop(m MemberChange) sim.Stop {
-	stop := sim.Stop{Member: m.Member, From: int64(m.At), Restart: m.Restart != nil && *m.Restart}
+func (s *Scenario) stop(m ConsumerChange) sim.Stop {
+	stop := sim.Stop{Member: m.Consumer, From: int64(m.At), Restart: m.Restart != nil && *m.Restart}
 	if m.Until != nil {
 		stop.To = int64(*m.Until)
 	}
@@ -196,7 +193,7 @@ func (s *Scenario) simulationPath(field string) string {
 	list, rest, _ := strings.Cut(field, "[")
 	digits, name, _ := strings.Cut(rest, "].")
 	index, err := strconv.Atoi(strings.TrimSuffix(digits, "]"))
-	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "member",
+	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "consumer",
 		"SessionTimeout": "sessionTimeout"}
 	if err == nil && (list == "Stops" || list == "Speeds") {
 		for i, m := range s.Consumers.Changes {
@@ -224,7 +221,7 @@ func (s *Scenario) simulationPath(field string) string {
 	case field == "AssignorChanges":
 		return "changes"
 	case field == "Members":
-		return "consumers.members"
+		return "consumers.count"
 	}
 	return "consumers"
 }
@@ -253,7 +250,7 @@ func ownersFunc(a Assignor, g *assignor.Group) sim.Assignor {
 func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
 	slot := 0
 	for i, t := range l {
-		if i == 0 || t.Members == 0 {
+		if i == 0 || t.Consumers == 0 {
 			topics = append(topics, assignor.Topic{Partitions: t.Partitions})
 			slots = append(slots, slot)
 		}

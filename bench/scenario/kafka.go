@@ -334,6 +334,6 @@ func (s *Scenario) kafkaConfig(timing sim.Timing) *sim.Kafka {
 // Rebalances reports whether the scenario has changes that can cause a rebalance. A KIP-848 group
 // always counts, because its members join one at a time.
 func (s *Scenario) Rebalances() bool {
-	stops := slices.ContainsFunc(s.Consumers.Changes, func(c MemberChange) bool { return c.Stop || *c.Speed < 1 })
+	stops := slices.ContainsFunc(s.Consumers.Changes, func(c ConsumerChange) bool { return c.Stop || *c.Speed < 1 })
 	return stops || len(s.Changes) > 0 || s.Consumers.Assignor.protocol() == sim.ServerSide
 }

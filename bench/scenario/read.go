@@ -27,8 +27,8 @@ type Options struct {
 	// Partitions, if not nil, replaces topic.partitions.
 	Partitions []int
 
-	// RandomSeed, if not nil, replaces the scenario's seed.
-	RandomSeed *uint64
+	// Seed, if not nil, replaces the scenario's seed.
+	Seed *uint64
 
 	// Strategies, if not nil, selects strategies by name. A strategy that the file does not list
 	// gets default parameters. See also [AllStrategies].
@@ -108,8 +108,8 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
 		edits = append(edits, override("topic.partitions", list, "--partitions"))
 	}
-	if o.RandomSeed != nil {
-		edits = append(edits, override("randomSeed", fmt.Sprint(*o.RandomSeed), "--seed"))
+	if o.Seed != nil {
+		edits = append(edits, override("seed", fmt.Sprint(*o.Seed), "--seed"))
 	}
 	edits = append(append(edits, sweepEdits...), config.Variables(o.Variable))
 	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), edits...)

@@ -23,7 +23,7 @@ import (
 type Scenario struct {
 	Name       string          `json:"name" jsonschema:"minLength=1,example=black-friday" help:"Short name, such as black-friday."`
 	Question   string          `json:"question,omitempty" help:"The question that the scenario answers."`
-	RandomSeed Seed            `json:"randomSeed,omitzero" jsonschema:"minimum=0" help:"Seed for all random choices. Default 1."`
+	Seed       Seed            `json:"seed,omitzero" jsonschema:"minimum=0" help:"Seed for all random choices. Default 1."`
 	Workload   Workload        `json:"workload" help:"The traffic to simulate."`
 	Topic      TopicSpec       `json:"topic,omitempty" help:"The topic and its producer client."`
 	Consumers  Consumers       `json:"consumers" help:"The consumer group."`
@@ -122,12 +122,13 @@ type TopicSpec struct {
 
 // Consumers describes a consumer group.
 type Consumers struct {
-	Model    Model          `json:"model,omitempty" help:"kafka (default) models the Java clients. With fifo, each thread is an ideal queue."`
-	Members  int            `json:"members,omitempty" jsonschema:"minimum=1,example=12" help:"Group size. Default: one member per partition."`
-	Threads  Threads        `json:"threads,omitempty" help:"One processing thread per-member (default) or per-partition."`
-	Assignor Assignor       `json:"assignor,omitempty" help:"Partition assignor. Default range, or uniform with group.protocol: consumer."`
-	Service  Service        `json:"service" help:"Processing speed."`
-	Changes  []MemberChange `json:"changes,omitempty" help:"Members that slow down or stop."`
+	Model    Model            `json:"model,omitempty" help:"kafka (default) models the Java clients. With fifo, each thread is an ideal queue."`
+	Count    int              `json:"count,omitempty" jsonschema:"minimum=1,example=12" help:"Group size. Default: one consumer per partition."`
+	Assignor Assignor         `json:"assignor,omitempty" help:"Partition assignor. Default range, or uniform with group.protocol: consumer."`
+	Service  Service          `json:"service" help:"Processing speed."`
+	Changes  []ConsumerChange `json:"changes,omitempty" help:"Consumers that slow down or stop."`
+
+	ParallelPartitions bool `json:"parallelPartitions,omitempty" help:"Each consumer processes its partitions in parallel, each at the full service rate."`
 
 	Resequencer *Resequencer `json:"resequencer,omitempty" help:"Optional bounded buffer that restores per-key order downstream."`
 }
@@ -147,51 +148,51 @@ func (Service) Rules() []config.Rule {
 	}
 }
 
-// A MemberChange changes the speed of one consumer or stops it.
-type MemberChange struct {
+// A ConsumerChange changes the speed of one consumer or stops it.
+type ConsumerChange struct {
 	At             units.Duration  `json:"at"`
-	Member         int             `json:"member" jsonschema:"minimum=0,example=3" help:"Member index, starting at 0."`
+	Consumer       int             `json:"consumer" jsonschema:"minimum=0,example=3" help:"Consumer index, starting at 0."`
 	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
-	Stop           bool            `json:"stop,omitempty" help:"The member crashes, or pauses if it returns within the session timeout."`
-	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the member returns to normal. Default: never."`
-	Restart        *bool           `json:"restart,omitempty" help:"The member returns as a new process, so the group waits for its old session to expire. Default: the same process continues."`
-	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the member's partitions. Default: session.timeout.ms, or never with model: fifo."`
+	Stop           bool            `json:"stop,omitempty" help:"The consumer crashes, or pauses if it returns within the session timeout."`
+	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the consumer returns to normal. Default: never."`
+	Restart        *bool           `json:"restart,omitempty" help:"The consumer returns as a new process, so the group waits for its old session to expire. Default: the same process continues."`
+	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the consumer's partitions. Default: session.timeout.ms, or never with model: fifo."`
 }
 
 // Rules lists the invalid combinations of fields.
-func (MemberChange) Rules() []config.Rule {
+func (ConsumerChange) Rules() []config.Rule {
 	return []config.Rule{
 		config.Forbid("stop=true speed", "", "stop cannot be combined with speed", "remove one"),
 		config.Forbid("!stop=true !speed", "", "the change is empty", "add stop: true or speed: 0.5"),
-		config.Forbid("sessionTimeout !stop=true", "sessionTimeout", "applies only to a stopped member",
+		config.Forbid("sessionTimeout !stop=true", "sessionTimeout", "applies only to a stopped consumer",
 			"add stop: true"),
-		config.Forbid("restart !stop=true", "restart", "applies only to a stopped member", "add stop: true"),
+		config.Forbid("restart !stop=true", "restart", "applies only to a stopped consumer", "add stop: true"),
 		config.Forbid("restart !until", "restart", "needs the time of the restart", "add until: 2m"),
 	}
 }
 
 // A TopicChange adds partitions, resizes the consumer group or changes its assignor. A departing
-// member finishes its poll and commits. In the FIFO model, it stops immediately.
+// consumer finishes its poll and commits. In the FIFO model, it stops immediately.
 type TopicChange struct {
 	At         units.Duration `json:"at" positive:"true" jsonschema:"example=5m"`
 	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" help:"New partition count. It must be larger."`
-	Members    int            `json:"members,omitempty" jsonschema:"minimum=1,example=24" help:"New group size. The newest members leave first."`
+	Consumers  int            `json:"consumers,omitempty" jsonschema:"minimum=1,example=24" help:"New group size. The newest consumers leave first."`
 	Assignor   Assignor       `json:"assignor,omitempty" help:"New partition assignor."`
 }
 
 // Rules lists the invalid combinations of fields.
 func (TopicChange) Rules() []config.Rule {
 	return []config.Rule{
-		config.Forbid("!partitions !members !assignor", "", "the change is empty",
-			"add partitions, members or assignor"),
+		config.Forbid("!partitions !consumers !assignor", "", "the change is empty",
+			"add partitions, consumers or assignor"),
 	}
 }
 
 func defaultScenario() *Scenario {
 	return &Scenario{
-		RandomSeed: 1,
-		Topic:      TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
-		Consumers:  Consumers{Model: KafkaClients, Threads: "per-member", Service: Service{Distribution: "constant"}},
+		Seed:      1,
+		Topic:     TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
+		Consumers: Consumers{Model: KafkaClients, Service: Service{Distribution: "constant"}},
 	}
 }
 
@@ -244,7 +245,6 @@ type (
 	KeyScope            string // attribute used as the record key
 	OrderScope          string // scope in which ordering is measured
 	Model               string // model of the producers and consumers
-	Threads             string // consumer threading model
 	Assignor            string // partition assignor
 	Migration           string // method of adding partitions
 	ServiceDistribution string // distribution of processing times
@@ -270,9 +270,6 @@ const (
 
 // Names implements config.Enum.
 func (Model) Names() []string { return []string{string(KafkaClients), string(FIFO)} }
-
-// Names implements config.Enum.
-func (Threads) Names() []string { return []string{"per-member", "per-partition"} }
 
 // Names implements config.Enum.
 func (Assignor) Names() []string {

@@ -20,7 +20,7 @@ import (
 
 // blackFriday is a typical scenario that the tests modify.
 const blackFriday = `name: black-friday
-randomSeed: 42
+seed: 42
 workload:
   duration: 10m
   rate: 50000/s
@@ -30,7 +30,7 @@ workload:
   hot: [{key: user-8831, rate: 5000/s, from: 1m, to: 4m}]
   producers: 5                 # each producer keeps its own load counters
 topic: {partitions: [12], client: java}
-consumers: {members: 12, threads: per-member, assignor: cooperative-sticky, service: {rate: 6000/s, distribution: exponential}}
+consumers: {count: 12, assignor: cooperative-sticky, service: {rate: 6000/s, distribution: exponential}}
 strategies:
   - key-hash
   - salted: {above: 500/s, salts: 8}
@@ -65,9 +65,9 @@ func TestScenarioErrors(t *testing.T) {
 	// The editor schema cannot detect these errors.
 	notInSchema := []string{
 		"1e10/s", "11m", "to: 40m", "warmup: 10m", "keys.csv", "min: 5B, max: 2B", "keyEncoding: utf9",
-		"partitions: 6", "at: 15m", "6MB/s", "quantiles: {0.5: 1ms}", "member: 40",
+		"partitions: 6", "at: 15m", "6MB/s", "quantiles: {0.5: 1ms}", "consumer: 40",
 		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "max: 2kB", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
-		"{at: 5m, members: 24}", "members: 12}", "assignor: coop", "migrations: [new-topic]",
+		"{at: 5m, consumers: 24}", "consumers: 12}", "assignor: coop", "migrations: [new-topic]",
 		"zipf:0", "zopf", "key: session", "key: group", "101 %", "{2: 5B}", "above: 0.01", "<=", "imbalance", "replay",
 		"name: ' '", "model: fifo",
 	}
@@ -109,9 +109,9 @@ func TestScenarioErrors(t *testing.T) {
 		{"rate: 6000/s", "rate: 6MB/s", `6MB`, "consumers.service.rate"},
 		{"rate: 6000/s, distribution: exponential", "quantiles: {0.5: 1ms}", `quantiles`, "consumers.service.quantiles"},
 		{"rate: 6000/s, distribution: exponential", "distribution: constant", `consumers`, "consumers.service.rate"},
-		{"members: 12,", "changes: [{at: 1m, member: 40, stop: true, until: 2m}],", `40`, "consumers.changes[0].member"},
-		{"members: 12,", "members: 12, changes: [{at: 1m, member: 4}],", `at: 1m`, "consumers.changes[0]"},
-		{"threads: per-member", "threads: per-record", `per-record`, "consumers.threads"},
+		{"count: 12,", "changes: [{at: 1m, consumer: 40, stop: true, until: 2m}],", `40`, "consumers.changes[0].consumer"},
+		{"count: 12,", "count: 12, changes: [{at: 1m, consumer: 4}],", `at: 1m`, "consumers.changes[0]"},
+		{"assignor: cooperative-sticky", "parallelPartitions: often", `often`, "consumers.parallelPartitions"},
 		{"salts: 8", "salts: 0", `0}`, "strategies[1].salted.salts"},
 		{"salts: 8", "salt: 8", `salt:`, "strategies[1].salted"},
 		{"above: 500/s", "above: 0.01", `0.01`, "strategies[1].salted.above"},
@@ -128,17 +128,17 @@ func TestScenarioErrors(t *testing.T) {
 		{"imbalance <= 1.5", "lagMax <= 500 %", `"salted`, "assert[0]"},
 		{"imbalance <= 1.5", "lag <= 1s", `"salted`, "assert[0]"},
 		{"imbalance <= 1.5", "p95 <= 1s", `"salted`, "assert[0]"},
-		{"members: 12,", "members: 0,", `0,`, "consumers.members"},
-		{"members: 12,", "members: -1,", `-1,`, "consumers.members"},
-		{"members: 12,", "members: 12, changes: [{at: 10m, member: 4, stop: true, sessionTimeout: 1s}],",
+		{"count: 12,", "count: 0,", `0,`, "consumers.count"},
+		{"count: 12,", "count: -1,", `-1,`, "consumers.count"},
+		{"count: 12,", "count: 12, changes: [{at: 10m, consumer: 4, stop: true, sessionTimeout: 1s}],",
 			`10m`, "consumers.changes[0].at"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, stop: true, until: 11m}],",
+		{"count: 12,", "count: 12, changes: [{at: 9m, consumer: 4, stop: true, until: 11m}],",
 			`11m`, "consumers.changes[0].until"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0}],", `0}`, "consumers.changes[0].speed"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0 %}],", `0 %`, "consumers.changes[0].speed"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, stop: true}],",
+		{"count: 12,", "count: 12, changes: [{at: 9m, consumer: 4, speed: 0}],", `0}`, "consumers.changes[0].speed"},
+		{"count: 12,", "count: 12, changes: [{at: 9m, consumer: 4, speed: 0 %}],", `0 %`, "consumers.changes[0].speed"},
+		{"count: 12,", "count: 12, changes: [{at: 9m, consumer: 4, speed: 0.5, stop: true}],",
 			`at`, "consumers.changes[0]"},
-		{"members: 12,", "members: 12, changes: [{at: 9m, member: 4, speed: 0.5, sessionTimeout: 1s}],",
+		{"count: 12,", "count: 12, changes: [{at: 9m, consumer: 4, speed: 0.5, sessionTimeout: 1s}],",
 			`1s`, "consumers.changes[0].sessionTimeout"},
 		{"rate: 6000/s", "rate: 6000/s, quantiles: {1: 1ms}", `quantiles`, "consumers.service.quantiles"},
 		{"rate: 6000/s, distribution: exponential", "quantiles: {}", `{}`, "consumers.service.quantiles"},
@@ -158,15 +158,15 @@ func TestScenarioErrors(t *testing.T) {
 		{"salts: 8", "salts: 70000", `70000`, "strategies[1].salted.salts"},
 		{"top: 10,", "top: 0,", `0,`, "strategies[2].isolated.top"},
 		{"top: 10,", "keys: [user-1, usr-2],", `usr-2`, "strategies[2].isolated.keys[1]"},
-		{"members: 12,", "members: 12, model: fifo, changes: [{at: 9m, member: 4, stop: true}],",
+		{"count: 12,", "count: 12, model: fifo, changes: [{at: 9m, consumer: 4, stop: true}],",
 			`consumers`, "consumers.changes[0].until"},
 		{"top: 10,", "keys: [],", `keys`, "strategies[2].isolated.keys"},
-		{"top: 10,", "top: 10, members: 0,", `0,`, "strategies[2].isolated.members"},
+		{"top: 10,", "top: 10, consumers: 0,", `0,`, "strategies[2].isolated.consumers"},
 		{"partitions: 24", "partitions: 20000", `20000`, "changes[0].partitions"},
 		{"at: 5m", "at: 0s", `0s`, "changes[0].at"},
-		{"partitions: 24}]", "partitions: 24}, {at: 5m, members: 24}]", `5m, members`, "changes[1].at"},
-		{"partitions: 24}", "members: 12}", `12}`, "changes[0].members"},
-		{"partitions: 24}", "members: 0}", `0}`, "changes[0].members"},
+		{"partitions: 24}]", "partitions: 24}, {at: 5m, consumers: 24}]", `5m, consumers`, "changes[1].at"},
+		{"partitions: 24}", "consumers: 12}", `12}`, "changes[0].consumers"},
+		{"partitions: 24}", "consumers: 0}", `0}`, "changes[0].consumers"},
 		{"partitions: 24}", "assignor: cooperative-sticky}", `coop`, "changes[0].assignor"},
 		{"partitions: 24}", "assignor: sticki}", `sticki`, "changes[0].assignor"},
 		{", partitions: 24}", "}", `at: 5m}`, "changes[0]"},
@@ -279,20 +279,20 @@ func tree(t *testing.T, text []byte) any {
 }
 
 // everything is a scenario with every kind of field.
-const everything = `{"name": "x", "question": "?", "randomSeed": 3, "workload": {"duration": "10s", "rate": "1e3/s",
+const everything = `{"name": "x", "question": "?", "seed": 3, "workload": {"duration": "10s", "rate": "1e3/s",
 "arrivals": {"bursts": {"onShare": 0.5, "period": "2s", "exponential": true}}, "users": {"count": 10, "distribution": "zipf:1"},
 "tenants": {"count": 2}, "groups": {"count": 2, "name": "g"}, "key": "session", "order": "user", "sessions": {"records": 3},
 "hot": [{"key": "user-1", "rate": "5/s", "from": "1s"}], "producers": 2, "sizes": {"quantiles": {"0": "1B", "1": "2KiB"}}, "nullShare": "10 %", "warmup": "1s"},
 "topic": {"partitions": [3, 4], "client": "java", "keyEncoding": "raw", "producer": {"sticky": "batch", "batch": "16KiB", "linger": "5ms"}},
-"consumers": {"members": 3, "threads": "per-partition", "assignor": "range", "service": {"rate": "2MB/s", "distribution": "exponential"},
-"changes": [{"at": "1s", "member": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "member": 0, "stop": true, "sessionTimeout": "1s"}]},
-"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "turn", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, {"sticky": {"until": "bytes"}}],
-"changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "members": 5, "assignor": "round-robin"}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
+"consumers": {"count": 3, "parallelPartitions": true, "assignor": "range", "service": {"rate": "2MB/s", "distribution": "exponential"},
+"changes": [{"at": "1s", "consumer": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "consumer": 0, "stop": true, "sessionTimeout": "1s"}]},
+"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, {"sticky": {"until": "bytes"}}],
+"changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5, "assignor": "round-robin"}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
 
 // The schema and decoder must both accept variables. No field name may be a YAML 1.1 boolean.
 func TestSchemaVariables(t *testing.T) {
-	const text = `{"name": "$NAME", "randomSeed": "$N", "workload": {"duration": "$TIME", "rate": "${N}/s", "users": {"count": "$N", "distribution": "zipf:$N"}, "arrivals": "$A", "nullShare": "$N"},
-"topic": {"partitions": ["$N"], "client": "$CLIENT"}, "consumers": {"members": "$N", "service": {"rate": "${N}MB/s"}}, "strategies": ["$S", {"salted": {"above": "$N/s", "salts": "$N"}}], "assert": ["imbalance <= $N"]}`
+	const text = `{"name": "$NAME", "seed": "$N", "workload": {"duration": "$TIME", "rate": "${N}/s", "users": {"count": "$N", "distribution": "zipf:$N"}, "arrivals": "$A", "nullShare": "$N"},
+"topic": {"partitions": ["$N"], "client": "$CLIENT"}, "consumers": {"count": "$N", "service": {"rate": "${N}MB/s"}}, "strategies": ["$S", {"salted": {"above": "$N/s", "salts": "$N"}}], "assert": ["imbalance <= $N"]}`
 	if err := compiled(t).Validate(tree(t, []byte(text))); err != nil {
 		t.Error(err)
 	}
@@ -301,7 +301,7 @@ func TestSchemaVariables(t *testing.T) {
 		v, ok := values[name]
 		return v, ok
 	}})
-	if err != nil || s.RandomSeed != 1 || s.Topic.Partitions[0] != 1 {
+	if err != nil || s.Seed != 1 || s.Topic.Partitions[0] != 1 {
 		t.Errorf("%v: %+v", err, s)
 	}
 	for _, boolean := range []string{"y", "n", "yes", "no", "on", "off", "true", "false"} {
@@ -338,7 +338,7 @@ func TestAssertionAliases(t *testing.T) {
 	for word, metric := range map[string]string{
 		"busiest <= 90 %": "utilisationMax", "lag < 500": "lagMax", "p99 <= 250ms": "latencyP99Seconds",
 		"latency p50 <= 1s": "latencyP50Seconds", "reordered <= 0.1 %": "reorderedShare",
-		"salted: fan-out <= 8": "fanOutMax", "unsplit keys >= 99 %": "orderedKeyShare",
+		"salted: fan-out <= 8": "fanOutMax", "keys on one partition >= 99 %": "orderedKeyShare",
 		"latencyP99Seconds <= 0.25": "latencyP99Seconds",
 	} {
 		s := read(t, strings.Replace(blackFriday, "salted: imbalance <= 1.5", word, 1))

@@ -139,7 +139,7 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
 			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "is listed twice", Fix: "list all values in one flag"}
 		}
-		if strings.ContainsAny(s.Path, ".[") || s.Path == "randomSeed" { // a scenario path
+		if strings.ContainsAny(s.Path, ".[") || s.Path == "seed" { // a scenario path
 			scenarioSweeps = append(scenarioSweeps, s)
 			continue
 		}
@@ -260,5 +260,5 @@ var numericRE = regexp.MustCompile(`^[\[{]?(true|false|[-+]?[0-9.]+([eE][-+]?[0-
 
 // enumFields lists the fields that accept only predefined names.
 var enumFields = []string{
-	"arrivals", "assignor", "choose", "client", "distribution", "keyEncoding", "order", "over", "place", "threads",
+	"arrivals", "assignor", "choose", "client", "distribution", "keyEncoding", "order", "over", "place",
 }

@@ -106,13 +106,13 @@ func TestSweepCombines(t *testing.T) {
 		t.Errorf("%q, want %q", labels, want)
 	}
 	for text, want := range map[string]string{
-		"salt=1":        "--sweep salt: no strategy in the scenario has this parameter; did you mean salts?",
-		"salts=0":       "--sweep salts=0: strategies[1].salted.salts: 0 ",
-		"salts=1,1":     `"salts=1,1" has 1 twice`,
-		"salts=":        `"salts=" has an empty value`,
-		"salts":         `"salts" is not NAME=VALUES`,
-		"workload.x=1":  `--sweep workload.x=1: workload: unknown field "x"`,
-		"randomSeed.=1": `--sweep randomSeed.=1: invalid path "randomSeed."`,
+		"salt=1":       "--sweep salt: no strategy in the scenario has this parameter; did you mean salts?",
+		"salts=0":      "--sweep salts=0: strategies[1].salted.salts: 0 ",
+		"salts=1,1":    `"salts=1,1" has 1 twice`,
+		"salts=":       `"salts=" has an empty value`,
+		"salts":        `"salts" is not NAME=VALUES`,
+		"workload.x=1": `--sweep workload.x=1: workload: unknown field "x"`,
+		"seed.=1":      `--sweep seed.=1: invalid path "seed."`,
 	} {
 		if _, err := sweep(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("--sweep %s: %v, want %s", text, err, want)

@@ -12,15 +12,18 @@ import (
 // A Config describes the topics and their consumers. Times are in nanoseconds since the start of
 // the run.
 type Config struct {
-	Layout          partition.Layout // initial topics; Layout[0].Members is ignored
+	Layout          partition.Layout // initial topics; Layout[0].Consumers is ignored
 	Members         int              // consumers in the main group, which reads every topic without a dedicated group
-	Threads         Threads
-	Assignor        Assignor // nil means [RoundRobin]
+	Assignor        Assignor         // nil means [RoundRobin]
 	AssignorChanges []AssignorChange
 	Service         Service
 	Speeds          []SpeedChange
 	Stops           []Stop
 	Resizes         []Resize // in time order
+
+	// ParallelPartitions gives each partition a thread of its own. Otherwise one thread reads all partitions of a
+	// consumer.
+	ParallelPartitions bool
 
 	// Fair enables fair queuing: a consumer shares its processing time between tenants and may
 	// pick any waiting record. It cannot be combined with resizes, rebalances or assignor changes.
@@ -34,25 +37,6 @@ type Config struct {
 
 	Seed     uint64 // seed for service times
 	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards
-}
-
-// Threads is the threading model of the consumers. Each thread is simulated as one server.
-type Threads int
-
-const (
-	PerMember    Threads = iota // one thread for all partitions of a member
-	PerPartition                // one thread for each partition
-)
-
-// String returns the name used in scenario files.
-func (t Threads) String() string {
-	switch t {
-	case PerMember:
-		return "per-member"
-	case PerPartition:
-		return "per-partition"
-	}
-	return fmt.Sprintf("Threads(%d)", int(t))
 }
 
 // An Assignor returns the owner of each slot, or -1 for none. members is the size of the main
@@ -123,9 +107,6 @@ func (c *Config) check() error {
 	if c.Duration <= 0 || c.Duration > maxTime {
 		return configErrorf("Duration", "%d ns must be from 1 to %d", c.Duration, int64(maxTime))
 	}
-	if c.Threads != PerMember && c.Threads != PerPartition {
-		return configErrorf("Threads", "%d is neither PerMember nor PerPartition", int(c.Threads))
-	}
 	if c.Members < 1 || c.Members > maxMembers {
 		return configErrorf("Members", "%d must be from 1 to %d", c.Members, maxMembers)
 	}
@@ -140,9 +121,9 @@ func (c *Config) checkLayouts() error {
 		return configErrorf("Layout", "the layout has no partitions")
 	}
 	for i, t := range c.Layout {
-		if t.Partitions < 1 || t.Members < 0 || t.Members > maxMembers {
+		if t.Partitions < 1 || t.Consumers < 0 || t.Consumers > maxMembers {
 			return configErrorf(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions,
-				t.Members)
+				t.Consumers)
 		}
 	}
 	if n := totalMembers(c.Layout, c.Members); n > maxMembers {
@@ -165,9 +146,9 @@ func (c *Config) checkLayouts() error {
 				return configErrorf(field+".Layout", "topic %d shrinks from %d to %d partitions; partitions can only be added",
 					j, before[j].Partitions, t.Partitions)
 			}
-			if t.Members != before[j].Members {
-				return configErrorf(field+".Layout", "the member count of topic %d cannot change (%d, was %d)", j, t.Members,
-					before[j].Members)
+			if t.Consumers != before[j].Consumers {
+				return configErrorf(field+".Layout", "the consumer count of topic %d cannot change (%d, was %d)", j, t.Consumers,
+					before[j].Consumers)
 			}
 		}
 		before, at = g.Layout, g.At

@@ -21,20 +21,19 @@ func TestConfigErrors(t *testing.T) {
 		modify func(*Config)
 	}{
 		{"Duration: 0 ns", func(c *Config) { c.Duration = 0 }},
-		{"Threads", func(c *Config) { c.Threads = 2 }},
 		{"Members: 0", func(c *Config) { c.Members = 0 }},
 		{"Layout: the layout has no partitions", func(c *Config) { c.Layout = nil }},
 		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Topic{}) }},
 		{"1048577 members in total", func(c *Config) {
 			c.Members = 1
-			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Members: maxMembers / 2},
-				partition.Topic{Partitions: 1, Members: maxMembers / 2})
+			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Consumers: maxMembers / 2},
+				partition.Topic{Partitions: 1, Consumers: maxMembers / 2})
 		}},
 		{"Resizes[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
 		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},
 		{"topics cannot change (0, was 1)", func(c *Config) { c.Resizes = []Resize{{At: 5}} }},
-		{"member count of topic 0 cannot change (1, was 0)", func(c *Config) {
-			c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 4, Members: 1}}}}
+		{"consumer count of topic 0 cannot change (1, was 0)", func(c *Config) {
+			c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 4, Consumers: 1}}}}
 		}},
 		{"Speeds[0].Member: 2", func(c *Config) { c.Speeds = []SpeedChange{{Member: 2, Factor: 1}} }},
 		{"Speeds[0].Factor: 0", func(c *Config) { c.Speeds = []SpeedChange{{}} }},
@@ -103,7 +102,7 @@ func TestTimeOverflow(t *testing.T) {
 
 // The second topic has its own group; the other two share the main group.
 func TestRoundRobin(t *testing.T) {
-	l := partition.Layout{{Partitions: 3}, {Partitions: 2, Members: 2}, {Partitions: 2}}
+	l := partition.Layout{{Partitions: 3}, {Partitions: 2, Consumers: 2}, {Partitions: 2}}
 	for _, row := range []struct {
 		present []bool
 		want    []int32

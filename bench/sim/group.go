@@ -70,8 +70,8 @@ func (k *kafkaModel) addGroups() error {
 	main, nextMember, slot := add(0, c.Members), c.Members, 0
 	for i, topic := range k.sim.layout {
 		g := main
-		if i > 0 && topic.Members > 0 {
-			g, nextMember = add(nextMember, topic.Members), nextMember+topic.Members
+		if i > 0 && topic.Consumers > 0 {
+			g, nextMember = add(nextMember, topic.Consumers), nextMember+topic.Consumers
 		}
 		for n := range topic.Partitions {
 			p := &k.logs[slot+n]
@@ -411,7 +411,7 @@ func (k *kafkaModel) apply(m *member, granted []*partitionLog, commit bool) (rev
 		m.partitions = slices.Insert(m.partitions, k.random.IntN(m.buffered+1), p)
 		m.buffered++
 		m.fetchSent = max(m.fetchSent, m.now, p.idleAt)
-		if k.sim.config.Threads == PerPartition {
+		if k.sim.config.ParallelPartitions {
 			p.pool.member, m.pools = m, append(m.pools, p.pool)
 		} else if m.pools != nil {
 			p.pool = m.pools[0]
@@ -434,7 +434,7 @@ func (k *kafkaModel) keepOnly(m *member, keep []*partitionLog) {
 		} else {
 			m.fetchSent = max(m.fetchSent, m.now)
 		}
-		if k.sim.config.Threads == PerPartition {
+		if k.sim.config.ParallelPartitions {
 			m.pools = slices.DeleteFunc(m.pools, func(pool *workerPool) bool { return pool == p.pool })
 		}
 	}

@@ -290,7 +290,7 @@ func (k *kafkaModel) finish() {
 	for i := range k.members {
 		m := &k.members[i]
 		busy := m.fetchWait
-		if m.pools == nil && k.sim.config.Threads == PerMember {
+		if m.pools == nil && !k.sim.config.ParallelPartitions {
 			busy += k.sim.servers[i].work
 		}
 		if m.fetchWait > busy/10 {
@@ -318,7 +318,7 @@ func (k *kafkaModel) giveUp() {
 		p, last := &k.logs[i], k.now
 		k.stats.CommittedLagMax = max(k.stats.CommittedLagMax, p.next-p.committed)
 		server := int32(i) // Unprocessed records still count as load.
-		if k.sim.config.Threads == PerMember {
+		if !k.sim.config.ParallelPartitions {
 			server = max(0, k.sim.phases[0].owner[i]) // The latest assignment may have a single member.
 		}
 		for offset := p.reported; offset < p.next; offset++ {

@@ -237,14 +237,14 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 	k.RecordLocks, k.BatchBytes = choose("locks", 3, 2000), choose("batch", 1, 250, 16384)
 	switch mode := rapid.IntRange(0, 5).Draw(t, "mode"); mode {
 	case 3:
-		c.Threads, k.Concurrency, k.Buffer = sim.PerMember, 3, int(choose("buffer", 1, 1000))
+		c.ParallelPartitions, k.Concurrency, k.Buffer = false, 3, int(choose("buffer", 1, 1000))
 	case 4, 5:
 		c.Stops, c.Resizes, c.AssignorChanges, s.last = nil, nil, nil, c.Layout
 		for i, slot := range s.slots {
 			s.slots[i] = slot % int32(c.Layout.Slots())
 		}
 		if k.Share = mode == 4; k.Share {
-			c.Threads, c.Members = sim.PerMember, c.Members*2
+			c.ParallelPartitions, c.Members = false, c.Members*2
 		} else {
 			c.Fair, s.batch.Tenant = &fairqueue.Options{Quantum: 100 * milli}, s.batch.Key
 		}

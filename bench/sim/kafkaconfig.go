@@ -158,9 +158,9 @@ func (c *Config) checkKafka() error {
 			return configErrorf("Resizes", "the Kafka model needs the same migration for all resizes")
 		}
 	}
-	if (k.Share || k.Concurrency > 0) && c.Threads != PerMember {
-		return configErrorf("Threads", "share groups and parallel consumers have their own threading; "+
-			"set consumers.threads to per-member")
+	if (k.Share || k.Concurrency > 0) && c.ParallelPartitions {
+		return configErrorf("ParallelPartitions", "share groups and threads do their own parallel processing; "+
+			"remove consumers.parallelPartitions")
 	}
 	return nil
 }

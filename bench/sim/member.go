@@ -43,7 +43,7 @@ const pollTimeout = second / 10
 func (k *kafkaModel) addMembers() {
 	c := &k.sim.config
 	pooled, commitInterval := c.Fair != nil || c.Quota != nil || k.Concurrency > 0, k.CommitInterval
-	if pooled || c.Threads == PerPartition {
+	if pooled || c.ParallelPartitions {
 		commitInterval = max(commitInterval, pollTimeout)
 	}
 	k.members = make([]member, len(k.sim.speeds))
@@ -60,11 +60,11 @@ func (k *kafkaModel) addMembers() {
 			}
 		}
 		m.killedAt = c.nextKill(i, 0)
-		if pooled && c.Threads == PerMember {
+		if pooled && !c.ParallelPartitions {
 			m.pools = []*workerPool{k.newPool(m, int32(i))}
 		}
 	}
-	if c.Threads == PerPartition {
+	if c.ParallelPartitions {
 		for slot := range k.logs {
 			k.logs[slot].pool = k.newPool(nil, int32(slot))
 		}

@@ -25,7 +25,7 @@ func TestMigrations(t *testing.T) {
 		t.Run(c.migration.String(), func(t *testing.T) {
 			got, change := &recorder{}, metrics.NewMigrationStats(150)
 			s, err := sim.New(sim.Config{
-				Layout: partition.Layout{{Partitions: 1}}, Members: 2, Threads: sim.PerPartition,
+				Layout: partition.Layout{{Partitions: 1}}, Members: 2, ParallelPartitions: true,
 				Service: sim.Service{Rate: 1e7}, Duration: 1000,
 				Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}, Migration: c.migration}},
 			}, got, change)

@@ -145,8 +145,8 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	from, start, nextMember := 0, 0, c.Members
 	for i, t := range l {
 		low, high := 0, c.Members // range of members eligible for this topic
-		if i > 0 && t.Members > 0 {
-			low, high = nextMember, nextMember+t.Members
+		if i > 0 && t.Consumers > 0 {
+			low, high = nextMember, nextMember+t.Consumers
 			nextMember = high
 		}
 		for n := range t.Partitions {
@@ -196,7 +196,7 @@ func (c *Config) SlotStartTimes() []int64 {
 func totalMembers(l partition.Layout, first int) int {
 	for i, t := range l {
 		if i > 0 {
-			first += t.Members
+			first += t.Consumers
 		}
 	}
 	return first
@@ -216,14 +216,14 @@ func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 	nextMember := group
 	for i, t := range l {
 		eligible, next := main, &assigned
-		if i > 0 && t.Members > 0 {
+		if i > 0 && t.Consumers > 0 {
 			eligible, next = nil, new(int)
-			for m := nextMember; m < nextMember+t.Members; m++ {
+			for m := nextMember; m < nextMember+t.Consumers; m++ {
 				if present[m] {
 					eligible = append(eligible, int32(m))
 				}
 			}
-			nextMember += t.Members
+			nextMember += t.Consumers
 		}
 		for range t.Partitions {
 			owner := int32(-1)
@@ -319,21 +319,19 @@ func (s *Sim) enterPhase(next int) {
 		v.afterHandover, v.beforeHandover = 0, v.freeAt
 	}
 	for slot, owner := range p.owner {
-		switch s.config.Threads {
-		case PerMember:
-			if owner == noMember {
-				s.server[slot] = int32(len(s.servers) - 1)
-				continue
+		switch {
+		case s.config.ParallelPartitions:
+			if v := &s.servers[slot]; v.member != owner {
+				v.member, v.interval = owner, 0
 			}
+		case owner == noMember:
+			s.server[slot] = int32(len(s.servers) - 1)
+		default:
 			s.server[slot] = owner
 			if s.slotDone != nil {
 				v := &s.servers[owner]
 				v.freeAt = max(v.freeAt, s.slotDone[slot])
 				v.afterHandover = v.freeAt
-			}
-		case PerPartition:
-			if v := &s.servers[slot]; v.member != owner {
-				v.member, v.interval = owner, 0
 			}
 		}
 	}

@@ -109,7 +109,7 @@ func TestServersDoNotIdle(t *testing.T) {
 		free, work, busy := map[int]int64{}, map[int]int64{}, map[int]int64{}
 		for i, slot := range s.slots {
 			server := int(slot)
-			if c.Threads == sim.PerMember {
+			if !c.ParallelPartitions {
 				server = int(owners[slot])
 			}
 			begun, done := got.begun[i], got.done[i]
@@ -122,7 +122,7 @@ func TestServersDoNotIdle(t *testing.T) {
 		}
 		for _, l := range run.Servers() {
 			server := l.Member
-			if c.Threads == sim.PerPartition {
+			if c.ParallelPartitions {
 				server = l.Slot
 			}
 			if l.Work != work[server] || l.Busy != busy[server] {

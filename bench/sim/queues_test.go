@@ -80,7 +80,7 @@ func TestFairWithOneTenant(t *testing.T) {
 func TestFairServers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 4)
-		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
+		s.config.Speeds, s.config.Stops, s.config.ParallelPartitions = nil, nil, true
 		fair := fairqueue.Options{
 			Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Weight: func(tenant int32) int64 { return 1 + int64(tenant) },
 		}
@@ -233,7 +233,7 @@ func TestUnreachedQuotaHasNoEffect(t *testing.T) {
 func TestQuotaProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
-		s.config.Speeds, s.config.Stops, s.config.Threads = nil, nil, sim.PerPartition
+		s.config.Speeds, s.config.Stops, s.config.ParallelPartitions = nil, nil, true
 		quota := tenancy.Quota{
 			Rate: rapid.Int64Range(1e6, 1e8).Draw(t, "rate"), Burst: rapid.Int64Range(1, 5).Draw(t, "burst"),
 		}

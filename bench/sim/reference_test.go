@@ -80,14 +80,14 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 	r := &reference{config: c, last: last, records: records, queues: make([][]*record, last.Slots())}
 	r.members = c.Members
 	for _, t := range c.Layout[1:] {
-		r.members += t.Members
+		r.members += t.Consumers
 	}
 	r.present, r.factors, r.stopped = make([]bool, r.members), make([]float64, r.members), make([]int, r.members)
 	for m := range r.present {
 		r.present[m], r.factors[m] = true, 1
 	}
 	n := r.members
-	if c.Threads == sim.PerPartition {
+	if c.ParallelPartitions {
 		n = last.Slots()
 	}
 	for range n {
@@ -236,7 +236,7 @@ func (r *reference) begin(now int64) {
 		}
 		var own []int
 		member := int32(i)
-		if r.config.Threads == sim.PerPartition {
+		if r.config.ParallelPartitions {
 			own, member = []int{i}, r.owner[i]
 		} else {
 			for slot, m := range r.owner {

@@ -109,7 +109,7 @@ func TestBoundedResequencing(t *testing.T) {
 				t.Fatal(err)
 			}
 			s, err := sim.New(sim.Config{
-				Layout: partition.Layout{{Partitions: servers}}, Members: 1, Threads: sim.PerPartition,
+				Layout: partition.Layout{{Partitions: servers}}, Members: 1, ParallelPartitions: true,
 				Service: sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, Seed: seed, Duration: 1 << 50,
 			}, r)
 			if err != nil {

@@ -25,16 +25,16 @@ func drawScenario(t *rapid.T) *scenario {
 	c.Seed = rapid.Uint64().Draw(t, "seed")
 	c.Duration = longest
 	c.Members = rapid.IntRange(1, 3).Draw(t, "members")
-	c.Threads = rapid.SampledFrom([]sim.Threads{sim.PerMember, sim.PerPartition}).Draw(t, "threads")
+	c.ParallelPartitions = rapid.Bool().Draw(t, "parallel partitions")
 	c.Layout = partition.Layout{{Partitions: rapid.IntRange(1, 4).Draw(t, "partitions")}}
 	if rapid.Bool().Draw(t, "second topic") {
 		c.Layout = append(c.Layout, partition.Topic{
-			Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Members: rapid.IntRange(0, 2).Draw(t, "own members"),
+			Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Consumers: rapid.IntRange(0, 2).Draw(t, "own members"),
 		})
 	}
 	members := c.Members
 	for _, topic := range c.Layout[1:] {
-		members += topic.Members
+		members += topic.Consumers
 	}
 	c.Service = rapid.SampledFrom([]sim.Service{
 		{Rate: 1e7},

@@ -69,8 +69,12 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 	}
 	slots := s.layout.Slots()
 	s.server = make([]int32, slots)
-	switch c.Threads {
-	case PerMember:
+	if c.ParallelPartitions {
+		s.servers = make([]server, slots)
+		for slot := range s.server {
+			s.server[slot] = int32(slot)
+		}
+	} else {
 		s.servers = make([]server, len(s.speeds)+1)
 		for m := range s.servers {
 			s.servers[m].member = int32(m)
@@ -78,11 +82,6 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 		s.servers[len(s.speeds)].member = noMember
 		if len(phases) > 1 {
 			s.slotDone = make([]int64, slots)
-		}
-	case PerPartition:
-		s.servers = make([]server, slots)
-		for slot := range s.server {
-			s.server[slot] = int32(slot)
 		}
 	}
 	const noChanges = "%s cannot be combined with partition or membership changes; remove one of them"

@@ -171,7 +171,7 @@ func runParallel(
 		order := metrics.NewOrder(1, servers, nil)
 		total := metrics.NewLatency(0)
 		config := sim.Config{
-			Layout: partition.Layout{{Partitions: servers}}, Members: 1, Threads: sim.PerPartition,
+			Layout: partition.Layout{{Partitions: servers}}, Members: 1, ParallelPartitions: true,
 			Service: sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, Seed: seed, Duration: 1 << 50,
 		}
 		s, err := sim.New(config, order, total, r)

@@ -10,7 +10,7 @@ import (
 // A ServerLoad describes the utilisation of one consumer thread.
 type ServerLoad struct {
 	Member   int   // member that runs the thread at the end of the run
-	Slot     int   // partition that the thread reads; -1 with PerMember threads
+	Slot     int   // partition that the thread reads; -1 without ParallelPartitions
 	Work     int64 // total service time at normal speed, in ns
 	Busy     int64 // time spent processing during the run, in ns; for the FIFO model only
 	Capacity int64 // work possible during the run, in ns, allowing for speed changes, stops and late creation
@@ -32,7 +32,7 @@ func (s *Sim) Servers() []ServerLoad {
 			continue
 		}
 		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work, Busy: v.busy}
-		if s.config.Threads == PerPartition {
+		if s.config.ParallelPartitions {
 			l.Slot = i
 		}
 		l.Capacity = int64(min(maxTime, s.threads()*float64(s.sumOverOwners(i, 0, s.config.Duration, capacity))))
@@ -68,7 +68,7 @@ func uptime(intervals []speedInterval, from, to int64) int64 {
 
 // sumOverOwners calls f for each member that runs a server during [from, to), and sums the results.
 func (s *Sim) sumOverOwners(server int, from, to int64, f func(speeds []speedInterval, from, to int64) int64) int64 {
-	if s.config.Threads == PerMember {
+	if !s.config.ParallelPartitions {
 		return f(s.speeds[server], from, to)
 	}
 	var sum int64

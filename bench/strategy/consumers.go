@@ -2,22 +2,22 @@ package strategy
 
 import "github.com/keyspread/keyspread/partition"
 
-// ParallelConsumer keeps the client's partitioner, and processes different keys in parallel inside
+// Threads keeps the client's partitioner, and processes different keys in parallel inside
 // each consumer. Records with the same key stay in order.
-type ParallelConsumer struct {
-	Concurrency int `json:"concurrency,omitempty" jsonschema:"minimum=1,maximum=100000,example=16" help:"Threads per consumer, each as fast as consumers.service. Default 16."`
-	Buffer      int `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"Unfinished records at which a consumer stops fetching. Default 10000."`
+type Threads struct {
+	Count  int `json:"count,omitempty" jsonschema:"minimum=1,maximum=100000,example=16" help:"Threads per consumer, each as fast as consumers.service. Default 16."`
+	Buffer int `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"Unfinished records at which a consumer stops fetching. Default 10000."`
 }
 
 // Builder implements Strategy.
-func (*ParallelConsumer) Builder(s StreamInfo) (partition.Builder, error) {
+func (*Threads) Builder(s StreamInfo) (partition.Builder, error) {
 	return s.ClientBuilder(), nil
 }
 
 // ShareGroup keeps the client's partitioner, and reads the topic with a share group (KIP-932).
-// Members in excess of the partition count share partitions, which gives up ordering.
+// Consumers in excess of the partition count share partitions, which gives up ordering.
 type ShareGroup struct {
-	Members int `json:"members,omitempty" jsonschema:"minimum=1,maximum=1000,example=24" help:"Size of the share group. Default: consumers.members."`
+	Consumers int `json:"consumers,omitempty" jsonschema:"minimum=1,maximum=1000,example=24" help:"Size of the share group. Default: consumers.count."`
 }
 
 // Builder implements Strategy.

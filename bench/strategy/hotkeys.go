@@ -242,11 +242,11 @@ func (Threshold) JSONSchema() *jsonschema.Schema {
 	return &jsonschema.Schema{Type: "number", Pattern: units.RecordRatePattern + "|" + units.SharePattern}
 }
 
-// Salted splits each hot key into several subkeys. See [salting.Salted].
+// Salted spreads each hot key over several subkeys. See [salting.Salted].
 type Salted struct {
 	HotSelection
 	Salts  int       `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=8" help:"Number of subkeys per hot key. Default 8."`
-	Choose SaltBy    `json:"choose,omitempty" help:"Salt selection: random (default), turn (round-robin) or record (hash of the record ID)."`
+	Choose SaltBy    `json:"choose,omitempty" help:"Salt selection: random (default), round-robin or record (hash of the record ID)."`
 	Place  SaltPlace `json:"place,omitempty" help:"Subkeys are hashed like any key (default) or placed on consecutive partitions."`
 }
 
@@ -261,13 +261,13 @@ type SaltPlace string
 
 var (
 	saltChoices = map[SaltBy]salting.Choice{
-		"random": salting.ByRandom, "turn": salting.ByRoundRobin, "record": salting.ByRecord,
+		"random": salting.ByRandom, "round-robin": salting.ByRoundRobin, "record": salting.ByRecord,
 	}
 	saltPlaces = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
 )
 
 // Names implements config.Enum.
-func (SaltBy) Names() []string { return []string{"random", "turn", "record"} }
+func (SaltBy) Names() []string { return []string{"random", "round-robin", "record"} }
 
 // Names implements config.Enum.
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
@@ -290,8 +290,8 @@ type Isolated struct {
 	HotSelection
 	Partitions int           `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Number of partitions reserved for hot keys. Default 1."`
 	Topic      string        `json:"topic,omitempty" help:"Separate topic for hot keys. Default: the last partitions of the main topic."`
-	Members    int           `json:"members,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
-	Place      IsolatedPlace `json:"place,omitempty" help:"Hot keys are hashed (default) or assigned to the reserved partitions in turn."`
+	Consumers  int           `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
+	Place      IsolatedPlace `json:"place,omitempty" help:"Hot keys go to the reserved partitions hashed (default) or round-robin."`
 	Salts      int           `json:"salts,omitempty" jsonschema:"minimum=1,maximum=65536,example=4" help:"Number of subkeys per hot key. Default 1."`
 }
 
@@ -299,22 +299,22 @@ type Isolated struct {
 type IsolatedPlace string
 
 // Names implements config.Enum.
-func (IsolatedPlace) Names() []string { return []string{"hashed", "turn"} }
+func (IsolatedPlace) Names() []string { return []string{"hashed", "round-robin"} }
 
 // Rules lists the invalid combinations of fields.
 func (Isolated) Rules() []config.Rule {
 	return append(HotSelection{}.Rules(),
-		config.Forbid("members !topic", "members", "a separate consumer group needs a separate topic",
+		config.Forbid("consumers !topic", "consumers", "a separate consumer group needs a separate topic",
 			"add topic: NAME"),
-		config.Forbid("detect=online place=turn", "place", "turn cannot be combined with online detection",
+		config.Forbid("detect=online place=round-robin", "place", "round-robin cannot be combined with online detection",
 			"set place: hashed"),
 	)
 }
 
 // Check implements config.Checker.
 func (s *Isolated) Check() (string, *config.Problem) {
-	if s.Salts > 1 && s.Place == "turn" {
-		return "salts", config.Problemf("set place: hashed", "cannot be combined with place: turn")
+	if s.Salts > 1 && s.Place == "round-robin" {
+		return "salts", config.Problemf("set place: hashed", "cannot be combined with place: round-robin")
 	}
 	return s.HotSelection.Check()
 }
@@ -327,7 +327,7 @@ func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
 	}
 	isolated := salting.Isolated{
 		Hot: hot, Detect: online, Partitions: s.Partitions, OwnTopic: s.Topic != "",
-		Name: s.Topic, Members: s.Members, RoundRobin: s.Place == "turn",
+		Name: s.Topic, Consumers: s.Consumers, RoundRobin: s.Place == "round-robin",
 	}
 	if s.Salts > 1 {
 		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Encoding, Seed: info.Seed}

@@ -30,8 +30,8 @@ type Route struct {
 
 const (
 	defaultTop = 32
-	// splitTolerance is the factor by which the busiest partition's load may grow so that fewer keys are split.
-	splitTolerance = 1.05
+	// saltingTolerance is the factor by which the busiest partition's load may grow so that fewer keys are salted.
+	saltingTolerance = 1.05
 )
 
 // Rules lists the invalid combinations of fields.
@@ -62,7 +62,7 @@ func (s *LoadAware) Builder(info StreamInfo) (partition.Builder, error) {
 		}
 		table := salting.Table{}
 		if len(peaks.keys) > 0 {
-			for i, route := range placeWithFewSplits(peaks.packing(hashed, partitions)) {
+			for i, route := range placeWithFewSalted(peaks.packing(hashed, partitions)) {
 				table[peaks.keys[i]] = route
 			}
 		}
@@ -174,8 +174,8 @@ func (p keyPeaks) packing(hashed partition.Router, n int) salting.Packing {
 	return packing
 }
 
-// placeWithFewSplits splits just enough keys to balance nearly as well as when all keys may be split.
-func placeWithFewSplits(p salting.Packing) [][]int {
+// placeWithFewSalted salts just enough keys to balance nearly as well as when all keys may be salted.
+func placeWithFewSalted(p salting.Packing) [][]int {
 	busiest := func(split int) (highest float64) {
 		p.Split = split
 		routes := p.Place()
@@ -190,7 +190,7 @@ func placeWithFewSplits(p salting.Packing) [][]int {
 		}
 		return highest
 	}
-	limit := splitTolerance * busiest(len(p.Keys))
+	limit := saltingTolerance * busiest(len(p.Keys))
 	p.Split = sort.Search(len(p.Keys), func(split int) bool { return busiest(split) <= limit })
 	return p.Place()
 }

@@ -73,14 +73,14 @@ type Dedicated struct {
 	TenantSelection
 	Partitions int  `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=2" help:"Partitions per selected tenant. Default 1."`
 	Topics     bool `json:"topics,omitempty" help:"Give each selected tenant a separate topic instead of the last partitions."`
-	Members    int  `json:"members,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group per topic. Default: use the main group."`
+	Consumers  int  `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group per topic. Default: use the main group."`
 	Sharing
 }
 
 // Rules lists the invalid combinations of fields.
 func (Dedicated) Rules() []config.Rule {
 	return append(slices.Concat(TenantSelection{}.Rules(), Sharing{}.Rules()),
-		config.Forbid("members !topics=true", "members", "separate consumer groups need separate topics",
+		config.Forbid("consumers !topics=true", "consumers", "separate consumer groups need separate topics",
 			"add topics: true"),
 	)
 }
@@ -96,7 +96,7 @@ func (d *Dedicated) Builder(info StreamInfo) (partition.Builder, error) {
 		return nil, err
 	}
 	for _, tenant := range selected {
-		r := tenancy.Range{Partitions: d.Partitions, Members: d.Members}
+		r := tenancy.Range{Partitions: d.Partitions, Consumers: d.Consumers}
 		if d.Topics {
 			r.Topic = info.Tenants.Names[tenant]
 		}
@@ -129,13 +129,13 @@ type Tier struct {
 	TenantSelection
 	Partitions int    `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions for the whole tier."`
 	Topic      string `json:"topic,omitempty" help:"Separate topic for the tier. Default: the last partitions of the main topic."`
-	Members    int    `json:"members,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
+	Consumers  int    `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
 }
 
 // Rules lists the invalid combinations of fields.
 func (Tier) Rules() []config.Rule {
 	return append(TenantSelection{}.Rules(),
-		config.Forbid("members !topic", "members", "a separate consumer group needs a separate topic",
+		config.Forbid("consumers !topic", "consumers", "a separate consumer group needs a separate topic",
 			"add topic: NAME"),
 	)
 }
@@ -154,7 +154,7 @@ func (t *Tiered) Builder(info StreamInfo) (partition.Builder, error) {
 		for _, tenant := range selected {
 			s.Of[tenant] = int32(i)
 		}
-		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: tier.Partitions, Topic: tier.Topic, Members: tier.Members})
+		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: tier.Partitions, Topic: tier.Topic, Consumers: tier.Consumers})
 	}
 	return t.wrap(info, s.Builder)
 }
@@ -235,7 +235,7 @@ func (s Sharing) Scheduling(info StreamInfo) (d Scheduling, err error) {
 // scenario. The others need tenants or change the consumers.
 func RoutesKeys(name string) bool {
 	switch new(Spec).Choose(name).(type) {
-	case TenantPolicy, *ParallelConsumer, *ShareGroup:
+	case TenantPolicy, *Threads, *ShareGroup:
 		return false
 	}
 	return true

@@ -20,7 +20,7 @@ func TestGenerateAndVerifyOnCluster(t *testing.T) {
 	assert.NilError(t, err)
 	defer client.Close()
 	const scenario = `{name: s, workload: {duration: 200ms, rate: 100/s, arrivals: constant, users: {count: 50}},
-  consumers: {members: 1, service: {rate: 1000/s}}, kafka: {consumer: {auto.commit.interval.ms: 100}}}`
+  consumers: {count: 1, service: {rate: 1000/s}}, kafka: {consumer: {auto.commit.interval.ms: 100}}}`
 	for _, c := range []struct {
 		command, output string
 		code            int

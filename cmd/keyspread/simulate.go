@@ -64,7 +64,7 @@ func defineSimulate(r *runner) action {
 		return err
 	})
 	bind(r, &o.runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
-	bind(r, &o.RandomSeed, optional(parseSeed), "seed SEED", "override the random seed")
+	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 	r.warnOnlyFlag()
 	trafficFlags(r, &o.keys.demand)
 	r.flag("members,m N", "size of the consumer group (default: one per partition)", func(text string) error {

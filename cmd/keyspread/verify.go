@@ -70,7 +70,7 @@ func defineVerify(r *runner) action {
 
 func (o *simulateOptions) overrideFlags(r *runner) {
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
-	bind(r, &o.RandomSeed, optional(parseSeed), "seed SEED", "override the random seed")
+	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 }
 
 func measure(r *runner, report *verify.Report) (err error) {

@@ -148,7 +148,7 @@ const planText = `{
   "partitions": 12,
   "salted": [
     {"key": "user-8831", "salts": 8},
-    {"key": "bot-1", "salts": 3, "place": "placed", "choose": "turn"}
+    {"key": "bot-1", "salts": 3, "place": "placed", "choose": "round-robin"}
   ],
   "isolated": {"keys": [{"key": "bot-2"}, {"key": "bot-1"}, {"key": "vip"}], "partitions": 3, "place": "hashed"}
 }`
@@ -271,7 +271,7 @@ func TestTopicsAndGoroutines(t *testing.T) {
 func TestGrowth(t *testing.T) {
 	plan := deploy.Plan{
 		Schema: deploy.Schema, Client: "java", Partitions: 6,
-		Salted: []deploy.SaltedKey{{KeyText: partition.TextOf("user-1042"), Salts: 3, Place: "placed", Choose: "turn"}},
+		Salted: []deploy.SaltedKey{{KeyText: partition.TextOf("user-1042"), Salts: 3, Place: "placed", Choose: "round-robin"}},
 	}
 	p, err := plan.Partitioner(deploy.Options{})
 	if err != nil {

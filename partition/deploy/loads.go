@@ -27,7 +27,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	roundRobin := *p // Using each salt once gives the same expected loads as random salting.
 	roundRobin.Salted = slices.Clone(p.Salted)
 	for i := range roundRobin.Salted {
-		roundRobin.Salted[i].Choose = "turn"
+		roundRobin.Salted[i].Choose = "round-robin"
 	}
 	var failed error
 	tenant := ""

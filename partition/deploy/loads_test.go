@@ -59,7 +59,7 @@ func TestLoads(t *testing.T) {
 	}{
 		{`"salted": [{"key": "hot", "salts": 4, "place": "placed"}]}`, salted},
 		{`"salted": [{"key": "hot", "salts": 3}]}`, hashed},
-		{`"isolated": {"keys": [{"key": "hot"}, {"key": "bot"}], "partitions": 2, "place": "turn"}}`, isolated},
+		{`"isolated": {"keys": [{"key": "hot"}, {"key": "bot"}], "partitions": 2, "place": "round-robin"}}`, isolated},
 	} {
 		p, err := deploy.Load(strings.NewReader(start + row.plan))
 		if err != nil {

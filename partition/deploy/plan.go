@@ -27,7 +27,7 @@ const Schema = "keyspread/plan/v1"
 //	  "client": "java",
 //	  "partitions": 12,
 //	  "salted": [{"key": "user-8831", "salts": 8, "place": "placed", "choose": "random"}],
-//	  "isolated": {"keys": [{"key": "bot-1"}], "partitions": 2, "place": "turn"}
+//	  "isolated": {"keys": [{"key": "bot-1"}], "partitions": 2, "place": "round-robin"}
 //	}
 //
 // A key that is both isolated and salted is split over the isolated partitions.
@@ -55,14 +55,14 @@ type SaltedKey struct {
 	partition.KeyText
 	Salts  int    `json:"salts"`            // 1 to 65536
 	Place  string `json:"place,omitempty"`  // hashed (default) or placed
-	Choose string `json:"choose,omitempty"` // random (default), turn or record
+	Choose string `json:"choose,omitempty"` // random (default), round-robin or record
 }
 
 // IsolatedKeys lists hot keys that use reserved partitions. See [salting.Isolated].
 type IsolatedKeys struct {
 	Keys       []partition.KeyText `json:"keys"`
 	Partitions int                 `json:"partitions"`      // number of partitions reserved at the end of the topic
-	Place      string              `json:"place,omitempty"` // hashed (default) or turn (round robin over Keys)
+	Place      string              `json:"place,omitempty"` // hashed (default) or round-robin
 }
 
 // TwoChoices gives every key a second candidate partition. See [salting.TwoChoices].
@@ -236,12 +236,12 @@ func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (pa
 		}
 		switch s.Choose {
 		case "", "random":
-		case "turn":
+		case "round-robin":
 			config.Choose = salting.ByRoundRobin
 		case "record":
 			config.Choose = salting.ByRecord
 		default:
-			return nil, fmt.Errorf("%s: choose %q: want random, turn or record", where, s.Choose)
+			return nil, fmt.Errorf("%s: choose %q: want random, round-robin or record", where, s.Choose)
 		}
 		at := slices.Index(configs, config)
 		if at < 0 {
@@ -279,10 +279,10 @@ func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) 
 	}
 	switch p.Isolated.Place {
 	case "", "hashed":
-	case "turn":
+	case "round-robin":
 		isolated.RoundRobin = true
 	default:
-		return isolated, fmt.Errorf("%s: place %q: want hashed or turn", where, p.Isolated.Place)
+		return isolated, fmt.Errorf("%s: place %q: want hashed or round-robin", where, p.Isolated.Place)
 	}
 	isolated.Hot = hotkeys.List(hot...)
 	return isolated, nil

@@ -70,7 +70,7 @@ func TestPlanEncodings(t *testing.T) {
 func TestPlanIsolatesInTurn(t *testing.T) {
 	p, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":6,
 		"salted":[{"key":"c","salts":2}],
-		"isolated":{"keys":[{"key":"a"},{"key":"b"},{"key":"c"}],"partitions":2,"place":"turn"}}`))
+		"isolated":{"keys":[{"key":"a"},{"key":"b"},{"key":"c"}],"partitions":2,"place":"round-robin"}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,32 +88,32 @@ func TestPlanIsolatesInTurn(t *testing.T) {
 
 func TestPlanErrors(t *testing.T) {
 	for want, plan := range map[string]string{
-		"plan: missing schema":                                       `{}`,
-		`schema "keyspread/plan/v2" is an unsupported version`:       `{"schema":"keyspread/plan/v2"}`,
-		`schema "keyspread/result/v1" is not a plan`:                 `{"schema":"keyspread/result/v1"}`,
-		`unknown field "salt"`:                                       `{"schema":"keyspread/plan/v1","salt":[]}`,
-		"plan: unexpected end of JSON input":                         `{"schema":`,
-		"invalid character 'x' after top-level value":                `{"schema":"keyspread/plan/v1"} x`,
-		`plan: unknown client "jav"`:                                 planWith(`"client":"jav"`),
-		"client flink is for Flink":                                  planWith(`"client":"flink"`),
-		"bounded:1.25 needs the loads of all keys":                   planWith(`"client":"bounded"`),
-		"ring:10000 has at most 104 partitions, not 200":             planWith(`"client":"ring:10000","partitions":200`),
-		`plan: unknown key encoding "int"`:                           planWith(`"keyEncoding":"int"`),
-		"partition count 0 is out of range":                          planWith(`"partitions":0`),
-		"salted[0]: 0 salts: want 1 to 65536":                        planWith(`"salted":[{"key":"a"}]`),
-		`salted[1]: key "a" is salted twice`:                         planWith(`"salted":[{"key":"a","salts":2},{"key":"a","salts":2}]`),
-		`salted[0]: place "here": want hashed or placed`:             planWith(`"salted":[{"key":"a","salts":2,"place":"here"}]`),
-		`salted[0]: choose "best": want random, turn or record`:      planWith(`"salted":[{"key":"a","salts":2,"choose":"best"}]`),
-		"salted[0]: the null key cannot be salted":                   planWith(`"salted":[{"salts":2}]`),
-		`salted[0]: key "a" is not a valid int64`:                    planWith(`"keyEncoding":"int64","salted":[{"key":"a","salts":2}]`),
-		`key "5" in encoding int64`:                                  planWith(`"keyEncoding":"int64","salted":[{"key":"5","salts":2}]`),
-		`client kafka-go does not hash key "a"`:                      planWith(`"client":"kafka-go","salted":[{"key":"a","salts":2}]`),
-		"isolated: the key list is empty":                            planWith(`"isolated":{"keys":[],"partitions":2}`),
-		`isolated.keys[1]: key "a" is isolated twice`:                planWith(`"isolated":{"keys":[{"key":"a"},{"key":"a"}],"partitions":2}`),
-		"isolated: 12 of 12 partitions for hot keys leave none":      planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`),
-		"isolated: 0 partitions for hot keys":                        planWith(`"isolated":{"keys":[{"key":"a"}]}`),
-		`isolated: place "placed": want hashed or turn`:              planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":2,"place":"placed"}`),
-		`isolated.keys[0]: keyHex "f": encoding/hex: odd length hex`: planWith(`"isolated":{"keys":[{"keyHex":"f"}],"partitions":2}`),
+		"plan: missing schema":                                         `{}`,
+		`schema "keyspread/plan/v2" is an unsupported version`:         `{"schema":"keyspread/plan/v2"}`,
+		`schema "keyspread/result/v1" is not a plan`:                   `{"schema":"keyspread/result/v1"}`,
+		`unknown field "salt"`:                                         `{"schema":"keyspread/plan/v1","salt":[]}`,
+		"plan: unexpected end of JSON input":                           `{"schema":`,
+		"invalid character 'x' after top-level value":                  `{"schema":"keyspread/plan/v1"} x`,
+		`plan: unknown client "jav"`:                                   planWith(`"client":"jav"`),
+		"client flink is for Flink":                                    planWith(`"client":"flink"`),
+		"bounded:1.25 needs the loads of all keys":                     planWith(`"client":"bounded"`),
+		"ring:10000 has at most 104 partitions, not 200":               planWith(`"client":"ring:10000","partitions":200`),
+		`plan: unknown key encoding "int"`:                             planWith(`"keyEncoding":"int"`),
+		"partition count 0 is out of range":                            planWith(`"partitions":0`),
+		"salted[0]: 0 salts: want 1 to 65536":                          planWith(`"salted":[{"key":"a"}]`),
+		`salted[1]: key "a" is salted twice`:                           planWith(`"salted":[{"key":"a","salts":2},{"key":"a","salts":2}]`),
+		`salted[0]: place "here": want hashed or placed`:               planWith(`"salted":[{"key":"a","salts":2,"place":"here"}]`),
+		`salted[0]: choose "best": want random, round-robin or record`: planWith(`"salted":[{"key":"a","salts":2,"choose":"best"}]`),
+		"salted[0]: the null key cannot be salted":                     planWith(`"salted":[{"salts":2}]`),
+		`salted[0]: key "a" is not a valid int64`:                      planWith(`"keyEncoding":"int64","salted":[{"key":"a","salts":2}]`),
+		`key "5" in encoding int64`:                                    planWith(`"keyEncoding":"int64","salted":[{"key":"5","salts":2}]`),
+		`client kafka-go does not hash key "a"`:                        planWith(`"client":"kafka-go","salted":[{"key":"a","salts":2}]`),
+		"isolated: the key list is empty":                              planWith(`"isolated":{"keys":[],"partitions":2}`),
+		`isolated.keys[1]: key "a" is isolated twice`:                  planWith(`"isolated":{"keys":[{"key":"a"},{"key":"a"}],"partitions":2}`),
+		"isolated: 12 of 12 partitions for hot keys leave none":        planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`),
+		"isolated: 0 partitions for hot keys":                          planWith(`"isolated":{"keys":[{"key":"a"}]}`),
+		`isolated: place "placed": want hashed or round-robin`:         planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":2,"place":"placed"}`),
+		`isolated.keys[0]: keyHex "f": encoding/hex: odd length hex`:   planWith(`"isolated":{"keys":[{"keyHex":"f"}],"partitions":2}`),
 	} {
 		if _, err := deploy.Load(strings.NewReader(plan)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\n\terror %v\n\twant  %s", plan, err, want)

@@ -49,7 +49,7 @@ workload:
   users: {count: 5000, distribution: uniform}
   hot: [{key: bot, rate: 1000/s}]
 topic: {partitions: [12, 1000], client: java}
-consumers: {members: 12, service: {rate: 500/s}}
+consumers: {count: 12, service: {rate: 500/s}}
 strategies: [key-hash, round-robin]
 `), "test.yaml", scenario.Options{})
 	if err != nil {

@@ -24,7 +24,7 @@ func Simulate(o *bench.Outcome) *reports.Document {
 	}
 	v.severalCounts = len(groupBy(o.Results, func(r *bench.Result) int { return r.Partitions })) > 1
 	facts := []string{
-		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.RandomSeed),
+		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.Seed),
 	}
 	if slices.ContainsFunc(o.Results, func(other *bench.Result) bool { return other.Records != r.Records }) {
 		facts[0] += " (varies by row)"
@@ -292,7 +292,7 @@ func (v simulation) changes() {
 			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds),
 				seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				count("partitions", c.Partitions).If(c.Partitions > 0),
-				count("consumers", c.Members).If(c.Members > 0), text("assignor", c.Assignor), count("backlog", c.Backlog),
+				count("consumers", c.Consumers).If(c.Consumers > 0), text("assignor", c.Assignor), count("backlog", c.Backlog),
 				seconds("backlog time", c.BacklogSeconds), count("reordered", c.Reordered),
 				count("held back", c.Held).Verbose(), seconds("pause", c.PauseSeconds))
 		}
@@ -308,7 +308,7 @@ func (v simulation) keys() {
 				count("partitions", k.FanOut), count("resequencer buffer", k.ResequencerMax))
 		}
 		for _, k := range r.HeavyKeys {
-			for _, s := range k.Splits {
+			for _, s := range k.Salting {
 				report := v.Explain
 				if s.Reached == 1 { // The strategy has no effect on this key, which the reader must see.
 					report = v.Note

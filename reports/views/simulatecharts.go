@@ -177,7 +177,7 @@ func (v simulation) sweepCharts(path string) {
 	for _, r := range v.results {
 		if name == "skew" && len(r.Sweep) == 1 && !v.severalCounts && r.Strategy == "key-hash" && r.ImbalanceFloor != nil {
 			if position, _ := sweepValue(r.Sweep[0].Value); position >= 0 {
-				imbalance.AddPoint("lower bound without splitting keys", position, *r.ImbalanceFloor).Reference = true
+				imbalance.AddPoint("lower bound without salting", position, *r.ImbalanceFloor).Reference = true
 			}
 		}
 	}

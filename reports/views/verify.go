@@ -82,7 +82,7 @@ func Verify(v *verify.Report) *reports.Document {
 	if v.Broker == "" {
 		d.Warnings = append(d.Warnings, "kfake is an in-process imitation, not a real broker. Use -b HOST:PORT for Kafka.")
 	}
-	d.Basis = fmt.Sprintf("Simulated: Java clients, seed %d. Measured: franz-go clients on %s.", v.RandomSeed, broker)
+	d.Basis = fmt.Sprintf("Simulated: Java clients, seed %d. Measured: franz-go clients on %s.", v.Seed, broker)
 	return d
 }
 

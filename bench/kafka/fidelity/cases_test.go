@@ -111,13 +111,13 @@ func readCase(t *testing.T, text, file string) *testCase {
 	assignor, ok := assignorProperties[s.Consumers.Assignor]
 	assert.Assert(t, ok, "%s: add %s to assignorProperties", file, s.Consumers.Assignor)
 	maps.Copy(in.Consumer, assignor)
-	members := cmp.Or(s.Consumers.Members, in.Partitions)
+	members := cmp.Or(s.Consumers.Count, in.Partitions)
 	switch v := s.Variants[0].Value.(type) {
 	case *strategy.ShareGroup:
-		in.Share, members = true, cmp.Or(v.Members, members)
-	case *strategy.ParallelConsumer:
-		in.Concurrency, in.Buffer = v.Concurrency, v.Buffer
-		assert.Assert(t, v.Concurrency > 0 && v.Buffer > 0, "%s: set concurrency and buffer", file)
+		in.Share, members = true, cmp.Or(v.Consumers, members)
+	case *strategy.Threads:
+		in.Concurrency, in.Buffer = v.Count, v.Buffer
+		assert.Assert(t, v.Count > 0 && v.Buffer > 0, "%s: set count and buffer", file)
 	}
 	in.Members = schedule(s, members)
 	for _, c := range s.Changes {
@@ -149,14 +149,14 @@ func schedule(s *scenario.Scenario, initial int) (members []member) {
 	}
 	resize(initial, 0)
 	for _, c := range s.Changes {
-		resize(cmp.Or(c.Members, len(present)), int64(c.At))
+		resize(cmp.Or(c.Consumers, len(present)), int64(c.At))
 	}
 	for _, c := range s.Consumers.Changes {
 		until := int64(never)
 		if c.Until != nil {
 			until = int64(*c.Until)
 		}
-		if m := &members[c.Member]; !c.Stop {
+		if m := &members[c.Consumer]; !c.Stop {
 			m.Slowdowns = append(m.Slowdowns, slowdown{int64(c.At), until, float64(*c.Speed)})
 		} else if m.Kill = int64(c.At); c.Until != nil {
 			members = append(members, member{until, m.Leave, never, []slowdown{}}) // A restart is a new member.

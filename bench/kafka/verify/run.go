@@ -85,7 +85,7 @@ func newRun(c *Comparison) *run {
 	for i, t := range c.layouts[len(c.layouts)-1] {
 		name, size := c.Topic, c.config.Members
 		if i > 0 {
-			name, size = fmt.Sprint(name, "-", i), t.Members
+			name, size = fmt.Sprint(name, "-", i), t.Consumers
 		}
 		if size > 0 {
 			r.groups = append(r.groups, &group{name: name, first: members, size: size})

@@ -43,7 +43,7 @@ func (c Cluster) connect(ctx context.Context, opts ...kgo.Opt) (*kafka.Client, e
 type Report struct {
 	Schema      string        `json:"schema"`
 	Scenario    string        `json:"scenario"` // name
-	RandomSeed  uint64        `json:"randomSeed"`
+	Seed        uint64        `json:"seed"`
 	Broker      string        `json:"broker"` // bootstrap address; empty for the in-process cluster
 	Comparisons []*Comparison `json:"comparisons"`
 }
@@ -69,7 +69,7 @@ func Prepare(ctx context.Context, s *scenario.Scenario, o bench.RunOptions) (*Re
 	if err != nil {
 		return nil, err
 	}
-	report := &Report{Schema: Schema, Scenario: s.Name, RandomSeed: uint64(s.RandomSeed)}
+	report := &Report{Schema: Schema, Scenario: s.Name, Seed: uint64(s.Seed)}
 	for i, r := range results {
 		w, err := NewWorkload(ctx, s, s.Variants[i%len(s.Variants)], r.Partitions)
 		if err != nil {
@@ -90,8 +90,8 @@ func (c *Comparison) unsupported() string {
 	switch {
 	case c.config.Kafka == nil:
 		return "the fifo model describes no real client; add --set consumers.model=kafka"
-	case c.config.Threads != sim.PerMember:
-		return "each real consumer has one thread; add --set consumers.threads=per-member"
+	case c.config.ParallelPartitions:
+		return "each real consumer has one thread; add --set consumers.parallelPartitions=false"
 	case c.config.Kafka.Share || c.config.Kafka.Concurrency > 0:
 		return "share groups and parallel consumers are only simulated"
 	case c.config.Fair != nil || c.config.Quota != nil:

@@ -33,7 +33,7 @@ workload:
   hot: [{key: user-7, rate: 200/s}]
   nullShare: 5%
 topic: {partitions: [4]}
-consumers: {members: 2, service: {rate: 2000/s}}
+consumers: {count: 2, service: {rate: 2000/s}}
 kafka:
   producer: {linger.ms: 1}
   consumer: {auto.commit.interval.ms: 100, heartbeat.interval.ms: 50, fetch.max.wait.ms: 50}
@@ -101,8 +101,8 @@ func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
 		"cooperative": {"consumers.assignor=cooperative-sticky"},
 		"KIP-848": {"kafka={consumer: {group.protocol: consumer, auto.commit.interval.ms: 100}, " +
 			"broker: {group.consumer.heartbeat.interval.ms: 100}}"},
-		"second topic": {"strategies=[isolated: {top: 1, topic: hot, partitions: 2, members: 1}]"},
-		"scaling":      {"changes=[{at: 150ms, members: 3}, {at: 400ms, members: 1}]"},
+		"second topic": {"strategies=[isolated: {top: 1, topic: hot, partitions: 2, consumers: 1}]"},
+		"scaling":      {"changes=[{at: 150ms, consumers: 3}, {at: 400ms, consumers: 1}]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -126,7 +126,7 @@ func TestCrashRepeatsUncommittedRecords(t *testing.T) {
 	t.Parallel()
 	f := startFake(t)
 	c := prepare(t, short, "workload.duration=2s", "kafka.consumer={auto.commit.interval.ms: 4000, "+
-		"heartbeat.interval.ms: 100}", "consumers.changes=[{at: 1500ms, member: 1, stop: true, sessionTimeout: 1s}]")
+		"heartbeat.interval.ms: 100}", "consumers.changes=[{at: 1500ms, consumer: 1, stop: true, sessionTimeout: 1s}]")
 	r := f.measure(t, c)
 	assert.Equal(t, *r.LostRecords, 0)
 	assert.Assert(t, *r.DuplicateRecords > 0, "a member that shuts down cleanly would have committed")
@@ -204,7 +204,7 @@ func TestSkipsWhatItCannotRun(t *testing.T) {
 		"the broker has": {"kafka={consumer: {group.protocol: consumer}, " +
 			"broker: {group.consumer.heartbeat.interval.ms: 7}}"},
 		"eviction": {"kafka.consumer={max.poll.interval.ms: 300, heartbeat.interval.ms: 50}",
-			"consumers.changes=[{at: 100ms, member: 0, stop: true, until: 600ms}]"},
+			"consumers.changes=[{at: 100ms, consumer: 0, stop: true, until: 600ms}]"},
 	} {
 		c := prepare(t, short, set...)
 		assert.NilError(t, c.Measure(t.Context(), f.cluster, nil))

@@ -2,7 +2,7 @@
 # which delays every user on that partition.
 name: bot-among-users
 question: One user suddenly becomes a hot key. What do salting and isolation gain and cost?
-randomSeed: 42
+seed: 42
 workload:
   duration: 1m
   rate: 16000/s
@@ -10,7 +10,7 @@ workload:
   hot: [{key: user-8831, rate: 4000/s, from: 15s, to: 45s}]
   producers: 5
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 2500/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 2500/s, distribution: exponential}}
 strategies:
   - key-hash
   - salted: {above: 1000/s, salts: 8}

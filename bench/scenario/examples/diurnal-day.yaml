@@ -4,7 +4,7 @@
 # hashing lasts three hours longer.
 name: diurnal-day
 question: The daily peak overloads a partition. How long does lag last if the topic grows at noon?
-randomSeed: 42
+seed: 42
 workload:
   duration: 1d
   rate: 12/s
@@ -12,7 +12,7 @@ workload:
   users: {count: 20000, distribution: "zipf:0.9"}
   warmup: 1h
 topic: {partitions: [12], client: java}
-consumers: {members: 18, service: {rate: 1.6/s, distribution: exponential}}
+consumers: {count: 18, service: {rate: 1.6/s, distribution: exponential}}
 kafka:
   consumer: {max.poll.records: 100, auto.offset.reset: earliest} # 500 records would take over 5 minutes.
 changes: [{at: 12h, partitions: 18}]

@@ -2,7 +2,7 @@
 # seconds. Averages look harmless, so compare the peak lag and drain time.
 name: flash-sale
 question: Traffic is bursty and three keys are hot at once. Does lag drain between bursts?
-randomSeed: 42
+seed: 42
 workload:
   duration: 1m
   rate: 10000/s
@@ -14,9 +14,9 @@ workload:
     - {key: user-31, rate: 1500/s, from: 20s, to: 22s}
   producers: 8
 topic: {partitions: [24], client: java}
-consumers: {members: 12, service: {rate: 3000/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 3000/s, distribution: exponential}}
 strategies:
   - key-hash
   - salted: {above: 400/s, salts: 4}
-  - salted: {above: 400/s, salts: 4, choose: turn, place: placed}
+  - salted: {above: 400/s, salts: 4, choose: round-robin, place: placed}
   - two-choices

@@ -2,11 +2,11 @@
 # mornings are busy, but no single route is hot.
 name: flights-replay
 question: How well do real, skewed keys spread with their real arrival times?
-randomSeed: 42
+seed: 42
 workload:
   replay: {trace: "example:flights", speed: 1440}
 topic: {partitions: [6, 12], client: java}
-consumers: {members: 6, service: {rate: 70/s, distribution: exponential}}
+consumers: {count: 6, service: {rate: 70/s, distribution: exponential}}
 strategies:
   - key-hash
   - salted: {top: 20, salts: 4}

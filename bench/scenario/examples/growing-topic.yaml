@@ -5,13 +5,13 @@
 # their metadata every 10 s instead of every 5 minutes, so that the run can be short.
 name: growing-topic
 question: Partitions are added under load. What does each method cost in loss, ordering and lag?
-randomSeed: 42
+seed: 42
 workload:
   duration: 1m
   rate: 12000/s
   users: {count: 100000, distribution: "zipf:0.7"}
 topic: {partitions: [12], client: java}
-consumers: {members: 24, service: {rate: 950/s, distribution: exponential}}
+consumers: {count: 24, service: {rate: 950/s, distribution: exponential}}
 kafka:
   producer: {metadata.max.age.ms: 10000}
   consumer: {metadata.max.age.ms: 10000}

@@ -4,7 +4,7 @@
 # records.
 name: hot-user
 question: One tenant has a hot user. Does it delay that tenant or everyone?
-randomSeed: 42
+seed: 42
 workload:
   duration: 40s
   rate: 6000/s
@@ -12,7 +12,7 @@ workload:
   tenants: {count: 100}
   hot: [{key: user-8831, rate: 1500/s, from: 10s, to: 25s}]
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 900/s}}
+consumers: {count: 12, service: {rate: 900/s}}
 victims: {above: 10}
 strategies:
   - key-hash

@@ -4,14 +4,14 @@
 # dedicated partitions and fair queuing all work here.
 name: huge-tenant
 question: Does shuffle sharding contain a tenant that is larger than its shard?
-randomSeed: 42
+seed: 42
 workload:
   duration: 30s
   rate: 9000/s
   users: {count: 20000}
   tenants: {count: 100, distribution: "hotset:1%,33%"}
 topic: {partitions: [24], client: java}
-consumers: {members: 24, service: {rate: 500/s}}
+consumers: {count: 24, service: {rate: 500/s}}
 victims: {above: 10}
 strategies:
   - key-hash

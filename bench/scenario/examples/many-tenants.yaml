@@ -4,7 +4,7 @@
 # which reorders their records.
 name: many-tenants
 question: Three large tenants and 1,000 small ones share a topic. Which tenants are delayed?
-randomSeed: 42
+seed: 42
 workload:
   duration: 30s
   rate: 10000/s
@@ -12,7 +12,7 @@ workload:
   tenants: {count: 1003, distribution: "hotset:0.3%,60%"}
   key: tenant
 topic: {partitions: [24], client: java}
-consumers: {members: 24, service: {rate: 1200/s}}
+consumers: {count: 24, service: {rate: 1200/s}}
 victims: {of: [tenant-0, tenant-1, tenant-2], above: 10}
 strategies:
   - key-hash

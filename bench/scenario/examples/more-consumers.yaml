@@ -1,12 +1,12 @@
 # Four consumers cannot keep up, so lag grows until more join. Consumers beyond the
-# partition count stay idle. Try --sweep changes[0].members=8,12,24.
+# partition count stay idle. Try --sweep changes[0].consumers=8,12,24.
 name: more-consumers
 question: A consumer group is lagging. How quickly do extra consumers catch up?
-randomSeed: 42
+seed: 42
 workload:
   duration: 1m
   rate: 12000/s
   users: {count: 100000, distribution: "zipf:0.7"}
 topic: {partitions: [12], client: java}
-consumers: {members: 4, service: {rate: 2000/s, distribution: exponential}}
-changes: [{at: 20s, members: 12}]
+consumers: {count: 4, service: {rate: 2000/s, distribution: exponential}}
+changes: [{at: 20s, consumers: 12}]

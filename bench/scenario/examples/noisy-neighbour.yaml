@@ -3,14 +3,14 @@
 # fair queuing or dedicated partitions each confine the delay to that tenant.
 name: noisy-neighbour
 question: One tenant overloads the consumers. Who is delayed, and what does each fix cost?
-randomSeed: 42
+seed: 42
 workload:
   duration: 30s
   rate: 11000/s
   users: {count: 20000}
   tenants: {count: 100, distribution: "hotset:1%,64%"}
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 850/s}}
+consumers: {count: 12, service: {rate: 850/s}}
 victims: {above: 10}
 strategies:
   - key-hash

@@ -3,14 +3,14 @@
 # little benefit.
 name: quiet-baseline
 question: Is plain key hashing good enough without hot keys?
-randomSeed: 42
+seed: 42
 workload:
   duration: 30s
   rate: 20000/s
   users: {count: 200000, distribution: "lognormal:0,1"}
   producers: 3
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 2500/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 2500/s, distribution: exponential}}
 strategies: [key-hash, sticky, two-choices]
 assert:
   - "key-hash: imbalance <= 1.2"

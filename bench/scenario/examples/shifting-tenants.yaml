@@ -3,7 +3,7 @@
 # for whichever tenant is busy.
 name: shifting-tenants
 question: Tenants peak at different times of day. Does a dedicated partition help?
-randomSeed: 42
+seed: 42
 workload:
   duration: 1d
   rate: 10/s
@@ -14,7 +14,7 @@ workload:
     - {key: tenant-1, rate: 4/s, from: 8h, to: 12h}
     - {key: tenant-2, rate: 4/s, from: 18h, to: 22h}
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 3/s}}
+consumers: {count: 12, service: {rate: 3/s}}
 victims: {of: [tenant-1, tenant-2], above: 10}
 strategies:
   - key-hash

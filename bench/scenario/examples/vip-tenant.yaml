@@ -3,7 +3,7 @@
 # workload.key=tenant+user, it spreads out and keeps per-user order.
 name: vip-tenant
 question: One tenant exceeds a consumer's throughput. Which strategy handles it, and at what cost?
-randomSeed: 42
+seed: 42
 workload:
   duration: 40s
   rate: 15000/s
@@ -11,10 +11,10 @@ workload:
   tenants: {count: 100, distribution: "zipf:1.4"}
   key: tenant
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 2000/s}}
+consumers: {count: 12, service: {rate: 2000/s}}
 strategies:
   - key-hash
-  - isolated: {top: 1, topic: vip, partitions: 4, members: 4}
-  - isolated: {top: 1, topic: vip, partitions: 4, members: 4, salts: 16}
+  - isolated: {top: 1, topic: vip, partitions: 4, consumers: 4}
+  - isolated: {top: 1, topic: vip, partitions: 4, consumers: 4, salts: 16}
   - salted: {above: 5%, salts: 8, place: placed}
   - two-choices

@@ -3,7 +3,7 @@
 # earlier one. Compare with --set workload.key=user.
 name: wrong-granularity
 question: Records are keyed by session instead of user. Do a user's records stay in order?
-randomSeed: 42
+seed: 42
 workload:
   duration: 30s
   rate: 20000/s
@@ -12,5 +12,5 @@ workload:
   order: user
   sessions: {records: 20}
 topic: {partitions: [12], client: java}
-consumers: {members: 12, service: {rate: 2000/s, distribution: exponential}}
+consumers: {count: 12, service: {rate: 2000/s, distribution: exponential}}
 strategies: [key-hash]

@@ -3,7 +3,7 @@
 # any hash. Compare with --set workload.key=user.
 name: wrong-key
 question: Records are keyed by country instead of user. How bad is it, and can a strategy help?
-randomSeed: 42
+seed: 42
 workload:
   duration: 20s
   rate: 24000/s
@@ -12,7 +12,7 @@ workload:
   key: group
   order: user
 topic: {partitions: [48], client: java}
-consumers: {members: 48, service: {rate: 1000/s}}
+consumers: {count: 48, service: {rate: 1000/s}}
 strategies:
   - key-hash
   - two-choices

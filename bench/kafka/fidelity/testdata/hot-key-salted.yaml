@@ -2,5 +2,5 @@ name: hot-key-salted
 question: The hot key uses eight salts in turn.
 workload: {replay: {trace: hot.csv.gz}}
 topic: {partitions: [12]}
-consumers: {members: 4, service: {rate: 100/s}}
-strategies: [salted: {top: 1, salts: 8, choose: turn}]
+consumers: {count: 4, service: {rate: 100/s}}
+strategies: [salted: {top: 1, salts: 8, choose: round-robin}]

@@ -2,5 +2,5 @@ name: join-cooperative
 question: A fifth member joins under backlog, with the cooperative-sticky assignor.
 workload: {replay: {trace: hot.csv.gz}}
 topic: {partitions: [12]}
-consumers: {members: 4, assignor: cooperative-sticky, service: {rate: 100/s}}
-changes: [{at: 24s, members: 5}]
+consumers: {count: 4, assignor: cooperative-sticky, service: {rate: 100/s}}
+changes: [{at: 24s, consumers: 5}]

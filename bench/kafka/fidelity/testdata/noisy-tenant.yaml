@@ -7,4 +7,4 @@ workload:
   tenants: {count: 40, distribution: "hotset:2.5%,30%"}
   key: tenant
 topic: {partitions: [12]}
-consumers: {members: 6, service: {rate: 100/s, distribution: exponential}}
+consumers: {count: 6, service: {rate: 100/s, distribution: exponential}}

@@ -2,5 +2,5 @@ name: scale-down
 question: Two of five members leave cleanly.
 workload: {duration: 40s, rate: 240/s, users: {count: 5000}}
 topic: {partitions: [12]}
-consumers: {members: 5, service: {rate: 100/s}}
-changes: [{at: 15s, members: 3}]
+consumers: {count: 5, service: {rate: 100/s}}
+changes: [{at: 15s, consumers: 3}]
