@@ -75,7 +75,7 @@
 //  8. The two records have different dedup keys.
 //  9. The two deliveries do not see the same store contents. Stores in memory or in a file are not shared
 //     between processes. Redis can evict keys or lose them in a failover, and a restored backup lacks recent keys.
-//  10. An operator overrides an unknown outcome with [deadletter.Replayer.ReplayUnsafe], although the e-mail was sent.
+//  10. An operator has an e-mail with an unknown outcome sent again, in the wrong belief that it was not sent.
 //
 // If the mail provider accepts an idempotency key, pass it the dedup key. That covers all cases except 8 for
 // as long as the provider keeps the key.

@@ -6,11 +6,11 @@
 //	replayer, err := deadletter.NewReplayer(queue, store, deadletter.ReplayerOptions{…})
 //	err = queue.Move(deadletter.Arrival(id, now, "operator", failure))
 //	approved, err := queue.ApproveBy(policy, now)
-//	disposition, err := replayer.Replay(ctx, approved[0], message, handle)
+//	disposition, err := replayer.Replay(ctx, approved[0], message, send)
 //
 // [Queue.Move] validates each transition and journals it before it takes effect. [Order.Edges] and
 // [Order.Extensions] list the legal transitions. A [Replayer] runs both checks. It checks
-// idempotency by claiming the key in the consumer's own dedup store.
+// idempotency with the consumer's own lookup, in the consumer's own dedup store.
 //
 // # Replay safety
 //
@@ -18,7 +18,7 @@
 // expired. The message must be within the retention (see Origin and Retention of [Failure]), and
 // no earlier claim may have an unknown outcome. Otherwise the record is archived as [Unsafe], even
 // if it was approved. No policy selects such a record. An operator checks with the receiver and
-// calls [Replayer.ReplayUnsafe] or [Replayer.ConfirmApplied].
+// calls [Replayer.ReplayUnsafe] or [Queue.Archive].
 //
 // The consumer applies the same rule with [dedup.Guard.DoAtMostOnce] and quarantines the messages
 // that it refuses. A consumer that calls [dedup.Guard.Do] can repeat an effect. The guarantee
@@ -33,12 +33,9 @@
 // Each [Queue.Move] syncs the journal. Only one process can open a journal, but any number can [Read]
 // it. The file is append-only, and each record uses a few hundred bytes of memory.
 //
-// A crash between an effect and its journal entry leaves the record unchanged. The next replay
-// archives it as [AlreadyDone] if the completion was stored, and otherwise as [Unsafe].
-//
 // Anyone who can write the journal can recompute its hash chain. To detect that, store
 // [Tail].Chain elsewhere.
 //
 // The journal holds no payloads or keys, because it could never delete them. They stay in the
-// dead-letter topic, whose retention must exceed the retention passed to [Queue.Expire].
+// dead-letter topic, and a record is archived as [PastRetention] when that topic deletes it.
 package deadletter

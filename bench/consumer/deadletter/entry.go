@@ -32,9 +32,7 @@ type Entry struct {
 type Failure struct {
 	Class   Class  `json:"class"`             // required
 	Service string `json:"service,omitempty"` // the failed service, e.g. payments
-	Error   string `json:"error,omitempty"`
 	Parent  string `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
-	Message string `json:"message,omitempty"` // location in the dead-letter topic, if it differs from the record ID
 
 	// Origin is the earliest time at which the effect could have been applied: when the first message
 	// with this dedup key was produced. Use the creation time of the event, minus any clock skew, and not
@@ -57,7 +55,7 @@ type Check struct {
 type Disposition uint8
 
 const (
-	// Reprocessed means that the message was handled again or resent to its topic.
+	// Reprocessed means that the message was sent to its original topic.
 	Reprocessed Disposition = iota + 1
 	// Transformed means that the message was converted to the current schema and reprocessed.
 	Transformed
@@ -69,14 +67,12 @@ const (
 	// Incompatible means that the message failed the schema check and needs manual handling.
 	Incompatible
 	// Unsafe means that the effect may have been applied. An operator resolves the record with
-	// [Replayer.ReplayUnsafe], [Replayer.ResendUnsafe], [Replayer.ConfirmApplied] or [Queue.Archive].
+	// [Replayer.ReplayUnsafe] or [Queue.Archive].
 	Unsafe
-	// PastRetention means that the record expired, or was deleted from its topic, before a replay.
+	// PastRetention means that the dead-letter topic deleted the record before a replay.
 	PastRetention
 	// Refused means that an operator rejected the replay.
 	Refused
-	// Superseded means that a later message with the same key made the replay obsolete.
-	Superseded
 	// Malformed means that the message lacks what a replay needs, such as its original topic.
 	Malformed
 )
@@ -84,7 +80,7 @@ const (
 var dispositionNames = [...]string{
 	Reprocessed: "reprocessed", Transformed: "transformed", Bounced: "bounced",
 	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention",
-	Refused: "refused", Superseded: "superseded", Malformed: "malformed",
+	Refused: "refused", Malformed: "malformed",
 }
 
 // State returns the final state that corresponds to d.
@@ -122,8 +118,7 @@ var (
 	ErrStateChanged = errors.New("the record's state has changed")
 	// ErrNotFound means that no record has the given ID.
 	ErrNotFound = errors.New("no such record")
-	// ErrDuplicate means that a record with the ID exists. This is normal after a redelivery, and
-	// the consumer can continue with the next message.
+	// ErrDuplicate means that a record with the ID exists.
 	ErrDuplicate = errors.New("the record already exists")
 )
 

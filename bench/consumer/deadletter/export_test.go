@@ -12,7 +12,7 @@ func Orders() []Order { return []Order{SchemaFirst, IdempotencyFirst} }
 
 func Dispositions() []Disposition {
 	var all []Disposition
-	for d := Reprocessed; d <= Superseded; d++ {
+	for d := Reprocessed; d <= Malformed; d++ {
 		all = append(all, d)
 	}
 	return all

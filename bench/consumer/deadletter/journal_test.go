@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"flag"
+	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
@@ -37,7 +37,7 @@ func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
 		step("a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst),
 		step("b \xe2\x80\xa8<\"\\n", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst),
 	} {
-		e.Failure.Error = "not UTF-8: \xff" + strings.Repeat("é", 10)
+		e.Failure.Service = "not UTF-8: \xff" + strings.Repeat("é", 10)
 		move(t, queue, e)
 		note()
 	}
@@ -249,7 +249,7 @@ func TestLongStrings(t *testing.T) {
 	move(t, queue, step("parent", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst))
 	move(t, queue, deadletter.Entry{
 		ID: id, To: deadletter.Quarantined, Actor: long, Reason: long, Note: long,
-		Failure: &deadletter.Failure{Class: deadletter.Class(long), Service: long, Error: long, Message: id},
+		Failure: &deadletter.Failure{Class: deadletter.Class(long), Service: long},
 	})
 	if err := queue.Move(step(id+"a", deadletter.Start, deadletter.Quarantined, deadletter.SchemaFirst)); err == nil {
 		t.Error("accepted an oversized ID")
@@ -299,8 +299,6 @@ func TestConvertedJournal(t *testing.T) {
 	}
 }
 
-var update = flag.Bool("update", false, "rewrite testdata/payments.journal")
-
 // The journal format must stay stable, so that existing journals remain readable.
 func TestJournalFormat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "payments.journal")
@@ -311,17 +309,5 @@ func TestJournalFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const golden = "testdata/payments.journal"
-	if *update {
-		if err := os.WriteFile(golden, got, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(got, want) {
-		t.Errorf("the journal is\n%s\nwant\n%s", got, want)
-	}
+	golden.Assert(t, string(got), "payments.journal")
 }

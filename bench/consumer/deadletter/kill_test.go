@@ -55,8 +55,8 @@ func TestKilledWriter(t *testing.T) {
 		if records = len(all); records < acknowledged {
 			t.Fatalf("%d records after %d were acknowledged", records, acknowledged)
 		}
-		if last := all[records-1]; last.Failure.Message != last.ID {
-			t.Fatalf("the journal ends at record %s, inside a batch that ends at %s", last.ID, last.Failure.Message)
+		if last := all[records-1]; last.Failure.Service != last.ID {
+			t.Fatalf("the journal ends at record %s, inside a batch that ends at %s", last.ID, last.Failure.Service)
 		}
 	}
 	t.Logf("%d kills, %d of them within a write; %d records in the last journal", kills, torn, records)
@@ -128,7 +128,7 @@ func TestWriterProcess(t *testing.T) {
 		var entries []deadletter.Entry
 		for ; next <= last; next++ {
 			entries = append(entries, deadletter.Arrival(strconv.Itoa(next), 1, "writer", deadletter.Failure{
-				Class: deadletter.DependencyDown, Message: strconv.Itoa(last),
+				Class: deadletter.DependencyDown, Service: strconv.Itoa(last), // marks the end of the batch
 			}))
 		}
 		if err := queue.Move(entries...); err != nil {

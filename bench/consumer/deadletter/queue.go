@@ -22,7 +22,7 @@ type Queue struct {
 	approvals      map[string]int // record count by approver
 }
 
-// New returns an in-memory queue for simulations and tests.
+// New returns an in-memory queue without a journal.
 func New(order Order) (*Queue, error) {
 	if _, err := order.MarshalText(); err != nil {
 		return nil, fmt.Errorf("check order: %w", err)
@@ -172,8 +172,8 @@ func (e *Entry) sanitize() error {
 	if e.Failure != nil {
 		f := *e.Failure // do not modify the caller's value
 		e.Failure = &f
-		names = append(names, f.Parent, f.Message)
-		texts = append(texts, &f.Service, &f.Error, (*string)(&f.Class))
+		names = append(names, f.Parent)
+		texts = append(texts, &f.Service, (*string)(&f.Class))
 	}
 	if e.Check != nil {
 		c := *e.Check

@@ -18,8 +18,7 @@ func step(id string, from, to deadletter.State, order deadletter.Order) deadlett
 	e := deadletter.Entry{Time: 5, ID: id, From: from, To: to, Actor: "test", Reason: "why not", Note: "by hand"}
 	first, _ := order.Checks()
 	if from == deadletter.Start {
-		e.Failure = &deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Error: errProvider.Error(),
-			Origin: 3}
+		e.Failure = &deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments", Origin: 3}
 		e.Failure.Retention = dedup.Forever
 	}
 	if from == deadletter.UnderReview && to == first {

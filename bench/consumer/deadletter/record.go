@@ -27,6 +27,9 @@ type Record struct {
 // Passed reports whether the record has passed the given check.
 func (r *Record) Passed(check State) bool { return check < End && r.passed[check] }
 
+// Approved reports whether the record is approved and has not finished its checks.
+func (r Record) Approved() bool { return r.State == SchemaCheck || r.State == IdempotencyCheck }
+
 func (r *Record) undecided() bool {
 	return r.ApprovedBy == "" && (r.State == Quarantined || r.State == UnderReview)
 }

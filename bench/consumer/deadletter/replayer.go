@@ -1,10 +1,10 @@
 package deadletter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -13,7 +13,6 @@ import (
 // A Message is the content of a record, read from the dead-letter topic.
 type Message struct {
 	Key     dedup.Key // the dedup key that the consumer uses
-	Version int       // schema version, starting at 1
 	Payload []byte
 
 	// MaybeApplied, if set, says why the effect may have been applied without a trace in the dedup store.
@@ -21,33 +20,32 @@ type Message struct {
 	MaybeApplied string
 }
 
-// A Replayer runs both checks on approved records and replays the records that pass.
-//
-// [Replayer.Replay] holds a claim in the consumer's dedup store, because a delayed retry could apply the effect
-// between a lookup and the replay. After [Replayer.Resend], the consumer's own claim prevents that.
-type Replayer struct {
-	queue *Queue
-	store dedup.Store
-	guard *dedup.Guard
-	o     ReplayerOptions
-
-	mu   sync.Mutex
-	busy map[string]bool // records that are being replayed
+// A SchemaResult is the result of the schema check.
+type SchemaResult struct {
+	Compatible bool
+	Finding    string // human-readable; required
+	// Transformed, if not nil, is the payload converted to the current schema. It is sent instead of the original.
+	Transformed []byte
 }
 
-// ReplayerOptions configures a [Replayer]. Actor, Schemas and Clock are required.
+// A Replayer runs both checks on approved records, and sends those that pass to their original topic.
+// It is not safe for concurrent use.
+type Replayer struct {
+	queue *Queue
+	guard *dedup.Guard
+	o     ReplayerOptions
+}
+
+// ReplayerOptions configures a [Replayer]. Actor, Schema and Clock are required.
 type ReplayerOptions struct {
-	Actor      string // name written to the journal
-	Schemas    SchemaChecker
-	Clock      func() Time // the store's clock, normally [dedup.Now]
-	Classifier Classifier  // classifies failed replays; the default is [Unclassified]
+	Actor string // name written to the journal
+	// Schema checks a payload against the consumer's current schema. An error means that the check could not be
+	// made, and leaves the record unchanged.
+	Schema func(payload []byte) (SchemaResult, error)
+	Clock  func() Time // the store's clock, normally [dedup.Now]
 
 	// Retention applies to records whose [Failure] has none.
 	Retention time.Duration
-
-	// RepeatsAreSafe declares that the effect is idempotent, however late it is repeated. No record is
-	// then archived as [Unsafe]. Do not set it if the receiver's idempotency keys expire.
-	RepeatsAreSafe bool
 }
 
 // NewReplayer returns a replayer for queue. store must be the consumer's dedup store.
@@ -57,220 +55,253 @@ func NewReplayer(queue *Queue, store dedup.Store, o ReplayerOptions) (*Replayer,
 		return nil, errors.New("replayer: queue is required")
 	case o.Actor == "":
 		return nil, errors.New("replayer: Actor is required")
-	case o.Schemas == nil:
-		return nil, errors.New("replayer: Schemas is required")
+	case o.Schema == nil:
+		return nil, errors.New("replayer: Schema is required")
 	}
 	guard, err := dedup.NewGuard(store, dedup.FailClosed, o.Clock)
 	if err != nil {
 		return nil, fmt.Errorf("replayer: %w", err)
 	}
-	if guard.Transactional() {
-		return nil, errors.New("replayer: a rollback would undo journaled replays: pass the store without InTx")
-	}
-	return &Replayer{queue: queue, store: store, guard: guard, o: o, busy: map[string]bool{}}, nil
+	return &Replayer{queue: queue, guard: guard, o: o}, nil
 }
 
-var (
-	// ErrNotApproved means that the record still awaits approval.
-	ErrNotApproved = errors.New("the record is not approved for replay")
-	// ErrBusy means that the dedup key is claimed, or that another call is working on the record.
-	// An idempotency check that finds an expired claim renews it, which also causes this error.
-	// Try again after the lease.
-	ErrBusy = errors.New("the record cannot be processed yet")
-	// ErrUnsafe means that the record was archived as [Unsafe] and needs a person's decision.
-	ErrUnsafe = errors.New("the replay is unsafe and needs a person's decision")
-	// ErrIncompatible means that the record was archived as [Incompatible].
-	ErrIncompatible = errors.New("the message is incompatible with the current schema")
-)
-
-// A Handler processes a message. See [dedup.Effect].
-type Handler func(ctx context.Context, payload []byte, token dedup.Token) (result []byte, err error)
-
-// Replay runs both checks and, if they pass, calls handle while holding the claim. If handle
-// fails, the record becomes [Bounced] and the message is quarantined as a new record.
-//
-// A nil error means that the effect was applied, now or earlier. An error without a disposition
-// leaves the record unfinished: try again. With a disposition the error is [ErrUnsafe],
-// [ErrIncompatible], the handler's error, or a failure to record the applied effect.
-func (p *Replayer) Replay(ctx context.Context, id string, m Message, handle Handler) (Disposition, error) {
-	return p.replay(ctx, id, m, nil, p.handling(ctx, m.Key, handle))
-}
-
-func (p *Replayer) handling(ctx context.Context, key dedup.Key, handle Handler) func(*attempt) outcome {
-	return func(f *attempt) outcome {
-		var found outcome
-		found.verdict, found.err = p.claim(ctx, key, f, func(ctx context.Context, token dedup.Token) ([]byte, error) {
-			f.idempotency += fmt.Sprintf(", claimed with token %d", token)
-			result, err := handle(ctx, f.schema.Payload, token)
-			if err != nil && ctx.Err() == nil {
-				found.bounced = err
-			}
-			return result, err
-		})
-		return found
-	}
-}
+// ErrNotApproved means that the record still awaits approval.
+var ErrNotApproved = errors.New("the record is not approved for replay")
 
 // A Sender produces a message to its original topic.
 type Sender func(ctx context.Context, payload []byte) error
 
-// Resend runs both checks and, if they pass, sends the message to its original topic. It releases
-// the claim first, so that the consumer can take it. If the consumer fails again, it should
-// quarantine the message with id as the Parent of its [Failure]. Errors are the same as for
-// Replay, except that nil means that the message was sent or already applied.
+// Replay runs both checks on an approved record. It sends the message if they pass, and otherwise archives the
+// record as [AlreadyDone], [Incompatible] or [Unsafe]. After an error the record is unfinished, and the call can be
+// repeated. The error wraps [dedup.ErrInProgress] if the dedup key is claimed.
 //
-// The check does not cover the time until the copy is consumed. A consumer that must not repeat
-// the effect has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
+// The checks do not cover the time until the copy is consumed, so the consumer must claim the key too. A consumer
+// that must not repeat the effect has to call [dedup.Guard.DoAtMostOnce] with the origin of the first message.
+// If the consumer fails again, quarantine the message with id as the Parent of its [Failure].
 //
 // The record moves to the second check before it is sent, and stays there after a crash or a failed send.
 // The next call counts it as replayed if its effect has been applied since, and otherwise sends it again.
-func (p *Replayer) Resend(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
-	return p.replay(ctx, id, m, nil, p.sending(ctx, m.Key, send))
-}
-
-func (p *Replayer) sending(ctx context.Context, key dedup.Key, send Sender) func(*attempt) outcome {
-	return func(f *attempt) outcome {
-		verdict, err := p.claim(ctx, key, f,
-			func(context.Context, dedup.Token) ([]byte, error) { return nil, errUnclaimed })
-		if !errors.Is(err, errUnclaimed) {
-			return outcome{verdict: verdict, err: err, maybeSent: p.queue.MaybeSent(f.record.ID)}
-		}
-		if err = f.beforeSend(); err == nil {
-			err = send(ctx, f.schema.Payload)
-		}
-		if err != nil {
-			return outcome{verdict: dedup.Wait, err: err}
-		}
-		return outcome{verdict: dedup.Applied}
-	}
-}
-
-// These errors make the guard release a claim without applying an effect.
-var (
-	errSchemaFailed = errors.New("the schema check has not passed")
-	errUnclaimed    = errors.New("the key is free")
-)
-
-// claim runs the idempotency check. If both checks pass, it runs effect while holding the claim.
-func (p *Replayer) claim(ctx context.Context, key dedup.Key, f *attempt, effect dedup.Effect) (dedup.Verdict, error) {
-	apply := func(ctx context.Context, token dedup.Token) ([]byte, error) {
-		if !f.schema.Compatible {
-			return nil, errSchemaFailed
-		}
-		if err := f.reopen(); err != nil {
-			return nil, err
-		}
-		return effect(ctx, token)
-	}
-	switch {
-	case f.decision != nil:
-		f.reason = f.decision.By + " confirmed that the effect was not applied"
-	case p.o.RepeatsAreSafe:
-		f.reason = "the effect is declared idempotent"
-	default:
-		f.reason, f.idempotency = "both checks passed", "not applied yet"
-		return p.atMostOnce(ctx, key, f, apply)
-	}
-	f.idempotency = f.reason
-	verdict, _, err := p.guard.Do(ctx, key, apply)
-	return verdict, err
-}
-
-// An outcome is the result of the idempotency check and the handler.
-type outcome struct {
-	verdict dedup.Verdict
-	bounced error // the handler's error
-	err     error
-
-	maybeSent bool // an earlier attempt began to send the message
-}
-
-// replay implements Replay, Resend and their variants for unsafe records.
-func (p *Replayer) replay(
-	ctx context.Context, id string, m Message, d *Decision, apply func(*attempt) outcome,
-) (Disposition, error) {
-	if err := p.begin(id); err != nil {
-		return 0, err
-	}
-	defer p.end(id)
-	r, err := p.eligible(id, d)
-	if err != nil {
-		return 0, err
-	}
-	f := attempt{replayer: p, record: &r, decision: d, maybeApplied: m.MaybeApplied}
-	f.schema = p.o.Schemas.Check(m.Version, m.Payload)
-	if f.schema.Err != nil {
-		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", id, f.schema.Err)
-	}
-	if !f.schema.Compatible && p.queue.order == SchemaFirst {
-		return f.incompatible()
-	}
-	found := apply(&f)
-	switch {
-	case errors.Is(found.err, errSchemaFailed):
-		return f.incompatible()
-	case found.verdict == dedup.Skipped && found.maybeSent:
-		return p.queue.ConfirmSent(id, p.o.Actor, "the effect was applied after an interrupted send", p.o.Clock())
-	case found.verdict == dedup.Skipped:
-		return f.alreadyDone()
-	case found.bounced != nil:
-		return f.bounced(found.bounced)
-	case errors.Is(found.err, dedup.ErrUnknownOutcome):
-		return f.unsafe(found.err.Error())
-	case found.verdict == dedup.Wait:
-		return 0, p.unfinished(ctx, id, m.Key, found.err)
-	}
-	return f.replayed(found.err)
-}
-
-// eligible returns the record if it may be replayed. It must be approved or, if d is not nil,
-// archived as Unsafe.
-func (p *Replayer) eligible(id string, d *Decision) (Record, error) {
+func (p *Replayer) Replay(ctx context.Context, id string, m Message, send Sender) (Disposition, error) {
 	r, ok := p.queue.Get(id)
 	switch {
 	case !ok:
-		return r, fmt.Errorf("record %q: %w", id, ErrNotFound)
-	case d != nil:
-		if r.Disposition != Unsafe {
-			return r, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrStateChanged)
-		}
-		if d.By == "" || d.Reason == "" {
-			return r, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
-		}
+		return 0, fmt.Errorf("record %q: %w", id, ErrNotFound)
 	case r.State.Final():
-		return r, fmt.Errorf("record %q: %w: it is %s", id, ErrStateChanged, r.State)
-	case r.State != SchemaCheck && r.State != IdempotencyCheck:
-		return r, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
+		return 0, fmt.Errorf("record %q: %w: it is %s", id, ErrStateChanged, r.State)
+	case !r.Approved():
+		return 0, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
 	}
-	return r, nil
+	a := attempt{Replayer: p, record: r, message: m}
+	return a.run(ctx, send)
 }
 
-// unfinished wraps a retryable error from the guard. If the key is claimed, it returns ErrBusy
-// with the time to wait.
-func (p *Replayer) unfinished(ctx context.Context, id string, key dedup.Key, err error) error {
-	if !errors.Is(err, dedup.ErrInProgress) {
-		return fmt.Errorf("record %q: %w", id, err)
-	}
-	now, wait := p.o.Clock(), "when the lease has ended"
-	if held, ok, err := p.store.Peek(ctx, key, now); err == nil && ok && held.Outcome == dedup.InProgress {
-		wait = fmt.Sprint("in ", time.Duration(held.Expires-now).Truncate(time.Second)+time.Second)
-	}
-	return fmt.Errorf("record %q: %w: the last attempt or idempotency check still has a lease on its dedup key: "+
-		"try again %s", id, ErrBusy, wait)
+// A Decision records who verified that the effect of an [Unsafe] record was not applied. Both
+// fields are required and are journaled. Verify only after the last attempt with that dedup key,
+// including attempts for other records.
+type Decision struct {
+	By     string // the person
+	Reason string // the evidence, such as "the provider lists no charge for p-17"
 }
 
-func (p *Replayer) begin(id string) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.busy[id] {
-		return fmt.Errorf("record %q: %w: another call is working on it", id, ErrBusy)
+// ReplayUnsafe replays an [Unsafe] record after a person has confirmed that its effect was not applied.
+// The schema check still applies, and a completion in the store still gives [AlreadyDone]. The consumer does
+// not know the decision, so one that calls [dedup.Guard.DoAtMostOnce] refuses the message again.
+//
+// The decision is journaled before the send and covers only this call. After a crash, [Replayer.Replay] checks the
+// record again. Errors are those of Replay, [ErrEvidence] if the decision is incomplete, and [ErrStateChanged] if
+// the record is not unsafe.
+func (p *Replayer) ReplayUnsafe(ctx context.Context, id string, d Decision, m Message, s Sender) (Disposition, error) {
+	r, ok := p.queue.Get(id)
+	switch {
+	case !ok:
+		return 0, fmt.Errorf("record %q: %w", id, ErrNotFound)
+	case r.Disposition != Unsafe:
+		return 0, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrStateChanged)
+	case d.By == "" || d.Reason == "":
+		return 0, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
 	}
-	p.busy[id] = true
-	return nil
+	a := attempt{Replayer: p, record: r, message: m, decision: &d}
+	return a.run(ctx, s)
 }
 
-func (p *Replayer) end(id string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.busy, id)
+// An attempt is one replay of a record.
+type attempt struct {
+	*Replayer
+	record   Record
+	message  Message
+	decision *Decision // nil unless a person replays an unsafe record
+	schema   SchemaResult
+}
+
+func (a *attempt) run(ctx context.Context, send Sender) (Disposition, error) {
+	id := a.record.ID
+	var err error
+	if a.schema, err = a.o.Schema(a.message.Payload); err != nil {
+		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", id, err)
+	}
+	if !a.schema.Compatible && a.queue.order == SchemaFirst {
+		return a.archiveIncompatible()
+	}
+	done, err := a.lookUp(ctx)
+	switch {
+	case errors.Is(err, dedup.ErrUnknownOutcome):
+		return a.finish(Entry{
+			Disposition: Unsafe, Reason: err.Error(), Note: "ask the receiver whether the effect was applied",
+			Check: &Check{Of: IdempotencyCheck, Finding: err.Error()},
+		})
+	case err != nil:
+		return 0, fmt.Errorf("record %q: %w", id, err)
+	case done && a.queue.MaybeSent(id):
+		return a.queue.ConfirmSent(id, a.o.Actor, "the effect was applied after an interrupted send", a.o.Clock())
+	case done:
+		return a.finish(Entry{
+			Disposition: AlreadyDone, Reason: "the effect was already applied",
+			Check: &Check{Of: IdempotencyCheck, Finding: "already applied"},
+		})
+	case !a.schema.Compatible:
+		return a.archiveIncompatible()
+	}
+
+	// Entering the second check is the journal's only sign that the message may have been sent.
+	if err := a.queue.Move(a.toSecondCheck()...); err != nil {
+		return 0, err
+	}
+	a.record, _ = a.queue.Get(id)
+	payload, last := a.message.Payload, Entry{Disposition: Reprocessed, Reason: "both checks passed"}
+	if a.schema.Transformed != nil {
+		payload, last.Disposition = a.schema.Transformed, Transformed
+	}
+	if a.decision != nil {
+		last.Reason = a.passed(IdempotencyCheck).Finding
+	}
+	if err := send(ctx, payload); err != nil {
+		return 0, fmt.Errorf("record %q: %w", id, err)
+	}
+	last.Check = a.passed(a.record.State)
+	return a.finish(last)
+}
+
+// errFree makes the guard release its claim, so that the consumer can take it.
+var errFree = errors.New("the key is free")
+
+// lookUp is the idempotency check. It goes through a guard, as the consumer does, and reports whether the effect is
+// done. The error wraps [dedup.ErrUnknownOutcome] if the store cannot prove either answer.
+func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
+	var verdict dedup.Verdict
+	var doubt error
+	origin := min(a.record.Failure.Origin, a.record.Quarantined)
+	if a.decision != nil {
+		verdict, _, err = a.guard.Do(ctx, a.message.Key, func(context.Context, dedup.Token) ([]byte, error) {
+			return nil, errFree
+		})
+	} else {
+		verdict, _, err = a.guard.DoAtMostOnce(ctx, a.message.Key, origin, func(context.Context, dedup.Token) ([]byte, error) {
+			doubt = a.doubt(origin)
+			return nil, errFree
+		})
+	}
+	if errors.Is(err, errFree) {
+		return false, doubt // The guard's error has the dedup key, which must stay out of the journal.
+	}
+	return verdict == dedup.Skipped, err
+}
+
+// doubt returns why a free key does not prove that the effect was never applied, or nil. The retention recorded
+// with the failure counts, because it may be shorter than the current one, which the guard has checked.
+func (a *attempt) doubt(origin Time) error {
+	retention := cmp.Or(a.record.Failure.Retention, a.o.Retention)
+	var cause string
+	switch age := time.Duration(a.o.Clock() - origin); {
+	case retention <= 0:
+		cause = "the consumer fails open or did not set Failure.Retention"
+	case retention != dedup.Forever && origin <= 0:
+		cause = "dedup entries expire and the age of the message is unknown"
+	case age > retention:
+		cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age.Round(time.Millisecond), retention)
+	case a.record.Failure.Class == UnknownOutcome:
+		cause = "an attempt of the consumer ended without a result"
+	case a.message.MaybeApplied != "":
+		cause = a.message.MaybeApplied
+	default:
+		return nil
+	}
+	return fmt.Errorf("%w: %s", dedup.ErrUnknownOutcome, cause)
+}
+
+func (a *attempt) archiveIncompatible() (Disposition, error) {
+	return a.finish(Entry{
+		Disposition: Incompatible, Reason: "incompatible with the current schema",
+		Note:  "needs manual handling: " + a.schema.Finding,
+		Check: &Check{Of: SchemaCheck, Finding: a.schema.Finding},
+	})
+}
+
+func (a *attempt) passed(check State) *Check {
+	finding := "not applied yet"
+	switch {
+	case check == SchemaCheck:
+		finding = a.schema.Finding
+	case a.decision != nil:
+		finding = a.decision.By + " confirmed that the effect was not applied"
+	}
+	return &Check{Of: check, Passed: true, Finding: finding}
+}
+
+// toFirstCheck returns the entries that reopen an unsafe record with the person's decision. Other records need none.
+func (a *attempt) toFirstCheck() []Entry {
+	if a.record.State != Archived {
+		return nil
+	}
+	first, _ := a.queue.order.Checks()
+	now, id, d := a.o.Clock(), a.record.ID, a.decision
+	return []Entry{
+		{Time: now, ID: id, From: Archived, To: UnderReview, Actor: d.By, Reason: d.Reason},
+		{Time: now, ID: id, From: UnderReview, To: first, Actor: d.By, Reason: d.Reason, ApprovedBy: d.By},
+	}
+}
+
+// toSecondCheck returns the entries that take the record through the first check, unless it is past it.
+func (a *attempt) toSecondCheck() []Entry {
+	first, second := a.queue.order.Checks()
+	if a.record.State == second {
+		return nil
+	}
+	return append(a.toFirstCheck(), Entry{
+		Time: a.o.Clock(), ID: a.record.ID, From: first, To: second, Actor: a.o.Actor, Reason: "passed",
+		Check: a.passed(first),
+	})
+}
+
+// finish atomically journals the way to the check that decided, and the final transition last.
+func (a *attempt) finish(last Entry) (Disposition, error) {
+	first, second := a.queue.order.Checks()
+	entries, from := a.toSecondCheck(), second
+	if last.Check.Of == first && a.record.State != second {
+		entries, from = a.toFirstCheck(), first
+	}
+	last.Time, last.ID, last.Actor = a.o.Clock(), a.record.ID, a.o.Actor
+	last.From, last.To = from, last.Disposition.State()
+	if err := a.queue.Move(append(entries, last)...); err != nil {
+		return 0, err
+	}
+	return last.Disposition, nil
+}
+
+// MaybeSent reports whether [Replayer.Replay] began to send the record and has not journaled the result.
+func (q *Queue) MaybeSent(id string) bool {
+	r, _ := q.Get(id)
+	_, second := q.order.Checks()
+	return r.State == second
+}
+
+// ConfirmSent finishes a record for which [Queue.MaybeSent] is true. The reason gives the evidence.
+func (q *Queue) ConfirmSent(id, actor, reason string, now Time) (Disposition, error) {
+	_, second := q.order.Checks()
+	if err := q.Move(Entry{
+		Time: now, ID: id, From: second, To: Replayed, Disposition: Reprocessed, Actor: actor, Reason: reason,
+		Check: &Check{Of: second, Passed: true, Finding: "passed before the send"},
+	}); err != nil {
+		return 0, err
+	}
+	return Reprocessed, nil
 }

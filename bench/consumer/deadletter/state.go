@@ -21,7 +21,7 @@ const (
 	SchemaCheck
 	// IdempotencyCheck tests whether the effect was already applied.
 	IdempotencyCheck
-	// Replayed is the final state of a message that passed both checks and was handled again.
+	// Replayed is the final state of a message that passed both checks and was sent again.
 	Replayed
 	// Archived is the final state of a message that is not replayed.
 	Archived

@@ -79,7 +79,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	}
 	defer r.producer.Close()
 	r.replayer, err = deadletter.NewReplayer(t.queue, &readOnly{Store: o.Store.store, history: o.Store.history},
-		deadletter.ReplayerOptions{Actor: actor, Schemas: validator(o.Schema), Clock: dedup.Now, Retention: o.TTL})
+		deadletter.ReplayerOptions{Actor: actor, Schema: r.checkSchema, Clock: dedup.Now, Retention: o.TTL})
 	if err != nil {
 		return nil, err
 	}
@@ -200,14 +200,11 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 	message := deadletter.Message{Key: key, Payload: l.record.Value, MaybeApplied: r.maybeApplied[l.identity()]}
 	send := func(ctx context.Context, _ []byte) error { return r.send(ctx, l) }
 	if r.NotApplied != nil {
-		_, err = r.replayer.ResendUnsafe(ctx, l.id, *r.NotApplied, message, send)
+		_, err = r.replayer.ReplayUnsafe(ctx, l.id, *r.NotApplied, message, send)
 	} else {
-		_, err = r.replayer.Resend(ctx, l.id, message, send)
+		_, err = r.replayer.Replay(ctx, l.id, message, send)
 	}
-	switch {
-	case errors.Is(err, deadletter.ErrUnsafe), errors.Is(err, deadletter.ErrIncompatible):
-		return nil // The record is archived.
-	case errors.Is(err, deadletter.ErrBusy):
+	if errors.Is(err, dedup.ErrInProgress) {
 		return notChecked{errors.New("a consumer holds a claim on the dedup key; repeat the command after its lease expires")}
 	}
 	return err
@@ -283,16 +280,13 @@ func (r *run) send(ctx context.Context, l *letter) error {
 	return nil
 }
 
-// A validator is a [deadletter.SchemaChecker] that never converts payloads.
-type validator serde.Validator
-
-func (v validator) Check(_ int, payload []byte) deadletter.SchemaResult {
-	switch finding, err := v(payload); {
+func (r *run) checkSchema(payload []byte) (deadletter.SchemaResult, error) {
+	switch finding, err := r.Schema(payload); {
 	case errors.Is(err, serde.ErrIncompatible):
-		return deadletter.SchemaResult{Finding: err.Error()}
+		return deadletter.SchemaResult{Finding: err.Error()}, nil
 	case err != nil:
-		return deadletter.SchemaResult{Err: notChecked{err}}
+		return deadletter.SchemaResult{}, notChecked{err}
 	default:
-		return deadletter.SchemaResult{Compatible: true, Payload: payload, Finding: finding}
+		return deadletter.SchemaResult{Compatible: true, Finding: finding}, nil
 	}
 }
