@@ -1,8 +1,5 @@
 package deadletter
 
-// Undecided returns the size of the index of unapproved records.
-func (q *Queue) Undecided() int { return max(q.byAge.tree.Len(), q.byCause.tree.Len()) }
-
 // States returns the six states that a record can be in.
 func States() []State {
 	return []State{Quarantined, UnderReview, SchemaCheck, IdempotencyCheck, Replayed, Archived}

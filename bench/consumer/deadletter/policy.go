@@ -91,35 +91,28 @@ func (q *Queue) Select(p *Policy, now Time) ([]string, error) {
 	}
 	q.mu.RLock()
 	defer q.mu.RUnlock()
-	matches, before := q.matching(p, now)
-	if p.exceeded(matches.len() + before) {
-		return nil, fmt.Errorf("policy %q: %w: %d records match and %d were approved before, but max is %d: "+
-			"narrow the window or raise max", p.Name, ErrBroad, matches.len(), before, p.Max)
-	}
 	var ids []string
-	for _, r := range matches.records() {
-		ids = append(ids, r.ID)
+	for _, id := range q.ids {
+		if r := q.records[id]; r.AwaitsApproval() && p.matches(r, now) {
+			ids = append(ids, id)
+		}
+	}
+	if before := q.approvals[p.approver()]; p.OlderThan == 0 && len(ids)+before > p.Max {
+		return nil, fmt.Errorf("policy %q: %w: %d records match and %d were approved before, but max is %d: "+
+			"narrow the window or raise max", p.Name, ErrBroad, len(ids), before, p.Max)
 	}
 	return ids, nil
 }
 
-// matching returns the unapproved records that match p and the number that p approved earlier. Unless p selects
-// by age, it skips messages whose replay has already failed, because they need manual review. q must be locked.
-func (q *Queue) matching(p *Policy, now Time) (matches span, before int) {
-	before = q.approvals[p.approver()]
+// matches reports whether p covers r. Unless p selects by age, it skips messages whose replay has already failed,
+// because they need manual review.
+func (p *Policy) matches(r *Record, now Time) bool {
 	if p.OlderThan > 0 {
-		return q.olderThan(Time(p.OlderThan), now), before
+		return now-r.Quarantined > Time(p.OlderThan)
 	}
-	cause := Failure{Service: p.Service, Class: p.Class}
-	return q.byCause.between(&Record{Failure: cause, Quarantined: Time(p.From)},
-		&Record{Failure: cause, Quarantined: Time(p.To)}), before
+	inWindow := Time(p.From) <= r.Quarantined && r.Quarantined <= Time(p.To)
+	return inWindow && r.Replays == 0 && r.Failure.Service == p.Service && r.Failure.Class == p.Class
 }
-
-func (q *Queue) olderThan(age, now Time) span {
-	return q.byAge.between(&Record{}, &Record{Quarantined: now - age - 1})
-}
-
-func (p *Policy) exceeded(records int) bool { return p.OlderThan == 0 && records > p.Max }
 
 func (p *Policy) approver() string { return "policy " + p.Name + " of " + p.ApprovedBy }
 
@@ -190,7 +183,7 @@ func (q *Queue) Archive(ids []string, d Disposition, by, reason string, now Time
 	for _, id := range ids {
 		r, _ := q.Get(id)
 		e := Entry{Time: now, ID: id, From: r.State, To: UnderReview, Actor: by, Reason: reason}
-		if r.State == Quarantined || r.State == Archived {
+		if r.State == Archived { // Only an unsafe record can be reopened.
 			entries = append(entries, e)
 			e.From = UnderReview
 		}
@@ -198,21 +191,4 @@ func (q *Queue) Archive(ids []string, d Disposition, by, reason string, now Time
 		entries = append(entries, e)
 	}
 	return q.Move(entries...)
-}
-
-// Expire archives unapproved records older than retention and returns their IDs in arrival order.
-func (q *Queue) Expire(retention time.Duration, now Time) ([]string, error) {
-	q.mu.RLock()
-	expired := q.olderThan(Time(retention), now).records()
-	q.mu.RUnlock()
-	var ids []string
-	var entries []Entry
-	for _, r := range expired {
-		ids = append(ids, r.ID)
-		entries = append(entries, Entry{
-			Time: now, ID: r.ID, From: r.State, To: Archived, Disposition: PastRetention,
-			Actor: "retention", Reason: fmt.Sprintf("older than %s", retention),
-		})
-	}
-	return ids, q.Move(entries...)
 }

@@ -105,11 +105,6 @@ func TestSelection(t *testing.T) {
 		!slices.Equal(got, []string{"early", "other service", "other class"}) {
 		t.Errorf("older than 100 at 161: %v, %v", got, err)
 	}
-
-	// Approved records must leave the index that policies scan.
-	if got := queue.Undecided(); got != 6 {
-		t.Errorf("policies consider %d records, want 6 of 8", got)
-	}
 }
 
 // Approval is all or nothing.
@@ -130,27 +125,6 @@ func TestFrozenSelection(t *testing.T) {
 	}
 	if err := queue.Approve([]string{"a", "z"}, "on-call", "fixed", 9); !errors.Is(err, deadletter.ErrNotFound) {
 		t.Errorf("%v, want %v", err, deadletter.ErrNotFound)
-	}
-}
-
-// Only unapproved records expire.
-func TestRetention(t *testing.T) {
-	queue := newQueue(t, deadletter.SchemaFirst)
-	for id, state := range map[string]deadletter.State{"a": deadletter.Quarantined, "b": deadletter.UnderReview,
-		"c": deadletter.SchemaCheck} {
-		advanceTo(t, queue, id, state)
-	}
-	for _, row := range []struct {
-		now  deadletter.Time
-		want int
-	}{{105, 0}, {106, 2}, {107, 0}} { // the records arrived at time 5
-		if got, err := queue.Expire(100, row.now); len(got) != row.want || err != nil {
-			t.Errorf("at %d: %q, %v, want %d", row.now, got, err, row.want)
-		}
-	}
-	if r, _ := queue.Get("a"); r.State != deadletter.Archived || r.Disposition != deadletter.PastRetention ||
-		r.Reason == "" {
-		t.Errorf("%+v", r)
 	}
 }
 

@@ -18,8 +18,7 @@ type Queue struct {
 	ids     []string // in arrival order
 	journal *journal // nil for an in-memory queue
 
-	byAge, byCause index          // records that await approval
-	approvals      map[string]int // record count by approver
+	approvals map[string]int // record count by approver
 }
 
 // New returns an in-memory queue without a journal.
@@ -29,7 +28,6 @@ func New(order Order) (*Queue, error) {
 	}
 	return &Queue{
 		order: order, records: make(map[string]*Record), approvals: make(map[string]int),
-		byAge: newIndex(compareAge), byCause: newIndex(compareCause),
 	}, nil
 }
 
@@ -98,7 +96,7 @@ func (b *batch) add(e Entry) error {
 	case r != nil && e.From == Start:
 		return e.refused(ErrDuplicate)
 	case r == nil:
-		r = &Record{arrival: len(b.queue.ids) + len(b.ids)}
+		r = new(Record)
 	}
 	if err := b.queue.order.transition(r, e); err != nil {
 		return e.refused(err)
@@ -127,13 +125,6 @@ func (b *batch) commit() {
 		before := q.records[id]
 		if r.ApprovedBy != "" && (before == nil || before.ApprovedBy == "") {
 			q.approvals[r.ApprovedBy]++
-		}
-		if r.undecided() {
-			q.byAge.tree.Load(r)
-			q.byCause.tree.Load(r)
-		} else if before != nil && before.undecided() {
-			q.byAge.tree.Delete(r)
-			q.byCause.tree.Delete(r)
 		}
 		q.records[id] = r
 	}

@@ -2,7 +2,6 @@ package deadletter_test
 
 import (
 	"errors"
-	"math"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -217,20 +216,6 @@ func anyEntry(t *rapid.T, queue *deadletter.Queue) deadletter.Entry {
 	return e
 }
 
-// checkUndecided compares the index of unapproved records with a full scan.
-func checkUndecided(t *rapid.T, queue *deadletter.Queue) {
-	all := deadletter.Policy{Name: "all", ApprovedBy: "on-call", OlderThan: 1, Unsafe: true}
-	var want []string
-	for r := range queue.All() {
-		if r.State == deadletter.Quarantined || r.State == deadletter.UnderReview {
-			want = append(want, r.ID)
-		}
-	}
-	if got, err := queue.Select(&all, math.MaxInt64); err != nil || !slices.Equal(got, want) {
-		t.Fatalf("a policy selects %q, %v, want %q", got, err, want)
-	}
-}
-
 // Under random entries, no record is replayed unchecked or leaves a final state, and the journal
 // matches memory.
 func TestRandomHistories(t *testing.T) {
@@ -262,7 +247,6 @@ func TestRandomHistories(t *testing.T) {
 					t.Fatalf("%s left %s", r.ID, r.State)
 				}
 			}
-			checkUndecided(t, queue)
 			for _, e := range entries {
 				if e.Check != nil && e.Check.Passed {
 					passed[e.ID][e.Check.Of] = true

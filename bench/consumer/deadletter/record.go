@@ -20,19 +20,17 @@ type Record struct {
 
 	Actor, Reason, Note string
 
-	passed  [End]bool // indexed by SchemaCheck and IdempotencyCheck
-	arrival int       // position in the queue
+	passed [End]bool // indexed by SchemaCheck and IdempotencyCheck
 }
 
 // Passed reports whether the record has passed the given check.
 func (r *Record) Passed(check State) bool { return check < End && r.passed[check] }
 
+// AwaitsApproval reports whether nobody has decided on the record yet.
+func (r Record) AwaitsApproval() bool { return r.State == Quarantined || r.State == UnderReview }
+
 // Approved reports whether the record is approved and has not finished its checks.
 func (r Record) Approved() bool { return r.State == SchemaCheck || r.State == IdempotencyCheck }
-
-func (r *Record) undecided() bool {
-	return r.ApprovedBy == "" && (r.State == Quarantined || r.State == UnderReview)
-}
 
 // transition validates e and applies it to r. [Queue.Move] and [Read] both use it, so journals
 // obey the same rules as live changes.
