@@ -47,8 +47,8 @@ var redriveApprove = command{
 	name:    "approve",
 	args:    "TOPIC [ID...]",
 	summary: "Approve dead letters for a replay",
-	help: `Approves the selected records that are waiting now. It sends nothing, and creates the journal
-if it is missing.
+	help: `Approves the selected records that are quarantined now. It sends nothing, and creates the
+journal if it is missing.
 
 Example:
   keyspread redrive approve kafka://localhost:9092/payments.dlt --journal dlt.journal \

@@ -41,7 +41,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	arrivalRate := float64(s.Arrivals) / s.WindowSeconds
 	d.Summarize("In the last %s, %s arrived (%s).", units.Duration(s.WindowSeconds*float64(time.Second)),
 		units.Plural(s.Arrivals, "record"), units.FormatRate(arrivalRate))
-	gauge("depth", "Records that are waiting, approved or unsafe.", float64(len(s.Records)))
+	gauge("depth", "Records that are quarantined, approved or unsafe.", float64(len(s.Records)))
 	gauge("oldest_age_seconds", "Time since the first failure of the oldest unresolved record.", *cmp.Or(oldest, new(0.0)))
 	gauge("oldest_produced_age_seconds", "Time since the oldest unresolved record was produced.",
 		*cmp.Or(oldestProduced, new(0.0)))
@@ -88,7 +88,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("The time of the failure is unknown for %s, as with Kafka Connect. "+
 			"The ages and the arrival rate use the time when they were produced.", units.Plural(n, "record")))
 	}
-	d.Explain("A record is unresolved if it is waiting for approval, approved but not yet replayed, or unsafe.")
+	d.Explain("A record is unresolved if it is quarantined, approved but not yet replayed, or unsafe.")
 	d.Explain("A failed replay keeps the time of its first failure.")
 	return d
 }

@@ -32,6 +32,21 @@ func (r Record) AwaitsApproval() bool { return r.State == Quarantined || r.State
 // Approved reports whether the record is approved and has not finished its checks.
 func (r Record) Approved() bool { return r.State == SchemaCheck || r.State == IdempotencyCheck }
 
+// Unresolved reports whether the record still needs an operator: it is not in a final state, or it is [Unsafe].
+func (r Record) Unresolved() bool { return !r.State.Final() || r.Disposition == Unsafe }
+
+// Status returns one word for the record. It is the name of its state until it is approved, and "approved" during
+// the checks. In a final state it is the name of its disposition, except that a plain replay is "replayed".
+func (r Record) Status() string {
+	switch {
+	case r.Approved():
+		return "approved"
+	case r.State.Final() && r.Disposition != Reprocessed:
+		return r.Disposition.String()
+	}
+	return r.State.String()
+}
+
 // transition validates e and applies it to r. [Queue.Move] and [Read] both use it, so journals
 // obey the same rules as live changes.
 func (o Order) transition(r *Record, e Entry) error {

@@ -383,7 +383,7 @@ type event struct {
 
 func (s *system) unresolved() (ids []string) {
 	for r := range s.queue.All() {
-		if !r.State.Final() || r.Disposition == deadletter.Unsafe {
+		if r.Unresolved() {
 			ids = append(ids, r.ID)
 		}
 	}

@@ -28,7 +28,7 @@ func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*
 		case !known:
 			return nil, fmt.Errorf("unknown record %q; keyspread redrive status --format csv lists the IDs", id)
 		case !eligible(r):
-			return nil, fmt.Errorf("the record %q is %s, so this command cannot change it", id, describe(r))
+			return nil, fmt.Errorf("the record %q is %s, so this command cannot change it", id, r.Status())
 		}
 		ids[id] = true
 	}
@@ -86,12 +86,12 @@ type Outcome struct {
 	Topic string           `json:"topic,omitempty"` // the original topic
 	Group string           `json:"group,omitempty"`
 	Class deadletter.Class `json:"class"`
-	// State is approved, [Replayed], [NotChecked] or the name of a [deadletter.Disposition].
+	// State is [NotChecked] or the [deadletter.Record.Status].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
 }
 
-// States that are not the name of a disposition.
+// States of an [Outcome] that are not the name of a disposition.
 const (
 	Replayed   = "replayed"    // sent to its original topic, and not dead-lettered again
 	NotChecked = "not-checked" // a check could not be made, so the record is unchanged
@@ -110,7 +110,7 @@ func (t *Topic) result(action Action, letters []*letter) *Result {
 
 func (t *Topic) outcome(l *letter) Outcome {
 	r := t.state(l.id)
-	o := Outcome{ID: l.id, Topic: l.Topic, Group: l.Group, Class: l.Class, State: describe(r), Reason: r.Reason}
+	o := Outcome{ID: l.id, Topic: l.Topic, Group: l.Group, Class: l.Class, State: r.Status(), Reason: r.Reason}
 	if r.Disposition == deadletter.Incompatible {
 		o.Reason = r.Note
 	}
@@ -124,10 +124,10 @@ func idsOf(letters []*letter) (ids []string) {
 	return ids
 }
 
-// Approve approves the waiting records that match f. Records that arrive later are not approved.
+// Approve approves the quarantined records that match f. Records that arrive later are not approved.
 // The journal records the person and the reason, which are both required.
 func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
-	found, err := t.find(f, waiting)
+	found, err := t.find(f, deadletter.Record.AwaitsApproval)
 	if err == nil {
 		err = t.queue.Approve(idsOf(found), by, reason, dedup.Now())
 	}
@@ -145,23 +145,24 @@ func (t *Topic) ApproveBy(policies []*deadletter.Policy) (*Result, error) {
 			return nil, err
 		}
 	}
-	candidates, _ := t.find(Filter{}, waiting)
+	candidates, _ := t.find(Filter{}, deadletter.Record.AwaitsApproval)
 	for _, p := range policies {
 		if _, err := t.queue.ApproveBy(p, now); err != nil {
 			return nil, err
 		}
 	}
-	result := t.result(Approve, slices.DeleteFunc(candidates, func(l *letter) bool { return waiting(t.state(l.id)) }))
+	approved := slices.DeleteFunc(candidates, func(l *letter) bool { return t.state(l.id).AwaitsApproval() })
+	result := t.result(Approve, approved)
 	for _, p := range policies {
 		result.Warnings = append(result.Warnings, t.queue.Warnings(p)...)
 	}
 	return result, nil
 }
 
-// Archive archives the waiting, approved and unsafe records that match f, so that they are never replayed.
+// Archive archives the quarantined, approved and unsafe records that match f, so that they are never replayed.
 // The journal records the person and the reason, which are both required.
 func (t *Topic) Archive(f Filter, by, reason string) (*Result, error) {
-	found, err := t.find(f, unresolved)
+	found, err := t.find(f, deadletter.Record.Unresolved)
 	if err == nil {
 		err = t.queue.Archive(idsOf(found), deadletter.Refused, by, reason, dedup.Now())
 	}

@@ -329,14 +329,14 @@ func TestBounceAndStatus(t *testing.T) {
 	f.deadLetter(f.replayed()[0], "a")
 
 	s := f.status(time.Now())
-	assert.DeepEqual(t, s.States, map[string]int64{"bounced": 1, "replayed": 1, "waiting": 1})
+	assert.DeepEqual(t, s.States, map[string]int64{"bounced": 1, "replayed": 1, "quarantined": 1})
 	first.ID, first.Replays = id(2), 1
 	assert.DeepEqual(t, s.Records, []redrive.Pending{first})
 	assert.Equal(t, s.Arrivals, int64(3))
 	assert.Equal(t, f.status(time.Now().Add(61*time.Minute)).Arrivals, int64(0))
 
 	f.deadLetter(f.replayed()[1], "b", func(_ *kgo.Record, l *headers.Letter) { l.Group = "audit" })
-	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"bounced": 1, "replayed": 1, "waiting": 2})
+	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"bounced": 1, "replayed": 1, "quarantined": 2})
 }
 
 // The process dies after the broker has the record, and before the journal does.
@@ -349,7 +349,7 @@ func TestResumeAfterSend(t *testing.T) {
 		"not consumed yet": {func(*fixture) {}, 2, map[string]int64{"replayed": 1}},
 		"consumed":         {func(f *fixture) { f.complete("a") }, 1, map[string]int64{"replayed": 1}},
 		"failed again": {
-			func(f *fixture) { f.deadLetter(f.replayed()[0], "a") }, 1, map[string]int64{"bounced": 1, "waiting": 1},
+			func(f *fixture) { f.deadLetter(f.replayed()[0], "a") }, 1, map[string]int64{"bounced": 1, "quarantined": 1},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -509,7 +509,7 @@ func TestDeletedRecords(t *testing.T) {
 	_, err := kadm.NewClient(f.client.Client).DeleteRecords(t.Context(), until)
 	assert.NilError(t, err)
 	s := f.status(time.Now())
-	assert.DeepEqual(t, s.States, map[string]int64{"past-retention": 2, "waiting": 1})
+	assert.DeepEqual(t, s.States, map[string]int64{"past-retention": 2, "quarantined": 1})
 	assert.DeepEqual(t, s.Warnings,
 		[]string{"The topic deleted up to 1 record that the journal has never seen. Raise its retention."})
 }

@@ -108,7 +108,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 
 // findReplays returns the selected records with their payloads.
 func (t *Topic) findReplays(ctx context.Context, o RunOptions) ([]*letter, error) {
-	eligible := approved
+	eligible := deadletter.Record.Approved
 	if o.NotApplied != nil {
 		eligible = unsafe
 	}

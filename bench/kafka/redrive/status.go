@@ -20,14 +20,15 @@ type Status struct {
 	Time   deadletter.Timestamp `json:"time"`
 
 	// The caller sets the journal's file name, and these fields of its [deadletter.Tail]. Without a journal,
-	// every record is waiting.
+	// every record is quarantined.
 	Journal   string `json:"journal,omitempty"`
 	Chain     string `json:"chain,omitempty"`
 	TornBytes int64  `json:"tornBytes,omitempty"`
 
-	// States counts the records by state: waiting, approved, replayed, or a [deadletter.Disposition].
+	// States counts the records by [deadletter.Record.Status].
 	States map[string]int64 `json:"states"`
-	// Records are those that still need an operator: the waiting, approved and unsafe ones. Their number is the depth.
+	// Records are those that still need an operator: the quarantined, approved and unsafe ones.
+	// Their number is the depth.
 	Records []Pending `json:"records"`
 	// Archived are the resolved records that were not replayed, in the order of their arrival.
 	Archived []Archived `json:"archived,omitempty"`
@@ -72,9 +73,9 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(), Warnings: t.warnings,
 	}
 	for r := range t.queue.All() {
-		s.States[describe(r)]++
-		if r.State == deadletter.Archived && !unresolved(r) {
-			s.Archived = append(s.Archived, Archived{r.ID, describe(r), r.Actor, cmp.Or(r.Note, r.Reason)})
+		s.States[r.Status()]++
+		if r.State == deadletter.Archived && !r.Unresolved() {
+			s.Archived = append(s.Archived, Archived{r.ID, r.Status(), r.Actor, cmp.Or(r.Note, r.Reason)})
 		}
 	}
 	for _, l := range t.letters {
@@ -84,9 +85,9 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 		if l.Failed.IsZero() && !l.invalid {
 			s.UnknownFailureTimes++
 		}
-		if r := t.state(l.id); unresolved(r) {
+		if r := t.state(l.id); r.Unresolved() {
 			s.Records = append(s.Records, Pending{
-				ID: l.id, State: describe(r), Topic: l.Topic, Group: r.Failure.Service, Class: r.Failure.Class, Error: l.Error,
+				ID: l.id, State: r.Status(), Topic: l.Topic, Group: r.Failure.Service, Class: r.Failure.Class, Error: l.Error,
 				Failed: deadletter.Timestamp(r.Quarantined), Produced: deadletter.Timestamp(r.Failure.Origin), Replays: r.Replays,
 			})
 		}

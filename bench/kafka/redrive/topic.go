@@ -82,7 +82,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 	if err := queue.Move(arrivals...); err != nil {
 		return nil, err
 	}
-	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !unresolved(t.state(id)) })
+	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !t.state(id).Unresolved() })
 	return t, queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", dedup.Now())
 }
 
@@ -180,27 +180,4 @@ func (t *Topic) state(id string) deadletter.Record {
 	return r
 }
 
-func waiting(r deadletter.Record) bool {
-	return r.State == deadletter.Quarantined || r.State == deadletter.UnderReview
-}
-
-func approved(r deadletter.Record) bool {
-	return r.State == deadletter.SchemaCheck || r.State == deadletter.IdempotencyCheck
-}
-
 func unsafe(r deadletter.Record) bool { return r.Disposition == deadletter.Unsafe }
-
-func unresolved(r deadletter.Record) bool { return !r.State.Final() || unsafe(r) }
-
-// describe names a record's state as the commands show it.
-func describe(r deadletter.Record) string {
-	switch {
-	case waiting(r):
-		return "waiting"
-	case approved(r):
-		return "approved"
-	case r.Disposition == deadletter.Reprocessed:
-		return Replayed
-	}
-	return r.Disposition.String()
-}
