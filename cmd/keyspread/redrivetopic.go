@@ -87,28 +87,22 @@ Example:
 
 // deadLetterOptions holds the flags that the commands on a dead-letter topic share.
 type deadLetterOptions struct {
-	journal    string
-	filter     redrive.Filter
-	by, reason string
-	tail       deadletter.Tail // of a journal that was only read
+	journal string
+	filter  redrive.Filter
+	reason  string
+	tail    deadletter.Tail // of a journal that was only read
 }
 
 func (r *runner) journalFlag(o *deadLetterOptions) *option {
 	return bind(r, &o.journal, nonEmpty, "journal FILE", "the record of all decisions on this topic")
 }
 
-func (r *runner) deciderFlag(o *deadLetterOptions) {
-	bind(r, &o.by, nonEmpty, "by NAME", "the person who decides, if it is not the current user")
-}
-
-func (o *deadLetterOptions) decider() (string, error) {
-	if o.by != "" {
-		return o.by, nil
-	}
+// operator returns the name that the journal records for a decision. A container often has only a user ID.
+func operator() string {
 	if current, err := user.Current(); err == nil && current.Username != "" {
-		return current.Username, nil
+		return current.Username
 	}
-	return "", usagef("the current user has no name; give one with --by NAME")
+	return fmt.Sprint("user ", os.Getuid())
 }
 
 var filterFlags = []string{"source", "group", "class", "since", "until"}
@@ -184,9 +178,7 @@ func isMissing(path string) bool {
 
 func defineRedriveStatus(r *runner) action {
 	var o deadLetterOptions
-	var window time.Duration
 	r.journalFlag(&o)
-	bind(r, &window, positiveDuration, "window TIME", "period of the arrival rate").def("1h")
 	r.connectionFlags()
 	r.outputFlags(reports.Prometheus)
 	return func() (d *reports.Document, err error) {
@@ -195,7 +187,7 @@ func defineRedriveStatus(r *runner) action {
 			o.journal = ""
 		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
-			status := t.Status(dedup.Now(), window)
+			status := t.Status(dedup.Now(), time.Hour)
 			status.Journal, status.Chain, status.TornBytes = o.journal, o.tail.Chain, o.tail.Torn
 			d = views.RedriveStatus(status)
 			return nil
@@ -226,23 +218,19 @@ func defineDecision(r *runner, o *deadLetterOptions, decide decision) action {
 	var all bool
 	r.journalFlag(o).required("dlt.journal")
 	bind(r, &o.reason, nonEmpty, "reason TEXT", "the reason, for the journal")
-	r.deciderFlag(o)
 	r.filterFlags(&o.filter)
 	r.boolFlag(&all, "all", "select all records")
 	r.connectionFlags()
 	r.outputFlags()
 	return func() (*reports.Document, error) {
-		by, err := o.decider()
 		switch {
-		case err != nil:
-			return nil, err
 		case all == (len(r.args) > 1 || r.isSet(filterFlags...)):
 			return nil, usagef("select records with IDs or with flags such as --class and --since, or else with --all")
 		case o.reason == "":
 			return nil, usagef(`--reason is required, for example --reason "incident 4711"`)
 		}
 		return r.changeDeadLetters(o, true, func(t *redrive.Topic) (*redrive.Result, error) {
-			return decide(t, o.filter, by, o.reason)
+			return decide(t, o.filter, operator(), o.reason)
 		})
 	}
 }
@@ -262,7 +250,7 @@ func defineRedriveApprove(r *runner) action {
 		if policyFile == "" {
 			return manually()
 		}
-		if err := r.conflict("policy", append(filterFlags, "all", "reason", "by")...); err != nil {
+		if err := r.conflict("policy", append(filterFlags, "all", "reason")...); err != nil {
 			return nil, err
 		} else if len(r.args) > 1 {
 			return nil, usagef("--policy cannot be combined with IDs; remove %q", r.args[1])
@@ -300,7 +288,6 @@ func defineRedriveRun(r *runner) action {
 		"dedup key of Spring or Connect records, such as value:id")
 	bind(r, &run.TTL, parseTTL, "ttl TIME", "TTL of the store for such records, such as 7d or forever")
 	bind(r, &o.reason, nonEmpty, "not-applied TEXT", "replay the selected unsafe records instead; TEXT is the evidence")
-	r.deciderFlag(&o)
 	r.group = "Schema check"
 	bind(r, &run.Schema, serde.JSONSchemaValidator, "json-schema FILE", "the consumer's current JSON Schema")
 	bind(r, &subject, nonEmpty, "subject NAME", "use the latest version of this Schema Registry subject")
@@ -327,12 +314,11 @@ func defineRedriveRun(r *runner) action {
 		default:
 			run.Schema, err = registry.Validator(r.ctx, subject)
 		}
-		if err == nil && o.reason != "" {
-			run.NotApplied = &deadletter.Decision{Reason: o.reason}
-			run.NotApplied.By, err = o.decider()
-		}
 		if err != nil {
 			return nil, err
+		}
+		if o.reason != "" {
+			run.NotApplied = &deadletter.Decision{By: operator(), Reason: o.reason}
 		}
 		if key != nil {
 			run.Key = key.Bind(registry, registry)
