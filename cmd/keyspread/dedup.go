@@ -38,18 +38,6 @@ Examples:
   keyspread dedup simulate --key payment_id,user_id,payload_hash
   keyspread dedup simulate --rate 50/s --outage 10m..20m --failure-policy fail-open,fail-closed`,
 		define: defineDedupSimulate,
-	}, {
-		name:    "race",
-		summary: "Compare check-then-set with an atomic claim when consumers race",
-		define:  defineDedupRace,
-	}, {
-		name:    "crash",
-		summary: "Show what happens to a message when its consumer crashes at each step",
-		define:  defineDedupCrash,
-	}, {
-		name:    "demo",
-		summary: "Trace an e-mail consumer with a two-tier store",
-		define:  defineDedupDemo,
 	}},
 }
 
@@ -99,51 +87,6 @@ func defineDedupSize(r *runner) action {
 			return nil, usageError(err)
 		}
 		return views.DedupSize(result), nil
-	}
-}
-
-func defineDedupRace(r *runner) action {
-	p := dedupsim.RaceParameters{Consumers: 2}
-	bind(r, &p.Consumers, intRange(2, dedupsim.MaxRaceConsumers), "consumers,n N",
-		"consumers that receive the same message")
-	r.outputFlags()
-	return func() (*reports.Document, error) {
-		result, err := dedupsim.Race(r.ctx, p)
-		if err != nil {
-			return nil, err
-		}
-		return views.DedupRace(result), nil
-	}
-}
-
-func defineDedupCrash(r *runner) action {
-	p := dedupsim.DefaultCrash()
-	var schedules [][]int64
-	bind(r, &p.TTL, positiveCount, "ttl TICKS", "TTL of a completed entry in the hot tier")
-	bind(r, &p.Lease, positiveCount, "lease TICKS", "lease of an unfinished claim")
-	bindRepeated(r, &schedules, listOf(positiveCount), "redeliveries TICK,...",
-		"redelivery times; the defaults are 1,6,7 and 6,7")
-	r.outputFlags()
-	return func() (*reports.Document, error) {
-		if schedules != nil {
-			p.Redeliveries = schedules
-		}
-		result, err := dedupsim.CrashMatrix(r.ctx, p)
-		if err != nil {
-			return nil, usageError(err)
-		}
-		return views.DedupCrash(result), nil
-	}
-}
-
-func defineDedupDemo(r *runner) action {
-	r.outputFlags()
-	return func() (*reports.Document, error) {
-		result, err := dedupsim.Demo(r.ctx)
-		if err != nil {
-			return nil, err
-		}
-		return views.DedupDemo(result), nil
 	}
 }
 

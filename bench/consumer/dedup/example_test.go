@@ -32,22 +32,12 @@ func ExampleTwoTier_email() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fields, err := dedup.ParseFields("email_id+recipient")
-	if err != nil {
-		log.Fatal(err)
-	}
 
+	ctx := context.Background()
 	var sendLog []string
-	consume := func(message map[string]string) string {
-		key, err := fields.Key(func(name string) (string, bool) {
-			value, ok := message[name]
-			return value, ok
-		})
-		if err != nil {
-			return err.Error() // quarantine it: redelivery does not help
-		}
-		verdict, _, err := guard.Do(context.Background(), key, func(context.Context, dedup.Token) ([]byte, error) {
-			sendLog = append(sendLog, message["email_id"])
+	consume := func(emailID string) string {
+		verdict, _, err := guard.Do(ctx, dedup.Key(emailID), func(context.Context, dedup.Token) ([]byte, error) {
+			sendLog = append(sendLog, emailID)
 			return nil, nil
 		})
 		if err != nil { // the e-mail may still have been sent
@@ -61,24 +51,45 @@ func ExampleTwoTier_email() {
 		}
 		return "not acknowledged"
 	}
+	claim := func(emailID string) bool {
+		claim, err := store.Claim(ctx, dedup.Key(emailID), tick)
+		return err == nil && claim.Outcome == dedup.Claimed
+	}
+	inHotTier := func(emailID string) bool {
+		_, found, err := fast.Peek(ctx, dedup.Key(emailID), tick)
+		return err == nil && found
+	}
 
-	e100 := map[string]string{"email_id": "welcome-e100", "recipient": "a@example.com", "template": "welcome_v2"}
-	e101 := map[string]string{"email_id": "welcome-e101", "recipient": "b@example.com", "template": "welcome_v2"}
-	fmt.Println(consume(e100))
+	fmt.Println("first delivery:", consume("welcome-e100"))
+	fmt.Println("  log:", sendLog)
+
 	tick = 1
-	fmt.Println(consume(e100)) // found in the hot tier
-	tick = 7
-	fmt.Println(consume(e100)) // found in the durable tier
-	fmt.Println(consume(e101))
-	fmt.Println(consume(map[string]string{"email_id": "welcome-e102"}))
-	fmt.Println(sendLog)
+	fmt.Println("redelivery within the TTL:", consume("welcome-e100"))
+	fmt.Println("  log:", sendLog)
+
+	fmt.Println("two consumers claim one message:", claim("race-1"), claim("race-1"))
+
+	for tick = 5; tick <= 6; tick++ {
+		fmt.Printf("in the hot tier at tick %d: %v\n", tick, inHotTier("welcome-e100"))
+	}
+	tick = 6
+	fmt.Println("redelivery after the TTL:", consume("welcome-e100")) // the durable tier still has it
+	fmt.Println("  log:", sendLog)
+
+	fmt.Println("a new message:", consume("welcome-e101"))
+	fmt.Println("  log:", sendLog)
 	// Output:
-	// sent
-	// skipped_duplicate
-	// skipped_duplicate
-	// sent
-	// the message has no field recipient, which the dedup key requires
-	// [welcome-e100 welcome-e101]
+	// first delivery: sent
+	//   log: [welcome-e100]
+	// redelivery within the TTL: skipped_duplicate
+	//   log: [welcome-e100]
+	// two consumers claim one message: true false
+	// in the hot tier at tick 5: true
+	// in the hot tier at tick 6: false
+	// redelivery after the TTL: skipped_duplicate
+	//   log: [welcome-e100]
+	// a new message: sent
+	//   log: [welcome-e100 welcome-e101]
 }
 
 // A payment is charged once, a redelivery gets the first receipt, and the same payment

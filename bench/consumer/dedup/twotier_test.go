@@ -100,8 +100,8 @@ func (p *pair) consume(key string, now dedup.Time, sent *[]string) string {
 
 var bothClaims = []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot}
 
-// This runs the five steps of "keyspread dedup demo" in both claim modes.
-func TestDemoSteps(t *testing.T) {
+// This runs the steps of the e-mail example in both claim modes (E14, E15, E18, E19, W-E1).
+func TestEmailSteps(t *testing.T) {
 	for _, claims := range bothClaims {
 		var sent []string
 		p := newPair(t, claims)

@@ -1,8 +1,7 @@
 // Package dedupsim sizes dedup stores and simulates their failure modes.
 //
 // [Size] computes memory and disk use, optionally with the stores from [ReadBenchmark].
-// [Simulate] counts duplicated and lost effects. [Race] enumerates interleavings of concurrent
-// consumers, [CrashMatrix] crashes a consumer at each step, and [Demo] traces a small example.
+// [Simulate] counts duplicated and lost effects.
 //
 // The simulations run the real stores of package dedup on a logical clock. An effect is the work
 // that a message should cause exactly once, such as a charge or an e-mail.

@@ -245,3 +245,16 @@ func (g *generator) choose(weights ...float64) int {
 	}
 	return last
 }
+
+// Points at which a consumer can crash.
+const (
+	crashBeforeClaim   = "before-claim"
+	crashAfterClaim    = "after-claim"
+	crashAfterEffect   = "after-effect"
+	crashAfterComplete = "after-mark"
+)
+
+// crashSteps returns the crash points in processing order.
+func crashSteps() []string {
+	return []string{crashBeforeClaim, crashAfterClaim, crashAfterEffect, crashAfterComplete}
+}
