@@ -5,151 +5,161 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// DedupSimulate shows how many messages each store configuration duplicates or loses.
+// DedupSimulate shows how many messages each setup of a consumer duplicates or loses.
 func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
-	var csv reports.Table
-	p := r.Runs[0].Parameters
+	s := r.Scenario
+	csv := new(reports.Table)
 	d := &reports.Document{
-		Title: "Dedup simulation", Result: r, Rows: csv.Each, Warnings: r.Warnings, Details: slices.Clone(r.Advice),
-		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(p.Messages, "message"),
-			units.FormatRate(p.Rate), units.FormatPercent(p.Redelivered), p.Delay, p.Seed),
+		Title: "Dedup simulation", Result: r, Rows: csv.Each,
+		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
+			units.FormatRate(s.Rate), units.FormatPercent(s.Redelivered), s.Delay, s.Seed),
 	}
-	best := slices.MinFunc(r.Runs, func(a, b *dedupsim.Run) int { return cmp.Compare(b.Once, a.Once) })
-	prefix := "Of"
-	outcome := func(run *dedupsim.Run) [3]int64 { return [3]int64{run.Twice, run.Lost, run.Stuck} }
-	if len(groupBy(r.Runs, outcome)) > 1 {
-		prefix = "No run has fewer errors than " + best.Label + ". Of"
-	} else if len(r.Runs) > 1 {
-		prefix = "All runs have the same outcome. Of"
-	}
-	d.Summarize("%s %s: %s duplicated, %s lost, %s stuck.", prefix, units.Plural(best.Effects, "message"),
-		units.FormatCount(best.Twice), units.FormatCount(best.Lost), units.FormatCount(best.Stuck))
+	summarizeDedupRuns(d, r)
 
-	runs, causes, tiers := d.Table(""), d.VerboseTable("Causes"), d.VerboseTable("Store calls")
-
+	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
 	for _, run := range r.Runs {
-		name := text("run", run.Label)
-		runs.Add(name, count("once", run.Once), count("duplicated", run.Twice), count("lost", run.Lost),
-			count("stuck", run.Stuck),
-			seconds("mean dedup latency", run.Latency.MeanSeconds),
-			count("missed duplicates", run.MissedDuplicates).Verbose(), count("false merges", run.FalseMerges).Verbose(),
-			seconds("max wait", run.WaitMax.Seconds()).Verbose(), count("peak entries (sampled)", run.PeakEntries).Verbose(),
-			share("filter false positives", run.FalsePositive).Verbose())
-		for _, reason := range run.Reasons {
-			causes.Add(name, text("outcome", reason.Kind), count("count", reason.Count), text("cause", reason.Text))
+		name := text("run", dedupRunName(r, run.Setup))
+		row := reports.Row{name, count("once", run.Once), count("duplicated", run.Duplicated), count("lost", run.Lost)}
+		if s.Outage == nil {
+			row = append(row, share("redelivered after the TTL", lateShare(run)).If(run.Setup.Tiers != dedupsim.DurableTier))
+		} else {
+			row = append(row, count("backlog", run.Backlog), drainTime("drain time", run))
 		}
-		for _, t := range run.Tiers {
-			tiers.Add(name, text("tier", t.Tier), count("reads", t.Reads), count("claims", t.Claims), count("hits", t.Hits),
-				count("writes", t.Writes), count("errors", t.Errors), text("purpose", t.Purpose))
-		}
+		runs.Add(row...)
+		tiers.Add(name, count("skipped by hot", run.Hot.Skipped), count("skipped by durable", run.Durable.Skipped),
+			seconds("mean store latency", run.LatencySeconds))
 		csv.Add(dedupRunRow(run)...)
 	}
-	if len(r.ByTTL) > 0 {
-		duplicatesByTTL(d, r.ByTTL)
-		if p.Durable && r.ByTTL[0].Duplicates > 0 && r.ByTTL[0].WithDurable == 0 {
-			d.Summarize("The durable tier catches these late redeliveries.")
+	d.Warnings = mergeWarnings(r.Runs, func(run dedupsim.Run) (string, []string) {
+		return dedupRunName(r, run.Setup), dedupWarnings(run)
+	})
+	if slices.ContainsFunc(r.Runs, func(run dedupsim.Run) bool { return run.Backlog > 0 && run.Drain == nil }) {
+		if s.ConsumerRate == 0 {
+			d.Note("Set --consumer-rate to see how long the backlog takes to drain.")
+		} else {
+			d.Note("The messages ran out before the backlog drained. Raise --messages to see the drain time.")
 		}
 	}
-	storeOutages(d, r.Runs)
-	d.Explain("A lost message is acknowledged but never applied. A stuck message waits too long for a claim.")
-	d.Explain("A false merge is a different message that has the same dedup key and is skipped.")
+	d.Note("A crash inside the handler can also cause a duplicate, and is not simulated.")
+	d.Explain("A redelivery comes from a crash before the commit (same record), a network blip (new offset) " +
+		"or a producer retry (new offset and timestamp). Each cause is equally likely.")
+	d.Explain("Payments come from %s and have %s.", units.Plural(dedupsim.Users, "user"), units.Plural(dedupsim.Amounts, "amount"))
+	d.Explain("The simulated latency of a call is %s for the hot tier and %s for the durable tier.",
+		units.FormatSeconds(dedupsim.HotLatency.Seconds()), units.FormatSeconds(dedupsim.DurableLatency.Seconds()))
+	if s.Outage != nil || len(s.Flushes) > 0 {
+		d.Explain("Few redeliveries are under way at the start, so place a failure after the typical --delay.")
+	}
+	duplicatesByTTL(d, r)
 	return d
 }
 
-func duplicatesByTTL(d *reports.Document, points []dedupsim.TTLPoint) {
-	t, csv := d.Table("Duplicates from TTL expiry alone, without crashes or outages"), new(reports.Table)
+func summarizeDedupRuns(d *reports.Document, r *dedupsim.SimulateResult) {
+	best := slices.MaxFunc(r.Runs, func(a, b dedupsim.Run) int { return cmp.Compare(a.Once, b.Once) })
+	outcomes := groupBy(r.Runs, func(run dedupsim.Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
+	prefix := "Of"
+	if len(outcomes) > 1 {
+		prefix = "No run has fewer errors than " + dedupRunName(r, best.Setup) + ". Of"
+	} else if len(r.Runs) > 1 {
+		prefix = "All runs have the same outcome. Of"
+	}
+	d.Summarize("%s %s: %s duplicated, %s lost.", prefix, units.Plural(r.Scenario.Messages, "message"),
+		units.FormatCount(best.Duplicated), units.FormatCount(best.Lost))
+	if best.Setup.Tiers == dedupsim.BothTiers && best.Late > 0 && best.Duplicated == 0 {
+		d.Summarize("The durable tier catches the redeliveries that arrive after the TTL.")
+	}
+}
+
+// dedupRunName lists the settings in which the runs differ, or the tiers if there is only one run.
+func dedupRunName(r *dedupsim.SimulateResult, s dedupsim.Setup) string {
+	var parts []string
+	for _, setting := range []func(dedupsim.Setup) string{
+		func(s dedupsim.Setup) string { return "key=" + s.Key },
+		func(s dedupsim.Setup) string { return "tiers=" + string(s.Tiers) },
+		func(s dedupsim.Setup) string { return "ttl=" + s.TTL.String() },
+		func(s dedupsim.Setup) string { return s.FailurePolicy.String() },
+	} {
+		if slices.ContainsFunc(r.Runs, func(other dedupsim.Run) bool { return setting(other.Setup) != setting(s) }) {
+			parts = append(parts, setting(s))
+		}
+	}
+	return cmp.Or(join(" ", parts...), "tiers="+string(s.Tiers))
+}
+
+func dedupWarnings(run dedupsim.Run) (warnings []string) {
+	warn := func(n int64, text string) {
+		if n > 0 {
+			warnings = append(warnings, units.FormatCount(n)+" "+text)
+		}
+	}
+	warn(run.Lost, "lost, because another message had the same key. Use a unique business ID.")
+	warn(run.Causes.KeyChanged, "duplicated, because the redelivery had another key. Use a stable business ID.")
+	warn(run.Causes.DuringOutage, "duplicated during the outage. Use fail-closed if a delay does less harm.")
+	warn(run.Causes.AfterOutage, "duplicated after the outage, because fail-open records nothing.")
+	warn(run.Causes.Expired, "duplicated after the TTL. Raise it or add a durable tier.")
+	warn(run.Causes.Flushed, "duplicated, because the hot tier lost its data. Add a durable tier.")
+	// A run can be too small to show that a key is unsafe.
+	if fields, err := dedup.ParseFields(run.Setup.Key); err == nil && run.Lost+run.Causes.KeyChanged == 0 {
+		for _, risk := range fields.Warnings() {
+			warnings = append(warnings, "The key is unsafe. "+risk+".")
+		}
+	}
+	return warnings
+}
+
+// duplicatesByTTL adds a chart if the runs have several TTLs. It has a line for each choice of the other settings.
+func duplicatesByTTL(d *reports.Document, r *dedupsim.SimulateResult) {
+	lines := groupBy(r.Runs, func(run dedupsim.Run) dedupsim.Setup {
+		run.Setup.TTL = 0
+		return run.Setup
+	})
+	if len(lines) == len(r.Runs) {
+		return
+	}
 	c := &reports.Chart{
 		Name: "dedup-ttl", Title: "Duplicate rate by TTL", Subtitle: d.Basis,
-		X: axis("TTL of the hot tier", units.KindSeconds), Y: axis("redeliveries applied again", units.KindShare),
+		X: axis("TTL of the hot tier", units.KindSeconds), Y: axis("share of redeliveries", units.KindShare),
 	}
-	for _, p := range points {
-		ttl := p.TTL.Seconds()
-		t.Add(text("TTL", p.TTL.String()), count("redeliveries", p.Redeliveries),
-			count("duplicates, hot tier only", p.Duplicates),
-			share("share", p.Share), share("expected", p.Expected), count("with durable tier", p.WithDurable))
-		csv.Add(seconds("ttlSeconds", ttl), count("redeliveries", p.Redeliveries), count("slipped", p.Duplicates),
-			share("share", p.Share),
-			share("expected", p.Expected), count("withDurable", p.WithDurable), count("peakEntries", p.PeakEntries))
-		c.AddPoint("hot tier only", ttl, p.Share)
-		c.AddPoint("expected from the delays", ttl, p.Expected).Reference = true
-		c.AddPoint("with a durable tier", ttl, fraction(p.WithDurable, max(1, p.Redeliveries)))
+	oneTTL := new(dedupsim.SimulateResult) // names the lines without the TTL
+	for _, line := range lines {
+		slices.SortFunc(line, func(a, b dedupsim.Run) int { return cmp.Compare(a.Setup.TTL, b.Setup.TTL) })
+		oneTTL.Runs = append(oneTTL.Runs, line[0])
 	}
-	shortest, longest := points[0], points[len(points)-1]
-
-	d.Summarize("%s of the redeliveries arrive after a TTL of %s has expired, and %s after %s.",
-		units.FormatPercent(shortest.Share), shortest.TTL, units.FormatPercent(longest.Share), longest.TTL)
-
-	d.Rows = csv.Each
+	for _, line := range lines {
+		for _, run := range line {
+			c.AddPoint("duplicated, "+dedupRunName(oneTTL, line[0].Setup), run.Setup.TTL.Seconds(),
+				fraction(run.Duplicated, max(1, run.Redeliveries)))
+		}
+	}
+	for _, run := range lines[0] {
+		c.AddPoint("redelivered after the TTL", run.Setup.TTL.Seconds(), lateShare(run)).Reference = true
+	}
 	d.AddChart(c)
 }
 
-func duration(name string, d *dedupsim.Duration) reports.Cell {
-	if d == nil {
-		return reports.Cell{Column: name}
+func lateShare(run dedupsim.Run) float64 { return fraction(run.Late, max(1, run.Redeliveries)) }
+
+func drainTime(column string, run dedupsim.Run) reports.Cell {
+	if run.Drain == nil {
+		return reports.Cell{Column: column}
 	}
-	return seconds(name, d.Seconds())
+	return seconds(column, run.Drain.Seconds())
 }
 
-func storeOutages(d *reports.Document, runs []*dedupsim.Run) {
-	t := d.Table("")
-	c := &reports.Chart{
-		Name: "dedup-backlog", Title: "Backlog caused by the store outage", Subtitle: d.Basis,
-		X: axis("time", units.KindSeconds), Y: axis("waiting deliveries", units.KindCount),
+func dedupRunRow(run dedupsim.Run) reports.Row {
+	s, c := run.Setup, run.Causes
+	return reports.Row{
+		text("key", s.Key), text("tiers", s.Tiers), seconds("ttlSeconds", s.TTL.Seconds()),
+		text("failurePolicy", s.FailurePolicy.String()).If(s.FailurePolicy != 0),
+		count("once", run.Once), count("duplicated", run.Duplicated), count("lost", run.Lost),
+		count("keyChanged", c.KeyChanged), count("duringOutage", c.DuringOutage), count("afterOutage", c.AfterOutage),
+		count("expired", c.Expired), count("flushed", c.Flushed),
+		count("redeliveries", run.Redeliveries), count("lateRedeliveries", run.Late),
+		seconds("latencySeconds", run.LatencySeconds), count("backlog", run.Backlog), drainTime("drainSeconds", run),
 	}
-	for _, run := range runs {
-		o, name := run.Outage, cmp.Or(run.Label, run.Parameters.FailurePolicy.String())
-		if o == nil {
-			continue
-		}
-		outage := run.Parameters.Outage
-		t.Title = fmt.Sprintf("Effect of the store outage from %s to %s (tier: %s)", outage.From, outage.Until, outage.Tier)
-		t.Add(text("run", name), count("duplicates during", o.Duplicates), count("duplicates after", o.LaterDuplicates),
-			count("backlog", o.Backlog), duration("drain time", o.Drain), duration("max delay", &o.DelayMax),
-			count("arrived", o.Arrived).Verbose(), count("delayed", o.Delayed).Verbose(),
-			duration("mean delay", &o.DelayMean).Verbose(),
-			number("expected during", o.ExpectedDuplicates).Verbose(),
-			number("expected after", o.ExpectedLaterDuplicates).Verbose(),
-			number("expected backlog", o.ExpectedBacklog).Verbose(), duration("expected drain time", o.ExpectedDrain).Verbose())
-		for _, p := range o.Waiting {
-			c.AddPoint(name, p.At.Seconds(), float64(p.Deliveries))
-		}
-	}
-	if slices.ContainsFunc(runs, func(r *dedupsim.Run) bool { return r.Outage != nil && r.Outage.Backlog > 0 }) {
-		d.AddChart(c)
-	}
-}
-
-func dedupRunRow(run *dedupsim.Run) reports.Row {
-	row := reports.Row{
-		text("run", run.Label), count("effects", run.Effects), count("deliveries", run.Deliveries),
-		count("redeliveries", run.Redeliveries), count("once", run.Once), count("twice", run.Twice),
-		count("lost", run.Lost), count("stuck", run.Stuck), count("waited", run.Waited),
-		duration("waitMaxSeconds", &run.WaitMax), count("applications", run.Applications),
-		count("missedDuplicates", run.MissedDuplicates), count("falseMerges", run.FalseMerges),
-		count("filterAsked", run.FilterAsked), count("filterMaybe", run.FilterMaybe),
-		count("filterFalse", run.FilterFalse), count("filterDropped", run.FilterDropped),
-	}
-	tiers := map[string]dedupsim.TierStats{}
-	for _, t := range run.Tiers {
-		tiers[t.Tier] = t
-	}
-	for _, name := range []string{"hot", "durable"} {
-		t := tiers[name]
-		row = append(row, count(name+"Reads", t.Reads), count(name+"Claims", t.Claims), count(name+"Writes", t.Writes))
-	}
-	row = append(row, count("peakEntries", run.PeakEntries), seconds("latencyMeanSeconds", run.Latency.MeanSeconds))
-	if o := run.Outage; o != nil {
-		row = append(row, text("whenDown", run.Parameters.FailurePolicy.String()), count("outageArrived", o.Arrived),
-			count("outageDuplicates", o.Duplicates), number("expectedDuplicates", o.ExpectedDuplicates),
-			count("laterDuplicates", o.LaterDuplicates), number("expectedLaterDuplicates", o.ExpectedLaterDuplicates),
-			count("backlog", o.Backlog), number("expectedBacklog", o.ExpectedBacklog), duration("drainSeconds", o.Drain),
-			duration("expectedDrainSeconds", o.ExpectedDrain), count("delayed", o.Delayed),
-			duration("delayMeanSeconds", &o.DelayMean), duration("delayMaxSeconds", &o.DelayMax))
-	}
-	return row
 }

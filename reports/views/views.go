@@ -25,7 +25,6 @@ var loaders = map[string]func([]byte) (*reports.Document, error){
 	"churn":          loader(Churn),
 	"clients":        loader(clients),
 	"compare":        loader(Compare),
-	"dedup-simulate": loader(DedupSimulate),
 	"dedup-size":     loader(DedupSize),
 	"detect":         loader(detection),
 	"map":            loader(savedMap),

@@ -18,12 +18,7 @@ type Fields struct {
 
 // ParseFields parses field names joined by "+". It rejects transport metadata, such as offset or
 // message_id. Append "!" to a name to accept it anyway.
-func ParseFields(text string) (Fields, error) { return parseFields(text, false) }
-
-// ParseFieldsForced is like [ParseFields] but accepts transport metadata, for simulating bad keys.
-func ParseFieldsForced(text string) (Fields, error) { return parseFields(text, true) }
-
-func parseFields(text string, forceAll bool) (Fields, error) {
+func ParseFields(text string) (Fields, error) {
 	if strings.TrimSpace(text) == "" {
 		return Fields{}, errors.New("no key fields: name the fields that identify an effect, e.g. payment_id")
 	}
@@ -38,7 +33,7 @@ func parseFields(text string, forceAll bool) (Fields, error) {
 		case slices.Contains(f.names, name):
 			return Fields{}, fmt.Errorf("key fields %q: %s is listed twice", text, name)
 		}
-		if reason := deliveryField(name); reason != "" && !forced && !forceAll {
+		if reason := deliveryField(name); reason != "" && !forced {
 			return Fields{}, fmt.Errorf("key fields %q: %s %s: use a business ID, or write %s! to override",
 				text, name, reason, name)
 		}

@@ -14,7 +14,7 @@ import (
 
 func fields(t testing.TB, text string) dedup.Fields {
 	t.Helper()
-	f, err := dedup.ParseFieldsForced(text)
+	f, err := dedup.ParseFields(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestParseFields(t *testing.T) {
 		{"a+a", "twice"}, {"a!+a", "twice"}, {"a b", "character"}, {"a\x00", "character"}, {"a!b", "character"},
 		{"\xff", "character"},
 	} {
-		if _, err := dedup.ParseFieldsForced(row.text); err == nil || !strings.Contains(err.Error(), row.wantText) {
+		if _, err := dedup.ParseFields(row.text); err == nil || !strings.Contains(err.Error(), row.wantText) {
 			t.Errorf("%q: %v, want an error containing %q", row.text, err, row.wantText)
 		}
 	}
@@ -78,9 +78,6 @@ func TestDeliveryIDsRejected(t *testing.T) {
 		}
 		if !strings.Contains(err.Error(), "!") || !strings.Contains(err.Error(), "change") {
 			t.Errorf("%s: the error lacks a reason or a fix: %v", name, err)
-		}
-		if _, err := dedup.ParseFieldsForced(name); err != nil {
-			t.Errorf("%s forced: %v", name, err)
 		}
 		if !strings.ContainsAny(name, "+ ") {
 			if _, err := dedup.ParseFields(name + "!"); err != nil {
@@ -287,7 +284,7 @@ func TestKeys(t *testing.T) {
 		"user_id":                  {1, 0, 1},
 		"user_id+amount+timestamp": {2, 1, 1},
 		"payload":                  {3, 1, 0},
-		"delivery_id":              {3, 1, 0},
+		"delivery_id!":             {3, 1, 0},
 	} {
 		if got := charge(t, key, deliveries); got != want {
 			t.Errorf("key %s: %+v, want %+v", key, got, want)

@@ -1,218 +1,220 @@
 package dedupsim
 
 import (
-	"fmt"
-	"math"
-
+	"bytes"
+	"cmp"
+	"context"
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
-// consume processes a delivery at the current time.
-func (c *simulation) consume(e event) error {
-	if c.p.Capacity > 0 {
-		c.busyUntil = c.now + Duration(math.Round(1e9/c.p.Capacity))
+// A consumer handles deliveries in order with a real guard, and counts what the guard lets through.
+type consumer struct {
+	scenario Scenario
+	fields   dedup.Fields
+	guard    *dedup.Guard
+	table    *hot.Table
+
+	now      Duration   // the simulated clock
+	flushes  []Duration // still to come, in order
+	draining bool       // the consumer has not been idle since it waited for the store
+
+	messages int64
+	first    map[int64]handled // by payment, until its redelivery
+	run      Run
+}
+
+// handled describes how a first delivery ended.
+type handled struct {
+	key     dedup.Key
+	at      Duration
+	verdict dedup.Verdict
+}
+
+func newConsumer(s Scenario, setup Setup) (*consumer, error) {
+	fields, err := parseKey(setup.Key)
+	if err != nil {
+		return nil, err
 	}
-	d := &e.delivery
-	if d.crash == diesBeforeClaim {
-		c.delivered(&e)
-		return nil
+	c := &consumer{
+		scenario: s, fields: fields, flushes: slices.Sorted(slices.Values(s.Flushes)),
+		first: map[int64]handled{}, run: Run{Setup: setup},
 	}
-	key, err := c.keys.key(c.msgs, d)
+	store, err := c.openStore(setup)
+	if err != nil {
+		return nil, err
+	}
+	policy := cmp.Or(setup.FailurePolicy, dedup.FailClosed) // It may be unset only if the store never fails.
+	c.guard, err = dedup.NewGuard(store, policy, func() dedup.Time { return dedup.Time(c.now) })
+	return c, err
+}
+
+func (c *consumer) openStore(setup Setup) (dedup.Store, error) {
+	const lease = time.Minute               // Any lease will do, because a handler takes no time.
+	ttl := max(time.Duration(setup.TTL), 1) // To a store, a TTL of 0 means no expiry.
+	var err error
+	c.table, err = hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: lease, TTL: ttl}, Secret: [16]byte{1}})
+	if err != nil {
+		return nil, err
+	}
+	reference, err := dedup.NewReference(dedup.Lifetimes{Lease: lease})
+	if err != nil {
+		return nil, err
+	}
+	fast := tier{c.table, &c.run.Hot, c.scenario.Outage}
+	durable := tier{reference, &c.run.Durable, c.scenario.Outage}
+	switch setup.Tiers {
+	case HotTier:
+		return fast, nil
+	case DurableTier:
+		return durable, nil
+	}
+	return dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
+		Claims: dedup.ClaimsDurable, HotTTL: ttl, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.DurableOnly,
+	})
+}
+
+// consume handles one delivery. Like the real consumer loop, it holds back later deliveries while it waits.
+func (c *consumer) consume(ctx context.Context, d delivery) error {
+	key, err := c.fields.Key(d.field)
 	if err != nil {
 		return err
 	}
-	switch {
-	case c.p.Filter == FilterCertain:
-		c.delivered(&e)
-		if c.filter.MayContain(key) {
-			cause := lossFilter
-			if c.filter.has(key) {
-				cause = c.lossReason(d, key, lossInProgress)
-			}
-			c.skip(d, cause)
-			return nil
-		}
-		c.filter.Add(key)
-		c.setOwner(key, d.effect)
-		if d.crash == diesAfterClaim {
-			return nil
-		}
-		return c.begin(d, attempt{key: string(key), completed: true})
-	case c.tiers == nil:
-		c.delivered(&e)
-		return c.begin(d, attempt{key: string(key)})
+	outage := c.scenario.Outage
+	if c.draining && d.due >= c.now {
+		c.endDrain()
 	}
-	claim, err := c.tiers.store.Claim(c.ctx, key, c.tick())
-	switch {
-	case err != nil && c.ctx.Err() != nil:
+	c.now = max(c.now, d.due)
+	verdict, err := c.deliver(ctx, key)
+	if verdict == dedup.Wait && errors.Is(err, errOutage) {
+		c.now, c.draining = outage.Until, true
+		verdict, err = c.deliver(ctx, key)
+	}
+	if !verdict.Acknowledge() {
 		return err
-	case err != nil && !c.outage.down(c.now):
-		return fmt.Errorf("claim at %s: %w", c.now, err)
-	case err != nil && c.p.FailurePolicy == dedup.FailOpen:
-		c.delivered(&e)
-		return c.begin(d, attempt{key: string(key), unchecked: true})
-	case err != nil:
-		// Fail closed: block this and all later deliveries until the outage ends.
-		c.busyUntil = c.p.Outage.Until
-		c.queue = append([]event{e}, c.queue...)
-		c.serveAt(c.busyUntil)
-		return nil
 	}
-	c.delivered(&e)
-	switch claim.Outcome {
-	case dedup.Done:
-		c.skip(d, c.lossReason(d, key, lossFalseMerge))
-	case dedup.InProgress:
-		if c.p.InProgress == InProgressSkip {
-			c.skip(d, c.lossReason(d, key, lossInProgress))
-			return nil
+	if c.draining && d.due < outage.Until {
+		c.run.Backlog++
+	}
+	c.count(d, handled{key, c.now, verdict})
+	if rate := c.scenario.ConsumerRate; rate > 0 {
+		c.now += Duration(1e9 / rate)
+	}
+	return nil
+}
+
+func (c *consumer) deliver(ctx context.Context, key dedup.Key) (dedup.Verdict, error) {
+	for len(c.flushes) > 0 && c.flushes[0] <= c.now {
+		c.table.Flush()
+		c.flushes = c.flushes[1:]
+	}
+	verdict, _, err := c.guard.Do(ctx, key, func(context.Context, dedup.Token) ([]byte, error) { return nil, nil })
+	return verdict, err
+}
+
+// endDrain records that the consumer has caught up. That says little if new messages had stopped arriving.
+func (c *consumer) endDrain() {
+	c.draining = false
+	if c.scenario.ConsumerRate > 0 && c.messages < c.scenario.Messages {
+		c.run.Drain = new(c.now - c.scenario.Outage.Until)
+	}
+}
+
+// count records the outcome of a delivery. Every verdict but Skipped means that the handler ran.
+func (c *consumer) count(d delivery, this handled) {
+	applied := this.verdict != dedup.Skipped
+	if d.cause == firstDelivery {
+		c.messages++
+		if !applied {
+			c.run.Lost++
 		}
-		c.wait(e)
+		if d.repeated {
+			c.first[d.payment] = this
+		}
+		return
+	}
+	first := c.first[d.payment]
+	delete(c.first, d.payment)
+	c.run.Redeliveries++
+	late := this.at-first.at > c.run.Setup.TTL
+	if late {
+		c.run.Late++
+	}
+	if !applied {
+		return
+	}
+	if first.verdict == dedup.Skipped { // The redelivery makes up for a first delivery that was wrongly skipped.
+		c.run.Lost--
+		return
+	}
+	c.run.Duplicated++
+	switch causes := &c.run.Causes; {
+	case !bytes.Equal(first.key, this.key):
+		causes.KeyChanged++
+	case this.verdict == dedup.Unprotected:
+		causes.DuringOutage++
+	case first.verdict == dedup.Unprotected:
+		causes.AfterOutage++
+	case late:
+		causes.Expired++
 	default:
-		c.setOwner(key, d.effect)
-		if d.crash == diesAfterClaim {
-			return nil
-		}
-		return c.begin(d, attempt{key: string(key), token: claim.Token, unchecked: c.outage.authorityDown(c.now)})
-	}
-	return nil
-}
-
-func (c *simulation) delivered(e *event) {
-	c.r.Deliveries++
-	c.outage.served(c.now, e.at)
-}
-
-// setOwner records which effect claimed a key, to detect different effects that share a key.
-func (c *simulation) setOwner(key dedup.Key, effect int64) {
-	if c.owners != nil {
-		c.owners[string(key)] = effect
+		causes.Flushed++
 	}
 }
 
-// lossReason returns lossFalseMerge if another effect owns the key, or else the given reason.
-func (c *simulation) lossReason(d *delivery, key dedup.Key, fallback reason) reason {
-	if owner, known := c.owners[string(key)]; known && owner != d.effect {
-		return lossFalseMerge
-	}
-	return fallback
+func (c *consumer) result() Run {
+	run := c.run
+	run.Once = c.messages - run.Duplicated - run.Lost
+	inStores := time.Duration(run.Hot.Calls)*HotLatency + time.Duration(run.Durable.Calls)*DurableLatency
+	run.LatencySeconds = inStores.Seconds() / float64(c.messages+run.Redeliveries)
+	return run
 }
 
-// skip acknowledges a delivery without applying its effect.
-func (c *simulation) skip(d *delivery, cause reason) {
-	f := &c.effects[d.effect]
-	if f.applications == 0 && f.skipped == lossNone {
-		f.skipped = cause
-	}
-	c.acknowledge(d)
+var errOutage = errors.New("simulated outage")
+
+// A tier counts the calls to a real store, and fails lookups during the outage. The clock stands still
+// during a delivery, so no write follows a failed lookup.
+type tier struct {
+	dedup.Cache
+	use    *TierUse
+	outage *Outage
 }
 
-func (c *simulation) acknowledge(d *delivery) {
-	f := &c.effects[d.effect]
-	f.acknowledged = true
-	c.endWait(f)
+func (t tier) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if t.outage.covers(Duration(now)) {
+		return dedup.Claim{}, errOutage
+	}
+	claim, err := t.Cache.Claim(ctx, key, now)
+	t.lookedUp(claim.Outcome)
+	return claim, err
 }
 
-// wait schedules a retry of a delivery whose key is claimed.
-func (c *simulation) wait(e event) {
-	f := &c.effects[e.effect]
-	if !f.waits {
-		f.waits, f.waitsSince = true, c.now
+func (t tier) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	if t.outage.covers(Duration(now)) {
+		return dedup.Record{}, false, errOutage
 	}
-	if !f.waited {
-		f.waited = true
-		c.r.Waited++
-	}
-	e.at, e.waited = c.now+c.p.RetryAfter, true
-	c.schedule(e)
+	record, ok, err := t.Cache.Peek(ctx, key, now)
+	t.lookedUp(record.Outcome)
+	return record, ok, err
 }
 
-// endWait records how long an effect waited for a claim.
-func (c *simulation) endWait(f *effectState) {
-	if !f.waits {
-		return
-	}
-	f.waits = false
-	waited := c.now - f.waitsSince
-	c.r.WaitMax = max(c.r.WaitMax, waited)
-	if waited >= c.p.StuckFor {
-		c.r.StuckFor++
+func (t tier) lookedUp(found dedup.Outcome) {
+	t.use.Calls++
+	if found == dedup.Done {
+		t.use.Skipped++
 	}
 }
 
-func (c *simulation) begin(d *delivery, w attempt) error {
-	c.attempts++
-	w.number, w.begun = c.attempts, c.now
-	c.effects[d.effect].begun = w.number
-	takes := c.p.ProcessingTime
-	if c.p.SlowShare > 0 {
-		random := randomAt(c.p.Seed, streamSlow, w.number)
-		if random.Float64() < c.p.SlowShare {
-			takes = c.p.SlowTime
-		}
-	}
-	e := event{at: c.now + takes, kind: eventEffectDone, delivery: *d, attempt: w}
-	if takes == 0 {
-		return c.end(e)
-	}
-	c.schedule(e)
-	return nil
+func (t tier) Complete(ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time) error {
+	t.use.Calls++
+	return t.Cache.Complete(ctx, key, token, result, now)
 }
 
-// end applies an effect and completes its claim, unless the consumer crashes in between.
-func (c *simulation) end(e event) error {
-	e.attempt.applied = c.now
-	c.apply(&e.delivery, &e.attempt)
-	if e.crash == diesAfterEffect {
-		e.attempt.crashed = true
-		c.effects[e.effect].latest = e.attempt
-		return nil
-	}
-	return c.complete(e)
-}
-
-// apply counts an application of the effect and classifies it if it is a duplicate.
-func (c *simulation) apply(d *delivery, w *attempt) {
-	f := &c.effects[d.effect]
-	f.applications++
-	c.r.Applications++
-	c.endWait(f)
-	if f.applications == 1 {
-		return
-	}
-	c.r.MissedDuplicates++
-	c.causes[d.cause].Missed++
-	cause := c.duplicateReason(f, w)
-	c.reasons[cause]++
-	c.outage.duplicate(cause)
-}
-
-// complete stores the completion and acknowledges the delivery.
-func (c *simulation) complete(e event) error {
-	w := &e.attempt
-	f := &c.effects[e.effect]
-	if w.token != 0 {
-		err := c.tiers.store.Complete(c.ctx, dedup.Key(w.key), w.token, nil, c.tick())
-		switch {
-		case errors.Is(err, dedup.ErrLost):
-			w.lost = true
-		case err != nil && (c.ctx.Err() != nil || !c.outage.down(c.now)):
-			return fmt.Errorf("complete at %s: %w", c.now, err)
-		case err != nil && c.p.FailurePolicy != dedup.FailOpen:
-			f.latest = *w
-			e.at, e.kind = c.p.Outage.Until, eventComplete // retry when the store recovers
-			c.schedule(e)
-			return nil
-		default:
-			w.completed = err == nil
-		}
-	}
-	w.generation = c.generation
-	f.latest = *w
-	if e.crash != diesAfterComplete {
-		c.acknowledge(&e.delivery)
-	}
-	return nil
+func (t tier) Remember(ctx context.Context, key dedup.Key, record dedup.Record, now dedup.Time) error {
+	t.use.Calls++
+	return t.Cache.Remember(ctx, key, record, now)
 }

@@ -3,7 +3,7 @@ package dedupsim
 import (
 	"errors"
 	"fmt"
-	"math"
+	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -72,7 +72,7 @@ func (d Delay) validate() error {
 	case slices.Min(d.Values) < 0:
 		return fmt.Errorf("%s is negative", slices.Min(d.Values))
 	case slices.Max(d.Values) > maxDuration:
-		return fmt.Errorf("%s is more than 100 years", slices.Max(d.Values))
+		return fmt.Errorf("%s is more than 5 years", slices.Max(d.Values))
 	case d.Kind == "uniform" && d.Values[0] > d.Values[1]:
 		return errors.New("the minimum must come first")
 	case d.Kind == "exponential" && d.Values[0] == 0:
@@ -115,49 +115,16 @@ func (d *Delay) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// longest returns the maximum delay. For an unbounded distribution it returns the 99.9999th
-// percentile and false.
-func (d Delay) longest() (longest Duration, bounded bool) {
-	if d.Kind == "exponential" {
-		return Duration(float64(d.Values[0]) * -math.Log(1e-6)), false
-	}
-	return slices.Max(d.Values), true
-}
-
-// laterThan returns the probability that a delay, rounded up to whole ticks, exceeds ttl.
-func (d Delay) laterThan(ttl, tick Duration) float64 {
+// draw returns the delay of the redelivery with the given number, rounded up to the resolution of the clock.
+func (d Delay) draw(number int64, random *rand.Rand) Duration {
+	delay := d.Values[0]
 	switch d.Kind {
 	case "uniform":
-		// All whole ticks in the range are equally likely.
-		lo, upper := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
-		later := upper - max(ceilDiv(ttl+1, tick)-1, lo-1)
-		return float64(min(max(later, 0), upper-lo+1)) / float64(upper-lo+1)
+		delay += Duration(random.Int64N(int64(d.Values[1]-d.Values[0]) + 1))
 	case "exponential":
-		// P(ceil(X/tick) > k) = P(X > k·tick) for the whole number k of ticks in the TTL.
-		return math.Exp(-float64(ttl/tick*tick) / float64(d.Values[0]))
-	}
-	later := 0
-	for _, s := range d.Values {
-		if ceilDiv(s, tick) > int64(ttl/tick) {
-			later++
-		}
-	}
-	return float64(later) / float64(len(d.Values))
-}
-
-func ceilDiv(a, b Duration) int64 { return int64((a + b - 1) / b) }
-
-// draw returns a random delay, rounded up to whole ticks. For a list, round is the index of the
-// value to use.
-func (d Delay) draw(tick Duration, round int64, random *generator) Duration {
-	switch d.Kind {
-	case "uniform":
-		lo, upper := ceilDiv(d.Values[0], tick), ceilDiv(d.Values[1], tick)
-		return Duration(lo+random.below(upper-lo+1)) * tick
-	case "exponential":
-		return Duration(ceilDiv(Duration(random.exponential()*float64(d.Values[0])), tick)) * tick
+		delay = Duration(random.ExpFloat64() * float64(delay))
 	case "list":
-		return Duration(ceilDiv(d.Values[round%int64(len(d.Values))], tick)) * tick
+		delay = d.Values[number%int64(len(d.Values))]
 	}
-	return Duration(ceilDiv(d.Values[0], tick)) * tick
+	return (delay + resolution - 1) / resolution * resolution
 }

@@ -3,11 +3,10 @@ package dedupsim
 import (
 	"encoding/json"
 	"math"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
 func TestParseDelay(t *testing.T) {
@@ -48,43 +47,6 @@ func TestParseDelay(t *testing.T) {
 	}
 }
 
-// Random delays must exceed a TTL as often as laterThan predicts. As a control, delays one tick
-// longer must not.
-func TestDelayDraws(t *testing.T) {
-	const n = 20_000
-	for _, text := range []string{"uniform:1h..24h", "exponential:6h", "uniform:90s..10m"} {
-		d, err := ParseDelay(text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, tick := range []Duration{Duration(time.Second), Duration(time.Minute), hour} {
-			for _, ttl := range []Duration{0, tick, 5 * tick, 12 * tick} {
-				later, offByOne := int64(0), int64(0)
-				for i := int64(0); i < n; i++ {
-					random := randomAt(1, 77, i)
-					drawn := d.draw(tick, i, &random)
-					if drawn%tick != 0 {
-						t.Fatalf("%s: delay %s is not a multiple of the tick", text, drawn)
-					}
-					if drawn > ttl {
-						later++
-					}
-					if drawn+tick > ttl {
-						offByOne++
-					}
-				}
-				share := d.laterThan(ttl, tick)
-				if !within(later, n, share) {
-					t.Errorf("%s, tick %s: %d of %d later than %s, expected %g", text, tick, later, n, ttl, share)
-				}
-				if coarse := d.laterThan(ttl-tick, tick) - share; ttl > 0 && coarse > 0.02 && within(offByOne, n, share) {
-					t.Errorf("%s, tick %s: test is too weak to detect an off-by-one delay at TTL %s", text, tick, ttl)
-				}
-			}
-		}
-	}
-}
-
 func TestDurationJSON(t *testing.T) {
 	for _, s := range []Duration{0, 1, Duration(1500 * time.Millisecond), 24 * hour, maxDuration} {
 		text, err := json.Marshal(s)
@@ -105,24 +67,6 @@ func TestDurationJSON(t *testing.T) {
 	}
 }
 
-func TestParametersRoundTrip(t *testing.T) {
-	p := DefaultSimulation()
-	p.Outage = &StoreOutage{hour, 2 * hour, TierAll}
-	p.FailurePolicy = dedup.FailClosed
-	text, err := json.Marshal(p)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var decoded SimulateParameters
-	if err := json.Unmarshal(text, &decoded); err != nil {
-		t.Fatal(err)
-	}
-	again, err := json.Marshal(decoded)
-	if err != nil || string(again) != string(text) {
-		t.Errorf("%v\n%s\n%s", err, text, again)
-	}
-}
-
 func FuzzParseDelay(f *testing.F) {
 	for _, text := range []string{"6h", "uniform:1h..24h", "exponential:6h", "list:1h,2h", "fixed:1.5d", ":", "uniform:..",
 		"list:,"} {
@@ -137,12 +81,8 @@ func FuzzParseDelay(f *testing.F) {
 		if err != nil || again.String() != d.String() {
 			t.Fatalf("%q formats as %q, which does not round-trip: %v", text, d, err)
 		}
-		random := randomAt(1, 1, 1)
-		if drawn := d.draw(Duration(time.Second), 0, &random); drawn < 0 {
+		if drawn := d.draw(0, rand.New(rand.NewPCG(1, 1))); drawn < 0 || drawn%resolution != 0 {
 			t.Fatalf("%q draws %s", text, drawn)
-		}
-		if share := d.laterThan(hour, Duration(time.Second)); !(share >= 0 && share <= 1) {
-			t.Fatalf("%q: share %g", text, share)
 		}
 	})
 }

@@ -1,11 +1,6 @@
-// Package dedupsim sizes dedup stores and simulates their failure modes.
+// Package dedupsim sizes dedup stores and simulates a consumer that uses one.
 //
 // [Size] computes memory and disk use, optionally with the stores from [ReadBenchmark].
-// [Simulate] counts duplicated and lost effects.
-//
-// The simulations run the real stores of package dedup on a logical clock. An effect is the work
-// that a message should cause exactly once, such as a charge or an e-mail.
-//
-// Store latency is a constant, and an unavailable store fails immediately. Clock skew is not
-// simulated.
+// [Simulate] sends redelivered messages through a real dedup.Guard and real stores on a simulated
+// clock, and counts the messages that are duplicated or lost.
 package dedupsim

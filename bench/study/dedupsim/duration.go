@@ -46,5 +46,3 @@ func (s *Duration) UnmarshalJSON(text []byte) error {
 	*s = Duration(nanoseconds)
 	return nil
 }
-
-func roundToSecond(s Duration) Duration { return Duration(time.Duration(s).Round(time.Second)) }

@@ -2,236 +2,208 @@ package dedupsim
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"runtime"
-	"strings"
+	"slices"
+	"time"
 
-	"golang.org/x/sync/errgroup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
-// SimulateOptions holds settings that do not affect results.
-type SimulateOptions struct {
-	// Progress, if set, is called 100 times per run, possibly concurrently.
-	Progress func()
+// SimulateSchema identifies the JSON format of a [SimulateResult].
+const SimulateSchema = "keyspread/dedup-simulate/v1"
+
+// A Scenario is the traffic and the failures that all runs share. Times count from the first message.
+type Scenario struct {
+	Messages    int64   `json:"messages"`
+	Rate        float64 `json:"rate"`        // new messages per second
+	Redelivered float64 `json:"redelivered"` // share of messages that are delivered twice
+	Delay       Delay   `json:"delay"`       // between the two deliveries
+	Seed        uint64  `json:"seed"`
+
+	// Flushes lists the times at which the hot tier loses its data, as in a restart.
+	Flushes []Duration `json:"flushesSeconds,omitempty"`
+	Outage  *Outage    `json:"outage,omitempty"`
+	// ConsumerRate is the number of deliveries that the consumer can handle per second, or 0 for no limit.
+	ConsumerRate float64 `json:"consumerRate,omitempty"`
 }
 
-// RunCount returns the number of simulations that [Simulate] runs for the given number of
-// parameter sets, plus those that [SweepTTL] runs if ttls > 1.
-func RunCount(sets, ttls int) int {
-	if ttls > 1 {
-		return sets + 2*ttls
-	}
-	return sets
+// An Outage is a time in which every call to the store fails at once. The store keeps its data.
+type Outage struct {
+	From  Duration `json:"fromSeconds"`
+	Until Duration `json:"untilSeconds"` // exclusive
 }
 
-// Simulate runs the parameter sets in parallel. It labels each run with the parameters that differ
-// between sets.
-func Simulate(ctx context.Context, sets []SimulateParameters, o SimulateOptions) (*SimulateResult, error) {
-	runs, err := runAll(ctx, sets, o)
-	if err != nil {
+func (o *Outage) covers(at Duration) bool { return o != nil && o.From <= at && at < o.Until }
+
+// A Setup is the configuration of the consumer in one run.
+type Setup struct {
+	Key   string   `json:"key"` // names from KeyFields, joined by "+"
+	Tiers Tiers    `json:"tiers"`
+	TTL   Duration `json:"ttlSeconds"` // of the hot tier; the durable tier keeps all keys
+	// FailurePolicy is required if the scenario has an outage.
+	FailurePolicy dedup.FailurePolicy `json:"failurePolicy,omitzero"`
+}
+
+// Tiers selects the stores.
+type Tiers string
+
+const (
+	HotTier     Tiers = "hot"     // a hot.Table
+	DurableTier Tiers = "durable" // a dedup.Reference, which stands for a database
+	BothTiers   Tiers = "both"    // a dedup.TwoTier of these, with claims in the durable tier
+)
+
+// The assumed latency of one call to each tier. It is added up, but does not delay the consumer.
+const (
+	HotLatency     = 200 * time.Nanosecond
+	DurableLatency = time.Millisecond
+)
+
+// A SimulateResult holds one run for each setup.
+type SimulateResult struct {
+	Schema   string   `json:"schema"`
+	Basis    string   `json:"basis"`
+	Scenario Scenario `json:"scenario"`
+	Runs     []Run    `json:"runs"`
+}
+
+// A Run is the outcome of one setup. Once, Duplicated and Lost add up to the number of messages.
+type Run struct {
+	Setup Setup `json:"setup"`
+
+	Once       int64 `json:"once"`
+	Duplicated int64 `json:"duplicated"`
+	// Lost counts the messages that were never applied, because another message had the same key.
+	Lost   int64           `json:"lost"`
+	Causes DuplicateCauses `json:"duplicateCauses"`
+
+	Redeliveries int64 `json:"redeliveries"`
+	// Late counts the redeliveries that were handled more than Setup.TTL after the first delivery.
+	Late int64 `json:"lateRedeliveries"`
+
+	Hot     TierUse `json:"hot"`
+	Durable TierUse `json:"durable"`
+	// LatencySeconds is the mean time per delivery in store calls; see [HotLatency].
+	LatencySeconds float64 `json:"latencySeconds"`
+
+	// Backlog is the number of deliveries that were waiting when the outage ended.
+	Backlog int64 `json:"backlog"`
+	// Drain is the time from the end of the outage until no delivery was waiting. It is nil without
+	// a backlog, without Scenario.ConsumerRate, and if the messages ran out first.
+	Drain *Duration `json:"drainSeconds"`
+}
+
+// DuplicateCauses counts each duplicated message under the first cause that applies.
+type DuplicateCauses struct {
+	KeyChanged   int64 `json:"keyChanged"`   // the redelivery had another key
+	DuringOutage int64 `json:"duringOutage"` // the redelivery could not be checked
+	AfterOutage  int64 `json:"afterOutage"`  // the first delivery could not be recorded
+	Expired      int64 `json:"expired"`
+	Flushed      int64 `json:"flushed"`
+}
+
+// TierUse counts the work of one tier.
+type TierUse struct {
+	Calls   int64 `json:"calls"`
+	Skipped int64 `json:"skipped"` // deliveries that this tier reported as done
+}
+
+const (
+	// resolution is the default resolution of the hot table. Arrivals are multiples of it, so expiry is exact.
+	resolution = Duration(time.Millisecond)
+	// maxMessages keeps the durable tier below about 2 GB.
+	maxMessages = 10_000_000
+	// maxDuration keeps sums of times within int64.
+	maxDuration = Duration(5 * 365 * units.Day)
+)
+
+// Simulate runs each setup on the same deliveries. One seed determines the result. The function progress,
+// if not nil, receives the finished share of the work.
+//
+// A handler takes no time and never crashes, so a claim is never left unfinished. Simulate returns an error
+// if a parameter is invalid or ctx ends.
+func Simulate(ctx context.Context, s Scenario, setups []Setup, progress func(share float64)) (*SimulateResult, error) {
+	if err := s.validate(); err != nil {
 		return nil, err
 	}
-	r := &SimulateResult{
-		Schema: SimulateSchema, Basis: "simulated", Runs: runs, ByTTL: []TTLPoint{},
-		Warnings: []string{}, Advice: []string{},
+	if len(setups) == 0 {
+		return nil, errors.New("no setups: pass at least one")
 	}
-	for _, run := range r.Runs {
-		run.advise(r)
+	for _, setup := range setups {
+		if err := setup.validate(s); err != nil {
+			return nil, err
+		}
+	}
+	r := &SimulateResult{Schema: SimulateSchema, Basis: "simulated", Scenario: s}
+	for i, setup := range setups {
+		c, err := newConsumer(s, setup)
+		if err != nil {
+			return nil, err
+		}
+		for d := range s.deliveries() {
+			if err := c.consume(ctx, d); err != nil {
+				return nil, err
+			}
+			if progress != nil && d.cause == firstDelivery && d.payment%1024 == 0 {
+				progress((float64(i) + float64(d.payment)/float64(s.Messages)) / float64(len(setups)))
+			}
+		}
+		r.Runs = append(r.Runs, c.result())
 	}
 	return r, nil
 }
 
-// A setting is a parameter that can appear in a run's label.
-type setting struct {
-	name string
-	text func(p *SimulateParameters) string
-}
-
-var settings = []setting{
-	{"seed", func(p *SimulateParameters) string { return fmt.Sprint(p.Seed) }},
-	{"key", func(p *SimulateParameters) string { return p.Key }},
-	{"messages", func(p *SimulateParameters) string { return fmt.Sprint(p.Messages) }},
-	{"rate", func(p *SimulateParameters) string { return fmt.Sprintf("%g/s", p.Rate) }},
-	{"redelivered", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.Redelivered) }},
-	{"redeliveries", func(p *SimulateParameters) string { return fmt.Sprint(p.Redeliveries) }},
-	{"delay", func(p *SimulateParameters) string { return p.Delay.String() }},
-	{"ttl", func(p *SimulateParameters) string { return p.TTL.String() }},
-	{"lease", func(p *SimulateParameters) string { return p.Lease.String() }},
-	{"sliding", func(p *SimulateParameters) string { return fmt.Sprint(p.Sliding) }},
-	{"tiers", func(p *SimulateParameters) string { return tiersOf(p.Hot, p.Durable) }},
-	{"durable-ttl", func(p *SimulateParameters) string { return p.DurableTTL.String() }},
-	{"claims", func(p *SimulateParameters) string { return p.Claims }},
-	{"promotion", func(p *SimulateParameters) string { return p.Promotion }},
-	{"in-progress", func(p *SimulateParameters) string { return p.InProgress }},
-	{"filter", func(p *SimulateParameters) string { return p.Filter }},
-	{"false-positives", func(p *SimulateParameters) string { return fmt.Sprint(p.FalsePositives) }},
-	{"failure-policy", func(p *SimulateParameters) string {
-		if p.Outage == nil {
-			return ""
-		}
-		return p.FailurePolicy.String()
-	}},
-	{"capacity", func(p *SimulateParameters) string {
-		if p.Capacity == 0 {
-			return "none"
-		}
-		return fmt.Sprintf("%g/s", p.Capacity)
-	}},
-	{"processing-time", func(p *SimulateParameters) string { return p.ProcessingTime.String() }},
-	{"slow", func(p *SimulateParameters) string { return fmt.Sprintf("%g%%", 100*p.SlowShare) }},
-	{"outage", func(p *SimulateParameters) string {
-		if p.Outage == nil {
-			return "none"
-		}
-		return fmt.Sprintf("%s..%s", p.Outage.From, p.Outage.Until)
-	}},
-	{"outage-tier", func(p *SimulateParameters) string {
-		if p.Outage == nil {
-			return "none"
-		}
-		return p.Outage.Tier
-	}},
-	{"flush", func(p *SimulateParameters) string { return joinDurations(p.FlushHot) }},
-	{"filter-rebuild", func(p *SimulateParameters) string { return p.FilterRebuild.String() }},
-}
-
-// differences returns a label for each set, listing the settings that vary.
-func differences(sets []SimulateParameters) []string {
-	labels := make([]string, len(sets))
-	for _, s := range settings {
-		differ := false
-		for i := range sets {
-			differ = differ || s.text(&sets[i]) != s.text(&sets[0])
-		}
-		for i := range sets {
-			if differ {
-				labels[i] = strings.TrimSpace(labels[i] + " " + s.name + "=" + s.text(&sets[i]))
-			}
-		}
-	}
-	return labels
-}
-
-func tiersOf(hot, durable bool) string {
+func (s Scenario) validate() error {
+	deliveryRate := s.Rate * (1 + s.Redelivered)
 	switch {
-	case hot && durable:
-		return "both"
-	case hot:
-		return "hot"
-	case durable:
-		return "durable"
+	case s.Messages < 1 || s.Messages > maxMessages:
+		return fmt.Errorf("%d messages: must be between 1 and %s", s.Messages, units.FormatCount(maxMessages))
+	case !(s.Rate > 0):
+		return fmt.Errorf("rate %g: must be positive", s.Rate)
+	case float64(s.Messages)/s.Rate > maxDuration.Seconds():
+		return fmt.Errorf("%d messages at %g/s take more than 5 years: raise the rate", s.Messages, s.Rate)
+	case !(s.Redelivered >= 0 && s.Redelivered <= 1):
+		return fmt.Errorf("redelivered share %g: must be between 0 and 1", s.Redelivered)
+	case s.ConsumerRate != 0 && !(s.ConsumerRate > deliveryRate):
+		return fmt.Errorf("consumer rate %g/s: must exceed the %.6g deliveries per second, or no backlog ever drains",
+			s.ConsumerRate, deliveryRate)
 	}
-	return "none"
-}
-
-func joinDurations(list []Duration) string {
-	var texts []string
-	for _, s := range list {
-		texts = append(texts, s.String())
+	if err := s.Delay.validate(); err != nil {
+		return fmt.Errorf("delay: %w", err)
 	}
-	return strings.Join(texts, ",")
-}
-
-// progressSteps is the number of progress calls per run.
-const progressSteps = 100
-
-func runOne(ctx context.Context, p SimulateParameters, o SimulateOptions) (*Run, error) {
-	if err := p.check(); err != nil {
-		return nil, err
-	}
-	c, err := newSimulation(ctx, &p)
-	if err != nil {
-		return nil, err
-	}
-	c.progress = o.Progress
-	return c.r, c.run()
-}
-
-// parallel returns how many simulations may run at once. To bound memory, they hold at most
-// maxMessages together.
-func parallel(sets []SimulateParameters) int {
-	largest := int64(1)
-	for i := range sets {
-		largest = max(largest, sets[i].Messages, int64(len(sets[i].Trace)))
-	}
-	return int(max(1, min(int64(runtime.GOMAXPROCS(0)), int64(len(sets)), maxMessages/largest)))
-}
-
-// runAll runs the sets in parallel and labels each run, or the error, with its distinguishing settings.
-func runAll(ctx context.Context, sets []SimulateParameters, o SimulateOptions) ([]*Run, error) {
-	labels := differences(sets)
-	wrap := func(i int, err error) error {
-		return fmt.Errorf("%sdedup simulate: %w", labelPrefix(labels[i]), err)
-	}
-	for i, p := range sets { // fail before any long run starts
-		if err := p.check(); err != nil {
-			return nil, wrap(i, err)
+	// A failure after the last message would look harmless.
+	end := s.arrival(s.Messages)
+	for _, at := range s.Flushes {
+		if at < 0 || at > end {
+			return fmt.Errorf("flush at %s: the messages end at %s: choose an earlier time or more messages", at, end)
 		}
 	}
-	runs := make([]*Run, len(sets))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallel(sets))
-	for i, p := range sets {
-		group.Go(func() (err error) {
-			if runs[i], err = runOne(ctx, p, o); err != nil {
-				return wrap(i, err)
-			}
-			runs[i].Label = labels[i]
-			return nil
-		})
+	switch o := s.Outage; {
+	case o == nil:
+	case o.From < 0 || o.Until <= o.From:
+		return fmt.Errorf("outage %s..%s: the start must come first", o.From, o.Until)
+	case o.Until > end:
+		return fmt.Errorf("outage %s..%s: the messages end at %s: choose an earlier time or more messages", o.From, o.Until, end)
 	}
-	return runs, group.Wait()
+	return nil
 }
 
-func labelPrefix(label string) string {
-	if label == "" {
-		return ""
+func (s Setup) validate(in Scenario) error {
+	switch {
+	case !slices.Contains([]Tiers{BothTiers, HotTier, DurableTier}, s.Tiers):
+		return fmt.Errorf("tiers %q: choose both, hot or durable", s.Tiers)
+	case s.TTL < 0 || s.TTL > maxDuration:
+		return fmt.Errorf("ttl %s: must be between 0 and 5 years", s.TTL)
+	case s.TTL%resolution != 0:
+		return fmt.Errorf("ttl %s: must be a whole number of milliseconds", s.TTL)
 	}
-	return label + ": "
-}
-
-// SweepTTL simulates each TTL with and without a durable tier. To isolate the effect of the TTL,
-// it disables crashes, outages, flushes and filters.
-func SweepTTL(ctx context.Context, p SimulateParameters, ttls []Duration, o SimulateOptions) ([]TTLPoint, error) {
-	var sets []SimulateParameters
-	for _, ttl := range ttls {
-		alone := p
-		alone.Hot, alone.Durable, alone.TTL = true, false, ttl
-		alone.Filter = FilterNone
-		alone.Causes = Causes{LostAck: 1}
-		alone.Outage, alone.FailurePolicy, alone.FlushHot = nil, 0, nil
-		both := alone
-		both.Durable, both.DurableTTL = true, 0
-		sets = append(sets, alone, both)
+	if _, err := parseKey(s.Key); err != nil {
+		return err
 	}
-	runs, err := runAll(ctx, sets, o)
-	if err != nil {
-		return nil, err
+	if in.Outage != nil {
+		return s.FailurePolicy.Validate()
 	}
-	points := make([]TTLPoint, 0, len(ttls))
-	for i, ttl := range ttls {
-		one, two := runs[2*i], runs[2*i+1]
-		point := TTLPoint{
-			TTL: ttl, Redeliveries: one.Redeliveries, Duplicates: one.expired(), WithDurable: two.expired(),
-			PeakEntries: one.PeakEntries,
-		}
-		if s := ratio(point.Duplicates, point.Redeliveries); s != nil {
-			point.Share = *s
-		}
-		if len(p.Trace) == 0 && p.Redelivered > 0 {
-			point.Expected = p.Delay.laterThan(ttl, p.Tick)
-		}
-		points = append(points, point)
-	}
-	return points, nil
-}
-
-// expired returns the number of duplicates caused by expired records.
-func (run *Run) expired() int64 {
-	for _, cause := range run.Reasons {
-		if cause.Reason == reasonTexts[duplicateExpired].Reason {
-			return cause.Count
-		}
-	}
-	return 0
+	return nil
 }

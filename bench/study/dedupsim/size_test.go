@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"math"
 	"math/big"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -283,9 +284,9 @@ func TestSegmentScale(t *testing.T) {
 // The reference values use integer arithmetic.
 func TestSizeExact(t *testing.T) {
 	for seed := int64(1); seed <= 300; seed++ {
-		random := randomAt(uint64(seed), 5, 0)
-		hundredths := 1 + random.below(1e9)
-		ttl := Duration(1 + random.below(int64(400*24*time.Hour)))
+		random := rand.New(rand.NewPCG(uint64(seed), 0))
+		hundredths := 1 + random.Int64N(1e9)
+		ttl := Duration(1 + random.Int64N(int64(400*24*time.Hour)))
 		r := size(t, SizeParameters{Rate: float64(hundredths) / 100, TTL: ttl, EntryBytes: 1})
 		want := new(big.Int).Mul(big.NewInt(hundredths), big.NewInt(int64(ttl)))
 		want.Add(want, big.NewInt(1e11-1)).Div(want, big.NewInt(1e11))
@@ -329,7 +330,7 @@ func TestSizeErrors(t *testing.T) {
 		"shorter than the ttl":  func(p *SizeParameters) { p.Retention = hour },
 		"sweep batch of -1":     func(p *SizeParameters) { p.SweepBatch = -1 },
 		"-1 partitions":         func(p *SizeParameters) { p.Partitions = -1 },
-		"margin -1s":            func(p *SizeParameters) { p.Margin = new(-tick) },
+		"margin -1s":            func(p *SizeParameters) { p.Margin = new(-second) },
 		"memory of -1":          func(p *SizeParameters) { p.MemoryBytes = -1 },
 		"the sum is more than 292": func(p *SizeParameters) {
 			p.LongestRedelivery, p.Margin = math.MaxInt64, new(Duration(1))
