@@ -108,7 +108,7 @@ bench-check: build ## run each short benchmark once, and check the allocations i
 speed: ## measure the speed targets, and update bench/speed; needs git and a C compiler
 	bench/speed/measure.sh $(ROUNDS) > bench/speed/new.txt
 	mv bench/speed/new.txt bench/speed/bench.txt
-	$(GO) run ./cmd/keyspread report bench/speed/bench.txt --title 'Speed' -o bench/speed/README.md
+	$(GO) run ./cmd/keyspread compare bench/speed/bench.txt -o bench/speed/README.md
 
 bench-scan: ## compare scan with a franz-go loop on Apache Kafka, and count 50 M keys in 512 MB
 	$(GO) test -tags kafka -run '^$$' -bench KafkaScan -benchtime 5x -timeout 30m ./bench/kafka/scan

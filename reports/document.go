@@ -32,7 +32,7 @@ type Document struct {
 	// Basis states whether the result is simulated or measured, and from which input.
 	Basis  string
 	Charts []*Chart
-	// Sections are the parts of a combined report.
+	// Sections are the parts of a longer report.
 	Sections []*Document
 	// Verbose includes the details and the verbose tables and columns. Sections inherit it.
 	Verbose bool

@@ -155,8 +155,7 @@ func checkSchema(schema string) error {
 	case !ok || err != nil || n == 0 || version != strconv.FormatUint(n, 10) || !strings.HasPrefix(schema, schemaPrefix):
 		return &SchemaError{fmt.Sprintf("schema %.60q is not a keyspread schema", schema), schemaFix}
 	case kind != "profile":
-		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema),
-			"render it with keyspread report, or pass the original input"}
+		return &SchemaError{fmt.Sprintf("schema %.60q is a result, not keys", schema), "pass the original input"}
 	case n > profileVersion:
 		return &SchemaError{fmt.Sprintf("schema %.60q is newer than this keyspread, which reads up to v%d", schema,
 			profileVersion), "upgrade keyspread"}

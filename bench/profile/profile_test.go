@@ -483,7 +483,7 @@ func TestDamagedProfiles(t *testing.T) {
 	for _, row := range []struct{ file, old, new, want string }{
 		{good, `profile/v1`, `profile/v2`, `schema "keyspread/profile/v2" is newer than this keyspread, which reads up to v1 in x; upgrade keyspread`},
 		{good, `profile/v1`, `profile/one`, `schema "keyspread/profile/one" is not a keyspread schema in x; want keyspread/profile/v1`},
-		{good, `profile/v1`, `spread/v1`, `is a result, not keys in x; render it with keyspread report`},
+		{good, `profile/v1`, `spread/v1`, `is a result, not keys in x; pass the original input`},
 		{good, `profile/v1`, `profile/v01`, `schema "keyspread/profile/v01" is not a keyspread schema in x; want keyspread/profile/v1`},
 		{good, `"schema":"keyspread/profile/v1"`, `"schema":1`, `schema is a number, not a string in x; want keyspread/profile/v1: recreate the profile`},
 		{good, `"schema":"keyspread/profile/v1",`, ``, `schema is missing in x; want keyspread/profile/v1`},

@@ -37,7 +37,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/html"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var screenshots = flag.String("screenshots", "", "save the pages, screenshots and PDFs in this absolute `directory`")
@@ -53,20 +52,13 @@ type testPage struct {
 var testPages = []testPage{
 	{name: "review", charts: true, controls: true,
 		command: "review example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --ttl 1h --entry-size 150B"},
-	{name: "report", charts: true, controls: true,
-		command: "report plan.json spread.json simulate.json churn.json dedup.json"},
+	{name: "spread", charts: true, controls: true, command: "spread example:npm -p 12,50,1000"},
+	{name: "simulate", charts: true, controls: true, command: "simulate bot-among-users"},
+	{name: "churn", charts: true, command: "churn example:flights --from 12 --to 18,24"},
+	{name: "dedup", command: "dedup size --rate 5000/s --ttl 24h --entry-size 150B"},
 	{name: "hostile-review", charts: true, controls: true, hostile: true,
 		command: "review hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --verbose"},
 	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv"},
-}
-
-// savedResults are the inputs of testPages.
-var savedResults = []string{
-	"plan example:flights --rate 5000/s --consumer-rate 500/s -o plan.json",
-	"spread example:npm -p 12,50,1000 -o spread.json",
-	"simulate bot-among-users -o simulate.json",
-	"churn example:flights --from 12 --to 18,24 -o churn.json",
-	"dedup size --rate 5000/s --ttl 24h --entry-size 150B --retention 168h -o dedup.json",
 }
 
 // Each hostile name contains "sEcret", by which a leak is recognised.
@@ -101,9 +93,6 @@ func TestBrowser(t *testing.T) {
 	axe, chromium := fetchAxe(t), startChromium(t)
 	t.Chdir(t.TempDir())
 	writeHostileInputs(t)
-	for _, line := range savedResults {
-		mustExit(t, line, exitOK)
-	}
 	for _, page := range testPages {
 		t.Run(page.name, func(t *testing.T) {
 			path := filepath.Join(cmp.Or(*screenshots, t.TempDir()), page.name+".html")
@@ -152,17 +141,16 @@ func TestBrowser(t *testing.T) {
 	})
 
 	t.Run("copy", func(t *testing.T) {
-		mustExit(t, "report plan.json -o plan.html", exitOK)
-		b := openTab(t, chromium, absolute(t, "plan.html"), true)
+		const command = "kafka-topics.sh --bootstrap-server localhost:9092 --create --topic 'a <b>' --partitions 45 " +
+			"--replication-factor 3 --config retention.ms=604800000"
+		b := openDocument(t, chromium, &reports.Document{Command: command})
 		b.do(chromedp.Click(chromedp.CSS(".command button")),
 			chromedp.Poll[chromedp.Void](`document.querySelector(".command button").textContent === "Copied"`))
 		b.eval(`document.body.appendChild(document.createElement("textarea")).focus()`)
 		_, err := chromedp.Call(b.ctx, cdpinput.DispatchKeyEvent,
 			cdpinput.DispatchKeyEventParams{Type: cdpinput.DispatchKeyEventTypeKeyDown, Commands: []string{"paste"}})
 		assert.NilError(t, err)
-		sections, err := views.Load(strings.NewReader(readText(t, "plan.json")), "plan.json")
-		assert.NilError(t, err)
-		assert.Equal(t, value[string](b, `document.activeElement.value`), sections[0].Command)
+		assert.Equal(t, value[string](b, `document.activeElement.value`), command)
 	})
 
 	t.Run("missing-combination", func(t *testing.T) {

@@ -12,10 +12,11 @@ import (
 
 var compareCommand = command{
 	name:    "compare",
-	args:    "BASE HEAD",
+	args:    "BASE [HEAD]",
 	summary: "Compare two outputs of go test -bench, and exit with 3 on a regression",
 	help: `A benchmark fails if it allocates more, or if it is significantly slower by more than the threshold.
 Each file needs at least 5 runs of each benchmark. "keyspread guide benchmarks" has a script for CI.
+With only one file, compare shows its benchmarks as tables and charts.
 
 Example:
   go test -run '^$' -bench . -benchmem -count 10 > base.txt
@@ -35,6 +36,9 @@ func defineCompare(r *runner) action {
 	r.githubFlag()
 	r.figuresFlag()
 	return func() (*reports.Document, error) {
+		if len(r.args) == 1 {
+			return showBenchmarks(r)
+		}
 		if len(r.distinctArguments()) != 2 {
 			return nil, usagef("give two different files; usage: %s BASE HEAD [flags]", r.path)
 		}
@@ -49,4 +53,16 @@ func defineCompare(r *runner) action {
 		}
 		return views.Compare(&views.CompareResults{Comparison: c}), nil
 	}
+}
+
+// showBenchmarks refuses the flags of a CI gate, which would always pass if a script lost one of its two files.
+func showBenchmarks(r *runner) (*reports.Document, error) {
+	if r.isSet("threshold", "allocs-only", "allow-missing", "warn-only", "github") || r.format == reports.JUnit {
+		return nil, usagef("a check needs two files; usage: %s BASE HEAD [flags]", r.path)
+	}
+	d, err := readFile(r, r.args[0], views.Benchmarks)
+	if err == nil {
+		r.note("showing one file; to check for regressions, give two")
+	}
+	return d, err
 }

@@ -36,7 +36,7 @@ func TestNoControlCharacters(t *testing.T) {
 		{"plan keys.csv --rate 10/s --consumer-rate 5/s", "", exitOK},
 		{"simulate s.yaml", "bench", exitOK},
 		{"check c.yaml keys.csv --github", "junit", exitCheckFailed},
-		{"report bench.txt", "", exitOK},
+		{"compare bench.txt", "", exitOK},
 		{"simulate missing" + controls + ".yaml", "", exitFailure},
 	} {
 		for format := range strings.FieldsSeq("text markdown html csv json " + c.formats) {

@@ -33,8 +33,6 @@ func TestExitCodes(t *testing.T) {
 		"dedup simulate --redelivered inf%":                                           exitUsage,
 		"nothing":                                                                     exitUsage,
 		"merge - -":                                                                   exitUsage,
-		"report ../../reports/views/testdata/saved/check.json.gz --format bench":      exitUsage,
-		"report ../../reports/views/testdata/saved/spread.json.gz --format bench":     exitOK,
 		"simulate --validate testdata/exit/wrong.yaml":                                exitUsage,
 		"simulate testdata/exit/wrong.yaml":                                           exitUsage,
 		"simulate quiet-baseline --set workload.rat=5/s":                              exitUsage,

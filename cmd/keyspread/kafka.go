@@ -161,7 +161,7 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 	address, topic, err := parseTopicURL(url)
 	switch {
 	case r.schemas == nil:
-		return nil, "", usagef("this command reads files, not topics; save a result with -o first")
+		return nil, "", usagef("this command reads files, not topics; give a file")
 	case err != nil:
 		return nil, "", err
 	case r.isSet("columns", "input-format", "null-marker", "skip-bad"):

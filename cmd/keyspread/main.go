@@ -35,7 +35,7 @@ Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.
 	subcommands: []command{
 		reviewCommand, scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand,
 		checkCommand, generateCommand, verifyCommand, mergeCommand, dedupCommand, redriveCommand, rebuildCommand,
-		compareCommand, reportCommand, guideCommand, completionCommand,
+		compareCommand, guideCommand, completionCommand,
 	},
 }
 

@@ -56,7 +56,7 @@ func TestScannedKeys(t *testing.T) {
 		{"scan URL/longs --group billing", "\nsecret-host-"},
 		{"scan URL/longs --group billing --redact -o group.json", "\nmember-"},
 		{"spread longs.json", "Key 2001 has"},
-		{"report longs.json", "\n2001 "},
+		{"merge longs.json --format text", "\n2001 "},
 		{"churn longs.json --to-key-encoding raw", "java/12 int64 to java/12 moves 9"},
 		{"scan URL/avro --key-schema key.avsc -o avro.json", "Key 2001 has"},
 		{"plan avro.json --format json" + demand, `"keyEncoding": "hex"`},

@@ -123,9 +123,6 @@ func assignRows(r *placement.Assignments, loads map[string][]int64) reports.RowS
 					row("", nil, 0)
 				}
 				for _, p := range m.Partitions {
-					if p.Partition < 0 || p.Partition >= len(loads[p.Topic]) {
-						return errIncomplete
-					}
 					row(p.Topic, &p.Partition, loads[p.Topic][p.Partition])
 				}
 			}

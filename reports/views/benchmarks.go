@@ -1,9 +1,9 @@
 package views
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"math"
 	"regexp"
 	"slices"
@@ -71,11 +71,12 @@ func parseTargets(line string) (targets []benchmarkTarget, err error) {
 	return targets, nil
 }
 
-// parseBenchmarks summarises the output of go test -bench.
-func parseBenchmarks(data []byte, name string) (*benchmarkResults, error) {
+// Benchmarks summarises the output of go test -bench: the median and range of each metric, and whether it meets its
+// target. Errors start with the name of the file.
+func Benchmarks(file io.Reader, name string) (*reports.Document, error) {
 	s := &benchmarkResults{Schema: schema("benchmark"), Basis: "measured"}
 	var runs []*benchfmt.Result
-	err := benchfile.Read(bytes.NewReader(data), name, func(run *benchfmt.Result) error {
+	err := benchfile.Read(file, name, func(run *benchfmt.Result) error {
 		runs = append(runs, run.Clone())
 		for _, c := range run.Config {
 			if entry := (benchmarkConfig{c.Key, string(c.Value)}); !slices.Contains(s.Config, entry) {
@@ -88,7 +89,7 @@ func parseBenchmarks(data []byte, name string) (*benchmarkResults, error) {
 		return nil, err
 	}
 	if len(runs) == 0 {
-		return nil, fmt.Errorf("%s: no results found; give a file saved with --format json, or the output of go test -bench", name)
+		return nil, fmt.Errorf("%s has no benchmark results; give the output of go test -bench", name)
 	}
 	for _, function := range groupBy(runs, func(r *benchfmt.Result) string { return string(r.Name.Base()) }) {
 		names, err := distinctNames(function)
@@ -103,7 +104,7 @@ func parseBenchmarks(data []byte, name string) (*benchmarkResults, error) {
 			s.Results = append(s.Results, summary)
 		}
 	}
-	return s, nil
+	return benchmarks(s), nil
 }
 
 // distinctNames appends the configuration in which runs differ to their names, so that runs on

@@ -1,7 +1,6 @@
 package views
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,8 +58,7 @@ strategies: [key-hash, round-robin]
 	if err != nil {
 		t.Fatal(err)
 	}
-	saved := encode(t, reports.JSON, Simulate(o))
-	d, scales := load(t, saved)[0], map[int]float64{}
+	d, scales := Simulate(o), map[int]float64{}
 	for _, r := range o.Results {
 		n, count := r.Partitions, fmt.Sprintf("{partitions %d}", r.Partitions)
 		wantChart(t, d, fmt.Sprint("load-", n), "["+count+"]", fmt.Sprintf("partition %d: %s, %s the even share",
@@ -94,11 +92,6 @@ strategies: [key-hash, round-robin]
 			t.Errorf("the colour scales end at %g and %g", scales[n], m.Timeline.Max)
 		}
 	}
-	for _, group := range []string{"0", "-1", "9223372036854775807"} {
-		if renderAll([]byte(strings.Replace(saved, `"group": 10,`, `"group": `+group+",", 1))) {
-			t.Errorf("a result with groups of %s partitions loads", group)
-		}
-	}
 }
 
 func TestKeyRankChart(t *testing.T) {
@@ -114,8 +107,7 @@ func TestKeyRankChart(t *testing.T) {
 	}
 	s := placement.NewSpreader(&keys, java, partition.Raw)
 	view := func() *reports.Document {
-		saved, _ := json.Marshal(Spread(&SpreadResults{Results: []*placement.Spread{s.Spread(2)}}).Result)
-		return load(t, string(saved))[0]
+		return Spread(&SpreadResults{Results: []*placement.Spread{s.Spread(2)}})
 	}
 	// The mean excludes the null key, which the client does not hash.
 	wantChart(t, view(), "key-ranks", "[{partitions 2}]", "&lt;a&gt;: share of the records 40% at rank 1",

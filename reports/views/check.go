@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// CheckResults is the saved form of the check command. The view fills in all fields but Verdicts.
+// CheckResults is the JSON output of the check command. The view fills in all fields but Verdicts.
 type CheckResults struct {
 	Schema   string              `json:"schema"`
 	Passed   bool                `json:"kept"`

@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// ChurnResults is the saved form of the churn command. It has changes, a sweep or both.
+// ChurnResults is the JSON output of the churn command. It has changes, a sweep or both.
 // The view fills in Schema.
 type ChurnResults struct {
 	Schema  string                `json:"schema"`

@@ -11,7 +11,7 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// CompareResults is the saved form of the compare command. The view fills in Schema and Basis.
+// CompareResults is the JSON output of the compare command. The view fills in Schema and Basis.
 type CompareResults struct {
 	Schema string `json:"schema"`
 	Basis  string `json:"basis"`

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/placement"
@@ -20,44 +19,23 @@ type mapHeader struct {
 	Partitions  []int    `json:"partitions"`
 }
 
-type mapResults struct {
-	mapHeader
-	Mappings []placement.KeyPlacement `json:"mappings"`
-	Notes    []string                 `json:"notes"`
-}
-
 // A KeySource calls yield with the placements of each key, until yield returns false.
 type KeySource func(yield func([]placement.KeyPlacement) bool) error
 
 // Map shows the partition of each key. The keys are streamed, so the document can be encoded only
 // once. Its notes are complete after that.
-func Map(m *placement.Mapper, keys KeySource) *reports.Document {
+func Map(m *placement.Mapper, source KeySource) *reports.Document {
 	header := mapHeader{Schema: schema("map"), KeyEncoding: m.Encoding.String(), Partitions: m.Partitions}
 	for _, c := range m.Clients {
 		header.Clients = append(header.Clients, c.Name)
 	}
-	var d *reports.Document
-	d = mapDocument(header, func(yield func([]placement.KeyPlacement) bool) error {
-		err := keys(yield)
+	d := &reports.Document{Title: "Partition of each key"}
+	d.Result = func(w io.Writer) error { return streamMapJSON(w, header, source, m.Agreement) }
+	keys := func(yield func([]placement.KeyPlacement) bool) error {
+		err := source(yield)
 		d.Notes = m.Agreement()
 		return err
-	})
-	d.Result = func(w io.Writer) error { return streamMapJSON(w, header, keys, m.Agreement) }
-	return d
-}
-
-func savedMap(r *mapResults) *reports.Document {
-	keys := slices.Chunk(r.Mappings, len(r.Clients)*len(r.Partitions))
-	d := mapDocument(r.mapHeader, func(yield func([]placement.KeyPlacement) bool) error {
-		keys(yield)
-		return nil
-	})
-	d.Notes = r.Notes
-	return d
-}
-
-func mapDocument(header mapHeader, keys KeySource) *reports.Document {
-	d := &reports.Document{Title: "Partition of each key"}
+	}
 	t := d.Table("")
 	t.Plain = len(header.Clients)*len(header.Partitions) == 1
 	t.Stream = func(add func(...reports.Cell) bool) error {
@@ -90,7 +68,7 @@ func keyCell(k partition.KeyText) reports.Cell {
 	return reports.Cell{Column: "key", Value: reports.Key(key)}.If(err == nil)
 }
 
-// streamMapJSON writes a mapResults value with one placement per line.
+// streamMapJSON writes the header, the mappings with one placement per line, and the notes.
 func streamMapJSON(w io.Writer, header mapHeader, keys KeySource, notes func() []string) error {
 	var failure error
 	write := func(prefix string, v any, trim string) {

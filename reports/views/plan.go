@@ -61,8 +61,7 @@ var choiceNames = map[plan.Choice]string{
 	plan.PerTenant: "per-tenant limits",
 }
 
-// choiceName falls back to the label for older files, which have no choice.
-func choiceName(p *plan.Proposal) string { return cmp.Or(choiceNames[p.Choice], p.Label) }
+func choiceName(p *plan.Proposal) string { return choiceNames[p.Choice] }
 
 func summarizePlan(d *reports.Document, a *plan.Advice) {
 	best, rate := a.Plans[0], a.Parameters.FormatRate(a.Need.Rate)

@@ -2,7 +2,6 @@ package views
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -111,12 +110,4 @@ func showHotKeys(d *reports.Document, t *profile.Timeline, keys []profile.HotKey
 				rate("rate", float64(k.Records)/float64(t.Width)), share("share", fraction(k.Records, t.Records[k.Bucket])))
 		}
 	}
-}
-
-func loadProfile(data []byte) (*reports.Document, error) {
-	p, err := profile.Parse(data)
-	if err != nil {
-		return nil, fmt.Errorf("%w; create the profile again with keyspread merge", err)
-	}
-	return Profile(p)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// SpreadResults is the saved form of the spread command. The view fills in Schema and LoadsOmitted.
+// SpreadResults is the JSON output of the spread command. The view fills in Schema and LoadsOmitted.
 type SpreadResults struct {
 	Schema       string              `json:"schema"`
 	LoadsOmitted bool                `json:"loadsOmitted,omitempty"`
