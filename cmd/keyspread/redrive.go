@@ -36,10 +36,12 @@ var redriveStatus = command{
 	args:    "TOPIC",
 	summary: "Show the depth, age and failure classes of a dead-letter topic",
 	help: `Reads the headers of keyspread's consumer, Spring Kafka and Kafka Connect. It changes nothing.
-TOPIC has the form kafka://HOST:PORT/NAME. --format csv lists the IDs of the records.
+TOPIC has the form kafka://HOST:PORT/NAME. --format csv lists the IDs of the records. With
+--journal, it also verifies the journal and counts the records by state.
 
-Example:
-  keyspread redrive status kafka://localhost:9092/payments.dlt --journal dlt.journal -o dlt.prom`,
+Examples:
+  keyspread redrive status kafka://demo/payments.dlt
+  keyspread redrive status kafka://demo/payments.dlt -o dlt.prom`,
 	define: defineRedriveStatus,
 }
 
@@ -50,8 +52,8 @@ var redriveApprove = command{
 	help: `Approves the selected records that are quarantined now. It sends nothing, and creates the
 journal if it is missing.
 
-Example:
-  keyspread redrive approve kafka://localhost:9092/payments.dlt --journal dlt.journal \
+Examples:
+  keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal \
     --class dependency-down --reason "the bank is up again"`,
 	define: defineRedriveApprove,
 }
@@ -62,13 +64,12 @@ var redriveRun = command{
 	summary: "Check approved dead letters and replay them",
 	help: `This is a dry run unless you give --execute. A record is sent to its original partition only if
 the consumer's dedup store does not have it and the current schema can read it. Records that
-fail a check are archived. A record is unsafe if the store cannot show whether it was processed;
-see "keyspread guide redrive". The exit code is 3 if some records could not be checked. They stay
-approved. After an error or a crash, repeat the command.
+fail a check are archived. Records that cannot be checked stay approved, and the exit code is 3.
+After an error or a crash, repeat the command. The demo has its own store and schema.
 
-Example:
-  keyspread redrive run kafka://localhost:9092/payments.dlt --journal dlt.journal \
-    --store postgres://app@localhost/shop --json-schema payment.schema.json --execute`,
+Examples:
+  keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal --all --reason fixed
+  keyspread redrive run kafka://demo/payments.dlt --journal demo.journal`,
 	define: defineRedriveRun,
 }
 
@@ -79,9 +80,9 @@ var redriveArchive = command{
 	help: `Marks the selected records as refused, so that they are never replayed. This cannot be undone.
 The records stay in the topic.
 
-Example:
-  keyspread redrive archive kafka://localhost:9092/payments.dlt payments.dlt/0/17 \
-    --journal dlt.journal --reason "refunded by hand"`,
+Examples:
+  keyspread redrive archive kafka://demo/payments.dlt payments.dlt/0/17 \
+    --journal demo.journal --reason "refunded by hand"`,
 	define: defineRedriveArchive,
 }
 
@@ -127,8 +128,11 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 	if err := r.protectJournal(o.journal); err != nil {
 		return err
 	}
-	o.filter.IDs, r.kafka.Since, r.kafka.Until = r.args[1:], o.filter.Since, o.filter.Until
-	return r.withCluster(address, func(c *kafka.Client) error {
+	if !o.filter.Until.IsZero() && !o.filter.Since.Before(o.filter.Until) {
+		return usagef("--since must be earlier than --until, as in --since 2h --until 1h")
+	}
+	o.filter.IDs = r.args[1:]
+	return r.withDeadLetterCluster(address, func(c *kafka.Client) error {
 		if _, err := c.Topic(r.ctx, name); err != nil { // A misspelled topic must not leave a journal behind.
 			return err
 		}
@@ -152,6 +156,30 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 		}
 		return use(topic)
 	})
+}
+
+// withDeadLetterCluster is like withCluster, but its demo has the dead-letter topic instead of the traffic.
+func (r *runner) withDeadLetterCluster(address string, use func(*kafka.Client) error) error {
+	if address != demoAddress {
+		return r.withCluster(address, use)
+	}
+	demo, err := redrive.StartDemo(r.ctx)
+	if err != nil {
+		return err
+	}
+	defer demo.Close()
+	client, err := kafka.Connect(r.ctx, new(kafka.Config), demo.ListenAddrs()[0], r.kafka.timeout)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return use(client)
+}
+
+// onDemo reports whether the first argument names a topic of the demo.
+func (r *runner) onDemo() bool {
+	address, _ := splitTopicURL(r.args[0])
+	return address == demoAddress
 }
 
 func (o *deadLetterOptions) readJournal(file io.Reader, name string) (queue *deadletter.Queue, err error) {
@@ -187,7 +215,11 @@ func defineRedriveStatus(r *runner) action {
 			o.journal = ""
 		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
-			status := t.Status(dedup.Now(), time.Hour)
+			now := dedup.Now()
+			if r.onDemo() {
+				now = redrive.DemoNow()
+			}
+			status := t.Status(now, time.Hour)
 			status.Journal, status.Chain, status.TornBytes = o.journal, o.tail.Chain, o.tail.Torn
 			d = views.RedriveStatus(status)
 			return nil
@@ -297,17 +329,21 @@ func defineRedriveRun(r *runner) action {
 	r.outputFlags()
 	return func() (*reports.Document, error) {
 		registry, err := r.registry(registryURL)
-		storeURL = cmp.Or(storeURL, os.Getenv(storeVariable))
+		if !r.onDemo() { // The variable names a real store.
+			storeURL = cmp.Or(storeURL, os.Getenv(storeVariable))
+		}
 		switch err = cmp.Or(err, r.conflict("json-schema", "subject")); {
 		case err != nil:
 		case isMissing(o.journal):
 			err = usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
 		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
 			err = usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
-		case storeURL == "":
+		case storeURL == "" && !r.onDemo():
 			err = usagef("the idempotency check needs the consumer's dedup store; " +
 				"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0")
 		case run.Schema != nil:
+		case subject == "" && r.onDemo():
+			run.Schema, err = redrive.DemoSchema()
 		case subject == "" || registry == nil:
 			err = usagef("the schema check needs the consumer's schema; " +
 				"add --json-schema FILE, or --subject NAME with --schema-registry URL")
@@ -323,7 +359,12 @@ func defineRedriveRun(r *runner) action {
 		if key != nil {
 			run.Key = key.Bind(registry, registry)
 		}
-		if run.Store, err = redrive.OpenStore(r.ctx, storeURL, storeName, r.kafka.timeout); err != nil {
+		if storeURL == "" {
+			run.Store, err = redrive.DemoStore(r.ctx)
+		} else {
+			run.Store, err = redrive.OpenStore(r.ctx, storeURL, storeName, r.kafka.timeout)
+		}
+		if err != nil {
 			return nil, err
 		}
 		defer run.Store.Close()

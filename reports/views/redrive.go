@@ -19,7 +19,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
 		Title: "Dead letters: " + s.Topic, Result: s, Rows: csv.Each, Warnings: slices.Clone(s.Warnings),
-		Basis: fmt.Sprintf("Measured in %s.", join(" and ", "topic "+s.Topic, s.Journal)),
+		Basis: redriveBasis(s.Basis, s.Topic, s.Journal),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
 		g := reports.Gauge{
@@ -45,7 +45,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	gauge("oldest_age_seconds", "Time since the first failure of the oldest unresolved record.", *cmp.Or(oldest, new(0.0)))
 	gauge("oldest_produced_age_seconds", "Time since the oldest unresolved record was produced.",
 		*cmp.Or(oldestProduced, new(0.0)))
-	gauge("arrivals_per_second", "Arrival rate over the window.", arrivalRate)
+	gauge("arrivals_per_second", "Arrival rate over the last hour.", arrivalRate)
 
 	classes, records := d.Table(""), d.VerboseTable("Unresolved records")
 	for _, same := range groupBy(s.Records, func(p redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }) {
@@ -93,6 +93,13 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	return d
 }
 
+func redriveBasis(basis, topic, journal string) string {
+	if basis == "simulated" {
+		return fmt.Sprintf("Simulated: the demo topic %s has synthetic records.", topic)
+	}
+	return fmt.Sprintf("Measured in %s.", join(" and ", "topic "+topic, journal))
+}
+
 // describeJournal adds what an audit needs.
 func describeJournal(d *reports.Document, s *redrive.Status) {
 	archived := d.VerboseTable("Archived records")
@@ -133,15 +140,12 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
 		Title: "Redrive: " + r.Topic, Result: r, Rows: csv.Each, Warnings: r.Warnings,
-		Basis: fmt.Sprintf("Measured in topic %s.", r.Topic),
+		Basis: redriveBasis(r.Basis, r.Topic, ""),
 	}
 	byState := slices.SortedStableFunc(slices.Values(r.Records),
 		func(a, b redrive.Outcome) int { return cmp.Compare(a.State, b.State) })
-	var sum []string
 	for _, same := range groupBy(byState, func(o redrive.Outcome) string { return o.State }) {
-		state := same[0].State
-		sum = append(sum, units.FormatCount(int64(len(same)))+" "+strings.ReplaceAll(state, "-", " "))
-		switch state {
+		switch same[0].State {
 		case redrive.Replayed:
 			d.Note("The replay goes to topic %s. All its consumer groups receive the records, "+
 				"after any newer ones with the same key.", same[0].Topic)
@@ -157,12 +161,11 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 				"If not, run it with its ID and --not-applied.")
 		}
 	}
-	total := units.Plural(len(r.Records), "record")
 	summary := d.Table("")
 	switch r.Action {
 	case redrive.Approve, redrive.Archive:
 		d.Summarize("%s %s.", map[redrive.Action]string{redrive.Approve: "Approved", redrive.Archive: "Archived"}[r.Action],
-			total)
+			units.Plural(len(r.Records), "record"))
 		byClass := func(o redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }
 		for _, same := range groupBy(r.Records, byClass) {
 			summary.Add(text("group", same[0].Group), text("class", same[0].Class), count("records", len(same)))
@@ -172,12 +175,7 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 			d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
 			break
 		}
-		if len(sum) > 1 {
-			total += " = " + strings.Join(sum, " + ")
-		} else {
-			total += " " + strings.ReplaceAll(byState[0].State, "-", " ")
-		}
-		d.Summarize("%s.", total)
+		d.Summarize("%s.", sumOfOutcomes(byState))
 		if r.Action == redrive.DryRun {
 			d.Summary[0] = "Dry run: " + d.Summary[0]
 			d.Summarize("This is what would happen. To send and archive the records, add --execute.")
@@ -186,7 +184,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		shown := map[string]int{}
 		for _, same := range reasons {
 			o := same[0]
-			if shown[o.State]++; shown[o.State] <= maxReasons {
+			shown[o.State]++
+			if shown[o.State] <= maxReasons {
 				summary.Add(text("state", o.State), count("records", len(same)), text("firstID", o.ID), text("reason", o.Reason))
 			}
 		}
@@ -204,3 +203,25 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 }
 
 const maxReasons = 5
+
+// sumOfOutcomes returns a sum such as "5 records = 2 archived + 3 replayed". Archived records are those that are left
+// for manual work.
+func sumOfOutcomes(outcomes []redrive.Outcome) string {
+	counts := map[string]int64{}
+	for _, o := range outcomes {
+		term := strings.ReplaceAll(o.State, "-", " ")
+		if o.State == deadletter.Incompatible.String() || o.State == deadletter.Malformed.String() {
+			term = deadletter.Archived.String()
+		}
+		counts[term]++
+	}
+	total, names := units.Plural(len(outcomes), "record"), slices.Sorted(maps.Keys(counts))
+	if len(names) == 1 {
+		return total + " " + names[0]
+	}
+	var terms []string
+	for _, name := range names {
+		terms = append(terms, units.FormatCount(counts[name])+" "+name)
+	}
+	return total + " = " + strings.Join(terms, " + ")
+}

@@ -163,7 +163,7 @@ func (e *Entry) sanitize() error {
 	if e.Failure != nil {
 		f := *e.Failure // do not modify the caller's value
 		e.Failure = &f
-		names = append(names, f.Parent)
+		names = append(names, f.Parent, f.Cluster)
 		texts = append(texts, &f.Service, (*string)(&f.Class))
 	}
 	if e.Check != nil {

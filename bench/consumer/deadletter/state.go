@@ -82,9 +82,9 @@ func (o Order) Checks() (first, second State) {
 
 // An Edge is a legal transition.
 type Edge struct {
-	From State  `json:"from"`
-	To   State  `json:"to"`
-	When string `json:"when"`
+	From State
+	To   State
+	When string
 }
 
 // Edge labels for passed and failed checks.

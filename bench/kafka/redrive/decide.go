@@ -62,7 +62,7 @@ const ResultSchema = "keyspread/redrive-result/v1"
 // A Result lists the records that a command selected, and their new states.
 type Result struct {
 	Schema   string    `json:"schema"`
-	Basis    string    `json:"basis"` // always "measured"
+	Basis    string    `json:"basis"` // "measured", or "simulated" for the demo
 	Topic    string    `json:"topic"`
 	Action   Action    `json:"action"`
 	Records  []Outcome `json:"records"`
@@ -99,7 +99,7 @@ const (
 
 func (t *Topic) result(action Action, letters []*letter) *Result {
 	result := &Result{
-		Schema: ResultSchema, Basis: "measured", Topic: t.name, Action: action, Records: []Outcome{},
+		Schema: ResultSchema, Basis: t.basis(), Topic: t.name, Action: action, Records: []Outcome{},
 		Warnings: slices.Clone(t.warnings),
 	}
 	for _, l := range letters {

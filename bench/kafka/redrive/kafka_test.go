@@ -93,7 +93,7 @@ func TestKafkaIncident(t *testing.T) {
 			assert.Check(t, is.Contains(
 				output("approve", url, "--journal", journal, "--class", "dependency-down", "--reason", "the bank is up"),
 				"Approved 200 records."))
-			const sum = "200 records = 12 already done + 3 incompatible + 185 replayed."
+			const sum = "200 records = 12 already done + 3 archived + 185 replayed."
 			run := []string{"run", url, "--journal", journal, "--store", storeURL, "--json-schema", schemaFile}
 			approved, _ := os.ReadFile(journal)
 			assert.Check(t, is.Contains(output(run...), "Dry run: "+sum))

@@ -84,7 +84,8 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 		return nil, err
 	}
 	result := t.result(DryRun, nil)
-	if result.Warnings = append(result.Warnings, o.Store.warnings...); o.Execute {
+	result.Warnings = append(result.Warnings, o.Store.warnings...)
+	if o.Execute {
 		result.Action = Execute
 	}
 	for i, l := range letters {
@@ -95,7 +96,8 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 		} else if err != nil {
 			return nil, fmt.Errorf("stopped after %d of %d records; repeat the command to resume: %w", i, len(letters), err)
 		}
-		if result.Records = append(result.Records, outcome); o.Progress != nil {
+		result.Records = append(result.Records, outcome)
+		if o.Progress != nil {
 			o.Progress(float64(i+1) / float64(len(letters)))
 		}
 	}
@@ -171,7 +173,8 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 			return err
 		}
 	}
-	if r.sent = false; ctx.Err() != nil {
+	r.sent = false
+	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if l.invalid {

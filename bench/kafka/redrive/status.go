@@ -15,7 +15,7 @@ const StatusSchema = "keyspread/redrive-status/v1"
 // A Status summarises a dead-letter topic and its journal.
 type Status struct {
 	Schema string               `json:"schema"`
-	Basis  string               `json:"basis"` // always "measured"
+	Basis  string               `json:"basis"` // "measured", or "simulated" for the demo
 	Topic  string               `json:"topic"`
 	Time   deadletter.Timestamp `json:"time"`
 
@@ -69,7 +69,7 @@ type Archived struct {
 // the time of their first failure.
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	s := &Status{
-		Schema: StatusSchema, Basis: "measured", Topic: t.name, Time: deadletter.Timestamp(now),
+		Schema: StatusSchema, Basis: t.basis(), Topic: t.name, Time: deadletter.Timestamp(now),
 		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(), Warnings: t.warnings,
 	}
 	for r := range t.queue.All() {

@@ -5,7 +5,7 @@
 // and [Topic.Run] replays the approved records that pass the schema check and the idempotency check.
 //
 // A record's ID is topic/partition/offset in the dead-letter topic. Its service is its consumer group or
-// connector. Package headers lists the header formats.
+// connector. Package headers lists the header formats. [StartDemo] provides a topic to try this on.
 package redrive
 
 import (
@@ -37,6 +37,7 @@ const actor = "keyspread redrive"
 // A Topic is a snapshot of a dead-letter topic, with the state of each record.
 type Topic struct {
 	client  *kafka.Client
+	cluster string // its ID
 	name    string
 	queue   *deadletter.Queue
 	letters []*letter // by partition and offset
@@ -57,9 +58,13 @@ type letter struct {
 // Load reads a dead-letter topic up to its current end, and updates the queue. It adds new records, marks a replay
 // as bounced if its record has come back, and archives unresolved records that the topic no longer has.
 //
-// It returns an error if the queue belongs to another topic, or to an earlier topic of the same name.
+// It returns an error if the queue belongs to another cluster or topic, or to an earlier topic of the same name.
 func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Queue) (*Topic, error) {
-	t := &Topic{client: c, name: name, queue: queue}
+	metadata, err := c.Topic(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	t := &Topic{client: c, cluster: metadata.Cluster, name: name, queue: queue}
 	ranges, hidden, err := scan.Records(ctx, c, name, t.add)
 	if err != nil {
 		return nil, err
@@ -117,6 +122,10 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 	}
 	next := map[int]int64{} // by partition, the offset after the queue's last record
 	for r := range t.queue.All() {
+		if r.Failure.Cluster != t.cluster {
+			return nil, fmt.Errorf("the journal belongs to the cluster %q, but this is the cluster %q; "+
+				"check the address, or use another journal", r.Failure.Cluster, t.cluster)
+		}
 		var partition int
 		var offset int64
 		position, ok := strings.CutPrefix(r.ID, t.name+"/")
@@ -130,7 +139,8 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 			return nil, fmt.Errorf("the record %q of the journal differs from the topic; "+
 				"check the cluster's address, or start a new journal if the topic was created again", r.ID)
 		}
-		if next[partition] = max(next[partition], offset+1); l == nil {
+		next[partition] = max(next[partition], offset+1)
+		if l == nil {
 			ids = append(ids, r.ID)
 		}
 	}
@@ -143,6 +153,14 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 			units.Plural(unseen, "record"))
 	}
 	return ids, nil
+}
+
+// basis says whether the records are real.
+func (t *Topic) basis() string {
+	if t.cluster == demoCluster {
+		return "simulated"
+	}
+	return "measured"
 }
 
 func (t *Topic) warn(format string, args ...any) {
@@ -165,7 +183,9 @@ func (t *Topic) findArrivals() (entries []deadletter.Entry, _ error) {
 				return nil, err
 			}
 		}
-		failure := deadletter.Failure{Class: l.Class, Service: l.Group, Origin: toTime(l.Produced), Retention: l.DedupTTL}
+		failure := deadletter.Failure{
+			Class: l.Class, Service: l.Group, Cluster: t.cluster, Origin: toTime(l.Produced), Retention: l.DedupTTL,
+		}
 		if t.state(parent).State == deadletter.Replayed {
 			failure.Parent = parent
 		}

@@ -46,6 +46,28 @@ func JSONSchemaValidator(path string) (Validator, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w; give a JSON Schema file", path, err)
 	}
+	return jsonValidator(reader, filepath.Base(path)), nil
+}
+
+// ParseJSONSchema is like [JSONSchemaValidator] for the text of a schema. Findings call it by the given name.
+func ParseJSONSchema(name, text string) (Validator, error) {
+	document, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	compiler := jsonschema.NewCompiler()
+	location := "mem:///" + name
+	if err := compiler.AddResource(location, document); err != nil {
+		return nil, err
+	}
+	reader, err := compiler.Compile(location)
+	if err != nil {
+		return nil, err
+	}
+	return jsonValidator(reader, name), nil
+}
+
+func jsonValidator(reader *jsonschema.Schema, name string) Validator {
 	return func(payload []byte) (string, error) {
 		if payload == nil {
 			return tombstone, nil
@@ -59,8 +81,8 @@ func JSONSchemaValidator(path string) (Validator, error) {
 		if err := validateJSON(reader, payload); err != nil {
 			return "", err
 		}
-		return fmt.Sprintf("valid against %q", filepath.Base(path)), nil
-	}, nil
+		return fmt.Sprintf("valid against %q", name), nil
+	}
 }
 
 // Validator returns a validator whose consumer has the version of subject that is the latest now. The schemas
