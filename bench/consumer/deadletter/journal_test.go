@@ -53,7 +53,7 @@ func written(t testing.TB) (text []byte, after map[int][]deadletter.Record) {
 	return text, after
 }
 
-// A journal truncated at any byte must keep its complete batches and accept new entries.
+// D22: a journal truncated at any byte must keep its complete batches and accept new entries.
 func TestTornJournal(t *testing.T) {
 	text, after := written(t)
 	whole := 0

@@ -16,7 +16,7 @@ func outage() deadletter.Policy {
 	}
 }
 
-// Every limit is required, and selecting by age alone requires Unsafe.
+// Every limit is required (D14), and selecting by age alone requires Unsafe (D21).
 func TestNarrowPolicy(t *testing.T) {
 	narrow := outage()
 	if err := narrow.Validate(); err != nil {
@@ -68,7 +68,7 @@ func TestMisspelledNames(t *testing.T) {
 	}
 }
 
-// A policy approves only matching records, up to its maximum.
+// A policy approves only matching records, up to its maximum (D14). The others wait for a person (D16).
 func TestSelection(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)
 	arrive := func(id string, at deadletter.Time, service string, class deadletter.Class) {
@@ -128,6 +128,7 @@ func TestFrozenSelection(t *testing.T) {
 	}
 }
 
+// D12: a table maps errors to classes.
 func TestClassifier(t *testing.T) {
 	classes := deadletter.Classifier{{Err: errProvider, Class: deadletter.DependencyDown}}
 	if got := classes.Classify(errors.Join(errors.New("charge"), errProvider)); got != deadletter.DependencyDown {

@@ -56,7 +56,7 @@ func advanceTo(t *testing.T, queue *deadletter.Queue, id string, state deadlette
 	}
 }
 
-// A queue must allow exactly the transitions in Order.Edges and Order.Extensions.
+// D2: a queue must allow exactly the transitions in Order.Edges and Order.Extensions.
 func TestTransitions(t *testing.T) {
 	for _, order := range deadletter.Orders() {
 		edges := append(order.Edges(), order.Extensions()...)
@@ -89,7 +89,7 @@ func TestTransitions(t *testing.T) {
 	}
 }
 
-// Each case invalidates one field of a valid entry.
+// Each case invalidates one field of a valid entry. Among them are a missing note (D10), class (D11) and reason (D22).
 func TestEvidence(t *testing.T) {
 	const (
 		start, quarantined, review, schema = deadletter.Start, deadletter.Quarantined, deadletter.UnderReview,
@@ -216,8 +216,8 @@ func anyEntry(t *rapid.T, queue *deadletter.Queue) deadletter.Entry {
 	return e
 }
 
-// Under random entries, no record is replayed unchecked or leaves a final state, and the journal
-// matches memory.
+// Under random entries, no record is replayed unchecked (D3) or leaves a final state, and the journal
+// matches memory (D22).
 func TestRandomHistories(t *testing.T) {
 	dir := t.TempDir()
 	replayed, histories := 0, 0

@@ -7,7 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
-// Every pair of states is checked against the transitions in Order.Edges.
+// D1, D2, W-D1: every pair of states is checked against the transitions in Order.Edges.
 func TestStates(t *testing.T) {
 	legal := map[[2]deadletter.State]bool{
 		{deadletter.Quarantined, deadletter.UnderReview}:      true,

@@ -318,6 +318,7 @@ func TestRateLimit(t *testing.T) {
 	assert.Assert(t, time.Since(start) >= 250*time.Millisecond) // A slow machine cannot make this fail.
 }
 
+// D17: the status has the depth, the first failure, the arrivals and the bounces.
 func TestBounceAndStatus(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a")
@@ -495,6 +496,7 @@ func TestSelection(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "replayed")
 }
 
+// D13: records past the retention of the topic are archived without a command, and listed with that reason.
 func TestDeletedRecords(t *testing.T) {
 	f := newFixture(t)
 	f.fail("unsafe", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
@@ -510,6 +512,9 @@ func TestDeletedRecords(t *testing.T) {
 	assert.NilError(t, err)
 	s := f.status(time.Now())
 	assert.DeepEqual(t, s.States, map[string]int64{"past-retention": 2, "quarantined": 1})
+	assert.Equal(t, s.Archived[1], redrive.Archived{
+		ID: id(1), State: "past-retention", By: "keyspread redrive", Reason: "deleted from the dead-letter topic",
+	})
 	assert.DeepEqual(t, s.Warnings,
 		[]string{"The topic deleted up to 1 record that the journal has never seen. Raise its retention."})
 }
