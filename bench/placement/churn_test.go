@@ -256,7 +256,7 @@ func TestTenantsTouched(t *testing.T) {
 
 func TestEffects(t *testing.T) {
 	c := churner(t, users(t, 100_000), "java", 12, "java")
-	c.Parameters = placement.EffectParameters{Lag: 120_000, DrainRate: 2_000, StateBytes: 10e9, RestoreRate: 50e6}
+	c.Parameters = placement.EffectParameters{Lag: 120_000, DrainRate: 2_000, StateBytes: 10e9}
 	got := c.Churn(18).Effects
 	if got.Order.Keys != 66_541 || *got.Order.WindowSeconds != 60 {
 		t.Errorf("order: %+v", got.Order)
@@ -277,39 +277,11 @@ func TestEffects(t *testing.T) {
 	c.Parameters = placement.EffectParameters{}
 	got = c.Churn(18).Effects
 	if got.Order.WindowSeconds != nil || got.State.Of != "records" ||
-		got.State.BytesMoved != 665_410 || got.Parameters.RestoreRate != placement.DefaultRestoreRate {
+		got.State.BytesMoved != 665_410 {
 		t.Errorf("without parameters: %+v", got)
 	}
 	if got := churner(t, users(t, 10), "redis-cluster", 3, "redis-cluster").Churn(6).Effects; got != nil {
 		t.Errorf("a system without topics: %+v", got)
-	}
-}
-
-// A stream with 6 partitions can join a table with 6, but not a table with 1:
-// https://github.com/confluentinc/ksql/issues/7275
-func TestCoPartitioned(t *testing.T) {
-	keys := users(t, 100)
-	describe := func(from string, n int, to string, m int) string {
-		c := churner(t, keys, from, n, to)
-		c.Parameters.CoPartitioned = []int{6, 1, 12}
-		var list []string
-		for _, p := range c.Churn(m).Effects.CoPartitioned {
-			list = append(list, fmt.Sprintf("%d:%v:%v", p.Partitions, p.Before, p.After))
-			if p.After != (p.Reason == "") {
-				t.Errorf("%+v", p)
-			}
-		}
-		return strings.Join(list, " ")
-	}
-	for got, want := range map[string]string{
-		describe("java", 6, "java", 6):     "6:true:true 1:false:false 12:false:false",
-		describe("java", 6, "java", 12):    "6:true:false 1:false:false 12:false:true",
-		describe("java", 6, "kafkajs", 12): "6:true:false 1:false:false 12:false:true",
-		describe("java", 6, "sarama", 6):   "6:true:false 1:false:false 12:false:false",
-	} {
-		if got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
 	}
 }
 

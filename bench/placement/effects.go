@@ -1,33 +1,26 @@
 package placement
 
 import (
-	"fmt"
 	"math"
-
-	"github.com/keyspread/keyspread/bench/units"
 )
 
-// Effects estimates how a change affects ordering, compaction, state stores and joins.
+// Effects estimates how a change affects ordering, compaction and state stores.
 type Effects struct {
-	Order         OrderRisk        `json:"order"`
-	Compaction    Compaction       `json:"compaction"`
-	State         StateMove        `json:"state"`
-	CoPartitioned []CoPartition    `json:"coPartitioned"` // one per entry of Parameters.CoPartitioned
-	Parameters    EffectParameters `json:"parameters"`
+	Order      OrderRisk        `json:"order"`
+	Compaction Compaction       `json:"compaction"`
+	State      StateMove        `json:"state"`
+	Parameters EffectParameters `json:"parameters"`
 }
 
 // EffectParameters holds the inputs for [Effects] that cannot be derived from keys. Zero means unknown.
 type EffectParameters struct {
-	Lag                int64   `json:"lag"`                // records pending on the worst partition at the change
-	DrainRate          float64 `json:"drainRate"`          // consumer throughput per partition, in records/s
-	StateBytes         int64   `json:"stateBytes"`         // total size of keyed state
-	RestoreRate        float64 `json:"restoreRate"`        // state restore throughput, in bytes/s
-	RestoreRateAssumed bool    `json:"restoreRateAssumed"` // output only: DefaultRestoreRate was used
-	CoPartitioned      []int   `json:"coPartitioned"`      // partition counts of joined topics
+	Lag        int64   `json:"lag"`        // records pending on the worst partition at the change
+	DrainRate  float64 `json:"drainRate"`  // consumer throughput per partition, in records/s
+	StateBytes int64   `json:"stateBytes"` // total size of keyed state
 }
 
-// DefaultRestoreRate is the assumed state restore throughput, in bytes per second.
-const DefaultRestoreRate = 50e6
+// RestoreRate is the assumed state restore throughput, in bytes per second.
+const RestoreRate = 50e6
 
 // An OrderRisk describes the period in which a moved key's new records can overtake those pending
 // on its old partition:
@@ -67,24 +60,12 @@ type StateMove struct {
 	Formula      string   `json:"formula"`
 }
 
-// A CoPartition reports whether another topic can be joined by key before and after the change.
-// That topic is assumed to use the old client and encoding.
-type CoPartition struct {
-	Partitions int    `json:"partitions"`
-	Before     bool   `json:"before"`
-	After      bool   `json:"after"`
-	Reason     string `json:"reason"` // explains why After is false
-}
-
 func effects(r *Churn, p EffectParameters) *Effects {
-	if p.RestoreRate == 0 {
-		p.RestoreRate, p.RestoreRateAssumed = DefaultRestoreRate, true
-	}
 	e := &Effects{
-		Order:         OrderRisk{Keys: r.KeysMoved, Formula: "lag / drainRate"},
-		Compaction:    Compaction{KeysLeftBehind: r.KeysMoved, OffsetAsVersion: "pass"},
-		State:         stateMove(r, p),
-		CoPartitioned: []CoPartition{},
+		Order:      OrderRisk{Keys: r.KeysMoved, Formula: "lag / drainRate"},
+		Compaction: Compaction{KeysLeftBehind: r.KeysMoved, OffsetAsVersion: "pass"},
+		State:      stateMove(r, p),
+		Parameters: p,
 	}
 	if p.Lag > 0 && p.DrainRate > 0 {
 		e.Order.WindowSeconds = finite(float64(p.Lag) / p.DrainRate)
@@ -92,13 +73,6 @@ func effects(r *Churn, p EffectParameters) *Effects {
 	if r.KeysMoved > 0 {
 		e.Compaction.OffsetAsVersion = "fail"
 	}
-	for _, n := range p.CoPartitioned {
-		e.CoPartitioned = append(e.CoPartitioned, coPartition(r, n))
-	}
-	if p.CoPartitioned == nil {
-		p.CoPartitioned = []int{}
-	}
-	e.Parameters = p
 	return e
 }
 
@@ -114,21 +88,7 @@ func stateMove(r *Churn, p EffectParameters) StateMove {
 	default:
 		return s
 	}
-	s.SecondsMoved = finite(float64(s.BytesMoved) / p.RestoreRate)
-	s.SecondsAll = finite(float64(s.Bytes) / p.RestoreRate)
+	s.SecondsMoved = finite(float64(s.BytesMoved) / RestoreRate)
+	s.SecondsAll = finite(float64(s.Bytes) / RestoreRate)
 	return s
-}
-
-// coPartition checks a join with a topic of n partitions. Joins need equal counts and identical
-// key placement.
-func coPartition(r *Churn, n int) CoPartition {
-	c := CoPartition{Partitions: n, Before: n == r.From.Partitions, After: n == r.To.Partitions && r.SameMapping}
-	switch {
-	case c.After:
-	case n != r.To.Partitions:
-		c.Reason = fmt.Sprintf("%s instead of %d", units.Plural(n, "partition"), r.To.Partitions)
-	default:
-		c.Reason = "the counts match, but keys are placed differently"
-	}
-	return c
 }

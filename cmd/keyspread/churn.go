@@ -24,42 +24,39 @@ var churnCommand = command{
 	help: inputHelp + `
 
 Examples:
-  keyspread churn example:flights --from 12 --to 18,24
-  keyspread churn example:flights --from 12 --to 13 --client java,jump
-  keyspread churn example:flights --from 12 --from-client kafkajs-legacy --to-client kafkajs`,
+  keyspread churn example:flights -p 12 --to 18,24
+  keyspread churn example:flights -p 12 --to 13 --client java,jump
+  keyspread churn example:flights -p 12 --client kafkajs-legacy --to-client kafkajs`,
 	define: defineChurn,
 }
 
 type churnOptions struct {
-	from, sweep              int
-	to                       []int
-	both                     ingest.Settings
-	fromClient, toClient     *partition.Client
-	fromEncoding, toEncoding *partition.KeyEncoding
-	effects                  placement.EffectParameters
-	scenario                 string
+	from, sweep int
+	to          []int
+	current     ingest.Settings
+	toClient    *partition.Client
+	toEncoding  *partition.KeyEncoding
+	effects     placement.EffectParameters
+	scenario    string
 }
 
 func defineChurn(r *runner) action {
 	const maxSweep = 10_000 // Each count takes one pass over the keys.
 	var o churnOptions
-	encoding, e := optional(r.parseEncoding), &o.effects
-	bind(r, &o.from, partitionCount, "from N", "current partition count (default: that of a scanned topic)")
+	e := &o.effects
+	r.group = "Today"
+	bind(r, &o.from, partitionCount, "partitions,p N", "partition count (default: that of a scanned topic)")
+	bind(r, &o.current.Clients, parseClients, "client,c NAME,...", clientUsage)
+	r.encodingFlag(&o.current)
+	r.group = "Change"
 	bind(r, &o.to, partitionCounts, "to N,...", "new partition counts")
 	bind(r, &o.sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")
-	bind(r, &o.both.Clients, parseClients, "client,c NAME,...", clientUsage)
-	bind(r, &o.fromClient, partition.Lookup, "from-client NAME", "current client")
 	bind(r, &o.toClient, partition.Lookup, "to-client NAME", "new client")
-	r.encodingFlag(&o.both)
-	bind(r, &o.fromEncoding, encoding, "from-key-encoding NAME", "current key encoding")
-	bind(r, &o.toEncoding, encoding, "to-key-encoding NAME", "new key encoding")
+	bind(r, &o.toEncoding, optional(r.parseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")
-	bind(r, &e.DrainRate, positiveRate, "consumer-rate,rate RATE", "throughput of one consumer").requires("lag")
+	bind(r, &e.DrainRate, positiveRate, "consumer-rate RATE", "throughput of one consumer").requires("lag")
 	bind(r, &e.StateBytes, positiveSize, "state-bytes SIZE", "total size of the state that is stored by key")
-	bind(r, &e.RestoreRate, positive(parseByteRate), "restore-rate RATE", "speed of restoring state (default 50MB/s)")
-	bind(r, &e.CoPartitioned, partitionCounts, "co-partitioned N,...",
-		"partition counts of topics that are joined with this one")
 	bind(r, &o.scenario, nonEmpty, "scenario FILE", "save the change as a scenario for simulate").requires("lag")
 	r.inputFlags()
 	r.seedFlag()
@@ -82,19 +79,11 @@ func defineChurn(r *runner) action {
 	}
 }
 
-func parseByteRate(text string) (float64, error) {
-	rate, err := units.ParseRate(text)
-	if err == nil && !rate.Bytes {
-		err = fmt.Errorf("%q has no size unit; write it like 50MB/s", text)
-	}
-	return rate.PerSecond, err
-}
-
 func (o *churnOptions) validate(r *runner) error {
-	clients := max(1, len(o.both.Clients))
+	clients := max(1, len(o.current.Clients))
 	switch {
-	case clients > 1 && r.isSet("from-client", "to-client", "sweep"):
-		return usagef("--from-client, --to-client and --sweep need a single --client")
+	case clients > 1 && r.isSet("to-client", "sweep"):
+		return usagef("--to-client and --sweep need a single --client")
 	case clients*len(o.to) > maxResults:
 		return usagef("--client and --to give more than %d combinations; use fewer", maxResults)
 	case o.sweep > 0 && o.to != nil && r.format == reports.CSV:
@@ -110,12 +99,9 @@ func (o *churnOptions) validate(r *runner) error {
 }
 
 func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) {
-	stated := ingest.Settings{Clients: o.both.Clients, Encoding: cmp.Or(o.fromEncoding, o.both.Encoding)}
+	stated := o.current
 	if o.from > 0 {
 		stated.Partitions = []int{o.from}
-	}
-	if o.fromClient != nil {
-		stated.Clients = []*partition.Client{o.fromClient}
 	}
 	// The keys stay unencoded, because each side of the change has its own encoding.
 	in, err := r.readEncoded(path, partition.Raw, stated, readKeys)
@@ -135,28 +121,16 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 		o.from = cmp.Or(o.from, in.topic.Partitions)
 	}
 	if o.from == 0 {
-		return nil, usagef("--from is required (current partition count), for example --from %d",
-			cmp.Or(in.topic.Partitions, 12))
+		return nil, usagef("give the current partition count, for example -p %d", cmp.Or(in.topic.Partitions, 12))
 	} else if o.sweep > 0 && o.sweep <= o.from {
-		return nil, usagef("--sweep %d must be greater than --from %d", o.sweep, o.from)
+		return nil, usagef("--sweep %d must be greater than -p %d", o.sweep, o.from)
 	}
-	if _, bytes := in.keys.Total(); bytes == 0 && r.isSet("restore-rate") && !r.isSet("state-bytes") {
-		return nil, usagef("--restore-rate also needs --state-bytes, because %s has no sizes", in.name)
-	}
-	results, defaults := new(views.ChurnResults), ingest.ResolveTopic(nil, o.both)
+	results := new(views.ChurnResults)
 	bar := r.progress("partition counts", len(in.topic.Clients)*len(o.to)+max(0, o.sweep-o.from))
 	defer bar.close()
 	for _, client := range in.topic.Clients {
 		from := partition.Mapping{Client: client, Encoding: in.topic.Encoding}
-		// A --from-* flag applies only to the current side. The new side then has the default.
-		to := from
-		if o.fromClient != nil {
-			to.Client = defaults.Clients[0]
-		}
-		if o.fromEncoding != nil {
-			to.Encoding = defaults.Encoding
-		}
-		to = partition.Mapping{Client: cmp.Or(o.toClient, to.Client), Encoding: *cmp.Or(o.toEncoding, &to.Encoding)}
+		to := partition.Mapping{Client: cmp.Or(o.toClient, client), Encoding: *cmp.Or(o.toEncoding, &from.Encoding)}
 		if err := o.compare(r.ctx, in, from, to, bar, results); err != nil {
 			return nil, err
 		}

@@ -214,9 +214,6 @@ func unknownFlag(c *cli.Command, arg string) error {
 	} else if connects && (arg == "-b" || arg == "--bootstrap-server") {
 		return fmt.Errorf("unknown flag %s; name the brokers in the input, as in kafka://localhost:9092/orders", arg)
 	}
-	if c.Name == "churn" && (arg == "-p" || arg == "--partitions") {
-		return fmt.Errorf("unknown flag %s; use --from and --to, for example --from 12 --to 24", arg)
-	}
 	if hint := config.Suggest(arg, flagNames(c)); strings.HasPrefix(hint, "did you mean") {
 		return fmt.Errorf("unknown flag %s; %s", arg, hint)
 	}

@@ -292,7 +292,7 @@ func (r *runner) readEncoded(
 			r.addEmptyPartitions(in.loads, stated.Partitions[0])
 		}
 		if summary.IntegerKeys && encoding == partition.Raw && in.topic.Detected == "" &&
-			!r.isSet("key-encoding", "from-key-encoding", "to-key-encoding") {
+			!r.isSet("key-encoding", "to-key-encoding") {
 			r.notef("%s: the integer keys are hashed as decimal text; if the producer writes them as long or int, "+
 				"use --key-encoding int64 or int32 (keyEncoding in a contract)", name)
 		}

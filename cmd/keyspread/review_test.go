@@ -69,7 +69,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			assertSameJSON(t, "spread", r.Spreads,
 				jsonResult[views.SpreadResults](t, dir, "spread %s -p %s %s", c.input, strings.Join(counts, ","), c.by).Results)
 			assertSameJSON(t, "churn", r.Churns,
-				jsonResult[views.ChurnResults](t, dir, "churn %s --from 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
+				jsonResult[views.ChurnResults](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
 			assertSameJSON(t, "dedup size", r.Dedup, jsonResult[dedupsim.SizeResult](t, dir,
 				"dedup size --rate %v/s --ttl 1h --entry-size 100B", r.Plan.Parameters.RecordRate()))
 

@@ -113,14 +113,9 @@ func churnEffects(d *reports.Document, r *placement.Churn) {
 		if s.Of == "records" { // Without --state-bytes, this is only a guess.
 			report, assumption = d.Explain, ", if the state is as large as the records"
 		}
-		report("%s: %s of state moves%s. At a --restore-rate of %s/s, that takes %s, and a full rebuild takes %s.",
-			name, units.FormatBytes(float64(s.BytesMoved)), assumption, units.FormatBytes(e.Parameters.RestoreRate),
+		report("%s: %s of state moves%s. At an assumed %s/s, that takes %s, and a full rebuild takes %s.",
+			name, units.FormatBytes(float64(s.BytesMoved)), assumption, units.FormatBytes(placement.RestoreRate),
 			units.FormatSeconds(*s.SecondsMoved), units.FormatSeconds(value(s.SecondsAll)))
-	}
-	t := d.Table(name + ": joins with co-partitioned topics")
-	for _, c := range e.CoPartitioned {
-		t.Add(count("partitions", c.Partitions), boolean("works before", c.Before), boolean("works after", c.After),
-			text("reason", c.Reason))
 	}
 }
 
