@@ -18,8 +18,6 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 const (
@@ -362,27 +360,6 @@ func (r *runner) openScenario(builtins library, path string) (io.ReadCloser, str
 		err = usagef("%q is neither a file nor a built-in scenario; %s", path, config.Suggest(path, builtins.names))
 	}
 	return file, name, err
-}
-
-func (r *runner) listScenarios(
-	builtins library, strategies []views.Entry, describe func(io.Reader, string) (string, error),
-) (*reports.Document, error) {
-	if len(r.args) > 0 {
-		return nil, usagef("--list takes no argument; remove %q", r.args[0])
-	}
-	var entries []views.Entry
-	for _, name := range builtins.names {
-		content, file, err := builtins.open(name)
-		if err != nil {
-			return nil, err
-		}
-		description, err := describe(content, file)
-		if err != nil {
-			return nil, err
-		}
-		entries = append(entries, views.Entry{Name: name, Text: description})
-	}
-	return views.Catalog(entries, strategies), nil
 }
 
 // configError turns a mistake in a YAML file into a usage error, unless the file only refers to

@@ -299,15 +299,23 @@ func redactSweeps(err error, sweeps []scenario.Sweep) error {
 }
 
 func listSimulations(r *runner) (*reports.Document, error) {
-	var strategies []views.Entry
+	if len(r.args) > 0 {
+		return nil, usagef("--list takes no argument; remove %q", r.args[0])
+	}
+	var examples, strategies []views.Entry
+	for _, name := range scenario.Examples() {
+		content, path, err := scenario.OpenExample(name)
+		if err != nil {
+			return nil, err
+		}
+		file, err := scenario.ReadFile(content, path)
+		if err != nil {
+			return nil, err
+		}
+		examples = append(examples, views.Entry{Name: name, Text: file.Question()})
+	}
 	for _, s := range strategy.All() {
 		strategies = append(strategies, views.Entry{Name: s.Name, Text: s.Help})
 	}
-	return r.listScenarios(scenarios, strategies, func(content io.Reader, name string) (string, error) {
-		file, err := scenario.ReadFile(content, name)
-		if err != nil {
-			return "", err
-		}
-		return file.Question(), nil
-	})
+	return views.Catalog(examples, strategies), nil
 }

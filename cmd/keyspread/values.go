@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"encoding"
 	"errors"
 	"fmt"
 	"slices"
@@ -160,10 +159,4 @@ func parseClients(text string) ([]*partition.Client, error) {
 		return nil, fmt.Errorf("%q combines all with other names; use all alone", text)
 	}
 	return distinct(listOf(partition.Lookup))(text)
-}
-
-// parseText parses a type whose pointer implements encoding.TextUnmarshaler.
-func parseText[T any](text string) (value T, err error) {
-	err = any(&value).(encoding.TextUnmarshaler).UnmarshalText([]byte(text))
-	return value, err
 }
