@@ -34,8 +34,7 @@ help: ## list the targets
 
 demo: build ## review a topic that is keyed by real airports, and write out/review.html
 	@mkdir -p out
-	bin/keyspread review example:airports -p 12 --rate 20000/s --consumer-rate 2500/s \
-		--ttl 1h --entry-size 150B -o out/review.html
+	bin/keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s -o out/review.html
 
 build: ## build bin/keyspread
 	$(GO) build -o bin/keyspread ./cmd/keyspread

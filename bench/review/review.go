@@ -1,5 +1,5 @@
 // Package review runs all analyses of one topic for a design review. It adds no model of its own: the numbers come
-// from packages plan, placement, bench and dedupsim. Call [Run].
+// from packages plan, placement and bench. Call [Run].
 package review
 
 import (
@@ -12,12 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/partition"
 )
-
-// Schema identifies the JSON format of a [Review].
-const Schema = "keyspread/review/v1"
 
 // Recommended is the strategy name of the recommended plan in [Review.Simulation].
 const Recommended = "recommended"
@@ -28,8 +24,6 @@ type Options struct {
 	Demand plan.Demand
 	// Topic, if set, supplies the measured partition loads of the input.
 	Topic *ingest.Topic
-	// Dedup, if set, describes a deduplication store. Its Rate is replaced by the topic's peak rate.
-	Dedup *dedupsim.SizeParameters
 	// Scenario and Run configure the simulations.
 	Scenario scenario.Options
 	Run      bench.RunOptions
@@ -40,31 +34,27 @@ type Options struct {
 // A Review holds the analyses of one topic. Its main partition count is the current one or, for a new topic, the
 // recommended one.
 type Review struct {
-	Schema string `json:"schema"`
-
 	// The caller sets the command that reproduces the review, its version, and the warnings from reading the input.
-	Command  string   `json:"command,omitempty"`
-	Version  string   `json:"version,omitempty"`
-	Warnings []string `json:"warnings,omitempty"`
+	Command  string
+	Version  string
+	Warnings []string
 
-	Plan *plan.Advice `json:"plan"`
+	Plan *plan.Advice
 
 	// Baselines, Spreads and Churns compare partition counts with unchanged producers, in ascending order. The first
 	// two have the same counts. Churns has those above the current count, and is empty for a new topic.
-	Baselines []plan.Baseline     `json:"baselines"`
-	Spreads   []*placement.Spread `json:"spreads"`
-	Churns    []*placement.Churn  `json:"churns"`
+	Baselines []plan.Baseline
+	Spreads   []*placement.Spread
+	Churns    []*placement.Churn
 
 	// Simulation compares key hashing, salting and isolation at the main count. It then does so at the recommended
 	// count or, if that is the same, at twice the count. These results have the consumers of Baselines. One more
 	// result, named [Recommended], has the recommended routing and consumers, unless it would equal another.
-	Simulation *bench.Outcome `json:"simulation"`
+	Simulation *bench.Outcome
 	// Utilisation has the calculated peak utilisation for each result of Simulation, over all time windows.
-	Utilisation []float64 `json:"utilisation"`
-	Replayed    bool      `json:"replayed"`  // the simulation replays the input
-	OneWindow   bool      `json:"oneWindow"` // see plan.Comparison
-
-	Dedup *dedupsim.SizeResult `json:"dedup,omitempty"` // nil without Options.Dedup
+	Utilisation []float64
+	Replayed    bool // the simulation replays the input
+	OneWindow   bool // see plan.Comparison
 }
 
 // Run analyses a topic. Invalid parameters yield a [plan.DemandError]. A demand that no plan meets is not an error.
@@ -77,16 +67,9 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Review{Schema: Schema, Churns: []*placement.Churn{}}
+	r := new(Review)
 	if r.Plan, err = p.Advise(ctx); err != nil {
 		return nil, err
-	}
-	if o.Dedup != nil {
-		store := *o.Dedup
-		store.Rate = r.Plan.Parameters.RecordRate()
-		if r.Dedup, err = dedupsim.Size(store); err != nil {
-			return nil, err
-		}
 	}
 	o.Progress("comparing partition counts")
 	if err := r.place(ctx, p, o); err != nil {

@@ -25,6 +25,7 @@ import (
 // A command is either a group of subcommands or a leaf with a define function.
 type command struct {
 	name, summary, help string
+	alias               string // another name; may be empty
 	// args names the arguments. Brackets mark them as optional, and dots as repeatable.
 	args        string
 	subcommands []command
@@ -68,6 +69,9 @@ func (c command) build(parent string) *cli.Command {
 		Usage:           c.summary,
 		HideHelpCommand: true,
 		OnUsageError:    func(_ *cli.Context, err error, _ bool) error { return usageError(err) },
+	}
+	if c.alias != "" {
+		built.Aliases = []string{c.alias}
 	}
 	if c.define != nil {
 		act := c.define(r)

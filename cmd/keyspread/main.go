@@ -29,11 +29,11 @@ const (
 var rootCommand = command{
 	name:    "keyspread",
 	summary: "Show where Kafka keys land, what that costs, and what happens when it changes",
-	help: `Start with "keyspread review --help", or read a guide with "keyspread guide".
+	help: `Start with "keyspread plan --help", or read a guide with "keyspread guide".
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.`,
 	subcommands: []command{
-		reviewCommand, scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand,
+		scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand,
 		checkCommand, generateCommand, verifyCommand, mergeCommand, dedupCommand, redriveCommand, rebuildCommand,
 		compareCommand, guideCommand, completionCommand,
 	},
@@ -72,7 +72,11 @@ func main() {
 
 // run executes one command line and returns its exit code.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	root := rootCommand.build("")
+	return rootCommand.run(ctx, args, stdin, stdout, stderr)
+}
+
+func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	root := c.build("")
 	app := &cli.App{
 		Name:                      root.Name,
 		Version:                   version(),

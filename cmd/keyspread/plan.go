@@ -23,16 +23,16 @@ import (
 var planCommand = command{
 	name:    "plan",
 	args:    "[INPUT]",
+	alias:   "review",
 	summary: "Recommend a partition count, a consumer count and what to do with hot keys",
 	help: inputHelp + `
-Without INPUT, plan assumes even load and shows how skew would change the answer.
-
-Give all rates in records (10000/s) or all in bytes (20MB/s). The exit code is 3 if no plan fits.
-The JSON output is also a contract for check. See "keyspread guide partition-count".
+Without INPUT, plan assumes even load. Give all rates in records (10k/s) or all in bytes (20MB/s).
+-o FILE.html or FILE.md writes a full design review, and FILE.json a plan for producers and check.
+The exit code is 3 if no plan fits. See "keyspread guide partition-count".
 
 Examples:
   keyspread plan --rate 50000/s --consumer-rate 2000/s
-  keyspread plan example:flights --rate 1000/s --processing-time 20ms --growth 30%/y --horizon 2y`,
+  keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s -o review.html`,
 	define: definePlan,
 }
 
@@ -41,7 +41,6 @@ type planOptions struct {
 	source          plan.Source
 	stated          ingest.Settings
 	brokers, export string
-	countFlag       string        // name of the flag for the current partition count
 	input           *input        // nil without an INPUT
 	caveats         []string      // of the scan
 	scan            *profile.Scan // nil unless the input is a scan
@@ -49,22 +48,16 @@ type planOptions struct {
 
 func definePlan(r *runner) action {
 	var o planOptions
-	o.flags(r, "from N")
-	r.outputFlags()
-	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
-	r.figuresFlag()
-	r.redactFlags()
+	o.flags(r)
 	return func() (*reports.Document, error) { return o.run(r) }
 }
 
-// flags declares the flags for the traffic, limits, topic and input. The spec names the current partition count.
-func (o *planOptions) flags(r *runner, countSpec string) {
+func (o *planOptions) flags(r *runner) {
 	d := &o.demand
-	o.countFlag, _, _ = strings.Cut(strings.Fields(countSpec)[0], ",")
 	limitFlags(r, d, trafficFlags(r, d))
 	r.group = "Topic"
-	bind(r, &d.From, intRange(0, placement.MaxPartitions), countSpec,
-		"current partition count; 0 means a new topic (default: read from the topic, or 0)")
+	bind(r, &d.From, intRange(0, placement.MaxPartitions), "partitions,p N",
+		"partition count today, or 0 for a new topic (default: detected, or 0)")
 	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
@@ -74,6 +67,10 @@ func (o *planOptions) flags(r *runner, countSpec string) {
 	r.inputFlags()
 	bind(r, &o.source.RandomSeed, parseSeed, "seed SEED",
 		"seed for the simulated latency; the plan does not depend on it").def(1)
+	r.outputFlags()
+	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
+	r.figuresFlag()
+	r.redactFlags()
 }
 
 // read checks the flags, and reads the input and the cluster.
@@ -103,16 +100,17 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
 		return nil, usagef("the table needs its own file; use --export table.csv")
 	}
-	if err := o.read(r); err != nil {
+	// The runner would check the record flags only after this action has written its files.
+	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
 		return nil, err
+	}
+	if o.input != nil && (r.format == reports.HTML || r.format == reports.Markdown) {
+		return nil, o.writeReview(r)
 	}
 	spinner := r.progress("planning", 0)
 	defer spinner.close()
 	advice, err := plan.Advise(r.ctx, o.source, o.demand)
-	if err == nil && o.export != "" && advice.Plan != nil && advice.Isolated != nil {
-		r.note("the best plan reserves partitions, which a table cannot express; exporting the best plan that does not")
-		o.demand.TableOnly = true
-		o.demand.Choice = cmp.Or(o.demand.Choice, plan.Pinned) // The replacement must not give up ordering unnoticed.
+	if err == nil && o.requireTable(r, advice) {
 		advice, err = plan.Advise(r.ctx, o.source, o.demand)
 	}
 	if err == nil {
@@ -122,6 +120,17 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		return nil, demandError(err)
 	}
 	return views.Plan(advice), o.exportTable(r, advice)
+}
+
+// requireTable rules out isolation if --export cannot express the advice. It reports whether it changed the demand.
+func (o *planOptions) requireTable(r *runner, a *plan.Advice) bool {
+	if o.export == "" || a.Plan == nil || a.Isolated == nil {
+		return false
+	}
+	r.note("the best plan reserves partitions, which a table cannot express; exporting the best plan that does not")
+	o.demand.TableOnly = true
+	o.demand.Choice = cmp.Or(o.demand.Choice, plan.Pinned) // The replacement must not give up ordering unnoticed.
+	return true
 }
 
 // demandError turns invalid parameters of the planner into a usage error.
@@ -251,8 +260,8 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 	o.source.Cluster = layout
 	switch n := len(layout.Partitions); {
 	case n == 0:
-	case r.isSet(o.countFlag) && d.From != n:
-		return usagef("%s has %d partitions, not %d; remove --%s", o.brokers, n, d.From, o.countFlag)
+	case r.isSet("partitions") && d.From != n:
+		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.From)
 	default:
 		d.From, d.Replication, o.source.Topic = n, layout.Replication(), layout.Topic
 	}
@@ -295,12 +304,8 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 		if err := o.useScan(r, in); err != nil {
 			return err
 		}
-	} else if !r.isSet(o.countFlag) && d.From == 0 && in.topic.Detected != "" {
-		if o.countFlag == "from" {
-			r.notef("planning a new topic; to grow the existing one, use --from %d", in.topic.Partitions)
-		} else {
-			d.From = in.topic.Partitions
-		}
+	} else if !r.isSet("partitions") && d.From == 0 && in.topic.Detected != "" {
+		d.From = in.topic.Partitions
 	}
 	o.input = in
 	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
@@ -332,7 +337,7 @@ func (o *planOptions) useScan(r *runner, in *input) (err error) {
 	if url := in.profile.Sources[0].Name; isTopic(url) {
 		s.Bootstrap, _ = splitTopicURL(url)
 	}
-	if !r.isSet(o.countFlag) {
+	if !r.isSet("partitions") {
 		d.From = cmp.Or(d.From, scan.Partitions)
 	}
 	if scan.Layout == nil || s.Cluster != nil {

@@ -110,8 +110,8 @@ assert: ["imbalance <= 1"]`,
 		"churn bad.csv -p 1 --to 2",
 		"plan list.csv --rate 100/s --consumer-rate 50/s --max-partitions 12",
 		"plan trace.csv --rate 100/s --consumer-rate 80/s --max-partitions 12 --per-tenant",
-		"review trace.csv -p 3 --consumer-rate 30/s", "review list.csv -p 3 --rate 100/s --consumer-rate 50/s --keep-order",
-		"review trace.csv --rate 100/s --consumer-rate 80/s --max-partitions 12 --per-tenant",
+		"plan trace.csv -p 3 --consumer-rate 30/s", "plan list.csv -p 3 --rate 100/s --consumer-rate 50/s --keep-order",
+		"plan trace.csv --rate 100/s --consumer-rate 80/s --max-partitions 12 --per-tenant",
 		"simulate list.csv -p 3 --rate 100/s --consumer-rate 50/s",
 		"check contract.yaml list.csv --github", "simulate tenants.yaml", "assign list.csv -p 3 -m 2 --assignor range",
 	} {
@@ -130,7 +130,7 @@ assert: ["imbalance <= 1"]`,
 			}
 		}
 	}
-	for command, want := range map[string]int{"map": 25, "spread": 25, "churn": 12, "plan": 5, "check": 5, "simulate": 3, "review": 6} {
+	for command, want := range map[string]int{"map": 25, "spread": 25, "churn": 12, "plan": 11, "check": 5, "simulate": 3} {
 		if got := unredacted[command]; got < want {
 			t.Errorf("%d runs of %s show a secret without --redact, want at least %d", got, command, want)
 		}

@@ -34,7 +34,7 @@ func BenchmarkReview(b *testing.B) {
 			var elapsed [2]time.Duration
 			var peak int64
 			for b.Loop() {
-				for i, line := range []string{"plan --from 24", "review -p 24 -o review.html"} {
+				for i, line := range []string{"plan -p 24", "plan -p 24 -o review.html"} {
 					cmd := exec.Command("keyspread", strings.Fields(line+" keys.csv --rate 100000/s --consumer-rate 5000/s")...)
 					cmd.Dir = dir
 					start := time.Now()

@@ -3,8 +3,10 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/review"
-	"github.com/keyspread/keyspread/bench/study/dedupsim"
+	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
 
@@ -42,6 +44,29 @@ func assertSameJSON(t *testing.T, name string, got, want any) {
 	}
 }
 
+// reviewOf returns the analyses behind the page that plan writes. It runs in this process.
+func reviewOf(t *testing.T, format string, args ...any) (result *review.Review) {
+	t.Helper()
+	define := func(r *runner) action {
+		var o planOptions
+		o.flags(r)
+		return func() (_ *reports.Document, err error) {
+			if err = o.read(r); err == nil {
+				result, err = o.review(r)
+			}
+			if err == nil {
+				err = o.checkAdvice(result.Plan)
+			}
+			return nil, err
+		}
+	}
+	root := command{name: "keyspread", subcommands: []command{{name: "plan", args: "INPUT", define: define}}}
+	var stderr strings.Builder
+	code := root.run(t.Context(), strings.Fields("plan "+fmt.Sprintf(format, args...)), nil, io.Discard, &stderr)
+	assert.Equal(t, code, exitOK, &stderr)
+	return result
+}
+
 func TestReviewEqualsSingleCommands(t *testing.T) {
 	for name, c := range map[string]struct{ setup, input, rates, by string }{
 		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
@@ -49,7 +74,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 		"bytes":        {input: "example:flights", rates: "--rate 1MB/s --consumer-rate 90kB/s", by: "--by bytes"},
 		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s"},
 		"integer keys": {
-			setup: "(echo key,count; seq -f %g,500 300) > ids.csv", input: "ids.csv --key-encoding int64 -c librdkafka",
+			setup: "(echo key,count; seq -f %g,500 300) > ids.csv", input: "DIR/ids.csv --key-encoding int64 -c librdkafka",
 			rates: "--rate 1500/s --consumer-rate 200/s --growth 30%/y --horizon 2y",
 		},
 	} {
@@ -60,18 +85,17 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			shell(t, dir, c.setup)
-			r := jsonResult[review.Review](t, dir, "review %s -p 12 %s --ttl 1h --entry-size 100B", c.input, c.rates)
+			c.input = strings.Replace(c.input, "DIR", dir, 1)
+			r := reviewOf(t, "%s -p 12 %s", c.input, c.rates)
 			var counts []string
 			for _, b := range r.Baselines {
 				counts = append(counts, fmt.Sprint(b.Partitions))
 			}
-			assertSameJSON(t, "plan", r.Plan, jsonResult[plan.Advice](t, dir, "plan %s --from 12 %s", c.input, c.rates))
+			assertSameJSON(t, "plan", r.Plan, jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates))
 			assertSameJSON(t, "spread", r.Spreads,
 				jsonResult[views.SpreadResults](t, dir, "spread %s -p %s %s", c.input, strings.Join(counts, ","), c.by).Results)
 			assertSameJSON(t, "churn", r.Churns,
 				jsonResult[views.ChurnResults](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
-			assertSameJSON(t, "dedup size", r.Dedup, jsonResult[dedupsim.SizeResult](t, dir,
-				"dedup size --rate %v/s --ttl 1h --entry-size 100B", r.Plan.Parameters.RecordRate()))
 
 			got := slices.DeleteFunc(r.Simulation.Results, func(r *bench.Result) bool { return r.Strategy == review.Recommended })
 			want := jsonResult[bench.Outcome](t, dir, "simulate %s -p 12,%d %s", c.input, r.OtherCount(), c.rates).Results
@@ -86,13 +110,13 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 // The planner calculates the utilisation, and the simulator measures it from the records that it generates.
 func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	shell(t, dir, "keyspread scan orders --demo --redact -o redacted.json")
+	profile := filepath.Join(t.TempDir(), "profile.json")
+	shell(t, "", "keyspread scan kafka://demo/orders -o "+profile)
 	for _, input := range []string{
 		"example:airports -p 12 --rate 3000/s --consumer-rate 250/s",
-		"redacted.json --consumer-rate 40/s", // One key has a burst, and the keys are only hashes.
+		profile + " --consumer-rate 40/s", // One key has a burst.
 	} {
-		r := jsonResult[review.Review](t, dir, "review %s", input)
+		r := reviewOf(t, "%s", input)
 		planned := map[string]float64{"key-hash": r.Baselines[0].Utilisation, review.Recommended: r.Plan.Plans[0].Utilisation}
 		for _, result := range r.Simulation.Results {
 			if want, ok := planned[result.Strategy]; ok {
@@ -129,15 +153,14 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")
-	r := jsonResult[review.Review](t, dir, `review 'my keys.csv' --columns "key=it's,count=n" -p 2 --rate 100/s `+
-		"--consumer-rate 200/s --keep-order --per-tenant=false --seed 7")
-	again := new(review.Review)
-	assert.NilError(t, json.Unmarshal([]byte(shell(t, dir, r.Command)), again))
-	assertSameJSON(t, r.Command, again, r)
+	page := shell(t, dir, `keyspread plan 'my keys.csv' --columns "key=it's,count=n" -p 2 --rate 100/s `+
+		"--consumer-rate 200/s --keep-order --per-tenant=false --seed 7 --format markdown")
+	command := regexp.MustCompile(`(?m)^ *keyspread plan (.*\\\n)*.*`)
+	assert.Equal(t, shell(t, dir, command.FindString(page)), page)
 
-	r = jsonResult[review.Review](t, dir, "review kafka://demo/orders --consumer-rate 200/s --redact-secret sEcret "+
-		"-X sasl.password=sEcret --schema-registry http://me:sEcret@localhost:1")
-	assert.Equal(t, r.Command, "keyspread review kafka://demo/orders --consumer-rate 200/s --format json --redact")
+	page = shell(t, dir, "keyspread plan 'my keys.csv' --columns key=1,count=2 --rate 9/s --consumer-rate 200/s "+
+		"-X sasl.password=sEcret --schema-registry http://me:sEcret@localhost:1 --format markdown")
+	assert.Check(t, command.MatchString(page) && !strings.Contains(page, "sEcret"), page)
 }
 
 // A burst adds traffic for one key or, if that is empty, evenly over all keys. Times are in seconds.
@@ -168,10 +191,10 @@ func TestReviewFindsOverloads(t *testing.T) {
 	twoPeaks := burstTrace(burst{"bot", 0, 60, 70}, burst{"", 120, 180, 600})
 	for name, c := range map[string]struct{ trace, command, want string }{
 		"short burst": { // The partition gets 1,000 extra records, and has 33/s to spare.
-			burstTrace(burst{"bot", 30, 35, 200}), "review trace.csv -p 6 --consumer-rate 50/s", `p99 latency is \d\d s`,
+			burstTrace(burst{"bot", 30, 35, 200}), "plan trace.csv -p 6 --consumer-rate 50/s --format markdown", `p99 latency is \d\d s`,
 		},
 		"peak without the hot key": { // 700/s exceed the 660/s of 12 consumers.
-			twoPeaks, "review trace.csv -p 12 --consumer-rate 55/s -v", "salting falls behind",
+			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --format markdown", "salting falls behind",
 		},
 		"scaled peak without the hot key": {
 			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up",
@@ -182,29 +205,29 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
-			"review trace.csv -p 6 --consumer-rate 50/s -v", "salting of 3 keys",
+			"plan trace.csv -p 6 --consumer-rate 50/s --format markdown", "salting of 3 keys",
 		},
 		"latency limit": {
-			command: "review example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms",
-			want:    "Warning: With Java clients, the plan misses",
+			command: "plan example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms --format markdown",
+			want:    "Warning.* With Java clients, the plan misses",
 		},
 		"small group": {
-			command: "review example:airports -p 24 -m 16 --rate 2000/s --consumer-rate 250/s -v", want: "salting keeps up",
+			command: "plan example:airports -p 24 -m 16 --rate 2000/s --consumer-rate 250/s --format markdown", want: "salting keeps up",
 		},
 		"barely overloaded": {
-			command: "review example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s", want: "falls behind, at 101.3%",
+			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown", want: "falls behind, at 101.3%",
 		},
 		"hopeless": {
-			command: "review example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB || test $? = 3",
+			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
 			want:    "Your limits cannot be met",
 		},
 		"counts in an unused column": {
 			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),
-			"review trace.csv --columns key=id --rate 100/s --consumer-rate 80/s --format markdown", "Warning.*cannot show a hot key",
+			"plan trace.csv --columns key=id --rate 100/s --consumer-rate 80/s --format markdown", "Warning.*cannot show a hot key",
 		},
 		"older figures": {
 			command: "mkdir r-figures; echo > r-figures/old.svg; " +
-				"keyspread review example:airports --rate 9/s --consumer-rate 80/s --redact -o r.md 2>&1",
+				"keyspread plan example:airports --rate 9/s --consumer-rate 80/s --redact -o r.md 2>&1",
 			want: "also has 1 older file that may not be redacted",
 		},
 	} {
@@ -223,15 +246,14 @@ func TestReviewFindsOverloads(t *testing.T) {
 func TestReviewSummaryHasTenLines(t *testing.T) {
 	t.Parallel()
 	// This review has a sentence for every section.
-	summary := shell(t, "", "keyspread review example:npm -p 12 --rate 5000/s --consumer-rate 250/s --choice pinned "+
-		"--ttl 1h --entry-size 150B")
+	summary := shell(t, t.TempDir(), "keyspread plan example:npm -p 12 --rate 5000/s --consumer-rate 250/s --choice pinned -o r.html")
 	assert.Check(t, strings.Count(summary, "\n") <= 10 && strings.Contains(summary, "tenants") &&
 		strings.Contains(summary, "routing table"), summary)
 }
 
 func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
 	t.Parallel()
-	page := shell(t, "", "keyspread review example:npm -p 1000 --rate 20000/s --consumer-rate 200/s --format html")
+	page := shell(t, "", "keyspread plan example:npm -p 1000 --rate 20000/s --consumer-rate 200/s --format html")
 	assert.Check(t, strings.Count(page, "<svg") >= 30 && len(page) < 2e6, "%d charts in %d bytes",
 		strings.Count(page, "<svg"), len(page))
 }

@@ -19,7 +19,7 @@ import (
 // eight lines, and the warnings that affect them. It has a failed finding if no plan is feasible.
 func Review(r *review.Review) *reports.Document {
 	v := topicReview{Review: r, best: r.Plan.Plans[0], simulation: withPlainLabels(*r.Simulation), d: &reports.Document{
-		Title: "Partitioning review: " + r.Plan.Topic, Result: r,
+		Title: "Partitioning review: " + r.Plan.Topic,
 	}}
 	for i, result := range v.simulation.Results {
 		consumers := v.best.Consumers
@@ -31,7 +31,7 @@ func Review(r *review.Review) *reports.Document {
 	v.d.Warnings = slices.Concat(r.Warnings, r.Plan.Warnings, slices.DeleteFunc(slices.Clone(v.best.Warnings),
 		func(w string) bool { return w == placement.GrowthWarning })) // The migration section has that one.
 	v.d.Sections = slices.DeleteFunc([]*reports.Document{
-		v.recommendation(), v.balance(), v.counts(), v.strategies(), v.tenants(), v.migration(), v.dedup(), v.assumptions(),
+		v.recommendation(), v.balance(), v.counts(), v.strategies(), v.tenants(), v.migration(), v.assumptions(),
 	}, func(s *reports.Document) bool { return s == nil })
 	// Several analyses have the same doubts about the input. The reader's warnings start with its name.
 	var seen []string
@@ -230,7 +230,6 @@ func (v topicReview) counts() *reports.Document {
 		t.Add(count("partitions", b.Partitions), count("consumers", b.Consumers), ratio("imbalance", v.Spreads[i].Imbalance),
 			share("peak utilisation", b.Utilisation), share("keys moved", moved), text("remark", strings.Join(roles, "; ")))
 	}
-	v.d.Rows = t.Each
 	s.Note("Imbalance is the load of the busiest partition divided by the mean load. It tends to rise with the count, " +
 		"because a large key stays on one partition. Utilisation can rise too, if large keys then share a partition.")
 	if v.best.Feasible && slices.ContainsFunc(v.Baselines, func(b plan.Baseline) bool {
@@ -399,28 +398,6 @@ func migrationSteps(grows, routes bool, consumers int) (steps []string) {
 	add(true, fmt.Sprintf("Run %s, and start the producers if you stopped them.", units.Plural(consumers, "consumer")))
 	add(grows, "Return to auto.offset.reset=latest, if you want to, only when every new partition has a committed offset.")
 	return steps
-}
-
-func (v topicReview) dedup() *reports.Document {
-	s, r := &reports.Document{Title: "Dedup store size"}, v.Dedup
-	if r == nil {
-		s.Summarize("To size the store of an idempotent consumer, add --ttl and --entry-size, as in --ttl 24h --entry-size 150B.")
-		return s
-	}
-	s.Summarize("A dedup store with a TTL of %s needs up to %[3]s: %[2]s of entries plus typical overhead.", r.Parameters.TTL,
-		units.FormatBytes(float64(r.Estimates[0].Bytes)), units.FormatBytes(float64(r.Estimates[1].Bytes)))
-	v.d.Summary = append(v.d.Summary, s.Summary...)
-	s.Summarize("That is %s at the peak rate, each with %d bytes and a typical overhead of %d bytes.",
-		units.Plural(r.Keys, "ID"), r.Parameters.EntryBytes, r.Parameters.OverheadBytes)
-	s.Note("The TTL must cover the longest outage or replay.")
-	t := s.Table("Size by store, if an entry is only the ID")
-	for _, store := range r.Stores {
-		t.Add(text("store", store.Store), number("bytes/entry", store.BytesPerEntry).If(store.Bytes != nil),
-			size("size", store.Bytes), text("basis", store.Basis))
-	}
-	s.Note(`The "hot" store is the in-memory table of keyspread. "keyspread dedup size" also checks each store's throughput.`)
-	s.Basis = DedupSize(r).Basis
-	return s
 }
 
 func (v topicReview) assumptions() *reports.Document {
