@@ -45,3 +45,13 @@ func TestLongMigration(t *testing.T) {
 	assert.Equal(t, r.Highest("reorderedRecords"), 0.0)
 	assert.Assert(t, r.DrainSeconds < 3*24*3600, "%g s", r.DrainSeconds)
 }
+
+// A limit must hold for every timing, not only for the median.
+func TestLimitsCoverTheWorstTiming(t *testing.T) {
+	s := read(t, healthy, "changes=[{at: 20s, partitions: 8}]", "kafka.consumer.metadata.max.age.ms=5000",
+		`assert=["lostRecords <= 0"]`)
+	results := run(t, s, bench.RunOptions{})
+	violations := bench.Violations(s, results)
+	assert.Equal(t, *results[0].LostRecords, 0)
+	assert.Assert(t, len(violations) == 1 && violations[0].WorstTiming, "%v", violations)
+}

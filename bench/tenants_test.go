@@ -141,3 +141,35 @@ func TestTenantScenarios(t *testing.T) {
 		}
 	}
 }
+
+func TestInvalidTenantStrategies(t *testing.T) {
+	for _, row := range []struct{ strategy, set, want string }{
+		{"shared: {fair: true}", "changes=[{at: 1s, partitions: 24}]", "fair queuing cannot be combined with partition"},
+		{"shared: {quota: {rate: 1MB/s}}", "", "the quota is in bytes, but the records have no sizes"},
+		{"shared: {quota: {rate: 0.5/s}}", "", "quota.rate: 0.5/s must be a whole number per second"},
+		{"shared: {quota: {rate: 1e12/s, burst: 8760h}}", "", "burst of 1000000000000000000 is out of range"},
+		{"dedicated: {top: 3, partitions: 4}", "", "12 of 12 partitions are dedicated"},
+		{"dedicated: {top: 3, topics: true, consumers: 1000000}", "", "the limit is 1048576"},
+		{"dedicated: {partitions: 4}", "", "strategies[0].dedicated: no tenants are selected"},
+		{"tiered: {tiers: [{top: 1, partitions: 4}, {tenants: [tenant-0], partitions: 4}]}", "",
+			`tiers[1]: tenants[0]: "tenant-0" is already selected`},
+		{"shuffle-shard", "workload={duration: 1s, rate: 100/s, users: {count: 10}}", "the workload has no tenants"},
+	} {
+		text := `
+name: invalid
+workload: {duration: 2s, rate: 100/s, users: {count: 10}, tenants: {count: 3, distribution: "zipf:2"}}
+consumers: {service: {rate: 500/s}}
+strategies: [` + row.strategy + "]"
+		var o scenario.Options
+		if row.set != "" {
+			o.Set = []string{row.set}
+		}
+		s, err := scenario.Read(strings.NewReader(text), "t.yaml", o)
+		if err == nil {
+			_, err = bench.Run(t.Context(), s, bench.RunOptions{})
+		}
+		if err == nil || !strings.Contains(err.Error(), row.want) {
+			t.Errorf("%s: error %v, want %q", row.strategy, err, row.want)
+		}
+	}
+}

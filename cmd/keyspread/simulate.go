@@ -52,17 +52,12 @@ type simulateOptions struct {
 
 func defineSimulate(r *runner) action {
 	var o simulateOptions
-	var list, show, schema, validate bool
+	var list, show, schema bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to compare (default: those in the scenario)")
 	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts (default: those in the scenario, detected, or 12)")
 	bindRepeated(r, &o.Set, nonEmpty, "set PATH=VALUE", "override a field, such as workload.rate=8000/s")
 	bindRepeated(r, &o.sweeps, scenario.ParseSweep, "sweep PATH=VALUE,...", "run once per value, such as salts=1..8")
-	r.flag("skew DISTRIBUTION,...", "sweep the user distribution, such as zipf:0.5..1.5", func(text string) error {
-		sweep, err := scenario.ParseSweep("workload.users.distribution=" + text)
-		o.sweeps = append(o.sweeps, sweep)
-		return err
-	})
 	bind(r, &o.runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
 	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 	r.warnOnlyFlag()
@@ -77,7 +72,6 @@ func defineSimulate(r *runner) action {
 	r.group = "Scenario files"
 	r.boolFlag(&list, "list", "list the built-in scenarios and strategies")
 	r.boolFlag(&show, "show", "print the scenario file, or the equivalent scenario for an INPUT")
-	r.boolFlag(&validate, "validate", "check one or more scenarios without running them")
 	r.boolFlag(&schema, "schema", "print the JSON schema of scenario files")
 	r.inputFlags()
 	r.outputFlags(reports.Bench)
@@ -89,8 +83,6 @@ func defineSimulate(r *runner) action {
 			return listSimulations(r)
 		case schema:
 			return nil, r.print(string(scenario.Schema()) + "\n")
-		case validate && len(r.args) > 0:
-			return nil, o.validate(r)
 		case len(r.args) > 1:
 			return nil, usagef("give one scenario, not %d", len(r.args))
 		case show && r.redactor != nil:
@@ -129,7 +121,7 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !r.isSet("set", "sweep", "skew") { // The calculation does not know of other parameters.
+	if !r.isSet("set", "sweep") { // The calculation does not know of other parameters.
 		for _, c := range o.comparisons {
 			c.Warn(outcome.Results)
 		}
@@ -209,7 +201,7 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 
 // show prints the scenario that is equivalent to an INPUT and its flags.
 func (o *simulateOptions) show(r *runner) error {
-	if err := r.conflict("show", "set", "sweep", "skew", "strategy", "seed"); err != nil {
+	if err := r.conflict("show", "set", "sweep", "strategy", "seed"); err != nil {
 		return err
 	} else if len(o.Partitions) > 1 {
 		return usagef("each partition count has its own scenario; use --show with -p %d", o.Partitions[0])
@@ -231,19 +223,6 @@ func (o *simulateOptions) show(r *runner) error {
 		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
 	}
 	return cmp.Or(err, r.print(text))
-}
-
-func (o *simulateOptions) validate(r *runner) error {
-	var valid string
-	var errs []error
-	for _, path := range r.args {
-		if _, err := o.load(r, path); err != nil {
-			errs = append(errs, err)
-		} else {
-			valid += reports.EscapeText(path) + ": valid\n"
-		}
-	}
-	return errors.Join(append(errs, r.print(valid))...)
 }
 
 // readScenario parses a scenario file, and sets the options for reading the files that it names.

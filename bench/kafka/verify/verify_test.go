@@ -195,7 +195,7 @@ func TestSkipsWhatItCannotRun(t *testing.T) {
 	f := startFake(t)
 	for reason, set := range map[string][]string{
 		"fifo":         {"consumers.model=fifo"},
-		"one thread":   {"consumers.threads=per-partition"},
+		"one thread":   {"consumers.parallelPartitions=true"},
 		"fair queuing": {"strategies=[shared: {fair: true}]"},
 		"lag-aware":    {"strategies=[lag-choices]"},
 		"share groups": {"strategies=[share-group]"},
