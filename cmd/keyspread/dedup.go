@@ -25,7 +25,7 @@ var dedupCommand = command{
 
 Examples:
   keyspread dedup size --rate 500/s --ttl 24h --entry-size 150B
-  keyspread dedup size --rate 2000/s --redelivery 12h --entry-size 150B -p 12 --memory 16GB`,
+  keyspread dedup size --rate 2000/s --redelivery 12h --entry-size 150B -p 12`,
 		define: defineDedupSize,
 	}, {
 		name:    "simulate",
@@ -52,24 +52,10 @@ func defineDedupSize(r *runner) action {
 	duration := positive(dedupDuration)
 	bind(r, &p.Rate, positiveRate, "rate RATE", "rate of new messages").required("500/s")
 	bind(r, &p.EntryBytes, positiveSize, "entry-size SIZE", "size of one entry").required("150B")
-	bind(r, &p.TTL, duration, "ttl TIME", "how long an entry is kept (default --redelivery plus --margin)")
+	bind(r, &p.TTL, duration, "ttl TIME", "how long an entry is kept (default --redelivery plus 10%)")
 	bind(r, &p.LongestRedelivery, duration, "redelivery TIME", "longest delay until a redelivery")
-	bind(r, &p.Margin, optional(dedupDuration), "margin TIME",
-		"safety margin (default 10% of --redelivery)").requires("redelivery")
-	bind(r, &p.OverheadBytes, positiveSize, "overhead SIZE", "store overhead per entry (default 112B)")
 	bind(r, &benchmark, nonEmpty, "benchmark FILE", "results of storetest.Benchmark for your own store")
-	r.group = "Deployment"
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
-	bind(r, &p.HottestShare, positive(units.ParseShare), "hot-share SHARE", "share of the busiest partition, such as 20%")
-	bind(r, &p.MemoryBytes, positiveSize, "memory SIZE", "memory of one store node")
-	bind(r, &p.Shards, positiveCount, "shards N", "number of store nodes")
-	bind(r, &p.HotWindow, duration, "hot-window TIME", "TTL of the in-memory tier (default 1/24 of --ttl)")
-	bind(r, &p.FalsePositives, listOf(units.ParseShare), "false-positives SHARE,...",
-		"filter error rates (default 1%,0.1%)")
-	r.group = "Database cleanup"
-	bind(r, &p.Retention, duration, "retention TIME", "how long a row is kept (default --ttl)")
-	bind(r, &p.SweepInterval, duration, "sweep-every TIME", "interval between cleanups (default 1h)")
-	bind(r, &p.SweepBatch, positiveCount, "sweep-batch N", "rows per delete statement (default 10000)")
 	r.outputFlags()
 	r.figuresFlag()
 	return func() (*reports.Document, error) {

@@ -29,7 +29,8 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 	}
 	d.Summarize("That is %s if the %d bytes per entry include the store's overhead.",
 		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
-	d.Summarize("It is %s if the store adds %d bytes per entry (--overhead).", gigabytes(r.Estimates[1].Bytes), p.OverheadBytes)
+	d.Summarize("It is %s if the store adds %d bytes per entry, which is typical.",
+		gigabytes(r.Estimates[1].Bytes), dedupsim.OverheadBytes)
 	if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, r.TTL.Text) }) {
 		d.Note("%s", sentence(r.TTL.Text))
 	}
@@ -44,7 +45,7 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 	t := d.Table("")
 	for _, s := range r.Stores {
 		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),
-			count("nodes", s.Nodes), share("throughput used", s.Load), share("if batched", s.BatchLoad), text("basis", s.Basis))
+			share("throughput used", s.Load), share("if batched", s.BatchLoad), text("basis", s.Basis))
 		about := join(" ", sentence(s.Source), sentence(s.ClaimsSource))
 		if s.Expires != "" {
 			about += " Expiry: " + sentence(s.Expires)
@@ -55,8 +56,8 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 	d.Explain("Claim rates were measured on %s.", r.ClaimsCaveat())
 	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", dedupsim.ClaimBatch)
 	if n := r.Partitions; n != nil {
-		d.Note("With %s, the mean partition needs %s and the busiest needs %s.", units.Plural(n.Count, "partition"),
-			units.FormatBytes(float64(n.MeanBytes)), units.FormatBytes(float64(n.HottestBytes)))
+		d.Note("With %s, the mean partition needs %s. A busier partition needs more in proportion.",
+			units.Plural(n.Count, "partition"), units.FormatBytes(float64(n.MeanBytes)))
 	}
 	sizeDetails(d, r)
 	sizeCharts(d, r)
@@ -77,10 +78,10 @@ func sizeDetails(d *reports.Document, r *dedupsim.SizeResult) {
 			count("false positives per TTL", math.Round(f.DroppedPerTTL)))
 	}
 	d.Explain("A consumer that trusts a filter without checking the store loses one message per false positive.")
-	s, p := r.Sweep, r.Parameters
-	d.VerboseTable(fmt.Sprintf("A database table with a retention of %s, cleaned every %s", p.Retention,
-		p.SweepInterval)).Add(
-		count("rows needed", s.Rows), count("rows retained", s.RetainedRows), count("peak rows", s.PeakRows),
+	s := r.Sweep
+	d.VerboseTable(fmt.Sprintf("A database table that is cleaned every %s, %s at a time", dedupsim.SweepInterval,
+		units.Plural(dedupsim.SweepBatch, "row"))).Add(
+		count("rows needed", s.Rows), count("peak rows", s.PeakRows),
 		count("rows per cleanup", s.RowsPerSweep), count("delete statements", s.Batches))
 }
 
@@ -98,7 +99,6 @@ func sizeCharts(d *reports.Document, r *dedupsim.SizeResult) {
 			c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x})
 		}
 	}
-	add(memory, "memory of one node", float64(r.Parameters.MemoryBytes))
 	add(memory, "your entry size", float64(r.Estimates[0].Bytes))
 	add(claims, "your rate", r.Parameters.Rate)
 	for _, s := range r.Stores {
@@ -124,7 +124,6 @@ func sizeRows(r *dedupsim.SizeResult) *reports.Table {
 	}
 	if p := r.Partitions; p != nil {
 		add("partition", "mean", entry, p.MeanKeys, &p.MeanBytes)
-		add("partition", "hottest", entry, p.HottestKeys, &p.HottestBytes)
 	}
 	for _, m := range r.Mitigations {
 		add("mitigation", m.Name, entry, m.Keys, &m.Bytes)

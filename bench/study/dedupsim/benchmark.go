@@ -105,7 +105,7 @@ func (s *storeRuns) summary() StoreConstant {
 		Source: "no entry size, because Subject.OnHeap is not set",
 	}
 	if sizes := s.values["new B/entry"]; sizes != nil {
-		c.InMemory, c.Source = true, "heap size per completed key"
+		c.Source = "heap size per completed key"
 		c.BytesPerEntry = s.median("new B/entry")
 		c.BytesPerEntryMin, c.BytesPerEntryMax = slices.Min(sizes), slices.Max(sizes)
 	}

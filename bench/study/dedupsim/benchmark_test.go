@@ -29,16 +29,15 @@ func TestReadBenchmark(t *testing.T) {
 	type row struct {
 		Store                string
 		Bytes, Claims, Batch float64
-		InMemory             bool
 	}
 	want := []row{
-		{"BoltStore -cpu 1", 0, 389, 4258, false},
-		{"BoltStore -cpu 4", 0, 408, 5850, false},
-		{"HotStore -cpu 1", 32.93, 1721966, 2326109, true},
-		{"ReferenceStore -cpu 1", 232.1, 1008319, 765767, true},
-		{"XsyncStore -cpu 1", 106, 1681825, 0, true},
-		{"RedisStore -cpu 1", 0, 9082, 32305, false},
-		{"PostgresStore -cpu 1", 0, 363.6, 14997, false},
+		{"BoltStore -cpu 1", 0, 389, 4258},
+		{"BoltStore -cpu 4", 0, 408, 5850},
+		{"HotStore -cpu 1", 32.93, 1721966, 2326109},
+		{"ReferenceStore -cpu 1", 232.1, 1008319, 765767},
+		{"XsyncStore -cpu 1", 106, 1681825, 0},
+		{"RedisStore -cpu 1", 0, 9082, 32305},
+		{"PostgresStore -cpu 1", 0, 363.6, 14997},
 	}
 	stores, err := ReadBenchmark(strings.NewReader(captured(t, "bolt")+captured(t, "stores")), "in")
 	if err != nil {
@@ -46,7 +45,7 @@ func TestReadBenchmark(t *testing.T) {
 	}
 	var got []row
 	for _, s := range stores {
-		got = append(got, row{s.Store, s.BytesPerEntry, s.ClaimsPerSecond, s.BatchClaimsPerSecond, s.InMemory})
+		got = append(got, row{s.Store, s.BytesPerEntry, s.ClaimsPerSecond, s.BatchClaimsPerSecond})
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Fatal(diff)

@@ -3,16 +3,12 @@ package dedupsim
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 )
 
-// A cuckoo filter has buckets of four fingerprints, usually of 12 bits each.
-const (
-	cuckooBucket      = 4
-	cuckooDefaultBits = 12
-)
+// cuckooBucket is the number of fingerprints in a bucket of a cuckoo filter.
+const cuckooBucket = 4
 
 // bloomSize sizes a Bloom filter for n keys at a rate p of false positives (Bloom,
 // 1970; Broder and Mitzenmacher, 2004):
@@ -61,29 +57,12 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 	f := FilterSize{
 		Kind: "cuckoo", Target: target, BitsPerKey: float64(fingerprint) / filter.CuckooLoad, Fingerprint: fingerprint,
 		FalsePositive: 2 * cuckooBucket / math.Exp2(float64(fingerprint)), CanDelete: true,
-		Formula: fmt.Sprintf("f/%g bits/key, rate ≤ 2·%d/2ᶠ", filter.CuckooLoad, cuckooBucket),
-	}
-	if slices.Contains(cuckooWidths, fingerprint) {
-		f.Constructor = "NewCuckoo"
+		Constructor: "NewCuckoo",
+		Formula:     fmt.Sprintf("f/%g bits/key, rate ≤ 2·%d/2ᶠ", filter.CuckooLoad, cuckooBucket),
 	}
 	f = f.sized(n, 1)
 	f.DroppedPerTTL = float64(n) * min(f.FalsePositive, target)
 	return f
-}
-
-// cuckooWidths lists the fingerprint sizes that package filter supports.
-var cuckooWidths = []int{cuckooDefaultBits, 16}
-
-// cuckooBits returns the fingerprint size needed for false-positive rate p, rounded up to one of
-// cuckooWidths if possible.
-func cuckooBits(p float64) int {
-	bits := int(math.Ceil(math.Log2(2 * cuckooBucket / p)))
-	for _, built := range cuckooWidths {
-		if built >= bits {
-			return built
-		}
-	}
-	return bits
 }
 
 func (f FilterSize) sized(n int64, generations int64) FilterSize {
@@ -94,17 +73,11 @@ func (f FilterSize) sized(n int64, generations int64) FilterSize {
 	return f
 }
 
-// filterSizes sizes each kind of filter for each rate. The result always includes the common
-// 12-bit cuckoo filter.
-func filterSizes(n int64, rates []float64) []FilterSize {
-	var sizes []FilterSize
-	hasDefault := false
-	for _, p := range rates {
-		sizes = append(sizes, bloomSize(n, p), splitBlockSize(n, p), cuckooSize(n, p, cuckooBits(p)))
-		hasDefault = hasDefault || cuckooBits(p) == cuckooDefaultBits
+// filterSizes sizes each kind of filter for 1% and 0.1% false positives. A cuckoo filter reaches them
+// with the two fingerprint sizes of package filter.
+func filterSizes(n int64) []FilterSize {
+	return []FilterSize{
+		bloomSize(n, 0.01), splitBlockSize(n, 0.01), cuckooSize(n, 0.01, 12),
+		bloomSize(n, 0.001), splitBlockSize(n, 0.001), cuckooSize(n, 0.001, 16),
 	}
-	if !hasDefault {
-		sizes = append(sizes, cuckooSize(n, 2*cuckooBucket/math.Exp2(cuckooDefaultBits), cuckooDefaultBits))
-	}
-	return sizes
 }

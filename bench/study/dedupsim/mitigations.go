@@ -1,61 +1,38 @@
 package dedupsim
 
 import (
-	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 )
 
+// The assumptions of the mitigations.
+const (
+	shards         = 4
+	hotWindowParts = 24 // the hot tier keeps this fraction of the TTL: one hour of a day
+)
+
 // mitigations computes the memory saved by sharding, by a shorter TTL and by a two-tier store.
-func (r *SizeResult) mitigations() error {
+func (r *SizeResult) mitigations() {
 	p := r.Parameters
-	shards, text := p.Shards, ""
-	switch {
-	case shards > 0 || p.MemoryBytes == 0:
-		shards = cmp.Or(shards, 4)
-		text = fmt.Sprintf("Shard by dedup key over %s nodes. Adding nodes later moves keys.", units.FormatCount(shards))
-		if shards == 1 {
-			text = "One node holds all keys."
-		}
-	default:
-		shards = (r.Bytes-1)/p.MemoryBytes + 1
-		text = fmt.Sprintf("Shard by dedup key over %s nodes of %.4g GB. Adding nodes later moves keys.",
-			units.FormatCount(shards), gb(p.MemoryBytes))
-		if shards == 1 {
-			text = fmt.Sprintf("One node of %.4g GB holds all keys.", gb(p.MemoryBytes))
-		}
-	}
-	r.addMitigation("shard", text, (r.Keys-1)/shards+1, 0)
+	keysIn := func(ttl Duration) int64 { return countIn(p.Rate, ttl).Int64() } // at most r.Keys
+	r.addMitigation("shard", fmt.Sprintf("Shard by dedup key over %d nodes. Adding nodes later moves keys.", shards),
+		(r.Keys-1)/shards+1, 0)
 
-	if required := r.TTL.Required; required > 0 && required < p.TTL {
-		keys, err := toInt64("keys of a shorter ttl", countIn(p.Rate, required))
-		if err != nil {
-			return err
-		}
-		r.addMitigation("shorter ttl",
-			fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keys, 0)
-	} else if required == 0 {
-		half := p.TTL / 2
-		keys, err := toInt64("keys of a shorter ttl", countIn(p.Rate, half))
-		if err != nil {
-			return err
-		}
+	switch required, half := r.TTL.Required, p.TTL/2; {
+	case required == 0:
 		r.addMitigation("half the ttl, for scale",
-			fmt.Sprintf("A TTL of %s is shown for comparison only. Later redeliveries would be applied twice.", half), keys, 0)
+			fmt.Sprintf("A TTL of %s is shown for comparison only. Later redeliveries would be applied twice.", half),
+			keysIn(half), 0)
+	case required < p.TTL:
+		r.addMitigation("shorter ttl",
+			fmt.Sprintf("Use a TTL of %s, the longest redelivery delay plus the margin.", required), keysIn(required), 0)
 	}
 
-	if p.HotWindow < p.TTL {
-		keys, err := toInt64("keys of the hot window", countIn(p.Rate, p.HotWindow))
-		if err != nil {
-			return err
-		}
-		r.addMitigation("two tiers", fmt.Sprintf(
-			"Keep %s in memory and the rest in a durable store. Late redeliveries and unfiltered new keys each cost a durable read.",
-			p.HotWindow), keys, r.Bytes)
-	}
-	return nil
+	window := p.TTL / hotWindowParts
+	r.addMitigation("two tiers", fmt.Sprintf(
+		"Keep %s in memory and the rest in a durable store. Late redeliveries and unfiltered new keys each cost a durable read.",
+		window), keysIn(window), r.Bytes)
 }
 
 func (r *SizeResult) addMitigation(name, text string, keys, durable int64) {
@@ -75,12 +52,6 @@ func (r *SizeResult) advise() {
 	case "long", "unknown":
 		r.Advice = append(r.Advice, r.TTL.Text)
 	}
-	if r.Sweep.OverRetention > 1 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf(
-			"A retention of %s keeps %s rows, %.4g times the %s needed for a TTL of %s. Move history to a separate table.",
-			p.Retention, units.FormatCount(r.Sweep.RetainedRows), r.Sweep.OverRetention, units.FormatCount(r.Keys), p.TTL))
-	}
-	r.adviseMemory()
 	for _, s := range r.Stores {
 		if s.Load == nil || *s.Load <= 1 {
 			continue
@@ -92,64 +63,22 @@ func (r *SizeResult) advise() {
 		}
 		r.Warnings = append(r.Warnings, text)
 	}
-	if s := r.Partitions; s != nil && s.HottestKeys > s.MeanKeys {
-		r.Advice = append(r.Advice, fmt.Sprintf(
-			"The hottest partition holds %s keys, %.2f times the mean. Size every consumer for it.",
-			units.FormatCount(s.HottestKeys), float64(s.HottestKeys)/float64(s.MeanKeys)))
-	}
 	r.Advice = append(r.Advice, "A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
-}
-
-// adviseMemory adds advice if the keys fit in one node's memory, and a warning if they do not.
-func (r *SizeResult) adviseMemory() {
-	memory := r.Parameters.MemoryBytes
-	if memory == 0 {
-		return
-	}
-	var fit, tooLarge []string
-	for _, s := range r.Stores {
-		switch {
-		case s.Nodes == nil:
-		case *s.Nodes == 1:
-			fit = append(fit, fmt.Sprintf("%s (%.4g GB)", s.Store, *s.GB))
-		default:
-			tooLarge = append(tooLarge, fmt.Sprintf("%s (%.4g GB)", s.Store, *s.GB))
-		}
-	}
-	stores := ""
-	if len(fit) > 0 {
-		stores += " Fits: " + strings.Join(fit, ", ") + "."
-	}
-	if len(tooLarge) > 0 {
-		stores += " Too large: " + strings.Join(tooLarge, ", ") + "."
-	}
-	if r.Bytes > memory {
-		r.Warnings = append(r.Warnings,
-			fmt.Sprintf("At %s B/entry, %.4g GB does not fit in %.4g GB.%s",
-				units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
-		return
-	}
-	r.Advice = append(r.Advice, fmt.Sprintf("At %s B/entry, %.4g GB fits in %.4g GB.%s",
-		units.FormatCount(r.Parameters.EntryBytes), r.GB, gb(memory), stores))
 }
 
 // longTTL is the multiple of the required TTL at which a TTL is reported as too long.
 const longTTL = 10
 
-// checkTTL compares the TTL with the longest redelivery delay. Without clock skew an equal TTL is
-// enough, because a record is still live at its expiry time.
-func (r *SizeResult) checkTTL() error {
+// checkTTL compares the TTL with the longest redelivery delay.
+func (r *SizeResult) checkTTL() {
 	p := r.Parameters
 	v := &r.TTL
 	if p.LongestRedelivery == 0 {
 		v.Verdict = "unknown"
 		v.Text = "Set --redelivery to check the TTL. It must cover the longest outage or replay, plus a margin."
-		return nil
+		return
 	}
-	v.Required = p.LongestRedelivery + *p.Margin
-	if v.Required < p.LongestRedelivery {
-		return fmt.Errorf("longest redelivery %s + margin %s: the sum is more than 292 years", p.LongestRedelivery, *p.Margin)
-	}
+	v.Required = p.requiredTTL()
 	switch {
 	case p.TTL < p.LongestRedelivery:
 		v.Verdict = "short"
@@ -163,13 +92,9 @@ func (r *SizeResult) checkTTL() error {
 		v.Verdict = "long"
 		v.Text = fmt.Sprintf("A TTL of %s is %.0f times the required %s. Shorten it and keep history in a separate table.",
 			p.TTL, float64(p.TTL)/float64(v.Required), v.Required)
-	case p.TTL == p.LongestRedelivery:
-		v.Verdict = "enough"
-		v.Text = fmt.Sprintf("A TTL of %s covers delays of %[1]s, assuming no clock skew or restart time.", p.TTL)
 	default:
 		v.Verdict = "enough"
 		v.Text = fmt.Sprintf("A TTL of %s covers delays of %s with a margin of %s.",
 			p.TTL, p.LongestRedelivery, p.TTL-p.LongestRedelivery)
 	}
-	return nil
 }

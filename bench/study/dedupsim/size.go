@@ -2,17 +2,12 @@ package dedupsim
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"math/big"
 	"slices"
-	"time"
-
 	"strconv"
-
-	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
-	"github.com/keyspread/keyspread/bench/units"
+	"time"
 )
 
 // SizeSchema identifies the JSON format of a [SizeResult].
@@ -22,41 +17,14 @@ const SizeSchema = "keyspread/dedup-size/v1"
 // required.
 type SizeParameters struct {
 	Rate       float64  `json:"rate"`       // new keys per second
-	TTL        Duration `json:"ttlSeconds"` // defaults to LongestRedelivery + Margin
+	TTL        Duration `json:"ttlSeconds"` // defaults to LongestRedelivery plus a margin of 10%
 	EntryBytes int64    `json:"entryBytes"`
 
-	// OverheadBytes is the store's overhead per entry, in case EntryBytes covers only the payload.
-	// It defaults to [DefaultOverheadBytes].
-	OverheadBytes int64 `json:"overheadBytes"`
+	// LongestRedelivery is the maximum time from a first delivery to a redelivery.
+	LongestRedelivery Duration `json:"longestRedeliverySeconds"`
 
-	// LongestRedelivery is the maximum time from a first delivery to a redelivery. Margin is extra
-	// time for clock skew and restarts, and defaults to LongestRedelivery/10.
-	LongestRedelivery Duration  `json:"longestRedeliverySeconds"`
-	Margin            *Duration `json:"marginSeconds"`
-
-	// HotWindow is the hot TTL of a two-tier store. It defaults to TTL/24.
-	HotWindow Duration `json:"hotWindowSeconds"`
-
-	// Partitions enables sizing one store per partition. HottestShare is the fraction of records
-	// on the hottest partition, and defaults to an even share.
-	Partitions   int     `json:"partitions"`
-	HottestShare float64 `json:"hottestShare"`
-
-	// MemoryBytes is the memory available per node.
-	MemoryBytes int64 `json:"memoryBytes"`
-
-	// Shards is the number of nodes. By default it is derived from MemoryBytes, or else 4.
-	Shards int64 `json:"shards"`
-
-	// FalsePositives lists target rates for filters, from 10⁻⁶ to 0.5. The default is 1% and
-	// 0.1%.
-	FalsePositives []float64 `json:"falsePositives"`
-
-	// Retention is how long a relational table keeps a row (default TTL). A sweep runs every
-	// SweepInterval (default 1h) and deletes SweepBatch rows per statement (default 10,000).
-	Retention     Duration `json:"retentionSeconds"`
-	SweepInterval Duration `json:"sweepIntervalSeconds"`
-	SweepBatch    int64    `json:"sweepBatch"`
+	// Partitions enables sizing one store per partition.
+	Partitions int `json:"partitions"`
 
 	// Benchmarked holds the stores from [ReadBenchmark]. Their claim rates replace all built-in
 	// rates, which come from another machine. The built-in entry sizes remain.
@@ -107,8 +75,6 @@ type StoreSize struct {
 	// calls and batches. They exclude completions and redeliveries.
 	Load      *float64 `json:"load"`
 	BatchLoad *float64 `json:"batchLoad"`
-	// Nodes is the number of nodes needed. It is nil for disk stores and without MemoryBytes.
-	Nodes *int64 `json:"nodes"`
 }
 
 // A FilterSize is the size of a filter that holds all keys. One MB is 10⁶ bytes.
@@ -135,17 +101,12 @@ type FilterSize struct {
 	Formula     string `json:"formula"`
 }
 
-// PartitionSizes holds the sizes with one store per partition.
+// PartitionSizes holds the mean size with one store per partition.
 type PartitionSizes struct {
-	Count        int     `json:"count"`
-	MeanKeys     int64   `json:"meanKeys"`
-	MeanBytes    int64   `json:"meanBytes"`
-	MeanGB       float64 `json:"meanGb"`
-	HottestShare float64 `json:"hottestShare"`
-	HottestKeys  int64   `json:"hottestKeys"`
-	HottestBytes int64   `json:"hottestBytes"`
-	HottestGB    float64 `json:"hottestGb"`
-	HottestRate  float64 `json:"hottestRate"` // new keys per second
+	Count     int     `json:"count"`
+	MeanKeys  int64   `json:"meanKeys"`
+	MeanBytes int64   `json:"meanBytes"`
+	MeanGB    float64 `json:"meanGb"`
 }
 
 // A Mitigation is a way to reduce the memory needed per node.
@@ -162,16 +123,13 @@ type Mitigation struct {
 	DurableBytes int64 `json:"durableBytes"`
 }
 
-// A SweepSize is the cost of deleting expired rows from a relational table.
+// A SweepSize is the cost of deleting expired rows from a relational table, every [SweepInterval]
+// in statements of [SweepBatch] rows.
 type SweepSize struct {
-	Rows          int64   `json:"rows"`     // rows within the TTL
-	PeakRows      int64   `json:"peakRows"` // just before a sweep
-	RowsPerSweep  int64   `json:"rowsPerSweep"`
-	Batches       int64   `json:"batches"`       // statements per sweep
-	DeletesPerSec float64 `json:"deletesPerSec"` // on average
-	OverRetention float64 `json:"overRetention"` // retention / TTL
-	RetainedRows  int64   `json:"retainedRows"`  // rate · retention
-	Text          string  `json:"text"`
+	Rows         int64 `json:"rows"`     // rows within the TTL
+	PeakRows     int64 `json:"peakRows"` // just before a sweep
+	RowsPerSweep int64 `json:"rowsPerSweep"`
+	Batches      int64 `json:"batches"` // statements per sweep
 }
 
 // A TTLVerdict compares the TTL with the longest redelivery.
@@ -183,9 +141,15 @@ type TTLVerdict struct {
 	Text     string   `json:"text"`
 }
 
-// DefaultOverheadBytes is a typical overhead per entry: 64 bytes for a string key and 48 for its
+// OverheadBytes is a store's typical overhead per entry: 64 bytes for a string key and 48 for its
 // expiry.
-const DefaultOverheadBytes = 112
+const OverheadBytes = 112
+
+// The assumed schedule of sweeps in a relational table.
+const (
+	SweepInterval = Duration(time.Hour)
+	SweepBatch    = 10_000
+)
 
 // Values above these limits almost certainly have the wrong unit.
 const (
@@ -203,84 +167,40 @@ func Size(p SizeParameters) (*SizeResult, error) {
 		Schema: SizeSchema, Basis: "simulated", Parameters: p,
 		Stores: []StoreSize{}, Filters: []FilterSize{}, Mitigations: []Mitigation{}, Warnings: []string{}, Advice: []string{},
 	}
-	for _, part := range []func(*SizeResult) error{
-		(*SizeResult).count, (*SizeResult).stores, (*SizeResult).perPartition, (*SizeResult).sweep,
-		(*SizeResult).checkTTL, (*SizeResult).mitigations,
-	} {
-		if err := part(r); err != nil {
+	for _, part := range []func() error{r.count, r.stores, r.sweep} {
+		if err := part(); err != nil {
 			return nil, fmt.Errorf("dedup size: %w", err)
 		}
 	}
-	r.Filters = filterSizes(r.Keys, p.FalsePositives)
+	r.perPartition()
+	r.checkTTL()
+	r.mitigations()
+	r.Filters = filterSizes(r.Keys)
 	r.advise()
 	return r, nil
 }
 
-// complete validates p and fills in defaults.
+// complete validates p and fills in the TTL.
 func (p *SizeParameters) complete() error {
-	if p.Margin == nil {
-		p.Margin = new(p.LongestRedelivery / 10)
+	if p.LongestRedelivery < 0 || p.requiredTTL() < 0 {
+		return fmt.Errorf("longest redelivery %s: must be between 0 and 265 years", p.LongestRedelivery)
 	}
-	if p.TTL == 0 && p.LongestRedelivery > 0 {
-		p.TTL = p.LongestRedelivery + *p.Margin
-	}
-	for _, check := range []struct {
-		invalid bool
-		what    string
-	}{
-		{!(p.Rate > 0) || math.IsInf(p.Rate, 0), fmt.Sprintf("rate %g: must be positive", p.Rate)},
-		{p.TTL <= 0, fmt.Sprintf("ttl %s: must be positive", p.TTL)},
-		{p.EntryBytes <= 0 || p.EntryBytes > maxEntryBytes,
-			fmt.Sprintf("entry of %d bytes: must be between 1 and %d", p.EntryBytes, maxEntryBytes)},
-		{p.OverheadBytes < 0 || p.OverheadBytes > maxEntryBytes,
-			fmt.Sprintf("overhead of %d bytes: must be between 0 and %d", p.OverheadBytes, maxEntryBytes)},
-		{p.LongestRedelivery < 0, fmt.Sprintf("longest redelivery %s: must not be negative", p.LongestRedelivery)},
-		{*p.Margin < 0, fmt.Sprintf("margin %s: must not be negative", *p.Margin)},
-		{p.HotWindow < 0 || p.HotWindow > p.TTL,
-			fmt.Sprintf("hot window %s: must be between 0 and the ttl %s", p.HotWindow, p.TTL)},
-		{p.Partitions < 0, fmt.Sprintf("%d partitions: must not be negative", p.Partitions)},
-		{!(p.HottestShare >= 0 && p.HottestShare <= 1),
-			fmt.Sprintf("hottest share %g: must be between 0 and 1", p.HottestShare)},
-		{p.MemoryBytes < 0, fmt.Sprintf("memory of %d bytes: must not be negative", p.MemoryBytes)},
-		{p.Shards < 0, fmt.Sprintf("%d shards: must be positive", p.Shards)},
-		{p.Retention < 0, fmt.Sprintf("retention %s: must not be negative", p.Retention)},
-		{p.SweepInterval < 0, fmt.Sprintf("sweep interval %s: must be positive", p.SweepInterval)},
-		{p.SweepBatch < 0, fmt.Sprintf("sweep batch of %d rows: must be positive", p.SweepBatch)},
-	} {
-		if check.invalid {
-			return errors.New(check.what)
-		}
-	}
-	if p.Partitions > 0 && p.HottestShare > 0 && p.HottestShare < 1/float64(p.Partitions)*(1-1e-9) {
-		return fmt.Errorf("hottest share %g of %d partitions: must be at least an even share, %.4g",
-			p.HottestShare, p.Partitions, 1/float64(p.Partitions))
-	}
-	if p.HottestShare > 0 && p.Partitions == 0 {
-		return fmt.Errorf("hottest share %g without partitions: set the partition count", p.HottestShare)
-	}
-	for _, rate := range p.FalsePositives {
-		if !(rate >= filter.MinRate && rate <= filter.MaxRate) {
-			return fmt.Errorf("false-positive rate %g: must be between %g and %g", rate, filter.MinRate, filter.MaxRate)
-		}
-	}
-	p.OverheadBytes = cmp.Or(p.OverheadBytes, DefaultOverheadBytes)
-	p.HotWindow = cmp.Or(p.HotWindow, max(p.TTL/24, 1))
-	p.Retention = cmp.Or(p.Retention, p.TTL)
-	p.SweepInterval = cmp.Or(p.SweepInterval, Duration(time.Hour))
-	p.SweepBatch = cmp.Or(p.SweepBatch, 10_000)
-	if p.Retention < p.TTL {
-		return fmt.Errorf("retention %s is shorter than the ttl %s: raise the retention", p.Retention, p.TTL)
-	}
-	if p.Partitions > 0 && p.HottestShare == 0 {
-		p.HottestShare = 1 / float64(p.Partitions)
-	}
-	if len(p.FalsePositives) == 0 {
-		p.FalsePositives = []float64{0.01, 0.001}
-	} else {
-		p.FalsePositives = slices.Clone(p.FalsePositives)
+	p.TTL = cmp.Or(p.TTL, p.requiredTTL())
+	switch {
+	case !(p.Rate > 0) || math.IsInf(p.Rate, 0):
+		return fmt.Errorf("rate %g: must be positive", p.Rate)
+	case p.TTL <= 0:
+		return fmt.Errorf("ttl %s: must be positive", p.TTL)
+	case p.EntryBytes <= 0 || p.EntryBytes > maxEntryBytes:
+		return fmt.Errorf("entry of %d bytes: must be between 1 and %d", p.EntryBytes, maxEntryBytes)
+	case p.Partitions < 0:
+		return fmt.Errorf("%d partitions: must not be negative", p.Partitions)
 	}
 	return nil
 }
+
+// requiredTTL adds a margin of 10% for clock skew and restarts to the longest redelivery delay.
+func (p *SizeParameters) requiredTTL() Duration { return p.LongestRedelivery + p.LongestRedelivery/10 }
 
 func (r *SizeResult) count() error {
 	p := r.Parameters
@@ -293,7 +213,7 @@ func (r *SizeResult) count() error {
 	}
 	for _, estimate := range []Estimate{
 		{Name: "all included", Formula: "keys · entry", EntryBytes: p.EntryBytes},
-		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + p.OverheadBytes},
+		{Name: "payload plus overhead", Formula: "keys · (entry + overhead)", EntryBytes: p.EntryBytes + OverheadBytes},
 	} {
 		if estimate.Bytes, err = toInt64("bytes = "+estimate.Formula,
 			times(big.NewInt(r.Keys), estimate.EntryBytes)); err != nil {
@@ -321,9 +241,6 @@ func (r *SizeResult) stores() error {
 			}
 			inGB, inGiB := gb(bytes), gib(bytes)
 			s.Bytes, s.GB, s.GiB = &bytes, &inGB, &inGiB
-			if memory := r.Parameters.MemoryBytes; memory > 0 && c.InMemory {
-				s.Nodes = new((bytes-1)/memory + 1)
-			}
 		}
 		load := func(capacity float64) *float64 {
 			if capacity == 0 {
@@ -337,50 +254,25 @@ func (r *SizeResult) stores() error {
 	return nil
 }
 
-func (r *SizeResult) perPartition() error {
+func (r *SizeResult) perPartition() {
 	p := r.Parameters
 	if p.Partitions == 0 {
-		return nil
+		return
 	}
-	n := int64(p.Partitions)
-	s := &PartitionSizes{
-		Count: p.Partitions, MeanKeys: (r.Keys-1)/n + 1, HottestShare: p.HottestShare,
-		HottestRate: p.Rate * p.HottestShare,
-	}
-	s.HottestKeys = max(s.MeanKeys, share(r.Keys, p.HottestShare))
-	if p.HottestShare == 1/float64(p.Partitions) {
-		s.HottestKeys = s.MeanKeys
-	}
-	s.MeanBytes, s.HottestBytes = s.MeanKeys*p.EntryBytes, s.HottestKeys*p.EntryBytes
-	s.MeanGB, s.HottestGB = gb(s.MeanBytes), gb(s.HottestBytes)
-	r.Partitions = s
-	return nil
+	keys := (r.Keys-1)/int64(p.Partitions) + 1
+	bytes := keys * p.EntryBytes
+	r.Partitions = &PartitionSizes{Count: p.Partitions, MeanKeys: keys, MeanBytes: bytes, MeanGB: gb(bytes)}
 }
 
 // sweep computes the cost of deleting expired rows. The table is largest just before a sweep.
 func (r *SizeResult) sweep() error {
 	p := r.Parameters
-	s := &r.Sweep
-	for _, quantity := range []struct {
-		name string
-		n    *big.Int
-		to   *int64
-	}{
-		{"peak rows = rate · (retention + sweep interval)", countIn(p.Rate, p.Retention, p.SweepInterval), &s.PeakRows},
-		{"rows = rate · retention", countIn(p.Rate, p.Retention), &s.RetainedRows},
-		{"rows per sweep = rate · sweep interval", countIn(p.Rate, p.SweepInterval), &s.RowsPerSweep},
-	} {
-		var err error
-		if *quantity.to, err = toInt64(quantity.name, quantity.n); err != nil {
-			return err
-		}
+	peak, err := toInt64("peak rows = rate · (ttl + sweep interval)", countIn(p.Rate, p.TTL, SweepInterval))
+	if err != nil {
+		return err
 	}
-	s.Rows = r.Keys
-	s.Batches = (s.RowsPerSweep-1)/p.SweepBatch + 1
-	s.DeletesPerSec = p.Rate
-	s.OverRetention = float64(p.Retention) / float64(p.TTL)
-	s.Text = fmt.Sprintf("Every %s, a sweep deletes %s rows in %s batches of %s. Only bolt and Postgres need sweeps.",
-		p.SweepInterval, units.FormatCount(s.RowsPerSweep), units.FormatCount(s.Batches), units.FormatCount(p.SweepBatch))
+	perSweep := countIn(p.Rate, SweepInterval).Int64()
+	r.Sweep = SweepSize{Rows: r.Keys, PeakRows: peak, RowsPerSweep: perSweep, Batches: (perSweep-1)/SweepBatch + 1}
 	return nil
 }
 
@@ -425,11 +317,5 @@ func approx(n *big.Int) float64 {
 func gb(bytes int64) float64  { return float64(bytes) / 1e9 }
 func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
 func mb(bytes int64) float64  { return float64(bytes) / 1e6 }
-
-// share returns x · n rounded up, exactly.
-func share(n int64, x float64) int64 {
-	r := new(big.Rat).Mul(decimal(x), new(big.Rat).SetInt64(n))
-	return ceilRat(r).Int64()
-}
 
 func ceilOf(x float64) int64 { return int64(math.Ceil(x)) }

@@ -30,6 +30,7 @@ func payments() SizeParameters {
 
 func near(got, want, tolerance float64) bool { return math.Abs(got-want) <= tolerance }
 
+// The store holds rate × TTL keys (P16, P17, P18, W-P1).
 func TestSize(t *testing.T) {
 	for _, row := range []struct {
 		ttl         Duration
@@ -75,6 +76,7 @@ func TestSizeJSON(t *testing.T) {
 	}
 }
 
+// The filter sizes must match the textbook formulas (P10, W-P3).
 func TestFilters(t *testing.T) {
 	r := size(t, payments())
 	find := func(kind string, target float64) FilterSize {
@@ -127,17 +129,17 @@ func TestSplitBlockRate(t *testing.T) {
 	}
 }
 
+// A table that keeps a year of history has 365 times the rows that it needs (P15, P23, W-P4).
 func TestSweep(t *testing.T) {
-	r := size(t, payments())
-	s := r.Sweep
-	if s.PeakRows != 45_000_000 || s.RowsPerSweep != 1_800_000 || s.Batches != 180 {
-		t.Errorf("%+v", s)
+	want := SweepSize{Rows: 43_200_000, PeakRows: 45_000_000, RowsPerSweep: 1_800_000, Batches: 180}
+	if got := size(t, payments()).Sweep; got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 	p := payments()
-	p.Retention = 365 * 24 * hour
+	p.TTL, p.LongestRedelivery = 365*24*hour, 12*hour
 	long := size(t, p)
-	if long.Sweep.RetainedRows != 15_768_000_000 || long.Sweep.OverRetention != 365 || long.Sweep.Rows != 43_200_000 {
-		t.Errorf("%+v", long.Sweep)
+	if rows := long.Sweep.Rows; rows != 15_768_000_000 || rows != 365*want.Rows || long.TTL.Verdict != "long" {
+		t.Errorf("%+v, %+v", long.Sweep, long.TTL)
 	}
 }
 
@@ -190,39 +192,26 @@ func TestRelationalNeedsSweep(t *testing.T) {
 	}
 }
 
-func TestOverRetention(t *testing.T) {
-	p := payments()
-	p.Retention = 365 * 24 * hour
-	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "365 times the 43,200,000") {
-		t.Errorf("%q", text)
-	}
-	if text := strings.Join(size(t, payments()).Warnings, "\n"); strings.Contains(text, "retention") {
-		t.Errorf("unexpected retention warning: %q", text)
-	}
-}
-
+// A TTL below the longest redelivery plus a margin gets a warning (P13, P14).
 func TestTTLCoversRedelivery(t *testing.T) {
 	for _, row := range []struct {
-		ttl, longest, margin Duration
-		verdict              string
+		ttl, longest Duration
+		verdict      string
 	}{
-		{12 * hour, 0, 0, "unknown"},
-		{11 * hour, 12 * hour, 0, "short"},
-		{12*hour - 1, 12 * hour, 0, "short"},
-		{12 * hour, 12 * hour, 0, "no-margin"},
-		{13 * hour, 12 * hour, 2 * hour, "no-margin"},
-		{14 * hour, 12 * hour, 2 * hour, "enough"},
-		{24 * hour, 12 * hour, 0, "enough"},
-		{14 * 24 * hour, 12 * hour, 0, "long"},
+		{12 * hour, 0, "unknown"},
+		{11 * hour, 12 * hour, "short"},
+		{12*hour - 1, 12 * hour, "short"},
+		{12 * hour, 12 * hour, "no-margin"},
+		{11*hour - 1, 10 * hour, "no-margin"},
+		{11 * hour, 10 * hour, "enough"},
+		{24 * hour, 12 * hour, "enough"},
+		{14 * 24 * hour, 12 * hour, "long"},
 	} {
 		p := payments()
 		p.TTL, p.LongestRedelivery = row.ttl, row.longest
-		if row.margin > 0 {
-			p.Margin = new(row.margin)
-		}
 		r := size(t, p)
 		if r.TTL.Verdict != row.verdict {
-			t.Errorf("ttl %s, longest %s, margin %s: %s, want %s", row.ttl, row.longest, row.margin, r.TTL.Verdict, row.verdict)
+			t.Errorf("ttl %s, longest %s: %s, want %s", row.ttl, row.longest, r.TTL.Verdict, row.verdict)
 		}
 		warned := slices.Contains(r.Warnings, r.TTL.Text)
 		if warned != (row.verdict == "short" || row.verdict == "no-margin") {
@@ -231,15 +220,14 @@ func TestTTLCoversRedelivery(t *testing.T) {
 	}
 }
 
+// The result shows each way to use less memory (P19).
 func TestMitigations(t *testing.T) {
 	p := payments()
-	p.LongestRedelivery, p.Margin = 10*hour, new(2*hour)
-	p.MemoryBytes = 2_000_000_000
-	p.HotWindow = hour
+	p.LongestRedelivery = 10 * hour
 	r := size(t, p)
 	want := map[string][2]int64{ // keys, bytes
-		"shard":       {10_800_000, 1_620_000_000}, // 4 nodes of 2 GB
-		"shorter ttl": {21_600_000, 3_240_000_000}, // 12 h
+		"shard":       {10_800_000, 1_620_000_000}, // 4 nodes
+		"shorter ttl": {19_800_000, 2_970_000_000}, // 11 h
 		"two tiers":   {1_800_000, 270_000_000},
 	}
 	for _, w := range r.Mitigations {
@@ -257,14 +245,11 @@ func TestMitigations(t *testing.T) {
 	}
 }
 
+// A published example has 100,000 events per second, 24 hours and 100 bytes per key (D01).
 func TestLargeWindow(t *testing.T) {
 	r := size(t, SizeParameters{Rate: 100_000, TTL: 24 * hour, EntryBytes: 100, Partitions: 10})
-	if r.Keys != 8_640_000_000 || r.GB != 864 || r.Partitions.MeanGB != 86.4 || r.Partitions.HottestGB != 86.4 {
+	if r.Keys != 8_640_000_000 || r.GB != 864 || r.Partitions.MeanGB != 86.4 {
 		t.Errorf("%d keys, %g GB, %+v", r.Keys, r.GB, r.Partitions)
-	}
-	r = size(t, SizeParameters{Rate: 100_000, TTL: 24 * hour, EntryBytes: 100, Partitions: 10, HottestShare: 0.25})
-	if r.Partitions.HottestKeys != 2_160_000_000 || r.Partitions.HottestGB != 216 || r.Partitions.HottestRate != 25_000 {
-		t.Errorf("%+v", r.Partitions)
 	}
 }
 
@@ -313,28 +298,16 @@ func TestStoreSizes(t *testing.T) {
 
 func TestSizeErrors(t *testing.T) {
 	for want, change := range map[string]func(*SizeParameters){
-		"rate 0":                func(p *SizeParameters) { p.Rate = 0 },
-		"rate NaN":              func(p *SizeParameters) { p.Rate = math.NaN() },
-		"rate +Inf":             func(p *SizeParameters) { p.Rate = math.Inf(1) },
-		"ttl 0s":                func(p *SizeParameters) { p.TTL = 0 },
-		"entry of 0 bytes":      func(p *SizeParameters) { p.EntryBytes = 0 },
-		"overhead of -1":        func(p *SizeParameters) { p.OverheadBytes = -1 },
-		"more than 2⁶³":         func(p *SizeParameters) { p.Rate = 1e300 },
-		"more than 10¹⁵":        func(p *SizeParameters) { p.Rate = 1e12 },
-		"bytes = keys · entry":  func(p *SizeParameters) { p.Rate, p.EntryBytes = 1e9, 1<<40 },
-		"hot window 25h":        func(p *SizeParameters) { p.HotWindow = 25 * hour },
-		"at least an even":      func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 0.2 },
-		"without partitions":    func(p *SizeParameters) { p.HottestShare = 0.2 },
-		"hottest share 1.1":     func(p *SizeParameters) { p.Partitions, p.HottestShare = 4, 1.1 },
-		"false-positive rate 1": func(p *SizeParameters) { p.FalsePositives = []float64{1} },
-		"shorter than the ttl":  func(p *SizeParameters) { p.Retention = hour },
-		"sweep batch of -1":     func(p *SizeParameters) { p.SweepBatch = -1 },
-		"-1 partitions":         func(p *SizeParameters) { p.Partitions = -1 },
-		"margin -1s":            func(p *SizeParameters) { p.Margin = new(-second) },
-		"memory of -1":          func(p *SizeParameters) { p.MemoryBytes = -1 },
-		"the sum is more than 292": func(p *SizeParameters) {
-			p.LongestRedelivery, p.Margin = math.MaxInt64, new(Duration(1))
-		},
+		"rate 0":               func(p *SizeParameters) { p.Rate = 0 },
+		"rate NaN":             func(p *SizeParameters) { p.Rate = math.NaN() },
+		"rate +Inf":            func(p *SizeParameters) { p.Rate = math.Inf(1) },
+		"ttl 0s":               func(p *SizeParameters) { p.TTL = 0 },
+		"entry of 0 bytes":     func(p *SizeParameters) { p.EntryBytes = 0 },
+		"more than 2⁶³":        func(p *SizeParameters) { p.Rate = 1e300 },
+		"more than 10¹⁵":       func(p *SizeParameters) { p.Rate = 1e12 },
+		"bytes = keys · entry": func(p *SizeParameters) { p.Rate, p.EntryBytes = 1e9, 1<<40 },
+		"-1 partitions":        func(p *SizeParameters) { p.Partitions = -1 },
+		"and 265 years":        func(p *SizeParameters) { p.LongestRedelivery = math.MaxInt64 },
 	} {
 		p := payments()
 		change(&p)
@@ -352,20 +325,6 @@ func TestTTLFollowsFromRedelivery(t *testing.T) {
 	}
 	if r.Parameters.TTL != 11*hour || r.Keys != 500*11*3600 || r.TTL.Verdict != "enough" {
 		t.Errorf("ttl %s, %d keys, %s; want 11h, with the default margin", r.Parameters.TTL, r.Keys, r.TTL.Verdict)
-	}
-}
-
-// An explicit margin of 0 must not be replaced by the default.
-func TestMarginOfZero(t *testing.T) {
-	p := payments()
-	p.TTL, p.LongestRedelivery, p.Margin = 12*hour, 12*hour, new(Duration(0))
-	if r := size(t, p); r.TTL.Required != 12*hour || r.TTL.Verdict != "enough" ||
-		!strings.Contains(r.TTL.Text, "clock skew") {
-		t.Errorf("%+v", r.TTL)
-	}
-	p.TTL = 12*hour - 1
-	if r := size(t, p); r.TTL.Verdict != "short" {
-		t.Errorf("%+v", r.TTL)
 	}
 }
 
@@ -401,44 +360,10 @@ func TestStoreLoad(t *testing.T) {
 	}
 }
 
-// A store with compact entries may fit in memory even if the estimate from EntryBytes does not.
-func TestMemoryPerStore(t *testing.T) {
-	p := payments()
-	p.MemoryBytes = 4e9
-	r := size(t, p)
-	nodes := map[string]int64{}
-	for _, s := range r.Stores {
-		if s.Nodes != nil {
-			nodes[s.Store] = *s.Nodes
-		}
-	}
-	if len(nodes) != 3 || nodes["hot"] != 1 || nodes["redis"] != 2 {
-		t.Errorf("%v", nodes)
-	}
-	text := strings.Join(r.Warnings, "\n")
-	if !strings.Contains(text, "6.48 GB does not fit in 4 GB. Fits: hot (1.486 GB)") ||
-		!strings.Contains(text, "Too large: redis (6.255 GB)") {
-		t.Errorf("%q", text)
-	}
-	p.MemoryBytes = 64e9
-	r = size(t, p)
-	if text := strings.Join(r.Warnings, "\n"); strings.Contains(text, "not fit") ||
-		!strings.Contains(strings.Join(r.Advice, "\n"), "fits in 64 GB") {
-		t.Errorf("%q, %q", text, r.Advice)
-	}
-	for _, s := range size(t, payments()).Stores {
-		if s.Nodes != nil {
-			t.Errorf("%s: %d nodes without a memory limit", s.Store, *s.Nodes)
-		}
-	}
-}
-
 // A filter names a constructor exactly when package filter can build it.
 func TestBuildableFilters(t *testing.T) {
-	p := payments()
-	p.FalsePositives = []float64{0.01, 0.001, 0.0001, 0.00001}
 	kinds := map[string]int{}
-	for _, f := range size(t, p).Filters {
+	for _, f := range size(t, payments()).Filters {
 		var err error
 		switch f.Constructor {
 		case "NewBloom":
@@ -446,11 +371,7 @@ func TestBuildableFilters(t *testing.T) {
 		case "NewCuckoo":
 			_, err = filter.NewCuckoo(filter.CuckooOptions{Keys: 1000, FingerprintBits: f.Fingerprint})
 		case "":
-			if f.Kind == "cuckoo" {
-				if _, err := filter.NewCuckoo(filter.CuckooOptions{Keys: 1000, FingerprintBits: f.Fingerprint}); err == nil {
-					t.Errorf("%+v is reported as buildable", f)
-				}
-			} else if f.Kind != "bloom" {
+			if f.Kind != "bloom" {
 				t.Errorf("%+v: no constructor", f)
 			}
 		default:
@@ -464,30 +385,19 @@ func TestBuildableFilters(t *testing.T) {
 		}
 		kinds[f.Kind+" "+f.Constructor]++
 	}
-	if kinds["bloom "] != 4 || kinds["split-block-bloom NewBloom"] != 4 || kinds["cuckoo NewCuckoo"] != 2 ||
-		kinds["cuckoo "] != 2 {
+	if kinds["bloom "] != 2 || kinds["split-block-bloom NewBloom"] != 2 || kinds["cuckoo NewCuckoo"] != 2 {
 		t.Errorf("%v", kinds)
 	}
 }
 
 // A shorter TTL must not be recommended when the redelivery delay is unknown.
 func TestMitigationText(t *testing.T) {
-	p := payments()
-	p.Shards = 1
-	r := size(t, p)
+	r := size(t, payments())
 	var names, texts []string
 	for _, w := range r.Mitigations {
 		names, texts = append(names, w.Name), append(texts, w.Text)
 	}
-	if text := strings.Join(texts, "\n"); strings.Contains(text, "1 nodes") ||
-		!strings.Contains(text, "comparison only") || slices.Contains(names, "shorter ttl") {
+	if text := strings.Join(texts, "\n"); !strings.Contains(text, "comparison only") || slices.Contains(names, "shorter ttl") {
 		t.Errorf("%q, %q", names, texts)
-	}
-	p.Retention = 90 * 24 * hour
-	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text, "90d keeps 3,888,000,000 rows") {
-		t.Errorf("%q", text)
-	}
-	if text := size(t, p).Sweep.Text; !strings.Contains(text, "1,800,000 rows in 180 batches of 10,000") {
-		t.Error(text)
 	}
 }

@@ -3,9 +3,8 @@ package dedupsim
 // A StoreConstant holds the measured entry size and claim throughput of a store. Zero means not
 // measured.
 type StoreConstant struct {
-	Store    string `json:"store"`    // hot, bolt, postgres, redis, …
-	Tier     string `json:"tier"`     // hot or durable; empty for BasisBenchmark
-	InMemory bool   `json:"inMemory"` // entries are in memory, not on disk
+	Store string `json:"store"` // hot, bolt, postgres, redis, …
+	Tier  string `json:"tier"`  // hot or durable; empty for BasisBenchmark
 	// BytesPerEntry is the space used by a completed key of KeyBytes bytes with no result.
 	// BytesPerEntryMin and BytesPerEntryMax give its range over store sizes and write patterns.
 	BytesPerEntry    float64 `json:"bytesPerEntry"`
@@ -40,7 +39,7 @@ func (r *SizeResult) ClaimsCaveat() string {
 
 var storeConstants = []StoreConstant{
 	{
-		Store: "hot", Tier: "hot", InMemory: true, BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
+		Store: "hot", Tier: "hot", BytesPerEntry: 34.4, BytesPerEntryMin: 30.2, BytesPerEntryMax: 34.4,
 		KeyBytes: 36, Basis: "measured",
 		Source:          "heap size at the lowest table load, for any key length; go1.26.8 linux/amd64, 2026-12 (make bench-dedup)",
 		Expires:         "automatic",
@@ -53,10 +52,10 @@ var storeConstants = []StoreConstant{
 		Source:          "bbolt v1.5 file, 2026-12: 176 with sweeps, 217 for 100,000 and 152 for 1,000,000 batched records (BenchmarkFileSize); 121 for 1,000,000 single writes",
 		Expires:         "needs a periodic sweep; the file does not shrink",
 		ClaimsPerSecond: 516, BatchClaimsPerSecond: 7_951,
-		ClaimsSource: "with fsync; 64 goroutines reach 15,833/s by group commit; 2026-12 (make bench-dedup)",
+		ClaimsSource: "with fsync, 2026-12 (make bench-dedup)",
 	},
 	{
-		Store: "redis", Tier: "durable", InMemory: true, BytesPerEntry: 144.8, BytesPerEntryMin: 144.8,
+		Store: "redis", Tier: "durable", BytesPerEntry: 144.8, BytesPerEntryMin: 144.8,
 		BytesPerEntryMax: 175.6, KeyBytes: 36, Basis: "measured",
 		Source:          "used_memory for 1,000,000 records with a TTL, 175.6 after a rehash; Redis 7.0.15 with jemalloc, 2026-12 (make measure-dedup)",
 		Expires:         "automatic",
@@ -72,7 +71,7 @@ var storeConstants = []StoreConstant{
 		ClaimsSource: "one connection with fsync, 2026-12 (make bench-dedup)",
 	},
 	{
-		Store: "redis, keys with empty values", Tier: "durable", InMemory: true, BytesPerEntry: publishedRedis,
+		Store: "redis, keys with empty values", Tier: "durable", BytesPerEntry: publishedRedis,
 		BytesPerEntryMin: publishedRedis, BytesPerEntryMax: publishedRedis,
 		Basis:   "published",
 		Source:  "github.com/redis/redis/issues/5716: 67,402,730 keys use 5,917,252,528 B",
