@@ -73,10 +73,6 @@ func (r *Reference) ClaimBatch(ctx context.Context, keys []Key, now Time, claims
 func (r *Reference) claim(key Key, now Time) (Claim, error) {
 	record, found := r.records[string(key)]
 	if found && !Expired(record.Expires, now) {
-		if record.Outcome == Done && r.lifetimes.Sliding {
-			record.Expires = max(record.Expires, r.lifetimes.TTLEnd(now))
-			r.records[string(key)] = record
-		}
 		record.Result = bytes.Clone(record.Result)
 		return record.asClaim(), nil
 	}

@@ -107,8 +107,6 @@ type Lifetimes struct {
 	// TTL is how long a completion is kept. It must exceed the longest redelivery delay. Durable
 	// stores accept 0 for no expiry.
 	TTL time.Duration
-	// Sliding restarts the TTL whenever a duplicate is claimed.
-	Sliding bool
 }
 
 // Forever reports whether completions never expire.
@@ -121,8 +119,6 @@ func (l Lifetimes) Validate() error {
 		return fmt.Errorf("lease %s: must be positive", l.Lease)
 	case l.TTL < 0:
 		return fmt.Errorf("ttl %s: must be positive, or 0 for no expiry", l.TTL)
-	case l.Sliding && l.Forever():
-		return errors.New("sliding: requires a ttl")
 	}
 	return nil
 }
@@ -130,7 +126,7 @@ func (l Lifetimes) Validate() error {
 // LeaseEnd is the last valid instant of a claim made at now.
 func (l Lifetimes) LeaseEnd(now Time) Time { return now.Add(l.Lease) }
 
-// TTLEnd is the last valid instant of a completion made, or renewed, at now.
+// TTLEnd is the last valid instant of a completion made at now.
 func (l Lifetimes) TTLEnd(now Time) Time {
 	if l.Forever() {
 		return MaxTime
@@ -178,7 +174,7 @@ type Store interface {
 	// and [ErrLost] if the key is done or held by another consumer.
 	Release(ctx context.Context, key Key, token Token, now Time) error
 
-	// Peek returns a key's live record without claiming or renewing it.
+	// Peek returns a key's live record without claiming it.
 	Peek(ctx context.Context, key Key, now Time) (record Record, ok bool, err error)
 }
 

@@ -16,8 +16,7 @@ import (
 // does not keep are read from the durable tier.
 //
 // Size the hot TTL to cover most redeliveries. A hot hit reports the copy's expiry, which may be
-// earlier than the durable one. The durable TTL must not slide, because hot hits would not renew
-// it. A sliding hot tier needs a durable tier without expiry.
+// earlier than the durable one.
 //
 // A TwoTier is not linearizable, because a call takes several steps. Claim and Peek may report
 // InProgress, Complete may return [ErrLost], and Release may return either nil or ErrLost, in two
@@ -157,10 +156,7 @@ func checkTiers(hot Cache, durable Store, hotTTL time.Duration) error {
 		}
 	}
 	if known, ok := capability[hasLifetimes](durable); ok {
-		switch l := known.Lifetimes(); {
-		case l.Sliding:
-			return errors.New("the durable tier slides, but hot hits would not renew it: use a longer fixed ttl")
-		case !l.Forever() && l.TTL < hotTTL:
+		if l := known.Lifetimes(); !l.Forever() && l.TTL < hotTTL {
 			return fmt.Errorf("the hot ttl %s exceeds the durable ttl %s: give the durable tier the longer ttl", hotTTL, l.TTL)
 		}
 	}

@@ -92,7 +92,7 @@ func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Durat
 		Open: func(t testing.TB, lifetimes dedup.Lifetimes) dedup.Store {
 			return compose(t, yielding{newReference(t, lifetimes)}, lifetimes)
 		},
-		NoSliding: true, EarlyExpires: true, ForgetsExpired: kind == "table" && claims == dedup.ClaimsHot,
+		EarlyExpires: true, ForgetsExpired: kind == "table" && claims == dedup.ClaimsHot,
 		TransientClaims: true, Rounds: 50, Latest: 1 << 40,
 	}
 	if claims == dedup.ClaimsDurable { // hot claims do not survive a restart

@@ -533,11 +533,6 @@ func TestNewTwoTierErrors(t *testing.T) {
 			t.Errorf("%s: accepted", name)
 		}
 	}
-	sliding := lifetimes
-	sliding.Sliding = true
-	if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, sliding), good); err == nil {
-		t.Error("a sliding durable tier is accepted")
-	}
 	if _, err := dedup.NewTwoTier(nil, newReference(t, lifetimes), good); err == nil {
 		t.Error("a nil hot tier was accepted")
 	}

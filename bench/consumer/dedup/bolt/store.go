@@ -66,7 +66,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 			switch {
 			case err != nil:
 				refused.add(err)
-			case s.isReadOnlyClaim(r, found, now):
+			case isLive(r, found, now):
 				claims[i] = claimFor(r)
 			default:
 				open = append(open, i)
@@ -131,7 +131,7 @@ func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settle
 		if err != nil {
 			return err
 		}
-		if settled = s.isReadOnlyClaim(r, found, now); settled {
+		if settled = isLive(r, found, now); settled {
 			claim = claimFor(r)
 		}
 		return nil
@@ -139,13 +139,9 @@ func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settle
 	return claim, settled, err
 }
 
-// isReadOnlyClaim reports whether a claim needs no write: r is unexpired and has no sliding TTL to
-// extend.
-func (s *Store) isReadOnlyClaim(r dedup.Record, found bool, now dedup.Time) bool {
-	if !found || dedup.Expired(r.Expires, now) {
-		return false
-	}
-	return r.Outcome != dedup.Done || !s.lifetimes.Sliding || r.Expires >= s.lifetimes.TTLEnd(now)
+// isLive reports whether a lookup found an unexpired record, so that a claim needs no write.
+func isLive(r dedup.Record, found bool, now dedup.Time) bool {
+	return found && !dedup.Expired(r.Expires, now)
 }
 
 // claim claims a key inside a write transaction.
@@ -155,12 +151,6 @@ func (s *Store) claim(records *bbolt.Bucket, key dedup.Key, now dedup.Time) (ded
 		return dedup.Claim{}, err
 	}
 	if found && !dedup.Expired(r.Expires, now) {
-		if !s.isReadOnlyClaim(r, found, now) {
-			r.Expires = s.lifetimes.TTLEnd(now)
-			if err := put(records, key, r, found); err != nil {
-				return dedup.Claim{}, err
-			}
-		}
 		return claimFor(r), nil
 	}
 	token, err := nextToken(records, r)

@@ -70,7 +70,7 @@ var (
 // This compares random calls with the reference store, including restarts and backward clock
 // steps.
 func TestAgainstReference(t *testing.T) {
-	for _, lifetimes := range []dedup.Lifetimes{short, {Lease: 10}, {Lease: 10, TTL: 30, Sliding: true}} {
+	for _, lifetimes := range []dedup.Lifetimes{short, {Lease: 10}, {Lease: 10, TTL: 30}} {
 		t.Run(fmt.Sprintf("%+v", lifetimes), func(t *testing.T) {
 			seed := testseed.Get(t)
 			rng := rand.New(rand.NewPCG(seed, 1))

@@ -8,7 +8,7 @@ import (
 )
 
 // Claim implements [dedup.Store]. It allocates only when the table grows. Finding a live record
-// takes no lock unless the TTL slides.
+// takes no lock.
 func (t *Table) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (claim dedup.Claim, err error) {
 	if err := ctx.Err(); err != nil {
 		return dedup.Claim{}, err
@@ -69,7 +69,7 @@ func (t *Table) claim(f fingerprint, in instant, claim *dedup.Claim) error {
 		p, found := s.find(f)
 		if found {
 			w, token := p.state(), p.token()
-			if !expired(w, in.at) && !t.renews(w, in) && s.version.Load() == v {
+			if !expired(w, in.at) && s.version.Load() == v {
 				*claim = t.claimFor(w, token)
 				return nil
 			}
@@ -100,14 +100,7 @@ func (t *Table) claimLocked(
 		w := p.state()
 		if !expired(w, in.at) {
 			*claim = t.claimFor(w, p.token())
-			if !t.renews(w, in) {
-				s.unlockUnchanged(v)
-				return true, nil
-			}
-			w = w&^endMask | t.encodeExpiry(t.lifetimes.TTLEnd(in.now))
-			p.setState(w)
-			claim.Expires = t.expires(w)
-			s.unlock(v)
+			s.unlockUnchanged(v)
 			return true, nil
 		}
 		tookOver = w&statusMask == statusInProgress
@@ -134,11 +127,6 @@ func (t *Table) read(f fingerprint, at uint64) (w, token uint64, ok bool) {
 	}
 	w, token = p.state(), p.token()
 	return w, token, !expired(w, at) && s.version.Load() == v
-}
-
-// renews reports whether a claim would extend the record's sliding TTL.
-func (t *Table) renews(w uint64, in instant) bool {
-	return t.lifetimes.Sliding && w&statusMask == statusDone && t.encodeExpiry(t.lifetimes.TTLEnd(in.now)) > w&endMask
 }
 
 // claimFor converts the state word w and token of an unexpired record to the response that Claim

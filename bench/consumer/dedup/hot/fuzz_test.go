@@ -21,8 +21,8 @@ type pair struct {
 	tokens    [8]dedup.Token
 }
 
-func newPair(t rapid.TB, sliding bool, shards int) *pair {
-	lifetimes := dedup.Lifetimes{Lease: 30, TTL: 50, Sliding: sliding}
+func newPair(t rapid.TB, shards int) *pair {
+	lifetimes := dedup.Lifetimes{Lease: 30, TTL: 50}
 	table, err := hot.New(hot.Options{Lifetimes: lifetimes, Resolution: 1, Shards: shards, Secret: [16]byte{7}})
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func FuzzTable(f *testing.F) {
 		if len(ops) == 0 {
 			return
 		}
-		p := newPair(t, ops[0]&1 != 0, 1+int(ops[0]>>6))
+		p := newPair(t, 1+int(ops[0]>>6))
 		for ops = ops[1:]; len(ops) >= 3; ops = ops[3:] {
 			p.step(ops[0], ops[1], ops[2])
 		}
@@ -149,7 +149,7 @@ func FuzzTable(f *testing.F) {
 
 func TestMatchesReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		p := newPair(t, rapid.Bool().Draw(t, "sliding"), 1)
+		p := newPair(t, 1)
 		for _, op := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 3, 3), 100, 1000).Draw(t, "ops") {
 			p.step(op[0], op[1], op[2])
 		}

@@ -422,24 +422,6 @@ func TestClockStepsBack(t *testing.T) {
 	mustClaim(t, table, key(9000), 100, dedup.InProgress)
 }
 
-// A duplicate extends a sliding TTL and never shortens it.
-func TestSliding(t *testing.T) {
-	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 3, TTL: 5, Sliding: true}, Resolution: 1})
-	claim := mustClaim(t, table, key(1), 10, dedup.Claimed)
-	if err := table.Complete(ctx, key(1), claim.Token, nil, 10); err != nil {
-		t.Fatal(err)
-	}
-	for now := dedup.Time(14); now < 40; now += 4 {
-		if existing := mustClaim(t, table, key(1), now, dedup.Done); existing.Expires != now+5 {
-			t.Fatalf("at %d: expires at %d", now, existing.Expires)
-		}
-	}
-	if existing := mustClaim(t, table, key(1), 12, dedup.Done); existing.Expires != 38+5 {
-		t.Fatalf("expires at %d after the clock stepped back", existing.Expires)
-	}
-	mustClaim(t, table, key(1), 44, dedup.Claimed)
-}
-
 func TestZeroAllocations(t *testing.T) {
 	table := open(t, hot.Options{Lifetimes: dedup.Lifetimes{Lease: 1, TTL: 1}, Resolution: 1})
 	k := key(1)

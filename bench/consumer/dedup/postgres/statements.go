@@ -10,8 +10,8 @@ import (
 // statements holds the SQL for one table. Unless noted, $1 is the key or keys, and $2 is the time
 // in nanoseconds or -1 for the server's clock.
 type statements struct {
-	migrate                                      []string
-	claim, renew, complete, release, peek, sweep string
+	migrate                               []string
+	claim, complete, release, peek, sweep string
 }
 
 // Status codes returned by completeSQL and releaseSQL.
@@ -61,7 +61,7 @@ func newStatements(options Options) (s statements, name string, err error) {
 		"{max}", maxTime,
 	)
 	s = statements{
-		claim: fill.Replace(claimSQL), renew: fill.Replace(renewSQL), complete: fill.Replace(completeSQL),
+		claim: fill.Replace(claimSQL), complete: fill.Replace(completeSQL),
 		release: fill.Replace(releaseSQL), peek: fill.Replace(peekSQL), sweep: fill.Replace(sweepSQL),
 	}
 	for _, statement := range migrateSQL {
@@ -111,24 +111,6 @@ SELECT f.key, c.key IS NOT NULL, coalesce(NOT f.done, false), coalesce(f.done, f
 	coalesce(c.token, f.token), coalesce(c.expires, f.expires), CASE WHEN f.alive THEN f.result END
 FROM found AS f LEFT JOIN claimed AS c ON c.key = f.key
 WHERE f.alive OR c.key IS NOT NULL`
-
-// renewSQL restarts the TTL ($3) of completed keys. It locks the rows in key order to avoid
-// deadlocks.
-const renewSQL = `
-WITH {clock},
-met AS MATERIALIZED (
-	SELECT r.key, clock.now + least($3::bigint, {max} - clock.now) AS until
-	FROM clock CROSS JOIN unnest($1::bytea[]) WITH ORDINALITY AS i (key, n)
-	CROSS JOIN LATERAL (
-		SELECT t.key FROM {table} AS t
-		WHERE t.key = i.key AND t.done AND t.expires >= clock.now
-			AND t.expires < clock.now + least($3::bigint, {max} - clock.now)
-		LIMIT 1 FOR UPDATE
-	) AS r
-	ORDER BY i.n
-)
-UPDATE {table} AS t SET expires = met.until FROM met WHERE t.key = met.key
-RETURNING t.key, t.expires`
 
 // completeSQL stores a completion with token $3, result $4 and TTL $5.
 const completeSQL = `

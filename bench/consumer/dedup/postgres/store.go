@@ -104,8 +104,8 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup
 	return claims[0], err
 }
 
-// ClaimBatch implements [dedup.BatchStore] with one atomic statement. Sliding TTLs and
-// concurrently changed keys need further statements.
+// ClaimBatch implements [dedup.BatchStore] with one atomic statement. Concurrently changed
+// keys need further statements.
 func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 	clear(claims)
 	if err := dedup.CheckBatch(keys, claims); err != nil {
@@ -163,7 +163,7 @@ func (s *Store) claim(ctx context.Context, keys [][]byte, now dedup.Time, claims
 		}
 		pending = unresolvedKeys(keys, claims)
 		if len(pending) == 0 {
-			return s.renew(ctx, keys, now, claims)
+			return nil
 		}
 	}
 	return s.explain("claim", fmt.Errorf("%d keys kept changing in %d attempts", len(pending), maxAttempts))
@@ -214,40 +214,6 @@ func (s *Store) claimOnce(ctx context.Context, keys, pending [][]byte, now dedup
 		return nil
 	})
 	return err
-}
-
-// renew restarts the sliding TTL of completed keys.
-func (s *Store) renew(ctx context.Context, keys [][]byte, now dedup.Time, claims []dedup.Claim) error {
-	if !s.lifetimes.Sliding {
-		return nil
-	}
-	var completed [][]byte
-	var at []int
-	for i, claim := range claims {
-		if claim.Outcome == dedup.Done {
-			completed, at = append(completed, keys[i]), append(at, i)
-		}
-	}
-	if len(completed) == 0 {
-		return nil
-	}
-	rows, err := s.db.Query(ctx, s.sql.renew, completed, s.clock(now), int64(s.lifetimes.TTL))
-	if err != nil {
-		return s.explain("renew", err)
-	}
-	var key []byte
-	var expires int64
-	_, err = pgx.ForEachRow(rows, []any{&key, &expires}, func() error {
-		i := sort.Search(len(completed), func(i int) bool { return bytes.Compare(completed[i], key) >= 0 })
-		if i < len(completed) && bytes.Equal(completed[i], key) {
-			claims[at[i]].Expires = dedup.Time(expires)
-		}
-		return nil
-	})
-	if err != nil {
-		return s.explain("renew", err)
-	}
-	return nil
 }
 
 // Complete implements [dedup.Store].

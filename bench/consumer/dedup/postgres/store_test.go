@@ -103,7 +103,7 @@ func TestTokensGrowOverTakeovers(t *testing.T) {
 // opposite orders.
 func TestBatchesDoNotDeadlock(t *testing.T) {
 	ctx := context.Background()
-	store, _ := open(t, dedup.Lifetimes{Lease: 1, TTL: 1, Sliding: true})
+	store, _ := open(t, dedup.Lifetimes{Lease: 1, TTL: 1})
 	const workers, keys, rounds = 6, 40, 15
 	wins := make([][]int, rounds)
 	rng := rand.New(rand.NewPCG(testseed.Get(t), 0))

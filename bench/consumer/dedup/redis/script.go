@@ -67,16 +67,13 @@ func isNoScript(reply rueidis.RedisResult) bool {
 	return is && err.IsNoScript()
 }
 
-// claimScript claims a key. KEYS are the record and its token counter. ARGV are the lease and the
-// optional sliding TTL, in milliseconds. The script declares no flags, so a server that is out of
-// memory still detects duplicates and fails only at INCR. Tokens from 2^53 are read as strings,
-// because Lua numbers would round them.
+// claimScript claims a key. KEYS are the record and its token counter. ARGV is the lease in
+// milliseconds. The script declares no flags, so a server that is out of memory still detects
+// duplicates and fails only at INCR. Tokens from 2^53 are read as strings, because Lua numbers
+// would round them.
 var claimScript = newScript(`
 local value = redis.call('GET', KEYS[1])
 if value then
-	if ARGV[2] ~= '' and string.sub(value, 1, 1) ~= 'p' then
-		redis.call('PEXPIRE', KEYS[1], ARGV[2], 'GT')
-	end
 	return {value, redis.call('PEXPIRETIME', KEYS[1])}
 end
 local n = redis.call('INCR', KEYS[2])

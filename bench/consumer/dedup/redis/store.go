@@ -30,11 +30,10 @@ const Tags = 256
 
 // Store is a [dedup.Store] in Redis. It uses the server's clock.
 type Store struct {
-	client  rueidis.Client
-	prefix  string
-	lease   string // in milliseconds
-	ttl     string // in milliseconds; empty for no expiry
-	sliding string // the TTL if expiry is sliding, otherwise empty
+	client rueidis.Client
+	prefix string
+	lease  string // in milliseconds
+	ttl    string // in milliseconds; empty for no expiry
 
 	lifetimes dedup.Lifetimes
 }
@@ -91,9 +90,6 @@ func New(client rueidis.Client, options Options) (*Store, error) {
 	if !l.Forever() {
 		s.ttl = milliseconds(l.TTL)
 	}
-	if l.Sliding {
-		s.sliding = s.ttl
-	}
 	return s, nil
 }
 
@@ -126,7 +122,7 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, _ dedup.Time) (dedup.C
 	if err := dedup.CheckKey(key); err != nil {
 		return dedup.Claim{}, err
 	}
-	claim, err := s.claimed(claimScript.run(ctx, s.client, s.names(key), s.lease, s.sliding))
+	claim, err := s.claimed(claimScript.run(ctx, s.client, s.names(key), s.lease))
 	return claim, explain("claim", err)
 }
 
@@ -156,7 +152,7 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 			continue
 		}
 		first[string(key)] = i
-		calls, at = append(calls, call{s.names(key), []string{s.lease, s.sliding}}), append(at, i)
+		calls, at = append(calls, call{s.names(key), []string{s.lease}}), append(at, i)
 	}
 	var firstErr error
 	failed := 0

@@ -201,7 +201,7 @@ var buggyStores = []buggyStore{
 	}),
 
 	// Stores with expiry bugs.
-	withLifetimeBug("one tick too long", "StrictExpiry Sliding History", func(l *dedup.Lifetimes) {
+	withLifetimeBug("one tick too long", "StrictExpiry History", func(l *dedup.Lifetimes) {
 		l.Lease++
 		if l.TTL > 0 {
 			l.TTL++
@@ -245,15 +245,14 @@ var buggyStores = []buggyStore{
 			l.TTL = 1e6
 		}
 	}),
-	withLifetimeBug("always sliding", "Fixed StrictExpiry History", func(l *dedup.Lifetimes) { l.Sliding = l.TTL > 0 }),
-	withLifetimeBug("never sliding", "Sliding History", func(l *dedup.Lifetimes) { l.Sliding = false }),
-	newBuggyStore("Peek renews the TTL", "Sliding", func(c *patchedStore, l dedup.Lifetimes) {
-		c.peek = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
-			record, exists, err := c.Reference.Peek(ctx, key, now)
-			if exists && record.Outcome == dedup.Done && l.Sliding {
-				_, err = c.Reference.Claim(ctx, key, now)
+	newBuggyStore("a duplicate renews the TTL", "Fixed StrictExpiry History", func(c *patchedStore, _ dedup.Lifetimes) {
+		c.claim = func(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+			claim, err := c.Reference.Claim(ctx, key, now)
+			if claim.Outcome == dedup.Done {
+				_ = c.Reference.Forget(ctx, key)
+				err = c.Reference.Complete(ctx, key, claim.Token, claim.Result, now)
 			}
-			return record, exists, err
+			return claim, err
 		}
 	}),
 	newBuggyStore("the ttl starts with the claim", "StrictExpiry LeaseAndTTLApart CompleteAfterLeaseUntaken History",

@@ -158,46 +158,7 @@ func forever(t *testing.T, subject Subject) {
 	s.acquire("crashed")
 }
 
-// sliding checks that Claim renews a sliding TTL and Peek does not.
-func sliding(t *testing.T, subject Subject) {
-	if subject.NoSliding {
-		t.Skip("the store has no sliding TTL")
-	}
-	s := start(t, subject, long, 5, func(l *dedup.Lifetimes) { l.Sliding = true })
-	token := s.acquire("k")
-	s.complete("k", token, []byte("r"))
-	for range 3 {
-		s.startTimer()
-		s.wait(3)
-		claim := s.claim("k")
-		s.skipIfSlow(5)
-		if claim.Outcome != dedup.Done {
-			t.Fatalf("%s, want done: each claim renews the ttl", claim.Outcome)
-		}
-		s.expires(claim.Expires, s.after(5))
-	}
-	s.wait(3)
-	s.peek("k")
-	s.wait(3)
-	s.wantAbsent("k")
-	s.acquire("k")
-
-	// The lease must not slide, or retries would keep a crashed claim alive.
-	s = start(t, subject, 5, long, func(l *dedup.Lifetimes) { l.Sliding = true })
-	s.startTimer()
-	s.acquire("k")
-	s.wait(3)
-	claim := s.claim("k")
-	s.skipIfSlow(5)
-	if claim.Outcome != dedup.InProgress {
-		t.Fatalf("%s, want in progress", claim.Outcome)
-	}
-	s.wait(3)
-	s.acquire("k")
-
-}
-
-// fixed checks that the TTL does not slide by default.
+// fixed checks that a duplicate does not extend the TTL.
 func fixed(t *testing.T, subject Subject) {
 	s := start(t, subject, long, 5)
 	s.startTimer()
@@ -212,7 +173,7 @@ func fixed(t *testing.T, subject Subject) {
 	s.acquire("k")
 }
 
-// expiredThenClaimedOnce checks that only the first delivery after expiry counts as new.
+// expiredThenClaimedOnce checks that only the first delivery after expiry counts as new (D08).
 func expiredThenClaimedOnce(t *testing.T, subject Subject) {
 	const ttl = 6
 	s := start(t, subject, long, ttl)

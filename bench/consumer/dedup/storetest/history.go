@@ -19,9 +19,6 @@ func history(t *testing.T, subject Subject) {
 	variants := []dedup.Lifetimes{
 		{Lease: 3, TTL: 7}, {Lease: 7, TTL: 3}, {Lease: 1, TTL: 1},
 	}
-	if !subject.NoSliding {
-		variants = append(variants, dedup.Lifetimes{Lease: 4, TTL: 5, Sliding: true})
-	}
 	if !subject.NeedsTTL {
 		variants = append(variants, dedup.Lifetimes{Lease: 2})
 	}

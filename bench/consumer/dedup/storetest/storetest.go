@@ -43,9 +43,6 @@ type Subject struct {
 	// NeedsTTL means that the store rejects a TTL of 0.
 	NeedsTTL bool
 
-	// NoSliding means that the store does not support a sliding TTL.
-	NoSliding bool
-
 	// EarlyExpires means that the store may report an expiry before the true one, as a TwoTier
 	// does for a hot hit.
 	EarlyExpires bool
@@ -91,7 +88,6 @@ func Run(t *testing.T, subject Subject) {
 		{"StrictExpiry", strictExpiry},
 		{"LeaseAndTTLApart", leaseAndTTLApart},
 		{"Forever", forever},
-		{"Sliding", sliding},
 		{"Fixed", fixed},
 		{"ExpiredThenClaimedOnce", expiredThenClaimedOnce},
 		{"Takeover", takeover},

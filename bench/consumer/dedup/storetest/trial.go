@@ -18,12 +18,9 @@ type trial struct {
 }
 
 // start opens a store. lease and ttl are in the time units of Subject.units.
-func start(t *testing.T, subject Subject, lease, ttl int, options ...func(*dedup.Lifetimes)) *trial {
+func start(t *testing.T, subject Subject, lease, ttl int) *trial {
 	t.Helper()
 	lifetimes := dedup.Lifetimes{Lease: subject.units(lease), TTL: subject.units(ttl)}
-	for _, set := range options {
-		set(&lifetimes)
-	}
 	return &trial{
 		T: t, subject: subject, store: subject.Open(t, lifetimes), now: subject.epoch(), began: time.Now(),
 	}
