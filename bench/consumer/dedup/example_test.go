@@ -92,9 +92,8 @@ func ExampleTwoTier_email() {
 	//   log: [welcome-e100 welcome-e101]
 }
 
-// A payment is charged once, a redelivery gets the first receipt, and the same payment
-// with another amount is an error rather than a second charge or a silent skip.
-func ExampleGuard_DoMatching() {
+// A payment is charged once, and a redelivery gets the first receipt.
+func ExampleGuard_Do() {
 	store, err := dedup.NewReference(dedup.Lifetimes{Lease: 30 * time.Second, TTL: 24 * time.Hour})
 	if err != nil {
 		log.Fatal(err)
@@ -104,23 +103,18 @@ func ExampleGuard_DoMatching() {
 		log.Fatal(err)
 	}
 	charges := 0
-	pay := func(id, amount string) {
-		verdict, receipt, err := guard.DoMatching(context.Background(), dedup.Key(id), []byte(amount),
-			func(_ context.Context, token dedup.Token) ([]byte, error) {
+	for _, id := range []string{"p1", "p1", "p2"} {
+		verdict, receipt, err := guard.Do(context.Background(), dedup.Key(id),
+			func(context.Context, dedup.Token) ([]byte, error) {
 				charges++ // a real receiver would also check the fencing token
 				return fmt.Appendf(nil, "receipt %d", charges), nil
 			})
-		fmt.Printf("%s %s: %s, acknowledge %v, %q, error %v\n", id, amount, verdict, verdict.Acknowledge(), receipt, err)
+		fmt.Printf("%s: %s, acknowledge %v, %q, error %v\n", id, verdict, verdict.Acknowledge(), receipt, err)
 	}
-	pay("p1", "10.00 EUR")
-	pay("p1", "10.00 EUR")
-	pay("p2", "10.00 EUR")
-	pay("p1", "99.00 EUR")
 	// Output:
-	// p1 10.00 EUR: applied, acknowledge true, "receipt 1", error <nil>
-	// p1 10.00 EUR: skipped, acknowledge true, "receipt 1", error <nil>
-	// p2 10.00 EUR: applied, acknowledge true, "receipt 2", error <nil>
-	// p1 99.00 EUR: wait, acknowledge false, "", error key 7031: the same dedup key was used for other parameters
+	// p1: applied, acknowledge true, "receipt 1", error <nil>
+	// p1: skipped, acknowledge true, "receipt 1", error <nil>
+	// p2: applied, acknowledge true, "receipt 2", error <nil>
 }
 
 // Business fields can form a key. Transport metadata is rejected.

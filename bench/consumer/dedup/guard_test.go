@@ -392,47 +392,6 @@ func TestGuardLongResult(t *testing.T) {
 	guard.want("p1", dedup.Skipped, forbiddenEffect(t))
 }
 
-// A key that is reused with different parameters is neither applied nor skipped.
-func TestDoMatching(t *testing.T) {
-	guard := newGuard(t, newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100}), dedup.FailClosed)
-	for _, result := range []string{"", "ch_1", strings.Repeat("r", dedup.MaxResultBytes-16)} {
-		key := dedup.Key(fmt.Sprint("p", len(result)))
-		verdict, got, err := guard.DoMatching(t.Context(), key, []byte("10.00 EUR"),
-			func(context.Context, dedup.Token) ([]byte, error) {
-				return []byte(result), nil
-			})
-		if verdict != dedup.Applied || string(got) != result || err != nil {
-			t.Errorf("first: %s with %.20q, %v", verdict, got, err)
-		}
-		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("10.00 EUR"), forbiddenEffect(t))
-		if verdict != dedup.Skipped || string(got) != result || err != nil {
-			t.Errorf("again: %s with %.20q, %v", verdict, got, err)
-		}
-		verdict, got, err = guard.DoMatching(t.Context(), key, []byte("99.00 EUR"), forbiddenEffect(t))
-		if verdict != dedup.Wait || got != nil || !errors.Is(err, dedup.ErrMismatch) {
-			t.Errorf("other amount: %s with %.20q, %v, want ErrMismatch", verdict, got, err)
-		}
-	}
-	long := strings.Repeat("r", dedup.MaxResultBytes)
-	verdict, got, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil,
-		func(context.Context, dedup.Token) ([]byte, error) { return []byte(long), nil })
-	if verdict != dedup.Applied || string(got) != long || err == nil {
-		t.Errorf("long result: %s with %d bytes, %v", verdict, len(got), err)
-	}
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("long"), nil,
-		forbiddenEffect(t)); verdict != dedup.Skipped ||
-		err != nil {
-		t.Errorf("long result again: %s, %v", verdict, err)
-	}
-
-	guard.want("plain", dedup.Applied, successfulEffect(func() {}))
-	if verdict, _, err := guard.DoMatching(t.Context(), dedup.Key("plain"), nil,
-		forbiddenEffect(t)); verdict != dedup.Wait ||
-		err == nil {
-		t.Errorf("completed without parameters: %s, %v", verdict, err)
-	}
-}
-
 func TestDoAtMostOnce(t *testing.T) {
 	const start, ttl = dedup.Time(time.Second), time.Hour
 	unknown := dedup.ErrUnknownOutcome

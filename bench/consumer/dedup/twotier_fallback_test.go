@@ -449,19 +449,19 @@ func TestMissingResult(t *testing.T) {
 		guard := newGuard(t, store, dedup.FailClosed)
 		guard.now = ms + 1
 		receipt := func(context.Context, dedup.Token) ([]byte, error) { return []byte("receipt"), nil }
-		match := func(effect dedup.Effect) (dedup.Verdict, string, error) {
-			verdict, result, err := guard.DoMatching(t.Context(), dedup.Key("k"), []byte("10 EUR"), effect)
+		deliver := func(effect dedup.Effect) (dedup.Verdict, string, error) {
+			verdict, result, err := guard.Do(t.Context(), dedup.Key("k"), effect)
 			return verdict, string(result), err
 		}
-		if verdict, result, err := match(receipt); verdict != dedup.Applied || result != "receipt" || err != nil {
+		if verdict, result, err := deliver(receipt); verdict != dedup.Applied || result != "receipt" || err != nil {
 			t.Fatalf("claims %s: %s, %q, %v", claims, verdict, result, err)
 		}
 		guard.now = 3*ms + 1
-		if verdict, result, err := match(forbiddenEffect(t)); verdict != dedup.Skipped || result != "receipt" || err != nil {
+		if verdict, result, err := deliver(forbiddenEffect(t)); verdict != dedup.Skipped || result != "receipt" || err != nil {
 			t.Errorf("claims %s: at the TTL's end: %s, %q, %v", claims, verdict, result, err)
 		}
 		guard.now++
-		if verdict, result, err := match(forbiddenEffect(t)); verdict != dedup.Wait || result != "" ||
+		if verdict, result, err := deliver(forbiddenEffect(t)); verdict != dedup.Wait || result != "" ||
 			!errors.Is(err, dedup.ErrInProgress) {
 			t.Errorf("claims %s: after it: %s, %q, %v, want wait", claims, verdict, result, err)
 		}
@@ -469,7 +469,7 @@ func TestMissingResult(t *testing.T) {
 			t.Errorf("claims %s: peek: %+v, %v", claims, record, err)
 		}
 		guard.now += 2 * ms
-		if verdict, result, err := match(receipt); verdict != dedup.Applied || result != "receipt" || err != nil {
+		if verdict, result, err := deliver(receipt); verdict != dedup.Applied || result != "receipt" || err != nil {
 			t.Errorf("claims %s: later: %s, %q, %v", claims, verdict, result, err)
 		}
 	}
