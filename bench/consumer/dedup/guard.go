@@ -47,8 +47,7 @@ import (
 // # Transactions
 //
 // If the store runs in the caller's transaction, a verdict holds only after the commit. Roll back
-// after a failed effect. Store.Apply in package postgres does both, and [TwoTier.DoInTx] adds a
-// hot tier.
+// after a failed effect. Store.Apply in package postgres does both.
 type Guard struct {
 	store  Store
 	policy FailurePolicy

@@ -133,11 +133,10 @@ func TestApplyWaitsForConcurrentTx(t *testing.T) {
 	}
 }
 
-// A hot tier must never cache a rolled-back payment.
-func TestHotTierBeforeTransactions(t *testing.T) {
+// A store in a transaction can neither be a tier nor fail open, because its writes may be rolled back.
+func TestTransactionIsDetected(t *testing.T) {
 	ctx := t.Context()
 	store, pool := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
-	ledger := newLedger(t, pool)
 	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Minute}})
 	if err != nil {
 		t.Fatal(err)
@@ -157,61 +156,6 @@ func TestHotTierBeforeTransactions(t *testing.T) {
 	}
 	if store.Transactional() || !store.InTx(tx).Transactional() {
 		t.Error("Transactional returned the wrong value")
-	}
-
-	tiers, err := dedup.NewTwoTier(table, store, options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	// Use a guard in a manual transaction, with and without a commit.
-	for _, commit := range []bool{false, true} {
-		verdict, receipt, err := tiers.DoInTx(ctx, key(1), dedup.Now(),
-			func(ctx context.Context) (dedup.Verdict, []byte, error) {
-				tx, err := pool.Begin(ctx)
-				if err != nil {
-					return dedup.Wait, nil, err
-				}
-				defer tx.Rollback(ctx)
-				guard, err := dedup.NewGuard(store.InTx(tx), dedup.FailClosed, dedup.Now)
-				if err != nil {
-					return dedup.Wait, nil, err
-				}
-				verdict, result, err := guard.Do(ctx, key(1), func(ctx context.Context, token dedup.Token) ([]byte, error) {
-					return paymentEffect(key(1))(ctx, tx, token)
-				})
-				if commit && err == nil {
-					err = tx.Commit(ctx)
-				}
-				return verdict, result, err
-			})
-		want, charges := dedup.Wait, 0
-		if commit {
-			want, charges = dedup.Applied, 1
-		}
-		if verdict != want || ledger.charges(key(1)) != charges || commit == errors.Is(err, dedup.ErrNotCommitted) {
-			t.Errorf("commit %v: %s with %q, %v, %d charges", commit, verdict, receipt, err, ledger.charges(key(1)))
-		}
-		_, known, err := table.Peek(ctx, key(1), dedup.Now())
-		if known != commit || err != nil {
-			t.Errorf("commit %v: known to the hot tier: %v, %v", commit, known, err)
-		}
-	}
-	for i := range 3 {
-		before := tiers.Stats().Durable
-		verdict, receipt, err := tiers.DoInTx(ctx, key(2), dedup.Now(),
-			func(ctx context.Context) (dedup.Verdict, []byte, error) {
-				return store.Apply(ctx, key(2), dedup.Now, paymentEffect(key(2)))
-			})
-		want := dedup.Skipped
-		if i == 0 {
-			want = dedup.Applied
-		}
-		if verdict != want || string(receipt) != "receipt" || err != nil || ledger.charges(key(2)) != 1 {
-			t.Errorf("delivery %d: %s with %q, %v, %d charges", i, verdict, receipt, err, ledger.charges(key(2)))
-		}
-		if got := tiers.Stats().Durable.Reads - before.Reads; got != 1 { // one read, for the completion or the result
-			t.Errorf("delivery %d: %d reads of the durable tier, want 1", i, got)
-		}
 	}
 }
 

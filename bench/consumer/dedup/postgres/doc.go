@@ -5,7 +5,7 @@
 //	err = store.Migrate(ctx)
 //	verdict, receipt, err := store.Apply(ctx, key, dedup.Now, insertIntoLedger)
 //
-// Use [Store.InTx] to join an existing transaction, and [dedup.TwoTier.DoInTx] to add a hot tier.
+// Use [Store.InTx] to join an existing transaction.
 //
 // A claim is one statement. Duplicates take no locks and write nothing. Batches lock keys in
 // sorted order, so they cannot deadlock. A claim of a key held by an open transaction blocks until

@@ -10,7 +10,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
 
@@ -49,8 +48,7 @@ func Example() {
 	}
 }
 
-// Effects in the same database commit with their claim. The hot tier skips recent duplicates
-// without a transaction.
+// Effects in the same database commit with their claim.
 func ExampleStore_Apply() {
 	ctx := context.Background()
 	pool, err := pgxpool.New(ctx, "postgres://payments@db/payments")
@@ -63,25 +61,12 @@ func ExampleStore_Apply() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fast, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: 10 * time.Minute}})
-	if err != nil {
-		log.Fatal(err)
-	}
-	tiers, err := dedup.NewTwoTier(fast, claims, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 10 * time.Minute, Promotion: dedup.PromotionRefreshes,
-		FailurePolicy: dedup.DurableOnly, DurableTimeout: time.Second,
-	})
-	if err != nil {
-		log.Fatal(err)
-	}
-	key := dedup.Key("payment-1")
-	verdict, receipt, err := tiers.DoInTx(ctx, key, dedup.Now(), func(ctx context.Context) (dedup.Verdict, []byte, error) {
-		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-		defer cancel()
-		return claims.Apply(ctx, key, dedup.Now, func(ctx context.Context, tx pgx.Tx, token dedup.Token) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	verdict, receipt, err := claims.Apply(ctx, dedup.Key("payment-1"), dedup.Now,
+		func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
 			_, err := tx.Exec(ctx, "INSERT INTO ledger (payment, cents) VALUES ($1, $2)", "payment-1", 1000)
 			return []byte("receipt"), err
 		})
-	})
 	fmt.Println(verdict.Acknowledge(), receipt, err)
 }
