@@ -88,7 +88,7 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 		t.Error("NewGuard accepted a missing failure policy")
 	}
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), store, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: 5,
+		Claims: dedup.ClaimsDurable, HotTTL: 5,
 	}); err == nil {
 		t.Error("NewTwoTier accepted a missing failure policy")
 	}

@@ -124,7 +124,7 @@ func TestHotFlush(t *testing.T) {
 	seed := testseed.Get(t)
 	table := newHot(t)
 	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: longLease, FailurePolicy: dedup.FailClosed,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -158,7 +158,7 @@ func TestHotOwnerRestart(t *testing.T) {
 			}
 		}
 		store, err := dedup.NewTwoTier(newHot(t), durable, dedup.TwoTierOptions{
-			Claims: dedup.ClaimsHot, Promotion: dedup.PromotionRefreshes, HotTTL: longLease, Filter: warm,
+			Claims: dedup.ClaimsHot, HotTTL: longLease, Filter: warm,
 			FailurePolicy: dedup.FailClosed,
 		})
 		if err != nil {
@@ -187,7 +187,7 @@ func TestClockBackwards(t *testing.T) {
 		"hot":  func(t *testing.T) dedup.Store { return newHot(t) },
 		"two tiers": func(t *testing.T) dedup.Store {
 			store, err := dedup.NewTwoTier(newHot(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-				Claims: dedup.ClaimsDurable, Promotion: dedup.PromotionRefreshes, HotTTL: longLease,
+				Claims: dedup.ClaimsDurable, HotTTL: longLease,
 				FailurePolicy: dedup.FailClosed,
 			})
 			if err != nil {

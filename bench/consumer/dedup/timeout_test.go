@@ -165,7 +165,7 @@ func TestWithTimeoutKeepsCapabilities(t *testing.T) {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 6}), store, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 6, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: 6, FailurePolicy: dedup.FailClosed,
 	}); err == nil {
 		t.Error("a hot TTL above the durable TTL was accepted through WithTimeout")
 	}

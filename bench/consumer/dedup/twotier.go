@@ -51,8 +51,6 @@ type TwoTierOptions struct {
 	Claims Claims
 	// HotTTL must equal the hot tier's TTL. It must be positive and at most the durable TTL.
 	HotTTL time.Duration
-	// Promotion selects the lifetime of records copied from the durable tier to the hot tier.
-	Promotion Promotion
 	// Filter optionally saves durable reads for new keys. It requires ClaimsHot.
 	Filter Prefilter
 	// FailurePolicy applies when a tier fails or times out, but not when the caller's context
@@ -95,27 +93,6 @@ func (c Claims) String() string {
 		return "hot"
 	}
 	return fmt.Sprintf("Claims(%d)", uint8(c))
-}
-
-// Promotion selects the lifetime of a completion that is copied to the hot tier.
-type Promotion uint8
-
-const (
-	// PromotionRefreshes restarts the hot TTL, so a burst of redeliveries costs one durable read.
-	PromotionRefreshes Promotion = iota + 1
-	// PromotionKeepsTime counts the hot TTL from the completion. After that, every redelivery
-	// costs a durable read.
-	PromotionKeepsTime
-)
-
-func (p Promotion) String() string {
-	switch p {
-	case PromotionRefreshes:
-		return "refreshes"
-	case PromotionKeepsTime:
-		return "keeps-time"
-	}
-	return fmt.Sprintf("Promotion(%d)", uint8(p))
 }
 
 var _ Store = (*TwoTier)(nil)
@@ -166,8 +143,6 @@ func (o TwoTierOptions) validate() error {
 	switch {
 	case o.Claims != ClaimsDurable && o.Claims != ClaimsHot:
 		return errors.New("claims: choose ClaimsDurable (several processes) or ClaimsHot (one process per key)")
-	case o.Promotion != PromotionRefreshes && o.Promotion != PromotionKeepsTime:
-		return errors.New("promotion: choose PromotionRefreshes or PromotionKeepsTime")
 	case o.HotTTL <= 0:
 		return fmt.Errorf("hot ttl %s: must be positive", o.HotTTL)
 	case o.HotTimeout < 0 || o.DurableTimeout < 0:
@@ -267,12 +242,10 @@ func (t *TwoTier) certainlyNew(key Key) bool {
 	return true
 }
 
-// promote copies a completion to the hot tier. The copy never outlives the durable record.
+// promote copies a completion to the hot tier. The hot TTL starts again, so a burst of redeliveries
+// costs one durable read. The copy never outlives the durable record.
 func (t *TwoTier) promote(ctx context.Context, key Key, record Record, now Time) {
 	from := max(now, record.Written) // The key may have been completed after this call began.
-	if t.options.Promotion == PromotionKeepsTime {
-		from = record.Written
-	}
 	record.Expires = min(record.Expires, from.Add(t.options.HotTTL))
 	if !Expired(record.Expires, now) {
 		t.tryRemember(ctx, key, record, now)

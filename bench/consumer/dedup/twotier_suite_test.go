@@ -16,9 +16,6 @@ import (
 // tiers returns a two-tier store with the given hot TTL.
 func tiers(t testing.TB, fast dedup.Cache, durable dedup.Store, options dedup.TwoTierOptions) *dedup.TwoTier {
 	t.Helper()
-	if options.Promotion == 0 {
-		options.Promotion = dedup.PromotionRefreshes
-	}
 	if options.FailurePolicy == 0 {
 		options.FailurePolicy = dedup.FailClosed
 	}
@@ -59,30 +56,28 @@ func newRounding(t testing.TB, lifetimes dedup.Lifetimes) *hot.Table {
 // This runs the conformance suite in both claim modes, with each kind of hot tier. A hot TTL of
 // one tick forces promotion.
 func TestTwoTier(t *testing.T) {
-	const refresh, keep = dedup.PromotionRefreshes, dedup.PromotionKeepsTime
 	for _, row := range []struct {
-		claims    dedup.Claims
-		kind      string
-		ttl       time.Duration
-		promotion dedup.Promotion
+		claims dedup.Claims
+		kind   string
+		ttl    time.Duration
 	}{
-		{dedup.ClaimsDurable, "reference", 1 << 40, refresh},
-		{dedup.ClaimsDurable, "table", 1, refresh},
-		{dedup.ClaimsDurable, "table", 1 << 40, keep},
-		{dedup.ClaimsHot, "reference", 1, keep},
-		{dedup.ClaimsHot, "table", 1 << 40, refresh},
-		{dedup.ClaimsHot, "table", 2, refresh},
+		{dedup.ClaimsDurable, "reference", 1 << 40},
+		{dedup.ClaimsDurable, "table", 1},
+		{dedup.ClaimsDurable, "table", 1 << 40},
+		{dedup.ClaimsHot, "reference", 1},
+		{dedup.ClaimsHot, "table", 1 << 40},
+		{dedup.ClaimsHot, "table", 2},
 	} {
 		t.Run(fmt.Sprintf("claims=%s/hot=%s/ttl=%d", row.claims, row.kind, row.ttl), func(t *testing.T) {
-			twoTierSuite(t, row.claims, row.kind, row.ttl, row.promotion)
+			twoTierSuite(t, row.claims, row.kind, row.ttl)
 		})
 	}
 }
 
-func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Duration, promotion dedup.Promotion) {
+func twoTierSuite(t *testing.T, claims dedup.Claims, kind string, ttl time.Duration) {
 	compose := func(t testing.TB, durable dedup.Store, lifetimes dedup.Lifetimes) dedup.Store {
 		fast := hotLifetimes(lifetimes, ttl)
-		options := dedup.TwoTierOptions{Claims: claims, HotTTL: fast.TTL, Promotion: promotion}
+		options := dedup.TwoTierOptions{Claims: claims, HotTTL: fast.TTL}
 		if kind == "table" {
 			return recorded{tiers(t, yielding{newTable(t, fast)}, durable, options), durable}
 		}

@@ -207,7 +207,7 @@ func TestTwoLifetimes(t *testing.T) {
 	}
 	durable := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 4})
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 5, Promotion: dedup.PromotionRefreshes, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: 5, FailurePolicy: dedup.FailClosed,
 	}); err == nil {
 		t.Error("a hot TTL above the durable TTL was accepted")
 	}
@@ -314,38 +314,6 @@ func TestTwoTierCompleteAgain(t *testing.T) {
 		}
 		if got := callsOf(&p.calls, func() { p.claim("e100", 2) }); len(got) != 1 {
 			t.Errorf("claims %s: after completing twice a claim calls %v, want the hot tier only", claims, got)
-		}
-	}
-}
-
-// With a hot TTL of 5, redeliveries at ticks 6 to 9 cost 4 durable reads if promotion keeps the
-// original time, and 1 if it refreshes.
-func TestPromotion(t *testing.T) {
-	for _, claims := range bothClaims {
-		for promotion, want := range map[dedup.Promotion]uint64{dedup.PromotionKeepsTime: 4, dedup.PromotionRefreshes: 1} {
-			p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.Promotion = promotion })
-			var sent []string
-			p.consume("e100", 0, &sent)
-			before := p.Stats().Durable
-			for now := dedup.Time(6); now <= 9; now++ {
-				p.consume("e100", now, &sent)
-			}
-			after := p.Stats().Durable
-			if got := after.Reads + after.Claims - before.Reads - before.Claims; got != want || len(sent) != 1 {
-				t.Errorf("claims %s, promotion %s: %d durable reads, %d sends, want %d and 1",
-					claims, promotion, got, len(sent), want)
-			}
-		}
-		// With PromotionKeepsTime, promotion helps only after a flush.
-		p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.Promotion = dedup.PromotionKeepsTime })
-		var sent []string
-		p.consume("e100", 0, &sent)
-		p.hotReference.Flush()
-		p.consume("e100", 2, &sent)
-		for now, want := range map[dedup.Time]bool{5: true, 6: false} {
-			if _, ok, _ := p.hotReference.Peek(t.Context(), dedup.Key("e100"), now); ok != want {
-				t.Errorf("claims %s: hot copy present at %d: %v", claims, now, ok)
-			}
 		}
 	}
 }
@@ -508,7 +476,7 @@ func TestTwoTierProcesses(t *testing.T) {
 
 func TestNewTwoTierErrors(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
-	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5, Promotion: dedup.PromotionRefreshes,
+	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5,
 		FailurePolicy: dedup.FailClosed}
 	if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, lifetimes), good); err != nil {
 		t.Fatal(err)
@@ -516,7 +484,6 @@ func TestNewTwoTierErrors(t *testing.T) {
 	for name, change := range map[string]func(*dedup.TwoTierOptions){
 		"no claims":                func(o *dedup.TwoTierOptions) { o.Claims = 0 },
 		"claims 9":                 func(o *dedup.TwoTierOptions) { o.Claims = 9 },
-		"no promotion":             func(o *dedup.TwoTierOptions) { o.Promotion = 0 },
 		"no hot ttl":               func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
 		"no policy":                func(o *dedup.TwoTierOptions) { o.FailurePolicy = 0 },
 		"durable-only, claims hot": func(o *dedup.TwoTierOptions) { o.FailurePolicy = dedup.DurableOnly },

@@ -39,7 +39,7 @@ func Example() {
 	}
 	warm := filter.NewWarm(set)
 	tiers, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Promotion: dedup.PromotionRefreshes, Filter: warm,
+		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Filter: warm,
 		FailurePolicy: dedup.FailClosed,
 	})
 	if err != nil {

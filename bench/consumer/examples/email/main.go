@@ -46,7 +46,7 @@ func main() {
 	defer file.Close()
 	memory := must(hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}}))
 	store := must(dedup.NewTwoTier(memory, file, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: time.Hour, Promotion: dedup.PromotionRefreshes,
+		Claims: dedup.ClaimsDurable, HotTTL: time.Hour,
 		FailurePolicy: dedup.DurableOnly,
 	}))
 
