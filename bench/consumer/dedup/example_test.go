@@ -22,7 +22,7 @@ func ExampleTwoTier_email() {
 		log.Fatal(err)
 	}
 	store, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 5, FailurePolicy: dedup.DurableOnly,
+		Claims: dedup.ClaimsDurable, HotTTL: 5,
 	})
 	if err != nil {
 		log.Fatal(err)

@@ -77,7 +77,7 @@ func (f *flaky) Forget(ctx context.Context, key dedup.Key) error {
 	return f.Cache.Forget(ctx, key)
 }
 
-// An unset failure policy is an error that lists the choices.
+// An unset failure policy is an error that lists the choices (P22).
 func TestFailurePolicyIsRequired(t *testing.T) {
 	store := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5})
 	var unset dedup.FailurePolicy
@@ -87,24 +87,18 @@ func TestFailurePolicyIsRequired(t *testing.T) {
 	if _, err := dedup.NewGuard(store, unset, dedup.Now); err == nil {
 		t.Error("NewGuard accepted a missing failure policy")
 	}
-	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), store, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 5,
-	}); err == nil {
-		t.Error("NewTwoTier accepted a missing failure policy")
-	}
 	for _, text := range []string{"", "Fail-Open", "open", "fail-open "} {
 		if policy, err := dedup.ParseFailurePolicy(text); err == nil {
 			t.Errorf("%q is %s", text, policy)
 		}
 	}
-	for _, text := range []string{"fail-open", "fail-closed", "durable-only"} {
+	for _, text := range []string{"fail-open", "fail-closed"} {
 		policy, err := dedup.ParseFailurePolicy(text)
 		if err != nil || policy.String() != text || policy.Validate() != nil {
 			t.Errorf("%q is %s, %v", text, policy, err)
 		}
-		var again dedup.FailurePolicy
-		if out, err := policy.MarshalText(); err != nil || again.UnmarshalText(out) != nil || again != policy {
-			t.Errorf("%q is written as %q and read as %s", text, out, again)
+		if out, err := policy.MarshalText(); err != nil || string(out) != text {
+			t.Errorf("%q is written as %q, %v", text, out, err)
 		}
 	}
 	if _, err := unset.MarshalText(); err == nil {
@@ -131,7 +125,6 @@ func TestGuardStoreDown(t *testing.T) {
 	}{
 		{dedup.FailOpen, 1, dedup.Unprotected},
 		{dedup.FailClosed, 0, dedup.Wait},
-		{dedup.DurableOnly, 0, dedup.Wait},
 	} {
 		t.Run(row.policy.String(), func(t *testing.T) {
 			store := &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 5, TTL: 100})}
@@ -197,29 +190,21 @@ func TestTwoTierDown(t *testing.T) {
 	for _, row := range []struct {
 		claims   dedup.Claims
 		down     string
-		policy   dedup.FailurePolicy
 		want     answers
 		complete string // outcome of completing an earlier claim
 	}{
-		{dedup.ClaimsDurable, "hot", dedup.FailClosed, answers{refused, refused, refused}, "recorded"},
-		{dedup.ClaimsDurable, "hot", dedup.DurableOnly, answers{claimed, done, done}, "recorded"},
-		{dedup.ClaimsDurable, "hot", dedup.FailOpen, answers{claimed, done, done}, "recorded"},
-		{dedup.ClaimsDurable, "durable", dedup.FailClosed, answers{refused, done, refused}, refused},
-		{dedup.ClaimsDurable, "durable", dedup.DurableOnly, answers{refused, done, refused}, refused},
-		{dedup.ClaimsDurable, "durable", dedup.FailOpen, answers{claimed, done, claimed}, "hot only"},
-		{dedup.ClaimsDurable, "both", dedup.FailOpen, answers{refused, refused, refused}, refused},
-		{dedup.ClaimsDurable, "both", dedup.FailClosed, answers{refused, refused, refused}, refused},
-		{dedup.ClaimsHot, "hot", dedup.FailClosed, answers{refused, refused, refused}, "recorded"},
-		{dedup.ClaimsHot, "hot", dedup.FailOpen, answers{claimed, done, done}, "recorded"},
-		{dedup.ClaimsHot, "durable", dedup.FailClosed, answers{refused, done, refused}, refused},
-		{dedup.ClaimsHot, "durable", dedup.FailOpen, answers{claimed, done, claimed}, "hot only"},
-		{dedup.ClaimsHot, "both", dedup.FailOpen, answers{refused, refused, refused}, refused},
+		{dedup.ClaimsDurable, "hot", answers{claimed, done, done}, "recorded"},
+		{dedup.ClaimsDurable, "durable", answers{refused, done, refused}, refused},
+		{dedup.ClaimsDurable, "both", answers{refused, refused, refused}, refused},
+		{dedup.ClaimsHot, "hot", answers{refused, refused, refused}, "recorded"},
+		{dedup.ClaimsHot, "durable", answers{refused, done, refused}, refused},
+		{dedup.ClaimsHot, "both", answers{refused, refused, refused}, refused},
 	} {
-		t.Run(fmt.Sprintf("claims=%s/down=%s/%s", row.claims, row.down, row.policy), func(t *testing.T) {
+		t.Run(fmt.Sprintf("claims=%s/down=%s", row.claims, row.down), func(t *testing.T) {
 			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 			fast := &flaky{Cache: newReference(t, lifetimes)}
 			durable := &flaky{Cache: newReference(t, lifetimes)}
-			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: row.claims, HotTTL: 100, FailurePolicy: row.policy})
+			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: row.claims, HotTTL: 100})
 			finish := func(key string) {
 				t.Helper()
 				claim, err := store.Claim(t.Context(), dedup.Key(key), 0)
@@ -265,10 +250,6 @@ func TestTwoTierDown(t *testing.T) {
 					}
 				}
 			}
-			unprotected := store.Stats().Unprotected
-			if protected := row.policy != dedup.FailOpen || row.down != "durable"; protected != (unprotected == 0) {
-				t.Errorf("%d claims are counted as unprotected", unprotected)
-			}
 
 			err = store.Complete(t.Context(), dedup.Key("held"), held.Token, []byte("r"), 2)
 			if (row.complete == "recorded") != (err == nil) || err != nil && !errors.Is(err, errDown) {
@@ -280,7 +261,6 @@ func TestTwoTierDown(t *testing.T) {
 				(err != nil || claim.Outcome != dedup.Claimed) {
 				t.Errorf("key is still claimed after a claim failed during the outage: %+v, %v", claim, err)
 			}
-			_, inDurable, _ := durable.Peek(t.Context(), dedup.Key("held"), 3)
 			record, ok, err := store.Peek(t.Context(), dedup.Key("held"), 3)
 			if err != nil {
 				t.Fatal(err)
@@ -291,10 +271,6 @@ func TestTwoTierDown(t *testing.T) {
 				record, _, _ := durable.Peek(t.Context(), dedup.Key("held"), 3)
 				if record.Outcome != dedup.Done {
 					t.Errorf("the durable tier has %+v", record)
-				}
-			case "hot only":
-				if !isDone || inDurable && row.claims == dedup.ClaimsHot {
-					t.Errorf("%+v, found %v, in the durable tier %v, want done in the hot tier", record, ok, inDurable)
 				}
 			case refused:
 				if isDone {
@@ -315,78 +291,39 @@ func TestTwoTierDown(t *testing.T) {
 // Neither a lost claim nor a cancelled context counts as an outage.
 func TestTwoTierLostClaimIsNotOutage(t *testing.T) {
 	for _, claims := range []dedup.Claims{dedup.ClaimsDurable, dedup.ClaimsHot} {
-		for _, policy := range []dedup.FailurePolicy{dedup.FailOpen, dedup.FailClosed, dedup.DurableOnly} {
-			if claims == dedup.ClaimsHot && policy == dedup.DurableOnly {
-				continue // invalid combination
-			}
-			lifetimes := dedup.Lifetimes{Lease: 2, TTL: 100}
-			fast := &flaky{Cache: newReference(t, lifetimes)}
-			durable := &flaky{Cache: newReference(t, lifetimes)}
-			store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 100, FailurePolicy: policy})
-			zombie, _ := store.Claim(t.Context(), dedup.Key("k"), 0)
-			successor, err := store.Claim(t.Context(), dedup.Key("k"), 3)
-			if err != nil || successor.Outcome != dedup.Claimed || !successor.TookOver {
-				t.Fatalf("%s, %s: successor %+v, %v", claims, policy, successor, err)
-			}
-			if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
-				t.Errorf("%s, %s: %v, want ErrLost", claims, policy, err)
-			}
-			if claims == dedup.ClaimsDurable { // the lost claim must be detected even while the hot tier is down
-				fast.down.Store(true)
-				if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
-					t.Errorf("%s, %s without hot tier: %v, want ErrLost", claims, policy, err)
-				}
-				fast.down.Store(false)
-			}
-			gone, cancel := context.WithCancel(t.Context())
-			cancel()
-			if claim, err := store.Claim(gone, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s, %s: claim after cancellation: %+v, %v", claims, policy, claim, err)
-			}
-			// Cancellation during the durable call must not leave a claim.
-			cancellable, cancel := context.WithCancel(t.Context())
-			durable.while = cancel
-			if claim, err := store.Claim(cancellable, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s, %s: claim cancelled in flight: %+v, %v", claims, policy, claim, err)
-			}
-			durable.while = nil
-			if claim, err := store.Claim(t.Context(), dedup.Key("new"), 3); err != nil || claim.Outcome != dedup.Claimed {
-				t.Errorf("%s, %s: a cancelled caller holds the key: %+v, %v", claims, policy, claim, err)
-			}
-			if n := store.Stats().Unprotected; n != 0 {
-				t.Errorf("%s, %s: %d claims without protection", claims, policy, n)
-			}
-		}
-	}
-}
-
-// A fallback claim in the durable tier must still be seen after the hot tier recovers.
-func TestTwoTierHotRecovers(t *testing.T) {
-	for _, filter := range []dedup.Prefilter{nil, newStub(true)} {
-		lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
+		lifetimes := dedup.Lifetimes{Lease: 2, TTL: 100}
 		fast := &flaky{Cache: newReference(t, lifetimes)}
-		store := tiers(t, fast, newReference(t, lifetimes), dedup.TwoTierOptions{
-			Claims: dedup.ClaimsHot, HotTTL: 100, FailurePolicy: dedup.FailOpen, Filter: filter,
-		})
-		fast.down.Store(true)
-		claim, err := store.Claim(t.Context(), dedup.Key("k"), 0)
-		if err != nil || claim.Outcome != dedup.Claimed {
-			t.Fatalf("%+v, %v", claim, err)
+		durable := &flaky{Cache: newReference(t, lifetimes)}
+		store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 100})
+		zombie, _ := store.Claim(t.Context(), dedup.Key("k"), 0)
+		successor, err := store.Claim(t.Context(), dedup.Key("k"), 3)
+		if err != nil || successor.Outcome != dedup.Claimed || !successor.TookOver {
+			t.Fatalf("%s: successor %+v, %v", claims, successor, err)
 		}
-		fast.down.Store(false)
-		if again, err := store.Claim(t.Context(), dedup.Key("k"), 1); err != nil || again.Outcome != dedup.InProgress ||
-			again.Token != claim.Token {
-			t.Errorf("%+v, %v, want in progress by token %d", again, err, claim.Token)
+		if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
+			t.Errorf("%s: %v, want ErrLost", claims, err)
 		}
-		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 2); err != nil {
-			t.Error(err)
+		if claims == dedup.ClaimsDurable { // the lost claim must be detected even while the hot tier is down
+			fast.down.Store(true)
+			if err := store.Complete(t.Context(), dedup.Key("k"), zombie.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
+				t.Errorf("%s without hot tier: %v, want ErrLost", claims, err)
+			}
+			fast.down.Store(false)
 		}
-		claim, err = store.Claim(t.Context(), dedup.Key("k"), 2)
-		if err != nil || claim.Outcome != dedup.Claimed {
-			t.Errorf("after the release: %+v, %v", claim, err)
+		gone, cancel := context.WithCancel(t.Context())
+		cancel()
+		if claim, err := store.Claim(gone, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: claim after cancellation: %+v, %v", claims, claim, err)
 		}
-		if err := store.Complete(t.Context(), dedup.Key("k"), claim.Token, nil, 2); err != nil {
-			t.Error(err)
+		// Cancellation during the durable call must not leave a claim.
+		cancellable, cancel := context.WithCancel(t.Context())
+		durable.while = cancel
+		if claim, err := store.Claim(cancellable, dedup.Key("new"), 3); !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: claim cancelled in flight: %+v, %v", claims, claim, err)
+		}
+		durable.while = nil
+		if claim, err := store.Claim(t.Context(), dedup.Key("new"), 3); err != nil || claim.Outcome != dedup.Claimed {
+			t.Errorf("%s: a cancelled caller holds the key: %+v, %v", claims, claim, err)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestHang(t *testing.T) {
 		"redis as the hot tier": {func(t *testing.T) (*testserver.Server, dedup.Store) {
 			server, fast := openRedis(t)
 			return server, tiers(t, fast, openBolt(t, t.TempDir()+"/claims"), dedup.TwoTierOptions{
-				Claims: dedup.ClaimsDurable, HotTTL: lifetimes.TTL, FailurePolicy: dedup.DurableOnly, HotTimeout: timeout,
+				Claims: dedup.ClaimsDurable, HotTTL: lifetimes.TTL, HotTimeout: timeout,
 			})
 		}, dedup.FailClosed, dedup.Applied, 5 * timeout},
 		"postgres": {func(t *testing.T) (*testserver.Server, dedup.Store) {

@@ -124,7 +124,7 @@ func TestHotFlush(t *testing.T) {
 	seed := testseed.Get(t)
 	table := newHot(t)
 	store, err := dedup.NewTwoTier(table, openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: longLease, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: longLease,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +159,6 @@ func TestHotOwnerRestart(t *testing.T) {
 		}
 		store, err := dedup.NewTwoTier(newHot(t), durable, dedup.TwoTierOptions{
 			Claims: dedup.ClaimsHot, HotTTL: longLease, Filter: warm,
-			FailurePolicy: dedup.FailClosed,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -188,7 +187,6 @@ func TestClockBackwards(t *testing.T) {
 		"two tiers": func(t *testing.T) dedup.Store {
 			store, err := dedup.NewTwoTier(newHot(t), openBolt(t, filepath.Join(t.TempDir(), "claims")), dedup.TwoTierOptions{
 				Claims: dedup.ClaimsDurable, HotTTL: longLease,
-				FailurePolicy: dedup.FailClosed,
 			})
 			if err != nil {
 				t.Fatal(err)

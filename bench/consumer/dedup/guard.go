@@ -23,20 +23,8 @@ import (
 //
 // # Store failures
 //
-// A guard and a [TwoTier] each have a [FailurePolicy]. The TwoTier's policy applies first. The
-// guard's policy applies if the TwoTier returns an error:
-//
-//	guard        TwoTier       hot down     durable down            both down
-//	fail-closed  fail-closed   wait         skip, else wait         wait
-//	fail-closed  durable-only  use durable  skip, else wait         wait
-//	fail-closed  fail-open     use durable  use hot                 wait
-//	fail-open    fail-closed   unprotected  skip, else unprotected  unprotected
-//	fail-open    durable-only  use durable  skip, else unprotected  unprotected
-//	fail-open    fail-open     use durable  use hot                 unprotected
-//
-// "Skip" applies to keys that are done in the hot tier, unless their result is only in the durable
-// tier. "Use hot" deduplicates only within this process, and its verdict is [Unprotected]. The
-// recommended TwoTier settings are [DurableOnly] and [ClaimsDurable].
+// If a claim fails, the [FailurePolicy] decides whether the message waits or is applied without a
+// claim. If only the completion fails, the effect has been applied, and the verdict is [Unprotected].
 //
 // # Shutdown
 //

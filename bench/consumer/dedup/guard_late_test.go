@@ -111,61 +111,40 @@ func TestGuardCancelledDuringClaim(t *testing.T) {
 	guard.want("p1", dedup.Applied, successfulEffect(func() {}))
 }
 
-// This verifies the failure policy table in the documentation of Guard.
+// The guard's policy applies to whatever the tiers cannot answer (P22).
 func TestGuardOverTwoTiers(t *testing.T) {
-	const wait, skip, unprotected, applied = dedup.Wait, dedup.Skipped, dedup.Unprotected, dedup.Applied
-	type verdicts struct{ fresh, done dedup.Verdict }
-	for _, row := range []struct {
-		guard, tiers       dedup.FailurePolicy
-		hot, durable, both verdicts
-	}{
-		{dedup.FailClosed, dedup.FailClosed, verdicts{wait, wait}, verdicts{wait, skip}, verdicts{wait, wait}},
-		{dedup.FailClosed, dedup.DurableOnly, verdicts{applied, skip}, verdicts{wait, skip}, verdicts{wait, wait}},
-		{dedup.FailClosed, dedup.FailOpen, verdicts{applied, skip}, verdicts{unprotected, skip}, verdicts{wait, wait}},
-		{dedup.FailOpen, dedup.FailClosed, verdicts{unprotected, unprotected}, verdicts{unprotected, skip},
-			verdicts{unprotected, unprotected}},
-		{dedup.FailOpen, dedup.DurableOnly, verdicts{applied, skip}, verdicts{unprotected, skip},
-			verdicts{unprotected, unprotected}},
-		{dedup.FailOpen, dedup.FailOpen, verdicts{applied, skip}, verdicts{unprotected, skip},
-			verdicts{unprotected, unprotected}},
-		{dedup.DurableOnly, dedup.DurableOnly, verdicts{applied, skip}, verdicts{wait, skip}, verdicts{wait, wait}},
+	for policy, unanswered := range map[dedup.FailurePolicy]dedup.Verdict{
+		dedup.FailClosed: dedup.Wait, dedup.FailOpen: dedup.Unprotected,
 	} {
-		for down, want := range map[string]verdicts{"hot": row.hot, "durable": row.durable, "both": row.both} {
-			for _, claims := range bothClaims {
-				if claims == dedup.ClaimsHot && row.tiers == dedup.DurableOnly {
-					continue // invalid combination
-				}
-				t.Run(fmt.Sprintf("guard=%s/tiers=%s/down=%s/claims=%s", row.guard, row.tiers, down, claims), func(t *testing.T) {
-					p := newPair(t, claims, func(o *dedup.TwoTierOptions) { o.FailurePolicy = row.tiers })
-					guard := newGuard(t, p.TwoTier, row.guard)
-					guard.want("done", applied, successfulEffect(func() {}))
-					p.hot.down.Store(down != "durable")
-					p.durable.down.Store(down != "hot")
-					for key, want := range map[string]dedup.Verdict{"fresh": want.fresh, "done": want.done} {
-						effects, token := 0, dedup.Token(0)
-						verdict, _, err := guard.Do(t.Context(), dedup.Key(key),
-							func(_ context.Context, got dedup.Token) ([]byte, error) {
-								effects++
-								token = got
-								return nil, nil
-							})
-						if verdict != want {
-							t.Errorf("%s: %s (%v), want %s", key, verdict, err, want)
-						}
-						if (verdict == wait || verdict == unprotected) != errors.Is(err, errDown) ||
-							errors.Is(err, errDown) != errors.Is(err, dedup.ErrStoreDown) {
-							t.Errorf("%s: %s with error %v", key, verdict, err)
-						}
-						if wantEffects := map[dedup.Verdict]int{applied: 1, unprotected: 1}[want]; effects != wantEffects {
-							t.Errorf("%s: %d effects", key, effects)
-						}
-						hotDecides := row.tiers == dedup.FailOpen && down == "durable"
-						if verdict == unprotected && (token == 0) == hotDecides {
-							t.Errorf("%s: token %d, decided by the hot tier: %v", key, token, hotDecides)
-						}
+		for _, row := range []struct {
+			claims      dedup.Claims
+			down        string
+			fresh, done dedup.Verdict
+		}{
+			{dedup.ClaimsDurable, "hot", dedup.Applied, dedup.Skipped},
+			{dedup.ClaimsDurable, "durable", unanswered, dedup.Skipped},
+			{dedup.ClaimsDurable, "both", unanswered, unanswered},
+			{dedup.ClaimsHot, "hot", unanswered, unanswered},
+			{dedup.ClaimsHot, "durable", unanswered, dedup.Skipped},
+			{dedup.ClaimsHot, "both", unanswered, unanswered},
+		} {
+			t.Run(fmt.Sprintf("%s/claims=%s/down=%s", policy, row.claims, row.down), func(t *testing.T) {
+				p := newPair(t, row.claims)
+				guard := newGuard(t, p.TwoTier, policy)
+				guard.want("done", dedup.Applied, successfulEffect(func() {}))
+				p.hot.down.Store(row.down != "durable")
+				p.durable.down.Store(row.down != "hot")
+				for key, want := range map[string]dedup.Verdict{"fresh": row.fresh, "done": row.done} {
+					applied := false
+					verdict, _, err := guard.Do(t.Context(), dedup.Key(key), successfulEffect(func() { applied = true }))
+					if verdict != want || applied != (want == dedup.Applied || want == dedup.Unprotected) {
+						t.Errorf("%s: %s (%v), applied %v, want %s", key, verdict, err, applied, want)
 					}
-				})
-			}
+					if failed := want == unanswered; errors.Is(err, errDown) != failed || errors.Is(err, dedup.ErrStoreDown) != failed {
+						t.Errorf("%s: %s with error %v", key, verdict, err)
+					}
+				}
+			})
 		}
 	}
 }

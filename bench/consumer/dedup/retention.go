@@ -32,7 +32,7 @@ func (g *Guard) CompletionTTL() time.Duration {
 		return retention
 	}
 	store := g.store
-	if tiers, ok := capability[*TwoTier](store); ok && tiers.options.FailurePolicy != FailOpen {
+	if tiers, ok := capability[*TwoTier](store); ok {
 		store = tiers.durableTier.store
 	}
 	if known, ok := capability[hasLifetimes](store); ok {
@@ -62,9 +62,9 @@ func (g *Guard) checkNeverApplied(claim Claim, origin Time) error {
 }
 
 // Retention returns the retention of the durable tier; see [Guard.Retention]. It returns 0 with
-// [ClaimsHot] or [FailOpen], because the durable tier then does not see every claim.
+// [ClaimsHot], because the durable tier then does not see every claim.
 func (t *TwoTier) Retention() time.Duration {
-	if t.options.Claims == ClaimsHot || t.options.FailurePolicy == FailOpen {
+	if t.options.Claims == ClaimsHot {
 		return 0
 	}
 	return retention(t.durableTier.store)

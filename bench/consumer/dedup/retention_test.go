@@ -28,8 +28,8 @@ func TestRetention(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	twoTier := func(claims dedup.Claims, policy dedup.FailurePolicy) dedup.Store {
-		options := dedup.TwoTierOptions{Claims: claims, HotTTL: 10, FailurePolicy: policy}
+	twoTier := func(claims dedup.Claims) dedup.Store {
+		options := dedup.TwoTierOptions{Claims: claims, HotTTL: 10}
 		return tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 10}), durable, options)
 	}
 	for name, row := range map[string]struct {
@@ -43,9 +43,8 @@ func TestRetention(t *testing.T) {
 		"reference":       {newReference(t, lifetimes), 0, 100},
 		"wrapped, no TTL": {wrapped, 0, dedup.Forever},
 		"hot":             {newTable(t, lifetimes), 0, 0},
-		"two tiers":       {twoTier(dedup.ClaimsDurable, dedup.DurableOnly), 100, 100},
-		"hot claims":      {twoTier(dedup.ClaimsHot, dedup.FailClosed), 0, 100},
-		"fail-open tiers": {twoTier(dedup.ClaimsDurable, dedup.FailOpen), 0, 0},
+		"two tiers":       {twoTier(dedup.ClaimsDurable), 100, 100},
+		"hot claims":      {twoTier(dedup.ClaimsHot), 0, 100},
 	} {
 		if got := newGuard(t, row.store, dedup.FailClosed).Retention(); got != row.want {
 			t.Errorf("%s: retention %s, want %s", name, got, row.want)

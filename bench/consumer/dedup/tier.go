@@ -21,7 +21,6 @@ type TierStats struct {
 type TwoTierStats struct {
 	Hot, Durable TierStats
 	FilterSaved  uint64 // reads of the durable tier that the filter saved
-	Unprotected  uint64 // claims granted while the durable tier was down
 }
 
 // A tierCount counts calls by outcome, so each call needs one atomic addition.
@@ -48,7 +47,7 @@ func (c *tierCount) stats() TierStats {
 func (t *TwoTier) Stats() TwoTierStats {
 	return TwoTierStats{
 		Hot: t.hotTier.stats(), Durable: t.durableTier.stats(),
-		FilterSaved: t.filterSaved.Load(), Unprotected: t.unprotected.Load(),
+		FilterSaved: t.filterSaved.Load(),
 	}
 }
 

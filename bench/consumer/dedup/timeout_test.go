@@ -165,7 +165,7 @@ func TestWithTimeoutKeepsCapabilities(t *testing.T) {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 6}), store, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 6, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: 6,
 	}); err == nil {
 		t.Error("a hot TTL above the durable TTL was accepted through WithTimeout")
 	}
@@ -190,27 +190,21 @@ func TestTwoTierHangs(t *testing.T) {
 	for _, row := range []struct {
 		claims      dedup.Claims
 		hangs       string
-		policy      dedup.FailurePolicy
 		claimed     bool
 		claimCalls  []string // expected calls to the hung tier
 		finishCalls []string
 	}{
-		{dedup.ClaimsDurable, "hot", dedup.DurableOnly, true, []string{"peek"}, []string{"peek"}},
-		{dedup.ClaimsDurable, "hot", dedup.FailOpen, true, []string{"peek"}, []string{"peek"}},
-		{dedup.ClaimsDurable, "hot", dedup.FailClosed, false, []string{"peek"}, []string{"peek"}},
-		{dedup.ClaimsDurable, "durable", dedup.FailOpen, true, []string{"claim"}, []string{"complete"}},
-		{dedup.ClaimsDurable, "durable", dedup.DurableOnly, false, []string{"claim"}, []string{"complete"}},
-		{dedup.ClaimsHot, "hot", dedup.FailOpen, true, []string{"claim"}, []string{"peek"}},
-		{dedup.ClaimsHot, "hot", dedup.FailClosed, false, []string{"claim"}, []string{"peek"}},
-		{dedup.ClaimsHot, "durable", dedup.FailOpen, true, []string{"peek"}, []string{"complete"}},
-		{dedup.ClaimsHot, "durable", dedup.FailClosed, false, []string{"peek"}, []string{"complete"}},
+		{dedup.ClaimsDurable, "hot", true, []string{"peek"}, []string{"peek"}},
+		{dedup.ClaimsDurable, "durable", false, []string{"claim"}, []string{"complete"}},
+		{dedup.ClaimsHot, "hot", false, []string{"claim"}, []string{"peek"}},
+		{dedup.ClaimsHot, "durable", false, []string{"peek"}, []string{"complete"}},
 	} {
 		test := func(t *testing.T) {
 			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 			fast := &hangingStore{Cache: newReference(t, lifetimes)}
 			durable := &hangingStore{Cache: newReference(t, lifetimes)}
 			store := tiers(t, fast, durable, dedup.TwoTierOptions{
-				Claims: row.claims, HotTTL: 100, FailurePolicy: row.policy, HotTimeout: shortTimeout, DurableTimeout: shortTimeout,
+				Claims: row.claims, HotTTL: 100, HotTimeout: shortTimeout, DurableTimeout: shortTimeout,
 			})
 			tier := fast
 			if row.hangs == "durable" {
@@ -245,7 +239,7 @@ func TestTwoTierHangs(t *testing.T) {
 				t.Errorf("final delivery: %s, %v", claim.Outcome, err)
 			}
 		}
-		t.Run(fmt.Sprintf("claims=%s/hangs=%s/%s", row.claims, row.hangs, row.policy), func(t *testing.T) {
+		t.Run(fmt.Sprintf("claims=%s/hangs=%s", row.claims, row.hangs), func(t *testing.T) {
 			synctest.Test(t, test)
 		})
 	}

@@ -23,26 +23,19 @@ import (
 // completing it after its lease. Such a call changes nothing. While both tiers are up, responses
 // of Claimed and Done are always linearizable, so this causes no duplicate and no loss.
 //
-// Tokens come from the tier selected by [Claims]. Bit 62 marks a fallback claim, which the other
-// tier issued during an outage.
-//
-// Under [FailClosed] and [DurableOnly], a completed key is not claimed again within the durable
-// TTL. Under [FailOpen] the guarantee is weaker while the durable tier is down. If a key was
-// completed within its lease and no other claim overlapped that lease, this process does not claim
-// it again for HotTTL, provided that the hot tier keeps its data. The time counts from the first
-// completion of the key. If the durable tier does not report [Claim].Written, it may count from
-// the start of a concurrent Claim call.
+// Tokens come from the tier selected by [Claims]. A completed key is not claimed again within the
+// durable TTL, whichever tier fails. While the durable tier is down, only hot hits succeed. Other
+// calls return its error, and the guard's [FailurePolicy] applies.
 //
 // A tier cannot run in the caller's transaction, because the hot tier would cache rolled-back
 // completions.
 type TwoTier struct {
-	hot                      Cache
-	hotTier, durableTier     tier
-	options                  TwoTierOptions
-	filterSaved, unprotected atomic.Uint64
-	floor                    atomic.Uint64 // time of the first claim plus 1, or 0 before it; see raiseFirstToken
-	lease                    atomic.Int64  // the hot tier's lease; 0 until known
-	fallbackUntil            atomic.Int64  // latest expiry of a fallback claim in the durable tier
+	hot                  Cache
+	hotTier, durableTier tier
+	options              TwoTierOptions
+	filterSaved          atomic.Uint64
+	floor                atomic.Uint64 // time of the first claim plus 1, or 0 before it; see raiseFirstToken
+	lease                atomic.Int64  // the hot tier's lease; 0 until known
 }
 
 // TwoTierOptions configures a [TwoTier].
@@ -53,9 +46,6 @@ type TwoTierOptions struct {
 	HotTTL time.Duration
 	// Filter optionally saves durable reads for new keys. It requires ClaimsHot.
 	Filter Prefilter
-	// FailurePolicy applies when a tier fails or times out, but not when the caller's context
-	// ends.
-	FailurePolicy FailurePolicy
 	// HotTimeout and DurableTimeout limit each call to a tier, or are 0 for no limit. If a tier
 	// hangs, each new message times out twice, so keep twice the timeout well below half the
 	// lease. Typical values are 10 ms for a remote hot tier and 1 s for a durable tier.
@@ -69,8 +59,7 @@ const (
 	// ClaimsDurable claims in the durable tier, at the cost of a durable write per new message.
 	// Use it if several processes can receive the same key.
 	//
-	// Under FailOpen, claims fall back to the hot tier during an outage. Their tokens exceed all
-	// durable tokens and do not fence other processes.
+	// If the hot tier is down, the durable tier is used alone.
 	ClaimsDurable Claims = iota + 1
 	// ClaimsHot claims in the hot tier and writes only completions to the durable tier. Use it
 	// only if one process at a time receives a key and claims need not survive a restart.
@@ -80,8 +69,7 @@ const (
 	// first to complete wins, and the other gets ErrLost. A durable write that takes longer than
 	// half the lease can let another consumer claim the key.
 	//
-	// If the hot tier is down, FailClosed waits. FailOpen falls back to claims in the durable
-	// tier, which ignore existing hot claims and have larger tokens. DurableOnly is not allowed.
+	// If the hot tier is down, claims fail.
 	ClaimsHot
 )
 
@@ -114,7 +102,6 @@ func NewTwoTier(hot Cache, durable Store, options TwoTierOptions) (*TwoTier, err
 		hotTier:     tier{name: "hot", store: hot, timeout: options.HotTimeout},
 		durableTier: tier{name: "durable", store: durable, timeout: options.DurableTimeout},
 	}
-	t.fallbackUntil.Store(-1)
 	if known, ok := capability[hasLifetimes](hot); ok {
 		t.lease.Store(int64(known.Lifetimes().Lease))
 	}
@@ -147,12 +134,10 @@ func (o TwoTierOptions) validate() error {
 		return fmt.Errorf("hot ttl %s: must be positive", o.HotTTL)
 	case o.HotTimeout < 0 || o.DurableTimeout < 0:
 		return fmt.Errorf("timeouts %s and %s: must not be negative", o.HotTimeout, o.DurableTimeout)
-	case o.Claims == ClaimsHot && o.FailurePolicy == DurableOnly:
-		return errors.New("durable-only with ClaimsHot could claim a key twice: choose fail-closed, or ClaimsDurable")
 	case o.Filter != nil && o.Claims == ClaimsDurable:
 		return errors.New("filter: not supported with ClaimsDurable: remove it or use ClaimsHot")
 	}
-	return o.FailurePolicy.Validate()
+	return nil
 }
 
 // Claim implements [Store].
@@ -167,10 +152,7 @@ func (t *TwoTier) Claim(ctx context.Context, key Key, now Time) (Claim, error) {
 }
 
 // Complete implements [Store]. An error other than [ErrLost] means that the completion may not be
-// durable, and the call can be repeated. Under [FailOpen] the hot tier still records it.
-//
-// Completing a fallback claim also fails while the key is in progress in the durable tier. That
-// claim may belong to another process, or to this one if its response was lost.
+// durable, and the call can be repeated.
 func (t *TwoTier) Complete(ctx context.Context, key Key, token Token, result []byte, now Time) error {
 	if err := CheckCompletion(key, token, result); err != nil {
 		return err
@@ -178,7 +160,10 @@ func (t *TwoTier) Complete(ctx context.Context, key Key, token Token, result []b
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return t.complete(ctx, key, token, result, now)
+	if t.options.Claims == ClaimsHot {
+		return t.completeHot(ctx, key, token, result, now)
+	}
+	return t.completeDurable(ctx, key, token, result, now)
 }
 
 // Release implements [Store].
@@ -201,7 +186,7 @@ func (t *TwoTier) Peek(ctx context.Context, key Key, now Time) (Record, bool, er
 		return Record{}, false, err
 	}
 	record, ok, err := t.hotTier.peek(ctx, key, now)
-	if err != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
+	if err != nil && (t.options.Claims == ClaimsHot || ctx.Err() != nil) {
 		return Record{}, false, err
 	}
 	if ok {
@@ -214,8 +199,7 @@ func (t *TwoTier) Peek(ctx context.Context, key Key, now Time) (Record, bool, er
 	if t.certainlyNew(key) {
 		return Record{}, false, nil
 	}
-	record, ok, err = t.durableTier.peek(ctx, key, now)
-	return t.markFallback(record), ok, err
+	return t.durableTier.peek(ctx, key, now)
 }
 
 // hotHit answers a claim from an unexpired record in the hot tier. If the record's result is
@@ -253,22 +237,15 @@ func (t *TwoTier) promote(ctx context.Context, key Key, record Record, now Time)
 }
 
 // fetchResult fills in record.Result from the durable tier if the hot tier did not keep it. It
-// returns false if the durable tier has no completion, except under [FailOpen], where only the hot
-// tier may have one.
+// returns false if the durable tier has no completion.
 func (t *TwoTier) fetchResult(ctx context.Context, key Key, record *Record, now Time) (found bool, err error) {
 	if record.Outcome != Done || !record.HasResult || record.Result != nil {
 		return true, nil
 	}
-	open := t.options.FailurePolicy == FailOpen
 	durable, ok, err := t.durableTier.peek(ctx, key, now)
-	switch {
-	case err != nil && open && ctx.Err() == nil:
-		return true, nil // the key is done, even though its result is unavailable
-	case err != nil:
+	if err != nil {
 		return false, fmt.Errorf("fetch the result: %w", err)
-	case ok && durable.Outcome == Done:
-		record.Result = durable.Result
-		return true, nil
 	}
-	return open, nil
+	record.Result = durable.Result
+	return ok && durable.Outcome == Done, nil
 }

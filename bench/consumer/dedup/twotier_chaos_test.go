@@ -23,35 +23,20 @@ const (
 	chaosCall = chaosLease / 2
 )
 
-// A chaosCase lists the failing tiers and the guarantees that must still hold.
+// A chaosCase names the failing tiers. In every case a key has one claim at a time, no claim is lost
+// within its lease, a completed key is never claimed again, and tokens increase.
 type chaosCase struct {
-	claims      dedup.Claims
-	policy      dedup.FailurePolicy
-	fails       string // hot, durable or both
-	exclusive   bool   // one claim of a key at a time
-	never       bool   // a completed key is never claimed again, even after the hot TTL
-	keepsLeases bool   // no claim is lost within its lease
-	increasing  bool   // tokens increase
+	claims dedup.Claims
+	fails  string // hot, durable or both
 }
 
-func (c chaosCase) String() string {
-	return fmt.Sprintf("claims=%s/%s/fails=%s", c.claims, c.policy, c.fails)
-}
+func (c chaosCase) String() string { return fmt.Sprintf("claims=%s/fails=%s", c.claims, c.fails) }
 
 func chaosCases() (cases []chaosCase) {
 	for _, fails := range []string{"hot", "durable", "both"} {
-		for _, policy := range []dedup.FailurePolicy{dedup.FailClosed, dedup.DurableOnly} {
-			cases = append(cases, chaosCase{dedup.ClaimsDurable, policy, fails, true, true, true, true})
-		}
-		cases = append(cases, chaosCase{dedup.ClaimsHot, dedup.FailClosed, fails, true, true, true, true})
+		cases = append(cases, chaosCase{dedup.ClaimsDurable, fails}, chaosCase{dedup.ClaimsHot, fails})
 	}
-	return append(cases,
-		chaosCase{dedup.ClaimsHot, dedup.FailOpen, "durable", true, false, true, true},
-		chaosCase{dedup.ClaimsDurable, dedup.FailOpen, "durable", false, false, false, false},
-		// Failing open gives up mutual exclusion when the claiming tier fails. The TestFailOpen
-		// tests cover the remaining guarantees.
-		chaosCase{dedup.ClaimsHot, dedup.FailOpen, "hot", false, true, false, false},
-	)
+	return cases
 }
 
 // An interval is the start and end time of a TwoTier call.
@@ -225,41 +210,34 @@ func (c *chaos) check() (broken []string) {
 			if i == j || a.key != b.key {
 				continue
 			}
-			if a.token == b.token && c.increasing {
+			if a.token == b.token {
 				failf("two claims of key %s have token %d", a.key, a.token)
 			}
-			if c.increasing && a.claimed.end < b.claimed.start && a.token > b.token {
+			if a.claimed.end < b.claimed.start && a.token > b.token {
 				failf("key %s: token %d and later %d", a.key, a.token, b.token)
 			}
 			free := a.release != nil && a.release.start <= b.claimed.end
 			for _, done := range a.completes {
 				free = free || errors.Is(done.err, dedup.ErrLost) && done.start <= b.claimed.end
 			}
-			if c.exclusive && i < j && b.claimed.end <= a.expires && a.claimed.end <= b.expires && !free {
+			if i < j && b.claimed.end <= a.expires && a.claimed.end <= b.expires && !free {
 				failf("key %s is claimed twice: from %d till %d with token %d, and from %d till %d with token %d",
 					a.key, a.claimed.end, a.expires, a.token, b.claimed.end, b.expires, b.token)
 			}
 			for _, done := range a.completes {
-				remembered := c.never && done.err == nil
-				if !c.never { // only the hot tier's weaker guarantee applies
-					remembered = c.isUncontended(a) && done.end <= a.expires && !errors.Is(done.err, dedup.ErrLost) &&
-						b.claimed.end <= c.firstCompletion(a)+chaosHotTTL
-				}
-				if remembered && b.claimed.start > done.end {
+				if done.err == nil && b.claimed.start > done.end {
 					failf("key %s was completed at %d (%v) and claimed at %d", a.key, done.end, done.err, b.claimed.start)
 				}
 			}
 		}
-		if c.keepsLeases {
-			if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.end <= a.expires {
-				failf("key %s, token %d: Release at %d returned ErrLost, but the lease ends at %d", a.key, a.token,
-					a.release.end, a.expires)
-			}
-			for _, done := range a.completes {
-				if errors.Is(done.err, dedup.ErrLost) && done.end <= a.expires && !c.late(a) {
-					failf("key %s, token %d: Complete at %d returned ErrLost, but the lease ends at %d", a.key, a.token, done.end,
-						a.expires)
-				}
+		if a.release != nil && errors.Is(a.release.err, dedup.ErrLost) && a.release.end <= a.expires {
+			failf("key %s, token %d: Release at %d returned ErrLost, but the lease ends at %d", a.key, a.token,
+				a.release.end, a.expires)
+		}
+		for _, done := range a.completes {
+			if errors.Is(done.err, dedup.ErrLost) && done.end <= a.expires && !c.late(a) {
+				failf("key %s, token %d: Complete at %d returned ErrLost, but the lease ends at %d", a.key, a.token, done.end,
+					a.expires)
 			}
 		}
 	}
@@ -271,51 +249,24 @@ func (c *chaos) check() (broken []string) {
 			}
 			known = true
 			if r := h.release; r != nil && r.err == nil && r.end < s.asked && s.outcome == dedup.InProgress &&
-				c.policy == dedup.FailClosed {
+				(c.claims == dedup.ClaimsHot || c.fails == "durable") { // Otherwise a hot copy may outlast the release.
 				failf("key %s is in progress at %d with token %d, which was released at %d", s.key, s.asked, s.token, r.end)
 			}
-			if s.outcome == dedup.Done && len(h.completes) == 0 && c.policy != dedup.FailOpen {
+			if s.outcome == dedup.Done && len(h.completes) == 0 {
 				failf("key %s is done with token %d, which was not completed", s.key, s.token)
 			}
 		}
-		if s.outcome == dedup.Done && !known && c.policy != dedup.FailOpen {
+		if s.outcome == dedup.Done && !known {
 			failf("key %s is done with token %d, which was never issued", s.key, s.token)
 		}
 	}
 	return broken
 }
 
-// firstCompletion returns the earliest time at which the hot TTL of a's key can have started. The
-// holder of an expired claim may complete the key concurrently, and a second completion does not
-// renew the TTL.
-func (c *chaos) firstCompletion(a *claimHistory) dedup.Time {
-	first := a.completes[0].start
-	for _, b := range c.histories {
-		for _, done := range b.completes {
-			if b.key == a.key && done.end >= a.claimed.start && !errors.Is(done.err, dedup.ErrLost) {
-				first = min(first, done.start)
-			}
-		}
-	}
-	return first
-}
-
-// isUncontended reports whether no other claim of the key overlapped this claim's lease.
-func (c *chaos) isUncontended(a *claimHistory) bool {
-	for _, b := range c.histories {
-		if b != a && b.key == a.key && b.claimed.start <= a.expires && b.expires >= a.claimed.start {
-			return false
-		}
-	}
-	return true
-}
-
-// late reports whether a claim may legitimately be lost within its lease. That happens if failing
-// open granted it after a completion, or if an earlier claim completed near its expiry while the
-// hot tier was failing.
+// late reports whether a claim may legitimately be lost within its lease. That happens if an
+// earlier claim completed near its expiry while the hot tier was failing.
 func (c *chaos) late(a *claimHistory) bool {
-	open := c.policy == dedup.FailOpen
-	if !open && (c.claims != dedup.ClaimsHot || c.fails == "durable") {
+	if c.claims != dedup.ClaimsHot || c.fails == "durable" {
 		return false
 	}
 	for _, b := range c.histories {
@@ -323,7 +274,7 @@ func (c *chaos) late(a *claimHistory) bool {
 			continue
 		}
 		for _, done := range b.completes {
-			if !errors.Is(done.err, dedup.ErrLost) && (open || done.end > b.expires-chaosCall) {
+			if !errors.Is(done.err, dedup.ErrLost) && done.end > b.expires-chaosCall {
 				return true
 			}
 		}
@@ -341,7 +292,7 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, injectBug func(dedup.Cach
 		durable = injectBug(durable)
 	}
 	processes := 1
-	if of.claims == dedup.ClaimsDurable && of.policy != dedup.FailOpen {
+	if of.claims == dedup.ClaimsDurable {
 		processes = 2
 	}
 	var stores []*dedup.TwoTier
@@ -351,13 +302,13 @@ func runChaos(t testing.TB, of chaosCase, seed uint64, injectBug func(dedup.Cach
 		if seed%2 == 0 {
 			reference := newReference(t, lifetimes)
 			fast = reference
-			if of.claims == dedup.ClaimsDurable && of.policy != dedup.FailOpen {
+			if of.claims == dedup.ClaimsDurable {
 				flush = reference.Flush
 			}
 		}
 		stores = append(stores, tiers(t, c.hook(fast, of.fails != "durable"), c.hook(durable, of.fails != "hot"),
 			dedup.TwoTierOptions{
-				Claims: of.claims, HotTTL: chaosHotTTL, FailurePolicy: of.policy,
+				Claims: of.claims, HotTTL: chaosHotTTL,
 			}))
 	}
 	c.run(6, 30, stores, flush)
@@ -401,21 +352,6 @@ func TestTwoTierChaos(t *testing.T) {
 				t.Errorf("too little coverage: %d claims, %d lost, %d faults", claims, lost, faults)
 			}
 		})
-	}
-}
-
-// TestTwoTierChaosRegressions repeats runs in which a completed key was claimed again under fail-open.
-func TestTwoTierChaosRegressions(t *testing.T) {
-	for _, seed := range []uint64{
-		1078671903083503690, // A slow claim copies a completion that is newer than the claim.
-		8000,                // An expired claim is completed after the hot tier recorded a completion.
-		5664803870803487518, // Two claims are completed concurrently, and the first starts the TTL.
-	} {
-		for _, of := range chaosCases() {
-			for _, broken := range runChaos(t, of, seed, nil).check() {
-				t.Errorf("%s, seed %d: %s", of, seed, broken)
-			}
-		}
 	}
 }
 

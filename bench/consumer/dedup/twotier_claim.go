@@ -3,7 +3,6 @@ package dedup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 )
 
@@ -11,7 +10,7 @@ import (
 // claims. It does not cache other processes' claims, because it would not see their release.
 func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, error) {
 	record, ok, hotErr := t.hotTier.peek(ctx, key, now)
-	if hotErr != nil && (t.options.FailurePolicy == FailClosed || ctx.Err() != nil) {
+	if hotErr != nil && ctx.Err() != nil {
 		return Claim{}, hotErr
 	}
 	if ok {
@@ -19,13 +18,7 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 	}
 	claim, err := t.durableTier.claim(ctx, key, now)
 	if err != nil {
-		if t.options.FailurePolicy != FailOpen || ctx.Err() != nil || hotErr != nil {
-			return Claim{}, errors.Join(err, hotErr)
-		}
-		return t.claimWithoutDurable(ctx, key, now, err)
-	}
-	if err := t.durableTier.checkToken(claim); err != nil {
-		return Claim{}, err
+		return Claim{}, errors.Join(err, hotErr)
 	}
 	switch {
 	case hotErr != nil:
@@ -37,42 +30,13 @@ func (t *TwoTier) claimDurable(ctx context.Context, key Key, now Time) (Claim, e
 	return claim, nil
 }
 
-// claimWithoutDurable claims the key in the hot tier after the durable tier returned an error. If
-// the durable tier stored a claim despite the error, that claim expires with its lease.
-func (t *TwoTier) claimWithoutDurable(ctx context.Context, key Key, now Time, down error) (Claim, error) {
-	claim, err := t.hotTier.claim(ctx, key, now)
-	if err != nil {
-		return Claim{}, errors.Join(down, err)
-	}
-	if claim.Outcome != Claimed {
-		return claim, nil
-	}
-	if claim.Token < fallbackBit {
-		if err := t.raiseToken(ctx, key, &claim, fallbackBit, now); err != nil {
-			return Claim{}, errors.Join(down, err, t.dropHotClaim(ctx, key, claim.Token, now))
-		}
-	}
-	t.unprotected.Add(1)
-	return claim, nil
-}
-
 // releaseDurable releases the hot copy first. In the other order it could delete the copy of a
 // newer claim. A leftover copy only delays this process until the lease expires.
 func (t *TwoTier) releaseDurable(ctx context.Context, key Key, token Token, now Time) error {
-	hotErr := t.hotTier.release(ctx, key, token, now)
-	switch {
-	case token >= fallbackBit:
-		return hotErr // a fallback claim has no durable record
-	case hotErr != nil && ctx.Err() != nil:
-		return hotErr
-	case errors.Is(hotErr, ErrLost), t.options.FailurePolicy != FailClosed:
-		hotErr = nil
-	}
-	err := t.durableTier.release(ctx, key, token, now)
-	if errors.Is(err, ErrLost) {
+	if err := t.hotTier.release(ctx, key, token, now); err != nil && ctx.Err() != nil {
 		return err
 	}
-	return errors.Join(err, hotErr)
+	return t.durableTier.release(ctx, key, token, now)
 }
 
 // claimHot implements Claim for ClaimsHot. It claims in the hot tier before it reads the durable
@@ -81,22 +45,12 @@ func (t *TwoTier) releaseDurable(ctx context.Context, key Key, token Token, now 
 func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error) {
 	claim, err := t.hotTier.claim(ctx, key, now)
 	if err != nil {
-		if t.options.FailurePolicy == FailClosed || ctx.Err() != nil {
-			return Claim{}, err
-		}
-		return t.claimWithoutHot(ctx, key, now, err)
+		return Claim{}, err
 	}
 	if claim.Outcome != Claimed {
 		return t.hotHit(ctx, key, claim.asRecord(), now)
 	}
 	if err := t.raiseFirstToken(ctx, key, &claim, now); err != nil {
-		err = errors.Join(err, t.dropHotClaim(ctx, key, claim.Token, now))
-		if t.options.FailurePolicy == FailClosed || ctx.Err() != nil {
-			return Claim{}, err
-		}
-		return t.claimWithoutHot(ctx, key, now, err)
-	}
-	if err := t.hotTier.checkToken(claim); err != nil {
 		return Claim{}, errors.Join(err, t.dropHotClaim(ctx, key, claim.Token, now))
 	}
 	t.learnLease(claim, now)
@@ -105,23 +59,20 @@ func (t *TwoTier) claimHot(ctx context.Context, key Key, now Time) (Claim, error
 	}
 	record, ok, err := t.durableTier.peek(ctx, key, now)
 	switch {
-	case err != nil && t.options.FailurePolicy == FailOpen && ctx.Err() == nil:
-		t.unprotected.Add(1)
-		return claim, nil
 	case err != nil:
 		return Claim{}, errors.Join(err, t.dropHotClaim(ctx, key, claim.Token, now))
 	case !ok:
 		return claim, nil
 	}
-	// The durable tier has a completion or a fallback claim, so give up the hot claim. Releasing
-	// by token leaves any newer hot claim in place.
+	// The durable tier has the key, so give up the hot claim. Releasing by token leaves any newer
+	// hot claim in place.
 	if err := t.dropHotClaim(ctx, key, claim.Token, now); err != nil && ctx.Err() != nil {
 		return Claim{}, err
 	}
 	if record.Outcome == Done {
 		t.promote(ctx, key, record, now)
 	}
-	return t.markFallback(record).asClaim(), nil
+	return record.asClaim(), nil
 }
 
 // raiseFirstToken keeps tokens increasing after the hot tier's counter has restarted. It adds the
@@ -132,32 +83,12 @@ func (t *TwoTier) raiseFirstToken(ctx context.Context, key Key, claim *Claim, no
 	if uint64(claim.Token)+1 >= t.floor.Load() {
 		return nil
 	}
-	return t.raiseToken(ctx, key, claim, Token(now), now)
-}
-
-// claimWithoutHot makes a fallback claim in the durable tier. It updates the filter, so the claim
-// is found after the hot tier recovers.
-func (t *TwoTier) claimWithoutHot(ctx context.Context, key Key, now Time, hotErr error) (Claim, error) {
-	if t.options.Filter != nil {
-		t.options.Filter.Add(key)
-	}
-	claim, err := t.durableTier.claim(ctx, key, now)
+	token := Token(now) + claim.Token // Later hot tokens continue from here.
+	err := t.remember(ctx, key, Record{Outcome: InProgress, Token: token, Expires: claim.Expires, Written: now}, now)
 	if err == nil {
-		err = t.durableTier.checkToken(claim)
+		claim.Token = token
 	}
-	if err != nil {
-		return Claim{}, errors.Join(err, hotErr)
-	}
-	if claim.Outcome != Done {
-		claim.Token |= fallbackBit
-	}
-	for claim.Outcome == Claimed {
-		until := t.fallbackUntil.Load()
-		if until >= int64(claim.Expires) || t.fallbackUntil.CompareAndSwap(until, int64(claim.Expires)) {
-			break
-		}
-	}
-	return claim, nil
+	return err
 }
 
 // dropHotClaim releases an unneeded hot claim, even if ctx has been cancelled.
@@ -168,9 +99,6 @@ func (t *TwoTier) dropHotClaim(ctx context.Context, key Key, token Token, now Ti
 // releaseHot implements Release for ClaimsHot. A key that is missing from the hot tier may already
 // be marked complete in the durable tier.
 func (t *TwoTier) releaseHot(ctx context.Context, key Key, token Token, now Time) error {
-	if token >= fallbackBit {
-		return t.durableTier.release(ctx, key, token&^fallbackBit, now)
-	}
 	_, ok, err := t.hotTier.peek(ctx, key, now)
 	switch {
 	case err != nil:
@@ -237,39 +165,6 @@ func (t *TwoTier) ensureLease(ctx context.Context, key Key, token Token, now Tim
 		return leaseKept, nil
 	}
 	return leaseRenewed, nil
-}
-
-// fallbackBit marks the token of a fallback claim, which one tier issues while the tier that
-// normally issues claims is down. Each tier has its own token counter, so Complete and Release
-// need the bit to choose the tier. Time-based tokens stay below it until the year 2116.
-const fallbackBit Token = 1 << 62
-
-// checkToken rejects a new token that would be mistaken for a fallback token.
-func (t *tier) checkToken(claim Claim) error {
-	if claim.Outcome == Claimed && claim.Token >= fallbackBit {
-		return fmt.Errorf("%s tier: token %d must be below %d: start with smaller tokens, or flush the tier if it is a cache",
-			t.name, claim.Token, fallbackBit)
-	}
-	return nil
-}
-
-// raiseToken adds floor to a hot claim's token. Later hot tokens continue from there.
-func (t *TwoTier) raiseToken(ctx context.Context, key Key, claim *Claim, floor Token, now Time) error {
-	token := floor + claim.Token
-	err := t.remember(ctx, key, Record{Outcome: InProgress, Token: token, Expires: claim.Expires, Written: now}, now)
-	if err == nil {
-		claim.Token = token
-	}
-	return err
-}
-
-// markFallback sets fallbackBit on a durable claim under ClaimsHot, where every durable claim is a
-// fallback.
-func (t *TwoTier) markFallback(record Record) Record {
-	if t.options.Claims == ClaimsHot && record.Outcome == InProgress {
-		record.Token |= fallbackBit
-	}
-	return record
 }
 
 func (r Record) asClaim() Claim {

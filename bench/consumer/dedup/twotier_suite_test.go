@@ -16,9 +16,6 @@ import (
 // tiers returns a two-tier store with the given hot TTL.
 func tiers(t testing.TB, fast dedup.Cache, durable dedup.Store, options dedup.TwoTierOptions) *dedup.TwoTier {
 	t.Helper()
-	if options.FailurePolicy == 0 {
-		options.FailurePolicy = dedup.FailClosed
-	}
 	store, err := dedup.NewTwoTier(fast, durable, options)
 	if err != nil {
 		t.Fatal(err)

@@ -207,7 +207,7 @@ func TestTwoLifetimes(t *testing.T) {
 	}
 	durable := newReference(t, dedup.Lifetimes{Lease: 5, TTL: 4})
 	if _, err := dedup.NewTwoTier(newReference(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: 5, FailurePolicy: dedup.FailClosed,
+		Claims: dedup.ClaimsDurable, HotTTL: 5,
 	}); err == nil {
 		t.Error("a hot TTL above the durable TTL was accepted")
 	}
@@ -476,17 +476,14 @@ func TestTwoTierProcesses(t *testing.T) {
 
 func TestNewTwoTierErrors(t *testing.T) {
 	lifetimes := dedup.Lifetimes{Lease: 5, TTL: 5}
-	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5,
-		FailurePolicy: dedup.FailClosed}
+	good := dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 5}
 	if _, err := dedup.NewTwoTier(newReference(t, lifetimes), newReference(t, lifetimes), good); err != nil {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(*dedup.TwoTierOptions){
-		"no claims":                func(o *dedup.TwoTierOptions) { o.Claims = 0 },
-		"claims 9":                 func(o *dedup.TwoTierOptions) { o.Claims = 9 },
-		"no hot ttl":               func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
-		"no policy":                func(o *dedup.TwoTierOptions) { o.FailurePolicy = 0 },
-		"durable-only, claims hot": func(o *dedup.TwoTierOptions) { o.FailurePolicy = dedup.DurableOnly },
+		"no claims":  func(o *dedup.TwoTierOptions) { o.Claims = 0 },
+		"claims 9":   func(o *dedup.TwoTierOptions) { o.Claims = 9 },
+		"no hot ttl": func(o *dedup.TwoTierOptions) { o.HotTTL = 0 },
 		"filter with ClaimsDurable": func(o *dedup.TwoTierOptions) {
 			o.Claims, o.Filter = dedup.ClaimsDurable, newStub(true)
 		},

@@ -19,7 +19,7 @@ func TestTransactionalTierIsRejected(t *testing.T) {
 	for _, claims := range bothClaims {
 		_, err := dedup.NewTwoTier(newReference(t, lifetimes), inTransaction{newReference(t, lifetimes)},
 			dedup.TwoTierOptions{
-				Claims: claims, HotTTL: 5, FailurePolicy: dedup.FailClosed,
+				Claims: claims, HotTTL: 5,
 			})
 		if err == nil || !strings.Contains(err.Error(), "cannot be a tier") {
 			t.Errorf("claims %s: %v", claims, err)

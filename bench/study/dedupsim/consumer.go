@@ -74,7 +74,7 @@ func (c *consumer) openStore(setup Setup) (dedup.Store, error) {
 		return durable, nil
 	}
 	return dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
-		Claims: dedup.ClaimsDurable, HotTTL: ttl, FailurePolicy: dedup.DurableOnly,
+		Claims: dedup.ClaimsDurable, HotTTL: ttl,
 	})
 }
 

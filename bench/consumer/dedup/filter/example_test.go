@@ -40,7 +40,6 @@ func Example() {
 	warm := filter.NewWarm(set)
 	tiers, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
 		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Filter: warm,
-		FailurePolicy: dedup.FailClosed,
 	})
 	if err != nil {
 		log.Fatal(err)

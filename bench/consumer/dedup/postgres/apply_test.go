@@ -141,8 +141,7 @@ func TestTransactionIsDetected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute,
-		FailurePolicy: dedup.DurableOnly}
+	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute}
 	tx, err := pool.Begin(ctx)
 	if err != nil {
 		t.Fatal(err)

@@ -47,7 +47,6 @@ func main() {
 	memory := must(hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}}))
 	store := must(dedup.NewTwoTier(memory, file, dedup.TwoTierOptions{
 		Claims: dedup.ClaimsDurable, HotTTL: time.Hour,
-		FailurePolicy: dedup.DurableOnly,
 	}))
 
 	send := func(_ context.Context, r *kgo.Record) error {

@@ -75,142 +75,6 @@ var hotTiers = map[string]func(testing.TB, dedup.Lifetimes) dedup.Cache{
 	"reference": func(t testing.TB, l dedup.Lifetimes) dedup.Cache { return newReference(t, l) },
 }
 
-// A fallback claim in one process must never free another process's durable claim, even if their
-// token numbers match.
-func TestFailOpenReleasesOnlyOwnClaim(t *testing.T) {
-	for kind, newHot := range hotTiers {
-		for tokens := range 6 { // how far the durable tier's token counter is ahead of the hot tier's
-			for _, completes := range []bool{false, true} {
-				key := dedup.Key("k")
-				durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
-				for i := range tokens {
-					if _, err := durable.Claim(t.Context(), dedup.Key(fmt.Sprint("other", i)), 1); err != nil {
-						t.Fatal(err)
-					}
-				}
-				link := &flaky{Cache: durable}
-				short := dedup.Lifetimes{Lease: 10, TTL: 100}
-				a := tiers(t, newHot(t, short), link,
-					dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
-				b := tiers(t, newHot(t, short), durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100})
-				if _, err := a.Claim(t.Context(), dedup.Key("warm"), 1); err != nil { // A has seen a token of the durable tier
-					t.Fatal(err)
-				}
-				held, err := b.Claim(t.Context(), key, 2)
-				if err != nil || held.Outcome != dedup.Claimed {
-					t.Fatalf("%+v, %v", held, err)
-				}
-				link.down.Store(true)
-				open, err := a.Claim(t.Context(), key, 2)
-				if err != nil || open.Outcome != dedup.Claimed || open.Token == held.Token {
-					t.Fatalf("%s: %+v, %v, want a claim with a token that is not %d", kind, open, err, held.Token)
-				}
-				link.down.Store(false)
-				if completes {
-					err := a.Complete(t.Context(), key, open.Token, []byte("a"), 3)
-					if err == nil || errors.Is(err, dedup.ErrLost) {
-						t.Errorf("%s: Complete = %v, want an error that the durable tier was not updated", kind, err)
-					}
-				} else if err := a.Release(t.Context(), key, open.Token, 3); err != nil {
-					t.Errorf("%s: release: %v", kind, err)
-				}
-				record, ok, err := durable.Peek(t.Context(), key, 4)
-				if err != nil || !ok || record.Outcome != dedup.InProgress || record.Token != held.Token {
-					t.Errorf("%s, %d tokens ahead, completes %v: the durable tier has %+v, %v, %v, want B's claim",
-						kind, tokens, completes, record, ok, err)
-				}
-				if err := b.Complete(t.Context(), key, held.Token, []byte("b"), 5); err != nil {
-					t.Errorf("%s: B completes within its lease: %v", kind, err)
-				}
-				if completes { // A now learns that its claim was lost
-					if err := a.Complete(t.Context(), key, open.Token, []byte("a"), 6); err != nil && !errors.Is(err, dedup.ErrLost) {
-						t.Error(err)
-					}
-					continue
-				}
-				if claim, err := a.Claim(t.Context(), key, 6); err != nil || claim.Outcome != dedup.Done ||
-					string(claim.Result) != "b" {
-					t.Errorf("%s: A after the release: %+v, %v, want B's completion", kind, claim, err)
-				}
-			}
-		}
-	}
-}
-
-// A fallback claim can be completed after the outage, unless another process completed the key
-// first.
-func TestFailOpenAfterOutage(t *testing.T) {
-	for kind, newHot := range hotTiers {
-		for _, overtaken := range []bool{false, true} {
-			key := dedup.Key("k")
-			durable := &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})}
-			store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
-				dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
-			durable.down.Store(true)
-			claim, err := store.Claim(t.Context(), key, 1)
-			if err != nil || claim.Outcome != dedup.Claimed {
-				t.Fatalf("%+v, %v", claim, err)
-			}
-			durable.down.Store(false)
-			if overtaken {
-				other, err := durable.Cache.Claim(t.Context(), key, 2)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := durable.Cache.Complete(t.Context(), key, other.Token, []byte("other"), 2); err != nil {
-					t.Fatal(err)
-				}
-			}
-			for range 2 { // the same call again changes nothing
-				err = store.Complete(t.Context(), key, claim.Token, []byte("own"), 3)
-				if overtaken != errors.Is(err, dedup.ErrLost) || !overtaken && err != nil {
-					t.Errorf("%s, overtaken %v: %v", kind, overtaken, err)
-				}
-			}
-			want := "own"
-			if overtaken {
-				want = "other"
-			}
-			for now := dedup.Time(4); now < 1000; now += 90 {
-				if claim, err := store.Claim(t.Context(), key, now); err != nil || claim.Outcome != dedup.Done ||
-					string(claim.Result) != want {
-					t.Errorf("%s, overtaken %v, at %d: %+v, %v, want done with %q", kind, overtaken, now, claim, err, want)
-				}
-			}
-		}
-	}
-}
-
-// A durable claim succeeds but its response is lost, so the effect runs under a fallback claim.
-// Complete then reports an error, and the hot tier prevents a duplicate.
-func TestFailOpenLostResponse(t *testing.T) {
-	for kind, newHot := range hotTiers {
-		durable := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000}), after: failsOnce("claim")}
-		store := tiers(t, newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100}), durable,
-			dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: dedup.FailOpen})
-		guard := newGuard(t, store, dedup.FailOpen)
-		guard.now = 1
-		var token dedup.Token
-		verdict, _, err := guard.Do(t.Context(), dedup.Key("k"), func(_ context.Context, got dedup.Token) ([]byte, error) {
-			token = got
-			return nil, nil
-		})
-		if verdict != dedup.Unprotected || err == nil {
-			t.Errorf("%s: %s, %v, want unprotected with the reason", kind, verdict, err)
-		}
-		for _, now := range []dedup.Time{5, 50, 100} { // during and after the lease of the lost claim
-			guard.now = now
-			guard.want("k", dedup.Skipped, forbiddenEffect(t))
-		}
-		// Complete succeeds once the orphaned claim has expired.
-		if err := store.Complete(t.Context(), dedup.Key("k"), token, nil, 100); err != nil {
-			t.Errorf("%s: %v", kind, err)
-		}
-		guard.now = 500
-		guard.want("k", dedup.Skipped, forbiddenEffect(t))
-	}
-}
-
 // When a late completion races with a new claim, whichever starts first wins.
 func TestClaimsHotLateCompletion(t *testing.T) {
 	for kind, newHot := range hotTiers {
@@ -347,94 +211,27 @@ func TestClaimsHotTwoInstances(t *testing.T) {
 	}
 }
 
-// A hot claim and a fallback claim with the same number must be treated as different claims.
-func TestClaimsHotFailOpen(t *testing.T) {
-	for kind, newHot := range hotTiers {
-		for ahead := range 6 {
-			for _, releases := range []bool{false, true} {
-				key := dedup.Key("k")
-				durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
-				for i := range ahead {
-					if _, err := durable.Claim(t.Context(), dedup.Key(fmt.Sprint("other", i)), 1); err != nil {
-						t.Fatal(err)
-					}
-				}
-				fast := &flaky{Cache: newHot(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
-				store := tiers(t, fast, durable,
-					dedup.TwoTierOptions{Claims: dedup.ClaimsHot, HotTTL: 100, FailurePolicy: dedup.FailOpen})
-				a, err := store.Claim(t.Context(), key, 1)
-				if err != nil {
-					t.Fatal(err)
-				}
-				fast.down.Store(true)
-				b, err := store.Claim(t.Context(), key, 2)
-				if err != nil || b.Outcome != dedup.Claimed || b.Token == a.Token {
-					t.Fatalf("%s: %+v, %v, want another claim than %d", kind, b, err, a.Token)
-				}
-				fast.down.Store(false)
-				if releases {
-					if err := store.Release(t.Context(), key, a.Token, 3); err != nil {
-						t.Error(err)
-					}
-				} else if err := store.Complete(t.Context(), key, a.Token, nil, 3); !errors.Is(err, dedup.ErrLost) {
-					t.Errorf("%s, %d ahead: A completes: %v, want ErrLost since B has the key", kind, ahead, err)
-				}
-				if c, err := store.Claim(t.Context(), key, 4); err != nil || c.Outcome != dedup.InProgress || c.Token != b.Token {
-					t.Errorf("%s, %d ahead: %+v, %v, want B's claim", kind, ahead, c, err)
-				}
-				if err := store.Complete(t.Context(), key, b.Token, []byte("b"), 4); err != nil {
-					t.Errorf("%s, %d ahead: B completes: %v", kind, ahead, err)
-				}
-				if c, err := store.Claim(t.Context(), key, 5); err != nil || c.Outcome != dedup.Done || string(c.Result) != "b" {
-					t.Errorf("%s, %d ahead: %+v, %v, want done by B", kind, ahead, c, err)
-				}
-			}
-		}
+// A hot copy that Release could not remove must not keep the key claimed in the durable tier.
+func TestReleaseWithStaleCopy(t *testing.T) {
+	fast := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
+	durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
+	store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100})
+	claim, err := store.Claim(t.Context(), dedup.Key("k"), 1)
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-// A tier whose tokens reach the fallback bit is rejected.
-func TestOversizedTokens(t *testing.T) {
-	lifetimes := dedup.Lifetimes{Lease: 10, TTL: 100}
-	large := dedup.Record{Outcome: dedup.InProgress, Token: 1 << 62, Expires: 1}
-	for _, claims := range bothClaims {
-		fast, durable := newReference(t, lifetimes), newReference(t, lifetimes)
-		of := map[dedup.Claims]*dedup.Reference{dedup.ClaimsHot: fast, dedup.ClaimsDurable: durable}[claims]
-		if err := of.Remember(t.Context(), dedup.Key("large"), large, 0); err != nil {
-			t.Fatal(err)
-		}
-		store := tiers(t, fast, durable, dedup.TwoTierOptions{Claims: claims, HotTTL: 100})
-		if claim, err := store.Claim(t.Context(), dedup.Key("k"), 0); err == nil {
-			t.Errorf("claims %s: %+v", claims, claim)
-		}
+	fast.before = failsOnce("release")
+	if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 2); err != nil {
+		t.Error(err)
 	}
-}
-
-// Under FailClosed, Release reports a hot copy that it could not remove, and can be repeated.
-func TestReleaseReportsStaleCopy(t *testing.T) {
-	for _, policy := range []dedup.FailurePolicy{dedup.FailClosed, dedup.DurableOnly, dedup.FailOpen} {
-		fast := &faulty{Cache: newReference(t, dedup.Lifetimes{Lease: 10, TTL: 100})}
-		durable := newReference(t, dedup.Lifetimes{Lease: 10, TTL: 1000})
-		store := tiers(t, fast, durable,
-			dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: 100, FailurePolicy: policy})
-		claim, err := store.Claim(t.Context(), dedup.Key("k"), 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		fast.before = failsOnce("release")
-		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 2); errors.Is(err,
-			errDown) != (policy == dedup.FailClosed) {
-			t.Errorf("%s: %v", policy, err)
-		}
-		if _, ok, _ := durable.Peek(t.Context(), dedup.Key("k"), 2); ok {
-			t.Errorf("%s: the key is still claimed in the durable tier", policy)
-		}
-		if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 3); err != nil {
-			t.Errorf("%s: again: %v", policy, err)
-		}
-		if again, err := store.Claim(t.Context(), dedup.Key("k"), 3); err != nil || again.Outcome != dedup.Claimed {
-			t.Errorf("%s: %+v, %v, want the key", policy, again, err)
-		}
+	if _, ok, _ := durable.Peek(t.Context(), dedup.Key("k"), 2); ok {
+		t.Error("the key is still claimed in the durable tier")
+	}
+	if err := store.Release(t.Context(), dedup.Key("k"), claim.Token, 3); err != nil {
+		t.Errorf("again: %v", err)
+	}
+	if again, err := store.Claim(t.Context(), dedup.Key("k"), 3); err != nil || again.Outcome != dedup.Claimed {
+		t.Errorf("%+v, %v, want the key", again, err)
 	}
 }
 
