@@ -12,8 +12,8 @@ import (
 // Choose a timeout well below half the lease.
 //
 // A timed-out claim may have succeeded, in which case the key stays blocked until its lease
-// expires. The store must honour contexts. For a [TwoTier], set the timeouts in [TwoTierOptions]
-// instead.
+// expires. The store must honour contexts. For a [TwoTier], wrap the durable tier and set
+// TwoTierOptions.HotTimeout.
 func WithTimeout(store Store, timeout time.Duration) (Store, error) {
 	switch {
 	case store == nil:

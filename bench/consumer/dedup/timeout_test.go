@@ -203,8 +203,12 @@ func TestTwoTierHangs(t *testing.T) {
 			lifetimes := dedup.Lifetimes{Lease: 50, TTL: 100}
 			fast := &hangingStore{Cache: newReference(t, lifetimes)}
 			durable := &hangingStore{Cache: newReference(t, lifetimes)}
-			store := tiers(t, fast, durable, dedup.TwoTierOptions{
-				Claims: row.claims, HotTTL: 100, HotTimeout: shortTimeout, DurableTimeout: shortTimeout,
+			bounded, err := dedup.WithTimeout(durable, shortTimeout)
+			if err != nil {
+				t.Fatal(err)
+			}
+			store := tiers(t, fast, bounded, dedup.TwoTierOptions{
+				Claims: row.claims, HotTTL: 100, HotTimeout: shortTimeout,
 			})
 			tier := fast
 			if row.hangs == "durable" {

@@ -33,7 +33,6 @@ type TwoTier struct {
 	hot                  Cache
 	hotTier, durableTier tier
 	options              TwoTierOptions
-	filterSaved          atomic.Uint64
 	floor                atomic.Uint64 // time of the first claim plus 1, or 0 before it; see raiseFirstToken
 	lease                atomic.Int64  // the hot tier's lease; 0 until known
 }
@@ -46,10 +45,10 @@ type TwoTierOptions struct {
 	HotTTL time.Duration
 	// Filter optionally saves durable reads for new keys. It requires ClaimsHot.
 	Filter Prefilter
-	// HotTimeout and DurableTimeout limit each call to a tier, or are 0 for no limit. If a tier
-	// hangs, each new message times out twice, so keep twice the timeout well below half the
-	// lease. Typical values are 10 ms for a remote hot tier and 1 s for a durable tier.
-	HotTimeout, DurableTimeout time.Duration
+	// HotTimeout limits each call to a remote hot tier, or is 0 for no limit. If the tier hangs, each
+	// new message times out twice, so keep it far below the lease, e.g. at 10 ms. For the durable
+	// tier, use [WithTimeout].
+	HotTimeout time.Duration
 }
 
 // Claims selects the tier that arbitrates claims.
@@ -100,7 +99,7 @@ func NewTwoTier(hot Cache, durable Store, options TwoTierOptions) (*TwoTier, err
 	t := &TwoTier{
 		hot: hot, options: options,
 		hotTier:     tier{name: "hot", store: hot, timeout: options.HotTimeout},
-		durableTier: tier{name: "durable", store: durable, timeout: options.DurableTimeout},
+		durableTier: tier{name: "durable", store: durable},
 	}
 	if known, ok := capability[hasLifetimes](hot); ok {
 		t.lease.Store(int64(known.Lifetimes().Lease))
@@ -132,8 +131,8 @@ func (o TwoTierOptions) validate() error {
 		return errors.New("claims: choose ClaimsDurable (several processes) or ClaimsHot (one process per key)")
 	case o.HotTTL <= 0:
 		return fmt.Errorf("hot ttl %s: must be positive", o.HotTTL)
-	case o.HotTimeout < 0 || o.DurableTimeout < 0:
-		return fmt.Errorf("timeouts %s and %s: must not be negative", o.HotTimeout, o.DurableTimeout)
+	case o.HotTimeout < 0:
+		return fmt.Errorf("hot timeout %s: must not be negative", o.HotTimeout)
 	case o.Filter != nil && o.Claims == ClaimsDurable:
 		return errors.New("filter: not supported with ClaimsDurable: remove it or use ClaimsHot")
 	}
@@ -219,11 +218,7 @@ func (t *TwoTier) hotHit(ctx context.Context, key Key, record Record, now Time) 
 // certainlyNew reports whether the filter proves that the key is not in the durable tier.
 func (t *TwoTier) certainlyNew(key Key) bool {
 	filter := t.options.Filter
-	if filter == nil || !filter.Trusted() || filter.MayContain(key) {
-		return false
-	}
-	t.filterSaved.Add(1)
-	return true
+	return filter != nil && filter.Trusted() && !filter.MayContain(key)
 }
 
 // promote copies a completion to the hot tier. The hot TTL starts again, so a burst of redeliveries

@@ -318,10 +318,19 @@ func TestTwoTierCompleteAgain(t *testing.T) {
 	}
 }
 
+func durableReads(calls []string) (n int) {
+	for _, call := range calls {
+		if call == "durable peek" {
+			n++
+		}
+	}
+	return n
+}
+
 // A filter changes the number of reads but never the outcomes, even if wiped or untrusted.
 func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 	const messages = 400
-	run := func(filter *stub, wipe bool) (sent []string, stats dedup.TwoTierStats) {
+	run := func(filter *stub, wipe bool) (sent []string, reads int) {
 		p := newPair(t, dedup.ClaimsHot, func(o *dedup.TwoTierOptions) {
 			if filter != nil {
 				o.Filter = filter
@@ -335,26 +344,22 @@ func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 				filter.wipe()
 			}
 		}
-		return sent, p.Stats()
+		return sent, durableReads(p.calls)
 	}
 	want, plain := run(nil, false)
 	if len(want) != messages {
 		t.Fatalf("%d sends of %d messages", len(want), messages)
 	}
-	reads := map[string]uint64{"none": plain.Durable.Reads}
+	reads := map[string]int{"none": plain}
 	for name, row := range map[string]struct {
 		filter *stub
 		wipe   bool
 	}{"warm": {newStub(true), false}, "wiped": {newStub(true), true}, "untrusted": {newStub(false), false}} {
-		got, stats := run(row.filter, row.wipe)
+		got, n := run(row.filter, row.wipe)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("filter %s changes the outcome (-none +%s):\n%s", name, name, diff)
 		}
-		if stats.Durable.Reads+stats.FilterSaved != plain.Durable.Reads {
-			t.Errorf("filter %s: %d reads and %d saved, want %d in all",
-				name, stats.Durable.Reads, stats.FilterSaved, plain.Durable.Reads)
-		}
-		reads[name] = stats.Durable.Reads
+		reads[name] = n
 	}
 	p := newPair(t, dedup.ClaimsHot, func(o *dedup.TwoTierOptions) { o.Filter = newStub(true) })
 	if got := callsOf(&p.calls, func() { _, _, _ = p.Peek(t.Context(), dedup.Key("new"), 0) }); !slices.Equal(got,
@@ -364,16 +369,17 @@ func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 	if reads["untrusted"] != reads["none"] || !(reads["warm"] < reads["wiped"] && reads["wiped"] < reads["none"]) {
 		t.Errorf("durable reads %v, want warm < wiped < none = untrusted", reads)
 	}
-	if reads["warm"] != plain.Durable.Reads-messages {
+	if reads["warm"] != plain-messages {
 		t.Errorf("%d durable reads with a warm filter, want one for each of %d new messages less than %d",
-			reads["warm"], messages, plain.Durable.Reads)
+			reads["warm"], messages, plain)
 	}
 }
 
 // Results are fetched from the durable tier only if they exist and the hot tier lacks them.
 func TestTwoTierFetchesResults(t *testing.T) {
 	for _, claims := range bothClaims {
-		durable := newReference(t, dedup.Lifetimes{Lease: 5})
+		var calls []string
+		durable := &flaky{Cache: newReference(t, dedup.Lifetimes{Lease: 5}), name: "durable", calls: &calls}
 		p := &pair{t: t, TwoTier: tiers(t, newTable(t, dedup.Lifetimes{Lease: 5, TTL: 5}), durable,
 			dedup.TwoTierOptions{Claims: claims, HotTTL: 5})}
 		for _, result := range []string{"", "ch_1"} {
@@ -382,11 +388,11 @@ func TestTwoTierFetchesResults(t *testing.T) {
 			if err := p.Complete(t.Context(), dedup.Key(key), claim.Token, []byte(result), 0); err != nil {
 				t.Fatal(err)
 			}
-			before := p.Stats().Durable.Reads
+			calls = nil
 			if claim := p.claim(key, 1); claim.Outcome != dedup.Done || string(claim.Result) != result {
 				t.Errorf("claims %s: %s with %q, want done with %q", claims, claim.Outcome, claim.Result, result)
 			}
-			if got, want := p.Stats().Durable.Reads-before, uint64(min(len(result), 1)); got != want {
+			if got, want := durableReads(calls), min(len(result), 1); got != want {
 				t.Errorf("claims %s: %d durable reads for result %q, want %d", claims, got, result, want)
 			}
 		}
@@ -489,7 +495,7 @@ func TestNewTwoTierErrors(t *testing.T) {
 		},
 		"hot TTL above durable TTL":  func(o *dedup.TwoTierOptions) { o.HotTTL = 6 },
 		"hot ttl below the hot tier": func(o *dedup.TwoTierOptions) { o.HotTTL = 4 },
-		"timeouts below 0":           func(o *dedup.TwoTierOptions) { o.HotTimeout, o.DurableTimeout = time.Second, -1 },
+		"timeout below 0":            func(o *dedup.TwoTierOptions) { o.HotTimeout = -1 },
 	} {
 		options := good
 		change(&options)

@@ -14,6 +14,17 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
+// countingStore counts the reads of a store.
+type countingStore struct {
+	dedup.Store
+	reads int
+}
+
+func (s *countingStore) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	s.reads++
+	return s.Store.Peek(ctx, key, now)
+}
+
 // A filter saves the durable read for most new messages. Rebuild it after each start. Until then,
 // every key is looked up.
 func Example() {
@@ -38,7 +49,8 @@ func Example() {
 		log.Fatal(err)
 	}
 	warm := filter.NewWarm(set)
-	tiers, err := dedup.NewTwoTier(fast, durable, dedup.TwoTierOptions{
+	counted := &countingStore{Store: durable}
+	tiers, err := dedup.NewTwoTier(fast, counted, dedup.TwoTierOptions{
 		Claims: dedup.ClaimsHot, HotTTL: time.Hour, Filter: warm,
 	})
 	if err != nil {
@@ -52,9 +64,7 @@ func Example() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		stats := tiers.Stats()
-		fmt.Printf("%s %s: trusted %v, %d reads, %d saved\n",
-			id, claim.Outcome, warm.Trusted(), stats.Durable.Reads, stats.FilterSaved)
+		fmt.Printf("%s %s: trusted %v, %d reads\n", id, claim.Outcome, warm.Trusted(), counted.reads)
 	}
 	apply("p1")
 	if err := warm.Rebuild(ctx, durable.Keys(ctx)); err != nil {
@@ -65,8 +75,8 @@ func Example() {
 	fast.Flush() // as a restart does
 	apply("p1")
 	// Output:
-	// p1 claimed: trusted false, 1 reads, 0 saved
-	// p2 claimed: trusted true, 1 reads, 1 saved
-	// p3 claimed: trusted true, 1 reads, 2 saved
-	// p1 done: trusted true, 2 reads, 2 saved
+	// p1 claimed: trusted false, 1 reads
+	// p2 claimed: trusted true, 1 reads
+	// p3 claimed: trusted true, 1 reads
+	// p1 done: trusted true, 2 reads
 }

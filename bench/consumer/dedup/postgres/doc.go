@@ -13,9 +13,9 @@
 //
 // # Operation
 //
-// The driver waits as long as the context allows. Use [dedup.WithTimeout] or a TwoTier's
-// DurableTimeout, typically one second. The DSN settings connect_timeout, statement_timeout and
-// lock_timeout do not cover a hung server or an exhausted pool.
+// The driver waits as long as the context allows. Use [dedup.WithTimeout], typically with one
+// second. The DSN settings connect_timeout, statement_timeout and lock_timeout do not cover a hung
+// server or an exhausted pool.
 //
 // Call [Store.Sweep] periodically, or the table grows without bound.
 //
