@@ -2,9 +2,9 @@
 //
 //	store, err := bolt.Open("claims.db", bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
 //
-// Duplicates need only a read. Concurrent writes share a transaction and its two syncs. If the
-// file cannot grow, writes fail with [dedup.ErrFull]. The file never shrinks unless it is
-// compacted with the bbolt command.
+// Duplicates need only a read. Each write is a transaction with two syncs, and writes run one at a
+// time, so use [Store.ClaimBatch] for throughput. If the file cannot grow, writes fail with
+// [dedup.ErrFull]. The file never shrinks unless it is compacted with the bbolt command.
 //
 // # File format
 //
@@ -23,17 +23,9 @@
 //
 // # Corruption
 //
-// bbolt checksums only its two meta pages, so this package adds further checks:
+// bbolt checksums only its two meta pages. Each read therefore verifies the record's checksum or, for
+// a missing key, its neighbours' checksums and order. A corrupt record fails only nearby keys.
 //
-//	Open        the page tree and free list, with bbolt's Tx.Check; this reads the whole file
-//	each read   the record's checksum or, for a missing key, its neighbours' checksums and order
-//	Check       all checksums and the record count
-//
-// A corrupt record fails only nearby keys. A panic or memory fault in bbolt disables the store.
-//
-// Nothing detects a valid but stale page, a rollback to the older meta page, or a changed token
-// sequence. Only [Store.Check] detects records dropped from the end of a leaf. bbolt does not
-// guard against a branch page that points to itself or an ancestor, so such a file crashes the
-// process with a stack overflow. A free list that is corrupted while the file is open can stall
-// the next write for minutes.
+// This package does not check the structure of the file. A damaged or missing page can crash the
+// process or hide records, so run "bbolt check" after a disk fault or a restore.
 package bolt

@@ -3,95 +3,16 @@
 package bolt_test
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
-
-	"go.etcd.io/bbolt"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 )
-
-// BenchmarkGroupCommit compares concurrent claims with bbolt's Update and Batch. claims/commit is
-// the mean group size.
-func BenchmarkGroupCommit(b *testing.B) {
-	for _, goroutines := range []int{1, 8, 64} {
-		name := func(store string) string { return fmt.Sprintf("store=%s/goroutines=%d", store, goroutines) }
-		b.Run(name("bolt"), func(b *testing.B) {
-			store, err := bolt.Open(filepath.Join(b.TempDir(), "claims"),
-				bolt.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute}})
-			if err != nil {
-				b.Fatal(err)
-			}
-			defer store.Close()
-			share(b, goroutines, func(key []byte) error {
-				_, err := store.Claim(context.Background(), key, 1)
-				return err
-			})
-			stats, err := store.Stats()
-			if err != nil {
-				b.Fatal(err)
-			}
-			b.ReportMetric(float64(stats.Writes)/float64(stats.Commits), "claims/commit")
-		})
-		for _, peer := range []struct {
-			name  string
-			write func(*bbolt.DB, func(*bbolt.Tx) error) error
-		}{
-			{"bbolt-update", (*bbolt.DB).Update},
-			{"bbolt-batch", (*bbolt.DB).Batch},
-		} {
-			b.Run(name(peer.name), func(b *testing.B) {
-				db, err := bbolt.Open(filepath.Join(b.TempDir(), "claims"), 0o600, nil)
-				if err != nil {
-					b.Fatal(err)
-				}
-				defer db.Close()
-				create := func(tx *bbolt.Tx) error { _, err := tx.CreateBucket([]byte("records")); return err }
-				if err := db.Update(create); err != nil {
-					b.Fatal(err)
-				}
-				var value [17]byte
-				share(b, goroutines, func(key []byte) error {
-					return peer.write(db, func(tx *bbolt.Tx) error {
-						return tx.Bucket([]byte("records")).Put(key, value[:])
-					})
-				})
-			})
-		}
-	}
-}
-
-// share divides the benchmark's iterations among goroutines, with a new key for each.
-func share(b *testing.B, goroutines int, do func(key []byte) error) {
-	b.Helper()
-	var next atomic.Int64
-	var wg sync.WaitGroup
-	b.ResetTimer()
-	for range goroutines {
-		wg.Go(func() {
-			for {
-				i := next.Add(1)
-				if i > int64(b.N) {
-					return
-				}
-				if err := do(paymentID(uint64(i))); err != nil {
-					b.Error(err)
-					return
-				}
-			}
-		})
-	}
-	wg.Wait()
-	b.StopTimer()
-	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "claims/s")
-}
 
 // BenchmarkSweep times the deletion of a tenth of the records, per record deleted.
 func BenchmarkSweep(b *testing.B) {
@@ -124,12 +45,7 @@ func BenchmarkFileSize(b *testing.B) {
 						b.Fatal(err)
 					}
 				}
-				stats, err := store.Stats()
-				if err != nil || stats.Records != n {
-					b.Fatal(stats, err)
-				}
-				b.ReportMetric(float64(stats.Bytes)/float64(n), "B/entry")
-				b.ReportMetric(float64(stats.Bytes-stats.FreeBytes)/float64(n), "B/entry-used")
+				b.ReportMetric(float64(store.Bytes())/float64(n), "B/entry")
 				_ = store.Close()
 			}
 		})
@@ -148,11 +64,7 @@ func BenchmarkFileSize(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			stats, err := store.Stats()
-			if err != nil {
-				b.Fatal(err)
-			}
-			b.ReportMetric(float64(stats.Bytes)/float64(stats.Records), "B/entry")
+			b.ReportMetric(float64(store.Bytes())/float64(store.Len()), "B/entry")
 			_ = store.Close()
 		}
 	})

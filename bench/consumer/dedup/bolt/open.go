@@ -52,17 +52,12 @@ type Options struct {
 // A Store is a [dedup.BatchStore] backed by a bbolt file.
 type Store struct {
 	db        *bbolt.DB
-	file      *os.File // the file that db uses
 	lifetimes dedup.Lifetimes
 	swept     func(dedup.Key)
 
-	group    group
-	fatalErr atomic.Pointer[error] // the first fatal error
-	broken   chan struct{}         // closed when fatalErr is set
-	beginMu  sync.Mutex
-	locked   atomic.Bool // bbolt panicked while holding its locks
+	writeMu  sync.Mutex // held until a failed commit has set fatalErr, so that no write follows it
+	fatalErr atomic.Pointer[error]
 
-	stats   counters
 	sweepMu sync.Mutex
 	sweepAt []byte // key at which the next sweep resumes
 }
@@ -70,7 +65,7 @@ type Store struct {
 var _ dedup.BatchStore = (*Store)(nil)
 
 // Open opens a store, creating the file with mode 0600 if necessary. It fails if the file is in
-// use, truncated, or not a dedup store of this version.
+// use, or is not a dedup store of this version.
 func Open(path string, options Options) (*Store, error) {
 	if err := options.Lifetimes.Validate(); err != nil {
 		return nil, fmt.Errorf("dedup store %s: %w", path, err)
@@ -81,70 +76,21 @@ func Open(path string, options Options) (*Store, error) {
 		options.LockTimeout = DefaultLockTimeout
 	}
 
-	s := &Store{
-		lifetimes: options.Lifetimes, swept: options.Swept, broken: make(chan struct{}),
-	}
-	err = checkFile(path, options)
-	if err == nil {
-		err = protect(func() (err error) {
-			s.db, err = bbolt.Open(path, 0o600, options.bolt(&s.file, false))
-			if err != nil {
-				return err
-			}
-			return s.checkBuckets()
-		})
-	}
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{
+		Timeout: options.LockTimeout, NoSync: options.NoSync, FreelistType: bbolt.FreelistMapType,
+	})
 	if err != nil {
-		_ = forceClose(s.db, s.file)
 		return nil, fmt.Errorf("dedup store %s: %w", path, explainOpen(err, options))
 	}
-	if created && !options.NoSync {
-		if err := syncDir(filepath.Dir(path)); err != nil {
-			_ = forceClose(s.db, s.file)
-			return nil, fmt.Errorf("dedup store %s: sync directory: %w", path, err)
-		}
+	s := &Store{db: db, lifetimes: options.Lifetimes, swept: options.Swept}
+	err = s.checkBuckets()
+	if err == nil && created && !options.NoSync {
+		err = syncDir(filepath.Dir(path))
 	}
-	s.group.start(s.commit, s.broken)
+	if err != nil {
+		return nil, fmt.Errorf("dedup store %s: %w", path, errors.Join(err, db.Close()))
+	}
 	return s, nil
-}
-
-// bolt returns the bbolt options. They save the opened file in *file, so that it can be unlocked
-// if bbolt panics.
-func (o Options) bolt(file **os.File, readOnly bool) *bbolt.Options {
-	return &bbolt.Options{
-		Timeout:  o.LockTimeout,
-		ReadOnly: readOnly, PreLoadFreelist: true,
-		NoSync:       o.NoSync,
-		FreelistType: bbolt.FreelistMapType,
-		OpenFile: func(name string, flag int, mode os.FileMode) (f *os.File, err error) {
-			*file, err = os.OpenFile(name, flag, mode)
-			return *file, err
-		},
-	}
-}
-
-// checkFile verifies an existing file read-only, so that a corrupt or unrelated file is never
-// modified.
-func checkFile(path string, options Options) error {
-	if info, err := os.Stat(path); err != nil || info.Size() == 0 {
-		return nil // Open creates the file or reports the error
-	}
-	var file *os.File
-	var db *bbolt.DB
-	err := protect(func() (err error) {
-		if db, err = bbolt.Open(path, 0, options.bolt(&file, true)); err != nil {
-			return err
-		}
-		info, err := file.Stat()
-		if err != nil {
-			return err
-		}
-		if err := db.View(func(tx *bbolt.Tx) error { return checkPages(tx, info.Size()) }); err != nil {
-			return &damagedError{err}
-		}
-		return nil
-	})
-	return errors.Join(err, forceClose(db, file))
 }
 
 // checkBuckets initialises an empty file, or verifies the format of an existing one.
@@ -211,44 +157,10 @@ func syncDir(path string) error {
 	return errors.Join(err, dir.Close())
 }
 
-// Close finishes pending writes and closes the file. It may be called more than once.
-//
-// A transaction on a corrupt file can hang. Close then waits up to two seconds and releases the
-// file lock anyway. The memory mapping remains until the process exits.
+// Close waits for running transactions and closes the file. It may be called more than once.
 func (s *Store) Close() error {
-	first, ended := s.group.stop()
-	if !first {
-		return nil
-	}
-	if ended && s.fatalError() == nil {
-		if err := protect(s.db.Close); err != nil {
-			return fmt.Errorf("closing the dedup store: %w", err)
-		}
-		return nil
-	}
-	if err := forceClose(s.db, s.file); err != nil {
+	if err := s.db.Close(); err != nil {
 		return fmt.Errorf("closing the dedup store: %w", err)
 	}
 	return nil
-}
-
-// forceClose releases the file lock even if bbolt hangs or panics. db and file may be nil.
-func forceClose(db *bbolt.DB, file *os.File) error {
-	var err error
-	if db != nil {
-		closed := make(chan error, 1)
-		go func() { closed <- protect(db.Close) }()
-		select {
-		case err = <-closed:
-		case <-time.After(hangTimeout):
-			err = fmt.Errorf("a transaction hung for %s: the file is unlocked but remains mapped", hangTimeout)
-		}
-	}
-	if file != nil {
-		unlock(file) // the mapping would keep the lock after the file is closed
-		if closeErr := file.Close(); err == nil && !errors.Is(closeErr, os.ErrClosed) {
-			err = closeErr
-		}
-	}
-	return err
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -34,22 +33,15 @@ func (s *Store) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup
 	if err := errors.Join(dedup.CheckKey(key), dedup.CheckTime(now)); err != nil {
 		return dedup.Claim{}, err
 	}
-	claim, settled, err := s.lookup(key, now)
-	if err != nil || settled {
-		return claim, err
-	}
-	err = s.write(ctx, func(records *bbolt.Bucket) (err error) {
-		claim, err = s.claim(records, key, now)
-		return err
-	})
-	if err != nil {
+	var claims [1]dedup.Claim
+	if err := s.claimAll(ctx, []dedup.Key{key}, now, claims[:]); err != nil {
 		return dedup.Claim{}, err
 	}
-	return claim, nil
+	return claims[0], nil
 }
 
-// ClaimBatch implements [dedup.BatchStore] with at most one write transaction. A corrupt record
-// fails only its own key.
+// ClaimBatch implements [dedup.BatchStore] with at most one write transaction. After an error, no
+// key is claimed.
 func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
 	clear(claims)
 	if err := ctx.Err(); err != nil {
@@ -58,90 +50,42 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 	if err := errors.Join(dedup.CheckBatch(keys, claims), dedup.CheckTime(now)); err != nil {
 		return err
 	}
-	var refused batchErrors
-	open := make([]int, 0, len(keys)) // indexes of keys that need a write
+	err := s.claimAll(ctx, keys, now, claims)
+	if err != nil {
+		clear(claims)
+	}
+	return err
+}
+
+// claimAll answers duplicates from a read transaction, and claims the other keys in a write transaction.
+// A record that it reads may not be synced yet, but then the call that wrote it has not returned either.
+func (s *Store) claimAll(ctx context.Context, keys []dedup.Key, now dedup.Time, claims []dedup.Claim) error {
+	var free []int // indexes of the keys without a live record
 	err := s.view(func(records *bbolt.Bucket) error {
 		for i, key := range keys {
 			r, found, err := get(records, key)
 			switch {
 			case err != nil:
-				refused.add(err)
-			case isLive(r, found, now):
+				return err
+			case found && !dedup.Expired(r.Expires, now):
 				claims[i] = claimFor(r)
 			default:
-				open = append(open, i)
+				free = append(free, i)
 			}
 		}
 		return nil
 	})
-	if err != nil || len(open) == 0 {
-		return errors.Join(err, refused.summary(len(keys)))
-	}
-	answers := make([]dedup.Claim, len(open)) // separate from claims, which a hung transaction must not modify later
-	var late batchErrors
-	err = s.write(ctx, func(records *bbolt.Bucket) error {
-		for n, i := range open {
-			claim, err := s.claim(records, keys[i], now)
-			if err != nil {
-				late.add(err)
-				continue
-			}
-			answers[n] = claim
-		}
-		return nil
-	})
-	if err != nil {
+	if err != nil || len(free) == 0 {
 		return err
 	}
-	for n, i := range open {
-		claims[i] = answers[n]
-	}
-	refused.n += late.n
-	if refused.first == nil {
-		refused.first = late.first
-	}
-	return refused.summary(len(keys))
-}
-
-type batchErrors struct {
-	n     int
-	first error
-}
-
-func (r *batchErrors) add(err error) {
-	if r.n++; r.n == 1 {
-		r.first = err
-	}
-}
-
-// summary returns one error for a batch with the given number of keys, or nil if no key failed.
-func (r *batchErrors) summary(keys int) error {
-	if r.n == 0 {
-		return nil
-	}
-	return fmt.Errorf("claim %d keys in a batch, of which %d failed: %w", keys, r.n, r.first)
-}
-
-// lookup tries to answer a claim with a read transaction, and settled reports whether it could.
-// The record that it reads may not be synced yet, but then the call that wrote it has not returned
-// either.
-func (s *Store) lookup(key dedup.Key, now dedup.Time) (claim dedup.Claim, settled bool, err error) {
-	err = s.view(func(records *bbolt.Bucket) error {
-		r, found, err := get(records, key)
-		if err != nil {
-			return err
-		}
-		if settled = isLive(r, found, now); settled {
-			claim = claimFor(r)
+	return s.write(ctx, func(records *bbolt.Bucket) (err error) {
+		for _, i := range free {
+			if claims[i], err = s.claim(records, keys[i], now); err != nil {
+				return err
+			}
 		}
 		return nil
 	})
-	return claim, settled, err
-}
-
-// isLive reports whether a lookup found an unexpired record, so that a claim needs no write.
-func isLive(r dedup.Record, found bool, now dedup.Time) bool {
-	return found && !dedup.Expired(r.Expires, now)
 }
 
 // claim claims a key inside a write transaction.
@@ -241,55 +185,21 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (record
 	return record, ok, err
 }
 
-// write runs do in the next transaction and returns once it is committed to disk.
-func (s *Store) write(ctx context.Context, do func(records *bbolt.Bucket) error) error {
-	if err := s.fatalError(); err != nil {
-		return err
-	}
-	err := s.group.submit(ctx, do)
-	if errors.Is(err, errHangs) {
-		return s.fatalError()
-	}
-	return err
-}
-
-// Stats describes a store's contents and its activity since Open.
-type Stats struct {
-	Records   int   // includes expired records until they are swept
-	Bytes     int64 // file size, including free pages
-	FreeBytes int64 // size of the free pages
-	Commits   int64 // transactions, two syncs each
-	Writes    int64 // requests in those transactions
-	Failures  int64 // transactions that failed
-
-	// Unreadable is the number of corrupt records found by the last sweep.
-	Unreadable int64
-}
-
-// Stats returns the current statistics.
-func (s *Store) Stats() (Stats, error) {
-	stats := Stats{
-		Commits: s.stats.commits.Load(), Writes: s.stats.writes.Load(), Failures: s.stats.failures.Load(),
-		Unreadable: s.stats.unreadable.Load(),
-	}
-	err := s.view(func(records *bbolt.Bucket) error {
-		tx := records.Tx()
-		stats.Records = int(tx.Bucket(headerBucket).Sequence())
-		stats.Bytes = tx.Size()
-		stats.FreeBytes = int64(s.db.Stats().FreePageN) * int64(s.db.Info().PageSize)
+// Len returns the number of records, including expired records that have not been swept. It returns 0
+// after Close.
+func (s *Store) Len() (n int) {
+	_ = s.view(func(records *bbolt.Bucket) error {
+		n = int(records.Tx().Bucket(headerBucket).Sequence())
 		return nil
 	})
-	return stats, err
+	return n
 }
 
-// Len returns the number of records held, or 0 after Close.
-func (s *Store) Len() int {
-	stats, _ := s.Stats()
-	return stats.Records
-}
-
-// Bytes returns the size of the file, or 0 after Close.
-func (s *Store) Bytes() int64 {
-	stats, _ := s.Stats()
-	return stats.Bytes
+// Bytes returns the size of the database, including free pages. It returns 0 after Close.
+func (s *Store) Bytes() (size int64) {
+	_ = s.view(func(records *bbolt.Bucket) error {
+		size = records.Tx().Size()
+		return nil
+	})
+	return size
 }

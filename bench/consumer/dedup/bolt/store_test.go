@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -222,9 +223,9 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// Concurrent claims must share transactions and still have one winner per key.
-func TestGroupsShareCommits(t *testing.T) {
-	store := reopen(t, filepath.Join(t.TempDir(), "claims"), bolt.Options{Lifetimes: short})
+// Concurrent claims must have one winner per key, each with its own token.
+func TestConcurrentClaims(t *testing.T) {
+	store, _ := create(t, bolt.Options{Lifetimes: short})
 	const goroutines, rounds = 32, 40
 	var mu sync.Mutex
 	winners := make(map[string]int)
@@ -259,53 +260,46 @@ func TestGroupsShareCommits(t *testing.T) {
 			t.Errorf("%s: %d winners", key, n)
 		}
 	}
-	stats, err := store.Stats()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if stats.Records != want {
-		t.Errorf("%d records, want %d", stats.Records, want)
-	}
-	if share := float64(stats.Writes) / float64(stats.Commits); share < 2 {
-		t.Errorf("only %.1f writes per commit, want group commits", share)
+	if n := store.Len(); n != want {
+		t.Errorf("%d records, want %d", n, want)
 	}
 }
 
 // Claiming a live record must not start a write transaction.
 func TestDuplicatesDoNotWrite(t *testing.T) {
-	store, _ := create(t, bolt.Options{Lifetimes: short})
+	store, path := create(t, bolt.Options{Lifetimes: short})
 	key := dedup.Key("p1")
 	claim, err := store.Claim(ctx, key, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	commits := func() int64 {
-		stats, err := store.Stats()
+	contents := func() string { // Every commit changes a meta page.
+		file, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return stats.Commits
+		return string(file)
 	}
-	before := commits()
+	before := contents()
 	if again, err := store.Claim(ctx, key, 10); err != nil || again.Outcome != dedup.InProgress {
 		t.Fatal(again, err)
 	}
-	if commits() != before {
+	if contents() != before {
 		t.Error("claiming an in-progress key caused a write")
 	}
 	if err := store.Complete(ctx, key, claim.Token, nil, 5); err != nil {
 		t.Fatal(err)
 	}
-	before = commits()
+	before = contents()
 	if again, err := store.Claim(ctx, key, 105); err != nil || again.Outcome != dedup.Done {
 		t.Fatal(again, err)
 	}
-	if commits() != before {
+	if contents() != before {
 		t.Error("claiming a completed key caused a write")
 	}
 }
 
-// A claim that is cancelled while queued must leave no record.
+// A claim that is cancelled before its write must leave no record.
 func TestContext(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: short})
 	gone, cancel := context.WithCancel(ctx)
@@ -335,7 +329,7 @@ func TestContext(t *testing.T) {
 	t.Logf("%d claimed, %d cancelled", claimed, cancelled)
 }
 
-// Close finishes queued calls, rejects later ones and can be repeated.
+// Close finishes running calls, rejects later ones and can be repeated.
 func TestClose(t *testing.T) {
 	store, _ := create(t, bolt.Options{Lifetimes: short})
 	var wg sync.WaitGroup

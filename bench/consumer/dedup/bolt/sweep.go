@@ -35,7 +35,6 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted i
 	s.sweepMu.Lock()
 	defer s.sweepMu.Unlock()
 	var bad unreadable
-	defer func() { s.stats.unreadable.Store(int64(bad.n)) }()
 	from, wrapped := s.sweepAt, s.sweepAt == nil
 	for limit == 0 || deleted < limit {
 		if err := ctx.Err(); err != nil {
