@@ -119,6 +119,7 @@ measure-dedup: ## measure the bytes per entry in Redis and Postgres
 
 bench-dedup: ## benchmark all dedup stores and their peers; needs Redis and Postgres
 	$(GO) test -tags large -p 1 -run '^$$' -bench 'Store$$' -cpu 1,2 ./bench/consumer/dedup/...
+	$(GO) test -C bench/peers -run '^$$' -bench 'Store$$' -cpu 1,2 ./claims
 
 vectors: ## regenerate the test vectors with the real clients; needs their toolchains
 	partition/testdata/clients/generate.sh

@@ -23,7 +23,7 @@ run() {
 echo "go: $(go env GOVERSION)"
 echo "note-1: x-PEER is our time divided by that of the peer in the same run, on $(getconf _NPROCESSORS_ONLN) cores." \
   'For Murmur2 it is the inverse. x-fifo compares the Kafka model with the FIFO model.' \
-  "The peers are $(version . github.com/twmb/franz-go), $(version . github.com/maypok86/otter/v2)" \
+  "The peers are $(version . github.com/twmb/franz-go), $(version bench/peers github.com/maypok86/otter/v2)" \
   "and $(version bench/peers github.com/duckdb/duckdb-go-bindings)."
 echo 'note-2: The target for simulate was set at commit 768712e, which had neither the exact maximum lag nor the peak' \
   'utilisation. No single bottleneck is left: the time is spread over ten passes through each batch of records.'
@@ -45,7 +45,7 @@ for _ in $(seq "$rounds"); do
   run bench/sim 'Memory/strategy=two-choices' -test.benchtime 1x
   echo 'target: memory of counting keys of 23 bytes: B/key <= 90'
   run bench/profile 'CounterMemory/1000000$' -test.benchtime 1x
-  claims=$(run bench/consumer/dedup ClaimRatio -test.benchtime 2000000x -test.cpu 1)
+  claims=$(run bench/peers/claims ClaimRatio -test.benchtime 2000000x -test.cpu 1)
   echo 'target: one claim among 1 M entries: x-otter <= 0.35; B/entry <= 36; allocs/op <= 0'
   grep -E '^pkg:|/miss' <<< "$claims"
   echo 'target: one claim among 1 M entries: x-otter <= 0.35'

@@ -11,7 +11,7 @@ import (
 )
 
 // The default benchmarks keep few records, so they start quickly and depend little on the memory
-// traffic of other programs. The build tag "large" adds a million records, servers and peers.
+// traffic of other programs. The build tag "large" adds a million records and servers.
 const fewEntries = 10_000
 
 func openHot(t testing.TB, l dedup.Lifetimes) dedup.Store { return newRounding(t, l) }
