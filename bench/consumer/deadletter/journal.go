@@ -115,8 +115,6 @@ func (j *journal) undo(failed error) error {
 
 // Close closes the journal, if the queue has one. The queue can still be read.
 func (q *Queue) Close() error {
-	q.mu.Lock()
-	defer q.mu.Unlock()
 	if q.journal == nil || errors.Is(q.journal.err, os.ErrClosed) {
 		return nil
 	}

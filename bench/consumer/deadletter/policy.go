@@ -89,8 +89,6 @@ func (q *Queue) Select(p *Policy, now Time) ([]string, error) {
 	if err := p.Validate(); err != nil {
 		return nil, fmt.Errorf("policy %q: %w", p.Name, err)
 	}
-	q.mu.RLock()
-	defer q.mu.RUnlock()
 	var ids []string
 	for _, id := range q.ids {
 		if r := q.records[id]; r.AwaitsApproval() && p.matches(r, now) {

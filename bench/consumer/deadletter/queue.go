@@ -5,15 +5,13 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"sync"
 	"unicode/utf8"
 )
 
-// A Queue holds the state of every record of one dead-letter queue. It is safe for concurrent use.
+// A Queue holds the state of every record of one dead-letter queue. It is not safe for concurrent use.
 type Queue struct {
 	order Order
 
-	mu      sync.RWMutex
 	records map[string]*Record
 	ids     []string // in arrival order
 	journal *journal // nil for an in-memory queue
@@ -49,8 +47,6 @@ func (q *Queue) Move(entries ...Entry) error {
 			return err
 		}
 	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
 	b := q.batch()
 	for _, e := range entries {
 		if err := b.add(e); err != nil {
@@ -133,22 +129,17 @@ func (b *batch) commit() {
 
 // Get returns the record with the given ID and reports whether it exists.
 func (q *Queue) Get(id string) (Record, bool) {
-	q.mu.RLock()
-	defer q.mu.RUnlock()
 	if r := q.records[id]; r != nil {
 		return *r, true
 	}
 	return Record{}, false
 }
 
-// All yields every record in arrival order. The queue is not locked while the loop body runs.
+// All yields every record in arrival order.
 func (q *Queue) All() iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		q.mu.RLock()
-		ids := q.ids[:len(q.ids):len(q.ids)]
-		q.mu.RUnlock()
-		for _, id := range ids {
-			if r, _ := q.Get(id); !yield(r) {
+		for _, id := range q.ids {
+			if !yield(*q.records[id]) {
 				return
 			}
 		}

@@ -190,15 +190,16 @@ func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 	var verdict dedup.Verdict
 	var doubt error
 	origin := min(a.record.Failure.Origin, a.record.Quarantined)
-	if a.decision != nil {
-		verdict, _, err = a.guard.Do(ctx, a.message.Key, func(context.Context, dedup.Token) ([]byte, error) {
-			return nil, errFree
-		})
-	} else {
-		verdict, _, err = a.guard.DoAtMostOnce(ctx, a.message.Key, origin, func(context.Context, dedup.Token) ([]byte, error) {
+	free := func(context.Context, dedup.Token) ([]byte, error) {
+		if a.decision == nil {
 			doubt = a.doubt(origin)
-			return nil, errFree
-		})
+		}
+		return nil, errFree
+	}
+	if a.decision != nil {
+		verdict, _, err = a.guard.Do(ctx, a.message.Key, free)
+	} else {
+		verdict, _, err = a.guard.DoAtMostOnce(ctx, a.message.Key, origin, free)
 	}
 	if errors.Is(err, errFree) {
 		return false, doubt // The guard's error has the dedup key, which must stay out of the journal.
@@ -217,7 +218,8 @@ func (a *attempt) doubt(origin Time) error {
 	case retention != dedup.Forever && origin <= 0:
 		cause = "dedup entries expire and the age of the message is unknown"
 	case age > retention:
-		cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s", age.Round(time.Millisecond), retention)
+		cause = fmt.Sprintf("the message is %s old and dedup entries were kept for %s",
+			age.Round(time.Millisecond), retention)
 	case a.record.Failure.Class == UnknownOutcome:
 		cause = "an attempt of the consumer ended without a result"
 	case a.message.MaybeApplied != "":

@@ -451,7 +451,8 @@ func (s *system) play(history []event) (outcomes []string) {
 			s.consume(succeeds, true)
 		}
 	}
-	held := slices.ContainsFunc(s.unresolved(), func(id string) bool { return s.record(id).Disposition == deadletter.Unsafe })
+	isUnsafe := func(id string) bool { return s.record(id).Disposition == deadletter.Unsafe }
+	held := slices.ContainsFunc(s.unresolved(), isUnsafe)
 	if s.charges > 1 || s.charges == 0 && !held || len(s.topic) > 0 {
 		s.t.Fatalf("%d charges, unconsumed copies %q, unresolved records %q", s.charges, s.topic, s.unresolved())
 	}
