@@ -16,3 +16,5 @@ func Dispositions() []Disposition {
 }
 
 var Allows = checkEdge
+
+func (q *Queue) Order() Order { return q.order }

@@ -29,9 +29,6 @@ func New(order Order) (*Queue, error) {
 	}, nil
 }
 
-// Order returns the order in which the two replay checks run.
-func (q *Queue) Order() Order { return q.order }
-
 // Journaled reports whether changes are written to a journal, which is the case after [Open].
 func (q *Queue) Journaled() bool { return q.journal != nil }
 
