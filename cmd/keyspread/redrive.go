@@ -287,21 +287,21 @@ func defineRedriveApprove(r *runner) action {
 		} else if len(r.args) > 1 {
 			return nil, usagef("--policy cannot be combined with IDs; remove %q", r.args[1])
 		}
-		policies, err := r.readPolicies(policyFile, unsafe)
+		policy, err := r.readPolicy(policyFile, unsafe)
 		if err != nil {
 			return nil, err
 		}
-		return r.changeDeadLetters(&o, true, func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(policies) })
+		return r.changeDeadLetters(&o, true, func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(policy) })
 	}
 }
 
-func (r *runner) readPolicies(path string, unsafe bool) ([]*deadletter.Policy, error) {
-	return readFile(r, path, func(file io.Reader, name string) ([]*deadletter.Policy, error) {
-		policies, err := policyfile.Read(file, name, unsafe)
+func (r *runner) readPolicy(path string, unsafe bool) (*deadletter.Policy, error) {
+	return readFile(r, path, func(file io.Reader, name string) (*deadletter.Policy, error) {
+		policy, err := policyfile.Read(file, name, unsafe)
 		if err != nil {
 			return nil, usageError(err)
 		}
-		return policies, nil
+		return policy, nil
 	})
 }
 

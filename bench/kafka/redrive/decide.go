@@ -137,25 +137,15 @@ func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
 	return t.result(Approve, found), nil
 }
 
-// ApproveBy approves the records that the policies select. It approves none if a policy exceeds its maximum.
-func (t *Topic) ApproveBy(policies []*deadletter.Policy) (*Result, error) {
-	now := dedup.Now()
-	for _, p := range policies {
-		if _, err := t.queue.Select(p, now); err != nil {
-			return nil, err
-		}
-	}
+// ApproveBy approves the records that the policy selects. It approves none if they exceed its maximum.
+func (t *Topic) ApproveBy(p *deadletter.Policy) (*Result, error) {
 	candidates, _ := t.find(Filter{}, deadletter.Record.AwaitsApproval)
-	for _, p := range policies {
-		if _, err := t.queue.ApproveBy(p, now); err != nil {
-			return nil, err
-		}
+	if _, err := t.queue.ApproveBy(p, dedup.Now()); err != nil {
+		return nil, err
 	}
 	approved := slices.DeleteFunc(candidates, func(l *letter) bool { return t.state(l.id).AwaitsApproval() })
 	result := t.result(Approve, approved)
-	for _, p := range policies {
-		result.Warnings = append(result.Warnings, t.queue.Warnings(p)...)
-	}
+	result.Warnings = append(result.Warnings, t.queue.Warnings(p)...)
 	return result, nil
 }
 

@@ -200,10 +200,10 @@ func TestDemo(t *testing.T) {
 		t.Cleanup(f.client.Close)
 		return f
 	}
-	_, err := start().inMemory(queue).ApproveBy([]*deadletter.Policy{{
+	_, err := start().inMemory(queue).ApproveBy(&deadletter.Policy{
 		Name: "bank-down", ApprovedBy: "operator", Service: "ledger", Class: deadletter.DependencyDown,
 		From: 1, To: deadletter.Timestamp(redrive.DemoNow()), Max: 200,
-	}})
+	})
 	assert.NilError(t, err)
 
 	options := redrive.RunOptions{Execute: true, Rate: 1e6}
@@ -302,7 +302,7 @@ func TestBroadPolicy(t *testing.T) {
 	f.pay("a")
 	f.consume(f.store, bankDown)
 	policy := &deadletter.Policy{Name: "old", ApprovedBy: "operator", OlderThan: units.Duration(time.Nanosecond)}
-	approve := func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy([]*deadletter.Policy{policy}) }
+	approve := func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(policy) }
 	_, err := f.command(approve)
 	assert.ErrorIs(t, err, deadletter.ErrBroad)
 

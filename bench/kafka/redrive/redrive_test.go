@@ -477,11 +477,11 @@ func TestSelection(t *testing.T) {
 			From: 1, To: deadletter.Timestamp(dedup.Now()), Max: 1,
 		}
 	}
-	approveBy := func(policies ...*deadletter.Policy) (*redrive.Result, error) {
-		return f.command(func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(policies) })
+	approveBy := func(p *deadletter.Policy) (*redrive.Result, error) {
+		return f.command(func(t *redrive.Topic) (*redrive.Result, error) { return t.ApproveBy(p) })
 	}
 	f.fail("d")
-	_, err = approveBy(policy("audit"), policy("ledger"))
+	_, err = approveBy(policy("ledger"))
 	assert.ErrorIs(t, err, deadletter.ErrBroad)
 	assert.Equal(t, f.states(approveBy(policy("audit"))), "approved")
 

@@ -1,7 +1,7 @@
 // Package policyfile reads replay policies from YAML. It is separate from package deadletter so
 // that consumers do not link a YAML parser.
 //
-// A file has one policy per document:
+// A file has one policy:
 //
 //	name: payments-down
 //	approvedBy: on-call lead
@@ -20,26 +20,19 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 )
 
-// Read parses and validates the policies of a file. name is the file name for errors, and unsafe
-// allows policies that select by age. An invalid policy gives a [*config.Error] that wraps
+// Read parses and validates the policy of a file. name is the file name for errors, and unsafe
+// allows a policy that selects by age. An invalid policy gives a [*config.Error] that wraps
 // [deadletter.ErrBroad].
-func Read(r io.Reader, name string, unsafe bool) ([]*deadletter.Policy, error) {
-	policies, docs, err := config.LoadAll[deadletter.Policy](r, name)
+func Read(r io.Reader, name string, unsafe bool) (*deadletter.Policy, error) {
+	p, doc, err := config.Load(r, name, deadletter.Policy{})
 	if err != nil {
 		return nil, err
 	}
-	seen := map[string]bool{}
-	for i, p := range policies {
-		p.Unsafe = unsafe
-		if invalid, ok := errors.AsType[*deadletter.PolicyError](p.Validate()); ok {
-			e := docs[i].ErrorAt(invalid.Field, invalid.Problem, invalid.Fix)
-			e.Err = invalid
-			return nil, e
-		}
-		if seen[p.Name] {
-			return nil, docs[i].ErrorAt("name", config.Quote(p.Name)+" is used twice", "give each policy its own name")
-		}
-		seen[p.Name] = true
+	p.Unsafe = unsafe
+	if invalid, ok := errors.AsType[*deadletter.PolicyError](p.Validate()); ok {
+		e := doc.ErrorAt(invalid.Field, invalid.Problem, invalid.Fix)
+		e.Err = invalid
+		return nil, e
 	}
-	return policies, nil
+	return p, nil
 }

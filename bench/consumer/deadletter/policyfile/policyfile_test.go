@@ -13,7 +13,7 @@ const byAge = "name: old\napprovedBy: alice\nolderThan: 1d12h\n"
 
 func TestRead(t *testing.T) {
 	got, err := Read(strings.NewReader(byAge), "p.yaml", true)
-	if err != nil || len(got) != 1 || time.Duration(got[0].OlderThan) != 36*time.Hour {
+	if err != nil || time.Duration(got.OlderThan) != 36*time.Hour {
 		t.Fatalf("got %+v, %v", got, err)
 	}
 	if _, err := Read(strings.NewReader(byAge), "p.yaml", false); !errors.Is(err, deadletter.ErrBroad) {
