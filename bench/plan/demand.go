@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -29,7 +28,6 @@ type Demand struct {
 	DrainSeconds  float64 `json:"drainSeconds,omitempty"`  // time allowed to clear the resulting backlog
 
 	Utilisation       float64 `json:"utilisation"`                 // maximum for any partition or consumer, in (0, 1]
-	MaxImbalance      float64 `json:"maxImbalance,omitempty"`      // highest partition load / mean
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
 	KeepOrder         bool    `json:"keepOrder,omitempty"`         // rules out strategies that reorder a key's records
 	Members           []int   `json:"members,omitempty"`           // group sizes to support; the largest must keep up
@@ -78,16 +76,12 @@ func (d *Demand) check() error {
 		return fmt.Errorf("unknown rate unit %q; use %s or %s", d.By, placement.Records, placement.Bytes)
 	case !(d.Utilisation > 0 && d.Utilisation <= 1):
 		return fmt.Errorf("utilisation %g must be above 0 and at most 1", d.Utilisation)
-	case d.MaxImbalance != 0 && !(d.MaxImbalance >= 1):
-		return fmt.Errorf("maximum imbalance %g must be at least 1", d.MaxImbalance)
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
 		return fmt.Errorf("an outage of %g s also needs a drain time", d.OutageSeconds)
 	case d.MaxPartitions < 1 || d.MaxPartitions > maxSearched:
 		return fmt.Errorf("maximum partition count %d must be from 1 to %d", d.MaxPartitions, maxSearched)
 	case d.From < 0 || d.From > d.MaxPartitions:
 		return fmt.Errorf("the current count of %d partitions must not exceed the maximum of %d", d.From, d.MaxPartitions)
-	case d.PerTenant && d.MaxImbalance > 0:
-		return errors.New("dedicated partitions are uneven by design; remove --max-imbalance")
 	}
 	for _, m := range d.Members {
 		if m < 1 {
@@ -131,14 +125,6 @@ func (d *Demand) partitionLimit() float64 {
 		return d.consumerLimit()
 	}
 	return min(d.consumerLimit(), d.PartitionRate*d.Utilisation)
-}
-
-// partitionLimitAt returns partitionLimit, lowered if necessary so that n partitions stay within MaxImbalance.
-func (d *Demand) partitionLimitAt(n int) float64 {
-	if d.MaxImbalance == 0 {
-		return d.partitionLimit()
-	}
-	return min(d.partitionLimit(), d.MaxImbalance*d.designRate()/float64(n))
 }
 
 // roundingSlack is the relative tolerance for floating-point error.

@@ -56,7 +56,7 @@ func (p *Planner) reasons(o option, r *Proposal) []string {
 	list := []string{
 		p.producerChange(o, r),
 		fmt.Sprintf("The busiest partition receives %s, and its limit is %s.",
-			d.FormatRate(r.HottestRate), d.FormatRate(d.partitionLimitAt(r.Partitions))),
+			d.FormatRate(r.HottestRate), d.FormatRate(d.partitionLimit())),
 		fmt.Sprintf("The brokers hold %s, with up to %s of indexes and at least %d open files.",
 			units.Plural(c.Replicas, "replica"), units.FormatBytes(c.IndexBytes), c.OpenFiles),
 	}
@@ -128,11 +128,9 @@ func (p *Planner) obstacle(o option, r *Proposal) string {
 
 func (p *Planner) noCountFits(m method) string {
 	d := p.demand
-	limit := d.partitionLimitAt(max(d.throughputBound(), d.From))
+	limit := d.partitionLimit()
 	fix := fmt.Sprintf("Use faster consumers, or try --max-partitions %d.", maxSearched)
-	if d.MaxImbalance > 0 {
-		fix = "Raise --max-imbalance."
-	} else if d.MaxPartitions == maxSearched || d.throughputBound() > maxSearched {
+	if d.MaxPartitions == maxSearched || d.throughputBound() > maxSearched {
 		fix = "Use faster consumers or several topics."
 	}
 	key, rate := p.largestKey(m != splitKeys)

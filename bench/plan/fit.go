@@ -33,15 +33,15 @@ type constraint struct {
 	limit float64
 }
 
-func (f fitter) partitionLimit(n int) float64 {
-	return f.usable * f.demand.partitionLimitAt(n) * (1 + roundingSlack)
+func (f fitter) partitionLimit() float64 {
+	return f.usable * f.demand.partitionLimit() * (1 + roundingSlack)
 }
 func (f fitter) consumerLimit() float64 {
 	return f.usable * f.demand.consumerLimit() * (1 + roundingSlack)
 }
 
 func (f fitter) constraints(l layout) []constraint {
-	list := []constraint{{l.eachPartition(), f.partitionLimit(l.partitions)}}
+	list := []constraint{{l.eachPartition(), f.partitionLimit()}}
 	if l.consumers < l.partitions {
 		for _, o := range l.assignments() {
 			list = append(list, constraint{o, f.consumerLimit()})
@@ -108,14 +108,14 @@ func (f fitter) exceeds(l load, limit float64, w *window) float64 {
 	return risk
 }
 
-// mustSplit reports whether the largest key would not fit even if it had one of n partitions to itself.
-func (f fitter) mustSplit(n int) bool {
+// mustSplit reports whether the largest key would not fit even if it had a partition to itself.
+func (f fitter) mustSplit() bool {
 	if len(f.top) == 0 {
 		return false
 	}
 	w := f.windows[floats.MaxIdx(f.top[0].rates)]
 	alone := f.ownerLoads(layout{}, owners{0}, w, []load{f.loadOf(f.top[0].key, w)})[0]
-	return f.exceeds(alone, f.partitionLimit(n), w) > maxSamplingRisk
+	return f.exceeds(alone, f.partitionLimit(), w) > maxSamplingRisk
 }
 
 // ownerLoads sums the partition loads of a window by owner, as expected in another sample.
@@ -163,7 +163,7 @@ func (f fitter) hashRisk(l layout) (highest float64) {
 		risk := func(bins int, limit float64) float64 {
 			return overloadRisk(weights, bins, min((limit-(w.unkeyed+w.total.unseen)/float64(bins))/unit, 2*weightOfPeak))
 		}
-		highest = max(highest, risk(l.hashed, f.partitionLimit(l.partitions)))
+		highest = max(highest, risk(l.hashed, f.partitionLimit()))
 		if each := ceil(float64(l.partitions) / float64(l.consumers)); each > 1 {
 			highest = max(highest, risk(l.partitions/each, f.consumerLimit()))
 		}

@@ -167,7 +167,7 @@ func (p *Planner) keyHashCounts(planned int) []Count {
 	d, list := p.demand, []Count{}
 	for n := range sizes(d.throughputBound(), min(max(4, 2*planned), d.MaxPartitions), 12) {
 		l, mean := keyHash(n), p.peakRate()/float64(n)
-		list = append(list, Count{n, p.highestRate(l, l.eachPartition()) / mean, d.partitionLimitAt(n) / mean})
+		list = append(list, Count{n, p.highestRate(l, l.eachPartition()) / mean, d.partitionLimit() / mean})
 	}
 	return list
 }

@@ -267,7 +267,7 @@ func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers 
 	for _, n := range counts {
 		l := keyHash(n)
 		l.consumers = min(n, maxConsumers)
-		if ctx.Err() != nil || m != splitKeys && f.mustSplit(n) ||
+		if ctx.Err() != nil || m != splitKeys && f.mustSplit() ||
 			m == isolateKeys && f.dedicatedKeys() == 0 || f.peakRate() > float64(maxConsumers)*f.consumerLimit() {
 			return nil
 		}
@@ -292,7 +292,7 @@ func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers 
 // withTable adds a routing table that makes l fit, or returns nil. It splits as few keys as possible, and then
 // lists as few as possible.
 func (f fitter) withTable(l layout, maySplit bool) *layout {
-	largest, limit := min(len(f.top), max(64, 4*l.partitions)), f.partitionLimit(l.partitions)
+	largest, limit := min(len(f.top), max(64, 4*l.partitions)), f.partitionLimit()
 	fewest, most := 0, 0
 	if maySplit {
 		fewest, most = max(1, f.keysAbove(limit)), min(largest, max(1, f.keysAbove(hotFraction*limit)))

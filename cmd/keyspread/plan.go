@@ -216,8 +216,6 @@ func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 		}
 		return nil
 	})
-	bind(r, &d.MaxImbalance, positive(units.ParseNumber), "max-imbalance RATIO",
-		"maximum partition load divided by the mean")
 	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "maximum p99 latency")
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
 		"largest count to consider").def(plan.DefaultMaxPartitions)
