@@ -36,16 +36,16 @@ type GroupTopic struct {
 // An Assignment is the state of a consumer group after a rebalance. Random member IDs and the timing of joins
 // can decide it, so it describes the group with the median Heaviest, and gives the extremes of all groups.
 type Assignment struct {
-	Assignor      string       `json:"assignor"`
-	MembersBefore int          `json:"membersBefore"` // 0 for a new group
-	Members       []MemberLoad `json:"members"`
-	Heaviest      int64        `json:"heaviest"`      // load of the busiest member
-	Imbalance     *float64     `json:"imbalance"`     // Heaviest / mean load; nil without load
-	Floor         *float64     `json:"floor"`         // lower bound on Imbalance for any assignor
-	Speedup       *float64     `json:"speedup"`       // throughput relative to a single consumer
-	Idle          int          `json:"idle"`          // members without a partition
-	UsefulMembers *int         `json:"usefulMembers"` // smallest group that minimises Heaviest; see SearchedPartitions
-	Moved         int          `json:"moved"`         // median number of partitions that changed owner
+	Assignor        string         `json:"assignor"`
+	ConsumersBefore int            `json:"consumersBefore"` // 0 for a new group
+	Consumers       []ConsumerLoad `json:"consumers"`
+	Heaviest        int64          `json:"heaviest"`        // load of the busiest consumer
+	Imbalance       *float64       `json:"imbalance"`       // Heaviest / mean load; nil without load
+	Floor           *float64       `json:"floor"`           // lower bound on Imbalance for any assignor
+	Speedup         *float64       `json:"speedup"`         // throughput relative to a single consumer
+	Idle            int            `json:"idle"`            // consumers without a partition
+	UsefulConsumers *int           `json:"usefulConsumers"` // smallest group that minimises Heaviest; see SearchedPartitions
+	Moved           int            `json:"moved"`           // median number of partitions that changed owner
 
 	ImbalanceMin *float64 `json:"imbalanceMin"`
 	ImbalanceMax *float64 `json:"imbalanceMax"`
@@ -53,9 +53,9 @@ type Assignment struct {
 	MovedMax     int      `json:"movedMax"`
 }
 
-// A MemberLoad holds one consumer's partitions and their total load.
-type MemberLoad struct {
-	Member     int              `json:"member"` // members are numbered in the order of their first partitions
+// A ConsumerLoad holds one consumer's partitions and their total load.
+type ConsumerLoad struct {
+	Consumer   int              `json:"consumer"` // consumers are numbered in the order of their first partitions
 	Partitions []TopicPartition `json:"partitions"`
 	Load       int64            `json:"load"`
 }
@@ -67,7 +67,7 @@ type TopicPartition struct {
 }
 
 // SearchedPartitions is the largest partition count for which [Assign] searches for
-// [Assignment.UsefulMembers]. With more partitions, that field is nil. It is also nil for
+// [Assignment.UsefulConsumers]. With more partitions, that field is nil. It is also nil for
 // [assignor.Uniform], whose result for a new group varies.
 const SearchedPartitions = 500
 
@@ -88,11 +88,11 @@ func EvenTopic(name string, partitions int) GroupTopic {
 	return GroupTopic{Topic: name, Basis: "assumed", Load: slices.Repeat([]int64{1}, partitions)}
 }
 
-// Assign resizes a consumer group to each size in members in turn, and reports each assignor's
-// result. Each change is one rebalance, and random members leave. It fails if a topic is listed
+// Assign resizes a consumer group to each size in consumers in turn, and reports each assignor's
+// result. Each change is one rebalance, and random consumers leave. It fails if a topic is listed
 // twice, the total load overflows, or ctx ends.
 func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
-	members []int) (*Assignments, error) {
+	consumers []int) (*Assignments, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
 	r := &Assignments{Basis: "simulated", By: by, Topics: topics, Warnings: []string{}}
 	g, err := newGroupLoads(topics)
@@ -101,22 +101,22 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 	}
 	r.Load = g.total
 	// Large groups get fewer seeds, to answer within seconds. The count is odd, so that one group is the median.
-	r.Groups = min(1001, max(5, 200_000/len(members)/(len(g.sums)+slices.Max(members)))) | 1
-	r.Assignments = make([]*Assignment, len(members)*len(assignors))
+	r.Groups = min(1001, max(5, 200_000/len(consumers)/(len(g.sums)+slices.Max(consumers)))) | 1
+	r.Assignments = make([]*Assignment, len(consumers)*len(assignors))
 	for i, a := range assignors {
-		useful, err := g.usefulMembers(ctx, a)
+		useful, err := g.usefulConsumers(ctx, a)
 		if err != nil {
 			return nil, err
 		}
 		groups := make([]*simulatedGroup, r.Groups)
-		if a == assignor.ByLoad || len(members) == 1 && a != assignor.Uniform {
+		if a == assignor.ByLoad || len(consumers) == 1 && a != assignor.Uniform {
 			groups = groups[:1] // The seed cannot change the loads.
 		}
 		for seed := range groups {
 			groups[seed] = newSimulatedGroup(uint64(seed))
 		}
-		for step, n := range members {
-			before := len(groups[0].members)
+		for step, n := range consumers {
+			before := len(groups[0].consumers)
 			for _, group := range groups {
 				if err := ctx.Err(); err != nil {
 					return nil, err
@@ -124,7 +124,7 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 				group.resize(a, g.topics, n)
 			}
 			item := g.summarize(groups, n)
-			item.Assignor, item.MembersBefore, item.UsefulMembers = string(a), before, useful
+			item.Assignor, item.ConsumersBefore, item.UsefulConsumers = string(a), before, useful
 			r.Assignments[step*len(assignors)+i] = item
 		}
 	}
@@ -133,10 +133,10 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 
 // A simulatedGroup is one outcome of the random events in a consumer group.
 type simulatedGroup struct {
-	group   *assignor.Group
-	random  *rand.Rand
-	members []int32
-	joined  int32 // members so far, including those that left
+	group     *assignor.Group
+	random    *rand.Rand
+	consumers []int32
+	joined    int32 // consumers so far, including those that left
 
 	owners   assignor.Owners
 	heaviest int64
@@ -148,14 +148,14 @@ func newSimulatedGroup(seed uint64) *simulatedGroup {
 }
 
 func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n int) {
-	for ; len(s.members) < n; s.joined++ {
-		s.members = append(s.members, s.joined)
+	for ; len(s.consumers) < n; s.joined++ {
+		s.consumers = append(s.consumers, s.joined)
 	}
-	for len(s.members) > n {
-		i := s.random.IntN(len(s.members))
-		s.members = slices.Delete(s.members, i, i+1)
+	for len(s.consumers) > n {
+		i := s.random.IntN(len(s.consumers))
+		s.consumers = slices.Delete(s.consumers, i, i+1)
 	}
-	owners, load := s.group.Rebalance(a, topics, s.members), make([]int64, s.joined)
+	owners, load := s.group.Rebalance(a, topics, s.consumers), make([]int64, s.joined)
 	for t := range owners {
 		for p, owner := range owners[t] {
 			load[owner] += topics[t].Load[p]
@@ -164,7 +164,7 @@ func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n 
 	s.owners, s.heaviest, s.moved = owners, slices.Max(load), moved(s.owners, owners)
 }
 
-// summarize returns the median and the extremes of groups with n members.
+// summarize returns the median and the extremes of groups with n consumers.
 func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
 	groups = slices.Clone(groups)
 	middle, last := len(groups)/2, len(groups)-1
@@ -172,7 +172,7 @@ func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
 
 	slices.SortStableFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.heaviest, b.heaviest) })
 	r := &Assignment{Heaviest: groups[middle].heaviest, Floor: imbalance(g.lowerBound(n))}
-	r.Members, r.Idle = g.memberLoads(groups[middle].owners, n)
+	r.Consumers, r.Idle = g.consumerLoads(groups[middle].owners, n)
 	r.Imbalance, r.Speedup = imbalance(r.Heaviest), finite(float64(g.total)/float64(r.Heaviest))
 	r.ImbalanceMin, r.ImbalanceMax = imbalance(groups[0].heaviest), imbalance(groups[last].heaviest)
 
@@ -181,9 +181,9 @@ func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
 	return r
 }
 
-func (g *groupLoads) memberLoads(owners assignor.Owners, n int) (members []MemberLoad, idle int) {
+func (g *groupLoads) consumerLoads(owners assignor.Owners, n int) (consumers []ConsumerLoad, idle int) {
 	for m := range n {
-		members = append(members, MemberLoad{Member: m, Partitions: []TopicPartition{}})
+		consumers = append(consumers, ConsumerLoad{Consumer: m, Partitions: []TopicPartition{}})
 	}
 	index := map[int32]int{}
 	for t, partitions := range owners {
@@ -191,12 +191,12 @@ func (g *groupLoads) memberLoads(owners assignor.Owners, n int) (members []Membe
 			if _, seen := index[owner]; !seen {
 				index[owner] = len(index)
 			}
-			m := &members[index[owner]]
+			m := &consumers[index[owner]]
 			m.Partitions = append(m.Partitions, TopicPartition{g.names[t], p})
 			m.Load += g.topics[t].Load[p]
 		}
 	}
-	return members, n - len(index)
+	return consumers, n - len(index)
 }
 
 // moved counts the partitions that changed owner.
@@ -242,8 +242,8 @@ func newGroupLoads(topics []GroupTopic) (*groupLoads, error) {
 	return g, nil
 }
 
-// lowerBound returns a lower bound on the load of the busiest of n members. One bound is the mean
-// load. Also, for any j, some member must get j+1 of the j·n+1 largest partitions (the pigeonhole
+// lowerBound returns a lower bound on the load of the busiest of n consumers. One bound is the mean
+// load. Also, for any j, some consumer must get j+1 of the j·n+1 largest partitions (the pigeonhole
 // principle), so its load is at least the sum of the j+1 smallest partitions in that set.
 func (g *groupLoads) lowerBound(n int) int64 {
 	lowest := (g.total + int64(n) - 1) / int64(n)
@@ -253,8 +253,8 @@ func (g *groupLoads) lowerBound(n int) int64 {
 	return lowest
 }
 
-// usefulMembers returns the smallest group size that minimises the busiest member's load.
-func (g *groupLoads) usefulMembers(ctx context.Context, a assignor.Assignor) (*int, error) {
+// usefulConsumers returns the smallest group size that minimises the busiest consumer's load.
+func (g *groupLoads) usefulConsumers(ctx context.Context, a assignor.Assignor) (*int, error) {
 	partitions := len(g.sums) - 1
 	if partitions > SearchedPartitions || a == assignor.Uniform {
 		return nil, nil

@@ -32,9 +32,9 @@ func TestAssignCases(t *testing.T) {
 		heaviest int64
 		useful   int
 	}{{4, 4}, {2, 6}} {
-		if a := both[i]; a.Heaviest != want.heaviest || *a.UsefulMembers != want.useful || a.Idle != 0 {
+		if a := both[i]; a.Heaviest != want.heaviest || *a.UsefulConsumers != want.useful || a.Idle != 0 {
 			t.Errorf("%s: highest load %d, %d useful members, %d idle; want %+v",
-				a.Assignor, a.Heaviest, *a.UsefulMembers, a.Idle, want)
+				a.Assignor, a.Heaviest, *a.UsefulConsumers, a.Idle, want)
 		}
 	}
 
@@ -43,16 +43,16 @@ func TestAssignCases(t *testing.T) {
 	hot.Load[6] = 71875
 	for _, a := range assign(t, []placement.GroupTopic{hot}, assignor.All(), 16, 40) {
 		if math.Abs(*a.Speedup-1.39) > 0.005 || a.Heaviest != 71875 || *a.Floor != *a.Imbalance ||
-			a.Idle != len(a.Members)-16 {
-			t.Errorf("%s with %d members: speed-up %.3f, %d idle", a.Assignor, len(a.Members), *a.Speedup, a.Idle)
+			a.Idle != len(a.Consumers)-16 {
+			t.Errorf("%s with %d members: speed-up %.3f, %d idle", a.Assignor, len(a.Consumers), *a.Speedup, a.Idle)
 		}
-		if a.Assignor == string(assignor.ByLoad) && *a.UsefulMembers != 2 {
-			t.Errorf("load-aware assignment has %d useful members, want 2", *a.UsefulMembers)
+		if a.Assignor == string(assignor.ByLoad) && *a.UsefulConsumers != 2 {
+			t.Errorf("load-aware assignment has %d useful members, want 2", *a.UsefulConsumers)
 		}
 	}
 }
 
-// The lower bound and UsefulMembers are compared with exhaustive search.
+// The lower bound and UsefulConsumers are compared with exhaustive search.
 func TestAssignBounds(t *testing.T) {
 	reached := 0
 	for seed := range uint64(150) {
@@ -81,8 +81,8 @@ func TestAssignBounds(t *testing.T) {
 				if item.Heaviest < lowest {
 					lowest, useful = item.Heaviest, n
 				}
-				if n == len(steps) && *item.UsefulMembers != useful {
-					t.Errorf("seed %d, %s: %d useful members, want %d", seed, a, *item.UsefulMembers, useful)
+				if n == len(steps) && *item.UsefulConsumers != useful {
+					t.Errorf("seed %d, %s: %d useful members, want %d", seed, a, *item.UsefulConsumers, useful)
 				}
 			}
 		}
@@ -113,13 +113,13 @@ func TestAssignSteps(t *testing.T) {
 		[]assignor.Assignor{assignor.RoundRobin, assignor.Sticky}, 3, 4, 3)
 	var moved, before []int
 	for _, a := range steps {
-		moved, before = append(moved, a.Moved), append(before, a.MembersBefore)
+		moved, before = append(moved, a.Moved), append(before, a.ConsumersBefore)
 		partitions := 0
-		for _, m := range a.Members {
+		for _, m := range a.Consumers {
 			partitions += len(m.Partitions)
 		}
-		if first := a.Members[0].Partitions[0]; partitions != 12 || first.Topic != "a" {
-			t.Errorf("%d members: %d partitions, the first of %s", len(a.Members), partitions, first.Topic)
+		if first := a.Consumers[0].Partitions[0]; partitions != 12 || first.Topic != "a" {
+			t.Errorf("%d members: %d partitions, the first of %s", len(a.Consumers), partitions, first.Topic)
 		}
 	}
 	// With round-robin, partition p stays if p mod 3 = p mod 4, which holds for 0, 1 and 2.
@@ -158,7 +158,7 @@ func TestAssignExtremes(t *testing.T) {
 		t.Errorf("range moves %d (%d to %d), want 3 (2 to 3)", a.Moved, a.MovedMin, a.MovedMax)
 	}
 	for _, a := range got {
-		heaviest := slices.MaxFunc(a.Members, func(a, b placement.MemberLoad) int { return int(a.Load - b.Load) })
+		heaviest := slices.MaxFunc(a.Consumers, func(a, b placement.ConsumerLoad) int { return int(a.Load - b.Load) })
 		if heaviest.Load != a.Heaviest {
 			t.Errorf("%s: the members shown have a maximum of %d, want %d", a.Assignor, heaviest.Load, a.Heaviest)
 		}
@@ -179,16 +179,16 @@ func TestAssignLimits(t *testing.T) {
 	}
 	many := assign(t, []placement.GroupTopic{placement.EvenTopic("t", placement.SearchedPartitions+1)},
 		[]assignor.Assignor{assignor.Range}, 2)[0]
-	if many.UsefulMembers != nil {
-		t.Errorf("%d useful members of %d partitions", *many.UsefulMembers, placement.SearchedPartitions+1)
+	if many.UsefulConsumers != nil {
+		t.Errorf("%d useful members of %d partitions", *many.UsefulConsumers, placement.SearchedPartitions+1)
 	}
 	idle := assign(t, []placement.GroupTopic{{Topic: "t", Load: []int64{0, 0}}}, assignor.All(), 3)
 	for _, a := range idle {
 		if a.Imbalance != nil || a.Floor != nil || a.Speedup != nil || a.ImbalanceMax != nil || a.Idle != 1 {
 			t.Errorf("without load: %+v", a)
 		}
-		if varies := a.Assignor == "uniform"; varies != (a.UsefulMembers == nil) || !varies && *a.UsefulMembers != 1 {
-			t.Errorf("%s without load: useful members %v", a.Assignor, a.UsefulMembers)
+		if varies := a.Assignor == "uniform"; varies != (a.UsefulConsumers == nil) || !varies && *a.UsefulConsumers != 1 {
+			t.Errorf("%s without load: useful members %v", a.Assignor, a.UsefulConsumers)
 		}
 	}
 }

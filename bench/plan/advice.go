@@ -72,7 +72,7 @@ type Proposal struct {
 	Label      string          `json:"label"`
 	Parameters json.RawMessage `json:"parameters"` // of the strategy, as in a scenario
 	Feasible   bool            `json:"feasible"`
-	// NeedsConsumers is true if the plan is infeasible only because Consumers exceeds the size of the group.
+	// NeedsConsumers is true if the plan is infeasible only because Consumers exceeds Demand.MaxConsumers.
 	NeedsConsumers bool `json:"needsConsumers,omitempty"`
 
 	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
@@ -89,7 +89,7 @@ type Proposal struct {
 
 	HotKeys []HotKey `json:"hotKeys"`         // largest first
 	Pools   []Pool   `json:"pools,omitempty"` // only for PerTenant; the shared pool is first
-	// KeysMovedShare is the share of keys that move from Demand.From hashed partitions. It is nil for a new topic.
+	// KeysMovedShare is the share of keys that move from Demand.Partitions hashed partitions. It is nil for a new topic.
 	KeysMovedShare    *float64 `json:"keysMovedShare,omitempty"`
 	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
 	Growth            *Step    `json:"growth"`                      // nil for custom routing

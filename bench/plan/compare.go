@@ -17,7 +17,7 @@ import (
 // A Baseline is the load with unchanged producers at one partition count.
 type Baseline struct {
 	Partitions  int     `json:"partitions"`
-	Consumers   int     `json:"consumers"`   // the largest of Demand.Members, but at most one per partition
+	Consumers   int     `json:"consumers"`   // Demand.Consumers, but at most one per partition
 	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
 }
 
@@ -29,7 +29,7 @@ func (p *Planner) Unchanged(n int) Baseline {
 
 func (p *Planner) unchanged(n int) layout {
 	l := keyHash(n)
-	l.consumers = min(n, cmp.Or(p.demand.largestGroup(), n))
+	l.consumers = min(n, cmp.Or(p.demand.Consumers, n))
 	return l
 }
 

@@ -30,7 +30,6 @@ type Demand struct {
 	Utilisation       float64 `json:"utilisation"`                 // maximum for any partition or consumer, in (0, 1]
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
 	KeepOrder         bool    `json:"keepOrder,omitempty"`         // rules out strategies that reorder a key's records
-	Members           []int   `json:"members,omitempty"`           // group sizes to support; the largest must keep up
 	Choice            Choice  `json:"choice,omitempty"`            // overrides the recommendation
 	TableOnly         bool    `json:"tableOnly,omitempty"`         // rules out reserved partitions for hot keys
 	PerTenant         bool    `json:"perTenant,omitempty"`         // dedicate partitions to large tenants, and set quotas
@@ -39,8 +38,11 @@ type Demand struct {
 	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
 	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
 
-	From          int `json:"from,omitempty"` // current partition count; 0 for a new topic
-	MaxPartitions int `json:"maxPartitions"`  // largest partition count to consider
+	Partitions int `json:"partitions,omitempty"` // partition count today; 0 for a new topic
+	Consumers  int `json:"consumers,omitempty"`  // size of the consumer group today, which a plan may change
+
+	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider
+	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
 }
 
 // DefaultMaxPartitions is the recommended value of [Demand.MaxPartitions].
@@ -80,13 +82,10 @@ func (d *Demand) check() error {
 		return fmt.Errorf("an outage of %g s also needs a drain time", d.OutageSeconds)
 	case d.MaxPartitions < 1 || d.MaxPartitions > maxSearched:
 		return fmt.Errorf("maximum partition count %d must be from 1 to %d", d.MaxPartitions, maxSearched)
-	case d.From < 0 || d.From > d.MaxPartitions:
-		return fmt.Errorf("the current count of %d partitions must not exceed the maximum of %d", d.From, d.MaxPartitions)
-	}
-	for _, m := range d.Members {
-		if m < 1 {
-			return fmt.Errorf("group size %d must be at least 1", m)
-		}
+	case d.Partitions < 0 || d.Partitions > d.MaxPartitions:
+		return fmt.Errorf("the current count of %d partitions must not exceed the maximum of %d", d.Partitions, d.MaxPartitions)
+	case d.Consumers < 0 || d.MaxConsumers < 0:
+		return fmt.Errorf("the group size %d and its limit %d must not be negative", d.Consumers, d.MaxConsumers)
 	}
 	if design := d.designRate(); !(design >= 1e-6 && design <= 1e15) {
 		return fmt.Errorf("the future rate of %g/s is out of range", design)
@@ -135,28 +134,6 @@ func (d *Demand) throughputBound() int { return ceil(d.designRate() / d.partitio
 
 // ceil rounds up, ignoring floating-point error.
 func ceil(x float64) int { return int(math.Ceil(min(x*(1-roundingSlack), 1<<53))) }
-
-func (d *Demand) largestGroup() int {
-	largest := 0
-	for _, m := range d.Members {
-		largest = max(largest, m)
-	}
-	return largest
-}
-
-// divisor returns the number by which partition counts should be divisible: the least common
-// multiple of the group sizes, or the largest size if that multiple is too big.
-func (d *Demand) divisor() int {
-	unit := 1
-	for _, m := range d.Members {
-		for step := unit; unit%m != 0; unit += step {
-			if unit > d.MaxPartitions {
-				return d.largestGroup()
-			}
-		}
-	}
-	return unit
-}
 
 // assumedRecordBytes is the default record size for byte rates. It affects latency but not load.
 const assumedRecordBytes = 1000

@@ -119,7 +119,7 @@ func (p *Planner) obstacle(o option, r *Proposal) string {
 	case p.breaksOrder(o):
 		return "Splitting hot keys reorders their records. Remove --keep-order, use faster consumers, or change the key."
 	}
-	text := fmt.Sprintf("Add consumers: grow the group from %d to %d (--members %[2]d).", d.largestGroup(), o.consumers)
+	text := fmt.Sprintf("This needs %d consumers. Allow them with --max-consumers %[1]d.", o.consumers)
 	if o.hashed < o.partitions {
 		text += " Isolation needs one consumer per partition."
 	}
@@ -166,14 +166,15 @@ func (p *Planner) largestKey(includeTop bool) (largest int, highest float64) {
 // warnings lists the weaknesses of one plan.
 func (p *Planner) warnings(l layout, simulated *bench.Result) []string {
 	d, list := p.demand, []string{}
-	for _, members := range d.Members {
-		// More consumers than planned can also be worse, because the assignor then combines other partitions.
-		reassigned, explained := l, members == d.largestGroup() && members <= l.consumers
-		if reassigned.consumers = members; members > l.partitions {
-			list = append(list, fmt.Sprintf("With %d consumers, %d would be idle.", members, members-l.partitions))
-		} else if u := p.utilisation(reassigned); !explained && u > d.Utilisation {
-			list = append(list, fmt.Sprintf("With %s, peak utilisation would be %s.",
-				units.Plural(members, "consumer"), units.FormatPercent(u)))
+	if d.Consumers > l.partitions {
+		list = append(list, fmt.Sprintf("With %d consumers, %d would be idle.", d.Consumers, d.Consumers-l.partitions))
+	} else if d.Consumers > l.consumers {
+		// More consumers than planned can be worse, because the assignor then combines other partitions.
+		reassigned := l
+		reassigned.consumers = d.Consumers
+		if u := p.utilisation(reassigned); u > d.Utilisation {
+			list = append(list, fmt.Sprintf("With %d consumers, peak utilisation would be %s.", d.Consumers,
+				units.FormatPercent(u)))
 		}
 	}
 	if p.measured && p.replays() && simulated.UtilisationMax > 1 &&
@@ -181,7 +182,7 @@ func (p *Planner) warnings(l layout, simulated *bench.Result) []string {
 		list = append(list, fmt.Sprintf("Bursts shorter than %v load a consumer to %s. To plan for them, use --peak 1s.",
 			units.Duration(p.width), units.FormatPercent(simulated.UtilisationMax)))
 	}
-	if l.partitions == d.From && l.table == nil && l.tenants == nil && p.hashRisk(l) > maxHashRisk {
+	if l.partitions == d.Partitions && l.table == nil && l.tenants == nil && p.hashRisk(l) > maxHashRisk {
 		list = append(list, fmt.Sprintf(
 			"The topic fits today's keys, but has a %.0f%% risk of exceeding the limit if the keys change.", 100*p.hashRisk(l)))
 	}
@@ -244,14 +245,14 @@ func (p *Planner) inputWarnings(backtest *Backtest) []string {
 // notes explains the missing choices and lists the assumptions.
 func (p *Planner) notes(options []option, counts []Count) []string {
 	d, list := p.demand, []string{}
-	if d.From > 0 && options[0].layout != nil && !d.PerTenant &&
-		(options[0].partitions > d.From || options[0].table != nil) {
-		now := p.Unchanged(d.From)
+	if d.Partitions > 0 && options[0].layout != nil && !d.PerTenant &&
+		(options[0].partitions > d.Partitions || options[0].table != nil) {
+		now := p.Unchanged(d.Partitions)
 		list = append(list, fmt.Sprintf("Without a change, %s on %s would reach %s utilisation.",
-			units.Plural(now.Consumers, "consumer"), units.Plural(d.From, "partition"), units.FormatPercent(now.Utilisation)))
-		if options[0].hashed > d.From {
+			units.Plural(now.Consumers, "consumer"), units.Plural(d.Partitions, "partition"), units.FormatPercent(now.Utilisation)))
+		if options[0].hashed > d.Partitions {
 			list = append(list, fmt.Sprintf("With a multiple of %d, each new partition takes keys from only one old one.",
-				d.From))
+				d.Partitions))
 		}
 	}
 	if d.PerTenant && options[0].layout != nil {
@@ -293,7 +294,7 @@ func (p *Planner) narrowFit(options []option, counts []Count) string {
 	if i < 0 || p.source.Synthetic || p.demand.LatencyP99Seconds > 0 {
 		return ""
 	}
-	n := p.demand.From
+	n := p.demand.Partitions
 	if first := slices.IndexFunc(counts, func(c Count) bool { return c.Imbalance <= c.Allowed }); n == 0 && first >= 0 {
 		n = counts[first].Partitions
 	}

@@ -60,7 +60,7 @@ func (f fitter) fitsTheseKeys(l layout) bool {
 // canKeep reports whether l is the existing topic and has room to spare. Adding partitions cannot be undone, so
 // the risk of other keys is then only a warning.
 func (f fitter) canKeep(l layout) bool {
-	return l.partitions == f.demand.From && l.table == nil && !f.demand.PerTenant &&
+	return l.partitions == f.demand.Partitions && l.table == nil && !f.demand.PerTenant &&
 		f.samplingRisk(l) <= maxSamplingRisk && f.fullness(l) <= 0.95
 }
 

@@ -214,7 +214,7 @@ func (p *Planner) optionsLike(ctx context.Context, o option) ([]option, error) {
 
 // skews shows how Zipf distributions would change the plan for even load.
 func skews(ctx context.Context, s Source, d Demand, even option) (list []Skew, err error) {
-	d.Members = nil
+	d.Consumers, d.MaxConsumers = 0, 0
 	for _, distribution := range []string{"zipf:0.6,keys=1e5", "zipf:0.8,keys=1e5", "zipf:1.1,keys=1e5"} {
 		if s.Keys, err = syntheticKeys(distribution); err != nil {
 			return nil, err

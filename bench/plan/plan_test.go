@@ -162,29 +162,16 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-func TestTooFewMembers(t *testing.T) {
-	keys, d := weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, Members: []int{6, 12}}
+func TestMaxConsumers(t *testing.T) {
+	keys, d := weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, MaxConsumers: 12}
 	a := advise(t, keys, d)
 	p := a.Plans[0]
 	if !p.NeedsConsumers || p.Feasible || a.Need.Consumers != 13 || a.Plan != nil || a.Contract != nil ||
-		!strings.Contains(p.Because[0], fmt.Sprint("--members ", p.Consumers)) {
+		!strings.Contains(p.Because[0], fmt.Sprint("--max-consumers ", p.Consumers)) {
 		t.Errorf("%+v, want an infeasible plan that asks for more consumers", p)
 	}
-	if d.Members = []int{p.Consumers}; !advise(t, keys, d).Plans[0].Feasible {
+	if d.MaxConsumers = p.Consumers; !advise(t, keys, d).Plans[0].Feasible {
 		t.Errorf("the advised %d consumers are not enough", p.Consumers)
-	}
-}
-
-// The planner prefers a multiple of every group size.
-func TestEvenDivision(t *testing.T) {
-	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 5000, ConsumerRate: 1000, Members: []int{4, 10}})
-	best := a.Plans[0]
-	if !best.Feasible || best.Partitions%20 != 0 {
-		t.Errorf("the best is %d partitions for 4 and 10 members", best.Partitions)
-	}
-	if len(best.Warnings) != 1 || !strings.Contains(best.Warnings[0],
-		"With 4 consumers, peak utilisation would be 133.3%") {
-		t.Errorf("%q, want a warning that 4 members of 1,000/s are too few", best.Warnings)
 	}
 }
 
@@ -198,7 +185,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 	if best := advise(t, keys, demand).Plans[0]; best.Partitions >= 12 || best.KeysMovedShare != nil {
 		t.Fatalf("a new topic: %d partitions, %v of the keys move", best.Partitions, best.KeysMovedShare)
 	}
-	demand.From = 12
+	demand.Partitions = 12
 	for _, p := range advise(t, keys, demand).Plans {
 		hashed := p.Partitions
 		if p.Strategy == "isolated" {
@@ -214,9 +201,9 @@ func TestTopicNeverShrinks(t *testing.T) {
 		}
 	}
 	if _, err := plan.Advise(t.Context(), plan.Source{Keys: keys, Client: java(t)},
-		plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, From: 101,
+		plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, Partitions: 101,
 			MaxPartitions: 100}); err == nil {
-		t.Error("From above MaxPartitions was accepted")
+		t.Error("Partitions above MaxPartitions was accepted")
 	}
 }
 
@@ -370,7 +357,7 @@ func TestBothAssignors(t *testing.T) {
 		}
 	}
 	keys := weighted(t, records)
-	a := advise(t, keys, plan.Demand{Rate: 1000, ConsumerRate: 550, Utilisation: 1, From: 4, Members: []int{2}})
+	a := advise(t, keys, plan.Demand{Rate: 1000, ConsumerRate: 550, Utilisation: 1, Partitions: 4, MaxConsumers: 2})
 	assert.Assert(t, a.Plans[0].Feasible)
 	loads, err := a.Loads(keys)
 	assert.NilError(t, err)
@@ -390,7 +377,7 @@ func TestReservedPartition(t *testing.T) {
 	records := users(10_000)
 	records["whale"] = 10_000
 	keys := weighted(t, records)
-	a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 1250, From: 12, KeepOrder: true})
+	a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 1250, Partitions: 12, KeepOrder: true})
 	if p := a.Plans[0]; p.Strategy != "isolated" || p.Partitions != 13 || *p.KeysMovedShare != 1.0/10_001 {
 		t.Errorf("got %+v, want 12 hashed partitions and a reserved one", p)
 	}
@@ -410,5 +397,18 @@ func TestLatencyTarget(t *testing.T) {
 	d.LatencyP99Seconds = 0.004
 	if p := advise(t, keys, d).Plans[0]; p.Feasible || !strings.Contains(p.Because[0], "4.6 ms") {
 		t.Errorf("got %+v, want an infeasible plan that names the processing time", p)
+	}
+}
+
+// A plan keeps today's group if that is large enough, and grows it otherwise. A limit alone adds no consumers.
+func TestConsumersAreNotALimit(t *testing.T) {
+	keys := weighted(t, users(5000))
+	for _, c := range []struct{ today, limit, want int }{
+		{0, 0, 8}, {4, 0, 8}, {10, 0, 10}, {0, 50, 8}, {4, 50, 8}, {20, 10, 10},
+	} {
+		d := plan.Demand{Rate: 5000, ConsumerRate: 1000, Consumers: c.today, MaxConsumers: c.limit}
+		if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Consumers != c.want || p.Partitions%c.want != 0 {
+			t.Errorf("%+v: got %d consumers on %d partitions, feasible: %v", c, p.Consumers, p.Partitions, p.Feasible)
+		}
 	}
 }

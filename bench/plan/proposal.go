@@ -56,7 +56,7 @@ func (p *Planner) advice(ctx context.Context, options []option, backtest *Backte
 
 func (p *Planner) proposal(ctx context.Context, o option) (_ *Proposal, err error) {
 	d := p.demand
-	l := *cmp.Or(o.layout, new(keyHash(min(max(d.throughputBound(), d.From), d.MaxPartitions))))
+	l := *cmp.Or(o.layout, new(keyHash(min(max(d.throughputBound(), d.Partitions), d.MaxPartitions))))
 	hottest := p.highestRate(l, l.eachPartition())
 	r := &Proposal{
 		Choice: o.method.choice(), Partitions: l.partitions, Feasible: p.feasible(o),
@@ -77,12 +77,12 @@ func (p *Planner) proposal(ctx context.Context, o option) (_ *Proposal, err erro
 		}
 		r.Consumers, r.LatencyP99Seconds, r.ReorderedShare = l.consumers, result.LatencyP99Seconds, &result.ReorderedShare
 		r.Warnings, r.NeedsConsumers = p.warnings(l, result), p.lacksConsumers(o) && !o.slow && !p.breaksOrder(o)
-		if d.From > 0 {
-			moved := p.step(keyHash(d.From), l)
+		if d.Partitions > 0 {
+			moved := p.step(keyHash(d.Partitions), l)
 			r.KeysMovedShare, r.RecordsMovedShare = &moved.KeysMovedShare, &moved.RecordsMovedShare
 		}
-		if d.From > 0 && r.Feasible {
-			r.Warnings = append(r.Warnings, placement.GrowthWarnings(p.source.Client, d.From, l.partitions)...)
+		if d.Partitions > 0 && r.Feasible {
+			r.Warnings = append(r.Warnings, placement.GrowthWarnings(p.source.Client, d.Partitions, l.partitions)...)
 		}
 		if o.method == hashKeys {
 			r.SimilarKeys = new(1 - p.hashRisk(l))
@@ -211,7 +211,7 @@ func (p *Planner) routing(o option) *deploy.Plan {
 // contract returns limits for later samples. A check sees only the average shares of the hashed keys, so the
 // limits are those of this sample, raised by the headroom that the plan has in its worst window.
 func (p *Planner) contract(l layout) *ContractFields {
-	s, n, from := p.source, l.partitions, p.demand.From
+	s, n, from := p.source, l.partitions, p.demand.Partitions
 	c := &ContractFields{Topic: s.Topic, Client: s.Client.Name, Partitions: n, KeyEncoding: s.Encoding.String(), By: p.by}
 	amounts, keys, parts := make([]load, p.keys), 0, 1
 	for key := range amounts {
@@ -250,7 +250,7 @@ func (p *Planner) command(n int) string {
 	const format = `kafka-topics.sh --bootstrap-server %s --%s --topic %s --partitions %d`
 	d, topic := p.demand, ingest.ShellQuote(p.source.Topic)
 	brokers := ingest.ShellQuote(cmp.Or(p.source.Bootstrap, "localhost:9092"))
-	switch d.From {
+	switch d.Partitions {
 	case n:
 		return ""
 	case 0:

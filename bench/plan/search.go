@@ -85,7 +85,7 @@ func (p *Planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (o
 	case isolated.layout == nil, p.feasible(pinned) && !p.feasible(isolated):
 	case pinned.layout == nil, p.feasible(isolated) && !p.feasible(pinned),
 		pinned.partitions > tolerable(isolated.partitions),
-		isolated.hashed == p.demand.From && pinned.partitions > isolated.partitions: // Only the hot keys move.
+		isolated.hashed == p.demand.Partitions && pinned.partitions > isolated.partitions: // Only the hot keys move.
 		return isolated, err
 	}
 	return pinned, err
@@ -109,7 +109,7 @@ func (p *Planner) rank(list []option) []option {
 	}
 	slices.SortStableFunc(list, func(a, b option) int { return cmp.Compare(class(a), class(b)) })
 	best := slices.IndexFunc(list, func(o option) bool {
-		if o.layout == nil || o.partitions <= p.demand.largestGroup() {
+		if o.layout == nil || o.partitions <= p.demand.Consumers {
 			return true // Fewer partitions would only leave consumers idle.
 		}
 		return !slices.ContainsFunc(list, func(other option) bool {
@@ -136,7 +136,7 @@ func (p *Planner) feasible(o option) bool {
 }
 
 func (p *Planner) lacksConsumers(o option) bool {
-	return len(p.demand.Members) > 0 && o.consumers > p.demand.largestGroup()
+	return p.demand.MaxConsumers > 0 && o.consumers > p.demand.MaxConsumers
 }
 
 func (p *Planner) breaksOrder(o option) bool {
@@ -181,17 +181,27 @@ func (p *Planner) smallest(ctx context.Context, f fitter, m method, upper int) *
 	if l == nil || m == isolateKeys {
 		return l
 	}
-	fewest, group := f.withFewestConsumers(*l), f.demand.largestGroup()
+	preferred, limit := f.forGroup(ctx, m, *l, f.demand.Consumers), f.demand.MaxConsumers
+	if limit > 0 && preferred.consumers > limit {
+		return f.forGroup(ctx, m, *l, limit)
+	}
+	return preferred
+}
+
+// forGroup adapts a layout that has one consumer per partition to a group of the given size. If the size is 0 or too
+// small, the result has as few consumers as fit.
+func (f fitter) forGroup(ctx context.Context, m method, l layout, group int) *layout {
+	fewest := f.withFewestConsumers(l)
 	if group == 0 {
 		return fewest
 	}
 	// An existing topic rarely divides evenly among the group, so slightly fewer consumers can fit better.
-	for consumers := group; f.demand.From > 0 && consumers > max(0, group-4); consumers-- {
+	for consumers := group; f.demand.Partitions > 0 && consumers > max(0, group-4); consumers-- {
 		if shared := f.first(ctx, m, []int{l.partitions}, consumers); shared != nil {
 			return shared
 		}
 	}
-	if shared := f.first(ctx, m, f.groupCounts(l.partitions), group); shared != nil || f.demand.From == 0 {
+	if shared := f.first(ctx, m, f.groupCounts(l.partitions, group), group); shared != nil || f.demand.Partitions == 0 {
 		return cmp.Or(shared, fewest)
 	}
 	for consumers := range sizes(group+1, fewest.consumers-1, 12) {
@@ -217,7 +227,7 @@ func (f fitter) withFewestConsumers(l layout) *layout {
 
 // counts lists the numbers of hashed partitions to try, in ascending order.
 func (f fitter) counts(m method, upper int) (list []int) {
-	lower, from := ceil(f.peakRate()/(f.usable*f.demand.partitionLimit())), f.demand.From
+	lower, from := ceil(f.peakRate()/(f.usable*f.demand.partitionLimit())), f.demand.Partitions
 	if m == isolateKeys {
 		lower, upper = lower-f.dedicatedKeys(), upper-f.dedicatedKeys()
 	}
@@ -248,10 +258,10 @@ func isRegular(n int) bool {
 	return n == 1
 }
 
-// groupCounts lists the counts to try for the stated consumer group, given that n partitions suffice. The list is
+// groupCounts lists the counts to try for a group of the given size, given that n partitions suffice. The list is
 // short, because more partitions do not reduce the load of a consumer.
-func (f fitter) groupCounts(n int) (list []int) {
-	step := cmp.Or(f.demand.From, f.demand.divisor())
+func (f fitter) groupCounts(n, group int) (list []int) {
+	step := cmp.Or(f.demand.Partitions, group)
 	for count := max(1, n/step) * step; count <= min(3*max(n, step), f.demand.MaxPartitions); count += step {
 		list = append(list, count)
 	}

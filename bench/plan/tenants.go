@@ -86,7 +86,7 @@ func (p *Planner) tenantLayout(ctx context.Context, f fitter) *layout {
 	for i, pool := range slices.Backward(t.pools) {
 		var candidates []int
 		for n := 1; total+n <= d.MaxPartitions; n++ {
-			if i > 0 || (total+n)%max(1, d.From) == 0 {
+			if i > 0 || (total+n)%max(1, d.Partitions) == 0 {
 				candidates = append(candidates, n)
 			}
 		}

@@ -52,7 +52,7 @@ func TestAdviseTenants(t *testing.T) {
 		total, _ := keys.Total()
 		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
 			MaxPartitions: 500, PerTenant: true}
-		d.From = int(seed % 2 * 7)
+		d.Partitions = int(seed % 2 * 7)
 		a, err := plan.Advise(context.Background(), plan.Source{Keys: keys, Client: java(t), Topic: "orders"}, d)
 		if err != nil {
 			t.Fatal(err)
@@ -94,7 +94,7 @@ func TestAdviseTenants(t *testing.T) {
 				t.Errorf("%s sends %d/s and has %d dedicated partitions", name, n, own.Partitions)
 			}
 		}
-		verdict := check(t, text, keys, d.From)
+		verdict := check(t, text, keys, d.Partitions)
 		if !verdict.Passed {
 			t.Errorf("the plan fails its own contract: %+v", verdict.Rules)
 		}

@@ -80,7 +80,9 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 }
 
 // MainCount returns the current partition count, or the recommended one for a new topic.
-func (r *Review) MainCount() int { return cmp.Or(r.Plan.Parameters.From, r.Plan.Plans[0].Partitions) }
+func (r *Review) MainCount() int {
+	return cmp.Or(r.Plan.Parameters.Partitions, r.Plan.Plans[0].Partitions)
+}
 
 // OtherCount returns the recommended partition count if it is above the main count, and otherwise twice that.
 func (r *Review) OtherCount() int {
@@ -101,7 +103,7 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) (err err
 		counts = append(counts, 4*main)
 	}
 	slices.Sort(counts)
-	counts = slices.DeleteFunc(slices.Compact(counts), func(n int) bool { return n < d.From }) // A topic cannot shrink.
+	counts = slices.DeleteFunc(slices.Compact(counts), func(n int) bool { return n < d.Partitions }) // A topic cannot shrink.
 	for _, n := range counts {
 		r.Baselines = append(r.Baselines, p.Unchanged(n))
 	}
@@ -118,10 +120,10 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) (err err
 			spread.Warnings = append(spread.Warnings, o.Topic.Warnings...)
 		}
 	}
-	if d.From == 0 {
+	if d.Partitions == 0 {
 		return nil
 	}
-	from := partition.Side{Mapping: partition.Mapping{Client: s.Client, Encoding: s.Encoding}, Partitions: d.From}
+	from := partition.Side{Mapping: partition.Mapping{Client: s.Client, Encoding: s.Encoding}, Partitions: d.Partitions}
 	r.Churns, err = placement.NewResizer(s.Keys, from).Churns(ctx, counts[1:])
 	for _, c := range r.Churns {
 		c.Input = s.Input

@@ -21,11 +21,11 @@ var assignCommand = command{
 
 Each INPUT is one topic. range is the default of the Java consumer. The broker runs uniform and
 server-range for group.protocol=consumer. by-load is a load-aware heuristic, not in Kafka.
---members 4,6 simulates one group that grows from 4 to 6 consumers, not two separate groups.
+--consumers 4,6 simulates one group that grows from 4 to 6 consumers, not two separate groups.
 
 Examples:
-  keyspread assign example:flights -p 12 --members 5
-  keyspread assign --topic orders=12 --topic payments=3 --members 4,5 --assignor range,sticky`,
+  keyspread assign example:flights -p 12 --consumers 5
+  keyspread assign --topic orders=12 --topic payments=3 --consumers 4,5 --assignor range,sticky`,
 	define: defineAssign,
 }
 
@@ -37,13 +37,13 @@ const (
 
 func defineAssign(r *runner) action {
 	var (
-		members   []int
+		consumers []int
 		assignors []assignor.Assignor
 		stated    ingest.Settings
 		by        placement.Weight
 	)
 	group := placement.Group{By: placement.Partitions}
-	bind(r, &members, countList(maxMembers), "members,m N,...",
+	bind(r, &consumers, countList(maxConsumers), "consumers N,...",
 		"number of consumers").required("4")
 	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
 		"assignors to compare").def(joinNames(assignor.All()))
@@ -69,11 +69,11 @@ func defineAssign(r *runner) action {
 		for _, t := range group.Topics {
 			partitions += len(t.Load)
 		}
-		if partitions > maxGroupPartitions || len(members)*len(assignors) > maxAssignments {
+		if partitions > maxGroupPartitions || len(consumers)*len(assignors) > maxAssignments {
 			return nil, usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
-				partitions, len(members)*len(assignors), maxGroupPartitions, maxAssignments)
+				partitions, len(consumers)*len(assignors), maxGroupPartitions, maxAssignments)
 		}
-		result, err := placement.Assign(r.ctx, group.Topics, group.By, assignors, members)
+		result, err := placement.Assign(r.ctx, group.Topics, group.By, assignors, consumers)
 		if err != nil {
 			return nil, usageError(err)
 		}

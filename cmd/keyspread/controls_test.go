@@ -32,7 +32,7 @@ func TestNoControlCharacters(t *testing.T) {
 		{"map -c java -p 4 k" + controls, "", exitOK},
 		{"spread keys.csv -p 4", "bench", exitOK},
 		{"churn keys.csv -p 4 --to 6", "bench", exitOK},
-		{"assign keys.csv -p 4 -m 2", "", exitOK},
+		{"assign keys.csv -p 4 --consumers 2", "", exitOK},
 		{"plan keys.csv --rate 10/s --consumer-rate 5/s", "", exitOK},
 		{"simulate s.yaml", "bench", exitOK},
 		{"check c.yaml keys.csv --github", "junit", exitCheckFailed},

@@ -181,7 +181,7 @@ func TestBashCompletion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs bash; runs in make test-long")
 	}
-	for line, want := range map[string]string{"spr": "spread", "dedup si": "size simulate", "plan keys.csv --cons": "--consumer-rate", "plan k": ""} {
+	for line, want := range map[string]string{"spr": "spread", "dedup si": "size simulate", "plan keys.csv --cons": "--consumer-rate --consumers", "plan k": ""} {
 		script := `source <(keyspread completion bash); COMP_WORDS=(keyspread ` + line + `)
 			COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _keyspread; echo -n "${COMPREPLY[*]}"`
 		if got := shell(t, "", "bash -c '"+script+"'"); got != want {

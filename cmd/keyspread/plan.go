@@ -56,8 +56,9 @@ func (o *planOptions) flags(r *runner) {
 	d := &o.demand
 	limitFlags(r, d, trafficFlags(r, d))
 	r.group = "Topic"
-	bind(r, &d.From, intRange(0, placement.MaxPartitions), "partitions,p N",
+	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
+	r.consumersFlag(d)
 	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
@@ -147,7 +148,7 @@ func (o *planOptions) checkAdvice(a *plan.Advice) error {
 	const minPerPartition = 1000 // independent records
 	a.Warnings = append(a.Warnings, o.caveats...)
 	partitions := a.Plans[0].Partitions
-	if o.scan == nil || o.scan.EffectiveWeight <= 1 || partitions == o.demand.From {
+	if o.scan == nil || o.scan.EffectiveWeight <= 1 || partitions == o.demand.Partitions {
 		return nil
 	}
 	total, _ := o.source.Keys.Total()
@@ -199,12 +200,14 @@ func trafficFlags(r *runner, d *plan.Demand) (rate func(string) (float64, error)
 	return rate
 }
 
+func (r *runner) consumersFlag(d *plan.Demand) {
+	bind(r, &d.Consumers, consumerCount, "consumers N", "size of the consumer group today (default: one per partition)")
+}
+
 func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	r.group = "Limits"
 	bind(r, &d.Utilisation, units.ParseShare, "utilisation SHARE",
 		"maximum utilisation of any partition or consumer").def("80%")
-	bind(r, &d.Members, countList(maxMembers), "members,m N,...",
-		"number of consumers in the group, or several to check (default: as many as needed)")
 	bind(r, &d.PartitionRate, rate, "partition-rate RATE", "maximum write throughput of one partition")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
 		outage, drain, _ := strings.Cut(text, "/")
@@ -219,6 +222,7 @@ func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "maximum p99 latency")
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
 		"largest count to consider").def(plan.DefaultMaxPartitions)
+	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
 	r.boolFlag(&d.KeepOrder, "keep-order", "never split a key")
 	bind(r, &d.Choice, oneOf(plan.Unchanged, plan.Pinned, plan.Split), "choice NAME",
 		"select unchanged, pinned or split instead of the recommendation")
@@ -258,10 +262,10 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 	o.source.Cluster = layout
 	switch n := len(layout.Partitions); {
 	case n == 0:
-	case r.isSet("partitions") && d.From != n:
-		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.From)
+	case r.isSet("partitions") && d.Partitions != n:
+		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.Partitions)
 	default:
-		d.From, d.Replication, o.source.Topic = n, layout.Replication(), layout.Topic
+		d.Partitions, d.Replication, o.source.Topic = n, layout.Replication(), layout.Topic
 	}
 	return nil
 }
@@ -269,8 +273,8 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 // readKeys fills in the keys, trace and client of the source.
 func (o *planOptions) readKeys(r *runner) (err error) {
 	s, d := &o.source, &o.demand
-	if d.From > 0 {
-		o.stated.Partitions = []int{d.From}
+	if d.Partitions > 0 {
+		o.stated.Partitions = []int{d.Partitions}
 	}
 	if len(r.args) == 0 {
 		s.Client, s.Topic = ingest.ResolveTopic(nil, o.stated).Clients[0], cmp.Or(s.Topic, "topic")
@@ -302,8 +306,8 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 		if err := o.useScan(r, in); err != nil {
 			return err
 		}
-	} else if !r.isSet("partitions") && d.From == 0 && in.topic.Detected != "" {
-		d.From = in.topic.Partitions
+	} else if !r.isSet("partitions") && d.Partitions == 0 && in.topic.Detected != "" {
+		d.Partitions = in.topic.Partitions
 	}
 	o.input = in
 	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
@@ -336,7 +340,7 @@ func (o *planOptions) useScan(r *runner, in *input) (err error) {
 		s.Bootstrap, _ = splitTopicURL(url)
 	}
 	if !r.isSet("partitions") {
-		d.From = cmp.Or(d.From, scan.Partitions)
+		d.Partitions = cmp.Or(d.Partitions, scan.Partitions)
 	}
 	if scan.Layout == nil || s.Cluster != nil {
 		return nil
@@ -344,7 +348,7 @@ func (o *planOptions) useScan(r *runner, in *input) (err error) {
 	if !r.isSet("replication") {
 		d.Replication = scan.Layout.Replication()
 	}
-	if s.Cluster = scan.Layout; d.From != scan.Partitions || d.Replication != scan.Layout.Replication() {
+	if s.Cluster = scan.Layout; d.Partitions != scan.Partitions || d.Replication != scan.Layout.Replication() {
 		if s.Cluster, err = r.readLayout(strconv.Itoa(len(scan.Layout.Brokers)), s.Topic, d.Replication); err == nil {
 			s.Cluster.Brokers = scan.Layout.Brokers
 		}

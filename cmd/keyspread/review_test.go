@@ -70,7 +70,7 @@ func reviewOf(t *testing.T, format string, args ...any) (result *review.Review) 
 func TestReviewEqualsSingleCommands(t *testing.T) {
 	for name, c := range map[string]struct{ setup, input, rates, by string }{
 		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
-		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 5ms --members 16"},
+		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 5ms --consumers 16"},
 		"bytes":        {input: "example:flights", rates: "--rate 1MB/s --consumer-rate 90kB/s", by: "--by bytes"},
 		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s"},
 		"integer keys": {
@@ -138,7 +138,7 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "trace.csv"), burstTrace(burst{"$bot", 30, 35, 200}))
 	for input, reading := range map[string]string{
 		"trace.csv --consumer-rate 50/s":                                      "",
-		"example:airports --rate 2000/s --consumer-rate 250/s --members 5":    "",
+		"example:airports --rate 2000/s --consumer-rate 250/s --consumers 5":  "",
 		"zipf:1.2,keys=1000 --rate 1MB/s --consumer-rate 200kB/s -c sarama":   "",
 		"'$a b.csv' --rate 100/s --processing-time 20ms --key-encoding int32": "--columns key=id,count=n",
 	} {
@@ -212,7 +212,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 			want:    "Warning.* With Java clients, the plan misses",
 		},
 		"small group": {
-			command: "plan example:airports -p 24 -m 16 --rate 2000/s --consumer-rate 250/s --format markdown", want: "salting keeps up",
+			command: "plan example:airports -p 24 --consumers 16 --rate 2000/s --consumer-rate 250/s --format markdown", want: "salting keeps up",
 		},
 		"barely overloaded": {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown", want: "falls behind, at 101.3%",

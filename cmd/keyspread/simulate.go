@@ -62,11 +62,7 @@ func defineSimulate(r *runner) action {
 	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 	r.warnOnlyFlag()
 	trafficFlags(r, &o.keys.demand)
-	r.flag("members,m N", "size of the consumer group (default: one per partition)", func(text string) error {
-		members, err := intRange(1, maxMembers)(text)
-		o.keys.demand.Members = []int{members}
-		return err
-	})
+	r.consumersFlag(&o.keys.demand)
 	r.clientFlag(&o.keys.stated)
 	r.encodingFlag(&o.keys.stated)
 	r.group = "Scenario files"
@@ -177,7 +173,7 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 	if err := k.read(r); err != nil {
 		return nil, err
 	}
-	k.demand.From = 0 // The planner only estimates the rates.
+	k.demand.Partitions = 0 // The planner only estimates the rates.
 	counts := r.partitionsOrDefault(o.Partitions, k.input.topic)
 	spinner := r.progress("choosing parameters", 0)
 	defer spinner.close()

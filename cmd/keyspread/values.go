@@ -15,13 +15,14 @@ import (
 // These limits are far above any real cluster. They keep a typing error from exhausting memory.
 const (
 	maxPartitions = 1_000_000
-	maxMembers    = 10_000
+	maxConsumers  = 10_000
 	maxListLength = 100_000
 )
 
 // Parsers for common flag values.
 var (
 	partitionCount   = intRange(1, maxPartitions)
+	consumerCount    = intRange(1, maxConsumers)
 	partitionCounts  = distinct(countList(maxPartitions))
 	positiveCount    = positive(units.ParseCount)
 	positiveSize     = positive(units.ParseSize)

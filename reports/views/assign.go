@@ -37,12 +37,12 @@ func Assign(r *placement.Assignments) *reports.Document {
 		role = " (Java's default)"
 	}
 	d.Summarize("With %s and the %s assignor%s, the busiest has %s the mean load.",
-		units.Plural(len(a.Members), "consumer"), a.Assignor, role,
+		units.Plural(len(a.Consumers), "consumer"), a.Assignor, role,
 		cmp.Or(imbalanceRange(a, " to "), units.FormatRatio(value(a.Imbalance))))
 	d.Summarize("The lower bound for any assignment of whole partitions is %s.", units.FormatRatio(value(a.Floor)))
 	best := a
 	for _, other := range r.Assignments {
-		if len(other.Members) == len(a.Members) && other.Assignor != string(assignor.ByLoad) &&
+		if len(other.Consumers) == len(a.Consumers) && other.Assignor != string(assignor.ByLoad) &&
 			value(other.Imbalance) < value(best.Imbalance)-0.005 {
 			best = other
 		}
@@ -61,13 +61,13 @@ func Assign(r *placement.Assignments) *reports.Document {
 		}
 		varies = varies || imbalances+moves != ""
 		t.Add(
-			text("assignor", a.Assignor), count("consumers", len(a.Members)),
+			text("assignor", a.Assignor), count("consumers", len(a.Consumers)),
 			cell("max "+string(r.By), loadUnit(r.By), a.Heaviest), ratio("imbalance", a.Imbalance),
 			text("min–max", imbalances), ratio("speed-up", a.Speedup), count("idle", a.Idle),
-			count("moved", a.Moved).If(a.MembersBefore > 0), text("moved min–max", moves),
-			ratio("lower bound", a.Floor).Verbose(), count("useful consumers", a.UsefulMembers).Verbose(),
+			count("moved", a.Moved).If(a.ConsumersBefore > 0), text("moved min–max", moves),
+			ratio("lower bound", a.Floor).Verbose(), count("useful consumers", a.UsefulConsumers).Verbose(),
 		)
-		memberLoads(d, r, a)
+		consumerLoads(d, r, a)
 	}
 	if varies {
 		d.Note("Member IDs and the timing of joins change some results. The table shows the median of %s.",
@@ -90,9 +90,9 @@ func imbalanceRange(a *placement.Assignment, separator string) string {
 	return low + separator + high
 }
 
-func memberLoads(d *reports.Document, r *placement.Assignments, a *placement.Assignment) {
-	t, bars := d.VerboseTable(a.Assignor+", "+units.Plural(len(a.Members), "consumer")), new(reports.Bars)
-	for _, m := range a.Members {
+func consumerLoads(d *reports.Document, r *placement.Assignments, a *placement.Assignment) {
+	t, bars := d.VerboseTable(a.Assignor+", "+units.Plural(len(a.Consumers), "consumer")), new(reports.Bars)
+	for _, m := range a.Consumers {
 		var names []string
 		for _, p := range m.Partitions {
 			name := strconv.Itoa(p.Partition)
@@ -101,12 +101,12 @@ func memberLoads(d *reports.Document, r *placement.Assignments, a *placement.Ass
 			}
 			names = append(names, name)
 		}
-		t.Add(count("consumer", m.Member), cell("load", loadUnit(r.By), m.Load), share("share", fraction(m.Load, r.Load)),
+		t.Add(count("consumer", m.Consumer), cell("load", loadUnit(r.By), m.Load), share("share", fraction(m.Load, r.Load)),
 			text("partitions", list(names, 12)))
 		bars.Values = append(bars.Values, float64(m.Load))
 	}
 	d.AddChart(&reports.Chart{
-		Name: fmt.Sprintf("assign-%s-%d", a.Assignor, len(a.Members)), Title: t.Title, Subtitle: d.Basis,
+		Name: fmt.Sprintf("assign-%s-%d", a.Assignor, len(a.Consumers)), Title: t.Title, Subtitle: d.Basis,
 		X: axis("consumer", units.KindCount), Y: axis(string(r.By), loadUnit(r.By)), Bars: bars,
 	})
 }
@@ -114,9 +114,9 @@ func memberLoads(d *reports.Document, r *placement.Assignments, a *placement.Ass
 func assignRows(r *placement.Assignments, loads map[string][]int64) reports.RowSource {
 	return func(add func(...reports.Cell) bool) error {
 		for _, a := range r.Assignments {
-			for _, m := range a.Members {
+			for _, m := range a.Consumers {
 				row := func(topic string, partition *int, load int64) {
-					add(count("members", len(a.Members)), text("assignor", a.Assignor), count("member", m.Member),
+					add(count("consumers", len(a.Consumers)), text("assignor", a.Assignor), count("consumer", m.Consumer),
 						text("topic", topic), count("partition", partition), count("load", load), text("by", r.By))
 				}
 				if len(m.Partitions) == 0 {

@@ -83,7 +83,7 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 		return
 	}
 	size, and := "use "+units.Plural(best.Partitions, "partition"), " and "
-	if best.Partitions == a.Parameters.From {
+	if best.Partitions == a.Parameters.Partitions {
 		size, and = "keep "+units.Plural(best.Partitions, "partition"), " and use "
 	}
 	if best.Consumers > 0 {
@@ -101,7 +101,7 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 	}
 	for _, p := range a.Plans[1:] {
 		if p.Choice == plan.Unchanged && p.NeedsConsumers {
-			d.Summarize("To leave producers unchanged, add consumers instead: %d fit on %d partitions.", p.Consumers,
+			d.Summarize("To leave producers unchanged, allow more consumers: %d fit on %d partitions.", p.Consumers,
 				p.Partitions)
 		} else if p.Feasible && best.Choice == plan.Split {
 			d.Summarize("To keep every key in order, add --keep-order. That needs more partitions.")

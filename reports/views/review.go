@@ -88,7 +88,7 @@ func (v topicReview) recommended() (found option) {
 	return found
 }
 
-func (v topicReview) exists() bool { return v.Plan.Parameters.From > 0 }
+func (v topicReview) exists() bool { return v.Plan.Parameters.Partitions > 0 }
 
 // index returns the position of a partition count in Baselines and Spreads.
 func (v topicReview) index(n int) int {
@@ -149,7 +149,7 @@ func (v topicReview) recommendation() *reports.Document {
 	s.Notes = slices.DeleteFunc(s.Notes, func(note string) bool { return strings.HasPrefix(note, "Without a change,") })
 	definitions := []string{"Utilisation is the rate that the busiest consumer receives divided by its throughput. " +
 		"Above 100%, its lag and latency grow for as long as the peak lasts."}
-	if v.exists() && v.Plan.Parameters.Members == nil {
+	if v.exists() && v.Plan.Parameters.Consumers == 0 {
 		definitions = append(definitions, `"No change" assumes one consumer per partition. The plan uses as few as fit.`)
 	}
 	if len(v.Plan.Plans) > 1 {
@@ -212,7 +212,7 @@ func (v topicReview) counts() *reports.Document {
 	for i, b := range v.Baselines {
 		var roles []string
 		var moved *float64
-		if b.Partitions == demand.From {
+		if b.Partitions == demand.Partitions {
 			roles, moved = append(roles, "current"), new(0.0)
 		} else if v.exists() {
 			moved = v.churn(b.Partitions).KeysMovedShare
@@ -410,8 +410,8 @@ func (v topicReview) assumptions() *reports.Document {
 	if v.Plan.Need.Rate != d.Rate {
 		s.Note("Growth raises the peak rate to %s. All results are for that rate.", d.FormatRate(v.Plan.Need.Rate))
 	}
-	if d.Members == nil && v.exists() {
-		s.Note("The topic now has one consumer per partition. If the group is smaller, add its size, as in --members 6.")
+	if d.Consumers == 0 && v.exists() {
+		s.Note("The topic now has one consumer per partition. If the group is smaller, add its size, as in --consumers 6.")
 	}
 	switch {
 	case v.Replayed:
