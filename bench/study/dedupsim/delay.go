@@ -101,20 +101,6 @@ func (d Delay) String() string {
 // MarshalText implements encoding.TextMarshaler.
 func (d Delay) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (d *Delay) UnmarshalText(text []byte) error {
-	if len(text) == 0 {
-		*d = Delay{}
-		return nil
-	}
-	read, err := ParseDelay(string(text))
-	if err != nil {
-		return err
-	}
-	*d = read
-	return nil
-}
-
 // draw returns the delay of the redelivery with the given number, rounded up to the resolution of the clock.
 func (d Delay) draw(number int64, random *rand.Rand) Duration {
 	delay := d.Values[0]

@@ -2,7 +2,6 @@ package dedupsim
 
 import (
 	"encoding/json"
-	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -48,22 +47,9 @@ func TestParseDelay(t *testing.T) {
 }
 
 func TestDurationJSON(t *testing.T) {
-	for _, s := range []Duration{0, 1, Duration(1500 * time.Millisecond), 24 * hour, maxDuration} {
-		text, err := json.Marshal(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var decoded Duration
-		if err := json.Unmarshal(text, &decoded); err != nil || math.Abs(float64(decoded-s)) > float64(s)/1e15 {
-			t.Errorf("%s: %s, %s, %v", s, text, decoded, err)
-		}
-	}
-	var s Duration
-	if err := json.Unmarshal([]byte("1e11"), &s); err == nil {
-		t.Error("accepted 3,000 years")
-	}
-	if err := json.Unmarshal([]byte(`"1h"`), &s); err == nil {
-		t.Error("accepted a string")
+	text, err := json.Marshal([]Duration{0, Duration(1500 * time.Millisecond), 24 * hour})
+	if string(text) != "[0,1.5,86400]" || err != nil {
+		t.Errorf("got %s, %v", text, err)
 	}
 }
 

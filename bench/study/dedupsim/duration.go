@@ -3,9 +3,6 @@ package dedupsim
 import (
 	"encoding/json"
 	"fmt"
-	"math"
-	"math/big"
-	"strconv"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -30,19 +27,3 @@ func (s Duration) String() string {
 
 // MarshalJSON writes seconds.
 func (s Duration) MarshalJSON() ([]byte, error) { return json.Marshal(s.Seconds()) }
-
-// UnmarshalJSON reads seconds.
-func (s *Duration) UnmarshalJSON(text []byte) error {
-	var seconds float64
-	if err := json.Unmarshal(text, &seconds); err != nil {
-		return fmt.Errorf("duration in seconds: %w", err)
-	}
-	if math.Abs(math.Round(seconds*1e9)) >= 1<<63 {
-		return fmt.Errorf("%g seconds: the maximum is 292 years", seconds)
-	}
-	// Scale the decimal value, so that 17280000.001 is a whole number of milliseconds.
-	exact := decimal(seconds)
-	nanoseconds, _ := strconv.ParseInt(exact.Mul(exact, big.NewRat(1e9, 1)).FloatString(0), 10, 64)
-	*s = Duration(nanoseconds)
-	return nil
-}

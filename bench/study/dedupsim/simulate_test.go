@@ -95,10 +95,12 @@ func TestTTLCurve(t *testing.T) {
 // The share of duplicates is the probability that the delay exceeds the TTL (W-E7).
 func TestDelayShapes(t *testing.T) {
 	for text, want := range map[string]float64{"exponential:6h": math.Exp(-1), "uniform:1h..24h": 18.0 / 23} {
-		s := repeating(10_000)
-		if err := s.Delay.UnmarshalText([]byte(text)); err != nil {
+		delay, err := ParseDelay(text)
+		if err != nil {
 			t.Fatal(err)
 		}
+		s := repeating(10_000)
+		s.Delay = delay
 		if run := simulate(t, s, byID(HotTier, 6*hour)); !binomial(run.Duplicated, s.Messages, want) {
 			t.Errorf("%s: %d duplicated, want a share of %.3f", text, run.Duplicated, want)
 		}
