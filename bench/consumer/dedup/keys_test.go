@@ -204,7 +204,7 @@ func FuzzFieldsKey(f *testing.F) {
 	})
 }
 
-// Any combination of business fields can be the key.
+// Any combination of business fields can be the key (E24).
 func TestAnyNaturalKey(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,8}_id`), 1, 4, rapid.ID[string]).Draw(r, "fields")
@@ -273,7 +273,7 @@ func charge(t testing.TB, key string, deliveries []payment) charged {
 	return counts
 }
 
-// One user makes two payments, and the first is delivered twice.
+// One user makes two payments, and the first is delivered twice (P3, W-P5).
 func TestKeys(t *testing.T) {
 	deliveries := payments()
 	for _, p := range deliveries { // the payload as it was serialised
@@ -292,6 +292,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
+// The key of a payment is its own ID, never one from the broker (P1).
 func TestPaymentID(t *testing.T) {
 	if got := charge(t, "payment_id", payments()); got != (charged{Charges: 2}) {
 		t.Errorf("%+v, want two charges", got)
@@ -307,7 +308,7 @@ func TestPaymentID(t *testing.T) {
 	}
 }
 
-// Keying by user_id merges different payments, and Warnings reports it.
+// Keying by user_id merges different payments, and Warnings reports it (P2).
 func TestUserIDMergesPayments(t *testing.T) {
 	if got := charge(t, "user_id", payments()[1:]); got != (charged{Charges: 1, FalseMerges: 1}) {
 		t.Errorf("%+v, want one charge for two payments", got)
@@ -322,7 +323,7 @@ func TestUserIDMergesPayments(t *testing.T) {
 	}
 }
 
-// Redeliveries with the same payment_id have the same key, even if other fields change.
+// Redeliveries with the same payment_id have the same key, even if other fields change (P8).
 func TestSamePaymentID(t *testing.T) {
 	f := fields(t, "payment_id")
 	rapid.Check(t, func(r *rapid.T) {
@@ -337,6 +338,7 @@ func TestSamePaymentID(t *testing.T) {
 	})
 }
 
+// An e-mail with three recipients needs the recipient in its key (E4, W-E5).
 func TestCompositeKey(t *testing.T) {
 	for key, want := range map[string]int{"email_id": 1, "email_id+recipient": 3} {
 		f := fields(t, key)

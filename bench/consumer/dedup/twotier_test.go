@@ -128,7 +128,7 @@ func TestEmailSteps(t *testing.T) {
 	}
 }
 
-// Every send requires a successful claim, whatever the hot tier contains.
+// Every send requires a successful claim, whatever the hot tier contains (E3).
 func TestLookupBeforeEverySend(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -145,7 +145,7 @@ func TestLookupBeforeEverySend(t *testing.T) {
 	}
 }
 
-// A record holds its status and write time.
+// A record holds its status and write time (E5).
 func TestRecordContents(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -166,7 +166,7 @@ func TestRecordContents(t *testing.T) {
 	}
 }
 
-// A hot miss consults the durable tier, and a hot hit does not.
+// A hot miss consults the durable tier, and a hot hit does not (E8).
 func TestDurableBeforeNew(t *testing.T) {
 	for claims, want := range map[dedup.Claims][]string{
 		dedup.ClaimsDurable: {"hot peek", "durable claim", "hot remember"},
@@ -182,7 +182,7 @@ func TestDurableBeforeNew(t *testing.T) {
 	}
 }
 
-// The hot and durable TTLs are independent.
+// The hot and durable TTLs are independent (E10).
 func TestTwoLifetimes(t *testing.T) {
 	for _, claims := range bothClaims {
 		for retention, until := range map[dedup.Time]dedup.Time{0: 1 << 40, 20: 20, 5: 5} {
@@ -213,7 +213,7 @@ func TestTwoLifetimes(t *testing.T) {
 	}
 }
 
-// Duplicates are still detected after the hot tier is flushed or has expired.
+// Duplicates are still detected after the hot tier is flushed or has expired (E13).
 func TestLongOutage(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -236,7 +236,7 @@ func TestLongOutage(t *testing.T) {
 	}
 }
 
-// This checks the sequence of tier calls for a new key, a hot hit and a durable hit.
+// This checks the sequence of tier calls for a new key, a hot hit and a durable hit (E15, E16).
 func TestClaimOrder(t *testing.T) {
 	for claims, want := range map[dedup.Claims]struct{ hit, promoted []string }{
 		dedup.ClaimsDurable: {[]string{"hot peek"}, []string{"hot peek", "durable claim", "hot remember"}},
@@ -263,7 +263,7 @@ func TestClaimOrder(t *testing.T) {
 	}
 }
 
-// Complete writes the durable tier first. Peek reads the hot tier first.
+// Complete writes the durable tier first. Peek reads the hot tier first (E17).
 func TestCompleteWritesBothTiers(t *testing.T) {
 	for _, claims := range bothClaims {
 		p := newPair(t, claims)
@@ -327,7 +327,7 @@ func durableReads(calls []string) (n int) {
 	return n
 }
 
-// A filter changes the number of reads but never the outcomes, even if wiped or untrusted.
+// A filter changes the number of reads but never the outcomes, even if wiped or untrusted (P12).
 func TestFilterDoesNotChangeOutcomes(t *testing.T) {
 	const messages = 400
 	run := func(filter *stub, wipe bool) (sent []string, reads int) {

@@ -96,7 +96,7 @@ func TestCuckooAltBucket(t *testing.T) {
 	}
 }
 
-// A filter that deletes old keys must track a rolling window without false negatives or leaks.
+// A filter that deletes old keys must track a rolling window without false negatives or leaks (P11).
 func TestRollingWindow(t *testing.T) {
 	const window, total = 2000, 40_000
 	c := newCuckoo(t, window, 12, 1)

@@ -98,7 +98,7 @@ func warmed(t testing.TB, set Set) *Warm {
 }
 
 // A rebuilt filter must catch every duplicate. Treating matches as duplicates must drop messages
-// at the false-positive rate.
+// at the false-positive rate (P10).
 func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	const keys = 20_000
 	d := newTier(t, warmed(t, newBloom(t, keys, 0.01, 1)))
@@ -133,7 +133,7 @@ func TestNoFalseNegativesWhileWarm(t *testing.T) {
 	}
 }
 
-// Wiping a Warm only adds reads. As a control, wiping an always-trusted filter causes duplicates.
+// Wiping a Warm only adds reads. As a control, wiping an always-trusted filter causes duplicates (P12).
 func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 	const keys, wipes = 6000, 5
 	seed := testseed.Get(t)
@@ -193,7 +193,7 @@ func TestWipeDoesNotChangeOutcomes(t *testing.T) {
 }
 
 // With 1% duplicates and 1% false positives, 0.01 + 0.99 × 0.01 = 1.99% of deliveries reach the
-// store.
+// store (P10, W-E8).
 func TestPrefilterReads(t *testing.T) {
 	const keys, fresh = 40_000, 99_000
 	if want := 0.01 + 0.99*0.01; math.Abs(want-0.0199) > 1e-15 {

@@ -144,7 +144,7 @@ func TestSweepBatches(t *testing.T) {
 	}
 }
 
-// Expired rows count as absent but use space until they are swept.
+// Expired rows count as absent but use space until they are swept (P15).
 func TestTableGrowsUntilSwept(t *testing.T) {
 	ctx := context.Background()
 	store, pool := open(t, dedup.Lifetimes{Lease: 1000, TTL: 10})
