@@ -145,8 +145,11 @@ func TestHotOwnerRestart(t *testing.T) {
 	seed := testseed.Get(t)
 	durable := openBolt(t, filepath.Join(t.TempDir(), "claims"))
 	r := newRecord(longLease)
-	next := 0
-	for restart := range 6 {
+	next, restarts := 0, 6
+	if testing.Short() {
+		restarts = 3
+	}
+	for restart := range restarts {
 		set, err := filter.NewBloom(filter.BloomOptions{Keys: 100_000, Rate: 0.01, Seed: [16]byte{1}})
 		if err != nil {
 			t.Fatal(err)

@@ -81,7 +81,11 @@ func TestAgainstReference(t *testing.T) {
 				t.Fatal(err)
 			}
 			now := dedup.Time(1000)
-			for step := range 8_000 {
+			steps := 8_000
+			if testing.Short() {
+				steps = 2_000
+			}
+			for step := range steps {
 				now += dedup.Time(rng.IntN(4))
 				if rng.IntN(200) == 0 {
 					now -= 50

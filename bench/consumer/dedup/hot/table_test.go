@@ -242,7 +242,7 @@ func TestNoFalseMatches(t *testing.T) {
 	mustClaim(t, table, dedup.Key("welcome-e100"), 1, dedup.Done)
 	mustClaim(t, table, dedup.Key("welcome-e101"), 1, dedup.Claimed)
 	keys := 500_000
-	if raceEnabled {
+	if raceEnabled || testing.Short() {
 		keys /= 10
 	}
 	for n := range keys {
@@ -524,7 +524,10 @@ func TestBatch(t *testing.T) {
 
 // This measures heap use for a million records, after loading and after two TTLs.
 func TestBytesPerEntry(t *testing.T) {
-	const n = 1_000_000
+	n := 1_000_000
+	if testing.Short() {
+		n = 200_000
+	}
 	heap := func() float64 {
 		runtime.GC()
 		var m runtime.MemStats

@@ -36,9 +36,13 @@ func linearizable(t *testing.T, subject Subject) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	model := model{subject, dedup.Lifetimes{Lease: subject.units(lease), TTL: subject.units(ttl)}}
 	checked := porcupine.Model{Init: func() any { return keyState{} }, Step: model.step}
+	minPhases, minOverlapping := max(200, subject.Rounds), 1000
+	if testing.Short() {
+		minPhases, minOverlapping = 100, 1
+	}
 	calls, overlapping := 0, 0
 	// Few calls overlap on a busy machine, so it needs more phases.
-	for phase := 0; phase < max(200, subject.Rounds) || overlapping < 1000 && phase < 2000; phase += phases {
+	for phase := 0; phase < minPhases || overlapping < minOverlapping && phase < 2000; phase += phases {
 		for key, history := range s.record(fmt.Sprint(phase), phases, random) {
 			var operations []porcupine.Operation
 			for _, c := range history {

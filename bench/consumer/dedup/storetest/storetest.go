@@ -73,7 +73,7 @@ type Subject struct {
 	only    string        // space-separated tests to run; empty for all
 }
 
-// Run runs the whole suite.
+// Run runs the whole suite. With -short, it checks fewer concurrent histories.
 func Run(t *testing.T, subject Subject) {
 	if subject.Tick == 0 {
 		subject.Tick = 1

@@ -67,6 +67,7 @@ func subtestName(name string) string { return strings.ReplaceAll(name, " ", "_")
 // The suite must accept a minimal store, which has its own clock and keeps neither results nor
 // expired claims.
 func TestSuiteWithOwnClock(t *testing.T) {
+	t.Parallel()
 	storetest.Run(t, storetest.Subject{
 		Open:     openOwnClock,
 		OwnClock: true, Tick: time.Millisecond, ForgetsResults: true, ForgetsExpired: true, NeedsTTL: true, Rounds: 100,
