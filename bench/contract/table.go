@@ -40,7 +40,7 @@ func (k *checker) warnTableChange() {
 	}
 }
 
-// tablesAgree reports whether two routing tables pin the same keys to the same partitions and split none.
+// tablesAgree reports whether two routing tables pin the same keys to the same partitions and salt none.
 func tablesAgree(a, b *Contract) bool {
 	for _, partitions := range a.routes() {
 		if len(partitions) > 1 {

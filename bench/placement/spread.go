@@ -42,7 +42,7 @@ type Spread struct {
 	BytesImbalance  *float64         `json:"bytesImbalance"`  // imbalance in bytes, regardless of By
 	Verdict         *metrics.Verdict `json:"verdict"`         // few-keys, hot-key, uneven or fair
 	Reason          string           `json:"reason"`          // explains Verdict
-	Floor           *float64         `json:"floor"`           // lower bound on Imbalance without splitting keys
+	Floor           *float64         `json:"floor"`           // lower bound on Imbalance without salting keys
 	CeilingShare    *float64         `json:"ceilingShare"`    // usable share of capacity: 1 / Imbalance
 	CV              *float64         `json:"cv"`              // coefficient of variation of the loads
 	CVExpected      *float64         `json:"cvExpected"`      // expected CV under random placement

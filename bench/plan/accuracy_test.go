@@ -177,7 +177,7 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 	p := a.Plans[0]
 	assert.Assert(t, p.Feasible, p.Because[0])
 
-	// The planner divides the bytes of a split key exactly, but a partitioner divides its records.
+	// The planner divides the bytes of a salted key exactly, but a partitioner divides its records.
 	if u := g.utilisation(t, a.Plan, sample); u > 0.8 || math.Abs(u-p.Utilisation) > 0.03 {
 		t.Errorf("the deployed plan has a utilisation of %.3f, promised %.3f", u, p.Utilisation)
 	}
@@ -196,7 +196,7 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 
 	smallest := a
 	if slices.ContainsFunc(a.Plans, func(o *plan.Proposal) bool { return o.Feasible && o.Partitions < p.Partitions }) {
-		g.demand.Choice = plan.Split
+		g.demand.Choice = plan.Salted
 		smallest, err = plan.Advise(t.Context(), input, g.demand)
 		assert.NilError(t, err)
 	}

@@ -56,11 +56,11 @@ type Choice string
 const (
 	Unchanged Choice = "unchanged"  // all keys are hashed
 	Pinned    Choice = "pinned"     // each hot key goes to one chosen partition, so its records stay in order
-	Split     Choice = "split"      // some hot keys use several partitions
+	Salted    Choice = "salted"     // some hot keys use several partitions
 	PerTenant Choice = "per-tenant" // large tenants have dedicated partitions; see Demand.PerTenant
 )
 
-func (m method) choice() Choice { return []Choice{Unchanged, Pinned, Pinned, Split, PerTenant}[m] }
+func (m method) choice() Choice { return []Choice{Unchanged, Pinned, Pinned, Salted, PerTenant}[m] }
 
 // A Proposal is the smallest plan for one choice. If no partition count fits, Consumers is 0 and the loads
 // describe key hashing at the lower bound.
@@ -157,7 +157,7 @@ type Skew struct {
 	Keys        string  `json:"keys"` // see workload.ParseKeySpace
 	TopKeyShare float64 `json:"topKeyShare"`
 	Unchanged   *int    `json:"unchanged"` // nil if infeasible
-	Routed      *int    `json:"routed"`    // with hot keys pinned or split; nil if that does not help
+	Routed      *int    `json:"routed"`    // with hot keys pinned or salted; nil if that does not help
 }
 
 // ContractFields is the contract embedded in a plan file. Package contract documents the fields.

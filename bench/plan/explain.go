@@ -68,7 +68,7 @@ func (p *Planner) reasons(o option, r *Proposal) []string {
 }
 
 func (p *Planner) producerChange(o option, r *Proposal) string {
-	split := slices.DeleteFunc(slices.Clone(r.HotKeys), func(k HotKey) bool { return len(k.Partitions) == 1 })
+	salted := slices.DeleteFunc(slices.Clone(r.HotKeys), func(k HotKey) bool { return len(k.Partitions) == 1 })
 	table := "Producers need a routing table with " + units.Plural(len(r.HotKeys), "key") + "."
 	switch {
 	case o.method == isolateTenants && len(r.Pools) == 1:
@@ -78,10 +78,10 @@ func (p *Planner) producerChange(o option, r *Proposal) string {
 	case o.method == isolateKeys:
 		return fmt.Sprintf("Producers must reserve %s for %s, and hash all other keys to the first %d.",
 			units.Plural(len(o.table), "partition"), names(r.HotKeys), o.hashed)
-	case len(split) > 0:
-		return fmt.Sprintf("%s The records of %s lose their order.", table, names(split))
+	case len(salted) > 0:
+		return fmt.Sprintf("%s The records of %s lose their order.", table, names(salted))
 	case o.table != nil:
-		return table + " No key is split."
+		return table + " No key is salted."
 	case p.source.Client.IgnoresKey():
 		return fmt.Sprintf("Client %s ignores keys, so their records are not kept in order.", p.source.Client.Name)
 	}
@@ -117,7 +117,7 @@ func (p *Planner) obstacle(o option, r *Proposal) string {
 	case p.breaksOrder(o) && p.source.Client.IgnoresKey():
 		return fmt.Sprintf("Client %s ignores keys. Use --client java, or remove --keep-order.", p.source.Client.Name)
 	case p.breaksOrder(o):
-		return "Splitting hot keys reorders their records. Remove --keep-order, use faster consumers, or change the key."
+		return "Salting hot keys reorders their records. Remove --keep-order, use faster consumers, or change the key."
 	}
 	text := fmt.Sprintf("This needs %d consumers. Allow them with --max-consumers %[1]d.", o.consumers)
 	if o.hashed < o.partitions {
@@ -133,7 +133,7 @@ func (p *Planner) noCountFits(m method) string {
 	if d.MaxPartitions == maxSearched || d.throughputBound() > maxSearched {
 		fix = "Use faster consumers or several topics."
 	}
-	key, rate := p.largestKey(m != splitKeys)
+	key, rate := p.largestKey(m != saltKeys)
 	if d.throughputBound() > d.MaxPartitions || rate <= dedicatedFraction*limit {
 		return fmt.Sprintf("No count up to %s fits. %s", units.Plural(d.MaxPartitions, "partition"), fix)
 	}
@@ -147,7 +147,7 @@ func (p *Planner) noCountFits(m method) string {
 	case key == p.null:
 		return text + " Give these records distinct keys."
 	case m == isolateTenants:
-		return text + " Plan without --per-tenant to split it."
+		return text + " Plan without --per-tenant to salt it."
 	}
 	return text
 }
@@ -264,13 +264,13 @@ func (p *Planner) notes(options []option, counts []Count) []string {
 	switch {
 	case !p.feasible(options[0]) || d.PerTenant || len(p.top) == 0 || len(options) == 3:
 	case len(options) == 1 && !p.hasHotKeys():
-		list = append(list, "No key is hot enough to pin or split.")
+		list = append(list, "No key is hot enough to pin or salt.")
 	case len(options) == 1:
-		list = append(list, "Pinning or splitting hot keys would save few or no partitions.")
-	case options[0].method == splitKeys || options[1].method == splitKeys:
+		list = append(list, "Pinning or salting hot keys would save few or no partitions.")
+	case options[0].method == saltKeys || options[1].method == saltKeys:
 		list = append(list, "Pinning hot keys would save few or no partitions.")
 	default:
-		list = append(list, "Splitting hot keys would save few or no partitions.")
+		list = append(list, "Salting hot keys would save few or no partitions.")
 	}
 	if p.by != d.By {
 		list = append(list, fmt.Sprintf("The input has no sizes, so each record is assumed to be %s.",

@@ -108,8 +108,8 @@ func (f fitter) exceeds(l load, limit float64, w *window) float64 {
 	return risk
 }
 
-// mustSplit reports whether the largest key would not fit even if it had a partition to itself.
-func (f fitter) mustSplit() bool {
+// mustSalt reports whether the largest key would not fit even if it had a partition to itself.
+func (f fitter) mustSalt() bool {
 	if len(f.top) == 0 {
 		return false
 	}
@@ -132,7 +132,7 @@ func (f fitter) ownerLoads(l layout, o owners, w *window, loads []load) []load {
 			sums[i].variance += share * (share*w.total.variance - 2*sum.variance)
 		}
 	}
-	// Round-robin gives an owner an exact fraction of a split key, so its variance scales with the square.
+	// Round-robin gives an owner an exact fraction of a salted key, so its variance scales with the square.
 	fractions := make([]float64, len(sums))
 	for _, r := range l.table {
 		for _, p := range r.partitions {

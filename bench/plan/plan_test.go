@@ -135,7 +135,7 @@ func TestHotKey(t *testing.T) {
 	if a.Need.Partitions != 4 {
 		t.Errorf("the formula gives %d, want 4", a.Need.Partitions)
 	}
-	if p := a.Plans[0]; p.Choice != plan.Split || p.Partitions != 4 || len(p.HotKeys[0].Partitions) != 4 ||
+	if p := a.Plans[0]; p.Choice != plan.Salted || p.Partitions != 4 || len(p.HotKeys[0].Partitions) != 4 ||
 		math.Abs(p.HottestRate-25e6) > 1 {
 		t.Errorf("got %+v, want 4 partitions, 4 salts and 25 MB/s", p)
 	}
@@ -263,11 +263,11 @@ strategies: [{%s: %s}]
 				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
 					name, p.Label, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
 			}
-			if lost := p.Choice == plan.Split; lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
+			if lost := p.Choice == plan.Salted; lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
 				t.Errorf("%s, %s: reordered %g, planned %g", name, p.Label, r.ReorderedShare, *p.ReorderedShare)
 			}
 		}
-		if want := map[string]string{"even": "unchanged", "hot": "split", "isolated": "pinned"}[name]; !strategies[want] {
+		if want := map[string]string{"even": "unchanged", "hot": "salted", "isolated": "pinned"}[name]; !strategies[want] {
 			t.Errorf("%s: planned %v, want %s among them", name, strategies, want)
 		}
 	}
@@ -298,7 +298,7 @@ func TestPlanIsDeployed(t *testing.T) {
 		}
 	}
 	best := a.Plans[0]
-	if best.Choice != plan.Split || loaded.Partitions != best.Partitions {
+	if best.Choice != plan.Salted || loaded.Partitions != best.Partitions {
 		t.Fatalf("planned %s over %d, loaded %d partitions", best.Label, best.Partitions, loaded.Partitions)
 	}
 	if heaviest := slices.Max(load) / total * 10_000; math.Abs(heaviest-best.HottestRate) > 0.03*best.HottestRate {

@@ -186,7 +186,7 @@ func (p *Planner) routing(o option) *deploy.Plan {
 		encoding, plan.KeyEncoding = partition.Hex, partition.Hex.String()
 	}
 	switch o.method {
-	case pinKeys, splitKeys:
+	case pinKeys, saltKeys:
 		for _, r := range o.table {
 			plan.Table = append(plan.Table, deploy.Route{KeyText: s.Keys.Text(r.key, encoding), Partitions: r.partitions})
 		}

@@ -19,7 +19,7 @@ const (
 	hashKeys    method = iota
 	pinKeys            // a table sends each large key to one partition
 	isolateKeys        // each very large key has a reserved partition
-	splitKeys          // a table sends hot keys to several partitions
+	saltKeys           // a table sends hot keys to several partitions
 	isolateTenants
 )
 
@@ -51,7 +51,7 @@ func (p *Planner) options(ctx context.Context) ([]option, error) {
 	}
 	var list []option
 	upper, smallest := p.demand.MaxPartitions, math.MaxInt
-	for _, m := range []method{hashKeys, pinKeys, splitKeys} {
+	for _, m := range []method{hashKeys, pinKeys, saltKeys} {
 		o, err := p.search(ctx, m, upper)
 		if err == nil && m == pinKeys {
 			o, err = p.pinOrIsolate(ctx, o, upper)
@@ -118,7 +118,7 @@ func (p *Planner) rank(list []option) []option {
 	})
 	// A selected choice is missing if it saves nothing. The next simpler one then takes its place.
 	selected := false
-	for m := splitKeys; m >= hashKeys; m-- {
+	for m := saltKeys; m >= hashKeys; m-- {
 		selected = selected || m.choice() == p.demand.Choice
 		if i := slices.IndexFunc(list, func(o option) bool { return o.method == m }); selected && i >= 0 {
 			return moveToFront(list, i)
@@ -140,7 +140,7 @@ func (p *Planner) lacksConsumers(o option) bool {
 }
 
 func (p *Planner) breaksOrder(o option) bool {
-	return p.demand.KeepOrder && (o.method == splitKeys || p.source.Client.IgnoresKey())
+	return p.demand.KeepOrder && (o.method == saltKeys || p.source.Client.IgnoresKey())
 }
 
 // search finds the option of one method. If it misses the latency target, a bisection finds how much of the
@@ -277,7 +277,7 @@ func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers 
 	for _, n := range counts {
 		l := keyHash(n)
 		l.consumers = min(n, maxConsumers)
-		if ctx.Err() != nil || m != splitKeys && f.mustSplit() ||
+		if ctx.Err() != nil || m != saltKeys && f.mustSalt() ||
 			m == isolateKeys && f.dedicatedKeys() == 0 || f.peakRate() > float64(maxConsumers)*f.consumerLimit() {
 			return nil
 		}
@@ -288,8 +288,8 @@ func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers 
 				l.consumers++
 			}
 		}
-		if m == pinKeys || m == splitKeys {
-			if routed := f.withTable(l, m == splitKeys); routed != nil {
+		if m == pinKeys || m == saltKeys {
+			if routed := f.withTable(l, m == saltKeys); routed != nil {
 				return routed
 			}
 		} else if f.fits(l) || f.canKeep(l) {
@@ -299,12 +299,12 @@ func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers 
 	return nil
 }
 
-// withTable adds a routing table that makes l fit, or returns nil. It splits as few keys as possible, and then
+// withTable adds a routing table that makes l fit, or returns nil. It salts as few keys as possible, and then
 // lists as few as possible.
-func (f fitter) withTable(l layout, maySplit bool) *layout {
+func (f fitter) withTable(l layout, maySalt bool) *layout {
 	largest, limit := min(len(f.top), max(64, 4*l.partitions)), f.partitionLimit()
 	fewest, most := 0, 0
-	if maySplit {
+	if maySalt {
 		fewest, most = max(1, f.keysAbove(limit)), min(largest, max(1, f.keysAbove(hotFraction*limit)))
 	}
 	// Packing is slow, so rule out what cannot fit first.
@@ -319,12 +319,12 @@ func (f fitter) withTable(l layout, maySplit bool) *layout {
 		}
 	}
 	for extra := range sizes(0, most-fewest, 1) {
-		split := fewest + extra
-		if !f.fitsTheseKeys(f.pack(l, largest, split)) {
+		salted := fewest + extra
+		if !f.fitsTheseKeys(f.pack(l, largest, salted)) {
 			continue
 		}
-		for keys := range sizes(max(1, split), largest, 2) {
-			if packed := f.pack(l, keys, split); f.fitsTheseKeys(packed) && f.hashRisk(packed) <= maxHashRisk {
+		for keys := range sizes(max(1, salted), largest, 2) {
+			if packed := f.pack(l, keys, salted); f.fitsTheseKeys(packed) && f.hashRisk(packed) <= maxHashRisk {
 				return &packed
 			}
 		}
@@ -349,10 +349,10 @@ func (f fitter) unplaced(l layout, keys int) layout {
 	return l
 }
 
-// pack routes the given number of top keys, of which the largest may be split.
-func (f fitter) pack(l layout, keys, split int) layout {
+// pack routes the given number of top keys, of which the largest may be salted.
+func (f fitter) pack(l layout, keys, salted int) layout {
 	l = f.unplaced(l, keys)
-	packing := salting.Packing{Hashed: f.partitionRates(l), Split: split}
+	packing := salting.Packing{Hashed: f.partitionRates(l), Split: salted}
 	for _, k := range f.top[:keys] {
 		packing.Keys = append(packing.Keys, k.rates)
 	}

@@ -63,8 +63,8 @@ func TestBurstInQuietPeriod(t *testing.T) {
 		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2}, 0,
 			stream{"u", 500, 0, 1800, 0.2, 1}, stream{"u", 500, 1800, 3600, 2, 1}, stream{"bot", 1, 3000, 3060, 0.25, 1},
 		).Plans[0]
-		if p.Choice != plan.Split || p.HotKeys[0].Name() != "bot0" || math.Abs(p.HotKeys[0].Rate-4) > 0.01 {
-			t.Errorf("rate %g: got %+v, want bot0 split at 4/s", rate, p)
+		if p.Choice != plan.Salted || p.HotKeys[0].Name() != "bot0" || math.Abs(p.HotKeys[0].Rate-4) > 0.01 {
+			t.Errorf("rate %g: got %+v, want bot0 salted at 4/s", rate, p)
 		}
 	}
 }

@@ -223,9 +223,9 @@ func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
 		"largest count to consider").def(plan.DefaultMaxPartitions)
 	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
-	r.boolFlag(&d.KeepOrder, "keep-order", "never split a key")
-	bind(r, &d.Choice, oneOf(plan.Unchanged, plan.Pinned, plan.Split), "choice NAME",
-		"select unchanged, pinned or split instead of the recommendation")
+	r.boolFlag(&d.KeepOrder, "keep-order", "never salt a key")
+	bind(r, &d.Choice, oneOf(plan.Unchanged, plan.Pinned, plan.Salted), "choice NAME",
+		"select unchanged, pinned or salted instead of the recommendation")
 	r.boolFlag(&d.PerTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")
 }
 

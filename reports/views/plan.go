@@ -28,7 +28,7 @@ func planDocument(a *plan.Advice, queues bool) *reports.Document {
 	}
 	summarizePlan(d, a)
 	if queues {
-		d.Note("These figures assume ideal queues. Real clients add about 10 ms, and reorder split keys more often.")
+		d.Note("These figures assume ideal queues. Real clients add about 10 ms, and reorder salted keys more often.")
 	}
 	d.Note("With perfectly even load, %s and %s would be enough.",
 		units.Plural(a.Need.Partitions, "partition"), units.Plural(a.Need.Consumers, "consumer"))
@@ -47,7 +47,7 @@ func planDocument(a *plan.Advice, queues bool) *reports.Document {
 			unchanged = fmt.Sprint(*s.Unchanged)
 		}
 		skew.Add(text("keys", s.Keys), share("largest key", s.TopKeyShare), text("producers unchanged", unchanged),
-			count("hot keys pinned or split", cmp.Or(s.Routed, s.Unchanged)))
+			count("hot keys pinned or salted", cmp.Or(s.Routed, s.Unchanged)))
 	}
 	addBrokers(d, a.Brokers)
 	d.AddChart(planChart(a, d.Summary[0]))
@@ -57,7 +57,7 @@ func planDocument(a *plan.Advice, queues bool) *reports.Document {
 var choiceNames = map[plan.Choice]string{
 	plan.Unchanged: "producers unchanged",
 	plan.Pinned:    "hot keys pinned",
-	plan.Split:     "hot keys split",
+	plan.Salted:    "hot keys salted",
 	plan.PerTenant: "per-tenant limits",
 }
 
@@ -69,7 +69,7 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 		rate += " (after growth)"
 	}
 	if !best.Feasible {
-		if a.Parameters.KeepOrder && best.Choice == plan.Split {
+		if a.Parameters.KeepOrder && best.Choice == plan.Salted {
 			rate += " with every key in order"
 		} else if best.Consumers > 0 || a.Parameters.Choice != "" {
 			rate += " with " + choiceName(best)
@@ -103,7 +103,7 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 		if p.Choice == plan.Unchanged && p.NeedsConsumers {
 			d.Summarize("To leave producers unchanged, allow more consumers: %d fit on %d partitions.", p.Consumers,
 				p.Partitions)
-		} else if p.Feasible && best.Choice == plan.Split {
+		} else if p.Feasible && best.Choice == plan.Salted {
 			d.Summarize("To keep every key in order, add --keep-order. That needs more partitions.")
 			break
 		}

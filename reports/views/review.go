@@ -153,8 +153,8 @@ func (v topicReview) recommendation() *reports.Document {
 		definitions = append(definitions, `"No change" assumes one consumer per partition. The plan uses as few as fit.`)
 	}
 	if len(v.Plan.Plans) > 1 {
-		definitions = append(definitions, "Pinning and splitting change the code of all producers. A pinned key goes to one "+
-			"chosen partition and keeps its order. A split key goes to several and loses it.")
+		definitions = append(definitions, "Pinning and salting change the code of all producers. A pinned key goes to one "+
+			"chosen partition and keeps its order. A salted key goes to several and loses it.")
 	}
 	s.Notes = append(definitions, s.Notes...)
 	return s
@@ -306,7 +306,7 @@ func (v topicReview) strategies() *reports.Document {
 		}
 	}
 	s.Summarize("On %s, %s.", units.Plural(n, "partition"), strings.Join(effects, "; "))
-	s.Summarize("Salting splits the hottest keys over several partitions, which loses their order. " +
+	s.Summarize("Salting spreads the hottest keys over several partitions, which loses their order. " +
 		"Isolation gives each of them a partition of its own, which keeps their order.")
 	// The table already shows which strategies fall behind.
 	s.Warnings = mergeWarnings(slices.DeleteFunc(slices.Clone(v.options), option.overloaded), func(o option) (string, []string) {
@@ -377,8 +377,8 @@ func (v topicReview) migration() *reports.Document {
 	s.Summarize("The numbered steps prevent this.")
 	s.Warnings = append(s.Warnings, "The steps do not cover compacted topics, joins or state that is stored by partition. "+
 		`All three depend on the partition of a key. See "keyspread guide add-partitions".`)
-	if v.best.Choice == plan.Split {
-		s.Summarize("The split keys stay out of order afterwards.")
+	if v.best.Choice == plan.Salted {
+		s.Summarize("The salted keys stay out of order afterwards.")
 	}
 	return s
 }
