@@ -46,8 +46,8 @@ type checkOptions struct {
 
 func defineCheck(r *runner) action {
 	var o checkOptions
-	bind(r, &o.base, nonEmpty, "base,from REVISION", "compare with an earlier file or git revision, such as main")
-	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "partitions,p N", "check a proposed partition count")
+	bind(r, &o.base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
+	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
 	bind(r, &o.Client, partition.Lookup, "client,c NAME", "check a proposed client")
 	bind(r, &o.topic, nonEmpty, "topic NAME", "check only this topic")
 	r.warnOnlyFlag()
@@ -104,11 +104,11 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 func (o *checkOptions) prepare(
 	r *runner, all []*contract.Contract, hasSample bool,
 ) (selected []*contract.Contract, base *contract.Revision, err error) {
-	if err := cmp.Or(r.conflict("base", "partitions"), r.protectInput(o.base)); err != nil {
+	if err := cmp.Or(r.conflict("base", "to"), r.protectInput(o.base)); err != nil {
 		return nil, nil, err
 	}
 	if o.terraform && o.Partitions > 0 {
-		return nil, nil, errors.New("the Terraform plan already sets the partition count; remove --partitions")
+		return nil, nil, errors.New("the Terraform plan already sets the partition count; remove --to")
 	}
 	if r.redactor != nil {
 		o.ShowKey = r.redactor.Key

@@ -29,9 +29,9 @@ func TestCheckExitCodes(t *testing.T) {
 	t.Setenv("GITHUB_STEP_SUMMARY", filepath.Join(dir, "missing", "summary.md"))
 	for line, want := range map[string]int{
 		"check GOOD -":                            exitOK,
-		"check GOOD - -p 4":                       exitOK,
-		"check GOOD - -p 3":                       exitCheckFailed,
-		"check GOOD - -p 3 --warn-only":           exitOK,
+		"check GOOD - --to 4":                     exitOK,
+		"check GOOD - --to 3":                     exitCheckFailed,
+		"check GOOD - --to 3 --warn-only":         exitOK,
 		"check GOOD - --client sarama":            exitCheckFailed,
 		"check STRICT -":                          exitCheckFailed,
 		"check STRICT - --format json":            exitCheckFailed,
@@ -47,8 +47,8 @@ func TestCheckExitCodes(t *testing.T) {
 		"check - -":                               exitUsage,
 		"check GOOD":                              exitUsage,
 		"check GOOD - -":                          exitUsage,
-		"check GOOD - -p 0":                       exitUsage,
-		"check GOOD - -p 4,8":                     exitUsage,
+		"check GOOD - --to 0":                     exitUsage,
+		"check GOOD - --to 4,8":                   exitUsage,
 		"check GOOD - --client nobody":            exitUsage,
 		"check GOOD - --topic payments":           exitUsage,
 		"check MIXED -":                           exitUsage,

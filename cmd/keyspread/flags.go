@@ -214,6 +214,9 @@ func unknownFlag(c *cli.Command, arg string) error {
 	} else if connects && (arg == "-b" || arg == "--bootstrap-server") {
 		return fmt.Errorf("unknown flag %s; name the brokers in the input, as in kafka://localhost:9092/orders", arg)
 	}
+	if c.Name == "check" && (arg == "-p" || arg == "--partitions") {
+		return fmt.Errorf("unknown flag %s; the contract has today's count, and --to checks a proposed one", arg)
+	}
 	if hint := config.Suggest(arg, flagNames(c)); strings.HasPrefix(hint, "did you mean") {
 		return fmt.Errorf("unknown flag %s; %s", arg, hint)
 	}
