@@ -146,9 +146,11 @@ func splitTopicURL(url string) (address, topic string) {
 	return url[:i], url[i+1:]
 }
 
+func hasCredentials(url string) bool { return strings.ContainsAny(url, "@?") }
+
 func parseTopicURL(url string) (address, topic string, err error) {
 	switch address, topic = splitTopicURL(url); {
-	case strings.ContainsAny(url, "@?"): // The message leaves out the URL, which may hold a password.
+	case hasCredentials(url): // The message leaves out the URL, which may hold a password.
 		err = usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
 	case topic == "" || !isTopic(url):
 		err = usagef("%s names no topic; write it like kafka://localhost:9092/orders", url)

@@ -27,23 +27,22 @@ var scanCommand = command{
 -o FILE saves a JSON profile, which other commands accept as INPUT. If FILE ends in .html, .md, .txt
 or .csv, it gets the report instead. Ctrl-C saves what has been read. See "keyspread guide scan".
 
-To scan your own topic, replace --demo with the brokers, such as -b localhost:9092.
+TOPIC is kafka://HOST:PORT/NAME, or a name with -b. Without a name, scan ranks all topics.
+kafka://demo is a cluster inside the process, with synthetic topics.
 
 Examples:
-  keyspread scan --demo
-  keyspread scan orders --demo --group billing -o orders.json`,
+  keyspread scan kafka://demo
+  keyspread scan kafka://demo/orders --group billing -o orders.json`,
 	define: defineScan,
 }
 
 func defineScan(r *runner) action {
 	var (
 		address string
-		demo    bool
 		top     int
 		stated  ingest.Settings
 	)
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: bootstrap.servers)")
-	r.boolFlag(&demo, "demo", "use an in-process cluster with synthetic topics")
 	bind(r, &r.kafka.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
 	bind(r, &r.kafka.Partitions, distinct(intList(0, profile.MaxPartitions)), "only-partitions N,...",
 		"scan only these partitions, such as 0..5; combine the profiles with merge")
@@ -56,18 +55,16 @@ func defineScan(r *runner) action {
 	r.figuresFlag()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		if err := r.conflict("demo", "bootstrap-server"); err != nil {
-			return nil, err
-		} else if demo {
-			address = demoAddress
-		}
 		switch {
 		case len(r.args) == 0:
 			return rankTopics(r, address)
 		case !isTopic(r.args[0]):
 			return scanTopic(r, topicScheme+address+"/"+r.args[0], stated, top)
 		case address != "":
-			return nil, usagef("the URL names the brokers; remove -b and --demo")
+			return nil, usagef("the URL names the brokers; remove -b")
+		}
+		if address, topic := splitTopicURL(r.args[0]); topic == "" && !hasCredentials(address) {
+			return rankTopics(r, address)
 		}
 		return scanTopic(r, r.args[0], stated, top)
 	}
@@ -76,7 +73,7 @@ func defineScan(r *runner) action {
 func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 	for _, flag := range []string{"group", "only-partitions", "sample", "key-from", "tenant-from", "top"} {
 		if r.isSet(flag) {
-			return nil, usagef("--%s needs a topic, as in keyspread scan orders", flag)
+			return nil, usagef("--%s needs a topic, as in keyspread scan kafka://localhost:9092/orders", flag)
 		}
 	}
 	err = r.withCluster(address, func(c *kafka.Client) error {
