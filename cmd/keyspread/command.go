@@ -56,7 +56,6 @@ type runner struct {
 	schemas  func() (keys, values *serde.Schemas, err error) // set by schemaFlags
 	seed     uint64
 	redact   bool
-	secret   string
 	redactor *views.Redactor // nil without --redact
 	noted    map[string]bool
 }
@@ -114,8 +113,8 @@ func (r *runner) run(act action) error {
 			}
 		}
 	}
-	if r.redact || r.secret != "" {
-		r.redactor = views.NewRedactor(cmp.Or(r.secret, os.Getenv(secretVariable)))
+	if r.redact {
+		r.redactor = views.NewRedactor(os.Getenv(secretVariable))
 	}
 	d, err := act()
 	if err = cmp.Or(err, r.checkRecordFlags()); err == nil && d != nil {

@@ -72,9 +72,7 @@ func (r *runner) commandLine() string {
 	for _, o := range r.options {
 		switch name, value := o.names[0], r.cli.String(o.names[0]); {
 		case !r.isSet(name), name == "X", name == "schema-registry" && strings.Contains(value, "@"):
-		case name == "redact-secret" && r.redact, o.placeholder == "" && !r.cli.Bool(name):
-		case name == "redact-secret":
-			words = append(words, "--redact")
+		case o.placeholder == "" && !r.cli.Bool(name):
 		case o.placeholder == "":
 			words = append(words, "--"+name)
 		case name == "output" && !filepath.IsLocal(value):

@@ -102,7 +102,7 @@ func mergeInputs(r *runner, stated ingest.Settings, redaction *profile.Redaction
 			return nil, err
 		}
 		if err := merger.Add(p); errors.Is(err, profile.ErrMixedRedaction) {
-			return nil, usagef("%s: %w; pass the secret of the redacted profiles with --redact-secret", path, err)
+			return nil, usagef("%s: %w; set $%s to the secret of the redacted profiles", path, err, secretVariable)
 		} else if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}

@@ -2,13 +2,12 @@ package main
 
 import "regexp"
 
-// secretVariable keeps the secret off the command line, which other users of the machine can see.
+// secretVariable makes pseudonyms the same in every run. It is not a flag, because other users of the machine can see
+// the command line.
 const secretVariable = "KEYSPREAD_REDACT_SECRET"
 
 func (r *runner) redactFlags() {
-	r.boolFlag(&r.redact, "redact", "replace keys and tenant names with pseudonyms")
-	bind(r, &r.secret, nonEmpty, "redact-secret TEXT",
-		"redact with pseudonyms that are the same in every run; --redact also reads $"+secretVariable)
+	r.boolFlag(&r.redact, "redact", "replace keys and tenant names with pseudonyms; see keyspread guide inputs")
 }
 
 type redactedError struct{ err error }

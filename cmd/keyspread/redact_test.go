@@ -81,9 +81,8 @@ assert: ["imbalance <= 1"]`,
 		writeFile(t, name, text)
 	}
 	formats := []string{"text", "html", "text --verbose", "markdown --verbose", "csv", "json", "bench", "junit"}
-	redactions := [][]string{{"--redact"}, {"--redact-secret", "a long random text"}}
 	if testing.Short() {
-		formats, redactions = formats[2:], redactions[:1] // The first two formats draw figures, which is slow.
+		formats = formats[2:] // The first two formats draw figures, which is slow.
 	}
 	unredacted := map[string]int{}
 	for _, line := range []string{
@@ -123,10 +122,8 @@ assert: ["imbalance <= 1"]`,
 			if leak.MatchString(outputs(t, args, bare.String())) {
 				unredacted[args[0]]++
 			}
-			for _, flags := range redactions {
-				if out := outputs(t, append(args, flags...), bare.String()); leak.MatchString(out) {
-					t.Errorf("keyspread %s %s shows %q:\n%s", strings.Join(args, " "), flags[0], leak.FindString(out), out)
-				}
+			if out := outputs(t, append(args, "--redact"), bare.String()); leak.MatchString(out) {
+				t.Errorf("keyspread %s --redact shows %q:\n%s", strings.Join(args, " "), leak.FindString(out), out)
 			}
 		}
 	}
@@ -183,21 +180,19 @@ func TestPseudonyms(t *testing.T) {
 	if a, b := first(append(spread, "--redact")...), first(append(spread, "--redact")...); a == b {
 		t.Error("two runs without a secret give the same pseudonym")
 	}
-	want := first(append(spread, "--redact-secret", "one")...)
+	t.Setenv(secretVariable, "one")
+	want := first(append(spread, "--redact")...)
 	for _, args := range [][]string{
-		append(spread, "--redact-secret", "one", "--redact"), {"map", "-c", "java", "-p", "2", "--redact-secret", "one"},
-		{"map", "-c", "java", "-p", "2", "--redact-secret", "one", "alice"},
+		append(spread, "--redact"), {"map", "-c", "java", "-p", "2", "--redact"},
+		{"map", "-c", "java", "-p", "2", "--redact", "alice"},
 	} {
 		if got := first(args...); got != want {
 			t.Errorf("keyspread %q has %s, want %s", args, got, want)
 		}
 	}
-	if first(append(spread, "--redact-secret", "two")...) == want {
+	t.Setenv(secretVariable, "two")
+	if first(append(spread, "--redact")...) == want {
 		t.Error("two secrets give the same pseudonym")
-	}
-	t.Setenv(secretVariable, "one")
-	if got := first(append(spread, "--redact")...); got != want {
-		t.Errorf("with the secret in the environment the pseudonym is %s, want %s", got, want)
 	}
 	if text := outputs(t, spread, ""); name.MatchString(text) {
 		t.Error("the secret in the environment redacts without --redact")
