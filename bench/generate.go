@@ -33,7 +33,7 @@ func SimConfig(ctx context.Context, s *scenario.Scenario, v scenario.Variant, pa
 }
 
 // Generate calls emit for each record that the simulation of a strategy would send, in time order. The record is
-// valid only during the call. A lag-aware strategy sees simulated lag.
+// valid only during the call.
 //
 // It fails if the keys are redacted, if the strategy cannot route the workload, if emit fails, or if ctx ends.
 func Generate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int,
@@ -105,9 +105,6 @@ func openTrial(ctx context.Context, s *scenario.Scenario, v scenario.Variant, pa
 // drain passes the whole workload through the trial's quota and routers to sink.
 func (t *trial) drain(ctx context.Context, sink func(b *partition.Batch, slots []int32) error) (err error) {
 	t.sink = func(b *partition.Batch, slots []int32) {
-		if t.lagPoller != nil {
-			t.sim.Push(b, slots)
-		}
 		if err == nil {
 			err = sink(b, slots)
 		}

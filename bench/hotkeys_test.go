@@ -129,7 +129,7 @@ func TestSwitchesReorderRecords(t *testing.T) {
 }
 
 func TestDetectionTakesBoundedMemory(t *testing.T) {
-	for _, spec := range []string{"{salted: {above: 0.001/s, detect: online}}", "{w-choices: {above: 0.01 %}}"} {
+	for _, spec := range []string{"{salted: {above: 0.001/s, detect: online}}", "w-choices"} {
 		s := read(t, strings.Replace(strings.Replace(onlineScenario, "producers: 3", "producers: 1000000", 1),
 			"users: {count: 500", "users: {count: 50000", 1),
 			"strategies=["+spec+"]")

@@ -235,61 +235,10 @@ consumers: {service: {rate: 100000/s}}
 	}
 }
 
-// An explicit zero must survive in labels and saved scenarios, and must not overwrite the shared default.
-func TestExplicitZeroParameter(t *testing.T) {
-	s := read(t, steadyScenario, "strategies=[lag-choices: {delay: 0s}, lag-choices]")
-	for i, want := range []string{
-		`lag-choices(delay=0s) {"every":"1s","delay":"0s"}`, `lag-choices {"every":"1s","delay":"1s"}`,
-	} {
-		if got := s.Strategies[i].Label() + " " + string(s.Strategies[i].Parameters()); got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-	}
-}
-
-const slowConsumer = `
-name: slow consumer
-workload: {duration: 40s, rate: 5000/s, users: {count: 2000, distribution: "zipf:0.4"}, producers: 3}
-topic: {partitions: [12], client: java}
-consumers: {count: 12, service: {rate: 600/s}, changes: [{consumer: 3, at: 10s, speed: 40 %}, {consumer: 3, at: 30s, speed: 100 %}]}
-strategies: [key-hash, two-choices, {lag-choices: {every: 200ms, delay: 200ms}}, {lag-choices: {every: 2s, delay: 4s}}, {lag-choices: {every: 2s, delay: 4s, addOwn: true}}]
-changes: [{at: 20s, partitions: 16}]
-`
-
-// Routing by lag must avoid a slow consumer, which routing by record counts cannot detect. Stale
-// lag reports must work less well, and addOwn must partly compensate.
-func TestLagChoices(t *testing.T) {
-	results := run(t, read(t, slowConsumer), bench.RunOptions{})
-	byCount, fresh, old, corrected := results[1], results[2], results[3], results[4]
-	if *fresh.LatencyP99Seconds > 0.2**byCount.LatencyP99Seconds {
-		t.Errorf("p99 = %v s when routing by lag, %v s when routing by count", *fresh.LatencyP99Seconds,
-			*byCount.LatencyP99Seconds)
-	}
-	if !(fresh.LagMax < corrected.LagMax && corrected.LagMax < old.LagMax) {
-		t.Errorf("maximum lag is %d when fresh, %d when stale with addOwn and %d when stale; want increasing values",
-			fresh.LagMax, corrected.LagMax, old.LagMax)
-	}
-	for _, r := range results[2:] {
-		if r.FanOutMax > 4 { // two choices before and two after the growth
-			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
-		}
-		if !strings.Contains(strings.Join(r.Warnings, "\n"), "reset their load counters") {
-			t.Errorf("%s: warnings %q", r.Label, r.Warnings)
-		}
-	}
-	s := read(t, slowConsumer)
-	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(11)) {
-		if asJSON(t, r) != asJSON(t, results[i]) {
-			t.Errorf("%s: batches of 11 change the result", r.Label)
-		}
-	}
-	for parameters, want := range map[string]string{"every: 1us": "less than", "every: 0s": "every",
-		"delays: 1s": "did you mean delay?"} {
-		invalid := strings.Replace(slowConsumer, "every: 200ms, delay: 200ms", parameters, 1)
-		if _, err := scenario.Read(strings.NewReader(invalid), "t.yaml", scenario.Options{}); err == nil ||
-			!strings.Contains(err.Error(), want) {
-			t.Errorf("%s: error %v, want %q", parameters, err, want)
-		}
+func TestLoadCountersResetWithGrowth(t *testing.T) {
+	s := read(t, steadyScenario, "workload.duration=2s", "strategies=[two-choices]", "changes=[{at: 1s, partitions: 8}]")
+	if r := run(t, s, bench.RunOptions{})[0]; !hasWarning(r, "reset their load counters") {
+		t.Errorf("warnings %q", r.Warnings)
 	}
 }
 
@@ -301,7 +250,7 @@ name: heads
 workload: {duration: 20s, rate: 10000/s, users: {count: 1000, distribution: "zipf:1.2"}, producers: 2}
 topic: {partitions: [24], client: java}
 consumers: {count: 12, service: {rate: 5000/s}}
-strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-choices, {d-choices: {head: known, above: 1 %}}, greedy-d, round-robin-head, {d-choices: {window: 5s}}, least-loaded, {least-loaded: {count: all}}]
+strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-choices, {d-choices: {head: known}}, round-robin]
 `), bench.RunOptions{})
 	const n, p1 = 24, 0.2321 // p1 is the share of user-0: 1 / Σ k^-1.2.
 	two := *results[1].Imbalance
@@ -309,31 +258,16 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 		t.Errorf("two-choices imbalance %v is below the lower bound %v", two, floor)
 	}
 	for _, r := range results[2:] {
-		limit := 1.05
-		if r.Strategy == "greedy-d" {
-			limit = 1.6
-		}
+		const limit = 1.05
 		if *r.Imbalance > limit || *r.Imbalance > two {
 			t.Errorf("%s: imbalance %v, want at most %v", r.Label, *r.Imbalance, limit)
 		}
-		if want := map[string]int{"greedy-d": 6}[r.Strategy]; want > 0 && r.FanOutMax > want+1 ||
-			r.Strategy == "w-choices" && r.FanOutMax != n {
+		if r.Strategy == "w-choices" && r.FanOutMax != n {
 			t.Errorf("%s: a key reaches %d partitions", r.Label, r.FanOutMax)
 		}
 	}
-	if w, lowest := results[2].OrderedKeyShare, results[9].OrderedKeyShare; w <= lowest {
+	if w, lowest := results[2].OrderedKeyShare, results[6].OrderedKeyShare; w <= lowest {
 		t.Errorf("%v of the keys keep their order with w-choices, %v if all are spread", w, lowest)
-	}
-	for parameters, want := range map[string]string{
-		"head: known, window: 5s": "window: applies only", "above: 0.0001 %": "d-choices.above: ",
-		"above: 100 %": "d-choices.above: ", "head: guessed": "guessed",
-	} {
-		prefix, _, _ := strings.Cut(slowConsumer, "strategies")
-		text := prefix + "strategies: [{d-choices: {" + parameters + "}}]\n"
-		if _, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); err == nil ||
-			!strings.Contains(err.Error(), want) {
-			t.Errorf("%s: error %v, want %q", parameters, err, want)
-		}
 	}
 }
 

@@ -38,7 +38,6 @@ type trial struct {
 	baselines  []*trial // copies of this trial, each without one noisy tenant
 	hotKeys    *int
 	detection  *detectionScore // nil unless producers detect hot keys
-	lagPoller  *lagPoller      // nil unless the router uses lag
 	quotaStats *quotaStats     // nil without a quota
 	quota      *producerQuota  // nil without a producer-side quota
 	unfinished []int64         // per tenant, records sent after warm-up and still throttled at the end
@@ -143,15 +142,11 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 			config.Resizes[i-1].Layout = layout
 		}
 	}
-	t.lagPoller = newLagPoller(t.phases, config.SlotStartTimes())
 	t.enterPhase(0)
 	t.createdAt = config.SlotStartTimes()
 	observers, err := t.newCollectors(duration)
 	if err != nil {
 		return nil, fail(err)
-	}
-	if t.lagPoller != nil {
-		observers = append(observers, t.lagPoller.feed)
 	}
 	if t.sim, err = sim.New(*config, observers...); err != nil {
 		if invalid, ok := errors.AsType[*sim.ConfigError](err); ok { // Its field is not one of the scenario.
@@ -244,26 +239,20 @@ func (t *trial) push(b *partition.Batch) {
 }
 
 // route assigns partitions and passes the records to the simulator. It splits the batch at phase
-// boundaries and lag samples.
+// boundaries.
 func (t *trial) route(b *partition.Batch) {
 	for {
 		n := b.Len()
 		if n == 0 {
 			return
 		}
-		if now := b.Time[0]; now >= t.phaseEnd {
+		if b.Time[0] >= t.phaseEnd {
 			t.enterPhase(t.phase + 1)
 			continue
-		} else if t.lagPoller != nil && now >= t.lagPoller.next {
-			t.lagPoller.poll(now, t.sim, t.phases[t.phase].router)
-		}
-		until := t.phaseEnd
-		if t.lagPoller != nil {
-			until = min(until, t.lagPoller.next)
 		}
 		to := n
-		if b.Time[n-1] >= until {
-			to = sort.Search(n, func(i int) bool { return b.Time[i] >= until })
+		if b.Time[n-1] >= t.phaseEnd {
+			to = sort.Search(n, func(i int) bool { return b.Time[i] >= t.phaseEnd })
 		}
 		part := b.Part(0, to)
 		p := &t.phases[t.phase]
@@ -321,36 +310,6 @@ func (t *trial) result() (*Result, error) {
 	t.markIncompleteLatencies(r)
 	t.setDelivery(r)
 	return r, nil
-}
-
-// A lagPoller periodically reports consumer lag to a router.
-type lagPoller struct {
-	feed         *sim.LagFeed
-	every, delay int64
-	next         int64 // time of the next report
-	lag          []int64
-}
-
-// newLagPoller returns a poller for the trial's router, or nil if the router does not use lag.
-func newLagPoller(phases []phase, since []int64) *lagPoller {
-	o, ok := phases[0].router.(partition.LagObserver)
-	if !ok {
-		return nil
-	}
-	l := &lagPoller{feed: sim.NewLagFeed(len(since)), lag: make([]int64, len(since))}
-	l.every, l.delay = o.LagTiming()
-	l.next = l.every
-	return l
-}
-
-// poll delivers the latest report that is due. All earlier records must already be in the
-// simulator.
-func (l *lagPoller) poll(now int64, s *sim.Sim, r partition.Router) {
-	at := now - now%l.every
-	l.next = at + l.every
-	s.Advance(at)
-	l.feed.At(at-l.delay, l.lag)
-	r.(partition.LagObserver).ObserveLag(at, l.lag)
 }
 
 // send pushes a batch without the excluded tenant's records. Other records keep their IDs, so

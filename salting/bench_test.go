@@ -56,7 +56,7 @@ func BenchmarkRoute(b *testing.B) {
 	}{
 		{"plain", java},
 		{"salted/random", salting.Salted{Hot: hot, Salts: 8}.Builder(java)},
-		{"salted/turn", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}.Builder(java)},
+		{"salted/round-robin", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}.Builder(java)},
 		{"salted/placed", salting.Salted{Hot: hot, Salts: 8, Place: salting.Placed}.Builder(java)},
 		{"isolated", salting.Isolated{Hot: hot, Partitions: 8}.Builder(java)},
 		{"salted/detected", salting.Salted{Detect: detect, Salts: 8}.Builder(java)},
@@ -66,12 +66,6 @@ func BenchmarkRoute(b *testing.B) {
 		{"w-choices/detected", heads(salting.WChoices, nil)},
 		{"d-choices/known", heads(salting.DChoices, rates.Base)},
 		{"d-choices/detected", heads(salting.DChoices, nil)},
-		{"greedy-d/known", heads(salting.GreedyD, rates.Base)},
-		{"round-robin-head/known", heads(salting.RoundRobin, rates.Base)},
-		{"lag-choices", salting.LagChoices{
-			TwoChoices: salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}, Interval: 1e9,
-		}.Builder()},
-		{"least-loaded", salting.LeastLoaded{}.Builder()},
 		{"round-robin", partition.NewRoundRobin()},
 		{"sticky", partition.NewSticky(partition.StickyPerBytes())},
 	} {

@@ -5,8 +5,6 @@
 //   - [Table] pins or salts the largest keys on partitions that a [Packing] chooses by load.
 //   - [TwoChoices] sends each record to the less loaded of two partitions.
 //   - [Heads] extends TwoChoices with more partitions for frequent keys.
-//   - [LagChoices] chooses between two partitions by consumer lag.
-//   - [LeastLoaded] ignores keys and serves as a baseline for balance.
 //
 // Each strategy is a struct of parameters with a method that returns a [partition.Builder]. Salted
 // and Isolated wrap another Builder and can be nested. They take known hot keys from a

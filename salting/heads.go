@@ -30,14 +30,12 @@ type Heads struct {
 	// 1). The default is 1/(5N), as in the paper.
 	Share float64
 	// Rates holds the known rate of every key in the table, in any unit. If it is nil, each
-	// producer detects head keys with [hotkeys.Sliding] once it has seen 1/Share records.
+	// producer detects head keys with [hotkeys.SpaceSaving] once it has seen 1/Share records.
 	// Detection uses upper bounds, so it misses no head key.
 	Rates []float64
 	// Counters is the sketch size per producer. The default is 10/Share; smaller sketches mistake
 	// rare keys for head keys.
 	Counters int
-	// Window is the detection window in ns, or 0 for the whole stream.
-	Window int64
 	// Seed seeds the hashes that choose a key's second and later candidate partitions.
 	Seed uint64
 	// Candidate, if set, replaces hashing. It returns the j-th candidate partition of a key. Both
@@ -54,14 +52,9 @@ const (
 	// DChoices picks the least loaded of d candidates, where d is the smallest number expected to
 	// balance the load.
 	DChoices
-	// GreedyD is like DChoices, but a key with share p has max(2, ⌈p·N⌉) candidates.
-	GreedyD
-	// RoundRobin cycles through all partitions from 0. Each producer has one counter for all head
-	// keys.
-	RoundRobin
 )
 
-var headPolicyNames = [...]string{"w-choices", "d-choices", "greedy-d", "round-robin-head"}
+var headPolicyNames = [...]string{"w-choices", "d-choices"}
 
 // String returns the name of the strategy.
 func (w HeadPolicy) String() string {
@@ -120,8 +113,6 @@ func (h Heads) check(keys int) error {
 	case h.Counters < 0 || h.Counters > hotkeys.MaxCounters:
 		return fmt.Errorf("%d counters: must be from 1 to %d, or 0 for the default of 10/share", h.Counters,
 			hotkeys.MaxCounters)
-	case h.Window < 0 || h.Window == 1:
-		return fmt.Errorf("window of %d ns: must be 2 or more, or 0 for the whole stream", h.Window)
 	case h.Rates != nil && len(h.Rates) != keys:
 		return fmt.Errorf("got %d rates for %d keys", len(h.Rates), keys)
 	}
@@ -158,15 +149,13 @@ func minCandidates(shares []float64, n int) int {
 	}
 	tail := math.Max(0, 1-head)
 	miss := math.Log1p(-1 / float64(n)) // log probability that one candidate misses a given partition
-	for d := max(2, partitionsNeeded(shares[0], n)); d < n; d++ {
+	for d := max(2, int(math.Ceil(shares[0]*float64(n)))); d < n; d++ {
 		if isBalanced(shares, head, tail, miss, d) {
 			return d
 		}
 	}
 	return n
 }
-
-func partitionsNeeded(share float64, n int) int { return int(math.Ceil(share * float64(n))) }
 
 func isBalanced(shares []float64, head, tail, miss float64, d int) bool {
 	first := 0.0

@@ -47,25 +47,25 @@ func heads(policy salting.HeadPolicy, rates []float64) salting.Heads {
 func TestHeadReferenceRuns(t *testing.T) {
 	keys := referenceKeys(t, 10_000)
 	for _, row := range []struct {
-		z                  float64
-		n, head, d         int
-		dc, wc, rr, greedy maxState
+		z          float64
+		n, head, d int
+		dc, wc     maxState
 	}{
-		{1, 5, 2, 2, maxState{200001, 17965}, maxState{200001, 17985}, maxState{200003, 18018}, maxState{200001, 17965}},
-		{1, 10, 5, 2, maxState{100003, 18814}, maxState{100003, 18935}, maxState{100003, 19016}, maxState{100003, 18814}},
-		{1, 20, 10, 3, maxState{50011, 18591}, maxState{50003, 19356}, maxState{50004, 19577}, maxState{50012, 18256}},
-		{1, 50, 25, 6, maxState{20103, 17869}, maxState{20003, 20562}, maxState{20007, 20827}, maxState{22177, 13939}},
-		{1, 100, 51, 12, maxState{10017, 18575}, maxState{10004, 24355}, maxState{10007, 24731}, maxState{11791, 13361}},
-		{1.4, 5, 4, 5, maxState{200002, 11800}, maxState{200002, 11800}, maxState{200002, 12331}, maxState{201099, 9442}},
-		{1.4, 10, 7, 10, maxState{100002, 11927}, maxState{100002, 11927}, maxState{100004, 12718}, maxState{114733, 9493}},
-		{1.4, 20, 12, 15, maxState{50003, 12229}, maxState{50004, 12021}, maxState{50049, 12372}, maxState{64828, 9560}},
-		{1.4, 50, 23, 22, maxState{20458, 10610}, maxState{20002, 12713}, maxState{20057, 13406}, maxState{28505, 9093}},
-		{1.4, 100, 38, 43, maxState{11508, 11204}, maxState{10002, 15327}, maxState{10108, 15384}, maxState{16060, 9133}},
-		{2, 5, 3, 5, maxState{200001, 1643}, maxState{200001, 1643}, maxState{204178, 1497}, maxState{225645, 1541}},
-		{2, 10, 5, 10, maxState{100002, 1669}, maxState{100002, 1669}, maxState{100735, 1673}, maxState{136560, 1461}},
-		{2, 20, 7, 20, maxState{50002, 1759}, maxState{50002, 1759}, maxState{51834, 1644}, maxState{72813, 1443}},
-		{2, 50, 12, 49, maxState{20577, 1601}, maxState{20002, 2176}, maxState{20828, 2104}, maxState{32974, 1426}},
-		{2, 100, 17, 97, maxState{10383, 1801}, maxState{10001, 3264}, maxState{10609, 3204}, maxState{16316, 1502}},
+		{1, 5, 2, 2, maxState{200001, 17965}, maxState{200001, 17985}},
+		{1, 10, 5, 2, maxState{100003, 18814}, maxState{100003, 18935}},
+		{1, 20, 10, 3, maxState{50011, 18591}, maxState{50003, 19356}},
+		{1, 50, 25, 6, maxState{20103, 17869}, maxState{20003, 20562}},
+		{1, 100, 51, 12, maxState{10017, 18575}, maxState{10004, 24355}},
+		{1.4, 5, 4, 5, maxState{200002, 11800}, maxState{200002, 11800}},
+		{1.4, 10, 7, 10, maxState{100002, 11927}, maxState{100002, 11927}},
+		{1.4, 20, 12, 15, maxState{50003, 12229}, maxState{50004, 12021}},
+		{1.4, 50, 23, 22, maxState{20458, 10610}, maxState{20002, 12713}},
+		{1.4, 100, 38, 43, maxState{11508, 11204}, maxState{10002, 15327}},
+		{2, 5, 3, 5, maxState{200001, 1643}, maxState{200001, 1643}},
+		{2, 10, 5, 10, maxState{100002, 1669}, maxState{100002, 1669}},
+		{2, 20, 7, 20, maxState{50002, 1759}, maxState{50002, 1759}},
+		{2, 50, 12, 49, maxState{20577, 1601}, maxState{20002, 2176}},
+		{2, 100, 17, 97, maxState{10383, 1801}, maxState{10001, 3264}},
 	} {
 		if testing.Short() && (row.z != 1 || row.n != 50) {
 			continue
@@ -75,7 +75,7 @@ func TestHeadReferenceRuns(t *testing.T) {
 			t.Errorf("z=%v, W=%d: a head of %d with d=%d, want %d with %d", row.z, row.n, head, d, row.head, row.d)
 		}
 		for policy, want := range map[salting.HeadPolicy]maxState{
-			salting.DChoices: row.dc, salting.WChoices: row.wc, salting.RoundRobin: row.rr, salting.GreedyD: row.greedy,
+			salting.DChoices: row.dc, salting.WChoices: row.wc,
 		} {
 			maximum, state := routeReference(t, heads(policy, rates).Builder(), keys, stream, row.n)
 			if got := (maxState{maximum, state}); got != want {

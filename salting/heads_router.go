@@ -34,11 +34,10 @@ type headRouter[P narrowInt] struct {
 
 // A producer holds the per-producer state for head keys.
 type producer struct {
-	nextPartition int32
-	tracker       minTracker
-	sketch        *hotkeys.Sliding // counts keys; nil if head keys are known in advance
-	d             int              // number of candidates per head key
-	next          int64            // record count at which d is recomputed
+	tracker minTracker
+	sketch  *hotkeys.SpaceSaving // counts keys; nil if head keys are known in advance
+	d       int                  // number of candidates per head key; all partitions with WChoices
+	next    int64                // record count at which d is recomputed
 }
 
 // cachedCandidates holds the candidates computed so far for a detected head key.
@@ -98,29 +97,18 @@ func (r *headRouter[P]) markHeadKeys(keys *partition.KeyTable) error {
 	}
 	r.known = newRankedSet(set)
 	r.knownCandidates = make([][]int32, len(head))
-	sharedD := 0
+	d := r.n
 	if r.Policy == DChoices {
-		sharedD = minCandidates(parts, r.n)
+		d = minCandidates(parts, r.n)
 	}
 	for _, s := range head {
-		candidates, err := r.candidates(nil, keys.Key(int(s.key)), r.candidateCount(s.part, sharedD))
+		candidates, err := r.candidates(nil, keys.Key(int(s.key)), d)
 		if err != nil {
 			return err
 		}
 		r.knownCandidates[r.known.rank(s.key)] = candidates
 	}
 	return nil
-}
-
-// candidateCount returns the number of candidates for a head key. r.n means all partitions.
-func (r *headRouter[P]) candidateCount(share float64, sharedD int) int {
-	switch r.Policy {
-	case DChoices:
-		return sharedD
-	case GreedyD:
-		return min(r.n, max(2, partitionsNeeded(share, r.n)))
-	}
-	return r.n
 }
 
 // candidates extends list to d candidate partitions. It does nothing if the key may use all
@@ -152,13 +140,6 @@ func (r *headRouter[P]) place(b *partition.Batch, i int) choices[P] {
 // partitions.
 func (r *headRouter[P]) best(source int, candidates []int32) int32 {
 	p := r.producerState(source)
-	if r.Policy == RoundRobin {
-		slot := p.nextPartition
-		if p.nextPartition++; int(p.nextPartition) == r.n {
-			p.nextPartition = 0
-		}
-		return slot
-	}
 	sent := r.sent[source*r.n : (source+1)*r.n]
 	if len(candidates) == 0 {
 		return p.tracker.lowest(sent)
@@ -175,7 +156,7 @@ func (r *headRouter[P]) best(source int, candidates []int32) int32 {
 
 func (r *headRouter[P]) producerState(source int) *producer {
 	for source >= len(r.producer) {
-		r.producer = append(r.producer, producer{})
+		r.producer = append(r.producer, producer{d: r.n})
 	}
 	return &r.producer[source]
 }
@@ -191,7 +172,7 @@ func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
 		source := sourceOf(b, i)
 		if c.first < 0 {
 			c = r.routeByClient(b, i)
-		} else if d := r.observe(source, uint64(k), b.Time[i]); d > 0 {
+		} else if d := r.observe(source, uint64(k)); d > 0 {
 			c = singleChoice[P](r.best(source, r.detectedCandidates(uint64(k), r.keys.Key(int(k)), d)))
 		}
 		slots[i] = c.choose(r.sent, source*r.n)
@@ -200,13 +181,10 @@ func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
 
 // observe counts a record and returns its key's number of candidates, or 0 if it is not a head
 // key.
-func (r *headRouter[P]) observe(source int, id uint64, now int64) (d int) {
+func (r *headRouter[P]) observe(source int, id uint64) (d int) {
 	p := r.producerState(source)
 	if p.sketch == nil {
-		p.sketch, _ = hotkeys.NewSliding(r.counters, r.Window) // The Builder validated the arguments.
-	}
-	if p.sketch.Advance(now) {
-		p.next = 0
+		p.sketch, _ = hotkeys.NewSpaceSaving(r.counters) // The Builder validated the size.
 	}
 	e, n := p.sketch.Add(id), p.sketch.N()
 	if least := r.share * float64(n); least < 1 || float64(e.Count) <= least {
@@ -216,11 +194,11 @@ func (r *headRouter[P]) observe(source int, id uint64, now int64) (d int) {
 		p.d = r.estimateD(p.sketch)
 		p.next = n + n/8 + 1 // Recompute d ever less often, to keep the cost per record constant.
 	}
-	return r.candidateCount(float64(e.Count)/float64(n), p.d)
+	return p.d
 }
 
 // estimateD computes the DChoices candidate count from a producer's sketch.
-func (r *headRouter[P]) estimateD(seen *hotkeys.Sliding) int {
+func (r *headRouter[P]) estimateD(seen *hotkeys.SpaceSaving) int {
 	n := float64(seen.N())
 	r.head = seen.AppendAbove(r.head[:0], r.share*n)
 	r.shares = r.shares[:0]
@@ -268,7 +246,7 @@ func (r *headRouter[P]) RouteKey(key []byte, b *partition.Batch) int32 {
 	source, id := sourceOf(b, 0), idOf(key)
 	r.growProducers(source)
 	c, _ := r.choicesOf(key, b)
-	if d := r.observe(source, id, b.Time[0]); d > 0 {
+	if d := r.observe(source, id); d > 0 {
 		c = singleChoice[P](r.best(source, r.detectedCandidates(id, key, d)))
 	}
 	return c.choose(r.sent, source*r.n)
@@ -284,7 +262,7 @@ func (r *headRouter[P]) Splits(key int) bool {
 		return c.first != c.second || r.Rates == nil && r.n > 1
 	}
 	candidates := r.knownCandidates[r.known.rank(int32(key))]
-	if r.Policy == RoundRobin || len(candidates) == 0 {
+	if len(candidates) == 0 {
 		return r.n > 1
 	}
 	return slices.ContainsFunc(candidates, func(p int32) bool { return p != candidates[0] })
@@ -306,8 +284,8 @@ func (r *headRouter[P]) parts(key int) (slots []int32, available int) {
 	}
 	for i := range r.producer {
 		if s := r.producer[i].sketch; s != nil && s.N() > 0 {
-			if share := float64(s.Estimate(uint64(key)).Count) / float64(s.N()); share > r.share {
-				d = max(d, r.candidateCount(share, r.producer[i].d))
+			if e, _ := s.Estimate(uint64(key)); float64(e.Count)/float64(s.N()) > r.share {
+				d = max(d, r.producer[i].d)
 			}
 		}
 	}

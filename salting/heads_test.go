@@ -21,32 +21,18 @@ func TestHeadsByHand(t *testing.T) {
 	keys := table(t, "0123", "1200", "3100")
 	h := salting.Heads{
 		Client: client(t, "java"), Unkeyed: partition.StickyPerBytes(), Share: .2, Rates: []float64{70, 15, 15},
-		Candidate: digit,
+		Policy: salting.WChoices, Candidate: digit,
 	}
 	b := batch(0, 0, 1, 0, 0, 0, 2, 0, 0)
 	b.Source = []int32{0, 0, 0, 0, 0, 1, 0, 0, 1}
-	for _, row := range []struct {
-		policy salting.HeadPolicy
-		want   []int32
-	}{
-		// Producer 0's loads, one digit per partition: 1000, 1100, 1110, 1111, 2111, 2112.
-		// Producer 1 starts from zero.
-		{salting.WChoices, []int32{0, 1, 2, 3, 0, 0, 3, 1, 1}},
-		// Key 0 has ceil(0.7 · 4) = 3 candidates: partitions 0, 1 and 2.
-		{salting.GreedyD, []int32{0, 1, 2, 0, 1, 0, 3, 2, 1}},
-		// Only records with a head key advance the round-robin counter.
-		{salting.RoundRobin, []int32{0, 1, 2, 2, 3, 0, 3, 0, 1}},
-	} {
-		h.Policy = row.policy
-		r := build(t, h.Builder(), keys, 4)
-		if got := route(r, b); !slices.Equal(got, row.want) {
-			t.Errorf("%v: %v, want %v", row.policy, got, row.want)
-		}
-		slots, available := salting.Parts(r, 0)
-		if want := map[salting.HeadPolicy]int{salting.WChoices: 4, salting.GreedyD: 3,
-			salting.RoundRobin: 4}[row.policy]; len(slots) != want || available != 4 {
-			t.Errorf("%v: parts %v of %d, want %d of 4", row.policy, slots, available, want)
-		}
+	// Producer 0's loads, one digit per partition: 1000, 1100, 1110, 1111, 2111, 2112.
+	// Producer 1 starts from zero.
+	r := build(t, h.Builder(), keys, 4)
+	if got, want := route(r, b), []int32{0, 1, 2, 3, 0, 0, 3, 1, 1}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+	if slots, available := salting.Parts(r, 0); len(slots) != 4 || available != 4 {
+		t.Errorf("parts %v of %d, want 4 of 4", slots, available)
 	}
 }
 
@@ -63,7 +49,7 @@ func TestHeadsLowerBound(t *testing.T) {
 				first++
 			}
 		}
-		for _, policy := range []salting.HeadPolicy{salting.WChoices, salting.DChoices, salting.GreedyD, salting.RoundRobin} {
+		for _, policy := range []salting.HeadPolicy{salting.WChoices, salting.DChoices} {
 			builder := heads(policy, zipfRates(z)).Builder()
 			slots, _ := salting.Parts(build(t, builder, keys, n), 0)
 			slices.Sort(slots)
@@ -82,14 +68,13 @@ func TestHeadsLowerBound(t *testing.T) {
 func TestHeadsErrors(t *testing.T) {
 	good := salting.Heads{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
 	for want, change := range map[string]func(h *salting.Heads){
-		"d-choices: head key share 1 must be": func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
-		"w-choices: -1 counters":              func(h *salting.Heads) { h.Counters = -1 },
-		"w-choices: window of 1 ns":           func(h *salting.Heads) { h.Window = 1 },
-		"w-choices: got 1 rates for 2 keys":   func(h *salting.Heads) { h.Rates = []float64{1} },
-		"w-choices: rate of key 1 is NaN":     func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
-		"w-choices: share 1e-09 needs":        func(h *salting.Heads) { h.Share = 1e-9 },
-		"greedy-d: candidates 4 and 9 of key": func(h *salting.Heads) { h.Policy, h.Candidate = salting.GreedyD, digit },
-		"HeadPolicy(9): unknown head policy":  func(h *salting.Heads) { h.Policy = 9 },
+		"d-choices: head key share 1 must be":  func(h *salting.Heads) { h.Policy, h.Share = salting.DChoices, 1 },
+		"w-choices: -1 counters":               func(h *salting.Heads) { h.Counters = -1 },
+		"w-choices: got 1 rates for 2 keys":    func(h *salting.Heads) { h.Rates = []float64{1} },
+		"w-choices: rate of key 1 is NaN":      func(h *salting.Heads) { h.Rates = []float64{1, math.NaN()} },
+		"w-choices: share 1e-09 needs":         func(h *salting.Heads) { h.Share = 1e-9 },
+		"d-choices: candidates 4 and 9 of key": func(h *salting.Heads) { h.Policy, h.Candidate = salting.DChoices, digit },
+		"HeadPolicy(9): unknown head policy":   func(h *salting.Heads) { h.Policy = 9 },
 	} {
 		h := good
 		change(&h)
@@ -117,34 +102,4 @@ func TestMinTracker(t *testing.T) {
 			counts[rapid.IntRange(0, n-1).Draw(t, "elsewhere")] += int64(rapid.IntRange(0, 3).Draw(t, "more"))
 		}
 	})
-}
-
-// Loads must differ by at most one record, globally or per producer.
-func TestLeastLoaded(t *testing.T) {
-	keys := users(t, 10)
-	b := new(partition.Batch)
-	for i := range 1003 {
-		b.Time = append(b.Time, int64(i))
-		b.Key = append(b.Key, int32(partition.Draw(1, 2, 3, i)%11)-1)
-		b.Source = append(b.Source, int32(partition.Draw(4, 5, 6, i)%3))
-	}
-	for _, global := range []bool{true, false} {
-		r := build(t, salting.LeastLoaded{Global: global}.Builder(), keys, 7)
-		loads := map[int32][]int{}
-		for i, slot := range route(r, b) {
-			source := b.Source[i]
-			if global {
-				source = 0
-			}
-			if loads[source] == nil {
-				loads[source] = make([]int, 7)
-			}
-			loads[source][slot]++
-		}
-		for source, l := range loads {
-			if slices.Max(l)-slices.Min(l) > 1 {
-				t.Errorf("global %v, producer %d: loads %v", global, source, l)
-			}
-		}
-	}
 }

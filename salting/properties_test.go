@@ -21,10 +21,9 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	record := salting.Salted{Hot: hot, Salts: 5, Choose: salting.ByRecord}
 	isolated := salting.Isolated{Hot: hot, Partitions: 2}
 	own := salting.Isolated{Hot: hot, Partitions: 3, OwnTopic: true, RoundRobin: true}
-	head := func(policy salting.HeadPolicy, rates []float64, window int64) partition.Builder {
+	head := func(policy salting.HeadPolicy) partition.Builder {
 		return salting.Heads{
-			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: policy, Share: .1, Rates: rates,
-			Window: window, Seed: 3,
+			Client: librdkafka, Unkeyed: partition.DefaultUnkeyed(librdkafka), Policy: policy, Share: .1, Seed: 3,
 		}.Builder()
 	}
 	// One record or two in the window make a key hot.
@@ -38,30 +37,24 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	within := isolated
 	within.Within = nextSalt.Builder(key)
 	return map[string]partition.Builder{
-		"salted, random":         random.Builder(key),
-		"salted, round robin":    nextSalt.Builder(key),
-		"salted, by record":      record.Builder(key),
-		"isolated":               isolated.Builder(key),
-		"table":                  salting.Table{0: {1, 2, 3}}.Builder(key),
-		"table over two choices": salting.Table{0: {2}}.Builder(two),
-		"own topic":              own.Builder(key),
-		"two choices":            two,
-		"w-choices":              head(salting.WChoices, nil, 0),
-		"d-choices":              head(salting.DChoices, nil, 0),
-		"greedy-d, window":       head(salting.GreedyD, nil, 40),
-		"round-robin head":       head(salting.RoundRobin, nil, 0),
-		"w-choices in isolated":  isolated.Builder(head(salting.WChoices, nil, 30)),
-		"salted, detected":       online(salting.ByRandom, salting.Hashed).Builder(key),
-		"placed, detected":       online(salting.ByRoundRobin, salting.Placed).Builder(key),
-		"detected over two":      online(salting.ByRoundRobin, salting.Hashed).Builder(two),
-		"isolated, detected":     dedicated.Builder(key),
-		"isolated two, detected": dedicated.Builder(two),
-		"both, detected":         both.Builder(key),
-		"detected over isolated": online(salting.ByRecord, salting.Hashed).Builder(isolated.Builder(key)),
-		"lag choices": salting.LagChoices{TwoChoices: salting.TwoChoices{Client: librdkafka,
-			Unkeyed: partition.DefaultUnkeyed(librdkafka), Seed: 3}, Interval: 1, AddOwn: true}.Builder(),
-		"least loaded":            salting.LeastLoaded{}.Builder(),
-		"least loaded, global":    salting.LeastLoaded{Global: true}.Builder(),
+		"salted, random":          random.Builder(key),
+		"salted, round robin":     nextSalt.Builder(key),
+		"salted, by record":       record.Builder(key),
+		"isolated":                isolated.Builder(key),
+		"table":                   salting.Table{0: {1, 2, 3}}.Builder(key),
+		"table over two choices":  salting.Table{0: {2}}.Builder(two),
+		"own topic":               own.Builder(key),
+		"two choices":             two,
+		"w-choices":               head(salting.WChoices),
+		"d-choices":               head(salting.DChoices),
+		"w-choices in isolated":   isolated.Builder(head(salting.WChoices)),
+		"salted, detected":        online(salting.ByRandom, salting.Hashed).Builder(key),
+		"placed, detected":        online(salting.ByRoundRobin, salting.Placed).Builder(key),
+		"detected over two":       online(salting.ByRoundRobin, salting.Hashed).Builder(two),
+		"isolated, detected":      dedicated.Builder(key),
+		"isolated two, detected":  dedicated.Builder(two),
+		"both, detected":          both.Builder(key),
+		"detected over isolated":  online(salting.ByRecord, salting.Hashed).Builder(isolated.Builder(key)),
 		"salted in isolated":      within.Builder(key),
 		"two choices in isolated": isolated.Builder(two),
 		"salted over two choices": random.Builder(two),

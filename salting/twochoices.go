@@ -75,7 +75,7 @@ const (
 	headMarker   = -2 // a frequent key, which Heads spreads over more partitions
 )
 
-// A twoChoicesRouter implements [TwoChoices]. [Heads] and [LagChoices] build on it.
+// A twoChoicesRouter implements [TwoChoices]. [Heads] builds on it.
 type twoChoicesRouter[P narrowInt] struct {
 	TwoChoices
 	clientRouter partition.Router

@@ -147,21 +147,6 @@ func (s *Sim) Push(b *partition.Batch, slots []int32) {
 	}
 }
 
-// Advance runs the simulation up to now, so that observers are up to date. It does not change any
-// result. Records pushed afterwards must not be earlier than now.
-func (s *Sim) Advance(now int64) {
-	if s.kafka != nil {
-		s.kafka.advance(now)
-		return
-	}
-	if s.queues != nil {
-		s.catchUp(now)
-	}
-	for s.phaseEnd <= now && s.err == nil {
-		s.enterPhase(s.phase + 1)
-	}
-}
-
 // Finish processes the remaining records and finishes the observers. It fails if the consumers are
 // so slow that completion times overflow.
 func (s *Sim) Finish() error {

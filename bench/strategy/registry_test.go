@@ -25,7 +25,7 @@ func TestStrategiesAreRegistered(t *testing.T) {
 		}
 	}
 	if got, want := strings.Join(names,
-		" "), "key-hash round-robin sticky salted isolated load-aware two-choices w-choices d-choices greedy-d round-robin-head lag-choices least-loaded threads share-group shared dedicated tiered shuffle-shard"; got != want {
+		" "), "key-hash round-robin sticky salted isolated load-aware two-choices w-choices d-choices threads share-group shared dedicated tiered shuffle-shard"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

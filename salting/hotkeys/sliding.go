@@ -1,40 +1,33 @@
 package hotkeys
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
 // Sliding counts keys in a sliding time window. It keeps one [SpaceSaving] sketch for the current
 // half window and one for the previous half, so it covers between half a window and a full window.
 type Sliding struct {
-	half              int64 // half the window length in ns; 0 if the whole stream is counted
+	half              int64 // half the window length in ns
 	end               int64 // end of the current half window
 	current, previous *SpaceSaving
 }
 
 // NewSliding returns a counter with the given sketch size per half window. window is in ns and
-// must be at least 2, or 0 to count the whole stream.
+// must be at least 2.
 func NewSliding(counters int, window int64) (*Sliding, error) {
-	if window < 0 || window == 1 {
-		return nil, fmt.Errorf("window of %d ns: must be 2 or more, or 0 for the whole stream", window)
+	if window < 2 {
+		return nil, fmt.Errorf("window of %d ns: must be 2 or more", window)
 	}
-	now, err := NewSpaceSaving(counters)
+	current, err := NewSpaceSaving(counters)
 	if err != nil {
 		return nil, err
 	}
-	s := &Sliding{half: window / 2, current: now}
-	s.end = s.half
-	if window > 0 {
-		s.previous, _ = NewSpaceSaving(counters)
-	}
-	return s, nil
+	previous, _ := NewSpaceSaving(counters) // The same call succeeded above.
+	return &Sliding{half: window / 2, end: window / 2, current: current, previous: previous}, nil
 }
 
 // Advance moves the window to now and reports whether a half window has ended. Half windows start
 // at multiples of their length. now must not decrease.
 func (s *Sliding) Advance(now int64) (rotated bool) {
-	if s.half == 0 || now < s.end {
+	if now < s.end {
 		return false
 	}
 	start := now - now%s.half
@@ -50,7 +43,7 @@ func (s *Sliding) Advance(now int64) (rotated bool) {
 // Add counts a key at the time of the last Advance and returns its new estimate.
 func (s *Sliding) Add(key uint64) Estimate {
 	e := s.current.Add(key)
-	if s.half > 0 && s.previous.n > 0 {
+	if s.previous.n > 0 {
 		old, _ := s.previous.Estimate(key)
 		e.Count += old.Count
 		e.Error += old.Error
@@ -61,55 +54,15 @@ func (s *Sliding) Add(key uint64) Estimate {
 // Estimate returns a key's estimated count in the window.
 func (s *Sliding) Estimate(key uint64) Estimate {
 	e, _ := s.current.Estimate(key)
-	if s.half > 0 {
-		old, _ := s.previous.Estimate(key)
-		e.Count += old.Count
-		e.Error += old.Error
-	}
+	old, _ := s.previous.Estimate(key)
+	e.Count += old.Count
+	e.Error += old.Error
 	return e
 }
 
 // N returns the number of records in the window.
-func (s *Sliding) N() int64 {
-	if s.half > 0 {
-		return s.current.n + s.previous.n
-	}
-	return s.current.n
-}
+func (s *Sliding) N() int64 { return s.current.n + s.previous.n }
 
-// Covered returns the length in ns of the period being counted, or 0 without a window. It is at
-// least half a window even at the start, so that the first few records do not imply a high rate.
-func (s *Sliding) Covered(now int64) int64 {
-	if s.half == 0 {
-		return 0
-	}
-	return s.half + now - (s.end - s.half)
-}
-
-// AppendAbove appends the tracked keys whose Count exceeds limit, in descending order. list must
-// be empty.
-func (s *Sliding) AppendAbove(list []Estimate, limit float64) []Estimate {
-	if s.half == 0 {
-		return s.current.AppendAbove(list, limit)
-	}
-	// A key tracked in both halves must exceed limit/2 in one of them. A key tracked in only one
-	// half may have occurred up to UntrackedMax times in the other.
-	currentLimit := min(limit/2, limit-float64(s.previous.UntrackedMax()))
-	previousLimit := min(limit/2, limit-float64(s.current.UntrackedMax()))
-	list = s.current.appendAbove(list, currentLimit)
-	now := len(list)
-	list = s.previous.appendAbove(list, previousLimit)
-	kept := list[:0]
-	for i, e := range list {
-		if i >= now {
-			if e, tracked := s.current.Estimate(e.Key); tracked && float64(e.Count) > currentLimit {
-				continue // Already listed for the current half.
-			}
-		}
-		if e = s.Estimate(e.Key); float64(e.Count) > limit {
-			kept = append(kept, e)
-		}
-	}
-	slices.SortFunc(kept, largerFirst)
-	return kept
-}
+// Covered returns the length in ns of the period being counted. It is at least half a window even
+// at the start, so that the first few records do not imply a high rate.
+func (s *Sliding) Covered(now int64) int64 { return s.half + now - (s.end - s.half) }

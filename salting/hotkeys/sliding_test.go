@@ -8,12 +8,11 @@ import (
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
-// Estimates must bound the exact counts of the current and previous half windows, and AppendAbove
-// must list all frequent keys.
+// Estimates must bound the exact counts of the current and previous half windows.
 func TestSliding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		counters, window := rapid.IntRange(1, 8).Draw(t, "counters"),
-			rapid.SampledFrom([]int64{0, 2, 10, 41}).Draw(t, "window")
+			rapid.SampledFrom([]int64{2, 10, 41}).Draw(t, "window")
 		s, err := hotkeys.NewSliding(counters, window)
 		if err != nil {
 			t.Fatal(err)
@@ -30,15 +29,12 @@ func TestSliding(t *testing.T) {
 			records = append(records, record{u * u / 1000, now})
 			rotated := s.Advance(now)
 			e := s.Add(u * u / 1000)
-			from := int64(0)
-			if half > 0 {
-				from = now - now%half - half
-				if n := len(records); n > 1 && rotated != (records[n-2].at/half != now/half) || n == 1 && rotated != (now >= half) {
-					t.Fatalf("time %d, window %d: Advance returned %v", now, window, rotated)
-				}
-				if covered := s.Covered(now); covered != now-from {
-					t.Fatalf("at %d the window covers %d ns, want %d", now, covered, now-from)
-				}
+			from := now - now%half - half
+			if n := len(records); n > 1 && rotated != (records[n-2].at/half != now/half) || n == 1 && rotated != (now >= half) {
+				t.Fatalf("time %d, window %d: Advance returned %v", now, window, rotated)
+			}
+			if covered := s.Covered(now); covered != now-from {
+				t.Fatalf("at %d the window covers %d ns, want %d", now, covered, now-from)
 			}
 			truth, n := map[uint64]int64{}, int64(0)
 			for _, r := range records {
@@ -53,47 +49,17 @@ func TestSliding(t *testing.T) {
 			if got := s.Estimate(e.Key); got != e {
 				t.Fatalf("Estimate returned %+v, Add returned %+v", got, e)
 			}
-			limit := float64(n) / 4
-			listed := map[uint64]bool{}
-			for i, e := range s.AppendAbove(nil, limit) {
-				if listed[e.Key] || float64(e.Count) <= limit || e != s.Estimate(e.Key) {
-					t.Fatalf("item %d of the list above %v: %+v", i, limit, e)
-				}
-				listed[e.Key] = true
-			}
 			for key, f := range truth {
 				e := s.Estimate(key)
 				if e.Count < f || e.LowerBound() > f || e.Error > n/int64(counters) {
 					t.Fatalf("key %d occurred %d times of %d within the window: %+v", key, f, n, e)
 				}
-				if float64(f) > limit && !listed[key] && f > n/int64(counters) {
-					t.Fatalf("key %d occurred %d times and is not listed above %v", key, f, limit)
-				}
 			}
 		}
 	})
-	for _, invalid := range []int64{-1, 1} {
+	for _, invalid := range []int64{-1, 0, 1} {
 		if _, err := hotkeys.NewSliding(3, invalid); err == nil {
 			t.Errorf("a window of %d ns was accepted", invalid)
 		}
 	}
-}
-
-// A key evicted from the current half window must still be found in the previous one.
-func TestSlidingListsEvictedKeys(t *testing.T) {
-	s, err := hotkeys.NewSliding(3, 40)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.Add(0)
-	s.Advance(20)
-	for _, key := range []uint64{0, 0, 1, 1, 2, 2, 3} { // Key 3 evicts key 0.
-		s.Add(key)
-	}
-	for _, e := range s.AppendAbove(nil, 2) {
-		if e.Key == 0 && e.Count == 3 {
-			return
-		}
-	}
-	t.Errorf("got %+v, want key 0 with count 3", s.AppendAbove(nil, 2))
 }

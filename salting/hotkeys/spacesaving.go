@@ -133,12 +133,6 @@ func (s *SpaceSaving) List() []Estimate { return s.AppendAbove(nil, 0) }
 // AppendAbove appends the tracked keys whose Count exceeds limit, sorted like [SpaceSaving.List].
 // list must be empty.
 func (s *SpaceSaving) AppendAbove(list []Estimate, limit float64) []Estimate {
-	list = s.appendAbove(list, limit)
-	slices.SortFunc(list, largerFirst)
-	return list
-}
-
-func (s *SpaceSaving) appendAbove(list []Estimate, limit float64) []Estimate {
 	for p := s.capacity - 1; p >= int(s.from); p-- {
 		c := &s.counters[p]
 		count := s.groups[c.group].count
@@ -147,6 +141,7 @@ func (s *SpaceSaving) appendAbove(list []Estimate, limit float64) []Estimate {
 		}
 		list = append(list, Estimate{c.key, count, c.error})
 	}
+	slices.SortFunc(list, largerFirst)
 	return list
 }
 

@@ -12,13 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -86,18 +83,15 @@ func Prepare(ctx context.Context, s *scenario.Scenario, o bench.RunOptions) (*Re
 
 // unsupported returns why the clients of this package cannot run the workload faithfully, or "".
 func (c *Comparison) unsupported() string {
-	_, lagAware := c.variant.Value.(*strategy.LagChoices)
 	switch {
 	case c.config.Kafka == nil:
 		return "the fifo model describes no real client; add --set consumers.model=kafka"
 	case c.config.ParallelPartitions:
 		return "each real consumer has one thread; add --set consumers.parallelPartitions=false"
 	case c.config.Kafka.Share || c.config.Kafka.Concurrency > 0:
-		return "share groups and parallel consumers are only simulated"
+		return "share groups and threads are only simulated"
 	case c.config.Fair != nil || c.config.Quota != nil:
 		return "fair queuing and consumer quotas are only simulated"
-	case lagAware:
-		return "lag-aware routing is only simulated"
 	case c.variant.Migration.Mode() != sim.AtOnce:
 		return "migrations other than at-once are only simulated"
 	case c.config.AssignorChanges != nil:

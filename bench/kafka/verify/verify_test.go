@@ -197,7 +197,6 @@ func TestSkipsWhatItCannotRun(t *testing.T) {
 		"fifo":         {"consumers.model=fifo"},
 		"one thread":   {"consumers.parallelPartitions=true"},
 		"fair queuing": {"strategies=[shared: {fair: true}]"},
-		"lag-aware":    {"strategies=[lag-choices]"},
 		"share groups": {"strategies=[share-group]"},
 		"migrations":   {"changes=[{at: 100ms, partitions: 6}]", "migrations=[drain-first]"},
 		"assignor":     {"changes=[{at: 100ms, assignor: round-robin}]"},
