@@ -1,7 +1,7 @@
 // Package metrics measures partition balance, lag, latency, ordering and fairness. It does not
 // depend on the strategies that it evaluates. [Table] lists the metrics of a simulation result.
 //
-// For static loads, start with [Imbalance] or [Meter.Measure]. [ExpectedCV], [KeyCounts],
+// For static loads, start with [Imbalance] or [CV]. [ExpectedCV], [KeyCounts],
 // [Weights.PlacementTest] and [Occupancy] compare loads with random placement, and
 // [VerdictInput.Classify] summarises the results.
 //

@@ -22,7 +22,7 @@ func ObservedSpread(loads []Load, by Weight) *Spread {
 		r.Bytes += r.Load[p].Bytes
 	}
 	load, _ := r.loads()
-	r.measure(new(metrics.Meter), load, make([]int64, len(loads)), r.bytes())
+	r.measure(load, make([]int64, len(loads)), r.bytes())
 	r.Classify()
 	if r.Verdict != nil {
 		_, _, warning := r.classifyLoads(load)
@@ -101,10 +101,10 @@ func (r *Spread) classifyLoads(load []int64) (v metrics.Verdict, reason, warning
 }
 
 // measure sets the metrics that depend only on per-partition totals. The bytes slice may be nil.
-func (r *Spread) measure(meter *metrics.Meter, load, keys, bytes []int64) {
-	b := meter.Measure(load)
-	r.Imbalance, r.CeilingShare = finite(b.Imbalance), finite(b.CeilingShare)
-	r.CV, r.Gini, r.Entropy, r.Idle = finite(b.CV), finite(b.Gini), finite(b.Entropy), b.Idle
+func (r *Spread) measure(load, keys, bytes []int64) {
+	imbalance := metrics.Imbalance(load)
+	r.Imbalance, r.CeilingShare = finite(imbalance), finite(1/imbalance)
+	r.CV, r.Idle = finite(metrics.CV(load)), metrics.Idle(load)
 	if bytes != nil {
 		r.BytesImbalance = finite(metrics.Imbalance(bytes))
 	}

@@ -113,7 +113,6 @@ func TestObservedLoads(t *testing.T) {
 	r := placement.ObservedSpread(counted(97, 73, 81, 76, 93, 79), placement.Records)
 	check(t, "imbalance", r.Imbalance, 1.166, .0005)
 	check(t, "CV", r.CV, .106, .0005)
-	check(t, "Gini", r.Gini, .058, .0005)
 	check(t, "chi-squared", r.ChiSquared, 5.59, .005)
 	check(t, "p", r.PValue, .35, .005)
 	checkVerdict(t, r, metrics.Fair, "normal for hashing 499 records (p = 0.35)")
@@ -277,7 +276,7 @@ func TestSpreadsAreDeterministic(t *testing.T) {
 
 // Metrics that do not apply must be null in JSON, not omitted.
 func TestMetricsInJSON(t *testing.T) {
-	numbers := []string{"imbalance", "ceilingShare", "gini", "entropy", "chiSquared", "pValue", "imbalancePValue",
+	numbers := []string{"imbalance", "ceilingShare", "chiSquared", "pValue", "imbalancePValue",
 		"verdict"}
 	for what, row := range map[string]struct {
 		r    *placement.Spread
@@ -288,7 +287,7 @@ func TestMetricsInJSON(t *testing.T) {
 		"one key":                    {spread(t, numbered(t, "user-", 0, 0), "java", 3), []string{"pValue"}},
 		"a client that ignores keys": {spread(t, numbered(t, "user-", 0, 99), "kafka-go", 3), numbers},
 		"keys without records": {spread(t, table(t, [][]byte{[]byte("a")}, []int64{0}), "java", 3),
-			[]string{"imbalance", "ceilingShare", "gini", "entropy", "pValue", "imbalancePValue", "verdict"}},
+			[]string{"imbalance", "ceilingShare", "pValue", "imbalancePValue", "verdict"}},
 		"no keys": {spread(t, &partition.KeyTable{}, "java", 3), numbers},
 		"counted loads": {placement.ObservedSpread(counted(9, 11), placement.Records),
 			[]string{"imbalancePValue"}},

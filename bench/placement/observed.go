@@ -64,7 +64,7 @@ func (s *Spreader) observe(r *Spread) {
 	}
 
 	_, keys := r.loads()
-	r.measure(&s.meter, load, keys, r.bytes())
+	r.measure(load, keys, r.bytes())
 	r.TenantCount, r.Tenants = s.tenants.count, s.tenants.spread(s.placements, r.Partitions)
 	if !explained {
 		r.Client = "observed"

@@ -46,8 +46,6 @@ type Spread struct {
 	CeilingShare    *float64         `json:"ceilingShare"`    // usable share of capacity: 1 / Imbalance
 	CV              *float64         `json:"cv"`              // coefficient of variation of the loads
 	CVExpected      *float64         `json:"cvExpected"`      // expected CV under random placement
-	Gini            *float64         `json:"gini"`            // Gini coefficient; 0 is even
-	Entropy         *float64         `json:"entropy"`         // normalised entropy; 1 is even
 	Idle            int              `json:"idle"`            // partitions without load
 	ChiSquared      *float64         `json:"chiSquared"`      // has Partitions - 1 degrees of freedom
 	PValue          *float64         `json:"pValue"`          // p-value of ChiSquared; nil for small samples
@@ -172,7 +170,6 @@ type Spreader struct {
 	ranks      []KeyRank        // built on first use
 	tenants    *tenantIndex     // built on first use
 	variance   float64          // sampling variance, summed over the hashed keys; set by prepare
-	meter      metrics.Meter
 }
 
 // NewSpreader hashes keys that were read with the given encoding. It panics if the keys are
@@ -254,7 +251,7 @@ func (s *Spreader) Spread(n int) *Spread {
 	}
 
 	load, keys := result.loads()
-	s.measure(result, &s.meter, load, keys, result.bytes())
+	s.measure(result, load, keys, result.bytes())
 	result.setOccupancy(keys)
 	if s.tenants == nil {
 		s.tenants = newTenantIndex(s.keys, s.by)
@@ -359,8 +356,8 @@ func (s *Spreader) newSpread(n int) *Spread {
 }
 
 // measure sets the balance metrics and their expected values. The bytes slice may be nil.
-func (s *Spreader) measure(r *Spread, meter *metrics.Meter, load, keys, bytes []int64) {
-	r.measure(meter, load, keys, bytes)
+func (s *Spreader) measure(r *Spread, load, keys, bytes []int64) {
+	r.measure(load, keys, bytes)
 	if r.ImbalanceError == nil {
 		r.CVExpected = finite(metrics.ExpectedCV(r.Partitions, s.weights.S2()))
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -19,13 +18,10 @@ const sweepHeaviest = 1 << 16
 func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
 	s.prepare()
 	s.heaviest = heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
-	meters := sync.Pool{New: func() any { return new(metrics.Meter) }}
 	swept := make(map[int]*Spread, len(counts))
 	var mu sync.Mutex
 	err := s.digests.Sweep(ctx, s.keys, counts, func(h partition.Histogram) {
-		meter := meters.Get().(*metrics.Meter)
-		r := s.compact(h, meter)
-		meters.Put(meter)
+		r := s.compact(h)
 		mu.Lock()
 		defer mu.Unlock()
 		swept[h.Partitions] = r
@@ -46,7 +42,7 @@ func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
 func (r *Spread) Compact() bool { return len(r.Load) == 0 }
 
 // compact builds a spread from a histogram. It is safe for concurrent use.
-func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread {
+func (s *Spreader) compact(h partition.Histogram) *Spread {
 	r := s.newSpread(h.Partitions)
 	load := h.Records
 	if s.by == Bytes {
@@ -55,7 +51,7 @@ func (s *Spreader) compact(h partition.Histogram, meter *metrics.Meter) *Spread 
 	if load == nil { // The input has no sizes.
 		load = make([]int64, h.Partitions)
 	}
-	s.measure(r, meter, load, h.Keys, h.Bytes)
+	s.measure(r, load, h.Keys, h.Bytes)
 	if r.Imbalance == nil {
 		r.Classify()
 		return r

@@ -298,7 +298,7 @@ func spreadRows(s *SpreadResults) reports.RowSource {
 			if s.LoadsOmitted {
 				add(client, partitions, ratio("imbalance", r.Imbalance), ratio("floor", r.Floor),
 					share("ceilingShare", r.CeilingShare), number("cv", r.CV), number("cvExpected", r.CVExpected),
-					number("gini", r.Gini), number("entropy", r.Entropy), count("idle", r.Idle),
+					count("idle", r.Idle),
 					number("chiSquared", r.ChiSquared), number("pValue", r.PValue), verdict(r), by,
 					ratio("bytesImbalance", r.BytesImbalance))
 				continue
@@ -325,8 +325,6 @@ func spreadBenchmark(r *placement.Spread) reports.Benchmark {
 	b.Add("bytes-imbalance", "lower", r.BytesImbalance)
 	b.Add("cv", "lower", r.CV)
 	b.Add("cv-by-chance", "", r.CVExpected)
-	b.Add("gini", "lower", r.Gini)
-	b.Add("entropy", "higher", r.Entropy)
 	if r.Imbalance != nil {
 		b.Add("idle", "lower", new(float64(r.Idle)))
 	}
