@@ -28,8 +28,8 @@ type Measurement struct {
 // Evaluate passes a measurement through the collectors of the simulation.
 //
 // Latency runs from a record's scheduled time to Done, and lag from Sent to Done. Lost records count as load, but
-// not in latency, lag or order. Utilisation, victims, and the costs of changes and of a bounded resequencer are
-// not measured and stay empty.
+// not in latency, lag or order. Utilisation, victims, and the costs of changes are not
+// measured and stay empty.
 //
 // It fails if the measurement does not fit the workload, or if ctx ends.
 func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int,
@@ -47,7 +47,6 @@ func Evaluate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 	// Real consumers may reorder any key and any partition.
 	t.lag.Unordered()
 	t.order = metrics.NewOrder(cmp.Or(t.stream.Entities(), t.stream.keys.Len()), len(t.createdAt), nil)
-	t.resequencing = nil
 	observers := []sim.Observer{t.loads, t.keyLoads, t.latency, t.lag, t.order}
 	if t.tenants != nil {
 		observers = append(observers, t.tenants)

@@ -182,9 +182,6 @@ func (t *trial) setOrdering(r *Result) {
 	r.ExtentMax, r.LateMaxSeconds, r.FreeRunMax = o.ExtentMax(), seconds(o.LateTimeMax()), o.FreeRunMax()
 	r.ResequencerMax, r.HeldShare = o.ResequencerMax(), o.HeldShare()
 	r.ResequencerMeanSeconds, r.ResequencerMaxSeconds = seconds(o.DelayMean()), seconds(o.DelayMax())
-	if t.resequencing != nil {
-		setResequencer(r, t.resequencing)
-	}
 	f := o.Fanout()
 	r.Keys, r.FanOutMax, r.FanOutMean = f.Entities, f.Max, f.MeanOfAll()
 	r.OrderedKeyShare, r.OrderedRecordShare = f.OrderedShare(), f.OrderedRecordShare()
@@ -259,13 +256,6 @@ func maxOptional[T int | float64](a *T, b T) *T {
 		b = max(*a, b)
 	}
 	return &b
-}
-
-func setResequencer(r *Result, m *metrics.Resequencing) {
-	counts := m.Counts()
-	skipped := int(counts.Skipped)
-	r.LimitedLateShare, r.LimitedGivenUp, r.LimitedHeldMax = finite(m.LateShare()), &skipped, &counts.HeldMax
-	r.LimitedMeanSeconds, r.LimitedMaxSeconds = finite(seconds(m.DelayMean())), finite(seconds(counts.WaitMax))
 }
 
 // noEffectWarnings reports a strategy or option that changed nothing.

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"sort"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -15,7 +14,6 @@ import (
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting/hotkeys"
-	"github.com/keyspread/keyspread/salting/resequence"
 )
 
 // A sharedStream is the workload for all trials in one pass. Its keys are encoded.
@@ -46,18 +44,17 @@ type trial struct {
 	phase    int   // index into phases
 	phaseEnd int64 // start time of the next phase
 
-	config       sim.Config
-	sim          *sim.Sim
-	latency      *metrics.Latency
-	loads        *metrics.Loads
-	lag          *metrics.Lag
-	order        *metrics.Order
-	resequencing *metrics.Resequencing     // nil without a resequencer
-	migrations   []*metrics.MigrationStats // one per change in the scenario
-	tenants      *metrics.Tenants          // nil if the workload has no tenants
-	createdAt    []int64                   // creation time of each slot (a partition of any topic)
-	slots        []int32
-	filtered     partition.Batch // scratch batch for send
+	config     sim.Config
+	sim        *sim.Sim
+	latency    *metrics.Latency
+	loads      *metrics.Loads
+	lag        *metrics.Lag
+	order      *metrics.Order
+	migrations []*metrics.MigrationStats // one per change in the scenario
+	tenants    *metrics.Tenants          // nil if the workload has no tenants
+	createdAt  []int64                   // creation time of each slot (a partition of any topic)
+	slots      []int32
+	filtered   partition.Batch // scratch batch for send
 
 	rerouted    bool // a record was placed differently than the client would
 	clientSlots []int32
@@ -144,10 +141,7 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 	}
 	t.enterPhase(0)
 	t.createdAt = config.SlotStartTimes()
-	observers, err := t.newCollectors(duration)
-	if err != nil {
-		return nil, fail(err)
-	}
+	observers := t.newCollectors(duration)
 	if t.sim, err = sim.New(*config, observers...); err != nil {
 		if invalid, ok := errors.AsType[*sim.ConfigError](err); ok { // Its field is not one of the scenario.
 			err = errors.New(invalid.Problem)
@@ -168,14 +162,14 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 }
 
 // newCollectors creates the metric collectors. A baseline trial needs only tenant latencies.
-func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
+func (t *trial) newCollectors(duration int64) (list []sim.Observer) {
 	warmup := int64(t.scenario.Workload.Warmup)
 	if t.stream.tenants != nil {
 		t.tenants = metrics.NewTenants(len(t.stream.tenants.Names), len(t.createdAt), warmup, duration)
 		list = append(list, t.tenants)
 	}
 	if t.spec.excluded != noTenant {
-		return list, nil
+		return list
 	}
 	if t.tenants != nil {
 		t.tenants.Watch(t.stream.listed, len(t.createdAt))
@@ -197,13 +191,6 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 	t.order = metrics.NewOrder(entities, len(t.createdAt), splits)
 	t.keyLoads = metrics.NewKeyLoads(t.stream.watch, len(t.createdAt))
 	list = append(list, t.latency, t.loads, t.lag, t.order, t.keyLoads)
-	if r := t.scenario.Consumers.Resequencer; r != nil {
-		limits := resequence.Limits{Records: r.Records, Wait: time.Duration(r.Wait)}
-		if t.resequencing, err = metrics.NewResequencing(entities, splits, limits); err != nil {
-			return nil, err
-		}
-		list = append(list, t.resequencing)
-	}
 	for _, change := range t.scenario.Changes {
 		at := int64(change.At)
 		if i := slices.IndexFunc(t.config.Resizes, func(r sim.Resize) bool { return r.At == at }); i >= 0 {
@@ -212,7 +199,7 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer, err error) {
 		m := metrics.NewMigrationStats(at)
 		t.migrations, list = append(t.migrations, m), append(list, m)
 	}
-	return list, nil
+	return list
 }
 
 // enterPhase switches to the routers of the given phase, which inherit the state of the previous ones.

@@ -15,5 +15,5 @@
 //	router, err := build(keys, 12)
 //
 // Applications that salt keys themselves can use a [Codec]. Salting a key gives up its ordering
-// guarantee; package resequence restores the order downstream.
+// guarantee.
 package salting

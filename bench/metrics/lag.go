@@ -356,15 +356,21 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 // unorderedLag tracks every pending record, for slots that are not processed in FIFO order.
 type unorderedLag struct {
 	waiting []int64                  // lag by slot
-	pending minheap.Heap[completion] // unprocessed records with a known time; entity holds the slot
+	pending minheap.Heap[completion] // unprocessed records with a known time
 	sampled minheap.Heap[queueHead]  // records that are pending at some sample, by arrival time
 	step    int64
+}
+
+// A completion is the time at which a record on a slot is done.
+type completion struct {
+	done int64
+	slot int32
 }
 
 // Unordered allows records to complete out of arrival order, as under fair queuing, and returns l.
 func (l *Lag) Unordered() *Lag {
 	l.unordered = &unorderedLag{waiting: make([]int64, len(l.slots)), step: l.step}
-	l.unordered.pending.Less = (*completion).before
+	l.unordered.pending.Less = func(a, b *completion) bool { return a.done < b.done }
 	l.unordered.sampled.Less = func(a, b *queueHead) bool { return a.time < b.time }
 	return l
 }
@@ -381,7 +387,7 @@ func (u *unorderedLag) arrive(slot int32, time, done int64) int64 {
 
 // schedule stores the completion time of a record that has arrived.
 func (u *unorderedLag) schedule(slot int32, time, done int64) {
-	u.pending.Push(completion{done: done, entity: slot})
+	u.pending.Push(completion{done, slot})
 	if done > (time+u.step-1)/u.step*u.step {
 		u.sampled.Push(queueHead{done: done, time: time})
 	}
@@ -390,7 +396,7 @@ func (u *unorderedLag) schedule(slot int32, time, done int64) {
 // advance drops the records completed by now.
 func (u *unorderedLag) advance(now int64) {
 	for u.pending.Len() > 0 && u.pending.Items[0].done <= now {
-		u.waiting[u.pending.Pop().entity]--
+		u.waiting[u.pending.Pop().slot]--
 	}
 }
 

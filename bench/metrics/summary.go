@@ -83,23 +83,17 @@ type QuotaSummary struct {
 }
 
 // OrderingSummary describes out-of-order processing and the cost of restoring order.
-// The Limited fields are nil unless the scenario configures a resequencer.
 type OrderingSummary struct {
-	ReorderedShare         float64  `json:"reorderedShare"`
-	ReorderedRecords       int64    `json:"reorderedRecords"`
-	KeysReordered          int      `json:"keysReordered"`
-	ExtentMax              int64    `json:"extentMax"`
-	LateMaxSeconds         float64  `json:"lateMaxSeconds"`
-	FreeRunMax             int64    `json:"freeRunMax"`
-	ResequencerMax         int64    `json:"resequencerMax"`
-	HeldShare              float64  `json:"heldShare"`
-	ResequencerMeanSeconds float64  `json:"resequencerMeanSeconds"`
-	ResequencerMaxSeconds  float64  `json:"resequencerMaxSeconds"`
-	LimitedLateShare       *float64 `json:"limitedLateShare"`
-	LimitedGivenUp         *int     `json:"limitedGivenUp"`
-	LimitedHeldMax         *int     `json:"limitedHeldMax"`
-	LimitedMeanSeconds     *float64 `json:"limitedMeanSeconds"`
-	LimitedMaxSeconds      *float64 `json:"limitedMaxSeconds"`
+	ReorderedShare         float64 `json:"reorderedShare"`
+	ReorderedRecords       int64   `json:"reorderedRecords"`
+	KeysReordered          int     `json:"keysReordered"`
+	ExtentMax              int64   `json:"extentMax"`
+	LateMaxSeconds         float64 `json:"lateMaxSeconds"`
+	FreeRunMax             int64   `json:"freeRunMax"`
+	ResequencerMax         int64   `json:"resequencerMax"`
+	HeldShare              float64 `json:"heldShare"`
+	ResequencerMeanSeconds float64 `json:"resequencerMeanSeconds"`
+	ResequencerMaxSeconds  float64 `json:"resequencerMaxSeconds"`
 }
 
 // ChangeSummary holds the highest costs of any change to the topic or consumer group.
@@ -255,16 +249,6 @@ var Table = []Metric{
 		"Mean latency that an unlimited resequencer would add."},
 	{"resequencerMaxSeconds", "max resequencing delay", units.KindSeconds, LowerIsBetter,
 		"Highest latency that an unlimited resequencer would add."},
-	{"limitedLateShare", "late after resequencing", units.KindShare, LowerIsBetter,
-		"Share of records that arrive after the configured resequencer has skipped them."},
-	{"limitedGivenUp", "skipped by resequencer", units.KindCount, LowerIsBetter,
-		"Records that the configured resequencer stops waiting for."},
-	{"limitedHeldMax", "limited resequencer buffer", units.KindCount, LowerIsBetter,
-		"Most records that the configured resequencer buffers at once, over all keys."},
-	{"limitedMeanSeconds", "mean limited delay", units.KindSeconds, LowerIsBetter,
-		"Mean latency that the configured resequencer adds."},
-	{"limitedMaxSeconds", "max limited delay", units.KindSeconds, LowerIsBetter,
-		"Highest latency that the configured resequencer adds."},
 
 	{"changeBacklogSeconds", "backlog time", units.KindSeconds, LowerIsBetter,
 		"Time to process the records that were pending at a change."},

@@ -129,8 +129,6 @@ type Consumers struct {
 	Changes  []ConsumerChange `json:"changes,omitempty" help:"Consumers that slow down or stop."`
 
 	ParallelPartitions bool `json:"parallelPartitions,omitempty" help:"Each consumer processes its partitions in parallel, each at the full service rate."`
-
-	Resequencer *Resequencer `json:"resequencer,omitempty" help:"Optional bounded buffer that restores per-key order downstream."`
 }
 
 // A Service describes the processing time of records.
@@ -207,20 +205,6 @@ func Schema() json.RawMessage {
 		panic(err)
 	}
 	return text
-}
-
-// A Resequencer is a bounded buffer that restores per-key order after the consumers. At least one
-// limit must be set.
-type Resequencer struct {
-	Records int            `json:"records,omitempty" jsonschema:"minimum=1,maximum=2147483647,example=10000" help:"Buffer capacity over all keys. Default: unlimited."`
-	Wait    units.Duration `json:"wait,omitempty" positive:"true" jsonschema:"example=2s" help:"Maximum wait for a missing record. Default: unlimited."`
-}
-
-// Rules lists the invalid combinations of fields.
-func (Resequencer) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("!records !wait", "", "no limit is set", "add records: 10000 or wait: 2s"),
-	}
 }
 
 // Victims configures noisy-neighbour analysis. A victim is a tenant whose p99 latency is much
