@@ -1,17 +1,5 @@
 package bench
 
-import "github.com/keyspread/keyspread/salting/hotkeys"
-
-func Detected(truth hotkeys.Source, end int64, switches []hotkeys.Transition) *Result {
-	d := newDetectionScore(truth, end)
-	for _, s := range switches {
-		d.onSwitch(s)
-	}
-	r := new(Result)
-	d.finish(r)
-	return r
-}
-
 func MarkOptimal(results []*Result) { markOptimal(results) }
 
 // WithBatchSize sets the number of records per batch, which must not affect results.

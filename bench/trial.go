@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // A sharedStream is the workload for all trials in one pass. Its keys are encoded.
@@ -35,10 +34,9 @@ type trial struct {
 	stream     *sharedStream
 	baselines  []*trial // copies of this trial, each without one noisy tenant
 	hotKeys    *int
-	detection  *detectionScore // nil unless producers detect hot keys
-	quotaStats *quotaStats     // nil without a quota
-	quota      *producerQuota  // nil without a producer-side quota
-	unfinished []int64         // per tenant, records sent after warm-up and still throttled at the end
+	quotaStats *quotaStats    // nil without a quota
+	quota      *producerQuota // nil without a producer-side quota
+	unfinished []int64        // per tenant, records sent after warm-up and still throttled at the end
 
 	phases   []phase
 	phase    int   // index into phases
@@ -98,10 +96,6 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 		Client: s.Client, Unkeyed: unkeyed, Encoding: s.Encoding, Keys: stream.keys, Rates: stream.rates, Seed: seed,
 		Partitions: t.phases[len(t.phases)-1].partitions,
 		OnHotKeys:  func(n int) { t.hotKeys = &n }, Tenants: stream.tenants, Producers: s.Workload.Producers,
-		OnDetect: func(truth hotkeys.Source) func(hotkeys.Transition) {
-			t.detection = newDetectionScore(truth, stream.Duration())
-			return t.detection.onSwitch
-		},
 	}
 	build, err := spec.Value.Builder(info)
 	if err != nil {
@@ -282,9 +276,6 @@ func (t *trial) result() (*Result, error) {
 		Migration: t.spec.Migration, Sweep: t.spec.Settings(), HotKeys: t.hotKeys, variant: t.spec.Variant,
 	}
 	r.DurationSeconds, r.Tenants = seconds(t.stream.Duration()), len(t.stream.Tenants())
-	if t.detection != nil {
-		t.detection.finish(r)
-	}
 	t.setQuotas(r)
 	t.setBalance(r)
 	t.setLatency(r)

@@ -18,7 +18,6 @@ type Summary struct {
 	QuotaSummary
 	OrderingSummary
 	ChangeSummary
-	DetectionSummary
 	FanOutSummary
 	FairnessSummary
 }
@@ -103,17 +102,6 @@ type ChangeSummary struct {
 	ChangeReordered      *int     `json:"changeReordered"`
 	ChangeHeld           *int     `json:"changeHeld"`
 	ChangePauseSeconds   *float64 `json:"changePauseSeconds"`
-}
-
-// DetectionSummary scores online hot-key detection against the true key rates.
-// Its fields are nil unless the strategy uses online detection.
-type DetectionSummary struct {
-	FalseHotKeys         *int     `json:"falseHotKeys"`
-	MissedHotKeys        *int     `json:"missedHotKeys"`
-	HotSwitches          *int     `json:"hotSwitches"`
-	DetectionMeanSeconds *float64 `json:"detectionMeanSeconds"`
-	DetectionMaxSeconds  *float64 `json:"detectionMaxSeconds"`
-	CoolingMeanSeconds   *float64 `json:"coolingMeanSeconds"`
 }
 
 // FanOutSummary describes how many partitions each key uses.
@@ -258,19 +246,6 @@ var Table = []Metric{
 		"Records that a migration holds back to preserve order."},
 	{"changePauseSeconds", "pause at change", units.KindSeconds, LowerIsBetter,
 		"Longest time that a migration holds records back."},
-
-	{"falseHotKeys", "false hot keys", units.KindCount, LowerIsBetter,
-		"Keys that a producer flags while they are not hot."},
-	{"missedHotKeys", "missed hot keys", units.KindCount, LowerIsBetter,
-		"Keys with a hot period that no producer detects."},
-	{"hotSwitches", "hot-key switches", units.KindCount, LowerIsBetter,
-		"Times that a producer flags or unflags a key. Each switch can reorder records."},
-	{"detectionMeanSeconds", "mean detection delay", units.KindSeconds, LowerIsBetter,
-		"Mean time from a key becoming hot until a producer flags it."},
-	{"detectionMaxSeconds", "max detection delay", units.KindSeconds, LowerIsBetter,
-		"Longest time from a key becoming hot until a producer flags it."},
-	{"coolingMeanSeconds", "mean cool-down delay", units.KindSeconds, LowerIsBetter,
-		"Mean time from the end of a hot period until a producer unflags the key."},
 
 	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,
 		"Most partitions used by one key."},

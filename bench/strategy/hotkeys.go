@@ -80,13 +80,13 @@ func (h HotSelection) threshold(s StreamInfo) Threshold {
 
 // source returns either the schedule of known hot keys or an online detector.
 func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, error) {
+	if h.online() {
+		online, err := h.detect(s)
+		return nil, online, err
+	}
 	source, err := h.find(s)
 	if err != nil {
 		return nil, nil, err
-	}
-	if h.online() {
-		online, err := h.detect(s, source)
-		return nil, online, err
 	}
 	if s.OnHotKeys != nil {
 		ever, _ := hotkeys.Ever(source)
@@ -99,7 +99,7 @@ const defaultWindow = units.Duration(10e9)
 
 // detect configures online detection. Each producer gets ten counters per possible hot key, which
 // bounds the estimation error at a tenth of the threshold.
-func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online, error) {
+func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 	producers := max(1, s.Producers)
 	above := h.threshold(s)
 	t := hotkeys.Threshold{Share: above.Share, Window: int64(defaultWindow)}
@@ -118,8 +118,13 @@ func (h HotSelection) detect(s StreamInfo, truth hotkeys.Source) (hotkeys.Online
 	if err := checkCounters(t.Counters, producers); err != nil {
 		return nil, fmt.Errorf("above %s: %w; use a higher threshold", above, err)
 	}
-	if s.OnDetect != nil {
-		t.OnTransition = s.OnDetect(truth)
+	if s.OnHotKeys != nil {
+		s.OnHotKeys(0)
+		detected := map[uint64]bool{}
+		t.OnTransition = func(change hotkeys.Transition) {
+			detected[change.Key] = true // A key can only become cold after it was hot.
+			s.OnHotKeys(len(detected))
+		}
 	}
 	return t, t.Check()
 }

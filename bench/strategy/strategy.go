@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 
 // A Strategy assigns records to partitions. Built-in strategies are pointers to parameter structs
@@ -44,13 +43,10 @@ type StreamInfo struct {
 	Seed       uint64              // random seed for the router
 	Partitions int                 // largest partition count during the run
 
-	OnHotKeys func(keys int) // if set, receives the number of keys that are ever hot
+	OnHotKeys func(keys int) // if set, receives the number of keys that are ever hot, or detected as hot so far
 
 	Tenants   *TenantInfo // nil if the workload has no tenants
 	Producers int         // number of producers; 0 means 1
-	// OnDetect, if set, is used to score online detection. It receives the keys that are really
-	// hot, and returns a function to call whenever a producer flags or unflags a key.
-	OnDetect func(truth hotkeys.Source) func(hotkeys.Transition)
 }
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
