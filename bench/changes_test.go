@@ -52,6 +52,15 @@ func TestChangesAreDeterministic(t *testing.T) {
 	}
 }
 
+// worstCost returns the highest costs of any change.
+func worstCost(r *bench.Result) (worst bench.ChangeCost) {
+	for _, c := range r.Changes {
+		worst.Reordered, worst.Held = max(worst.Reordered, c.Reordered), max(worst.Held, c.Held)
+		worst.PauseSeconds = max(worst.PauseSeconds, c.PauseSeconds)
+	}
+	return worst
+}
+
 // Only the at-once migration may reorder records. The other migrations must delay records instead,
 // without changing the partition loads.
 func TestMigrationsOfKeys(t *testing.T) {
@@ -69,21 +78,21 @@ func TestMigrationsOfKeys(t *testing.T) {
 				t.Fatalf("row %d is %s, want %s", i, results[i].Label, want)
 			}
 		}
-		if once.ReorderedRecords == 0 || *once.ChangeReordered == 0 || *once.ChangeHeld != 0 ||
-			*once.ChangePauseSeconds != 0 {
+		if once.ReorderedRecords == 0 || worstCost(once).Reordered == 0 || worstCost(once).Held != 0 ||
+			worstCost(once).PauseSeconds != 0 {
 			t.Errorf("random seed %d, at once: %d records reordered, changes %+v", seed+1, once.ReorderedRecords, once.Changes)
 		}
 		for _, r := range results[1:3] {
-			if r.ReorderedRecords != 0 || *r.ChangeReordered != 0 || *r.ChangeHeld == 0 || *r.ChangePauseSeconds == 0 {
+			if c := worstCost(r); r.ReorderedRecords != 0 || c.Reordered != 0 || c.Held == 0 || c.PauseSeconds == 0 {
 				t.Errorf("random seed %d, %s: %d records reordered, changes %+v", seed+1, r.Label, r.ReorderedRecords, r.Changes)
 			}
 			if diff := cmp.Diff(once.Load, r.Load); diff != "" || r.Records != once.Records {
 				t.Errorf("seed %d, %s: loads differ: %s", seed+1, r.Label, diff)
 			}
 		}
-		if *drained.ChangeHeld <= *replaced.ChangeHeld {
+		if worstCost(drained).Held <= worstCost(replaced).Held {
 			t.Errorf("seed %d: producers buffered %d records, consumers of the new topic buffered %d",
-				seed+1, *drained.ChangeHeld, *replaced.ChangeHeld)
+				seed+1, worstCost(drained).Held, worstCost(replaced).Held)
 		}
 		for _, r := range results[4:] { // Salting reorders records, but not across the resize.
 			if r.ReorderedRecords == 0 || r.Changes[1].Reordered != 0 || r.Changes[2].Reordered != 0 {
@@ -159,8 +168,8 @@ func TestChurnScenario(t *testing.T) {
 		if math.Abs(float64(r.LagMax)-lag) > .05*lag {
 			t.Errorf("%s: maximum lag %d, want %d", r.Label, r.LagMax, lag)
 		}
-		if want := *change.Effects.Order.WindowSeconds; math.Abs(*r.ChangeBacklogSeconds-want) > .05*want {
-			t.Errorf("%s: backlog drains in %g s, want %g", r.Label, *r.ChangeBacklogSeconds, want)
+		if want := *change.Effects.Order.WindowSeconds; math.Abs(r.Changes[0].BacklogSeconds-want) > .05*want {
+			t.Errorf("%s: backlog drains in %g s, want %g", r.Label, r.Changes[0].BacklogSeconds, want)
 		}
 		if lost := r.KeysReordered > 0; lost != (r.Migration == "at-once") || r.KeysReordered > change.KeysMoved {
 			t.Errorf("%s: %d keys reordered, %d moved", r.Label, r.KeysReordered, change.KeysMoved)

@@ -133,7 +133,7 @@ func (t *trial) useMeasuredPhases(m *Measurement) error {
 		}
 	}
 	for slot, p := range addedIn {
-		t.createdAt[slot] = t.phases[p].from // The load collector shares this slice.
+		t.createdAt[slot] = t.phases[p].from
 	}
 	t.enterPhase(0)
 	return nil

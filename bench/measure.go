@@ -38,13 +38,8 @@ func (t *trial) setBalance(r *Result) {
 	}
 	if r.Records > 0 {
 		r.Imbalance, r.Heaviest = &worst, t.heaviest(heaviest)
-		r.WindowImbalanceP50 = finite(t.loads.WindowImbalance(0.5))
-		r.WindowImbalanceP99 = finite(t.loads.WindowImbalance(0.99))
 	}
 	r.ImbalanceFloor = t.imbalanceLowerBound(r)
-	for _, w := range t.loads.Windows() {
-		r.Windows = append(r.Windows, WindowLoad{seconds(w.Start), w.Records, w.Imbalance, w.Slot})
-	}
 	for _, server := range t.sim.Servers() {
 		r.UtilisationMax = max(r.UtilisationMax, server.Load(t.stream.Duration()), server.Peak.Utilisation)
 	}
@@ -116,10 +111,10 @@ const (
 )
 
 func (t *trial) setLatency(r *Result) {
-	r.LagMax, r.AgeMaxSeconds = t.lag.Max().Value, seconds(t.lag.AgeMax().Value)
+	r.LagMax = t.lag.Max().Value
 	r.DrainSeconds = seconds(max(0, t.lag.Drained()-t.stream.Duration()))
 	if h := &t.latency.Total; h.Count() > 0 {
-		r.LatencyMeanSeconds, r.LatencyMaxSeconds = finite(seconds(h.Mean())), maxLatency(h)
+		r.LatencyMaxSeconds = maxLatency(h)
 		r.LatencyP50Seconds, r.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
 	}
 	t.setLagEpisodes(r)
@@ -142,13 +137,8 @@ func (t *trial) setLagEpisodes(r *Result) {
 	if t.config.Service.PerByte {
 		second *= float64(r.Records) / max(float64(r.Bytes), 1)
 	}
-	r.LagAbove = max(minLagThreshold, int64(second+0.5))
-	episodes := t.lag.Episodes(r.LagAbove)
-	r.LagEpisodes, r.LagTotalSeconds, r.LagLongestSeconds = episodes.Count, seconds(episodes.Total),
-		seconds(episodes.Longest)
-	if episodes.Count > 0 {
-		r.LagFromSeconds, r.LagUntilSeconds = finite(seconds(episodes.From)), finite(seconds(episodes.Until))
-	}
+	episodes := t.lag.Episodes(max(minLagThreshold, int64(second+0.5)))
+	r.LagEpisodes, r.LagLongestSeconds = episodes.Count, seconds(episodes.Longest)
 }
 
 // downsample reduces samples to a maximum number of points and preserves peaks. The last sample
@@ -167,7 +157,6 @@ func mergeSamples(samples []metrics.LagSample, maxPoints int) (list []SeriesPoin
 		for _, s := range samples[from:min(from+each, len(samples))] {
 			p.Seconds = seconds(s.Time)
 			p.LagMax, p.LagTotal = max(p.LagMax, s.Worst), max(p.LagTotal, s.Total)
-			p.AgeSeconds = max(p.AgeSeconds, seconds(s.Age))
 		}
 		list = append(list, p)
 	}
@@ -179,17 +168,16 @@ const maxWorstKeys = 5
 func (t *trial) setOrdering(r *Result) {
 	o := t.order
 	r.ReorderedShare, r.ReorderedRecords, r.KeysReordered = o.ReorderedShare(), o.Reordered(), o.EntitiesReordered()
-	r.ExtentMax, r.LateMaxSeconds, r.FreeRunMax = o.ExtentMax(), seconds(o.LateTimeMax()), o.FreeRunMax()
-	r.ResequencerMax, r.HeldShare = o.ResequencerMax(), o.HeldShare()
+	r.ResequencerMax = o.ResequencerMax()
 	r.ResequencerMeanSeconds, r.ResequencerMaxSeconds = seconds(o.DelayMean()), seconds(o.DelayMax())
 	f := o.Fanout()
 	r.Keys, r.FanOutMax, r.FanOutMean = f.Entities, f.Max, f.MeanOfAll()
-	r.OrderedKeyShare, r.OrderedRecordShare = f.OrderedShare(), f.OrderedRecordShare()
+	r.OrderedKeyShare = f.OrderedShare()
 	r.WorstKeys = []ReorderedKey{}
 	for _, w := range o.Worst(maxWorstKeys) {
 		r.WorstKeys = append(r.WorstKeys, ReorderedKey{
 			KeyText: t.entityName(w.Entity), Records: w.Records, Reordered: w.Reordered,
-			ExtentMax: w.ExtentMax, ResequencerMax: w.ResequencerMax, FanOut: o.FanoutOf(w.Entity),
+			ResequencerMax: w.ResequencerMax, FanOut: o.FanoutOf(w.Entity),
 		})
 	}
 }
@@ -243,19 +231,7 @@ func (t *trial) setChangeCosts(r *Result) {
 			cost.Held, cost.PauseSeconds = int(held), seconds(longest)
 		}
 		r.Changes = append(r.Changes, cost)
-		r.ChangeBacklogSeconds, r.ChangeReordered = maxOptional(r.ChangeBacklogSeconds,
-			cost.BacklogSeconds), maxOptional(r.ChangeReordered, cost.Reordered)
-		r.ChangeHeld, r.ChangePauseSeconds = maxOptional(r.ChangeHeld, cost.Held), maxOptional(r.ChangePauseSeconds,
-			cost.PauseSeconds)
 	}
-}
-
-// maxOptional returns the larger value, or b if a is nil.
-func maxOptional[T int | float64](a *T, b T) *T {
-	if a != nil {
-		b = max(*a, b)
-	}
-	return &b
 }
 
 // noEffectWarnings reports a strategy or option that changed nothing.

@@ -93,13 +93,11 @@ strategies: [key-hash]
 			t.Errorf("speed %s: points within the run are missing: %+v", speed, r.Series[:20])
 		}
 		// The last record arrives at 20 s and finishes last.
-		if math.Abs(r.AgeMaxSeconds-(drained-20)) > 0.001*drained ||
-			math.Abs(r.AgeMaxSeconds-*r.LatencyMaxSeconds) > 1e-9*drained {
-			t.Errorf("speed %s: largest age %g, latency %g", speed, r.AgeMaxSeconds, *r.LatencyMaxSeconds)
+		if math.Abs(*r.LatencyMaxSeconds-(drained-20)) > 0.001*drained {
+			t.Errorf("speed %s: largest latency %g", speed, *r.LatencyMaxSeconds)
 		}
-		if r.LagEpisodes != 1 || *r.LagFromSeconds < 2 || *r.LagFromSeconds > 3 || *r.LagUntilSeconds < drained/4 ||
-			*r.LagUntilSeconds > r.DurationSeconds+r.DrainSeconds {
-			t.Errorf("speed %s: %d lag episodes, from %g to %g", speed, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds)
+		if r.LagEpisodes != 1 || r.LagLongestSeconds < drained/4 || r.LagLongestSeconds > r.DurationSeconds+r.DrainSeconds {
+			t.Errorf("speed %s: %d lag episodes of up to %g s", speed, r.LagEpisodes, r.LagLongestSeconds)
 		}
 	}
 }
@@ -119,10 +117,8 @@ consumers: {service: {rate: 1000/s}}
 strategies: [key-hash]
 `), bench.RunOptions{})[0]
 	// Lag grows by 1,000/s. It passes 1,000 at 11 s and falls to 500 at 19.5 s.
-	if r.LagAbove != 1000 || r.LagEpisodes != 2 || *r.LagFromSeconds < 11 || *r.LagFromSeconds > 12 ||
-		*r.LagUntilSeconds != 40 || math.Abs(r.LagLongestSeconds-8) > 1 || math.Abs(r.LagTotalSeconds-16) > 2 {
-		t.Errorf("threshold %d: %d episodes from %g to %g, longest %g, total %g",
-			r.LagAbove, r.LagEpisodes, *r.LagFromSeconds, *r.LagUntilSeconds, r.LagLongestSeconds, r.LagTotalSeconds)
+	if r.LagEpisodes != 2 || math.Abs(r.LagLongestSeconds-8) > 1 {
+		t.Errorf("%d episodes of up to %g s", r.LagEpisodes, r.LagLongestSeconds)
 	}
 }
 

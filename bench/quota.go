@@ -97,7 +97,7 @@ func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
 // delay queues record i until time at. A record that is rejected, or not due before the run ends, is only counted.
 func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	switch {
-	case g.quotaStats.count(b.Tenant[i], b.Time[i], at, ok):
+	case g.quotaStats.count(b.Tenant[i], at, ok):
 		g.sequence++
 		if g.sequence == 1 {
 			one := b.Part(i, i+1)
@@ -221,7 +221,7 @@ func (i *consumerQuota) Admit(tenant int32, now, units int64) (at int64, ok bool
 		return now, true
 	}
 	if at, ok = i.Admission.Admit(tenant, now, units); at != now {
-		i.quotaStats.count(tenant, now, at, ok)
+		i.quotaStats.count(tenant, at, ok)
 	}
 	return at, ok
 }
@@ -233,16 +233,15 @@ type quotaStats struct {
 }
 
 // count records a delay or rejection and reports whether the record is admitted within the run.
-func (h *quotaStats) count(tenant int32, sent, at int64, ok bool) bool {
+func (h *quotaStats) count(tenant int32, at int64, ok bool) bool {
 	t := &h.tenants[tenant]
 	switch {
 	case !ok:
 		t.Rejected++
 	case at >= h.end:
 		t.Held++
-		t.DelayMax = max(t.DelayMax, at-sent)
 	default:
-		t.Delay(at - sent)
+		t.Delayed++
 		return true
 	}
 	return false
@@ -265,23 +264,11 @@ func (t *trial) setQuotas(r *Result) {
 			return cmp.Compare(t.quotaStats.tenants[b].Total(), t.quotaStats.tenants[a].Total())
 		})
 	for _, tenant := range order[:min(maxListedTenants, len(order))] {
-		r.TenantDelays = append(r.TenantDelays, newTenantDelay(t.stream.tenants.Names[tenant], t.quotaStats.tenants[tenant]))
+		h := t.quotaStats.tenants[tenant]
+		r.TenantDelays = append(r.TenantDelays, TenantDelay{t.stream.tenants.Names[tenant], h.Delayed, h.Rejected, h.Held})
 	}
-	total := newTenantDelay("", all)
-	delayed, rejected, held := int(total.Delayed), int(total.Rejected), int(total.Held)
+	delayed, rejected, held := int(all.Delayed), int(all.Rejected), int(all.Held)
 	r.QuotaDelayed, r.QuotaRejected, r.QuotaHeld = &delayed, &rejected, &held
-	r.QuotaDelayMeanSeconds, r.QuotaDelayMaxSeconds = total.DelayMeanSeconds, total.DelayMaxSeconds
-}
-
-func newTenantDelay(tenant string, h metrics.ThrottleStats) TenantDelay {
-	t := TenantDelay{Tenant: tenant, Delayed: h.Delayed, Rejected: h.Rejected, Held: h.Held}
-	if h.Delayed > 0 {
-		t.DelayMeanSeconds = finite(seconds(h.DelayMean()))
-	}
-	if h.Delayed+h.Held > 0 {
-		t.DelayMaxSeconds = finite(seconds(float64(h.DelayMax)))
-	}
-	return t
 }
 
 // recordUnadmitted includes a record that never reached the topic in the latency histograms.
@@ -324,7 +311,6 @@ func (t *trial) markIncompleteLatencies(r *Result) {
 	for _, n := range t.unfinished {
 		unfinished += n
 	}
-	mark("latencyMeanSeconds", 1, h.Mean(), unfinished, h.Count())
 	mark("latencyP50Seconds", 0.5, h.Quantile(0.5), unfinished, h.Count())
 	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())
 	mark("latencyMaxSeconds", 1, h.Quantile(1), unfinished, h.Count())

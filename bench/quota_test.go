@@ -230,12 +230,12 @@ func TestThrottleWindow(t *testing.T) {
   - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 3, sample: 500ms}}}
 `), bench.RunOptions{SkipVictims: true})
 	silent, same, shorter := results[0], results[1], results[2]
-	if *same.QuotaDelayMaxSeconds != *silent.QuotaDelayMaxSeconds || same.Records != silent.Records {
+	if *same.LatencyMaxSeconds != *silent.LatencyMaxSeconds || same.Records != silent.Records {
 		t.Errorf("maximum delay is %g s, but %g s with the default window",
-			*same.QuotaDelayMaxSeconds, *silent.QuotaDelayMaxSeconds)
+			*same.LatencyMaxSeconds, *silent.LatencyMaxSeconds)
 	}
-	if *shorter.QuotaDelayMaxSeconds == *silent.QuotaDelayMaxSeconds {
-		t.Errorf("maximum delay is %g s regardless of the window", *silent.QuotaDelayMaxSeconds)
+	if *shorter.LatencyMaxSeconds == *silent.LatencyMaxSeconds {
+		t.Errorf("maximum delay is %g s regardless of the window", *silent.LatencyMaxSeconds)
 	}
 }
 

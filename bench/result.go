@@ -53,14 +53,12 @@ type Result struct {
 	Heaviest  *Heaviest      `json:"heaviest"`          // nil without records
 	HeavyKeys []HeavyKey     `json:"heavyKeys"`         // largest first
 	Load      []SlotLoad     `json:"load"`              // one entry per partition
-	Windows   []WindowLoad   `json:"windows"`
 	Series    []SeriesPoint  `json:"series"`
 	Warnings  []string       `json:"warnings"`
 
 	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
 	MostLagged *Heaviest `json:"mostLagged,omitempty"`
 
-	// PartitionLag is nil in results of older versions.
 	PartitionLag *PartitionLag `json:"partitionLag,omitempty"`
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
@@ -73,7 +71,6 @@ type ReorderedKey struct {
 	partition.KeyText
 	Records        int64 `json:"records"`
 	Reordered      int64 `json:"reordered"`
-	ExtentMax      int64 `json:"extentMax"`
 	ResequencerMax int64 `json:"resequencerMax"`
 	FanOut         int   `json:"fanOut"`
 }
@@ -87,20 +84,11 @@ type SlotLoad struct {
 	Even      float64 `json:"even"` // records that it would have with perfect balance
 }
 
-// A WindowLoad describes the balance in one time window.
-type WindowLoad struct {
-	StartSeconds float64 `json:"startSeconds"`
-	Records      int64   `json:"records"`
-	Imbalance    float64 `json:"imbalance"`
-	Slot         int     `json:"slot"` // busiest partition, as an index into Result.Load
-}
-
 // A SeriesPoint is a sample of consumer lag.
 type SeriesPoint struct {
-	Seconds    float64 `json:"seconds"`  // since the start of the run
-	LagMax     int64   `json:"lagMax"`   // records pending on the worst partition
-	LagTotal   int64   `json:"lagTotal"` // records pending on all partitions
-	AgeSeconds float64 `json:"ageSeconds"`
+	Seconds  float64 `json:"seconds"`  // since the start of the run
+	LagMax   int64   `json:"lagMax"`   // records pending on the worst partition
+	LagTotal int64   `json:"lagTotal"` // records pending on all partitions
 }
 
 // PartitionLag is the sampled lag per partition while traffic arrives. A burst between two samples can exceed it.
@@ -179,12 +167,9 @@ type TenantLoad struct {
 	Bytes             int64    `json:"bytes"`             // 0 if sizes are unknown
 	DoneRate          float64  `json:"doneRate"`          // records processed per second during the run
 	EntitledRate      float64  `json:"entitledRate"`      // max-min fair throughput, in records per second
-	WorkShare         float64  `json:"workShare"`         // share of total processing time
 	Partitions        int      `json:"partitions"`        // number of partitions used
-	LagMean           float64  `json:"lagMean"`           // mean number of pending records
 	LagEnd            int64    `json:"lagEnd"`            // records pending when the traffic ends
-	LatencyP50Seconds *float64 `json:"latencyP50Seconds"` // nil without samples, or if infinite because of rejections
-	LatencyP99Seconds *float64 `json:"latencyP99Seconds"`
+	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // nil without samples, or if infinite because of rejections
 	LatencyMaxSeconds *float64 `json:"latencyMaxSeconds"`
 
 	Noisy              string   `json:"noisy,omitempty"` // the noisy tenant that affects this one most
@@ -208,9 +193,6 @@ type TenantDelay struct {
 	Delayed  int64  `json:"delayed"`  // records admitted late, but within the run
 	Rejected int64  `json:"rejected"` // records never admitted
 	Held     int64  `json:"held"`     // records still waiting when the run ends
-
-	DelayMeanSeconds *float64 `json:"delayMeanSeconds"` // over delayed records; nil without any
-	DelayMaxSeconds  *float64 `json:"delayMaxSeconds"`  // over delayed and held records
 }
 
 // Heaviest identifies a partition and its largest key. In [Result.Heaviest], it is the partition with the highest

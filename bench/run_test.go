@@ -101,23 +101,17 @@ func TestRunIsDeterministic(t *testing.T) {
 	}
 }
 
-// Every record must be counted in exactly one partition and one window.
+// Every record must be counted in exactly one partition.
 func TestRunConservesRecords(t *testing.T) {
 	for _, r := range run(t, read(t, small), bench.RunOptions{}) {
-		var loads, windows, bytes int64
+		var loads, bytes int64
 		for _, l := range r.Load {
 			loads += l.Records
 			bytes += l.Bytes
 		}
-		for _, w := range r.Windows {
-			windows += w.Records
-			if w.Imbalance < 1 || w.Slot < 0 || w.Slot >= len(r.Load) {
-				t.Errorf("%s: window %+v", r.Label, w)
-			}
-		}
-		if loads != r.Records || windows != r.Records || bytes != r.Bytes || bytes == 0 {
-			t.Errorf("%s: %d records, of which %d in loads and %d in windows; %d of %d bytes",
-				r.Label, r.Records, loads, windows, bytes, r.Bytes)
+		if loads != r.Records || bytes != r.Bytes || bytes == 0 {
+			t.Errorf("%s: %d records, of which %d in loads; %d of %d bytes",
+				r.Label, r.Records, loads, bytes, r.Bytes)
 		}
 		if *r.Imbalance < 1 || r.UtilisationMax < r.LoadMax || r.OrderedKeyShare > 1 ||
 			r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds ||
@@ -208,13 +202,13 @@ strategies: [key-hash, two-choices]
 	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE",
 		"800/s").Replace(form)), bench.RunOptions{})
 	for i := range slow {
-		for _, name := range []string{"latencyMeanSeconds", "latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
+		for _, name := range []string{"latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
 			// Histogram buckets have a relative width of at most 1/128.
 			if a, b := *slow[i].Value(name), 10**fast[i].Value(name); math.Abs(a-b) > 0.01*a {
 				t.Errorf("%s: %s = %g, but %g after scaling time by 10", slow[i].Label, name, a, b/10)
 			}
 		}
-		for _, name := range []string{"imbalance", "reorderedRecords", "records", "extentMax", "resequencerMax"} {
+		for _, name := range []string{"imbalance", "reorderedRecords", "records", "resequencerMax"} {
 			if a, b := *slow[i].Value(name), *fast[i].Value(name); math.Abs(a-b) > 0.001*a+1 {
 				t.Errorf("%s: %s is %g and %g", slow[i].Label, name, a, b)
 			}
@@ -391,9 +385,9 @@ func TestRandomScenarios(t *testing.T) {
 			case r.Records > 0 && *r.Imbalance < 1-1e-9:
 				t.Errorf("%s: imbalance %g", r.Label, *r.Imbalance)
 			case r.ReorderedRecords > 0 &&
-				(!split || r.HeldShare == 0 || r.ResequencerMax == 0 || r.ExtentMax == 0 || r.KeysReordered == 0):
+				(!split || r.ResequencerMeanSeconds == 0 || r.ResequencerMax == 0 || r.KeysReordered == 0):
 				t.Errorf("%s: %d records reordered: %s", r.Label, r.ReorderedRecords, asJSONText(r))
-			case r.ReorderedRecords == 0 && (r.HeldShare > 0 || r.ResequencerMax > 0 || r.ExtentMax > 0 || r.KeysReordered > 0):
+			case r.ReorderedRecords == 0 && (r.ResequencerMeanSeconds > 0 || r.ResequencerMax > 0 || r.KeysReordered > 0):
 				t.Errorf("%s: no record reordered: %s", r.Label, asJSONText(r))
 			}
 		}

@@ -28,17 +28,11 @@ func (t *trial) setFairness(r *Result) {
 	if len(shares) == 0 {
 		return
 	}
-	var rates, relative []float64
-	var missed, fairShare float64
+	var relative []float64
 	for _, s := range shares {
-		l := &t.tenants.Loads()[s.tenant]
-		rates = append(rates, float64(l.Records-l.Late))
 		relative = append(relative, s.processed/s.fairShare)
-		missed += max(0, s.fairShare-s.processed)
-		fairShare += s.fairShare
 	}
-	r.Fairness, r.ThroughputFairness = finite(metrics.Jain(relative)), finite(metrics.Jain(rates))
-	r.MissedShare = finite(missed / fairShare)
+	r.Fairness = finite(metrics.Jain(relative))
 	t.setVictims(r, shares)
 	r.TenantLoads = []TenantLoad{}
 	for _, s := range tenantsToList(shares) {
@@ -138,11 +132,10 @@ func (t *trial) tenantLoad(s tenantShare) TenantLoad {
 	load := TenantLoad{
 		Tenant: t.stream.tenants.Names[s.tenant], Records: l.Records, Bytes: l.Bytes,
 		DoneRate: float64(l.Records-l.Late) / duration, EntitledRate: s.fairShare / s.demand * float64(l.Records) / duration,
-		WorkShare: float64(l.Work) / float64(t.tenants.Work()), Partitions: t.tenants.Fanout(s.tenant),
-		LagMean: t.tenants.Lag(s.tenant), LagEnd: l.Late, Load: t.tenants.SlotRecords(s.tenant),
+		Partitions: t.tenants.Fanout(s.tenant), LagEnd: l.Late, Load: t.tenants.SlotRecords(s.tenant),
 	}
 	if h := &l.Latency; h.Count() > 0 {
-		load.LatencyP50Seconds, load.LatencyP99Seconds = finite(seconds(h.Quantile(0.5))), finite(seconds(h.Quantile(0.99)))
+		load.LatencyP99Seconds = finite(seconds(h.Quantile(0.99)))
 		load.LatencyMaxSeconds = maxLatency(h)
 	}
 	if s.baseline != nil {

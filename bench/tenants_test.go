@@ -24,10 +24,9 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 `)
 	for _, r := range run(t, s, bench.RunOptions{}) {
 		var records, bytes, late int64
-		var work float64
 		onSlots := make([]int64, len(r.Load))
 		for _, l := range r.TenantLoads {
-			records, bytes, late, work = records+l.Records, bytes+l.Bytes, late+l.LagEnd, work+l.WorkShare
+			records, bytes, late = records+l.Records, bytes+l.Bytes, late+l.LagEnd
 			for slot, n := range l.Load {
 				onSlots[slot] += n
 			}
@@ -35,9 +34,9 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 				t.Errorf("%s: %s has %g records/s done, want %g", r.Label, l.Tenant, l.DoneRate, done)
 			}
 		}
-		if len(r.TenantLoads) != 12 || records != r.Records || bytes != r.Bytes || math.Abs(work-1) > 1e-9 {
-			t.Errorf("%s: %d tenants sum to %d records, %d bytes and work share %g; want %d records and %d bytes",
-				r.Label, len(r.TenantLoads), records, bytes, work, r.Records, r.Bytes)
+		if len(r.TenantLoads) != 12 || records != r.Records || bytes != r.Bytes {
+			t.Errorf("%s: %d tenants sum to %d records and %d bytes; want %d records and %d bytes",
+				r.Label, len(r.TenantLoads), records, bytes, r.Records, r.Bytes)
 		}
 		for slot, l := range r.Load {
 			if onSlots[slot] != l.Records {

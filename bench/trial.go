@@ -72,9 +72,6 @@ type phase struct {
 	bytes        int64
 }
 
-// windowsPerRun is the number of time windows for load metrics.
-const windowsPerRun = 100
-
 // newTrial connects a strategy's routers and quotas to a simulator and its collectors.
 func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed uint64) (*trial, error) {
 	t := &trial{scenario: s, spec: spec, stream: stream}
@@ -177,7 +174,7 @@ func (t *trial) newCollectors(duration int64) (list []sim.Observer) {
 		}
 	}
 	t.latency = metrics.NewLatency(warmup)
-	t.loads = metrics.NewLoads(t.createdAt, max(1, (duration+windowsPerRun-1)/windowsPerRun))
+	t.loads = metrics.NewLoads(len(t.createdAt))
 	t.lag = metrics.NewLag(len(t.createdAt), metrics.LagStep(duration), duration).LastArrival(duration)
 	if k := t.config.Kafka; t.config.Fair != nil || k != nil && (k.Share || k.Concurrency > 0) {
 		t.lag.Unordered()

@@ -72,8 +72,6 @@ type Fanout struct {
 	Split    int     // entities that use two or more slots
 	Max      int     // largest number of slots used by one entity
 	Mean     float64 // mean slots per split entity, or 0 if none is split
-	Records  int64   // records that have an entity
-	Ordered  int64   // records of entities that are not split
 }
 
 // MeanOfAll returns the mean number of slots per entity, or 1 without entities.
@@ -92,19 +90,10 @@ func (s Fanout) OrderedShare() float64 {
 	return share(int64(s.Entities-s.Split), int64(s.Entities))
 }
 
-// OrderedRecordShare returns the fraction of records whose entity is not split, or 1 without
-// records.
-func (s Fanout) OrderedRecordShare() float64 {
-	if s.Records == 0 {
-		return 1
-	}
-	return share(s.Ordered, s.Records)
-}
-
 // Fanout returns the fan-out statistics. Order is guaranteed only for entities that use a single
 // slot.
 func (o *Order) Fanout() Fanout {
-	f := Fanout{Records: o.records, Ordered: o.records}
+	var f Fanout
 	for _, word := range o.seen {
 		f.Entities += bits.OnesCount64(word)
 	}
@@ -118,7 +107,6 @@ func (o *Order) Fanout() Fanout {
 		if n > 1 {
 			f.Split++
 			reached += n
-			f.Ordered -= int64(v.arrived)
 		}
 	}
 	if f.Split > 0 {

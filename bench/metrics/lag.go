@@ -7,8 +7,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Lag samples the number of waiting and in-progress records per partition, and the age of the
-// oldest one.
+// Lag samples the number of waiting and in-progress records per partition.
 //
 // The maximum is exact, because it is updated at every arrival. This takes 8 bytes for each
 // waiting record that will complete before the last arrival.
@@ -21,7 +20,6 @@ type Lag struct {
 	horizon   int64 // upper bound on arrival times
 	peak      int64 // largest lag of a slot since the last sample
 	max       LagPeak
-	oldest    LagPeak
 	grid      LagGrid
 
 	unordered *unorderedLag // nil if slots are processed in FIFO order
@@ -33,10 +31,9 @@ type LagSample struct {
 	Worst int64 // largest lag of a slot, in records
 	Peak  int64 // largest lag of a slot since the previous sample
 	Total int64 // lag summed over all slots
-	Age   int64 // age of the oldest pending record in ns, or 0
 }
 
-// A LagPeak is a maximum lag or age, with the slot and time at which it occurred.
+// A LagPeak is a maximum lag, with the slot and time at which it occurred.
 type LagPeak struct {
 	Value int64
 	Slot  int
@@ -72,7 +69,6 @@ type slotLag struct {
 	nextSample int64 // latest known completion time, rounded up to a sample time
 	arrived    int64
 	scheduled  int64 // number of records with a known completion time
-	deferred   int64 // arrival time of the first deferred record, or unknown
 	heads      []queueHead
 	front      int // heads before this index have completed
 
@@ -98,7 +94,6 @@ func (s *slotLag) compact(now int64) {
 // A queueHead is a record that will be at the front of its partition's queue when lag is sampled.
 type queueHead struct {
 	done     int64 // completion time
-	time     int64 // arrival time
 	position int64 // number of earlier records in the slot
 }
 
@@ -123,7 +118,7 @@ func NewLag(slots int, step, duration int64) *Lag {
 	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step, horizon: unknown - 1}
 	l.grid = newLagGrid(slots, step, duration)
 	for i := range l.slots {
-		l.slots[i].nextSample, l.slots[i].deferred = step, unknown
+		l.slots[i].nextSample = step
 	}
 	return l
 }
@@ -165,7 +160,6 @@ func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 	slots, done = slots[:len(times)], done[:len(times)]
 	last := l.last
-	oldest := l.oldest.Value
 	for i, slot := range slots {
 		s := &l.slots[slot]
 		s.arrived++
@@ -175,7 +169,6 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 				l.raisePeak(slot, times[i])
 			}
 			if end == unknown {
-				s.deferred = min(s.deferred, times[i])
 				continue
 			}
 		} else {
@@ -190,15 +183,10 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 			}
 			if end > s.nextSample {
 				if end == unknown {
-					s.deferred = min(s.deferred, times[i])
 					continue
 				}
-				l.addHead(s, times[i], end)
+				l.addHead(s, end)
 			}
-		}
-		if age := end - times[i]; age > oldest {
-			oldest = age
-			l.oldest = LagPeak{age, int(slot), end}
 		}
 		last = max(last, end)
 		s.scheduled++
@@ -207,28 +195,24 @@ func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
 }
 
 // addHead stores a record that will be the oldest in its slot at a future sample.
-func (l *Lag) addHead(s *slotLag, time, done int64) {
+func (l *Lag) addHead(s *slotLag, done int64) {
 	if s.front > 64 && s.front > len(s.heads)/2 {
 		s.heads = s.heads[:copy(s.heads, s.heads[s.front:])]
 		s.front = 0
 	}
-	s.heads = append(s.heads, queueHead{done, time, s.scheduled})
+	s.heads = append(s.heads, queueHead{done, s.scheduled})
 	s.nextSample = (done + l.step - 1) / l.step * l.step
 }
 
 // Resolve implements sim.Observer.
 func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
-	for i := range l.slots {
-		l.slots[i].deferred = unknown
-	}
 	for i, slot := range slots {
 		s := &l.slots[slot]
 		if done[i] == unknown {
-			s.deferred = min(s.deferred, b.Time[i])
 			continue
 		}
 		if l.unordered != nil {
-			l.unordered.schedule(slot, b.Time[i], done[i])
+			l.unordered.schedule(slot, done[i])
 		} else {
 			if done[i] <= l.horizon {
 				if len(s.done) == cap(s.done) {
@@ -237,11 +221,8 @@ func (l *Lag) Resolve(b *partition.Batch, slots []int32, _, done []int64) {
 				s.done = append(s.done, done[i])
 			}
 			if done[i] > s.nextSample {
-				l.addHead(s, b.Time[i], done[i])
+				l.addHead(s, done[i])
 			}
-		}
-		if age := done[i] - b.Time[i]; age > l.oldest.Value {
-			l.oldest = LagPeak{age, int(slot), done[i]}
 		}
 		l.last = max(l.last, done[i])
 		s.scheduled++
@@ -274,17 +255,15 @@ func (l *Lag) sample() {
 	sample, column := LagSample{Time: now, Peak: l.peak}, (now-1)/l.grid.Interval
 	if l.unordered != nil {
 		l.unordered.advance(now)
-		sample.Age = now - l.unordered.oldest(now)
 	}
 	for i := range l.slots {
 		s := &l.slots[i]
 		for s.front < len(s.heads) && s.heads[s.front].done <= now {
 			s.front++
 		}
-		lag, since := s.arrived-s.scheduled, s.deferred
+		lag := s.arrived - s.scheduled
 		if s.front < len(s.heads) {
-			h := &s.heads[s.front]
-			lag, since = s.arrived-h.position, h.time
+			lag = s.arrived - s.heads[s.front].position
 		}
 		if l.unordered != nil {
 			lag = l.unordered.waiting[i]
@@ -294,7 +273,6 @@ func (l *Lag) sample() {
 			continue
 		}
 		sample.Worst = max(sample.Worst, lag)
-		sample.Age = max(sample.Age, now-since)
 		if now <= l.end {
 			cell := &l.grid.Rows[i/l.grid.Group][column]
 			*cell = max(*cell, lag)
@@ -314,18 +292,13 @@ func (l *Lag) Grid() LagGrid { return l.grid }
 // Max returns the largest lag of a slot at any time, in records.
 func (l *Lag) Max() LagPeak { return l.max }
 
-// AgeMax returns the longest time from a record's arrival to its completion, in ns.
-func (l *Lag) AgeMax() LagPeak { return l.oldest }
-
 // Drained returns the completion time of the last record.
 func (l *Lag) Drained() int64 { return l.last }
 
 // LagEpisodes summarises the periods in which lag exceeds a threshold. Times are in nanoseconds.
 type LagEpisodes struct {
-	Count       int
-	From, Until int64 // start of the first episode and end of the last
-	Total       int64
-	Longest     int64
+	Count   int
+	Longest int64
 }
 
 // Episodes finds the periods in which the largest lag of a slot exceeds above. An episode ends
@@ -339,14 +312,10 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 			if sample.Worst <= above/2 {
 				from -= l.step
 			}
-			if s.Count++; s.Count == 1 {
-				s.From = from
-			}
+			s.Count++
 		}
 		if inEpisode && sample.Worst <= above/2 {
 			inEpisode = false
-			s.Until = sample.Time
-			s.Total += sample.Time - from
 			s.Longest = max(s.Longest, sample.Time-from)
 		}
 	}
@@ -357,8 +326,6 @@ func (l *Lag) Episodes(above int64) (s LagEpisodes) {
 type unorderedLag struct {
 	waiting []int64                  // lag by slot
 	pending minheap.Heap[completion] // unprocessed records with a known time
-	sampled minheap.Heap[queueHead]  // records that are pending at some sample, by arrival time
-	step    int64
 }
 
 // A completion is the time at which a record on a slot is done.
@@ -369,9 +336,8 @@ type completion struct {
 
 // Unordered allows records to complete out of arrival order, as under fair queuing, and returns l.
 func (l *Lag) Unordered() *Lag {
-	l.unordered = &unorderedLag{waiting: make([]int64, len(l.slots)), step: l.step}
+	l.unordered = &unorderedLag{waiting: make([]int64, len(l.slots))}
 	l.unordered.pending.Less = func(a, b *completion) bool { return a.done < b.done }
-	l.unordered.sampled.Less = func(a, b *queueHead) bool { return a.time < b.time }
 	return l
 }
 
@@ -380,17 +346,14 @@ func (u *unorderedLag) arrive(slot int32, time, done int64) int64 {
 	u.advance(time)
 	u.waiting[slot]++
 	if done != unknown {
-		u.schedule(slot, time, done)
+		u.schedule(slot, done)
 	}
 	return u.waiting[slot]
 }
 
 // schedule stores the completion time of a record that has arrived.
-func (u *unorderedLag) schedule(slot int32, time, done int64) {
+func (u *unorderedLag) schedule(slot int32, done int64) {
 	u.pending.Push(completion{done, slot})
-	if done > (time+u.step-1)/u.step*u.step {
-		u.sampled.Push(queueHead{done: done, time: time})
-	}
 }
 
 // advance drops the records completed by now.
@@ -398,15 +361,4 @@ func (u *unorderedLag) advance(now int64) {
 	for u.pending.Len() > 0 && u.pending.Items[0].done <= now {
 		u.waiting[u.pending.Pop().slot]--
 	}
-}
-
-// oldest returns the earliest arrival of a record that is pending at a sample time, or that time.
-func (u *unorderedLag) oldest(now int64) int64 {
-	for u.sampled.Len() > 0 && u.sampled.Items[0].done <= now {
-		u.sampled.Pop()
-	}
-	if u.sampled.Len() == 0 {
-		return now
-	}
-	return u.sampled.Items[0].time
 }

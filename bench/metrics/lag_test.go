@@ -13,14 +13,14 @@ func TestLagEpisodes(t *testing.T) {
 	for i, worst := range []int64{0, 11, 8, 12, 5, 10, 40, 6, 6, 0} {
 		l.samples = append(l.samples, LagSample{Time: int64(i), Worst: worst, Peak: worst})
 	}
-	if got, want := l.Episodes(10), (LagEpisodes{Count: 2, From: 1, Until: 9, Total: 6, Longest: 3}); got != want {
+	if got, want := l.Episodes(10), (LagEpisodes{Count: 2, Longest: 3}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	if got := l.Episodes(40); got != (LagEpisodes{}) {
 		t.Errorf("got %+v, want no episodes", got)
 	}
 	l = &Lag{step: 60, samples: []LagSample{{Time: 60}, {Time: 120, Peak: 11}}}
-	if got, want := l.Episodes(10), (LagEpisodes{Count: 1, From: 60, Until: 120, Total: 60, Longest: 60}); got != want {
+	if got, want := l.Episodes(10), (LagEpisodes{Count: 1, Longest: 60}); got != want {
 		t.Errorf("between samples: %+v, want %+v", got, want)
 	}
 }

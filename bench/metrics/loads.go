@@ -1,64 +1,25 @@
 package metrics
 
 import (
-	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Loads counts the records and bytes per slot, and measures imbalance per time window.
-type Loads struct {
-	records, bytes []int64
-	since          []int64
-	length         int64
+// Loads counts the records and bytes per slot.
+type Loads struct{ records, bytes []int64 }
 
-	window  []int64 // records per slot in the current window
-	end     int64   // end of the current window
-	windows []Window
-}
-
-// A Window holds the load statistics of one time window.
-type Window struct {
-	Start     int64   // ns since the start of the run
-	Records   int64   // number of arrivals, at least 1
-	Heaviest  int64   // records on the busiest slot
-	Slot      int     // busiest slot; the lowest one on a tie
-	Imbalance float64 // Heaviest / mean load; the mean omits idle slots created after Start
-}
-
-// NewLoads returns a collector. since holds the creation time of each slot, and window is the
-// positive window length in ns.
-func NewLoads(since []int64, window int64) *Loads {
-	n := len(since)
-	return &Loads{
-		records: make([]int64, n), bytes: make([]int64, n), since: since,
-		length: window, window: make([]int64, n), end: window,
-	}
-}
+// NewLoads returns a collector.
+func NewLoads(slots int) *Loads { return &Loads{make([]int64, slots), make([]int64, slots)} }
 
 // Arrive implements sim.Observer.
 func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
-	times := b.Time
-	if b.Bytes != nil {
-		for i, slot := range slots {
-			l.bytes[slot] += int64(b.Bytes[i])
-		}
+	records := l.records
+	for _, slot := range slots {
+		records[slot]++
 	}
-	for len(times) > 0 {
-		n := len(times)
-		if times[n-1] >= l.end {
-			n, _ = slices.BinarySearch(times, l.end)
-		}
-		window := l.window
-		for _, slot := range slots[:n] {
-			window[slot]++
-		}
-		times, slots = times[n:], slots[n:]
-		if len(times) > 0 {
-			l.closeWindow()
-			l.end = times[0] - times[0]%l.length + l.length
-		}
+	for i, bytes := range b.Bytes {
+		l.bytes[slots[i]] += int64(bytes)
 	}
 }
 
@@ -66,50 +27,13 @@ func (l *Loads) Arrive(b *partition.Batch, slots []int32, _, _ []int64) {
 func (l *Loads) Resolve(*partition.Batch, []int32, []int64, []int64) {}
 
 // Finish implements sim.Observer.
-func (l *Loads) Finish() { l.closeWindow() }
-
-func (l *Loads) closeWindow() {
-	w := Window{Start: l.end - l.length}
-	activeSlots := 0
-	for slot, n := range l.window {
-		if l.since[slot] <= w.Start || n > 0 {
-			activeSlots++
-		}
-		w.Records += n
-		if n > w.Heaviest {
-			w.Heaviest, w.Slot = n, slot
-		}
-		l.records[slot] += n
-		l.window[slot] = 0
-	}
-	if w.Records > 0 {
-		w.Imbalance = float64(w.Heaviest) * float64(activeSlots) / float64(w.Records)
-		l.windows = append(l.windows, w)
-	}
-}
+func (l *Loads) Finish() {}
 
 // Records returns the total number of records written to each slot.
 func (l *Loads) Records() []int64 { return l.records }
 
 // Bytes returns the total bytes written to each slot, or zeros if record sizes are unknown.
 func (l *Loads) Bytes() []int64 { return l.bytes }
-
-// Windows returns the non-empty windows in time order.
-func (l *Loads) Windows() []Window { return l.windows }
-
-// WindowImbalance returns the q-quantile of the per-window imbalance for q in (0, 1], or NaN
-// without records.
-func (l *Loads) WindowImbalance(q float64) float64 {
-	if len(l.windows) == 0 {
-		return math.NaN()
-	}
-	all := make([]float64, len(l.windows))
-	for i, w := range l.windows {
-		all[i] = w.Imbalance
-	}
-	slices.Sort(all)
-	return all[rank(q, int64(len(all)))-1]
-}
 
 // MaxWatchedKeys is the capacity of a [KeyWatch].
 const MaxWatchedKeys = 255

@@ -28,9 +28,6 @@ type Order struct {
 	prefetchSink int64 // written by prefetch and never read
 	records      int64 // records that have an entity
 	reordered    int64
-	extentMax    uint32
-	lateMax      int64
-	freeRunMax   uint32
 	held         int64
 	delay        uint128
 	delayMax     int64
@@ -180,12 +177,7 @@ func (o *Order) Resolve(b *partition.Batch, _ []int32, _, done []int64) {
 }
 
 // Finish implements sim.Observer.
-func (o *Order) Finish() {
-	o.sweep(unknown)
-	for i, d := range o.stats.all() {
-		o.freeRunMax = max(o.freeRunMax, o.entities[i].arrived-d.lastReordered)
-	}
-}
+func (o *Order) Finish() { o.sweep(unknown) }
 
 // sweep releases all records that have completed by now.
 func (o *Order) sweep(now int64) {
@@ -230,23 +222,11 @@ func (o *Order) EntitiesReordered() int {
 	return n
 }
 
-// ExtentMax returns the largest distance, in records, between a record and the first one that
-// overtook it.
-func (o *Order) ExtentMax() int64 { return int64(o.extentMax) }
-
-// LateTimeMax returns the longest time in ns by which a record trails the first one that overtook
-// it.
-func (o *Order) LateTimeMax() int64 { return o.lateMax }
-
-// FreeRunMax returns the longest run of in-order records among entities that have reordered
-// records.
-func (o *Order) FreeRunMax() int64 { return int64(o.freeRunMax) }
-
 // ResequencerMax returns the peak number of records that a resequencer would buffer for one
 // entity.
 func (o *Order) ResequencerMax() int64 {
 	largest := uint32(0)
-	for _, d := range o.stats.all() {
+	for d := range o.stats.all() {
 		largest = max(largest, d.buffer)
 	}
 	return int64(largest)
@@ -254,9 +234,6 @@ func (o *Order) ResequencerMax() int64 {
 
 // Held returns the number of records that a resequencer would delay.
 func (o *Order) Held() int64 { return o.held }
-
-// HeldShare returns the fraction of records that a resequencer would delay, or 0 without records.
-func (o *Order) HeldShare() float64 { return share(o.held, o.records) }
 
 // DelayMean returns the mean resequencing delay over all records in ns, or 0 without records.
 func (o *Order) DelayMean() float64 {
@@ -274,7 +251,6 @@ type EntityOrder struct {
 	Entity         int
 	Records        int64
 	Reordered      int64
-	ExtentMax      int64
 	ResequencerMax int64
 }
 
@@ -292,7 +268,7 @@ func (o *Order) Worst(n int) []EntityOrder {
 		if v.reordered == 0 || n < 1 || len(worst) == n && int64(v.reordered) <= worst[n-1].Reordered {
 			return
 		}
-		w := EntityOrder{entity, int64(o.entities[index].arrived), int64(v.reordered), int64(v.extent), int64(v.buffer)}
+		w := EntityOrder{entity, int64(o.entities[index].arrived), int64(v.reordered), int64(v.buffer)}
 		at, _ := slices.BinarySearchFunc(worst, w, before)
 		worst = slices.Insert(worst, at, w)
 		worst = worst[:min(len(worst), n)]

@@ -7,7 +7,6 @@ import (
 	"unsafe"
 
 	"maps"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/partition"
@@ -25,17 +24,8 @@ func TestOrderKnownSequences(t *testing.T) {
 		}
 		o.Arrive(&b, make([]int32, b.Len()), nil, done)
 		o.Finish()
-		reordered := orderref.Reordering(row.sequence)
-		extent := 0
-		for _, r := range reordered {
-			extent = max(extent, r.Extent())
-		}
-		longest := 0
-		if len(reordered) > 0 {
-			longest = slices.Max(append(row.runs, row.open))
-		}
-		got := fmt.Sprint(o.Reordered(), o.ExtentMax(), o.FreeRunMax(), o.ResequencerMax())
-		if want := fmt.Sprint(len(reordered), extent, longest, row.buffer); got != want {
+		got := fmt.Sprint(o.Reordered(), o.ResequencerMax())
+		if want := fmt.Sprint(len(row.reordered), row.buffer); got != want {
 			t.Errorf("%v: %s, want %s", row.sequence, got, want)
 		}
 	}
@@ -80,8 +70,7 @@ func (s *randomStream) feed(o *Order) {
 
 // reference computes the expected summary with package orderref.
 func (s *randomStream) reference(entities int) string {
-	var reordered, extent, free, buffer, held, delayMax int
-	var late int64
+	var reordered, buffer, held, delayMax int
 	for e := range entities {
 		var indexes []int // records in order of arrival
 		for i, k := range s.batch.Key {
@@ -94,18 +83,7 @@ func (s *randomStream) reference(entities int) string {
 			sequence[i] = i + 1
 		}
 		slices.SortStableFunc(sequence, func(a, b int) int { return int(s.done[indexes[a-1]] - s.done[indexes[b-1]]) })
-		times := make([]int64, len(indexes))
-		for i, n := range sequence {
-			times[i] = s.done[indexes[n-1]]
-		}
-		for _, r := range orderref.Reordering(sequence) {
-			reordered++
-			extent, late = max(extent, r.Extent()), max(late, r.LateTime(times))
-		}
-		runs, open := orderref.FreeRuns(sequence)
-		if len(runs) > 0 {
-			free = max(free, slices.Max(append(runs, open)))
-		}
+		reordered += len(orderref.Reordered(sequence))
 		for n := range orderref.BufferOccupancy(sequence) {
 			buffer = max(buffer, n)
 		}
@@ -118,15 +96,14 @@ func (s *randomStream) reference(entities int) string {
 			}
 		}
 	}
-	return fmt.Sprint(reordered, extent, late, free, buffer, held, delayMax)
+	return fmt.Sprint(reordered, buffer, held, delayMax)
 }
 
 func summary(o *Order) string {
-	return fmt.Sprint(o.Reordered(), o.ExtentMax(), o.LateTimeMax(), o.FreeRunMax(), o.ResequencerMax(), o.Held(),
-		o.DelayMax())
+	return fmt.Sprint(o.Reordered(), o.ResequencerMax(), o.Held(), o.DelayMax())
 }
 
-// These streams are long enough to make Order free memory with its sweep and prune methods.
+// These streams are long enough to make Order free memory with its sweep method.
 func TestOrderOfLongStreams(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -149,23 +126,9 @@ func TestOrderOfLongStreams(t *testing.T) {
 }
 
 func TestOrderReclaimsMemory(t *testing.T) {
-	s := newRandomStream(1, 60_000, 1, 3, 10, 3) // one server falls behind and catches up again
-	o := NewOrder(1, 3, nil)
-	largest := 0
-	for from := 0; from < len(s.done); from += 100 {
-		part := s.batch.Part(from, from+100)
-		o.Arrive(&part, s.slots[from:from+100], nil, s.done[from:from+100])
-		if rest := len(o.trackers[0].jumps); rest > 3*o.trackers[0].size+200 {
-			t.Fatalf("%d jumps for %d pending records", rest, o.trackers[0].size)
-		}
-		largest = max(largest, o.trackers[0].size)
-	}
-	if largest < 100 {
-		t.Errorf("at most %d records were pending, too few to need pruning", largest)
-	}
 	// Entities that stop sending keep their completed records until Order.sweep frees them.
 	const entities = 20_000
-	o = NewOrder(entities, 2, nil)
+	o := NewOrder(entities, 2, nil)
 	for e := range int32(entities) {
 		now := int64(e) * 10
 		b := partition.Batch{Time: []int64{now, now, now}, Key: []int32{e, e, e}}
@@ -180,8 +143,8 @@ func TestOrderReclaimsMemory(t *testing.T) {
 }
 
 func TestOrderMemory(t *testing.T) {
-	if size := unsafe.Sizeof(entityOrder{}) + unsafe.Sizeof(reorderStats{}); size > 40 {
-		t.Errorf("%d bytes per entity, want at most 40", size)
+	if size := unsafe.Sizeof(entityOrder{}) + unsafe.Sizeof(reorderStats{}); size > 32 {
+		t.Errorf("%d bytes per entity, want at most 32", size)
 	}
 	if size := unsafe.Sizeof(pendingRecord{}); size > 16 {
 		t.Errorf("%d bytes per pending record, want at most 16", size)
@@ -236,55 +199,38 @@ func TestFanout(t *testing.T) {
 		}
 	}
 	f := o.Fanout()
-	if want := (Fanout{Entities: 5, Split: 4, Max: 160, Mean: 100, Records: 800, Ordered: 400}); f != want {
+	if want := (Fanout{Entities: 5, Split: 4, Max: 160, Mean: 100}); f != want {
 		t.Errorf("%+v, want %+v", f, want)
 	}
 	if f.MeanOfAll() != 401./5 || (Fanout{}).MeanOfAll() != 1 { // The entities use 40, 80, 120, 160 and 1 slots.
 		t.Errorf("mean fan-out = %g", f.MeanOfAll())
 	}
-	if f.OrderedShare() != .2 || f.OrderedRecordShare() != .5 {
-		t.Errorf("ordered shares %g and %g", f.OrderedShare(), f.OrderedRecordShare())
+	if f.OrderedShare() != .2 {
+		t.Errorf("ordered share %g", f.OrderedShare())
 	}
 }
 
 // sequences lists completion orders with their known RFC 4737 and RFC 5236 metrics.
 var sequences = []struct {
 	sequence  []int
-	reordered string // each reordered record's sequence number, with its extent in parentheses
-	runs      []int
-	open      int
+	reordered []int
 	occupancy map[int]int
 	buffer    int
 }{
-	{[]int{1, 2, 3, 4, 5}, "", nil, 5, map[int]int{0: 5}, 0},
-	{[]int{1, 2, 3, 5, 6, 7, 8, 4, 9, 10}, "4(4)", []int{7}, 2,
-		map[int]int{0: 6, 1: 1, 2: 1, 3: 1, 4: 1}, 4},
-	{[]int{1, 2, 3, 4, 7, 5, 6, 8, 9, 10}, "5(1) 6(2)", []int{5, 0}, 3,
-		map[int]int{0: 8, 1: 2}, 1},
-	{[]int{1, 2, 3, 7, 8, 9, 10, 4, 5, 6, 11}, "4(4) 5(5) 6(6)", []int{7, 0, 0}, 1,
-		map[int]int{0: 5, 1: 1, 2: 1, 3: 1, 4: 3}, 4},
-	{[]int{1, 4, 2, 5, 3, 6, 7, 8}, "2(1) 3(3)", []int{2, 1}, 3,
-		map[int]int{0: 5, 1: 2, 2: 1}, 2},
-	{[]int{2, 1, 4, 3, 6, 5}, "1(1) 3(1) 5(1)", []int{1, 1, 1}, 0,
-		map[int]int{0: 3, 1: 3}, 1},
-	{[]int{5, 4, 3, 2, 1}, "4(1) 3(2) 2(3) 1(4)", []int{1, 0, 0, 0}, 0,
-		map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1}, 4},
-	{[]int{2, 3, 4, 5, 6, 1}, "1(5)", []int{5}, 0,
-		map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1, 5: 1}, 5},
+	{[]int{1, 2, 3, 4, 5}, nil, map[int]int{0: 5}, 0},
+	{[]int{1, 2, 3, 5, 6, 7, 8, 4, 9, 10}, []int{4}, map[int]int{0: 6, 1: 1, 2: 1, 3: 1, 4: 1}, 4},
+	{[]int{1, 2, 3, 4, 7, 5, 6, 8, 9, 10}, []int{5, 6}, map[int]int{0: 8, 1: 2}, 1},
+	{[]int{1, 2, 3, 7, 8, 9, 10, 4, 5, 6, 11}, []int{4, 5, 6}, map[int]int{0: 5, 1: 1, 2: 1, 3: 1, 4: 3}, 4},
+	{[]int{1, 4, 2, 5, 3, 6, 7, 8}, []int{2, 3}, map[int]int{0: 5, 1: 2, 2: 1}, 2},
+	{[]int{2, 1, 4, 3, 6, 5}, []int{1, 3, 5}, map[int]int{0: 3, 1: 3}, 1},
+	{[]int{5, 4, 3, 2, 1}, []int{4, 3, 2, 1}, map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1}, 4},
+	{[]int{2, 3, 4, 5, 6, 1}, []int{1}, map[int]int{0: 1, 1: 1, 2: 1, 3: 1, 4: 1, 5: 1}, 5},
 }
 
 func TestReferenceKnownSequences(t *testing.T) {
 	for _, row := range sequences {
-		var got []string
-		for _, r := range orderref.Reordering(row.sequence) {
-			got = append(got, fmt.Sprintf("%d(%d)", r.Sequence, r.Extent()))
-		}
-		if text := strings.Join(got, " "); text != row.reordered {
-			t.Errorf("%v: reordered %q, want %q", row.sequence, text, row.reordered)
-		}
-		runs, open := orderref.FreeRuns(row.sequence)
-		if !slices.Equal(runs, row.runs) || open != row.open {
-			t.Errorf("%v: free runs %v, %d, want %v, %d", row.sequence, runs, open, row.runs, row.open)
+		if got := orderref.Reordered(row.sequence); !slices.Equal(got, row.reordered) {
+			t.Errorf("%v: reordered %v, want %v", row.sequence, got, row.reordered)
 		}
 		occupancy := orderref.BufferOccupancy(row.sequence)
 		if !maps.Equal(occupancy, row.occupancy) {
@@ -296,16 +242,6 @@ func TestReferenceKnownSequences(t *testing.T) {
 	}
 }
 
-// Record 4 completes at 210, and record 5, the first to overtake it, at 148.
-func TestLateTime(t *testing.T) {
-	row := sequences[1]
-	r := orderref.Reordering(row.sequence)[0]
-	times := []int64{68, 88, 108, 148, 168, 188, 208, 210, 228, 248}
-	if late := r.LateTime(times); late != 62 {
-		t.Errorf("late time %d, want 62", late)
-	}
-}
-
 func TestReorderingProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 30).Draw(t, "n")
@@ -314,21 +250,9 @@ func TestReorderingProperties(t *testing.T) {
 			numbers[i] = i + 1
 		}
 		sequence := rapid.Permutation(numbers).Draw(t, "sequence")
-		reordered := orderref.Reordering(sequence)
-		runs, open := orderref.FreeRuns(sequence)
-		sum := open + len(runs)
-		for _, r := range runs {
-			sum += r
-		}
-		if len(runs) != len(reordered) || sum != n {
-			t.Fatalf("free runs %v, %d of %v", runs, open, sequence)
-		}
 		late := 0
-		for _, r := range reordered {
-			if r.Extent() < 1 {
-				t.Fatalf("%+v", r)
-			}
-			late = max(late, r.Position-r.Sequence)
+		for i, s := range sequence {
+			late = max(late, i+1-s)
 		}
 		if largest := slices.Max(slices.Collect(maps.Keys(orderref.BufferOccupancy(sequence)))); largest != late {
 			t.Fatalf("peak buffer size %d differs from the largest displacement %d", largest, late)

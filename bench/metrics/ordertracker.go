@@ -3,7 +3,6 @@ package metrics
 import (
 	"iter"
 	"slices"
-	"sort"
 )
 
 // A reorderTracker holds the pending records of an entity once they complete out of order. Records
@@ -18,10 +17,6 @@ type reorderTracker struct {
 	completed   uint32 // number of completed records
 	maxSequence uint32 // largest completed sequence number
 
-	// jumps lists the records that completed early and left a gap in the sequence numbers. A late
-	// record was first overtaken by the earliest jump with a higher sequence number.
-	jumps []jump
-
 	deferred int     // number of records with an unknown completion time
 	first    uint32  // sequence number of the first deferred record
 	from     int64   // latest completion time of the records that precede the first deferred one
@@ -33,12 +28,6 @@ type sortedList struct {
 	lastDone    int64
 	first, last int32
 	sequence    uint32 // copied from the head of the list, to save a lookup
-}
-
-type jump struct {
-	done     int64
-	sequence uint32
-	position uint32
 }
 
 // newTracker moves the pending records of an entity into a reorderTracker.
@@ -79,7 +68,7 @@ func (o *Order) releaseTracker(v *entityOrder) {
 	index := -1 - v.state
 	t := &o.trackers[index]
 	const maxCap = 64 // largest slice capacity worth reusing
-	*t = reorderTracker{lists: reuse(t.lists, maxCap), jumps: reuse(t.jumps, maxCap)}
+	*t = reorderTracker{lists: reuse(t.lists, maxCap)}
 	o.freeTrackers = append(o.freeTrackers, index)
 	v.state = 0
 }
@@ -158,7 +147,7 @@ func (o *Order) drain(t *reorderTracker, now int64) {
 		if l.done > now {
 			return
 		}
-		o.complete(t, l.sequence, l.done)
+		o.complete(t, l.sequence)
 		first := l.first
 		next := o.pending.records[first].next
 		o.pending.release(first)
@@ -170,9 +159,6 @@ func (o *Order) drain(t *reorderTracker, now int64) {
 			l.first, l.done, l.sequence = next, r.done, r.sequence
 		}
 		t.findNext()
-		if len(t.jumps) > 2*t.size+64 { // Pruning leaves at most one jump per pending record.
-			t.prune(o)
-		}
 	}
 }
 
@@ -190,68 +176,19 @@ func (t *reorderTracker) findNext() {
 	t.next = lead
 }
 
-// complete updates the RFC 4737 metrics for the next completed record.
-func (o *Order) complete(t *reorderTracker, sequence uint32, done int64) {
+// complete counts the next completed record. It is reordered if a later one has completed before it.
+func (o *Order) complete(t *reorderTracker, sequence uint32) {
 	t.completed++
-	position := t.completed
 	if sequence > t.maxSequence {
-		if sequence > t.maxSequence+1 {
-			t.jumps = append(t.jumps, jump{done, sequence, position})
-		}
 		t.maxSequence = sequence
 		return
 	}
 	v := o.stats.at(t.entity)
 	v.reordered++
 	o.reordered++
-	o.freeRunMax = max(o.freeRunMax, position-1-v.lastReordered)
-	v.lastReordered = position
-	p := t.overtaker(sequence)
-	v.extent = max(v.extent, position-p.position)
-	o.extentMax = max(o.extentMax, position-p.position)
-	o.lateMax = max(o.lateMax, done-p.done)
-	if position > sequence {
-		v.buffer = max(v.buffer, position-sequence)
+	if t.completed > sequence { // A resequencer's peak equals the largest displacement of a late record.
+		v.buffer = max(v.buffer, t.completed-sequence)
 	}
-	if t.completed == t.maxSequence { // No overtaken record is still pending.
-		t.jumps = t.jumps[:0]
-	}
-}
-
-// overtaker returns the first completed record with a larger sequence number.
-func (t *reorderTracker) overtaker(sequence uint32) *jump {
-	if t.jumps[0].sequence > sequence {
-		return &t.jumps[0]
-	}
-	return &t.jumps[sort.Search(len(t.jumps), func(i int) bool { return t.jumps[i].sequence > sequence })]
-}
-
-// prune removes an entry from t.jumps once all the records that it overtook have completed.
-func (t *reorderTracker) prune(o *Order) {
-	missing := make([]uint32, 0, t.size)
-	for _, l := range t.lists {
-		for at := l.first; at != 0; at = o.pending.records[at].next {
-			missing = append(missing, o.pending.records[at].sequence)
-		}
-	}
-	for i, d := range t.waiting {
-		if d == unknown {
-			missing = append(missing, t.first+uint32(i))
-		}
-	}
-	slices.Sort(missing)
-	between := func(low, high uint32) bool { // Is any sequence number in [low, high) pending?
-		i, _ := slices.BinarySearch(missing, low)
-		return i < len(missing) && missing[i] < high
-	}
-	jumps, before := t.jumps[:0], uint32(0)
-	for _, p := range t.jumps {
-		if between(before, p.sequence) {
-			jumps = append(jumps, p)
-			before = p.sequence
-		}
-	}
-	t.jumps = jumps
 }
 
 // A pendingRecord is a linked-list node for a record that has not completed.
@@ -340,10 +277,8 @@ func (p *pool) dropUntil(ring int32, now int64) int32 {
 
 // reorderStats holds the reordering metrics of one entity.
 type reorderStats struct {
-	reordered     uint32 // number of reordered records
-	buffer        uint32 // peak number of records waiting for an earlier one
-	extent        uint32 // largest reordering extent
-	lastReordered uint32 // position of the last reordered record
+	reordered uint32 // number of reordered records
+	buffer    uint32 // peak number of records waiting for an earlier one
 }
 
 // A reorderTable holds reorderStats by entity. Pages are allocated on demand, because most
@@ -364,15 +299,15 @@ func (d reorderTable) at(entity int32) *reorderStats {
 	return &(*page)[entity%reorderPageSize]
 }
 
-// all yields the entities that have reordered records.
-func (d reorderTable) all() iter.Seq2[int, *reorderStats] {
-	return func(yield func(int, *reorderStats) bool) {
-		for i, page := range d {
+// all yields the metrics of the entities that have reordered records.
+func (d reorderTable) all() iter.Seq[*reorderStats] {
+	return func(yield func(*reorderStats) bool) {
+		for _, page := range d {
 			if page == nil {
 				continue
 			}
 			for j := range page {
-				if v := &page[j]; v.reordered > 0 && !yield(i*reorderPageSize+j, v) {
+				if v := &page[j]; v.reordered > 0 && !yield(v) {
 					return
 				}
 			}

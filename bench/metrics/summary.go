@@ -17,7 +17,6 @@ type Summary struct {
 	DeliverySummary
 	QuotaSummary
 	OrderingSummary
-	ChangeSummary
 	FanOutSummary
 	FairnessSummary
 }
@@ -33,35 +32,27 @@ type TrafficSummary struct {
 
 // BalanceSummary describes how evenly partitions and consumers are loaded.
 type BalanceSummary struct {
-	Imbalance          *float64 `json:"imbalance"`
-	ImbalanceFloor     *float64 `json:"imbalanceFloor"`
-	BytesImbalance     *float64 `json:"bytesImbalance"`
-	WindowImbalanceP50 *float64 `json:"windowImbalanceP50"`
-	WindowImbalanceP99 *float64 `json:"windowImbalanceP99"`
-	UtilisationMax     float64  `json:"utilisationMax"`
-	LoadMax            float64  `json:"loadMax"`
+	Imbalance      *float64 `json:"imbalance"`
+	ImbalanceFloor *float64 `json:"imbalanceFloor"`
+	BytesImbalance *float64 `json:"bytesImbalance"`
+	UtilisationMax float64  `json:"utilisationMax"`
+	LoadMax        float64  `json:"loadMax"`
 }
 
 // LagSummary describes consumer lag.
 type LagSummary struct {
-	LagMax            int64    `json:"lagMax"`
-	AgeMaxSeconds     float64  `json:"ageMaxSeconds"`
-	DrainSeconds      float64  `json:"drainSeconds"`
-	LagAbove          int64    `json:"lagAbove"`
-	LagEpisodes       int      `json:"lagEpisodes"`
-	LagFromSeconds    *float64 `json:"lagFromSeconds"`
-	LagUntilSeconds   *float64 `json:"lagUntilSeconds"`
-	LagTotalSeconds   float64  `json:"lagTotalSeconds"`
-	LagLongestSeconds float64  `json:"lagLongestSeconds"`
+	LagMax            int64   `json:"lagMax"`
+	DrainSeconds      float64 `json:"drainSeconds"`
+	LagEpisodes       int     `json:"lagEpisodes"`
+	LagLongestSeconds float64 `json:"lagLongestSeconds"`
 }
 
 // LatencySummary describes the time from sending a record to finishing its processing.
 // It includes quota delays. A rejected record has infinite latency, and infinite values are nil.
 type LatencySummary struct {
-	LatencyMeanSeconds *float64 `json:"latencyMeanSeconds"`
-	LatencyP50Seconds  *float64 `json:"latencyP50Seconds"`
-	LatencyP99Seconds  *float64 `json:"latencyP99Seconds"`
-	LatencyMaxSeconds  *float64 `json:"latencyMaxSeconds"`
+	LatencyP50Seconds *float64 `json:"latencyP50Seconds"`
+	LatencyP99Seconds *float64 `json:"latencyP99Seconds"`
+	LatencyMaxSeconds *float64 `json:"latencyMaxSeconds"`
 }
 
 // DeliverySummary describes commits and their consequences. Its fields are nil in the FIFO model.
@@ -74,11 +65,9 @@ type DeliverySummary struct {
 
 // QuotaSummary describes the effect of tenant quotas. Its fields are nil without a quota.
 type QuotaSummary struct {
-	QuotaDelayed          *int     `json:"quotaDelayed"`
-	QuotaRejected         *int     `json:"quotaRejected"`
-	QuotaHeld             *int     `json:"quotaHeld"`
-	QuotaDelayMeanSeconds *float64 `json:"quotaDelayMeanSeconds"`
-	QuotaDelayMaxSeconds  *float64 `json:"quotaDelayMaxSeconds"`
+	QuotaDelayed  *int `json:"quotaDelayed"`
+	QuotaRejected *int `json:"quotaRejected"`
+	QuotaHeld     *int `json:"quotaHeld"`
 }
 
 // OrderingSummary describes out-of-order processing and the cost of restoring order.
@@ -86,37 +75,21 @@ type OrderingSummary struct {
 	ReorderedShare         float64 `json:"reorderedShare"`
 	ReorderedRecords       int64   `json:"reorderedRecords"`
 	KeysReordered          int     `json:"keysReordered"`
-	ExtentMax              int64   `json:"extentMax"`
-	LateMaxSeconds         float64 `json:"lateMaxSeconds"`
-	FreeRunMax             int64   `json:"freeRunMax"`
 	ResequencerMax         int64   `json:"resequencerMax"`
-	HeldShare              float64 `json:"heldShare"`
 	ResequencerMeanSeconds float64 `json:"resequencerMeanSeconds"`
 	ResequencerMaxSeconds  float64 `json:"resequencerMaxSeconds"`
 }
 
-// ChangeSummary holds the highest costs of any change to the topic or consumer group.
-// Its fields are nil if the scenario has no changes.
-type ChangeSummary struct {
-	ChangeBacklogSeconds *float64 `json:"changeBacklogSeconds"`
-	ChangeReordered      *int     `json:"changeReordered"`
-	ChangeHeld           *int     `json:"changeHeld"`
-	ChangePauseSeconds   *float64 `json:"changePauseSeconds"`
-}
-
 // FanOutSummary describes how many partitions each key uses.
 type FanOutSummary struct {
-	FanOutMax          int     `json:"fanOutMax"`
-	FanOutMean         float64 `json:"fanOutMean"`
-	OrderedKeyShare    float64 `json:"orderedKeyShare"`
-	OrderedRecordShare float64 `json:"orderedRecordShare"`
+	FanOutMax       int     `json:"fanOutMax"`
+	FanOutMean      float64 `json:"fanOutMean"`
+	OrderedKeyShare float64 `json:"orderedKeyShare"`
 }
 
 // FairnessSummary describes how tenants affect each other. Its fields are nil without tenants.
 type FairnessSummary struct {
 	Fairness            *float64 `json:"fairness"`
-	ThroughputFairness  *float64 `json:"throughputFairness"`
-	MissedShare         *float64 `json:"missedShare"`
 	TenantP99MaxSeconds *float64 `json:"tenantP99MaxSeconds"`
 	Victims             *int     `json:"victims"`
 }
@@ -160,10 +133,6 @@ var Table = []Metric{
 		"Imbalance caused by the largest key alone; null if partitions are added."},
 	{"bytesImbalance", "byte imbalance", units.KindRatio, LowerIsBetter,
 		"Imbalance in bytes; null if record sizes are unknown."},
-	{"windowImbalanceP50", "p50 window imbalance", units.KindRatio, LowerIsBetter,
-		"Median imbalance over 100 equal time windows."},
-	{"windowImbalanceP99", "p99 window imbalance", units.KindRatio, LowerIsBetter,
-		"99th percentile of the imbalance over 100 equal time windows."},
 	{"utilisationMax", "max utilisation", units.KindShare, LowerIsBetter,
 		"Highest utilisation of any consumer in any time window."},
 	{"loadMax", "sustained utilisation", units.KindShare, LowerIsBetter,
@@ -171,27 +140,15 @@ var Table = []Metric{
 
 	{"lagMax", "max lag", units.KindCount, LowerIsBetter,
 		"Most unprocessed records on one partition at any time."},
-	{"ageMaxSeconds", "max record age", units.KindSeconds, LowerIsBetter,
-		"Longest time that a record stays unprocessed in the topic, including warm-up."},
 	{"drainSeconds", "drain time", units.KindSeconds, LowerIsBetter,
 		"Time from the end of the traffic until all records are processed."},
-	{"lagAbove", "lag threshold", units.KindCount, Neutral,
-		"Lag that starts an episode: one second of consumer throughput, at least 100 records."},
 	{"lagEpisodes", "lag episodes", units.KindCount, LowerIsBetter,
-		"Number of periods from lag exceeding the threshold until it falls to half of it."},
-	{"lagFromSeconds", "lag start", units.KindSeconds, Neutral,
-		"Start of the first lag episode; null without episodes."},
-	{"lagUntilSeconds", "lag end", units.KindSeconds, LowerIsBetter,
-		"End of the last lag episode; null without episodes."},
-	{"lagTotalSeconds", "total lag time", units.KindSeconds, LowerIsBetter,
-		"Combined duration of all lag episodes."},
+		"Periods from lag exceeding one second of throughput (at least 100 records) until it falls to half of that."},
 	{"lagLongestSeconds", "longest lag episode", units.KindSeconds, LowerIsBetter,
 		"Duration of the longest lag episode."},
 
-	{"latencyMeanSeconds", "mean latency", units.KindSeconds, LowerIsBetter,
-		"Mean time from send to end of processing, including quota delays."},
 	{"latencyP50Seconds", "p50 latency", units.KindSeconds, LowerIsBetter,
-		"Median time from send to end of processing."},
+		"Median time from send to end of processing, including quota delays."},
 	{"latencyP99Seconds", "p99 latency", units.KindSeconds, LowerIsBetter,
 		"99th percentile of the time from send to end of processing."},
 	{"latencyMaxSeconds", "max latency", units.KindSeconds, LowerIsBetter,
@@ -212,10 +169,6 @@ var Table = []Metric{
 		"Records that a quota rejects."},
 	{"quotaHeld", "held by quota", units.KindCount, LowerIsBetter,
 		"Records still waiting for quota when the run ends."},
-	{"quotaDelayMeanSeconds", "mean quota delay", units.KindSeconds, LowerIsBetter,
-		"Mean wait of the delayed records."},
-	{"quotaDelayMaxSeconds", "max quota delay", units.KindSeconds, LowerIsBetter,
-		"Longest wait of any delayed or held record."},
 
 	{"reorderedShare", "reordered", units.KindShare, LowerIsBetter,
 		"Share of keyed records processed after a later record with the same key (RFC 4737)."},
@@ -223,29 +176,12 @@ var Table = []Metric{
 		"Records processed after a later record with the same key."},
 	{"keysReordered", "reordered keys", units.KindCount, LowerIsBetter,
 		"Keys with at least one reordered record."},
-	{"extentMax", "max reordering extent", units.KindCount, LowerIsBetter,
-		"Most positions between a reordered record and the first record to overtake it (RFC 4737)."},
-	{"lateMaxSeconds", "max lateness", units.KindSeconds, LowerIsBetter,
-		"Longest time between a reordered record and the first record to overtake it."},
-	{"freeRunMax", "longest in-order run", units.KindCount, HigherIsBetter,
-		"Most consecutive in-order records of any key that has reordering."},
 	{"resequencerMax", "resequencer buffer", units.KindCount, LowerIsBetter,
-		"Most records of one key that an unlimited resequencer would buffer at once."},
-	{"heldShare", "buffered records", units.KindShare, LowerIsBetter,
-		"Share of records that an unlimited resequencer would delay."},
+		"Most records of one key that a resequencer would buffer at once."},
 	{"resequencerMeanSeconds", "mean resequencing delay", units.KindSeconds, LowerIsBetter,
-		"Mean latency that an unlimited resequencer would add."},
+		"Mean latency that a resequencer would add."},
 	{"resequencerMaxSeconds", "max resequencing delay", units.KindSeconds, LowerIsBetter,
-		"Highest latency that an unlimited resequencer would add."},
-
-	{"changeBacklogSeconds", "backlog time", units.KindSeconds, LowerIsBetter,
-		"Time to process the records that were pending at a change."},
-	{"changeReordered", "reordered at change", units.KindCount, LowerIsBetter,
-		"Records pending at a change that a later record overtakes."},
-	{"changeHeld", "held at change", units.KindCount, LowerIsBetter,
-		"Records that a migration holds back to preserve order."},
-	{"changePauseSeconds", "pause at change", units.KindSeconds, LowerIsBetter,
-		"Longest time that a migration holds records back."},
+		"Highest latency that a resequencer would add."},
 
 	{"fanOutMax", "max fan-out", units.KindCount, LowerIsBetter,
 		"Most partitions used by one key."},
@@ -253,15 +189,9 @@ var Table = []Metric{
 		"Mean number of partitions per key, and so of copies of per-key state."},
 	{"orderedKeyShare", "keys on one partition", units.KindShare, HigherIsBetter,
 		"Share of keys that stay on one partition."},
-	{"orderedRecordShare", "records of those keys", units.KindShare, HigherIsBetter,
-		"Share of records whose key stays on one partition."},
 
 	{"fairness", "fairness", units.KindNumber, HigherIsBetter,
 		"Jain's index of tenant throughput relative to the max-min fair share; 1 is fair."},
-	{"throughputFairness", "throughput fairness", units.KindNumber, HigherIsBetter,
-		"Jain's index of absolute tenant throughput; 1 means that all are equal."},
-	{"missedShare", "missed fair share", units.KindShare, LowerIsBetter,
-		"Part of the tenants' max-min fair shares that is not processed within the run."},
 	{"tenantP99MaxSeconds", "worst tenant p99", units.KindSeconds, LowerIsBetter,
 		"Highest p99 latency of any tenant other than the noisy ones."},
 	{"victims", "victims", units.KindCount, LowerIsBetter,

@@ -25,11 +25,8 @@ type Tenants struct {
 type TenantLoad struct {
 	Records int64
 	Bytes   int64            // 0 if unknown
-	Work    int64            // total processing time in ns
 	Late    int64            // records that were lost, or still pending when the traffic ended
 	Latency CompactHistogram // ns from send to completion, excluding the warm-up
-
-	pendingTime uint128 // total time that records were pending during the run, in ns
 }
 
 // NewTenants returns a collector for traffic that ends at duration. Latencies exclude records sent
@@ -64,7 +61,7 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 		if done[i] > t.end || begun[i] == lost {
 			l.Late++
 		}
-		t.add(l, b.SendTimes()[i], b.Time[i], begun[i], done[i])
+		t.add(l, b.SendTimes()[i], begun[i], done[i])
 	}
 	if t.row == nil {
 		return
@@ -76,13 +73,11 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 	}
 }
 
-// add updates a tenant's work, lag and latency with one record, if its completion time is known.
-func (t *Tenants) add(l *TenantLoad, sent, time, begun, done int64) {
+// add updates a tenant's latency with one record, if its completion time is known.
+func (t *Tenants) add(l *TenantLoad, sent, begun, done int64) {
 	if done == unknown || begun == lost {
 		return
 	}
-	l.Work += done - begun
-	l.pendingTime.add(uint64(min(done, t.end) - min(time, t.end)))
 	if sent >= t.warmup {
 		l.Latency.Add(done - sent)
 	}
@@ -95,7 +90,7 @@ func (t *Tenants) Resolve(b *partition.Batch, _ []int32, begun, done []int64) {
 		if done[i] <= t.end {
 			l.Late-- // Arrive counted the deferred record as late.
 		}
-		t.add(l, b.SendTimes()[i], b.Time[i], begun[i], done[i])
+		t.add(l, b.SendTimes()[i], begun[i], done[i])
 	}
 }
 
@@ -105,23 +100,12 @@ func (t *Tenants) Finish() {}
 // Loads returns the metrics indexed by tenant.
 func (t *Tenants) Loads() []TenantLoad { return t.all }
 
-// Lag returns a tenant's time-averaged number of waiting and in-progress records during the run.
-func (t *Tenants) Lag(tenant int) float64 { return t.all[tenant].pendingTime.float() / float64(t.end) }
-
 // SlotRecords returns a tenant's record count per slot, or nil if the tenant is not watched.
 func (t *Tenants) SlotRecords(tenant int) []int64 {
 	if t.row == nil || t.row[tenant] == 0 {
 		return nil
 	}
 	return t.slotRecords[t.row[tenant]-1]
-}
-
-// Work returns the total processing time of all tenants in ns.
-func (t *Tenants) Work() (sum int64) {
-	for i := range t.all {
-		sum += t.all[i].Work
-	}
-	return sum
 }
 
 // Fanout returns the number of slots used by a tenant.
@@ -139,16 +123,6 @@ type ThrottleStats struct {
 	Delayed  int64 // records written after waiting for quota
 	Rejected int64 // records never written
 	Held     int64 // records still waiting at the end of the run
-	DelayMax int64 // longest wait of a delayed or held record, in ns
-
-	delay uint128 // total delay in ns
-}
-
-// Delay counts a record that was delayed by ns nanoseconds.
-func (h *ThrottleStats) Delay(ns int64) {
-	h.Delayed++
-	h.DelayMax = max(h.DelayMax, ns)
-	h.delay.add(uint64(ns))
 }
 
 // Add merges other into h.
@@ -156,21 +130,10 @@ func (h *ThrottleStats) Add(other ThrottleStats) {
 	h.Delayed += other.Delayed
 	h.Rejected += other.Rejected
 	h.Held += other.Held
-	h.DelayMax = max(h.DelayMax, other.DelayMax)
-	h.delay.add(other.delay.low)
-	h.delay.high += other.delay.high
 }
 
 // Total returns the number of delayed, rejected and held records.
 func (h *ThrottleStats) Total() int64 { return h.Delayed + h.Rejected + h.Held }
-
-// DelayMean returns the mean delay of the delayed records in ns, or NaN if none was delayed.
-func (h *ThrottleStats) DelayMean() float64 {
-	if h.Delayed == 0 {
-		return math.NaN()
-	}
-	return h.delay.float() / float64(h.Delayed)
-}
 
 // Jain returns Jain's fairness index, (Σx)² / (n Σx²) (Jain, Chiu and Hawe, 1984). It ranges
 // from 1/n, if only one value is positive, to 1, if all values are equal or x is empty.

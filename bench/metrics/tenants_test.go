@@ -24,17 +24,15 @@ func TestTenants(t *testing.T) {
 		TenantLoad
 		timed, most int64
 		reach       int
-		lag         float64
 	}{
-		{TenantLoad{Records: 3, Bytes: 9, Work: 5 + 5 + 20, Late: 1}, 2, 70, 3, (5 + 10 + 60) / 100.0},
-		{TenantLoad{Records: 2, Bytes: 6, Work: 5 + 10}, 2, 40, 1, (5 + 40) / 100.0},
+		{TenantLoad{Records: 3, Bytes: 9, Late: 1}, 2, 70, 3},
+		{TenantLoad{Records: 2, Bytes: 6}, 2, 40, 1},
 		{},
 	} {
 		got := c.Loads()[tenant]
-		if got.Records != want.Records || got.Bytes != want.Bytes || got.Work != want.Work || got.Late != want.Late ||
-			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Fanout(tenant) != want.reach ||
-			c.Lag(tenant) != want.lag {
-			t.Errorf("tenant %d: %+v, fan-out %d, lag %g; want %+v", tenant, got, c.Fanout(tenant), c.Lag(tenant), want)
+		if got.Records != want.Records || got.Bytes != want.Bytes || got.Late != want.Late ||
+			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Fanout(tenant) != want.reach {
+			t.Errorf("tenant %d: %+v, fan-out %d; want %+v", tenant, got, c.Fanout(tenant), want)
 		}
 	}
 	if loads := c.SlotRecords(1); loads[69] != 2 || loads[3] != 0 || c.SlotRecords(0) != nil {

@@ -26,20 +26,20 @@ func TestCollectorsAgainstReference(t *testing.T) {
 		order := metrics.NewOrder(3, n, split)
 		lag := metrics.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
 		latency := newLatencies(warmup)
-		loads := metrics.NewLoads(s.config.SlotStartTimes(), step)
+		loads := metrics.NewLoads(n)
 		migration := metrics.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "change time"))
 		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, migration)
 		checkOrder(t, s, order)
 		checkFanout(t, s, order)
 		checkLag(t, s, lag, step)
 		checkLatency(t, s, latency, warmup)
-		checkLoads(t, s, loads, step)
+		checkLoads(t, s, loads)
 		checkMigrationStats(t, s, migration)
 	})
 }
 
 func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
-	type totals struct{ records, reordered, entities, extent, late, free, buffer, held, delayMax int64 }
+	type totals struct{ records, reordered, entities, buffer, held, delayMax int64 }
 	var want totals
 	var delay float64
 	var worst []metrics.EntityOrder
@@ -48,29 +48,20 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 		byArrival := slices.Clone(records)
 		slices.SortFunc(byArrival, func(a, b *record) int { return a.index - b.index })
 		var sequence []int
-		var times []int64
 		for _, r := range records {
 			sequence = append(sequence, slices.Index(byArrival, r)+1)
-			times = append(times, r.done)
 		}
 		stats := metrics.EntityOrder{Entity: int(e), Records: int64(len(records))}
-		for _, r := range orderref.Reordering(sequence) {
-			stats.Reordered++
-			stats.ExtentMax = max(stats.ExtentMax, int64(r.Extent()))
-			want.late = max(want.late, r.LateTime(times))
-		}
+		stats.Reordered = int64(len(orderref.Reordered(sequence)))
 		for occupancy := range orderref.BufferOccupancy(sequence) {
 			stats.ResequencerMax = max(stats.ResequencerMax, int64(occupancy))
 		}
 		if stats.Reordered > 0 {
 			want.entities++
 			worst = append(worst, stats)
-			runs, open := orderref.FreeRuns(sequence)
-			want.free = max(want.free, int64(slices.Max(append(runs, open))))
 		}
 		want.records += stats.Records
 		want.reordered += stats.Reordered
-		want.extent = max(want.extent, stats.ExtentMax)
 		want.buffer = max(want.buffer, stats.ResequencerMax)
 		released := int64(0)
 		for _, r := range byArrival {
@@ -82,8 +73,8 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 			}
 		}
 	}
-	have := totals{got.Records(), got.Reordered(), int64(got.EntitiesReordered()), got.ExtentMax(),
-		got.LateTimeMax(), got.FreeRunMax(), got.ResequencerMax(), got.Held(), got.DelayMax()}
+	have := totals{got.Records(), got.Reordered(), int64(got.EntitiesReordered()),
+		got.ResequencerMax(), got.Held(), got.DelayMax()}
 	if have != want {
 		t.Fatalf("order %+v, want %+v", have, want)
 	}
@@ -128,14 +119,6 @@ func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
 			t.Fatalf("entity %d uses %d slots, want %d", e, got.FanoutOf(int(e)), n)
 		}
 	}
-	for _, r := range s.records {
-		if r.entity >= 0 {
-			want.Records++
-			if reached[r.entity] == 1 {
-				want.Ordered++
-			}
-		}
-	}
 	if want.Split > 0 {
 		want.Mean /= float64(want.Split)
 	}
@@ -145,7 +128,7 @@ func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
 }
 
 func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
-	var last, most, oldest int64
+	var last, most int64
 	for _, r := range s.records {
 		last = max(last, r.done)
 	}
@@ -159,28 +142,25 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
 			(before < s.config.Duration-step || last-s.config.Duration < 10_000*step) {
 			t.Fatalf("sample at %d follows sample at %d; step is %d", at, before, step)
 		}
-		peak, _, _ := lagAt(s.records, s.last.Slots(), before)
+		peak, _ := lagAt(s.records, s.last.Slots(), before)
 		for _, r := range s.records {
 			if before < r.time && r.time <= at {
-				lag, _, _ := lagAt(s.records, s.last.Slots(), r.time)
+				lag, _ := lagAt(s.records, s.last.Slots(), r.time)
 				peak = max(peak, lag)
 			}
 		}
 		before = at
-		worst, total, age := lagAt(s.records, s.last.Slots(), at)
-		if want := (metrics.LagSample{Time: at, Worst: worst, Peak: peak, Total: total, Age: age}); sample != want {
+		worst, total := lagAt(s.records, s.last.Slots(), at)
+		if want := (metrics.LagSample{Time: at, Worst: worst, Peak: peak, Total: total}); sample != want {
 			t.Fatalf("lag %+v, want %+v", sample, want)
 		}
 		most = max(most, peak)
 	}
-	for _, r := range s.records {
-		oldest = max(oldest, r.done-r.time)
-	}
 	if before < last || before <= s.config.Duration-step {
 		t.Fatalf("last sample at %d, but the run ends at %d and drains at %d", before, s.config.Duration, last)
 	}
-	if got.Max().Value != most || got.AgeMax().Value != oldest {
-		t.Fatalf("largest lag %+v and age %+v, want %d and %d", got.Max(), got.AgeMax(), most, oldest)
+	if got.Max().Value != most {
+		t.Fatalf("largest lag %+v, want %d", got.Max(), most)
 	}
 	grid := got.Grid()
 	for slot, row := range grid.Rows {
@@ -278,50 +258,16 @@ func checkHistogram(t *rapid.T, h *metrics.Histogram, values []int64) {
 	}
 }
 
-func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads, window int64) {
+func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads) {
 	records, bytes := make([]int64, s.last.Slots()), make([]int64, s.last.Slots())
-	inWindow := map[int64][]int64{}
 	for i, r := range s.records {
 		records[r.slot]++
 		if s.batch.Bytes != nil {
 			bytes[r.slot] += int64(s.batch.Bytes[i])
 		}
-		start := r.time / window * window
-		if inWindow[start] == nil {
-			inWindow[start] = make([]int64, s.last.Slots())
-		}
-		inWindow[start][r.slot]++
 	}
 	if !slices.Equal(got.Records(), records) || !slices.Equal(got.Bytes(), bytes) {
 		t.Fatalf("loads %v and %v, want %v and %v", got.Records(), got.Bytes(), records, bytes)
-	}
-	if len(got.Windows()) != len(inWindow) {
-		t.Fatalf("%d windows, want %d", len(got.Windows()), len(inWindow))
-	}
-	worst := 0.0
-	for _, w := range got.Windows() {
-		loads := inWindow[w.Start]
-		var sum, exist int64
-		for slot, since := range s.config.SlotStartTimes() {
-			sum += loads[slot]
-			if since <= w.Start || loads[slot] > 0 {
-				exist++
-			}
-		}
-		if w.Imbalance < 1 {
-			t.Fatalf("window %+v has an imbalance below 1", w)
-		}
-		want := metrics.Window{
-			Start: w.Start, Records: sum, Heaviest: slices.Max(loads), Slot: slices.Index(loads, slices.Max(loads)),
-		}
-		want.Imbalance = float64(want.Heaviest) * float64(exist) / float64(sum)
-		if w != want {
-			t.Fatalf("window %+v, want %+v", w, want)
-		}
-		worst = max(worst, w.Imbalance)
-	}
-	if got.WindowImbalance(1) != worst {
-		t.Fatalf("imbalance of the worst window %g, want %g", got.WindowImbalance(1), worst)
 	}
 }
 

@@ -299,7 +299,7 @@ func TestKafkaModelIsDeterministic(t *testing.T) {
 			finished := run(got, latency, lag, order)
 			return []any{
 				got.begun, got.done, *finished.KafkaStats(), finished.Servers(), latency.Total, lag.Samples(), lag.Max(),
-				lag.AgeMax().Value, order.Reordered(), order.Held(), order.DelayMean(), order.ExtentMax(),
+				order.Reordered(), order.Held(), order.DelayMean(),
 			}
 		}
 		once := collect(func(o ...sim.Observer) *sim.Sim { return s.run(t, 7, o...) })

@@ -22,7 +22,7 @@ func TestDeterminism(t *testing.T) {
 		runtime.GOMAXPROCS(rapid.SampledFrom([]int{2, 8}).Draw(t, "GOMAXPROCS"))
 		other := s.run(t, rapid.IntRange(2, 7).Draw(t, "batch"), metrics.NewOrder(3, s.last.Slots(), nil), withOthers,
 			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest),
-			metrics.NewLoads(s.config.SlotStartTimes(), 100))
+			metrics.NewLoads(s.last.Slots()))
 		if !slices.Equal(alone.begun, withOthers.begun) || !slices.Equal(alone.done, withOthers.done) ||
 			!slices.Equal(alone.slots, withOthers.slots) {
 			t.Fatalf("times differ: %v and %v", alone.done, withOthers.done)

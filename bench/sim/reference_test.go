@@ -274,16 +274,15 @@ func (r *reference) inProgress(slots []int) bool {
 
 // lagAt returns the largest lag of a slot, the total lag and the age of the oldest pending record
 // at time t.
-func lagAt(records []*record, slots int, t int64) (worst, total, age int64) {
+func lagAt(records []*record, slots int, t int64) (worst, total int64) {
 	lags := make([]int64, slots)
 	for _, r := range records {
 		if r.time <= t && t < r.done {
 			lags[r.slot]++
 			total++
-			age = max(age, t-r.time)
 		}
 	}
-	return slices.Max(lags), total, age
+	return slices.Max(lags), total
 }
 
 // completions returns each entity's records in completion order.

@@ -135,7 +135,7 @@ func startEvents(
 	split := func(k int) bool { return partition.SplitsKey(router, k) }
 	order = metrics.NewOrder(stream.Keys().Len(), benchPartitions, split)
 	latency := metrics.NewLatency(0)
-	loads := metrics.NewLoads(config.SlotStartTimes(), 10_000_000_000)
+	loads := metrics.NewLoads(config.Layout.Slots())
 	lag := metrics.NewLag(benchPartitions, metrics.LagStep(1000_000_000_000), stream.Duration())
 	s, err := sim.New(config, order, latency, loads, lag)
 	if err != nil {

@@ -246,10 +246,10 @@ func TestUnlimitedHandlers(t *testing.T) {
 // drains in 400 s.
 func TestLagArithmetic(t *testing.T) {
 	const second = 1_000_000_000
-	lag := metrics.NewLag(1, second, 1100*second)
+	lag, latency := metrics.NewLag(1, second, 1100*second), metrics.NewLatency(0)
 	s, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000}, Duration: 1100 * second,
-	}, lag)
+	}, lag, latency)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -270,8 +270,8 @@ func TestLagArithmetic(t *testing.T) {
 		t.Errorf("largest lag %+v, want 120001 just before 600 s", p)
 	}
 	// The last records of the overload wait longest.
-	if p := lag.AgeMax(); p.Time != 720*second || math.Abs(float64(p.Value)-120*second) > second/700 {
-		t.Errorf("largest age %+v, want 120 s after 720 s", p)
+	if age := latency.Total.Max(); math.Abs(float64(age)-120*second) > second/700 {
+		t.Errorf("largest age %d ns, want 120 s", age)
 	}
 	first := slices.IndexFunc(lag.Samples(), func(s metrics.LagSample) bool { return s.Time > 600*second && s.Worst <= 1 })
 	if at := lag.Samples()[first].Time; at != 1000*second {
