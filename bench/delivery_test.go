@@ -31,7 +31,7 @@ func TestBottlenecksAreNamed(t *testing.T) {
 	} {
 		r := run(t, read(t, healthy, strings.Fields(row.set)...), bench.RunOptions{})[0]
 		assert.Check(t, is.Contains(strings.Join(r.Warnings, " "), row.warning))
-		assert.Check(t, r.LoadMax > 1 == row.overloaded && r.ParetoOptimal != row.overloaded, "%s: %g", row.set, r.LoadMax)
+		assert.Check(t, r.LoadMax > 1 == row.overloaded && r.KeepsUp() != row.overloaded, "%s: %g", row.set, r.LoadMax)
 		assert.Check(t, r.CommittedLagMax == nil || int64(*r.CommittedLagMax) >= r.LagMax, row.set)
 	}
 	assert.Check(t, is.Len(run(t, read(t, healthy), bench.RunOptions{})[0].Warnings, 0))

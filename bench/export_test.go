@@ -1,7 +1,5 @@
 package bench
 
-func MarkOptimal(results []*Result) { markOptimal(results) }
-
 // WithBatchSize sets the number of records per batch, which must not affect results.
 func (o RunOptions) WithBatchSize(n int) RunOptions {
 	o.batchSize = n

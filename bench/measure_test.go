@@ -227,7 +227,7 @@ func TestLagBetweenSamples(t *testing.T) {
 	}, `
 consumers: {service: {rate: 1000/s}}
 strategies: [key-hash, shared: {fair: true}]
-assert: ["lag <= 10"]`)
+assert: ["lagMax <= 10"]`)
 	results := run(t, s, bench.RunOptions{})
 	for _, r := range results {
 		if r.LagMax != 500 {
@@ -261,7 +261,7 @@ workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, sizes: {fixed: 1kB
 topic: {partitions: [4]}
 consumers: {service: {rate: 1000/s, distribution: exponential}}
 strategies: [round-robin]
-assert: ["busiest <= 100 %"]
+assert: ["utilisationMax <= 100 %"]
 `
 
 const bursts = "workload.arrivals={bursts: {onShare: 0.2, period: 10s}}"
@@ -280,7 +280,7 @@ func TestPeakUtilisation(t *testing.T) {
 		"diurnal":     {read(t, steadyScenario, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
 		"slow member": {read(t, steadyScenario, slowed), 2},
 		"slow thread": {read(t, steadyScenario, slowed, "consumers.parallelPartitions=true"), 2},
-		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [busiest <= 1]"),
+		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [utilisationMax <= 1]"),
 			(40 + 20.0/6) / 20},
 	} {
 		results := run(t, c.scenario, bench.RunOptions{SkipVictims: true})

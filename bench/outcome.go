@@ -190,34 +190,8 @@ func Violations(s *scenario.Scenario, results []*Result) (list []Violation) {
 	return list
 }
 
-// markOptimal sets ParetoOptimal on each result. Metrics are rounded first, so that a difference
-// of a few records does not make one strategy better than another.
-func markOptimal(results []*Result) {
-	for _, r := range results {
-		r.ParetoOptimal = r.KeepsUp()
-		for _, other := range results {
-			if other.Partitions == r.Partitions && other.KeepsUp() && other.dominates(r) {
-				r.ParetoOptimal = false
-			}
-		}
-	}
-}
-
 // KeepsUp reports whether no consumer is overloaded over the whole run, and the group recovers from evictions.
 func (r *Result) KeepsUp() bool { return r.LoadMax <= 1 && !r.Livelock }
-
-// tradeoff returns the rounded imbalance, reordered share and fan-out. Lower is better.
-func (r *Result) tradeoff() [3]float64 {
-	imbalance := 1.0
-	if r.Imbalance != nil {
-		imbalance = *r.Imbalance
-	}
-	return [3]float64{math.Round(imbalance * 100), math.Round(r.ReorderedShare * 1000), math.Round(r.FanOutMean * 100)}
-}
-
-// latencyTolerance is the ratio up to which two p99 latencies count as equal. They differ
-// by a few percent between random seeds.
-const latencyTolerance = 1.1
 
 // p99 returns the p99 latency in seconds, or infinity if the result has none.
 func (r *Result) p99() float64 {
@@ -225,18 +199,4 @@ func (r *Result) p99() float64 {
 		return math.Inf(1)
 	}
 	return *r.LatencyP99Seconds
-}
-
-// dominates reports whether r is better than other in one metric and worse in none.
-func (r *Result) dominates(other *Result) bool {
-	if r.p99() > latencyTolerance*other.p99() {
-		return false
-	}
-	a, b := r.tradeoff(), other.tradeoff()
-	for i := range a {
-		if a[i] > b[i] {
-			return false
-		}
-	}
-	return a != b || other.p99() > latencyTolerance*r.p99()
 }

@@ -7,10 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
@@ -53,81 +50,6 @@ strategies: [key-hash, salted: {keys: ["$$HOME"]}]
 	if !bytes.Equal(a, b) {
 		t.Errorf("first  %s\nsecond %s", a, b)
 	}
-}
-
-// paretoResult returns a result with the metrics that Pareto ranking uses.
-func paretoResult(partitions int, imbalance, reordered, state float64) *bench.Result {
-	return &bench.Result{Partitions: partitions, Summary: metrics.Summary{
-		BalanceSummary:  metrics.BalanceSummary{Imbalance: &imbalance},
-		OrderingSummary: metrics.OrderingSummary{ReorderedShare: reordered},
-		FanOutSummary:   metrics.FanOutSummary{FanOutMean: state},
-	}}
-}
-
-func overloaded(r *bench.Result) *bench.Result {
-	r.LoadMax = 1.01
-	return r
-}
-
-func withP99(r *bench.Result, seconds float64) *bench.Result {
-	r.LatencyP99Seconds = &seconds
-	return r
-}
-
-func TestParetoByHand(t *testing.T) {
-	variants := []struct {
-		what    string
-		result  *bench.Result
-		optimal bool
-	}{
-		{"no reordering", paretoResult(12, 2.1, 0, 1), true},
-		{"even", paretoResult(12, 1.0004, 0.052, 1.6), true},
-		{"slightly better balance, more reordering", paretoResult(12, 1.0001, 0.058, 1.6), false},
-		{"in between", paretoResult(12, 1.33, 0.037, 1), true},
-		{"the same", paretoResult(12, 1.33, 0.037, 1), true},
-		{"worse in every metric", paretoResult(12, 1.44, 0.071, 1.01), false},
-		{"worse, with a different partition count", paretoResult(24, 3, 0.2, 2), true},
-		{"least reordering", withP99(paretoResult(8, 1.33, 0.037, 1), 16), true},
-		{"better in latency only", withP99(paretoResult(8, 1.44, 0.071, 1), 1.6), true},
-		{"worse in latency only", withP99(paretoResult(8, 1.44, 0.071, 1), 3), false},
-		{"lower latency by chance", withP99(paretoResult(8, 1.5, 0.071, 1), 1.55), false},
-		{"rejects records", paretoResult(8, 1.33, 0.037, 1), false},
-		{"without records", &bench.Result{Partitions: 6}, true},
-		{"best in every metric, but overloaded", overloaded(paretoResult(12, 1, 0, 1)), false},
-	}
-	var results []*bench.Result
-	for _, r := range variants {
-		results = append(results, r.result)
-	}
-	bench.MarkOptimal(results)
-	for _, r := range variants {
-		if r.result.ParetoOptimal != r.optimal {
-			t.Errorf("%s: optimal %v, want %v", r.what, r.result.ParetoOptimal, r.optimal)
-		}
-	}
-}
-
-// A result must be optimal if and only if no optimal result dominates it.
-func TestParetoProperties(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		results := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *bench.Result {
-			level := func(name string) float64 { return float64(rapid.IntRange(0, 3).Draw(t, name)) }
-			return paretoResult(12, 1+level("imbalance"), level("reordered")/10, 1+level("state"))
-		}), 1, 12).Draw(t, "results")
-		bench.MarkOptimal(results)
-		noWorse := func(a, b *bench.Result) bool {
-			return *a.Imbalance <= *b.Imbalance && a.ReorderedShare <= b.ReorderedShare && a.FanOutMean <= b.FanOutMean
-		}
-		for i, r := range results {
-			dominated := false
-			for _, o := range results {
-				dominated = dominated || o.ParetoOptimal && noWorse(o, r) && !noWorse(r, o)
-			}
-			if dominated == r.ParetoOptimal {
-				t.Fatalf("result %d: optimal = %v, dominated = %v", i, r.ParetoOptimal, dominated)
-			}
-		}
-	})
 }
 
 func TestRenameScenario(t *testing.T) {

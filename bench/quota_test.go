@@ -267,7 +267,7 @@ func TestLatencyIncludesThrottling(t *testing.T) {
 consumers: {model: fifo, count: 1, parallelPartitions: true, service: {rate: 10/s}%s}
 strategies: [shared: {%s}]
 victims: {of: ["y"]}
-assert: ["p99 <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
+assert: ["latencyP99Seconds <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
 		results := run(t, s, bench.RunOptions{})
 		r := results[0]
 		x := r.TenantLoads[slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == "x" })]

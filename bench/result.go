@@ -35,9 +35,6 @@ type Result struct {
 	IncompleteLatencies []string `json:"incompleteLatencies,omitempty"`
 	// HotKeys counts the keys that were ever treated as hot. It is nil if the strategy ignores hot keys.
 	HotKeys *int `json:"hotKeys"`
-	// ParetoOptimal is true if consumers keep up and no other strategy at this partition count is better
-	// in imbalance, p99 latency, reordering or mean fan-out without being worse in another of them.
-	ParetoOptimal bool `json:"paretoOptimal"`
 
 	VictimsAbove float64       `json:"victimsAbove,omitempty"` // p99 slowdown that makes a tenant a victim
 	NoisyTenants []NoisyTenant `json:"noisyTenants,omitempty"`

@@ -130,7 +130,6 @@ func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, er
 		results[i] = median(runs, each)
 		results[i].warnOfDelivery()
 	}
-	markOptimal(results)
 	return results, nil
 }
 

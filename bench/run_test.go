@@ -94,7 +94,6 @@ func TestRunIsDeterministic(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := run(t, s, bench.RunOptions{})
-		got[0].ParetoOptimal = row.ParetoOptimal // This field depends on the other strategies.
 		if len(got) != 1 || asJSON(t, got[0]) != asJSON(t, row) {
 			t.Errorf("%s alone: %s", kept.Name, cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
 		}

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -34,13 +33,6 @@ var limitRE = regexp.MustCompile(`^(?:(.+?) *: *)?([A-Za-z0-9][A-Za-z0-9 -]*?) *
 
 const limitFix = `use a form such as "salted: imbalance <= 1.5"`
 
-// metricAliases holds short names that assertions accept in addition to metric names and labels.
-var metricAliases = map[string]string{
-	"busiest": "utilisationMax", "lag": "lagMax", "latency p50": "latencyP50Seconds", "p50": "latencyP50Seconds",
-	"latency p99": "latencyP99Seconds", "p99": "latencyP99Seconds",
-	"reordered": "reorderedShare", "fan-out": "fanOutMax", "state": "fanOutMean",
-}
-
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (a *Assertion) UnmarshalText(text []byte) error {
 	if _, problem := parseLimit(string(text)); problem != nil {
@@ -56,18 +48,20 @@ func parseLimit(text string) (Limit, *config.Problem) {
 	if parts == nil {
 		return Limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
 	}
-	l := Limit{Text: text, Strategy: parts[1], Metric: cmp.Or(metricAliases[parts[2]], parts[2]), Operator: parts[3]}
+	l := Limit{Text: text, Strategy: parts[1], Metric: parts[2], Operator: parts[3]}
 	if l.Operator[0] == '=' {
 		return l, config.Problemf("use <, <=, > or >=", "%s compares for equality", config.Quote(text))
 	}
-	i := slices.IndexFunc(metrics.Table, func(m metrics.Metric) bool { return m.Name == l.Metric || m.Label == l.Metric })
-	if i < 0 {
-		names := append(metrics.Names(), slices.Sorted(maps.Keys(metricAliases))...)
-		return l, config.Problemf(config.Suggest(l.Metric, names), "unknown metric %s", config.Quote(l.Metric))
+	metric, ok := metrics.Lookup(l.Metric)
+	if !ok {
+		fix := config.Suggest(l.Metric, metrics.Names())
+		if !strings.HasPrefix(fix, "did you mean") {
+			fix = "see keyspread guide metrics for the names"
+		}
+		return l, config.Problemf(fix, "unknown metric %s", config.Quote(l.Metric))
 	}
-	l.Metric = metrics.Table[i].Name
 	var err error
-	l.Value, err = parseLimitValue(parts[4], metrics.Table[i].Unit)
+	l.Value, err = parseLimitValue(parts[4], metric.Unit)
 	if e, ok := errors.AsType[*units.Error](err); ok {
 		return l, config.Problemf(e.Fix, "%s: %s", l.Metric, e.Problem)
 	}

@@ -126,7 +126,7 @@ func TestScenarioErrors(t *testing.T) {
 		{"imbalance <= 1.5", "imbalance == 1.5", `"salted`, "assert[0]"},
 		{"imbalance <= 1.5", "imbalance <= 2s", `"salted`, "assert[0]"},
 		{"imbalance <= 1.5", "lagMax <= 500 %", `"salted`, "assert[0]"},
-		{"imbalance <= 1.5", "lag <= 1s", `"salted`, "assert[0]"},
+		{"imbalance <= 1.5", "lagMax <= 1s", `"salted`, "assert[0]"},
 		{"imbalance <= 1.5", "p95 <= 1s", `"salted`, "assert[0]"},
 		{"count: 12,", "count: 0,", `0,`, "consumers.count"},
 		{"count: 12,", "count: -1,", `-1,`, "consumers.count"},
@@ -331,20 +331,6 @@ func TestIndependentErrors(t *testing.T) {
 	if _, err = scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{}); !errors.As(err, &several) ||
 		len(several) != 3 {
 		t.Errorf("%v", err)
-	}
-}
-
-func TestAssertionAliases(t *testing.T) {
-	for word, metric := range map[string]string{
-		"busiest <= 90 %": "utilisationMax", "lag < 500": "lagMax", "p99 <= 250ms": "latencyP99Seconds",
-		"latency p50 <= 1s": "latencyP50Seconds", "reordered <= 0.1 %": "reorderedShare",
-		"salted: fan-out <= 8": "fanOutMax", "keys on one partition >= 99 %": "orderedKeyShare",
-		"latencyP99Seconds <= 0.25": "latencyP99Seconds",
-	} {
-		s := read(t, strings.Replace(blackFriday, "salted: imbalance <= 1.5", word, 1))
-		if limits := s.Limits; limits[0].Metric != metric {
-			t.Errorf("%s selects metric %s, want %s", word, limits[0].Metric, metric)
-		}
 	}
 }
 

@@ -125,7 +125,7 @@ func TestRowLabels(t *testing.T) {
 	text := strings.Replace(blackFriday, "  - two-choices",
 		"  - salted: {above: 500/s, salts: 2}\n  - salted: {keys: [user-1]}\n  - salted: {keys: [user-2]}", 1)
 	text = strings.Replace(text, "salted: imbalance", "salted(above=500/s, salts=8): imbalance", 1)
-	text = strings.Replace(text, "assert: [", "assert: [\"salted(above=500/s, salts=2): p99 <= 9s\", ", 1)
+	text = strings.Replace(text, "assert: [", "assert: [\"salted(above=500/s, salts=2): latencyP99Seconds <= 9s\", ", 1)
 	want := []string{"key-hash", "salted(above=500/s, salts=8)", "isolated(top=10, partitions=4)",
 		"salted(above=500/s, salts=2)", "salted(keys=1 listed, salts=8)", "salted(keys=1 listed, salts=8) #2"}
 	s := read(t, text)

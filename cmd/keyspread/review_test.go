@@ -99,9 +99,6 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 
 			got := slices.DeleteFunc(r.Simulation.Results, func(r *bench.Result) bool { return r.Strategy == review.Recommended })
 			want := jsonResult[bench.Outcome](t, dir, "simulate %s -p 12,%d %s", c.input, r.OtherCount(), c.rates).Results
-			for _, result := range slices.Concat(got, want) {
-				result.ParetoOptimal = false // It depends on the other rows, and a review does not show it.
-			}
 			assertSameJSON(t, "simulate", got, want)
 		})
 	}

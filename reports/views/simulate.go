@@ -234,7 +234,7 @@ func (v *simulation) overview() {
 				row = append(row, v.briefCell(m, r))
 			}
 		}
-		t.Add(append(row, boolean("Pareto-optimal", r.ParetoOptimal).If(len(v.results) > 1).Verbose())...)
+		t.Add(row...)
 		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
 			affected := ""
 			if len(r.TenantDelays) > 0 {
@@ -247,8 +247,6 @@ func (v *simulation) overview() {
 			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
 		}
 	}
-	v.Explain("A strategy is Pareto-optimal if its consumers keep up and no other strategy beats it on imbalance, " +
-		"p99 latency, reordering or fan-out without losing on another of these.")
 }
 
 // allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.
