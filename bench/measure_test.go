@@ -342,7 +342,7 @@ func TestHotKeysPerWindow(t *testing.T) {
 		"bursts":                 {synthetic(bursts), 10},
 		"bursts within a second": {synthetic("workload.arrivals={bursts: {onShare: 0.2, period: 10ms}}"), 0},
 		"diurnal":                {synthetic("workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 10},
-		"sessions": {synthetic("workload.key=session", "workload.sessions={duration: 1h}",
+		"sessions": {synthetic("workload.key=session", "workload.sessions={records: 100000}",
 			"workload.hot=[{key: bot, rate: 100/s, from: 10s, to: 15s}]"), 1},
 	} {
 		if got := *run(t, c.scenario, bench.RunOptions{SkipVictims: true})[0].HotKeys; got != c.want {
@@ -351,12 +351,11 @@ func TestHotKeysPerWindow(t *testing.T) {
 	}
 }
 
-func TestBurstInRepeatedTrace(t *testing.T) {
-	s := replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nstrategies: [isolated: {above: 10/s}]",
-		"workload.replay.repeat=true", "workload.duration=40m")
+func TestBurstInTrace(t *testing.T) {
+	s := replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nstrategies: [isolated: {above: 10/s}]")
 	r := run(t, s, bench.RunOptions{})[0]
-	if got := r.Load[5].Records; got != 2*2400 {
-		t.Errorf("%d records are isolated, want both bursts of 2400", got)
+	if got := r.Load[5].Records; got != 2400 {
+		t.Errorf("%d records are isolated, want the burst of 2400", got)
 	}
 	if len(r.HeavyKeys) != 1 || math.Abs(r.HeavyKeys[0].PeakShare-2.0/3) > 0.01 {
 		t.Errorf("heavy keys %s, want bot with two thirds", asJSON(t, r.HeavyKeys))

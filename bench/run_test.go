@@ -319,7 +319,7 @@ func randomScenario(t *rapid.T) string {
 	add("workload:\n  duration: 2s\n  key: %s\n  order: %s", key, pick("order", "key", "user", "tenant"))
 	add("  rate: %s", pick("rate", "1/s", "90/s", "1500/s"))
 	add("  arrivals: %s", pick("arrivals", "poisson", "constant", "bursts",
-		"{bursts: {onShare: 10 %, period: 300ms, exponential: true}}", "{diurnal: {amplitude: 1, day: 1s}}"))
+		"{bursts: {onShare: 10 %, period: 300ms}}", "{diurnal: {amplitude: 1, day: 1s}}"))
 	add("  users: {count: %s, distribution: %q}",
 		pick("users", "5", "300"), pick("distribution", "uniform", "zipf:1.2", "hotset:10%,80%"))
 	add("  tenants: {count: 5, distribution: \"zipf:1\"}\n  groups: {count: 4}\n  sessions: {records: 3}")
@@ -328,7 +328,7 @@ func randomScenario(t *rapid.T) string {
 			"[{key: user-1, rate: 900/s}, {key: user-2, rate: 9/s, from: 1s}]"))
 	}
 	add("  producers: %s\n  nullShare: %s", pick("producers", "1", "3"), pick("null keys", "0", "0", "20 %", "100 %"))
-	add("  sizes: %s", pick("sizes", "{fixed: 1KiB}", "{lognormal: {median: 500B, sigma: 1}}"))
+	add("  sizes: %s", pick("sizes", "{fixed: 1KiB}", "{uniform: {min: 10B, max: 2kB}}"))
 	add("topic: {partitions: [%s], client: %s}",
 		pick("partitions", "2", "6", "13"), pick("client", "java", "librdkafka", "kafka-go", "jump"))
 	add("consumers:\n  count: %s\n  parallelPartitions: %s\n  assignor: %s", pick("members", "2", "5", "20"),

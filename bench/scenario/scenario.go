@@ -91,10 +91,9 @@ type Groups struct {
 	Name         string       `json:"name,omitempty" help:"Prefix of group names. Default country."`
 }
 
-// Sessions sets the length of each user's consecutive sessions, in time or records.
+// Sessions sets the length of each user's consecutive sessions.
 type Sessions struct {
-	Duration units.Duration `json:"duration,omitempty" positive:"true" jsonschema:"example=30m"`
-	Records  int            `json:"records,omitempty" jsonschema:"minimum=1,example=20"`
+	Records int `json:"records" jsonschema:"minimum=1,example=20"`
 }
 
 // A HotKeySpec adds traffic for one key during part of the run.
@@ -107,9 +106,8 @@ type HotKeySpec struct {
 
 // A ReplaySpec selects a recorded trace as the workload.
 type ReplaySpec struct {
-	Trace  string  `json:"trace" jsonschema:"minLength=1,example=trace.csv" help:"File of time,key[,tenant][,bytes] relative to the scenario, or example:flights."`
-	Speed  float64 `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=10" help:"Speed-up factor. Default 1."`
-	Repeat bool    `json:"repeat,omitempty" help:"Repeat the trace until the run ends."`
+	Trace string  `json:"trace" jsonschema:"minLength=1,example=trace.csv" help:"File of time,key[,tenant][,bytes] relative to the scenario, or example:flights."`
+	Speed float64 `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=10" help:"Speed-up factor. Default 1."`
 }
 
 // A TopicSpec describes the topic and its producer client.
@@ -133,9 +131,9 @@ type Consumers struct {
 
 // A Service describes the processing time of records.
 type Service struct {
-	Rate         *units.Rate               `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" help:"Throughput of one thread, such as 6000/s or 20MB/s."`
-	Distribution ServiceDistribution       `json:"distribution,omitempty" help:"Distribution of processing times. Default constant."`
-	Quantiles    Quantiles[units.Duration] `json:"quantiles,omitempty" help:"Processing times to use instead of rate, such as {0.5: 1ms, 0.99: 20ms, 1: 1s}."`
+	Rate         *units.Rate         `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" help:"Throughput of one thread, such as 6000/s or 20MB/s."`
+	Distribution ServiceDistribution `json:"distribution,omitempty" help:"Distribution of processing times. Default constant."`
+	Quantiles    Quantiles           `json:"quantiles,omitempty" help:"Processing times to use instead of rate, such as {0.5: 1ms, 0.99: 20ms, 1: 1s}."`
 }
 
 // Rules lists the invalid combinations of fields.

@@ -66,9 +66,9 @@ func TestScenarioErrors(t *testing.T) {
 	notInSchema := []string{
 		"1e10/s", "11m", "to: 40m", "warmup: 10m", "keys.csv", "min: 5B, max: 2B", "keyEncoding: utf9",
 		"partitions: 6", "at: 15m", "6MB/s", "quantiles: {0.5: 1ms}", "consumer: 40",
-		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "max: 2kB", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
+		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
 		"{at: 5m, consumers: 24}", "consumers: 12}", "assignor: coop", "migrations: [new-topic]",
-		"zipf:0", "zopf", "key: session", "key: group", "101 %", "{2: 5B}", "above: 0.01", "<=", "imbalance", "replay",
+		"zipf:0", "zopf", "key: session", "key: group", "101 %", "above: 0.01", "<=", "imbalance", "replay",
 		"name: ' '", "model: fifo",
 	}
 	var messages []string
@@ -94,7 +94,7 @@ func TestScenarioErrors(t *testing.T) {
 		{"users:   {count: 1000000, distribution: \"zipf:1.05\"}", "profile: keys.csv", `keys.csv`, "workload.profile"},
 		{"producers: 5", "sizes: {uniform: {min: 5B, max: 2B}}", `2B`, "workload.sizes.uniform.max"},
 		{"producers: 5", "sizes: fixed", `fixed`, "workload.sizes"},
-		{"producers: 5", "sizes: {quantiles: {2: 5B}}", `5B`, "workload.sizes.quantiles"},
+		{"producers: 5", "sizes: {fixed: many}", `many`, "workload.sizes.fixed"},
 		{"client: java", "client: jova", `jova`, "topic.client"},
 		{"client: java", "client: ring:x", `ring:x`, "topic.client"},
 		{"client: java", "keyEncoding: utf9", `utf9`, "topic.keyEncoding"},
@@ -144,8 +144,6 @@ func TestScenarioErrors(t *testing.T) {
 		{"rate: 6000/s, distribution: exponential", "quantiles: {}", `{}`, "consumers.service.quantiles"},
 		{"producers: 5", "producers: 0", `0`, "workload.producers"},
 		{"producers: 5", "nullShare: 101 %", `101`, "workload.nullShare"},
-		{"producers: 5", "sizes: {lognormal: {median: 5kB, sigma: 1, max: 2kB}}", `2kB`, "workload.sizes.lognormal.max"},
-		{"producers: 5", "sizes: {lognormal: {median: 5kB, sigma: -1}}", `-1`, "workload.sizes.lognormal.sigma"},
 		{"producers: 5", "warmup: 1", `1`, "workload.warmup"},
 		{"producers: 5", "replay: {trace: example:flights}", `users`, "workload.users"},
 		{"poisson ", "{bursts: {onShare: 0, period: 1s}} ", `0,`, "workload.arrivals.bursts.onShare"},
@@ -280,9 +278,9 @@ func tree(t *testing.T, text []byte) any {
 
 // everything is a scenario with every kind of field.
 const everything = `{"name": "x", "question": "?", "seed": 3, "workload": {"duration": "10s", "rate": "1e3/s",
-"arrivals": {"bursts": {"onShare": 0.5, "period": "2s", "exponential": true}}, "users": {"count": 10, "distribution": "zipf:1"},
+"arrivals": {"bursts": {"onShare": 0.5, "period": "2s"}}, "users": {"count": 10, "distribution": "zipf:1"},
 "tenants": {"count": 2}, "groups": {"count": 2, "name": "g"}, "key": "session", "order": "user", "sessions": {"records": 3},
-"hot": [{"key": "user-1", "rate": "5/s", "from": "1s"}], "producers": 2, "sizes": {"quantiles": {"0": "1B", "1": "2KiB"}}, "nullShare": "10 %", "warmup": "1s"},
+"hot": [{"key": "user-1", "rate": "5/s", "from": "1s"}], "producers": 2, "sizes": {"uniform": {"min": "1B", "max": "2KiB"}}, "nullShare": "10 %", "warmup": "1s"},
 "topic": {"partitions": [3, 4], "client": "java", "keyEncoding": "raw", "producer": {"sticky": "batch", "batch": "16KiB", "linger": "5ms"}},
 "consumers": {"count": 3, "parallelPartitions": true, "assignor": "range", "service": {"rate": "2MB/s", "distribution": "exponential"},
 "changes": [{"at": "1s", "consumer": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "consumer": 0, "stop": true, "sessionTimeout": "1s"}]},

@@ -2,11 +2,9 @@ package scenario
 
 import (
 	"cmp"
-	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -34,10 +32,10 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 		t.Sizes = w.Sizes.Value.sizes()
 	}
 	if w.Sessions != nil && t.Key == workload.BySession { // Ignore unused sessions, so --set can change the key.
-		t.Sessions = workload.Sessions{Duration: time.Duration(w.Sessions.Duration), Records: w.Sessions.Records}
+		t.Sessions = workload.Sessions{Records: w.Sessions.Records}
 	}
 	if r := w.Replay; r != nil {
-		t.Replay = &workload.Replay{Trace: s.inputs.trace, Speed: r.Speed, Repeat: r.Repeat}
+		t.Replay = &workload.Replay{Trace: s.inputs.trace, Speed: r.Speed}
 	}
 	for _, p := range []struct {
 		path string
@@ -169,9 +167,8 @@ type (
 	poissonArrivals  struct{}
 	constantArrivals struct{}
 	burstArrivals    struct {
-		OnShare     units.Share    `json:"onShare,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.2" help:"Share of the time spent in bursts. Default 20%."`
-		Period      units.Duration `json:"period,omitempty" positive:"true" jsonschema:"example=10s" help:"Length of one burst and its pause. Default 10s."`
-		Exponential bool           `json:"exponential,omitempty" help:"Draw burst and pause lengths from exponential distributions."`
+		OnShare units.Share    `json:"onShare,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.2" help:"Share of the time spent in bursts. Default 20%."`
+		Period  units.Duration `json:"period,omitempty" positive:"true" jsonschema:"example=10s" help:"Length of one burst and its pause. Default 10s."`
 	}
 	diurnalArrivals struct {
 		Amplitude units.Share    `json:"amplitude,omitempty" jsonschema:"exclusiveMinimum=0,maximum=1,example=0.6" help:"Relative swing. The default, 0.6, gives 0.4 to 1.6 times the mean rate."`
@@ -183,7 +180,7 @@ type (
 func (*poissonArrivals) arrivals() workload.Arrivals  { return workload.Poisson{} }
 func (*constantArrivals) arrivals() workload.Arrivals { return workload.Constant{} }
 func (a *burstArrivals) arrivals() workload.Arrivals {
-	return workload.Bursts{On: float64(a.OnShare), Period: time.Duration(a.Period), Exponential: a.Exponential}
+	return workload.Bursts{On: float64(a.OnShare), Period: time.Duration(a.Period)}
 }
 func (a *diurnalArrivals) arrivals() workload.Arrivals {
 	return workload.Diurnal{Amplitude: float64(a.Amplitude), Day: time.Duration(a.Day), Start: time.Duration(a.Start)}
@@ -199,8 +196,6 @@ var newSizes = config.NewOption[sizesOption]
 var sizesOptions = config.Options[sizesOption]{
 	newSizes("fixed", &fixedSize{}, "All records have the same size."),
 	newSizes("uniform", &uniformSizes{}, "Sizes are uniformly distributed from min to max."),
-	newSizes("lognormal", &logNormalSizes{}, "Sizes follow a log-normal distribution."),
-	newSizes("quantiles", &sizeQuantiles{}, "Sizes by quantile, such as {0: 100B, 0.5: 400B, 1: 1MB}."),
 }
 
 // Names implements config.Choice.
@@ -215,39 +210,14 @@ type (
 		Min units.Size `json:"min"`
 		Max units.Size `json:"max"`
 	}
-	logNormalSizes struct {
-		Median units.Size `json:"median" positive:"true" jsonschema:"example=800B"`
-		Sigma  float64    `json:"sigma" jsonschema:"minimum=0,example=1" help:"Standard deviation of the natural logarithm of the size."`
-		Max    units.Size `json:"max,omitempty" positive:"true" jsonschema:"example=1MB"`
-	}
-	sizeQuantiles struct{ Quantiles[units.Size] }
 )
 
 func (f *fixedSize) sizes() workload.Sizes { return workload.FixedSize(f.Size) }
 func (u *uniformSizes) sizes() workload.Sizes {
 	return workload.UniformSizes{Min: int(u.Min), Max: int(u.Max)}
 }
-func (l *logNormalSizes) sizes() workload.Sizes {
-	return workload.LogNormalSizes{Median: float64(l.Median), Sigma: l.Sigma, Max: int(l.Max)}
-}
-func (q *sizeQuantiles) sizes() workload.Sizes {
-	var points workload.Quantiles
-	for _, share := range slices.Sorted(maps.Keys(q.Quantiles)) {
-		points = append(points, workload.Quantile{Share: share, Bytes: int(q.Quantiles[share])})
-	}
-	return points
-}
-
 func (fixedSize) JSONSchema() *jsonschema.Schema {
 	return &jsonschema.Schema{Type: "string", Pattern: units.SizePattern}
-}
-
-// Check implements config.Checker.
-func (l *logNormalSizes) Check() (string, *config.Problem) {
-	if l.Max > 0 && l.Max < l.Median {
-		return "max", config.Problemf("use a larger max", "%s is below the median, %s", l.Max, l.Median)
-	}
-	return "", nil
 }
 
 // A Distribution is a popularity distribution in text form, such as "zipf:1.05".
@@ -263,11 +233,11 @@ func (l *Distribution) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Quantiles maps a quantile from 0 to 1 to a duration or size, as in {0.5: 1ms, 1: 20ms}.
-type Quantiles[T units.Duration | units.Size] map[float64]T
+// Quantiles maps a quantile from 0 to 1 to a duration, as in {0.5: 1ms, 1: 20ms}.
+type Quantiles map[float64]units.Duration
 
 // SetEntry implements config.Entries.
-func (q *Quantiles[T]) SetEntry(name, text string) error {
+func (q *Quantiles) SetEntry(name, text string) error {
 	share, err := units.ParseShare(name)
 	if err != nil {
 		return err
@@ -276,17 +246,17 @@ func (q *Quantiles[T]) SetEntry(name, text string) error {
 		return config.Problemf("remove one", "quantile %g is listed twice", share)
 	}
 	if *q == nil {
-		*q = Quantiles[T]{}
+		*q = Quantiles{}
 	}
-	var value T
-	err = any(&value).(encoding.TextUnmarshaler).UnmarshalText([]byte(text))
+	var value units.Duration
+	err = value.UnmarshalText([]byte(text))
 	(*q)[share] = value
 	return err
 }
 
 // MarshalJSON implements json.Marshaler.
-func (q Quantiles[T]) MarshalJSON() ([]byte, error) {
-	entries := map[string]T{}
+func (q Quantiles) MarshalJSON() ([]byte, error) {
+	entries := map[string]units.Duration{}
 	for share, value := range q {
 		entries[units.Share(share).String()] = value
 	}
@@ -294,6 +264,6 @@ func (q Quantiles[T]) MarshalJSON() ([]byte, error) {
 }
 
 // JSONSchema accepts any non-empty mapping.
-func (Quantiles[T]) JSONSchema() *jsonschema.Schema {
+func (Quantiles) JSONSchema() *jsonschema.Schema {
 	return &jsonschema.Schema{Type: "object", MinProperties: new(uint64(1))}
 }

@@ -4,10 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
-	"sort"
 	"time"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 // Arrivals is an arrival process: [Constant], [Poisson], [Bursts] or [Diurnal]. All keep the
@@ -20,11 +17,11 @@ type Arrivals interface {
 	fmt.Stringer
 
 	// validate describes the first invalid parameter. It returns empty strings if all are valid.
-	validate(run int64) (parameter, problem, fix string)
+	validate() (parameter, problem, fix string)
 
 	// base returns the process for all traffic except hot keys. rate is in records/s and run in
 	// ns.
-	base(rate float64, run int64, seed uint64) process
+	base(rate float64, run int64) process
 
 	// extra returns the process for a hot key that is active between two times, in ns.
 	extra(rate float64, from, to int64) process
@@ -48,9 +45,9 @@ type Poisson struct{}
 
 func (Poisson) String() string { return "poisson" }
 
-func (Poisson) validate(int64) (parameter, problem, fix string) { return "", "", "" }
+func (Poisson) validate() (parameter, problem, fix string) { return "", "", "" }
 
-func (Poisson) base(rate float64, run int64, _ uint64) process {
+func (Poisson) base(rate float64, run int64) process {
 	return &poissonProcess{gap: second / rate, to: run}
 }
 
@@ -96,9 +93,9 @@ type Constant struct{}
 
 func (Constant) String() string { return "constant" }
 
-func (Constant) validate(int64) (parameter, problem, fix string) { return "", "", "" }
+func (Constant) validate() (parameter, problem, fix string) { return "", "", "" }
 
-func (Constant) base(rate float64, run int64, _ uint64) process {
+func (Constant) base(rate float64, run int64) process {
 	return newConstant(rate, 0, run)
 }
 
@@ -165,29 +162,15 @@ func (c *constantProcess) times(at []int64) int {
 }
 
 // Bursts alternates between Poisson arrivals at rate/On and pauses without records.
-//
-// By default, bursts and pauses have fixed lengths and the run starts with a burst, so every
-// period has the mean rate. With Exponential, their lengths are random and the run starts at a
-// random point. This is the interrupted Poisson process (Kuczura, Bell System Technical Journal
-// 52, 1973), which needs many periods to reach its mean.
+// The run starts with a burst, and every period has the mean rate.
 type Bursts struct {
-	On          float64       // share of time spent in bursts, in (0, 1]
-	Period      time.Duration // mean length of a burst plus a pause
-	Exponential bool
+	On     float64       // share of time spent in bursts, in (0, 1]
+	Period time.Duration // length of a burst plus a pause
 }
 
-func (b Bursts) String() string {
-	text := fmt.Sprintf("bursts:%s,%v", formatFloat(b.On), b.Period)
-	if b.Exponential {
-		text += ",exponential"
-	}
-	return text
-}
+func (b Bursts) String() string { return fmt.Sprintf("bursts:%s,%v", formatFloat(b.On), b.Period) }
 
-// maxBursts limits the memory for random bursts, which take 16 bytes each.
-const maxBursts = 1 << 22
-
-func (b Bursts) validate(run int64) (parameter, problem, fix string) {
+func (b Bursts) validate() (parameter, problem, fix string) {
 	switch {
 	case !(b.On > 0 && b.On <= 1):
 		return "on", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(b.On)),
@@ -196,9 +179,6 @@ func (b Bursts) validate(run int64) (parameter, problem, fix string) {
 		return "period", fmt.Sprintf("%v must be above 0", b.Period), "use a value such as 10s"
 	case b.on() == 0:
 		return "on", fmt.Sprintf("%s of %v is less than a nanosecond", formatFloat(b.On), b.Period), "use a longer period"
-	case b.Exponential && run/int64(b.Period) > maxBursts:
-		return "period", fmt.Sprintf("%v is so short that a run of %v has more than %d bursts", b.Period,
-			time.Duration(run), maxBursts), "use a longer period"
 	}
 	return "", "", ""
 }
@@ -206,44 +186,19 @@ func (b Bursts) validate(run int64) (parameter, problem, fix string) {
 // on returns the length of a burst in ns.
 func (b Bursts) on() int64 { return int64(math.Round(b.On * float64(b.Period))) }
 
-func (b Bursts) base(rate float64, run int64, seed uint64) process {
+func (b Bursts) base(rate float64, run int64) process {
 	p := &burstProcess{to: run, period: int64(b.Period), on: b.on()}
-	if !b.Exponential {
-		p.gap = second / rate * float64(p.on) / float64(p.period)
-		return p
-	}
-	p.gap = second / rate * b.On
-	p.drawn = drawBursts(b, run, splitMix(partition.DrawBase(seed, burstStream, 0)))
+	p.gap = second / rate * float64(p.on) / float64(p.period)
 	return p
 }
 
 func (Bursts) extra(rate float64, from, to int64) process { return Poisson{}.extra(rate, from, to) }
-
-// A burst is a time interval in ns.
-type burst struct{ from, to int64 }
-
-// drawBursts returns the bursts of a run, followed by a sentinel that never starts.
-func drawBursts(b Bursts, run int64, random splitMix) []burst {
-	on, off := b.On*float64(b.Period), (1-b.On)*float64(b.Period)
-	var all []burst
-	at := 0.0
-	if random.unit() >= b.On { // The run starts during a pause. The time left in it is also exponential.
-		at = off * exponential(random.next())
-	}
-	for from := int64(at); from < run; from = int64(at) {
-		at += on * exponential(random.next())
-		all = append(all, burst{from, int64(min(at, float64(run)))})
-		at += off * exponential(random.next())
-	}
-	return append(all, burst{math.MaxInt64, math.MaxInt64})
-}
 
 // A burstProcess is a Poisson process whose clock stops between bursts.
 type burstProcess struct {
 	gap        float64 // mean gap between records in a burst, ns
 	to         int64   // end of the run
 	period, on int64
-	drawn      []burst // all bursts of the run if their lengths are random; otherwise nil
 
 	random  splitMix
 	start   int64
@@ -255,9 +210,6 @@ type burstProcess struct {
 
 // find returns the first burst that ends after t.
 func (p *burstProcess) find(t int64) int {
-	if p.drawn != nil {
-		return sort.Search(len(p.drawn)-1, func(i int) bool { return p.drawn[i].to > t })
-	}
 	i := t / p.period
 	if t-i*p.period >= p.on {
 		i++
@@ -266,17 +218,13 @@ func (p *burstProcess) find(t int64) int {
 }
 
 func (p *burstProcess) enter(i int) {
-	var b burst
-	switch {
-	case p.drawn != nil:
-		b = p.drawn[min(i, len(p.drawn)-1)]
-	case int64(i) > p.to/p.period:
-		b = burst{math.MaxInt64, math.MaxInt64}
-	default:
-		b = burst{int64(i) * p.period, int64(i)*p.period + p.on}
+	from, to := int64(math.MaxInt64), int64(math.MaxInt64) // There are no bursts after the run.
+	if int64(i) <= p.to/p.period {
+		from = int64(i) * p.period
+		to = from + p.on
 	}
 	p.number = i
-	p.current.from, p.current.to = float64(b.from-p.start), float64(b.to-p.start)
+	p.current.from, p.current.to = float64(from-p.start), float64(to-p.start)
 }
 
 func (p *burstProcess) open(base uint64, start, end int64) {
@@ -322,7 +270,7 @@ func (d Diurnal) String() string {
 	return text
 }
 
-func (d Diurnal) validate(int64) (parameter, problem, fix string) {
+func (d Diurnal) validate() (parameter, problem, fix string) {
 	switch {
 	case !(d.Amplitude > 0 && d.Amplitude <= 1):
 		return "amplitude", fmt.Sprintf("%s must be above 0 and at most 1", formatFloat(d.Amplitude)),
@@ -336,7 +284,7 @@ func (d Diurnal) validate(int64) (parameter, problem, fix string) {
 	return "", "", ""
 }
 
-func (d Diurnal) base(rate float64, run int64, _ uint64) process {
+func (d Diurnal) base(rate float64, run int64) process {
 	return &diurnalProcess{amplitude: d.Amplitude, day: int64(d.Day), shift: int64(d.Start), mean: second / rate, to: run}
 }
 

@@ -29,7 +29,7 @@ func arrivalsOf(p process, seed uint64, run, slice int64, batch int) []int64 {
 }
 
 func baseOf(a Arrivals, rate float64, run time.Duration) process {
-	return a.base(rate, int64(run), 1)
+	return a.base(rate, int64(run))
 }
 
 // dispersionP returns the p-value of the Poisson dispersion test.
@@ -210,53 +210,6 @@ func TestBursts(t *testing.T) {
 				}
 			}
 		}
-	}
-}
-
-// TestBurstsExponential checks the lengths of bursts and pauses, the initial state and the
-// long-run mean.
-func TestBurstsExponential(t *testing.T) {
-	b := Bursts{On: 0.25, Period: time.Second, Exponential: true}
-	const run = 100_000 * time.Second
-	on, off := distuv.Exponential{Rate: 4 / second}, distuv.Exponential{Rate: 4 / (3 * second)}
-	controlOn, controlOff := distuv.Exponential{Rate: 4.12 / second}, distuv.Exponential{Rate: 4.12 / (3 * second)}
-	all := drawBursts(b, int64(run), 7)
-	ons, offs := make([]int64, 50), make([]int64, 50)
-	for i := range all[:len(all)-3] {
-		ons[int(50*on.CDF(float64(all[i].to-all[i].from)))]++
-		offs[int(50*off.CDF(float64(all[i+1].from-all[i].to)))]++
-	}
-	wantFit(t, "bursts", ons, ones(50), cellProbabilities(50, on.Quantile, controlOn.CDF))
-	wantFit(t, "pauses", offs, ones(50), cellProbabilities(50, off.Quantile, controlOff.CDF))
-
-	starts := []int64{0, 0}
-	for seed := range uint64(100_000) {
-		first := drawBursts(b, 1, splitMix(mix(seed)))
-		if first[0].from == 0 {
-			starts[0]++
-		} else {
-			starts[1]++
-		}
-	}
-	wantFit(t, "beginnings", starts, []float64{0.25, 0.75}, []float64{0.26, 0.74})
-
-	// Records must arrive only during bursts, at four times the mean rate.
-	p := baseOf(b, 1000, 1000*time.Second).(*burstProcess)
-	times := arrivalsOf(p, 5, 1000e9, 1e9, 100)
-	onTime, i := int64(0), 0
-	for _, x := range p.drawn[:len(p.drawn)-1] {
-		onTime += x.to - x.from
-		for ; i < len(times) && times[i] < x.to; i++ {
-			if times[i] < x.from {
-				t.Fatalf("record at %d precedes the burst that starts at %d", times[i], x.from)
-			}
-		}
-	}
-	if i != len(times) {
-		t.Errorf("%d records after the last burst", len(times)-i)
-	}
-	if expected := 4000 * float64(onTime) / second; !fitMean(len(times), expected) || fitMean(len(times), 1.01*expected) {
-		t.Errorf("%d records in %d ns of bursts, want about %.0f", len(times), onTime, expected)
 	}
 }
 

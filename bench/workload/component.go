@@ -16,7 +16,7 @@ const (
 	sizeStream
 	sourceStream         // producer of a record
 	fallbackTenantStream // tenants of added users and of records without a user
-	burstStream          // lengths of bursts
+	_                    // unused; removing it would change the numbers of the later streams
 	extraStream          // seed of each hot key
 	tenantStream         // tenants of users
 	groupStream          // groups of users

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"math"
 	"strconv"
 
 	"github.com/keyspread/keyspread/partition"
@@ -82,50 +81,37 @@ func (s *streamPlan) tenantOf(user int) int {
 
 // A sessionTracker tracks each user's current session.
 type sessionTracker struct {
-	limit int64 // session length: ns if timed, otherwise records
-	timed bool
-	users []session
+	length int // records per session
+	users  []session
 }
 
 type session struct {
-	until int64 // end time in ns, or the number of records left
-	key   int32 // key index, incremented when a session starts
+	left int   // records left in the session
+	key  int32 // key index, incremented when a session starts
 }
 
 // newSessionTracker returns a tracker. starts holds the key index of each user's first session.
 func newSessionTracker(sessions Sessions, starts []int32) *sessionTracker {
-	c := &sessionTracker{limit: int64(sessions.Records), users: make([]session, len(starts))}
-	first := int64(0)
-	if sessions.Duration > 0 {
-		c.limit, c.timed = int64(sessions.Duration), true
-		first = math.MinInt64
-	}
+	c := &sessionTracker{length: sessions.Records, users: make([]session, len(starts))}
 	for i, start := range starts {
-		c.users[i] = session{first, start - 1}
+		c.users[i] = session{0, start - 1}
 	}
 	return c
 }
 
 // fill sets each record's session key. Records without a user get the null key.
-func (c *sessionTracker) fill(key, user []int32, time []int64) {
+func (c *sessionTracker) fill(key, user []int32) {
 	for i, u := range user {
 		if u < 0 {
 			key[i] = partition.NullKey
 			continue
 		}
 		s := &c.users[u]
-		if c.timed {
-			if time[i] >= s.until {
-				s.key++
-				s.until = time[i] + c.limit
-			}
-		} else {
-			if s.until == 0 {
-				s.key++
-				s.until = c.limit
-			}
-			s.until--
+		if s.left == 0 {
+			s.key++
+			s.left = c.length
 		}
+		s.left--
 		key[i] = s.key
 	}
 }
@@ -143,7 +129,7 @@ func (s *streamPlan) buildSessionKeys() error {
 		if !ok {
 			break
 		}
-		tracker.fill(key, r.user, r.time)
+		tracker.fill(key, r.user)
 	}
 	s.keys = new(partition.KeyTable)
 	s.starts = make([]int32, p.len())

@@ -50,17 +50,10 @@ func newZiggurat(r, area float64, f, inverse func(float64) float64) *ziggurat {
 const (
 	exponentialTail = 7.69711747013104972
 	exponentialArea = 3.9496598225815571993e-3
-	normalTail      = 3.6541528853610088
-	normalArea      = 4.92867323399e-3
 )
 
-var (
-	exponentials = newZiggurat(exponentialTail, exponentialArea,
-		func(x float64) float64 { return math.Exp(-x) }, func(y float64) float64 { return -math.Log(y) })
-	normals = newZiggurat(normalTail, normalArea,
-		func(x float64) float64 { return math.Exp(-x * x / 2) },
-		func(y float64) float64 { return math.Sqrt(-2 * math.Log(y)) })
-)
+var exponentials = newZiggurat(exponentialTail, exponentialArea,
+	func(x float64) float64 { return math.Exp(-x) }, func(y float64) float64 { return -math.Log(y) })
 
 // trial picks a layer with the low 8 bits of word and a point x with the high 53 bits. final is
 // true if x is certainly under the curve, because the layer above also covers it.
@@ -93,49 +86,6 @@ func exponentialByRejection(word uint64) float64 {
 			return beyond + x
 		}
 		word = random.next()
-	}
-}
-
-// normal maps 64 random bits to a standard normal variate.
-func normal(word uint64) float64 {
-	x, final := normals.trial(word)
-	if !final {
-		x = normalByRejection(word)
-	}
-	return withSign(x, word)
-}
-
-// withSign negates x if bit 8 of word is set. That bit plays no part in ziggurat.trial.
-func withSign(x float64, word uint64) float64 {
-	const sign = 1 << 8
-	return math.Float64frombits(math.Float64bits(x) | word&sign<<(63-8))
-}
-
-// normalByRejection returns the absolute value of a normal variate.
-func normalByRejection(word uint64) float64 {
-	z, random := normals, splitMix(word)
-	for {
-		x, final := z.trial(word)
-		if final {
-			return x
-		}
-		if layer := word % layers; layer == 0 {
-			return normalTail + normalBeyond(&random)
-		} else if z.underCurve(layer, random.unit(), math.Exp(-x*x/2)) {
-			return x
-		}
-		word = random.next()
-	}
-}
-
-// normalBeyond samples the normal tail as an offset from normalTail (Marsaglia, Technometrics 6,
-// 1964).
-func normalBeyond(random *splitMix) float64 {
-	for {
-		x := -math.Log(1-random.unit()) / normalTail
-		if y := -math.Log(1 - random.unit()); y+y >= x*x {
-			return x
-		}
 	}
 }
 

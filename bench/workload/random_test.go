@@ -153,20 +153,13 @@ func TestStreams(t *testing.T) {
 // TestZigguratAreas checks the paper's constants: all layers have the same area
 // and the last one ends at the top of the density.
 func TestZigguratAreas(t *testing.T) {
-	for name, c := range map[string]struct {
-		*ziggurat
-		r, area, beyond float64 // beyond is the area of the tail
-	}{
-		"exponential": {exponentials, exponentialTail, exponentialArea, math.Exp(-exponentialTail)},
-		"normal":      {normals, normalTail, normalArea, math.Sqrt(math.Pi/2) * math.Erfc(normalTail/math.Sqrt2)},
-	} {
-		if got := c.r*c.y[1] + c.beyond; math.Abs(got/c.area-1) > 1e-9 {
-			t.Errorf("%s: the lowest layer has %g, want %g", name, got, c.area)
-		}
-		for i := 1; i < layers; i++ {
-			if got := c.x[i] * (c.y[i+1] - c.y[i]); math.Abs(got/c.area-1) > 1e-7 {
-				t.Errorf("%s: layer %d has %g, want %g", name, i, got, c.area)
-			}
+	z := exponentials
+	if got := exponentialTail*z.y[1] + math.Exp(-exponentialTail); math.Abs(got/exponentialArea-1) > 1e-9 {
+		t.Errorf("the lowest layer has %g, want %g", got, exponentialArea)
+	}
+	for i := 1; i < layers; i++ {
+		if got := z.x[i] * (z.y[i+1] - z.y[i]); math.Abs(got/exponentialArea-1) > 1e-7 {
+			t.Errorf("layer %d has %g, want %g", i, got, exponentialArea)
 		}
 	}
 }
@@ -209,38 +202,15 @@ func TestZigguratFits(t *testing.T) {
 	exp, controlExp := distuv.Exponential{Rate: 1}, distuv.Exponential{Rate: 1.01}
 	wantFit(t, "exponential", equalCells(n, draws, exp.CDF, exponential), ones(n),
 		cellProbabilities(n, exp.Quantile, controlExp.CDF))
-	norm, controlNorm := distuv.UnitNormal, distuv.Normal{Sigma: 1.01}
-	wantFit(t, "normal", equalCells(n, draws, norm.CDF, normal), ones(n),
-		cellProbabilities(n, norm.Quantile, controlNorm.CDF))
 
-	// The cells above are too coarse for the tails, so test those separately.
-	for name, c := range map[string]struct {
-		draw func(uint64) float64
-		tail []float64 // probability that draw exceeds 7, 8, 9 and 10
-	}{
-		"exponential": {exponential, []float64{exp.Survival(7), exp.Survival(8), exp.Survival(9), exp.Survival(10)}},
-		"normal": {
-			func(w uint64) float64 { return 2*math.Abs(normal(w)) + 0.5 }, []float64{
-				2 * norm.Survival(3.25), 2 * norm.Survival(3.75), 2 * norm.Survival(4.25), 2 * norm.Survival(4.75),
-			},
-		},
-	} {
-		counts := make([]int64, len(c.tail)+1)
-		for i := range 3 * draws {
-			x := c.draw(partition.Draw(6, 2, 0, i))
-			counts[max(0, min(int(x-6), len(c.tail)))]++
-		}
-		weights, control := make([]float64, len(counts)), make([]float64, len(counts))
-		above := 1.0
-		for i, p := range append(c.tail, 0) {
-			if i == len(c.tail) {
-				p = 0
-			}
-			weights[i] = above - p
-			above = p
-		}
-		copy(control, weights)
-		control[2] *= 1.5 // Perturb the first cell that lies wholly in the tail.
-		wantFit(t, name+" tail", counts, weights, control)
+	// The cells above are too coarse for the tail, so test it separately: below 7, up to 8, 9 and 10, and above.
+	counts := make([]int64, 5)
+	for i := range 3 * draws {
+		x := exponential(partition.Draw(6, 2, 0, i))
+		counts[max(0, min(int(x-6), 4))]++
 	}
+	weights := []float64{exp.CDF(7), exp.CDF(8) - exp.CDF(7), exp.CDF(9) - exp.CDF(8), exp.CDF(10) - exp.CDF(9), exp.Survival(10)}
+	control := slices.Clone(weights)
+	control[2] *= 1.5 // Perturb the first cell that lies wholly in the tail.
+	wantFit(t, "tail", counts, weights, control)
 }

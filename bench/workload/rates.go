@@ -211,7 +211,7 @@ func (r *Rates) hotKeys() map[int]bool {
 func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
 	c, hot := r.counts, r.hotKeys()
 	exceeds := func(b bin) bool { return float64(b.records) > threshold*per(b.second, b.second+1) }
-	var once, peaks []Window
+	var windows []Window
 	for key, bins := range c.keys {
 		if !hot[key] && !slices.ContainsFunc(bins, exceeds) {
 			continue
@@ -220,27 +220,15 @@ func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
 		if len(segments) < 2 {
 			continue
 		}
-		from, peak := int64(0), 0.0
+		from := int64(0)
 		for _, s := range segments {
-			once = append(once, Window{int32(key), from, c.time(s.end), s.rate()})
-			from, peak = c.time(s.end), max(peak, s.rate())
-		}
-		peaks = append(peaks, Window{int32(key), 0, r.Duration, peak})
-	}
-	rounds := (r.Duration-1)/c.span + 1 // repetitions of the trace
-	if rounds > max(1, maxWindows/int64(max(1, len(once)))) {
-		return peaks
-	}
-	var list []Window
-	for round := range rounds {
-		for _, w := range once {
-			w.From, w.To = w.From+round*c.span, w.To+round*c.span
-			if w.From < r.Duration {
-				list = append(list, w)
+			if from < r.Duration {
+				windows = append(windows, Window{int32(key), from, c.time(s.end), s.rate()})
 			}
+			from = c.time(s.end)
 		}
 	}
-	return list
+	return windows
 }
 
 // counts holds a stream's record count for each second: per key, per tenant and in total.

@@ -10,9 +10,8 @@ import (
 
 // A Replay sends the records of a trace, starting at the beginning of the run.
 type Replay struct {
-	Trace  *Trace
-	Speed  float64 // speed-up factor; 0 means 1
-	Repeat bool    // loop until Traffic.Duration ends
+	Trace *Trace
+	Speed float64 // speed-up factor; 0 means 1
 }
 
 func (r *Replay) speed() float64 {
@@ -30,8 +29,8 @@ func (r *Replay) scaled(t int64) int64 {
 	return t
 }
 
-// length returns the duration of one replay in ns. It adds the mean time between records after the
-// last record, so that looping preserves the rate.
+// length returns the duration of the replay in ns. It adds the mean time between records after the
+// last record, so that the mean rate is that of the trace.
 func (r *Replay) length() int64 {
 	last, gaps := r.Trace.time[len(r.Trace.time)-1], int64(max(1, len(r.Trace.time)-1))
 	return max(r.scaled(last+last/gaps), r.scaled(last)+1)
@@ -59,8 +58,8 @@ func (t Traffic) checkReplay() *TrafficError {
 		return fieldError("speed", "use a lower speed", "at %g the trace has more than %g records/s", r.speed(), MaxRate)
 	case t.Duration < 0 || t.Duration > MaxDuration:
 		return fieldError("duration", "use a value such as 10m, or omit it", "%v must be from 0 to 100 years", t.Duration)
-	case t.Duration > length && !r.Repeat:
-		return fieldError("duration", "set repeat: true, lower the speed or remove the duration",
+	case t.Duration > length:
+		return fieldError("duration", "lower the speed or remove the duration",
 			"%v is longer than the trace, which lasts %v at this speed", t.Duration, length)
 	}
 	return nil
@@ -95,42 +94,27 @@ func (t Traffic) rate() float64 {
 // A replayer is the arrival process of a [Replay].
 type replayer struct {
 	*Replay
-	period int64 // length of one repetition, ns
-
-	from       int   // index in the trace of the first record of the time slice
-	at         int   // index in the trace of the next record
-	roundStart int64 // start of the current repetition, ns
-	end        int64 // end of the time slice, in ns
+	from int   // index in the trace of the first record of the time slice
+	at   int   // index in the trace of the next record
+	end  int64 // end of the time slice, in ns
 }
-
-func newReplayer(r *Replay) *replayer { return &replayer{Replay: r, period: r.length()} }
 
 func (p *replayer) open(_ uint64, start, end int64) {
-	p.roundStart, p.end = start/p.period*p.period, end
-	p.at = sort.Search(p.Trace.Len(), func(i int) bool { return p.scaled(p.Trace.time[i]) >= start-p.roundStart })
-	p.wrap()
-	p.from = p.at
-}
-
-// wrap starts the next repetition at the end of the trace.
-func (p *replayer) wrap() {
-	if p.at == p.Trace.Len() {
-		p.at = 0
-		p.roundStart += p.period
-	}
+	p.from = sort.Search(p.Trace.Len(), func(i int) bool { return p.scaled(p.Trace.time[i]) >= start })
+	p.at, p.end = p.from, end
 }
 
 func (p *replayer) times(at []int64) int {
-	for i := range at {
-		t := p.roundStart + p.scaled(p.Trace.time[p.at])
+	n := 0
+	for ; n < len(at) && p.at < p.Trace.Len(); n++ {
+		t := p.scaled(p.Trace.time[p.at])
 		if t >= p.end {
-			return i
+			break
 		}
-		at[i] = t
+		at[n] = t
 		p.at++
-		p.wrap()
 	}
-	return len(at)
+	return n
 }
 
 // A traceFiller copies a column from the trace.
@@ -140,27 +124,20 @@ type traceFiller struct {
 }
 
 func (c traceFiller) fill(column, _ []int32, _ uint64, first int) {
-	at := (c.from + first) % len(c.column)
-	for len(column) > 0 {
-		n := copy(column, c.column[at:])
-		column = column[n:]
-		at = 0
-	}
+	copy(column, c.column[c.from+first:])
 }
 
 // records counts the records of each key, and the null keys, in a run of the given length in ns.
 func (r *Replay) records(run int64) (of []int64, null int64) {
 	of = make([]int64, r.Trace.keys.Len())
-	period := r.length()
 	for i, t := range r.Trace.time {
-		t = r.scaled(t)
-		if t >= run {
+		if r.scaled(t) >= run {
 			break
 		}
-		if rounds := (run-1-t)/period + 1; r.Trace.key[i] < 0 {
-			null += rounds
+		if key := r.Trace.key[i]; key < 0 {
+			null++
 		} else {
-			of[r.Trace.key[i]] += rounds
+			of[key]++
 		}
 	}
 	return of, null

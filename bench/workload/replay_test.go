@@ -73,12 +73,6 @@ func TestReplay(t *testing.T) {
 			"cut", workload.Replay{}, 500*time.Millisecond + 1, 500*time.Millisecond + 1,
 			"0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0",
 		},
-		{
-			"repeated", workload.Replay{Repeat: true}, 1500 * time.Millisecond, 1500 * time.Millisecond,
-			once + " 1250:user-7/acme=512 1450:-/acme=7",
-		},
-		{"repeated and faster", workload.Replay{Speed: 10, Repeat: true}, 300 * time.Millisecond, 300 * time.Millisecond,
-			"0:user-7/acme=512 20:-/acme=7 50:user-8/zorg=100 50:user-9/acme=0 100:user-7/zorg=513 125:user-7/acme=512 145:-/acme=7 175:user-8/zorg=100 175:user-9/acme=0 225:user-7/zorg=513 250:user-7/acme=512 270:-/acme=7"},
 	} {
 		r := c.Replay
 		r.Trace = trace
@@ -120,7 +114,7 @@ func TestReplayKeys(t *testing.T) {
 			"0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1",
 		},
 		{"session", workload.Traffic{
-			Key: workload.BySession, Sessions: workload.Sessions{Duration: time.Second}, Tenants: workload.Population{Count: 1},
+			Key: workload.BySession, Sessions: workload.Sessions{Records: 1}, Tenants: workload.Population{Count: 1},
 		},
 			"0:user-7/s0/tenant-0=512 200:-/tenant-0=7 500:user-8/s0/tenant-0=100 500:user-9/s0/tenant-0=0 1000:user-7/s1/tenant-0=513"},
 		{

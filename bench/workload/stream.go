@@ -185,7 +185,7 @@ func (s *streamPlan) baseComponent() *component {
 	if t := s.traffic.Replay; t != nil {
 		s.replay(c, t)
 	} else {
-		c.process = s.traffic.arrivals().base(s.traffic.Rate, s.duration, s.seed)
+		c.process = s.traffic.arrivals().base(s.traffic.Rate, s.duration)
 		c.userFiller = s.userFiller
 	}
 	if len(s.hot) > 0 {
@@ -196,7 +196,7 @@ func (s *streamPlan) baseComponent() *component {
 
 // replay makes c read its records from the trace.
 func (s *streamPlan) replay(c *component, r *Replay) {
-	p := newReplayer(r)
+	p := &replayer{Replay: r}
 	c.process, c.userFiller = p, traceFiller{p, r.Trace.key}
 	if s.traffic.Tenants.Count == 0 && r.Trace.tenant != nil {
 		c.fillers[1] = traceFiller{p, r.Trace.tenant}
@@ -333,7 +333,7 @@ func (s *Stream) keysOf(r recordColumns) []int32 {
 		s.users.group.fillKnown(key, r.user)
 	case BySession:
 		key = s.key[:len(r.user)]
-		s.sessions.fill(key, r.user, r.time)
+		s.sessions.fill(key, r.user)
 	}
 	if r.mask == nil {
 		return key

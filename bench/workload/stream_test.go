@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"gonum.org/v1/gonum/stat/distuv"
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/partition"
@@ -153,8 +152,7 @@ func drawTraffic(r *rapid.T) Traffic {
 	t := Traffic{
 		Duration: time.Duration(rapid.Int64Range(1, 3e9).Draw(r, "duration")),
 		Rate:     rapid.Float64Range(1, 3000).Draw(r, "rate"),
-		Arrivals: rapid.SampledFrom([]Arrivals{nil, Poisson{}, Constant{}, Bursts{0.3, 100 * time.Millisecond, false},
-			Bursts{0.1, 300 * time.Millisecond, true}, Diurnal{1, time.Second, 0}}).Draw(r, "arrivals"),
+		Arrivals: rapid.SampledFrom([]Arrivals{nil, Poisson{}, Constant{}, Bursts{0.3, 100 * time.Millisecond}, Diurnal{1, time.Second, 0}}).Draw(r, "arrivals"),
 		Users: Population{
 			rapid.IntRange(1, 50).Draw(r, "users"),
 			rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "distribution"),
@@ -166,11 +164,10 @@ func drawTraffic(r *rapid.T) Traffic {
 
 		NullShare: rapid.SampledFrom([]float64{0, 0.1, 1}).Draw(r, "nullShare"),
 		Producers: rapid.IntRange(0, 3).Draw(r, "producers"),
-		Sizes: rapid.SampledFrom([]Sizes{nil, FixedSize(100), UniformSizes{1, 9},
-			LogNormalSizes{Median: 800, Sigma: 1.2}}).Draw(r, "sizes"),
+		Sizes:     rapid.SampledFrom([]Sizes{nil, FixedSize(100), UniformSizes{1, 9}}).Draw(r, "sizes"),
 	}
 	if t.Key == BySession {
-		t.Sessions = rapid.SampledFrom([]Sessions{{Records: 3}, {Duration: 50 * time.Millisecond}}).Draw(r, "sessions")
+		t.Sessions = rapid.SampledFrom([]Sessions{{Records: 3}, {Records: 50}}).Draw(r, "sessions")
 	}
 	for range rapid.IntRange(0, 4).Draw(r, "hot") {
 		from := rapid.Int64Range(0, int64(t.Duration)-1).Draw(r, "from")
@@ -204,8 +201,7 @@ func TestFrom(t *testing.T) {
 	traffic.Hot = []HotKey{
 		{"user-3", 3000, time.Second, 3500 * time.Millisecond}, {"bot", 4000, 2 * time.Second, 9 * time.Second},
 	}
-	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.2, 700 * time.Millisecond, false},
-		Bursts{0.2, 700 * time.Millisecond, true}, Diurnal{0.5, 10 * time.Second, 0}} {
+	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.2, 700 * time.Millisecond}, Diurnal{0.5, 10 * time.Second, 0}} {
 		traffic.Arrivals = a
 		whole := openTraffic(t, traffic, 9)
 		all := drain(t, whole)
@@ -249,7 +245,7 @@ func TestFrom(t *testing.T) {
 func TestFromConcurrently(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Tenants = 8*time.Second, 10_001, Population{10, Zipf{1}}
-	traffic.Sizes, traffic.Hot = Quantiles{{0, 1}, {1, 100}}, []HotKey{{"tenant-2", 500, 0, 0}}
+	traffic.Sizes, traffic.Hot = UniformSizes{1, 100}, []HotKey{{"tenant-2", 500, 0, 0}}
 	traffic.Key = ByTenant
 	whole := openTraffic(t, traffic, 9)
 	var wait sync.WaitGroup
@@ -292,12 +288,8 @@ func TestStreamGolden(t *testing.T) {
 			"81b0e4861ea71cc2",
 		},
 		{
-			"bursts", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, false} },
+			"bursts", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second} },
 			"user-123 user-8 user-13 user-577 user-0 user-3", "4ead7a55a2aeaa55",
-		},
-		{
-			"exponential", func(t *Traffic) { t.Arrivals = Bursts{0.2, time.Second, true} },
-			"user-7 user-7 user-7 user-7 user-7 user-7", "5d3e6305c4968fed",
 		},
 		{
 			"diurnal", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Second, 0} },
@@ -320,14 +312,6 @@ func TestStreamGolden(t *testing.T) {
 			"session", func(t *Traffic) { t.Key, t.Sessions = BySession, Sessions{Records: 4} },
 			"user-123/s0 user-8/s0 user-13/s0 user-577/s0 user-0/s0 user-3/s0", "a8fc65ac664b5e19",
 		},
-		{
-			"lognormal", func(t *Traffic) { t.Sizes = LogNormalSizes{Median: 500, Sigma: 1} },
-			"user-123 user-8 user-13 user-577 user-0 user-3", "8693372a24f3211b",
-		},
-		{
-			"quantiles", func(t *Traffic) { t.Sizes = Quantiles{{0, 10}, {0.5, 100}, {1, 10000}} },
-			"user-123 user-8 user-13 user-577 user-0 user-3", "43ad38575156ee54",
-		},
 	} {
 		traffic := traffic
 		c.change(&traffic)
@@ -347,7 +331,7 @@ func TestHotKeyPreservesBase(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Producers, traffic.Sizes, traffic.NullShare, traffic.Tenants = 4, UniformSizes{1, 1000}, 0.05,
 		Population{10, Zipf{1}}
-	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second, false}} {
+	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second}} {
 		traffic.Arrivals, traffic.Hot = a, nil
 		base := recordTraffic(t, traffic, 5)
 		traffic.Hot = []HotKey{
@@ -603,7 +587,7 @@ func TestSessions(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Key, traffic.NullShare = BySession, 0.1
 	traffic.Hot = []HotKey{{"user-5", 300, time.Second, 9 * time.Second}, {"bot", 50, 0, 0}}
-	for _, c := range []Sessions{{Records: 7}, {Duration: time.Second}, {Records: 1}} {
+	for _, c := range []Sessions{{Records: 7}, {Records: 1}} {
 		traffic.Sessions = c
 		f := recordTraffic(t, traffic, 12)
 		f.check(t)
@@ -612,7 +596,6 @@ func TestSessions(t *testing.T) {
 		}
 		type state struct {
 			number, records int
-			begun           int64
 		}
 		states := map[int32]*state{}
 		used := map[int32]bool{}
@@ -622,9 +605,8 @@ func TestSessions(t *testing.T) {
 				s = &state{number: -1}
 				states[u] = s
 			}
-			if s.number < 0 || c.Records > 0 && s.records == c.Records || c.Duration > 0 &&
-				f.Time[i] >= s.begun+int64(c.Duration) {
-				*s = state{s.number + 1, 0, f.Time[i]}
+			if s.number < 0 || s.records == c.Records {
+				*s = state{s.number + 1, 0}
 			}
 			s.records++
 			if f.Key[i] < 0 {
@@ -773,86 +755,17 @@ func TestRedactedProfile(t *testing.T) {
 // near compares numbers up to rounding.
 var near = cmp.Comparer(func(a, b float64) bool { return math.Abs(a-b) <= 1e-12*math.Max(math.Abs(a), math.Abs(b)) })
 
-// Sizes must fit their distribution, but not one whose median or standard deviation is 2% off.
-func TestSizesFit(t *testing.T) {
-	const n = 200_000
-	logNormal := func(median, sigma float64) func(float64) float64 {
-		return func(x float64) float64 { return distuv.LogNormal{Mu: math.Log(median), Sigma: sigma}.CDF(x) }
-	}
-	quantiles := func(scale float64) func(float64) float64 {
-		return func(x float64) float64 {
-			if x < 0 {
-				return 0
-			}
-			switch x /= scale; {
-			case x < 1000:
-				return x / 2000
-			case x < 21_000:
-				return 0.5 + (x-1000)/20_000*0.49
-			}
-			return min(1, 0.99+(x-21_000)/100_000*0.01)
-		}
-	}
+func TestSizesStayInRange(t *testing.T) {
 	for _, c := range []struct {
 		Sizes
-		cdf, control func(float64) float64
-		edges        []float64
-	}{
-		{
-			LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5100, 1.2), []float64{
-				300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000,
-			},
-		},
-		{
-			LogNormalSizes{Median: 5000, Sigma: 1.2}, logNormal(5000, 1.2), logNormal(5000, 1.225),
-			[]float64{300, 1000, 2000, 4000, 5000, 8000, 12_000, 30_000, 100_000},
-		},
-		{
-			Quantiles{{0, 0}, {0.5, 1000}, {0.99, 21_000}, {1, 121_000}}, quantiles(1), quantiles(1.02),
-			[]float64{100, 500, 900, 1000, 5000, 10_000, 20_000, 50_000, 100_000},
-		},
-	} {
-		column := make([]int32, n)
-		c.filler().fill(column[:n/3], nil, partition.DrawBase(1, sizeStream, 0), 0)
-		c.filler().fill(column[n/3:], nil, partition.DrawBase(1, sizeStream, 0), n/3)
-		counts := make([]int64, len(c.edges)+1)
-		weights, control := make([]float64, len(counts)), make([]float64, len(counts))
-		for _, size := range column {
-			at, _ := slices.BinarySearch(c.edges, float64(size)+0.5)
-			counts[at]++
-		}
-		for i := range counts {
-			low, high := -1., math.Inf(1)
-			if i > 0 {
-				low = c.edges[i-1] - 0.5
-			}
-			if i < len(c.edges) {
-				high = c.edges[i] - 0.5
-			}
-			weights[i], control[i] = c.cdf(high)-c.cdf(max(low, 0)), c.control(high)-c.control(max(low, 0))
-		}
-		wantFit(t, c.String(), counts, weights, control)
-	}
-	for sizes, want := range map[Sizes][2]int32{
-		FixedSize(7): {7, 7}, UniformSizes{3, 4}: {3, 4}, LogNormalSizes{Median: 100, Sigma: 0}: {100, 100},
-		LogNormalSizes{Median: 100, Sigma: 400, Max: 1000}: {0, 1000}, LogNormalSizes{Median: 100, Sigma: 400}: {0, MaxSize},
-		LogNormalSizes{Median: MaxSize}: {MaxSize, MaxSize}, UniformSizes{0, MaxSize}: {0, MaxSize},
-	} {
+		low, high, slack int32
+	}{{FixedSize(7), 7, 7, 0}, {UniformSizes{3, 4}, 3, 4, 0}, {UniformSizes{0, MaxSize}, 0, MaxSize, MaxSize / 50}} {
 		column := make([]int32, 1000)
-		sizes.filler().fill(column, nil, 1, 0)
+		c.filler().fill(column, nil, 1, 0)
 		low, high := slices.Min(column), slices.Max(column)
-		if (sizes == UniformSizes{0, MaxSize}) {
-			if low < 0 || low > MaxSize/50 || high < MaxSize-MaxSize/50 {
-				t.Errorf("%v: from %d to %d", sizes, low, high)
-			}
-		} else if low != want[0] || high != want[1] {
-			t.Errorf("%v: from %d to %d, want %d", sizes, low, high, want)
+		if low < c.low || low > c.low+c.slack || high > c.high || high < c.high-c.slack {
+			t.Errorf("%v: from %d to %d, want from %d to %d", c.Sizes, low, high, c.low, c.high)
 		}
-	}
-	column := make([]int32, 1000)
-	Quantiles{{0.2, 50}, {0.8, 60}}.filler().fill(column, nil, 1, 0)
-	if low, high := slices.Min(column), slices.Max(column); low != 50 || high != 60 {
-		t.Errorf("quantiles: from %d to %d", low, high)
 	}
 }
 
@@ -860,14 +773,14 @@ func TestNextDoesNotAllocate(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.BatchSize = 60*time.Second, 256
 	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{5, nil}, 3, 0.1,
-		LogNormalSizes{Median: 800, Sigma: 1}
+		UniformSizes{100, 1500}
 	traffic.Hot = []HotKey{{"user-1", 1000, 0, 0}, {"user-2", 1000, 20 * time.Second, 0}, {"user-3", 100, 0, 0}}
 	for _, key := range []Scope{ByUser, ByTenant, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}
 		if key == BySession {
-			traffic.Sessions.Duration = time.Second
+			traffic.Sessions.Records = 20
 		}
-		for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second, true}, Diurnal{1, time.Minute, 0}} {
+		for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second}, Diurnal{1, time.Minute, 0}} {
 			traffic.Arrivals = a
 			s := openTraffic(t, traffic, 1)
 			var b partition.Batch

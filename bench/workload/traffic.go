@@ -77,11 +77,8 @@ const (
 )
 
 // Sessions sets the length of a session. A user's next record after a session ends starts a new
-// one. Set one field; Duration takes precedence.
-type Sessions struct {
-	Duration time.Duration // measured from the session's first record
-	Records  int
-}
+// one.
+type Sessions struct{ Records int }
 
 // A HotKey adds traffic to one key for an interval.
 //
@@ -186,7 +183,7 @@ func (t Traffic) checkTime() *TrafficError {
 		return fieldError("rate", "use a lower rate or a shorter duration",
 			"%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(MaxRecords))
 	}
-	if parameter, problem, fix := t.arrivals().validate(int64(t.Duration)); problem != "" {
+	if parameter, problem, fix := t.arrivals().validate(); problem != "" {
 		return fieldError("arrivals."+parameter, fix, "%s", problem)
 	}
 	return nil
@@ -215,12 +212,12 @@ func (t Traffic) checkKeys() *TrafficError {
 	switch t.key() {
 	case ByUser:
 	case BySession:
-		if t.Sessions.Duration < 0 || t.Sessions.Records < 0 {
-			return fieldError("sessions", "use a value such as {duration: 30m} or {records: 20}",
-				"%v and %d records: neither may be negative", t.Sessions.Duration, t.Sessions.Records)
+		if t.Sessions.Records < 0 {
+			return fieldError("sessions", "use a value such as {records: 20}",
+				"%d records must be at least 1", t.Sessions.Records)
 		}
 		if t.Sessions == (Sessions{}) {
-			return fieldError("sessions", "use a value such as {duration: 30m} or {records: 20}", "required for session keys")
+			return fieldError("sessions", "use a value such as {records: 20}", "required for session keys")
 		}
 	case ByTenant, ByTenantUser:
 		if !t.hasTenants() {
