@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// changingScenario resizes the topic and the group and switches assignors while consumers have a backlog.
+// changingScenario resizes the topic and the group while consumers have a backlog.
 const changingScenario = `
 name: changing
 workload:
@@ -33,7 +33,7 @@ kafka: # Producers switch at once, as they do in the other migrations.
 strategies: [key-hash, {salted: {top: 3, salts: 3}}]
 changes:
   - {at: 4s, consumers: 5}
-  - {at: 5s, partitions: 6, assignor: range}
+  - {at: 5s, partitions: 6}
   - {at: 5500ms, partitions: 8, consumers: 4}
 migrations: [at-once, drain-first, new-topic]
 `

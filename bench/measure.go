@@ -219,7 +219,7 @@ func (t *trial) setChangeCosts(r *Result) {
 		change := t.scenario.Changes[i]
 		cost := ChangeCost{
 			AtSeconds: seconds(int64(change.At)), EffectiveSeconds: seconds(m.At()),
-			Partitions: change.Partitions, Consumers: change.Consumers, Assignor: change.Assignor,
+			Partitions: change.Partitions, Consumers: change.Consumers,
 			Backlog: m.Backlog(), BacklogSeconds: seconds(m.Drained() - m.At()), Reordered: int(m.Overtaken()),
 		}
 		switch migration := t.spec.Migration.Mode(); {

@@ -136,10 +136,9 @@ func benchmarkPart(s string) string {
 
 // A ChangeCost describes the effect of one change to the topic or consumer group.
 type ChangeCost struct {
-	AtSeconds  float64           `json:"atSeconds"`
-	Partitions int               `json:"partitions,omitempty"` // new count; 0 if unchanged
-	Consumers  int               `json:"consumers,omitempty"`
-	Assignor   scenario.Assignor `json:"assignor,omitempty"`
+	AtSeconds  float64 `json:"atSeconds"`
+	Partitions int     `json:"partitions,omitempty"` // new count; 0 if unchanged
+	Consumers  int     `json:"consumers,omitempty"`
 
 	// EffectiveSeconds is the time to which the costs refer. For added partitions, it is when producers see them.
 	EffectiveSeconds float64 `json:"effectiveSeconds"`

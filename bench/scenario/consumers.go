@@ -51,7 +51,7 @@ func (s *Scenario) MaxPartitions() int {
 
 // checkChanges validates the sequence of changes, starting from n partitions.
 func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
-	at, members, assignor := units.Duration(0), s.Consumers.Count, s.Consumers.Assignor
+	at, members := units.Duration(0), s.Consumers.Count
 	if members == 0 {
 		members = n
 	}
@@ -66,15 +66,10 @@ func (s *Scenario) checkChanges(n int) (string, *config.Problem) {
 				"%s is outside the run, which lasts %s", c.At, s.duration())
 		case c.Consumers == members:
 			return path + ".consumers", config.Problemf("change or remove the field", "the group already has %d consumers", members)
-		case c.Assignor != "" && c.Assignor == assignor:
-			return path + ".assignor", config.Problemf("change or remove the field", "the group already uses %s", assignor)
 		}
 		at = c.At
 		if c.Consumers > 0 {
 			members = c.Consumers
-		}
-		if c.Assignor != "" {
-			assignor = c.Assignor
 		}
 		if c.Partitions == 0 {
 			continue
@@ -104,7 +99,7 @@ func (s *Scenario) checkGrowth(n, grown int) *config.Problem {
 	return nil
 }
 
-// applyGroupChanges adds assignor and group size changes to config. The simulator has a fixed set
+// applyGroupChanges adds the assignor and the changes of the group size to config. The simulator has a fixed set
 // of members, so absent members are represented as stopped and rebalanced.
 func (s *Scenario) applyGroupChanges(config *sim.Config, owned *assignor.Group) {
 	config.Assignor = ownersFunc(s.Consumers.Assignor, owned)
@@ -117,11 +112,6 @@ func (s *Scenario) applyGroupChanges(config *sim.Config, owned *assignor.Group) 
 		config.Stops = append(config.Stops, sim.Stop{Member: m, From: leftAt[m], To: until, Rebalance: true})
 	}
 	for _, c := range s.Changes {
-		if c.Assignor != "" {
-			config.AssignorChanges = append(config.AssignorChanges, sim.AssignorChange{
-				At: int64(c.At), Assignor: ownersFunc(c.Assignor, owned), Protocol: c.Assignor.protocol(),
-			})
-		}
 		if c.Consumers == 0 {
 			continue
 		}
@@ -218,8 +208,6 @@ func (s *Scenario) simulationPath(field string) string {
 		return "consumers.service.quantiles"
 	case strings.HasPrefix(field, "Service.Rate"):
 		return "consumers.service.rate"
-	case field == "AssignorChanges":
-		return "changes"
 	case field == "Members":
 		return "consumers.count"
 	}

@@ -167,20 +167,19 @@ func (ConsumerChange) Rules() []config.Rule {
 	}
 }
 
-// A TopicChange adds partitions, resizes the consumer group or changes its assignor. A departing
+// A TopicChange adds partitions or resizes the consumer group. A departing
 // consumer finishes its poll and commits. In the FIFO model, it stops immediately.
 type TopicChange struct {
 	At         units.Duration `json:"at" positive:"true" jsonschema:"example=5m"`
 	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" help:"New partition count. It must be larger."`
 	Consumers  int            `json:"consumers,omitempty" jsonschema:"minimum=1,example=24" help:"New group size. The newest consumers leave first."`
-	Assignor   Assignor       `json:"assignor,omitempty" help:"New partition assignor."`
 }
 
 // Rules lists the invalid combinations of fields.
 func (TopicChange) Rules() []config.Rule {
 	return []config.Rule{
-		config.Forbid("!partitions !consumers !assignor", "", "the change is empty",
-			"add partitions, consumers or assignor"),
+		config.Forbid("!partitions !consumers", "", "the change is empty",
+			"add partitions or consumers"),
 	}
 }
 

@@ -67,7 +67,7 @@ func TestScenarioErrors(t *testing.T) {
 		"1e10/s", "11m", "to: 40m", "warmup: 10m", "keys.csv", "min: 5B, max: 2B", "keyEncoding: utf9",
 		"partitions: 6", "at: 15m", "6MB/s", "quantiles: {0.5: 1ms}", "consumer: 40",
 		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
-		"{at: 5m, consumers: 24}", "consumers: 12}", "assignor: coop", "migrations: [new-topic]",
+		"{at: 5m, consumers: 24}", "consumers: 12}", "migrations: [new-topic]",
 		"zipf:0", "zopf", "key: session", "key: group", "101 %", "above: 0.01", "<=", "imbalance", "replay",
 		"name: ' '", "model: fifo",
 	}
@@ -165,8 +165,6 @@ func TestScenarioErrors(t *testing.T) {
 		{"partitions: 24}]", "partitions: 24}, {at: 5m, consumers: 24}]", `5m, consumers`, "changes[1].at"},
 		{"partitions: 24}", "consumers: 12}", `12}`, "changes[0].consumers"},
 		{"partitions: 24}", "consumers: 0}", `0}`, "changes[0].consumers"},
-		{"partitions: 24}", "assignor: cooperative-sticky}", `coop`, "changes[0].assignor"},
-		{"partitions: 24}", "assignor: sticki}", `sticki`, "changes[0].assignor"},
 		{", partitions: 24}", "}", `at: 5m}`, "changes[0]"},
 		{"producers: 5", "producers: 5\nmigrations: [at-one]", `at-one`, "migrations[0]"},
 		{"changes: [{at: 5m, partitions: 24}]", "migrations: [new-topic]", `migrations`, "migrations"},
@@ -285,7 +283,7 @@ const everything = `{"name": "x", "question": "?", "seed": 3, "workload": {"dura
 "consumers": {"count": 3, "parallelPartitions": true, "assignor": "range", "service": {"rate": "2MB/s", "distribution": "exponential"},
 "changes": [{"at": "1s", "consumer": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "consumer": 0, "stop": true, "sessionTimeout": "1s"}]},
 "strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, {"sticky": {"until": "bytes"}}],
-"changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5, "assignor": "round-robin"}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
+"changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
 
 // The schema and decoder must both accept variables. No field name may be a YAML 1.1 boolean.
 func TestSchemaVariables(t *testing.T) {

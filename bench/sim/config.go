@@ -12,21 +12,20 @@ import (
 // A Config describes the topics and their consumers. Times are in nanoseconds since the start of
 // the run.
 type Config struct {
-	Layout          partition.Layout // initial topics; Layout[0].Consumers is ignored
-	Members         int              // consumers in the main group, which reads every topic without a dedicated group
-	Assignor        Assignor         // nil means [RoundRobin]
-	AssignorChanges []AssignorChange
-	Service         Service
-	Speeds          []SpeedChange
-	Stops           []Stop
-	Resizes         []Resize // in time order
+	Layout   partition.Layout // initial topics; Layout[0].Consumers is ignored
+	Members  int              // consumers in the main group, which reads every topic without a dedicated group
+	Assignor Assignor         // nil means [RoundRobin]
+	Service  Service
+	Speeds   []SpeedChange
+	Stops    []Stop
+	Resizes  []Resize // in time order
 
 	// ParallelPartitions gives each partition a thread of its own. Otherwise one thread reads all partitions of a
 	// consumer.
 	ParallelPartitions bool
 
 	// Fair enables fair queuing: a consumer shares its processing time between tenants and may
-	// pick any waiting record. It cannot be combined with resizes, rebalances or assignor changes.
+	// pick any waiting record. It cannot be combined with resizes or rebalances.
 	Fair *fairqueue.Options
 
 	// Quota throttles tenants at the consumers. It has the same restrictions as Fair.
@@ -43,13 +42,6 @@ type Config struct {
 // group. Members are numbered from 0: the main group first, then each topic's own group. An owner
 // must be present and belong to the group that reads the topic.
 type Assignor func(layout partition.Layout, members int, present []bool) []int32
-
-// An AssignorChange switches the group to another assignor.
-type AssignorChange struct {
-	At       int64 // must be positive and later than the previous change
-	Assignor Assignor
-	Protocol Protocol // for the Kafka model only
-}
 
 // A SpeedChange sets a member's processing speed until its next SpeedChange.
 type SpeedChange struct {
@@ -157,16 +149,7 @@ func (c *Config) checkLayouts() error {
 }
 
 func (c *Config) checkChanges() error {
-	members, at := totalMembers(c.Layout, c.Members), int64(0)
-	for i, r := range c.AssignorChanges {
-		switch field := fmt.Sprintf("AssignorChanges[%d]", i); {
-		case r.At <= at || r.At > maxTime:
-			return configErrorf(field+".At", "%d ns must be after %d and at most %d", r.At, at, int64(maxTime))
-		case r.Assignor == nil:
-			return configErrorf(field+".Assignor", "an assignor is required")
-		}
-		at = r.At
-	}
+	members := totalMembers(c.Layout, c.Members)
 	for i, s := range c.Speeds {
 		field := fmt.Sprintf("Speeds[%d]", i)
 		switch {

@@ -17,12 +17,11 @@ import (
 // With KIP-848, the coordinator computes the assignment at once. A heartbeat tells a member which
 // partitions to give up and which are free for it, and the member applies this in its next poll.
 type group struct {
-	main     bool // the group reads the first topic
-	members  []*member
-	logs     []*partitionLog
-	leader   *member
-	protocol Protocol
-	resizes  int // number of resizes that the leader or coordinator knows of
+	main    bool // the group reads the first topic
+	members []*member
+	logs    []*partitionLog
+	leader  *member
+	resizes int // number of resizes that the leader or coordinator knows of
 
 	stable   bool // no member has anything to do in the group protocol
 	stale    bool // the leader has to request a rebalance
@@ -55,7 +54,7 @@ const (
 func (k *kafkaModel) addGroups() error {
 	c := &k.sim.config
 	add := func(first, count int) *group {
-		g := &group{main: first == 0, protocol: k.Protocol, stable: true}
+		g := &group{main: first == 0, stable: true}
 		for i := first; i < first+count; i++ {
 			m := &k.members[i]
 			m.group, g.members = g, append(g.members, m)
@@ -104,18 +103,12 @@ func (k *kafkaModel) scheduleChanges() {
 		add(r.At, func() {}) // A migration needs a tick at this time.
 		add(c.consumersSee(i), func() {
 			for _, g := range k.groups {
-				if g.resizes = max(g.resizes, i+1); g.protocol == ServerSide {
+				if g.resizes = max(g.resizes, i+1); k.Protocol == ServerSide {
 					k.rebalance(g, k.now)
 				} else if slices.ContainsFunc(g.logs, func(p *partitionLog) bool { return k.target[p.slot] == noMember }) {
 					g.stale, g.stable = true, false
 				}
 			}
-		})
-	}
-	for _, r := range c.AssignorChanges {
-		add(r.At, func() {
-			k.groups[0].protocol = r.Protocol
-			k.rebalance(k.groups[0], k.now)
 		})
 	}
 	for _, stop := range c.Stops {
@@ -196,9 +189,9 @@ func (k *kafkaModel) nextStep(g *group) int64 {
 	for _, m := range g.members {
 		switch {
 		case m.step == outside || m.killedAt <= k.now:
-		case g.protocol == ServerSide && m.step == working && !m.leaving:
+		case k.Protocol == ServerSide && m.step == working && !m.leaving:
 			next = min(next, m.noticeAt)
-		case g.protocol == ServerSide && m.step == syncing:
+		case k.Protocol == ServerSide && m.step == syncing:
 			next = min(next, m.noticeAt, m.now)
 		case m.leaving, m.step == evicted, m.step == preparing, m.outdated, g.stale && m == g.leaderNow(),
 			m.step == joined && !g.joining, m.step == syncing && g.assigned:
@@ -224,7 +217,7 @@ func (k *kafkaModel) step(g *group) {
 		if m.killedAt <= k.now {
 			continue
 		}
-		if g.protocol == ServerSide && m.step >= working && m.noticeAt <= k.now {
+		if k.Protocol == ServerSide && m.step >= working && m.noticeAt <= k.now {
 			m.granted, m.noticeAt = k.grant(m), m.heartbeats.next(k.now+1)
 			unowned := func(p *partitionLog) bool { return p.owner == nil }
 			if len(m.granted) != len(m.partitions) || slices.ContainsFunc(m.granted, unowned) {
@@ -248,7 +241,7 @@ func (k *kafkaModel) takePart(m *member) {
 	g := m.group
 	rejoin := func() {
 		// With KIP-848, the assignment is computed in the background and comes with a later heartbeat.
-		if k.rebalance(g, m.now); g.protocol != ServerSide {
+		if k.rebalance(g, m.now); k.Protocol != ServerSide {
 			m.noticeAt = m.now
 		}
 	}
@@ -267,8 +260,8 @@ func (k *kafkaModel) takePart(m *member) {
 	}
 	if m.step == syncing && g.assigned && !m.outdated {
 		// With the cooperative protocol, auto-commit does not commit the partitions that it revokes.
-		revoked := k.apply(m, m.granted, g.protocol != Cooperative || k.CommitInterval == 0 || m.pools != nil)
-		if m.step = working; g.protocol == ServerSide {
+		revoked := k.apply(m, m.granted, k.Protocol != Cooperative || k.CommitInterval == 0 || m.pools != nil)
+		if m.step = working; k.Protocol == ServerSide {
 			return
 		}
 		m.heartbeats.first, m.commits.first = m.now+k.Heartbeat, m.now+m.commits.period
@@ -280,7 +273,7 @@ func (k *kafkaModel) takePart(m *member) {
 		}
 	}
 	switch {
-	case m.step == working && g.joining && m.noticeAt <= m.now && g.protocol == Eager:
+	case m.step == working && g.joining && m.noticeAt <= m.now && k.Protocol == Eager:
 		k.apply(m, nil, true)
 		m.step = joined
 	case m.step == working && g.joining && m.noticeAt <= m.now:
@@ -319,7 +312,7 @@ func (k *kafkaModel) rebalance(g *group, t int64) {
 		m.noticeAt = m.heartbeats.next(t)
 		m.outdated = m.step == joined || m.step == syncing && !g.assigned
 	}
-	if g.protocol == ServerSide {
+	if k.Protocol == ServerSide {
 		k.assign(g, t)
 	} else {
 		g.joining = true
@@ -345,7 +338,7 @@ func (k *kafkaModel) assign(g *group, t int64) {
 		layout = c.Resizes[g.resizes-1].Layout
 	}
 	if !g.main { // The assignor has state, which only the main group may change.
-		c.Assignor, c.AssignorChanges = nil, nil
+		c.Assignor = nil
 	}
 	next := phase{from: t, present: make([]bool, len(k.members))}
 	for _, m := range g.members {

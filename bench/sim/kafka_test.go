@@ -239,7 +239,7 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 	case 3:
 		c.ParallelPartitions, k.Concurrency, k.Buffer = false, 3, int(choose("buffer", 1, 1000))
 	case 4, 5:
-		c.Stops, c.Resizes, c.AssignorChanges, s.last = nil, nil, nil, c.Layout
+		c.Stops, c.Resizes, s.last = nil, nil, c.Layout
 		for i, slot := range s.slots {
 			s.slots[i] = slot % int32(c.Layout.Slots())
 		}
@@ -259,10 +259,6 @@ func drawKafkaScenario(t *rapid.T) *scenario {
 	}
 	for i := range c.Resizes {
 		c.Resizes[i].At, c.Resizes[i].Migration = c.Resizes[i].At*factor, c.Resizes[0].Migration
-	}
-	for i := range c.AssignorChanges {
-		c.AssignorChanges[i].At = (c.AssignorChanges[i].At + 1) * factor
-		c.AssignorChanges[i].Protocol = []sim.Protocol{sim.Cooperative, sim.Eager, sim.ServerSide}[k.Protocol]
 	}
 	for i := range s.batch.Time {
 		s.batch.Time[i] *= factor
@@ -341,7 +337,7 @@ func TestKafkaModelGuarantees(t *testing.T) {
 			assert.Equal(t, lost, int64(0))
 		}
 		crashes := slices.ContainsFunc(c.Stops, func(s sim.Stop) bool { return s.SessionTimeout > 0 })
-		cooperative := k.Protocol == sim.Cooperative || k.Protocol == sim.Eager && c.AssignorChanges != nil
+		cooperative := k.Protocol == sim.Cooperative
 		if !crashes && !cooperative && stats.Evictions == 0 && k.Concurrency == 0 {
 			assert.Equal(t, stats.Duplicates, int64(0))
 		}

@@ -147,12 +147,6 @@ func (c *Config) checkKafka() error {
 			return configErrorf("Kafka."+f.name, "%d must be from %d to %d", f.value, f.min, int64(limit))
 		}
 	}
-	for _, r := range c.AssignorChanges {
-		if (r.Protocol == ServerSide) != (k.Protocol == ServerSide) {
-			return configErrorf("AssignorChanges", "a change between the classic and the consumer group protocol is "+
-				"not simulated; compare them in separate runs")
-		}
-	}
 	for _, r := range c.Resizes {
 		if r.Migration != c.Resizes[0].Migration {
 			return configErrorf("Resizes", "the Kafka model needs the same migration for all resizes")

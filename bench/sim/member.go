@@ -275,7 +275,7 @@ func (k *kafkaModel) commitWhileWaiting(m *member, until int64) {
 // commit commits the member's offsets at time t. With worker threads, a partition's offset is that
 // of its first unfinished record.
 func (k *kafkaModel) commit(m *member, t int64) {
-	if m.step > preparing && m.group.protocol != ServerSide { // Commits fail while the member rejoins.
+	if m.step > preparing && k.Protocol != ServerSide { // Commits fail while the member rejoins.
 		return
 	}
 	for _, pool := range m.pools {

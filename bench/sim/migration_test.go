@@ -58,7 +58,7 @@ func TestMigrationsTakeLonger(t *testing.T) {
 		if len(s.config.Resizes) != 1 {
 			t.Skip("needs exactly one resize")
 		}
-		s.config.Stops, s.config.AssignorChanges = nil, nil
+		s.config.Stops = nil
 		resize := &s.config.Resizes[0]
 		var before *recorder
 		for _, resize.Migration = range []sim.Migration{sim.AtOnce, sim.NewTopic, sim.DrainFirst} {

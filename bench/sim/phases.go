@@ -15,24 +15,18 @@ type phase struct {
 	slot    []int32 // maps slot numbers of this phase to those of the final layout; nil if they are equal
 }
 
-// phases divides the run at every resize, rebalance and assignor change. The Kafka model uses them
+// phases divides the run at every resize and rebalance. The Kafka model uses them
 // only for validation, because its rebalances take time.
 func (c *Config) phases() ([]phase, error) {
-	if c.Kafka != nil { // Leave the state of the assignors untouched.
+	if c.Kafka != nil { // Leave the state of the assignor untouched.
 		plain := *c
-		plain.Kafka, plain.Assignor, plain.AssignorChanges = nil, nil, nil
-		for _, r := range c.AssignorChanges {
-			plain.AssignorChanges = append(plain.AssignorChanges, AssignorChange{At: r.At})
-		}
+		plain.Kafka, plain.Assignor = nil, nil
 		return plain.phases()
 	}
 	count := totalMembers(c.Layout, c.Members)
 	times := []int64{0}
 	for _, g := range c.Resizes {
 		times = append(times, g.At)
-	}
-	for _, r := range c.AssignorChanges {
-		times = append(times, r.At)
 	}
 	for _, s := range c.Stops {
 		if leave, back, away := s.absence(); away {
@@ -125,11 +119,6 @@ func (c *Config) layoutAt(t int64) partition.Layout {
 // the phase's layout l to those of the final layout.
 func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	owners := c.Assignor
-	for _, r := range c.AssignorChanges {
-		if r.At <= p.from {
-			owners = r.Assignor
-		}
-	}
 	if owners == nil {
 		owners = RoundRobin
 	}

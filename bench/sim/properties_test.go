@@ -53,9 +53,6 @@ func TestScaling(t *testing.T) {
 		for i := range c.Resizes {
 			c.Resizes[i].At *= k
 		}
-		for i := range c.AssignorChanges {
-			c.AssignorChanges[i].At *= k
-		}
 		for i := range s.batch.Time {
 			s.batch.Time[i] *= k
 		}
@@ -94,7 +91,7 @@ func TestServersDoNotIdle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawScenario(t)
 		c := &s.config
-		c.Speeds, c.Stops, c.Resizes, c.AssignorChanges = nil, nil, nil, nil
+		c.Speeds, c.Stops, c.Resizes = nil, nil, nil
 		for i, slot := range s.slots {
 			s.slots[i] = slot % int32(c.Layout.Slots())
 		}
@@ -137,7 +134,7 @@ func TestFasterIsNeverLater(t *testing.T) {
 		s := drawScenario(t)
 		s.config.Service = sim.Service{Rate: 1e6, Distribution: sim.Exponential}
 		s.config.Speeds, s.config.Stops = nil, nil
-		s.config.Resizes, s.config.Assignor, s.config.AssignorChanges = nil, nil, nil
+		s.config.Resizes, s.config.Assignor = nil, nil
 		for i, slot := range s.slots {
 			s.slots[i] = slot % int32(s.config.Layout.Slots())
 		}

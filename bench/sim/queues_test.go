@@ -18,7 +18,7 @@ import (
 func drawSteady(t *rapid.T, tenants int32) *scenario {
 	s := drawScenario(t)
 	c := &s.config
-	c.Resizes, c.AssignorChanges, s.last = nil, nil, c.Layout
+	c.Resizes, s.last = nil, c.Layout
 	for i := range c.Stops {
 		if c.Stops[i].Rebalance = false; c.Stops[i].To == 0 {
 			c.Stops[i].To = c.Stops[i].From + 500

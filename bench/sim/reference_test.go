@@ -101,9 +101,6 @@ func runReference(c sim.Config, last partition.Layout, records []*record) {
 	for _, g := range c.Resizes {
 		at(g.At, func() { layout = g.Layout; assign() })
 	}
-	for _, g := range c.AssignorChanges {
-		at(g.At, func() { owners = g.Assignor; assign() })
-	}
 	for _, s := range c.Speeds {
 		at(s.At, func() { r.changeSpeed(s.Member, func() { r.factors[s.Member] = s.Factor }) })
 	}

@@ -101,9 +101,6 @@ func drawChanges(t *rapid.T, c *sim.Config, members int) {
 	if rapid.Bool().Draw(t, "reversed owners") {
 		c.Assignor = reversed
 	}
-	if at := time.Draw(t, "assignor change"); at%2 == 0 {
-		c.AssignorChanges = []sim.AssignorChange{{At: at / 2, Assignor: sim.RoundRobin}, {At: at, Assignor: reversed}}
-	}
 }
 
 // reversed reverses the first topic's round-robin assignment if the slot count is even, so that

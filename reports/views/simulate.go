@@ -290,7 +290,7 @@ func (v simulation) changes() {
 			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds),
 				seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
 				count("partitions", c.Partitions).If(c.Partitions > 0),
-				count("consumers", c.Consumers).If(c.Consumers > 0), text("assignor", c.Assignor), count("backlog", c.Backlog),
+				count("consumers", c.Consumers).If(c.Consumers > 0), count("backlog", c.Backlog),
 				seconds("backlog time", c.BacklogSeconds), count("reordered", c.Reordered),
 				count("held back", c.Held).Verbose(), seconds("pause", c.PauseSeconds))
 		}

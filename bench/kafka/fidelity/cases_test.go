@@ -121,7 +121,6 @@ func readCase(t *testing.T, text, file string) *testCase {
 	}
 	in.Members = schedule(s, members)
 	for _, c := range s.Changes {
-		assert.Assert(t, c.Assignor == "", "%s: the runner cannot change the assignor", file)
 		if c.Partitions > 0 {
 			in.Growth = append(in.Growth, growth{int64(c.At), c.Partitions})
 		}

@@ -94,8 +94,6 @@ func (c *Comparison) unsupported() string {
 		return "fair queuing and consumer quotas are only simulated"
 	case c.variant.Migration.Mode() != sim.AtOnce:
 		return "migrations other than at-once are only simulated"
-	case c.config.AssignorChanges != nil:
-		return "changes of the assignor are only simulated"
 	case *c.Simulated.Evictions > 0:
 		return evicted
 	case c.Records == 0:

@@ -199,7 +199,6 @@ func TestSkipsWhatItCannotRun(t *testing.T) {
 		"fair queuing": {"strategies=[shared: {fair: true}]"},
 		"share groups": {"strategies=[share-group]"},
 		"migrations":   {"changes=[{at: 100ms, partitions: 6}]", "migrations=[drain-first]"},
-		"assignor":     {"changes=[{at: 100ms, assignor: round-robin}]"},
 		"the broker has": {"kafka={consumer: {group.protocol: consumer}, " +
 			"broker: {group.consumer.heartbeat.interval.ms: 7}}"},
 		"eviction": {"kafka.consumer={max.poll.interval.ms: 300, heartbeat.interval.ms: 50}",
