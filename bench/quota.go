@@ -41,7 +41,7 @@ func newProducerQuota(s strategy.Strategy, info strategy.StreamInfo, stats *quot
 	if !ok {
 		return nil, nil
 	}
-	a, err := policy.Admission(info)
+	a, err := policy.Admission()
 	if a == nil || err != nil {
 		return nil, err
 	}
@@ -180,11 +180,8 @@ func configureConsumers(c *sim.Config, s strategy.Strategy, info strategy.Stream
 	if !ok {
 		return nil
 	}
-	d, err := policy.Scheduling(info)
-	if err != nil {
-		return err
-	}
-	if c.Fair = d.FairQueue; c.Fair != nil && c.Fair.Quantum == 0 {
+	d := policy.Scheduling()
+	if c.Fair = d.FairQueue; c.Fair != nil {
 		quantum := c.Service.Mean()
 		if c.Service.PerByte {
 			quantum *= quantumBytes

@@ -26,8 +26,8 @@ var quotas = strings.NewReplacer(
   - shared
   - shared: {quota: {rate: 1e9/s}}
   - shared: {quota: {rate: 300/s, burst: 500ms}}
-  - shuffle-shard: {quota: {rate: 300/s, over: reject, overrides: [{top: 1, rate: 900/s}]}}
-  - dedicated: {top: 1, quota: {rate: 200kB/s, over: throttle, overrides: [{tenants: [tenant-3], rate: 10kB/s}]}}
+  - shuffle-shard: {quota: {rate: 300/s, over: reject}}
+  - dedicated: {top: 1, quota: {rate: 200kB/s}}
 `).Replace(small)
 
 // Every record must be admitted, rejected or held, and tenant counts must add up. A quota that no
@@ -193,10 +193,10 @@ func TestQuotaAtConsumers(t *testing.T) {
   - shared: {fair: true, quota: {rate: 1e9/s, at: consumers}}
   - shared: {fair: true, quota: {rate: 200/s, at: consumers}}
   - shared: {quota: {rate: 200/s, at: consumers}}
-  - shared: {quota: {rate: 200kB/s, at: consumers, over: throttle}}
+  - shared: {quota: {rate: 200kB/s, at: consumers}}
 `
 	results := run(t, read(t, text), bench.RunOptions{SkipVictims: true})
-	free, unreached, fair, waiting, throttled := results[0], results[1], results[2], results[3], results[4]
+	free, unreached, fair, waiting, inBytes := results[0], results[1], results[2], results[3], results[4]
 	for _, r := range results {
 		if r.Records != free.Records || r.ReorderedRecords != 0 {
 			t.Errorf("%s: %d records of %d, %d reordered", r.Label, r.Records, free.Records, r.ReorderedRecords)
@@ -205,7 +205,7 @@ func TestQuotaAtConsumers(t *testing.T) {
 	if *unreached.QuotaDelayed != 0 || *unreached.LatencyP50Seconds > *free.LatencyP50Seconds {
 		t.Errorf("%s", asJSON(t, unreached))
 	}
-	for _, r := range []*bench.Result{fair, waiting, throttled} {
+	for _, r := range []*bench.Result{fair, waiting, inBytes} {
 		if *r.QuotaDelayed+*r.QuotaHeld == 0 || *r.QuotaRejected != 0 || r.TenantDelays[0].Tenant != "tenant-0" {
 			t.Errorf("%s: %+v", r.Label, r.TenantDelays)
 		}
@@ -220,22 +220,6 @@ func TestQuotaAtConsumers(t *testing.T) {
 			results); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
-	}
-}
-
-// The default window must match Kafka's: 11 samples of 1 s.
-func TestThrottleWindow(t *testing.T) {
-	results := run(t, read(t, crowdedScenario[:strings.Index(crowdedScenario, "  - shared")]+`  - shared: {quota: {rate: 200/s, over: throttle}}
-  - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 11, sample: 1s}}}
-  - shared: {quota: {rate: 200/s, over: throttle, window: {samples: 3, sample: 500ms}}}
-`), bench.RunOptions{SkipVictims: true})
-	silent, same, shorter := results[0], results[1], results[2]
-	if *same.LatencyMaxSeconds != *silent.LatencyMaxSeconds || same.Records != silent.Records {
-		t.Errorf("maximum delay is %g s, but %g s with the default window",
-			*same.LatencyMaxSeconds, *silent.LatencyMaxSeconds)
-	}
-	if *shorter.LatencyMaxSeconds == *silent.LatencyMaxSeconds {
-		t.Errorf("maximum delay is %g s regardless of the window", *silent.LatencyMaxSeconds)
 	}
 }
 
@@ -291,7 +275,7 @@ consumers: {model: fifo, count: 2, service: {rate: 1000/s, distribution: exponen
 strategies:
   - shared
   - shared: {fair: true}
-  - dedicated: {top: 1, fair: true, weights: [{tenants: [tenant-2], weight: 3}]}
+  - dedicated: {top: 1, fair: true}
 `
 
 // With one tenant, fair queuing must be identical to FIFO.

@@ -42,7 +42,7 @@ func (t *trial) setFairness(r *Result) {
 
 // shares computes the max-min fair share of every named tenant that has traffic.
 func (t *trial) shares() (list []tenantShare) {
-	var demand, weights []float64
+	var demand []float64
 	for tenant, l := range t.tenants.Loads() {
 		work := l.Records
 		if t.config.Service.PerByte {
@@ -53,9 +53,6 @@ func (t *trial) shares() (list []tenantShare) {
 		}
 		done := float64(l.Records-l.Late) / float64(l.Records)
 		demand = append(demand, float64(work))
-		if fair := t.config.Fair; fair != nil && fair.Weight != nil {
-			weights = append(weights, float64(fair.Weight(int32(tenant))))
-		}
 		list = append(list,
 			tenantShare{tenant: tenant, demand: float64(work), processed: done * float64(work), slowdown: math.Inf(1)})
 	}
@@ -63,7 +60,7 @@ func (t *trial) shares() (list []tenantShare) {
 	for _, server := range t.sim.Servers() {
 		capacity += float64(server.Capacity) / t.config.Service.Mean()
 	}
-	for i, fairShare := range metrics.MaxMin(demand, weights, capacity) {
+	for i, fairShare := range metrics.MaxMin(demand, capacity) {
 		list[i].fairShare = fairShare
 	}
 	return list

@@ -4,7 +4,6 @@ import (
 	"math/bits"
 
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
@@ -154,28 +153,18 @@ func Jain(x []float64) float64 {
 	return sum * sum / (float64(len(x)) * squares)
 }
 
-// MaxMin returns the weighted max-min fair allocation of capacity. Small demands are met in full,
-// and the others share the remainder in proportion to their weights. Weights must be positive; nil
-// means equal weights.
-func MaxMin(demands, weights []float64, capacity float64) []float64 {
-	weight := func(i int) float64 {
-		if weights == nil {
-			return 1
-		}
-		return weights[i]
-	}
+// MaxMin returns the max-min fair allocation of capacity. Small demands are met in full, and the
+// others share the remainder equally.
+func MaxMin(demands []float64, capacity float64) []float64 {
 	order := make([]int, len(demands))
-	left := 0.0 // total weight of the demands not yet allocated
-	for i := range demands {
+	for i := range order {
 		order[i] = i
-		left += weight(i)
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(demands[a]/weight(a), demands[b]/weight(b)) })
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(demands[a], demands[b]) })
 	shares := make([]float64, len(demands))
-	for _, i := range order {
-		shares[i] = min(demands[i], capacity*weight(i)/left)
-		capacity = math.Max(capacity-shares[i], 0)
-		left -= weight(i)
+	for served, i := range order {
+		shares[i] = min(demands[i], capacity/float64(len(order)-served))
+		capacity = max(capacity-shares[i], 0)
 	}
 	return shares
 }

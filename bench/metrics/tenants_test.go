@@ -109,21 +109,19 @@ func TestJainProperties(t *testing.T) {
 
 func TestMaxMin(t *testing.T) {
 	for _, row := range []struct {
-		demands, weights []float64
-		capacity         float64
-		want             []float64
+		demands  []float64
+		capacity float64
+		want     []float64
 	}{
-		{[]float64{2, 2.6, 4, 5}, nil, 10, []float64{2, 2.6, 2.7, 2.7}},
-		{[]float64{100, 10, 10, 10, 10, 10}, nil, 60, []float64{10, 10, 10, 10, 10, 10}},
-		{[]float64{1000, 50, 50, 50}, nil, 200, []float64{50, 50, 50, 50}},
-		{[]float64{4, 2, 10, 4}, []float64{2.5, 4, .5, 1}, 16, []float64{4, 2, 6, 4}},
-		{[]float64{8, 8, 8}, []float64{1, 2, 3}, 12, []float64{2, 4, 6}},
-		{[]float64{1, 2}, nil, 9, []float64{1, 2}},
+		{[]float64{2, 2.6, 4, 5}, 10, []float64{2, 2.6, 2.7, 2.7}},
+		{[]float64{100, 10, 10, 10, 10, 10}, 60, []float64{10, 10, 10, 10, 10, 10}},
+		{[]float64{1000, 50, 50, 50}, 200, []float64{50, 50, 50, 50}},
+		{[]float64{1, 2}, 9, []float64{1, 2}},
 	} {
-		got := MaxMin(row.demands, row.weights, row.capacity)
+		got := MaxMin(row.demands, row.capacity)
 		for i, want := range row.want {
 			if math.Abs(got[i]-want) > 1e-9 {
-				t.Errorf("demands %v, weights %v, capacity %g: %v, want %v", row.demands, row.weights, row.capacity, got, row.want)
+				t.Errorf("demands %v, capacity %g: %v, want %v", row.demands, row.capacity, got, row.want)
 				break
 			}
 		}
@@ -131,14 +129,13 @@ func TestMaxMin(t *testing.T) {
 }
 
 // No allocation exceeds its demand, no capacity is wasted, and unmet demands have the largest
-// allocation per weight.
+// allocation.
 func TestMaxMinProperties(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		n := rapid.IntRange(1, 20).Draw(r, "n")
 		demands := rapid.SliceOfN(rapid.Float64Range(0, 100), n, n).Draw(r, "demands")
-		weights := rapid.SliceOfN(rapid.Float64Range(0.1, 10), n, n).Draw(r, "weights")
 		capacity := rapid.Float64Range(0, 1000).Draw(r, "capacity")
-		shares := MaxMin(demands, weights, capacity)
+		shares := MaxMin(demands, capacity)
 		given, wanted := 0.0, 0.0
 		for i, share := range shares {
 			given, wanted = given+share, wanted+demands[i]
@@ -146,9 +143,8 @@ func TestMaxMinProperties(t *testing.T) {
 				r.Fatalf("tenant %d: demand %g, allocation %g", i, demands[i], share)
 			}
 			for j, other := range shares {
-				if share < demands[i]-1e-6 && share/weights[i] < other/weights[j]-1e-6 {
-					r.Fatalf("%d gets %g of %g at weight %g, %d has %g at weight %g", i, share, demands[i], weights[i], j, other,
-						weights[j])
+				if share < demands[i]-1e-6 && share < other-1e-6 {
+					r.Fatalf("%d gets %g of %g, %d has %g", i, share, demands[i], j, other)
 				}
 			}
 		}

@@ -170,8 +170,6 @@ func TestScenarioErrors(t *testing.T) {
 		{"changes: [{at: 5m, partitions: 24}]", "migrations: [new-topic]", `migrations`, "migrations"},
 		{"- two-choices", "- shared: {quota: {rate: 5/s, at: consumers, over: reject}}",
 			`reject`, "strategies[3].shared.quota.over"},
-		{"- two-choices", "- shared: {quota: {rate: 5/s, window: {samples: 5}}}",
-			`window`, "strategies[3].shared.quota.window"},
 		{"name: black-friday", "name: ' '", `' '`, "name"},
 		{"name: black-friday", "", ``, "name"},
 		{"{key: user-8831, ", "{", `hot`, "workload.hot[0].key"},

@@ -82,7 +82,7 @@ func TestFairServers(t *testing.T) {
 		s := drawSteady(t, 4)
 		s.config.Speeds, s.config.Stops, s.config.ParallelPartitions = nil, nil, true
 		fair := fairqueue.Options{
-			Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"), Weight: func(tenant int32) int64 { return 1 + int64(tenant) },
+			Quantum: rapid.Int64Range(1, 300).Draw(t, "quantum"),
 		}
 		got, again := &recorder{}, &recorder{}
 		s.runFair(t, 1, &fair, got)

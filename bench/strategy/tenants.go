@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
+	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
 // TenantInfo describes the tenants of a stream. Its slices are indexed by tenant.
@@ -79,7 +80,7 @@ type Dedicated struct {
 
 // Rules lists the invalid combinations of fields.
 func (Dedicated) Rules() []config.Rule {
-	return append(slices.Concat(TenantSelection{}.Rules(), Sharing{}.Rules()),
+	return append(TenantSelection{}.Rules(),
 		config.Forbid("consumers !topics=true", "consumers", "separate consumer groups need separate topics",
 			"add topics: true"),
 	)
@@ -112,32 +113,10 @@ type Tiered struct {
 	Sharing
 }
 
-// Check implements config.Checker.
-func (t *Tiered) Check() (string, *config.Problem) {
-	for i, tier := range t.Tiers {
-		if tier.Topic != "" &&
-			slices.ContainsFunc(t.Tiers[:i], func(before Tier) bool { return before.Topic == tier.Topic }) {
-			return config.Item("tiers", i) + ".topic", config.Problemf("use another topic or merge the tiers",
-				"another tier already uses %s", config.Quote(tier.Topic))
-		}
-	}
-	return "", nil
-}
-
 // A Tier is a group of tenants that share reserved partitions.
 type Tier struct {
 	TenantSelection
-	Partitions int    `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions for the whole tier."`
-	Topic      string `json:"topic,omitempty" help:"Separate topic for the tier. Default: the last partitions of the main topic."`
-	Consumers  int    `json:"consumers,omitempty" jsonschema:"minimum=1,example=2" help:"Size of a separate consumer group for that topic. Default: use the main group."`
-}
-
-// Rules lists the invalid combinations of fields.
-func (Tier) Rules() []config.Rule {
-	return append(TenantSelection{}.Rules(),
-		config.Forbid("consumers !topic", "consumers", "a separate consumer group needs a separate topic",
-			"add topic: NAME"),
-	)
+	Partitions int `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions for the whole tier."`
 }
 
 // Builder implements Strategy.
@@ -154,7 +133,7 @@ func (t *Tiered) Builder(info StreamInfo) (partition.Builder, error) {
 		for _, tenant := range selected {
 			s.Of[tenant] = int32(i)
 		}
-		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: tier.Partitions, Topic: tier.Topic, Consumers: tier.Consumers})
+		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: tier.Partitions})
 	}
 	return t.wrap(info, s.Builder)
 }
@@ -187,17 +166,9 @@ func (s *Shared) Builder(info StreamInfo) (partition.Builder, error) {
 
 // Sharing holds the options that all tenant strategies support.
 type Sharing struct {
-	Salted  *Salted        `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
-	Quota   *TenantQuota   `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
-	Fair    bool           `json:"fair,omitempty" help:"Consumers serve tenants by deficit round-robin with unlimited read-ahead, instead of in arrival order."`
-	Weights []TenantWeight `json:"weights,omitempty" jsonschema:"minItems=1" help:"Tenant weights for fair queuing. Default 1."`
-}
-
-// Rules lists the invalid combinations of fields.
-func (Sharing) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("weights !fair=true", "weights", "applies only to fair queuing", "add fair: true"),
-	}
+	Salted *Salted      `json:"salted,omitempty" help:"Salt hot keys within their tenant's partitions."`
+	Quota  *TenantQuota `json:"quota,omitempty" help:"Per-tenant rate limit. Default: unlimited."`
+	Fair   bool         `json:"fair,omitempty" help:"Consumers serve tenants by deficit round-robin with unlimited read-ahead, instead of in arrival order."`
 }
 
 // wrap builds a tenant router around the client's partitioner, which it first salts if s.Salted is set.
@@ -213,22 +184,22 @@ func (s Sharing) wrap(info StreamInfo, wrap func(partition.Builder) partition.Bu
 }
 
 // Admission implements TenantPolicy.
-func (s Sharing) Admission(info StreamInfo) (*Admission, error) {
+func (s Sharing) Admission() (*Admission, error) {
 	if s.Quota == nil || s.Quota.At == atConsumers {
 		return nil, nil
 	}
-	return s.Quota.admission(info.Tenants)
+	return s.Quota.admission()
 }
 
 // Scheduling implements TenantPolicy.
-func (s Sharing) Scheduling(info StreamInfo) (d Scheduling, err error) {
+func (s Sharing) Scheduling() (d Scheduling) {
 	if s.Quota != nil && s.Quota.At == atConsumers {
-		d.Quota = func() (*Admission, error) { return s.Quota.admission(info.Tenants) }
+		d.Quota = s.Quota.admission
 	}
 	if s.Fair {
-		d.FairQueue, err = fairQueueOptions(info.Tenants, s.Weights)
+		d.FairQueue = new(fairqueue.Options)
 	}
-	return d, err
+	return d
 }
 
 // RoutesKeys reports whether the named built-in strategy only places keys, and so suits any

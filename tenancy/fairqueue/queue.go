@@ -10,15 +10,13 @@ package fairqueue
 
 // Options configures a [Queue].
 type Options struct {
-	// Quantum is the cost budget per turn for a tenant of weight 1. It must be positive. A record
+	// Quantum is the cost budget of a tenant per turn. It must be positive. A record
 	// that costs more may wait several turns.
 	Quantum int64
-	// Weight returns a positive multiplier for a tenant's quantum. The default is 1.
-	Weight func(tenant int32) int64
 }
 
 // A Queue implements deficit round robin (Shreedhar and Varghese, 1995). Tenants take turns, and
-// unused budget carries over to the next turn. Backlogged tenants of equal weight receive equal
+// unused budget carries over to the next turn. Backlogged tenants receive equal
 // service, to within one quantum plus the largest cost.
 //
 // Each tenant's records stay in order. Push and Pop take constant time if no cost exceeds the
@@ -32,8 +30,6 @@ type Queue[T any] struct {
 
 // A tenantQueue holds one tenant's pending records. Non-empty queues form a circular list.
 type tenantQueue[T any] struct {
-	tenant     int32
-	quantum    int64
 	deficit    int64 // remaining budget
 	credited   bool  // whether this turn's quantum has been added
 	items      []item[T]
@@ -59,10 +55,7 @@ func (q *Queue[T]) Len() int { return q.len }
 func (q *Queue[T]) Push(tenant int32, cost int64, value T) {
 	l := q.tenants[tenant]
 	if l == nil {
-		l = &tenantQueue[T]{tenant: tenant, quantum: q.options.Quantum}
-		if q.options.Weight != nil {
-			l.quantum *= q.options.Weight(tenant)
-		}
+		l = new(tenantQueue[T])
 		q.tenants[tenant] = l
 	}
 	if len(l.items) == 0 {
@@ -92,7 +85,7 @@ func (q *Queue[T]) Pop() (value T, ok bool) {
 		l := q.turn
 		if !l.credited {
 			l.credited = true
-			l.deficit += l.quantum
+			l.deficit += q.options.Quantum
 		}
 		if next := &l.items[l.taken]; next.cost <= l.deficit {
 			l.deficit -= next.cost

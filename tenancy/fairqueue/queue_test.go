@@ -38,8 +38,7 @@ func TestFair(t *testing.T) {
 		const most = 100 // largest cost
 		tenants := rapid.IntRange(1, 6).Draw(r, "tenants")
 		quantum := rapid.Int64Range(1, 3*most).Draw(r, "quantum")
-		weights := rapid.SliceOfN(rapid.Int64Range(1, 5), tenants, tenants).Draw(r, "weights")
-		q := fairqueue.New[record](fairqueue.Options{Quantum: quantum, Weight: func(t int32) int64 { return weights[t] }})
+		q := fairqueue.New[record](fairqueue.Options{Quantum: quantum})
 		waiting := make([]int, tenants)
 		for i := range rapid.IntRange(1, 300).Draw(r, "records") {
 			tenant := rapid.Int32Range(0, int32(tenants-1)).Draw(r, "tenant")
@@ -62,10 +61,10 @@ func TestFair(t *testing.T) {
 			for a := range served {
 				for b := range served {
 					// Two tenants may differ by one round plus their unused budgets.
-					rounds := func(t int) float64 { return served[t] / float64(quantum*weights[t]) }
-					slack := 1 + float64(most)/float64(quantum*weights[a]) + float64(most)/float64(quantum*weights[b])
+					rounds := func(t int) float64 { return served[t] / float64(quantum) }
+					slack := 1 + 2*float64(most)/float64(quantum)
 					if rounds(a) > rounds(b)+slack {
-						r.Fatalf("served %v with weights %v and a quantum of %d", served, weights, quantum)
+						r.Fatalf("served %v with a quantum of %d", served, quantum)
 					}
 				}
 			}
