@@ -50,8 +50,6 @@ func TestDetectionValidation(t *testing.T) {
 	for parameters, want := range map[string]string{
 		"top: 3, detect: online":                    "detect: online detection needs a threshold",
 		"above: 300/s, window: 6s":                  "window: applies only to online",
-		"above: 300/s, cool: 50 %":                  "cool: applies only to online",
-		"above: 300/s, detect: online, cool: 120 %": `cool: "120 %"`,
 		"above: 300/s, detect: offline":             `"offline"`,
 		"above: 0/s, detect: online":                "every key is above 0/s",
 		"above: 300/s, detect: online, window: 0s":  "window",

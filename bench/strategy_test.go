@@ -48,7 +48,7 @@ strategies: [%s]
 		}
 	}
 	for _, row := range []struct{ label, text string }{
-		{"sticky(until=batch, batch=2KiB, linger=5ms)", "{sticky: {until: batch, batch: 2KiB, linger: 5ms}}"},
+		{"threads(count=2, buffer=50)", "{threads: {count: 2, buffer: 50}}"},
 		{"round-robin", "round-robin"},
 	} {
 		if r := run(t, read(t, fmt.Sprintf(form, row.text)), bench.RunOptions{})[0]; r.Label != row.label ||

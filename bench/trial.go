@@ -78,7 +78,7 @@ func newTrial(s *scenario.Scenario, spec trialSpec, stream *sharedStream, seed u
 	fail := func(err error) error {
 		return fmt.Errorf("strategy %s with %d partitions: %w", spec.FullLabel(), spec.partitions, err)
 	}
-	unkeyed := s.Producer().Apply(partition.DefaultUnkeyed(s.Client))
+	unkeyed := s.Unkeyed()
 	unkeyed.Seed = seed
 	duration := stream.Duration()
 	t.config = s.SimConfig(spec.partitions, seed, spec.timing, duration)

@@ -15,8 +15,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -155,11 +155,6 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 	if len(ignored) > 0 {
 		s.inputs.warnings = append(s.inputs.warnings, "Not simulated, and therefore ignored: "+strings.Join(ignored, ", ")+".")
 	}
-	if p := s.Topic.Producer; p != nil && p.Linger != nil && k.isSet("producer.linger.ms") {
-		return "topic.producer.linger", config.Problemf("remove one", "kafka.producer.linger.ms sets the same value")
-	} else if p != nil && p.Batch != nil && k.isSet("producer.batch.size") {
-		return "topic.producer.batch", config.Problemf("remove one", "kafka.producer.batch.size sets the same value")
-	}
 	if path, problem := s.resolveAssignor(); problem != nil {
 		return path, problem
 	}
@@ -277,20 +272,19 @@ func (a Assignor) protocol() sim.Protocol {
 	return sim.Eager
 }
 
-// Producer returns the batching settings of topic.producer and kafka.producer.
-func (s *Scenario) Producer() (p strategy.ProducerSpec) {
-	if s.Topic.Producer != nil {
-		p = *s.Topic.Producer
+// Unkeyed returns the client's placement of records without a key, with the batching of kafka.producer.
+func (s *Scenario) Unkeyed() partition.Unkeyed {
+	u, k := partition.DefaultUnkeyed(s.Client), &s.Kafka
+	if s.Consumers.Model == FIFO {
+		return u
 	}
-	if k := &s.Kafka; s.Consumers.Model != FIFO {
-		if k.isSet("producer.linger.ms") {
-			p.Linger = new(units.Duration(k.duration("producer.linger.ms")))
-		}
-		if k.isSet("producer.batch.size") {
-			p.Batch = new(units.Size(k.number("producer.batch.size")))
-		}
+	if k.isSet("producer.linger.ms") {
+		u.Linger = time.Duration(k.duration("producer.linger.ms"))
 	}
-	return p
+	if k.isSet("producer.batch.size") {
+		u.BatchBytes = int(k.number("producer.batch.size"))
+	}
+	return u
 }
 
 // kafkaConfig returns the settings of the Kafka model, or nil for the FIFO model.
@@ -320,13 +314,6 @@ func (s *Scenario) kafkaConfig(timing sim.Timing) *sim.Kafka {
 	}
 	if k.text("consumer.enable.auto.commit") == "true" {
 		c.CommitInterval = k.duration("consumer.auto.commit.interval.ms")
-	}
-	p := s.Producer()
-	if p.Linger != nil {
-		c.Linger = int64(*p.Linger)
-	}
-	if p.Batch != nil {
-		c.BatchBytes = int64(*p.Batch)
 	}
 	return c
 }

@@ -26,7 +26,7 @@ kafka:
 	k := s.SimConfig(1, 0, 0, 1).Kafka
 	assert.DeepEqual(t, []any{k.Linger, k.MaxPollRecords, k.FetchMinBytes, k.ResetLatest, k.CommitInterval, k.Delay},
 		[]any{int64(20e6), int64(9), int64(2000), false, int64(0), int64(7e6)})
-	assert.Equal(t, s.Producer().Linger.String(), "20ms")
+	assert.Equal(t, s.Unkeyed().Linger.String(), "20ms")
 	assert.DeepEqual(t, s.InputWarnings(), []string{"Not simulated, and therefore ignored: kafka.producer.sasl.jaas.config."})
 	saved, err := json.Marshal(s)
 	assert.NilError(t, err)

@@ -112,10 +112,9 @@ type ReplaySpec struct {
 
 // A TopicSpec describes the topic and its producer client.
 type TopicSpec struct {
-	Partitions  []int                  `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" help:"Partition counts to compare. Default [12]."`
-	Client      ClientName             `json:"client,omitempty" help:"Producer client preset. Default java."`
-	KeyEncoding string                 `json:"keyEncoding,omitempty" help:"Key serialisation. Default raw."`
-	Producer    *strategy.ProducerSpec `json:"producer,omitempty" help:"Batching settings, which affect records without a key. Default: the client's."`
+	Partitions  []int      `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" help:"Partition counts to compare. Default [12]."`
+	Client      ClientName `json:"client,omitempty" help:"Producer client preset. Default java."`
+	KeyEncoding string     `json:"keyEncoding,omitempty" help:"Key serialisation. Default raw."`
 }
 
 // Consumers describes a consumer group.

@@ -277,10 +277,10 @@ const everything = `{"name": "x", "question": "?", "seed": 3, "workload": {"dura
 "arrivals": {"bursts": {"onShare": 0.5, "period": "2s"}}, "users": {"count": 10, "distribution": "zipf:1"},
 "tenants": {"count": 2}, "groups": {"count": 2, "name": "g"}, "key": "session", "order": "user", "sessions": {"records": 3},
 "hot": [{"key": "user-1", "rate": "5/s", "from": "1s"}], "producers": 2, "sizes": {"uniform": {"min": "1B", "max": "2KiB"}}, "nullShare": "10 %", "warmup": "1s"},
-"topic": {"partitions": [3, 4], "client": "java", "keyEncoding": "raw", "producer": {"sticky": "batch", "batch": "16KiB", "linger": "5ms"}},
+"topic": {"partitions": [3, 4], "client": "java", "keyEncoding": "raw"},
 "consumers": {"count": 3, "parallelPartitions": true, "assignor": "range", "service": {"rate": "2MB/s", "distribution": "exponential"},
 "changes": [{"at": "1s", "consumer": 1, "speed": 0.5, "until": "2s"}, {"at": "3s", "consumer": 0, "stop": true, "sessionTimeout": "1s"}]},
-"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, {"sticky": {"until": "bytes"}}],
+"strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, "sticky"],
 "changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
 
 // The schema and decoder must both accept variables. No field name may be a YAML 1.1 boolean.

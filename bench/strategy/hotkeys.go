@@ -26,7 +26,6 @@ type HotSelection struct {
 
 	Detect HotDetection    `json:"detect,omitempty" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
 	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" help:"Window for online detection. Default 10s."`
-	Cool   *units.Share    `json:"cool,omitempty" jsonschema:"exclusiveMinimum=0,example=80%" help:"A key stops being hot below this fraction of the threshold. Default 80%."`
 }
 
 // HotDetection selects whether hot keys are known in advance or detected by producers.
@@ -49,7 +48,6 @@ func (HotSelection) Rules() []config.Rule {
 		config.Forbid("above keys", "", "above cannot be combined with keys", "remove one"),
 		config.Forbid("top keys", "", "top cannot be combined with keys", "remove one"),
 		config.Forbid("window !detect=online", "window", "applies only to online detection", "add detect: online"),
-		config.Forbid("cool !detect=online", "cool", "applies only to online detection", "add detect: online"),
 		config.Forbid("detect=online top", "detect", "online detection needs a threshold",
 			"replace top with above: 500/s"),
 		config.Forbid("detect=online keys", "detect", "online detection needs a threshold",
@@ -105,9 +103,6 @@ func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 	t := hotkeys.Threshold{Share: above.Share, Window: int64(defaultWindow)}
 	if h.Window != nil {
 		t.Window = int64(*h.Window)
-	}
-	if h.Cool != nil {
-		t.CoolRatio = float64(*h.Cool)
 	}
 	upper := 10 / t.Share
 	if above.Share == 0 {

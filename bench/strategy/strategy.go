@@ -6,9 +6,6 @@
 package strategy
 
 import (
-	"time"
-
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -86,46 +83,10 @@ func (*RoundRobin) Builder(StreamInfo) (partition.Builder, error) {
 	return partition.NewRoundRobin(), nil
 }
 
-// Sticky ignores keys and fills one batch at a time. Its fields override topic.producer.
-type Sticky struct {
-	Until  StickyUntil     `json:"until,omitempty" help:"Switch partitions after batch.size bytes (KIP-794) or after each batch (KIP-480)."`
-	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"Overrides topic.producer.batch."`
-	Linger *units.Duration `json:"linger,omitempty" help:"Overrides topic.producer.linger."`
-}
+// Sticky ignores keys and fills one batch at a time.
+type Sticky struct{}
 
 // Builder implements Strategy.
-func (s *Sticky) Builder(info StreamInfo) (partition.Builder, error) {
-	return partition.NewSticky(ProducerSpec{Sticky: s.Until, Batch: s.Batch, Linger: s.Linger}.Apply(info.Unkeyed)), nil
+func (*Sticky) Builder(s StreamInfo) (partition.Builder, error) {
+	return partition.NewSticky(s.Unkeyed), nil
 }
-
-// Apply returns a copy of u in which the fields that are set in p are overridden.
-func (p ProducerSpec) Apply(u partition.Unkeyed) partition.Unkeyed {
-	switch p.Sticky {
-	case StickyUntil(partition.UntilBatch.String()):
-		u.Until = partition.UntilBatch
-	case StickyUntil(partition.UntilBytes.String()):
-		u.Until = partition.UntilBytes
-	}
-	if p.Batch != nil {
-		u.BatchBytes = int(*p.Batch)
-	}
-	if p.Linger != nil {
-		u.Linger = time.Duration(*p.Linger)
-	}
-	return u
-}
-
-// A ProducerSpec holds a producer's batching settings.
-type ProducerSpec struct {
-	Sticky StickyUntil     `json:"sticky,omitempty" help:"Switch partitions after batch.size bytes (KIP-794) or after each batch (KIP-480)."`
-	Batch  *units.Size     `json:"batch,omitempty" positive:"true" jsonschema:"maximum=2147483647,example=16KiB" help:"The producer's batch.size."`
-	Linger *units.Duration `json:"linger,omitempty" help:"The producer's linger.ms."`
-}
-
-// Names implements config.Enum.
-func (StickyUntil) Names() []string {
-	return []string{partition.UntilBytes.String(), partition.UntilBatch.String()}
-}
-
-// StickyUntil selects when a sticky producer switches partitions: "bytes" or "batch".
-type StickyUntil string

@@ -38,16 +38,13 @@ func (Always) Hot(uint64, int, int64) bool { return true }
 
 // Threshold detects keys whose rate or share exceeds a limit in a [Sliding] window. It uses
 // hysteresis: a key becomes hot when the lower bound of its count exceeds the limit, and cold when
-// the upper bound falls below CoolRatio times the limit.
+// the upper bound falls below 80% of the limit.
 //
 // Apart from counting error, a key at r > 1 times the limit is detected within Window/r.
 type Threshold struct {
 	// Rate is the limit in records/s per producer. Share is the limit as a fraction of the
 	// producer's records, in (0, 1). Set exactly one.
 	Rate, Share float64
-	// CoolRatio is the fraction of the limit below which a hot key becomes cold. The default is
-	// 0.8.
-	CoolRatio float64
 	// Window is the window length in ns, at least 2.
 	Window int64
 	// Counters is the sketch size per producer and half window; see [NewSpaceSaving]. It defaults
@@ -65,7 +62,8 @@ type Transition struct {
 	Hot    bool
 }
 
-const defaultCoolRatio = 0.8
+// coolRatio is the fraction of the limit below which a hot key becomes cold.
+const coolRatio = 0.8
 
 // Check implements [Online].
 func (t Threshold) Check() error {
@@ -76,8 +74,6 @@ func (t Threshold) Check() error {
 		return fmt.Errorf("hot keys: share %v must be above 0 and below 1", t.Share)
 	case t.Share == 0 && !(t.Rate > 0) || math.IsInf(t.Rate, 1):
 		return fmt.Errorf("hot keys: rate %v must be above 0", t.Rate)
-	case !(t.CoolRatio >= 0 && t.CoolRatio <= 1):
-		return fmt.Errorf("hot keys: cool ratio %v must be from 0 to 1", t.CoolRatio)
 	case t.Window < 2:
 		return fmt.Errorf("hot keys: window of %d ns: must be 2 or more", t.Window)
 	case t.counters() < 1 || t.counters() > MaxCounters:
@@ -95,17 +91,13 @@ func (t Threshold) counters() int {
 
 // Detector implements [Online].
 func (t Threshold) Detector() Detector {
-	d := &thresholdDetector{Threshold: t, cool: t.CoolRatio}
-	if t.CoolRatio == 0 {
-		d.cool = defaultCoolRatio
-	}
+	d := &thresholdDetector{Threshold: t}
 	d.Counters = t.counters()
 	return d
 }
 
 type thresholdDetector struct {
 	Threshold
-	cool      float64
 	producers []producerState
 	keys      []uint64
 }
@@ -142,7 +134,7 @@ func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
 		d.notify(Transition{key, source, now, true})
 		return true
 	}
-	if known && float64(e.Count) < d.cool*limit {
+	if known && float64(e.Count) < coolRatio*limit {
 		d.markCold(w, Transition{key, source, now, false})
 		return false
 	}
@@ -176,7 +168,7 @@ func (d *thresholdDetector) expire(w *producerState, source int, now int64) {
 	slices.Sort(d.keys)
 	limit, known := d.limit(w, now)
 	for _, key := range d.keys {
-		if e := w.sketch.Estimate(key); known && float64(e.Count) < d.cool*limit {
+		if e := w.sketch.Estimate(key); known && float64(e.Count) < coolRatio*limit {
 			d.markCold(w, Transition{key, source, now, false})
 		}
 	}

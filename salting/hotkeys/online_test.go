@@ -1,7 +1,6 @@
 package hotkeys_test
 
 import (
-	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -83,19 +82,14 @@ func TestIdleKeysBecomeCold(t *testing.T) {
 // A key must keep its state while its rate stays between the two thresholds.
 func TestHysteresisNeverFlaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		h := hotkeys.Threshold{
-			Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: rapid.SampledFrom([]float64{0, .5, .8}).Draw(t, "cool"),
-		}
-		cool := h.CoolRatio
-		if cool == 0 {
-			cool = .8
-		}
+		const cool = .8
+		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4}
 		transitions := 0
 		h.OnTransition = func(s hotkeys.Transition) { transitions++ }
 		d := h.Detector()
 		now := int64(0)
 		// The margin allows for one record more or fewer per half window.
-		slowest, fastest := int64(second/(100*cool+2)), int64(second/(100-2))
+		slowest, fastest := int64(second/int64(100*cool+2)), int64(second/(100-2))
 		steps := func(n int) {
 			for range n {
 				now += rapid.Int64Range(fastest, slowest).Draw(t, "gap")
@@ -118,25 +112,6 @@ func TestHysteresisNeverFlaps(t *testing.T) {
 			t.Fatalf("a hot key in the band switched %d times", transitions-1)
 		}
 	})
-}
-
-// Without hysteresis, a rate near the threshold causes many transitions.
-func TestOneThresholdFlaps(t *testing.T) {
-	transitions := map[float64]int{}
-	for _, cool := range []float64{.8, 1} {
-		const seed = 5
-		random := rand.New(rand.NewPCG(seed, 0))
-		h := hotkeys.Threshold{Rate: 100, Window: 2 * second, Counters: 4, CoolRatio: cool}
-		h.OnTransition = func(hotkeys.Transition) { transitions[cool]++ }
-		d, now := h.Detector(), int64(0)
-		for range 50_000 {
-			now += int64(random.ExpFloat64() * second / 100)
-			d.Hot(7, 0, now)
-		}
-	}
-	if transitions[1] < 10*transitions[.8] || transitions[1] < 50 {
-		t.Errorf("transitions by cool ratio: %v", transitions)
-	}
 }
 
 // A key must be hot if its count exceeds the threshold plus the sketch error, and cold below the
@@ -190,7 +165,6 @@ func TestThresholdErrors(t *testing.T) {
 		"not both":        func(h *hotkeys.Threshold) { h.Share = .1 },
 		"share 1 must be": func(h *hotkeys.Threshold) { h.Rate, h.Share = 0, 1 },
 		"rate 0 must be":  func(h *hotkeys.Threshold) { h.Rate = 0 },
-		"cool ratio 2":    func(h *hotkeys.Threshold) { h.CoolRatio = 2 },
 		"window of 1 ns":  func(h *hotkeys.Threshold) { h.Window = 1 },
 		"0 counters":      func(h *hotkeys.Threshold) { h.Counters = 0 },
 	} {
