@@ -23,7 +23,7 @@ type Entries interface {
 	SetEntry(name, value string) error
 }
 
-// A Checker is a struct with constraints that its schema cannot express. Check runs after schema validation. It
+// A Checker is a struct with constraints that its tags cannot express. Check runs if all fields are valid. It
 // returns the invalid field ("" for the whole struct) and its problem, which is nil if the struct is valid.
 type Checker interface {
 	Check() (field string, problem *Problem)
@@ -116,11 +116,10 @@ func fieldsOf(t reflect.Type) (fields []structField) {
 
 // exampleFix suggests the example from the field's jsonschema tag, if it has one.
 func (f structField) exampleFix() string {
-	_, example, found := strings.Cut(f.Tag.Get("jsonschema"), "example=")
+	example, found := f.keywords()["example"]
 	if !found {
 		return ""
 	}
-	example, _, _ = strings.Cut(example, ",")
 	if f.Type.Kind() == reflect.Slice {
 		example = "[" + example + "]"
 	}
@@ -139,8 +138,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	if n.Kind != Map {
 		return d.errorAtNode(n, path, n.describe()+" is not a mapping", fieldsFix(v.Type()))
 	}
-	fields, names, schema := fieldsOf(v.Type()), fieldNames(v.Type()), validatorFor(v.Type())
-	values := map[string]any{}
+	fields, names := fieldsOf(v.Type()), fieldNames(v.Type())
 	var errs Errors
 	unknown := false
 	for _, entry := range n.Fields {
@@ -153,8 +151,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 		f, path := fields[i], Join(path, entry.Name)
 		err := d.decode(entry.Value, path, v.FieldByIndex(f.Index))
 		if err == nil {
-			values[f.name] = instance(entry.Value, v.FieldByIndex(f.Index))
-			err = d.validateField(entry.Value, path, f, schema.Properties[f.name], values[f.name])
+			err = d.validate(entry.Value, path, f, v.FieldByIndex(f.Index))
 		}
 		errs.Add(err)
 	}
@@ -167,7 +164,12 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	if len(errs) > 0 {
 		return errs.Err()
 	}
-	return d.validateStruct(path, v, values)
+	if c, ok := v.Addr().Interface().(Checker); ok {
+		if field, problem := c.Check(); problem != nil {
+			return d.ErrorAt(Join(path, field), problem.Text, problem.Fix)
+		}
+	}
+	return nil
 }
 
 func (d *Document) entries(n *Node, path string, to Entries) error {

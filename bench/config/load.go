@@ -8,8 +8,7 @@
 // and unknown fields are errors. Types customise decoding by implementing
 // [encoding.TextUnmarshaler], [Choice], [Enum], [Entries] or [Checker].
 //
-// Each struct is validated against a JSON schema that is generated from its [Rule] list and
-// these field tags:
+// These field tags constrain values, and also go into the [Schema] for editors:
 //
 //	jsonschema:"minimum=1,maximum=9,example=3"   ranges, lengths and an example for errors
 //	positive:"true"                              a value with a unit must not be zero

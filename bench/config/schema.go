@@ -5,60 +5,16 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Rule forbids a combination of fields. A struct declares its rules with the method
-// Rules() []Rule. They become part of the struct's JSON schema.
-type Rule struct {
-	// When lists conditions, separated by spaces, that must not all hold. The condition "a" means
-	// that field a is set, "a=x" means that it equals x, and a leading "!" negates either.
-	When    string
-	Field   string // where to report the error; empty for the struct itself
-	Problem string
-	Fix     string
-}
-
-// Forbid returns a Rule that reports problem and fix at field if all the conditions in when hold.
-func Forbid(when, field, problem, fix string) Rule { return Rule{when, field, problem, fix} }
-
-func (r Rule) schema() *jsonschema.Schema {
-	all := new(jsonschema.Schema)
-	for _, condition := range strings.Fields(r.When) {
-		condition, negated := strings.CutPrefix(condition, "!")
-		name, value, hasValue := strings.Cut(condition, "=")
-		s := &jsonschema.Schema{Required: []string{name}}
-		if hasValue {
-			equals := &jsonschema.Schema{Const: value}
-			if value == "true" {
-				equals.Const = true
-			}
-			s.Properties = jsonschema.NewProperties()
-			s.Properties.Set(name, equals)
-		}
-		if negated {
-			s = &jsonschema.Schema{Not: s}
-		}
-		all.AllOf = append(all.AllOf, s)
-	}
-	return &jsonschema.Schema{Not: all, Description: r.Problem}
-}
-
-func rulesOf(t reflect.Type) []Rule {
-	if r, ok := reflect.New(t).Interface().(interface{ Rules() []Rule }); ok {
-		return r.Rules()
-	}
-	return nil
-}
-
 // Schema returns the JSON schema of the struct T for use in editors.
 // It accepts a $VARIABLE in place of any scalar; see [Variables].
 func Schema[T any]() *jsonschema.Schema {
-	s := generateSchema(reflect.TypeFor[T](), true)
+	s := generateSchema(reflect.TypeFor[T]())
 	s.Version = jsonschema.Version
 	allowStrings(s)
 	return s
@@ -74,15 +30,11 @@ var unitPatterns = map[reflect.Type]string{
 }
 
 // generateSchema returns the schema of a type. It describes values with units as plain numbers.
-// Unless deep is set, the schema does not constrain nested structs and choices.
-func generateSchema(root reflect.Type, deep bool) *jsonschema.Schema {
+func generateSchema(root reflect.Type) *jsonschema.Schema {
 	reflector := jsonschema.Reflector{DoNotReference: true, Anonymous: true}
 	reflector.Mapper = func(t reflect.Type) *jsonschema.Schema {
 		if pattern, ok := unitPatterns[t]; ok {
 			return &jsonschema.Schema{Type: "number", Pattern: pattern}
-		}
-		if !deep && t != root && t.Kind() == reflect.Struct {
-			return new(jsonschema.Schema)
 		}
 		switch v := reflect.New(t).Interface().(type) {
 		case interface{ JSONSchema() *jsonschema.Schema }:
@@ -93,7 +45,7 @@ func generateSchema(root reflect.Type, deep bool) *jsonschema.Schema {
 			return EnumSchema(v.Names())
 		}
 		if t != root && t.Kind() == reflect.Struct {
-			return generateSchema(t, deep)
+			return generateSchema(t)
 		}
 		return nil
 	}
@@ -108,9 +60,6 @@ func generateSchema(root reflect.Type, deep bool) *jsonschema.Schema {
 		if f.Tag.Get("positive") == "true" {
 			property.ExclusiveMinimum = "0"
 		}
-	}
-	for _, r := range rulesOf(root) {
-		s.AllOf = append(s.AllOf, r.schema())
 	}
 	return s
 }
@@ -128,7 +77,7 @@ func choiceSchema(c Choice) *jsonschema.Schema {
 	s := new(jsonschema.Schema)
 	var bare []string // options that can be written without parameters
 	for _, name := range c.Names() {
-		parameters := generateSchema(reflect.TypeOf(c.Choose(name)).Elem(), true)
+		parameters := generateSchema(reflect.TypeOf(c.Choose(name)).Elem())
 		if parameters.Properties != nil && len(parameters.Required) == 0 {
 			bare = append(bare, name)
 		}

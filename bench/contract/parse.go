@@ -34,16 +34,16 @@ type contractFile struct {
 	AllowedClientNames []string `json:"allowedClients,omitempty"`
 }
 
-func (contractFile) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("maxReorderedShare !scenario", RuleMaxReorderedShare, "needs a scenario", "add scenario: FILE"),
-		config.Forbid("scenario !maxReorderedShare", "scenario", "needs a limit", "add maxReorderedShare: 0.1%"),
-		config.Forbid("strategy !scenario", "strategy", "needs a scenario", "add scenario: FILE"),
-	}
-}
-
 // Check implements config.Checker. It also resolves the client and encoding names.
 func (f *contractFile) Check() (string, *config.Problem) {
+	switch {
+	case f.MaxReorderedShare != nil && f.Scenario == "":
+		return RuleMaxReorderedShare, config.Problemf("add scenario: FILE", "needs a scenario")
+	case f.MaxReorderedShare == nil && f.Scenario != "":
+		return "scenario", config.Problemf("add maxReorderedShare: 0.1%", "needs a limit")
+	case f.Strategy != "" && f.Scenario == "":
+		return "strategy", config.Problemf("add scenario: FILE", "needs a scenario")
+	}
 	var err error
 	if f.Client, err = partition.Lookup(f.ClientName); err != nil {
 		return clientField, config.Problemf("", "%v", err)

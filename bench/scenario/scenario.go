@@ -69,12 +69,15 @@ type Workload struct {
 	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency metrics."`
 }
 
-// Rules lists the invalid combinations of fields.
-func (Workload) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("!replay !duration", "duration", "is missing", "use a value such as 10m"),
-		config.Forbid("!replay !rate", "rate", "is missing", "use a value such as 50000/s"),
+// Check implements config.Checker.
+func (w *Workload) Check() (string, *config.Problem) {
+	switch {
+	case w.Replay == nil && w.Duration == 0:
+		return "duration", config.Problemf("use a value such as 10m", "is missing")
+	case w.Replay == nil && w.Rate == 0:
+		return "rate", config.Problemf("use a value such as 50000/s", "is missing")
 	}
+	return "", nil
 }
 
 // A Population is a number of users or tenants with a popularity distribution. Each user or tenant
@@ -135,12 +138,15 @@ type Service struct {
 	Quantiles    Quantiles           `json:"quantiles,omitempty" help:"Processing times to use instead of rate, such as {0.5: 1ms, 0.99: 20ms, 1: 1s}."`
 }
 
-// Rules lists the invalid combinations of fields.
-func (Service) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("!rate !quantiles", "rate", "is missing", "use a value such as 6000/s"),
-		config.Forbid("rate quantiles", "quantiles", "cannot be combined with rate", "remove one"),
+// Check implements config.Checker.
+func (s *Service) Check() (string, *config.Problem) {
+	switch {
+	case s.Rate == nil && s.Quantiles == nil:
+		return "rate", config.Problemf("use a value such as 6000/s", "is missing")
+	case s.Rate != nil && s.Quantiles != nil:
+		return "quantiles", config.Problemf("remove one", "cannot be combined with rate")
 	}
+	return "", nil
 }
 
 // A ConsumerChange changes the speed of one consumer or stops it.
@@ -154,16 +160,21 @@ type ConsumerChange struct {
 	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the consumer's partitions. Default: session.timeout.ms, or never with model: fifo."`
 }
 
-// Rules lists the invalid combinations of fields.
-func (ConsumerChange) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("stop=true speed", "", "stop cannot be combined with speed", "remove one"),
-		config.Forbid("!stop=true !speed", "", "the change is empty", "add stop: true or speed: 0.5"),
-		config.Forbid("sessionTimeout !stop=true", "sessionTimeout", "applies only to a stopped consumer",
-			"add stop: true"),
-		config.Forbid("restart !stop=true", "restart", "applies only to a stopped consumer", "add stop: true"),
-		config.Forbid("restart !until", "restart", "needs the time of the restart", "add until: 2m"),
+// Check implements config.Checker.
+func (c *ConsumerChange) Check() (string, *config.Problem) {
+	switch {
+	case c.Stop && c.Speed != nil:
+		return "", config.Problemf("remove one", "stop cannot be combined with speed")
+	case !c.Stop && c.Speed == nil:
+		return "", config.Problemf("add stop: true or speed: 0.5", "the change is empty")
+	case !c.Stop && c.SessionTimeout != nil:
+		return "sessionTimeout", config.Problemf("add stop: true", "applies only to a stopped consumer")
+	case !c.Stop && c.Restart != nil:
+		return "restart", config.Problemf("add stop: true", "applies only to a stopped consumer")
+	case c.Restart != nil && c.Until == nil:
+		return "restart", config.Problemf("add until: 2m", "needs the time of the restart")
 	}
+	return "", nil
 }
 
 // A TopicChange adds partitions or resizes the consumer group. A departing
@@ -174,12 +185,12 @@ type TopicChange struct {
 	Consumers  int            `json:"consumers,omitempty" jsonschema:"minimum=1,example=24" help:"New group size. The newest consumers leave first."`
 }
 
-// Rules lists the invalid combinations of fields.
-func (TopicChange) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("!partitions !consumers", "", "the change is empty",
-			"add partitions or consumers"),
+// Check implements config.Checker.
+func (c *TopicChange) Check() (string, *config.Problem) {
+	if c.Partitions == 0 && c.Consumers == 0 {
+		return "", config.Problemf("add partitions or consumers", "the change is empty")
 	}
+	return "", nil
 }
 
 func defaultScenario() *Scenario {

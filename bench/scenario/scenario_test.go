@@ -69,7 +69,8 @@ func TestScenarioErrors(t *testing.T) {
 		"partitions: 12}", "- key-hash", "salty:", "at: 10m", "2000000", "usr-", "User8831", "[1]", "[12, 30]",
 		"{at: 5m, consumers: 24}", "consumers: 12}", "migrations: [new-topic]",
 		"zipf:0", "zopf", "key: session", "key: group", "101 %", "above: 0.01", "<=", "imbalance", "replay",
-		"name: ' '", "model: fifo",
+		"name: ' '", "model: fifo", "distribution: constant", "consumer: 4}", "speed: 0.5", "top: 3", "quantiles: {1",
+		"over: reject",
 	}
 	var messages []string
 	for _, row := range []struct{ old, new, at, field string }{
@@ -196,7 +197,7 @@ func TestScenarioErrors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		hidden := slices.ContainsFunc(notInSchema, func(part string) bool { return strings.Contains(row.new, part) })
+		hidden := row.new == "}" || slices.ContainsFunc(notInSchema, func(part string) bool { return strings.Contains(row.new, part) })
 		if err := schema.Validate(tree(t, asJSON)); (err == nil) != hidden {
 			t.Errorf("%s: schema validation returned %v for %s", row.new, err, row.field)
 		}

@@ -41,24 +41,18 @@ func (HotDetection) Names() []string { return []string{string(hotKnown), string(
 
 func (h HotSelection) online() bool { return h.Detect == hotOnline }
 
-// Rules lists the invalid combinations of fields.
-func (HotSelection) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("above top", "", "above cannot be combined with top", "remove one"),
-		config.Forbid("above keys", "", "above cannot be combined with keys", "remove one"),
-		config.Forbid("top keys", "", "top cannot be combined with keys", "remove one"),
-		config.Forbid("window !detect=online", "window", "applies only to online detection", "add detect: online"),
-		config.Forbid("detect=online top", "detect", "online detection needs a threshold",
-			"replace top with above: 500/s"),
-		config.Forbid("detect=online keys", "detect", "online detection needs a threshold",
-			"replace keys with above: 500/s"),
-	}
-}
-
 // Check implements config.Checker.
 func (h HotSelection) Check() (string, *config.Problem) {
 	const fix = "use a value such as 500/s or 1%"
 	switch {
+	case h.Above != nil && h.Top > 0:
+		return "", config.Problemf("remove one", "above cannot be combined with top")
+	case h.Keys != nil && (h.Above != nil || h.Top > 0):
+		return "", config.Problemf("remove one", "keys cannot be combined with above or top")
+	case h.Window != nil && !h.online():
+		return "window", config.Problemf("add detect: online", "applies only to online detection")
+	case h.online() && (h.Top > 0 || h.Keys != nil):
+		return "detect", config.Problemf("replace top or keys with above: 500/s", "online detection needs a threshold")
 	case h.Above != nil && h.Above.Share >= 1:
 		return "above", config.Problemf(fix, "no key can exceed %s", h.Above)
 	case h.Above != nil && h.online() && *h.Above == Threshold{}:
@@ -301,19 +295,14 @@ type IsolatedPlace string
 // Names implements config.Enum.
 func (IsolatedPlace) Names() []string { return []string{"hashed", "round-robin"} }
 
-// Rules lists the invalid combinations of fields.
-func (Isolated) Rules() []config.Rule {
-	return append(HotSelection{}.Rules(),
-		config.Forbid("consumers !topic", "consumers", "a separate consumer group needs a separate topic",
-			"add topic: NAME"),
-		config.Forbid("detect=online place=round-robin", "place", "round-robin cannot be combined with online detection",
-			"set place: hashed"),
-	)
-}
-
 // Check implements config.Checker.
 func (s *Isolated) Check() (string, *config.Problem) {
-	if s.Salts > 1 && s.Place == "round-robin" {
+	switch {
+	case s.Consumers > 0 && s.Topic == "":
+		return "consumers", config.Problemf("add topic: NAME", "a separate consumer group needs a separate topic")
+	case s.Place == "round-robin" && s.online():
+		return "place", config.Problemf("set place: hashed", "round-robin cannot be combined with online detection")
+	case s.Place == "round-robin" && s.Salts > 1:
 		return "salts", config.Problemf("set place: hashed", "cannot be combined with place: round-robin")
 	}
 	return s.HotSelection.Check()

@@ -34,14 +34,20 @@ const (
 	saltingTolerance = 1.05
 )
 
-// Rules lists the invalid combinations of fields.
-func (LoadAware) Rules() []config.Rule {
-	return []config.Rule{config.Forbid("top table", "", "top cannot be combined with table", "remove one")}
+// Check implements config.Checker.
+func (s *LoadAware) Check() (string, *config.Problem) {
+	if s.Top > 0 && s.Table != nil {
+		return "", config.Problemf("remove one", "top cannot be combined with table")
+	}
+	return "", nil
 }
 
-// Rules lists the invalid combinations of fields.
-func (Route) Rules() []config.Rule {
-	return []config.Rule{config.Forbid("!key !keyHex", "", "the key is missing", "add key: NAME")}
+// Check implements config.Checker.
+func (r *Route) Check() (string, *config.Problem) {
+	if r.Key == nil && r.KeyHex == "" {
+		return "", config.Problemf("add key: NAME", "the key is missing")
+	}
+	return "", nil
 }
 
 // Builder implements Strategy.

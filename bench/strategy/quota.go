@@ -58,16 +58,11 @@ func (QuotaPlace) Names() []string { return []string{string(atProducers), string
 
 const defaultBurst = units.Duration(1e9)
 
-// Rules lists the invalid combinations of fields.
-func (TenantQuota) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("over=reject at=consumers", "over", "consumers cannot reject records",
-			"set over: delay or at: producers"),
-	}
-}
-
 // Check implements config.Checker.
 func (q *TenantQuota) Check() (string, *config.Problem) {
+	if q.Over == overReject && q.At == atConsumers {
+		return "over", config.Problemf("set over: delay or at: producers", "consumers cannot reject records")
+	}
 	if rate := q.Rate.PerSecond; rate != math.Trunc(rate) || rate > 1e12 {
 		return "rate", config.Problemf("use a value such as 5/s", "%s must be a whole number per second, at most 1e12", q.Rate)
 	}

@@ -40,12 +40,15 @@ type TenantSelection struct {
 	Tenants []string `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" help:"Select these tenants."`
 }
 
-// Rules lists the invalid combinations of fields.
-func (TenantSelection) Rules() []config.Rule {
-	return []config.Rule{
-		config.Forbid("top tenants", "", "top cannot be combined with tenants", "remove one"),
-		config.Forbid("!top !tenants", "", "no tenants are selected", "add top: 3 or tenants: [tenant-0]"),
+// Check implements config.Checker.
+func (s TenantSelection) Check() (string, *config.Problem) {
+	switch {
+	case s.Top > 0 && s.Tenants != nil:
+		return "", config.Problemf("remove one", "top cannot be combined with tenants")
+	case s.Top == 0 && s.Tenants == nil:
+		return "", config.Problemf("add top: 3 or tenants: [tenant-0]", "no tenants are selected")
 	}
+	return "", nil
 }
 
 // find returns the indexes of the selected tenants. A tenant can be selected only if its entry in
@@ -78,12 +81,12 @@ type Dedicated struct {
 	Sharing
 }
 
-// Rules lists the invalid combinations of fields.
-func (Dedicated) Rules() []config.Rule {
-	return append(TenantSelection{}.Rules(),
-		config.Forbid("consumers !topics=true", "consumers", "separate consumer groups need separate topics",
-			"add topics: true"),
-	)
+// Check implements config.Checker.
+func (d *Dedicated) Check() (string, *config.Problem) {
+	if d.Consumers > 0 && !d.Topics {
+		return "consumers", config.Problemf("add topics: true", "separate consumer groups need separate topics")
+	}
+	return d.TenantSelection.Check()
 }
 
 // Builder implements Strategy.
