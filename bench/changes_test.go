@@ -177,7 +177,7 @@ func TestChurnScenario(t *testing.T) {
 	}
 }
 
-// Special characters in source names must survive YAML quoting and variable expansion.
+// Special characters in source names must survive YAML quoting.
 func TestChurnScenarioNames(t *testing.T) {
 	change := &placement.Churn{
 		From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"},

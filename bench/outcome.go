@@ -29,7 +29,6 @@ func RunAll(ctx context.Context, scs []*scenario.Scenario, o RunOptions) (*Outco
 	if err != nil {
 		return nil, fmt.Errorf("scenario %s: %w", first.Name, err)
 	}
-	text = bytes.ReplaceAll(text, []byte("$"), []byte("$$")) // Prevent variable expansion on a rerun.
 	out := &Outcome{Schema: ResultSchema, Scenario: text, Seed: uint64(first.Seed),
 		Results: []*Result{}, Violations: []Violation{}}
 	o.estimate(scs...)
@@ -74,7 +73,7 @@ type ScenarioInfo struct {
 // Info extracts the main scenario fields. Missing or invalid fields are left empty.
 func (o *Outcome) Info() ScenarioInfo {
 	var h ScenarioInfo
-	_ = json.Unmarshal(bytes.ReplaceAll(o.Scenario, []byte("$$"), []byte("$")), &h)
+	_ = json.Unmarshal(o.Scenario, &h)
 	return h
 }
 

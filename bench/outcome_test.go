@@ -11,20 +11,19 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// The scenario saved in a result must reproduce that result, even with dollar signs and without
-// the original variables.
+// The scenario saved in a result must reproduce that result.
 func TestOutcomeIsReproducible(t *testing.T) {
 	const text = `
-name: costs $$5
-question: "$QUESTION"
-workload: {duration: 1s, rate: 100/s, users: {count: 10}, hot: [{key: "$$HOME", rate: 50/s}]}
+name: costs $5
+question: What does it cost?
+workload: {duration: 1s, rate: 100/s, users: {count: 10}, hot: [{key: "$HOME", rate: 50/s}]}
 topic: {partitions: [6]}
 consumers: {count: 2, service: {rate: 200/s}}
-strategies: [key-hash, salted: {keys: ["$$HOME"]}]
+strategies: [key-hash, salted: {keys: ["$HOME"]}]
 `
-	run := func(text string, variable func(string) (string, bool)) *bench.Outcome {
+	run := func(text string) *bench.Outcome {
 		t.Helper()
-		s, err := scenario.Read(strings.NewReader(text), "again.yaml", scenario.Options{Variable: variable})
+		s, err := scenario.Read(strings.NewReader(text), "again.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,11 +33,11 @@ strategies: [key-hash, salted: {keys: ["$$HOME"]}]
 		}
 		return o
 	}
-	first := run(text, func(name string) (string, bool) { return "what does it cost? " + name, name == "QUESTION" })
-	if h := first.Info(); h.Name != "costs $5" || h.Question != "what does it cost? QUESTION" {
+	first := run(text)
+	if h := first.Info(); h.Name != "costs $5" || h.Question != "What does it cost?" {
 		t.Errorf("head %q, %q", h.Name, h.Question)
 	}
-	second := run(string(first.Scenario), func(string) (string, bool) { return "", false })
+	second := run(string(first.Scenario))
 	a, err := json.Marshal(first)
 	if err != nil {
 		t.Fatal(err)

@@ -62,11 +62,7 @@ func (k *kind) Choose(name string) any {
 }
 
 func decode(text string, set ...string) (*target, error) {
-	lookup := func(name string) (string, bool) {
-		value, ok := map[string]string{"N": "12", "WHO": "me: too", "EMPTY": ""}[name]
-		return value, ok
-	}
-	v, _, err := config.Load(strings.NewReader(text), "t.yaml", target{}, config.Overrides(set), config.Variables(lookup))
+	v, _, err := config.Load(strings.NewReader(text), "t.yaml", target{}, config.Overrides(set))
 	return v, err
 }
 
@@ -116,8 +112,6 @@ func TestErrors(t *testing.T) {
 		{"name: a\nkind: {heavy: {rat: 1}}", "t.yaml:2:16: "},
 		{"name: a\ncolor: rad", "t.yaml:2:8: "},
 		{"name: a\nsize: 5", "t.yaml:2:7: "},
-		{"name: a\nsize: $M", "t.yaml:2:7: "},
-		{"name: a$", "t.yaml:1:7: "},
 		{"name: &x a\nsize: *x", "t.yaml:1:7: "},
 		{"name: !!str a", "t.yaml:1:7: "},
 		{"name: a\n<<: {on: true}", "t.yaml:2:1: "},
@@ -143,7 +137,7 @@ func TestErrors(t *testing.T) {
 
 func TestDecode(t *testing.T) {
 	v, err := decode(
-		"# comment\n---\nname: \"$WHO$$\"\nlimits: {rate: $N, share: 1_000.5, seed: 18446744073709551615}\nlist: [1e3, 2_000]\nkind: heavy\nsize: ${N}kg\n---\n# end\n")
+		"# comment\n---\nname: \"me: too$\"\nlimits: {rate: 12, share: 1_000.5, seed: 18446744073709551615}\nlist: [1e3, 2_000]\nkind: heavy\nsize: 12kg\n---\n# end\n")
 	if err == nil {
 		if v.Name != "me: too$" || v.Limits.Rate != 12 || v.Limits.Share != 1000.5 || v.Limits.Seed != 1<<64-1 ||
 			v.List[0] != 1000 || v.List[1] != 2000 || v.kindRate() != 7 || v.Size != "12kg" {
@@ -185,7 +179,7 @@ func TestSet(t *testing.T) {
 // Load must not panic, and its errors must be printable and point into the file.
 func FuzzDecode(f *testing.F) {
 	for _, text := range []string{"name: a\nlimits: {rate: 1}\n", "- a\n- b: [c]", "a: |\n  x\n", "---\n...\n",
-		"a: &b c\nd: *b", "? a\n: b", "{", "name: $N${N}$$"} {
+		"a: &b c\nd: *b", "? a\n: b", "{"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -27,7 +27,6 @@ var exponential = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?[eE][+-]?[0-
 type Node struct {
 	Kind   Kind
 	Text   string  // source text of a scalar
-	Quoted bool    // the string is quoted or a block scalar
 	Items  []*Node // list items
 	Fields []Field // mapping entries, in source order
 
@@ -87,12 +86,12 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 		n.Kind, n.Text = Number, v.GetToken().Value
 	case *ast.StringNode:
 		n.Kind, n.Text = String, v.Value
-		n.Quoted = v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType
-		if !n.Quoted && exponential.MatchString(n.Text) { // The library reads 1e3 as a string.
+		quoted := v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType
+		if !quoted && exponential.MatchString(n.Text) { // The library reads 1e3 as a string.
 			n.Kind = Number
 		}
 	case *ast.LiteralNode:
-		n.Kind, n.Text, n.Quoted = String, v.Value.Value, true
+		n.Kind, n.Text = String, v.Value.Value
 	case *ast.SequenceNode:
 		n.Kind, err = List, d.convertList(n, v)
 	case *ast.MappingNode:

@@ -12,11 +12,10 @@ import (
 )
 
 // Schema returns the JSON schema of the struct T for use in editors.
-// It accepts a $VARIABLE in place of any scalar; see [Variables].
 func Schema[T any]() *jsonschema.Schema {
 	s := generateSchema(reflect.TypeFor[T]())
 	s.Version = jsonschema.Version
-	allowStrings(s)
+	allowUnits(s)
 	return s
 }
 
@@ -97,34 +96,28 @@ func choiceSchema(c Choice) *jsonschema.Schema {
 	return s
 }
 
-// allowStrings makes every scalar in s also accept a $VARIABLE and, if it has a unit, a string such as "10s".
-func allowStrings(s *jsonschema.Schema) {
+// allowUnits makes every number with a unit in s also accept a string such as "10s".
+func allowUnits(s *jsonschema.Schema) {
 	if s == nil {
 		return
 	}
-	allowStrings(s.Items)
+	allowUnits(s.Items)
 	for _, child := range slices.AppendSeq(s.AnyOf, maps.Values(s.PatternProperties)) {
-		allowStrings(child)
+		allowUnits(child)
 	}
 	for p := s.Properties.Oldest(); p != nil; p = p.Next() {
-		allowStrings(p.Value)
+		allowUnits(p.Value)
 	}
-	if !slices.Contains([]string{"integer", "number", "boolean", "string"}, s.Type) {
+	if s.Type != "number" || s.Pattern == "" {
 		return
 	}
-	plain := *s
-	plain.Description = ""
-	forms := []*jsonschema.Schema{&plain}
-	if s.Type == "number" && s.Pattern != "" {
-		withUnit := &jsonschema.Schema{Type: "string", Pattern: s.Pattern}
-		if s.ExclusiveMinimum == "0" {
-			withUnit.Not = &jsonschema.Schema{Pattern: `^[^1-9]*$`}
-		}
-		if !regexp.MustCompile(s.Pattern).MatchString("1") { // Only 0 may omit the unit.
-			plain.Const = 0
-		}
-		plain.Pattern, forms = "", append(forms, withUnit)
+	plain, withUnit := *s, &jsonschema.Schema{Type: "string", Pattern: s.Pattern}
+	plain.Description, plain.Pattern = "", ""
+	if s.ExclusiveMinimum == "0" {
+		withUnit.Not = &jsonschema.Schema{Pattern: `^[^1-9]*$`}
 	}
-	variable := &jsonschema.Schema{Type: "string", Pattern: `\$[A-Za-z_{]`}
-	*s = jsonschema.Schema{Description: s.Description, AnyOf: append(forms, variable)}
+	if !regexp.MustCompile(s.Pattern).MatchString("1") { // Only 0 may omit the unit.
+		plain.Const = 0
+	}
+	*s = jsonschema.Schema{Description: s.Description, AnyOf: []*jsonschema.Schema{&plain, withUnit}}
 }

@@ -109,13 +109,13 @@ func scenarioUsers(source string) (string, error) {
 	return fmt.Sprintf("users: {count: %d, distribution: %s}", d.KeyCount, quoted(d.Distribution.String())), nil
 }
 
-// quoted returns a YAML string with dollar signs escaped.
+// quoted returns a YAML string.
 func quoted(text string) string {
 	b, err := json.Marshal(text)
 	if err != nil {
 		panic(err)
 	}
-	return strings.ReplaceAll(string(b), "$", "$$")
+	return string(b)
 }
 
 // RelativeSource returns the name by which a scenario saved in file refers to a key source.

@@ -34,9 +34,6 @@ type Options struct {
 	// gets default parameters. See also [AllStrategies].
 	Strategies []string
 
-	// Variable looks up $NAME, as os.LookupEnv does. If it is nil, no variables are set.
-	Variable func(name string) (value string, ok bool)
-
 	// Open returns the decompressed content of a trace or profile, and its name for messages. The
 	// default is [Opener] for the scenario's directory.
 	Open func(name string) (io.ReadCloser, string, error)
@@ -111,7 +108,7 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if o.Seed != nil {
 		edits = append(edits, override("seed", fmt.Sprint(*o.Seed), "--seed"))
 	}
-	edits = append(append(edits, sweepEdits...), config.Variables(o.Variable))
+	edits = append(edits, sweepEdits...)
 	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), edits...)
 	if err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -284,21 +283,8 @@ const everything = `{"name": "x", "question": "?", "seed": 3, "workload": {"dura
 "strategies": ["key-hash", {"salted": {"above": "1 %", "salts": 4, "choose": "round-robin", "place": "placed"}}, {"isolated": {"keys": ["user-1/s0"], "partitions": 2, "topic": "hot"}}, "sticky"],
 "changes": [{"at": "5s", "partitions": 8}, {"at": "6s", "consumers": 5}], "migrations": ["at-once", "drain-first"], "victims": {"of": ["tenant-1"], "above": 3}, "assert": ["imbalance <= 9"]}`
 
-// The schema and decoder must both accept variables. No field name may be a YAML 1.1 boolean.
-func TestSchemaVariables(t *testing.T) {
-	const text = `{"name": "$NAME", "seed": "$N", "workload": {"duration": "$TIME", "rate": "${N}/s", "users": {"count": "$N", "distribution": "zipf:$N"}, "arrivals": "$A", "nullShare": "$N"},
-"topic": {"partitions": ["$N"], "client": "$CLIENT"}, "consumers": {"count": "$N", "service": {"rate": "${N}MB/s"}}, "strategies": ["$S", {"salted": {"above": "$N/s", "salts": "$N"}}], "assert": ["imbalance <= $N"]}`
-	if err := compiled(t).Validate(tree(t, []byte(text))); err != nil {
-		t.Error(err)
-	}
-	values := map[string]string{"NAME": "x", "N": "1", "TIME": "5s", "A": "constant", "CLIENT": "java", "S": "sticky"}
-	s, err := scenario.Read(strings.NewReader(regexp.MustCompile(`"(\$[A-Z]+)"`).ReplaceAllString(strings.Replace(text, "${N}MB/s", "9/s", 1), "$1")), "t.yaml", scenario.Options{Variable: func(name string) (string, bool) {
-		v, ok := values[name]
-		return v, ok
-	}})
-	if err != nil || s.Seed != 1 || s.Topic.Partitions[0] != 1 {
-		t.Errorf("%v: %+v", err, s)
-	}
+// No field name may be a YAML 1.1 boolean.
+func TestFieldNames(t *testing.T) {
 	for _, boolean := range []string{"y", "n", "yes", "no", "on", "off", "true", "false"} {
 		if strings.Contains(strings.ToLower(string(scenario.Schema())), `"`+boolean+`":`) {
 			t.Errorf("field name %s is a boolean in YAML 1.1", boolean)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -224,7 +223,7 @@ func (o *simulateOptions) show(r *runner) error {
 // readScenario parses a scenario file, and sets the options for reading the files that it names.
 func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, error) {
 	dir := filepath.Dir(path)
-	o.Variable, o.Files, o.Note = os.LookupEnv, r.input, r.note
+	o.Files, o.Note = r.input, r.note
 	o.Open = func(name string) (io.ReadCloser, string, error) {
 		if isTopic(name) {
 			return r.openTopic(name)
