@@ -37,9 +37,9 @@ type contractFile struct {
 // Check implements config.Checker. It also resolves the client and encoding names.
 func (f *contractFile) Check() (string, *config.Problem) {
 	switch {
-	case f.MaxReorderedShare != nil && f.Scenario == "":
+	case f.MaxReorderedShare != 0 && f.Scenario == "":
 		return RuleMaxReorderedShare, config.Problemf("add scenario: FILE", "needs a scenario")
-	case f.MaxReorderedShare == nil && f.Scenario != "":
+	case f.MaxReorderedShare == 0 && f.Scenario != "":
 		return "scenario", config.Problemf("add maxReorderedShare: 0.1%", "needs a limit")
 	case f.Strategy != "" && f.Scenario == "":
 		return "strategy", config.Problemf("add scenario: FILE", "needs a scenario")
