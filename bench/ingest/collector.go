@@ -217,7 +217,7 @@ func (in *collector) run(src *source, f format) error {
 		f.name != ConsoleConsumer {
 		names := in.Columns
 		names.Partition = noColumn
-		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with --columns " + ShellQuote(names.String())
+		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
 	}
 	bad := in.sum.Skipped + in.badLines
 	few := int64(bad) <= (in.sum.Rows+9)/10
@@ -265,7 +265,7 @@ func (in *collector) finish() (*partition.KeyTable, error) {
 	in.warnOfPartitionNumbers(table)
 	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) >= in.sum.Rows-in.sum.Rows/50 {
 		in.warn("few or no keys repeat and each row counts 1, " +
-			"so this input cannot show a hot key; if a column holds counts, choose it with --columns")
+			"so this input cannot show a hot key; if a column holds counts, choose it with --columns count=NAME")
 	}
 	if in.redacted != nil {
 		table.MarkRedacted(in.redacted)
@@ -313,7 +313,7 @@ func (in *collector) checkTenants(keys *partition.KeyTable) {
 	if share > tolerated {
 		keys.SetTenants(nil)
 		warning = "the tenants are left out, because " + units.FormatPercent(share) + " of the records share their key " +
-			"with another tenant; to compare tenants, replace --tenant-from with --key-from"
+			"with another tenant; to compare tenants, use their field as the --key"
 	}
 	in.scan.Warnings = append(in.scan.Warnings, warning) // A profile keeps these.
 }

@@ -103,14 +103,14 @@ func (c *Columns) role(name string) (r role, rank int) {
 	return unused, 0
 }
 
-// ParseColumns parses ROLE=NAME[,ROLE=NAME…], as in key=order_id,count=events. A name that
-// contains a comma must be quoted as in CSV. Unknown or repeated roles are errors.
+// ParseColumns parses ROLE=NAME[,ROLE=NAME…], as in count=events,time=created_at. The roles are count, bytes, time and
+// partition. A name that contains a comma must be quoted as in CSV. Unknown or repeated roles are errors.
 func ParseColumns(text string) (Columns, error) {
 	var c Columns
 	for rest := text; ; {
 		word, after, ok := strings.Cut(rest, "=")
 		if !ok || strings.Contains(word, ",") {
-			return Columns{}, fmt.Errorf("%s: want ROLE=NAME[,ROLE=NAME…], as in key=order_id,count=events",
+			return Columns{}, fmt.Errorf("%s: want ROLE=NAME[,ROLE=NAME…], as in count=events,time=created_at",
 				quote([]byte(rest)))
 		}
 		name, more, err := cutName(after)
@@ -137,7 +137,7 @@ func cutName(text string) (name, rest string, err error) {
 	}
 	inside, end := unquote([]byte(text))
 	if end == 0 || end < len(text) && text[end] != ',' {
-		return "", "", fmt.Errorf(`%s: want a name in double quotes, as in key="order, id"; double any inner quote`,
+		return "", "", fmt.Errorf(`%s: want a name in double quotes, as in count="events, total"; double any inner quote`,
 			quote([]byte(text)))
 	}
 	return string(inside), text[end:], nil
@@ -149,10 +149,10 @@ func (c *Columns) set(word, name string) error {
 			continue
 		}
 		switch {
+		case r == keyRole || r == tenantRole:
+			return fmt.Errorf("the %s has its own flag; use --%[1]s %s", roleNames[r], ShellQuote(cmp.Or(name, "NAME")))
 		case strings.TrimSpace(name) == "":
-			return fmt.Errorf("%s= needs a column name, as in %[1]s=order_id", roleNames[r])
-		case strings.TrimSpace(name) == "0":
-			return fmt.Errorf("%s=0: positions start at 1, so the first column is %[1]s=1", roleNames[r])
+			return fmt.Errorf("%s= needs a column name, as in %[1]s=events", roleNames[r])
 		case *c.field(r) != "":
 			return fmt.Errorf("%s is given twice, as %s and %s: give it once", roleNames[r], quote([]byte(*c.field(r))),
 				quote([]byte(name)))
@@ -160,14 +160,17 @@ func (c *Columns) set(word, name string) error {
 		*c.field(r) = strings.TrimSpace(name)
 		return nil
 	}
-	return fmt.Errorf("%s is not a column role: want key, count, bytes, tenant, time or partition before the =",
+	return fmt.Errorf("%s is not a column role: want count, bytes, time or partition before the =",
 		quote([]byte(word)))
 }
 
-// check returns an error if a column has two roles.
+// check returns an error if a position is invalid or a column has two roles.
 func (c Columns) check() error {
 	for _, r := range c.roles() {
 		name := *c.field(r)
+		if name == "0" {
+			return fmt.Errorf("the %s is column 0, but positions start at 1", roleNames[r])
+		}
 		if first := c.named(columnName([]byte(name))); first != r {
 			return fmt.Errorf("column %s is given for %s and for %s: a column can have only one role", quote([]byte(name)),
 				roleNames[first], roleNames[r])
@@ -176,20 +179,24 @@ func (c Columns) check() error {
 	return nil
 }
 
-// String formats c in the syntax that [ParseColumns] reads.
-func (c Columns) String() string {
-	var list []string
-	for r := keyRole; r <= timeRole; r++ {
-		name := *c.field(r)
-		if name == "" {
-			continue
+// flags returns the command-line flags that select c, quoted for a shell.
+func (c Columns) flags() string {
+	var flags, others []string
+	for _, r := range roleOrder {
+		switch name := *c.field(r); {
+		case name == "":
+		case r == keyRole || r == tenantRole:
+			flags = append(flags, "--"+roleNames[r], ShellQuote(name))
+		case strings.Contains(name, ",") || strings.HasPrefix(name, `"`):
+			others = append(others, roleNames[r]+`="`+strings.ReplaceAll(name, `"`, `""`)+`"`)
+		default:
+			others = append(others, roleNames[r]+"="+name)
 		}
-		if strings.Contains(name, ",") || strings.HasPrefix(name, `"`) {
-			name = `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
-		}
-		list = append(list, roleNames[r]+"="+name)
 	}
-	return strings.Join(list, ",")
+	if others != nil {
+		flags = append(flags, "--columns", ShellQuote(strings.Join(others, ",")))
+	}
+	return strings.Join(flags, " ")
 }
 
 // Check returns an error if options contradict each other.
@@ -199,15 +206,15 @@ func (o Options) Check() error {
 	}
 	if o.Format != Auto && o.Format != "" {
 		if f, err := formatNamed(o.Format); err == nil && !f.columns {
-			return errors.New(noColumns(string(f.name)))
+			return errors.New(o.Columns.noColumns(string(f.name)))
 		}
 	}
 	return o.Columns.check()
 }
 
-// noColumns returns the message for using --columns with a format that has no columns.
-func noColumns(label string) string {
-	fix := "remove --columns"
+// noColumns returns the message for selecting columns in a format that has none.
+func (c Columns) noColumns(label string) string {
+	fix := "remove " + c.flags()
 	if label == string(KcatJSON) || label == string(RpkJSON) {
 		fix += ", or choose --input-format ndjson to select members by name"
 	}
@@ -399,7 +406,7 @@ func (c Columns) noPairError(header []string) *ReadError {
 	}
 }
 
-// suggest returns a --columns flag that adds the most likely column for each of the roles.
+// suggest returns flags that add the most likely column for each of the roles.
 func (c Columns) suggest(header []string, roles ...role) string {
 	for _, r := range roles {
 		name := c.likely(header, r)
@@ -408,7 +415,7 @@ func (c Columns) suggest(header []string, roles ...role) string {
 		}
 		*c.field(r) = cmp.Or(name, "NAME")
 	}
-	return "--columns " + ShellQuote(c.String())
+	return c.flags()
 }
 
 // suggestKey suggests a key column, and also a count column if one is likely.

@@ -10,37 +10,49 @@ import (
 	"github.com/keyspread/keyspread/bench/workload"
 )
 
+// selected parses ROLE=NAME,... for any role.
+func selected(text string) (c Columns, err error) {
+	for item := range strings.SplitSeq(text, ",") {
+		word, name, _ := strings.Cut(item, "=")
+		*c.field(role(slices.Index(roleNames[:], word))) = name
+	}
+	return c, c.check()
+}
+
 func TestParseColumns(t *testing.T) {
 	for text, want := range map[string]Columns{
-		"key=order_id":                          {Key: "order_id"},
-		"key=order_id,count=events":             {Key: "order_id", Count: "events"},
-		" KEY = Order ID ,tenant= t":            {Key: "Order ID", Tenant: "t"},
-		`key="order, id",count=n`:               {Key: "order, id", Count: "n"},
-		`key="a ""quoted"" one"`:                {Key: `a "quoted" one`},
-		"key=a=b,count=count(*)":                {Key: "a=b", Count: "count(*)"},
-		`key=the "id"`:                          {Key: `the "id"`},
-		"key=count,count=key":                   {Key: "count", Count: "key"},
-		"bytes=b,time=at,partition=p,key=Größe": {Key: "Größe", Bytes: "b", Time: "at", Partition: "p"},
+		"count=events":                    {Count: "events"},
+		" COUNT = All Events ,time= t":    {Count: "All Events", Time: "t"},
+		`count="events, total",bytes=n`:   {Count: "events, total", Bytes: "n"},
+		`count="a ""quoted"" one"`:        {Count: `a "quoted" one`},
+		"time=a=b,count=count(*)":         {Time: "a=b", Count: "count(*)"},
+		`count=the "n"`:                   {Count: `the "n"`},
+		"bytes=count,count=bytes":         {Bytes: "count", Count: "bytes"},
+		"bytes=Größe,time=at,partition=p": {Bytes: "Größe", Time: "at", Partition: "p"},
 	} {
 		got, err := ParseColumns(text)
 		if err != nil || got != want {
 			t.Errorf("%s: %+v, %v; want %+v", text, got, err, want)
 		}
-		if again, err := ParseColumns(got.String()); err != nil || again != want {
-			t.Errorf("%s: written as %s, which is %+v, %v", text, got, again, err)
+		value := strings.Trim(strings.TrimPrefix(got.flags(), "--columns "), "'")
+		if again, err := ParseColumns(value); err != nil || again != want {
+			t.Errorf("%s: written as %s, which is %+v, %v", text, value, again, err)
 		}
 	}
 	for text, want := range map[string]string{
 		"":                  `"": want ROLE=NAME`,
 		"order_id":          `"order_id": want ROLE=NAME`,
-		"key=a,":            `"": want ROLE=NAME`,
-		"key=a,b,count=c":   `"b,count=c": want ROLE=NAME`,
-		"key=":              "key= needs a column name",
-		"key=a,key=b":       `key is given twice, as "a" and "b"`,
-		"key=a,count= A":    `column "A" is given for key and for count`,
-		"user=a":            `"user" is not a column role: want key, count, bytes, tenant, time or partition`,
-		`key="a`:            "want a name in double quotes",
-		`key="a"b`:          "want a name in double quotes",
+		"time=a,":           `"": want ROLE=NAME`,
+		"time=a,b,count=c":  `"b,count=c": want ROLE=NAME`,
+		"time=":             "time= needs a column name",
+		"time=0":            "positions start at 1",
+		"time=a,time=b":     `time is given twice, as "a" and "b"`,
+		"count=a,time= A":   `column "A" is given for count and for time`,
+		"user=a":            `"user" is not a column role: want count, bytes, time or partition`,
+		"key=order id":      "use --key 'order id'",
+		"tenant=shop":       "use --tenant shop",
+		`time="a`:           "want a name in double quotes",
+		`time="a"b`:         "want a name in double quotes",
 		"timestamp=created": `"timestamp" is not a column role`,
 	} {
 		if _, err := ParseColumns(text); err == nil || !strings.Contains(err.Error(), want) {
@@ -75,7 +87,7 @@ func TestNamedColumns(t *testing.T) {
 		"key=count,bytes=events":           {`"count" as key, "events" as bytes (each row counts 1); not used: "Order ID", "key", "shop"`, []string{`"1" 3 12`}},
 		"key=KEY":                          {`key, count; not used: "Order ID", "events", "shop"`, []string{`"x" 1 0`, `"y" 1 0`, `"z" 1 0`}},
 	} {
-		names, err := ParseColumns(text)
+		names, err := selected(text)
 		if test.want == nil {
 			if err == nil {
 				t.Errorf("%s: no error", text)
@@ -155,28 +167,28 @@ func TestNamedColumnsErrors(t *testing.T) {
 		input string
 		want  string
 	}{
-		"no such key":             {"key=id", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"; choose the key column, as in --columns key=order_id`},
+		"no such key":             {"key=id", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"; choose the key column, as in --key order_id`},
 		"no such key, one column": {"key=id", Options{}, "order_id\na\nb\n", `x:1: header: no column is named "id", the columns are "order_id"; choose the key column`},
 		"no such key in TSV":      {"key=id", Options{}, "order_id\ttotal\na\t1\n", `x:1: header: no column is named "id", the columns are "order_id", "total"`},
-		"no such key in JSON":     {"key=id", Options{}, `{"order_id":"a","total":1}`, `x:1:1: "{\"order_id\":\"a\",\"total\":1}": the object has no member "id"; choose the key member, as in --columns key=order_id,count=total or write "id":null for the null key`},
-		"no such key in Parquet":  {"key=id", Options{}, table, `no column is named "id", the columns are "order_id", "total" in x; choose the key column, as in --columns key=order_id`},
-		"no such count":           {"key=order_id,count=n", Options{}, "order_id,total\na,1\n", `no column is named "n", the columns are "order_id", "total"; choose the count column, as in --columns key=order_id,count=total`},
+		"no such key in JSON":     {"key=id", Options{}, `{"order_id":"a","total":1}`, `x:1:1: "{\"order_id\":\"a\",\"total\":1}": the object has no member "id"; choose the key member, as in --key order_id --columns count=total or write "id":null for the null key`},
+		"no such key in Parquet":  {"key=id", Options{}, table, `no column is named "id", the columns are "order_id", "total" in x; choose the key column, as in --key order_id`},
+		"no such count":           {"key=order_id,count=n", Options{}, "order_id,total\na,1\n", `no column is named "n", the columns are "order_id", "total"; choose the count column, as in --key order_id --columns count=total`},
 		"an object as key":        {"key=id", Options{}, `{"id":{"a":1}}`, `convert it to a string with jq -c '.["id"] |= tojson'`},
 		"an array":                {"key=id", Options{}, `[{"id":1}]`, `convert the array to one object per line with jq -c '.[]'`},
-		"no such count in JSON":   {"key=order_id,count=n", Options{}, `{"order_id":"a","total":1}{"order_id":"b"}`, `no column is named "n", the columns are "order_id", "total" in x; choose the count column, as in --columns key=order_id,count=total`},
-		"no such tenant":          {"key=order_id,tenant=t", Options{}, table, `no column is named "t", the columns are "order_id", "total" in x; choose the tenant column, as in --columns key=order_id,tenant=NAME`},
-		"no key":                  {"count=total", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named key, the columns are "order_id", "total"; choose the key column, as in --columns key=order_id,count=total`},
-		"no header":               {"key=order_id", Options{}, "a,1\nb,2\n", `x:1: no header names the key column, the first row is "a", "1"; choose it by position, as in --columns key=1,count=2`},
-		"no header, a trace":      {"key=order_id", Options{}, "2026-03-01T12:00:00Z,a\n", `choose it by position, as in --columns key=2`},
+		"no such count in JSON":   {"key=order_id,count=n", Options{}, `{"order_id":"a","total":1}{"order_id":"b"}`, `no column is named "n", the columns are "order_id", "total" in x; choose the count column, as in --key order_id --columns count=total`},
+		"no such tenant":          {"key=order_id,tenant=t", Options{}, table, `no column is named "t", the columns are "order_id", "total" in x; choose the tenant column, as in --key order_id --tenant NAME`},
+		"no key":                  {"count=total", Options{}, "order_id,total\na,1\n", `x:1: header: no column is named key, the columns are "order_id", "total"; choose the key column, as in --key order_id --columns count=total`},
+		"no header":               {"key=order_id", Options{}, "a,1\nb,2\n", `x:1: no header names the key column, the first row is "a", "1"; choose it by position, as in --key 1 --columns count=2`},
+		"no header, a trace":      {"key=order_id", Options{}, "2026-03-01T12:00:00Z,a\n", `choose it by position, as in --key 2`},
 		"semicolons":              {"key=order_id", Options{Format: CSV}, "order_id;total\na;1\n", `separated by semicolons, not by commas`},
-		"bare keys":               {"key=order_id", Options{Format: Keys}, "order_id\na\n", `keys: this format has no columns; remove --columns`},
+		"bare keys":               {"key=order_id", Options{Format: Keys}, "order_id\na\n", `keys: this format has no columns; remove --key order_id`},
 		"uniq":                    {"key=order_id", Options{}, "   80 a\n    3 b\n", `x:1: lines of uniq -c: this format has no columns`},
-		"kcat":                    {"key=key", Options{Format: KcatJSON}, "{}", `kcat-json: this format has no columns; remove --columns, or choose --input-format ndjson`},
+		"kcat":                    {"key=key", Options{Format: KcatJSON}, "{}", `kcat-json: this format has no columns; remove --key key, or choose --input-format ndjson`},
 		"profile":                 {"key=order_id", Options{}, `{"schema":"keyspread/profile/v1"}`, `a keyspread profile: this format has no columns`},
 		"two roles":               {"", Options{Columns: Columns{Key: "a", Count: "A "}}, "a\nb\n", `column "A " is given for key and for count`},
 	} {
 		if test.names != "" {
-			names, err := ParseColumns(test.names)
+			names, err := selected(test.names)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -284,7 +284,7 @@ func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 	if in.Columns.isSet() {
 		i := columnNumber(in.Columns.Key) - first.labelled - 1
 		if i < 0 || i >= len(first.fields) || in.Columns != (Columns{Key: in.Columns.Key}) {
-			return refuse("--columns can only give the position of the key in this format", "remove --columns")
+			return refuse("in this format, only the key can be selected, and only by its position", "remove "+in.Columns.flags())
 		}
 		layout.key = fieldRange{i, i}
 		return layout, nil
@@ -304,7 +304,7 @@ func inferConsole(src *source, in *collector) (consoleLayout, *ReadError) {
 		return refuse(binaryKey(field).Problem, binaryKey(field).Fix)
 	}
 	return refuse("cannot tell the key from headers and value",
-		fmt.Sprintf("if the key is %s, use --input-format console-consumer --columns key=%d; otherwise %s",
+		fmt.Sprintf("if the key is %s, use --input-format console-consumer --key %d; otherwise %s",
 			quote(field), first.labelled+i+1, consoleFix))
 }
 

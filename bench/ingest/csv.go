@@ -55,7 +55,7 @@ func sniffCSV(s sample) (reason string, ok bool) {
 	return cmp.Or(reason, mustBeTable), ok || s.names.isSet() || s.needsPartitions
 }
 
-// tableOr splits the sample at the detected separator if a header, --columns or a "sep=" line shows that the input
+// tableOr splits the sample at the detected separator if a header, selected columns or a "sep=" line shows that the input
 // is a table. Otherwise it uses the given separator, because a line such as a|7 may be a single key.
 func (s sample) tableOr(separator byte) table {
 	t, ok := s.table()

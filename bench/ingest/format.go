@@ -149,7 +149,7 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 	named := s.names.isSet()
 	for _, f = range formats {
 		if named && (f.name == KcatJSON || f.name == RpkJSON) {
-			continue // With --columns, kcat and rpk output is read as plain NDJSON.
+			continue // With selected columns, kcat and rpk output is read as plain NDJSON.
 		}
 		if f.name == LoadTable { // The remaining formats are detected by weaker heuristics.
 			if reason, ok := sniffDocument(s); ok || named && isJSON(bytes.TrimSpace(s.firstLine())) {
@@ -170,7 +170,7 @@ func detectFormat(s sample, ext string) (f format, reason string, readErr *ReadE
 			continue
 		}
 		if named && !f.columns {
-			return f, "", &ReadError{Line: 1, Problem: noColumns(f.displayName())}
+			return f, "", &ReadError{Line: 1, Problem: s.names.noColumns(f.displayName())}
 		}
 		return f, reason, nil
 	}

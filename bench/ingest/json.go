@@ -88,7 +88,7 @@ type jsonReader struct {
 
 	formatReported bool
 	firstNames     []string // members of the first object
-	unseen         []role   // roles selected with --columns that no object has had yet
+	unseen         []role   // selected roles that no object has had yet
 	topic          []byte   // topic of the previous object
 
 	keyless, counted                 int64 // numbers of objects that lack a key and that have a count

@@ -176,7 +176,7 @@ func (s sample) checkKeys() *ReadError {
 	}
 	if s.find(100, func(line []byte) bool { return bytes.Count(line, tabByte) == 1 }) != nil &&
 		!s.split('\t').hasHeader() {
-		fix = "if they are key and value, use --input-format console-consumer --columns key=1; otherwise " + fix
+		fix = "if they are key and value, use --input-format console-consumer --key 1; otherwise " + fix
 	}
 	return s.errorAt(line, "the lines have several fields in an unknown format", fix+"; "+bareKeysFix)
 }

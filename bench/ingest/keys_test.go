@@ -34,7 +34,7 @@ func TestBareKeysAreAccepted(t *testing.T) {
 func TestAmbiguousKeysGetAWarning(t *testing.T) {
 	for input, want := range map[string]string{
 		"\"a\"\n\"b\"\n":         "jq -r",
-		`{"user_id":7}`:          "--columns key=user_id",
+		`{"user_id":7}`:          "--key user_id",
 		"a:x\nb:y\nc:z\n":        "--input-format kcat-key:",
 		"a\nNULL\n":              "--null-marker NULL",
 		"a\n\n":                  "--null-marker ''",

@@ -213,7 +213,7 @@ func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 	case t.topics[key][partition] != nil:
 		fix := "pass the output of a single run"
 		if in.sum.Format == LoadTable {
-			fix = "use one row per partition, or name the key column with --columns"
+			fix = "use one row per partition, or name the key column with --key"
 		}
 		return &ReadError{Problem: fmt.Sprintf("partition %d is listed twice", partition), Fix: fix}
 	case in.sum.Rows == profile.MaxPartitions:

@@ -133,7 +133,7 @@ func TestParquetErrors(t *testing.T) {
 		options      Options
 		want         string
 	}{
-		{"no key", parquetOf(t, []noKey{{"a", 1}}), Options{}, `no column is named key, the columns are "id", "total" in x; choose the key column, as in --columns key=id,count=total`},
+		{"no key", parquetOf(t, []noKey{{"a", 1}}), Options{}, `no column is named key, the columns are "id", "total" in x; choose the key column, as in --key id --columns count=total`},
 		{"twice", parquetOf(t, []twice{{"a", "b"}}), Options{}, `duplicate column "Key" in x; rename one of them`},
 		{"times", parquetOf(t, []when{{time.Now()}}), Options{}, `column key is a TIMESTAMP(isAdjustedToUTC=true,unit=MILLIS) in x; cast it to a string or an integer when exporting`},
 		{"fractions as keys", parquetOf(t, []real{{1.5}}), Options{}, `column key is a DOUBLE in x; cast it to a string or an integer when exporting`},

@@ -171,7 +171,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
 	in.redacted, in.producer = keys.Redacted(), p.Producer
 	in.scan = profile.CombinedScan(p.Sources)
-	in.serialized = in.scan != nil && in.scan.KeyFrom == ""
+	in.serialized = in.scan != nil && in.scan.KeyField == ""
 
 	in.counter.Include(keys.Sampling(), in.Encoding == partition.Raw)
 	for i := range keys.Len() {

@@ -260,7 +260,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 	return trace, in.summary(), nil
 }
 
-const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header or with --columns"
+const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header, or with --key, --tenant and --columns"
 
 func (t timestamp) unixNano() (int64, *ReadError) {
 	const maxSecond = math.MaxInt64/int64(time.Second) - 1

@@ -128,7 +128,7 @@ func columnNumbers(n int) (names []string) {
 	return names
 }
 
-// suggestColumns returns a --columns flag that selects the most likely key column.
+// suggestColumns returns flags that select the most likely key column.
 func (t table) suggestColumns() string {
 	if t.hasHeader() || len(t.rows) == 0 {
 		return Columns{}.suggestKey(t.first())
@@ -145,7 +145,7 @@ func (t table) suggestColumns() string {
 	if len(t.first()) == 2 && key == 0 && every(t.column(1), isCount) && distinct(t.column(0)) == len(t.rows) {
 		c.Count = "2"
 	}
-	return fmt.Sprintf("--columns %v if the first key is %s", c, quote([]byte(t.first()[key])))
+	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote([]byte(t.first()[key])))
 }
 
 // minRows is the minimum number of rows for heuristics that depend on repeated keys.
@@ -172,8 +172,7 @@ func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadEr
 		with.Count, without.Count = strconv.Itoa(i+1), noColumn
 		return &ReadError{
 			Problem: fmt.Sprintf("no key repeats, so column %s may be the record count", quote([]byte(name))),
-			Fix: fmt.Sprintf("if it is, use --columns %s; otherwise use --columns %s", ShellQuote(with.String()),
-				ShellQuote(without.String())),
+			Fix:     fmt.Sprintf("if it is, use %s; otherwise use %s", with.flags(), without.flags()),
 		}
 	}
 	return nil
@@ -189,20 +188,23 @@ func (t table) checkKeyList() *ReadError {
 	case len(first) < 2:
 		return nil
 	case isSequence(first):
-		problem, other = "the first column counts from 0", "partition=1,count=2"
+		problem, other = "the first column counts from 0", "--columns partition=1,count=2"
 	case every(first, unixTime.MatchString):
-		problem, other = "the first column looks like a time", "time=1,key=2"
+		problem, other = "the first column looks like a time", "--key 2 --columns time=1"
 	case every(t.column(1), unixTime.MatchString):
-		problem, other = "the second column looks like a time", "key=1,time=2"
+		problem, other = "the second column looks like a time", "--key 1 --columns time=2"
 	case len(first) >= minRows && distinct(first)*10 < len(first)*9:
-		problem, other = "keys repeat, so the second column may not be a count", "key=1"
+		problem, other = "keys repeat, so the second column may not be a count", "--key 1"
 	default:
 		return nil
 	}
-	list := []string{"key=1", "count=2", "bytes=3", "tenant=4"}[:min(len(t.first()), headerlessWidth)]
+	var list Columns
+	for i, r := range roleOrder[:min(len(t.first()), headerlessWidth)] {
+		*list.field(r) = strconv.Itoa(i + 1)
+	}
 	return &ReadError{
 		Problem: "the table has no header and " + problem,
-		Fix:     fmt.Sprintf("name the columns, as in --columns %s or --columns %s", other, strings.Join(list, ",")),
+		Fix:     fmt.Sprintf("name the columns, as in %s or %s", other, list.flags()),
 	}
 }
 

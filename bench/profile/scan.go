@@ -39,11 +39,11 @@ type Scan struct {
 	// CommonStart is set if retention has cut partitions at different times. All have their records from this time on.
 	CommonStart time.Time `json:"commonStart,omitzero"`
 
-	// KeyFrom names the field that replaced the keys. If it is empty, the keys are the bytes that the producer wrote.
-	KeyFrom string `json:"keyFrom,omitempty"`
+	// KeyField names the field that replaced the keys. If it is empty, the keys are the bytes that the producer wrote.
+	KeyField string `json:"keyField,omitempty"`
 	// KeyEncoding names the serialisation of the keys, if it is known.
 	KeyEncoding string `json:"keyEncoding,omitempty"`
-	// Client is the preset that explains the original keys, if KeyFrom is set and one was detected.
+	// Client is the preset that explains the original keys, if KeyField is set and one was detected.
 	Client string `json:"client,omitempty"`
 
 	Layout   *cluster.Layout `json:"layout,omitempty"` // nil if unknown
@@ -158,8 +158,8 @@ func checkDisjoint(earlier, added []Source) error {
 			if a.Scan == nil || b.Scan == nil || !a.Scan.sameTopic(b.Scan) {
 				continue
 			}
-			if a.Scan.KeyFrom != b.Scan.KeyFrom {
-				return errors.New("an earlier input was scanned with another --key-from; use the same one for all scans")
+			if a.Scan.KeyField != b.Scan.KeyField {
+				return errors.New("an earlier input was scanned with another --key; use the same one for all scans")
 			}
 			if r, ok := overlap(a.Scan.Ranges, b.Scan.Ranges); ok {
 				return fmt.Errorf("offsets %d to %d of partition %d of topic %s are also in an earlier input; "+

@@ -113,6 +113,9 @@ func (r *runner) run(act action) error {
 			}
 		}
 	}
+	if err := r.input.Check(); err != nil {
+		return usageError(err)
+	}
 	if r.redact {
 		r.redactor = views.NewRedactor(os.Getenv(secretVariable))
 	}

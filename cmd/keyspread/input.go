@@ -38,13 +38,12 @@ func (r *runner) inputFlags() {
 	o.Note = r.note
 	bind(r, &o.Format, ingest.ParseFormat, "input-format FORMAT",
 		strings.ReplaceAll(ingest.FormatNames(), "|", ", ")).def(ingest.Auto)
-	r.flag("columns ROLE=COLUMN,...", "columns by name or position, such as key=order_id,count=3; the roles are key, count, bytes, tenant, time and partition",
+	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
 		func(text string) (err error) {
-			if o.Columns, err = ingest.ParseColumns(text); err != nil {
-				return err
-			}
-			return o.Check()
+			o.Columns, err = ingest.ParseColumns(text)
+			return err
 		})
+	r.fieldFlags()
 	r.flag("null-marker TEXT", "text that stands for the null key", func(text string) error {
 		o.NullMarker, o.HasNullMarker = text, true
 		return nil
@@ -55,13 +54,20 @@ func (r *runner) inputFlags() {
 	r.kafkaFlags()
 }
 
+func (r *runner) fieldFlags() {
+	c := &r.input.Columns
+	bind(r, &c.Key, nonEmpty, "key FIELD", "the field that is the key: a column of a file, by name or position; "+
+		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/")
+	bind(r, &c.Tenant, nonEmpty, "tenant FIELD", "the field that is the tenant")
+}
+
 // readingFlags returns the flags that another command needs to read the same records, each after a space.
 func (r *runner) readingFlags() (flags string) {
 	for _, flag := range []string{
 		"null-marker", "input-format", "columns", "skip-bad",
-		"since", "until", "sample", "max-rate", "key-from", "tenant-from", "command-config",
+		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
-		if r.isSet(flag) { // The "=" keeps redactQuotes from rewriting the value of --columns.
+		if r.isSet(flag) { // The "=" keeps redactQuotes from rewriting the names of columns.
 			flags += fmt.Sprintf(" --%s=%s", flag, ingest.ShellQuote(r.cli.String(flag)))
 		}
 	}
@@ -314,8 +320,8 @@ func (r *runner) syntheticKeys(spec string, encoding partition.KeyEncoding) (*pa
 	switch {
 	case err != nil:
 		return nil, usageError(err)
-	case r.isSet("columns"):
-		return nil, usagef("synthetic keys have no columns; remove --columns")
+	case r.isSet("key", "tenant", "columns"):
+		return nil, usagef("synthetic keys have no columns; remove --key, --tenant and --columns")
 	case encoding != partition.Raw:
 		return nil, usagef("synthetic keys are strings such as user-0; remove the key encoding %v", encoding)
 	case space.KeyCount > maxKeys:

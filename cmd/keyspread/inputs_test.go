@@ -51,7 +51,7 @@ func TestToolOutput(t *testing.T) {
 		{"sep.csv", "100 records, 2 keys", ""},
 		{"pipe.csv", "100 records, 2 keys", ""},
 		{"twice.csv.gz", "", "compressed twice"},
-		{"no-header.csv -p 12 --columns key=2", "300 records, 113 keys, java/12 simulated 5.44", ""},
+		{"no-header.csv -p 12 --key 2", "300 records, 113 keys, java/12 simulated 5.44", ""},
 		{"uuid-keys.csv --key-encoding uuid", "24 records, 24 keys, java/12 measured", ""},
 		{"negative-lag.txt", "544100 records, 0 keys, observed/4 measured 1.00", ""},
 		{"negative-lag.prom", "900 records, 0 keys, observed/4 measured 4.00", "negative lag counts as 0 on 2"},
@@ -65,10 +65,10 @@ func TestToolOutput(t *testing.T) {
 		{captured + "kcat-K.txt -p 6", "60 records, 41 keys, java/6 simulated 3.00", ""},
 		{captured + "kcat-longs.txt", "60 records, 41 keys, java/6 measured", ""},
 		{captured + "kcat-partition-0.txt -p 6", "5 records", "covers only 1 of 6"},
-		{captured + "kcat-fields.txt --columns key=4,partition=2", "60 records, 41 keys, java/6 measured 3.00", ""},
+		{captured + "kcat-fields.txt --key 4 --columns partition=2", "60 records, 41 keys, java/6 measured 3.00", ""},
 		{captured + "groups.txt", "60 records, 0 keys, observed/6 measured 3.00", ""},
 		{captured + "groups.txt --by lag", "55 records", "negative lag"},
-		{captured + "kcat-fields.txt", "", "--columns key=4"},
+		{captured + "kcat-fields.txt", "", "--key 4"},
 		{captured + "console-longs.txt", "", "binary keys"},
 		{captured + "dump-longs.txt", "", "binary keys"},
 		{captured + "dump-no-keys.txt", "", "--print-data-log"},
@@ -94,12 +94,12 @@ func TestTables(t *testing.T) {
 		{"partition,count\n0,50\n1,50\n", "-p 4", "100 records, 0 keys, observed/4 measured 2.00"},
 		{"key,partition\na,0\nb,0\nc,0\n", "-p 6", "3 records, 3 keys, observed/6 measured 6.00"},
 		{"kafka_partition,count\n0,90\n1,10\n", "", loads},
-		{"name,n\na,90\nb,10\n", "--columns key=1,count=2", "100 records, 2 keys"},
+		{"name,n\na,90\nb,10\n", "--key 1 --columns count=2", "100 records, 2 keys"},
 		{"key,partition\n\\N,0\n\\N,1\n\\N,1\na,1\n", "", "4 records, 2 keys, observed/2 measured 1.50"},
 		{" key | count\n-----+------\n a   |    90\n", "", ""},
 		{" key \n-----\n a\n(1 row)\n", "", ""},
-		{"a,90\n", "--columns key=0", ""},
-		{"a,90\n", "--columns key=3", ""},
+		{"a,90\n", "--key 0", ""},
+		{"a,90\n", "--key 3", ""},
 		{"a\tx\n", "--input-format kcat-keyt", ""},
 	} {
 		if got, stderr := spreadOf(t, c.input, "- "+c.args); !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
@@ -110,7 +110,7 @@ func TestTables(t *testing.T) {
 
 // The first flags that an error suggests must fix it. The pattern accepts only flags that need no shell quoting.
 func TestHintsWork(t *testing.T) {
-	hint := regexp.MustCompile(`((?: --(?:columns|input-format|skip-bad) [\w=,:-]+)+)[ ;\n]`)
+	hint := regexp.MustCompile(`((?: --(?:key|columns|input-format|skip-bad) [\w=,:-]+)+)[ ;\n]`)
 	grouped, keyValue := "key,f0_\n", ""
 	for i := range 25 {
 		grouped += fmt.Sprintf("u%d,4\n", i)

@@ -25,13 +25,12 @@ const (
 // kafkaOptions holds the flags for reading a topic.
 type kafkaOptions struct {
 	scan.Options
-	configFile          string
-	properties          []string
-	timeout             time.Duration
-	keyFrom, tenantFrom *serde.Selector
-	keepPartial         bool  // continue with the records of a scan that ended early
-	stopped             error // why the scan ended early
-	opened              bool
+	configFile  string
+	properties  []string
+	timeout     time.Duration
+	keepPartial bool  // continue with the records of a scan that ended early
+	stopped     error // why the scan ended early
+	opened      bool
 }
 
 // Help headings of the flags that apply only to topics.
@@ -61,9 +60,6 @@ func (r *runner) kafkaFlags() {
 		}
 		return err
 	})
-	bind(r, &o.keyFrom, optional(serde.ParseSelector), "key-from FIELD",
-		"use this as the key: header:NAME, value:PATH, key:PATH or key:/REGEX/")
-	bind(r, &o.tenantFrom, optional(serde.ParseSelector), "tenant-from FIELD", "use this as the tenant; see --key-from")
 	r.connectionFlags()
 }
 
@@ -174,11 +170,12 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 		return nil, "", err
 	}
 	o := &r.kafka
-	if o.keyFrom != nil {
-		o.Key, o.KeyName = o.keyFrom.Bind(keys, values), r.cli.String("key-from")
+	o.KeyName = r.input.Columns.Key
+	if o.Key, err = selectField("key", o.KeyName, keys, values); err != nil {
+		return nil, "", err
 	}
-	if o.tenantFrom != nil {
-		o.Tenant = o.tenantFrom.Bind(keys, values)
+	if o.Tenant, err = selectField("tenant", r.input.Columns.Tenant, keys, values); err != nil {
+		return nil, "", err
 	}
 	return ingest.Records(func(add func(*ingest.Record) error) (result *profile.Scan, err error) {
 		bar := r.progress(topic, shareSteps)
@@ -196,6 +193,18 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 		}
 		return result, err
 	}), url, nil
+}
+
+// selectField returns the function that reads the value of --key or --tenant from a record, or nil if it is not set.
+func selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, error) {
+	if field == "" {
+		return nil, nil
+	}
+	selector, err := serde.ParseSelector(field)
+	if err != nil {
+		return nil, usagef("--%s: %w", flag, err)
+	}
+	return selector.Bind(keys, values), nil
 }
 
 // decodeHint says how to get the values of binary keys.

@@ -108,8 +108,8 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 		return nil, usagef("a list of key encodings needs --detect; give one encoding")
 	case o.onlyDifferent && len(o.clients) < 2:
 		return nil, usagef("--only-different needs two or more clients, for example --client java,librdkafka")
-	case r.isSet("columns") || r.input.Format != ingest.Auto && r.input.Format != ingest.Keys:
-		return nil, usagef("--columns and --input-format need --detect; without it, each whole line is one key")
+	case r.isSet("key", "tenant", "columns") || r.input.Format != ingest.Auto && r.input.Format != ingest.Keys:
+		return nil, usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
 	}
 	m, err := newMapper(r, o)
 	if err != nil {

@@ -1,6 +1,9 @@
 package main
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+)
 
 // secretVariable makes pseudonyms the same in every run. It is not a flag, because other users of the machine can see
 // the command line.
@@ -23,14 +26,18 @@ func (r *runner) redactError(err error) error {
 }
 
 // redactQuotes removes input data from a message. Messages quote all such data, except for column
-// names in a --columns hint. It removes everything from the first quote to the last, because a
+// names in a hint. It removes everything from the first quote to the last, because a
 // quote in a file name would otherwise shift the pairs.
 func redactQuotes(message string) string {
 	message = namedColumns.ReplaceAllStringFunc(message, func(flag string) string {
-		if numberedColumns.MatchString(flag) {
+		name, value, _ := strings.Cut(flag, " ")
+		switch {
+		case numberedColumns.MatchString(value):
 			return flag
+		case name == "--columns":
+			return "--columns ROLE=NAME"
 		}
-		return "--columns key=NAME"
+		return name + " NAME"
 	})
 	return quoted.ReplaceAllStringFunc(message, func(text string) string {
 		if pseudonym.MatchString(text) {
@@ -41,8 +48,8 @@ func redactQuotes(message string) string {
 }
 
 var (
-	namedColumns    = regexp.MustCompile(`--columns (?:'(?:[^']|'\\'')*'|[a-z]+=\S*[^\s,;])`)
-	numberedColumns = regexp.MustCompile(`^--columns ([a-z]+=(\d\d?|-),?)+$`)
+	namedColumns    = regexp.MustCompile(`--(?:key|tenant|columns) '(?:[^']|'\\'')*'|--(?:key |tenant |columns [a-z]+=)\S*[^\s,;]`)
+	numberedColumns = regexp.MustCompile(`^(([a-z]+=)?(\d\d?|-),?)+$`)
 	quoted          = regexp.MustCompile(`(?s)".*"`)
 	pseudonym       = regexp.MustCompile(`^"(key|tenant)-[0-9a-f]{16}"$`)
 )

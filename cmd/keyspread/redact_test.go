@@ -213,8 +213,9 @@ func TestRedactQuotes(t *testing.T) {
 		`first: "key-0123456789abcdefx", not UTF-8`:           `first: (redacted), not UTF-8`,
 		"columns are \"alice\", \"b\\\"ob\n\" and 3 others":   "columns are (redacted) and 3 others",
 		"no key,partition pairs in a.csv; give lines such as": "no key,partition pairs in a.csv; give lines such as",
-		`as in --columns key=alice,count=bob, or leave`:       `as in --columns key=NAME, or leave`,
-		`as in --columns 'key="it'\''s, alice"'; or`:          `as in --columns key=NAME; or`,
+		`as in --key alice --columns count=bob, or leave`:     `as in --key NAME --columns ROLE=NAME, or leave`,
+		`as in --tenant 'it'\''s, alice'; or`:                 `as in --tenant NAME; or`,
+		`as in --key 2 --columns count=3,time=-`:              `as in --key 2 --columns count=3,time=-`,
 		`or leave --columns out`:                              `or leave --columns out`,
 	} {
 		if got := redactQuotes(message); got != want {

@@ -137,7 +137,7 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 		"trace.csv --consumer-rate 50/s":                                      "",
 		"example:airports --rate 2000/s --consumer-rate 250/s --consumers 5":  "",
 		"zipf:1.2,keys=1000 --rate 1MB/s --consumer-rate 200kB/s -c sarama":   "",
-		"'$a b.csv' --rate 100/s --processing-time 20ms --key-encoding int32": "--columns key=id,count=n",
+		"'$a b.csv' --rate 100/s --processing-time 20ms --key-encoding int32": "--key id --columns count=n",
 	} {
 		shell(t, dir, fmt.Sprintf("mkdir -p sub; keyspread simulate %s %s -p 6 --show -o sub/s.yaml", input, reading))
 		_, hint, _ := strings.Cut(strings.Split(readText(t, filepath.Join(dir, "sub/s.yaml")), "\n")[0], "Run this scenario with")
@@ -150,12 +150,12 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")
-	page := shell(t, dir, `keyspread plan 'my keys.csv' --columns "key=it's,count=n" -p 2 --rate 100/s `+
+	page := shell(t, dir, `keyspread plan 'my keys.csv' --key "it's" --columns count=n -p 2 --rate 100/s `+
 		"--consumer-rate 200/s --keep-order --per-tenant=false --seed 7 --format markdown")
 	command := regexp.MustCompile(`(?m)^ *keyspread plan (.*\\\n)*.*`)
 	assert.Equal(t, shell(t, dir, command.FindString(page)), page)
 
-	page = shell(t, dir, "keyspread plan 'my keys.csv' --columns key=1,count=2 --rate 9/s --consumer-rate 200/s "+
+	page = shell(t, dir, "keyspread plan 'my keys.csv' --key 1 --columns count=2 --rate 9/s --consumer-rate 200/s "+
 		"-X sasl.password=sEcret --schema-registry http://me:sEcret@localhost:1 --format markdown")
 	assert.Check(t, command.MatchString(page) && !strings.Contains(page, "sEcret"), page)
 }
@@ -220,7 +220,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"counts in an unused column": {
 			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),
-			"plan trace.csv --columns key=id --rate 100/s --consumer-rate 80/s --format markdown", "Warning.*cannot show a hot key",
+			"plan trace.csv --key id --rate 100/s --consumer-rate 80/s --format markdown", "Warning.*cannot show a hot key",
 		},
 		"older figures": {
 			command: "mkdir r-figures; echo > r-figures/old.svg; " +

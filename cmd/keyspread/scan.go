@@ -48,6 +48,7 @@ func defineScan(r *runner) action {
 		"scan only these partitions, such as 0..5; combine the profiles with merge")
 	bind(r, &top, intRange(1, profile.DefaultTopKeys), "top N", "number of hot keys to show").def(5)
 	r.encodingFlag(&stated)
+	r.fieldFlags()
 	r.memoryFlag()
 	r.schemaFlags()
 	r.kafkaFlags()
@@ -71,7 +72,7 @@ func defineScan(r *runner) action {
 }
 
 func rankTopics(r *runner, address string) (d *reports.Document, err error) {
-	for _, flag := range []string{"group", "only-partitions", "sample", "key-from", "tenant-from", "top"} {
+	for _, flag := range []string{"group", "only-partitions", "sample", "key", "tenant", "top"} {
 		if r.isSet(flag) {
 			return nil, usagef("--%s needs a topic, as in keyspread scan kafka://localhost:9092/orders", flag)
 		}
@@ -151,7 +152,7 @@ func scanProfile(r *runner, in *input) (*profile.File, error) {
 	return p.File(profile.DefaultTopKeys)
 }
 
-// scanSpread returns the measured balance or, with --key-from, the simulated one.
+// scanSpread returns the measured balance or, with --key, the simulated one.
 func scanSpread(r *runner, in *input, top int) (_ *placement.Spread, err error) {
 	if in.keys, err = in.topic.Encode(in.keys); err != nil {
 		return nil, fmt.Errorf("%s: %w", in.name, err)

@@ -23,8 +23,8 @@ func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*repor
 		Title: "Topic " + s.Topic, Result: p, Warnings: r.Warnings, Basis: spreadBasis([]*placement.Spread{r}),
 		Rows: spreadRows(&SpreadResults{Results: []*placement.Spread{r}}),
 	}
-	if s.KeyFrom != "" {
-		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyFrom, r.Client)
+	if s.KeyField != "" {
+		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyField, r.Client)
 	}
 	if len(s.Ranges) < s.Partitions || s.Partial {
 		d.Summarize("The scan read only part of topic %s, so its balance is unknown.", s.Topic)
@@ -55,7 +55,7 @@ func summarizeProducer(d *reports.Document, p *profile.File) {
 
 // keyNamer returns a function that names the keys of a profile. Those of a topic are decoded with e.
 func keyNamer(p *profile.File, e partition.KeyEncoding) func(partition.KeyText) string {
-	if s := profile.CombinedScan(p.Sources); s == nil || s.KeyFrom != "" || p.Redacted != nil {
+	if s := profile.CombinedScan(p.Sources); s == nil || s.KeyField != "" || p.Redacted != nil {
 		return keyName
 	}
 	return func(k partition.KeyText) string {

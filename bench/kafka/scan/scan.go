@@ -150,7 +150,7 @@ func (s *scanner) prepare(ctx context.Context) error {
 	s.detail = m.Topics[s.topic]
 	n := len(s.detail.Partitions)
 	s.result = profile.Scan{
-		Cluster: m.Cluster, Topic: s.topic, Partitions: n, KeyFrom: s.KeyName, Layout: layoutOf(m, s.topic),
+		Cluster: m.Cluster, Topic: s.topic, Partitions: n, KeyField: s.KeyName, Layout: layoutOf(m, s.topic),
 		Since: s.Since.UTC().Truncate(time.Second), Until: time.Now().UTC().Truncate(time.Second),
 	}
 	if !s.Until.IsZero() && s.Until.Before(s.result.Until) {
@@ -308,8 +308,8 @@ func (s *scanner) finish() error {
 	if s.Key != nil {
 		noKey = r.NullKeys
 	}
-	warn(noKey, "record", "--key-from finds no value in %s, counted under the null key")
-	warn(s.noTenant, "record", "--tenant-from finds no value in %s")
+	warn(noKey, "record", "the selected key is missing in %s, counted under the null key")
+	warn(s.noTenant, "record", "the selected tenant is missing in %s")
 	switch s.records {
 	case 0:
 		fixes := r.Warnings
@@ -318,9 +318,9 @@ func (s *scanner) finish() error {
 		}
 		return errors.New(strings.Join(append([]string{"found no records in topic " + s.topic}, fixes...), "; "))
 	case noKey:
-		return fmt.Errorf("no record of topic %s has a value for --key-from; check the name of the field", s.topic)
+		return fmt.Errorf("no record of topic %s has a value for --key; check the name of the field", s.topic)
 	case s.noTenant:
-		return fmt.Errorf("no record of topic %s has a value for --tenant-from; check the name of the field", s.topic)
+		return fmt.Errorf("no record of topic %s has a value for --tenant; check the name of the field", s.topic)
 	}
 	return nil
 }

@@ -22,9 +22,13 @@ type Selector struct {
 //
 //	header:NAME          the last header of that name
 //	value:a.b, key:a.b   a field of plain JSON, or of Avro, Protobuf or JSON in the wire format
+//	a.b                  the same as value:a.b
 //	key:/REGEX/          the first group of the first match in the key's text
 func ParseSelector(text string) (s Selector, err error) {
-	s.part, s.name, _ = strings.Cut(text, ":")
+	s.part, s.name = "value", text
+	if part, name, ok := strings.Cut(text, ":"); ok {
+		s.part, s.name = part, name
+	}
 	switch isPattern := strings.HasPrefix(s.name, "/"); {
 	case s.part == "header" && s.name != "":
 	case s.part == "key" && isPattern && strings.HasSuffix(s.name[1:], "/"):
@@ -40,10 +44,13 @@ func ParseSelector(text string) (s Selector, err error) {
 // String returns the text that [ParseSelector] takes.
 func (s Selector) String() string { return s.part + ":" + s.name }
 
+// A Field reads a part of a record.
+type Field func(*kgo.Record) ([]byte, error)
+
 // Bind returns a function that selects from a record. It is safe for concurrent use, and its result can share
 // memory with the record. A string field has no quotes, and any other field is JSON. The result is nil if
 // the part is missing or null, as in a tombstone. Data that cannot be decoded is an error.
-func (s Selector) Bind(keys, values *Schemas) func(*kgo.Record) ([]byte, error) {
+func (s Selector) Bind(keys, values *Schemas) Field {
 	switch {
 	case s.part == "header":
 		return func(r *kgo.Record) ([]byte, error) {
@@ -68,7 +75,7 @@ func (s Selector) Bind(keys, values *Schemas) func(*kgo.Record) ([]byte, error) 
 	return s.bindField(values, func(r *kgo.Record) []byte { return r.Value })
 }
 
-func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) func(*kgo.Record) ([]byte, error) {
+func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) Field {
 	path := strings.Split(s.name, ".")
 	var firstID atomic.Int64
 	return func(r *kgo.Record) ([]byte, error) {

@@ -159,6 +159,7 @@ func TestSelectors(t *testing.T) {
 	assert.Equal(t, len(orders), 4, "JSON, Avro, Protobuf and JSON Schema")
 	for _, order := range orders {
 		check("value:order_id", kgo.Record{Value: order}, "9007199254740993")
+		check("customer.region", kgo.Record{Value: order}, "eu")
 		check("key:customer.region", kgo.Record{Key: order}, "eu")
 		check("value:customer.other", kgo.Record{Value: order}, missing)
 		check("value:order_id", kgo.Record{Key: order}, missing)
@@ -180,7 +181,7 @@ func TestSelectors(t *testing.T) {
 
 func TestSelectorErrors(t *testing.T) {
 	for _, text := range []string{
-		"", "id", "header:", "value:", "value:a..b", "value:/(a)/", "key:/", "key:/a/", "key:/(/",
+		"", "topic:id", "header:", "value:", "value:a..b", "value:/(a)/", "key:/", "key:/a/", "key:/(/",
 	} {
 		_, err := serde.ParseSelector(text)
 		assert.Assert(t, err != nil, text)
