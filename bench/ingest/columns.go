@@ -15,6 +15,8 @@ import (
 //
 // An empty field means the standard name, and "-" means no column. A number selects by position,
 // starting at 1, and needs no header. A selected column must exist and has only that role.
+//
+// Key may join several columns with "+". They keep any other role; see [partition.JoinKey].
 type Columns struct {
 	Key, Count, Bytes, Tenant, Time, Partition string
 }
@@ -41,7 +43,8 @@ func columnNumber(name string) int {
 
 // byPosition reports whether c selects at least one column and uses only positions, not names.
 func (c Columns) byPosition() bool {
-	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return columnNumber(*c.field(r)) > 0 })
+	isPosition := func(name string) bool { return columnNumber(name) > 0 }
+	return len(c.roles()) > 0 && every(c.roles(), func(r role) bool { return every(strings.Split(*c.field(r), "+"), isPosition) })
 }
 
 // resolve replaces positions by the names in a header.
@@ -278,6 +281,9 @@ func (c Columns) index(header []string, withTime bool) (columnIndex, *ReadError)
 		}
 		index[r] = i
 	}
+	if parts := c.keyParts(header); parts != nil {
+		index[keyRole] = parts[0]
+	}
 	if readErr := c.missing(header); readErr != nil || index[keyRole] >= 0 {
 		return index, readErr
 	}
@@ -314,8 +320,9 @@ func (in *collector) describe(index columnIndex, header []string) string {
 		text += " (each row counts 1)"
 	}
 	var unused []string
+	keyParts := in.Columns.keyParts(header)
 	for i, name := range header {
-		if slices.Contains(index[:], i) {
+		if slices.Contains(index[:], i) || slices.Contains(keyParts, i) {
 			continue
 		}
 		if r, rank := in.Columns.role(columnName([]byte(name))); r == timeRole && rank == 0 {
@@ -379,6 +386,10 @@ func (c Columns) missing(header []string) *ReadError {
 func (c Columns) missingColumnError(r role, header []string) *ReadError {
 	name := *c.field(r)
 	*c.field(r) = ""
+	parts := strings.Split(name, "+")
+	if i := slices.IndexFunc(parts, func(part string) bool { return findColumn(header, part) < 0 }); r == keyRole && i >= 0 {
+		name = parts[i]
+	}
 	return &ReadError{
 		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote([]byte(name)),
 			quoteList(header, shownColumns)),
@@ -428,6 +439,9 @@ func (c Columns) suggestKey(header []string) string {
 
 // find returns the name of the first column in header that has the wanted role.
 func (c Columns) find(header []string, want role) (name string, ok bool) {
+	if parts := c.keyParts(header); want == keyRole && parts != nil {
+		return header[parts[0]], true
+	}
 	for _, name := range header {
 		if r, _ := c.role(columnName([]byte(name))); r == want {
 			return name, true

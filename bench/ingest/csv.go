@@ -111,7 +111,8 @@ type tableReader struct {
 	in         *collector
 	sample     table
 	columns    columnIndex
-	width      int // fields per record; 0 before the first record
+	keyParts   []int // columns of a composite key
+	width      int   // fields per record; 0 before the first record
 }
 
 func readDelimited(src *source, in *collector) error {
@@ -233,6 +234,7 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 	if d.columns, readErr = in.Columns.index(header, in.profile != nil); readErr != nil {
 		return readErr
 	}
+	d.keyParts = in.Columns.keyParts(header)
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn("every key starts or ends with a space, which is read as part of the key")
@@ -275,20 +277,35 @@ func (d *tableReader) row() *ReadError {
 		if i < 0 {
 			continue
 		}
-		text, quoted := d.field(i)
-		null := string(text) == nullText || d.in.isNull(text)
-		if null && quoted && role == keyRole {
-			d.in.quotedNull++
-		}
-		if readErr := d.in.setField(&r, role, text, null && !quoted); readErr != nil {
+		text, null := d.value(i, role)
+		if readErr := d.in.setField(&r, role, text, null); readErr != nil {
 			return d.fieldError(i, readErr)
 		}
+	}
+	if d.keyParts != nil {
+		var key compositeKey
+		key.add(&r)
+		for _, i := range d.keyParts[1:] {
+			r.key, r.null = d.value(i, keyRole)
+			key.add(&r)
+		}
+		key.set(&r)
 	}
 	if readErr := d.in.add(&r); readErr != nil {
 		role := slices.Index(roleNames[:], cmp.Or(readErr.Field, countColumn))
 		return d.fieldError(max(d.columns[role], 0), readErr)
 	}
 	return nil
+}
+
+// value returns the text of a field, and whether it stands for null.
+func (d *tableReader) value(column int, r role) (text []byte, null bool) {
+	text, quoted := d.field(column)
+	null = string(text) == nullText || d.in.isNull(text)
+	if null && quoted && r == keyRole {
+		d.in.quotedNull++
+	}
+	return text, null && !quoted
 }
 
 // fieldError adds the position and text of a field to err.

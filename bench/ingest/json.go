@@ -26,7 +26,8 @@ var ndjsonFormat = format{
 	columns:       true,
 	hasPartitions: true,
 	sniff: func(s sample) (string, bool) {
-		return "because the first line is a JSON object with a key", s.firstObject()(cmp.Or(s.names.Key, keyColumn))
+		has, key := s.firstObject(), cmp.Or(s.names.Key, keyColumn)
+		return "because the first line is a JSON object with a key", has(key) || slices.ContainsFunc(strings.Split(key, "+"), has)
 	},
 	read: func(src *source, in *collector) error { return readJSON(src, in, in.Columns) },
 }
@@ -76,13 +77,14 @@ func (s sample) firstObject() (has func(name string) bool) {
 }
 
 type jsonReader struct {
-	scanner jsonScanner
-	src     *source
-	in      *collector
-	columns Columns
-	roles   []memberRole // cached role of each member position, because most objects have the same members
-	column  int          // bytes of the current line that have been consumed
-	key     int          // position of the key among the members of the previous object
+	scanner  jsonScanner
+	src      *source
+	in       *collector
+	columns  Columns
+	roles    []memberRole // cached role of each member position, because most objects have the same members
+	column   int          // bytes of the current line that have been consumed
+	keyParts []int        // positions of the parts of a composite key; valid until roles changes
+	key      int          // position of the key among the members of the previous object
 
 	skipping, lineStart bool // see skipBadObject
 
@@ -280,6 +282,7 @@ func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError)
 			r, rank := j.columns.role(columnName(m.name))
 			j.roles = append(j.roles[:i], memberRole{string(m.name), r, rank})
 			j.unseen = slices.DeleteFunc(j.unseen, func(u role) bool { return u == r })
+			j.keyParts = nil
 		}
 		switch r, rank := j.roles[i].role, j.roles[i].rank; {
 		case r == unused, r == timeRole && (j.in.profile == nil || string(m.value) == "null"):
@@ -291,6 +294,16 @@ func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError)
 		if string(m.name) == topicMember && j.in.sum.Format != NDJSON && !bytes.Equal(m.value, j.topic) {
 			j.severalTopics, j.topic = j.topic != nil, bytes.Clone(m.value)
 		}
+	}
+	if index[keyRole] >= 0 || !strings.Contains(j.columns.Key, "+") {
+		return index, nil
+	}
+	if j.keyParts == nil || slices.Max(j.keyParts) >= len(members) {
+		j.keyParts = j.columns.keyParts(jsonNames(members))
+	}
+	if j.keyParts != nil {
+		index[keyRole] = j.keyParts[0]
+		j.unseen = slices.DeleteFunc(j.unseen, func(u role) bool { return u == keyRole })
 	}
 	return index, nil
 }
@@ -321,18 +334,35 @@ func (j *jsonReader) row(o jsonObject) *ReadError {
 			}
 		}
 	}
+	if j.keyParts != nil {
+		if readErr := j.setCompositeKey(&r, members); readErr != nil {
+			return readErr
+		}
+	}
 	if readErr := in.add(&r); readErr != nil {
 		if readErr.Field == keyColumn {
 			readErr.Text = quote(r.key)
 		}
 		return j.errorAt(key, readErr)
 	}
-	if integer := isInteger(key); !r.null {
+	if integer := isInteger(key) && j.keyParts == nil; !r.null {
 		j.integers, j.strings = j.integers || integer, j.strings || !integer
 	}
 	if index[countRole] >= 0 {
 		j.counted++
 	}
+	return nil
+}
+
+func (j *jsonReader) setCompositeKey(r *row, members []jsonMember) *ReadError {
+	var key compositeKey
+	for _, i := range j.keyParts {
+		if readErr := j.setField(r, keyRole, &members[i]); readErr != nil {
+			return j.errorAt(members[i].value, readErr)
+		}
+		key.add(r)
+	}
+	key.set(r)
 	return nil
 }
 

@@ -121,10 +121,11 @@ type parquetReader struct {
 	line    int // rows before the current batch
 
 	// Only decode uses these fields once it has started.
-	used   []*parquetColumn
-	groups int   // row groups that have been opened
-	left   int64 // unread rows of the open group
-	err    error // io.EOF after the last row
+	used      []*parquetColumn
+	composite bool  // several of them have the key role
+	groups    int   // row groups that have been opened
+	left      int64 // unread rows of the open group
+	err       error // io.EOF after the last row
 }
 
 // A parquetBatch holds consecutive rows.
@@ -151,17 +152,22 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		return readErr
 	}
 	for _, r := range roleOrder {
-		if index[r] < 0 {
+		positions := []int{index[r]}
+		if parts := p.in.Columns.keyParts(header); r == keyRole && parts != nil {
+			positions, p.composite = parts, true
+		} else if index[r] < 0 {
 			continue
 		}
-		column, readErr := newParquetColumn(root.Columns()[index[r]], r)
-		if readErr != nil {
-			return readErr
+		for _, i := range positions {
+			column, readErr := newParquetColumn(root.Columns()[i], r)
+			if readErr != nil {
+				return readErr
+			}
+			p.used = append(p.used, column)
 		}
-		p.used = append(p.used, column)
 	}
 	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
-	p.in.sum.IntegerKeys = p.used[0].integer()
+	p.in.sum.IntegerKeys = p.used[0].integer() && !p.composite
 	return nil
 }
 
@@ -203,6 +209,7 @@ func (p *parquetReader) decode(b *parquetBatch) (err error) {
 		r := &b.rows[:len(b.rows)+1][len(b.rows)] // Filling a row in place is faster than appending it.
 		*r = parquetRow{}
 		r.records = 1
+		var key compositeKey
 		for _, c := range p.used {
 			v, err := c.next()
 			if err != nil {
@@ -211,6 +218,12 @@ func (p *parquetReader) decode(b *parquetBatch) (err error) {
 			if r.err == nil {
 				r.err = c.set(b, &r.row, v)
 			}
+			if p.composite && c.role == keyRole {
+				key.add(&r.row)
+			}
+		}
+		if p.composite {
+			key.set(&r.row)
 		}
 		b.rows = b.rows[:len(b.rows)+1]
 	}

@@ -156,7 +156,13 @@ const minRows = 20
 func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadError {
 	_, counted := names.find(header, countRole)
 	_, timed := names.find(header, timeRole)
-	if counted || timed || names.Count == noColumn || len(t.rows) < minRows || distinct(t.column(key)) < len(t.rows) {
+	keys, parts := t.column(key), names.keyParts(header)
+	for _, part := range parts {
+		for row, cell := range t.column(part)[:min(len(keys), len(t.column(part)))] {
+			keys[row] += "\x00" + cell
+		}
+	}
+	if counted || timed || names.Count == noColumn || len(t.rows) < minRows || distinct(keys) < len(t.rows) {
 		return nil
 	}
 	for i, name := range header {
@@ -165,7 +171,7 @@ func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadEr
 			return i < len(row) && isDigits([]byte(row[i])) && !unixTime.MatchString(row[i])
 		}
 		if r, _ := names.role(plain); r != unused || plain == "" || strings.Contains(plain, "offset") ||
-			!t.mostRows(isCount) {
+			slices.Contains(parts, i) || !t.mostRows(isCount) {
 			continue
 		}
 		with, without := names, names

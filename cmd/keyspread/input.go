@@ -57,7 +57,7 @@ func (r *runner) inputFlags() {
 func (r *runner) fieldFlags() {
 	c := &r.input.Columns
 	bind(r, &c.Key, nonEmpty, "key FIELD", "the field that is the key: a column of a file, by name or position; "+
-		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/")
+		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. a+b is a composite key, joined with a colon")
 	bind(r, &c.Tenant, nonEmpty, "tenant FIELD", "the field that is the tenant")
 }
 

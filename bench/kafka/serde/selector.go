@@ -10,12 +10,15 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // A Selector names a part of a record. Create one with [ParseSelector].
 type Selector struct {
 	part, name string
 	pattern    *regexp.Regexp
+	parts      []Selector // of a composite key
 }
 
 // ParseSelector parses one of these forms:
@@ -24,7 +27,25 @@ type Selector struct {
 //	value:a.b, key:a.b   a field of plain JSON, or of Avro, Protobuf or JSON in the wire format
 //	a.b                  the same as value:a.b
 //	key:/REGEX/          the first group of the first match in the key's text
+//	a+header:b           a composite of several; see [partition.JoinKey]
 func ParseSelector(text string) (s Selector, err error) {
+	for _, match := range selectorPart.FindAllStringSubmatch(text+"+", -1) {
+		part, err := parsePart(match[1])
+		if err != nil {
+			return s, err
+		}
+		s.parts = append(s.parts, part)
+	}
+	if len(s.parts) == 1 {
+		return s.parts[0], nil
+	}
+	return s, nil
+}
+
+// selectorPart matches up to the next plus sign that is not inside a pattern.
+var selectorPart = regexp.MustCompile(`(?s)(key:/.*/|[^+]*)\+`)
+
+func parsePart(text string) (s Selector, err error) {
 	s.part, s.name = "value", text
 	if part, name, ok := strings.Cut(text, ":"); ok {
 		s.part, s.name = part, name
@@ -42,7 +63,16 @@ func ParseSelector(text string) (s Selector, err error) {
 }
 
 // String returns the text that [ParseSelector] takes.
-func (s Selector) String() string { return s.part + ":" + s.name }
+func (s Selector) String() string {
+	if s.parts == nil {
+		return s.part + ":" + s.name
+	}
+	var names []string
+	for _, part := range s.parts {
+		names = append(names, part.String())
+	}
+	return strings.Join(names, "+")
+}
 
 // A Field reads a part of a record.
 type Field func(*kgo.Record) ([]byte, error)
@@ -52,6 +82,8 @@ type Field func(*kgo.Record) ([]byte, error)
 // the part is missing or null, as in a tombstone. Data that cannot be decoded is an error.
 func (s Selector) Bind(keys, values *Schemas) Field {
 	switch {
+	case s.parts != nil:
+		return s.bindParts(keys, values)
 	case s.part == "header":
 		return func(r *kgo.Record) ([]byte, error) {
 			for _, h := range slices.Backward(r.Headers) {
@@ -73,6 +105,22 @@ func (s Selector) Bind(keys, values *Schemas) Field {
 		return s.bindField(keys, func(r *kgo.Record) []byte { return r.Key })
 	}
 	return s.bindField(values, func(r *kgo.Record) []byte { return r.Value })
+}
+
+func (s Selector) bindParts(keys, values *Schemas) Field {
+	var fields []Field
+	for _, part := range s.parts {
+		fields = append(fields, part.Bind(keys, values))
+	}
+	return func(r *kgo.Record) (_ []byte, err error) {
+		parts := make([][]byte, len(fields))
+		for i, field := range fields {
+			if parts[i], err = field(r); err != nil {
+				return nil, err
+			}
+		}
+		return partition.JoinKey(parts), nil
+	}
 }
 
 func (s Selector) bindField(schemas *Schemas, part func(*kgo.Record) []byte) Field {

@@ -160,6 +160,9 @@ func TestSelectors(t *testing.T) {
 	for _, order := range orders {
 		check("value:order_id", kgo.Record{Value: order}, "9007199254740993")
 		check("customer.region", kgo.Record{Value: order}, "eu")
+		check("customer.region+order_id", kgo.Record{Value: order}, "eu:9007199254740993")
+		check("key:/^(a+)/+customer.region", kgo.Record{Key: []byte("aab"), Value: order}, "aa:eu")
+		check("customer.region+other", kgo.Record{Value: order}, missing)
 		check("key:customer.region", kgo.Record{Key: order}, "eu")
 		check("value:customer.other", kgo.Record{Value: order}, missing)
 		check("value:order_id", kgo.Record{Key: order}, missing)
@@ -181,7 +184,7 @@ func TestSelectors(t *testing.T) {
 
 func TestSelectorErrors(t *testing.T) {
 	for _, text := range []string{
-		"", "topic:id", "header:", "value:", "value:a..b", "value:/(a)/", "key:/", "key:/a/", "key:/(/",
+		"", "a+", "+a", "topic:id", "header:", "value:", "value:a..b", "value:/(a)/", "key:/", "key:/a/", "key:/(/",
 	} {
 		_, err := serde.ParseSelector(text)
 		assert.Assert(t, err != nil, text)
