@@ -32,8 +32,8 @@ const (
 const (
 	DurationPattern   = `^(?:0|(?:` + number + ` *` + timeUnit + ` *)+)$`
 	SizePattern       = `^(?:0|` + number + ` *` + sizeUnit + `)$`
-	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `)? *(?:/` + timeUnit + `)?$`
-	RecordRatePattern = `^` + number + ` *(?:/` + timeUnit + `)?$`
+	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `|[kKM])? *(?:/` + timeUnit + `)?$`
+	RecordRatePattern = `^` + number + ` *[kKM]? *(?:/` + timeUnit + `)?$`
 	SharePattern      = `^` + number + ` *%?$`
 )
 
@@ -42,6 +42,7 @@ var (
 	durationRE     = regexp.MustCompile(DurationPattern)
 	durationPartRE = regexp.MustCompile(`(` + number + `) *(` + timeUnit + `)`)
 	sizeRE         = regexp.MustCompile(`^(` + number + `) *(` + sizeUnit + `)$`)
+	prefixedRE     = regexp.MustCompile(`^(` + number + `) *([kKM])$`)
 	separators     = strings.NewReplacer("_", "", ",", "")
 )
 
@@ -141,7 +142,7 @@ func parseAmount(text string) (x float64, hasUnit, ok bool) {
 	return x * float64(scale), hasUnit, err == nil && x >= 0
 }
 
-// ParseRate parses a rate in records (5000/s, 300/min) or bytes (20MB/s).
+// ParseRate parses a rate in records (5000/s, 6k/s, 300/min) or bytes (20MB/s).
 // A value without a period is per second.
 func ParseRate(text string) (Rate, error) {
 	amount, unit, hasPeriod := strings.Cut(text, "/")
@@ -150,6 +151,9 @@ func ParseRate(text string) (Rate, error) {
 		period = timeUnits[strings.TrimSpace(unit)]
 	}
 	x, bytes, ok := parseAmount(amount)
+	if m := prefixedRE.FindStringSubmatch(strings.TrimSpace(amount)); m != nil {
+		x, _, ok = parseAmount(m[1] + m[2] + "B") // Records have the same decimal prefixes as bytes.
+	}
 	if x /= period.Seconds(); !ok || period == 0 || math.IsInf(x, 0) {
 		return Rate{}, invalid(text, "is not a rate", "5000/s, 300/min or 20MB/s")
 	}

@@ -72,3 +72,16 @@ func TestPlural(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestRatePrefixes(t *testing.T) {
+	for text, want := range map[string]float64{"6k/s": 6000, "6K": 6000, "1.5M/s": 1.5e6, "6k/min": 100} {
+		if got, err := ParseRecordRate(text); err != nil || got != want {
+			t.Errorf("%s: got %v, %v; want %v", text, got, err, want)
+		}
+	}
+	for _, text := range []string{"6m/s", "k/s", "6kk/s", "-6k/s"} {
+		if got, err := ParseRate(text); err == nil {
+			t.Errorf("%s: got %v, want an error", text, got)
+		}
+	}
+}

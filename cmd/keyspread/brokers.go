@@ -79,7 +79,7 @@ func (r *runner) spreadBrokerFlags() *spreadBrokers {
 	b := new(spreadBrokers)
 	r.group = "Brokers"
 	bind(r, &b.value, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
-	replication := bind(r, &b.replication, partitionCount, "replication N", "replication factor for --brokers N")
+	replication := bind(r, &b.replication, partitionCount, "replication,replication-factor N", "replication factor for --brokers N")
 	replication.def(3)
 	replication.requires("brokers")
 	bind(r, &b.topic, nonEmpty, "topic NAME", "topic to select from partition loads or kafka-topics --describe")

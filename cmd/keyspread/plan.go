@@ -63,7 +63,7 @@ func (o *planOptions) flags(r *runner) {
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
 	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
-	bind(r, &d.Replication, partitionCount, "replication N", "replication factor").def(3)
+	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").def(3)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
 	r.inputFlags()
 	bind(r, &o.source.RandomSeed, parseSeed, "seed SEED",
@@ -206,7 +206,7 @@ func (r *runner) consumersFlag(d *plan.Demand) {
 
 func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	r.group = "Limits"
-	bind(r, &d.Utilisation, units.ParseShare, "utilisation SHARE",
+	bind(r, &d.Utilisation, units.ParseShare, "utilisation,utilization SHARE",
 		"maximum utilisation of any partition or consumer").def("80%")
 	bind(r, &d.PartitionRate, rate, "partition-rate RATE", "maximum write throughput of one partition")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
