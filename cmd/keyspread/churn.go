@@ -48,6 +48,7 @@ func defineChurn(r *runner) action {
 	bind(r, &o.from, partitionCount, "partitions,p N", "partition count (default: that of a scanned topic)")
 	bind(r, &o.current.Clients, parseClients, "client,c NAME,...", clientUsage)
 	r.encodingFlag(&o.current)
+	r.seedFlag()
 	r.group = "Change"
 	bind(r, &o.to, partitionCounts, "to N,...", "new partition counts")
 	bind(r, &o.sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")
@@ -59,7 +60,6 @@ func defineChurn(r *runner) action {
 	bind(r, &e.StateBytes, positiveSize, "state-bytes SIZE", "total size of the state that is stored by key")
 	bind(r, &o.scenario, nonEmpty, "scenario FILE", "save the change as a scenario for simulate").requires("lag")
 	r.inputFlags()
-	r.seedFlag()
 	r.outputFlags(reports.Bench)
 	r.figuresFlag()
 	r.redactFlags()

@@ -25,6 +25,7 @@ import (
 // A command is either a group of subcommands or a leaf with a define function.
 type command struct {
 	name, summary, help string
+	heading             string // of its group in the help
 	alias               string // another name; may be empty
 	// args names the arguments. Brackets mark them as optional, and dots as repeatable.
 	args        string

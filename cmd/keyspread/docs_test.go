@@ -156,10 +156,16 @@ func fieldList(s *jsonschema.Schema, indent string, seen map[string]bool) (text 
 
 // TestHelp records the help of every command and runs its examples.
 func TestHelp(t *testing.T) {
+	const maxLines = 55
 	var all string
 	var visit func(path string, c command)
 	visit = func(path string, c command) {
-		all += "$ " + path + " --help\n" + shell(t, "", path+" --help") + "\n"
+		var help strings.Builder
+		run(t.Context(), append(strings.Fields(path)[1:], "--help"), nil, &help, &help)
+		if lines := strings.Count(help.String(), "\n"); lines > maxLines {
+			t.Errorf("the help of %s has %d lines, want at most %d", path, lines, maxLines)
+		}
+		all += "$ " + path + " --help\n" + help.String() + "\n"
 		if _, examples, ok := strings.Cut(c.help, "Examples:\n"); ok {
 			t.Run(path, func(t *testing.T) {
 				if testing.Short() {
@@ -173,6 +179,7 @@ func TestHelp(t *testing.T) {
 		}
 	}
 	visit("keyspread", rootCommand)
+	all += "$ keyspread help input\n" + shell(t, "", "keyspread help input")
 	checkWidth(t, all)
 	checkGolden(t, "testdata/golden/help.txt", all)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"embed"
 	"fmt"
 	"slices"
@@ -14,14 +15,23 @@ import (
 
 const helpWidth = 100
 
-// helpText lists the flags in groups, in the order of their declaration.
+// Help headings of the flags that many commands share. Only "keyspread help input" lists them.
+const (
+	inputGroup      = "Input"
+	recordsGroup    = "Records of a topic"
+	connectionGroup = "Connection"
+)
+
+// under puts commands under one heading of the help.
+func under(heading string, commands ...command) []command {
+	for i := range commands {
+		commands[i].heading = heading
+	}
+	return commands
+}
+
 func helpText(c command, r *runner) string {
 	var b strings.Builder
-	entry := func(term, description string, column int) {
-		indent := strings.Repeat(" ", column)
-		description = strings.ReplaceAll(reports.Wrap(description, helpWidth-column, ""), "\n", "\n"+indent)
-		fmt.Fprintf(&b, "  %-*s %s\n", column-3, term, description)
-	}
 	if c.subcommands != nil {
 		c.args = "COMMAND"
 	}
@@ -29,21 +39,60 @@ func helpText(c command, r *runner) string {
 	if c.help != "" {
 		fmt.Fprintf(&b, "\n%s\n", c.help)
 	}
-	if c.subcommands != nil {
-		b.WriteString("\nCommands:\n")
+	writeCommands(&b, c.subcommands)
+	own := slices.DeleteFunc(slices.Clone(r.options), func(o *option) bool {
+		return o.group == inputGroup || o.group == recordsGroup || o.group == connectionGroup
+	})
+	writeFlags(&b, own)
+	if r.schemas != nil {
+		b.WriteString("\nFor --key, --tenant, --since and the other input and connection flags, run \"keyspread help input\".\n")
+	} else if len(own) < len(r.options) {
+		b.WriteString("\nFor --command-config and the other connection flags, run \"keyspread help input\".\n")
 	}
-	for _, sub := range c.subcommands {
-		entry(sub.name, sub.summary, 14)
-	}
-	for i, o := range r.options {
-		if c.name != "scan" && r.schemas != nil && (o.group == recordsGroup || o.group == connectionGroup) {
-			if o.names[0] == "since" {
-				b.WriteString("  A topic also takes the Records and Connection flags of \"keyspread scan --help\".\n")
-			}
-			continue
+	return b.String()
+}
+
+func inputHelpText() string {
+	var b strings.Builder
+	b.WriteString(`An INPUT is one of these:
+  kafka://HOST:PORT/TOPIC     a live topic; kafka://demo/orders needs no cluster
+  FILE, or - for stdin        key counts, a trace, a profile, or the output of a Kafka tool
+  zipf:1.05,keys=1e6          synthetic keys from a distribution
+  example:NAME                real keys: airports, flights or npm
+
+See "keyspread guide inputs" and "keyspread guide connect".
+`)
+	r := new(runner)
+	r.inputFlags()
+	writeFlags(&b, r.options)
+	return b.String()
+}
+
+// writeCommands lists commands under their headings. A group of commands appears as its subcommands.
+func writeCommands(b *strings.Builder, commands []command) {
+	const column = 20
+	for i, c := range commands {
+		if i == 0 || c.heading != commands[i-1].heading {
+			fmt.Fprintf(b, "\n%s:\n", cmp.Or(c.heading, "Commands"))
 		}
-		if i == 0 || o.group != r.options[i-1].group {
-			fmt.Fprintf(&b, "\n%s:\n", o.group)
+		for _, sub := range c.subcommands {
+			writeEntry(b, c.name+" "+sub.name, sub.summary, column)
+		}
+		if c.alias != "" {
+			c.name += ", " + c.alias
+		}
+		if c.subcommands == nil {
+			writeEntry(b, c.name, c.summary, column)
+		}
+	}
+}
+
+// writeFlags lists flags in groups, in the order of their declaration.
+func writeFlags(b *strings.Builder, options []*option) {
+	const column = 30
+	for i, o := range options {
+		if i == 0 || o.group != options[i-1].group {
+			fmt.Fprintf(b, "\n%s:\n", o.group)
 		}
 		term, usage := dashed(o.names[0])+" "+o.placeholder, o.usage
 		if len(o.names) > 1 && len(o.names[1]) == 1 {
@@ -54,9 +103,14 @@ func helpText(c command, r *runner) string {
 		} else if o.defaultValue != "" {
 			usage += " (default " + o.defaultValue + ")"
 		}
-		entry(term, usage, 30)
+		writeEntry(b, term, usage, column)
 	}
-	return b.String()
+}
+
+func writeEntry(b *strings.Builder, term, description string, column int) {
+	indent := strings.Repeat(" ", column)
+	description = strings.ReplaceAll(reports.Wrap(description, helpWidth-column, ""), "\n", "\n"+indent)
+	fmt.Fprintf(b, "  %-*s %s\n", column-3, term, description)
 }
 
 func commandNames(commands []*cli.Command) (names []string) {

@@ -25,15 +25,13 @@ const (
 	defaultPartitions = 12
 )
 
-const inputHelp = `INPUT is kafka://HOST:PORT/TOPIC, a file, - for standard input, a distribution such as
-zipf:1.05,keys=1e6, or example:airports, example:flights or example:npm. A file can hold a profile,
-key counts, a trace, or the output of a Kafka tool. See "keyspread guide inputs".`
+const inputHelp = "INPUT is a file of keys, kafka://HOST:PORT/TOPIC, or an example such as example:airports."
 
 const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name of a built-in scenario."
 
 // inputFlags declares the flags that control how key files are read.
 func (r *runner) inputFlags() {
-	r.group = "Input"
+	r.group = inputGroup
 	o := &r.input
 	o.Note = r.note
 	bind(r, &o.Format, ingest.ParseFormat, "input-format FORMAT",
@@ -89,8 +87,8 @@ func (r *runner) seedFlag() {
 }
 
 const (
-	clientUsage   = "producer client; see keyspread map --clients (default: detected, or " + defaultClient + ")"
-	encodingUsage = "key serialisation, such as int64, uuid, hex or json; see keyspread guide inputs (default: detected, or raw)"
+	clientUsage   = "producer client; see map --clients (default: detected, or " + defaultClient + ")"
+	encodingUsage = "key serialisation, such as int64 or uuid (default: detected, or raw)"
 )
 
 func (r *runner) encodingFlag(s *ingest.Settings) {

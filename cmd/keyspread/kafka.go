@@ -33,12 +33,6 @@ type kafkaOptions struct {
 	opened      bool
 }
 
-// Help headings of the flags that apply only to topics.
-const (
-	recordsGroup    = "Records"
-	connectionGroup = "Connection"
-)
-
 func (r *runner) kafkaFlags() {
 	o, now := &r.kafka, time.Now()
 	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }

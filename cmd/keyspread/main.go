@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -32,11 +33,14 @@ var rootCommand = command{
 	help: `Start with "keyspread plan --help", or read a guide with "keyspread guide".
 
 Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.`,
-	subcommands: []command{
-		scanCommand, mapCommand, spreadCommand, simulateCommand, churnCommand, assignCommand, planCommand,
-		checkCommand, generateCommand, verifyCommand, mergeCommand, dedupCommand, redriveCommand, rebuildCommand,
-		compareCommand, guideCommand, completionCommand,
-	},
+	subcommands: slices.Concat(
+		under("Start here", planCommand, scanCommand, simulateCommand, checkCommand),
+		under("Details", spreadCommand, mapCommand, churnCommand, assignCommand, generateCommand, verifyCommand,
+			mergeCommand),
+		under("Consumers", dedupCommand, redriveCommand, rebuildCommand),
+		under("Benchmarks", compareCommand),
+		under("Help", guideCommand, completionCommand),
+	),
 }
 
 // handlesInterrupt is set by a command that needs time to save its work after a signal.
@@ -76,6 +80,10 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 }
 
 func (c command) run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	if slices.Equal(args, []string{"help", "input"}) {
+		fmt.Fprint(stdout, inputHelpText())
+		return exitOK
+	}
 	root := c.build("")
 	app := &cli.App{
 		Name:                      root.Name,

@@ -10,7 +10,7 @@ import (
 const secretVariable = "KEYSPREAD_REDACT_SECRET"
 
 func (r *runner) redactFlags() {
-	r.boolFlag(&r.redact, "redact", "replace keys and tenant names with pseudonyms; see keyspread guide inputs")
+	r.boolFlag(&r.redact, "redact", "replace keys and tenant names with pseudonyms")
 }
 
 type redactedError struct{ err error }

@@ -48,6 +48,7 @@ func defineScan(r *runner) action {
 		"scan only these partitions, such as 0..5; combine the profiles with merge")
 	bind(r, &top, intRange(1, profile.DefaultTopKeys), "top N", "number of hot keys to show").def(5)
 	r.encodingFlag(&stated)
+	r.group = inputGroup
 	r.fieldFlags()
 	r.memoryFlag()
 	r.schemaFlags()
