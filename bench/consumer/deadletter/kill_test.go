@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // killedJournal is the environment variable that passes the journal path to the child process.

@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
 	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // during runs a consumer while fault executes, then drains the queue. It adds the consumer's

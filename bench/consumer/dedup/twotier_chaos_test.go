@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // The chaos test fails tier calls at random, before or after they take effect, and switches

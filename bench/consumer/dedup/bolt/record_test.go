@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // FuzzRecord checks that every accepted value encodes back to the same bytes.

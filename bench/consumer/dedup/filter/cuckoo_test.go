@@ -9,7 +9,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 func newCuckoo(t testing.TB, keys, bits, seed int) *Cuckoo {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // A tier is a store behind a filter. It counts store reads and applied effects. The filter may

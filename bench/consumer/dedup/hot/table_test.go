@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 func TestStore(t *testing.T) {

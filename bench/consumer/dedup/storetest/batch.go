@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/internal/testseed"
+	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // batch checks that a batch behaves like sequential claims, including repeated keys.
