@@ -13,9 +13,6 @@ SHA256   ?= $(if $(shell command -v sha256sum),sha256sum,shasum -a 256)
 # Many short runs detect a slowdown on a busy machine better than a few long ones.
 GATE_ROUNDS ?= 50
 
-# The seed of all randomised tests. The value 0 selects a random seed.
-export RAPID_SEED ?= 1
-
 # The race detector runs only on packages that use synchronisation.
 CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
 	sed -nE 's/ .*[[ /]sync[] /].*//p')

@@ -24,6 +24,7 @@ var (
 		`github.com/redis/rueidis`:              `bench/consumer/dedup/redis|bench/internal/testserver`,
 		`bench/consumer/dedup/(redis|postgres)`: `bench/(kafka/redrive|consumer/examples/.*)`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
+		`bench/testseed`:                        `bench/consumer/dedup/storetest`,
 		`bench/internal/testserver`:             `bench/kafka/kafkatest`,
 		`github.com/hashicorp/.*`:               `bench/contract`,
 		`github.com/aws/.*`:                     `bench/kafka`,
@@ -35,8 +36,8 @@ var (
 		`reports|reports/figures`:   `reports|bench/units`,
 		`reports/html`:              `reports|reports/figures|bench/units`,
 		`bench/workload`:            `partition|salting/hotkeys|bench/(units|profile|cluster|internal/.*)`,
-		`bench/consumer.*`:          `bench/(consumer.*|units|config|internal/.*)`,
-		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|internal/.*)`,
+		`bench/consumer.*`:          `bench/(consumer.*|units|config|testseed|internal/.*)`,
+		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
 	}
 	// Only tests, examples and other programs may link an embedded database or a test server.
@@ -84,5 +85,19 @@ func TestImports(t *testing.T) {
 	}
 	if len(applied) != len(allowedImporters)+len(allowedDependencies) {
 		t.Errorf("a rule matches no package; these do match: %v", applied)
+	}
+}
+
+// Without package testseed, rapid draws a new seed in every run.
+func TestSeedsAreFixed(t *testing.T) {
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{.TestImports}} {{.XTestImports}}`, "./...").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		pkg, imports, _ := strings.Cut(line, " ")
+		if strings.Contains(imports, "pgregory.net/rapid") && !strings.Contains(imports, module+"bench/testseed") {
+			t.Errorf("the tests of %s must import bench/testseed", pkg)
+		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 // TestBoundedCapacity includes factors such as 1.1 that are inexact as float64.

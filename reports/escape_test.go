@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"pgregory.net/rapid"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 func TestEscapeText(t *testing.T) {

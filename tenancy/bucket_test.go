@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 // TestBucket checks reference decisions (1 means admitted) for steady and bursty arrivals.

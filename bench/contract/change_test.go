@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/contract"
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 // since checks a new version of a contract against an old one.

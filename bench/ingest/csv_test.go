@@ -14,6 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 var crBeforeLF = regexp.MustCompile("\r+\n")

@@ -7,8 +7,11 @@ import (
 
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 func near(t *testing.T, what string, got, want, tolerance float64) {

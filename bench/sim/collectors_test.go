@@ -5,10 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/bench/internal/orderref"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
-	"pgregory.net/rapid"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 // Each collector must match a direct computation on the reference simulator's records.

@@ -1,23 +1,32 @@
-// Package testseed provides the random seed of tests that do not use pgregory.net/rapid.
-// It reads rapid's environment variable, so one setting controls all tests.
+// Package testseed gives randomised tests a fixed seed, so that plain "go test" is repeatable.
+//
+// Importing it makes 1 the default seed of pgregory.net/rapid. Tests that do not use rapid call [Get].
+// The environment variable RAPID_SEED overrides the seed for both, and the value 0 selects a random one.
 package testseed
 
 import (
 	"cmp"
+	"flag"
 	"math/rand/v2"
 	"os"
-	"strconv"
 	"testing"
+
+	_ "pgregory.net/rapid" // It declares the flag rapid.seed.
 )
 
-// Get logs and returns the value of RAPID_SEED, or 1 if it is not set. The value 0 selects a random seed.
+const seedFlag = "rapid.seed"
+
+func init() {
+	// The command line is parsed later, so -rapid.seed still wins.
+	if err := flag.Set(seedFlag, cmp.Or(os.Getenv("RAPID_SEED"), "1")); err != nil {
+		panic("RAPID_SEED must be an unsigned integer, such as RAPID_SEED=1")
+	}
+}
+
+// Get logs and returns the seed.
 func Get(t testing.TB) uint64 {
 	t.Helper()
-	text := cmp.Or(os.Getenv("RAPID_SEED"), "1")
-	seed, err := strconv.ParseUint(text, 0, 64)
-	if err != nil {
-		t.Fatalf("RAPID_SEED=%q: want an unsigned integer, such as RAPID_SEED=1", text)
-	}
+	seed := flag.Lookup(seedFlag).Value.(flag.Getter).Get().(uint64)
 	if seed == 0 {
 		seed = rand.Uint64()
 	}

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "github.com/keyspread/keyspread/bench/testseed"
 	"github.com/keyspread/keyspread/salting/hotkeys"
 )
 

@@ -5,8 +5,11 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/keyspread/keyspread/tenancy/fairqueue"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/tenancy/fairqueue"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 func Example() {

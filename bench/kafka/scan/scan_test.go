@@ -23,6 +23,7 @@ import (
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 	"github.com/keyspread/keyspread/bench/profile"
+	_ "github.com/keyspread/keyspread/bench/testseed"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
