@@ -10,6 +10,9 @@ TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 SHA256   ?= $(if $(shell command -v sha256sum),sha256sum,shasum -a 256)
 
+# The linter has its own module, so that programs that import keyspread do not inherit its versions.
+STATICCHECK = $$($(GO) tool -C $(CURDIR)/.ci/tools -n staticcheck)
+
 # Many short runs detect a slowdown on a busy machine better than a few long ones.
 GATE_ROUNDS ?= 50
 
@@ -69,7 +72,7 @@ test-spark: ## run the Spark job and compare it with scan; needs JDK 17, Maven a
 	$(GO) test -tags spark -count 1 -timeout 20m -run '^TestSpark' ./cmd/keyspread
 
 test-browser: ## test the HTML output in Chromium; needs npm; SCREENSHOTS=DIR saves the pages
-	$(GO) test -tags browser -count 1 -run '^TestBrowser' ./cmd/keyspread -screenshots '$(abspath $(SCREENSHOTS))'
+	$(GO) test -C reports/html/browser -count 1 . -screenshots '$(abspath $(SCREENSHOTS))'
 
 fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table
 	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./bench/kafka/fidelity \
@@ -127,6 +130,6 @@ golden: ## regenerate golden files and documentation output; review the diff aft
 
 lint: ## run gofmt, go vet and staticcheck
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
-	$(GO) vet -tags kafka,spark,browser,large ./...
-	$(GO) tool staticcheck -tags kafka,spark,browser,large ./...
+	$(GO) vet -tags kafka,spark,large ./...
+	$(STATICCHECK) -tags kafka,spark,large ./...
 	@cd bench/peers && $(GO) list -m all > /dev/null || { echo 'run go mod tidy in bench/peers'; exit 1; }

@@ -15,7 +15,7 @@ import (
 // -cpu 1, its names match keyspread simulate --format bench:
 //
 //	go test -tags large -run '^$' -bench Strategy -cpu 1 -count 6 ./bench > strategies.txt
-//	go tool benchstat -col /strategy strategies.txt
+//	benchstat -col /strategy strategies.txt
 func BenchmarkStrategy(b *testing.B) {
 	for _, name := range scenario.Examples() {
 		content, file, err := scenario.OpenExample(name)

@@ -38,7 +38,7 @@ func without(text, pattern string) string {
 	return regexp.MustCompile(pattern).ReplaceAllString(text, "")
 }
 
-// The expected values come from "go tool benchstat -format csv base.txt slow.txt".
+// The expected values come from "benchstat -format csv base.txt slow.txt".
 func TestAgreesWithBenchstat(t *testing.T) {
 	c, err := compare(captured(t, "base"), captured(t, "slow"), regression.Options{Threshold: 0.1})
 	assert.NilError(t, err)

@@ -1,6 +1,4 @@
-//go:build browser
-
-package main
+package browser
 
 import (
 	"bytes"
@@ -83,13 +81,38 @@ func writeHostileInputs(t *testing.T) {
 	writeFile(t, "contract.yaml", "{topic: t, client: java, partitions: 3, maxKeyShare: 0.1}")
 }
 
+const exitCheckFailed = 3
+
+// install builds the command and puts it on the PATH.
+func install(t *testing.T) {
+	dir := t.TempDir()
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", "../../..", "-o", dir, "./cmd/keyspread")
+	out, err := build.CombinedOutput()
+	assert.NilError(t, err, "%s", out)
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+}
+
 func mustExit(t *testing.T, line string, want int) {
 	t.Helper()
-	var out bytes.Buffer
-	assert.Equal(t, run(t.Context(), strings.Fields(line), strings.NewReader(""), &out, &out), want, "%s\n%s", line, &out)
+	cmd := exec.CommandContext(t.Context(), "keyspread", strings.Fields(line)...)
+	out, err := cmd.CombinedOutput()
+	assert.Equal(t, cmd.ProcessState.ExitCode(), want, "%s: %v\n%s", line, err, out)
+}
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	assert.NilError(t, err)
+	return string(data)
+}
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	assert.NilError(t, os.WriteFile(path, []byte(text), 0o644))
 }
 
 func TestBrowser(t *testing.T) {
+	install(t)
 	axe, chromium := fetchAxe(t), startChromium(t)
 	t.Chdir(t.TempDir())
 	writeHostileInputs(t)
