@@ -62,7 +62,6 @@ test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci
 	$(MAKE) race
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/internal/testserver
-	$(MAKE) fuzz FUZZTIME=5s
 
 test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python, OpenSSL, Redis and Postgres
 	$(GO) test -tags kafka -p 1 -count 1 -timeout 20m -run '^TestKafka' \

@@ -1,0 +1,28 @@
+name: fuzz
+on:
+  schedule:
+    - cron: '17 3 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  fuzz:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: make test-random
+      - run: make fuzz FUZZTIME=2m
+      - name: keep the failing inputs
+        uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: failing-inputs
+          path: |
+            **/testdata/fuzz
+            **/testdata/rapid
