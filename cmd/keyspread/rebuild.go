@@ -1,9 +1,6 @@
 package main
 
 import (
-	"context"
-	"time"
-
 	"github.com/keyspread/keyspread/bench/study/rebuild"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -11,57 +8,44 @@ import (
 
 var rebuildCommand = command{
 	name:    "rebuild",
-	summary: "Estimate a read-model rebuild, and compare event sourcing with CDC",
-	help:    `See "keyspread guide rebuild".`,
-	subcommands: []command{
-		rebuildSubcommand("simulate", "Estimate the time to rebuild a read model",
-			func(ctx context.Context, s *rebuild.Scenario) (*reports.Document, error) {
-				result, err := rebuild.Simulate(ctx, s, time.Now)
-				if err != nil {
-					return nil, err
-				}
-				return views.Rebuild(result), nil
-			}),
-		rebuildSubcommand("advise", "Choose between an event log and change data capture",
-			func(_ context.Context, s *rebuild.Scenario) (*reports.Document, error) {
-				advice, err := rebuild.Advise(s)
-				if err != nil {
-					return nil, err
-				}
-				return views.RebuildAdvice(advice), nil
-			}),
-	},
+	args:    "[SCENARIO]",
+	summary: "Choose between event sourcing and CDC, and estimate a read model's rebuild",
+	help: scenarioHelp + "\nBuilt-in scenarios: " + joinNames(rebuild.Names()) +
+		`. The default is ledger. See "keyspread guide rebuild".`,
+	define: defineRebuild,
 }
 
-func rebuildSubcommand(
-	name, summary string, analyse func(context.Context, *rebuild.Scenario) (*reports.Document, error),
-) command {
-	c := command{
-		name: name, args: "SCENARIO", summary: summary,
-		help: scenarioHelp + "\nBuilt-in scenarios: " + joinNames(rebuild.Names()) + ".",
-	}
-	c.define = func(r *runner) action {
-		var show bool
-		var overrides []string
-		r.boolFlag(&show, "show", "print the scenario file")
-		bindRepeated(r, &overrides, nonEmpty, "set PATH=VALUE", "override a field, such as changefeed.retention=7y")
-		r.outputFlags()
-		r.figuresFlag()
-		return func() (*reports.Document, error) {
-			file, name, err := r.openScenario(library{rebuild.Names(), rebuild.Embedded}, r.args[0])
-			if err != nil {
-				return nil, err
-			}
-			defer file.Close()
-			if show {
-				return nil, r.write(copyFrom(file))
-			}
-			s, err := rebuild.Read(file, name, overrides)
-			if err != nil {
-				return nil, r.configError(err)
-			}
-			return analyse(r.ctx, s)
+func defineRebuild(r *runner) action {
+	var show bool
+	var overrides []string
+	r.boolFlag(&show, "show", "print the scenario file")
+	bindRepeated(r, &overrides, nonEmpty, "set PATH=VALUE", "override a field, such as cdc.retention=7y")
+	r.outputFlags()
+	r.figuresFlag()
+	return func() (*reports.Document, error) {
+		if err := r.conflict("show", "set"); err != nil {
+			return nil, err
 		}
+		path := "ledger"
+		if len(r.args) > 0 {
+			path = r.args[0]
+		}
+		file, name, err := r.openScenario(library{rebuild.Names(), rebuild.Embedded}, path)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		if show {
+			return nil, r.write(copyFrom(file))
+		}
+		s, err := rebuild.Read(file, name, overrides)
+		if err != nil {
+			return nil, r.configError(err)
+		}
+		result, err := rebuild.Estimate(s)
+		if err != nil {
+			return nil, err
+		}
+		return views.Rebuild(s, result), nil
 	}
-	return c
 }

@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -10,129 +9,112 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Rebuild shows how long a read model takes to rebuild, and which methods give the right result.
-func Rebuild(r *rebuild.Result) *reports.Document {
-	var csv reports.Table
+// Rebuild recommends event sourcing or change data capture, gives the rebuild time, and compares
+// the two. CSV output has the time at each partition count.
+func Rebuild(s *rebuild.Scenario, r *rebuild.Result) *reports.Document {
 	d := &reports.Document{
-		Title: "Rebuild: " + r.Scenario, Result: r, Rows: csv.Each, Warnings: r.Warnings,
-		Basis: fmt.Sprintf("Simulated: one worker per partition at %s, live traffic of %s.", units.FormatRate(r.Rate),
-			units.FormatRate(r.Live)),
+		Title: "Rebuild: " + r.Scenario, Result: r,
+		Basis: fmt.Sprintf("Simulated by arithmetic, not timed: scenario %s, one worker per partition at %s.",
+			r.Scenario, units.FormatRate(float64(s.Rate))),
 	}
-	current := r.Times[0]
+	rebuildAdvice(d, s, r)
+	rebuildTime(d, s, r)
+	rebuildComparison(d, s, r.CDC)
+	rebuildTimes(d, r)
+	return d
+}
+
+func rebuildAdvice(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
+	m := s.ReadModels
+	reasons := map[rebuild.Reason]string{
+		rebuild.NeedsHistory: fmt.Sprintf("Read models need %s of history, but change data capture (CDC) keeps %s.",
+			m.Back, s.CDC.Retention),
+		rebuild.NeedsIntent: fmt.Sprintf("The audit needs the reason for each change, but row changes lose it for %s of events.",
+			units.FormatPercent(r.IntentLost)),
+		rebuild.ManyReadModels:    fmt.Sprintf("All %d read models can be rebuilt from the same log when they change.", m.Count),
+		rebuild.RetentionSuffices: fmt.Sprintf("Its retention of %s covers the %s that read models need.", s.CDC.Retention, m.Back),
+		rebuild.NeverRebuilt:      "No read model is added or changed.",
+		rebuild.NoAudit:           "No audit trail is required.",
+		rebuild.AuditMet:          "Row changes are a sufficient audit trail.",
+		rebuild.NoEventStore:      "The team lacks the engineering time to run an event store.",
+	}
+	remedies := map[rebuild.Gap]string{
+		rebuild.ShortRetention:  fmt.Sprintf("a retention of %s", m.Back),
+		rebuild.NoReasonColumn:  "a reason column",
+		rebuild.InvisibleEvents: "a row for every event",
+	}
+	if r.Advice.Use == rebuild.EventSourcing {
+		d.Summarize("Use event sourcing.")
+	} else {
+		d.Summarize("Use change data capture (CDC).")
+	}
+	for _, reason := range r.Advice.Reasons {
+		d.Summarize("%s", reasons[reason])
+	}
+	var needs []string
+	for _, gap := range r.Advice.Gaps {
+		needs = append(needs, remedies[gap])
+	}
+	switch missing := strings.Join(needs, ", "); {
+	case missing == "":
+	case r.Advice.Use == rebuild.EventSourcing:
+		d.Note("CDC would be enough with: %s.", missing)
+	default:
+		d.Warnings = append(d.Warnings, "CDC does not meet the requirements yet. It needs: "+missing+".")
+	}
+}
+
+func rebuildTime(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
+	t := r.Time
+	idle := units.FormatSeconds(t.Seconds)
+	d.Summarize("Rebuilding a read model from %s of events (%s) takes %s on %s.", r.BacklogDays,
+		units.FormatCount(r.Backlog), idle, units.Plural(t.Partitions, "partition"))
+	live := units.FormatRate(float64(s.Live))
+	if t.CatchUpSeconds == nil {
+		d.Warnings = append(d.Warnings, "With live traffic of "+live+", the busiest partition never catches up.")
+	} else if busy := units.FormatSeconds(*t.CatchUpSeconds); busy != idle {
+		d.Summarize("Catching up with live traffic of %s takes %s.", live, busy)
+	}
+	d.Note("The speed-up over one worker is %s. One entity has %s of the events, so the limit is %s.",
+		units.FormatRatio(t.SpeedUp), units.FormatPercent(r.LargestShare), units.FormatRatio(1/r.LargestShare))
+}
+
+// rebuildComparison shows what each architecture can rebuild, and what it costs.
+func rebuildComparison(d *reports.Document, s *rebuild.Scenario, cdc rebuild.Coverage) {
 	t := d.Table("")
+	add := func(aspect, events, rows string) {
+		t.Add(text("aspect", aspect), text("event sourcing", events), text("CDC kept for "+s.CDC.Retention.String(), rows))
+	}
+	all := units.FormatPercent(1)
+	add("current state", all, units.FormatPercent(cdc.CurrentState))
+	add("history", all, units.FormatPercent(cdc.History))
+	add("intent", all, units.FormatPercent(cdc.Intent))
+	add("application", "events, projections, checkpoints", "unchanged; CDC reads the write-ahead log")
+	add("storage", "scaling, backups, compaction, snapshots", "the database's log and its retention")
+	add("processes", "projection workers and a message bus", "a connector tied to the log's format")
+	add("schema change", "event versions and upcasters", "a rename or new type breaks "+units.Plural(s.ReadModels.Count, "consumer"))
+	d.Explain("Current state is the share of rows that a rebuild finds, and history the share of their changes.")
+	d.Explain("Intent is the share of events whose reason is recorded, or is the commonest for their row change.")
+}
+
+// rebuildTimes shows the time at other partition counts.
+func rebuildTimes(d *reports.Document, r *rebuild.Result) {
+	var csv reports.Table
+	t := d.VerboseTable("Rebuild time by partition count")
 	c := &reports.Chart{
-		Name: "rebuild-time", Title: "Rebuild time by partition count", Subtitle: d.Basis,
+		Name: "rebuild-time", Title: t.Title, Subtitle: d.Basis,
 		X: axis("partitions", units.KindCount), Y: axis("rebuild time", units.KindSeconds),
 	}
 	for _, x := range r.Times {
-		if x.Partitions == r.Partitions {
-			current = x
-		}
-		catchUp := seconds("with live traffic", x.CatchUpSeconds)
-		catchUp.Value = cmp.Or[any](catchUp.Value, "never")
-		t.Add(count("partitions", x.Partitions), seconds("rebuild time", x.Seconds), catchUp, ratio("speed-up", x.SpeedUp),
-			count("events in the largest partition", x.HottestEvents))
+		t.Add(count("partitions", x.Partitions), seconds("rebuild time", x.Seconds), ratio("speed-up", x.SpeedUp),
+			count("events in the busiest partition", x.BusiestEvents))
 		csv.Add(count("partitions", x.Partitions), seconds("seconds", x.Seconds), seconds("catchUpSeconds", x.CatchUpSeconds),
-			ratio("speedUp", x.SpeedUp), ratio("speedUpBound", x.SpeedUpBound), count("hottest", x.Hottest),
-			count("hottestEvents", x.HottestEvents))
-		n, serial := float64(x.Partitions), float64(r.Backlog)/r.Rate
+			ratio("speedUp", x.SpeedUp), ratio("speedUpBound", x.SpeedUpBound), count("busiestEvents", x.BusiestEvents))
+		n, serial := float64(x.Partitions), x.Seconds*x.SpeedUp
 		c.AddPoint("these entities", n, x.Seconds)
 		c.AddPoint("even partitions", n, serial/n).Reference = true
-		c.AddPoint("largest entity alone", n, serial*r.HottestShare).Reference = true
+		c.AddPoint("largest entity alone", n, serial*r.LargestShare).Reference = true
 	}
+	d.Rows = csv.Each
 	d.AddChart(c)
-	d.Summarize("Replaying %s takes %s with the current %s.", units.Plural(r.Backlog, "event"),
-		units.FormatSeconds(current.Seconds),
-		units.Plural(current.Partitions, "partition"))
-	d.Summarize("Entity %s has %s of the events, which limits the speed-up to %s.", r.HottestEntity,
-		units.FormatPercent(r.HottestShare), units.FormatRatio(1/r.HottestShare))
-	if p := r.Repartition; p != nil {
-		d.Note("Going from %d to %d partitions moves %s of %s.", p.From, p.To, units.FormatCount(int64(p.EntitiesMoved)),
-			units.Plural(p.Entities, "entity"))
-		d.Note("That migration copies %s and rebuilds %s, in %s each.", units.Plural(p.EventsCopied, "event"),
-			units.Plural(p.ReadModels, "read model"), units.FormatSeconds(p.Seconds))
-	}
-	replayTables(d, r)
-	coverage(d, &r.Feed, r.AsOf)
-	return d
-}
-
-func replayTables(d *reports.Document, r *rebuild.Result) {
-	t := d.VerboseTable("Replay methods, tested on " + units.Plural(r.Replayed, "generated event"))
-	for _, x := range r.Replays {
-		ran := x.Refused == ""
-		t.Add(text("method", x.Name), count("wrong entities", x.Wrong).If(ran), count("applied", x.Applied),
-			count("duplicates skipped", x.Repeated), count("upcasts", x.Upcasts), count("unreadable", x.Unreadable),
-			count("side effects suppressed", x.Suppressed))
-		if !ran {
-			d.Explain("The method %q fails: %s", x.Name, sentence(x.Refused))
-		}
-	}
-	t = d.VerboseTable("Measured: the same replay in memory, without a database")
-	for _, x := range r.Timings {
-		t.Add(count("workers", x.Workers), count("CPUs", x.Processors), count("events", x.Events), seconds("time", x.Seconds),
-			seconds("extrapolated to all events", x.BacklogSeconds))
-	}
-}
-
-// coverage compares the information in an event log with that in a changefeed.
-func coverage(d *reports.Document, feed *rebuild.FeedResult, asOf []rebuild.AsOf) {
-	t := d.VerboseTable("Information available for a rebuild")
-	add := func(information string, covered float64) {
-		t.Add(text("information", information), share("event log", 1.0),
-			share("changefeed kept for "+rebuild.Days(feed.RetentionDays).String(), covered))
-	}
-	add("current state", feed.Coverage.CurrentState)
-	add("history", feed.Coverage.History)
-	add("intent", feed.Coverage.Intent)
-	for _, a := range asOf {
-		add("state "+rebuild.Days(a.DaysAgo).String()+" ago", float64(a.Answered)/float64(a.Answered+a.Unavailable+a.Wrong))
-	}
-	d.Explain("Even with unlimited retention, a changefeed loses the intent of %s of %s.",
-		units.FormatCount(feed.Intents.Lost), units.Plural(feed.Intents.Events, "event"))
-	for _, c := range feed.SchemaChanges {
-		d.Explain("The change to column %s (%s) after %s breaks %s.", c.Column, c.Change, rebuild.Days(c.AtDays),
-			units.Plural(c.Consumers, "changefeed consumer"))
-	}
-	c := &reports.Chart{
-		Name: "rebuild-coverage", Title: "Changefeed coverage by retention", Subtitle: "Simulated.",
-		X: axis("retention in days", units.KindNumber), Y: axis("coverage", units.KindShare),
-	}
-	for _, p := range feed.ByRetention {
-		c.AddPoint("current state", p.RetentionDays, p.CurrentState)
-		c.AddPoint("history", p.RetentionDays, p.History)
-		c.AddPoint("intent", p.RetentionDays, p.Intent)
-	}
-	d.AddChart(c)
-}
-
-// RebuildAdvice recommends event sourcing or change data capture, with the reasons.
-func RebuildAdvice(a *rebuild.Advice) *reports.Document {
-	d := &reports.Document{
-		Title: "Event log or changefeed: " + a.Scenario, Result: a, Basis: "Simulated: scenario " + a.Scenario + ".",
-	}
-	if a.Fits == rebuild.EventLog {
-		d.Summarize("Use an event log (event sourcing).")
-	} else {
-		d.Summarize("Use a changefeed (change data capture).")
-	}
-	if len(a.Remedies) > 0 {
-		d.Summarize("To use a changefeed (change data capture): %s", strings.Join(a.Remedies, " "))
-	}
-	reasons := d.Table("")
-	for _, r := range a.Rules {
-		reasons.Add(text("favours", r.For), text("reason", r.Because))
-	}
-	d.Rows = reasons.Each
-	coverage(d, &a.Feed, nil)
-	t, c := d.VerboseTable("Operating costs"), a.Costs
-	add := func(area, log, feed string) {
-		t.Add(text("area", area), text("event log", log), text("changefeed", feed))
-	}
-	add("storage", units.Plural(c.StoredEvents, "event")+" and their backups",
-		"a connector and "+rebuild.Days(a.Feed.RetentionDays).String()+" of database log")
-	add("schema changes", units.Plural(c.Upcasters, "upcaster"), units.Plural(a.Feed.Broken, "broken consumer"))
-	add("rebuilds", fmt.Sprintf("about %.0f replays of %s", c.Rebuilds, units.Plural(c.ReadModels, "projection")),
-		"a full snapshot if the log expires too early")
-	return d
 }

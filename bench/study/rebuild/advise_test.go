@@ -1,35 +1,31 @@
 package rebuild
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
 
-func TestAdvise(t *testing.T) {
-	for _, row := range []struct {
-		name, set string
-		fits      string
-		remedies  int
-		because   string
-	}{
-		{"ledger", "", EventLog, 3, "audit needs the reason"},
-		{"ledger", "readModels.team=short-of-time", ChangeFeed, 3, "no time"},
-		{"ledger", "readModels.audit=what", EventLog, 1, "5y of history so far, but a retention of 30d covers only 1.6%"},
-		{"ledger", "readModels.audit=what changefeed.retention=7y", ChangeFeed, 0, "retention of 7y"},
-		{"ledger", "changefeed.retention=7y changefeed.reason=true", EventLog, 1, "3.2%"},
-		{"ledger", "readModels.audit=none readModels.changes=0/y", ChangeFeed, 0, "No audit"},
-		{"catalog", "", ChangeFeed, 0, "No audit"},
+// S12, S14: event sourcing is advised only if CDC leaves a gap and the team can run an event store.
+func TestAdvice(t *testing.T) {
+	const gaps = "[short-retention no-reason-column invisible-events]"
+	for set, want := range map[string]string{
+		"":                       "{event-sourcing [needs-history needs-intent many-read-models] " + gaps + "}",
+		"readModels.count=2":     "{event-sourcing [needs-history needs-intent] " + gaps + "}",
+		"canRunEventStore=false": "{cdc [cannot-run-event-store] " + gaps + "}",
+		"readModels.audit=what":  "{event-sourcing [needs-history many-read-models] [short-retention]}",
+
+		// Five years cover the history so far, but not the seven that will be needed.
+		"readModels.audit=what cdc.retention=5y": "{event-sourcing [needs-history many-read-models] [short-retention]}",
+		"cdc.retention=7y cdc.reasonColumn=true": "{event-sourcing [needs-intent many-read-models] [invisible-events]}",
+
+		// S15: an audit trail alone is no reason for event sourcing.
+		"readModels.audit=what cdc.retention=7y":       "{cdc [retention-suffices audit-met] []}",
+		"readModels.audit=none readModels.changes=0/y": "{cdc [never-rebuilt no-audit] []}",
 	} {
-		a, err := Advise(read(t, row.name, strings.Fields(row.set)...))
-		if err != nil {
-			t.Fatal(err)
-		}
-		fired := false
-		for _, r := range a.Rules {
-			fired = fired || strings.Contains(r.Because, row.because)
-		}
-		if a.Fits != row.fits || len(a.Remedies) != row.remedies || !fired {
-			t.Errorf("%s %s: %s, %q, %q", row.name, row.set, a.Fits, a.Remedies, a.Rules)
+		got := estimate(t, append(strings.Fields(set), "history.entities.count=10")...).Advice
+		if fmt.Sprint(got) != want {
+			t.Errorf("%s: %v, want %s", set, got, want)
 		}
 	}
 }

@@ -1,13 +1,9 @@
-// Package rebuild compares rebuilding a read model from an event log and from a changefeed (change
-// data capture).
+// Package rebuild answers whether read models should be built from an event log (event sourcing) or
+// from the row changes of a database (change data capture, CDC), and how long a rebuild takes.
 //
 //	scenario, err := rebuild.Read(file, "ledger.yaml", nil)
-//	result, err := rebuild.Simulate(ctx, scenario, time.Now)
-//	advice, err := rebuild.Advise(scenario)
+//	result, err := rebuild.Estimate(scenario)
 //
-// [Simulate] computes the rebuild time, which the hottest partition determines. It also replays a
-// sample of the history in several ways and compares the resulting read models. [Advise]
-// recommends one of the two architectures.
-//
-// The read model's database is not simulated. Its write rate is a scenario parameter.
+// Everything is arithmetic on expected values. Nothing is replayed or timed, and there is no seed.
+// The read model's database is assumed to keep up with all workers.
 package rebuild

@@ -1,12 +1,13 @@
 package rebuild
 
 import (
-	"context"
+	"fmt"
 	"math"
-	"strconv"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
+	"gotest.tools/v3/assert"
 )
 
 // Expected values in this file were calculated independently of the implementation.
@@ -18,78 +19,81 @@ func checkNear(t *testing.T, what string, got, want, tolerance float64) {
 	}
 }
 
-// read loads an embedded scenario with overrides.
-func read(t *testing.T, name string, set ...string) *Scenario {
+// ledger loads the embedded scenario with overrides.
+func ledger(t *testing.T, set ...string) *Scenario {
 	t.Helper()
-	content, file, err := Embedded(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	content, file, err := Embedded("ledger")
+	assert.NilError(t, err)
 	s, err := Read(content, file, set)
-	if err != nil {
-		t.Fatal(err)
-	}
+	assert.NilError(t, err)
 	return s
 }
 
+func estimate(t *testing.T, set ...string) *Result {
+	t.Helper()
+	r, err := Estimate(ledger(t, set...))
+	assert.NilError(t, err)
+	return r
+}
+
+func rebuildTime(t *testing.T, partitions int, rate, live float64, events ...int64) Time {
+	t.Helper()
+	log, err := newEventLog(events)
+	assert.NilError(t, err)
+	return log.rebuildTime(partitions, rate, live)
+}
+
+// S13, W-S1, T25.
 func TestEventsPerDay(t *testing.T) {
 	for length, want := range map[string]float64{"7y": 15_655.6, "2556.75d": 15_644.9} {
-		got := read(t, "ledger", "history.length="+length).History.eventsPerDay()
+		got := ledger(t, "history.length="+length).History.eventsPerDay()
 		checkNear(t, "events a day in "+length, got, want, 0.05)
 		checkNear(t, "events a day in "+length, got, 15_600, 156)
 	}
 }
 
-func TestBacklog(t *testing.T) {
-	if got := read(t, "ledger").backlog(); got != 28_571_429 {
-		t.Errorf("read model added in year 5 replays %d events", got)
-	}
-	if got := read(t, "ledger", "readModels.at=7y").backlog(); got != 40_000_000 {
-		t.Errorf("read model added in year 7 replays %d events", got)
-	}
+// S13, W-S2, T14: a read model that is added in year 5 replays five years of events, not seven.
+func TestLedger(t *testing.T) {
+	r := estimate(t)
+	assert.Equal(t, r.Backlog, int64(28_571_429))
+	assert.Equal(t, r.Times[0].BusiestEvents, r.Backlog, "one partition has all events")
+	assert.Equal(t, r.Time.Partitions, 12)
+	checkNear(t, "the largest share", r.LargestShare, 1/12.090146, 1e-6) // the harmonic number of 100,000
+	assert.DeepEqual(t, r, estimate(t))
+	assert.Equal(t, ledger(t, "readModels.at=7y").backlog(), int64(40_000_000))
 }
 
+// W-S3.
 func TestRebuildTime(t *testing.T) {
 	for _, row := range []struct{ rate, seconds, tolerance float64 }{
 		{33_000, 1212.1, 0.05}, {40_000, 1000, 0}, {2e6 / 382, 7640, 1e-6}, {750, 53_333, 0.5},
 		{1e6 / (12 * 3600), 1_728_000, 1e-6},
 	} {
-		got := newEstimator(entities(t, 40_000_000), row.rate, 0).time(1)
-		checkNear(t, "seconds at "+strconv.FormatFloat(row.rate, 'f', 1, 64)+"/s", got.Seconds, row.seconds, row.tolerance)
+		got := rebuildTime(t, 1, row.rate, 0, 40_000_000)
+		checkNear(t, fmt.Sprintf("seconds at %.1f/s", row.rate), got.Seconds, row.seconds, row.tolerance)
 	}
 }
 
-// entities returns a key table with the given event counts.
-func entities(t interface{ Fatal(...any) }, events ...int64) *partition.KeyTable {
-	keys := new(partition.KeyTable)
-	for i, n := range events {
-		if _, err := keys.Add([]byte("user-"+strconv.Itoa(i)), n, 0, 0); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return keys
-}
-
+// W-S4.
 func TestHotEntityLimitsSpeedUp(t *testing.T) {
 	// One entity has 200,000 events, and others fill each of 8 partitions with 100,000.
 	events, filled := []int64{200_000}, [8]int64{}
 	for total := int64(200_000); total < 1_000_000; {
-		p, _ := client.Place([]byte("user-"+strconv.Itoa(len(events))), 8).Partition()
+		p, _ := client.Place(entityKey(len(events)), 8).Partition()
 		n := min(1000, 100_000-filled[p])
 		events = append(events, n)
 		filled[p] += n
 		total += n
 	}
-	keys := entities(t, events...)
-	got := newEstimator(keys, 1000, 0).time(8)
-	if got.HottestEvents != 300_000 {
-		t.Errorf("the slowest worker has %d events", got.HottestEvents)
-	}
+	got := rebuildTime(t, 8, 1000, 2000, events...)
+	assert.Equal(t, got.BusiestEvents, int64(300_000))
 	checkNear(t, "speed-up", got.SpeedUp, 3.333, 0.0005)
 	checkNear(t, "bound", got.SpeedUpBound, 5, 1e-12)
 	checkNear(t, "seconds", got.Seconds, 300, 1e-9)
+	checkNear(t, "seconds with 30% of the live traffic", *got.CatchUpSeconds, 750, 1e-9)
 }
 
+// S7, S14, W-S5.
 func TestRetentionWindow(t *testing.T) {
 	for _, row := range []struct {
 		retention, at string
@@ -99,127 +103,79 @@ func TestRetentionWindow(t *testing.T) {
 		{"7d", "7y", 0.27397, 109_589}, {"30d", "7y", 1.17417, 469_667}, {"7d", "5y", 0.38356, 109_589},
 		{"30d", "5y", 1.64384, 469_667}, {"2555d", "7y", 100, 40_000_000},
 	} {
-		s := read(t, "ledger", "changefeed.retention="+row.retention, "readModels.at="+row.at)
-		got := s.feed(entities(t, s.backlog()))
-		checkNear(t, "share of "+row.at+" in "+row.retention, 100*got.Coverage.History, row.percent, 0.000005)
-		if got.WindowEvents != row.events {
-			t.Errorf("%s of %s: %d events, want %d", row.retention, row.at, got.WindowEvents, row.events)
-		}
+		r := estimate(t, "cdc.retention="+row.retention, "readModels.at="+row.at, "history.entities.count=10")
+		name := row.retention + " of " + row.at
+		checkNear(t, "share in "+name, 100*r.CDC.History, row.percent, 0.000005)
+		checkNear(t, "events in "+name, r.CDC.History*float64(r.Backlog), float64(row.events), 0.5)
 	}
 }
 
+// S6, S8, W-S6.
 func TestIntentLoss(t *testing.T) {
-	intents := []Intent{{Changes: "plan"}, {Changes: "plan"}, {Changes: "plan"}, {Changes: "address"},
-		{Changes: "address"}, {}}
-	events := []int64{100, 100, 100, 100, 100, 100}
-	got := intentLoss(intents, events, false)
-	checkNear(t, "bits", got.Bits, 1.35098, 0.000005)
-	checkNear(t, "bits over all events", got.Bits*float64(got.Visible)/float64(got.Events), 1.12581, 0.000006)
-	if got.Bits = 0; got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 200, Lost: 400}) {
-		t.Errorf("got %+v", got)
+	var intents []Intent
+	for _, change := range []string{"plan", "plan", "plan", "address", "address", ""} {
+		intents = append(intents, Intent{Change: change, Weight: new(100.0)})
 	}
-	if got := intentLoss(intents, events,
-		true); got != (IntentLoss{Events: 600, Visible: 500, Kinds: 2, Recovered: 500, Lost: 100}) {
-		t.Errorf("with a reason column %+v", got)
+	w := weighIntents(intents, false)
+	assert.Equal(t, w, intentWeights{total: 600, visible: 500, recovered: 200})
+	assert.Equal(t, weighIntents(intents, true), intentWeights{total: 600, visible: 500, recovered: 500})
+
+	// H(intent | change) = Σ n(intent) / n · log₂(n(change) / n(intent))
+	visible, byChange := intents[:5], map[string]float64{}
+	for _, i := range visible {
+		byChange[i.Change] += i.weight()
 	}
+	bits := 0.0
+	for _, i := range visible {
+		bits += i.weight() * math.Log2(byChange[i.Change]/i.weight())
+	}
+	assert.Equal(t, len(byChange), 2)
+	checkNear(t, "bits per visible event", bits/w.visible, 1.35098, 0.000005)
+	checkNear(t, "bits per event", bits/w.total, 1.12581, 0.000006)
+
+	intents[1].Weight = new(400.0)
+	assert.Equal(t, weighIntents(intents, false).recovered, 500.0, "the guess is the commonest intent")
 }
 
-func TestUpcasting(t *testing.T) {
-	zero := int32(0)
-	versions := []Version{
-		{Weight: 5, Fields: []Field{{Name: "id"}}},
-		{Weight: 3, Fields: []Field{{Name: "id"}, {Name: "amount", Default: &zero}}},
-		{Weight: 2, Fields: []Field{{Name: "id"}, {Name: "amount"}}},
-	}
-	log, err := newLog(entities(t, 600, 400), []Intent{{Changes: "plan"}}, versions, 1000, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	upcasters := newUpcasters(versions)
-	_, got := replay(t, log.topic(1, log.byEntity(1)), replayOptions{Upcasters: upcasters})
-	if got != (Counts{Applied: 1000, Upcasts: 1300}) {
-		t.Errorf("got %+v", got)
-	}
-	upcasters[0] = nil
-	_, got = replay(t, log.topic(1, log.byEntity(1)), replayOptions{Upcasters: upcasters})
-	if got != (Counts{Applied: 500, Unreadable: 500, Upcasts: 300}) {
-		t.Errorf("without the first upcaster %+v", got)
-	}
-	if err := checkCompatible(versions, false); err != nil {
-		t.Errorf("BACKWARD refuses: %v", err)
-	}
-	if checkCompatible(versions, true) == nil {
-		t.Error("BACKWARD_TRANSITIVE accepts")
-	}
-}
-
-func replay(t *testing.T, topic *topic, r replayOptions) (*readModel, Counts) {
-	t.Helper()
-	m, counts, err := topic.replay(context.Background(), r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return m, counts
-}
-
+// W-S8.
 func TestCatchUp(t *testing.T) {
-	seconds, ok := catchUp(1_000_000, 5000, 1000)
-	if checkNear(t, "catching up", seconds, 250, 0); !ok {
-		t.Error("it never catches up")
-	}
+	assert.Equal(t, *rebuildTime(t, 1, 5000, 1000, 1_000_000).CatchUpSeconds, 250.0)
 	for _, live := range []float64{5000, 6000} {
-		if seconds, ok := catchUp(1_000_000, 5000, live); ok {
-			t.Errorf("caught up with %v/s in %v s", live, seconds)
-		}
+		assert.Assert(t, rebuildTime(t, 1, 5000, live, 1_000_000).CatchUpSeconds == nil, "caught up with %v/s", live)
 	}
 }
 
-func TestCheckpoint(t *testing.T) {
-	log, err := newLog(entities(t, 1000), []Intent{{Changes: "balance"}}, []Version{{}}, 1000, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for checkpoint, want := range map[bool]int64{false: 1010, true: 1000} {
-		m, _ := replay(t, log.topic(1, log.byEntity(1)), replayOptions{Redeliver: 100, Checkpoint: checkpoint})
-		if got := m.stores[0][0].Events; got != want {
-			t.Errorf("checkpoint %v: %d events are counted, want %d", checkpoint, got, want)
-		}
-		several := log.topic(8, func(number int) int { return number % 7 }) // the partitioning must not matter
-		if _, counts := replay(t, several, replayOptions{Redeliver: 100, Checkpoint: checkpoint}); counts.Applied != want {
-			t.Errorf("checkpoint %v: %d events of several partitions are counted, want %d", checkpoint, counts.Applied, want)
-		}
-	}
+// T16: a snapshot gives all current state, but neither history nor intent.
+func TestThreeCoverages(t *testing.T) {
+	with, without := estimate(t).CDC, estimate(t, "cdc.snapshot=false").CDC
+	assert.Equal(t, with.CurrentState, 1.0)
+	checkNear(t, "history", with.History, 30.0/1825, 1e-12)
+	checkNear(t, "intent", with.Intent, 30.0/1825*7.1/15.6, 1e-12)
+	assert.Assert(t, without.CurrentState < 0.9 && without.History == with.History && without.Intent == with.Intent)
 }
 
-func TestRebuildMethods(t *testing.T) {
-	s := read(t, "ledger", "history.events=100000", "history.entities.count=3000")
-	r, err := Simulate(context.Background(), s, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	same := map[string]bool{
-		"from the start, one worker": true, "one worker per partition": true, "from a halfway snapshot": true,
-		"copied to a topic of 18 partitions": true, "1% redelivered, with a checkpoint": true,
-		"grown to 18 partitions without copying": false, "keyed by session instead of entity": false,
-		"1% redelivered, without a checkpoint": false, "without the upcaster of version 1": false,
-	}
-	refused := 0
-	for _, x := range r.Replays {
-		want, known := same[x.Name]
-		switch {
-		case x.Refused != "":
-			refused++
-		case !known:
-			t.Errorf("%s: not expected", x.Name)
-		case (x.Digest == r.Replays[0].Digest) != want || (x.Wrong == 0) != want:
-			t.Errorf("%s: digest %s, reference %s, %d wrong entities", x.Name, x.Digest, r.Replays[0].Digest, x.Wrong)
+// The formula for the current state must match random histories.
+func TestCurrentStateWithoutSnapshot(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	events := slices.Repeat([]int64{1, 2, 5, 30}, 10_000)
+	for _, window := range []float64{0.02, 0.3, 1} {
+		s := ledger(t, "cdc.snapshot=false", fmt.Sprintf("cdc.retention=%gd", window*1825))
+		var rows, known float64
+		for _, n := range events {
+			newest := math.Inf(1) // age of the last row change, as a share of the history
+			for range n {
+				if random.IntN(4) > 0 {
+					newest = min(newest, random.Float64())
+				}
+			}
+			if newest <= 1 {
+				rows++
+			}
+			if newest <= window {
+				known++
+			}
 		}
-	}
-	if refused != 1 || len(r.Replays) != len(same)+1 {
-		t.Errorf("%d of %d replays are refused", refused, len(r.Replays))
-	}
-	again, err := Simulate(context.Background(), s, nil)
-	if err != nil || again.Replays[0].Digest != r.Replays[0].Digest {
-		t.Errorf("run twice: %v, %s and %s", err, r.Replays[0].Digest, again.Replays[0].Digest)
+		got := s.coverage(events, intentWeights{total: 4, visible: 3})
+		checkNear(t, "current state", got.CurrentState, known/rows, 0.01)
 	}
 }

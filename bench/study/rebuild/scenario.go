@@ -3,79 +3,82 @@ package rebuild
 import (
 	"cmp"
 	"embed"
-	"errors"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/bench/workload"
-	"github.com/keyspread/keyspread/partition"
 )
 
 // A Scenario describes an event history and its read models. The json tags give the YAML field
-// names.
+// names. [Read] reports which of them are missing.
 type Scenario struct {
-	Name       string        `json:"name" jsonschema:"minLength=1,example=ledger"`
-	Question   string        `json:"question,omitempty"`
-	RandomSeed scenario.Seed `json:"randomSeed,omitempty"`
-
+	Name       string     `json:"name"`
 	ReadModels ReadModels `json:"readModels"`
 	History    History    `json:"history"`
-	Changefeed Feed       `json:"changefeed"`
+	CDC        CDC        `json:"cdc"`
 
-	Partitions int              `json:"partitions" jsonschema:"minimum=1,maximum=10000,example=12"`
-	GrowTo     int              `json:"growTo,omitempty" jsonschema:"minimum=1,maximum=10000,example=24"` // planned partition count; optional
-	Rate       units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`                 // write throughput of one worker
-	Live       units.RecordRate `json:"live,omitempty"`                                                   // event rate during the rebuild; defaults to the historical mean
+	Partitions int              `json:"partitions,omitempty"` // of the event log; each has one worker
+	Rate       units.RecordRate `json:"rate,omitempty"`       // events that one worker applies
+	Live       units.RecordRate `json:"live,omitempty"`       // new events during the rebuild; defaults to the mean
+
+	// CanRunEventStore is false if the team lacks the engineering time for it. The default is true.
+	CanRunEventStore bool `json:"canRunEventStore,omitempty"`
 }
 
-// ReadModels describes the read models that are built from the history. Back is how far back they
-// need events.
+// ReadModels describes what is built from the history. Back, Count and Changes have no defaults,
+// because the advice depends on them.
 type ReadModels struct {
-	Back    Days    `json:"back" positive:"true" jsonschema:"example=7y"`
-	Count   int     `json:"count" jsonschema:"minimum=1,maximum=10000,example=3"`
-	Changes PerYear `json:"changes" jsonschema:"example=2/y"` // how often a read model is added or changed
+	Back    Days     `json:"back,omitempty"` // how far back they need events
+	Count   int      `json:"count,omitempty"`
+	Changes *PerYear `json:"changes,omitempty"` // how often one is added or changed
 
-	At    Days  `json:"at,omitempty" positive:"true" jsonschema:"example=5y"` // age of the history at the rebuild; defaults to its length
-	Audit Audit `json:"audit,omitempty"`
-	Team  Team  `json:"team,omitempty"`
+	At    Days   `json:"at,omitempty"`    // age of the history at the rebuild; defaults to its length
+	Audit string `json:"audit,omitempty"` // the required audit trail; defaults to AuditNone
 }
 
-// Audit is the required audit trail: none, what changed, or also why it changed.
-type Audit string
-
-// Names implements config.Enum.
-func (Audit) Names() []string { return []string{"none", "what", "why"} }
-
-// Team states whether the team has time to maintain an event log.
-type Team string
-
-// Names implements config.Enum.
-func (Team) Names() []string { return []string{"short-of-time", "has-time"} }
+// The values of [ReadModels.Audit].
+const (
+	AuditNone = "none"
+	AuditWhat = "what" // what changed
+	AuditWhy  = "why"  // what changed, and why
+)
 
 // A History describes events that arrive at a constant rate.
 type History struct {
-	Events   int                 `json:"events" jsonschema:"minimum=1,maximum=1000000000000,example=40000000"`
-	Length   Days                `json:"length" positive:"true" jsonschema:"example=7y"`
-	Entities scenario.Population `json:"entities"`
-	Intents  []Intent            `json:"intents" jsonschema:"minItems=1"`
-	Versions []Version           `json:"versions,omitempty"` // oldest first; defaults to a single version
+	Events   int64    `json:"events,omitempty"`
+	Length   Days     `json:"length,omitempty"`
+	Entities Entities `json:"entities"`
+	Intents  []Intent `json:"intents,omitempty"`
 }
 
-func (h History) eventsPerDay() float64 { return float64(h.Events) / float64(h.Length) }
+// Entities are the keys of the event log, such as accounts.
+type Entities struct {
+	Count        int    `json:"count,omitempty"`
+	Distribution string `json:"distribution,omitempty"` // see workload.ParseDistribution; defaults to uniform
+}
 
-// A Feed configures the changefeed.
-type Feed struct {
-	Retention     Days           `json:"retention" positive:"true" jsonschema:"example=30d"`
-	Snapshot      bool           `json:"snapshot,omitempty"`  // the feed starts with a snapshot of all rows
-	Compacted     bool           `json:"compacted,omitempty"` // the last change of each row is kept indefinitely
-	Reason        bool           `json:"reason,omitempty"`    // a column records the intent of each change
-	SchemaChanges []SchemaChange `json:"schemaChanges,omitempty"`
+// An Intent is the business meaning of an event, such as "moved" or "address corrected".
+type Intent struct {
+	Name string `json:"name"`
+	// Change names the row change that CDC sees, usually a column. It is empty if no row changes.
+	// CDC cannot tell intents with the same change apart.
+	Change string   `json:"change,omitempty"`
+	Weight *float64 `json:"weight,omitempty"` // relative frequency; nil means 1
+}
+
+func (i Intent) weight() float64 { return *cmp.Or(i.Weight, new(1.0)) }
+
+// CDC describes the log of row changes that is the alternative to an event log.
+type CDC struct {
+	Retention    Days `json:"retention,omitempty"`
+	Snapshot     bool `json:"snapshot,omitempty"`     // a rebuild starts with a snapshot of all rows
+	ReasonColumn bool `json:"reasonColumn,omitempty"` // each row change records its intent
 }
 
 //go:embed *.yaml
@@ -89,90 +92,70 @@ func Names() []string { return library.Names() }
 // Embedded returns the YAML of an embedded scenario and its file name.
 func Embedded(name string) (content io.Reader, file string, err error) { return library.Open(name) }
 
-// Read parses a YAML scenario. name is the file name for errors, which wrap [*config.Error]. set
-// holds overrides such as changefeed.retention=7y.
+// Read parses a YAML scenario and fills in its defaults. name is the file name for errors, which
+// wrap [*config.Error]. set holds overrides such as cdc.retention=7y.
 func Read(r io.Reader, name string, set []string) (*Scenario, error) {
-	s, d, err := config.Load(r, name, Scenario{RandomSeed: 1}, config.Overrides(set))
+	defaults := Scenario{CanRunEventStore: true}
+	defaults.ReadModels.Audit = AuditNone
+	defaults.History.Entities.Distribution = "uniform"
+	s, d, err := config.Load(r, name, defaults, config.Overrides(set))
 	if err != nil {
 		return nil, err
 	}
-	if err := s.complete(d); err != nil {
+	s.ReadModels.At = cmp.Or(s.ReadModels.At, s.History.Length)
+	if err := s.validate(d); err != nil {
 		return nil, err
 	}
+	s.Live = cmp.Or(s.Live, units.RecordRate(s.History.eventsPerDay()/units.Day.Seconds()))
 	return s, nil
 }
 
-// complete checks constraints between fields and fills in defaults.
-func (s *Scenario) complete(d *config.Document) error {
-	h, m := &s.History, &s.ReadModels
-	m.At = cmp.Or(m.At, h.Length)
-	if m.At > h.Length {
-		return d.ErrorAt("readModels.at", "is after the end of the history", "use at most history.length")
+// validate returns all problems of the scenario, with their positions in d.
+func (s *Scenario) validate(d *config.Document) error {
+	var errs config.Errors
+	check := func(ok bool, path, problem, fix string) {
+		if !ok {
+			errs.Add(d.ErrorAt(path, problem, fix))
+		}
 	}
-	if s.GrowTo > 0 && s.GrowTo <= s.Partitions {
-		return d.ErrorAt("growTo", fmt.Sprintf("%d is not above the current %d partitions", s.GrowTo, s.Partitions),
-			"a topic can only grow")
+	required := func(ok bool, path, example string) {
+		check(ok, path, "is missing or zero", "use a value such as "+example)
 	}
-	if len(h.Versions) == 0 {
-		h.Versions = []Version{{Fields: []Field{{Name: "id"}}}}
+	count := func(n, limit int64, path, example string) {
+		required(n != 0, path, example)
+		check(0 <= n && n <= limit, path, fmt.Sprintf("%d is not from 1 to %d", n, limit), "use a value such as "+example)
 	}
-	if field, err := checkLog(h.Intents, h.Versions); err != nil {
-		return d.ErrorAt("history."+field, err.Error(), "")
+	h, m := s.History, s.ReadModels
+	required(m.Back > 0, "readModels.back", "7y")
+	count(int64(m.Count), 10_000, "readModels.count", "3")
+	check(m.Changes != nil, "readModels.changes", "is missing", "use a value such as 2/y")
+	check(slices.Contains([]string{AuditNone, AuditWhat, AuditWhy}, m.Audit), "readModels.audit",
+		fmt.Sprintf("unknown value %q", m.Audit), "use none, what or why")
+	count(h.Events, 1e12, "history.events", "40000000")
+	required(h.Length > 0, "history.length", "7y")
+	count(int64(h.Entities.Count), 20_000_000, "history.entities.count", "100000")
+	if _, err := workload.ParseDistribution(h.Entities.Distribution); err != nil {
+		errs.Add(d.ErrorAt("history.entities.distribution", err.Error(), ""))
 	}
-	h.Entities.Distribution = cmp.Or(h.Entities.Distribution, "uniform")
-	m.Audit = cmp.Or(m.Audit, "none")
-	m.Team = cmp.Or(m.Team, "has-time")
-	s.Live = cmp.Or(s.Live, units.RecordRate(h.eventsPerDay()/units.Day.Seconds()))
-	return nil
+	check(len(h.Intents) > 0, "history.intents", "is missing or empty", "use e.g. [{name: paid, change: balance}]")
+	for i, intent := range h.Intents {
+		w := intent.weight()
+		check(0 < w && w <= 1e12, fmt.Sprintf("history.intents[%d].weight", i),
+			fmt.Sprintf("%g is not above 0 and at most 1e12", w), "use a value such as 3")
+	}
+	required(s.CDC.Retention > 0, "cdc.retention", "30d")
+	count(int64(s.Partitions), 10_000, "partitions", "12")
+	required(s.Rate > 0, "rate", "5000/s")
+	if len(errs) > 0 {
+		return errs.Err()
+	}
+	check(m.At <= h.Length, "readModels.at", fmt.Sprintf("%s is after the end of the history", m.At),
+		fmt.Sprintf("use at most %s", h.Length))
+	check(s.backlog() > 0, "history.events",
+		fmt.Sprintf("%d leaves no event to replay in the last %s", h.Events, s.lookback()),
+		"increase it, readModels.back or readModels.at")
+	return errs.Err()
 }
-
-// backlog returns how many events a new read model replays.
-func (s *Scenario) backlog() int64 {
-	return backlogAt(int64(s.History.Events), s.History.Length, s.ReadModels.At, s.ReadModels.Back)
-}
-
-// lookback returns the length of history that a new read model replays.
-func (s *Scenario) lookback() Days { return min(s.ReadModels.Back, s.ReadModels.At) }
-
-// entities returns a key table with the number of events to replay for each entity.
-func (s *Scenario) entities() (*partition.KeyTable, error) {
-	if s.backlog() == 0 {
-		return nil, errors.New("no events to replay: increase readModels.back or history.events")
-	}
-	distribution, err := workload.ParseDistribution(string(s.History.Entities.Distribution))
-	if err != nil {
-		return nil, err
-	}
-	return workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count,
-		Records: s.backlog()}.Keys(uint64(s.RandomSeed))
-}
-
-// A SchemaChange alters the changefeed's source table.
-type SchemaChange struct {
-	At     Days       `json:"at" jsonschema:"example=3y" jsonschema_description:"Since the history began."`
-	Change ChangeKind `json:"change" jsonschema:"example=rename"`
-	Column string     `json:"column" jsonschema:"minLength=1,example=address"`
-}
-
-// A ChangeKind is a kind of column change.
-type ChangeKind string
-
-// Kinds of [SchemaChange].
-const (
-	AddNullable ChangeKind = "add-nullable"
-	Rename      ChangeKind = "rename"
-	ChangeType  ChangeKind = "type"
-	Restructure ChangeKind = "restructure" // the column moves to another table
-)
-
-// Names implements config.Enum.
-func (ChangeKind) Names() []string {
-	return []string{string(AddNullable), string(Rename), string(ChangeType), string(Restructure)}
-}
-
-// breaks reports whether the change breaks changefeed consumers, which map columns by name and
-// type.
-func (k ChangeKind) breaks() bool { return k != AddNullable }
 
 // Days is a duration in days, written like 30d, 12h or 7y.
 type Days float64
@@ -192,6 +175,9 @@ func (d Days) String() string {
 	if years := d / daysPerYear; years >= 1 && years == Days(int64(years)) {
 		return fmt.Sprintf("%dy", int64(years))
 	}
+	if d < 1 {
+		return fmt.Sprintf("%.3gh", float64(d)*24)
+	}
 	return strconv.FormatFloat(math.Round(float64(d)*100)/100, 'f', -1, 64) + "d"
 }
 
@@ -203,7 +189,7 @@ func (p *PerYear) UnmarshalText(text []byte) error {
 	number, found := strings.CutSuffix(string(text), "/y")
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if !found || err != nil || !(n >= 0 && n <= 1e6) {
-		return config.Problemf("use e.g. 2/y or 0.5/y", "%s is not a yearly frequency", config.Quote(string(text)))
+		return fmt.Errorf("%q is not a yearly frequency; use e.g. 2/y or 0.5/y", text)
 	}
 	*p = PerYear(n)
 	return nil

@@ -16,19 +16,26 @@ func TestInvalidScenarios(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, row := range []struct{ old, new, want string }{
-		{"back: 7y, ", "", "readModels.back"},
-		{"count: 3, ", "", "readModels.count"},
-		{"changes: 1/y, ", "", "readModels.changes"},
-		{"changes: 1/y, ", "changes: often, ", `"often"`},
+		// S15: how far back, how many read models and how often they change must be stated.
+		{"back: 7y", "", "readModels.back: is missing"},
+		{"count: 3", "", "readModels.count: is missing"},
+		{"changes: 1/y", "", "readModels.changes: is missing"},
+
+		{"changes: 1/y", "changes: often", `readModels.changes: "often"`},
+		{"count: 3", "count: -3", "readModels.count: -3"},
 		{"readModels:", "models:", `unknown field "models"`},
-		{"back: 7y", "back: 7", "7"},
-		{"at: 5y", "at: 8y", "readModels.at"},
-		{"growTo: 18", "growTo: 6", "growTo: 6 is not above"},
-		{"amount=0", "amount=none", "the default of amount"},
-		{"[id, amount]", "[a, b, c, d, e, f, g, h, i]", "versions[2].fields: has 9"},
-		{"[id, amount]", "[id, id]", `version 3 has "id" twice`},
-		{"change: rename", "change: renamed", `"renamed"`},
-		{"zipf:1", "zipf:0", "zipf"},
+		{"back: 7y", "back: 7", "readModels.back"},
+		{"at: 5y", "at: 8y", "readModels.at: 8y"},
+		{"at: 5y", "at: 1s", "no event to replay"},
+		{"audit: why", "audit: who", `readModels.audit: unknown value "who"`},
+		{"events: 40000000", "events: 0", "history.events"},
+		{"length: 7y", "", "history.length"},
+		{"count: 100000", "count: 1e9", "history.entities.count: 1000000000"},
+		{"zipf:1", "zipf:0", "history.entities.distribution"},
+		{"weight: 0.5", "weight: 0", "history.intents[5].weight: 0"},
+		{"retention: 30d", "retention: 0d", "cdc.retention"},
+		{"partitions: 12", "partitions: 10001", "partitions: 10001"},
+		{"rate: 5000/s", "", "rate: is missing"},
 	} {
 		changed := strings.Replace(string(text), row.old, row.new, 1)
 		if changed == string(text) {
@@ -48,7 +55,7 @@ func TestDays(t *testing.T) {
 			t.Errorf("%s: %v days, %v", text, float64(d), err)
 		}
 	}
-	for d, want := range map[Days]string{2555: "7y", 30: "30d", 0.5: "0.5d", 400: "400d"} {
+	for d, want := range map[Days]string{2555: "7y", 30: "30d", 0.5: "12h", 400: "400d"} {
 		if got := d.String(); got != want {
 			t.Errorf("%v is written %s, want %s", float64(d), got, want)
 		}
