@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"errors"
 
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
@@ -35,7 +34,7 @@ func SimConfig(ctx context.Context, s *scenario.Scenario, v scenario.Variant, pa
 // Generate calls emit for each record that the simulation of a strategy would send, in time order. The record is
 // valid only during the call.
 //
-// It fails if the keys are redacted, if the strategy cannot route the workload, if emit fails, or if ctx ends.
+// It fails if the strategy cannot route the workload, if emit fails, or if ctx ends.
 func Generate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int,
 	emit func(*Record) error) error {
 	t, err := openTrial(ctx, s, v, partitions)
@@ -47,9 +46,6 @@ func Generate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, par
 
 func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err error) {
 	s := t.scenario
-	if t.stream.keys.Redacted() != nil {
-		return errors.New("the profile is redacted, so its keys cannot be written; use the original profile")
-	}
 	// The trial uses one router at a time. Those of a second trial give the slots under the other layouts.
 	others := t
 	if len(t.phases) > 1 {

@@ -3,15 +3,12 @@ package bench_test
 import (
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"strings"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
@@ -88,48 +85,6 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 			invalid.Fix != row.fix {
 			t.Errorf("%s: error %v", row.invalid, err)
 		}
-	}
-}
-
-// Keys must be found by name in a redacted profile, which contains only hashes.
-func TestListedRedactedKeys(t *testing.T) {
-	p, _, err := ingest.ReadProfile(strings.NewReader("key,count\nuser-1042,10\nuser-8831,500\n"), "-", ingest.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	murmur2, err := partition.HashNamed("murmur2", partition.Raw)
-	if err != nil {
-		t.Fatal(err)
-	}
-	hide := func(string) string { return "key-0" }
-	redacted, _, err := p.Redact(profile.Redaction{Key: hide, Tenant: hide, Hashes: []partition.Hash{murmur2}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file, err := redacted.File(100)
-	if err != nil {
-		t.Fatal(err)
-	}
-	open := func(string) (io.ReadCloser, string, error) {
-		return io.NopCloser(strings.NewReader(asJSON(t, file))), "redacted.json", nil
-	}
-	const text = `
-name: hidden
-workload: {duration: 2s, rate: 500/s, profile: redacted.json}
-topic: {partitions: [6]}
-consumers: {service: {rate: 1000/s}}
-strategies: [{salted: {keys: [user-8831], salts: 3, choose: round-robin, place: placed}}]
-`
-	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Open: open})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r := run(t, s, bench.RunOptions{})[0]; r.FanOutMax != 3 || *r.Imbalance > 2.1 { // 3 of 6 partitions
-		t.Errorf("%d partitions, imbalance %g", r.FanOutMax, *r.Imbalance)
-	}
-	if _, err := scenario.Read(strings.NewReader(strings.Replace(text, "user-8831", "user-8832", 1)), "t.yaml",
-		scenario.Options{Open: open}); err == nil || !strings.Contains(err.Error(), `no record has the key "user-8832"`) {
-		t.Error(err)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 // A CustomMapping is a consistent hashing algorithm that users can deploy as a custom partitioner.
 // [Lookup] accepts it as NAME or NAME:PARAMETER.
 //
-// Every custom mapping starts from the unsigned murmur2 hash of the key, so it also works with
-// redacted keys. Null keys are assumed to use sticky partitioning.
+// Every custom mapping starts from the unsigned murmur2 hash of the key.
+// Null keys are assumed to use sticky partitioning.
 type CustomMapping struct {
 	Name        string
 	Parameter   string // description of the parameter; empty if it takes none

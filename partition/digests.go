@@ -12,12 +12,11 @@ type Digests struct {
 	assigned *tableCache[[]int32]
 }
 
-// NewDigests hashes every key in the table. For redacted keys it reads the stored hashes, and
-// panics if [KeyTable.CheckClient] would fail.
+// NewDigests hashes every key in the table.
 func NewDigests(t *KeyTable, c *Client) *Digests {
 	d := &Digests{client: c}
 	for i := range t.Len() {
-		if rule := t.RuleOf(i, c); rule != Hashed {
+		if rule := c.RuleOf(t.Key(i)); rule != Hashed {
 			if d.rules == nil {
 				d.rules = make([]Rule, t.Len())
 			}
@@ -41,9 +40,7 @@ func (d *Digests) hashKeys(t *KeyTable) {
 	} else {
 		d.wide = make([]Digest, t.Len())
 	}
-	if t.redacted != nil {
-		hash.Sum = t.redacted.storedSum(hash)
-	} else if hash.Name == murmur2Hash.Name {
+	if hash.Name == murmur2Hash.Name {
 		t.murmur2All(d.narrow)
 		return
 	}

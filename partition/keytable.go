@@ -22,7 +22,6 @@ type KeyTable struct {
 	bytes    []int64 // total size of those records; nil while all are 0
 	tenant   []int32 // index into tenants; nil while all are 0
 	tenants  []string
-	redacted *Redacted // nil unless the keys are redacted
 	sampling *Sampling // nil unless keys are omitted
 	omitted  []int32   // with sampling, the number of omitted keys that key i stands for
 
@@ -212,8 +211,7 @@ func (t *KeyTable) SetTenants(names []string) {
 // Len returns the number of keys in the table. See also [KeyTable.Distinct].
 func (t *KeyTable) Len() int { return len(t.ends) }
 
-// Key returns the bytes of key i, or nil for the null key. For a redacted key it returns the
-// digests. The caller must not modify the result.
+// Key returns the bytes of key i, or nil for the null key. The caller must not modify the result.
 func (t *KeyTable) Key(i int) []byte {
 	if i == t.null-1 {
 		return nil
@@ -223,6 +221,14 @@ func (t *KeyTable) Key(i int) []byte {
 		start = t.ends[i-1]
 	}
 	return t.arena[start:t.ends[i]:t.ends[i]]
+}
+
+// Text decodes key i for output.
+func (t *KeyTable) Text(i int, e KeyEncoding) KeyText {
+	if t.Key(i) == nil {
+		return KeyText{}
+	}
+	return TextOf(e.Text(t.Key(i)))
 }
 
 // HasNull reports whether the null key is in the table.

@@ -27,9 +27,6 @@ func NewMapping(c *Client, u Unkeyed) Builder {
 		if err := c.Allows(partitions); err != nil {
 			return nil, err
 		}
-		if err := checkRedacted(keys, c); err != nil {
-			return nil, err
-		}
 		placements := make([]Placement, 1+keys.Len())
 		placements[0] = c.Place(nil, partitions)
 		NewDigests(keys, c).Place(placements[1:], partitions)
@@ -56,27 +53,7 @@ func newMapping[P narrowInt](c *Client, placements []Placement, u *unkeyedPlacer
 	return m
 }
 
-// checkRedacted is like [KeyTable.CheckClient] for a client that is already adapted to an
-// encoding.
-func checkRedacted(keys *KeyTable, c *Client) error {
-	h := keys.Redacted()
-	if h == nil {
-		return nil
-	}
-	if err := keys.CheckClient(c, h.Encoding); err != nil {
-		return err
-	}
-	if hashed := c.ForEncoding(h.Encoding); hashed.Hash.Name != c.Hash.Name {
-		return fmt.Errorf("the keys were redacted with key encoding %v, but client %s uses a different encoding",
-			h.Encoding, c.Name)
-	}
-	return nil
-}
-
 func refusedKeyError(keys *KeyTable, i int, c *Client) error {
-	if keys.isRedacted(i) {
-		return fmt.Errorf("client %s rejects redacted key %d: it is not %d bytes long", c.Name, i, c.Size)
-	}
 	key := keys.Key(i)
 	if key == nil {
 		return fmt.Errorf("client %s rejects the null key (key %d)", c.Name, i)

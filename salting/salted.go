@@ -126,9 +126,6 @@ func (s Salted) check() error {
 
 // extend returns a copy of the key table with every salted variant of each hot key appended.
 func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTable, error) {
-	if keys.Redacted() != nil {
-		return nil, errRedacted
-	}
 	if len(hot)*s.Salts > partition.MaxKeys-keys.Len() {
 		return nil, fmt.Errorf("%d salts for each of %d hot keys exceed the key table limit", s.Salts, len(hot))
 	}
@@ -151,8 +148,6 @@ func (s Salted) extend(keys *partition.KeyTable, hot []int32) (*partition.KeyTab
 	}
 	return table, nil
 }
-
-var errRedacted = errors.New("salted: cannot append a salt to redacted keys; use placed salts or a file made without --redact")
 
 func (s Salted) salted(key []byte, salt int) ([]byte, error) {
 	if key == nil {

@@ -33,9 +33,6 @@ type producerKey struct {
 
 func (s Salted) online(wrapped partition.Builder, keys *partition.KeyTable, partitions int) (partition.Router, error) {
 	if s.Place == Hashed {
-		if keys.Redacted() != nil {
-			return nil, errRedacted
-		}
 		for i := range keys.Len() { // Use the first non-null key to check that the encoding allows salts.
 			if key := keys.Key(i); key != nil {
 				if _, err := s.salted(key, s.Salts-1); err != nil {

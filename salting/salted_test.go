@@ -402,22 +402,6 @@ func TestSaltedErrors(t *testing.T) {
 		}
 	}
 
-	redacted := &partition.Redacted{Hashes: []partition.Hash{client(t, "java").Hash}, UTF8: true}
-	digests := redacted.AppendDigests(nil, []byte("user-8831"))
-	keys := table(t, string(digests))
-	keys.MarkRedacted(redacted)
-	if _, err := good.Builder(plain(t, "java"))(keys, 3); err == nil || !strings.Contains(err.Error(), "redacted keys") {
-		t.Errorf("redacted keys: error %v", err)
-	}
-	good.Place, good.Choose = salting.Placed, salting.ByRoundRobin // user-8831 hashes to partition 3 of 6.
-	if got := route(build(t, good.Builder(plain(t, "java")), keys, 6), batch(0, 0, 0)); !slices.Equal(got,
-		[]int32{3, 4, 3}) {
-		t.Errorf("placed salts of a redacted key: %v, want [3 4 3]", got)
-	}
-	two := salting.TwoChoices{Client: client(t, "java"), Unkeyed: partition.StickyPerBytes()}
-	if _, err := two.Builder()(keys, 3); err == nil || !strings.Contains(err.Error(), "redacted keys") {
-		t.Errorf("two choices with redacted keys: error %v", err)
-	}
 }
 
 // A spy is a router that remembers the last batch.

@@ -95,9 +95,6 @@ type twoChoicesRouter[P narrowInt] struct {
 func newTwoChoicesRouter[P narrowInt](
 	name string, t TwoChoices, keys *partition.KeyTable, n int,
 ) (*twoChoicesRouter[P], error) {
-	if keys.Redacted() != nil {
-		return nil, fmt.Errorf("%s: cannot compute a second hash of redacted keys; use a file made without --redact", name)
-	}
 	plain, err := partition.NewMapping(t.Client, t.Unkeyed)(keys, n)
 	if err != nil {
 		return nil, err

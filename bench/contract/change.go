@@ -257,15 +257,10 @@ func (k *checker) sideOf(other *Contract) partition.Side {
 // to. It returns nil if a key cannot be encoded.
 func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.Churner {
 	keys := k.keys
-	switch {
-	case keys.Redacted() != nil: // Redacted keys need no conversion.
-	case from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding:
-		// The keys are already encoded.
+	if from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding { // The keys are already encoded.
 		from.Mapping, to = forEncodedKeys(from.Mapping), forEncodedKeys(to)
-	default:
-		if keys = k.texts(); keys == nil {
-			return nil
-		}
+	} else if keys = k.texts(); keys == nil {
+		return nil
 	}
 	churner, err := placement.NewChurner(keys, from, to)
 	if err != nil {

@@ -59,21 +59,8 @@ type Options struct {
 // a sample exists but a metric cannot be measured, its rule fails.
 //
 // A proposed count or client must be listed in allowedGrowth or allowedClients.
-//
-// Check panics if redacted keys lack a required hash; call [Contract.CheckClients] first.
 func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 	return newChecker(c, keys, o).check(keys != nil)
-}
-
-// CheckClients checks that every client in c and o can place the keys. It fails if redaction did not
-// keep a client's hash.
-func (c *Contract) CheckClients(keys *partition.KeyTable, o Options) error {
-	for _, client := range append([]*partition.Client{c.Client, cmp.Or(o.Client, c.Client)}, c.AllowedClients...) {
-		if err := keys.CheckClient(client, c.KeyEncoding); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 type checker struct {
@@ -198,7 +185,7 @@ type sample struct {
 func newSample(keys *partition.KeyTable, client *partition.Client, by placement.Weight) sample {
 	s := sample{top: -1}
 	for i := range keys.Len() {
-		rule := keys.RuleOf(i, client)
+		rule := client.RuleOf(keys.Key(i))
 		if rule != partition.Hashed && rule != partition.PartitionZero || keys.Records(i) == 0 {
 			continue
 		}

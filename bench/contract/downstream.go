@@ -151,7 +151,7 @@ func (k *checker) workers() *RuleResult {
 	r.Limit, r.Observed, r.Passed = new(float64(w.Count)), new(float64(reached)), reached == w.Count
 	workers, partitions := units.Plural(w.Count, "worker"), units.Plural(k.checked.Partitions, k.client.Unit)
 	seen := ""
-	if k.sample.keys > 0 && k.keys.CheckClient(by, k.KeyEncoding) == nil {
+	if k.sample.keys > 0 {
 		seen = fmt.Sprintf(" (%s in the sample)", count(k.busyWorkers(by)))
 	}
 	if r.Passed {

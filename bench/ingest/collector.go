@@ -32,7 +32,6 @@ type collector struct {
 	sum      Summary
 	profile  *profile.Profile       // collects the timeline; if nil, times are not parsed
 	trace    *workload.TraceBuilder // if set, receives the rows instead of the counter
-	redacted *partition.Redacted    // set for a redacted profile
 	encoded  []byte                 // buffer for the current key
 
 	totals   profile.Totals
@@ -172,7 +171,7 @@ func (in *collector) keyBytes(r *row) ([]byte, *ReadError) {
 	switch {
 	case r.null:
 		return nil, nil
-	case !in.raw && in.redacted == nil && !in.serialized:
+	case !in.raw && !in.serialized:
 		encoded, err := in.Encoding.AppendKey(in.encoded[:0], string(r.key))
 		if err != nil {
 			return nil, &ReadError{
@@ -266,9 +265,6 @@ func (in *collector) finish() (*partition.KeyTable, error) {
 	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) >= in.sum.Rows-in.sum.Rows/50 {
 		in.warn("few or no keys repeat and each row counts 1, " +
 			"so this input cannot show a hot key; if a column holds counts, choose it with --columns count=NAME")
-	}
-	if in.redacted != nil {
-		table.MarkRedacted(in.redacted)
 	}
 	records, _ := table.Total()
 	in.sum.Observed = in.observed(table, records)

@@ -155,9 +155,6 @@ func readProfile(src *source, in *collector) error {
 		return damagedProfile(in.name, text, err)
 	}
 	in.layout = "a profile of " + units.Plural(f.Keys, "key")
-	if f.Redacted != nil {
-		in.layout = "a redacted profile of " + units.Plural(f.Keys, "key")
-	}
 	in.reportFormat()
 	in.sum.HasBytes, in.sum.HasTenant = f.Bytes > 0, f.Tenants > 0
 	if p.Errors != nil {
@@ -169,7 +166,7 @@ func readProfile(src *source, in *collector) error {
 // addProfile adds the keys one by one, because the key encoding may reject or merge some of them.
 func (in *collector) addProfile(p *profile.Profile) error {
 	keys := p.Keys
-	in.redacted, in.producer = keys.Redacted(), p.Producer
+	in.producer = p.Producer
 	in.scan = profile.CombinedScan(p.Sources)
 	in.serialized = in.scan != nil && in.scan.KeyField == ""
 
@@ -193,7 +190,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	if in.profile == nil {
 		return nil
 	}
-	in.profile.Sources, in.profile.Secret = p.Sources, p.Secret
+	in.profile.Sources = p.Sources
 	if p.Timeline == nil {
 		return nil
 	}

@@ -183,7 +183,7 @@ func isUTF16(start []byte) bool {
 // ReadProfile is like [Read] but also collects totals by partition and time. A time is RFC 3339, a
 // date, or a Unix time whose unit is inferred from its size. An empty time or -1 means unknown.
 //
-// Use the raw key encoding if the profile will be saved without redaction.
+// Use the raw key encoding if the profile will be saved.
 func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary, error) {
 	timeline, err := profile.NewTimeline(o.Bucket)
 	if err != nil {
@@ -216,9 +216,6 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 	if observed := in.sum.Observed; observed != nil {
 		p.Partitions = observed.Totals
 		p.Producer, _ = observed.producer(o.Encoding)
-	}
-	if h := keys.Redacted(); h != nil {
-		p.Encoding = h.Encoding
 	}
 	return p, in.summary(), nil
 }

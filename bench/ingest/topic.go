@@ -128,7 +128,7 @@ func (t *Topic) useScan(o *Observed, s Settings) {
 func (t *Topic) checkNullKeys() {
 	const tolerance = 1.1
 	o, client := t.Observed, t.Clients[0]
-	if t.Scan.NullKeys == 0 || o.keys.CheckClient(client, t.Encoding) != nil {
+	if t.Scan.NullKeys == 0 {
 		return
 	}
 	placements, expected := make([]partition.Placement, o.keys.Len()), make([]int64, t.Partitions)
@@ -161,9 +161,6 @@ func (t *Topic) CheckCoverage() error {
 
 // scanEncoding returns the saved encoding of a scan. Binary keys that cannot be decoded get [partition.Hex].
 func (o *Observed) scanEncoding() partition.KeyEncoding {
-	if r := o.keys.Redacted(); r != nil {
-		return r.Encoding
-	}
 	saved, err := partition.ParseKeyEncoding(o.scan.KeyEncoding)
 	if _, needsSchema := saved.Schema(); !o.serialized || err == nil && !needsSchema {
 		return saved
@@ -267,11 +264,6 @@ func (t *Topic) matches(client *partition.Client) bool {
 		return false
 	}
 	o := t.Observed
-	if o.keys.Redacted() != nil {
-		p := t.producer
-		return p != nil && (t.Serialized || p.Encoding == t.Encoding) && p.Client.Hash.Name == client.Hash.Name &&
-			p.Client.Reduction.Name == client.Reduction.Name
-	}
 	for i, text := range o.sample {
 		got := t.place(partition.Mapping{Client: client, Encoding: t.Encoding}, text)
 		if t.producer != nil {
@@ -306,7 +298,7 @@ func (t *Topic) Encode(keys *partition.KeyTable) (*partition.KeyTable, error) {
 		_, err := t.Decode(keys)
 		return keys, err
 	}
-	if t.Observed == nil || t.Observed.encoding == t.Encoding || keys.Redacted() != nil {
+	if t.Observed == nil || t.Observed.encoding == t.Encoding {
 		return keys, nil
 	}
 	encoded, err := keys.Encode(t.Encoding)
@@ -321,7 +313,7 @@ func (t *Topic) Encode(keys *partition.KeyTable) (*partition.KeyTable, error) {
 
 // Decode returns the text of keys that were read as raw. It fails if serialised keys are not in t.Encoding.
 func (t *Topic) Decode(keys *partition.KeyTable) (*partition.KeyTable, error) {
-	if !t.Serialized || t.Encoding == partition.Raw || keys.Redacted() != nil {
+	if !t.Serialized || t.Encoding == partition.Raw {
 		return keys, nil
 	}
 	return keys.Decode(t.Encoding)

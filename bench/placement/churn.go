@@ -126,26 +126,19 @@ type Churner struct {
 
 // NewChurner encodes and hashes raw keys for the old and new configurations. If both use the same encoding, keys
 // that encode to the same bytes, such as 7 and 07 in int64, are merged. A key that cannot be encoded is an error.
-//
-// A redacted table must contain the hashes that both clients need.
 func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Mapping) (*Churner, error) {
 	c := &Churner{from: from, to: to, keys: texts}
-	for _, m := range []partition.Mapping{from.Mapping, to} {
-		if err := texts.CheckClient(m.Client, m.Encoding); err != nil {
-			return nil, fmt.Errorf("the keys are redacted: %w", err)
-		}
-	}
 	if err := from.Client.Allows(from.Partitions); err != nil {
 		return nil, err
 	}
 	source := texts
-	if from.Encoding == to.Encoding && from.Encoding != partition.Raw && texts.Redacted() == nil {
+	if from.Encoding == to.Encoding && from.Encoding != partition.Raw {
 		merged, err := merge(texts, from.Encoding)
 		if err != nil {
 			return nil, err
 		}
 		c.keys, c.displayEncoding, source = merged, from.Encoding, merged
-	} else if texts.Redacted() == nil {
+	} else {
 		var err error
 		if source, err = encode(texts, from.Encoding); err != nil {
 			return nil, err
@@ -165,8 +158,7 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 	return c, nil
 }
 
-// NewResizer is like [NewChurner] for a change of only the partition count. The keys are already encoded. It panics
-// if they are redacted and lack the client's hash.
+// NewResizer is like [NewChurner] for a change of only the partition count. The keys are already encoded.
 func NewResizer(keys *partition.KeyTable, from partition.Side) *Churner {
 	c := &Churner{
 		from: from, to: from.Mapping, keys: keys, displayEncoding: from.Encoding,

@@ -61,10 +61,8 @@ func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTa
 	return keys
 }
 
-// results returns the spreads for each client as JSON. It passes every key through the name
-// function.
-func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int,
-	name func(partition.KeyText) partition.KeyText) []byte {
+// results returns the spreads for each client as JSON.
+func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int) []byte {
 	var all []any
 	for _, c := range clients {
 		spreader := placement.NewSpreader(keys, c, e)
@@ -74,13 +72,6 @@ func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, 
 			t.Fatal(err)
 		}
 		for _, s := range append(spreads, swept...) {
-			for i, k := range s.TopKeys {
-				s.TopKeys[i].KeyText = name(k.KeyText)
-			}
-			if s.HotKey != nil {
-				s.HotKey.KeyText = name(s.HotKey.KeyText)
-			}
-			s.Classify()
 			all = append(all, s)
 		}
 	}
@@ -91,25 +82,19 @@ func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, 
 	return text
 }
 
-func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int,
-	name func(partition.KeyText) partition.KeyText) []byte {
+func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int) []byte {
 	m := partition.Mapping{Client: c, Encoding: e}
 	churner, err := placement.NewChurner(keys, partition.Side{Mapping: m, Partitions: n}, m)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := churner.Churn(2*n + 1)
-	for i, k := range r.TopMoved {
-		r.TopMoved[i].KeyText = name(k.KeyText)
-	}
 	text, err := json.MarshalIndent(r, "", " ")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return text
 }
-
-func asIs(k partition.KeyText) partition.KeyText { return k }
 
 var anyText = rapid.OneOf(rapid.StringMatching(`[a-e]{0,2}`), rapid.String(), rapid.Just("\xff\x80"),
 	rapid.Just("null"), rapid.Just("a\r\nb"))
@@ -129,80 +114,12 @@ func TestProfileMatchesSource(t *testing.T) {
 		file := saved(t, p)
 		n := rapid.IntRange(1, 40).Draw(t, "partitions")
 		subset := rapid.SliceOfN(rapid.SampledFrom(partition.Clients()), 1, 3).Draw(t, "clients")
-		if got, want := results(t, readKeys(t, file, e), subset, e, n, asIs), results(t, readKeys(t, list, e), subset, e,
-			n, asIs); !bytes.Equal(got, want) {
+		if got, want := results(t, readKeys(t, file, e), subset, e, n), results(t, readKeys(t, list, e), subset, e,
+			n); !bytes.Equal(got, want) {
 			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
 		texts, profiled := readKeys(t, list, partition.Raw), readKeys(t, file, partition.Raw)
-		if got, want := churns(t, profiled, subset[0], e, n, asIs), churns(t, texts, subset[0], e, n,
-			asIs); !bytes.Equal(got, want) {
-			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
-		}
-	})
-}
-
-// A redacted profile must give the same results apart from key names, for the clients whose hashes
-// it contains.
-func TestRedactedProfileMatchesSource(t *testing.T) {
-	name := func(text string) string { return fmt.Sprintf("key-%x", text) }
-	rename := func(k partition.KeyText) partition.KeyText {
-		text, err := k.Bytes()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(text) == 0 {
-			return k
-		}
-		return partition.TextOf(name(string(text)))
-	}
-	rapid.Check(t, func(t *rapid.T) {
-		e, key := partition.Raw, anyText
-		if rapid.Bool().Draw(t, "int64") {
-			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))
-		}
-		list := keyList(t, key)
-		list = strings.NewReplacer(",acme\n", ",tenant-acme\n", ",umbrella\n", ",tenant-umbrella\n", ",µ\n",
-			",tenant-µ\n").Replace(list)
-		p, _, err := ingest.ReadProfile(strings.NewReader(strings.ReplaceAll(list, ",tenant-", ",")), "-",
-			ingest.Options{Encoding: e})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := profile.Redaction{Key: name, Tenant: func(s string) string { return "tenant-" + s }, Named: 100}
-		for _, hash := range []string{"murmur2", "crc32"} {
-			h, err := partition.HashNamed(hash, e)
-			if err != nil {
-				t.Fatal(err)
-			}
-			r.Hashes = append(r.Hashes, h)
-		}
-		redacted, warnings, err := p.Redact(r)
-		if err != nil || strings.Contains(strings.Join(warnings, "\n"), "of another key") {
-			t.Fatalf("%v %q", err, warnings)
-		}
-		file, err := redacted.File(100)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text, err := json.Marshal(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		keys := readKeys(t, string(text), e)
-		n := rapid.IntRange(1, 40).Draw(t, "partitions")
-		subset := []*partition.Client{}
-		for _, c := range partition.Clients() {
-			if keys.CheckClient(c, e) == nil {
-				subset = append(subset, c)
-			}
-		}
-		subset = rapid.SliceOfN(rapid.SampledFrom(subset), 1, 3).Draw(t, "clients")
-		if got, want := results(t, keys, subset, e, n, asIs), results(t, readKeys(t, list, e), subset, e, n,
-			rename); !bytes.Equal(got, want) {
-			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
-		}
-		if got, want := churns(t, keys, subset[0], e, n, asIs), churns(t, readKeys(t, list, partition.Raw), subset[0], e,
-			n, rename); !bytes.Equal(got, want) {
+		if got, want := churns(t, profiled, subset[0], e, n), churns(t, texts, subset[0], e, n); !bytes.Equal(got, want) {
 			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
 	})

@@ -172,8 +172,7 @@ type Spreader struct {
 	variance   float64          // sampling variance, summed over the hashed keys; set by prepare
 }
 
-// NewSpreader hashes keys that were read with the given encoding. It panics if the keys are
-// redacted and lack the client's hash.
+// NewSpreader hashes keys that were read with the given encoding.
 func NewSpreader(keys *partition.KeyTable, client *partition.Client, encoding partition.KeyEncoding) *Spreader {
 	return &Spreader{
 		client:     client,

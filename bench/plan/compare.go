@@ -108,7 +108,7 @@ func (p *Planner) Compare(n int) (_ *Comparison, err error) {
 func (p *Planner) hottestNames() (names []string) {
 	for _, hot := range p.top[:min(len(p.top), maxTreatedKeys)] {
 		name := p.source.Keys.Text(hot.key, p.source.Encoding)
-		if name.KeyHex != "" || *name.Key == "" || p.source.Keys.Redacted() != nil {
+		if name.KeyHex != "" || *name.Key == "" {
 			break
 		}
 		names = append(names, *name.Key)

@@ -175,7 +175,7 @@ func (p *Planner) keyHashCounts(planned int) []Count {
 // routing returns the configuration for producers, or nil if it would have redacted names.
 func (p *Planner) routing(o option) *deploy.Plan {
 	s := p.source
-	if o.method != hashKeys && (s.ShowKey != nil || s.ShowTenant != nil || s.Keys.Redacted() != nil) {
+	if o.method != hashKeys && (s.ShowKey != nil || s.ShowTenant != nil) {
 		return nil
 	}
 	plan := &deploy.Plan{

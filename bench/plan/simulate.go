@@ -168,9 +168,6 @@ func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 			return nil, 0, err
 		}
 	}
-	if h := keys.Redacted(); h != nil { // Otherwise the stored hashes would be hashed again.
-		table.MarkRedacted(h)
-	}
 	return table, rate, nil
 }
 
@@ -214,7 +211,7 @@ func (p *Planner) strategy(l layout) strategy.Strategy {
 	} else if l.table == nil {
 		return &strategy.KeyHash{}
 	}
-	routes := map[string][]int{} // The stream numbers its keys differently, and redacted keys have no text.
+	routes := map[string][]int{} // The stream numbers its keys differently.
 	for _, r := range l.table {
 		routes[string(p.source.Keys.Key(r.key))] = r.partitions
 	}

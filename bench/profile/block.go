@@ -22,7 +22,7 @@ import (
 //	m                    number of new tenants
 //	m lengths, m names   the new tenants
 //	n lengths            1 + the key length, or 0 for the null key
-//	n keys               text, or concatenated big-endian digests if redacted
+//	n keys               text
 //	n record counts
 //	n byte counts        omitted if File.Bytes is 0
 //	n error bounds       omitted if File.RecordsError is 0

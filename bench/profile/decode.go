@@ -35,11 +35,6 @@ func Decode(text []byte, limit int64) (*Profile, *File, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if f.Redacted != nil {
-		if err := f.restoreRedaction(p, shrunk); err != nil {
-			return nil, nil, err
-		}
-	}
 	if err := f.verify(p, shrunk); err != nil {
 		return nil, nil, err
 	}
@@ -75,30 +70,6 @@ func (f *File) readKeys(p *Profile, limit int64) (shrunk bool, err error) {
 		return -1
 	})
 	return c.Len() < read, err
-}
-
-// restoreRedaction marks the keys as digests and takes their pseudonyms from the list of top keys.
-func (f *File) restoreRedaction(p *Profile, shrunk bool) error {
-	h, err := f.Redacted.parse()
-	if err != nil {
-		return err
-	}
-	for i := range p.Keys.Len() {
-		if n := len(p.Keys.Key(i)); n != 0 && n != h.Len() {
-			return fmt.Errorf("the block has %d bytes of digests for key %d: want %d", n, i+1, h.Len())
-		}
-	}
-	for rank, i := range largest(len(f.TopKeys), p.Keys.Len(), p.counted) {
-		if shrunk && p.counted(i) <= p.Keys.Sampling().Undercount {
-			break // An omitted key may have had this rank.
-		}
-		if key, name := p.Keys.Key(i), f.TopKeys[rank].Key; len(key) > 0 && name != nil && *name != h.Short(key) {
-			h.Names[i] = *name
-		}
-	}
-	p.Keys.MarkRedacted(h)
-	p.Encoding, p.Secret = h.Encoding, f.Redacted.Secret
-	return nil
 }
 
 // verify checks the checksum. It also compares the summary with the keys, because an editor can
@@ -206,32 +177,4 @@ func (f *File) CheckPartitions() error {
 		}
 	}
 	return nil
-}
-
-func (r *RedactedFile) parse() (*partition.Redacted, error) {
-	e, err := partition.ParseKeyEncoding(r.KeyEncoding)
-	if err != nil {
-		return nil, fmt.Errorf("redacted.keyEncoding: %w", err)
-	}
-	if r.RunesMax < 0 || r.RunesMax > MaxKeySize || r.Size < 0 || r.Size > MaxKeySize {
-		return nil, fmt.Errorf("redacted.runesMax is %d and size %d: want 0 to %d", r.RunesMax, r.Size, MaxKeySize)
-	}
-	h := &partition.Redacted{Encoding: e, UTF8: r.UTF8, RunesMax: r.RunesMax, Size: r.Size, Names: map[int]string{}}
-	seen := map[string]bool{}
-	for i, file := range r.Hashes {
-		hash := partition.Hash{Name: file.Name, Bits: file.Bits}
-		if known, err := partition.HashNamed(file.Name, e); err == nil && known.Name == file.Name {
-			hash = known
-		}
-		if file.Name == "" || seen[file.Name] || file.Bits < 1 || file.Bits > 128 || hash.Bits != file.Bits {
-			return nil, fmt.Errorf("redacted.hashes[%d] is %.60q with %d bits: want a unique name and the correct size", i,
-				file.Name, file.Bits)
-		}
-		seen[file.Name] = true
-		h.Hashes = append(h.Hashes, hash)
-	}
-	if len(h.Hashes) == 0 {
-		return nil, errors.New("redacted.hashes is empty")
-	}
-	return h, nil
 }

@@ -37,8 +37,6 @@ type File struct {
 	RecordsError int64  `json:"recordsError"` // maximum overcount; 0 if all counts are exact
 	Tenants      int    `json:"tenants"`      // number of distinct tenants; 0 if unknown
 
-	Redacted *RedactedFile `json:"redacted"` // null unless the keys are redacted
-
 	TopKeys    []Key            `json:"topKeys"`    // heaviest first
 	Tail       Tail             `json:"tail"`       // all remaining keys
 	TopTenants []Tenant         `json:"topTenants"` // up to 100, heaviest first; "" means no tenant
@@ -53,22 +51,6 @@ type File struct {
 	Checksum   string `json:"checksum"`   // SHA-256 of all other fields
 	BlockBytes int64  `json:"blockBytes"` // uncompressed size of Block
 	Block      []byte `json:"block"`      // all keys; see block.go
-}
-
-// A RedactedFile describes the digests that replace the keys of a redacted profile.
-type RedactedFile struct {
-	KeyEncoding string     `json:"keyEncoding"` // applied before hashing
-	Hashes      []HashFile `json:"hashes"`      // in the order of the block
-	UTF8        bool       `json:"utf8"`        // every key is valid UTF-8
-	RunesMax    int        `json:"runesMax"`    // longest key in characters
-	Size        int        `json:"size"`        // common key length in bytes, or 0 if lengths differ
-	Secret      string     `json:"secret"`      // fingerprint of the redaction secret
-}
-
-// A HashFile names one hash function of a redacted profile.
-type HashFile struct {
-	Name string `json:"name"`
-	Bits int    `json:"bits"`
 }
 
 // A Key is one of the heaviest keys.
@@ -133,7 +115,7 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 }
 
 // File returns the JSON form with the given number of top keys, up to [MaxTopKeys]. It fails
-// unless the keys are raw or redacted.
+// unless the keys are raw.
 func (p *Profile) File(topKeys int) (*File, error) {
 	f := &File{
 		Schema: Schema, Basis: "measured", Producer: p.Producer, Sampling: p.Keys.Sampling(),
@@ -142,17 +124,11 @@ func (p *Profile) File(topKeys int) (*File, error) {
 	for i := range f.Sources {
 		f.Sources[i].Name = validText(f.Sources[i].Name)
 	}
-	switch h := p.Keys.Redacted(); {
+	switch {
 	case topKeys < 0 || topKeys > MaxTopKeys:
 		return nil, fmt.Errorf("%d top keys: want 0 to %d", topKeys, MaxTopKeys)
-	case h != nil:
-		f.Redacted = &RedactedFile{KeyEncoding: h.Encoding.String(), UTF8: h.UTF8, RunesMax: h.RunesMax, Size: h.Size,
-			Secret: p.Secret}
-		for _, hash := range h.Hashes {
-			f.Redacted.Hashes = append(f.Redacted.Hashes, HashFile{hash.Name, hash.Bits})
-		}
 	case p.Encoding != partition.Raw:
-		return nil, fmt.Errorf("cannot save unredacted keys with key encoding %v; use %v", p.Encoding, partition.Raw)
+		return nil, fmt.Errorf("cannot save keys with key encoding %v; use %v", p.Encoding, partition.Raw)
 	}
 	if t := p.Timeline; t != nil {
 		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records,

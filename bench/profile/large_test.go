@@ -22,28 +22,26 @@ func BenchmarkProfile(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	open := &profile.Profile{Keys: keys}
-	for name, p := range map[string]*profile.Profile{"open": open, "redacted": redactedWith(b, open, "s", "murmur2", "crc32")} {
-		text := fileOf(b, p, profile.DefaultTopKeys)
-		perKey := func(b *testing.B) {
-			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(keys.Len()), "ns/key")
-			b.ReportMetric(float64(len(text))/float64(keys.Len()), "B/key")
-		}
-		b.Run(name+"/write", func(b *testing.B) {
-			for b.Loop() {
-				if _, err := p.File(profile.DefaultTopKeys); err != nil {
-					b.Fatal(err)
-				}
-			}
-			perKey(b)
-		})
-		b.Run(name+"/read", func(b *testing.B) {
-			for b.Loop() {
-				if _, _, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{}); err != nil {
-					b.Fatal(err)
-				}
-			}
-			perKey(b)
-		})
+	p := &profile.Profile{Keys: keys}
+	text := fileOf(b, p, profile.DefaultTopKeys)
+	perKey := func(b *testing.B) {
+		b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(keys.Len()), "ns/key")
+		b.ReportMetric(float64(len(text))/float64(keys.Len()), "B/key")
 	}
+	b.Run("write", func(b *testing.B) {
+		for b.Loop() {
+			if _, err := p.File(profile.DefaultTopKeys); err != nil {
+				b.Fatal(err)
+			}
+		}
+		perKey(b)
+	})
+	b.Run("read", func(b *testing.B) {
+		for b.Loop() {
+			if _, _, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{}); err != nil {
+				b.Fatal(err)
+			}
+		}
+		perKey(b)
+	})
 }

@@ -1,8 +1,7 @@
 // Package profile counts records by key, partition and time, and saves the counts in a mergeable file.
 //
-// A [Counter] and a [Timeline] collect the counts of a [Profile]. A [Merger] sums profiles, and [Profile.Redact]
-// replaces keys with hashes. [Profile.File] and [Decode] convert to and from JSON. Package ingest builds profiles
-// from files and tool output.
+// A [Counter] and a [Timeline] collect the counts of a [Profile], and a [Merger] sums profiles. [Profile.File] and
+// [Decode] convert to and from JSON. Package ingest builds profiles from files and tool output.
 package profile
 
 import (
@@ -31,9 +30,6 @@ type Profile struct {
 	Producer *Producer // detected from the partitions; nil if unknown
 
 	Sources []Source
-
-	// Secret is a fingerprint of the redaction secret, or empty. See [Redaction].
-	Secret string
 }
 
 // A Row is one or more records with the same key and time.

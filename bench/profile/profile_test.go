@@ -70,14 +70,8 @@ func plainKeys(p *profile.Profile) []plainKey {
 
 // diffProfiles compares everything except the sources.
 func diffProfiles(want, got *profile.Profile) string {
-	names := func(p *profile.Profile) any {
-		if h := p.Keys.Redacted(); h != nil {
-			return []any{profile.HashNames(h), h.Encoding.String(), h.UTF8, h.RunesMax, h.Size, len(h.Names)}
-		}
-		return p.Encoding.String()
-	}
-	return cmp.Diff([]any{plainKeys(want), want.Partitions, want.Timeline, names(want), want.Secret},
-		[]any{plainKeys(got), got.Partitions, got.Timeline, names(got), got.Secret},
+	return cmp.Diff([]any{plainKeys(want), want.Partitions, want.Timeline, want.Encoding.String()},
+		[]any{plainKeys(got), got.Partitions, got.Timeline, got.Encoding.String()},
 		cmpopts.IgnoreUnexported(profile.Timeline{}))
 }
 
@@ -185,26 +179,6 @@ func drawRows(t *rapid.T) []string {
 
 const rowHeader = "key,count,bytes,tenant,time,partition\n"
 
-func redactedWith(t testing.TB, p *profile.Profile, secret string, hashes ...string) *profile.Profile {
-	t.Helper()
-	r := profile.Redaction{
-		Key: func(s string) string { return secret + "-key-" + s }, Tenant: func(s string) string { return "tenant-" + s },
-		Named: 1000, Secret: secret,
-	}
-	for _, name := range hashes {
-		hash, err := partition.HashNamed(name, p.Encoding)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Hashes = append(r.Hashes, hash)
-	}
-	redacted, _, err := p.Redact(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return redacted
-}
-
 // TestProfileFile checks that saving and loading preserves a profile.
 func TestProfileFile(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -217,9 +191,6 @@ func TestProfileFile(t *testing.T) {
 			if slices.Max(p.Errors) == 0 {
 				p.Errors = nil
 			}
-		}
-		if rapid.Bool().Draw(rt, "redacted") {
-			p = redactedWith(t, p, "s", "murmur2", "crc32", "md5")
 		}
 		text := fileOf(t, p, 1000)
 		again, sum, err := ingest.ReadProfile(bytes.NewReader(text), "x", ingest.Options{})
@@ -271,7 +242,7 @@ func merged(t testing.TB, list ...*profile.Profile) *profile.Profile {
 }
 
 // TestMerge checks that merging the parts of an input gives the profile of the whole, in any order
-// or grouping. Redacted parts may have different hashes.
+// or grouping.
 func TestMerge(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		rows := drawRows(rt)
@@ -284,22 +255,6 @@ func TestMerge(t *testing.T) {
 			}
 		}
 		whole := profileOf(t, rowHeader+strings.Join(rows, ""), ingest.Options{})
-		if rapid.Bool().Draw(rt, "redacted") {
-			same := rapid.Bool().Draw(rt, "the same hashes")
-			for i, p := range parts {
-				hashes := []string{"murmur2", "crc32", "md5"}
-				if !same {
-					hashes = [][]string{{"murmur2", "crc32", "md5"}, {"crc32", "murmur2"}, {"murmur2", "fnv1a", "crc32"}}[i]
-				}
-				parts[i] = redactedWith(t, p, "s", hashes...)
-			}
-			switch {
-			case same || len(parts) == 1:
-				whole = redactedWith(t, whole, "s", "murmur2", "crc32", "md5")
-			default:
-				whole = redactedWith(t, whole, "s", "murmur2", "crc32")
-			}
-		}
 		if diff := diffProfiles(whole, merged(t, parts...)); diff != "" {
 			rt.Fatalf("in order (-whole +merged):\n%s", diff)
 		}
@@ -311,17 +266,7 @@ func TestMerge(t *testing.T) {
 			"(a b) c": merged(t, merged(t, a, b), c), "a (b c)": merged(t, a, merged(t, b, c)), "c a b": merged(t, c, a, b),
 			"(c b) a": merged(t, merged(t, c, b), a),
 		} {
-			keys := func(p *profile.Profile) []plainKey {
-				if h := p.Keys.Redacted(); h != nil { // Merging with whole normalises the order of the hashes.
-					p = merged(t, whole, p)
-				}
-				return sortedKeys(p)
-			}
-			want := sortedKeys(whole)
-			if whole.Keys.Redacted() != nil {
-				want = sortedKeys(merged(t, whole, whole))
-			}
-			if diff := cmp.Diff(want, keys(got)); diff != "" {
+			if diff := cmp.Diff(sortedKeys(whole), sortedKeys(got)); diff != "" {
 				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
 			}
 			if diff := cmp.Diff([]any{whole.Partitions, whole.Timeline}, []any{got.Partitions, got.Timeline},
@@ -345,204 +290,81 @@ func TestMergeErrors(t *testing.T) {
 	}
 }
 
-func TestMergeConflicts(t *testing.T) {
-	open := profileOf(t, "a\nb\n", ingest.Options{})
-	refuse := func(want string, list ...*profile.Profile) {
-		t.Helper()
-		m, err := profile.NewMerger(0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, p := range list {
-			err = m.Add(p)
-		}
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %s", err, want)
-		}
-	}
-	refuse(profile.ErrMixedRedaction.Error(), open, redactedWith(t, open, "s", "murmur2"))
-	refuse(profile.ErrMixedRedaction.Error(), redactedWith(t, open, "s", "murmur2"), open)
-	refuse("it has crc32, but earlier profiles have murmur2", redactedWith(t, open, "s", "murmur2"),
-		redactedWith(t, open, "s", "crc32"))
-	numbers := profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64})
-	refuse("key encoding int64, but earlier profiles have raw", redactedWith(t, open, "s", "murmur2"),
-		redactedWith(t, numbers, "s", "murmur2"))
-
-	m, _ := profile.NewMerger(0)
-	for _, p := range []*profile.Profile{redactedWith(t, open, "s", "murmur2", "crc32"),
-		redactedWith(t, open, "u", "crc32", "fnv1a")} {
-		if err := m.Add(p); err != nil {
-			t.Fatal(err)
-		}
-	}
-	p, warnings, err := m.Profile()
-	if err != nil || p.Keys.Len() != 2 || p.Secret != profile.MixedSecret || len(warnings) != 2 ||
-		!strings.Contains(warnings[0], "all profiles have: crc32") || !strings.Contains(warnings[1], "different secrets") {
-		t.Errorf("%v, %q", err, warnings)
-	}
-}
-
-// TestRedactRemovesText asserts that no text of a key or tenant is in a redacted file.
-func TestRedactRemovesText(t *testing.T) {
-	p := profileOf(t, "key,count,tenant\nhush-one,5,acme\n,3,acme\n\\N,2,umbrella\nhush-two,1,\n", ingest.Options{})
-	redacted := redactedWith(t, p, "s", "murmur2", "crc32")
-	h := redacted.Keys.Redacted()
-	for i, name := range h.Names {
-		h.Names[i] = fmt.Sprintf("%x", name)
-	}
-	text := string(fileOf(t, redacted, 100))
-	var f profile.File
-	if err := json.Unmarshal([]byte(text), &f); err != nil {
-		t.Fatal(err)
-	}
-	var b bytes.Buffer
-	err := f.ReadBlock(func(key, tenant []byte) { fmt.Fprintf(&b, "%s %s\n", key, tenant) })
+func TestMergeNeedsOneEncoding(t *testing.T) {
+	m, err := profile.NewMerger(0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, hidden := range []string{"hush", "one", "two"} {
-		if strings.Contains(text+b.String(), hidden) {
-			t.Errorf("%q is in\n%s", hidden, text+b.String())
-		}
+	if err := m.Add(profileOf(t, "a\nb\n", ingest.Options{})); err != nil {
+		t.Fatal(err)
 	}
-	if !strings.Contains(b.String(), "tenant-acme") || f.TopKeys[2].Key != nil {
-		t.Errorf("tenants and the null key:\n%s\n%s", b.String(), text)
+	err = m.Add(profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64}))
+	if want := "key encoding int64, but earlier profiles have raw"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("%v, want %s", err, want)
 	}
-	// Two keys with the same murmur2 digest must count as one after redaction.
-	one, two := collision(t)
-	p = profileOf(t, "key,count\n"+one+",5\n"+two+",7\n", ingest.Options{})
-	redacted = redactedWith(t, p, "s", "murmur2")
-	if redacted.Keys.Len() != 1 || redacted.Keys.Records(0) != 12 {
-		t.Errorf("%d keys", redacted.Keys.Len())
-	}
-	if redacted := redactedWith(t, p, "s", "murmur2", "crc32"); redacted.Keys.Len() != 2 {
-		t.Errorf("%d keys with a second hash", redacted.Keys.Len())
-	}
-}
-
-// TestRedactWarns checks the number of keys that are reported as recoverable.
-func TestRedactWarns(t *testing.T) {
-	for _, row := range []struct {
-		list     string
-		encoding partition.KeyEncoding
-		want     string
-	}{
-		{
-			"key-number-one\nkey-two\neightbyt\nninebytes\n\n", partition.Raw,
-			"keys of up to 8 bytes can be recovered from their hashes (murmur2, crc32): 2 of 4; ",
-		},
-		{
-			"1\n-7\n9000000000000000000\n", partition.Int64,
-			"int64 keys can be recovered from their hashes (murmur2, crc32): 3 of 3; ",
-		},
-		{"7\n", partition.Int32, "int32 keys can be recovered"},
-		{"ninebytes\n", partition.Raw, ""},
-		{"abc\n", partition.JSON, "keys of up to 8 bytes can be recovered"}, // "abc" with quotes
-	} {
-		p := profileOf(t, row.list, ingest.Options{Format: ingest.Keys, Encoding: row.encoding})
-		r := profile.Redaction{Key: func(s string) string { return "x" }, Tenant: func(s string) string { return s }}
-		for _, name := range []string{"murmur2", "crc32"} {
-			hash, err := partition.HashNamed(name, row.encoding)
-			if err != nil {
-				t.Fatal(err)
-			}
-			r.Hashes = append(r.Hashes, hash)
-		}
-		_, warnings, err := p.Redact(r)
-		if got := strings.Join(warnings, "\n"); err != nil || !strings.HasPrefix(got, row.want) ||
-			(got == "") != (row.want == "") {
-			t.Errorf("%q as %v: %q, %v, want %q", row.list, row.encoding, got, err, row.want)
-		}
-	}
-}
-
-// collision returns two texts with the same murmur2.
-func collision(t testing.TB) (string, string) {
-	seen := map[uint32]int{}
-	for i := range 1_000_000 {
-		h := partition.Murmur2(fmt.Append(nil, "k", i))
-		if j, ok := seen[h]; ok {
-			return fmt.Sprint("k", j), fmt.Sprint("k", i)
-		}
-		seen[h] = i
-	}
-	t.Fatal("no murmur2 collision among a million keys")
-	return "", ""
 }
 
 // TestDamagedProfiles makes one edit to a valid file per case.
 func TestDamagedProfiles(t *testing.T) {
 	p := profileOf(t, rowHeader+"a,5,9,x,1796130000,1\nb,7,1,y,1796130001,2\n\\N,1,1,x,,\n", ingest.Options{})
 	good := string(fileOf(t, p, 2))
-	redacted := string(fileOf(t, redactedWith(t, p, "s", "murmur2", "crc32"), 2))
 	var f profile.File
 	if err := json.Unmarshal([]byte(good), &f); err != nil {
 		t.Fatal(err)
 	}
 	block := base64.StdEncoding.EncodeToString(f.Block)
 	const changed = `the checksum does not match in x; the file was changed or damaged: recreate it`
-	for _, row := range []struct{ file, old, new, want string }{
-		{good, `profile/v1`, `profile/v2`, `schema "keyspread/profile/v2" is newer than this keyspread, which reads up to v1 in x; upgrade keyspread`},
-		{good, `profile/v1`, `profile/one`, `schema "keyspread/profile/one" is not a keyspread schema in x; want keyspread/profile/v1`},
-		{good, `profile/v1`, `spread/v1`, `is a result, not keys in x; pass the original input`},
-		{good, `profile/v1`, `profile/v01`, `schema "keyspread/profile/v01" is not a keyspread schema in x; want keyspread/profile/v1`},
-		{good, `"schema":"keyspread/profile/v1"`, `"schema":1`, `schema is a number, not a string in x; want keyspread/profile/v1: recreate the profile`},
-		{good, `"schema":"keyspread/profile/v1",`, ``, `schema is missing in x; want keyspread/profile/v1`},
-		{good, `"records":13`, `"records":14`, changed},
-		{good, `"records":13`, `"records":-13`, `at most -13`},
-		{good, `"records":13`, `"records":"13"`, `x:1:66: records is a string, which is the wrong type`},
-		{good, `"records":13`, `"records":1e300`, `records is a number 1e300, which is the wrong type`},
-		{good, `"keys":3`, `"keys":0`, `keys is 0: want 1 or more`},
-		{good, `"keys":3`, `"keys":3000000000`, changed},
-		{good, `"keys":3,"bytes":11`, `"keys":4,"bytes":11`, changed},
-		{good, `"tail":{"keys":1,"records":1,"bytes":1,"recordsMax":1}`, `"tail":{"keys":1,"records":1,"bytes":1,"recordsMax":0}`, changed},
-		{good, `"tenants":2`, `"tenants":1`, changed},
-		{good, `"tenants":2`, `"tenants":0`, `tenants`},
-		{good, `"key":"a"`, `"key":"c"`, changed},
-		{good, `"recordsError":0,"tenants"`, `"recordsError":5,"tenants"`, `block`},
-		{good, `"blockBytes":`, `"blockBytes":99999999`, `want 0 to 1000 times that`},
-		{good, `"blockBytes":2`, `"blockBytes":1`, `block`},
-		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00.5Z"`, `timeline.start is "2026-12-01T13:00:00.5Z": want a multiple`},
-		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"noon"`, `timeline.start is "noon": want a multiple`},
-		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00+00:60"`, `timeline.start is "2026-12-01T13:00:00+00:60": want a multiple`},
-		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T14:00:00+01:00"`, `timeline.start is`},
-		{good, `"bucketSeconds":1`, `"bucketSeconds":0`, `timeline.bucketSeconds is 0: want 1 or more`},
-		{good, `"bucketSeconds":1`, `"bucketSeconds":9999999999`, `timeline.start is`},
-		{good, `"records":[5,7]`, `"records":[5,9]`, `timeline.records add up to more than the profile's 13`},
-		{good, `"records":[5,7]`, `"records":[5]`, `timeline.bytes has 2 buckets, records 1`},
-		{good, `"records":[5,7]`, `"records":[5,-7]`, `timeline.records[1] is -7: want 0 or more`},
-		{good, `{"partition":2,`, `{"partition":1,`, `partitions[1].partition is 1: want 0 or more, in ascending order`},
-		{good, `{"partition":2,"records":7`, `{"partition":2,"records":9`, `partitions[1] has 9 records`},
-		{good, `"block":"` + block[:9], `"block":"AAAAAAAAA`, `block`},
-		{good, block, block[:len(block)/2/4*4], `block`},
-		{good, `"block":"` + block, `"block":"`, `block`},
-		{good, `,"block"`, ``, `not JSON`},
-		{good, good[len(good)/2:], ``, `the JSON ends in the middle`},
-		{redacted, `"hashes":[{"name":"murmur2","bits":32}`, `"hashes":[{"name":"murmur2","bits":16}`, `redacted.hashes[0] is "murmur2" with 16 bits`},
-		{redacted, `,{"name":"crc32","bits":32}`, ``, `the block has 8 bytes of digests for key`},
-		{redacted, `"keyEncoding":"raw"`, `"keyEncoding":"rot13"`, `redacted.keyEncoding: unknown key encoding`},
-		{redacted, `{"name":"murmur2","bits":32},{"name":"crc32","bits":32}`, `{"name":"crc32","bits":32},{"name":"murmur2","bits":32}`, changed},
-		{redacted, `"size":1`, `"size":2`, changed},
-		{redacted, `"runesMax":1`, `"runesMax":9`, changed},
-		{redacted, `"utf8":true`, `"utf8":false`, changed},
-		{redacted, `"secret":"s"`, `"secret":"t"`, changed},
-		{redacted, `"keyEncoding":"raw"`, `"keyEncoding":"json"`, changed},
-		{redacted, `"key":"s-key-a"`, `"key":"s-key-c"`, changed},
-		{good, `"basis":"measured"`, `"basis":"guessed"`, changed},
-		{good, `"share":0.53`, `"share":0.35`, changed},
-		{good, `"sources":[{"name":"x"`, `"sources":[{"name":"y"`, changed},
-		{good, `"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:01Z"`, changed},
-		{good, `{"partition":2,`, `{"partition":3,`, changed},
-		{good, `"checksum":"sha256:`, `"checksum":"sha256:0`, changed},
-		{good, `"checksum":`, `"checksun":`, changed},
-		{good, `"block":"` + block + `"}`, `"block":"` + block + `"} x`, `:1:` + fmt.Sprint(len(good)+2) + `: unexpected text after the profile; keep one profile per file`},
-		{good, `"block":"` + block + `"}`, `"block":"` + block + `"}{}`, `unexpected text after the profile`},
-		{redacted, `"redacted":{`, `"redacted":null,"x":{`, changed},
+	for _, row := range []struct{ old, new, want string }{
+		{`profile/v1`, `profile/v2`, `schema "keyspread/profile/v2" is newer than this keyspread, which reads up to v1 in x; upgrade keyspread`},
+		{`profile/v1`, `profile/one`, `schema "keyspread/profile/one" is not a keyspread schema in x; want keyspread/profile/v1`},
+		{`profile/v1`, `spread/v1`, `is a result, not keys in x; pass the original input`},
+		{`profile/v1`, `profile/v01`, `schema "keyspread/profile/v01" is not a keyspread schema in x; want keyspread/profile/v1`},
+		{`"schema":"keyspread/profile/v1"`, `"schema":1`, `schema is a number, not a string in x; want keyspread/profile/v1: recreate the profile`},
+		{`"schema":"keyspread/profile/v1",`, ``, `schema is missing in x; want keyspread/profile/v1`},
+		{`"records":13`, `"records":14`, changed},
+		{`"records":13`, `"records":-13`, `at most -13`},
+		{`"records":13`, `"records":"13"`, `x:1:66: records is a string, which is the wrong type`},
+		{`"records":13`, `"records":1e300`, `records is a number 1e300, which is the wrong type`},
+		{`"keys":3`, `"keys":0`, `keys is 0: want 1 or more`},
+		{`"keys":3`, `"keys":3000000000`, changed},
+		{`"keys":3,"bytes":11`, `"keys":4,"bytes":11`, changed},
+		{`"tail":{"keys":1,"records":1,"bytes":1,"recordsMax":1}`, `"tail":{"keys":1,"records":1,"bytes":1,"recordsMax":0}`, changed},
+		{`"tenants":2`, `"tenants":1`, changed},
+		{`"tenants":2`, `"tenants":0`, `tenants`},
+		{`"key":"a"`, `"key":"c"`, changed},
+		{`"recordsError":0,"tenants"`, `"recordsError":5,"tenants"`, `block`},
+		{`"blockBytes":`, `"blockBytes":99999999`, `want 0 to 1000 times that`},
+		{`"blockBytes":2`, `"blockBytes":1`, `block`},
+		{`"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00.5Z"`, `timeline.start is "2026-12-01T13:00:00.5Z": want a multiple`},
+		{`"start":"2026-12-01T13:00:00Z"`, `"start":"noon"`, `timeline.start is "noon": want a multiple`},
+		{`"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00+00:60"`, `timeline.start is "2026-12-01T13:00:00+00:60": want a multiple`},
+		{`"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T14:00:00+01:00"`, `timeline.start is`},
+		{`"bucketSeconds":1`, `"bucketSeconds":0`, `timeline.bucketSeconds is 0: want 1 or more`},
+		{`"bucketSeconds":1`, `"bucketSeconds":9999999999`, `timeline.start is`},
+		{`"records":[5,7]`, `"records":[5,9]`, `timeline.records add up to more than the profile's 13`},
+		{`"records":[5,7]`, `"records":[5]`, `timeline.bytes has 2 buckets, records 1`},
+		{`"records":[5,7]`, `"records":[5,-7]`, `timeline.records[1] is -7: want 0 or more`},
+		{`{"partition":2,`, `{"partition":1,`, `partitions[1].partition is 1: want 0 or more, in ascending order`},
+		{`{"partition":2,"records":7`, `{"partition":2,"records":9`, `partitions[1] has 9 records`},
+		{`"block":"` + block[:9], `"block":"AAAAAAAAA`, `block`},
+		{block, block[:len(block)/2/4*4], `block`},
+		{`"block":"` + block, `"block":"`, `block`},
+		{`,"block"`, ``, `not JSON`},
+		{good[len(good)/2:], ``, `the JSON ends in the middle`},
+		{`"basis":"measured"`, `"basis":"guessed"`, changed},
+		{`"share":0.53`, `"share":0.35`, changed},
+		{`"sources":[{"name":"x"`, `"sources":[{"name":"y"`, changed},
+		{`"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:01Z"`, changed},
+		{`{"partition":2,`, `{"partition":3,`, changed},
+		{`"checksum":"sha256:`, `"checksum":"sha256:0`, changed},
+		{`"checksum":`, `"checksun":`, changed},
+		{`"block":"` + block + `"}`, `"block":"` + block + `"} x`, `:1:` + fmt.Sprint(len(good)+2) + `: unexpected text after the profile; keep one profile per file`},
+		{`"block":"` + block + `"}`, `"block":"` + block + `"}{}`, `unexpected text after the profile`},
 	} {
-		if !strings.Contains(row.file, row.old) {
-			t.Fatalf("%s is not in %s", row.old, row.file)
+		if !strings.Contains(good, row.old) {
+			t.Fatalf("%s is not in %s", row.old, good)
 		}
-		text := strings.Replace(row.file, row.old, row.new, 1)
+		text := strings.Replace(good, row.old, row.new, 1)
 		_, _, err := ingest.Read(strings.NewReader(text), "x", ingest.Options{})
 		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s for %s: %v\nwant %s", row.new, row.old, err, row.want)
@@ -554,40 +376,32 @@ func TestDamagedProfiles(t *testing.T) {
 			t.Errorf("%s for %s: Parse accepted it", row.new, row.old)
 		}
 	}
-	// Without top keys, only the checksum detects that the redaction details were removed.
-	hashes := string(fileOf(t, redactedWith(t, p, "s", "murmur2"), 0))
-	at, end := strings.Index(hashes, `"redacted":`), strings.Index(hashes, `,"topKeys"`)
-	if _, _, err := ingest.Read(strings.NewReader(hashes[:at]+`"redacted":null`+hashes[end:]), "x", ingest.Options{}); err == nil || !strings.Contains(err.Error(), changed) {
-		t.Errorf("without redacted: %v", err)
-	}
 }
 
 // TestReformattedProfile checks that reformatting and unknown fields do not invalidate a file.
 func TestReformattedProfile(t *testing.T) {
 	p := profileOf(t, rowHeader+"<a>,5,9,x,1796130000,1\n\xff,1,1,x,,\n\u2028,7,1,y,1796130001,2\n", ingest.Options{})
-	for _, p := range []*profile.Profile{p, redactedWith(t, p, "s", "murmur2", "crc32")} {
-		text := fileOf(t, p, 3)
-		var fields map[string]any
-		numbers := json.NewDecoder(bytes.NewReader(text))
-		numbers.UseNumber()
-		if err := numbers.Decode(&fields); err != nil {
-			t.Fatal(err)
-		}
-		fields["later"] = 7
-		var b bytes.Buffer
-		encoder := json.NewEncoder(&b) // Encoding a map sorts the members.
-		encoder.SetEscapeHTML(false)
-		encoder.SetIndent("\t", "   ")
-		if err := encoder.Encode(fields); err != nil {
-			t.Fatal(err)
-		}
-		again, _, err := ingest.ReadProfile(&b, "x", ingest.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if diff := diffProfiles(p, again); diff != "" {
-			t.Errorf("(-written +read):\n%s", diff)
-		}
+	text := fileOf(t, p, 3)
+	var fields map[string]any
+	numbers := json.NewDecoder(bytes.NewReader(text))
+	numbers.UseNumber()
+	if err := numbers.Decode(&fields); err != nil {
+		t.Fatal(err)
+	}
+	fields["later"] = 7
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b) // Encoding a map sorts the members.
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("\t", "   ")
+	if err := encoder.Encode(fields); err != nil {
+		t.Fatal(err)
+	}
+	again, _, err := ingest.ReadProfile(&b, "x", ingest.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := diffProfiles(p, again); diff != "" {
+		t.Errorf("(-written +read):\n%s", diff)
 	}
 }
 
@@ -747,7 +561,7 @@ func TestHostileBlocks(t *testing.T) {
 	}
 }
 
-// TestProfileEncodings applies a key encoding to an unredacted profile.
+// TestProfileEncodings applies a key encoding to a profile.
 func TestProfileEncodings(t *testing.T) {
 	p := profileOf(t, "key,count\n7,5\nx,1\n07,3\n", ingest.Options{})
 	text := fileOf(t, p, 100)
@@ -765,16 +579,13 @@ func TestProfileEncodings(t *testing.T) {
 // FuzzProfile checks that an accepted file matches its summary and survives a round trip.
 func FuzzProfile(f *testing.F) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for i := range 4 {
+	for range 4 {
 		list := rowHeader
 		for range 1 + r.IntN(30) {
 			list += fmt.Sprintf("k%d,%d,%d,t%d,17961%05d,%d\n", r.IntN(20), r.IntN(9), r.IntN(9), r.IntN(3), r.IntN(90_000),
 				r.IntN(4))
 		}
 		p := profileOf(f, list, ingest.Options{})
-		if i&1 == 1 {
-			p = redactedWith(f, p, "s", "murmur2", "crc32")
-		}
 		text := fileOf(f, p, 5)
 		var file profile.File
 		if err := json.Unmarshal(text, &file); err != nil {

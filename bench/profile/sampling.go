@@ -138,7 +138,7 @@ func (c *Counter) startSampling() {
 }
 
 // Include declares that the counter receives the keys of a sampled table. It does nothing if s is nil. The sketch of
-// s is used only if sameKeys is set, which means that the keys are neither encoded nor redacted on the way.
+// s is used only if sameKeys is set, which means that the keys are not encoded on the way.
 func (c *Counter) Include(s *partition.Sampling, sameKeys bool) {
 	if s == nil {
 		return

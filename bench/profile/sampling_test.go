@@ -120,15 +120,10 @@ func TestSampling(t *testing.T) {
 		})
 	}
 
-	t.Run("redacted, merged and widened", func(t *testing.T) {
-		hide := func(string) string { return "hidden" }
-		p, _, err := sampled.Redact(profile.Redaction{Hashes: []partition.Hash{client.Hash}, Key: hide, Tenant: hide})
-		assert.NilError(t, err)
-		text := jsonOf(t, p)
-		for _, leak := range []string{"late-key", "user-", `"sketch"`} {
-			assert.Assert(t, !strings.Contains(text, leak), leak)
-		}
-		p = mergeWithin(t, time.Minute, small(text), p)
+	t.Run("merged without a sketch", func(t *testing.T) {
+		p := small(jsonOf(t, sampled))
+		p.Keys.Sampling().Sketch = nil
+		p = mergeWithin(t, time.Minute, p, sampled)
 		assert.Equal(t, lastHotKey(p).Records, int64(100))
 		assert.Assert(t, p.Keys.Sampling().AtLeast)
 		assert.Equal(t, p.Keys.Distinct(), sampled.Keys.Distinct())

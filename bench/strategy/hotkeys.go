@@ -171,8 +171,7 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 // ListedKeys returns the keys that are selected by name.
 func (h HotSelection) ListedKeys() []string { return h.Keys }
 
-// FindKeys returns the table index of each named key, or -1 if it is absent. In a redacted table
-// it compares hashes.
+// FindKeys returns the table index of each named key, or -1 if it is absent.
 func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []string) ([]int32, error) {
 	written := make([]string, len(names))
 	numbers := make(map[string]int32, len(names))
@@ -180,9 +179,6 @@ func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []
 		key, err := encoding.AppendKey(nil, name)
 		if err != nil {
 			return nil, fmt.Errorf("keys[%d]: %w", i, err)
-		}
-		if hidden := keys.Redacted(); hidden != nil && len(key) > 0 {
-			key = (&partition.Redacted{Hashes: hidden.Hashes}).AppendDigests(nil, key)
 		}
 		written[i] = string(key)
 		numbers[written[i]] = -1

@@ -20,13 +20,7 @@ func (s *streamPlan) buildKeys() error {
 	case BySession:
 		return s.buildSessionKeys()
 	}
-	if err := s.buildUserKeys(p.appendName); err != nil {
-		return err
-	}
-	if h := p.redacted(); h != nil {
-		s.keys.MarkRedacted(h)
-	}
-	return nil
+	return s.buildUserKeys(p.appendName)
 }
 
 // appendTenantUser appends "tenant/user" to b. Users that were added for hot keys get no tenant

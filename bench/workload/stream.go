@@ -258,7 +258,7 @@ func (s *Stream) Entities() int {
 func (s *Stream) EntityName(i int) string {
 	switch s.traffic.order() {
 	case ByUser:
-		return s.users.name(i)
+		return string(s.users.appendName(nil, i))
 	case ByTenant:
 		return s.users.tenants[i]
 	}

@@ -712,46 +712,6 @@ func TestProfileTraffic(t *testing.T) {
 	}
 }
 
-// TestRedactedProfile checks that keys stay redacted and keep their pseudonyms.
-func TestRedactedProfile(t *testing.T) {
-	java, err := partition.HashNamed("java", partition.Raw)
-	if err != nil {
-		t.Fatal(err)
-	}
-	hidden := &partition.Redacted{Hashes: []partition.Hash{java}, UTF8: true, Names: map[int]string{2: "k-2"}}
-	table := new(partition.KeyTable)
-	for _, key := range []string{"a", "", "b"} {
-		digests := []byte(nil) // An empty name stands for the null key.
-		if key != "" {
-			digests = hidden.AppendDigests([]byte{}, []byte(key))
-		}
-		if _, err := table.Add(digests, 10, 0, 0); err != nil {
-			t.Fatal(err)
-		}
-	}
-	table.MarkRedacted(hidden)
-	traffic := Traffic{Duration: time.Second, Rate: 1000, Profile: table, Groups: Population{2, nil}}
-	f := recordTraffic(t, traffic, 1)
-	f.check(t)
-	h := f.Keys().Redacted()
-	if h == nil || f.Keys().Len() != 2 || h.Names[1] != "k-2" || string(f.Keys().Key(1)) != string(table.Key(2)) {
-		t.Errorf("%d keys, hidden %+v", f.Keys().Len(), h)
-	}
-	traffic.Key, traffic.Order = ByGroup, ByUser
-	f = recordTraffic(t, traffic, 1)
-	if f.Keys().Redacted() != nil || f.EntityName(1) != "k-2" || f.EntityName(0) != fmt.Sprintf("%x", table.Key(0)) {
-		t.Errorf("entities %q and %q", f.EntityName(0), f.EntityName(1))
-	}
-	traffic.Key, traffic.Order, traffic.Sessions = BySession, "", Sessions{Records: 1}
-	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "key: the profile is redacted") {
-		t.Error(err)
-	}
-	traffic.Key, traffic.Sessions, traffic.Hot = "", Sessions{}, []HotKey{{"a", 1, 0, 0}}
-	if err := traffic.Validate(); err == nil || !strings.HasPrefix(err.Error(), "hot[0].key: the profile is redacted") {
-		t.Error(err)
-	}
-}
-
 // near compares numbers up to rounding.
 var near = cmp.Comparer(func(a, b float64) bool { return math.Abs(a-b) <= 1e-12*math.Max(math.Abs(a), math.Abs(b)) })
 

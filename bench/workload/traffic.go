@@ -28,10 +28,10 @@ type Traffic struct {
 	Order    Scope    // ByUser, ByTenant or ByKey; default ByKey, or ByUser for session keys
 	Sessions Sessions // required if Key is BySession
 
-	Hot       []HotKey // not allowed with a redacted Profile
-	NullShare float64  // share of base records with a null key, 0 to 1
-	Producers int      // each record comes from a random producer; default 1
-	Sizes     Sizes    // default: sizes from Profile or Replay, if any
+	Hot       []HotKey
+	NullShare float64 // share of base records with a null key, 0 to 1
+	Producers int     // each record comes from a random producer; default 1
+	Sizes     Sizes   // default: sizes from Profile or Replay, if any
 
 	BatchSize int // maximum records per batch; default [DefaultBatchSize]; does not affect the records
 }
@@ -231,15 +231,6 @@ func (t Traffic) checkKeys() *TrafficError {
 		}
 	default:
 		return fieldError("key", "write user, session, tenant, tenant+user or group", "%q is unknown", t.Key)
-	}
-	if t.Profile != nil && t.Profile.Redacted() != nil {
-		if key := t.key(); key == BySession || key == ByTenantUser {
-			return fieldError("key", "write key: user, tenant or group, or use an unredacted profile",
-				"the profile is redacted, but %s keys need user names", key)
-		}
-		if len(t.Hot) > 0 {
-			return fieldError("hot[0].key", "remove the hot keys, or use an unredacted profile", "the profile is redacted")
-		}
 	}
 	if t.Key != BySession && t.Sessions != (Sessions{}) {
 		return fieldError("sessions", "write key: session, or remove sessions", "only allowed with session keys")

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"encoding/hex"
 	"fmt"
 	"math/bits"
 	"sort"
@@ -40,28 +39,6 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 		return append(b, p.table.Key(i)...)
 	}
 	return strconv.AppendInt(append(b, keyPrefix...), int64(i), 10)
-}
-
-// name returns the display name of user i. A redacted user has a pseudonym or a hexadecimal
-// digest.
-func (p *userSet) name(i int) string {
-	name := p.appendName(nil, i)
-	h := p.redacted()
-	if h == nil || i >= p.base || len(name) == 0 {
-		return string(name)
-	}
-	if shown := h.Names[i]; shown != "" {
-		return shown
-	}
-	return hex.EncodeToString(name)
-}
-
-// redacted returns the redaction details, or nil if user names are not redacted.
-func (p *userSet) redacted() *partition.Redacted {
-	if p.table == nil {
-		return nil
-	}
-	return p.table.Redacted()
 }
 
 // add adds a user and assigns it the tenant and the group of randomly chosen existing users.
@@ -106,7 +83,6 @@ func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error)
 	named := new(partition.KeyTable)
 	var tenants []string
 	number := map[string]int32{}
-	names := map[int]string{} // pseudonyms of redacted keys
 	tenant, weights := make(membership, 0, table.Len()), make([]float64, 0, table.Len())
 	for i := range table.Len() {
 		key := table.Key(i)
@@ -114,12 +90,8 @@ func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error)
 			null = float64(table.Records(i)) / float64(total)
 			continue
 		}
-		at, err := named.Add(key, 0, 0, 0)
-		if err != nil {
+		if _, err := named.Add(key, 0, 0, 0); err != nil {
 			return nil, 0, err
-		}
-		if h := table.Redacted(); h != nil && h.Names[i] != "" {
-			names[at] = h.Names[i]
 		}
 		weights = append(weights, float64(table.Records(i)))
 		name := table.Tenant(i)
@@ -132,11 +104,6 @@ func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error)
 	}
 	if null == 1 {
 		return nil, 0, fieldError("profile", "give keys with counts above 0", "all keys are null")
-	}
-	if h := table.Redacted(); h != nil {
-		hidden := *h
-		hidden.Names = names
-		named.MarkRedacted(&hidden)
 	}
 	p = &userSet{base: named.Len(), table: named, weights: func() ([]float64, error) { return weights, nil }}
 	if len(tenants) > 1 || tenants[0] != "" {

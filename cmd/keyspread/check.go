@@ -204,11 +204,6 @@ func checkContract(
 	if b := o.Baseline; b != nil && b.Contract != nil { // Without the old schema, a formula gives the keys that move.
 		b.Contract.KeyEncoding, _ = r.resolveEncoding(b.Contract.KeyEncoding)
 	}
-	if keys != nil {
-		if err := c.CheckClients(keys, o); err != nil {
-			return nil, usagef("topic %s: %w", c.Topic, err)
-		}
-	}
 	if err := c.Allows(o); err != nil {
 		return nil, usagef("topic %s: %w", c.Topic, err)
 	}

@@ -155,8 +155,7 @@ func (o *churnOptions) compare(
 		}
 		counts = []int{o.from}
 	}
-	err := cmp.Or(from.Client.Allows(o.from), to.Client.Allows(slices.Max(append([]int{o.sweep}, counts...))),
-		in.supports(from.Client, from.Encoding), in.supports(to.Client, to.Encoding))
+	err := cmp.Or(from.Client.Allows(o.from), to.Client.Allows(slices.Max(append([]int{o.sweep}, counts...))))
 	if err != nil {
 		return usageError(err)
 	}

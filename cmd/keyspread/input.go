@@ -282,7 +282,7 @@ func (r *runner) readEncoded(
 			return nil, err
 		}
 		in.topic = ingest.ResolveTopic(summary.Observed, stated)
-		if in.topic.Scan != nil && stated.Encoding == nil && in.keys.Redacted() == nil {
+		if in.topic.Scan != nil && stated.Encoding == nil {
 			if err := r.useKeySchema(in); err != nil {
 				return nil, err
 			}
@@ -330,14 +330,6 @@ func (r *runner) syntheticKeys(spec string, encoding partition.KeyEncoding) (*pa
 	}
 	r.notef("generating %v with seed %d", space, r.seed)
 	return space.Keys(r.seed)
-}
-
-// supports returns an error if the input is a redacted profile that lacks the client's hash.
-func (in *input) supports(client *partition.Client, encoding partition.KeyEncoding) error {
-	if err := in.keys.CheckClient(client, encoding); err != nil {
-		return usagef("%s: %w", in.name, err)
-	}
-	return nil
 }
 
 // A library is a set of built-in scenarios.

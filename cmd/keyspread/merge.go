@@ -1,8 +1,6 @@
 package main
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -20,23 +18,18 @@ var mergeCommand = command{
 	help: inputHelp + `
 
 Every command that reads keys also reads a profile. It has time windows instead of timestamps.
-With --redact, the profile stores partitioner hashes instead of keys. This is not encryption:
-keys of up to 8 bytes can be computed from the hashes, and longer keys can be guessed.
+A profile holds the real keys. With --redact, choose a report instead, as in --format text.
 
 Examples:
   keyspread merge example:flights -o flights.json
-  keyspread merge example:flights --redact -o redacted.json`,
+  keyspread merge example:flights zipf:1.2 --format text`,
 	define: defineMerge,
 }
 
 func defineMerge(r *runner) action {
-	var stated ingest.Settings
-	var hashes []string
 	top := profile.DefaultTopKeys
 	bind(r, &top, intRange(0, profile.MaxTopKeys), "top N", "number of top keys to list in readable form")
 	bind(r, &r.input.Bucket, positiveDuration, "bucket TIME", "width of a time bucket (default: fits 2,000 buckets)")
-	bind(r, &hashes, listOf(nonEmpty), "hashes NAME,...", "hashes or clients to keep with --redact").def("murmur2,crc32")
-	r.encodingFlag(&stated)
 	r.inputFlags()
 	r.seedFlag()
 	r.format = reports.JSON
@@ -46,11 +39,10 @@ func defineMerge(r *runner) action {
 		if r.format == reports.CSV {
 			return nil, usagef("--format csv would list only the top keys; use --format json")
 		}
-		redaction, err := newRedaction(r, hashes, *cmp.Or(stated.Encoding, &partition.Raw), top)
-		if err != nil {
+		if err := r.checkProfileOutput(); err != nil {
 			return nil, err
 		}
-		merged, err := mergeInputs(r, stated, redaction)
+		merged, err := mergeInputs(r)
 		if err != nil {
 			return nil, err
 		}
@@ -58,36 +50,12 @@ func defineMerge(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
+		r.redactor.Profile(file, partition.Raw)
 		return views.Profile(file)
 	}
 }
 
-// newRedaction returns nil without --redact.
-func newRedaction(r *runner, hashes []string, encoding partition.KeyEncoding, top int) (*profile.Redaction, error) {
-	if r.redactor == nil {
-		if r.isSet("hashes", "key-encoding") {
-			return nil, usagef("--hashes and --key-encoding need --redact; other profiles store the keys unchanged")
-		}
-		return nil, nil
-	}
-	redaction := &profile.Redaction{
-		Key: r.redactor.Name, Tenant: r.redactor.Tenant, Member: r.redactor.Member, Named: top, Secret: r.redactor.Name(""),
-	}
-	seen := map[string]bool{}
-	for _, name := range hashes {
-		hash, err := partition.HashNamed(name, encoding)
-		if err != nil {
-			return nil, usagef("--hashes: %w", err)
-		}
-		if !seen[hash.Name] {
-			redaction.Hashes = append(redaction.Hashes, hash)
-		}
-		seen[hash.Name] = true
-	}
-	return redaction, nil
-}
-
-func mergeInputs(r *runner, stated ingest.Settings, redaction *profile.Redaction) (*profile.Profile, error) {
+func mergeInputs(r *runner) (*profile.Profile, error) {
 	if i := slices.Index(r.args, "-"); i >= 0 && slices.Contains(r.args[i+1:], "-") {
 		return nil, usagef("- is given twice, but standard input can be read only once")
 	}
@@ -97,13 +65,11 @@ func mergeInputs(r *runner, stated ingest.Settings, redaction *profile.Redaction
 	}
 	merger.Limit = r.input.Memory.ForKeys()
 	for _, path := range r.distinctArguments() {
-		p, err := readPart(r, path, stated, redaction)
+		p, err := readPart(r, path)
 		if err != nil {
 			return nil, err
 		}
-		if err := merger.Add(p); errors.Is(err, profile.ErrMixedRedaction) {
-			return nil, usagef("%s: %w; set $%s to the secret of the redacted profiles", path, err, secretVariable)
-		} else if err != nil {
+		if err := merger.Add(p); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
@@ -112,8 +78,8 @@ func mergeInputs(r *runner, stated ingest.Settings, redaction *profile.Redaction
 	return merged, err
 }
 
-func readPart(r *runner, path string, stated ingest.Settings, redaction *profile.Redaction) (*profile.Profile, error) {
-	in, err := r.readEncoded(path, *cmp.Or(stated.Encoding, &partition.Raw), stated, readProfile)
+func readPart(r *runner, path string) (*profile.Profile, error) {
+	in, err := r.readEncoded(path, partition.Raw, ingest.Settings{}, readProfile)
 	if err != nil {
 		return nil, err
 	}
@@ -122,32 +88,5 @@ func readPart(r *runner, path string, stated ingest.Settings, redaction *profile
 		records, _ := in.keys.Total()
 		p = &profile.Profile{Keys: in.keys, Sources: []profile.Source{{Name: path, Records: records}}}
 	}
-	if redaction == nil {
-		return p, nil
-	}
-	return redactProfile(r, in, *p, redaction)
-}
-
-func redactProfile(
-	r *runner, in *input, p profile.Profile, redaction *profile.Redaction,
-) (_ *profile.Profile, err error) {
-	path := in.name
-	if existing := p.Keys.Redacted(); existing == nil {
-		// The hashes must be computed from the real key bytes.
-		if p.Keys, err = in.topic.Encode(p.Keys); err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		p.Encoding = in.topic.Encoding
-		if _, schema := p.Encoding.Schema(); in.topic.Serialized && (schema || p.Encoding == partition.Hex) &&
-			!r.isSet("key-encoding") {
-			p.Encoding = partition.Raw // Reading the profile must not need the schema.
-		}
-	} else if !existing.Encoding.Equal(in.topic.Encoding) {
-		return nil, usagef("%s was redacted with another key encoding; use --key-encoding %v", path, existing.Encoding)
-	}
-	redacted, warnings, err := p.Redact(*redaction)
-	for _, w := range warnings {
-		r.notef("%s: %s", path, w)
-	}
-	return redacted, err
+	return p, nil
 }

@@ -316,7 +316,7 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 		path = "topic"
 	}
 	s.Topic = cmp.Or(s.Topic, fileStem(path))
-	return cmp.Or(in.supports(s.Client, s.Encoding), o.checkTimes(r, in))
+	return o.checkTimes(r, in)
 }
 
 // useScan takes the name, partition count and brokers from a scanned topic, unless flags set them.

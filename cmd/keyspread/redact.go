@@ -3,6 +3,8 @@ package main
 import (
 	"regexp"
 	"strings"
+
+	"github.com/keyspread/keyspread/reports"
 )
 
 // secretVariable makes pseudonyms the same in every run. It is not a flag, because other users of the machine can see
@@ -11,6 +13,15 @@ const secretVariable = "KEYSPREAD_REDACT_SECRET"
 
 func (r *runner) redactFlags() {
 	r.boolFlag(&r.redact, "redact", "replace keys and tenant names with pseudonyms")
+}
+
+// checkProfileOutput refuses to write a profile with --redact. Pseudonyms hash to other partitions than their keys.
+func (r *runner) checkProfileOutput() error {
+	if r.redactor != nil && r.format == reports.JSON {
+		return usagef("a JSON profile needs the real keys, so it cannot be redacted; " +
+			"write a redacted report instead, as in --format html -o report.html")
+	}
+	return nil
 }
 
 type redactedError struct{ err error }

@@ -106,6 +106,7 @@ assert: ["imbalance <= 1"]`,
 		"churn list.csv -p 3 --sweep 12",
 		"churn list.csv -p 3 --to 5 --to-client librdkafka",
 		"churn list.csv -p 3 --to-key-encoding int64",
+		"merge trace.csv list.csv",
 		"churn bad.csv -p 1 --to 2",
 		"plan list.csv --rate 100/s --consumer-rate 50/s --max-partitions 12",
 		"plan trace.csv --rate 100/s --consumer-rate 80/s --max-partitions 12 --per-tenant",
@@ -116,7 +117,7 @@ assert: ["imbalance <= 1"]`,
 	} {
 		for _, format := range formats {
 			args := strings.Fields(line + " --format " + format)
-			if format == "text" && args[0] != "map" && args[0] != "check" {
+			if format == "text" && args[0] != "map" && args[0] != "merge" && args[0] != "check" {
 				args = append(args, "--figures", "figures")
 			}
 			if leak.MatchString(outputs(t, args, bare.String())) {
@@ -127,7 +128,7 @@ assert: ["imbalance <= 1"]`,
 			}
 		}
 	}
-	for command, want := range map[string]int{"map": 25, "spread": 25, "churn": 12, "plan": 11, "check": 5, "simulate": 3} {
+	for command, want := range map[string]int{"map": 25, "merge": 2, "spread": 25, "churn": 12, "plan": 11, "check": 5, "simulate": 3} {
 		if got := unredacted[command]; got < want {
 			t.Errorf("%d runs of %s show a secret without --redact, want at least %d", got, command, want)
 		}

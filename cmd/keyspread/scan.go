@@ -92,6 +92,12 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 	if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long scan, not after it.
 		return nil, usagef("cannot write %s; name a file in an existing directory", r.output)
 	}
+	if r.output != "" && !r.isSet("format") && formatOf(r.output) != r.format {
+		r.format = reports.JSON
+	}
+	if err := r.checkProfileOutput(); err != nil {
+		return nil, err
+	}
 	handlesInterrupt.Store(true)
 	slices.Sort(r.kafka.Partitions)
 	r.kafka.keepPartial, r.seed = true, 1
@@ -100,12 +106,9 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 		return nil, err
 	}
 	r.ctx = context.WithoutCancel(r.ctx)
-	file, err := scanProfile(r, in)
+	file, err := scanProfile(in)
 	if err != nil {
 		return nil, err
-	}
-	if r.output != "" && !r.isSet("format") && formatOf(r.output) != r.format {
-		r.format = reports.JSON
 	}
 	if r.format == reports.JSON && r.output != "" && r.output != "-" { // Save first, and then print the summary.
 		if old, err := os.Stat(r.output); err == nil && old.Size() > 0 && r.kafka.stopped != nil {
@@ -122,7 +125,12 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 	if err != nil {
 		return nil, err
 	}
-	d, err := views.Scan(file, spread, in.topic.Encoding)
+	encoding := in.topic.Encoding
+	if r.redactor != nil {
+		r.redactor.Profile(file, encoding)
+		encoding = partition.Raw // Pseudonyms need no decoding.
+	}
+	d, err := views.Scan(file, spread, encoding)
 	if err != nil {
 		return nil, err
 	}
@@ -134,21 +142,11 @@ func isDirectory(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-func scanProfile(r *runner, in *input) (*profile.File, error) {
+func scanProfile(in *input) (*profile.File, error) {
 	p := in.profile
 	// A wrong encoding must not be saved, nor cost the scan.
 	if _, err := in.topic.Encode(in.keys); err == nil && in.topic.Encoding != partition.Raw {
 		p.Sources[0].Scan.KeyEncoding = in.topic.Encoding.String()
-	}
-	if r.redactor != nil {
-		hashes := []string{"murmur2", "crc32", in.topic.Clients[0].Name}
-		redaction, err := newRedaction(r, hashes, in.topic.Encoding, profile.DefaultTopKeys)
-		if err != nil {
-			return nil, err
-		}
-		if p, err = redactProfile(r, in, *p, redaction); err != nil {
-			return nil, err
-		}
 	}
 	return p.File(profile.DefaultTopKeys)
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/reports/views"
 )
 
 // TestScannedKeys covers topics that the demo cluster lacks.
@@ -48,20 +50,23 @@ func TestScannedKeys(t *testing.T) {
 	assert.NilError(t, member.PollRecords(t.Context(), 1).Err())
 	t.Chdir(t.TempDir())
 	writeFile(t, "key.avsc", `"int"`)
+	t.Setenv(secretVariable, "s")
+	pseudonym := views.NewRedactor("s").Name("2001")
 	const demand = " --rate 100/s --consumer-rate 100/s"
 	for _, c := range []struct{ line, want string }{
 		{"scan URL/longs", "Key 00000000000007d1 has"},
 		{"churn URL/longs --to-key-encoding raw", "needs the values of the keys"},
 		{"scan URL/longs --key-encoding int64 -o longs.json", "Key 2001 has"},
 		{"scan URL/longs --group billing", "\nsecret-host-"},
-		{"scan URL/longs --group billing --redact -o group.json", "\nmember-"},
+		{"scan URL/longs --group billing --redact -o group.txt", ""},
+		{"scan URL/longs --group billing --redact", "\nmember-"},
 		{"spread longs.json", "Key 2001 has"},
 		{"merge longs.json --format text", "\n2001 "},
+		{"scan URL/longs --key-encoding int64 --redact", "Key " + pseudonym + " has"},
+		{"merge longs.json --format text --redact", "\n" + pseudonym},
 		{"churn longs.json --to-key-encoding raw", "java/12 int64 to java/12 moves 9"},
 		{"scan URL/avro --key-schema key.avsc -o avro.json", "Key 2001 has"},
 		{"plan avro.json --format json" + demand, `"keyEncoding": "hex"`},
-		{"merge avro.json --redact -o redacted.json", ""},
-		{"spread redacted.json", "Measured: 1,000 records"},
 		{"scan URL/versions --key-schema key.avsc", "several encodings"},
 		{"churn URL/versions --key-schema key.avsc --to-key-encoding avro:9", "a period with one schema ID"},
 		{"plan URL/custom" + demand, "no known partitioner"},
@@ -76,5 +81,5 @@ func TestScannedKeys(t *testing.T) {
 			&out, &out)
 		assert.Check(t, strings.Contains(out.String(), c.want), "%s: want %q in:\n%s", c.line, c.want, &out)
 	}
-	assert.Assert(t, !strings.Contains(readText(t, "group.json"), "secret-host"))
+	assert.Assert(t, !strings.Contains(readText(t, "group.txt"), "secret-host"))
 }

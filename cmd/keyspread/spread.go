@@ -101,7 +101,7 @@ func spreadInput(r *runner, in *input, partitions []int, by placement.Weight) (r
 	}
 	partitions = r.partitionsOrDefault(partitions, in.topic)
 	clients, err := r.supportedClients(in.topic.Clients, func(c *partition.Client) error {
-		return cmp.Or(c.Allows(slices.Max(partitions)), in.supports(c, in.topic.Encoding))
+		return c.Allows(slices.Max(partitions))
 	})
 	if err != nil {
 		return nil, err

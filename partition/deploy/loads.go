@@ -12,13 +12,10 @@ import (
 )
 
 // Loads returns the expected number of records per partition for a table of encoded keys. It skips
-// keys that the client spreads or rejects. It fails for redacted keys and for two-choices plans.
+// keys that the client spreads or rejects. It fails for two-choices plans.
 func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
-	switch {
-	case p.TwoChoices != nil:
+	if p.TwoChoices != nil {
 		return nil, errors.New("cannot compute loads for two choices: placement depends on record order")
-	case keys.Redacted() != nil:
-		return nil, errors.New("cannot compute loads for redacted keys")
 	}
 	cycles, err := p.cycles()
 	if err != nil {
@@ -43,7 +40,7 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	}
 	topic, loads := partitioner.ForTopic(""), make([]float64, p.Partitions)
 	for i := range keys.Len() {
-		if !keys.RuleOf(i, client).Decides() {
+		if !client.RuleOf(keys.Key(i)).Decides() {
 			continue
 		}
 		tenant = keys.Tenant(i)

@@ -39,15 +39,12 @@ type Options struct {
 
 // New returns a partitioner that uses the routers created by build, which must implement
 // [partition.KeyRouter]. The table lists the keys with special handling, such as hot keys. New
-// rejects duplicate, null and redacted keys.
+// rejects duplicate and null keys.
 //
 // A router is created for each topic and partition count on first use. A
 // [partition.StatefulRouter] keeps its state when partitions are added. Records are never rerouted
 // away from a partition without a leader.
 func New(keys *partition.KeyTable, build partition.Builder, o Options) (kgo.Partitioner, error) {
-	if keys.Redacted() != nil {
-		return nil, errors.New("partitioner: redacted keys are not supported")
-	}
 	index := make(map[string]int32, keys.Len())
 	for i := range keys.Len() {
 		key := keys.Key(i)

@@ -25,7 +25,8 @@ func Profile(p *profile.File) (*reports.Document, error) {
 	d.Warnings = append(d.Warnings, profile.SamplingWarnings(p.Sampling)...)
 	name := keyName
 	if s := profile.CombinedScan(p.Sources); s != nil {
-		name = keyNamer(p, summarizeSavedScan(d, p, s))
+		summarizeSavedScan(d, p, s)
+		name = keyNamer(p, savedEncoding(s))
 	}
 	for _, k := range p.TopKeys {
 		csv.Add(text("key", name(k.KeyText)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
@@ -51,14 +52,6 @@ func tenantTable(t *reports.Table, p *profile.File, rows int) {
 func profileDetails(d *reports.Document, p *profile.File, name func(partition.KeyText) string) error {
 	if s := profile.CombinedScan(p.Sources); s != nil {
 		showScan(d, p, s)
-	}
-	if r := p.Redacted; r != nil {
-		var hashes []string
-		for _, h := range r.Hashes {
-			hashes = append(hashes, h.Name)
-		}
-		d.Note("The keys are redacted. The profile keeps their hashes (%s) for key encoding %s.", list(hashes, 10),
-			r.KeyEncoding)
 	}
 	if p.Timeline == nil {
 		return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
 )
@@ -30,9 +31,6 @@ func (r *Redactor) Name(key string) string { return r.pseudonym("key", key) }
 
 // Tenant returns the pseudonym of a tenant: "tenant-" and 16 hexadecimal digits.
 func (r *Redactor) Tenant(name string) string { return r.pseudonym("tenant", name) }
-
-// Member returns the pseudonym of a member of a consumer group: "member-" and 16 hexadecimal digits.
-func (r *Redactor) Member(id string) string { return r.pseudonym("member", id) }
 
 func (r *Redactor) pseudonym(kind, name string) string {
 	r.mac.Reset()
@@ -66,6 +64,72 @@ func (r *Redactor) Spreads(results []*placement.Spread) {
 		}
 		s.Classify() // The reason for the verdict names the hot key.
 	}
+}
+
+// Profile redacts the summary of a profile in place, and removes its table of keys. The result is for [Profile] and
+// [Scan] to show with raw keys, and cannot be loaded again. The keys of a scan are first decoded with e or, if e is
+// raw, with the saved encoding, so that they get the same pseudonyms as in other results.
+func (r *Redactor) Profile(p *profile.File, e partition.KeyEncoding) {
+	if r == nil {
+		return
+	}
+	if s := profile.CombinedScan(p.Sources); s == nil || s.KeyField != "" {
+		e = partition.Raw
+	} else if e == partition.Raw {
+		e = savedEncoding(s)
+	}
+	redact := func(k *partition.KeyText) {
+		if key, _ := k.Bytes(); key != nil {
+			*k = r.Key(partition.TextOf(e.Text(key)))
+		}
+	}
+	for i := range p.TopKeys {
+		k := &p.TopKeys[i]
+		redact(&k.KeyText)
+		if k.Tenant != "" {
+			k.Tenant = r.Tenant(k.Tenant)
+		}
+	}
+	for i, t := range p.TopTenants {
+		if t.Tenant != "" {
+			p.TopTenants[i].Tenant = r.Tenant(t.Tenant)
+		}
+	}
+	if p.Timeline != nil {
+		for i := range p.Timeline.HotKeys {
+			redact(&p.Timeline.HotKeys[i].KeyText)
+		}
+	}
+	for i, source := range p.Sources {
+		if source.Scan != nil {
+			s := *source.Scan
+			s.KeyEncoding, s.Group = "", r.group(s.Group)
+			p.Sources[i].Scan = &s
+		}
+	}
+	if p.Sampling != nil {
+		p.Sampling = new(*p.Sampling)
+		p.Sampling.Sketch = nil
+	}
+	p.Schema, p.Checksum, p.Block = "", "", nil
+}
+
+// group returns a copy without member IDs, which often contain host names.
+func (r *Redactor) group(g *profile.Group) *profile.Group {
+	if g == nil {
+		return nil
+	}
+	copied := &profile.Group{Name: g.Name, State: g.State, Partitions: slices.Clone(g.Partitions)}
+	for _, id := range g.Members {
+		copied.Members = append(copied.Members, r.pseudonym("member", id))
+	}
+	slices.Sort(copied.Members)
+	for i, p := range g.Partitions {
+		if p.Member != "" {
+			copied.Partitions[i].Member = r.pseudonym("member", p.Member)
+		}
+	}
+	return copied
 }
 
 // Churns redacts the changes in place.

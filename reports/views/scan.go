@@ -55,7 +55,7 @@ func summarizeProducer(d *reports.Document, p *profile.File) {
 
 // keyNamer returns a function that names the keys of a profile. Those of a topic are decoded with e.
 func keyNamer(p *profile.File, e partition.KeyEncoding) func(partition.KeyText) string {
-	if s := profile.CombinedScan(p.Sources); s == nil || s.KeyField != "" || p.Redacted != nil {
+	if s := profile.CombinedScan(p.Sources); s == nil || s.KeyField != "" {
 		return keyName
 	}
 	return func(k partition.KeyText) string {
@@ -66,8 +66,8 @@ func keyNamer(p *profile.File, e partition.KeyEncoding) func(partition.KeyText) 
 	}
 }
 
-// summarizeSavedScan adds the findings of a saved scan, and returns the encoding in which to show its keys.
-func summarizeSavedScan(d *reports.Document, p *profile.File, s *profile.Scan) partition.KeyEncoding {
+// summarizeSavedScan adds the findings of a saved scan.
+func summarizeSavedScan(d *reports.Document, p *profile.File, s *profile.Scan) {
 	d.Warnings = append(d.Warnings, s.Caveats()...)
 	if len(p.Partitions) > 0 && s.Biases() == nil {
 		top := slices.MaxFunc(p.Partitions, func(a, b profile.PartitionTotal) int {
@@ -77,6 +77,10 @@ func summarizeSavedScan(d *reports.Document, p *profile.File, s *profile.Scan) p
 			top.Partition, units.FormatRatio(fraction(top.Records, p.Records)*float64(s.Partitions)))
 	}
 	summarizeProducer(d, p)
+}
+
+// savedEncoding returns the encoding in which to show the keys of a saved scan.
+func savedEncoding(s *profile.Scan) partition.KeyEncoding {
 	e, _ := partition.ParseKeyEncoding(s.KeyEncoding) // It is raw if none was saved.
 	if _, needsSchema := e.Schema(); needsSchema {
 		return partition.Hex
