@@ -16,7 +16,7 @@ type Client struct {
 	Name      string       // preset name, as in --client
 	Aliases   []string     // wrappers and frameworks that use the same partitioner
 	System    string       // Kafka, Pulsar, Flink, …
-	Unit      string       // the system's term: partition, shard, node or subtask
+	Unit      string       // the system's term: partition, shard or subtask
 	Hash      Hash         // hash of the serialized key
 	Reduction Reduction    // converts the hash to a partition number
 	Null      Rule         // handling of null keys
@@ -24,7 +24,7 @@ type Client struct {
 	Keyed     Rule         // handling of other keys; Hashed unless the client ignores keys
 	Default   bool         // whether this is the library's default partitioner
 	Option    string       // library setting that selects this partitioner, if any
-	Custom    bool         // whether this is a [CustomMapping]
+	Custom    bool         // whether producers must implement it themselves; see [Jump]
 	Text      bool         // whether keys must be valid UTF-8
 	MaxCount  int          // maximum partition count; 0 means [MaxPartitions]
 	MaxRunes  int          // maximum key length in characters; 0 means unlimited
@@ -125,19 +125,15 @@ func (c *Client) UnplacedReason(key []byte) string {
 }
 
 // Raw formats the value that the client reduces to a partition. Depending on the system, this is a
-// signed 32-bit hash, slot, token, hash key or key group.
+// signed 32-bit hash, hash key or key group.
 func (c *Client) Raw(d Digest, n int) string {
 	if c.Reduction.Intermediate != nil {
 		return strconv.Itoa(c.Reduction.Intermediate(d, n))
 	}
-	switch c.Hash.Bits {
-	case 128:
+	if c.Hash.Bits == 128 {
 		return d.bigInt().String()
-	case 64:
-		return strconv.FormatInt(int64(d.Lo), 10)
-	default:
-		return strconv.FormatInt(int64(int32(d.Lo)), 10)
 	}
+	return strconv.FormatInt(int64(int32(d.Lo)), 10)
 }
 
 // CompatiblePreset looks for another partitioner in c's library that places keys as other does.
@@ -158,10 +154,6 @@ func (c *Client) CompatiblePreset(other *Client) (preset *Client, ok bool) {
 
 // IgnoresKey reports whether the client ignores keys, and so does not preserve per-key ordering.
 func (c *Client) IgnoresKey() bool { return c.Keyed != Hashed }
-
-// NeedsLoads reports whether placement depends on the loads of all keys. If so, use [Digests]
-// instead of [Client.Place].
-func (c *Client) NeedsLoads() bool { return c.Reduction.Assign != nil }
 
 // Allows returns an error if the client does not support n partitions.
 func (c *Client) Allows(n int) error {

@@ -55,30 +55,6 @@ func TestCheckValues(t *testing.T) {
 	}
 }
 
-// TestTokens checks reference Redis slots and Cassandra tokens.
-func TestTokens(t *testing.T) {
-	for _, row := range []struct{ client, key, want string }{
-		{"redis-cluster", "user-1042", "2425"}, {"redis-cluster", "user-8831", "14939"},
-		{"redis-cluster", "user-2207", "8356"}, {"redis-cluster", "user-77519", "10452"},
-		{"redis-cluster", "{user1000}.following", "3443"}, {"redis-cluster", "foo{}{bar}", "8363"},
-		{"redis-cluster", "foo{{bar}}zap", "4015"}, {"redis-cluster", "foo{bar}{zap}", "5061"},
-		{"redis-cluster", "{}", "15257"}, {"redis-cluster", "", "0"},
-		{"redis-cluster", "123456789", fmt.Sprint(0x31c3 & 0x3fff)},
-		{"cassandra", "user-1042", "6344584631249892039"}, {"cassandra", "user-8831", "-703404319632443750"},
-		{"cassandra", "user-2207", "-9019422120889895832"}, {"cassandra", "user-77519", "-5092435767349970287"},
-		{"cassandra", "\xff", "-4442228696663692417"}, {"cassandra", "", "-9223372036854775808"},
-	} {
-		c, err := partition.Lookup(row.client)
-		if err != nil {
-			t.Fatal(err)
-		}
-		d, rule := c.Digest([]byte(row.key))
-		if rule != partition.Hashed || fmt.Sprint(int64(d.Lo)) != row.want {
-			t.Errorf("%s %q: got %d (%v), want %s", row.client, row.key, int64(d.Lo), rule, row.want)
-		}
-	}
-}
-
 // TestKinesisKeyLength checks that the limit of 256 applies to characters, not bytes.
 func TestKinesisKeyLength(t *testing.T) {
 	kinesis, err := partition.Lookup("kinesis")
@@ -102,7 +78,6 @@ func TestSystemLimits(t *testing.T) {
 		want   string
 	}{
 		{"flink", 32768, ""}, {"flink", 32769, "flink has at most 32768 subtasks, not 32769"},
-		{"redis-cluster", 16384, ""}, {"redis-cluster", 16385, "redis-cluster has at most 16384 nodes, not 16385"},
 		{"java", partition.MaxPartitions, ""}, {"java", 0, "out of range"},
 	} {
 		c, err := partition.Lookup(row.client)

@@ -7,9 +7,6 @@ type Digests struct {
 	narrow []uint32 // used for hashes of up to 32 bits
 	wide   []Digest // used for longer hashes
 	rules  []Rule   // rule per key; nil if every key is hashed
-
-	// assigned caches each key's partition if [Client.NeedsLoads] is true, and is nil otherwise.
-	assigned *tableCache[[]int32]
 }
 
 // NewDigests hashes every key in the table.
@@ -24,12 +21,6 @@ func NewDigests(t *KeyTable, c *Client) *Digests {
 		}
 	}
 	d.hashKeys(t)
-	if c.NeedsLoads() {
-		loads := d.loads(t)
-		d.assigned = newTableCache(func(n int) ([]int32, int, error) {
-			return c.Reduction.Assign(d.narrow, loads, n), d.Len(), nil
-		})
-	}
 	return d
 }
 
@@ -55,23 +46,6 @@ func (d *Digests) hashKeys(t *KeyTable) {
 	}
 }
 
-// loads returns the record count of each hashed key, and 0 for other keys. If the table has no
-// record counts, each hashed key counts as 1.
-func (d *Digests) loads(t *KeyTable) []int64 {
-	loads := make([]int64, d.Len())
-	records, _ := t.Total()
-	for i := range loads {
-		switch {
-		case !d.hashes(i):
-		case records == 0:
-			loads[i] = 1
-		default:
-			loads[i] = t.Records(i)
-		}
-	}
-	return loads
-}
-
 // hashes reports whether the client hashes key i.
 func (d *Digests) hashes(i int) bool { return d.rules == nil || d.rules[i] == Hashed }
 
@@ -94,16 +68,7 @@ func (d *Digests) Client() *Client { return d.client }
 func (d *Digests) Place(placements []Placement, n int) {
 	mustBeValidCount(n)
 	placements = placements[:d.Len()]
-	if d.assigned != nil {
-		for i, p := range d.assigned.get(n) {
-			placements[i] = Placement(p)
-		}
-	} else if reduce := d.client.Reduction.Prepare; d.narrow != nil && reduce != nil {
-		at := reduce(int32(n))
-		for i, h := range d.narrow {
-			placements[i] = Placement(at(h))
-		}
-	} else if of32 := d.client.Reduction.Reduce32; d.narrow != nil && of32 != nil {
+	if of32 := d.client.Reduction.Reduce32; d.narrow != nil && of32 != nil {
 		for i, h := range d.narrow {
 			placements[i] = Placement(of32(h, int32(n)))
 		}
@@ -121,10 +86,6 @@ func (d *Digests) Place(placements []Placement, n int) {
 
 // PlaceKey returns the placement of key i among n partitions. It panics if n is invalid.
 func (d *Digests) PlaceKey(i, n int) Placement {
-	if d.assigned != nil && d.hashes(i) {
-		mustBeValidCount(n)
-		return Placement(d.assigned.get(n)[i])
-	}
 	digest := Digest{}
 	if d.narrow != nil {
 		digest.Lo = uint64(d.narrow[i])

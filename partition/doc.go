@@ -13,6 +13,6 @@
 // [KeyEncoding] serializes keys that are not strings.
 //
 // To place many keys, store them in a [KeyTable] and use [Digests]. A [Change] predicts how many
-// keys move when the partition count, client or encoding changes. [CustomMapping] provides
+// keys move when the partition count, client or encoding changes. [Jump] provides
 // consistent hashing, and a [Router] places a stream of records over time.
 package partition

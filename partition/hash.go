@@ -10,7 +10,7 @@ import (
 // A Hash turns key bytes into a [Digest].
 type Hash struct {
 	Name  string                  // murmur2, crc32, fnv1a, …
-	Bits  int                     // width of the digest: 14 (Redis slots), 32, 64 or 128
+	Bits  int                     // width of the digest: 31 (Flink), 32 or 128 (Kinesis)
 	Sum   func(key []byte) Digest // must be called only with keys that the client accepts
 	Sum32 func(key []byte) uint32 // like Sum; nil for hashes wider than 32 bits
 }

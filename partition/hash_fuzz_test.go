@@ -8,7 +8,6 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
-	"regexp"
 	"slices"
 	"strconv"
 	"testing"
@@ -26,7 +25,7 @@ import (
 //	go test ./partition -fuzz '^FuzzMurmur2$' -fuzztime 45s
 
 // seedKeys returns keys that expose common bugs: hashes at the int32 limits, all short lengths,
-// high tail bytes, invalid UTF-8 and Redis hash tags.
+// high tail bytes and invalid UTF-8.
 func seedKeys() [][]byte {
 	var keys [][]byte
 	for _, s := range []string{
@@ -44,7 +43,6 @@ func seedKeys() [][]byte {
 		"", "21", "foobar", "a-little-bit-long-string", "user-1042",
 		"1468509572224", "user-596894489", "user-1289048077", "user-1227980079", "user-5059189685", // fnv1a, crc32
 		"polygenelubricants", "TT0124", "thingäöüÄÖÜ", "\U0001F600", "a\x00b", // javahash
-		"{user1000}.following", "foo{}{bar}", "foo{{bar}}zap", "foo{bar}{zap}", "{}", "}{a}", // tags
 		"123456789", "fd7af248-ce5c-46a5-93d7-1c0c9005b99d",
 	} {
 		keys = append(keys, []byte(s))
@@ -299,112 +297,6 @@ func FuzzKafkaJSFloat(f *testing.F) {
 			t.Fatalf("%x: got %d, want %d", key, int32(got), int32(want))
 		}
 		placer(t, key, anyCount(n))("kafkajs-legacy", int(want&0x7fffffff)%anyCount(n))
-	})
-}
-
-// signedMurmur3 returns the first half of MurmurHash3 x64 128. If signed is true, it sign-extends
-// tail bytes as Cassandra does. Otherwise it must match twmb/murmur3.
-func signedMurmur3(key []byte, signed bool) int64 {
-	var c1, c2 uint64 = 0x87c37b91114253d5, 0x4cf5ad432745937f
-	var h1, h2 int64
-	rotate := func(v int64, n int) int64 { return v<<n | int64(uint64(v)>>(64-n)) }
-	first := func(k int64) int64 { return rotate(k*int64(c1), 31) * int64(c2) }
-	second := func(k int64) int64 { return rotate(k*int64(c2), 33) * int64(c1) }
-	at := func(i int) int64 {
-		if signed && i >= len(key)&^15 {
-			return int64(int8(key[i]))
-		}
-		return int64(key[i])
-	}
-	gather := func(from, to int) (k int64) {
-		for i := to - 1; i >= from; i-- {
-			k ^= at(i) << (8 * (i - from))
-		}
-		return k
-	}
-	block := 0
-	for ; block+16 <= len(key); block += 16 {
-		h1 ^= first(gather(block, block+8))
-		h1 = (rotate(h1, 27)+h2)*5 + 0x52dce729
-		h2 ^= second(gather(block+8, block+16))
-		h2 = (rotate(h2, 31)+h1)*5 + 0x38495ab5
-	}
-	half := min(block+8, len(key))
-	h2 ^= second(gather(half, len(key)))
-	h1 ^= first(gather(block, half))
-
-	mix := func(v int64) int64 {
-		var m1, m2 uint64 = 0xff51afd7ed558ccd, 0xc4ceb9fe1a85ec53
-		v ^= int64(uint64(v) >> 33)
-		v *= int64(m1)
-		v ^= int64(uint64(v) >> 33)
-		v *= int64(m2)
-		return v ^ int64(uint64(v)>>33)
-	}
-	h1 ^= int64(len(key))
-	h2 ^= int64(len(key))
-	h1 += h2
-	h2 += h1
-	return mix(h1) + mix(h2)
-}
-
-func FuzzCassandraToken(f *testing.F) {
-	addSeeds(f)
-	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
-		published, _ := murmur3.Sum128(key)
-		if got := signedMurmur3(key, false); got != int64(published) {
-			t.Fatalf("%x: this test's own murmur3 gives %d, twmb/murmur3 %d", key, got, int64(published))
-		}
-		got := cassandraToken(key)
-		want := signedMurmur3(key, true)
-		switch {
-		case len(key) == 0:
-			want = math.MinInt64
-		case want == math.MinInt64:
-			want = math.MaxInt64
-		case !slices.ContainsFunc(key[len(key)&^15:], func(b byte) bool { return b >= 0x80 }):
-			if want != int64(published) {
-				t.Fatalf("%x: no signed tail byte, but %d is not the published %d", key, want, int64(published))
-			}
-		}
-		if got != want {
-			t.Fatalf("%x: got %d, want %d", key, got, want)
-		}
-		nodes := new(big.Int).Add(big.NewInt(want), new(big.Int).Lsh(big.NewInt(1), 63))
-		nodes.Mul(nodes, big.NewInt(int64(anyCount(n)))).Rsh(nodes, 64)
-		placer(t, append([]byte{}, key...), anyCount(n))("cassandra", int(nodes.Int64()))
-	})
-}
-
-// bitwiseCRC16 computes CRC-16/XMODEM by polynomial long division.
-func bitwiseCRC16(data []byte) uint16 {
-	var remainder uint32
-	for _, b := range append(slices.Clone(data), 0, 0) {
-		for bit := 7; bit >= 0; bit-- {
-			remainder = remainder<<1 | uint32(b)>>bit&1
-			if remainder&0x10000 != 0 {
-				remainder ^= 0x11021
-			}
-		}
-	}
-	return uint16(remainder)
-}
-
-var tagPattern = regexp.MustCompile(`(?s)^[^{]*\{([^}]+)\}`)
-
-func FuzzRedisSlot(f *testing.F) {
-	addSeeds(f)
-	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
-		tag := key
-		if match := tagPattern.FindSubmatch(key); match != nil {
-			tag = match[1]
-		}
-		want := uint32(bitwiseCRC16(tag) % 16384)
-		if got := redisSlot(key); got != want {
-			t.Fatalf("%q, tag %q: got slot %d, want %d", key, tag, got, want)
-		}
-		node := int(uint64(want) * uint64(anyCount(n)) / 16384)
-		placer(t, append([]byte{}, key...), anyCount(n))("redis-cluster", node)
 	})
 }
 

@@ -8,24 +8,6 @@ type Reduction struct {
 	Reduce32     func(h uint32, n int32) int // like Reduce; nil for hashes wider than 32 bits
 	Intermediate func(d Digest, n int) int   // optional value to show instead of the hash, such as a key group
 
-	// Prepare, if set, returns a faster Reduce32 that is bound to the lookup table for n
-	// partitions.
-	Prepare func(n int32) func(h uint32) int
-
-	// Assign, if set, places a whole table of keys according to their loads. Reduce32 then applies
-	// only to keys outside the table.
-	Assign func(hashes []uint32, loads []int64, n int) []int32
-
-	// Monotone is true if a resize moves keys only to added or from removed partitions.
-	Monotone bool
-
-	// Shares, if set, returns each partition's fraction of uniform hashes. The default is 1/n.
-	Shares func(n int) []float64
-
-	// Moved, if set, returns the fraction of keys that move when n partitions
-	// become m, and the formula used.
-	Moved func(n, m int) (share float64, by string)
-
 	// Dividend is set only for modulo reductions. The partition is then Dividend(h) mod n.
 	Dividend func(h uint32) uint32
 }

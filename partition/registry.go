@@ -3,7 +3,6 @@ package partition
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -25,7 +24,6 @@ const (
 		"they bypass a custom partitioner."
 	indexNote = "This balancer returns a list index, which equals the partition ID only if the IDs are 0 to n-1 " +
 		"(kafka-go issue 581)."
-	nodeNote = "Assumes that all nodes own equal ranges. A real cluster may be configured differently."
 )
 
 // registry holds every preset in display order. To add a client, add an entry here and generate
@@ -219,20 +217,6 @@ var registry = []Client{
 		Source:  "https://docs.aws.amazon.com/kinesis/latest/APIReference/API_PutRecordsRequestEntry.html",
 		Caveats: []string{"Assumes equal shards (no splits or merges) and no explicit hash keys."},
 	},
-	{
-		Name: "redis-cluster", System: "Redis Cluster", Unit: "node", MaxCount: redisSlots,
-		Hash: newHash32("crc16-tag", 14, redisSlot), Reduction: evenSlots, Null: Refused,
-		Default: true, Checked: VerifiedByRunning, Version: "7.0.15",
-		Source:  "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/",
-		Caveats: []string{nodeNote},
-	},
-	{
-		Name: "cassandra", System: "Cassandra", Unit: "node", Hash: cassandraHash, Reduction: evenTokens, Null: Refused,
-		Default: true, Option: "Murmur3Partitioner", Checked: VerifiedByRunning, Version: "gocql 1.7.0",
-		Source:  "https://github.com/apache/cassandra/blob/trunk/src/java/org/apache/cassandra/dht/Murmur3Partitioner.java",
-		Caveats: []string{nodeNote},
-		Notes:   []string{"The server gives the empty key the minimum token, but the Go driver gives it 0."},
-	},
 }
 
 func init() {
@@ -257,14 +241,11 @@ func Clients() []*Client {
 	return all
 }
 
-// Lookup returns the client for a preset name, an alias or a [CustomMapping] such as "ring:100".
+// Lookup returns the client for a preset name, an alias or "jump".
 // The error for an unknown name suggests similar names.
 func Lookup(name string) (*Client, error) {
 	if c, ok := byName[name]; ok {
 		return c, nil
-	}
-	if c, ok, err := lookupCustom(name); ok {
-		return c, err
 	}
 	if c, ok := byName[strings.ToLower(name)]; ok {
 		return nil, fmt.Errorf("unknown client %q: names are lower case, want %q", name, c.Name)
@@ -273,7 +254,7 @@ func Lookup(name string) (*Client, error) {
 }
 
 var byName = func() map[string]*Client {
-	names := make(map[string]*Client)
+	names := map[string]*Client{jumpClient.Name: jumpClient}
 	for i := range registry {
 		c := &registry[i]
 		names[c.Name] = c
@@ -291,11 +272,7 @@ func suggestion(name string) string {
 	}
 	var near []candidate
 	head := name[:min(len(name), 64)] // bounds the cost of the edit distance
-	names := slices.Collect(maps.Keys(byName))
-	for _, m := range customs {
-		names = append(names, m.Name)
-	}
-	for _, known := range names {
+	for known := range byName {
 		d := smetrics.WagnerFischer(head, known, 1, 1, 1)
 		if strings.HasPrefix(known, name) || strings.HasPrefix(name, known) {
 			d = min(d, 1)

@@ -3,7 +3,6 @@ package partition
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 )
 
@@ -31,8 +30,7 @@ func (m Mapping) Equal(o Mapping) bool {
 }
 
 func samePartitioner(a, b *Client) bool {
-	return a.Hash.Name == b.Hash.Name && a.Reduction.Name == b.Reduction.Name && a.Keyed == b.Keyed &&
-		a.Reduction.Name != streamRanges // shard ranges differ between streams
+	return a.Hash.Name == b.Hash.Name && a.Reduction.Name == b.Reduction.Name && a.Keyed == b.Keyed
 }
 
 // Expected returns the fraction of keys that move, assuming uniform hashes, and the formula used.
@@ -46,11 +44,10 @@ func samePartitioner(a, b *Client) bool {
 //
 // If the sides are independent, for example because they use unrelated hashes:
 //
-//	moved = 1 − Σ oldShare(p)·newShare(p)
-//	      = 1 − 1/max(N, M)  for equal shares
+//	moved = 1 − 1/max(N, M)
 //
-// Kinesis and Cassandra use the overlap of the old and new ranges. Redis slots and Flink key
-// groups are enumerated. Custom mappings supply [Reduction.Moved].
+// Kinesis uses the overlap of the old and new ranges, and Flink's key groups are enumerated. Jump
+// consistent hashing reaches [Change.Optimum].
 func (c Change) Expected() (share float64, reason string) {
 	from, to := c.From.client(), c.To.client()
 	n, m := c.From.Partitions, c.To.Partitions
@@ -61,11 +58,6 @@ func (c Change) Expected() (share float64, reason string) {
 	}
 	if c.From == c.To {
 		return 0, "nothing changes"
-	}
-	for _, side := range []*Client{from, to} {
-		if side.NeedsLoads() {
-			return math.NaN(), side.Name + " depends on the loads of all keys"
-		}
 	}
 	if c.From.Encoding != c.To.Encoding || from.Hash.Name != to.Hash.Name {
 		if why := correlation(from, to); why != "" {
@@ -82,53 +74,25 @@ func (c Change) Expected() (share float64, reason string) {
 		return 1 - f*float64(min(n, m))/lcm(n, m), formula
 	}
 	if from.Reduction.Name == to.Reduction.Name {
-		if moved := from.Reduction.Moved; moved != nil {
-			return moved(n, m)
-		}
 		switch from.Reduction.Name {
-		case evenRanges.Name, evenTokens.Name:
+		case jumpReduction.Name:
+			return c.Optimum(), "|N − M|/max(N, M): keys move only to added or from removed partitions"
+		case evenRanges.Name:
 			return 1 - commonRanges(min(n, m), max(n, m)), "1 − overlap of the old and new ranges"
-		case evenSlots.Name:
-			return countMoved(from.Reduction, redisSlots, n, m), "counted over the 16384 slots"
 		case flinkSubtask.Name:
 			groups := max(FlinkKeyGroups(n), FlinkKeyGroups(m))
 			return countMoved(from.Reduction, groups, n, m), fmt.Sprintf("counted over %d key groups", groups)
 		}
 	}
-	if from.Custom != to.Custom || from.Custom && !sameFamily(from, to) {
+	if from.Custom != to.Custom {
 		return c.expectedIndependent("independent mappings")
 	}
 	return math.NaN(), fmt.Sprintf("no formula for %s to %s", from.Reduction.Name, to.Reduction.Name)
 }
 
-// sameFamily reports whether two custom mappings differ only in their parameter. Such mappings are
-// correlated; for example, rings share their first points.
-func sameFamily(a, b *Client) bool {
-	x, _, _ := strings.Cut(a.Name, ":")
-	y, _, _ := strings.Cut(b.Name, ":")
-	return x == y
-}
-
 // expectedIndependent implements [Change.Expected] for statistically independent sides.
 func (c Change) expectedIndependent(as string) (share float64, reason string) {
-	from, to := c.From.client().Reduction, c.To.client().Reduction
-	n, m := c.From.Partitions, c.To.Partitions
-	if from.Shares == nil && to.Shares == nil {
-		return 1 - 1/float64(max(n, m)), "1 − 1/max(N, M), assuming " + as
-	}
-	a, b := from.shares(n), to.shares(m)
-	stay := 0.0
-	for p := range min(n, m) {
-		stay += a[p] * b[p]
-	}
-	return 1 - stay, "1 − Σ old share·new share, assuming " + as
-}
-
-func (r Reduction) shares(n int) []float64 {
-	if r.Shares != nil {
-		return r.Shares(n)
-	}
-	return slices.Repeat([]float64{1 / float64(n)}, n)
+	return 1 - 1/float64(max(c.From.Partitions, c.To.Partitions)), "1 − 1/max(N, M), assuming " + as
 }
 
 // A signRule describes how a client makes a negative hash non-negative before taking the modulo.
@@ -234,7 +198,7 @@ func hashFamily(h Hash) string {
 
 func mixesWell(h Hash) bool {
 	switch h.Name {
-	case murmur2Hash.Name, "kafkajs-float", md5Hash.Name, cassandraHash.Name, "murmur3(javahash)":
+	case murmur2Hash.Name, "kafkajs-float", md5Hash.Name, "murmur3(javahash)":
 		return true
 	}
 	return false
@@ -301,9 +265,9 @@ func (c Change) Split() string {
 		return fmt.Sprintf("clean merge: %s q combines %s", unit, formatStride("q", m, n/m))
 	case c.clean(m, n):
 		return fmt.Sprintf("clean merge: %s q combines %s", unit, formatRange("q", n/m))
-	case c.From.client().Reduction.Monotone && c.From.Equal(c.To.Mapping) && n < m:
+	case c.From.client().Reduction.Name == jumpReduction.Name && c.From.Equal(c.To.Mapping) && n < m:
 		return fmt.Sprintf("keys move only to the new %ss", unit)
-	case c.From.client().Reduction.Monotone && c.From.Equal(c.To.Mapping):
+	case c.From.client().Reduction.Name == jumpReduction.Name && c.From.Equal(c.To.Mapping):
 		return fmt.Sprintf("keys move only from the removed %ss", unit)
 	case modulo && c.From.Equal(c.To.Mapping):
 		each := lcm(n, m)

@@ -98,7 +98,7 @@ func TestExpectedOfReductions(t *testing.T) {
 	for _, pair := range [][2]string{
 		{"java", "unmasked-murmur2"}, {"unmasked-murmur2", "java"}, {"sarama", "sarama-reference"},
 		{"librdkafka-fnv1a", "franz-go-sarama-hasher"}, {"sarama", "librdkafka-fnv1a"}, {"pulsar-java", "spring-hashcode"},
-		{"redis-cluster", "redis-cluster"}, {"flink", "flink"}, {"cassandra", "cassandra"}, {"kinesis", "kinesis"},
+		{"flink", "flink"}, {"kinesis", "kinesis"},
 	} {
 		for _, n := range oldCounts {
 			for _, m := range []int{1, 2, 6, 7, 12, 16, 24, 96, 100} {
@@ -322,8 +322,7 @@ func TestExpectedBounds(t *testing.T) {
 		if !near(moved, again) {
 			rt.Fatalf("%s: %d to %d moves %v, back %v", c.Name, n, m, moved, again)
 		}
-		// Redis slots and Flink key groups divide unevenly, so they can move less than the
-		// optimum.
+		// Flink's key groups divide unevenly, so they can move less than the optimum.
 		if moved < change.Optimum()-0.13 || moved > 1 {
 			rt.Fatalf("%s: %d to %d moves %v, optimum %v", c.Name, n, m, moved, change.Optimum())
 		}

@@ -226,7 +226,7 @@ func TestSweepCounts(t *testing.T) {
 // TestSweepStops checks cancellation for modulo and range reductions.
 func TestSweepStops(t *testing.T) {
 	table := weighted(t, rand.New(rand.NewPCG(3, 5)), 100, func() int64 { return 1 })
-	for _, name := range []string{"java", "cassandra"} {
+	for _, name := range []string{"java", "kinesis"} {
 		c, err := Lookup(name)
 		if err != nil {
 			t.Fatal(err)

@@ -32,11 +32,10 @@ type goldenFile struct {
 }
 
 // A goldenRow holds the results for one key. Partitions are null if the key does not determine
-// them. Hash, Value (slot or token) and Values (key groups) are set if the library exposes them.
+// them. Hash and Values (key groups) are set if the library exposes them.
 type goldenRow struct {
 	KeyHex     string
 	Hash       *int64
-	Value      *int64
 	Values     []int
 	Partitions []*int
 	Refused    bool
@@ -99,17 +98,6 @@ func compareRow(t *testing.T, client *partition.Client, counts []int, key []byte
 	}
 	if row.Refused {
 		return
-	}
-	if client.Name == "cassandra" && len(key) == 0 {
-		// The Go driver returns 0 for the empty key. The preset follows the server, which uses the
-		// minimum token.
-		if *row.Value != 0 || int64(digest.Lo) != math.MinInt64 {
-			t.Errorf("empty key: driver %d, ours %d", *row.Value, int64(digest.Lo))
-		}
-		return
-	}
-	if want := row.Value; want != nil && int64(digest.Lo) != *want {
-		t.Errorf("key %x: got %d, want %d", key, int64(digest.Lo), *want)
 	}
 	if want, ours := row.Hash, hashAsExposed(client, key, digest); want != nil && ours != *want {
 		t.Errorf("key %x: hash %d, want %d", key, ours, *want)

@@ -182,7 +182,7 @@ func TestWorkers(t *testing.T) {
 		{"librdkafka", 12, 9, "crc32", 3},
 		{"sarama", 6, 4, "", 2},
 		{"sarama", 6, 4, "murmur2", 4},
-		{"ring", 12, 8, "murmur2", 8},
+		{"jump", 12, 8, "murmur2", 8},
 	} {
 		hash := ""
 		if row.hash != "" {

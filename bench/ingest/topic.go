@@ -260,7 +260,7 @@ func (t *Topic) IsObserved(client *partition.Client, partitions int) bool {
 // matches reports whether the client agrees with the detected producer on the sampled keys.
 // Without a detected producer, it compares with the observed partitions.
 func (t *Topic) matches(client *partition.Client) bool {
-	if client.NeedsLoads() || client.Allows(t.Partitions) != nil {
+	if client.Allows(t.Partitions) != nil {
 		return false
 	}
 	o := t.Observed

@@ -31,7 +31,7 @@ const (
 // VerdictInput holds the statistics that determine a verdict. They cover only records that are
 // placed by key.
 type VerdictInput struct {
-	Unit       string // "partition", "shard", "node" or "subtask"
+	Unit       string // "partition", "shard" or "subtask"
 	LoadUnit   string // "records" (the default) or "bytes"
 	Partitions int
 	Keys       int     // number of distinct keys

@@ -281,13 +281,13 @@ func TestEffects(t *testing.T) {
 		got.State.BytesMoved != 665_410 {
 		t.Errorf("without parameters: %+v", got)
 	}
-	if got := churner(t, users(t, 10), "redis-cluster", 3, "redis-cluster").Churn(6).Effects; got != nil {
+	if got := churner(t, users(t, 10), "kinesis", 3, "kinesis").Churn(6).Effects; got != nil {
 		t.Errorf("a system without topics: %+v", got)
 	}
 }
 
 func TestShrinkingWarns(t *testing.T) {
-	for name, want := range map[string]int{"java": 1, "pulsar-java": 1, "redis-cluster": 0} {
+	for name, want := range map[string]int{"java": 1, "pulsar-java": 1, "kinesis": 0} {
 		found := 0
 		for _, warning := range churner(t, users(t, 10), name, 12, name).Churn(6).Warnings {
 			if strings.Contains(warning, "cannot reduce a partition count") {
@@ -344,8 +344,8 @@ func TestSweep(t *testing.T) {
 
 // Row and column sums of the flow matrix must equal the partition loads before and after.
 func TestChurnConservesTotals(t *testing.T) {
-	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis", "cassandra",
-		"redis-cluster", "flink", "unmasked-murmur2"}
+	names := []string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis",
+		"flink", "unmasked-murmur2"}
 	encodings := []string{"raw", "json", "avro-string:1", "avro-string:2"}
 	rapid.Check(t, func(rt *rapid.T) {
 		source := rapid.SliceOfNDistinct(rapid.StringN(0, 12, -1), 1, 60, rapid.ID[string]).Draw(rt, "keys")

@@ -77,7 +77,7 @@ func TestHotKey(t *testing.T) {
 func TestSpreadAddsUp(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		name := rapid.SampledFrom([]string{"java", "librdkafka", "sarama", "kafka-go", "spring-hashcode", "kinesis",
-			"cassandra", "redis-cluster"}).Draw(rt, "client")
+			"flink", "jump"}).Draw(rt, "client")
 		n := rapid.IntRange(1, 40).Draw(rt, "partitions")
 		texts := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 0, 20), 1, 60,
 			func(b []byte) string { return string(b) }).Draw(rt, "keys")
@@ -234,7 +234,7 @@ func TestByBytes(t *testing.T) {
 	random := rand.New(rand.NewPCG(11, 1))
 	for _, keys := range []int{5, 300, 3000} {
 		bytes, records := weigh(t, random, keys)
-		for _, name := range []string{"java", "librdkafka", "cassandra", "kafka-go"} {
+		for _, name := range []string{"java", "librdkafka", "kinesis", "kafka-go"} {
 			byBytes := placement.NewSpreader(bytes, client(t, name), partition.Raw)
 			byRecords := placement.NewSpreader(records, client(t, name), partition.Raw)
 			plain := placement.NewSpreader(bytes, client(t, name), partition.Raw)

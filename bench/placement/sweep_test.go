@@ -34,7 +34,7 @@ func TestSpreaderSweep(t *testing.T) {
 	for name, records := range map[string][]int64{"even": records, "hot key": heavy,
 		"no records": make([]int64, len(records))} {
 		for _, c := range []string{"java", "librdkafka", "ruby-kafka", "sarama", "spring-hashcode", "kafka-go",
-			"cassandra", "flink"} {
+			"kinesis", "flink"} {
 			spreader := placement.NewSpreader(table(t, keys, records), client(t, c), partition.Raw)
 			list := append(counts(1, 150), 997, 12, 400) // includes a duplicate
 			swept, err := spreader.Sweep(context.Background(), list)

@@ -122,9 +122,6 @@ func New(source Source, d Demand) (_ *Planner, err error) {
 	switch client := source.Client; {
 	case client.System != "Kafka":
 		return nil, demandErrorf("client %s is for %s; plans support only Kafka", client.Name, client.System)
-	case client.NeedsLoads():
-		return nil, demandErrorf(
-			"%s needs the load of every key, which producers do not know; use a mapping such as ring", client.Name)
 	case d.PerTenant && !hasTenants(source.Keys):
 		return nil, errors.New("the keys have no tenants; add a tenant column")
 	case records == 0:

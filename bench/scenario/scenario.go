@@ -6,7 +6,6 @@ package scenario
 
 import (
 	"encoding/json"
-	"strings"
 
 	"github.com/invopop/jsonschema"
 
@@ -281,13 +280,5 @@ func (ClientName) JSONSchema() *jsonschema.Schema {
 	for _, c := range partition.Clients() {
 		names = append(names, c.Name)
 	}
-	var with []string
-	for _, m := range partition.CustomMappings() {
-		names = append(names, m.Name)
-		if m.Parameter != "" {
-			with = append(with, m.Name+":"+m.Pattern)
-		}
-	}
-	custom := &jsonschema.Schema{Type: "string", Pattern: "^(" + strings.Join(with, "|") + ")$"}
-	return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{config.EnumSchema(names), custom}}
+	return config.EnumSchema(append(names, partition.Jump().Name))
 }

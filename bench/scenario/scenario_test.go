@@ -96,7 +96,6 @@ func TestScenarioErrors(t *testing.T) {
 		{"producers: 5", "sizes: fixed", `fixed`, "workload.sizes"},
 		{"producers: 5", "sizes: {fixed: many}", `many`, "workload.sizes.fixed"},
 		{"client: java", "client: jova", `jova`, "topic.client"},
-		{"client: java", "client: ring:x", `ring:x`, "topic.client"},
 		{"client: java", "keyEncoding: utf9", `utf9`, "topic.keyEncoding"},
 		{"partitions: [12],", "partitions: [12, 0],", `0],`, "topic.partitions[1]"},
 		{"partitions: [12],", "partitions: [],", `partitions`, "topic.partitions"},

@@ -47,26 +47,8 @@ type StreamInfo struct {
 }
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
-// Load-aware clients receive the mean key rates.
 func (s StreamInfo) ClientBuilder() partition.Builder {
-	plain := partition.NewMapping(s.Client, s.Unkeyed)
-	if !s.Client.NeedsLoads() || s.Rates == nil {
-		return plain
-	}
-	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		if keys != s.Keys { // Rates does not cover keys derived by another strategy, such as salted keys.
-			return plain(keys, partitions)
-		}
-		loads := make([]int64, keys.Len())
-		for i, rate := range s.Rates.Mean() {
-			loads[i] = int64(rate*1e6 + 0.5)
-		}
-		weighed, err := keys.WithRecords(loads)
-		if err != nil {
-			return nil, err
-		}
-		return plain(weighed, partitions)
-	}
+	return partition.NewMapping(s.Client, s.Unkeyed)
 }
 
 // KeyHash uses the client's own partitioner.

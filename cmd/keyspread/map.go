@@ -35,7 +35,6 @@ type mapOptions struct {
 	partitions                  []int
 	encodings                   []partition.KeyEncoding
 	onlyDifferent, list, detect bool
-	shards                      string
 }
 
 func defineMap(r *runner) action {
@@ -46,12 +45,11 @@ func defineMap(r *runner) action {
 	r.boolFlag(&o.onlyDifferent, "only-different", "show only keys on which the clients disagree")
 	r.boolFlag(&o.list, "clients", "list the client presets")
 	r.boolFlag(&o.detect, "detect", "detect the client, key encoding and partition count")
-	bind(r, &o.shards, nonEmpty, "kinesis-shards FILE", "output of aws kinesis list-shards, for --client kinesis")
 	r.inputFlags()
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		switch err := r.conflict("detect", "clients", "kinesis-shards", "only-different"); {
+		switch err := r.conflict("detect", "clients", "only-different"); {
 		case err != nil:
 			return nil, err
 		case o.list:
@@ -68,10 +66,7 @@ func listClients(r *runner, clients []*partition.Client) (*reports.Document, err
 		return nil, usagef("--clients lists presets and takes no argument; to select clients, use --client")
 	}
 	if clients == nil {
-		clients = partition.Clients()
-		for _, m := range partition.CustomMappings() {
-			clients = append(clients, m.Client())
-		}
+		clients = append(partition.Clients(), partition.Jump())
 	}
 	return views.Clients(clients), nil
 }
@@ -142,40 +137,12 @@ func newMapper(r *runner, o mapOptions) (m *placement.Mapper, err error) {
 		r.notef("assuming --client %s; other clients can choose other partitions", defaultClient)
 	}
 	m.Clients, err = r.supportedClients(topic.Clients, func(c *partition.Client) error {
-		if c.NeedsLoads() {
-			return fmt.Errorf("%s needs the load of every key; use spread or churn", c.Name)
-		}
 		return c.Allows(slices.Max(m.Partitions))
 	})
-	if err == nil && o.shards != "" {
-		err = useKinesisShards(r, m, o.shards)
-	}
 	for i, client := range m.Clients {
 		m.Clients[i] = client.ForEncoding(m.Encoding)
 	}
 	return m, err
-}
-
-// useKinesisShards replaces the evenly split shards of the kinesis preset with a stream's real ones.
-func useKinesisShards(r *runner, m *placement.Mapper, path string) error {
-	i := slices.IndexFunc(m.Clients, func(c *partition.Client) bool { return c.Name == "kinesis" })
-	if i < 0 || path == "-" {
-		return usagef("--kinesis-shards needs a file name and --client kinesis")
-	}
-	file, name, err := r.open(path)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	client, shards, err := partition.KinesisShards(file)
-	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	if !slices.Equal(m.Partitions, []int{shards}) {
-		return usagef("%s lists %d open shards; use -p %[2]d", name, shards)
-	}
-	m.Clients[i] = client
-	return nil
 }
 
 // eachKey yields the text and bytes of each argument or, without arguments, of each input line.

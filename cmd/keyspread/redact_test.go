@@ -86,14 +86,14 @@ assert: ["imbalance <= 1"]`,
 	}
 	unredacted := map[string]int{}
 	for _, line := range []string{
-		"map -c java,redis-cluster -p 12", "map -c java -p 12", "map -c java,pulsar -p 3,12 --only-different",
+		"map -c java,kinesis -p 12", "map -c java -p 12", "map -c java,pulsar -p 3,12 --only-different",
 		"map -c java -p 12 --key-encoding int64",
 		"map -c java -p 12 --key-encoding int64 --skip-bad 3",
 		"map -c java -p 12 --key-encoding json",
 		"map -c java -p 12 sEcret-alice list.csv", "map -c java -p 12 --key-encoding int32 sEcret-alice",
 		"map --detect pairs.csv", "map --detect list.csv", "map --detect width.csv", "map --detect kcat.json",
 		"spread list.csv -p 3,12",
-		"spread list.csv -p 3 -c java,redis-cluster,pulsar",
+		"spread list.csv -p 3 -c java,kinesis,pulsar",
 		"spread list.csv -p 1..300",
 		"spread list.csv --key-encoding int64",
 		"spread bad.csv",

@@ -170,10 +170,6 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 	if err != nil {
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}
-	if c.NeedsLoads() {
-		return nil, nil, fmt.Errorf("plan: %s needs the loads of all keys, which plans do not store: "+
-			"use another partitioner, such as ring", c.Name)
-	}
 	if err := c.Allows(p.Partitions); err != nil {
 		return nil, nil, fmt.Errorf("plan: %w", err)
 	}

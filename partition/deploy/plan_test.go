@@ -96,8 +96,6 @@ func TestPlanErrors(t *testing.T) {
 		"invalid character 'x' after top-level value":                  `{"schema":"keyspread/plan/v1"} x`,
 		`plan: unknown client "jav"`:                                   planWith(`"client":"jav"`),
 		"client flink is for Flink":                                    planWith(`"client":"flink"`),
-		"bounded:1.25 needs the loads of all keys":                     planWith(`"client":"bounded"`),
-		"ring:10000 has at most 104 partitions, not 200":               planWith(`"client":"ring:10000","partitions":200`),
 		`plan: unknown key encoding "int"`:                             planWith(`"keyEncoding":"int"`),
 		"partition count 0 is out of range":                            planWith(`"partitions":0`),
 		"salted[0]: 0 salts: want 1 to 65536":                          planWith(`"salted":[{"key":"a"}]`),
@@ -158,7 +156,7 @@ func FuzzLoad(f *testing.F) {
 
 // TestCustomMappings checks plans with consistent hashing, before and after adding a partition.
 func TestCustomMappings(t *testing.T) {
-	for _, name := range []string{"jump", "rendezvous:3/1", "ring:50", "maglev:211"} {
+	for _, name := range []string{"jump"} {
 		c := client(t, name)
 		plan, err := deploy.Load(strings.NewReader(fmt.Sprintf(`{"schema":"keyspread/plan/v1","client":%q,"partitions":12}`, name)))
 		if err != nil {

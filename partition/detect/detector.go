@@ -52,7 +52,7 @@ type Detector struct {
 // argument may be empty: the detector then tries all Kafka presets, the common encodings, or all
 // plausible counts.
 //
-// Custom mappings and clients that ignore keys are skipped. New panics if a count is invalid.
+// Custom partitioners and clients that ignore keys are skipped. New panics if a count is invalid.
 func New(clients []*partition.Client, encodings []partition.KeyEncoding, counts []int) *Detector {
 	for _, n := range counts {
 		if err := partition.CheckCount(n); err != nil {

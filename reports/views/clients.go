@@ -67,9 +67,6 @@ func clients(l *clientList) *reports.Document {
 		for _, note := range slices.Concat(c.Caveats, c.Notes) {
 			d.Explain("%s: %s", c.Name, note)
 		}
-		if m, ok := partition.CustomOf(c.Name); ok && m.Parameter != "" {
-			d.Explain("%s:PARAMETER takes %s.", m.Name, m.Parameter)
-		}
 	}
 	d.Explain("In the formulas, n is the partition count, u is the unsigned hash, and i is the signed hash.")
 	d.Note(`"run" presets are tested against the real client. "read" follows its source, "doc" its manual.`)

@@ -15,7 +15,7 @@ keys=$testdata/keys.csv
 counts=$here/counts.txt
 vectors=$testdata/vectors
 
-all=(java librdkafka kafkajs python go ruby redis flink spring pulsar-java)
+all=(java librdkafka kafkajs python go ruby flink spring pulsar-java)
 clients=("$@")
 [ $# -gt 0 ] || clients=("${all[@]}")
 
@@ -48,7 +48,6 @@ for client in "${clients[@]}"; do
 	python) python3 -c 'import ensurepip, venv' 2>/dev/null || lacks "python3 with venv: install the Debian package python3-venv" ;;
 	go) ;;
 	ruby) need ruby ruby ;;
-	redis) need redis-server redis-server && need python3 python3 ;;
 	*) fail "unknown client \"$client\"; choose from: ${all[*]}" ;;
 	esac
 done
@@ -105,7 +104,6 @@ ask() {
 		;;
 	go) (cd "$here/go" && GOWORK=off GOFLAGS=-mod=readonly go run . "$keys" "$counts") ;;
 	ruby) ruby "$here/ruby/generate.rb" "$keys" "$counts" ;;
-	redis) python3 "$here/redis/generate.py" "$keys" ;;
 	esac
 }
 

@@ -6,16 +6,12 @@ import (
 	_ "unsafe" // for linkname
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	_ "github.com/gocql/gocql"
 )
 
-// Both hashes are in internal packages, so they are accessed with go:linkname.
+// The hash is in an internal package, so it is accessed with go:linkname.
 
 //go:linkname pulsarHash github.com/apache/pulsar-client-go/pulsar/internal.JavaStringHash
 func pulsarHash(string) uint32
-
-//go:linkname cassandraToken github.com/gocql/gocql/internal/murmur.Murmur3H1
-func cassandraToken([]byte) int64
 
 // pulsarGo treats a null key as an empty string, as the client does.
 func pulsarGo(counts []int) preset {
@@ -31,12 +27,5 @@ func pulsarGo(counts []int) preset {
 		partition: func(key []byte, n int) int {
 			return route[n](&pulsar.ProducerMessage{Key: string(key)}, uint32(n))
 		},
-	}
-}
-
-func cassandra() preset {
-	return preset{
-		name: "cassandra", module: "github.com/gocql/gocql", algorithm: "murmur3 x64 128, first half, signed tail", unit: "token",
-		value: cassandraToken,
 	}
 }

@@ -21,9 +21,6 @@ type preset struct {
 	name, module, algorithm string
 	hash                    func(key []byte) int32 // nil if the library does not expose its hash
 	partition               func(key []byte, n int) int
-	// value replaces partition for clients that return a token.
-	value func(key []byte) int64
-	unit  string
 }
 
 func main() {
@@ -51,7 +48,7 @@ func main() {
 
 	out := bufio.NewWriter(os.Stdout)
 	for _, p := range presets(counts) {
-		fmt.Fprintf(out, "client\t%s\t%s\t%s\t%s\t%s\n", p.name, p.module, version(p.module), p.algorithm, p.unit)
+		fmt.Fprintf(out, "client\t%s\t%s\t%s\t%s\t\n", p.name, p.module, version(p.module), p.algorithm)
 		for _, key := range keys {
 			p.ask(out, key, counts)
 		}
@@ -64,7 +61,7 @@ func main() {
 func presets(counts []int) []preset {
 	all := append(saramaPresets(), kafkaGoPresets(counts)...)
 	all = append(all, franzPresets()...)
-	return append(all, pulsarGo(counts), cassandra())
+	return append(all, pulsarGo(counts))
 }
 
 // ask calls the partitioner repeatedly to reveal random or round-robin placement.
@@ -72,8 +69,6 @@ func (p preset) ask(out *bufio.Writer, key []byte, counts []int) {
 	name := "null"
 	if key != nil {
 		name = hex.EncodeToString(key)
-	} else if p.partition == nil {
-		return // these clients have no null key
 	}
 	for range repeats {
 		fmt.Fprintf(out, "row\t%s\t%s\t", p.name, name)
@@ -81,10 +76,6 @@ func (p preset) ask(out *bufio.Writer, key []byte, counts []int) {
 			fmt.Fprint(out, p.hash(key))
 		}
 		fmt.Fprint(out, "\t")
-		if p.value != nil {
-			fmt.Fprintf(out, "\t%d\n", p.value(key))
-			continue
-		}
 		for i, n := range counts {
 			if i > 0 {
 				fmt.Fprint(out, " ")

@@ -9,9 +9,8 @@
 //	row     preset  key      hash     partitions values
 //
 // The key is hexadecimal or "null". The hash is signed decimal or empty. Partitions are
-// space-separated in the order of COUNTS, "refused" if the client rejects the key, or empty if the
-// system has no partitions. Values are slots, tokens or key groups, either one per key or one per
-// count.
+// space-separated in the order of COUNTS, or "refused" if the client rejects the key. Values are
+// key groups, one per count.
 //
 // Each row is repeated 24 times. If the repetitions differ, the key does not determine the
 // partition, and its partitions are written as null.
@@ -55,7 +54,6 @@ type header struct {
 type row struct {
 	KeyHex     string  `json:"keyHex"`
 	Hash       *int32  `json:"hash,omitempty"`
-	Value      *int64  `json:"value,omitempty"`
 	Values     []int64 `json:"values,omitempty"`
 	Partitions []*int  `json:"partitions,omitempty"`
 	Refused    bool    `json:"refused,omitempty"`
@@ -279,11 +277,7 @@ func (c *client) encode(keys []string, counts []int) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("key %q: %w", key, err)
 		}
-		if len(values) == 1 {
-			r.Value = &values[0]
-		} else {
-			r.Values = values
-		}
+		r.Values = values
 		line, err := json.Marshal(r)
 		if err != nil {
 			return nil, err
