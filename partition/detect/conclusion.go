@@ -20,6 +20,11 @@ func (s *search) conclusion(det *Detection) string {
 	case SeveralWriters:
 		return describeWriters(det)
 	}
+	if len(s.writers) > 1 {
+		return fmt.Sprintf("Some keys match %s, and some match %s, but %d of %s are unexplained. "+
+			"More than two clients or partition counts may be involved.",
+			s.writers[0].label(), s.writers[1].label(), det.Unexplained, count(det.Pairs, "key-partition pair"))
+	}
 	w, name := det.Writers[0], s.writers[0].label()
 	if det.Finding == PartlyExplained {
 		return fmt.Sprintf("Only %d of %d keys match %s. No known client explains the rest.", w.Match, w.Keys, name)

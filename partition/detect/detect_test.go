@@ -205,7 +205,10 @@ func TestDetectMixes(t *testing.T) {
 func TestDetectThreeWriters(t *testing.T) {
 	w := share(50, raw(t, "sarama", 12), share(80, raw(t, "java", 12), raw(t, "librdkafka", 12)))
 	det := observe(t, []int{12}, nil, users(2000), w)
-	wantFinding(t, det, detect.SeveralWriters, "sarama/12 java/12 librdkafka/12")
+	wantFinding(t, det, detect.PartlyExplained, "sarama/12 java/12")
+	if det.Unexplained < 100 || !strings.Contains(det.Conclusion, "are unexplained") {
+		t.Errorf("%d unexplained pairs: %s", det.Unexplained, det.Conclusion)
+	}
 }
 
 // Two services write the same keys, so most keys are on two partitions.

@@ -188,7 +188,7 @@ type Detection struct {
 	// Scores lists up to 50 hypotheses, most likely first.
 	Scores []Score
 
-	// Writers lists up to three partitioners that together explain the sample.
+	// Writers lists up to two partitioners that explain all or part of the sample.
 	Writers []Writer
 
 	SplitKeyCount int        // keys seen on more than one partition
@@ -203,8 +203,8 @@ const (
 	NoMatch                        // no client explains the keys
 	Ambiguous                      // several clients fit equally well, or the sample is too small
 	OneWriter                      // one partitioner predicts at least 99% of the key-partition pairs
-	SeveralWriters                 // two or three partitioners together explain the sample
-	PartlyExplained                // one partitioner beats chance, but predicts under 99% of the pairs
+	SeveralWriters                 // two partitioners together predict at least 99% of the pairs
+	PartlyExplained                // one or two partitioners beat chance, but predict under 99% of the pairs
 )
 
 var findingNames = [...]string{"no keys", "no match", "ambiguous", "one writer", "several writers", "partly explained"}

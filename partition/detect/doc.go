@@ -8,5 +8,6 @@
 //
 // Each hypothesis (a client, key encoding and partition count) is tested against random placement.
 // An accepted one is called a writer, and it explains the key-partition pairs that it predicts.
-// The detector recognises up to three writers. Package bench/ingest reads samples from files.
+// The detector recognises up to two writers: two clients, or one client before and after partitions
+// were added. Package bench/ingest reads samples from files.
 package detect

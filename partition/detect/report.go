@@ -40,16 +40,17 @@ func (s *search) report() Detection {
 }
 
 func (s *search) finding(det *Detection) Finding {
+	explained := det.Unexplained*100 <= det.Pairs
 	switch {
 	case det.Keys == 0:
 		return NoKeys
-	case len(s.writers) > 1:
+	case len(s.writers) > 1 && explained:
 		return SeveralWriters
 	case len(s.writers) == 1 && len(s.writers[0].rivals) > 0:
 		return Ambiguous
-	case len(s.writers) == 1 && det.Unexplained*100 <= det.Pairs:
+	case len(s.writers) == 1 && explained:
 		return OneWriter
-	case len(s.writers) == 1:
+	case len(s.writers) > 0:
 		return PartlyExplained
 	case len(s.mappings) == 0: // all candidate clients ignore keys
 		return NoMatch
@@ -224,6 +225,10 @@ func (s *search) addWarnings(det *Detection) {
 	}
 	if det.Finding == OneWriter && det.Unexplained > 0 {
 		s.warn("The client does not explain %d of %s. They may come from another producer or an explicit partition.",
+			det.Unexplained, count(det.Pairs, "key-partition pair"))
+	}
+	if det.Finding == SeveralWriters && det.Unexplained > 0 {
+		s.warn("Neither client explains %d of %s. They may come from another producer or an explicit partition.",
 			det.Unexplained, count(det.Pairs, "key-partition pair"))
 	}
 	for i := range s.writers {

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	maxWriters = 3
+	maxWriters = 2
 
 	// minEffect is the smallest share of unexplained key-partition pairs that a client must
 	// predict, beyond chance, to be reported. A significance test alone gives false positives,
@@ -56,7 +56,7 @@ type writer struct {
 // A hypothesis is accepted if its Bonferroni-corrected p-value is at most [Alpha]/2 and it matches
 // a quarter of the key-partition pairs beyond chance. The other half of Alpha covers a retry with
 // other partition counts. Verdict takes the most likely accepted hypothesis, then repeats the
-// search on the unexplained pairs for up to two more writers.
+// search on the unexplained pairs for a second writer.
 //
 // If no encoding was specified and raw keys do not match, other encodings are tried. They must
 // explain 99% of the pairs.
@@ -139,7 +139,8 @@ func (s *search) findWriters() {
 		return
 	}
 	counts := s.given
-	for round := 0; round <= maxWriters && len(s.writers) < maxWriters; round++ {
+	// One more writer than is reported may be found, because it can replace one with the wrong partition count.
+	for round := 0; round <= maxWriters+1 && len(s.writers) <= maxWriters; round++ {
 		ranked, pairs := s.rank(cross(s.mappings, counts), round == 0)
 		if round == 0 {
 			s.first = ranked
@@ -155,6 +156,7 @@ func (s *search) findWriters() {
 		}
 		counts = s.all
 	}
+	s.writers = s.writers[:min(len(s.writers), maxWriters)]
 }
 
 // choose returns the most likely result that is significant and has a large enough effect.
