@@ -200,10 +200,6 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		}
 		return -1
 	})
-	if !in.profile.Timeline.Fixed {
-		in.profile.Timeline = p.Timeline
-	} else if err := in.profile.Timeline.Merge(p.Timeline); err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
-	}
+	in.profile.Timeline = p.Timeline
 	return nil
 }

@@ -92,9 +92,6 @@ func TestReadProfileBadLines(t *testing.T) {
 			t.Errorf("%q, keys alone: %v", row.text, err)
 		}
 	}
-	if _, _, err := ReadProfile(strings.NewReader("key,time\na,0\nb,2000-01-01\n"), "x", Options{Bucket: time.Second}); err == nil || !strings.Contains(err.Error(), "needs 946684801 buckets of 1s, but the limit is 1000000") {
-		t.Errorf("too many buckets: %v", err)
-	}
 	for _, text := range []string{"key,time,time\na,1,1\n", "partition,key,Partition\n1,a,1\n"} {
 		if _, _, err := ReadProfile(strings.NewReader(text), "x", Options{}); err == nil || !strings.Contains(err.Error(), "duplicate column") {
 			t.Errorf("%q: %v", text, err)

@@ -33,9 +33,6 @@ type Options struct {
 	// of the next record, such as an unclosed quote, cannot be skipped.
 	SkipBad int
 
-	// Bucket is the timeline's bucket width for [ReadProfile]. See [profile.NewTimeline].
-	Bucket time.Duration
-
 	// OnRow, if set, receives every row that has a time from [ReadProfile], in input order. Its key
 	// indexes are invalid if the resulting table is sampled.
 	OnRow func(profile.Row)
@@ -185,16 +182,12 @@ func isUTF16(start []byte) bool {
 //
 // Use the raw key encoding if the profile will be saved.
 func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary, error) {
-	timeline, err := profile.NewTimeline(o.Bucket)
-	if err != nil {
-		return nil, Summary{}, err
-	}
 	src := newSource(r, name, bufferSize)
 	in, f, err := begin(src, name, o, nil)
 	if err != nil {
 		return nil, Summary{}, err
 	}
-	in.profile = &profile.Profile{Timeline: timeline}
+	in.profile = &profile.Profile{Timeline: &profile.Timeline{}}
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
@@ -224,10 +217,6 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 // [ReadProfile]. Rows that are out of order are sorted, with a warning. Invalid input, or a row
 // without a time, causes a [*ReadError].
 func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, error) {
-	timeline, err := profile.NewTimeline(o.Bucket)
-	if err != nil {
-		return nil, Summary{}, err
-	}
 	src := newSource(r, name, bufferSize)
 	in, f, err := begin(src, name, o, nil)
 	if err != nil {
@@ -236,7 +225,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 	if f.loadsOnly {
 		return nil, in.summary(), noKeys(src.name, in.summary())
 	}
-	in.profile, in.trace = &profile.Profile{Timeline: timeline}, workload.NewTraceBuilder()
+	in.profile, in.trace = &profile.Profile{Timeline: &profile.Timeline{}}, workload.NewTraceBuilder()
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}

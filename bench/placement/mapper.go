@@ -48,13 +48,13 @@ type Mapper struct {
 type agreement struct{ same, total int64 }
 
 // Map returns the placements of an encoded key, ordered by client and then by partition count.
-// The name labels the placements. Differ reports whether any client disagrees with the first.
-func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement, differ bool) {
+// The name labels the placements.
+func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement) {
 	if m.agreements == nil {
 		m.agreements = make([]agreement, len(m.Clients)*len(m.Partitions))
 		m.unplaced = map[[2]string]int64{}
 	}
-	for i, client := range m.Clients {
+	for _, client := range m.Clients {
 		digest, rule := client.Digest(key)
 		reason := client.UnplacedReason(key)
 		if reason != "" && !client.IgnoresKey() {
@@ -70,17 +70,15 @@ func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement, differ
 				p.Hash = client.Raw(digest, n)
 			}
 			placements = append(placements, p)
-			same := i == 0 || p.String() == placements[j].String()
-			differ = differ || !same
 			if a := &m.agreements[len(placements)-1]; p.Partition != nil && placements[j].Partition != nil {
 				a.total++
-				if same {
+				if *p.Partition == *placements[j].Partition {
 					a.same++
 				}
 			}
 		}
 	}
-	return placements, differ
+	return placements
 }
 
 // Agreement returns sentences on how often each client matched the first client, and which option

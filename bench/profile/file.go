@@ -21,9 +21,6 @@ const profileVersion = 1
 // DefaultTopKeys is the default length of [File.TopKeys].
 const DefaultTopKeys = 100
 
-// MaxTopKeys is the maximum length of [File.TopKeys].
-const MaxTopKeys = 1_000_000
-
 const topTenants = 100
 
 // A File is the JSON form of a [Profile]: a readable summary and a compressed block with all keys.
@@ -114,8 +111,7 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 	return timeline, nil
 }
 
-// File returns the JSON form with the given number of top keys, up to [MaxTopKeys]. It fails
-// unless the keys are raw.
+// File returns the JSON form with the given number (0 or more) of top keys. It fails unless the keys are raw.
 func (p *Profile) File(topKeys int) (*File, error) {
 	f := &File{
 		Schema: Schema, Basis: "measured", Producer: p.Producer, Sampling: p.Keys.Sampling(),
@@ -124,10 +120,7 @@ func (p *Profile) File(topKeys int) (*File, error) {
 	for i := range f.Sources {
 		f.Sources[i].Name = validText(f.Sources[i].Name)
 	}
-	switch {
-	case topKeys < 0 || topKeys > MaxTopKeys:
-		return nil, fmt.Errorf("%d top keys: want 0 to %d", topKeys, MaxTopKeys)
-	case p.Encoding != partition.Raw:
+	if p.Encoding != partition.Raw {
 		return nil, fmt.Errorf("cannot save keys with key encoding %v; use %v", p.Encoding, partition.Raw)
 	}
 	if t := p.Timeline; t != nil {

@@ -3,7 +3,6 @@ package profile
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -11,6 +10,7 @@ import (
 
 // A Merger sums profiles. The order in which they are added affects only the order of the keys,
 // and which tenant is kept for a key that has several. Samples and the hot keys of buckets can also differ.
+// The zero value is an empty merger.
 type Merger struct {
 	// Limit is the memory for keys in bytes, or 0 for no limit. See [Counter.Shrink].
 	Limit int64
@@ -24,15 +24,6 @@ type Merger struct {
 	producers []Producer
 }
 
-// NewMerger returns an empty merger. See [NewTimeline] for the bucket width and errors.
-func NewMerger(bucket time.Duration) (*Merger, error) {
-	timeline, err := NewTimeline(bucket)
-	if err != nil {
-		return nil, err
-	}
-	return &Merger{totals: Totals{}, timeline: timeline}, nil
-}
-
 // Add adds a profile, which the caller must not modify afterwards. It fails if the key
 // encoding or bucket width is incompatible with earlier profiles, or if their scans overlap.
 // The merger is unusable after an error.
@@ -44,6 +35,7 @@ func (m *Merger) Add(p *Profile) error {
 	case m.counter == nil:
 		first := m.only
 		m.only, m.counter, m.encoding = nil, NewCounter(), first.Encoding
+		m.totals, m.timeline = Totals{}, &Timeline{}
 		if err := m.add(first); err != nil {
 			return err
 		}
@@ -113,15 +105,7 @@ func (m *Merger) checkScans() (warnings []string, _ error) {
 // Add. It fails if scans of one topic cover different periods for different partitions.
 func (m *Merger) Profile() (*Profile, []string, error) {
 	if m.only != nil {
-		p := m.only
-		if m.timeline.Fixed && p.Timeline != nil {
-			if err := m.timeline.Merge(p.Timeline); err != nil {
-				return nil, nil, err
-			}
-			copied := *p
-			copied.Timeline, p = m.timeline, &copied
-		}
-		return p, nil, nil
+		return m.only, nil, nil
 	}
 	warnings, err := m.checkScans()
 	if err != nil {

@@ -225,10 +225,7 @@ func sortedKeys(p *profile.Profile) []plainKey {
 
 func merged(t testing.TB, list ...*profile.Profile) *profile.Profile {
 	t.Helper()
-	m, err := profile.NewMerger(0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	var m profile.Merger
 	for _, p := range list {
 		if err := m.Add(p); err != nil {
 			t.Fatal(err)
@@ -291,14 +288,11 @@ func TestMergeErrors(t *testing.T) {
 }
 
 func TestMergeNeedsOneEncoding(t *testing.T) {
-	m, err := profile.NewMerger(0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	var m profile.Merger
 	if err := m.Add(profileOf(t, "a\nb\n", ingest.Options{})); err != nil {
 		t.Fatal(err)
 	}
-	err = m.Add(profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64}))
+	err := m.Add(profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64}))
 	if want := "key encoding int64, but earlier profiles have raw"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}

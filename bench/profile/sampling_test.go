@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"gotest.tools/v3/assert"
 
@@ -58,11 +57,9 @@ func jsonOf(t *testing.T, p *profile.Profile) string {
 	return string(text)
 }
 
-func mergeWithin(t *testing.T, bucket time.Duration, parts ...*profile.Profile) *profile.Profile {
+func mergeWithin(t *testing.T, parts ...*profile.Profile) *profile.Profile {
 	t.Helper()
-	m, err := profile.NewMerger(bucket)
-	assert.NilError(t, err)
-	m.Limit = smallMemory / 5
+	m := profile.Merger{Limit: smallMemory / 5}
 	for _, p := range parts {
 		assert.NilError(t, m.Add(p))
 	}
@@ -89,7 +86,7 @@ func TestSampling(t *testing.T) {
 		"time order":    sampled,
 		"sorted":        small(csvOf(slices.Sorted(slices.Values(lines)))),
 		"large profile": small(jsonOf(t, exact)),
-		"merged":        mergeWithin(t, 0, small(csvOf(lines[60_000:])), small(jsonOf(t, small(csvOf(lines[:60_000]))))),
+		"merged":        mergeWithin(t, small(csvOf(lines[60_000:])), small(jsonOf(t, small(csvOf(lines[:60_000]))))),
 	} {
 		t.Run(name, func(t *testing.T) {
 			assert.Assert(t, p.Keys.Len() < 10_000)
@@ -123,8 +120,8 @@ func TestSampling(t *testing.T) {
 	t.Run("merged without a sketch", func(t *testing.T) {
 		p := small(jsonOf(t, sampled))
 		p.Keys.Sampling().Sketch = nil
-		p = mergeWithin(t, time.Minute, p, sampled)
-		assert.Equal(t, lastHotKey(p).Records, int64(100))
+		p = mergeWithin(t, p, sampled)
+		assert.Equal(t, lastHotKey(p).Records, int64(50))
 		assert.Assert(t, p.Keys.Sampling().AtLeast)
 		assert.Equal(t, p.Keys.Distinct(), sampled.Keys.Distinct())
 	})

@@ -1,18 +1,15 @@
 package profile
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"time"
 )
 
-// Maximum number of buckets in a [Timeline] with an adaptive width, and with a fixed width.
-const (
-	MaxBuckets      = 2_000
-	MaxFixedBuckets = 1_000_000
-)
+// MaxBuckets is the usual limit on the buckets of a [Timeline]. The width is the smallest of 1s, 5s, 15s, 1m, 5m and
+// so on that keeps to it.
+const MaxBuckets = 2_000
 
 // A Timeline counts records and bytes in consecutive time buckets. Buckets are aligned to the Unix
 // epoch, so timelines can be merged. The zero value is empty and adapts its width.
@@ -21,7 +18,6 @@ type Timeline struct {
 	First   int64   // the first bucket starts at Unix time First*Width
 	Records []int64 // per bucket
 	Bytes   []int64 // per bucket
-	Fixed   bool    // the width does not adapt
 	Fine    bool    // allow up to 11,000 buckets from a width of 1m, so that a week keeps its minutes
 
 	hot []*hotTable // per bucket; may be shorter than Records
@@ -44,24 +40,8 @@ var (
 	MaxSecond = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC).Unix()
 )
 
-// ErrBucketWidth reports a fixed width that is not a multiple of the input's bucket width.
-var ErrBucketWidth = errors.New("choose a multiple")
-
-// NewTimeline returns an empty timeline. It fails unless width is a whole number of seconds. A
-// width of 0 adapts to the data: it is the smallest of 1s, 5s, 15s, 1m, 5m and so on that needs at
-// most [MaxBuckets].
-func NewTimeline(width time.Duration) (*Timeline, error) {
-	if width == 0 {
-		return &Timeline{}, nil
-	}
-	if limit := seconds(widths[len(widths)-1]); width < time.Second || width%time.Second != 0 || width > limit {
-		return nil, fmt.Errorf("a bucket of %v: want whole seconds, from 1s to %v", width, limit)
-	}
-	return &Timeline{Width: int64(width / time.Second), Fixed: true}, nil
-}
-
 // Add counts records at a Unix time between [MinSecond] and [MaxSecond], in any order. It fails if
-// a fixed width would need too many buckets. The caller must keep the totals within int64.
+// Width was set to a value that cannot be widened. The caller must keep the totals within int64.
 func (t *Timeline) Add(second, records, bytes int64) error {
 	return t.AddKey(second, -1, records, bytes)
 }
@@ -91,14 +71,10 @@ func (t *Timeline) cover(from, to int64) error {
 	}
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
 	fits := func(w int64) bool { return need(w) <= MaxBuckets || t.Fine && w >= 60 && need(w) <= maxHotBuckets }
-	switch {
-	case t.Fixed && need(t.Width) > MaxFixedBuckets:
-		return fmt.Errorf("%s to %s needs %d buckets of %v, but the limit is %d; use wider buckets",
-			timeText(from), timeText(to), need(t.Width), seconds(t.Width), MaxFixedBuckets)
-	case !t.Fixed && !fits(t.Width):
+	if !fits(t.Width) {
 		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && fits(w) })
 		if at < 0 {
-			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s: set a bucket width",
+			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s",
 				seconds(t.Width), MaxBuckets, timeText(from), timeText(to))
 		}
 		t.widen(widths[at])
@@ -158,15 +134,9 @@ func (t *Timeline) Merge(other *Timeline) error {
 	if t.Width == 0 {
 		t.Width = other.Width
 	}
-	width := t.Width
-	if t.Fixed {
-		if width%other.Width != 0 {
-			return fmt.Errorf("buckets of %v do not fit into buckets of %v: %w", seconds(other.Width), seconds(width),
-				ErrBucketWidth)
-		}
-	} else if width = commonWidth(t.Width, other.Width); width == 0 {
-		return fmt.Errorf("buckets of %v and of %v are incompatible: set a bucket width", seconds(t.Width),
-			seconds(other.Width))
+	width := max(t.Width, other.Width)
+	if width%t.Width != 0 || width%other.Width != 0 {
+		return fmt.Errorf("buckets of %v and of %v are incompatible", seconds(t.Width), seconds(other.Width))
 	}
 	t.widen(width)
 	from := other.First * other.Width
@@ -182,19 +152,6 @@ func (t *Timeline) Merge(other *Timeline) error {
 	return nil
 }
 
-// commonWidth returns a bucket width that is a multiple of a and b, or 0 if it finds none.
-func commonWidth(a, b int64) int64 {
-	a, b = max(a, b), min(a, b)
-	if a%b == 0 {
-		return a
-	}
-	at := slices.IndexFunc(widths, func(w int64) bool { return w%a == 0 && w%b == 0 })
-	if at < 0 {
-		return 0
-	}
-	return widths[at]
-}
-
 // Start returns the start time of bucket i.
 func (t *Timeline) Start(i int) time.Time {
 	return time.Unix((t.First+int64(i))*t.Width, 0).UTC()
@@ -205,8 +162,8 @@ func (t *Timeline) check(records, bytes int64) error {
 	switch {
 	case t.Width < 1 || t.Width > widths[len(widths)-1]:
 		return fmt.Errorf("bucketSeconds is %d: want 1 to %d", t.Width, widths[len(widths)-1])
-	case len(t.Records) == 0 || len(t.Records) > MaxFixedBuckets:
-		return fmt.Errorf("records has %d buckets: want 1 to %d", len(t.Records), MaxFixedBuckets)
+	case len(t.Records) == 0 || len(t.Records) > maxHotBuckets:
+		return fmt.Errorf("records has %d buckets: want 1 to %d", len(t.Records), maxHotBuckets)
 	case t.First*t.Width < MinSecond-t.Width || t.Start(len(t.Records)-1).Unix() > MaxSecond:
 		return fmt.Errorf("start is %s: all buckets must have four-digit years", timeText(t.First*t.Width))
 	}

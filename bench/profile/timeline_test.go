@@ -3,7 +3,6 @@ package profile
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -89,36 +88,10 @@ func TestTimeline(t *testing.T) {
 	})
 }
 
-func TestFixedTimeline(t *testing.T) {
-	line, err := NewTimeline(7 * time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, second := range []int64{-1, 0, 6, 7, 30_000} {
-		if err := line.Add(second, 1, 2); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if line.Width != 7 || line.First != -1 || len(line.Records) != 30_000/7+2 || line.Records[0] != 1 ||
-		line.Records[1] != 2 || line.Records[2] != 1 || line.Bytes[1] != 4 {
-		t.Errorf("buckets of %d from %d: %v…", line.Width, line.First, line.Records[:4])
-	}
-	if err := line.Add(7*MaxFixedBuckets, 1, 1); err == nil {
-		t.Error("Add exceeded the bucket limit without an error")
-	}
+func TestIncompatibleTimelines(t *testing.T) {
+	line := &Timeline{Width: 7, First: 1, Records: []int64{3}, Bytes: []int64{0}}
 	if err := line.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err == nil {
 		t.Error("Merge accepted 5s buckets into 7s buckets")
-	}
-	// One week is the smallest adaptive width that is a multiple of both 5s and 7s.
-	open := &Timeline{Width: 7, First: 1, Records: []int64{3}, Bytes: []int64{0}}
-	if err := open.Merge(&Timeline{Width: 5, Records: []int64{1}, Bytes: []int64{0}}); err != nil ||
-		open.Width != 7*86400 || open.Records[0] != 4 {
-		t.Errorf("%v, %+v", err, open)
-	}
-	for _, width := range []time.Duration{-time.Second, time.Millisecond, 1500 * time.Millisecond, 1e18} {
-		if _, err := NewTimeline(width); err == nil {
-			t.Errorf("buckets of %v", width)
-		}
 	}
 }
 

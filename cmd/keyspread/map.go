@@ -31,10 +31,10 @@ Examples:
 }
 
 type mapOptions struct {
-	clients                     []*partition.Client
-	partitions                  []int
-	encodings                   []partition.KeyEncoding
-	onlyDifferent, list, detect bool
+	clients      []*partition.Client
+	partitions   []int
+	encodings    []partition.KeyEncoding
+	list, detect bool
 }
 
 func defineMap(r *runner) action {
@@ -42,14 +42,13 @@ func defineMap(r *runner) action {
 	bind(r, &o.partitions, distinct(countList(partition.MaxPartitions)), "partitions,p N,...", partitionsUsage)
 	bind(r, &o.clients, parseClients, "client,c NAME,...|all", clientUsage)
 	bind(r, &o.encodings, listOf(r.parseEncoding), "key-encoding NAME", encodingUsage)
-	r.boolFlag(&o.onlyDifferent, "only-different", "show only keys on which the clients disagree")
 	r.boolFlag(&o.list, "clients", "list the client presets")
 	r.boolFlag(&o.detect, "detect", "detect the client, key encoding and partition count")
 	r.inputFlags()
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
-		switch err := r.conflict("detect", "clients", "only-different"); {
+		switch err := r.conflict("detect", "clients"); {
 		case err != nil:
 			return nil, err
 		case o.list:
@@ -101,8 +100,6 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	switch {
 	case len(o.encodings) > 1:
 		return nil, usagef("a list of key encodings needs --detect; give one encoding")
-	case o.onlyDifferent && len(o.clients) < 2:
-		return nil, usagef("--only-different needs two or more clients, for example --client java,librdkafka")
 	case r.isSet("key", "tenant", "columns") || r.input.Format != ingest.Auto && r.input.Format != ingest.Keys:
 		return nil, usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
 	}
@@ -115,8 +112,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 			if r.redactor != nil && key != nil && name != "" {
 				name = r.redactor.Name(m.Encoding.Text(key))
 			}
-			placements, differ := m.Map(name, key)
-			return o.onlyDifferent && !differ || yield(placements)
+			return yield(m.Map(name, key))
 		})
 		r.notes(m.Warnings())
 		if r.format == reports.CSV && err == nil { // The other formats include these notes.

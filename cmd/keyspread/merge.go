@@ -27,9 +27,6 @@ Examples:
 }
 
 func defineMerge(r *runner) action {
-	top := profile.DefaultTopKeys
-	bind(r, &top, intRange(0, profile.MaxTopKeys), "top N", "number of top keys to list in readable form")
-	bind(r, &r.input.Bucket, positiveDuration, "bucket TIME", "width of a time bucket (default: fits 2,000 buckets)")
 	r.inputFlags()
 	r.seedFlag()
 	r.format = reports.JSON
@@ -46,7 +43,7 @@ func defineMerge(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		file, err := merged.File(top)
+		file, err := merged.File(profile.DefaultTopKeys)
 		if err != nil {
 			return nil, err
 		}
@@ -59,11 +56,7 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 	if i := slices.Index(r.args, "-"); i >= 0 && slices.Contains(r.args[i+1:], "-") {
 		return nil, usagef("- is given twice, but standard input can be read only once")
 	}
-	merger, err := profile.NewMerger(r.input.Bucket)
-	if err != nil {
-		return nil, usagef("--bucket: %w", err)
-	}
-	merger.Limit = r.input.Memory.ForKeys()
+	merger := &profile.Merger{Limit: r.input.Memory.ForKeys()}
 	for _, path := range r.distinctArguments() {
 		p, err := readPart(r, path)
 		if err != nil {

@@ -86,7 +86,7 @@ assert: ["imbalance <= 1"]`,
 	}
 	unredacted := map[string]int{}
 	for _, line := range []string{
-		"map -c java,kinesis -p 12", "map -c java -p 12", "map -c java,pulsar -p 3,12 --only-different",
+		"map -c java,kinesis -p 12", "map -c java -p 12", "map -c java,pulsar -p 3,12",
 		"map -c java -p 12 --key-encoding int64",
 		"map -c java -p 12 --key-encoding int64 --skip-bad 3",
 		"map -c java -p 12 --key-encoding json",
