@@ -14,13 +14,12 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/murmur3"
 )
 
 // Each fuzz target compares a hash with an independent implementation: another library or a direct
-// transcription of the definition. To run one:
+// transcription of the definition. The comparison with sarama is in bench/peers. To run one:
 //
 //	go test ./partition -fuzz '^FuzzMurmur2$' -fuzztime 45s
 
@@ -79,14 +78,6 @@ func placer(t *testing.T, key []byte, n int) func(client string, want int) {
 	}
 }
 
-func saramaPartition(t *testing.T, p sarama.Partitioner, key []byte, n int) int {
-	got, err := p.Partition(&sarama.ProducerMessage{Key: sarama.ByteEncoder(key)}, int32(n))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return int(got)
-}
-
 func franzPartitioner(hasher kgo.PartitionerHasher) func(key []byte, n int) int {
 	p := kgo.StickyKeyPartitioner(hasher).ForTopic("t")
 	return func(key []byte, n int) int { return p.Partition(&kgo.Record{Key: key}, n) }
@@ -94,7 +85,6 @@ func franzPartitioner(hasher kgo.PartitionerHasher) func(key []byte, n int) int 
 
 func FuzzMurmur2(f *testing.F) {
 	franz := franzPartitioner(nil)
-	murmur2 := sarama.NewMurmur2Partitioner("t")
 	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		key = append([]byte{}, key...) // never null
@@ -114,8 +104,7 @@ func FuzzMurmur2(f *testing.F) {
 		for _, n := range []int{anyCount(n), 1, 2, 97, 1024, MaxPartitions} {
 			check := placer(t, key, n)
 			check("franz-go", franz(key, n))
-			check("sarama-murmur2", saramaPartition(t, murmur2, key, n))
-			for _, client := range []string{"java", "librdkafka-murmur2", "kafka-go-murmur2", "kafka-python", "aiokafka", "kafkajs"} {
+			for _, client := range []string{"java", "sarama-murmur2", "librdkafka-murmur2", "kafka-go-murmur2", "kafka-python", "aiokafka", "kafkajs"} {
 				check(client, franz(key, n))
 			}
 		}
@@ -129,10 +118,8 @@ func FuzzFNV1a(f *testing.F) {
 		return h.Sum32()
 	}
 	var (
-		hash          = sarama.NewHashPartitioner("t")
-		referenceHash = sarama.NewReferenceHashPartitioner("t")
-		compatible    = franzPartitioner(kgo.SaramaCompatHasher(standard))
-		misnamed      = franzPartitioner(kgo.SaramaHasher(standard))
+		compatible = franzPartitioner(kgo.SaramaCompatHasher(standard))
+		misnamed   = franzPartitioner(kgo.SaramaHasher(standard))
 	)
 	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
@@ -142,12 +129,11 @@ func FuzzFNV1a(f *testing.F) {
 		}
 		for _, n := range []int{anyCount(n), 3, 12, 97, 1024} {
 			check := placer(t, key, n)
-			absolute := saramaPartition(t, hash, key, n)
+			absolute := compatible(key, n)
 			check("sarama", absolute)
 			check("kafka-go-hash", absolute)
 			check("librdkafka-fnv1a", absolute)
-			check("sarama", compatible(key, n))
-			reference := saramaPartition(t, referenceHash, key, n)
+			reference := int(standard(key)&math.MaxInt32) % n
 			check("sarama-reference", reference)
 			check("kafka-go-reference", reference)
 			if math.MaxInt > math.MaxUint32 { // the preset describes 64-bit platforms
@@ -173,7 +159,6 @@ func bitwiseCRC32(key []byte) uint32 {
 }
 
 func FuzzCRC32(f *testing.F) {
-	consistent := sarama.NewConsistentCRCHashPartitioner("t")
 	addSeeds(f)
 	f.Fuzz(func(t *testing.T, key []byte, n uint32) {
 		key = append([]byte{}, key...)
@@ -184,7 +169,6 @@ func FuzzCRC32(f *testing.F) {
 		for _, n := range []int{anyCount(n), 7, 840} {
 			check := placer(t, key, n)
 			want := int(int64(hash) % int64(n))
-			check("sarama-crc32", saramaPartition(t, consistent, key, n))
 			for _, client := range []string{"sarama-crc32", "librdkafka-consistent", "kafka-go-crc32-consistent", "ruby-kafka"} {
 				check(client, want) // the hash of the empty key is 0
 			}
