@@ -440,7 +440,7 @@ func TestDamagedProfileDetection(t *testing.T) {
 		"another schema":         {`{"schema": "x", "a": 1}` + "\n", `schema "x" is not a keyspread schema`},
 		"the first line":         {cutLines(1), "a profile must start with {"},
 		"the first two":          {cutLines(2), "a profile must start with {"},
-		"the first nine":         {cutLines(9), "a profile must start with {"},
+		"the first eight":        {cutLines(8), "a profile must start with {"},
 		"cut off":                {good[:len(good)/2], "the JSON ends in the middle"},
 		"truncated, no schema":   {without(good, `"schema"`)[:1000], "the JSON ends in the middle"},
 		"a broken line":          {strings.Replace(good, `"basis":`, `"basis"`, 1), "not JSON"},
