@@ -226,20 +226,19 @@ strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-cho
 	}
 }
 
-// Custom mappings must preserve order. The bounded-load mapping must use key rates and beat a
-// plain ring.
-func TestCustomClients(t *testing.T) {
+// Jump consistent hashing must preserve order, and move few keys when partitions are added.
+func TestJumpClient(t *testing.T) {
 	const text = `
 name: custom
 workload: {duration: 30s, rate: 3000/s, users: {count: 3000, distribution: "zipf:0.6"}}
-topic: {partitions: [6], client: "%s"}
+topic: {partitions: [6], client: jump}
 consumers: {model: fifo, service: {rate: 5000/s}}
 strategies: [key-hash]
 %s
 `
-	run := func(client, changes string) *bench.Result {
+	run := func(changes string) *bench.Result {
 		t.Helper()
-		s, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, client, changes)), "custom.yaml", scenario.Options{})
+		s, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, changes)), "custom.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -249,15 +248,11 @@ strategies: [key-hash]
 		}
 		return results[0]
 	}
-	for _, client := range []string{"jump"} {
-		r := run(client, "")
-		if r.ReorderedRecords != 0 || r.OrderedKeyShare != 1 || r.FanOutMax != 1 {
-			t.Errorf("%s: %d records reordered, %v of the keys in order", client, r.ReorderedRecords, r.OrderedKeyShare)
-		}
-		grown := run(client, "changes: [{at: 15s, partitions: 8}]")
-		if moved := 1 - grown.OrderedKeyShare; moved < .05 || moved > .5 {
-			t.Errorf("%s: %v of the keys move from 6 to 8 partitions", client, moved)
-		}
+	if r := run(""); r.ReorderedRecords != 0 || r.OrderedKeyShare != 1 || r.FanOutMax != 1 {
+		t.Errorf("%d records reordered, %v of the keys in order", r.ReorderedRecords, r.OrderedKeyShare)
+	}
+	if moved := 1 - run("changes: [{at: 15s, partitions: 8}]").OrderedKeyShare; moved < .05 || moved > .5 {
+		t.Errorf("%v of the keys move from 6 to 8 partitions", moved)
 	}
 }
 

@@ -274,7 +274,7 @@ func (Migration) Names() []string {
 // Names implements config.Enum.
 func (ServiceDistribution) Names() []string { return []string{"constant", "exponential"} }
 
-// JSONSchema accepts client presets and custom mappings.
+// JSONSchema accepts client presets and jump.
 func (ClientName) JSONSchema() *jsonschema.Schema {
 	var names []string
 	for _, c := range partition.Clients() {
