@@ -59,8 +59,12 @@ func near(a, b float64) bool { return math.Abs(a-b) < 1e-12 }
 
 // TestChurnTheoryBruteForce checks Expected and CleanSplit by enumerating all residues.
 func TestChurnTheoryBruteForce(t *testing.T) {
-	for n := 1; n <= 60; n++ {
-		for m := 1; m <= 60; m++ {
+	largest := 60
+	if testing.Short() {
+		largest = 24
+	}
+	for n := 1; n <= largest; n++ {
+		for m := 1; m <= largest; m++ {
 			residues, moved := n*m, 0
 			feeders := make(map[int]map[int]bool)
 			for r := range residues {

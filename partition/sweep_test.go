@@ -132,7 +132,7 @@ func weighted(t testing.TB, random *rand.Rand, keys int, records func() int64) *
 func TestSweep(t *testing.T) {
 	largest := 3000
 	if testing.Short() {
-		largest = 200
+		largest = 100
 	}
 	random := rand.New(rand.NewPCG(3, 3))
 	for name, table := range map[string]*KeyTable{
@@ -142,7 +142,10 @@ func TestSweep(t *testing.T) {
 	} {
 		counts := upTo(largest)
 		if name == "many" {
-			counts = append(upTo(20), 997, 1000, 2999)
+			counts = []int{1, 7, 12, 997, 1000, 2999}
+			if !testing.Short() {
+				counts = append(upTo(20), 997, 1000, 2999)
+			}
 		}
 		swept := map[string]bool{} // test each distinct mapping once
 		for _, c := range Clients() {
@@ -153,7 +156,7 @@ func TestSweep(t *testing.T) {
 			swept[mapping] = true
 			counts := counts
 			if c.Reduction.Dividend == nil { // these reductions are slower
-				counts = upTo(300)
+				counts = upTo(min(largest, 300))
 			}
 			t.Run(name+"/"+c.Name, func(t *testing.T) { checkSweep(t, table, c, counts) })
 		}

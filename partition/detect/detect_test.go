@@ -272,9 +272,9 @@ func TestDetectWrongCount(t *testing.T) {
 
 // Producers that ignore keys or use a custom partitioner must match no client.
 func TestDetectNoMatch(t *testing.T) {
-	partitions := []int{6, 12, 16, 50, 97}
+	partitions, keys := []int{6, 12, 16, 50, 97}, 500
 	if testing.Short() {
-		partitions = []int{6}
+		partitions, keys = []int{6}, 200
 	}
 	random := rand.New(rand.NewPCG(3, 4))
 	writers := map[string]func(n int) writer{
@@ -289,7 +289,7 @@ func TestDetectNoMatch(t *testing.T) {
 	}
 	for name, w := range writers {
 		for _, n := range partitions {
-			for _, texts := range [][]string{users(500), uuids(500), decimals(500)} {
+			for _, texts := range [][]string{users(keys), uuids(keys), decimals(keys)} {
 				for _, counts := range [][]int{{n}, nil} {
 					det := observe(t, counts, nil, texts, w(n))
 					if det.Finding != detect.NoMatch || len(det.Writers) != 0 {
@@ -585,8 +585,12 @@ func TestDetectProbability(t *testing.T) {
 		Hash:      partition.Hash{Name: "none", Bits: 32, Sum: func([]byte) partition.Digest { return partition.Digest{} }},
 		Reduction: partition.Reduction{Name: "zero", Reduce: func(partition.Digest, int) int { return 0 }},
 	}
+	sizes := []int{1, 2, 7, 60, 400}
+	if testing.Short() {
+		sizes = sizes[:4]
+	}
 	for _, n := range []int{2, 3, 12, 97} {
-		for _, keys := range []int{1, 2, 7, 60, 400} {
+		for _, keys := range sizes {
 			for _, match := range []int{0, 1, keys / n, keys/n + 1, keys / 2, keys - 1, keys} {
 				d := detect.New([]*partition.Client{zero}, nil, []int{n})
 				for i, text := range users(keys) {

@@ -32,7 +32,11 @@ func TestExactFindsCountFromPartialSample(t *testing.T) {
 }
 
 func TestExactRejectsChance(t *testing.T) {
-	for keys := 1; keys <= 40; keys++ {
+	largest := 40
+	if testing.Short() {
+		largest = 12
+	}
+	for keys := 1; keys <= largest; keys++ {
 		d := detect.New(nil, nil, nil)
 		for i := range keys {
 			d.Add(fmt.Sprint(1000+i), false, i%6)
