@@ -40,12 +40,13 @@ migrations: [at-once, drain-first, new-topic]
 
 // Change costs must not depend on the number of workers or the batch size.
 func TestChangesAreDeterministic(t *testing.T) {
-	want := asJSON(t, run(t, read(t, changingScenario), bench.RunOptions{Workers: 1}))
-	if got := asJSON(t, run(t, read(t, changingScenario), bench.RunOptions{Workers: 8})); got != want {
+	text := sized(strings.NewReplacer("000/s", "00/s").Replace(changingScenario), changingScenario)
+	want := asJSON(t, run(t, read(t, text), bench.RunOptions{Workers: 1}))
+	if got := asJSON(t, run(t, read(t, text), bench.RunOptions{Workers: 8})); got != want {
 		t.Errorf("8 workers: %s", cmp.Diff(want, got))
 	}
 	for _, batch := range []int{1, 20000} {
-		s := read(t, changingScenario)
+		s := read(t, text)
 		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
@@ -61,7 +62,7 @@ func worstCost(r *bench.Result) (worst bench.ChangeCost) {
 	return worst
 }
 
-// Only the at-once migration may reorder records. The other migrations must delay records instead,
+// K12: only the at-once migration may reorder records. The others must delay records instead,
 // without changing the partition loads.
 func TestMigrationsOfKeys(t *testing.T) {
 	seeds := 20

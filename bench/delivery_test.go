@@ -1,6 +1,7 @@
 package bench_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -39,8 +40,10 @@ func TestBottlenecksAreNamed(t *testing.T) {
 
 // A migration of many hours must end, and must keep every key in order.
 func TestLongMigration(t *testing.T) {
-	r := run(t, read(t, healthy, "workload.duration=24h", "workload.rate=4/s", "topic.partitions=[100]",
-		"consumers={count: 50, service: {rate: 0.05/s}}", "changes=[{at: 12h, partitions: 200}]",
+	n := sized(5, 50) // consumers
+	r := run(t, read(t, healthy, "workload.duration=24h", fmt.Sprintf("workload.rate=%g/s", 0.08*float64(n)),
+		fmt.Sprintf("topic.partitions=[%d]", 2*n), fmt.Sprintf("consumers={count: %d, service: {rate: 0.05/s}}", n),
+		fmt.Sprintf("changes=[{at: 12h, partitions: %d}]", 4*n),
 		"migrations=[new-topic]", "kafka.consumer.max.poll.records=1"), bench.RunOptions{})[0]
 	assert.Equal(t, r.Highest("reorderedRecords"), 0.0)
 	assert.Assert(t, r.DrainSeconds < 3*24*3600, "%g s", r.DrainSeconds)

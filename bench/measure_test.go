@@ -30,13 +30,13 @@ func TestLoadIncludesSlowdowns(t *testing.T) {
 		"{at: 10s, consumer: 1, speed: 0.5, until: 30s}":         30 / (40 + 20*0.5),
 		"{at: 10s, consumer: 1, stop: true, until: 40s}":         30.0 / 30,
 		"{at: 10s, consumer: 1, stop: true, until: 50s}":         30.0 / 20,
-		"{at: 10s, consumer: 0, speed: 2}":                       30.0 / 60, // member 1 is the busiest
+		"{at: 10s, consumer: 0, speed: 2}":                       30.0 / 60, // consumer 1 is the busiest
 		"{at: 0s, consumer: 1, speed: 0.000001}":                 30 / 60e-6,
-		"{at: 30s, consumer: 1, stop: true, sessionTimeout: 0s}": 45.0 / 60, // member 0 takes over
+		"{at: 30s, consumer: 1, stop: true, sessionTimeout: 0s}": 45.0 / 60, // consumer 0 takes over
 	} {
 		for _, parallel := range []string{"false", "true"} {
 			if strings.Contains(change, "sessionTimeout") && parallel == "true" {
-				want = 30.0 / 60 // The partition's thread continues on another member.
+				want = 30.0 / 60 // The partition's thread continues on another consumer.
 			}
 			s := read(t, strings.Replace(slow, "CHANGE", change, 1), "consumers.parallelPartitions="+parallel)
 			results := run(t, s, bench.RunOptions{})
@@ -173,7 +173,7 @@ strategies: [key-hash]
 
 // Round-robin balances record counts, but variable sizes leave a small byte imbalance.
 func TestBytesImbalance(t *testing.T) {
-	r := run(t, read(t, small, "topic.partitions=[4]"), bench.RunOptions{})[5]
+	r := run(t, read(t, smallScenario, "topic.partitions=[4]", "consumers.model=fifo"), bench.RunOptions{})[5]
 	if r.Strategy != "round-robin" || *r.Imbalance > 1.002 || *r.BytesImbalance < 1.002 || *r.BytesImbalance > 1.05 {
 		t.Errorf("%s: imbalance %g, of bytes %g", r.Strategy, *r.Imbalance, *r.BytesImbalance)
 	}
@@ -275,11 +275,11 @@ func TestPeakUtilisation(t *testing.T) {
 		"steady": {read(t, steadyScenario), 0.5},
 		"noisy": {read(t, steadyScenario, "workload.duration=2h", "workload.rate=9/s", "topic.partitions=[1]",
 			"consumers.service.rate=10/s"), 0.9},
-		"bursts":      {read(t, steadyScenario, bursts), 2.5},
-		"bytes":       {read(t, steadyScenario, bursts, "consumers.service.rate=1MB/s"), 2.5},
-		"diurnal":     {read(t, steadyScenario, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
-		"slow member": {read(t, steadyScenario, slowed), 2},
-		"slow thread": {read(t, steadyScenario, slowed, "consumers.parallelPartitions=true"), 2},
+		"bursts":        {read(t, steadyScenario, bursts), 2.5},
+		"bytes":         {read(t, steadyScenario, bursts, "consumers.service.rate=1MB/s"), 2.5},
+		"diurnal":       {read(t, steadyScenario, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
+		"slow consumer": {read(t, steadyScenario, slowed), 2},
+		"slow thread":   {read(t, steadyScenario, slowed, "consumers.parallelPartitions=true"), 2},
 		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [utilisationMax <= 1]"),
 			(40 + 20.0/6) / 20},
 	} {

@@ -22,19 +22,22 @@ import (
 
 // quotas extends the small scenario with quotas. The first of 10 tenants sends half of the
 // traffic.
-var quotas = strings.NewReplacer(
-	"tenants: {count: 10}", `tenants: {count: 10, distribution: "hotset:10%,50%"}`, "strategies:\n", `strategies:
+func quotas() string {
+	return strings.NewReplacer(
+
+		"tenants: {count: 10}", `tenants: {count: 10, distribution: "hotset:10%,50%"}`, "strategies:\n", `strategies:
   - shared
   - shared: {quota: {rate: 1e9/s}}
-  - shared: {quota: {rate: 300/s, burst: 500ms}}
-  - shuffle-shard: {quota: {rate: 300/s, over: reject}}
-  - dedicated: {top: 1, quota: {rate: 200kB/s}}
-`).Replace(small)
+  - shared: {quota: {rate: `+sized("30", "300")+`/s, burst: 500ms}}
+  - shuffle-shard: {quota: {rate: `+sized("30", "300")+`/s, over: reject}}
+  - dedicated: {top: 1, quota: {rate: `+sized("20", "200")+`kB/s}}
+`).Replace(small())
+}
 
 // Every record must be admitted, rejected or held, and tenant counts must add up. A quota that no
 // tenant reaches must have no effect.
 func TestQuotasConserveRecords(t *testing.T) {
-	results := run(t, read(t, quotas), bench.RunOptions{})
+	results := run(t, read(t, quotas()), bench.RunOptions{})
 	variants := len(results) / 2 // results per partition count
 	free, unreached := results[0], results[1]
 	for i, r := range results {
@@ -74,9 +77,9 @@ func TestQuotasAreDeterministic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
-	want := asJSON(t, run(t, read(t, quotas), bench.RunOptions{Workers: 1}))
+	want := asJSON(t, run(t, read(t, quotas()), bench.RunOptions{Workers: 1}))
 	for _, batch := range []int{1, 7, 20000} {
-		s := read(t, quotas)
+		s := read(t, quotas())
 		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
@@ -121,8 +124,8 @@ func (r *spyingRouter) Route(b *partition.Batch, slots []int32) {
 	r.Router.Route(b, slots)
 }
 
-// Admitted records must be unchanged and in time order, and must conform to an independent token
-// bucket.
+// K8: admitted records must be unchanged and in time order, and must conform to an independent
+// token bucket.
 func TestQuotaIsEnforced(t *testing.T) {
 	const form = `
 name: quota
@@ -131,7 +134,8 @@ topic: {partitions: [3]}
 consumers: {service: {rate: 1000/s}}
 `
 	rapid.Check(t, func(t *rapid.T) {
-		s, err := scenario.Read(strings.NewReader(form), "quota.yaml", scenario.Options{})
+		s, err := scenario.Read(strings.NewReader(form), "quota.yaml",
+			scenario.Options{Set: []string{"workload.duration=" + sized("1s", "3s"), "consumers.model=" + sized("fifo", "kafka")}})
 		if err != nil {
 			t.Fatal(err)
 		}

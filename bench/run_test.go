@@ -16,8 +16,21 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
-// small is a short scenario that uses most features.
-const small = `
+// sized returns short in a -short run, and full otherwise.
+func sized[T any](short, full T) T {
+	if testing.Short() {
+		return short
+	}
+	return full
+}
+
+// small returns smallScenario. A -short run has a tenth of the traffic and capacity.
+func small() string {
+	return sized(strings.NewReplacer("0/s", "/s").Replace(smallScenario), smallScenario)
+}
+
+// smallScenario is a short scenario that uses most features.
+const smallScenario = `
 name: small
 workload:
   duration: 10s
@@ -65,15 +78,15 @@ func asJSON(t testing.TB, v any) string {
 // Results must not depend on the number of workers, the batch size or the other strategies in the
 // run.
 func TestRunIsDeterministic(t *testing.T) {
-	want := run(t, read(t, small), bench.RunOptions{Workers: 1, Runs: 2})
+	want := run(t, read(t, small()), bench.RunOptions{Workers: 1, Runs: 2})
 	for _, workers := range []int{2, 8} {
-		if got := run(t, read(t, small), bench.RunOptions{Workers: workers, Runs: 2}); asJSON(t, got) != asJSON(t, want) {
+		if got := run(t, read(t, small()), bench.RunOptions{Workers: workers, Runs: 2}); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("%d workers: %s", workers, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
 	}
-	want = run(t, read(t, small), bench.RunOptions{})
+	want = run(t, read(t, small()), bench.RunOptions{})
 	for _, batch := range []int{1, 20000} {
-		s := read(t, small)
+		s := read(t, small())
 		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
@@ -82,7 +95,7 @@ func TestRunIsDeterministic(t *testing.T) {
 		if row.Partitions != 6 {
 			continue
 		}
-		text := strings.Replace(small, "[4, 6]", "[6]", 1)
+		text := strings.Replace(small(), "[4, 6]", "[6]", 1)
 		alone := read(t, text)
 		kept := alone.Strategies[i%len(alone.Strategies)]
 		sc, err := scenario.ReadFile(strings.NewReader(text), "t.yaml")
@@ -102,7 +115,7 @@ func TestRunIsDeterministic(t *testing.T) {
 
 // Every record must be counted in exactly one partition.
 func TestRunConservesRecords(t *testing.T) {
-	for _, r := range run(t, read(t, small), bench.RunOptions{}) {
+	for _, r := range run(t, read(t, small()), bench.RunOptions{}) {
 		var loads, bytes int64
 		for _, l := range r.Load {
 			loads += l.Records
@@ -130,7 +143,7 @@ func TestRunConservesRecords(t *testing.T) {
 
 // Salting with one salt must equal key hashing.
 func TestOneSaltEqualsKeyHash(t *testing.T) {
-	s := read(t, strings.Replace(small, "salts: 3", "salts: 1", 1))
+	s := read(t, strings.Replace(small(), "salts: 3", "salts: 1", 1))
 	results := run(t, s, bench.RunOptions{})
 	plain, salted := results[0], results[1]
 	salted.Strategy, salted.Label, salted.Parameters, salted.HotKeys = plain.Strategy, plain.Label, plain.Parameters, nil
@@ -140,7 +153,7 @@ func TestOneSaltEqualsKeyHash(t *testing.T) {
 	}
 }
 
-// Computed by hand: twelve salts of user-8831 reach five of six partitions, and one partition gets
+// K4, K5, K7: computed by hand. Twelve salts of user-8831 reach five of six partitions, and one partition gets
 // four salts.
 func TestSaltsOfOneKey(t *testing.T) {
 	s := read(t, `
@@ -233,7 +246,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 				t.Fatal(err)
 			}
 			if rate := s.Workload.Rate; rate > 0 {
-				options.Set = []string{"workload.rate=" + (rate / 10).String()}
+				options.Set = []string{"workload.rate=" + sized(rate/100, rate/10).String()}
 				if s, err = parsed.Scenario(options); err != nil {
 					t.Fatal(err)
 				}
@@ -248,14 +261,14 @@ func TestEmbeddedScenarios(t *testing.T) {
 }
 
 func TestViolations(t *testing.T) {
-	s := read(t, small+`
+	s := read(t, smallScenario+`
 assert:
   - "imbalance <= 100"
   - "round-robin: imbalance <= 0.5"
   - "salted(above=500/s, salts=3): reorderedShare < 0"
   - "latencyP99Seconds <= 10h"
   - "two-choices: orderedKeyShare >= 200 %"
-`)
+`, "consumers.model=fifo")
 	results := run(t, s, bench.RunOptions{})
 	var got []string
 	for _, b := range bench.Violations(s, results) {
@@ -273,7 +286,7 @@ assert:
 
 // Each median must lie within its interval.
 func TestConfidenceIntervals(t *testing.T) {
-	s := read(t, strings.Replace(small, "[4, 6]", "[4]", 1), "consumers.model=fifo")
+	s := read(t, strings.Replace(small(), "[4, 6]", "[4]", 1), "consumers.model=fifo")
 	// With this many workers, the seeds run concurrently on any machine.
 	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5, Workers: 32})
 	for i, r := range several {
@@ -294,7 +307,7 @@ func TestConfidenceIntervals(t *testing.T) {
 func TestRunStops(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := bench.Run(ctx, read(t, small), bench.RunOptions{}); err != context.Canceled {
+	if _, err := bench.Run(ctx, read(t, small()), bench.RunOptions{}); err != context.Canceled {
 		t.Error(err)
 	}
 }

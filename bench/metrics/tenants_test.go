@@ -71,6 +71,7 @@ func TestTenantsMemory(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
+// K8, W-K5
 func TestJain(t *testing.T) {
 	for _, row := range []struct {
 		x    []float64

@@ -55,8 +55,8 @@ func texts(t testing.TB, n int, key func(i int) string) *partition.KeyTable {
 	return table(t, keys, records)
 }
 
-// The expected counts for user-0 to user-99999 come from an independent implementation of Kafka's
-// partitioner.
+// K12, W-K4: the expected counts for user-0 to user-99999 come from an independent implementation
+// of Kafka's partitioner.
 func TestChurnCounts(t *testing.T) {
 	keys := users(t, 100_000)
 	for _, row := range []struct{ n, m, moved int }{
