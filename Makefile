@@ -22,9 +22,8 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 
 # These tests are slow under the race detector and add no concurrency of their own.
 SEQUENTIAL = ^Test(Redacted|Expected|Review(Equals|Finds|Of|Simulates|Summary)|Shown|SavedResults|DetectionTakes|$\
-	(Scripts|Documentation|Help|NoControlCharacters|Sweep|BytesPerEntry|(RunIs|ChangesAre)Deterministic|$\
-	EmbeddedScenarios|QuotaIsEnforced|LongMigration|HotKeysPerWindow|PeakUtilisation|$\
-	BottlenecksAreNamed|BytesImbalance|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
+	(Scripts|Documentation|Help|NoControlCharacters|Sweep|BytesPerEntry|EmbeddedScenarios|HotKeysPerWindow|$\
+	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
 
 .PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
 	test-spark test-browser fidelity bench-scan bench-ci bench-check vectors golden lint

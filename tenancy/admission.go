@@ -1,7 +1,5 @@
 package tenancy
 
-import "fmt"
-
 // An Admission delays or rejects records to enforce tenant quotas. It must receive records in send
 // order, and is not safe for concurrent use.
 type Admission interface {
@@ -13,9 +11,8 @@ type Admission interface {
 
 // Quotas configures one token bucket per tenant. A zero [Quota] means unlimited.
 type Quotas struct {
-	Default   Quota           // applies to each tenant without an override
-	Overrides map[int32]Quota // by tenant index
-	Reject    bool            // reject excess records instead of delaying them
+	Default Quota // applies to each tenant
+	Reject  bool  // reject excess records instead of delaying them
 }
 
 // Admission returns an Admission whose buckets start full. It fails if a quota is out of range.
@@ -23,14 +20,6 @@ func (q Quotas) Admission() (Admission, error) {
 	if q.Default != (Quota{}) {
 		if err := q.Default.Check(); err != nil {
 			return nil, err
-		}
-	}
-	for tenant, own := range q.Overrides {
-		if own == (Quota{}) {
-			continue
-		}
-		if err := own.Check(); err != nil {
-			return nil, fmt.Errorf("tenant %d: %w", tenant, err)
 		}
 	}
 	return &buckets{Quotas: q, byTenant: map[int32]*Bucket{}}, nil
@@ -49,12 +38,8 @@ func (b *buckets) Admit(tenant int32, now, units int64) (at int64, ok bool) {
 	}
 	bucket, seen := b.byTenant[tenant]
 	if !seen {
-		quota, own := b.Overrides[tenant]
-		if !own {
-			quota = b.Default
-		}
-		if quota != (Quota{}) {
-			bucket = NewBucket(quota)
+		if b.Default != (Quota{}) {
+			bucket = NewBucket(b.Default)
 		}
 		b.byTenant[tenant] = bucket
 	}

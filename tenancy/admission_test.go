@@ -2,17 +2,17 @@ package tenancy
 
 import "testing"
 
-// TestQuotas covers the default quota, overrides and records without a tenant.
+// TestQuotas covers delay, rejection and records without a tenant.
 func TestQuotas(t *testing.T) {
-	q := Quotas{Default: Quota{10, 1}, Overrides: map[int32]Quota{1: {100, 1}, 2: {}}}
+	q := Quotas{Default: Quota{10, 1}}
 	for _, row := range []struct {
 		reject   bool
 		tenant   int32
 		at       int64 // admission time of the last accepted record
 		accepted int
 	}{
-		{false, 0, 200_000_000, 3}, {false, 1, 20_000_000, 3}, {false, 2, 0, 3}, {false, -1, 0, 3},
-		{true, 0, 0, 1}, {true, 1, 0, 1}, {true, 2, 0, 3}, {true, -1, 0, 3},
+		{false, 0, 200_000_000, 3}, {false, -1, 0, 3},
+		{true, 0, 0, 1}, {true, -1, 0, 3},
 	} {
 		q.Reject = row.reject
 		a, err := q.Admission()
@@ -30,7 +30,7 @@ func TestQuotas(t *testing.T) {
 			t.Errorf("%+v: %d accepted, the last at %d", row, accepted, last)
 		}
 	}
-	q.Overrides[3] = Quota{Rate: -1}
+	q.Default = Quota{Rate: -1}
 	if _, err := q.Admission(); err == nil {
 		t.Error("accepted a negative quota")
 	}

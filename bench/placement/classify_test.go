@@ -238,7 +238,7 @@ func TestSpreadsTestsFewCounts(t *testing.T) {
 				t.Errorf("%d counts, at %d: tested %v", n, r.Partitions, tested)
 			}
 			if tested &&
-				*r.PlacementTest != (placement.PlacementTest{Placements: 10000, Keys: 100, ExactKeys: 100, RandomSeed: 42}) {
+				*r.PlacementTest != (placement.PlacementTest{Placements: 10000, Keys: 100, ExactKeys: 100, Seed: 42}) {
 				t.Errorf("%+v", r.PlacementTest)
 			}
 		}

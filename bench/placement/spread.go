@@ -92,7 +92,7 @@ type PlacementTest struct {
 	Placements int    `json:"placements"` // number of random placements
 	Keys       int    `json:"keys"`       // number of keys placed
 	ExactKeys  int    `json:"exactKeys"`  // largest keys, placed individually; the rest are approximated
-	RandomSeed uint64 `json:"randomSeed"`
+	Seed       uint64 `json:"seed"`
 }
 
 // An Occupancy compares the number of keys per partition with uniform random placement.
@@ -377,7 +377,7 @@ func (s *Spreader) Test(r *Spread, seed uint64) {
 	}
 	r.PlacementTest = &PlacementTest{
 		Placements: metrics.Placements, Keys: s.weights.Keys(),
-		ExactKeys: min(s.weights.Keys(), metrics.PlacementKeys), RandomSeed: seed,
+		ExactKeys: min(s.weights.Keys(), metrics.PlacementKeys), Seed: seed,
 	}
 	r.Classify()
 }

@@ -114,12 +114,12 @@ func (c *Config) checkLayouts() error {
 	}
 	for i, t := range c.Layout {
 		if t.Partitions < 1 || t.Consumers < 0 || t.Consumers > maxMembers {
-			return configErrorf(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d members", t.Partitions,
+			return configErrorf(fmt.Sprintf("Layout[%d]", i), "invalid topic with %d partitions and %d consumers", t.Partitions,
 				t.Consumers)
 		}
 	}
 	if n := totalMembers(c.Layout, c.Members); n > maxMembers {
-		return configErrorf("Layout", "the topics have %d members in total; the limit is %d", n, maxMembers)
+		return configErrorf("Layout", "the topics have %d consumers in total; the limit is %d", n, maxMembers)
 	}
 	before, at := c.Layout, int64(0)
 	for i, g := range c.Resizes {
@@ -170,7 +170,7 @@ func (c *Config) checkChanges() error {
 			return configErrorf(field+".From", "%d ns must be from 0 to %d", s.From, int64(maxTime))
 		case s.To == 0 && !s.Rebalance:
 			return configErrorf(field+".To",
-				"member %d never restarts, so its partitions are never read; set an end time or enable rebalance", s.Member)
+				"consumer %d never restarts, so its partitions are never read; set an end time or enable rebalance", s.Member)
 		case s.To != 0 && s.To <= s.From || s.To > maxTime:
 			return configErrorf(field+".To", "%d ns must be after %d and at most %d", s.To, s.From, int64(maxTime))
 		case s.SessionTimeout < 0 || s.SessionTimeout > maxTime:
@@ -178,7 +178,7 @@ func (c *Config) checkChanges() error {
 		}
 		for _, other := range c.Stops[:i] {
 			if other.Member == s.Member && (other.To == 0 || s.From <= other.To) && (s.To == 0 || other.From <= s.To) {
-				return configErrorf(field, "member %d is already stopped at that time", s.Member)
+				return configErrorf(field, "consumer %d is already stopped at that time", s.Member)
 			}
 		}
 	}

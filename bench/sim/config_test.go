@@ -24,7 +24,7 @@ func TestConfigErrors(t *testing.T) {
 		{"Members: 0", func(c *Config) { c.Members = 0 }},
 		{"Layout: the layout has no partitions", func(c *Config) { c.Layout = nil }},
 		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Topic{}) }},
-		{"1048577 members in total", func(c *Config) {
+		{"1048577 consumers in total", func(c *Config) {
 			c.Members = 1
 			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Consumers: maxMembers / 2},
 				partition.Topic{Partitions: 1, Consumers: maxMembers / 2})

@@ -141,7 +141,7 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 		for n := range t.Partitions {
 			m := owned[from]
 			if m >= 0 && (int(m) < low || int(m) >= high || !p.present[m]) {
-				return configErrorf("Assignor", "slot %d is assigned to member %d, which is not in its group", from, m)
+				return configErrorf("Assignor", "slot %d is assigned to consumer %d, which is not in its group", from, m)
 			}
 			p.owner[start+n] = m
 			from++

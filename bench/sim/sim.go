@@ -108,7 +108,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 func (s *Sim) checkEnd() error {
 	for slot, m := range s.phases[len(s.phases)-1].owner {
 		if intervals := s.speeds[m]; intervals[len(intervals)-2].speed == 0 {
-			return configErrorf("Stops", "member %d never restarts but still owns slot %d", m, slot)
+			return configErrorf("Stops", "consumer %d never restarts but still owns slot %d", m, slot)
 		}
 	}
 	return nil
