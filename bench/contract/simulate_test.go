@@ -13,10 +13,10 @@ import (
 
 // growing adds partitions under load, which reorders records.
 const growing = `name: growing
-workload: {duration: 20s, rate: 6000/s, users: {count: 1000}}
+workload: {duration: 6s, rate: 6000/s, users: {count: 1000}}
 topic: {partitions: [4]}
 consumers: {count: 24, parallelPartitions: true, service: {rate: 475/s, distribution: exponential}}
-changes: [{at: 10s, partitions: 24}]
+changes: [{at: 3s, partitions: 24}]
 strategies: [key-hash, two-choices]
 `
 
@@ -65,7 +65,7 @@ func TestMaxReorderedShare(t *testing.T) {
 		t.Errorf("%s on %d partitions with %d keys, own keys %v", w.Label, w.Partitions, w.Keys, own.OwnKeys)
 	}
 	// Without a resize, nothing is reordered.
-	noGrowth := strings.Replace(growing, "changes: [{at: 10s, partitions: 24}]\n", "", 1)
+	noGrowth := strings.Replace(growing, "changes: [{at: 3s, partitions: 24}]\n", "", 1)
 	if s := simulated(t, c, noGrowth, keys, contract.Options{}); s.Worst.Highest("reorderedShare") != 0 {
 		t.Errorf("%v reordered though nothing changes", s.Worst.Highest("reorderedShare"))
 	}

@@ -104,6 +104,9 @@ func (m metric) measured(runs []figures) (s span, ok bool) {
 	return span{(values[(n-1)/2] + values[n/2]) / 2, values[0], values[n-1]}, true
 }
 
+// shortCases are the cases that are simulated with -short. The page needs all of them.
+var shortCases = []string{"steady", "hot-key", "join-cooperative", "crash", "growth"}
+
 func TestAccuracy(t *testing.T) {
 	cases, measurements := readCases(t), readMeasurements(t)
 	var table, descriptions, causes strings.Builder
@@ -114,6 +117,10 @@ func TestAccuracy(t *testing.T) {
 		delete(measurements, c.Name)
 		if recorded.Digest != c.digest(t) {
 			t.Errorf("%s is new or has changed; run make fidelity CASES='^%[1]s$'", c.Name)
+			continue
+		}
+		if testing.Short() && !slices.Contains(shortCases, c.Name) {
+			unseen = slices.DeleteFunc(unseen, func(k miss) bool { return k.name == c.Name })
 			continue
 		}
 		results, err := bench.Run(t.Context(), c.Scenario, bench.RunOptions{SkipVictims: true})
@@ -156,6 +163,10 @@ func TestAccuracy(t *testing.T) {
 	for name := range measurements {
 		t.Errorf("%s has no scenario; remove it from %s", name, measuredFile)
 	}
+	assert.Assert(t, total > 0, "no figure was compared")
+	if testing.Short() {
+		return
+	}
 	if verdicts[missed] == 0 {
 		causes.WriteString("There are none.\n")
 	}
@@ -195,7 +206,7 @@ only against the range. Figures that are always zero on both sides are neither s
 
 ` + "`make fidelity`" + ` measures all cases in about 25 minutes and writes this page.
 It needs JDK 17, Maven and an idle machine.
-` + "`make test`" + ` compares the simulator with the [recorded runs](testdata/measured.json).
+` + "`make test-long`" + ` compares the simulator with the [recorded runs](testdata/measured.json).
 
 The model has two parameters that are not Kafka settings:
 a transport delay of 2 ms, and its variation of 1 ms. They are the same in all cases.

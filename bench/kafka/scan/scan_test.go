@@ -345,6 +345,9 @@ func TestClusterLost(t *testing.T) {
 
 // Only the lower bound is checked, which a slow machine cannot break.
 func TestMaxRate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	c, _ := startFake(t)
 	topic := c.topic(t, 1)
 	topic.write(2000, record(0, "a", 1000))

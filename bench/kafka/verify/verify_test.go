@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -96,6 +97,10 @@ func (f fake) measure(t *testing.T, c *verify.Comparison) *bench.Result {
 }
 
 func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
+	t.Parallel()
+	// The cases mostly wait, so they all run at once. t.Parallel would allow only one per core.
+	var cases sync.WaitGroup
+	defer cases.Wait()
 	for name, set := range map[string][]string{
 		"range":       nil,
 		"cooperative": {"consumers.assignor=cooperative-sticky"},
@@ -104,8 +109,7 @@ func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
 		"second topic": {"strategies=[isolated: {top: 1, topic: hot, partitions: 2, consumers: 1}]"},
 		"scaling":      {"changes=[{at: 150ms, consumers: 3}, {at: 400ms, consumers: 1}]"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		run := func(t *testing.T) {
 			c := prepare(t, short, set...)
 			var r *bench.Result
 			if name == "KIP-848" { // The in-process cluster takes the broker's settings from the scenario.
@@ -118,11 +122,15 @@ func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
 			assert.DeepEqual(t, r.Load, c.Simulated.Load)
 			assert.Equal(t, *r.LostRecords+*r.DuplicateRecords+int(r.ReorderedRecords), 0)
 			assert.Assert(t, *r.CommittedLagMax > 0 && *r.LatencyP50Seconds > 0)
-		})
+		}
+		cases.Go(func() { t.Run(name, run) })
 	}
 }
 
 func TestCrashRepeatsUncommittedRecords(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	t.Parallel()
 	f := startFake(t)
 	c := prepare(t, short, "workload.duration=2s", "kafka.consumer={auto.commit.interval.ms: 4000, "+
@@ -133,6 +141,9 @@ func TestCrashRepeatsUncommittedRecords(t *testing.T) {
 }
 
 func TestAddedPartitions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	for reset, loses := range map[string]bool{"latest": true, "earliest": false} {
 		t.Run(reset, func(t *testing.T) {
 			t.Parallel()
@@ -173,7 +184,7 @@ func TestExistingTopicIsNotDeleted(t *testing.T) {
 
 func TestRemainingTopicIsNamed(t *testing.T) {
 	t.Parallel()
-	f, c := startFake(t), prepare(t, short)
+	f, c := startFake(t), prepare(t, short, "workload.duration=200ms")
 	f.ControlKey(int16(kmsg.DeleteTopics), func(request kmsg.Request) (kmsg.Response, error, bool) {
 		f.KeepControl()
 		response := request.ResponseKind().(*kmsg.DeleteTopicsResponse)
@@ -221,6 +232,9 @@ func TestSkipsUnexpectedEviction(t *testing.T) {
 }
 
 func TestWarnsOfSlowBroker(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	t.Parallel()
 	f := startFake(t)
 	f.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
@@ -238,7 +252,7 @@ func TestWarnsOfSlowBroker(t *testing.T) {
 
 func TestProducePlacesKeysLikeTheClient(t *testing.T) {
 	t.Parallel()
-	f, s := startFake(t), read(t, short)
+	f, s := startFake(t), read(t, short, "workload.duration=100ms", "workload.rate=3000/s")
 	w, err := verify.NewWorkload(t.Context(), s, s.Variants[0], 4)
 	assert.NilError(t, err)
 	assert.NilError(t, w.Check(t.Context(), *f.cluster, "orders"))
