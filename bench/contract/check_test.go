@@ -412,3 +412,54 @@ func TestTightening(t *testing.T) {
 		}
 	})
 }
+
+// A contract in bytes weighs keys by their size, and fails if the sample has no sizes.
+func TestByBytes(t *testing.T) {
+	keys := new(partition.KeyTable)
+	for i := range 21 {
+		bytes := int64(500)
+		if i == 0 {
+			bytes = 10_000
+		}
+		if _, err := keys.Add(fmt.Appendf(nil, "user-%d", i), 10, bytes, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const limits = "maxImbalance: 2\nmaxKeyShare: 20%"
+	if v := newContract(t, 4, limits).Check(keys, contract.Options{}); !v.Passed {
+		t.Errorf("by records: %+v", v.Rules)
+	}
+	c := newContract(t, 4, limits+"\nby: bytes")
+	sized, unsized := c.Check(keys, contract.Options{}), c.Check(numbered(t, 100), contract.Options{})
+	if r := result(t, sized, contract.RuleMaxKeyShare); *r.Observed != 0.5 {
+		t.Errorf("%+v", r)
+	}
+	for _, rule := range []string{contract.RuleMaxImbalance, contract.RuleMaxKeyShare} {
+		if r := result(t, sized, rule); r.Passed || r.Observed == nil {
+			t.Errorf("with sizes: %+v", r)
+		}
+		if r := result(t, unsized, rule); r.Passed || r.Observed != nil {
+			t.Errorf("without sizes: %+v", r)
+		}
+	}
+}
+
+// Only growth warns about auto.offset.reset, and limits that need keys are never skipped silently.
+func TestWarningsOfChange(t *testing.T) {
+	const lost = "Adding partitions can lose records"
+	limited := newContract(t, 12, "maxImbalance: 1.5\nmaxKeyShare: 20%")
+	for _, row := range []struct {
+		verdict *contract.Verdict
+		text    string
+		want    int
+	}{
+		{since(t, topics("orders", 12), topics("orders", 24)), lost, 1},
+		{since(t, topics("orders", 24), topics("orders", 24)), lost, 0},
+		{limited.Check(numbered(t, 100), contract.Options{Partitions: 24}), lost, 1},
+		{limited.Check(nil, contract.Options{}), "Not checked without keys: maxImbalance and maxKeyShare", 1},
+	} {
+		if got := strings.Count(strings.Join(row.verdict.Warnings, "\n"), row.text); got != row.want {
+			t.Errorf("%q appears %d times, want %d: %q", row.text, got, row.want, row.verdict.Warnings)
+		}
+	}
+}

@@ -54,6 +54,18 @@ func TestAgreesWithBenchstat(t *testing.T) {
 	})
 }
 
+// The slowdown of the first benchmark is 62%.
+func TestThreshold(t *testing.T) {
+	for threshold, slower := range map[float64]bool{0.1: true, 0.7: false} {
+		c, err := compare(captured(t, "base"), captured(t, "slow"), regression.Options{Threshold: threshold})
+		assert.NilError(t, err)
+		assert.Equal(t, c.Benchmarks[0].Time.Verdict == regression.Slower, slower)
+	}
+	c, err := compare(captured(t, "slow"), captured(t, "base"), regression.Options{Threshold: 0.1})
+	assert.NilError(t, err)
+	assert.Equal(t, c.Benchmarks[0].Time.Verdict, regression.Faster)
+}
+
 func TestErrors(t *testing.T) {
 	base, same := captured(t, "base"), captured(t, "same")
 	var got strings.Builder
