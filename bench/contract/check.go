@@ -24,7 +24,7 @@ const (
 	RuleMaxReorderedShare = "maxReorderedShare"
 	RuleCoPartitionedWith = "coPartitionedWith"
 	RuleDeadLetterOf      = "deadLetterOf"
-	RuleWorkers           = "workers"
+	RuleThreads           = "threads"
 	RuleOffsetAsVersion   = "offsetAsVersion"
 
 	// RuleChange has no YAML field. It applies whenever a baseline is given.
@@ -129,7 +129,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	if sampled {
 		k.evaluate(k.allowedClients)
 	}
-	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.workers, k.offsetAsVersion, k.changeRule,
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.threads, k.offsetAsVersion, k.changeRule,
 		k.scannedTopic)
 	if k.notInPlan {
 		k.warn("The Terraform plan has no topic of this name, so the contract does not apply to any of its changes. " +

@@ -70,8 +70,8 @@ type Contract struct {
 	CoPartitionedWith []string `json:"coPartitionedWith,omitempty" jsonschema:"uniqueItems=true,minLength=1"`
 	// DeadLetterOf names the topic whose failed records go to this one.
 	DeadLetterOf string `json:"deadLetterOf,omitempty" jsonschema:"minLength=1,example=orders"`
-	// Workers describes the thread pool inside each consumer.
-	Workers *Workers `json:"workers,omitempty"`
+	// Threads describes the thread pool inside each consumer.
+	Threads *ThreadPool `json:"threads,omitempty"`
 	// OffsetAsVersion is true if consumers use offsets as version numbers, so keys must never move.
 	OffsetAsVersion bool `json:"offsetAsVersion,omitempty"`
 	// Acknowledged lists intentional changes that would otherwise fail the comparison with a [Baseline].
@@ -113,7 +113,7 @@ func (c *Contract) other(topic string) (found *Contract) {
 
 // NeedsKeys reports whether all of the contract's rules need a key sample.
 func (c *Contract) NeedsKeys() bool {
-	return c.Scenario == "" && c.CoPartitionedWith == nil && c.DeadLetterOf == "" && c.Workers == nil && !c.OffsetAsVersion
+	return c.Scenario == "" && c.CoPartitionedWith == nil && c.DeadLetterOf == "" && c.Threads == nil && !c.OffsetAsVersion
 }
 
 // related returns the contracts of the dead-letter source and co-partitioned topics.

@@ -99,8 +99,8 @@ func unknownTopic(topic string) string {
 	return fmt.Sprintf("Topic %s has no contract in the given files.", topic)
 }
 
-// Workers describes a consumer's thread pool, which assigns records to threads by key hash.
-type Workers struct {
+// A ThreadPool is the threads of one consumer. It assigns records to threads by key hash.
+type ThreadPool struct {
 	Count int      `json:"count" jsonschema:"minimum=1,maximum=100000,example=8"`
 	Hash  HashName `json:"hash,omitempty"` // defaults to the hash of the topic's client
 }
@@ -128,57 +128,57 @@ func (HashName) Names() (names []string) {
 	return names
 }
 
-// workers fails if one hash selects both the partition and the worker and leaves workers idle.
-// Keys on partition p of P have hash ≡ p (mod P), so they reach only T/gcd(P, T) of T workers.
-func (k *checker) workers() *RuleResult {
-	w := k.Workers
+// threads fails if one hash selects both the partition and the thread and leaves threads idle.
+// Keys on partition p of P have hash ≡ p (mod P), so they reach only T/gcd(P, T) of T threads.
+func (k *checker) threads() *RuleResult {
+	w := k.Threads
 	if w == nil {
 		return nil
 	}
-	r := k.result(RuleWorkers, Threads)
+	r := k.result(RuleThreads, Threads)
 	own := k.client.ForEncoding(k.KeyEncoding)
 	by, reached := own, w.Count
 	if other := clientWithHash(string(w.Hash)); other != nil && other.Hash.Name != own.Hash.Name {
 		by = other
-	} else if !own.Custom && own.System == "Kafka" { // One hash selects both the partition and the worker.
+	} else if !own.Custom && own.System == "Kafka" { // One hash selects both the partition and the thread.
 		reached /= gcd(k.checked.Partitions, w.Count)
 	}
 	if by.IgnoresKey() {
 		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf(
-			"Client %s does not hash keys. Name the workers' hash, as in {count: %d, hash: murmur2}.", by.Name, w.Count)
+			"Client %s does not hash keys. Name the threads' hash, as in {count: %d, hash: murmur2}.", by.Name, w.Count)
 		return r
 	}
 	r.Limit, r.Observed, r.Passed = new(float64(w.Count)), new(float64(reached)), reached == w.Count
-	workers, partitions := units.Plural(w.Count, "worker"), units.Plural(k.checked.Partitions, k.client.Unit)
+	threads, partitions := units.Plural(w.Count, "thread"), units.Plural(k.checked.Partitions, k.client.Unit)
 	seen := ""
 	if k.sample.keys > 0 {
-		seen = fmt.Sprintf(" (%s in the sample)", count(k.busyWorkers(by)))
+		seen = fmt.Sprintf(" (%s in the sample)", count(k.busyThreads(by)))
 	}
 	if r.Passed {
-		r.Message = fmt.Sprintf("With %s and worker hash %s, each %s can use all %s%s.",
-			partitions, by.Hash.Name, k.client.Unit, workers, seen)
+		r.Message = fmt.Sprintf("With %s and thread hash %s, each %s can use all %s%s.",
+			partitions, by.Hash.Name, k.client.Unit, threads, seen)
 		return r
 	}
 	r.Message = fmt.Sprintf(
-		"Hash %s selects both %s and worker, so each of %s uses only %s of %s%s. Use another hash or %s workers.",
-		by.Hash.Name, k.client.Unit, partitions, count(reached), workers, seen, count(coprime(w.Count, k.checked.Partitions)))
+		"Hash %s selects both %s and thread, so each of %s uses only %s of %s%s. Use another hash or %s threads.",
+		by.Hash.Name, k.client.Unit, partitions, count(reached), threads, seen, count(coprime(w.Count, k.checked.Partitions)))
 	return r
 }
 
-// busyWorkers returns the largest number of workers that receive sampled keys from any one partition.
-func (k *checker) busyWorkers(by *partition.Client) (upper int) {
-	partitions, workers := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
+// busyThreads returns the largest number of threads that receive sampled keys from any one partition.
+func (k *checker) busyThreads(by *partition.Client) (upper int) {
+	partitions, threads := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
 	partition.NewDigests(k.keys, k.client.ForEncoding(k.KeyEncoding)).Place(partitions, k.checked.Partitions)
-	partition.NewDigests(k.keys, by).Place(workers, k.Workers.Count)
+	partition.NewDigests(k.keys, by).Place(threads, k.Threads.Count)
 	reached := map[partition.Placement]map[partition.Placement]bool{}
 	for i, p := range partitions {
-		if !p.Decided() || !workers[i].Decided() || k.keys.Records(i) == 0 {
+		if !p.Decided() || !threads[i].Decided() || k.keys.Records(i) == 0 {
 			continue
 		}
 		if reached[p] == nil {
 			reached[p] = map[partition.Placement]bool{}
 		}
-		reached[p][workers[i]] = true
+		reached[p][threads[i]] = true
 		upper = max(upper, len(reached[p]))
 	}
 	return upper

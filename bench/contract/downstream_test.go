@@ -18,7 +18,7 @@ scenario: growing-topic
 strategy: salted
 coPartitionedWith: [payments, refunds]
 deadLetterOf: checkout
-workers: {count: 8, hash: crc32}
+threads: {count: 8, hash: crc32}
 offsetAsVersion: true
 acknowledged:
 - {from: 12, to: 18, because: consumers are drained first}
@@ -29,7 +29,7 @@ func TestParseRules(t *testing.T) {
 	c := parse(t, everyRule)[0]
 	if c.MaxReorderedShare != 0.001 || c.Scenario != "growing-topic" || c.Strategy != "salted" ||
 		strings.Join(c.CoPartitionedWith, " ") != "payments refunds" ||
-		c.DeadLetterOf != "checkout" || c.Workers.Count != 8 || c.Workers.Hash != "crc32" || !c.OffsetAsVersion ||
+		c.DeadLetterOf != "checkout" || c.Threads.Count != 8 || c.Threads.Hash != "crc32" || !c.OffsetAsVersion ||
 		len(c.Acknowledged) != 2 || c.Acknowledged[0] != (contract.Acknowledgement{From: "12", To: "18",
 		Because: "consumers are drained first"}) {
 		t.Errorf("parsed as %+v", c)
@@ -45,11 +45,11 @@ func TestParseRules(t *testing.T) {
 		start+"coPartitionedWith: [t]",
 		start+"deadLetterOf: t",
 		start+"deadLetterOf: [a]",
-		start+"workers: 8",
-		start+"workers: {hash: murmur2}",
-		start+"workers: {count: 0}",
-		start+"workers: {count: 8, hash: murmur3}",
-		start+"workers: {threads: 8}",
+		start+"threads: 8",
+		start+"threads: {hash: murmur2}",
+		start+"threads: {count: 0}",
+		start+"threads: {count: 8, hash: murmur3}",
+		start+"threads: {size: 8}",
 		start+"offsetAsVersion: 'true'",
 		start+"acknowledged: yes",
 		start+"acknowledged: {from: 12, to: 18}",
@@ -162,12 +162,12 @@ func TestOffsetAsVersion(t *testing.T) {
 	}
 }
 
-// The predicted number of busy workers must match the number that real keys reach.
-func TestWorkers(t *testing.T) {
+// The predicted number of busy threads must match the number that real keys reach.
+func TestThreads(t *testing.T) {
 	keys := numbered(t, 50000)
 	for _, row := range []struct {
 		client              string
-		partitions, workers int
+		partitions, threads int
 		hash                string
 		reached             int
 	}{
@@ -188,21 +188,21 @@ func TestWorkers(t *testing.T) {
 		if row.hash != "" {
 			hash = ", hash: " + row.hash
 		}
-		c := parse(t, fmt.Sprintf("{topic: t, client: %s, partitions: %d, workers: {count: %d%s}}",
-			row.client, row.partitions, row.workers, hash))[0]
-		r := result(t, c.Check(keys, contract.Options{}), contract.RuleWorkers)
-		if r.Passed != (row.reached == row.workers) || int(*r.Observed) != row.reached ||
+		c := parse(t, fmt.Sprintf("{topic: t, client: %s, partitions: %d, threads: {count: %d%s}}",
+			row.client, row.partitions, row.threads, hash))[0]
+		r := result(t, c.Check(keys, contract.Options{}), contract.RuleThreads)
+		if r.Passed != (row.reached == row.threads) || int(*r.Observed) != row.reached ||
 			!strings.Contains(r.Message, fmt.Sprintf("(%d in the sample)", row.reached)) {
 			t.Errorf("%+v: %+v", row, r)
 		}
 	}
-	ignoring := parse(t, "{topic: t, client: kafka-go, partitions: 12, workers: {count: 8}}")[0].Check(nil,
+	ignoring := parse(t, "{topic: t, client: kafka-go, partitions: 12, threads: {count: 8}}")[0].Check(nil,
 		contract.Options{})
-	if r := result(t, ignoring, contract.RuleWorkers); r.Passed || !strings.Contains(r.Message, "Name the workers' hash") {
+	if r := result(t, ignoring, contract.RuleThreads); r.Passed || !strings.Contains(r.Message, "Name the threads' hash") {
 		t.Errorf("%+v", r)
 	}
-	r := result(t, newContract(t, 12, "workers: {count: 8}").Check(nil, contract.Options{}), contract.RuleWorkers)
-	if want := "Hash murmur2 selects both partition and worker, so each of 12 partitions uses only 2 of 8 workers. Use another hash or 11 workers."; r.Message != want {
+	r := result(t, newContract(t, 12, "threads: {count: 8}").Check(nil, contract.Options{}), contract.RuleThreads)
+	if want := "Hash murmur2 selects both partition and thread, so each of 12 partitions uses only 2 of 8 threads. Use another hash or 11 threads."; r.Message != want {
 		t.Errorf("%s, want %s", r.Message, want)
 	}
 }

@@ -64,7 +64,7 @@ const (
 	Share      Unit = "share" // in [0, 1]
 	Keys       Unit = "keys"
 	Partitions Unit = "partitions"
-	Threads    Unit = "workers"
+	Threads    Unit = "threads"
 )
 
 // A Growth describes the topic at an allowed or proposed partition count.
