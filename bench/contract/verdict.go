@@ -29,7 +29,7 @@ type Verdict struct {
 	Assumed     bool           `json:"clientAssumed,omitempty"` // the file names no client
 	Records     int64          `json:"records"`                 // all records if measured, else those partitioned by key
 	Keys        int            `json:"keys"`                    // distinct keys that the client hashes
-	Passed      bool           `json:"kept"`                    // every rule passed
+	Passed      bool           `json:"passed"`                  // every rule passed
 	Rules       []RuleResult   `json:"rules"`
 	Growth      []Growth       `json:"growth"`           // allowed and proposed counts, ascending
 	Clients     []ClientResult `json:"clients"`          // allowed and proposed other clients
@@ -88,7 +88,7 @@ type ClientResult struct {
 	Allowed  bool        `json:"allowed"`  // listed in the contract
 	Proposed bool        `json:"proposed"` // requested in Options
 	Keys     int         `json:"keys"`     // keys compared
-	Matching int         `json:"alike"`    // keys that get the same partition
+	Matching int         `json:"matching"` // keys that get the same partition
 	Share    *float64    `json:"share"`    // Matching / Keys; nil without keys
 	First    *Difference `json:"first"`    // first mismatch, or nil
 }

@@ -14,7 +14,7 @@ import (
 // CheckResults is the JSON output of the check command. The view fills in all fields but Verdicts.
 type CheckResults struct {
 	Schema   string              `json:"schema"`
-	Passed   bool                `json:"kept"`
+	Passed   bool                `json:"passed"`
 	Verdicts []*contract.Verdict `json:"verdicts"`
 }
 
