@@ -29,14 +29,16 @@ func rebuildAdvice(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) 
 	reasons := map[rebuild.Reason]string{
 		rebuild.NeedsHistory: fmt.Sprintf("Read models need %s of history, but change data capture (CDC) keeps %s.",
 			m.Back, s.CDC.Retention),
-		rebuild.NeedsIntent: fmt.Sprintf("The audit needs the reason for each change, but row changes lose it for %s of events.",
-			units.FormatPercent(r.IntentLost)),
-		rebuild.ManyReadModels:    fmt.Sprintf("All %d read models can be rebuilt from the same log when they change.", m.Count),
-		rebuild.RetentionSuffices: fmt.Sprintf("Its retention of %s covers the %s that read models need.", s.CDC.Retention, m.Back),
-		rebuild.NeverRebuilt:      "No read model is added or changed.",
-		rebuild.NoAudit:           "No audit trail is required.",
-		rebuild.AuditMet:          "Row changes are a sufficient audit trail.",
-		rebuild.NoEventStore:      "The team lacks the engineering time to run an event store.",
+		rebuild.NeedsIntent: fmt.Sprintf("The audit needs the reason for each change, "+
+			"but row changes lose it for %s of events.", units.FormatPercent(r.IntentLost)),
+		rebuild.ManyReadModels: fmt.Sprintf("All %d read models can be rebuilt from the same log when they change.",
+			m.Count),
+		rebuild.RetentionSuffices: fmt.Sprintf("Its retention of %s covers the %s that read models need.",
+			s.CDC.Retention, m.Back),
+		rebuild.NeverRebuilt: "No read model is added or changed.",
+		rebuild.NoAudit:      "No audit trail is required.",
+		rebuild.AuditMet:     "Row changes are a sufficient audit trail.",
+		rebuild.NoEventStore: "The team lacks the engineering time to run an event store.",
 	}
 	remedies := map[rebuild.Gap]string{
 		rebuild.ShortRetention:  fmt.Sprintf("a retention of %s", m.Back),
@@ -92,7 +94,8 @@ func rebuildComparison(d *reports.Document, s *rebuild.Scenario, cdc rebuild.Cov
 	add("application", "events, projections, checkpoints", "unchanged; CDC reads the write-ahead log")
 	add("storage", "scaling, backups, compaction, snapshots", "the database's log and its retention")
 	add("processes", "projection workers and a message bus", "a connector tied to the log's format")
-	add("schema change", "event versions and upcasters", "a rename or new type breaks "+units.Plural(s.ReadModels.Count, "consumer"))
+	add("schema change", "event versions and upcasters",
+		"a rename or new type breaks "+units.Plural(s.ReadModels.Count, "consumer"))
 	d.Explain("Current state is the share of rows that a rebuild finds, and history the share of their changes.")
 	d.Explain("Intent is the share of events whose reason is recorded, or is the commonest for their row change.")
 }
@@ -108,8 +111,9 @@ func rebuildTimes(d *reports.Document, r *rebuild.Result) {
 	for _, x := range r.Times {
 		t.Add(count("partitions", x.Partitions), seconds("rebuild time", x.Seconds), ratio("speed-up", x.SpeedUp),
 			count("events in the busiest partition", x.BusiestEvents))
-		csv.Add(count("partitions", x.Partitions), seconds("seconds", x.Seconds), seconds("catchUpSeconds", x.CatchUpSeconds),
-			ratio("speedUp", x.SpeedUp), ratio("speedUpBound", x.SpeedUpBound), count("busiestEvents", x.BusiestEvents))
+		csv.Add(count("partitions", x.Partitions), seconds("seconds", x.Seconds),
+			seconds("catchUpSeconds", x.CatchUpSeconds), ratio("speedUp", x.SpeedUp),
+			ratio("speedUpBound", x.SpeedUpBound), count("busiestEvents", x.BusiestEvents))
 		n, serial := float64(x.Partitions), x.Seconds*x.SpeedUp
 		c.AddPoint("these entities", n, x.Seconds)
 		c.AddPoint("even partitions", n, serial/n).Reference = true
