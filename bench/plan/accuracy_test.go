@@ -81,7 +81,7 @@ func newGenerator(i int) *generator {
 func (g *generator) draw(t *testing.T, seed uint64) plan.Source {
 	source := rand.NewPCG(seed, uint64(g.records))
 	random, ranks, counter := rand.New(source), distuv.NewCategorical(g.weights, source), profile.NewCounter()
-	s := plan.Source{Client: java(t), Topic: g.name, RandomSeed: 1}
+	s := plan.Source{Client: java(t), Topic: g.name, Seed: 1}
 	for i, b := range append([]burst{{0, traceSeconds, float64(g.records) / traceSeconds}}, g.bursts...) {
 		for at := b.from; at < b.to; at += random.ExpFloat64() / b.rate {
 			rank, size := len(g.weights)+i, int64(0)

@@ -46,7 +46,7 @@ type Source struct {
 
 	Input, Topic string                                    // names for the result
 	Bootstrap    string                                    // for the suggested command; may be empty
-	RandomSeed   uint64                                    // affects only the simulated metrics
+	Seed         uint64                                    // affects only the simulated metrics
 	ShowKey      func(partition.KeyText) partition.KeyText // if set, redacts keys
 	ShowTenant   func(string) string                       // if set, redacts tenants
 }

@@ -71,7 +71,7 @@ func (p *Planner) proposal(ctx context.Context, o option) (_ *Proposal, err erro
 		return nil, err
 	}
 	if o.layout != nil {
-		result, err := p.simulate(ctx, l, p.source.RandomSeed)
+		result, err := p.simulate(ctx, l, p.source.Seed)
 		if err != nil {
 			return nil, err
 		}

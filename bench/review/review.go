@@ -112,7 +112,7 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) (err err
 		spreader.WeighBy(d.By)
 	}
 	spreader.Topic = o.Topic
-	if r.Spreads, err = spreader.Spreads(ctx, counts, s.RandomSeed); err != nil {
+	if r.Spreads, err = spreader.Spreads(ctx, counts, s.Seed); err != nil {
 		return err
 	}
 	for _, spread := range r.Spreads {
@@ -133,7 +133,7 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) (err err
 
 func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err error) {
 	var scenarios []*scenario.Scenario
-	o.Scenario.Seed = &o.Source.RandomSeed
+	o.Scenario.Seed = &o.Source.Seed
 	add := func(c *plan.Comparison) (*scenario.Scenario, error) {
 		file, err := c.File(&o.Scenario)
 		if err != nil {

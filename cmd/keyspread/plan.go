@@ -65,7 +65,7 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
 	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").def(3)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
-	bind(r, &o.source.RandomSeed, parseSeed, "seed SEED",
+	bind(r, &o.source.Seed, parseSeed, "seed SEED",
 		"seed for the simulated latency; the plan does not depend on it").def(1)
 	r.inputFlags()
 	r.outputFlags()
