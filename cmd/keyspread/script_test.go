@@ -1,11 +1,14 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -55,7 +58,7 @@ func absolute(t *testing.T, path string) string {
 
 // TestScripts runs the scripts in testdata/script. Their extra command "golden" is like "exec", but
 // also records the output and the exit code, which must match testdata/golden/SCRIPT.txt.
-// "golden -stderr" leaves out standard output.
+// "golden -stderr" leaves out standard output. "exits CODE" is like "exec", but expects that exit code.
 func TestScripts(t *testing.T) {
 	variables := map[string]string{
 		"BENCH":    absolute(t, "../../bench/regression/testdata"),
@@ -69,7 +72,7 @@ func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:             "testdata/script",
 		ContinueOnError: true,
-		Cmds:            map[string]func(*testscript.TestScript, bool, []string){"golden": recordCommand},
+		Cmds:            map[string]func(*testscript.TestScript, bool, []string){"golden": recordCommand, "exits": exitsWith},
 		Setup: func(env *testscript.Env) error {
 			replacements := []string{env.WorkDir, "$WORK"}
 			for _, name := range slices.Sorted(maps.Keys(variables)) { // CAPTURED must precede INGEST, its parent.
@@ -109,5 +112,12 @@ func recordCommand(ts *testscript.TestScript, wantFailure bool, args []string) {
 	transcript.WriteString("\n")
 	if wantFailure != (err != nil) {
 		ts.Fatalf("got error %v, want failure: %v", err, wantFailure)
+	}
+}
+
+func exitsWith(ts *testscript.TestScript, _ bool, args []string) {
+	err := ts.Exec(args[1], args[2:]...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || strconv.Itoa(exit.ExitCode()) != args[0] {
+		ts.Fatalf("got error %v, want exit code %s", err, args[0])
 	}
 }
