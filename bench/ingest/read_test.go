@@ -331,7 +331,11 @@ func TestSummary(t *testing.T) {
 func TestBufferBoundaries(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	var plain, quoted bytes.Buffer
-	for i := range 300 {
+	rows := 300
+	if testing.Short() {
+		rows = 60
+	}
+	for i := range rows {
 		key := strings.Repeat("k", random.IntN(40)) + fmt.Sprint(i%50)
 		fmt.Fprintf(&plain, "%s,%d,,t\n", key, i)
 		if i%3 == 0 {

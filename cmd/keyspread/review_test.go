@@ -79,7 +79,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && name != "key counts" && name != "live topic" {
+			if testing.Short() && name != "key counts" {
 				t.Skip("runs in make test-long")
 			}
 			t.Parallel()
@@ -249,6 +249,9 @@ func TestReviewSummaryHasTenLines(t *testing.T) {
 }
 
 func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	t.Parallel()
 	page := shell(t, "", "keyspread plan example:npm -p 1000 --rate 20000/s --consumer-rate 200/s --format html")
 	assert.Check(t, strings.Count(page, "<svg") >= 30 && len(page) < 2e6, "%d charts in %d bytes",
