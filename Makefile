@@ -16,7 +16,7 @@ STATICCHECK = $$($(GO) tool -C $(CURDIR)/.ci/tools -n staticcheck)
 # Many short runs detect a slowdown on a busy machine better than a few long ones.
 GATE_ROUNDS ?= 50
 
-# Tests, the linker and the linter make much garbage, so this saves a quarter of their time.
+# Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
 test test-random test-long race lint: export GOGC ?= 400
 
 # The race detector runs only on packages that use synchronisation.
@@ -24,7 +24,7 @@ CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.
 	sed -nE 's/ .*[[ /]sync[] /].*//p')
 
 # These tests are slow under the race detector and add no concurrency of their own.
-SEQUENTIAL = ^Test(Redacted|Review(Equals|Finds|Of|Simulates|Summary)|Shown|DetectionTakes|$\
+SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
 	(Scripts|Documentation|Help|NoControlCharacters|Sweep|BytesPerEntry|EmbeddedScenarios|HotKeysPerWindow|$\
 	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
 
@@ -61,6 +61,7 @@ test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci
 	$(GO) test -timeout 30m ./...
 	$(GO) test -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
 	$(GO) test -short -tags purego ./partition/...
+	$(GO) test -C bench/peers ./partitioners ./claims
 	$(MAKE) race
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/internal/testserver
@@ -129,8 +130,9 @@ vectors: ## regenerate the test vectors with the real clients; needs their toolc
 golden: ## regenerate golden files and documentation output; review the diff afterwards
 	$(GO) test $$(grep -rlE 'flag.Bool\("update"|/golden"' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update
 
-lint: ## run gofmt, go vet and staticcheck
+lint: ## run gofmt, go vet and staticcheck, and check that the modules are tidy
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
 	$(GO) vet -tags kafka,spark,large ./...
 	$(STATICCHECK) -tags kafka,spark,large ./...
-	@cd bench/peers && $(GO) list -m all > /dev/null || { echo 'run go mod tidy in bench/peers'; exit 1; }
+	$(GO) vet -C reports/html/browser ./...
+	for module in . bench/peers reports/html/browser .ci/tools; do $(GO) mod tidy -C $$module -diff || exit 1; done

@@ -106,6 +106,9 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 
 // The planner calculates the utilisation, and the simulator measures it from the records that it generates.
 func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	t.Parallel()
 	profile := filepath.Join(t.TempDir(), "profile.json")
 	shell(t, "", "keyspread scan kafka://demo/orders -o "+profile)
@@ -185,6 +188,9 @@ func burstTrace(bursts ...burst) string {
 
 // Each of these reviews once had a confident wrong answer.
 func TestReviewFindsOverloads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
 	twoPeaks := burstTrace(burst{"bot", 0, 60, 70}, burst{"", 120, 180, 600})
 	for name, c := range map[string]struct{ trace, command, want string }{
 		"short burst": { // The partition gets 1,000 extra records, and has 33/s to spare.

@@ -56,10 +56,20 @@ func absolute(t *testing.T, path string) string {
 	return path
 }
 
-// TestScripts runs the scripts in testdata/script. Their extra command "golden" is like "exec", but
+func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
+
+// These scripts take the input formats and special cases through several commands.
+func TestLongScripts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
+	runScripts(t, "testdata/script/long")
+}
+
+// runScripts runs the scripts in a directory. Their extra command "golden" is like "exec", but
 // also records the output and the exit code, which must match testdata/golden/SCRIPT.txt.
 // "golden -stderr" leaves out standard output. "exits CODE" is like "exec", but expects that exit code.
-func TestScripts(t *testing.T) {
+func runScripts(t *testing.T, dir string) {
 	variables := map[string]string{
 		"BENCH":    absolute(t, "../../bench/regression/testdata"),
 		"DEDUP":    absolute(t, "../../bench/study/dedupsim/testdata"),
@@ -70,7 +80,7 @@ func TestScripts(t *testing.T) {
 		"CAPTURED": absolute(t, filepath.Join(inputs, captured)),
 	}
 	testscript.Run(t, testscript.Params{
-		Dir:             "testdata/script",
+		Dir:             dir,
 		ContinueOnError: true,
 		Cmds:            map[string]func(*testscript.TestScript, bool, []string){"golden": recordCommand, "exits": exitsWith},
 		Setup: func(env *testscript.Env) error {
