@@ -24,8 +24,6 @@ func TestParse(t *testing.T) {
 		{new(Rate), map[string]string{"300/min": "5/s", "5000": "5000/s", "1e6/s": "1000000/s", "20MB": "20MB/s"},
 			[]string{"5/", "0/x", "-5/s", "1e308PB/s"}},
 		{new(RecordRate), map[string]string{"7200 /h": "2/s", "2,500/s": "2500/s"}, []string{"20MB/s"}},
-		{new(Count), map[string]string{"1e6": "1000000", "10,000": "10000", "9007199254740993": "9007199254740993"},
-			[]string{"1.5", "-1", "1,5", "0x10", "1e30"}},
 		{new(Share), map[string]string{"80%": "0.8", "33.3 %": "0.333", ".5": "0.5", "1e-3%": "0.00001"},
 			[]string{"80", "101%", "-1%"}},
 		{new(Factor), map[string]string{"150%": "1.5", "2": "2"}, []string{"-1"}},
@@ -81,6 +79,19 @@ func TestRatePrefixes(t *testing.T) {
 	}
 	for _, text := range []string{"6m/s", "k/s", "6kk/s", "-6k/s"} {
 		if got, err := ParseRate(text); err == nil {
+			t.Errorf("%s: got %v, want an error", text, got)
+		}
+	}
+}
+
+func TestParseCount(t *testing.T) {
+	for text, want := range map[string]int64{"1e6": 1e6, "10,000": 10_000, "9007199254740993": 9007199254740993} {
+		if got, err := ParseCount(text); err != nil || got != want {
+			t.Errorf("%s: got %v, %v; want %v", text, got, err, want)
+		}
+	}
+	for _, text := range []string{"1.5", "-1", "1,5", "0x10", "1e30"} {
+		if got, err := ParseCount(text); err == nil {
 			t.Errorf("%s: got %v, want an error", text, got)
 		}
 	}

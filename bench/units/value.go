@@ -109,24 +109,6 @@ func (r *RecordRate) UnmarshalText(text []byte) error { return r.Set(string(text
 // MarshalText implements encoding.TextMarshaler.
 func (r RecordRate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// A Count is a whole number, such as 10000 or 1e6. It is encoded as a JSON number.
-type Count int64
-
-func (c Count) String() string { return strconv.FormatInt(int64(c), 10) }
-
-// Set implements flag.Value using [ParseCount].
-func (c *Count) Set(text string) error {
-	value, err := ParseCount(text)
-	*c = Count(value)
-	return err
-}
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (c *Count) UnmarshalText(text []byte) error { return c.Set(string(text)) }
-
-// UnmarshalJSON accepts a number or a string.
-func (c *Count) UnmarshalJSON(data []byte) error { return c.Set(strings.Trim(string(data), `"`)) }
-
 // A Share is a fraction from 0 to 1, such as 0.8 or 80%. It is encoded as a JSON number.
 type Share float64
 

@@ -110,8 +110,6 @@ func appendLine(to []byte, before chain, value any) ([]byte, chain, error) {
 	return append(to, "\"}\n"...), after, nil
 }
 
-var errEmpty = errors.New("the journal is empty")
-
 // ErrChain means that a line's chain hash is wrong.
 var ErrChain = errors.New("broken hash chain: this or an earlier line was changed, added or removed")
 
