@@ -139,22 +139,20 @@ func (c *Contract) LineOf(field string) int {
 	return c.Line
 }
 
-// AssumeClient assigns client, if it is not nil, to the contracts that name none. If any contract already names
-// one, it returns client as a proposed change for [Options.Client], or an error if hasBaseline is set.
-func AssumeClient(contracts []*Contract, client *partition.Client, hasBaseline bool) (*partition.Client, error) {
-	var proposed *partition.Client
+// AssumeClient assigns client, if it is not nil, to the contracts that name none. It returns an error if a contract
+// names another one.
+func AssumeClient(contracts []*Contract, client *partition.Client) error {
 	for _, c := range contracts {
 		switch {
 		case client == nil:
 		case c.ClientAssumed:
 			c.Client, c.ClientAssumed = client, false
-		case hasBaseline:
-			return nil, fmt.Errorf("%s already names client %s; remove --client or --base", c.Name, c.Client.Name)
-		default:
-			proposed = client
+		case c.Client != client:
+			return fmt.Errorf("%s already names client %s; to check a change, use --to-client %s", c.Name, c.Client.Name,
+				client.Name)
 		}
 	}
-	return proposed, nil
+	return nil
 }
 
 // Select returns the contracts for a topic, or all contracts if topic is empty.

@@ -41,14 +41,16 @@ output of "terraform show -json PLAN". "keyspread guide ci" lists all rules.
 type checkOptions struct {
 	contract.Options
 	base, topic string
-	terraform   bool // an argument is a Terraform plan
+	client      *partition.Client // today; Options has the proposed one
+	terraform   bool              // an argument is a Terraform plan
 }
 
 func defineCheck(r *runner) action {
 	var o checkOptions
 	bind(r, &o.base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
-	bind(r, &o.Client, partition.Lookup, "client,c NAME", "check a proposed client")
+	bind(r, &o.Client, partition.Lookup, "to-client NAME", "check a proposed client")
+	bind(r, &o.client, partition.Lookup, "client,c NAME", "producer client of the topics whose files name none")
 	bind(r, &o.topic, nonEmpty, "topic NAME", "check only this topic")
 	r.warnOnlyFlag()
 	r.seedFlag()
@@ -104,7 +106,7 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 func (o *checkOptions) prepare(
 	r *runner, all []*contract.Contract, hasSample bool,
 ) (selected []*contract.Contract, base *contract.Revision, err error) {
-	if err := cmp.Or(r.conflict("base", "to"), r.protectInput(o.base)); err != nil {
+	if err := cmp.Or(r.conflict("base", "to", "to-client"), r.protectInput(o.base)); err != nil {
 		return nil, nil, err
 	}
 	if o.terraform && o.Partitions > 0 {
@@ -113,7 +115,7 @@ func (o *checkOptions) prepare(
 	if r.redactor != nil {
 		o.ShowKey = r.redactor.Key
 	}
-	o.Client, err = contract.AssumeClient(all, o.Client, o.base != "")
+	err = contract.AssumeClient(all, o.client)
 	if err == nil && o.base != "" {
 		base, err = contract.ReadRevision(r.ctx, o.base, all, r.note)
 	}
