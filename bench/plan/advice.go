@@ -28,7 +28,7 @@ type Advice struct {
 	Plans      []*Proposal `json:"plans"` // the recommendation first, infeasible plans last
 
 	Command  string          `json:"command,omitempty"`  // creates or grows the topic
-	Contract *ContractFields `json:"contract,omitempty"` // nil if no plan is feasible
+	Contract *ContractFields `json:"contract,omitempty"` // nil if Plan is nil
 	Brokers  *cluster.Report `json:"brokers,omitempty"`  // nil without Source.Cluster
 	Window   *Window         `json:"window,omitempty"`   // nil without a trace
 	Backtest *Backtest       `json:"backtest,omitempty"` // nil without a trace

@@ -48,7 +48,10 @@ func (p *Planner) advice(ctx context.Context, options []option, backtest *Backte
 		a.Window = &Window{start, float64(p.width) / 1e9, !p.measured, p.replays()}
 	}
 	if p.feasible(best) {
-		a.Plan, a.Contract = p.routing(best), p.contract(*best.layout)
+		// The limits hold only with the routing, which a redacted plan lacks.
+		if a.Plan = p.routing(best); a.Plan != nil {
+			a.Contract = p.contract(*best.layout)
+		}
 		a.Command, a.Brokers = p.command(best.partitions), p.brokers(*best.layout)
 	}
 	return a, nil
