@@ -105,8 +105,11 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
 		return nil, err
 	}
-	if o.input != nil && (r.format == reports.HTML || r.format == reports.Markdown) {
-		return nil, o.writeReview(r)
+	if r.format == reports.HTML || r.format == reports.Markdown {
+		if o.input != nil {
+			return nil, o.writeReview(r)
+		}
+		r.note("writing only the plan; a full review needs an INPUT with keys")
 	}
 	spinner := r.progress("planning", 0)
 	defer spinner.close()

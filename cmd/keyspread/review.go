@@ -73,6 +73,6 @@ func emitReview(r *runner, d *reports.Document) error {
 	if err != nil && exitCode(err) != exitCheckFailed {
 		return err
 	}
-	summary.Basis = "Simulated. The " + has + " are in " + r.output + "."
+	summary.Basis = "Simulated with Java clients. The " + has + " are in " + r.output + "."
 	return errors.Join(err, reports.Encode(r.cli.App.Writer, reports.Text, summary))
 }
