@@ -69,7 +69,7 @@ func clients(l *clientList) *reports.Document {
 		}
 	}
 	d.Explain("In the formulas, n is the partition count, u is the unsigned hash, and i is the signed hash.")
-	d.Note(`"run" presets are tested against the real client. "read" follows its source, "doc" its manual.`)
+	d.Note(`"run" presets are tested against the real client. "doc" presets follow its manual.`)
 	return d
 }
 

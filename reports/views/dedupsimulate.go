@@ -64,13 +64,13 @@ func summarizeDedupRuns(d *reports.Document, r *dedupsim.SimulateResult) {
 	outcomes := groupBy(r.Runs, func(run dedupsim.Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
 	prefix := "Of"
 	if len(outcomes) > 1 {
-		prefix = "No run has fewer errors than " + dedupRunName(r, best.Setup) + ". Of"
+		prefix = "The best run is " + dedupRunName(r, best.Setup) + ". Of"
 	} else if len(r.Runs) > 1 {
 		prefix = "All runs have the same outcome. Of"
 	}
 	d.Summarize("%s %s: %s duplicated, %s lost.", prefix, units.Plural(r.Scenario.Messages, "message"),
 		units.FormatCount(best.Duplicated), units.FormatCount(best.Lost))
-	if best.Setup.Tiers == dedupsim.BothTiers && best.Late > 0 && best.Duplicated == 0 {
+	if best.Setup.Tiers == dedupsim.BothTiers && best.Late > 0 && best.Duplicated+best.Lost == 0 {
 		d.Summarize("The durable tier catches the redeliveries that arrive after the TTL.")
 	}
 }

@@ -69,6 +69,10 @@ func rebuildAdvice(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) 
 func rebuildTime(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
 	t := r.Time
 	idle := units.FormatSeconds(t.Seconds)
+	if r.Advice.Use != rebuild.EventSourcing && s.CDC.Retention < r.BacklogDays {
+		d.Summarize("CDC cannot rebuild %s of history, because it keeps %s. The time below is for a log that has all of it.",
+			r.BacklogDays, s.CDC.Retention)
+	}
 	d.Summarize("Rebuilding a read model from %s of events (%s) takes %s on %s.", r.BacklogDays,
 		units.FormatCount(r.Backlog), idle, units.Plural(t.Partitions, "partition"))
 	live := units.FormatRate(float64(s.Live))
@@ -77,7 +81,7 @@ func rebuildTime(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
 	} else if busy := units.FormatSeconds(*t.CatchUpSeconds); busy != idle {
 		d.Summarize("Catching up with live traffic of %s takes %s.", live, busy)
 	}
-	d.Note("The speed-up over one worker is %s. One entity has %s of the events, so the limit is %s.",
+	d.Note("The speed-up over one worker is %s. One entity has %s of the events, so more partitions give at most %s.",
 		units.FormatRatio(t.SpeedUp), units.FormatPercent(r.LargestShare), units.FormatRatio(1/r.LargestShare))
 }
 

@@ -52,7 +52,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		last := same[len(same)-1]
 		classes.Add(text("group", last.Group), text("class", last.Class), count("records", len(same)),
 			seconds("oldest", oldestAge(same, s.Time, failed)),
-			seconds("sinceProduced", oldestAge(same, s.Time, produced)).Verbose(), text("lastError", firstLine(last.Error)))
+			seconds("since produced", oldestAge(same, s.Time, produced)).Verbose(), text("last error", firstLine(last.Error)))
 		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
 			"group", last.Group, "class", string(last.Class))
 	}
@@ -64,7 +64,7 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	}
 
 	if s.Journal == "" {
-		d.Note("Without --journal, records that were replayed or archived also count as unresolved.")
+		d.Note("Without a journal, records that were replayed or archived also count as unresolved.")
 	} else {
 		states := d.Table("")
 		for _, state := range slices.Sorted(maps.Keys(s.States)) {
@@ -102,7 +102,7 @@ func redriveBasis(basis, topic, journal string) string {
 
 // describeJournal adds what an audit needs.
 func describeJournal(d *reports.Document, s *redrive.Status) {
-	archived := d.VerboseTable("Archived records")
+	archived := d.VerboseTable("Records that were not replayed")
 	for _, a := range s.Archived {
 		archived.Add(text("id", a.ID), text("state", a.State), text("by", a.By), text("reason", a.Reason))
 	}
@@ -179,6 +179,8 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		if r.Action == redrive.DryRun {
 			d.Summary[0] = "Dry run: " + d.Summary[0]
 			d.Summarize("This is what would happen. To send and archive the records, add --execute.")
+		} else if slices.ContainsFunc(r.Records, func(o redrive.Outcome) bool { return o.State == redrive.Replayed }) {
+			d.Summarize("The replayed records were sent.")
 		}
 		reasons := groupBy(byState, func(o redrive.Outcome) string { return o.State + "\x00" + o.Reason })
 		shown := map[string]int{}
@@ -186,7 +188,7 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 			o := same[0]
 			shown[o.State]++
 			if shown[o.State] <= maxReasons {
-				summary.Add(text("state", o.State), count("records", len(same)), text("firstID", o.ID), text("reason", o.Reason))
+				summary.Add(text("state", o.State), count("records", len(same)), text("first ID", o.ID), text("reason", o.Reason))
 			}
 		}
 		if len(summary.Rows) < len(reasons) {
