@@ -57,6 +57,17 @@ func (c Columns) resolve(header []string) Columns {
 	return c
 }
 
+// ignoreStalePartitions leaves out the partition column if another key is selected, because it describes the real key.
+// The column stays if the user selects it too, or asks which client wrote the records.
+func (in *collector) ignoreStalePartitions(header []string) {
+	c := &in.Columns
+	_, hasPartition := c.find(header, partitionRole)
+	replacesKey := c.Key != "" && columnName([]byte(c.Key)) != keyColumn && findColumn(header, keyColumn) >= 0
+	if hasPartition && c.Partition == "" && in.onSample == nil && (replacesKey || c.keyParts(header) != nil) {
+		c.Partition = noColumn
+	}
+}
+
 func (c *Columns) field(r role) *string {
 	return [...]*string{
 		keyRole: &c.Key, countRole: &c.Count, bytesRole: &c.Bytes, tenantRole: &c.Tenant,
@@ -386,9 +397,8 @@ func (c Columns) missing(header []string) *ReadError {
 func (c Columns) missingColumnError(r role, header []string) *ReadError {
 	name := *c.field(r)
 	*c.field(r) = ""
-	parts := strings.Split(name, "+")
-	if i := slices.IndexFunc(parts, func(part string) bool { return findColumn(header, part) < 0 }); r == keyRole && i >= 0 {
-		name = parts[i]
+	if r == keyRole {
+		name = missingPart(header, name)
 	}
 	return &ReadError{
 		Field: "header", Problem: fmt.Sprintf("no column is named %s, the columns are %s", quote([]byte(name)),

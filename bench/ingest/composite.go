@@ -22,6 +22,16 @@ func (c Columns) keyParts(header []string) (parts []int) {
 	return parts
 }
 
+// missingPart returns the first part of a key that is not in the header, or else the whole key.
+func missingPart(header []string, key string) string {
+	for part := range strings.SplitSeq(key, "+") {
+		if findColumn(header, part) < 0 {
+			return part
+		}
+	}
+	return key
+}
+
 // findColumn returns the index of the column that a name or a position selects, or -1.
 func findColumn(header []string, name string) int {
 	if n := columnNumber(name); n > 0 && n <= len(header) && !strings.Contains(name, "+") {

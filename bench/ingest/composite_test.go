@@ -32,7 +32,7 @@ func TestCompositeKey(t *testing.T) {
 			assert.Check(t, !summary.IntegerKeys, format)
 		}
 		_, _, err := Read(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+zone"}})
-		assert.ErrorContains(t, err, `zone"`, format)
+		assert.ErrorContains(t, err, `"zone"`, format)
 	}
 	table, _, err := Read(strings.NewReader("a,7,b\na,8,b\n"), "x", Options{Columns: Columns{Key: "3+1"}})
 	assert.NilError(t, err)
@@ -47,4 +47,26 @@ func TestCompositeKeyWithUnusedCount(t *testing.T) {
 	}
 	_, _, err := Read(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+region"}})
 	assert.ErrorContains(t, err, "use --key shop+region --columns count=3")
+}
+
+// The partitions in a file say nothing about another key.
+func TestOtherKeyIgnoresPartitions(t *testing.T) {
+	type record struct {
+		Key       string `parquet:"key"`
+		Country   string `parquet:"country"`
+		Partition int32  `parquet:"partition"`
+	}
+	for format, input := range map[Format]string{
+		CSV:     "key,country,partition\na,US,0\nb,US,1\n",
+		NDJSON:  `{"key":"a","country":"US","partition":0}` + "\n" + `{"key":"b","country":"US","partition":1}`,
+		Parquet: parquetOf(t, []record{{"a", "US", 0}, {"b", "US", 1}}),
+	} {
+		for columns, want := range map[Columns]int{
+			{}: 2, {Key: "key"}: 2, {Key: "country"}: 0, {Key: "key+country"}: 0, {Key: "country", Partition: "partition"}: 2,
+		} {
+			p, _, err := ReadProfile(strings.NewReader(input), "x", Options{Columns: columns})
+			assert.NilError(t, err)
+			assert.Equal(t, len(p.Partitions), want, "%s, %+v", format, columns)
+		}
+	}
 }

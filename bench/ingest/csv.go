@@ -214,6 +214,7 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 		header = columnNumbers(len(header))
 	}
 	in.Columns = in.Columns.resolve(header)
+	in.ignoreStalePartitions(header)
 	_, hasKey := in.Columns.find(header, keyRole)
 	if _, ok := in.Columns.find(header, partitionRole); in.onSample != nil && !(ok && hasKey) {
 		return cmp.Or(in.Columns.missing(header), in.Columns.noPairError(header))

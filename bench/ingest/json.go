@@ -310,9 +310,14 @@ func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError)
 
 func (j *jsonReader) row(o jsonObject) *ReadError {
 	in, object, members := j.in, o.text, o.members
-	index, readErr := j.findMembers(members)
-	if j.firstNames == nil && len(members) > 0 && in.sum.Format == NDJSON {
+	first := j.firstNames == nil && len(members) > 0 && in.sum.Format == NDJSON
+	if first {
 		j.firstNames = jsonNames(members)
+		in.ignoreStalePartitions(j.firstNames)
+		j.columns = in.Columns
+	}
+	index, readErr := j.findMembers(members)
+	if first {
 		in.layout += ": " + in.describe(index, j.firstNames)
 	}
 	if j.reportFormat(); readErr != nil {
@@ -384,7 +389,7 @@ func (j *jsonReader) setField(r *row, column role, m *jsonMember) *ReadError {
 
 func (j *jsonReader) missingKey(object []byte, members []jsonMember) *ReadError {
 	names := j.in.Columns
-	key := quote([]byte(cmp.Or(names.Key, keyColumn)))
+	key := quote([]byte(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn)))
 	fix := "write " + key + ":null for the null key"
 	if names.Key = ""; j.in.sum.Format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
 		fix = "choose the key member, as in " + names.suggestKey(jsonNames(members)) + " or " + fix

@@ -147,6 +147,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		header = append(header, c.Name())
 	}
 	p.in.Columns = p.in.Columns.resolve(header)
+	p.in.ignoreStalePartitions(header)
 	index, readErr := p.in.Columns.index(header, p.in.profile != nil)
 	if readErr != nil {
 		return readErr
