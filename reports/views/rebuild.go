@@ -42,6 +42,7 @@ func rebuildAdvice(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) 
 	}
 	remedies := map[rebuild.Gap]string{
 		rebuild.ShortRetention:  fmt.Sprintf("a retention of %s", m.Back),
+		rebuild.NoSnapshot:      "an initial snapshot",
 		rebuild.NoReasonColumn:  "a reason column",
 		rebuild.InvisibleEvents: "a row for every event",
 	}

@@ -44,6 +44,7 @@ const (
 	ShortRetention  Gap = "short-retention"
 	NoReasonColumn  Gap = "no-reason-column"
 	InvisibleEvents Gap = "invisible-events" // some events change no row
+	NoSnapshot      Gap = "no-snapshot"      // a rebuild misses the rows that have not changed lately
 )
 
 // manyReadModels is the count at which read models that change every year favour an event log.
@@ -74,6 +75,8 @@ func (s *Scenario) advise(intents intentWeights) Advice {
 	a.Reasons = appendIf(a.Reasons, m.Audit == AuditNone, NoAudit)
 	a.Reasons = appendIf(a.Reasons, m.Audit != AuditNone && len(a.Gaps) == 0, AuditMet)
 	a.Reasons = appendIf(a.Reasons, !s.CanRunEventStore, NoEventStore)
+	// A snapshot is only a setting of the connector, so it is no argument for event sourcing.
+	a.Gaps = appendIf(a.Gaps, !s.CDC.Snapshot && s.CDC.Retention < m.At && *m.Changes > 0, NoSnapshot)
 	return a
 }
 

@@ -10,9 +10,10 @@ type Coverage struct {
 	Intent       float64 `json:"intent"`       // share of events whose intent is recorded or guessed right
 }
 
-// coverage returns the expected coverage of CDC, given the number of events of each entity. Let w
-// be the share of the backlog within the retention, and v the share of events that change a row.
-// Without a snapshot, a row is known only if one of its n evenly spread events left a change in w:
+// coverage returns the expected coverage of CDC, given the number of events of each entity since the
+// start of the history. Let w be the share of that time within the retention, and v the share of events
+// that change a row. Without a snapshot, a row is known only if one of its n evenly spread events left a
+// change in w:
 //
 //	current state = Σ (1 − (1 − v·w)^n) / Σ (1 − (1 − v)^n)
 func (s *Scenario) coverage(events []int64, intents intentWeights) Coverage {
@@ -23,7 +24,8 @@ func (s *Scenario) coverage(events []int64, intents intentWeights) Coverage {
 	c := Coverage{CurrentState: 1, History: window, Intent: window * (1 - intents.lostShare())}
 	if !s.CDC.Snapshot {
 		visible := intents.visible / intents.total
-		c.CurrentState = changedRows(events, visible*window) / changedRows(events, visible)
+		retained := min(1, float64(s.CDC.Retention/s.ReadModels.At))
+		c.CurrentState = changedRows(events, visible*retained) / changedRows(events, visible)
 	}
 	return c
 }

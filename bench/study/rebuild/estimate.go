@@ -33,7 +33,7 @@ type Result struct {
 // Estimate evaluates a scenario that [Read] has returned. It fails only if the entities do not fit
 // into a key table.
 func Estimate(s *Scenario) (*Result, error) {
-	events, err := s.eventsPerEntity()
+	events, err := s.eventsPerEntity(s.backlog())
 	if err != nil {
 		return nil, err
 	}
@@ -41,11 +41,15 @@ func Estimate(s *Scenario) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	allEvents, err := s.eventsPerEntity(s.History.eventsIn(s.ReadModels.At))
+	if err != nil {
+		return nil, err
+	}
 	intents := weighIntents(s.History.Intents, s.CDC.ReasonColumn)
 	r := &Result{
 		Schema: Schema, Basis: "simulated", Scenario: s.Name, Advice: s.advise(intents),
 		EventsPerDay: s.History.eventsPerDay(), Backlog: s.backlog(), BacklogDays: s.lookback(),
-		LargestShare: log.largestShare, CDC: s.coverage(events, intents), IntentLost: intents.lostShare(),
+		LargestShare: log.largestShare, CDC: s.coverage(allEvents, intents), IntentLost: intents.lostShare(),
 	}
 	for _, n := range partitionCounts(s.Partitions) {
 		t := log.rebuildTime(n, float64(s.Rate), float64(s.Live))
@@ -68,14 +72,14 @@ func (s *Scenario) lookback() Days { return min(s.ReadModels.Back, s.ReadModels.
 // backlog returns how many events a new read model replays.
 func (s *Scenario) backlog() int64 { return s.History.eventsIn(s.lookback()) }
 
-// eventsPerEntity divides the backlog among the entities in proportion to their weights. It rounds
+// eventsPerEntity divides events among the entities in proportion to their weights. It rounds
 // the running total, so that the sum is exact.
-func (s *Scenario) eventsPerEntity() ([]int64, error) {
+func (s *Scenario) eventsPerEntity(total int64) ([]int64, error) {
 	distribution, err := workload.ParseDistribution(s.History.Entities.Distribution)
 	if err != nil {
 		return nil, err
 	}
-	space := workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count, Records: s.backlog()}
+	space := workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count, Records: total}
 	weights, err := space.Weights()
 	if err != nil {
 		return nil, err

@@ -179,3 +179,13 @@ func TestCurrentStateWithoutSnapshot(t *testing.T) {
 		checkNear(t, "current state", got.CurrentState, known/rows, 0.01)
 	}
 }
+
+// T16: the rows that CDC knows do not depend on how much history the read models want.
+func TestCurrentStateIgnoresLookback(t *testing.T) {
+	const few = "history.entities.count=100000"
+	short := estimate(t, few, "cdc.snapshot=false", "readModels.back=7d", "readModels.audit=none")
+	long := estimate(t, few, "cdc.snapshot=false")
+	assert.Equal(t, short.CDC.CurrentState, long.CDC.CurrentState)
+	assert.Assert(t, short.CDC.CurrentState < 0.99, short.CDC.CurrentState)
+	assert.DeepEqual(t, short.Advice.Gaps, []Gap{NoSnapshot})
+}
