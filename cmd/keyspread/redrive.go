@@ -110,7 +110,12 @@ var filterFlags = []string{"source", "group", "class", "since", "until"}
 
 func (r *runner) filterFlags(f *redrive.Filter) {
 	now := time.Now()
-	parseTime := func(text string) (time.Time, error) { return parseTime(text, now) }
+	parseTime := func(text string) (time.Time, error) {
+		if r.onDemo() {
+			now = time.Unix(0, int64(redrive.DemoNow()))
+		}
+		return parseTime(text, now)
+	}
 	r.group = "Selection"
 	bind(r, &f.Topic, nonEmpty, "source TOPIC", "select this original topic")
 	bind(r, &f.Group, nonEmpty, "group NAME", "select this consumer group or connector")
@@ -215,11 +220,7 @@ func defineRedriveStatus(r *runner) action {
 			o.journal = ""
 		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
-			now := dedup.Now()
-			if r.onDemo() {
-				now = redrive.DemoNow()
-			}
-			status := t.Status(now, time.Hour)
+			status := t.Status(t.Now(), time.Hour)
 			status.Journal, status.Chain, status.TornBytes = o.journal, o.tail.Chain, o.tail.Torn
 			d = views.RedriveStatus(status)
 			return nil

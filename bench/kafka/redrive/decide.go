@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
 // A Filter selects the records that match all of its fields. The zero value selects every record.
@@ -129,7 +128,7 @@ func idsOf(letters []*letter) (ids []string) {
 func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
 	found, err := t.find(f, deadletter.Record.AwaitsApproval)
 	if err == nil {
-		err = t.queue.Approve(idsOf(found), by, reason, dedup.Now())
+		err = t.queue.Approve(idsOf(found), by, reason, t.Now())
 	}
 	if err != nil {
 		return nil, err
@@ -140,7 +139,7 @@ func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
 // ApproveBy approves the records that the policy selects. It approves none if they exceed its maximum.
 func (t *Topic) ApproveBy(p *deadletter.Policy) (*Result, error) {
 	candidates, _ := t.find(Filter{}, deadletter.Record.AwaitsApproval)
-	if _, err := t.queue.ApproveBy(p, dedup.Now()); err != nil {
+	if _, err := t.queue.ApproveBy(p, t.Now()); err != nil {
 		return nil, err
 	}
 	approved := slices.DeleteFunc(candidates, func(l *letter) bool { return t.state(l.id).AwaitsApproval() })
@@ -154,7 +153,7 @@ func (t *Topic) ApproveBy(p *deadletter.Policy) (*Result, error) {
 func (t *Topic) Archive(f Filter, by, reason string) (*Result, error) {
 	found, err := t.find(f, deadletter.Record.Unresolved)
 	if err == nil {
-		err = t.queue.Archive(idsOf(found), deadletter.Refused, by, reason, dedup.Now())
+		err = t.queue.Archive(idsOf(found), deadletter.Refused, by, reason, t.Now())
 	}
 	if err != nil {
 		return nil, err

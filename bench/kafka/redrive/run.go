@@ -79,7 +79,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	}
 	defer r.producer.Close()
 	r.replayer, err = deadletter.NewReplayer(t.queue, &readOnly{Store: o.Store.store, history: o.Store.history},
-		deadletter.ReplayerOptions{Actor: actor, Schema: r.checkSchema, Clock: dedup.Now, Retention: o.TTL})
+		deadletter.ReplayerOptions{Actor: actor, Schema: r.checkSchema, Clock: t.Now, Retention: o.TTL})
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func isSchemaID(h kgo.RecordHeader) bool {
 }
 
 func (r *run) archiveMalformed(l *letter, reason string) error {
-	return r.queue.Archive([]string{l.id}, deadletter.Malformed, actor, reason, dedup.Now())
+	return r.queue.Archive([]string{l.id}, deadletter.Malformed, actor, reason, r.Now())
 }
 
 func (r *run) dedupKey(l *letter) (dedup.Key, error) {

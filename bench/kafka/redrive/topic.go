@@ -88,7 +88,7 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 		return nil, err
 	}
 	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !t.state(id).Unresolved() })
-	return t, queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", dedup.Now())
+	return t, queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", t.Now())
 }
 
 func (t *Topic) add(r *kgo.Record) {
@@ -163,6 +163,14 @@ func (t *Topic) basis() string {
 	return "measured"
 }
 
+// Now returns the current time, or [DemoNow] for the demo topic.
+func (t *Topic) Now() dedup.Time {
+	if t.cluster == demoCluster {
+		return DemoNow()
+	}
+	return dedup.Now()
+}
+
 func (t *Topic) warn(format string, args ...any) {
 	t.warnings = append(t.warnings, fmt.Sprintf(format, args...))
 }
@@ -179,7 +187,7 @@ func (t *Topic) findArrivals() (entries []deadletter.Entry, _ error) {
 			parent = l.ReplayOf
 		}
 		if t.queue.MaybeSent(parent) {
-			if _, err := t.queue.ConfirmSent(parent, actor, "came back as "+l.id, dedup.Now()); err != nil {
+			if _, err := t.queue.ConfirmSent(parent, actor, "came back as "+l.id, t.Now()); err != nil {
 				return nil, err
 			}
 		}
