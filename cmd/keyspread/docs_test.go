@@ -188,7 +188,10 @@ func TestBashCompletion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs bash; runs in make test-long")
 	}
-	for line, want := range map[string]string{"spr": "spread", "dedup si": "size simulate", "plan keys.csv --cons": "--consumer-rate --consumers", "plan k": ""} {
+	for line, want := range map[string]string{
+		"spr": "spread", "dedup si": "size simulate", "plan keys.csv --cons": "--consumer-rate --consumers", "plan k": "",
+		"review --max-c": "--max-consumers",
+	} {
 		script := `source <(keyspread completion bash); COMP_WORDS=(keyspread ` + line + `)
 			COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _keyspread; echo -n "${COMPREPLY[*]}"`
 		if got := shell(t, "", "bash -c '"+script+"'"); got != want {

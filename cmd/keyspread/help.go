@@ -211,7 +211,9 @@ func completionCases(path string, c *cli.Command) (cases string) {
 		return fmt.Sprintf("    %q*) [[ $current == -* ]] && choices=%q ;;\n", path, strings.Join(flagNames(c), " "))
 	}
 	for _, sub := range c.Subcommands {
-		cases += completionCases(path+sub.Name+" ", sub)
+		for _, name := range sub.Names() {
+			cases += completionCases(path+name+" ", sub)
+		}
 	}
 	return cases + fmt.Sprintf("    %q*) choices=%q ;;\n", path, strings.Join(commandNames(c.Subcommands), " "))
 }
