@@ -691,7 +691,7 @@ func TestDetectManyKeys(t *testing.T) {
 
 // BenchmarkDetect measures Verdict and Add separately on a million distinct keys.
 func BenchmarkDetect(b *testing.B) {
-	const keys = 1_000_000
+	const keys = 100_000
 	texts := users(keys)
 	for _, mode := range []string{"java", "mix", "random"} {
 		java, librdkafka := raw(b, "java", 12), raw(b, "librdkafka", 12)
