@@ -29,7 +29,7 @@ SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
 	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
 
 .PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-spark test-browser fidelity bench-scan bench-ci bench-check vectors golden lint
+	test-platforms test-spark test-browser fidelity bench-scan bench-ci bench-check vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -56,15 +56,20 @@ test: ## run the quick tests, which start no server
 
 test-random: ## run the quick tests with random seeds; repeat a failure with RAPID_SEED=N
 	RAPID_SEED=0 $(GO) test -short -count 1 ./...
+	RAPID_SEED=0 $(GO) test -count 1 -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
 
 test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci/services)
 	$(GO) test -timeout 30m ./...
-	$(GO) test -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
 	$(GO) test -short -tags purego ./partition/...
 	$(GO) test -C bench/peers ./partitioners ./claims
 	$(MAKE) race
+
+test-platforms: ## compile the tests for other systems, and check the version and checksums of make dist
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/internal/testserver
+	$(MAKE) dist VERSION=v0.0.0-ci
+	cd dist && $(SHA256) --check SHA256SUMS
+	dist/keyspread-v0.0.0-ci-$$($(GO) env GOOS)-$$($(GO) env GOARCH) --version | grep -F v0.0.0-ci
 
 test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python, OpenSSL, Redis and Postgres
 	$(GO) test -tags kafka -p 1 -count 1 -timeout 20m -run '^TestKafka' \

@@ -1,4 +1,4 @@
-name: fuzz
+name: nightly
 on:
   schedule:
     - cron: '17 3 * * *'
@@ -26,3 +26,13 @@ jobs:
           path: |
             **/testdata/fuzz
             **/testdata/rapid
+
+  platforms:
+    runs-on: ubuntu-latest
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: make test-platforms
