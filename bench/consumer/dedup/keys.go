@@ -4,9 +4,20 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 )
+
+// Scoped returns the key under which a store holds key for the consumers of one scope, such as a consumer group.
+// It is the query-escaped scope, a colon and key, so the keys of different scopes never collide. The prefix counts
+// towards [MaxKeyBytes]. For the empty scope, Scoped returns key itself, which can equal a key of another scope.
+func Scoped(scope string, key Key) Key {
+	if scope == "" {
+		return key
+	}
+	return slices.Concat(Key(url.QueryEscape(scope)), Key(":"), key)
+}
 
 // Fields lists the message fields that identify an effect, such as payment_id or
 // email_id+recipient. Too few fields merge different effects. A field that changes between
