@@ -9,15 +9,17 @@
 //
 // The consumer loop writes these headers, whose values are text except for the dedup key:
 //
-//	keyspread.dlt.topic      original topic
-//	keyspread.dlt.partition  original partition
-//	keyspread.dlt.offset     original offset
-//	keyspread.dlt.timestamp  when the record was first produced, in Unix milliseconds; absent if unknown
-//	keyspread.dlt.group      consumer group
-//	keyspread.dlt.class      failure class
-//	keyspread.dlt.error      last error
-//	keyspread.dlt.dedup-key  dedup key; absent if the consumer could not compute it
-//	keyspread.dlt.dedup-ttl  TTL of the dedup store, e.g. 24h0m0s, or "forever"; absent if unknown
+//	keyspread.dlt.topic        original topic
+//	keyspread.dlt.partition    original partition
+//	keyspread.dlt.offset       original offset
+//	keyspread.dlt.timestamp    when the record was first produced, in Unix milliseconds; absent if unknown
+//	keyspread.dlt.group        consumer group
+//	keyspread.dlt.class        failure class
+//	keyspread.dlt.error        last error
+//	keyspread.dlt.dedup-key    dedup key, without its scope; absent if the consumer could not compute it
+//	keyspread.dlt.dedup-scope  scope of the consumer's dedup keys; absent if they have none
+//	keyspread.dlt.dedup-store  identity of the dedup store; absent if it has none
+//	keyspread.dlt.dedup-ttl    TTL of the dedup store, e.g. 24h0m0s, or "forever"; absent if unknown
 //
 // A replayed record has no failure or retry headers of any format. It has these instead, and Spring Kafka and
 // Kafka Connect keep them if the record fails again:
@@ -61,7 +63,9 @@ type Letter struct {
 	Class deadletter.Class // for Java, the exception that the application or plugin threw; [Parse] always sets it
 	Error string           // can contain data of the record
 
-	DedupKey dedup.Key     // nil if unknown
+	DedupKey dedup.Key     // nil if unknown; the store holds it as [dedup.Scoped] returns it
+	Scope    string        // of the dedup key; empty if the consumer uses none
+	Store    string        // identity of the dedup store; empty if unknown
 	DedupTTL time.Duration // [dedup.Forever] without a TTL; 0 if unknown
 
 	ReplayOf string // ID of the dead letter whose replay failed, if any
@@ -75,7 +79,7 @@ func Produced(r *kgo.Record) time.Time {
 }
 
 // DeadLetter returns a record for topic with the key, value and headers of r, and the headers of l.
-// It uses only Group, Class, Error, DedupKey and DedupTTL of l, and takes the other fields from r.
+// It uses only Group, Class, Error, DedupKey, Scope, Store and DedupTTL of l, and takes the other fields from r.
 func DeadLetter(topic string, r *kgo.Record, l Letter) *kgo.Record {
 	out := &kgo.Record{Topic: topic, Key: r.Key, Value: r.Value, Headers: without(r.Headers, ownPrefix)}
 	add := func(name, value string) {
@@ -92,6 +96,12 @@ func DeadLetter(topic string, r *kgo.Record, l Letter) *kgo.Record {
 	add("error", strings.ToValidUTF8(l.Error[:min(len(l.Error), maxErrorBytes)], ""))
 	if len(l.DedupKey) > 0 {
 		add("dedup-key", string(l.DedupKey))
+	}
+	if l.Scope != "" {
+		add("dedup-scope", l.Scope)
+	}
+	if l.Store != "" {
+		add("dedup-store", l.Store)
 	}
 	if l.DedupTTL == dedup.Forever {
 		add("dedup-ttl", "forever")

@@ -37,6 +37,7 @@ var (
 
 var ownLetter = headers.Letter{
 	Group: "mail", Class: deadletter.Defect, Error: "no template", DedupKey: dedup.Key("\xff7"), DedupTTL: time.Hour,
+	Scope: "mail-v1", Store: "postgres:1f",
 }
 
 func header(key, value string) kgo.RecordHeader {
@@ -168,6 +169,13 @@ func TestOwnFormat(t *testing.T) {
 				r.Timestamp = failed
 			}
 		})
+	}
+}
+
+func TestEmptyScopeAndStoreAreAbsent(t *testing.T) {
+	earlier := headers.DeadLetter("orders-dlt", &kgo.Record{Topic: "orders"}, ownLetter)
+	for _, h := range headers.DeadLetter("next-dlt", earlier, headers.Letter{Group: "next"}).Headers {
+		assert.Check(t, !strings.HasPrefix(h.Key, "keyspread.dlt.dedup-"), h.Key)
 	}
 }
 

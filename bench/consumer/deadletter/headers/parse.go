@@ -88,6 +88,8 @@ func Parse(r *kgo.Record) (Letter, error) {
 	}
 	if f == own {
 		l.DedupKey = last(r.Headers, ownPrefix+"dedup-key")
+		l.Scope = text(ownPrefix + "dedup-scope")
+		l.Store = text(ownPrefix + "dedup-store")
 		l.DedupTTL, err4 = parseTTL(last(r.Headers, ownPrefix+"dedup-ttl"))
 	}
 	if err := cmp.Or(err1, err2, err3, err4); err != nil {
