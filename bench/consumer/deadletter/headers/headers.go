@@ -20,6 +20,7 @@
 //	keyspread.dlt.dedup-scope  scope of the consumer's dedup keys; absent if they have none
 //	keyspread.dlt.dedup-store  identity of the dedup store; absent if it has none
 //	keyspread.dlt.dedup-ttl    TTL of the dedup store, e.g. 24h0m0s, or "forever"; absent if unknown
+//	keyspread.dlt.reference    checksum of the original's key and value; present only in a [Reference]
 //
 // A replayed record has no failure or retry headers of any format. It has these instead, and Spring Kafka and
 // Kafka Connect keep them if the record fails again:
@@ -42,6 +43,7 @@ import (
 
 const (
 	ownPrefix       = "keyspread.dlt."
+	reference       = ownPrefix + "reference"
 	replayID        = "keyspread.replay.id"
 	replayTimestamp = "keyspread.replay.timestamp"
 )
@@ -69,6 +71,10 @@ type Letter struct {
 	DedupTTL time.Duration // [dedup.Forever] without a TTL; 0 if unknown
 
 	ReplayOf string // ID of the dead letter whose replay failed, if any
+
+	// Reference is empty if the dead letter is a copy of the record. Otherwise the dead letter only refers to the
+	// record, and this is its checksum. See [Reference] and [Letter.RefersTo].
+	Reference string
 }
 
 // Produced returns when r was first produced, or the zero time if that is unknown. It differs from r.Timestamp
@@ -117,14 +123,25 @@ const maxErrorBytes = 1 << 10
 // Replay returns the record that replays the dead letter r, which has the given ID and was parsed
 // as l. It has the original topic, partition, key, value and headers. Produce it with
 // [kgo.ManualPartitioner].
+//
+// If l is a reference, r must be the record that it refers to. Replay panics otherwise, because the replay of a
+// reference itself would be a tombstone.
 func Replay(id string, r *kgo.Record, l Letter) *kgo.Record {
-	out := &kgo.Record{Topic: l.Topic, Partition: l.Partition, Key: r.Key, Value: r.Value}
-	out.Headers = append(without(r.Headers, failurePrefixes...), kgo.RecordHeader{Key: replayID, Value: []byte(id)})
-	if !l.Produced.IsZero() {
-		out.Headers = append(out.Headers,
-			kgo.RecordHeader{Key: replayTimestamp, Value: strconv.AppendInt(nil, l.Produced.UnixMilli(), 10)})
+	if l.Reference != "" && !l.RefersTo(r) {
+		panic("headers: Replay needs the record that the dead letter refers to")
 	}
+	out := &kgo.Record{Topic: l.Topic, Partition: l.Partition, Key: r.Key, Value: r.Value}
+	out.Headers = append(without(r.Headers, failurePrefixes...), replayHeaders(id, l.Produced)...)
 	return out
+}
+
+// replayHeaders returns the headers that mark a record as the replay of a dead letter.
+func replayHeaders(id string, produced time.Time) []kgo.RecordHeader {
+	headers := []kgo.RecordHeader{{Key: replayID, Value: []byte(id)}}
+	if produced.IsZero() {
+		return headers
+	}
+	return append(headers, kgo.RecordHeader{Key: replayTimestamp, Value: strconv.AppendInt(nil, produced.UnixMilli(), 10)})
 }
 
 // failurePrefixes match the headers that earlier failures, retries and replays have added.

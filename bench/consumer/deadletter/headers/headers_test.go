@@ -183,6 +183,7 @@ func TestEmptyScopeAndStoreAreAbsent(t *testing.T) {
 func edited(name, key string, value []byte) *kgo.Record {
 	letters := capturedLetters()
 	letters["own"] = headers.DeadLetter("", &kgo.Record{Topic: "orders", Timestamp: produced}, ownLetter)
+	letters["reference"] = headers.Reference("", &kgo.Record{Topic: "orders"}, ownLetter)
 	r := letters[name]
 	r.Headers[slices.IndexFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == key })].Value = value
 	return r
@@ -218,6 +219,8 @@ func TestInvalidHeaders(t *testing.T) {
 		{"connect-replay", "keyspread.replay.timestamp", []byte("today"), `"today"`},
 		{"own", "keyspread.dlt.offset", []byte("-1"), `"-1"`},
 		{"own", "keyspread.dlt.dedup-ttl", []byte("-1h"), `"-1h"`},
+		{"reference", "keyspread.dlt.reference", nil, "missing or null"},
+		{"reference", "keyspread.dlt.reference", []byte("1f"), `"1f"`},
 	} {
 		_, err := headers.Parse(edited(c.letter, c.key, c.value))
 		assert.Check(t, cmp.ErrorContains(err, "header "+c.key+" is "+c.want))
@@ -240,6 +243,7 @@ func FuzzParse(f *testing.F) {
 		}
 		if l, err := headers.Parse(r); err == nil {
 			assert.Assert(t, l.Topic != "" && l.Partition >= 0 && l.Offset >= 0 && l.Class != "", "%+v", l)
+			l.Reference = "" // Its original is not at hand.
 			_, err = headers.Parse(headers.Replay(replayed, r, l))
 			assert.ErrorContains(t, err, "no header names")
 		}

@@ -78,7 +78,7 @@ func Parse(r *kgo.Record) (Letter, error) {
 	offset, err2 := f.position(r.Headers, f.offset, 64)
 	l.Partition, l.Offset = int32(partition), offset
 
-	var err3, err4 error
+	var err3, err4, err5 error
 	if f == connect && r.Attrs.TimestampType() != logAppendTime {
 		// Without Connect's headers, this is the record that failed, with its timestamp.
 		l.Produced, err3 = firstProduced(r.Headers[:at], r.Timestamp)
@@ -91,8 +91,9 @@ func Parse(r *kgo.Record) (Letter, error) {
 		l.Scope = text(ownPrefix + "dedup-scope")
 		l.Store = text(ownPrefix + "dedup-store")
 		l.DedupTTL, err4 = parseTTL(last(r.Headers, ownPrefix+"dedup-ttl"))
+		l.Reference, err5 = parseReference(r.Headers)
 	}
-	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+	if err := cmp.Or(err1, err2, err3, err4, err5); err != nil {
 		return Letter{}, err
 	}
 	return l, nil
