@@ -32,6 +32,7 @@ type Entry struct {
 type Failure struct {
 	Class   Class  `json:"class"`             // required
 	Service string `json:"service,omitempty"` // the failed service, e.g. payments
+	Scope   string `json:"scope,omitempty"`   // scope of its dedup keys, which outlives a change of its name
 	Cluster string `json:"cluster,omitempty"` // ID of the cluster that has the dead letter
 	Parent  string `json:"parent,omitempty"`  // ID of the record whose replay failed, if any
 

@@ -152,7 +152,7 @@ func (e *Entry) sanitize() error {
 		f := *e.Failure // do not modify the caller's value
 		e.Failure = &f
 		names = append(names, f.Parent, f.Cluster)
-		texts = append(texts, &f.Service, (*string)(&f.Class))
+		texts = append(texts, &f.Service, &f.Scope, (*string)(&f.Class))
 	}
 	if e.Check != nil {
 		c := *e.Check

@@ -17,6 +17,9 @@ import (
 // demoCluster is the ID of the demo's cluster. It ties a journal to the demo.
 const demoCluster = "keyspread-demo"
 
+// demoGroup is the demo's consumer group, and also the scope of its dedup keys.
+const demoGroup = "ledger"
+
 // The payments of the demo are numbered from 0. The first ones are done, and the next ones have an old schema.
 const (
 	demoPayments = 200
@@ -66,7 +69,7 @@ func fillDemo(ctx context.Context, c *kfake.Cluster) error {
 			Key: fmt.Append(nil, "account-", i%40), Value: fmt.Appendf(nil, `{"id":"%s",%s}`, demoKey(i), amount),
 		}
 		letter := headers.DeadLetter("payments.dlt", payment, headers.Letter{
-			Group: "ledger", Class: deadletter.DependencyDown, Error: "the bank is down",
+			Group: demoGroup, Scope: demoGroup, Class: deadletter.DependencyDown, Error: "the bank is down",
 			DedupKey: demoKey(i), DedupTTL: dedup.Forever, // With a TTL, the records would become unsafe one day.
 		})
 		letter.Timestamp = payment.Timestamp
@@ -87,7 +90,7 @@ func DemoStore(ctx context.Context) (*Store, error) {
 	}
 	charge := func(context.Context, dedup.Token) ([]byte, error) { return nil, nil }
 	for i := range demoDone {
-		if _, _, err := guard.Do(ctx, demoKey(i), charge); err != nil {
+		if _, _, err := guard.Do(ctx, dedup.Scoped(demoGroup, demoKey(i)), charge); err != nil {
 			return nil, err
 		}
 	}

@@ -89,7 +89,7 @@ func (f *fixture) fail(payment string, changes ...change) {
 func (f *fixture) deadLetter(r *kgo.Record, payment string, changes ...change) {
 	l := headers.Letter{
 		Group: "ledger", Class: deadletter.DependencyDown, Error: "no answer for " + payment,
-		DedupKey: dedup.Key(payment), DedupTTL: 24 * time.Hour,
+		DedupKey: dedup.Key(payment), Scope: "ledger", DedupTTL: 24 * time.Hour,
 	}
 	for _, change := range changes {
 		change(r, &l)
@@ -97,14 +97,17 @@ func (f *fixture) deadLetter(r *kgo.Record, payment string, changes ...change) {
 	f.produce(headers.DeadLetter(dlt, r, l))
 }
 
+// stored returns the key that the store has for a payment of the group "ledger".
+func stored(payment string) dedup.Key { return dedup.Key("ledger:" + payment) }
+
 func (f *fixture) claim(payment string, at time.Time) dedup.Token {
-	claim, err := f.store.Claim(f.Context(), dedup.Key(payment), dedup.Time(at.UnixNano()))
+	claim, err := f.store.Claim(f.Context(), stored(payment), dedup.Time(at.UnixNano()))
 	assert.NilError(f, err)
 	return claim.Token
 }
 
 func (f *fixture) complete(payment string) {
-	assert.NilError(f, f.store.Complete(f.Context(), dedup.Key(payment), f.claim(payment, time.Now()), nil, dedup.Now()))
+	assert.NilError(f, f.store.Complete(f.Context(), stored(payment), f.claim(payment, time.Now()), nil, dedup.Now()))
 }
 
 // command does what one command does: it opens the journal, loads the topic, and closes the journal.
@@ -169,6 +172,10 @@ func value(text string) change {
 
 func noKey(_ *kgo.Record, l *headers.Letter) { l.DedupKey = nil }
 
+func from(group, scope string) change {
+	return func(_ *kgo.Record, l *headers.Letter) { l.Group, l.Scope = group, scope }
+}
+
 func TestChecks(t *testing.T) {
 	const payment = "secret-1"
 	twoDaysOld := func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-48 * time.Hour) }
@@ -184,6 +191,12 @@ func TestChecks(t *testing.T) {
 	}{
 		"both pass":    {func(f *fixture) { f.fail(payment) }, "replayed", "both checks passed"},
 		"already done": {func(f *fixture) { f.fail(payment); f.complete(payment) }, "already-done", ""},
+		"done in another scope": {
+			func(f *fixture) { f.fail(payment, from("audit", "audit")); f.complete(payment) }, "replayed", "",
+		},
+		"done before a rename": {
+			func(f *fixture) { f.fail(payment, from("books", "ledger")); f.complete(payment) }, "already-done", "",
+		},
 		"old schema": {
 			func(f *fixture) { f.fail(payment, value(`{"id":"secret-1","euros":"1.00"}`)) }, "incompatible", "cents",
 		},
@@ -234,7 +247,7 @@ func TestChecks(t *testing.T) {
 			f := newFixture(t)
 			row.arrange(f)
 			f.approveAll()
-			before, _, _ := f.store.Peek(t.Context(), dedup.Key(payment), 0)
+			before, _, _ := f.store.Peek(t.Context(), stored(payment), 0)
 
 			queue, _, err := deadletter.Read(bytes.NewReader(f.readJournal()), "journal")
 			assert.NilError(t, err)
@@ -254,7 +267,7 @@ func TestChecks(t *testing.T) {
 			}
 			assert.Equal(t, f.states(f.run()), again)
 			assert.Equal(t, len(f.replayed()), strings.Count(row.state, redrive.Replayed))
-			after, _, _ := f.store.Peek(t.Context(), dedup.Key(payment), 0)
+			after, _, _ := f.store.Peek(t.Context(), stored(payment), 0)
 			assert.DeepEqual(t, after, before)
 			journal := string(f.readJournal())
 			assert.Assert(t, !strings.Contains(journal, payment) && !strings.Contains(journal, fmt.Sprintf("%x", payment)))
@@ -278,6 +291,17 @@ func TestReplayKeepsTheRecordAndItsOrder(t *testing.T) {
 	assert.Assert(t, got[1].Partition == 3 && got[1].Key == nil && got[1].Value == nil)
 }
 
+// A peekLog lists the keys that were looked up.
+type peekLog struct {
+	dedup.Store
+	keys []string
+}
+
+func (s *peekLog) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Record, bool, error) {
+	s.keys = append(s.keys, string(key))
+	return s.Store.Peek(ctx, key, now)
+}
+
 // The real libraries wrote these dead letters. Their originals are in partition 1 of a topic with the same name.
 func TestReplayOfSpringAndConnect(t *testing.T) {
 	data, err := os.ReadFile("../../consumer/deadletter/headers/testdata/letters.json")
@@ -295,7 +319,10 @@ func TestReplayOfSpringAndConnect(t *testing.T) {
 			f.options.Schema = func([]byte) (string, error) { return "any schema", nil }
 			assert.Equal(t, f.states(f.run()), "not-checked")
 			f.options.Key, f.options.TTL = func(r *kgo.Record) ([]byte, error) { return r.Key, nil }, dedup.Forever
+			store := &peekLog{Store: f.store}
+			f.options.Store = redrive.NewStore(store)
 			assert.Equal(t, f.states(f.run()), "replayed")
+			assert.DeepEqual(t, store.keys, []string{`"order-7"`}) // These formats have a group, but no scope.
 
 			got := f.read(topic)[0]
 			assert.Equal(t, fmt.Sprintf("%d %s %s", got.Partition, got.Key, got.Value), `1 "order-7" {"amount":5}`)
@@ -336,8 +363,17 @@ func TestBounceAndStatus(t *testing.T) {
 	assert.Equal(t, s.Arrivals, int64(3))
 	assert.Equal(t, f.status(time.Now().Add(61*time.Minute)).Arrivals, int64(0))
 
-	f.deadLetter(f.replayed()[1], "b", func(_ *kgo.Record, l *headers.Letter) { l.Group = "audit" })
+	f.deadLetter(f.replayed()[1], "b", from("audit", "audit"))
 	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"bounced": 1, "replayed": 1, "quarantined": 2})
+}
+
+func TestFailureOfAnotherGroupWithoutScopesIsNoBounce(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a", from("ledger", ""))
+	f.approveAll()
+	f.states(f.run())
+	f.deadLetter(f.replayed()[0], "a", from("audit", ""))
+	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"replayed": 1, "quarantined": 1})
 }
 
 // The process dies after the broker has the record, and before the journal does.
@@ -452,11 +488,44 @@ func TestDuplicateOfUnsafeOrRefusedRecordIsUnsafe(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "unsafe unsafe unsafe replayed")
 }
 
+func TestRenamedGroup(t *testing.T) {
+	f := newFixture(t)
+	renamed := from("books", "ledger")
+	f.fail("a", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome })
+	f.fail("a", renamed)
+	f.fail("b")
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "unsafe unsafe replayed")
+
+	assert.NilError(t, f.fake.DeleteRecords(dlt, 0, 3)) // Only the journal still knows the scope of "b".
+	f.deadLetter(f.replayed()[0], "b", renamed)
+	s := f.status(time.Now())
+	assert.Equal(t, s.States["bounced"], int64(1))
+	assert.Equal(t, s.Records[0].Replays, 1)
+}
+
+func TestUnrelatedGroupsAreReplayedSeparately(t *testing.T) {
+	otherStore := func(_ *kgo.Record, l *headers.Letter) { l.Store = "postgres:1f" }
+	for name, changes := range map[string][2][]change{
+		"no scopes":                  {{from("ledger", "")}, {from("audit", "")}},
+		"one scope and other stores": {{from("ledger", "v1")}, {from("audit", "v1"), otherStore}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			f.fail("a", changes[0]...)
+			f.fail("b", changes[1]...)
+			f.approveAll()
+			_, err := f.run()
+			assert.ErrorContains(t, err, `the groups "ledger" and "audit"`)
+		})
+	}
+}
+
 func TestSelection(t *testing.T) {
 	f := newFixture(t)
 	f.fail("a")
 	f.fail("b", func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.Rejected })
-	f.fail("c", func(_ *kgo.Record, l *headers.Letter) { l.Group = "audit" })
+	f.fail("c", from("audit", "audit"))
 	for want, filter := range map[string]redrive.Filter{
 		`unknown record "payments.dlt/0/3"`: {IDs: []string{id(0), id(3)}},
 		`no record has the group "Ledger"`:  {Group: "Ledger"},
@@ -488,7 +557,7 @@ func TestSelection(t *testing.T) {
 	_, err = f.run()
 	assert.ErrorContains(t, err, `the groups "ledger" and "audit"`)
 	f.options.Group = "audit"
-	f.fail("e", func(r *kgo.Record, l *headers.Letter) { r.Topic, l.Group = "other", "audit" })
+	f.fail("e", from("audit", "audit"), func(r *kgo.Record, _ *headers.Letter) { r.Topic = "other" })
 	f.approveAll()
 	_, err = f.run()
 	assert.ErrorContains(t, err, `the topics "payments" and "other"`)

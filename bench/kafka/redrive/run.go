@@ -31,6 +31,7 @@ type RunOptions struct {
 
 	// Key and TTL give the dedup key and the store's TTL for records whose headers do not have them.
 	// Key returns nil if a record has no key. TTL is [dedup.Forever] if the store has none.
+	// Run adds the scope from the record's headers, if any, to the key.
 	Key func(*kgo.Record) ([]byte, error)
 	TTL time.Duration
 
@@ -118,12 +119,16 @@ func (t *Topic) findReplays(ctx context.Context, o RunOptions) ([]*letter, error
 	if err != nil || len(letters) == 0 {
 		return nil, err
 	}
-	var group, topic string
+	var first *letter // that has a group
+	var topic string
 	byID := map[string]*letter{}
 	for _, l := range letters {
-		if group = cmp.Or(group, l.Group); l.Group != "" && l.Group != group {
-			return nil, fmt.Errorf("the records are from the groups %q and %q, and each has its own dedup store; "+
-				"replay one at a time, as with --group %[1]q", group, l.Group)
+		if l.Group != "" {
+			first = cmp.Or(first, l)
+			if !sameConsumer(first, l) {
+				return nil, fmt.Errorf("the records are from the groups %q and %q, and each can have its own dedup store; "+
+					"replay one at a time, as with --group %[1]q", first.Group, l.Group)
+			}
 		}
 		if topic = cmp.Or(topic, l.Topic); l.Topic != "" && l.Topic != topic {
 			return nil, fmt.Errorf("the records are from the topics %q and %q, and each has its own schema; "+
@@ -140,13 +145,20 @@ func (t *Topic) findReplays(ctx context.Context, o RunOptions) ([]*letter, error
 	return letters, err
 }
 
+// sameConsumer reports whether two dead letters are from one group, which may have been renamed between them.
+// Unrelated groups can choose the same scope if they have different stores.
+func sameConsumer(a, b *letter) bool {
+	return a.Group == b.Group || a.Scope != "" && a.Scope == b.Scope && a.Store == b.Store
+}
+
 // identity is equal for two dead letters of the same effect. A consumer writes a second one if the producer sent a
 // duplicate, or if it crashed before its commit.
 func (l *letter) identity() string {
+	scope := cmp.Or(l.Scope, l.Group)
 	if len(l.DedupKey) > 0 {
-		return fmt.Sprintf("%q %q", l.Group, l.DedupKey)
+		return fmt.Sprintf("%q %q", scope, l.DedupKey)
 	}
-	return fmt.Sprintf("%q %s/%d/%d", l.Group, l.Topic, l.Partition, l.Offset)
+	return fmt.Sprintf("%q %s/%d/%d", scope, l.Topic, l.Partition, l.Offset)
 }
 
 // findMaybeApplied returns, by identity, why an effect may have been applied although the store does not show it.
@@ -187,7 +199,7 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 			return notChecked{fmt.Errorf("a schema ID in the header %q is not supported", l.record.Headers[i].Key)}
 		}
 	}
-	key, err := r.dedupKey(l)
+	key, err := r.storeKey(l)
 	if err != nil {
 		if _, invalid := r.Schema(l.record.Value); errors.Is(invalid, serde.ErrIncompatible) {
 			return r.archiveMalformed(l, "no dedup key, and "+invalid.Error())
@@ -223,9 +235,19 @@ func (r *run) archiveMalformed(l *letter, reason string) error {
 	return r.queue.Archive([]string{l.id}, deadletter.Malformed, actor, reason, r.Now())
 }
 
+// storeKey returns the key under which the consumer's store would have the record.
+func (r *run) storeKey(l *letter) (dedup.Key, error) {
+	key, err := r.dedupKey(l)
+	if err != nil {
+		return nil, err
+	}
+	key = dedup.Scoped(l.Scope, key)
+	return key, dedup.CheckKey(key)
+}
+
 func (r *run) dedupKey(l *letter) (dedup.Key, error) {
 	if len(l.DedupKey) > 0 {
-		return l.DedupKey, dedup.CheckKey(l.DedupKey)
+		return l.DedupKey, nil
 	}
 	if r.Key == nil {
 		return nil, errors.New("the headers do not have the dedup key; give its field with --key, such as value:id")
@@ -234,7 +256,7 @@ func (r *run) dedupKey(l *letter) (dedup.Key, error) {
 	if err == nil && len(key) == 0 {
 		err = errors.New("--key finds no value; check the name of the field")
 	}
-	return key, cmp.Or(err, dedup.CheckKey(key))
+	return key, err
 }
 
 // checkPartition checks that the original partition exists, so that a dry run reports it too.

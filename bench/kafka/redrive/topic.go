@@ -183,7 +183,8 @@ func (t *Topic) findArrivals() (entries []deadletter.Entry, _ error) {
 			continue
 		}
 		var parent string
-		if t.state(l.ReplayOf).Failure.Service == l.Group { // Other groups receive a replay too.
+		// Other groups receive a replay too. A group that was renamed has kept its scope.
+		if earlier := t.state(l.ReplayOf).Failure; earlier.Service == l.Group || l.Scope != "" && earlier.Scope == l.Scope {
 			parent = l.ReplayOf
 		}
 		if t.queue.MaybeSent(parent) {
@@ -192,7 +193,8 @@ func (t *Topic) findArrivals() (entries []deadletter.Entry, _ error) {
 			}
 		}
 		failure := deadletter.Failure{
-			Class: l.Class, Service: l.Group, Cluster: t.cluster, Origin: toTime(l.Produced), Retention: l.DedupTTL,
+			Class: l.Class, Service: l.Group, Scope: l.Scope, Cluster: t.cluster,
+			Origin: toTime(l.Produced), Retention: l.DedupTTL,
 		}
 		if t.state(parent).State == deadletter.Replayed {
 			failure.Parent = parent
