@@ -13,6 +13,9 @@ SHA256   ?= $(if $(shell command -v sha256sum),sha256sum,shasum -a 256)
 # The linter has its own module, so that programs that import keyspread do not inherit its versions.
 STATICCHECK = $$($(GO) tool -C $(CURDIR)/.ci/tools -n staticcheck)
 
+# The payments example has its own module for the same reason.
+PAYMENTS = bench/consumer/examples/payments
+
 # Many short runs detect a slowdown on a busy machine better than a few long ones.
 GATE_ROUNDS ?= 50
 
@@ -73,7 +76,8 @@ test-platforms: ## compile the tests for other systems, and check the version an
 
 test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python, OpenSSL, Redis and Postgres
 	$(GO) test -tags kafka -p 1 -count 1 -timeout 20m -run '^TestKafka' \
-		$$(grep -rl '^//go:build kafka' --include '*_test.go' . | xargs -n 1 dirname | sort -u)
+		$$(grep -rl '^//go:build kafka' --include '*_test.go' . | grep -vF $(PAYMENTS) | xargs -n 1 dirname | sort -u)
+	$(GO) test -C $(PAYMENTS) -tags kafka -count 1 -timeout 20m .
 
 test-spark: ## run the Spark job and compare it with scan; needs JDK 17, Maven and Python
 	$(GO) test -tags spark -count 1 -timeout 20m -run '^TestSpark' ./cmd/keyspread
@@ -139,5 +143,7 @@ lint: ## run gofmt, go vet and staticcheck, and check that the modules are tidy
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
 	$(GO) vet -tags kafka,spark,large ./...
 	$(STATICCHECK) -tags kafka,spark,large ./...
+	$(GO) vet -C $(PAYMENTS) -tags kafka ./...
+	cd $(PAYMENTS) && $(STATICCHECK) -tags kafka ./...
 	$(GO) vet -C reports/html/browser ./...
-	for module in . reports/html/browser .ci/tools; do $(GO) mod tidy -C $$module -diff || exit 1; done
+	for module in . $(PAYMENTS) reports/html/browser .ci/tools; do $(GO) mod tidy -C $$module -diff || exit 1; done

@@ -1,7 +1,7 @@
 // Payments books each payment exactly once, by writing the ledger row and the dedup row in one transaction.
 // It reads records such as {"id":"p1","cents":250} from the topic payments, and needs the topic payments.dlt.
 //
-//	go run ./bench/consumer/examples/payments -brokers localhost:9092 -postgres postgres://localhost/shop
+//	go run -C bench/consumer/examples/payments . -brokers localhost:9092 -postgres postgres://localhost/shop
 package main
 
 import (
