@@ -65,12 +65,11 @@
 //  3. The handler runs longer than the lease, and another consumer or partition takes over the claim.
 //  4. The failure policy is fail-open, the record arrives twice, and the store is down one of those times.
 //  5. A record is delivered again after the TTL of the store, e.g. after an offset reset.
+//  6. The e-mail is sent, but the handler returns another error, such as a connection reset.
 //
-// [AtMostOnce] avoids cases 1 to 5, but may leave an e-mail unsent. It waits in case 4, and otherwise
+// [AtMostOnce] avoids cases 1 to 6, but may leave an e-mail unsent. It waits in case 4, and otherwise
 // publishes a dead letter with the class unknown-outcome. The following cases apply to both handlers:
 //
-//  6. The e-mail is sent, but the handler returns an error other than a timeout or a cancellation,
-//     such as a connection reset. Wrap [dedup.ErrMaybeApplied] in such errors.
 //  7. The producer writes the event again after the TTL, with a new timestamp.
 //  8. The two records have different dedup keys.
 //  9. The two deliveries do not see the same store contents. Stores in memory or in a file are not shared

@@ -108,9 +108,14 @@ func TestRetriesAtLeastOnce(t *testing.T) {
 }
 
 func TestRetriesAtMostOnce(t *testing.T) {
+	refused := consumer.NotApplied(errBusy)
 	for name, row := range map[string]retryCase{
-		"the last attempt succeeds": {[]error{errBusy, errBusy, nil}, ""},
-		"timeout":                   {[]error{errBusy, timeout}, deadletter.UnknownOutcome},
+		"the last attempt succeeds":   {[]error{refused, consumer.NotApplied(timeout), nil}, ""},
+		"nothing was applied":         {[]error{refused, refused, refused}, deadletter.DependencyDown},
+		"rejected":                    {[]error{consumer.Permanent(refused)}, deadletter.DependencyDown},
+		"timeout":                     {[]error{refused, timeout}, deadletter.UnknownOutcome},
+		"an unmarked error":           {[]error{errBusy}, deadletter.UnknownOutcome},
+		"an unmarked permanent error": {[]error{consumer.Permanent(errBusy)}, deadletter.UnknownOutcome},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -60,7 +60,7 @@ func AtLeastOnce(
 // older than the TTL of the store; see [dedup.Guard.DoAtMostOnce]. The age counts from [headers.Produced].
 // Records wait while the store is down. The store must have a positive [dedup.Guard.Retention].
 //
-// An error from handle means that nothing happened, unless [dedup.MaybeApplied] is true for it.
+// An error from handle has an unknown outcome too, unless it is marked with [NotApplied].
 func AtMostOnce(store dedup.Store, handle func(context.Context, *kgo.Record) error) Handler {
 	guard, err := newGuard(store, dedup.FailClosed, handle)
 	if err == nil && guard.Retention() <= 0 {
@@ -139,6 +139,19 @@ func Permanent(err error) error {
 type permanentError struct{ error }
 
 func (e permanentError) Unwrap() error { return e.error }
+
+// NotApplied marks an error of a handler after which it is certain that nothing happened, such as a refused
+// connection or a declined card. [AtMostOnce] retries no other error. It returns nil if err is nil.
+func NotApplied(err error) error {
+	if err == nil {
+		return nil
+	}
+	return notAppliedError{err}
+}
+
+type notAppliedError struct{ error }
+
+func (e notAppliedError) Unwrap() []error { return []error{e.error, dedup.ErrNotApplied} }
 
 // A handlerError comes from the user's function. Other errors of a delivery come from the guard or the store.
 type handlerError struct{ error }

@@ -98,7 +98,7 @@ func TestSentTwice(t *testing.T) {
 		"6 misleading error": {func(m *mailer) {
 			m.run(func() error { return errBusy })
 			m.deliver(email())
-		}, 2, 0},
+		}, 1, 1},
 		"7 produced again after the TTL": {func(m *mailer) {
 			m.run(nil)
 			m.deliver(email())

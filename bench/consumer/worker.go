@@ -138,7 +138,8 @@ func (w *worker) process(r *kgo.Record) bool {
 			return false
 		case failed:
 			failures++
-			unknown = unknown || w.Handler.guarantee != exactlyOnce && dedup.MaybeApplied(failure)
+			unknown = unknown || w.Handler.guarantee != exactlyOnce && dedup.MaybeApplied(failure) ||
+				w.Handler.guarantee == atMostOnce && !errors.Is(failure, dedup.ErrNotApplied)
 			_, permanent := errors.AsType[permanentError](failure)
 			if permanent || failures >= w.Attempts || unknown && w.Handler.guarantee == atMostOnce {
 				return w.deadLetter(r, key, w.classify(failure, unknown), failure)

@@ -182,7 +182,7 @@ func (a *attempt) run(ctx context.Context, send Sender) (Disposition, error) {
 }
 
 // errFree makes the guard release its claim, so that the consumer can take it.
-var errFree = errors.New("the key is free")
+var errFree = fmt.Errorf("the key is free: %w", dedup.ErrNotApplied)
 
 // lookUp is the idempotency check. It goes through a guard, as the consumer does, and reports whether the effect is
 // done. The error wraps [dedup.ErrUnknownOutcome] if the store cannot prove either answer.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,7 +38,7 @@ const (
 
 var (
 	errCrash = errors.New("crash")
-	errDown  = errors.New("the payment provider refuses connections")
+	errDown  = fmt.Errorf("the payment provider refuses connections: %w", dedup.ErrNotApplied)
 	alice    = deadletter.Decision{By: "alice", Reason: "checked the provider's ledger"}
 	key      = dedup.Key("p")
 )
@@ -117,7 +118,7 @@ func (s *system) charge(f fault) dedup.Effect {
 		case refuses:
 			return nil, errDown
 		case losesRequest, losesResponse:
-			return nil, dedup.ErrMaybeApplied
+			return nil, io.ErrUnexpectedEOF
 		case timesOutAfterCharge:
 			return nil, context.DeadlineExceeded
 		case crashesBeforeCharge, crashesAfterCharge:

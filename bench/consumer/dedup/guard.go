@@ -49,9 +49,9 @@ type Guard struct {
 // Pass token to receivers that support fencing. It is 0 when the guard fails open, so the receiver
 // must handle that case.
 //
-// An error means that nothing happened, and the next delivery can retry immediately. If the effect
-// may have happened, as after a broken connection, the error must wrap [ErrMaybeApplied].
-// Timeouts, context cancellation and panics are treated that way automatically.
+// If an error means that nothing happened, the claim is released, and the next delivery can retry at once.
+// [Guard.Do] assumes this unless [MaybeApplied] is true for the error. [Guard.DoAtMostOnce] assumes it only
+// if the error wraps [ErrNotApplied]. A panic always keeps the claim.
 type Effect func(ctx context.Context, token Token) (result []byte, err error)
 
 var (
@@ -62,6 +62,9 @@ var (
 	// ErrMaybeApplied marks an effect error with an unknown outcome. The guard keeps the claim
 	// until its lease expires.
 	ErrMaybeApplied = errors.New("the effect may have been applied")
+
+	// ErrNotApplied marks an effect error after which it is certain that nothing happened.
+	ErrNotApplied = errors.New("the effect was not applied")
 
 	// ErrUnknownOutcome means that [Guard.DoAtMostOnce] refused an effect that may have been applied before.
 	// Redelivery does not help. Quarantine the message, so that a person can check with the receiver.
@@ -80,9 +83,10 @@ var (
 )
 
 // MaybeApplied reports whether an effect that returned err has an unknown outcome. That is the case for
-// [ErrMaybeApplied], timeouts and context cancellation.
+// [ErrMaybeApplied], and for timeouts and context cancellation that are not marked with [ErrNotApplied].
 func MaybeApplied(err error) bool {
-	return errors.Is(err, ErrMaybeApplied) || errors.Is(err, context.Canceled) || isTimeout(err)
+	interrupted := errors.Is(err, context.Canceled) || isTimeout(err)
+	return errors.Is(err, ErrMaybeApplied) || interrupted && !errors.Is(err, ErrNotApplied)
 }
 
 // A Verdict is the outcome of one delivery.
@@ -171,6 +175,7 @@ func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte
 // DoAtMostOnce is like [Guard.Do], but applies the effect only if the store proves that it was never applied.
 // It returns Wait and [ErrUnknownOutcome] if an earlier claim expired unfinished, or if the key has no
 // completion and the message is older than [Guard.Retention]. Refusing an expired claim renews it for one lease.
+// An error of the effect keeps the claim and matches [ErrMaybeApplied], unless it wraps [ErrNotApplied].
 //
 // Origin is when the first message with this key was created, minus any clock skew. Do not pass the timestamp
 // of a retry. It may be 0 if the store has no TTL.
@@ -178,7 +183,14 @@ func (g *Guard) Do(ctx context.Context, key Key, effect Effect) (Verdict, []byte
 // With Redis, an in-memory store or [FailOpen] the retention is 0, so no effect is ever applied. The guarantee
 // assumes that the store was not replaced or restored, and that its TTL was not raised, since origin.
 func (g *Guard) DoAtMostOnce(ctx context.Context, key Key, origin Time, effect Effect) (Verdict, []byte, error) {
-	return g.do(ctx, key, effect, func(claim Claim) error { return g.checkNeverApplied(claim, origin) })
+	cautious := func(ctx context.Context, token Token) ([]byte, error) {
+		result, err := effect(ctx, token)
+		if err != nil && !errors.Is(err, ErrNotApplied) {
+			err = unrecordedError{err}
+		}
+		return result, err
+	}
+	return g.do(ctx, key, cautious, func(claim Claim) error { return g.checkNeverApplied(claim, origin) })
 }
 
 // do implements Do and DoAtMostOnce. If check is not nil, the effect runs only if check accepts
@@ -272,7 +284,7 @@ func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) 
 	return Applied, result, tooLong
 }
 
-// An unrecordedError reports an effect that was applied but not recorded as complete. It matches
+// An unrecordedError reports an effect that may have been applied but is not recorded as complete. It matches
 // ErrMaybeApplied so that, when guard calls are nested, the outer call does not release its claim.
 type unrecordedError struct{ error }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"runtime"
 	"strings"
@@ -445,6 +446,43 @@ func TestDoAtMostOnce(t *testing.T) {
 			}
 			if verdict, _, err := guard.Do(t.Context(), key, effect); !verdict.Acknowledge() || calls != 1 {
 				t.Errorf("Do: got %s, %d calls, error %v; want 1 call", verdict, calls, err)
+			}
+		})
+	}
+}
+
+// A reply that is lost looks like any other error, so only a marked error may free the key.
+func TestDoAtMostOnceReleasesOnlyIfNotApplied(t *testing.T) {
+	for name, row := range map[string]struct {
+		err   error
+		calls int
+	}{
+		"dropped reply":   {io.EOF, 1},
+		"not applied":     {fmt.Errorf("%w: connection refused", dedup.ErrNotApplied), 3},
+		"marked timeout":  {errors.Join(context.DeadlineExceeded, dedup.ErrNotApplied), 3},
+		"marked two ways": {errors.Join(dedup.ErrMaybeApplied, dedup.ErrNotApplied), 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store, err := bolt.Open(filepath.Join(t.TempDir(), "claims"), bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1000}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer store.Close()
+			var now dedup.Time
+			guard, err := dedup.NewGuard(store, dedup.FailClosed, func() dedup.Time { return now })
+			if err != nil {
+				t.Fatal(err)
+			}
+			calls := 0
+			for range 3 {
+				guard.DoAtMostOnce(t.Context(), dedup.Key("p"), 0, func(context.Context, dedup.Token) ([]byte, error) {
+					calls++
+					return nil, row.err
+				})
+				now = now.Add(time.Hour)
+			}
+			if calls != row.calls {
+				t.Errorf("%d calls, want %d", calls, row.calls)
 			}
 		})
 	}
