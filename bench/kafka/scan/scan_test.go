@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -16,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
@@ -140,6 +142,22 @@ func midScan(t *testing.T, f func()) Options {
 	}}
 }
 
+// keyAt returns the key of the record at an offset of partition 0.
+func (t testTopic) keyAt(offset int64) string {
+	t.Helper()
+	r, err := Record(t.Context(), t.client, t.name, 0, offset)
+	assert.NilError(t, err)
+	assert.Equal(t, r.Offset, offset)
+	return string(r.Key)
+}
+
+func (t testTopic) wantNoRecord(partition int32, offset int64, cause string) {
+	t.Helper()
+	_, err := Record(t.Context(), t.client, t.name, partition, offset)
+	assert.ErrorIs(t, err, ErrNoRecord)
+	assert.ErrorContains(t, err, cause)
+}
+
 func wantWarning(t *testing.T, s *profile.Scan, text string) {
 	t.Helper()
 	assert.Assert(t, strings.Contains(strings.Join(s.Caveats(), "\n"), text), "warnings: %q", s.Caveats())
@@ -200,6 +218,12 @@ func (c testCluster) transactions(t *testing.T) {
 	wantWarning(t, s, "removed 20 records")
 	got, _ = topic.read(Options{Uncommitted: true})
 	assert.DeepEqual(t, got, tally{"committed": 10, "aborted": 20, "open": 30})
+
+	assert.Equal(t, topic.keyAt(7), "committed")
+	topic.wantNoRecord(0, 10, "aborted") // the commit marker
+	topic.wantNoRecord(0, 11, "aborted")
+	topic.wantNoRecord(0, 31, "open transaction")
+	topic.wantNoRecord(1, 0, "no partition 1")
 }
 
 func (c testCluster) compaction(t *testing.T) {
@@ -218,6 +242,9 @@ func (c testCluster) compaction(t *testing.T) {
 	})
 	_, s := topic.read(Options{})
 	wantWarning(t, s, "removed 499 records")
+
+	topic.wantNoRecord(0, 499, "compaction")
+	assert.Equal(t, topic.keyAt(500), "updated")
 }
 
 func (c testCluster) retention(t *testing.T) {
@@ -227,6 +254,10 @@ func (c testCluster) retention(t *testing.T) {
 	got, s := topic.read(midScan(t, func() { topic.deleteBefore(1500) }))
 	assert.Equal(t, got["new"], int64(700))
 	wantWarning(t, s, "retention deleted "+units.Plural(1500-got["old"], "offset"))
+
+	topic.wantNoRecord(0, 1499, "expired")
+	assert.Equal(t, topic.keyAt(1500), "new")
+	topic.wantNoRecord(0, 2200, "ends before it")
 }
 
 // Partition 0 has twice the rate, but retention has left both partitions the same size.
@@ -341,6 +372,20 @@ func TestClusterLost(t *testing.T) {
 		topic.client.Timeout = 300 * time.Millisecond
 	}))
 	assert.Assert(t, err != nil && resolved.Scan.Partial)
+}
+
+func TestRecordFromBrokerThatHangs(t *testing.T) {
+	c, fake := startFake(t)
+	topic := c.topic(t, 1)
+	topic.write(1, record(0, "a", 1))
+	fake.ControlKey(int16(kmsg.Fetch), func(kmsg.Request) (kmsg.Response, error, bool) {
+		fake.KeepControl()
+		return nil, nil, true // There is no response.
+	})
+	topic.client.Timeout = 300 * time.Millisecond
+	_, err := Record(t.Context(), topic.client, topic.name, 0, 0)
+	assert.ErrorContains(t, err, "no answer in time")
+	assert.Assert(t, !errors.Is(err, ErrNoRecord))
 }
 
 // Only the lower bound is checked, which a slow machine cannot break.
