@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,6 +21,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
@@ -30,7 +32,9 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/kafka/redrive"
 )
 
 var lifetimes = dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
@@ -136,6 +140,46 @@ func TestKafkaIncident(t *testing.T) {
 			}
 		})
 	}
+	t.Run("reference", func(t *testing.T) { testLargeRecord(t, cluster, binary) })
+}
+
+// Two records of 1,000,091 random bytes have references as dead letters. The second is deleted before its replay.
+func testLargeRecord(t *testing.T, cluster *kafkatest.Cluster, binary string) {
+	cluster.CreateTopic(t, source, 1, 1)
+	cluster.CreateTopic(t, dlt, 1, 1)
+	client, err := kafka.Connect(t.Context(), new(kafka.Config), cluster.Addr, time.Minute,
+		kgo.ProducerBatchMaxBytes(2<<20))
+	assert.NilError(t, err)
+	defer client.Close()
+	random := make([]byte, 1_000_091)
+	_, err = rand.NewChaCha8([32]byte{}).Read(random)
+	assert.NilError(t, err)
+	f := &fixture{T: t, client: client, journal: filepath.Join(t.TempDir(), "journal")}
+	f.options = redrive.RunOptions{Execute: true, Rate: 1e6, Store: redrive.NewStore(newStore(t))}
+	f.options.Schema = func(value []byte) (string, error) {
+		assert.Check(t, bytes.Equal(value, random))
+		return "any schema", nil
+	}
+	original := f.refer("a", value(string(random)))
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "replayed")
+	f.wantCopy(original)
+
+	original = f.refer("b", value(string(random)))
+	f.approveAll()
+	var until kadm.Offsets
+	until.AddOffset(source, 0, original.Offset+1, -1)
+	deleted, err := cluster.Admin.DeleteRecords(t.Context(), until)
+	assert.NilError(t, errors.Join(err, deleted.Error()))
+	_, storeURL := postgresStore(t)
+	run := exec.CommandContext(t.Context(), binary, "redrive", "run", "kafka://"+cluster.Addr+"/"+dlt, "--execute",
+		"--journal", f.journal, "--store", storeURL, "--json-schema", schemaFile)
+	out, err := run.CombinedOutput()
+	t.Logf("%s", out)
+	assert.Error(t, err, "exit status 3")
+	assert.Check(t, is.Contains(string(out), "expired"))
+	assert.Equal(t, len(f.replayed()), 0)
+	assert.DeepEqual(t, f.status(time.Now()).States, map[string]int64{"replayed": 1, "approved": 1})
 }
 
 // A bank is a consumer that counts the charges of each payment. Its topic and its group have the same name.

@@ -86,11 +86,15 @@ func (f *fixture) fail(payment string, changes ...change) {
 	f.deadLetter(r, payment, changes...)
 }
 
-func (f *fixture) deadLetter(r *kgo.Record, payment string, changes ...change) {
-	l := headers.Letter{
+func failure(payment string) headers.Letter {
+	return headers.Letter{
 		Group: "ledger", Class: deadletter.DependencyDown, Error: "no answer for " + payment,
 		DedupKey: dedup.Key(payment), Scope: "ledger", DedupTTL: 24 * time.Hour,
 	}
+}
+
+func (f *fixture) deadLetter(r *kgo.Record, payment string, changes ...change) {
+	l := failure(payment)
 	for _, change := range changes {
 		change(r, &l)
 	}
@@ -128,6 +132,14 @@ func (f *fixture) approve(filter redrive.Filter) (*redrive.Result, error) {
 
 func (f *fixture) run() (*redrive.Result, error) {
 	return f.command(func(t *redrive.Topic) (*redrive.Result, error) { return t.Run(f.Context(), f.options) })
+}
+
+func (f *fixture) dryRun() (*redrive.Result, error) {
+	queue, _, err := deadletter.Read(bytes.NewReader(f.readJournal()), "journal")
+	assert.NilError(f, err)
+	options := f.options
+	options.Execute = false
+	return f.inMemory(queue).Run(f.Context(), options)
 }
 
 func (f *fixture) status(now time.Time) (s *redrive.Status) {
@@ -249,13 +261,7 @@ func TestChecks(t *testing.T) {
 			f.approveAll()
 			before, _, _ := f.store.Peek(t.Context(), stored(payment), 0)
 
-			queue, _, err := deadletter.Read(bytes.NewReader(f.readJournal()), "journal")
-			assert.NilError(t, err)
-			topic, err := redrive.Load(t.Context(), f.client, dlt, queue)
-			assert.NilError(t, err)
-			dry := f.options
-			dry.Execute = false
-			assert.Equal(t, f.states(topic.Run(t.Context(), dry)), row.state)
+			assert.Equal(t, f.states(f.dryRun()), row.state)
 			assert.Equal(t, len(f.replayed()), 0)
 
 			result, err := f.run()

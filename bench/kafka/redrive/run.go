@@ -55,7 +55,8 @@ type run struct {
 
 // Run checks the approved records that match the filter, in the order of their original offsets. It sends those
 // that pass to their original partitions with their key, value and headers, and archives those that fail.
-// A record for which a check cannot be made stays approved and is reported as [NotChecked].
+// A record for which a check cannot be made stays approved and is reported as [NotChecked]. So does a
+// [headers.Reference] whose original is no longer in its topic.
 //
 // Run stops at an error of the store, the journal or the connection. It can be repeated after an error or a crash.
 // It may then send the interrupted record a second time, which the consumer skips as a duplicate.
@@ -194,6 +195,15 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 	} else if l.record == nil {
 		return notChecked{errors.New("the topic has just deleted the record")}
 	}
+	if l.Reference != "" {
+		original, err := r.original(ctx, l)
+		if err != nil {
+			return err
+		}
+		resolved := *l // Originals are large, so only one is in memory at a time.
+		resolved.record = original
+		l = &resolved
+	}
 	if i := slices.IndexFunc(l.record.Headers, isSchemaID); i >= 0 {
 		if _, err := r.Schema(l.record.Value); err != nil {
 			return notChecked{fmt.Errorf("a schema ID in the header %q is not supported", l.record.Headers[i].Key)}
@@ -223,6 +233,26 @@ func (r *run) replay(ctx context.Context, l *letter) error {
 		return notChecked{errors.New("a consumer holds a claim on the dedup key; repeat the command after its lease expires")}
 	}
 	return err
+}
+
+// original reads the record that a reference refers to.
+func (r *run) original(ctx context.Context, l *letter) (*kgo.Record, error) {
+	unavailable := func(cause error) error {
+		return notChecked{fmt.Errorf("the dead letter only refers to offset %d of partition %d of topic %q: %w; "+
+			"if it is lost, get it from its producer and archive the dead letter", l.Offset, l.Partition, l.Topic, cause)}
+	}
+	original, err := scan.Record(ctx, r.client, l.Topic, l.Partition, l.Offset)
+	switch {
+	case errors.Is(err, scan.ErrNoRecord):
+		return nil, unavailable(err)
+	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.InvalidTopicException):
+		return nil, unavailable(errors.New("this cluster has no such topic"))
+	case err != nil:
+		return nil, fmt.Errorf("read the original of %s: %w", l.id, err)
+	case !l.RefersTo(original):
+		return nil, unavailable(errors.New("the record there has another checksum, as when a topic is created again"))
+	}
+	return original, nil
 }
 
 // isSchemaID recognises the headers in which the Confluent and Apicurio serialisers can put a schema ID. The value
