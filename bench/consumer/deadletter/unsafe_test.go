@@ -104,7 +104,7 @@ func (s *system) restart() { s.close(); s.open() }
 
 func (s *system) sweepAfter(d time.Duration) {
 	s.now = s.now.Add(d)
-	_, err := s.store.Sweep(context.Background(), s.now, 0)
+	_, err := s.store.Sweep(context.Background(), s.now)
 	s.must(err)
 }
 

@@ -196,7 +196,7 @@ func (r *Reference) Len() int {
 }
 
 // Sweep deletes the [Lifetimes.Sweepable] records and returns their number.
-func (r *Reference) Sweep(now Time) int {
+func (r *Reference) Sweep(_ context.Context, now Time) (deleted int, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := len(r.records)
@@ -205,7 +205,7 @@ func (r *Reference) Sweep(now Time) int {
 			delete(r.records, key)
 		}
 	}
-	return before - len(r.records)
+	return before - len(r.records), nil
 }
 
 // Flush deletes all records.

@@ -28,17 +28,11 @@ func (g *Guard) Retention() time.Duration {
 // says nothing about unfinished claims, so it is also positive for Redis. It is 0 if the store does not report
 // its lifetimes, and under [FailOpen], which does not record every effect.
 func (g *Guard) CompletionTTL() time.Duration {
-	if retention := g.Retention(); retention > 0 || g.policy == FailOpen {
-		return retention
+	lifetimes, ok := LifetimesOf(g.store)
+	if !ok || g.policy == FailOpen {
+		return 0
 	}
-	store := g.store
-	if tiers, ok := capability[*TwoTier](store); ok {
-		store = tiers.durableTier.store
-	}
-	if known, ok := capability[hasLifetimes](store); ok {
-		return cmp.Or(known.Lifetimes().TTL, Forever)
-	}
-	return 0
+	return cmp.Or(lifetimes.TTL, Forever)
 }
 
 // checkNeverApplied returns nil if a successful claim proves that the effect was never applied.

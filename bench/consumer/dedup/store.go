@@ -154,7 +154,8 @@ func Expired(expires, now Time) bool { return now > expires }
 //
 // A store may also implement these methods:
 //
-//	Lifetimes() Lifetimes     lets NewTwoTier check that its tiers are compatible
+//	Lifetimes() Lifetimes     see LifetimesOf; also lets NewTwoTier check that its tiers are compatible
+//	Sweep, Identity, Risks    see the functions with these names, which also take the store
 //	Transactional() bool      true if the store runs in the caller's transaction
 //	Retention() time.Duration see Guard.Retention
 //	NeverBlocks()             lets a Guard omit FinishTimeout; not looked up through Unwrap
@@ -251,34 +252,6 @@ func CheckCompletion(key Key, token Token, result []byte) error {
 			len(result), MaxResultBytes)
 	}
 	return nil
-}
-
-// Optional methods of a [Store].
-type (
-	hasLifetimes  interface{ Lifetimes() Lifetimes }
-	transactional interface{ Transactional() bool }
-	wrapper       interface{ Unwrap() Store }
-)
-
-// capability finds an optional interface in store or in the stores that it wraps.
-func capability[T any](store Store) (found T, ok bool) {
-	for store != nil {
-		if found, ok = store.(T); ok {
-			return found, true
-		}
-		outer, is := store.(wrapper)
-		if !is {
-			break
-		}
-		store = outer.Unwrap()
-	}
-	return found, false
-}
-
-// isTransactional reports whether the store's writes can still be rolled back by the caller.
-func isTransactional(store Store) bool {
-	of, ok := capability[transactional](store)
-	return ok && of.Transactional()
 }
 
 // A Prefilter is an approximate set of the keys in a durable tier. A miss saves a read, and a

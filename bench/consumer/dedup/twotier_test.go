@@ -419,7 +419,7 @@ func TestTwoTierHotLosesEntries(t *testing.T) {
 			case claim.Outcome != dedup.Claimed:
 				return nil
 			}
-			defer fast.Sweep(now)
+			defer fast.Sweep(t.Context(), now)
 			if fail {
 				return store.Release(t.Context(), key, claim.Token, now)
 			}

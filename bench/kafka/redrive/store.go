@@ -105,9 +105,9 @@ func (s *Store) openRedis(ctx context.Context, url, name string) error {
 		return cmp.Or(err, fmt.Errorf("no Redis key has the prefix %q; check the database number, "+
 			"and give the consumer's prefix with --store-name", cmp.Or(name, redis.DefaultPrefix)))
 	}
-	findings, err := store.Check(ctx)
-	for _, f := range findings {
-		s.warnings = append(s.warnings, fmt.Sprintf("Redis has %s %s: %s.", f.Setting, f.Value, f.Risk))
+	risks, err := store.Risks(ctx)
+	for _, r := range risks {
+		s.warnings = append(s.warnings, fmt.Sprintf("Redis has %s %s: %s.", r.Setting, r.Value, r.Advice))
 	}
 	s.store, s.history = store, store.History
 	return err

@@ -154,7 +154,11 @@ func TestSweepOnAStore(t *testing.T) {
 	for second := int64(0); second < 36*3600; second++ {
 		if second%3600 == 0 {
 			peak = max(peak, store.Len())
-			if swept := store.Sweep(dedup.Time(second)); second >= 26*3600 {
+			swept, err := store.Sweep(t.Context(), dedup.Time(second))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if second >= 26*3600 {
 				upper = max(upper, swept)
 				if swept != 1800 {
 					t.Fatalf("%d rows at second %d", swept, second)

@@ -104,7 +104,7 @@ func TestDamagedRecord(t *testing.T) {
 	if walked != len(keys)+1 || walkErr == nil || !strings.Contains(walkErr.Error(), "6 records cannot be read") {
 		t.Errorf("got %d keys and error %v, want %d keys and 6 unreadable records", walked, walkErr, len(keys)+1)
 	}
-	n, err := store.Sweep(ctx, 12, 0)
+	n, err := store.Sweep(ctx, 12)
 	want := len(keys) - 5 - 1 // five are corrupt and one was moved
 	if n != want || len(reported) != want || err == nil || !strings.Contains(err.Error(), "6 records cannot be read") {
 		t.Errorf("swept %d and reported %d: %v; want %d and 6 unreadable", n, len(reported), err, want)

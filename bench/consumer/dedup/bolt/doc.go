@@ -8,8 +8,8 @@
 //
 // # File format
 //
-// The bucket "keyspread dedup" holds the format version, and its sequence is the record count. The
-// sequence of the bucket "records" is the last token. Its values are big-endian:
+// The bucket "keyspread dedup" holds the format version and the identity, and its sequence is the
+// record count. The sequence of the bucket "records" is the last token. Its values are big-endian:
 //
 //	outcome  1 byte   1 in progress, 2 done
 //	token    8 bytes

@@ -36,7 +36,7 @@ func Example() {
 				log.Fatal(err)
 			}
 		}
-		deleted, err := store.Sweep(ctx, now, 0)
+		deleted, err := store.Sweep(ctx, now)
 		if err != nil {
 			log.Fatal(err)
 		}

@@ -120,3 +120,28 @@ func TestLock(t *testing.T) {
 	}
 	reopen(t, path, bolt.Options{Lifetimes: short})
 }
+
+func TestIdentity(t *testing.T) {
+	identity := func(store *bolt.Store) string {
+		id, err := store.Identity(ctx)
+		if err != nil || !strings.HasPrefix(id, "bolt:") {
+			t.Fatalf("identity %q, %v", id, err)
+		}
+		if err := store.Close(); err != nil {
+			t.Fatal(err)
+		}
+		return id
+	}
+	options := bolt.Options{Lifetimes: short, NoSync: true}
+	store, path := create(t, options)
+	first := identity(store)
+	if err := os.Rename(path, path+".moved"); err != nil {
+		t.Fatal(err)
+	}
+	if got := identity(reopen(t, path+".moved", options)); got != first {
+		t.Errorf("the moved file has the identity %s, want %s", got, first)
+	}
+	if identity(reopen(t, path, options)) == first {
+		t.Error("a new file at the same path has the same identity")
+	}
+}

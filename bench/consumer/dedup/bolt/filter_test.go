@@ -45,7 +45,7 @@ func TestFilterFollowsStore(t *testing.T) {
 			warm.Add(key)
 		}
 		claim(store, i)
-		if _, err := store.Sweep(ctx, dedup.Time(i), 0); err != nil {
+		if _, err := store.Sweep(ctx, dedup.Time(i)); err != nil {
 			t.Fatal(err)
 		}
 		for key, err := range store.Keys(ctx) {

@@ -22,7 +22,7 @@ func BenchmarkSweep(b *testing.B) {
 		store, _ := create(b, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40, TTL: 1000}})
 		fill(b, store, keys)
 		b.StartTimer()
-		n, err := store.Sweep(ctx, dedup.Time(len(keys)/10+1000), 0)
+		n, err := store.Sweep(ctx, dedup.Time(len(keys)/10+1000))
 		if err != nil || n != len(keys)/10 {
 			b.Fatal(n, err)
 		}
@@ -60,7 +60,7 @@ func BenchmarkFileSize(b *testing.B) {
 				if err := store.ClaimBatch(ctx, keys[i:i+batch], dedup.Time(i), claims); err != nil {
 					b.Fatal(err)
 				}
-				if _, err := store.Sweep(ctx, dedup.Time(i), 0); err != nil {
+				if _, err := store.Sweep(ctx, dedup.Time(i)); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -105,7 +105,7 @@ func BenchmarkClaimDuringSweep(b *testing.B) {
 					})
 				}
 				if sweeping {
-					if n, err := store.Sweep(ctx, 51_000, 0); err != nil || n != 50_000 {
+					if n, err := store.Sweep(ctx, 51_000); err != nil || n != 50_000 {
 						b.Error(n, err)
 					}
 				} else {
@@ -132,7 +132,7 @@ func BenchmarkScan(b *testing.B) {
 	store, _ := create(b, bolt.Options{Lifetimes: dedup.Lifetimes{Lease: 1 << 40}})
 	fill(b, store, ids(100_000))
 	for b.Loop() {
-		if n, err := store.Sweep(ctx, 1<<39, 0); n != 0 || err != nil {
+		if n, err := store.Sweep(ctx, 1<<39); n != 0 || err != nil {
 			b.Fatal(n, err)
 		}
 	}

@@ -27,6 +27,7 @@ var (
 	headerBucket  = []byte("keyspread dedup")
 	recordsBucket = []byte("records")
 	versionName   = []byte("version")
+	identityName  = []byte("identity")
 )
 
 // ErrClosed is returned by a store after Close.
@@ -57,9 +58,6 @@ type Store struct {
 
 	writeMu  sync.Mutex // held until a failed commit has set fatalErr, so that no write follows it
 	fatalErr atomic.Pointer[error]
-
-	sweepMu sync.Mutex
-	sweepAt []byte // key at which the next sweep resumes
 }
 
 var _ dedup.BatchStore = (*Store)(nil)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"time"
 
@@ -183,6 +184,20 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (record
 		return nil
 	})
 	return record, ok, err
+}
+
+// Identity returns the ID of the file; see [dedup.Identity].
+func (s *Store) Identity(ctx context.Context) (string, error) {
+	var id string
+	err := s.write(ctx, func(records *bbolt.Bucket) error {
+		header := records.Tx().Bucket(headerBucket)
+		id = cmp.Or(string(header.Get(identityName)), rand.Text())
+		return header.Put(identityName, []byte(id))
+	})
+	if err != nil {
+		return "", err
+	}
+	return "bolt:" + id, nil
 }
 
 // Len returns the number of records, including expired records that have not been swept. It returns 0

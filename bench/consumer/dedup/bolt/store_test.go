@@ -127,8 +127,9 @@ func TestAgainstReference(t *testing.T) {
 						}
 						store = reopen(t, path, bolt.Options{Lifetimes: lifetimes, NoSync: true})
 					}
-					n, err := store.Sweep(ctx, now, 0)
-					got, expect = [2]any{n, err}, [2]any{want.Sweep(now), error(nil)}
+					n, err := store.Sweep(ctx, now)
+					wantN, wantErr := want.Sweep(ctx, now)
+					got, expect = [2]any{n, err}, [2]any{wantN, wantErr}
 				}
 				sameError := func(a, b any) bool {
 					x, okX := a.(error)
@@ -213,7 +214,7 @@ func TestRetention(t *testing.T) {
 			t.Errorf("ttl %d at tick 100: %+v, %v, %v", row.ttl, r, ok, err)
 		}
 		late := dedup.Time(1 << 60)
-		n, err := store.Sweep(ctx, late, 0)
+		n, err := store.Sweep(ctx, late)
 		if err != nil || (n == 0) != row.kept {
 			t.Errorf("ttl %d: swept %d, %v", row.ttl, n, err)
 		}
@@ -361,7 +362,7 @@ func TestClose(t *testing.T) {
 	if _, _, err := store.Peek(ctx, dedup.Key("k"), 1); !errors.Is(err, bolt.ErrClosed) {
 		t.Errorf("peek: %v", err)
 	}
-	if _, err := store.Sweep(ctx, 1, 0); !errors.Is(err, bolt.ErrClosed) {
+	if _, err := store.Sweep(ctx, 1); !errors.Is(err, bolt.ErrClosed) {
 		t.Errorf("sweep: %v", err)
 	}
 	for _, err := range store.Keys(ctx) {

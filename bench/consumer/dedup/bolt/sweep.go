@@ -20,54 +20,36 @@ const (
 	maxSweepBatch = 512
 )
 
-// Sweep deletes up to limit expired records, or all if limit is 0, and returns their number. It
-// resumes where the previous sweep stopped and makes at most one pass. It can run concurrently
-// with claims. See [dedup.Lifetimes.Sweepable] for unfinished claims.
+// Sweep deletes the expired records and returns their number. It can run concurrently with claims.
+// See [dedup.Lifetimes.Sweepable] for unfinished claims.
 //
 // Corrupt records are skipped and reported in the error.
-func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted int, err error) {
-	if limit < 0 {
-		return 0, fmt.Errorf("dedup store: sweep limit %d: must be positive, or 0 for all", limit)
-	}
+func (s *Store) Sweep(ctx context.Context, now dedup.Time) (deleted int, err error) {
 	if err := dedup.CheckTime(now); err != nil {
 		return 0, err
 	}
-	s.sweepMu.Lock()
-	defer s.sweepMu.Unlock()
 	var bad unreadable
-	from, wrapped := s.sweepAt, s.sweepAt == nil
-	for limit == 0 || deleted < limit {
+	for at := []byte{}; at != nil; {
 		if err := ctx.Err(); err != nil {
 			return deleted, err
 		}
-		batch := maxSweepBatch
-		if limit > 0 {
-			batch = min(batch, limit-deleted)
-		}
 		var expired []dedup.Key
-		s.sweepAt, err = s.scan(s.sweepAt, maxScanBatch, func(key dedup.Key, r dedup.Record, err error) bool {
+		at, err = s.scan(at, maxScanBatch, func(key dedup.Key, r dedup.Record, err error) bool {
 			switch {
 			case err != nil:
 				bad.add(key, err)
 			case s.lifetimes.Sweepable(r, now):
 				expired = append(expired, bytes.Clone(key))
 			}
-			return len(expired) < batch
+			return len(expired) < maxSweepBatch
 		})
 		if err != nil {
 			return deleted, err
 		}
 		n, err := s.deleteExpired(ctx, expired, now)
 		deleted += n
-		switch {
-		case err != nil:
+		if err != nil {
 			return deleted, err
-		case s.sweepAt == nil && wrapped:
-			return deleted, bad.error()
-		case s.sweepAt == nil:
-			wrapped = true
-		case wrapped && from != nil && bytes.Compare(s.sweepAt, from) >= 0:
-			return deleted, bad.error()
 		}
 	}
 	return deleted, bad.error()

@@ -60,8 +60,8 @@ func ids(n int) []dedup.Key {
 	return keys
 }
 
-// Repeated limited sweeps must delete exactly the expired records.
-func TestSweepLimit(t *testing.T) {
+// A sweep of several transactions must delete exactly the expired records.
+func TestSweep(t *testing.T) {
 	var reported []string
 	store, _ := create(t, bolt.Options{
 		Lifetimes: dedup.Lifetimes{Lease: 1 << 40, TTL: 1000},
@@ -70,22 +70,10 @@ func TestSweepLimit(t *testing.T) {
 	keys := ids(5000)
 	fill(t, store, keys)
 	const now = 3000 // completions at 0 to 1999 have expired
-	total := 0
-	for _, limit := range []int{1, 7, 600, 600, 600, 600, 600, 0, 0, 5} {
-		n, err := store.Sweep(ctx, now, limit)
-		if err != nil {
-			t.Fatal(err)
+	for _, want := range []int{2000, 0} {
+		if n, err := store.Sweep(ctx, now); n != want || err != nil || store.Len() != 3000 {
+			t.Errorf("swept %d, %v, %d left, want %d and 3000", n, err, store.Len(), want)
 		}
-		if limit > 0 && n > limit {
-			t.Errorf("limit %d: swept %d", limit, n)
-		}
-		if want := min(limit, 2000-total); limit > 0 && n != want {
-			t.Errorf("limit %d after %d: swept %d, want %d", limit, total, n, want)
-		}
-		total += n
-	}
-	if total != 2000 || store.Len() != 3000 {
-		t.Errorf("swept %d, %d left, want 2000 and 3000", total, store.Len())
 	}
 	slices.Sort(reported)
 	if reported = slices.Compact(reported); len(reported) != 2000 {
@@ -106,19 +94,6 @@ func TestSweepLimit(t *testing.T) {
 	}
 	if left != 3000 {
 		t.Errorf("keys yields %d, want 3000", left)
-	}
-}
-
-func TestNegativeSweepLimit(t *testing.T) {
-	store, _ := create(t, bolt.Options{Lifetimes: short})
-	if _, err := store.Claim(ctx, dedup.Key("k"), 1); err != nil {
-		t.Fatal(err)
-	}
-	if n, err := store.Sweep(ctx, 1<<40, -1); n != 0 || err == nil {
-		t.Errorf("swept %d, %v", n, err)
-	}
-	if n, err := store.Sweep(ctx, 1<<40, 0); n != 1 || err != nil {
-		t.Errorf("limit 0: swept %d, %v, want all", n, err)
 	}
 }
 
@@ -144,12 +119,12 @@ func TestSweepDuringClaims(t *testing.T) {
 			}
 		})
 	}
-	n, err := store.Sweep(ctx, 101, 0)
+	n, err := store.Sweep(ctx, 101)
 	wg.Wait()
 	if err != nil {
 		t.Fatal(err)
 	}
-	more, err := store.Sweep(ctx, 101, 0)
+	more, err := store.Sweep(ctx, 101)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,11 +154,11 @@ func TestSweepStops(t *testing.T) {
 	if err := store.ClaimBatch(ctx, keys, 0, make([]dedup.Claim, len(keys))); err != nil {
 		t.Fatal(err)
 	}
-	n, err := store.Sweep(cancelled, 11, 0)
+	n, err := store.Sweep(cancelled, 11)
 	if !errors.Is(err, context.Canceled) || n < 600 || n >= 3000 {
 		t.Errorf("swept %d: %v", n, err)
 	}
-	rest, err := store.Sweep(ctx, 11, 0)
+	rest, err := store.Sweep(ctx, 11)
 	if err != nil || n+rest != 3000 || store.Len() != 0 {
 		t.Errorf("swept %d and %d, %d left: %v", n, rest, store.Len(), err)
 	}
@@ -199,7 +174,7 @@ func TestSweepKeepsUnfinishedClaims(t *testing.T) {
 		if _, err := store.Claim(t.Context(), dedup.Key("k"), 0); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := store.Sweep(t.Context(), row.now, 0); err != nil {
+		if _, err := store.Sweep(t.Context(), row.now); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := store.Claim(t.Context(), dedup.Key("k"), row.now); err != nil || got.TookOver != row.kept {

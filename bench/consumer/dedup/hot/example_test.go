@@ -37,7 +37,11 @@ func Example() {
 		fmt.Println(verdict)
 	}
 	fmt.Println(table.Len(), "remembered")
-	fmt.Println(table.Sweep(dedup.Now().Add(2*time.Hour)), "swept two hours later")
+	swept, err := table.Sweep(context.Background(), dedup.Now().Add(2*time.Hour))
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(swept, "swept two hours later")
 	// Output:
 	// invalidate page 7
 	// applied

@@ -1,6 +1,7 @@
 package hot_test
 
 import (
+	"context"
 	"math/rand/v2"
 	"testing"
 
@@ -102,8 +103,8 @@ func (p *pair) step(op, n, step byte) {
 			}
 			p.reference.Flush()
 		case op < 128:
-			p.table.Sweep(p.now)
-			p.reference.Sweep(p.now)
+			p.table.Sweep(context.Background(), p.now)
+			p.reference.Sweep(context.Background(), p.now)
 			want := 0 // The reference also keeps expired claims, so count its live records.
 			for i := range 256 {
 				if _, ok, _ := p.reference.Peek(ctx, key(i), p.now); ok {

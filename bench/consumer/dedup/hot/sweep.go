@@ -1,6 +1,7 @@
 package hot
 
 import (
+	"context"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -11,23 +12,22 @@ import (
 // Sweep deletes expired records, shrinks and merges sparse segments, and returns the number of
 // deleted records. It locks at most two segments at a time. It is needed only to release memory,
 // because expired slots are reused anyway.
-func (t *Table) Sweep(now dedup.Time) int {
+func (t *Table) Sweep(_ context.Context, now dedup.Time) (deleted int, err error) {
 	in, err := t.instant(now)
 	if err != nil {
-		return 0
+		return 0, err
 	}
-	dropped := 0
 	for hi := uint64(0); ; {
 		s, v := t.lock(hi)
 		n := s.sweep(in.at)
-		dropped += n
+		deleted += n
 		t.capacity.release(n)
 		hi = s.end()
 		if !t.join(s, v) && !t.shrink(s, v, in.at) {
 			s.unlock(v)
 		}
 		if hi == 0 {
-			return dropped
+			return deleted, nil
 		}
 	}
 }

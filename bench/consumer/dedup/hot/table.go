@@ -117,6 +117,9 @@ func New(o Options) (*Table, error) {
 	return t, nil
 }
 
+// Lifetimes returns the configured lifetimes.
+func (t *Table) Lifetimes() dedup.Lifetimes { return t.lifetimes }
+
 // An instant holds the caller's time, both as given and in the units that slots use for expiry
 // times.
 type instant struct {

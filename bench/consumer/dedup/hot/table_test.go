@@ -127,7 +127,7 @@ func TestOneWinnerWhileGrowing(t *testing.T) {
 			case <-stop:
 				return
 			default:
-				table.Sweep(0)
+				table.Sweep(t.Context(), 0)
 				table.Len()
 				table.Bytes()
 			}
@@ -470,11 +470,11 @@ func TestSweepReleasesMemory(t *testing.T) {
 		mustClaim(t, table, key(i), now, dedup.Claimed)
 	}
 	full := table.Bytes()
-	if got := table.Sweep(11); got != n*99/100 {
-		t.Errorf("swept %d, want %d", got, n*99/100)
+	if got, err := table.Sweep(t.Context(), 11); got != n*99/100 || err != nil {
+		t.Errorf("swept %d, %v, want %d", got, err, n*99/100)
 	}
 	for range 8 {
-		table.Sweep(11) // each sweep merges only pairs of sibling segments
+		table.Sweep(t.Context(), 11) // each sweep merges only pairs of sibling segments
 	}
 	if got := table.Bytes(); got > full/20 {
 		t.Errorf("%d of %d bytes still allocated for 1%% of the records", got, full)

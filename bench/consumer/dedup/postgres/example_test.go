@@ -43,7 +43,7 @@ func Example() {
 		})
 	fmt.Println(verdict, receipt, err)
 
-	if _, err := claims.Sweep(ctx, dedup.Now(), 0); err != nil { // run this periodically
+	if _, err := claims.Sweep(ctx, dedup.Now()); err != nil { // run this periodically
 		log.Fatal(err)
 	}
 }

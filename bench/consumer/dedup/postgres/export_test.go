@@ -1,6 +1,15 @@
 package postgres
 
-import "context"
+import (
+	"context"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// SweepBatch runs one transaction of a sweep.
+func (s *Store) SweepBatch(ctx context.Context, now dedup.Time, limit int) (int, error) {
+	return s.sweepBatch(ctx, now, limit)
+}
 
 // Sizes holds a table's row count and its disk use in bytes.
 type Sizes struct {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -77,3 +78,25 @@ func eventually(t testing.TB, what string, is func() bool) {
 }
 
 func contains(err error, what string) bool { return err != nil && strings.Contains(err.Error(), what) }
+
+// An execer is a pool or a transaction.
+type execer interface {
+	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+}
+
+func exec(t testing.TB, db execer, sql string) {
+	t.Helper()
+	if _, err := db.Exec(context.Background(), sql); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// waiting returns the number of sessions that wait for a lock.
+func waiting(t testing.TB, pool *pgxpool.Pool) (n int) {
+	t.Helper()
+	const sql = "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and datname = current_database()"
+	if err := pool.QueryRow(context.Background(), sql).Scan(&n); err != nil {
+		t.Fatal(err)
+	}
+	return n
+}

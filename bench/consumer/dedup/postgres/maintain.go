@@ -2,7 +2,8 @@ package postgres
 
 import (
 	"context"
-	"fmt"
+	"crypto/rand"
+	"errors"
 
 	"github.com/jackc/pgx/v5"
 
@@ -36,27 +37,38 @@ func (s *Store) Migrate(ctx context.Context) error {
 // maxSweepBatch keeps each sweep transaction within tens of milliseconds.
 const maxSweepBatch = 10_000
 
-// Sweep deletes up to limit expired records, or all if limit is 0, and returns their number. It
-// deletes the oldest first, 10,000 per transaction. Several processes may sweep concurrently. See
-// [dedup.Lifetimes.Sweepable] for unfinished claims.
-func (s *Store) Sweep(ctx context.Context, now dedup.Time, limit int) (deleted int, err error) {
-	if limit < 0 {
-		return 0, fmt.Errorf("sweep limit %d for table %s: must be positive, or 0 for all", limit, s.name)
-	}
-	for limit == 0 || deleted < limit {
-		batch := maxSweepBatch
-		if limit > 0 {
-			batch = min(batch, limit-deleted)
-		}
-		tag, err := s.db.Exec(ctx, s.sql.sweep, int64(batch), s.clock(now), int64(s.Retention()))
-		if err != nil {
-			return deleted, s.explain("sweep", err)
-		}
-		n := int(tag.RowsAffected())
+// Sweep deletes the expired completions and returns their number. It deletes the oldest first, 10,000 per
+// transaction. Several processes may sweep concurrently.
+//
+// It never deletes an unfinished claim. That row is the only evidence that its effect may have been applied, and it
+// may belong to a store with a longer TTL that shares the table.
+func (s *Store) Sweep(ctx context.Context, now dedup.Time) (deleted int, err error) {
+	for {
+		n, err := s.sweepBatch(ctx, now, maxSweepBatch)
 		deleted += n
-		if n < batch {
-			break
+		if err != nil || n < maxSweepBatch {
+			return deleted, err
 		}
 	}
-	return deleted, nil
+}
+
+func (s *Store) sweepBatch(ctx context.Context, now dedup.Time, limit int) (deleted int, err error) {
+	tag, err := s.db.Exec(ctx, s.sql.sweep, int64(limit), s.clock(now))
+	if err != nil {
+		return 0, s.explain("sweep", err)
+	}
+	return int(tag.RowsAffected()), nil
+}
+
+// Identity returns the ID of the table; see [dedup.Identity]. It is kept in the row with the empty key.
+func (s *Store) Identity(ctx context.Context) (string, error) {
+	var id []byte
+	err := s.db.QueryRow(ctx, s.sql.readIdentity).Scan(&id)
+	if errors.Is(err, pgx.ErrNoRows) {
+		err = s.db.QueryRow(ctx, s.sql.createIdentity, []byte(rand.Text())).Scan(&id)
+	}
+	if err != nil {
+		return "", s.explain("read the identity", err)
+	}
+	return "postgres:" + string(id), nil
 }

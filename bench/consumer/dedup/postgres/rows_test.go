@@ -120,7 +120,7 @@ func TestSweepBatches(t *testing.T) {
 	}
 	rows, batches := 0, 0
 	for {
-		n, err := store.Sweep(ctx, perHour+1, batch) // the first hour has expired
+		n, err := store.SweepBatch(ctx, perHour+1, batch) // the first hour has expired
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -166,13 +166,13 @@ func TestTableGrowsUntilSwept(t *testing.T) {
 	if n := records(); n != rows+1 {
 		t.Errorf("got %d expired rows before a sweep, want %d", n, rows+1)
 	}
-	if n, err := store.Sweep(ctx, rows+1, 10*rows); err != nil || n != rows {
+	if n, err := store.Sweep(ctx, rows+1); err != nil || n != rows {
 		t.Errorf("swept %d, %v, want %d", n, err, rows)
 	}
 	if n := records(); n != 1 {
 		t.Errorf("%d rows after the sweep, want 1", n)
 	}
-	if n, err := store.Sweep(ctx, dedup.MaxTime, 10); err != nil || n != 0 {
+	if n, err := store.Sweep(ctx, dedup.MaxTime); err != nil || n != 0 {
 		t.Errorf("swept %d rows without expiry, %v", n, err)
 	}
 
@@ -183,10 +183,10 @@ func TestTableGrowsUntilSwept(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tx.Rollback(ctx)
-	if n, err := store.InTx(tx).Sweep(ctx, rows+1, rows/2); err != nil || n != rows/2 {
+	if n, err := store.InTx(tx).SweepBatch(ctx, rows+1, rows/2); err != nil || n != rows/2 {
 		t.Fatalf("swept %d, %v", n, err)
 	}
-	if n, err := store.Sweep(ctx, rows+1, rows); err != nil || n != rows-rows/2 {
+	if n, err := store.Sweep(ctx, rows+1); err != nil || n != rows-rows/2 {
 		t.Errorf("the second sweeper swept %d, %v, want the other %d", n, err, rows-rows/2)
 	}
 }
@@ -221,7 +221,7 @@ func TestSweepAndClaimUseTheirIndexes(t *testing.T) {
 		t.Errorf("a scan of the whole table was not counted: %v", after)
 	}
 	read("a sweep", "dedup_claims_expires", func(s *postgres.Store) {
-		if n, err := s.Sweep(ctx, 5000, 100); err != nil || n != 100 {
+		if n, err := s.SweepBatch(ctx, 5000, 100); err != nil || n != 100 {
 			t.Fatal(n, err)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 type statements struct {
 	migrate                               []string
 	claim, complete, release, peek, sweep string
+	readIdentity, createIdentity          string
 }
 
 // Status codes returned by completeSQL and releaseSQL.
@@ -63,6 +64,7 @@ func newStatements(options Options) (s statements, name string, err error) {
 	s = statements{
 		claim: fill.Replace(claimSQL), complete: fill.Replace(completeSQL),
 		release: fill.Replace(releaseSQL), peek: fill.Replace(peekSQL), sweep: fill.Replace(sweepSQL),
+		readIdentity: fill.Replace(readIdentitySQL), createIdentity: fill.Replace(createIdentitySQL),
 	}
 	for _, statement := range migrateSQL {
 		s.migrate = append(s.migrate, fill.Replace(statement))
@@ -151,15 +153,23 @@ WITH {clock}
 SELECT t.done, t.token, t.expires, t.result FROM {table} AS t
 WHERE t.key = $1::bytea AND t.expires >= (SELECT now FROM clock)`
 
-// sweepSQL deletes up to $1 expired rows, but keeps unfinished claims for a further $3
-// nanoseconds. Comparing with {max} lets Postgres use the partial index. Locked rows are being
-// claimed and are skipped.
+// sweepSQL deletes up to $1 expired completions. Comparing with {max} lets Postgres use the partial
+// index. Locked rows are being claimed and are skipped.
 const sweepSQL = `
 WITH {clock}
 DELETE FROM {table} WHERE ctid = ANY (ARRAY(
 	SELECT t.ctid FROM {table} AS t
-	WHERE t.expires < (SELECT now FROM clock) AND t.expires < {max}
-		AND (t.done OR t.expires < (SELECT now FROM clock) - $3::bigint)
+	WHERE t.expires < (SELECT now FROM clock) AND t.expires < {max} AND t.done
 	ORDER BY t.expires LIMIT $1::bigint
 	FOR UPDATE SKIP LOCKED
 ))`
+
+// readIdentitySQL reads the row with the empty key, which is not a valid dedup key.
+const readIdentitySQL = `SELECT result FROM {table} WHERE key = ''`
+
+// createIdentitySQL stores the identity $1. The update changes nothing, but returns the identity of
+// a concurrent caller that came first.
+const createIdentitySQL = `
+INSERT INTO {table} AS t (key, token, expires, done, result) VALUES ('', 0, {max}, true, $1::bytea)
+ON CONFLICT (key) DO UPDATE SET result = t.result
+RETURNING t.result`

@@ -292,8 +292,8 @@ func TestErrors(t *testing.T) {
 		}
 		_, err = missing.Claim(ctx, key(1), 0)
 		wantError(t, err, `claim in table "missing"`, "call Migrate")
-		_, err = missing.Sweep(ctx, 0, -1)
-		wantError(t, err, "limit -1")
+		_, err = missing.Sweep(ctx, 0)
+		wantError(t, err, `sweep in table "missing"`, "call Migrate")
 	})
 	t.Run("blocked by a transaction", func(t *testing.T) {
 		tx, err := pool.Begin(ctx)

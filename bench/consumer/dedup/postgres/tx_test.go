@@ -206,11 +206,7 @@ func TestInTxWaits(t *testing.T) {
 			c, err := store.Claim(ctx, key(i), 1)
 			answers <- answer{c, err}
 		}()
-		eventually(t, "the claim waits for a lock", func() bool {
-			var waiting int
-			err := pool.QueryRow(ctx, "select count(*) from pg_stat_activity where wait_event_type = 'Lock' and datname = current_database()").Scan(&waiting)
-			return err == nil && waiting == 1
-		})
+		eventually(t, "the claim waits for a lock", func() bool { return waiting(t, pool) == 1 })
 		end, want := tx.Rollback, dedup.Claimed
 		if commit {
 			end, want = tx.Commit, dedup.Done

@@ -3,6 +3,7 @@ package redis
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,36 +15,43 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A Finding is a server setting that can lose records.
-type Finding struct {
-	Server  string // address
-	Setting string
-	Value   string
-	Risk    string // consequence and fix
-}
-
-func (f Finding) String() string {
-	return fmt.Sprintf("%s: %s %s: %s", f.Server, f.Setting, f.Value, f.Risk)
-}
-
-// Check returns the unsafe settings of every known server, sorted by server and setting. It cannot
+// Risks returns the unsafe settings of every known server, sorted by server and setting. It cannot
 // check appendfsync on servers that forbid CONFIG GET.
-func (s *Store) Check(ctx context.Context) ([]Finding, error) {
-	var findings []Finding
+func (s *Store) Risks(ctx context.Context) ([]dedup.Risk, error) {
+	var risks []dedup.Risk
 	for address, node := range s.client.Nodes() {
 		found, err := check(ctx, node)
 		if err != nil {
 			return nil, explain("check "+address, err)
 		}
-		for _, f := range found {
-			f.Server = address
-			findings = append(findings, f)
+		for _, risk := range found {
+			risk.Server = address
+			risks = append(risks, risk)
 		}
 	}
-	slices.SortFunc(findings, func(a, b Finding) int {
+	slices.SortFunc(risks, func(a, b dedup.Risk) int {
 		return strings.Compare(a.Server+a.Setting, b.Server+b.Setting)
 	})
-	return findings, nil
+	return risks, nil
+}
+
+// Identity returns the ID of the records under the store's prefix; see [dedup.Identity]. It is kept in the key
+// PREFIX:identity.
+func (s *Store) Identity(ctx context.Context) (string, error) {
+	name := s.prefix + ":identity"
+	// Read first, because a server whose memory is full refuses SET.
+	id, err := s.client.Do(ctx, s.client.B().Get().Key(name).Build()).ToString()
+	if rueidis.IsRedisNil(err) {
+		created := rand.Text()
+		id, err = s.client.Do(ctx, s.client.B().Set().Key(name).Value(created).Nx().Get().Build()).ToString()
+		if rueidis.IsRedisNil(err) { // No other caller came first.
+			id, err = created, nil
+		}
+	}
+	if err != nil {
+		return "", explain("read the identity", err)
+	}
+	return "redis:" + id, nil
 }
 
 // Used reports whether any key was ever claimed with the store's prefix.
@@ -94,14 +102,14 @@ func readInfo(ctx context.Context, node rueidis.Client) (map[string]string, erro
 	return info, nil
 }
 
-func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
+func check(ctx context.Context, node rueidis.Client) ([]dedup.Risk, error) {
 	info, err := readInfo(ctx, node)
 	if err != nil {
 		return nil, err
 	}
-	var findings []Finding
-	add := func(setting, value, risk string) {
-		findings = append(findings, Finding{Setting: setting, Value: value, Risk: risk})
+	var risks []dedup.Risk
+	add := func(setting, value, advice string) {
+		risks = append(risks, dedup.Risk{Setting: setting, Value: value, Advice: advice})
 	}
 
 	version := info["redis_version"]
@@ -133,7 +141,7 @@ func check(ctx context.Context, node rueidis.Client) ([]Finding, error) {
 	if replicas := info["connected_slaves"]; replicas != "" && replicas != "0" {
 		add("replicas", replicas, "replication is asynchronous, so a failover can lose recent writes")
 	}
-	return findings, nil
+	return risks, nil
 }
 
 // setting reads a configuration value. Managed servers often forbid this.

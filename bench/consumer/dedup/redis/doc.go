@@ -2,7 +2,7 @@
 //
 //	client, err := redis.Dial("redis://localhost:6379")
 //	store, err := redis.New(client, redis.Options{Lifetimes: lifetimes})
-//	findings, err := store.Check(ctx)
+//	risks, err := store.Risks(ctx)
 //
 // Each operation is one Lua script and one round trip. A record and its token counter share a hash
 // tag, so the store works with Redis Cluster.
@@ -12,7 +12,7 @@
 //
 // # Durability
 //
-// A lost completion causes a duplicate. [Store.Check] reports the settings that can lose records:
+// A lost completion causes a duplicate. [Store.Risks] reports the settings that can lose records:
 // eviction, missing or delayed persistence, and asynchronous replicas. A single server with
 // appendfsync always survives a crash.
 //

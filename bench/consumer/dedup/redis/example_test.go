@@ -22,12 +22,12 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	findings, err := claims.Check(ctx)
+	risks, err := claims.Risks(ctx)
 	if err != nil {
 		log.Fatal(err)
 	}
-	for _, finding := range findings {
-		log.Print(finding)
+	for _, risk := range risks {
+		log.Print(risk)
 	}
 	store, err := dedup.WithTimeout(claims, 200*time.Millisecond)
 	if err != nil {

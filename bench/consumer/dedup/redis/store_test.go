@@ -383,7 +383,7 @@ func TestFullMemory(t *testing.T) {
 	claim(t, store, key(5), dedup.Claimed)
 }
 
-func TestCheck(t *testing.T) {
+func TestRisks(t *testing.T) {
 	ctx := context.Background()
 	server := testserver.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
 	client := dial(t, server.Address())
@@ -404,15 +404,15 @@ func TestCheck(t *testing.T) {
 		if row.set != nil {
 			do(t, client, append([]string{"CONFIG", "SET"}, row.set...)...)
 		}
-		findings, err := store.Check(ctx)
+		risks, err := store.Risks(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(findings) != len(row.want) {
-			t.Fatalf("after %q: %v, want %q", row.set, findings, row.want)
+		if len(risks) != len(row.want) {
+			t.Fatalf("after %q: %v, want %q", row.set, risks, row.want)
 		}
 		for i, want := range row.want {
-			if got := findings[i].String(); !strings.Contains(got, want) || findings[i].Server == "" {
+			if got := risks[i].String(); !strings.Contains(got, want) || risks[i].Server == "" {
 				t.Errorf("after %q: %q, want %q", row.set, got, want)
 			}
 		}
@@ -425,9 +425,39 @@ func TestCheck(t *testing.T) {
 	limit := info(t, client, "used_memory") - 100_000
 	do(t, client, "CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", fmt.Sprint(limit))
 	client.Do(ctx, client.B().Set().Key("more").Value("x").Build()) // triggers eviction, and may still fail
-	findings, err := store.Check(ctx)
-	if err != nil || !slices.ContainsFunc(findings, func(f redis.Finding) bool { return f.Setting == "evicted_keys" }) {
-		t.Errorf("%v, %v: want evicted_keys", findings, err)
+	risks, err := store.Risks(ctx)
+	if err != nil || !slices.ContainsFunc(risks, func(f dedup.Risk) bool { return f.Setting == "evicted_keys" }) {
+		t.Errorf("%v, %v: want evicted_keys", risks, err)
+	}
+}
+
+func TestIdentity(t *testing.T) {
+	server := testserver.NewRedis(t)
+	client := dial(t, server.Address())
+	identity := func(prefix string) string {
+		t.Helper()
+		store, err := redis.New(client, redis.Options{Lifetimes: lifetimes, Prefix: prefix})
+		if err != nil {
+			t.Fatal(err)
+		}
+		id, err := dedup.Identity(t.Context(), store)
+		if err != nil || !strings.HasPrefix(id, "redis:") {
+			t.Fatalf("identity %q, %v", id, err)
+		}
+		return id
+	}
+	first := identity("a")
+	if identity("b") == first {
+		t.Error("two prefixes have the same identity")
+	}
+	do(t, client, "CONFIG", "SET", "maxmemory", "1")
+	if got := identity("a"); got != first {
+		t.Errorf("with full memory: %s, want %s", got, first)
+	}
+	do(t, client, "CONFIG", "SET", "maxmemory", "0")
+	do(t, client, "FLUSHALL")
+	if identity("a") == first {
+		t.Error("an emptied server kept its identity")
 	}
 }
 
@@ -481,8 +511,8 @@ func TestCluster(t *testing.T) {
 		complete(t, store, key(i), c.Token, "r")
 		claim(t, store, key(i), dedup.Done)
 	}
-	if findings, err := store.Check(ctx); err != nil || len(findings) == 0 {
-		t.Errorf("%v, %v", findings, err)
+	if risks, err := store.Risks(ctx); err != nil || len(risks) == 0 {
+		t.Errorf("%v, %v", risks, err)
 	}
 }
 
