@@ -74,9 +74,9 @@ var (
 	// error.
 	ErrStoreDown = errors.New("the dedup store is unavailable")
 
-	// ErrAborted means that an effect returned no error although one of its statements failed, so that its
-	// transaction cannot commit.
-	ErrAborted = errors.New("a statement failed and aborted the transaction: return its error, or use a savepoint")
+	// ErrAborted means that an effect kept its own transaction from committing, for example by ignoring a failed
+	// statement. The returned error gives the cause and a fix.
+	ErrAborted = errors.New("the transaction was rolled back")
 
 	// ErrLate means that claiming took more than half the lease, so the effect was not started.
 	ErrLate = errors.New("the claim used over half of its lease: retry, and shorten the store timeout or lengthen the lease")

@@ -28,9 +28,9 @@ func openPool(t testing.TB, dsn string) *pgxpool.Pool {
 	return pool
 }
 
-func newStore(t testing.TB, db postgres.DB, options postgres.Options) *postgres.Store {
+func newStore(t testing.TB, pool *pgxpool.Pool, options postgres.Options) *postgres.Store {
 	t.Helper()
-	store, err := postgres.New(db, options)
+	store, err := postgres.New(pool, options)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,9 +10,9 @@ import (
 // statements holds the SQL for one table. Unless noted, $1 is the key or keys, and $2 is the time
 // in nanoseconds or -1 for the server's clock.
 type statements struct {
-	migrate                               []string
-	claim, complete, release, peek, sweep string
-	readIdentity, createIdentity          string
+	migrate                                   []string
+	claim, complete, release, peek, sweep     string
+	readIdentity, createIdentity, claimAsDone string
 }
 
 // Status codes returned by completeSQL and releaseSQL.
@@ -65,6 +65,7 @@ func newStatements(options Options) (s statements, name string, err error) {
 		claim: fill.Replace(claimSQL), complete: fill.Replace(completeSQL),
 		release: fill.Replace(releaseSQL), peek: fill.Replace(peekSQL), sweep: fill.Replace(sweepSQL),
 		readIdentity: fill.Replace(readIdentitySQL), createIdentity: fill.Replace(createIdentitySQL),
+		claimAsDone: fill.Replace(claimAsDoneSQL),
 	}
 	for _, statement := range migrateSQL {
 		s.migrate = append(s.migrate, fill.Replace(statement))
@@ -173,3 +174,52 @@ const createIdentitySQL = `
 INSERT INTO {table} AS t (key, token, expires, done, result) VALUES ('', 0, {max}, true, $1::bytea)
 ON CONFLICT (key) DO UPDATE SET result = t.result
 RETURNING t.result`
+
+// markLock is the first key of the advisory lock that marks a transaction of [Store.Transact], "kstx"
+// in ASCII. The second key is its lease in milliseconds. The lock is shared, so nobody waits for it.
+const markLock = "1802728568"
+
+// shortLockTimeout limits the wait for a lock that a frozen process may hold.
+const shortLockTimeout = "'100ms'"
+
+// limitSQL limits the transaction to a lease of $1 milliseconds, and shortens lock_timeout for the
+// claim. It saves the session's value first, because RESET would lose the value of an earlier SET.
+const limitSQL = `
+SELECT set_config('keyspread.lock_timeout', current_setting('lock_timeout'), true),
+	set_config('lock_timeout', ` + shortLockTimeout + `, true),
+	set_config('idle_in_transaction_session_timeout', $1::int::text, true),
+	pg_advisory_xact_lock_shared(` + markLock + `, $1::int)`
+
+const restoreLockTimeoutSQL = `SELECT set_config('lock_timeout', current_setting('keyspread.lock_timeout'), true)`
+
+// terminateOverdueSQL ends the marked transactions that are older than their own lease. The idle
+// timeout misses a client that froze while it sent a COPY or received a large result.
+const terminateOverdueSQL = `
+SELECT pg_terminate_backend(a.pid)
+FROM pg_locks AS l JOIN pg_stat_activity AS a ON a.pid = l.pid
+WHERE l.locktype = 'advisory' AND l.classid = ` + markLock + ` AND l.objsubid = 2
+	AND a.datname = current_database() AND a.usename = session_user
+	AND a.xact_start < statement_timestamp() - l.objid::bigint * interval '1 millisecond'`
+
+// guardSetting does not exist, so reading it fails.
+const guardSetting = "keyspread.the_handler_must_not_commit"
+
+// declareGuardSQL makes the server refuse a COMMIT by the effect. A commit evaluates every open
+// cursor WITH HOLD, and the error of this one rolls the transaction back.
+const declareGuardSQL = `DECLARE keyspread_guard CURSOR WITH HOLD FOR SELECT current_setting('` + guardSetting + `')`
+
+// commitSQL fails unless this is still the transaction that declared the cursor.
+const commitSQL = `CLOSE keyspread_guard; COMMIT`
+
+// claimAsDoneSQL stores completions with TTL $3 for sorted, distinct keys. It returns the keys that
+// were not done before. A key under a live lease is returned with done = false, and the caller must
+// then roll back.
+const claimAsDoneSQL = `
+WITH {clock}
+INSERT INTO {table} AS t (key, token, expires, done)
+SELECT unnest($1::bytea[]), (SELECT {nextval}), (SELECT now + least($3::bigint, {max} - now) FROM clock), true
+ON CONFLICT (key) DO UPDATE
+SET token = greatest(excluded.token, t.token + 1), expires = excluded.expires, result = NULL,
+	done = t.expires < (SELECT now FROM clock)
+WHERE t.expires < (SELECT now FROM clock) OR NOT t.done
+RETURNING t.key, t.done`

@@ -13,12 +13,13 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A DB is a *pgxpool.Pool or a pgx.Tx. A *pgx.Conn also works, but is not safe for concurrent use.
-type DB interface {
+// A querier is a *pgxpool.Pool or a pgx.Tx.
+type querier interface {
 	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
 	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
@@ -46,7 +47,8 @@ const MaxTableBytes = 50
 
 // Store is a [dedup.Store] in a Postgres table.
 type Store struct {
-	db          DB
+	pool        *pgxpool.Pool
+	db          querier // the pool, or the transaction of InTx
 	lifetimes   dedup.Lifetimes
 	serverClock bool
 	name        string // quoted table name
@@ -55,9 +57,9 @@ type Store struct {
 
 var _ dedup.BatchStore = (*Store)(nil)
 
-// New returns a store that uses db. It does not contact the server. Call [Store.Migrate] before
+// New returns a store that uses pool. It does not contact the server. Call [Store.Migrate] before
 // first use.
-func New(db DB, options Options) (*Store, error) {
+func New(pool *pgxpool.Pool, options Options) (*Store, error) {
 	if err := options.Lifetimes.Validate(); err != nil {
 		return nil, fmt.Errorf("postgres dedup store: %w", err)
 	}
@@ -66,7 +68,7 @@ func New(db DB, options Options) (*Store, error) {
 		return nil, fmt.Errorf("postgres dedup store: %w", err)
 	}
 	return &Store{
-		db: db, lifetimes: options.Lifetimes, serverClock: options.ServerClock, name: name, sql: sql,
+		pool: pool, db: pool, lifetimes: options.Lifetimes, serverClock: options.ServerClock, name: name, sql: sql,
 	}, nil
 }
 
