@@ -26,7 +26,7 @@ func (s *Store) Apply(
 	if s.Transactional() {
 		return dedup.Wait, nil, errors.New("postgres: Apply cannot run in a transaction of the caller: use a dedup.Guard")
 	}
-	tx, err := s.db.Begin(ctx)
+	tx, err := s.pool.Begin(ctx)
 	if err != nil {
 		return dedup.Wait, nil, fmt.Errorf("%w: %w", dedup.ErrStoreDown, s.explain("begin", err))
 	}

@@ -28,3 +28,6 @@ func (s *Store) Measure(ctx context.Context) (Sizes, error) {
 	}
 	return sizes, nil
 }
+
+// Migration returns the script that Migrate would run.
+func (s *Store) Migration(ctx context.Context) (string, error) { return s.migration(ctx) }

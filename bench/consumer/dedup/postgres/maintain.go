@@ -10,30 +10,6 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// migrateLock is the advisory lock ID of [Store.Migrate], "ksdedup" in ASCII.
-const migrateLock = 0x6b_73_64_65_64_75_70
-
-// Migrate creates the table, index and sequence if they do not exist. Several processes may call
-// it concurrently.
-func (s *Store) Migrate(ctx context.Context) error {
-	err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
-		// Concurrent CREATE IF NOT EXISTS statements can fail, so serialise them.
-		if _, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock($1)", int64(migrateLock)); err != nil {
-			return err
-		}
-		for _, statement := range s.sql.migrate {
-			if _, err := tx.Exec(ctx, statement); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return s.explain("migrate", err)
-	}
-	return nil
-}
-
 // maxSweepBatch keeps each sweep transaction within tens of milliseconds.
 const maxSweepBatch = 10_000
 

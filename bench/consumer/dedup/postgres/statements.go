@@ -10,7 +10,9 @@ import (
 // statements holds the SQL for one table. Unless noted, $1 is the key or keys, and $2 is the time
 // in nanoseconds or -1 for the server's clock.
 type statements struct {
-	migrate                                   []string
+	schema    string     // "" for the first schema of the search path
+	relations []relation // the table comes first
+
 	claim, complete, release, peek, sweep     string
 	readIdentity, createIdentity, claimAsDone string
 }
@@ -62,32 +64,47 @@ func newStatements(options Options) (s statements, name string, err error) {
 		"{max}", maxTime,
 	)
 	s = statements{
-		claim: fill.Replace(claimSQL), complete: fill.Replace(completeSQL),
+		schema: options.Schema,
+		claim:  fill.Replace(claimSQL), complete: fill.Replace(completeSQL),
 		release: fill.Replace(releaseSQL), peek: fill.Replace(peekSQL), sweep: fill.Replace(sweepSQL),
 		readIdentity: fill.Replace(readIdentitySQL), createIdentity: fill.Replace(createIdentitySQL),
 		claimAsDone: fill.Replace(claimAsDoneSQL),
 	}
-	for _, statement := range migrateSQL {
-		s.migrate = append(s.migrate, fill.Replace(statement))
+	s.relations = []relation{
+		{table, fill.Replace(createTableSQL)},
+		{table + "_expires", fill.Replace(createIndexSQL)},
+		{table + "_token", fill.Replace(createSequenceSQL)},
 	}
 	return s, name, nil
 }
 
-// migrateSQL creates the schema. The index omits rows that never expire. The sequence needs CACHE
-// 1, or connections would issue tokens out of order.
-var migrateSQL = []string{`
-CREATE TABLE IF NOT EXISTS {table} (
+const createTableSQL = `
+CREATE TABLE {table} (
 	key bytea PRIMARY KEY,
 	token bigint NOT NULL,
 	expires bigint NOT NULL,
 	done boolean NOT NULL,
 	result bytea
-)`, `
+);
 COMMENT ON TABLE {table} IS
-	'dedup claims: expires is the last valid instant, in nanoseconds since 1970, of an unfinished claim or of a completion'`, `
-CREATE INDEX IF NOT EXISTS {index} ON {table} (expires) WHERE expires < {max}`, `
-CREATE SEQUENCE IF NOT EXISTS {sequence} CACHE 1 OWNED BY {table}.token`,
-}
+	'dedup claims: expires is the last valid instant, in nanoseconds since 1970, of an unfinished claim or of a completion';`
+
+// createIndexSQL omits rows that never expire.
+const createIndexSQL = `
+CREATE INDEX {index} ON {table} (expires) WHERE expires < {max};`
+
+// createSequenceSQL needs CACHE 1, or connections would issue tokens out of order.
+const createSequenceSQL = `
+CREATE SEQUENCE {sequence} CACHE 1 OWNED BY {table}.token;`
+
+// findRelationsSQL returns the schema $1, or the default schema, and which of the names $2 it has.
+// It reads only the catalog, so it does not lock them.
+const findRelationsSQL = `
+SELECT s.name::text, ARRAY(
+	SELECT c.relname::text FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
+	WHERE n.nspname = s.name AND c.relname = ANY ($2::name[])
+)
+FROM (SELECT coalesce(nullif($1::name, ''), current_schema(), '') AS name) AS s`
 
 // claimSQL claims keys with lease $3. LATERAL and LIMIT force an index lookup per key, even with
 // stale statistics. A key whose row changed concurrently is missing from the result and must be

@@ -23,7 +23,6 @@ type querier interface {
 	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
 	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
-	Begin(ctx context.Context) (pgx.Tx, error)
 }
 
 // Options configures [New].
@@ -309,7 +308,7 @@ var advice = map[string]string{
 	"42703": "the table has different columns: choose another name",
 	"53100": "the disk of the server is full",
 	"53300": "the server has no free connection: use a smaller pool",
-	"55P03": "another transaction held the key beyond lock_timeout: retry",
+	"55P03": "another transaction held a lock beyond lock_timeout: retry",
 	"57014": "cancelled by the context or statement_timeout",
 }
 

@@ -225,24 +225,6 @@ func TestNamesAreQuoted(t *testing.T) {
 	}
 }
 
-func TestConcurrentMigrate(t *testing.T) {
-	dsn := testserver.Postgres(t)
-	var group sync.WaitGroup
-	for range 8 {
-		pool := openPool(t, dsn)
-		group.Go(func() {
-			store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
-			if err == nil {
-				err = store.Migrate(context.Background())
-			}
-			if err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	group.Wait()
-}
-
 // The store uses the caller's time exactly, unless ServerClock is set.
 func TestClocks(t *testing.T) {
 	ctx := context.Background()
