@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -65,15 +66,20 @@ func TestDamagedRecord(t *testing.T) {
 		Lifetimes: lifetimes, NoSync: true, Swept: func(key dedup.Key) { reported = append(reported, string(key)) },
 	})
 
+	anyKey := regexp.MustCompile(`key \d`)
+	// An error gives the fix, and no key, because keys may be personal data.
+	explained := func(err error) bool {
+		return err != nil && strings.Contains(err.Error(), "restore the file") && !anyKey.MatchString(err.Error())
+	}
 	for key := range broken {
 		_, err := store.Claim(ctx, dedup.Key(key), 1)
-		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("%q", key)) {
+		if !explained(err) {
 			t.Errorf("%s: %v", key, err)
 		}
 	}
 	for _, key := range []string{"key 010a", "key 009a", "key 299a", "key 20y"} {
-		if c, err := store.Claim(ctx, dedup.Key(key), 1); err == nil {
-			t.Errorf("%s, next to a corrupt record: %+v", key, c)
+		if c, err := store.Claim(ctx, dedup.Key(key), 1); !explained(err) {
+			t.Errorf("%s, next to a corrupt record: %+v, %v", key, c, err)
 		}
 	}
 	for i, key := range keys {
@@ -90,7 +96,7 @@ func TestDamagedRecord(t *testing.T) {
 	batch := []dedup.Key{dedup.Key("key 009"), dedup.Key("key 010"), dedup.Key("key 011"), dedup.Key("key 101a")}
 	answers := make([]dedup.Claim, len(batch))
 	err = store.ClaimBatch(ctx, batch, 1, answers)
-	if err == nil || !strings.Contains(err.Error(), `"key 010"`) || answers[0].Outcome != 0 || answers[3].Outcome != 0 {
+	if !explained(err) || answers[0].Outcome != 0 || answers[3].Outcome != 0 {
 		t.Errorf("batch: %+v, %v", answers, err)
 	}
 	walked, walkErr := 0, error(nil)
@@ -101,12 +107,12 @@ func TestDamagedRecord(t *testing.T) {
 			t.Error("a nil key")
 		}
 	}
-	if walked != len(keys)+1 || walkErr == nil || !strings.Contains(walkErr.Error(), "6 records cannot be read") {
+	if walked != len(keys)+1 || !explained(walkErr) || !strings.Contains(walkErr.Error(), "6 records cannot be read") {
 		t.Errorf("got %d keys and error %v, want %d keys and 6 unreadable records", walked, walkErr, len(keys)+1)
 	}
 	n, err := store.Sweep(ctx, 12)
 	want := len(keys) - 5 - 1 // five are corrupt and one was moved
-	if n != want || len(reported) != want || err == nil || !strings.Contains(err.Error(), "6 records cannot be read") {
+	if n != want || len(reported) != want || !explained(err) || !strings.Contains(err.Error(), "6 records cannot be read") {
 		t.Errorf("swept %d and reported %d: %v; want %d and 6 unreadable", n, len(reported), err, want)
 	}
 	if n := store.Len(); n != 1+6 {

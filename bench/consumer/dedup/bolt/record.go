@@ -113,19 +113,18 @@ func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, found bool, err 
 	at, value := cursor.Seek(key)
 	if at != nil && bytes.Equal(at, key) {
 		if r, err = parseRecord(key, value); err != nil {
-			return r, false, fmt.Errorf("dedup store: key %q: %w: restore the file from a backup", key, err)
+			return r, false, fmt.Errorf("dedup store: %w: restore the file from a backup", err)
 		}
 		return r, true, nil
 	}
 	if at != nil {
 		if err := verifyNeighbour(at, value, bytes.Compare(at, key) > 0); err != nil {
-			return r, false, fmt.Errorf("dedup store: key %q: next record %q: %w: restore the file from a backup", key, at, err)
+			return r, false, fmt.Errorf("dedup store: next record: %w: restore the file from a backup", err)
 		}
 	}
 	if at, value = cursor.Prev(); at != nil {
 		if err := verifyNeighbour(at, value, bytes.Compare(at, key) < 0); err != nil {
-			return r, false, fmt.Errorf("dedup store: key %q: previous record %q: %w: restore the file from a backup",
-				key, at, err)
+			return r, false, fmt.Errorf("dedup store: previous record: %w: restore the file from a backup", err)
 		}
 	}
 	return r, false, nil

@@ -37,7 +37,7 @@ func (s *Store) Sweep(ctx context.Context, now dedup.Time) (deleted int, err err
 		at, err = s.scan(at, maxScanBatch, func(key dedup.Key, r dedup.Record, err error) bool {
 			switch {
 			case err != nil:
-				bad.add(key, err)
+				bad.add(err)
 			case s.lifetimes.Sweepable(r, now):
 				expired = append(expired, bytes.Clone(key))
 			}
@@ -60,9 +60,10 @@ type unreadable struct {
 	first error
 }
 
-func (u *unreadable) add(key dedup.Key, err error) {
-	if u.n++; u.n == 1 {
-		u.first = fmt.Errorf("first key %q: %w", key, err)
+func (u *unreadable) add(err error) {
+	u.n++
+	if u.n == 1 {
+		u.first = err
 	}
 }
 
@@ -123,7 +124,7 @@ func (s *Store) scan(
 				visit(key, r, err)
 				continue
 			case last != nil && bytes.Compare(last, key) >= 0:
-				return fmt.Errorf("dedup store: key %q after %q: %w: restore the file from a backup", key, last, errRecord)
+				return fmt.Errorf("dedup store: %w: keys are out of order: restore the file from a backup", errRecord)
 			}
 			last = key
 			if limit--; !visit(key, r, nil) {
@@ -149,7 +150,7 @@ func (s *Store) Keys(ctx context.Context) iter.Seq2[dedup.Key, error] {
 			if err == nil {
 				at, err = s.scan(at, maxScanBatch, func(key dedup.Key, _ dedup.Record, err error) bool {
 					if err != nil {
-						bad.add(key, err)
+						bad.add(err)
 					}
 					chunk = append(chunk, bytes.Clone(key))
 					return true
