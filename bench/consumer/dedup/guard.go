@@ -149,10 +149,6 @@ func NewGuard(store Store, policy FailurePolicy, clock func() Time) (*Guard, err
 	return &Guard{store: store, policy: policy, clock: clock, inTx: inTx}, nil
 }
 
-// Transactional reports whether the store uses the caller's transaction. If so, a verdict is valid
-// only after the commit.
-func (g *Guard) Transactional() bool { return g.inTx }
-
 // Now returns the wall-clock time.
 func Now() Time { return Time(time.Now().UnixNano()) }
 
