@@ -33,6 +33,7 @@ func (s namedStore) Sweep(ctx context.Context, now dedup.Time) (int, error) {
 func TestOptionalMethods(t *testing.T) {
 	ctx := t.Context()
 	short, long := dedup.Lifetimes{Lease: 3, TTL: 10}, dedup.Lifetimes{Lease: 5, TTL: 100}
+	mixed := dedup.Lifetimes{Lease: short.Lease, TTL: long.TTL}
 	wrap := func(store dedup.Store) dedup.Store {
 		wrapped, err := dedup.WithTimeout(store, time.Minute)
 		if err != nil {
@@ -58,7 +59,7 @@ func TestOptionalMethods(t *testing.T) {
 		"in memory":          {newTable(t, short), short, "", 1, nil},
 		"wrapped":            {durable(), long, "durable", 1, nil},
 		"durable claims":     {twoTier(dedup.ClaimsDurable, durable(), nil), long, "durable", 2, nil},
-		"hot claims":         {twoTier(dedup.ClaimsHot, durable(), nil), dedup.Lifetimes{Lease: 3, TTL: 100}, "durable", 2, nil},
+		"hot claims":         {twoTier(dedup.ClaimsHot, durable(), nil), mixed, "durable", 2, nil},
 		"plain durable tier": {twoTier(dedup.ClaimsHot, plain(), nil), dedup.Lifetimes{}, "", 1, nil},
 		"hot tier fails":     {twoTier(dedup.ClaimsDurable, durable(), down), long, "durable", 1, down},
 	} {

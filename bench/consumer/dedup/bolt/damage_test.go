@@ -112,7 +112,8 @@ func TestDamagedRecord(t *testing.T) {
 	}
 	n, err := store.Sweep(ctx, 12)
 	want := len(keys) - 5 - 1 // five are corrupt and one was moved
-	if n != want || len(reported) != want || !explained(err) || !strings.Contains(err.Error(), "6 records cannot be read") {
+	if n != want || len(reported) != want || !explained(err) ||
+		!strings.Contains(err.Error(), "6 records cannot be read") {
 		t.Errorf("swept %d and reported %d: %v; want %d and 6 unreadable", n, len(reported), err, want)
 	}
 	if n := store.Len(); n != 1+6 {
