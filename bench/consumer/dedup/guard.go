@@ -35,7 +35,7 @@ import (
 // # Transactions
 //
 // If the store runs in the caller's transaction, a verdict holds only after the commit. Roll back
-// after a failed effect. Store.Apply in package postgres does both.
+// after a failed effect. Store.Transact in package postgres is simpler and faster.
 type Guard struct {
 	store  Store
 	policy FailurePolicy

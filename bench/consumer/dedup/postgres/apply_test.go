@@ -9,7 +9,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
 
@@ -130,31 +129,6 @@ func TestApplyWaitsForConcurrentTx(t *testing.T) {
 		if verdict := <-verdicts; verdict != want || ledger.charges(key(i)) != 1 {
 			t.Errorf("commit %v: %s, %d charges, want %s and 1", commit, verdict, ledger.charges(key(i)), want)
 		}
-	}
-}
-
-// A store in a transaction can neither be a tier nor fail open, because its writes may be rolled back.
-func TestTransactionIsDetected(t *testing.T) {
-	ctx := t.Context()
-	store, pool := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
-	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Minute}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute}
-	tx, err := pool.Begin(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer tx.Rollback(ctx)
-	if _, err := dedup.NewTwoTier(table, store.InTx(tx), options); err == nil {
-		t.Error("a store within a transaction is accepted as a tier")
-	}
-	if _, err := dedup.NewGuard(store.InTx(tx), dedup.FailOpen, dedup.Now); err == nil {
-		t.Error("a guard that fails open within a transaction is accepted")
-	}
-	if store.Transactional() || !store.InTx(tx).Transactional() {
-		t.Error("Transactional returned the wrong value")
 	}
 }
 

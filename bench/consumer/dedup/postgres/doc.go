@@ -3,21 +3,21 @@
 //
 //	store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
 //	err = store.Migrate(ctx)
-//	verdict, receipt, err := store.Apply(ctx, key, dedup.Now, insertIntoLedger)
+//	err = store.Transact(ctx, keys, dedup.Now(), insertIntoLedger)
 //
 // Use [Store.InTx] to join an existing transaction.
 //
-// A claim is one statement. Duplicates take no locks and write nothing. Batches lock keys in
-// sorted order, so they cannot deadlock. A claim of a key held by an open transaction blocks until
-// that transaction ends.
+// A claim is one statement. Batches lock keys in sorted order, so they cannot deadlock.
+// [Store.Claim] takes no lock and writes nothing for a duplicate, and it blocks while an open
+// transaction holds the key. [Store.Transact] waits 100 ms for such a key and then gives up.
 //
 // # Operation
 //
-// The driver waits as long as the context allows. Use [dedup.WithTimeout], typically with one
-// second. The DSN settings connect_timeout, statement_timeout and lock_timeout do not cover a hung
-// server or an exhausted pool.
+// The driver waits as long as the context allows. Give a guard [dedup.WithTimeout], typically with
+// one second, and give Transact a deadline. The DSN settings connect_timeout, statement_timeout and
+// lock_timeout do not cover a hung server or an exhausted pool.
 //
-// Call [Store.Sweep] periodically, or the table grows without bound.
+// The table grows without bound unless [Store.Sweep] runs periodically. Package consumer does that.
 //
 // Writes are durable if synchronous_commit is on, which is the default. After a broken connection,
 // repeat the call. A claim that had succeeded then blocks the key until its lease expires.

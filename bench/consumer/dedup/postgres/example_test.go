@@ -48,8 +48,8 @@ func Example() {
 	}
 }
 
-// Effects in the same database commit with their claim.
-func ExampleStore_Apply() {
+// Effects in the same database commit with their claims.
+func ExampleStore_Transact() {
 	ctx := context.Background()
 	pool, err := pgxpool.New(ctx, "postgres://payments@db/payments")
 	if err != nil {
@@ -63,10 +63,19 @@ func ExampleStore_Apply() {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	verdict, receipt, err := claims.Apply(ctx, dedup.Key("payment-1"), dedup.Now,
-		func(ctx context.Context, tx pgx.Tx, _ dedup.Token) ([]byte, error) {
-			_, err := tx.Exec(ctx, "INSERT INTO ledger (payment, cents) VALUES ($1, $2)", "payment-1", 1000)
-			return []byte("receipt"), err
-		})
-	fmt.Println(verdict.Acknowledge(), receipt, err)
+	payments := []string{"payment-1", "payment-2", "payment-1"}
+	var keys []dedup.Key
+	for _, payment := range payments {
+		keys = append(keys, dedup.Key(payment))
+	}
+	err = claims.Transact(ctx, keys, dedup.Now(), func(tx postgres.Tx, fresh []int) error {
+		var batch pgx.Batch
+		for _, i := range fresh { // 0 and 1, unless they were booked before
+			batch.Queue("INSERT INTO ledger (payment) VALUES ($1)", payments[i])
+		}
+		return tx.SendBatch(ctx, &batch).Close()
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
 }

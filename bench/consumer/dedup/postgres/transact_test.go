@@ -421,6 +421,28 @@ func TestTransactSettings(t *testing.T) {
 	}
 }
 
+// Once the transaction that held a key has ended, the key is done if it committed, and fresh if it rolled back.
+func TestTransactAfterAnotherTransaction(t *testing.T) {
+	ctx := t.Context()
+	store, pool := open(t, long)
+	ledger := newLedger(t, pool)
+	for i, end := range []func(pgx.Tx, context.Context) error{pgx.Tx.Commit, pgx.Tx.Rollback} {
+		tx, _, err := charge(ctx, store, pool, key(i), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tx.Rollback(ctx)
+		wantOnly(t, store.Transact(ctx, keys(i), 0, book(keys(i))), dedup.ErrInProgress)
+		if err := end(tx, ctx); err != nil {
+			t.Fatal(err)
+		}
+		wantOnly(t, store.Transact(ctx, keys(i), 0, book(keys(i))), nil)
+		if n := ledger.charges(key(i)); n != 1 {
+			t.Errorf("case %d: %d charges, want 1", i, n)
+		}
+	}
+}
+
 // Overlapping batches in random order book each payment once.
 func TestTransactConcurrently(t *testing.T) {
 	store, pool := open(t, long)

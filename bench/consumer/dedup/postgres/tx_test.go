@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
@@ -217,5 +219,30 @@ func TestInTxWaits(t *testing.T) {
 		if got := <-answers; got.err != nil || got.claim.Outcome != want {
 			t.Errorf("commit %v: %s, %v, want %s", commit, got.claim.Outcome, got.err, want)
 		}
+	}
+}
+
+// A store in a transaction can neither be a tier nor fail open, because its writes may be rolled back.
+func TestTransactionIsDetected(t *testing.T) {
+	ctx := t.Context()
+	store, pool := open(t, dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour})
+	table, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Minute}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	options := dedup.TwoTierOptions{Claims: dedup.ClaimsDurable, HotTTL: time.Minute}
+	tx, err := pool.Begin(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tx.Rollback(ctx)
+	if _, err := dedup.NewTwoTier(table, store.InTx(tx), options); err == nil {
+		t.Error("a store within a transaction is accepted as a tier")
+	}
+	if _, err := dedup.NewGuard(store.InTx(tx), dedup.FailOpen, dedup.Now); err == nil {
+		t.Error("a guard that fails open within a transaction is accepted")
+	}
+	if store.Transactional() || !store.InTx(tx).Transactional() {
+		t.Error("Transactional returned the wrong value")
 	}
 }
