@@ -3,7 +3,6 @@ package consumer
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -13,73 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"golang.org/x/sync/semaphore"
 )
-
-// Config configures [Run]. The first five fields are required.
-type Config struct {
-	Group  string
-	Topics []string
-	// DeadLetterTopic must exist and must not be compacted. Its max.message.bytes and [kgo.ProducerBatchMaxBytes]
-	// must allow the largest record plus 4 kB of headers. Otherwise such a record blocks its partition.
-	DeadLetterTopic string
-	// Key returns the dedup key of a record. It is called concurrently. After an error the record is
-	// dead-lettered with the class [deadletter.Undecodable]. The key must not depend on the offset or
-	// the timestamp, because a duplicate or a replay has new ones.
-	Key     func(*kgo.Record) (dedup.Key, error)
-	Handler Handler
-
-	// Attempts is how often the handler may fail for a record before it is dead-lettered. The default
-	// is 5. The count restarts after a restart or when the partition is reassigned.
-	Attempts int
-	// MinBackoff and MaxBackoff limit the delay between retries, which doubles each time and has a
-	// jitter of 50%. The defaults are 100 ms and 5 s.
-	MinBackoff, MaxBackoff time.Duration
-	// GracePeriod is how long a rebalance or a shutdown waits for a running handler before it cancels
-	// the handler's context. The default is 10 s. Keep it well below [kgo.RebalanceTimeout].
-	GracePeriod time.Duration
-	// Classifier assigns a failure class to the last error of the handler.
-	Classifier deadletter.Classifier
-	// Logger defaults to [slog.Default].
-	Logger *slog.Logger
-}
-
-func (c *Config) setDefaults() {
-	c.Attempts = cmp.Or(c.Attempts, 5)
-	c.MinBackoff = cmp.Or(c.MinBackoff, min(100*time.Millisecond, cmp.Or(c.MaxBackoff, time.Second)))
-	c.MaxBackoff = cmp.Or(c.MaxBackoff, max(5*time.Second, c.MinBackoff))
-	c.GracePeriod = cmp.Or(c.GracePeriod, 10*time.Second)
-	c.Logger = cmp.Or(c.Logger, slog.Default())
-}
-
-func (c *Config) validate() error {
-	switch {
-	case c.Group == "":
-		return errors.New("Config.Group is empty: name the consumer group")
-	case len(c.Topics) == 0:
-		return errors.New("Config.Topics is empty: name the topics to consume")
-	case c.DeadLetterTopic == "":
-		return errors.New("Config.DeadLetterTopic is empty: name the topic for records that fail")
-	case slices.Contains(c.Topics, c.DeadLetterTopic):
-		return fmt.Errorf("Config.DeadLetterTopic %q is also in Config.Topics: use a separate topic", c.DeadLetterTopic)
-	case c.Key == nil:
-		return errors.New("Config.Key is nil: set a function that returns the dedup key of a record")
-	case c.Handler.invalid != nil:
-		return fmt.Errorf("Config.Handler: %w", c.Handler.invalid)
-	case c.Handler.deliver == nil:
-		return errors.New("Config.Handler is not set: use AtLeastOnce, AtMostOnce or ExactlyOnce")
-	case c.Attempts < 0:
-		return fmt.Errorf("Config.Attempts is %d: must be positive", c.Attempts)
-	case c.MinBackoff < 0 || c.MaxBackoff < c.MinBackoff:
-		return fmt.Errorf("Config.MinBackoff is %s and MaxBackoff is %s: must be positive and in ascending order",
-			c.MinBackoff, c.MaxBackoff)
-	case c.GracePeriod < 0:
-		return fmt.Errorf("Config.GracePeriod is %s: must be positive", c.GracePeriod)
-	}
-	return nil
-}
 
 // brokerTimeout limits the check at the start, a synchronous commit, and one attempt to publish.
 const brokerTimeout = 15 * time.Second
@@ -92,42 +26,51 @@ const brokerTimeout = 15 * time.Second
 //
 // The options configure the client, e.g. with [kgo.SeedBrokers], TLS and SASL. Run changes the defaults
 // to read committed and a [kgo.FetchMaxWait] of 100 ms. It overrides the group, the topics, the rebalance
-// callbacks, acks and the client's context. Options that change what is committed or published are errors.
+// callbacks, acks, idempotence and the client's context. Options that change what is committed or published are errors.
 func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
+	// Without a timeout of the user's choice, a call is reported long before it is cancelled.
+	slow := cmp.Or(config.Timeout, reportInterval)
 	config.setDefaults()
 	if err := config.validate(); err != nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
-	c := &consumer{Config: config, workers: map[topicPartition]*worker{}}
+	c := &consumer{Config: config, slow: min(slow, config.Timeout), publishing: semaphore.NewWeighted(1)}
 	var err error
 	if c.client, err = kgo.NewClient(c.clientOptions(options)...); err != nil {
 		return fmt.Errorf("consumer: client options: %w", err)
 	}
-	defer c.running.Wait()
+	c.scheduler = newScheduler(ctx, config, c.client, c.process)
+
+	// The watchdog outlasts ctx, to report a handler that holds up the shutdown.
+	var background sync.WaitGroup
+	defer background.Wait()
+	watching, stopWatching := context.WithCancel(context.Background())
+	defer stopWatching()
+	defer c.scheduler.running.Wait()
 	defer c.client.CloseAllowingRebalance() // revokes all partitions, and ends a publish that is still waiting
 	if err := c.check(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
+	if limit := c.Handler.transactions; limit > 0 && c.Concurrency > limit {
+		c.Logger.Warn(fmt.Sprintf("only %d of %d threads can run, because each needs a connection to the store; "+
+			"raise the size of the pool to %d", limit, c.Concurrency, c.Concurrency+1))
+	}
+	background.Go(func() { c.watch(watching) })
 	c.client.AddConsumeTopics(c.Topics...)
 	for ctx.Err() == nil {
-		c.dispatch(ctx, c.client.PollFetches(ctx))
+		c.enqueue(ctx, c.client.PollFetches(ctx))
 		c.client.AllowRebalance()
 	}
 	return nil
 }
 
-type topicPartition struct {
-	topic     string
-	partition int32
-}
-
 type consumer struct {
 	Config
-	client  *kgo.Client
-	running sync.WaitGroup // includes workers that outlasted the grace period
+	client     *kgo.Client
+	scheduler  *scheduler
+	publishing *semaphore.Weighted // held while a dead letter is produced
+	slow       time.Duration       // how long a call may take before it is reported
 
-	mu      sync.Mutex
-	workers map[topicPartition]*worker
 }
 
 func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
@@ -135,6 +78,7 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.FetchMaxWait(100 * time.Millisecond), // A resumed partition waits for the fetch in flight.
 		kgo.RecordDeliveryTimeout(brokerTimeout),
+		kgo.ProducerLinger(0),
 		kgo.WithLogger(clientLogger{c.Logger}),
 	}
 	required := []kgo.Opt{
@@ -145,19 +89,23 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 		kgo.BlockRebalanceOnPoll(),
 		kgo.KeepControlRecords(), // Committing past transaction markers lets the lag reach 0.
 		kgo.RequiredAcks(kgo.AllISRAcks()),
+		// After a purge, sequence numbers start again, and the broker could discard a letter as a duplicate.
+		kgo.DisableIdempotentWrite(),
 		kgo.OnPartitionsRevoked(func(ctx context.Context, _ *kgo.Client, revoked map[string][]int32) {
-			c.stop(revoked)
+			c.scheduler.revoke(revoked)
 			c.commit(ctx)
 		}),
-		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, lost map[string][]int32) { c.stop(lost) }),
+		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, lost map[string][]int32) {
+			c.scheduler.revoke(lost)
+		}),
 	}
 	return slices.Concat(defaults, user, required)
 }
 
 // check rejects the client options that cannot be overridden, and verifies that the topics exist.
 func (c *consumer) check(ctx context.Context) error {
-	for _, name := range []string{"ConsumeRegex", "DefaultProduceTopicAlways", "ManualFlushing", "TransactionalID"} {
-		if value := c.client.OptValue(name); value != false && value != "" {
+	for _, name := range []string{"ConsumeRegex", "DefaultProduceTopicAlways", "ManualFlushing"} {
+		if value := c.client.OptValue(name); value == true {
 			return fmt.Errorf("client option kgo.%s is not supported: remove it", name)
 		}
 	}
@@ -180,43 +128,17 @@ func (c *consumer) check(ctx context.Context) error {
 	return CheckDeadLetterTopic(ctx, c.client, c.DeadLetterTopic)
 }
 
-// dispatch hands the records of a poll to the workers. It does not wait for them, because rebalances are
+// enqueue hands the records of a poll to the scheduler. It does not wait for them, because rebalances are
 // blocked while it runs.
-func (c *consumer) dispatch(ctx context.Context, fetches kgo.Fetches) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (c *consumer) enqueue(ctx context.Context, fetches kgo.Fetches) {
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		if p.Err != nil && ctx.Err() == nil {
 			c.Logger.Error("fetch failed", "topic", p.Topic, "partition", p.Partition, "error", p.Err)
 		}
-		if len(p.Records) == 0 {
-			return
+		if len(p.Records) > 0 {
+			c.scheduler.add(p.Records)
 		}
-		id := topicPartition{p.Topic, p.Partition}
-		if c.workers[id] == nil {
-			c.workers[id] = c.startWorker(ctx, id)
-		}
-		c.workers[id].enqueue(p.Records)
 	})
-}
-
-// stop ends the workers of the partitions, and waits at most the grace period for their running records.
-// A record that runs longer keeps its claim, so the next owner of the partition waits for it.
-func (c *consumer) stop(partitions map[string][]int32) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var stopping []*worker
-	for id, w := range c.workers {
-		if slices.Contains(partitions[id.topic], id.partition) {
-			w.stop()
-			stopping = append(stopping, w)
-			delete(c.workers, id)
-		}
-	}
-	for _, w := range stopping {
-		<-w.work.Done()
-		w.updatePause()
-	}
 }
 
 func (c *consumer) commit(ctx context.Context) {

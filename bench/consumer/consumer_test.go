@@ -39,9 +39,13 @@ func TestStartErrors(t *testing.T) {
 		`"emails" is also in Config.Topics`:     func(k *config) { k.DeadLetterTopic = topic },
 		`topic "absent.dlt" is not available`:   func(k *config) { k.DeadLetterTopic = "absent.dlt" },
 		`topic "absent" is not available`:       func(k *config) { k.Topics = []string{"absent", topic} },
-		"Config.Key is nil":                     func(k *config) { k.Key = nil },
+		"Config.DedupKey is nil":                func(k *config) { k.DedupKey = nil },
 		"Config.Attempts is -1":                 func(k *config) { k.Attempts = -1 },
 		"MinBackoff is 1s and MaxBackoff is 10": func(k *config) { k.MinBackoff = time.Second },
+		"Config.Concurrency is -1":              func(k *config) { k.Concurrency = -1 },
+		"Config.Timeout is -1ns":                func(k *config) { k.Timeout = -1 },
+		"raise the lease to 2h0m0s":             func(k *config) { k.Timeout = time.Hour },
+		"set a shorter Config.Scope":            func(k *config) { k.Scope = strings.Repeat("s", 600) },
 		"Config.GracePeriod is -1ns":            func(k *config) { k.GracePeriod = -1 },
 	} {
 		config := valid
@@ -54,7 +58,7 @@ func TestStartErrors(t *testing.T) {
 		"no store":                          consumer.AtLeastOnce(nil, dedup.FailClosed, c.send),
 		"the function is nil":               consumer.AtMostOnce(newStore(t), nil),
 		"the store can lose claims":         consumer.AtMostOnce(newTable(t), c.send),
-		"the store is nil":                  consumer.ExactlyOnce[int](nil, nil),
+		"the store is nil":                  consumer.ExactlyOnce(nil, book),
 	} {
 		assert.ErrorContains(t, run(c.config(handler)), want)
 	}
@@ -63,7 +67,7 @@ func TestStartErrors(t *testing.T) {
 		"greedy autocommitting":         {kgo.GreedyAutoCommit()},
 		"kgo.ConsumeRegex":              {kgo.ConsumeRegex()},
 		"kgo.ManualFlushing":            {kgo.ManualFlushing()},
-		"kgo.TransactionalID":           {kgo.TransactionalID("id")},
+		"transactional IDs":             {kgo.TransactionalID("id")},
 		"kgo.DefaultProduceTopicAlways": {kgo.DefaultProduceTopic("other"), kgo.DefaultProduceTopicAlways()},
 		`no broker of ["127.0.0.1:1"]`:  {kgo.SeedBrokers("127.0.0.1:1")},
 	} {
@@ -114,7 +118,7 @@ func TestTransactionsAreReadCommittedAndLeaveNoLag(t *testing.T) {
 	producer := c.newClient(kgo.TransactionalID("producer"))
 	for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
 		assert.NilError(t, producer.BeginTransaction())
-		assert.NilError(t, producer.ProduceSync(t.Context(), record(0, fmt.Sprint("committed=", end))).FirstErr())
+		assert.NilError(t, producer.ProduceSync(t.Context(), c.record(0, fmt.Sprint("committed=", end))).FirstErr())
 		assert.NilError(t, producer.EndTransaction(t.Context(), end))
 	}
 	c.start(c.config(consumer.AtLeastOnce(newTable(t), dedup.FailClosed, c.send)))
@@ -123,20 +127,22 @@ func TestTransactionsAreReadCommittedAndLeaveNoLag(t *testing.T) {
 	assert.Equal(t, len(c.deadLetters()), 0)
 }
 
+var balancers = map[string]kgo.Opt{
+	"cooperative": kgo.Balancers(kgo.CooperativeStickyBalancer()),
+	"eager":       kgo.Balancers(kgo.RangeBalancer()),
+	"KIP-848":     kgo.ServerSideBalancer(),
+}
+
 // The two consumers have separate stores, so only the commit at the rebalance prevents duplicates.
 func TestRebalanceCommitsFinishedRecords(t *testing.T) {
-	for name, option := range map[string]kgo.Opt{
-		"cooperative": kgo.Balancers(kgo.CooperativeStickyBalancer()),
-		"eager":       kgo.Balancers(kgo.RangeBalancer()),
-		"KIP-848":     kgo.ServerSideBalancer(),
-	} {
+	for name, option := range balancers {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, 4)
 			var calls [2]atomic.Int32
 			start := func(i int) func() {
 				return c.start(c.config(consumer.AtLeastOnce(newTable(t), dedup.FailClosed,
-					func(ctx context.Context, r *kgo.Record) error {
+					func(ctx context.Context, r consumer.Record) error {
 						calls[i].Add(1)
 						time.Sleep(2 * time.Millisecond) // keeps records in the queue
 						return c.send(ctx, r)
@@ -173,13 +179,12 @@ func TestStalledPartitionsDoNotBlockRebalance(t *testing.T) {
 		t.Run(stall, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, 2)
-			for i := range 20 {
-				c.produce(0, numbered(0, i, i+1)...)
-				c.produce(1, numbered(1, i, i+1)...)
-			}
-			store, polled := newStore(t), new(polledRecords)
+			const n = 10_000 // fills the buffer
+			c.produce(0, numbered(0, 0, n)...)
+			c.produce(1, numbered(1, 0, n)...)
+			store, polled := &testStore{Store: newTable(t)}, new(polledRecords)
 			recovered, endStall := context.WithCancel(t.Context())
-			config := c.config(atLeastOnce(store, func(ctx context.Context, r *kgo.Record) error {
+			config := c.config(atLeastOnce(store, func(ctx context.Context, r consumer.Record) error {
 				<-recovered.Done() // ignores ctx
 				if ctx.Err() != nil {
 					return ctx.Err()
@@ -189,19 +194,19 @@ func TestStalledPartitionsDoNotBlockRebalance(t *testing.T) {
 			if store.down.Store(stall == "store down"); !store.down.Load() {
 				config.GracePeriod = time.Millisecond
 			}
-			c.start(config, kgo.FetchMaxPartitionBytes(1), kgo.WithHooks(polled))
-			c.await("full queues", func() bool { return polled[0].Load() >= 4 && polled[1].Load() >= 4 })
+			c.start(config, kgo.WithHooks(polled))
+			c.await("full queues", func() bool { return polled[0].Load() == n && polled[1].Load() == n })
 
 			stop := c.start(c.config(consumer.AtLeastOnce(newTable(t), dedup.FailClosed, c.send)))
-			c.awaitSent(20)
+			c.awaitSent(n)
 			stop()
 			store.down.Store(false)
 			endStall()
 			for p := range int32(2) {
-				c.produce(p, numbered(p, 20, 21)...)
-				c.awaitCommit(p, 21)
+				c.produce(p, numbered(p, n, n+1)...)
+				c.awaitCommit(p, n+1)
 			}
-			c.assertInOrder(2, 21)
+			c.assertInOrder(2, n+1)
 			assert.Equal(t, len(c.deadLetters()), 0)
 		})
 	}
@@ -216,21 +221,26 @@ func (p *polledRecords) OnFetchRecordUnbuffered(r *kgo.Record, polled bool) {
 	}
 }
 
-// The member is expelled while it waits. It must drop its queue and continue from the committed offset.
-func TestLostPartition(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, 1)
-	store := newStore(t)
-	_, err := store.Claim(t.Context(), key("b"), dedup.Now())
-	assert.NilError(t, err)
-	c.produce(0, "a", "b", "c")
-	stop := c.start(c.config(consumer.AtLeastOnce(store, dedup.FailClosed, c.send)), noPeriodicCommit)
-	c.awaitLog("record is waiting", 1)
+// expel fails the next heartbeat, so that the member loses its partitions and joins again.
+func (c *cluster) expel() {
 	c.fake.ControlKey(int16(kmsg.Heartbeat), func(request kmsg.Request) (kmsg.Response, error, bool) {
 		response := request.ResponseKind().(*kmsg.HeartbeatResponse)
 		response.ErrorCode = kerr.IllegalGeneration.Code
 		return response, nil, true
 	})
+}
+
+// The member is expelled while it waits. It must drop its queue and continue from the committed offset.
+func TestLostPartition(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	store := newStore(t)
+	_, err := store.Claim(t.Context(), storedKey("b"), dedup.Now())
+	assert.NilError(t, err)
+	c.produce(0, "a", "b", "c")
+	stop := c.start(c.config(consumer.AtLeastOnce(store, dedup.FailClosed, c.send)), noPeriodicCommit)
+	c.awaitLog("record is waiting", 1)
+	c.expel()
 	c.awaitLog(`"duplicate skipped" topic=emails partition=0 offset=0`, 1)
 	assert.Equal(t, c.committed(0), int64(0))
 	store.expireLeases()
@@ -265,8 +275,8 @@ func TestShutdown(t *testing.T) {
 			defer cancel()
 			var returned atomic.Bool
 			config := c.config(consumer.AtLeastOnce(newTable(t), dedup.FailClosed,
-				func(ctx context.Context, r *kgo.Record) error {
-					if c.send(ctx, r); idOf(r) != "b" {
+				func(ctx context.Context, r consumer.Record) error {
+					if c.send(ctx, r); idOf(r.Record) != "b" {
 						return nil
 					}
 					defer returned.Store(true)
@@ -298,7 +308,7 @@ func TestShutdownWhileTheBrokerHoldsADeadLetter(t *testing.T) {
 		return nil, nil, true // no response
 	})
 	config := c.config(consumer.AtLeastOnce(newTable(t), dedup.FailClosed,
-		func(context.Context, *kgo.Record) error { return errors.New("rejected") }))
+		func(context.Context, consumer.Record) error { return errors.New("rejected") }))
 	config.GracePeriod = time.Millisecond
 	stop := c.start(config)
 	receive(t, held)
@@ -322,13 +332,14 @@ func TestStalledPartitionHasBoundedMemory(t *testing.T) {
 	value := bytes.Repeat([]byte("v"), 1000)
 	var records []*kgo.Record
 	for _, id := range numbered(0, 0, backlog) {
-		records = append(records, &kgo.Record{Topic: topic, Key: key(id), Value: value})
+		records = append(records, c.record(0, id))
+		records[len(records)-1].Value = value
 	}
 	c.produceRecords(records...)
 	recovered, endStall := context.WithCancel(t.Context())
 	defer endStall()
 	var fetched fetchedBytes
-	c.start(c.config(atLeastOnce(newTable(t), func(ctx context.Context, r *kgo.Record) error {
+	c.start(c.config(atLeastOnce(newTable(t), func(ctx context.Context, r consumer.Record) error {
 		if r.Partition == 0 {
 			<-recovered.Done()
 		}
@@ -339,9 +350,9 @@ func TestStalledPartitionHasBoundedMemory(t *testing.T) {
 		c.produce(1, numbered(1, i, i+1)...)
 		c.awaitSent(i + 1)
 	}
-	// One fetch is being processed, four are queued, and one was in flight at the pause.
+	// The last fetch filled the buffer of 10,000 records, and another was in flight at the pause.
 	t.Logf("fetched %d bytes of a backlog of %d", fetched.Load(), backlog*len(value))
-	assert.Assert(t, fetched.Load() <= 6<<20)
+	assert.Assert(t, fetched.Load() <= 12<<20)
 	assert.Equal(t, c.committed(0), int64(0))
 	endStall()
 	c.awaitCommit(0, backlog)

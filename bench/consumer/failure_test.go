@@ -3,28 +3,27 @@ package consumer_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-type handleFunc = func(context.Context, *kgo.Record) error
+type handleFunc = func(context.Context, consumer.Record) error
 
 func atLeastOnce(store dedup.Store, handle handleFunc) consumer.Handler {
 	return consumer.AtLeastOnce(store, dedup.FailClosed, handle)
@@ -43,12 +42,12 @@ type retryCase struct {
 	class   deadletter.Class // empty if there is no dead letter
 }
 
-func (row retryCase) run(t *testing.T, newHandler func(handleFunc) consumer.Handler, whileWaiting func()) {
+func (row retryCase) run(t *testing.T, store dedup.Store, newHandler func(handleFunc) consumer.Handler, whileWaiting func()) {
 	c := newCluster(t, 1)
 	c.produce(0, "before", "x", "after")
 	var calls atomic.Int32
-	config := c.config(newHandler(func(ctx context.Context, r *kgo.Record) error {
-		if c.send(ctx, r); idOf(r) != "x" {
+	config := c.config(newHandler(func(ctx context.Context, r consumer.Record) error {
+		if c.send(ctx, r); idOf(r.Record) != "x" {
 			return nil
 		}
 		err := row.results[calls.Add(1)-1]
@@ -71,6 +70,7 @@ func (row retryCase) run(t *testing.T, newHandler func(handleFunc) consumer.Hand
 	c.awaitCommit(0, 3)
 	want := slices.Concat([]string{"before"}, slices.Repeat([]string{"x"}, len(row.results)), []string{"after"})
 	assert.DeepEqual(t, c.sent(), want)
+	assert.Equal(t, len(c.eventsOf(consumer.Retry)), len(row.results)-1)
 	letters := c.deadLetters()
 	if row.class == "" {
 		assert.Equal(t, len(letters), 0)
@@ -80,9 +80,12 @@ func (row retryCase) run(t *testing.T, newHandler func(handleFunc) consumer.Hand
 	got := letters[0]
 	assert.Assert(t, strings.Contains(got.Error, row.results[len(row.results)-1].Error()), got.Error)
 	assert.DeepEqual(t, got, headers.Letter{
-		Topic: topic, Offset: 1, Group: group, Class: row.class, DedupKey: key("x"), DedupTTL: longLease.TTL,
-		Error: got.Error, Produced: got.Produced, Failed: got.Failed,
+		Topic: topic, Offset: 1, Group: group, Class: row.class, Scope: group, DedupKey: key("x"), DedupTTL: longLease.TTL,
+		Store: got.Store, Error: got.Error, Produced: got.Produced, Failed: got.Failed,
 	})
+	identity, err := dedup.Identity(t.Context(), store)
+	assert.NilError(t, err)
+	assert.Assert(t, identity != "" && got.Store == identity)
 	c.awaitLog(`"record dead-lettered" topic=emails partition=0 offset=1 class=`+string(row.class), 1)
 }
 
@@ -102,7 +105,7 @@ func TestRetriesAtLeastOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			store := newStore(t)
-			row.run(t, func(f handleFunc) consumer.Handler { return atLeastOnce(store, f) }, store.expireLeases)
+			row.run(t, store, func(f handleFunc) consumer.Handler { return atLeastOnce(store, f) }, store.expireLeases)
 		})
 	}
 }
@@ -119,48 +122,109 @@ func TestRetriesAtMostOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			row.run(t, func(f handleFunc) consumer.Handler { return consumer.AtMostOnce(newStore(t), f) }, nil)
+			store := newStore(t)
+			row.run(t, store, func(f handleFunc) consumer.Handler { return consumer.AtMostOnce(store, f) }, nil)
 		})
 	}
 }
 
 func TestRetriesExactlyOnce(t *testing.T) {
-	server := testserver.NewPostgres(t, "fsync=off")
-	pool, err := pgxpool.New(t.Context(), server.Address())
-	assert.NilError(t, err)
-	defer pool.Close()
-	store, err := postgres.New(pool, postgres.Options{Lifetimes: longLease})
-	assert.NilError(t, err)
-	assert.NilError(t, store.Migrate(t.Context()))
 	for name, row := range map[string]retryCase{
 		"the last attempt succeeds": {[]error{errBusy, timeout, nil}, ""},
 		"a timeout is rolled back":  {[]error{timeout, timeout, errBusy}, deadletter.DependencyDown},
 		"panic":                     {[]error{errPanic}, deadletter.Defect},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := pool.Exec(t.Context(), "TRUNCATE dedup_claims; DROP TABLE IF EXISTS rows; CREATE TABLE rows ()")
-			assert.NilError(t, err)
-			row.run(t, func(handle handleFunc) consumer.Handler {
-				return consumer.ExactlyOnce(store, func(ctx context.Context, tx pgx.Tx, r *kgo.Record) error {
-					_, err := tx.Exec(ctx, "INSERT INTO rows DEFAULT VALUES")
-					return errors.Join(err, handle(ctx, r))
+			t.Parallel()
+			l := newLedger(t, longLease)
+			row.run(t, l.Store, func(handle handleFunc) consumer.Handler {
+				return consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+					return errors.Join(book(ctx, tx, r), handle(ctx, r))
 				})
 			}, nil)
-			var rows int
-			assert.NilError(t, pool.QueryRow(t.Context(), "SELECT count(*) FROM rows").Scan(&rows))
-			assert.Equal(t, rows, map[bool]int{true: 3, false: 2}[row.class == ""])
+			want := []string{"before", "x", "after"}
+			if row.class != "" {
+				want = []string{"before", "after"}
+			}
+			assert.DeepEqual(t, l.booked(), want)
 		})
 	}
-	t.Run("the handler ignores a failed statement", func(t *testing.T) {
-		c := newCluster(t, 1)
-		c.produce(0, "ignored")
-		c.start(c.config(consumer.ExactlyOnce(store, func(ctx context.Context, tx pgx.Tx, _ *kgo.Record) error {
-			tx.Exec(ctx, "SELECT 1/0")
-			return nil
-		})))
-		c.awaitCommit(0, 1)
-		assert.Equal(t, c.deadLetters()[0].Error, dedup.ErrAborted.Error())
-	})
+}
+
+// None of these handlers returns an error, but their transactions cannot commit. That is not an outage.
+func TestTransactionThatCannotCommitIsDeadLettered(t *testing.T) {
+	for name, row := range map[string]struct {
+		after func(context.Context, postgres.Tx)
+		want  string
+	}{
+		"a statement fails":   {func(ctx context.Context, tx postgres.Tx) { tx.Exec(ctx, "SELECT 1/0") }, "transaction"},
+		"rows are left open":  {func(ctx context.Context, tx postgres.Tx) { tx.Query(ctx, "SELECT 1") }, "rows"},
+		"the handler is late": {func(ctx context.Context, _ postgres.Tx) { <-ctx.Done() }, "exceeded Config.Timeout"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l, c := newLedger(t, longLease), newCluster(t, 1)
+			c.produce(0, "a")
+			config := c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+				err := book(ctx, tx, r)
+				row.after(ctx, tx)
+				return err
+			}))
+			if name == "the handler is late" {
+				config.Timeout = 50 * time.Millisecond
+			}
+			c.start(config)
+			c.awaitCommit(0, 1)
+			assert.Assert(t, is.Contains(c.deadLetters()[0].Error, row.want))
+			assert.Equal(t, len(l.booked()), 0)
+		})
+	}
+}
+
+// With more partitions than connections, the transactions could hold all of them and wait for one more.
+func TestHandlerMayAlsoQueryThePool(t *testing.T) {
+	t.Parallel()
+	const partitions = 8
+	l, c := newLedger(t, longLease), newCluster(t, partitions)
+	for p := range int32(partitions) {
+		c.produce(p, numbered(p, 0, 3)...)
+	}
+	c.start(c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+		time.Sleep(10 * time.Millisecond) // lets the other transactions begin
+		return errors.Join(l.pool.Ping(ctx), book(ctx, tx, r))
+	})))
+	for p := range int32(partitions) {
+		c.awaitCommit(p, 3)
+	}
+	assert.Equal(t, len(l.booked()), 3*partitions)
+}
+
+func TestSkip(t *testing.T) {
+	t.Parallel()
+	c, store := newCluster(t, 1), newStore(t)
+	c.produce(0, "filtered", "ignored", "ignored", "a", "a")
+	config := c.config(consumer.AtMostOnce(store, func(ctx context.Context, r consumer.Record) error {
+		assert.Check(t, is.DeepEqual(r.DedupKey, key(idOf(r.Record))))
+		if c.send(ctx, r); idOf(r.Record) == "ignored" {
+			return fmt.Errorf("not for us: %w", consumer.ErrSkip)
+		}
+		return nil
+	}))
+	config.DedupKey = func(r *kgo.Record) (dedup.Key, error) {
+		if idOf(r) == "filtered" {
+			return nil, consumer.ErrSkip
+		}
+		return dedupKey(r)
+	}
+	stop := c.start(config)
+	c.awaitCommit(0, 5)
+	stop()
+	assert.DeepEqual(t, c.sent(), []string{"ignored", "ignored", "a"})
+	for kind, want := range map[consumer.Kind]int{
+		consumer.Skipped: 3, consumer.Processed: 1, consumer.Duplicate: 1, consumer.DeadLetter: 0, consumer.Retry: 0,
+	} {
+		assert.Equal(t, len(c.eventsOf(kind)), want, kind)
+	}
 }
 
 func TestUndecodableRecords(t *testing.T) {
@@ -168,7 +232,7 @@ func TestUndecodableRecords(t *testing.T) {
 	c := newCluster(t, 1)
 	c.produce(0, "error", "empty", "long", "panic", "valid")
 	config := c.config(atLeastOnce(newTable(t), c.send))
-	config.Key = func(r *kgo.Record) (dedup.Key, error) {
+	config.DedupKey = func(r *kgo.Record) (dedup.Key, error) {
 		switch idOf(r) {
 		case "error":
 			return r.Key, errOther
@@ -197,15 +261,15 @@ func TestWaitsForClaimInProgress(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c, store := newCluster(t, 1), newStore(t)
-			claim, err := store.Claim(t.Context(), key("b"), dedup.Now())
+			claim, err := store.Claim(t.Context(), storedKey("b"), dedup.Now())
 			assert.NilError(t, err)
 			c.produce(0, "a", "b", "c")
 			c.start(c.config(atLeastOnce(store, c.send)))
-			c.awaitLog(dedup.ErrInProgress.Error(), 5)
+			c.awaitWaits(dedup.ErrInProgress, 5)
 			c.awaitCommit(0, 1)
 			assert.DeepEqual(t, c.sent(), []string{"a"})
 			if name == "completed" {
-				assert.NilError(t, store.Complete(t.Context(), key("b"), claim.Token, nil, dedup.Now()))
+				assert.NilError(t, store.Complete(t.Context(), storedKey("b"), claim.Token, nil, dedup.Now()))
 			} else {
 				store.expireLeases()
 			}
@@ -223,7 +287,7 @@ func TestWaitsAfterLateClaim(t *testing.T) {
 	assert.NilError(t, err)
 	c.produce(0, "a")
 	stop := c.start(c.config(atLeastOnce(store, c.send)))
-	c.awaitLog(dedup.ErrLate.Error(), 5)
+	c.awaitWaits(dedup.ErrLate, 5)
 	stop()
 	assert.Equal(t, len(c.deadLetters()), 0)
 }
@@ -234,7 +298,7 @@ func TestStoreOutageFailClosed(t *testing.T) {
 	store.down.Store(true)
 	c.produce(0, "a", "a", "b")
 	c.start(c.config(atLeastOnce(store, c.send)))
-	c.awaitLog(errRefused.Error(), 5)
+	c.awaitWaits(errRefused, 5)
 	assert.Equal(t, len(c.sent()), 0)
 	store.down.Store(false)
 	c.awaitCommit(0, 3)
@@ -242,13 +306,31 @@ func TestStoreOutageFailClosed(t *testing.T) {
 	assert.Equal(t, len(c.deadLetters()), 0)
 }
 
+// The store fails between the effect and its completion. The duplicate arrives after the lease.
+func TestCompletionOutlastsAnOutage(t *testing.T) {
+	t.Parallel()
+	c, store := newCluster(t, 1), newStore(t)
+	c.produce(0, "a")
+	c.start(c.config(atLeastOnce(store, func(ctx context.Context, r consumer.Record) error {
+		store.down.Store(len(c.sent()) == 0)
+		return c.send(ctx, r)
+	})))
+	c.awaitWaits(errRefused, 3)
+	c.awaitCommit(0, 1)
+	store.expireLeases()
+	store.down.Store(false)
+	c.produce(0, "a")
+	c.awaitCommit(0, 2)
+	assert.DeepEqual(t, c.sent(), []string{"a"})
+}
+
 func TestStoreOutageFailOpen(t *testing.T) {
 	t.Parallel()
 	c, store := newCluster(t, 1), newStore(t)
 	store.down.Store(true)
 	c.produce(0, "a", "bad", "b")
-	c.start(c.config(consumer.AtLeastOnce(store, dedup.FailOpen, func(ctx context.Context, r *kgo.Record) error {
-		if idOf(r) == "bad" {
+	c.start(c.config(consumer.AtLeastOnce(store, dedup.FailOpen, func(ctx context.Context, r consumer.Record) error {
+		if idOf(r.Record) == "bad" {
 			return errBusy
 		}
 		return c.send(ctx, r)
@@ -280,22 +362,21 @@ func TestDeadLetterIsPublishedBeforeTheCommit(t *testing.T) {
 		}}
 		return response, nil, true
 	})
-	config := c.config(atLeastOnce(newTable(t), func(ctx context.Context, r *kgo.Record) error {
-		if idOf(r) == "bad" {
+	config := c.config(atLeastOnce(newTable(t), func(ctx context.Context, r consumer.Record) error {
+		if idOf(r.Record) == "bad" {
 			return errBusy
 		}
 		return c.send(ctx, r)
 	}))
-	const failed = "publishing the dead letter failed"
 	stop := c.start(config, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
-	c.awaitLog(failed, 3)
+	c.awaitWaits(kerr.TopicAuthorizationFailed, 3)
 	stop()
 	assert.Equal(t, c.committed(0), int64(1))
 	assert.DeepEqual(t, c.sent(), []string{"a"})
 
-	before := strings.Count(c.logged(), failed)
+	before := len(c.eventsOf(consumer.Waiting))
 	c.start(config)
-	c.awaitLog(failed, before+1)
+	c.awaitWaits(kerr.TopicAuthorizationFailed, before+1)
 	allowed.Store(true)
 	c.awaitCommit(0, 3)
 	assert.Equal(t, len(c.deadLetters()), 1)

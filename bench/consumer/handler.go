@@ -1,28 +1,43 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
+	"log/slog"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A Handler is a function that processes records, together with its dedup store and its guarantee.
-// Create one with [AtLeastOnce], [AtMostOnce] or [ExactlyOnce]. [Run] reports invalid arguments.
+// A Record is a Kafka record with its dedup key. Handlers and hooks must not modify it.
+type Record struct {
+	*kgo.Record
+	// DedupKey is the result of Config.DedupKey. Pass it to a receiver that accepts an idempotency key.
+	DedupKey dedup.Key
+}
+
+// A Handler is a function that processes records, together with its dedup store and its guarantee. Create one
+// with [AtLeastOnce], [AtMostOnce] or [ExactlyOnce]. [Run] reports invalid arguments.
 //
-// The function is called concurrently for different partitions, and must not modify the record.
-// It should have a timeout below half the lease of the store.
+// The function is called concurrently, and should return when its context ends.
 type Handler struct {
-	deliver   func(context.Context, dedup.Key, *kgo.Record) (dedup.Verdict, error)
+	// attempt either finishes all the tasks, or finishes none and returns an error.
+	attempt   func(*worker, []*task) error
 	guarantee guarantee
-	dedupTTL  time.Duration
 	invalid   error
+
+	store        dedup.Store
+	lifetimes    dedup.Lifetimes // zero if unknown
+	dedupTTL     time.Duration   // for dead letters
+	failOpen     bool
+	batchSize    int // 0 without transactions
+	transactions int // how many may be open at a time
 }
 
 type guarantee uint8
@@ -33,149 +48,207 @@ const (
 	exactlyOnce
 )
 
+// storeTimeout limits each call of the store.
+const storeTimeout = 5 * time.Second
+
 var errNoFunction = errors.New("the function is nil")
 
-// AtLeastOnce calls handle again if the outcome of an earlier call is unknown; see [dedup.Guard.Do].
-// The policy says whether records wait or are processed without deduplication while the store is down.
-//
-// An error from handle means that nothing happened, unless [dedup.MaybeApplied] is true for it.
-// In that case the next attempt waits for the lease to expire.
-func AtLeastOnce(
-	store dedup.Store, policy dedup.FailurePolicy, handle func(context.Context, *kgo.Record) error,
-) Handler {
-	guard, err := newGuard(store, policy, handle)
-	if err != nil {
-		return Handler{invalid: err}
+// maxTimeout returns half the lease, or 0 if that is unknown.
+func (h Handler) maxTimeout() time.Duration { return h.lifetimes.Lease / 2 }
+
+// maybeApplied reports whether a call that returned err may have had an effect.
+func (h Handler) maybeApplied(err error) bool {
+	switch h.guarantee {
+	case atLeastOnce:
+		return dedup.MaybeApplied(err)
+	case atMostOnce:
+		return dedup.MaybeApplied(err) || !errors.Is(err, dedup.ErrNotApplied)
 	}
-	deliver := func(ctx context.Context, key dedup.Key, r *kgo.Record) (dedup.Verdict, error) {
-		verdict, _, err := guard.Do(ctx, key, func(ctx context.Context, _ dedup.Token) ([]byte, error) {
-			return nil, call(func() error { return handle(ctx, r) })
-		})
-		return verdict, err
-	}
-	return Handler{deliver: deliver, guarantee: atLeastOnce, dedupTTL: guard.CompletionTTL()}
+	return false
 }
 
-// AtMostOnce dead-letters a record if the outcome of an earlier call is unknown, or if the record is
+// AtLeastOnce calls handle again after an error, or if the outcome of an earlier call is unknown; see
+// [dedup.Guard.Do]. The policy says whether records wait or are processed without deduplication while the store
+// is down.
+//
+// If [dedup.MaybeApplied] is true for an error, as after a timeout, the next attempt waits for the lease to expire.
+func AtLeastOnce(store dedup.Store, policy dedup.FailurePolicy, handle func(context.Context, Record) error) Handler {
+	return guarded(store, policy, atLeastOnce, handle)
+}
+
+// AtMostOnce calls handle again only after an error that is marked with [NotApplied]. Any other error has an
+// unknown outcome, and the record is dead-lettered. So is a record whose earlier call was interrupted, or that is
 // older than the TTL of the store; see [dedup.Guard.DoAtMostOnce]. The age counts from [headers.Produced].
-// Records wait while the store is down. The store must have a positive [dedup.Guard.Retention].
 //
-// An error from handle has an unknown outcome too, unless it is marked with [NotApplied].
-func AtMostOnce(store dedup.Store, handle func(context.Context, *kgo.Record) error) Handler {
-	guard, err := newGuard(store, dedup.FailClosed, handle)
-	if err == nil && guard.Retention() <= 0 {
-		err = errors.New("the store can lose claims: use package postgres or bolt, or choose AtLeastOnce")
+// Records wait while the store is down. The store must have a positive [dedup.Guard.Retention].
+func AtMostOnce(store dedup.Store, handle func(context.Context, Record) error) Handler {
+	return guarded(store, dedup.FailClosed, atMostOnce, handle)
+}
+
+// guarded returns a handler for effects outside the store.
+func guarded(
+	store dedup.Store, policy dedup.FailurePolicy, guarantee guarantee, handle func(context.Context, Record) error,
+) Handler {
+	if handle == nil {
+		return Handler{invalid: errNoFunction}
 	}
+	store, err := bounded(store)
 	if err != nil {
 		return Handler{invalid: err}
 	}
-	deliver := func(ctx context.Context, key dedup.Key, r *kgo.Record) (dedup.Verdict, error) {
-		var origin dedup.Time // 0 means unknown
-		if produced := headers.Produced(r); !produced.IsZero() {
-			origin = dedup.Time(produced.UnixNano())
-		}
-		verdict, _, err := guard.DoAtMostOnce(ctx, key, origin,
-			func(ctx context.Context, _ dedup.Token) ([]byte, error) {
-				return nil, call(func() error { return handle(ctx, r) })
-			})
-		return verdict, err
+	guard, err := dedup.NewGuard(store, policy, dedup.Now)
+	if err != nil {
+		return Handler{invalid: err}
 	}
-	return Handler{deliver: deliver, guarantee: atMostOnce, dedupTTL: guard.CompletionTTL()}
+	if guarantee == atMostOnce && guard.Retention() <= 0 {
+		return Handler{invalid: errors.New("the store can lose claims: use package postgres or bolt, or choose AtLeastOnce")}
+	}
+	h := Handler{guarantee: guarantee, store: store, dedupTTL: guard.CompletionTTL(), failOpen: policy == dedup.FailOpen}
+	h.lifetimes, _ = dedup.LifetimesOf(store)
+	h.attempt = func(w *worker, tasks []*task) error { return w.attemptGuarded(guard, tasks[0], handle) }
+	return h
 }
 
-func newGuard(
-	store dedup.Store, policy dedup.FailurePolicy, handle func(context.Context, *kgo.Record) error,
-) (*dedup.Guard, error) {
-	if handle == nil {
-		return nil, errNoFunction
+// bounded adds a timeout to a store that can block.
+func bounded(store dedup.Store) (dedup.Store, error) {
+	if _, inMemory := store.(interface{ NeverBlocks() }); inMemory {
+		return store, nil
 	}
-	return dedup.NewGuard(store, policy, dedup.Now)
+	return dedup.WithTimeout(store, storeTimeout)
 }
 
-// A TxStore commits a claim and an effect in one transaction. The Store of package postgres is a
-// TxStore[pgx.Tx].
+func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context.Context, Record) error) (err error) {
+	var token dedup.Token
+	effect := func(_ context.Context, claimed dedup.Token) ([]byte, error) {
+		token = claimed
+		return nil, w.call(t, func(ctx context.Context) error { return handle(ctx, t.public()) })
+	}
+	var verdict dedup.Verdict
+	if w.Handler.guarantee == atMostOnce {
+		verdict, _, err = guard.DoAtMostOnce(w.work, w.scopedKey(t), origin(t), effect)
+	} else {
+		verdict, _, err = guard.Do(w.work, w.scopedKey(t), effect)
+	}
+	switch verdict {
+	case dedup.Wait:
+		return err
+	case dedup.Skipped:
+		w.finish(Duplicate, t)
+		return nil
+	}
+	w.finish(Processed, t)
+	if verdict == dedup.Unprotected && !w.Handler.failOpen {
+		err = w.retryCompletion(t, token, err)
+	}
+	if err != nil {
+		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", t, "error", w.redact(t, err))
+	}
+	return nil
+}
+
+// origin returns when a record was first produced, or 0 if that is unknown.
+func origin(t *task) dedup.Time {
+	produced := headers.Produced(&t.record)
+	if produced.IsZero() {
+		return 0
+	}
+	return dedup.Time(produced.UnixNano())
+}
+
+// retryCompletion records an effect once the store is back, so that an outage causes no duplicate.
+func (w *worker) retryCompletion(t *task, token dedup.Token, err error) error {
+	for err != nil && !errors.Is(err, dedup.ErrLost) && w.wait(t, err) {
+		w.enter(t, "the dedup store")
+		err = w.Handler.store.Complete(w.work, w.scopedKey(t), token, nil, dedup.Now())
+	}
+	return err
+}
+
+// A TxStore commits claims and their effects in one transaction. The Store of package postgres is a
+// TxStore[postgres.Tx], and documents the methods.
 type TxStore[Tx any] interface {
-	Apply(
-		ctx context.Context, key dedup.Key, clock func() dedup.Time,
-		effect func(context.Context, Tx, dedup.Token) ([]byte, error),
-	) (dedup.Verdict, []byte, error)
+	dedup.Store
+	Transact(ctx context.Context, keys []dedup.Key, now dedup.Time, effect func(tx Tx, fresh []int) error) error
+	MaxTransactions() int
 	Retention() time.Duration
 }
 
-// ExactlyOnce calls handle in the transaction that writes the dedup row. Changes made through the
-// transaction are committed once per key within the TTL of the store. An error rolls them back.
+// ExactlyOnce calls handle in the transaction that writes the dedup key. Changes made through the transaction
+// are committed once per key within the TTL of the store. The handler cannot commit. It returns nil for a
+// commit, and an error for a rollback.
 //
-// Records wait while the store is down. A failed commit counts as an outage, so do not use deferred
-// constraints to reject records. An outage that makes handle fail uses up one attempt.
-func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, *kgo.Record) error) Handler {
+// Records wait while the store is down. An outage that makes handle fail uses up one attempt, and a deadlock none.
+func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Record) error) Handler {
+	if handle == nil {
+		return Handler{invalid: errNoFunction}
+	}
+	return transactional(store, 1, func(ctx context.Context, tx Tx, records []Record) error {
+		return handle(ctx, tx, records[0])
+	})
+}
+
+func transactional[Tx any](store TxStore[Tx], size int, handle func(context.Context, Tx, []Record) error) Handler {
 	switch {
 	case store == nil:
 		return Handler{invalid: errors.New("the store is nil")}
 	case handle == nil:
 		return Handler{invalid: errNoFunction}
+	case size < 1:
+		return Handler{invalid: fmt.Errorf("the batch size is %d: must be positive, such as 500", size)}
 	}
-	deliver := func(ctx context.Context, key dedup.Key, r *kgo.Record) (dedup.Verdict, error) {
-		verdict, _, err := store.Apply(ctx, key, dedup.Now,
-			func(ctx context.Context, tx Tx, _ dedup.Token) ([]byte, error) {
-				return nil, call(func() error { return handle(ctx, tx, r) })
-			})
-		if errors.Is(err, dedup.ErrAborted) {
-			err = handlerError{dedup.ErrAborted}
+	h := Handler{guarantee: exactlyOnce, store: store, dedupTTL: store.Retention(), batchSize: size}
+	h.lifetimes, _ = dedup.LifetimesOf(store)
+	// One connection stays free. Otherwise handlers that also query the pool would wait for each other.
+	h.transactions = max(1, store.MaxTransactions()-1)
+	connections := semaphore.NewWeighted(int64(h.transactions))
+	h.attempt = func(w *worker, tasks []*task) error {
+		w.enter(tasks[0], "the connection pool")
+		if err := connections.Acquire(w.owned, 1); err != nil {
+			return err
 		}
-		return verdict, err
+		defer connections.Release(1)
+		return attemptInTransaction(w, store, tasks, handle)
 	}
-	return Handler{deliver: deliver, guarantee: exactlyOnce, dedupTTL: store.Retention()}
+	return h
 }
 
-// Permanent marks an error of a handler, so that the record is dead-lettered without further attempts.
-// It returns nil if err is nil.
-func Permanent(err error) error {
-	if err == nil {
-		return nil
+func attemptInTransaction[Tx any](
+	w *worker, store TxStore[Tx], tasks []*task, handle func(context.Context, Tx, []Record) error,
+) error {
+	keys := make([]dedup.Key, len(tasks))
+	for i, t := range tasks {
+		keys[i] = w.scopedKey(t)
 	}
-	return permanentError{err}
-}
-
-type permanentError struct{ error }
-
-func (e permanentError) Unwrap() error { return e.error }
-
-// NotApplied marks an error of a handler after which it is certain that nothing happened, such as a refused
-// connection or a declined card. [AtMostOnce] retries no other error. It returns nil if err is nil.
-func NotApplied(err error) error {
-	if err == nil {
-		return nil
-	}
-	return notAppliedError{err}
-}
-
-type notAppliedError struct{ error }
-
-func (e notAppliedError) Unwrap() []error { return []error{e.error, dedup.ErrNotApplied} }
-
-// A handlerError comes from the user's function. Other errors of a delivery come from the guard or the store.
-type handlerError struct{ error }
-
-func (e handlerError) Unwrap() error { return e.error }
-
-// A panicError matches ErrMaybeApplied, so that the guard keeps the claim.
-type panicError struct {
-	value any
-	stack []byte
-}
-
-func (e panicError) Error() string { return fmt.Sprintf("panic: %v\n%s", e.value, e.stack) }
-func (e panicError) Unwrap() error { return dedup.ErrMaybeApplied }
-
-// call runs a function of the user. It recovers a panic, which would otherwise recur after every restart.
-func call(f func() error) (err error) {
-	defer func() {
-		if value := recover(); value != nil {
-			err = handlerError{Permanent(panicError{value, debug.Stack()})}
+	var processed []*task
+	isFresh := make([]bool, len(tasks))
+	effect := func(tx Tx, fresh []int) error {
+		var records []Record
+		for _, i := range fresh {
+			isFresh[i] = true
+			processed = append(processed, tasks[i])
+			records = append(records, tasks[i].public())
 		}
-	}()
-	if err := f(); err != nil {
+		return w.call(processed[0], func(ctx context.Context) error {
+			err := handle(ctx, tx, records)
+			// A late call fails even if it succeeds, because the server may have ended its transaction.
+			return cmp.Or(err, ctx.Err())
+		})
+	}
+	w.enter(tasks[0], "the dedup store")
+	ctx, cancel := context.WithTimeout(w.owned, storeTimeout)
+	defer cancel()
+	err := store.Transact(ctx, keys, dedup.Now(), effect)
+	if errors.Is(err, dedup.ErrAborted) {
 		return handlerError{err}
+	}
+	if err != nil {
+		return err
+	}
+	w.finish(Processed, processed...)
+	for i, t := range tasks {
+		if !isFresh[i] {
+			w.finish(Duplicate, t)
+		}
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package consumer_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -24,6 +27,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
 const (
@@ -33,7 +38,7 @@ const (
 	private = "private-"
 )
 
-// A cluster has the two topics. It also collects the logs of its consumers and the calls of their handlers.
+// A cluster has the two topics. It also collects the logs and events of its consumers, and the calls of their handlers.
 type cluster struct {
 	testing.TB
 	fake   *kfake.Cluster // nil on Apache Kafka
@@ -41,9 +46,13 @@ type cluster struct {
 	client *kgo.Client
 	admin  *kadm.Client
 
-	mu    sync.Mutex
-	logs  strings.Builder
-	calls []string
+	// These differ from the constants if tests share a broker.
+	group, topic, deadLetterTopic string
+
+	mu     sync.Mutex
+	logs   strings.Builder
+	calls  []string
+	events map[consumer.Kind][]consumer.Event
 }
 
 func newCluster(tb testing.TB, partitions int32) *cluster {
@@ -58,9 +67,10 @@ func newCluster(tb testing.TB, partitions int32) *cluster {
 }
 
 func connect(tb testing.TB, brokers ...string) *cluster {
-	c := &cluster{TB: tb, seeds: kgo.SeedBrokers(brokers...)}
+	c := &cluster{TB: tb, seeds: kgo.SeedBrokers(brokers...), events: map[consumer.Kind][]consumer.Event{}}
+	c.group, c.topic, c.deadLetterTopic = group, topic, deadLetterTopic
 	c.client = c.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
-		kgo.ProducerBatchCompression(kgo.NoCompression()))
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(1_048_588))
 	c.admin = kadm.NewClient(c.client)
 	tb.Cleanup(func() {
 		logs := c.logged()
@@ -79,18 +89,27 @@ func (c *cluster) newClient(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-func record(partition int32, id string) *kgo.Record {
-	return &kgo.Record{Topic: topic, Partition: partition, Key: key(id), Value: []byte(private + "value")}
+// record returns a record whose header has the ID. Its record key is the part of the ID before a colon, if any.
+func (c *cluster) record(partition int32, id string) *kgo.Record {
+	user, _, _ := strings.Cut(id, ":")
+	return &kgo.Record{
+		Topic: c.topic, Partition: partition, Key: key(user), Value: []byte(private + "value"),
+		Headers: []kgo.RecordHeader{{Key: "id", Value: key(id)}},
+	}
 }
 
 func key(id string) dedup.Key { return dedup.Key(private + id) }
 
-func idOf(r *kgo.Record) string { return strings.TrimPrefix(string(r.Key), private) }
+func storedKey(id string) dedup.Key { return dedup.Scoped(group, key(id)) }
+
+func dedupKey(r *kgo.Record) (dedup.Key, error) { return r.Headers[0].Value, nil }
+
+func idOf(r *kgo.Record) string { return strings.TrimPrefix(string(r.Headers[0].Value), private) }
 
 func (c *cluster) produce(partition int32, ids ...string) {
 	var records []*kgo.Record
 	for _, id := range ids {
-		records = append(records, record(partition, id))
+		records = append(records, c.record(partition, id))
 	}
 	c.produceRecords(records...)
 }
@@ -102,8 +121,8 @@ func (c *cluster) produceRecords(records ...*kgo.Record) {
 // config allows one attempt, so that anything that wrongly counts as an attempt causes a dead letter.
 func (c *cluster) config(handler consumer.Handler) consumer.Config {
 	return consumer.Config{
-		Group: group, Topics: []string{topic}, DeadLetterTopic: deadLetterTopic, Handler: handler,
-		Key:      func(r *kgo.Record) (dedup.Key, error) { return r.Key, nil },
+		Group: c.group, Topics: []string{c.topic}, DeadLetterTopic: c.deadLetterTopic,
+		DedupKey: dedupKey, Handler: handler, Hook: c,
 		Attempts: 1, MinBackoff: time.Millisecond, MaxBackoff: 10 * time.Millisecond, GracePeriod: time.Hour,
 		Logger: slog.New(slog.NewTextHandler(c, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
@@ -147,11 +166,34 @@ func (c *cluster) logged() string {
 	return c.logs.String()
 }
 
-// send is a handler function that always succeeds.
-func (c *cluster) send(_ context.Context, r *kgo.Record) error {
+// OnEvent collects an event.
+func (c *cluster) OnEvent(e consumer.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.calls = append(c.calls, idOf(r))
+	c.events[e.Kind] = append(c.events[e.Kind], e)
+}
+
+func (c *cluster) eventsOf(kind consumer.Kind) []consumer.Event {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.events[kind])
+}
+
+// awaitWaits waits until records have been held up n times by the cause.
+func (c *cluster) awaitWaits(cause error, n int) {
+	c.Helper()
+	c.await(fmt.Sprint(n, " waits for: ", cause), func() bool {
+		other := func(e consumer.Event) bool { return !errors.Is(e.Err, cause) }
+		return len(slices.DeleteFunc(c.eventsOf(consumer.Waiting), other)) >= n
+	})
+	c.awaitLog("record is waiting", 1)
+}
+
+// send is a handler function that always succeeds.
+func (c *cluster) send(_ context.Context, r consumer.Record) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.calls = append(c.calls, idOf(r.Record))
 	return nil
 }
 
@@ -201,20 +243,20 @@ func receive[T any](tb testing.TB, from <-chan T) (value T) {
 
 // committed returns 0 if the group has not committed.
 func (c *cluster) committed(partition int32) int64 {
-	offsets, _ := c.admin.FetchOffsets(c.Context(), group) // fails until the group exists
-	offset, _ := offsets.Lookup(topic, partition)
+	offsets, _ := c.admin.FetchOffsets(c.Context(), c.group) // fails until the group exists
+	offset, _ := offsets.Lookup(c.topic, partition)
 	return max(offset.At, 0)
 }
 
 func (c *cluster) deadLetters() (letters []headers.Letter) {
-	ends, err := c.admin.ListEndOffsets(c.Context(), deadLetterTopic)
+	ends, err := c.admin.ListEndOffsets(c.Context(), c.deadLetterTopic)
 	assert.NilError(c, errors.Join(err, ends.Error()))
-	client := c.newClient(kgo.ConsumeTopics(deadLetterTopic))
-	for int64(len(letters)) < ends[deadLetterTopic][0].Offset {
+	client := c.newClient(kgo.ConsumeTopics(c.deadLetterTopic))
+	for int64(len(letters)) < ends[c.deadLetterTopic][0].Offset {
 		for r := range client.PollFetches(c.Context()).RecordsAll() {
 			letter, err := headers.Parse(r)
 			assert.NilError(c, err)
-			assert.Equal(c, string(r.Value), private+"value")
+			assert.Equal(c, bytes.HasPrefix(r.Value, []byte(private+"value")), letter.Reference == "")
 			letters = append(letters, letter)
 		}
 	}
@@ -265,4 +307,42 @@ func (s *testStore) Complete(
 		return errRefused
 	}
 	return s.Store.Complete(ctx, key, token, result, now+dedup.Time(s.ahead.Load()))
+}
+
+// A ledger is a Postgres store, and a table in which handlers book the IDs of their records.
+type ledger struct {
+	*postgres.Store
+	tb   testing.TB
+	pool *pgxpool.Pool
+}
+
+// newLedger returns an empty ledger with a pool of four connections, the default on a small machine.
+func newLedger(tb testing.TB, lifetimes dedup.Lifetimes) *ledger {
+	l := openLedger(tb, testserver.Postgres(tb)+" pool_max_conns=4 synchronous_commit=off", lifetimes)
+	assert.NilError(tb, l.Migrate(tb.Context()))
+	_, err := l.pool.Exec(tb.Context(), "CREATE TABLE ledger (serial bigserial, id text)")
+	assert.NilError(tb, err)
+	return l
+}
+
+func openLedger(tb testing.TB, dsn string, lifetimes dedup.Lifetimes) *ledger {
+	pool, err := pgxpool.New(tb.Context(), dsn)
+	assert.NilError(tb, err)
+	tb.Cleanup(pool.Close)
+	store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
+	assert.NilError(tb, err)
+	return &ledger{store, tb, pool}
+}
+
+func book(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+	_, err := tx.Exec(ctx, "INSERT INTO ledger (id) VALUES ($1)", idOf(r.Record))
+	return err
+}
+
+// booked returns the IDs in the order in which they were booked.
+func (l *ledger) booked() []string {
+	rows, _ := l.pool.Query(l.tb.Context(), "SELECT id FROM ledger ORDER BY serial")
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	assert.NilError(l.tb, err)
+	return ids
 }

@@ -4,44 +4,242 @@ package consumer_test
 
 import (
 	"context"
+	"net/http"
+	"net/http/httptest"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/internal/testserver"
 	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 )
 
-func startKafka(tb testing.TB, partitions int) *cluster {
-	kafka := kafkatest.Start(tb, kafkatest.Options{})
-	kafka.CreateTopic(tb, topic, partitions, 1)
-	kafka.CreateTopic(tb, deadLetterTopic, 1, 1)
-	return connect(tb, kafka.Addr)
+// TestKafkaFaults runs faults of ordinary use on Apache Kafka, Postgres and Redis.
+func TestKafkaFaults(t *testing.T) {
+	kafka := kafkatest.Start(t, kafkatest.Options{})
+	for name, test := range map[string]func(*testing.T, *cluster){
+		"two-groups":    testTwoGroups,
+		"keyed-by-user": testKeyedByUser,
+		"dropped-reply": testDroppedReply,
+		"frozen-member": testFrozenMember,
+		"migrate":       testMigrate,
+		"handler-hangs": testHandlerHangs,
+		"redis-outage":  testRedisOutageAndRebalances,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, newTopics(t, kafka, name, faultPartitions))
+		})
+	}
 }
 
-func BenchmarkKafkaRun(b *testing.B) { benchmarkRun(b, startKafka(b, benchPartitions), 1_000_000) }
+const faultPartitions = 8
 
-// Redis is killed while the consumers are idle. A kill between a send and its completion would cause a
-// duplicate, which is case 1 of the package documentation.
-func TestKafkaRedisOutageAndRebalances(t *testing.T) {
-	const partitions, step = 4, 500
-	c := startKafka(t, partitions)
+// newTopics returns a cluster whose group and topics have the name.
+func newTopics(tb testing.TB, kafka *kafkatest.Cluster, name string, partitions int) *cluster {
+	kafka.CreateTopic(tb, name, partitions, 1)
+	kafka.CreateTopic(tb, name+".dlt", 1, 1)
+	c := connect(tb, kafka.Addr)
+	c.group, c.topic, c.deadLetterTopic = name, name, name+".dlt"
+	return c
+}
+
+// defaults returns a configuration with only the required fields, and the logger and hook of the test.
+func (c *cluster) defaults(handler consumer.Handler) consumer.Config {
+	return consumer.Config{
+		Group: c.group, Topics: []string{c.topic}, DeadLetterTopic: c.deadLetterTopic, DedupKey: dedupKey, Handler: handler,
+		Logger: c.config(handler).Logger, Hook: c,
+	}
+}
+
+func newRedis(tb testing.TB, url string, lifetimes dedup.Lifetimes) *redis.Store {
+	client, err := redis.Dial(url + "?dial_timeout=1m&write_timeout=1m")
+	assert.NilError(tb, err)
+	tb.Cleanup(client.Close)
+	store, err := redis.New(client, redis.Options{Lifetimes: lifetimes})
+	assert.NilError(tb, err)
+	return store
+}
+
+func testTwoGroups(t *testing.T, c *cluster) {
+	l, cache := newLedger(t, longLease), newRedis(t, testserver.NewRedis(t).Address(), longLease)
+	c.produce(0, numbered(0, 0, 100)...)
+	for name, store := range map[string]struct {
+		handler   consumer.Handler
+		processed func() []string
+	}{
+		"postgres": {consumer.ExactlyOnce(l.Store, book), l.booked},
+		"redis":    {atLeastOnce(cache, c.send), c.sent},
+	} {
+		for _, step := range []struct {
+			group, scope string
+			total        int
+		}{
+			{"first", "", 100},
+			{"second", "", 200},
+			{"renamed", name + "-first", 200},
+		} {
+			c.group = name + "-" + step.group
+			config := c.defaults(store.handler)
+			config.Scope = step.scope
+			stop := c.start(config)
+			c.awaitCommit(0, 100)
+			stop()
+			assert.Equal(t, len(store.processed()), step.total, c.group)
+		}
+	}
+}
+
+func testKeyedByUser(t *testing.T, c *cluster) {
+	ids := byUser(0, 3, 0, 30)
+	c.produce(0, ids...)
+	c.produce(0, ids...)
+	config := c.defaults(atLeastOnce(newRedis(t, testserver.NewRedis(t).Address(), longLease), c.send))
+	config.Concurrency = 4
+	c.start(config)
+	c.awaitCommit(0, 60)
+	assertKeyOrder(t, c.sent(), ids)
+}
+
+func testDroppedReply(t *testing.T, c *cluster) {
+	var charges atomic.Int32
+	provider := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		charges.Add(1)
+		panic(http.ErrAbortHandler) // closes the connection
+	}))
+	defer provider.Close()
+	l := newLedger(t, dedup.Lifetimes{Lease: 4 * time.Second})
+	c.produce(0, "a", "a")
+	c.start(c.defaults(consumer.AtMostOnce(l.Store, func(context.Context, consumer.Record) error {
+		response, err := http.Post(provider.URL, "", nil)
+		if err != nil {
+			return err
+		}
+		return response.Body.Close()
+	})))
+	c.awaitCommit(0, 2)
+	assert.Equal(t, charges.Load(), int32(1))
+	letters := c.deadLetters()
+	assert.Equal(t, len(letters), 2)
+	for _, letter := range letters {
+		assert.Equal(t, letter.Class, deadletter.UnknownOutcome)
+	}
+}
+
+// A frozen member has open transactions for the first records of six partitions, which is more than the healthy
+// member has connections. The payments example has a test with a real SIGSTOP.
+func testFrozenMember(t *testing.T, c *cluster) {
+	const held = 6
+	lifetimes := dedup.Lifetimes{Lease: 15 * time.Second}
+	l := newLedger(t, lifetimes)
+	frozen := openLedger(t, l.pool.Config().ConnString()+" pool_max_conns=8", lifetimes)
+	c.start(c.defaults(consumer.ExactlyOnce(l.Store, book)))
+	c.produce(held, "joined")
+	c.awaitCommit(held, 1)
+
+	thawed, thaw := context.WithCancel(t.Context())
+	defer thaw()
+	var holding sync.WaitGroup
+	results := make(chan error, held)
+	for p := range int32(held) {
+		holding.Add(1)
+		go func() {
+			r := consumer.Record{Record: c.record(p, numbered(p, 0, 1)[0])}
+			keys := []dedup.Key{dedup.Scoped(c.group, key(idOf(r.Record)))}
+			results <- frozen.Transact(t.Context(), keys, dedup.Now(), func(tx postgres.Tx, _ []int) error {
+				err := book(t.Context(), tx, r)
+				holding.Done()
+				<-thawed.Done()
+				return err
+			})
+		}()
+	}
+	holding.Wait()
+	for p := range int32(held) {
+		c.produce(p, numbered(p, 0, 5)...)
+	}
+	c.awaitWaits(dedup.ErrInProgress, held)
+	c.produce(held+1, numbered(held+1, 0, 5)...)
+	c.awaitCommit(held+1, 5)
+	assert.Equal(t, len(l.booked()), 1+5)
+
+	for p := range int32(held) {
+		c.awaitCommit(p, 5)
+	}
+	thaw()
+	for range held {
+		assert.Assert(t, receive(t, results) != nil)
+	}
+	assert.Equal(t, len(l.booked()), 1+5+5*held)
+	assert.Equal(t, len(c.deadLetters()), 0)
+}
+
+func testMigrate(t *testing.T, c *cluster) {
+	l := newLedger(t, longLease)
+	released, release := context.WithCancel(t.Context())
+	c.produce(0, "open")
+	c.start(c.defaults(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+		if c.send(ctx, r); r.Partition == 0 {
+			<-released.Done()
+		}
+		return book(ctx, tx, r)
+	})))
+	c.awaitSent(1)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	assert.NilError(t, l.Migrate(ctx))
+	unrelated, err := postgres.New(l.pool, postgres.Options{Lifetimes: longLease, Table: "unrelated"})
+	assert.NilError(t, err)
+	assert.NilError(t, unrelated.Migrate(ctx))
+	c.produce(1, "later")
+	c.awaitCommit(1, 1)
+	assert.DeepEqual(t, l.booked(), []string{"later"})
+	release()
+	c.awaitCommit(0, 1)
+}
+
+func testHandlerHangs(t *testing.T, c *cluster) {
+	store := newRedis(t, testserver.NewRedis(t).Address(), dedup.Lifetimes{Lease: 2 * time.Second})
+	released, release := context.WithCancel(t.Context())
+	defer release()
+	c.produce(3, "honours its context")
+	c.produce(5, "ignores its context")
+	c.start(c.defaults(atLeastOnce(store, func(ctx context.Context, r consumer.Record) error {
+		if r.Partition == 5 {
+			<-released.Done()
+			return c.send(ctx, r)
+		}
+		<-ctx.Done()
+		return ctx.Err()
+	})))
+	c.awaitLog(`partition=3 offset=0 attempt=1 error="the handler exceeded Config.Timeout of 1s`, 1)
+	c.awaitLog(`level=WARN msg="record is waiting" topic=handler-hangs partition=5 offset=0 error="the handler has not`, 1)
+	c.awaitCommit(3, 1)
+	assert.Assert(t, is.Contains(c.deadLetters()[0].Error, "exceeded Config.Timeout"))
+	release()
+	c.awaitCommit(5, 1)
+	assert.Equal(t, len(c.sent()), 1)
+}
+
+// Redis is killed while the consumers are idle, and one of them stops during the outage.
+func testRedisOutageAndRebalances(t *testing.T, c *cluster) {
+	const partitions, step = faultPartitions, 250
 	server := testserver.NewRedis(t, "--appendonly", "yes")
-	client, err := redis.Dial(server.Address() + "?dial_timeout=1m&write_timeout=1m")
-	assert.NilError(t, err)
-	t.Cleanup(client.Close)
-	store, err := redis.New(client, redis.Options{Lifetimes: longLease})
-	assert.NilError(t, err)
+	store := newRedis(t, server.Address(), longLease)
 
 	var calls [2]atomic.Int32
 	start := func(i int) func() {
-		return c.start(c.config(atLeastOnce(store, func(ctx context.Context, r *kgo.Record) error {
-			if idOf(r) == "poison" {
+		return c.start(c.config(atLeastOnce(store, func(ctx context.Context, r consumer.Record) error {
+			if idOf(r.Record) == "poison" {
 				return errBusy
 			}
 			calls[i].Add(1)
@@ -77,7 +275,7 @@ func TestKafkaRedisOutageAndRebalances(t *testing.T) {
 
 	server.Kill()
 	produce(step)
-	c.awaitLog(dedup.ErrStoreDown.Error(), 20)
+	c.awaitWaits(dedup.ErrStoreDown, 20)
 	stopFirst()
 	assert.Equal(t, len(c.sent()), partitions*(n-step))
 	server.Restart()

@@ -25,7 +25,7 @@ type mailer struct {
 
 func (m *mailer) run(afterSend func() error) (stop func()) {
 	var called atomic.Bool
-	handle := func(ctx context.Context, r *kgo.Record) error {
+	handle := func(ctx context.Context, r consumer.Record) error {
 		if m.send(ctx, r); afterSend != nil && !called.Swap(true) {
 			return afterSend()
 		}
@@ -39,32 +39,34 @@ func (m *mailer) run(afterSend func() error) (stop func()) {
 	return m.start(config)
 }
 
+func (m *mailer) email() *kgo.Record { return m.record(0, "a") }
+
 // deliver produces r to partition 0 and waits for its commit.
 func (m *mailer) deliver(r *kgo.Record) {
 	m.produceRecords(r)
 	m.awaitCommit(0, r.Offset+1)
 }
 
-// TestSentTwice runs the numbered cases of the package documentation. Case 10 is TestWrongDecisionRepeatsTheEffect
-// in package deadletter.
+// TestSentTwice runs the numbered cases of the package documentation.
 func TestSentTwice(t *testing.T) {
-	email := func() *kgo.Record { return record(0, "a") }
 	for name, row := range map[string]struct {
 		scenario             func(*mailer)
 		sent, unknownOutcome int // with AtMostOnce; AtLeastOnce always sends twice
 	}{
-		"1 not recorded": {func(m *mailer) {
-			m.run(func() error { m.store.down.Store(true); return nil })
-			m.deliver(email())
+		"1 stopped before the completion": {func(m *mailer) {
+			stop := m.run(func() error { m.store.down.Store(true); return nil })
+			m.deliver(m.email())
+			stop()
 			m.store.down.Store(false)
 			m.store.expireLeases()
-			m.deliver(email())
+			m.run(nil)
+			m.deliver(m.email())
 		}, 1, 1},
 		"2 timeout": {func(m *mailer) {
 			m.run(func() error { m.store.expireLeases(); return timeout })
-			m.deliver(email())
+			m.deliver(m.email())
 		}, 1, 1},
-		"3 slower than the lease": {func(m *mailer) {
+		"1 frozen for longer than the lease": {func(m *mailer) {
 			slow, finish := context.WithCancel(m.Context())
 			m.run(func() error { <-slow.Done(); return nil })
 			m.produce(0, "a")
@@ -75,48 +77,43 @@ func TestSentTwice(t *testing.T) {
 			finish()
 			m.awaitCommit(0, 1)
 		}, 1, 1},
-		"4 fail-open": {func(m *mailer) {
+		"3 fail-open": {func(m *mailer) {
 			m.policy = dedup.FailOpen
 			m.run(nil)
-			m.deliver(email())
+			m.deliver(m.email())
 			m.store.down.Store(true)
 			m.produce(0, "a")
 			m.awaitLog(errRefused.Error(), 1)
 			m.store.down.Store(false)
 			m.awaitCommit(0, 2)
 		}, 1, 0},
-		"5 redelivered after the TTL": {func(m *mailer) {
+		"4 redelivered after the TTL": {func(m *mailer) {
 			past := time.Now().Add(-2 * longLease.TTL)
-			claim, err := m.store.Claim(m.Context(), key("a"), dedup.Time(past.UnixNano()))
+			claim, err := m.store.Claim(m.Context(), storedKey("a"), dedup.Time(past.UnixNano()))
 			assert.NilError(m, err)
-			m.send(m.Context(), email())
-			assert.NilError(m, m.store.Complete(m.Context(), key("a"), claim.Token, nil, dedup.Time(past.UnixNano())))
+			m.send(m.Context(), consumer.Record{Record: m.email()})
+			assert.NilError(m, m.store.Complete(m.Context(), storedKey("a"), claim.Token, nil, dedup.Time(past.UnixNano())))
 			m.run(nil)
 			// A replay has a new timestamp, and the first one in a header.
-			m.deliver(headers.Replay("id", email(), headers.Letter{Topic: topic, Produced: past}))
+			m.deliver(headers.Replay("id", m.email(), headers.Letter{Topic: topic, Produced: past}))
 		}, 1, 1},
-		"6 misleading error": {func(m *mailer) {
+		"2 another error": {func(m *mailer) {
 			m.run(func() error { return errBusy })
-			m.deliver(email())
+			m.deliver(m.email())
 		}, 1, 1},
-		"7 produced again after the TTL": {func(m *mailer) {
+		"4 produced again after the TTL": {func(m *mailer) {
 			m.run(nil)
-			m.deliver(email())
+			m.deliver(m.email())
 			m.store.advance(2 * longLease.TTL)
-			m.deliver(email())
+			m.deliver(m.email())
 		}, 2, 0},
-		"8 different keys": {func(m *mailer) {
-			m.run(nil)
-			m.deliver(email())
-			m.deliver(record(0, "A"))
-		}, 2, 0},
-		"9 different stores": {func(m *mailer) {
+		"5 different stores": {func(m *mailer) {
 			stop := m.run(nil)
-			m.deliver(email())
+			m.deliver(m.email())
 			stop()
 			m.store = newStore(m)
 			m.run(nil)
-			m.deliver(email())
+			m.deliver(m.email())
 		}, 2, 0},
 	} {
 		for guarantee, atMostOnce := range map[string]bool{"AtLeastOnce": false, "AtMostOnce": true} {

@@ -6,154 +6,120 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// maxQueued is the number of fetches that may wait for a worker. The limit is not in bytes, because even
-// one small record keeps its whole fetch response in memory.
-const maxQueued = 4
-
-// A worker processes one partition in order, for one assignment.
+// A worker takes the records of one job through their attempts.
+//
+// Its methods that return a bool return false if the job was stopped before their records were finished.
+// No later record of the job may run then, because it could overtake one with the same key.
 type worker struct {
 	*consumer
-	id      topicPartition
-	queue   chan []*kgo.Record
+	*job
+	began   time.Time
 	backoff backoff.ExponentialBackOff
-
-	// parent is the context of Run.
-	parent context.Context
-	// owned ends with the assignment or at shutdown. No attempt starts after that.
-	owned context.Context
-	stop  context.CancelFunc
-	// work is the context of an attempt. It ends when the worker returns, or a grace period after owned.
-	work context.Context
-
-	pauseMu sync.Mutex
-	paused  bool
 }
 
-func (c *consumer) startWorker(ctx context.Context, id topicPartition) *worker {
-	w := &worker{consumer: c, id: id, queue: make(chan []*kgo.Record, maxQueued), backoff: backoff.ExponentialBackOff{
+func (c *consumer) process(j *job) {
+	w := &worker{consumer: c, job: j, began: time.Now()}
+	w.backoff = backoff.ExponentialBackOff{
 		InitialInterval: c.MinBackoff, MaxInterval: c.MaxBackoff, Multiplier: 2, RandomizationFactor: 0.5,
-	}}
-	var abort context.CancelFunc
-	w.parent = ctx
-	w.owned, w.stop = context.WithCancel(ctx)
-	w.work, abort = context.WithCancel(context.WithoutCancel(ctx))
-	context.AfterFunc(w.owned, func() { time.AfterFunc(c.GracePeriod, abort) })
-	c.running.Go(func() {
-		defer abort()
-		w.run()
-	})
-	return w
-}
-
-// stopped also checks the parent, because a handler can see it end before the cancellation reaches owned.
-func (w *worker) stopped() bool { return w.parent.Err() != nil || w.owned.Err() != nil }
-
-// enqueue does not block, because the client returns no records of a paused partition.
-func (w *worker) enqueue(records []*kgo.Record) {
-	select {
-	case w.queue <- records:
-		w.updatePause()
-	case <-w.owned.Done():
 	}
-}
-
-// updatePause pauses the partition when the queue is full, and resumes it when the queue is nearly empty.
-// Pauses should be rare, because each can discard a fetch. It also resumes a revoked partition, because the
-// pause would outlast the assignment.
-func (w *worker) updatePause() {
-	w.pauseMu.Lock()
-	defer w.pauseMu.Unlock()
-	queued := len(w.queue)
-	pause := w.owned.Err() == nil && (queued == maxQueued || w.paused && queued > 1)
-	if pause == w.paused {
-		return
-	}
-	w.paused = pause
-	if partition := map[string][]int32{w.id.topic: {w.id.partition}}; pause {
-		w.client.PauseFetchPartitions(partition)
-	} else {
-		w.client.ResumeFetchPartitions(partition)
-	}
-}
-
-func (w *worker) run() {
-	for {
-		select {
-		case <-w.owned.Done():
+	var valid []*task
+	for _, t := range j.tasks {
+		switch err := w.readKey(t); {
+		case err == nil:
+			valid = append(valid, t)
+		case errors.Is(err, ErrSkip):
+			w.finish(Skipped, t)
+		case w.stopped() || !w.deadLetter(t, deadletter.Undecodable, err):
 			return
-		case records := <-w.queue:
-			w.updatePause()
-			for i, r := range records {
-				// After the grace period the partition may have a new worker, which does its own marking.
-				if w.stopped() || !w.process(r) || w.work.Err() != nil {
-					return
-				}
-				w.client.MarkCommitRecords(records[i : i+1]...)
-			}
 		}
+	}
+	if len(valid) > 0 {
+		w.deliver(valid)
 	}
 }
 
-// process reports whether r is finished, so that its offset may be committed. It returns false only if the
-// worker was stopped.
-func (w *worker) process(r *kgo.Record) bool {
-	if r.Attrs.IsControl() {
-		return true
-	}
-	var key dedup.Key
-	err := call(func() (err error) {
-		key, err = w.Key(r)
-		return cmp.Or(err, dedup.CheckKey(key))
-	})
-	if err != nil {
-		return w.deadLetter(r, nil, deadletter.Undecodable, err)
-	}
-	w.backoff.Reset()
-	failures, unknown := 0, false
-	for {
-		verdict, err := w.Handler.deliver(w.work, key, r)
-		if verdict.Acknowledge() {
-			if err != nil {
-				w.log(slog.LevelWarn, "record processed, but a duplicate is possible", r, "error", redact(err, key))
-			} else if verdict == dedup.Skipped {
-				w.log(slog.LevelDebug, "duplicate skipped", r)
-			}
-			return true
+// readKey sets the dedup key of a task.
+func (w *worker) readKey(t *task) error {
+	w.enter(t, "Config.DedupKey")
+	return protect(func() error {
+		key, err := w.DedupKey(&t.record)
+		if err := cmp.Or(err, dedup.CheckKey(key), dedup.CheckKey(dedup.Scoped(w.Scope, key))); err != nil {
+			return err
 		}
+		t.dedupKey = slices.Clone(key) // The function may reuse its buffer.
+		return nil
+	})
+}
+
+// deliver makes attempts until the tasks are finished.
+func (w *worker) deliver(tasks []*task) bool {
+	first := tasks[0]
+	failures := 0
+	unknown := false // An attempt has an unknown outcome.
+	w.backoff.Reset()
+	for !w.stopped() {
+		w.enter(first, "the dedup store")
+		err := w.Handler.attempt(w, tasks)
 		failure, failed := errors.AsType[handlerError](err)
+		claimed := !failed && errors.Is(err, dedup.ErrInProgress)
 		switch {
+		case err == nil:
+			return true
 		case w.stopped(): // The stop may have caused the error, so the next owner decides.
 			return false
+		case failed && errors.Is(failure, ErrSkip):
+			w.finish(Skipped, first)
+			return true
 		case failed:
 			failures++
-			unknown = unknown || w.Handler.guarantee != exactlyOnce && dedup.MaybeApplied(failure) ||
-				w.Handler.guarantee == atMostOnce && !errors.Is(failure, dedup.ErrNotApplied)
+			unknown = unknown || w.Handler.maybeApplied(failure)
 			_, permanent := errors.AsType[permanentError](failure)
 			if permanent || failures >= w.Attempts || unknown && w.Handler.guarantee == atMostOnce {
-				return w.deadLetter(r, key, w.classify(failure, unknown), failure)
+				return w.deadLetter(first, w.classify(failure, unknown), failure)
 			}
-			w.log(slog.LevelWarn, "handler failed", r, "attempt", failures, "error", failure)
+			w.log(slog.LevelWarn, "handler failed", first, "attempt", failures, "error", failure)
+			w.emit(first, Event{Kind: Retry, Err: failure})
+			w.sleep()
 		case errors.Is(err, dedup.ErrUnknownOutcome):
-			return w.deadLetter(r, key, deadletter.UnknownOutcome, redact(err, key))
+			return w.deadLetter(first, deadletter.UnknownOutcome, w.redact(first, err))
+		case claimed:
+			if unknown {
+				err = errOwnClaim
+			}
+			// A member that crashed leaves one claim per thread. Waiting for those must not occupy all of ours.
+			w.scheduler.yield(w.job, func() { w.wait(first, err) })
 		default:
-			w.log(slog.LevelWarn, "record is waiting", r, "error", redact(err, key))
-		}
-		if !w.sleep() {
-			return false
+			w.wait(first, err)
 		}
 	}
+	return false
+}
+
+var errOwnClaim = errors.New("an earlier attempt has an unknown outcome, so the next one starts when its lease ends")
+
+// call runs the user's handler for the tasks that begin with first.
+func (w *worker) call(first *task, handle func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(w.work, w.Timeout)
+	defer cancel()
+	w.enter(first, "the handler")
+	defer w.enter(first, "the dedup store")
+	return protect(func() error {
+		err := handle(ctx)
+		if err != nil && ctx.Err() == context.DeadlineExceeded {
+			return timeoutError{err, w.Timeout}
+		}
+		return err
+	})
 }
 
 func (w *worker) classify(err error, unknown bool) deadletter.Class {
@@ -166,27 +132,29 @@ func (w *worker) classify(err error, unknown bool) deadletter.Class {
 	return cmp.Or(w.Classifier.Classify(err), deadletter.Unclassified)
 }
 
-// deadLetter publishes r until the broker acknowledges it. It returns false if the worker was stopped first.
-func (w *worker) deadLetter(r *kgo.Record, key dedup.Key, class deadletter.Class, cause error) bool {
-	letter := headers.Letter{
-		Group: w.Group, Class: class, Error: cause.Error(), DedupKey: key, DedupTTL: w.Handler.dedupTTL,
-	}
-	w.backoff.Reset()
-	for {
-		err := w.client.ProduceSync(w.work, headers.DeadLetter(w.DeadLetterTopic, r, letter)).FirstErr()
-		if err == nil {
-			w.log(slog.LevelError, "record dead-lettered", r, "class", class, "error", cause)
-			return true
+// finish ends tasks that need no dead letter.
+func (w *worker) finish(kind Kind, tasks ...*task) {
+	w.scheduler.finish(w.job, tasks)
+	for _, t := range tasks {
+		if kind == Duplicate {
+			w.log(slog.LevelDebug, "duplicate skipped", t)
 		}
-		w.log(slog.LevelError, "publishing the dead letter failed", r, "error", err)
-		if !w.sleep() {
-			return false
-		}
+		w.emit(t, Event{Kind: kind})
 	}
 }
 
-// sleep waits for the next retry. It returns false if the worker was stopped.
+// wait reports why a record is held up, and sleeps until its next try.
+func (w *worker) wait(t *task, cause error) bool {
+	cause = w.redact(t, cause)
+	w.queue.waitLog.Do(func() {
+		w.log(slog.LevelWarn, "record is waiting", t, "elapsed", time.Since(w.began).Round(time.Second), "error", cause)
+	})
+	w.emit(t, Event{Kind: Waiting, Err: cause})
+	return w.sleep()
+}
+
 func (w *worker) sleep() bool {
+	w.step.Store(nil)
 	select {
 	case <-w.owned.Done():
 	case <-time.After(w.backoff.NextBackOff()):
@@ -194,14 +162,35 @@ func (w *worker) sleep() bool {
 	return !w.stopped()
 }
 
-func (w *worker) log(level slog.Level, message string, r *kgo.Record, args ...any) {
-	if w.Logger.Enabled(w.work, level) {
-		args = append([]any{"topic", r.Topic, "partition", r.Partition, "offset", r.Offset}, args...)
-		w.Logger.Log(w.work, level, message, args...)
+func (w *worker) emit(t *task, e Event) {
+	if w.Hook != nil {
+		e.Record = t.public()
+		e.Elapsed = time.Since(w.began)
+		w.enter(t, "the hook")
+		w.Hook.OnEvent(e)
+	}
+}
+
+// log identifies the record by its position, because its keys and its value are other people's data.
+func (c *consumer) log(level slog.Level, message string, t *task, args ...any) {
+	if ctx := context.Background(); c.Logger.Enabled(ctx, level) {
+		position := []any{"topic", t.record.Topic, "partition", t.record.Partition, "offset", t.record.Offset}
+		c.Logger.Log(ctx, level, message, append(position, args...)...)
 	}
 }
 
 // redact removes the dedup key from an error of a guard or a store, which print its first 24 bytes in hex.
-func redact(err error, key dedup.Key) error {
-	return errors.New(strings.ReplaceAll(err.Error(), fmt.Sprintf(" %.24x", []byte(key)), ""))
+func (w *worker) redact(t *task, err error) error {
+	key := fmt.Sprintf(" %.24x", []byte(w.scopedKey(t)))
+	return redactedError{strings.ReplaceAll(err.Error(), key, ""), err}
 }
+
+type redactedError struct {
+	text  string
+	cause error
+}
+
+func (e redactedError) Error() string        { return e.text }
+func (e redactedError) Is(target error) bool { return errors.Is(e.cause, target) }
+
+func (w *worker) scopedKey(t *task) dedup.Key { return dedup.Scoped(w.Scope, t.dedupKey) }

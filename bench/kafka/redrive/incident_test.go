@@ -45,13 +45,13 @@ func paymentID(r *kgo.Record) (dedup.Key, error) {
 func (f *fixture) consume(store dedup.Store, handle func(payment string, value []byte) error) {
 	var mu sync.Mutex
 	config := consumer.Config{
-		Group: "ledger", Topics: []string{source}, DeadLetterTopic: dlt, Key: paymentID, Attempts: 1,
+		Group: "ledger", Topics: []string{source}, DeadLetterTopic: dlt, DedupKey: paymentID, Attempts: 1,
 		Classifier: deadletter.Classifier{{Err: errBank, Class: deadletter.DependencyDown}},
 		Logger:     slog.New(slog.DiscardHandler),
-		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r *kgo.Record) error {
+		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r consumer.Record) error {
 			mu.Lock()
 			defer mu.Unlock()
-			id, _ := paymentID(r)
+			id, _ := paymentID(r.Record)
 			return handle(string(id), r.Value)
 		}),
 	}

@@ -204,14 +204,14 @@ func startBank(t *testing.T, cluster *kafkatest.Cluster, name string, store dedu
 		return dedup.Key(payment.ID), err
 	}
 	config := consumer.Config{
-		Group: name, Topics: []string{name}, DeadLetterTopic: name + ".dlt", Key: paymentID, Attempts: 1,
+		Group: name, Topics: []string{name}, DeadLetterTopic: name + ".dlt", DedupKey: paymentID, Attempts: 1,
 		Classifier: deadletter.Classifier{{Err: errDown, Class: deadletter.DependencyDown}},
 		Logger:     slog.New(slog.DiscardHandler),
-		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r *kgo.Record) error {
+		Handler: consumer.AtLeastOnce(store, dedup.FailClosed, func(_ context.Context, r consumer.Record) error {
 			if b.down.Load() {
 				return errDown
 			}
-			id, err := paymentID(r)
+			id, err := paymentID(r.Record)
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.charges[string(id)]++

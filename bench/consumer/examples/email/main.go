@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"log"
 	"log/slog"
@@ -22,7 +23,43 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
 
+// The topic is keyed by user, so the ID of an e-mail is in the value.
+type email struct {
+	ID string `json:"id"`
+	To string `json:"to"`
+}
+
 var errAddress = errors.New("invalid address")
+
+func emailID(r *kgo.Record) (dedup.Key, error) {
+	var e email
+	err := json.Unmarshal(r.Value, &e)
+	return dedup.Key(e.ID), err
+}
+
+func send(_ context.Context, r consumer.Record) error {
+	var e email
+	if err := json.Unmarshal(r.Value, &e); err != nil {
+		return consumer.Permanent(err)
+	}
+	if _, err := mail.ParseAddress(e.To); err != nil {
+		return consumer.Permanent(errAddress)
+	}
+	log.Printf("sent %s", r.DedupKey) // Call the mail server here, with the context.
+	return nil
+}
+
+// stopAt is a hook that ends the example after the record at an offset.
+type stopAt struct {
+	offset int64
+	stop   func()
+}
+
+func (s stopAt) OnEvent(e consumer.Event) {
+	if e.Kind == consumer.Processed && e.Record.Offset == s.offset {
+		s.stop()
+	}
+}
 
 func main() {
 	ctx, stop := context.WithCancel(context.Background()) // A service uses signal.NotifyContext.
@@ -33,12 +70,13 @@ func main() {
 	producer := must(kgo.NewClient(brokers, kgo.DefaultProduceTopic("emails")))
 	defer producer.Close()
 	must(producer.ProduceSync(ctx,
-		kgo.KeyStringRecord("order-1", "a@example.com"), kgo.KeyStringRecord("order-1", "a@example.com"),
-		kgo.KeyStringRecord("order-2", "no address"), kgo.KeyStringRecord("order-3", "b@example.com"),
+		kgo.KeyStringRecord("user-1", `{"id":"receipt-1","to":"a@example.com"}`),
+		kgo.KeyStringRecord("user-1", `{"id":"receipt-1","to":"a@example.com"}`),
+		kgo.KeyStringRecord("user-2", `{"id":"receipt-2","to":"no address"}`),
+		kgo.KeyStringRecord("user-1", `{"id":"receipt-3","to":"a@example.com"}`),
 	).First())
 
 	// Memory caches the file. Only one process can use the file, so several instances need Postgres instead.
-	// A service also calls Sweep on both tiers periodically.
 	dir := must(os.MkdirTemp("", "email"))
 	defer os.RemoveAll(dir)
 	file := must(bolt.Open(filepath.Join(dir, "sent.db"),
@@ -49,21 +87,12 @@ func main() {
 		Claims: dedup.ClaimsDurable, HotTTL: time.Hour,
 	}))
 
-	send := func(_ context.Context, r *kgo.Record) error {
-		if _, err := mail.ParseAddress(string(r.Value)); err != nil {
-			return consumer.Permanent(errAddress)
-		}
-		log.Printf("sent the receipt for %s", r.Key) // Call the mail server here, with a timeout.
-		if string(r.Key) == "order-3" {
-			stop()
-		}
-		return nil
-	}
 	log.SetFlags(0)
 	slog.SetLogLoggerLevel(slog.LevelDebug) // shows skipped duplicates
 	must(0, consumer.Run(ctx, consumer.Config{
 		Group: "mailer", Topics: []string{"emails"}, DeadLetterTopic: "emails.dlt",
-		Key:        func(r *kgo.Record) (dedup.Key, error) { return r.Key, nil },
+		DedupKey:   emailID,
+		Hook:       stopAt{3, stop},
 		Handler:    consumer.AtLeastOnce(store, dedup.FailClosed, send),
 		Classifier: deadletter.Classifier{{Err: errAddress, Class: deadletter.Rejected}},
 	}, brokers))

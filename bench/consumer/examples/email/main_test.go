@@ -9,8 +9,8 @@ func Example() {
 	log.SetOutput(os.Stdout)
 	main()
 	// Output:
-	// sent the receipt for order-1
+	// sent receipt-1
 	// DEBUG duplicate skipped topic=emails partition=0 offset=1
 	// ERROR record dead-lettered topic=emails partition=0 offset=2 class=rejected error="invalid address"
-	// sent the receipt for order-3
+	// sent receipt-3
 }

@@ -17,7 +17,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -40,7 +39,7 @@ func key(r *kgo.Record) (dedup.Key, error) {
 	return dedup.Key(p.ID), err
 }
 
-func book(ctx context.Context, tx pgx.Tx, r *kgo.Record) error {
+func book(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
 	var p payment
 	if err := json.Unmarshal(r.Value, &p); err != nil || p.Cents <= 0 {
 		return consumer.Permanent(cmp.Or(err, errAmount))
@@ -70,7 +69,7 @@ func main() {
 	}
 	must(0, consumer.Run(ctx, consumer.Config{
 		Group: "ledger", Topics: []string{"payments"}, DeadLetterTopic: "payments.dlt",
-		Key: key, Handler: consumer.ExactlyOnce(store, book),
+		DedupKey: key, Handler: consumer.ExactlyOnce(store, book),
 		Classifier: deadletter.Classifier{{Err: errAmount, Class: deadletter.Rejected}},
 	}, options...))
 }

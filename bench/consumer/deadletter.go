@@ -1,0 +1,72 @@
+package consumer
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+)
+
+// deadLetter publishes the dead letter of a task, and finishes the task once the broker has acknowledged it.
+func (w *worker) deadLetter(t *task, class deadletter.Class, cause error) bool {
+	letter := headers.Letter{
+		Group: w.Group, Class: class, Error: cause.Error(),
+		Scope: w.Scope, DedupKey: t.dedupKey, DedupTTL: w.Handler.dedupTTL,
+	}
+	w.backoff.Reset()
+	for {
+		err := w.publish(t, letter)
+		if err == nil {
+			break
+		}
+		if !w.wait(t, fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)) {
+			return false
+		}
+	}
+	w.scheduler.finish(w.job, []*task{t})
+	w.log(slog.LevelError, "record dead-lettered", t, "class", class, "error", cause)
+	w.emit(t, Event{Kind: DeadLetter, Class: class, Err: cause})
+	return true
+}
+
+// publish makes one attempt to publish a dead letter.
+func (w *worker) publish(t *task, letter headers.Letter) (err error) {
+	w.enter(t, "the dedup store")
+	ctx, cancel := context.WithTimeout(w.work, storeTimeout)
+	defer cancel()
+	letter.Store, err = dedup.Identity(ctx, w.Handler.store)
+	if err != nil && !w.Handler.failOpen {
+		return fmt.Errorf("%w: %w", dedup.ErrStoreDown, err)
+	}
+
+	// One letter at a time, because the client fails all that are buffered if the broker rejects one.
+	w.enter(t, "the producer of dead letters")
+	if err := w.publishing.Acquire(w.work, 1); err != nil {
+		return err
+	}
+	defer w.publishing.Release(1)
+	err = w.client.ProduceSync(w.work, headers.DeadLetter(w.DeadLetterTopic, &t.record, letter)).FirstErr()
+	return err
+}
+
+// CheckDeadLetterTopic returns an error if a dead-letter topic is compacted. Dead letters keep their keys, so
+// compaction would delete all but the last of each key. It returns nil if the client cannot read the configuration.
+func CheckDeadLetterTopic(ctx context.Context, client *kgo.Client, topic string) error {
+	topics, _ := kadm.NewClient(client).DescribeTopicConfigs(ctx, topic)
+	for _, t := range topics {
+		for _, config := range t.Configs {
+			if config.Key == "cleanup.policy" && strings.Contains(config.MaybeValue(), "compact") {
+				return fmt.Errorf("topic %q is compacted, so it keeps only one dead letter per key; "+
+					"set cleanup.policy=delete", topic)
+			}
+		}
+	}
+	return nil
+}

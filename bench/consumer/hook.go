@@ -1,0 +1,41 @@
+package consumer
+
+import (
+	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+)
+
+// A Hook observes what happens to each record, e.g. to export metrics. Like the hooks of [kgo.WithHooks], it is
+// called inline and concurrently, so it must be fast.
+type Hook interface {
+	OnEvent(Event)
+}
+
+// An Event is a step in the processing of one record.
+type Event struct {
+	Kind Kind
+	// Record has no DedupKey if Config.DedupKey returned an error.
+	Record Record
+	// Elapsed is the time since a thread took the record or its batch.
+	Elapsed time.Duration
+	// Class is set for a DeadLetter.
+	Class deadletter.Class
+	// Err is the cause of a Retry, a DeadLetter or Waiting.
+	Err error
+}
+
+// A Kind is the type of an [Event]. Its text suits a metric label.
+type Kind string
+
+// Each delivery of a record ends with one of the first four kinds, unless a rebalance or a shutdown interrupts it.
+const (
+	Processed  Kind = "processed"   // The handler succeeded.
+	Duplicate  Kind = "duplicate"   // The dedup key was processed before.
+	Skipped    Kind = "skipped"     // The handler or Config.DedupKey returned [ErrSkip].
+	DeadLetter Kind = "dead-letter" // The broker acknowledged the dead letter.
+	Retry      Kind = "retry"       // The handler failed and will be called again.
+	// Waiting repeats while a claim, the store, the dead-letter topic or a slow handler holds up a record.
+	// For a batch, it names the first record.
+	Waiting Kind = "waiting"
+)

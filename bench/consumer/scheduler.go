@@ -1,0 +1,243 @@
+package consumer
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/semaphore"
+)
+
+// A source is the part of a [kgo.Client] that the scheduler controls.
+type source interface {
+	MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset)
+	PauseFetchPartitions(map[string][]int32) map[string][]int32
+	ResumeFetchPartitions(map[string][]int32)
+}
+
+// A scheduler decides which records run when, and which offsets may be committed.
+//
+// A free thread takes the oldest record whose key is not in progress. That is also the rule of the
+// simulator's threads, in package sim.
+type scheduler struct {
+	source    source
+	process   func(*job) // returns when the job's records are finished, or the job is stopped
+	shutdown  context.Context
+	byKey     bool // Otherwise all records of a partition count as one key.
+	batchSize int
+	grace     time.Duration
+
+	threads *semaphore.Weighted
+	running sync.WaitGroup // includes jobs that outlasted the grace period
+
+	mu       sync.Mutex
+	queues   map[topicPartition]*queue // includes revoked ones, which may still have a job
+	assigned []*queue
+	jobs     map[*job]struct{}
+	arrivals int64 // number of records so far
+}
+
+func newScheduler(shutdown context.Context, config Config, source source, process func(*job)) *scheduler {
+	return &scheduler{
+		source:    source,
+		process:   process,
+		shutdown:  shutdown,
+		byKey:     config.Concurrency > 0,
+		batchSize: max(1, config.Handler.batchSize),
+		grace:     config.GracePeriod,
+		threads:   semaphore.NewWeighted(cmp.Or(int64(config.Concurrency), math.MaxInt64)),
+		queues:    map[topicPartition]*queue{},
+		jobs:      map[*job]struct{}{},
+	}
+}
+
+// add queues the records of one fetch from one partition. It does not wait for them.
+func (s *scheduler) add(records []*kgo.Record) {
+	tasks := make([]*task, len(records))
+	for i, r := range records {
+		tasks[i] = newTask(r, s.byKey)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	q := s.assign(topicPartition{records[0].Topic, records[0].Partition})
+	for _, t := range tasks {
+		s.arrivals++
+		t.arrival = s.arrivals
+		q.add(t)
+	}
+	s.update(q)
+	s.dispatch()
+}
+
+// assign returns the state of a partition, and begins an assignment if it has none.
+func (s *scheduler) assign(id topicPartition) *queue {
+	q := s.queues[id]
+	if q == nil {
+		q = newQueue(id)
+		s.queues[id] = q
+	}
+	if q.assignment == nil {
+		q.assignment = newAssignment(s.shutdown, s.grace)
+		s.assigned = append(s.assigned, q)
+	}
+	return q
+}
+
+// dispatch starts jobs while there are ready records and free threads.
+func (s *scheduler) dispatch() {
+	for s.shutdown.Err() == nil {
+		q := s.oldestReady()
+		if q == nil || !s.threads.TryAcquire(1) {
+			return
+		}
+		j := &job{assignment: q.assignment, queue: q, tasks: q.take(s.batchSize), hasThread: true}
+		j.assignment.jobs++
+		s.jobs[j] = struct{}{}
+		s.running.Go(func() {
+			defer s.end(j)
+			s.process(j)
+		})
+	}
+}
+
+// oldestReady returns the partition with the oldest ready record, or nil.
+func (s *scheduler) oldestReady() *queue {
+	var oldest *queue
+	for _, q := range s.assigned {
+		if q.ready.Len() > 0 && (oldest == nil || q.ready.Items[0].arrival < oldest.ready.Items[0].arrival) {
+			oldest = q
+		}
+	}
+	return oldest
+}
+
+// finish allows the offsets of some tasks of a job to be committed.
+func (s *scheduler) finish(j *job, tasks []*task) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if j.assignment != j.queue.assignment {
+		return // The grace period is over, so the records belong to the next owner.
+	}
+	for _, t := range tasks {
+		j.assignment.remove(t)
+	}
+	s.update(j.queue)
+}
+
+// end frees the keys and the thread of a job.
+func (s *scheduler) end(j *job) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.jobs, j)
+	j.queue.release(j.tasks)
+	j.assignment.jobs--
+	j.assignment.abortIfIdle()
+	if j.hasThread {
+		s.threads.Release(1)
+	}
+	s.dispatch()
+}
+
+// yield lends the thread of a job to other keys while wait runs. The job keeps its keys, and gets the next
+// free thread afterwards. It has none if it was stopped.
+func (s *scheduler) yield(j *job, wait func()) {
+	s.mu.Lock()
+	s.threads.Release(1)
+	s.dispatch()
+	s.mu.Unlock()
+	wait()
+	j.hasThread = s.threads.Acquire(j.owned, 1) == nil
+}
+
+// The limits of a partition's buffer.
+const (
+	// maxUnfinished is also the default buffer of the simulator's threads.
+	maxUnfinished = 10_000
+	// maxUncommitted limits how far other keys get ahead of a stalled one, because a crash delivers them again.
+	maxUncommitted = 100_000
+	// The partitions share sharedBytes, but each may use minBytes.
+	sharedBytes, minBytes = 64 << 20, 4 << 20
+)
+
+// update marks the offset to commit for a partition. It pauses the partition when its buffer is full, and
+// resumes it at half of that. Pauses should be rare, because each can discard a fetch.
+func (s *scheduler) update(q *queue) {
+	a := q.assignment
+	if position := a.position(); position != a.marked {
+		a.marked = position
+		s.source.MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset{q.topic: {q.partition: position}})
+	}
+	fill := max(
+		float64(a.unfinished.Len())/maxUnfinished,
+		float64(a.uncommitted())/maxUncommitted,
+		float64(a.bytes)/float64(max(minBytes, sharedBytes/len(s.assigned))),
+	)
+	s.setPaused(q, fill >= 1 || q.paused && fill > 0.5)
+}
+
+func (s *scheduler) setPaused(q *queue, paused bool) {
+	if paused == q.paused {
+		return
+	}
+	q.paused = paused
+	partitions := map[string][]int32{q.topic: {q.partition}}
+	if paused {
+		s.source.PauseFetchPartitions(partitions)
+	} else {
+		s.source.ResumeFetchPartitions(partitions)
+	}
+}
+
+// revoke drops the queued records of the partitions, and waits at most the grace period for the running ones.
+// A record that runs longer keeps its claim, so the next owner of the partition waits for it.
+func (s *scheduler) revoke(partitions map[string][]int32) {
+	revoked := func(q *queue) bool { return slices.Contains(partitions[q.topic], q.partition) }
+	var ending []*assignment
+	s.mu.Lock()
+	for _, q := range s.assigned {
+		if revoked(q) {
+			q.dropQueued()
+			q.assignment.stop()
+			q.assignment.abortIfIdle()
+			ending = append(ending, q.assignment)
+		}
+	}
+	s.mu.Unlock()
+
+	for _, a := range ending {
+		<-a.work.Done()
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, q := range s.assigned {
+		if revoked(q) {
+			q.dropQueued() // A poll may have returned records meanwhile.
+			q.assignment = nil
+			s.setPaused(q, false) // A pause would outlast the assignment.
+		}
+	}
+	s.assigned = slices.DeleteFunc(s.assigned, revoked)
+}
+
+// runningJobs returns the jobs that have not ended.
+func (s *scheduler) runningJobs() []*job {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.jobs))
+}
+
+// A job is the work of one thread: one record, or a batch from one partition in the order of its offsets.
+type job struct {
+	*assignment
+	queue     *queue
+	tasks     []*task
+	hasThread bool
+	step      atomic.Pointer[step] // what it is doing, for the watchdog
+}

@@ -1,0 +1,59 @@
+package consumer
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+)
+
+// reportInterval is the time between two warnings of the same kind about one partition.
+const reportInterval = 10 * time.Second
+
+// A step is a call that could block.
+type step struct {
+	what   string
+	task   *task
+	record Record // The job may still be setting the dedup key of the task.
+	since  time.Time
+	began  time.Time // when the job did
+
+	reported time.Time // used only by the watchdog
+}
+
+// enter tells the watchdog what the job is about to call.
+func (w *worker) enter(t *task, what string) {
+	w.step.Store(&step{what: what, task: t, record: t.public(), since: time.Now(), began: w.began})
+}
+
+// watch reports each step that takes longer than c.slow, until ctx ends. A timeout alone would not do, because
+// a call can ignore its context.
+func (c *consumer) watch(ctx context.Context) {
+	every(ctx, min(time.Second, max(c.slow/4, time.Millisecond)), func() {
+		for _, j := range c.scheduler.runningJobs() {
+			s := j.step.Load()
+			if s == nil || time.Since(s.since) < c.slow || time.Since(s.reported) < reportInterval {
+				continue
+			}
+			s.reported = time.Now()
+			cause := fmt.Errorf("%s has not returned after %s", s.what, time.Since(s.since).Round(time.Millisecond))
+			j.queue.slowLog.Do(func() { c.log(slog.LevelWarn, "record is waiting", s.task, "error", cause) })
+			if c.Hook != nil {
+				c.Hook.OnEvent(Event{Kind: Waiting, Record: s.record, Elapsed: time.Since(s.began), Err: cause})
+			}
+		}
+	})
+}
+
+// every calls f now and then once per interval, until ctx ends.
+func every(ctx context.Context, interval time.Duration, f func()) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for ctx.Err() == nil {
+		f()
+		select {
+		case <-ctx.Done():
+		case <-ticker.C:
+		}
+	}
+}
