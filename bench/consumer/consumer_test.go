@@ -19,6 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 )
 
 func TestStartErrors(t *testing.T) {
@@ -59,6 +60,7 @@ func TestStartErrors(t *testing.T) {
 		"the function is nil":               consumer.AtMostOnce(newStore(t), nil),
 		"the store can lose claims":         consumer.AtMostOnce(newTable(t), c.send),
 		"the store is nil":                  consumer.ExactlyOnce(nil, book),
+		"the batch size is 0":               consumer.ExactlyOnceBatch(new(postgres.Store), 0, bookAll),
 	} {
 		assert.ErrorContains(t, run(c.config(handler)), want)
 	}

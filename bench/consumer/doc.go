@@ -14,6 +14,7 @@
 // The programs in the directory examples are complete. Choose the handler by the side effect:
 //
 //	ExactlyOnce       changes to the Postgres database that also holds the store
+//	ExactlyOnceBatch  the same, with many records per transaction, which is much faster
 //	AtLeastOnce       external calls for which a rare duplicate is acceptable, such as e-mail
 //	AtMostOnce        external calls that must not be repeated, such as a card charge
 //

@@ -23,7 +23,7 @@ type Record struct {
 }
 
 // A Handler is a function that processes records, together with its dedup store and its guarantee. Create one
-// with [AtLeastOnce], [AtMostOnce] or [ExactlyOnce]. [Run] reports invalid arguments.
+// with [AtLeastOnce], [AtMostOnce], [ExactlyOnce] or [ExactlyOnceBatch]. [Run] reports invalid arguments.
 //
 // The function is called concurrently, and should return when its context ends.
 type Handler struct {
@@ -182,12 +182,18 @@ func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Rec
 	if handle == nil {
 		return Handler{invalid: errNoFunction}
 	}
-	return transactional(store, 1, func(ctx context.Context, tx Tx, records []Record) error {
+	return ExactlyOnceBatch(store, 1, func(ctx context.Context, tx Tx, records []Record) error {
 		return handle(ctx, tx, records[0])
 	})
 }
 
-func transactional[Tx any](store TxStore[Tx], size int, handle func(context.Context, Tx, []Record) error) Handler {
+// ExactlyOnceBatch is like [ExactlyOnce], but calls handle with 1 to size records in one transaction. A size of
+// 500 suits most tables. The records are of one partition, in the order of their offsets, and without duplicates.
+// A batch does not wait for more records to arrive.
+//
+// After an error, the batch is rolled back and tried again in halves. So the error need not say which record
+// caused it. Only a record that fails alone is retried, dead-lettered or, after [ErrSkip], skipped.
+func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.Context, Tx, []Record) error) Handler {
 	switch {
 	case store == nil:
 		return Handler{invalid: errors.New("the store is nil")}

@@ -27,13 +27,14 @@ import (
 func TestKafkaFaults(t *testing.T) {
 	kafka := kafkatest.Start(t, kafkatest.Options{})
 	for name, test := range map[string]func(*testing.T, *cluster){
-		"two-groups":    testTwoGroups,
-		"keyed-by-user": testKeyedByUser,
-		"dropped-reply": testDroppedReply,
-		"frozen-member": testFrozenMember,
-		"migrate":       testMigrate,
-		"handler-hangs": testHandlerHangs,
-		"redis-outage":  testRedisOutageAndRebalances,
+		"two-groups":      testTwoGroups,
+		"keyed-by-user":   testKeyedByUser,
+		"dropped-reply":   testDroppedReply,
+		"handler-commits": testHandlerCommits,
+		"frozen-member":   testFrozenMember,
+		"migrate":         testMigrate,
+		"handler-hangs":   testHandlerHangs,
+		"redis-outage":    testRedisOutageAndRebalances,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -133,6 +134,28 @@ func testDroppedReply(t *testing.T, c *cluster) {
 	for _, letter := range letters {
 		assert.Equal(t, letter.Class, deadletter.UnknownOutcome)
 	}
+}
+
+// The transaction has no Commit method, so the handler tries an assertion and SQL.
+func testHandlerCommits(t *testing.T, c *cluster) {
+	l := newLedger(t, longLease)
+	statements := []string{"COMMIT", "SELECT 1", "SELECT 1; END", "COMMIT AND CHAIN", "ROLLBACK", "ROLLBACK; BEGIN"}
+	c.produce(0, statements...)
+	config := c.defaults(consumer.ExactlyOnceBatch(l.Store, 500,
+		func(ctx context.Context, tx postgres.Tx, records []consumer.Record) error {
+			_, canCommit := tx.(interface{ Commit(context.Context) error })
+			assert.Check(t, !canCommit)
+			for _, r := range records {
+				book(ctx, tx, r)
+				tx.Exec(ctx, idOf(r.Record))
+			}
+			return nil
+		}))
+	config.Attempts = 2
+	c.start(config)
+	c.awaitCommit(0, int64(len(statements)))
+	assert.DeepEqual(t, l.booked(), []string{"SELECT 1"})
+	assert.Equal(t, len(c.deadLetters()), len(statements)-1)
 }
 
 // A frozen member has open transactions for the first records of six partitions, which is more than the healthy

@@ -61,7 +61,8 @@ func (w *worker) readKey(t *task) error {
 	})
 }
 
-// deliver makes attempts until the tasks are finished.
+// deliver makes attempts until the tasks are finished. It halves a batch that fails, so that only the record
+// at fault uses up attempts or waits for a claim.
 func (w *worker) deliver(tasks []*task) bool {
 	first := tasks[0]
 	failures := 0
@@ -77,6 +78,9 @@ func (w *worker) deliver(tasks []*task) bool {
 			return true
 		case w.stopped(): // The stop may have caused the error, so the next owner decides.
 			return false
+		case len(tasks) > 1 && (failed || claimed):
+			half := len(tasks) / 2
+			return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
 		case failed && errors.Is(failure, ErrSkip):
 			w.finish(Skipped, first)
 			return true
