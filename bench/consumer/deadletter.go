@@ -2,11 +2,13 @@ package consumer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
@@ -53,6 +55,10 @@ func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 	}
 	defer w.publishing.Release(1)
 	err = w.client.ProduceSync(w.work, headers.DeadLetter(w.DeadLetterTopic, &t.record, letter)).FirstErr()
+	if errors.Is(err, kerr.UnknownTopicID) {
+		// The topic was created again. The client refuses the new one until it has forgotten the old one.
+		w.client.PurgeTopicsFromProducing(w.DeadLetterTopic)
+	}
 	return err
 }
 

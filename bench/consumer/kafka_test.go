@@ -4,6 +4,7 @@ package consumer_test
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
@@ -35,6 +37,7 @@ func TestKafkaFaults(t *testing.T) {
 		"migrate":         testMigrate,
 		"handler-hangs":   testHandlerHangs,
 		"redis-outage":    testRedisOutageAndRebalances,
+		"recreated":       func(t *testing.T, c *cluster) { testRecreatedDeadLetterTopic(t, c, kafka) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -228,6 +231,31 @@ func testMigrate(t *testing.T, c *cluster) {
 	assert.DeepEqual(t, l.booked(), []string{"later"})
 	release()
 	c.awaitCommit(0, 1)
+}
+
+func reject(context.Context, consumer.Record) error { return consumer.Permanent(errBusy) }
+
+func testRecreatedDeadLetterTopic(t *testing.T, c *cluster, kafka *kafkatest.Cluster) {
+	config := c.defaults(atLeastOnce(newLedger(t, longLease).Store, reject))
+	config.Concurrency = 8
+	c.start(config)
+	c.produce(0, "before")
+	c.awaitCommit(0, 1)
+
+	_, err := c.admin.DeleteTopic(t.Context(), c.deadLetterTopic)
+	assert.NilError(t, err)
+	kafkatest.Eventually(t, func() error {
+		topics, err := c.admin.ListTopics(t.Context())
+		if err == nil && topics.Has(c.deadLetterTopic) {
+			err = errors.New("the topic still exists")
+		}
+		return err
+	})
+	kafka.CreateTopic(t, c.deadLetterTopic, 1, 1)
+	c.produce(0, numbered(0, 0, 20)...)
+	c.awaitCommit(0, 21)
+	c.awaitWaits(kerr.UnknownTopicID, 1)
+	assert.Equal(t, len(c.deadLetters()), 20)
 }
 
 func testHandlerHangs(t *testing.T, c *cluster) {
