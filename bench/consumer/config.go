@@ -18,7 +18,8 @@ import (
 type Config struct {
 	Group  string
 	Topics []string
-	// DeadLetterTopic must exist and must not be compacted.
+	// DeadLetterTopic must exist and must not be compacted. If a record is too large for it, its dead letter
+	// only refers to the record; see [headers.Reference].
 	DeadLetterTopic string
 	// DedupKey returns the ID of the event in a record, which must be unique in all Topics. Records with the same
 	// ID are processed once. The record key is rarely that ID, because it usually names a user or an account.

@@ -79,6 +79,7 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 		kgo.FetchMaxWait(100 * time.Millisecond), // A resumed partition waits for the fetch in flight.
 		kgo.RecordDeliveryTimeout(brokerTimeout),
 		kgo.ProducerLinger(0),
+		kgo.ProducerBatchMaxBytes(64 << 20), // The broker decides what is too large, after compression.
 		kgo.WithLogger(clientLogger{c.Logger}),
 	}
 	required := []kgo.Opt{

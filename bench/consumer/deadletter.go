@@ -38,7 +38,7 @@ func (w *worker) deadLetter(t *task, class deadletter.Class, cause error) bool {
 	return true
 }
 
-// publish makes one attempt to publish a dead letter.
+// publish makes one attempt to publish a dead letter. If that is too large, it publishes a reference instead.
 func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 	w.enter(t, "the dedup store")
 	ctx, cancel := context.WithTimeout(w.work, storeTimeout)
@@ -55,6 +55,13 @@ func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 	}
 	defer w.publishing.Release(1)
 	err = w.client.ProduceSync(w.work, headers.DeadLetter(w.DeadLetterTopic, &t.record, letter)).FirstErr()
+	if errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge) {
+		err = w.client.ProduceSync(w.work, headers.Reference(w.DeadLetterTopic, &t.record, letter)).FirstErr()
+		if err == nil {
+			w.log(slog.LevelWarn, "the dead letter only refers to its record, which is too large for it; "+
+				"replay it before the record expires", t, "bytes", t.bytes)
+		}
+	}
 	if errors.Is(err, kerr.UnknownTopicID) {
 		// The topic was created again. The client refuses the new one until it has forgotten the old one.
 		w.client.PurgeTopicsFromProducing(w.DeadLetterTopic)

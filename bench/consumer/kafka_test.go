@@ -5,6 +5,8 @@ package consumer_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
@@ -35,6 +38,7 @@ func TestKafkaFaults(t *testing.T) {
 		"handler-commits": testHandlerCommits,
 		"frozen-member":   testFrozenMember,
 		"migrate":         testMigrate,
+		"large-records":   testLargeRecords,
 		"handler-hangs":   testHandlerHangs,
 		"redis-outage":    testRedisOutageAndRebalances,
 		"recreated":       func(t *testing.T, c *cluster) { testRecreatedDeadLetterTopic(t, c, kafka) },
@@ -256,6 +260,25 @@ func testRecreatedDeadLetterTopic(t *testing.T, c *cluster, kafka *kafkatest.Clu
 	c.awaitCommit(0, 21)
 	c.awaitWaits(kerr.UnknownTopicID, 1)
 	assert.Equal(t, len(c.deadLetters()), 20)
+}
+
+// The first record is too large for a client with default settings, and the second for the dead-letter topic.
+func testLargeRecords(t *testing.T, c *cluster) {
+	var records []*kgo.Record
+	for _, size := range []int{1_000_091, 1_048_400, 100} {
+		r := c.record(0, fmt.Sprint(size))
+		noise := make([]byte, size-len(r.Value))
+		rand.NewChaCha8([32]byte{}).Read(noise)
+		r.Value = append(r.Value, noise...)
+		c.produceRecords(r)
+		records = append(records, r)
+	}
+	c.start(c.defaults(atLeastOnce(newLedger(t, longLease).Store, reject)))
+	c.awaitCommit(0, 3)
+	letters := c.deadLetters()
+	assert.Equal(t, len(letters), 3)
+	assert.Assert(t, letters[0].Reference == "" && letters[1].RefersTo(records[1]) && letters[2].Reference == "")
+	c.awaitLog("only refers to its record", 1)
 }
 
 func testHandlerHangs(t *testing.T, c *cluster) {
