@@ -56,6 +56,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 			"raise the size of the pool to %d", limit, c.Concurrency, c.Concurrency+1))
 	}
 	background.Go(func() { c.watch(watching) })
+	background.Go(func() { c.maintain(ctx) })
 	c.client.AddConsumeTopics(c.Topics...)
 	for ctx.Err() == nil {
 		c.enqueue(ctx, c.client.PollFetches(ctx))

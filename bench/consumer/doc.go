@@ -19,7 +19,7 @@
 //	AtMostOnce        external calls that must not be repeated, such as a card charge
 //
 // The stores are in the packages dedup/postgres, dedup/redis, dedup/bolt and dedup/hot. One is enough, and
-// several groups can share it. Config.Hook reports each record for metrics.
+// several groups can share it. Run sweeps its expired entries. Config.Hook reports each record for metrics.
 //
 // # Processing
 //
@@ -84,7 +84,7 @@
 //  4. The store has a TTL, and the event arrives again after it. AtMostOnce dead-letters such a record, unless
 //     the producer wrote it again with a new timestamp.
 //  5. The two deliveries do not see the same store contents. Stores in memory or in a file are not shared between
-//     processes, and a restored backup lacks recent keys.
+//     processes, and a restored backup lacks recent keys. Run warns if Redis can lose keys.
 //
 // If the mail provider accepts an idempotency key, pass it Record.DedupKey. That covers all five cases for as long
 // as the provider keeps the key.

@@ -105,6 +105,7 @@ func testTwoGroups(t *testing.T, c *cluster) {
 			assert.Equal(t, len(store.processed()), step.total, c.group)
 		}
 	}
+	c.awaitLog("the dedup store can lose keys", 1) // This Redis does not persist them.
 }
 
 func testKeyedByUser(t *testing.T, c *cluster) {

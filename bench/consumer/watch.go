@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"time"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
 // reportInterval is the time between two warnings of the same kind about one partition.
@@ -44,6 +46,34 @@ func (c *consumer) watch(ctx context.Context) {
 		}
 	})
 }
+
+// maintain warns of unsafe settings of the store, and then sweeps it until ctx ends.
+func (c *consumer) maintain(ctx context.Context) {
+	store := c.Handler.store
+	call := func(what string, f func(context.Context) error) {
+		bounded, cancel := context.WithTimeout(ctx, sweepInterval)
+		defer cancel()
+		if err := f(bounded); err != nil && ctx.Err() == nil {
+			c.Logger.Warn(what+" the dedup store failed", "error", err)
+		}
+	}
+	call("checking", func(ctx context.Context) error {
+		risks, err := dedup.Risks(ctx, store)
+		for _, risk := range risks {
+			c.Logger.Warn("the dedup store can lose keys, so records can be processed twice", "risk", risk)
+		}
+		return err
+	})
+	every(ctx, min(sweepInterval, max(c.Handler.lifetimes.TTL, time.Second)), func() {
+		call("sweeping", func(ctx context.Context) error {
+			_, err := dedup.Sweep(ctx, store, dedup.Now())
+			return err
+		})
+	})
+}
+
+// sweepInterval is the longest time between two sweeps, and the longest sweep.
+const sweepInterval = time.Minute
 
 // every calls f now and then once per interval, until ctx ends.
 func every(ctx context.Context, interval time.Duration, f func()) {
