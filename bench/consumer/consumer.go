@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/semaphore"
+	"golang.org/x/time/rate"
 )
 
 // brokerTimeout limits the check at the start, a synchronous commit, and one attempt to publish.
@@ -35,6 +36,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 		return fmt.Errorf("consumer: %w", err)
 	}
 	c := &consumer{Config: config, slow: min(slow, config.Timeout), publishing: semaphore.NewWeighted(1)}
+	c.coarseKeyLog.Interval = time.Minute
 	var err error
 	if c.client, err = kgo.NewClient(c.clientOptions(options)...); err != nil {
 		return fmt.Errorf("consumer: client options: %w", err)
@@ -72,6 +74,8 @@ type consumer struct {
 	publishing *semaphore.Weighted // held while a dead letter is produced
 	slow       time.Duration       // how long a call may take before it is reported
 
+	recent       recentValues
+	coarseKeyLog rate.Sometimes
 }
 
 func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {

@@ -3,7 +3,9 @@ package consumer
 import (
 	"context"
 	"fmt"
+	"hash/maphash"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -86,4 +88,36 @@ func every(ctx context.Context, interval time.Duration, f func()) {
 		case <-ticker.C:
 		}
 	}
+}
+
+// recentValues remembers the values of recently processed dedup keys. The store cannot tell a duplicate from
+// another event with the same dedup key, so this is the only sign of a key that is too coarse.
+//
+// Each slot has 32 bits of the hash of a dedup key, and 32 bits of the hash of the value. A later key replaces it.
+type recentValues [1 << 14]atomic.Uint64
+
+var hashSeed = maphash.MakeSeed()
+
+func (v *recentValues) find(t *task) (slot *atomic.Uint64, entry uint64) {
+	key := maphash.Bytes(hashSeed, t.dedupKey)
+	value := maphash.Bytes(hashSeed, t.record.Value)
+	return &v[key%uint64(len(v))], key>>32<<32 | value>>32
+}
+
+func (v *recentValues) remember(t *task) {
+	slot, entry := v.find(t)
+	slot.Store(entry)
+}
+
+// checkDuplicate warns if a duplicate differs from the record that was processed.
+func (c *consumer) checkDuplicate(t *task) {
+	slot, entry := c.recent.find(t)
+	processed := slot.Load()
+	if processed>>32 != entry>>32 || processed == entry {
+		return
+	}
+	c.coarseKeyLog.Do(func() {
+		c.log(slog.LevelWarn, "a record was skipped as a duplicate of one with another value; "+
+			"check that Config.DedupKey returns the ID of the event, not of its user", t)
+	})
 }

@@ -1,14 +1,37 @@
 package consumer_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
+
+func TestWarnsOfADedupKeyThatNamesTheUser(t *testing.T) {
+	for _, coarse := range []bool{false, true} {
+		c := newCluster(t, 1)
+		for _, id := range []string{"user:1", "user:1", "user:2"} {
+			r := c.record(0, id)
+			r.Value = key(id)
+			c.produceRecords(r)
+		}
+		config := c.config(atLeastOnce(newTable(t), c.send))
+		if coarse {
+			config.DedupKey = func(r *kgo.Record) (dedup.Key, error) { return r.Key, nil }
+		}
+		stop := c.start(config)
+		c.awaitCommit(0, 3)
+		stop()
+		const warning = `returns the ID of the event, not of its user" topic=emails partition=0 offset=2`
+		assert.Equal(t, strings.Contains(c.logged(), warning), coarse)
+		assert.Equal(t, strings.Contains(c.logged(), "level=WARN"), coarse)
+	}
+}
 
 func TestSweepsExpiredRows(t *testing.T) {
 	t.Parallel()

@@ -140,8 +140,12 @@ func (w *worker) classify(err error, unknown bool) deadletter.Class {
 func (w *worker) finish(kind Kind, tasks ...*task) {
 	w.scheduler.finish(w.job, tasks)
 	for _, t := range tasks {
-		if kind == Duplicate {
+		switch kind {
+		case Processed:
+			w.recent.remember(t)
+		case Duplicate:
 			w.log(slog.LevelDebug, "duplicate skipped", t)
+			w.checkDuplicate(t)
 		}
 		w.emit(t, Event{Kind: kind})
 	}
