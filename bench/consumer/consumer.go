@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -36,6 +37,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 		return fmt.Errorf("consumer: %w", err)
 	}
 	c := &consumer{Config: config, slow: min(slow, config.Timeout), publishing: semaphore.NewWeighted(1)}
+	c.scopePrefix = dedup.Scoped(c.Scope, nil)
 	c.coarseKeyLog.Interval = time.Minute
 	var err error
 	if c.client, err = kgo.NewClient(c.clientOptions(options)...); err != nil {
@@ -69,10 +71,11 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 
 type consumer struct {
 	Config
-	client     *kgo.Client
-	scheduler  *scheduler
-	publishing *semaphore.Weighted // held while a dead letter is produced
-	slow       time.Duration       // how long a call may take before it is reported
+	client      *kgo.Client
+	scheduler   *scheduler
+	publishing  *semaphore.Weighted // held while a dead letter is produced
+	scopePrefix dedup.Key
+	slow        time.Duration // how long a call may take before it is reported
 
 	recent       recentValues
 	coarseKeyLog rate.Sometimes

@@ -33,14 +33,14 @@ func (w *worker) deadLetter(t *task, class deadletter.Class, cause error) bool {
 		}
 	}
 	w.scheduler.finish(w.job, []*task{t})
-	w.log(slog.LevelError, "record dead-lettered", t, "class", class, "error", cause)
+	w.log(slog.LevelError, "record dead-lettered", &t.record, "class", class, "error", cause)
 	w.emit(t, Event{Kind: DeadLetter, Class: class, Err: cause})
 	return true
 }
 
 // publish makes one attempt to publish a dead letter. If that is too large, it publishes a reference instead.
 func (w *worker) publish(t *task, letter headers.Letter) (err error) {
-	w.enter(t, "the dedup store")
+	w.step.enter(t.public(), "the dedup store")
 	ctx, cancel := context.WithTimeout(w.work, storeTimeout)
 	defer cancel()
 	letter.Store, err = dedup.Identity(ctx, w.Handler.store)
@@ -49,7 +49,7 @@ func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 	}
 
 	// One letter at a time, because the client fails all that are buffered if the broker rejects one.
-	w.enter(t, "the producer of dead letters")
+	w.step.enter(t.public(), "the producer of dead letters")
 	if err := w.publishing.Acquire(w.work, 1); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (w *worker) publish(t *task, letter headers.Letter) (err error) {
 		err = w.client.ProduceSync(w.work, headers.Reference(w.DeadLetterTopic, &t.record, letter)).FirstErr()
 		if err == nil {
 			w.log(slog.LevelWarn, "the dead letter only refers to its record, which is too large for it; "+
-				"replay it before the record expires", t, "bytes", t.bytes)
+				"replay it before the record expires", &t.record, "bytes", t.bytes)
 		}
 	}
 	if errors.Is(err, kerr.UnknownTopicID) {

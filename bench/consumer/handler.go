@@ -125,9 +125,9 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 	}
 	var verdict dedup.Verdict
 	if w.Handler.guarantee == atMostOnce {
-		verdict, _, err = guard.DoAtMostOnce(w.work, w.scopedKey(t), origin(t), effect)
+		verdict, _, err = guard.DoAtMostOnce(w.work, t.scopedKey, origin(t), effect)
 	} else {
-		verdict, _, err = guard.Do(w.work, w.scopedKey(t), effect)
+		verdict, _, err = guard.Do(w.work, t.scopedKey, effect)
 	}
 	switch verdict {
 	case dedup.Wait:
@@ -141,7 +141,7 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 		err = w.retryCompletion(t, token, err)
 	}
 	if err != nil {
-		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", t, "error", w.redact(t, err))
+		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", redact(t, err))
 	}
 	return nil
 }
@@ -158,8 +158,8 @@ func origin(t *task) dedup.Time {
 // retryCompletion records an effect once the store is back, so that an outage causes no duplicate.
 func (w *worker) retryCompletion(t *task, token dedup.Token, err error) error {
 	for err != nil && !errors.Is(err, dedup.ErrLost) && w.wait(t, err) {
-		w.enter(t, "the dedup store")
-		err = w.Handler.store.Complete(w.work, w.scopedKey(t), token, nil, dedup.Now())
+		w.step.enter(t.public(), "the dedup store")
+		err = w.Handler.store.Complete(w.work, t.scopedKey, token, nil, dedup.Now())
 	}
 	return err
 }
@@ -208,7 +208,7 @@ func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.C
 	h.transactions = max(1, store.MaxTransactions()-1)
 	connections := semaphore.NewWeighted(int64(h.transactions))
 	h.attempt = func(w *worker, tasks []*task) error {
-		w.enter(tasks[0], "the connection pool")
+		w.step.enter(tasks[0].public(), "the connection pool")
 		if err := connections.Acquire(w.owned, 1); err != nil {
 			return err
 		}
@@ -223,7 +223,7 @@ func attemptInTransaction[Tx any](
 ) error {
 	keys := make([]dedup.Key, len(tasks))
 	for i, t := range tasks {
-		keys[i] = w.scopedKey(t)
+		keys[i] = t.scopedKey
 	}
 	var processed []*task
 	isFresh := make([]bool, len(tasks))
@@ -240,7 +240,7 @@ func attemptInTransaction[Tx any](
 			return cmp.Or(err, ctx.Err())
 		})
 	}
-	w.enter(tasks[0], "the dedup store")
+	w.step.enter(tasks[0].public(), "the dedup store")
 	ctx, cancel := context.WithTimeout(w.owned, storeTimeout)
 	defer cancel()
 	err := store.Transact(ctx, keys, dedup.Now(), effect)

@@ -18,9 +18,11 @@ import (
 
 // A task is a fetched record that is not finished.
 type task struct {
-	record   kgo.Record
-	bytes    int
-	dedupKey dedup.Key // without the scope; set by the job
+	record kgo.Record
+	bytes  int
+
+	// The job sets these. The dedup key is the end of the scoped key.
+	dedupKey, scopedKey dedup.Key
 
 	// Ordered tasks with the same key run one after the other.
 	ordered bool
@@ -61,6 +63,7 @@ type queue struct {
 	topicPartition
 	assignment *assignment // nil while the partition is revoked
 	paused     bool
+	commit     map[string]map[int32]kgo.EpochOffset // reused for each mark
 
 	ready   minheap.Heap[*task] // the oldest task of each key that is not in progress
 	waiting map[string][]*task  // the later tasks of each key that is ready or in progress
@@ -70,6 +73,7 @@ type queue struct {
 
 func newQueue(id topicPartition) *queue {
 	q := &queue{topicPartition: id, waiting: map[string][]*task{}}
+	q.commit = map[string]map[int32]kgo.EpochOffset{id.topic: {}}
 	q.ready.Less = func(a, b **task) bool { return (*a).arrival < (*b).arrival }
 	q.waitLog.Interval = reportInterval
 	q.slowLog.Interval = reportInterval

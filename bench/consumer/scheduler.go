@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -89,21 +88,35 @@ func (s *scheduler) assign(id topicPartition) *queue {
 	return q
 }
 
-// dispatch starts jobs while there are ready records and free threads.
+// dispatch starts a goroutine for each job that can begin.
 func (s *scheduler) dispatch() {
-	for s.shutdown.Err() == nil {
-		q := s.oldestReady()
-		if q == nil || !s.threads.TryAcquire(1) {
-			return
-		}
-		j := &job{assignment: q.assignment, queue: q, tasks: q.take(s.batchSize), hasThread: true}
-		j.assignment.jobs++
-		s.jobs[j] = struct{}{}
-		s.running.Go(func() {
-			defer s.end(j)
-			s.process(j)
-		})
+	for j := s.next(); j != nil; j = s.next() {
+		s.running.Go(func() { s.run(j) })
 	}
+}
+
+// run processes a job, and then others while there are any. That is cheaper than a goroutine for each.
+func (s *scheduler) run(j *job) {
+	for j != nil {
+		s.process(j)
+		s.mu.Lock()
+		s.end(j)
+		j = s.next()
+		s.dispatch() // A batch can have freed several keys.
+		s.mu.Unlock()
+	}
+}
+
+// next begins a job. It returns nil if no record is ready or no thread is free.
+func (s *scheduler) next() *job {
+	q := s.oldestReady()
+	if q == nil || s.shutdown.Err() != nil || !s.threads.TryAcquire(1) {
+		return nil
+	}
+	j := &job{assignment: q.assignment, queue: q, tasks: q.take(s.batchSize), began: time.Now(), hasThread: true}
+	j.assignment.jobs++
+	s.jobs[j] = struct{}{}
+	return j
 }
 
 // oldestReady returns the partition with the oldest ready record, or nil.
@@ -132,8 +145,6 @@ func (s *scheduler) finish(j *job, tasks []*task) {
 
 // end frees the keys and the thread of a job.
 func (s *scheduler) end(j *job) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	delete(s.jobs, j)
 	j.queue.release(j.tasks)
 	j.assignment.jobs--
@@ -141,7 +152,6 @@ func (s *scheduler) end(j *job) {
 	if j.hasThread {
 		s.threads.Release(1)
 	}
-	s.dispatch()
 }
 
 // yield lends the thread of a job to other keys while wait runs. The job keeps its keys, and gets the next
@@ -171,7 +181,8 @@ func (s *scheduler) update(q *queue) {
 	a := q.assignment
 	if position := a.position(); position != a.marked {
 		a.marked = position
-		s.source.MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset{q.topic: {q.partition: position}})
+		q.commit[q.topic][q.partition] = position
+		s.source.MarkCommitOffsets(q.commit)
 	}
 	fill := max(
 		float64(a.unfinished.Len())/maxUnfinished,
@@ -238,6 +249,7 @@ type job struct {
 	*assignment
 	queue     *queue
 	tasks     []*task
+	began     time.Time
 	hasThread bool
-	step      atomic.Pointer[step] // what it is doing, for the watchdog
+	step      step
 }

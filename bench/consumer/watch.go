@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,36 +15,56 @@ import (
 // reportInterval is the time between two warnings of the same kind about one partition.
 const reportInterval = 10 * time.Second
 
-// A step is a call that could block.
+// A step is the call that a job is making, which could block.
 type step struct {
-	what   string
-	task   *task
-	record Record // The job may still be setting the dedup key of the task.
-	since  time.Time
-	began  time.Time // when the job did
+	mu     sync.Mutex
+	what   string // empty if there is no call
+	record Record
 
-	reported time.Time // used only by the watchdog
+	// The watchdog sets these, so that a quick call does not read the clock.
+	seen, reported time.Time
 }
 
 // enter tells the watchdog what the job is about to call.
-func (w *worker) enter(t *task, what string) {
-	w.step.Store(&step{what: what, task: t, record: t.public(), since: time.Now(), began: w.began})
+func (s *step) enter(r Record, what string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.what = what
+	s.record = r
+	s.seen = time.Time{}
+	s.reported = time.Time{}
 }
 
-// watch reports each step that takes longer than c.slow, until ctx ends. A timeout alone would not do, because
+func (s *step) leave() { s.enter(Record{}, "") }
+
+// check returns an error if the call has taken longer than limit, and was not reported recently.
+func (s *step) check(limit time.Duration) (Record, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.seen.IsZero() {
+		s.seen = time.Now()
+	}
+	took := time.Since(s.seen)
+	if s.what == "" || took < limit || time.Since(s.reported) < reportInterval {
+		return Record{}, nil
+	}
+	s.reported = time.Now()
+	return s.record, fmt.Errorf("%s has not returned after %s", s.what, took.Round(time.Millisecond))
+}
+
+// watch reports each call that takes longer than c.slow, until ctx ends. A timeout alone would not do, because
 // a call can ignore its context.
 func (c *consumer) watch(ctx context.Context) {
-	every(ctx, min(time.Second, max(c.slow/4, time.Millisecond)), func() {
+	interval := min(c.slow/4, time.Second/4)
+	every(ctx, max(interval, time.Millisecond), func() {
 		for _, j := range c.scheduler.runningJobs() {
-			s := j.step.Load()
-			if s == nil || time.Since(s.since) < c.slow || time.Since(s.reported) < reportInterval {
+			record, err := j.step.check(c.slow)
+			if err == nil {
 				continue
 			}
-			s.reported = time.Now()
-			cause := fmt.Errorf("%s has not returned after %s", s.what, time.Since(s.since).Round(time.Millisecond))
-			j.queue.slowLog.Do(func() { c.log(slog.LevelWarn, "record is waiting", s.task, "error", cause) })
+			j.queue.slowLog.Do(func() { c.log(slog.LevelWarn, "record is waiting", record.Record, "error", err) })
 			if c.Hook != nil {
-				c.Hook.OnEvent(Event{Kind: Waiting, Record: s.record, Elapsed: time.Since(s.began), Err: cause})
+				c.Hook.OnEvent(Event{Kind: Waiting, Record: record, Elapsed: time.Since(j.began), Err: err})
 			}
 		}
 	})
@@ -118,6 +139,6 @@ func (c *consumer) checkDuplicate(t *task) {
 	}
 	c.coarseKeyLog.Do(func() {
 		c.log(slog.LevelWarn, "a record was skipped as a duplicate of one with another value; "+
-			"check that Config.DedupKey returns the ID of the event, not of its user", t)
+			"check that Config.DedupKey returns the ID of the event, not of its user", &t.record)
 	})
 }

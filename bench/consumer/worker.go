@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -23,12 +24,11 @@ import (
 type worker struct {
 	*consumer
 	*job
-	began   time.Time
 	backoff backoff.ExponentialBackOff
 }
 
 func (c *consumer) process(j *job) {
-	w := &worker{consumer: c, job: j, began: time.Now()}
+	w := &worker{consumer: c, job: j}
 	w.backoff = backoff.ExponentialBackOff{
 		InitialInterval: c.MinBackoff, MaxInterval: c.MaxBackoff, Multiplier: 2, RandomizationFactor: 0.5,
 	}
@@ -50,13 +50,15 @@ func (c *consumer) process(j *job) {
 
 // readKey sets the dedup key of a task.
 func (w *worker) readKey(t *task) error {
-	w.enter(t, "Config.DedupKey")
+	w.step.enter(t.public(), "Config.DedupKey")
 	return protect(func() error {
 		key, err := w.DedupKey(&t.record)
-		if err := cmp.Or(err, dedup.CheckKey(key), dedup.CheckKey(dedup.Scoped(w.Scope, key))); err != nil {
+		scoped := slices.Concat(w.scopePrefix, key)
+		if err := cmp.Or(err, dedup.CheckKey(key), dedup.CheckKey(scoped)); err != nil {
 			return err
 		}
-		t.dedupKey = slices.Clone(key) // The function may reuse its buffer.
+		t.scopedKey = scoped
+		t.dedupKey = scoped[len(w.scopePrefix):]
 		return nil
 	})
 }
@@ -69,7 +71,7 @@ func (w *worker) deliver(tasks []*task) bool {
 	unknown := false // An attempt has an unknown outcome.
 	w.backoff.Reset()
 	for !w.stopped() {
-		w.enter(first, "the dedup store")
+		w.step.enter(first.public(), "the dedup store")
 		err := w.Handler.attempt(w, tasks)
 		failure, failed := errors.AsType[handlerError](err)
 		claimed := !failed && errors.Is(err, dedup.ErrInProgress)
@@ -91,11 +93,11 @@ func (w *worker) deliver(tasks []*task) bool {
 			if permanent || failures >= w.Attempts || unknown && w.Handler.guarantee == atMostOnce {
 				return w.deadLetter(first, w.classify(failure, unknown), failure)
 			}
-			w.log(slog.LevelWarn, "handler failed", first, "attempt", failures, "error", failure)
+			w.log(slog.LevelWarn, "handler failed", &first.record, "attempt", failures, "error", failure)
 			w.emit(first, Event{Kind: Retry, Err: failure})
 			w.sleep()
 		case errors.Is(err, dedup.ErrUnknownOutcome):
-			return w.deadLetter(first, deadletter.UnknownOutcome, w.redact(first, err))
+			return w.deadLetter(first, deadletter.UnknownOutcome, redact(first, err))
 		case claimed:
 			if unknown {
 				err = errOwnClaim
@@ -115,8 +117,8 @@ var errOwnClaim = errors.New("an earlier attempt has an unknown outcome, so the 
 func (w *worker) call(first *task, handle func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(w.work, w.Timeout)
 	defer cancel()
-	w.enter(first, "the handler")
-	defer w.enter(first, "the dedup store")
+	w.step.enter(first.public(), "the handler")
+	defer w.step.enter(first.public(), "the dedup store")
 	return protect(func() error {
 		err := handle(ctx)
 		if err != nil && ctx.Err() == context.DeadlineExceeded {
@@ -144,7 +146,7 @@ func (w *worker) finish(kind Kind, tasks ...*task) {
 		case Processed:
 			w.recent.remember(t)
 		case Duplicate:
-			w.log(slog.LevelDebug, "duplicate skipped", t)
+			w.log(slog.LevelDebug, "duplicate skipped", &t.record)
 			w.checkDuplicate(t)
 		}
 		w.emit(t, Event{Kind: kind})
@@ -153,16 +155,16 @@ func (w *worker) finish(kind Kind, tasks ...*task) {
 
 // wait reports why a record is held up, and sleeps until its next try.
 func (w *worker) wait(t *task, cause error) bool {
-	cause = w.redact(t, cause)
+	cause = redact(t, cause)
 	w.queue.waitLog.Do(func() {
-		w.log(slog.LevelWarn, "record is waiting", t, "elapsed", time.Since(w.began).Round(time.Second), "error", cause)
+		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", time.Since(w.began).Round(time.Second), "error", cause)
 	})
 	w.emit(t, Event{Kind: Waiting, Err: cause})
 	return w.sleep()
 }
 
 func (w *worker) sleep() bool {
-	w.step.Store(nil)
+	w.step.leave()
 	select {
 	case <-w.owned.Done():
 	case <-time.After(w.backoff.NextBackOff()):
@@ -174,22 +176,22 @@ func (w *worker) emit(t *task, e Event) {
 	if w.Hook != nil {
 		e.Record = t.public()
 		e.Elapsed = time.Since(w.began)
-		w.enter(t, "the hook")
+		w.step.enter(t.public(), "the hook")
 		w.Hook.OnEvent(e)
 	}
 }
 
 // log identifies the record by its position, because its keys and its value are other people's data.
-func (c *consumer) log(level slog.Level, message string, t *task, args ...any) {
+func (c *consumer) log(level slog.Level, message string, r *kgo.Record, args ...any) {
 	if ctx := context.Background(); c.Logger.Enabled(ctx, level) {
-		position := []any{"topic", t.record.Topic, "partition", t.record.Partition, "offset", t.record.Offset}
+		position := []any{"topic", r.Topic, "partition", r.Partition, "offset", r.Offset}
 		c.Logger.Log(ctx, level, message, append(position, args...)...)
 	}
 }
 
 // redact removes the dedup key from an error of a guard or a store, which print its first 24 bytes in hex.
-func (w *worker) redact(t *task, err error) error {
-	key := fmt.Sprintf(" %.24x", []byte(w.scopedKey(t)))
+func redact(t *task, err error) error {
+	key := fmt.Sprintf(" %.24x", []byte(t.scopedKey))
 	return redactedError{strings.ReplaceAll(err.Error(), key, ""), err}
 }
 
@@ -200,5 +202,3 @@ type redactedError struct {
 
 func (e redactedError) Error() string        { return e.text }
 func (e redactedError) Is(target error) bool { return errors.Is(e.cause, target) }
-
-func (w *worker) scopedKey(t *task) dedup.Key { return dedup.Scoped(w.Scope, t.dedupKey) }
