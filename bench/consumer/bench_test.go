@@ -90,23 +90,28 @@ func BenchmarkKafka(b *testing.B) {
 			r.poll(func(context.Context, []*kgo.Record) error { return nil }))
 	})
 
-	// One partition has 64 threads and a handler of 10 ms. The target is 0.85 of the ideal 6,400 records/s.
-	b.Run("Threads", func(b *testing.B) {
-		const threads, work = 64, 10 * time.Millisecond
-		r := newRace(b, kafka, 1, 30_000)
-		handler := atLeastOnce(newRedis(b, testserver.NewRedis(b, "--appendonly", "yes").Address(), longLease),
-			func(context.Context, consumer.Record) error {
-				time.Sleep(work)
-				return nil
-			})
-		var took time.Duration
-		for b.Loop() {
-			took += r.measure(r.run(handler, threads))
-		}
-		rate := float64(r.records) * float64(b.N) / took.Seconds()
-		b.ReportMetric(rate, "records/s")
-		b.ReportMetric(rate*work.Seconds()/threads, "ratio")
+	b.Run("Threads/Memory", func(b *testing.B) { benchmarkThreads(b, kafka, newTable(b)) })
+	b.Run("Threads/Redis", func(b *testing.B) {
+		benchmarkThreads(b, kafka, newRedis(b, testserver.NewRedis(b, "--appendonly", "yes").Address(), longLease))
 	})
+}
+
+// benchmarkThreads runs 64 threads and a handler of 10 ms on one partition. The target is 0.85 of the ideal
+// 6,400 records/s, which the time in the store counts against.
+func benchmarkThreads(b *testing.B, kafka *kafkatest.Cluster, store dedup.Store) {
+	const threads, work = 64, 10 * time.Millisecond
+	r := newRace(b, kafka, 1, 30_000)
+	handler := atLeastOnce(store, func(context.Context, consumer.Record) error {
+		time.Sleep(work)
+		return nil
+	})
+	var took time.Duration
+	for b.Loop() {
+		took += r.measure(r.run(handler, threads))
+	}
+	rate := float64(r.records) * float64(b.N) / took.Seconds()
+	b.ReportMetric(rate, "records/s")
+	b.ReportMetric(rate*work.Seconds()/threads, "ratio")
 }
 
 func doNothing(context.Context, consumer.Record) error { return nil }
