@@ -1,0 +1,125 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"golang.org/x/sync/errgroup"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+)
+
+// A sent is a payment that was produced.
+type sent struct {
+	payment
+	partition int32
+	class     deadletter.Class // of its dead letter, or "" if it must be booked
+	copies    int              // records in the topic
+}
+
+// A result holds what was produced and where it ended.
+type result struct {
+	sent        []sent                      // in the order of their first records
+	ledger      []payment                   // in the order of the serial
+	deadLetters map[string]deadletter.Class // by payment ID
+}
+
+var (
+	errBookedTwice = errors.New("booked more than once")
+	errOutOfOrder  = errors.New("booked out of order")
+)
+
+// check verifies that each payment is booked once or dead-lettered, and that each account is booked in order.
+func (r result) check() error {
+	position := map[string]int{} // in the ledger, by payment ID
+	for i, row := range r.ledger {
+		if _, found := position[row.ID]; found {
+			return fmt.Errorf("payment %s is %w", row.ID, errBookedTwice)
+		}
+		position[row.ID] = i
+	}
+	latest := map[string]int{} // position of the latest payment, by account
+	for _, p := range r.sent {
+		i, booked := position[p.ID]
+		switch {
+		case r.deadLetters[p.ID] != p.class:
+			return fmt.Errorf("payment %s is dead-lettered as %q, want %q", p.ID, r.deadLetters[p.ID], p.class)
+		case p.class != "":
+			continue
+		case !booked:
+			return fmt.Errorf("payment %s is lost", p.ID)
+		case r.ledger[i] != p.payment:
+			return fmt.Errorf("payment %v is booked as %v", p.payment, r.ledger[i])
+		case i < latest[p.Account]:
+			return fmt.Errorf("payment %s is %w, before %s", p.ID, errOutOfOrder, r.ledger[latest[p.Account]].ID)
+		}
+		latest[p.Account] = i
+		delete(position, p.ID)
+	}
+	for id := range position {
+		return fmt.Errorf("payment %s must not be booked", id)
+	}
+	return nil
+}
+
+func TestCheck(t *testing.T) {
+	a1 := payment{ID: "a1", Account: "a", Cents: 1}
+	b1 := payment{ID: "b1", Account: "b", Cents: 2}
+	a2 := payment{ID: "a2", Account: "a", Cents: 3}
+	poison := payment{ID: "b2", Account: "b", Cents: -1}
+	r := result{
+		sent:        []sent{{payment: a1}, {payment: b1}, {payment: a2}, {payment: poison, class: deadletter.Rejected}},
+		deadLetters: map[string]deadletter.Class{"b2": deadletter.Rejected},
+	}
+	check := func(ledger ...payment) error {
+		r.ledger = ledger
+		return r.check()
+	}
+	assert.NilError(t, check(a1, b1, a2))
+	assert.NilError(t, check(b1, a1, a2), "different accounts have no order")
+	assert.ErrorIs(t, check(a2, b1, a1), errOutOfOrder)
+	assert.ErrorIs(t, check(a1, b1, a2, b1), errBookedTwice)
+	assert.Error(t, check(a1, a2), "payment b1 is lost")
+	assert.Error(t, check(a1, b1, a2, poison), "payment b2 must not be booked")
+	assert.ErrorContains(t, check(a1, b1, payment{ID: "a2", Account: "a", Cents: 4}), "is booked as")
+
+	r.deadLetters["b2"] = deadletter.Defect
+	assert.ErrorContains(t, check(a1, b1, a2), "payment b2 is dead-lettered as")
+}
+
+// Members that start together create the ledger once. One that starts later does not wait for open transactions.
+func TestCreateLedger(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	url := testserver.Postgres(t)
+	var conns []*pgx.Conn
+	for range 8 {
+		conn, err := pgx.Connect(ctx, url)
+		assert.NilError(t, err)
+		defer conn.Close(ctx)
+		conns = append(conns, conn)
+	}
+	for range 10 {
+		_, err := conns[0].Exec(ctx, "DROP TABLE IF EXISTS ledger")
+		assert.NilError(t, err)
+		var members errgroup.Group
+		for _, conn := range conns {
+			members.Go(func() error {
+				_, err := conn.Exec(ctx, createLedger)
+				return err
+			})
+		}
+		assert.NilError(t, members.Wait())
+	}
+
+	_, err := conns[0].Exec(ctx, "BEGIN; INSERT INTO ledger (id, account, cents) VALUES ('p1', 'a', 1)")
+	assert.NilError(t, err)
+	_, err = conns[1].Exec(ctx, createLedger)
+	assert.NilError(t, err)
+}

@@ -1,0 +1,356 @@
+//go:build kafka && unix
+
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+)
+
+const (
+	partitions = 12
+	accounts   = 500
+
+	// backlog is how far the producer runs ahead of the ledger, so that the members have work when a fault occurs.
+	backlog = 3000
+	// patience is the longest wait for a condition.
+	patience = 3 * time.Minute
+
+	// The lease of a dynamic member outlasts its session, so the next owner of a partition meets its row locks.
+	sessionTimeout = 3 * time.Second
+	shortLease     = 8 * time.Second
+)
+
+type membership string
+
+const (
+	static  membership = "static"
+	dynamic membership = "dynamic"
+)
+
+// TestMain runs the example instead of the tests in the process of a member.
+func TestMain(m *testing.M) {
+	name := os.Getenv("PAYMENTS_MEMBER")
+	if name == "" {
+		os.Exit(m.Run())
+	}
+	go func() { // ends the process if the test dies
+		io.Copy(io.Discard, os.Stdin)
+		os.Exit(3)
+	}()
+	log.SetFlags(log.Lmicroseconds | log.Lmsgprefix)
+	log.SetPrefix(name + " ")
+	flag.Parse()
+	lease := time.Minute
+	options := []kgo.Opt{kgo.ClientID(name), kgo.AutoCommitInterval(time.Second / 4)}
+	if membership(os.Getenv("PAYMENTS_MEMBERSHIP")) == dynamic {
+		lease = shortLease
+		options = append(options, kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(100*time.Millisecond))
+	}
+	if err := run(lease, options...); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// A system is a broker, a database, a producer, and processes that run the example.
+type system struct {
+	*testing.T
+	result
+	kafka    *kafkatest.Cluster
+	database *testserver.Server
+	pool     *pgxpool.Pool
+	producer *kgo.Client
+	random   *rand.Rand
+	account  *rand.Zipf
+
+	membership membership
+	flags      []string
+	members    []*member // oldest first
+	starts     int
+	log        *os.File // shared by all members
+}
+
+type member struct {
+	*exec.Cmd
+	name     string // its client ID, and the application_name of its database sessions
+	instance string
+	exited   chan struct{}
+}
+
+// newSystem starts three members at once on an empty database, and waits until they have partitions.
+func newSystem(t *testing.T, membership membership, flags ...string) *system {
+	s := &system{T: t, membership: membership, flags: flags, random: rand.New(rand.NewPCG(1, 2))}
+	s.account = rand.NewZipf(s.random, 1.1, 1, accounts-1) // The largest account has a fifth of the payments.
+	s.kafka = kafkatest.Start(t, kafkatest.Options{
+		Properties: map[string]string{"group.min.session.timeout.ms": fmt.Sprint(sessionTimeout.Milliseconds())},
+	})
+	s.kafka.CreateTopic(t, "payments", partitions, 1)
+	s.kafka.CreateTopic(t, "payments.dlt", 1, 1)
+	s.database = testserver.NewPostgres(t, "fsync=off") // The page cache survives a SIGKILL.
+	var err error
+	s.pool, err = pgxpool.New(t.Context(), s.database.Address())
+	assert.NilError(t, err)
+	t.Cleanup(s.pool.Close)
+	s.producer, err = kgo.NewClient(kgo.SeedBrokers(s.kafka.Addr), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.UnknownTopicRetries(-1), kgo.RecordDeliveryTimeout(patience))
+	assert.NilError(t, err)
+	t.Cleanup(s.producer.Close)
+	s.log, err = os.Create(filepath.Join(t.TempDir(), "log"))
+	assert.NilError(t, err)
+	t.Cleanup(func() {
+		if t.Failed() {
+			text := s.logged()
+			t.Logf("log of the members:\n%s", text[max(0, len(text)-8192):])
+		}
+		s.log.Close()
+	})
+	for i := range 3 {
+		instance := ""
+		if membership == static {
+			instance = fmt.Sprint("instance", i)
+		}
+		s.start(instance)
+	}
+	s.awaitGroup(s.members)
+	return s
+}
+
+func (s *system) start(instance string) *member {
+	s.starts++
+	m := &member{name: fmt.Sprint("member", s.starts), instance: instance, exited: make(chan struct{})}
+	m.Cmd = exec.CommandContext(s.Context(), os.Args[0], "-brokers", s.kafka.Addr, "-instance", instance,
+		"-postgres", s.database.Address()+" application_name="+m.name)
+	m.Args = append(m.Args, s.flags...)
+	m.Env = append(os.Environ(), "PAYMENTS_MEMBER="+m.name, "PAYMENTS_MEMBERSHIP="+string(s.membership))
+	m.Stderr = s.log
+	_, err := m.StdinPipe()
+	assert.NilError(s, errors.Join(err, m.Start()))
+	go func() {
+		m.Wait()
+		close(m.exited)
+	}()
+	s.Cleanup(func() { <-m.exited })
+	s.members = append(s.members, m)
+	return m
+}
+
+func (m *member) hasExited() bool {
+	select {
+	case <-m.exited:
+		return true
+	default:
+		return false
+	}
+}
+
+func (s *system) signal(m *member, signal syscall.Signal) {
+	fmt.Fprintf(s.log, "%s signal for %s: %s\n", time.Now().Format("15:04:05.000000"), m.name, signal)
+	assert.NilError(s, m.Process.Signal(signal))
+}
+
+// await polls done. No member may exit meanwhile.
+func (s *system) await(what string, done func() bool) {
+	s.Helper()
+	for deadline := time.Now().Add(patience); !done(); time.Sleep(10 * time.Millisecond) {
+		assert.Assert(s, time.Now().Before(deadline), "waiting for %s", what)
+		if i := slices.IndexFunc(s.members, (*member).hasExited); i >= 0 {
+			s.Fatalf("%s ended by itself: %s", s.members[i].name, s.members[i].ProcessState)
+		}
+	}
+}
+
+func (s *system) awaitExit(m *member, state string) {
+	s.Helper()
+	s.members = slices.DeleteFunc(s.members, func(other *member) bool { return other == m })
+	s.await(m.name+" to exit", m.hasExited)
+	assert.Equal(s, m.ProcessState.String(), state, m.name)
+}
+
+// assignment returns the number of partitions of each member of the group. All are 0 during a rebalance.
+func (s *system) assignment() map[string]int {
+	groups, _ := s.kafka.Admin.DescribeGroups(s.Context(), "ledger") // fails until the group exists
+	counts := map[string]int{}
+	for _, m := range groups["ledger"].Members {
+		counts[m.ClientID] = 0
+		assigned, ok := m.Assigned.AsConsumer()
+		if ok && len(assigned.Topics) > 0 && groups["ledger"].State == "Stable" {
+			counts[m.ClientID] = len(assigned.Topics[0].Partitions)
+		}
+	}
+	return counts
+}
+
+// awaitGroup waits until the members have equal shares of all partitions.
+func (s *system) awaitGroup(members []*member) {
+	s.Helper()
+	s.await(fmt.Sprintf("a group of %d members", len(members)), func() bool {
+		time.Sleep(50 * time.Millisecond)
+		counts := s.assignment()
+		return !slices.ContainsFunc(members, func(m *member) bool { return counts[m.name] != partitions/len(members) })
+	})
+}
+
+// awaitBacklog waits until about backlog payments are left. A rollback skips serials, but counting rows is slow.
+func (s *system) awaitBacklog() {
+	s.Helper()
+	s.await("a smaller backlog", func() bool {
+		return s.count("SELECT coalesce(max(serial), 0) FROM ledger") >= len(s.sent)-backlog
+	})
+}
+
+// awaitNoLag waits until the group has committed the offsets of all records.
+func (s *system) awaitNoLag() {
+	s.Helper()
+	s.await("a lag of 0", func() bool {
+		time.Sleep(100 * time.Millisecond)
+		lags, err := s.kafka.Admin.Lag(s.Context(), "ledger")
+		lag := lags["ledger"].Lag
+		return err == nil && len(lag["payments"]) == partitions && !slices.ContainsFunc(lag.Sorted(),
+			func(l kadm.GroupMemberLag) bool { return l.Lag != 0 })
+	})
+}
+
+// inTransaction produces the payments up to number n, and calls f with the oldest member that is inside a transaction.
+// A lock on the ledger keeps it there until f returns: it has written its dedup rows, and waits in its INSERT.
+func (s *system) inTransaction(n int, f func(*member)) *member {
+	s.Helper()
+	ctx, cancel := context.WithTimeout(s.Context(), patience)
+	defer cancel()
+	lock, err := s.pool.Begin(ctx)
+	assert.NilError(s, err)
+	defer lock.Rollback(ctx)
+	_, err = lock.Exec(ctx, "LOCK TABLE ledger IN SHARE MODE")
+	assert.NilError(s, err)
+
+	// Waiting for the producer would give the members time to commit their offsets.
+	records := s.generate(n)
+	produced := make(chan error, 1)
+	go func() { produced <- s.producer.ProduceSync(ctx, records...).FirstErr() }()
+
+	var oldest int
+	s.await("a member inside a transaction", func() bool {
+		rows, _ := s.pool.Query(ctx, `SELECT application_name FROM pg_stat_activity
+			WHERE query LIKE 'INSERT INTO ledger%' AND wait_event = 'relation' AND backend_xid IS NOT NULL`)
+		names, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		assert.NilError(s, err)
+		oldest = slices.IndexFunc(s.members, func(m *member) bool { return slices.Contains(names, m.name) })
+		return oldest >= 0
+	})
+	m := s.members[oldest]
+	f(m)
+	lock.Rollback(ctx) // It fails if f has killed the database.
+	assert.NilError(s, <-produced)
+	return m
+}
+
+func (s *system) produce(n int) {
+	assert.NilError(s, s.producer.ProduceSync(s.Context(), s.generate(n)...).FirstErr())
+}
+
+// generate returns the records of the payments up to number n, with one duplicate per ten.
+// The amount of payment i is i+1 cents. One payment in 500 is poison, in one of two ways.
+func (s *system) generate(n int) (records []*kgo.Record) {
+	for i := len(s.sent); i < n; i++ {
+		account := s.account.Uint64()
+		p := sent{
+			payment:   payment{ID: fmt.Sprint("p", i), Account: fmt.Sprint("account", account), Cents: int64(i + 1)},
+			partition: int32(account % partitions),
+		}
+		switch i % 1000 {
+		case 250:
+			p.class = deadletter.Rejected
+			p.Cents = -1
+		case 750:
+			p.class = deadletter.Undecodable
+		}
+		s.sent = append(s.sent, p)
+		records = append(records, s.record(i))
+		switch i % 20 {
+		case 0:
+			records = append(records, s.record(i))
+		case 10:
+			records = append(records, s.record(s.random.IntN(i)))
+		}
+	}
+	return records
+}
+
+// record returns one more copy of payment i.
+func (s *system) record(i int) *kgo.Record {
+	p := &s.sent[i]
+	p.copies++
+	value := fmt.Appendf(nil, `{"id":%q,"cents":%d}`, p.ID, p.Cents)
+	if p.class == deadletter.Undecodable {
+		value = value[:len(value)-1]
+	}
+	return &kgo.Record{Topic: "payments", Partition: p.partition, Key: []byte(p.Account), Value: value}
+}
+
+func (s *system) exec(sql string) {
+	_, err := s.pool.Exec(s.Context(), sql)
+	assert.NilError(s, err)
+}
+
+func (s *system) count(sql string, args ...any) (n int) {
+	assert.NilError(s, s.pool.QueryRow(s.Context(), sql, args...).Scan(&n))
+	return n
+}
+
+func (s *system) logged() string {
+	text, err := os.ReadFile(s.log.Name())
+	assert.NilError(s, err)
+	return string(text)
+}
+
+func (s *system) readResult() {
+	rows, _ := s.pool.Query(s.Context(), "SELECT id, account, cents FROM ledger ORDER BY serial")
+	var err error
+	s.ledger, err = pgx.CollectRows(rows, pgx.RowToStructByPos[payment])
+	assert.NilError(s, err)
+
+	ctx, cancel := context.WithTimeout(s.Context(), patience)
+	defer cancel()
+	ends, err := s.kafka.Admin.ListEndOffsets(ctx, "payments.dlt")
+	assert.NilError(s, errors.Join(err, ends.Error()))
+	s.producer.AddConsumeTopics("payments.dlt")
+	s.deadLetters = map[string]deadletter.Class{}
+	for next := int64(0); next < ends["payments.dlt"][0].Offset; {
+		fetches := s.producer.PollFetches(ctx)
+		assert.NilError(s, fetches.Err())
+		for r := range fetches.RecordsAll() {
+			letter, err := headers.Parse(r)
+			assert.NilError(s, err)
+			var id string
+			_, err = fmt.Sscanf(string(r.Value), `{"id":%q`, &id)
+			assert.NilError(s, err)
+			if earlier, found := s.deadLetters[id]; found {
+				assert.Equal(s, letter.Class, earlier, id)
+			}
+			s.deadLetters[id] = letter.Class
+			next = r.Offset + 1
+		}
+	}
+}
