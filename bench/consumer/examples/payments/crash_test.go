@@ -16,6 +16,7 @@ const payments = 100_000
 // Static members book one payment at a time, through 100 SIGKILLs, a broker restart and a database outage.
 func TestKafkaCrashes(t *testing.T) {
 	s := newSystem(t, static)
+	s.checkMetrics()
 	faults := slices.Repeat([]fault{(*system).kill}, 100)
 	faults = slices.Insert(faults, 33, (*system).restartBroker)
 	faults = slices.Insert(faults, 66, (*system).crashDatabase)
@@ -170,6 +171,7 @@ func (s *system) crashDatabase(n int) {
 	before := len(s.logged())
 	s.inTransaction(n, func(*member) { s.database.Kill() })
 	s.await("a warning", func() bool { return strings.Contains(s.logged()[before:], "store is unavailable") })
+	s.await("the members to keep waiting", func() bool { return s.scrape().sum(`_total{kind="waiting"`) > 20 })
 	s.database.Restart()
 	s.pool.Reset()
 }

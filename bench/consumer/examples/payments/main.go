@@ -4,6 +4,7 @@
 // The record key is the account, so the payments of an account are booked in order.
 //
 //	go run -C bench/consumer/examples/payments . -postgres postgres://localhost/shop -concurrency 8 -batch 100
+//	curl localhost:9464/metrics
 package main
 
 import (
@@ -28,11 +29,12 @@ import (
 )
 
 var (
-	brokers     = flag.String("brokers", "localhost:9092", "comma-separated broker `addresses`")
-	databaseURL = flag.String("postgres", "postgres://localhost", "`URL` of the database")
-	instance    = flag.String("instance", "", "static member `ID`, which lets a restart skip the rebalance")
-	concurrency = flag.Int("concurrency", 0, "`number` of threads (default one per partition)")
-	batch       = flag.Int("batch", 0, "largest `number` of payments in one transaction (default no batches)")
+	brokers        = flag.String("brokers", "localhost:9092", "comma-separated broker `addresses`")
+	databaseURL    = flag.String("postgres", "postgres://localhost", "`URL` of the database")
+	instance       = flag.String("instance", "", "static member `ID`, which lets a restart skip the rebalance")
+	concurrency    = flag.Int("concurrency", 0, "`number` of threads (default one per partition)")
+	batch          = flag.Int("batch", 0, "largest `number` of payments in one transaction (default no batches)")
+	metricsAddress = flag.String("metrics", "localhost:9464", "`address` that serves Prometheus metrics")
 )
 
 // Members that start together would race in CREATE TABLE IF NOT EXISTS, so they take turns. Both statements go to
@@ -140,6 +142,10 @@ func run(lease time.Duration, options ...kgo.Opt) error {
 		return err
 	}
 
+	hook, err := serveMetrics(*metricsAddress)
+	if err != nil {
+		return err
+	}
 	handler := consumer.ExactlyOnce(store, book)
 	if *batch != 0 {
 		handler = consumer.ExactlyOnceBatch(store, *batch, bookBatch)
@@ -155,6 +161,7 @@ func run(lease time.Duration, options ...kgo.Opt) error {
 		DedupKey:        paymentID,
 		Handler:         handler,
 		Concurrency:     *concurrency,
+		Hook:            hook,
 		Classifier:      deadletter.Classifier{{Err: errInvalid, Class: deadletter.Rejected}},
 	}, options...)
 }

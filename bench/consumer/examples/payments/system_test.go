@@ -142,7 +142,7 @@ func (s *system) start(instance string) *member {
 	s.starts++
 	m := &member{name: fmt.Sprint("member", s.starts), instance: instance, exited: make(chan struct{})}
 	m.Cmd = exec.CommandContext(s.Context(), os.Args[0], "-brokers", s.kafka.Addr, "-instance", instance,
-		"-postgres", s.database.Address()+" application_name="+m.name)
+		"-postgres", s.database.Address()+" application_name="+m.name, "-metrics", "127.0.0.1:0")
 	m.Args = append(m.Args, s.flags...)
 	m.Env = append(os.Environ(), "PAYMENTS_MEMBER="+m.name, "PAYMENTS_MEMBERSHIP="+string(s.membership))
 	m.Stderr = s.log
