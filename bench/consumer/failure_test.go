@@ -381,3 +381,36 @@ func TestDeadLetterIsPublishedBeforeTheCommit(t *testing.T) {
 	c.awaitCommit(0, 3)
 	assert.Equal(t, len(c.deadLetters()), 1)
 }
+
+// A frozen transaction holds a row that the handlers of more partitions need than there are connections.
+func TestLockedRowHoldsUpOnlyItsPartitions(t *testing.T) {
+	t.Parallel()
+	const blocked = 4
+	l, c := newLedger(t, longLease), newCluster(t, blocked+1)
+	_, err := l.pool.Exec(t.Context(), "CREATE TABLE total AS SELECT 0 AS n")
+	assert.NilError(t, err)
+	frozen, err := l.pool.Begin(t.Context())
+	assert.NilError(t, err)
+	defer frozen.Rollback(t.Context())
+	_, err = frozen.Exec(t.Context(), "UPDATE total SET n = n + 1")
+	assert.NilError(t, err)
+	for p := range int32(blocked) {
+		c.produce(p, numbered(p, 0, 1)...)
+	}
+	c.start(c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+		if r.Partition < blocked {
+			if _, err := tx.Exec(ctx, "UPDATE total SET n = n + 1"); err != nil {
+				return err
+			}
+		}
+		return book(ctx, tx, r)
+	})))
+	c.awaitWaits(dedup.ErrInProgress, 1)
+	c.produce(blocked, "free")
+	c.awaitCommit(blocked, 1)
+	assert.NilError(t, frozen.Rollback(t.Context()))
+	for p := range int32(blocked) {
+		c.awaitCommit(p, 1)
+	}
+	assert.Equal(t, len(l.booked()), blocked+1)
+}

@@ -177,7 +177,8 @@ type TxStore[Tx any] interface {
 // are committed once per key within the TTL of the store. The handler cannot commit. It returns nil for a
 // commit, and an error for a rollback.
 //
-// Records wait while the store is down. An outage that makes handle fail uses up one attempt, and a deadlock none.
+// Records wait while the store is down. An outage that makes handle fail uses up one attempt. A deadlock or a
+// lock timeout uses none.
 func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Record) error) Handler {
 	if handle == nil {
 		return Handler{invalid: errNoFunction}

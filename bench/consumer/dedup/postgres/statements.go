@@ -207,7 +207,10 @@ SELECT set_config('keyspread.lock_timeout', current_setting('lock_timeout'), tru
 	set_config('idle_in_transaction_session_timeout', $1::int::text, true),
 	pg_advisory_xact_lock_shared(` + markLock + `, $1::int)`
 
-const restoreLockTimeoutSQL = `SELECT set_config('lock_timeout', current_setting('keyspread.lock_timeout'), true)`
+// restoreLockTimeoutSQL gives the effect the session's lock_timeout, or one second if it has none. Otherwise
+// effects that wait for a row of a frozen process would use up the pool.
+const restoreLockTimeoutSQL = `
+SELECT set_config('lock_timeout', coalesce(nullif(current_setting('keyspread.lock_timeout'), '0'), '1s'), true)`
 
 // terminateOverdueSQL ends the marked transactions that are older than their own lease. The idle
 // timeout misses a client that froze while it sent a COPY or received a large result.

@@ -33,8 +33,8 @@ func (s *Store) MaxTransactions() int { return int(s.pool.Stat().MaxConns()) }
 // A nil error means that all keys are done. An invalid key and the error of effect are returned as they are. Any other
 // error matches one of these:
 //
-//   - [dedup.ErrInProgress]: another consumer holds a key, or the server reported a deadlock or a serialization
-//     failure, also to the effect. Try again.
+//   - [dedup.ErrInProgress]: another consumer holds a key, or the server reported a lock timeout, a deadlock or a
+//     serialization failure, also to the effect. Try again. The effect's lock_timeout defaults to one second.
 //   - [dedup.ErrAborted]: the effect ignored a failed statement, left rows open, tried to end the transaction, or
 //     violated a deferred constraint.
 //   - [dedup.ErrStoreDown]: the database failed. If that happened during the commit, the next call finds out whether
@@ -181,7 +181,7 @@ func finish(ctx context.Context, conn *pgx.Conn, sql string) error {
 // cannot mistake it for a failure of the effect.
 func (s *Store) transactError(verb string, err error) error {
 	if isConflict(err) {
-		return fmt.Errorf("postgres: %s: deadlock or serialization failure (SQLSTATE %s): %w",
+		return fmt.Errorf("postgres: %s: conflict with another transaction (SQLSTATE %s): %w",
 			verb, sqlState(err), dedup.ErrInProgress)
 	}
 	return fmt.Errorf("%w: %w", dedup.ErrStoreDown, s.explain(verb, err))
@@ -210,7 +210,7 @@ func sqlState(err error) string {
 
 func isConflict(err error) bool {
 	code := sqlState(err)
-	return code == serializationFailure || code == deadlockDetected
+	return code == serializationFailure || code == deadlockDetected || code == lockNotAvailable
 }
 
 // isRejection reports whether a working server refused the data of a transaction.
