@@ -17,6 +17,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/internal/testserver"

@@ -55,10 +55,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	if err := c.check(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
-	if limit := c.Handler.transactions; limit > 0 && c.Concurrency > limit {
-		c.Logger.Warn(fmt.Sprintf("only %d of %d threads can run, because each needs a connection to the store; "+
-			"raise the size of the pool to %d", limit, c.Concurrency, c.Concurrency+1))
-	}
+	c.checkThreads()
 	background.Go(func() { c.watch(watching) })
 	background.Go(func() { c.maintain(ctx) })
 	c.client.AddConsumeTopics(c.Topics...)
@@ -135,6 +132,18 @@ func (c *consumer) check(ctx context.Context) error {
 		}
 	}
 	return CheckDeadLetterTopic(ctx, c.client, c.DeadLetterTopic)
+}
+
+// checkThreads warns of a store that does not suit Config.Concurrency.
+func (c *consumer) checkThreads() {
+	if limit := c.Handler.transactions; limit > 0 && c.Concurrency > limit {
+		c.Logger.Warn(fmt.Sprintf("only %d of %d threads can run, because each needs a connection to the store; "+
+			"raise the size of the pool to %d", limit, c.Concurrency, c.Concurrency+1))
+	}
+	if c.Concurrency > 1 && dedup.IsLocal(c.Handler.store) {
+		c.Logger.Warn("threads finish records ahead of the commit, and another process would repeat them because " +
+			"it cannot read this dedup store; use Postgres or Redis")
+	}
 }
 
 // enqueue hands the records of a poll to the scheduler. It does not wait for them, because rebalances are

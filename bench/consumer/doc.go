@@ -64,7 +64,7 @@
 // A dead letter has the class unknown-outcome if an attempt outside a transaction may have had an effect. With
 // [AtLeastOnce], that means a timeout, a cancellation or a panic since the last restart or rebalance. A panic in
 // a transaction has the class defect. Package headers describes the format. Dead letters are published at least
-// once: a record that is delivered again may then succeed, or be dead-lettered again.
+// once: a record that is delivered again may be dead-lettered again, or succeed after later records of its key.
 //
 // Logs identify a record by topic, partition and offset. They include the errors of the handler and of
 // Config.DedupKey, so keep personal data out of those.

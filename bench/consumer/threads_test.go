@@ -78,6 +78,7 @@ func TestThreadsKeepKeyOrderThroughRetries(t *testing.T) {
 	c.awaitCommit(1, 500)
 	assertKeyOrder(t, c.sent(), slices.Concat(ids...))
 	assert.Equal(t, len(c.eventsOf(consumer.Retry)), 2*72)
+	c.awaitLog("cannot read this dedup store", 1)
 }
 
 func TestNullKeysHaveNoOrderButEmptyKeysDo(t *testing.T) {

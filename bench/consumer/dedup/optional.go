@@ -101,6 +101,13 @@ func Identity(ctx context.Context, store Store) (string, error) {
 	return "", nil
 }
 
+// IsLocal reports whether a store, or the durable tier of a [TwoTier], is in memory or in a file, so that other
+// processes cannot share it.
+func IsLocal(store Store) bool {
+	_, ok := capability[interface{ Local() }](durableTier(store))
+	return ok
+}
+
 // A Risk is a server setting that can lose records.
 type Risk struct {
 	Server  string // address

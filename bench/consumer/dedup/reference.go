@@ -214,3 +214,6 @@ func (r *Reference) Flush() {
 	defer r.mu.Unlock()
 	clear(r.records)
 }
+
+// Local marks the store for [IsLocal].
+func (*Reference) Local() {}

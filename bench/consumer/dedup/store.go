@@ -158,6 +158,7 @@ func Expired(expires, now Time) bool { return now > expires }
 //	Sweep, Identity, Risks    see the functions with these names, which also take the store
 //	Transactional() bool      true if the store runs in the caller's transaction
 //	Retention() time.Duration see Guard.Retention
+//	Local()                   see IsLocal
 //	NeverBlocks()             lets a Guard omit FinishTimeout; not looked up through Unwrap
 //	Unwrap() Store            exposes the optional methods of a wrapped store
 type Store interface {

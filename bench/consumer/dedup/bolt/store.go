@@ -218,3 +218,6 @@ func (s *Store) Bytes() (size int64) {
 	})
 	return size
 }
+
+// Local marks the store for [dedup.IsLocal].
+func (*Store) Local() {}

@@ -167,3 +167,6 @@ func (t *Table) raiseToken(token uint64) {
 		}
 	}
 }
+
+// Local marks the table for [dedup.IsLocal].
+func (*Table) Local() {}
