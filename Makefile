@@ -32,7 +32,7 @@ SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
 	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
 
 .PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-platforms test-spark test-browser fidelity bench-scan bench-ci bench-check vectors golden lint
+	test-platforms test-spark test-browser fidelity bench-scan bench-consumer bench-ci bench-check vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -123,6 +123,9 @@ speed: ## measure the speed targets, and update bench/speed; needs git and a C c
 bench-scan: ## compare scan with a franz-go loop on Apache Kafka, and count 50 M keys in 512 MB
 	$(GO) test -tags kafka -run '^$$' -bench KafkaScan -benchtime 5x -timeout 30m ./bench/kafka/scan
 	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
+
+bench-consumer: ## compare the consumer loop with hand-written code; needs what test-kafka needs
+	$(GO) test -tags kafka -run '^$$' -bench Kafka -benchtime 3x -timeout 30m ./bench/consumer
 
 measure-dedup: ## measure the bytes per entry in Redis and Postgres
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \
