@@ -91,19 +91,26 @@ func BenchmarkKafka(b *testing.B) {
 			r.poll(func(context.Context, []*kgo.Record) error { return nil }))
 	})
 
-	b.Run("Threads/Memory", func(b *testing.B) { benchmarkThreads(b, kafka, newTable(b)) })
-	b.Run("Threads/Redis", func(b *testing.B) {
-		benchmarkThreads(b, kafka, newRedis(b, testserver.NewRedis(b, "--appendonly", "yes").Address(), longLease))
-	})
+	// With a constant time, the threads call Redis all at once and wait for each other.
+	for _, spread := range []time.Duration{0, 5 * time.Millisecond} {
+		b.Run(fmt.Sprint("Threads/Memory/spread=", spread), func(b *testing.B) {
+			benchmarkThreads(b, kafka, newTable(b), spread)
+		})
+		b.Run(fmt.Sprint("Threads/Redis/spread=", spread), func(b *testing.B) {
+			server := testserver.NewRedis(b, "--appendonly", "yes")
+			benchmarkThreads(b, kafka, newRedis(b, server.Address(), longLease), spread)
+		})
+	}
 }
 
-// benchmarkThreads runs 64 threads and a handler of 10 ms on one partition. The target is 0.85 of the ideal
-// 6,400 records/s, which the time in the store counts against.
-func benchmarkThreads(b *testing.B, kafka *kafkatest.Cluster, store dedup.Store) {
+// benchmarkThreads runs 64 threads on one partition. The handler takes 10 ms, plus or minus up to spread.
+// The target is 0.85 of the ideal 6,400 records/s, and the time in the store counts against it.
+func benchmarkThreads(b *testing.B, kafka *kafkatest.Cluster, store dedup.Store, spread time.Duration) {
 	const threads, work = 64, 10 * time.Millisecond
 	r := newRace(b, kafka, 1, 30_000)
-	handler := atLeastOnce(store, func(context.Context, consumer.Record) error {
-		time.Sleep(work)
+	handler := atLeastOnce(store, func(_ context.Context, record consumer.Record) error {
+		random := rand.New(rand.NewPCG(1, uint64(record.Offset)))
+		time.Sleep(work - spread + time.Duration(random.Int64N(int64(2*spread)+1)))
 		return nil
 	})
 	var took time.Duration
