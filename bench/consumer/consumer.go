@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,8 @@ import (
 
 // brokerTimeout limits the check at the start, a synchronous commit, and one attempt to publish.
 const brokerTimeout = 15 * time.Second
+
+const fetchBackoff = time.Second / 2
 
 // Run consumes until ctx is cancelled. It then finishes the running records, commits, leaves the group
 // and returns nil. No handler is running when it returns, so the caller can close the store.
@@ -60,8 +63,12 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	background.Go(func() { c.maintain(ctx) })
 	c.client.AddConsumeTopics(c.Topics...)
 	for ctx.Err() == nil {
-		c.enqueue(ctx, c.client.PollFetches(ctx))
+		fetches := c.client.PollFetches(ctx)
+		c.enqueue(ctx, fetches)
 		c.client.AllowRebalance()
+		if fetches.Err() != nil && fetches.NumRecords() == 0 {
+			sleep(ctx, fetchBackoff) // Some errors recur at once.
+		}
 	}
 	return nil
 }
@@ -170,6 +177,13 @@ func (c *consumer) commit(ctx context.Context) {
 // A clientLogger forwards the warnings and errors of the client, such as failed periodic commits.
 type clientLogger struct{ *slog.Logger }
 
-func (clientLogger) Level() kgo.LogLevel { return kgo.LogLevelWarn }
+func (clientLogger) Level() kgo.LogLevel { return kgo.LogLevelInfo }
 
-func (l clientLogger) Log(_ kgo.LogLevel, message string, args ...any) { l.Warn(message, args...) }
+func (l clientLogger) Log(level kgo.LogLevel, message string, args ...any) {
+	switch {
+	case strings.Contains(message, "OFFSET_OUT_OF_RANGE"): // After a restart, the client logs this only as info.
+		l.Error("records were deleted before they were processed; check the topic's retention: "+message, args...)
+	case level <= kgo.LogLevelWarn:
+		l.Warn(message, args...)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
@@ -45,4 +46,21 @@ func TestSweepsExpiredRows(t *testing.T) {
 		assert.NilError(t, l.pool.QueryRow(t.Context(), "SELECT count(*) FROM dedup_claims").Scan(&rows))
 		return rows == 0
 	})
+}
+
+func TestReportsRecordsThatExpiredWhileTheGroupWasDown(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	config := c.config(atLeastOnce(newTable(t), c.send))
+	c.produce(0, "processed")
+	stop := c.start(config)
+	c.awaitCommit(0, 1)
+	stop()
+	c.produce(0, "expired", "kept")
+	_, err := c.admin.DeleteRecords(t.Context(), kadm.Offsets{topic: {0: {Topic: topic, At: 2}}})
+	assert.NilError(t, err)
+	c.start(config)
+	c.awaitCommit(0, 3)
+	assert.DeepEqual(t, c.sent(), []string{"processed", "kept"})
+	c.awaitLog(`level=ERROR msg="records were deleted before they were processed`, 1)
 }

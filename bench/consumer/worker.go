@@ -165,11 +165,15 @@ func (w *worker) wait(t *task, cause error) bool {
 
 func (w *worker) sleep() bool {
 	w.step.leave()
-	select {
-	case <-w.owned.Done():
-	case <-time.After(w.backoff.NextBackOff()):
-	}
+	sleep(w.owned, w.backoff.NextBackOff())
 	return !w.stopped()
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
 }
 
 func (w *worker) emit(t *task, e Event) {
