@@ -29,6 +29,7 @@ func (w *worker) deadLetter(t *task, class deadletter.Class, cause error) bool {
 			break
 		}
 		if !w.wait(t, fmt.Errorf("publishing the dead letter to %s failed: %w", w.DeadLetterTopic, err)) {
+			w.log(slog.LevelWarn, "record failed, and is left to the next owner", &t.record, "error", cause)
 			return false
 		}
 	}

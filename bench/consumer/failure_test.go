@@ -42,7 +42,7 @@ type retryCase struct {
 	class   deadletter.Class // empty if there is no dead letter
 }
 
-func (row retryCase) run(t *testing.T, store dedup.Store, newHandler func(handleFunc) consumer.Handler, whileWaiting func()) {
+func (row retryCase) run(t *testing.T, store dedup.Store, newHandler func(handleFunc) consumer.Handler) {
 	c := newCluster(t, 1)
 	c.produce(0, "before", "x", "after")
 	var calls atomic.Int32
@@ -59,14 +59,6 @@ func (row retryCase) run(t *testing.T, store dedup.Store, newHandler func(handle
 	config.Attempts = 3
 	config.Classifier = deadletter.Classifier{{Err: errBusy, Class: deadletter.DependencyDown}, {Err: errOther}}
 	c.start(config)
-	if whileWaiting != nil {
-		c.await("the commit", func() bool {
-			if strings.Contains(c.logged(), "record is waiting") {
-				whileWaiting()
-			}
-			return c.committed(0) == 3
-		})
-	}
 	c.awaitCommit(0, 3)
 	want := slices.Concat([]string{"before"}, slices.Repeat([]string{"x"}, len(row.results)), []string{"after"})
 	assert.DeepEqual(t, c.sent(), want)
@@ -105,7 +97,7 @@ func TestRetriesAtLeastOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			store := newStore(t)
-			row.run(t, store, func(f handleFunc) consumer.Handler { return atLeastOnce(store, f) }, store.expireLeases)
+			row.run(t, store, func(f handleFunc) consumer.Handler { return atLeastOnce(store, f) })
 		})
 	}
 }
@@ -123,7 +115,7 @@ func TestRetriesAtMostOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			store := newStore(t)
-			row.run(t, store, func(f handleFunc) consumer.Handler { return consumer.AtMostOnce(store, f) }, nil)
+			row.run(t, store, func(f handleFunc) consumer.Handler { return consumer.AtMostOnce(store, f) })
 		})
 	}
 }
@@ -141,7 +133,7 @@ func TestRetriesExactlyOnce(t *testing.T) {
 				return consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
 					return errors.Join(book(ctx, tx, r), handle(ctx, r))
 				})
-			}, nil)
+			})
 			want := []string{"before", "x", "after"}
 			if row.class != "" {
 				want = []string{"before", "after"}
@@ -413,4 +405,22 @@ func TestLockedRowHoldsUpOnlyItsPartitions(t *testing.T) {
 		c.awaitCommit(p, 1)
 	}
 	assert.Equal(t, len(l.booked()), blocked+1)
+}
+
+// The error may have the only reference to a charge, so it must not be lost with the process.
+func TestFinalErrorDuringShutdownIsDeadLettered(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	c.produce(0, "a", "b")
+	run, cancel := context.WithCancel(t.Context())
+	stop := c.startContext(run, cancel, c.config(consumer.AtMostOnce(newStore(t),
+		func(ctx context.Context, r consumer.Record) error {
+			c.send(ctx, r)
+			<-run.Done()
+			return errBusy
+		})))
+	c.awaitSent(1)
+	stop()
+	assert.Equal(t, c.committed(0), int64(1))
+	assert.Equal(t, c.deadLetters()[0].Error, errBusy.Error())
 }

@@ -70,8 +70,6 @@ func (h Handler) maybeApplied(err error) bool {
 // AtLeastOnce calls handle again after an error, or if the outcome of an earlier call is unknown; see
 // [dedup.Guard.Do]. The policy says whether records wait or are processed without deduplication while the store
 // is down.
-//
-// If [dedup.MaybeApplied] is true for an error, as after a timeout, the next attempt waits for the lease to expire.
 func AtLeastOnce(store dedup.Store, policy dedup.FailurePolicy, handle func(context.Context, Record) error) Handler {
 	return guarded(store, policy, atLeastOnce, handle)
 }
@@ -118,9 +116,8 @@ func bounded(store dedup.Store) (dedup.Store, error) {
 }
 
 func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context.Context, Record) error) (err error) {
-	var token dedup.Token
-	effect := func(_ context.Context, claimed dedup.Token) ([]byte, error) {
-		token = claimed
+	effect := func(_ context.Context, token dedup.Token) ([]byte, error) {
+		t.token = token
 		return nil, w.call(t, func(ctx context.Context) error { return handle(ctx, t.public()) })
 	}
 	var verdict dedup.Verdict
@@ -138,7 +135,7 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 	}
 	w.finish(Processed, t)
 	if verdict == dedup.Unprotected && !w.Handler.failOpen {
-		err = w.retryCompletion(t, token, err)
+		err = w.retryCompletion(t, err)
 	}
 	if err != nil {
 		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", redact(t, err))
@@ -156,10 +153,10 @@ func origin(t *task) dedup.Time {
 }
 
 // retryCompletion records an effect once the store is back, so that an outage causes no duplicate.
-func (w *worker) retryCompletion(t *task, token dedup.Token, err error) error {
+func (w *worker) retryCompletion(t *task, err error) error {
 	for err != nil && !errors.Is(err, dedup.ErrLost) && w.wait(t, err) {
 		w.step.enter(t.public(), "the dedup store")
-		err = w.Handler.store.Complete(w.work, t.scopedKey, token, nil, dedup.Now())
+		err = w.Handler.store.Complete(w.work, t.scopedKey, t.token, nil, dedup.Now())
 	}
 	return err
 }

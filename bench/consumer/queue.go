@@ -21,8 +21,11 @@ type task struct {
 	record kgo.Record
 	bytes  int
 
-	// The job sets these. The dedup key is the end of the scoped key.
-	dedupKey, scopedKey dedup.Key
+	// The job sets these.
+	dedupKey, scopedKey dedup.Key   // The first is the end of the second.
+	token               dedup.Token // of the last claim outside a transaction
+	failures            int         // of the handler
+	unknown             bool        // An attempt has an unknown outcome.
 
 	// Ordered tasks with the same key run one after the other.
 	ordered bool

@@ -67,8 +67,6 @@ func (w *worker) readKey(t *task) error {
 // at fault uses up attempts or waits for a claim.
 func (w *worker) deliver(tasks []*task) bool {
 	first := tasks[0]
-	failures := 0
-	unknown := false // An attempt has an unknown outcome.
 	w.backoff.Reset()
 	for !w.stopped() {
 		w.step.enter(first.public(), "the dedup store")
@@ -78,8 +76,6 @@ func (w *worker) deliver(tasks []*task) bool {
 		switch {
 		case err == nil:
 			return true
-		case w.stopped(): // The stop may have caused the error, so the next owner decides.
-			return false
 		case len(tasks) > 1 && (failed || claimed):
 			half := len(tasks) / 2
 			return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
@@ -87,21 +83,15 @@ func (w *worker) deliver(tasks []*task) bool {
 			w.finish(Skipped, first)
 			return true
 		case failed:
-			failures++
-			unknown = unknown || w.Handler.maybeApplied(failure)
-			_, permanent := errors.AsType[permanentError](failure)
-			if permanent || failures >= w.Attempts || unknown && w.Handler.guarantee == atMostOnce {
-				return w.deadLetter(first, w.classify(failure, unknown), failure)
+			if class, final := w.countFailure(first, failure); final {
+				return w.deadLetter(first, class, failure)
 			}
-			w.log(slog.LevelWarn, "handler failed", &first.record, "attempt", failures, "error", failure)
-			w.emit(first, Event{Kind: Retry, Err: failure})
-			w.sleep()
+			w.prepareRetry(first, failure)
+		case w.stopped(): // The stop may have caused the error.
+			return false
 		case errors.Is(err, dedup.ErrUnknownOutcome):
 			return w.deadLetter(first, deadletter.UnknownOutcome, redact(first, err))
 		case claimed:
-			if unknown {
-				err = errOwnClaim
-			}
 			// A member that crashed leaves one claim per thread. Waiting for those must not occupy all of ours.
 			w.scheduler.yield(w.job, func() { w.wait(first, err) })
 		default:
@@ -111,7 +101,32 @@ func (w *worker) deliver(tasks []*task) bool {
 	return false
 }
 
-var errOwnClaim = errors.New("an earlier attempt has an unknown outcome, so the next one starts when its lease ends")
+// countFailure logs an error of the handler. It reports whether that ends the attempts, and with which class.
+func (w *worker) countFailure(t *task, failure error) (class deadletter.Class, final bool) {
+	t.failures++
+	t.unknown = t.unknown || w.Handler.maybeApplied(failure)
+	_, permanent := errors.AsType[permanentError](failure)
+	// A stop may have caused the error, so the next owner gets to try again.
+	exhausted := t.failures >= w.Attempts && !w.stopped()
+	if permanent || exhausted || t.unknown && w.Handler.guarantee == atMostOnce {
+		return w.classify(failure, t.unknown), true
+	}
+	w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.failures, "error", failure)
+	return "", false
+}
+
+// prepareRetry waits until the handler may be called again, unless the job is stopped.
+func (w *worker) prepareRetry(t *task, failure error) {
+	if w.stopped() {
+		return
+	}
+	w.emit(t, Event{Kind: Retry, Err: failure})
+	if w.sleep() && t.unknown && t.token != 0 {
+		// The guard has kept our claim, but its call has returned. If this fails, the retry waits for the lease.
+		w.step.enter(t.public(), "the dedup store")
+		_ = w.Handler.store.Release(w.work, t.scopedKey, t.token, dedup.Now())
+	}
+}
 
 // call runs the user's handler for the tasks that begin with first.
 func (w *worker) call(first *task, handle func(context.Context) error) error {
