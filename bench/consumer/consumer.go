@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -81,8 +82,9 @@ type consumer struct {
 	scopePrefix dedup.Key
 	slow        time.Duration // how long a call may take before it is reported
 
-	recent       recentValues
-	coarseKeyLog rate.Sometimes
+	unknownInARow atomic.Int64 // at-most-once calls with an unknown outcome since the last success
+	recent        recentValues
+	coarseKeyLog  rate.Sometimes
 }
 
 func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {

@@ -424,3 +424,42 @@ func TestFinalErrorDuringShutdownIsDeadLettered(t *testing.T) {
 	assert.Equal(t, c.committed(0), int64(1))
 	assert.Equal(t, c.deadLetters()[0].Error, errBusy.Error())
 }
+
+func TestUnknownOutcomeDelaysTheNextRecord(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 2)
+	c.produce(0, "fails", "next")
+	config := c.config(consumer.AtMostOnce(newStore(t), func(ctx context.Context, r consumer.Record) error {
+		if c.send(ctx, r); r.Partition == 0 {
+			return errBusy
+		}
+		return nil
+	}))
+	config.MinBackoff, config.MaxBackoff = time.Hour, time.Hour
+	c.start(config)
+	c.awaitCommit(0, 1)
+	c.produce(1, "other")
+	c.awaitCommit(1, 1)
+	assert.DeepEqual(t, c.sent(), []string{"fails", "other"})
+}
+
+// A deadlineStore reports how long its caller would wait for a claim.
+type deadlineStore struct {
+	*testStore
+	limits chan time.Duration
+}
+
+func (s deadlineStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	deadline, _ := ctx.Deadline()
+	s.limits <- time.Until(deadline)
+	return s.testStore.Claim(ctx, key, now)
+}
+
+// A claim that is abandoned in a short stall of the store would make a charge look interrupted.
+func TestAtMostOnceWaitsForASlowClaim(t *testing.T) {
+	t.Parallel()
+	c, store := newCluster(t, 1), deadlineStore{newStore(t), make(chan time.Duration, 1)}
+	c.produce(0, "a")
+	c.start(c.config(consumer.AtMostOnce(store, c.send)))
+	assert.Assert(t, receive(t, store.limits) > longLease.Lease/2)
+}

@@ -48,7 +48,7 @@ const (
 	exactlyOnce
 )
 
-// storeTimeout limits each call of the store.
+// storeTimeout limits a call of the store.
 const storeTimeout = 5 * time.Second
 
 var errNoFunction = errors.New("the function is nil")
@@ -78,6 +78,7 @@ func AtLeastOnce(store dedup.Store, policy dedup.FailurePolicy, handle func(cont
 // unknown outcome, and the record is dead-lettered. So is a record whose earlier call was interrupted, or that is
 // older than the TTL of the store; see [dedup.Guard.DoAtMostOnce]. The age counts from [headers.Produced].
 //
+// Unknown outcomes in a row slow the consumer down, to one call per thread and Config.MaxBackoff.
 // Records wait while the store is down. The store must have a positive [dedup.Guard.Retention].
 func AtMostOnce(store dedup.Store, handle func(context.Context, Record) error) Handler {
 	return guarded(store, dedup.FailClosed, atMostOnce, handle)
@@ -90,7 +91,7 @@ func guarded(
 	if handle == nil {
 		return Handler{invalid: errNoFunction}
 	}
-	store, err := bounded(store)
+	store, err := bounded(store, guarantee)
 	if err != nil {
 		return Handler{invalid: err}
 	}
@@ -108,11 +109,17 @@ func guarded(
 }
 
 // bounded adds a timeout to a store that can block.
-func bounded(store dedup.Store) (dedup.Store, error) {
+func bounded(store dedup.Store, guarantee guarantee) (dedup.Store, error) {
 	if _, inMemory := store.(interface{ NeverBlocks() }); inMemory {
 		return store, nil
 	}
-	return dedup.WithTimeout(store, storeTimeout)
+	timeout := storeTimeout
+	if guarantee == atMostOnce {
+		// A claim that times out may still succeed, and then looks like an interrupted call. So wait while it is of use.
+		lifetimes, _ := dedup.LifetimesOf(store)
+		timeout = max(timeout, lifetimes.Lease)
+	}
+	return dedup.WithTimeout(store, timeout)
 }
 
 func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context.Context, Record) error) (err error) {
@@ -133,6 +140,7 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 		w.finish(Duplicate, t)
 		return nil
 	}
+	w.unknownInARow.Store(0)
 	w.finish(Processed, t)
 	if verdict == dedup.Unprotected && !w.Handler.failOpen {
 		err = w.retryCompletion(t, err)

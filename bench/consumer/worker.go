@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -84,6 +85,7 @@ func (w *worker) deliver(tasks []*task) bool {
 			return true
 		case failed:
 			if class, final := w.countFailure(first, failure); final {
+				defer w.slowDown(first)
 				return w.deadLetter(first, class, failure)
 			}
 			w.prepareRetry(first, failure)
@@ -126,6 +128,18 @@ func (w *worker) prepareRetry(t *task, failure error) {
 		w.step.enter(t.public(), "the dedup store")
 		_ = w.Handler.store.Release(w.work, t.scopedKey, t.token, dedup.Now())
 	}
+}
+
+// slowDown backs off after an unknown outcome of an at-most-once call, for longer with each one in a row. Such a call
+// is not retried, so an outage of the receiver would otherwise turn the whole backlog into dead letters.
+func (w *worker) slowDown(t *task) {
+	if !t.unknown || w.Handler.guarantee != atMostOnce {
+		return
+	}
+	doublings := w.unknownInARow.Add(1) - 1
+	delay := min(math.Ldexp(float64(w.MinBackoff), int(doublings)), float64(w.MaxBackoff))
+	w.step.leave()
+	sleep(w.owned, time.Duration(delay))
 }
 
 // call runs the user's handler for the tasks that begin with first.
