@@ -29,7 +29,8 @@ type permanentError struct{ error }
 func (e permanentError) Unwrap() error { return e.error }
 
 // NotApplied marks an error of a handler after which it is certain that nothing happened, such as a refused
-// connection or a declined card. [AtMostOnce] retries no other error. It returns nil if err is nil.
+// connection. [AtMostOnce] retries no other error. For one that a retry cannot cure, such as a declined card,
+// return Permanent(NotApplied(err)). It returns nil if err is nil.
 func NotApplied(err error) error {
 	if err == nil {
 		return nil

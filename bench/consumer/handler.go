@@ -180,7 +180,7 @@ type TxStore[Tx any] interface {
 
 // ExactlyOnce calls handle in the transaction that writes the dedup key. Changes made through the transaction
 // are committed once per key within the TTL of the store. The handler cannot commit. It returns nil for a
-// commit, and an error for a rollback.
+// commit, and an error for a rollback. Anything that it does outside the transaction can happen repeatedly.
 //
 // Records wait while the store is down. An outage that makes handle fail uses up one attempt. A deadlock or a
 // lock timeout uses none.

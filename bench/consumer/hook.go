@@ -7,7 +7,7 @@ import (
 )
 
 // A Hook observes what happens to each record, e.g. to export metrics. Like the hooks of [kgo.WithHooks], it is
-// called inline and concurrently, so it must be fast.
+// called inline and concurrently, so it must be fast and must not panic.
 type Hook interface {
 	OnEvent(Event)
 }

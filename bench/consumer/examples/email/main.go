@@ -76,7 +76,8 @@ func main() {
 		kgo.KeyStringRecord("user-1", `{"id":"receipt-3","to":"a@example.com"}`),
 	).First())
 
-	// Memory caches the file. Only one process can use the file, so several instances need Postgres instead.
+	// Memory caches the file. Only one process can use the file. Several instances, or keyspread redrive run,
+	// need Postgres or Redis instead.
 	dir := must(os.MkdirTemp("", "email"))
 	defer os.RemoveAll(dir)
 	file := must(bolt.Open(filepath.Join(dir, "sent.db"),
