@@ -360,3 +360,25 @@ func TestStalledPartitionHasBoundedMemory(t *testing.T) {
 	c.awaitCommit(0, backlog)
 	c.assertInOrder(1, backlog)
 }
+
+// The group has no offset yet, so the next owner would start at the end again and skip the unfinished records.
+func TestFirstPositionIsCommitted(t *testing.T) {
+	t.Parallel()
+	c, store := newCluster(t, 1), newStore(t)
+	store.down.Store(true)
+	config, atEnd := c.config(atLeastOnce(store, c.send)), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())
+	stop := c.start(config, atEnd)
+	n := 0
+	c.await("a record to wait", func() bool {
+		n++
+		c.produce(0, fmt.Sprint(n))
+		return len(c.eventsOf(consumer.Waiting)) > 0
+	})
+	stop()
+	first := c.eventsOf(consumer.Waiting)[0].Record.Offset
+	assert.Equal(t, c.committed(0), first)
+	store.down.Store(false)
+	c.start(config, atEnd)
+	c.awaitCommit(0, int64(n))
+	assert.Equal(t, len(c.sent()), n-int(first))
+}

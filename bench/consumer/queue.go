@@ -171,7 +171,7 @@ type assignment struct {
 }
 
 func newAssignment(shutdown context.Context, grace time.Duration) *assignment {
-	a := &assignment{shutdown: shutdown}
+	a := &assignment{shutdown: shutdown, marked: kgo.EpochOffset{Offset: -1}}
 	a.owned, a.stop = context.WithCancel(shutdown)
 	a.work, a.abort = context.WithCancel(context.WithoutCancel(shutdown))
 	context.AfterFunc(a.owned, func() { time.AfterFunc(grace, a.abort) })
@@ -188,6 +188,10 @@ func (a *assignment) abortIfIdle() {
 }
 
 func (a *assignment) add(t *task) {
+	if a.added == 0 {
+		// The start is committed too. Otherwise a new group that starts at the end would do so again after a restart.
+		a.end = kgo.EpochOffset{Epoch: t.record.LeaderEpoch, Offset: t.record.Offset}
+	}
 	t.index = a.added
 	t.before = a.end
 	t.element = a.unfinished.PushBack(t)
@@ -201,7 +205,7 @@ func (a *assignment) remove(t *task) {
 	a.bytes -= t.bytes
 }
 
-// position returns the offset before which all records are finished. It is zero until the first one is.
+// position returns the offset before which all records are finished.
 func (a *assignment) position() kgo.EpochOffset {
 	if first := a.unfinished.Front(); first != nil {
 		return first.Value.(*task).before
