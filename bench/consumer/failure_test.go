@@ -173,7 +173,7 @@ func TestTransactionThatCannotCommitIsDeadLettered(t *testing.T) {
 	}
 }
 
-// With more partitions than connections, the transactions could hold all of them and wait for one more.
+// Two groups share a store. Their transactions could hold all its connections and wait for one more.
 func TestHandlerMayAlsoQueryThePool(t *testing.T) {
 	t.Parallel()
 	const partitions = 8
@@ -181,14 +181,13 @@ func TestHandlerMayAlsoQueryThePool(t *testing.T) {
 	for p := range int32(partitions) {
 		c.produce(p, numbered(p, 0, 3)...)
 	}
-	c.start(c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
-		time.Sleep(10 * time.Millisecond) // lets the other transactions begin
-		return errors.Join(l.pool.Ping(ctx), book(ctx, tx, r))
-	})))
-	for p := range int32(partitions) {
-		c.awaitCommit(p, 3)
+	for _, c.group = range []string{"first", "second"} {
+		c.start(c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+			time.Sleep(20 * time.Millisecond) // lets the other transactions begin
+			return errors.Join(l.pool.Ping(ctx), book(ctx, tx, r))
+		})))
 	}
-	assert.Equal(t, len(l.booked()), 3*partitions)
+	c.await("all records", func() bool { return len(c.eventsOf(consumer.Processed)) == 2*3*partitions })
 }
 
 func TestSkip(t *testing.T) {

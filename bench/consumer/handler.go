@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
@@ -210,17 +209,8 @@ func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.C
 	}
 	h := Handler{guarantee: exactlyOnce, store: store, dedupTTL: store.Retention(), batchSize: size}
 	h.lifetimes, _ = dedup.LifetimesOf(store)
-	// One connection stays free. Otherwise handlers that also query the pool would wait for each other.
-	h.transactions = max(1, store.MaxTransactions()-1)
-	connections := semaphore.NewWeighted(int64(h.transactions))
-	h.attempt = func(w *worker, tasks []*task) error {
-		w.step.enter(tasks[0].public(), "the connection pool")
-		if err := connections.Acquire(w.owned, 1); err != nil {
-			return err
-		}
-		defer connections.Release(1)
-		return attemptInTransaction(w, store, tasks, handle)
-	}
+	h.transactions = store.MaxTransactions()
+	h.attempt = func(w *worker, tasks []*task) error { return attemptInTransaction(w, store, tasks, handle) }
 	return h
 }
 
@@ -246,10 +236,7 @@ func attemptInTransaction[Tx any](
 			return cmp.Or(err, ctx.Err())
 		})
 	}
-	w.step.enter(tasks[0].public(), "the dedup store")
-	ctx, cancel := context.WithTimeout(w.owned, storeTimeout)
-	defer cancel()
-	err := store.Transact(ctx, keys, dedup.Now(), effect)
+	err := store.Transact(w.owned, keys, dedup.Now(), effect)
 	if errors.Is(err, dedup.ErrAborted) {
 		return handlerError{err}
 	}

@@ -14,7 +14,7 @@
 // # Operation
 //
 // The driver waits as long as the context allows. Give a guard [dedup.WithTimeout], typically with
-// one second, and give Transact a deadline. The DSN settings connect_timeout, statement_timeout and
+// one second. The DSN settings connect_timeout, statement_timeout and
 // lock_timeout do not cover a hung server or an exhausted pool.
 //
 // The table grows without bound unless [Store.Sweep] runs periodically. Package consumer does that.

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
@@ -52,6 +53,8 @@ type Store struct {
 	serverClock bool
 	name        string // quoted table name
 	sql         statements
+
+	transactions *semaphore.Weighted // of Transact
 }
 
 var _ dedup.BatchStore = (*Store)(nil)
@@ -59,6 +62,9 @@ var _ dedup.BatchStore = (*Store)(nil)
 // New returns a store that uses pool. It does not contact the server. Call [Store.Migrate] before
 // first use.
 func New(pool *pgxpool.Pool, options Options) (*Store, error) {
+	if pool == nil {
+		return nil, errors.New("postgres dedup store: the pool is nil")
+	}
 	if err := options.Lifetimes.Validate(); err != nil {
 		return nil, fmt.Errorf("postgres dedup store: %w", err)
 	}
@@ -66,9 +72,11 @@ func New(pool *pgxpool.Pool, options Options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("postgres dedup store: %w", err)
 	}
-	return &Store{
+	s := &Store{
 		pool: pool, db: pool, lifetimes: options.Lifetimes, serverClock: options.ServerClock, name: name, sql: sql,
-	}, nil
+	}
+	s.transactions = semaphore.NewWeighted(int64(s.MaxTransactions()))
+	return s, nil
 }
 
 // InTx returns a store whose writes commit and roll back with tx. It is not safe for concurrent

@@ -16,8 +16,9 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// MaxTransactions returns the size of the pool, which limits the concurrent calls of [Store.Transact].
-func (s *Store) MaxTransactions() int { return int(s.pool.Stat().MaxConns()) }
+// MaxTransactions returns how many calls of [Store.Transact] run at a time. They leave one connection of the pool free,
+// if it has several. Otherwise effects that also query the pool would wait for each other.
+func (s *Store) MaxTransactions() int { return max(1, int(s.pool.Stat().MaxConns())-1) }
 
 // Transact records keys as done and runs effect in one transaction, so that the changes made through tx are committed
 // once per key within the TTL. It adds two round trips to those of the effect, for any number of keys. External calls
@@ -25,7 +26,7 @@ func (s *Store) MaxTransactions() int { return int(s.pool.Stat().MaxConns()) }
 //
 // Keys may repeat. Fresh holds, in ascending order, the index of the first occurrence of each key that is not done.
 // If all keys are done, effect is not called. The context limits only the wait for a connection and the claim.
-// The commit or rollback can take [dedup.FinishTimeout].
+// The claim and the commit or rollback can each take [dedup.FinishTimeout].
 //
 // The transaction must end within the lease. Otherwise the server or another caller may close its connection, so that
 // a frozen process does not keep its keys.
@@ -50,6 +51,12 @@ func (s *Store) Transact(
 			return err
 		}
 	}
+	if err := s.transactions.Acquire(ctx, 1); err != nil {
+		return s.transactError("acquire a connection", err)
+	}
+	defer s.transactions.Release(1)
+	ctx, cancel := context.WithTimeout(ctx, dedup.FinishTimeout)
+	defer cancel()
 	pooled, err := s.pool.Acquire(ctx)
 	if err != nil {
 		return s.transactError("acquire a connection", err)
