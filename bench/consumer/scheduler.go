@@ -33,7 +33,9 @@ type scheduler struct {
 	grace     time.Duration
 
 	threads *semaphore.Weighted
-	running sync.WaitGroup // includes jobs that outlasted the grace period
+	// A try for a locked key or row takes time. Jobs that try again get half the threads, so that others can run.
+	contenders *semaphore.Weighted
+	running    sync.WaitGroup // includes jobs that outlasted the grace period
 
 	mu       sync.Mutex
 	queues   map[topicPartition]*queue // includes revoked ones, which may still have a job
@@ -43,16 +45,19 @@ type scheduler struct {
 }
 
 func newScheduler(shutdown context.Context, config Config, source source, process func(*job)) *scheduler {
+	threads := cmp.Or(config.Concurrency, math.MaxInt)
+	usable := min(threads, cmp.Or(config.Handler.transactions, threads))
 	return &scheduler{
-		source:    source,
-		process:   process,
-		shutdown:  shutdown,
-		byKey:     config.Concurrency > 0,
-		batchSize: max(1, config.Handler.batchSize),
-		grace:     config.GracePeriod,
-		threads:   semaphore.NewWeighted(cmp.Or(int64(config.Concurrency), math.MaxInt64)),
-		queues:    map[topicPartition]*queue{},
-		jobs:      map[*job]struct{}{},
+		source:     source,
+		process:    process,
+		shutdown:   shutdown,
+		byKey:      config.Concurrency > 0,
+		batchSize:  max(1, config.Handler.batchSize),
+		grace:      config.GracePeriod,
+		threads:    semaphore.NewWeighted(int64(threads)),
+		contenders: semaphore.NewWeighted(int64(max(1, usable/2))),
+		queues:     map[topicPartition]*queue{},
+		jobs:       map[*job]struct{}{},
 	}
 }
 
@@ -149,20 +154,29 @@ func (s *scheduler) end(j *job) {
 	j.queue.release(j.tasks)
 	j.assignment.jobs--
 	j.assignment.abortIfIdle()
+	s.endContention(j)
 	if j.hasThread {
 		s.threads.Release(1)
 	}
 }
 
-// yield lends the thread of a job to other keys while wait runs. The job keeps its keys, and gets the next
-// free thread afterwards. It has none if it was stopped.
+// yield lends the thread of a job to other keys while wait runs. The job keeps its keys. It has a thread again
+// afterwards, unless it was stopped, and counts as a contender until endContention.
 func (s *scheduler) yield(j *job, wait func()) {
 	s.mu.Lock()
 	s.threads.Release(1)
 	s.dispatch()
 	s.mu.Unlock()
 	wait()
-	j.hasThread = s.threads.Acquire(j.owned, 1) == nil
+	j.contends = s.contenders.Acquire(j.owned, 1) == nil
+	j.hasThread = j.contends && s.threads.Acquire(j.owned, 1) == nil
+}
+
+func (s *scheduler) endContention(j *job) {
+	if j.contends {
+		j.contends = false
+		s.contenders.Release(1)
+	}
 }
 
 // The limits of a partition's buffer.
@@ -251,5 +265,6 @@ type job struct {
 	tasks     []*task
 	began     time.Time
 	hasThread bool
+	contends  bool
 	step      step
 }

@@ -118,7 +118,7 @@ func TestKeyWaitsForAHandlerThatTimedOut(t *testing.T) {
 	})
 	config.Attempts, config.Timeout, config.GracePeriod = 2, 20*time.Millisecond, time.Millisecond
 	c.start(config)
-	c.awaitLog(`offset=1 error="the handler has not returned after`, 1)
+	c.awaitLog(`offset=1 error="still waiting for the handler after`, 1)
 	c.awaitSent(2)
 	c.awaitCommit(0, 1)
 	store.expireLeases()
@@ -158,6 +158,45 @@ func TestWaitingForAClaimFreesTheThread(t *testing.T) {
 	store.expireLeases()
 	c.awaitCommit(0, 5)
 	assertKeyOrder(t, c.sent(), ids)
+}
+
+// A lockedStore holds up each repeated claim of a key that is in progress, as a row lock would.
+type lockedStore struct {
+	dedup.Store
+	tried    sync.Map
+	blocked  atomic.Int32
+	unlocked context.Context
+}
+
+func (s *lockedStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	if bytes.Contains(key, []byte("locked")) {
+		if _, again := s.tried.LoadOrStore(string(key), true); !again {
+			return dedup.Claim{Outcome: dedup.InProgress}, nil
+		}
+		s.blocked.Add(1)
+		<-s.unlocked.Done()
+	}
+	return s.Store.Claim(ctx, key, now)
+}
+
+func TestTriesForLockedKeysLeaveThreadsForOthers(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	unlocked, unlock := context.WithCancel(t.Context())
+	store := &lockedStore{Store: newTable(t), unlocked: unlocked}
+	for i := range 8 {
+		c.produce(0, fmt.Sprint("locked", i))
+	}
+	config := c.threaded(4, store, c.send)
+	config.MinBackoff, config.MaxBackoff = 100*time.Millisecond, time.Second
+	c.start(config)
+	c.awaitWaits(dedup.ErrInProgress, 8)
+	time.Sleep(2 * config.MinBackoff) // lets all of them try again
+	c.produce(0, "free")
+	c.awaitSent(1)
+	assert.Assert(t, store.blocked.Load() <= 2)
+	unlock()
+	c.awaitCommit(0, 9)
 }
 
 // The members share a store, because each rebalance delivers the finished records after a slow one again.

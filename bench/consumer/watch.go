@@ -49,7 +49,7 @@ func (s *step) check(limit time.Duration) (Record, error) {
 		return Record{}, nil
 	}
 	s.reported = time.Now()
-	return s.record, fmt.Errorf("%s has not returned after %s", s.what, took.Round(time.Millisecond))
+	return s.record, fmt.Errorf("still waiting for %s after %s", s.what, took.Round(time.Millisecond))
 }
 
 // watch reports each call that takes longer than c.slow, until ctx ends. A timeout alone would not do, because

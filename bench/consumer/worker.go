@@ -72,6 +72,7 @@ func (w *worker) deliver(tasks []*task) bool {
 	for !w.stopped() {
 		w.step.enter(first.public(), "the dedup store")
 		err := w.Handler.attempt(w, tasks)
+		w.scheduler.endContention(w.job)
 		failure, failed := errors.AsType[handlerError](err)
 		claimed := !failed && errors.Is(err, dedup.ErrInProgress)
 		switch {
@@ -95,7 +96,10 @@ func (w *worker) deliver(tasks []*task) bool {
 			return w.deadLetter(first, deadletter.UnknownOutcome, redact(first, err))
 		case claimed:
 			// A member that crashed leaves one claim per thread. Waiting for those must not occupy all of ours.
-			w.scheduler.yield(w.job, func() { w.wait(first, err) })
+			w.scheduler.yield(w.job, func() {
+				w.wait(first, err)
+				w.step.enter(first.public(), "a free thread")
+			})
 		default:
 			w.wait(first, err)
 		}

@@ -57,7 +57,7 @@ type Effect func(ctx context.Context, token Token) (result []byte, err error)
 var (
 	// ErrInProgress means that another consumer holds the claim, or crashed while holding it.
 	// The message is not processed. Do not acknowledge it; deliver it again later.
-	ErrInProgress = errors.New("another attempt holds the claim, until it ends or its lease expires")
+	ErrInProgress = errors.New("another attempt holds the claim or a lock, until it ends or its lease expires")
 
 	// ErrMaybeApplied marks an effect error with an unknown outcome. The guard keeps the claim
 	// until its lease expires.
