@@ -72,6 +72,8 @@ func TestBatches(t *testing.T) {
 			} {
 				assert.Equal(t, len(c.eventsOf(kind)), want, kind)
 			}
+			c.awaitLog("batch failed", 1)
+			assert.Assert(t, len(c.eventsOf(consumer.Split)) > 0)
 			// There are about 10 batches, and each of the three faults costs up to 12 halves.
 			assert.Assert(t, calls.Load() < 100, "%d calls", calls.Load())
 		})

@@ -198,6 +198,9 @@ func ExactlyOnce[Tx any](store TxStore[Tx], handle func(context.Context, Tx, Rec
 //
 // After an error, the batch is rolled back and tried again in halves. So the error need not say which record
 // caused it. Only a record that fails alone is retried, dead-lettered or, after [ErrSkip], skipped.
+//
+// Batches run in parallel, and a deadlock between two costs a second. If they can update the same rows, lock those
+// in a fixed order first, with SELECT … ORDER BY id FOR UPDATE.
 func ExactlyOnceBatch[Tx any](store TxStore[Tx], size int, handle func(context.Context, Tx, []Record) error) Handler {
 	switch {
 	case store == nil:

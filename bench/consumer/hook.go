@@ -21,7 +21,7 @@ type Event struct {
 	Elapsed time.Duration
 	// Class is set for a DeadLetter.
 	Class deadletter.Class
-	// Err is the cause of a Retry, a DeadLetter or Waiting.
+	// Err is the cause of a Retry, a Split, a DeadLetter or Waiting.
 	Err error
 }
 
@@ -35,6 +35,7 @@ const (
 	Skipped    Kind = "skipped"     // The handler or Config.DedupKey returned [ErrSkip].
 	DeadLetter Kind = "dead-letter" // The broker acknowledged the dead letter.
 	Retry      Kind = "retry"       // The handler failed and will be called again.
+	Split      Kind = "split"       // A batch failed and is tried again in halves. The event names its first record.
 	// Waiting repeats while a claim, the store, the dead-letter topic or a slow handler holds up a record.
 	// For a batch, it names the first record.
 	Waiting Kind = "waiting"

@@ -71,7 +71,7 @@ type queue struct {
 	ready   minheap.Heap[*task] // the oldest task of each key that is not in progress
 	waiting map[string][]*task  // the later tasks of each key that is ready or in progress
 
-	waitLog, slowLog rate.Sometimes
+	waitLog, slowLog, splitLog rate.Sometimes
 }
 
 func newQueue(id topicPartition) *queue {
@@ -80,6 +80,7 @@ func newQueue(id topicPartition) *queue {
 	q.ready.Less = func(a, b **task) bool { return (*a).arrival < (*b).arrival }
 	q.waitLog.Interval = reportInterval
 	q.slowLog.Interval = reportInterval
+	q.splitLog.Interval = reportInterval
 	return q
 }
 

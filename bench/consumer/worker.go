@@ -79,6 +79,7 @@ func (w *worker) deliver(tasks []*task) bool {
 		case err == nil:
 			return true
 		case len(tasks) > 1 && (failed || claimed):
+			w.reportSplit(tasks, err)
 			half := len(tasks) / 2
 			return w.deliver(tasks[:half]) && w.deliver(tasks[half:])
 		case failed && errors.Is(failure, ErrSkip):
@@ -105,6 +106,18 @@ func (w *worker) deliver(tasks []*task) bool {
 		}
 	}
 	return false
+}
+
+// reportSplit reports a batch that failed. Its halves may all succeed, and then the only other sign is a low rate.
+func (w *worker) reportSplit(tasks []*task, err error) {
+	if errors.Is(err, ErrSkip) || w.stopped() {
+		return
+	}
+	w.queue.splitLog.Do(func() {
+		w.log(slog.LevelWarn, "batch failed, so it is tried again in halves; if that is frequent, see ExactlyOnceBatch",
+			&tasks[0].record, "records", len(tasks), "error", err)
+	})
+	w.emit(tasks[0], Event{Kind: Split, Err: err})
 }
 
 // countFailure logs an error of the handler. It reports whether that ends the attempts, and with which class.
