@@ -31,7 +31,8 @@ type Config struct {
 	Handler  Handler
 
 	// Scope separates the dedup keys of this consumer from those of others in the same store. The default is
-	// Group. When you rename a group, set Scope to its old name, so that it still knows what it has processed.
+	// Group. When you rename a group, set Scope to its old name. It then keeps its dedup keys, and on its
+	// first start it copies the offsets of that group. For a second rename, copy the offsets yourself.
 	Scope string
 	// Concurrency is the number of threads, which all partitions of this member share. Records of a partition
 	// with the same record key run in order, and all others in parallel. Records with a null key have no order.

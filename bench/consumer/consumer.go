@@ -56,7 +56,9 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	defer stopWatching()
 	defer c.scheduler.running.Wait()
 	defer c.client.CloseAllowingRebalance() // revokes all partitions, and ends a publish that is still waiting
-	if err := c.check(ctx); err != nil && ctx.Err() == nil {
+	if err := c.prepare(ctx); ctx.Err() != nil {
+		return nil
+	} else if err != nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
 	c.checkThreads()
@@ -99,7 +101,7 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 	required := []kgo.Opt{
 		kgo.WithContext(context.Background()), // The last commit happens after the caller's context ends.
 		kgo.ConsumerGroup(c.Group),
-		kgo.ConsumeTopics(), // Without topics the client does not join the group before check has passed.
+		kgo.ConsumeTopics(), // Without topics the client does not join the group before prepare has passed.
 		kgo.AutoCommitMarks(),
 		kgo.BlockRebalanceOnPoll(),
 		kgo.KeepControlRecords(), // Committing past transaction markers lets the lag reach 0.
@@ -117,8 +119,8 @@ func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
 	return slices.Concat(defaults, user, required)
 }
 
-// check rejects the client options that cannot be overridden, and verifies that the topics exist.
-func (c *consumer) check(ctx context.Context) error {
+// prepare rejects the client options that cannot be overridden, verifies the topics, and sets up a renamed group.
+func (c *consumer) prepare(ctx context.Context) error {
 	for _, name := range []string{"ConsumeRegex", "DefaultProduceTopicAlways", "ManualFlushing"} {
 		if value := c.client.OptValue(name); value == true {
 			return fmt.Errorf("client option kgo.%s is not supported: remove it", name)
@@ -140,7 +142,10 @@ func (c *consumer) check(ctx context.Context) error {
 			return fmt.Errorf("topic %q is not available: create it or grant access to it: %w", *topic.Topic, err)
 		}
 	}
-	return CheckDeadLetterTopic(ctx, c.client, c.DeadLetterTopic)
+	if err := CheckDeadLetterTopic(ctx, c.client, c.DeadLetterTopic); err != nil {
+		return err
+	}
+	return c.adoptOffsets(ctx)
 }
 
 // checkThreads warns of a store that does not suit Config.Concurrency.

@@ -32,7 +32,8 @@ import (
 func TestKafkaFaults(t *testing.T) {
 	kafka := kafkatest.Start(t, kafkatest.Options{})
 	for name, test := range map[string]func(*testing.T, *cluster){
-		"two-groups":      testTwoGroups,
+		"groups-postgres": testTwoGroupsOnPostgres,
+		"groups-redis":    testTwoGroupsOnRedis,
 		"keyed-by-user":   testKeyedByUser,
 		"dropped-reply":   testDroppedReply,
 		"handler-commits": testHandlerCommits,
@@ -78,34 +79,39 @@ func newRedis(tb testing.TB, url string, lifetimes dedup.Lifetimes) *redis.Store
 	return store
 }
 
-func testTwoGroups(t *testing.T, c *cluster) {
-	l, cache := newLedger(t, longLease), newRedis(t, testserver.NewRedis(t).Address(), longLease)
-	c.produce(0, numbered(0, 0, 100)...)
-	for name, store := range map[string]struct {
-		handler   consumer.Handler
-		processed func() []string
-	}{
-		"postgres": {consumer.ExactlyOnce(l.Store, book), l.booked},
-		"redis":    {atLeastOnce(cache, c.send), c.sent},
-	} {
-		for _, step := range []struct {
-			group, scope string
-			total        int
-		}{
-			{"first", "", 100},
-			{"second", "", 200},
-			{"renamed", name + "-first", 200},
-		} {
-			c.group = name + "-" + step.group
-			config := c.defaults(store.handler)
-			config.Scope = step.scope
-			stop := c.start(config)
-			c.awaitCommit(0, 100)
-			stop()
-			assert.Equal(t, len(store.processed()), step.total, c.group)
-		}
-	}
+func testTwoGroupsOnPostgres(t *testing.T, c *cluster) {
+	l := newLedger(t, longLease)
+	c.testTwoGroups(consumer.ExactlyOnce(l.Store, book), l.booked)
+}
+
+func testTwoGroupsOnRedis(t *testing.T, c *cluster) {
+	c.testTwoGroups(atLeastOnce(newRedis(t, testserver.NewRedis(t).Address(), longLease), c.send), c.sent)
 	c.awaitLog("the dedup store can lose keys", 1) // This Redis does not persist them.
+}
+
+func (c *cluster) testTwoGroups(handler consumer.Handler, processed func() []string) {
+	consume := func(group, scope string, end int64) {
+		c.group = c.topic + group
+		config := c.defaults(handler)
+		config.Scope = scope
+		stop := c.start(config)
+		c.awaitCommit(0, end)
+		stop()
+	}
+	c.produce(0, numbered(0, 0, 100)...)
+	consume("-first", "", 100)
+	consume("-second", "", 100)
+	assert.Equal(c, len(processed()), 200)
+
+	// A renamed group does not read the old records again, and recognises a duplicate of one.
+	c.produce(0, numbered(0, 99, 101)...)
+	consume("-renamed", c.topic+"-first", 102)
+	assert.Equal(c, len(processed()), 201)
+	assert.Equal(c, len(c.eventsOf(consumer.Duplicate)), 1)
+
+	// A scope need not be a group.
+	consume("-third", "no group", 102)
+	assert.Equal(c, len(processed()), 302)
 }
 
 func testKeyedByUser(t *testing.T, c *cluster) {
