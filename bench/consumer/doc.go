@@ -62,7 +62,7 @@
 // outage of the handler's own dependencies.
 //
 // A dead letter has the class unknown-outcome if an attempt outside a transaction may have had an effect. With
-// [AtLeastOnce], that means a timeout, a cancellation or a panic since the last restart or rebalance. A panic in
+// [AtLeastOnce], that means a timeout, a cancellation, a panic or a claim that expired unfinished. A panic in
 // a transaction has the class defect. Package headers describes the format. Dead letters are published at least
 // once: a record that is delivered again may be dead-lettered again, or succeed after later records of its key.
 //

@@ -462,3 +462,16 @@ func TestAtMostOnceWaitsForASlowClaim(t *testing.T) {
 	c.start(c.config(consumer.AtMostOnce(store, c.send)))
 	assert.Assert(t, receive(t, store.limits) > longLease.Lease/2)
 }
+
+func TestRetriesAfterATakeover(t *testing.T) {
+	t.Parallel()
+	c, store := newCluster(t, 1), newStore(t)
+	_, err := store.Claim(t.Context(), storedKey("a"), dedup.Now().Add(-2*longLease.Lease))
+	assert.NilError(t, err)
+	c.produce(0, "a")
+	config := c.config(atLeastOnce(store, func(context.Context, consumer.Record) error { return errBusy }))
+	config.Attempts = 3
+	c.start(config)
+	c.awaitCommit(0, 1)
+	assert.Equal(t, c.deadLetters()[0].Class, deadletter.UnknownOutcome)
+}

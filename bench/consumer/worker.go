@@ -123,7 +123,7 @@ func (w *worker) reportSplit(tasks []*task, err error) {
 // countFailure logs an error of the handler. It reports whether that ends the attempts, and with which class.
 func (w *worker) countFailure(t *task, failure error) (class deadletter.Class, final bool) {
 	t.failures++
-	t.unknown = t.unknown || w.Handler.maybeApplied(failure)
+	t.unknown = t.unknown || w.Handler.maybeApplied(failure) || w.tookOver(t)
 	_, permanent := errors.AsType[permanentError](failure)
 	// A stop may have caused the error, so the next owner gets to try again.
 	exhausted := t.failures >= w.Attempts && !w.stopped()
@@ -132,6 +132,16 @@ func (w *worker) countFailure(t *task, failure error) (class deadletter.Class, f
 	}
 	w.log(slog.LevelWarn, "handler failed", &t.record, "attempt", t.failures, "error", failure)
 	return "", false
+}
+
+// tookOver reports whether the guard has kept the claim of an at-least-once call that had no effect. It does so after
+// a takeover, because the attempt of the previous holder has an unknown outcome.
+func (w *worker) tookOver(t *task) bool {
+	if w.Handler.guarantee != atLeastOnce || t.token == 0 {
+		return false
+	}
+	stored, found, _ := w.Handler.store.Peek(w.work, t.scopedKey, dedup.Now())
+	return found && stored.Token == t.token
 }
 
 // prepareRetry waits until the handler may be called again, unless the job is stopped.
