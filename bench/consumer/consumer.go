@@ -3,6 +3,7 @@ package consumer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -43,6 +44,7 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	c := &consumer{Config: config, slow: min(slow, config.Timeout), publishing: semaphore.NewWeighted(1)}
 	c.scopePrefix = dedup.Scoped(c.Scope, nil)
 	c.coarseKeyLog.Interval = time.Minute
+	c.fetchLog.Interval = time.Second
 	var err error
 	if c.client, err = kgo.NewClient(c.clientOptions(options)...); err != nil {
 		return fmt.Errorf("consumer: client options: %w", err)
@@ -87,6 +89,7 @@ type consumer struct {
 	unknownInARow atomic.Int64 // at-most-once calls with an unknown outcome since the last success
 	recent        recentValues
 	coarseKeyLog  rate.Sometimes
+	fetchLog      rate.Sometimes
 }
 
 func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {
@@ -165,12 +168,20 @@ func (c *consumer) checkThreads() {
 func (c *consumer) enqueue(ctx context.Context, fetches kgo.Fetches) {
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 		if p.Err != nil && ctx.Err() == nil {
-			c.Logger.Error("fetch failed", "topic", p.Topic, "partition", p.Partition, "error", p.Err)
+			c.fetchLog.Do(func() { c.logFetchError(p) })
 		}
 		if len(p.Records) > 0 {
 			c.scheduler.add(p.Records)
 		}
 	})
+}
+
+func (c *consumer) logFetchError(p kgo.FetchTopicPartition) {
+	message := "fetch failed"
+	if errors.Is(p.Err, kerr.UnknownTopicID) {
+		message += "; if the topic was created again, restart the consumer"
+	}
+	c.Logger.Error(message, "topic", p.Topic, "partition", p.Partition, "error", p.Err)
 }
 
 func (c *consumer) commit(ctx context.Context) {
