@@ -45,7 +45,8 @@
 //
 // Memory is bounded whatever the lag is. A partition is paused when it has 10,000 unfinished records, when it
 // is 100,000 records ahead of its first unfinished one, or when it has used its share of 64 MiB, but at least
-// 4 MiB. The last fetch can exceed these limits. The other partitions continue.
+// 4 MiB. The other partitions continue. A few fetches come on top of that, after decompression. If records
+// compress very well, lower [kgo.FetchMaxPartitionBytes].
 //
 // # Failures
 //
@@ -74,7 +75,8 @@
 // A mail server does not take part in the store's transaction, so [ExactlyOnce] does not apply. No consumer
 // can tell whether an e-mail was sent in these two cases:
 //
-//  1. The process ends before the completion is recorded, or is frozen for longer than the lease.
+//  1. The process ends before the completion is recorded. Or the call outlasts the lease, because the process is
+//     frozen or the handler ignores its context, and another member takes over.
 //  2. The mail server accepts the e-mail, but the handler gets a timeout or another error.
 //
 // [AtLeastOnce] then sends it again, and [AtMostOnce] publishes a dead letter with the class unknown-outcome.
