@@ -12,17 +12,19 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
 // brokerTimeout limits the check at the start, a synchronous commit, and one attempt to publish.
 const brokerTimeout = 15 * time.Second
 
+// fetchBackoff is the pause after a poll that returned only errors.
 const fetchBackoff = time.Second / 2
 
 // Run consumes until ctx is cancelled. It then finishes the running records, commits, leaves the group
@@ -35,22 +37,10 @@ const fetchBackoff = time.Second / 2
 // to read committed and a [kgo.FetchMaxWait] of 100 ms. It overrides the group, the topics, the rebalance
 // callbacks, acks, idempotence and the client's context. Options that change what is committed or published are errors.
 func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
-	// Without a timeout of the user's choice, a call is reported long before it is cancelled.
-	slow := cmp.Or(config.Timeout, reportInterval)
-	config.setDefaults()
-	if err := config.validate(); err != nil {
+	c, err := newConsumer(ctx, config, options)
+	if err != nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
-	c := &consumer{Config: config, slow: min(slow, config.Timeout), publishing: semaphore.NewWeighted(1)}
-	c.scopePrefix = dedup.Scoped(c.Scope, nil)
-	c.coarseKeyLog.Interval = time.Minute
-	c.fetchLog.Interval = time.Second
-	var err error
-	if c.client, err = kgo.NewClient(c.clientOptions(options)...); err != nil {
-		return fmt.Errorf("consumer: client options: %w", err)
-	}
-	c.scheduler = newScheduler(ctx, config, c.client, c.process)
-
 	// The watchdog outlasts ctx, to report a handler that holds up the shutdown.
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -58,9 +48,12 @@ func Run(ctx context.Context, config Config, options ...kgo.Opt) error {
 	defer stopWatching()
 	defer c.scheduler.running.Wait()
 	defer c.client.CloseAllowingRebalance() // revokes all partitions, and ends a publish that is still waiting
-	if err := c.prepare(ctx); ctx.Err() != nil {
+
+	err = c.prepare(ctx)
+	if ctx.Err() != nil {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return fmt.Errorf("consumer: %w", err)
 	}
 	c.checkThreads()
@@ -90,6 +83,30 @@ type consumer struct {
 	recent        recentValues
 	coarseKeyLog  rate.Sometimes
 	fetchLog      rate.Sometimes
+}
+
+func newConsumer(ctx context.Context, config Config, options []kgo.Opt) (*consumer, error) {
+	// Without a timeout of the user's choice, a call is reported long before it is cancelled.
+	slow := cmp.Or(config.Timeout, reportInterval)
+	config.setDefaults()
+	if err := config.validate(); err != nil {
+		return nil, err
+	}
+	c := &consumer{
+		Config:       config,
+		publishing:   semaphore.NewWeighted(1),
+		scopePrefix:  dedup.Scoped(config.Scope, nil),
+		slow:         min(slow, config.Timeout),
+		coarseKeyLog: rate.Sometimes{Interval: time.Minute},
+		fetchLog:     rate.Sometimes{Interval: time.Second},
+	}
+	client, err := kgo.NewClient(c.clientOptions(options)...)
+	if err != nil {
+		return nil, fmt.Errorf("client options: %w", err)
+	}
+	c.client = client
+	c.scheduler = newScheduler(ctx, config, client, c.process)
+	return c, nil
 }
 
 func (c *consumer) clientOptions(user []kgo.Opt) []kgo.Opt {

@@ -40,8 +40,12 @@ func (c *consumer) process(j *job) {
 			valid = append(valid, t)
 		case errors.Is(err, ErrSkip):
 			w.finish(Skipped, t)
-		case w.stopped() || !w.deadLetter(t, deadletter.Undecodable, err):
+		case w.stopped():
 			return
+		default:
+			if !w.deadLetter(t, deadletter.Undecodable, err) {
+				return
+			}
 		}
 	}
 	if len(valid) > 0 {
@@ -87,8 +91,9 @@ func (w *worker) deliver(tasks []*task) bool {
 			return true
 		case failed:
 			if class, final := w.countFailure(first, failure); final {
-				defer w.slowDown(first)
-				return w.deadLetter(first, class, failure)
+				published := w.deadLetter(first, class, failure)
+				w.slowDown(first)
+				return published
 			}
 			w.prepareRetry(first, failure)
 		case w.stopped(): // The stop may have caused the error.
@@ -150,7 +155,10 @@ func (w *worker) prepareRetry(t *task, failure error) {
 		return
 	}
 	w.emit(t, Event{Kind: Retry, Err: failure})
-	if w.sleep() && t.unknown && t.token != 0 {
+	if !w.sleep() {
+		return
+	}
+	if t.unknown && t.token != 0 {
 		// The guard has kept our claim, but its call has returned. If this fails, the retry waits for the lease.
 		w.step.enter(t.public(), "the dedup store")
 		_ = w.Handler.store.Release(w.work, t.scopedKey, t.token, dedup.Now())
@@ -213,7 +221,8 @@ func (w *worker) finish(kind Kind, tasks ...*task) {
 func (w *worker) wait(t *task, cause error) bool {
 	cause = redact(t, cause)
 	w.queue.waitLog.Do(func() {
-		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", time.Since(w.began).Round(time.Second), "error", cause)
+		elapsed := time.Since(w.began).Round(time.Second)
+		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause)
 	})
 	w.emit(t, Event{Kind: Waiting, Err: cause})
 	return w.sleep()
