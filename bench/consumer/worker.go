@@ -128,6 +128,9 @@ func (w *worker) reportSplit(tasks []*task, err error) {
 // countFailure logs an error of the handler. It reports whether that ends the attempts, and with which class.
 func (w *worker) countFailure(t *task, failure error) (class deadletter.Class, final bool) {
 	t.failures++
+	if t.failures == 1 {
+		w.backoff.Reset() // The record may have waited long for its first call.
+	}
 	t.unknown = t.unknown || w.Handler.maybeApplied(failure) || w.tookOver(t)
 	_, permanent := errors.AsType[permanentError](failure)
 	// A stop may have caused the error, so the next owner gets to try again.
