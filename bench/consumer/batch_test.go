@@ -49,7 +49,8 @@ func TestBatches(t *testing.T) {
 				func(ctx context.Context, tx postgres.Tx, records []consumer.Record) error {
 					calls.Add(1)
 					assert.Check(t, len(records) >= 1 && len(records) <= size)
-					assert.Check(t, slices.IsSortedFunc(records, func(a, b consumer.Record) int { return int(a.Offset - b.Offset) }))
+					byOffset := func(a, b consumer.Record) int { return int(a.Offset - b.Offset) }
+					assert.Check(t, slices.IsSortedFunc(records, byOffset))
 					return bookAll(ctx, tx, records)
 				}))
 			config.Concurrency, config.Attempts = threads, 3
@@ -68,7 +69,8 @@ func TestBatches(t *testing.T) {
 			slices.Sort(dead)
 			assert.DeepEqual(t, dead, []string{"0/1:poison", "0/3:panic"})
 			for kind, want := range map[consumer.Kind]int{
-				consumer.Processed: 400, consumer.Duplicate: 65, consumer.Skipped: 1, consumer.Retry: 2, consumer.DeadLetter: 2,
+				consumer.Processed: 400, consumer.Duplicate: 65, consumer.Skipped: 1,
+				consumer.Retry: 2, consumer.DeadLetter: 2,
 			} {
 				assert.Equal(t, len(c.eventsOf(kind)), want, kind)
 			}

@@ -157,11 +157,12 @@ func TestTransactionThatCannotCommitIsDeadLettered(t *testing.T) {
 			t.Parallel()
 			l, c := newLedger(t, longLease), newCluster(t, 1)
 			c.produce(0, "a")
-			config := c.config(consumer.ExactlyOnce(l.Store, func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
+			handle := func(ctx context.Context, tx postgres.Tx, r consumer.Record) error {
 				err := book(ctx, tx, r)
 				row.after(ctx, tx)
 				return err
-			}))
+			}
+			config := c.config(consumer.ExactlyOnce(l.Store, handle))
 			if name == "the handler is late" {
 				config.Timeout = 50 * time.Millisecond
 			}

@@ -50,7 +50,10 @@ const (
 // storeTimeout limits a call of the store.
 const storeTimeout = 5 * time.Second
 
-var errNoFunction = errors.New("the function is nil")
+var (
+	errNoFunction = errors.New("the function is nil")
+	errVolatile   = errors.New("the store can lose claims: use package postgres or bolt, or choose AtLeastOnce")
+)
 
 // maxTimeout returns half the lease, or 0 if that is unknown.
 func (h Handler) maxTimeout() time.Duration { return h.lifetimes.Lease / 2 }
@@ -99,7 +102,7 @@ func guarded(
 		return Handler{invalid: err}
 	}
 	if guarantee == atMostOnce && guard.Retention() <= 0 {
-		return Handler{invalid: errors.New("the store can lose claims: use package postgres or bolt, or choose AtLeastOnce")}
+		return Handler{invalid: errVolatile}
 	}
 	h := Handler{guarantee: guarantee, store: store, dedupTTL: guard.CompletionTTL(), failOpen: policy == dedup.FailOpen}
 	h.lifetimes, _ = dedup.LifetimesOf(store)

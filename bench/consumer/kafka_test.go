@@ -303,7 +303,7 @@ func testHandlerHangs(t *testing.T, c *cluster) {
 		return ctx.Err()
 	})))
 	c.awaitLog(`partition=3 offset=0 attempt=1 error="the handler exceeded Config.Timeout of 1s`, 1)
-	c.awaitLog(`level=WARN msg="record is waiting" topic=handler-hangs partition=5 offset=0 error="still waiting for the`, 1)
+	c.awaitLog(`WARN msg="record is waiting" topic=handler-hangs partition=5 offset=0 error="still waiting for the`, 1)
 	c.awaitCommit(3, 1)
 	assert.Assert(t, is.Contains(c.deadLetters()[0].Error, "exceeded Config.Timeout"))
 	release()

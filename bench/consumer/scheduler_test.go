@@ -92,7 +92,8 @@ func TestThreadsMatchTheSimulator(t *testing.T) {
 				Kafka: &sim.Kafka{
 					Concurrency: threads, Buffer: maxUnfinished, Delay: 1, BatchBytes: 16384,
 					MaxPollRecords: 500, MaxPollInterval: hour, FetchMinBytes: 1, FetchWait: hour, Heartbeat: hour,
-					PartitionFetchBytes: 1 << 20, FetchBytes: 50 << 20, CommitInterval: hour, RecordLocks: 1, LockDuration: hour,
+					PartitionFetchBytes: 1 << 20, FetchBytes: 50 << 20, CommitInterval: hour,
+					RecordLocks: 1, LockDuration: hour,
 				},
 			}
 			var predicted completions
