@@ -148,7 +148,7 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 		err = w.retryCompletion(t, err)
 	}
 	if err != nil {
-		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", redact(t, err))
+		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", err)
 	}
 	return nil
 }

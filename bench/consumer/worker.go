@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -99,7 +97,7 @@ func (w *worker) deliver(tasks []*task) bool {
 		case w.stopped(): // The stop may have caused the error.
 			return false
 		case errors.Is(err, dedup.ErrUnknownOutcome):
-			return w.deadLetter(first, deadletter.UnknownOutcome, redact(first, err))
+			return w.deadLetter(first, deadletter.UnknownOutcome, err)
 		case claimed:
 			// A member that crashed leaves one claim per thread. Waiting for those must not occupy all of ours.
 			w.scheduler.yield(w.job, func() {
@@ -222,7 +220,6 @@ func (w *worker) finish(kind Kind, tasks ...*task) {
 
 // wait reports why a record is held up, and sleeps until its next try.
 func (w *worker) wait(t *task, cause error) bool {
-	cause = redact(t, cause)
 	w.queue.waitLog.Do(func() {
 		elapsed := time.Since(w.began).Round(time.Second)
 		w.log(slog.LevelWarn, "record is waiting", &t.record, "elapsed", elapsed, "error", cause)
@@ -260,17 +257,3 @@ func (c *consumer) log(level slog.Level, message string, r *kgo.Record, args ...
 		c.Logger.Log(ctx, level, message, append(position, args...)...)
 	}
 }
-
-// redact removes the dedup key from an error of a guard or a store, which print its first 24 bytes in hex.
-func redact(t *task, err error) error {
-	key := fmt.Sprintf(" %.24x", []byte(t.scopedKey))
-	return redactedError{strings.ReplaceAll(err.Error(), key, ""), err}
-}
-
-type redactedError struct {
-	text  string
-	cause error
-}
-
-func (e redactedError) Error() string        { return e.text }
-func (e redactedError) Is(target error) bool { return errors.Is(e.cause, target) }

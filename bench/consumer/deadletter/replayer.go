@@ -202,7 +202,7 @@ func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 		verdict, _, err = a.guard.DoAtMostOnce(ctx, a.message.Key, origin, free)
 	}
 	if errors.Is(err, errFree) {
-		return false, doubt // The guard's error has the dedup key, which must stay out of the journal.
+		return false, doubt
 	}
 	return verdict == dedup.Skipped, err
 }

@@ -159,6 +159,7 @@ func Now() Time { return Time(time.Now().UnixNano()) }
 // Other verdicts have an error if the completion could not be written, the result was too long or
 // the claim was lost. Use [Verdict.Acknowledge] to decide whether to acknowledge.
 //
+// Errors do not contain the key, which can be personal data.
 // Cancelling ctx prevents the effect from starting, but does not prevent recording its outcome.
 //
 // Do takes over an expired claim and applies the effect. If the effect then fails, the claim is
@@ -201,7 +202,7 @@ func (g *Guard) do(ctx context.Context, key Key, effect Effect, check func(Claim
 	case err != nil && ctx.Err() != nil:
 		return Wait, nil, err
 	case err != nil && g.policy == FailOpen && check == nil:
-		return g.unprotected(ctx, key, effect, err)
+		return g.unprotected(ctx, effect, err)
 	case err != nil:
 		return Wait, nil, fmt.Errorf("%w (%s): %w", ErrStoreDown, g.policy, err)
 	}
@@ -209,7 +210,7 @@ func (g *Guard) do(ctx context.Context, key Key, effect Effect, check func(Claim
 	case Done:
 		return Skipped, claim.Result, nil
 	case InProgress:
-		return Wait, nil, fmt.Errorf("apply %x: %w", shortKey(key), ErrInProgress)
+		return Wait, nil, ErrInProgress
 	}
 	if check != nil {
 		if err := check(claim); err != nil {
@@ -217,7 +218,6 @@ func (g *Guard) do(ctx context.Context, key Key, effect Effect, check func(Claim
 		}
 	}
 	if err := g.mayBegin(ctx, claim, began); err != nil {
-		err = fmt.Errorf("apply %x: %w", shortKey(key), err)
 		return Wait, nil, errors.Join(err, g.release(context.WithoutCancel(ctx), key, claim))
 	}
 	return g.apply(ctx, key, claim, effect)
@@ -241,13 +241,13 @@ func (g *Guard) mayBegin(ctx context.Context, claim Claim, began Time) error {
 }
 
 // unprotected applies an effect without a claim while the store is down.
-func (g *Guard) unprotected(ctx context.Context, key Key, effect Effect, down error) (Verdict, []byte, error) {
+func (g *Guard) unprotected(ctx context.Context, effect Effect, down error) (Verdict, []byte, error) {
 	down = fmt.Errorf("%w: %w", ErrStoreDown, down)
 	result, err := effect(ctx, 0)
 	if err != nil {
-		return Wait, nil, errors.Join(fmt.Errorf("apply %x without a claim: %w", shortKey(key), err), down)
+		return Wait, nil, errors.Join(fmt.Errorf("apply without a claim: %w", err), down)
 	}
-	err = fmt.Errorf("applied %x without a claim: %w", shortKey(key), down)
+	err = fmt.Errorf("applied without a claim: %w", down)
 	return Unprotected, result, unrecordedError{err}
 }
 
@@ -256,7 +256,6 @@ func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) 
 	after := context.WithoutCancel(ctx)
 	result, err := effect(ctx, claim.Token)
 	if err != nil {
-		err = fmt.Errorf("apply %x: %w", shortKey(key), err)
 		if MaybeApplied(err) {
 			return Wait, nil, err
 		}
@@ -264,17 +263,19 @@ func (g *Guard) apply(ctx context.Context, key Key, claim Claim, effect Effect) 
 	}
 	kept, tooLong := result, error(nil)
 	if len(kept) > MaxResultBytes {
-		kept, tooLong = nil, fmt.Errorf("applied %x, but its result of %d bytes is not kept (limit %d): return a reference instead", shortKey(key), len(result), MaxResultBytes)
+		kept = nil
+		tooLong = fmt.Errorf("applied, but the result of %d bytes is not kept (limit %d): return a reference instead",
+			len(result), MaxResultBytes)
 	}
 	switch err := g.complete(after, key, claim.Token, kept); {
 	case errors.Is(err, ErrLost):
-		err = fmt.Errorf("applied %x: %w", shortKey(key), err)
+		err = fmt.Errorf("applied: %w", err)
 		return Overtaken, result, unrecordedError{err}
 	case err != nil:
 		if g.inTx { // the failed transaction rolls the effect back
-			return Wait, nil, fmt.Errorf("apply %x: %w: %w", shortKey(key), ErrStoreDown, err)
+			return Wait, nil, fmt.Errorf("%w: %w", ErrStoreDown, err)
 		}
-		err = fmt.Errorf("applied %x, which is not recorded: %w: %w", shortKey(key), ErrStoreDown, err)
+		err = fmt.Errorf("applied, but not recorded: %w: %w", ErrStoreDown, err)
 		return Unprotected, result, unrecordedError{err}
 	}
 	return Applied, result, tooLong
@@ -312,6 +313,3 @@ func (g *Guard) release(ctx context.Context, key Key, claim Claim) error {
 	}
 	return nil
 }
-
-// shortKey truncates a key for error messages.
-func shortKey(key Key) Key { return key[:min(len(key), 24)] }
