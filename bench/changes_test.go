@@ -150,8 +150,8 @@ func TestChurnScenario(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	java := partition.Mapping{Client: client}
-	churner, err := placement.NewChurner(keys, partition.Side{Mapping: java, Partitions: 6}, java)
+	java := partition.Topic{Client: client}
+	churner, err := placement.NewChurner(keys, java.Resized(6), java)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,8 +45,8 @@ func forEachHash(c Change, hashes uint64, use func(from, to int)) {
 
 func changeOf(from *Client, n int, to *Client, m int) Change {
 	return Change{
-		From: Side{Mapping: Mapping{Client: from}, Partitions: n},
-		To:   Side{Mapping: Mapping{Client: to}, Partitions: m},
+		From: Topic{Client: from, Partitions: n},
+		To:   Topic{Client: to, Partitions: m},
 	}
 }
 

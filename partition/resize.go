@@ -6,28 +6,9 @@ import (
 	"strings"
 )
 
-// A Mapping combines a client with the encoding that serializes its keys.
-type Mapping struct {
-	Client   *Client
-	Encoding KeyEncoding
-}
-
-// A Side is the configuration before or after a [Change].
-type Side struct {
-	Mapping
-	Partitions int // 1…MaxPartitions
-}
-
 // A Change describes a change of partition count, client or key encoding. Its methods predict the
 // effect analytically, without sample keys.
-type Change struct{ From, To Side }
-
-func (m Mapping) client() *Client { return m.Client.ForEncoding(m.Encoding) }
-
-// Equal reports whether two mappings place hashed keys identically at every partition count.
-func (m Mapping) Equal(o Mapping) bool {
-	return m == o || m.Encoding == o.Encoding && samePartitioner(m.client(), o.client())
-}
+type Change struct{ From, To Topic }
 
 func samePartitioner(a, b *Client) bool {
 	return a.Hash.Name == b.Hash.Name && a.Reduction.Name == b.Reduction.Name && a.Keyed == b.Keyed
@@ -234,7 +215,7 @@ func (c Change) clean(few, many int) bool {
 	if f, ok := c.moduloFactor(); ok {
 		return f == 1
 	}
-	if !c.From.Equal(c.To.Mapping) {
+	if !c.From.SameMapping(c.To) {
 		return false
 	}
 	if c.From.Client.Custom {
@@ -265,11 +246,11 @@ func (c Change) Split() string {
 		return fmt.Sprintf("clean merge: %s q combines %s", unit, formatStride("q", m, n/m))
 	case c.clean(m, n):
 		return fmt.Sprintf("clean merge: %s q combines %s", unit, formatRange("q", n/m))
-	case c.From.client().Reduction.Name == jumpReduction.Name && c.From.Equal(c.To.Mapping) && n < m:
+	case c.From.client().Reduction.Name == jumpReduction.Name && c.From.SameMapping(c.To) && n < m:
 		return fmt.Sprintf("keys move only to the new %ss", unit)
-	case c.From.client().Reduction.Name == jumpReduction.Name && c.From.Equal(c.To.Mapping):
+	case c.From.client().Reduction.Name == jumpReduction.Name && c.From.SameMapping(c.To):
 		return fmt.Sprintf("keys move only from the removed %ss", unit)
-	case modulo && c.From.Equal(c.To.Mapping):
+	case modulo && c.From.SameMapping(c.To):
 		each := lcm(n, m)
 		return fmt.Sprintf("no clean split: each old %s sends keys to up to %.0f new ones, "+
 			"and each new one receives keys from up to %.0f", unit, each/float64(n), each/float64(m))

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func side(t testing.TB, client string, n int, encoding string) partition.Side {
+func side(t testing.TB, client string, n int, encoding string) partition.Topic {
 	t.Helper()
 	c, err := partition.Lookup(client)
 	if err != nil {
@@ -21,7 +21,7 @@ func side(t testing.TB, client string, n int, encoding string) partition.Side {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return partition.Side{Mapping: partition.Mapping{Client: c, Encoding: e}, Partitions: n}
+	return partition.Topic{Client: c, Encoding: e, Partitions: n}
 }
 
 func resize(t testing.TB, client string, n, m int) partition.Change {
@@ -317,8 +317,8 @@ func TestExpectedBounds(t *testing.T) {
 		limit := 2000
 		n, m := rapid.IntRange(1, limit).Draw(rt, "n"), rapid.IntRange(1, limit).Draw(rt, "m")
 		change := partition.Change{
-			From: partition.Side{Mapping: partition.Mapping{Client: c}, Partitions: n},
-			To:   partition.Side{Mapping: partition.Mapping{Client: c}, Partitions: m},
+			From: partition.Topic{Client: c, Partitions: n},
+			To:   partition.Topic{Client: c, Partitions: m},
 		}
 		back := partition.Change{From: change.To, To: change.From}
 		moved, _ := change.Expected()

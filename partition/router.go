@@ -80,10 +80,10 @@ func TransferState(from, to Router) {
 
 // A Layout lists the topics that a [Router] writes to. Their partitions are numbered consecutively
 // across all topics, and these numbers are called slots.
-type Layout []Topic
+type Layout []Destination
 
-// A Topic is one topic of a [Layout].
-type Topic struct {
+// A Destination is one topic of a [Layout].
+type Destination struct {
 	Name       string `json:"name"`       // empty for the main topic
 	Partitions int    `json:"partitions"` // 1 to [MaxPartitions]
 	Consumers  int    `json:"consumers"`  // size of a separate consumer group; 0 shares the main topic's group

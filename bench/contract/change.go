@@ -54,7 +54,7 @@ func (k *checker) change() *Change {
 	c.From, c.To = placement.SideOf(change.From), placement.SideOf(change.To)
 	c.ExpectedShare, c.ExpectedBy = expected(change)
 	c.CleanSplit, c.Split = change.CleanSplit(), change.Split()
-	if churner := k.churner(change.From, change.To.Mapping); churner != nil {
+	if churner := k.churner(change.From, change.To); churner != nil {
 		churn := churner.Churn(change.To.Partitions)
 		c.KeysMoved, c.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
 		c.RecordsMoved, c.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
@@ -82,8 +82,8 @@ type step struct {
 func (s step) String() string { return s.field + " from " + s.from + " to " + s.to }
 
 // steps lists the fields that differ.
-func steps(from, to partition.Side) (list []step) {
-	add := func(field, before, after string, change func(*partition.Side)) {
+func steps(from, to partition.Topic) (list []step) {
+	add := func(field, before, after string, change func(*partition.Topic)) {
 		if before != after {
 			alone := from
 			change(&alone)
@@ -91,10 +91,10 @@ func steps(from, to partition.Side) (list []step) {
 		}
 	}
 	add(RulePartitions, fmt.Sprint(from.Partitions), fmt.Sprint(to.Partitions),
-		func(s *partition.Side) { s.Partitions = to.Partitions })
-	add(clientField, from.Client.Name, to.Client.Name, func(s *partition.Side) { s.Client = to.Client })
+		func(s *partition.Topic) { s.Partitions = to.Partitions })
+	add(clientField, from.Client.Name, to.Client.Name, func(s *partition.Topic) { s.Client = to.Client })
 	add(keyEncodingField, from.Encoding.String(), to.Encoding.String(),
-		func(s *partition.Side) { s.Encoding = to.Encoding })
+		func(s *partition.Topic) { s.Encoding = to.Encoding })
 	return list
 }
 
@@ -218,7 +218,7 @@ func shrinkMessage(from, to int) string {
 }
 
 // suggestAlternative recommends a safer change.
-func suggestAlternative(from, to partition.Side) string {
+func suggestAlternative(from, to partition.Topic) string {
 	if to.Partitions%from.Partitions != 0 {
 		clean := (to.Partitions/from.Partitions + 1) * from.Partitions
 		return "Grow to " + count(clean)
@@ -235,30 +235,29 @@ func joinSteps(list []step) string {
 }
 
 // proposed returns the configuration being checked.
-func (k *checker) proposed() partition.Side {
-	return partition.Side{Mapping: partition.Mapping{Client: k.client, Encoding: k.KeyEncoding},
-		Partitions: k.checked.Partitions}
+func (k *checker) proposed() partition.Topic {
+	return partition.Topic{Client: k.client, Encoding: k.KeyEncoding, Partitions: k.checked.Partitions}
 }
 
 // sideOf returns the client, key encoding and partition count of another topic or version. If
 // either file names no client, both are assumed to use the same client and encoding.
-func (k *checker) sideOf(other *Contract) partition.Side {
+func (k *checker) sideOf(other *Contract) partition.Topic {
 	side := other.side()
 	if k.encodingDetected && !other.statesEncoding() {
 		side.Encoding = k.KeyEncoding
 	}
 	if other.ClientAssumed || k.ClientAssumed {
-		side.Mapping = k.proposed().Mapping
+		side = k.proposed().Resized(side.Partitions)
 	}
 	return side
 }
 
 // churner returns a Churner that counts the sampled keys that change partition between from and
 // to. It returns nil if a key cannot be encoded.
-func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.Churner {
+func (k *checker) churner(from, to partition.Topic) *placement.Churner {
 	keys := k.keys
 	if from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding { // The keys are already encoded.
-		from.Mapping, to = forEncodedKeys(from.Mapping), forEncodedKeys(to)
+		from, to = forEncodedKeys(from), forEncodedKeys(to)
 	} else if keys = k.texts(); keys == nil {
 		return nil
 	}
@@ -270,8 +269,8 @@ func (k *checker) churner(from partition.Side, to partition.Mapping) *placement.
 }
 
 // forEncodedKeys adapts a mapping so that it does not encode keys a second time.
-func forEncodedKeys(m partition.Mapping) partition.Mapping {
-	return partition.Mapping{Client: m.Client.ForEncoding(m.Encoding), Encoding: partition.Raw}
+func forEncodedKeys(m partition.Topic) partition.Topic {
+	return partition.Topic{Client: m.Client.ForEncoding(m.Encoding), Encoding: partition.Raw, Partitions: m.Partitions}
 }
 
 // texts returns the sampled keys as text, as they were before key encoding.
@@ -291,8 +290,8 @@ func (k *checker) texts() *partition.KeyTable {
 
 // movedShare returns the share of keys that change partition, and a matching formatter. It uses
 // the sample, or else the formula for uniform hashes. The share is nil if neither is available.
-func (k *checker) movedShare(from, to partition.Side) (moved *float64, format func(float64) string) {
-	if churner := k.churner(from, to.Mapping); churner != nil {
+func (k *checker) movedShare(from, to partition.Topic) (moved *float64, format func(float64) string) {
+	if churner := k.churner(from, to); churner != nil {
 		if moved = churner.Churn(to.Partitions).KeysMovedShare; moved != nil {
 			return moved, sampleShareText
 		}

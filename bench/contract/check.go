@@ -214,7 +214,7 @@ func (k *checker) growth(spreader *placement.Spreader) []Growth {
 	if len(list) == 0 {
 		return list
 	}
-	churner := k.churner(k.side(), partition.Mapping{Client: k.client, Encoding: k.KeyEncoding})
+	churner := k.churner(k.side(), partition.Topic{Client: k.client, Encoding: k.KeyEncoding})
 	for i := range list {
 		g := &list[i]
 		g.Proposed = g.Partitions == k.checked.Partitions
@@ -289,7 +289,7 @@ func (k *checker) observedTopic() *ingest.Topic {
 		t.Observed = nil
 	}
 	t.WhatIf = k.client != k.Client ||
-		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Mapping != k.proposed().Mapping
+		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.proposed()
 	return &t
 }
 

@@ -126,8 +126,8 @@ func (c *Contract) related() (list []*Contract) {
 	return list
 }
 
-func (c *Contract) side() partition.Side {
-	return partition.Side{Mapping: partition.Mapping{Client: c.Client, Encoding: c.KeyEncoding}, Partitions: c.Partitions}
+func (c *Contract) side() partition.Topic {
+	return partition.Topic{Client: c.Client, Encoding: c.KeyEncoding, Partitions: c.Partitions}
 }
 
 // LineOf returns the line of a top-level field, or the contract's first line if the field is not

@@ -54,7 +54,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 }
 
 // differences describes how two configurations differ, such as "1 partition instead of 6".
-func differences(has, instead partition.Side) string {
+func differences(has, instead partition.Topic) string {
 	var list []string
 	if has.Partitions != instead.Partitions {
 		list = append(list,

@@ -339,9 +339,9 @@ func (k *checker) addWarnings() {
 // warnClient warns if client places the sampled keys as the contract's client does, but with a different algorithm.
 func (k *checker) warnClient(client *partition.Client) {
 	at := slices.IndexFunc(k.verdict.Clients, func(c ClientResult) bool { return c.Client == client.Name })
-	own := partition.Mapping{Client: k.Client, Encoding: k.KeyEncoding}
+	own := partition.Topic{Client: k.Client, Encoding: k.KeyEncoding}
 	if at < 0 || k.verdict.Clients[at].First != nil ||
-		own.Equal(partition.Mapping{Client: client, Encoding: k.KeyEncoding}) {
+		own.SameMapping(partition.Topic{Client: client, Encoding: k.KeyEncoding}) {
 		return
 	}
 	for _, g := range k.verdict.Growth {

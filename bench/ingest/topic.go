@@ -41,8 +41,8 @@ type Topic struct {
 	// results are simulated instead of measured.
 	WhatIf bool
 
-	producer *partition.Side // nil if none was detected
-	exact    bool            // one client explains the observed partitions; see profile.Producer
+	producer *partition.Topic // nil if none was detected
+	exact    bool             // one client explains the observed partitions; see profile.Producer
 }
 
 // ResolveTopic fills in the settings that are not stated, using the observed partitions
@@ -265,9 +265,9 @@ func (t *Topic) matches(client *partition.Client) bool {
 	}
 	o := t.Observed
 	for i, text := range o.sample {
-		got := t.place(partition.Mapping{Client: client, Encoding: t.Encoding}, text)
+		got := t.place(partition.Topic{Client: client, Encoding: t.Encoding}, text)
 		if t.producer != nil {
-			if got != t.place(t.producer.Mapping, text) {
+			if got != t.place(*t.producer, text) {
 				return false
 			}
 		} else if !o.HasKeys() || slices.ContainsFunc(o.AppendKey(nil, i),
@@ -279,7 +279,7 @@ func (t *Topic) matches(client *partition.Client) bool {
 }
 
 // place returns the partition of a key, or -1 if the mapping does not determine one.
-func (t *Topic) place(m partition.Mapping, text string) int {
+func (t *Topic) place(m partition.Topic, text string) int {
 	if t.Serialized {
 		m.Encoding = partition.Raw
 	}

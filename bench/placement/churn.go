@@ -115,8 +115,8 @@ type Churner struct {
 	// Progress, if set, is called after each count in [Churner.Churns] and [Churner.Sweep].
 	Progress func()
 
-	from            partition.Side
-	to              partition.Mapping
+	from            partition.Topic
+	to              partition.Topic
 	keys            *partition.KeyTable
 	displayEncoding partition.KeyEncoding // decodes keys for display
 	digests         *partition.Digests    // hashes under the new mapping
@@ -126,7 +126,7 @@ type Churner struct {
 
 // NewChurner encodes and hashes raw keys for the old and new configurations. If both use the same encoding, keys
 // that encode to the same bytes, such as 7 and 07 in int64, are merged. A key that cannot be encoded is an error.
-func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Mapping) (*Churner, error) {
+func NewChurner(texts *partition.KeyTable, from, to partition.Topic) (*Churner, error) {
 	c := &Churner{from: from, to: to, keys: texts}
 	if err := from.Client.Allows(from.Partitions); err != nil {
 		return nil, err
@@ -159,9 +159,9 @@ func NewChurner(texts *partition.KeyTable, from partition.Side, to partition.Map
 }
 
 // NewResizer is like [NewChurner] for a change of only the partition count. The keys are already encoded.
-func NewResizer(keys *partition.KeyTable, from partition.Side) *Churner {
+func NewResizer(keys *partition.KeyTable, from partition.Topic) *Churner {
 	c := &Churner{
-		from: from, to: from.Mapping, keys: keys, displayEncoding: from.Encoding,
+		from: from, to: from, keys: keys, displayEncoding: from.Encoding,
 		digests: partition.NewDigests(keys, from.Client.ForEncoding(from.Encoding)),
 		before:  make([]partition.Placement, keys.Len()), after: make([]partition.Placement, keys.Len()),
 	}
@@ -195,7 +195,7 @@ func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partitio
 }
 
 func (c *Churner) change(m int) partition.Change {
-	return partition.Change{From: c.from, To: partition.Side{Mapping: c.to, Partitions: m}}
+	return partition.Change{From: c.from, To: c.to.Resized(m)}
 }
 
 // Churn reports which keys move when the topic changes to m partitions, where 1 ≤ m ≤ [partition.MaxPartitions].
@@ -206,7 +206,7 @@ func (c *Churner) Churn(m int) *Churn {
 	r := &Churn{
 		From: SideOf(c.from), To: SideOf(change.To), Basis: "simulated",
 		ExpectedShare: finite(expected), ExpectedBy: by, OptimumShare: change.Optimum(),
-		CleanSplit: change.CleanSplit(), Split: change.Split(), SameMapping: change.From.Equal(c.to),
+		CleanSplit: change.CleanSplit(), Split: change.Split(), SameMapping: change.From.SameMapping(c.to),
 	}
 	flows := map[[2]partition.Placement]Flow{}
 	undecided := map[[2]partition.Rule]UndecidedFlow{}
@@ -336,7 +336,7 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 }
 
 // SideOf converts a configuration to its JSON form.
-func SideOf(s partition.Side) Side {
+func SideOf(s partition.Topic) Side {
 	return Side{Client: s.Client.Name, Partitions: s.Partitions, KeyEncoding: s.Encoding.String(), Unit: s.Client.Unit}
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 // mapping parses a client with an optional encoding, such as "java/avro-string:1".
-func mapping(t testing.TB, name string) partition.Mapping {
+func mapping(t testing.TB, name string) partition.Topic {
 	t.Helper()
 	name, encoding, ok := strings.Cut(name, "/")
 	if !ok {
@@ -28,12 +28,12 @@ func mapping(t testing.TB, name string) partition.Mapping {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return partition.Mapping{Client: client(t, name), Encoding: e}
+	return partition.Topic{Client: client(t, name), Encoding: e}
 }
 
 func churner(t testing.TB, keys *partition.KeyTable, from string, n int, to string) *placement.Churner {
 	t.Helper()
-	c, err := placement.NewChurner(keys, partition.Side{Mapping: mapping(t, from), Partitions: n}, mapping(t, to))
+	c, err := placement.NewChurner(keys, mapping(t, from).Resized(n), mapping(t, to))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +204,7 @@ func TestEquivalentSpellings(t *testing.T) {
 func TestEncodingErrors(t *testing.T) {
 	keys := table(t, [][]byte{[]byte("1"), nil, []byte("user-7")}, []int64{1, 1, 1})
 	for _, row := range [][2]string{{"java", "java/int64"}, {"java/int64", "java"}, {"java/int64", "java/int64"}} {
-		_, err := placement.NewChurner(keys, partition.Side{Mapping: mapping(t, row[0]), Partitions: 6}, mapping(t, row[1]))
+		_, err := placement.NewChurner(keys, mapping(t, row[0]).Resized(6), mapping(t, row[1]))
 		if err == nil || !strings.Contains(err.Error(), "int64") || !strings.Contains(err.Error(), `"user-7"`) {
 			t.Errorf("%v: %v", row, err)
 		}
@@ -360,11 +360,9 @@ func TestChurnConservesTotals(t *testing.T) {
 		for range keys {
 			records = append(records, rapid.Int64Range(0, 1000).Draw(rt, "records"))
 		}
-		from := partition.Side{
-			Mapping: mapping(t,
-				rapid.SampledFrom(names).Draw(rt, "from")+"/"+rapid.SampledFrom(encodings).Draw(rt, "from encoding")),
-			Partitions: rapid.IntRange(1, 40).Draw(rt, "n"),
-		}
+		from := mapping(t,
+			rapid.SampledFrom(names).Draw(rt, "from")+"/"+rapid.SampledFrom(encodings).Draw(rt, "from encoding"))
+		from.Partitions = rapid.IntRange(1, 40).Draw(rt, "n")
 		to := mapping(t, rapid.SampledFrom(names).Draw(rt, "to")+"/"+rapid.SampledFrom(encodings).Draw(rt, "to encoding"))
 		m := rapid.IntRange(1, 40).Draw(rt, "m")
 
@@ -413,9 +411,9 @@ func TestChurnConservesTotals(t *testing.T) {
 			return // The flow matrix omits keys that only one side hashes.
 		}
 		for _, check := range []struct {
-			side partition.Side
+			side partition.Topic
 			sums []placement.Load
-		}{{from, variants}, {partition.Side{Mapping: to, Partitions: m}, columns}} {
+		}{{from, variants}, {to.Resized(m), columns}} {
 			encoded := make([][]byte, len(keys))
 			for i, key := range keys {
 				if encoded[i], err = check.side.Encoding.AppendKey(nil, string(key)); err != nil {

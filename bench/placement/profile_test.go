@@ -83,8 +83,8 @@ func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, 
 }
 
 func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int) []byte {
-	m := partition.Mapping{Client: c, Encoding: e}
-	churner, err := placement.NewChurner(keys, partition.Side{Mapping: m, Partitions: n}, m)
+	m := partition.Topic{Client: c, Encoding: e}
+	churner, err := placement.NewChurner(keys, m.Resized(n), m)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -67,7 +67,7 @@ func (p *Planner) Compare(n int) (_ *Comparison, err error) {
 	}
 	hashed := p.unchanged(n)
 	c := &Comparison{Utilisation: map[string]float64{}, Comparison: scenario.Comparison{
-		Name: s.Topic, Source: cmp.Or(s.Input, "-"), Mapping: partition.Mapping{Client: s.Client, Encoding: s.Encoding},
+		Name: s.Topic, Source: cmp.Or(s.Input, "-"), Mapping: partition.Topic{Client: s.Client, Encoding: s.Encoding},
 		Partitions: n, Consumers: hashed.consumers,
 		ConsumerRate: units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes},
 	}}

@@ -233,9 +233,9 @@ func (p *Planner) contract(l layout) *ContractFields {
 	if c.MinDistinctKeys = 10 * n; keys < 20*n {
 		c.MinDistinctKeys = min(n, keys)
 	}
-	mapping := partition.Mapping{Client: s.Client, Encoding: s.Encoding}
+	mapping := partition.Topic{Client: s.Client, Encoding: s.Encoding}
 	change := partition.Change{
-		From: partition.Side{Mapping: mapping, Partitions: from}, To: partition.Side{Mapping: mapping, Partitions: n},
+		From: mapping.Resized(from), To: mapping.Resized(n),
 	}
 	if from > 0 && !change.CleanSplit() { // This happens with reserved partitions and with consistent hashing.
 		c.Acknowledged = []contract.Acknowledgement{{

@@ -65,7 +65,7 @@ type Producer struct {
 }
 
 // Side resolves the client and key encoding. It fails if a name is unknown or the partition count is invalid.
-func (p *Producer) Side() (s partition.Side, err error) {
+func (p *Producer) Side() (s partition.Topic, err error) {
 	s.Partitions = p.Partitions
 	if s.Client, err = partition.Lookup(p.Client); err != nil {
 		return s, err

@@ -123,7 +123,7 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) (err err
 	if d.Partitions == 0 {
 		return nil
 	}
-	from := partition.Side{Mapping: partition.Mapping{Client: s.Client, Encoding: s.Encoding}, Partitions: d.Partitions}
+	from := partition.Topic{Client: s.Client, Encoding: s.Encoding, Partitions: d.Partitions}
 	r.Churns, err = placement.NewResizer(s.Keys, from).Churns(ctx, counts[1:])
 	for _, c := range r.Churns {
 		c.Input = s.Input

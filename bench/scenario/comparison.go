@@ -13,7 +13,7 @@ import (
 type Comparison struct {
 	Name    string
 	Source  string // key file (see [RelativeSource]) or distribution
-	Mapping partition.Mapping
+	Mapping partition.Topic
 
 	// Speed is the speed-up at which Source is replayed as a trace. If it is 0, the traffic is constant instead.
 	Speed    float64

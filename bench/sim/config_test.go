@@ -23,11 +23,11 @@ func TestConfigErrors(t *testing.T) {
 		{"Duration: 0 ns", func(c *Config) { c.Duration = 0 }},
 		{"Members: 0", func(c *Config) { c.Members = 0 }},
 		{"Layout: the layout has no partitions", func(c *Config) { c.Layout = nil }},
-		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Topic{}) }},
+		{"Layout[1]: invalid topic with 0 partitions", func(c *Config) { c.Layout = append(c.Layout, partition.Destination{}) }},
 		{"1048577 consumers in total", func(c *Config) {
 			c.Members = 1
-			c.Layout = append(c.Layout, partition.Topic{Partitions: 1, Consumers: maxMembers / 2},
-				partition.Topic{Partitions: 1, Consumers: maxMembers / 2})
+			c.Layout = append(c.Layout, partition.Destination{Partitions: 1, Consumers: maxMembers / 2},
+				partition.Destination{Partitions: 1, Consumers: maxMembers / 2})
 		}},
 		{"Resizes[0].At", func(c *Config) { c.Resizes = []Resize{{At: 0, Layout: c.Layout}} }},
 		{"shrinks from 4 to 3", func(c *Config) { c.Resizes = []Resize{{At: 5, Layout: partition.Layout{{Partitions: 3}}}} }},

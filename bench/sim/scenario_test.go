@@ -28,7 +28,7 @@ func drawScenario(t *rapid.T) *scenario {
 	c.ParallelPartitions = rapid.Bool().Draw(t, "parallel partitions")
 	c.Layout = partition.Layout{{Partitions: rapid.IntRange(1, 4).Draw(t, "partitions")}}
 	if rapid.Bool().Draw(t, "second topic") {
-		c.Layout = append(c.Layout, partition.Topic{
+		c.Layout = append(c.Layout, partition.Destination{
 			Name: "hot", Partitions: rapid.IntRange(1, 2).Draw(t, "more"), Consumers: rapid.IntRange(0, 2).Draw(t, "own members"),
 		})
 	}

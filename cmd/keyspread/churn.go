@@ -129,8 +129,8 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	bar := r.progress("partition counts", len(in.topic.Clients)*len(o.to)+max(0, o.sweep-o.from))
 	defer bar.close()
 	for _, client := range in.topic.Clients {
-		from := partition.Mapping{Client: client, Encoding: in.topic.Encoding}
-		to := partition.Mapping{Client: cmp.Or(o.toClient, client), Encoding: *cmp.Or(o.toEncoding, &from.Encoding)}
+		from := partition.Topic{Client: client, Encoding: in.topic.Encoding}
+		to := partition.Topic{Client: cmp.Or(o.toClient, client), Encoding: *cmp.Or(o.toEncoding, &from.Encoding)}
 		if err := o.compare(r.ctx, in, from, to, bar, results); err != nil {
 			return nil, err
 		}
@@ -146,7 +146,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 
 // compare appends the changes from one mapping to another to the results.
 func (o *churnOptions) compare(
-	ctx context.Context, in *input, from, to partition.Mapping, bar *progress, results *views.ChurnResults,
+	ctx context.Context, in *input, from, to partition.Topic, bar *progress, results *views.ChurnResults,
 ) error {
 	counts := o.to
 	if counts == nil && o.sweep == 0 {
@@ -159,7 +159,7 @@ func (o *churnOptions) compare(
 	if err != nil {
 		return usageError(err)
 	}
-	churner, err := placement.NewChurner(in.keys, partition.Side{Mapping: from, Partitions: o.from}, to)
+	churner, err := placement.NewChurner(in.keys, from.Resized(o.from), to)
 	if err != nil {
 		return fmt.Errorf("%s: %w; choose another key encoding", in.name, err)
 	}

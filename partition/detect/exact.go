@@ -16,7 +16,7 @@ const unseenPartitions = 1024
 //
 // Unlike [Detector.Verdict], it finds the partition count even if the sample covers only one
 // partition. It does not detect a mix of clients.
-func (d *Detector) Exact() (best partition.Side, found bool) {
+func (d *Detector) Exact() (best partition.Topic, found bool) {
 	if len(d.keys) == 0 || len(d.several) > 0 {
 		return best, false
 	}
@@ -43,7 +43,7 @@ func (d *Detector) Exact() (best partition.Side, found bool) {
 			for i := range min(unseenPartitions, partition.MaxPartitions-d.highest) {
 				n := d.highest + 1 + i
 				if evidence := float64(len(keys)) * math.Log(float64(n)); evidence > required && d.placesAll(client, keys, n) {
-					best, found = partition.Side{Mapping: partition.Mapping{Client: client, Encoding: encoding}, Partitions: n}, true
+					best, found = partition.Topic{Client: client, Encoding: encoding, Partitions: n}, true
 					required = evidence - math.Log(Alpha) // A divisor of the real count may fit too, so keep looking.
 				}
 			}
