@@ -35,7 +35,7 @@ var (
 	allowedDependencies = map[string]string{
 		`reports|reports/figures`:   `reports|bench/units`,
 		`reports/html`:              `reports|reports/figures|bench/units`,
-		`bench/workload`:            `partition|salting/hotkeys|bench/(units|profile|cluster|internal/.*)`,
+		`bench/traffic`:             `partition|salting/hotkeys|bench/(units|profile|cluster|internal/.*)`,
 		`bench/consumer.*`:          `bench/(consumer.*|units|config|testseed|internal/.*)`,
 		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -200,7 +200,7 @@ func TestChurnScenarioNames(t *testing.T) {
 			opened = name
 			return io.NopCloser(strings.NewReader("key,count\nk,5\n")), name, nil
 		}})
-		if err != nil || opened != source && !workload.IsKeySpace(source) {
+		if err != nil || opened != source && !traffic.IsKeySpace(source) {
 			t.Errorf("%s: opened %s, %v", source, opened, err)
 		}
 	}

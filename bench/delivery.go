@@ -30,8 +30,8 @@ func (o RunOptions) timings(s *scenario.Scenario) int {
 	}
 	// A key costs about as much as a record, and a partition as much as its row of watched keys.
 	cost := t.Records() + float64(t.Users.Count+s.MaxPartitions()*metrics.MaxWatchedKeys)
-	if t.Profile != nil {
-		cost += float64(t.Profile.Len())
+	if t.Keys != nil {
+		cost += float64(t.Keys.Len())
 	}
 	n := steadyBudget / cost
 	if s.Rebalances() {

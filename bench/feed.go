@@ -7,14 +7,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // feed sends the whole stream to the trials and their baselines. It generates the next block
 // of records while the trials process the current one.
-func feed(ctx context.Context, stream *workload.Stream, trials []*trial, o RunOptions) error {
+func feed(ctx context.Context, stream *traffic.Stream, trials []*trial, o RunOptions) error {
 	var all []*trial
 	for _, t := range trials {
 		all = append(append(all, t), t.baselines...)
@@ -75,7 +75,7 @@ type block struct {
 }
 
 // fill reads the next batches. It leaves b empty at the end of the stream.
-func (b *block) fill(s *workload.Stream) {
+func (b *block) fill(s *traffic.Stream) {
 	var next partition.Batch
 	for b.n = 0; b.n < blockBatches && s.Next(&next); b.n++ {
 		b.batches[b.n].set(&next)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -19,7 +19,7 @@ const (
 )
 
 // watchKeys selects the busiest keys for per-partition counting.
-func watchKeys(s *scenario.Scenario, rates *workload.Rates) *metrics.KeyWatch {
+func watchKeys(s *scenario.Scenario, rates *traffic.Rates) *metrics.KeyWatch {
 	n := min(metrics.MaxWatchedKeys, max(minWatchedKeys, watchedCounters/s.MaxPartitions()))
 	mean := rates.Mean()
 	var list []int32 // highest rate first
@@ -68,7 +68,7 @@ type peak struct {
 }
 
 // peaks returns up to maxHeavyKeys keys that reach the given share of the traffic at some time, largest first.
-func peaks(r *workload.Rates, share float64) []peak {
+func peaks(r *traffic.Rates, share float64) []peak {
 	base := 0.0
 	for _, rate := range r.Base {
 		base += rate

@@ -155,12 +155,12 @@ func runPass(ctx context.Context, s *scenario.Scenario, specs []trialSpec, seed 
 }
 
 func openStream(ctx context.Context, s *scenario.Scenario, seed uint64, o RunOptions) (*sharedStream, error) {
-	traffic, err := s.Traffic()
+	t, err := s.Traffic()
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
 	}
-	traffic.BatchSize = o.batchSize
-	stream, err := traffic.Open(seed)
+	t.BatchSize = o.batchSize
+	stream, err := t.Open(seed)
 	if err != nil {
 		return nil, err
 	}

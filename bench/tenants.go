@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // A tenantShare compares a tenant's demand with the service it received, in the unit of the
@@ -165,7 +165,7 @@ func watchTenants(s *scenario.Scenario, stream *sharedStream) (err error) {
 
 // noisyTenants returns the tenants in victims.of, or by default the one with the highest peak
 // rate.
-func noisyTenants(s *scenario.Scenario, f *strategy.TenantInfo, rates *workload.Rates) ([]int32, error) {
+func noisyTenants(s *scenario.Scenario, f *strategy.TenantInfo, rates *traffic.Rates) ([]int32, error) {
 	if len(f.Names) < 2 {
 		return nil, nil
 	}
@@ -184,7 +184,7 @@ func noisyTenants(s *scenario.Scenario, f *strategy.TenantInfo, rates *workload.
 }
 
 // noisiest returns the tenant with the highest peak rate.
-func noisiest(f *strategy.TenantInfo, rates *workload.Rates) int32 {
+func noisiest(f *strategy.TenantInfo, rates *traffic.Rates) int32 {
 	peak := slices.Clone(f.Rates)
 	for tenant, rate := range rates.TenantPeaks() {
 		peak[tenant] = max(peak[tenant], rate)

@@ -11,15 +11,15 @@ import (
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // A sharedStream is the workload for all trials in one pass. Its keys are encoded.
 type sharedStream struct {
-	*workload.Stream
+	*traffic.Stream
 	keys  *partition.KeyTable
-	rates *workload.Rates
+	rates *traffic.Rates
 	watch *metrics.KeyWatch
 
 	tenants *strategy.TenantInfo // nil if the workload has no tenants

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -30,9 +30,9 @@ type collector struct {
 	onSample func(Sample) error // if set, receives the rows instead of the counter
 	fatal    error              // an error that SkipBad cannot skip
 	sum      Summary
-	profile  *profile.Profile       // collects the timeline; if nil, times are not parsed
-	trace    *workload.TraceBuilder // if set, receives the rows instead of the counter
-	encoded  []byte                 // buffer for the current key
+	profile  *profile.Profile      // collects the timeline; if nil, times are not parsed
+	trace    *traffic.TraceBuilder // if set, receives the rows instead of the counter
+	encoded  []byte                // buffer for the current key
 
 	totals   profile.Totals
 	pending  profile.PartitionTotal // not yet in totals

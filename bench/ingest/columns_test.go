@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // selected parses ROLE=NAME,... for any role.
@@ -131,7 +131,7 @@ func TestNamedTimes(t *testing.T) {
 	} {
 		trace, sum, err := ReadTrace(strings.NewReader(input), "x", Options{Columns: names})
 		if err != nil || trace.Len() != 2 ||
-			(workload.Traffic{Replay: &workload.Replay{Trace: trace}}).Length() != 2*time.Second {
+			(traffic.Traffic{Replay: &traffic.Replay{Trace: trace}}).Length() != 2*time.Second {
 			t.Errorf("%s: trace: %v", label, err)
 		}
 		if want := `"user" as key, "created_at" as time, "part" as partition (each row counts 1); not used: "time"`; !strings.HasSuffix(sum.Layout, want) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -216,7 +216,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 // ReadTrace reads one record per row for replay. It accepts the formats and times of
 // [ReadProfile]. Rows that are out of order are sorted, with a warning. Invalid input, or a row
 // without a time, causes a [*ReadError].
-func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, error) {
+func ReadTrace(r io.Reader, name string, o Options) (*traffic.Trace, Summary, error) {
 	src := newSource(r, name, bufferSize)
 	in, f, err := begin(src, name, o, nil)
 	if err != nil {
@@ -225,7 +225,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*workload.Trace, Summary, e
 	if f.loadsOnly {
 		return nil, in.summary(), noKeys(src.name, in.summary())
 	}
-	in.profile, in.trace = &profile.Profile{Timeline: &profile.Timeline{}}, workload.NewTraceBuilder()
+	in.profile, in.trace = &profile.Profile{Timeline: &profile.Timeline{}}, traffic.NewTraceBuilder()
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}

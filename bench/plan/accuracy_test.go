@@ -24,8 +24,8 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -134,7 +134,7 @@ func (g *generator) simulate(t *testing.T, s plan.Source, p *plan.Proposal) *ben
 	o := scenario.Options{Profile: s.Keys}
 	fields := fmt.Sprintf("profile: keys, rate: %f/s, duration: %.0fs", rate, 1e6/rate)
 	if g.timed {
-		b := workload.NewTraceBuilder()
+		b := traffic.NewTraceBuilder()
 		for _, r := range s.Trace {
 			if _, err := b.Add(r.Time, s.Keys.Key(r.Key), "", r.Bytes); err != nil {
 				t.Fatal(err)

@@ -154,7 +154,7 @@ type Backtest struct {
 
 // A Skew gives the partition counts that a key distribution would need.
 type Skew struct {
-	Keys        string  `json:"keys"` // see workload.ParseKeySpace
+	Keys        string  `json:"keys"` // see traffic.ParseKeySpace
 	TopKeyShare float64 `json:"topKeyShare"`
 	Unchanged   *int    `json:"unchanged"` // nil if infeasible
 	Routed      *int    `json:"routed"`    // with hot keys pinned or salted; nil if that does not help

@@ -9,8 +9,8 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -46,7 +46,7 @@ type Comparison struct {
 	OneWindow bool
 
 	keys  *partition.KeyTable // nil for a distribution or a replay
-	trace *workload.Trace
+	trace *traffic.Trace
 }
 
 // These constants set the length of a comparison.

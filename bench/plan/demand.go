@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // A Demand holds the traffic, capacity and goals to plan for. Rates are per second in the unit By.
@@ -90,8 +90,8 @@ func (d *Demand) check() error {
 	if design := d.designRate(); !(design >= 1e-6 && design <= 1e15) {
 		return fmt.Errorf("the future rate of %g/s is out of range", design)
 	}
-	if rate := d.RecordRate(); !(rate >= workload.MinRate && rate <= workload.MaxRate) {
-		return fmt.Errorf("the rate of %g records/s must be from %g to %g", rate, workload.MinRate, float64(workload.MaxRate))
+	if rate := d.RecordRate(); !(rate >= traffic.MinRate && rate <= traffic.MaxRate) {
+		return fmt.Errorf("the rate of %g records/s must be from %g to %g", rate, traffic.MinRate, float64(traffic.MaxRate))
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 
 // A fitter tests layouts against the limits of a demand.
 type fitter struct {
-	*traffic
+	*estimate
 	demand *Demand
 	usable float64 // fraction of the limits that may be used; below 1 for headroom or lower latency
 }
@@ -186,7 +186,7 @@ func (f fitter) riskWindows(l layout) []int {
 }
 
 // tail returns the weights of the hashed keys in a window, except for the top keys.
-func (t *traffic) tail(w *window) *metrics.Weights {
+func (t *estimate) tail(w *window) *metrics.Weights {
 	if w.tail != nil {
 		return w.tail
 	}

@@ -12,7 +12,7 @@ type layout struct {
 	partitions int
 	consumers  int           // at most partitions
 	hashed     int           // keys are hashed to this many partitions; any others are reserved
-	table      []route       // routes for a prefix of traffic.top
+	table      []route       // routes for a prefix of estimate.top
 	tenants    *tenantLayout // nil unless tenants have dedicated partitions
 }
 

@@ -5,7 +5,7 @@
 //
 // The planner works in four steps:
 //
-//  1. It estimates the rate of every key in the worst time windows (sample.go, traffic.go).
+//  1. It estimates the rate of every key in the worst time windows (sample.go, estimate.go).
 //  2. For each [Choice], it finds the fewest partitions that fit (search.go). A count fits if every partition and
 //     consumer is within its limit, and would stay there with another sample or other key hashes (fit.go).
 //  3. It simulates each result, and lowers the limits if the latency is too high (simulate.go).
@@ -26,8 +26,8 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -107,7 +107,7 @@ func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
 type Planner struct {
 	fitter
 	source    Source
-	trace     *workload.Trace          // built for the first replay
+	trace     *traffic.Trace           // built for the first replay
 	simulated map[string]*bench.Result // by layout and seed
 	best      option                   // set by Advise
 }
@@ -178,7 +178,7 @@ func plannerFor(source Source, s sample, digests *partition.Digests, d Demand) *
 	if s.measured {
 		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
-	t := newTraffic(s, digests, d.designRate()/s.peak(), d.partitionLimit())
+	t := newEstimate(s, digests, d.designRate()/s.peak(), d.partitionLimit())
 	return &Planner{fitter: fitter{t, &d, 1}, source: source, simulated: map[string]*bench.Result{}}
 }
 
@@ -238,7 +238,7 @@ func skews(ctx context.Context, s Source, d Demand, even option) (list []Skew, e
 }
 
 func syntheticKeys(distribution string) (*partition.KeyTable, error) {
-	space, err := workload.ParseKeySpace(distribution)
+	space, err := traffic.ParseKeySpace(distribution)
 	if err != nil {
 		return nil, err
 	}

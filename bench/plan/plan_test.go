@@ -17,7 +17,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -316,7 +316,7 @@ func TestPlanIsDeployed(t *testing.T) {
 
 func synthetic(t testing.TB, distribution string) *partition.KeyTable {
 	t.Helper()
-	space, err := workload.ParseKeySpace(distribution)
+	space, err := traffic.ParseKeySpace(distribution)
 	assert.NilError(t, err)
 	keys, err := space.Keys(1)
 	assert.NilError(t, err)

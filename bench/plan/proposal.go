@@ -277,7 +277,7 @@ func (p *Planner) brokers(l layout) *cluster.Report {
 	} else if d.By == placement.Records {
 		scale *= cmp.Or(d.RecordBytes, 1)
 	}
-	t := newTraffic(s, p.digests, scale, 0)
+	t := newEstimate(s, p.digests, scale, 0)
 	totals, _ := s.totals()
 	mean := ratesOf(t.byPartition(l, totals))
 	floats.Scale(scale*float64(s.width)/float64(s.length()), mean)

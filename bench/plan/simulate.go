@@ -15,8 +15,8 @@ import (
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/salting"
@@ -98,8 +98,8 @@ func (p *Planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench
 	return r, nil
 }
 
-func (p *Planner) buildTrace(withTenants bool) (*workload.Trace, error) {
-	b, keys := workload.NewTraceBuilder(), p.source.Keys
+func (p *Planner) buildTrace(withTenants bool) (*traffic.Trace, error) {
+	b, keys := traffic.NewTraceBuilder(), p.source.Keys
 	for _, r := range p.rows {
 		if _, err := b.Add(r.Time, keys.Key(r.Key), keys.Tenant(r.Key), r.Bytes); err != nil {
 			return nil, err
@@ -126,7 +126,7 @@ func (p *Planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64
 		return nil, err
 	}
 	records := min(max(simulatedPerPartition*float64(l.partitions), minSimulatedRecords), maxSimulatedRecords)
-	duration := units.Duration(math.Ceil(min(records/rate*1e9, float64(workload.MaxDuration/2))))
+	duration := units.Duration(math.Ceil(min(records/rate*1e9, float64(traffic.MaxDuration/2))))
 	fields := fmt.Sprintf("profile: input, duration: %v, warmup: %v, rate: %v",
 		duration, duration/10, units.RecordRate(rate))
 	return p.run(ctx, l, fields, scenario.Options{Profile: keys, Seed: &seed})

@@ -122,7 +122,7 @@ func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*p
 			s.others[key] = load{}
 		}
 	}
-	f.traffic = newTraffic(s, whole.digests, whole.scale, limit)
+	f.estimate = newEstimate(s, whole.digests, whole.scale, limit)
 	if o.tenant == "" {
 		f.usable *= 1 - tenantHeadroom*o.peak/limit
 	} else {

@@ -8,13 +8,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // BenchmarkProfile writes and reads profiles of a million synthetic keys, and reports
 // their size.
 func BenchmarkProfile(b *testing.B) {
-	d, err := workload.ParseKeySpace("zipf:1.0,keys=1e6,records=1e9")
+	d, err := traffic.ParseKeySpace("zipf:1.0,keys=1e6,records=1e9")
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -35,7 +35,7 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 }
 
 func (s *Scenario) checkTraffic() (string, *config.Problem) {
-	if s.keysEncoded() && s.Encoding != partition.Raw && s.Workload.Key != KeyScope(workload.ByUser) {
+	if s.keysEncoded() && s.Encoding != partition.Raw && s.Workload.Key != KeyScope(traffic.ByUser) {
 		return "topic.keyEncoding", config.Problemf("use raw, or set key: user",
 			"keys derived from an input file support only the raw encoding")
 	}
@@ -48,7 +48,7 @@ func (s *Scenario) checkTraffic() (string, *config.Problem) {
 		return path, config.Problemf("", "%v", err)
 	}
 	err = t.Validate()
-	if invalid := (*workload.TrafficError)(nil); errors.As(err, &invalid) {
+	if invalid := (*traffic.TrafficError)(nil); errors.As(err, &invalid) {
 		return s.trafficPath(invalid.Field), &config.Problem{Text: invalid.Problem, Fix: invalid.Fix}
 	}
 	if err != nil {
@@ -180,10 +180,10 @@ func (s *Scenario) populations() map[string]int {
 		return nil
 	}
 	names := map[string]int{"user-": w.Users.Count}
-	if w.Tenants != nil && workload.Scope(w.Key) == workload.ByTenant {
+	if w.Tenants != nil && traffic.Scope(w.Key) == traffic.ByTenant {
 		names["tenant-"] = w.Tenants.Count
 	}
-	if w.Groups != nil && workload.Scope(w.Key) == workload.ByGroup {
+	if w.Groups != nil && traffic.Scope(w.Key) == traffic.ByGroup {
 		group := w.Groups.Name
 		if group == "" {
 			group = "country"
@@ -287,7 +287,7 @@ func (s *Scenario) checkListedKeys() (string, *config.Problem) {
 // areUsers reports whether the workload is keyed by user and every name is a synthetic user or hot
 // key.
 func (s *Scenario) areUsers(names []string) bool {
-	if s.Workload.Users == nil || workload.Scope(s.Workload.Key) != workload.ByUser {
+	if s.Workload.Users == nil || traffic.Scope(s.Workload.Key) != traffic.ByUser {
 		return len(names) == 0
 	}
 	populations := s.populations()
@@ -302,7 +302,7 @@ func (s *Scenario) noteNewKeys(note func(string)) {
 	populations := s.populations()
 	for i, h := range s.Workload.Hot {
 		if populations != nil && !isSynthetic(h.Key, populations) &&
-			workload.Scope(s.Workload.Key) != workload.ByTenantUser && workload.Scope(s.Workload.Key) != workload.BySession {
+			traffic.Scope(s.Workload.Key) != traffic.ByTenantUser && traffic.Scope(s.Workload.Key) != traffic.BySession {
 			note(fmt.Sprintf("workload.hot[%d].key: %s is not an existing user and is added as a new key",
 				i, config.Quote(h.Key)))
 		}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -99,10 +99,10 @@ const maxWaitMillis = 365 * 24 * 3600 * 1000 / 2
 
 // scenarioUsers returns the workload field for a key file or distribution.
 func scenarioUsers(source string) (string, error) {
-	if !workload.IsKeySpace(source) {
+	if !traffic.IsKeySpace(source) {
 		return "profile: " + quoted(source), nil
 	}
-	d, err := workload.ParseKeySpace(source)
+	d, err := traffic.ParseKeySpace(source)
 	if err != nil {
 		return "", err
 	}
@@ -123,7 +123,7 @@ func RelativeSource(file, source string) (string, error) {
 	switch {
 	case source == "-":
 		return "", errStdin
-	case strings.HasPrefix(source, ExamplePrefix), workload.IsKeySpace(source), filepath.IsAbs(source),
+	case strings.HasPrefix(source, ExamplePrefix), traffic.IsKeySpace(source), filepath.IsAbs(source),
 		strings.Contains(source, "://"):
 		return source, nil
 	}

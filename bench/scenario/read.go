@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -43,7 +43,7 @@ type Options struct {
 	Profile *partition.KeyTable
 
 	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
-	Trace *workload.Trace
+	Trace *traffic.Trace
 
 	// Files configures the input readers. Its Encoding and Note fields are ignored.
 	Files ingest.Options
@@ -186,7 +186,7 @@ func (s *Scenario) setDefaults() {
 		s.Workload.Arrivals.Choose("poisson")
 	}
 	if s.Workload.Key == "" {
-		s.Workload.Key = KeyScope(workload.ByUser)
+		s.Workload.Key = KeyScope(traffic.ByUser)
 	}
 	if s.Workload.Producers == 0 {
 		s.Workload.Producers = 1
@@ -195,7 +195,7 @@ func (s *Scenario) setDefaults() {
 
 // inputs holds the data files that a scenario refers to.
 type inputs struct {
-	trace    *workload.Trace
+	trace    *traffic.Trace
 	profile  *partition.KeyTable
 	hasBytes bool     // the input includes record sizes
 	hasNull  bool     // some records have no key

@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -48,7 +48,7 @@ type Seed uint64
 // IsZero always returns false, so that encoding/json does not omit a seed of 0.
 func (Seed) IsZero() bool { return false }
 
-// A Workload describes the traffic of a [Scenario]. See [workload.Traffic] for details.
+// A Workload describes the traffic of a [Scenario]. See [traffic.Traffic] for details.
 type Workload struct {
 	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
 	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
@@ -243,13 +243,13 @@ type (
 
 // Names implements config.Enum.
 func (KeyScope) Names() []string {
-	return []string{string(workload.ByUser), string(workload.BySession), string(workload.ByTenant),
-		string(workload.ByTenantUser), string(workload.ByGroup)}
+	return []string{string(traffic.ByUser), string(traffic.BySession), string(traffic.ByTenant),
+		string(traffic.ByTenantUser), string(traffic.ByGroup)}
 }
 
 // Names implements config.Enum.
 func (OrderScope) Names() []string {
-	return []string{string(workload.ByKey), string(workload.ByUser), string(workload.ByTenant)}
+	return []string{string(traffic.ByKey), string(traffic.ByUser), string(traffic.ByTenant)}
 }
 
 // The models of package sim.

@@ -12,17 +12,17 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // traffic converts the workload section. On error it also returns the path of the invalid field.
-func (s *Scenario) traffic() (workload.Traffic, string, error) {
+func (s *Scenario) traffic() (traffic.Traffic, string, error) {
 	w := s.Workload
-	t := workload.Traffic{
-		Duration: time.Duration(w.Duration), Rate: float64(w.Rate), Profile: s.inputs.profile,
-		Key: workload.Scope(w.Key), Order: workload.Scope(w.Order),
+	t := traffic.Traffic{
+		Duration: time.Duration(w.Duration), Rate: float64(w.Rate), Keys: s.inputs.profile,
+		Key: traffic.Scope(w.Key), Order: traffic.Scope(w.Order),
 		NullShare: float64(w.NullShare), Producers: w.Producers,
 	}
 	if w.Arrivals != nil {
@@ -31,24 +31,24 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 	if w.Sizes != nil {
 		t.Sizes = w.Sizes.Value.sizes()
 	}
-	if w.Sessions != nil && t.Key == workload.BySession { // Ignore unused sessions, so --set can change the key.
-		t.Sessions = workload.Sessions{Records: w.Sessions.Records}
+	if w.Sessions != nil && t.Key == traffic.BySession { // Ignore unused sessions, so --set can change the key.
+		t.Sessions = traffic.Sessions{Records: w.Sessions.Records}
 	}
 	if r := w.Replay; r != nil {
-		t.Replay = &workload.Replay{Trace: s.inputs.trace, Speed: r.Speed}
+		t.Replay = &traffic.Replay{Trace: s.inputs.trace, Speed: r.Speed}
 	}
 	for _, p := range []struct {
 		path string
 		from *Population
-		to   *workload.Population
+		to   *traffic.Population
 	}{{"users", w.Users, &t.Users}, {"tenants", w.Tenants, &t.Tenants}, {"groups", w.Groups.population(), &t.Groups}} {
 		if p.from == nil {
 			continue
 		}
 		p.to.Count = p.from.Count
-		p.to.Distribution = workload.Uniform{}
+		p.to.Distribution = traffic.Uniform{}
 		if p.from.Distribution != "" {
-			distribution, err := workload.ParseDistribution(string(p.from.Distribution))
+			distribution, err := traffic.ParseDistribution(string(p.from.Distribution))
 			if err != nil {
 				return t, "workload." + p.path + ".distribution", err
 			}
@@ -64,7 +64,7 @@ func (s *Scenario) traffic() (workload.Traffic, string, error) {
 			return t, fmt.Sprintf("workload.hot[%d].key", i), err
 		}
 		t.Hot = append(t.Hot,
-			workload.HotKey{Key: key, Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)})
+			traffic.HotKey{Key: key, Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)})
 	}
 	return t, "", nil
 }
@@ -122,7 +122,7 @@ func (s *Scenario) useProfile() {
 }
 
 // Traffic returns the parameters of the record stream.
-func (s *Scenario) Traffic() (workload.Traffic, error) {
+func (s *Scenario) Traffic() (traffic.Traffic, error) {
 	t, _, err := s.traffic()
 	return t, err
 }
@@ -144,7 +144,7 @@ type Arrivals struct {
 	config.Selected[arrivalsOption]
 }
 
-type arrivalsOption interface{ arrivals() workload.Arrivals }
+type arrivalsOption interface{ arrivals() traffic.Arrivals }
 
 var newArrivals = config.NewOption[arrivalsOption]
 
@@ -177,19 +177,19 @@ type (
 	}
 )
 
-func (*poissonArrivals) arrivals() workload.Arrivals  { return workload.Poisson{} }
-func (*constantArrivals) arrivals() workload.Arrivals { return workload.Constant{} }
-func (a *burstArrivals) arrivals() workload.Arrivals {
-	return workload.Bursts{On: float64(a.OnShare), Period: time.Duration(a.Period)}
+func (*poissonArrivals) arrivals() traffic.Arrivals  { return traffic.Poisson{} }
+func (*constantArrivals) arrivals() traffic.Arrivals { return traffic.Constant{} }
+func (a *burstArrivals) arrivals() traffic.Arrivals {
+	return traffic.Bursts{On: float64(a.OnShare), Period: time.Duration(a.Period)}
 }
-func (a *diurnalArrivals) arrivals() workload.Arrivals {
-	return workload.Diurnal{Amplitude: float64(a.Amplitude), Day: time.Duration(a.Day), Start: time.Duration(a.Start)}
+func (a *diurnalArrivals) arrivals() traffic.Arrivals {
+	return traffic.Diurnal{Amplitude: float64(a.Amplitude), Day: time.Duration(a.Day), Start: time.Duration(a.Start)}
 }
 
 // Sizes selects the distribution of record sizes.
 type Sizes struct{ config.Selected[sizesOption] }
 
-type sizesOption interface{ sizes() workload.Sizes }
+type sizesOption interface{ sizes() traffic.Sizes }
 
 var newSizes = config.NewOption[sizesOption]
 
@@ -212,9 +212,9 @@ type (
 	}
 )
 
-func (f *fixedSize) sizes() workload.Sizes { return workload.FixedSize(f.Size) }
-func (u *uniformSizes) sizes() workload.Sizes {
-	return workload.UniformSizes{Min: int(u.Min), Max: int(u.Max)}
+func (f *fixedSize) sizes() traffic.Sizes { return traffic.FixedSize(f.Size) }
+func (u *uniformSizes) sizes() traffic.Sizes {
+	return traffic.UniformSizes{Min: int(u.Min), Max: int(u.Max)}
 }
 func (fixedSize) JSONSchema() *jsonschema.Schema {
 	return &jsonschema.Schema{Type: "string", Pattern: units.SizePattern}
@@ -225,8 +225,8 @@ type Distribution string
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (l *Distribution) UnmarshalText(text []byte) error {
-	_, err := workload.ParseDistribution(string(text))
-	if invalid := (*workload.DistributionError)(nil); errors.As(err, &invalid) {
+	_, err := traffic.ParseDistribution(string(text))
+	if invalid := (*traffic.DistributionError)(nil); errors.As(err, &invalid) {
 		return config.Problemf(invalid.Fix, "%s: %s", config.Quote(invalid.Value), invalid.Problem)
 	}
 	*l = Distribution(text)

@@ -6,19 +6,19 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // This example simulates the lag caused by a 20-second burst on one key, with one consumer per
 // partition.
 func Example() {
-	traffic := workload.Traffic{
-		Duration: time.Minute, Rate: 10_000, Arrivals: workload.Constant{},
-		Users: workload.Population{Count: 100_000, Distribution: workload.Uniform{}},
-		Hot:   []workload.HotKey{{Key: "user-8831", Rate: 500, From: 20 * time.Second, To: 40 * time.Second}},
+	spec := traffic.Traffic{
+		Duration: time.Minute, Rate: 10_000, Arrivals: traffic.Constant{},
+		Users: traffic.Population{Count: 100_000, Distribution: traffic.Uniform{}},
+		Hot:   []traffic.HotKey{{Key: "user-8831", Rate: 500, From: 20 * time.Second, To: 40 * time.Second}},
 	}
-	stream, err := traffic.Open(42)
+	stream, err := spec.Open(42)
 	if err != nil {
 		panic(err)
 	}
@@ -40,7 +40,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	slots := make([]int32, workload.DefaultBatchSize)
+	slots := make([]int32, traffic.DefaultBatchSize)
 	for batch := new(partition.Batch); stream.Next(batch); {
 		router.Route(batch, slots[:batch.Len()])
 		s.Push(batch, slots[:batch.Len()])

@@ -7,7 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -46,10 +46,10 @@ func benchRouter(b *testing.B, keys *partition.KeyTable, strategy string) partit
 	return r
 }
 
-func benchStream(b *testing.B, keys int) *workload.Stream {
-	traffic := workload.Traffic{
+func benchStream(b *testing.B, keys int) *traffic.Stream {
+	traffic := traffic.Traffic{
 		Duration: 100 * time.Hour, Rate: benchRate,
-		Users: workload.Population{Count: keys, Distribution: workload.Zipf{S: 1}},
+		Users: traffic.Population{Count: keys, Distribution: traffic.Zipf{S: 1}},
 	}
 	stream, err := traffic.Open(1)
 	if err != nil {
@@ -125,7 +125,7 @@ func liveHeap() float64 {
 
 // startEvents sets up a run. push simulates the next batch and returns its length.
 func startEvents(
-	b *testing.B, stream *workload.Stream, router partition.Router, kafka *sim.Kafka,
+	b *testing.B, stream *traffic.Stream, router partition.Router, kafka *sim.Kafka,
 ) (push func() int, order *metrics.Order) {
 	config := sim.Config{
 		Layout: partition.Layout{{Partitions: benchPartitions}}, Members: benchPartitions,
@@ -142,7 +142,7 @@ func startEvents(
 		b.Fatal(err)
 	}
 	var batch partition.Batch
-	slots := make([]int32, workload.DefaultBatchSize)
+	slots := make([]int32, traffic.DefaultBatchSize)
 	return func() int {
 		stream.Next(&batch)
 		router.Route(&batch, slots[:batch.Len()])

@@ -10,8 +10,8 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 	"github.com/keyspread/keyspread/salting/hotkeys"
@@ -119,7 +119,7 @@ func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 }
 
 // peakRate returns the highest total rate during the run.
-func peakRate(r *workload.Rates) float64 {
+func peakRate(r *traffic.Rates) float64 {
 	total := r.BasePeak()
 	upper := total
 	for _, info := range r.Windows {
@@ -135,7 +135,7 @@ func peakRate(r *workload.Rates) float64 {
 }
 
 func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
-	known := func(overrides []workload.Window) hotkeys.Rates {
+	known := func(overrides []traffic.Window) hotkeys.Rates {
 		r := hotkeys.Rates{Base: s.Rates.Base}
 		for _, w := range s.Rates.Windows {
 			r.Windows = append(r.Windows, hotkeys.Window(w))

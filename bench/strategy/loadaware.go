@@ -10,7 +10,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -119,7 +119,7 @@ type rateChange struct {
 	by   float64 // records/s
 }
 
-func findPeaks(rates *workload.Rates, top int) keyPeaks {
+func findPeaks(rates *traffic.Rates, top int) keyPeaks {
 	p := keyPeaks{base: rates.Base}
 	windows := rates.ShareWindows(0)
 	for i, w := range windows {

@@ -6,7 +6,7 @@
 package strategy
 
 import (
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -36,7 +36,7 @@ type StreamInfo struct {
 	Unkeyed    partition.Unkeyed // placement of records without a key
 	Encoding   partition.KeyEncoding
 	Keys       *partition.KeyTable // the table that the builder will receive
-	Rates      *workload.Rates     // true rate of each key
+	Rates      *traffic.Rates      // true rate of each key
 	Seed       uint64              // random seed for the router
 	Partitions int                 // largest partition count during the run
 

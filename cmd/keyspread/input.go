@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -138,7 +138,7 @@ func (r *runner) open(path string) (file io.ReadCloser, name string, err error) 
 		return nil, "", err
 	}
 	file, err = ingest.Open(path, r.cli.App.Reader)
-	if hint := workload.SuggestKeySpace(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
+	if hint := traffic.SuggestKeySpace(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w; for synthetic keys, write %s", err, hint)
 	}
 	return file, cmp.Or(inputName(path), "standard input"), err
@@ -262,7 +262,7 @@ func (r *runner) announce(in *input) error {
 func (r *runner) readEncoded(
 	path string, encoding partition.KeyEncoding, stated ingest.Settings, read inputReader,
 ) (*input, error) {
-	if workload.IsKeySpace(path) {
+	if traffic.IsKeySpace(path) {
 		keys, err := r.syntheticKeys(path, encoding)
 		return &input{name: path, keys: keys, topic: ingest.ResolveTopic(nil, stated)}, err
 	}
@@ -314,7 +314,7 @@ func (r *runner) addEmptyPartitions(loads []ingest.PartitionLoads, n int) {
 
 func (r *runner) syntheticKeys(spec string, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
 	const maxKeys, bytesPerKey = 100_000_000, 50
-	space, err := workload.ParseKeySpace(spec)
+	space, err := traffic.ParseKeySpace(spec)
 	switch {
 	case err != nil:
 		return nil, usageError(err)

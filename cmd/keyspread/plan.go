@@ -14,8 +14,8 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
@@ -314,7 +314,7 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 	}
 	o.input = in
 	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
-	s.Input, s.Synthetic = inputName(path), workload.IsKeySpace(path)
+	s.Input, s.Synthetic = inputName(path), traffic.IsKeySpace(path)
 	if path == "-" || s.Synthetic {
 		path = "topic"
 	}

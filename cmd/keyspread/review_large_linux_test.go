@@ -13,7 +13,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // BenchmarkReview runs review and plan in turn on a file of a million keys. The review includes its HTML report.
@@ -21,7 +21,7 @@ import (
 func BenchmarkReview(b *testing.B) {
 	for _, distribution := range []string{"zipf:0.7", "zipf:1.05"} {
 		b.Run(distribution, func(b *testing.B) {
-			space, err := workload.ParseKeySpace(distribution + ",keys=1e6")
+			space, err := traffic.ParseKeySpace(distribution + ",keys=1e6")
 			assert.NilError(b, err)
 			keys, err := space.Keys(1)
 			assert.NilError(b, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
@@ -236,7 +236,7 @@ func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, 
 		}
 		return file, resolved, err
 	}
-	if isTopic(path) || workload.IsKeySpace(path) || strings.HasPrefix(path, scenario.ExamplePrefix) || keyFile.MatchString(path) {
+	if isTopic(path) || traffic.IsKeySpace(path) || strings.HasPrefix(path, scenario.ExamplePrefix) || keyFile.MatchString(path) {
 		return nil, keysNotScenario(r, path)
 	}
 	file, name, err := r.openScenario(scenarios, path)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/keyspread/keyspread/bench/workload"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -75,11 +75,11 @@ func (s *Scenario) backlog() int64 { return s.History.eventsIn(s.lookback()) }
 // eventsPerEntity divides events among the entities in proportion to their weights. It rounds
 // the running total, so that the sum is exact.
 func (s *Scenario) eventsPerEntity(total int64) ([]int64, error) {
-	distribution, err := workload.ParseDistribution(s.History.Entities.Distribution)
+	distribution, err := traffic.ParseDistribution(s.History.Entities.Distribution)
 	if err != nil {
 		return nil, err
 	}
-	space := workload.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count, Records: total}
+	space := traffic.KeySpace{Distribution: distribution, KeyCount: s.History.Entities.Count, Records: total}
 	weights, err := space.Weights()
 	if err != nil {
 		return nil, err

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/bench/workload"
 )
 
 // A Scenario describes an event history and its read models. The json tags give the YAML field
@@ -60,7 +60,7 @@ type History struct {
 // Entities are the keys of the event log, such as accounts.
 type Entities struct {
 	Count        int    `json:"count,omitempty"`
-	Distribution string `json:"distribution,omitempty"` // see workload.ParseDistribution; defaults to uniform
+	Distribution string `json:"distribution,omitempty"` // see traffic.ParseDistribution; defaults to uniform
 }
 
 // An Intent is the business meaning of an event, such as "moved" or "address corrected".
@@ -134,7 +134,7 @@ func (s *Scenario) validate(d *config.Document) error {
 	count(h.Events, 1e12, "history.events", "40000000")
 	required(h.Length > 0, "history.length", "7y")
 	count(int64(h.Entities.Count), 20_000_000, "history.entities.count", "100000")
-	if _, err := workload.ParseDistribution(h.Entities.Distribution); err != nil {
+	if _, err := traffic.ParseDistribution(h.Entities.Distribution); err != nil {
 		errs.Add(d.ErrorAt("history.entities.distribution", err.Error(), ""))
 	}
 	check(len(h.Intents) > 0, "history.intents", "is missing or empty", "use e.g. [{name: paid, change: balance}]")

@@ -1,0 +1,313 @@
+package plan
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A load is an estimated rate with its variance.
+type load struct {
+	rate, variance float64
+	unseen         float64 // part of rate that probably belongs to keys that the sample missed
+}
+
+// add adds a fraction of the records of m.
+func (l *load) add(m load, fraction float64) {
+	l.rate += m.rate * fraction
+	l.variance += m.variance * fraction
+	l.unseen += m.unseen * fraction
+}
+
+// times scales l by the factors in m.
+func (l load) times(m load) load {
+	return load{l.rate * m.rate, l.variance * m.variance, l.unseen * m.rate}
+}
+
+// An estimate holds the rate of every key in the windows that decide a plan.
+//
+// A bursty key has its own rate in each window. The other keys are steady: they share the rest of each window in
+// fixed proportions. Estimating these from the whole sample keeps the plan from fitting the noise of one window.
+type estimate struct {
+	sample
+	digests *partition.Digests
+	scale   float64 // converts an amount in one window to a rate
+	sum     load    // amount of the whole sample
+
+	bursty  bool      // some key has bursts
+	steady  []load    // amount of each steady key in the whole sample; zero for bursty keys
+	windows []*window // the busiest is first
+	top     []topKey  // largest first
+
+	steadyByCount map[int][]load // caches steady, summed by partition
+}
+
+// A window holds the rates during one span. Variances describe the difference from another sample.
+type window struct {
+	span
+	total   load
+	steady  load      // converts estimate.steady to rates
+	bursty  []keyLoad // sorted by key
+	repeats int       // number of periods that are about as busy, or busier
+
+	tail    *metrics.Weights // caches the hashed keys that are not in estimate.top
+	unkeyed float64          // rate that is not partitioned by key; set with tail
+}
+
+type keyLoad struct {
+	key int
+	load
+}
+
+// A topKey is a candidate for a routing table.
+type topKey struct {
+	key   int
+	peak  float64   // highest rate in any window
+	rates []float64 // by window
+}
+
+const (
+	maxTableKeys = 1000
+	busyWindows  = 8   // windows that are kept for their total rate
+	maxWindows   = 256 // including the windows in which top keys burst
+	// minKeyRecords is the number of records below which a key may be among the largest only by chance.
+	minKeyRecords = 10
+)
+
+// newEstimate analyses a sample that has at least one row. The limit is the rate that one partition may receive.
+func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *estimate {
+	t := &estimate{sample: s, digests: digests, scale: scale, steadyByCount: map[int][]load{}}
+	t.steady, t.sum = s.totals()
+	bursts := s.bursts(t.steady, t.sum)
+	t.bursty = len(bursts) > 0
+	for key := range bursts {
+		t.steady[key] = load{}
+	}
+	steadySum := t.discountRareKeys(limit / scale / s.peak() * t.sum.rate)
+	busiest, steadyPeak := s.busiestWindows(bursts)
+	addWindow := func(at span) {
+		if !slices.ContainsFunc(t.windows, func(w *window) bool { return w.to == at.to }) {
+			w := t.newWindow(at, bursts, steadySum)
+			w.repeats = sort.Search(len(busiest), func(i int) bool { return busiest[i].amount*scale < 0.9*w.total.rate })
+			t.windows = append(t.windows, w)
+		}
+	}
+	addWindow(busiest[0])
+	addWindow(steadyPeak)
+	t.top = t.topKeys(bursts, t.windows[len(t.windows)-1].steady.rate)
+	for _, k := range t.top {
+		at, bursty := bursts[k.key]
+		if bursty && k.peak > hotFraction*limit && len(t.windows) < maxWindows &&
+			slices.Max(t.rates(k.key)) < 0.99*k.peak {
+			addWindow(at)
+		}
+	}
+	if t.bursty { // Otherwise all windows have the same key shares.
+		for _, at := range busiest[:min(len(busiest), busyWindows)] {
+			addWindow(at)
+		}
+	}
+	for i := range t.top {
+		t.top[i].rates = t.rates(t.top[i].key)
+	}
+	return t
+}
+
+// discountRareKeys sets the unseen part of keys with few records, and returns the sum of the steady keys. The limit
+// is the amount that fills a partition.
+//
+// A small sample exaggerates skew: the keys in it were lucky, and others are missing. Subtracting the variance from
+// the sum of squares corrects for this. The discount is at most half, in case the counts are exact.
+func (t *estimate) discountRareKeys(limit float64) (sum load) {
+	rare := func(l load) bool { return l.rate*l.rate < (minKeyRecords-0.5)*l.variance && l.rate < 0.75*limit }
+	var squares, variance float64
+	for _, l := range t.steady {
+		if rare(l) {
+			squares, variance = squares+l.rate*l.rate, variance+l.variance
+		}
+	}
+	for key, l := range t.steady {
+		if rare(l) {
+			t.steady[key].unseen = l.rate * (1 - math.Sqrt(max(0.25, 1-variance/squares)))
+		}
+		sum.add(t.steady[key], 1)
+	}
+	return sum
+}
+
+func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *window {
+	w, amounts, fraction := &window{span: at}, map[int]load{}, 0.0
+	for _, r := range t.rows[at.from:at.to] {
+		if _, bursty := bursts[r.Key]; bursty {
+			sum := amounts[r.Key]
+			sum.add(t.load(r), 1)
+			amounts[r.Key] = sum
+		} else {
+			fraction += t.amount(r)
+		}
+	}
+	fraction /= max(1, steadySum.rate)
+	// Each variance has two terms: the error of this sample, and the error of the next one. A measured trace must
+	// fit window by window, so its second term is the larger noise of one window.
+	next := fraction * fraction
+	if t.measured {
+		next = fraction
+	}
+	w.steady = load{rate: t.scale * fraction, variance: t.scale * t.scale * (fraction*fraction + next)}
+	w.total = steadySum.times(w.steady)
+	for _, key := range slices.Sorted(maps.Keys(amounts)) {
+		l := amounts[key].times(load{rate: t.scale, variance: 2 * t.scale * t.scale})
+		w.bursty = append(w.bursty, keyLoad{key, l})
+		w.total.add(l, 1)
+	}
+	return w
+}
+
+// topKeys returns the largest keys that a routing table can list, without their rates by window.
+func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topKey) {
+	threshold := 0.0
+	trim := func() {
+		slices.SortStableFunc(top, func(a, b topKey) int { return cmp.Compare(b.peak, a.peak) })
+		if len(top) > maxTableKeys {
+			top, threshold = top[:maxTableKeys], top[maxTableKeys].peak
+		}
+	}
+	for key, amount := range t.steady {
+		peak := amount.rate*steadyScale + bursts[key].amount*t.scale
+		if peak > threshold && amount.unseen == 0 && t.routable(key) {
+			if top = append(top, topKey{key: key, peak: peak}); len(top) == 2*maxTableKeys {
+				trim()
+			}
+		}
+	}
+	trim()
+	return top
+}
+
+// routable reports whether a routing table can list a key.
+func (t *estimate) routable(key int) bool { return key != t.null && t.digests.Rule(key).Decides() }
+
+// peakRate returns the total rate in the busiest window.
+func (t *estimate) peakRate() float64 { return t.windows[0].total.rate }
+
+// keysAbove counts the top keys that exceed a rate.
+func (t *estimate) keysAbove(rate float64) int {
+	return sort.Search(len(t.top), func(i int) bool { return t.top[i].peak <= rate*(1+roundingSlack) })
+}
+
+func (t *estimate) loadOf(key int, w *window) load {
+	if i, ok := slices.BinarySearchFunc(w.bursty, key, func(l keyLoad, key int) int { return l.key - key }); ok {
+		return w.bursty[i].load
+	}
+	return t.steady[key].times(w.steady)
+}
+
+// rates returns the rate of a key in each window.
+func (t *estimate) rates(key int) []float64 {
+	rates := make([]float64, len(t.windows))
+	for i, w := range t.windows {
+		rates[i] = t.loadOf(key, w).rate
+	}
+	return rates
+}
+
+// loads returns the load of each partition in each window.
+func (t *estimate) loads(l layout) [][]load {
+	steady := t.hashSteadyKeys(l)
+	loads := make([][]load, len(t.windows))
+	for i, w := range t.windows {
+		loads[i] = make([]load, l.partitions)
+		for p, amount := range steady {
+			loads[i][p] = amount.times(w.steady)
+		}
+		for _, k := range w.bursty {
+			divide(loads[i], l.home(t.digests, k.key), k.load, 1)
+		}
+		for _, r := range l.table {
+			divide(loads[i], l.home(t.digests, r.key), t.loadOf(r.key, w), -1)
+			divide(loads[i], r.partitions, t.loadOf(r.key, w), 1)
+		}
+	}
+	return loads
+}
+
+// hashSteadyKeys sums the steady keys by partition, as if l had no table. It dominates the time of a search.
+func (t *estimate) hashSteadyKeys(l layout) []load {
+	if l.tenants != nil {
+		return t.byPartition(l, t.steady)
+	} else if sums := t.steadyByCount[l.hashed]; sums != nil {
+		return sums
+	}
+	sums, placements := make([]load, l.hashed), make([]partition.Placement, t.keys)
+	t.digests.Place(placements, l.hashed)
+	var unkeyed load
+	for key, amount := range t.steady {
+		if p, ok := placements[key].Partition(); ok {
+			sums[p].add(amount, 1)
+		} else {
+			unkeyed.add(amount, 1)
+		}
+	}
+	divide(sums, partitionNumbers[:l.hashed], unkeyed, 1)
+	t.steadyByCount[l.hashed] = sums
+	return sums
+}
+
+// byPartition sums loads that are indexed by key.
+func (t *estimate) byPartition(l layout, byKey []load) []load {
+	sums, partitionsOf := make([]load, l.partitions), l.router(t.digests)
+	for key, amount := range byKey {
+		if amount.rate > 0 {
+			divide(sums, partitionsOf(key), amount, 1)
+		}
+	}
+	return sums
+}
+
+// divide adds l, times sign, to the partitions in equal parts.
+func divide(loads []load, partitions []int, l load, sign float64) {
+	for _, p := range partitions {
+		loads[p].add(l, sign/float64(len(partitions)))
+	}
+}
+
+func ratesOf(loads []load) []float64 {
+	rates := make([]float64, len(loads))
+	for i, l := range loads {
+		rates[i] = max(0, l.rate)
+	}
+	return rates
+}
+
+// partitionRates returns the rate of each partition in each window.
+func (t *estimate) partitionRates(l layout) (rates [][]float64) {
+	for _, loads := range t.loads(l) {
+		rates = append(rates, ratesOf(loads))
+	}
+	return rates
+}
+
+// highestRate returns the highest rate of any owner. For a measured trace, it is exact and covers every window.
+func (t *estimate) highestRate(l layout, o owners) (highest float64) {
+	if !t.measured || t.bucket > 0 {
+		for _, loads := range t.loads(l) {
+			highest = max(highest, slices.Max(ratesOf(o.sum(loads))))
+		}
+		return highest
+	}
+	now, partitionsOf := make([]float64, len(o)), l.router(t.digests)
+	for range t.slide(func(key int, amount float64) {
+		partitions := partitionsOf(key)
+		for _, p := range partitions {
+			now[o[p]] += amount / float64(len(partitions))
+			highest = max(highest, now[o[p]])
+		}
+	}) {
+	}
+	return highest * t.scale
+}

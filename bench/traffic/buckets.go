@@ -1,0 +1,92 @@
+package traffic
+
+import (
+	"math/bits"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+const (
+	// smallAlias is the number of cells that fit in a CPU's level 2 cache.
+	smallAlias = 1 << 16
+	// bucketSpread is the lowest ratio of two weights in a bucket.
+	bucketSpread = 0.99
+)
+
+// newWeightedFiller returns a filler that picks keys in proportion to their weights. It fails as [NewAlias] does.
+func newWeightedFiller(weights []float64) (filler, error) {
+	if len(weights) > smallAlias && checkWeights(weights, 0) == nil {
+		if buckets := findBuckets(weights); buckets != nil {
+			return newBucketFiller(weights, buckets)
+		}
+	}
+	alias, err := NewAlias(weights)
+	return aliasFiller{alias}, err
+}
+
+// A bucket is a range of keys with similar weights.
+type bucket struct {
+	first, size int32
+	lowest      float64 // lowest weight of the keys
+}
+
+// findBuckets divides the keys into buckets. It returns nil if there would be too many, as with unsorted weights.
+func findBuckets(weights []float64) (buckets []bucket) {
+	highest := 0.0
+	for i, w := range weights {
+		if n := len(buckets); n > 0 && min(w, buckets[n-1].lowest) >= bucketSpread*max(w, highest) {
+			b := &buckets[n-1]
+			b.size, b.lowest, highest = b.size+1, min(w, b.lowest), max(w, highest)
+		} else if n < smallAlias/8 {
+			buckets, highest = append(buckets, bucket{int32(i), 1, w}), w
+		} else {
+			return nil
+		}
+	}
+	return buckets
+}
+
+// A bucketFiller draws from the same distribution as an aliasFiller, but avoids the cache misses of a large table.
+//
+// It splits each weight into the lowest weight of the key's bucket and a remainder. Most draws pick a bucket from a
+// small table, and then any key of that bucket. Only the remainders, at most 1% of the total, need a cell per key.
+type bucketFiller struct {
+	buckets    []bucket
+	pick       *Alias // selects a bucket, or len(buckets) for the remainders
+	remainders *Alias // nil if all are 0
+}
+
+func newBucketFiller(weights []float64, buckets []bucket) (f bucketFiller, err error) {
+	f.buckets = buckets
+	var totals []float64
+	remainders := make([]float64, len(weights))
+	for _, b := range buckets {
+		totals = append(totals, b.lowest*float64(b.size))
+		for i := b.first; i < b.first+b.size; i++ {
+			remainders[i] = weights[i] - b.lowest
+		}
+	}
+	if sum := pairwiseSum(remainders); sum > 0 {
+		totals = append(totals, sum)
+		if f.remainders, err = NewAlias(remainders); err != nil {
+			return f, err
+		}
+	}
+	f.pick, err = NewAlias(totals)
+	return f, err
+}
+
+func (f bucketFiller) fill(column, _ []int32, base uint64, first int) {
+	aliasFiller{f.pick}.fill(column, nil, base, first)
+	base = mix(base)
+	for i, picked := range column {
+		word := partition.DrawAt(base, first+i)
+		if int(picked) < len(f.buckets) {
+			b := &f.buckets[picked]
+			offset, _ := bits.Mul64(word, uint64(b.size))
+			column[i] = b.first + int32(offset)
+		} else {
+			column[i] = int32(f.remainders.At(word))
+		}
+	}
+}

@@ -1,0 +1,289 @@
+package traffic
+
+import (
+	"math"
+	"math/bits"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Each use of [partition.Draw] has its own random stream. Changing these numbers changes all
+// results.
+const (
+	gapStream  = 10 + iota // arrival times
+	userStream             // user of a record
+	nullStream
+	sizeStream
+	sourceStream         // producer of a record
+	fallbackTenantStream // tenants of added users and of records without a user
+	_                    // unused; removing it would change the numbers of the later streams
+	extraStream          // seed of each hot key
+	tenantStream         // tenants of users
+	groupStream          // groups of users
+)
+
+// recordColumns holds consecutive records before users are mapped to keys. Unused columns are nil.
+type recordColumns struct {
+	time   []int64
+	user   []int32 // partition.NullKey if the record has no user
+	mask   []int32 // ORed into the key index: −1 makes the key null, and 0 keeps it
+	tenant []int32
+	bytes  []int32
+	source []int32
+}
+
+func newRecords(n int, like recordColumns) recordColumns {
+	column := func(c []int32) []int32 {
+		if c == nil {
+			return nil
+		}
+		return make([]int32, n)
+	}
+	return recordColumns{make([]int64, n), make([]int32, n), column(like.mask), column(like.tenant),
+		column(like.bytes), column(like.source)}
+}
+
+// cut returns the first n records.
+func (r *recordColumns) cut(n int) recordColumns {
+	column := func(c []int32) []int32 {
+		if c == nil {
+			return nil
+		}
+		return c[:n]
+	}
+	return recordColumns{r.time[:n], r.user[:n], column(r.mask), column(r.tenant), column(r.bytes), column(r.source)}
+}
+
+// take copies records i to j-1 of from into r, starting at index at.
+func (r *recordColumns) take(at int, from *recordColumns, i, j int) {
+	copy(r.time[at:], from.time[i:j])
+	copy(r.user[at:], from.user[i:j])
+	if r.mask != nil {
+		copy(r.mask[at:], from.mask[i:j])
+	}
+	if r.tenant != nil {
+		copy(r.tenant[at:], from.tenant[i:j])
+	}
+	if r.bytes != nil {
+		copy(r.bytes[at:], from.bytes[i:j])
+	}
+	if r.source != nil {
+		copy(r.source[at:], from.source[i:j])
+	}
+}
+
+// A filler generates one column of a batch, such as the record sizes. base is the random seed of
+// the time slice, and first is the index of the batch's first record in that slice. A value
+// depends only on the seed and the record's index and user, so the batch size does not affect it.
+type filler interface {
+	fill(column, users []int32, base uint64, first int)
+}
+
+// A component is an independent source of records: the base traffic or one hot key.
+type component struct {
+	process    process
+	userFiller filler
+	fillers    [4]filler // for mask, tenant, bytes and source; nil for unused columns
+	from, to   int64     // period in which records are sent, in ns
+
+	seed  uint64
+	order int // breaks ties between records with equal times
+
+	bases  [5]uint64     // random seeds of userFiller and fillers for the current time slice
+	first  int           // index of the next record within the time slice
+	buffer recordColumns // records [at, n) are waiting to be merged
+	at, n  int
+}
+
+var fillerStreams = [...]uint64{nullStream, fallbackTenantStream, sizeStream, sourceStream}
+
+func (c *component) open(slice, start, end int64) {
+	c.process.open(partition.DrawBase(c.seed, gapStream, slice), start, end)
+	c.bases[0] = partition.DrawBase(c.seed, userStream, slice)
+	for i, f := range c.fillers {
+		if f != nil {
+			c.bases[i+1] = partition.DrawBase(c.seed, fillerStreams[i], slice)
+		}
+	}
+	c.first, c.at, c.n = 0, 0, 0
+}
+
+// fill generates records into r and returns how many. If r is not filled, the time slice has
+// ended.
+func (c *component) fill(r *recordColumns) int {
+	n := c.process.times(r.time)
+	users := r.user[:n]
+	c.userFiller.fill(users, nil, c.bases[0], c.first)
+	for i, column := range [...][]int32{r.mask, r.tenant, r.bytes, r.source} {
+		if column != nil {
+			c.fillers[i].fill(column[:n], users, c.bases[i+1], c.first)
+		}
+	}
+	c.first += n
+	return n
+}
+
+// refill generates records if the buffer is empty. It returns false at the end of the time slice.
+func (c *component) refill() bool {
+	if c.at == c.n {
+		c.at, c.n = 0, c.fill(&c.buffer)
+	}
+	return c.n > 0
+}
+
+func (c *component) before(other *component) bool {
+	a, b := c.buffer.time[c.at], other.buffer.time[other.at]
+	return a < b || a == b && c.order < other.order
+}
+
+// A merger interleaves the records of several components in time order.
+type merger struct {
+	heap []*component // ordered by the time of the next record
+}
+
+func (m *merger) open(all []*component) {
+	m.heap = m.heap[:0]
+	for _, c := range all {
+		if c.refill() {
+			m.heap = append(m.heap, c)
+		}
+	}
+	for i := len(m.heap)/2 - 1; i >= 0; i-- {
+		m.down(i)
+	}
+}
+
+func (m *merger) down(i int) {
+	for h := m.heap; ; {
+		lowest := i
+		for child := 2*i + 1; child <= 2*i+2 && child < len(h); child++ {
+			if h[child].before(h[lowest]) {
+				lowest = child
+			}
+		}
+		if lowest == i {
+			return
+		}
+		h[i], h[lowest] = h[lowest], h[i]
+		i = lowest
+	}
+}
+
+// fill merges records into r and returns how many, or 0 at the end of the time slice.
+func (m *merger) fill(r *recordColumns) int {
+	n := 0
+	for n < len(r.time) && len(m.heap) > 0 {
+		c := m.heap[0]
+		from, end := c.at, min(c.n, c.at+len(r.time)-n)
+		to := from + 1
+		for before := m.limit(); to < end && c.buffer.time[to] < before; to++ {
+		}
+		r.take(n, &c.buffer, from, to)
+		n += to - from
+		if c.at = to; !c.refill() {
+			last := len(m.heap) - 1
+			m.heap[0] = m.heap[last]
+			m.heap = m.heap[:last]
+		}
+		m.down(0)
+	}
+	return n
+}
+
+// limit returns the time before which the top component's records precede those of all others.
+func (m *merger) limit() int64 {
+	if len(m.heap) == 1 {
+		return math.MaxInt64
+	}
+	runnerUp := m.heap[1]
+	if len(m.heap) > 2 && m.heap[2].before(runnerUp) {
+		runnerUp = m.heap[2]
+	}
+	limit := runnerUp.buffer.time[runnerUp.at]
+	if m.heap[0].order < runnerUp.order {
+		limit++
+	}
+	return limit
+}
+
+// aliasFiller picks a random user for each record, in proportion to the users' weights.
+type aliasFiller struct{ *Alias }
+
+func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
+	var words [256]uint64 // Generating random values in advance lets the CPU overlap the table lookups.
+	for len(column) > 0 {
+		n := min(len(column), len(words))
+		for i := range words[:n] {
+			words[i] = partition.DrawAt(base, first+i)
+		}
+		for i, word := range words[:n] {
+			column[i] = int32(a.At(word))
+		}
+		column = column[n:]
+		first += n
+	}
+}
+
+// uniformFiller(n) gives each record a uniform random value in [0, n).
+type uniformFiller uint64
+
+func (n uniformFiller) fill(column, _ []int32, base uint64, first int) {
+	for i := range column {
+		at, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(n))
+		column[i] = int32(at)
+	}
+}
+
+// constantFiller assigns every record to one user.
+type constantFiller int32
+
+func (u constantFiller) fill(column, _ []int32, _ uint64, _ int) {
+	for i := range column {
+		column[i] = int32(u)
+	}
+}
+
+// memberFiller picks each record's user from the members of one tenant or group.
+type memberFiller struct {
+	aliasFiller
+	users []int32
+}
+
+func (m memberFiller) fill(column, _ []int32, base uint64, first int) {
+	m.aliasFiller.fill(column, nil, base, first)
+	for i, at := range column {
+		column[i] = m.users[at]
+	}
+}
+
+// nullFiller(n) gives a record the null key with probability n/2^64.
+type nullFiller uint64
+
+func nullShare(share float64) nullFiller {
+	if share >= 1 {
+		return 1<<64 - 1
+	}
+	return nullFiller(share * (1 << 64))
+}
+
+func (n nullFiller) fill(column, _ []int32, base uint64, first int) {
+	for i := range column {
+		// Negating the borrow gives a mask of 0 or −1 without a branch.
+		_, below := bits.Sub64(partition.DrawAt(base, first+i), uint64(n), 0)
+		column[i] = -int32(below)
+	}
+}
+
+// membership maps each user to a tenant or group.
+type membership []int32
+
+// fill sets each record's group. A record without a user gets the group of a random user.
+func (g membership) fill(column, users []int32, base uint64, first int) {
+	for i, u := range users {
+		if u < 0 {
+			at, _ := bits.Mul64(partition.DrawAt(base, first+i), uint64(len(g)))
+			u = int32(at)
+		}
+		column[i] = g[u]
+	}
+}

@@ -1,0 +1,144 @@
+package traffic
+
+import (
+	"strconv"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// buildKeys builds the key table, with one key per user, session, tenant or group, as Traffic.Key
+// selects.
+func (s *streamPlan) buildKeys() error {
+	p := s.users
+	switch s.traffic.key() {
+	case ByTenant:
+		return s.buildGroupKeys(p.tenants, func(i int) int { return i })
+	case ByGroup:
+		return s.buildGroupKeys(p.groups, func(int) int { return 0 })
+	case ByTenantUser:
+		return s.buildUserKeys(p.appendTenantUser)
+	case BySession:
+		return s.buildSessionKeys()
+	}
+	return s.buildUserKeys(p.appendName)
+}
+
+// appendTenantUser appends "tenant/user" to b. Users that were added for hot keys get no tenant
+// prefix.
+func (p *userSet) appendTenantUser(b []byte, i int) []byte {
+	if i < p.base {
+		b = append(append(b, p.tenants[p.tenant[i]]...), '/')
+	}
+	return p.appendName(b, i)
+}
+
+func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err error) {
+	p := s.users
+	n := p.len()
+	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
+		Tenants: p.tenants, Null: -1}
+	var arena []byte
+	if p.table == nil { // Estimate the buffer size from the name of the highest-numbered user.
+		arena = make([]byte, 0, p.base*len(appendName(nil, p.base-1)))
+	}
+	for i := range n {
+		arena = appendName(arena, i)
+		columns.Ends[i] = len(arena)
+	}
+	columns.Arena = arena
+	s.keys, err = partition.NewKeyTable(columns)
+	return err
+}
+
+func (s *streamPlan) buildGroupKeys(names []string, tenantOf func(int) int) error {
+	s.keys = new(partition.KeyTable)
+	for i, name := range names {
+		if _, err := s.keys.Add([]byte(name), 0, 0, tenantOf(i)); err != nil {
+			return err
+		}
+	}
+	if s.traffic.key() == ByTenant {
+		s.nameTenants()
+	}
+	return nil
+}
+
+func (s *streamPlan) nameTenants() { s.keys.SetTenants(s.users.tenants) }
+
+// tenantOf returns a user's tenant, or 0 if the traffic has no tenants.
+func (s *streamPlan) tenantOf(user int) int {
+	if s.users.tenant == nil {
+		return 0
+	}
+	return int(s.users.tenant[user])
+}
+
+// A sessionTracker tracks each user's current session.
+type sessionTracker struct {
+	length int // records per session
+	users  []session
+}
+
+type session struct {
+	left int   // records left in the session
+	key  int32 // key index, incremented when a session starts
+}
+
+// newSessionTracker returns a tracker. starts holds the key index of each user's first session.
+func newSessionTracker(sessions Sessions, starts []int32) *sessionTracker {
+	c := &sessionTracker{length: sessions.Records, users: make([]session, len(starts))}
+	for i, start := range starts {
+		c.users[i] = session{0, start - 1}
+	}
+	return c
+}
+
+// fill sets each record's session key. Records without a user get the null key.
+func (c *sessionTracker) fill(key, user []int32) {
+	for i, u := range user {
+		if u < 0 {
+			key[i] = partition.NullKey
+			continue
+		}
+		s := &c.users[u]
+		if s.left == 0 {
+			s.key++
+			s.left = c.length
+		}
+		s.left--
+		key[i] = s.key
+	}
+}
+
+// buildSessionKeys adds one key per session. It runs the stream once to count the sessions.
+func (s *streamPlan) buildSessionKeys() error {
+	p := s.users
+	tracker := newSessionTracker(s.traffic.Sessions, make([]int32, p.len()))
+	bare := *s
+	bare.layout = recordColumns{}
+	st := bare.stream()
+	key := make([]int32, len(st.out.user))
+	for {
+		r, ok := st.next()
+		if !ok {
+			break
+		}
+		tracker.fill(key, r.user)
+	}
+	s.keys = new(partition.KeyTable)
+	s.starts = make([]int32, p.len())
+	var name []byte
+	for u := range s.starts {
+		s.starts[u] = int32(s.keys.Len())
+		name = append(p.appendName(name[:0], u), "/s"...)
+		prefix := len(name)
+		for n := range tracker.users[u].key + 1 {
+			name = strconv.AppendInt(name[:prefix], int64(n), 10)
+			if _, err := s.keys.Add(name, 0, 0, s.tenantOf(u)); err != nil {
+				return fieldError("sessions", "use longer sessions or a shorter duration", "%v", err)
+			}
+		}
+	}
+	s.nameTenants()
+	return nil
+}

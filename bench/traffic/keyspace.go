@@ -1,0 +1,134 @@
+package traffic
+
+import (
+	"fmt"
+
+	"strconv"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A KeySpace describes a synthetic set of keys and their record counts. [ParseKeySpace] reads one
+// from text, and [KeySpace.Keys] draws a key table from it.
+type KeySpace struct {
+	Distribution Distribution
+	KeyCount     int   // number of possible keys, 1 to [partition.MaxKeys]
+	Records      int64 // total records, 0 to [MaxRecords]
+}
+
+// Defaults for [ParseKeySpace].
+const (
+	DefaultKeyCount = 1_000_000
+	DefaultRecords  = 1_000_000_000
+)
+
+// MaxRecords is the largest record count. A float64 represents all counts up to it exactly.
+const MaxRecords = 1<<53 - 1
+
+// String returns the syntax of [ParseKeySpace], such as zipf:1.05,keys=1000000,records=1000000000.
+func (d KeySpace) String() string {
+	dist := "?"
+	if d.Distribution != nil {
+		dist = d.Distribution.String()
+	}
+	return fmt.Sprintf("%s,%s=%d,%s=%d", dist, keysOption, d.KeyCount, recordsOption, d.Records)
+}
+
+// Validate returns a [*DistributionError] if a parameter is out of range.
+func (d KeySpace) Validate() error {
+	e := &DistributionError{Text: d.String()}
+	if d.Distribution == nil {
+		e.Problem, e.Fix = "the distribution is missing", "name one of "+distributionNames()
+		return e
+	}
+	if _, problem, fix := d.Distribution.validate(); problem != "" {
+		e.Problem, e.Fix = problem, fix
+		return e
+	}
+	if problem, fix := keysRange.validate(int64(d.KeyCount)); problem != "" {
+		e.Problem, e.Fix = problem, fix
+		return e
+	}
+	if problem, fix := recordsRange.validate(d.Records); problem != "" {
+		e.Problem, e.Fix = problem, fix
+		return e
+	}
+	return nil
+}
+
+// Weights returns each key's expected share of the records, heaviest first. The shares sum to 1
+// and have a relative error of about 1e-13 or less. It fails if [KeySpace.Validate] does.
+func (d KeySpace) Weights() ([]float64, error) {
+	if err := d.Validate(); err != nil {
+		return nil, err
+	}
+	w := make([]float64, d.KeyCount)
+	blocks := blocksOf(len(w))
+	parallel(blocks, func(b int) {
+		start, end := blockBounds(b, len(w))
+		d.Distribution.fill(w[start:end], start+1, d.KeyCount)
+	})
+	total := pairwiseSum(w)
+	parallel(blocks, func(b int) {
+		start, end := blockBounds(b, len(w))
+		for i := range w[start:end] {
+			w[start+i] /= total
+		}
+	})
+	return w, nil
+}
+
+// A numberRange is the valid range of an integer option.
+type numberRange struct {
+	unit     string
+	min, max int64
+}
+
+var (
+	keysRange    = numberRange{"keys", 1, partition.MaxKeys}
+	recordsRange = numberRange{"records", 0, MaxRecords}
+)
+
+func (r numberRange) validate(n int64) (problem, fix string) {
+	switch {
+	case n < r.min:
+		return fmt.Sprintf("fewer than %d %s", r.min, r.unit), fmt.Sprintf("write %s=%d or more", r.unit, r.min)
+	case n > r.max:
+		return fmt.Sprintf("more than %d %s", r.max, r.unit), fmt.Sprintf("write %s=%d or less", r.unit, r.max)
+	}
+	return "", ""
+}
+
+// A synthetic key is named keyPrefix followed by its rank, counting from 0.
+const keyPrefix = "user-"
+
+// Keys draws the record count of each key without generating the records. Keys are named user-0,
+// user-1 and so on, in descending order of weight. Keys that receive no records are omitted.
+//
+// The result depends only on d and the seed. Keys needs 16 bytes of temporary memory per key, and
+// fails if [KeySpace.Validate] does.
+func (d KeySpace) Keys(seed uint64) (*partition.KeyTable, error) {
+	weights, err := d.Weights()
+	if err != nil {
+		return nil, err
+	}
+	counts, err := multinomial(weights, d.Records, seed, keyCountStream)
+	if err != nil {
+		return nil, err
+	}
+	table := new(partition.KeyTable)
+	name := []byte(keyPrefix)
+	for i, n := range counts {
+		if n == 0 {
+			continue
+		}
+		name = strconv.AppendInt(name[:len(keyPrefix)], int64(i), 10)
+		if _, err := table.Add(name, n, 0, 0); err != nil {
+			return nil, err
+		}
+	}
+	return table, nil
+}
+
+// keyCountStream identifies the random stream of [KeySpace.Keys].
+const keyCountStream = 1

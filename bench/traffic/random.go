@@ -1,0 +1,108 @@
+package traffic
+
+import (
+	"math"
+	"math/rand/v2"
+)
+
+// newPCG returns an independent random source for each combination of arguments, even for
+// consecutive values.
+func newPCG(seed, stream, index uint64) *rand.PCG {
+	high := mix(mix(seed) + stream)
+	return rand.NewPCG(high, mix(high+index))
+}
+
+// mix is one step of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
+func mix(x uint64) uint64 {
+	x += 0x9E3779B97F4A7C15
+	x = (x ^ x>>30) * 0xBF58476D1CE4E5B9
+	x = (x ^ x>>27) * 0x94D049BB133111EB
+	return x ^ x>>31
+}
+
+// unit returns a number in [0, 1), a multiple of 2^−53.
+func unit(random rand.Source) float64 { return float64(random.Uint64()>>11) * 0x1p-53 }
+
+// A ziggurat samples a decreasing density f on x ≥ 0 (Marsaglia and Tsang, Journal of
+// Statistical Software 5(8), 2000). It covers f with layers of equal area and picks a point in a
+// random layer. Only points near the edge require evaluating f.
+type ziggurat struct {
+	x [layers + 1]float64 // right edge of each layer, descending; layer 0 includes the tail
+	y [layers + 1]float64 // f(x)
+}
+
+const layers = 256
+
+// newZiggurat builds layers of the given area. The tail starts at r.
+func newZiggurat(r, area float64, f, inverse func(float64) float64) *ziggurat {
+	z := new(ziggurat)
+	z.x[0], z.y[0] = area/f(r), 0
+	z.x[1], z.y[1] = r, f(r)
+	for i := 2; i < layers; i++ {
+		z.y[i] = z.y[i-1] + area/z.x[i-1]
+		z.x[i] = inverse(z.y[i])
+	}
+	z.x[layers], z.y[layers] = 0, f(0)
+	return z
+}
+
+// Marsaglia and Tsang give these constants for a ziggurat of 256 layers.
+const (
+	exponentialTail = 7.69711747013104972
+	exponentialArea = 3.9496598225815571993e-3
+)
+
+var exponentials = newZiggurat(exponentialTail, exponentialArea,
+	func(x float64) float64 { return math.Exp(-x) }, func(y float64) float64 { return -math.Log(y) })
+
+// trial picks a layer with the low 8 bits of word and a point x with the high 53 bits. final is
+// true if x is certainly under the curve, because the layer above also covers it.
+func (z *ziggurat) trial(word uint64) (x float64, final bool) {
+	layer := word % layers
+	x = float64(word>>11) * 0x1p-53 * z.x[layer]
+	return x, x < z.x[layer+1]
+}
+
+// exponential maps 64 random bits to an exponential variate with mean 1. The bits also seed any
+// retries.
+func exponential(word uint64) float64 {
+	if x, final := exponentials.trial(word); final {
+		return x
+	}
+	return exponentialByRejection(word)
+}
+
+func exponentialByRejection(word uint64) float64 {
+	z, random := exponentials, splitMix(word)
+	beyond := 0.0
+	for {
+		x, final := z.trial(word)
+		if final {
+			return beyond + x
+		}
+		if layer := word % layers; layer == 0 {
+			beyond += exponentialTail // The tail is a shifted copy of the distribution.
+		} else if z.underCurve(layer, random.unit(), math.Exp(-x)) {
+			return beyond + x
+		}
+		word = random.next()
+	}
+}
+
+// underCurve reports whether a point lies below density. height is its position in the layer, 0 to
+// 1.
+func (z *ziggurat) underCurve(layer uint64, height, density float64) bool {
+	return z.y[layer]+height*(z.y[layer+1]-z.y[layer]) < density
+}
+
+// A splitMix is the state of a SplitMix64 generator.
+type splitMix uint64
+
+func (g *splitMix) next() uint64 {
+	word := mix(uint64(*g))
+	*g += 0x9E3779B97F4A7C15
+	return word
+}
+
+// unit returns a number in [0, 1).
+func (g *splitMix) unit() float64 { return float64(g.next()>>11) * 0x1p-53 }

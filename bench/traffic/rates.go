@@ -1,0 +1,371 @@
+package traffic
+
+import (
+	"math"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Rates holds the expected rate of each key in a stream. [Rates.RateWindows] and
+// [Rates.ShareWindows] describe how the base rates vary over time.
+type Rates struct {
+	Base     []float64 // mean records/s by key, without hot-key traffic
+	Windows  []Window  // one per element of Traffic.Hot
+	Duration int64     // length of the run, ns
+
+	arrivals varying // nil unless the arrival process changes its rate
+	counts   *counts // nil unless keys come from a trace or are sessions
+}
+
+// A Window is an interval in which a key has extra traffic. The rates of overlapping windows add
+// up. It converts to hotkeys.Window.
+type Window struct {
+	Key      int32
+	From, To int64   // ns since the start of the run
+	Rate     float64 // additional records/s
+}
+
+// Mean returns the rate of each key over the whole run, windows included.
+func (r *Rates) Mean() []float64 {
+	mean := slices.Clone(r.Base)
+	for _, w := range r.Windows {
+		mean[w.Key] += w.Rate * float64(w.To-w.From) / float64(r.Duration)
+	}
+	return mean
+}
+
+// Rates returns the expected rates of the keys. For session keys it counts the actual records,
+// including those of hot keys, and returns no windows.
+func (s *Stream) Rates() *Rates {
+	r := &Rates{Base: make([]float64, s.keys.Len()), Duration: s.duration}
+	if s.traffic.key() == BySession {
+		r.counts = s.count(s.duration)
+		for key, bins := range r.counts.keys {
+			for _, b := range bins {
+				r.Base[key] += float64(b.records)
+			}
+			r.Base[key] *= second / float64(s.duration)
+		}
+		return r
+	}
+	if replay := s.traffic.Replay; replay != nil {
+		base := *s.streamPlan
+		base.hot = nil
+		r.counts = base.count(min(s.duration, replay.length()))
+	} else {
+		r.arrivals, _ = s.traffic.arrivals().(varying)
+	}
+	for _, h := range s.hot {
+		r.Windows = append(r.Windows, h.Window)
+	}
+	of := s.users.rates(s)
+	switch s.traffic.key() {
+	case ByTenant:
+		sumByGroup(r.Base, of, s.users.tenant)
+	case ByGroup:
+		sumByGroup(r.Base, of, s.users.group)
+	default:
+		copy(r.Base, of)
+	}
+	return r
+}
+
+func sumByGroup(groups, users []float64, of membership) {
+	for u, rate := range users {
+		groups[of[u]] += rate
+	}
+}
+
+// rates returns each user's base rate in records/s, excluding records with a null key.
+func (p *userSet) rates(s *Stream) []float64 {
+	keyed := 1 - s.nullShare
+	if t := s.traffic.Replay; t != nil {
+		records, _ := t.records(s.duration)
+		rates := make([]float64, len(records))
+		for i, n := range records {
+			rates[i] = keyed * float64(n) * second / float64(s.duration)
+		}
+		return rates
+	}
+	weights, err := p.weights()
+	if err != nil {
+		panic(err) // Open has already validated the weights.
+	}
+	rates := make([]float64, len(weights))
+	total := pairwiseSum(weights)
+	for i, w := range weights {
+		rates[i] = w / total * keyed * s.traffic.Rate
+	}
+	return rates
+}
+
+// minWindow is the shortest period over which a rate is averaged, in ns.
+const minWindow = int64(time.Second)
+
+// maxWindows limits the number of rate windows. A run that needs more gets longer windows, each
+// with the highest rate that occurs in it.
+const maxWindows = 1 << 20
+
+// A varying arrival process changes the base rates of all keys by the same factor.
+type varying interface {
+	// peak returns the highest rate between two times in ns, as a multiple of the mean rate.
+	peak(from, to int64) float64
+}
+
+// peak returns the relative rate of the busiest second, even for an interval between bursts. No
+// records arrive in a pause, so it is harmless to keep treating a key as hot there.
+func (b Bursts) peak(_, _ int64) float64 {
+	period := int64(b.Period)
+	on := minWindow/period*b.on() + min(minWindow%period, b.on())
+	return float64(on) / float64(minWindow) / b.On
+}
+
+func (d Diurnal) peak(from, to int64) float64 {
+	p := diurnalProcess{amplitude: d.Amplitude, day: int64(d.Day), shift: int64(d.Start)}
+	_, high := p.bounds(from, to)
+	return high
+}
+
+// RateWindows describes how each key's base rate changes over time. Within a window, Rate replaces
+// the key's mean rate. Windows last at least a second and do not overlap for one key. Keys with a
+// steady rate have no windows, and keys that never exceed threshold records/s may be omitted.
+func (r *Rates) RateWindows(threshold float64) []Window {
+	switch {
+	case r.counts != nil:
+		return r.countedWindows(r.counts.seconds, threshold)
+	case r.arrivals == nil:
+		return nil
+	}
+	var keys []int32
+	peak, hot := max(1, r.arrivals.peak(0, r.Duration)), r.hotKeys()
+	for key, rate := range r.Base {
+		if rate*peak > threshold || hot[key] {
+			keys = append(keys, int32(key))
+		}
+	}
+	steps := max(1, maxWindows/max(len(keys), 1000))
+	length := max(minWindow, r.Duration/int64(steps)+1)
+	var list []Window
+	for from := int64(0); from < r.Duration; {
+		to := from + length
+		factor := r.arrivals.peak(from, to)
+		for to < r.Duration && r.arrivals.peak(to, to+length) == factor {
+			to += length
+		}
+		for _, key := range keys {
+			list = append(list, Window{key, from, to, r.Base[key] * factor})
+		}
+		from = to
+	}
+	return list
+}
+
+// ShareWindows is like [Rates.RateWindows], but follows each key's share of the base traffic, so
+// it ignores bursts that affect all keys equally. A window's Rate is the share multiplied by the
+// mean total rate. The threshold is a share from 0 to 1.
+func (r *Rates) ShareWindows(threshold float64) []Window {
+	if r.counts == nil {
+		return nil
+	}
+	list, total := r.countedWindows(r.counts.records, threshold), pairwiseSum(r.Base)
+	for i := range list {
+		list[i].Rate *= total
+	}
+	return list
+}
+
+// BasePeak returns the highest rate of the base traffic of all keys together, in records/s.
+func (r *Rates) BasePeak() float64 {
+	switch {
+	case r.counts != nil:
+		return r.counts.peak(r.counts.all)
+	case r.arrivals != nil:
+		return pairwiseSum(r.Base) * r.arrivals.peak(0, r.Duration)
+	}
+	return pairwiseSum(r.Base)
+}
+
+// TenantPeaks returns the highest rate of each tenant's base traffic, in records/s. It
+// returns nil unless keys come from a trace or are sessions.
+func (r *Rates) TenantPeaks() (peaks []float64) {
+	if r.counts != nil {
+		for _, bins := range r.counts.tenants {
+			peaks = append(peaks, r.counts.peak(bins))
+		}
+	}
+	return peaks
+}
+
+// hotKeys returns the keys that have traffic on top of their base rate.
+func (r *Rates) hotKeys() map[int]bool {
+	keys := map[int]bool{}
+	for _, w := range r.Windows {
+		keys[int(w.Key)] = true
+	}
+	return keys
+}
+
+func (r *Rates) countedWindows(per exposure, threshold float64) []Window {
+	c, hot := r.counts, r.hotKeys()
+	exceeds := func(b bin) bool { return float64(b.records) > threshold*per(b.second, b.second+1) }
+	var windows []Window
+	for key, bins := range c.keys {
+		if !hot[key] && !slices.ContainsFunc(bins, exceeds) {
+			continue
+		}
+		segments := c.segments(bins, per)
+		if len(segments) < 2 {
+			continue
+		}
+		from := int64(0)
+		for _, s := range segments {
+			if from < r.Duration {
+				windows = append(windows, Window{int32(key), from, c.time(s.end), s.rate()})
+			}
+			from = c.time(s.end)
+		}
+	}
+	return windows
+}
+
+// counts holds a stream's record count for each second: per key, per tenant and in total.
+type counts struct {
+	span          int64  // length of the counted period from the start of the run, in ns
+	end           uint32 // number of whole seconds in span; the last one also covers any remaining fraction
+	keys, tenants [][]bin
+	all           []bin     // totals over all non-null keys
+	before        []float64 // before[i] is the sum of all[:i]
+}
+
+// A bin holds the number of records in one second. Seconds without records have no bin.
+type bin struct{ second, records uint32 }
+
+func addToBins(bins []bin, second uint32) []bin {
+	if n := len(bins); n > 0 && bins[n-1].second == second {
+		bins[n-1].records++
+		return bins
+	}
+	return append(bins, bin{second, 1})
+}
+
+// count counts the records of the first span nanoseconds.
+func (s *streamPlan) count(span int64) *counts {
+	c := &counts{
+		span: span, end: uint32(max(1, span/minWindow)), before: []float64{0},
+		keys: make([][]bin, s.keys.Len()), tenants: make([][]bin, len(s.users.tenants)),
+	}
+	var b partition.Batch
+	for stream := s.stream(); stream.Next(&b) && b.Time[0] < span; {
+		for i, now := range b.Time {
+			if now >= span {
+				break
+			}
+			at := min(uint32(now/minWindow), c.end-1)
+			if key := b.Key[i]; key >= 0 {
+				c.keys[key], c.all = addToBins(c.keys[key], at), addToBins(c.all, at)
+			}
+			if b.Tenant != nil {
+				c.tenants[b.Tenant[i]] = addToBins(c.tenants[b.Tenant[i]], at)
+			}
+		}
+	}
+	for i, b := range c.all {
+		c.before = append(c.before, c.before[i]+float64(b.records))
+	}
+	return c
+}
+
+// time returns the start of a second in ns.
+func (c *counts) time(second uint32) int64 {
+	if second == c.end {
+		return c.span
+	}
+	return int64(second) * minWindow
+}
+
+// An exposure returns the value by which to divide a record count for the seconds [from, to).
+// Dividing by [counts.seconds] gives a rate, and dividing by [counts.records] gives a share.
+type exposure func(from, to uint32) float64
+
+func (c *counts) seconds(from, to uint32) float64 { return float64(c.time(to)-c.time(from)) / second }
+
+func (c *counts) records(from, to uint32) float64 {
+	before := func(second uint32) float64 {
+		if len(c.all) == int(c.end) { // Every second has a bin, so no search is needed.
+			return c.before[second]
+		}
+		return c.before[sort.Search(len(c.all), func(i int) bool { return c.all[i].second >= second })]
+	}
+	return before(to) - before(from)
+}
+
+// A segment is an interval with a constant rate. It starts where the previous one ends.
+type segment struct {
+	end               uint32 // in seconds since the start of the run
+	records, exposure float64
+}
+
+func (s segment) rate() float64 { return s.records / s.exposure }
+
+// logLikelihood returns the Poisson log-likelihood without the terms that cancel in a ratio.
+func (s segment) logLikelihood() float64 {
+	if s.records == 0 {
+		return 0
+	}
+	return s.records * math.Log(s.rate())
+}
+
+const (
+	// significant is the log-likelihood ratio at which two rates differ by six standard deviations.
+	significant = 18
+	// minBurst is the fewest records that count as a burst. Smaller clusters are normal for any
+	// user.
+	minBurst = 10
+)
+
+// segments splits the counted period wherever the rate changes significantly. It starts with one
+// segment per second and merges neighbours, the most similar ones first.
+func (c *counts) segments(bins []bin, per exposure) (list []segment) {
+	from := uint32(0)
+	add := func(to, records uint32) {
+		if e := per(from, to); e > 0 {
+			list, from = append(list, segment{to, float64(records), e}), to
+		}
+	}
+	for _, b := range bins {
+		add(b.second, 0)
+		add(b.second+1, b.records)
+	}
+	add(c.end, 0)
+	for limit := significant / 64.0; limit <= significant; limit *= 2 {
+		merged := list[:0]
+		for _, s := range list {
+			for len(merged) > 0 {
+				last := merged[len(merged)-1]
+				both, higher := segment{s.end, last.records + s.records, last.exposure + s.exposure}, s
+				if last.rate() > s.rate() {
+					higher = last
+				}
+				differ := last.logLikelihood()+s.logLikelihood()-both.logLikelihood() > limit
+				if differ && (limit < significant || higher.records >= minBurst) {
+					break
+				}
+				s, merged = both, merged[:len(merged)-1]
+			}
+			merged = append(merged, s)
+		}
+		list = merged
+	}
+	return list
+}
+
+// peak returns the rate of the highest segment, in records/s.
+func (c *counts) peak(bins []bin) (rate float64) {
+	for _, s := range c.segments(bins, c.seconds) {
+		rate = max(rate, s.rate())
+	}
+	return rate
+}

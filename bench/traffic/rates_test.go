@@ -1,0 +1,114 @@
+package traffic
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestRates(t *testing.T) {
+	r := &Rates{
+		Base: []float64{10, 30, 30, 0, 5}, Duration: 100,
+		Windows: []Window{{3, 0, 50, 8}, {4, 10, 20, 30}, {4, 20, 40, 15}, {4, 15, 20, 7}},
+	}
+	// Key 4 has 5 + (10·30 + 20·15 + 5·7)/100 = 11.35 on average and 5 + 37 at most.
+	if diff := cmp.Diff([]float64{10, 30, 30, 4, 11.35}, r.Mean(), near); diff != "" {
+		t.Errorf("means differ (-want +got):\n%s", diff)
+	}
+}
+
+// TestStreamRates compares expected rates with generated records for each key scope.
+func TestStreamRates(t *testing.T) {
+	traffic := Traffic{
+		Duration: 100 * time.Second, Rate: 2000, Users: Population{40, Zipf{1}}, Tenants: Population{6, Zipf{1}}, Groups: Population{4, nil}, NullShare: 0.25,
+		Hot: []HotKey{{"user-3", 500, 20 * time.Second, 70 * time.Second}, {"bot", 100, 0, 0}},
+	}
+	for _, key := range []Scope{ByUser, ByTenant, ByTenantUser, ByGroup, BySession} {
+		traffic.Key, traffic.Sessions = key, Sessions{}
+		if key == BySession {
+			traffic.Sessions.Records = 1000
+		}
+		f := recordTraffic(t, traffic, 2)
+		r := f.Rates()
+		if len(r.Base) != f.Keys().Len() {
+			t.Fatalf("%s: %d rates of %d keys", key, len(r.Base), f.Keys().Len())
+		}
+		counts := make([]int64, len(r.Base))
+		for _, k := range f.Key {
+			if k >= 0 {
+				counts[k]++
+			}
+		}
+		if key == BySession {
+			for k, n := range counts {
+				if math.Abs(r.Base[k]*100-float64(n)) > 1e-9 {
+					t.Fatalf("session %d has %d records and a rate of %g", k, n, r.Base[k])
+				}
+			}
+			continue
+		}
+		if total := 100*(0.75*2000+100) + 50*500; math.Abs(100*pairwiseSum(r.Mean())-total) > 1e-6 {
+			t.Errorf("%s: %g records, want %g", key, 100*pairwiseSum(r.Mean()), total)
+		}
+		control := r.Mean()
+		for i := range control {
+			if i%2 == 0 {
+				control[i] *= 1.05
+			}
+		}
+		wantFit(t, string(key), counts, r.Mean(), control)
+	}
+}
+
+// TestTenantOf checks that keys have one tenant, except group keys and trace keys that change
+// tenant.
+func TestTenantOf(t *testing.T) {
+	for _, key := range []Scope{ByUser, BySession, ByTenant, ByTenantUser, ByGroup} {
+		traffic := plainTraffic
+		traffic.Duration, traffic.Tenants, traffic.Groups, traffic.Key = 2*time.Second, Population{20, Zipf{1}}, Population{5, nil}, key
+		if key == BySession {
+			traffic.Sessions = Sessions{Records: 5}
+		}
+		f := recordTraffic(t, traffic, 3)
+		f.check(t)
+		for k := range f.Keys().Len() {
+			if _, ok := f.TenantOf(k); ok != (key != ByGroup) {
+				t.Fatalf("key %s, scope %s: TenantOf returned %v", f.Keys().Key(k), key, ok)
+			}
+		}
+	}
+	trace := traceOf(t, "a/x", "b/x", "a/y", "b/x")
+	f := recordTraffic(t, Traffic{Replay: &Replay{Trace: trace}}, 1)
+	f.check(t)
+	if _, ok := f.TenantOf(0); ok {
+		t.Error("key a has two tenants, but TenantOf returned one")
+	}
+	if tenant, ok := f.TenantOf(1); !ok || f.Tenants()[tenant] != "x" {
+		t.Errorf("key b has tenant %d (%v), want x", tenant, ok)
+	}
+	if _, ok := openTraffic(t, plainTraffic, 1).TenantOf(0); ok {
+		t.Error("the traffic has no tenants")
+	}
+}
+
+func TestTenantRates(t *testing.T) {
+	traffic := plainTraffic
+	traffic.Tenants = Population{10, Zipf{1}}
+	traffic.Hot = []HotKey{{"user-3", 3000, time.Second, 6 * time.Second}}
+	f := recordTraffic(t, traffic, 3)
+	counts := make([]float64, 10)
+	for _, tenant := range f.Tenant {
+		counts[tenant]++
+	}
+	for tenant, rate := range f.TenantRates() {
+		want := rate * traffic.Duration.Seconds()
+		if math.Abs(counts[tenant]-want) > 5*math.Sqrt(want) {
+			t.Errorf("tenant %d has %g records, want about %g", tenant, counts[tenant], want)
+		}
+	}
+	if rates := openTraffic(t, plainTraffic, 1).TenantRates(); len(rates) > 0 {
+		t.Errorf("got rates %v without tenants", rates)
+	}
+}

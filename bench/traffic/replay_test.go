@@ -1,0 +1,258 @@
+package traffic_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+func readTrace(t testing.TB, text string) (*traffic.Trace, ingest.Summary) {
+	t.Helper()
+	trace, sum, err := ingest.ReadTrace(strings.NewReader(text), "trace", ingest.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return trace, sum
+}
+
+// describe formats each record as milliseconds:key/tenant=bytes.
+func describe(f *traffic.Recording) string {
+	var b strings.Builder
+	for i, at := range f.Time {
+		key := "-"
+		if k := f.Key[i]; k >= 0 {
+			key = string(f.Keys().Key(int(k)))
+		}
+		fmt.Fprintf(&b, " %g:%s", float64(at)/1e6, key)
+		if f.Tenant != nil {
+			fmt.Fprintf(&b, "/%s", f.Tenants()[f.Tenant[i]])
+		}
+		if f.Bytes != nil {
+			fmt.Fprintf(&b, "=%d", f.Bytes[i])
+		}
+	}
+	return strings.TrimPrefix(b.String(), " ")
+}
+
+const smallTrace = `time,key,tenant,bytes
+2026-03-01T12:00:00.125Z,user-7,acme,512
+2026-03-01T12:00:00.625Z,user-8,zorg,100
+2026-03-01T12:00:00.325Z,\N,acme,7
+2026-03-01T12:00:01.125Z,user-7,zorg,513
+2026-03-01T12:00:00.625Z,user-9,acme,0
+`
+
+func TestReplay(t *testing.T) {
+	trace, sum := readTrace(t, smallTrace)
+	if trace.Len() != 5 || trace.Keys().Len() != 3 || sum.Rows != 5 || sum.Keys != 3 || !sum.HasNull ||
+		len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "sorted: 2") {
+		t.Errorf("%d records of %d keys; %+v", trace.Len(), trace.Keys().Len(), sum)
+	}
+	const once = "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0 1000:user-7/zorg=513"
+	for _, c := range []struct {
+		name string
+		traffic.Replay
+		duration, wantDuration time.Duration
+		want                   string
+	}{
+		{"once", traffic.Replay{}, 0, 1250 * time.Millisecond, once},
+		{
+			"twice as fast", traffic.Replay{Speed: 2}, 0, 625 * time.Millisecond,
+			"0:user-7/acme=512 100:-/acme=7 250:user-8/zorg=100 250:user-9/acme=0 500:user-7/zorg=513",
+		},
+		{"slower", traffic.Replay{Speed: 0.1}, 3 * time.Second, 3 * time.Second, "0:user-7/acme=512 2000:-/acme=7"},
+		{
+			"cut", traffic.Replay{}, 500*time.Millisecond + 1, 500*time.Millisecond + 1,
+			"0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0",
+		},
+	} {
+		r := c.Replay
+		r.Trace = trace
+		f := traffic.Record(t, traffic.Traffic{Replay: &r, Duration: c.duration}, 1)
+		f.Check(t)
+		if got := describe(f); got != c.want || f.Duration() != int64(c.wantDuration) {
+			t.Errorf("%s: %v of\n%s, want\n%s", c.name, time.Duration(f.Duration()), got, c.want)
+		}
+		if got := strings.Join(traffic.Content(f.Keys()), ", "); !strings.HasPrefix(got, `"user-7" 0 0`) || f.Keys().Len() != 3 {
+			t.Errorf("%s: keys %s", c.name, got)
+		}
+		counts := make([]float64, 3)
+		for _, k := range f.Key {
+			if k >= 0 {
+				counts[k] += 1 / c.wantDuration.Seconds()
+			}
+		}
+		if diff := cmp.Diff(counts, f.Rates().Base, traffic.Near); diff != "" {
+			t.Errorf("%s: rates differ (-want +got):\n%s", c.name, diff)
+		}
+	}
+}
+
+// TestReplayKeys replays a trace with each key scope and with hot keys.
+func TestReplayKeys(t *testing.T) {
+	trace, _ := readTrace(t, smallTrace)
+	r := &traffic.Replay{Trace: trace}
+	for _, c := range []struct {
+		name    string
+		traffic traffic.Traffic
+		want    string
+	}{
+		{
+			"tenant", traffic.Traffic{Key: traffic.ByTenant, Order: traffic.ByUser},
+			"0:acme/acme=512 200:acme/acme=7 500:zorg/zorg=100 500:acme/acme=0 1000:zorg/zorg=513",
+		},
+		{
+			"tenant+user", traffic.Traffic{Key: traffic.ByTenantUser, Sizes: traffic.FixedSize(1)},
+			"0:acme/user-7/acme=1 200:-/acme=1 500:zorg/user-8/zorg=1 500:acme/user-9/acme=1 1000:acme/user-7/zorg=1",
+		},
+		{"session", traffic.Traffic{
+			Key: traffic.BySession, Sessions: traffic.Sessions{Records: 1}, Tenants: traffic.Population{Count: 1},
+		},
+			"0:user-7/s0/tenant-0=512 200:-/tenant-0=7 500:user-8/s0/tenant-0=100 500:user-9/s0/tenant-0=0 1000:user-7/s1/tenant-0=513"},
+		{
+			"group", traffic.Traffic{Key: traffic.ByGroup, Groups: traffic.Population{Count: 1}},
+			"0:country-0/acme=512 200:-/acme=7 500:country-0/zorg=100 500:country-0/acme=0 1000:country-0/zorg=513",
+		},
+		{"null", traffic.Traffic{NullShare: 1}, "0:-/acme=512 200:-/acme=7 500:-/zorg=100 500:-/acme=0 1000:-/zorg=513"},
+	} {
+		c.traffic.Replay = r
+		f := traffic.Record(t, c.traffic, 1)
+		f.Check(t)
+		if got := describe(f); got != c.want {
+			t.Errorf("%s:\n%s, want\n%s", c.name, got, c.want)
+		}
+		if (f.Entity != nil) != (c.name == "tenant" || c.name == "session") || f.Entity != nil &&
+			!slices.Equal(f.Entity, []int32{0, -1, 1, 2, 0}) {
+			t.Errorf("%s: entities %d", c.name, f.Entity)
+		}
+	}
+
+	f := traffic.Record(t, traffic.Traffic{Replay: r, Hot: []traffic.HotKey{
+		{Key: "user-8", Rate: 2000, From: 300 * time.Millisecond}, {Key: "bot", Rate: 1000, To: 200 * time.Millisecond},
+	}}, 1)
+	f.Check(t)
+	counts := traffic.CountBy(f.Key[:1], 4)
+	rest := &traffic.Recording{Stream: f.Stream}
+	sizes := 0
+	for i, k := range f.Key {
+		if k >= 0 {
+			counts[k]++
+		}
+		if k == 1 && f.Time[i] != 500e6 {
+			sizes += int(f.Bytes[i])
+			continue
+		}
+		if k != 3 {
+			rest.Time, rest.Key, rest.Tenant, rest.Bytes = append(rest.Time, f.Time[i]), append(rest.Key, k),
+				append(rest.Tenant, f.Tenant[i]), append(rest.Bytes, f.Bytes[i])
+		}
+	}
+	if got := describe(rest); !strings.HasPrefix(got, "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 ") ||
+		len(rest.Time) != 5 {
+		t.Errorf("base records: %s", got)
+	}
+	if !traffic.FitMean(int(counts[1]), 2000*0.95) || !traffic.FitMean(int(counts[3]), 200) ||
+		sizes != 100*int(counts[1]-1) {
+		t.Errorf("%d records, %d bytes for the first hot key", counts, sizes)
+	}
+}
+
+// TestReplayFlights replays the example trace at two speeds, from the start and from the middle.
+func TestReplayFlights(t *testing.T) {
+	const path = "../scenario/examples/flights-2001.csv.zst"
+	in, err := ingest.Open(path, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	trace, sum, err := ingest.ReadTrace(in, path, ingest.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if trace.Len() != 25_000 || len(sum.Warnings) > 0 {
+		t.Fatalf("%d records, warnings %q", trace.Len(), sum.Warnings)
+	}
+	again, err := ingest.Open(path, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer again.Close()
+	table, _, err := ingest.Read(again, path, ingest.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, spec := range []traffic.Traffic{
+		{Replay: &traffic.Replay{Trace: trace}},
+		{Replay: &traffic.Replay{Trace: trace, Speed: 10_000}, BatchSize: 100},
+	} {
+		f := traffic.Record(t, spec, 1)
+		f.Check(t)
+		counts := traffic.CountBy(f.Key, f.Keys().Len())
+		var bytes [2]int64
+		for i, k := range f.Key {
+			bytes[0] += int64(f.Bytes[i])
+			if got, want := f.Tenants()[f.Tenant[i]], f.Keys().Tenant(int(k)); got != want {
+				t.Fatalf("record %d: tenant %s of a key of %s", i, got, want)
+			}
+		}
+		_, bytes[1] = table.Total()
+		if len(counts) != table.Len() || bytes[0] != bytes[1] {
+			t.Fatalf("%d keys and %d bytes, want %d and %d", len(counts), bytes[0], table.Len(), bytes[1])
+		}
+		for i := range table.Len() {
+			if string(table.Key(i)) != string(f.Keys().Key(i)) || table.Records(i) != counts[i] ||
+				table.Tenant(i) != f.Keys().Tenant(i) {
+				t.Fatalf("key %d is %q with %d records, want %q with %d", i, f.Keys().Key(i), counts[i], table.Key(i),
+					table.Records(i))
+			}
+		}
+		middle := f.Slices() / 2
+		later, err := f.From(middle)
+		if err != nil {
+			t.Fatal(err)
+		}
+		at, _ := slices.BinarySearch(f.SliceNumbers(), middle)
+		if got := traffic.Drain(t, later); !slices.Equal(got.Time, f.Time[at:]) || !slices.Equal(got.Key, f.Key[at:]) ||
+			!slices.Equal(got.Bytes, f.Bytes[at:]) {
+			t.Errorf("records differ when starting at slice %d", middle)
+		}
+	}
+}
+
+// TestTraceFormats reads the same records in several formats.
+func TestTraceFormats(t *testing.T) {
+	const want = "0:a 250:b 500:a"
+	for name, text := range map[string]string{
+		"csv":       "key,time\na,1772366400125\nb,1772366400375\na,1772366400625\n",
+		"no header": "2026-03-01T12:00:00.125Z,a\n2026-03-01T12:00:00.375Z,b\n2026-03-01T12:00:00.625Z,a\n",
+		"tsv":       "time\tkey\n2026-03-01T12:00:00.125Z\ta\n2026-03-01 12:00:00.375\tb\n1772366400.625\ta\n",
+		"ndjson":    `{"ts":1772366400125,"key":"a"}` + "\n" + `{"ts":1772366400375,"key":"b"}` + "\n" + `{"ts":1772366400625,"key":"a"}` + "\n",
+		"console":   "CreateTime:1772366400125\tPartition:0\ta\tv\nCreateTime:1772366400375\tPartition:1\tb\tv\nCreateTime:1772366400625\tPartition:0\ta\tv\n",
+	} {
+		trace, _ := readTrace(t, text)
+		if got := traffic.Record(t, traffic.Traffic{Replay: &traffic.Replay{Trace: trace}}, 1); describe(got) != want {
+			t.Errorf("%s: %s, want %s", name, describe(got), want)
+		}
+	}
+	type record struct {
+		Key  string `parquet:"key"`
+		Time int64  `parquet:"time,timestamp(millisecond)"`
+	}
+	var file strings.Builder
+	rows := []record{{"a", 1772366400125}, {"b", 1772366400375}, {"a", 1772366400625}}
+	if err := parquet.Write(&file, rows); err != nil {
+		t.Fatal(err)
+	}
+	trace, _ := readTrace(t, file.String())
+	if got := traffic.Record(t, traffic.Traffic{Replay: &traffic.Replay{Trace: trace}}, 1); describe(got) != want {
+		t.Errorf("parquet: %s, want %s", describe(got), want)
+	}
+}

@@ -1,0 +1,357 @@
+package traffic
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Stream generates the records of a [Traffic] in time order, in batches. Time is divided into
+// slices, each with its own random seed. A Stream is not safe for concurrent use; call
+// [Stream.From] for each goroutine.
+type Stream struct {
+	*streamPlan
+	slice     int64 // index of the current time slice
+	open      bool
+	first     int // position of the current batch's first record within the time slice
+	nextIndex int // position of the next batch's first record within the time slice
+
+	components []*component // the base traffic, then the hot keys
+	active     []*component // components that overlap the current slice
+	merge      merger
+
+	out      recordColumns
+	key      []int32         // buffer for Batch.Key when keys are not simply user indexes
+	sessions *sessionTracker // nil unless keys are sessions
+}
+
+// A streamPlan is the read-only state that all streams from one call to Open share.
+type streamPlan struct {
+	traffic       Traffic
+	seed          uint64
+	duration      int64 // ns
+	sliceDuration int64 // ns
+	slices        int64
+
+	users      *userSet
+	keys       *partition.KeyTable
+	hot        []resolvedHotKey
+	nullShare  float64       // share of the base records that have no key
+	userFiller filler        // picks the user of each base record; nil in a replay
+	sizes      filler        // generates record sizes; nil if they are unknown
+	layout     recordColumns // empty template whose non-nil columns are the optional ones to generate
+	starts     []int32       // first session key of each user; nil unless keys are sessions
+}
+
+// Open returns the stream for a seed. Time and memory are linear in the number of users. With
+// session keys it also generates all records once, to build the key table. The error is a
+// [*TrafficError].
+func (t Traffic) Open(seed uint64) (*Stream, error) {
+	if err := t.Validate(); err != nil {
+		return nil, err
+	}
+	s := &streamPlan{traffic: t, seed: seed, duration: int64(t.Length())}
+	s.sliceDuration = sliceLength(t.rate())
+	s.slices = (s.duration-1)/s.sliceDuration + 1
+	for _, step := range []func() error{s.initUsers, s.initGroups, s.findHot, s.buildKeys} {
+		if err := step(); err != nil {
+			return nil, trafficError(err)
+		}
+	}
+	s.chooseColumns()
+	return s.stream(), nil
+}
+
+func trafficError(err error) error {
+	if _, ok := err.(*TrafficError); ok {
+		return err
+	}
+	return &TrafficError{Field: "workload", Problem: err.Error(), Err: err}
+}
+
+// sliceLength returns the length of a time slice in ns: the largest power of ten that averages at
+// most 100,000 records. The rate excludes hot keys, so adding one leaves other records unchanged.
+func sliceLength(rate float64) int64 {
+	power := math.Floor(math.Log10(1e5 * second / rate))
+	return int64(math.Pow(10, max(0, min(power, 18))))
+}
+
+func (s *streamPlan) initUsers() (err error) {
+	t := s.traffic
+	s.nullShare = t.NullShare
+	if t.Sizes != nil {
+		s.sizes = t.Sizes.filler()
+	}
+	dist := t.Users.Distribution
+	switch {
+	case t.Keys != nil:
+		var null float64
+		if s.users, null, err = tableUsers(t.Keys); err != nil {
+			return err
+		}
+		s.nullShare += (1 - s.nullShare) * null
+		if t.Sizes == nil {
+			s.sizes = sizesOfTable(t.Keys)
+		}
+	case t.Replay != nil:
+		s.users = traceUsers(t.Replay)
+		if t.Sizes == nil {
+			s.sizes = sizesOfTrace(t.Replay.Trace)
+		}
+		return nil
+	default:
+		dist = t.Users.distribution()
+		s.users = syntheticUsers(t.Users)
+	}
+	s.userFiller, err = s.users.newFiller(dist)
+	return err
+}
+
+func (s *streamPlan) initGroups() (err error) {
+	t, p := s.traffic, s.users
+	if t.Tenants.Count > 0 {
+		p.tenants, p.multiTenant = numbered(tenantPrefix, t.Tenants.Count), nil
+		if p.tenant, err = assign(p.base, t.Tenants, s.generator(tenantStream)); err != nil {
+			return err
+		}
+	}
+	if t.Groups.Count > 0 {
+		p.groups = numbered(cmp.Or(t.Group, defaultGroup)+"-", t.Groups.Count)
+		if p.group, err = assign(p.base, t.Groups, s.generator(groupStream)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// generator returns a random source for values that are drawn once per run.
+func (s *streamPlan) generator(stream uint64) splitMix {
+	return splitMix(partition.DrawBase(s.seed, stream, 0))
+}
+
+func (s *streamPlan) chooseColumns() {
+	have := []int32{}
+	if s.nullShare > 0 {
+		s.layout.mask = have
+	}
+	if s.users.tenants != nil {
+		s.layout.tenant = have
+	}
+	if s.sizes != nil {
+		s.layout.bytes = have
+	}
+	if s.traffic.Producers > 1 {
+		s.layout.source = have
+	}
+}
+
+func (s *streamPlan) stream() *Stream {
+	size := cmp.Or(s.traffic.BatchSize, DefaultBatchSize)
+	st := &Stream{streamPlan: s, out: newRecords(size, s.layout)}
+	st.components = append(st.components, s.baseComponent())
+	for i, h := range s.hot {
+		st.components = append(st.components, s.hotComponent(i, h))
+	}
+	if key := s.traffic.key(); key == BySession || key == ByGroup || s.nullShare > 0 {
+		st.key = make([]int32, size)
+	}
+	if s.starts != nil {
+		st.sessions = newSessionTracker(s.traffic.Sessions, s.starts)
+	}
+	return st
+}
+
+func (s *streamPlan) component(seed uint64, null float64) *component {
+	c := &component{seed: seed, to: s.duration}
+	if s.layout.mask != nil {
+		c.fillers[0] = nullShare(null)
+	}
+	if s.layout.tenant != nil {
+		c.fillers[1] = s.users.tenant
+	}
+	if s.layout.bytes != nil {
+		c.fillers[2] = s.sizes
+	}
+	if s.layout.source != nil {
+		c.fillers[3] = uniformFiller(s.traffic.Producers)
+	}
+	return c
+}
+
+func (s *streamPlan) baseComponent() *component {
+	c := s.component(s.seed, s.nullShare)
+	if t := s.traffic.Replay; t != nil {
+		s.replay(c, t)
+	} else {
+		c.process = s.traffic.arrivals().base(s.traffic.Rate, s.duration)
+		c.userFiller = s.userFiller
+	}
+	if len(s.hot) > 0 {
+		c.buffer = newRecords(mergeSize, s.layout)
+	}
+	return c
+}
+
+// replay makes c read its records from the trace.
+func (s *streamPlan) replay(c *component, r *Replay) {
+	p := &replayer{Replay: r}
+	c.process, c.userFiller = p, traceFiller{p, r.Trace.key}
+	if s.traffic.Tenants.Count == 0 && r.Trace.tenant != nil {
+		c.fillers[1] = traceFiller{p, r.Trace.tenant}
+	}
+	if s.traffic.Sizes == nil && r.Trace.bytes != nil {
+		c.fillers[2] = traceFiller{p, r.Trace.bytes}
+	}
+}
+
+// mergeSize is the number of records that each component buffers for merging.
+const mergeSize = 512
+
+func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
+	c := s.component(partition.Draw(s.seed, extraStream, 0, i), 0)
+	c.process = s.traffic.arrivals().extra(h.Rate, h.From, h.To)
+	c.userFiller, c.from, c.to, c.order = h.userFiller, h.From, h.To, i+1
+	c.buffer = newRecords(mergeSize, s.layout)
+	return c
+}
+
+// From returns an independent stream of the same records that starts at the given time slice. It
+// fails if the slice is out of range. With session keys the slice must be 0, because sessions
+// depend on earlier records.
+func (s *Stream) From(slice int64) (*Stream, error) {
+	if slice < 0 || slice > s.slices {
+		return nil, fmt.Errorf("cannot start at slice %d: the stream has %d", slice, s.slices)
+	}
+	if slice > 0 && s.starts != nil {
+		return nil, fmt.Errorf("cannot start at slice %d: sessions depend on the slices before it", slice)
+	}
+	st := s.stream()
+	st.slice = slice
+	return st, nil
+}
+
+// Duration returns the length of the run in ns.
+func (s *Stream) Duration() int64 { return s.duration }
+
+// Keys returns all keys that may occur, without counts. See [Stream.Rates] for their expected
+// rates.
+func (s *Stream) Keys() *partition.KeyTable { return s.keys }
+
+// Tenants returns the tenant names, or nil if the traffic has no tenants.
+func (s *Stream) Tenants() []string { return s.users.tenants }
+
+// Entities returns the number of users or tenants whose records must stay in order. It returns 0
+// if order is per key.
+func (s *Stream) Entities() int {
+	switch s.traffic.order() {
+	case ByUser:
+		return s.users.len()
+	case ByTenant:
+		return len(s.users.tenants)
+	}
+	return 0
+}
+
+// EntityName returns the name of entity i. It panics if [Stream.Entities] is 0.
+func (s *Stream) EntityName(i int) string {
+	switch s.traffic.order() {
+	case ByUser:
+		return string(s.users.appendName(nil, i))
+	case ByTenant:
+		return s.users.tenants[i]
+	}
+	panic(fmt.Sprintf("entity %d requested, but the stream is ordered by key", i))
+}
+
+// Next stores the next records in b and returns false at the end. The columns are valid until the
+// next call.
+func (s *Stream) Next(b *partition.Batch) bool {
+	r, ok := s.next()
+	if !ok {
+		*b = partition.Batch{}
+		return false
+	}
+	*b = partition.Batch{Slice: s.slice, First: s.first, Time: r.time, Tenant: r.tenant, Bytes: r.bytes, Source: r.source}
+	b.Key = s.keysOf(r)
+	switch s.traffic.order() {
+	case ByUser:
+		b.Entity = r.user
+	case ByTenant:
+		b.Entity = r.tenant
+	}
+	return true
+}
+
+func (s *Stream) next() (recordColumns, bool) {
+	for s.slice < s.slices {
+		if !s.open {
+			s.openSlice()
+		}
+		s.first = s.nextIndex
+		if n := s.fill(); n > 0 {
+			s.nextIndex += n
+			return s.out.cut(n), true
+		}
+		s.open = false
+		s.slice++
+	}
+	return recordColumns{}, false
+}
+
+func (s *Stream) openSlice() {
+	start := s.slice * s.sliceDuration
+	end := min(start+s.sliceDuration, s.duration)
+	s.active = s.active[:0]
+	for _, c := range s.components {
+		if c.from < end && c.to > start {
+			c.open(s.slice, start, end)
+			s.active = append(s.active, c)
+		}
+	}
+	if len(s.active) > 1 {
+		s.merge.open(s.active)
+	}
+	s.open, s.nextIndex = true, 0
+}
+
+func (s *Stream) fill() int {
+	if len(s.active) > 1 {
+		return s.merge.fill(&s.out)
+	}
+	return s.active[0].fill(&s.out)
+}
+
+func (s *Stream) keysOf(r recordColumns) []int32 {
+	key := r.user
+	switch s.traffic.key() {
+	case ByTenant:
+		key = r.tenant
+	case ByGroup:
+		key = s.key[:len(r.user)]
+		s.users.group.fillKnown(key, r.user)
+	case BySession:
+		key = s.key[:len(r.user)]
+		s.sessions.fill(key, r.user)
+	}
+	if r.mask == nil {
+		return key
+	}
+	masked := s.key[:len(key)]
+	for i, k := range key {
+		masked[i] = k | r.mask[i]
+	}
+	return masked
+}
+
+// fillKnown sets each record's group. Records without a user get the null key.
+func (g membership) fillKnown(column, users []int32) {
+	for i, u := range users {
+		if u < 0 {
+			column[i] = partition.NullKey
+			continue
+		}
+		column[i] = g[u]
+	}
+}

@@ -1,0 +1,156 @@
+package traffic
+
+import (
+	"errors"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// beyondInt32 is one more than the largest int32. It is a variable, so that this builds
+// where an int has 32 bits.
+var beyondInt32 int64 = 1 << 31
+
+// TestTrafficErrors checks that each error names the invalid field and has a fix.
+func TestTrafficErrors(t *testing.T) {
+	trace := traceOf(t, "a", "b", "a", "c", "a")
+	nullTrace := traceOf(t, "")
+	table := new(partition.KeyTable)
+	if _, err := table.Add([]byte("a"), 1, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	replay := func(t *Traffic, r Replay) {
+		*t = Traffic{Replay: &r}
+	}
+	hot := func(t *Traffic, h HotKey) { t.Hot = []HotKey{{"user-1", 5, 0, 0}, h} }
+	for _, c := range []struct {
+		want   string // beginning of the message, with the field
+		change func(*Traffic)
+	}{
+		{"duration: 0s must be above 0", func(t *Traffic) { t.Duration = 0 }},
+		{"duration: -1s must be above 0", func(t *Traffic) { t.Duration = -time.Second }},
+		{"duration: ", func(t *Traffic) { t.Duration = MaxDuration + 1 }},
+		{"rate: 0 records/s is below 1e-06; use a value such as 50000/s", func(t *Traffic) { t.Rate = 0 }},
+		{"rate: -5 ", func(t *Traffic) { t.Rate = -5 }},
+		{"rate: NaN ", func(t *Traffic) { t.Rate = math.NaN() }},
+		{"rate: +Inf ", func(t *Traffic) { t.Rate = math.Inf(1) }},
+		{"rate: 2e+09 records/s is above 1e+09", func(t *Traffic) { t.Rate = 2e9 }},
+		{"rate: 1e+09 records/s for 8760h0m0s are more than 9007199254740991 records", func(t *Traffic) { t.Rate, t.Duration = 1e9, 365*24*time.Hour }},
+		{"arrivals.on: 0 ", func(t *Traffic) { t.Arrivals = Bursts{0, time.Second} }},
+		{"arrivals.on: 1.1 ", func(t *Traffic) { t.Arrivals = Bursts{1.1, time.Second} }},
+		{"arrivals.on: NaN ", func(t *Traffic) { t.Arrivals = Bursts{math.NaN(), time.Second} }},
+		{"arrivals.on: 0.1 of 2ns ", func(t *Traffic) { t.Arrivals = Bursts{0.1, 2} }},
+		{"arrivals.period: 0s ", func(t *Traffic) { t.Arrivals = Bursts{0.1, 0} }},
+		{"arrivals.amplitude: 0 ", func(t *Traffic) { t.Arrivals = Diurnal{0, time.Hour, 0} }},
+		{"arrivals.amplitude: 1.5 ", func(t *Traffic) { t.Arrivals = Diurnal{1.5, time.Hour, 0} }},
+		{"arrivals.day: 0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, 0, 0} }},
+		{"arrivals.start: 2h0m0s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, 2 * time.Hour} }},
+		{"arrivals.start: -1s ", func(t *Traffic) { t.Arrivals = Diurnal{0.5, time.Hour, -time.Second} }},
+		{"users: missing", func(t *Traffic) { t.Users = Population{} }},
+		{"users: more than one source of users is set", func(t *Traffic) { t.Keys = table }},
+		{"users.count: 0 must be from 1", func(t *Traffic) { t.Users.Count = 0 }},
+		{"users.count: -1 ", func(t *Traffic) { t.Users.Count = -1 }},
+		{"users.count: 2147483648 ", func(t *Traffic) { t.Users.Count = int(beyondInt32) }},
+		{"users.distribution: zipf:0: S must be above 0; use", func(t *Traffic) { t.Users.Distribution = Zipf{0} }},
+		{"users.distribution: zipf:-1: ", func(t *Traffic) { t.Users.Distribution = Zipf{-1} }},
+		{"tenants.count: 0 ", func(t *Traffic) { t.Tenants.Distribution = Zipf{1} }},
+		{"tenants.distribution: pareto:1: ", func(t *Traffic) { t.Tenants = Population{5, Pareto{1}} }},
+		{"groups.count: -5 ", func(t *Traffic) { t.Groups.Count = -5 }},
+		{`key: "users" is unknown; write user, session`, func(t *Traffic) { t.Key = "users" }},
+		{"tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenant }},
+		{"tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenantUser }},
+		{"groups: required for group keys", func(t *Traffic) { t.Key = ByGroup }},
+		{"sessions: required for session keys", func(t *Traffic) { t.Key = BySession }},
+		{"sessions: only allowed with session keys", func(t *Traffic) { t.Sessions.Records = 1 }},
+		{"sessions: -1 records", func(t *Traffic) { t.Key, t.Sessions.Records = BySession, -1 }},
+		{`order: "session" is unknown`, func(t *Traffic) { t.Order = BySession }},
+		{"order: the traffic has no tenants", func(t *Traffic) { t.Order = ByTenant }},
+		{"hot[1].key: ", func(t *Traffic) { hot(t, HotKey{"", 5, 0, 0}) }},
+		{"hot[1].rate: 0 ", func(t *Traffic) { hot(t, HotKey{"a", 0, 0, 0}) }},
+		{"hot[1].rate: -1 ", func(t *Traffic) { hot(t, HotKey{"a", -1, 0, 0}) }},
+		{"hot[1].rate: 1e+09 records/s for 8760h0m0s ", func(t *Traffic) { t.Duration = 365 * 24 * time.Hour; hot(t, HotKey{"a", 1e9, 0, 0}) }},
+		{"hot[1].from: -1s is before the start", func(t *Traffic) { hot(t, HotKey{"a", 1, -time.Second, 0}) }},
+		{"hot[1].from: 20s is not within the run, which lasts 20s", func(t *Traffic) { hot(t, HotKey{"a", 1, 20 * time.Second, 0}) }},
+		{"hot[1].to: 21s is after the run, which lasts 20s", func(t *Traffic) { hot(t, HotKey{"a", 1, 0, 21 * time.Second}) }},
+		{"hot[1].to: 2s is not after from, 3s", func(t *Traffic) { hot(t, HotKey{"a", 1, 3 * time.Second, 2 * time.Second}) }},
+		{"hot[1].to: -1s is not after from, 0s", func(t *Traffic) { hot(t, HotKey{"a", 1, 0, -time.Second}) }},
+		{"nullShare: -0.1 ", func(t *Traffic) { t.NullShare = -0.1 }},
+		{"nullShare: 1.1 ", func(t *Traffic) { t.NullShare = 1.1 }},
+		{"nullShare: NaN ", func(t *Traffic) { t.NullShare = math.NaN() }},
+		{"producers: -1 ", func(t *Traffic) { t.Producers = -1 }},
+		{"batchSize: -1 ", func(t *Traffic) { t.BatchSize = -1 }},
+		{"bytes.fixed: -1 ", func(t *Traffic) { t.Sizes = FixedSize(-1) }},
+		{"bytes.min: -1 ", func(t *Traffic) { t.Sizes = UniformSizes{-1, 4} }},
+		{"bytes.max: 2147483648 ", func(t *Traffic) { t.Sizes = UniformSizes{1, int(beyondInt32)} }},
+		{"bytes.max: 4 is below min, 5", func(t *Traffic) { t.Sizes = UniformSizes{5, 4} }},
+		{"trace: the trace is empty", func(t *Traffic) { replay(t, Replay{}) }},
+		{"trace: all keys are null", func(t *Traffic) { replay(t, Replay{Trace: nullTrace}) }},
+		{"rate: cannot be combined with a trace", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Rate = 5 }},
+		{"arrivals: cannot be combined with a trace", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Arrivals = Poisson{} }},
+		{"speed: -1 ", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: -1}) }},
+		{"speed: NaN ", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: math.NaN()}) }},
+		{"speed: at 1e-10 the trace lasts longer than 50 years", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: 1e-10}) }},
+		{"speed: at 1e+09 the trace has more than 1e+09 records/s", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: 1e9}) }},
+		{"duration: 2s is longer than the trace, which lasts 1.25s", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Duration = 2 * time.Second }},
+		{"duration: -1s ", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Duration = -time.Second }},
+		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Hot = []HotKey{{"a", 1, 2 * time.Second, 0}} }},
+	} {
+		traffic := plainTraffic
+		c.change(&traffic)
+		err := traffic.Validate()
+		trafficErr := new(TrafficError)
+		if !errors.As(err, &trafficErr) || !strings.HasPrefix(err.Error(), c.want) || trafficErr.Fix == "" || !strings.HasPrefix(c.want, trafficErr.Field+": ") {
+			t.Errorf("error %v, want %q", err, c.want)
+		}
+		if s, opened := traffic.Open(1); s != nil || opened == nil || opened.Error() != err.Error() {
+			t.Errorf("Open: %v, Validate: %v", opened, err)
+		}
+	}
+	if err := plainTraffic.Validate(); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestTrafficExtremes uses the limits of the valid ranges.
+func TestTrafficExtremes(t *testing.T) {
+	one := Population{1, nil}
+	for name, traffic := range map[string]Traffic{
+		"a nanosecond":  {Duration: 1, Rate: MaxRate, Users: one},
+		"a century":     {Duration: MaxDuration, Rate: MinRate, Users: one},
+		"constant":      {Duration: MaxDuration, Rate: MinRate, Users: one, Arrivals: Constant{}},
+		"fast":          {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one, Hot: []HotKey{{"user-0", MaxRate, 0, 0}}},
+		"fast constant": {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one, Arrivals: Constant{}},
+		"rare bursts":   {Duration: MaxDuration, Rate: MinRate, Users: one, Arrivals: Bursts{1e-9, MaxDuration / 2}},
+		"long bursts":   {Duration: time.Second, Rate: 100, Users: one, Arrivals: Bursts{0.5, MaxDuration}},
+		"long day":      {Duration: time.Second, Rate: 1e4, Users: one, Arrivals: Diurnal{1, MaxDuration, MaxDuration}},
+	} {
+		f := recordTraffic(t, traffic, 1)
+		f.check(t)
+		expected := traffic.Rate * traffic.Duration.Seconds()
+		for _, h := range traffic.Hot {
+			expected += h.Rate * traffic.Duration.Seconds()
+		}
+		if name != "rare bursts" && name != "long bursts" && !fitMean(len(f.Time), expected) && math.Abs(float64(len(f.Time))-expected) > 5 {
+			t.Errorf("%s: %d records, want about %g", name, len(f.Time), expected)
+		}
+	}
+}
+
+// traceOf builds a trace with one record every 250 ms. A record is key[/tenant], and an empty key is null.
+func traceOf(t *testing.T, records ...string) *Trace {
+	b := NewTraceBuilder()
+	for i, record := range records {
+		key, tenant, _ := strings.Cut(record, "/")
+		if _, err := b.Add(int64(i)*250e6, append([]byte(nil), key...), tenant, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	trace, err := b.Build(true, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return trace
+}
