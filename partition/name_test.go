@@ -1,0 +1,27 @@
+package partition_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+func TestNameIsNotPrinted(t *testing.T) {
+	key, tenant := partition.KeyName("secret"), partition.TenantName("secret")
+	text := fmt.Sprintf("%v %s %q %+v", key, tenant, key, struct{ Key partition.Name }{key})
+	assert.Equal(t, text, `<key> <tenant> "<key>" {Key:<key>}`)
+	assert.Equal(t, key.Reveal(), "secret")
+}
+
+func TestNameJSON(t *testing.T) {
+	names := []partition.Name{
+		{}, partition.KeyName(""), partition.KeyName("ATL"), partition.KeyName("\xc3\x28"), partition.TenantName(""),
+	}
+	text, err := json.Marshal(names)
+	assert.NilError(t, err)
+	assert.Equal(t, string(text), `[null,"","ATL",{"hex":"c328"},null]`)
+}
