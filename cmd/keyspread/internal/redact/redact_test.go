@@ -1,0 +1,54 @@
+package redact_test
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/partition"
+)
+
+type embedded struct{ Inner partition.Name }
+
+type result struct {
+	embedded
+	Pointer, Shared *partition.Name
+	List            []partition.Name
+	Array           [1]partition.Name
+	Map             map[string]partition.Name
+	Any             any
+	Text            partition.KeyText
+	Null, Empty     partition.Name
+	Loads           []int64
+}
+
+func TestCopyFindsEveryName(t *testing.T) {
+	key := partition.KeyName("secret")
+	original := &result{
+		embedded: embedded{key}, Pointer: &key, Shared: &key, List: []partition.Name{key}, Array: [1]partition.Name{key},
+		Map: map[string]partition.Name{"a": key}, Any: []any{&embedded{key}}, Text: partition.TextOf("secret"),
+		Empty: partition.KeyName(""), Loads: []int64{7},
+	}
+	marshal := func(r *result) string {
+		text, err := json.Marshal(r)
+		assert.NilError(t, err)
+		return string(text)
+	}
+	before := marshal(original)
+	r := redact.New("test")
+	want := strings.ReplaceAll(before, "secret", r.Name(key).Reveal())
+	assert.Equal(t, marshal(redact.Copy(r, original)), want)
+	assert.Equal(t, marshal(original), before)
+}
+
+func TestPseudonyms(t *testing.T) {
+	pseudonym := func(secret string) string { return redact.New(secret).Name(partition.TenantName("acme")).Reveal() }
+	assert.Assert(t, regexp.MustCompile(`^tenant-[0-9a-f]{16}$`).MatchString(pseudonym("a")))
+	assert.Equal(t, pseudonym("a"), pseudonym("a"))
+	assert.Assert(t, pseudonym("a") != pseudonym("b"))
+	assert.Assert(t, pseudonym("") != pseudonym(""))
+}
