@@ -1,0 +1,99 @@
+// Package finding holds what a reader must know in order to trust a number.
+//
+// Traffic and every result carry a list of [Finding] values. Call [Blocked] before you act on a result, and
+// select other findings by their [Code]:
+//
+//	if finding.Blocked(advice.Findings) {
+//		return fmt.Errorf("the plan rests on a false assumption: %v", advice.Findings)
+//	}
+//
+// A finding has no text. The keyspread command words each code.
+package finding
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Code identifies a kind of finding. Codes are stable, and appear in JSON output.
+type Code string
+
+// A Severity says what a finding means for the answer. The zero value is [Warning].
+type Severity int
+
+// The severities, in ascending order.
+const (
+	Note    Severity = iota - 1 // context
+	Warning                     // the answer holds, but has a risk
+	Blocker                     // an assumption behind the answer is false
+)
+
+// String returns "note", "warning" or "blocker".
+func (s Severity) String() string {
+	switch {
+	case s <= Note:
+		return "note"
+	case s >= Blocker:
+		return "blocker"
+	}
+	return "warning"
+}
+
+// A Finding is a code with its details. The comment of each code says which details it sets, and in which units.
+//
+// A function that cannot give any answer returns the reason as an error of this type.
+type Finding struct {
+	Code     Code     `json:"code"`
+	Severity Severity `json:"severity,omitzero"`
+
+	Count      int64          `json:"count,omitzero"` // usually records or keys
+	Total      int64          `json:"total,omitzero"` // the whole of which Count is a part
+	Value      float64        `json:"value,omitzero"` // a share, ratio or rate
+	Limit      float64        `json:"limit,omitzero"` // what Value is compared with
+	Partition  int            `json:"partition,omitzero"`
+	Partitions int            `json:"partitions,omitzero"`
+	Duration   time.Duration  `json:"duration,omitzero"`
+	Time       time.Time      `json:"time,omitzero"`
+	Name       partition.Name `json:"name,omitzero"` // a key or a tenant
+	// Subject and Other identify a topic, client, key encoding or Kafka property. They never hold data from records.
+	Subject string `json:"subject,omitzero"`
+	Other   string `json:"other,omitzero"`
+}
+
+// Error returns the severity and the code.
+func (f Finding) Error() string { return fmt.Sprintf("%v: %s", f.Severity, f.Code) }
+
+// Blocked reports whether any finding is a [Blocker].
+func Blocked(list []Finding) bool {
+	return slices.ContainsFunc(list, func(f Finding) bool { return f.Severity >= Blocker })
+}
+
+// Find returns the first finding with the given code.
+func Find(list []Finding, code Code) (Finding, bool) {
+	for _, f := range list {
+		if f.Code == code {
+			return f, true
+		}
+	}
+	return Finding{}, false
+}
+
+// Has reports whether any finding has the given code.
+func Has(list []Finding, code Code) bool {
+	_, found := Find(list, code)
+	return found
+}
+
+// Merge concatenates lists and leaves out repeated findings.
+func Merge(lists ...[]Finding) []Finding {
+	var merged []Finding
+	for _, f := range slices.Concat(lists...) {
+		if !slices.Contains(merged, f) {
+			merged = append(merged, f)
+		}
+	}
+	return merged
+}
