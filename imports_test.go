@@ -33,9 +33,9 @@ var (
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports|reports/figures`:   `reports|bench/units`,
-		`reports/html`:              `reports|reports/figures|bench/units`,
-		`bench/traffic`:             `partition|salting/hotkeys|bench/(units|profile|cluster|internal/.*)`,
+		`reports|reports/figures`:   `reports|partition|bench/(units|finding)`,
+		`reports/html`:              `reports|reports/figures|partition|bench/(units|finding)`,
+		`bench/traffic`:             `partition|salting/hotkeys|bench/(units|finding|profile|cluster|internal/.*)`,
 		`bench/consumer.*`:          `bench/(consumer.*|units|config|testseed|internal/.*)`,
 		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,

@@ -31,6 +31,9 @@ func encodeBench(w io.Writer, d *Document) error {
 	if len(d.Benchmarks) == 0 {
 		return errors.New("this result has no benchmark form; use --format json")
 	}
+	for _, text := range d.Blockers() { // This is a configuration line, which benchstat shows above its tables.
+		fmt.Fprintf(w, "blocker: %s\n", EscapeText(text))
+	}
 	declared := map[string]bool{}
 	var lines []string
 	for _, b := range d.Benchmarks {

@@ -17,7 +17,11 @@ func encodeCSV(w io.Writer, d *Document) error {
 	}
 	out := csv.NewWriter(w)
 	var record []string
+	blockers := strings.Join(d.Blockers(), " ")
 	err := d.Rows(func(cells ...Cell) bool {
+		if blockers != "" { // CSV has no comments, so every row says that it is unreliable.
+			cells = append([]Cell{{Column: "blocker", Value: blockers}}, cells...)
+		}
 		if record == nil {
 			for _, c := range cells {
 				record = append(record, escapeFormula(EscapeControls(c.Column)))

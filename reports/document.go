@@ -9,7 +9,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"slices"
 )
 
 // A Document is the presentation of one result. Every field is optional.
@@ -27,6 +26,8 @@ type Document struct {
 	Details []string
 	// Warnings are reasons to doubt the result.
 	Warnings []string
+	// Findings are what the reader must know in order to trust the result. A blocker replaces the summary.
+	Findings []Finding
 	// Command is a shell command that applies the result.
 	Command string
 	// Basis states whether the result is simulated or measured, and from which input.
@@ -37,7 +38,8 @@ type Document struct {
 	// Verbose includes the details and the verbose tables and columns. Sections inherit it.
 	Verbose bool
 
-	// Result is the value for JSON output. A func(io.Writer) error is called to stream the JSON.
+	// Result is the value for JSON output, which must encode as an object. The findings become its first member.
+	// A func(io.Writer) error is called to stream the JSON.
 	Result any
 	// Rows produces the CSV output. All rows must have the same columns.
 	Rows RowSource
@@ -45,12 +47,12 @@ type Document struct {
 	Benchmarks []Benchmark
 	// Gauges are the samples of the Prometheus output.
 	Gauges []Gauge
-	// Findings are the checks for JUnit output, GitHub annotations and the exit code.
-	Findings []Finding
+	// Checks are the results for JUnit output, GitHub annotations and the exit code.
+	Checks []Check
 }
 
-// A Finding is the outcome of one check against a limit.
-type Finding struct {
+// A Check is the outcome of one comparison with a limit.
+type Check struct {
 	Subject string // topic, scenario or policy
 	Rule    string
 	Status  Status
@@ -96,12 +98,6 @@ func (d *Document) VerboseTable(title string) *Table {
 	t := d.Table(title)
 	t.Verbose = true
 	return t
-}
-
-// hasDetails reports whether verbose output would show more than the default output.
-func (d *Document) hasDetails() bool {
-	return len(d.Details) > 0 || slices.ContainsFunc(d.Sections, (*Document).hasDetails) ||
-		slices.ContainsFunc(d.Tables, func(t *Table) bool { return t.Verbose && len(t.Rows) > 0 })
 }
 
 // A Format names an encoder.

@@ -11,6 +11,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 	"gotest.tools/v3/golden"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -28,11 +29,12 @@ func hostileDocument() *Document {
 	const s = "=a|<b>\x1b[31m\n::c,100%"
 	d := &Document{
 		Title: s, Summary: []string{s}, Notes: []string{s}, Details: []string{s}, Warnings: []string{s}, Basis: s,
-		Verbose: true, Result: s,
+		Verbose: true, Result: map[string]string{"a": s},
+		Findings:   []Finding{{"code", finding.Warning, s}, {"code", finding.Note, s}},
 		Charts:     []*Chart{{Title: s, Link: "my figures/(a).svg"}},
 		Benchmarks: []Benchmark{{s, []BenchmarkValue{{"imbalance", "lower", 1.25}}}},
 		Gauges:     []Gauge{{"depth", "Records.", map[string]string{"class": s}, 3}},
-		Findings:   []Finding{{s, "a", Passed, s, s, 1}, {s, "b", Failed, s, s, 2}, {"other", "c", Warning, s, "", 0}},
+		Checks:     []Check{{s, "a", Passed, s, s, 1}, {s, "b", Failed, s, s, 2}, {"other", "c", Warning, s, "", 0}},
 	}
 	t := d.Table(s)
 	for _, value := range []any{int64(math.MaxInt64), 2.0, Interval{2, 1, 3}, nil} {

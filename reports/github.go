@@ -10,7 +10,7 @@ import (
 func encodeGitHub(w io.Writer, d *Document) error {
 	message := func(s string) string { return strings.ReplaceAll(EscapeText(s), "%", "%25") }
 	property := func(s string) string { return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(message(s)) }
-	for _, f := range d.Findings {
+	for _, f := range d.checks() {
 		switch f.Status {
 		case Passed:
 			continue

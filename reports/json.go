@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 var errInvalidUTF8 = errors.New("a string is not valid UTF-8")
@@ -69,6 +72,11 @@ func escapeJSON(text []byte) []byte {
 }
 
 func encodeJSON(w io.Writer, d *Document) error {
+	opening, err := openingJSON(d)
+	if err != nil {
+		return err
+	}
+	w = &objectWriter{w, opening}
 	if stream, ok := d.Result.(func(io.Writer) error); ok {
 		return stream(w)
 	}
@@ -78,4 +86,42 @@ func encodeJSON(w io.Writer, d *Document) error {
 	}
 	_, err = w.Write(text)
 	return err
+}
+
+// openingJSON returns the start of an object, with the findings as its first member.
+func openingJSON(d *Document) ([]byte, error) {
+	type member struct {
+		Code     finding.Code `json:"code"`
+		Severity string       `json:"severity"`
+		Text     string       `json:"text"`
+	}
+	var lines [][]byte
+	for _, f := range d.AllFindings() {
+		line, err := MarshalJSON(member{f.Code, f.Severity.String(), strings.ToValidUTF8(f.Text, "\uFFFD")}, "")
+		if err != nil {
+			return nil, err
+		}
+		lines = append(lines, bytes.TrimSpace(line))
+	}
+	// The most severe finding is on the first line.
+	return fmt.Appendf(nil, `{"findings": [%s],`, bytes.Join(lines, []byte(",\n    "))), nil
+}
+
+// An objectWriter replaces the opening brace of a JSON object.
+type objectWriter struct {
+	w       io.Writer
+	opening []byte // nil once it is written
+}
+
+func (o *objectWriter) Write(text []byte) (int, error) {
+	if o.opening == nil {
+		return o.w.Write(text)
+	}
+	members, isObject := bytes.CutPrefix(text, []byte("{"))
+	if !isObject {
+		return 0, errors.New("write JSON: the result is not an object")
+	}
+	_, err := o.w.Write(append(o.opening, members...))
+	o.opening = nil
+	return len(text), err
 }

@@ -43,7 +43,7 @@ type junitFailure struct {
 func encodeJUnit(w io.Writer, d *Document) error {
 	report := junitReport{junitTotals: junitTotals{Name: "keyspread check"}}
 	var suite *junitSuite
-	for _, f := range d.Findings {
+	for _, f := range d.checks() {
 		subject, message := EscapeText(f.Subject), EscapeText(f.Message)
 		if suite == nil || suite.Name != subject {
 			suite = &junitSuite{junitTotals: junitTotals{Name: subject}}

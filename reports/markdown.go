@@ -16,13 +16,18 @@ type markdownWriter struct {
 
 func encodeMarkdown(w io.Writer, d *Document) error {
 	m := markdownWriter{blockWriter{w: w}, d.Verbose}
-	if len(d.Sections) > 0 {
-		return m.document(d, "# ")
+	page := d.Page()
+	if page.Blocked { // The blockers come before the heading.
+		m.lines("", page.Summary...)
+		page.Summary = nil
 	}
-	return m.document(d, "## ")
+	if len(d.Sections) > 0 {
+		return m.document(page, "# ")
+	}
+	return m.document(page, "## ")
 }
 
-func (m *markdownWriter) document(d *Document, heading string) error {
+func (m *markdownWriter) document(d *Page, heading string) error {
 	m.lines(heading, d.Title)
 	if len(d.Sections) > 0 {
 		m.lines("- ", d.Summary...)

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -20,6 +21,9 @@ type Gauge struct {
 func encodePrometheus(w io.Writer, d *Document) error {
 	if len(d.Gauges) == 0 {
 		return errors.New("this result has no Prometheus metrics; use another format")
+	}
+	for _, text := range d.Blockers() {
+		fmt.Fprintf(w, "# blocker: %s\n", EscapeText(text))
 	}
 	families := map[string]*dto.MetricFamily{}
 	for _, g := range d.Gauges {

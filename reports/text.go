@@ -41,19 +41,20 @@ type textWriter struct {
 
 func encodeText(w io.Writer, d *Document) error {
 	t := textWriter{blockWriter{w: w}, d.Verbose}
-	if len(d.Sections) > 0 && d.Title != "" {
+	page := d.Page()
+	if len(d.Sections) > 0 && d.Title != "" && !page.Blocked {
 		t.heading(d.Title, "=")
 	}
-	if err := t.document(d); err != nil {
+	if err := t.document(page); err != nil {
 		return err
 	}
-	if !d.Verbose && d.hasDetails() {
+	if !d.Verbose && page.hasDetails() {
 		fmt.Fprintln(w, "Use --verbose for details.")
 	}
 	return nil
 }
 
-func (t *textWriter) document(d *Document) error {
+func (t *textWriter) document(d *Page) error {
 	t.sentences("", d.Summary...)
 	for _, table := range d.Tables {
 		if table.visible(t.verbose) {

@@ -205,7 +205,7 @@ type inputs struct {
 const tracePath = "workload.replay.trace"
 
 // profileRE matches the start of a profile or a Spark summary.
-var profileRE = regexp.MustCompile(`^\s*\{\s*"schema"\s*:\s*"keyspread/(profile|spark)/`)
+var profileRE = regexp.MustCompile(`(?s)^\s*\{.*"schema"\s*:\s*"keyspread/(profile|spark)/`)
 
 // loadInputs resolves the client and key encoding, and reads the trace or profile.
 func (s *Scenario) loadInputs(d *config.Document, o Options) error {

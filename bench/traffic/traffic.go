@@ -3,8 +3,10 @@ package traffic
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -32,6 +34,9 @@ type Traffic struct {
 	NullShare float64 // share of base records with a null key, 0 to 1
 	Producers int     // each record comes from a random producer; default 1
 	Sizes     Sizes   // default: sizes from Keys or Replay, if any
+
+	// Findings are the doubts about this traffic. Every result that is computed from it repeats them.
+	Findings []finding.Finding
 
 	BatchSize int // maximum records per batch; default [DefaultBatchSize]; does not affect the records
 }
@@ -324,4 +329,9 @@ func (t Traffic) checkRecords() *TrafficError {
 		}
 	}
 	return nil
+}
+
+// FindingsOn returns the findings that belong in a simulated result for this traffic on the given topic.
+func (t *Traffic) FindingsOn(topic partition.Topic) []finding.Finding {
+	return slices.Clone(t.Findings)
 }

@@ -47,6 +47,7 @@ type checkOptions struct {
 
 func defineCheck(r *runner) action {
 	var o checkOptions
+	r.decides = true
 	bind(r, &o.base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
 	bind(r, &o.Client, partition.Lookup, "to-client NAME", "check a proposed client")
@@ -166,11 +167,11 @@ func (o *checkOptions) readContracts(r *runner) (all []*contract.Contract, sampl
 		}
 		contracts, err := readFile(r, path, parse)
 		if e, ok := errors.AsType[*config.Error](err); ok {
-			finding := reports.Finding{
+			check := reports.Check{
 				Subject: path, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name,
 				Line: e.Line,
 			}
-			err = errors.Join(err, r.reportToGitHub(&reports.Document{Findings: []reports.Finding{finding}}))
+			err = errors.Join(err, r.reportToGitHub(&reports.Document{Checks: []reports.Check{check}}))
 		}
 		if err != nil {
 			return nil, "", err

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -13,9 +14,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/kafka/serde"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 	"github.com/keyspread/keyspread/reports/html"
@@ -57,8 +60,14 @@ type runner struct {
 	schemas  func() (keys, values *serde.Schemas, err error) // set by schemaFlags
 	seed     uint64
 	redact   bool
-	redactor *views.Redactor // nil without --redact
+	redactor *views.Redactor  // nil without --redact
+	names    *redact.Redactor // nil without --redact
 	noted    map[string]bool
+
+	// findings are those of the inputs. They reach the output even if a result leaves them out.
+	findings []finding.Finding
+	// decides is true if people act on the exit code, which a blocker then sets.
+	decides bool
 }
 
 // build converts c and its subcommands for urfave/cli.
@@ -118,16 +127,40 @@ func (r *runner) run(act action) error {
 		return usageError(err)
 	}
 	if r.redact {
-		r.redactor = views.NewRedactor(os.Getenv(secretVariable))
+		secret := cmp.Or(os.Getenv(secretVariable), rand.Text())
+		r.redactor, r.names = views.NewRedactor(secret), redact.New(secret)
 	}
 	d, err := act()
 	if err = cmp.Or(err, r.checkRecordFlags()); err == nil && d != nil {
 		err = r.emit(d)
+	} else if err == nil {
+		r.printFindings(r.inputFindings())
+	}
+	if f, ok := errors.AsType[finding.Finding](err); ok {
+		return exitError{errors.New(views.Sentence(redact.Copy(r.names, f))), exitUsage}
 	}
 	if err != nil && exitCode(err) == exitFailure {
 		return r.redactError(err)
 	}
 	return err
+}
+
+// show passes a result to its view. This is the only way from a result to a document, so that --redact covers it.
+func show[T any](r *runner, view func(T) *reports.Document, result T) *reports.Document {
+	return view(redact.Copy(r.names, result))
+}
+
+func (r *runner) inputFindings() []reports.Finding {
+	return views.Findings(redact.Copy(r.names, r.findings))
+}
+
+// printFindings writes findings to standard error, for output that people do not read.
+func (r *runner) printFindings(findings []reports.Finding) {
+	for _, f := range findings {
+		if f.Severity > finding.Note || r.verbose {
+			fmt.Fprintf(r.cli.App.ErrWriter, "%s: %v: %s\n", r.path, f.Severity, reports.EscapeControls(f.Text))
+		}
+	}
 }
 
 // outputFlags declares the output flags. Every command has text, Markdown, HTML, CSV and JSON.
@@ -174,6 +207,7 @@ func (r *runner) githubFlag() {
 // emit writes a document and its figures, and returns an error if it has failed findings.
 func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
+	d.Findings = append(r.inputFindings(), d.Findings...)
 	if r.format != reports.Markdown && r.format != reports.HTML && r.output == "" {
 		d.Warnings = r.unprinted(d.Warnings)
 	}
@@ -191,22 +225,32 @@ func (r *runner) emit(d *reports.Document) error {
 	}
 	if r.format != reports.Text && r.format != reports.Markdown && r.format != reports.HTML {
 		r.notes(d.Warnings)
+		r.printFindings(d.AllFindings())
+	} else if r.output != "" && r.output != "-" && len(d.Sections) == 0 { // A review prints its own summary.
+		r.printFindings(d.AllFindings())
 	}
 	var failures []string
-	for i, f := range d.Findings {
+	for i, f := range d.Checks {
 		if f.Status == reports.Failed {
 			failures = append(failures, reports.EscapeText(fmt.Sprintf("%s: %s: %s", f.Subject, f.Rule, f.Message)))
 			if r.warnOnly {
-				d.Findings[i].Status = reports.Warning
+				d.Checks[i].Status = reports.Warning
 			}
 		}
 	}
-	if err := r.reportToGitHub(d); err != nil || failures == nil {
+	if err := r.reportToGitHub(d); err != nil {
 		return err
+	}
+	blocked := r.decides && d.Blockers() != nil
+	if failures == nil && !blocked {
+		return nil
 	}
 	message := units.Plural(len(failures), "check") + " failed"
 	if r.format != reports.Text || r.output != "" { // Otherwise the failures are on the screen already.
 		message += ":\n  " + strings.Join(failures, "\n  ")
+	}
+	if blocked {
+		message = "no reliable answer"
 	}
 	if r.warnOnly {
 		r.note("--warn-only: " + message)
@@ -248,6 +292,10 @@ func (r *runner) saveFigures(d *reports.Document) error {
 	charts := d.Charts
 	for _, section := range d.Sections {
 		charts = append(charts, section.Charts...)
+	}
+	if d.Blockers() != nil {
+		r.note("drawing no figures, because the result is not reliable")
+		return nil
 	}
 	if len(charts) == 0 {
 		r.note("this result has no figures")

@@ -48,6 +48,7 @@ type planOptions struct {
 
 func definePlan(r *runner) action {
 	var o planOptions
+	r.decides = true
 	o.flags(r)
 	return func() (*reports.Document, error) { return o.run(r) }
 }

@@ -3,9 +3,11 @@ package main
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/review"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
@@ -57,7 +59,10 @@ func emitReview(r *runner, d *reports.Document) error {
 	if r.output == "" || r.output == "-" {
 		return r.emit(d)
 	}
-	summary := &reports.Document{Summary: d.Summary, Warnings: r.unprinted(d.Warnings), Findings: d.Findings}
+	summary := &reports.Document{Summary: d.Summary, Warnings: r.unprinted(d.Warnings), Checks: d.Checks}
+	summary.Findings = slices.DeleteFunc(d.AllFindings(), func(f reports.Finding) bool {
+		return f.Severity < finding.Blocker && !slices.Contains(d.Findings, f)
+	})
 	warnings := 0
 	for _, s := range d.Sections {
 		warnings += len(s.Warnings)

@@ -109,7 +109,7 @@ func Load(r io.Reader) (*Plan, error) {
 // accepts them.
 type advice struct {
 	Topic, Input, Basis, Parameters, Need, Plans, Contract, Counts, Explain, Notes json.RawMessage
-	Window, Backtest, Skew, Brokers, Command, Warnings                             json.RawMessage
+	Window, Backtest, Skew, Brokers, Command, Warnings, Findings                   json.RawMessage
 }
 
 func wrongSchema(schema string) error {

@@ -35,7 +35,7 @@ func Encode(w io.Writer, d *reports.Document) error {
 	if err != nil {
 		return err
 	}
-	root, err := newSection(d, "section", 1, d.Verbose)
+	root, err := newSection(d.Page(), "section", 1, d.Verbose)
 	if err != nil {
 		return err
 	}
@@ -52,19 +52,19 @@ func Encode(w io.Writer, d *reports.Document) error {
 
 // A section is a document as the template needs it. The template escapes all strings.
 type section struct {
-	*reports.Document
+	*reports.Page
 	ID, Heading            string
 	Level                  int
 	Open                   bool // whether the details are expanded
-	Failures               []reports.Finding
+	Failures               []reports.Check
 	MainTables, MoreTables []table
 	Figures                charts
 	Children               []*section
 }
 
-func newSection(d *reports.Document, id string, level int, verbose bool) (*section, error) {
-	s := &section{Document: d, ID: id, Heading: cmp.Or(d.Title, "Result"), Level: level, Open: verbose}
-	for _, f := range d.Findings {
+func newSection(d *reports.Page, id string, level int, verbose bool) (*section, error) {
+	s := &section{Page: d, ID: id, Heading: cmp.Or(d.Title, "Result"), Level: level, Open: verbose}
+	for _, f := range d.Checks {
 		if f.Status == reports.Failed {
 			s.Failures = append(s.Failures, f)
 		}

@@ -33,7 +33,7 @@ func TestEveryStringIsEscaped(t *testing.T) {
 	section := reports.Document{
 		Title: s, Summary: []string{s, s, s}, Notes: []string{s}, Steps: []string{s}, Details: []string{s},
 		Warnings: []string{s}, Command: s, Basis: s,
-		Findings: []reports.Finding{{Subject: s, Rule: s, Message: s, Status: reports.Failed}},
+		Checks: []reports.Check{{Subject: s, Rule: s, Message: s, Status: reports.Failed}},
 		Charts: []*reports.Chart{
 			chart(s, reports.Option{Name: s, Value: s}), chart(s, reports.Option{Name: s, Value: s + s}),
 		},

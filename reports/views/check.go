@@ -18,7 +18,7 @@ type CheckResults struct {
 	Verdicts []*contract.Verdict `json:"verdicts"`
 }
 
-// Check shows whether topics satisfy their contracts. Each rule becomes a finding.
+// Check shows whether topics satisfy their contracts. Each rule becomes a check.
 func Check(s *CheckResults) *reports.Document {
 	var csv reports.Table
 	s.Schema, s.Passed = schema("check"), true
@@ -41,12 +41,12 @@ func Check(s *CheckResults) *reports.Document {
 			if v.Resource != "" { // Topics on several clusters can have the same name.
 				r.Message = v.Resource + ": " + r.Message
 			}
-			finding, result := reports.Finding{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract,
+			check, result := reports.Check{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract,
 				Line: r.Line}, "pass"
 			if !r.Passed {
-				finding.Status, result, failed = reports.Failed, "FAIL", append(failed, r.Rule)
+				check.Status, result, failed = reports.Failed, "FAIL", append(failed, r.Rule)
 			}
-			d.Findings = append(d.Findings, finding)
+			d.Checks = append(d.Checks, check)
 			t.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result),
 				text("details", r.Message))
 			csv.Add(
@@ -63,7 +63,7 @@ func Check(s *CheckResults) *reports.Document {
 		}
 		for _, w := range v.Warnings {
 			d.Warnings = append(d.Warnings, cmp.Or(v.Resource, v.Topic)+": "+w)
-			d.Findings = append(d.Findings, reports.Finding{
+			d.Checks = append(d.Checks, reports.Check{
 				Subject: v.Topic, Rule: "contract", Status: reports.Warning, Message: w, File: v.Contract, Line: v.Line,
 			})
 		}

@@ -33,16 +33,16 @@ func Compare(s *CompareResults) *reports.Document {
 	table, names := d.Table(""), changeNames(s.Benchmarks)
 	var failed, inconclusive int
 	for i, b := range s.Benchmarks {
-		result, findings := judgeChange(names[i], b)
-		for _, f := range findings {
+		result, checks := judgeChange(names[i], b)
+		for _, f := range checks {
 			if f.Status == reports.Warning {
 				d.Warnings, inconclusive = append(d.Warnings, f.Subject+": "+f.Message), inconclusive+1
 			}
 		}
-		if slices.ContainsFunc(findings, func(f reports.Finding) bool { return f.Status == reports.Failed }) {
+		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Failed }) {
 			result, failed = "FAIL", failed+1
 		}
-		d.Findings = append(d.Findings, findings...)
+		d.Checks = append(d.Checks, checks...)
 		timed, counted := b.Time != nil, b.Allocs != nil
 		t, a := cmp.Or(b.Time, new(regression.Time)), cmp.Or(b.Allocs, new(regression.Allocs))
 		allocs := units.FormatCount(int64(a.Head))
@@ -70,7 +70,7 @@ func Compare(s *CompareResults) *reports.Document {
 	default:
 		d.Summarize("No regression was found in %s.", all)
 	}
-	for _, f := range d.Findings {
+	for _, f := range d.Checks {
 		if f.Status == reports.Failed {
 			d.Summarize("%s: %s", f.Subject, f.Message)
 		}
@@ -102,11 +102,11 @@ func changeNames(all []regression.Change) (names []string) {
 	return names
 }
 
-// judgeChange returns the findings for a benchmark, and its result in case none of them has failed.
-func judgeChange(name string, b regression.Change) (result string, findings []reports.Finding) {
+// judgeChange returns the checks for a benchmark, and its result in case none of them has failed.
+func judgeChange(name string, b regression.Change) (result string, checks []reports.Check) {
 	result = "pass"
 	if t := b.Time; t != nil {
-		f := reports.Finding{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
+		f := reports.Check{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
 			units.FormatRatio(t.Ratio()), t.P)}
 		switch t.Verdict {
 		case regression.Slower:
@@ -117,16 +117,16 @@ func judgeChange(name string, b regression.Change) (result string, findings []re
 		case regression.Faster:
 			result = "faster"
 		}
-		findings = append(findings, f)
+		checks = append(checks, f)
 	}
 	if a := b.Allocs; a != nil {
-		f := reports.Finding{Subject: name, Rule: "allocs", Message: fmt.Sprintf(
+		f := reports.Check{Subject: name, Rule: "allocs", Message: fmt.Sprintf(
 			"Allocations per operation went from %s to %s.",
 			units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
 		if a.Increased {
 			f.Status = reports.Failed
 		}
-		findings = append(findings, f)
+		checks = append(checks, f)
 	}
-	return result, findings
+	return result, checks
 }

@@ -79,7 +79,7 @@ func summarizePlan(d *reports.Document, a *plan.Advice) {
 		if len(a.Plans) > 1 && a.Plans[1].Feasible {
 			d.Summarize("They can be met with --choice %s.", a.Plans[1].Choice)
 		}
-		d.Findings = []reports.Finding{{Subject: a.Topic, Rule: "plan", Status: reports.Failed, Message: best.Because[0]}}
+		d.Checks = []reports.Check{{Subject: a.Topic, Rule: "plan", Status: reports.Failed, Message: best.Because[0]}}
 		return
 	}
 	size, and := "use "+units.Plural(best.Partitions, "partition"), " and "

@@ -150,7 +150,7 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 			d.Note("The replay goes to topic %s. All its consumer groups receive the records, "+
 				"after any newer ones with the same key.", same[0].Topic)
 		case redrive.NotChecked:
-			d.Findings = append(d.Findings, reports.Finding{
+			d.Checks = append(d.Checks, reports.Check{
 				Subject: r.Topic, Rule: "checks", Status: reports.Failed,
 				Message: fmt.Sprintf("%s could not be checked; the first reason is: %s",
 					units.Plural(len(same), "record"), same[0].Reason),

@@ -113,7 +113,7 @@ func charts(d *reports.Document, prefixes ...string) (list []*reports.Chart) {
 func (v topicReview) recommendation() *reports.Document {
 	s, now := planDocument(v.Plan, false), v.options[0]
 	s.Title, s.Command, s.Charts, s.Warnings = "Recommendation", "", nil, nil
-	s.Tables[0].Title, v.d.Findings, s.Findings = "Fewest partitions for each choice", s.Findings, nil
+	s.Tables[0].Title, v.d.Checks, s.Checks = "Fewest partitions for each choice", s.Checks, nil
 	for _, t := range s.Tables {
 		t.Verbose = t.Verbose && (t.Title != routedKeys || len(t.Rows) > 10)
 	}

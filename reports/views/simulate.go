@@ -41,7 +41,7 @@ func Simulate(o *bench.Outcome) *reports.Document {
 	v.subtitle = join(". ", header.Name, v.Basis)
 	v.Warnings = mergeWarnings(o.Results, func(r *bench.Result) (string, []string) { return v.name(r), r.Warnings })
 	for _, violation := range o.Violations {
-		v.Findings = append(v.Findings, reports.Finding{
+		v.Checks = append(v.Checks, reports.Check{
 			Subject: header.Name, Rule: violation.Assertion, Status: reports.Failed, Message: violation.String(),
 		})
 		v.Summarize("Assertion failed: %s", sentence(violation.String()))

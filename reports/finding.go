@@ -1,0 +1,100 @@
+package reports
+
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+)
+
+// A Finding is a [finding.Finding] in words.
+type Finding struct {
+	Code     finding.Code
+	Severity finding.Severity
+	Text     string // what could go wrong, and what to do
+}
+
+// AllFindings returns the findings of d and its sections once each, the most severe first.
+func (d *Document) AllFindings() []Finding {
+	all := slices.Clone(d.Findings)
+	for _, section := range d.Sections {
+		all = append(all, section.AllFindings()...)
+	}
+	var distinct []Finding
+	for _, f := range all {
+		if !slices.Contains(distinct, f) {
+			distinct = append(distinct, f)
+		}
+	}
+	slices.SortStableFunc(distinct, func(a, b Finding) int { return int(b.Severity - a.Severity) })
+	return distinct
+}
+
+// Blockers returns the text of each blocker in d and its sections.
+func (d *Document) Blockers() []string { return texts(d.AllFindings(), finding.Blocker) }
+
+func texts(findings []Finding, severity finding.Severity) (list []string) {
+	for _, f := range findings {
+		if f.Severity == severity {
+			list = append(list, f.Text)
+		}
+	}
+	return list
+}
+
+// BlockedPrefix starts the first line of a result that has a blocker.
+const BlockedPrefix = "No reliable answer: "
+
+// A Page is a document as people read it.
+type Page struct {
+	*Document          // shared unless the page is blocked, because a streamed table adds its notes at the end
+	Blocked   bool     // Summary holds blockers instead of a verdict
+	Warnings  []string // of this page, unless an earlier one has them
+	Details   []string
+	Sections  []*Page
+}
+
+// Page sorts the findings of d into the places where people read them. Notes join the details. Blockers replace the
+// summary, and remove every other verdict and instruction, because those rest on the same false assumption.
+func (d *Document) Page() *Page {
+	blockers := d.Blockers()
+	p := d.page(blockers != nil, map[Finding]bool{})
+	for _, text := range blockers {
+		p.Summary = append(p.Summary, BlockedPrefix+text)
+	}
+	return p
+}
+
+func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
+	var fresh []Finding
+	for _, f := range d.Findings {
+		if !shown[f] {
+			shown[f] = true
+			fresh = append(fresh, f)
+		}
+	}
+	p := &Page{Document: d, Blocked: blocked, Warnings: slices.Concat(d.Warnings, texts(fresh, finding.Warning))}
+	p.Details = slices.Concat(d.Details, texts(fresh, finding.Note))
+	if blocked {
+		p.Document = &Document{Title: d.Title, Tables: d.Tables, Basis: d.Basis, Checks: d.Checks}
+	}
+	for _, section := range d.Sections {
+		p.Sections = append(p.Sections, section.page(blocked, shown))
+	}
+	return p
+}
+
+// hasDetails reports whether verbose output would show more than the default output.
+func (p *Page) hasDetails() bool {
+	return len(p.Details) > 0 || slices.ContainsFunc(p.Sections, (*Page).hasDetails) ||
+		slices.ContainsFunc(p.Tables, func(t *Table) bool { return t.Verbose && len(t.Rows) > 0 })
+}
+
+// checks returns the checks of d. Each blocker is a failed check, and comes first.
+func (d *Document) checks() (list []Check) {
+	for _, f := range d.AllFindings() {
+		if f.Severity == finding.Blocker {
+			list = append(list, Check{Subject: "assumptions", Rule: string(f.Code), Status: Failed, Message: f.Text})
+		}
+	}
+	return append(list, d.Checks...)
+}

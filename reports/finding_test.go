@@ -1,0 +1,49 @@
+package reports
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+)
+
+func blockedDocument() *Document {
+	d := hostileDocument()
+	d.Summary, d.Steps, d.Command = []string{"VERDICT"}, []string{"VERDICT"}, "VERDICT"
+	d.Sections = []*Document{{Summary: []string{"VERDICT"}, Findings: []Finding{{"doubt", finding.Blocker, "DOUBT"}}}}
+	return d
+}
+
+func TestBlockerComesFirst(t *testing.T) {
+	for format := range encoders {
+		text := encode(t, format, blockedDocument())
+		assert.Assert(t, !strings.Contains(text, "VERDICT"), format)
+		first, rest, _ := strings.Cut(text, "\n")
+		switch format {
+		case CSV: // The first line has the names of the columns.
+			assert.Assert(t, strings.HasPrefix(first, "blocker,") && strings.Count(rest, "\nDOUBT,") == 4, text)
+		case JUnit: // The first line is the XML declaration.
+			first, _, _ = strings.Cut(rest, "</testcase>")
+			assert.Assert(t, strings.Contains(first, `<failure message="DOUBT"`), text)
+		default:
+			assert.Assert(t, strings.Contains(first, "DOUBT"), "%s: %s", format, text)
+		}
+	}
+}
+
+func TestFindingsInJSON(t *testing.T) {
+	var got struct{ Findings []map[string]string }
+	assert.NilError(t, json.Unmarshal([]byte(encode(t, JSON, blockedDocument())), &got))
+	assert.Equal(t, len(got.Findings), 3)
+	assert.DeepEqual(t, got.Findings[0], map[string]string{"code": "doubt", "severity": "blocker", "text": "DOUBT"})
+}
+
+func TestOnlyVerboseOutputHasNotes(t *testing.T) {
+	d := &Document{Summary: []string{"Fine."}, Findings: []Finding{{"a", finding.Note, "N."}, {"b", finding.Warning, "W."}}}
+	assert.Equal(t, encode(t, Text, d), "Fine.\n\nWarning: W.\nUse --verbose for details.\n")
+	d.Verbose = true
+	assert.Equal(t, encode(t, Text, d), "Fine.\n\n- N.\n\nWarning: W.\n")
+}

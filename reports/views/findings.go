@@ -1,0 +1,103 @@
+package views
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"text/template"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A wording holds two templates for a [finding.Finding].
+type wording struct {
+	risk   string // what is the case, and what could go wrong
+	remedy string // what to do; only a code that is always a note has none
+}
+
+var wordingFuncs = template.FuncMap{
+	"number":   units.FormatCount,
+	"plural":   func(n any, noun string) string { return units.Plural(reflect.ValueOf(n).Int(), noun) },
+	"percent":  units.FormatPercent,
+	"ratio":    units.FormatRatio,
+	"rate":     units.FormatRate,
+	"bytes":    units.FormatBytes,
+	"share":    func(part, whole int64) string { return units.FormatPercent(fraction(part, whole)) },
+	"duration": func(d time.Duration) string { return units.Duration(d).String() },
+	"seconds":  func(d time.Duration) string { return units.FormatSeconds(d.Seconds()) },
+	"time":     func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
+	"name":     inSentence,
+}
+
+// Sentence words a finding. A code without a wording, as in a file from a later version, stands for itself.
+func Sentence(f finding.Finding) string {
+	w, known := wordings[f.Code]
+	if !known {
+		return fmt.Sprintf("The finding %q is unknown to this version. Update keyspread.", f.Code)
+	}
+	var text strings.Builder
+	t := template.Must(template.New(string(f.Code)).Funcs(wordingFuncs).Parse(join(" ", w.risk, w.remedy)))
+	if err := t.Execute(&text, f); err != nil {
+		panic(err) // A test executes every template.
+	}
+	return text.String()
+}
+
+// Findings words the findings in the lists, once each.
+func Findings(lists ...[]finding.Finding) (worded []reports.Finding) {
+	for _, f := range finding.Merge(lists...) {
+		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(f)})
+	}
+	return worded
+}
+
+// rowFindings words the findings of several rows. A finding that does not apply to all rows starts with the names
+// of those to which it does.
+func rowFindings[T any](rows []T, get func(T) (name string, findings []finding.Finding)) []reports.Finding {
+	var merged []reports.Finding
+	names := map[reports.Finding][]string{}
+	for _, row := range rows {
+		name, findings := get(row)
+		for _, f := range Findings(findings) {
+			if !slices.Contains(merged, f) {
+				merged = append(merged, f)
+			}
+			names[f] = append(names[f], name)
+		}
+	}
+	for i, f := range merged {
+		if len(names[f]) < len(rows) {
+			merged[i].Text = list(names[f], 4) + ": " + f.Text
+		}
+	}
+	return merged
+}
+
+// inSentence formats a name for a sentence. It quotes ambiguous names, shows binary ones in hexadecimal and
+// truncates long ones.
+func inSentence(n partition.Name) string {
+	if n.IsZero() {
+		return "null"
+	}
+	return partition.TextOf(n.Reveal()).Name()
+}
+
+// inCell formats a name for a table. It spells out the null key and the empty key, and quotes keys that could be
+// mistaken for them.
+func inCell(n partition.Name) string {
+	text := n.Reveal()
+	switch unquoted := strings.Trim(text, `"`); {
+	case n.IsZero():
+		return "(null)"
+	case text == "":
+		return "(empty)"
+	case unquoted == "(null)" || unquoted == "(empty)":
+		return `"` + text + `"`
+	}
+	return text
+}
