@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 type testRecord struct {
@@ -123,7 +123,7 @@ var keyedFormats = []Format{
 // affect the key table.
 func TestFormatsAgree(t *testing.T) {
 	all := testRecords(2000)
-	c, s := profile.NewCounter(), profile.NewCounter()
+	c, s := traffic.NewCounter(), traffic.NewCounter()
 	for _, r := range all {
 		if err := c.Add([]byte(r.key), 1, 0, ""); err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ type collector struct {
 	raw          bool   // the encoding is raw, which is slow to check for every row
 	percent      int64  // calls of Progress so far
 
-	counter  *profile.Counter
+	counter  *traffic.Counter
 	loads    loadTable          // for formats without keys
 	onSample func(Sample) error // if set, receives the rows instead of the counter
 	fatal    error              // an error that SkipBad cannot skip
@@ -35,7 +35,7 @@ type collector struct {
 	encoded  []byte                // buffer for the current key
 
 	totals   profile.Totals
-	pending  profile.PartitionTotal // not yet in totals
+	pending  traffic.Load // not yet in totals
 	placed   keyPartitions
 	producer *profile.Producer // the producer saved in the input, if it is a profile
 
@@ -67,7 +67,7 @@ type row struct {
 
 func newCollector(name string, o Options) *collector {
 	return &collector{
-		Options: o, name: name, raw: o.Encoding == partition.Raw, counter: profile.NewCounter(),
+		Options: o, name: name, raw: o.Encoding == partition.Raw, counter: traffic.NewCounter(),
 		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}},
 	}
 }
@@ -131,7 +131,7 @@ func (in *collector) add(r *row) *ReadError {
 		if readErr != nil {
 			return readErr
 		}
-		in.OnRow(profile.Row{Time: at, Key: i, Records: r.records, Bytes: r.bytes})
+		in.OnRow(traffic.Row{Time: at, Key: i, Records: r.records, Bytes: r.bytes})
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (in *collector) add(r *row) *ReadError {
 // prefetch must be called before row i of n is added. It tells the counter the keys of the following rows. A wrong key
 // only costs time.
 func (in *collector) prefetch(i, n int, key func(row int) []byte) {
-	if i%profile.PrefetchKeys == 0 && in.raw {
+	if i%traffic.PrefetchKeys == 0 && in.raw {
 		in.counter.Prefetch(n-i, func(j int) []byte { return key(i + j) })
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // BenchmarkAdd measures the work per record of a topic, which arrives in runs per partition.
@@ -20,7 +21,7 @@ func BenchmarkAdd(b *testing.B) {
 	for _, keys := range []uint64{1e3, 1e5, 1e9} {
 		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
 			in := newCollector("topic", Options{Memory: NewMemoryLimit(512e6)})
-			in.profile = &profile.Profile{Timeline: new(profile.Timeline)}
+			in.profile = &profile.Profile{Timeline: new(traffic.Timeline)}
 			key := []byte("customer00000000")
 			b.ReportAllocs()
 			for i := uint64(0); b.Loop(); i++ {

@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // TestInOrder runs in a bubble, which fails if a goroutine is left blocked.
@@ -57,13 +58,13 @@ func TestInOrder(t *testing.T) {
 func outcome(r io.Reader, size int, o Options) string {
 	var b strings.Builder
 	o.Note = func(note string) { fmt.Fprintln(&b, note) }
-	o.OnRow = func(r profile.Row) { fmt.Fprintln(&b, r) }
+	o.OnRow = func(r traffic.Row) { fmt.Fprintln(&b, r) }
 	src := newSource(r, "x", size)
 	in, f, err := begin(src, "x", o, nil)
 	if err != nil {
 		return err.Error()
 	}
-	in.profile = &profile.Profile{Timeline: new(profile.Timeline)}
+	in.profile = &profile.Profile{Timeline: new(traffic.Timeline)}
 	err = in.run(src, f)
 	keys := in.counter.Table()
 	in.addWarnings()

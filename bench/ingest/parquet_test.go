@@ -17,7 +17,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // parquetOf writes rows to a file in memory.
@@ -175,7 +175,7 @@ func TestParquetSkipsBadRows(t *testing.T) {
 		Count int64  `parquet:"count"`
 	}
 	var rows []record
-	c := profile.NewCounter()
+	c := traffic.NewCounter()
 	for i := range 5000 {
 		r := record{strings.Repeat("k", i%70), int64(i)}
 		if i == 70 || i == 4999 {
@@ -222,7 +222,7 @@ func TestParquetThroughPipe(t *testing.T) {
 
 // TestParquetOtherWriters reads files from DuckDB and PyArrow; see testdata/parquet/generate.py.
 func TestParquetOtherWriters(t *testing.T) {
-	all, sums, ids := profile.NewCounter(), profile.NewCounter(), profile.NewCounter()
+	all, sums, ids := traffic.NewCounter(), traffic.NewCounter(), traffic.NewCounter()
 	for i := range int64(300) {
 		key := fmt.Appendf(nil, "user-%d", i%7)
 		if i%5 == 0 {
@@ -241,7 +241,7 @@ func TestParquetOtherWriters(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, want := range map[string]*profile.Counter{
+	for name, want := range map[string]*traffic.Counter{
 		"duckdb": all, "duckdb-sum": sums, "pyarrow-v1-gzip": all, "pyarrow-v2-lz4": all, "pyarrow-uuid": ids,
 	} {
 		path := "testdata/parquet/" + name + ".parquet"
@@ -342,7 +342,7 @@ func TestParquetEncodings(t *testing.T) {
 	const rows, seed = 2000, 21
 	keys, counts, nulls := make([]string, rows), make([]int64, rows), make([]bool, rows)
 	random := rand.New(rand.NewPCG(seed, 2))
-	c, withNulls := profile.NewCounter(), profile.NewCounter()
+	c, withNulls := traffic.NewCounter(), traffic.NewCounter()
 	for i := range rows {
 		keys[i] = strings.Repeat("k", random.IntN(50)) + fmt.Sprint(random.IntN(1+i/3))
 		counts[i] = random.Int64N(1 << random.IntN(31))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // TestReadProfileParquet reads times of every type that tools export.
@@ -40,7 +41,7 @@ func TestReadProfileParquet(t *testing.T) {
 		if p.Timeline == nil || p.Timeline.First != when.Unix() || p.Timeline.Width != 1 {
 			t.Errorf("%s: %+v, want second %d", name, p.Timeline, when.Unix())
 		}
-		if !strings.HasPrefix(name, "TIMESTAMP") && !slices.Equal(p.Partitions, []profile.PartitionTotal{{Partition: 3, Records: 1}}) {
+		if !strings.HasPrefix(name, "TIMESTAMP") && !slices.Equal(p.Partitions, []traffic.Load{{Partition: 3, Records: 1}}) {
 			t.Errorf("%s: partitions %v", name, p.Partitions)
 		}
 	}

@@ -35,7 +35,7 @@ type Options struct {
 
 	// OnRow, if set, receives every row that has a time from [ReadProfile], in input order. Its key
 	// indexes are invalid if the resulting table is sampled.
-	OnRow func(profile.Row)
+	OnRow func(traffic.Row)
 
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
@@ -187,7 +187,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 	if err != nil {
 		return nil, Summary{}, err
 	}
-	in.profile = &profile.Profile{Timeline: &profile.Timeline{}}
+	in.profile = &profile.Profile{Timeline: &traffic.Timeline{}}
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
@@ -225,7 +225,7 @@ func ReadTrace(r io.Reader, name string, o Options) (*traffic.Trace, Summary, er
 	if f.loadsOnly {
 		return nil, in.summary(), noKeys(src.name, in.summary())
 	}
-	in.profile, in.trace = &profile.Profile{Timeline: &profile.Timeline{}}, traffic.NewTraceBuilder()
+	in.profile, in.trace = &profile.Profile{Timeline: &traffic.Timeline{}}, traffic.NewTraceBuilder()
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -25,7 +26,7 @@ type sparkSummary struct {
 	DistinctKeys     int
 	Undercount       int64
 	Scan             *profile.Scan
-	Partitions       []profile.PartitionTotal
+	Partitions       []traffic.Load
 	BucketSeconds    uint32
 	Buckets, HotKeys []struct {
 		Key                    []byte
@@ -82,7 +83,7 @@ func readSpark(src *source, in *collector) error {
 var errSparkCounts = errors.New("the counts of the summary do not add up")
 
 func (s *sparkSummary) profile(name string) (*profile.Profile, error) {
-	keys, sampling := profile.NewCounter(), &partition.Sampling{Keys: s.DistinctKeys, Undercount: s.Undercount}
+	keys, sampling := traffic.NewCounter(), &partition.Sampling{Keys: s.DistinctKeys, Undercount: s.Undercount}
 	for _, k := range s.Keys {
 		err := keys.Add(k.Key, k.Records+k.ExtraRecords, k.Bytes+k.ExtraBytes, "")
 		if err != nil || min(k.Records, k.Bytes, k.ExtraRecords, k.ExtraBytes) < 0 {
@@ -101,10 +102,10 @@ func (s *sparkSummary) profile(name string) (*profile.Profile, error) {
 		p.Keys.MarkSampled(sampling)
 	}
 	if len(s.Buckets) > 0 {
-		p.Timeline = &profile.Timeline{Width: int64(s.BucketSeconds)}
+		p.Timeline = &traffic.Timeline{Width: int64(s.BucketSeconds)}
 	}
 	for i, b := range slices.Concat(s.Buckets, s.HotKeys) {
-		if p.Timeline == nil || min(b.Second, b.Records, b.Bytes) < 0 || b.Second > profile.MaxSecond {
+		if p.Timeline == nil || min(b.Second, b.Records, b.Bytes) < 0 || b.Second > traffic.MaxSecond {
 			return nil, fmt.Errorf("the time bucket at second %d is invalid", b.Second)
 		}
 		key := -1

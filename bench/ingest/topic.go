@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
@@ -141,7 +142,7 @@ func (t *Topic) checkNullKeys() {
 			unkeyed += o.keys.Records(i)
 		}
 	}
-	busiest := slices.MaxFunc(o.Totals, func(a, b profile.PartitionTotal) int { return cmp.Compare(a.Records, b.Records) })
+	busiest := slices.MaxFunc(o.Totals, func(a, b traffic.Load) int { return cmp.Compare(a.Records, b.Records) })
 	highest := slices.Max(expected) + unkeyed/int64(t.Partitions)
 	if excess := busiest.Records - highest; unkeyed >= excess && float64(busiest.Records) > tolerance*float64(highest) {
 		t.Unexplained = true
@@ -271,7 +272,7 @@ func (t *Topic) matches(client *partition.Client) bool {
 				return false
 			}
 		} else if !o.HasKeys() || slices.ContainsFunc(o.AppendKey(nil, i),
-			func(p profile.PartitionTotal) bool { return p.Partition != got }) {
+			func(p traffic.Load) bool { return p.Partition != got }) {
 			return false
 		}
 	}
@@ -342,8 +343,8 @@ func (t *Topic) warn(format string, args ...any) {
 
 // Observed holds the partitions that an input's records were read from.
 type Observed struct {
-	Totals   []profile.PartitionTotal // sorted by partition; empty only for a scan with replaced keys
-	Complete bool                     // every record of the input has a partition
+	Totals   []traffic.Load // sorted by partition; empty only for a scan with replaced keys
+	Complete bool           // every record of the input has a partition
 
 	keys     *partition.KeyTable
 	encoding partition.KeyEncoding // already applied to keys
@@ -356,12 +357,12 @@ type Observed struct {
 
 // keyPartitions records the partitions of each key, by key index. Most keys have one.
 type keyPartitions struct {
-	first  []int32                          // 1 + the first partition, or 0 if none is known
-	others map[int][]profile.PartitionTotal // sorted by partition
-	size   int64                            // approximate memory of others, in bytes
+	first  []int32                // 1 + the first partition, or 0 if none is known
+	others map[int][]traffic.Load // sorted by partition
+	size   int64                  // approximate memory of others, in bytes
 }
 
-// renumber applies the result of [profile.Counter.Shrink].
+// renumber applies the result of [traffic.Counter.Shrink].
 func (k *keyPartitions) renumber(index []int32) {
 	old := *k
 	*k = keyPartitions{first: old.first[:0]}
@@ -375,7 +376,7 @@ func (k *keyPartitions) renumber(index []int32) {
 	}
 }
 
-func (k *keyPartitions) add(key int, t profile.PartitionTotal) {
+func (k *keyPartitions) add(key int, t traffic.Load) {
 	for len(k.first) <= key {
 		k.first = append(k.first, 0)
 	}
@@ -384,11 +385,11 @@ func (k *keyPartitions) add(key int, t profile.PartitionTotal) {
 		return
 	}
 	if k.others == nil {
-		k.others = map[int][]profile.PartitionTotal{}
+		k.others = map[int][]traffic.Load{}
 	}
 	list := k.others[key]
 	i, found := slices.BinarySearchFunc(list, t.Partition,
-		func(a profile.PartitionTotal, n int) int { return a.Partition - n })
+		func(a traffic.Load, n int) int { return a.Partition - n })
 	if !found {
 		k.others[key] = slices.Insert(list, i, t)
 		if k.size += 32; list == nil {
@@ -405,11 +406,11 @@ func (o *Observed) HasKeys() bool { return len(o.placed.first) > 0 }
 
 // AppendKey appends the load of key i on each partition it was read from. The index refers to the
 // key table of the same input. Loads are exact only if o is Complete.
-func (o *Observed) AppendKey(dst []profile.PartitionTotal, i int) []profile.PartitionTotal {
+func (o *Observed) AppendKey(dst []traffic.Load, i int) []traffic.Load {
 	if i >= len(o.placed.first) || o.placed.first[i] == 0 {
 		return dst
 	}
-	first := profile.PartitionTotal{Partition: int(o.placed.first[i]) - 1}
+	first := traffic.Load{Partition: int(o.placed.first[i]) - 1}
 	first.Records, first.Bytes = o.keys.Counted(i)
 	for _, t := range o.placed.others[i] {
 		first.Records -= t.Records
@@ -483,7 +484,7 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, st
 
 // notePartition records the partition of a row. key is the index of the row's key, or -1 to update only the totals.
 func (in *collector) notePartition(key int, r *row) {
-	t := profile.PartitionTotal{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
+	t := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
 	// Records arrive in runs per partition, so most of them need no map access.
 	if t.Partition != in.pending.Partition || len(in.totals) == 0 {
 		in.flushTotals()

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // parseUint parses a non-negative decimal integer and ignores surrounding spaces.
@@ -161,7 +161,7 @@ func fromUnix(n, perSecond int64) (timestamp, error) {
 }
 
 func newTimestamp(second, nano int64) (timestamp, error) {
-	if second < profile.MinSecond || second > profile.MaxSecond {
+	if second < traffic.MinSecond || second > traffic.MaxSecond {
 		return timestamp{}, errors.New("the year must have four digits")
 	}
 	return timestamp{second: second, nano: int32(nano), known: true}, nil

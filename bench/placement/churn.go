@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -187,7 +188,7 @@ func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partitio
 	if texts.Sampling() != nil {
 		return keys, err // Equal keys would change only the numbers of keys, which are estimates.
 	}
-	counter := profile.NewCounter()
+	counter := traffic.NewCounter()
 	for i := 0; err == nil && i < keys.Len(); i++ {
 		err = counter.Add(keys.Key(i), texts.Records(i), texts.Bytes(i), texts.Tenant(i))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -33,14 +34,14 @@ func (s *Spreader) observe(r *Spread) {
 	load, _ := r.loads()
 	busiest := heaviest(load)
 
-	var parts []profile.PartitionTotal
-	var hot profile.PartitionTotal // the largest key's load on the busiest partition
+	var parts []traffic.Load
+	var hot traffic.Load // the largest key's load on the busiest partition
 	hotIndex := -1
 	for i := range s.keys.Len() {
 		parts = observed.AppendKey(parts[:0], i)
 		if p, ok := s.placements[i].Partition(); ok && explained && !observed.HasKeys() {
 			records, bytes := s.keys.Counted(i)
-			parts = append(parts, profile.PartitionTotal{Partition: p, Records: records, Bytes: bytes})
+			parts = append(parts, traffic.Load{Partition: p, Records: records, Bytes: bytes})
 		}
 		for _, part := range parts {
 			r.Load[part.Partition].Keys += s.keys.Represents(i)

@@ -22,7 +22,6 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -80,7 +79,7 @@ func newGenerator(i int) *generator {
 // draw returns a sample with Poisson arrivals.
 func (g *generator) draw(t *testing.T, seed uint64) plan.Source {
 	source := rand.NewPCG(seed, uint64(g.records))
-	random, ranks, counter := rand.New(source), distuv.NewCategorical(g.weights, source), profile.NewCounter()
+	random, ranks, counter := rand.New(source), distuv.NewCategorical(g.weights, source), traffic.NewCounter()
 	s := plan.Source{Client: java(t), Topic: g.name, Seed: 1}
 	for i, b := range append([]burst{{0, traceSeconds, float64(g.records) / traceSeconds}}, g.bursts...) {
 		for at := b.from; at < b.to; at += random.ExpFloat64() / b.rate {
@@ -95,10 +94,10 @@ func (g *generator) draw(t *testing.T, seed uint64) plan.Source {
 			if err := counter.Add(key, 1, size, ""); err != nil {
 				t.Fatal(err)
 			}
-			s.Trace = append(s.Trace, profile.Row{Time: int64(at * 1e9), Key: counter.Index(key), Records: 1, Bytes: size})
+			s.Trace = append(s.Trace, traffic.Row{Time: int64(at * 1e9), Key: counter.Index(key), Records: 1, Bytes: size})
 		}
 	}
-	slices.SortFunc(s.Trace, func(a, b profile.Row) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortFunc(s.Trace, func(a, b traffic.Row) int { return cmp.Compare(a.Time, b.Time) })
 	s.Keys = counter.Table()
 	return s
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -221,14 +222,14 @@ func (p *Planner) inputWarnings(backtest *Backtest) []string {
 		list = append(list, fmt.Sprintf("The input has only totals per %s, so it hides shorter peaks. "+
 			"Read a shorter period to see them.", units.FormatSeconds(seconds)))
 	}
-	if p.bucket > 0 && !slices.ContainsFunc(p.rows, func(r profile.Row) bool { return r.Key != otherKeys }) {
+	if p.bucket > 0 && !slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys }) {
 		list = append(list, "The input lists no hot keys per time window, so the plan assumes that no key has bursts.")
 	} else if p.bucket > 0 && d.PerTenant {
 		list = append(list, "The input hides bursts of a tenant that involve many keys. Plan from a trace to include them.")
 	}
 	if p.capped {
 		list = append(list, fmt.Sprintf("Some time windows reach the limit of %d hot keys in a profile, so the "+
-			"peak utilisation may be too low. Plan from the topic itself, or from a trace.", profile.MaxHotKeys))
+			"peak utilisation may be too low. Plan from the topic itself, or from a trace.", traffic.MaxHotKeys))
 	}
 	if step := p.resolution(); p.replays() && float64(step)/p.speed() >= float64(time.Second/2) &&
 		len(p.rows) > int(p.length()/step) {

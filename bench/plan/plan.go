@@ -25,7 +25,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -36,9 +35,9 @@ type Source struct {
 	// Keys holds a sample of the traffic. If it is nil, the planner assumes a million equally busy keys.
 	Keys *partition.KeyTable
 	// Trace optionally holds the same records with their times. Advise sorts and modifies it.
-	Trace []profile.Row
+	Trace []traffic.Row
 	// Timeline optionally holds the records by time bucket. It is used if Trace is nil.
-	Timeline  *profile.Timeline
+	Timeline  *traffic.Timeline
 	Client    *partition.Client
 	Encoding  partition.KeyEncoding // encoding of Keys
 	Synthetic bool                  // Keys are generated, so a routing table for them is only an example

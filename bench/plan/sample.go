@@ -9,13 +9,13 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
 // A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
 type sample struct {
-	rows  []profile.Row
+	rows  []traffic.Row
 	keys  int // upper bound of the key indexes
 	null  int // index of the null key, or -1
 	by    placement.Weight
@@ -47,11 +47,11 @@ func newSample(source Source, d *Demand) sample {
 	if _, size := source.Keys.Total(); size == 0 {
 		s.by = placement.Records // Assume equal record sizes.
 	}
-	slices.SortStableFunc(s.rows, func(a, b profile.Row) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortStableFunc(s.rows, func(a, b traffic.Row) int { return cmp.Compare(a.Time, b.Time) })
 	if !s.timed() {
-		s.rows, s.width = make([]profile.Row, s.keys), 1
+		s.rows, s.width = make([]traffic.Row, s.keys), 1
 		for k := range s.rows {
-			s.rows[k] = profile.Row{Key: k, Records: source.Keys.Records(k), Bytes: source.Keys.Bytes(k)}
+			s.rows[k] = traffic.Row{Key: k, Records: source.Keys.Records(k), Bytes: source.Keys.Bytes(k)}
 		}
 		if s.sampled = source.Keys.Sampling(); source.Trace != nil || source.Timeline == nil {
 			return s
@@ -70,16 +70,16 @@ func newSample(source Source, d *Demand) sample {
 }
 
 // useTimeline replaces one row per key with rows per bucket.
-func (s *sample) useTimeline(t *profile.Timeline, keys *partition.KeyTable) {
+func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
 	byKey, hot := s.rows, t.HotKeys(keys)
 	s.rows, s.bucket, s.part = nil, t.Width*1e9, 1
 	for i, records := range t.Records {
-		rest := profile.Row{Time: t.Start(i).UnixNano(), Key: otherKeys, Records: records, Bytes: t.Bytes[i]}
-		s.capped = s.capped || len(hot) >= profile.MaxHotKeys && hot[profile.MaxHotKeys-1].Bucket == i
+		rest := traffic.Row{Time: t.Start(i).UnixNano(), Key: otherKeys, Records: records, Bytes: t.Bytes[i]}
+		s.capped = s.capped || len(hot) >= traffic.MaxHotKeys && hot[traffic.MaxHotKeys-1].Bucket == i
 		for ; len(hot) > 0 && hot[0].Bucket == i; hot = hot[1:] {
 			k := hot[0]
-			s.rows = append(s.rows, profile.Row{Time: rest.Time, Key: k.Index, Records: k.Records, Bytes: k.Bytes})
-			for _, r := range []*profile.Row{&rest, &byKey[k.Index]} {
+			s.rows = append(s.rows, traffic.Row{Time: rest.Time, Key: k.Key, Records: k.Records, Bytes: k.Bytes})
+			for _, r := range []*traffic.Row{&rest, &byKey[k.Key]} {
 				r.Records, r.Bytes = max(0, r.Records-k.Records), max(0, r.Bytes-k.Bytes)
 			}
 		}
@@ -111,7 +111,7 @@ func (s sample) hasOutliers() bool {
 }
 
 func (s sample) aggregated() bool {
-	return s.bucket > 0 || slices.ContainsFunc(s.rows, func(r profile.Row) bool { return r.Records != 1 })
+	return s.bucket > 0 || slices.ContainsFunc(s.rows, func(r traffic.Row) bool { return r.Records != 1 })
 }
 
 // removeJitter aligns counts that were collected at regular intervals, such as metrics scrapes. Otherwise a window of
@@ -181,7 +181,7 @@ func (s sample) resolution() (step int64) {
 func (s sample) length() int64 { return s.rows[len(s.rows)-1].Time - s.rows[0].Time + s.resolution() }
 
 // amount returns the records or bytes of a row.
-func (s sample) amount(r profile.Row) float64 {
+func (s sample) amount(r traffic.Row) float64 {
 	if r.Key == otherKeys {
 		return s.part * float64(s.by.Of(r.Records, r.Bytes))
 	}
@@ -189,7 +189,7 @@ func (s sample) amount(r profile.Row) float64 {
 }
 
 // load returns the amount of a row, and its variance if records arrive independently.
-func (s sample) load(r profile.Row) load {
+func (s sample) load(r traffic.Row) load {
 	x := s.amount(r)
 	l := load{rate: x, variance: x * x / float64(max(1, r.Records))}
 	if s.sampled != nil { // This also makes the key rare, which keeps it out of routing tables.
@@ -225,10 +225,10 @@ type span struct {
 
 // slide moves a window over the sample, and stops at each distinct time. It calls change with the amount of each
 // row that enters, and with the negative amount of each row that leaves. It yields the window and its new rows.
-func (s sample) slide(change func(key int, amount float64)) iter.Seq2[span, []profile.Row] {
-	return func(yield func(span, []profile.Row) bool) {
+func (s sample) slide(change func(key int, amount float64)) iter.Seq2[span, []traffic.Row] {
+	return func(yield func(span, []traffic.Row) bool) {
 		var w span
-		apply := func(r profile.Row, sign float64) {
+		apply := func(r traffic.Row, sign float64) {
 			w.amount += sign * s.amount(r)
 			change(r.Key, sign*s.amount(r))
 		}
@@ -344,7 +344,7 @@ func (s sample) busiestWindows(bursts map[int]span) (busiest []span, steady span
 func (s sample) halves() (first, second sample, ok bool) {
 	// A few very old or very new timestamps must not leave one half almost empty.
 	middle := min(max(s.rows[0].Time+s.length()/2, s.rows[len(s.rows)/4].Time), s.rows[len(s.rows)*3/4].Time)
-	i := slices.IndexFunc(s.rows, func(r profile.Row) bool { return r.Time >= middle })
+	i := slices.IndexFunc(s.rows, func(r traffic.Row) bool { return r.Time >= middle })
 	first, second = s, s
 	first.rows, second.rows = s.rows[:i], s.rows[i:]
 	if !first.timed() || !second.timed() || first.peak() == 0 || second.peak() == 0 {

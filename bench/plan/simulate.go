@@ -12,7 +12,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -69,7 +68,7 @@ func (p *Planner) unit() float64 {
 // the producer's batches into bursts.
 func (p *Planner) replays() bool {
 	return p.timed() && p.speed() >= 0.5 && slices.ContainsFunc(p.rows,
-		func(r profile.Row) bool { return r.Key != p.null }) &&
+		func(r traffic.Row) bool { return r.Key != p.null }) &&
 		!p.aggregated()
 }
 

@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -26,7 +26,7 @@ type pool struct {
 	tenant     string // empty for the shared pool
 	tenants    int
 	peak       float64 // highest rate of any one tenant
-	rows       []profile.Row
+	rows       []traffic.Row
 	part       float64 // see sample.part
 	partitions []int
 	quota      float64 // per tenant

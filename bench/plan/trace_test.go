@@ -11,7 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -25,13 +25,13 @@ type stream struct {
 
 func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...stream) *plan.Advice {
 	t.Helper()
-	s, counter := plan.Source{Client: java(t)}, profile.NewCounter()
+	s, counter := plan.Source{Client: java(t)}, traffic.NewCounter()
 	for _, st := range streams {
 		for i := range int(math.Round((st.to - st.from) / st.interval)) {
 			key := fmt.Append(nil, st.prefix, i%st.keys)
 			assert.NilError(t, counter.Add(key, st.records, 0, ""))
 			at := int64(math.Round((st.from+float64(i)*st.interval)*1e9)) + int64(i%3)*int64(jitter)
-			s.Trace = append(s.Trace, profile.Row{Time: at, Key: counter.Index(key), Records: st.records})
+			s.Trace = append(s.Trace, traffic.Row{Time: at, Key: counter.Index(key), Records: st.records})
 		}
 	}
 	s.Keys, d.By, d.Utilisation, d.MaxPartitions = counter.Table(), placement.Records, 0.8, 200
@@ -82,14 +82,14 @@ func TestBacktest(t *testing.T) {
 
 func TestTimelineAgreesWithTrace(t *testing.T) {
 	for _, seconds := range []int{2, 90} {
-		counter, timeline := profile.NewCounter(), new(profile.Timeline)
-		var rows []profile.Row
+		counter, timeline := traffic.NewCounter(), new(traffic.Timeline)
+		var rows []traffic.Row
 		for i := range 1000 * seconds {
 			tenant := fmt.Append(nil, max(19, i%40)) // One tenant has half of the records.
 			key, err := counter.Put(fmt.Append(nil, i%1000), 1, 0, tenant, partition.Extra{})
 			assert.NilError(t, err)
 			assert.NilError(t, timeline.AddKey(int64(i/1000), key, 1, 0))
-			rows = append(rows, profile.Row{Time: int64(i) * 1e6, Key: key, Records: 1})
+			rows = append(rows, traffic.Row{Time: int64(i) * 1e6, Key: key, Records: 1})
 		}
 		d := plan.Demand{By: placement.Records, ConsumerRate: 300, Utilisation: 0.8, MaxPartitions: 50, PerTenant: true}
 		want, err := plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Trace: rows}, d)
@@ -103,7 +103,7 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 
 // adviseTimeline plans from a timeline. Each record is a time in seconds and a key.
 func adviseTimeline(t *testing.T, records [][2]int) (*plan.Advice, error) {
-	counter, timeline := profile.NewCounter(), new(profile.Timeline)
+	counter, timeline := traffic.NewCounter(), new(traffic.Timeline)
 	for _, r := range records {
 		key, err := counter.Put(fmt.Append(nil, r[1]), 1, 0, nil, partition.Extra{})
 		assert.NilError(t, err)

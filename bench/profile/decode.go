@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -20,7 +21,7 @@ func Parse(text []byte) (*File, error) {
 }
 
 // Decode parses a profile file and verifies its keys, summary and checksum. If the keys exceed limit, it samples
-// them as [Counter.Shrink] does, and cannot verify the summary. JSON of another kind
+// them as [traffic.Counter.Shrink] does, and cannot verify the summary. JSON of another kind
 // or version causes a [*SchemaError].
 func Decode(text []byte, limit int64) (*Profile, *File, error) {
 	f, err := parseHead(text)
@@ -42,7 +43,7 @@ func Decode(text []byte, limit int64) (*Profile, *File, error) {
 }
 
 func (f *File) readKeys(p *Profile, limit int64) (shrunk bool, err error) {
-	c, read := NewCounter(), 0
+	c, read := traffic.NewCounter(), 0
 	c.Include(f.Sampling, true)
 	var positions []int32 // of the counter's keys in the block
 	err = readBlock(f.Block, f.BlockBytes, f.shape(), func(r *blockRow) error {
@@ -146,7 +147,7 @@ func (f *File) check() error {
 		if err != nil {
 			return err
 		}
-		if err := t.check(f.Records, f.Bytes); err != nil {
+		if err := t.Validate(f.Records, f.Bytes); err != nil {
 			return fmt.Errorf("timeline.%w", err)
 		}
 	}

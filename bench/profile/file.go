@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -34,12 +35,12 @@ type File struct {
 	RecordsError int64  `json:"recordsError"` // maximum overcount; 0 if all counts are exact
 	Tenants      int    `json:"tenants"`      // number of distinct tenants; 0 if unknown
 
-	TopKeys    []Key            `json:"topKeys"`    // heaviest first
-	Tail       Tail             `json:"tail"`       // all remaining keys
-	TopTenants []Tenant         `json:"topTenants"` // up to 100, heaviest first; "" means no tenant
-	Partitions []PartitionTotal `json:"partitions"` // ascending; empty if unknown
-	Timeline   *TimelineFile    `json:"timeline"`   // null if no time is known
-	Sources    []Source         `json:"sources"`
+	TopKeys    []Key          `json:"topKeys"`    // heaviest first
+	Tail       Tail           `json:"tail"`       // all remaining keys
+	TopTenants []Tenant       `json:"topTenants"` // up to 100, heaviest first; "" means no tenant
+	Partitions []traffic.Load `json:"partitions"` // ascending; empty if unknown
+	Timeline   *TimelineFile  `json:"timeline"`   // null if no time is known
+	Sources    []Source       `json:"sources"`
 
 	Producer *Producer `json:"producer,omitempty"` // detected from the partitions
 
@@ -77,7 +78,7 @@ type Tenant struct {
 	Share   float64 `json:"share"` // share of all records, 0 to 1
 }
 
-// A TimelineFile is the JSON form of a [Timeline].
+// A TimelineFile is the JSON form of a [traffic.Timeline].
 type TimelineFile struct {
 	Start         string  `json:"start"` // start of the first bucket, RFC 3339
 	BucketSeconds int64   `json:"bucketSeconds"`
@@ -87,8 +88,17 @@ type TimelineFile struct {
 	HotKeys []HotKey `json:"hotKeys,omitempty"` // see Timeline.HotKeys
 }
 
-// Timeline converts t to a [Timeline]. It fails if a field is invalid.
-func (t *TimelineFile) Timeline() (*Timeline, error) {
+// A HotKey is the JSON form of a [traffic.BucketKey].
+type HotKey struct {
+	Bucket int `json:"bucket"` // index in Timeline.Records
+	partition.KeyText
+	Index   int   `json:"index"` // in Profile.Keys
+	Records int64 `json:"records"`
+	Bytes   int64 `json:"bytes,omitempty"`
+}
+
+// Timeline converts t to a [traffic.Timeline]. It fails if a field is invalid.
+func (t *TimelineFile) Timeline() (*traffic.Timeline, error) {
 	if t.BucketSeconds < 1 {
 		return nil, fmt.Errorf("timeline.bucketSeconds is %d: want 1 or more", t.BucketSeconds)
 	}
@@ -97,7 +107,7 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 		return nil, fmt.Errorf("timeline.start is %.60q: want a multiple of bucketSeconds %d since 1970, "+
 			"as in 2026-12-01T13:00:00Z", t.Start, t.BucketSeconds)
 	}
-	timeline := &Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records,
+	timeline := &traffic.Timeline{Width: t.BucketSeconds, First: start.Unix() / t.BucketSeconds, Records: t.Records,
 		Bytes: t.Bytes}
 	if len(t.Bytes) != len(t.Records) {
 		return nil, fmt.Errorf("timeline.bytes has %d buckets, records %d", len(t.Bytes), len(t.Records))
@@ -106,7 +116,7 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 		if min(k.Bucket, k.Index) < 0 || min(k.Records, k.Bytes) < 0 || k.Bucket >= len(t.Records) {
 			return nil, fmt.Errorf("timeline.hotKeys[%d] is out of range", i)
 		}
-		timeline.addHot(int64(k.Bucket), k.Index, k.Records, k.Bytes)
+		timeline.AddHotKey(traffic.BucketKey{Bucket: k.Bucket, Key: k.Index, Records: k.Records, Bytes: k.Bytes})
 	}
 	return timeline, nil
 }
@@ -115,7 +125,7 @@ func (t *TimelineFile) Timeline() (*Timeline, error) {
 func (p *Profile) File(topKeys int) (*File, error) {
 	f := &File{
 		Schema: Schema, Basis: "measured", Producer: p.Producer, Sampling: p.Keys.Sampling(),
-		Partitions: append([]PartitionTotal{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
+		Partitions: append([]traffic.Load{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
 	}
 	for i := range f.Sources {
 		f.Sources[i].Name = validText(f.Sources[i].Name)
@@ -125,7 +135,12 @@ func (p *Profile) File(topKeys int) (*File, error) {
 	}
 	if t := p.Timeline; t != nil {
 		f.Timeline = &TimelineFile{Start: timeText(t.First * t.Width), BucketSeconds: t.Width, Records: t.Records,
-			Bytes: t.Bytes, HotKeys: t.HotKeys(p.Keys)}
+			Bytes: t.Bytes}
+		for _, k := range t.HotKeys(p.Keys) {
+			f.Timeline.HotKeys = append(f.Timeline.HotKeys, HotKey{
+				Bucket: k.Bucket, KeyText: p.Keys.Text(k.Key, partition.Raw), Index: k.Key, Records: k.Records, Bytes: k.Bytes,
+			})
+		}
 	}
 
 	f.summarise(p, topKeys)
@@ -229,3 +244,5 @@ func largest(k, n int, weight func(i int) int64) []int {
 	trim()
 	return top
 }
+
+func timeText(second int64) string { return time.Unix(second, 0).UTC().Format(time.RFC3339) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -12,13 +13,13 @@ import (
 // and which tenant is kept for a key that has several. Samples and the hot keys of buckets can also differ.
 // The zero value is an empty merger.
 type Merger struct {
-	// Limit is the memory for keys in bytes, or 0 for no limit. See [Counter.Shrink].
+	// Limit is the memory for keys in bytes, or 0 for no limit. See [traffic.Counter.Shrink].
 	Limit int64
 
 	only      *Profile // the first profile, until a second is added
-	counter   *Counter
+	counter   *traffic.Counter
 	encoding  partition.KeyEncoding
-	timeline  *Timeline
+	timeline  *traffic.Timeline
 	sources   []Source
 	totals    Totals
 	producers []Producer
@@ -34,8 +35,8 @@ func (m *Merger) Add(p *Profile) error {
 		return nil
 	case m.counter == nil:
 		first := m.only
-		m.only, m.counter, m.encoding = nil, NewCounter(), first.Encoding
-		m.totals, m.timeline = Totals{}, &Timeline{}
+		m.only, m.counter, m.encoding = nil, traffic.NewCounter(), first.Encoding
+		m.totals, m.timeline = Totals{}, &traffic.Timeline{}
 		if err := m.add(first); err != nil {
 			return err
 		}
@@ -111,7 +112,7 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	m.counter.atLeast = m.counter.unsketched // Without sketches, the overlap of the profiles is unknown.
+	m.counter.MarkMerged()
 	p := &Profile{Keys: m.counter.Table(), Errors: m.counter.Errors(), Sources: m.sources}
 	if len(m.timeline.Records) > 0 {
 		p.Timeline = m.timeline

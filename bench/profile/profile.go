@@ -1,7 +1,7 @@
-// Package profile counts records by key, partition and time, and saves the counts in a mergeable file.
+// Package profile saves the counts of recorded traffic in a mergeable file.
 //
-// A [Counter] and a [Timeline] collect the counts of a [Profile], and a [Merger] sums profiles. [Profile.File] and
-// [Decode] convert to and from JSON. Package ingest builds profiles from files and tool output.
+// [Profile.File] and [Decode] convert a [Profile] to and from JSON, and a [Merger] sums profiles.
+// Package ingest builds profiles from files and tool output.
 package profile
 
 import (
@@ -10,6 +10,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -24,27 +26,12 @@ type Profile struct {
 
 	// Partitions is sorted by partition. It and Timeline cover only records whose partition or
 	// time is known, and may be nil.
-	Partitions []PartitionTotal
-	Timeline   *Timeline
+	Partitions []traffic.Load
+	Timeline   *traffic.Timeline
 
 	Producer *Producer // detected from the partitions; nil if unknown
 
 	Sources []Source
-}
-
-// A Row is one or more records with the same key and time.
-type Row struct {
-	Time    int64 // Unix time in nanoseconds
-	Key     int   // index in Profile.Keys
-	Records int64
-	Bytes   int64 // total size; 0 if unknown
-}
-
-// A PartitionTotal is the load of one partition.
-type PartitionTotal struct {
-	Partition int   `json:"partition"`
-	Records   int64 `json:"records"`
-	Bytes     int64 `json:"bytes"`
 }
 
 // A Source is an input that a profile was made from.
@@ -54,7 +41,7 @@ type Source struct {
 	Scan    *Scan  `json:"scan,omitempty"` // nil unless the input was a topic
 }
 
-func byPartition(a, b PartitionTotal) int { return cmp.Compare(a.Partition, b.Partition) }
+func byPartition(a, b traffic.Load) int { return cmp.Compare(a.Partition, b.Partition) }
 
 // A Producer is the detected configuration of the producer that wrote a topic.
 type Producer struct {
@@ -78,20 +65,20 @@ func (p *Producer) Side() (s partition.Topic, err error) {
 }
 
 // Totals sums records and bytes by partition.
-type Totals map[int]PartitionTotal
+type Totals map[int]traffic.Load
 
 // Add adds t to its partition's total. It fails beyond [MaxPartitions] partitions.
-func (p Totals) Add(t PartitionTotal) error {
+func (p Totals) Add(t traffic.Load) error {
 	sum, ok := p[t.Partition]
 	if !ok && len(p) == MaxPartitions {
 		return fmt.Errorf("more than %d partitions", MaxPartitions)
 	}
-	p[t.Partition] = PartitionTotal{t.Partition, sum.Records + t.Records, sum.Bytes + t.Bytes}
+	p[t.Partition] = traffic.Load{Partition: t.Partition, Records: sum.Records + t.Records, Bytes: sum.Bytes + t.Bytes}
 	return nil
 }
 
 // Sorted returns the totals in partition order.
-func (p Totals) Sorted() []PartitionTotal {
+func (p Totals) Sorted() []traffic.Load {
 	return slices.SortedFunc(maps.Values(p), byPartition)
 }
 
@@ -116,3 +103,19 @@ const (
 	MaxPartitions = 1_000_000 // about five times the size of a large cluster
 	MaxKeySize    = 16 << 20  // bytes
 )
+
+// SamplingWarnings returns the warning that belongs in every result that is computed from a sampled table. It
+// returns nil if s is nil.
+func SamplingWarnings(s *partition.Sampling) []string {
+	if s == nil {
+		return nil
+	}
+	about := "about"
+	if s.AtLeast {
+		about = "at least"
+	}
+	return []string{fmt.Sprintf("Only the heavy keys and a sample of the others were kept, out of %s %s. "+
+		"Numbers of keys and simulated loads are estimates, and a key's count can be up to %s too low. "+
+		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
+		about, units.Plural(s.Keys, "key"), units.Plural(s.Undercount, "record"))}
+}

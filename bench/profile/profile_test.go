@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
 	_ "github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -72,7 +73,7 @@ func plainKeys(p *profile.Profile) []plainKey {
 func diffProfiles(want, got *profile.Profile) string {
 	return cmp.Diff([]any{plainKeys(want), want.Partitions, want.Timeline, want.Encoding.String()},
 		[]any{plainKeys(got), got.Partitions, got.Timeline, got.Encoding.String()},
-		cmpopts.IgnoreUnexported(profile.Timeline{}))
+		cmpopts.IgnoreUnexported(traffic.Timeline{}))
 }
 
 // TestReadProfile reads one record in each format, with its time and partition where available.
@@ -140,10 +141,10 @@ func TestReadProfile(t *testing.T) {
 		}
 		want := &profile.Profile{Keys: counted(t, []byte("a"), row.records, row.size)}
 		if row.timed {
-			want.Timeline = &profile.Timeline{Width: 1, First: second, Records: []int64{row.records}, Bytes: []int64{row.size}}
+			want.Timeline = &traffic.Timeline{Width: 1, First: second, Records: []int64{row.records}, Bytes: []int64{row.size}}
 		}
 		if row.partitioned {
-			want.Partitions = []profile.PartitionTotal{{Partition: 3, Records: row.records, Bytes: row.size}}
+			want.Partitions = []traffic.Load{{Partition: 3, Records: row.records, Bytes: row.size}}
 		}
 		if diff := diffProfiles(want, p); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
@@ -159,7 +160,7 @@ func TestReadProfile(t *testing.T) {
 
 func counted(t testing.TB, key []byte, records, size int64) *partition.KeyTable {
 	t.Helper()
-	c := profile.NewCounter()
+	c := traffic.NewCounter()
 	if err := c.Add(key, records, size, ""); err != nil {
 		t.Fatal(err)
 	}
@@ -267,7 +268,7 @@ func TestMerge(t *testing.T) {
 				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
 			}
 			if diff := cmp.Diff([]any{whole.Partitions, whole.Timeline}, []any{got.Partitions, got.Timeline},
-				cmpopts.IgnoreUnexported(profile.Timeline{})); diff != "" {
+				cmpopts.IgnoreUnexported(traffic.Timeline{})); diff != "" {
 				rt.Fatalf("%s (-whole +merged):\n%s", name, diff)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -69,7 +70,8 @@ func mergeWithin(t *testing.T, parts ...*profile.Profile) *profile.Profile {
 }
 
 func lastHotKey(p *profile.Profile) profile.HotKey {
-	hot := p.Timeline.HotKeys(p.Keys)
+	f, _ := p.File(0)
+	hot := f.Timeline.HotKeys
 	return hot[slices.IndexFunc(hot, func(k profile.HotKey) bool { return k.Bucket == len(p.Timeline.Records)-1 })]
 }
 
@@ -129,7 +131,7 @@ func TestSampling(t *testing.T) {
 
 func TestShrinkKeepsJavaLoadsExact(t *testing.T) {
 	java, _ := partition.Lookup("java")
-	c, want := profile.NewCounter(), make([]int64, 60)
+	c, want := traffic.NewCounter(), make([]int64, 60)
 	for i := range 100_000 {
 		key, records := fmt.Append(nil, "user-", i), int64(1+i%3)
 		p, _ := java.Place(key, len(want)).Partition()
@@ -145,7 +147,7 @@ func TestShrinkKeepsJavaLoadsExact(t *testing.T) {
 }
 
 func TestShrinkWithOneTenantPerKey(t *testing.T) {
-	c := profile.NewCounter()
+	c := traffic.NewCounter()
 	for i := range 50_000 {
 		assert.NilError(t, c.Add(fmt.Append(nil, i), 1, 0, fmt.Sprint(i)))
 		c.Shrink(500_000)

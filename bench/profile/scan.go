@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -173,7 +174,7 @@ func checkDisjoint(earlier, added []Source) error {
 
 // checkPeriods returns an error if the scans cover different periods for different partitions. The loads of those
 // partitions could not be compared. The timeline limits the periods to those with records, and may be empty.
-func checkPeriods(sources []Source, t *Timeline) error {
+func checkPeriods(sources []Source, t *traffic.Timeline) error {
 	const tolerance = 0.02 // share of the whole period
 	since, until, now := map[int]int64{}, map[int]int64{}, time.Now().Unix()
 	for _, source := range sources {

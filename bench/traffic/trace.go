@@ -6,9 +6,16 @@ import (
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
 )
+
+// A Row is one or more records with the same key and time.
+type Row struct {
+	Time    int64 // Unix time in nanoseconds
+	Key     int   // index in Traffic.Keys
+	Records int64
+	Bytes   int64 // total size; 0 if unknown
+}
 
 // A Trace holds recorded traffic in time order. It needs 12 to 20 bytes per record, plus the
 // distinct keys.
@@ -45,14 +52,14 @@ type TraceBuilder struct {
 	Late int // number of records that were added after one with a later time
 
 	trace   Trace
-	keys    *profile.Counter
+	keys    *Counter
 	tenants map[string]int32
 	latest  int64
 }
 
 // NewTraceBuilder returns an empty builder.
 func NewTraceBuilder() *TraceBuilder {
-	return &TraceBuilder{keys: profile.NewCounter(), tenants: map[string]int32{}, latest: math.MinInt64}
+	return &TraceBuilder{keys: NewCounter(), tenants: map[string]int32{}, latest: math.MinInt64}
 }
 
 // Add adds a record with a time in nanoseconds. It returns the index of the key, or [partition.NullKey] for a nil

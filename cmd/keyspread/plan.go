@@ -291,7 +291,7 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	const rowBytes = 32
 	var rows int64
-	r.input.OnRow = func(row profile.Row) {
+	r.input.OnRow = func(row traffic.Row) {
 		if rows++; rows*rowBytes <= r.input.Memory.ForKeys() {
 			s.Trace = append(s.Trace, row)
 		} else {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -67,7 +68,7 @@ func profileDetails(d *reports.Document, p *profile.File, name func(partition.Ke
 	return nil
 }
 
-func showTimeline(d *reports.Document, t *profile.Timeline) {
+func showTimeline(d *reports.Document, t *traffic.Timeline) {
 	start := func(bucket int) string { return t.Start(bucket).UTC().Format(time.RFC3339) }
 	width, peak := float64(t.Width), slices.Max(t.Records)
 	var total int64
@@ -92,7 +93,7 @@ func showTimeline(d *reports.Document, t *profile.Timeline) {
 }
 
 // showHotKeys lists the keys with the highest rates in any window.
-func showHotKeys(d *reports.Document, t *profile.Timeline, keys []profile.HotKey, name func(partition.KeyText) string) {
+func showHotKeys(d *reports.Document, t *traffic.Timeline, keys []profile.HotKey, name func(partition.KeyText) string) {
 	keys = slices.Clone(keys)
 	slices.SortStableFunc(keys, func(a, b profile.HotKey) int { return cmp.Compare(b.Records, a.Records) })
 	table, shown := d.Table("Highest rates of single keys, in windows of "+units.FormatSeconds(float64(t.Width))), map[int]bool{}

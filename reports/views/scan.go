@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/kafka/scan"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -70,7 +71,7 @@ func keyNamer(p *profile.File, e partition.KeyEncoding) func(partition.KeyText) 
 func summarizeSavedScan(d *reports.Document, p *profile.File, s *profile.Scan) {
 	d.Warnings = append(d.Warnings, s.Caveats()...)
 	if len(p.Partitions) > 0 && s.Biases() == nil {
-		top := slices.MaxFunc(p.Partitions, func(a, b profile.PartitionTotal) int {
+		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int {
 			return cmp.Compare(a.Records, b.Records)
 		})
 		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(s.Partitions, "partition"),

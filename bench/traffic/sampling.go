@@ -1,13 +1,11 @@
-package profile
+package traffic
 
 import (
-	"fmt"
 	"math"
 	"math/rand/v2"
 
 	"github.com/axiomhq/hyperloglog"
 
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -152,6 +150,10 @@ func (c *Counter) Include(s *partition.Sampling, sameKeys bool) {
 	}
 }
 
+// MarkMerged declares that several tables were included. Unless all had sketches, their overlap is unknown, and the
+// number of distinct keys becomes a lower bound.
+func (c *Counter) MarkMerged() { c.atLeast = c.unsketched }
+
 // sampling returns nil if no key was omitted.
 func (c *Counter) sampling() *partition.Sampling {
 	if c.sketch == nil {
@@ -168,20 +170,4 @@ func (c *Counter) sampling() *partition.Sampling {
 		s.Sketch, _ = c.sketch.MarshalBinary() // It cannot fail.
 	}
 	return s
-}
-
-// SamplingWarnings returns the warning that belongs in every result that is computed from a sampled table. It
-// returns nil if s is nil.
-func SamplingWarnings(s *partition.Sampling) []string {
-	if s == nil {
-		return nil
-	}
-	about := "about"
-	if s.AtLeast {
-		about = "at least"
-	}
-	return []string{fmt.Sprintf("Only the heavy keys and a sample of the others were kept, out of %s %s. "+
-		"Numbers of keys and simulated loads are estimates, and a key's count can be up to %s too low. "+
-		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
-		about, units.Plural(s.Keys, "key"), units.Plural(s.Undercount, "record"))}
 }

@@ -1,4 +1,4 @@
-package profile
+package traffic
 
 import (
 	"fmt"
@@ -6,12 +6,9 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 func TestCounter(t *testing.T) {
@@ -132,16 +129,4 @@ func bytesPerKey(tb testing.TB, keys int) float64 {
 	runtime.ReadMemStats(&after)
 	runtime.KeepAlive(c)
 	return float64(after.HeapAlloc-before.HeapAlloc) / float64(keys)
-}
-
-func content(t *partition.KeyTable) []string {
-	var lines []string
-	for i := range t.Len() {
-		key := "null"
-		if k := t.Key(i); k != nil {
-			key = fmt.Sprintf("%q", k)
-		}
-		lines = append(lines, strings.TrimRight(fmt.Sprintf("%s %d %d %s", key, t.Records(i), t.Bytes(i), t.Tenant(i)), " "))
-	}
-	return lines
 }

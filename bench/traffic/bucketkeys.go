@@ -1,4 +1,4 @@
-package profile
+package traffic
 
 import (
 	"cmp"
@@ -96,19 +96,20 @@ func (t *Timeline) Renumber(index func(i int) int) *Timeline {
 	return &copied
 }
 
-// A HotKey is one of the heaviest keys of a time bucket. Records and Bytes are lower bounds.
-type HotKey struct {
-	Bucket int `json:"bucket"` // index in Timeline.Records
-	partition.KeyText
-	Index   int   `json:"index"` // in Profile.Keys
-	Records int64 `json:"records"`
-	Bytes   int64 `json:"bytes,omitempty"`
+// A BucketKey is one of the heaviest keys of a time bucket. Records and Bytes are lower bounds.
+type BucketKey struct {
+	Bucket         int // index in Timeline.Records
+	Key            int // index in the key table
+	Records, Bytes int64
 }
 
+// AddHotKey restores a result of [Timeline.HotKeys]. The bucket must exist, and its totals do not change.
+func (t *Timeline) AddHotKey(k BucketKey) { t.addHot(int64(k.Bucket), k.Key, k.Records, k.Bytes) }
+
 // HotKeys lists up to 16 keys per bucket, in time order and then heaviest first: the three heaviest, and those that
-// are well above their average share. It can miss a key with less than about 1% of a bucket. The keys are those of
-// the timeline's profile.
-func (t *Timeline) HotKeys(keys *partition.KeyTable) (list []HotKey) {
+// are well above their average share. It can miss a key with less than about 1% of a bucket. The keys are those that
+// the timeline has counted.
+func (t *Timeline) HotKeys(keys *partition.KeyTable) (list []BucketKey) {
 	total, _ := keys.Total()
 	for i := 0; i < len(t.hot) && len(t.Records) <= maxHotBuckets; i++ {
 		first := len(list)
@@ -118,7 +119,7 @@ func (t *Timeline) HotKeys(keys *partition.KeyTable) (list []HotKey) {
 			x, usual := float64(r.Records), float64(t.Records[i])*float64(keys.Records(r.Key))/float64(total)
 			unusual := x > usual && x*math.Log(x/usual)-(x-usual) > hotDeviance
 			if hotScore(r.Records, r.Bytes) > 1 && (rank < minHotKeys || unusual && len(list)-first < MaxHotKeys) {
-				list = append(list, HotKey{i, keys.Text(r.Key, partition.Raw), r.Key, r.Records, r.Bytes})
+				list = append(list, BucketKey{Bucket: i, Key: r.Key, Records: r.Records, Bytes: r.Bytes})
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package profile
+package traffic
 
 import (
 	"fmt"
@@ -157,8 +157,8 @@ func (t *Timeline) Start(i int) time.Time {
 	return time.Unix((t.First+int64(i))*t.Width, 0).UTC()
 }
 
-// check validates a loaded timeline against the profile's totals.
-func (t *Timeline) check(records, bytes int64) error {
+// Validate returns an error if a field is out of range, or if the buckets hold more than the given totals.
+func (t *Timeline) Validate(records, bytes int64) error {
 	switch {
 	case t.Width < 1 || t.Width > widths[len(widths)-1]:
 		return fmt.Errorf("bucketSeconds is %d: want 1 to %d", t.Width, widths[len(widths)-1])

@@ -1,4 +1,4 @@
-package profile
+package traffic
 
 import (
 	"bytes"
@@ -193,7 +193,8 @@ func (c *Counter) padExtra() {
 	c.extra = append(c.extra, make([]partition.Extra, c.Len()-len(c.extra))...)
 }
 
-// Errors returns the value for [Profile.Errors].
+// Errors returns the maximum overcount of each key, in records. It returns nil if all counts are exact, and if the
+// table is sampled.
 func (c *Counter) Errors() []int64 {
 	if c.extra == nil || c.sketch != nil {
 		return nil
