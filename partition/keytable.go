@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // MaxKeys is the largest number of distinct keys that a [KeyTable] holds.
@@ -255,6 +256,17 @@ func (t *KeyTable) Tenant(i int) string {
 	}
 	return t.tenants[t.tenant[i]]
 }
+
+// TenantNames returns the names that were passed to [KeyTable.SetTenants]. The caller must not modify them.
+func (t *KeyTable) TenantNames() []string { return t.tenants }
+
+// HasTenants reports whether any tenant has a name.
+func (t *KeyTable) HasTenants() bool {
+	return slices.ContainsFunc(t.tenants, func(name string) bool { return name != "" })
+}
+
+// NullIndex returns the index of the null key, or -1.
+func (t *KeyTable) NullIndex() int { return t.null - 1 }
 
 // Total returns the record and byte counts summed over all keys.
 func (t *KeyTable) Total() (records, bytes int64) { return t.totalRecords, t.totalBytes }

@@ -30,9 +30,11 @@ type collector struct {
 	onSample func(Sample) error // if set, receives the rows instead of the counter
 	fatal    error              // an error that SkipBad cannot skip
 	sum      Summary
-	profile  *profile.Profile      // collects the timeline; if nil, times are not parsed
-	trace    *traffic.TraceBuilder // if set, receives the rows instead of the counter
-	encoded  []byte                // buffer for the current key
+	profile  *profile.Profile // collects the timeline; if nil, times are not parsed
+	trace    traffic.Trace    // if not nil, receives every row
+	latest   int64            // highest time in the trace
+	late     int              // rows that followed one with a later time
+	encoded  []byte           // buffer for the current key
 
 	totals   profile.Totals
 	pending  traffic.Load // not yet in totals
@@ -131,7 +133,7 @@ func (in *collector) add(r *row) *ReadError {
 		if readErr != nil {
 			return readErr
 		}
-		in.OnRow(traffic.Row{Time: at, Key: i, Records: r.records, Bytes: r.bytes})
+		in.OnRow(traffic.Row{Time: at, Key: int32(i), Tenant: in.counter.TenantIndex(r.tenant), Records: r.records, Bytes: r.bytes})
 	}
 	return nil
 }

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // selected parses ROLE=NAME,... for any role.
@@ -130,8 +128,8 @@ func TestNamedTimes(t *testing.T) {
 		"Parquet": parquetOf(t, []export{{7, "noon", "a", 2}, {8, "noon", "b", 0}}),
 	} {
 		trace, sum, err := ReadTrace(strings.NewReader(input), "x", Options{Columns: names})
-		if err != nil || trace.Len() != 2 ||
-			(traffic.Traffic{Replay: &traffic.Replay{Trace: trace}}).Length() != 2*time.Second {
+		if err != nil || len(trace.Trace) != 2 ||
+			trace.Length() != 2*time.Second {
 			t.Errorf("%s: trace: %v", label, err)
 		}
 		if want := `"user" as key, "created_at" as time, "part" as partition (each row counts 1); not used: "time"`; !strings.HasSuffix(sum.Layout, want) {

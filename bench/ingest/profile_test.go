@@ -102,24 +102,23 @@ func TestReadProfileBadLines(t *testing.T) {
 
 func TestTraceErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                       "no records with a time",
-		"key,count\na,1\n":                       "trace:2:3: \"1\": no time; a trace has the columns",
-		"a\nb\n":                                 "trace:1:1: \"a\": no time",
-		"time,key\n,a\n":                         "trace:2:1: \"\": no time; a trace has",
-		"time,key\nnoon,a\n":                     "trace:2:1: time \"noon\": not a time",
-		"time,key,count\n1,a,2\n":                "2 records in one row; a trace has one row for each record",
-		"time,key,bytes\n1,a,3e9\n":              "bytes",
-		"time,key,bytes\n1,a,3000000000\n":       "3000000000 bytes exceed the maximum record size",
-		"time,key\n9999-01-01,a\n":               "the time is not between 1678 and 2262",
-		"time,key\n1700-01-01,a\n2200-01-01,b\n": "longer than 100 years",
-		"orders:0:5\norders:1:7\n":               "no keys",
+		"":                                 "no records with a time",
+		"key,count\na,1\n":                 "trace:2:3: \"1\": no time; a trace has the columns",
+		"a\nb\n":                           "trace:1:1: \"a\": no time",
+		"time,key\n,a\n":                   "trace:2:1: \"\": no time; a trace has",
+		"time,key\nnoon,a\n":               "trace:2:1: time \"noon\": not a time",
+		"time,key,count\n1,a,2\n":          "2 records in one row; a trace has one row for each record",
+		"time,key,bytes\n1,a,3e9\n":        "bytes",
+		"time,key,bytes\n1,a,3000000000\n": "3000000000 bytes exceed the maximum record size",
+		"time,key\n9999-01-01,a\n":         "the time is not between 1678 and 2262",
+		"orders:0:5\norders:1:7\n":         "no keys",
 	} {
 		_, _, err := ReadTrace(strings.NewReader(text), "trace", Options{})
 		if readErr := new(ReadError); !errors.As(err, &readErr) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v, want %q", text, err, want)
 		}
 	}
-	if trace, sum, err := ReadTrace(strings.NewReader("time,key\n1,a\n,b\n2,c\n"), "trace", Options{SkipBad: 1}); err != nil || trace.Len() != 2 || sum.Skipped != 1 {
+	if trace, sum, err := ReadTrace(strings.NewReader("time,key\n1,a\n,b\n2,c\n"), "trace", Options{SkipBad: 1}); err != nil || len(trace.Trace) != 2 || sum.Skipped != 1 {
 		t.Errorf("%v, %+v", err, sum)
 	}
 }

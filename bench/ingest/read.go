@@ -216,7 +216,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 // ReadTrace reads one record per row for replay. It accepts the formats and times of
 // [ReadProfile]. Rows that are out of order are sorted, with a warning. Invalid input, or a row
 // without a time, causes a [*ReadError].
-func ReadTrace(r io.Reader, name string, o Options) (*traffic.Trace, Summary, error) {
+func ReadTrace(r io.Reader, name string, o Options) (*traffic.Traffic, Summary, error) {
 	src := newSource(r, name, bufferSize)
 	in, f, err := begin(src, name, o, nil)
 	if err != nil {
@@ -225,23 +225,20 @@ func ReadTrace(r io.Reader, name string, o Options) (*traffic.Trace, Summary, er
 	if f.loadsOnly {
 		return nil, in.summary(), noKeys(src.name, in.summary())
 	}
-	in.profile, in.trace = &profile.Profile{Timeline: &traffic.Timeline{}}, traffic.NewTraceBuilder()
+	in.profile, in.trace = &profile.Profile{Timeline: &traffic.Timeline{}}, traffic.Trace{}
 	if err := in.run(src, f); err != nil {
 		return nil, in.summary(), err
 	}
-	t := in.trace
 	if in.sum.Rows == 0 {
 		return nil, in.summary(), &ReadError{Name: src.name, Problem: "no records with a time", Fix: traceFix}
 	}
-	if t.Late > 0 && in.scan == nil { // A scan reads several partitions in turn.
-		in.warn("out-of-order rows that were sorted: %d", t.Late)
+	if in.late > 0 && in.scan == nil { // A scan reads several partitions in turn.
+		in.warn("out-of-order rows that were sorted: %d", in.late)
 	}
-	trace, err := t.Build(in.sum.HasTenant, in.sum.HasBytes)
-	if err != nil {
-		return nil, in.summary(), &ReadError{Name: src.name, Problem: err.Error(), Fix: "replay a part of it"}
-	}
-	in.sum.Keys = trace.Keys().Len()
-	in.sum.Observed = in.observed(trace.Keys(), int64(trace.Len()))
+	in.trace.Sort()
+	trace := &traffic.Traffic{Keys: in.counter.Table(), Trace: in.trace}
+	in.sum.Keys = trace.Keys.Len()
+	in.sum.Observed = in.observed(trace.Keys, int64(len(in.trace)))
 	in.addWarnings()
 	return trace, in.summary(), nil
 }
@@ -263,16 +260,25 @@ func (in *collector) addToTrace(key []byte, r *row) *ReadError {
 		return &ReadError{Problem: "no time", Fix: traceFix}
 	case readErr != nil:
 		return readErr
+	case r.bytes > traffic.MaxSize:
+		return &ReadError{Problem: fmt.Sprintf("%d bytes exceed the maximum record size", r.bytes)}
 	case r.records != 1:
 		return &ReadError{
 			Problem: fmt.Sprintf("%d records in one row", r.records),
 			Fix:     "a trace has one row for each record: remove the count column, or repeat the row",
 		}
 	}
-	i, err := in.trace.Add(at, key, string(r.tenant), r.bytes)
+	i, err := in.counter.Put(key, 1, r.bytes, r.tenant, r.extra)
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
+	if len(in.trace) > 0 && at < in.latest {
+		in.late++
+	} else {
+		in.latest = at
+	}
+	tenant := in.counter.TenantIndex(r.tenant)
+	in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(i), Tenant: tenant, Records: 1, Bytes: r.bytes})
 	in.sum.Rows++
 	in.sum.HasNull = in.sum.HasNull || key == nil
 	if r.observed > 0 {

@@ -94,7 +94,7 @@ func (g *generator) draw(t *testing.T, seed uint64) plan.Source {
 			if err := counter.Add(key, 1, size, ""); err != nil {
 				t.Fatal(err)
 			}
-			s.Trace = append(s.Trace, traffic.Row{Time: int64(at * 1e9), Key: counter.Index(key), Records: 1, Bytes: size})
+			s.Trace = append(s.Trace, traffic.Row{Time: int64(at * 1e9), Key: int32(counter.Index(key)), Records: 1, Bytes: size})
 		}
 	}
 	slices.SortFunc(s.Trace, func(a, b traffic.Row) int { return cmp.Compare(a.Time, b.Time) })
@@ -115,7 +115,7 @@ func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, s plan.Sourc
 		for ; g.timed && s.Trace[oldest].Time <= r.Time-int64(time.Minute); oldest++ {
 			loads[partitions[oldest]] -= by.Of(1, s.Trace[oldest].Bytes)
 		}
-		record.Key = s.Keys.Key(r.Key)
+		record.Key = s.Keys.Key(int(r.Key))
 		partitions[i] = topic.Partition(&record, routing.Partitions)
 		loads[partitions[i]] += by.Of(1, r.Bytes)
 		highest = max(highest, loads[partitions[i]])
@@ -133,14 +133,7 @@ func (g *generator) simulate(t *testing.T, s plan.Source, p *plan.Proposal) *ben
 	o := scenario.Options{Profile: s.Keys}
 	fields := fmt.Sprintf("profile: keys, rate: %f/s, duration: %.0fs", rate, 1e6/rate)
 	if g.timed {
-		b := traffic.NewTraceBuilder()
-		for _, r := range s.Trace {
-			if _, err := b.Add(r.Time, s.Keys.Key(r.Key), "", r.Bytes); err != nil {
-				t.Fatal(err)
-			}
-		}
-		trace, err := b.Build(false, size > 0)
-		assert.NilError(t, err)
+		trace := &traffic.Traffic{Keys: s.Keys, Trace: s.Trace}
 		o, fields = scenario.Options{Trace: trace}, "replay: {trace: trace}"
 	}
 	sc, err := scenario.Read(strings.NewReader(fmt.Sprintf(`

@@ -46,7 +46,7 @@ type Comparison struct {
 	OneWindow bool
 
 	keys  *partition.KeyTable // nil for a distribution or a replay
-	trace *traffic.Trace
+	trace *traffic.Traffic
 }
 
 // These constants set the length of a comparison.
@@ -87,8 +87,8 @@ func (p *Planner) Compare(n int) (_ *Comparison, err error) {
 	}
 	if replay {
 		c.Speed = units.Round(p.speed(), 6)
-		c.trace, err = p.buildTrace(hasTenants(s.Keys))
-		return c, err
+		c.trace = &traffic.Traffic{Keys: s.Keys, Trace: p.rows}
+		return c, nil
 	}
 	keys, rate, err := p.keysOf(p.worstWindow(hashed, salted, isolated))
 	if c.OneWindow = p.bursty; !s.Synthetic {

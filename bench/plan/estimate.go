@@ -143,10 +143,10 @@ func (t *estimate) discountRareKeys(limit float64) (sum load) {
 func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *window {
 	w, amounts, fraction := &window{span: at}, map[int]load{}, 0.0
 	for _, r := range t.rows[at.from:at.to] {
-		if _, bursty := bursts[r.Key]; bursty {
-			sum := amounts[r.Key]
+		if _, bursty := bursts[int(r.Key)]; bursty {
+			sum := amounts[int(r.Key)]
 			sum.add(t.load(r), 1)
-			amounts[r.Key] = sum
+			amounts[int(r.Key)] = sum
 		} else {
 			fraction += t.amount(r)
 		}

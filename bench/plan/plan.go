@@ -106,7 +106,6 @@ func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
 type Planner struct {
 	fitter
 	source    Source
-	trace     *traffic.Trace           // built for the first replay
 	simulated map[string]*bench.Result // by layout and seed
 	best      option                   // set by Advise
 }

@@ -15,7 +15,7 @@ import (
 
 // A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
 type sample struct {
-	rows  []traffic.Row
+	rows  traffic.Trace
 	keys  int // upper bound of the key indexes
 	null  int // index of the null key, or -1
 	by    placement.Weight
@@ -47,11 +47,11 @@ func newSample(source Source, d *Demand) sample {
 	if _, size := source.Keys.Total(); size == 0 {
 		s.by = placement.Records // Assume equal record sizes.
 	}
-	slices.SortStableFunc(s.rows, func(a, b traffic.Row) int { return cmp.Compare(a.Time, b.Time) })
+	s.rows.Sort()
 	if !s.timed() {
 		s.rows, s.width = make([]traffic.Row, s.keys), 1
 		for k := range s.rows {
-			s.rows[k] = traffic.Row{Key: k, Records: source.Keys.Records(k), Bytes: source.Keys.Bytes(k)}
+			s.rows[k] = traffic.Row{Key: int32(k), Records: source.Keys.Records(k), Bytes: source.Keys.Bytes(k)}
 		}
 		if s.sampled = source.Keys.Sampling(); source.Trace != nil || source.Timeline == nil {
 			return s
@@ -78,7 +78,7 @@ func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
 		s.capped = s.capped || len(hot) >= traffic.MaxHotKeys && hot[traffic.MaxHotKeys-1].Bucket == i
 		for ; len(hot) > 0 && hot[0].Bucket == i; hot = hot[1:] {
 			k := hot[0]
-			s.rows = append(s.rows, traffic.Row{Time: rest.Time, Key: k.Key, Records: k.Records, Bytes: k.Bytes})
+			s.rows = append(s.rows, traffic.Row{Time: rest.Time, Key: int32(k.Key), Records: k.Records, Bytes: k.Bytes})
 			for _, r := range []*traffic.Row{&rest, &byKey[k.Key]} {
 				r.Records, r.Bytes = max(0, r.Records-k.Records), max(0, r.Bytes-k.Bytes)
 			}
@@ -230,7 +230,7 @@ func (s sample) slide(change func(key int, amount float64)) iter.Seq2[span, []tr
 		var w span
 		apply := func(r traffic.Row, sign float64) {
 			w.amount += sign * s.amount(r)
-			change(r.Key, sign*s.amount(r))
+			change(int(r.Key), sign*s.amount(r))
 		}
 		for w.to < len(s.rows) {
 			first, now := w.to, s.rows[w.to].Time
@@ -264,7 +264,7 @@ func (s sample) peaks(n int, groupOf func(key int) int) []float64 {
 		for _, r := range rows {
 			from, to := 0, n
 			if r.Key != otherKeys {
-				from, to = groupOf(r.Key), groupOf(r.Key)+1
+				from, to = groupOf(int(r.Key)), groupOf(int(r.Key))+1
 			}
 			for g := from; g < to; g++ {
 				peaks[g] = max(peaks[g], now[g]+others*shares[g])
@@ -308,7 +308,7 @@ func (s sample) bursts(totals []load, sum load) map[int]span {
 			}
 			expected, recordSize := w.amount*total.rate/sum.rate, total.variance/total.rate
 			if x > expected && x*math.Log(x/expected)-(x-expected) > burstDeviance*recordSize {
-				bursts[r.Key] = span{}
+				bursts[int(r.Key)] = span{}
 			}
 		}
 	}

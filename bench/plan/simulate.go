@@ -68,7 +68,7 @@ func (p *Planner) unit() float64 {
 // the producer's batches into bursts.
 func (p *Planner) replays() bool {
 	return p.timed() && p.speed() >= 0.5 && slices.ContainsFunc(p.rows,
-		func(r traffic.Row) bool { return r.Key != p.null }) &&
+		func(r traffic.Row) bool { return int(r.Key) != p.null }) &&
 		!p.aggregated()
 }
 
@@ -97,25 +97,9 @@ func (p *Planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench
 	return r, nil
 }
 
-func (p *Planner) buildTrace(withTenants bool) (*traffic.Trace, error) {
-	b, keys := traffic.NewTraceBuilder(), p.source.Keys
-	for _, r := range p.rows {
-		if _, err := b.Add(r.Time, keys.Key(r.Key), keys.Tenant(r.Key), r.Bytes); err != nil {
-			return nil, err
-		}
-	}
-	_, size := keys.Total()
-	return b.Build(withTenants, size > 0)
-}
-
 func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.Result, err error) {
-	if p.trace == nil {
-		if p.trace, err = p.buildTrace(p.demand.PerTenant); err != nil {
-			return nil, err
-		}
-	}
 	fields := fmt.Sprintf("replay: {trace: input, speed: %f}", p.speed())
-	return p.run(ctx, l, fields, scenario.Options{Trace: p.trace, Seed: &seed})
+	return p.run(ctx, l, fields, scenario.Options{Trace: &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows}, Seed: &seed})
 }
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.

@@ -31,7 +31,7 @@ func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...s
 			key := fmt.Append(nil, st.prefix, i%st.keys)
 			assert.NilError(t, counter.Add(key, st.records, 0, ""))
 			at := int64(math.Round((st.from+float64(i)*st.interval)*1e9)) + int64(i%3)*int64(jitter)
-			s.Trace = append(s.Trace, traffic.Row{Time: at, Key: counter.Index(key), Records: st.records})
+			s.Trace = append(s.Trace, traffic.Row{Time: at, Key: int32(counter.Index(key)), Records: st.records})
 		}
 	}
 	s.Keys, d.By, d.Utilisation, d.MaxPartitions = counter.Table(), placement.Records, 0.8, 200
@@ -89,7 +89,7 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 			key, err := counter.Put(fmt.Append(nil, i%1000), 1, 0, tenant, partition.Extra{})
 			assert.NilError(t, err)
 			assert.NilError(t, timeline.AddKey(int64(i/1000), key, 1, 0))
-			rows = append(rows, traffic.Row{Time: int64(i) * 1e6, Key: key, Records: 1})
+			rows = append(rows, traffic.Row{Time: int64(i) * 1e6, Key: int32(key), Records: 1})
 		}
 		d := plan.Demand{By: placement.Records, ConsumerRate: 300, Utilisation: 0.8, MaxPartitions: 50, PerTenant: true}
 		want, err := plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Trace: rows}, d)

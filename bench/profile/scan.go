@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -50,6 +51,9 @@ type Scan struct {
 	Layout   *cluster.Layout `json:"layout,omitempty"` // nil if unknown
 	Group    *Group          `json:"group,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
+
+	// Findings are what the scanner noticed, beyond what the other fields say.
+	Findings []finding.Finding `json:"findings,omitempty"`
 }
 
 // A Range is the offsets of one partition from Start up to, but not including, End.
@@ -100,6 +104,7 @@ func CombinedScan(sources []Source) *Scan {
 			all.SampleWeight = max(all.SampleWeight, s.SampleWeight)
 			all.EffectiveWeight = max(all.EffectiveWeight, s.EffectiveWeight)
 			all.Partial, all.Client = all.Partial || s.Partial, cmp.Or(all.Client, s.Client)
+			all.Findings = finding.Merge(all.Findings, s.Findings)
 			all.Warnings = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Warnings, s.Warnings))))
 		}
 		for _, r := range source.Scan.Ranges {

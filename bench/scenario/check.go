@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -48,7 +49,7 @@ func (s *Scenario) checkTraffic() (string, *config.Problem) {
 		return path, config.Problemf("", "%v", err)
 	}
 	err = t.Validate()
-	if invalid := (*traffic.TrafficError)(nil); errors.As(err, &invalid) {
+	if invalid := (*finding.FieldError)(nil); errors.As(err, &invalid) {
 		return s.trafficPath(invalid.Field), &config.Problem{Text: invalid.Problem, Fix: invalid.Fix}
 	}
 	if err != nil {
@@ -76,8 +77,10 @@ func (s *Scenario) trafficPath(field string) string {
 		return strings.TrimSuffix("workload.sizes."+w.Sizes.Name+"."+rest, ".")
 	case name == "trace" || name == "speed":
 		return "workload.replay." + field
-	case field == "workload":
-		return field
+	case field == "keys":
+		return "workload.profile"
+	case field == "":
+		return "workload"
 	}
 	return "workload." + field
 }

@@ -43,7 +43,7 @@ type Options struct {
 	Profile *partition.KeyTable
 
 	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
-	Trace *traffic.Trace
+	Trace *traffic.Traffic
 
 	// Files configures the input readers. Its Encoding and Note fields are ignored.
 	Files ingest.Options
@@ -195,7 +195,7 @@ func (s *Scenario) setDefaults() {
 
 // inputs holds the data files that a scenario refers to.
 type inputs struct {
-	trace    *traffic.Trace
+	trace    *traffic.Traffic
 	profile  *partition.KeyTable
 	hasBytes bool     // the input includes record sizes
 	hasNull  bool     // some records have no key
@@ -222,7 +222,8 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	}
 	s.Client = client.ForEncoding(s.Encoding)
 	if replay := s.Workload.Replay; replay != nil && o.Trace != nil {
-		s.inputs.trace, s.inputs.hasBytes, s.inputs.hasNull = o.Trace, o.Trace.HasSizes(), o.Trace.HasNull()
+		_, size := o.Trace.Keys.Total()
+		s.inputs.trace, s.inputs.hasBytes, s.inputs.hasNull = o.Trace, size > 0, o.Trace.Keys.HasNull()
 	} else if replay != nil {
 		if err := s.readInput(d, o, tracePath, replay.Trace); err != nil {
 			return err
@@ -283,7 +284,7 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 	}
 	topic.Notify(name, o.Note)
 	if path == tracePath {
-		err = s.inputs.trace.Encode(topic.Encode)
+		s.inputs.trace.Keys, err = topic.Encode(s.inputs.trace.Keys)
 	} else {
 		s.inputs.profile, err = topic.Encode(s.inputs.profile)
 	}

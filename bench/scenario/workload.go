@@ -11,6 +11,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -35,7 +36,10 @@ func (s *Scenario) traffic() (traffic.Traffic, string, error) {
 		t.Sessions = traffic.Sessions{Records: w.Sessions.Records}
 	}
 	if r := w.Replay; r != nil {
-		t.Replay = &traffic.Replay{Trace: s.inputs.trace, Speed: r.Speed}
+		if t.Rate != 0 || t.Keys != nil {
+			return t, "workload.replay", errors.New("cannot be combined with a rate or a profile; remove them")
+		}
+		t.Keys, t.Trace, t.Speed = s.inputs.trace.Keys, s.inputs.trace.Trace, r.Speed
 	}
 	for _, p := range []struct {
 		path string
@@ -226,8 +230,8 @@ type Distribution string
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (l *Distribution) UnmarshalText(text []byte) error {
 	_, err := traffic.ParseDistribution(string(text))
-	if invalid := (*traffic.DistributionError)(nil); errors.As(err, &invalid) {
-		return config.Problemf(invalid.Fix, "%s: %s", config.Quote(invalid.Value), invalid.Problem)
+	if invalid := (*finding.FieldError)(nil); errors.As(err, &invalid) {
+		return config.Problemf(invalid.Fix, "%s", invalid.Problem)
 	}
 	*l = Distribution(text)
 	return err

@@ -51,7 +51,7 @@ func (h *hotTable) add(key int, records, bytes int64) {
 func (h *hotTable) all(yield func(Row) bool) {
 	for s := 0; h != nil && s < len(h); s++ {
 		for i, id := range h[s].key {
-			if id != 0 && !yield(Row{Key: int(id - 1), Records: h[s].records[i], Bytes: h[s].bytes[i]}) {
+			if id != 0 && !yield(Row{Key: id - 1, Records: h[s].records[i], Bytes: h[s].bytes[i]}) {
 				return
 			}
 		}
@@ -77,7 +77,7 @@ func (t *Timeline) mergeHot(other *Timeline, index func(int) int) {
 	for i, h := range other.hot {
 		bucket := floorDiv((other.First+int64(i))*other.Width, t.Width) - t.First
 		for r := range h.all {
-			t.addHot(bucket, index(r.Key), r.Records, r.Bytes)
+			t.addHot(bucket, index(int(r.Key)), r.Records, r.Bytes)
 		}
 	}
 }
@@ -114,12 +114,12 @@ func (t *Timeline) HotKeys(keys *partition.KeyTable) (list []BucketKey) {
 	for i := 0; i < len(t.hot) && len(t.Records) <= maxHotBuckets; i++ {
 		first := len(list)
 		for rank, r := range slices.SortedFunc(t.hot[i].all, func(a, b Row) int {
-			return cmp.Or(cmp.Compare(hotScore(b.Records, b.Bytes), hotScore(a.Records, a.Bytes)), a.Key-b.Key)
+			return cmp.Or(cmp.Compare(hotScore(b.Records, b.Bytes), hotScore(a.Records, a.Bytes)), int(a.Key-b.Key))
 		}) {
-			x, usual := float64(r.Records), float64(t.Records[i])*float64(keys.Records(r.Key))/float64(total)
+			x, usual := float64(r.Records), float64(t.Records[i])*float64(keys.Records(int(r.Key)))/float64(total)
 			unusual := x > usual && x*math.Log(x/usual)-(x-usual) > hotDeviance
 			if hotScore(r.Records, r.Bytes) > 1 && (rank < minHotKeys || unusual && len(list)-first < MaxHotKeys) {
-				list = append(list, BucketKey{Bucket: i, Key: r.Key, Records: r.Records, Bytes: r.Bytes})
+				list = append(list, BucketKey{Bucket: i, Key: int(r.Key), Records: r.Records, Bytes: r.Bytes})
 			}
 		}
 	}

@@ -115,21 +115,11 @@ func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byt
 		}
 		return i, err
 	}
-	number, known := c.tenants[string(tenant)]
-	if !known {
-		number = len(c.names)
-	}
-	i, err := c.table.Add(key, records, size, number)
+	i, err := c.table.Add(key, records, size, int(c.TenantIndex(tenant)))
 	if err != nil {
 		return i, err
 	}
 	c.size += entryBytes + int64(len(key))
-	if !known {
-		name := string(tenant)
-		c.size += entryBytes + int64(len(name))
-		c.tenants[name], c.names = number, append(c.names, name)
-		c.table.SetTenants(c.names)
-	}
 	if key == nil {
 		c.null = i
 	} else {
@@ -174,6 +164,20 @@ func (c *Counter) rehash(size int) {
 func (c *Counter) Index(key []byte) int {
 	i, _ := c.find(key, c.hash(key))
 	return i
+}
+
+// TenantIndex returns the index of a tenant in [partition.KeyTable.TenantNames]. It adds the tenant if it is new.
+func (c *Counter) TenantIndex(tenant []byte) int32 {
+	number, known := c.tenants[string(tenant)]
+	if !known {
+		name := string(tenant)
+		number = len(c.names)
+		c.tenants[name] = number
+		c.names = append(c.names, name)
+		c.size += entryBytes + int64(len(name))
+		c.table.SetTenants(c.names)
+	}
+	return int32(number)
 }
 
 // Len returns the number of distinct keys, including the null key.

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	_ "github.com/keyspread/keyspread/bench/testseed"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -90,9 +91,9 @@ func TestParseDistributionErrors(t *testing.T) {
 		{"hotset:100,80", `column 12, "80": 100% of the keys must have 100% of the records; write hotset:100,100 or uniform`},
 	} {
 		_, err := ParseKeySpace(c.text)
-		var e *DistributionError
+		var e *finding.FieldError
 		if !errors.As(err, &e) {
-			t.Errorf("%q: error %v is not a DistributionError", c.text, err)
+			t.Errorf("%q: error %v is not a finding.FieldError", c.text, err)
 			continue
 		}
 		if want := fmt.Sprintf("distribution %q: %s", c.text, c.want); err.Error() != want {
@@ -159,9 +160,12 @@ func FuzzParseDistribution(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		d, err := ParseKeySpace(text)
 		if err != nil {
-			var e *DistributionError
-			if !errors.As(err, &e) || e.Column < 1 || e.Column > len(text)+1 || !strings.HasPrefix(text[e.Column-1:], e.Value) {
-				t.Errorf("%q: the position of error %#v is wrong", text, err)
+			var column int
+			var value string
+			position := strings.TrimPrefix(err.Error(), fmt.Sprintf("distribution %.60q: ", text))
+			_, scanErr := fmt.Sscanf(position, "column %d, %q", &column, &value)
+			if scanErr != nil || column < 1 || column > len(text)+1 || !strings.HasPrefix(text[column-1:], value) {
+				t.Errorf("%q: the position of error %v is wrong", text, err)
 			}
 			return
 		}

@@ -1,7 +1,8 @@
-// Package traffic generates synthetic keys and traffic, and replays recorded traffic.
+// Package traffic describes keys and their rates over time, synthetic or recorded.
 //
-// A [KeySpace] draws record counts per key without generating the records. [Traffic] describes
-// records over time, and [Traffic.Open] returns them as a [Stream]:
+// Start with [Traffic]. [FromRecords] builds one from your own keys and times, and a [KeySpace] draws record counts
+// per key without generating the records. Simulations and plans take the Traffic itself. [Traffic.Open] returns its
+// records as a [Stream]:
 //
 //	stream, err := traffic.Traffic{
 //		Duration: 10 * time.Minute, Rate: 50_000,
@@ -14,6 +15,5 @@
 // Base traffic means all records except the extra ones that a [HotKey] adds.
 //
 // The samplers are implemented here because results must depend only on the seed, and not on
-// library versions, batch sizes or the number of CPUs. Package ingest reads key tables and traces
-// from files.
+// library versions, batch sizes or the number of CPUs.
 package traffic

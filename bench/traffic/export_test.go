@@ -7,12 +7,12 @@ import "testing"
 type Recording = recording
 
 var (
-	Record  = recordTraffic
-	Drain   = drain
-	CountBy = countBy
-	FitMean = fitMean
-	Content = content
-	Near    = near
+	RecordAll = recordTraffic
+	Drain     = drain
+	CountBy   = countBy
+	FitMean   = fitMean
+	Content   = content
+	Near      = near
 )
 
 func (f *recording) Check(t testing.TB)    { f.check(t) }

@@ -1,6 +1,10 @@
 package traffic
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/finding"
+)
 
 // A resolvedHotKey is a [HotKey] whose name has been looked up.
 type resolvedHotKey struct {
@@ -54,7 +58,7 @@ func (s *streamPlan) findHot() error {
 }
 
 // addHot adds a user for a hot key that does not occur in the base traffic.
-func (s *streamPlan) addHot(name string, random *splitMix) (int32, *TrafficError) {
+func (s *streamPlan) addHot(name string, random *splitMix) (int32, *finding.FieldError) {
 	p := s.users
 	u, err := p.add(name, random)
 	if err != nil {

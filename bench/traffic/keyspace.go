@@ -5,6 +5,7 @@ import (
 
 	"strconv"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -34,24 +35,19 @@ func (d KeySpace) String() string {
 	return fmt.Sprintf("%s,%s=%d,%s=%d", dist, keysOption, d.KeyCount, recordsOption, d.Records)
 }
 
-// Validate returns a [*DistributionError] if a parameter is out of range.
+// Validate returns a [*finding.FieldError] if a parameter is out of range.
 func (d KeySpace) Validate() error {
-	e := &DistributionError{Text: d.String()}
 	if d.Distribution == nil {
-		e.Problem, e.Fix = "the distribution is missing", "name one of "+distributionNames()
-		return e
+		return finding.Invalid("distribution", "name one of "+distributionNames(), "missing")
 	}
 	if _, problem, fix := d.Distribution.validate(); problem != "" {
-		e.Problem, e.Fix = problem, fix
-		return e
+		return finding.Invalid("distribution", fix, "%s", problem)
 	}
 	if problem, fix := keysRange.validate(int64(d.KeyCount)); problem != "" {
-		e.Problem, e.Fix = problem, fix
-		return e
+		return finding.Invalid("keyCount", fix, "%s", problem)
 	}
 	if problem, fix := recordsRange.validate(d.Records); problem != "" {
-		e.Problem, e.Fix = problem, fix
-		return e
+		return finding.Invalid("records", fix, "%s", problem)
 	}
 	return nil
 }

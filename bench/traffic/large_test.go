@@ -205,17 +205,16 @@ func BenchmarkDistribute(b *testing.B) {
 }
 
 func BenchmarkReplay(b *testing.B) {
-	tracer := NewTraceBuilder()
-	for i := range 1_000_000 {
-		if _, err := tracer.Add(int64(i)*1e9, fmt.Append(nil, "user-", mix(uint64(i))%100_000), "", 0); err != nil {
-			b.Fatal(err)
+	trace, err := FromRecords(func(yield func(Record) bool) {
+		for i := range 1_000_000 {
+			yield(Record{Key: fmt.Append(nil, "user-", mix(uint64(i))%100_000), Time: time.Unix(int64(i), 0)})
 		}
-	}
-	trace, err := tracer.Build(false, false)
+	})
 	if err != nil {
 		b.Fatal(err)
 	}
-	s := openTraffic(b, Traffic{Replay: &Replay{Trace: trace, Speed: 10}}, 1)
+	trace.Speed = 10
+	s := openTraffic(b, *trace, 1)
 	records := 0
 	compareVariants(b, 100_000, "record", variant{pass: func() {
 		var batch partition.Batch

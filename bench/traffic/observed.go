@@ -1,9 +1,277 @@
 package traffic
 
+import (
+	"cmp"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/partition"
+)
+
 // A Load is the traffic on one partition.
 type Load struct {
 	Partition int   `json:"partition"`
 	Records   int64 `json:"records"`
 	Keys      int   `json:"keys,omitzero"` // distinct keys; 0 if they were not counted
 	Bytes     int64 `json:"bytes"`         // 0 if unknown
+}
+
+// Observed holds the partitions that recorded traffic was read from. Only Partitions and Loads are required.
+type Observed struct {
+	Partitions int           // partition count of the topic
+	Loads      []Load        // ascending; partitions without records may be missing
+	Keys       KeyPartitions // empty if only the totals are known
+
+	// Producer is the client and key encoding that come closest to the partitions of the keys, and Misplaced is the
+	// number of records that it would not have put where they are. Without a Producer, only totals are compared.
+	Producer  *partition.Topic
+	Misplaced int64
+	// GrownFrom is the partition count for which the oldest records were written, or 0 if the topic has not grown.
+	GrownFrom int
+
+	// WhatIf declares that results are meant for other producers than those that wrote the records.
+	WhatIf bool
+}
+
+// KeyPartitions holds the partitions of each key, by key index. Most keys have one. The zero value is empty.
+type KeyPartitions struct {
+	first  []int32        // 1 + the first partition, or 0 if none is known
+	others map[int][]Load // sorted by partition
+	size   int64
+}
+
+// Add notes that a key has the load l.
+func (k *KeyPartitions) Add(key int, l Load) {
+	for len(k.first) <= key {
+		k.first = append(k.first, 0)
+	}
+	if first := int(k.first[key]); first == 0 || first == l.Partition+1 {
+		k.first[key] = int32(l.Partition + 1)
+		return
+	}
+	list := k.others[key]
+	i, found := slices.BinarySearchFunc(list, l.Partition, func(a Load, p int) int { return a.Partition - p })
+	if found {
+		list[i].Records += l.Records
+		list[i].Bytes += l.Bytes
+		return
+	}
+	if k.others == nil {
+		k.others = map[int][]Load{}
+	}
+	const loadBytes, listBytes = 40, 64
+	k.others[key] = slices.Insert(list, i, l)
+	k.size += loadBytes
+	if list == nil {
+		k.size += listBytes
+	}
+}
+
+// Renumber applies the result of [Counter.Shrink].
+func (k *KeyPartitions) Renumber(index []int32) {
+	old := *k
+	*k = KeyPartitions{first: old.first[:0]}
+	for i, first := range old.first {
+		if index[i] < 0 {
+			continue
+		}
+		k.first = append(k.first, first)
+		for _, l := range old.others[i] {
+			k.Add(int(index[i]), l)
+		}
+	}
+}
+
+// Size returns the approximate memory for the keys with several partitions, in bytes.
+func (k *KeyPartitions) Size() int64 { return k.size }
+
+// Known reports whether any key has a partition.
+func (k *KeyPartitions) Known() bool { return len(k.first) > 0 }
+
+// AppendKeyLoads appends the load of key i on each partition that it was read from, and nothing if that is unknown.
+// The loads are exact only if every record has a partition. Observed must not be nil.
+func (t *Traffic) AppendKeyLoads(dst []Load, i int) []Load {
+	k := &t.Observed.Keys
+	if i >= len(k.first) || k.first[i] == 0 {
+		return dst
+	}
+	first := Load{Partition: int(k.first[i]) - 1}
+	first.Records, first.Bytes = t.Keys.Counted(i)
+	for _, l := range k.others[i] {
+		first.Records -= l.Records
+		first.Bytes -= l.Bytes
+	}
+	return append(append(dst, first), k.others[i]...)
+}
+
+// FindingsOn returns the findings that belong in a simulated result for this traffic on the given topic: Findings,
+// and a blocker if the topic's client and key encoding would not have put the records on the partitions that they
+// were read from. With Observed.WhatIf, another client is only a warning.
+//
+// The result does not depend on topic.Partitions. With Observed, the call hashes every key.
+func (t *Traffic) FindingsOn(topic partition.Topic) []finding.Finding {
+	list := slices.Clone(t.Findings)
+	if f, differs := t.disagreement(topic); differs {
+		if !t.Observed.WhatIf || f.Code == finding.WrongEncoding {
+			f.Severity = finding.Blocker
+		}
+		list = append(list, f)
+	}
+	return list
+}
+
+// MeasuredFindingsOn is like [Traffic.FindingsOn] for a result that reports the observed loads, which hold even if the
+// topic does not explain them.
+func (t *Traffic) MeasuredFindingsOn(topic partition.Topic) []finding.Finding {
+	list := slices.Clone(t.Findings)
+	if f, differs := t.disagreement(topic); differs {
+		list = append(list, f)
+	}
+	return list
+}
+
+// Measures reports whether the observed loads are those of the topic: every record has a partition, the partition
+// count is the same, and the topic is not a what-if with other producers.
+func (t *Traffic) Measures(topic partition.Topic) bool {
+	o := t.Observed
+	if o == nil || o.Partitions != topic.Partitions || !t.complete() {
+		return false
+	}
+	return !o.WhatIf || t.Explains(topic)
+}
+
+// Explains reports whether the topic's client and key encoding put the keys on their observed partitions, at the
+// observed partition count. It is false without Observed.
+func (t *Traffic) Explains(topic partition.Topic) bool {
+	f, differs := t.disagreement(topic)
+	return t.Observed != nil && t.Observed.GrownFrom == 0 && (!differs || f.Code == finding.UnevenNullKeys)
+}
+
+// complete reports whether every record has a partition.
+func (t *Traffic) complete() bool {
+	total, _ := t.Keys.Total()
+	return t.Observed.records() == total
+}
+
+func (o *Observed) records() (sum int64) {
+	for _, l := range o.Loads {
+		sum += l.Records
+	}
+	return sum
+}
+
+// Stray reports whether so few of the observed records are misplaced that they cannot change an answer.
+func (o *Observed) Stray(misplaced int64) bool {
+	const few = 3 // In a small sample, one record is more than 1%.
+	total := o.records()
+	return misplaced <= max(total/100, min(few, total/20))
+}
+
+// disagreement compares the model with the measurement, and returns a warning if they differ.
+func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differs bool) {
+	o := t.Observed
+	if o == nil || o.records() == 0 {
+		return finding.Finding{}, false
+	}
+	busiest := slices.MaxFunc(o.Loads, func(a, b Load) int { return cmp.Compare(a.Records, b.Records) })
+	f := finding.Finding{
+		Code: finding.Unexplained, Subject: topic.Client.Name, Count: o.Misplaced, Total: o.records(),
+		Value: float64(busiest.Records) * float64(o.Partitions) / float64(o.records()),
+	}
+	if !o.Stray(o.Misplaced) {
+		return f, true
+	}
+	m := t.model(topic)
+	if o.Producer != nil && !o.Stray(m.moved) {
+		f.Count = m.moved
+		f.Total, _ = t.Keys.Total()
+		if topic.Encoding.Equal(o.Producer.Encoding) {
+			f.Code = finding.WrongClient
+			f.Other = o.Producer.Client.Name
+		} else {
+			f.Code = finding.WrongEncoding
+			f.Subject, f.Other = topic.Encoding.String(), o.Producer.Encoding.String()
+		}
+		return f, true
+	}
+	if o.GrownFrom > 0 || !t.complete() {
+		return f, false // The totals cannot be compared.
+	}
+	exact := t.Keys.Sampling() == nil
+	f.Count = m.missing(o.Loads)
+	if exact && o.Producer == nil && !o.Stray(f.Count) {
+		return f, true
+	}
+
+	// Records without a key, or a few misplaced ones, matter if they make the busiest partition busier.
+	const (
+		tolerance = 1.1
+		minExcess = 100 // Producers send about a batch of records without a key to one partition before they switch.
+	)
+	highest := slices.Max(m.loads) + m.unkeyed/int64(o.Partitions)
+	f.Count = busiest.Records - highest
+	if f.Count < minExcess || float64(busiest.Records) <= tolerance*float64(highest) {
+		return f, false
+	}
+	if m.unkeyed >= f.Count {
+		f.Code = finding.UnevenNullKeys
+		f.Partition = busiest.Partition
+		return f, true
+	}
+	return f, exact
+}
+
+// A model says where a client would have put the records, at the observed partition count.
+type model struct {
+	loads   []int64 // records by partition
+	unkeyed int64   // records whose partition does not depend on their key
+	moved   int64   // records that Observed.Producer puts elsewhere
+}
+
+func (t *Traffic) model(topic partition.Topic) model {
+	o := t.Observed
+	m := model{loads: make([]int64, o.Partitions)}
+	client := topic.Client.ForEncoding(topic.Encoding)
+	if client.Allows(o.Partitions) != nil {
+		m.moved = o.records()
+		return m
+	}
+	compare := o.Producer != nil && !topic.SameMapping(*o.Producer)
+	for i := range t.Keys.Len() {
+		key, records := t.Keys.Key(i), t.Keys.Records(i)
+		placement := client.Place(key, o.Partitions)
+		if p, ok := placement.Partition(); ok {
+			m.loads[p] += records
+		} else {
+			m.unkeyed += records
+		}
+		if compare && len(key) > 0 && !o.produced(key, topic.Encoding, placement) {
+			m.moved += records
+		}
+	}
+	return m
+}
+
+// produced reports whether the producer gives this placement to a key that is serialised in the given encoding.
+func (o *Observed) produced(key []byte, encoding partition.KeyEncoding, placement partition.Placement) bool {
+	own := o.Producer.Encoding
+	if !own.Equal(encoding) {
+		var err error
+		if key, err = own.AppendKey(nil, encoding.Text(key)); err != nil {
+			return false
+		}
+	}
+	return o.Producer.Client.ForEncoding(own).Place(key, o.Partitions) == placement
+}
+
+// missing returns the number of keyed records for which the observed loads leave no room.
+func (m model) missing(observed []Load) (records int64) {
+	left := slices.Clone(m.loads)
+	for _, l := range observed {
+		left[l.Partition] -= l.Records
+	}
+	for _, n := range left {
+		records += max(0, n)
+	}
+	return records
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/xrash/smetrics"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -34,26 +35,6 @@ var distributions = []distributionSyntax{
 		func(v []float64) Distribution { return HotSet{v[0], v[1]} }},
 }
 
-// A DistributionError reports an invalid distribution or key space.
-type DistributionError struct {
-	Text    string // the whole input
-	Column  int    // byte position of Value in Text, from 1; 0 if not applicable
-	Value   string // the offending part
-	Problem string
-	Fix     string
-}
-
-// Error returns one line with the position, problem and fix.
-func (e *DistributionError) Error() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "distribution %.60q: ", e.Text)
-	if e.Column > 0 {
-		fmt.Fprintf(&b, "column %d, %.60q: ", e.Column, e.Value)
-	}
-	fmt.Fprintf(&b, "%s; %s", e.Problem, e.Fix)
-	return b.String()
-}
-
 // ParseKeySpace parses a distribution followed by options, as in zipf:1.05,keys=1e6,records=1e9.
 //
 //	uniform                 see [Uniform]
@@ -65,7 +46,7 @@ func (e *DistributionError) Error() string {
 //	records=N               default [DefaultRecords]
 //
 // Numbers may have exponents and underscores. Spaces around punctuation are ignored. The error is
-// a [*DistributionError].
+// a [*finding.FieldError].
 func ParseKeySpace(text string) (KeySpace, error) {
 	d := KeySpace{KeyCount: DefaultKeyCount, Records: DefaultRecords}
 	parts := splitDistribution(text)
@@ -106,7 +87,7 @@ func ParseKeySpace(text string) (KeySpace, error) {
 }
 
 // ParseDistribution parses a distribution without options, such as zipf:1.05. The error is a
-// [*DistributionError].
+// [*finding.FieldError].
 func ParseDistribution(text string) (Distribution, error) {
 	dist, options, err := parseDistribution(text, splitDistribution(text))
 	if err != nil {
@@ -176,8 +157,9 @@ func (p token) cut(separator string) (before, after token, found bool) {
 	return newToken(p.text[:at], p.column), newToken(p.text[at+len(separator):], p.column+at+len(separator)), true
 }
 
-func (p token) fail(text, problem, fix string) *DistributionError {
-	return &DistributionError{Text: text, Column: p.column, Value: p.text, Problem: problem, Fix: fix}
+// fail returns an error about this part of text.
+func (p token) fail(text, problem, fix string) *finding.FieldError {
+	return finding.Invalid("", fix, "distribution %.60q: column %d, %.60q: %s", text, p.column, p.text, problem)
 }
 
 func splitDistribution(text string) []token {

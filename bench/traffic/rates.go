@@ -51,10 +51,10 @@ func (s *Stream) Rates() *Rates {
 		}
 		return r
 	}
-	if replay := s.traffic.Replay; replay != nil {
+	if s.replay != nil {
 		base := *s.streamPlan
 		base.hot = nil
-		r.counts = base.count(min(s.duration, replay.length()))
+		r.counts = base.count(min(s.duration, s.replay.length()))
 	} else {
 		r.arrivals, _ = s.traffic.arrivals().(varying)
 	}
@@ -82,8 +82,8 @@ func sumByGroup(groups, users []float64, of membership) {
 // rates returns each user's base rate in records/s, excluding records with a null key.
 func (p *userSet) rates(s *Stream) []float64 {
 	keyed := 1 - s.nullShare
-	if t := s.traffic.Replay; t != nil {
-		records, _ := t.records(s.duration)
+	if s.replay != nil {
+		records := s.replay.records(p.base, s.duration)
 		rates := make([]float64, len(records))
 		for i, n := range records {
 			rates[i] = keyed * float64(n) * second / float64(s.duration)

@@ -80,7 +80,7 @@ func TestTenantOf(t *testing.T) {
 		}
 	}
 	trace := traceOf(t, "a/x", "b/x", "a/y", "b/x")
-	f := recordTraffic(t, Traffic{Replay: &Replay{Trace: trace}}, 1)
+	f := recordTraffic(t, trace, 1)
 	f.check(t)
 	if _, ok := f.TenantOf(0); ok {
 		t.Error("key a has two tenants, but TenantOf returned one")

@@ -2,64 +2,105 @@ package traffic
 
 import (
 	"cmp"
+	"slices"
 	"sort"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Replay sends the records of a trace, starting at the beginning of the run.
-type Replay struct {
-	Trace *Trace
-	Speed float64 // speed-up factor; 0 means 1
+// A replay sends the records of a trace, starting at the beginning of the run.
+type replay struct {
+	trace Trace
+	keys  *partition.KeyTable
+	speed float64
 }
 
-func (r *Replay) speed() float64 {
-	if r.Speed == 0 {
-		return 1
+// replay returns nil unless the trace is replayed.
+func (t Traffic) replay() *replay {
+	if t.Trace == nil || t.Rate != 0 {
+		return nil
 	}
-	return r.Speed
+	return &replay{trace: t.Trace, keys: t.Keys, speed: cmp.Or(t.Speed, 1)}
 }
+
+// span returns the time from the first row of the trace to row i, in ns.
+func (r *replay) span(i int) int64 { return r.trace[i].Time - r.trace[0].Time }
 
 // scaled converts a time in the trace to a time in the simulation by applying the replay speed.
-func (r *Replay) scaled(t int64) int64 {
-	if speed := r.speed(); speed != 1 {
-		return int64(float64(t) / speed)
+func (r *replay) scaled(t int64) int64 {
+	if r.speed != 1 {
+		return int64(float64(t) / r.speed)
 	}
 	return t
 }
 
 // length returns the duration of the replay in ns. It adds the mean time between records after the
 // last record, so that the mean rate is that of the trace.
-func (r *Replay) length() int64 {
-	last, gaps := r.Trace.time[len(r.Trace.time)-1], int64(max(1, len(r.Trace.time)-1))
+func (r *replay) length() int64 {
+	last := r.span(len(r.trace) - 1)
+	gaps := int64(max(1, len(r.trace)-1))
 	return max(r.scaled(last+last/gaps), r.scaled(last)+1)
 }
 
-func (t Traffic) checkReplay() *TrafficError {
-	r := t.Replay
+// user returns the user of a row, or [partition.NullKey]. The users are the keys other than the null key.
+func (r *replay) user(row *Row) int32 {
+	switch null := int32(r.keys.NullIndex()); {
+	case null < 0 || row.Key < null:
+		return row.Key
+	case row.Key == null:
+		return partition.NullKey
+	}
+	return row.Key - 1
+}
+
+func (t Traffic) checkTrace() *finding.FieldError {
 	switch {
-	case r.Trace == nil || r.Trace.Len() == 0:
-		return fieldError("trace", "name a file with time,key", "the trace is empty")
-	case r.Trace.keys.Len() == 0:
-		return fieldError("trace", "name a file with keys", "all keys are null")
-	case t.Rate != 0:
-		return fieldError("rate", "remove it, or set speed: 10", "cannot be combined with a trace")
+	case t.Trace == nil:
+		return nil
+	case t.Keys == nil:
+		return finding.Invalid("keys", "set the table that the trace refers to", "required with a trace")
+	case len(t.Trace) == 0:
+		return finding.Invalid("trace", "add records with times", "the trace is empty")
+	case !slices.IsSortedFunc(t.Trace, byTime):
+		return finding.Invalid("trace", "sort it", "the rows are not in time order")
+	}
+	keys := t.Keys.Len()
+	tenants := max(1, len(t.Keys.TenantNames()))
+	for i, row := range t.Trace {
+		if row.Key < 0 || int(row.Key) >= keys || row.Tenant < 0 || int(row.Tenant) >= tenants {
+			return finding.Invalid("trace", "use the indexes of the key table", "row %d has an unknown key or tenant", i)
+		}
+	}
+	return nil
+}
+
+func (t Traffic) checkReplay(r *replay) *finding.FieldError {
+	last := r.span(len(r.trace) - 1)
+	switch {
+	case r.keys.Len() == 1 && r.keys.HasNull():
+		return finding.Invalid("trace", "add records with keys", "all keys are null")
+	case last < 0 || last > int64(MaxDuration):
+		return finding.Invalid("trace", "replay a part of it", "the trace is longer than 100 years")
+	case slices.ContainsFunc(r.trace, func(row Row) bool { return row.Records != 1 || row.Bytes > MaxSize }):
+		return finding.Invalid("trace", "set a rate instead", "a replay needs one record of at most 2 GiB in each row")
 	case t.Arrivals != nil:
-		return fieldError("arrivals", "remove it", "cannot be combined with a trace")
-	case !(r.speed() > 0) || !isFinite(r.Speed):
-		return fieldError("speed", "use a value such as 10 to replay ten times as fast", "%g must be above 0", r.Speed)
-	case float64(r.Trace.time[r.Trace.Len()-1])/r.speed() > float64(MaxDuration/2):
-		return fieldError("speed", "use a higher speed", "at %g the trace lasts longer than 50 years", r.speed())
+		return finding.Invalid("arrivals", "remove it", "cannot be combined with a trace")
+	case !(r.speed > 0) || !isFinite(r.speed):
+		return finding.Invalid("speed", "use a value such as 10 to replay ten times as fast", "%g must be above 0", r.speed)
+	case float64(last)/r.speed > float64(MaxDuration/2):
+		return finding.Invalid("speed", "use a higher speed", "at %g the trace lasts longer than 50 years", r.speed)
 	}
 	length := time.Duration(r.length())
 	switch {
-	case float64(r.Trace.Len())/length.Seconds() > MaxRate:
-		return fieldError("speed", "use a lower speed", "at %g the trace has more than %g records/s", r.speed(), MaxRate)
+	case float64(len(r.trace))/length.Seconds() > MaxRate:
+		return finding.Invalid("speed", "use a lower speed", "at %g the trace has more than %g records/s", r.speed, MaxRate)
 	case t.Duration < 0 || t.Duration > MaxDuration:
-		return fieldError("duration", "use a value such as 10m, or omit it", "%v must be from 0 to 100 years", t.Duration)
+		return finding.Invalid("duration", "use a value such as 10m, or omit it", "%v must be from 0 to 100 years",
+			t.Duration)
 	case t.Duration > length:
-		return fieldError("duration", "lower the speed or remove the duration",
+		return finding.Invalid("duration", "lower the speed or remove the duration",
 			"%v is longer than the trace, which lasts %v at this speed", t.Duration, length)
 	}
 	return nil
@@ -68,8 +109,8 @@ func (t Traffic) checkReplay() *TrafficError {
 // Length returns Duration, or the replay time of the trace if Duration is 0. The traffic must be
 // valid.
 func (t Traffic) Length() time.Duration {
-	if t.Duration == 0 && t.Replay != nil {
-		return time.Duration(t.Replay.length())
+	if r := t.replay(); r != nil && t.Duration == 0 {
+		return time.Duration(r.length())
 	}
 	return t.Duration
 }
@@ -85,29 +126,30 @@ func (t Traffic) Records() float64 {
 
 // rate returns the mean rate of the base traffic, in records/s.
 func (t Traffic) rate() float64 {
-	if t.Replay != nil {
-		return float64(t.Replay.Trace.Len()) / time.Duration(t.Replay.length()).Seconds()
+	if r := t.replay(); r != nil {
+		return float64(len(r.trace)) / time.Duration(r.length()).Seconds()
 	}
 	return t.Rate
 }
 
-// A replayer is the arrival process of a [Replay].
+// A replayer is the arrival process of a replay.
 type replayer struct {
-	*Replay
+	*replay
 	from int   // index in the trace of the first record of the time slice
 	at   int   // index in the trace of the next record
 	end  int64 // end of the time slice, in ns
 }
 
 func (p *replayer) open(_ uint64, start, end int64) {
-	p.from = sort.Search(p.Trace.Len(), func(i int) bool { return p.scaled(p.Trace.time[i]) >= start })
-	p.at, p.end = p.from, end
+	p.from = sort.Search(len(p.trace), func(i int) bool { return p.scaled(p.span(i)) >= start })
+	p.at = p.from
+	p.end = end
 }
 
 func (p *replayer) times(at []int64) int {
 	n := 0
-	for ; n < len(at) && p.at < p.Trace.Len(); n++ {
-		t := p.scaled(p.Trace.time[p.at])
+	for ; n < len(at) && p.at < len(p.trace); n++ {
+		t := p.scaled(p.span(p.at))
 		if t >= p.end {
 			break
 		}
@@ -117,61 +159,55 @@ func (p *replayer) times(at []int64) int {
 	return n
 }
 
-// A traceFiller copies a column from the trace.
+// A traceFiller copies one field of each row from the trace.
 type traceFiller struct {
 	*replayer
-	column []int32
+	field func(*Row) int32
 }
 
-func (c traceFiller) fill(column, _ []int32, _ uint64, first int) {
-	copy(column, c.column[c.from+first:])
+func (f traceFiller) fill(column, _ []int32, _ uint64, first int) {
+	rows := f.trace[f.from+first:]
+	for i := range column {
+		column[i] = f.field(&rows[i])
+	}
 }
 
-// records counts the records of each key, and the null keys, in a run of the given length in ns.
-func (r *Replay) records(run int64) (of []int64, null int64) {
-	of = make([]int64, r.Trace.keys.Len())
-	for i, t := range r.Trace.time {
-		if r.scaled(t) >= run {
+// records counts the records of each of n users in a run of the given length in ns.
+func (r *replay) records(n int, run int64) []int64 {
+	counts := make([]int64, n)
+	for i := range r.trace {
+		if r.scaled(r.span(i)) >= run {
 			break
 		}
-		if key := r.Trace.key[i]; key < 0 {
-			null++
-		} else {
-			of[key]++
+		if user := r.user(&r.trace[i]); user >= 0 {
+			counts[user]++
 		}
 	}
-	return of, null
+	return counts
 }
 
-func traceUsers(r *Replay) *userSet {
-	t := r.Trace
-	p := &userSet{base: t.keys.Len(), table: t.keys, weights: func() ([]float64, error) {
-		weights := make([]float64, t.keys.Len())
-		for _, k := range t.key {
-			if k >= 0 {
-				weights[k]++
-			}
-		}
-		return weights, nil
-	}}
-	if t.tenant != nil {
-		p.tenants = t.tenants[:len(t.tenants):len(t.tenants)]
-		p.tenant = make(membership, p.base)
-		seen := make([]bool, p.base)
-		for i, k := range t.key {
-			switch {
-			case k < 0:
-			case !seen[k]: // A key belongs to its first tenant, as in a key table.
-				seen[k], p.tenant[k] = true, t.tenant[i]
-			case p.tenant[k] != t.tenant[i]:
-				if p.multiTenant == nil {
-					p.multiTenant = make([]bool, p.base)
-				}
-				p.multiTenant[k] = true
-			}
+// traceUsers returns one user per non-null key. A user belongs to the tenant of its first record.
+func traceUsers(r *replay) (*userSet, error) {
+	p, _, err := tableUsers(r.keys)
+	if err != nil || !r.keys.HasTenants() {
+		return p, err
+	}
+	p.tenants = slices.Clone(r.keys.TenantNames())
+	p.tenant = make(membership, p.base)
+	p.multiTenant = make([]bool, p.base)
+	seen := make([]bool, p.base)
+	for i := range r.trace {
+		row := &r.trace[i]
+		switch user := r.user(row); {
+		case user < 0:
+		case !seen[user]:
+			seen[user] = true
+			p.tenant[user] = row.Tenant
+		case p.tenant[user] != row.Tenant:
+			p.multiTenant[user] = true
 		}
 	}
-	return p
+	return p, nil
 }
 
 // sizesOfTable sizes each record by its key's mean in table. It returns nil if sizes are unknown.
@@ -185,28 +221,6 @@ func sizesOfTable(table *partition.KeyTable) filler {
 		if table.Key(i) != nil {
 			m.byUser = append(m.byUser, float32(float64(table.Bytes(i))/float64(max(1, table.Records(i)))))
 		}
-	}
-	return m
-}
-
-// sizesOfTrace sizes the extra records of hot keys by each key's mean size in the trace. It
-// returns nil if sizes are unknown.
-func sizesOfTrace(t *Trace) filler {
-	if t.bytes == nil {
-		return nil
-	}
-	records, bytes := make([]float64, t.keys.Len()), make([]float64, t.keys.Len())
-	total := 0.0
-	for i, k := range t.key {
-		total += float64(t.bytes[i])
-		if k >= 0 {
-			records[k]++
-			bytes[k] += float64(t.bytes[i])
-		}
-	}
-	m := meanSizes{byUser: make([]float32, len(records)), others: float32(total / float64(t.Len()))}
-	for k := range records {
-		m.byUser[k] = float32(bytes[k] / max(1, records[k]))
 	}
 	return m
 }

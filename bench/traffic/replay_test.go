@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-func readTrace(t testing.TB, text string) (*traffic.Trace, ingest.Summary) {
+func readTrace(t testing.TB, text string) (*traffic.Traffic, ingest.Summary) {
 	t.Helper()
 	trace, sum, err := ingest.ReadTrace(strings.NewReader(text), "trace", ingest.Options{})
 	if err != nil {
@@ -52,31 +52,29 @@ const smallTrace = `time,key,tenant,bytes
 
 func TestReplay(t *testing.T) {
 	trace, sum := readTrace(t, smallTrace)
-	if trace.Len() != 5 || trace.Keys().Len() != 3 || sum.Rows != 5 || sum.Keys != 3 || !sum.HasNull ||
+	if len(trace.Trace) != 5 || trace.Keys.Len() != 4 || sum.Rows != 5 || sum.Keys != 4 || !sum.HasNull ||
 		len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "sorted: 2") {
-		t.Errorf("%d records of %d keys; %+v", trace.Len(), trace.Keys().Len(), sum)
+		t.Errorf("%d records of %d keys; %+v", len(trace.Trace), trace.Keys.Len(), sum)
 	}
 	const once = "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0 1000:user-7/zorg=513"
 	for _, c := range []struct {
-		name string
-		traffic.Replay
+		name                   string
+		speed                  float64
 		duration, wantDuration time.Duration
 		want                   string
 	}{
-		{"once", traffic.Replay{}, 0, 1250 * time.Millisecond, once},
+		{"once", 0, 0, 1250 * time.Millisecond, once},
 		{
-			"twice as fast", traffic.Replay{Speed: 2}, 0, 625 * time.Millisecond,
+			"twice as fast", 2, 0, 625 * time.Millisecond,
 			"0:user-7/acme=512 100:-/acme=7 250:user-8/zorg=100 250:user-9/acme=0 500:user-7/zorg=513",
 		},
-		{"slower", traffic.Replay{Speed: 0.1}, 3 * time.Second, 3 * time.Second, "0:user-7/acme=512 2000:-/acme=7"},
+		{"slower", 0.1, 3 * time.Second, 3 * time.Second, "0:user-7/acme=512 2000:-/acme=7"},
 		{
-			"cut", traffic.Replay{}, 500*time.Millisecond + 1, 500*time.Millisecond + 1,
+			"cut", 0, 500*time.Millisecond + 1, 500*time.Millisecond + 1,
 			"0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0",
 		},
 	} {
-		r := c.Replay
-		r.Trace = trace
-		f := traffic.Record(t, traffic.Traffic{Replay: &r, Duration: c.duration}, 1)
+		f := traffic.RecordAll(t, traffic.Traffic{Keys: trace.Keys, Trace: trace.Trace, Speed: c.speed, Duration: c.duration}, 1)
 		f.Check(t)
 		if got := describe(f); got != c.want || f.Duration() != int64(c.wantDuration) {
 			t.Errorf("%s: %v of\n%s, want\n%s", c.name, time.Duration(f.Duration()), got, c.want)
@@ -99,7 +97,6 @@ func TestReplay(t *testing.T) {
 // TestReplayKeys replays a trace with each key scope and with hot keys.
 func TestReplayKeys(t *testing.T) {
 	trace, _ := readTrace(t, smallTrace)
-	r := &traffic.Replay{Trace: trace}
 	for _, c := range []struct {
 		name    string
 		traffic traffic.Traffic
@@ -123,8 +120,8 @@ func TestReplayKeys(t *testing.T) {
 		},
 		{"null", traffic.Traffic{NullShare: 1}, "0:-/acme=512 200:-/acme=7 500:-/zorg=100 500:-/acme=0 1000:-/zorg=513"},
 	} {
-		c.traffic.Replay = r
-		f := traffic.Record(t, c.traffic, 1)
+		c.traffic.Keys, c.traffic.Trace = trace.Keys, trace.Trace
+		f := traffic.RecordAll(t, c.traffic, 1)
 		f.Check(t)
 		if got := describe(f); got != c.want {
 			t.Errorf("%s:\n%s, want\n%s", c.name, got, c.want)
@@ -135,7 +132,7 @@ func TestReplayKeys(t *testing.T) {
 		}
 	}
 
-	f := traffic.Record(t, traffic.Traffic{Replay: r, Hot: []traffic.HotKey{
+	f := traffic.RecordAll(t, traffic.Traffic{Keys: trace.Keys, Trace: trace.Trace, Hot: []traffic.HotKey{
 		{Key: "user-8", Rate: 2000, From: 300 * time.Millisecond}, {Key: "bot", Rate: 1000, To: 200 * time.Millisecond},
 	}}, 1)
 	f.Check(t)
@@ -177,8 +174,8 @@ func TestReplayFlights(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if trace.Len() != 25_000 || len(sum.Warnings) > 0 {
-		t.Fatalf("%d records, warnings %q", trace.Len(), sum.Warnings)
+	if len(trace.Trace) != 25_000 || len(sum.Warnings) > 0 {
+		t.Fatalf("%d records, warnings %q", len(trace.Trace), sum.Warnings)
 	}
 	again, err := ingest.Open(path, nil)
 	if err != nil {
@@ -190,10 +187,10 @@ func TestReplayFlights(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, spec := range []traffic.Traffic{
-		{Replay: &traffic.Replay{Trace: trace}},
-		{Replay: &traffic.Replay{Trace: trace, Speed: 10_000}, BatchSize: 100},
+		{Keys: trace.Keys, Trace: trace.Trace},
+		{Keys: trace.Keys, Trace: trace.Trace, Speed: 10_000, BatchSize: 100},
 	} {
-		f := traffic.Record(t, spec, 1)
+		f := traffic.RecordAll(t, spec, 1)
 		f.Check(t)
 		counts := traffic.CountBy(f.Key, f.Keys().Len())
 		var bytes [2]int64
@@ -238,7 +235,7 @@ func TestTraceFormats(t *testing.T) {
 		"console":   "CreateTime:1772366400125\tPartition:0\ta\tv\nCreateTime:1772366400375\tPartition:1\tb\tv\nCreateTime:1772366400625\tPartition:0\ta\tv\n",
 	} {
 		trace, _ := readTrace(t, text)
-		if got := traffic.Record(t, traffic.Traffic{Replay: &traffic.Replay{Trace: trace}}, 1); describe(got) != want {
+		if got := traffic.RecordAll(t, *trace, 1); describe(got) != want {
 			t.Errorf("%s: %s, want %s", name, describe(got), want)
 		}
 	}
@@ -252,7 +249,7 @@ func TestTraceFormats(t *testing.T) {
 		t.Fatal(err)
 	}
 	trace, _ := readTrace(t, file.String())
-	if got := traffic.Record(t, traffic.Traffic{Replay: &traffic.Replay{Trace: trace}}, 1); describe(got) != want {
+	if got := traffic.RecordAll(t, *trace, 1); describe(got) != want {
 		t.Errorf("parquet: %s, want %s", describe(got), want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -30,6 +31,7 @@ type Stream struct {
 // A streamPlan is the read-only state that all streams from one call to Open share.
 type streamPlan struct {
 	traffic       Traffic
+	replay        *replay // nil unless the trace is replayed
 	seed          uint64
 	duration      int64 // ns
 	sliceDuration int64 // ns
@@ -47,12 +49,12 @@ type streamPlan struct {
 
 // Open returns the stream for a seed. Time and memory are linear in the number of users. With
 // session keys it also generates all records once, to build the key table. The error is a
-// [*TrafficError].
+// [*finding.FieldError].
 func (t Traffic) Open(seed uint64) (*Stream, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
-	s := &streamPlan{traffic: t, seed: seed, duration: int64(t.Length())}
+	s := &streamPlan{traffic: t, replay: t.replay(), seed: seed, duration: int64(t.Length())}
 	s.sliceDuration = sliceLength(t.rate())
 	s.slices = (s.duration-1)/s.sliceDuration + 1
 	for _, step := range []func() error{s.initUsers, s.initGroups, s.findHot, s.buildKeys} {
@@ -65,10 +67,10 @@ func (t Traffic) Open(seed uint64) (*Stream, error) {
 }
 
 func trafficError(err error) error {
-	if _, ok := err.(*TrafficError); ok {
+	if _, ok := err.(*finding.FieldError); ok {
 		return err
 	}
-	return &TrafficError{Field: "workload", Problem: err.Error(), Err: err}
+	return &finding.FieldError{Problem: err.Error(), Err: err}
 }
 
 // sliceLength returns the length of a time slice in ns: the largest power of ten that averages at
@@ -83,24 +85,20 @@ func (s *streamPlan) initUsers() (err error) {
 	s.nullShare = t.NullShare
 	if t.Sizes != nil {
 		s.sizes = t.Sizes.filler()
+	} else if t.Keys != nil {
+		s.sizes = sizesOfTable(t.Keys)
 	}
 	dist := t.Users.Distribution
 	switch {
+	case s.replay != nil:
+		s.users, err = traceUsers(s.replay)
+		return err
 	case t.Keys != nil:
 		var null float64
 		if s.users, null, err = tableUsers(t.Keys); err != nil {
 			return err
 		}
 		s.nullShare += (1 - s.nullShare) * null
-		if t.Sizes == nil {
-			s.sizes = sizesOfTable(t.Keys)
-		}
-	case t.Replay != nil:
-		s.users = traceUsers(t.Replay)
-		if t.Sizes == nil {
-			s.sizes = sizesOfTrace(t.Replay.Trace)
-		}
-		return nil
 	default:
 		dist = t.Users.distribution()
 		s.users = syntheticUsers(t.Users)
@@ -182,8 +180,8 @@ func (s *streamPlan) component(seed uint64, null float64) *component {
 
 func (s *streamPlan) baseComponent() *component {
 	c := s.component(s.seed, s.nullShare)
-	if t := s.traffic.Replay; t != nil {
-		s.replay(c, t)
+	if s.replay != nil {
+		s.readTrace(c)
 	} else {
 		c.process = s.traffic.arrivals().base(s.traffic.Rate, s.duration)
 		c.userFiller = s.userFiller
@@ -194,15 +192,16 @@ func (s *streamPlan) baseComponent() *component {
 	return c
 }
 
-// replay makes c read its records from the trace.
-func (s *streamPlan) replay(c *component, r *Replay) {
-	p := &replayer{Replay: r}
-	c.process, c.userFiller = p, traceFiller{p, r.Trace.key}
-	if s.traffic.Tenants.Count == 0 && r.Trace.tenant != nil {
-		c.fillers[1] = traceFiller{p, r.Trace.tenant}
+// readTrace makes c read its records from the trace.
+func (s *streamPlan) readTrace(c *component) {
+	p := &replayer{replay: s.replay}
+	c.process = p
+	c.userFiller = traceFiller{p, p.user}
+	if s.traffic.Tenants.Count == 0 && p.keys.HasTenants() {
+		c.fillers[1] = traceFiller{p, func(r *Row) int32 { return r.Tenant }}
 	}
-	if s.traffic.Sizes == nil && r.Trace.bytes != nil {
-		c.fillers[2] = traceFiller{p, r.Trace.bytes}
+	if s.traffic.Sizes == nil && s.sizes != nil {
+		c.fillers[2] = traceFiller{p, func(r *Row) int32 { return int32(r.Bytes) }}
 	}
 }
 

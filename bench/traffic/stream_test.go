@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -706,7 +707,7 @@ func TestProfileTraffic(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := Traffic{Duration: time.Second, Rate: 1, Keys: table}.Open(1)
-		if trafficErr := new(TrafficError); !errors.As(err, &trafficErr) || trafficErr.Field != "profile" {
+		if trafficErr := new(finding.FieldError); !errors.As(err, &trafficErr) || trafficErr.Field != "keys" {
 			t.Errorf("error %v", err)
 		}
 	}

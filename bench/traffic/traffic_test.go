@@ -3,10 +3,12 @@ package traffic
 import (
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -22,8 +24,9 @@ func TestTrafficErrors(t *testing.T) {
 	if _, err := table.Add([]byte("a"), 1, 0, 0); err != nil {
 		t.Fatal(err)
 	}
-	replay := func(t *Traffic, r Replay) {
-		*t = Traffic{Replay: &r}
+	replay := func(t *Traffic, speed float64) {
+		*t = trace
+		t.Speed = speed
 	}
 	hot := func(t *Traffic, h HotKey) { t.Hot = []HotKey{{"user-1", 5, 0, 0}, h} }
 	for _, c := range []struct {
@@ -86,22 +89,26 @@ func TestTrafficErrors(t *testing.T) {
 		{"bytes.min: -1 ", func(t *Traffic) { t.Sizes = UniformSizes{-1, 4} }},
 		{"bytes.max: 2147483648 ", func(t *Traffic) { t.Sizes = UniformSizes{1, int(beyondInt32)} }},
 		{"bytes.max: 4 is below min, 5", func(t *Traffic) { t.Sizes = UniformSizes{5, 4} }},
-		{"trace: the trace is empty", func(t *Traffic) { replay(t, Replay{}) }},
-		{"trace: all keys are null", func(t *Traffic) { replay(t, Replay{Trace: nullTrace}) }},
-		{"rate: cannot be combined with a trace", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Rate = 5 }},
-		{"arrivals: cannot be combined with a trace", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Arrivals = Poisson{} }},
-		{"speed: -1 ", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: -1}) }},
-		{"speed: NaN ", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: math.NaN()}) }},
-		{"speed: at 1e-10 the trace lasts longer than 50 years", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: 1e-10}) }},
-		{"speed: at 1e+09 the trace has more than 1e+09 records/s", func(t *Traffic) { replay(t, Replay{Trace: trace, Speed: 1e9}) }},
-		{"duration: 2s is longer than the trace, which lasts 1.25s", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Duration = 2 * time.Second }},
-		{"duration: -1s ", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Duration = -time.Second }},
-		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) { replay(t, Replay{Trace: trace}); t.Hot = []HotKey{{"a", 1, 2 * time.Second, 0}} }},
+		{"trace: the trace is empty", func(t *Traffic) { replay(t, 0); t.Trace = Trace{} }},
+		{"trace: all keys are null", func(t *Traffic) { *t = nullTrace }},
+		{"trace: the rows are not in time order", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Time: 2}, {Time: 1}} }},
+		{"trace: row 0 has an unknown key", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Key: 3}} }},
+		{"trace: a replay needs one record", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Records: 2}} }},
+		{"trace: the trace is longer than 100 years", func(t *Traffic) { replay(t, 0); t.Trace = Trace{{Time: -8e18}, {Time: 8e18}} }},
+		{"keys: required with a trace", func(t *Traffic) { t.Trace = trace.Trace }},
+		{"arrivals: cannot be combined with a trace", func(t *Traffic) { replay(t, 0); t.Arrivals = Poisson{} }},
+		{"speed: -1 ", func(t *Traffic) { replay(t, -1) }},
+		{"speed: NaN ", func(t *Traffic) { replay(t, math.NaN()) }},
+		{"speed: at 1e-10 the trace lasts longer than 50 years", func(t *Traffic) { replay(t, 1e-10) }},
+		{"speed: at 1e+09 the trace has more than 1e+09 records/s", func(t *Traffic) { replay(t, 1e9) }},
+		{"duration: 2s is longer than the trace, which lasts 1.25s", func(t *Traffic) { replay(t, 0); t.Duration = 2 * time.Second }},
+		{"duration: -1s ", func(t *Traffic) { replay(t, 0); t.Duration = -time.Second }},
+		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) { replay(t, 0); t.Hot = []HotKey{{"a", 1, 2 * time.Second, 0}} }},
 	} {
 		traffic := plainTraffic
 		c.change(&traffic)
 		err := traffic.Validate()
-		trafficErr := new(TrafficError)
+		trafficErr := new(finding.FieldError)
 		if !errors.As(err, &trafficErr) || !strings.HasPrefix(err.Error(), c.want) || trafficErr.Fix == "" || !strings.HasPrefix(c.want, trafficErr.Field+": ") {
 			t.Errorf("error %v, want %q", err, c.want)
 		}
@@ -140,17 +147,15 @@ func TestTrafficExtremes(t *testing.T) {
 }
 
 // traceOf builds a trace with one record every 250 ms. A record is key[/tenant], and an empty key is null.
-func traceOf(t *testing.T, records ...string) *Trace {
-	b := NewTraceBuilder()
-	for i, record := range records {
-		key, tenant, _ := strings.Cut(record, "/")
-		if _, err := b.Add(int64(i)*250e6, append([]byte(nil), key...), tenant, 0); err != nil {
-			t.Fatal(err)
-		}
+func traceOf(t *testing.T, texts ...string) Traffic {
+	var records []Record
+	for i, text := range texts {
+		key, tenant, _ := strings.Cut(text, "/")
+		records = append(records, Record{Key: append([]byte(nil), key...), Tenant: tenant, Time: time.UnixMilli(int64(i) * 250)})
 	}
-	trace, err := b.Build(true, false)
+	traffic, err := FromRecords(slices.Values(records))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return trace
+	return *traffic
 }

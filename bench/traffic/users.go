@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strconv"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -42,9 +43,9 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 }
 
 // add adds a user and assigns it the tenant and the group of randomly chosen existing users.
-func (p *userSet) add(name string, random *splitMix) (int32, *TrafficError) {
+func (p *userSet) add(name string, random *splitMix) (int32, *finding.FieldError) {
 	if p.len() == partition.MaxKeys {
-		return 0, fieldError("users.count", "use fewer users, because hot keys add more", "more than %d users",
+		return 0, finding.Invalid("users.count", "use fewer users, because hot keys add more", "more than %d users",
 			partition.MaxKeys)
 	}
 	for _, g := range []*membership{&p.tenant, &p.group} {
@@ -78,7 +79,7 @@ func syntheticUsers(users Population) *userSet {
 func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error) {
 	total, _ := table.Total()
 	if total == 0 {
-		return nil, 0, fieldError("profile", "give counts above 0", "all counts are 0")
+		return nil, 0, finding.Invalid("keys", "give counts above 0", "all counts are 0")
 	}
 	named := new(partition.KeyTable)
 	var tenants []string
@@ -103,7 +104,7 @@ func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error)
 		tenant = append(tenant, n)
 	}
 	if null == 1 {
-		return nil, 0, fieldError("profile", "give keys with counts above 0", "all keys are null")
+		return nil, 0, finding.Invalid("keys", "give keys with counts above 0", "all keys are null")
 	}
 	p = &userSet{base: named.Len(), table: named, weights: func() ([]float64, error) { return weights, nil }}
 	if len(tenants) > 1 || tenants[0] != "" {
