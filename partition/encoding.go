@@ -136,6 +136,9 @@ func (e KeyEncoding) String() string {
 	return "invalid"
 }
 
+// MarshalText returns the name of e.
+func (e KeyEncoding) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
+
 // AppendKey appends the encoded text to dst, or returns an error if the text is invalid for the
 // encoding. A successful result is never nil, so it cannot be mistaken for the null key.
 func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {

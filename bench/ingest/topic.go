@@ -475,7 +475,7 @@ func (o *Observed) producer(likely partition.KeyEncoding) (*profile.Producer, st
 			if w.Partitions == d.Partitions && w.Partitions <= highest {
 				exact := len(d.Writers) == 1 && d.Unexplained*100 <= d.Pairs && w.Partitions >= o.minPartitions()
 				return &profile.Producer{Client: w.Clients[0], KeyEncoding: w.Encoding.String(), Partitions: w.Partitions,
-					Exact: exact}, d.Conclusion
+					Exact: exact}, ""
 			}
 		}
 	}

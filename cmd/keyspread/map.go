@@ -93,7 +93,7 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return views.Detect(r.redactor.Detection(detector.Verdict())), nil
+	return show(r, views.Detect, detector.Verdict()), nil
 }
 
 func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {

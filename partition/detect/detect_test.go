@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -103,18 +105,10 @@ func formatWriters(det detect.Detection) string {
 	return strings.Join(names, " ")
 }
 
-func wantFinding(t testing.TB, det detect.Detection, finding detect.Finding, writers string) {
+func wantOutcome(t testing.TB, det detect.Detection, outcome detect.Outcome, writers string) {
 	t.Helper()
-	if det.Finding != finding || formatWriters(det) != writers {
-		t.Errorf("got %v by %q, want %v by %q\n%s\n%s",
-			det.Finding, formatWriters(det), finding, writers, det.Conclusion, strings.Join(det.Warnings, "\n"))
-	}
-}
-
-func wantWarning(t testing.TB, det detect.Detection, part string) {
-	t.Helper()
-	if !strings.Contains(strings.Join(det.Warnings, "\n"), part) {
-		t.Errorf("no warning has %q in:\n%s", part, strings.Join(det.Warnings, "\n"))
+	if det.Outcome != outcome || formatWriters(det) != writers {
+		t.Errorf("got %v by %q, want %v by %q", det.Outcome, formatWriters(det), outcome, writers)
 	}
 }
 
@@ -153,9 +147,9 @@ func TestDetectPresets(t *testing.T) {
 				det := observe(t, counts, nil, texts, raw(t, c.Name, n))
 				best := det.Scores[0]
 				group := slices.Sorted(slices.Values(best.Clients))
-				if det.Finding != detect.OneWriter || best.Share != 1 || best.Keys != 1000 || best.Partitions != n || !slices.Equal(group, equivalent) {
+				if det.Outcome != detect.OneWriter || best.Share != 1 || best.Keys != 1000 || best.Partitions != n || !slices.Equal(group, equivalent) {
 					t.Errorf("%s on %d, counts %v: %v, %d of %d keys, group %v on %d; want all keys, group %v",
-						c.Name, n, counts, det.Finding, best.Match, best.Keys, group, best.Partitions, equivalent)
+						c.Name, n, counts, det.Outcome, best.Match, best.Keys, group, best.Partitions, equivalent)
 				}
 				if second := det.Scores[1]; second.Share > 0.9 {
 					t.Errorf("%s on %d: runner-up %v matches %v of the keys", c.Name, n, second.Clients, second.Share)
@@ -167,16 +161,16 @@ func TestDetectPresets(t *testing.T) {
 
 func TestDetectPowersOfTwo(t *testing.T) {
 	det := observe(t, []int{16}, nil, users(500), raw(t, "unmasked-murmur2", 16))
-	wantFinding(t, det, detect.OneWriter, "java/16")
+	wantOutcome(t, det, detect.OneWriter, "java/16")
 	if w := det.Writers[0]; !slices.Contains(w.Clients, "unmasked-murmur2") || len(w.Mappings) != 2 {
 		t.Errorf("on 16 partitions: %v, %v; want both mappings", w.Clients, w.Mappings)
 	}
-	wantWarning(t, det, "differ with 17")
+	assert.Equal(t, det.Writers[0].DifferAt, 17)
 
 	det = observe(t, []int{12}, nil, users(500), raw(t, "unmasked-murmur2", 12))
-	wantFinding(t, det, detect.OneWriter, "unmasked-murmur2/12")
-	if w := det.Writers[0]; len(w.Clients) != 1 || len(det.Warnings) != 0 {
-		t.Errorf("on 12 partitions: %v, warnings %v", w.Clients, det.Warnings)
+	wantOutcome(t, det, detect.OneWriter, "unmasked-murmur2/12")
+	if w := det.Writers[0]; len(w.Clients) != 1 || w.DifferAt != 0 {
+		t.Errorf("on 12 partitions: %+v", w)
 	}
 }
 
@@ -189,7 +183,7 @@ func TestDetectMixes(t *testing.T) {
 		for _, percent := range []int{60, 90, 98} {
 			for _, n := range partitions {
 				det := observe(t, []int{n}, nil, users(2000), share(percent, raw(t, pair[0], n), raw(t, pair[1], n)))
-				wantFinding(t, det, detect.SeveralWriters, fmt.Sprintf("%s/%d %s/%d", pair[0], n, pair[1], n))
+				wantOutcome(t, det, detect.SeveralWriters, fmt.Sprintf("%s/%d %s/%d", pair[0], n, pair[1], n))
 				if t.Failed() {
 					t.Fatal(pair, percent, n)
 				}
@@ -205,9 +199,9 @@ func TestDetectMixes(t *testing.T) {
 func TestDetectThreeWriters(t *testing.T) {
 	w := share(50, raw(t, "sarama", 12), share(80, raw(t, "java", 12), raw(t, "librdkafka", 12)))
 	det := observe(t, []int{12}, nil, users(2000), w)
-	wantFinding(t, det, detect.PartlyExplained, "sarama/12 java/12")
-	if det.Unexplained < 100 || !strings.Contains(det.Conclusion, "are unexplained") {
-		t.Errorf("%d unexplained pairs: %s", det.Unexplained, det.Conclusion)
+	wantOutcome(t, det, detect.PartlyExplained, "sarama/12 java/12")
+	if det.Unexplained < 100 {
+		t.Errorf("%d unexplained pairs: %s", det.Unexplained, det.Outcome)
 	}
 }
 
@@ -219,7 +213,7 @@ func TestDetectSameKeysTwice(t *testing.T) {
 		add(t, d, text, raw(t, "librdkafka", 12)(i, text))
 	}
 	det := d.Verdict()
-	wantFinding(t, det, detect.SeveralWriters, "java/12 librdkafka/12")
+	wantOutcome(t, det, detect.SeveralWriters, "java/12 librdkafka/12")
 	if det.Writers[0].Share != 1 || det.Writers[1].Share != 1 || det.SplitKeyCount < 400 || len(det.SplitKeys) != 10 {
 		t.Errorf("shares %v and %v, %d keys on several partitions, %d listed",
 			det.Writers[0].Share, det.Writers[1].Share, det.SplitKeyCount, len(det.SplitKeys))
@@ -234,9 +228,9 @@ func TestDetectGrowth(t *testing.T) {
 	grown := share(50, raw(t, "java", 12), raw(t, "java", 6))
 	for _, counts := range [][]int{{12}, nil} {
 		det := observe(t, counts, nil, users(1000), grown)
-		wantFinding(t, det, detect.SeveralWriters, "java/12 java/6")
-		if !strings.Contains(det.Conclusion, "Partitions were added") || det.Partitions != 12 {
-			t.Errorf("%d partitions: %s", det.Partitions, det.Conclusion)
+		wantOutcome(t, det, detect.SeveralWriters, "java/12 java/6")
+		if det.Partitions != 12 {
+			t.Errorf("%d partitions: %s", det.Partitions, det.Outcome)
 		}
 	}
 	// Write the same keys before and after the resize.
@@ -246,26 +240,26 @@ func TestDetectGrowth(t *testing.T) {
 		add(t, d, text, raw(t, "librdkafka", 12)(i, text))
 	}
 	det := d.Verdict()
-	if det.Finding != detect.SeveralWriters || len(det.Writers) != 2 || det.Unexplained != 0 || det.Writers[0].Partitions+det.Writers[1].Partitions != 18 {
-		t.Errorf("same keys: %v by %s", det.Finding, formatWriters(det))
+	if det.Outcome != detect.SeveralWriters || len(det.Writers) != 2 || det.Unexplained != 0 || det.Writers[0].Partitions+det.Writers[1].Partitions != 18 {
+		t.Errorf("same keys: %v by %s", det.Outcome, formatWriters(det))
 	}
 }
 
 func TestDetectWrongCount(t *testing.T) {
 	for _, given := range []int{10, 13, 18, 24, 36} {
 		det := observe(t, []int{given}, nil, users(500), raw(t, "java", 12))
-		wantFinding(t, det, detect.OneWriter, "java/12")
-		wantWarning(t, det, fmt.Sprintf("instead of the given %d", given))
+		wantOutcome(t, det, detect.OneWriter, "java/12")
+		assert.DeepEqual(t, det.WrongCounts, []int{given})
 		if best := det.Scores[0]; best.Partitions != 12 || best.Share != 1 {
-			t.Errorf("given %d: best score is %s", given, best.Description)
+			t.Errorf("given %d: best score is %+v", given, best)
 		}
 	}
 	det := observe(t, []int{11, 12}, nil, users(500), raw(t, "java", 12))
-	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "partition 11, so the topic cannot have 11 partitions")
+	wantOutcome(t, det, detect.OneWriter, "java/12")
+	assert.DeepEqual(t, det.WrongCounts, []int{11})
 	for _, score := range det.Scores {
 		if score.Partitions != 12 {
-			t.Errorf("an impossible count was scored: %s", score.Description)
+			t.Errorf("an impossible count was scored: %+v", score)
 		}
 	}
 }
@@ -292,8 +286,8 @@ func TestDetectNoMatch(t *testing.T) {
 			for _, texts := range [][]string{users(keys), uuids(keys), decimals(keys)} {
 				for _, counts := range [][]int{{n}, nil} {
 					det := observe(t, counts, nil, texts, w(n))
-					if det.Finding != detect.NoMatch || len(det.Writers) != 0 {
-						t.Errorf("%s on %d, keys like %s: %v\n%s", name, n, texts[0], det.Finding, det.Conclusion)
+					if det.Outcome != detect.NoMatch || len(det.Writers) != 0 {
+						t.Errorf("%s on %d, keys like %s: %v\n%s", name, n, texts[0], det.Outcome, det.Outcome)
 					}
 				}
 			}
@@ -314,17 +308,17 @@ func TestDetectIgnoredKeys(t *testing.T) {
 		}
 	}
 	det := spread.Verdict()
-	wantFinding(t, det, detect.NoMatch, "")
-	if !strings.Contains(det.Conclusion, "ignores keys") || det.SplitKeyCount != 200 {
-		t.Errorf("%d keys on several partitions: %s", det.SplitKeyCount, det.Conclusion)
+	wantOutcome(t, det, detect.NoMatch, "")
+	if det.RepeatedKeys != 200 || det.SplitKeyCount != 200 {
+		t.Errorf("%d keys on several partitions: %s", det.SplitKeyCount, det.Outcome)
 	}
-	if len(det.SplitKeys[0].Partitions) != 0 || !slices.IsSortedFunc(det.SplitKeys, func(a, b detect.SplitKey) int { return strings.Compare(a.Key, b.Key) }) {
+	if len(det.SplitKeys[0].Partitions) != 0 || !slices.IsSortedFunc(det.SplitKeys, func(a, b detect.SplitKey) int { return strings.Compare(a.Key.Reveal(), b.Key.Reveal()) }) {
 		t.Errorf("want the most widely spread keys first, sorted by name; got %v", det.SplitKeys)
 	}
 	det = fixed.Verdict()
-	wantFinding(t, det, detect.NoMatch, "")
-	if !strings.Contains(det.Conclusion, "Each key stays on one partition") {
-		t.Errorf("wrong conclusion for a custom partitioner: %s", det.Conclusion)
+	wantOutcome(t, det, detect.NoMatch, "")
+	if det.RepeatedKeys != 200 || det.SplitKeyCount != 0 {
+		t.Errorf("wrong conclusion for a custom partitioner: %s", det.Outcome)
 	}
 }
 
@@ -377,7 +371,7 @@ func TestDetectFalseMixes(t *testing.T) {
 			return w(i, text)
 		})
 		if len(det.Writers) == 0 {
-			t.Errorf("%s with %d%% outliers on %d: %v", names[topic%len(names)], outliers, n, det.Finding)
+			t.Errorf("%s with %d%% outliers on %d: %v", names[topic%len(names)], outliers, n, det.Outcome)
 		}
 		if len(det.Writers) > 1 {
 			mixed++
@@ -401,7 +395,7 @@ func TestDetectEncoding(t *testing.T) {
 				continue // small Integers and Longs have equal hash codes, and Avro keys are binary
 			}
 			det := observe(t, []int{12}, encodings, decimals(500), client(t, name, 12, e))
-			wantFinding(t, det, detect.OneWriter, name+"/12")
+			wantOutcome(t, det, detect.OneWriter, name+"/12")
 			if det.Writers[0].Encoding != e || det.Scores[0].Encoding != e {
 				t.Errorf("%s with %v keys: detected %v", name, e, det.Writers[0].Encoding)
 			}
@@ -410,7 +404,7 @@ func TestDetectEncoding(t *testing.T) {
 
 	mixed := share(60, client(t, "java", 12, partition.Int64), client(t, "java", 12, partition.Raw))
 	det := observe(t, []int{12}, encodings, decimals(500), mixed)
-	wantFinding(t, det, detect.SeveralWriters, "java/12 java/12")
+	wantOutcome(t, det, detect.SeveralWriters, "java/12 java/12")
 	if det.Writers[0].Encoding != partition.Int64 || det.Writers[1].Encoding != partition.Raw {
 		t.Errorf("two encodings: %v and %v", det.Writers[0].Encoding, det.Writers[1].Encoding)
 	}
@@ -418,7 +412,7 @@ func TestDetectEncoding(t *testing.T) {
 	// Keys that are invalid for an encoding lower its score.
 	texts := append(decimals(20), users(480)...)
 	det = observe(t, []int{12}, encodings, texts, raw(t, "java", 12))
-	wantFinding(t, det, detect.OneWriter, "java/12")
+	wantOutcome(t, det, detect.OneWriter, "java/12")
 	for _, score := range det.Scores {
 		if score.Encoding == partition.Int64 && (score.Keys != 20 || score.Skipped != 480) {
 			t.Errorf("int64: %d keys, %d skipped, want 20 and 480", score.Keys, score.Skipped)
@@ -433,39 +427,39 @@ func TestDetectFewKeys(t *testing.T) {
 		n       int
 		samples map[string]int
 		fit     []string // one client per matching mapping
-		need    string
+		need    int
 	}{
-		{15, map[string]int{"TT0124": 10}, []string{"java"}, "at least 4 keys"},
-		{15, map[string]int{"TT0124": 9}, []string{"librdkafka", "spring-hashcode"}, "at least 4 keys"},
-		{15, map[string]int{"TT0124": 3}, []string{"unmasked-murmur2"}, "at least 4 keys"},
-		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 4, "f562ac3b-2224-4e25-a0ab-56094e10c239": 5}, []string{"java"}, "at least 5 keys"},
-		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 9, "f562ac3b-2224-4e25-a0ab-56094e10c239": 6}, []string{"librdkafka"}, "at least 5 keys"},
-		{12, map[string]int{"100:48069": 6}, []string{"kafkajs-legacy", "librdkafka"}, "at least 4 keys"},
-		{12, map[string]int{"100:48069": 9}, []string{"java", "unmasked-murmur2"}, "at least 4 keys"},
+		{15, map[string]int{"TT0124": 10}, []string{"java"}, 4},
+		{15, map[string]int{"TT0124": 9}, []string{"librdkafka", "spring-hashcode"}, 4},
+		{15, map[string]int{"TT0124": 3}, []string{"unmasked-murmur2"}, 4},
+		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 4, "f562ac3b-2224-4e25-a0ab-56094e10c239": 5}, []string{"java"}, 5},
+		{10, map[string]int{"354afe16-939a-4ea8-8e17-8bb0840b6886": 9, "f562ac3b-2224-4e25-a0ab-56094e10c239": 6}, []string{"librdkafka"}, 5},
+		{12, map[string]int{"100:48069": 6}, []string{"kafkajs-legacy", "librdkafka"}, 4},
+		{12, map[string]int{"100:48069": 9}, []string{"java", "unmasked-murmur2"}, 4},
 	} {
 		d := detect.New(nil, nil, []int{row.n})
 		for text, p := range row.samples {
 			add(t, d, text, p)
 		}
 		det := d.Verdict()
-		wantFinding(t, det, detect.Ambiguous, "")
+		wantOutcome(t, det, detect.Ambiguous, "")
 		best := det.Scores[0]
 		for _, name := range row.fit {
-			if !slices.Contains(best.Clients, name) || !strings.Contains(det.Conclusion, name) {
-				t.Errorf("%v: clients %v or the conclusion omit %s: %s", row.samples, best.Clients, name, det.Conclusion)
+			if !slices.Contains(best.Clients, name) || !slices.Contains(best.Examples, name) {
+				t.Errorf("%v: clients %v or their examples omit %s: %s", row.samples, best.Clients, name, det.Outcome)
 			}
 		}
-		if len(best.Mappings) != len(row.fit) || best.Significant || !strings.Contains(det.Conclusion, row.need) {
-			t.Errorf("%v: mappings %v, significant %v: %s", row.samples, best.Mappings, best.Significant, det.Conclusion)
+		if len(best.Mappings) != len(row.fit) || best.Significant || det.RequiredKeys != row.need {
+			t.Errorf("%v: mappings %v, significant %v: %s", row.samples, best.Mappings, best.Significant, det.Outcome)
 		}
 	}
 
 	// The suggested sample size must be the smallest that identifies the client.
 	for n, need := range map[int]int{12: 4, 10: 5} {
 		det := observe(t, []int{n}, nil, users(need), raw(t, "librdkafka", n))
-		wantFinding(t, det, detect.OneWriter, fmt.Sprintf("librdkafka/%d", n))
+		wantOutcome(t, det, detect.OneWriter, fmt.Sprintf("librdkafka/%d", n))
 		det = observe(t, []int{n}, nil, users(need-1), raw(t, "librdkafka", n))
-		wantFinding(t, det, detect.Ambiguous, "")
+		wantOutcome(t, det, detect.Ambiguous, "")
 	}
 }
 
@@ -473,8 +467,8 @@ func TestDetectFewKeys(t *testing.T) {
 // issue 121).
 func TestDetectForgottenMask(t *testing.T) {
 	det := observe(t, []int{10}, nil, users(1000), share(50, raw(t, "java", 10), raw(t, "unmasked-murmur2", 10)))
-	if det.Finding != detect.SeveralWriters || det.Unexplained != 0 {
-		t.Errorf("%v: %s", det.Finding, det.Conclusion)
+	if det.Outcome != detect.SeveralWriters || det.Unexplained != 0 {
+		t.Errorf("%v: %s", det.Outcome, det.Outcome)
 	}
 	for _, n := range []int{3, 6, 10, 12, 50, 97} {
 		absolute := func(_ int, text string) int {
@@ -482,10 +476,10 @@ func TestDetectForgottenMask(t *testing.T) {
 			return int(max(h, -h)) % n
 		}
 		det := observe(t, []int{n}, nil, users(5000), absolute)
-		if det.Finding != detect.PartlyExplained || !strings.Contains(det.Writers[0].Mappings[0], "murmur2") {
-			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Finding, formatWriters(det), det.Conclusion)
+		if det.Outcome != detect.PartlyExplained || !strings.Contains(det.Writers[0].Mappings[0], "murmur2") {
+			t.Errorf("absolute value on %d: %v by %s\n%s", n, det.Outcome, formatWriters(det), det.Outcome)
 		}
-		wantWarning(t, det, "sign rule other than")
+		assert.Assert(t, det.Writers[0].OtherSignRule)
 	}
 }
 
@@ -503,12 +497,13 @@ func TestDetectHotKey(t *testing.T) {
 		add(t, d, "vip", wrong)
 	}
 	det := d.Verdict()
-	wantFinding(t, det, detect.OneWriter, "java/12")
+	wantOutcome(t, det, detect.OneWriter, "java/12")
 	if det.Samples != 10500 || det.Keys != 501 || det.Writers[0].Match != 500 || det.Unexplained != 1 {
 		t.Errorf("%d samples, %d keys, %d match, %d unexplained",
 			det.Samples, det.Keys, det.Writers[0].Match, det.Unexplained)
 	}
-	wantWarning(t, det, "1 of 501 key-partition pairs")
+	assert.Equal(t, det.Pairs, 501)
+	assert.Assert(t, !det.Writers[0].OtherSignRule)
 }
 
 // Null and empty keys are not scored, but they distinguish clients that share a mapping.
@@ -530,34 +525,34 @@ func TestDetectSpecialKeys(t *testing.T) {
 	}
 
 	det := run("librdkafka", nil, []int{3, 7, 3})
-	wantFinding(t, det, detect.OneWriter, "librdkafka/12")
-	wantWarning(t, det, "empty key appears on partitions 3, 7. This matches librdkafka, kafka-go-crc32, but not ruby-kafka, librdkafka-consistent, sarama-crc32, kafka-go-crc32-consistent")
+	wantOutcome(t, det, detect.OneWriter, "librdkafka/12")
+	assert.DeepEqual(t, det.Writers[0].RuledOut,
+		[]string{"ruby-kafka", "librdkafka-consistent", "sarama-crc32", "kafka-go-crc32-consistent"})
 	if det.EmptySamples != 3 || det.Keys != 300 || det.Samples != 303 {
 		t.Errorf("%d empty, %d keys, %d samples", det.EmptySamples, det.Keys, det.Samples)
 	}
 
 	det = run("java", []int{1, 2}, nil)
-	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "null key appears on partitions 1, 2. This matches java,")
-	wantWarning(t, det, "not librdkafka-murmur2, kafka-go-murmur2-consistent")
+	wantOutcome(t, det, detect.OneWriter, "java/12")
+	assert.DeepEqual(t, det.Writers[0].RuledOut, []string{"librdkafka-murmur2", "kafka-go-murmur2-consistent"})
 	if det.NullSamples != 2 || det.Keys != 300 {
 		t.Errorf("%d null, %d keys", det.NullSamples, det.Keys)
 	}
 
-	if det = run("java", nil, []int{9}); len(det.Warnings) != 0 {
-		t.Errorf("unexpected warnings for an empty key on partition 9: %v", det.Warnings)
+	if det = run("java", nil, []int{9}); det.Writers[0].RuledOut != nil {
+		t.Errorf("an empty key on partition 9 rules out %v", det.Writers[0].RuledOut)
 	}
 	d := detect.New(nil, nil, nil)
 	add(t, d, "", 3)
-	wantFinding(t, d.Verdict(), detect.NoKeys, "")
-	wantFinding(t, detect.New(nil, nil, []int{3}).Verdict(), detect.NoKeys, "")
+	wantOutcome(t, d.Verdict(), detect.NoKeys, "")
+	wantOutcome(t, detect.New(nil, nil, []int{3}).Verdict(), detect.NoKeys, "")
 }
 
 func TestDetectOnePartition(t *testing.T) {
 	det := observe(t, []int{1}, nil, users(100), func(int, string) int { return 0 })
-	wantFinding(t, det, detect.Ambiguous, "")
-	if !strings.Contains(det.Conclusion, "partition 0") || len(det.Scores) != 1 {
-		t.Errorf("%d scores: %s", len(det.Scores), det.Conclusion)
+	wantOutcome(t, det, detect.Ambiguous, "")
+	if det.RequiredKeys != 0 || len(det.Scores) != 1 {
+		t.Errorf("%d scores: %s", len(det.Scores), det.Outcome)
 	}
 }
 
@@ -573,9 +568,9 @@ func TestDetectBadPartition(t *testing.T) {
 	}
 	// A corrupt partition number must not trigger a search over millions of counts.
 	add(t, d, "a", partition.MaxPartitions/2)
-	wantFinding(t, d.Verdict(), detect.NoMatch, "")
+	wantOutcome(t, d.Verdict(), detect.NoMatch, "")
 	add(t, d, "a", partition.MaxPartitions-1)
-	wantFinding(t, d.Verdict(), detect.NoMatch, "")
+	wantOutcome(t, d.Verdict(), detect.NoMatch, "")
 }
 
 // Log10P must equal the exact binomial tail.
@@ -658,7 +653,7 @@ func TestDetectOrder(t *testing.T) {
 		}
 		want := verdict(samples)
 		got := verdict(rapid.Permutation(samples).Draw(t, "order"))
-		if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b partition.KeyEncoding) bool { return a == b })); diff != "" {
+		if diff := cmp.Diff(want, got, cmpopts.EquateComparable(partition.Raw, partition.Name{})); diff != "" {
 			t.Fatal(diff)
 		}
 	})
@@ -679,12 +674,11 @@ func TestDetectManyKeys(t *testing.T) {
 		add(t, backward, b, java(i, b))
 	}
 	det := forward.Verdict()
-	wantFinding(t, det, detect.OneWriter, "java/12")
-	wantWarning(t, det, "more than 1048576 distinct keys, so 1 in 2")
+	wantOutcome(t, det, detect.OneWriter, "java/12")
 	if math.Abs(float64(det.Keys)-keys/2) > 5*math.Sqrt(keys)/2 || det.Sampled != 2 || det.Samples != keys || det.Writers[0].Share != 1 {
 		t.Errorf("%d keys, 1 of %d, %d samples, share %v", det.Keys, det.Sampled, det.Samples, det.Writers[0].Share)
 	}
-	if diff := cmp.Diff(det, backward.Verdict(), cmp.Comparer(func(a, b partition.KeyEncoding) bool { return a == b })); diff != "" {
+	if diff := cmp.Diff(det, backward.Verdict(), cmpopts.EquateComparable(partition.Raw, partition.Name{})); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -731,14 +725,14 @@ func TestOtherEncodings(t *testing.T) {
 			t.Fatal(err)
 		}
 		det := observe(t, []int{24}, nil, texts, client(t, "java", 24, encoding))
-		if det.Finding != detect.OneWriter || det.Writers[0].Encoding != encoding {
-			t.Errorf("%s: %s", name, det.Conclusion)
+		if det.Outcome != detect.OneWriter || det.Writers[0].Encoding != encoding {
+			t.Errorf("%s: %s", name, det.Outcome)
 		}
 	}
-	// Round robin must still match nothing, and the conclusion lists the encodings tried.
+	// Round robin must still match nothing, and the result lists the encodings tried.
 	det := observe(t, []int{24}, nil, decimals(300), func(i int, _ string) int { return i * 7 % 24 })
-	if det.Finding != detect.NoMatch || !strings.Contains(det.Conclusion, "raw, int64, int32, uuid-binary, json") {
-		t.Errorf("round robin: %s", det.Conclusion)
+	if det.Outcome != detect.NoMatch || !strings.Contains(fmt.Sprint(det.Encodings), "raw int64 int32 uuid-binary json") {
+		t.Errorf("round robin: %s", det.Outcome)
 	}
 }
 
@@ -751,10 +745,10 @@ func TestOutliers(t *testing.T) {
 		}
 		return java(i, text)
 	})
-	if det.Finding != detect.OneWriter || det.Writers[0].Partitions != 24 || !slices.Contains(det.Writers[0].Clients, "java") {
-		t.Errorf("got %s", det.Conclusion)
+	if det.Outcome != detect.OneWriter || det.Writers[0].Partitions != 24 || !slices.Contains(det.Writers[0].Clients, "java") {
+		t.Errorf("got %s", det.Outcome)
 	}
-	wantWarning(t, det, "1 key-partition pair above partition 23 (up to partition 99)")
+	assert.Equal(t, det.Outliers, 1)
 }
 
 func TestOnlyClientsThatIgnoreKeys(t *testing.T) {
@@ -767,8 +761,8 @@ func TestOnlyClientsThatIgnoreKeys(t *testing.T) {
 		for i, text := range users(300) {
 			add(t, d, text, i%12)
 		}
-		if det := d.Verdict(); det.Finding != detect.NoMatch {
-			t.Errorf("counts %v: %v, want no match", counts, det.Finding)
+		if det := d.Verdict(); det.Outcome != detect.NoMatch {
+			t.Errorf("counts %v: %v, want no match", counts, det.Outcome)
 		}
 	}
 }

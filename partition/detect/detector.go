@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/partition"
 	"github.com/twmb/murmur3"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // Alpha is the significance level: the highest probability that a [Detector] reports a client for
@@ -172,78 +173,86 @@ func (d *Detector) sightings(dst []int32, i int) []int32 {
 
 // A Detection is the result of [Detector.Verdict].
 type Detection struct {
-	Finding    Finding
-	Conclusion string   // the finding in one or two sentences
-	Warnings   []string // caveats, as complete sentences
+	Outcome Outcome `json:"outcome"`
+	// Partitions is the largest partition count in Writers, or else the count of Scores[0].
+	Partitions int `json:"partitions"`
 
-	Samples      int // records seen
-	NullSamples  int // records with a null key, which are not scored
-	EmptySamples int // records with an empty key, which are not scored
-	Keys         int // distinct keys scored
-	Sampled      int // one in this many distinct keys was scored; a power of two
-	Pairs        int // distinct key-partition pairs
-	Unexplained  int // key-partition pairs that none of the Writers predicts
-	Partitions   int // largest partition count in Writers; without writers, the count of Scores[0]
+	Samples      int `json:"samples"`          // records seen
+	NullSamples  int `json:"nullSamples"`      // records with a null key, which are not scored
+	EmptySamples int `json:"emptySamples"`     // records with an empty key, which are not scored
+	Keys         int `json:"keys"`             // distinct keys scored
+	RepeatedKeys int `json:"repeatedKeys"`     // those of Keys that have several records
+	RequiredKeys int `json:"requiredKeys"`     // fewest keys that identify a client; 0 with a single partition
+	Sampled      int `json:"sampled"`          // one in this many distinct keys was scored; a power of two
+	Pairs        int `json:"pairs"`            // distinct key-partition pairs
+	Unexplained  int `json:"unexplainedPairs"` // pairs that none of the Writers predicts
 
-	// Scores lists up to 50 hypotheses, most likely first.
-	Scores []Score
+	Encodings []partition.KeyEncoding `json:"-"` // those that were tried
+	// WrongCounts lists the partition counts given to [New] that the sample rules out.
+	WrongCounts []int `json:"wrongCounts,omitempty"`
+	// Outliers is the number of pairs beyond a given partition count that are too rare to rule it out.
+	Outliers int `json:"outliers,omitempty"`
 
-	// Writers lists up to two partitioners that explain all or part of the sample.
-	Writers []Writer
+	Writers []Writer `json:"writers"` // up to two partitioners that explain all or part of the sample
+	Scores  []Score  `json:"scores"`  // up to 50 hypotheses, most likely first
 
-	SplitKeyCount int        // keys seen on more than one partition
-	SplitKeys     []SplitKey // up to ten of those keys, most partitions first
+	SplitKeyCount int        `json:"keysOnSeveralPartitions"`
+	SplitKeys     []SplitKey `json:"severalPartitions"` // up to ten of those keys, most partitions first
 }
 
-// A Finding classifies a [Detection].
-type Finding uint8
+// An Outcome classifies a [Detection].
+type Outcome string
 
+// The outcomes.
 const (
-	NoKeys          Finding = iota // the sample has only null or empty keys
-	NoMatch                        // no client explains the keys
-	Ambiguous                      // several clients fit equally well, or the sample is too small
-	OneWriter                      // one partitioner predicts at least 99% of the key-partition pairs
-	SeveralWriters                 // two partitioners together predict at least 99% of the pairs
-	PartlyExplained                // one or two partitioners beat chance, but predict under 99% of the pairs
+	NoKeys          Outcome = "no keys"          // the sample has only null or empty keys
+	NoMatch         Outcome = "no match"         // no client explains the keys
+	Ambiguous       Outcome = "ambiguous"        // several clients fit equally well, or the sample is too small
+	OneWriter       Outcome = "one writer"       // one partitioner predicts at least 99% of the pairs
+	SeveralWriters  Outcome = "several writers"  // two partitioners together predict at least 99% of the pairs
+	PartlyExplained Outcome = "partly explained" // one or two partitioners beat chance, but predict under 99%
 )
-
-var findingNames = [...]string{"no keys", "no match", "ambiguous", "one writer", "several writers", "partly explained"}
-
-// String returns the name used in JSON output.
-func (f Finding) String() string {
-	if int(f) < len(findingNames) {
-		return findingNames[f]
-	}
-	return fmt.Sprintf("Finding(%d)", uint8(f))
-}
 
 // A Score measures how well one hypothesis (mapping, encoding and partition count) explains the
 // sample. Each distinct key counts once.
 type Score struct {
-	Clients     []string // clients that agree on every key, library defaults first
-	Mappings    []string // their distinct hashes and reductions, such as "murmur2, mask"
-	Encoding    partition.KeyEncoding
-	Partitions  int
-	Description string  // readable summary of the fields above
-	Match       int     // keys seen on the predicted partition
-	Keys        int     // keys with a predicted partition
-	Skipped     int     // keys that the encoding or the client rejects
-	Share       float64 // Match / Keys, 0 without keys
-	Chance      float64 // expected Share under random placement
-	Log10P      float64 // log10 of the p-value of Match under random placement
-	Significant bool    // the matches that earlier writers do not explain beat chance (Bonferroni-corrected)
+	Clients  []string `json:"clients"`  // clients that agree on every key, library defaults first
+	Mappings []string `json:"mappings"` // their distinct hashes and reductions, such as "murmur2, mask"
+	Examples []string `json:"-"`        // the first client of each mapping
+
+	Encoding   partition.KeyEncoding `json:"keyEncoding"`
+	Partitions int                   `json:"partitions"`
+	Match      int                   `json:"match"`     // keys seen on the predicted partition
+	Keys       int                   `json:"keys"`      // keys with a predicted partition
+	Skipped    int                   `json:"undecided"` // keys that the encoding or the client rejects
+	Share      float64               `json:"share"`     // Match / Keys, 0 without keys
+	Chance     float64               `json:"chance"`    // expected Share under random placement
+	Log10P     float64               `json:"log10P"`    // log10 of the p-value of Match under random placement
+	// Significant reports that the matches which earlier writers do not explain beat chance (Bonferroni-corrected).
+	Significant bool `json:"significant"`
 }
 
 // A Writer is a partitioner that wrote some or all of the sample.
 type Writer struct {
 	Score          // computed over all keys
-	Weight float64 // estimated share of the key-partition pairs that this writer produced
+	Weight float64 `json:"weight"` // estimated share of the pairs that this writer produced
+
+	// Rivals are other hypotheses that explain this writer's pairs equally well.
+	Rivals []Score `json:"rivals,omitempty"`
+	// DifferAt is set if two of the Mappings agree on every possible key. It is the next partition count at which
+	// they differ.
+	DifferAt int `json:"differAt,omitempty"`
+	// OtherSignRule reports that only keys with non-negative hashes match. The producer then uses the same hash,
+	// but handles its sign differently.
+	OtherSignRule bool `json:"otherSignRule,omitempty"`
+	// RuledOut lists those of the Clients that would have put the null or empty keys elsewhere.
+	RuledOut []string `json:"ruledOut,omitempty"`
 }
 
 // A SplitKey is a key that was seen on several partitions.
 type SplitKey struct {
-	Key        string
-	Partitions []int // sorted; empty if the key was seen on more than 16
+	Key        partition.Name `json:"key"`
+	Partitions []int          `json:"partitions"` // sorted; empty if the key was seen on more than 16
 }
 
 // insert adds p to a sorted set.
@@ -268,10 +277,10 @@ func unique[T comparable](list []T) []T {
 
 // splitKeys counts the keys seen on several partitions and returns the most widely spread ones.
 func (d *Detector) splitKeys() (int, []SplitKey) {
-	var all []SplitKey
+	all := []SplitKey{}
 	for i, at := range d.seen {
 		if at < 0 {
-			all = append(all, SplitKey{Key: d.keys[i], Partitions: ints(d.several[^at])})
+			all = append(all, SplitKey{Key: partition.KeyName(d.keys[i]), Partitions: ints(d.several[^at])})
 		}
 	}
 	size := func(s SplitKey) int {
@@ -281,7 +290,7 @@ func (d *Detector) splitKeys() (int, []SplitKey) {
 		return len(s.Partitions)
 	}
 	slices.SortFunc(all, func(a, b SplitKey) int {
-		return cmp.Or(cmp.Compare(size(b), size(a)), strings.Compare(a.Key, b.Key))
+		return cmp.Or(cmp.Compare(size(b), size(a)), strings.Compare(a.Key.Reveal(), b.Key.Reveal()))
 	})
 	return len(all), slices.Clone(all[:min(len(all), maxSplitKeys)])
 }

@@ -4,10 +4,12 @@
 //	for … {
 //		err := d.Add(key, isNull, partition)
 //	}
-//	fmt.Println(d.Verdict().Conclusion)
+//	if found := d.Verdict(); found.Outcome == detect.OneWriter {
+//		fmt.Println(found.Writers[0].Clients)
+//	}
 //
 // Each hypothesis (a client, key encoding and partition count) is tested against random placement.
 // An accepted one is called a writer, and it explains the key-partition pairs that it predicts.
 // The detector recognises up to two writers: two clients, or one client before and after partitions
-// were added. Package bench/ingest reads samples from files.
+// were added.
 package detect

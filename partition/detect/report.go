@@ -2,10 +2,8 @@ package detect
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -17,11 +15,20 @@ func (s *search) report() Detection {
 		NullSamples:  s.nullSamples,
 		EmptySamples: s.emptySamples,
 		Keys:         len(s.keys),
+		RequiredKeys: s.required,
+		Encodings:    s.encodings,
+		WrongCounts:  s.wrongCounts,
+		Outliers:     s.outliers,
 		Sampled:      1 << s.level,
 		Pairs:        s.countPairs(),
 		Unexplained:  unexplained,
 		Writers:      s.weightedWriters(),
 		Scores:       s.scores(),
+	}
+	for _, repeated := range s.repeated {
+		if repeated {
+			det.RepeatedKeys++
+		}
 	}
 	det.SplitKeyCount, det.SplitKeys = s.splitKeys()
 	switch {
@@ -32,14 +39,14 @@ func (s *search) report() Detection {
 	case len(det.Scores) > 0:
 		det.Partitions = det.Scores[0].Partitions
 	}
-	det.Finding = s.finding(&det)
-	det.Conclusion = s.conclusion(&det)
-	s.addWarnings(&det)
-	det.Warnings = s.warnings
+	if len(det.Writers) == 1 && len(s.counts) > 0 && !slices.Contains(s.counts, det.Partitions) {
+		det.WrongCounts = s.counts
+	}
+	det.Outcome = s.outcome(&det)
 	return det
 }
 
-func (s *search) finding(det *Detection) Finding {
+func (s *search) outcome(det *Detection) Outcome {
 	explained := det.Unexplained*100 <= det.Pairs
 	switch {
 	case det.Keys == 0:
@@ -78,7 +85,7 @@ func (s *search) scores() []Score {
 		}
 	}
 	s.sort(results)
-	var scores []Score
+	scores := []Score{}
 	for _, r := range results[:min(len(results), maxScores)] {
 		scores = append(scores, s.score(r))
 	}
@@ -110,13 +117,10 @@ func (s *search) score(r result) Score {
 	for _, c := range r.clients {
 		score.Clients = append(score.Clients, c.Name)
 	}
-	var descriptions []string
 	for _, group := range r.byMapping() {
-		mapping := group[0].Hash.Name + ", " + group[0].Reduction.Name
-		score.Mappings = append(score.Mappings, mapping)
-		descriptions = append(descriptions, clientNames(group)+" ("+mapping+")")
+		score.Mappings = append(score.Mappings, group[0].Hash.Name+", "+group[0].Reduction.Name)
+		score.Examples = append(score.Examples, group[0].Name)
 	}
-	score.Description = strings.Join(descriptions, " or ") + topicSuffix(r.partitions, r.encoding)
 	if score.Keys > 0 {
 		score.Share = float64(score.Match) / float64(score.Keys)
 		score.Chance = r.tally.expected(r.partitions) / float64(score.Keys)
@@ -127,9 +131,17 @@ func (s *search) score(r result) Score {
 // weightedWriters returns the writers in descending order of weight.
 func (s *search) weightedWriters() []Writer {
 	weights := s.weights()
-	var writers []Writer
-	for i, w := range s.writers {
-		writers = append(writers, Writer{Score: s.score(s.rescore(w.result)), Weight: weights[i]})
+	writers := []Writer{}
+	for i := range s.writers {
+		w := &s.writers[i]
+		described := Writer{Score: s.score(s.rescore(w.result)), Weight: weights[i]}
+		described.Rivals = s.rivals(w)
+		described.DifferAt = w.nextDifference()
+		if len(s.writers) == 1 { // With two writers, these keys could belong to either.
+			described.OtherSignRule = s.hasOtherSignRule(w)
+			described.RuledOut = s.ruledOut(w)
+		}
+		writers = append(writers, described)
 	}
 	slices.SortStableFunc(writers, func(a, b Writer) int { return cmp.Compare(b.Weight, a.Weight) })
 	return writers
@@ -191,10 +203,6 @@ func (s *search) weights() []float64 {
 	return weights[:unknown]
 }
 
-func (s *search) warn(format string, args ...any) {
-	s.warnings = append(s.warnings, fmt.Sprintf(format, args...))
-}
-
 // byMapping groups the result's clients by equivalent hash and reduction.
 func (r *result) byMapping() [][]*partition.Client {
 	var groups [][]*partition.Client
@@ -210,80 +218,34 @@ func (r *result) byMapping() [][]*partition.Client {
 	return groups
 }
 
-func clientNames(clients []*partition.Client) string {
-	const shown = 5
-	var list []string
-	for _, c := range clients {
-		list = append(list, c.Name)
-	}
-	return joinWords(list, "or", shown)
-}
-
-func (s *search) addWarnings(det *Detection) {
-	if s.level > 0 {
-		s.warn("The input has more than %d distinct keys, so 1 in %d was sampled.", maxKeys, det.Sampled)
-	}
-	if det.Finding == OneWriter && det.Unexplained > 0 {
-		s.warn("The client does not explain %d of %s. They may come from another producer or an explicit partition.",
-			det.Unexplained, count(det.Pairs, "key-partition pair"))
-	}
-	if det.Finding == SeveralWriters && det.Unexplained > 0 {
-		s.warn("Neither client explains %d of %s. They may come from another producer or an explicit partition.",
-			det.Unexplained, count(det.Pairs, "key-partition pair"))
-	}
-	for i := range s.writers {
-		w := &s.writers[i]
-		if len(s.writers) == 1 && len(s.counts) > 0 && !slices.Contains(s.counts, w.partitions) {
-			s.warn("Client %s matches with %d partitions instead of the given %s. The count is wrong, "+
-				"or the records predate a resize.", w.firstClient().Name, w.partitions, list(s.counts))
-		}
-		s.warnTies(&w.result)
-		if len(s.writers) > 1 {
-			s.warnRivals(w)
-		}
-	}
-	if len(s.writers) != 1 {
-		return
-	}
-	w := &s.writers[0]
-	if det.Finding == PartlyExplained {
-		s.warnSignRule(w)
-	}
-	s.warnUnkeyed(w, "null key", nil, s.null)
-	if key, err := w.encoding.AppendKey(nil, ""); err == nil && len(key) == 0 {
-		s.warnUnkeyed(w, "empty key", key, s.empty)
-	}
-}
-
-// warnRivals warns if another client explains a writer's records equally well.
-func (s *search) warnRivals(w *writer) {
+// rivals scores the results that tie with w, unless they are writers themselves.
+func (s *search) rivals(w *writer) (scores []Score) {
 	for _, r := range w.rivals {
 		isWriter := slices.ContainsFunc(s.writers, func(o writer) bool {
 			return o.encoding == r.encoding && o.partitions == r.partitions && slices.Contains(r.clients, o.firstClient())
 		})
 		if !isWriter {
-			s.warn("The records attributed to %s also match %s.", w.firstClient().Name, s.score(r).Description)
-			return
+			scores = append(scores, s.score(r))
 		}
 	}
+	return scores
 }
 
-// warnTies warns about different mappings that the sample cannot distinguish.
-func (s *search) warnTies(r *result) {
+// nextDifference computes [Writer.DifferAt].
+func (r *result) nextDifference() int {
 	groups := r.byMapping()
 	one := groups[0][0]
 	for _, group := range groups[1:] {
-		other := group[0]
-		n := r.partitions
+		other, n := group[0], r.partitions
 		if one.Hash.Name != other.Hash.Name || differAt(one, other, n) {
-			s.warn("Clients %s and %s agree on these keys. A larger sample would distinguish them.", one.Name, other.Name)
-			continue
+			continue // Only this sample cannot tell them apart.
 		}
-		for n++; !differAt(one, other, n); n++ {
+		for !differAt(one, other, n) {
+			n++
 		}
-		s.warn("Clients %s and %s agree on every key with %d partitions, but differ with %d.",
-			one.Name, other.Name, r.partitions, n)
+		return n
 	}
+	return 0
 }
 
 // sameMapping reports whether two clients have the same hash and equivalent reductions.
@@ -304,11 +266,10 @@ func differAt(a, b *partition.Client, n int) bool {
 	return false
 }
 
-// warnSignRule warns if only keys with non-negative hashes match. The producer then uses the same
-// hash but handles its sign differently.
-func (s *search) warnSignRule(w *writer) {
+// hasOtherSignRule computes [Writer.OtherSignRule].
+func (s *search) hasOtherSignRule(w *writer) bool {
 	if w.client.Hash.Bits != 32 {
-		return
+		return false
 	}
 	var keys, match [2]int // index 0 counts non-negative hashes, and index 1 negative ones
 	for i, text := range s.keys {
@@ -323,45 +284,30 @@ func (s *search) warnSignRule(w *writer) {
 			match[sign]++
 		}
 	}
-	if keys[0] >= 20 && match[0]*100 >= keys[0]*99 && match[1]*10 < keys[1]*9 {
-		s.warn("%d of %d non-negative hashes match, but only %d of %d negative ones. "+
-			"The producer uses %s with a sign rule other than %s, perhaps abs().",
-			match[0], keys[0], match[1], keys[1], w.client.Hash.Name, w.client.Reduction.Name)
-	}
+	return keys[0] >= 20 && match[0]*100 >= keys[0]*99 && match[1]*10 < keys[1]*9
 }
 
-// warnUnkeyed narrows down clients that hash alike by where the null or empty key was seen.
-func (s *search) warnUnkeyed(w *writer, what string, key []byte, seen []int32) {
-	if len(seen) == 0 {
-		return
-	}
-	var fit, not []string
-	for _, c := range w.clients {
+// ruledOut narrows down clients that hash alike by where the null and the empty key were seen.
+func (s *search) ruledOut(w *writer) (names []string) {
+	contradicts := func(c *partition.Client, key []byte, seen []int32) bool {
+		if len(seen) == 0 {
+			return false
+		}
 		p := c.Place(key, w.partitions)
 		at, decided := p.Partition()
-		if p.Rule() == partition.Refused || decided && (len(seen) > 1 || int(seen[0]) != at) {
-			not = append(not, c.Name)
-		} else {
-			fit = append(fit, c.Name)
+		return p.Rule() == partition.Refused || decided && (len(seen) > 1 || int(seen[0]) != at)
+	}
+	empty, err := w.encoding.AppendKey(nil, "")
+	staysEmpty := err == nil && len(empty) == 0
+	for _, c := range w.clients {
+		if contradicts(c, nil, s.null) || staysEmpty && contradicts(c, empty, s.empty) {
+			names = append(names, c.Name)
 		}
 	}
-	if len(fit) > 0 && len(not) > 0 {
-		s.warn("The %s appears on %s %s. This matches %s, but not %s.",
-			what, plural(len(seen), "partition"), list(seen), strings.Join(fit, ", "), strings.Join(not, ", "))
+	if len(names) == len(w.clients) {
+		return nil // These records were placed in another way, and say nothing about the client.
 	}
-}
-
-func count(n int, noun string) string { return fmt.Sprintf("%d %s", n, plural(n, noun)) }
-
-func list[T any](values []T) string {
-	return strings.Trim(strings.ReplaceAll(fmt.Sprint(values), " ", ", "), "[]")
+	return names
 }
 
 func matchesAll(s Score) bool { return s.Match == s.Keys && s.Skipped == 0 }
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return noun
-	}
-	return noun + "s"
-}

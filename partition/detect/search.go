@@ -42,7 +42,9 @@ type search struct {
 	required int      // minimum number of keys for a significant result
 	tested   int      // number of hypotheses in the latest pass
 	writers  []writer
-	warnings []string
+
+	wrongCounts []int // see Detection
+	outliers    int
 }
 
 type writer struct {
@@ -62,7 +64,7 @@ type writer struct {
 // explain 99% of the pairs.
 func (d *Detector) Verdict() Detection {
 	verdict := d.verdict()
-	if !d.anyEncoding || verdict.Finding != NoMatch {
+	if !d.anyEncoding || verdict.Outcome != NoMatch {
 		return verdict
 	}
 	other := *d
@@ -71,7 +73,7 @@ func (d *Detector) Verdict() Detection {
 	if second := other.verdict(); len(second.Writers) > 0 && second.Unexplained*100 <= second.Pairs {
 		return second
 	}
-	verdict.Conclusion = d.describeNoMatch(&verdict, slices.Concat(d.encodings, otherEncodings))
+	verdict.Encodings = slices.Concat(d.encodings, otherEncodings)
 	return verdict
 }
 
@@ -95,11 +97,10 @@ func (s *search) candidates() (given, all []int) {
 		if n <= s.highest {
 			beyond, pairs := s.beyond(n)
 			if beyond*outlierRatio > pairs {
-				s.warn("The sample contains partition %d, so the topic cannot have %d partitions.", s.highest, n)
+				s.wrongCounts = append(s.wrongCounts, n)
 				continue
 			}
-			s.warn("Ignored %s above partition %d (up to partition %d) as outliers.",
-				count(beyond, "key-partition pair"), n-1, s.highest)
+			s.outliers = max(s.outliers, beyond)
 		}
 		given = append(given, n)
 		limit = max(limit, n)

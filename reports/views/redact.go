@@ -13,7 +13,6 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/detect"
 )
 
 // A Redactor replaces keys and tenant names in results with pseudonyms. It is not safe for
@@ -163,16 +162,4 @@ func (r *Redactor) Outcome(o *bench.Outcome) {
 		}
 	}
 	o.Rename(bench.Renaming{Key: r.Name, Tenant: r.Tenant})
-}
-
-// Detection returns a redacted copy of d.
-func (r *Redactor) Detection(d detect.Detection) detect.Detection {
-	if r == nil {
-		return d
-	}
-	d.SplitKeys = slices.Clone(d.SplitKeys)
-	for i, k := range d.SplitKeys {
-		d.SplitKeys[i].Key = r.Name(k.Key)
-	}
-	return d
 }

@@ -34,6 +34,28 @@ var wordings = map[finding.Code]wording{
 	// Scans of a topic.
 
 	// Placement.
+	unexplainedPairs: {
+		"{{number .Count}} of {{plural .Total \"key-partition pair\"}} match no detected client.",
+		"Look for another producer, or for one that sets the partition itself.",
+	},
+	wrongPartitionCount: {
+		"These records were not written for {{plural .Partitions \"partition\"}}.",
+		"Check the count, and whether partitions were added since.",
+	},
+	outlyingPairs: {
+		"Ignored {{plural .Count \"key-partition pair\"}} beyond the given partition count.",
+		"If the topic has more partitions, run this without -p.",
+	},
+	tiedClients: {
+		"{{.Subject}} and {{.Other}} agree on " +
+			"{{if .Partitions}}every key, but would differ with {{.Partitions}} partitions{{else}}these keys{{end}}.",
+		"{{if .Partitions}}Find out which one the producer uses before you add partitions." +
+			"{{else}}Use a larger sample to tell them apart.{{end}}",
+	},
+	otherSignRule: {
+		"Only keys with non-negative hashes match {{.Subject}}.",
+		"Check how the producer removes the sign of the hash; it may use abs().",
+	},
 
 	// Simulations.
 

@@ -1,0 +1,174 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/detect"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// The findings of a detection. Package detect is below package finding, so they are made here.
+const (
+	// unexplainedPairs: no writer predicts Count of Total key-partition pairs.
+	unexplainedPairs finding.Code = "unexplained-pairs"
+	// wrongPartitionCount: the sample rules out the given count Partitions.
+	wrongPartitionCount finding.Code = "wrong-partition-count"
+	// outlyingPairs: Count pairs are beyond the given partition count, and were ignored.
+	outlyingPairs finding.Code = "outlying-pairs"
+	// tiedClients: Subject and Other agree on the sample. If Partitions is set, they agree on all keys, and differ
+	// with that count.
+	tiedClients finding.Code = "tied-clients"
+	// otherSignRule: the producer hashes like client Subject, but treats negative hashes differently.
+	otherSignRule finding.Code = "other-sign-rule"
+)
+
+// Detect shows which clients explain the observed partitions of keys.
+func Detect(r detect.Detection) *reports.Document {
+	var csv reports.Table
+	d := &reports.Document{
+		Title:    "Client detection",
+		Summary:  []string{conclusion(r)},
+		Findings: Findings(detectionFindings(r)),
+		Rows:     csv.Each,
+		Basis:    fmt.Sprintf("Measured: %s, %s.", units.Plural(r.Samples, "record"), units.Plural(r.Keys, "key")),
+		Result: struct {
+			Schema string `json:"schema"`
+			detect.Detection
+		}{schema("detect"), r},
+	}
+	t := d.Table("")
+	for _, s := range r.Scores {
+		encoding := s.Encoding.String()
+		t.Add(text("clients", list(s.Clients, 2)), text("key encoding", encoding), count("partitions", s.Partitions),
+			share("keys matched", s.Share), share("random match", s.Chance))
+		csv.Add(text("clients", strings.Join(s.Clients, " ")), text("mapping", strings.Join(s.Mappings, " or ")),
+			text("keyEncoding", encoding), count("partitions", s.Partitions), count("match", s.Match),
+			count("keys", s.Keys), share("share", s.Share), share("chance", s.Chance))
+	}
+	t.Rows = first(t.Rows, 5)
+	if r.Sampled > 1 {
+		d.Note("Only one in %d distinct keys was scored, because the input is large.", r.Sampled)
+	}
+	for _, k := range first(r.SplitKeys, 1) {
+		d.Note("Found %s on more than one partition, such as %s (%s).", units.Plural(r.SplitKeyCount, "key"),
+			inCell(k.Key), cmp.Or(list(k.Partitions, 8), "many"))
+	}
+	for _, w := range r.Writers {
+		if w.RuledOut != nil {
+			d.Note("The partitions of the null or empty keys rule out %s.", list(w.RuledOut, 6))
+		}
+	}
+	return d
+}
+
+func conclusion(r detect.Detection) string {
+	switch r.Outcome {
+	case detect.NoKeys:
+		return "The client cannot be identified because the sample has only null or empty keys."
+	case detect.NoMatch:
+		return noMatch(r)
+	case detect.Ambiguous:
+		return ambiguity(r)
+	case detect.SeveralWriters:
+		return mixOfWriters(r.Writers[0], r.Writers[1])
+	}
+	w := r.Writers[0]
+	switch {
+	case len(r.Writers) > 1:
+		return fmt.Sprintf("Some keys match %s, and some match %s, but %d of %s are unexplained. "+
+			"More than two clients or partition counts may be involved.",
+			hypothesis(w.Score), hypothesis(r.Writers[1].Score), r.Unexplained, units.Plural(r.Pairs, "key-partition pair"))
+	case r.Outcome == detect.PartlyExplained:
+		return fmt.Sprintf("Only %d of %d keys match %s. No known client explains the rest.",
+			w.Match, w.Keys, hypothesis(w.Score))
+	}
+	return fmt.Sprintf("The producer uses the same partitioner as %s. It matches %s of %s.",
+		hypothesis(w.Score), units.FormatCount(int64(w.Match)), units.Plural(w.Keys, "key"))
+}
+
+func noMatch(r detect.Detection) string {
+	if 2*r.SplitKeyCount > r.RepeatedKeys {
+		return fmt.Sprintf("No known client matches. The producer probably ignores keys: "+
+			"%d of %s appeared on several partitions.", r.SplitKeyCount, units.Plural(r.RepeatedKeys, "repeated key"))
+	}
+	cause := "The producer may ignore keys or use a custom partitioner."
+	if r.RepeatedKeys >= 10 && r.SplitKeyCount == 0 {
+		cause = "Each key stays on one partition, which suggests a custom partitioner or another encoding."
+	}
+	return fmt.Sprintf("No known client matches (key encodings tried: %s). %s", list(r.Encodings, 10), cause)
+}
+
+func ambiguity(r detect.Detection) string {
+	names := func(scores []detect.Score) string {
+		var names []string
+		for _, s := range scores {
+			names = append(names, hypothesis(s))
+		}
+		return list(names, 3)
+	}
+	if len(r.Writers) > 0 {
+		w := r.Writers[0]
+		return fmt.Sprintf("The keys match %s equally well. Use a larger sample.",
+			names(append([]detect.Score{w.Score}, w.Rivals...)))
+	}
+	if r.RequiredKeys == 0 {
+		return "The client cannot be identified because every key is on partition 0."
+	}
+	perfect := slices.DeleteFunc(slices.Clone(r.Scores), func(s detect.Score) bool { return s.Match < r.Keys })
+	return fmt.Sprintf("The sample matches %s, but this could be chance. Provide at least %d keys.",
+		names(perfect), r.RequiredKeys)
+}
+
+func mixOfWriters(a, b detect.Writer) string {
+	name := func(w detect.Writer) string {
+		w.Examples = w.Examples[:1]
+		return fmt.Sprintf("%s (%s)", hypothesis(w.Score), units.FormatPercent(w.Weight))
+	}
+	text := fmt.Sprintf("The keys match a mix of %s and %s.", name(a), name(b))
+	if a.Partitions != b.Partitions && a.Mappings[0] == b.Mappings[0] {
+		text += " Partitions were added while these records were produced."
+	}
+	return text
+}
+
+// hypothesis returns a phrase such as "java on 12 partitions". Of equivalent clients, it names only one.
+func hypothesis(s detect.Score) string {
+	text := strings.Join(first(s.Examples, 4), " or ") + " on " + units.Plural(s.Partitions, "partition")
+	if s.Encoding != partition.Raw {
+		text += " with " + s.Encoding.String() + " keys"
+	}
+	return text
+}
+
+func detectionFindings(r detect.Detection) (found []finding.Finding) {
+	for _, n := range r.WrongCounts {
+		found = append(found, finding.Finding{Code: wrongPartitionCount, Partitions: n})
+	}
+	if r.Outliers > 0 {
+		found = append(found, finding.Finding{Code: outlyingPairs, Count: int64(r.Outliers)})
+	}
+	if r.Unexplained > r.Outliers && (r.Outcome == detect.OneWriter || r.Outcome == detect.SeveralWriters) {
+		found = append(found, finding.Finding{Code: unexplainedPairs, Count: int64(r.Unexplained), Total: int64(r.Pairs)})
+	}
+	for _, w := range r.Writers {
+		client := w.Examples[0]
+		if len(w.Examples) > 1 {
+			found = append(found,
+				finding.Finding{Code: tiedClients, Subject: client, Other: w.Examples[1], Partitions: w.DifferAt})
+		}
+		if len(r.Writers) > 1 && w.Rivals != nil { // With one writer, the conclusion names the rivals.
+			found = append(found,
+				finding.Finding{Code: tiedClients, Subject: hypothesis(w.Score), Other: hypothesis(w.Rivals[0])})
+		}
+		if w.OtherSignRule {
+			found = append(found, finding.Finding{Code: otherSignRule, Subject: client})
+		}
+	}
+	return found
+}
