@@ -135,9 +135,9 @@ func TestExpectedOfJump(t *testing.T) {
 		for _, to := range all {
 			for _, count := range [][2]int{{1, 5}, {6, 6}, {6, 12}, {24, 10}, {100, 101}} {
 				change := changeOf(from, count[0], to, count[1])
-				want, why := change.Expected()
+				want := change.Expected()
 				if math.IsNaN(want) {
-					t.Fatalf("%s to %s: %s", from.Name, to.Name, why)
+					t.Fatalf("%s to %s: no formula", from.Name, to.Name)
 				}
 				moved := 0
 				source := make([]int, count[1]) // old partition + 1 for each new one; -1 if its keys come from several
@@ -153,11 +153,11 @@ func TestExpectedOfJump(t *testing.T) {
 					}
 				})
 				if got := float64(moved) / hashes; math.Abs(got-want) > 0.02 {
-					t.Errorf("%s/%d to %s/%d: %.4f moved, want %.4f: %s", from.Name, count[0], to.Name, count[1], got, want, why)
+					t.Errorf("%s/%d to %s/%d: %.4f moved, want %.4f", from.Name, count[0], to.Name, count[1], got, want)
 				}
 				if clean := count[1]%count[0] == 0 && !slices.Contains(source, -1); change.CleanSplit() != clean {
-					t.Errorf("%s/%d to %s/%d: clean split %v, want %v (%s)",
-						from.Name, count[0], to.Name, count[1], change.CleanSplit(), clean, change.Split())
+					t.Errorf("%s/%d to %s/%d: clean split %v, want %v",
+						from.Name, count[0], to.Name, count[1], change.CleanSplit(), clean)
 				}
 			}
 		}

@@ -7,9 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"regexp"
 	"slices"
-	"strconv"
 
 	"pgregory.net/rapid"
 )
@@ -321,7 +319,7 @@ func TestFlinkKeyGroups(t *testing.T) {
 
 // TestCountWarning measures the imbalances that the warning quotes, and checks that nearby counts
 // are balanced.
-func TestCountWarning(t *testing.T) {
+func TestKnownImbalance(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
@@ -337,10 +335,9 @@ func TestCountWarning(t *testing.T) {
 		}
 		return float64(slices.Max(load)) * float64(n) / keys
 	}
-	pattern := regexp.MustCompile(`imbalance ([0-9.]+)×`)
 	warned := 0
 	for _, c := range Clients() {
-		if c.CountWarning(31) == "" {
+		if c.KnownImbalance(31) == 0 {
 			if c.Hash.Sum32 != nil && c.Reduction.Dividend != nil && !c.IgnoresKey() {
 				if got := imbalance(c, "user-%d", 31); got > 1.1 {
 					t.Errorf("%s: imbalance %.2f at 31, and no warning", c.Name, got)
@@ -350,18 +347,14 @@ func TestCountWarning(t *testing.T) {
 		}
 		warned++
 		for _, n := range []int{30, 31, 32, 60, 62, 64, 93, 124} {
-			match := pattern.FindStringSubmatch(c.CountWarning(n))
-			if match == nil {
-				t.Fatalf("%s at %d: %q", c.Name, n, c.CountWarning(n))
-			}
-			want, _ := strconv.ParseFloat(match[1], 64)
+			want := c.KnownImbalance(n)
 			if got := imbalance(c, "user-%d", n); got < want-0.1 || got > want+0.1 {
 				t.Errorf("%s at %d: imbalance %.2f, but the warning quotes %v", c.Name, n, got, want)
 			}
 		}
 		for _, n := range []int{12, 24, 29, 33, 36, 48, 61, 63} {
-			if got := imbalance(c, "user-%d", n); c.CountWarning(n) != "" || got > 1.1 {
-				t.Errorf("%s at %d: imbalance %.2f, warning %q", c.Name, n, got, c.CountWarning(n))
+			if got := imbalance(c, "user-%d", n); c.KnownImbalance(n) != 0 || got > 1.1 {
+				t.Errorf("%s at %d: imbalance %.2f, known imbalance %v", c.Name, n, got, c.KnownImbalance(n))
 			}
 		}
 	}

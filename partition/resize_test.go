@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 func side(t testing.TB, client string, n int, encoding string) partition.Topic {
@@ -46,10 +46,10 @@ func TestChurnTheory(t *testing.T) {
 	} {
 		for _, client := range []string{"java", "librdkafka", "sarama", "pulsar-java", "spring-hashcode"} {
 			c := resize(t, client, row.n, row.m)
-			moved, why := c.Expected()
+			moved := c.Expected()
 			if !near(moved, row.moved) || !near(c.Optimum(), row.optimum) || !near(moved/c.Optimum(), row.excess) {
-				t.Errorf("%s %d to %d: moved %v (%s), optimum %v; want %v, %v, excess %v",
-					client, row.n, row.m, moved, why, c.Optimum(), row.moved, row.optimum, row.excess)
+				t.Errorf("%s %d to %d: moved %v, optimum %v; want %v, %v, excess %v",
+					client, row.n, row.m, moved, c.Optimum(), row.moved, row.optimum, row.excess)
 			}
 		}
 	}
@@ -81,7 +81,7 @@ func TestChurnTheoryBruteForce(t *testing.T) {
 				clean = clean && len(from) == 1 && from[to%n]
 			}
 			c := resize(t, "java", n, m)
-			if share, _ := c.Expected(); !near(share, float64(moved)/float64(residues)) {
+			if share := c.Expected(); !near(share, float64(moved)/float64(residues)) {
 				t.Errorf("%d to %d: %v moved, want %d of %d", n, m, share, moved, residues)
 			}
 			if c.CleanSplit() != clean {
@@ -107,7 +107,7 @@ func TestExpectedOfReductions(t *testing.T) {
 		for _, n := range oldCounts {
 			for _, m := range []int{1, 2, 6, 7, 12, 16, 24, 96, 100} {
 				c := partition.Change{From: side(t, pair[0], n, "raw"), To: side(t, pair[1], m, "raw")}
-				want, why := c.Expected()
+				want := c.Expected()
 				moved, total := 0, 0
 				source := make([]int, m) // old partition + 1 for each new one; -1 if its keys come from several
 				for h := uint64(0); h < 1<<32; h += step {
@@ -134,7 +134,7 @@ func TestExpectedOfReductions(t *testing.T) {
 					}
 				}
 				if got := float64(moved) / float64(total); !(math.Abs(got-want) < 0.004) {
-					t.Errorf("%s/%d to %s/%d: %v moved, %s gives %v", pair[0], n, pair[1], m, got, why, want)
+					t.Errorf("%s/%d to %s/%d: %v moved, want %v", pair[0], n, pair[1], m, got, want)
 				}
 				clean := m%n == 0 && !slices.Contains(source, -1)
 				if pair[0] == "flink" && n > 1 && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m) {
@@ -177,7 +177,7 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 	tables := map[string]*partition.KeyTable{}
 	for _, row := range []struct {
 		from, to, fromEncoding, toEncoding string
-		reason                             string // set if Expected should return NaN
+		reason                             string // why Expected should return NaN
 	}{
 		{"librdkafka", "java", "raw", "raw", ""}, {"sarama", "java", "raw", "raw", ""}, {"librdkafka", "sarama", "raw", "raw", ""},
 		{"kafkajs-legacy", "kafkajs", "raw", "raw", ""}, {"java", "spring-hashcode", "raw", "raw", ""}, {"librdkafka", "pulsar-go", "raw", "raw", ""},
@@ -204,9 +204,9 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 		before, after := make([]partition.Placement, keys), make([]partition.Placement, keys)
 		for _, counts := range [][2]int{{2, 2}, {6, 8}, {12, 12}, {16, 16}, {7, 12}, {64, 64}} {
 			c := partition.Change{From: side(t, row.from, counts[0], row.fromEncoding), To: side(t, row.to, counts[1], row.toEncoding)}
-			want, why := c.Expected()
-			if math.IsNaN(want) != (row.reason != "") || !strings.Contains(why, row.reason) {
-				t.Errorf("%v: expected %v (%s)", row, want, why)
+			want := c.Expected()
+			if math.IsNaN(want) != (row.reason != "") {
+				t.Errorf("%v: expected %v", row, want)
 			}
 			naive := 1 - 1/float64(max(counts[0], counts[1]))
 			// Six binomial standard deviations.
@@ -238,70 +238,52 @@ func TestExpectedOfUnrelatedHashes(t *testing.T) {
 func TestUnmaskedExpectation(t *testing.T) {
 	for n, want := range map[int]float64{12: .5, 16: 0, 6: .5, 1: 0} {
 		c := partition.Change{From: side(t, "java", n, "raw"), To: side(t, "unmasked-murmur2", n, "raw")}
-		if got, why := c.Expected(); !near(got, want) {
-			t.Errorf("at %d: %v moved (%s), want %v", n, got, why, want)
+		if got := c.Expected(); !near(got, want) {
+			t.Errorf("at %d: %v moved, want %v", n, got, want)
 		}
 	}
 	for n, stay := range map[int]float64{6: 4. / 6, 12: 7. / 12, 50: 26. / 50} {
 		c := partition.Change{From: side(t, "sarama", n, "raw"), To: side(t, "sarama-reference", n, "raw")}
-		if got, _ := c.Expected(); !near(got, 1-stay) {
+		if got := c.Expected(); !near(got, 1-stay) {
 			t.Errorf("sarama at %d: %v moved, want %v", n, got, 1-stay)
 		}
 	}
 }
 
 func TestNoExpectation(t *testing.T) {
-	for want, c := range map[string]partition.Change{
-		"kafka-go ignores the key": {From: side(t, "kafka-go", 6, "raw"), To: side(t, "java", 6, "raw")},
-		"are correlated":           {From: side(t, "spring-hashcode", 6, "int32"), To: side(t, "spring-hashcode", 6, "int64")},
-		"nothing changes":          resize(t, "kinesis", 6, 6),
+	for what, c := range map[string]partition.Change{
+		"ignored keys":      {From: side(t, "kafka-go", 6, "raw"), To: side(t, "java", 6, "raw")},
+		"correlated hashes": {From: side(t, "spring-hashcode", 6, "int32"), To: side(t, "spring-hashcode", 6, "int64")},
 	} {
-		share, why := c.Expected()
-		if !strings.Contains(why, want) || math.IsNaN(share) == (share == 0) {
-			t.Errorf("%v (%s), want %s", share, why, want)
+		if share := c.Expected(); !math.IsNaN(share) {
+			t.Errorf("%s: %v moved, want NaN", what, share)
 		}
+	}
+	if share := resize(t, "kinesis", 6, 6).Expected(); share != 0 {
+		t.Errorf("%v moved without a change", share)
 	}
 }
 
-func TestSplitDescription(t *testing.T) {
-	other := func(from, to string, n, m int) partition.Change {
-		return partition.Change{From: side(t, from, n, "raw"), To: side(t, to, m, "raw")}
-	}
+func TestCleanSplitBetweenClients(t *testing.T) {
 	for _, row := range []struct {
-		change partition.Change
-		want   string
+		from, to string
+		n, m     int
+		want     bool
 	}{
-		{resize(t, "java", 12, 24), "clean split: partition p splits into p and p+12"},
-		{resize(t, "java", 6, 18), "clean split: partition p splits into p, p+6 and p+12"},
-		{resize(t, "java", 6, 24), "clean split: partition p splits into p, p+6, …, p+18"},
-		{resize(t, "kinesis", 4, 8), "clean split: shard p splits into 2p and 2p+1"},
-		{resize(t, "kinesis", 4, 12), "clean split: shard p splits into 3p … 3p+2"},
-		{resize(t, "java", 12, 6), "clean merge: partition q combines q and q+6"},
-		{resize(t, "kinesis", 8, 4), "clean merge: shard q combines 2q and 2q+1"},
-		{resize(t, "java", 12, 18), "no clean split: each old partition sends keys to up to 3 new ones, and each new one receives keys from up to 2"},
-		{resize(t, "java", 12, 12), "no key moves"},
-		{other("java", "kafkajs", 12, 12), "no key moves"},
-		{other("java", "unmasked-murmur2", 8, 16), "clean split: partition p splits into p and p+8"},
-		{other("java", "unmasked-murmur2", 6, 12), "no clean split"},
-		{other("java", "sarama", 6, 12), "no clean split"},
-		{other("java", "kafka-go", 6, 12), "records are not placed by their key"},
+		{"java", "java", 6, 18, true},
+		{"java", "java", 12, 18, false},
+		{"java", "java", 12, 6, false},
+		{"kinesis", "kinesis", 4, 12, true},
+		{"java", "kafkajs", 12, 12, true},
+		{"java", "unmasked-murmur2", 8, 16, true},
+		{"java", "unmasked-murmur2", 6, 12, false},
+		{"java", "sarama", 6, 12, false},
+		{"java", "kafka-go", 6, 12, false},
 	} {
-		if got := row.change.Split(); got != row.want {
-			t.Errorf("%s/%d to %s/%d: %q, want %q", row.change.From.Client.Name, row.change.From.Partitions,
-				row.change.To.Client.Name, row.change.To.Partitions, got, row.want)
+		c := partition.Change{From: side(t, row.from, row.n, "raw"), To: side(t, row.to, row.m, "raw")}
+		if c.CleanSplit() != row.want {
+			t.Errorf("%+v: got %v", row, !row.want)
 		}
-	}
-}
-
-func TestForecast(t *testing.T) {
-	var got []string
-	for _, m := range []int{24, 18, 36, 16, 48, 15, 20, 30} {
-		r := resize(t, "java", 12, 12).Forecast(m)
-		got = append(got, fmt.Sprintf("%d:%.4f:%v", r.Partitions, r.Expected, r.CleanSplit))
-	}
-	want := "24:0.5000:true 18:0.6667:false 36:0.6667:true 16:0.7500:false 48:0.7500:true 15:0.8000:false 20:0.8000:false 30:0.8000:false"
-	if strings.Join(got, " ") != want {
-		t.Errorf("got  %s\nwant %s", strings.Join(got, " "), want)
 	}
 }
 
@@ -321,8 +303,8 @@ func TestExpectedBounds(t *testing.T) {
 			To:   partition.Topic{Client: c, Partitions: m},
 		}
 		back := partition.Change{From: change.To, To: change.From}
-		moved, _ := change.Expected()
-		again, _ := back.Expected()
+		moved := change.Expected()
+		again := back.Expected()
 		if !near(moved, again) {
 			rt.Fatalf("%s: %d to %d moves %v, back %v", c.Name, n, m, moved, again)
 		}

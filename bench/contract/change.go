@@ -35,13 +35,11 @@ type Change struct {
 	From              placement.Side `json:"from"`
 	To                placement.Side `json:"to"`
 	ExpectedShare     *float64       `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	ExpectedBy        string         `json:"expectedBy"`     // formula for ExpectedShare, or why none applies
 	KeysMoved         int            `json:"keysMoved"`      // counted in the sample
 	KeysMovedShare    *float64       `json:"keysMovedShare"` // nil without keys
 	RecordsMoved      int64          `json:"recordsMoved"`
 	RecordsMovedShare *float64       `json:"recordsMovedShare"`
 	CleanSplit        bool           `json:"cleanSplit"` // see partition.Change.CleanSplit
-	Split             string         `json:"split"`      // describes how old partitions map to new ones
 	Acknowledged      []string       `json:"acknowledged,omitempty"`
 }
 
@@ -52,8 +50,8 @@ func (k *checker) change() *Change {
 	}
 	change := partition.Change{From: k.sideOf(k.baseline.Contract), To: k.proposed()}
 	c.From, c.To = placement.SideOf(change.From), placement.SideOf(change.To)
-	c.ExpectedShare, c.ExpectedBy = expected(change)
-	c.CleanSplit, c.Split = change.CleanSplit(), change.Split()
+	c.ExpectedShare = expected(change)
+	c.CleanSplit = change.CleanSplit()
 	if churner := k.churner(change.From, change.To); churner != nil {
 		churn := churner.Churn(change.To.Partitions)
 		c.KeysMoved, c.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
@@ -62,14 +60,12 @@ func (k *checker) change() *Change {
 	return c
 }
 
-// expected returns the share of keys that move under a uniform hash, or nil if unknown, and an
-// explanation.
-func expected(c partition.Change) (*float64, string) {
-	share, by := c.Expected()
-	if math.IsNaN(share) {
-		return nil, by
+// expected returns the share of keys that move under a uniform hash, or nil if unknown.
+func expected(c partition.Change) *float64 {
+	if share := c.Expected(); !math.IsNaN(share) {
+		return &share
 	}
-	return &share, by
+	return nil
 }
 
 // A step is a change to one field.
@@ -296,7 +292,7 @@ func (k *checker) movedShare(from, to partition.Topic) (moved *float64, format f
 			return moved, sampleShareText
 		}
 	}
-	moved, _ = expected(partition.Change{From: from, To: to})
+	moved = expected(partition.Change{From: from, To: to})
 	return moved, expectedShareText
 }
 

@@ -23,7 +23,6 @@ type Churn struct {
 	KeysMoved         int             `json:"keysMoved"`
 	KeysMovedShare    *float64        `json:"keysMovedShare"` // nil without keys
 	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	ExpectedBy        string          `json:"expectedBy"`     // formula for ExpectedShare, or why none applies
 	OptimumShare      float64         `json:"optimumShare"`   // smallest share that must move to stay balanced
 	Records           int64           `json:"records"`
 	RecordsMoved      int64           `json:"recordsMoved"` // records that belong to moved keys
@@ -33,7 +32,6 @@ type Churn struct {
 	Tenants           int             `json:"tenants"`        // 0 if unknown
 	TenantsTouched    int             `json:"tenantsTouched"` // tenants with at least one moved key
 	CleanSplit        bool            `json:"cleanSplit"`     // see partition.Change.CleanSplit
-	Split             string          `json:"split"`          // describes how old partitions map to new ones
 	SameMapping       bool            `json:"sameMapping"`    // client and encoding are equivalent on both sides
 	TopMoved          []MovedKey      `json:"topMoved"`       // heaviest first
 	Flow              []Flow          `json:"flow"`           // non-empty flows, sorted by From and To
@@ -203,11 +201,10 @@ func (c *Churner) change(m int) partition.Change {
 func (c *Churner) Churn(m int) *Churn {
 	c.digests.Place(c.after, m)
 	change := c.change(m)
-	expected, by := change.Expected()
 	r := &Churn{
 		From: SideOf(c.from), To: SideOf(change.To), Basis: "simulated",
-		ExpectedShare: finite(expected), ExpectedBy: by, OptimumShare: change.Optimum(),
-		CleanSplit: change.CleanSplit(), Split: change.Split(), SameMapping: change.From.SameMapping(c.to),
+		ExpectedShare: finite(change.Expected()), OptimumShare: change.Optimum(),
+		CleanSplit: change.CleanSplit(), SameMapping: change.From.SameMapping(c.to),
 	}
 	flows := map[[2]partition.Placement]Flow{}
 	undecided := map[[2]partition.Rule]UndecidedFlow{}
@@ -297,11 +294,11 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 		if err := stop(); err != nil {
 			return nil, err
 		}
-		forecast := c.change(m).Forecast(m)
-		c.digests.Place(c.after, forecast.Partitions)
+		change := c.change(m)
+		c.digests.Place(c.after, m)
 		count := SweepPoint{
-			Partitions: forecast.Partitions, ExpectedShare: finite(forecast.Expected),
-			OptimumShare: forecast.Optimum, CleanSplit: forecast.CleanSplit,
+			Partitions: m, ExpectedShare: finite(change.Expected()),
+			OptimumShare: change.Optimum(), CleanSplit: change.CleanSplit(),
 		}
 		r.Keys, r.Records = 0, 0
 		for i, before := range c.before {
@@ -372,7 +369,7 @@ func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlo
 func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string {
 	list := []string{}
 	from, to := change.From.Client, change.To.Client
-	if change.Shrinks() && hasTopics(to) {
+	if change.To.Partitions < change.From.Partitions && hasTopics(to) {
 		list = append(list, to.System+" cannot reduce a partition count. This change needs a new topic.")
 	}
 	if from.System != to.System {

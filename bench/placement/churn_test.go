@@ -163,15 +163,15 @@ func TestChangeOfMapping(t *testing.T) {
 			t.Errorf("%s to %s: same mapping %v, %d keys", row.from, row.to, got.SameMapping, got.Keys)
 		}
 		if math.IsNaN(row.expected) {
-			if got.ExpectedShare != nil || got.ExpectedBy == "" {
-				t.Errorf("%s to %s: expected %v (%s), want none with a reason",
-					row.from, row.to, *got.ExpectedShare, got.ExpectedBy)
+			if got.ExpectedShare != nil {
+				t.Errorf("%s to %s: expected %v, want none",
+					row.from, row.to, *got.ExpectedShare)
 			}
 			continue
 		}
 		if math.Abs(*got.ExpectedShare-row.expected) > 1e-12 || math.Abs(*got.KeysMovedShare-row.expected) > 0.007 {
-			t.Errorf("%s/%d to %s/%d: %v moved, expected %v (%s), want %v",
-				row.from, row.n, row.to, row.m, *got.KeysMovedShare, *got.ExpectedShare, got.ExpectedBy, row.expected)
+			t.Errorf("%s/%d to %s/%d: %v moved, expected %v, want %v",
+				row.from, row.n, row.to, row.m, *got.KeysMovedShare, *got.ExpectedShare, row.expected)
 		}
 		if row.expected == 0 && got.KeysMoved != 0 {
 			t.Errorf("%s to %s: %d keys moved, want none", row.from, row.to, got.KeysMoved)

@@ -448,8 +448,9 @@ func spreadWarnings(client *partition.Client, undecided []Undecided, n int) []st
 				units.Plural(u.Records, "record"), client.Name, u.Rule))
 		}
 	}
-	if warning := client.CountWarning(n); warning != "" {
-		list = append(list, warning)
+	if known := client.KnownImbalance(n); known > 0 {
+		list = append(list, fmt.Sprintf("Java's hashCode spreads short numbered keys unevenly (imbalance %.1f×). "+
+			"Avoid multiples of 30, 31 and 32.", known))
 	}
 	return list
 }

@@ -84,7 +84,7 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 			share("of bytes", fraction(r.BytesMoved, r.Bytes)), share("expected", r.ExpectedShare),
 			share("ideal", r.OptimumShare), count("tenants affected", r.TenantsTouched).If(r.Tenants > 0).Verbose(),
 		)
-		d.Explain("%s: %s", changeName(r), sentence(r.Split))
+		d.Explain("%s: %s", changeName(r), describeSplit(r))
 		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
 		for _, k := range r.TopMoved {
 			moved.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", k.Share),
@@ -100,6 +100,24 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 			ExpectedShare: r.ExpectedShare, OptimumShare: r.OptimumShare,
 		}))
 	}
+}
+
+// describeSplit says how the old partitions map to the new ones.
+func describeSplit(r *placement.Churn) string {
+	switch {
+	case r.Keys == 0:
+		return "no key has a fixed partition on both sides."
+	case r.KeysMoved == 0:
+		return "no key moves."
+	case r.CleanSplit:
+		return "clean split."
+	}
+	sources, most := map[int]int{}, 0
+	for _, f := range r.Flow {
+		sources[f.To]++
+		most = max(most, sources[f.To])
+	}
+	return fmt.Sprintf("no clean split. A new %s receives keys from up to %s.", r.To.Unit, units.Plural(most, "old one"))
 }
 
 func churnEffects(d *reports.Document, r *placement.Churn) {
