@@ -68,3 +68,12 @@ func clients(l *clientList) *reports.Document {
 	d.Note(`"run" presets are tested against the real client. "doc" presets follow its manual.`)
 	return d
 }
+
+// clientCaveats returns the caveats of a preset as one text.
+func clientCaveats(name string) string {
+	client, err := partition.Lookup(name)
+	if err != nil {
+		return ""
+	}
+	return strings.Join(client.Caveats, " ")
+}

@@ -31,6 +31,7 @@ var wordingFuncs = template.FuncMap{
 	"duration": func(d time.Duration) string { return units.Duration(d).String() },
 	"seconds":  func(d time.Duration) string { return units.FormatSeconds(d.Seconds()) },
 	"time":     func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
+	"caveats":  clientCaveats,
 	"name":     inSentence,
 }
 

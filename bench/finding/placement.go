@@ -1,0 +1,27 @@
+package finding
+
+// The findings of package placement.
+const (
+	// KeysIgnored: client Subject does not place records by key, but by the rule Other.
+	KeysIgnored Code = "keys-ignored"
+	// UnhashedRecords: Count of Total records have no fixed partition, and are left out.
+	UnhashedRecords Code = "unhashed-records"
+	// RejectedKeys: client Subject rejects the keys of Count records, which are left out.
+	RejectedKeys Code = "rejected-keys"
+	// WeakHash: the client's hash gives short numbered keys the imbalance Value on Partitions partitions.
+	WeakHash Code = "weak-hash"
+	// UnevenBytes: the imbalance is Value in bytes, but only Limit in records. Partition has the most bytes, out
+	// of Partitions.
+	UnevenBytes Code = "uneven-bytes"
+	// SampledBytes: the loads are bytes, and come from a sample of a topic's records.
+	SampledBytes Code = "sampled-bytes"
+
+	// AddsPartitions: a Kafka topic grows, so a consumer group can skip the first records of the new partitions.
+	AddsPartitions Code = "adds-partitions"
+	// NeedsNewTopic: the system Subject cannot make a change in place. Other is the new system, if it differs.
+	NeedsNewTopic Code = "needs-new-topic"
+	// ClientCaveat: the preset Subject has caveats; see partition.Client.
+	ClientCaveat Code = "client-caveat"
+	// KeyGroupsChange: the new parallelism gives a Flink job another default number of key groups.
+	KeyGroupsChange Code = "key-groups-change"
+)
