@@ -175,13 +175,41 @@ func (r *runner) outputFlags(more ...reports.Format) {
 	}
 	bind(r, &r.format, parse, "format FORMAT", joinNames(formats)).def(cmp.Or(r.format, reports.Text))
 	parseOutput := func(path string) (string, error) {
-		if f := formatOf(path); !r.isSet("format") && slices.Contains(formats, f) {
-			r.format = f
+		if err := r.useExtension(path, formats); err != nil {
+			return "", err
 		}
 		return nonEmpty(path)
 	}
 	bind(r, &r.output, parseOutput, "output,o FILE", "write to FILE; its extension sets the default format")
 	r.boolFlag(&r.verbose, "verbose,v", "show all metrics, tables and definitions")
+}
+
+// useExtension sets the format from the name of the output file, unless --format is given. It fails if the name
+// promises content that the command cannot write.
+func (r *runner) useExtension(path string, formats []reports.Format) error {
+	extension := strings.ToLower(filepath.Ext(path))
+	format := formatOf(path)
+	var impossible bool
+	switch extension {
+	case ".png", ".svg", ".pdf", ".jpg", ".jpeg", ".gif", ".webp", ".bmp", ".tif", ".tiff", ".eps":
+		if slices.ContainsFunc(r.options, func(o *option) bool { return o.names[0] == "figures" }) {
+			return fmt.Errorf("cannot write a %s file; for SVG and PNG charts, use --figures DIR instead", extension)
+		}
+		impossible = true
+	case ".xls", ".xlsx", ".ods", ".doc", ".docx", ".pptx", ".parquet", ".tsv", ".gz", ".zst", ".zip":
+		impossible = true
+	case ".yaml", ".yml":
+		impossible = !r.isSet("format", "show")
+	default:
+		impossible = format != "" && !slices.Contains(formats, format) && !r.isSet("format")
+	}
+	if impossible {
+		return fmt.Errorf("cannot write a %s file; end the name in .txt, .md, .html, .csv or .json", extension)
+	}
+	if format != "" && !r.isSet("format") {
+		r.format = format
+	}
+	return nil
 }
 
 // formatOf returns the format that the extension of path stands for, or "" if there is none.
