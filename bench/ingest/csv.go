@@ -102,7 +102,7 @@ func isTraceRow(row []string) bool {
 
 // isKeyListRow matches key,count[,bytes][,tenant].
 func isKeyListRow(row []string) bool {
-	return len(row) > 1 && len(row) <= headerlessWidth && isDigits([]byte(strings.Trim(row[1], " ")))
+	return len(row) > 1 && len(row) <= headerlessWidth && isCount(row[1])
 }
 
 // A tableReader converts CSV or TSV records to rows.
@@ -253,7 +253,7 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 	case !names.isSet() && isTraceRow(first):
 		d.columns = newColumnIndex([]role{timeRole, keyRole, tenantRole, bytesRole}[:d.width]...)
 		return nil
-	case !names.isSet() && (d.width == 1 || d.width <= headerlessWidth && isInteger([]byte(first[1]))):
+	case !names.isSet() && (d.width == 1 || isKeyListRow(first) || d.width <= headerlessWidth && isInteger([]byte(first[1]))):
 		d.columns = newColumnIndex(roleOrder[:d.width]...)
 		if d.width > 1 && d.in.reason != "" {
 			return d.sample.checkKeyList()
@@ -324,8 +324,7 @@ func (d *tableReader) widthError() *ReadError {
 	}
 	var fix []string
 	if len(d.fields) > d.width {
-		fix = append([]string{fmt.Sprintf("put a key that contains a %s in double quotes",
-			separatorName(d.sample.separator))}, fix...)
+		fix = append(fix, "put a field that contains a "+separatorName(d.sample.separator)+" in double quotes")
 	}
 	if d.in.guessed && !d.in.header {
 		fix = append(fix, "read whole lines as keys with --input-format keys")

@@ -167,7 +167,6 @@ func TestReadErrors(t *testing.T) {
 		want    string
 	}{
 		{label: "count with exponent", input: "key,count\nuser-7,1e3\n", want: `orders.csv:2:8: count "1e3": not a whole number of records; write 1000`},
-		{label: "count with separators", input: "key,count\na,\"1,000\"\n", want: `orders.csv:2:3: count "1,000": not a whole number of records; write 1000`},
 		{label: "fraction", input: "key,count\na,1.5\n", want: `orders.csv:2:3: count "1.5": not a whole number of records; write digits only`},
 		{label: "infinite", input: "key,count\na,Inf\n", want: `orders.csv:2:3: count "Inf": not a whole number of records; write digits only`},
 		{label: "text", input: "key,count\na,\x1b[2Jx\n", want: `orders.csv:2:3: count "\x1b[2Jx": not a whole number of records; write digits only`},
@@ -178,9 +177,9 @@ func TestReadErrors(t *testing.T) {
 		{label: "overflow of the total", input: "key,count\na,9223372036854775807\nb,1\n", want: `orders.csv:3:3: "1": the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
 		{label: "bytes", input: "key,bytes\na,x\n", want: `orders.csv:2:3: bytes "x": not a whole number of bytes; write digits only`},
 		{label: "too few fields", input: "key,count\na\n", want: `orders.csv:2: "a": 1 field, but the header has 2`},
-		{label: "too many fields", input: "key,count\na,b,1\r\n", want: `orders.csv:2: "a,b,1": 3 fields, but the header has 2; put a key that contains a comma in double quotes`},
-		{label: "too many fields without a header", name: "-", input: manyLines(20000, func(i int) string { return fmt.Sprintf("a%d,1", i) }) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a key that contains a comma in double quotes, or read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
-		{label: "tab in a TSV key", name: "a.tsv", input: "key\tcount\na\tb\t1\n", want: `a.tsv:2: "a\tb\t1": 3 fields, but the header has 2; put a key that contains a tab in double quotes`},
+		{label: "too many fields", input: "key,count\na,b,1\r\n", want: `orders.csv:2: "a,b,1": 3 fields, but the header has 2; put a field that contains a comma in double quotes`},
+		{label: "too many fields without a header", name: "-", input: manyLines(20000, func(i int) string { return fmt.Sprintf("a%d,1", i) }) + "a,1,2\n", want: `standard input:20001: "a,1,2": 3 fields, but the first row has 2; put a field that contains a comma in double quotes, or read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
+		{label: "tab in a TSV key", name: "a.tsv", input: "key\tcount\na\tb\t1\n", want: `a.tsv:2: "a\tb\t1": 3 fields, but the header has 2; put a field that contains a tab in double quotes`},
 		{label: "line numbers after quoted newlines", input: "key,count\n\"a\n\nb\",1\n\"c\n\",x\n", want: `orders.csv:6:3: count "x": not a whole number of records; write digits only, or skip bad lines with --skip-bad 1`},
 		{label: "unclosed quote", input: "key,count\nb,1\na,\"1\nc,2\n", want: `orders.csv:3:3: "\"1": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
 		{label: "text after a quote", input: "key,count\n\"a\"b,1\n", want: `orders.csv:2:4: "b,1": text after the closing quote of a field; double any quote inside a quoted field`},

@@ -90,7 +90,7 @@ func distinct(cells []string) int { return len(slices.Compact(slices.Sorted(slic
 
 func isNumberOrTime(cell string) bool {
 	_, err := strconv.ParseFloat(strings.TrimSpace(cell), 64)
-	return err == nil || isDateTime([]byte(cell))
+	return err == nil || isCount(cell) || isDateTime([]byte(cell))
 }
 
 // hasHeader guesses whether the first row names the columns. A header contains no number or time,
@@ -140,7 +140,6 @@ func (t table) suggestColumns() string {
 			break
 		}
 	}
-	isCount := func(cell string) bool { return isDigits([]byte(cell)) }
 	c := Columns{Key: strconv.Itoa(key + 1)}
 	if len(t.first()) == 2 && key == 0 && every(t.column(1), isCount) && distinct(t.column(0)) == len(t.rows) {
 		c.Count = "2"
@@ -167,11 +166,11 @@ func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadEr
 	}
 	for i, name := range header {
 		plain := columnName([]byte(name))
-		isCount := func(row []string) bool {
-			return i < len(row) && isDigits([]byte(row[i])) && !unixTime.MatchString(row[i])
+		hasCount := func(row []string) bool {
+			return i < len(row) && isCount(row[i]) && !unixTime.MatchString(row[i])
 		}
 		if r, _ := names.role(plain); r != unused || plain == "" || strings.Contains(plain, "offset") ||
-			slices.Contains(parts, i) || !t.mostRows(isCount) {
+			slices.Contains(parts, i) || !t.mostRows(hasCount) {
 			continue
 		}
 		with, without := names, names

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,28 @@ func isDigits(text []byte) bool {
 	return len(text) > 0
 }
 
+// groupedDigits matches a number with thousands separators, including the Indian 1,00,000. A single dot is not
+// accepted, because 20.000 can also be 20.
+var groupedDigits = regexp.MustCompile(
+	`^[1-9]\d{0,2}((,\d{3})+|(\.\d{3}){2,}|(['’]\d{3})+|(_\d{3})+|(\p{Zs}\d{3})+)$|^[1-9]\d?(,\d\d)+,\d{3}$`)
+
+// oneDot matches the numbers that groupedDigits leaves out.
+var oneDot = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
+
+// isCount matches a whole number that is not negative, with or without thousands separators.
+func isCount(text string) bool {
+	text = strings.Trim(text, " ")
+	return isDigits([]byte(text)) || groupedDigits.MatchString(text)
+}
+
+// withoutSeparators removes the thousands separators of a number. It returns other text unchanged.
+func withoutSeparators(text []byte) []byte {
+	if !groupedDigits.Match(bytes.Trim(text, " ")) {
+		return text
+	}
+	return slices.DeleteFunc(slices.Clone(text), func(c byte) bool { return c < '0' || c > '9' })
+}
+
 // explainBadCount returns the problem and fix for text that parseUint rejected.
 func explainBadCount(text []byte, unit string) (problem, fix string) {
 	s := strings.Trim(string(text), " ")
@@ -40,24 +63,30 @@ func explainBadCount(text []byte, unit string) (problem, fix string) {
 	if s == "" {
 		return "missing number of " + unit, "write 0 instead"
 	}
-	if isInteger(text) {
+	if isInteger(withoutSeparators(text)) {
 		if s[0] == '-' {
 			return "negative number of " + unit, ""
 		}
 		return fmt.Sprintf("larger than %d", int64(math.MaxInt64)), ""
 	}
-	// Suggest the plain form of numbers such as 1e3, 1,000 and 1000.0.
-	plain := strings.NewReplacer(",", "", "_", "", " ", "", "'", "").Replace(s)
-	f, err := strconv.ParseFloat(plain, 64)
+	if oneDot.MatchString(s) {
+		return "the dot can be a decimal point or a thousands separator",
+			"remove the separators from all numbers, or round them"
+	}
+	f, err := strconv.ParseFloat(s, 64) // Suggest the plain form of numbers such as 1e3 and 1000.0.
 	if (err == nil || errors.Is(err, strconv.ErrRange)) && f >= 0 && f < 1<<53 && f == math.Trunc(f) {
 		return problem, fmt.Sprintf("write %.0f", f)
 	}
 	return problem, "write digits only"
 }
 
-// parseCount parses a non-negative integer. The field name and unit appear in the error.
+// parseCount parses a non-negative integer, which may have thousands separators. The field name and unit appear in
+// the error.
 func parseCount(text []byte, field, unit string) (int64, *ReadError) {
 	n, ok := parseUint(text)
+	if !ok {
+		n, ok = parseUint(withoutSeparators(text))
+	}
 	if !ok {
 		problem, fix := explainBadCount(text, unit)
 		return 0, &ReadError{Field: field, Text: quote(text), Problem: problem, Fix: fix}

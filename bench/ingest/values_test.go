@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 )
 
@@ -89,5 +90,23 @@ func TestParseUint(t *testing.T) {
 		if n, ok := parseUint([]byte(text)); ok {
 			t.Errorf("parseWhole(%q) = %d", text, n)
 		}
+	}
+}
+
+func TestThousandsSeparators(t *testing.T) {
+	for text, want := range map[string]int64{
+		"20,000": 20_000, "1,234,567": 1_234_567, "1.234.567": 1_234_567, "20 000": 20_000, "20\u202f000": 20_000,
+		"20\u00a0000": 20_000, "20'000": 20_000, "20_000": 20_000, "12,34,567": 1_234_567,
+	} {
+		for _, header := range []string{"key,count\n", ""} {
+			keys, _, err := Read(strings.NewReader(header+`a,"`+text+"\"\nb,7\n"), "-", Options{})
+			assert.NilError(t, err)
+			assert.Equal(t, keys.Records(0), want, "%q after %q", text, header)
+		}
+	}
+	// No fix may suggest a number that is a thousand times too small, or ten times too large.
+	for _, text := range []string{"20.000", "20,5", "0,500", "1,234.567", "1,2345"} {
+		_, err := parseCount([]byte(text), countColumn, "records")
+		assert.Assert(t, err != nil && !strings.ContainsAny(err.Fix, "0123456789"), "%q: %v", text, err)
 	}
 }
