@@ -374,10 +374,14 @@ var countNames = []string{
 
 // looksLikeCount matches names such as cnt, record_count and count(*).
 func looksLikeCount(name string) bool {
-	name = columnName([]byte(name))
-	words := strings.FieldsFunc(name, func(c rune) bool { return c < 'a' || c > 'z' })
-	return slices.Contains(words, countColumn) || slices.Contains(words, "cnt") ||
-		slices.Contains(countNames, strings.Join(words, ""))
+	parts := words(name)
+	return slices.Contains(parts, countColumn) || slices.Contains(parts, "cnt") ||
+		slices.Contains(countNames, strings.Join(parts, ""))
+}
+
+// words splits a column name into runs of lower-case letters.
+func words(name string) []string {
+	return strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })
 }
 
 // shownColumns is the maximum number of column names in an error.

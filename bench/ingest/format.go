@@ -40,7 +40,7 @@ const (
 	TopicsDescribe Format = "topics-describe" // kafka-topics --describe
 	LogDirs        Format = "log-dirs"        // kafka-log-dirs --describe
 	Prometheus     Format = "prometheus"      // exporter metrics in the text format
-	LoadTable      Format = "partition-loads" // CSV or TSV with partition and count, bytes or lag
+	LoadTable      Format = "partition-loads" // CSV or TSV with partition and count, bytes, lag or offsets
 )
 
 // A format detects and reads one kind of input. To add a format, define one and list it in

@@ -249,3 +249,19 @@ func TestLoadTableWithoutTopic(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", sum.Warnings, err, want)
 	}
 }
+
+func TestExportsOfUIs(t *testing.T) {
+	for input, want := range map[string]string{
+		"Topic,Partition,Consumer ID,Host,Consumer lag,Current offset,End offset\n" +
+			"orders,0,c-0,/10.0.0.1,100,400,500\norders,1,,,N/A,,700\n": "orders/ 0:500,,100, 1:700,,0,",
+		"Partition ID;First Offset;Next Offset;Message Count\n0;10;50;30\n1;0;5;5\n":     "/ 0:30,,, 1:5,,,",
+		"partition\tlowWaterMark\thighWaterMark\n0\t1,000\t21,000\n1\t0\t5\n":            "/ 0:20000,,, 1:5,,,",
+		"GROUP,PARTITION,CURRENT-OFFSET,LOG-END-OFFSET\nbilling,0,4,9\nbilling,1,-1,3\n": "/billing 0:9,,5, 1:3,,0,",
+		"Partition,Messages behind,Lag (seconds)\n0,7,1\n1,9,2\n":                        "/ 0:,,7, 1:,,9,",
+	} {
+		_, loads, _, err := ReadEither(strings.NewReader(input), "export.csv", Options{})
+		if got := strings.Join(writeLoads(loads), "\n"); err != nil || got != want {
+			t.Errorf("%q: got %q, %v; want %q", input, got, err, want)
+		}
+	}
+}
