@@ -111,13 +111,15 @@ func describeSplit(r *placement.Churn) string {
 		return "no key moves."
 	case r.CleanSplit:
 		return "clean split."
+	case !slices.ContainsFunc(r.Flow, func(f placement.Flow) bool { return f.From != f.To && f.To < r.From.Partitions }):
+		return "keys move only to the new " + r.To.Unit + "s."
 	}
 	sources, most := map[int]int{}, 0
 	for _, f := range r.Flow {
 		sources[f.To]++
 		most = max(most, sources[f.To])
 	}
-	return fmt.Sprintf("no clean split. A new %s receives keys from up to %s.", r.To.Unit, units.Plural(most, "old one"))
+	return fmt.Sprintf("no clean split. A new %s receives these keys from up to %s.", r.To.Unit, units.Plural(most, "old one"))
 }
 
 func churnEffects(d *reports.Document, r *placement.Churn) {
