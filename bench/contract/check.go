@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -27,6 +28,8 @@ const (
 	RuleThreads           = "threads"
 	RuleOffsetAsVersion   = "offsetAsVersion"
 
+	// RuleUtilisation has no YAML field. It applies to the contract of a plan file.
+	RuleUtilisation = "utilisation"
 	// RuleChange has no YAML field. It applies whenever a baseline is given.
 	RuleChange = "change"
 	// RuleTopic has no YAML field. It applies whenever the sample is a scan of a topic.
@@ -42,6 +45,10 @@ type Options struct {
 
 	// Topic, if set, describes the partitions that the keys were read from.
 	Topic *ingest.Topic
+
+	// Trace and Timeline, if set, hold the times of the records.
+	Trace    []traffic.Row
+	Timeline *traffic.Timeline
 
 	// Baseline, if set, is the earlier version to compare with.
 	Baseline *Baseline
@@ -74,6 +81,8 @@ type checker struct {
 	verdict *Verdict
 
 	topic      *ingest.Topic
+	trace      []traffic.Row
+	timeline   *traffic.Timeline
 	baseline   *Baseline
 	simulation *Simulation
 }
@@ -81,7 +90,7 @@ type checker struct {
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey,
 		baseline: o.Baseline, simulation: o.Simulation}
-	k.topic = o.Topic
+	k.topic, k.trace, k.timeline = o.Topic, o.Trace, o.Timeline
 	if keys == nil {
 		k.keys = new(partition.KeyTable)
 	}
@@ -123,7 +132,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	}
 	if sampled {
 		k.verdict.Clients = k.compareClients()
-		k.evaluate(k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
+		k.evaluate(k.utilisation, k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
 	}
 	k.evaluate(k.allowedGrowth)
 	if sampled {
@@ -163,6 +172,9 @@ func (k *checker) evaluate(rules ...func() *RuleResult) {
 // warnUnchecked lists the rules that were skipped for lack of a sample.
 func (k *checker) warnUnchecked() {
 	var stated []string
+	if k.advice != nil {
+		stated = append(stated, RuleUtilisation)
+	}
 	for _, rule := range []string{RuleMaxImbalance, RuleMaxKeyShare, RuleMinDistinctKeys, RuleAllowedClients} {
 		if k.lines[rule] > 0 {
 			stated = append(stated, rule)

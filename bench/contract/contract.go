@@ -18,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -82,15 +83,15 @@ type Contract struct {
 	Name          string       `json:"-"` // path of the file
 	Line          int          `json:"-"` // first line of the contract in the file
 
-	lines             map[string]int // line of each field that the file sets
-	others            []*Contract    // contracts that this one can refer to; see Link
-	manifest          bool           // a Strimzi or topicctl file, which cannot acknowledge a change
-	resource          *resource      // set for a topic in a Terraform plan
-	notInPlan         bool           // a Terraform plan has topics, but not this one
-	ignoresSample     bool           // see Select
-	planned           bool           // the contract is part of a plan file
-	encodingDetected  bool           // KeyEncoding comes from a sample, not from the file
-	redactedPlacement bool           // the plan file omits its hot keys because it is redacted
+	lines            map[string]int // line of each field that the file sets
+	others           []*Contract    // contracts that this one can refer to; see Link
+	manifest         bool           // a Strimzi or topicctl file, which cannot acknowledge a change
+	resource         *resource      // set for a topic in a Terraform plan
+	notInPlan        bool           // a Terraform plan has topics, but not this one
+	ignoresSample    bool           // see Select
+	planned          bool           // the contract is part of a plan file
+	encodingDetected bool           // KeyEncoding comes from a sample, not from the file
+	advice           *plan.Advice   // the parts of a plan file that the utilisation rule needs, or nil
 }
 
 // Link lets contracts refer to each other by topic name. [Parse] links the contracts within one

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -109,8 +111,9 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 		}
 		c.manifest = original.At("spec") != nil
 		c.ClientAssumed = c.manifest
-		if c.planned = original.At("schema") != nil; c.planned {
-			if err := c.readPlacement(original, text.Bytes()); err != nil {
+		c.planned = original.At("schema") != nil
+		if c.planned {
+			if err := c.readPlan(text.Bytes()); err != nil {
 				return nil, &config.Error{Name: name, Problem: err.Error(), Fix: "regenerate it with keyspread plan"}
 			}
 		}
@@ -135,7 +138,7 @@ func extractContract(d *config.Document) error {
 	case d.Root.Kind != config.Map:
 		return d.ErrorAt("", "not a contract", "pass the YAML contract first and the key file second")
 	case schema == deploy.Schema && d.At("contract") == nil:
-		return d.ErrorAt("contract", "is missing because no plan is feasible", "see plans[0].because")
+		return d.ErrorAt("contract", "is missing because no plan is feasible", "see plans[0].obstacle")
 	case schema == deploy.Schema:
 		d.Root = d.At("contract")
 	case strings.HasPrefix(schema, "keyspread/"):
@@ -177,15 +180,30 @@ func extractManifest(d *config.Document, namePath string) error {
 	return nil
 }
 
-// readPlacement reads the custom routing of a plan file, if it has any.
-func (c *Contract) readPlacement(plan *config.Document, text []byte) error {
-	c.redactedPlacement = plan.At("partitions") == nil
-	if cmp.Or(plan.At("table"), plan.At("salted"), plan.At("isolated"), plan.At("twoChoices"),
-		plan.At("tenants")) == nil {
-		return nil
+// readPlan reads the routing and the demand of a plan file.
+func (c *Contract) readPlan(text []byte) error {
+	var file struct {
+		deploy.Plan
+		Parameters plan.Demand
+		Window     *plan.Window
+		Plans      []struct{ Consumers int }
 	}
-	if err := json.Unmarshal(text, &c.Placement); err != nil {
+	if err := json.Unmarshal(text, &file); err != nil {
 		return err
 	}
-	return c.Placement.Check()
+	if file.Partitions == 0 {
+		return errors.New("the plan has no routing")
+	}
+	if file.Routes() {
+		c.Placement = &file.Plan
+		if err := file.Check(); err != nil {
+			return err
+		}
+	}
+	if len(file.Plans) == 0 || file.Plans[0].Consumers < 1 {
+		return nil // The file was written by hand.
+	}
+	best := &plan.Proposal{Consumers: file.Plans[0].Consumers}
+	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}}
+	return nil
 }

@@ -335,9 +335,9 @@ func TestPlanFile(t *testing.T) {
 		t.Errorf("%+v, %q", r, chosen.Warnings)
 	}
 	redacted := strings.Replace(fmt.Sprintf(planFile, ""), "\n  \"partitions\": 4,", "", 1)
-	if v := parse(t, redacted)[0].Check(keys, contract.Options{}); v.Passed || len(v.Warnings) != 1 ||
-		!strings.Contains(v.Warnings[0], "hot keys are redacted") {
-		t.Errorf("a redacted plan: %q", v.Warnings)
+	if _, err := contract.Parse(strings.NewReader(redacted), "plan.json"); err == nil ||
+		!strings.Contains(err.Error(), "has no routing") {
+		t.Errorf("a plan without its routing: %v", err)
 	}
 	if _, err := contract.Parse(strings.NewReader(strings.Replace(redacted, "plan/v1", "plan/v2", 1)),
 		"plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is not supported`) {

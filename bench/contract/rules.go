@@ -1,7 +1,7 @@
 package contract
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // result returns a new, failing result for a rule.
@@ -101,9 +102,6 @@ func (r *RuleResult) inconclusive() {
 
 // plannedLoads returns the loads of n partitions under a plan file's custom routing, or nil without one.
 func (k *checker) plannedLoads(n int) ([]float64, error) {
-	if k.redactedPlacement {
-		return nil, errors.New("its hot keys are redacted; regenerate it without --redact")
-	}
 	if k.Placement == nil {
 		return nil, nil
 	}
@@ -115,9 +113,14 @@ func (k *checker) plannedLoads(n int) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan := *k.Placement
-	plan.Client, plan.Partitions = k.client.Name, n
-	return plan.Loads(weighted)
+	return k.routing(n).Loads(weighted)
+}
+
+// routing returns the routing of a plan file for the checked client and n partitions. Any other hashes all keys.
+func (k *checker) routing(n int) *deploy.Plan {
+	routing := *cmp.Or(k.Placement, new(deploy.Plan))
+	routing.Client, routing.Partitions = k.client.Name, n
+	return &routing
 }
 
 func (k *checker) maxKeyShare() *RuleResult {

@@ -11,7 +11,7 @@ func (c *Contract) routes() map[string][]int {
 	routes := map[string][]int{}
 	if c.Placement != nil {
 		for _, r := range c.Placement.Table {
-			key, _ := r.Bytes() // validated by readPlacement
+			key, _ := r.Bytes() // validated by readPlan
 			routes[string(key)] = slices.Sorted(slices.Values(r.Partitions))
 		}
 	}

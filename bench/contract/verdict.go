@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -13,28 +14,29 @@ import (
 // A Verdict is the result of a check. Imbalance is measured if the sample records partitions, and
 // otherwise computed from the keys.
 type Verdict struct {
-	Topic       string         `json:"topic"`
-	Contract    string         `json:"contract"`           // path of the contract file
-	Line        int            `json:"line"`               // first line of the contract
-	Resource    string         `json:"resource,omitempty"` // address in a Terraform plan
-	Input       string         `json:"input"`              // name of the key source
-	Client      string         `json:"client"`             // after applying any proposal
-	Partitions  int            `json:"partitions"`         // after applying any proposal
-	Unit        string         `json:"unit"`               // partition, shard, node or subtask
-	Present     Side           `json:"present"`            // as declared in the contract
-	KeyEncoding string         `json:"keyEncoding"`
-	Basis       string         `json:"basis"`                   // simulated or measured
-	NoKeys      bool           `json:"noKeys,omitempty"`        // rules that need a sample were skipped
-	Sampled     bool           `json:"sampled,omitempty"`       // the counts are estimated from a sample of a topic
-	Assumed     bool           `json:"clientAssumed,omitempty"` // the file names no client
-	Records     int64          `json:"records"`                 // all records if measured, else those partitioned by key
-	Keys        int            `json:"keys"`                    // distinct keys that the client hashes
-	Passed      bool           `json:"passed"`                  // every rule passed
-	Rules       []RuleResult   `json:"rules"`
-	Growth      []Growth       `json:"growth"`           // allowed and proposed counts, ascending
-	Clients     []ClientResult `json:"clients"`          // allowed and proposed other clients
-	Change      *Change        `json:"change,omitempty"` // nil without a baseline
-	Warnings    []string       `json:"warnings"`         // risks that do not fail the check
+	Topic       string            `json:"topic"`
+	Contract    string            `json:"contract"`           // path of the contract file
+	Line        int               `json:"line"`               // first line of the contract
+	Resource    string            `json:"resource,omitempty"` // address in a Terraform plan
+	Input       string            `json:"input"`              // name of the key source
+	Client      string            `json:"client"`             // after applying any proposal
+	Partitions  int               `json:"partitions"`         // after applying any proposal
+	Unit        string            `json:"unit"`               // partition, shard, node or subtask
+	Present     Side              `json:"present"`            // as declared in the contract
+	KeyEncoding string            `json:"keyEncoding"`
+	Basis       string            `json:"basis"`                   // simulated or measured
+	NoKeys      bool              `json:"noKeys,omitempty"`        // rules that need a sample were skipped
+	Sampled     bool              `json:"sampled,omitempty"`       // the counts are estimated from a sample of a topic
+	Assumed     bool              `json:"clientAssumed,omitempty"` // the file names no client
+	Records     int64             `json:"records"`                 // all records if measured, else those partitioned by key
+	Keys        int               `json:"keys"`                    // distinct keys that the client hashes
+	Passed      bool              `json:"passed"`                  // every rule passed
+	Rules       []RuleResult      `json:"rules"`
+	Growth      []Growth          `json:"growth"`           // allowed and proposed counts, ascending
+	Clients     []ClientResult    `json:"clients"`          // allowed and proposed other clients
+	Change      *Change           `json:"change,omitempty"` // nil without a baseline
+	Findings    []finding.Finding `json:"-"`
+	Warnings    []string          `json:"warnings"` // risks that do not fail the check
 }
 
 // A Side is a client and a partition count.

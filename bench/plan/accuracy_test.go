@@ -2,7 +2,6 @@ package plan_test
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -126,8 +125,9 @@ func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, s plan.Sourc
 	return float64(highest) / float64(by.Of(s.Keys.Total())) * g.demand.Rate / g.demand.ConsumerRate
 }
 
-// simulate runs a proposal from its published parameters, with a seed that the planner does not use.
-func (g *generator) simulate(t *testing.T, s plan.Source, p *plan.Proposal) *bench.Result {
+// simulate runs a proposal with its deployed routing, with a seed that the planner does not use.
+func (g *generator) simulate(t *testing.T, s plan.Source, a *plan.Advice) *bench.Result {
+	p := a.Plans[0]
 	records, size := s.Keys.Total()
 	rate := g.demand.Rate * float64(records) / float64(g.demand.By.Of(records, size))
 	o := scenario.Options{Profile: s.Keys}
@@ -142,10 +142,10 @@ seed: 77
 workload: {%s}
 topic: {partitions: [%d]}
 consumers: {model: fifo, count: %d, service: {rate: %v, distribution: exponential}}
-strategies: [{%s: %s}]
-`, fields, p.Partitions, p.Consumers, units.Rate{PerSecond: g.demand.ConsumerRate, Bytes: size > 0},
-		p.Strategy, p.Parameters)), g.name, o)
+`, fields, p.Partitions, p.Consumers, units.Rate{PerSecond: g.demand.ConsumerRate, Bytes: size > 0})), g.name, o)
 	assert.NilError(t, err)
+	sc.Variants = nil
+	assert.NilError(t, sc.AddStrategy("deployed", deployed(a.Routing)))
 	results, err := bench.Run(t.Context(), sc, bench.RunOptions{})
 	assert.NilError(t, err)
 	return results[0]
@@ -167,24 +167,27 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 	a, err := plan.Advise(t.Context(), input, g.demand)
 	assert.NilError(t, err)
 	p := a.Plans[0]
-	assert.Assert(t, p.Feasible, p.Because[0])
+	assert.Assert(t, p.Feasible, p.Obstacle)
 
 	// The planner divides the bytes of a salted key exactly, but a partitioner divides its records.
-	if u := g.utilisation(t, a.Plan, sample); u > 0.8 || math.Abs(u-p.Utilisation) > 0.03 {
+	if u := g.utilisation(t, a.Routing, sample); u > 0.8 || math.Abs(u-p.Utilisation) > 0.03 {
 		t.Errorf("the deployed plan has a utilisation of %.3f, promised %.3f", u, p.Utilisation)
 	}
-	r := g.simulate(t, sample, p)
+	r := g.simulate(t, sample, a)
 	latency, target := *r.LatencyP99Seconds, cmp.Or(g.demand.LatencyP99Seconds, math.Inf(1))
 	if r.LoadMax > p.Utilisation+0.025 || latency > min(target, 1.25**p.LatencyP99Seconds) ||
 		r.ReorderedShare > 1.1**p.ReorderedShare {
 		t.Errorf("simulated utilisation %.3f, p99 %.3f s and reordering %.4f; promised %.3f, %.3f s and %.4f",
 			r.LoadMax, latency, r.ReorderedShare, p.Utilisation, *p.LatencyP99Seconds, *p.ReorderedShare)
 	}
-	text, err := json.Marshal(a)
-	assert.NilError(t, err)
-	if verdict := check(t, text, sample.Keys, 0); !verdict.Passed {
-		t.Errorf("check refuses the plan: %+v", verdict.Rules)
+	assertFitsOwnInput(t, a, input)
+	later := fresh
+	if !g.timed {
+		later.Trace = nil
 	}
+	load, err := a.Apply(later)
+	assert.NilError(t, err)
+	assert.Check(t, load.Fits, "a fresh sample does not fit: %+v", load)
 
 	smallest := a
 	if slices.ContainsFunc(a.Plans, func(o *plan.Proposal) bool { return o.Feasible && o.Partitions < p.Partitions }) {
@@ -194,7 +197,7 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 	}
 	formula := func(n int) *deploy.Plan { return &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: n} }
 	bound := a.Need.Partitions
-	for _, routing := range []*deploy.Plan{a.Plan, smallest.Plan, formula(bound), formula(2 * bound)} {
+	for _, routing := range []*deploy.Plan{a.Routing, smallest.Routing, formula(bound), formula(2 * bound)} {
 		outcomes = append(outcomes, outcome{float64(routing.Partitions) / float64(bound), g.utilisation(t, routing, fresh)})
 	}
 	return outcomes

@@ -1,43 +1,50 @@
 package plan
 
 import (
-	"encoding/json"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/bench/contract"
-	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// Advice holds the choices for a topic and the reasoning behind them. Rates are per second at the planning
-// horizon, in the unit Parameters.By.
-//
-// Its JSON form is a plan file. [deploy.Load] reads the routing of the best plan from it, and package contract
-// reads the Contract field.
+// Advice holds the plans for a topic. Rates are per second at the planning horizon, in the unit Demand.By.
 type Advice struct {
-	Schema       string `json:"schema"` // deploy.Schema
-	*deploy.Plan        // routing of the best plan; nil if infeasible or if hot keys cannot be named
+	Demand Demand      `json:"parameters"` // with its defaults, and with the rate and record size of the traffic
+	Need   Need        `json:"need"`
+	Plans  []*Proposal `json:"plans"` // at least one; the recommendation first, infeasible plans last
 
-	Topic      string      `json:"topic"`
-	Input      string      `json:"input"` // name of the key source
-	Basis      string      `json:"basis"` // always "simulated"
-	Parameters Demand      `json:"parameters"`
-	Need       Need        `json:"need"`
-	Plans      []*Proposal `json:"plans"` // the recommendation first, infeasible plans last
+	// Routing configures producers for the first plan, and holds real keys. It is nil if that plan is infeasible.
+	Routing *deploy.Plan `json:"-"`
+	// Findings are those of the traffic and of the first plan. If one is a blocker, no plan is feasible.
+	Findings []finding.Finding `json:"-"`
 
-	Command  string          `json:"command,omitempty"`  // creates or grows the topic
-	Contract *ContractFields `json:"contract,omitempty"` // nil if Plan is nil
-	Brokers  *cluster.Report `json:"brokers,omitempty"`  // nil without Source.Cluster
-	Window   *Window         `json:"window,omitempty"`   // nil without a trace
-	Backtest *Backtest       `json:"backtest,omitempty"` // nil without a trace
-	Skew     []Skew          `json:"skew,omitempty"`     // only without keys
+	Today     *Baseline       `json:"today,omitempty"`     // nil for a new topic
+	NarrowFit *NarrowFit      `json:"narrowFit,omitempty"` // a smaller count that was rejected as a risk
+	Brokers   *cluster.Report `json:"brokers,omitempty"`   // nil without a cluster or a feasible plan
+	Window    *Window         `json:"window,omitempty"`    // nil without times
+	Backtest  *Backtest       `json:"backtest,omitempty"`  // nil without times
+	Skew      []Skew          `json:"skew,omitempty"`      // only without keys
+	Counts    []Count         `json:"counts"`              // key hashing at some counts from the lower bound upwards
 
-	Counts   []Count  `json:"counts"`  // key hashing at some counts from the lower bound upwards
-	Explain  []string `json:"explain"` // the calculation, one step per line
-	Notes    []string `json:"notes"`
-	Warnings []string `json:"warnings"` // about the input; each plan has its own
+	HotKeyCount        int     `json:"hotKeyCount"`                  // keys above 10% of the limit of a partition
+	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`       // of the load; assumed to spread evenly
+	AssumedRecordBytes float64 `json:"assumedRecordBytes,omitempty"` // set if rates are in bytes, but sizes are unknown
+	IgnoresKeys        bool    `json:"ignoresKeys,omitempty"`        // the client does not partition by key
+}
+
+// AddFindings adds findings to a. A blocker withdraws every plan.
+func (a *Advice) AddFindings(findings ...finding.Finding) {
+	a.Findings = finding.Merge(a.Findings, findings)
+	if !finding.Blocked(a.Findings) {
+		return
+	}
+	for _, p := range a.Plans {
+		p.Feasible = false
+		p.Obstacle = Blocked
+	}
+	a.Routing, a.Brokers, a.Skew, a.NarrowFit, a.Backtest = nil, nil, nil, nil, nil
 }
 
 // A Need is the lower bound: the capacity required if load were perfectly even.
@@ -47,6 +54,8 @@ type Need struct {
 	PartitionRate float64 `json:"partitionRate"` // usable throughput of one partition
 	Partitions    int     `json:"partitions"`    // Rate / PartitionRate, rounded up
 	Consumers     int     `json:"consumers"`     // Rate / ConsumerRate, rounded up
+	// ProcessingP99Seconds is the 99th percentile of the processing time, which no plan's latency is below.
+	ProcessingP99Seconds float64 `json:"processingP99Seconds"`
 }
 
 // A Choice is what a plan asks of producers.
@@ -62,18 +71,34 @@ const (
 
 func (m method) choice() Choice { return []Choice{Unchanged, Pinned, Pinned, Salted, PerTenant}[m] }
 
+// An Obstacle is the reason why a plan is infeasible.
+type Obstacle string
+
+// The obstacles.
+const (
+	Blocked         Obstacle = "blocked"          // Advice.Findings has a blocker
+	KeyTooLarge     Obstacle = "key-too-large"    // Proposal.OversizedKey does not fit in a partition
+	NeedsPartitions Obstacle = "needs-partitions" // no count up to Demand.MaxPartitions fits
+	NeedsConsumers  Obstacle = "needs-consumers"  // the plan exceeds only Demand.MaxConsumers
+	SlowProcessing  Obstacle = "slow-processing"  // even an idle consumer misses the latency target
+	SlowQueues      Obstacle = "slow-queues"      // every count that was tried misses the latency target
+	BreaksOrder     Obstacle = "breaks-order"     // the plan or the client conflicts with Demand.KeepOrder
+)
+
 // A Proposal is the smallest plan for one choice. If no partition count fits, Consumers is 0 and the loads
 // describe key hashing at the lower bound.
 type Proposal struct {
-	Choice     Choice          `json:"choice"`
-	Partitions int             `json:"partitions"`
-	Consumers  int             `json:"consumers"`
-	Strategy   string          `json:"strategy"` // key-hash, load-aware, isolated or tiered
-	Label      string          `json:"label"`
-	Parameters json.RawMessage `json:"parameters"` // of the strategy, as in a scenario
-	Feasible   bool            `json:"feasible"`
-	// NeedsConsumers is true if the plan is infeasible only because Consumers exceeds Demand.MaxConsumers.
-	NeedsConsumers bool `json:"needsConsumers,omitempty"`
+	Choice     Choice `json:"choice"`
+	Partitions int    `json:"partitions"`
+	Consumers  int    `json:"consumers"`
+	// Reserved is the number of partitions at the end of the topic that each hold one isolated key.
+	Reserved int `json:"reserved,omitempty"`
+	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions.
+	Poll *Poll `json:"consumerConfig,omitempty"`
+
+	Feasible     bool     `json:"feasible"`
+	Obstacle     Obstacle `json:"obstacle,omitempty"`     // empty if the plan is feasible
+	OversizedKey *HotKey  `json:"oversizedKey,omitempty"` // set with KeyTooLarge
 
 	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
 	HottestRate float64 `json:"hottestRate"` // of the busiest partition, in its worst window
@@ -84,6 +109,7 @@ type Proposal struct {
 	// rates. It is nil for custom routing, which would have to be planned again.
 	SimilarKeys *float64 `json:"similarKeys"`
 
+	// These are simulated with ideal queues or, if Poll is set, with Kafka clients that have those settings.
 	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // nil if the plan was not simulated
 	ReorderedShare    *float64 `json:"reorderedShare"`    // nil if the plan was not simulated
 
@@ -94,27 +120,31 @@ type Proposal struct {
 	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
 	Growth            *Step    `json:"growth"`                      // nil for custom routing
 	Cost              Cost     `json:"cost"`
-
-	// Because starts with what the plan asks of producers or, if it is infeasible, with what to change.
-	Because  []string `json:"because"`
-	Warnings []string `json:"warnings"`
 }
 
 // A HotKey is a key that a plan routes.
 type HotKey struct {
-	partition.KeyText
-	Rate       float64 `json:"rate"`  // in the key's busiest window
-	Share      float64 `json:"share"` // Rate / the topic's peak rate
-	Partitions []int   `json:"partitions"`
+	Key        partition.Name `json:"key"`
+	Rate       float64        `json:"rate"`  // in the key's busiest window
+	Share      float64        `json:"share"` // Rate / the topic's peak rate
+	Partitions []int          `json:"partitions,omitempty"`
 }
 
 // A Pool is a range of partitions for one large tenant, or for all small ones.
 type Pool struct {
-	Tenant     string  `json:"tenant,omitempty"` // empty for the shared pool
-	Tenants    int     `json:"tenants"`
-	Partitions int     `json:"partitions"`
-	Rate       float64 `json:"rate"`  // peak of the largest tenant
-	Quota      float64 `json:"quota"` // for each tenant
+	Tenant     partition.Name `json:"tenant,omitzero"` // zero for the shared pool
+	Tenants    int            `json:"tenants"`
+	Partitions int            `json:"partitions"`
+	Rate       float64        `json:"rate"`  // peak of the largest tenant
+	Quota      float64        `json:"quota"` // for each tenant
+}
+
+// A NarrowFit is a partition count at which unchanged producers fit the sample, but without a margin.
+type NarrowFit struct {
+	Partitions  int     `json:"partitions"`
+	Utilisation float64 `json:"utilisation"`
+	// HashRisk is the probability that other keys exceed the limit. It is 0 if the risk is sampling error instead.
+	HashRisk float64 `json:"hashRisk,omitempty"`
 }
 
 // A Step is the suggested next resize, which doubles the partition count.
@@ -136,6 +166,7 @@ type Count struct {
 type Window struct {
 	Start    time.Time `json:"start"` // time of its first record
 	Seconds  float64   `json:"seconds"`
+	Rate     float64   `json:"rate"`     // of the trace itself, before any scaling
 	Scaled   bool      `json:"scaled"`   // the trace was scaled to a stated rate
 	Replayed bool      `json:"replayed"` // the plans were confirmed by replaying the trace
 }
@@ -160,19 +191,6 @@ type Skew struct {
 	Routed      *int    `json:"routed"`    // with hot keys pinned or salted; nil if that does not help
 }
 
-// ContractFields is the contract embedded in a plan file. Package contract documents the fields.
-type ContractFields struct {
-	Topic           string                     `json:"topic"`
-	Client          string                     `json:"client"`
-	Partitions      int                        `json:"partitions"`
-	KeyEncoding     string                     `json:"keyEncoding"`
-	By              placement.Weight           `json:"by"`
-	MaxImbalance    float64                    `json:"maxImbalance,omitempty"`
-	MaxKeyShare     float64                    `json:"maxKeyShare,omitempty"`
-	MinDistinctKeys int                        `json:"minDistinctKeys,omitempty"`
-	Acknowledged    []contract.Acknowledgement `json:"acknowledged,omitempty"`
-}
-
 // A Cost estimates the fixed broker overhead of a partition count.
 type Cost struct {
 	Replicas   int     `json:"replicas"`   // partitions × replication factor
@@ -184,6 +202,6 @@ func (d *Demand) cost(partitions int) Cost {
 	// Each active segment has a log, an offset index and a time index. An index has up to 10 MB; see
 	// segment.index.bytes in https://kafka.apache.org/documentation/#topicconfigs.
 	const indexBytes, openFiles = 2 * 10e6, 3
-	replicas := partitions * max(1, d.Replication)
-	return Cost{replicas, indexBytes * float64(replicas), openFiles * replicas}
+	replicas := partitions * d.Replication
+	return Cost{Replicas: replicas, IndexBytes: indexBytes * float64(replicas), OpenFiles: openFiles * replicas}
 }

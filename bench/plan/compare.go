@@ -2,10 +2,12 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -62,8 +64,8 @@ const (
 // It replays a trace that has all records of the topic, and otherwise sends the peak traffic at a constant rate.
 func (p *Planner) Compare(n int) (_ *Comparison, err error) {
 	d, s := p.demand, p.source
-	if n > 2*maxSearched {
-		return nil, demandErrorf("a comparison supports at most %d partitions, not %d", 2*maxSearched, n)
+	if n > 2*MaxPartitions {
+		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", n)
 	}
 	hashed := p.unchanged(n)
 	c := &Comparison{Utilisation: map[string]float64{}, Comparison: scenario.Comparison{

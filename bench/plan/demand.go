@@ -1,19 +1,25 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
+	"strconv"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// A Demand holds the traffic, capacity and goals to plan for. Rates are per second in the unit By.
-// Optional fields are ignored when zero.
+// A Demand holds the rates, capacity and goals to plan for. Rates are per second in the unit By.
+//
+// ConsumerRate is required. So is Rate, unless the traffic has all records of a busy period with their times.
+// Any other field that is zero has its default, or does not apply.
 type Demand struct {
-	By   placement.Weight `json:"by"`   // records or bytes
-	Rate float64          `json:"rate"` // current peak rate of the topic; 0 takes it from Source.Trace
+	By   placement.Weight `json:"by"`   // records (the default) or bytes
+	Rate float64          `json:"rate"` // peak rate of the topic today; 0 takes it from the times of the traffic
 	// WindowSeconds is the period over which rates in a trace are averaged. The default is [DefaultWindow], or longer
 	// if Rate is set and the trace is sparse.
 	WindowSeconds float64 `json:"windowSeconds,omitempty"`
@@ -27,77 +33,133 @@ type Demand struct {
 	OutageSeconds float64 `json:"outageSeconds,omitempty"` // length of a consumer outage to recover from
 	DrainSeconds  float64 `json:"drainSeconds,omitempty"`  // time allowed to clear the resulting backlog
 
-	Utilisation       float64 `json:"utilisation"`                 // maximum for any partition or consumer, in (0, 1]
+	Utilisation       float64 `json:"utilisation"`                 // maximum for any partition or consumer, up to 1; default 0.8
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
 	KeepOrder         bool    `json:"keepOrder,omitempty"`         // rules out strategies that reorder a key's records
 	Choice            Choice  `json:"choice,omitempty"`            // overrides the recommendation
 	TableOnly         bool    `json:"tableOnly,omitempty"`         // rules out reserved partitions for hot keys
 	PerTenant         bool    `json:"perTenant,omitempty"`         // dedicate partitions to large tenants, and set quotas
 
-	Replication      int     `json:"replication,omitempty"` // replication factor; 0 means 1
+	Replication      int     `json:"replication,omitempty"` // replication factor; default 3
 	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
 	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
 
 	Partitions int `json:"partitions,omitempty"` // partition count today; 0 for a new topic
 	Consumers  int `json:"consumers,omitempty"`  // size of the consumer group today, which a plan may change
 
-	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider
+	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 1000
 	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
 }
 
-// DefaultMaxPartitions is the recommended value of [Demand.MaxPartitions].
-const DefaultMaxPartitions = 1000
+// The defaults and limits of a [Demand].
+const (
+	DefaultUtilisation   = 0.8
+	DefaultReplication   = 3
+	DefaultMaxPartitions = 1000
+	DefaultWindow        = time.Minute
 
-// DefaultWindow is the default of [Demand.WindowSeconds].
-const DefaultWindow = time.Minute
+	MaxPartitions = 4000 // upper limit of Demand.MaxPartitions
+)
 
+func (d *Demand) setDefaults() {
+	d.By = cmp.Or(d.By, placement.Records)
+	d.Utilisation = cmp.Or(d.Utilisation, DefaultUtilisation)
+	d.Replication = cmp.Or(d.Replication, DefaultReplication)
+	d.MaxPartitions = cmp.Or(d.MaxPartitions, DefaultMaxPartitions)
+}
+
+// A bound is the valid range of a field.
+type bound struct {
+	field               string
+	value, lower, upper float64
+	unit                string
+}
+
+func (b bound) check() error {
+	if b.value >= b.lower && b.value <= b.upper {
+		return nil
+	}
+	number := func(x float64) string { return strconv.FormatFloat(x, 'g', 10, 64) }
+	return finding.Invalid(b.field, "use "+number(b.lower)+" to "+number(b.upper)+b.unit,
+		"%s%s is out of range", number(b.value), b.unit)
+}
+
+// check returns a [*finding.FieldError] for the first invalid field.
 func (d *Demand) check() error {
-	lower, upper := 1e-4, 1e7 // consumer rates that the simulator supports
-	if d.By == placement.Bytes {
-		lower, upper = 1000, 1e9
-	}
-	if !(d.ConsumerRate >= lower && d.ConsumerRate <= upper) {
-		return fmt.Errorf("the consumer rate of %g %s/s must be from %g to %g", d.ConsumerRate, d.By, lower, upper)
-	}
-	for _, f := range []struct {
-		name    string
-		value   float64
-		minimum float64
-	}{
-		{"rate", d.Rate, 1e-6}, {"partition rate", d.PartitionRate, 0},
-		{"growth", d.GrowthPerYear, -0.999}, {"horizon", d.HorizonYears, 0}, {"outage", d.OutageSeconds, 0},
-		{"drain time", d.DrainSeconds, 0},
-		{"latency", d.LatencyP99Seconds, 0}, {"retention", d.RetentionSeconds, 0}, {"record size", d.RecordBytes, 0},
-	} {
-		if !(f.value >= f.minimum) || math.IsInf(f.value, 0) {
-			return fmt.Errorf("%s %g must be finite and at least %g", f.name, f.value, f.minimum)
-		}
-	}
 	switch {
 	case d.By != placement.Records && d.By != placement.Bytes:
-		return fmt.Errorf("unknown rate unit %q; use %s or %s", d.By, placement.Records, placement.Bytes)
-	case !(d.Utilisation > 0 && d.Utilisation <= 1):
-		return fmt.Errorf("utilisation %g must be above 0 and at most 1", d.Utilisation)
+		return finding.Invalid("by", "use records or bytes", "the unit %q is unknown", d.By)
+	case !slices.Contains([]Choice{"", Unchanged, Pinned, Salted}, d.Choice):
+		return finding.Invalid("choice", "use unchanged, pinned or salted", "%q cannot be selected", d.Choice)
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
-		return fmt.Errorf("an outage of %g s also needs a drain time", d.OutageSeconds)
-	case d.MaxPartitions < 1 || d.MaxPartitions > maxSearched:
-		return fmt.Errorf("maximum partition count %d must be from 1 to %d", d.MaxPartitions, maxSearched)
-	case d.Partitions < 0 || d.Partitions > d.MaxPartitions:
-		return fmt.Errorf("the current count of %d partitions must not exceed the maximum of %d", d.Partitions, d.MaxPartitions)
-	case d.Consumers < 0 || d.MaxConsumers < 0:
-		return fmt.Errorf("the group size %d and its limit %d must not be negative", d.Consumers, d.MaxConsumers)
+		return finding.Invalid("drainSeconds", "set the time to catch up", "an outage needs a drain time")
+	case d.MaxPartitions > 0 && d.Partitions > d.MaxPartitions && d.Partitions <= MaxPartitions:
+		return finding.Invalid("maxPartitions", fmt.Sprintf("use %d to %d", d.Partitions, MaxPartitions),
+			"the topic already has more than %d partitions", d.MaxPartitions)
 	}
-	if design := d.designRate(); !(design >= 1e-6 && design <= 1e15) {
-		return fmt.Errorf("the future rate of %g/s is out of range", design)
+	slowest, fastest := 1e-4, 1e7 // the consumer rates that the simulator supports
+	if d.By == placement.Bytes {
+		slowest, fastest = 1000, 1e9
 	}
-	if rate := d.RecordRate(); !(rate >= traffic.MinRate && rate <= traffic.MaxRate) {
-		return fmt.Errorf("the rate of %g records/s must be from %g to %g", rate, traffic.MinRate, float64(traffic.MaxRate))
+	perSecond, longest := " "+string(d.By)+"/s", traffic.MaxDuration.Seconds()
+	if err := (bound{"consumerRate", d.ConsumerRate, slowest, fastest, perSecond}).check(); err != nil {
+		return err
+	}
+	for _, b := range []bound{
+		{"rate", d.Rate, traffic.MinRate, maxRate, perSecond},
+		{"partitionRate", d.PartitionRate, slowest, maxRate, perSecond},
+		{"utilisation", d.Utilisation, 0.01, 1, ""},
+		{"windowSeconds", d.WindowSeconds, 0.001, longest, " s"},
+		{"growthPerYear", d.GrowthPerYear, -0.999, 1e9, " per year"},
+		{"horizonYears", d.HorizonYears, 0, 100, " years"},
+		{"outageSeconds", d.OutageSeconds, 0, longest, " s"},
+		{"drainSeconds", d.DrainSeconds, d.OutageSeconds / 1000, longest, " s"},
+		{"latencyP99Seconds", d.LatencyP99Seconds, 0, longest, " s"},
+		{"retentionSeconds", d.RetentionSeconds, 0, math.MaxInt64 / 1000, " s"},
+		{"recordBytes", d.RecordBytes, 1, traffic.MaxSize, " bytes"},
+		{"replication", float64(d.Replication), 1, math.MaxInt16, ""},
+		{"partitions", float64(d.Partitions), 0, MaxPartitions, ""},
+		{"maxPartitions", float64(d.MaxPartitions), 1, MaxPartitions, ""},
+		{"consumers", float64(d.Consumers), 0, math.MaxInt32, ""},
+		{"maxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
+	} {
+		if err := b.check(); err != nil && b.value != 0 {
+			return err
+		}
 	}
 	return nil
 }
 
-// maxSearched is the upper limit for Demand.MaxPartitions.
-const maxSearched = 4000
+// maxRate is the highest rate in any unit.
+const maxRate = 1e15
+
+// checkRates is like check, for the rates in records. These can depend on the traffic.
+func (d *Demand) checkRates() error {
+	today := bound{"rate", d.recordRate() / d.growth(), traffic.MinRate, traffic.MaxRate, " records/s"}
+	if err := today.check(); err != nil {
+		return err
+	}
+	if rate := d.recordRate(); !(rate >= traffic.MinRate && rate <= traffic.MaxRate) {
+		return finding.Invalid("growthPerYear", "use less growth or a shorter horizon",
+			"a future rate of %.3g records/s is out of range", rate)
+	}
+	if seconds := 1 / d.serviceRate(); d.By == placement.Bytes && seconds > maxProcessingSeconds {
+		return finding.Invalid("consumerRate", "use a higher rate or smaller records",
+			"one record would take %.0f s, which is over %d s", seconds, maxProcessingSeconds)
+	}
+	return nil
+}
+
+// maxProcessingSeconds is the longest mean processing time that the simulator supports.
+const maxProcessingSeconds = 10_000
+
+func (d *Demand) need() Need {
+	return Need{
+		Rate: d.designRate(), ConsumerRate: d.consumerLimit(), PartitionRate: d.partitionLimit(),
+		Partitions: d.throughputBound(), Consumers: ceil(d.designRate() / d.consumerLimit()),
+		ProcessingP99Seconds: d.processingP99(),
+	}
+}
 
 // growth returns the growth factor over the planning horizon.
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }
@@ -145,8 +207,8 @@ func (d *Demand) recordBytes() float64 {
 	return d.RecordBytes
 }
 
-// RecordRate returns designRate in records per second.
-func (d *Demand) RecordRate() float64 {
+// recordRate returns designRate in records per second.
+func (d *Demand) recordRate() float64 {
 	if d.By == placement.Bytes {
 		return d.designRate() / d.recordBytes()
 	}
@@ -154,7 +216,7 @@ func (d *Demand) RecordRate() float64 {
 }
 
 // serviceRate returns one consumer's throughput in records per second.
-func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.RecordRate() / d.designRate() }
+func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() / d.designRate() }
 
 // processingP99 returns the 99th percentile of exponential processing times, in seconds.
 func (d *Demand) processingP99() float64 { return math.Log(100) / d.serviceRate() }

@@ -238,7 +238,7 @@ func (t *estimate) loads(l layout) [][]load {
 
 // hashSteadyKeys sums the steady keys by partition, as if l had no table. It dominates the time of a search.
 func (t *estimate) hashSteadyKeys(l layout) []load {
-	if l.tenants != nil {
+	if l.tenants != nil || l.fixed != nil {
 		return t.byPartition(l, t.steady)
 	} else if sums := t.steadyByCount[l.hashed]; sums != nil {
 		return sums

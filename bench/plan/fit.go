@@ -90,7 +90,8 @@ func (f fitter) samplingRisk(l layout) (highest float64) {
 			for _, owner := range f.ownerLoads(l, c.owners, w, loads[i]) {
 				risk += f.exceeds(owner, c.limit, w)
 			}
-			if highest = max(highest, risk); highest >= 1 {
+			highest = max(highest, risk)
+			if highest >= 1 {
 				return 1
 			}
 		}

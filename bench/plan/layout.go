@@ -14,6 +14,7 @@ type layout struct {
 	hashed     int           // keys are hashed to this many partitions; any others are reserved
 	table      []route       // routes for a prefix of estimate.top
 	tenants    *tenantLayout // nil unless tenants have dedicated partitions
+	fixed      [][]int       // by key, its partitions under a deployed routing; nil while planning
 }
 
 // A route divides the records of a key equally among partitions.
@@ -29,7 +30,7 @@ func keyHash(partitions int) layout {
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
 var partitionNumbers = func() []int {
-	numbers := make([]int, 2*maxSearched) // Proposal.Growth doubles the count.
+	numbers := make([]int, 2*MaxPartitions) // Proposal.Growth doubles the count.
 	for i := range numbers {
 		numbers[i] = i
 	}
@@ -38,6 +39,9 @@ var partitionNumbers = func() []int {
 
 // home returns the partition that a key is hashed to. Records that the client does not hash use a whole range.
 func (l *layout) home(digests *partition.Digests, key int) []int {
+	if l.fixed != nil && l.fixed[key] != nil {
+		return l.fixed[key]
+	}
 	candidates := partitionNumbers[:l.hashed]
 	if l.tenants != nil {
 		candidates = l.tenants.poolOf[key].partitions

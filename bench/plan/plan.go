@@ -18,13 +18,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -43,29 +43,23 @@ type Source struct {
 	Synthetic bool                  // Keys are generated, so a routing table for them is only an example
 	Cluster   *cluster.Layout       // brokers and existing partitions; may be nil
 
-	Input, Topic string                                    // names for the result
-	Bootstrap    string                                    // for the suggested command; may be empty
-	Seed         uint64                                    // affects only the simulated metrics
-	ShowKey      func(partition.KeyText) partition.KeyText // if set, redacts keys
-	ShowTenant   func(string) string                       // if set, redacts tenants
+	Input, Topic string // names for the result
+	Bootstrap    string // for the suggested command; may be empty
+	Seed         uint64 // affects only the simulated metrics
 }
 
-// A DemandError reports an invalid demand or an unsupported client.
-type DemandError struct{ error }
-
-func (e DemandError) Unwrap() error { return e.error }
-
-func demandErrorf(format string, args ...any) error {
-	return DemandError{fmt.Errorf(format, args...)}
+// needsRate returns the error for traffic whose peak rate is unknown.
+func needsRate(problem string, args ...any) error {
+	return finding.Invalid("rate", "give the peak rate", problem, args...)
 }
 
-// Advise returns the choices that meet a demand, best first. If none does, the result says what to change.
-// Invalid parameters yield a [DemandError].
+// Advise returns the choices that meet a demand, best first. If none does, each has an [Obstacle].
+// Invalid parameters yield a [*finding.FieldError].
 func Advise(ctx context.Context, s Source, d Demand) (a *Advice, err error) {
 	assumed := s.Keys == nil
 	if assumed {
 		if d.Rate == 0 {
-			return nil, demandErrorf("give the peak rate, for example --rate 10000/s, or an input with timestamps")
+			return nil, needsRate("there is no input with timestamps")
 		}
 		if s.Keys, err = syntheticKeys("uniform,keys=1e6"); err != nil {
 			return nil, err
@@ -107,47 +101,51 @@ type Planner struct {
 	fitter
 	source    Source
 	simulated map[string]*bench.Result // by layout and seed
+	poll      *Poll                    // nil if the default settings are safe
 	best      option                   // set by Advise
 }
 
 // New returns a planner for a source that has keys. It takes the rate and the record size from the source where
-// possible. Invalid parameters yield a [DemandError].
+// possible. Invalid parameters yield a [*finding.FieldError].
 func New(source Source, d Demand) (_ *Planner, err error) {
+	d.setDefaults()
+	if err := d.check(); err != nil {
+		return nil, err
+	}
 	if source.Keys, err = withRecordCounts(source, d.RecordBytes); err != nil {
 		return nil, err
 	}
 	records, size := source.Keys.Total()
 	switch client := source.Client; {
 	case client.System != "Kafka":
-		return nil, demandErrorf("client %s is for %s; plans support only Kafka", client.Name, client.System)
+		return nil, finding.Invalid("client", "use a Kafka client", "%s is for %s", client.Name, client.System)
 	case d.PerTenant && !hasTenants(source.Keys):
-		return nil, errors.New("the keys have no tenants; add a tenant column")
+		return nil, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	case records == 0:
 		return nil, errors.New("the input has no records")
 	case source.Keys.Len() == 1 && source.Keys.HasNull():
-		return nil, demandErrorf("no record has a key; to plan for even load, leave out the input and set --rate")
+		return nil, errors.New("no record has a key; to plan for even load, give only the rates")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
 	}
 	s := newSample(source, &d)
 	switch {
 	case s.measured && !s.timed():
-		return nil, demandErrorf("the input has no timestamps, or only one; give the peak rate, for example --rate 10000/s")
+		return nil, needsRate("the input has no timestamps, or only one")
 	case s.measured && s.covered() < int64(time.Second):
-		return nil, demandErrorf("the input covers only %v; give the peak rate, for example --rate 10000/s",
-			units.Duration(s.covered()))
+		return nil, needsRate("the input covers only %v", units.Duration(s.covered()))
 	case s.measured && s.hasOutliers():
-		return nil, demandErrorf("a few timestamps are far from the others, so the input has only totals per %v; "+
-			"give the peak rate, for example --rate 10000/s, or scan again with --since", units.Duration(s.bucket))
+		return nil, needsRate("a few timestamps are far from the others, so the input has only totals per %v",
+			units.Duration(s.bucket))
 	case s.measured && s.by != d.By:
-		return nil, demandErrorf("the input has no sizes; give --rate, or give --consumer-rate in records")
+		return nil, needsRate("the input has no sizes, so its rate in bytes is unknown")
 	case s.peak() == 0:
-		return nil, errors.New("the rows with a time have no load; ignore the times with --columns time=-")
+		return nil, finding.Invalid("times", "ignore the times", "the rows with a time have no load")
 	case s.measured:
 		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
-	if err := d.check(); err != nil {
-		return nil, DemandError{err}
+	if err := d.checkRates(); err != nil {
+		return nil, err
 	}
 	digests := partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding))
 	return plannerFor(source, s, digests, d), nil
@@ -164,7 +162,7 @@ func withRecordCounts(s Source, recordBytes float64) (*partition.KeyTable, error
 	for key := range counts {
 		size := float64(s.Keys.Bytes(key))
 		if recordBytes == 0 && size > maxRecordBytes {
-			return nil, demandErrorf("a row has %s but no record count; give the mean size, such as --record-size 1kB",
+			return nil, finding.Invalid("recordBytes", "give the mean size", "a row has %s but no record count",
 				units.FormatBytes(size))
 		}
 		counts[key] = int64(max(1, math.Round(size/cmp.Or(recordBytes, maxRecordBytes))))
@@ -177,7 +175,9 @@ func plannerFor(source Source, s sample, digests *partition.Digests, d Demand) *
 		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
 	t := newEstimate(s, digests, d.designRate()/s.peak(), d.partitionLimit())
-	return &Planner{fitter: fitter{t, &d, 1}, source: source, simulated: map[string]*bench.Result{}}
+	p := &Planner{fitter: fitter{t, &d, 1}, source: source, simulated: map[string]*bench.Result{}}
+	p.poll = p.safePoll()
+	return p
 }
 
 // backtest plans on the first half of a trace and evaluates the plan on the second. It returns nil without a trace,

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -14,12 +15,15 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 func java(t testing.TB) *partition.Client {
@@ -59,12 +63,6 @@ func users(n int) map[string]int64 {
 
 func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
 	t.Helper()
-	if d.By == "" {
-		d.By = placement.Records
-	}
-	if d.Utilisation == 0 {
-		d.Utilisation = 0.8
-	}
 	if d.MaxPartitions == 0 {
 		d.MaxPartitions = 100
 	}
@@ -100,12 +98,12 @@ func TestThroughputBound(t *testing.T) {
 func TestOverPartitioning(t *testing.T) {
 	a := advise(t, weighted(t, users(2000)),
 		plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: 50e6, ConsumerRate: 25e6})
-	if best := a.Plans[0]; !best.Feasible || best.Partitions < 6 || best.Partitions > 8 || best.Strategy != "key-hash" {
-		t.Errorf("the best plan is %d partitions, %s (feasible: %t); want 6 to 8", best.Partitions, best.Label, best.Feasible)
+	if best := a.Plans[0]; !best.Feasible || best.Partitions < 6 || best.Partitions > 8 || best.Choice != plan.Unchanged {
+		t.Errorf("the best plan is %d partitions, %s (feasible: %t); want 6 to 8", best.Partitions, best.Choice, best.Feasible)
 	}
 	// This demand needs exactly 100 partitions.
 	many := advise(t, weighted(t, users(100_000)),
-		plan.Demand{Rate: 100, ConsumerRate: 1.25, Utilisation: 0.8, MaxPartitions: 100}).Plans[0]
+		plan.Demand{Rate: 100, ConsumerRate: 1.25, MaxPartitions: 100, Replication: 1}).Plans[0]
 	if many.Partitions != 100 {
 		t.Fatalf("planned %d partitions, want 100", many.Partitions)
 	}
@@ -141,7 +139,7 @@ func TestHotKey(t *testing.T) {
 	}
 	for _, p := range a.Plans[1:3] {
 		if p.Feasible || p.Partitions != 4 || math.Abs(p.HottestRate-70e6) > 1 || p.WithinCapacity != 0 ||
-			!strings.Contains(p.Because[0], "whale alone has 60 MB/s") {
+			p.OversizedKey.Key.Reveal() != "whale" || math.Abs(p.OversizedKey.Rate-60e6) > 1 {
 			t.Errorf("got %+v, want infeasible with 70 MB/s on one of 4", p)
 		}
 	}
@@ -166,8 +164,7 @@ func TestMaxConsumers(t *testing.T) {
 	keys, d := weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, MaxConsumers: 12}
 	a := advise(t, keys, d)
 	p := a.Plans[0]
-	if !p.NeedsConsumers || p.Feasible || a.Need.Consumers != 13 || a.Plan != nil || a.Contract != nil ||
-		!strings.Contains(p.Because[0], fmt.Sprint("--max-consumers ", p.Consumers)) {
+	if p.Obstacle != plan.NeedsConsumers || p.Feasible || a.Need.Consumers != 13 || a.Routing != nil {
 		t.Errorf("%+v, want an infeasible plan that asks for more consumers", p)
 	}
 	if d.MaxConsumers = p.Consumers; !advise(t, keys, d).Plans[0].Feasible {
@@ -187,17 +184,14 @@ func TestTopicNeverShrinks(t *testing.T) {
 	}
 	demand.Partitions = 12
 	for _, p := range advise(t, keys, demand).Plans {
-		hashed := p.Partitions
-		if p.Strategy == "isolated" {
-			hashed -= len(p.HotKeys)
-		}
+		hashed := p.Partitions - p.Reserved
 		common := min(12, hashed) // becomes the greatest common divisor
 		for 12%common != 0 || hashed%common != 0 {
 			common--
 		}
 		want := 1 - float64(common)/float64(max(12, hashed))
 		if p.Partitions < 12 || p.KeysMovedShare == nil || math.Abs(*p.KeysMovedShare-want) > 0.03 {
-			t.Errorf("%s on %d partitions: %+v, want a moved key share of %.2f", p.Label, p.Partitions, p, want)
+			t.Errorf("%s on %d partitions: %+v, want a moved key share of %.2f", p.Choice, p.Partitions, p, want)
 		}
 	}
 	if _, err := plan.Advise(t.Context(), plan.Source{Keys: keys, Client: java(t)},
@@ -214,9 +208,23 @@ func TestOrderIsKept(t *testing.T) {
 	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500, KeepOrder: true})
 	for _, p := range a.Plans {
 		if p.Feasible {
-			t.Errorf("%s over %d partitions is feasible", p.Label, p.Partitions)
+			t.Errorf("%s over %d partitions is feasible", p.Choice, p.Partitions)
 		}
 	}
+}
+
+// deployed returns a strategy that routes keys as the partitioner of a plan does.
+func deployed(routing *deploy.Plan) strategy.Strategy {
+	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
+		routes, err := routing.PartitionsOf(stream.Keys)
+		table := salting.Table{}
+		for key, partitions := range routes {
+			if partitions != nil {
+				table[int32(key)] = partitions
+			}
+		}
+		return table.Builder(stream.ClientBuilder()), err
+	})
 }
 
 // Each plan must meet its goals when simulated independently with another seed.
@@ -230,7 +238,7 @@ func TestPlansMeetGoals(t *testing.T) {
 		d := plan.Demand{Rate: 20_000, ConsumerRate: 4000, LatencyP99Seconds: 0.05}
 		a := advise(t, keys, d)
 		if !a.Plans[0].Feasible {
-			t.Errorf("%s: no plan: %q", name, a.Plans[0].Because)
+			t.Errorf("%s: no plan: %q", name, a.Plans[0].Obstacle)
 		}
 		strategies := map[string]bool{}
 		for _, p := range a.Plans {
@@ -244,12 +252,14 @@ seed: 7
 workload: {duration: 30s, rate: 20000/s, profile: keys}
 topic: {partitions: [%d]}
 consumers: {service: {rate: 4000/s, distribution: exponential}}
-strategies: [{%s: %s}]
-`, p.Partitions, p.Strategy, p.Parameters)
+`, p.Partitions)
 			s, err := scenario.Read(strings.NewReader(text), name, scenario.Options{Profile: keys})
 			if err != nil {
 				t.Fatal(err)
 			}
+			d.Choice = p.Choice
+			s.Variants = nil
+			assert.NilError(t, s.AddStrategy("deployed", deployed(advise(t, keys, d).Routing)))
 			results, err := bench.Run(context.Background(), s, bench.RunOptions{})
 			if err != nil {
 				t.Fatal(err)
@@ -257,14 +267,14 @@ strategies: [{%s: %s}]
 			r := results[0]
 			if r.LoadMax > 0.82 || *r.LatencyP99Seconds > 0.06 {
 				t.Errorf("%s, %s over %d: the busiest consumer is at %.3f, p99 %.4f s",
-					name, p.Label, p.Partitions, r.LoadMax, *r.LatencyP99Seconds)
+					name, p.Choice, p.Partitions, r.LoadMax, *r.LatencyP99Seconds)
 			}
 			if math.Abs(r.LoadMax-p.Utilisation) > 0.02 || math.Abs(*r.Imbalance-p.Imbalance) > 0.05*p.Imbalance {
 				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
-					name, p.Label, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
+					name, p.Choice, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
 			}
 			if lost := p.Choice == plan.Salted; lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
-				t.Errorf("%s, %s: reordered %g, planned %g", name, p.Label, r.ReorderedShare, *p.ReorderedShare)
+				t.Errorf("%s, %s: reordered %g, planned %g", name, p.Choice, r.ReorderedShare, *p.ReorderedShare)
 			}
 		}
 		if want := map[string]string{"even": "unchanged", "hot": "salted", "isolated": "pinned"}[name]; !strategies[want] {
@@ -278,7 +288,7 @@ func TestPlanIsDeployed(t *testing.T) {
 	records := users(500)
 	records["whale"] = 10_000
 	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500})
-	text, err := json.Marshal(a)
+	text, err := json.Marshal(a.Routing)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -299,18 +309,10 @@ func TestPlanIsDeployed(t *testing.T) {
 	}
 	best := a.Plans[0]
 	if best.Choice != plan.Salted || loaded.Partitions != best.Partitions {
-		t.Fatalf("planned %s over %d, loaded %d partitions", best.Label, best.Partitions, loaded.Partitions)
+		t.Fatalf("planned %s over %d, loaded %d partitions", best.Choice, best.Partitions, loaded.Partitions)
 	}
 	if heaviest := slices.Max(load) / total * 10_000; math.Abs(heaviest-best.HottestRate) > 0.03*best.HottestRate {
 		t.Errorf("the busiest partition receives %.0f/s, planned %.0f/s", heaviest, best.HottestRate)
-	}
-
-	none := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500, KeepOrder: true})
-	if text, err = json.Marshal(none); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := deploy.Load(bytes.NewReader(text)); err == nil || !strings.Contains(err.Error(), "feasible") {
-		t.Errorf("loading a file without a feasible plan: %v", err)
 	}
 }
 
@@ -359,7 +361,7 @@ func TestBothAssignors(t *testing.T) {
 	keys := weighted(t, records)
 	a := advise(t, keys, plan.Demand{Rate: 1000, ConsumerRate: 550, Utilisation: 1, Partitions: 4, MaxConsumers: 2})
 	assert.Assert(t, a.Plans[0].Feasible)
-	loads, err := a.Loads(keys)
+	loads, err := a.Routing.Loads(keys)
 	assert.NilError(t, err)
 	var byRange, roundRobin [2]float64
 	for p, load := range loads {
@@ -378,14 +380,10 @@ func TestReservedPartition(t *testing.T) {
 	records["whale"] = 10_000
 	keys := weighted(t, records)
 	a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 1250, Partitions: 12, KeepOrder: true})
-	if p := a.Plans[0]; p.Strategy != "isolated" || p.Partitions != 13 || *p.KeysMovedShare != 1.0/10_001 {
+	if p := a.Plans[0]; p.Reserved != 1 || p.Partitions != 13 || *p.KeysMovedShare != 1.0/10_001 {
 		t.Errorf("got %+v, want 12 hashed partitions and a reserved one", p)
 	}
-	text, err := json.Marshal(a)
-	assert.NilError(t, err)
-	if verdict := check(t, text, keys, 12); !verdict.Passed {
-		t.Errorf("check refuses the plan: %+v", verdict.Rules)
-	}
+	assertFitsOwnInput(t, a, plan.Source{Keys: keys, Client: java(t)})
 }
 
 // An M/M/1 queue has a p99 latency of ln(100)/(μ-λ). For 10 ms and μ = 1,000/s, λ must be below 540/s.
@@ -395,7 +393,8 @@ func TestLatencyTarget(t *testing.T) {
 		t.Errorf("got %+v, want 10 to 12 partitions", p)
 	}
 	d.LatencyP99Seconds = 0.004
-	if p := advise(t, keys, d).Plans[0]; p.Feasible || !strings.Contains(p.Because[0], "4.6 ms") {
+	a := advise(t, keys, d)
+	if p := a.Plans[0]; p.Obstacle != plan.SlowProcessing || math.Abs(a.Need.ProcessingP99Seconds-0.0046) > 1e-4 {
 		t.Errorf("got %+v, want an infeasible plan that names the processing time", p)
 	}
 }
@@ -410,5 +409,29 @@ func TestConsumersAreNotALimit(t *testing.T) {
 		if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Consumers != c.want || p.Partitions%c.want != 0 {
 			t.Errorf("%+v: got %d consumers on %d partitions, feasible: %v", c, p.Consumers, p.Partitions, p.Feasible)
 		}
+	}
+}
+
+// A blocker withdraws every plan, even one that the calculation allows.
+func TestBlockedPlan(t *testing.T) {
+	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 5000, ConsumerRate: 1000})
+	assert.Assert(t, a.Plans[0].Feasible && a.Routing != nil)
+	a.AddFindings(finding.Finding{Code: "any", Severity: finding.Blocker})
+	assert.Assert(t, !a.Plans[0].Feasible && a.Plans[0].Obstacle == plan.Blocked && a.Routing == nil)
+}
+
+func TestInvalidDemand(t *testing.T) {
+	for field, d := range map[string]plan.Demand{
+		"consumerRate":  {Rate: 1},
+		"rate":          {ConsumerRate: 1},
+		"recordBytes":   {By: placement.Bytes, Rate: 20e6, ConsumerRate: 10e6, RecordBytes: 3e9},
+		"growthPerYear": {Rate: 1000, ConsumerRate: 1, GrowthPerYear: 9, HorizonYears: 20},
+		"utilisation":   {Rate: 1, ConsumerRate: 1, Utilisation: math.NaN()},
+		"maxPartitions": {Rate: 1, ConsumerRate: 1, Partitions: 2000},
+		"drainSeconds":  {Rate: 1, ConsumerRate: 1, OutageSeconds: 60},
+	} {
+		_, err := plan.Advise(t.Context(), plan.Source{Keys: weighted(t, users(10)), Client: java(t)}, d)
+		invalid, ok := errors.AsType[*finding.FieldError](err)
+		assert.Check(t, ok && invalid.Field == field, "%s: %v", field, err)
 	}
 }

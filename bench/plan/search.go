@@ -61,7 +61,9 @@ func (p *Planner) options(ctx context.Context) ([]option, error) {
 		}
 		switch {
 		case p.feasible(o) && o.partitions < smallest:
-			list, upper, smallest = append(list, o), o.partitions*19/20, o.partitions
+			list = append(list, o)
+			smallest = o.partitions
+			upper = smallest * 19 / 20
 		case smallest == math.MaxInt:
 			list = append(list, o)
 		}
@@ -147,7 +149,9 @@ func (p *Planner) breaksOrder(o option) bool {
 // capacity can be used.
 func (p *Planner) search(ctx context.Context, m method, upper int) (option, error) {
 	const steps = 6
-	best, f, low, high := option{method: m}, p.fitter, 0.0, p.usable
+	best := option{method: m}
+	f := p.fitter
+	low, high := 0.0, p.usable
 	for range steps {
 		l := p.smallest(ctx, f, m, upper)
 		fast, err := p.meetsLatency(ctx, l)
@@ -157,10 +161,12 @@ func (p *Planner) search(ctx context.Context, m method, upper int) (option, erro
 		case l == nil:
 			low = f.usable
 		case fast:
-			best, low = option{m, l, false, f.usable}, f.usable
+			low = f.usable
+			best = option{method: m, layout: l, usable: f.usable}
 		default:
-			if high = f.usable; best.layout == nil || best.slow {
-				best = option{m, l, true, f.usable}
+			high = f.usable
+			if best.layout == nil || best.slow {
+				best = option{method: m, layout: l, usable: f.usable, slow: true}
 			}
 		}
 		if low == high || best.slow && p.demand.tooSlow() {

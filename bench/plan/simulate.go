@@ -144,7 +144,7 @@ func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 		count, bytes := keys.Records(key), keys.Bytes(key)
 		factor := p.loadOf(key, w).rate / p.unit() / float64(max(1, p.by.Of(count, bytes)))
 		rate += factor * float64(count)
-		factor *= precision / p.demand.RecordRate()
+		factor *= precision / p.demand.recordRate()
 		tenant, _ := slices.BinarySearch(tenants, keys.Tenant(key))
 		if _, err := table.Add(keys.Key(key), int64(factor*float64(count)), int64(factor*float64(bytes)),
 			tenant); err != nil {

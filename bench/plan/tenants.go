@@ -90,14 +90,16 @@ func (p *Planner) tenantLayout(ctx context.Context, f fitter) *layout {
 				candidates = append(candidates, n)
 			}
 		}
-		if counts[i] = pool.size(ctx, f, candidates, t.poolOf); counts[i] == 0 {
+		counts[i] = pool.size(ctx, f, candidates, t.poolOf)
+		if counts[i] == 0 {
 			return nil
 		}
 		total += counts[i]
 	}
 	free := partitionNumbers
 	for i, pool := range t.pools {
-		pool.partitions, pool.rows, free = free[:counts[i]], nil, free[counts[i]:]
+		pool.partitions, free = free[:counts[i]], free[counts[i]:]
+		pool.rows = nil
 	}
 	// Every partition has its own consumer. Otherwise a noisy tenant would still delay the others.
 	return &layout{partitions: total, consumers: total, hashed: counts[0], tenants: t}
@@ -133,10 +135,22 @@ func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*p
 		return 0
 	}
 	busiest := f.highestRate(*l, l.eachPartition())
-	if o.quota = o.peak * limit / busiest; o.tenant == "" {
+	if o.tenant == "" {
 		o.quota = limit - busiest
+	} else {
+		o.quota = o.peak * limit / busiest
 	}
 	return l.partitions
+}
+
+func (t *tenantLayout) describe() (pools []Pool) {
+	for _, o := range t.pools {
+		pools = append(pools, Pool{
+			Tenant: partition.TenantName(o.tenant), Tenants: o.tenants, Partitions: len(o.partitions),
+			Rate: o.peak, Quota: float64(o.wholeQuota().Rate),
+		})
+	}
+	return pools
 }
 
 // wholeQuota returns the quota as an integer, with one second of burst.

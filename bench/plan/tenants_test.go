@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/partition"
@@ -58,10 +57,10 @@ func TestAdviseTenants(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !a.Plans[0].Feasible {
-			t.Fatalf("not feasible: %s", a.Plans[0].Because)
+			t.Fatalf("not feasible: %s", a.Plans[0].Obstacle)
 		}
 
-		text, err := json.Marshal(a)
+		text, err := json.Marshal(a.Routing)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -94,27 +93,11 @@ func TestAdviseTenants(t *testing.T) {
 				t.Errorf("%s sends %d/s and has %d dedicated partitions", name, n, own.Partitions)
 			}
 		}
-		verdict := check(t, text, keys, d.Partitions)
-		if !verdict.Passed {
-			t.Errorf("the plan fails its own contract: %+v", verdict.Rules)
-		}
+		assertFitsOwnInput(t, a, plan.Source{Keys: keys, Client: java(t)})
 		if t.Failed() {
 			t.Fatalf("random seed %d: %s", seed, text)
 		}
 	}
-}
-
-// check evaluates the contract in a plan file, as a change from a partition count if that is not 0.
-func check(t testing.TB, text []byte, keys *partition.KeyTable, from int) *contract.Verdict {
-	contracts, err := contract.Parse(bytes.NewReader(text), "plan.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var o contract.Options
-	if from > 0 {
-		o.Baseline = &contract.Baseline{Contract: &contract.Contract{Client: contracts[0].Client, Partitions: from}}
-	}
-	return contracts[0].Check(keys, o)
 }
 
 func TestAdviseTenantsErrors(t *testing.T) {
@@ -132,8 +115,7 @@ func TestAdviseTenantsErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p := a.Plans[0]; p.Feasible || !strings.Contains(p.Because[0], "whale alone has") || a.Plan != nil ||
-		a.Contract != nil {
-		t.Errorf("a key larger than a partition: feasible %v, %s", p.Feasible, p.Because)
+	if p := a.Plans[0]; p.Obstacle != plan.KeyTooLarge || p.OversizedKey.Key.Reveal() != "whale" || a.Routing != nil {
+		t.Errorf("a key larger than a partition: %+v", p)
 	}
 }

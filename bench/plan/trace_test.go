@@ -3,12 +3,12 @@ package plan_test
 import (
 	"fmt"
 	"math"
-	"strings"
 	"testing"
 	"time"
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -23,7 +23,7 @@ type stream struct {
 	records            int64 // per row
 }
 
-func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...stream) *plan.Advice {
+func trace(t *testing.T, jitter time.Duration, streams ...stream) plan.Source {
 	t.Helper()
 	s, counter := plan.Source{Client: java(t)}, traffic.NewCounter()
 	for _, st := range streams {
@@ -34,8 +34,14 @@ func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...s
 			s.Trace = append(s.Trace, traffic.Row{Time: at, Key: int32(counter.Index(key)), Records: st.records})
 		}
 	}
-	s.Keys, d.By, d.Utilisation, d.MaxPartitions = counter.Table(), placement.Records, 0.8, 200
-	a, err := plan.Advise(t.Context(), s, d)
+	s.Keys = counter.Table()
+	return s
+}
+
+func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...stream) *plan.Advice {
+	t.Helper()
+	d.MaxPartitions = 200
+	a, err := plan.Advise(t.Context(), trace(t, jitter, streams...), d)
 	assert.NilError(t, err)
 	return a
 }
@@ -63,7 +69,7 @@ func TestBurstInQuietPeriod(t *testing.T) {
 		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2}, 0,
 			stream{"u", 500, 0, 1800, 0.2, 1}, stream{"u", 500, 1800, 3600, 2, 1}, stream{"bot", 1, 3000, 3060, 0.25, 1},
 		).Plans[0]
-		if p.Choice != plan.Salted || p.HotKeys[0].Name() != "bot0" || math.Abs(p.HotKeys[0].Rate-4) > 0.01 {
+		if p.Choice != plan.Salted || p.HotKeys[0].Key.Reveal() != "bot0" || math.Abs(p.HotKeys[0].Rate-4) > 0.01 {
 			t.Errorf("rate %g: got %+v, want bot0 salted at 4/s", rate, p)
 		}
 	}
@@ -124,7 +130,8 @@ func TestTimelineLimits(t *testing.T) {
 	capped := func(records [][2]int) bool {
 		a, err := adviseTimeline(t, records)
 		assert.NilError(t, err)
-		return strings.Contains(fmt.Sprint(a.Warnings), "limit of 16 hot keys")
+		f, _ := finding.Find(a.Findings, finding.HiddenBursts)
+		return f.Count == 16
 	}
 	assert.Assert(t, !capped(steady) && capped(append(job, steady...)))
 

@@ -57,7 +57,7 @@ type Review struct {
 	OneWindow   bool // see plan.Comparison
 }
 
-// Run analyses a topic. Invalid parameters yield a [plan.DemandError]. A demand that no plan meets is not an error.
+// Run analyses a topic. Invalid parameters yield a [*finding.FieldError]. A demand that no plan meets is not an error.
 func Run(ctx context.Context, o Options) (*Review, error) {
 	if o.Progress == nil {
 		o.Progress = func(string) {}
@@ -81,7 +81,7 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 
 // MainCount returns the current partition count, or the recommended one for a new topic.
 func (r *Review) MainCount() int {
-	return cmp.Or(r.Plan.Parameters.Partitions, r.Plan.Plans[0].Partitions)
+	return cmp.Or(r.Plan.Demand.Partitions, r.Plan.Plans[0].Partitions)
 }
 
 // OtherCount returns the recommended partition count if it is above the main count, and otherwise twice that.

@@ -78,6 +78,14 @@ func (r Rate) String() string {
 	return decimal(r.PerSecond) + "/s"
 }
 
+// Format rounds r for people, as in "16,900/s" or "70 MB/s".
+func (r Rate) Format() string {
+	if r.Bytes {
+		return FormatBytes(r.PerSecond) + "/s"
+	}
+	return FormatRate(r.PerSecond)
+}
+
 // Set implements flag.Value using [ParseRate].
 func (r *Rate) Set(text string) error {
 	value, err := ParseRate(text)

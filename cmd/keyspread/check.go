@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -74,7 +75,8 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 	var keys *partition.KeyTable
 	sampled := slices.DeleteFunc(slices.Clone(contracts), (*contract.Contract).IgnoresSample)
 	if sample != "" && len(sampled) > 0 {
-		in, err := r.readInput(sample, contract.Settings(sampled), readKeys)
+		r.input.OnRow = func(row traffic.Row) { o.Trace = append(o.Trace, row) }
+		in, err := r.readInput(sample, contract.Settings(sampled), readProfile)
 		if _, ok := errors.AsType[*ingest.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
 		}
@@ -85,6 +87,12 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 			return nil, fmt.Errorf("cannot check %s: %s", in.name, s.Biases()[0])
 		}
 		keys, o.Topic = in.keys, in.topic
+		if in.profile != nil {
+			o.Timeline = in.profile.Timeline
+		}
+		if s := in.topic.Scan; s != nil && s.SampleWeight > 0 || keys.Sampling() != nil {
+			o.Trace, o.Timeline = nil, nil
+		}
 		for _, c := range sampled {
 			c.UseDetected(in.topic)
 		}

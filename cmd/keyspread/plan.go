@@ -10,12 +10,16 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
@@ -64,7 +68,8 @@ func (o *planOptions) flags(r *runner) {
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
 	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
-	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").def(3)
+	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
+		def(plan.DefaultReplication)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
 	bind(r, &o.source.Seed, parseSeed, "seed SEED",
 		"seed for the simulated latency; the plan does not depend on it").def(1)
@@ -92,9 +97,6 @@ func (o *planOptions) read(r *runner) error {
 	if r.isSet("retention") && o.source.Cluster == nil {
 		return usagef("--retention also needs --brokers; see %s --help", r.path)
 	}
-	if r.redactor != nil {
-		o.source.ShowKey, o.source.ShowTenant = r.redactor.Key, r.redactor.Tenant
-	}
 	return nil
 }
 
@@ -118,18 +120,67 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if err == nil && o.requireTable(r, advice) {
 		advice, err = plan.Advise(r.ctx, o.source, o.demand)
 	}
-	if err == nil {
-		err = o.checkAdvice(advice)
-	}
 	if err != nil {
-		return nil, demandError(err)
+		return nil, demandError(r, err)
 	}
-	return views.Plan(advice), o.exportTable(r, advice)
+	file, err := o.publish(r, advice)
+	if err != nil {
+		return nil, err
+	}
+	d := show(r, views.Plan, file)
+	d.Warnings = slices.Clone(o.caveats)
+	if best, today := advice.Plans[0], advice.Demand.Partitions; best.Feasible && today > 0 {
+		d.Warnings = append(d.Warnings, placement.GrowthWarnings(o.source.Client, today, best.Partitions)...)
+	}
+	return d, nil
+}
+
+// publish adds what deploys and checks a feasible plan, and writes the --export file.
+func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error) {
+	if err := o.checkAdvice(a); err != nil {
+		return nil, err
+	}
+	// The findings of the plan go first, because the first line of JSON has room for only one.
+	a.AddFindings(r.findings...)
+	r.findings = nil
+	s, best := o.source, a.Plans[0]
+	file := &views.PlanFile{Schema: deploy.Schema, Topic: s.Topic, Input: s.Input, Basis: "simulated", Advice: a}
+	if !best.Feasible {
+		return file, nil
+	}
+	file.Command = o.topicCommand(a)
+	if r.redact && best.Choice != plan.Unchanged { // Pseudonyms route no records, and the limits need the routing.
+		a.Routing = nil
+	} else {
+		today := partition.Topic{Client: s.Client, Encoding: s.Encoding, Partitions: a.Demand.Partitions}
+		file.Plan = a.Routing
+		file.Contract = contract.ForPlan(s.Topic, today, s.Keys, a)
+	}
+	return file, o.exportTable(r, a.Routing)
+}
+
+// topicCommand returns the shell command that gives the topic its planned partitions, or "" if it has them.
+func (o *planOptions) topicCommand(a *plan.Advice) string {
+	const format = `kafka-topics.sh --bootstrap-server %s --%s --topic %s --partitions %d`
+	d, n := a.Demand, a.Plans[0].Partitions
+	topic := ingest.ShellQuote(o.source.Topic)
+	brokers := ingest.ShellQuote(cmp.Or(o.source.Bootstrap, "localhost:9092"))
+	switch d.Partitions {
+	case n:
+		return ""
+	case 0:
+		create := fmt.Sprintf(format+" --replication-factor %d", brokers, "create", topic, n, d.Replication)
+		if d.RetentionSeconds > 0 {
+			create += fmt.Sprintf(" --config retention.ms=%.0f", 1000*d.RetentionSeconds)
+		}
+		return create
+	}
+	return fmt.Sprintf(format, brokers, "alter", topic, n)
 }
 
 // requireTable rules out isolation if --export cannot express the advice. It reports whether it changed the demand.
 func (o *planOptions) requireTable(r *runner, a *plan.Advice) bool {
-	if o.export == "" || a.Plan == nil || a.Isolated == nil {
+	if o.export == "" || a.Routing == nil || a.Routing.Isolated == nil {
 		return false
 	}
 	r.note("the best plan reserves partitions, which a table cannot express; exporting the best plan that does not")
@@ -138,19 +189,53 @@ func (o *planOptions) requireTable(r *runner, a *plan.Advice) bool {
 	return true
 }
 
-// demandError turns invalid parameters of the planner into a usage error.
-func demandError(err error) error {
-	if _, invalid := errors.AsType[plan.DemandError](err); invalid {
-		return usageError(err)
+// demandFlags maps the fields that the planner can reject to their flags. An example completes the planner's fix.
+var demandFlags = map[string]struct{ flag, example string }{
+	"rate":              {"rate", "--rate 10000/s"},
+	"consumerRate":      {"consumer-rate", ""},
+	"partitionRate":     {"partition-rate", ""},
+	"utilisation":       {"utilisation", "--utilisation 80%"},
+	"windowSeconds":     {"peak", "--peak 1m"},
+	"growthPerYear":     {"growth", "--growth 30%/y --horizon 2y"},
+	"horizonYears":      {"horizon", "--horizon 2y"},
+	"outageSeconds":     {"recover", "--recover 30m/2h"},
+	"drainSeconds":      {"recover", "--recover 30m/2h"},
+	"latencyP99Seconds": {"latency-p99", "--latency-p99 1s"},
+	"retentionSeconds":  {"retention", "--retention 7d"},
+	"recordBytes":       {"record-size", "--record-size 1kB"},
+	"replication":       {"replication", "--replication 3"},
+	"partitions":        {"partitions", ""},
+	"maxPartitions":     {"max-partitions", ""},
+	"perTenant":         {"per-tenant", "--tenant merchant_id"},
+	"client":            {"client", "--client java"},
+	"times":             {"columns", "--columns time=-"},
+}
+
+// demandError turns an invalid field of a demand into a usage error that names its flag.
+func demandError(r *runner, err error) error {
+	invalid, ok := errors.AsType[*finding.FieldError](err)
+	if !ok {
+		return err
 	}
-	return err
+	f, known := demandFlags[invalid.Field]
+	switch {
+	case !known:
+		return usageError(err)
+	case f.flag == "consumer-rate" && r.isSet("processing-time"):
+		return usagef("--processing-time: %s is out of range; use 100ns to 10000s", r.cli.String("processing-time"))
+	case f.flag == "rate" && r.isSet("consumer-rate") && strings.Contains(r.cli.String("consumer-rate"), "B"):
+		f.example = "--rate 20MB/s"
+	}
+	if f.example != "" {
+		return usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
+	}
+	return usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
 }
 
 // checkAdvice adds the caveats of a scan. It returns an error if sampling noise, which looks like skew, could be the
 // reason for the partition count.
 func (o *planOptions) checkAdvice(a *plan.Advice) error {
 	const minPerPartition = 1000 // independent records
-	a.Warnings = append(a.Warnings, o.caveats...)
 	partitions := a.Plans[0].Partitions
 	if o.scan == nil || o.scan.EffectiveWeight <= 1 || partitions == o.demand.Partitions {
 		return nil
@@ -210,7 +295,7 @@ func (r *runner) consumersFlag(d *plan.Demand) {
 
 func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	r.group = "Limits"
-	bind(r, &d.Utilisation, units.ParseShare, "utilisation,utilization SHARE",
+	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
 		"maximum utilisation of any partition or consumer").def("80%")
 	bind(r, &d.PartitionRate, rate, "partition-rate RATE", "maximum write throughput of one partition")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
@@ -388,16 +473,16 @@ func (o *planOptions) checkTimes(r *runner, in *input) error {
 }
 
 // exportTable writes the routing table of a feasible plan to the --export file.
-func (o *planOptions) exportTable(r *runner, a *plan.Advice) error {
-	switch best := a.Plans[0]; {
-	case o.export == "" || !best.Feasible:
+func (o *planOptions) exportTable(r *runner, routing *deploy.Plan) error {
+	switch {
+	case o.export == "":
 		return nil
-	case a.Plan == nil:
+	case routing == nil:
 		return usagef("redacted keys cannot be exported; plan with the real keys, or remove --export")
-	case a.Tenants != nil:
+	case routing.Tenants != nil:
 		return usagef("a table cannot express tenants; replace --export with --format json -o plan.json")
-	case a.Table == nil:
+	case routing.Table == nil:
 		r.notef("the plan routes no keys, so %s has no rows; see --choice", o.export)
 	}
-	return reports.WriteFile(o.export, a.WriteTable)
+	return reports.WriteFile(o.export, routing.WriteTable)
 }

@@ -23,7 +23,7 @@ func (o *planOptions) review(r *runner) (*review.Review, error) {
 		Source: o.source, Demand: o.demand, Topic: o.input.topic, Progress: spinner.describe,
 		Scenario: scenario.Options{Files: r.input}, Run: bench.RunOptions{Memory: r.input.Memory},
 	})
-	return result, demandError(err)
+	return result, demandError(r, err)
 }
 
 // writeReview writes the plan as a full design review.
@@ -35,12 +35,11 @@ func (o *planOptions) writeReview(r *runner) error {
 	if err != nil {
 		return err
 	}
-	if err := o.checkAdvice(result.Plan); err != nil {
+	file, err := o.publish(r, result.Plan)
+	if err != nil {
 		return err
 	}
-	if err := o.exportTable(r, result.Plan); err != nil {
-		return err
-	}
+	result.Warnings = slices.Clone(o.caveats)
 	result.Command, result.Version = r.commandLine(), version()
 	for _, warning := range o.input.warnings {
 		if r.redactor != nil {
@@ -51,7 +50,7 @@ func (o *planOptions) writeReview(r *runner) error {
 	r.redactor.Spreads(result.Spreads)
 	r.redactor.Churns(result.Churns)
 	r.redactor.Outcome(result.Simulation)
-	return emitReview(r, views.Review(result))
+	return emitReview(r, show(r, func(f *views.PlanFile) *reports.Document { return views.Review(result, f) }, file))
 }
 
 // emitReview writes the report, and prints its summary unless the report takes standard output.

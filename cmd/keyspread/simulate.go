@@ -178,12 +178,12 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 	defer spinner.close()
 	p, err := plan.New(k.source, k.demand)
 	if err != nil {
-		return nil, demandError(err)
+		return nil, demandError(r, err)
 	}
 	for _, n := range counts {
 		c, err := p.Compare(n)
 		if err != nil {
-			return nil, demandError(err)
+			return nil, demandError(r, err)
 		}
 		comparisons = append(comparisons, c)
 	}

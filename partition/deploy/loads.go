@@ -11,9 +11,30 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Loads returns the expected number of records per partition for a table of encoded keys. It skips
-// keys that the client spreads or rejects. It fails for two-choices plans.
+// Routes reports whether the plan sends any record elsewhere than its client does.
+func (p *Plan) Routes() bool {
+	return len(p.Table) > 0 || len(p.Salted) > 0 || p.Isolated != nil || p.TwoChoices != nil ||
+		p.dedicatedTenants() != nil
+}
+
+// Loads returns the expected number of records per partition. See [Plan.PartitionsOf] for the keys and errors.
 func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
+	routes, err := p.PartitionsOf(keys)
+	if err != nil {
+		return nil, err
+	}
+	loads := make([]float64, p.Partitions)
+	for i, partitions := range routes {
+		for _, at := range partitions {
+			loads[at] += float64(keys.Records(i)) / float64(len(partitions))
+		}
+	}
+	return loads, nil
+}
+
+// PartitionsOf lists, for each of the encoded keys, the partitions that get equal parts of its records. The list is
+// nil if the client spreads or rejects the key. It fails for two-choices plans.
+func (p *Plan) PartitionsOf(keys *partition.KeyTable) ([][]int, error) {
 	if p.TwoChoices != nil {
 		return nil, errors.New("cannot compute loads for two choices: placement depends on record order")
 	}
@@ -38,22 +59,22 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	topic, loads := partitioner.ForTopic(""), make([]float64, p.Partitions)
+	topic := partitioner.ForTopic("")
+	routes := make([][]int, keys.Len())
 	for i := range keys.Len() {
 		if !client.RuleOf(keys.Key(i)).Decides() {
 			continue
 		}
 		tenant = keys.Tenant(i)
-		records := max(1, cycles[string(keys.Key(i))])
-		for range records {
+		for range max(1, cycles[string(keys.Key(i))]) {
 			at := topic.Partition(&kgo.Record{Key: keys.Key(i)}, p.Partitions)
 			if at < 0 {
-				return nil, fmt.Errorf("key %q has no partition: %w", keys.Key(i), failed)
+				return nil, fmt.Errorf("a key has no partition: %w", failed)
 			}
-			loads[at] += float64(keys.Records(i)) / float64(records)
+			routes[i] = append(routes[i], at)
 		}
 	}
-	return loads, nil
+	return routes, nil
 }
 
 // cycles maps each listed key, after encoding, to its number of salts or partitions.
@@ -66,7 +87,8 @@ func (p *Plan) cycles() (map[string]int, error) {
 	add := func(name partition.KeyText, records int) {
 		text, textErr := name.Bytes()
 		key, keyErr := encoding.AppendKey(nil, string(text))
-		cycles[string(key)], err = records, cmp.Or(err, textErr, keyErr)
+		cycles[string(key)] = records
+		err = cmp.Or(err, textErr, keyErr)
 	}
 	for _, s := range p.Salted {
 		add(s.KeyText, s.Salts)

@@ -96,7 +96,7 @@ func Load(r io.Reader) (*Plan, error) {
 	}
 	p := &file.Plan
 	if p.Partitions == 0 && file.Plans != nil {
-		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].because), " +
+		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].obstacle), " +
 			"or the hot keys are redacted and the plan must be made from real keys")
 	}
 	if err := p.Check(); err != nil {
@@ -108,8 +108,10 @@ func Load(r io.Reader) (*Plan, error) {
 // advice lists the explanatory fields that "keyspread plan" also writes, so that strict decoding
 // accepts them.
 type advice struct {
-	Topic, Input, Basis, Parameters, Need, Plans, Contract, Counts, Explain, Notes json.RawMessage
-	Window, Backtest, Skew, Brokers, Command, Warnings, Findings                   json.RawMessage
+	Topic, Input, Basis, Command, Contract, Findings           json.RawMessage
+	Parameters, Need, Plans, Counts, Today, NarrowFit          json.RawMessage
+	Window, Backtest, Skew, Brokers                            json.RawMessage
+	HotKeyCount, UnkeyedShare, AssumedRecordBytes, IgnoresKeys json.RawMessage
 }
 
 func wrongSchema(schema string) error {

@@ -67,6 +67,7 @@ func Check(s *CheckResults) *reports.Document {
 				Subject: v.Topic, Rule: "contract", Status: reports.Warning, Message: w, File: v.Contract, Line: v.Line,
 			})
 		}
+		d.Findings = append(d.Findings, Findings(v.Findings)...)
 		checkDetails(d, v)
 	}
 	if s.Passed && checked != nil {

@@ -33,6 +33,8 @@ var wordingFuncs = template.FuncMap{
 	"time":     func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 	"caveats":  clientCaveats,
 	"name":     inSentence,
+	"poll":     pollSettings,
+	"timespan": units.FormatSeconds,
 }
 
 // Sentence words a finding. A code without a wording, as in a file from a later version, stands for itself.

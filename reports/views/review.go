@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/review"
@@ -17,9 +18,9 @@ import (
 
 // Review presents all analyses of a topic, with one section for each. The document itself has the conclusions, in about
 // eight lines, and the warnings that affect them. It has a failed finding if no plan is feasible.
-func Review(r *review.Review) *reports.Document {
-	v := topicReview{Review: r, best: r.Plan.Plans[0], simulation: withPlainLabels(*r.Simulation), d: &reports.Document{
-		Title: "Partitioning review: " + r.Plan.Topic,
+func Review(r *review.Review, f *PlanFile) *reports.Document {
+	v := topicReview{Review: r, best: f.Plans[0], file: planView{f, f.Plans[0]}, simulation: withPlainLabels(*r.Simulation), d: &reports.Document{
+		Title: "Partitioning review: " + f.Topic, Findings: Findings(slices.DeleteFunc(slices.Clone(f.Findings), func(f finding.Finding) bool { return f.Code == finding.PlanMovesKeys })),
 	}}
 	for i, result := range v.simulation.Results {
 		consumers := v.best.Consumers
@@ -28,8 +29,7 @@ func Review(r *review.Review) *reports.Document {
 		}
 		v.options = append(v.options, option{result, consumers, r.Utilisation[i], r.Replayed})
 	}
-	v.d.Warnings = slices.Concat(r.Warnings, r.Plan.Warnings, slices.DeleteFunc(slices.Clone(v.best.Warnings),
-		func(w string) bool { return w == placement.GrowthWarning })) // The migration section has that one.
+	v.d.Warnings = r.Warnings
 	v.d.Sections = slices.DeleteFunc([]*reports.Document{
 		v.recommendation(), v.balance(), v.counts(), v.strategies(), v.tenants(), v.migration(), v.assumptions(),
 	}, func(s *reports.Document) bool { return s == nil })
@@ -51,6 +51,7 @@ func Review(r *review.Review) *reports.Document {
 type topicReview struct {
 	*review.Review
 	best       *plan.Proposal
+	file       planView
 	simulation *bench.Outcome // with plain labels
 	options    []option       // one per result; the first is key hashing at the main count
 	d          *reports.Document
@@ -88,7 +89,7 @@ func (v topicReview) recommended() (found option) {
 	return found
 }
 
-func (v topicReview) exists() bool { return v.Plan.Parameters.Partitions > 0 }
+func (v topicReview) exists() bool { return v.Plan.Demand.Partitions > 0 }
 
 // index returns the position of a partition count in Baselines and Spreads.
 func (v topicReview) index(n int) int {
@@ -111,17 +112,20 @@ func charts(d *reports.Document, prefixes ...string) (list []*reports.Chart) {
 }
 
 func (v topicReview) recommendation() *reports.Document {
-	s, now := planDocument(v.Plan, false), v.options[0]
-	s.Title, s.Command, s.Charts, s.Warnings = "Recommendation", "", nil, nil
-	s.Tables[0].Title, v.d.Checks, s.Checks = "Fewest partitions for each choice", s.Checks, nil
-	for _, t := range s.Tables {
-		t.Verbose = t.Verbose && (t.Title != routedKeys || len(t.Rows) > 10)
+	now := v.options[0]
+	s := &reports.Document{Title: "Recommendation", Summary: v.file.summary(), Basis: v.file.basis()}
+	s.Tables = append(s.Tables, v.file.choices(false))
+	s.Tables[0].Title, v.d.Checks = "Fewest partitions for each choice", v.file.checks()
+	if len(v.best.HotKeys) > 10 {
+		v.file.addReasoning(s, s.VerboseTable)
+	} else {
+		v.file.addReasoning(s, s.Table)
 	}
 	v.d.Summary = slices.Clone(s.Summary[:2])
 	if v.best.Feasible && v.best.Choice == plan.Unchanged {
 		v.d.Summary = v.d.Summary[:1] // The second sentence only says that keys stay in order.
 	}
-	t, limit := new(reports.Table), units.FormatPercent(v.Plan.Parameters.Utilisation)
+	t, limit := new(reports.Table), units.FormatPercent(v.Plan.Demand.Utilisation)
 	if v.exists() {
 		state := "keeps up"
 		if now.overloaded() {
@@ -142,14 +146,10 @@ func (v topicReview) recommendation() *reports.Document {
 			units.FormatSeconds(value(o.LatencyP99Seconds)), order)
 		v.checkLatency(value(o.LatencyP99Seconds))
 	}
-	if b := v.Plan.Backtest; b != nil && b.HotKeysChanged && len(v.best.HotKeys) > 0 {
-		v.d.Warnings = append(v.d.Warnings, "Different keys are hot at different times, so this plan fits only past traffic.")
-	}
 	s.Tables = slices.Insert(s.Tables, 0, t)
-	s.Notes = slices.DeleteFunc(s.Notes, func(note string) bool { return strings.HasPrefix(note, "Without a change,") })
 	definitions := []string{"Utilisation is the rate that the busiest consumer receives divided by its throughput. " +
 		"Above 100%, its lag and latency grow for as long as the peak lasts."}
-	if v.exists() && v.Plan.Parameters.Consumers == 0 {
+	if v.exists() && v.Plan.Demand.Consumers == 0 {
 		definitions = append(definitions, `"No change" assumes one consumer per partition. The plan uses as few as fit.`)
 	}
 	if len(v.Plan.Plans) > 1 {
@@ -162,7 +162,7 @@ func (v topicReview) recommendation() *reports.Document {
 
 // checkLatency warns if the planner's ideal queues and the simulated clients disagree in a way that matters.
 func (v topicReview) checkLatency(simulated float64) {
-	planned, limit := value(v.best.LatencyP99Seconds), v.Plan.Parameters.LatencyP99Seconds
+	planned, limit := value(v.best.LatencyP99Seconds), v.Plan.Demand.LatencyP99Seconds
 	if limit > 0 && simulated > limit {
 		v.d.Warnings = append(v.d.Warnings, fmt.Sprintf("With Java clients, the plan misses the p99 latency limit of %s. "+
 			"It meets it only with ideal queues (%s).", units.FormatSeconds(limit), units.FormatSeconds(planned)))
@@ -196,7 +196,7 @@ func (v topicReview) balance() *reports.Document {
 }
 
 func (v topicReview) counts() *reports.Document {
-	all, demand := Spread(&SpreadResults{Results: v.Spreads}), v.Plan.Parameters
+	all, demand := Spread(&SpreadResults{Results: v.Spreads}), v.Plan.Demand
 	s := &reports.Document{Title: "Partition counts", Basis: all.Basis}
 	unchanged := v.Plan.Plans[slices.IndexFunc(v.Plan.Plans, func(p *plan.Proposal) bool {
 		return p.Choice == plan.Unchanged || demand.PerTenant
@@ -204,7 +204,7 @@ func (v topicReview) counts() *reports.Document {
 	if unchanged.Choice == plan.Unchanged && unchanged.Feasible {
 		s.Summarize("With producers unchanged, the topic needs %s.", units.Plural(unchanged.Partitions, "partition"))
 	} else if unchanged.Choice == plan.Unchanged {
-		s.Summarize("With producers unchanged, no count meets the limits. %s", unchanged.Because[0])
+		s.Summarize("With producers unchanged, no count meets the limits. %s", v.file.reason(unchanged))
 	}
 	s.Summarize("Each row uses the client's own partitioner. The utilisation limit is %s.",
 		units.FormatPercent(demand.Utilisation))
@@ -223,7 +223,7 @@ func (v topicReview) counts() *reports.Document {
 		if b.Partitions == v.best.Partitions && v.best.Feasible {
 			role := "recommended"
 			if v.best.Choice != plan.Unchanged {
-				role += " only with " + choiceName(v.best)
+				role += " only with " + choiceNames[v.best.Choice]
 			}
 			roles = append(roles, role)
 		}
@@ -245,7 +245,7 @@ func (v topicReview) counts() *reports.Document {
 }
 
 func (v topicReview) utilisationChart() *reports.Chart {
-	limit := v.Plan.Parameters.Utilisation
+	limit := v.Plan.Demand.Utilisation
 	c := &reports.Chart{
 		Name: "utilisation", Title: "Peak utilisation by partition count", Subtitle: "Calculated for the busiest consumer.",
 		X: axis("utilisation, with a line to the limit of "+units.FormatPercent(limit), units.KindShare),
@@ -339,7 +339,7 @@ func (v topicReview) tenants() *reports.Document {
 		t.Add(text("tenant", tenant.Tenant), share("share", tenant.Share), count("keys", tenant.Keys),
 			count("partitions", tenant.Partitions))
 	}
-	if !v.Plan.Parameters.PerTenant {
+	if !v.Plan.Demand.PerTenant {
 		s.Note("To plan dedicated partitions and quotas, add --per-tenant.")
 	}
 	all := Simulate(&simulated)
@@ -348,7 +348,7 @@ func (v topicReview) tenants() *reports.Document {
 }
 
 func (v topicReview) migration() *reports.Document {
-	s := &reports.Document{Title: "Key movement and migration", Command: v.Plan.Command}
+	s := &reports.Document{Title: "Key movement and migration", Command: v.file.Command}
 	if !v.exists() {
 		s.Summarize("No keys move in a new topic. For an existing one, add its partition count, as in -p 12.")
 		v.d.Summarize("This is a plan for a new topic. To review an existing one, add -p with its partition count.")
@@ -401,14 +401,14 @@ func migrationSteps(grows, routes bool, consumers int) (steps []string) {
 }
 
 func (v topicReview) assumptions() *reports.Document {
-	s, d, r := &reports.Document{Title: "Assumptions", Command: v.Command}, v.Plan.Parameters, v.Spreads[0]
+	s, d, r := &reports.Document{Title: "Assumptions", Command: v.Command}, v.Plan.Demand, v.Spreads[0]
 	s.Note("The keys come from %s, with %s and %s. Future traffic is assumed to be like it.",
-		cmp.Or(v.Plan.Input, "standard input"), units.Plural(r.Records, "record"), units.Plural(r.Keys, "key"))
+		cmp.Or(v.file.Input, "standard input"), units.Plural(r.Records, "record"), units.Plural(r.Keys, "key"))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.", r.Client, r.KeyEncoding)
 	s.Note("The peak rate is %s. One consumer processes %s with one thread, and its processing times vary (exponentially).",
-		d.FormatRate(d.Rate), d.FormatRate(d.ConsumerRate))
+		v.file.rate(d.Rate), v.file.rate(d.ConsumerRate))
 	if v.Plan.Need.Rate != d.Rate {
-		s.Note("Growth raises the peak rate to %s. All results are for that rate.", d.FormatRate(v.Plan.Need.Rate))
+		s.Note("Growth raises the peak rate to %s. All results are for that rate.", v.file.rate(v.Plan.Need.Rate))
 	}
 	if d.Consumers == 0 && v.exists() {
 		s.Note("The topic now has one consumer per partition. If the group is smaller, add its size, as in --consumers 6.")

@@ -107,6 +107,92 @@ var wordings = map[finding.Code]wording{
 	// Simulations.
 
 	// Plans.
+	finding.PollTooSlow: {
+		"Consumers will be evicted unless you set {{poll .}}. With Kafka's defaults, a full poll takes about " +
+			"{{timespan .Value}} and must end within 5 min. After any backlog, the group may then never recover.",
+		"Change the consumers' configuration first. The plan's figures assume it.",
+	},
+	finding.PlanContradicted: {
+		"The plan {{if .Count}}has {{plural .Count \"eviction\"}}{{else}}falls behind{{end}} in a simulation of Kafka " +
+			"clients. The busiest consumer is at {{percent .Value}} there, and at {{percent .Limit}} by calculation.",
+		"{{if .Count}}Use faster consumers or smaller records.{{else}}Leave more room, as with --utilisation 50%.{{end}}",
+	},
+	finding.LatencyMissed: {
+		"With Java clients, the plan misses the p99 latency limit of {{timespan .Limit}}: it has {{timespan .Value}}.",
+		"Clients add about 10 ms to ideal queues. Lower linger.ms, or raise --latency-p99.",
+	},
+	finding.BurstLatency: {
+		"The latencies are for constant traffic. With the short bursts of the input, the plan has a p99 latency of " +
+			"{{timespan .Value}}.",
+		"If that is too high, set a limit with --latency-p99.",
+	},
+	finding.GroupTooLarge: {
+		"With {{.Total}} consumers, {{.Count}} would be idle.", "Stop them, unless they are standbys.",
+	},
+	finding.GroupOverloaded: {
+		"With {{.Total}} consumers, peak utilisation would be {{percent .Value}}, because the assignor then combines " +
+			"other partitions.",
+		"Run exactly {{.Count}}.",
+	},
+	finding.ShortBursts: {
+		"Bursts shorter than {{duration .Duration}} load a consumer to {{percent .Value}}.",
+		"To plan for them, use --peak 1s.",
+	},
+	finding.LuckyHash: {
+		"The topic fits today's keys, but has a {{percent .Value}} risk of exceeding the limit if the keys change.",
+		"Save the plan with -o plan.json, and run keyspread check on new samples.",
+	},
+	finding.EmptyKeyRouted: {
+		"The empty key is hot. Unlike a null key, it is hashed to one partition.",
+		"If the input is a file in which it means null, add --null-marker ''.",
+	},
+	finding.SyntheticRouting: {
+		"The keys are synthetic, so the routing does not apply to a real topic.",
+		"Plan with real keys before you deploy it.",
+	},
+	finding.FewPartitions: {
+		"There are fewer partitions than brokers, so some brokers lead none.",
+		"To limit the load of each, set --partition-rate.",
+	},
+	finding.PlanMovesKeys: {
+		"The change moves {{percent .Value}} of the keys, which can reorder their records and affects compaction and joins.",
+		`See "keyspread guide add-partitions".`,
+	},
+	finding.NoisyPlan: {
+		"The sample of {{plural .Count \"record\"}} is too small: partition loads are uncertain by up to " +
+			"{{percent .Value}}. Another sample may give another answer.",
+		"Use about {{number .Total}} records.",
+	},
+	finding.ShortTrace: {
+		"The trace covers only {{seconds .Duration}}, so it may miss the peak.", "Use a longer one, or plan with --rate.",
+	},
+	finding.WideBuckets: {
+		"The input has only totals per {{seconds .Duration}}, so it hides shorter peaks.",
+		"Read a shorter period to see them.",
+	},
+	finding.NoTimes: {
+		"The plan is for the worst time window, but this input has no usable times. A burst or a higher rate in it " +
+			"would go unnoticed.",
+		"Check the topic itself, or a file with the time of each record.",
+	},
+	finding.HiddenBursts: {
+		"The input lists {{if .Count}}at most {{.Count}}{{else}}only the{{end}} hot keys per time window. It hides " +
+			"bursts that involve many keys, so the peak utilisation may be too low.",
+		"Use the topic itself, or a file with the time of each record.",
+	},
+	finding.RoundedTimes: {
+		"The timestamps are rounded to {{duration .Duration}}, so the replay overstates the latency.",
+		"Export finer timestamps if latency matters.",
+	},
+	finding.BacktestFailed: {
+		"The first half of the trace did not predict the second. The plan covers both, but not a higher peak or a " +
+			"new hot key.",
+		"Plan from a longer trace, or leave more room with a lower --utilisation.",
+	},
+	finding.HotKeysChange: {
+		"Different keys are hot at different times, so this plan fits only past traffic.",
+		`Producers must detect new hot keys instead. See "keyspread guide hot-key".`,
+	},
 
 	// Checks.
 

@@ -1,0 +1,94 @@
+package contract
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Planned holds the fields of the [Contract] in a plan file. The limit of its utilisation rule is the plan itself.
+type Planned struct {
+	Topic           string            `json:"topic"`
+	Client          string            `json:"client"`
+	Partitions      int               `json:"partitions"`
+	KeyEncoding     string            `json:"keyEncoding"`
+	MinDistinctKeys int               `json:"minDistinctKeys,omitempty"`
+	Acknowledged    []Acknowledgement `json:"acknowledged,omitempty"`
+}
+
+// ForPlan returns the contract for the best plan of a, which must be feasible. Nil keys stand for very many.
+func ForPlan(name string, today partition.Topic, keys *partition.KeyTable, a *plan.Advice) *Planned {
+	best := a.Plans[0]
+	n := best.Partitions
+	c := &Planned{
+		Topic: name, Client: today.Client.Name, Partitions: n, KeyEncoding: today.Encoding.String(),
+		MinDistinctKeys: 10 * n,
+	}
+	if keys != nil {
+		if s := newSample(keys, today.Client.ForEncoding(today.Encoding), placement.Records); s.keys < 20*n {
+			c.MinDistinctKeys = min(n, s.keys)
+		}
+	} else if today.Client.IgnoresKey() {
+		c.MinDistinctKeys = 0
+	}
+	change := partition.Change{From: today, To: today.Resized(n)}
+	if today.Partitions > 0 && !change.CleanSplit() { // This happens with reserved partitions and consistent hashing.
+		c.Acknowledged = []Acknowledgement{{
+			From: strconv.Itoa(today.Partitions), To: strconv.Itoa(n),
+			Because: "the plan moves " + units.FormatPercent(*best.KeysMovedShare) + " of the keys",
+		}}
+	}
+	return c
+}
+
+// utilisation applies a plan to the sample.
+func (k *checker) utilisation() *RuleResult {
+	if k.advice == nil {
+		return nil
+	}
+	r := k.result(RuleUtilisation, Share)
+	a := *k.advice
+	a.Routing = k.routing(k.checked.Partitions)
+	load, err := a.Apply(k.source())
+	if err != nil {
+		r.Message = fmt.Sprintf("The utilisation cannot be calculated: %v.", err)
+		return r
+	}
+	k.verdict.Findings = append(k.verdict.Findings, load.Findings...)
+	subject := "The utilisation of the busiest consumer"
+	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, units.Round(load.Limit, 4))
+	rate := func(x float64) string {
+		return units.Rate{PerSecond: x, Bytes: a.Demand.By == placement.Bytes}.Format()
+	}
+	switch {
+	case load.Fits && !r.Passed:
+		r.Message += " Sampling error can explain the excess."
+	case !load.Fits && r.Passed:
+		r.Message += fmt.Sprintf(" But a partition receives %s, and its limit is %s.",
+			rate(load.HottestRate), rate(load.PartitionLimit))
+	}
+	r.Passed = load.Fits
+	if load.Window > 0 {
+		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window))
+	}
+	if load.Scaled {
+		r.Message += fmt.Sprintf(" The sample is scaled to a peak of %s.", rate(load.Rate))
+	}
+	if !r.Passed {
+		r.Message += " Plan again with this traffic."
+	}
+	return r
+}
+
+func describeWindow(start time.Time, length time.Duration) string {
+	return fmt.Sprintf("in the %s from %s", units.FormatSeconds(length.Seconds()), start.Format(time.RFC3339))
+}
+
+func (k *checker) source() plan.Source {
+	return plan.Source{Keys: k.keys, Trace: k.trace, Timeline: k.timeline, Client: k.client, Encoding: k.KeyEncoding}
+}

@@ -1,0 +1,52 @@
+package finding
+
+// Findings of a capacity plan.
+const (
+	// PollTooSlow means that a full poll with Kafka's default settings can exceed max.poll.interval.ms. Count is the
+	// max.poll.records that prevents evictions, and Duration the max.poll.interval.ms, or 0 if the default is enough.
+	// Value is the mean time of a default poll, in seconds.
+	PollTooSlow Code = "poll-too-slow"
+	// PlanContradicted means that the plan fails in a simulation of Kafka clients. Count is the number of evictions.
+	// Value is the simulated utilisation of the busiest consumer, and Limit the calculated one.
+	PlanContradicted Code = "plan-contradicted"
+	// LatencyMissed means that Kafka clients have a p99 latency of Value, above the target of Limit, in seconds.
+	LatencyMissed Code = "latency-missed"
+	// BurstLatency means that short bursts, which a simulation left out, give a p99 latency of Value seconds.
+	BurstLatency Code = "burst-latency"
+
+	// GroupTooLarge means that Count of today's Total consumers would have no partition.
+	GroupTooLarge Code = "group-too-large"
+	// GroupOverloaded means that the plan has a utilisation of Value with today's Total consumers, instead of the
+	// Count that it asks for.
+	GroupOverloaded Code = "group-overloaded"
+	// ShortBursts means that bursts shorter than the window of Duration raise the utilisation to Value.
+	ShortBursts Code = "short-bursts"
+	// LuckyHash means that other keys with the same rates exceed the limit with the probability Value.
+	LuckyHash Code = "lucky-hash"
+	// EmptyKeyRouted means that the plan treats the empty key as hot.
+	EmptyKeyRouted Code = "empty-key-routed"
+	// SyntheticRouting means that the plan routes generated keys.
+	SyntheticRouting Code = "synthetic-routing"
+	// FewPartitions means that the plan has fewer partitions than the cluster has brokers.
+	FewPartitions Code = "few-partitions"
+	// PlanMovesKeys means that the share Value of the keys changes partition.
+	PlanMovesKeys Code = "plan-moves-keys"
+
+	// NoisyPlan means that Count records leave partition loads with a relative error of Value. Total would be enough.
+	NoisyPlan Code = "noisy-plan"
+	// ShortTrace means that the trace covers only Duration, which is at most one window.
+	ShortTrace Code = "short-trace"
+	// WideBuckets means that the traffic has only totals per Duration, which is longer than a window.
+	WideBuckets Code = "wide-buckets"
+	// NoTimes means that a plan for a trace is applied to traffic without usable times.
+	NoTimes Code = "no-times"
+	// HiddenBursts means that the traffic lists too few keys per time window to show every burst. Count, if set,
+	// is a limit that some window has reached.
+	HiddenBursts Code = "hidden-bursts"
+	// RoundedTimes means that a replayed trace has timestamps in steps of Duration.
+	RoundedTimes Code = "rounded-times"
+	// BacktestFailed means that the plan for the first half of a trace exceeds its limits in the second.
+	BacktestFailed Code = "backtest-failed"
+	// HotKeysChange means that the plan routes hot keys, although different keys are hot at different times.
+	HotKeysChange Code = "hot-keys-change"
+)

@@ -1,0 +1,182 @@
+package plan
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// A Load is what some traffic does to a plan. Rates are per second, in the unit of the plan's demand.
+type Load struct {
+	Utilisation float64 // of the busiest consumer, in its worst window
+	Limit       float64 // the highest utilisation that the plan allows
+	// Fits is true if no consumer is overloaded, and if sampling error explains any excess over a limit.
+	Fits bool
+
+	HottestRate    float64 // of the busiest partition, in its worst window
+	PartitionLimit float64 // the highest rate that the plan allows a partition
+
+	Rate   float64       // peak rate of the topic
+	Scaled bool          // Rate follows from the plan, and not only from the traffic
+	Start  time.Time     // of the worst window; zero if the traffic has no times
+	Window time.Duration // 0 if the traffic has no times
+
+	Findings []finding.Finding
+}
+
+// Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
+// a.Demand, a.Window, a.Routing, which must be set, and the plan's number of consumers.
+//
+// If the plan took its rate from the times of a trace, so does Apply. If the plan has a stated rate, or the traffic
+// has no usable times, the traffic counts as a sample and is scaled to the rate of the plan. A trace that is busier
+// than both that rate and the planned trace raises the rate in proportion.
+func (a *Advice) Apply(source Source) (*Load, error) {
+	p, err := a.plannerForLater(source)
+	if err != nil {
+		return nil, err
+	}
+	l, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
+	if err != nil {
+		return nil, err
+	}
+	l.consumers = min(l.partitions, a.Plans[0].Consumers)
+	d := p.demand
+	result := &Load{
+		Utilisation: p.utilisation(l), Limit: d.consumerLimit() / d.ConsumerRate,
+		HottestRate: p.highestRate(l, l.eachPartition()), PartitionLimit: d.partitionLimit(),
+		Rate: d.designRate(), Scaled: !p.measured, Findings: p.doubts(),
+	}
+	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(l)
+	if p.timed() {
+		result.Start, result.Window = p.startOf(p.worstWindow(l)), time.Duration(p.width)
+	} else if a.Window != nil {
+		result.Findings = append(result.Findings, finding.Finding{Code: finding.NoTimes})
+	}
+	return result, nil
+}
+
+// plannerForLater selects the rate at which later traffic is judged.
+func (a *Advice) plannerForLater(source Source) (*Planner, error) {
+	stated, recorded := a.Demand, a.Demand
+	recorded.Rate, recorded.GrowthPerYear = 0, 0
+	p, err := New(source, recorded)
+	switch {
+	case err != nil: // The traffic has no rate of its own. Any other error recurs.
+		return New(source, stated)
+	case a.Window != nil && !a.Window.Scaled:
+		return p, nil
+	}
+	expected := max(stated.Rate, cmp.Or(a.Window, new(Window)).Rate)
+	if risen := stated.Rate * p.demand.Rate / expected; risen > stated.designRate() {
+		stated.Rate, stated.GrowthPerYear = risen, 0
+	}
+	return New(source, stated)
+}
+
+// deployed returns the layout that a routing gives the keys on n partitions. A nil routing hashes all keys.
+func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (l layout, err error) {
+	l = keyHash(n)
+	if n > len(partitionNumbers) {
+		return l, finding.Invalid("partitions", "", "%d partitions are too many for a plan", n)
+	}
+	if routing == nil || !routing.Routes() {
+		return l, nil
+	}
+	if routing.Isolated != nil {
+		l.hashed -= routing.Isolated.Partitions
+	}
+	l.fixed, err = routing.PartitionsOf(keys)
+	return l, err
+}
+
+// withinError reports whether every load is less than three standard deviations above its limit.
+func (f fitter) withinError(l layout) bool {
+	loads := f.loads(l)
+	for _, c := range f.constraints(l) {
+		var busiest load
+		for i, w := range f.windows {
+			owners := f.ownerLoads(l, c.owners, w, loads[i])
+			if owner := owners[floats.MaxIdx(ratesOf(owners))]; owner.rate > busiest.rate {
+				busiest = owner
+			}
+		}
+		deviation := min(math.Sqrt(max(0, busiest.variance)), maxSamplingError*c.limit)
+		if f.highestRate(l, c.owners) > c.limit+3*deviation {
+			return false
+		}
+	}
+	return true
+}
+
+func (t *estimate) startOf(w *window) time.Time { return time.Unix(0, t.rows[w.from].Time).UTC() }
+
+// A Burst is the share that a key or a partition has of the keyed load in one time window.
+type Burst struct {
+	Share     float64 // 0 if there is no burst
+	Key       partition.Name
+	Partition int
+	Start     time.Time
+	Window    time.Duration
+}
+
+// minBurstRecords is the number of records per partition that a window needs, so that a few records cannot skew it.
+const minBurstRecords = 50
+
+// Bursts returns the highest shares that a key and one of n partitions reach while some key has a burst. The routing
+// may be nil. Both results are zero unless a key's share of some window differs from its mean by more than chance.
+//
+// Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
+// their busiest partition has more than the mean load of a partition at the topic's peak.
+func Bursts(source Source, routing *deploy.Plan, n int, by placement.Weight) (ofKey, ofPartition Burst, err error) {
+	s := newSample(source, &Demand{By: by})
+	if !s.timed() || s.peak() == 0 || n > len(partitionNumbers) {
+		return ofKey, ofPartition, nil
+	}
+	records, enough := s, float64(max(minWindowRecords, minBurstRecords*n))
+	records.by = placement.Records
+	for records.width < s.covered() && records.peak() < enough {
+		records.width = min(2*records.width, s.covered())
+	}
+	s.width = records.width
+	meanAtPeak := s.peak() / float64(n)
+	t := newEstimate(s, partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding)), 1, meanAtPeak)
+	if !t.bursty {
+		return ofKey, ofPartition, nil
+	}
+	l, err := deployed(routing, n, source.Keys)
+	if err != nil {
+		return ofKey, ofPartition, err
+	}
+	for i, loads := range t.partitionRates(l) {
+		w, count := t.windows[i], 0.0
+		for _, r := range s.rows[w.from:w.to] {
+			count += records.amount(r)
+		}
+		if s.null >= 0 && !t.digests.Rule(s.null).Decides() {
+			floats.AddConst(-t.loadOf(s.null, w).rate/float64(l.hashed), loads[:l.hashed])
+		}
+		if count < enough/2 || slices.Max(loads) < meanAtPeak {
+			continue
+		}
+		total, burst := floats.Sum(loads), Burst{Start: t.startOf(w), Window: time.Duration(s.width)}
+		if share := slices.Max(loads) / total; share > ofPartition.Share {
+			ofPartition = burst
+			ofPartition.Share, ofPartition.Partition = share, floats.MaxIdx(loads)
+		}
+		for _, k := range t.top {
+			if share := k.rates[i] / total; share > ofKey.Share {
+				ofKey = burst
+				ofKey.Share, ofKey.Key = share, source.Keys.Name(k.key, source.Encoding)
+			}
+		}
+	}
+	return ofKey, ofPartition, nil
+}

@@ -1,0 +1,79 @@
+package plan_test
+
+import (
+	"math"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+)
+
+func assertFitsOwnInput(t *testing.T, a *plan.Advice, input plan.Source) {
+	t.Helper()
+	load, err := a.Apply(input)
+	assert.NilError(t, err)
+	assert.Check(t, load.Fits && math.Abs(load.Utilisation-a.Plans[0].Utilisation) < 1e-6,
+		"got %+v, planned a utilisation of %g", load, a.Plans[0].Utilisation)
+}
+
+// One consumer handles 100/s. Calm traffic has 50/s, and a burst adds 100/s for one minute of ten.
+func TestApply(t *testing.T) {
+	calm, burst := stream{"u", 500, 0, 600, 0.02, 1}, stream{"bot", 1, 300, 360, 0.01, 1}
+	sparse := stream{"u", 500, 0, 600, 0.2, 1}
+	untimed := trace(t, 0, calm, burst)
+	untimed.Trace = nil
+	for name, c := range map[string]struct {
+		rate  float64 // stated in the plan
+		later plan.Source
+		want  float64
+	}{
+		"the same traffic":          {0, trace(t, 0, calm), 0.5},
+		"a burst":                   {0, trace(t, 0, calm, burst), 1.5},
+		"less traffic":              {0, trace(t, 0, sparse), 0.05},
+		"no times":                  {0, untimed, 0.5},
+		"a sample of a stated rate": {70, trace(t, 0, sparse), 0.7},
+		"above a stated rate":       {70, trace(t, 0, calm, burst), 1.5},
+		"a trace that was slowed":   {40, trace(t, 0, calm), 0.4},
+		"a burst in a slowed trace": {40, trace(t, 0, calm, burst), 1.2},
+	} {
+		a := adviseTrace(t, plan.Demand{Rate: c.rate, ConsumerRate: 100}, 0, calm)
+		assert.Equal(t, a.Plans[0].Partitions, 1)
+		load, err := a.Apply(c.later)
+		assert.NilError(t, err)
+		assert.Check(t, math.Abs(load.Utilisation-c.want) < 0.002 && load.Fits == (c.want < 0.8), "%s: %+v", name, load)
+		assert.Check(t, finding.Has(load.Findings, finding.NoTimes) == (name == "no times"), name)
+	}
+}
+
+// A load above the limit fits only if the sample is too small to be sure of it.
+func TestApplyAllowsForSamplingError(t *testing.T) {
+	a := adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0, stream{"u", 500, 0, 600, 0.02, 1})
+	for rate, fits := range map[float64]bool{81: true, 90: false} {
+		load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 600, 1 / rate, 1}))
+		assert.NilError(t, err)
+		assert.Check(t, load.Utilisation > load.Limit && load.Fits == fits, "%g/s: %+v", rate, load)
+	}
+}
+
+func TestBursts(t *testing.T) {
+	busy := stream{"u", 500, 0, 600, 0.02, 1}
+	for name, c := range map[string]struct {
+		streams []stream
+		want    float64
+	}{
+		"steady traffic":              {[]stream{busy}, 0},
+		"half of one minute":          {[]stream{busy, {"bot", 1, 300, 360, 0.02, 1}}, 0.5},
+		"a short session at night":    {[]stream{busy, {"owl", 1, 3000, 3030, 1, 1}}, 0},
+		"a session in sparse traffic": {[]stream{{"u", 500, 0, 3600, 6, 1}, {"owl", 1, 3000, 3010, 1, 1}}, 0},
+	} {
+		key, partition, err := plan.Bursts(trace(t, 0, c.streams...), nil, 4, placement.Records)
+		assert.NilError(t, err)
+		assert.Check(t, math.Abs(key.Share-c.want) < 0.02, "%s: %+v", name, key)
+		if c.want > 0 { // The key's partition also has a quarter of the other half.
+			assert.Check(t, key.Key.Reveal() == "bot0" && math.Abs(partition.Share-0.625) < 0.03, "%s: %+v", name, partition)
+		}
+	}
+}

@@ -1,0 +1,156 @@
+package plan
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// obstacle returns the reason why an option is infeasible, or "".
+func (p *Planner) obstacle(o option) Obstacle {
+	switch {
+	case o.layout == nil && p.oversizedKey(o.method) != nil:
+		return KeyTooLarge
+	case o.layout == nil:
+		return NeedsPartitions
+	case o.slow && p.demand.tooSlow():
+		return SlowProcessing
+	case o.slow:
+		return SlowQueues
+	case p.breaksOrder(o):
+		return BreaksOrder
+	case p.lacksConsumers(o):
+		return NeedsConsumers
+	}
+	return ""
+}
+
+// oversizedKey returns the largest key that a method leaves on one partition, if that key is why no count fits.
+func (p *Planner) oversizedKey(m method) *HotKey {
+	key, rate := 0, 0.0
+	if m != saltKeys && len(p.top) > 0 {
+		key, rate = p.top[0].key, p.top[0].peak
+	}
+	if p.null >= 0 && p.digests.Rule(p.null).Decides() && slices.Max(p.rates(p.null)) > rate {
+		key, rate = p.null, slices.Max(p.rates(p.null))
+	}
+	if d := p.demand; d.throughputBound() > d.MaxPartitions || rate <= dedicatedFraction*d.partitionLimit() {
+		return nil
+	}
+	return new(p.hotKey(key, rate, nil))
+}
+
+// risks lists the weaknesses of one plan.
+func (p *Planner) risks(l layout, simulated *bench.Result) (list []finding.Finding) {
+	add := func(f finding.Finding) { list = append(list, f) }
+	d, group := p.demand, int64(p.demand.Consumers)
+	if evictions := simulated.Highest("evictions"); evictions > 0 {
+		add(Contradiction(simulated, p.utilisation(l)))
+	}
+	if d.Consumers > l.partitions {
+		add(finding.Finding{Code: finding.GroupTooLarge, Count: group - int64(l.partitions), Total: group})
+	} else if d.Consumers > l.consumers {
+		// More consumers than planned can be worse, because the assignor then combines other partitions.
+		reassigned := l
+		reassigned.consumers = d.Consumers
+		if u := p.utilisation(reassigned); u > d.Utilisation {
+			add(finding.Finding{Code: finding.GroupOverloaded, Count: int64(l.consumers), Total: group, Value: u})
+		}
+	}
+	if p.measured && p.replays() && simulated.UtilisationMax > 1 &&
+		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
+		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: simulated.UtilisationMax})
+	}
+	if l.partitions == d.Partitions && l.table == nil && l.tenants == nil && p.hashRisk(l) > maxHashRisk {
+		add(finding.Finding{Code: finding.LuckyHash, Value: p.hashRisk(l)})
+	}
+	if slices.ContainsFunc(l.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
+		add(finding.Finding{Code: finding.EmptyKeyRouted})
+	}
+	if c := p.source.Cluster; c != nil && l.partitions < len(c.Brokers) {
+		add(finding.Finding{Code: finding.FewPartitions})
+	}
+	if l.table != nil && p.source.Synthetic {
+		add(finding.Finding{Code: finding.SyntheticRouting})
+	}
+	return list
+}
+
+// Contradiction returns the blocker for a plan that fails in a simulation, despite its calculated utilisation.
+func Contradiction(simulated *bench.Result, calculated float64) finding.Finding {
+	return finding.Finding{
+		Code: finding.PlanContradicted, Severity: finding.Blocker,
+		Count: int64(simulated.Highest("evictions")), Value: simulated.LoadMax, Limit: calculated,
+	}
+}
+
+// doubts lists the reasons to doubt the estimated rates.
+func (p *Planner) doubts() (list []finding.Finding) {
+	const tooLarge, wanted = 0.05, 0.02 // standard errors of the load of a full partition, relative to that load
+	add := func(f finding.Finding) { list = append(list, f) }
+	d := p.demand
+	noise := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate
+	if noise > tooLarge && p.source.Keys.Sampling() == nil {
+		records, _ := p.source.Keys.Total()
+		needed := float64(records) * noise * noise / wanted / wanted
+		magnitude := math.Pow10(int(math.Log10(needed)))
+		needed = math.Ceil(needed/magnitude) * magnitude
+		add(finding.Finding{Code: finding.NoisyPlan, Count: records, Total: int64(needed), Value: noise})
+	}
+	if p.measured && p.width == p.covered() {
+		add(finding.Finding{Code: finding.ShortTrace, Duration: time.Duration(p.width)})
+	}
+	if bucket := time.Duration(p.bucket); bucket.Seconds() > cmp.Or(d.WindowSeconds, DefaultWindow.Seconds()) {
+		add(finding.Finding{Code: finding.WideBuckets, Duration: bucket})
+	}
+	listsKeys := slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys })
+	if p.capped {
+		add(finding.Finding{Code: finding.HiddenBursts, Count: traffic.MaxHotKeys})
+	} else if p.bucket > 0 && (!listsKeys || d.PerTenant) {
+		add(finding.Finding{Code: finding.HiddenBursts})
+	}
+	return list
+}
+
+// traceRisks lists what the replay and the back-test say about the best plan.
+func (p *Planner) traceRisks(best option, backtest *Backtest) (list []finding.Finding) {
+	step := p.resolution()
+	if p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
+		list = append(list, finding.Finding{Code: finding.RoundedTimes, Duration: time.Duration(step)})
+	}
+	switch {
+	case backtest == nil:
+	case backtest.HotKeysChanged && best.table != nil:
+		list = append(list, finding.Finding{Code: finding.HotKeysChange})
+	case !backtest.Passed:
+		list = append(list, finding.Finding{Code: finding.BacktestFailed})
+	}
+	return list
+}
+
+// narrowFit returns the smallest count that fits the sample but was rejected as a risk, or nil.
+func (p *Planner) narrowFit(options []option, counts []Count) *NarrowFit {
+	i := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && o.layout != nil })
+	if i < 0 || p.source.Synthetic || p.demand.LatencyP99Seconds > 0 {
+		return nil
+	}
+	n := p.demand.Partitions
+	first := slices.IndexFunc(counts, func(c Count) bool { return c.Imbalance <= c.Allowed })
+	if n == 0 && first >= 0 {
+		n = counts[first].Partitions
+	}
+	l := keyHash(n)
+	if n == 0 || n >= options[i].partitions || p.fullness(l) > 1 || p.fits(l) {
+		return nil
+	}
+	fit := &NarrowFit{Partitions: n, Utilisation: p.utilisation(l)}
+	if risk := p.hashRisk(l); risk > maxHashRisk {
+		fit.HashRisk = risk
+	}
+	return fit
+}

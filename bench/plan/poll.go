@@ -1,0 +1,78 @@
+package plan
+
+import (
+	"math"
+	"time"
+
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+)
+
+// Poll holds the consumer settings that keep a full poll within max.poll.interval.ms. A consumer that exceeds the
+// interval is evicted before it can commit, so its successor gets the same records, and the group may never recover.
+type Poll struct {
+	Records    int64 `json:"max.poll.records"`
+	IntervalMS int64 `json:"max.poll.interval.ms"`
+}
+
+// The defaults of the Java consumer.
+const (
+	defaultPollRecords  = 500
+	defaultPollInterval = 5 * time.Minute
+	defaultFetchBytes   = 50 << 20
+)
+
+// maxEvictionRisk is the accepted probability that a full poll exceeds the interval. A group that polls once per
+// second then has an eviction every 30 years.
+const maxEvictionRisk = 1e-9
+
+// safePoll returns the settings that prevent evictions, or nil if the defaults do. It assumes full polls, because
+// any outage builds the backlog for them.
+func (p *Planner) safePoll() *Poll {
+	if p.longestPoll(defaultPollRecords) <= defaultPollInterval.Seconds() {
+		return nil
+	}
+	for _, records := range []int64{200, 100, 50, 20, 10, 5, 2} {
+		if p.longestPoll(records) <= defaultPollInterval.Seconds() {
+			return &Poll{Records: records, IntervalMS: defaultPollInterval.Milliseconds()}
+		}
+	}
+	// A longer interval is the last resort, because it also delays the detection of a consumer that hangs.
+	intervals := math.Ceil(p.longestPoll(1) / defaultPollInterval.Seconds())
+	return &Poll{Records: 1, IntervalMS: min(int64(intervals)*defaultPollInterval.Milliseconds(), math.MaxInt32)}
+}
+
+// longestPoll returns the seconds that a poll of so many records exceeds with the probability maxEvictionRisk.
+// A sum of exponential processing times has a gamma distribution.
+func (p *Planner) longestPoll(records int64) float64 {
+	n, each := p.fullPoll(records)
+	return each * distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1-maxEvictionRisk)
+}
+
+// fullPoll returns the number of records in the slowest kind of poll, and their mean processing time in seconds.
+func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
+	d, keys := p.demand, p.source.Keys
+	if d.By != placement.Bytes {
+		return float64(limit), 1 / d.ConsumerRate
+	}
+	size := d.recordBytes()
+	for _, hot := range p.top[:p.keysAbove(hotFraction*d.partitionLimit())] { // A hot key can fill a poll by itself.
+		size = max(size, float64(keys.Bytes(hot.key))/float64(max(1, keys.Records(hot.key))))
+	}
+	return min(float64(limit), math.Ceil(defaultFetchBytes/size)), size / d.ConsumerRate
+}
+
+// pollFindings reports that the plans depend on p.poll.
+func (p *Planner) pollFindings() []finding.Finding {
+	if p.poll == nil {
+		return nil
+	}
+	records, seconds := p.fullPoll(defaultPollRecords)
+	f := finding.Finding{Code: finding.PollTooSlow, Count: p.poll.Records, Value: records * seconds}
+	if interval := time.Duration(p.poll.IntervalMS) * time.Millisecond; interval != defaultPollInterval {
+		f.Duration = interval
+	}
+	return []finding.Finding{f}
+}
