@@ -1,6 +1,7 @@
 package contract
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -123,9 +124,7 @@ func (k *checker) changeRule() *RuleResult {
 		return r
 	}
 	r.Line = k.LineOf(list[0].field)
-	if r.Observed = c.KeysMovedShare; r.Observed == nil {
-		r.Observed = c.ExpectedShare
-	}
+	r.Observed = cmp.Or(c.KeysMovedShare, c.ExpectedShare)
 	allowed := k.baseline.Contract.AllowedGrowth
 	listed := allowed == nil || from.Partitions == to.Partitions || slices.Contains(allowed, to.Partitions)
 	r.Message = fmt.Sprintf("Changing %s moves %s.",
@@ -155,7 +154,8 @@ func (k *checker) changeRule() *RuleResult {
 // acknowledge passes a rule if all its risky steps are acknowledged. Otherwise it adds the advice to the message.
 func (k *checker) acknowledge(r *RuleResult, advice string, list ...step) *RuleResult {
 	missing := k.unacknowledged(list)
-	if r.Passed = len(missing) == 0; r.Passed {
+	r.Passed = len(missing) == 0
+	if r.Passed {
 		r.Message += " This is acknowledged: " + strings.Join(k.verdict.Change.Acknowledged, "; ") + "."
 		return r
 	}

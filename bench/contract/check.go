@@ -7,6 +7,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -56,9 +57,6 @@ type Options struct {
 	// Simulation is the result of [Contract.Simulate]. The maxReorderedShare rule fails without
 	// it.
 	Simulation *Simulation
-
-	// ShowKey, if set, redacts the keys that appear in the verdict.
-	ShowKey func(partition.KeyText) partition.KeyText
 }
 
 // Check evaluates the contract's rules after applying any proposal in o. The keys must be in the
@@ -75,7 +73,6 @@ type checker struct {
 	keys    *partition.KeyTable
 	checked Side
 	client  *partition.Client // the proposed client, or else the contract's
-	showKey func(partition.KeyText) partition.KeyText
 	sample  sample
 	spread  *placement.Spread // partition loads for the client and partition count being checked
 	verdict *Verdict
@@ -88,14 +85,11 @@ type checker struct {
 }
 
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
-	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client), showKey: o.ShowKey,
+	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client),
 		baseline: o.Baseline, simulation: o.Simulation}
 	k.topic, k.trace, k.timeline = o.Topic, o.Trace, o.Timeline
 	if keys == nil {
 		k.keys = new(partition.KeyTable)
-	}
-	if k.showKey == nil {
-		k.showKey = func(key partition.KeyText) partition.KeyText { return key }
 	}
 	k.checked = Side{k.client.Name, cmp.Or(o.Partitions, c.Partitions)}
 	k.sample = newSample(k.keys, k.client.ForEncoding(c.KeyEncoding), c.By)
@@ -141,14 +135,12 @@ func (k *checker) check(sampled bool) *Verdict {
 	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.threads, k.offsetAsVersion, k.changeRule,
 		k.scannedTopic)
 	if k.notInPlan {
-		k.warn("The Terraform plan has no topic of this name, so the contract does not apply to any of its changes. " +
-			"If the plan manages the topic, use the name that it has there.")
+		k.warn(finding.Finding{Code: NotInTerraform})
 	}
 	if r := k.resource; r != nil {
 		k.verdict.Resource = r.address
 		if !k.planOnly() && r.declared != k.Contract.Partitions {
-			k.warn("The contract has %s partitions, but the plan has %s. The plan's count is checked.",
-				count(r.declared), count(k.Contract.Partitions))
+			k.warn(finding.Finding{Code: TerraformCount, Count: int64(r.declared), Partitions: k.Contract.Partitions})
 		}
 	}
 	if sampled {
@@ -156,6 +148,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	} else {
 		k.warnUnchecked()
 	}
+	k.verdict.withdrawIfBlocked()
 	return k.verdict
 }
 
@@ -181,7 +174,7 @@ func (k *checker) warnUnchecked() {
 		}
 	}
 	if len(stated) > 0 {
-		k.warn("Not checked without keys: %s. Pass a key file.", join(stated, "and"))
+		k.warn(finding.Finding{Code: RulesSkipped, Subject: join(stated, "and")})
 	}
 }
 
@@ -278,7 +271,7 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 			r.Matching += k.keys.Represents(i)
 		case r.First == nil:
 			r.First = &Difference{
-				k.showKey(k.keys.Text(i, k.KeyEncoding)), ownPlacements[i].String(), otherPlacements[i].String(),
+				Key: k.keys.Name(i, k.KeyEncoding), Present: ownPlacements[i].String(), Other: otherPlacements[i].String(),
 			}
 		}
 		r.Keys += k.keys.Represents(i)

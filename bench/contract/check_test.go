@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -85,9 +86,9 @@ func TestCountries(t *testing.T) {
 	}{
 		{"maxImbalance",
 			1.5, 38.4, 4,
-			"Imbalance is 38.4×, above the limit of 1.5×. 80.0% of the records go to partition 8, and key US alone has 80.0%."},
+			"Imbalance is 38.4×, above the limit of 1.5×. 80.0% of the records go to partition 8, and key <key> alone has 80.0%."},
 		{"maxKeyShare",
-			0.2, 0.8, 5, "The largest key's share is 80.0%, above the limit of 20%. Key US has 880 of 1,100 records."},
+			0.2, 0.8, 5, "The largest key's share is 80.0%, above the limit of 20%. Key <key> has 880 of 1,100 records."},
 		{"minDistinctKeys", 480, 12, 6, "The sample has 12 distinct keys, and the minimum is 480."},
 		{"partitions", 48, 12, 3, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle."},
 	} {
@@ -179,7 +180,7 @@ func TestProposals(t *testing.T) {
 		{0, "franz-go", "", "place the keys as java does"},
 		{0, "kafka-streams", "", "place the keys as java does"}, // an alias of java
 		{0, "kafkajs", "allowedClients", "kafkajs matches java on all keys. It is not in allowedClients"},
-		{0, "sarama", "allowedClients", "8.8% of keys: key user-0 goes to 1 instead of 7"},
+		{0, "sarama", "allowedClients", "8.8% of keys: key <key> goes to 1 instead of 7"},
 		{18, "sarama", "allowedGrowth allowedClients", "Client sarama"},
 	} {
 		p := contract.Options{Partitions: row.partitions}
@@ -243,12 +244,11 @@ func TestGrowthMetrics(t *testing.T) {
 func TestAcceptedIdle(t *testing.T) {
 	c := newContract(t, 48, "minDistinctKeys: 10")
 	v := c.Check(countries(t), contract.Options{})
-	if !v.Passed ||
-		!slices.Contains(v.Warnings, "The sample has 12 distinct keys for 48 partitions. At least 36 will be idle.") {
+	idle := finding.Finding{Code: contract.IdlePartitions, Partitions: 48, Count: 36}
+	if !v.Passed || !slices.Contains(v.Findings, idle) {
 		t.Errorf("verdict %+v", v)
 	}
-	if v := c.Check(numbered(t, 1000), contract.Options{}); !v.Passed ||
-		!slices.Contains(v.Warnings, "With minDistinctKeys 10 and 48 partitions, the contract allows idle partitions.") {
+	if v := c.Check(numbered(t, 1000), contract.Options{}); !v.Passed || len(v.Findings) > 0 {
 		t.Errorf("verdict %+v", v)
 	}
 	// If minDistinctKeys equals the current partition count, idle partitions after growth still fail.
@@ -256,8 +256,7 @@ func TestAcceptedIdle(t *testing.T) {
 	if v := grown.Check(countries(t), contract.Options{Partitions: 48}); result(t, v, "partitions").Passed {
 		t.Errorf("verdict %+v", v)
 	}
-	if v := grown.Check(countries(t), contract.Options{}); !v.Passed ||
-		!slices.Contains(v.Warnings, "Growth to 48 is allowed, but at least 36 partitions would be idle.") {
+	if v := grown.Check(countries(t), contract.Options{}); !v.Passed || !slices.Contains(v.Findings, idle) {
 		t.Errorf("verdict %+v", v)
 	}
 }
@@ -265,16 +264,17 @@ func TestAcceptedIdle(t *testing.T) {
 // Risks that appear only at an allowed future count must produce warnings.
 func TestWarnings(t *testing.T) {
 	keys := numbered(t, 200)
-	for limits, want := range map[string]string{
-		"maxImbalance: 1.5\nallowedGrowth: [96]":                     "Growth to 96 is allowed, but the imbalance",
-		"allowedGrowth: [16]":                                        "Remove 16 from allowedGrowth",
-		"allowedGrowth: [12, 16, 8]":                                 "Remove 12, 16 and 8 from allowedGrowth",
-		"allowedClients: [unmasked-murmur2]":                         "Client unmasked-murmur2 matches java at 16 partitions but uses another mapping",
-		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": "Client unmasked-murmur2 matches java at 16 partitions. At the allowed count 48",
+	for limits, want := range map[string]finding.Finding{
+		"maxImbalance: 1.5\nallowedGrowth: [96]":                     {Code: contract.UnevenGrowth, Partitions: 96},
+		"allowedGrowth: [16]":                                        {Code: contract.StaleGrowth, Partitions: 16},
+		"allowedGrowth: [12, 16, 8]":                                 {Code: contract.StaleGrowth, Partitions: 16},
+		"allowedClients: [unmasked-murmur2]":                         {Code: contract.ClientsAgreeByChance},
+		"allowedClients: [unmasked-murmur2]\nallowedGrowth: [32,48]": {Code: contract.ClientsAgreeByChance, Partitions: 48},
 	} {
 		v := newContract(t, 16, limits).Check(keys, contract.Options{})
-		if !v.Passed || len(v.Warnings) != 1 || !strings.HasPrefix(v.Warnings[0], want) {
-			t.Errorf("%s: passed %v, warnings %q, want %q", limits, v.Passed, v.Warnings, want)
+		if !v.Passed || len(v.Findings) != 1 || v.Findings[0].Code != want.Code ||
+			v.Findings[0].Partitions != want.Partitions {
+			t.Errorf("%s: passed %v, findings %#v, want %#v", limits, v.Passed, v.Findings, want)
 		}
 	}
 }
@@ -327,7 +327,7 @@ func TestUncountedKeys(t *testing.T) {
 	}
 	// librdkafka's murmur2 puts null keys on the partition of the empty key.
 	if v := newContract(t, 2, "allowedClients: [librdkafka-murmur2]").Check(keys, contract.Options{}); v.Passed ||
-		v.Clients[0].First.Key != nil {
+		!v.Clients[0].First.Key.IsZero() {
 		t.Errorf("one client hashes null keys: %+v", v)
 	}
 }
@@ -347,10 +347,10 @@ func TestKeyEncoding(t *testing.T) {
 		}
 	}
 	v := c.Check(&keys, contract.Options{})
-	if got := result(t, v, "maxKeyShare").Message; !strings.Contains(got, "Key 99 has 100 of 5,050") {
+	if got := result(t, v, "maxKeyShare"); got.Keys[0].Reveal() != "99" || !strings.Contains(got.Message, "100 of 5,050") {
 		t.Error(got)
 	}
-	if first := v.Clients[0].First; first == nil || *first.Key != "0" {
+	if first := v.Clients[0].First; first == nil || first.Key.Reveal() != "0" {
 		t.Errorf("first difference %+v", first)
 	}
 	if v.Growth[0].KeysMoved < 30 || v.Growth[0].KeysMoved > 70 || !v.Growth[0].CleanSplit {
@@ -358,17 +358,20 @@ func TestKeyEncoding(t *testing.T) {
 	}
 }
 
-// Every key in a verdict must pass through ShowKey.
-func TestShowKey(t *testing.T) {
+// Messages must hold no keys, because redaction finds only names.
+func TestMessagesHaveNoKeys(t *testing.T) {
 	c := newContract(t, 48, "maxImbalance: 1.5\nmaxKeyShare: 20 %\nallowedGrowth: [96]\nallowedClients: [sarama]")
-	v := c.Check(countries(t),
-		contract.Options{ShowKey: func(partition.KeyText) partition.KeyText { return partition.TextOf("hidden") }})
-	shown := *v.Clients[0].First.Key
-	for _, r := range v.Rules {
-		shown += " " + r.Message
+	var keys []string
+	for _, r := range c.Check(countries(t), contract.Options{}).Rules {
+		if strings.Contains(r.Message, "US") || strings.Count(r.Message, contract.KeyMark) != len(r.Keys) {
+			t.Errorf("%+v", r)
+		}
+		for _, key := range r.Keys {
+			keys = append(keys, key.Reveal())
+		}
 	}
-	if strings.Contains(shown, "US") || strings.Count(shown, "hidden") != 4 {
-		t.Errorf("shown: %s", shown)
+	if !slices.Equal(keys, []string{"US", "US", "US"}) {
+		t.Errorf("the rules mention %q", keys)
 	}
 }
 
@@ -456,10 +459,13 @@ func TestWarningsOfChange(t *testing.T) {
 		{since(t, topics("orders", 12), topics("orders", 24)), lost, 1},
 		{since(t, topics("orders", 24), topics("orders", 24)), lost, 0},
 		{limited.Check(numbered(t, 100), contract.Options{Partitions: 24}), lost, 1},
-		{limited.Check(nil, contract.Options{}), "Not checked without keys: maxImbalance and maxKeyShare", 1},
 	} {
 		if got := strings.Count(strings.Join(row.verdict.Warnings, "\n"), row.text); got != row.want {
 			t.Errorf("%q appears %d times, want %d: %q", row.text, got, row.want, row.verdict.Warnings)
 		}
+	}
+	skipped, _ := finding.Find(limited.Check(nil, contract.Options{}).Findings, contract.RulesSkipped)
+	if skipped.Subject != "maxImbalance and maxKeyShare" {
+		t.Errorf("skipped %q", skipped.Subject)
 	}
 }

@@ -170,10 +170,12 @@ func Select(contracts []*Contract, topic string, hasSample bool) (selected []*Co
 		if cmp.Or(topic, c.Topic) != c.Topic || c.ignoresSample && !c.deleted() && c.resource.before == c.Partitions {
 			continue
 		}
-		if selected = append(selected, c); !hasSample || c.ignoresSample {
+		selected = append(selected, c)
+		if !hasSample || c.ignoresSample {
 			continue
 		}
-		if first = cmp.Or(first, c); c.KeyEncoding != first.KeyEncoding {
+		first = cmp.Or(first, c)
+		if c.KeyEncoding != first.KeyEncoding {
 			return nil, fmt.Errorf("%s:%d: %s has keyEncoding %s, but %s has %s; select one with --topic",
 				c.Name, c.LineOf(keyEncodingField), c.Topic, c.KeyEncoding, first.Topic, first.KeyEncoding)
 		}

@@ -222,7 +222,8 @@ func (k *checker) offsetAsVersion() *RuleResult {
 		return r
 	}
 	share, format := k.movedShare(from, to)
-	if r.Observed = share; share != nil && *share == 0 {
+	r.Observed = share
+	if share != nil && *share == 0 {
 		r.Message = "No keys move, so offsets are valid versions."
 		return r
 	}

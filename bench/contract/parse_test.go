@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -330,9 +331,8 @@ func TestPlanFile(t *testing.T) {
 	}
 
 	chosen := parse(t, fmt.Sprintf(planFile, `"twoChoices": {"seed": 1},`))[0].Check(keys, contract.Options{})
-	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || len(chosen.Warnings) != 1 ||
-		!strings.Contains(chosen.Warnings[0], "ignores the plan's routing") {
-		t.Errorf("%+v, %q", r, chosen.Warnings)
+	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || !finding.Has(chosen.Findings, contract.RoutingIgnored) {
+		t.Errorf("%+v, %v", r, chosen.Findings)
 	}
 	redacted := strings.Replace(fmt.Sprintf(planFile, ""), "\n  \"partitions\": 4,", "", 1)
 	if _, err := contract.Parse(strings.NewReader(redacted), "plan.json"); err == nil ||

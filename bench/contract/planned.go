@@ -59,7 +59,7 @@ func (k *checker) utilisation() *RuleResult {
 		r.Message = fmt.Sprintf("The utilisation cannot be calculated: %v.", err)
 		return r
 	}
-	k.verdict.Findings = append(k.verdict.Findings, load.Findings...)
+	k.warn(load.Findings...)
 	subject := "The utilisation of the busiest consumer"
 	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, units.Round(load.Limit, 4))
 	rate := func(x float64) string {

@@ -138,7 +138,8 @@ func (r *Revision) search(ctx context.Context, c *Contract) ([]*Contract, error)
 			r.note(fmt.Sprintf("%s mentions %s, but is not a valid contract and is not compared", name, c.Topic))
 		}
 		if old := findTopic(contracts, c.Topic); old != nil {
-			if all = append(all, old); findTopic(current, c.Topic) == nil {
+			all = append(all, old)
+			if findTopic(current, c.Topic) == nil {
 				moved = append(moved, old)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -47,7 +48,8 @@ func (k *checker) limitResult(rule string, unit Unit, subject string, observed *
 		return r
 	}
 	relation := "above"
-	if r.Passed = *observed <= limit; r.Passed {
+	r.Passed = *observed <= limit
+	if r.Passed {
 		relation = "within"
 	}
 	value, bound := formatAgainstLimit(*observed, limit, 1, "×")
@@ -68,7 +70,7 @@ func (k *checker) maxImbalance() *RuleResult {
 		loads = append(loads, float64(k.By.Of(l.Records, l.Bytes)))
 	}
 	if planned, err := k.plannedLoads(k.checked.Partitions); err != nil {
-		k.warn("The imbalance ignores the plan's routing: %v.", err)
+		k.warn(finding.Finding{Code: RoutingIgnored, Subject: RuleMaxImbalance})
 	} else if total := floats.Sum(planned); total > 0 {
 		subject, loads, hot = "Imbalance with the plan's routing", planned, nil
 		imbalance = new(max(1, slices.Max(loads)*float64(len(loads))/total))
@@ -84,8 +86,9 @@ func (k *checker) maxImbalance() *RuleResult {
 	r.Message += fmt.Sprintf(" %s of the %s go to %s %d",
 		units.FormatPercent(slices.Max(loads)/total), k.spread.By, k.spread.Unit, floats.MaxIdx(loads))
 	if !r.Passed && hot != nil {
+		key, _ := hot.KeyText.Bytes()
 		share := float64(k.By.Of(hot.Records, hot.Bytes)) / total
-		r.Message += fmt.Sprintf(", and key %s alone has %s", k.showKey(hot.KeyText).Name(), units.FormatPercent(share))
+		r.Message += fmt.Sprintf(", and key %s alone has %s", r.mention(partition.KeyName(string(key))), units.FormatPercent(share))
 	}
 	r.Message += "."
 	if e := k.spread.ImbalanceError; k.spread.Biased || e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
@@ -133,7 +136,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 	}
 	share := float64(k.sample.topLoad) / float64(k.sample.load)
 	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
-	r.Message += fmt.Sprintf(" Key %s has %s of %s %s.", k.showKey(k.keys.Text(k.sample.top, k.KeyEncoding)).Name(),
+	r.Message += fmt.Sprintf(" Key %s has %s of %s %s.", r.mention(k.keys.Name(k.sample.top, k.KeyEncoding)),
 		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
 	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.sample.records) > *r.Limit {
 		r.inconclusive()
@@ -177,8 +180,9 @@ func (k *checker) enoughKeys() *RuleResult {
 		} else {
 			r.Message += " At least " + count(n-k.sample.keys) + " will be idle."
 		}
-		if r.Passed = k.acceptsIdle(); r.Passed {
-			k.warn("%s", r.Message)
+		r.Passed = k.acceptsIdle()
+		if r.Passed {
+			k.warnIdle(n)
 		}
 	}
 	return r
@@ -215,7 +219,8 @@ func (k *checker) scannedTopic() *RuleResult {
 	if observed != limit {
 		r.Message += ", but the contract says " + count(k.Contract.Partitions)
 	}
-	if r.Message += "."; observed < limit {
+	r.Message += "."
+	if observed < limit {
 		r.Message += " The other rules assume that it has grown."
 	}
 	if !slices.ContainsFunc(clients, func(c *partition.Client) bool { return !k.topic.Contradicts(c) }) {
@@ -224,7 +229,7 @@ func (k *checker) scannedTopic() *RuleResult {
 			k.Client.Name)
 	}
 	if scan.Topic != k.Topic {
-		k.warn("The contract is for topic %s, but the scan is of %s.", k.Topic, scan.Topic)
+		k.warn(finding.Finding{Code: OtherTopic, Subject: k.Topic, Other: scan.Topic})
 	}
 	return r
 }
@@ -272,7 +277,7 @@ func (k *checker) allowedClients() *RuleResult {
 		} else if r.Observed != nil && *c.Share < *r.Observed {
 			r.Observed = c.Share
 		}
-		agreement := fmt.Sprintf("Client %s %s.", c.Client, k.describeAgreement(c))
+		agreement := fmt.Sprintf("Client %s %s.", c.Client, k.describeAgreement(r, c))
 		if !c.Allowed {
 			agreement += " It is not in allowedClients."
 		}
@@ -280,13 +285,15 @@ func (k *checker) allowedClients() *RuleResult {
 			problems = append(problems, agreement)
 		}
 	}
-	if r.Passed, r.Message = len(problems) == 0, strings.Join(problems, " "); r.Passed {
+	r.Passed = len(problems) == 0
+	r.Message = strings.Join(problems, " ")
+	if r.Passed {
 		r.Message = "All allowed clients place the keys as " + k.Client.Name + " does."
 	}
 	return r
 }
 
-func (k *checker) describeAgreement(c ClientResult) string {
+func (k *checker) describeAgreement(r *RuleResult, c ClientResult) string {
 	if records, _ := k.keys.Total(); records == 0 {
 		return fmt.Sprintf("cannot be compared with %s: the sample has no records", k.Client.Name)
 	}
@@ -297,27 +304,17 @@ func (k *checker) describeAgreement(c ClientResult) string {
 		return fmt.Sprintf("matches %s on all keys", k.Client.Name)
 	}
 	return fmt.Sprintf("matches %s on only %s of keys: key %s goes to %s instead of %s",
-		k.Client.Name, units.FormatPercent(*c.Share), c.First.Name(), c.First.Other, c.First.Present)
+		k.Client.Name, units.FormatPercent(*c.Share), r.mention(c.First.Key), c.First.Other, c.First.Present)
 }
 
 // addWarnings reports risks that do not fail any rule.
 func (k *checker) addWarnings() {
-	if k.acceptsIdle() && k.sample.keys >= k.checked.Partitions { // Otherwise enoughKeys has already warned.
-		k.warn("With minDistinctKeys %s and %s, the contract allows idle partitions.",
-			count(k.MinDistinctKeys), units.Plural(k.Contract.Partitions, k.spread.Unit))
+	reached := k.Contract.Partitions
+	if k.resource != nil { // A Terraform plan is not applied yet.
+		reached = min(reached, k.resource.before)
 	}
-	if records, _ := k.keys.Total(); k.sample.keys < k.keys.Len() && records == k.sample.records {
-		k.warn("Ignored %s without records.", units.Plural(k.keys.Len()-k.sample.keys, "key"))
-	}
-	var past []string
-	for _, n := range k.AllowedGrowth {
-		if n <= k.Contract.Partitions && (k.resource == nil || n <= k.resource.before) { // A plan is not applied yet.
-			past = append(past, count(n))
-		}
-	}
-	if len(past) > 0 {
-		k.warn("Remove %s from allowedGrowth. The topic already has %s.",
-			join(past, "and"), units.Plural(k.Contract.Partitions, k.spread.Unit))
+	if slices.ContainsFunc(k.AllowedGrowth, func(n int) bool { return n <= reached }) {
+		k.warn(finding.Finding{Code: StaleGrowth, Partitions: reached})
 	}
 	balanced := k.MaxImbalance > 0 && k.spread.Imbalance != nil && *k.spread.Imbalance <= k.MaxImbalance
 	for _, g := range k.verdict.Growth {
@@ -326,12 +323,10 @@ func (k *checker) addWarnings() {
 		}
 		// Warn only if a limit holds at the checked partition count but would fail after growth.
 		if balanced && g.Imbalance != nil && *g.Imbalance > k.MaxImbalance {
-			observed, limit := formatAgainstLimit(*g.Imbalance, k.MaxImbalance, 1, "×")
-			k.warn("Growth to %s is allowed, but the imbalance would be %s > %s.", count(g.Partitions), observed, limit)
+			k.warn(finding.Finding{Code: UnevenGrowth, Partitions: g.Partitions, Value: *g.Imbalance, Limit: k.MaxImbalance})
 		}
 		if k.sample.keys >= k.checked.Partitions && g.Partitions > k.sample.keys && !k.acceptsIdle() {
-			k.warn("Growth to %s is allowed, but at least %s would be idle.",
-				count(g.Partitions), units.Plural(g.Partitions-k.sample.keys, k.spread.Unit))
+			k.warnIdle(g.Partitions)
 		}
 	}
 	for _, client := range k.AllowedClients {
@@ -347,17 +342,20 @@ func (k *checker) warnClient(client *partition.Client) {
 		own.SameMapping(partition.Topic{Client: client, Encoding: k.KeyEncoding}) {
 		return
 	}
+	f := finding.Finding{Code: ClientsAgreeByChance, Subject: client.Name, Other: k.Client.Name}
 	for _, g := range k.verdict.Growth {
 		if r := k.compare(client, g.Partitions); g.Allowed && r.First != nil {
-			k.warn("Client %s matches %s at %s partitions. At the allowed count %s, only %s of keys match.",
-				client.Name, k.Client.Name, count(k.checked.Partitions), count(g.Partitions), units.FormatPercent(*r.Share))
-			return
+			f.Partitions, f.Value = g.Partitions, *r.Share
+			break
 		}
 	}
-	k.warn("Client %s matches %s at %s partitions but uses another mapping (%s, %s). Other keys or counts may differ.",
-		client.Name, k.Client.Name, count(k.checked.Partitions), client.Hash.Name, client.Reduction.Name)
+	k.warn(f)
 }
 
-func (k *checker) warn(format string, args ...any) {
-	k.verdict.Warnings = append(k.verdict.Warnings, fmt.Sprintf(format, args...))
+func (k *checker) warnIdle(partitions int) {
+	k.warn(finding.Finding{Code: IdlePartitions, Partitions: partitions, Count: int64(partitions - k.sample.keys)})
+}
+
+func (k *checker) warn(findings ...finding.Finding) {
+	k.verdict.Findings = append(k.verdict.Findings, findings...)
 }

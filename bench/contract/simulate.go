@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -63,7 +64,7 @@ func (k *checker) maxReorderedShare() *RuleResult {
 		return r
 	}
 	if len(k.routes()) > 0 {
-		k.warn("The share of reordered records comes from the scenario's strategy, not from the plan's routing table.")
+		k.warn(finding.Finding{Code: RoutingIgnored, Subject: RuleMaxReorderedShare})
 	}
 	worst, keys := k.simulation.Worst, "the sampled keys"
 	if k.simulation.OwnKeys {

@@ -3,7 +3,7 @@ package contract
 import (
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // routes returns the sorted partitions of each key in a plan file's routing table.
@@ -35,8 +35,7 @@ func (k *checker) warnTableChange() {
 		return
 	}
 	if n := changedRoutes(k.baseline.Contract, k.Contract); n > 0 {
-		k.warn("The routing table differs from %s for %s. Records of a key that moves can be reordered at rollout.",
-			k.baseline.Name, units.Plural(n, "key"))
+		k.warn(finding.Finding{Code: TableChanged, Subject: k.baseline.Name, Count: int64(n)})
 	}
 }
 

@@ -3,10 +3,11 @@ package contract_test
 import (
 	"fmt"
 	"math"
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // withTable returns a plan file that routes the key hot to the given partitions, if there are any.
@@ -27,8 +28,9 @@ func TestComparedTables(t *testing.T) {
 	} {
 		a, b := withTable(t, c.a), withTable(t, c.b)
 		v := a.Check(nil, contract.Options{Baseline: &contract.Baseline{Name: "HEAD", Contract: b}})
-		if !v.Passed || strings.Contains(fmt.Sprint(v.Warnings), "differs from HEAD for 1 key") != c.warns {
-			t.Errorf("%+v: passed %v, warnings %q", c, v.Passed, v.Warnings)
+		changed := finding.Finding{Code: contract.TableChanged, Subject: "HEAD", Count: 1}
+		if !v.Passed || slices.Contains(v.Findings, changed) != c.warns {
+			t.Errorf("%+v: passed %v, findings %v", c, v.Passed, v.Findings)
 		}
 		a.CoPartitionedWith, b.Topic = []string{"payments"}, "payments"
 		contract.Link([]*contract.Contract{a, b})

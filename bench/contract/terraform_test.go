@@ -154,7 +154,9 @@ func (p planCheck) run(t *testing.T) (outcome, text string, err error) {
 				outcome += " !" + r.Rule
 			}
 		}
-		note(strings.Join(v.Warnings, "\n"))
+		for _, f := range v.Findings {
+			note(fmt.Sprint(f.Code, " ", f.Count, " ", f.Partitions))
+		}
 		outcomes = append(outcomes, outcome)
 	}
 	return strings.Join(outcomes, ", "), text, nil
@@ -191,7 +193,7 @@ func TestTerraformPlans(t *testing.T) {
 		{planCheck{plan: "rename.json"}, "audit !change, audit-v2", "deletes the topic"},
 		{planCheck{plan: "shrink.json"}, "orders !change, orders", "deletes the topic"},
 		{planCheck{plan: "replace.json", contracts: drained}, "orders !change, orders",
-			"The contract has 18 partitions, but the plan has 12"},
+			"terraform-count 18 12"},
 		{planCheck{plan: "shrink.json", contracts: deleted, keys: keys}, "orders, orders with keys", "acknowledged: empty"},
 
 		// A contract supplies acknowledgements and limits.
@@ -209,7 +211,7 @@ func TestTerraformPlans(t *testing.T) {
 		{planCheck{plan: "create.json", contracts: updated, base: drained, topic: "orders"}, "orders !change",
 			"cannot shrink from 18 to 12"},
 		{planCheck{plan: "unchanged.json", contracts: strimzi, base: drained}, "orders !change", "cannot shrink from 18 to 5"},
-		{planCheck{plan: "double.json", contracts: topics("order", 12)}, "order, orders", "has no topic of this name"},
+		{planCheck{plan: "double.json", contracts: topics("order", 12)}, "order, orders", "not-in-terraform"},
 
 		// A sample belongs to the topics that have a contract, or to the selected one.
 		{planCheck{plan: "opentofu.json", contracts: drained, keys: keys}, "orders with keys, refunds !change", ""},

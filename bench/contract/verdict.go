@@ -53,8 +53,37 @@ type RuleResult struct {
 	Unit     Unit     `json:"unit"`              // unit of Limit and Observed
 	Allowed  []string `json:"allowed,omitempty"` // partition counts or client names
 	Passed   bool     `json:"passed"`
-	Message  string   `json:"message"`
-	Line     int      `json:"line"` // line of the rule in the contract file
+	Blocked  bool     `json:"blocked,omitempty"` // the rule would have passed, but the verdict has a blocker
+	Line     int      `json:"line"`              // line of the rule in the contract file
+
+	// Message has [KeyMark] in place of each of the Keys, so that they can be redacted.
+	Message string           `json:"message"`
+	Keys    []partition.Name `json:"keys,omitempty"`
+}
+
+// KeyMark stands for a key in the message of a rule.
+const KeyMark = "<key>"
+
+// mention adds a key to r, and returns the text that stands for it in the message.
+func (r *RuleResult) mention(key partition.Name) string {
+	r.Keys = append(r.Keys, key)
+	return KeyMark
+}
+
+// withdrawIfBlocked lets no rule pass on a false assumption.
+func (v *Verdict) withdrawIfBlocked() {
+	if !finding.Blocked(v.Findings) {
+		return
+	}
+	v.Passed = false
+	for i, r := range v.Rules {
+		if r.Passed {
+			v.Rules[i] = RuleResult{
+				Rule: r.Rule, Limit: r.Limit, Unit: r.Unit, Allowed: r.Allowed, Line: r.Line,
+				Blocked: true, Message: "The sample cannot decide this rule.",
+			}
+		}
+	}
 }
 
 // A Unit is the unit of a limit.
@@ -97,9 +126,9 @@ type ClientResult struct {
 
 // A Difference is a key that two clients place differently.
 type Difference struct {
-	partition.KeyText
-	Present string `json:"present"` // where the contract's client sends the key
-	Other   string `json:"other"`   // where the other client sends the key
+	Key     partition.Name `json:"key"`
+	Present string         `json:"present"` // where the contract's client sends the key
+	Other   string         `json:"other"`   // where the other client sends the key
 }
 
 // formatAgainstLimit formats a value and its limit, both multiplied by factor. It uses enough

@@ -108,7 +108,7 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		}
 		results.Verdicts = append(results.Verdicts, verdict)
 	}
-	return views.Check(results), nil
+	return show(r, views.Check, results), nil
 }
 
 // prepare selects the contracts to check, and reads the --base revision if there is one.
@@ -120,9 +120,6 @@ func (o *checkOptions) prepare(
 	}
 	if o.terraform && o.Partitions > 0 {
 		return nil, nil, errors.New("the Terraform plan already sets the partition count; remove --to")
-	}
-	if r.redactor != nil {
-		o.ShowKey = r.redactor.Key
 	}
 	err = contract.AssumeClient(all, o.client)
 	if err == nil && o.base != "" {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/contract"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -37,14 +38,19 @@ func Check(s *CheckResults) *reports.Document {
 			checked = append(checked, v.Topic)
 		}
 		var failed []string
-		for _, r := range v.Rules {
+		for i := range v.Rules {
+			v.Rules[i].Message = ruleMessage(v.Rules[i])
+			r := v.Rules[i]
 			if v.Resource != "" { // Topics on several clusters can have the same name.
 				r.Message = v.Resource + ": " + r.Message
 			}
-			check, result := reports.Check{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract,
-				Line: r.Line}, "pass"
-			if !r.Passed {
-				check.Status, result, failed = reports.Failed, "FAIL", append(failed, r.Rule)
+			check := reports.Check{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
+			result := "pass"
+			if r.Blocked {
+				check.Status, result = reports.Warning, "unknown"
+			} else if !r.Passed {
+				check.Status, result = reports.Failed, "FAIL"
+				failed = append(failed, r.Rule)
 			}
 			d.Checks = append(d.Checks, check)
 			t.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result),
@@ -56,8 +62,8 @@ func Check(s *CheckResults) *reports.Document {
 				text("contract", v.Contract), count("line", r.Line),
 			)
 		}
+		s.Passed = s.Passed && v.Passed
 		if len(failed) > 0 {
-			s.Passed = false
 			d.Summarize("Topic %s fails %d of %s: %s.", v.Topic, len(failed), units.Plural(len(v.Rules), "check"),
 				list(failed, 8))
 		}
@@ -67,9 +73,19 @@ func Check(s *CheckResults) *reports.Document {
 				Subject: v.Topic, Rule: "contract", Status: reports.Warning, Message: w, File: v.Contract, Line: v.Line,
 			})
 		}
-		d.Findings = append(d.Findings, Findings(v.Findings)...)
+		for _, f := range Findings(v.Findings) {
+			if f.Severity == finding.Warning {
+				d.Checks = append(d.Checks, reports.Check{
+					Subject: v.Topic, Rule: string(f.Code), Status: reports.Warning, Message: f.Text,
+					File: v.Contract, Line: v.Line,
+				})
+			}
+		}
 		checkDetails(d, v)
 	}
+	d.Findings = rowFindings(s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
+		return cmp.Or(v.Resource, v.Topic), v.Findings
+	})
 	if s.Passed && checked != nil {
 		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(slices.Compact(checked), 4))
 	}
@@ -83,6 +99,15 @@ func Check(s *CheckResults) *reports.Document {
 		}
 	}
 	return d
+}
+
+// ruleMessage fills in the keys that a rule mentions.
+func ruleMessage(r contract.RuleResult) string {
+	parts := strings.SplitN(r.Message, contract.KeyMark, len(r.Keys)+1)
+	for i := range parts[1:] {
+		parts[i] += inSentence(r.Keys[i])
+	}
+	return strings.Join(parts, "")
 }
 
 func checkBasis(v *contract.Verdict) string {
@@ -111,7 +136,7 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client,
 			v.Present.Partitions)
 	}
-	if v.NoKeys {
+	if v.NoKeys || finding.Blocked(v.Findings) {
 		return
 	}
 	if c := v.Change; c != nil && c.From != c.To {
@@ -129,7 +154,7 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 	for _, c := range v.Clients {
 		example := ""
 		if k := c.First; k != nil {
-			example = fmt.Sprintf("%s: %s instead of %s", keyName(k.KeyText), k.Other, k.Present)
+			example = fmt.Sprintf("%s: %s instead of %s", inCell(k.Key), k.Other, k.Present)
 		}
 		t.Add(text("client", c.Client), boolean("allowed", c.Allowed), share("same partition", c.Share),
 			text("first difference", example))

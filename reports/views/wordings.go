@@ -1,6 +1,7 @@
 package views
 
 import (
+	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
@@ -195,6 +196,46 @@ var wordings = map[finding.Code]wording{
 	},
 
 	// Checks.
+	contract.NotInTerraform: {
+		"The Terraform plan has no topic of this name, so the contract does not apply to any of its changes.",
+		"If the plan manages the topic, use the name that it has there.",
+	},
+	contract.TerraformCount: {
+		"The contract has {{number .Count}} partitions, but the plan has {{.Partitions}}. The plan's count is checked.",
+		"Update the contract when you apply the plan.",
+	},
+	contract.RulesSkipped: {"Not checked without keys: {{.Subject}}.", "Pass a key file."},
+	contract.RoutingIgnored: {
+		"Rule {{.Subject}} ignores the plan's routing, so the real value can differ.",
+		"To include it, simulate a scenario with the same strategy.",
+	},
+	contract.TableChanged: {
+		"The routing table differs from {{.Subject}} for {{plural .Count \"key\"}}. Records of a key that moves can be " +
+			"reordered at rollout.",
+		"If order matters, stop the producers and wait until the lag is zero before you switch.",
+	},
+	contract.OtherTopic: {
+		"The contract is for topic {{.Subject}}, but the scan is of {{.Other}}.",
+		"Scan {{.Subject}}, unless both have the same traffic.",
+	},
+	contract.IdlePartitions: {
+		"The contract allows {{.Partitions}} partitions, of which at least {{number .Count}} would be idle.",
+		"To use them, choose a key with more values.",
+	},
+	contract.StaleGrowth: {
+		"The topic already has {{plural .Partitions \"partition\"}}, so part of allowedGrowth has no effect.",
+		"Remove the counts up to {{.Partitions}}.",
+	},
+	contract.UnevenGrowth: {
+		"Growth to {{.Partitions}} is allowed, but the imbalance would be {{ratio .Value}}, above the limit of " +
+			"{{ratio .Limit}}.",
+		"Remove that count from allowedGrowth, or raise maxImbalance.",
+	},
+	contract.ClientsAgreeByChance: {
+		"Client {{.Subject}} matches {{.Other}} today, but uses another algorithm. {{if .Partitions}}At the allowed " +
+			"count {{.Partitions}}, only {{percent .Value}} of keys match.{{else}}Other keys or counts may differ.{{end}}",
+		"Give all producers the same partitioner before you add partitions.",
+	},
 
 	// Other commands.
 

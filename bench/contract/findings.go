@@ -1,0 +1,28 @@
+package contract
+
+import "github.com/keyspread/keyspread/bench/finding"
+
+// Risks that do not fail a check.
+const (
+	// NotInTerraform means that a Terraform plan has topics, but not the contract's.
+	NotInTerraform finding.Code = "not-in-terraform"
+	// TerraformCount means that the contract declares Count partitions, and the Terraform plan has Partitions.
+	TerraformCount finding.Code = "terraform-count"
+	// RulesSkipped means that the rules listed in Subject need a sample.
+	RulesSkipped finding.Code = "rules-skipped"
+	// RoutingIgnored means that the rule Subject cannot apply the routing of a plan file.
+	RoutingIgnored finding.Code = "routing-ignored"
+	// TableChanged means that Count keys have other routes than in the revision Subject.
+	TableChanged finding.Code = "table-changed"
+	// OtherTopic means that the contract is for the topic Subject, and the scan of Other.
+	OtherTopic finding.Code = "other-topic"
+	// IdlePartitions means that the contract allows a count of Partitions, at which at least Count have no key.
+	IdlePartitions finding.Code = "idle-partitions"
+	// StaleGrowth means that allowedGrowth lists counts up to the Partitions that the topic has.
+	StaleGrowth finding.Code = "stale-growth"
+	// UnevenGrowth means that the allowed count of Partitions has the imbalance Value, which exceeds Limit.
+	UnevenGrowth finding.Code = "uneven-growth"
+	// ClientsAgreeByChance means that the allowed client Subject uses another algorithm than Other. If Partitions is
+	// set, only the share Value of the keys matches at that allowed count.
+	ClientsAgreeByChance finding.Code = "clients-agree-by-chance"
+)
