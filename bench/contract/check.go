@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -77,6 +78,8 @@ type checker struct {
 	spread  *placement.Spread // partition loads for the client and partition count being checked
 	verdict *Verdict
 
+	keyBurst, partitionBurst plan.Burst // the highest shares in any time window
+
 	topic      *ingest.Topic
 	trace      []traffic.Row
 	timeline   *traffic.Timeline
@@ -126,6 +129,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	}
 	if sampled {
 		k.verdict.Clients = k.compareClients()
+		k.findBursts()
 		k.evaluate(k.utilisation, k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
 	}
 	k.evaluate(k.allowedGrowth)

@@ -11,6 +11,8 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -60,6 +62,16 @@ func (k *checker) limitResult(rule string, unit Unit, subject string, observed *
 	return r
 }
 
+// findBursts looks for time windows that are more skewed than the whole sample.
+func (k *checker) findBursts() {
+	if k.MaxImbalance == 0 && k.MaxKeyShare == 0 || k.sample.load == 0 {
+		return
+	}
+	n := k.checked.Partitions
+	// The only error is a routing that cannot be applied, which maxImbalance reports.
+	k.keyBurst, k.partitionBurst, _ = plan.Bursts(k.source(), k.routing(n), n, cmp.Or(k.By, placement.Records))
+}
+
 func (k *checker) maxImbalance() *RuleResult {
 	if k.MaxImbalance == 0 {
 		return nil
@@ -77,6 +89,12 @@ func (k *checker) maxImbalance() *RuleResult {
 		if math.Abs(*imbalance/k.MaxImbalance-1) <= 1e-9 { // Do not fail because of rounding.
 			imbalance = &k.MaxImbalance
 		}
+	}
+	if b := k.partitionBurst; imbalance != nil && b.Share*float64(len(loads)) > *imbalance {
+		r := k.limitResult(RuleMaxImbalance, Ratio, subject, new(b.Share*float64(len(loads))), k.MaxImbalance)
+		r.Message += fmt.Sprintf(" %s of the %s go to %s %d %s. The whole sample has %s.", units.FormatPercent(b.Share),
+			k.spread.By, k.spread.Unit, b.Partition, describeWindow(b.Start, b.Window), units.FormatRatio(*imbalance))
+		return r
 	}
 	r := k.limitResult(RuleMaxImbalance, Ratio, subject, imbalance, k.MaxImbalance)
 	if imbalance == nil {
@@ -135,6 +153,12 @@ func (k *checker) maxKeyShare() *RuleResult {
 		return k.limitResult(RuleMaxKeyShare, Share, subject, nil, float64(k.MaxKeyShare))
 	}
 	share := float64(k.sample.topLoad) / float64(k.sample.load)
+	if b := k.keyBurst; b.Share > share {
+		r := k.limitResult(RuleMaxKeyShare, Share, subject, &b.Share, float64(k.MaxKeyShare))
+		r.Message += fmt.Sprintf(" Key %s has this share %s. No key has more than %s of the whole sample.",
+			r.mention(b.Key), describeWindow(b.Start, b.Window), units.FormatPercent(share))
+		return r
+	}
 	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
 	r.Message += fmt.Sprintf(" Key %s has %s of %s %s.", r.mention(k.keys.Name(k.sample.top, k.KeyEncoding)),
 		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
