@@ -23,8 +23,9 @@ type KeyTable struct {
 	bytes    []int64 // total size of those records; nil while all are 0
 	tenant   []int32 // index into tenants; nil while all are 0
 	tenants  []string
-	sampling *Sampling // nil unless keys are omitted
-	omitted  []int32   // with sampling, the number of omitted keys that key i stands for
+	shared   map[int][]tenantPart // by key, the load of its other tenants in ascending order
+	sampling *Sampling            // nil unless keys are omitted
+	omitted  []int32              // with sampling, the number of omitted keys that key i stands for
 
 	totalRecords, totalBytes int64
 }
@@ -156,12 +157,13 @@ func (t *KeyTable) addToTotals(records, bytes int64) error {
 }
 
 // WithRecords returns a read-only view of the table with different record counts, one per key. It
-// fails if a count is negative or the total overflows.
+// fails if a count is negative or the total overflows. Each key of the view has only its first tenant.
 func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	if len(records) != t.Len() {
 		return nil, fmt.Errorf("got %d record counts for %d keys", len(records), t.Len())
 	}
 	view := *t
+	view.shared = nil
 	view.records, view.totalRecords, view.totalBytes = records, 0, 0
 	for i, n := range records {
 		if err := view.addToTotals(n, t.Bytes(i)); err != nil {
@@ -206,6 +208,7 @@ func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*Key
 func (t *KeyTable) SetTenants(names []string) {
 	if t.tenants = names; names == nil {
 		t.tenant = nil
+		t.shared = nil
 	}
 }
 
@@ -246,7 +249,7 @@ func (t *KeyTable) Bytes(i int) int64 {
 	return t.bytes[i]
 }
 
-// Tenant returns the tenant name of key i, or "" if the table has no tenants.
+// Tenant returns the first tenant of key i, or "" if the table has no tenants. See also [KeyTable.Tenants].
 func (t *KeyTable) Tenant(i int) string {
 	switch {
 	case len(t.tenants) == 0:

@@ -1,6 +1,9 @@
 package partition
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A Sampling describes a [KeyTable] that holds only the heavy keys and a weighted sample of the others. The sampled
 // keys carry the load of the omitted keys, so the totals are exact and the load of a partition is an estimate.
@@ -46,6 +49,14 @@ func (t *KeyTable) MarkSampled(s *Sampling) {
 // Sampling returns nil if the table has every key of its input.
 func (t *KeyTable) Sampling() *Sampling { return t.sampling }
 
+// Extra returns the load that key i carries for omitted keys. It is zero unless the table is sampled.
+func (t *KeyTable) Extra(i int) Extra {
+	if t.sampling == nil {
+		return Extra{}
+	}
+	return t.sampling.Extra[i]
+}
+
 // Counted returns the records and bytes that are known to belong to key i itself. Use it to rank or show keys.
 func (t *KeyTable) Counted(i int) (records, bytes int64) {
 	if t.sampling == nil {
@@ -79,12 +90,30 @@ func (t *KeyTable) Combine(into []int32) (tenants []string) {
 	for i, to := range into {
 		if int(to) != i {
 			t.records[to] += t.records[i]
-			if into[i] = -1; t.bytes != nil {
+			if t.bytes != nil {
 				t.bytes[to] += t.bytes[i]
 			}
+			for _, p := range t.shared[i] {
+				t.Attribute(int(to), int(p.tenant), p.records, p.bytes)
+			}
+			into[i] = -1
 		}
 	}
 	numbers := make([]int32, len(t.tenants)) // 1 + the new index
+	renumber := func(tenant int32) int32 {
+		if numbers[tenant] == 0 {
+			tenants = append(tenants, t.tenants[tenant])
+			numbers[tenant] = int32(len(tenants))
+		}
+		return numbers[tenant] - 1
+	}
+	if t.tenant == nil && t.shared != nil {
+		t.tenant = make([]int32, t.Len())
+	}
+	shared := t.shared
+	if shared != nil {
+		t.shared = map[int][]tenantPart{}
+	}
 	n, start, used := 0, 0, 0
 	for i, end := range t.ends {
 		key := t.arena[start:end]
@@ -97,11 +126,14 @@ func (t *KeyTable) Combine(into []int32) (tenants []string) {
 			t.bytes[n] = t.bytes[i]
 		}
 		if t.tenant != nil {
-			if numbers[t.tenant[i]] == 0 {
-				tenants = append(tenants, t.Tenant(i))
-				numbers[t.tenant[i]] = int32(len(tenants))
+			t.tenant[n] = renumber(t.tenant[i])
+		}
+		if parts := shared[i]; parts != nil {
+			for j := range parts {
+				parts[j].tenant = renumber(parts[j].tenant)
 			}
-			t.tenant[n] = numbers[t.tenant[i]] - 1
+			slices.SortFunc(parts, func(a, b tenantPart) int { return int(a.tenant - b.tenant) })
+			t.shared[n] = parts
 		}
 		n++
 	}

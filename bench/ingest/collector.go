@@ -62,9 +62,8 @@ type row struct {
 	bytes   int64
 	tenant  []byte // only if Summary.HasTenant
 
-	observed int             // 1 + the partition that the record was read from, 0 if unknown
-	extra    partition.Extra // the part of the load that may belong to other keys; only profiles set it
-	at       timestamp       // set only for profiles and traces
+	observed int       // 1 + the partition that the record was read from, 0 if unknown
+	at       timestamp // set only for profiles and traces
 }
 
 func newCollector(name string, o Options) *collector {
@@ -120,7 +119,7 @@ func (in *collector) add(r *row) *ReadError {
 		return in.addToTrace(key, r)
 	}
 	in.shrink()
-	i, err := in.counter.Put(key, r.records, r.bytes, r.tenant, r.extra)
+	i, err := in.counter.Put(key, r.records, r.bytes, r.tenant, partition.Extra{})
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
@@ -255,7 +254,6 @@ func (in *collector) finish() (*partition.KeyTable, error) {
 	in.shrink()
 	c, table := in.counter, in.counter.Table()
 	in.sum.Keys, in.sum.HasNull = table.Distinct(), c.Index(nil) >= 0
-	in.checkTenants(table)
 	in.addWarnings()
 	if c.Len() == 0 {
 		return nil, in.emptyError("no keys")
@@ -292,28 +290,6 @@ func (in *collector) addWarnings() {
 	if in.noPartition > 0 {
 		in.warn("skipped %s without a partition", units.Plural(in.noPartition, "row"))
 	}
-}
-
-// checkTenants reports keys that several tenants use. A table has one tenant per key, so such keys can hide the
-// largest tenant.
-func (in *collector) checkTenants(keys *partition.KeyTable) {
-	const tolerated = 0.1
-	if in.counter.WrongTenant() == 0 {
-		return
-	}
-	records, _ := keys.Total()
-	share := float64(in.counter.WrongTenant()) / float64(records)
-	warning := units.FormatPercent(share) + " of the records count for the wrong tenant, because tenants share keys"
-	if in.scan == nil {
-		in.warn("%s", warning)
-		return
-	}
-	if share > tolerated {
-		keys.SetTenants(nil)
-		warning = "the tenants are left out, because " + units.FormatPercent(share) + " of the records share their key " +
-			"with another tenant; to compare tenants, use their field as the --key"
-	}
-	in.scan.Warnings = append(in.scan.Warnings, warning) // A profile keeps these.
 }
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.

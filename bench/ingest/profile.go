@@ -157,9 +157,6 @@ func readProfile(src *source, in *collector) error {
 	in.layout = "a profile of " + units.Plural(f.Keys, "key")
 	in.reportFormat()
 	in.sum.HasBytes, in.sum.HasTenant = f.Bytes > 0, f.Tenants > 0
-	if p.Errors != nil {
-		in.warn("key counts are upper bounds: up to %d of %d records may be overcounted", f.RecordsError, f.Records)
-	}
 	return in.addProfile(p)
 }
 
@@ -173,10 +170,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	in.counter.Include(keys.Sampling(), in.Encoding == partition.Raw)
 	for i := range keys.Len() {
 		key := keys.Key(i)
-		readErr := in.add(&row{
-			key: key, null: key == nil, records: keys.Records(i), bytes: keys.Bytes(i),
-			tenant: []byte(keys.Tenant(i)), extra: p.Extra(i),
-		})
+		readErr := in.addFrom(keys, i)
 		if readErr != nil {
 			readErr.Name, readErr.Line, readErr.Text = in.name, i+1, quote(key)
 		}
@@ -201,5 +195,22 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		return -1
 	})
 	in.profile.Timeline = p.Timeline
+	return nil
+}
+
+// addFrom adds key i of a table.
+func (in *collector) addFrom(keys *partition.KeyTable, i int) *ReadError {
+	key, readErr := in.keyBytes(&row{key: keys.Key(i), null: keys.Key(i) == nil})
+	switch {
+	case readErr != nil:
+		return readErr
+	case in.trace != nil:
+		return &ReadError{Problem: "a profile is not a trace", Fix: "replace replay with profile, duration and rate"}
+	}
+	in.shrink()
+	if _, err := in.counter.PutFrom(key, keys, i); err != nil {
+		return &ReadError{Problem: err.Error(), Err: err}
+	}
+	in.sum.Rows++
 	return nil
 }

@@ -199,7 +199,7 @@ func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary
 		return nil, in.summary(), err
 	}
 	p := in.profile
-	p.Keys, p.Errors, p.Encoding = keys, in.counter.Errors(), o.Encoding
+	p.Keys, p.Encoding = keys, o.Encoding
 	if records, _ := keys.Total(); p.Sources == nil {
 		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(name, "\uFFFD"), Records: records}}
 	}
@@ -268,7 +268,7 @@ func (in *collector) addToTrace(key []byte, r *row) *ReadError {
 			Fix:     "a trace has one row for each record: remove the count column, or repeat the row",
 		}
 	}
-	i, err := in.counter.Put(key, 1, r.bytes, r.tenant, r.extra)
+	i, err := in.counter.Put(key, 1, r.bytes, r.tenant, partition.Extra{})
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}

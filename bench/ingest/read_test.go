@@ -303,7 +303,6 @@ func TestSummary(t *testing.T) {
 		Rows: 5, Skipped: 1, Keys: 4, HasBytes: true, HasTenant: true, HasNull: true,
 		Warnings: []string{
 			`o.csv:6:3: count "1e3": not a whole number of records; skipped`,
-			`o.csv: 20.0% of the records count for the wrong tenant, because tenants share keys`,
 			`o.csv: rows without a size, counted as 0 bytes: 1`,
 			`o.csv: quoted null markers, read as ordinary keys: 1`,
 		},

@@ -188,7 +188,7 @@ func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partitio
 	}
 	counter := traffic.NewCounter()
 	for i := 0; err == nil && i < keys.Len(); i++ {
-		err = counter.Add(keys.Key(i), texts.Records(i), texts.Bytes(i), texts.Tenant(i))
+		_, err = counter.PutFrom(keys.Key(i), texts, i)
 	}
 	return counter.Table(), err
 }
@@ -234,8 +234,10 @@ func (c *Churner) Churn(m int) *Churn {
 			r.RecordsMoved += records
 			r.BytesMoved += c.keys.Bytes(i)
 		}
-		if tenant := c.keys.Tenant(i); tenant != "" {
-			touched[tenant] = touched[tenant] || moved
+		for load := range c.keys.Tenants(i) {
+			if load.Tenant != "" {
+				touched[load.Tenant] = touched[load.Tenant] || moved
+			}
 		}
 	}
 	for _, moved := range touched {

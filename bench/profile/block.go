@@ -16,24 +16,25 @@ import (
 )
 
 // The block of a profile file holds all keys in order of first occurrence, so a profile gives the
-// same results as its source. It is a zstd stream of pages. All numbers are unsigned varints.
+// same results as its source. A key has one row for each of its tenants, and these rows are adjacent. The block is a
+// zstd stream of pages. All numbers are unsigned varints.
 //
-//	n                    number of keys in the page, 1 to 65,536
+//	n                    number of rows in the page, 1 to 65,536
 //	m                    number of new tenants
 //	m lengths, m names   the new tenants
 //	n lengths            1 + the key length, or 0 for the null key
 //	n keys               text
 //	n record counts
 //	n byte counts        omitted if File.Bytes is 0
-//	n error bounds       omitted if File.RecordsError is 0
-//	n extra bytes        omitted unless File.Sampling is set; the error bounds are then the extra records
+//	n extra records      omitted unless File.Sampling is set; see partition.Extra
+//	n extra bytes        likewise
 //	n tenant indexes     omitted if File.Tenants is 0
 
 const pageKeys = 1 << 16
 
 // blockShape lists the optional columns that a block has.
 type blockShape struct {
-	bytes, errors, sampled, tenants bool
+	bytes, sampled, tenants bool
 }
 
 // encodeBlock returns the compressed block and its uncompressed size.
@@ -43,13 +44,29 @@ func encodeBlock(p *Profile, shape blockShape) (block []byte, size int64, err er
 	if err != nil {
 		return nil, 0, err
 	}
-	tenants := map[string]uint64{}
-	for from := 0; from < p.Keys.Len(); from += pageKeys {
-		page := appendPage(nil, p, from, min(from+pageKeys, p.Keys.Len()), shape, tenants)
+	tenants := map[string]int64{}
+	var rows []blockRow
+	flush := func() {
+		page := appendPage(nil, rows, shape, tenants)
 		size += int64(len(page))
-		if _, err := z.Write(page); err != nil {
-			return nil, 0, err
+		_, _ = z.Write(page) // Close reports the error.
+		rows = rows[:0]
+	}
+	for i := range p.Keys.Len() {
+		extra := p.Keys.Extra(i)
+		for load := range p.Keys.Tenants(i) {
+			row := blockRow{key: p.Keys.Key(i), records: load.Records, bytes: load.Bytes, tenant: load.Tenant}
+			row.extra = partition.Extra{Records: min(extra.Records, load.Records), Bytes: min(extra.Bytes, load.Bytes)}
+			extra.Records -= row.extra.Records
+			extra.Bytes -= row.extra.Bytes
+			rows = append(rows, row)
+			if len(rows) == pageKeys {
+				flush()
+			}
 		}
+	}
+	if len(rows) > 0 {
+		flush()
 	}
 	if err := z.Close(); err != nil {
 		return nil, 0, err
@@ -57,53 +74,41 @@ func encodeBlock(p *Profile, shape blockShape) (block []byte, size int64, err er
 	return b.Bytes(), size, nil
 }
 
-func appendPage(page []byte, p *Profile, from, to int, shape blockShape, tenants map[string]uint64) []byte {
-	keys := p.Keys
-	page = binary.AppendUvarint(page, uint64(to-from))
-	var first []string
-	numbers := make([]uint64, 0, to-from)
-	for i := from; i < to && shape.tenants; i++ {
-		name := keys.Tenant(i)
-		number, known := tenants[name]
-		if !known {
-			number = uint64(len(tenants))
-			tenants[name] = number
-			first = append(first, name)
+func appendPage(page []byte, rows []blockRow, shape blockShape, tenants map[string]int64) []byte {
+	column := func(present bool, value func(*blockRow) int64) {
+		for i := 0; i < len(rows) && present; i++ {
+			page = binary.AppendUvarint(page, uint64(value(&rows[i])))
 		}
-		numbers = append(numbers, number)
 	}
-	page = binary.AppendUvarint(page, uint64(len(first)))
-	for _, name := range first {
+	var added []string
+	for _, r := range rows {
+		if _, known := tenants[r.tenant]; shape.tenants && !known {
+			tenants[r.tenant] = int64(len(tenants))
+			added = append(added, r.tenant)
+		}
+	}
+	page = binary.AppendUvarint(page, uint64(len(rows)))
+	page = binary.AppendUvarint(page, uint64(len(added)))
+	for _, name := range added {
 		page = binary.AppendUvarint(page, uint64(len(name)))
 	}
-	for _, name := range first {
+	for _, name := range added {
 		page = append(page, name...)
 	}
-	for i := from; i < to; i++ {
-		length := uint64(0)
-		if key := keys.Key(i); key != nil {
-			length = 1 + uint64(len(key))
+	column(true, func(r *blockRow) int64 {
+		if r.key == nil {
+			return 0
 		}
-		page = binary.AppendUvarint(page, length)
+		return 1 + int64(len(r.key))
+	})
+	for _, r := range rows {
+		page = append(page, r.key...)
 	}
-	for i := from; i < to; i++ {
-		page = append(page, keys.Key(i)...)
-	}
-	for i := from; i < to; i++ {
-		page = binary.AppendUvarint(page, uint64(keys.Records(i)))
-	}
-	for i := from; i < to && shape.bytes; i++ {
-		page = binary.AppendUvarint(page, uint64(keys.Bytes(i)))
-	}
-	for i := from; i < to && shape.errors; i++ {
-		page = binary.AppendUvarint(page, uint64(p.Extra(i).Records))
-	}
-	for i := from; i < to && shape.sampled; i++ {
-		page = binary.AppendUvarint(page, uint64(p.Extra(i).Bytes))
-	}
-	for _, number := range numbers {
-		page = binary.AppendUvarint(page, number)
-	}
+	column(true, func(r *blockRow) int64 { return r.records })
+	column(shape.bytes, func(r *blockRow) int64 { return r.bytes })
+	column(shape.sampled, func(r *blockRow) int64 { return r.extra.Records })
+	column(shape.sampled, func(r *blockRow) int64 { return r.extra.Bytes })
+	column(shape.tenants, func(r *blockRow) int64 { return tenants[r.tenant] })
 	return page
 }
 
@@ -114,7 +119,7 @@ const (
 	blockFree  = 64 << 20
 )
 
-// readBlock calls use for each key and stops at the first error. Size is the declared uncompressed
+// readBlock calls use for each row and stops at the first error. Size is the declared uncompressed
 // size.
 func readBlock(block []byte, size int64, shape blockShape, use func(row *blockRow) error) error {
 	if size < 0 || size > blockFree+blockRatio*int64(len(block)) {
@@ -151,14 +156,14 @@ type blockRow struct {
 	key            []byte // nil for the null key
 	records, bytes int64
 	extra          partition.Extra
-	tenant         []byte
+	tenant         string
 }
 
 // A blockReader decodes pages. After the first error, its methods return zero values.
 type blockReader struct {
 	shape   blockShape
 	r       *bufio.Reader
-	tenants [][]byte
+	tenants []string
 	err     error
 }
 
@@ -201,7 +206,7 @@ func (b *blockReader) page() []blockRow {
 	}
 	tenants := b.numbers(1, "number of new tenants", optional(b.shape.tenants))[0]
 	for _, length := range b.numbers(tenants, "tenant length", MaxKeySize) {
-		b.tenants = append(b.tenants, b.text(length))
+		b.tenants = append(b.tenants, string(b.text(length)))
 	}
 	rows := make([]blockRow, n)
 	for i, length := range b.numbers(n, "key length", 1+MaxKeySize) {
@@ -213,8 +218,8 @@ func (b *blockReader) page() []blockRow {
 	for i, x := range b.numbers(optional(b.shape.bytes), "bytes", math.MaxInt64) {
 		rows[i].bytes = x
 	}
-	for i := range optional(b.shape.errors) {
-		rows[i].extra.Records = b.numbers(1, "error bound", rows[i].records)[0]
+	for i := range optional(b.shape.sampled) {
+		rows[i].extra.Records = b.numbers(1, "extra records", rows[i].records)[0]
 	}
 	for i := range optional(b.shape.sampled) {
 		rows[i].extra.Bytes = b.numbers(1, "extra bytes", rows[i].bytes)[0]

@@ -1,6 +1,7 @@
 package profile
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -43,23 +44,39 @@ func Decode(text []byte, limit int64) (*Profile, *File, error) {
 }
 
 func (f *File) readKeys(p *Profile, limit int64) (shrunk bool, err error) {
-	c, read := traffic.NewCounter(), 0
+	c := traffic.NewCounter()
 	c.Include(f.Sampling, true)
-	var positions []int32 // of the counter's keys in the block
-	err = readBlock(f.Block, f.BlockBytes, f.shape(), func(r *blockRow) error {
-		if i, err := c.Put(r.key, r.records, r.bytes, r.tenant, r.extra); err != nil || i < len(positions) {
-			return cmp.Or(err, fmt.Errorf("key %d of the block is a duplicate", read+1))
-		}
-		positions, read = append(positions, int32(read)), read+1
+	var positions []int32 // of the counter's keys among the keys of the block
+	var previous blockRow
+	read := 0
+	shrink := func() {
 		for i, to := range c.Shrink(limit) {
 			if to >= 0 {
 				positions[to] = positions[i]
 			}
 		}
 		positions = positions[:c.Len()]
+	}
+	err = readBlock(f.Block, f.BlockBytes, f.shape(), func(r *blockRow) error {
+		sameKey := (r.key == nil) == (previous.key == nil) && bytes.Equal(r.key, previous.key)
+		nextTenant := read > 0 && sameKey && r.tenant != previous.tenant
+		previous = *r
+		if !nextTenant {
+			shrink()
+		}
+		i, err := c.Put(r.key, r.records, r.bytes, []byte(r.tenant), r.extra)
+		if err != nil || nextTenant {
+			return err
+		}
+		if i < len(positions) {
+			return fmt.Errorf("key %d of the block is a duplicate", read+1)
+		}
+		positions = append(positions, int32(read))
+		read++
 		return nil
 	})
-	p.Keys, p.Errors = c.Table(), c.Errors()
+	shrink()
+	p.Keys = c.Table()
 	if s := p.Keys.Sampling(); s != nil {
 		s.Keys = f.Keys
 		p.Keys.MarkSampled(s)

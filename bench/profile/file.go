@@ -166,7 +166,7 @@ func (f *File) sum() (string, error) {
 }
 
 func (f *File) shape() blockShape {
-	return blockShape{bytes: f.Bytes > 0, errors: f.RecordsError > 0, sampled: f.Sampling != nil, tenants: f.Tenants > 0}
+	return blockShape{bytes: f.Bytes > 0, sampled: f.Sampling != nil, tenants: f.Tenants > 0}
 }
 
 func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
@@ -177,7 +177,7 @@ func (f *File) summarise(p *Profile, topKeys int) {
 	f.Keys = keys.Distinct()
 	f.Records, f.Bytes = keys.Total()
 	for i := range keys.Len() {
-		f.RecordsError += p.Extra(i).Records
+		f.RecordsError += p.Keys.Extra(i).Records
 	}
 	f.TopKeys, f.Tail = []Key{}, Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
 	for rank, i := range largest(topKeys+1, keys.Len(), p.counted) {
@@ -191,7 +191,7 @@ func (f *File) summarise(p *Profile, topKeys int) {
 		f.Tail.Bytes -= bytes
 		f.TopKeys = append(f.TopKeys, Key{
 			KeyText: keys.Text(i, partition.Raw), Records: records,
-			RecordsError: p.Extra(i).Records + records - keys.Records(i),
+			RecordsError: p.Keys.Extra(i).Records + records - keys.Records(i),
 			Bytes:        bytes, Share: f.share(records), Tenant: validText(keys.Tenant(i)),
 		})
 	}
@@ -202,15 +202,17 @@ func (f *File) summariseTenants(keys *partition.KeyTable) {
 	var tenants []*Tenant
 	byName := map[string]*Tenant{}
 	for i := range keys.Len() {
-		name := keys.Tenant(i)
-		t := byName[name]
-		if t == nil {
-			t = &Tenant{Tenant: validText(name)}
-			byName[name], tenants = t, append(tenants, t)
+		for load := range keys.Tenants(i) {
+			t := byName[load.Tenant]
+			if t == nil {
+				t = &Tenant{Tenant: validText(load.Tenant)}
+				byName[load.Tenant] = t
+				tenants = append(tenants, t)
+			}
+			t.Keys += keys.Represents(i)
+			t.Records += load.Records
+			t.Bytes += load.Bytes
 		}
-		t.Keys += keys.Represents(i)
-		t.Records += keys.Records(i)
-		t.Bytes += keys.Bytes(i)
 	}
 	delete(byName, "")
 	f.Tenants, f.TopTenants = len(byName), []Tenant{}

@@ -10,7 +10,7 @@ import (
 )
 
 // A Merger sums profiles. The order in which they are added affects only the order of the keys,
-// and which tenant is kept for a key that has several. Samples and the hot keys of buckets can also differ.
+// and the first tenant of a key that has several. Samples and the hot keys of buckets can also differ.
 // The zero value is an empty merger.
 type Merger struct {
 	// Limit is the memory for keys in bytes, or 0 for no limit. See [traffic.Counter.Shrink].
@@ -71,8 +71,7 @@ func (m *Merger) add(p *Profile) error {
 func (m *Merger) addKeys(p *Profile) error {
 	m.counter.Include(p.Keys.Sampling(), true)
 	for i := range p.Keys.Len() {
-		_, err := m.counter.Put(p.Keys.Key(i), p.Keys.Records(i), p.Keys.Bytes(i), []byte(p.Keys.Tenant(i)), p.Extra(i))
-		if err != nil {
+		if _, err := m.counter.PutFrom(p.Keys.Key(i), p.Keys, i); err != nil {
 			return err
 		}
 		if index := m.counter.Shrink(m.Limit); index != nil {
@@ -113,7 +112,7 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 		return nil, nil, err
 	}
 	m.counter.MarkMerged()
-	p := &Profile{Keys: m.counter.Table(), Errors: m.counter.Errors(), Sources: m.sources}
+	p := &Profile{Keys: m.counter.Table(), Sources: m.sources}
 	if len(m.timeline.Records) > 0 {
 		p.Timeline = m.timeline
 	}

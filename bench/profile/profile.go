@@ -20,10 +20,6 @@ type Profile struct {
 	Keys     *partition.KeyTable
 	Encoding partition.KeyEncoding // the encoding that was applied to Keys
 
-	// Errors holds the maximum overcount of each key, in records. It is nil if all counts are
-	// exact, and if Keys is sampled.
-	Errors []int64
-
 	// Partitions is sorted by partition. It and Timeline cover only records whose partition or
 	// time is known, and may be nil.
 	Partitions []traffic.Load
@@ -80,16 +76,6 @@ func (p Totals) Add(t traffic.Load) error {
 // Sorted returns the totals in partition order.
 func (p Totals) Sorted() []traffic.Load {
 	return slices.SortedFunc(maps.Values(p), byPartition)
-}
-
-// Extra returns the maximum amounts by which the load of key i is too high.
-func (p *Profile) Extra(i int) partition.Extra {
-	if s := p.Keys.Sampling(); s != nil {
-		return s.Extra[i]
-	} else if p.Errors != nil {
-		return partition.Extra{Records: p.Errors[i]}
-	}
-	return partition.Extra{}
 }
 
 // counted returns the records by which key i is ranked.

@@ -51,18 +51,18 @@ func fileOf(t testing.TB, p *profile.Profile, topKeys int) []byte {
 
 // A plainKey is one row of a key table in comparable form.
 type plainKey struct {
-	Key                    []byte
-	Null                   bool
-	Records, Bytes, Errors int64
-	Tenant                 string
+	Key            []byte
+	Null           bool
+	Records, Bytes int64
+	Tenants        map[string]int64 // records
 }
 
 func plainKeys(p *profile.Profile) []plainKey {
 	var list []plainKey
 	for i := range p.Keys.Len() {
-		k := plainKey{p.Keys.Key(i), p.Keys.Key(i) == nil, p.Keys.Records(i), p.Keys.Bytes(i), 0, p.Keys.Tenant(i)}
-		if p.Errors != nil {
-			k.Errors = p.Errors[i]
+		k := plainKey{p.Keys.Key(i), p.Keys.Key(i) == nil, p.Keys.Records(i), p.Keys.Bytes(i), map[string]int64{}}
+		for load := range p.Keys.Tenants(i) {
+			k.Tenants[load.Tenant] = load.Records
 		}
 		list = append(list, k)
 	}
@@ -173,8 +173,9 @@ func drawRows(t *rapid.T) []string {
 		key := rapid.OneOf(rapid.StringMatching(`[a-f]{1,2}`), rapid.SampledFrom([]string{`""`, `\N`, `"a,""b"`, "\xff"})).Draw(t, "key")
 		second := rapid.SampledFrom([]string{"", "1796130000", "1796130001", "1796199999", "1800000000"}).Draw(t, "time")
 		at := rapid.SampledFrom([]string{"", "0", "1", "7"}).Draw(t, "partition")
+		tenant := rapid.SampledFrom([]string{"", "x", "y", "z"}).Draw(t, "tenant")
 		n := rapid.Int64Range(0, 20).Draw(t, "count")
-		return fmt.Sprintf("%s,%d,%d,%s,%s,%s\n", key, n, 2*n, "t"+key[:1], second, at) // a key has one tenant
+		return fmt.Sprintf("%s,%d,%d,%s,%s,%s\n", key, n, 2*n, tenant, second, at)
 	}), 1, 40).Draw(t, "rows")
 }
 
@@ -184,15 +185,6 @@ const rowHeader = "key,count,bytes,tenant,time,partition\n"
 func TestProfileFile(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		p := profileOf(t, rowHeader+strings.Join(drawRows(rt), ""), ingest.Options{})
-		if rapid.Bool().Draw(rt, "errors") {
-			p.Errors = make([]int64, p.Keys.Len())
-			for i := range p.Errors {
-				p.Errors[i] = rapid.Int64Range(0, p.Keys.Records(i)).Draw(rt, "error")
-			}
-			if slices.Max(p.Errors) == 0 {
-				p.Errors = nil
-			}
-		}
 		text := fileOf(t, p, 1000)
 		again, sum, err := ingest.ReadProfile(bytes.NewReader(text), "x", ingest.Options{})
 		if err != nil {
@@ -204,7 +196,7 @@ func TestProfileFile(t *testing.T) {
 		if diff := cmp.Diff(p.Sources, again.Sources); diff != "" {
 			t.Fatal(diff)
 		}
-		if sum.Format != ingest.ProfileFormat || (len(sum.Warnings) == 1) != (p.Errors != nil) {
+		if sum.Format != ingest.ProfileFormat {
 			t.Fatalf("%+v", sum)
 		}
 		if once := fileOf(t, again, 1000); !bytes.Equal(once, text) {
@@ -275,19 +267,6 @@ func TestMerge(t *testing.T) {
 	})
 }
 
-// TestMergeErrors checks that error bounds add up.
-func TestMergeErrors(t *testing.T) {
-	a, b := profileOf(t, "key,count\na,5\nb,7\n", ingest.Options{}),
-		profileOf(t, "key,count\nc,1\na,2\n", ingest.Options{})
-	a.Errors, b.Errors = []int64{1, 0}, []int64{0, 2}
-	want := []plainKey{
-		{Key: []byte("a"), Records: 7, Errors: 3}, {Key: []byte("b"), Records: 7}, {Key: []byte("c"), Records: 1},
-	}
-	if diff := cmp.Diff(want, plainKeys(merged(t, a, b))); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
-	}
-}
-
 func TestMergeNeedsOneEncoding(t *testing.T) {
 	var m profile.Merger
 	if err := m.Add(profileOf(t, "a\nb\n", ingest.Options{})); err != nil {
@@ -327,7 +306,7 @@ func TestDamagedProfiles(t *testing.T) {
 		{`"tenants":2`, `"tenants":1`, changed},
 		{`"tenants":2`, `"tenants":0`, `tenants`},
 		{`"key":"a"`, `"key":"c"`, changed},
-		{`"recordsError":0,"tenants"`, `"recordsError":5,"tenants"`, `block`},
+		{`"recordsError":0,"tenants"`, `"recordsError":5,"tenants"`, `checksum`},
 		{`"blockBytes":`, `"blockBytes":99999999`, `want 0 to 1000 times that`},
 		{`"blockBytes":2`, `"blockBytes":1`, `block`},
 		{`"start":"2026-12-01T13:00:00Z"`, `"start":"2026-12-01T13:00:00.5Z"`, `timeline.start is "2026-12-01T13:00:00.5Z": want a multiple`},

@@ -18,8 +18,6 @@ type Counter struct {
 	extra   []partition.Extra // overcounts; may be shorter than the table
 	size    int64             // accounted memory in bytes
 
-	wrongTenant int64 // records
-
 	sketch     *hyperloglog.Sketch // nil until a key is omitted
 	unsketched bool                // the sketch lacks some omitted keys
 	distinct   int                 // most distinct keys of any included table
@@ -46,8 +44,8 @@ func NewCounter() *Counter {
 	}
 }
 
-// Add adds records and their total bytes to a key, which it copies. A nil key is the null key. A key keeps the
-// tenant that it was first added with.
+// Add adds records and their total bytes to a key, which it copies. A nil key is the null key. A key may
+// have several tenants.
 //
 // Add fails without counting if a number is negative, a total overflows or the keys exceed [partition.MaxKeys].
 func (c *Counter) Add(key []byte, records, bytes int64, tenant string) error {
@@ -64,6 +62,18 @@ func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra par
 		c.extra[i].Bytes += extra.Bytes
 	}
 	return i, err
+}
+
+// PutFrom adds the load of key i of another table to a key, tenant by tenant. It is otherwise like Put.
+func (c *Counter) PutFrom(key []byte, from *partition.KeyTable, i int) (index int, err error) {
+	extra := from.Extra(i)
+	for load := range from.Tenants(i) {
+		if index, err = c.Put(key, load.Records, load.Bytes, []byte(load.Tenant), extra); err != nil {
+			break
+		}
+		extra = partition.Extra{}
+	}
+	return index, err
 }
 
 // PrefetchKeys is the largest number of keys that one call of [Counter.Prefetch] handles.
@@ -111,7 +121,9 @@ func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byt
 	if i >= 0 {
 		err := c.table.Count(i, records, size)
 		if err == nil && c.table.Tenant(i) != string(tenant) {
-			c.wrongTenant += records
+			if c.table.Attribute(i, int(c.TenantIndex(tenant)), records, size) {
+				c.size += entryBytes
+			}
 		}
 		return i, err
 	}
@@ -183,9 +195,6 @@ func (c *Counter) TenantIndex(tenant []byte) int32 {
 // Len returns the number of distinct keys, including the null key.
 func (c *Counter) Len() int { return c.table.Len() }
 
-// WrongTenant returns the number of records that count for the wrong tenant, because their key already had another one.
-func (c *Counter) WrongTenant() int64 { return c.wrongTenant }
-
 // Table returns the keys in the order in which they were first added. Later calls to Add modify the table.
 // If the table is sampled, call Table again after them.
 func (c *Counter) Table() *partition.KeyTable {
@@ -195,17 +204,4 @@ func (c *Counter) Table() *partition.KeyTable {
 
 func (c *Counter) padExtra() {
 	c.extra = append(c.extra, make([]partition.Extra, c.Len()-len(c.extra))...)
-}
-
-// Errors returns the maximum overcount of each key, in records. It returns nil if all counts are exact, and if the
-// table is sampled.
-func (c *Counter) Errors() []int64 {
-	if c.extra == nil || c.sketch != nil {
-		return nil
-	}
-	errors := make([]int64, c.Len())
-	for i, e := range c.extra {
-		errors[i] = e.Records
-	}
-	return errors
 }

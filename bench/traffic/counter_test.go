@@ -5,10 +5,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"strconv"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 func TestCounter(t *testing.T) {
@@ -33,8 +36,31 @@ func TestCounter(t *testing.T) {
 	if diff := cmp.Diff(want, content(c.Table())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if c.Len() != 3 || c.WrongTenant() != 4 {
-		t.Errorf("%d keys, %d records with the wrong tenant, want 3 and 4", c.Len(), c.WrongTenant())
+	tenants := []partition.TenantLoad{{Tenant: "x", Records: 1, Bytes: 10}, {Tenant: "y"}, {Tenant: "z", Records: 4, Bytes: 5}}
+	if diff := cmp.Diff(tenants, slices.Collect(c.Table().Tenants(0))); diff != "" || c.Table().SharedKeys() != 1 {
+		t.Errorf("%d shared keys; tenants of the first (-want +got):\n%s", c.Table().SharedKeys(), diff)
+	}
+}
+
+func TestShrinkKeepsTenantTotals(t *testing.T) {
+	c, want, got := NewCounter(), map[string]int64{}, map[string]int64{}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 60_000 {
+		tenant := fmt.Sprint(random.IntN(1 + random.IntN(7)))
+		want[tenant]++
+		if err := c.Add(fmt.Append(nil, random.IntN(20_000)), 1, 0, tenant); err != nil {
+			t.Fatal(err)
+		}
+		c.Shrink(500_000)
+	}
+	keys := c.Table()
+	for i := range keys.Len() {
+		for load := range keys.Tenants(i) {
+			got[load.Tenant] += load.Records
+		}
+	}
+	if diff := cmp.Diff(want, got); diff != "" || keys.Sampling() == nil {
+		t.Errorf("%d keys; records by tenant (-want +got):\n%s", keys.Len(), diff)
 	}
 }
 
@@ -48,7 +74,7 @@ func TestCounterOverflow(t *testing.T) {
 			t.Errorf("%s: no error", key)
 		}
 	}
-	if diff := cmp.Diff([]string{`"a" 9223372036854775807 0`}, content(c.Table())); diff != "" || c.WrongTenant() != 0 {
+	if diff := cmp.Diff([]string{`"a" 9223372036854775807 0`}, content(c.Table())); diff != "" {
 		t.Errorf("a failed Add changed the table (-want +got):\n%s", diff)
 	}
 }

@@ -64,7 +64,7 @@ func (s *Stream) Rates() *Rates {
 	of := s.users.rates(s)
 	switch s.traffic.key() {
 	case ByTenant:
-		sumByGroup(r.Base, of, s.users.tenant)
+		s.users.sumByTenant(r.Base, of)
 	case ByGroup:
 		sumByGroup(r.Base, of, s.users.group)
 	default:

@@ -112,3 +112,18 @@ func TestTenantRates(t *testing.T) {
 		t.Errorf("got rates %v without tenants", rates)
 	}
 }
+
+func TestSharedKeysKeepTheirTenants(t *testing.T) {
+	recorded := traceOf(t, "a/x", "a/y", "a/y", "a/z", "b/x")
+	drawn := Traffic{Keys: recorded.Keys, Rate: 10_000, Duration: time.Second}
+	for _, traffic := range []Traffic{recorded, drawn} {
+		f := recordTraffic(t, traffic, 1)
+		counts := countBy(f.Tenant, 3)
+		for tenant, share := range []float64{0.4, 0.4, 0.2} {
+			rate := f.TenantRates()[tenant]
+			if !fitMean(int(counts[tenant]), share*traffic.Records()) || math.Abs(rate-share*traffic.rate()) > 1e-6 {
+				t.Errorf("tenant %s has %d records and %g/s", f.Tenants()[tenant], counts[tenant], rate)
+			}
+		}
+	}
+}

@@ -186,30 +186,6 @@ func (r *replay) records(n int, run int64) []int64 {
 	return counts
 }
 
-// traceUsers returns one user per non-null key. A user belongs to the tenant of its first record.
-func traceUsers(r *replay) (*userSet, error) {
-	p, _, err := tableUsers(r.keys)
-	if err != nil || !r.keys.HasTenants() {
-		return p, err
-	}
-	p.tenants = slices.Clone(r.keys.TenantNames())
-	p.tenant = make(membership, p.base)
-	p.multiTenant = make([]bool, p.base)
-	seen := make([]bool, p.base)
-	for i := range r.trace {
-		row := &r.trace[i]
-		switch user := r.user(row); {
-		case user < 0:
-		case !seen[user]:
-			seen[user] = true
-			p.tenant[user] = row.Tenant
-		case p.tenant[user] != row.Tenant:
-			p.multiTenant[user] = true
-		}
-	}
-	return p, nil
-}
-
 // sizesOfTable sizes each record by its key's mean in table. It returns nil if sizes are unknown.
 func sizesOfTable(table *partition.KeyTable) filler {
 	records, bytes := table.Total()

@@ -57,7 +57,10 @@ func (c *Counter) halve() []int32 {
 	for i, to := range index {
 		if to >= 0 {
 			c.extra[to] = c.extra[i]
-			c.size += entryBytes + int64(len(t.Key(int(to))))
+			c.size += int64(len(t.Key(int(to))))
+			for range t.Tenants(int(to)) {
+				c.size += entryBytes
+			}
 		}
 	}
 	c.extra = c.extra[:t.Len()]

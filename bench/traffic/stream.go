@@ -91,11 +91,11 @@ func (s *streamPlan) initUsers() (err error) {
 	dist := t.Users.Distribution
 	switch {
 	case s.replay != nil:
-		s.users, err = traceUsers(s.replay)
+		s.users, _, err = tableUsers(t.Keys, t.Keys.TenantNames()) // The rows refer to these names.
 		return err
 	case t.Keys != nil:
 		var null float64
-		if s.users, null, err = tableUsers(t.Keys); err != nil {
+		if s.users, null, err = tableUsers(t.Keys, nil); err != nil {
 			return err
 		}
 		s.nullShare += (1 - s.nullShare) * null
@@ -110,7 +110,8 @@ func (s *streamPlan) initUsers() (err error) {
 func (s *streamPlan) initGroups() (err error) {
 	t, p := s.traffic, s.users
 	if t.Tenants.Count > 0 {
-		p.tenants, p.multiTenant = numbered(tenantPrefix, t.Tenants.Count), nil
+		p.tenants = numbered(tenantPrefix, t.Tenants.Count)
+		p.shared = nil
 		if p.tenant, err = assign(p.base, t.Tenants, s.generator(tenantStream)); err != nil {
 			return err
 		}
@@ -167,7 +168,7 @@ func (s *streamPlan) component(seed uint64, null float64) *component {
 		c.fillers[0] = nullShare(null)
 	}
 	if s.layout.tenant != nil {
-		c.fillers[1] = s.users.tenant
+		c.fillers[1] = tenantFiller{s.users}
 	}
 	if s.layout.bytes != nil {
 		c.fillers[2] = s.sizes

@@ -3,6 +3,7 @@ package traffic
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 	"sort"
 	"strconv"
 
@@ -23,11 +24,46 @@ type userSet struct {
 
 	added []string // names of the added users
 
-	tenant      membership // nil if the traffic has no tenants
-	tenants     []string   // tenant names
-	multiTenant []bool     // whether each user appears under several tenants in the trace; may be nil
-	group       membership
-	groups      []string
+	tenant  membership              // nil if the traffic has no tenants
+	tenants []string                // tenant names
+	shared  map[int32][]tenantShare // for the users that have several tenants
+	group   membership
+	groups  []string
+}
+
+// A tenantShare is the part of a user's records that belongs to one tenant.
+type tenantShare struct {
+	tenant      int32
+	share, upTo float64 // upTo includes the shares of the user's earlier tenants
+}
+
+// A tenantFiller sets the tenant of each record. It draws one if the user has several.
+type tenantFiller struct{ *userSet }
+
+func (p tenantFiller) fill(column, users []int32, base uint64, first int) {
+	p.tenant.fill(column, users, base, first)
+	if len(p.shared) == 0 {
+		return
+	}
+	for i, u := range users {
+		if shares := p.shared[u]; shares != nil {
+			x := float64(partition.DrawAt(base, first+i)>>11) * 0x1p-53
+			column[i] = shares[sort.Search(len(shares)-1, func(j int) bool { return shares[j].upTo > x })].tenant
+		}
+	}
+}
+
+// sumByTenant adds the rate of each user to its tenants.
+func (p *userSet) sumByTenant(tenants, users []float64) {
+	for u, rate := range users {
+		shares := p.shared[int32(u)]
+		if shares == nil {
+			tenants[p.tenant[u]] += rate
+		}
+		for _, s := range shares {
+			tenants[s.tenant] += rate * s.share
+		}
+	}
 }
 
 func (p *userSet) len() int { return p.base + len(p.added) }
@@ -75,40 +111,60 @@ func syntheticUsers(users Population) *userSet {
 	return &userSet{base: users.Count, weights: users.weights}
 }
 
-// tableUsers returns one user per non-null key, and the share of records with a null key.
-func tableUsers(table *partition.KeyTable) (p *userSet, null float64, err error) {
+// tableUsers returns one user per non-null key, and the share of records with a null key. The list of tenants starts
+// with the given names.
+func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null float64, err error) {
 	total, _ := table.Total()
 	if total == 0 {
 		return nil, 0, finding.Invalid("keys", "give counts above 0", "all counts are 0")
 	}
-	named := new(partition.KeyTable)
-	var tenants []string
-	number := map[string]int32{}
-	tenant, weights := make(membership, 0, table.Len()), make([]float64, 0, table.Len())
+	p = &userSet{table: new(partition.KeyTable), tenants: slices.Clone(tenants), shared: map[int32][]tenantShare{}}
+	numbers := map[string]int32{}
+	for i, name := range tenants {
+		numbers[name] = int32(i)
+	}
+	number := func(name string) int32 {
+		n, known := numbers[name]
+		if !known {
+			n = int32(len(p.tenants))
+			numbers[name] = n
+			p.tenants = append(p.tenants, name)
+		}
+		return n
+	}
+	weights := make([]float64, 0, table.Len())
+	var shares []tenantShare
 	for i := range table.Len() {
-		key := table.Key(i)
-		if key == nil {
-			null = float64(table.Records(i)) / float64(total)
+		weight := float64(table.Records(i))
+		if table.Key(i) == nil {
+			null = weight / float64(total)
 			continue
 		}
-		if _, err := named.Add(key, 0, 0, 0); err != nil {
+		user, err := p.table.Add(table.Key(i), 0, 0, 0)
+		if err != nil {
 			return nil, 0, err
 		}
-		weights = append(weights, float64(table.Records(i)))
-		name := table.Tenant(i)
-		n, known := number[name]
-		if !known {
-			n = int32(len(tenants))
-			number[name], tenants = n, append(tenants, name)
+		weights = append(weights, weight)
+		shares = shares[:0]
+		upTo := 0.0
+		for load := range table.Tenants(i) {
+			share := float64(load.Records) / max(1, weight)
+			upTo += share
+			shares = append(shares, tenantShare{number(load.Tenant), share, upTo})
 		}
-		tenant = append(tenant, n)
+		p.tenant = append(p.tenant, shares[0].tenant)
+		if len(shares) > 1 {
+			p.shared[int32(user)] = slices.Clone(shares)
+		}
 	}
 	if null == 1 {
 		return nil, 0, finding.Invalid("keys", "give keys with counts above 0", "all keys are null")
 	}
-	p = &userSet{base: named.Len(), table: named, weights: func() ([]float64, error) { return weights, nil }}
-	if len(tenants) > 1 || tenants[0] != "" {
-		p.tenant, p.tenants = tenant, tenants
+	p.base = p.table.Len()
+	p.weights = func() ([]float64, error) { return weights, nil }
+	if len(p.tenants) == 1 && p.tenants[0] == "" {
+		p.tenant = nil
+		p.tenants = nil
 	}
 	return p, null, nil
 }
@@ -159,7 +215,7 @@ func (s *Stream) TenantOf(key int) (tenant int32, ok bool) {
 	case BySession:
 		user = sort.Search(len(s.starts), func(u int) bool { return int(s.starts[u]) > key }) - 1
 	}
-	if user < len(p.multiTenant) && p.multiTenant[user] {
+	if p.shared[int32(user)] != nil {
 		return 0, false
 	}
 	return p.tenant[user], true
@@ -172,7 +228,7 @@ func (s *Stream) TenantRates() []float64 {
 	if len(rates) == 0 {
 		return rates
 	}
-	sumByGroup(rates, s.users.rates(s), s.users.tenant)
+	s.users.sumByTenant(rates, s.users.rates(s))
 	for _, h := range s.hot {
 		if tenant, ok := s.TenantOf(int(h.Key)); ok {
 			rates[tenant] += h.Rate * float64(h.To-h.From) / float64(s.duration)
