@@ -5,9 +5,11 @@ package review
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -31,30 +33,66 @@ type Options struct {
 	Progress func(step string)
 }
 
-// A Review holds the analyses of one topic. Its main partition count is the current one or, for a new topic, the
-// recommended one.
+// A Review holds the analyses of one topic.
 type Review struct {
-	// The caller sets the command that reproduces the review, its version, and the warnings from reading the input.
-	Command  string
-	Version  string
-	Warnings []string
-
+	// Plan also has the findings from the simulation of the recommendation. If one is a blocker, only Main is reliable.
 	Plan *plan.Advice
 
-	// Baselines, Spreads and Churns compare partition counts with unchanged producers, in ascending order. The first
-	// two have the same counts. Churns has those above the current count, and is empty for a new topic.
-	Baselines []plan.Baseline
-	Spreads   []*placement.Spread
-	Churns    []*placement.Churn
+	// Counts compares partition counts with unchanged producers, in ascending order. Main is today's count or, for a
+	// new topic, the recommended one. Next is the recommended count if that is higher, and otherwise twice Main.
+	Counts     []Count
+	Main, Next Count
 
-	// Simulation compares key hashing, salting and isolation at the main count. It then does so at the recommended
-	// count or, if that is the same, at twice the count. These results have the consumers of Baselines. One more
-	// result, named [Recommended], has the recommended routing and consumers, unless it would equal another.
-	Simulation *bench.Outcome
-	// Utilisation has the calculated peak utilisation for each result of Simulation, over all time windows.
-	Utilisation []float64
-	Replayed    bool // the simulation replays the input
-	OneWindow   bool // see plan.Comparison
+	// Rows compares key hashing, salting and isolation at the counts Main and Next, starting with key hashing at Main.
+	// One more row has the recommended plan, unless it would equal another.
+	Rows       []Row
+	Planned    *Row           // the row of the recommended plan; nil if that is infeasible
+	Simulation *bench.Outcome // has the results of Rows
+	Replayed   bool           // the simulation replays the input
+	OneWindow  bool           // see plan.Comparison
+}
+
+// A Count describes the topic with unchanged producers at one partition count.
+type Count struct {
+	plan.Baseline
+	Spread *placement.Spread
+	Churn  *placement.Churn // from today's count; nil for that count, and for a new topic
+}
+
+// A Row is one simulated strategy.
+type Row struct {
+	*bench.Result
+	Consumers   int
+	Keys, Salts int     // number of salted or isolated keys, and of partitions per salted key
+	Utilisation float64 // of the busiest consumer in its worst window
+	State       State
+}
+
+// A State says how a consumer group copes.
+type State int
+
+// The states.
+const (
+	KeepsUp     State = iota
+	FallsBehind       // Row.Utilisation is above 1
+	Evicted           // polls exceed max.poll.interval.ms, although the consumers have enough capacity
+)
+
+// judge sets the state of a simulated row that has its calculated utilisation.
+func (r *Row) judge() {
+	// A short run can exceed the calculated value by chance. Arrivals and processing times each add the variance of
+	// a Poisson count.
+	perConsumer := float64(r.Records) / float64(r.Consumers)
+	noise := 3 * math.Sqrt(2/max(1, perConsumer))
+	if r.Utilisation <= 1 && r.LoadMax > max(1, r.Utilisation*(1+noise)) {
+		r.Utilisation = r.LoadMax
+	}
+	switch {
+	case r.Utilisation > 1:
+		r.State = FallsBehind
+	case r.Highest("evictions") > 0:
+		r.State = Evicted
+	}
 }
 
 // Run analyses a topic. Invalid parameters yield a [*finding.FieldError]. A demand that no plan meets is not an error.
@@ -75,60 +113,89 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 	if err := r.place(ctx, p, o); err != nil {
 		return nil, err
 	}
-	o.Progress("simulating")
-	return r, r.simulate(ctx, p, o)
-}
-
-// MainCount returns the current partition count, or the recommended one for a new topic.
-func (r *Review) MainCount() int {
-	return cmp.Or(r.Plan.Demand.Partitions, r.Plan.Plans[0].Partitions)
-}
-
-// OtherCount returns the recommended partition count if it is above the main count, and otherwise twice that.
-func (r *Review) OtherCount() int {
-	if best := r.Plan.Plans[0]; best.Feasible && best.Partitions > r.MainCount() {
-		return best.Partitions
+	if finding.Blocked(r.Plan.Findings) {
+		return r, nil
 	}
-	return 2 * r.MainCount()
+	o.Progress("simulating")
+	if err := r.simulate(ctx, p, o); err != nil {
+		return nil, err
+	}
+	r.confirm()
+	return r, nil
 }
 
-// place compares the counts of the plans, the count for even load, and multiples of the main count.
-func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) (err error) {
-	s, d, main := o.Source, o.Demand, r.MainCount()
-	counts := []int{main, 2 * main, r.OtherCount(), min(r.Plan.Need.Partitions, d.MaxPartitions)}
+// confirm compares the recommended plan with its simulation.
+func (r *Review) confirm() {
+	row, best := r.Planned, r.Plan.Plans[0]
+	if row == nil {
+		return
+	}
+	simulated := *cmp.Or(row.LatencyP99Seconds, new(0.0))
+	planned := *cmp.Or(best.LatencyP99Seconds, new(0.0))
+	switch limit := r.Plan.Demand.LatencyP99Seconds; {
+	case row.State != KeepsUp:
+		r.Plan.AddFindings(plan.Contradiction(row.Result, best.Utilisation))
+	case limit > 0 && simulated > limit:
+		r.Plan.AddFindings(finding.Finding{Code: finding.LatencyMissed, Value: simulated, Limit: limit})
+	case planned > 2*simulated && r.Plan.Window != nil:
+		r.Plan.AddFindings(finding.Finding{Code: finding.BurstLatency, Value: planned})
+	}
+}
+
+// counts returns the counts of the plans, the count for even load, and multiples of the main count.
+func (r *Review) counts() (all []int, main, next int) {
+	d, best := r.Plan.Demand, r.Plan.Plans[0]
+	main = cmp.Or(d.Partitions, best.Partitions)
+	next = 2 * main
+	if best.Feasible && best.Partitions > main {
+		next = best.Partitions
+	}
+	all = []int{main, 2 * main, min(r.Plan.Need.Partitions, d.MaxPartitions)}
 	for _, choice := range r.Plan.Plans {
-		counts = append(counts, choice.Partitions)
+		all = append(all, choice.Partitions)
 	}
 	if 4*main <= d.MaxPartitions {
-		counts = append(counts, 4*main)
+		all = append(all, 4*main)
 	}
-	slices.Sort(counts)
-	counts = slices.DeleteFunc(slices.Compact(counts), func(n int) bool { return n < d.Partitions }) // A topic cannot shrink.
-	for _, n := range counts {
-		r.Baselines = append(r.Baselines, p.Unchanged(n))
-	}
+	all = slices.DeleteFunc(all, func(n int) bool { return n < d.Partitions }) // A topic cannot shrink.
+	slices.Sort(all)
+	return slices.Compact(all), main, next
+}
+
+// place analyses each count without simulating time.
+func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) error {
+	s, d := o.Source, r.Plan.Demand
+	counts, main, next := r.counts()
 	spreader := placement.NewSpreader(s.Keys, s.Client, s.Encoding)
 	if _, bytes := s.Keys.Total(); bytes > 0 {
 		spreader.WeighBy(d.By)
 	}
 	spreader.Topic = o.Topic
-	if r.Spreads, err = spreader.Spreads(ctx, counts, s.Seed); err != nil {
+	spreads, err := spreader.Spreads(ctx, counts, s.Seed)
+	if err != nil {
 		return err
 	}
-	for _, spread := range r.Spreads {
-		if spread.Input = s.Input; o.Topic != nil {
+	for i, spread := range spreads {
+		spread.Input = s.Input
+		if o.Topic != nil {
 			spread.Warnings = append(spread.Warnings, o.Topic.Warnings...)
 		}
+		r.Counts = append(r.Counts, Count{Baseline: p.Unchanged(counts[i]), Spread: spread})
 	}
-	if d.Partitions == 0 {
-		return nil
+	if d.Partitions > 0 {
+		from := partition.Topic{Client: s.Client, Encoding: s.Encoding, Partitions: d.Partitions}
+		churns, err := placement.NewResizer(s.Keys, from).Churns(ctx, counts[1:])
+		if err != nil {
+			return err
+		}
+		for i, c := range churns {
+			c.Input = s.Input
+			r.Counts[i+1].Churn = c
+		}
 	}
-	from := partition.Topic{Client: s.Client, Encoding: s.Encoding, Partitions: d.Partitions}
-	r.Churns, err = placement.NewResizer(s.Keys, from).Churns(ctx, counts[1:])
-	for _, c := range r.Churns {
-		c.Input = s.Input
-	}
-	return err
+	r.Main = r.Counts[slices.Index(counts, main)]
+	r.Next = r.Counts[slices.Index(counts, next)]
+	return nil
 }
 
 func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err error) {
@@ -143,8 +210,8 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 		scenarios = append(scenarios, s)
 		return s, err
 	}
-	best := r.Plan.Plans[0]
-	for _, n := range []int{r.MainCount(), r.OtherCount()} {
+	best, planned := r.Plan.Plans[0], -1
+	for _, n := range []int{r.Main.Partitions, r.Next.Partitions} {
 		c, err := p.Compare(n)
 		if err != nil {
 			return err
@@ -154,11 +221,23 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 		if err != nil {
 			return err
 		}
+		hashed := len(r.Rows)
 		for _, variant := range s.Variants {
-			r.Utilisation = append(r.Utilisation, c.Utilisation[variant.Name])
+			row := Row{Consumers: c.Consumers, Utilisation: c.Utilisation[variant.Name]}
+			switch variant.Name {
+			case "salted":
+				row.Keys, row.Salts = c.Salted, c.Salts
+			case "isolated":
+				row.Keys = c.Isolated
+			}
+			r.Rows = append(r.Rows, row)
 		}
-		if !best.Feasible || n != best.Partitions || best.Choice == plan.Unchanged && best.Consumers == c.Consumers {
-			continue // There is no recommended plan at this count, or it is the row for key hashing.
+		if !best.Feasible || n != best.Partitions {
+			continue
+		}
+		if best.Choice == plan.Unchanged && best.Consumers == c.Consumers && best.Poll == nil {
+			planned = hashed
+			continue
 		}
 		if best.Consumers != c.Consumers {
 			c.Consumers = best.Consumers
@@ -167,11 +246,21 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 			}
 			s.Variants = nil
 		}
-		r.Utilisation = append(r.Utilisation, best.Utilisation)
+		planned = len(r.Rows)
+		r.Rows = append(r.Rows, Row{Consumers: best.Consumers, Utilisation: best.Utilisation})
 		if err := s.AddStrategy(Recommended, p.Strategy()); err != nil {
 			return err
 		}
 	}
-	r.Simulation, err = bench.RunAll(ctx, scenarios, o.Run)
-	return err
+	if r.Simulation, err = bench.RunAll(ctx, scenarios, o.Run); err != nil {
+		return err
+	}
+	for i, result := range r.Simulation.Results {
+		r.Rows[i].Result = result
+		r.Rows[i].judge()
+	}
+	if planned >= 0 {
+		r.Planned = &r.Rows[planned]
+	}
+	return nil
 }

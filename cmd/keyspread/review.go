@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/review"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
@@ -39,18 +40,25 @@ func (o *planOptions) writeReview(r *runner) error {
 	if err != nil {
 		return err
 	}
-	result.Warnings = slices.Clone(o.caveats)
-	result.Command, result.Version = r.commandLine(), version()
-	for _, warning := range o.input.warnings {
+	for _, c := range result.Counts {
+		r.redactor.Spreads([]*placement.Spread{c.Spread})
+		if c.Churn != nil {
+			r.redactor.Churns([]*placement.Churn{c.Churn})
+		}
+	}
+	if result.Simulation != nil {
+		r.redactor.Outcome(result.Simulation)
+	}
+	d := show(r, func(f *views.PlanFile) *reports.Document {
+		return views.Review(&views.ReviewPage{Review: result, File: f, Command: r.commandLine(), Version: version()})
+	}, file)
+	for _, warning := range slices.Concat(o.caveats, o.input.warnings) {
 		if r.redactor != nil {
 			warning = redactQuotes(warning)
 		}
-		result.Warnings = append(result.Warnings, warning)
+		d.Warnings = append(d.Warnings, warning)
 	}
-	r.redactor.Spreads(result.Spreads)
-	r.redactor.Churns(result.Churns)
-	r.redactor.Outcome(result.Simulation)
-	return emitReview(r, show(r, func(f *views.PlanFile) *reports.Document { return views.Review(result, f) }, file))
+	return emitReview(r, d)
 }
 
 // emitReview writes the report, and prints its summary unless the report takes standard output.
@@ -63,7 +71,7 @@ func emitReview(r *runner, d *reports.Document) error {
 		return f.Severity < finding.Blocker && !slices.Contains(d.Findings, f)
 	})
 	warnings := 0
-	for _, s := range d.Sections {
+	for _, s := range d.Page().Sections {
 		warnings += len(s.Warnings)
 	}
 	has := "details"
@@ -77,6 +85,9 @@ func emitReview(r *runner, d *reports.Document) error {
 	if err != nil && exitCode(err) != exitCheckFailed {
 		return err
 	}
-	summary.Basis = "Simulated with Java clients. The " + has + " are in " + r.output + "."
+	summary.Basis = "The " + has + " are in " + r.output + "."
+	if d.Blockers() == nil {
+		summary.Basis = "Simulated with Java clients. " + summary.Basis
+	}
 	return errors.Join(err, reports.Encode(r.cli.App.Writer, reports.Text, summary))
 }

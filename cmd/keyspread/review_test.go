@@ -16,6 +16,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/review"
 	"github.com/keyspread/keyspread/reports"
@@ -88,17 +89,21 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			c.input = strings.Replace(c.input, "DIR", dir, 1)
 			r := reviewOf(t, "%s -p 12 %s", c.input, c.rates)
 			var counts []string
-			for _, b := range r.Baselines {
-				counts = append(counts, fmt.Sprint(b.Partitions))
+			var spreads []*placement.Spread
+			var churns []*placement.Churn
+			for _, c := range r.Counts {
+				counts = append(counts, fmt.Sprint(c.Partitions))
+				spreads = append(spreads, c.Spread)
+				churns = append(churns, c.Churn)
 			}
 			assertSameJSON(t, "plan", r.Plan, jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates))
-			assertSameJSON(t, "spread", r.Spreads,
+			assertSameJSON(t, "spread", spreads,
 				jsonResult[views.SpreadResults](t, dir, "spread %s -p %s %s", c.input, strings.Join(counts, ","), c.by).Results)
-			assertSameJSON(t, "churn", r.Churns,
+			assertSameJSON(t, "churn", churns[1:],
 				jsonResult[views.ChurnResults](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
 
 			got := slices.DeleteFunc(r.Simulation.Results, func(r *bench.Result) bool { return r.Strategy == review.Recommended })
-			want := jsonResult[bench.Outcome](t, dir, "simulate %s -p 12,%d %s", c.input, r.OtherCount(), c.rates).Results
+			want := jsonResult[bench.Outcome](t, dir, "simulate %s -p 12,%d %s", c.input, r.Next.Partitions, c.rates).Results
 			assertSameJSON(t, "simulate", got, want)
 		})
 	}
@@ -117,7 +122,7 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 		profile + " --consumer-rate 40/s", // One key has a burst.
 	} {
 		r := reviewOf(t, "%s", input)
-		planned := map[string]float64{"key-hash": r.Baselines[0].Utilisation, review.Recommended: r.Plan.Plans[0].Utilisation}
+		planned := map[string]float64{"key-hash": r.Counts[0].Utilisation, review.Recommended: r.Plan.Plans[0].Utilisation}
 		for _, result := range r.Simulation.Results {
 			if want, ok := planned[result.Strategy]; ok {
 				if delete(planned, result.Strategy); result.LoadMax < 0.95*want || result.LoadMax > 1.08*want {
@@ -127,7 +132,7 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 		}
 		assert.Equal(t, len(planned), 0, "%s: results are missing", input)
 		hashed := r.Simulation.Results[0]
-		assert.Equal(t, hashed.Heaviest.Slot, *r.Spreads[0].HotKey.Partition, input)
+		assert.Equal(t, hashed.Heaviest.Slot, *r.Counts[0].Spread.HotKey.Partition, input)
 	}
 }
 

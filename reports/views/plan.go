@@ -48,7 +48,7 @@ func Plan(f *PlanFile) *reports.Document {
 		d.Note("Without a change, %s on %s would reach %s utilisation.", units.Plural(t.Consumers, "consumer"),
 			units.Plural(t.Partitions, "partition"), units.FormatPercent(t.Utilisation))
 	}
-	v.addReasoning(d, d.VerboseTable)
+	v.addReasoning(d, false)
 	d.AddChart(v.chart())
 	return d
 }
@@ -263,11 +263,11 @@ func (v planView) csv() *reports.Table {
 	return t
 }
 
-// addReasoning adds all that follows the table of choices. The function addTable places the list of routed keys.
-func (v planView) addReasoning(d *reports.Document, addTable func(title string) *reports.Table) {
+// addReasoning adds all that follows the table of choices. Without listKeys, only verbose output has the routed keys.
+func (v planView) addReasoning(d *reports.Document, listKeys bool) {
 	v.addAlternatives(d)
 	v.addAssumptions(d)
-	v.addRouting(d, addTable("Routed keys"))
+	v.addRouting(d, listKeys)
 	v.addCosts(d)
 	v.addCalculation(d)
 	skew := d.Table("Partitions needed if the keys are skewed")
@@ -353,7 +353,9 @@ func (v planView) addAssumptions(d *reports.Document) {
 	}
 }
 
-func (v planView) addRouting(d *reports.Document, keys *reports.Table) {
+func (v planView) addRouting(d *reports.Document, listKeys bool) {
+	keys := d.Table("Routed keys")
+	keys.Verbose = !listKeys
 	for _, k := range v.best.HotKeys {
 		keys.Add(text("key", inCell(k.Key)), text("peak rate", v.rate(k.Rate)), text("partitions", list(k.Partitions, 12)))
 	}
