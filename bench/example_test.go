@@ -3,13 +3,39 @@ package bench_test
 import (
 	"context"
 	"fmt"
-	"strings"
+	"log"
+	"time"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
+
+// A bot sends as many records as all other users together. Salting helps, but reorders the bot's records.
+func Example() {
+	results, err := bench.Run(context.Background(), &bench.Experiment{
+		Traffic: &traffic.Traffic{
+			Duration: time.Minute,
+			Rate:     1000,
+			Users:    traffic.Population{Count: 10_000},
+			Hot:      []traffic.HotKey{{Key: "bot", Rate: 1000}},
+		},
+		Topic:      partition.Topic{Partitions: 6},
+		Group:      bench.Group{Service: sim.Service{Rate: 800}},
+		Strategies: []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Salts: 6, Place: "placed"}},
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, r := range results {
+		fmt.Printf("utilisation %.0f%%, reordered %.0f%%, findings %v\n", 100*r.LoadMax, 100*r.ReorderedShare, r.Findings)
+	}
+	// Output:
+	// utilisation 147%, reordered 0%, findings [warning: falls-behind]
+	// utilisation 42%, reordered 17%, findings []
+}
 
 // lastForHot sends one key to the last partition and leaves other keys to the wrapped router.
 type lastForHot struct {
@@ -29,7 +55,7 @@ func (r lastForHot) Route(b *partition.Batch, slots []int32) {
 
 // LastForHot is a custom strategy with one parameter.
 type LastForHot struct {
-	Key string `json:"key"`
+	Key string
 }
 
 func (s LastForHot) Builder(of strategy.StreamInfo) (partition.Builder, error) {
@@ -51,31 +77,26 @@ func (s LastForHot) Builder(of strategy.StreamInfo) (partition.Builder, error) {
 
 // This example compares a custom router with key hashing on the same traffic.
 func Example_customStrategy() {
-	const text = `
-name: last
-workload: {duration: 10s, rate: 1000/s, users: {count: 500}, hot: [{key: user-7, rate: 1000/s}]}
-topic: {partitions: [6]}
-consumers: {service: {rate: 5000/s}}
-`
-	sc, err := scenario.Read(strings.NewReader(text), "last.yaml", scenario.Options{})
+	results, err := bench.Run(context.Background(), &bench.Experiment{
+		Traffic: &traffic.Traffic{
+			Duration: 10 * time.Second,
+			Rate:     1000,
+			Users:    traffic.Population{Count: 500},
+			Hot:      []traffic.HotKey{{Key: "user-7", Rate: 1000}},
+		},
+		Topic:      partition.Topic{Partitions: 6},
+		Group:      bench.Group{Service: sim.Service{Rate: 5000}},
+		Strategies: []strategy.Strategy{&strategy.KeyHash{}, LastForHot{Key: "user-7"}},
+		Seed:       1,
+	})
 	if err != nil {
-		fmt.Println(err)
-		return
-	}
-	if err := sc.AddStrategy("last-for-hot", LastForHot{Key: "user-7"}); err != nil {
-		fmt.Println(err)
-		return
-	}
-	results, err := bench.Run(context.Background(), sc, bench.RunOptions{})
-	if err != nil {
-		fmt.Println(err)
-		return
+		log.Fatal(err)
 	}
 	for _, r := range results {
-		fmt.Printf("%s: imbalance %.1f, the last partition has %.0f%%\n",
-			r.Label, *r.Imbalance, 100*float64(r.Load[5].Records)/float64(r.Records))
+		last := float64(r.Load[5].Records) / float64(r.Records)
+		fmt.Printf("imbalance %.1f, the last partition has %.0f%%\n", *r.Imbalance, 100*last)
 	}
 	// Output:
-	// key-hash: imbalance 3.5, the last partition has 9%
-	// last-for-hot(key=user-7): imbalance 3.5, the last partition has 59%
+	// imbalance 3.5, the last partition has 9%
+	// imbalance 3.5, the last partition has 59%
 }

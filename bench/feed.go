@@ -14,12 +14,13 @@ import (
 
 // feed sends the whole stream to the trials and their baselines. It generates the next block
 // of records while the trials process the current one.
-func feed(ctx context.Context, stream *traffic.Stream, trials []*trial, o RunOptions) error {
+func (o Runner) feed(ctx context.Context, stream *traffic.Stream, trials []*trial) error {
 	var all []*trial
 	for _, t := range trials {
-		all = append(append(all, t), t.baselines...)
+		all = append(all, t)
+		all = append(all, t.baselines...)
 	}
-	progress := progressReporter{o.Progress, stream.Duration(), 0}
+	progress := progressReporter{progress: o.Progress, duration: stream.Duration()}
 	current, next := new(block), new(block)
 	for current.fill(stream); current.n > 0; current, next = next, current {
 		var generator sync.WaitGroup
@@ -39,10 +40,10 @@ func feed(ctx context.Context, stream *traffic.Stream, trials []*trial, o RunOpt
 			return err
 		}
 		progress.advance(current.until)
-		if err := o.Memory.CheckLive(); err != nil {
-			if trials[0].config.Kafka != nil {
-				err = fmt.Errorf("%w; for a large backlog, a scenario with consumers.model=fifo needs far less", err)
-			}
+		if o.Check == nil {
+			continue
+		}
+		if err := o.Check(); err != nil {
 			return fmt.Errorf("after %s of simulated time: %w", units.FormatSeconds(seconds(current.until)), err)
 		}
 	}
@@ -50,7 +51,9 @@ func feed(ctx context.Context, stream *traffic.Stream, trials []*trial, o RunOpt
 	return nil
 }
 
-// A progressReporter calls progress once per 1% of simulated time.
+const stepsPerPass = 100
+
+// A progressReporter calls progress at equal steps of simulated time.
 type progressReporter struct {
 	progress func()
 	duration int64
@@ -58,7 +61,7 @@ type progressReporter struct {
 }
 
 func (s *progressReporter) advance(now int64) {
-	for s.progress != nil && s.done < 100 && float64(now) >= float64(s.duration)/100*float64(s.done+1) {
+	for s.progress != nil && s.done < stepsPerPass && float64(now) >= float64(s.duration)/stepsPerPass*float64(s.done+1) {
 		s.done++
 		s.progress()
 	}

@@ -3,83 +3,60 @@ package bench
 import (
 	"context"
 
-	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Record is one record of a scenario's workload, as a producer would send it.
+// A Record is one record of an experiment, as a producer would send it.
 type Record struct {
-	Time   int64  // ns since the start of the run, after any producer quota
-	Key    []byte // in the scenario's key encoding, without a salt; nil is the null key
-	Tenant string // empty if the record has none
-	Bytes  int    // 0 if unknown
-	Work   int64  // processing time in ns, the same as in the simulation
+	Time   int64          // ns since the start of the run, after any producer quota
+	Key    []byte         // in the topic's key encoding, without a salt; nil is the null key
+	Tenant partition.Name // zero if the record has none
+	Bytes  int            // 0 if unknown
+	Work   int64          // processing time in ns, the same as in the simulation
 
 	// Slots holds the record's slot under each of [sim.Config.Layouts], numbered as in the last one.
 	// A producer picks the one for the partition count that its metadata shows.
 	Slots []int32
 }
 
-// SimConfig returns the settings with which a strategy is simulated. It fails if the strategy cannot
-// route the workload.
-func SimConfig(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) (sim.Config, error) {
-	t, err := openTrial(ctx, s, v, partitions)
+// SimConfig returns the settings with which the first strategy of e is simulated. Its errors are those of [Run].
+func SimConfig(e *Experiment) (sim.Config, error) {
+	t, err := openTrial(e)
 	if err != nil {
 		return sim.Config{}, err
 	}
 	return t.config, nil
 }
 
-// Generate calls emit for each record that the simulation of a strategy would send, in time order. The record is
-// valid only during the call.
-//
-// It fails if the strategy cannot route the workload, if emit fails, or if ctx ends.
-func Generate(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int,
-	emit func(*Record) error) error {
-	t, err := openTrial(ctx, s, v, partitions)
+// Generate calls emit for each record that the simulation of the first strategy of e would send, in time order. The
+// record is valid only during the call. Its errors are those of [Run] and of emit.
+func Generate(ctx context.Context, e *Experiment, emit func(*Record) error) error {
+	t, err := openTrial(e)
 	if err != nil {
 		return err
 	}
-	return t.generate(ctx, emit)
-}
-
-func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err error) {
-	s := t.scenario
-	// The trial uses one router at a time. Those of a second trial give the slots under the other layouts.
-	others := t
-	if len(t.phases) > 1 {
-		if others, err = newTrial(s, t.spec, t.stream, uint64(s.Seed)); err != nil {
-			return err
-		}
+	routing, err := newAllLayouts(t)
+	if err != nil {
+		return err
 	}
-	layouts, works := t.config.Layouts(), t.config.Service.Times(uint64(s.Seed))
-	final, slots := make([][]int32, len(layouts)), make([][]int32, len(layouts))
-	for i, l := range layouts {
-		final[i] = l.SlotsIn(layouts[len(layouts)-1])
-	}
-	r := Record{Slots: make([]int32, len(layouts))}
+	works := t.config.Service.Times(e.Seed)
+	r := Record{Slots: make([]int32, len(t.producers.phases))}
 	return t.drain(ctx, func(b *partition.Batch, current []int32) error {
-		for p := range slots {
-			slots[p] = append(slots[p][:0], current...)
-			if others != t {
-				others.phases[p].router.Route(b, slots[p])
-			}
-		}
-		copy(slots[t.phase], current)
+		slots := routing.route(b, t.producers.phase, current)
 		for i, work := range works(b) {
 			r = Record{Time: b.Time[i], Work: work, Slots: r.Slots}
 			if b.Key[i] != partition.NullKey {
 				r.Key = t.stream.keys.Key(int(b.Key[i]))
 			}
 			if b.Tenant != nil {
-				r.Tenant = t.stream.tenants.Names[b.Tenant[i]]
+				r.Tenant = t.stream.tenantName(int(b.Tenant[i]))
 			}
 			if b.Bytes != nil {
 				r.Bytes = int(b.Bytes[i])
 			}
-			for p := range slots {
-				r.Slots[p] = final[p][slots[p][i]]
+			for phase := range slots {
+				r.Slots[phase] = routing.final[phase][slots[phase][i]]
 			}
 			if err := emit(&r); err != nil {
 				return err
@@ -89,29 +66,69 @@ func (t *trial) generate(ctx context.Context, emit func(*Record) error) (err err
 	})
 }
 
-// openTrial prepares the trial that [Run] would use for the scenario's own seed.
-func openTrial(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) (*trial, error) {
-	stream, err := openStream(ctx, s, uint64(s.Seed), RunOptions{SkipVictims: true})
+// allLayouts routes records under every layout of a run, while a trial uses one at a time.
+type allLayouts struct {
+	others []phase   // the routers of a second trial; nil if there is only one layout
+	final  [][]int32 // by phase, the number that each slot has in the last layout
+	slots  [][]int32 // by phase, the slots of the current batch
+}
+
+func newAllLayouts(t *trial) (*allLayouts, error) {
+	layouts := t.config.Layouts()
+	a := &allLayouts{slots: make([][]int32, len(layouts))}
+	for _, l := range layouts {
+		a.final = append(a.final, l.SlotsIn(layouts[len(layouts)-1]))
+	}
+	if len(layouts) == 1 {
+		return a, nil
+	}
+	second, err := newTrial(t.spec, t.stream)
 	if err != nil {
 		return nil, err
 	}
-	return newTrial(s, trialSpec{v, partitions, noTenant, 0}, stream, uint64(s.Seed))
+	a.others = second.producers.phases
+	return a, nil
 }
 
-// drain passes the whole workload through the trial's quota and routers to sink.
-func (t *trial) drain(ctx context.Context, sink func(b *partition.Batch, slots []int32) error) (err error) {
-	t.sink = func(b *partition.Batch, slots []int32) {
-		if err == nil {
-			err = sink(b, slots)
+// route returns the slots of a batch in each phase, given those in the current phase.
+func (a *allLayouts) route(b *partition.Batch, phase int, current []int32) [][]int32 {
+	for i, other := range a.others {
+		a.slots[i] = resized(a.slots[i], len(current))
+		other.router.Route(b, a.slots[i])
+	}
+	a.slots[phase] = append(a.slots[phase][:0], current...)
+	return a.slots
+}
+
+// openTrial prepares the trial that [Run] would use for the first strategy and the experiment's own seed.
+func openTrial(e *Experiment) (*trial, error) {
+	if err := e.Validate(); err != nil {
+		return nil, err
+	}
+	e = e.withDefaults()
+	stream, err := openStream(e, e.Seed, e.maxPartitions())
+	if err != nil {
+		return nil, err
+	}
+	stream.noisy = nil
+	return newTrial(trialSpec{Experiment: e, excluded: noTenant}, stream)
+}
+
+// drain passes the whole stream through the trial's producers to sink, instead of the simulator.
+func (t *trial) drain(ctx context.Context, sink func(b *partition.Batch, slots []int32) error) error {
+	var failure error
+	t.producers.sink = func(b *partition.Batch, slots []int32) {
+		if failure == nil {
+			failure = sink(b, slots)
 		}
 	}
-	for b := new(partition.Batch); err == nil && t.stream.Next(b); {
-		if err = ctx.Err(); err == nil {
-			t.push(b)
+	var b partition.Batch
+	for failure == nil && t.stream.Next(&b) {
+		if err := ctx.Err(); err != nil {
+			return err
 		}
+		t.producers.push(&b)
 	}
-	if t.quota != nil {
-		t.quota.close(t.route)
-	}
-	return err
+	t.producers.close()
+	return failure
 }

@@ -3,7 +3,6 @@ package bench
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 
@@ -11,21 +10,64 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
+	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
+
+// applyTenantPolicy installs the strategy's quota and fair queuing, if it has any.
+func (t *trial) applyTenantPolicy() error {
+	policy, ok := t.strategy().(strategy.TenantPolicy)
+	if !ok {
+		return nil
+	}
+	sharing := policy.Policy()
+	if sharing.Fair {
+		t.config.Fair = &fairqueue.Options{Quantum: quantum(t.config.Service)}
+	}
+	quota := sharing.Quota
+	if quota == nil {
+		return nil
+	}
+	if quota.Rate.Bytes && !t.spec.Traffic.HasSizes() {
+		return errors.New("the quota is in bytes, but the records have no sizes; give them sizes, or use a record rate")
+	}
+	limiter, err := quota.Limiter()
+	if err != nil {
+		return err
+	}
+	t.throttled = newQuotaStats(t.stream)
+	if quota.At != strategy.AtConsumers {
+		t.producers.quota = newProducerQuota(limiter, quota.Rate.Bytes, t.throttled)
+		return nil
+	}
+	t.config.Quota = &sim.ConsumerQuota{Bytes: quota.Rate.Bytes, New: func() tenancy.Admission {
+		own, _ := quota.Limiter() // The same call succeeded above.
+		return &consumerQuota{own, t.throttled}
+	}}
+	return nil
+}
+
+// quantum returns the processing time in ns that a tenant gets per round of fair queuing: one record, or 16 KiB if
+// the throughput is in bytes.
+func quantum(s sim.Service) int64 {
+	ns := s.Mean()
+	if s.PerByte {
+		ns *= 16 << 10
+	}
+	return max(1, int64(ns))
+}
 
 // A producerQuota delays or rejects records before they reach the topic. A delayed record keeps
 // its position in the stream as its ID, so its salt and processing time do not change.
 type producerQuota struct {
-	*strategy.Admission
-	quotaStats *quotaStats
-	unnamed    int32 // tenant index of records without a tenant, which are exempt
+	limiter tenancy.Admission
+	bytes   bool // the limiter counts bytes instead of records
+	stats   *quotaStats
 
-	// recordUnadmitted is called for each record that is not admitted before the run ends. The
+	// onUnadmitted is called for each record that is not admitted before the run ends. The
 	// wait is in nanoseconds, or [metrics.Never] for a rejection.
-	recordUnadmitted func(tenant int32, sent, wait int64)
+	onUnadmitted func(tenant int32, sent, wait int64)
 
 	waiting  minheap.Heap[delayedRecord]
 	next     int64 // earliest admission time in waiting
@@ -34,27 +76,15 @@ type producerQuota struct {
 	single   copiedBatch // scratch batch for releasing one record
 }
 
-// newProducerQuota returns the strategy's producer-side quota, or nil if it has none.
-func newProducerQuota(s strategy.Strategy, info strategy.StreamInfo, stats *quotaStats,
-	sizes bool) (*producerQuota, error) {
-	policy, ok := s.(strategy.TenantPolicy)
-	if !ok {
-		return nil, nil
-	}
-	a, err := policy.Admission()
-	if a == nil || err != nil {
-		return nil, err
-	}
-	if a.Bytes && !sizes {
-		return nil, errNoSizes
-	}
+func newProducerQuota(limiter tenancy.Admission, bytes bool, stats *quotaStats) *producerQuota {
 	return &producerQuota{
-		Admission: a, quotaStats: stats, unnamed: info.Tenants.Unnamed(), next: math.MaxInt64,
+		limiter: limiter,
+		bytes:   bytes,
+		stats:   stats,
+		next:    math.MaxInt64,
 		waiting: minheap.Heap[delayedRecord]{Less: (*delayedRecord).before},
-	}, nil
+	}
 }
-
-var errNoSizes = errors.New("the quota is in bytes, but the records have no sizes; add workload.sizes")
 
 // pass applies the quota to a batch. It calls enter for admitted records in time order, including
 // earlier records whose delay has ended.
@@ -85,19 +115,19 @@ func (g *producerQuota) pass(b *partition.Batch, enter func(*partition.Batch)) {
 // admit returns the admission time of record i, or false if it is rejected.
 func (g *producerQuota) admit(b *partition.Batch, i int) (at int64, ok bool) {
 	tenant, units := b.Tenant[i], int64(1)
-	if tenant == g.unnamed {
+	if tenant == g.stats.exempt {
 		return b.Time[i], true
 	}
-	if g.Bytes {
+	if g.bytes {
 		units = int64(b.Bytes[i])
 	}
-	return g.Admit(tenant, b.Time[i], units)
+	return g.limiter.Admit(tenant, b.Time[i], units)
 }
 
 // delay queues record i until time at. A record that is rejected, or not due before the run ends, is only counted.
 func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	switch {
-	case g.quotaStats.count(b.Tenant[i], at, ok):
+	case g.stats.count(b.Tenant[i], at, ok):
 		g.sequence++
 		if g.sequence == 1 {
 			one := b.Part(i, i+1)
@@ -107,9 +137,9 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 		g.waiting.Push(newDelayedRecord(b, i, at, g.sequence))
 		g.next = g.waiting.Items[0].at
 	case ok:
-		g.recordUnadmitted(b.Tenant[i], b.Time[i], at-b.Time[i])
+		g.onUnadmitted(b.Tenant[i], b.Time[i], at-b.Time[i])
 	default:
-		g.recordUnadmitted(b.Tenant[i], b.Time[i], metrics.Never)
+		g.onUnadmitted(b.Tenant[i], b.Time[i], metrics.Never)
 	}
 }
 
@@ -127,7 +157,7 @@ func (g *producerQuota) release(now int64, enter func(*partition.Batch)) {
 }
 
 // close forwards the remaining delayed records after the last batch.
-func (g *producerQuota) close(enter func(*partition.Batch)) { g.release(g.quotaStats.end, enter) }
+func (g *producerQuota) close(enter func(*partition.Batch)) { g.release(g.stats.end, enter) }
 
 // A delayedRecord is waiting for quota.
 type delayedRecord struct {
@@ -170,63 +200,42 @@ func (r *delayedRecord) before(other *delayedRecord) bool {
 	return r.at < other.at || r.at == other.at && r.sequence < other.sequence
 }
 
-// quantumBytes is how many bytes a tenant may process per fair-queuing round when consumer throughput is in bytes.
-const quantumBytes = 16 << 10
-
-// configureConsumers applies the strategy's fair queuing and consumer-side quota to c.
-func configureConsumers(c *sim.Config, s strategy.Strategy, info strategy.StreamInfo, stats *quotaStats,
-	sizes bool) error {
-	policy, ok := s.(strategy.TenantPolicy)
-	if !ok {
-		return nil
-	}
-	d := policy.Scheduling()
-	if c.Fair = d.FairQueue; c.Fair != nil {
-		quantum := c.Service.Mean()
-		if c.Service.PerByte {
-			quantum *= quantumBytes
-		}
-		c.Fair.Quantum = max(1, int64(quantum))
-	}
-	if d.Quota == nil {
-		return nil
-	}
-	first, err := d.Quota()
-	if err != nil {
-		return err
-	}
-	if first.Bytes && !sizes {
-		return errNoSizes
-	}
-	c.Quota = &sim.ConsumerQuota{Bytes: first.Bytes, New: func() tenancy.Admission {
-		a, _ := d.Quota() // The same call succeeded above.
-		return &consumerQuota{a.Admission, stats, info.Tenants.Unnamed()}
-	}}
-	return nil
-}
-
 // A consumerQuota wraps a consumer's rate limiter to count delays.
 type consumerQuota struct {
 	tenancy.Admission
-	quotaStats *quotaStats
-	unnamed    int32 // tenant index of records without a tenant, which are exempt
+	stats *quotaStats
 }
 
 // Admit implements tenancy.Admission.
 func (i *consumerQuota) Admit(tenant int32, now, units int64) (at int64, ok bool) {
-	if tenant == i.unnamed {
+	if tenant == i.stats.exempt {
 		return now, true
 	}
-	if at, ok = i.Admission.Admit(tenant, now, units); at != now {
-		i.quotaStats.count(tenant, at, ok)
+	at, ok = i.Admission.Admit(tenant, now, units)
+	if at != now {
+		i.stats.count(tenant, at, ok)
 	}
 	return at, ok
 }
 
 // quotaStats counts throttled records per tenant.
 type quotaStats struct {
-	tenants []metrics.ThrottleStats
-	end     int64 // end of the run, in nanoseconds
+	stream     *sharedStream
+	tenants    []metrics.ThrottleStats
+	unfinished []int64 // per tenant, the records sent after the warm-up that producers still hold at the end
+	exempt     int32   // the index that stands for records without a tenant, or -1
+	end        int64   // of the run, in nanoseconds
+}
+
+func newQuotaStats(stream *sharedStream) *quotaStats {
+	names := stream.tenants.Names
+	return &quotaStats{
+		stream:     stream,
+		tenants:    make([]metrics.ThrottleStats, len(names)),
+		unfinished: make([]int64, len(names)),
+		exempt:     int32(slices.Index(names, "")),
+		end:        stream.Duration(),
+	}
 }
 
 // count records a delay or rejection and reports whether the record is admitted within the run.
@@ -244,86 +253,26 @@ func (h *quotaStats) count(tenant int32, at int64, ok bool) bool {
 	return false
 }
 
-func (t *trial) setQuotas(r *Result) {
-	if t.quotaStats == nil {
-		return
+func (h *quotaStats) total() (all metrics.ThrottleStats) {
+	for _, tenant := range h.tenants {
+		all.Add(tenant)
 	}
-	var all metrics.ThrottleStats
-	order := make([]int, 0, len(t.quotaStats.tenants))
-	for tenant, h := range t.quotaStats.tenants {
-		all.Add(h)
-		if h.Total() > 0 {
-			order = append(order, tenant)
-		}
-	}
-	slices.SortStableFunc(order,
-		func(a, b int) int {
-			return cmp.Compare(t.quotaStats.tenants[b].Total(), t.quotaStats.tenants[a].Total())
-		})
-	for _, tenant := range order[:min(maxListedTenants, len(order))] {
-		h := t.quotaStats.tenants[tenant]
-		r.TenantDelays = append(r.TenantDelays, TenantDelay{t.stream.tenants.Names[tenant], h.Delayed, h.Rejected, h.Held})
-	}
-	delayed, rejected, held := int(all.Delayed), int(all.Rejected), int(all.Held)
-	r.QuotaDelayed, r.QuotaRejected, r.QuotaHeld = &delayed, &rejected, &held
+	return all
 }
 
-// recordUnadmitted includes a record that never reached the topic in the latency histograms.
-// Otherwise a quota would look better the more records it blocked.
-func (t *trial) recordUnadmitted(tenant int32, sent, wait int64) {
-	if sent < int64(t.scenario.Workload.Warmup) {
-		return
-	}
-	if wait != metrics.Never {
-		t.unfinished[tenant]++
-	}
-	t.tenants.Loads()[tenant].Latency.Add(wait)
-	if t.latency != nil {
-		t.latency.Total.Add(wait)
-	}
-}
+func (h *quotaStats) fill(r *Result) {
+	all := h.total()
+	r.QuotaDelayed = new(int(all.Delayed))
+	r.QuotaRejected = new(int(all.Rejected))
+	r.QuotaHeld = new(int(all.Held))
 
-// maxLatency returns the maximum of a histogram in seconds, or nil if a record was rejected.
-func maxLatency(h interface {
-	Max() int64
-	Quantile(float64) float64
-}) *float64 {
-	if math.IsInf(h.Quantile(1), 1) {
-		return nil
-	}
-	return finite(seconds(h.Max()))
-}
-
-// markIncompleteLatencies flags the latency metrics that depend on rejected or held records.
-func (t *trial) markIncompleteLatencies(r *Result) {
-	if t.quota == nil || *r.QuotaRejected+*r.QuotaHeld == 0 {
-		return
-	}
-	mark := func(name string, q, value float64, unfinished, all int64) {
-		if math.IsInf(value, 1) || float64(unfinished) > (1-q)*float64(all) {
-			r.IncompleteLatencies = append(r.IncompleteLatencies, name)
+	for tenant, s := range h.tenants {
+		if s.Total() > 0 {
+			delay := TenantDelay{Tenant: h.stream.tenantName(tenant), Delayed: s.Delayed, Rejected: s.Rejected, Held: s.Held}
+			r.TenantDelays = append(r.TenantDelays, delay)
 		}
 	}
-	h, unfinished := &t.latency.Total, int64(0)
-	for _, n := range t.unfinished {
-		unfinished += n
-	}
-	mark("latencyP50Seconds", 0.5, h.Quantile(0.5), unfinished, h.Count())
-	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())
-	mark("latencyMaxSeconds", 1, h.Quantile(1), unfinished, h.Count())
-	for tenant, l := range t.tenants.Loads() {
-		if !slices.Contains(t.stream.noisy, int32(tenant)) {
-			mark("tenantP99MaxSeconds", 0.99, t.p99(tenant), t.unfinished[tenant], l.Latency.Count())
-		}
-	}
-	r.IncompleteLatencies = slices.Compact(r.IncompleteLatencies)
-	if n := int64(*r.QuotaRejected); n > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf(
-			"The quota rejects %s. Latencies that depend on them are not available.", units.Plural(n, "record")))
-	}
-	if unfinished > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf(
-			"The quota delays %s past the end of the run. Their latency excludes processing time.",
-			units.Plural(unfinished, "record")))
-	}
+	throttled := func(d TenantDelay) int64 { return d.Delayed + d.Rejected + d.Held }
+	slices.SortStableFunc(r.TenantDelays, func(a, b TenantDelay) int { return cmp.Compare(throttled(b), throttled(a)) })
+	r.TenantDelays = slices.Clone(r.TenantDelays[:min(maxListedTenants, len(r.TenantDelays))])
 }

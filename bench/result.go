@@ -1,32 +1,23 @@
 package bench
 
 import (
-	"encoding/json"
-	"fmt"
-	"strings"
-	"unicode"
-
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
-
-// ResultSchema identifies the JSON format of an [Outcome].
-const ResultSchema = "keyspread/result/v1"
 
 // A Result holds the metrics of one strategy at one partition count. With several seeds or timings
 // (see sim.Timing), the Summary holds medians. The other fields come from the first seed, and from its
 // timing with the median p99 latency.
 type Result struct {
-	Strategy   string             `json:"strategy"`            // registry name
-	Label      string             `json:"label"`               // name with non-default parameters and swept values
-	Parameters json.RawMessage    `json:"parameters"`          // all strategy parameters
-	Basis      string             `json:"basis"`               // "simulated" or "measured"
-	Partitions int                `json:"partitions"`          // initial partition count
-	Migration  scenario.Migration `json:"migration,omitempty"` // empty means at-once
-	Runs       int                `json:"runs"`                // number of random seeds
-	Timings    int                `json:"timings,omitempty"`   // number of timings per seed; 0 if timing does not matter
-	Sweep      []scenario.Setting `json:"sweep,omitempty"`
+	Basis      string `json:"basis"`             // "simulated" or "measured"
+	Partitions int    `json:"partitions"`        // initial partition count
+	Runs       int    `json:"runs"`              // number of random seeds
+	Timings    int    `json:"timings,omitempty"` // number of timings per seed; 0 if timing does not matter
+
+	// Findings are those of the traffic and of this run.
+	Findings []finding.Finding `json:"-"`
 
 	metrics.Summary
 
@@ -51,7 +42,6 @@ type Result struct {
 	HeavyKeys []HeavyKey     `json:"heavyKeys"`         // largest first
 	Load      []SlotLoad     `json:"load"`              // one entry per partition
 	Series    []SeriesPoint  `json:"series"`
-	Warnings  []string       `json:"warnings"`
 
 	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
 	MostLagged *Heaviest `json:"mostLagged,omitempty"`
@@ -59,26 +49,37 @@ type Result struct {
 	PartitionLag *PartitionLag `json:"partitionLag,omitempty"`
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
+}
 
-	variant scenario.Variant
+func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }
+
+// KeepsUp reports whether no consumer is overloaded over the whole run, and the group recovers from evictions.
+func (r *Result) KeepsUp() bool { return r.LoadMax <= 1 && !r.Livelock }
+
+// Highest returns the upper end of a metric's range over all runs, or 0 if it has no value.
+func (r *Result) Highest(metric string) float64 {
+	if interval, ok := r.Intervals[metric]; ok {
+		return interval[1]
+	} else if value := r.Value(metric); value != nil {
+		return *value
+	}
+	return 0
 }
 
 // A ReorderedKey holds the ordering metrics of one key, user or tenant.
 type ReorderedKey struct {
-	partition.KeyText
-	Records        int64 `json:"records"`
-	Reordered      int64 `json:"reordered"`
-	ResequencerMax int64 `json:"resequencerMax"`
-	FanOut         int   `json:"fanOut"`
+	Key            partition.Name `json:"key"`
+	Records        int64          `json:"records"`
+	Reordered      int64          `json:"reordered"`
+	ResequencerMax int64          `json:"resequencerMax"`
+	FanOut         int            `json:"fanOut"`
 }
 
 // A SlotLoad is the load on one partition.
 type SlotLoad struct {
-	Topic     string  `json:"topic,omitempty"` // empty for the main topic
-	Partition int     `json:"partition"`
-	Records   int64   `json:"records"`
-	Bytes     int64   `json:"bytes"`
-	Even      float64 `json:"even"` // records that it would have with perfect balance
+	Topic partition.Name `json:"topic,omitzero"` // zero for the main topic; another may be named after a tenant
+	traffic.Load
+	Even float64 `json:"even"` // records that it would have with perfect balance
 }
 
 // A SeriesPoint is a sample of consumer lag.
@@ -94,44 +95,6 @@ type PartitionLag struct {
 	Group           int     `json:"group"` // consecutive entries of Result.Load per row
 	// Records has at most 100 rows and 30 intervals per row. Each value is the highest lag of one partition.
 	Records [][]int64 `json:"records"`
-}
-
-// BenchmarkNames gives results the same names as BenchmarkStrategy does, so that benchstat can
-// compare them.
-type BenchmarkNames struct {
-	scenario string
-	taken    map[string]int
-}
-
-// NewBenchmarkNames returns a name generator for one scenario.
-func NewBenchmarkNames(sc string) *BenchmarkNames {
-	return &BenchmarkNames{sc, map[string]int{}}
-}
-
-// Of returns the name of a result, without the "Benchmark" prefix.
-func (n *BenchmarkNames) Of(r *Result) string { return n.Row(r.Label, r.Partitions) }
-
-// Row returns the name for a label and partition count. Duplicates get the suffix #01 and so on,
-// as in package testing.
-func (n *BenchmarkNames) Row(label string, partitions int) string {
-	name := fmt.Sprintf("Strategy/scenario=%s/strategy=%s/partitions=%d",
-		benchmarkPart(n.scenario), benchmarkPart(label), partitions)
-	n.taken[name]++
-	if again := n.taken[name] - 1; again > 0 {
-		name += fmt.Sprintf("#%02d", again)
-	}
-	return name
-}
-
-// benchmarkPart replaces separators and invisible characters with underscores.
-func benchmarkPart(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsSpace(r) || !unicode.IsPrint(r) || unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r) ||
-			unicode.Is(unicode.Variation_Selector, r) || strings.ContainsRune(`/=*\`, r) {
-			return '_'
-		}
-		return r
-	}, s)
 }
 
 // A ChangeCost describes the effect of one change to the topic or consumer group.
@@ -152,25 +115,25 @@ type ChangeCost struct {
 
 // A NoisyTenant is a tenant whose effect on the others was measured.
 type NoisyTenant struct {
-	Tenant  string `json:"tenant"`
-	Victims int    `json:"victims"` // number of victims for which this tenant is the main cause
+	Tenant  partition.Name `json:"tenant"`
+	Victims int            `json:"victims"` // number of victims for which this tenant is the main cause
 }
 
 // A TenantLoad holds the metrics of one tenant.
 type TenantLoad struct {
-	Tenant            string   `json:"tenant"`
-	Records           int64    `json:"records"`
-	Bytes             int64    `json:"bytes"`             // 0 if sizes are unknown
-	DoneRate          float64  `json:"doneRate"`          // records processed per second during the run
-	EntitledRate      float64  `json:"entitledRate"`      // max-min fair throughput, in records per second
-	Partitions        int      `json:"partitions"`        // number of partitions used
-	LagEnd            int64    `json:"lagEnd"`            // records pending when the traffic ends
-	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // nil without samples, or if infinite because of rejections
-	LatencyMaxSeconds *float64 `json:"latencyMaxSeconds"`
+	Tenant            partition.Name `json:"tenant"`
+	Records           int64          `json:"records"`
+	Bytes             int64          `json:"bytes"`             // 0 if sizes are unknown
+	DoneRate          float64        `json:"doneRate"`          // records processed per second during the run
+	EntitledRate      float64        `json:"entitledRate"`      // max-min fair throughput, in records per second
+	Partitions        int            `json:"partitions"`        // number of partitions used
+	LagEnd            int64          `json:"lagEnd"`            // records pending when the traffic ends
+	LatencyP99Seconds *float64       `json:"latencyP99Seconds"` // nil without samples, or if infinite because of rejections
+	LatencyMaxSeconds *float64       `json:"latencyMaxSeconds"`
 
-	Noisy              string   `json:"noisy,omitempty"` // the noisy tenant that affects this one most
-	BaselineP99Seconds *float64 `json:"calmP99Seconds"`  // p99 latency without that noisy tenant
-	Victim             bool     `json:"victim"`
+	Noisy              partition.Name `json:"noisy,omitzero"` // the noisy tenant that affects this one most
+	BaselineP99Seconds *float64       `json:"calmP99Seconds"` // p99 latency without that noisy tenant
+	Victim             bool           `json:"victim"`
 
 	Load []int64 `json:"load,omitempty"` // records per entry of Result.Load; only for large and noisy tenants
 }
@@ -185,10 +148,10 @@ func (t *TenantLoad) Slowdown() float64 {
 
 // A TenantDelay describes how a quota affected one tenant.
 type TenantDelay struct {
-	Tenant   string `json:"tenant"`
-	Delayed  int64  `json:"delayed"`  // records admitted late, but within the run
-	Rejected int64  `json:"rejected"` // records never admitted
-	Held     int64  `json:"held"`     // records still waiting when the run ends
+	Tenant   partition.Name `json:"tenant"`
+	Delayed  int64          `json:"delayed"`  // records admitted late, but within the run
+	Rejected int64          `json:"rejected"` // records never admitted
+	Held     int64          `json:"held"`     // records still waiting when the run ends
 }
 
 // Heaviest identifies a partition and its largest key. In [Result.Heaviest], it is the partition with the highest
@@ -200,15 +163,15 @@ type Heaviest struct {
 
 // A KeyLoad is the number of records that a key has on one partition.
 type KeyLoad struct {
-	partition.KeyText
-	Records int64 `json:"records"`
+	Key     partition.Name `json:"key"`
+	Records int64          `json:"records"`
 }
 
 // A HeavyKey is a key that reaches at least half the mean partition load at some time.
 type HeavyKey struct {
-	partition.KeyText
-	PeakShare float64      `json:"peakShare"` // highest share of the keyed records
-	Salting   []KeySalting `json:"salting"`   // one per partition count; empty if the key is not salted
+	Key       partition.Name `json:"key"`
+	PeakShare float64        `json:"peakShare"` // highest share of the keyed records
+	Salting   []KeySalting   `json:"salting"`   // one per partition count; empty if the key is not salted
 }
 
 // A KeySalting describes how a strategy spreads one key.

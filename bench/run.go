@@ -9,31 +9,134 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// RunOptions controls a simulation. Results do not depend on Workers.
-type RunOptions struct {
-	Runs     int    // number of random seeds to take the median over; 0 means 1
-	Workers  int    // number of goroutines; 0 means GOMAXPROCS
-	Progress func() // if set, called 100 times per pass, possibly concurrently; see [Passes]
+// Run simulates each strategy of an experiment, and returns the results in the same order. They depend only on the
+// experiment.
+//
+// It returns a [*finding.FieldError] if the experiment is invalid, a [*StrategyError] if a strategy cannot be
+// simulated, and the error of ctx if that ends.
+func Run(ctx context.Context, e *Experiment) ([]*Result, error) { return Runner{}.Run(ctx, e) }
 
-	// Estimate, if set, is called once before the simulation. It receives the total number of
-	// records and a rough running time.
-	Estimate func(records, seconds float64)
+// A Runner controls how experiments are run. The zero value is what [Run] uses.
+type Runner struct {
+	Runs    int // number of seeds to take the median over; 0 means 1
+	Workers int // number of goroutines, which does not affect the results; 0 means GOMAXPROCS
 
-	// Memory, if set, stops a run that uses too much memory, for example because of a growing
-	// backlog.
-	Memory *ingest.MemoryLimit
+	// MaxTimings limits the values of [sim.Timing] that are simulated per seed. It is rounded up to an odd number,
+	// and 0 means 31. Large experiments use fewer.
+	MaxTimings int
+	// SkipVictims leaves out the simulations that identify the victims of noisy tenants.
+	SkipVictims bool
 
-	SkipVictims bool // skips the extra simulations that identify victims of noisy tenants
+	// Progress, if set, is called [Work].Steps times, possibly concurrently.
+	Progress func()
+	// Check, if set, is called regularly, and its error ends the run. It can limit the memory for a backlog.
+	Check func() error
+}
 
-	batchSize  int // records per batch; 0 selects the default
-	maxTimings int // 0 selects the default
+// A StrategyError reports that a strategy does not suit an experiment, or that simulated time overflowed.
+type StrategyError struct {
+	Experiment int // index in the arguments of [Runner.Run]
+	Strategy   int // index in [Experiment.Strategies]
+	Err        error
+}
+
+func (e *StrategyError) Error() string { return fmt.Sprintf("strategies[%d]: %v", e.Strategy, e.Err) }
+
+func (e *StrategyError) Unwrap() error { return e.Err }
+
+// Run is like the function [Run] for several experiments, whose results it concatenates. Neighbours with the same
+// Traffic pointer and seed share the generated records, which saves time.
+func (o Runner) Run(ctx context.Context, experiments ...*Experiment) (results []*Result, err error) {
+	for _, e := range experiments {
+		if err := e.Validate(); err != nil {
+			return nil, err
+		}
+	}
+	for _, b := range o.batches(experiments) {
+		more, err := o.runBatch(ctx, b)
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, more...)
+	}
+	return results, nil
+}
+
+// A batch holds the trials that one seed needs for experiments with the same traffic.
+type batch struct {
+	specs      []trialSpec // the timings of each strategy are adjacent
+	timings    int
+	partitions int // the highest count of any trial
+}
+
+func (o Runner) batches(experiments []*Experiment) (list []batch) {
+	for first := 0; first < len(experiments); {
+		var group []*Experiment
+		for _, e := range experiments[first:] {
+			if !sameStream(experiments[first], e) {
+				break
+			}
+			group = append(group, e.withDefaults())
+		}
+		list = append(list, o.newBatch(first, group))
+		first += len(group)
+	}
+	return list
+}
+
+func sameStream(a, b *Experiment) bool {
+	return a.Traffic == b.Traffic && a.Seed == b.Seed && a.Topic.Encoding == b.Topic.Encoding &&
+		slices.Equal(a.Victims.Of, b.Victims.Of)
+}
+
+// newBatch lists the trials of experiments, of which the first has the given index.
+func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
+	for _, e := range experiments {
+		b.partitions = max(b.partitions, e.maxPartitions())
+	}
+	for _, e := range experiments {
+		b.timings = max(b.timings, o.timings(e, b.partitions))
+	}
+	for i, e := range experiments {
+		for s := range e.Strategies {
+			for timing := range sim.Timing(b.timings) {
+				b.specs = append(b.specs, trialSpec{Experiment: e, index: first + i, strategy: s, timing: timing, excluded: noTenant})
+			}
+		}
+	}
+	return b
+}
+
+// Limits for the number of timings. The budgets are in records per strategy.
+const (
+	maxTimings    = 31
+	changeTimings = 3 // the typical case and both extremes of data loss
+	changeBudget  = 4_000_000
+	steadyBudget  = 400_000 // Without a change, timing matters little, and only for a small backlog.
+)
+
+// timings returns how many values of [sim.Timing] to simulate. The number is odd, so that a median
+// is the result of a run.
+func (o Runner) timings(e *Experiment, partitions int) int {
+	if e.Group.IdealQueues {
+		return 1
+	}
+	// A key costs about as much as a record, and a partition as much as its row of watched keys.
+	t := e.Traffic
+	cost := t.Records() + float64(t.Users.Count+partitions*metrics.MaxWatchedKeys)
+	if t.Keys != nil && !t.Replays() {
+		cost += float64(t.Keys.Len())
+	}
+	n := steadyBudget / cost
+	if e.rebalances() {
+		n = max(changeBudget/cost, changeTimings)
+	}
+	return int(min(n, float64(cmp.Or(o.MaxTimings, maxTimings)))) | 1
 }
 
 // trialsPerPass limits how many trials run together on one generated workload. Each trial needs
@@ -43,142 +146,77 @@ const trialsPerPass = 16
 // seedStream identifies the random sequence that supplies seeds for additional runs.
 const seedStream = 300
 
-// Passes returns the number of times that [Run] generates the workload.
-func Passes(s *scenario.Scenario, o RunOptions) int {
-	variants := len(s.Topic.Partitions) * len(s.Variants) * o.timings(s)
-	return max(1, o.Runs) * ((variants + trialsPerPass - 1) / trialsPerPass)
-}
-
-// recordsPerSecond is a typical throughput of one worker.
-const recordsPerSecond = 15e6
-
-// estimate calls o.Estimate once, with the total for all scenarios.
-func (o RunOptions) estimate(scs ...*scenario.Scenario) {
-	if o.Estimate == nil {
-		return
-	}
-	var records, seconds float64
-	for _, s := range scs {
-		t, err := s.Traffic()
-		if err != nil {
-			return // Run reports this error.
-		}
-		trials := max(1, o.Runs) * len(s.Topic.Partitions) * len(s.Variants) * o.timings(s)
-		if s.Victims != nil && !o.SkipVictims {
-			trials *= 1 + max(1, len(s.Victims.Of))
-		} else if s.Workload.Tenants != nil && !o.SkipVictims {
-			trials *= 2
-		}
-		n := t.Records() * float64(trials)
-		records += n
-		seconds += n / recordsPerSecond / float64(min(trials, cmp.Or(o.Workers, runtime.GOMAXPROCS(0))))
-	}
-	o.Estimate(records, seconds)
-}
-
-// Run simulates every strategy of a scenario at every partition count. Results are ordered by
-// partition count, then by strategy, and depend only on the scenario and its random seed.
-//
-// It fails if a strategy cannot route the workload, if simulated time overflows, or if ctx ends.
-func Run(ctx context.Context, s *scenario.Scenario, o RunOptions) ([]*Result, error) {
-	o.estimate(s)
-	var specs []trialSpec
-	each := o.timings(s)
-	for _, n := range s.Topic.Partitions {
-		for _, variant := range s.Variants {
-			for timing := range each {
-				specs = append(specs, trialSpec{variant, n, noTenant, sim.Timing(timing)})
-			}
-		}
-	}
+// runBatch runs a batch with every seed, and returns one result per strategy.
+func (o Runner) runBatch(ctx context.Context, b batch) ([]*Result, error) {
 	bySeed := make([][]*Result, max(1, o.Runs))
-	// If one seed cannot occupy all workers, run several seeds at once.
+
+	// If one seed cannot occupy all workers, several seeds run at once.
 	workers := cmp.Or(o.Workers, runtime.GOMAXPROCS(0))
-	seeds := max(1, min(len(bySeed), workers/min(len(specs), trialsPerPass)))
+	seeds := max(1, min(len(bySeed), workers/min(len(b.specs), trialsPerPass)))
 	o.Workers = max(1, workers/seeds)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(seeds)
 	for i := range bySeed {
-		seed := uint64(s.Seed)
-		if i > 0 {
-			seed = partition.Draw(seed, seedStream, 0, i)
-		}
-		own := slices.Clone(specs)
-		for j := range own { // Each seed also has timings of its own.
-			own[j].timing += sim.Timing(i * each)
-		}
-		group.Go(func() error {
-			for pass := range slices.Chunk(own, trialsPerPass) {
-				results, err := runPass(ctx, s, pass, seed, o)
-				if err != nil {
-					return err
-				}
-				bySeed[i] = append(bySeed[i], results...)
-			}
-			return nil
+		group.Go(func() (err error) {
+			bySeed[i], err = o.runSeed(ctx, b, i)
+			return err
 		})
 	}
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	results := make([]*Result, len(specs)/each)
-	for i := range results {
+
+	var results []*Result
+	for from := 0; from < len(b.specs); from += b.timings {
 		var runs []*Result
 		for _, all := range bySeed {
-			runs = append(runs, all[i*each:(i+1)*each]...)
+			runs = append(runs, all[from:from+b.timings]...)
 		}
-		results[i] = median(runs, each)
-		results[i].warnOfDelivery()
+		results = append(results, median(runs, b.timings))
 	}
 	return results, nil
 }
 
-// runPass is the pipeline: scenario → workload → strategy → sim → metrics → result.
-func runPass(ctx context.Context, s *scenario.Scenario, specs []trialSpec, seed uint64, o RunOptions) ([]*Result,
-	error) {
-	// The scenario defines a workload, which all trials share.
-	stream, err := openStream(ctx, s, seed, o)
+// runSeed returns the result of each trial in the run with the given index.
+func (o Runner) runSeed(ctx context.Context, b batch, run int) (results []*Result, err error) {
+	seed := b.specs[0].Seed
+	if run > 0 {
+		seed = partition.Draw(seed, seedStream, 0, run)
+	}
+	specs := slices.Clone(b.specs)
+	for i := range specs { // Each seed also has timings of its own.
+		specs[i].timing += sim.Timing(run * b.timings)
+	}
+	for pass := range slices.Chunk(specs, trialsPerPass) {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		stream, err := openStream(pass[0].Experiment, seed, b.partitions)
+		if err != nil {
+			return nil, err
+		}
+		more, err := o.runPass(ctx, stream, pass)
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, more...)
+	}
+	return results, nil
+}
+
+// runPass is the pipeline: traffic → strategy → sim → metrics → result.
+func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []trialSpec) ([]*Result, error) {
+	if o.SkipVictims {
+		stream.noisy = nil
+	}
+	trials, err := parallelMap(o.Workers, specs, func(spec trialSpec) (*trial, error) { return newTrial(spec, stream) })
 	if err != nil {
 		return nil, err
 	}
-	// Each trial connects a strategy's router to simulated consumers and metric collectors.
-	trials, err := parallelMap(o.Workers, specs, func(spec trialSpec) (*trial, error) {
-		return newTrial(s, spec, stream, seed)
-	})
-	if err != nil {
-		return nil, err
-	}
-	if err := feed(ctx, stream.Stream, trials, o); err != nil {
+	if err := o.feed(ctx, stream.Stream, trials); err != nil {
 		return nil, err
 	}
 	return parallelMap(o.Workers, trials, (*trial).result)
-}
-
-func openStream(ctx context.Context, s *scenario.Scenario, seed uint64, o RunOptions) (*sharedStream, error) {
-	t, err := s.Traffic()
-	if err := cmp.Or(ctx.Err(), err); err != nil {
-		return nil, err
-	}
-	t.BatchSize = o.batchSize
-	stream, err := t.Open(seed)
-	if err != nil {
-		return nil, err
-	}
-	shared := &sharedStream{Stream: stream, rates: stream.Rates()}
-	shared.watch = watchKeys(s, shared.rates)
-	if shared.keys, err = s.EncodeKeys(stream.Keys()); err != nil {
-		return nil, err
-	}
-	if names := stream.Tenants(); names != nil {
-		shared.tenants = &strategy.TenantInfo{Names: names, Rates: stream.TenantRates(), Owner: stream.TenantOf}
-		err = watchTenants(s, shared)
-	} else if s.Victims != nil {
-		err = fmt.Errorf("victims: %w", strategy.ErrNoTenants)
-	}
-	if o.SkipVictims {
-		shared.noisy = nil
-	}
-	return shared, err
 }
 
 // parallelMap applies f to every item. It returns the error of the first failing item in
@@ -199,10 +237,29 @@ func parallelMap[In, Out any](workers int, items []In, f func(In) (Out, error)) 
 	return results, nil
 }
 
-// A trialSpec selects a strategy variant and a partition count.
-type trialSpec struct {
-	scenario.Variant
-	partitions int
-	excluded   int32 // tenant whose records are left out (see trial.baselines), or noTenant
-	timing     sim.Timing
+// Work is the size of a call to [Runner.Run].
+type Work struct {
+	Records float64 // simulated in all trials together
+	Seconds float64 // a rough running time
+	Steps   int     // calls of [Runner.Progress]
+}
+
+// Estimate returns the work for experiments, which must be valid.
+func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
+	const recordsPerSecond = 15e6 // a typical throughput of one worker
+	runs := max(1, o.Runs)
+	for _, b := range o.batches(experiments) {
+		e := b.specs[0]
+		trials := runs * len(b.specs)
+		if e.Traffic.HasTenants() && !o.SkipVictims {
+			trials *= 1 + max(1, len(e.Victims.Of))
+		}
+		records := e.Traffic.Records() * float64(trials)
+		workers := min(trials, cmp.Or(o.Workers, runtime.GOMAXPROCS(0)))
+		passes := (len(b.specs) + trialsPerPass - 1) / trialsPerPass
+		w.Records += records
+		w.Seconds += records / recordsPerSecond / float64(workers)
+		w.Steps += runs * passes * stepsPerPass
+	}
+	return w
 }

@@ -46,6 +46,9 @@ func MemberName(id string) Name {
 // IsZero reports whether n is the null key, or stands for no tenant or member.
 func (n Name) IsZero() bool { return !n.present }
 
+// Equal reports whether n and other have the same kind and text.
+func (n Name) Equal(other Name) bool { return n == other }
+
 // Kind returns "key", "tenant" or "member".
 func (n Name) Kind() string { return [...]string{"key", "tenant", "member"}[n.kind] }
 

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -28,6 +29,9 @@ type Entries interface {
 type Checker interface {
 	Check() (field string, problem *Problem)
 }
+
+// A libraryChecker is like a Checker, for a struct of the library. It returns a *finding.FieldError.
+type libraryChecker interface{ Check() error }
 
 // Join appends a field name to a path. Either may be empty.
 func Join(path, field string) string {
@@ -89,6 +93,9 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 func (d *Document) valueError(n *Node, path string, err error) error {
 	if p := (*Problem)(nil); errors.As(err, &p) {
 		return d.errorAtNode(n, path, p.Text, p.Fix)
+	}
+	if e, ok := errors.AsType[*finding.FieldError](err); ok {
+		return d.errorAtNode(n, path, e.Problem, e.Fix)
 	}
 	if e, ok := errors.AsType[*units.Error](err); ok {
 		return d.errorAtNode(n, path, e.Problem, e.Fix)
@@ -167,6 +174,11 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	if c, ok := v.Addr().Interface().(Checker); ok {
 		if field, problem := c.Check(); problem != nil {
 			return d.ErrorAt(Join(path, field), problem.Text, problem.Fix)
+		}
+	}
+	if s, ok := v.Addr().Interface().(libraryChecker); ok {
+		if invalid, ok := errors.AsType[*finding.FieldError](s.Check()); ok {
+			return d.ErrorAt(Join(path, invalid.Field), invalid.Problem, invalid.Fix)
 		}
 	}
 	return nil

@@ -18,11 +18,17 @@
 package config
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"io/fs"
 	"reflect"
+	"regexp"
+	"strconv"
 	"strings"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/token"
 )
 
 // An Edit changes a document before it is decoded. It can set Root to nil to skip the document.
@@ -121,4 +127,27 @@ func (l Library) Open(name string) (content io.Reader, file string, err error) {
 		return nil, "", fmt.Errorf("no embedded scenario %q; choose from %s", name, strings.Join(l.Names(), ", "))
 	}
 	return content, file, nil
+}
+
+// Marshal returns the YAML from which [Load] would read v. Numbers must be from 1e-6 to 1e20, or 0.
+func Marshal(v any) ([]byte, error) {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return nil, err
+	}
+	var ordered yaml.MapSlice
+	if err := yaml.UnmarshalWithOptions(text, &ordered, yaml.UseOrderedMap()); err != nil {
+		return nil, err
+	}
+	return yaml.MarshalWithOptions(ordered, yaml.IndentSequence(true), yaml.CustomMarshaler(quoteUnlessWord))
+}
+
+var wordRE = regexp.MustCompile(`^[a-z][a-zA-Z0-9-]*$`)
+
+// quoteUnlessWord is stricter than the YAML library, which leaves some strings unquoted that it cannot read back.
+func quoteUnlessWord(s string) ([]byte, error) {
+	if wordRE.MatchString(s) && !token.IsNeedQuoted(s) {
+		return []byte(s), nil
+	}
+	return []byte(strconv.Quote(s)), nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // Schema returns the JSON schema of the struct T for use in editors.
@@ -38,6 +39,10 @@ func generateSchema(root reflect.Type) *jsonschema.Schema {
 		switch v := reflect.New(t).Interface().(type) {
 		case interface{ JSONSchema() *jsonschema.Schema }:
 			return v.JSONSchema()
+		case interface{ Pattern() string }: // a number with a unit
+			return &jsonschema.Schema{Type: "number", Pattern: v.Pattern()}
+		case *partition.Name:
+			return &jsonschema.Schema{Type: "string"}
 		case Choice:
 			return choiceSchema(v)
 		case Enum:

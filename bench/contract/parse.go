@@ -14,7 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -67,7 +67,7 @@ func (f *contractFile) Check() (string, *config.Problem) {
 		f.AllowedClients = append(f.AllowedClients, client)
 	}
 	selfReference := config.Problemf("name another topic", "%s is the topic itself", config.Quote(f.Topic))
-	switch strategies := strategy.All().Names(); {
+	switch strategies := scenario.Strategies().Names(); {
 	case f.By != "" && f.By != placement.Records && f.By != placement.Bytes:
 		return "by", config.Problemf("use records or bytes", "unknown unit %s", config.Quote(string(f.By)))
 	case f.Strategy != "" && !slices.Contains(strategies, f.Strategy):

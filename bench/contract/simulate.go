@@ -10,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -20,7 +21,7 @@ const DefaultStrategy = "key-hash"
 type Simulation struct {
 	Scenario string        // scenario name
 	OwnKeys  bool          // the scenario's keys were used instead of the sample
-	Worst    *bench.Result // the result with the most reordering
+	Worst    *scenario.Row // the result with the most reordering
 }
 
 // Simulate runs a scenario with the contract's client, key encoding and partition count, or the
@@ -29,25 +30,29 @@ type Simulation struct {
 // Clients use new partitions at once and skip no records. Otherwise a short scenario could end before
 // any record is reordered, and lost records would hide reordering.
 func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options,
-	read scenario.Options, run bench.RunOptions) (*Simulation, error) {
-	read.Set = append(slices.Clone(read.Set),
-		fmt.Sprintf("topic.client=%q", cmp.Or(o.Client, c.Client).Name),
-		fmt.Sprintf("topic.keyEncoding=%q", c.KeyEncoding),
-		"kafka.producer.metadata.max.age.ms=0", "kafka.consumer.metadata.max.age.ms=0",
-		"kafka.consumer.auto.offset.reset=earliest")
+	read scenario.Options, runner bench.Runner) (*Simulation, error) {
+	read.Topic = &partition.Topic{Client: cmp.Or(o.Client, c.Client), Encoding: c.KeyEncoding}
 	read.Partitions = []int{cmp.Or(o.Partitions, c.Partitions)}
 	read.Strategies = []string{cmp.Or(c.Strategy, DefaultStrategy)}
-	read.Profile = keys
+	if keys != nil {
+		read.Sample = &traffic.Traffic{Keys: keys}
+	}
 	s, err := file.Scenario(read)
 	if err != nil {
 		return nil, err
 	}
-	run.SkipVictims = true
-	results, err := bench.Run(ctx, s, run)
+	cases := s.Cases()
+	for _, each := range cases {
+		each.Kafka.ProducerMetadataAge = 0
+		each.Kafka.ConsumerMetadataAge = 0
+		each.Kafka.ResetLatest = false
+	}
+	runner.SkipVictims = true
+	results, err := scenario.RunCases(ctx, runner, cases)
 	if err != nil {
 		return nil, err
 	}
-	worst := slices.MaxFunc(results, func(a, b *bench.Result) int {
+	worst := slices.MaxFunc(results, func(a, b *scenario.Row) int {
 		return cmp.Compare(a.Highest("reorderedShare"), b.Highest("reorderedShare"))
 	})
 	return &Simulation{Scenario: s.Name, OwnKeys: keys == nil || s.Workload.Replay != nil, Worst: worst}, nil

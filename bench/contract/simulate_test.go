@@ -28,7 +28,7 @@ func simulated(t testing.TB, c *contract.Contract, sc string, keys *partition.Ke
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := c.Simulate(context.Background(), file, keys, o, scenario.Options{}, bench.RunOptions{})
+	s, err := c.Simulate(context.Background(), file, keys, o, scenario.Options{}, bench.Runner{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -21,9 +20,10 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -130,23 +130,18 @@ func (g *generator) simulate(t *testing.T, s plan.Source, a *plan.Advice) *bench
 	p := a.Plans[0]
 	records, size := s.Keys.Total()
 	rate := g.demand.Rate * float64(records) / float64(g.demand.By.Of(records, size))
-	o := scenario.Options{Profile: s.Keys}
-	fields := fmt.Sprintf("profile: keys, rate: %f/s, duration: %.0fs", rate, 1e6/rate)
+	sent := &traffic.Traffic{Keys: s.Keys, Rate: rate, Duration: time.Duration(math.Round(1e6/rate)) * time.Second}
 	if g.timed {
-		trace := &traffic.Traffic{Keys: s.Keys, Trace: s.Trace}
-		o, fields = scenario.Options{Trace: trace}, "replay: {trace: trace}"
+		sent = &traffic.Traffic{Keys: s.Keys, Trace: s.Trace}
 	}
-	sc, err := scenario.Read(strings.NewReader(fmt.Sprintf(`
-name: accuracy
-seed: 77
-workload: {%s}
-topic: {partitions: [%d]}
-consumers: {model: fifo, count: %d, service: {rate: %v, distribution: exponential}}
-`, fields, p.Partitions, p.Consumers, units.Rate{PerSecond: g.demand.ConsumerRate, Bytes: size > 0})), g.name, o)
-	assert.NilError(t, err)
-	sc.Variants = nil
-	assert.NilError(t, sc.AddStrategy("deployed", deployed(a.Routing)))
-	results, err := bench.Run(t.Context(), sc, bench.RunOptions{})
+	service := sim.Service{Rate: g.demand.ConsumerRate, PerByte: size > 0, Distribution: sim.Exponential}
+	results, err := bench.Run(t.Context(), &bench.Experiment{
+		Traffic:    sent,
+		Topic:      partition.Topic{Partitions: p.Partitions},
+		Group:      bench.Group{Consumers: p.Consumers, Service: service, IdealQueues: true},
+		Strategies: []strategy.Strategy{deployed(a.Routing)},
+		Seed:       77,
+	})
 	assert.NilError(t, err)
 	return results[0]
 }

@@ -4,16 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"strings"
+	"time"
+	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A Baseline is the load with unchanged producers at one partition count.
@@ -38,17 +39,14 @@ func (p *Planner) unchanged(n int) layout {
 // Strategy returns the routing of the plan that [Planner.Advise] recommended, which must be feasible.
 func (p *Planner) Strategy() strategy.Strategy { return p.strategy(*p.best.layout) }
 
-// A Comparison is a scenario for the traffic of a planner, with the input that it needs.
+// A Comparison is an experiment with key hashing, salting and, if there are several partitions, isolation.
 type Comparison struct {
-	scenario.Comparison
-	// Utilisation holds the calculated utilisation of the busiest consumer in its worst window, by strategy name.
-	Utilisation map[string]float64
-	// OneWindow is true if keys have bursts, but the input cannot be replayed. The simulation then has the rates of
-	// only one window. A scenario file cannot select it, and has the key shares of the whole input.
+	*bench.Experiment
+	// Utilisation holds, for each strategy, the calculated utilisation of the busiest consumer in its worst window.
+	Utilisation []float64
+	// OneWindow is true if keys have bursts, but the input cannot be replayed. The experiment then has the rates of
+	// only one window.
 	OneWindow bool
-
-	keys  *partition.KeyTable // nil for a distribution or a replay
-	trace *traffic.Traffic
 }
 
 // These constants set the length of a comparison.
@@ -60,62 +58,78 @@ const (
 	maxReplayedRecords  = 2e6
 )
 
-// Compare returns a scenario that sends the traffic through key hashing, salting and isolation on n partitions.
+// Compare returns an experiment that sends the traffic through key hashing, salting and isolation on n partitions.
 // It replays a trace that has all records of the topic, and otherwise sends the peak traffic at a constant rate.
-func (p *Planner) Compare(n int) (_ *Comparison, err error) {
-	d, s := p.demand, p.source
+func (p *Planner) Compare(n int) (*Comparison, error) {
 	if n > 2*MaxPartitions {
 		return nil, finding.Invalid("partitions", fmt.Sprintf("use at most %d", 2*MaxPartitions), "%d is too many", n)
 	}
 	hashed := p.unchanged(n)
-	c := &Comparison{Utilisation: map[string]float64{}, Comparison: scenario.Comparison{
-		Name: s.Topic, Source: cmp.Or(s.Input, "-"), Mapping: partition.Topic{Client: s.Client, Encoding: s.Encoding},
-		Partitions: n, Consumers: hashed.consumers,
-		ConsumerRate: units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes},
-	}}
-	if p.by != d.By {
-		c.RecordSize = units.Size(math.Round(d.recordBytes()))
-	}
 	salted, isolated := p.salted(hashed), p.isolated(hashed)
-	if c.Salted, c.Salts, c.Isolated = 1, min(strategy.DefaultSalts, n), min(1, n-1); len(p.top) > 0 {
-		c.Salted, c.Salts, c.Isolated = len(salted.table), len(salted.table[0].partitions), len(isolated.table)
-	}
-	for name, l := range map[string]layout{"key-hash": hashed, "salted": salted, "isolated": isolated} {
-		c.Utilisation[name] = p.utilisation(l)
-	}
+	t := &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), 6)}
 	replay := p.measured && p.replays() && len(p.rows) <= maxReplayedRecords
-	if replay || p.bursty || p.by == placement.Bytes { // The simulator would select other keys than the planner.
-		c.Keys = p.hottestNames()
+	if !replay {
+		var err error
+		if t, err = p.constantTraffic(p.worstWindow(hashed, salted, isolated), n); err != nil {
+			return nil, err
+		}
 	}
-	if replay {
-		c.Speed = units.Round(p.speed(), 6)
-		c.trace = &traffic.Traffic{Keys: s.Keys, Trace: p.rows}
-		return c, nil
+	c := &Comparison{Experiment: p.experiment(hashed, t, p.source.Seed), OneWindow: p.bursty && !replay}
+	c.Group.Assignor = assignor.Range
+	c.Utilisation = []float64{p.utilisation(hashed), p.utilisation(salted)}
+
+	saltedKeys, salts, isolatedKeys := 1, min(strategy.DefaultSalts, n), min(1, n-1)
+	if len(p.top) > 0 {
+		saltedKeys = len(salted.table)
+		salts = len(salted.table[0].partitions)
+		isolatedKeys = len(isolated.table)
 	}
-	keys, rate, err := p.keysOf(p.worstWindow(hashed, salted, isolated))
-	if c.OneWindow = p.bursty; !s.Synthetic {
-		c.keys = keys
+	byName := replay || p.bursty || p.by == placement.Bytes // The simulator would select other keys than the planner.
+	// Unlike a suffix, consecutive partitions work for every key encoding.
+	c.Strategies = append(c.Strategies,
+		&strategy.Salted{HotSelection: p.hottest(saltedKeys, byName), Salts: salts, Place: "placed"})
+	if isolatedKeys > 0 {
+		c.Strategies = append(c.Strategies,
+			&strategy.Isolated{HotSelection: p.hottest(isolatedKeys, byName), Partitions: isolatedKeys, Place: "round-robin"})
+		c.Utilisation = append(c.Utilisation, p.utilisation(isolated))
 	}
-	loaded := min(math.Ceil(d.designRate()/d.ConsumerRate), float64(n))
+	return c, nil
+}
+
+// constantTraffic returns the key rates of a window, for long enough to compare strategies on n partitions.
+func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
+	keys, rate, err := p.keysOf(w)
+	if err != nil {
+		return nil, err
+	}
+	loaded := min(math.Ceil(p.demand.designRate()/p.demand.ConsumerRate), float64(n))
 	records := min(max(min(comparedRecords, comparedSeconds*rate), comparedPerConsumer*loaded), maxComparedRecords)
 	seconds := units.Round(records/rate, 2)
 	if p.bursty && p.measured { // A longer run would exaggerate the backlog of a burst.
 		seconds = min(seconds, float64(p.width)/1e9)
 	}
-	c.Rate, c.Duration = units.RecordRate(units.Round(rate, 6)), units.Duration(math.Round(seconds*1e9))
-	return c, err
+	t := &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: time.Duration(math.Round(seconds * 1e9))}
+	if space, err := traffic.ParseKeySpace(p.source.Input); err == nil && p.source.Synthetic {
+		t.Keys = nil
+		t.Users = traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
+	}
+	return t, nil
 }
 
-// hottestNames returns the names of the top keys, up to the first one that a scenario cannot name.
-func (p *Planner) hottestNames() (names []string) {
-	for _, hot := range p.top[:min(len(p.top), maxTreatedKeys)] {
-		name := p.source.Keys.Text(hot.key, p.source.Encoding)
-		if name.KeyHex != "" || *name.Key == "" {
-			break
-		}
-		names = append(names, *name.Key)
+// hottest selects the n largest keys, by name if that is wanted and every one of them has a name that is text.
+func (p *Planner) hottest(n int, byName bool) strategy.HotSelection {
+	if !byName || n > len(p.top) {
+		return strategy.HotSelection{Top: n}
 	}
-	return names
+	var names []partition.Name
+	for _, hot := range p.top[:n] {
+		name := p.source.Keys.Name(hot.key, p.source.Encoding)
+		if name.Reveal() == "" || !utf8.ValidString(name.Reveal()) {
+			return strategy.HotSelection{Top: n}
+		}
+		names = append(names, name)
+	}
+	return strategy.HotSelection{Keys: names}
 }
 
 const (
@@ -173,23 +187,10 @@ func (p *Planner) isolated(hashed layout) layout {
 	})
 }
 
-// Warn adds a warning to each result of c whose consumers keep up in the simulated window, but not in all.
-// It assumes that the scenario ran with its own traffic and parameters.
-func (c *Comparison) Warn(results []*bench.Result) {
-	for _, r := range results {
-		if u := c.Utilisation[r.Strategy]; c.OneWindow && r.Partitions == c.Partitions && u > 1 && r.KeepsUp() {
-			r.Warnings = append(r.Warnings,
-				"In a time window that is not simulated, a consumer is overloaded, at "+units.FormatPercent(u)+".")
-		}
+// Warn adds a finding to a result of the strategy with index i if its consumers keep up in the simulated window, but
+// not in all.
+func (c *Comparison) Warn(i int, r *bench.Result) {
+	if c.OneWindow && c.Utilisation[i] > 1 && r.KeepsUp() {
+		r.Findings = append(r.Findings, finding.Finding{Code: finding.OverloadNotSimulated, Value: c.Utilisation[i]})
 	}
-}
-
-// File returns the scenario file. It sets o.Profile and o.Trace, so that the source is not read again.
-func (c *Comparison) File(o *scenario.Options) (*scenario.File, error) {
-	text, err := c.YAML()
-	if err != nil {
-		return nil, err
-	}
-	o.Profile, o.Trace = c.keys, c.trace
-	return scenario.ReadFile(strings.NewReader(text), "scenario")
 }

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
@@ -18,7 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -246,21 +246,14 @@ func TestPlansMeetGoals(t *testing.T) {
 				continue
 			}
 			strategies[string(p.Choice)] = true
-			text := fmt.Sprintf(`
-name: replay
-seed: 7
-workload: {duration: 30s, rate: 20000/s, profile: keys}
-topic: {partitions: [%d]}
-consumers: {service: {rate: 4000/s, distribution: exponential}}
-`, p.Partitions)
-			s, err := scenario.Read(strings.NewReader(text), name, scenario.Options{Profile: keys})
-			if err != nil {
-				t.Fatal(err)
-			}
 			d.Choice = p.Choice
-			s.Variants = nil
-			assert.NilError(t, s.AddStrategy("deployed", deployed(advise(t, keys, d).Routing)))
-			results, err := bench.Run(context.Background(), s, bench.RunOptions{})
+			results, err := bench.Run(t.Context(), &bench.Experiment{
+				Traffic:    &traffic.Traffic{Keys: keys, Rate: 20_000, Duration: 30 * time.Second},
+				Topic:      partition.Topic{Partitions: p.Partitions},
+				Group:      bench.Group{Service: sim.Service{Rate: 4000, Distribution: sim.Exponential}},
+				Strategies: []strategy.Strategy{deployed(advise(t, keys, d).Routing)},
+				Seed:       7,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -6,16 +6,15 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
+	"time"
 
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/salting"
@@ -97,9 +96,9 @@ func (p *Planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench
 	return r, nil
 }
 
-func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (_ *bench.Result, err error) {
-	fields := fmt.Sprintf("replay: {trace: input, speed: %f}", p.speed())
-	return p.run(ctx, l, fields, scenario.Options{Trace: &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows}, Seed: &seed})
+func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (*bench.Result, error) {
+	speed := math.Round(p.speed()*1e6) / 1e6
+	return p.run(ctx, p.experiment(l, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed))
 }
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
@@ -109,10 +108,10 @@ func (p *Planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64
 		return nil, err
 	}
 	records := min(max(simulatedPerPartition*float64(l.partitions), minSimulatedRecords), maxSimulatedRecords)
-	duration := units.Duration(math.Ceil(min(records/rate*1e9, float64(traffic.MaxDuration/2))))
-	fields := fmt.Sprintf("profile: input, duration: %v, warmup: %v, rate: %v",
-		duration, duration/10, units.RecordRate(rate))
-	return p.run(ctx, l, fields, scenario.Options{Profile: keys, Seed: &seed})
+	duration := time.Duration(math.Ceil(min(records/rate*1e9, float64(traffic.MaxDuration/2))))
+	e := p.experiment(l, &traffic.Traffic{Keys: keys, Rate: rate, Duration: duration}, seed)
+	e.Warmup = duration / 10
+	return p.run(ctx, e)
 }
 
 // worstWindow returns the window in which the busiest partitions of the layouts have the highest sum.
@@ -154,34 +153,38 @@ func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 	return table, rate, nil
 }
 
-// run simulates a layout with exponential processing times. The fields are the scenario's workload.
-// It uses ideal queues: without a backlog, real clients add only a delay that no partition count changes.
-func (p *Planner) run(ctx context.Context, l layout, fields string, o scenario.Options) (*bench.Result, error) {
+// experiment sends traffic through a layout, to consumers with exponential processing times.
+func (p *Planner) experiment(l layout, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
 	if p.by != d.By {
-		fields += fmt.Sprintf(", sizes: {fixed: %.0fB}", d.recordBytes())
+		t.Sizes = traffic.FixedSize(math.Round(d.recordBytes()))
 	}
-	// Use the assignor that gives the higher load.
-	assign, both := assignor.Range, l.assignments()
+	return &bench.Experiment{
+		Traffic: t,
+		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: l.partitions},
+		Group: bench.Group{
+			Consumers: l.consumers,
+			Assignor:  p.worseAssignor(l),
+			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: sim.Exponential},
+		},
+		Strategies: []strategy.Strategy{p.strategy(l)},
+		Seed:       seed,
+	}
+}
+
+// worseAssignor returns the assignor that gives the busiest consumer the higher load.
+func (p *Planner) worseAssignor(l layout) assignor.Assignor {
+	both := l.assignments()
 	if len(both) > 1 && p.highestRate(l, both[1]) > p.highestRate(l, both[0]) {
-		assign = assignor.RoundRobin
+		return assignor.RoundRobin
 	}
-	text := fmt.Sprintf(`
-name: plan
-workload: {%s}
-topic: {partitions: [%d], client: "%s", keyEncoding: "%v"}
-consumers: {model: fifo, count: %d, assignor: %s, service: {rate: %s, distribution: exponential}}
-`, fields, l.partitions, p.source.Client.Name, p.source.Encoding, l.consumers, assign,
-		units.Rate{PerSecond: d.ConsumerRate, Bytes: d.By == placement.Bytes})
-	s, err := scenario.Read(strings.NewReader(text), "simulation", o)
-	if err != nil {
-		return nil, err
-	}
-	s.Variants = nil
-	if err := s.AddStrategy("planned", p.strategy(l)); err != nil {
-		return nil, err
-	}
-	results, err := bench.Run(ctx, s, bench.RunOptions{SkipVictims: true})
+	return assignor.Range
+}
+
+// run uses ideal queues: without a backlog, real clients add only a delay that no partition count changes.
+func (p *Planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
+	e.Group.IdealQueues = true
+	results, err := bench.Runner{SkipVictims: true}.Run(ctx, e)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +193,7 @@ consumers: {model: fifo, count: %d, assignor: %s, service: {rate: %s, distributi
 
 func (p *Planner) strategy(l layout) strategy.Strategy {
 	if l.tenants != nil && len(l.tenants.pools) > 1 {
-		return l.tenants.strategy(func(name string) string { return name })
+		return l.tenants.strategy()
 	} else if l.table == nil {
 		return &strategy.KeyHash{}
 	}

@@ -159,11 +159,11 @@ func (o *pool) wholeQuota() deploy.TenantPlan {
 	return deploy.TenantPlan{Rate: rate, Burst: rate}
 }
 
-// strategy returns the simulator's form of the layout. The show function can redact the names.
-func (t *tenantLayout) strategy(show func(string) string) *strategy.Tiered {
+// strategy returns the simulator's form of the layout.
+func (t *tenantLayout) strategy() *strategy.Tiered {
 	s := &strategy.Tiered{Tiers: []strategy.Tier{}}
 	for _, pool := range t.pools[1:] {
-		selection := strategy.TenantSelection{Tenants: []string{show(pool.tenant)}}
+		selection := strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(pool.tenant)}}
 		s.Tiers = append(s.Tiers, strategy.Tier{TenantSelection: selection, Partitions: len(pool.partitions)})
 	}
 	return s

@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -25,10 +26,8 @@ type Options struct {
 	Source plan.Source // Keys must be set
 	Demand plan.Demand
 	// Topic, if set, supplies the measured partition loads of the input.
-	Topic *ingest.Topic
-	// Scenario and Run configure the simulations.
-	Scenario scenario.Options
-	Run      bench.RunOptions
+	Topic  *ingest.Topic
+	Runner bench.Runner
 	// Progress, if set, receives a description of each step as it starts.
 	Progress func(step string)
 }
@@ -46,10 +45,10 @@ type Review struct {
 	// Rows compares key hashing, salting and isolation at the counts Main and Next, starting with key hashing at Main.
 	// One more row has the recommended plan, unless it would equal another.
 	Rows       []Row
-	Planned    *Row           // the row of the recommended plan; nil if that is infeasible
-	Simulation *bench.Outcome // has the results of Rows
-	Replayed   bool           // the simulation replays the input
-	OneWindow  bool           // see plan.Comparison
+	Planned    *Row              // the row of the recommended plan; nil if that is infeasible
+	Simulation *scenario.Outcome // has the results of Rows
+	Replayed   bool              // the simulation replays the input
+	OneWindow  bool              // see plan.Comparison
 }
 
 // A Count describes the topic with unchanged producers at one partition count.
@@ -61,7 +60,7 @@ type Count struct {
 
 // A Row is one simulated strategy.
 type Row struct {
-	*bench.Result
+	*scenario.Row
 	Consumers   int
 	Keys, Salts int     // number of salted or isolated keys, and of partitions per salted key
 	Utilisation float64 // of the busiest consumer in its worst window
@@ -199,16 +198,20 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) error {
 }
 
 func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err error) {
-	var scenarios []*scenario.Scenario
-	o.Scenario.Seed = &o.Source.Seed
-	add := func(c *plan.Comparison) (*scenario.Scenario, error) {
-		file, err := c.File(&o.Scenario)
-		if err != nil {
-			return nil, err
+	r.Simulation = &scenario.Outcome{Seed: o.Source.Seed}
+	var cases []scenario.Case
+	add := func(e bench.Experiment, spec scenario.Spec, utilisation float64) {
+		e.Strategies = []strategy.Strategy{spec.Value}
+		cases = append(cases, scenario.Case{Variant: scenario.Variant{Spec: spec}, Experiment: &e})
+		row := Row{Consumers: e.Group.Consumers, Utilisation: utilisation}
+		switch s := spec.Value.(type) {
+		case *strategy.Salted:
+			row.Keys = s.Top + len(s.Keys)
+			row.Salts = s.Salts
+		case *strategy.Isolated:
+			row.Keys = s.Top + len(s.Keys)
 		}
-		s, err := file.Scenario(o.Scenario)
-		scenarios = append(scenarios, s)
-		return s, err
+		r.Rows = append(r.Rows, row)
 	}
 	best, planned := r.Plan.Plans[0], -1
 	for _, n := range []int{r.Main.Partitions, r.Next.Partitions} {
@@ -216,47 +219,31 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 		if err != nil {
 			return err
 		}
-		r.Replayed, r.OneWindow = c.Speed > 0, c.OneWindow
-		s, err := add(c)
-		if err != nil {
-			return err
-		}
+		r.Replayed = c.Traffic.Replays()
+		r.OneWindow = c.OneWindow
+		r.Simulation.Scenario = scenario.Describe(o.Source.Topic, o.Source.Input, c.Experiment)
 		hashed := len(r.Rows)
-		for _, variant := range s.Variants {
-			row := Row{Consumers: c.Consumers, Utilisation: c.Utilisation[variant.Name]}
-			switch variant.Name {
-			case "salted":
-				row.Keys, row.Salts = c.Salted, c.Salts
-			case "isolated":
-				row.Keys = c.Isolated
-			}
-			r.Rows = append(r.Rows, row)
+		for i, s := range c.Strategies {
+			add(*c.Experiment, scenario.SpecOf(s), c.Utilisation[i])
 		}
 		if !best.Feasible || n != best.Partitions {
 			continue
 		}
-		if best.Choice == plan.Unchanged && best.Consumers == c.Consumers && best.Poll == nil {
+		if best.Choice == plan.Unchanged && best.Consumers == c.Group.Consumers && best.Poll == nil {
 			planned = hashed
 			continue
 		}
-		if best.Consumers != c.Consumers {
-			c.Consumers = best.Consumers
-			if s, err = add(c); err != nil {
-				return err
-			}
-			s.Variants = nil
-		}
 		planned = len(r.Rows)
-		r.Rows = append(r.Rows, Row{Consumers: best.Consumers, Utilisation: best.Utilisation})
-		if err := s.AddStrategy(Recommended, p.Strategy()); err != nil {
-			return err
-		}
+		recommended := scenario.SpecOf(p.Strategy())
+		recommended.Name = Recommended
+		c.Group.Consumers = best.Consumers
+		add(*c.Experiment, recommended, best.Utilisation)
 	}
-	if r.Simulation, err = bench.RunAll(ctx, scenarios, o.Run); err != nil {
+	if r.Simulation.Results, err = scenario.RunCases(ctx, o.Runner, cases); err != nil {
 		return err
 	}
 	for i, result := range r.Simulation.Results {
-		r.Rows[i].Result = result
+		r.Rows[i].Row = result
 		r.Rows[i].judge()
 	}
 	if planned >= 0 {

@@ -2,23 +2,22 @@ package scenario
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
 // An Assertion is the text of a limit, such as "salted: imbalance <= 1.5".
 type Assertion string
 
-// A Limit is a parsed [Assertion].
-type Limit struct {
+// A limit is a parsed [Assertion].
+type limit struct {
 	Text     string  // original text
 	Strategy string  // strategy name or label; empty matches all
 	Metric   string  // a name from [metrics.Table]
@@ -43,12 +42,12 @@ func (a *Assertion) UnmarshalText(text []byte) error {
 }
 
 // parseLimit parses an assertion. It does not check that the strategy exists.
-func parseLimit(text string) (Limit, *config.Problem) {
+func parseLimit(text string) (limit, *config.Problem) {
 	parts := limitRE.FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
-		return Limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
+		return limit{}, config.Problemf(limitFix, "%s is not an assertion", config.Quote(text))
 	}
-	l := Limit{Text: text, Strategy: parts[1], Metric: parts[2], Operator: parts[3]}
+	l := limit{Text: text, Strategy: parts[1], Metric: parts[2], Operator: parts[3]}
 	if l.Operator[0] == '=' {
 		return l, config.Problemf("use <, <=, > or >=", "%s compares for equality", config.Quote(text))
 	}
@@ -84,11 +83,11 @@ func parseLimitValue(text string, unit units.Kind) (float64, error) {
 	return units.ParseFactor(text)
 }
 
-// checkAsserts sets s.Limits and resolves their strategies. It drops assertions about strategies
+// checkAsserts sets s.limits and resolves their strategies. It drops assertions about strategies
 // that --strategy excludes. In a sweep, a label may name parameter values that are not in the
 // file.
 func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem) {
-	labels := map[string]string{} // maps each way to name a strategy to its Limit.label
+	labels := map[string]string{} // maps each way to name a strategy to its limit.label
 	for _, spec := range s.Strategies {
 		full := spec.Label(spec.Differences(s.Strategies)...)
 		labels[full], labels[spec.Label()] = spec.Label(), spec.Label()
@@ -106,28 +105,28 @@ func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem)
 			l.label = label
 		case swept && listed:
 			l.label = l.Strategy
-		case !listed && o.Strategies != nil && slices.Contains(strategy.All().Names(), name):
-			o.Note(fmt.Sprintf("assert[%d] is not checked because --strategy excludes it: %s", i, text))
+		case !listed && o.Strategies != nil && slices.Contains(registry.Names(), name):
+			s.add(finding.Finding{Code: AssertionSkipped, Subject: string(text)})
 			continue
 		default:
 			fix := config.Suggest(l.Strategy, slices.Sorted(maps.Keys(labels)))
 			return config.Item("assert", i), config.Problemf(fix, "the scenario has no strategy %s", config.Quote(l.Strategy))
 		}
-		s.Limits = append(s.Limits, l)
+		s.limits = append(s.limits, l)
 	}
 	return "", nil
 }
 
-// AppliesTo reports whether the limit covers a variant.
-func (l Limit) AppliesTo(v Variant) bool {
+// appliesTo reports whether the limit covers a variant.
+func (l limit) appliesTo(v Variant) bool {
 	if l.label != "" {
 		return l.label == v.Label() || l.Strategy == v.FullLabel()
 	}
 	return l.Strategy == "" || l.Strategy == v.Name
 }
 
-// Allows reports whether value satisfies the limit.
-func (l Limit) Allows(value float64) bool {
+// allows reports whether value satisfies the limit.
+func (l limit) allows(value float64) bool {
 	switch l.Operator {
 	case "<=":
 		return value <= l.Value

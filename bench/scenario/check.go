@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,9 +10,9 @@ import (
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -20,9 +21,8 @@ import (
 func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 	var errs config.Errors
 	for _, check := range []func() (path string, problem *config.Problem){
-		s.checkTraffic, s.checkNames, s.checkListedKeys, s.checkTopic,
+		s.checkNames, s.checkConsumerChanges, s.checkExperiments,
 		func() (string, *config.Problem) { return s.checkStrategies(swept) },
-		s.checkConsumers,
 		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
 	} {
 		if path, problem := check(); problem != nil {
@@ -30,34 +30,37 @@ func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 		}
 	}
 	if len(errs) == 0 {
-		s.noteNewKeys(o.Note)
+		s.noteNewKeys()
 	}
 	return errs.Err()
 }
 
-func (s *Scenario) checkTraffic() (string, *config.Problem) {
-	if s.keysEncoded() && s.Encoding != partition.Raw && s.Workload.Key != KeyScope(traffic.ByUser) {
+// fixes replaces the library's advice for these fields with something that can be pasted into a file.
+var fixes = map[string]string{
+	"traffic.users":      `use either a profile, a replay, or users: {count: 1000000, distribution: "zipf:1.05"}`,
+	"traffic.sessions":   "add sessions: {records: 20}",
+	"traffic.groups":     `add groups: {count: 30, distribution: "zipf:1"}`,
+	"traffic.tenants":    addTenants,
+	"group.service.rate": "add workload.sizes: {fixed: 1kB}, or use a record rate",
+}
+
+func (s *Scenario) checkExperiments() (string, *config.Problem) {
+	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.Workload.Key != KeyScope(traffic.ByUser) {
 		return "topic.keyEncoding", config.Problemf("use raw, or set key: user",
 			"keys derived from an input file support only the raw encoding")
 	}
-	if (s.Workload.NullShare > 0 || s.inputs.hasNull) && s.Client.Null == partition.Refused {
-		return "workload.nullShare", config.Problemf("use another client, or remove the null keys",
-			"client %s cannot send records without a key", s.Client.Name)
+	grows := slices.ContainsFunc(s.Changes, func(c TopicChange) bool { return c.Partitions > 0 })
+	if len(s.Migrations) > 0 && !grows {
+		return "migrations", config.Problemf("add changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
 	}
-	t, path, err := s.traffic()
-	if err != nil {
-		return path, config.Problemf("", "%v", err)
-	}
-	err = t.Validate()
-	if invalid := (*finding.FieldError)(nil); errors.As(err, &invalid) {
-		return s.trafficPath(invalid.Field), &config.Problem{Text: invalid.Problem, Fix: invalid.Fix}
-	}
-	if err != nil {
-		return "workload", config.Problemf("", "%v", err)
-	}
-	if run := s.Workload.Duration; run > 0 && s.Workload.Warmup >= run {
-		return "workload.warmup", config.Problemf("use a shorter warm-up", "%s is not shorter than the run, %s",
-			s.Workload.Warmup, run)
+	for _, n := range s.Topic.Partitions {
+		err := s.experiment(n).Validate()
+		if invalid, ok := errors.AsType[*finding.FieldError](err); ok {
+			return s.pathOf(invalid.Field), &config.Problem{Text: invalid.Problem, Fix: cmp.Or(fixes[invalid.Field], invalid.Fix)}
+		}
+		if err != nil {
+			return "", config.Problemf("", "%v", err)
+		}
 	}
 	return "", nil
 }
@@ -85,28 +88,12 @@ func (s *Scenario) trafficPath(field string) string {
 	return "workload." + field
 }
 
-// maxProducerCounts limits producers × partitions. Load-counting strategies need 8 bytes per
-// pair.
-const maxProducerCounts = 100_000_000
-
-func (s *Scenario) checkTopic() (string, *config.Problem) {
-	for i, n := range s.Topic.Partitions {
-		path := config.Item("topic.partitions", i)
-		if err := s.Client.Allows(n); err != nil {
-			return path, config.Problemf("", "%v", err)
-		}
-	}
-	if path, problem := s.checkChanges(slices.Max(s.Topic.Partitions)); problem != nil {
-		return path, problem
-	}
-	if largest := s.MaxPartitions(); s.Workload.Producers > maxProducerCounts/largest {
-		return "workload.producers", config.Problemf(fmt.Sprintf("use at most %d", maxProducerCounts/largest),
-			"%d producers with %d partitions need too much memory", s.Workload.Producers, largest)
-	}
-	return "", nil
-}
+const addTenants = "add workload.tenants: {count: 200}"
 
 func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
+	if s.Victims != nil && !s.traffic.HasTenants() {
+		return "victims", config.Problemf(addTenants, "the workload has no tenants")
+	}
 	for i, spec := range s.Strategies {
 		path := config.Item("strategies", i)
 		if isolated, ok := spec.Value.(*strategy.Isolated); ok && isolated.Topic == "" {
@@ -120,6 +107,10 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 			}
 		}
 		switch spec.Value.(type) {
+		case strategy.TenantPolicy:
+			if !s.traffic.HasTenants() {
+				return path, config.Problemf(addTenants, "%s needs tenants", spec.Name)
+			}
 		case *strategy.Threads, *strategy.ShareGroup:
 			if s.Consumers.Model == FIFO {
 				return path, config.Problemf("set consumers.model: kafka", "%s needs the Kafka model", spec.Name)
@@ -134,42 +125,26 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 	return "", nil
 }
 
-// checkConsumers validates the consumer settings, partly by creating a simulator for each
-// partition count.
-func (s *Scenario) checkConsumers() (string, *config.Problem) {
-	c := s.Consumers
-	switch {
-	case c.Service.Rate != nil && c.Service.Rate.Bytes && !s.HasSizes():
-		return "consumers.service.rate", config.Problemf("add workload.sizes, or use a record rate",
-			"%s is a byte rate, but the records have no sizes", *c.Service.Rate)
+// checkConsumerChanges reports mistakes in terms of the file, which the simulator would describe in nanoseconds.
+func (s *Scenario) checkConsumerChanges() (string, *config.Problem) {
+	if s.traffic.Validate() != nil {
+		return "", nil // checkExperiments reports this.
 	}
+	c, run := s.Consumers, units.Duration(s.traffic.Length())
 	for i, m := range c.Changes {
 		path := config.Item("consumers.changes", i)
-		run := s.duration()
 		switch {
 		case c.Model == FIFO && m.Stop && m.Until == nil && m.SessionTimeout == nil:
 			return path + ".until", config.Problemf("add until: 2m or sessionTimeout: 10s",
 				"the consumer's partitions would never be read again")
-		case run > 0 && m.At >= run:
+		case m.At >= run:
 			return path + ".at", config.Problemf("use a time before "+run.String(),
 				"%s is outside the run, which lasts %s", m.At, run)
-		case m.Until != nil && run > 0 && *m.Until > run:
+		case m.Until != nil && *m.Until > run:
 			return path + ".until", config.Problemf("use at most "+run.String()+", or remove the field",
 				"%s is after the run, which lasts %s", *m.Until, run)
 		case m.Until != nil && *m.Until <= m.At:
 			return path + ".until", config.Problemf("use a later time", "%s is not after %s", *m.Until, m.At)
-		}
-	}
-	for _, n := range s.Topic.Partitions {
-		simConfig := s.SimConfig(n, 0, 0, 1<<40)
-		simConfig.Layout = partition.Layout{{Partitions: n}}
-		simConfig.Resizes = nil
-		_, err := sim.New(simConfig)
-		if invalid := (*sim.ConfigError)(nil); errors.As(err, &invalid) {
-			return s.simulationPath(invalid.Field), config.Problemf("", "%s", invalid.Problem)
-		}
-		if err != nil {
-			return "consumers", config.Problemf("", "%v", err)
 		}
 	}
 	return "", nil
@@ -187,10 +162,7 @@ func (s *Scenario) populations() map[string]int {
 		names["tenant-"] = w.Tenants.Count
 	}
 	if w.Groups != nil && traffic.Scope(w.Key) == traffic.ByGroup {
-		group := w.Groups.Name
-		if group == "" {
-			group = "country"
-		}
+		group := cmp.Or(w.Groups.Name.Reveal(), "country")
 		names[group+"-"] = w.Groups.Count
 	}
 	return names
@@ -237,77 +209,44 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 		}
 	}
 	populations := s.populations()
-	for i, h := range w.Hot {
-		if matched := correctTypo(h.Key, populations); matched != "" && !isSynthetic(h.Key, populations) {
-			return config.Item("workload.hot", i) + ".key", config.Problemf("did you mean "+matched+"?",
-				"unknown user %s", config.Quote(h.Key))
+	for path, key := range s.namedKeys {
+		if matched := correctTypo(key.Reveal(), populations); matched != "" && !isSynthetic(key.Reveal(), populations) {
+			return path, config.Problemf("did you mean "+matched+"?", "unknown user %s", config.Quote(key.Reveal()))
 		}
 	}
 	return "", nil
 }
 
-// checkListedKeys verifies that the keys named by strategies occur in the workload. It avoids
-// generating the workload's keys if every name is a known synthetic user or hot key.
-func (s *Scenario) checkListedKeys() (string, *config.Problem) {
-	var keys *partition.KeyTable
-	encoding := partition.Raw
-	if s.keysEncoded() {
-		encoding = s.Encoding
+// namedKeys yields the hot keys of the workload and of the strategies, with their paths.
+func (s *Scenario) namedKeys(yield func(string, partition.Name) bool) {
+	for i, h := range s.Workload.Hot {
+		if !yield(config.Item("workload.hot", i)+".key", h.Key) {
+			return
+		}
 	}
 	for i, spec := range s.Strategies {
-		selection, ok := spec.Value.(interface{ ListedKeys() []string })
-		if !ok || s.areUsers(selection.ListedKeys()) {
-			continue
+		var keys []partition.Name
+		switch v := spec.Value.(type) {
+		case *strategy.Salted:
+			keys = v.Keys
+		case *strategy.Isolated:
+			keys = v.Keys
 		}
-		if keys == nil {
-			t, _, err := s.traffic()
-			if err != nil {
-				return "", nil // checkTraffic reports this error.
+		for j, key := range keys {
+			if !yield(config.Item(config.Join(config.Item("strategies", i), spec.Name+".keys"), j), key) {
+				return
 			}
-			stream, err := t.Open(uint64(s.Seed))
-			if err != nil {
-				return "", nil
-			}
-			keys = stream.Keys()
-		}
-		path := config.Join(config.Item("strategies", i), spec.Name+".keys")
-		numbers, err := strategy.FindKeys(keys, encoding, selection.ListedKeys())
-		if err != nil {
-			return path, config.Problemf("", "%v", err)
-		}
-		if j := slices.Index(numbers, -1); j >= 0 {
-			fix := "use a key from the workload"
-			if s.Workload.Users != nil {
-				fix += ", which is keyed by " + string(s.Workload.Key)
-			}
-			return config.Item(path, j), config.Problemf(fix, "no record has the key %s",
-				config.Quote(selection.ListedKeys()[j]))
 		}
 	}
-	return "", nil
-}
-
-// areUsers reports whether the workload is keyed by user and every name is a synthetic user or hot
-// key.
-func (s *Scenario) areUsers(names []string) bool {
-	if s.Workload.Users == nil || traffic.Scope(s.Workload.Key) != traffic.ByUser {
-		return len(names) == 0
-	}
-	populations := s.populations()
-	return !slices.ContainsFunc(names, func(name string) bool {
-		return !isSynthetic(name, populations) &&
-			!slices.ContainsFunc(s.Workload.Hot, func(h HotKeySpec) bool { return h.Key == name })
-	})
 }
 
 // noteNewKeys reports hot keys that are not existing users, in case that is a mistake.
-func (s *Scenario) noteNewKeys(note func(string)) {
+func (s *Scenario) noteNewKeys() {
 	populations := s.populations()
-	for i, h := range s.Workload.Hot {
-		if populations != nil && !isSynthetic(h.Key, populations) &&
+	for _, h := range s.Workload.Hot {
+		if populations != nil && !isSynthetic(h.Key.Reveal(), populations) &&
 			traffic.Scope(s.Workload.Key) != traffic.ByTenantUser && traffic.Scope(s.Workload.Key) != traffic.BySession {
-			note(fmt.Sprintf("workload.hot[%d].key: %s is not an existing user and is added as a new key",
-				i, config.Quote(h.Key)))
+			s.add(finding.Finding{Code: NewHotKey, Severity: finding.Note, Name: h.Key})
 		}
 	}
 }

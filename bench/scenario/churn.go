@@ -85,7 +85,7 @@ func FromChurn(r *placement.Churn, source string) (string, error) {
 	if _, err := keys.Add([]byte("any"), 1, 0, 0); err != nil {
 		return "", err
 	}
-	if _, err := Read(bytes.NewReader(text.Bytes()), "scenario", Options{Profile: &keys}); err != nil {
+	if _, err := Read(bytes.NewReader(text.Bytes()), "scenario", Options{Sample: &traffic.Traffic{Keys: &keys}}); err != nil {
 		if invalid := (*config.Error)(nil); errors.As(err, &invalid) { // The user never sees this file, so omit the position.
 			err = fmt.Errorf("the scenario would be invalid: %s: %s", invalid.Field, invalid.Problem)
 		}

@@ -1,83 +1,57 @@
 package scenario
 
 import (
-	"fmt"
-	"strings"
-	"text/template"
-
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
 )
 
-// A Comparison describes a scenario that compares key hashing, salting and isolation.
-type Comparison struct {
-	Name    string
-	Source  string // key file (see [RelativeSource]) or distribution
-	Mapping partition.Topic
-
-	// Speed is the speed-up at which Source is replayed as a trace. If it is 0, the traffic is constant instead.
-	Speed    float64
-	Rate     units.RecordRate
-	Duration units.Duration
-	// RecordSize is the size of every record. It is 0 if the source has sizes, or if they do not matter.
-	RecordSize units.Size
-
-	Partitions, Consumers int
-	ConsumerRate          units.Rate
-
-	// Salted keys are each split over Salts consecutive partitions. Unlike a suffix, this works for every key encoding.
-	Salted, Salts int
-	Isolated      int // number of keys that get a partition of their own; 0 leaves out isolation
-
-	// Keys optionally names the hottest keys, largest first. Without it, the simulator selects them by their
-	// number of records, anew in each period.
-	Keys []string
-}
-
-// hottest returns the YAML field that selects the n hottest keys.
-func hottest(keys []string, n int) string {
-	if n > len(keys) {
-		return fmt.Sprint("top: ", n)
+// Describe returns the scenario that is equivalent to a comparison of strategies on an input; see plan.Planner.Compare.
+// The source names the input, as [RelativeSource] does.
+func Describe(name, source string, e *bench.Experiment) *Scenario {
+	t, service := e.Traffic, e.Group.Service
+	s := &Scenario{
+		Name:     name,
+		Question: "What do salting and isolation gain and cost?",
+		Seed:     1,
+		Topic: TopicSpec{
+			Partitions: []int{e.Topic.Partitions}, Client: ClientName(e.Topic.Client.Name), KeyEncoding: e.Topic.Encoding.String(),
+		},
 	}
-	var names []string
-	for _, key := range keys[:n] {
-		names = append(names, quoted(key))
+	s.Consumers.Service.Rate = &units.Rate{PerSecond: service.Rate, Bytes: service.PerByte}
+	if service.Distribution == sim.Exponential {
+		s.Consumers.Service.Distribution = "exponential"
 	}
-	return "keys: [" + strings.Join(names, ", ") + "]"
+	if e.Group.Consumers != e.Topic.Partitions {
+		s.Consumers.Count = e.Group.Consumers
+	}
+	for _, compared := range e.Strategies {
+		s.Strategies = append(s.Strategies, SpecOf(compared))
+	}
+
+	s.Workload = Workload{Rate: units.RecordRate(t.Rate), Duration: units.Duration(t.Duration)}
+	switch {
+	case t.Replays():
+		s.Workload.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}
+	case t.Users.Count > 0:
+		s.Workload.Users = &Population{Count: t.Users.Count, Distribution: Distribution(t.Users.Distribution.String())}
+	default:
+		s.Workload.Profile = source
+	}
+	if size, ok := t.Sizes.(traffic.FixedSize); ok {
+		s.Workload.Sizes = new(Sizes)
+		s.Workload.Sizes.Choose("fixed").(*fixedSize).Size = units.Size(size)
+	}
+	return s
 }
 
-var comparisonScenario = template.Must(template.New("scenario").Funcs(template.FuncMap{
-	"quoted": quoted, "users": scenarioUsers, "hottest": hottest,
-}).Parse(`name: {{quoted .Name}}
-question: What do salting and isolation gain and cost?
-workload:
-{{- if .Speed}}
-  replay: {trace: {{quoted .Source}}, speed: {{.Speed}}}
-{{- else}}
-  {{users .Source}}
-  rate: {{.Rate}}
-  duration: {{.Duration}}
-{{- end}}
-{{- if .RecordSize}}
-  sizes: {fixed: {{.RecordSize}}}
-{{- end}}
-topic: {partitions: [{{.Partitions}}], client: {{quoted .Mapping.Client.Name}}, keyEncoding: {{quoted .Mapping.Encoding.String}}}
-consumers:
-{{- if ne .Consumers .Partitions}}
-  count: {{.Consumers}}
-{{- end}}
-  service: {rate: {{.ConsumerRate}}, distribution: exponential}
-strategies:
-  - key-hash
-  - salted: { {{- hottest .Keys .Salted}}, salts: {{.Salts}}, place: placed}
-{{- if .Isolated}}
-  - isolated: { {{- hottest .Keys .Isolated}}, partitions: {{.Isolated}}, place: round-robin}
-{{- end}}
-`))
-
-// YAML returns the scenario file. It fails if Source is an invalid distribution.
-func (c Comparison) YAML() (string, error) {
-	var text strings.Builder
-	err := comparisonScenario.Execute(&text, c)
-	return text.String(), err
+// File returns s as a file, to show it or to change it with [Options].
+func (s *Scenario) File() (*File, error) {
+	text, err := config.Marshal(s)
+	return &File{name: "scenario", text: text}, err
 }
+
+// String returns the text of the file.
+func (f *File) String() string { return string(f.text) }

@@ -14,6 +14,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -43,8 +44,6 @@ func (p *Properties) SetEntry(name, value string) error {
 
 // JSONSchema accepts any property. Reading a scenario checks the names and values.
 func (Properties) JSONSchema() *jsonschema.Schema { return &jsonschema.Schema{} }
-
-const defaultTransportDelay = int64(2 * time.Millisecond)
 
 // propertyNames has one paragraph per section, with every property that Kafka 4.4 defines for it.
 //
@@ -138,7 +137,7 @@ func (k *Kafka) duration(path string) int64 { return k.number(path) * int64(time
 func (s *Scenario) resolveKafka() (string, *config.Problem) {
 	k := &s.Kafka
 	if s.Consumers.Model == FIFO && len(k.Producer)+len(k.Consumer)+len(k.Broker)+int(k.TransportDelay) > 0 {
-		s.inputs.warnings = append(s.inputs.warnings, "The kafka section has no effect with consumers.model: fifo.")
+		s.add(finding.Finding{Code: KafkaIgnored})
 	}
 	var ignored []string
 	for _, section := range []string{"producer", "consumer", "broker"} {
@@ -153,15 +152,14 @@ func (s *Scenario) resolveKafka() (string, *config.Problem) {
 		}
 	}
 	if len(ignored) > 0 {
-		s.inputs.warnings = append(s.inputs.warnings, "Not simulated, and therefore ignored: "+strings.Join(ignored, ", ")+".")
+		s.add(finding.Finding{Code: PropertyIgnored, Subject: strings.Join(ignored, ", ")})
 	}
 	if path, problem := s.resolveAssignor(); problem != nil {
 		return path, problem
 	}
 	for i, c := range s.Consumers.Changes {
 		if s.Consumers.Model != FIFO && c.Stop && c.Restart == nil && !s.stop(c).LeavesGroup() {
-			s.inputs.warnings = append(s.inputs.warnings, fmt.Sprintf("consumers.changes[%d] is a pause, because it ends "+
-				"within the session timeout. For a crash and a restart, add restart: true.", i))
+			s.add(finding.Finding{Code: OnlyPause, Count: int64(i)})
 		}
 	}
 	return s.checkGroupProtocol()
@@ -230,7 +228,7 @@ func (s *Scenario) resolveAssignor() (string, *config.Problem) {
 // checkGroupProtocol rejects the combinations with which the Java consumer refuses to start.
 func (s *Scenario) checkGroupProtocol() (string, *config.Problem) {
 	k := &s.Kafka
-	if s.Consumers.Assignor.protocol() != sim.ServerSide {
+	if !s.serverSide() {
 		if k.isSet("consumer.group.remote.assignor") {
 			return "kafka.consumer.group.remote.assignor", config.Problemf("add group.protocol: consumer",
 				"does not apply to the classic group protocol")
@@ -256,25 +254,17 @@ func (s *Scenario) checkGroupProtocol() (string, *config.Problem) {
 
 // groupProperty returns the path of a consumer property that KIP-848 moves to the broker.
 func (s *Scenario) groupProperty(name string) string {
-	if s.Consumers.Assignor.protocol() == sim.ServerSide {
+	if s.serverSide() {
 		return "broker.group.consumer." + name
 	}
 	return "consumer." + name
 }
 
-func (a Assignor) protocol() sim.Protocol {
-	switch a := assignor.Assignor(a); {
-	case a.ServerSide():
-		return sim.ServerSide
-	case a == assignor.CooperativeSticky:
-		return sim.Cooperative
-	}
-	return sim.Eager
-}
+func (s *Scenario) serverSide() bool { return assignor.Assignor(s.Consumers.Assignor).ServerSide() }
 
-// Unkeyed returns the client's placement of records without a key, with the batching of kafka.producer.
-func (s *Scenario) Unkeyed() partition.Unkeyed {
-	u, k := partition.DefaultUnkeyed(s.Client), &s.Kafka
+// unkeyed returns the client's placement of records without a key, with the batching of kafka.producer.
+func (s *Scenario) unkeyed() *partition.Unkeyed {
+	u, k := new(partition.DefaultUnkeyed(s.topic.Client)), &s.Kafka
 	if s.Consumers.Model == FIFO {
 		return u
 	}
@@ -287,14 +277,11 @@ func (s *Scenario) Unkeyed() partition.Unkeyed {
 	return u
 }
 
-// kafkaConfig returns the settings of the Kafka model, or nil for the FIFO model.
-func (s *Scenario) kafkaConfig(timing sim.Timing) *sim.Kafka {
-	if s.Consumers.Model == FIFO {
-		return nil
-	}
+// kafkaConfig returns the settings of the Kafka model.
+func (s *Scenario) kafkaConfig() *sim.Kafka {
 	k := &s.Kafka
 	c := &sim.Kafka{
-		Delay:               cmp.Or(int64(k.TransportDelay), defaultTransportDelay),
+		Delay:               cmp.Or(int64(k.TransportDelay), sim.DefaultKafka(sim.Eager).Delay),
 		Linger:              k.duration("producer.linger.ms"),
 		BatchBytes:          k.number("producer.batch.size"),
 		ProducerMetadataAge: k.duration("producer.metadata.max.age.ms"),
@@ -307,20 +294,11 @@ func (s *Scenario) kafkaConfig(timing sim.Timing) *sim.Kafka {
 		FetchWait:           k.duration("consumer.fetch.max.wait.ms"),
 		Heartbeat:           k.duration(s.groupProperty("heartbeat.interval.ms")),
 		ResetLatest:         k.text("consumer.auto.offset.reset") == "latest",
-		Protocol:            s.Consumers.Assignor.protocol(),
 		RecordLocks:         k.number("broker.group.share.partition.max.record.locks"),
 		LockDuration:        k.duration("broker.group.share.record.lock.duration.ms"),
-		Timing:              timing,
 	}
 	if k.text("consumer.enable.auto.commit") == "true" {
 		c.CommitInterval = k.duration("consumer.auto.commit.interval.ms")
 	}
 	return c
-}
-
-// Rebalances reports whether the scenario has changes that can cause a rebalance. A KIP-848 group
-// always counts, because its members join one at a time.
-func (s *Scenario) Rebalances() bool {
-	stops := slices.ContainsFunc(s.Consumers.Changes, func(c ConsumerChange) bool { return c.Stop || *c.Speed < 1 })
-	return stops || len(s.Changes) > 0 || s.Consumers.Assignor.protocol() == sim.ServerSide
 }

@@ -2,11 +2,14 @@ package scenario_test
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
 )
@@ -23,11 +26,12 @@ kafka:
   consumer: {max.poll.records: 100, auto.offset.reset: EARLIEST, enable.auto.commit: false}
   transportDelay: 7ms
 `, "kafka.consumer.max.poll.records=9", "kafka.consumer.fetch.min.bytes=2000")
-	k := s.SimConfig(1, 0, 0, 1).Kafka
+	k := s.Cases()[0].Kafka
 	assert.DeepEqual(t, []any{k.Linger, k.MaxPollRecords, k.FetchMinBytes, k.ResetLatest, k.CommitInterval, k.Delay},
 		[]any{int64(20e6), int64(9), int64(2000), false, int64(0), int64(7e6)})
-	assert.Equal(t, s.Unkeyed().Linger.String(), "20ms")
-	assert.DeepEqual(t, s.InputWarnings(), []string{"Not simulated, and therefore ignored: kafka.producer.sasl.jaas.config."})
+	assert.Equal(t, s.Cases()[0].Unkeyed.Linger.String(), "20ms")
+	ignored := finding.Finding{Code: scenario.PropertyIgnored, Subject: "kafka.producer.sasl.jaas.config"}
+	assert.Assert(t, slices.Equal(s.Findings(), []finding.Finding{ignored}), s.Findings())
 	saved, err := json.Marshal(s)
 	assert.NilError(t, err)
 	assert.Assert(t, !strings.Contains(string(saved), "secret"))
@@ -49,7 +53,9 @@ func TestAssignorFromProperties(t *testing.T) {
 	} {
 		s := read(t, plain, strings.Fields(row.set)...)
 		assert.Equal(t, s.Consumers.Assignor, row.assignor, row.set)
-		assert.Equal(t, s.SimConfig(1, 0, 0, 1).Kafka.Protocol, row.protocol, row.set)
+		config, err := bench.SimConfig(s.Cases()[0].Experiment)
+		assert.NilError(t, err)
+		assert.DeepEqual(t, config.Kafka, sim.DefaultKafka(row.protocol))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
@@ -27,6 +28,9 @@ type Options struct {
 	// Partitions, if not nil, replaces topic.partitions.
 	Partitions []int
 
+	// Topic, if not nil, replaces the client and the key encoding.
+	Topic *partition.Topic
+
 	// Seed, if not nil, replaces the scenario's seed.
 	Seed *uint64
 
@@ -38,9 +42,9 @@ type Options struct {
 	// default is [Opener] for the scenario's directory.
 	Open func(name string) (io.ReadCloser, string, error)
 
-	// Profile, if not nil, supplies encoded keys that replace the scenario's users or profile. It
+	// Sample, if not nil, supplies encoded keys that replace the scenario's users or profile. It
 	// does not replace a replayed trace.
-	Profile *partition.KeyTable
+	Sample *traffic.Traffic
 
 	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
 	Trace *traffic.Traffic
@@ -48,7 +52,7 @@ type Options struct {
 	// Files configures the input readers. Its Encoding and Note fields are ignored.
 	Files ingest.Options
 
-	// Note, if not nil, receives warnings.
+	// Note, if not nil, receives remarks about reading.
 	Note func(string)
 }
 
@@ -105,6 +109,11 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
 		edits = append(edits, override("topic.partitions", list, "--partitions"))
 	}
+	if o.Topic != nil {
+		edits = append(edits,
+			override("topic.client", strconv.Quote(o.Topic.Client.Name), "client"),
+			override("topic.keyEncoding", strconv.Quote(o.Topic.Encoding.String()), "keyEncoding"))
+	}
 	if o.Seed != nil {
 		edits = append(edits, override("seed", fmt.Sprint(*o.Seed), "--seed"))
 	}
@@ -113,15 +122,18 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if err != nil {
 		return nil, err
 	}
-	if o.Profile != nil {
+	if o.Sample != nil {
 		s.useProfile()
 	}
 	s.setDefaults()
+	s.markTenants()
 	if err := s.loadInputs(d, o); err != nil {
 		return nil, err
 	}
-	if path, problem := s.resolveKafka(); problem != nil {
-		return nil, d.ErrorAt(path, problem.Text, problem.Fix)
+	for _, resolve := range []func() (string, *config.Problem){s.resolveTraffic, s.resolveKafka} {
+		if path, problem := resolve(); problem != nil {
+			return nil, d.ErrorAt(path, problem.Text, problem.Fix)
+		}
 	}
 	if err := s.check(d, o, swept); err != nil {
 		return nil, err
@@ -152,10 +164,10 @@ func selectStrategies(d *config.Document, names []string) error {
 	if names == nil {
 		return nil
 	}
-	known := strategy.All().Names()
+	known := registry.Names()
 	if slices.Equal(names, []string{AllStrategies}) {
 		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
-			return !strategy.RoutesKeys(name) && d.Choices("strategies", name) == nil
+			return !routesKeys(name) && d.Choices("strategies", name) == nil
 		})
 	}
 	for i, name := range names {
@@ -178,7 +190,7 @@ func selectStrategies(d *config.Document, names []string) error {
 
 func (s *Scenario) setDefaults() {
 	if s.Strategies == nil {
-		s.Strategies = make([]strategy.Spec, 1)
+		s.Strategies = make([]Spec, 1)
 		s.Strategies[0].Choose("key-hash")
 	}
 	if s.Workload.Arrivals == nil && s.Workload.Replay == nil {
@@ -193,13 +205,26 @@ func (s *Scenario) setDefaults() {
 	}
 }
 
-// inputs holds the data files that a scenario refers to.
-type inputs struct {
-	trace    *traffic.Traffic
-	profile  *partition.KeyTable
-	hasBytes bool     // the input includes record sizes
-	hasNull  bool     // some records have no key
-	warnings []string // about the settings
+// markTenants gives the listed tenants their kind, so that they get the same pseudonyms as in results.
+func (s *Scenario) markTenants() {
+	mark := func(names []partition.Name) {
+		for i, name := range names {
+			names[i] = partition.TenantName(name.Reveal())
+		}
+	}
+	if s.Victims != nil {
+		mark(s.Victims.Of)
+	}
+	for _, spec := range s.Strategies {
+		switch v := spec.Value.(type) {
+		case *strategy.Dedicated:
+			mark(v.Tenants)
+		case *strategy.Tiered:
+			for _, tier := range v.Tiers {
+				mark(tier.Tenants)
+			}
+		}
+	}
 }
 
 const tracePath = "workload.replay.trace"
@@ -210,8 +235,8 @@ var profileRE = regexp.MustCompile(`(?s)^\s*\{.*"schema"\s*:\s*"keyspread/(profi
 // loadInputs resolves the client and key encoding, and reads the trace or profile.
 func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	var err error
-	if s.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err == nil && o.Files.Resolve != nil {
-		s.Encoding, err = o.Files.Resolve(s.Encoding)
+	if s.topic.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err == nil && o.Files.Resolve != nil {
+		s.topic.Encoding, err = o.Files.Resolve(s.topic.Encoding)
 	}
 	if err != nil {
 		return d.ErrorAt("topic.keyEncoding", err.Error(), "")
@@ -220,24 +245,24 @@ func (s *Scenario) loadInputs(d *config.Document, o Options) error {
 	if err != nil {
 		return d.ErrorAt("topic.client", err.Error(), "")
 	}
-	s.Client = client.ForEncoding(s.Encoding)
-	if replay := s.Workload.Replay; replay != nil && o.Trace != nil {
-		_, size := o.Trace.Keys.Total()
-		s.inputs.trace, s.inputs.hasBytes, s.inputs.hasNull = o.Trace, size > 0, o.Trace.Keys.HasNull()
-	} else if replay != nil {
-		if err := s.readInput(d, o, tracePath, replay.Trace); err != nil {
-			return err
-		}
+	s.topic.Client = client.ForEncoding(s.topic.Encoding)
+	s.traffic = new(traffic.Traffic)
+	switch w := s.Workload; {
+	case w.Replay != nil && o.Trace != nil:
+		s.use(o.Trace)
+	case w.Replay != nil:
+		return s.readInput(d, o, tracePath, w.Replay.Trace)
+	case o.Sample != nil:
+		s.use(o.Sample)
+	case w.Profile != "":
+		return s.readInput(d, o, "workload.profile", w.Profile)
 	}
-	switch {
-	case s.Workload.Profile == "":
-		return nil
-	case o.Profile == nil:
-		return s.readInput(d, o, "workload.profile", s.Workload.Profile)
-	}
-	_, size := o.Profile.Total()
-	s.inputs.profile, s.inputs.hasBytes, s.inputs.hasNull = o.Profile, size > 0, o.Profile.HasNull()
 	return nil
+}
+
+// use takes over what was recorded, but not how it is sent.
+func (s *Scenario) use(t *traffic.Traffic) {
+	s.traffic = &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Findings: slices.Clone(t.Findings)}
 }
 
 // readInput reads the trace or profile that the field at path names.
@@ -261,15 +286,15 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 		return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace",
 			"replace replay with profile, duration and rate")
 	}
-	if s.Encoding != partition.Raw {
+	if s.topic.Encoding != partition.Raw {
 		fix = "check topic.keyEncoding"
 	}
-	o.Files.Encoding, o.Files.Note = s.Encoding, o.Note
+	o.Files.Encoding, o.Files.Note = s.topic.Encoding, o.Note
 	var summary ingest.Summary
 	if path == tracePath {
-		s.inputs.trace, summary, err = ingest.ReadTrace(in, displayName, o.Files)
+		s.traffic, summary, err = ingest.ReadTrace(in, displayName, o.Files)
 	} else {
-		s.inputs.profile, summary, err = ingest.Read(in, displayName, o.Files)
+		s.traffic.Keys, summary, err = ingest.Read(in, displayName, o.Files)
 	}
 	for _, warning := range summary.Warnings {
 		o.Note(warning)
@@ -277,17 +302,12 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 	if err != nil {
 		return fail(err)
 	}
-	s.inputs.hasBytes, s.inputs.hasNull = summary.HasBytes, summary.HasNull
 	topic := s.detectTopic(d, summary)
 	if err := topic.CheckCoverage(); err != nil {
 		return fail(err)
 	}
 	topic.Notify(name, o.Note)
-	if path == tracePath {
-		s.inputs.trace.Keys, err = topic.Encode(s.inputs.trace.Keys)
-	} else {
-		s.inputs.profile, err = topic.Encode(s.inputs.profile)
-	}
+	s.traffic.Keys, err = topic.Encode(s.traffic.Keys)
 	if err != nil {
 		return fail(err)
 	}
@@ -302,15 +322,15 @@ func (s *Scenario) detectTopic(d *config.Document, summary ingest.Summary) *inge
 		stated.Clients = []*partition.Client{client}
 	}
 	if d.At("topic.keyEncoding") != nil {
-		stated.Encoding = &s.Encoding
+		stated.Encoding = &s.topic.Encoding
 	}
 	if d.At("topic.partitions") != nil {
 		stated.Partitions = s.Topic.Partitions
 	}
 	topic := ingest.ResolveTopic(summary.Observed, stated)
 	if topic.Observed != nil {
-		s.Client, s.Encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
-		s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.Client.Name), s.Encoding.String()
+		s.topic.Client, s.topic.Encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
+		s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.topic.Client.Name), s.topic.Encoding.String()
 		if stated.Partitions == nil {
 			s.Topic.Partitions = []int{topic.Partitions}
 		}

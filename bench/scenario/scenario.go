@@ -1,7 +1,7 @@
 // Package scenario reads and validates YAML descriptions of simulations.
 //
 // Use [Read] for one scenario, or [ReadFile] and [File.Sweep] to vary its settings. [Examples] lists
-// the embedded scenarios. Package bench runs them.
+// the embedded scenarios. [Scenario.Cases] turns a scenario into experiments, and [Run] runs them.
 package scenario
 
 import (
@@ -10,8 +10,8 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -20,27 +20,44 @@ import (
 // A Scenario describes a workload, a topic, its consumers and the strategies to compare. Create
 // one with [Read] or [File.Scenario]. The json tags are the YAML field names.
 type Scenario struct {
-	Name       string          `json:"name" jsonschema:"minLength=1,example=black-friday" help:"Short name, such as black-friday."`
-	Question   string          `json:"question,omitempty" help:"The question that the scenario answers."`
-	Seed       Seed            `json:"seed,omitzero" jsonschema:"minimum=0" help:"Seed for all random choices. Default 1."`
-	Workload   Workload        `json:"workload" help:"The traffic to simulate."`
-	Topic      TopicSpec       `json:"topic,omitempty" help:"The topic and its producer client."`
-	Consumers  Consumers       `json:"consumers" help:"The consumer group."`
-	Kafka      Kafka           `json:"kafka,omitzero" help:"Properties of the Kafka clients and the broker. Default: Kafka's defaults."`
-	Strategies []strategy.Spec `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default [key-hash]."`
-	Changes    []TopicChange   `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
-	Migrations []Migration     `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
-	Victims    *Victims        `json:"victims,omitempty" help:"How to identify tenants that a noisy tenant slows down."`
-	Assert     []Assertion     `json:"assert,omitempty" help:"Limits such as 'salted: imbalance <= 1.5'. Omit the strategy to cover all results."`
+	Name       string        `json:"name" jsonschema:"minLength=1,example=black-friday" help:"Short name, such as black-friday."`
+	Question   string        `json:"question,omitempty" help:"The question that the scenario answers."`
+	Seed       Seed          `json:"seed,omitzero" jsonschema:"minimum=0" help:"Seed for all random choices. Default 1."`
+	Workload   Workload      `json:"workload" help:"The traffic to simulate."`
+	Topic      TopicSpec     `json:"topic,omitempty" help:"The topic and its producer client."`
+	Consumers  Consumers     `json:"consumers" help:"The consumer group."`
+	Kafka      Kafka         `json:"kafka,omitzero" help:"Properties of the Kafka clients and the broker. Default: Kafka's defaults."`
+	Strategies []Spec        `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default [key-hash]."`
+	Changes    []TopicChange `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
+	Migrations []Migration   `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
+	Victims    *Victims      `json:"victims,omitempty" help:"How to identify tenants that a noisy tenant slows down."`
+	Assert     []Assertion   `json:"assert,omitempty" help:"Limits such as 'salted: imbalance <= 1.5'. Omit the strategy to cover all results."`
 
 	// The remaining fields are resolved when the scenario is read.
-	Client   *partition.Client     `json:"-"`
-	Encoding partition.KeyEncoding `json:"-"`
-	Limits   []Limit               `json:"-"`
-	Variants []Variant             `json:"-"`
-
-	inputs inputs
+	Variants []Variant `json:"-"`
+	limits   []limit
+	topic    partition.Topic  // without the partition count
+	traffic  *traffic.Traffic // with the findings about the scenario
 }
+
+// Findings about a scenario file.
+const (
+	// KafkaIgnored means that the file sets Kafka properties, but selects ideal queues.
+	KafkaIgnored finding.Code = "kafka-ignored"
+	// PropertyIgnored means that the Kafka properties in Subject are not simulated.
+	PropertyIgnored finding.Code = "property-ignored"
+	// OnlyPause means that the stop with the index Count causes no rebalance.
+	OnlyPause finding.Code = "only-pause"
+	// AssertionSkipped means that no result matches the assertion in Subject.
+	AssertionSkipped finding.Code = "assertion-skipped"
+	// NewHotKey means that the hot key Name is not one of the users.
+	NewHotKey finding.Code = "new-hot-key"
+)
+
+// Findings returns the doubts about the file and its input. Every result repeats them.
+func (s *Scenario) Findings() []finding.Finding { return s.traffic.Findings }
+
+func (s *Scenario) add(f finding.Finding) { s.traffic.Findings = append(s.traffic.Findings, f) }
 
 // A Seed determines all random choices in a run. Zero is a valid seed.
 type Seed uint64
@@ -71,6 +88,10 @@ type Workload struct {
 // Check implements config.Checker.
 func (w *Workload) Check() (string, *config.Problem) {
 	switch {
+	case w.Replay != nil && w.Rate != 0 && w.Users == nil: // With users, the traffic has a better error.
+		return "rate", config.Problemf("remove it, or set speed: 10", "cannot be combined with a trace")
+	case w.Replay != nil && w.Profile != "":
+		return "profile", config.Problemf("remove one", "cannot be combined with a trace")
 	case w.Replay == nil && w.Duration == 0:
 		return "duration", config.Problemf("use a value such as 10m", "is missing")
 	case w.Replay == nil && w.Rate == 0:
@@ -88,9 +109,9 @@ type Population struct {
 
 // Groups is a named [Population] of user groups.
 type Groups struct {
-	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=30"`
-	Distribution Distribution `json:"distribution,omitempty" help:"Distribution of users over groups. Default uniform."`
-	Name         string       `json:"name,omitempty" help:"Prefix of group names. Default country."`
+	Count        int            `json:"count" jsonschema:"minimum=1,maximum=20000000,example=30"`
+	Distribution Distribution   `json:"distribution,omitempty" help:"Distribution of users over groups. Default uniform."`
+	Name         partition.Name `json:"name,omitzero" help:"Prefix of group names. Default country."`
 }
 
 // Sessions sets the length of each user's consecutive sessions.
@@ -100,7 +121,7 @@ type Sessions struct {
 
 // A HotKeySpec adds traffic for one key during part of the run.
 type HotKeySpec struct {
-	Key  string           `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
+	Key  partition.Name   `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
 	Rate units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
 	From units.Duration   `json:"from,omitempty"`
 	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`
@@ -216,18 +237,8 @@ func Schema() json.RawMessage {
 // Victims configures noisy-neighbour analysis. A victim is a tenant whose p99 latency is much
 // higher than in the same run without the noisy tenant.
 type Victims struct {
-	Of    []string `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" help:"Noisy tenants; each adds a simulation. Default: the tenant with the highest peak rate."`
-	Above float64  `json:"above,omitempty" jsonschema:"minimum=1,example=2" help:"Factor by which a victim's p99 latency increases. Default 2."`
-}
-
-const defaultVictimsAbove = 2
-
-// VictimThreshold returns victims.above or its default.
-func (s *Scenario) VictimThreshold() float64 {
-	if s.Victims == nil || s.Victims.Above == 0 {
-		return defaultVictimsAbove
-	}
-	return s.Victims.Above
+	Of    []partition.Name `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" help:"Noisy tenants; each adds a simulation. Default: the tenant with the highest peak rate."`
+	Above float64          `json:"above,omitempty" jsonschema:"minimum=1,example=2" help:"Factor by which a victim's p99 latency increases. Default 2."`
 }
 
 // Enumerated string fields.

@@ -14,7 +14,9 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // blackFriday is a typical scenario that the tests modify.
@@ -317,11 +319,13 @@ func TestIndependentErrors(t *testing.T) {
 // Assertions about excluded strategies are skipped with a note, but misspelled names are still
 // errors.
 func TestOnlySomeStrategies(t *testing.T) {
-	var notes []string
-	o := scenario.Options{Strategies: []string{"key-hash"}, Note: func(text string) { notes = append(notes, text) }}
+	o := scenario.Options{Strategies: []string{"key-hash"}}
 	s, err := scenario.Read(strings.NewReader(blackFriday), "t.yaml", o)
-	if err != nil || len(s.Limits) != 1 || len(notes) != 1 || !strings.Contains(notes[0], "assert[0] is not checked") {
-		t.Errorf("%v, %q", err, notes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f := s.Findings(); len(f) != 1 || f[0].Code != scenario.AssertionSkipped || !strings.HasPrefix(f[0].Subject, "salted:") {
+		t.Errorf("findings %v", f)
 	}
 	if _, err := scenario.Read(strings.NewReader(strings.Replace(blackFriday, "salted: imb", "salty: imb", 1)),
 		"t.yaml", o); err == nil {
@@ -330,64 +334,11 @@ func TestOnlySomeStrategies(t *testing.T) {
 }
 
 func TestNewKeys(t *testing.T) {
-	var notes []string
 	text := strings.Replace(blackFriday, "user-8831,", "merchant-1,", 1)
-	if _, err := scenario.Read(strings.NewReader(text), "t.yaml",
-		scenario.Options{Note: func(text string) { notes = append(notes, text) }}); err != nil {
-		t.Fatal(err)
+	want := finding.Finding{Code: scenario.NewHotKey, Severity: finding.Note, Name: partition.KeyName("merchant-1")}
+	if got := read(t, text).Findings(); !slices.Equal(got, []finding.Finding{want}) {
+		t.Errorf("findings %v", got)
 	}
-	if want := `workload.hot[0].key: "merchant-1" is not an existing user and is added as a new key`; !slices.Equal(notes, []string{want}) {
-		t.Errorf("%q, want %s", notes, want)
-	}
-}
-
-func TestOwners(t *testing.T) {
-	for _, row := range []struct {
-		assignor string
-		steps    []string // absent members, a colon, and the owner of each partition
-	}{
-		{"range", []string{": 0001122", "1: 0000222", ": 0001122"}},
-		{"round-robin", []string{": 0120120", "1: 0202020", ": 0120120"}},
-		{"cooperative-sticky", []string{": 0120120", "1: 0020222", ": 0120120"}},
-		{"range,cooperative-sticky,round-robin",
-			[]string{": 0001122", ": 0001122", ": 0120120"}}, // Sticky keeps a balanced assignment.
-	} {
-		got := scenario.FollowOwners(row.assignor, 7, 3, row.steps)
-		if row.assignor == "cooperative-sticky" { // Any balanced assignment with minimal movement is valid.
-			if !strings.HasPrefix(got[0], "0120120") || moved(got[0], got[1], "1") > 0 || !balanced(got[1]) ||
-				!balanced(got[2]) {
-				t.Errorf("%s: %q", row.assignor, got)
-			}
-			continue
-		}
-		for i, step := range row.steps {
-			if _, want, _ := strings.Cut(step, ": "); got[i] != want {
-				t.Errorf("%s: %q, want %q", row.assignor, got, row.steps)
-			}
-		}
-	}
-}
-
-func balanced(owners string) bool {
-	count := map[rune]int{}
-	for _, m := range owners {
-		count[m]++
-	}
-	lowest, highest := len(owners), 0
-	for _, n := range count {
-		lowest, highest = min(lowest, n), max(highest, n)
-	}
-	return highest-lowest <= 1
-}
-
-// moved counts the partitions taken from members that are still present.
-func moved(before, after, gone string) (n int) {
-	for i := range before {
-		if before[i] != after[i] && string(before[i]) != gone {
-			n++
-		}
-	}
-	return n
 }
 
 func labelsOf(s *scenario.Scenario) (labels []string) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // A Sweep lists values to compare for one setting. Path is a strategy parameter, such as salts, or
@@ -132,8 +133,7 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 	if len(sweeps) == 0 {
 		return []*Scenario{plain}, nil
 	}
-	note := o.Note
-	o.Note = nil // Do not repeat warnings for each combination.
+	o.Note = nil // Do not repeat remarks for each combination.
 	var scenarioSweeps, parameterSweeps []Sweep
 	for i, s := range sweeps {
 		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
@@ -153,7 +153,7 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		return nil, tooManyRows()
 	}
 	var scenarios []*Scenario
-	matched := make([]bool, len(plain.Limits))
+	matched := make([]bool, len(plain.limits))
 	count := 0
 	for _, settings := range combinations(scenarioSweeps) {
 		s, err := f.scenario(o, sweepEdits(settings, ""), true)
@@ -182,13 +182,16 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 		}
 		s.setVariants(variants)
 		for i := range matched {
-			matched[i] = matched[i] || i >= len(s.Limits) || slices.ContainsFunc(s.Variants, s.Limits[i].AppliesTo)
+			matched[i] = matched[i] || i >= len(s.limits) || slices.ContainsFunc(s.Variants, s.limits[i].appliesTo)
 		}
 		scenarios = append(scenarios, s)
 	}
 	for i, is := range matched {
-		if !is && note != nil {
-			note("assertion matches no result of the sweep: " + plain.Limits[i].Text)
+		if is {
+			continue
+		}
+		for _, s := range scenarios {
+			s.add(finding.Finding{Code: AssertionSkipped, Subject: plain.limits[i].Text})
 		}
 	}
 	return scenarios, nil
@@ -240,25 +243,4 @@ func (s *Scenario) parameterNames() (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// Private reports whether the value could contain key names and must be redacted. Numbers and
-// enumerated values are public, except in fields that hold keys.
-func (s Setting) Private() bool {
-	field := s.Path[strings.LastIndex(s.Path, ".")+1:]
-	switch {
-	case slices.Contains(enumFields, field) || s.Path == "workload.key": // an enumeration, not a key
-		return false
-	case strings.HasPrefix(field, "key"):
-		return true
-	}
-	return !numericRE.MatchString(s.Value)
-}
-
-// numericRE matches booleans, numbers with units and lists of numbers, such as 5000/s or [12, 24].
-var numericRE = regexp.MustCompile(`^[\[{]?(true|false|[-+]?[0-9.]+([eE][-+]?[0-9]+)?\s*[a-zA-Z%]{0,3}(/[a-z]{1,2})?)(,\s*[0-9.]+)*[\]}]?$`)
-
-// enumFields lists the fields that accept only predefined names.
-var enumFields = []string{
-	"arrivals", "assignor", "choose", "client", "distribution", "keyEncoding", "order", "over", "place",
 }

@@ -1,13 +1,9 @@
 package scenario
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/strategy"
 )
 
 // setVariants combines each strategy with each migration, removes duplicates and makes the labels
@@ -18,7 +14,7 @@ func (s *Scenario) setVariants(variants []Variant) {
 		migrations = []Migration{""}
 	}
 	s.Variants = nil
-	var strategies []strategy.Spec
+	var strategies []Spec
 	for _, r := range variants {
 		for _, r.Migration = range migrations {
 			if !slices.ContainsFunc(s.Variants,
@@ -39,33 +35,10 @@ func (s *Scenario) setVariants(variants []Variant) {
 	}
 }
 
-// AddStrategy adds a custom strategy to the comparison. Its name must be unique, and its JSON
-// fields appear as parameters in results. The scenario saved with those results cannot be read
-// back, because the strategy is not built in.
-func (s *Scenario) AddStrategy(name string, custom strategy.Strategy) error {
-	known := strategy.All().Names()
-	for _, r := range s.Variants {
-		known = append(known, r.Name)
-	}
-	switch {
-	case name == "" || custom == nil:
-		return fmt.Errorf("scenario %s: a strategy needs a name and a value", s.Name)
-	case slices.Contains(known, name):
-		return fmt.Errorf("scenario %s: strategy %s already exists; choose another name", s.Name, config.Quote(name))
-	}
-	if _, err := json.Marshal(custom); err != nil {
-		return fmt.Errorf("scenario %s: strategy %s: %w", s.Name, config.Quote(name), err)
-	}
-	spec := strategy.Spec{Selected: config.Selected[strategy.Strategy]{Name: name, Value: custom}}
-	s.Strategies = append(s.Strategies, spec)
-	s.setVariants(append(slices.Clone(s.Variants), Variant{Spec: spec}))
-	return nil
-}
-
 // A Variant is a strategy combined with a migration method and swept values. Each variant gives
 // one result per partition count.
 type Variant struct {
-	strategy.Spec
+	Spec
 	Migration      Migration // empty if the scenario lists no migrations
 	parameterSweep []Setting
 	scenarioSweep  []Setting // swept values outside the strategy

@@ -4,28 +4,26 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"slices"
+	"strings"
 	"time"
 
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
 )
 
-// traffic converts the workload section. On error it also returns the path of the invalid field.
-func (s *Scenario) traffic() (traffic.Traffic, string, error) {
-	w := s.Workload
-	t := traffic.Traffic{
-		Duration: time.Duration(w.Duration), Rate: float64(w.Rate), Keys: s.inputs.profile,
-		Key: traffic.Scope(w.Key), Order: traffic.Scope(w.Order),
-		NullShare: float64(w.NullShare), Producers: w.Producers,
-	}
+// resolveTraffic adds the workload section to s.traffic, which holds what was read from an input.
+func (s *Scenario) resolveTraffic() (string, *config.Problem) {
+	w, t := s.Workload, s.traffic
+	t.Duration = time.Duration(w.Duration)
+	t.Rate = float64(w.Rate)
+	t.Key = traffic.Scope(w.Key)
+	t.Order = traffic.Scope(w.Order)
+	t.NullShare = float64(w.NullShare)
+	t.Producers = w.Producers
 	if w.Arrivals != nil {
 		t.Arrivals = w.Arrivals.Value.arrivals()
 	}
@@ -35,63 +33,35 @@ func (s *Scenario) traffic() (traffic.Traffic, string, error) {
 	if w.Sessions != nil && t.Key == traffic.BySession { // Ignore unused sessions, so --set can change the key.
 		t.Sessions = traffic.Sessions{Records: w.Sessions.Records}
 	}
-	if r := w.Replay; r != nil {
-		if t.Rate != 0 || t.Keys != nil {
-			return t, "workload.replay", errors.New("cannot be combined with a rate or a profile; remove them")
-		}
-		t.Keys, t.Trace, t.Speed = s.inputs.trace.Keys, s.inputs.trace.Trace, r.Speed
+	if w.Replay != nil {
+		t.Speed = w.Replay.Speed
 	}
-	for _, p := range []struct {
-		path string
-		from *Population
-		to   *traffic.Population
-	}{{"users", w.Users, &t.Users}, {"tenants", w.Tenants, &t.Tenants}, {"groups", w.Groups.population(), &t.Groups}} {
-		if p.from == nil {
-			continue
-		}
-		p.to.Count = p.from.Count
-		p.to.Distribution = traffic.Uniform{}
-		if p.from.Distribution != "" {
-			distribution, err := traffic.ParseDistribution(string(p.from.Distribution))
-			if err != nil {
-				return t, "workload." + p.path + ".distribution", err
-			}
-			p.to.Distribution = distribution
-		}
-	}
-	if w.Groups != nil {
-		t.Group = w.Groups.Name
+	t.Users = w.Users.model()
+	t.Tenants = w.Tenants.model()
+	if g := w.Groups; g != nil {
+		t.Groups = g.population().model()
+		t.Group = g.Name.Reveal()
 	}
 	for i, h := range w.Hot {
-		key, err := s.hotKey(h.Key)
-		if err != nil {
-			return t, fmt.Sprintf("workload.hot[%d].key", i), err
+		hot := traffic.HotKey{Key: h.Key.Reveal(), Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)}
+		if t.Keys != nil { // Recorded keys are already encoded, while synthetic ones are encoded later.
+			encoded, err := s.topic.Encoding.AppendKey(nil, hot.Key)
+			if err != nil {
+				return config.Item("workload.hot", i) + ".key", config.Problemf("", "%v", err)
+			}
+			hot.Key = string(encoded)
 		}
-		t.Hot = append(t.Hot,
-			traffic.HotKey{Key: key, Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)})
+		t.Hot = append(t.Hot, hot)
 	}
-	return t, "", nil
+	return "", nil
 }
 
-// hotKey converts a key name to the form that the stream uses. Keys from files are already
-// encoded, while synthetic keys are encoded later.
-func (s *Scenario) hotKey(name string) (string, error) {
-	if !s.keysEncoded() {
-		return name, nil
+func (p *Population) model() traffic.Population {
+	if p == nil {
+		return traffic.Population{}
 	}
-	key, err := s.Encoding.AppendKey(nil, name)
-	return string(key), err
-}
-
-// keysEncoded reports whether the stream's keys are already serialised.
-func (s *Scenario) keysEncoded() bool { return s.inputs.trace != nil || s.inputs.profile != nil }
-
-// InputWarnings returns the warnings about the settings and keys that belong in every result.
-func (s *Scenario) InputWarnings() []string {
-	if s.inputs.profile == nil {
-		return s.inputs.warnings
-	}
-	return slices.Concat(s.inputs.warnings, profile.SamplingWarnings(s.inputs.profile.Sampling()))
+	distribution, _ := traffic.ParseDistribution(cmp.Or(string(p.Distribution), "uniform")) // The decoder checked it.
+	return traffic.Population{Count: p.Count, Distribution: distribution}
 }
 
 func (g *Groups) population() *Population {
@@ -101,46 +71,13 @@ func (g *Groups) population() *Population {
 	return &Population{g.Count, g.Distribution}
 }
 
-// duration returns the length of the run, or 0 if the workload is invalid.
-func (s *Scenario) duration() units.Duration {
-	if s.Workload.Duration > 0 || s.inputs.trace == nil {
-		return s.Workload.Duration
-	}
-	t, _, err := s.traffic()
-	if err != nil || t.Validate() != nil {
-		return 0
-	}
-	return units.Duration(t.Length())
-}
-
-// HasSizes reports whether the records have sizes.
-func (s *Scenario) HasSizes() bool { return s.Workload.Sizes != nil || s.inputs.hasBytes }
-
-// useProfile replaces the synthetic population with [Options.Profile]. Replayed traces are
+// useProfile replaces the synthetic population with [Options.Sample]. Replayed traces are
 // unaffected.
 func (s *Scenario) useProfile() {
 	if w := &s.Workload; w.Replay == nil {
 		w.Users, w.Tenants, w.Groups, w.Sessions = nil, nil, nil, nil
 		w.Key, w.Order, w.Profile = "", "", cmp.Or(w.Profile, "keys")
 	}
-}
-
-// Traffic returns the parameters of the record stream.
-func (s *Scenario) Traffic() (traffic.Traffic, error) {
-	t, _, err := s.traffic()
-	return t, err
-}
-
-// EncodeKeys returns the keys of the stream as the client serialises them.
-func (s *Scenario) EncodeKeys(keys *partition.KeyTable) (*partition.KeyTable, error) {
-	if s.keysEncoded() || s.Encoding == partition.Raw {
-		return keys, nil
-	}
-	keys, err := keys.Encode(s.Encoding)
-	if err != nil {
-		return nil, fmt.Errorf("key encoding %s: %w", s.Encoding, err)
-	}
-	return keys, nil
 }
 
 // Arrivals selects the arrival process.
@@ -231,7 +168,7 @@ type Distribution string
 func (l *Distribution) UnmarshalText(text []byte) error {
 	_, err := traffic.ParseDistribution(string(text))
 	if invalid := (*finding.FieldError)(nil); errors.As(err, &invalid) {
-		return config.Problemf(invalid.Fix, "%s", invalid.Problem)
+		return config.Problemf(invalid.Fix, "%s", strings.TrimPrefix(invalid.Problem, "distribution "))
 	}
 	*l = Distribution(text)
 	return err

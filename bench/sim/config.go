@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
@@ -75,16 +76,8 @@ type Resize struct {
 	Migration Migration
 }
 
-// A ConfigError reports an invalid field of a [Config].
-type ConfigError struct {
-	Field   string // such as Stops[0].To
-	Problem string
-}
-
-func (e *ConfigError) Error() string { return "sim: " + e.Field + ": " + e.Problem }
-
 func configErrorf(field, problem string, values ...any) error {
-	return &ConfigError{Field: field, Problem: fmt.Sprintf(problem, values...)}
+	return finding.Invalid(field, "", problem, values...)
 }
 
 // Limits of a [Config].

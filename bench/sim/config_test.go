@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -79,7 +80,7 @@ func TestConfigErrors(t *testing.T) {
 		c := valid()
 		row.modify(&c)
 		_, err := New(c)
-		var wrong *ConfigError
+		var wrong *finding.FieldError
 		if err == nil || !errors.As(err, &wrong) || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%v, want an error with %q", err, row.want)
 		}

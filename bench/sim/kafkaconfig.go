@@ -38,6 +38,34 @@ type Kafka struct {
 	Timing Timing
 }
 
+// DefaultKafka returns the defaults of Kafka 4.4 for a protocol, with a delay of 2 ms.
+func DefaultKafka(p Protocol) *Kafka {
+	const millisecond = second / 1000
+	k := &Kafka{
+		Delay:               2 * millisecond,
+		Linger:              5 * millisecond,
+		BatchBytes:          16 << 10,
+		ProducerMetadataAge: 300 * second,
+		ConsumerMetadataAge: 300 * second,
+		MaxPollRecords:      500,
+		MaxPollInterval:     300 * second,
+		PartitionFetchBytes: 1 << 20,
+		FetchBytes:          50 << 20,
+		FetchMinBytes:       1,
+		FetchWait:           500 * millisecond,
+		CommitInterval:      5 * second,
+		Heartbeat:           3 * second,
+		ResetLatest:         true,
+		Protocol:            p,
+		RecordLocks:         2000,
+		LockDuration:        30 * second,
+	}
+	if p == ServerSide {
+		k.Heartbeat = 5 * second
+	}
+	return k
+}
+
 // DefaultRecordBytes is the size that the Kafka model assumes if a stream has no record sizes.
 const DefaultRecordBytes = 100
 
@@ -153,8 +181,7 @@ func (c *Config) checkKafka() error {
 		}
 	}
 	if (k.Share || k.Concurrency > 0) && c.ParallelPartitions {
-		return configErrorf("ParallelPartitions", "share groups and threads do their own parallel processing; "+
-			"remove consumers.parallelPartitions")
+		return configErrorf("ParallelPartitions", "cannot be combined with share groups or threads")
 	}
 	return nil
 }

@@ -6,12 +6,14 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
-	"pgregory.net/rapid"
 )
 
 // drawSteady draws a scenario with tenants and without resizes or rebalances.
@@ -159,7 +161,7 @@ func TestFairRejectsResize(t *testing.T) {
 		Fair:    &fairqueue.Options{Quantum: 100},
 		Resizes: []sim.Resize{{At: 150, Layout: partition.Layout{{Partitions: 2}}}},
 	})
-	if wrong := (*sim.ConfigError)(nil); !errors.As(err, &wrong) || wrong.Field != "Fair" {
+	if wrong := (*finding.FieldError)(nil); !errors.As(err, &wrong) || wrong.Field != "Fair" {
 		t.Errorf("error %v", err)
 	}
 }

@@ -51,7 +51,7 @@ type server struct {
 	interval int32 // index at which to start searching the member's speed intervals
 }
 
-// New prepares a run. The error is a [*ConfigError].
+// New prepares a run. The error is a [*finding.FieldError] that names a field of c.
 func New(c Config, observers ...Observer) (*Sim, error) {
 	if err := c.check(); err != nil {
 		return nil, err

@@ -8,12 +8,22 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// Heads spreads frequent keys (the head of the distribution) over many partitions and other keys
-// over two. It implements w-choices and d-choices; see [salting.Heads].
-type Heads struct {
+// WChoices spreads frequent keys over all partitions, and other keys over two. See [salting.Heads].
+type WChoices struct {
 	Head HeadDetection `json:"head,omitempty" help:"Frequent keys are detected by each producer (default) or known in advance."`
+}
 
-	policy salting.HeadPolicy
+// Builder implements Strategy.
+func (s *WChoices) Builder(info StreamInfo) (partition.Builder, error) {
+	return s.Head.builder(salting.WChoices, info), nil
+}
+
+// DChoices is like [WChoices], but gives frequent keys only as many partitions as they need.
+type DChoices WChoices
+
+// Builder implements Strategy.
+func (s *DChoices) Builder(info StreamInfo) (partition.Builder, error) {
+	return s.Head.builder(salting.DChoices, info), nil
 }
 
 // HeadDetection selects how frequent keys are identified.
@@ -24,25 +34,24 @@ const (
 	headKnown    HeadDetection = "known"
 )
 
-// Names implements config.Enum.
+// Names returns the valid values.
 func (HeadDetection) Names() []string { return []string{string(headDetected), string(headKnown)} }
 
-// Builder implements Strategy.
-func (h *Heads) Builder(info StreamInfo) (partition.Builder, error) {
-	heads := salting.Heads{Client: info.Client, Unkeyed: info.Unkeyed, Policy: h.policy, Seed: info.Seed}
-	if h.Head == headKnown {
+func (h HeadDetection) builder(policy salting.HeadPolicy, info StreamInfo) partition.Builder {
+	heads := salting.Heads{Client: info.Topic.Client, Unkeyed: info.Unkeyed, Policy: policy, Seed: info.Seed}
+	if h == headKnown {
 		heads.Rates = info.Rates.Mean()
-		return heads.Builder(), nil
+		return heads.Builder()
 	}
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
 		counted := heads
 		counted.Share = 1 / float64(5*partitions)
 		counted.Counters = counters(10/counted.Share, keys)
 		if err := checkCounters(counted.Counters, info.Producers); err != nil {
-			return nil, fmt.Errorf("%w; set head: known", err)
+			return nil, fmt.Errorf("%w; let the head be known", err)
 		}
 		return counted.Builder()(keys, partitions)
-	}, nil
+	}
 }
 
 // counters caps the size of a frequency sketch at the number of keys.
@@ -61,18 +70,10 @@ func checkCounters(each, producers int) error {
 	return nil
 }
 
-// CountsLoad implements LoadCounting.
-func (*Heads) CountsLoad() {}
-
-func newHeads(policy salting.HeadPolicy) *Heads { return &Heads{Head: headDetected, policy: policy} }
-
 // TwoChoices picks the less loaded of two candidate partitions per key. See [salting.TwoChoices].
 type TwoChoices struct{}
 
 // Builder implements Strategy.
 func (*TwoChoices) Builder(info StreamInfo) (partition.Builder, error) {
-	return salting.TwoChoices{Client: info.Client, Unkeyed: info.Unkeyed, Seed: info.Seed}.Builder(), nil
+	return salting.TwoChoices{Client: info.Topic.Client, Unkeyed: info.Unkeyed, Seed: info.Seed}.Builder(), nil
 }
-
-// CountsLoad implements LoadCounting.
-func (*TwoChoices) CountsLoad() {}

@@ -9,6 +9,12 @@ type Threads struct {
 	Buffer int `json:"buffer,omitempty" jsonschema:"minimum=1,maximum=100000000,example=10000" help:"Unfinished records at which a consumer stops fetching. Default 10000."`
 }
 
+// The defaults of [Threads].
+const (
+	DefaultThreads = 16
+	DefaultBuffer  = 10_000
+)
+
 // Builder implements Strategy.
 func (*Threads) Builder(s StreamInfo) (partition.Builder, error) {
 	return s.ClientBuilder(), nil

@@ -7,9 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/invopop/jsonschema"
-
-	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -20,9 +18,9 @@ import (
 // A HotSelection selects hot keys by threshold, rank or name. Set at most one of Above, Top and
 // Keys.
 type HotSelection struct {
-	Above *Threshold `json:"above,omitempty" help:"Hot-key threshold, such as 500/s or 1%. Default: half the mean partition load."`
-	Top   int        `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
-	Keys  []string   `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
+	Above *Threshold       `json:"above,omitempty" help:"Hot-key threshold, such as 500/s or 1%. Default: half the mean partition load."`
+	Top   int              `json:"top,omitempty" jsonschema:"minimum=1,example=10" help:"Treat this many of the busiest keys as hot."`
+	Keys  []partition.Name `json:"keys,omitempty" jsonschema:"minItems=1,example=user-8831" help:"Treat these keys as hot."`
 
 	Detect HotDetection    `json:"detect,omitempty" help:"Rates are known in advance (default), or each producer estimates them online from its own records."`
 	Window *units.Duration `json:"window,omitempty" positive:"true" jsonschema:"example=10s" help:"Window for online detection. Default 10s."`
@@ -36,29 +34,29 @@ const (
 	hotOnline HotDetection = "online"
 )
 
-// Names implements config.Enum.
+// Names returns the valid values.
 func (HotDetection) Names() []string { return []string{string(hotKnown), string(hotOnline)} }
 
 func (h HotSelection) online() bool { return h.Detect == hotOnline }
 
-// Check implements config.Checker.
-func (h HotSelection) Check() (string, *config.Problem) {
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (h HotSelection) Check() error {
 	const fix = "use a value such as 500/s or 1%"
 	switch {
 	case h.Above != nil && h.Top > 0:
-		return "", config.Problemf("remove one", "above cannot be combined with top")
+		return finding.Invalid("", "remove one", "above cannot be combined with top")
 	case h.Keys != nil && (h.Above != nil || h.Top > 0):
-		return "", config.Problemf("remove one", "keys cannot be combined with above or top")
+		return finding.Invalid("", "remove one", "keys cannot be combined with above or top")
 	case h.Window != nil && !h.online():
-		return "window", config.Problemf("add detect: online", "applies only to online detection")
+		return finding.Invalid("window", "add detect: online", "applies only to online detection")
 	case h.online() && (h.Top > 0 || h.Keys != nil):
-		return "detect", config.Problemf("replace top or keys with above: 500/s", "online detection needs a threshold")
+		return finding.Invalid("detect", "replace top or keys with above: 500/s", "online detection needs a threshold")
 	case h.Above != nil && h.Above.Share >= 1:
-		return "above", config.Problemf(fix, "no key can exceed %s", h.Above)
+		return finding.Invalid("above", fix, "no key can exceed %s", h.Above)
 	case h.Above != nil && h.online() && *h.Above == Threshold{}:
-		return "above", config.Problemf(fix, "every key is above %s", h.Above)
+		return finding.Invalid("above", fix, "every key is above %s", h.Above)
 	}
-	return "", nil
+	return checkEnum("detect", h.Detect)
 }
 
 // threshold returns the rate or share above which a key is hot. The default is half the mean
@@ -67,11 +65,14 @@ func (h HotSelection) threshold(s StreamInfo) Threshold {
 	if h.Above != nil {
 		return *h.Above
 	}
-	return Threshold{Share: 0.5 / float64(max(1, s.Partitions))}
+	return Threshold{Share: 0.5 / float64(max(1, s.Topic.Partitions))}
 }
 
 // source returns either the schedule of known hot keys or an online detector.
 func (h HotSelection) source(s StreamInfo) (hotkeys.Source, hotkeys.Online, error) {
+	if err := h.Check(); err != nil {
+		return nil, nil, err
+	}
 	if h.online() {
 		online, err := h.detect(s)
 		return nil, online, err
@@ -158,39 +159,40 @@ func (h HotSelection) find(s StreamInfo) (hotkeys.Source, error) {
 		}
 		return hotkeys.AboveRate(known(s.Rates.RateWindows(above.Rate)), above.Rate)
 	}
-	list, err := FindKeys(s.Keys, s.Encoding, h.Keys)
+	list, err := findKeys(s, h.Keys)
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.Index(list, -1); i >= 0 { // Scenario validation saw only the first seed's keys.
-		return nil, fmt.Errorf("keys[%d]: no record has the key %s", i, config.Quote(h.Keys[i]))
+	if i := slices.Index(list, -1); i >= 0 {
+		return nil, unknownName(h.Keys[i])
 	}
 	return hotkeys.List(list...), nil
 }
 
-// ListedKeys returns the keys that are selected by name.
-func (h HotSelection) ListedKeys() []string { return h.Keys }
+func unknownName(name partition.Name) error {
+	return finding.Finding{Code: finding.UnknownName, Severity: finding.Blocker, Name: name}
+}
 
-// FindKeys returns the table index of each named key, or -1 if it is absent.
-func FindKeys(keys *partition.KeyTable, encoding partition.KeyEncoding, names []string) ([]int32, error) {
-	written := make([]string, len(names))
-	numbers := make(map[string]int32, len(names))
+// findKeys returns the index in the stream's table of each named key, or -1 if it is absent.
+func findKeys(s StreamInfo, names []partition.Name) ([]int32, error) {
+	encoded := make([]string, len(names))
+	indexes := make(map[string]int32, len(names))
 	for i, name := range names {
-		key, err := encoding.AppendKey(nil, name)
+		key, err := s.Topic.Encoding.AppendKey(nil, name.Reveal())
 		if err != nil {
-			return nil, fmt.Errorf("keys[%d]: %w", i, err)
+			return nil, fmt.Errorf("listed key %d is not valid in the key encoding %v", i+1, s.Topic.Encoding)
 		}
-		written[i] = string(key)
-		numbers[written[i]] = -1
+		encoded[i] = string(key)
+		indexes[encoded[i]] = -1
 	}
-	for i := range keys.Len() {
-		if _, named := numbers[string(keys.Key(i))]; named {
-			numbers[string(keys.Key(i))] = int32(i)
+	for i := range s.Keys.Len() {
+		if _, named := indexes[string(s.Keys.Key(i))]; named {
+			indexes[string(s.Keys.Key(i))] = int32(i)
 		}
 	}
 	list := make([]int32, len(names))
-	for i, key := range written {
-		list[i] = numbers[key]
+	for i, key := range encoded {
+		list[i] = indexes[key]
 	}
 	return list, nil
 }
@@ -211,8 +213,7 @@ func (t *Threshold) UnmarshalText(text []byte) (err error) {
 	}
 	// A bare 0.01 could mean 1% or 0.01/s.
 	if err != nil || t.Rate < 1 && !bytes.ContainsAny(text, "/%") {
-		return config.Problemf("use a value such as 500/s or 1%", "%s is not a rate or percentage",
-			config.Quote(string(text)))
+		return finding.Invalid("", "use a value such as 500/s or 1%", "%q is not a rate or percentage", text)
 	}
 	return nil
 }
@@ -227,10 +228,8 @@ func (t Threshold) String() string {
 	return units.RecordRate(t.Rate).String()
 }
 
-// JSONSchema accepts a rate or a percentage.
-func (Threshold) JSONSchema() *jsonschema.Schema {
-	return &jsonschema.Schema{Type: "number", Pattern: units.RecordRatePattern + "|" + units.SharePattern}
-}
+// Pattern returns a regular expression for the text of a threshold.
+func (Threshold) Pattern() string { return units.RecordRatePattern + "|" + units.SharePattern }
 
 // Salted spreads each hot key over several subkeys. See [salting.Salted].
 type Salted struct {
@@ -256,14 +255,17 @@ var (
 	saltPlaces = map[SaltPlace]salting.Place{"hashed": salting.Hashed, "placed": salting.Placed}
 )
 
-// Names implements config.Enum.
+// Names returns the valid values.
 func (SaltBy) Names() []string { return []string{"random", "round-robin", "record"} }
 
-// Names implements config.Enum.
+// Names returns the valid values.
 func (SaltPlace) Names() []string { return []string{"hashed", "placed"} }
 
 // Builder implements Strategy.
 func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
+	if err := cmp.Or(checkEnum("choose", s.Choose), checkEnum("place", s.Place)); err != nil {
+		return nil, err
+	}
 	hot, online, err := s.source(info)
 	if err != nil {
 		return nil, err
@@ -271,7 +273,7 @@ func (s *Salted) Builder(info StreamInfo) (partition.Builder, error) {
 	return salting.Salted{
 		Hot: hot, Detect: online, Salts: cmp.Or(s.Salts, DefaultSalts),
 		Choose: saltChoices[s.Choose], Place: saltPlaces[s.Place],
-		Encoding: info.Encoding, Seed: info.Seed,
+		Encoding: info.Topic.Encoding, Seed: info.Seed,
 	}.Builder(info.ClientBuilder()), nil
 }
 
@@ -288,34 +290,37 @@ type Isolated struct {
 // IsolatedPlace selects how hot keys map to the reserved partitions.
 type IsolatedPlace string
 
-// Names implements config.Enum.
+// Names returns the valid values.
 func (IsolatedPlace) Names() []string { return []string{"hashed", "round-robin"} }
 
-// Check implements config.Checker.
-func (s *Isolated) Check() (string, *config.Problem) {
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (s *Isolated) Check() error {
 	switch {
 	case s.Consumers > 0 && s.Topic == "":
-		return "consumers", config.Problemf("add topic: NAME", "a separate consumer group needs a separate topic")
+		return finding.Invalid("consumers", "add topic: NAME", "a separate consumer group needs a separate topic")
 	case s.Place == "round-robin" && s.online():
-		return "place", config.Problemf("set place: hashed", "round-robin cannot be combined with online detection")
+		return finding.Invalid("place", "set place: hashed", "round-robin cannot be combined with online detection")
 	case s.Place == "round-robin" && s.Salts > 1:
-		return "salts", config.Problemf("set place: hashed", "cannot be combined with place: round-robin")
+		return finding.Invalid("salts", "set place: hashed", "cannot be combined with place: round-robin")
 	}
-	return s.HotSelection.Check()
+	return cmp.Or(checkEnum("place", s.Place), s.HotSelection.Check())
 }
 
 // Builder implements Strategy.
 func (s *Isolated) Builder(info StreamInfo) (partition.Builder, error) {
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
 	hot, online, err := s.source(info)
 	if err != nil {
 		return nil, err
 	}
 	isolated := salting.Isolated{
-		Hot: hot, Detect: online, Partitions: s.Partitions, OwnTopic: s.Topic != "",
+		Hot: hot, Detect: online, Partitions: cmp.Or(s.Partitions, 1), OwnTopic: s.Topic != "",
 		Name: s.Topic, Consumers: s.Consumers, RoundRobin: s.Place == "round-robin",
 	}
 	if s.Salts > 1 {
-		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Encoding, Seed: info.Seed}
+		within := salting.Salted{Hot: hot, Salts: s.Salts, Encoding: info.Topic.Encoding, Seed: info.Seed}
 		if online != nil {
 			within.Detect = hotkeys.Always{}
 		}

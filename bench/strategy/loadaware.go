@@ -9,7 +9,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -21,11 +21,10 @@ type LoadAware struct {
 	Table []Route `json:"table,omitempty" jsonschema:"minItems=1" help:"Use this routing table, such as one from keyspread plan."`
 }
 
-// A Route lists the partitions of one key. Key and KeyHex are as in [partition.KeyText].
+// A Route lists the partitions of one key.
 type Route struct {
-	Key        *string `json:"key,omitempty" jsonschema:"example=user-8831" help:"The key, before key encoding."`
-	KeyHex     string  `json:"keyHex,omitempty" jsonschema:"example=c328" help:"The key in hexadecimal, if it is not UTF-8. Overrides key."`
-	Partitions []int   `json:"partitions" jsonschema:"minItems=1,example=3" help:"Partitions that the key uses in turn. A key with one partition keeps its order."`
+	Key        partition.Name `json:"key" jsonschema:"example=user-8831" help:"The key, before key encoding."`
+	Partitions []int          `json:"partitions" jsonschema:"minItems=1,example=3" help:"Partitions that the key uses in turn. A key with one partition keeps its order."`
 }
 
 const (
@@ -34,24 +33,19 @@ const (
 	saltingTolerance = 1.05
 )
 
-// Check implements config.Checker.
-func (s *LoadAware) Check() (string, *config.Problem) {
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (s *LoadAware) Check() error {
 	if s.Top > 0 && s.Table != nil {
-		return "", config.Problemf("remove one", "top cannot be combined with table")
+		return finding.Invalid("", "remove one", "top cannot be combined with table")
 	}
-	return "", nil
-}
-
-// Check implements config.Checker.
-func (r *Route) Check() (string, *config.Problem) {
-	if r.Key == nil && r.KeyHex == "" {
-		return "", config.Problemf("add key: NAME", "the key is missing")
-	}
-	return "", nil
+	return nil
 }
 
 // Builder implements Strategy.
 func (s *LoadAware) Builder(info StreamInfo) (partition.Builder, error) {
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
 	hash := info.ClientBuilder()
 	if len(s.Table) > 0 {
 		table, err := s.listed(info)
@@ -78,22 +72,18 @@ func (s *LoadAware) Builder(info StreamInfo) (partition.Builder, error) {
 
 // listed returns the routes of the keys that occur in the stream.
 func (s *LoadAware) listed(info StreamInfo) (salting.Table, error) {
-	names := make([]string, len(s.Table))
+	names := make([]partition.Name, len(s.Table))
 	for i, r := range s.Table {
-		key, err := partition.KeyText{Key: r.Key, KeyHex: r.KeyHex}.Bytes()
-		if err != nil {
-			return nil, fmt.Errorf("table[%d]: keyHex %s is not hexadecimal", i, config.Quote(r.KeyHex))
-		}
-		names[i] = string(key)
+		names[i] = r.Key
 	}
-	indexes, err := FindKeys(info.Keys, info.Encoding, names)
+	indexes, err := findKeys(info, names)
 	if err != nil {
 		return nil, fmt.Errorf("table: %w", err)
 	}
 	table := salting.Table{}
 	for i, k := range indexes {
 		if table[k] != nil {
-			return nil, fmt.Errorf("table[%d]: key %s is listed twice; remove one", i, config.Quote(names[i]))
+			return nil, fmt.Errorf("table[%d]: the key is listed twice; remove one", i)
 		}
 		if k >= 0 {
 			table[k] = s.Table[i].Partitions
@@ -134,7 +124,8 @@ func findPeaks(rates *traffic.Rates, top int) keyPeaks {
 	})
 	now, peak, when := slices.Clone(p.base), slices.Clone(p.base), map[int32]int64{}
 	for _, c := range p.changes {
-		if now[c.key] += c.by; now[c.key] > peak[c.key] {
+		now[c.key] += c.by
+		if now[c.key] > peak[c.key] {
 			peak[c.key], when[c.key] = now[c.key], c.time
 		}
 	}

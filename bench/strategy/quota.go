@@ -4,25 +4,13 @@ import (
 	"cmp"
 	"math"
 
-	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/tenancy"
-	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
 // A TenantPolicy is a Strategy that also applies quotas or fair queuing.
-type TenantPolicy interface {
-	// Admission returns the producer-side quota, or nil if producers are not limited.
-	Admission() (*Admission, error)
-	// Scheduling returns the consumer-side policy. The zero value means arrival order.
-	Scheduling() Scheduling
-}
-
-// An Admission is a rate limiter together with the unit that it counts.
-type Admission struct {
-	tenancy.Admission
-	Bytes bool // counts bytes instead of records
-}
+type TenantPolicy interface{ Policy() Sharing }
 
 // A TenantQuota limits the rate of each tenant.
 type TenantQuota struct {
@@ -40,7 +28,7 @@ const (
 	overReject OverQuota = "reject"
 )
 
-// Names implements config.Enum.
+// Names returns the valid values.
 func (OverQuota) Names() []string {
 	return []string{string(overDelay), string(overReject)}
 }
@@ -48,41 +36,35 @@ func (OverQuota) Names() []string {
 // QuotaPlace selects where a quota is enforced.
 type QuotaPlace string
 
+// The places for a quota.
 const (
-	atProducers QuotaPlace = "producers"
-	atConsumers QuotaPlace = "consumers"
+	AtProducers QuotaPlace = "producers"
+	AtConsumers QuotaPlace = "consumers"
 )
 
-// Names implements config.Enum.
-func (QuotaPlace) Names() []string { return []string{string(atProducers), string(atConsumers)} }
+// Names returns the valid values.
+func (QuotaPlace) Names() []string { return []string{string(AtProducers), string(AtConsumers)} }
 
 const defaultBurst = units.Duration(1e9)
 
-// Check implements config.Checker.
-func (q *TenantQuota) Check() (string, *config.Problem) {
-	if q.Over == overReject && q.At == atConsumers {
-		return "over", config.Problemf("set over: delay or at: producers", "consumers cannot reject records")
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (q *TenantQuota) Check() error {
+	if q.Over == overReject && q.At == AtConsumers {
+		return finding.Invalid("over", "set over: delay or at: producers", "consumers cannot reject records")
 	}
 	if rate := q.Rate.PerSecond; rate != math.Trunc(rate) || rate > 1e12 {
-		return "rate", config.Problemf("use a value such as 5/s", "%s must be a whole number per second, at most 1e12", q.Rate)
+		return finding.Invalid("rate", "use a value such as 5/s", "%s must be a whole number per second, at most 1e12", q.Rate)
 	}
-	return "", nil
+	return cmp.Or(checkEnum("over", q.Over), checkEnum("at", q.At))
 }
 
-// admission creates a rate limiter for the quota.
-func (q *TenantQuota) admission() (*Admission, error) {
+// Limiter returns a new rate limiter, which counts in the unit of q.Rate. It fails if q is invalid.
+func (q *TenantQuota) Limiter() (tenancy.Admission, error) {
+	if err := q.Check(); err != nil {
+		return nil, err
+	}
 	const maxBurst = 1e18 // prevents int64 overflow
 	burst := min(maxBurst, q.Rate.PerSecond*(float64(cmp.Or(q.Burst, defaultBurst))/1e9))
 	quota := tenancy.Quota{Rate: int64(q.Rate.PerSecond), Burst: max(1, int64(burst))}
-	a, err := tenancy.Quotas{Default: quota, Reject: q.Over == overReject}.Admission()
-	return &Admission{a, q.Rate.Bytes}, err
-}
-
-// Scheduling controls how a consumer picks the next record.
-type Scheduling struct {
-	// FairQueue enables fair queuing if not nil. The simulator sets the Quantum.
-	FairQueue *fairqueue.Options
-	// Quota, if not nil, creates the rate limiter for one consumer. The limiter must not reject
-	// records.
-	Quota func() (*Admission, error)
+	return tenancy.Quotas{Default: quota, Reject: q.Over == overReject}.Admission()
 }

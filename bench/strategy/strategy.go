@@ -1,17 +1,22 @@
-// Package strategy is the registry of partitioning strategies that scenarios can compare.
-// It defines their parameters; the routers are in packages partition, salting and tenancy.
+// Package strategy describes the ways to place and consume records that an experiment can compare.
 //
-// To add a strategy, write a parameter struct that implements [Strategy] and add one entry to
-// registry.go. The YAML syntax, JSON schema and result labels follow from its struct tags.
+// Start with [KeyHash], which is what producers do by default. For hot keys, compare it with [Salted], [Isolated],
+// [LoadAware] and [Threads]. For tenants, use [Shared], [Dedicated], [Tiered] and [ShuffleShard]. Pass pointers, and
+// leave a field at zero for its default. The routers themselves are in packages partition, salting and tenancy.
+//
+// A strategy of your own implements [Strategy]; the examples of package bench have one.
 package strategy
 
 import (
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Strategy assigns records to partitions. Built-in strategies are pointers to parameter structs
-// that package config can decode.
+// A Strategy assigns records to partitions. The tags of the built-in ones describe their fields to scenario files.
 type Strategy interface {
 	// Builder returns a router builder for the stream, or an error if the strategy does not apply
 	// to it.
@@ -27,18 +32,13 @@ func (f Func) Builder(s StreamInfo) (partition.Builder, error) { return f(s) }
 // MarshalJSON encodes an empty set of parameters.
 func (Func) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
 
-// A LoadCounting strategy balances by per-producer load counters, which reset when partitions are added.
-type LoadCounting interface{ CountsLoad() }
-
 // StreamInfo describes the stream that a strategy routes.
 type StreamInfo struct {
-	Client     *partition.Client // the producer client, configured for Encoding
-	Unkeyed    partition.Unkeyed // placement of records without a key
-	Encoding   partition.KeyEncoding
-	Keys       *partition.KeyTable // the table that the builder will receive
-	Rates      *traffic.Rates      // true rate of each key
-	Seed       uint64              // random seed for the router
-	Partitions int                 // largest partition count during the run
+	Topic   partition.Topic     // with the largest partition count of the run
+	Unkeyed partition.Unkeyed   // placement of records without a key
+	Keys    *partition.KeyTable // the table that the builder will receive
+	Rates   *traffic.Rates      // true rate of each key
+	Seed    uint64              // random seed for the router
 
 	OnHotKeys func(keys int) // if set, receives the number of keys that are ever hot, or detected as hot so far
 
@@ -48,7 +48,7 @@ type StreamInfo struct {
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
 func (s StreamInfo) ClientBuilder() partition.Builder {
-	return partition.NewMapping(s.Client, s.Unkeyed)
+	return partition.NewMapping(s.Topic.Client, s.Unkeyed)
 }
 
 // KeyHash uses the client's own partitioner.
@@ -71,4 +71,15 @@ type Sticky struct{}
 // Builder implements Strategy.
 func (*Sticky) Builder(s StreamInfo) (partition.Builder, error) {
 	return partition.NewSticky(s.Unkeyed), nil
+}
+
+// checkEnum accepts the valid values of an enumerated field, and the empty string for its default.
+func checkEnum[E interface {
+	~string
+	Names() []string
+}](field string, value E) error {
+	if value == "" || slices.Contains(value.Names(), string(value)) {
+		return nil
+	}
+	return finding.Invalid(field, "choose from "+strings.Join(value.Names(), ", "), "unknown value %q", value)
 }

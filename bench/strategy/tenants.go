@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
-	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
 // TenantInfo describes the tenants of a stream. Its slices are indexed by tenant.
@@ -19,8 +18,14 @@ type TenantInfo struct {
 	Owner tenancy.TenantOf // maps a key to its tenant
 }
 
-// Unnamed returns the index that stands for records without a tenant, or -1.
-func (f *TenantInfo) Unnamed() int32 { return int32(slices.Index(f.Names, "")) }
+// Find returns the index of a tenant. If no record has it, the error is a [finding.Finding].
+func (f *TenantInfo) Find(name partition.Name) (int32, error) {
+	tenant := slices.Index(f.Names, name.Reveal())
+	if tenant < 0 {
+		return 0, unknownName(partition.TenantName(name.Reveal()))
+	}
+	return int32(tenant), nil
+}
 
 // ByRate returns the tenant indexes, highest mean rate first.
 func (f *TenantInfo) ByRate() (tenants []int32) {
@@ -32,42 +37,45 @@ func (f *TenantInfo) ByRate() (tenants []int32) {
 }
 
 // ErrNoTenants is returned when a feature needs tenants and the workload has none.
-var ErrNoTenants = errors.New("the workload has no tenants; add workload.tenants: {count: 200}")
+var ErrNoTenants = errors.New("the traffic has no tenants")
 
 // A TenantSelection selects tenants by rank or by name. Set exactly one field.
 type TenantSelection struct {
-	Top     int      `json:"top,omitempty" jsonschema:"minimum=1,example=3" help:"Select this many of the largest tenants."`
-	Tenants []string `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" help:"Select these tenants."`
+	Top     int              `json:"top,omitempty" jsonschema:"minimum=1,example=3" help:"Select this many of the largest tenants."`
+	Tenants []partition.Name `json:"tenants,omitempty" jsonschema:"minItems=1,example=tenant-0" help:"Select these tenants."`
 }
 
-// Check implements config.Checker.
-func (s TenantSelection) Check() (string, *config.Problem) {
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (s TenantSelection) Check() error {
 	switch {
 	case s.Top > 0 && s.Tenants != nil:
-		return "", config.Problemf("remove one", "top cannot be combined with tenants")
+		return finding.Invalid("", "remove one", "top cannot be combined with tenants")
 	case s.Top == 0 && s.Tenants == nil:
-		return "", config.Problemf("add top: 3 or tenants: [tenant-0]", "no tenants are selected")
+		return finding.Invalid("", "add top: 3 or tenants: [tenant-0]", "no tenants are selected")
 	}
-	return "", nil
+	return nil
 }
 
 // find returns the indexes of the selected tenants. A tenant can be selected only if its entry in
 // assigned is still [tenancy.Shared], which means that no earlier selection took it.
 func (s TenantSelection) find(f *TenantInfo, assigned []int32) ([]int32, error) {
+	if err := s.Check(); err != nil {
+		return nil, err
+	}
 	if s.Top > 0 {
 		free := slices.DeleteFunc(f.ByRate(), func(tenant int32) bool { return assigned[tenant] != tenancy.Shared })
 		return free[:min(s.Top, len(free))], nil
 	}
 	var found []int32
 	for i, name := range s.Tenants {
-		tenant := slices.Index(f.Names, name)
-		switch {
-		case tenant < 0:
-			return nil, fmt.Errorf("tenants[%d]: unknown tenant %s", i, config.Quote(name))
-		case assigned[tenant] != tenancy.Shared || slices.Contains(found, int32(tenant)):
-			return nil, fmt.Errorf("tenants[%d]: %s is already selected; list each tenant once", i, config.Quote(name))
+		tenant, err := f.Find(name)
+		if err != nil {
+			return nil, err
 		}
-		found = append(found, int32(tenant))
+		if assigned[tenant] != tenancy.Shared || slices.Contains(found, tenant) {
+			return nil, fmt.Errorf("tenants[%d] is already selected; list each tenant once", i)
+		}
+		found = append(found, tenant)
 	}
 	return found, nil
 }
@@ -81,10 +89,10 @@ type Dedicated struct {
 	Sharing
 }
 
-// Check implements config.Checker.
-func (d *Dedicated) Check() (string, *config.Problem) {
+// Check returns a [*finding.FieldError] if the parameters contradict each other.
+func (d *Dedicated) Check() error {
 	if d.Consumers > 0 && !d.Topics {
-		return "consumers", config.Problemf("add topics: true", "separate consumer groups need separate topics")
+		return finding.Invalid("consumers", "add topics: true", "separate consumer groups need separate topics")
 	}
 	return d.TenantSelection.Check()
 }
@@ -100,7 +108,7 @@ func (d *Dedicated) Builder(info StreamInfo) (partition.Builder, error) {
 		return nil, err
 	}
 	for _, tenant := range selected {
-		r := tenancy.Range{Partitions: d.Partitions, Consumers: d.Consumers}
+		r := tenancy.Range{Partitions: cmp.Or(d.Partitions, 1), Consumers: d.Consumers}
 		if d.Topics {
 			r.Topic = info.Tenants.Names[tenant]
 		}
@@ -141,6 +149,9 @@ func (t *Tiered) Builder(info StreamInfo) (partition.Builder, error) {
 	return t.wrap(info, s.Builder)
 }
 
+// DefaultShardSize is the default of [ShuffleShard.Partitions].
+const DefaultShardSize = 3
+
 // ShuffleShard limits each tenant to a pseudo-random subset of the partitions.
 type ShuffleShard struct {
 	Partitions int `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=3" help:"Partitions per tenant. Default 3."`
@@ -152,8 +163,8 @@ func (s *ShuffleShard) Builder(info StreamInfo) (partition.Builder, error) {
 	if info.Tenants == nil {
 		return nil, ErrNoTenants
 	}
-	return s.wrap(info,
-		tenancy.Shuffle{Names: info.Tenants.Names, Partitions: s.Partitions, Owner: info.Tenants.Owner}.Builder)
+	size := cmp.Or(s.Partitions, DefaultShardSize)
+	return s.wrap(info, tenancy.Shuffle{Names: info.Tenants.Names, Partitions: size, Owner: info.Tenants.Owner}.Builder)
 }
 
 // Shared lets all tenants use all partitions.
@@ -186,31 +197,5 @@ func (s Sharing) wrap(info StreamInfo, wrap func(partition.Builder) partition.Bu
 	return wrap(within), nil
 }
 
-// Admission implements TenantPolicy.
-func (s Sharing) Admission() (*Admission, error) {
-	if s.Quota == nil || s.Quota.At == atConsumers {
-		return nil, nil
-	}
-	return s.Quota.admission()
-}
-
-// Scheduling implements TenantPolicy.
-func (s Sharing) Scheduling() (d Scheduling) {
-	if s.Quota != nil && s.Quota.At == atConsumers {
-		d.Quota = s.Quota.admission
-	}
-	if s.Fair {
-		d.FairQueue = new(fairqueue.Options)
-	}
-	return d
-}
-
-// RoutesKeys reports whether the named built-in strategy only places keys, and so suits any
-// scenario. The others need tenants or change the consumers.
-func RoutesKeys(name string) bool {
-	switch new(Spec).Choose(name).(type) {
-	case TenantPolicy, *Threads, *ShareGroup:
-		return false
-	}
-	return true
-}
+// Policy implements TenantPolicy.
+func (s Sharing) Policy() Sharing { return s }

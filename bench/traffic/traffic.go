@@ -202,7 +202,7 @@ func (t Traffic) checkKeys() *finding.FieldError {
 			return finding.Invalid("sessions", "set the records per session, such as 20", "required for session keys")
 		}
 	case ByTenant, ByTenantUser:
-		if !t.hasTenants() {
+		if !t.HasTenants() {
 			return finding.Invalid("tenants", "set the count of tenants, such as 200",
 				"required for keys that contain a tenant")
 		}
@@ -220,7 +220,7 @@ func (t Traffic) checkKeys() *finding.FieldError {
 	switch t.Order {
 	case "", ByKey, ByUser:
 	case ByTenant:
-		if !t.hasTenants() {
+		if !t.HasTenants() {
 			return finding.Invalid("order", "set the count of tenants, such as 200",
 				"the traffic has no tenants")
 		}
@@ -247,7 +247,23 @@ func (t Traffic) order() Scope {
 	return order
 }
 
-func (t Traffic) hasTenants() bool {
+// Replays reports whether a stream sends the records of the trace, instead of drawing keys at t.Rate.
+func (t Traffic) Replays() bool { return t.replay() != nil }
+
+// HasSizes reports whether the records have sizes.
+func (t Traffic) HasSizes() bool {
+	if t.Sizes != nil || t.Keys == nil {
+		return t.Sizes != nil
+	}
+	_, bytes := t.Keys.Total()
+	return bytes > 0
+}
+
+// HasNullKeys reports whether some records have no key.
+func (t Traffic) HasNullKeys() bool { return t.NullShare > 0 || t.Keys != nil && t.Keys.HasNull() }
+
+// HasTenants reports whether any record has a tenant.
+func (t Traffic) HasTenants() bool {
 	return t.Tenants.Count > 0 || t.Keys != nil && t.Keys.HasTenants()
 }
 

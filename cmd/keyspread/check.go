@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/ingest"
@@ -221,7 +220,8 @@ func checkContract(
 		var read scenario.Options
 		file, err := readScenario(r, c.ScenarioPath(), &read)
 		if err == nil {
-			run := bench.RunOptions{Memory: r.input.Memory, Progress: bar.step, Estimate: r.printEstimate}
+			run := r.simulator()
+			run.Progress = bar.step
 			o.Simulation, err = c.Simulate(r.ctx, file, keys, o, read, run)
 		}
 		if err != nil {

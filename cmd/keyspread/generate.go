@@ -8,7 +8,6 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
@@ -67,15 +66,16 @@ func defineGenerate(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		s := loaded[0]
-		if r.notes(s.InputWarnings()); len(s.Variants) > 1 || len(s.Topic.Partitions) > 1 {
+		cases := loaded[0].Cases()
+		first := cases[0]
+		if len(cases) > 1 {
 			r.notef("using the first of several choices: %s with %s; select another with --strategy and -p",
-				s.Variants[0].FullLabel(), units.Plural(s.Topic.Partitions[0], "partition"))
+				first.FullLabel(), units.Plural(first.Topic.Partitions, "partition"))
 		}
 		if topic == "" && !dryRun {
-			return nil, writeTrace(r, s)
+			return nil, writeTrace(r, first)
 		}
-		w, err := verify.NewWorkload(r.ctx, s, s.Variants[0], s.Topic.Partitions[0])
+		w, err := verify.NewWorkload(r.ctx, first)
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +87,7 @@ func defineGenerate(r *runner) action {
 	}
 }
 
-func writeTrace(r *runner, s *scenario.Scenario) error {
+func writeTrace(r *runner, c scenario.Case) error {
 	name, compression := strings.ToLower(r.output), ""
 	if ext := filepath.Ext(name); ext == ".gz" || ext == ".zst" {
 		name, compression = strings.TrimSuffix(name, ext), ext
@@ -108,7 +108,7 @@ func writeTrace(r *runner, s *scenario.Scenario) error {
 		if compressor != nil {
 			w = compressor
 		}
-		records, err = bench.WriteTrace(r.ctx, w, s, s.Variants[0], s.Topic.Partitions[0])
+		records, err = c.WriteTrace(r.ctx, w)
 		if err == nil && compressor != nil {
 			err = compressor.Close()
 		}
@@ -120,8 +120,8 @@ func writeTrace(r *runner, s *scenario.Scenario) error {
 	if r.output != "" && r.output != "-" {
 		r.notef("wrote %s to %s", units.Plural(records, "record"), r.output)
 	}
-	if s.Encoding != partition.Raw {
-		r.notef("the keys are text; read them with --key-encoding %s", s.Encoding)
+	if c.Topic.Encoding != partition.Raw {
+		r.notef("the keys are text; read them with --key-encoding %s", c.Topic.Encoding)
 	}
 	return nil
 }
@@ -144,10 +144,9 @@ func produce(r *runner, w *verify.Workload, address, topic string, dryRun bool) 
 	}
 	handlesInterrupt.Store(true)
 	bar := r.progress(topic, shareSteps)
-	written, warning, err := w.Produce(r.ctx, *cluster, topic, bar.reach)
+	written, findings, err := w.Produce(r.ctx, *cluster, topic, bar.reach)
 	bar.close()
-	if r.notef("the broker acknowledged %s", units.Plural(written, "record")); warning != "" {
-		r.note(warning)
-	}
+	r.notef("the broker acknowledged %s", units.Plural(written, "record"))
+	r.findings = append(r.findings, findings...)
 	return err
 }

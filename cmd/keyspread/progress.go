@@ -11,6 +11,7 @@ import (
 	"github.com/schollz/progressbar/v3"
 	"golang.org/x/term"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -22,10 +23,10 @@ const (
 )
 
 // printEstimate announces a long simulation before it starts.
-func (r *runner) printEstimate(records, seconds float64) {
-	if seconds >= longRun.Seconds() {
-		r.notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(records/1e6)),
-			units.FormatSeconds(seconds))
+func (r *runner) printEstimate(w bench.Work) {
+	if w.Seconds >= longRun.Seconds() {
+		r.notef("simulating %s million records; estimated time: roughly %s", units.FormatCount(int64(w.Records/1e6)),
+			units.FormatSeconds(w.Seconds))
 	}
 }
 

@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/review"
-	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
@@ -22,7 +21,7 @@ func (o *planOptions) review(r *runner) (*review.Review, error) {
 	defer spinner.close()
 	result, err := review.Run(r.ctx, review.Options{
 		Source: o.source, Demand: o.demand, Topic: o.input.topic, Progress: spinner.describe,
-		Scenario: scenario.Options{Files: r.input}, Run: bench.RunOptions{Memory: r.input.Memory},
+		Runner: r.simulator(),
 	})
 	return result, demandError(r, err)
 }
@@ -47,7 +46,7 @@ func (o *planOptions) writeReview(r *runner) error {
 		}
 	}
 	if result.Simulation != nil {
-		r.redactor.Outcome(result.Simulation)
+		result.Simulation = redact.Copy(r.names, result.Simulation)
 	}
 	d := show(r, func(f *views.PlanFile) *reports.Document {
 		return views.Review(&views.ReviewPage{Review: result, File: f, Command: r.commandLine(), Version: version()})

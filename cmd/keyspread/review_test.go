@@ -15,10 +15,10 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/review"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
@@ -102,8 +102,8 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			assertSameJSON(t, "churn", churns[1:],
 				jsonResult[views.ChurnResults](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
 
-			got := slices.DeleteFunc(r.Simulation.Results, func(r *bench.Result) bool { return r.Strategy == review.Recommended })
-			want := jsonResult[bench.Outcome](t, dir, "simulate %s -p 12,%d %s", c.input, r.Next.Partitions, c.rates).Results
+			got := slices.DeleteFunc(r.Simulation.Results, func(r *scenario.Row) bool { return r.Strategy == review.Recommended })
+			want := jsonResult[struct{ Results []any }](t, dir, "simulate %s -p 12,%d %s", c.input, r.Next.Partitions, c.rates).Results
 			assertSameJSON(t, "simulate", got, want)
 		})
 	}
@@ -149,8 +149,8 @@ func TestShownScenarioIsEquivalent(t *testing.T) {
 	} {
 		shell(t, dir, fmt.Sprintf("mkdir -p sub; keyspread simulate %s %s -p 6 --show -o sub/s.yaml", input, reading))
 		_, hint, _ := strings.Cut(strings.Split(readText(t, filepath.Join(dir, "sub/s.yaml")), "\n")[0], "Run this scenario with")
-		assertSameJSON(t, input, jsonResult[bench.Outcome](t, dir, "simulate sub/s.yaml %s", hint).Results,
-			jsonResult[bench.Outcome](t, dir, "simulate %s %s -p 6", input, reading).Results)
+		assertSameJSON(t, input, jsonResult[struct{ Results []any }](t, dir, "simulate sub/s.yaml %s", hint).Results,
+			jsonResult[struct{ Results []any }](t, dir, "simulate %s %s -p 6", input, reading).Results)
 	}
 }
 

@@ -2,7 +2,7 @@ package main
 
 import (
 	"cmp"
-	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"regexp"
@@ -13,8 +13,9 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
@@ -37,7 +38,7 @@ Examples:
 	define: defineSimulate,
 }
 
-var scenarios = library{scenario.Examples(), scenario.OpenExample}
+var builtIn = library{scenario.Examples(), scenario.OpenExample}
 
 type simulateOptions struct {
 	scenario.Options
@@ -51,7 +52,7 @@ type simulateOptions struct {
 
 func defineSimulate(r *runner) action {
 	var o simulateOptions
-	var list, show, schema bool
+	var list, showFile, schema bool
 	bind(r, &o.Strategies, listOf(nonEmpty), "strategy,s NAME,...|all",
 		"strategies to compare (default: those in the scenario)")
 	bind(r, &o.Partitions, partitionCounts, "partitions,p N,...", "partition counts (default: those in the scenario, detected, or 12)")
@@ -66,7 +67,7 @@ func defineSimulate(r *runner) action {
 	r.encodingFlag(&o.keys.stated)
 	r.group = "Scenario files"
 	r.boolFlag(&list, "list", "list the built-in scenarios and strategies")
-	r.boolFlag(&show, "show", "print the scenario file, or the equivalent scenario for an INPUT")
+	r.boolFlag(&showFile, "show", "print the scenario file, or the equivalent scenario for an INPUT")
 	r.boolFlag(&schema, "schema", "print the JSON schema of scenario files")
 	r.inputFlags()
 	r.outputFlags(reports.Bench)
@@ -80,12 +81,12 @@ func defineSimulate(r *runner) action {
 			return nil, r.print(string(scenario.Schema()) + "\n")
 		case len(r.args) > 1:
 			return nil, usagef("give one scenario, not %d", len(r.args))
-		case show && r.redactor != nil:
+		case showFile && r.names != nil:
 			return nil, usagef("--show prints the file unchanged; remove --show or --redact")
-		case show && hasKeys(r):
+		case showFile && hasKeys(r):
 			return nil, o.show(r)
-		case show:
-			file, _, err := r.openScenario(scenarios, r.cli.Args().First())
+		case showFile:
+			file, _, err := r.openScenario(builtIn, r.cli.Args().First())
 			if err != nil {
 				return nil, err
 			}
@@ -97,60 +98,117 @@ func defineSimulate(r *runner) action {
 }
 
 func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
-	variants, err := o.load(r, r.cli.Args().First())
+	scenarios, err := o.load(r, r.cli.Args().First())
 	if err != nil {
 		return nil, err
 	}
-	options := bench.RunOptions{Runs: o.runs, Memory: r.input.Memory, Estimate: r.printEstimate}
-	passes := 0
-	for _, s := range variants {
-		passes += bench.Passes(s, options)
+	simulator := r.simulator()
+	simulator.Runs = o.runs
+	var cases []scenario.Case
+	for _, s := range scenarios {
+		if r.names != nil && sweepsNames(s) {
+			return nil, usagef("--redact cannot hide keys or tenants in the values of --sweep; use --set, once for each value")
+		}
+		cases = append(cases, s.Cases()...)
 	}
-	bar := r.progress(variants[0].Name, 100*passes)
+	work := simulator.Estimate(scenario.Experiments(cases)...)
+	r.printEstimate(work)
+	bar := r.progress(scenarios[0].Name, work.Steps)
 	defer bar.close()
-	options.Progress = bar.step
-	outcome, err := bench.RunAll(r.ctx, variants, options)
-	if err != nil && r.redactor != nil {
-		err = redactSweeps(err, o.sweeps)
-	}
+	simulator.Progress = bar.step
+
+	outcome, err := scenario.Run(r.ctx, simulator, scenarios...)
 	if err != nil {
 		return nil, err
 	}
 	if !r.isSet("set", "sweep") { // The calculation does not know of other parameters.
-		for _, c := range o.comparisons {
-			c.Warn(outcome.Results)
+		o.warnOfOtherWindows(outcome.Results)
+	}
+	return show(r, views.Simulate, outcome), nil
+}
+
+// simulator returns a runner that keeps to --memory.
+func (r *runner) simulator() bench.Runner {
+	return bench.Runner{Check: func() error {
+		if err := r.input.Memory.CheckLive(); err != nil {
+			return fmt.Errorf("%w; for a large backlog, a scenario with consumers.model=fifo needs far less", err)
+		}
+		return nil
+	}}
+}
+
+// sweepsNames reports whether a swept value holds a key or tenant, which would then appear in labels.
+func sweepsNames(s *scenario.Scenario) (found bool) {
+	redact.MapNames(s, func(name partition.Name) partition.Name {
+		holds := func(swept scenario.Setting) bool { return strings.Contains(swept.Value, name.Reveal()) }
+		for _, v := range s.Variants {
+			if name.Reveal() != "" && slices.ContainsFunc(v.Settings(), holds) {
+				found = true
+			}
+		}
+		return name
+	})
+	return found
+}
+
+func (o *simulateOptions) warnOfOtherWindows(rows []*scenario.Row) {
+	for _, c := range o.comparisons {
+		for i, compared := range c.Strategies {
+			for _, row := range rows {
+				if row.Partitions == c.Topic.Partitions && row.Strategy == scenario.SpecOf(compared).Name {
+					c.Warn(i, row.Result)
+				}
+			}
 		}
 	}
-	r.redactor.Outcome(outcome)
-	return views.Simulate(outcome), nil
 }
 
 // load returns one scenario for each combination of swept values.
-func (o *simulateOptions) load(r *runner, path string) (variants []*scenario.Scenario, err error) {
-	if !hasKeys(r) {
-		file, err := readScenario(r, path, &o.Options)
-		if err == nil {
-			variants, err = file.Sweep(o.Options, o.sweeps)
-		}
-		return variants, r.configError(err)
+func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Scenario, err error) {
+	if hasKeys(r) {
+		return o.loadComparisons(r)
 	}
+	file, err := readScenario(r, path, &o.Options)
+	if err == nil {
+		scenarios, err = file.Sweep(o.Options, o.sweeps)
+	}
+	if err != nil {
+		return nil, r.configError(err)
+	}
+	r.findings = append(r.findings, scenarios[0].Findings()...)
+	return scenarios, nil
+}
+
+// loadComparisons treats the comparisons for an INPUT as scenario files, so that --set and --sweep apply to them.
+func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scenario, err error) {
 	if o.comparisons, err = o.compare(r); err != nil {
 		return nil, err
 	}
 	options := o.Options
-	options.Partitions, options.Files, options.Note = nil, r.input, r.note
+	options.Partitions = nil
+	options.Files = r.input
+	options.Note = r.note
 	for _, c := range o.comparisons {
-		file, err := c.File(&options)
+		file, err := o.describe(c, cmp.Or(o.keys.source.Input, "-"))
 		if err != nil {
 			return nil, err
+		}
+		if c.Traffic.Replays() {
+			options.Trace = c.Traffic
+		} else if c.Traffic.Keys != nil {
+			options.Sample = c.Traffic
 		}
 		more, err := file.Sweep(options, o.sweeps)
 		if err != nil {
 			return nil, r.configError(err)
 		}
-		variants = append(variants, more...)
+		scenarios = append(scenarios, more...)
 	}
-	return variants, nil
+	return scenarios, nil
+}
+
+func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario.File, error) {
+	return scenario.Describe(o.keys.source.Topic, source, c.Experiment).File()
 }
 
 // hasKeys reports whether the argument is an INPUT instead of a scenario.
@@ -164,7 +222,7 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 	switch {
 	case len(r.args) != 1:
 		return nil, usagef("give one INPUT, such as keys.csv or example:airports")
-	case slices.Contains(scenarios.names, path) || slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(path)):
+	case slices.Contains(builtIn.names, path) || slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(path)):
 		return nil, usagef("%s is a scenario, which sets its own traffic; change it with --set, "+
 			"as in --set workload.rate=8000/s --set consumers.service.rate=2500/s", path)
 	}
@@ -206,10 +264,15 @@ func (o *simulateOptions) show(r *runner) error {
 		return err
 	}
 	c := comparisons[0]
-	if c.Source, err = scenario.RelativeSource(r.output, c.Source); err != nil {
+	source, err := scenario.RelativeSource(r.output, r.args[0])
+	if err != nil {
 		return usagef("--show: %w", err)
 	}
-	text, err := c.YAML()
+	file, err := o.describe(c, source)
+	if err != nil {
+		return err
+	}
+	text := file.String()
 	if flags := r.readingFlags(); flags != "" {
 		text = "# Run this scenario with " + reports.EscapeText(flags[1:]) + "\n" + text
 	}
@@ -217,7 +280,7 @@ func (o *simulateOptions) show(r *runner) error {
 		r.note("a scenario file cannot select that window, so this one is not equivalent")
 		text = "# This scenario has the key shares of the whole input, without its bursts.\n" + text
 	}
-	return cmp.Or(err, r.print(text))
+	return r.print(text)
 }
 
 // readScenario parses a scenario file, and sets the options for reading the files that it names.
@@ -239,7 +302,7 @@ func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, 
 	if isTopic(path) || traffic.IsKeySpace(path) || strings.HasPrefix(path, scenario.ExamplePrefix) || keyFile.MatchString(path) {
 		return nil, keysNotScenario(r, path)
 	}
-	file, name, err := r.openScenario(scenarios, path)
+	file, name, err := r.openScenario(builtIn, path)
 	if err != nil {
 		return nil, err
 	}
@@ -260,18 +323,6 @@ func keysNotScenario(r *runner, path string) error {
 		"--consumer-rate 2500/s --show", path, ingest.ShellQuote(path))
 }
 
-// redactSweeps removes swept keys and tenants, which errors mention without quotes.
-func redactSweeps(err error, sweeps []scenario.Sweep) error {
-	for _, s := range sweeps {
-		for _, value := range s.Values {
-			if (scenario.Setting{Path: s.Path, Value: value}).Private() {
-				err = errors.New(strings.ReplaceAll(err.Error(), value, "(redacted)"))
-			}
-		}
-	}
-	return err
-}
-
 func listSimulations(r *runner) (*reports.Document, error) {
 	if len(r.args) > 0 {
 		return nil, usagef("--list takes no argument; remove %q", r.args[0])
@@ -288,7 +339,7 @@ func listSimulations(r *runner) (*reports.Document, error) {
 		}
 		examples = append(examples, views.Entry{Name: name, Text: file.Question()})
 	}
-	for _, s := range strategy.All() {
+	for _, s := range scenario.Strategies() {
 		strategies = append(strategies, views.Entry{Name: s.Name, Text: s.Help})
 	}
 	return views.Catalog(examples, strategies), nil

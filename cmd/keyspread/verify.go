@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -49,13 +49,14 @@ func defineVerify(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		report, err := verify.Prepare(r.ctx, loaded[0], bench.RunOptions{Memory: r.input.Memory, Estimate: r.printEstimate})
+		r.printEstimate(r.simulator().Estimate(scenario.Experiments(loaded[0].Cases())...))
+		report, err := verify.Prepare(r.ctx, loaded[0], r.simulator())
 		if err != nil {
 			return nil, err
 		}
-		r.notes(loaded[0].InputWarnings())
-		if report.Broker = address; dryRun {
-			return views.VerifyPlan(report), nil
+		report.Broker = address
+		if dryRun {
+			return show(r, views.VerifyPlan, report), nil
 		}
 		if err := measure(r, report); err != nil {
 			return nil, err
@@ -64,7 +65,7 @@ func defineVerify(r *runner) action {
 			first := report.Comparisons[0]
 			return nil, usagef("cannot measure %s: %s", first.Label, first.Skipped)
 		}
-		return views.Verify(report), nil
+		return show(r, views.Verify, report), nil
 	}
 }
 
@@ -92,7 +93,8 @@ func measure(r *runner, report *verify.Report) (err error) {
 		bar := r.progress(c.Label, shareSteps)
 		bar.note = nil // An estimate would include the time in which the group forms.
 		err := c.Measure(r.ctx, cluster, bar.reach)
-		if bar.close(); err != nil {
+		bar.close()
+		if err != nil {
 			return err
 		}
 	}

@@ -54,7 +54,7 @@ strategies: [key-hash, round-robin]
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, err := bench.RunAll(t.Context(), []*scenario.Scenario{s}, bench.RunOptions{})
+	o, err := scenario.Run(t.Context(), bench.Runner{}, s)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 	"hash"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/partition"
@@ -138,28 +137,4 @@ func (r *Redactor) Churns(changes []*placement.Churn) {
 			c.TopMoved[i].KeyText = r.Key(k.KeyText)
 		}
 	}
-}
-
-// Outcome redacts the results and their scenario in place.
-func (r *Redactor) Outcome(o *bench.Outcome) {
-	if r == nil {
-		return
-	}
-	for _, result := range o.Results {
-		for i, k := range result.WorstKeys {
-			result.WorstKeys[i].KeyText = r.Key(k.KeyText)
-		}
-		for i, t := range result.TenantDelays {
-			result.TenantDelays[i].Tenant = r.Tenant(t.Tenant)
-		}
-		for i, k := range result.HeavyKeys {
-			result.HeavyKeys[i].KeyText = r.Key(k.KeyText)
-		}
-		for _, h := range []*bench.Heaviest{result.Heaviest, result.MostLagged} {
-			if h != nil && h.TopKey != nil {
-				h.TopKey.KeyText = r.Key(h.TopKey.KeyText)
-			}
-		}
-	}
-	o.Rename(bench.Renaming{Key: r.Name, Tenant: r.Tenant})
 }

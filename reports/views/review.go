@@ -260,8 +260,8 @@ func (v reviewView) strategies() *reports.Document {
 	s.Summarize("Salting spreads the hottest keys over several partitions, which loses their order. " +
 		"Isolation gives each of them a partition of its own, which keeps their order.")
 	// The table already shows which strategies fall behind.
-	s.Warnings = mergeWarnings(slices.DeleteFunc(slices.Clone(v.Rows), func(r review.Row) bool { return r.State != review.KeepsUp }), func(o review.Row) (string, []string) {
-		return fmt.Sprintf("%s, with %s in total", o.Label, units.Plural(o.Partitions, "partition")), o.Warnings
+	s.Findings = rowFindings(slices.DeleteFunc(slices.Clone(v.Rows), func(r review.Row) bool { return r.State != review.KeepsUp }), func(o review.Row) (string, []finding.Finding) {
+		return fmt.Sprintf("%s, with %s in total", o.Label, units.Plural(o.Partitions, "partition")), o.Findings
 	})
 	s.Note("Salting and isolation are tuned to these keys. Unlike the recommended plan, they have no margin for " +
 		"sampling error or new keys.")
@@ -283,7 +283,7 @@ func (v reviewView) tenants() *reports.Document {
 	if hashed := simulated.Results[0]; len(hashed.NoisyTenants) > 0 && hashed.NoisyTenants[0].Victims > 0 {
 		noisy := hashed.NoisyTenants[0]
 		s.Summarize("With key hashing, the p99 latency of %s is over %g times as high as without tenant %s.",
-			units.Plural(noisy.Victims, "other tenant"), hashed.VictimsAbove, noisy.Tenant)
+			units.Plural(noisy.Victims, "other tenant"), hashed.VictimsAbove, inSentence(noisy.Tenant))
 	}
 	t := s.Table("Largest tenants")
 	for _, tenant := range first(r.Tenants, 10) {

@@ -6,27 +6,27 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Simulate compares the strategies of a simulation. Each violated assertion becomes a finding.
-func Simulate(o *bench.Outcome) *reports.Document {
-	header, r := o.Info(), o.Results[0]
+// Simulate compares the strategies of a simulation. Each violated assertion becomes a failed check.
+func Simulate(o *scenario.Outcome) *reports.Document {
+	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{
-		Document: &reports.Document{Title: join(": ", "Simulation", header.Name), Result: o}, results: o.Results,
-		entity: header.Entity(),
+		Document: &reports.Document{Title: join(": ", "Simulation", name), Result: o}, results: o.Results,
+		entity: o.Scenario.Entity(),
 	}
-	v.severalCounts = len(groupBy(o.Results, func(r *bench.Result) int { return r.Partitions })) > 1
+	v.severalCounts = len(groupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
 	facts := []string{
 		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.Seed),
 	}
-	if slices.ContainsFunc(o.Results, func(other *bench.Result) bool { return other.Records != r.Records }) {
+	if slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
 		facts[0] += " (varies by row)"
 	}
 	if v.severalCounts {
@@ -38,18 +38,18 @@ func Simulate(o *bench.Outcome) *reports.Document {
 		facts = append(facts, "Java clients")
 	}
 	v.Basis = "Simulated: " + join(", ", facts...) + "."
-	v.subtitle = join(". ", header.Name, v.Basis)
-	v.Warnings = mergeWarnings(o.Results, func(r *bench.Result) (string, []string) { return v.name(r), r.Warnings })
+	v.subtitle = join(". ", name, v.Basis)
+	v.Findings = rowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) { return v.name(r), r.Findings })
 	for _, violation := range o.Violations {
 		v.Checks = append(v.Checks, reports.Check{
-			Subject: header.Name, Rule: violation.Assertion, Status: reports.Failed, Message: violation.String(),
+			Subject: name, Rule: violation.Assertion, Status: reports.Failed, Message: describeViolation(violation),
 		})
-		v.Summarize("Assertion failed: %s", sentence(violation.String()))
+		v.Summarize("Assertion failed: %s", sentence(describeViolation(violation)))
 	}
-	v.summarize()
+	v.summarize(o)
 	v.overview()
 	v.delivery()
-	v.allMetrics(header.Name)
+	v.allMetrics(name)
 	v.changes()
 	v.keys()
 	v.tenants()
@@ -74,35 +74,49 @@ func Simulate(o *bench.Outcome) *reports.Document {
 // A simulation is the document of an outcome while it is being built.
 type simulation struct {
 	*reports.Document
-	results       []*bench.Result
+	results       []*scenario.Row
 	entity        string // unit of ordering, such as "key" or "user"
 	severalCounts bool
 	showsRanges   bool
 	subtitle      string
 }
 
-func (v simulation) name(r *bench.Result) string {
+func (v simulation) name(r *scenario.Row) string {
 	if v.severalCounts {
 		return fmt.Sprintf("%s on %d", r.Label, r.Partitions)
 	}
 	return r.Label
 }
 
-func (v simulation) summarize() {
-	incomplete := func(r *bench.Result) bool { return slices.Contains(r.IncompleteLatencies, "latencyP99Seconds") }
-	p99 := func(r *bench.Result) float64 {
-		if r.LatencyP99Seconds == nil || incomplete(r) {
-			return math.Inf(1)
-		}
-		return *r.LatencyP99Seconds
+func describeViolation(b scenario.Violation) string {
+	if b.Incomplete {
+		return fmt.Sprintf("%s with %d partitions: %s is incomplete because some records were not processed",
+			b.Label, b.Partitions, b.Metric)
 	}
-	base, bound := v.results[0], ""
-	if base.LatencyP99Seconds != nil && incomplete(base) {
-		bound = "at least "
+	value := "not available"
+	if b.Value != nil {
+		value = fmt.Sprintf("%.6g", *b.Value)
 	}
-	v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
-		bound+units.FormatSeconds(value(base.LatencyP99Seconds)), units.FormatPercent(base.UtilisationMax))
-	if i := slices.IndexFunc(v.results, func(r *bench.Result) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
+	if b.WorstTiming {
+		value += " in the worst timing"
+	}
+	return fmt.Sprintf("%s with %d partitions: %s is %s, expected %s %.6g",
+		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
+}
+
+func (v simulation) summarize(o *scenario.Outcome) {
+	base := o.Results[0]
+	latency := units.FormatSeconds(value(base.LatencyP99Seconds))
+	if base.LatencyP99Seconds != nil && slices.Contains(base.IncompleteLatencies, "latencyP99Seconds") {
+		latency = "at least " + latency
+	}
+	if base.Livelock {
+		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.name(base))
+	} else {
+		v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
+			latency, units.FormatPercent(base.UtilisationMax))
+	}
+	if i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
 		v.Summarize("With %s, consumers can lose up to %s.", v.name(v.results[i]),
 			units.Plural(int64(v.results[i].Highest("lostRecords")), "acknowledged record"))
 	}
@@ -115,28 +129,29 @@ func (v simulation) summarize() {
 	}
 	if h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance {
 		load := base.Load[h.Slot]
-		v.Summarize("Key %s sends %s of the records on the %s (%s).", keyName(h.TopKey.KeyText),
+		v.Summarize("Key %s sends %s of the records on the %s (%s).", inCell(h.TopKey.Key),
 			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), which,
-			join("-", load.Topic, strconv.Itoa(load.Partition)))
+			join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)))
 	}
-	// Rows with another swept workload are not alternatives to the first row.
-	alternatives := groupBy(v.results, sweptWorkload)[0]
-	migrations := groupBy(alternatives, func(r *bench.Result) scenario.Migration { return r.Migration })
-	if len(migrations) > 1 {
-		for _, same := range migrations {
-			share := units.FormatPercent(same[0].Highest("reorderedShare"))
-			if share != units.FormatPercent(same[0].ReorderedShare) {
+	v.compare(o)
+}
+
+// compare says what the other rows gain over the first.
+func (v simulation) compare(o *scenario.Outcome) {
+	base := o.Results[0]
+	if migrations := o.ByMigration(); len(migrations) > 1 {
+		for _, r := range migrations {
+			share := units.FormatPercent(r.Highest("reorderedShare"))
+			if share != units.FormatPercent(r.ReorderedShare) {
 				share = "up to " + share
 			}
-			v.Summarize("%s reorders %s of the records.", v.name(same[0]), share)
+			v.Summarize("%s reorders %s of the records.", v.name(r), share)
 		}
 		return
 	}
 	if base.Victims != nil && *base.Victims > 0 {
-		best := slices.MinFunc(alternatives, func(a, b *bench.Result) int {
-			return *cmp.Or(a.Victims, base.Victims) - *cmp.Or(b.Victims, base.Victims)
-		})
 		v.Summarize("Noisy tenants slow down %s.", units.Plural(*base.Victims, "other tenant"))
+		best := o.FewestVictims()
 		if best != base {
 			v.Summarize("%s reduces that to %d.", v.name(best), *best.Victims)
 		}
@@ -145,28 +160,15 @@ func (v simulation) summarize() {
 		}
 		return
 	}
-	// A short run can hide an overload from the p99 latency.
-	alternatives = slices.DeleteFunc(slices.Clone(alternatives), func(r *bench.Result) bool { return r != base && !r.KeepsUp() })
-	// A gain below 10% is within the noise of one run.
-	if best := slices.MinFunc(alternatives,
-		func(a, b *bench.Result) int { return cmp.Compare(p99(a), p99(b)) }); p99(best) < 0.9*p99(base) &&
-		(bound == "" || p99(best) < 0.9**base.LatencyP99Seconds) {
-		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), units.FormatSeconds(p99(best)), v.ordering(best))
+	if best := o.Faster(); best != nil {
+		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), units.FormatSeconds(*best.LatencyP99Seconds),
+			v.ordering(best))
 	} else if base.ReorderedRecords > 0 {
 		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
 	}
 }
 
-func sweptWorkload(r *bench.Result) (values string) {
-	for _, s := range r.Sweep {
-		if strings.HasPrefix(s.Path, "workload.") {
-			values += s.Value + "\n"
-		}
-	}
-	return values
-}
-
-func (v simulation) ordering(r *bench.Result) string {
+func (v simulation) ordering(r *scenario.Row) string {
 	switch {
 	case r.ReorderedRecords > 0:
 		return fmt.Sprintf("It processes %s of the records out of order.", units.FormatPercent(r.ReorderedShare))
@@ -176,7 +178,7 @@ func (v simulation) ordering(r *bench.Result) string {
 	return "It keeps the order of every " + v.entity + "."
 }
 
-func metricCell(column string, m metrics.Metric, r *bench.Result) reports.Cell {
+func metricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
 	median := r.Value(m.Name)
 	c := cell(column, m.Unit, median)
 	if i, ok := r.Intervals[m.Name]; ok && median != nil && i[0] != i[1] {
@@ -193,7 +195,7 @@ func withinAccuracy(unit units.Kind, x, reference float64) bool {
 }
 
 // briefCell leaves out a range over timings that is within the accuracy of the model.
-func (v *simulation) briefCell(m metrics.Metric, r *bench.Result) reports.Cell {
+func (v *simulation) briefCell(m metrics.Metric, r *scenario.Row) reports.Cell {
 	c := metricCell(m.Label, m, r)
 	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 {
 		if withinAccuracy(m.Unit, i.Low, i.Median) && withinAccuracy(m.Unit, i.High, i.Median) && i.Median > 0 {
@@ -206,7 +208,7 @@ func (v *simulation) briefCell(m metrics.Metric, r *bench.Result) reports.Cell {
 
 // delivery shows duplicates and lost records, if there can be any.
 func (v *simulation) delivery() {
-	if !slices.ContainsFunc(v.results, func(r *bench.Result) bool {
+	if !slices.ContainsFunc(v.results, func(r *scenario.Row) bool {
 		return r.Highest("duplicateRecords")+r.Highest("lostRecords") > 0
 	}) {
 		return
@@ -238,12 +240,12 @@ func (v *simulation) overview() {
 		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
 			affected := ""
 			if len(r.TenantDelays) > 0 {
-				affected = " It affects " + r.TenantDelays[0].Tenant + " most."
+				affected = " It affects " + inSentence(r.TenantDelays[0].Tenant) + " most."
 			}
 			v.Note("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
 				units.FormatCount(int64(*r.QuotaRejected)), affected)
 		}
-		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return l.Topic != "" }); n >= 0 {
+		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return !l.Topic.IsZero() }); n >= 0 {
 			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
 		}
 	}
@@ -251,7 +253,7 @@ func (v *simulation) overview() {
 
 // allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.
 func (v simulation) allMetrics(name string) {
-	t, csv, names := v.VerboseTable(""), new(reports.Table), bench.NewBenchmarkNames(name)
+	t, csv, names := v.VerboseTable(""), new(reports.Table), scenario.NewBenchmarkNames(name)
 	for _, m := range metrics.Table {
 		row := reports.Row{text("metric", m.Label)}
 		for i, r := range v.results {
@@ -301,7 +303,7 @@ func (v simulation) keys() {
 	t := v.VerboseTable("The most reordered " + v.entity + " of each strategy")
 	for _, r := range v.results {
 		for _, k := range first(r.WorstKeys, 1) {
-			t.Add(text("strategy", v.name(r)), text(v.entity, keyName(k.KeyText)),
+			t.Add(text("strategy", v.name(r)), text(v.entity, inCell(k.Key)),
 				share("reordered", fraction(k.Reordered, k.Records)),
 				count("partitions", k.FanOut), count("resequencer buffer", k.ResequencerMax))
 		}
@@ -312,7 +314,7 @@ func (v simulation) keys() {
 					report = v.Note
 				}
 				if s.Reached < s.Possible {
-					report("%s: the %d parts of key %s hash to only %d of %d partitions.", v.name(r), s.Parts, keyName(k.KeyText),
+					report("%s: the %d parts of key %s hash to only %d of %d partitions.", v.name(r), s.Parts, inCell(k.Key),
 						s.Reached, s.Partitions)
 				}
 			}
@@ -326,14 +328,14 @@ func (v simulation) tenants() {
 		for _, l := range r.TenantLoads {
 			if l.Victim {
 				victims = append(victims, l)
-			} else if l.Noisy == "" {
+			} else if l.Noisy.IsZero() {
 				noisy = append(noisy, l)
 			}
 		}
 		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
 		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
 		for _, l := range slices.Concat(first(noisy, 3), first(victims, 3)) {
-			t.Add(text("tenant", l.Tenant), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate),
+			t.Add(text("tenant", l.Tenant.Reveal()), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate),
 				count("partitions", l.Partitions),
 				seconds("p99 latency", l.LatencyP99Seconds), seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
 		}

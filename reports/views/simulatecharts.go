@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
@@ -28,7 +27,7 @@ func (v simulation) charts() {
 		return
 	}
 	const limit = 12
-	counts := groupBy(v.results, func(r *bench.Result) int { return r.Partitions })
+	counts := groupBy(v.results, func(r *scenario.Row) int { return r.Partitions })
 	if len(counts) > limit || len(counts[0]) > limit {
 		v.Explain("Charts of single results cover only the first %d partition counts and strategies.", limit)
 	}
@@ -41,7 +40,7 @@ func (v simulation) charts() {
 		v.identify(start, fmt.Sprint("-", n), partitionSelection(n))
 		for _, r := range first(results, limit) {
 			strategy := r.Strategy
-			if slices.ContainsFunc(results, func(o *bench.Result) bool { return o != r && o.Strategy == r.Strategy }) {
+			if slices.ContainsFunc(results, func(o *scenario.Row) bool { return o != r && o.Strategy == r.Strategy }) {
 				strategy = r.Label
 			}
 			start = len(v.Charts)
@@ -61,7 +60,7 @@ func (v simulation) identify(start int, suffix string, selection []reports.Optio
 }
 
 // title adds the partition count unless the subtitle has it.
-func (v simulation) title(s string, r *bench.Result) string {
+func (v simulation) title(s string, r *scenario.Row) string {
 	if v.severalCounts {
 		return s + ", " + units.Plural(r.Partitions, "partition")
 	}
@@ -69,16 +68,16 @@ func (v simulation) title(s string, r *bench.Result) string {
 }
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
-func partitionAxis(results ...*bench.Result) reports.Axis {
+func partitionAxis(results ...*scenario.Row) reports.Axis {
 	for _, r := range results {
-		if n := len(r.Load); n > 0 && r.Load[n-1].Topic != "" {
-			return axis("partition, with topic "+r.Load[n-1].Topic+" last", units.KindCount)
+		if n := len(r.Load); n > 0 && !r.Load[n-1].Topic.IsZero() {
+			return axis("partition, with topic "+r.Load[n-1].Topic.Reveal()+" last", units.KindCount)
 		}
 	}
 	return axis("partition", units.KindCount)
 }
 
-func (v simulation) loadChart(results []*bench.Result) {
+func (v simulation) loadChart(results []*scenario.Row) {
 	c := v.chart("load", v.title("Load per partition", results[0]), partitionAxis(results...),
 		axis("records", units.KindCount))
 	for _, r := range results {
@@ -91,7 +90,7 @@ func (v simulation) loadChart(results []*bench.Result) {
 	v.AddChart(c)
 }
 
-func (v simulation) latencyChart(results []*bench.Result) {
+func (v simulation) latencyChart(results []*scenario.Row) {
 	c := v.chart("latency-ordering", v.title("Latency against reordering", results[0]),
 		axis("reordered records", units.KindShare), logAxis("p99 latency", units.KindSeconds))
 	for _, r := range results {
@@ -112,7 +111,7 @@ func (v simulation) latencyChart(results []*bench.Result) {
 	}
 }
 
-func (v simulation) lagChart(results []*bench.Result) {
+func (v simulation) lagChart(results []*scenario.Row) {
 	c := v.chart("lag", v.title("Lag of the worst partition", results[0]),
 		axis("time", units.KindSeconds), axis("records", units.KindCount))
 	for _, r := range results {
@@ -124,7 +123,7 @@ func (v simulation) lagChart(results []*bench.Result) {
 }
 
 // partitionLagChart uses the same colours for r as for its alternatives.
-func (v simulation) partitionLagChart(r *bench.Result, alternatives []*bench.Result) {
+func (v simulation) partitionLagChart(r *scenario.Row, alternatives []*scenario.Row) {
 	lag := r.PartitionLag
 	if lag == nil {
 		return
@@ -202,7 +201,7 @@ func sweepValue(s string) (float64, units.Kind) {
 	return math.NaN(), units.KindNumber
 }
 
-func (v simulation) tenantCharts(r *bench.Result) {
+func (v simulation) tenantCharts(r *scenario.Row) {
 	latency := v.chart("tenant-latency", "Latency per tenant: "+v.name(r),
 		logAxis("p99 latency, with a line to its value without the noisy tenant", units.KindSeconds), reports.Axis{})
 	throughput := v.chart("tenant-share", "Throughput per tenant: "+v.name(r),
@@ -214,15 +213,17 @@ func (v simulation) tenantCharts(r *bench.Result) {
 	}
 	m := &reports.HeatMap{Columns: len(r.Load), Value: "records"}
 	for _, t := range r.TenantLoads {
-		if d := dot(t.Tenant, value(t.LatencyP99Seconds), value(t.BaselineP99Seconds)); d.Low > 0 {
+		if d := dot(t.Tenant.Reveal(), value(t.LatencyP99Seconds), value(t.BaselineP99Seconds)); d.Low > 0 {
 			latency.Dots = append(latency.Dots, d)
 		}
-		throughput.Dots = append(throughput.Dots, dot(t.Tenant, t.DoneRate, t.EntitledRate))
+		throughput.Dots = append(throughput.Dots, dot(t.Tenant.Reveal(), t.DoneRate, t.EntitledRate))
 		if len(t.Load) > 0 && m.Rows < 16 {
 			for p, records := range t.Load {
 				m.Cells = append(m.Cells, reports.HeatCell{Row: m.Rows, Column: p, Value: float64(records)})
 			}
-			m.Rows, m.RowNames, partitions.HeatMap = m.Rows+1, append(m.RowNames, t.Tenant), m
+			m.Rows++
+			m.RowNames = append(m.RowNames, t.Tenant.Reveal())
+			partitions.HeatMap = m
 		}
 	}
 	v.AddChart(latency)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/units"
@@ -32,7 +33,8 @@ func Verify(v *verify.Report) *reports.Document {
 			d.Note("Skipped %s: %s", name(c), sentence(c.Skipped))
 			continue
 		}
-		if measured = append(measured, c); len(measured) <= 3 {
+		measured = append(measured, c)
+		if len(measured) <= 3 {
 			d.Summarize("With %s, p99 latency is %s simulated and %s measured.", name(c),
 				units.FormatSeconds(value(c.Simulated.LatencyP99Seconds)),
 				units.FormatSeconds(value(c.Measured.LatencyP99Seconds)))
@@ -76,12 +78,9 @@ func Verify(v *verify.Report) *reports.Document {
 		return d
 	}
 	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, a lag of 15 or one percentage point.")
-	d.Warnings = mergeWarnings(measured, func(c *verify.Comparison) (string, []string) {
-		return name(c), c.Measured.Warnings
+	d.Findings = rowFindings(measured, func(c *verify.Comparison) (string, []finding.Finding) {
+		return name(c), c.Measured.Findings
 	})
-	if v.Broker == "" {
-		d.Warnings = append(d.Warnings, "kfake is an in-process imitation, not a real broker. Use -b HOST:PORT for Kafka.")
-	}
 	d.Basis = fmt.Sprintf("Simulated: Java clients, seed %d. Measured: franz-go clients on %s.", v.Seed, broker)
 	return d
 }

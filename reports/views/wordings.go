@@ -3,6 +3,8 @@ package views
 import (
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/kafka/verify"
+	"github.com/keyspread/keyspread/bench/scenario"
 )
 
 const ignorePartitions = "ignore the measured partitions with --columns partition=-."
@@ -106,6 +108,152 @@ var wordings = map[finding.Code]wording{
 	},
 
 	// Simulations.
+	finding.FallsBehind: {
+		"The busiest consumer cannot keep up{{if lt .Value 1.0}} at {{percent .Value}} of its normal " +
+			"capacity{{end}}, so its lag grows.",
+		"Spread its load, or process records faster.",
+	},
+	finding.TemporaryOverload: {
+		"A consumer is temporarily overloaded, at {{percent .Value}}.",
+		"Check that the latency is acceptable.",
+	},
+	finding.KeyExceedsThread: {
+		"The busiest key needs {{percent .Value}} of one thread, so more threads cannot help it.",
+		"Salt it, or process its records faster.",
+	},
+	finding.SmallFetches: {
+		"Fetches are too small: with the wait for them, a consumer's utilisation is {{percent .Value}}.",
+		"Raise kafka.consumer.max.partition.fetch.bytes.",
+	},
+	finding.FewLocks: {
+		"Consumers are idle because a partition has too few record locks.",
+		"Lower kafka.consumer.max.poll.records.",
+	},
+	finding.LocksExpire: {
+		`The locks of {{plural .Count "record"}} expire during processing. Their redelivery is not simulated.`,
+		"Lower kafka.consumer.max.poll.records.",
+	},
+	finding.Evictions: {
+		"Consumers are evicted because a poll takes longer than max.poll.interval.ms.",
+		"Raise it, or lower kafka.consumer.max.poll.records.",
+	},
+	finding.NeverRecovers: {
+		"The group never recovers from evictions: each poll exceeds max.poll.interval.ms, so nothing is " +
+			"committed. Latencies and duplicates are lower bounds.",
+		"Lower kafka.consumer.max.poll.records.",
+	},
+	finding.RecordsLost: {
+		"Records on the new partitions can be lost.",
+		"To prevent this, set kafka.consumer.auto.offset.reset=earliest.",
+	},
+	finding.LossNotSimulated: {
+		"Ideal queues cannot lose records, but real consumers can when partitions are added.",
+		"Simulate that with consumers.model=kafka.",
+	},
+	finding.ShortRun: {
+		"The run can end before the clients see the new partitions (metadata.max.age.ms), so it understates " +
+			"loss and reordering.",
+		"Make it last longer than {{duration .Duration}}.",
+	},
+	finding.QuotaRejects: {
+		`The quota rejects {{plural .Count "record"}}, so latencies that depend on them are not available.`,
+		"To keep these records, set over: delay.",
+	},
+	finding.QuotaHolds: {
+		`The quota delays {{plural .Count "record"}} past the end of the run, so their latency excludes ` +
+			"processing time.",
+		"If the tenant must catch up, raise the quota.",
+	},
+	finding.NoRecords: {
+		"The workload produced no records.",
+		"Raise its rate or its duration.",
+	},
+	finding.NoEffect: {
+		"The strategy has no effect: it behaves exactly like key-hash.",
+		"Change its parameters.",
+	},
+	finding.NoHotKey: {
+		"No key is hot, so hot-key handling has no effect.",
+		"Lower the threshold with above, or select keys with top.",
+	},
+	finding.QuotaUnused: {
+		"The quota has no effect because no tenant exceeds it.",
+		"Lower its rate.",
+	},
+	finding.FairQueueUnused: {
+		"Fair queuing has no effect: all records are processed in arrival order.",
+		"Compare it under a load that builds a backlog.",
+	},
+	finding.OneConsumer: {
+		"Partitioning has no effect on latency because one consumer reads all partitions.",
+		"Add consumers.",
+	},
+	finding.ShardsTooLarge: {
+		"Shuffle sharding has no effect because every tenant uses all partitions.",
+		"Give each tenant fewer.",
+	},
+	finding.NothingShared: {
+		"No partition is shared, because the share group has no more consumers than partitions.",
+		"Add consumers.",
+	},
+	finding.GroupSizeUnused: {
+		"The number of consumers has no effect because all partitions are processed in parallel.",
+		"Set consumers.parallelPartitions=false.",
+	},
+	finding.OverloadNotSimulated: {
+		"In a time window that is not simulated, a consumer is overloaded, at {{percent .Value}}.",
+		"Use keyspread plan, which covers every window.",
+	},
+	finding.UnknownName: {
+		"no record has the {{.Name.Kind}} {{name .Name}};",
+		"correct its spelling, or remove it from the scenario",
+	},
+	scenario.KafkaIgnored: {
+		"The kafka section has no effect with consumers.model: fifo.",
+		"Remove it, or set consumers.model: kafka.",
+	},
+	scenario.PropertyIgnored: {
+		"Not simulated, and therefore ignored: {{.Subject}}.",
+		"If they affect timing, check the result with keyspread verify.",
+	},
+	scenario.OnlyPause: {
+		"consumers.changes[{{.Count}}] is a pause, because it ends within the session timeout.",
+		"For a crash and a restart, add restart: true.",
+	},
+	scenario.AssertionSkipped: {
+		`The assertion "{{.Subject}}" is not checked, because it matches no result.`,
+		"Check its strategy, and the values of --strategy and --sweep.",
+	},
+	scenario.NewHotKey: {
+		"The hot key {{name .Name}} is not an existing user, so it is added as a new key.",
+		"",
+	},
+	verify.LateProducer: {
+		"The producer sent {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so the " +
+			"machine or the broker could not keep the schedule.",
+		"Lower the rates, or use an idle machine.",
+	},
+	verify.LateConsumers: {
+		"The consumers finished {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so " +
+			"the machine could not keep the schedule.",
+		"Lower the rates, or use an idle machine.",
+	},
+	verify.UnknownGroupSettings: {
+		"The broker's group settings cannot be read, so they may differ from the scenario.",
+		"Allow DescribeConfigs on the cluster.",
+	},
+	verify.OtherAssignment: {
+		"With {{.Subject}}, members may get different partitions from those simulated.",
+		"For the same assignment, set consumers.assignor=range.",
+	},
+	verify.NotDeleted: {
+		"Could not delete {{.Subject}}.",
+		"Use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete.",
+	},
+	verify.MeasuredOnFake: {
+		"kfake is an in-process imitation, not a real broker.",
+		"Use -b HOST:PORT for Kafka.",
+	},
 
 	// Plans.
 	finding.PollTooSlow: {

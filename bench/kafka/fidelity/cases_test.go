@@ -125,7 +125,7 @@ func readCase(t *testing.T, text, file string) *testCase {
 			in.Growth = append(in.Growth, growth{int64(c.At), c.Partitions})
 		}
 	}
-	assert.NilError(t, bench.Generate(t.Context(), s, s.Variants[0], in.Partitions, func(r *bench.Record) error {
+	assert.NilError(t, bench.Generate(t.Context(), s.Cases()[0].Experiment, func(r *bench.Record) error {
 		in.Records = append(in.Records,
 			record{r.Time, slices.Clone(r.Key), cmp.Or(r.Bytes, 100), r.Work, slices.Clone(r.Slots)})
 		return nil

@@ -134,7 +134,7 @@ func run(t *testing.T, cluster *kafkatest.Cluster, cases []*testCase, dir string
 func evaluate(t *testing.T, c *testCase, out output) figures {
 	m := &bench.Measurement{Slot: out.Partition, Sent: out.Sent, Done: out.Done,
 		Duplicates: out.Duplicates, CommittedLagMax: out.CommittedLagMax}
-	r, err := bench.Evaluate(t.Context(), c.Scenario, c.Variants[0], c.input.Partitions, m)
+	r, err := bench.Evaluate(t.Context(), c.Cases()[0].Experiment, m)
 	assert.NilError(t, err)
 	f := figures{}
 	for _, metric := range compared {

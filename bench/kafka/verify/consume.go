@@ -125,7 +125,7 @@ func (m *member) options(g *group, number int) []kgo.Opt {
 	balancer := map[string]kgo.GroupBalancer{
 		"range": kgo.RangeBalancer(), "server-range": kgo.RangeBalancer(), "round-robin": kgo.RoundRobinBalancer(),
 		"sticky": kgo.StickyBalancer(),
-	}[string(m.scenario.Consumers.Assignor)]
+	}[string(m.experiment.Group.Assignor)]
 	opts := append(metadataAge(k.ConsumerMetadataAge),
 		// Member IDs start with the client ID, so assignors order the members as the simulator does.
 		kgo.ClientID(fmt.Sprintf("keyspread-%07d", number)),

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
@@ -29,24 +30,23 @@ type Workload struct {
 	Bytes      int64   `json:"bytes"`   // of keys and values
 	Seconds    float64 `json:"seconds"` // time that the producer needs
 
-	scenario *scenario.Scenario
-	variant  scenario.Variant
-	config   sim.Config
-	layouts  []partition.Layout
-	largest  int // record size in bytes
+	experiment *bench.Experiment
+	config     sim.Config
+	layouts    []partition.Layout
+	largest    int // record size in bytes
 }
 
 // NewWorkload counts the records that a strategy would send. Its errors are those of [bench.Generate].
-func NewWorkload(ctx context.Context, s *scenario.Scenario, v scenario.Variant, partitions int) (*Workload, error) {
-	config, err := bench.SimConfig(ctx, s, v, partitions)
+func NewWorkload(ctx context.Context, c scenario.Case) (*Workload, error) {
+	config, err := bench.SimConfig(c.Experiment)
 	if err != nil {
 		return nil, err
 	}
 	w := &Workload{
-		Label: v.FullLabel(), Partitions: partitions, Seconds: time.Duration(config.Duration).Seconds(),
-		scenario: s, variant: v, config: config, layouts: config.Layouts(),
+		Label: c.FullLabel(), Partitions: c.Topic.Partitions, Seconds: time.Duration(config.Duration).Seconds(),
+		experiment: c.Experiment, config: config, layouts: config.Layouts(),
 	}
-	return w, bench.Generate(ctx, s, v, partitions, func(r *bench.Record) error {
+	return w, bench.Generate(ctx, c.Experiment, func(r *bench.Record) error {
 		w.Records++
 		w.Bytes += int64(len(r.Key) + valueSize(r))
 		w.largest = max(w.largest, len(r.Key)+valueSize(r))
@@ -86,16 +86,16 @@ func (w *Workload) Check(ctx context.Context, cluster Cluster, topic string) err
 //
 // A value is the record's number as 8 big-endian bytes, padded with zeros to the record's size. The header "tenant"
 // holds its tenant, if any. progress, if not nil, receives the share of the records that have been sent. Produce
-// returns the number of acknowledged records, even with an error, and a warning if it fell behind the schedule.
+// returns the number of acknowledged records, even with an error, and a finding if it fell behind the schedule.
 func (w *Workload) Produce(ctx context.Context, cluster Cluster, topic string,
-	progress func(float64)) (written int64, warning string, err error) {
+	progress func(float64)) (written int64, findings []finding.Finding, err error) {
 	var acknowledged atomic.Int64
 	p := producer{
 		Workload: w, topics: []string{topic},
 		started: func(time.Time) {},
 		sending: func(i int, _ int32, _ time.Duration, from *bench.Record, r *kgo.Record) {
-			if from.Tenant != "" {
-				r.Headers = []kgo.RecordHeader{{Key: "tenant", Value: []byte(from.Tenant)}}
+			if !from.Tenant.IsZero() {
+				r.Headers = []kgo.RecordHeader{{Key: "tenant", Value: []byte(from.Tenant.Reveal())}}
 			}
 			if progress != nil {
 				progress(float64(i+1) / float64(w.Records))
@@ -105,11 +105,11 @@ func (w *Workload) Produce(ctx context.Context, cluster Cluster, topic string,
 	}
 	client, err := p.connect(ctx, cluster)
 	if err != nil {
-		return 0, "", err
+		return 0, nil, err
 	}
 	err = explain(client, p.run(ctx, client), fmt.Sprintf("Write on topic %q", topic))
 	client.Close()
-	return acknowledged.Load(), p.warning(), err
+	return acknowledged.Load(), p.late.findings(LateProducer), err
 }
 
 // A producer sends a workload on schedule.
@@ -164,7 +164,7 @@ func (p *producer) run(ctx context.Context, client *kafka.Client) error {
 	defer fail(nil)
 	var start time.Time
 	n, layout := 0, 0
-	err := bench.Generate(ctx, p.scenario, p.variant, p.Partitions, func(from *bench.Record) error {
+	err := bench.Generate(ctx, p.experiment, func(from *bench.Record) error {
 		if n == 0 {
 			start = time.Now()
 			p.started(start)
@@ -200,8 +200,6 @@ func (p *producer) run(ctx context.Context, client *kafka.Client) error {
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-func (p *producer) warning() string { return p.late.warning("The producer sent") }
-
 // sleep waits for d, and reports whether ctx is still active.
 func sleep(ctx context.Context, d time.Duration) bool {
 	if d > 0 {
@@ -224,20 +222,18 @@ type lateness struct {
 
 func (l *lateness) add(delay time.Duration) {
 	l.records++
-	if l.worst = max(l.worst, delay); delay > tolerance {
+	l.worst = max(l.worst, delay)
+	if delay > tolerance {
 		l.late++
 	}
 }
 
-// warning returns "" unless enough records were late to affect the p99 latency.
-func (l *lateness) warning(action string) string {
+// findings returns nil unless enough records were late to affect the p99 latency.
+func (l *lateness) findings(code finding.Code) []finding.Finding {
 	if l.late*100 <= l.records {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("%s %s of the records more than %s late (at most %s). "+
-		"The machine or the broker could not keep the schedule; lower the rates, or use an idle machine.",
-		action, units.FormatPercent(float64(l.late)/float64(l.records)), units.FormatSeconds(tolerance.Seconds()),
-		units.FormatSeconds(l.worst.Seconds()))
+	return []finding.Finding{{Code: code, Value: float64(l.late) / float64(l.records), Duration: l.worst}}
 }
 
 // explain is like [kafka.Client.Explain], whose advice on ACLs is for readers.

@@ -20,9 +20,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A run is one measurement. All clients share its clock.
@@ -33,7 +35,7 @@ type run struct {
 	producer producer
 	groups   []*group
 	created  []string // topics that may exist
-	caveats  []string
+	caveats  []finding.Finding
 
 	started chan struct{} // closed when start is set
 	start   time.Time
@@ -154,7 +156,7 @@ func (r *run) checkBroker(ctx context.Context, admin *kadm.Client) error {
 	}
 	configs, err := admin.DescribeBrokerConfigs(ctx, brokers[0].NodeID)
 	if err != nil || configs[0].Err != nil {
-		r.caveats = append(r.caveats, "Cannot read the broker's group settings, so they may differ from the scenario.")
+		r.caveats = append(r.caveats, finding.Finding{Code: UnknownGroupSettings})
 		return ctx.Err()
 	}
 	for _, s := range settings {
@@ -352,16 +354,18 @@ func (r *run) addPartitions(ctx context.Context, admin *kadm.Client) error {
 	return nil
 }
 
-func (r *run) warnings() []string {
-	c := r.scenario.Consumers
-	if c.Assignor != "range" && c.Assignor != "round-robin" && (len(r.slots) > r.config.Members || c.Changes != nil) {
-		r.caveats = append(r.caveats, fmt.Sprintf("With %s, members may get different partitions from those simulated.",
-			c.Assignor))
+// findings returns the reasons to doubt the measurement.
+func (r *run) findings() []finding.Finding {
+	g := r.experiment.Group
+	predictable := g.Assignor == assignor.Range || g.Assignor == assignor.RoundRobin
+	assignmentMatters := len(r.slots) > r.config.Members || g.Stops != nil || g.Speeds != nil
+	if assignmentMatters && !predictable {
+		r.caveats = append(r.caveats, finding.Finding{Code: OtherAssignment, Subject: string(g.Assignor)})
 	}
-	return append(r.caveats, r.producer.warning(), r.slow.warning("The consumers finished"))
+	return slices.Concat(r.caveats, r.producer.late.findings(LateProducer), r.slow.findings(LateConsumers))
 }
 
-// cleanUp deletes the run's topics and groups. It returns a message that names those that remain, or "".
+// cleanUp deletes the run's topics and groups. It returns those that remain with the reason, or "".
 func (r *run) cleanUp(ctx context.Context, client *kafka.Client) string {
 	admin := kadm.NewClient(client.Client)
 	left := map[string]error{}
@@ -375,10 +379,11 @@ func (r *run) cleanUp(ctx context.Context, client *kafka.Client) string {
 				}
 				return nil
 			})
-			if mu.Lock(); err != nil {
+			if err != nil {
+				mu.Lock()
 				left[name] = err
+				mu.Unlock()
 			}
-			mu.Unlock()
 		})
 	}
 	for _, name := range r.created {
@@ -401,8 +406,7 @@ func (r *run) cleanUp(ctx context.Context, client *kafka.Client) string {
 		return ""
 	}
 	names := slices.Sorted(maps.Keys(left))
-	return fmt.Sprintf("Could not delete %s (%v). Use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete.",
-		strings.Join(names, " and "), left[names[0]])
+	return fmt.Sprintf("%s (%v)", strings.Join(names, " and "), left[names[0]])
 }
 
 // removeMembers empties a group, whose crashed or interrupted members would otherwise stay until their sessions time

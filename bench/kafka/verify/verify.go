@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/sim"
@@ -26,6 +27,21 @@ const Schema = "keyspread/verify/v1"
 
 // Prefix starts the name of every temporary topic and group.
 const Prefix = "keyspread-verify-"
+
+// Findings about a measurement.
+const (
+	// LateProducer and LateConsumers mean that the share Value of the records missed the schedule, by up to Duration.
+	LateProducer  finding.Code = "late-producer"
+	LateConsumers finding.Code = "late-consumers"
+	// UnknownGroupSettings means that the broker did not show its settings for consumer groups.
+	UnknownGroupSettings finding.Code = "unknown-group-settings"
+	// OtherAssignment means that the assignor in Subject may assign partitions differently than simulated.
+	OtherAssignment finding.Code = "other-assignment"
+	// NotDeleted means that the temporary topics and groups in Subject remain.
+	NotDeleted finding.Code = "not-deleted"
+	// MeasuredOnFake means that no real broker took part.
+	MeasuredOnFake finding.Code = "measured-on-fake"
+)
 
 // A Cluster says how to reach Kafka. See [kafka.Connect].
 type Cluster struct {
@@ -53,8 +69,8 @@ type Comparison struct {
 	Topic           string        `json:"topic"`             // name of the temporary topic and group
 	ExpectedSeconds float64       `json:"expectedSeconds"`   // simulated time until the last record is processed
 	Skipped         string        `json:"skipped,omitempty"` // why there is no measurement
-	Simulated       *bench.Result `json:"simulated"`
-	Measured        *bench.Result `json:"measured"` // nil until measured; its warnings are about the run
+	Simulated       *scenario.Row `json:"simulated"`
+	Measured        *scenario.Row `json:"measured"` // nil until measured; its findings are about the run
 }
 
 // maxRecords limits a measurement, which keeps 28 bytes per record, to about 1.4 GB.
@@ -62,15 +78,17 @@ const maxRecords = 50_000_000
 
 // Prepare simulates every strategy of a scenario, and marks those that cannot be measured as skipped. It does not
 // connect to Kafka. Its errors are those of [bench.Run] and [bench.Generate].
-func Prepare(ctx context.Context, s *scenario.Scenario, o bench.RunOptions) (*Report, error) {
-	o.Runs, o.SkipVictims = 1, true
-	results, err := bench.Run(ctx, s, o)
+func Prepare(ctx context.Context, s *scenario.Scenario, runner bench.Runner) (*Report, error) {
+	runner.Runs = 1
+	runner.SkipVictims = true
+	cases := s.Cases()
+	results, err := scenario.RunCases(ctx, runner, cases)
 	if err != nil {
 		return nil, err
 	}
 	report := &Report{Schema: Schema, Scenario: s.Name, Seed: uint64(s.Seed)}
 	for i, r := range results {
-		w, err := NewWorkload(ctx, s, s.Variants[i%len(s.Variants)], r.Partitions)
+		w, err := NewWorkload(ctx, cases[i])
 		if err != nil {
 			return nil, err
 		}
@@ -78,7 +96,8 @@ func Prepare(ctx context.Context, s *scenario.Scenario, o bench.RunOptions) (*Re
 			Workload: w, Topic: Prefix + strings.ToLower(rand.Text()[:12]), Simulated: r,
 			ExpectedSeconds: r.DurationSeconds + r.DrainSeconds,
 		}
-		c.Skipped, report.Comparisons = c.unsupported(), append(report.Comparisons, c)
+		c.Skipped = c.unsupported()
+		report.Comparisons = append(report.Comparisons, c)
 	}
 	return report, nil
 }
@@ -94,7 +113,7 @@ func (c *Comparison) unsupported() string {
 		return "share groups and threads are only simulated"
 	case c.config.Fair != nil || c.config.Quota != nil:
 		return "fair queuing and consumer quotas are only simulated"
-	case c.variant.Migration.Mode() != sim.AtOnce:
+	case c.experiment.Migration != sim.AtOnce:
 		return "migrations other than at-once are only simulated"
 	case *c.Simulated.Evictions > 0:
 		return evicted
@@ -120,7 +139,7 @@ func skipf(format string, args ...any) error { return skipError(fmt.Sprintf(form
 // receives the share of the records that have been processed.
 //
 // Measure creates topics and groups whose names start with c.Topic, and deletes them even if it fails or ctx ends.
-// If that is impossible, the error or a warning of the result names them.
+// If that is impossible, the error or a finding of the result names them.
 func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress func(float64)) error {
 	if c.Skipped != "" {
 		return nil
@@ -132,6 +151,7 @@ func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress fun
 			return err
 		}
 		defer fake.Close()
+		r.caveats = append(r.caveats, finding.Finding{Code: MeasuredOnFake})
 		cluster = &Cluster{new(kafka.Config), fake.ListenAddrs()[0], 30 * time.Second}
 	}
 	r.cluster = *cluster
@@ -146,21 +166,23 @@ func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress fun
 	reason, skipped := errors.AsType[skipError](err)
 	switch {
 	case err != nil && left != "": // Callers replace the text of a cancellation, so it must not be wrapped.
-		return fmt.Errorf("%v\n%s", err, left)
+		return fmt.Errorf("%v\nCould not delete %s. Use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete.",
+			err, left)
 	case skipped:
 		c.Skipped = string(reason)
 		return nil
 	case err != nil:
 		return err
 	}
-	if c.Measured, err = bench.Evaluate(context.WithoutCancel(ctx), c.scenario, c.variant, c.Partitions,
-		&r.measurement); err != nil {
+	measured, err := bench.Evaluate(context.WithoutCancel(ctx), c.experiment, &r.measurement)
+	if err != nil {
 		return err
 	}
-	for _, warning := range append(r.warnings(), left) {
-		if warning != "" {
-			c.Measured.Warnings = append(c.Measured.Warnings, warning)
-		}
+	measured.Findings = append(measured.Findings, r.findings()...)
+	if left != "" {
+		measured.Findings = append(measured.Findings, finding.Finding{Code: NotDeleted, Subject: left})
 	}
+	c.Measured = new(*c.Simulated)
+	c.Measured.Result = measured
 	return nil
 }

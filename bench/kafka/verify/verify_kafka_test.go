@@ -40,7 +40,7 @@ func TestKafkaVerify(t *testing.T) {
 		assert.Equal(t, c.Skipped, "")
 		got, want := c.Measured, c.Simulated
 		t.Logf("%s: p99 %.2f s simulated, %.2f s measured; max lag %d and %d; %q", protocol, *want.LatencyP99Seconds,
-			*got.LatencyP99Seconds, want.LagMax, got.LagMax, got.Warnings)
+			*got.LatencyP99Seconds, want.LagMax, got.LagMax, got.Findings)
 		assert.DeepEqual(t, got.Load, want.Load)
 		assert.Equal(t, *got.LostRecords+*got.DuplicateRecords+int(got.ReorderedRecords), 0)
 		ratio := *got.LatencyP99Seconds / *want.LatencyP99Seconds

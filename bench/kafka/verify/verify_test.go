@@ -18,6 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -49,7 +50,7 @@ func read(t *testing.T, text string, set ...string) *scenario.Scenario {
 
 func prepare(t *testing.T, text string, set ...string) *verify.Comparison {
 	t.Helper()
-	report, err := verify.Prepare(t.Context(), read(t, text, set...), bench.RunOptions{})
+	report, err := verify.Prepare(t.Context(), read(t, text, set...), bench.Runner{})
 	assert.NilError(t, err)
 	return report.Comparisons[0]
 }
@@ -93,7 +94,7 @@ func (f fake) measure(t *testing.T, c *verify.Comparison) *bench.Result {
 	assert.Equal(t, c.Skipped, "")
 	assert.Equal(t, contents(t, f.admin), "orders billing")
 	assert.Equal(t, c.Measured.Records, c.Simulated.Records)
-	return c.Measured
+	return c.Measured.Result
 }
 
 func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
@@ -115,7 +116,7 @@ func TestMeasureProcessesEveryRecordOnce(t *testing.T) {
 			if name == "KIP-848" { // The in-process cluster takes the broker's settings from the scenario.
 				assert.NilError(t, c.Measure(t.Context(), nil, nil))
 				assert.Equal(t, c.Skipped, "")
-				r = c.Measured
+				r = c.Measured.Result
 			} else {
 				r = startFake(t).measure(t, c)
 			}
@@ -192,7 +193,8 @@ func TestRemainingTopicIsNamed(t *testing.T) {
 		return response, nil, true
 	})
 	assert.NilError(t, c.Measure(t.Context(), f.cluster, nil))
-	assert.Assert(t, strings.Contains(strings.Join(c.Measured.Warnings, ""), "Could not delete topic "+c.Topic+" ("))
+	left, _ := finding.Find(c.Measured.Findings, verify.NotDeleted)
+	assert.Assert(t, strings.HasPrefix(left.Subject, "topic "+c.Topic+" ("), left.Subject)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	c.Topic += "-again"
@@ -243,17 +245,17 @@ func TestWarnsOfSlowBroker(t *testing.T) {
 		return nil, nil, false
 	})
 	s := read(t, short, "workload.sizes={fixed: 200kB}")
-	w, err := verify.NewWorkload(t.Context(), s, s.Variants[0], 4)
+	w, err := verify.NewWorkload(t.Context(), s.Cases()[0])
 	assert.NilError(t, err)
-	_, warning, err := w.Produce(t.Context(), *f.cluster, "orders", nil)
+	_, findings, err := w.Produce(t.Context(), *f.cluster, "orders", nil)
 	assert.NilError(t, err)
-	assert.Assert(t, strings.Contains(warning, "could not keep the schedule"), warning)
+	assert.Assert(t, finding.Has(findings, verify.LateProducer), findings)
 }
 
 func TestProducePlacesKeysLikeTheClient(t *testing.T) {
 	t.Parallel()
 	f, s := startFake(t), read(t, short, "workload.duration=100ms", "workload.rate=3000/s")
-	w, err := verify.NewWorkload(t.Context(), s, s.Variants[0], 4)
+	w, err := verify.NewWorkload(t.Context(), s.Cases()[0])
 	assert.NilError(t, err)
 	assert.NilError(t, w.Check(t.Context(), *f.cluster, "orders"))
 	written, _, err := w.Produce(t.Context(), *f.cluster, "orders", nil)

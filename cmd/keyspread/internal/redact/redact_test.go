@@ -3,11 +3,13 @@ package redact_test
 import (
 	"encoding/json"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -51,4 +53,29 @@ func TestPseudonyms(t *testing.T) {
 	assert.Equal(t, pseudonym("a"), pseudonym("a"))
 	assert.Assert(t, pseudonym("a") != pseudonym("b"))
 	assert.Assert(t, pseudonym("") != pseudonym(""))
+}
+
+func TestRedactedScenario(t *testing.T) {
+	const text = `
+name: names
+workload: {duration: 1s, rate: 10/s, users: {count: 50}, tenants: {count: 5}, groups: {count: 2, name: secret},
+  hot: [{key: secret, rate: 5/s}]}
+consumers: {service: {rate: 100/s}}
+strategies: [{dedicated: {tenants: [tenant-1], salted: {keys: [secret]}}}, {load-aware: {table: [{key: secret, partitions: [0]}]}}]
+victims: {of: [tenant-1]}
+`
+	s, err := scenario.Read(strings.NewReader(text), "names.yaml", scenario.Options{})
+	assert.NilError(t, err)
+	marshal := func(v any) string {
+		text, err := json.Marshal(v)
+		assert.NilError(t, err)
+		return string(text)
+	}
+	r := redact.New("")
+	pseudonyms := strings.NewReplacer(
+		`"secret"`, strconv.Quote(r.Name(partition.KeyName("secret")).Reveal()),
+		`"tenant-1"`, strconv.Quote(r.Name(partition.TenantName("tenant-1")).Reveal()))
+	if got, want := marshal(redact.Copy(r, s)), pseudonyms.Replace(marshal(s)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

@@ -1,14 +1,16 @@
-package bench_test
+package scenario_test
 
 import (
 	"fmt"
 	"io"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
@@ -39,15 +41,15 @@ func TestLoadIncludesSlowdowns(t *testing.T) {
 				want = 30.0 / 60 // The partition's thread continues on another consumer.
 			}
 			s := read(t, strings.Replace(slow, "CHANGE", change, 1), "consumers.parallelPartitions="+parallel)
-			results := run(t, s, bench.RunOptions{})
+			results := run(t, s, bench.Runner{})
 			r := results[0]
 			if math.Abs(r.LoadMax-want) > 0.002*want {
 				t.Errorf("%q %s: load %g, want %g", change, parallel, r.LoadMax, want)
 			}
-			warned := len(r.Warnings) > 0 && strings.Contains(r.Warnings[0], "cannot keep up")
-			if over := r.LoadMax > 1; warned != over || len(bench.Violations(s, results)) > 0 != over {
+			warned := finding.Has(r.Findings, finding.FallsBehind)
+			if over := r.LoadMax > 1; warned != over || len(s.Violations(results)) > 0 != over {
 				t.Errorf("%q %s: load %g, warnings %q, violations %v",
-					change, parallel, r.LoadMax, r.Warnings, bench.Violations(s, results))
+					change, parallel, r.LoadMax, r.Findings, s.Violations(results))
 			}
 		}
 	}
@@ -62,7 +64,7 @@ topic: {partitions: [4]}
 consumers: {model: fifo, count: 8, parallelPartitions: true, service: {rate: 2000/s}}
 strategies: [round-robin]
 changes: [{at: 10s, partitions: 8}]
-`), bench.RunOptions{})[0]
+`), bench.Runner{})[0]
 	// Each of 4 partitions gets 1000/s for 10 s, then each of 8 gets 500/s.
 	if want := 15.0 / 40; math.Abs(r.LoadMax-want) > 0.001 {
 		t.Errorf("load %g, want %g", r.LoadMax, want)
@@ -83,7 +85,7 @@ workload: {duration: 20s, rate: 1000/s, arrivals: constant, users: {count: 10}}
 topic: {partitions: [1]}
 consumers: {model: fifo, count: 1, service: {rate: 2000/s}, changes: [{at: 0s, consumer: 0, speed: `+speed+`}]}
 strategies: [key-hash]
-`), bench.RunOptions{})[0]
+`), bench.Runner{})[0]
 		last := r.Series[len(r.Series)-1]
 		if end := r.DurationSeconds + r.DrainSeconds; math.Abs(end-drained) > 0.01*drained || last.Seconds < end ||
 			last.LagTotal > 0 || len(r.Series) > 600 {
@@ -115,7 +117,7 @@ workload:
 topic: {partitions: [1]}
 consumers: {service: {rate: 1000/s}}
 strategies: [key-hash]
-`), bench.RunOptions{})[0]
+`), bench.Runner{})[0]
 	// Lag grows by 1,000/s. It passes 1,000 at 11 s and falls to 500 at 19.5 s.
 	if r.LagEpisodes != 2 || math.Abs(r.LagLongestSeconds-8) > 1 {
 		t.Errorf("%d episodes of up to %g s", r.LagEpisodes, r.LagLongestSeconds)
@@ -130,17 +132,17 @@ workload: {duration: 10s, rate: 1000/s, users: {count: 100}, tenants: {count: 7}
 topic: {partitions: [6], client: java}
 consumers: {service: {rate: 100000/s}}
 strategies: [key-hash, {salted: {keys: [user-8831], salts: 12}}, two-choices]
-`), bench.RunOptions{})
+`), bench.Runner{})
 	for _, r := range results {
 		top := r.Heaviest.TopKey
 		if r.Tenants != 7 || r.BytesImbalance == nil || *r.BytesImbalance < 1 {
 			t.Errorf("%s: %d tenants, imbalance of bytes %v", r.Label, r.Tenants, r.BytesImbalance)
 		}
-		if len(r.HeavyKeys) != 1 || r.HeavyKeys[0].Name() != "user-8831" || math.Abs(r.HeavyKeys[0].PeakShare-0.75) > 0.01 {
+		if len(r.HeavyKeys) != 1 || r.HeavyKeys[0].Key.Reveal() != "user-8831" || math.Abs(r.HeavyKeys[0].PeakShare-0.75) > 0.01 {
 			t.Fatalf("%s: %s", r.Label, asJSON(t, r.HeavyKeys))
 		}
 		if l := r.Load[r.Heaviest.Slot]; math.Abs(float64(l.Records)/l.Even-*r.Imbalance) > 1e-9 ||
-			top.Name() != "user-8831" {
+			top.Key.Reveal() != "user-8831" {
 			t.Errorf("%s: heaviest %s of %s", r.Label, asJSON(t, r.Heaviest), asJSON(t, r.Load))
 		}
 	}
@@ -164,23 +166,23 @@ workload: {duration: 10s, rate: 1000/s, arrivals: constant, users: {count: 3, di
 topic: {partitions: [1]}
 consumers: {service: {rate: 100000/s}}
 strategies: [key-hash]
-`), bench.RunOptions{})[0]
+`), bench.Runner{})[0]
 	// The three users have shares of 6/11, 3/11 and 2/11.
-	if k := r.Heaviest.TopKey; k.Name() != "user-0" || math.Abs(float64(k.Records)-10000*6.0/11) > 250 {
-		t.Errorf("%s has %d records", k.Name(), k.Records)
+	if k := r.Heaviest.TopKey; k.Key.Reveal() != "user-0" || math.Abs(float64(k.Records)-10000*6.0/11) > 250 {
+		t.Errorf("%s has %d records", k.Key.Reveal(), k.Records)
 	}
 }
 
 // Round-robin balances record counts, but variable sizes leave a small byte imbalance.
 func TestBytesImbalance(t *testing.T) {
-	r := run(t, read(t, smallScenario, "topic.partitions=[4]", "consumers.model=fifo"), bench.RunOptions{})[5]
+	r := run(t, read(t, smallScenario, "topic.partitions=[4]", "consumers.model=fifo"), bench.Runner{})[5]
 	if r.Strategy != "round-robin" || *r.Imbalance > 1.002 || *r.BytesImbalance < 1.002 || *r.BytesImbalance > 1.05 {
 		t.Errorf("%s: imbalance %g, of bytes %g", r.Strategy, *r.Imbalance, *r.BytesImbalance)
 	}
 }
 
 func TestBenchmarkNames(t *testing.T) {
-	names := bench.NewBenchmarkNames("a b/c")
+	names := scenario.NewBenchmarkNames("a b/c")
 	for _, want := range []string{
 		"Strategy/scenario=a_b_c/strategy=salted(above_500_s,_salts_4)/partitions=6",
 		"Strategy/scenario=a_b_c/strategy=salted(above_500_s,_salts_4)/partitions=6#01",
@@ -228,19 +230,15 @@ func TestLagBetweenSamples(t *testing.T) {
 consumers: {service: {rate: 1000/s}}
 strategies: [key-hash, shared: {fair: true}]
 assert: ["lagMax <= 10"]`)
-	results := run(t, s, bench.RunOptions{})
+	results := run(t, s, bench.Runner{})
 	for _, r := range results {
 		if r.LagMax != 500 {
 			t.Errorf("%s: maximum lag %d, want 500", r.Label, r.LagMax)
 		}
 	}
-	if got := bench.Violations(s, results); len(got) != 2 {
+	if got := s.Violations(results); len(got) != 2 {
 		t.Errorf("violations %v, want 2", got)
 	}
-}
-
-func hasWarning(r *bench.Result, text string) bool {
-	return strings.Contains(strings.Join(r.Warnings, "\n"), text)
 }
 
 // botBurst sends 20 records/s, spread over 1,000 users. A bot adds 40/s during the sixth minute.
@@ -283,14 +281,14 @@ func TestPeakUtilisation(t *testing.T) {
 		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [utilisationMax <= 1]"),
 			(40 + 20.0/6) / 20},
 	} {
-		results := run(t, c.scenario, bench.RunOptions{SkipVictims: true})
+		results := run(t, c.scenario, bench.Runner{SkipVictims: true})
 		r := results[0]
 		if math.Abs(r.UtilisationMax/c.want-1) > 0.05 {
 			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.UtilisationMax, c.want)
 		}
-		violations := bench.Violations(c.scenario, results)
-		if over := c.want > 1; hasWarning(r, "overloaded") != over || len(violations) > 0 != over {
-			t.Errorf("%s: warnings %q, violations %v", name, r.Warnings, violations)
+		violations := c.scenario.Violations(results)
+		if over := c.want > 1; finding.Has(r.Findings, finding.TemporaryOverload) != over || len(violations) > 0 != over {
+			t.Errorf("%s: findings %v, violations %v", name, r.Findings, violations)
 		}
 	}
 }
@@ -345,7 +343,7 @@ func TestHotKeysPerWindow(t *testing.T) {
 		"sessions": {synthetic("workload.key=session", "workload.sessions={records: 100000}",
 			"workload.hot=[{key: bot, rate: 100/s, from: 10s, to: 15s}]"), 1},
 	} {
-		if got := *run(t, c.scenario, bench.RunOptions{SkipVictims: true})[0].HotKeys; got != c.want {
+		if got := *run(t, c.scenario, bench.Runner{SkipVictims: true})[0].HotKeys; got != c.want {
 			t.Errorf("%s: %d hot keys, want %d", name, got, c.want)
 		}
 	}
@@ -353,44 +351,53 @@ func TestHotKeysPerWindow(t *testing.T) {
 
 func TestBurstInTrace(t *testing.T) {
 	s := replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nstrategies: [isolated: {above: 10/s}]")
-	r := run(t, s, bench.RunOptions{})[0]
+	r := run(t, s, bench.Runner{})[0]
 	if got := r.Load[5].Records; got != 2400 {
 		t.Errorf("%d records are isolated, want the burst of 2400", got)
 	}
 	if len(r.HeavyKeys) != 1 || math.Abs(r.HeavyKeys[0].PeakShare-2.0/3) > 0.01 {
 		t.Errorf("heavy keys %s, want bot with two thirds", asJSON(t, r.HeavyKeys))
 	}
-	if got := r.NoisyTenants[0].Tenant; got != "bots" {
+	if got := r.NoisyTenants[0].Tenant.Reveal(); got != "bots" {
 		t.Errorf("the noisy tenant is %s, want bots", got)
 	}
 }
 
 func TestNoEffectWarning(t *testing.T) {
-	const none = "The strategy has no effect"
-	for _, c := range []struct{ strategy, set, want string }{
+	const none = finding.NoEffect
+	for _, c := range []struct {
+		strategy, set string
+		want          finding.Code
+	}{
 		{"key-hash", "", ""},
 		{"salted: {top: 1}", "", ""},
 		{"shared: {fair: true}", "", ""},
 		{"shared: {quota: {rate: 10/s}}", "", ""},
 		{"salted: {top: 1, salts: 1}", "", none},
 		{"salted: {top: 1, salts: 1}", "changes=[{at: 1s, partitions: 8}]", none},
-		{"salted: {above: 1000/s}", "workload.nullShare=0.2", "No key is hot. " + none},
-		{"isolated: {above: 1000/s}", "", "hot-key handling has no effect"},
+		{"salted: {above: 1000/s}", "workload.nullShare=0.2", finding.NoHotKey},
+		{"isolated: {above: 1000/s}", "", finding.NoHotKey},
 		{"two-choices", "topic.partitions=[1]", none},
-		{"two-choices", "consumers.count=1", "one consumer reads all partitions"},
+		{"two-choices", "consumers.count=1", finding.OneConsumer},
 		{"shared: {quota: {rate: 1e6/s}}", "", none},
 		{"shared: {fair: true}", "workload.tenants.count=1", none},
-		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", "The quota has no effect"},
-		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", "Fair queuing has no effect"},
-		{"shuffle-shard: {partitions: 4}", "", "has no effect"},
+		{"shared: {fair: true, quota: {rate: 1e6/s}}", "", finding.QuotaUnused},
+		{"dedicated: {top: 1, fair: true}", "workload.tenants.count=2", finding.FairQueueUnused},
+		{"shuffle-shard: {partitions: 4}", "", none},
 	} {
 		set := []string{"workload.duration=2s", "workload.tenants={count: 5}", "strategies=[" + c.strategy + "]"}
 		if c.set != "" {
 			set = append(set, c.set)
 		}
-		r := run(t, read(t, steadyScenario, set...), bench.RunOptions{SkipVictims: true})[0]
-		if hasWarning(r, "no effect") != (c.want != "") || !hasWarning(r, c.want) {
-			t.Errorf("%s %s: warnings %q, want %q", c.strategy, c.set, r.Warnings, c.want)
+		r := run(t, read(t, steadyScenario, set...), bench.Runner{SkipVictims: true})[0]
+		var got finding.Code
+		for _, f := range r.Findings {
+			if !slices.Contains([]finding.Code{finding.FallsBehind, finding.ShortRun, finding.RecordsLost, finding.QuotaHolds}, f.Code) {
+				got += f.Code
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s %s: findings %v, want %q", c.strategy, c.set, r.Findings, c.want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package strategy
+package scenario
 
 import (
 	"bytes"
@@ -6,41 +6,74 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/salting"
+	"github.com/keyspread/keyspread/bench/strategy"
 )
 
-var option = config.NewOption[Strategy]
+var option = config.NewOption[strategy.Strategy]
 
 // registry holds the name, default parameters and description of every built-in strategy.
-var registry = config.Options[Strategy]{
-	option("key-hash", &KeyHash{}, "Uses the client's partitioner, so each key stays on one partition."),
-	option("round-robin", &RoundRobin{}, "Ignores keys and cycles through the partitions."),
-	option("sticky", &Sticky{}, "Ignores keys and fills one batch per partition."),
-	option("salted", &Salted{Salts: DefaultSalts, Choose: "random", Place: "hashed"},
+var registry = config.Options[strategy.Strategy]{
+	option("key-hash", &strategy.KeyHash{}, "Uses the client's partitioner, so each key stays on one partition."),
+	option("round-robin", &strategy.RoundRobin{}, "Ignores keys and cycles through the partitions."),
+	option("sticky", &strategy.Sticky{}, "Ignores keys and fills one batch per partition."),
+	option("salted", &strategy.Salted{Salts: strategy.DefaultSalts, Choose: "random", Place: "hashed"},
 		"Spreads each hot key over several subkeys, such as user-8831#0 to #7."),
-	option("isolated", &Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."),
-	option("load-aware", &LoadAware{}, "Pins or salts the largest keys by load, and hashes the others."),
-	option("two-choices", &TwoChoices{}, "Picks the less loaded of two partitions per key."),
-	option("w-choices", newHeads(salting.WChoices), "Like two-choices, but frequent keys may use any partition."),
-	option("d-choices", newHeads(salting.DChoices), "Like two-choices, but frequent keys get just enough extra choices."),
-	option("threads", &Threads{Count: 16, Buffer: 10_000},
+	option("isolated", &strategy.Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."),
+	option("load-aware", &strategy.LoadAware{}, "Pins or salts the largest keys by load, and hashes the others."),
+	option("two-choices", &strategy.TwoChoices{}, "Picks the less loaded of two partitions per key."),
+	option("w-choices", &strategy.WChoices{Head: "detected"}, "Like two-choices, but frequent keys may use any partition."),
+	option("d-choices", &strategy.DChoices{Head: "detected"}, "Like two-choices, but frequent keys get just enough extra choices."),
+	option("threads", &strategy.Threads{Count: strategy.DefaultThreads, Buffer: strategy.DefaultBuffer},
 		"Processes different keys in parallel inside each consumer, and keeps each key's order."),
-	option("share-group", &ShareGroup{}, "Reads with a share group (KIP-932), so that consumers can share a partition."),
-	option("shared", &Shared{}, "Tenants share all partitions, optionally with quotas or fair queuing."),
-	option("dedicated", &Dedicated{Partitions: 1}, "Reserves partitions for selected tenants."),
-	option("tiered", &Tiered{}, "Reserves partitions for groups of tenants."),
-	option("shuffle-shard", &ShuffleShard{Partitions: 3}, "Limits each tenant to a pseudo-random subset of partitions."),
+	option("share-group", &strategy.ShareGroup{}, "Reads with a share group (KIP-932), so that consumers can share a partition."),
+	option("shared", &strategy.Shared{}, "Tenants share all partitions, optionally with quotas or fair queuing."),
+	option("dedicated", &strategy.Dedicated{Partitions: 1}, "Reserves partitions for selected tenants."),
+	option("tiered", &strategy.Tiered{}, "Reserves partitions for groups of tenants."),
+	option("shuffle-shard", &strategy.ShuffleShard{Partitions: strategy.DefaultShardSize},
+		"Limits each tenant to a pseudo-random subset of partitions."),
 }
 
-// All returns the built-in strategies. Callers must not modify the result.
-func All() config.Options[Strategy] { return registry }
+// Strategies returns the built-in strategies. Callers must not modify the result.
+func Strategies() config.Options[strategy.Strategy] { return registry }
 
 // A Spec is a named strategy with its parameters, as listed in a scenario.
-type Spec struct{ config.Selected[Strategy] }
+type Spec struct {
+	config.Selected[strategy.Strategy]
+}
+
+// SpecOf names a strategy as a scenario would, and fills in its defaults. Other strategies get the name "custom".
+func SpecOf(s strategy.Strategy) Spec {
+	var spec Spec
+	for _, o := range registry {
+		if reflect.TypeOf(o.New()) != reflect.TypeOf(s) {
+			continue
+		}
+		parameters := reflect.ValueOf(spec.Choose(o.Name)).Elem()
+		for field, value := range reflect.ValueOf(s).Elem().Fields() {
+			if !value.IsZero() {
+				parameters.FieldByIndex(field.Index).Set(value)
+			}
+		}
+		return spec
+	}
+	spec.Name, spec.Value = "custom", s
+	return spec
+}
+
+// routesKeys reports whether the named strategy only places keys, and so suits any scenario. The others need tenants
+// or change the consumers.
+func routesKeys(name string) bool {
+	switch new(Spec).Choose(name).(type) {
+	case strategy.TenantPolicy, *strategy.Threads, *strategy.ShareGroup:
+		return false
+	}
+	return true
+}
 
 // Names implements config.Choice.
 func (s *Spec) Names() []string { return registry.Names() }

@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"errors"
@@ -9,8 +9,8 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -37,18 +37,18 @@ strategies: [%s]
 		{"{isolated: {above: 3000/s, topic: hot, partitions: 3, consumers: 2, salts: 4}}",
 			"isolated(above=3000/s, partitions=3, topic=hot, consumers=2, salts=4)", 2},
 	} {
-		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.RunOptions{})
+		results := run(t, read(t, fmt.Sprintf(form, row.strategy)), bench.Runner{})
 		if r := results[0]; r.Label != row.label || r.HotKeys == nil || *r.HotKeys != row.hot {
 			t.Errorf("%s: %s with %d hot keys, want %s with %d", row.strategy, r.Label, *r.HotKeys, row.label, row.hot)
-		} else if warned := strings.Contains(strings.Join(r.Warnings, "\n"), "No key is hot"); warned != (row.hot == 0) {
-			t.Errorf("%s: warnings %q", row.strategy, r.Warnings)
+		} else if warned := finding.Has(r.Findings, finding.NoHotKey); warned != (row.hot == 0) {
+			t.Errorf("%s: findings %v", row.strategy, r.Findings)
 		}
 	}
 	for _, row := range []struct{ label, text string }{
 		{"threads(count=2, buffer=50)", "{threads: {count: 2, buffer: 50}}"},
 		{"round-robin", "round-robin"},
 	} {
-		if r := run(t, read(t, fmt.Sprintf(form, row.text)), bench.RunOptions{})[0]; r.Label != row.label ||
+		if r := run(t, read(t, fmt.Sprintf(form, row.text)), bench.Runner{})[0]; r.Label != row.label ||
 			r.HotKeys != nil {
 			t.Errorf("%s is %s", row.text, r.Label)
 		}
@@ -75,7 +75,7 @@ strategies: [{salted: {keys: [%s], place: placed}}]
 		{`duration: 2s, rate: 500/s, profile: "example:npm"`, "react", "raect", "use a key from the workload"},
 	} {
 		s := read(t, fmt.Sprintf(form, row.workload, row.valid))
-		if r := run(t, s, bench.RunOptions{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
+		if r := run(t, s, bench.Runner{})[0]; *r.HotKeys != 1 || r.FanOutMax < 2 {
 			t.Errorf("%s: %d hot keys on %d partitions", row.valid, *r.HotKeys, r.FanOutMax)
 		}
 		_, err := scenario.Read(strings.NewReader(fmt.Sprintf(form, row.workload, row.valid+", "+row.invalid)), "t.yaml",
@@ -97,7 +97,7 @@ topic: {partitions: [12], client: java, keyEncoding: %s}
 consumers: {service: {rate: 100000/s}}
 `
 	slot := func(encoding string) int {
-		for i, l := range run(t, read(t, fmt.Sprintf(form, encoding)), bench.RunOptions{})[0].Load {
+		for i, l := range run(t, read(t, fmt.Sprintf(form, encoding)), bench.Runner{})[0].Load {
 			if l.Records > 0 {
 				return i
 			}
@@ -124,79 +124,6 @@ func partitionOf(t *testing.T, key string) int {
 	return p
 }
 
-// byNumber is a custom strategy with parameters.
-type byNumber struct {
-	By   int    `json:"by,omitempty"`
-	Name string `json:"name,omitempty"`
-}
-
-func (byNumber) Builder(s strategy.StreamInfo) (partition.Builder, error) {
-	return s.ClientBuilder(), nil
-}
-
-// byChannel has a parameter that JSON cannot encode.
-type byChannel struct {
-	C chan int `json:"c"`
-}
-
-func (byChannel) Builder(s strategy.StreamInfo) (partition.Builder, error) {
-	return s.ClientBuilder(), nil
-}
-
-func TestAddStrategy(t *testing.T) {
-	const form = `
-name: outside
-workload: {duration: 1s, rate: 1000/s, users: {count: 50}}
-topic: {partitions: [4]}
-consumers: {service: {rate: 100000/s}}
-`
-	s := read(t, form)
-	for _, add := range []struct {
-		name string
-		strategy.Strategy
-	}{
-		{"numbers", &byNumber{By: 3}},
-		{
-			"turns", strategy.Func(func(strategy.StreamInfo) (partition.Builder, error) {
-				return partition.NewRoundRobin(), nil
-			}),
-		},
-	} {
-		if err := s.AddStrategy(add.name, add.Strategy); err != nil {
-			t.Fatal(err)
-		}
-	}
-	results := run(t, s, bench.RunOptions{})
-	for i, want := range []string{"key-hash {}", `numbers(by=3) {"by":3}`, "turns {}"} {
-		if got := results[i].Label + " " + string(results[i].Parameters); got != want {
-			t.Errorf("%s, want %s", got, want)
-		}
-	}
-	if *results[0].Imbalance != *results[1].Imbalance || *results[2].Imbalance > 1.01 {
-		t.Errorf("imbalances %v, %v, %v", *results[0].Imbalance, *results[1].Imbalance, *results[2].Imbalance)
-	}
-	outcome, err := bench.RunAll(t.Context(), []*scenario.Scenario{s}, bench.RunOptions{})
-	if err != nil ||
-		!strings.Contains(string(outcome.Scenario), `"strategies":["key-hash",{"numbers":{"by":3}},"turns"]`) {
-		t.Errorf("%v: %s", err, outcome.Scenario)
-	}
-	for _, invalid := range []struct {
-		name string
-		strategy.Strategy
-	}{{"", &byNumber{}}, {"salted", &byNumber{}}, {"turns", &byNumber{}}, {"nothing", nil}, {"channel", byChannel{}}} {
-		if err := s.AddStrategy(invalid.name, invalid.Strategy); err == nil {
-			t.Errorf("%q is accepted", invalid.name)
-		}
-	}
-}
-
-func TestLoadCountersResetWithGrowth(t *testing.T) {
-	s := read(t, steadyScenario, "workload.duration=2s", "strategies=[two-choices]", "changes=[{at: 1s, partitions: 8}]")
-	if r := run(t, s, bench.RunOptions{})[0]; !hasWarning(r, "reset their load counters") {
-		t.Errorf("warnings %q", r.Warnings)
-	}
-}
-
 // Strategies that spread frequent keys widely must beat two-choices, at the cost of higher
 // fan-out.
 func TestHeadStrategies(t *testing.T) {
@@ -206,7 +133,7 @@ workload: {duration: 20s, rate: 10000/s, users: {count: 1000, distribution: "zip
 topic: {partitions: [24], client: java}
 consumers: {count: 12, service: {rate: 5000/s}}
 strategies: [key-hash, two-choices, w-choices, {w-choices: {head: known}}, d-choices, {d-choices: {head: known}}, round-robin]
-`), bench.RunOptions{})
+`), bench.Runner{})
 	const n, p1 = 24, 0.2321 // p1 is the share of user-0: 1 / Σ k^-1.2.
 	two := *results[1].Imbalance
 	if floor := p1 / 2 * n; two < 0.97*floor {
@@ -236,13 +163,13 @@ consumers: {model: fifo, service: {rate: 5000/s}}
 strategies: [key-hash]
 %s
 `
-	run := func(changes string) *bench.Result {
+	run := func(changes string) *scenario.Row {
 		t.Helper()
 		s, err := scenario.Read(strings.NewReader(fmt.Sprintf(text, changes)), "custom.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		results, err := bench.Run(t.Context(), s, bench.RunOptions{})
+		results, err := scenario.RunCases(t.Context(), bench.Runner{}, s.Cases())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -289,7 +216,7 @@ strategies: [key-hash, two-choices, d-choices, w-choices]
 			sum += math.Pow(float64(k+1), -z)
 		}
 		p := 1 / sum
-		for _, r := range run(t, s, bench.RunOptions{}) {
+		for _, r := range run(t, s, bench.Runner{}) {
 			d := map[string]float64{"key-hash": 1, "two-choices": 2}[r.Strategy]
 			if *r.Imbalance < *r.ImbalanceFloor*(1-1e-12) {
 				t.Errorf("z=%.1f, %s: imbalance %v is below the lower bound %v", z, r.Strategy, *r.Imbalance, *r.ImbalanceFloor)

@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"fmt"
@@ -41,20 +41,20 @@ migrations: [at-once, drain-first, new-topic]
 // Change costs must not depend on the number of workers or the batch size.
 func TestChangesAreDeterministic(t *testing.T) {
 	text := sized(strings.NewReplacer("000/s", "00/s").Replace(changingScenario), changingScenario)
-	want := asJSON(t, run(t, read(t, text), bench.RunOptions{Workers: 1}))
-	if got := asJSON(t, run(t, read(t, text), bench.RunOptions{Workers: 8})); got != want {
+	want := asJSON(t, run(t, read(t, text), bench.Runner{Workers: 1}))
+	if got := asJSON(t, run(t, read(t, text), bench.Runner{Workers: 8})); got != want {
 		t.Errorf("8 workers: %s", cmp.Diff(want, got))
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, text)
-		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
+		if got := asJSON(t, run(t, inBatches(s, batch), bench.Runner{})); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
 	}
 }
 
 // worstCost returns the highest costs of any change.
-func worstCost(r *bench.Result) (worst bench.ChangeCost) {
+func worstCost(r *scenario.Row) (worst bench.ChangeCost) {
 	for _, c := range r.Changes {
 		worst.Reordered, worst.Held = max(worst.Reordered, c.Reordered), max(worst.Held, c.Held)
 		worst.PauseSeconds = max(worst.PauseSeconds, c.PauseSeconds)
@@ -71,7 +71,7 @@ func TestMigrationsOfKeys(t *testing.T) {
 	}
 	for seed := range seeds {
 		results := run(t, read(t, changingScenario, fmt.Sprint("seed=", seed+1),
-			"consumers.model="+[]string{"kafka", "fifo"}[seed%2]), bench.RunOptions{})
+			"consumers.model="+[]string{"kafka", "fifo"}[seed%2]), bench.Runner{})
 		once, drained, replaced := results[0], results[1], results[2]
 		for i, want := range []string{"key-hash at-once", "key-hash drain-first", "key-hash new-topic",
 			"salted(top=3, salts=3) at-once"} {
@@ -113,7 +113,7 @@ topic: {partitions: [2], client: java}
 consumers: {model: fifo, count: 1, service: {rate: 10/s}}
 strategies: [round-robin]
 changes: [{at: 10s, consumers: 3}, {at: 50s, consumers: 1}]
-`), bench.RunOptions{})
+`), bench.Runner{})
 	r := results[0]
 	join, leave := r.Changes[0], r.Changes[1]
 	// After 10 s, 100 records are pending. Two members process them in 5 s.
@@ -161,7 +161,7 @@ func TestChurnScenario(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	results := run(t, read(t, text), bench.RunOptions{})
+	results := run(t, read(t, text), bench.Runner{})
 	if len(results) != 3 {
 		t.Fatalf("%d results, want one for each migration", len(results))
 	}

@@ -1,6 +1,6 @@
 //go:build large
 
-package bench_test
+package scenario_test
 
 import (
 	"strings"
@@ -30,15 +30,15 @@ func BenchmarkStrategy(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		names := bench.NewBenchmarkNames(name)
+		names := scenario.NewBenchmarkNames(name)
 		for _, n := range whole.Topic.Partitions {
 			for i, variant := range whole.Variants {
 				b.Run(strings.TrimPrefix(names.Row(variant.FullLabel(), n), "Strategy/"), func(b *testing.B) {
 					s := new(*whole)
 					s.Variants, s.Topic.Partitions = whole.Variants[i:i+1], []int{n}
-					var r *bench.Result
+					var r *scenario.Row
 					for b.Loop() {
-						r = run(b, s, bench.RunOptions{Workers: 1})[0]
+						r = run(b, s, bench.Runner{Workers: 1})[0]
 					}
 					b.ReportMetric(float64(r.Records)*float64(b.N)/b.Elapsed().Seconds(), "records/s")
 					b.ReportMetric(*r.Imbalance, "imbalance")
@@ -74,7 +74,7 @@ consumers: {service: {rate: 12000/s, distribution: exponential}}
 			for b.Loop() {
 				for i, s := range []*scenario.Scenario{kafka, fifo} {
 					start := time.Now()
-					run(b, s, bench.RunOptions{Workers: 1})
+					run(b, s, bench.Runner{Workers: 1})
 					elapsed[i] += time.Since(start)
 				}
 			}

@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"strings"
@@ -26,12 +26,12 @@ changes: [{at: 18s, partitions: 18}]
 // Online detection must find a key at three times the threshold, across a resize and with
 // any batch size.
 func TestOnlineDetection(t *testing.T) {
-	results := run(t, read(t, onlineScenario), bench.RunOptions{})
+	results := run(t, read(t, onlineScenario), bench.Runner{})
 	for _, r := range results[2:] {
 		if *r.HotKeys != 1 {
 			t.Errorf("%s: %d hot keys, want only user-8831", r.Label, *r.HotKeys)
 		}
-		if r.KeysReordered == 0 || len(r.WorstKeys) == 0 || r.WorstKeys[0].Name() != "user-8831" {
+		if r.KeysReordered == 0 || len(r.WorstKeys) == 0 || r.WorstKeys[0].Key.Reveal() != "user-8831" {
 			t.Errorf("%s: the hot key was not reordered: %+v", r.Label, r.WorstKeys)
 		}
 	}
@@ -39,7 +39,7 @@ func TestOnlineDetection(t *testing.T) {
 		t.Errorf("imbalance %v if hot keys are detected, %v if they are known", found, known)
 	}
 	s := read(t, onlineScenario)
-	for i, r := range run(t, s, bench.RunOptions{}.WithBatchSize(7)) {
+	for i, r := range run(t, inBatches(s, 7), bench.Runner{}) {
 		if asJSON(t, r) != asJSON(t, results[i]) {
 			t.Errorf("%s: batches of 7 change the result", r.Label)
 		}
@@ -70,7 +70,7 @@ func TestSwitchesReorderRecords(t *testing.T) {
 	prefix, _, _ := strings.Cut(onlineScenario, "strategies")
 	text := strings.Replace(prefix, "rate: 1200/s", "rate: 700/s",
 		1) + "strategies: [{isolated: {keys: [user-8831], partitions: 3}}, {isolated: {above: 300/s, partitions: 3, detect: online, window: 6s}}]\n"
-	results := run(t, read(t, text), bench.RunOptions{})
+	results := run(t, read(t, text), bench.Runner{})
 	if unchanged := results[0]; unchanged.ReorderedRecords != 0 {
 		t.Errorf("%s: %d records are reordered", unchanged.Label, unchanged.ReorderedRecords)
 	}
@@ -86,7 +86,7 @@ func TestDetectionTakesBoundedMemory(t *testing.T) {
 		s := read(t, strings.Replace(strings.Replace(onlineScenario, "producers: 3", "producers: 1000000", 1),
 			"users: {count: 500", "users: {count: 50000", 1),
 			"strategies=["+spec+"]")
-		if _, err := bench.Run(t.Context(), s, bench.RunOptions{}); err == nil ||
+		if _, err := scenario.RunCases(t.Context(), bench.Runner{}, s.Cases()); err == nil ||
 			!strings.Contains(err.Error(), "limit of 16777216 counters") {
 			t.Errorf("%s: error %v", spec, err)
 		}

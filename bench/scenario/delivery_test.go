@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	is "gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // healthy has four consumers at 50% utilisation.
@@ -21,21 +22,22 @@ consumers: {count: 4, service: {rate: 100/s}}
 
 func TestBottlenecksAreNamed(t *testing.T) {
 	for _, row := range []struct {
-		set, warning string
-		overloaded   bool
+		set        string
+		code       finding.Code
+		overloaded bool
 	}{
-		{"workload.sizes.fixed=1MB workload.rate=1600/s consumers.service.rate=2000/s", "Fetches are too small", true},
-		{"workload.users.count=1 strategies=[threads]", "more threads cannot help", true},
-		{"workload.rate=20/s workload.duration=30m consumers.service.rate=1/s", "never recovers", true},
+		{"workload.sizes.fixed=1MB workload.rate=1600/s consumers.service.rate=2000/s", finding.SmallFetches, true},
+		{"workload.users.count=1 strategies=[threads]", finding.KeyExceedsThread, true},
+		{"workload.rate=20/s workload.duration=30m consumers.service.rate=1/s", finding.NeverRecovers, true},
 		{"strategies=[share-group] consumers.count=200 consumers.service.rate=20/s workload.rate=2000/s " +
-			"workload.arrivals=bursts", "too few record locks", false},
+			"workload.arrivals=bursts", finding.FewLocks, false},
 	} {
-		r := run(t, read(t, healthy, strings.Fields(row.set)...), bench.RunOptions{})[0]
-		assert.Check(t, is.Contains(strings.Join(r.Warnings, " "), row.warning))
+		r := run(t, read(t, healthy, strings.Fields(row.set)...), bench.Runner{})[0]
+		assert.Check(t, finding.Has(r.Findings, row.code), "%s: %v", row.set, r.Findings)
 		assert.Check(t, r.LoadMax > 1 == row.overloaded && r.KeepsUp() != row.overloaded, "%s: %g", row.set, r.LoadMax)
 		assert.Check(t, r.CommittedLagMax == nil || int64(*r.CommittedLagMax) >= r.LagMax, row.set)
 	}
-	assert.Check(t, is.Len(run(t, read(t, healthy), bench.RunOptions{})[0].Warnings, 0))
+	assert.Check(t, is.Len(run(t, read(t, healthy), bench.Runner{})[0].Findings, 0))
 }
 
 // A migration of many hours must end, and must keep every key in order.
@@ -44,7 +46,7 @@ func TestLongMigration(t *testing.T) {
 	r := run(t, read(t, healthy, "workload.duration=24h", fmt.Sprintf("workload.rate=%g/s", 0.08*float64(n)),
 		fmt.Sprintf("topic.partitions=[%d]", 2*n), fmt.Sprintf("consumers={count: %d, service: {rate: 0.05/s}}", n),
 		fmt.Sprintf("changes=[{at: 12h, partitions: %d}]", 4*n),
-		"migrations=[new-topic]", "kafka.consumer.max.poll.records=1"), bench.RunOptions{})[0]
+		"migrations=[new-topic]", "kafka.consumer.max.poll.records=1"), bench.Runner{})[0]
 	assert.Equal(t, r.Highest("reorderedRecords"), 0.0)
 	assert.Assert(t, r.DrainSeconds < 3*24*3600, "%g s", r.DrainSeconds)
 }
@@ -53,8 +55,8 @@ func TestLongMigration(t *testing.T) {
 func TestLimitsCoverTheWorstTiming(t *testing.T) {
 	s := read(t, healthy, "changes=[{at: 20s, partitions: 8}]", "kafka.consumer.metadata.max.age.ms=5000",
 		`assert=["lostRecords <= 0"]`)
-	results := run(t, s, bench.RunOptions{})
-	violations := bench.Violations(s, results)
+	results := run(t, s, bench.Runner{})
+	violations := s.Violations(results)
 	assert.Equal(t, *results[0].LostRecords, 0)
 	assert.Assert(t, len(violations) == 1 && violations[0].WorstTiming, "%v", violations)
 }

@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"context"
@@ -57,16 +57,23 @@ kafka: {producer: {metadata.max.age.ms: 1000}, consumer: {metadata.max.age.ms: 1
 changes: [{at: 5s, partitions: 8}]
 `
 
-func run(t testing.TB, s *scenario.Scenario, o bench.RunOptions) []*bench.Result {
+func run(t testing.TB, s *scenario.Scenario, o bench.Runner) []*scenario.Row {
 	t.Helper()
-	results, err := bench.Run(context.Background(), s, o.WithFewTimings())
+	o.MaxTimings = 3 // More would only take longer.
+	results, err := scenario.RunCases(context.Background(), o, s.Cases())
 	if err != nil {
 		t.Fatal(err)
 	}
 	return results
 }
 
-func asJSON(t testing.TB, v any) string {
+// inBatches sets the number of records per batch, which must not affect results.
+func inBatches(s *scenario.Scenario, n int) *scenario.Scenario {
+	s.Cases()[0].Traffic.BatchSize = n
+	return s
+}
+
+func asJSON(t rapid.TB, v any) string {
 	t.Helper()
 	text, err := json.MarshalIndent(v, "", " ")
 	if err != nil {
@@ -78,16 +85,16 @@ func asJSON(t testing.TB, v any) string {
 // Results must not depend on the number of workers, the batch size or the other strategies in the
 // run.
 func TestRunIsDeterministic(t *testing.T) {
-	want := run(t, read(t, small()), bench.RunOptions{Workers: 1, Runs: 2})
+	want := run(t, read(t, small()), bench.Runner{Workers: 1, Runs: 2})
 	for _, workers := range []int{2, 8} {
-		if got := run(t, read(t, small()), bench.RunOptions{Workers: workers, Runs: 2}); asJSON(t, got) != asJSON(t, want) {
+		if got := run(t, read(t, small()), bench.Runner{Workers: workers, Runs: 2}); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("%d workers: %s", workers, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
 	}
-	want = run(t, read(t, small()), bench.RunOptions{})
+	want = run(t, read(t, small()), bench.Runner{})
 	for _, batch := range []int{1, 20000} {
 		s := read(t, small())
-		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
+		if got := run(t, inBatches(s, batch), bench.Runner{}); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
 	}
@@ -106,7 +113,7 @@ func TestRunIsDeterministic(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := run(t, s, bench.RunOptions{})
+		got := run(t, s, bench.Runner{})
 		if len(got) != 1 || asJSON(t, got[0]) != asJSON(t, row) {
 			t.Errorf("%s alone: %s", kept.Name, cmp.Diff(asJSON(t, row), asJSON(t, got[0])))
 		}
@@ -115,7 +122,7 @@ func TestRunIsDeterministic(t *testing.T) {
 
 // Every record must be counted in exactly one partition.
 func TestRunConservesRecords(t *testing.T) {
-	for _, r := range run(t, read(t, small()), bench.RunOptions{}) {
+	for _, r := range run(t, read(t, small()), bench.Runner{}) {
 		var loads, bytes int64
 		for _, l := range r.Load {
 			loads += l.Records
@@ -144,10 +151,9 @@ func TestRunConservesRecords(t *testing.T) {
 // Salting with one salt must equal key hashing.
 func TestOneSaltEqualsKeyHash(t *testing.T) {
 	s := read(t, strings.Replace(small(), "salts: 3", "salts: 1", 1))
-	results := run(t, s, bench.RunOptions{})
+	results := run(t, s, bench.Runner{})
 	plain, salted := results[0], results[1]
 	salted.Strategy, salted.Label, salted.Parameters, salted.HotKeys = plain.Strategy, plain.Label, plain.Parameters, nil
-	salted.Warnings = slices.DeleteFunc(salted.Warnings, func(w string) bool { return strings.Contains(w, "no effect") })
 	if asJSON(t, plain) != asJSON(t, salted) {
 		t.Error(cmp.Diff(asJSON(t, plain), asJSON(t, salted)))
 	}
@@ -163,7 +169,7 @@ topic: {partitions: [6], client: java}
 consumers: {service: {rate: 100000/s}}
 strategies: [key-hash, {salted: {keys: [user-8831], salts: 12, choose: round-robin}}, {isolated: {keys: [user-8831], partitions: 2}}]
 `)
-	results := run(t, s, bench.RunOptions{})
+	results := run(t, s, bench.Runner{})
 	for i, want := range []struct {
 		imbalance float64
 		fanOut    int
@@ -188,7 +194,7 @@ consumers: {service: {rate: 100000/s}}
 strategies: [round-robin]
 kafka: {producer: {metadata.max.age.ms: 0}}
 changes: [{at: 10s, partitions: 8}]
-`), bench.RunOptions{})
+`), bench.Runner{})
 	r := results[0]
 	if math.Abs(*r.Imbalance-1) > 1e-3 {
 		t.Errorf("round-robin has imbalance %g", *r.Imbalance)
@@ -210,9 +216,9 @@ consumers: {model: fifo, service: {rate: SERVICE, distribution: exponential}}
 strategies: [key-hash, two-choices]
 `
 	slow := run(t, read(t,
-		strings.NewReplacer("DURATION", "100s", "RATE", "200/s", "SERVICE", "80/s").Replace(form)), bench.RunOptions{})
+		strings.NewReplacer("DURATION", "100s", "RATE", "200/s", "SERVICE", "80/s").Replace(form)), bench.Runner{})
 	fast := run(t, read(t, strings.NewReplacer("DURATION", "10s", "RATE", "2000/s", "SERVICE",
-		"800/s").Replace(form)), bench.RunOptions{})
+		"800/s").Replace(form)), bench.Runner{})
 	for i := range slow {
 		for _, name := range []string{"latencyP50Seconds", "latencyP99Seconds", "latencyMaxSeconds"} {
 			// Histogram buckets have a relative width of at most 1/128.
@@ -251,7 +257,7 @@ func TestEmbeddedScenarios(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			for _, r := range run(t, s, bench.RunOptions{}) {
+			for _, r := range run(t, s, bench.Runner{}) {
 				if r.Records < 1000 || r.Keys == 0 || len(r.Series) == 0 {
 					t.Errorf("%s: %d records of %d keys, %d points", r.Label, r.Records, r.Keys, len(r.Series))
 				}
@@ -269,9 +275,9 @@ assert:
   - "latencyP99Seconds <= 10h"
   - "two-choices: orderedKeyShare >= 200 %"
 `, "consumers.model=fifo")
-	results := run(t, s, bench.RunOptions{})
+	results := run(t, s, bench.Runner{})
 	var got []string
-	for _, b := range bench.Violations(s, results) {
+	for _, b := range s.Violations(results) {
 		got = append(got, b.Label+" "+b.Metric+" "+b.Operator)
 	}
 	want := []string{
@@ -288,7 +294,7 @@ assert:
 func TestConfidenceIntervals(t *testing.T) {
 	s := read(t, strings.Replace(small(), "[4, 6]", "[4]", 1), "consumers.model=fifo")
 	// With this many workers, the seeds run concurrently on any machine.
-	one, several := run(t, s, bench.RunOptions{}), run(t, s, bench.RunOptions{Runs: 5, Workers: 32})
+	one, several := run(t, s, bench.Runner{}), run(t, s, bench.Runner{Runs: 5, Workers: 32})
 	for i, r := range several {
 		if r.Runs != 5 || len(r.Intervals) < 20 || len(one[i].Intervals) > 0 {
 			t.Fatalf("%s: %d runs, %d intervals", r.Label, r.Runs, len(r.Intervals))
@@ -307,18 +313,9 @@ func TestConfidenceIntervals(t *testing.T) {
 func TestRunStops(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := bench.Run(ctx, read(t, small()), bench.RunOptions{}); err != context.Canceled {
+	if _, err := scenario.Run(ctx, bench.Runner{}, read(t, small())); err != context.Canceled {
 		t.Error(err)
 	}
-}
-
-func read(t testing.TB, text string, set ...string) *scenario.Scenario {
-	t.Helper()
-	s, err := scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{Set: set})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
 }
 
 // randomScenario generates a small scenario with a random combination of features.
@@ -368,13 +365,12 @@ func randomScenario(t *rapid.T) string {
 // Invariants must hold for any scenario, and the saved scenario must reproduce the result with
 // more workers.
 func TestRandomScenarios(t *testing.T) {
-	simulate := func(t *rapid.T, text string, workers int) *bench.Outcome {
+	simulate := func(t *rapid.T, text string, workers int) *scenario.Outcome {
 		s, err := scenario.Read(strings.NewReader(text), "random.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
-		o, err := bench.RunAll(context.Background(), []*scenario.Scenario{s},
-			bench.RunOptions{Workers: workers}.WithFewTimings())
+		o, err := scenario.Run(context.Background(), bench.Runner{Workers: workers, MaxTimings: 3}, s)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
@@ -403,7 +399,7 @@ func TestRandomScenarios(t *testing.T) {
 				t.Errorf("%s: no record reordered: %s", r.Label, asJSONText(r))
 			}
 		}
-		if again := simulate(t, string(first.Scenario), 3); asJSONText(again) != asJSONText(first) {
+		if again := simulate(t, asJSON(t, first.Scenario), 3); asJSONText(again) != asJSONText(first) {
 			t.Errorf("rerunning the saved scenario gave a different result\n%s", text)
 		}
 		if t.Failed() {

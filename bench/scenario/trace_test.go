@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"bytes"
@@ -8,7 +8,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
@@ -25,7 +24,7 @@ func rewrite(t *testing.T, trace, topic string) string {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if _, err := bench.WriteTrace(t.Context(), &out, s, s.Variants[0], s.Topic.Partitions[0]); err != nil {
+	if _, err := s.Cases()[0].WriteTrace(t.Context(), &out); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()

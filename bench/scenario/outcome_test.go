@@ -1,8 +1,7 @@
-package bench_test
+package scenario_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -21,23 +20,23 @@ topic: {partitions: [6]}
 consumers: {count: 2, service: {rate: 200/s}}
 strategies: [key-hash, salted: {keys: ["$HOME"]}]
 `
-	run := func(text string) *bench.Outcome {
+	run := func(text string) *scenario.Outcome {
 		t.Helper()
 		s, err := scenario.Read(strings.NewReader(text), "again.yaml", scenario.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		o, err := bench.RunAll(context.Background(), []*scenario.Scenario{s}, bench.RunOptions{})
+		o, err := scenario.Run(t.Context(), bench.Runner{}, s)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return o
 	}
 	first := run(text)
-	if h := first.Info(); h.Name != "costs $5" || h.Question != "What does it cost?" {
+	if h := first.Scenario; h.Name != "costs $5" || h.Question != "What does it cost?" {
 		t.Errorf("head %q, %q", h.Name, h.Question)
 	}
-	second := run(string(first.Scenario))
+	second := run(asJSON(t, first.Scenario))
 	a, err := json.Marshal(first)
 	if err != nil {
 		t.Fatal(err)
@@ -48,15 +47,5 @@ strategies: [key-hash, salted: {keys: ["$HOME"]}]
 	}
 	if !bytes.Equal(a, b) {
 		t.Errorf("first  %s\nsecond %s", a, b)
-	}
-}
-
-func TestRenameScenario(t *testing.T) {
-	const text = `{"seed":18446744073709551615,"strategies":[{"dedicated":{"salted":{"keys":["K"]},` +
-		`"tenants":["T"]}}],"victims":{"of":["T"]},"workload":{"groups":{"name":"K"},"hot":[{"key":"K"}],"key":"user"}}`
-	o := bench.Outcome{Scenario: json.RawMessage(text)}
-	o.Rename(bench.Renaming{Key: func(string) string { return "k" }, Tenant: func(string) string { return "t" }})
-	if want := strings.NewReplacer("K", "k", "T", "t").Replace(text); string(o.Scenario) != want {
-		t.Errorf("got %s, want %s", o.Scenario, want)
 	}
 }

@@ -1,4 +1,4 @@
-package strategy_test
+package scenario_test
 
 import (
 	"encoding/json"
@@ -6,19 +6,18 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/strategy"
 )
 
 // Every strategy needs a description that also appears in the schema.
 func TestStrategiesAreRegistered(t *testing.T) {
 	schema := string(scenario.Schema())
 	var names []string
-	for _, s := range strategy.All() {
+	for _, s := range scenario.Strategies() {
 		names = append(names, s.Name)
 		if !strings.HasSuffix(s.Help, ".") || !strings.Contains(schema, s.Help) {
 			t.Errorf("%s: description %q is not a sentence or is missing from the schema", s.Name, s.Help)
 		}
-		var spec strategy.Spec
+		var spec scenario.Spec
 		spec.Choose(s.Name)
 		if spec.Name != s.Name || spec.Label() != s.Name || !json.Valid(spec.Parameters()) {
 			t.Errorf("%s: label %s, parameters %s", s.Name, spec.Label(), spec.Parameters())

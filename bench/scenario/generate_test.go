@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"fmt"
@@ -34,10 +34,10 @@ changes: [{at: 5s, partitions: 6}]
 `
 
 // measureQueues processes the generated records with one ideal queue per slot.
-func measureQueues(t *testing.T, s *scenario.Scenario, v scenario.Variant) *bench.Measurement {
+func measureQueues(t *testing.T, c scenario.Case) *bench.Measurement {
 	t.Helper()
 	m, free := new(bench.Measurement), map[int32]int64{}
-	err := bench.Generate(t.Context(), s, v, 4, func(r *bench.Record) error {
+	err := bench.Generate(t.Context(), c.Experiment, func(r *bench.Record) error {
 		slot := r.Slots[0]
 		if r.Time >= 5e9 {
 			slot = r.Slots[1]
@@ -54,8 +54,8 @@ func measureQueues(t *testing.T, s *scenario.Scenario, v scenario.Variant) *benc
 
 func TestMeasuredQueuesMatchSimulation(t *testing.T) {
 	s := read(t, generated)
-	for i, want := range run(t, s, bench.RunOptions{}) {
-		got, err := bench.Evaluate(t.Context(), s, s.Variants[i], 4, measureQueues(t, s, s.Variants[i]))
+	for i, want := range run(t, s, bench.Runner{}) {
+		got, err := bench.Evaluate(t.Context(), s.Cases()[i].Experiment, measureQueues(t, s.Cases()[i]))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +64,7 @@ func TestMeasuredQueuesMatchSimulation(t *testing.T) {
 		}
 		// A measured partition starts with its first record, so its even load is slightly lower.
 		even := cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Even" }, cmpopts.EquateApprox(0.01, 0))
-		if diff := cmp.Diff(figures(want), figures(got), even); diff != "" || got.Basis != "measured" {
+		if diff := cmp.Diff(figures(want.Result), figures(got), even); diff != "" || got.Basis != "measured" {
 			t.Errorf("%s, basis %s (-simulated +measured):\n%s", want.Label, got.Basis, diff)
 		}
 	}
@@ -72,12 +72,12 @@ func TestMeasuredQueuesMatchSimulation(t *testing.T) {
 
 func TestGenerateGivesSlotsUnderEveryLayout(t *testing.T) {
 	s := read(t, generated)
-	config, err := bench.SimConfig(t.Context(), s, s.Variants[2], 4)
+	config, err := bench.SimConfig(s.Cases()[2].Experiment)
 	if got := fmt.Sprint(config.Layouts()); err != nil || got != "[[{ 4 0} {hot 2 0}] [{ 6 0} {hot 2 0}]]" {
 		t.Fatalf("layouts %s, error %v", got, err)
 	}
 	var before, after [8]bool
-	if err := bench.Generate(t.Context(), s, s.Variants[2], 4, func(r *bench.Record) error {
+	if err := bench.Generate(t.Context(), s.Cases()[2].Experiment, func(r *bench.Record) error {
 		before[r.Slots[0]], after[r.Slots[1]] = true, true
 		return nil
 	}); err != nil {
@@ -91,13 +91,13 @@ func TestGenerateGivesSlotsUnderEveryLayout(t *testing.T) {
 
 func TestEvaluateLeavesOutLostRecords(t *testing.T) {
 	s := read(t, generated)
-	m := measureQueues(t, s, s.Variants[0])
+	m := measureQueues(t, s.Cases()[0])
 	for i := range m.Done {
 		if m.Done[i] = m.Sent[i] + 1; i%10 == 0 {
 			m.Done[i] = -1
 		}
 	}
-	r, err := bench.Evaluate(t.Context(), s, s.Variants[0], 4, m)
+	r, err := bench.Evaluate(t.Context(), s.Cases()[0].Experiment, m)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,8 +107,8 @@ func TestEvaluateLeavesOutLostRecords(t *testing.T) {
 			*r.LatencyMaxSeconds, r.ReorderedRecords)
 	}
 	short := &bench.Measurement{Slot: m.Slot[1:], Sent: m.Sent[1:], Done: m.Done[1:]}
-	if _, err := bench.Evaluate(t.Context(), s, s.Variants[0], 4, short); err == nil ||
-		!strings.Contains(err.Error(), "but the workload has") {
+	if _, err := bench.Evaluate(t.Context(), s.Cases()[0].Experiment, short); err == nil ||
+		!strings.Contains(err.Error(), "but the traffic has") {
 		t.Errorf("a measurement without its first record gave error %v", err)
 	}
 }
@@ -116,13 +116,13 @@ func TestEvaluateLeavesOutLostRecords(t *testing.T) {
 func TestEvaluateIgnoresPartitionsThatProducersNeverSaw(t *testing.T) {
 	s := read(t, generated)
 	m := new(bench.Measurement)
-	if err := bench.Generate(t.Context(), s, s.Variants[0], 4, func(r *bench.Record) error {
+	if err := bench.Generate(t.Context(), s.Cases()[0].Experiment, func(r *bench.Record) error {
 		m.Slot, m.Sent, m.Done = append(m.Slot, int32(len(m.Slot)%4)), append(m.Sent, r.Time), append(m.Done, r.Time)
 		return nil
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := bench.Evaluate(t.Context(), s, s.Variants[0], 4, m); err != nil || *r.Imbalance > 1.001 {
+	if r, err := bench.Evaluate(t.Context(), s.Cases()[0].Experiment, m); err != nil || *r.Imbalance > 1.001 {
 		t.Errorf("round-robin on the first partitions has the imbalance %v; error %v", r.Value("imbalance"), err)
 	}
 }

@@ -1,4 +1,4 @@
-package bench_test
+package scenario_test
 
 import (
 	"fmt"
@@ -37,7 +37,7 @@ func quotas() string {
 // Every record must be admitted, rejected or held, and tenant counts must add up. A quota that no
 // tenant reaches must have no effect.
 func TestQuotasConserveRecords(t *testing.T) {
-	results := run(t, read(t, quotas()), bench.RunOptions{})
+	results := run(t, read(t, quotas()), bench.Runner{})
 	variants := len(results) / 2 // results per partition count
 	free, unreached := results[0], results[1]
 	for i, r := range results {
@@ -77,10 +77,10 @@ func TestQuotasAreDeterministic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
-	want := asJSON(t, run(t, read(t, quotas()), bench.RunOptions{Workers: 1}))
+	want := asJSON(t, run(t, read(t, quotas()), bench.Runner{Workers: 1}))
 	for _, batch := range []int{1, 7, 20000} {
 		s := read(t, quotas())
-		if got := asJSON(t, run(t, s, bench.RunOptions{}.WithBatchSize(batch))); got != want {
+		if got := asJSON(t, run(t, inBatches(s, batch), bench.Runner{})); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
 	}
@@ -146,12 +146,9 @@ consumers: {service: {rate: 1000/s}}
 		all, some := new(spy), new(spy)
 		some.Quota = &strategy.TenantQuota{Rate: units.Rate{PerSecond: float64(quota.Rate), Bytes: inBytes},
 			Burst: 5e8, Over: over}
-		for i, spec := range []*spy{all, some} {
-			if err := s.AddStrategy(fmt.Sprint("spy", i), spec); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if _, err := bench.Run(t.Context(), s, bench.RunOptions{Workers: 1, SkipVictims: true}); err != nil {
+		e := s.Cases()[0].Experiment
+		e.Strategies = []strategy.Strategy{all, some}
+		if _, err := (bench.Runner{Workers: 1, SkipVictims: true}).Run(t.Context(), e); err != nil {
 			t.Fatal(err)
 		}
 		sent := map[admittedRecord]int64{} // send time of each record
@@ -200,7 +197,7 @@ func TestQuotaAtConsumers(t *testing.T) {
   - shared: {quota: {rate: 200/s, at: consumers}}
   - shared: {quota: {rate: 200kB/s, at: consumers}}
 `
-	results := run(t, read(t, text), bench.RunOptions{SkipVictims: true})
+	results := run(t, read(t, text), bench.Runner{SkipVictims: true})
 	free, unreached, fair, waiting, inBytes := results[0], results[1], results[2], results[3], results[4]
 	for _, r := range results {
 		if r.Records != free.Records || r.ReorderedRecords != 0 {
@@ -210,8 +207,8 @@ func TestQuotaAtConsumers(t *testing.T) {
 	if *unreached.QuotaDelayed != 0 || *unreached.LatencyP50Seconds > *free.LatencyP50Seconds {
 		t.Errorf("%s", asJSON(t, unreached))
 	}
-	for _, r := range []*bench.Result{fair, waiting, inBytes} {
-		if *r.QuotaDelayed+*r.QuotaHeld == 0 || *r.QuotaRejected != 0 || r.TenantDelays[0].Tenant != "tenant-0" {
+	for _, r := range []*scenario.Row{fair, waiting, inBytes} {
+		if *r.QuotaDelayed+*r.QuotaHeld == 0 || *r.QuotaRejected != 0 || r.TenantDelays[0].Tenant.Reveal() != "tenant-0" {
 			t.Errorf("%s: %+v", r.Label, r.TenantDelays)
 		}
 	}
@@ -221,7 +218,7 @@ func TestQuotaAtConsumers(t *testing.T) {
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, text)
-		if got, want := asJSON(t, run(t, s, bench.RunOptions{SkipVictims: true}.WithBatchSize(batch))), asJSON(t,
+		if got, want := asJSON(t, run(t, inBatches(s, batch), bench.Runner{SkipVictims: true})), asJSON(t,
 			results); got != want {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(want, got))
 		}
@@ -257,15 +254,15 @@ consumers: {model: fifo, count: 1, parallelPartitions: true, service: {rate: 10/
 strategies: [shared: {%s}]
 victims: {of: ["y"]}
 assert: ["latencyP99Seconds <= 1h", "latencyMaxSeconds <= 1h", "tenantP99MaxSeconds <= 1h"]`, c.more, c.shared))
-		results := run(t, s, bench.RunOptions{})
+		results := run(t, s, bench.Runner{})
 		r := results[0]
-		x := r.TenantLoads[slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == "x" })]
+		x := r.TenantLoads[slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant.Reveal() == "x" })]
 		for _, got := range []*float64{r.LatencyMaxSeconds, x.LatencyMaxSeconds} {
 			if (got == nil) != (c.max == 0) || got != nil && math.Abs(*got-c.max) > 1e-6 {
 				t.Errorf("%s: maximum latency %s, want %g", c.name, asJSON(t, got), c.max)
 			}
 		}
-		if got := bench.Violations(s, results); len(got) != c.violations {
+		if got := s.Violations(results); len(got) != c.violations {
 			t.Errorf("%s: violations %v, want %d", c.name, got, c.violations)
 		}
 	}
@@ -288,7 +285,7 @@ func TestFairWithOneTenant(t *testing.T) {
 	one := strings.Replace(crowdedScenario, `{count: 10, distribution: "hotset:10%,50%"}`, "{count: 1}", 1)
 	one = one[:strings.Index(one, "  - dedicated")]
 	for _, text := range []string{one, strings.Replace(one, "rate: 1000/s", "rate: 1MB/s", 1)} {
-		results := run(t, read(t, text), bench.RunOptions{})
+		results := run(t, read(t, text), bench.Runner{})
 		plain, fair := results[0], results[1]
 		fair.Label, fair.Parameters = plain.Label, plain.Parameters
 		if asJSON(t, plain) != asJSON(t, fair) {
@@ -300,7 +297,7 @@ func TestFairWithOneTenant(t *testing.T) {
 // Fair queuing must preserve key order and drain time, and lower the median latency, with any
 // batch size.
 func TestFairness(t *testing.T) {
-	want := run(t, read(t, crowdedScenario), bench.RunOptions{Workers: 1})
+	want := run(t, read(t, crowdedScenario), bench.Runner{Workers: 1})
 	plain, fair := want[0], want[1]
 	if fair.ReorderedRecords != 0 || fair.Records != plain.Records || fair.DrainSeconds != plain.DrainSeconds ||
 		*fair.LatencyP50Seconds > 0.5**plain.LatencyP50Seconds {
@@ -308,7 +305,7 @@ func TestFairness(t *testing.T) {
 	}
 	for _, batch := range []int{1, 20000} {
 		s := read(t, crowdedScenario)
-		if got := run(t, s, bench.RunOptions{}.WithBatchSize(batch)); asJSON(t, got) != asJSON(t, want) {
+		if got := run(t, inBatches(s, batch), bench.Runner{}); asJSON(t, got) != asJSON(t, want) {
 			t.Errorf("batches of %d: %s", batch, cmp.Diff(asJSON(t, want), asJSON(t, got)))
 		}
 	}
@@ -317,7 +314,7 @@ func TestFairness(t *testing.T) {
 // Fair queuing reorders a key that several tenants share.
 func TestFairOrderOfGroups(t *testing.T) {
 	groups := strings.Replace(crowdedScenario, "workload: {", "workload: {key: group, groups: {count: 30}, ", 1)
-	results := run(t, read(t, groups), bench.RunOptions{})
+	results := run(t, read(t, groups), bench.Runner{})
 	if results[0].ReorderedRecords != 0 || results[1].ReorderedRecords == 0 {
 		t.Errorf("%d records reordered without fair queuing, %d with it",
 			results[0].ReorderedRecords, results[1].ReorderedRecords)

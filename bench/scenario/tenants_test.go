@@ -1,13 +1,16 @@
-package bench_test
+package scenario_test
 
 import (
-	"context"
 	"math"
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
+
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/partition"
 )
 
 const tenantScenario = `
@@ -22,7 +25,7 @@ func TestTenantsAddUp(t *testing.T) {
 	s := read(t, tenantScenario+`
 strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicated: {top: 2, topics: true, consumers: 1}, shuffle-shard: {partitions: 2}]
 `)
-	for _, r := range run(t, s, bench.RunOptions{}) {
+	for _, r := range run(t, s, bench.Runner{}) {
 		var records, bytes, late int64
 		onSlots := make([]int64, len(r.Load))
 		for _, l := range r.TenantLoads {
@@ -55,7 +58,7 @@ func TestBaselineRun(t *testing.T) {
 victims: {of: [tenant-0, tenant-2], above: 1}
 strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1, topics: true, consumers: 1}]
 `, "consumers.model=fifo")
-	results := run(t, s, bench.RunOptions{})
+	results := run(t, s, bench.Runner{})
 	shared, isolated := results[0], results[1]
 	if *shared.Victims != 10 || shared.NoisyTenants[0].Victims+shared.NoisyTenants[1].Victims != 10 ||
 		shared.NoisyTenants[0].Victims < 9 {
@@ -65,7 +68,7 @@ strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1,
 		t.Errorf("%d victims despite dedicated consumers", *isolated.Victims)
 	}
 	for _, l := range isolated.TenantLoads {
-		if noisy := l.Tenant == "tenant-0" || l.Tenant == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) ||
+		if noisy := l.Tenant.Reveal() == "tenant-0" || l.Tenant.Reveal() == "tenant-2"; noisy != (l.BaselineP99Seconds == nil) ||
 			!noisy && *l.BaselineP99Seconds != *l.LatencyP99Seconds {
 			t.Errorf("%s: p99 %v, baseline %v", l.Tenant, l.LatencyP99Seconds, l.BaselineP99Seconds)
 		}
@@ -75,7 +78,7 @@ strategies: [key-hash, dedicated: {tenants: [tenant-0, tenant-2], partitions: 1,
 // Without any queueing, linger and jitter must not turn small tenants into victims.
 func TestNoVictimsOnAnIdleTopic(t *testing.T) {
 	r := run(t, read(t, tenantScenario, "workload.tenants.count=2000", "workload.rate=1000/s",
-		"consumers.service={rate: 100000/s}"), bench.RunOptions{})[0]
+		"consumers.service={rate: 100000/s}"), bench.Runner{})[0]
 	if *r.Victims != 0 {
 		t.Errorf("%d victims", *r.Victims)
 	}
@@ -99,23 +102,20 @@ workload.hot=[{key: tenant-7, rate: 9000/s, from: 2s, to: 3s}]`
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := run(t, s, bench.RunOptions{})[0]; len(r.NoisyTenants) != 1 || r.NoisyTenants[0].Tenant != row.want {
+		if r := run(t, s, bench.Runner{})[0]; len(r.NoisyTenants) != 1 || r.NoisyTenants[0].Tenant.Reveal() != row.want {
 			t.Errorf("%s: %+v are noisy, want %s", row.set, r.NoisyTenants, row.want)
 		}
 	}
 }
 
 func TestInvalidVictims(t *testing.T) {
-	for _, row := range []struct{ text, want string }{
-		{tenantScenario + "victims: {of: [tenant-99]}", `victims.of[0]: unknown tenant "tenant-99"`},
-		{strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "",
-			1) + "victims: {above: 3}", "victims: the workload has no tenants"},
-	} {
-		if _, err := bench.Run(context.Background(), read(t, row.text), bench.RunOptions{}); err == nil ||
-			!strings.Contains(err.Error(), row.want) {
-			t.Errorf("error %v, want %s", err, row.want)
-		}
-	}
+	_, err := scenario.Run(t.Context(), bench.Runner{}, read(t, tenantScenario+"victims: {of: [tenant-99]}"))
+	unknown := finding.Finding{Code: finding.UnknownName, Severity: finding.Blocker, Name: partition.TenantName("tenant-99")}
+	assert.ErrorIs(t, err, unknown)
+
+	text := strings.Replace(tenantScenario, `tenants: {count: 12, distribution: "zipf:1.5"}, `, "", 1) + "victims: {above: 3}"
+	_, err = scenario.Read(strings.NewReader(text), "t.yaml", scenario.Options{})
+	assert.ErrorContains(t, err, "victims: the workload has no tenants")
 }
 
 // The embedded tenant scenarios state their conclusions as assertions, which must hold.
@@ -135,8 +135,8 @@ func TestTenantScenarios(t *testing.T) {
 		if len(s.Assert) < 2 {
 			t.Errorf("%s has too few assertions", name)
 		}
-		for _, b := range bench.Violations(s, run(t, s, bench.RunOptions{})) {
-			t.Errorf("%s: %s", name, b)
+		for _, b := range s.Violations(run(t, s, bench.Runner{})) {
+			t.Errorf("%s: %+v", name, b)
 		}
 	}
 }
@@ -165,7 +165,7 @@ strategies: [` + row.strategy + "]"
 		}
 		s, err := scenario.Read(strings.NewReader(text), "t.yaml", o)
 		if err == nil {
-			_, err = bench.Run(t.Context(), s, bench.RunOptions{})
+			_, err = scenario.RunCases(t.Context(), bench.Runner{}, s.Cases())
 		}
 		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: error %v, want %q", row.strategy, err, row.want)

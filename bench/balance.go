@@ -1,0 +1,192 @@
+package bench
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// A balanceCollector measures the load of each partition, and finds the keys that cause it.
+type balanceCollector struct {
+	stream    *sharedStream
+	producers *producers
+	createdAt []int64 // creation time of each slot, which is a partition of any topic
+	loads     *metrics.Loads
+	keyLoads  *metrics.KeyLoads
+}
+
+func newBalanceCollector(stream *sharedStream, p *producers, createdAt []int64) *balanceCollector {
+	return &balanceCollector{
+		stream:    stream,
+		producers: p,
+		createdAt: createdAt,
+		loads:     metrics.NewLoads(len(createdAt)),
+		keyLoads:  metrics.NewKeyLoads(stream.watch, len(createdAt)),
+	}
+}
+
+func (c *balanceCollector) fill(r *Result, layout partition.Layout) {
+	var imbalance, bytesImbalance float64
+	var heaviest int
+	bytes, existing := c.loads.Bytes(), c.slotsPerPhase()
+	for slot, records := range c.loads.Records() {
+		topic, number := layout.At(slot)
+		even, evenBytes := c.evenLoad(slot, existing)
+		r.Load = append(r.Load, SlotLoad{
+			Topic: partition.TenantName(layout[topic].Name),
+			Load:  traffic.Load{Partition: number, Records: records, Bytes: bytes[slot]},
+			Even:  even,
+		})
+		r.Records += records
+		r.Bytes += bytes[slot]
+		if even > 0 && float64(records)/even > imbalance {
+			imbalance = float64(records) / even
+			heaviest = slot
+		}
+		if evenBytes > 0 {
+			bytesImbalance = max(bytesImbalance, float64(bytes[slot])/evenBytes)
+		}
+	}
+	if r.Bytes > 0 {
+		r.BytesImbalance = &bytesImbalance
+	}
+	if r.Records > 0 {
+		r.Imbalance = &imbalance
+		r.Heaviest = c.describe(heaviest)
+	}
+	r.HeavyKeys = c.heavyKeys()
+	r.ImbalanceFloor = c.imbalanceLowerBound(r)
+}
+
+// imbalanceLowerBound returns max(1, N·p/d), where the largest key has share p and uses d of N
+// partitions. It returns nil if the partition count changes.
+func (c *balanceCollector) imbalanceLowerBound(r *Result) *float64 {
+	records, slots := c.keyLoads.Heaviest()
+	if slots == 0 || len(c.producers.phases) > 1 {
+		return nil
+	}
+	return finite(max(1, float64(records)/float64(slots)*float64(len(r.Load))/float64(r.Records)))
+}
+
+// evenLoad returns the load that a partition would receive if traffic were always spread evenly
+// over the partitions that exist at the time. existing holds the partition count of each phase.
+func (c *balanceCollector) evenLoad(slot int, existing []int) (records, bytes float64) {
+	for i, p := range c.producers.phases {
+		if c.createdAt[slot] > p.from {
+			continue
+		}
+		records += float64(p.records) / float64(existing[i])
+		bytes += float64(p.bytes) / float64(existing[i])
+	}
+	return records, bytes
+}
+
+func (c *balanceCollector) slotsPerPhase() []int {
+	counts := make([]int, len(c.producers.phases))
+	for i, p := range c.producers.phases {
+		for _, since := range c.createdAt {
+			if since <= p.from {
+				counts[i]++
+			}
+		}
+	}
+	return counts
+}
+
+// describe returns a slot with its largest key.
+func (c *balanceCollector) describe(slot int) *Heaviest {
+	h := &Heaviest{Slot: slot}
+	if key, records, ok := c.keyLoads.Top(slot); ok {
+		h.TopKey = &KeyLoad{Key: c.stream.keyName(int(key)), Records: records}
+	}
+	return h
+}
+
+// heavyKeys lists the dominant keys and how the strategy salts them.
+func (c *balanceCollector) heavyKeys() []HeavyKey {
+	phases := c.producers.phases
+	halfMeanLoad := 0.5 / float64(phases[len(phases)-1].partitions)
+	list := []HeavyKey{}
+	for _, k := range peaks(c.stream.rates, halfMeanLoad) {
+		h := HeavyKey{Key: c.stream.keyName(int(k.key)), PeakShare: k.share, Salting: []KeySalting{}}
+		for _, p := range phases {
+			slots, available := salting.Parts(p.router, int(k.key))
+			if len(slots) == 0 {
+				continue
+			}
+			s := KeySalting{Partitions: p.partitions, Parts: len(slots), Possible: min(len(slots), available)}
+			slices.Sort(slots)
+			s.Reached = len(slices.Compact(slots))
+			h.Salting = append(h.Salting, s)
+		}
+		list = append(list, h)
+	}
+	return list
+}
+
+const maxHeavyKeys = 5 // maximum length of Result.HeavyKeys
+
+// A peak is a key's highest share of the traffic.
+type peak struct {
+	key   int32
+	share float64
+}
+
+// peaks returns up to maxHeavyKeys keys that reach the given share of the traffic at some time, largest first.
+func peaks(r *traffic.Rates, share float64) []peak {
+	base := 0.0
+	for _, rate := range r.Base {
+		base += rate
+	}
+	times := []int64{0}
+	for _, w := range r.Windows {
+		times = append(times, w.From, w.To)
+	}
+	slices.Sort(times)
+	lowest := -1.0 // lowest total rate at any time
+	peakShare := map[int32]float64{}
+	for _, t := range slices.Compact(times) {
+		if t >= r.Duration {
+			break
+		}
+		total, now := base, map[int32]float64{}
+		for _, w := range r.Windows {
+			if w.From <= t && t < w.To {
+				total += w.Rate
+				now[w.Key] += w.Rate
+			}
+		}
+		if total <= 0 {
+			continue
+		}
+		if lowest < 0 || total < lowest {
+			lowest = total
+		}
+		for k, rate := range now {
+			peakShare[k] = max(peakShare[k], (r.Base[k]+rate)/total)
+		}
+	}
+	if lowest > 0 {
+		for _, w := range r.ShareWindows(share) {
+			peakShare[w.Key] = max(peakShare[w.Key], min(1, w.Rate/lowest))
+		}
+		for k, rate := range r.Base {
+			if rate/lowest >= share { // A steady key's share peaks when total traffic is lowest.
+				peakShare[int32(k)] = max(peakShare[int32(k)], rate/lowest)
+			}
+		}
+	}
+	var list []peak
+	for _, k := range slices.Sorted(maps.Keys(peakShare)) {
+		if peakShare[k] >= share {
+			list = append(list, peak{k, peakShare[k]})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b peak) int { return cmp.Compare(b.share, a.share) })
+	return list[:min(len(list), maxHeavyKeys)]
+}

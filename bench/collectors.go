@@ -1,0 +1,127 @@
+package bench
+
+import (
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
+)
+
+// The collectors of a trial observe the processed records. Each fills its own metrics of a [Result].
+// A baseline trial has only the collector for tenants.
+type collectors struct {
+	balance *balanceCollector
+	latency *latencyCollector
+	order   *orderCollector
+	changes *changeCollector
+	tenants *tenantCollector // nil if the traffic has no tenants
+	quota   *quotaStats      // nil without a quota
+}
+
+func newCollectors(t *trial) collectors {
+	createdAt := t.config.SlotStartTimes()
+	slots := len(createdAt)
+	c := collectors{quota: t.throttled}
+	if t.stream.tenants != nil {
+		c.tenants = newTenantCollector(t, slots)
+	}
+	if t.spec.excluded == noTenant {
+		c.balance = newBalanceCollector(t.stream, t.producers, createdAt)
+		c.latency = newLatencyCollector(&t.config, slots, t.spec.Warmup)
+		c.order = newOrderCollector(t.stream, slots, t.mayReorder())
+		c.changes = newChangeCollector(&t.config, t.spec.Experiment)
+	}
+	if t.producers.quota != nil {
+		t.producers.quota.onUnadmitted = c.addUnadmitted
+	}
+	return c
+}
+
+func (c collectors) observers() (list []sim.Observer) {
+	if c.tenants != nil {
+		list = append(list, c.tenants.loads)
+	}
+	if c.balance == nil {
+		return list
+	}
+	list = append(list, c.latency.latency, c.balance.loads, c.latency.lag, c.order.order, c.balance.keyLoads)
+	for _, stats := range c.changes.stats {
+		list = append(list, stats)
+	}
+	return list
+}
+
+// fill sets the metrics that both a simulation and a measurement have.
+func (c collectors) fill(r *Result, s *sim.Sim) {
+	c.balance.fill(r, s.Layout())
+	c.latency.fill(r)
+	c.order.fill(r)
+	if slot := c.latency.lag.Max().Slot; r.LagEpisodes > 0 && r.Heaviest != nil && slot != r.Heaviest.Slot {
+		r.MostLagged = c.balance.describe(slot)
+	}
+	if c.tenants != nil {
+		c.tenants.fill(r, s.Servers())
+	}
+	if c.quota != nil {
+		c.quota.fill(r)
+		c.markIncompleteLatencies(r)
+	}
+}
+
+// addUnadmitted includes a record that never reached the topic in the latency histograms. Otherwise a quota would
+// look better the more records it blocked.
+func (c collectors) addUnadmitted(tenant int32, sent, wait int64) {
+	if sent < c.tenants.warmup {
+		return
+	}
+	if wait != metrics.Never {
+		c.quota.unfinished[tenant]++
+	}
+	c.tenants.loads.Loads()[tenant].Latency.Add(wait)
+	if c.latency != nil {
+		c.latency.latency.Total.Add(wait)
+	}
+}
+
+// markIncompleteLatencies flags the latency metrics that depend on records which producers rejected or still hold.
+func (c collectors) markIncompleteLatencies(r *Result) {
+	var unfinished int64
+	for _, n := range c.quota.unfinished {
+		unfinished += n
+	}
+	rejected := c.quota.total().Rejected
+	if rejected > 0 {
+		r.add(finding.Finding{Code: finding.QuotaRejects, Count: rejected})
+	}
+	if unfinished > 0 {
+		r.add(finding.Finding{Code: finding.QuotaHolds, Count: unfinished})
+	}
+
+	mark := func(name string, q, value float64, unfinished, all int64) {
+		incomplete := math.IsInf(value, 1) || float64(unfinished) > (1-q)*float64(all)
+		if incomplete && !slices.Contains(r.IncompleteLatencies, name) {
+			r.IncompleteLatencies = append(r.IncompleteLatencies, name)
+		}
+	}
+	h := &c.latency.latency.Total
+	mark("latencyP50Seconds", 0.5, h.Quantile(0.5), unfinished, h.Count())
+	mark("latencyP99Seconds", 0.99, h.Quantile(0.99), unfinished, h.Count())
+	mark("latencyMaxSeconds", 1, h.Quantile(1), unfinished, h.Count())
+	for tenant, l := range c.tenants.loads.Loads() {
+		if !slices.Contains(c.tenants.stream.noisy, int32(tenant)) {
+			mark("tenantP99MaxSeconds", 0.99, c.tenants.p99(tenant), c.quota.unfinished[tenant], l.Latency.Count())
+		}
+	}
+}
+
+func seconds[T int64 | float64](ns T) float64 { return float64(ns) / 1e9 }
+
+// finite returns nil for NaN and infinity, which JSON cannot represent.
+func finite(x float64) *float64 {
+	if math.IsNaN(x) || math.IsInf(x, 0) {
+		return nil
+	}
+	return &x
+}

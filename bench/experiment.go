@@ -1,0 +1,192 @@
+package bench
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// An Experiment is traffic that producers send to a topic, a consumer group that reads it, and the strategies to
+// compare. Traffic, Topic.Partitions and Group.Service are required.
+type Experiment struct {
+	// Traffic has either synthetic users, or recorded keys that are already in Topic.Encoding.
+	Traffic *traffic.Traffic
+	Topic   partition.Topic // a nil Client means the Java client
+	Group   Group
+	// Strategies each give one [Result]. The default is [strategy.KeyHash].
+	Strategies []strategy.Strategy
+
+	Changes   []Change      // in time order
+	Migration sim.Migration // how Changes add partitions
+
+	// Kafka holds the properties of the clients. The default is [sim.DefaultKafka]. Group.Assignor sets the protocol.
+	Kafka *sim.Kafka
+	// Unkeyed places records without a key. The default is [partition.DefaultUnkeyed].
+	Unkeyed *partition.Unkeyed
+
+	Victims Victims
+	Warmup  time.Duration // records that are sent earlier do not count for latency
+	Seed    uint64        // determines all random choices
+}
+
+// A Group is a consumer group.
+type Group struct {
+	Consumers int               // the default is one per partition
+	Service   sim.Service       // processing time of one thread
+	Assignor  assignor.Assignor // the default is [assignor.Range]
+
+	// IdealQueues replaces the model of the Java clients with one FIFO queue per thread.
+	IdealQueues bool
+	// ParallelPartitions gives each partition of a consumer its own thread.
+	ParallelPartitions bool
+
+	Speeds []sim.SpeedChange // consumers that slow down
+	Stops  []sim.Stop        // consumers that pause or crash
+}
+
+// A Change adds partitions or resizes the consumer group during a run. A count of 0 stays as it is.
+type Change struct {
+	At         time.Duration // since the start of the run
+	Partitions int           // must be larger than before
+	Consumers  int           // the newest consumers leave first
+}
+
+// Victims configures the analysis of noisy neighbours. A victim is a tenant whose p99 latency is much higher than in
+// the same run without a noisy tenant. Each noisy tenant adds one simulation per strategy.
+type Victims struct {
+	Of    []partition.Name // the noisy tenants; the default is the one with the highest peak rate
+	Above float64          // the factor by which a victim's latency rises; the default is 2
+}
+
+// withDefaults returns a copy of e in which no optional field is missing.
+func (e Experiment) withDefaults() *Experiment {
+	if e.Topic.Client == nil {
+		e.Topic.Client, _ = partition.Lookup("java")
+	}
+	e.Topic.Client = e.Topic.Client.ForEncoding(e.Topic.Encoding)
+	e.Group.Consumers = cmp.Or(e.Group.Consumers, e.Topic.Partitions)
+	e.Group.Assignor = cmp.Or(e.Group.Assignor, assignor.Range)
+	e.Victims.Above = cmp.Or(e.Victims.Above, 2)
+	if len(e.Strategies) == 0 {
+		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}}
+	}
+	if e.Kafka == nil {
+		e.Kafka = sim.DefaultKafka(protocolOf(e.Group.Assignor))
+	}
+	if e.Unkeyed == nil {
+		e.Unkeyed = new(partition.DefaultUnkeyed(e.Topic.Client))
+	}
+	return &e
+}
+
+// maxPartitions returns the partition count at the end of the run.
+func (e *Experiment) maxPartitions() int {
+	highest := e.Topic.Partitions
+	for _, c := range e.Changes {
+		highest = max(highest, c.Partitions)
+	}
+	return highest
+}
+
+// Validate returns a [*finding.FieldError] if a field is invalid. Whether a strategy suits the traffic shows only in
+// [Run].
+func (e *Experiment) Validate() error {
+	if e.Traffic == nil {
+		return finding.Invalid("traffic", "", "is missing")
+	}
+	if err := e.Traffic.Validate(); err != nil {
+		return finding.Within("traffic", err)
+	}
+	e = e.withDefaults()
+	for _, check := range []func() error{e.checkTopic, e.checkChanges, e.checkGroup} {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	if run := e.Traffic.Length(); e.Warmup >= run {
+		return finding.Invalid("warmup", "use a shorter warm-up", "%s is not shorter than the run, %s",
+			units.Duration(e.Warmup), units.Duration(run))
+	}
+	return nil
+}
+
+// maxProducerCounts limits producers × partitions. Strategies that count load need 8 bytes per pair.
+const maxProducerCounts = 100_000_000
+
+func (e *Experiment) checkTopic() error {
+	client := e.Topic.Client
+	if err := client.Allows(e.Topic.Partitions); err != nil {
+		return finding.Invalid("topic.partitions", "", "%v", err)
+	}
+	if client.Null == partition.Refused && e.Traffic.HasNullKeys() {
+		return finding.Invalid("traffic.nullShare", "use another client, or remove the null keys",
+			"client %s cannot send records without a key", client.Name)
+	}
+	if limit := maxProducerCounts / e.maxPartitions(); e.Traffic.Producers > limit {
+		return finding.Invalid("traffic.producers", fmt.Sprintf("use at most %d", limit),
+			"%d producers with %d partitions need too much memory", e.Traffic.Producers, e.maxPartitions())
+	}
+	return nil
+}
+
+func (e *Experiment) checkChanges() error {
+	now := Change{Partitions: e.Topic.Partitions, Consumers: e.Group.Consumers}
+	for i, c := range e.Changes {
+		if err := e.checkChange(now, c); err != nil {
+			return finding.Within(fmt.Sprintf("changes[%d]", i), err)
+		}
+		now = Change{At: c.At, Partitions: cmp.Or(c.Partitions, now.Partitions), Consumers: cmp.Or(c.Consumers, now.Consumers)}
+	}
+	return nil
+}
+
+// checkChange checks c against the state that the earlier changes left.
+func (e *Experiment) checkChange(now, c Change) error {
+	at, run := units.Duration(c.At), units.Duration(e.Traffic.Length())
+	switch {
+	case c.At <= now.At:
+		return finding.Invalid("at", "list changes in time order", "%s is not after %s", at, units.Duration(now.At))
+	case at >= run:
+		return finding.Invalid("at", "use a time before "+run.String(), "%s is outside the run, which lasts %s", at, run)
+	case c.Consumers < 0:
+		return finding.Invalid("consumers", "", "%d is negative", c.Consumers)
+	case c.Consumers == now.Consumers:
+		return finding.Invalid("consumers", "change or remove the field", "the group already has %d consumers", c.Consumers)
+	case c.Partitions == 0:
+		return nil
+	case c.Partitions < now.Partitions:
+		return finding.Invalid("partitions", fmt.Sprintf("use more than %d", now.Partitions),
+			"Kafka cannot shrink a topic from %d to %d partitions", now.Partitions, c.Partitions)
+	case c.Partitions == now.Partitions:
+		return finding.Invalid("partitions", "use a larger count", "the topic already has %d partitions", c.Partitions)
+	}
+	if err := e.Topic.Client.Allows(c.Partitions); err != nil {
+		return finding.Invalid("partitions", "", "%v", err)
+	}
+	return nil
+}
+
+func (e *Experiment) checkGroup() error {
+	if e.Group.Service.PerByte && !e.Traffic.HasSizes() {
+		return finding.Invalid("group.service.rate", "give the records sizes, or use a record rate",
+			"%s is a byte rate, but the records have no sizes", units.Rate{PerSecond: e.Group.Service.Rate, Bytes: true})
+	}
+	if e.Group.Consumers < 0 {
+		return finding.Invalid("group.consumers", "", "%d is negative", e.Group.Consumers)
+	}
+	if _, err := assignor.Parse(string(e.Group.Assignor)); err != nil {
+		return finding.Invalid("group.assignor", "", "%v", err)
+	}
+	config := e.simConfig(0, 0, int64(e.Traffic.Length()))
+	config.Layout = partition.Layout{{Partitions: e.Topic.Partitions}}
+	_, err := sim.New(config)
+	return finding.Within("group", err)
+}

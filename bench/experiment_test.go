@@ -1,0 +1,74 @@
+package bench_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func smallExperiment() *bench.Experiment {
+	return &bench.Experiment{
+		Traffic: &traffic.Traffic{
+			Duration: time.Second, Rate: 1000, Users: traffic.Population{Count: 100}, Tenants: traffic.Population{Count: 4},
+		},
+		Topic: partition.Topic{Partitions: 6},
+		Group: bench.Group{Service: sim.Service{Rate: 1000}},
+	}
+}
+
+func TestInvalidExperiments(t *testing.T) {
+	for field, change := range map[string]func(*bench.Experiment){
+		"traffic":               func(e *bench.Experiment) { e.Traffic = nil },
+		"traffic.rate":          func(e *bench.Experiment) { e.Traffic.Rate = -1 },
+		"topic.partitions":      func(e *bench.Experiment) { e.Topic.Partitions = 0 },
+		"group.consumers":       func(e *bench.Experiment) { e.Group.Consumers = -1 },
+		"group.assignor":        func(e *bench.Experiment) { e.Group.Assignor = "best" },
+		"group.service.rate":    func(e *bench.Experiment) { e.Group.Service.PerByte = true },
+		"warmup":                func(e *bench.Experiment) { e.Warmup = time.Hour },
+		"changes[0].at":         func(e *bench.Experiment) { e.Changes = []bench.Change{{At: time.Hour, Partitions: 12}} },
+		"changes[0].partitions": func(e *bench.Experiment) { e.Changes = []bench.Change{{At: 1, Partitions: 3}} },
+	} {
+		e := smallExperiment()
+		change(e)
+		_, err := bench.Run(t.Context(), e)
+		invalid, ok := errors.AsType[*finding.FieldError](err)
+		assert.Assert(t, ok && invalid.Field == field, "%s: %v", field, err)
+	}
+}
+
+func TestStrategiesHaveDefaults(t *testing.T) {
+	e := smallExperiment()
+	e.Strategies = []strategy.Strategy{
+		&strategy.Salted{}, &strategy.Isolated{}, &strategy.LoadAware{}, &strategy.WChoices{}, &strategy.DChoices{},
+		&strategy.Threads{}, &strategy.ShareGroup{}, &strategy.Shared{}, &strategy.ShuffleShard{},
+		&strategy.Dedicated{TenantSelection: strategy.TenantSelection{Top: 1}},
+	}
+	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
+	assert.NilError(t, err)
+	assert.Equal(t, len(results), len(e.Strategies))
+	assert.Assert(t, e.Topic.Client == nil && e.Kafka == nil, "Run changed the experiment")
+}
+
+func TestInvalidStrategyIsIdentified(t *testing.T) {
+	e := smallExperiment()
+	e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &strategy.Salted{Place: "anywhere"}}
+	_, err := bench.Run(t.Context(), e)
+	assert.Error(t, err, `strategies[1]: place: unknown value "anywhere"; choose from hashed, placed`)
+}
+
+func TestFindingsOfTrafficReachResults(t *testing.T) {
+	e := smallExperiment()
+	e.Traffic.Findings = []finding.Finding{{Code: "doubt", Severity: finding.Blocker}}
+	results, err := bench.Run(t.Context(), e)
+	assert.NilError(t, err)
+	assert.Assert(t, finding.Blocked(results[0].Findings))
+}

@@ -1,0 +1,238 @@
+package bench
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// simConfig returns the settings of the simulator for a duration in nanoseconds, without the layout and the resizes.
+func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) sim.Config {
+	g := e.Group
+	members, absences := g.membership(e.Changes)
+	config := sim.Config{
+		Members:            members,
+		Assignor:           ownersFunc(g.Assignor, assignor.NewGroup(seed+uint64(timing))),
+		Service:            g.Service,
+		Speeds:             g.Speeds,
+		Stops:              slices.Concat(g.Stops, absences),
+		ParallelPartitions: g.ParallelPartitions,
+		Seed:               seed,
+		Duration:           duration,
+	}
+	if !g.IdealQueues {
+		config.Kafka = new(*e.Kafka)
+		config.Kafka.Protocol = protocolOf(g.Assignor)
+		config.Kafka.Timing = timing
+	}
+	return config
+}
+
+func protocolOf(a assignor.Assignor) sim.Protocol {
+	switch {
+	case a.ServerSide():
+		return sim.ServerSide
+	case a == assignor.CooperativeSticky:
+		return sim.Cooperative
+	}
+	return sim.Eager
+}
+
+// rebalances reports whether the group can rebalance during the run. A KIP-848 group always does, because its members
+// join one at a time.
+func (e *Experiment) rebalances() bool {
+	slows := slices.ContainsFunc(e.Group.Speeds, func(s sim.SpeedChange) bool { return s.Factor < 1 })
+	return slows || len(e.Group.Stops) > 0 || len(e.Changes) > 0 || e.Group.Assignor.ServerSide()
+}
+
+// membership returns the largest size of the group, and the periods in which members are not part of it. The
+// simulator has a fixed set of members, so an absent member is one that has stopped.
+func (g Group) membership(changes []Change) (largest int, absences []sim.Stop) {
+	largest = g.Consumers
+	for _, c := range changes {
+		largest = max(largest, c.Consumers)
+	}
+	leftAt := map[int]int64{}
+	absentUntil := func(member int, until time.Duration) {
+		absences = append(absences, sim.Stop{Member: member, From: leftAt[member], To: int64(until), Rebalance: true})
+	}
+	size := g.Consumers
+	for _, c := range changes {
+		if c.Consumers == 0 {
+			continue
+		}
+		for joining := size; joining < c.Consumers; joining++ {
+			absentUntil(joining, c.At)
+		}
+		for leaving := c.Consumers; leaving < size; leaving++ {
+			leftAt[leaving] = int64(c.At)
+		}
+		size = c.Consumers
+	}
+	for member := size; member < largest; member++ {
+		absentUntil(member, 0) // It never returns.
+	}
+	return largest, absences
+}
+
+// ownersFunc adapts an assignor for the simulator. Topics with their own consumer group use
+// round-robin assignment.
+func ownersFunc(a assignor.Assignor, g *assignor.Group) sim.Assignor {
+	return func(l partition.Layout, group int, present []bool) []int32 {
+		var members []int32
+		for m := range group {
+			if present[m] {
+				members = append(members, int32(m))
+			}
+		}
+		topics, slots := sharedTopics(l)
+		all := sim.RoundRobin(l, group, present)
+		for t, owners := range g.Rebalance(a, topics, members) {
+			copy(all[slots[t]:], owners)
+		}
+		return all
+	}
+}
+
+// sharedTopics returns the topics that the main consumer group reads, and the index in l of each
+// one's first partition.
+func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
+	slot := 0
+	for i, t := range l {
+		if i == 0 || t.Consumers == 0 {
+			topics = append(topics, assignor.Topic{Partitions: t.Partitions})
+			slots = append(slots, slot)
+		}
+		slot += t.Partitions
+	}
+	return topics, slots
+}
+
+// configureGroup applies the strategies that change the consumers instead of the placement.
+func configureGroup(c *sim.Config, s strategy.Strategy) error {
+	if !changesOnlyConsumers(s) {
+		return nil
+	}
+	if c.Kafka == nil {
+		return errors.New("threads and share groups need the Kafka model, not ideal queues")
+	}
+	switch s := s.(type) {
+	case *strategy.Threads:
+		c.Kafka.Concurrency = cmp.Or(s.Count, strategy.DefaultThreads)
+		c.Kafka.Buffer = cmp.Or(s.Buffer, strategy.DefaultBuffer)
+	case *strategy.ShareGroup:
+		c.Kafka.Share = true
+		c.Members = cmp.Or(s.Consumers, c.Members)
+	}
+	return nil
+}
+
+func changesOnlyConsumers(s strategy.Strategy) bool {
+	switch s.(type) {
+	case *strategy.Threads, *strategy.ShareGroup:
+		return true
+	}
+	return false
+}
+
+// A groupCollector reports what the simulator itself counts: utilisation, duplicates, lost records and evictions.
+type groupCollector struct {
+	config     *sim.Config
+	partitions int // at the start of the run
+}
+
+func (c groupCollector) fill(r *Result, s *sim.Sim) {
+	c.fillUtilisation(r, s.Servers())
+	resizes := c.config.Resizes
+	growsAtOnce := len(resizes) > 0 && resizes[0].Migration == sim.AtOnce
+	if c.config.Kafka == nil {
+		if growsAtOnce {
+			r.add(finding.Finding{Code: finding.LossNotSimulated})
+		}
+		return
+	}
+	c.fillDelivery(r, s.KafkaStats())
+	if growsAtOnce {
+		c.checkRunLength(r)
+	}
+}
+
+func (c groupCollector) fillUtilisation(r *Result, threads []sim.ServerLoad) {
+	var capacity float64 // of the busiest thread, relative to one that never slows or stops
+	peak := threads[0].Peak
+	for _, thread := range threads {
+		load := thread.Load(c.config.Duration)
+		r.UtilisationMax = max(r.UtilisationMax, load, thread.Peak.Utilisation)
+		if load > r.LoadMax {
+			r.LoadMax = load
+			capacity = float64(thread.Capacity) / float64(c.config.Duration)
+		}
+		if thread.Peak.LowerBound > peak.LowerBound {
+			peak = thread.Peak
+		}
+	}
+	switch {
+	case r.LoadMax > 1:
+		r.add(finding.Finding{Code: finding.FallsBehind, Value: min(1, capacity)})
+	case peak.LowerBound > 1:
+		r.add(finding.Finding{Code: finding.TemporaryOverload, Value: peak.Utilisation})
+	}
+}
+
+func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
+	r.DuplicateRecords = new(int(stats.Duplicates))
+	r.LostRecords = new(int(stats.Lost))
+	if !c.config.Kafka.Share {
+		r.CommittedLagMax = new(int(stats.CommittedLagMax))
+		r.Evictions = new(int(stats.Evictions))
+	} else if c.config.Members <= c.partitions {
+		r.add(finding.Finding{Code: finding.NothingShared})
+	}
+
+	bottleneck := func(code finding.Code, busy int64) {
+		load := float64(busy) / float64(c.config.Duration)
+		r.LoadMax = max(r.LoadMax, load)
+		r.UtilisationMax = max(r.UtilisationMax, load)
+		if load > 1 {
+			r.add(finding.Finding{Code: code, Value: load})
+		}
+	}
+	bottleneck(finding.KeyExceedsThread, stats.KeyWorkMax)
+	bottleneck(finding.SmallFetches, stats.FetchBoundMax)
+
+	if stats.LockLimited > r.Records/100 {
+		r.add(finding.Finding{Code: finding.FewLocks})
+	}
+	if stats.ExpiredLocks > 0 {
+		r.DuplicateRecords = nil
+		r.add(finding.Finding{Code: finding.LocksExpire, Count: stats.ExpiredLocks})
+	}
+	if stats.Livelock {
+		r.Livelock = true
+		r.IncompleteLatencies = slices.DeleteFunc(metrics.Names(), func(name string) bool {
+			return !strings.HasPrefix(name, "latency") && name != "tenantP99MaxSeconds"
+		})
+	}
+}
+
+// checkRunLength reports a run that can end before the clients see the last added partitions.
+func (c groupCollector) checkRunLength(r *Result) {
+	k := c.config.Kafka
+	refresh := k.ProducerMetadataAge
+	if k.Protocol != sim.ServerSide {
+		refresh = max(refresh, k.ConsumerMetadataAge)
+	}
+	last := c.config.Resizes[len(c.config.Resizes)-1]
+	if needed := last.At + refresh; needed > c.config.Duration {
+		r.add(finding.Finding{Code: finding.ShortRun, Duration: time.Duration(needed)})
+	}
+}

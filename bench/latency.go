@@ -1,0 +1,104 @@
+package bench
+
+import (
+	"math"
+	"sort"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
+)
+
+// A latencyCollector measures latency and consumer lag.
+type latencyCollector struct {
+	config  *sim.Config
+	latency *metrics.Latency
+	lag     *metrics.Lag
+}
+
+func newLatencyCollector(config *sim.Config, slots int, warmup time.Duration) *latencyCollector {
+	duration := config.Duration
+	lag := metrics.NewLag(slots, metrics.LagStep(duration), duration).LastArrival(duration)
+	parallel := config.Kafka != nil && (config.Kafka.Share || config.Kafka.Concurrency > 0)
+	if parallel || config.Fair != nil {
+		lag.Unordered()
+	}
+	return &latencyCollector{config: config, latency: metrics.NewLatency(int64(warmup)), lag: lag}
+}
+
+// fill needs r.Records and r.Bytes.
+func (c *latencyCollector) fill(r *Result) {
+	if h := &c.latency.Total; h.Count() > 0 {
+		r.LatencyP50Seconds = finite(seconds(h.Quantile(0.5)))
+		r.LatencyP99Seconds = finite(seconds(h.Quantile(0.99)))
+		r.LatencyMaxSeconds = maxLatency(h)
+	}
+	r.LagMax = c.lag.Max().Value
+	r.DrainSeconds = seconds(max(0, c.lag.Drained()-c.config.Duration))
+
+	episodes := c.lag.Episodes(c.lagThreshold(r))
+	r.LagEpisodes = episodes.Count
+	r.LagLongestSeconds = seconds(episodes.Longest)
+
+	grid := c.lag.Grid()
+	r.PartitionLag = &PartitionLag{IntervalSeconds: seconds(grid.Interval), Group: grid.Group, Records: grid.Rows}
+	r.Series = c.series()
+}
+
+// maxLatency returns the maximum of a histogram in seconds, or nil if a record was rejected.
+func maxLatency(h interface {
+	Max() int64
+	Quantile(float64) float64
+}) *float64 {
+	if math.IsInf(h.Quantile(1), 1) {
+		return nil
+	}
+	return finite(seconds(h.Max()))
+}
+
+// lagThreshold returns the lag at which an episode begins: one second of work, but more than a short random queue.
+func (c *latencyCollector) lagThreshold(r *Result) int64 {
+	const minimum = 100
+	perSecond := 1e9 / c.config.Service.Mean()
+	if c.config.Service.PerByte {
+		perSecond *= float64(r.Records) / max(float64(r.Bytes), 1)
+	}
+	return max(minimum, int64(perSecond+0.5))
+}
+
+// The lag series has at most seriesPoints points. Up to drainPoints of them are reserved for the
+// time after the traffic ends.
+const (
+	seriesPoints = 600
+	drainPoints  = 200
+)
+
+func (c *latencyCollector) series() []SeriesPoint {
+	samples := c.lag.Samples()
+	within := sort.Search(len(samples), func(i int) bool { return samples[i].Time > c.config.Duration })
+	after := min(len(samples)-within, max(drainPoints, seriesPoints-within))
+	return append(downsample(samples[:within], seriesPoints-after), downsample(samples[within:], after)...)
+}
+
+// downsample reduces samples to a maximum number of points and preserves peaks. The last sample
+// stays separate, so the series ends at zero lag.
+func downsample(samples []metrics.LagSample, maxPoints int) (list []SeriesPoint) {
+	if n := len(samples); n > maxPoints && maxPoints > 1 {
+		return append(mergeSamples(samples[:n-1], maxPoints-1), mergeSamples(samples[n-1:], 1)...)
+	}
+	return mergeSamples(samples, maxPoints)
+}
+
+func mergeSamples(samples []metrics.LagSample, maxPoints int) (list []SeriesPoint) {
+	each := max(1, (len(samples)+maxPoints-1)/max(maxPoints, 1))
+	for from := 0; from < len(samples); from += each {
+		var p SeriesPoint
+		for _, s := range samples[from:min(from+each, len(samples))] {
+			p.Seconds = seconds(s.Time)
+			p.LagMax = max(p.LagMax, s.Worst)
+			p.LagTotal = max(p.LagTotal, s.Total)
+		}
+		list = append(list, p)
+	}
+	return list
+}

@@ -1,0 +1,85 @@
+package bench
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+)
+
+// median combines runs, with the given number of timings for each seed, into medians and ranges.
+func median(runs []*Result, timings int) *Result {
+	byLatency := slices.SortedStableFunc(slices.Values(runs[:timings]), func(a, b *Result) int {
+		return cmp.Compare(a.p99(), b.p99())
+	})
+	m := new(*byLatency[timings/2])
+	m.Runs = len(runs) / timings
+	if timings > 1 {
+		m.Timings = timings
+	}
+	if len(runs) > 1 {
+		m.combine(runs)
+	}
+
+	// These findings apply if any run has their cause.
+	if m.Livelock {
+		m.add(finding.Finding{Code: finding.NeverRecovers})
+	} else if m.Highest("evictions") > 0 {
+		m.add(finding.Finding{Code: finding.Evictions})
+	}
+	if m.Highest("lostRecords") > 0 {
+		m.add(finding.Finding{Code: finding.RecordsLost})
+	}
+	return m
+}
+
+// combine sets each metric of r to its median over the runs, and records its range.
+func (r *Result) combine(runs []*Result) {
+	tail := 0.025
+	if r.Timings > 1 {
+		tail = 0 // Timings include the extreme cases on purpose.
+	}
+	r.Livelock = slices.ContainsFunc(runs, func(run *Result) bool { return run.Livelock })
+	r.Intervals = map[string][2]float64{}
+	for _, name := range metrics.Names() {
+		var values []float64
+		for _, run := range runs {
+			if slices.Contains(run.IncompleteLatencies, name) && !slices.Contains(r.IncompleteLatencies, name) {
+				r.IncompleteLatencies = append(r.IncompleteLatencies, name)
+			}
+			if x := run.Value(name); x != nil {
+				values = append(values, *x)
+			}
+		}
+		if len(values) == 0 {
+			continue
+		}
+		slices.Sort(values)
+		middle := values[len(values)/2]
+		if len(values)%2 == 0 {
+			middle = (values[len(values)/2-1] + middle) / 2
+		}
+		r.SetValue(name, middle)
+		r.Intervals[name] = [2]float64{quantileOf(values, tail), quantileOf(values, 1-tail)}
+	}
+}
+
+// quantileOf interpolates a quantile linearly between sorted values.
+func quantileOf(sorted []float64, q float64) float64 {
+	at := q * float64(len(sorted)-1)
+	i := int(at)
+	if i+1 >= len(sorted) {
+		return sorted[len(sorted)-1]
+	}
+	return sorted[i] + (at-float64(i))*(sorted[i+1]-sorted[i])
+}
+
+// p99 returns the p99 latency in seconds, or infinity if the result has none.
+func (r *Result) p99() float64 {
+	if r.LatencyP99Seconds == nil {
+		return math.Inf(1)
+	}
+	return *r.LatencyP99Seconds
+}

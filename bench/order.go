@@ -1,0 +1,122 @@
+package bench
+
+import (
+	"cmp"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// An orderCollector measures reordering within each key, user or tenant.
+type orderCollector struct {
+	stream *sharedStream
+	order  *metrics.Order
+}
+
+// newOrderCollector tracks only the keys that mayReorder accepts, or all if it is nil.
+func newOrderCollector(stream *sharedStream, slots int, mayReorder func(key int) bool) *orderCollector {
+	entities := cmp.Or(stream.Entities(), stream.keys.Len())
+	return &orderCollector{stream: stream, order: metrics.NewOrder(entities, slots, mayReorder)}
+}
+
+// mayReorder returns a function that reports whether the trial can reorder a key's records, or nil if it can reorder
+// those of any key.
+func (t *trial) mayReorder() func(key int) bool {
+	byKey := t.stream.Entities() == 0
+	resized := len(t.producers.phases) > 1
+	if !byKey || resized {
+		return nil
+	}
+	return func(key int) bool {
+		if t.config.Kafka != nil && t.config.Kafka.Share {
+			return true
+		}
+		if t.config.Fair != nil {
+			if _, oneTenant := t.stream.tenants.Owner(key); !oneTenant {
+				return true // Its records are in several fair queues.
+			}
+		}
+		return partition.SplitsKey(t.producers.phases[0].router, key)
+	}
+}
+
+const maxWorstKeys = 5
+
+func (c *orderCollector) fill(r *Result) {
+	o := c.order
+	r.ReorderedShare = o.ReorderedShare()
+	r.ReorderedRecords = o.Reordered()
+	r.KeysReordered = o.EntitiesReordered()
+	r.ResequencerMax = o.ResequencerMax()
+	r.ResequencerMeanSeconds = seconds(o.DelayMean())
+	r.ResequencerMaxSeconds = seconds(o.DelayMax())
+
+	fanout := o.Fanout()
+	r.Keys = fanout.Entities
+	r.FanOutMax = fanout.Max
+	r.FanOutMean = fanout.MeanOfAll()
+	r.OrderedKeyShare = fanout.OrderedShare()
+
+	r.WorstKeys = []ReorderedKey{}
+	for _, w := range o.Worst(maxWorstKeys) {
+		r.WorstKeys = append(r.WorstKeys, ReorderedKey{
+			Key: c.entityName(w.Entity), Records: w.Records, Reordered: w.Reordered,
+			ResequencerMax: w.ResequencerMax, FanOut: o.FanoutOf(w.Entity),
+		})
+	}
+}
+
+// entityName returns the name of the key, user or tenant whose ordering is measured.
+func (c *orderCollector) entityName(i int) partition.Name {
+	if c.stream.Entities() > 0 {
+		return partition.KeyName(c.stream.EntityName(i))
+	}
+	return c.stream.keyName(i)
+}
+
+// A changeCollector measures what each [Change] costs.
+type changeCollector struct {
+	experiment *Experiment
+	stats      []*metrics.MigrationStats // one per change
+}
+
+func newChangeCollector(config *sim.Config, e *Experiment) *changeCollector {
+	c := &changeCollector{experiment: e}
+	resize := 0
+	for _, change := range e.Changes {
+		effective := int64(change.At)
+		if change.Partitions > 0 {
+			effective = config.ProducersSee(resize)
+			resize++
+		}
+		c.stats = append(c.stats, metrics.NewMigrationStats(effective))
+	}
+	return c
+}
+
+func (c *changeCollector) fill(r *Result) {
+	for i, change := range c.experiment.Changes {
+		stats := c.stats[i]
+		cost := ChangeCost{
+			AtSeconds:        seconds(int64(change.At)),
+			EffectiveSeconds: seconds(stats.At()),
+			Partitions:       change.Partitions,
+			Consumers:        change.Consumers,
+			Backlog:          stats.Backlog(),
+			BacklogSeconds:   seconds(stats.Drained() - stats.At()),
+			Reordered:        int(stats.Overtaken()),
+		}
+		switch {
+		case change.Partitions == 0: // Only adding partitions holds records back.
+		case c.experiment.Migration == sim.DrainFirst:
+			cost.Held = int(stats.SentWhileDraining())
+			cost.PauseSeconds = cost.BacklogSeconds
+		case c.experiment.Migration == sim.NewTopic:
+			held, longest := stats.Blocked()
+			cost.Held = int(held)
+			cost.PauseSeconds = seconds(longest)
+		}
+		r.Changes = append(r.Changes, cost)
+	}
+}

@@ -1,0 +1,125 @@
+package bench
+
+import (
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// The producers of a trial throttle and route records, and pass them to a sink.
+type producers struct {
+	quota *producerQuota // nil without a quota at the producers
+	sink  func(b *partition.Batch, slots []int32)
+
+	phases   []phase
+	phase    int   // index into phases
+	phaseEnd int64 // start time of the next phase
+
+	hotKeys  *int // number of keys that the strategy has treated as hot; nil if it ignores hot keys
+	rerouted bool // a record was placed differently than the client would
+
+	slots, clientSlots []int32 // scratch space
+}
+
+// A phase is a period with a constant partition count.
+type phase struct {
+	from         int64
+	partitions   int
+	router       partition.Router
+	clientRouter partition.Router // nil if the router is not compared with the client's
+	records      int64
+	bytes        int64
+}
+
+// buildRouters gives each phase its router. If compare is set, the producers also find out whether the routers
+// differ from the client's.
+func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, compare bool) error {
+	info.OnHotKeys = func(n int) { p.hotKeys = &n }
+	build, err := s.Builder(info)
+	if err != nil {
+		return err
+	}
+	for i := range p.phases {
+		phase := &p.phases[i]
+		if phase.router, err = build(info.Keys, phase.partitions); err != nil {
+			return err
+		}
+		if !compare {
+			continue
+		}
+		if phase.clientRouter, err = info.ClientBuilder()(info.Keys, phase.partitions); err != nil {
+			return err
+		}
+	}
+	p.enterPhase(0)
+	return nil
+}
+
+func (p *producers) layout(phase int) partition.Layout {
+	return partition.LayoutOf(p.phases[phase].router, p.phases[phase].partitions)
+}
+
+// enterPhase switches to the routers of the given phase, which inherit the state of the previous ones.
+func (p *producers) enterPhase(next int) {
+	if next > 0 {
+		from, to := p.phases[p.phase], p.phases[next]
+		partition.TransferState(from.router, to.router)
+		if to.clientRouter != nil {
+			partition.TransferState(from.clientRouter, to.clientRouter)
+		}
+	}
+	p.phase = next
+	p.phaseEnd = math.MaxInt64
+	if next+1 < len(p.phases) {
+		p.phaseEnd = p.phases[next+1].from
+	}
+}
+
+// push passes records through the quota, if any, and routes them.
+func (p *producers) push(b *partition.Batch) {
+	if p.quota != nil {
+		p.quota.pass(b, p.route)
+		return
+	}
+	p.route(b)
+}
+
+// close sends the records that the quota admits after the last batch.
+func (p *producers) close() {
+	if p.quota != nil {
+		p.quota.close(p.route)
+	}
+}
+
+// route splits a batch at the ends of phases, and routes each part.
+func (p *producers) route(b *partition.Batch) {
+	for from, n := 0, b.Len(); from < n; {
+		for b.Time[from] >= p.phaseEnd {
+			p.enterPhase(p.phase + 1)
+		}
+		to, _ := slices.BinarySearch(b.Time, p.phaseEnd)
+		part := b.Part(from, to)
+		p.routeInPhase(&part)
+		from = to
+	}
+}
+
+func (p *producers) routeInPhase(b *partition.Batch) {
+	phase := &p.phases[p.phase]
+	p.slots = resized(p.slots, b.Len())
+	phase.router.Route(b, p.slots)
+	if phase.clientRouter != nil && !p.rerouted {
+		p.clientSlots = resized(p.clientSlots, b.Len())
+		phase.clientRouter.Route(b, p.clientSlots)
+		p.rerouted = !slices.Equal(p.slots, p.clientSlots)
+	}
+	phase.records += int64(b.Len())
+	for _, bytes := range b.Bytes {
+		phase.bytes += int64(bytes)
+	}
+	p.sink(b, p.slots)
+}
+
+func resized(slots []int32, n int) []int32 { return slices.Grow(slots[:0], n)[:n] }

@@ -1,0 +1,119 @@
+package bench
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A sharedStream is the traffic of one seed, which all trials of a pass share.
+type sharedStream struct {
+	*traffic.Stream
+	seed     uint64
+	keys     *partition.KeyTable // in encoding
+	encoding partition.KeyEncoding
+	rates    *traffic.Rates
+	watch    *metrics.KeyWatch
+
+	tenants *strategy.TenantInfo // nil if the traffic has no tenants
+	noisy   []int32              // tenants whose effect on others is measured
+	listed  []int32              // tenants whose load is reported per partition
+}
+
+// openStream starts the traffic of e, for trials with up to the given number of partitions.
+func openStream(e *Experiment, seed uint64, partitions int) (*sharedStream, error) {
+	stream, err := e.Traffic.Open(seed)
+	if err != nil {
+		return nil, err
+	}
+	s := &sharedStream{Stream: stream, seed: seed, keys: stream.Keys(), encoding: e.Topic.Encoding, rates: stream.Rates()}
+	s.watch = watchKeys(s.rates, partitions)
+	synthetic := e.Traffic.Users.Count > 0
+	if synthetic && s.encoding != partition.Raw {
+		if s.keys, err = s.keys.Encode(s.encoding); err != nil {
+			return nil, fmt.Errorf("key encoding %s: %w", s.encoding, err)
+		}
+	}
+	if stream.Tenants() != nil {
+		return s, s.watchTenants(e.Victims.Of)
+	}
+	if e.Victims.Of != nil {
+		return nil, fmt.Errorf("victims: %w", strategy.ErrNoTenants)
+	}
+	return s, nil
+}
+
+func (s *sharedStream) keyName(key int) partition.Name { return s.keys.Name(key, s.encoding) }
+
+func (s *sharedStream) tenantName(tenant int) partition.Name {
+	return partition.TenantName(s.tenants.Names[tenant])
+}
+
+const (
+	watchedCounters = 1 << 12 // limit on tracked keys × partitions
+	minWatchedKeys  = 64      // keys to track even if that exceeds watchedCounters
+)
+
+// watchKeys selects the busiest keys for per-partition counting.
+func watchKeys(rates *traffic.Rates, partitions int) *metrics.KeyWatch {
+	n := min(metrics.MaxWatchedKeys, max(minWatchedKeys, watchedCounters/partitions))
+	mean := rates.Mean()
+	var list []int32 // highest rate first
+	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
+	for k := range int32(len(mean)) {
+		if len(list) == n && before(k, list[n-1]) > 0 {
+			continue
+		}
+		at, _ := slices.BinarySearchFunc(list, k, before)
+		list = slices.Insert(list, at, k)
+		list = list[:min(len(list), n)]
+	}
+	return metrics.NewKeyWatch(list)
+}
+
+const maxListedTenants = 20
+
+// watchTenants selects the noisy and the largest tenants for detailed reporting.
+func (s *sharedStream) watchTenants(noisy []partition.Name) error {
+	s.tenants = &strategy.TenantInfo{Names: s.Tenants(), Rates: s.TenantRates(), Owner: s.TenantOf}
+	switch {
+	case len(s.tenants.Names) < 2: // A single tenant has no neighbours.
+	case noisy == nil:
+		s.noisy = []int32{noisiest(s.tenants, s.rates)}
+	default:
+		for _, name := range noisy {
+			tenant, err := s.tenants.Find(name)
+			if err != nil {
+				return err
+			}
+			s.noisy = append(s.noisy, tenant)
+		}
+	}
+	s.listed = slices.Clone(s.noisy)
+	for _, tenant := range s.tenants.ByRate()[:min(maxListedTenants, len(s.tenants.Names))] {
+		if !slices.Contains(s.listed, tenant) {
+			s.listed = append(s.listed, tenant)
+		}
+	}
+	return nil
+}
+
+// noisiest returns the tenant with the highest peak rate.
+func noisiest(f *strategy.TenantInfo, rates *traffic.Rates) int32 {
+	peak := slices.Clone(f.Rates)
+	for tenant, rate := range rates.TenantPeaks() {
+		peak[tenant] = max(peak[tenant], rate)
+	}
+	for _, w := range rates.Windows {
+		if tenant, ok := f.Owner(int(w.Key)); ok {
+			outside := 1 - float64(w.To-w.From)/float64(rates.Duration) // Avoid counting the burst twice.
+			peak[tenant] = max(peak[tenant], f.Rates[tenant]+w.Rate*outside)
+		}
+	}
+	return int32(slices.Index(peak, slices.Max(peak)))
+}
