@@ -27,7 +27,7 @@ type Baseline struct {
 // Unchanged returns the load if all keys are hashed to n partitions, where 1 ≤ n ≤ 8000.
 func (p *Planner) Unchanged(n int) Baseline {
 	l := p.unchanged(n)
-	return Baseline{n, l.consumers, p.utilisation(l)}
+	return Baseline{Partitions: n, Consumers: l.consumers, Utilisation: p.utilisation(l)}
 }
 
 func (p *Planner) unchanged(n int) layout {
@@ -36,8 +36,17 @@ func (p *Planner) unchanged(n int) layout {
 	return l
 }
 
-// Strategy returns the routing of the plan that [Planner.Advise] recommended, which must be feasible.
-func (p *Planner) Strategy() strategy.Strategy { return p.strategy(*p.best.layout) }
+// Recommended returns an experiment with the traffic of c and the plan that [Planner.Advise] recommended, which must
+// be feasible.
+func (p *Planner) Recommended(c *Comparison) *bench.Experiment {
+	l := *p.best.layout
+	e := *c.Experiment
+	e.Topic.Partitions = l.partitions
+	e.Group.Consumers = l.consumers
+	e.Strategies = []strategy.Strategy{p.strategy(l)}
+	e.Kafka = p.poll.kafka()
+	return &e
+}
 
 // A Comparison is an experiment with key hashing, salting and, if there are several partitions, isolation.
 type Comparison struct {

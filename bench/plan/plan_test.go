@@ -428,3 +428,37 @@ func TestInvalidDemand(t *testing.T) {
 		assert.Check(t, ok && invalid.Field == field, "%s: %v", field, err)
 	}
 }
+
+// The settings of a plan must prevent evictions even if every poll is full, as it is after an outage.
+func TestPollSettings(t *testing.T) {
+	keys := weighted(t, users(5000))
+	for seconds, want := range map[float64]*plan.Poll{
+		0.4: nil,
+		0.6: {Records: 200, IntervalMS: 300_000}, // A mean poll takes exactly the interval.
+		5:   {Records: 20, IntervalMS: 300_000},
+		30:  {Records: 1, IntervalMS: 900_000}, // One record in 22,000 takes over 5 minutes.
+	} {
+		a := advise(t, keys, plan.Demand{Rate: 1 / seconds, ConsumerRate: 1 / seconds})
+		best := a.Plans[0]
+		assert.DeepEqual(t, best.Poll, want)
+		assert.Assert(t, best.Feasible && finding.Has(a.Findings, finding.PollTooSlow) == (want != nil))
+
+		backlog := &bench.Experiment{
+			Traffic: &traffic.Traffic{Keys: keys, Rate: 1000, Duration: 100 * time.Second},
+			Topic:   partition.Topic{Partitions: best.Partitions},
+			Group:   bench.Group{Service: sim.Service{Rate: 1 / seconds, Distribution: sim.Exponential}},
+			Kafka:   sim.DefaultKafka(sim.Eager),
+		}
+		evictions := func() int {
+			results, err := bench.Run(t.Context(), backlog)
+			assert.NilError(t, err)
+			return *results[0].Evictions
+		}
+		assert.Equal(t, evictions() > 0, want != nil, "%g s with the defaults", seconds)
+		if want != nil {
+			backlog.Kafka.MaxPollRecords = want.Records
+			backlog.Kafka.MaxPollInterval = want.IntervalMS * 1e6
+			assert.Equal(t, evictions(), 0, "%g s with %+v", seconds, want)
+		}
+	}
+}

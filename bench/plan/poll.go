@@ -8,6 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/sim"
 )
 
 // Poll holds the consumer settings that keep a full poll within max.poll.interval.ms. A consumer that exceeds the
@@ -17,12 +18,18 @@ type Poll struct {
 	IntervalMS int64 `json:"max.poll.interval.ms"`
 }
 
-// The defaults of the Java consumer.
-const (
-	defaultPollRecords  = 500
-	defaultPollInterval = 5 * time.Minute
-	defaultFetchBytes   = 50 << 20
-)
+// defaults holds the settings of the Java clients. It is read-only.
+var defaults = sim.DefaultKafka(sim.Eager)
+
+// kafka returns the settings of the clients. A nil Poll gives the defaults.
+func (p *Poll) kafka() *sim.Kafka {
+	k := *defaults
+	if p != nil {
+		k.MaxPollRecords = p.Records
+		k.MaxPollInterval = p.IntervalMS * int64(time.Millisecond)
+	}
+	return &k
+}
 
 // maxEvictionRisk is the accepted probability that a full poll exceeds the interval. A group that polls once per
 // second then has an eviction every 30 years.
@@ -31,17 +38,18 @@ const maxEvictionRisk = 1e-9
 // safePoll returns the settings that prevent evictions, or nil if the defaults do. It assumes full polls, because
 // any outage builds the backlog for them.
 func (p *Planner) safePoll() *Poll {
-	if p.longestPoll(defaultPollRecords) <= defaultPollInterval.Seconds() {
+	interval := time.Duration(defaults.MaxPollInterval)
+	if p.longestPoll(defaults.MaxPollRecords) <= interval.Seconds() {
 		return nil
 	}
 	for _, records := range []int64{200, 100, 50, 20, 10, 5, 2} {
-		if p.longestPoll(records) <= defaultPollInterval.Seconds() {
-			return &Poll{Records: records, IntervalMS: defaultPollInterval.Milliseconds()}
+		if p.longestPoll(records) <= interval.Seconds() {
+			return &Poll{Records: records, IntervalMS: interval.Milliseconds()}
 		}
 	}
 	// A longer interval is the last resort, because it also delays the detection of a consumer that hangs.
-	intervals := math.Ceil(p.longestPoll(1) / defaultPollInterval.Seconds())
-	return &Poll{Records: 1, IntervalMS: min(int64(intervals)*defaultPollInterval.Milliseconds(), math.MaxInt32)}
+	intervals := math.Ceil(p.longestPoll(1) / interval.Seconds())
+	return &Poll{Records: 1, IntervalMS: min(int64(intervals)*interval.Milliseconds(), math.MaxInt32)}
 }
 
 // longestPoll returns the seconds that a poll of so many records exceeds with the probability maxEvictionRisk.
@@ -61,7 +69,7 @@ func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
 	for _, hot := range p.top[:p.keysAbove(hotFraction*d.partitionLimit())] { // A hot key can fill a poll by itself.
 		size = max(size, float64(keys.Bytes(hot.key))/float64(max(1, keys.Records(hot.key))))
 	}
-	return min(float64(limit), math.Ceil(defaultFetchBytes/size)), size / d.ConsumerRate
+	return min(float64(limit), math.Ceil(float64(defaults.FetchBytes)/size)), size / d.ConsumerRate
 }
 
 // pollFindings reports that the plans depend on p.poll.
@@ -69,9 +77,9 @@ func (p *Planner) pollFindings() []finding.Finding {
 	if p.poll == nil {
 		return nil
 	}
-	records, seconds := p.fullPoll(defaultPollRecords)
+	records, seconds := p.fullPoll(defaults.MaxPollRecords)
 	f := finding.Finding{Code: finding.PollTooSlow, Count: p.poll.Records, Value: records * seconds}
-	if interval := time.Duration(p.poll.IntervalMS) * time.Millisecond; interval != defaultPollInterval {
+	if interval := time.Duration(p.poll.IntervalMS) * time.Millisecond; int64(interval) != defaults.MaxPollInterval {
 		f.Duration = interval
 	}
 	return []finding.Finding{f}

@@ -181,9 +181,11 @@ func (p *Planner) worseAssignor(l layout) assignor.Assignor {
 	return assignor.Range
 }
 
-// run uses ideal queues: without a backlog, real clients add only a delay that no partition count changes.
+// run uses ideal queues if no poll can lead to an eviction. Without a backlog, real clients then add only a delay that
+// no partition count changes.
 func (p *Planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
-	e.Group.IdealQueues = true
+	e.Group.IdealQueues = p.poll == nil
+	e.Kafka = p.poll.kafka()
 	results, err := bench.Runner{SkipVictims: true}.Run(ctx, e)
 	if err != nil {
 		return nil, err

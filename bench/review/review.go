@@ -234,10 +234,10 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 			continue
 		}
 		planned = len(r.Rows)
-		recommended := scenario.SpecOf(p.Strategy())
+		e := p.Recommended(c)
+		recommended := scenario.SpecOf(e.Strategies[0])
 		recommended.Name = Recommended
-		c.Group.Consumers = best.Consumers
-		add(*c.Experiment, recommended, best.Utilisation)
+		add(*e, recommended, best.Utilisation)
 	}
 	if r.Simulation.Results, err = scenario.RunCases(ctx, o.Runner, cases); err != nil {
 		return err

@@ -46,6 +46,11 @@ func Review(page *ReviewPage) *reports.Document {
 // migrationCodes are the findings of a plan that belong next to the steps that address them.
 var migrationCodes = []finding.Code{finding.AddsPartitions, finding.PlanMovesKeys}
 
+// overloadCodes are the findings of a simulation that the state of its row already reports.
+var overloadCodes = []finding.Code{
+	finding.FallsBehind, finding.TemporaryOverload, finding.Evictions, finding.NeverRecovers,
+}
+
 func without(findings []finding.Finding, codes []finding.Code) []finding.Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(f finding.Finding) bool {
 		return slices.Contains(codes, f.Code)
@@ -259,9 +264,12 @@ func (v reviewView) strategies() *reports.Document {
 	s.Summarize("On %s, %s.", units.Plural(n, "partition"), strings.Join(effects, "; "))
 	s.Summarize("Salting spreads the hottest keys over several partitions, which loses their order. " +
 		"Isolation gives each of them a partition of its own, which keeps their order.")
-	// The table already shows which strategies fall behind.
-	s.Findings = rowFindings(slices.DeleteFunc(slices.Clone(v.Rows), func(r review.Row) bool { return r.State != review.KeepsUp }), func(o review.Row) (string, []finding.Finding) {
-		return fmt.Sprintf("%s, with %s in total", o.Label, units.Plural(o.Partitions, "partition")), o.Findings
+	s.Findings = rowFindings(v.Rows, func(r review.Row) (string, []finding.Finding) {
+		findings := r.Findings
+		if r.State != review.KeepsUp {
+			findings = without(findings, overloadCodes)
+		}
+		return fmt.Sprintf("%s, with %s in total", r.Label, units.Plural(r.Partitions, "partition")), findings
 	})
 	s.Note("Salting and isolation are tuned to these keys. Unlike the recommended plan, they have no margin for " +
 		"sampling error or new keys.")
