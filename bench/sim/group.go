@@ -39,6 +39,8 @@ type membership struct {
 	granted    []*partitionLog // the assignment that the member has yet to apply
 }
 
+// A step is where a member is in a rebalance. A classic member goes from working to joined, a cooperative one by way
+// of preparing, and then through syncing back to working. A KIP-848 member is only ever working or syncing.
 type step int
 
 const (
@@ -50,40 +52,30 @@ const (
 	syncing               // has sent SyncGroup, or has received a KIP-848 assignment
 )
 
+// inGroup reports whether the coordinator counts the member.
+func (m *membership) inGroup() bool { return m.step >= working }
+
 // addGroups forms the groups, which are stable when the run starts.
 func (k *kafkaModel) addGroups() error {
-	c := &k.sim.config
-	add := func(first, count int) *group {
-		g := &group{main: first == 0, stable: true}
-		for i := first; i < first+count; i++ {
-			m := &k.members[i]
-			m.group, g.members = g, append(g.members, m)
-			if c.presentAt(i, 0) {
-				m.step = working
-			}
-		}
-		g.leader = g.members[k.random.IntN(count)]
-		k.groups = append(k.groups, g)
-		return g
-	}
-	main, nextMember, slot := add(0, c.Members), c.Members, 0
+	main := k.addGroup(0, k.sim.config.Members)
+	nextMember, slot := len(main.members), 0
 	for i, topic := range k.sim.layout {
 		g := main
 		if i > 0 && topic.Consumers > 0 {
-			g, nextMember = add(nextMember, topic.Consumers), nextMember+topic.Consumers
+			g = k.addGroup(nextMember, topic.Consumers)
+			nextMember += topic.Consumers
 		}
 		for n := range topic.Partitions {
 			p := &k.logs[slot+n]
+			p.reset = k.ResetLatest && k.addedAtOnce(i, n)
 			g.logs = append(g.logs, p)
-			if r := slices.IndexFunc(c.Resizes, func(r Resize) bool { return n < r.Layout[i].Partitions }); r >= 0 {
-				p.reset = k.ResetLatest && n >= c.Layout[i].Partitions && c.Resizes[r].Migration == AtOnce
-			}
 		}
 		slot += topic.Partitions
 	}
 	k.sim.phases = nil
 	for _, g := range k.groups {
-		if k.assign(g, 0); k.Share {
+		k.assign(g, 0)
+		if k.Share {
 			k.assignShares(g)
 			continue
 		}
@@ -95,44 +87,85 @@ func (k *kafkaModel) addGroups() error {
 	return k.sim.err
 }
 
+// addGroup forms a group from count members, beginning at the index first.
+func (k *kafkaModel) addGroup(first, count int) *group {
+	g := &group{main: first == 0, stable: true}
+	for i := first; i < first+count; i++ {
+		m := &k.members[i]
+		m.group = g
+		g.members = append(g.members, m)
+		if k.sim.config.presentAt(i, 0) {
+			m.step = working
+		}
+	}
+	g.leader = g.members[k.random.IntN(count)]
+	k.groups = append(k.groups, g)
+	return g
+}
+
+// addedAtOnce reports whether partition n of a topic appears while producers run. The group then has no offset for
+// it, and auto.offset.reset decides where it starts.
+func (k *kafkaModel) addedAtOnce(topic, n int) bool {
+	c := &k.sim.config
+	resize := slices.IndexFunc(c.Resizes, func(r Resize) bool { return n < r.Layout[topic].Partitions })
+	return n >= c.Layout[topic].Partitions && c.Resizes[resize].Migration == AtOnce
+}
+
 // scheduleChanges turns the changes in the configuration into events.
 func (k *kafkaModel) scheduleChanges() {
 	c := &k.sim.config
-	add := func(at int64, apply func()) { k.events = append(k.events, event{at, apply}) }
 	for i, r := range c.Resizes {
-		add(r.At, func() {}) // A migration needs a tick at this time.
-		add(c.consumersSee(i), func() {
-			for _, g := range k.groups {
-				if g.resizes = max(g.resizes, i+1); k.Protocol == ServerSide {
-					k.rebalance(g, k.now)
-				} else if slices.ContainsFunc(g.logs, func(p *partitionLog) bool { return k.target[p.slot] == noMember }) {
-					g.stale, g.stable = true, false
-				}
-			}
-		})
+		k.schedule(r.At, func() {}) // A migration needs a tick at this time.
+		k.schedule(c.consumersSee(i), func() { k.noticeResize(i) })
 	}
 	for _, stop := range c.Stops {
-		_, back, away := stop.absence()
-		m := &k.members[stop.Member]
-		switch {
-		case !away:
-			continue
-		case stop.SessionTimeout > 0:
-			lastHeartbeat := m.heartbeats.next(stop.From) - k.Heartbeat
-			expiry := max(stop.From, lastHeartbeat+stop.SessionTimeout)
-			add(expiry, func() { k.remove(m, outside, k.now) })
-			if stop.Restart && stop.To != 0 && stop.To < back { // The new process joins, and waits with the others.
-				add(min(stop.To, expiry), func() { k.rebalance(m.group, k.now) })
-				back = max(stop.To, expiry)
-			}
-		case stop.From > 0:
-			add(stop.From, func() { m.leaving, m.group.stable = true, false })
-		}
-		if back != math.MaxInt64 {
-			add(back, func() { k.restart(m) })
-		}
+		k.scheduleStop(stop)
 	}
 	slices.SortStableFunc(k.events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
+}
+
+func (k *kafkaModel) schedule(at int64, apply func()) { k.events = append(k.events, event{at, apply}) }
+
+// noticeResize tells the groups of the partitions that resize i has added.
+func (k *kafkaModel) noticeResize(i int) {
+	unassigned := func(p *partitionLog) bool { return k.target[p.slot] == noMember }
+	for _, g := range k.groups {
+		g.resizes = max(g.resizes, i+1)
+		switch {
+		case k.Protocol == ServerSide: // The coordinator sees the partitions itself.
+			k.rebalance(g, k.now)
+		case slices.ContainsFunc(g.logs, unassigned): // The leader asks for a rebalance in its next poll.
+			g.stale = true
+			g.stable = false
+		}
+	}
+}
+
+// scheduleStop schedules how a member leaves and returns. A pause within the session timeout goes unnoticed.
+func (k *kafkaModel) scheduleStop(stop Stop) {
+	_, back, away := stop.absence()
+	if !away {
+		return
+	}
+	m := &k.members[stop.Member]
+	switch {
+	case stop.SessionTimeout > 0: // A crash. The coordinator notices it when the heartbeats have been missing for long.
+		lastHeartbeat := m.heartbeats.next(stop.From) - k.Heartbeat
+		expiry := max(stop.From, lastHeartbeat+stop.SessionTimeout)
+		k.schedule(expiry, func() { k.remove(m, outside, k.now) })
+		if stop.Restart && stop.To != 0 && stop.To < back { // The new process joins, and waits with the others.
+			k.schedule(min(stop.To, expiry), func() { k.rebalance(m.group, k.now) })
+			back = max(stop.To, expiry)
+		}
+	case stop.From > 0: // A clean shutdown. The member finishes its poll first.
+		k.schedule(stop.From, func() {
+			m.leaving = true
+			m.group.stable = false
+		})
+	}
+	if back != math.MaxInt64 {
+		k.schedule(back, func() { k.restart(m) })
+	}
 }
 
 func (k *kafkaModel) restart(m *member) {
@@ -140,29 +173,29 @@ func (k *kafkaModel) restart(m *member) {
 	if m.step != outside { // It has not finished its last poll yet, so it simply stays.
 		return
 	}
-	m.now, m.polling, m.commits.first = k.now, true, k.now+m.commits.period
-	m.killedAt, m.fastUntil = k.sim.config.nextKill(int(m.id), k.now), -1
-	m.step, m.group.stable = evicted, false // It joins in the same way as after an eviction.
+	m.now = k.now
+	m.polling = true
+	m.commits.first = k.now + m.commits.period
+	m.killedAt = k.sim.config.nextKill(int(m.id), k.now)
+	m.fastUntil = -1
+
+	m.step = evicted // It joins in the same way as after an eviction.
+	m.group.stable = false
 }
 
 // coordinate does the coordinators' work at a tick, and schedules the next tick.
 func (k *kafkaModel) coordinate() {
-	for ; len(k.events) > 0 && k.events[0].at <= k.now; k.events = k.events[1:] {
+	for len(k.events) > 0 && k.events[0].at <= k.now {
 		k.events[0].apply()
+		k.events = k.events[1:]
 	}
 	k.openGates()
+
 	// No poll that starts from now on can lead to an eviction before this time.
 	k.nextTick = k.now + k.MaxPollInterval
 	nextStep := int64(Unknown)
 	for _, g := range k.groups {
-		for _, m := range g.members {
-			if m.evictedAt <= k.now {
-				k.stats.Evictions++
-				k.stalled++
-				k.remove(m, evicted, k.now)
-			}
-			k.nextTick = min(k.nextTick, m.evictedAt)
-		}
+		k.evictSlowMembers(g)
 		if !g.stable {
 			k.step(g)
 			nextStep = min(nextStep, k.nextStep(g))
@@ -171,158 +204,42 @@ func (k *kafkaModel) coordinate() {
 	if len(k.events) > 0 {
 		k.nextTick = min(k.nextTick, k.events[0].at)
 	}
-	if k.interacting = nextStep < k.now+tick; k.interacting {
-		nextStep = k.now + tick
-	}
+	k.interacting = nextStep < k.now+tick
+	nextStep = max(nextStep, k.now+tick)
 	for _, g := range k.gates { // A long migration needs only a relative precision.
 		nextStep = min(nextStep, k.now+max(tick, (k.now-g.at)/1000))
 	}
 	k.nextTick = min(k.nextTick, nextStep)
 }
 
-// nextStep returns the earliest time at which a rebalance can make progress.
-func (k *kafkaModel) nextStep(g *group) int64 {
-	if g.allJoined() {
-		return k.now
-	}
-	next := int64(Unknown)
+// evictSlowMembers removes the members whose poll has exceeded max.poll.interval.ms, and asks for a tick when the
+// next one would.
+func (k *kafkaModel) evictSlowMembers(g *group) {
 	for _, m := range g.members {
-		switch {
-		case m.step == outside || m.killedAt <= k.now:
-		case k.Protocol == ServerSide && m.step == working && !m.leaving:
-			next = min(next, m.noticeAt)
-		case k.Protocol == ServerSide && m.step == syncing:
-			next = min(next, m.noticeAt, m.now)
-		case m.leaving, m.step == evicted, m.step == preparing, m.outdated, g.stale && m == g.leaderNow(),
-			m.step == joined && !g.joining, m.step == syncing && g.assigned:
-			next = min(next, m.now)
-		case m.step == working && g.joining:
-			next = min(next, max(m.now, m.noticeAt))
+		if m.evictedAt <= k.now {
+			k.stats.Evictions++
+			k.stalled++
+			k.remove(m, evicted, k.now)
 		}
-	}
-	return next
-}
-
-func (g *group) allJoined() bool {
-	return g.joining &&
-		!slices.ContainsFunc(g.members, func(m *member) bool { return m.step >= working && (m.step != joined || m.outdated) })
-}
-
-// step advances a rebalance by one tick.
-func (k *kafkaModel) step(g *group) {
-	if g.allJoined() {
-		g.joining, g.assigned = false, false
-	}
-	for _, m := range g.members {
-		if m.killedAt <= k.now {
-			continue
-		}
-		if k.Protocol == ServerSide && m.step >= working && m.noticeAt <= k.now {
-			m.granted, m.noticeAt = k.grant(m), m.heartbeats.next(k.now+1)
-			unowned := func(p *partitionLog) bool { return p.owner == nil }
-			if len(m.granted) != len(m.partitions) || slices.ContainsFunc(m.granted, unowned) {
-				m.step = syncing
-			}
-		}
-		if m.polling { // A member that is waiting for records reacts at once.
-			m.now = max(m.now, k.now)
-			k.takePart(m)
-		}
-	}
-	busy := func(m *member) bool { return m.step != outside && (m.step != working || m.leaving) }
-	moving := func(p *partitionLog) bool {
-		return k.target[p.slot] != noMember && p.owner != &k.members[k.target[p.slot]]
-	}
-	g.stable = !g.stale && !g.joining && !slices.ContainsFunc(g.members, busy) && !slices.ContainsFunc(g.logs, moving)
-}
-
-// takePart does a member's part of the group protocol during a poll.
-func (k *kafkaModel) takePart(m *member) {
-	g := m.group
-	rejoin := func() {
-		// With KIP-848, the assignment is computed in the background and comes with a later heartbeat.
-		if k.rebalance(g, m.now); k.Protocol != ServerSide {
-			m.noticeAt = m.now
-		}
-	}
-	switch {
-	case m.step == outside:
-		return
-	case m.leaving:
-		k.apply(m, nil, true)
-		k.remove(m, outside, m.now)
-		return
-	case m.step == evicted:
-		m.step = working
-		rejoin()
-	case g.stale && m == g.leaderNow():
-		rejoin()
-	}
-	if m.step == syncing && g.assigned && !m.outdated {
-		// With the cooperative protocol, auto-commit does not commit the partitions that it revokes.
-		revoked := k.apply(m, m.granted, k.Protocol != Cooperative || k.CommitInterval == 0 || m.pools != nil)
-		if m.step = working; k.Protocol == ServerSide {
-			return
-		}
-		m.heartbeats.first, m.commits.first = m.now+k.Heartbeat, m.now+m.commits.period
-		if m.commits.period == 0 { // The application repeats the commit that failed.
-			k.commit(m, m.now)
-		}
-		if revoked {
-			rejoin()
-		}
-	}
-	switch {
-	case m.step == working && g.joining && m.noticeAt <= m.now && k.Protocol == Eager:
-		k.apply(m, nil, true)
-		m.step = joined
-	case m.step == working && g.joining && m.noticeAt <= m.now:
-		if k.commit(m, m.now); k.CommitInterval > 0 {
-			m.step = preparing
-		} else {
-			m.step = joined
-		}
-	case m.step == preparing, m.step == syncing && m.outdated:
-		m.step, m.outdated = joined, false
-	case m.step == joined && m.outdated:
-		m.step = syncing
-	case m.step == joined && !g.joining:
-		if m.step = syncing; m == g.leaderNow() {
-			k.assign(g, m.now)
-			k.grantAll(g)
-		}
+		k.nextTick = min(k.nextTick, m.evictedAt)
 	}
 }
 
 // leaderNow returns the leader. If it has left, the first remaining member takes over.
 func (g *group) leaderNow() *member {
-	for i := 0; g.leader.step < working && i < len(g.members); i++ {
+	for i := 0; !g.leader.inGroup() && i < len(g.members); i++ {
 		g.leader = g.members[i]
 	}
 	return g.leader
 }
 
-// rebalance starts a rebalance at time t, unless members are already joining one.
-func (k *kafkaModel) rebalance(g *group, t int64) {
-	g.stable, g.stale = false, false
-	if g.joining {
-		return
-	}
-	for _, m := range g.members {
-		m.noticeAt = m.heartbeats.next(t)
-		m.outdated = m.step == joined || m.step == syncing && !g.assigned
-	}
-	if k.Protocol == ServerSide {
-		k.assign(g, t)
-	} else {
-		g.joining = true
-	}
-}
-
 // remove takes a member out of its group without a commit.
 func (k *kafkaModel) remove(m *member, next step, t int64) {
-	wasMember := m.step >= working
-	m.step, m.evictedAt, m.granted, m.outdated = next, Unknown, nil, false
+	wasMember := m.inGroup()
+	m.step = next
+	m.evictedAt = Unknown
+	m.granted = nil
+	m.outdated = false
 	m.leaving = m.leaving && next == evicted
 	k.keepOnly(m, nil)
 	if wasMember {
@@ -342,7 +259,7 @@ func (k *kafkaModel) assign(g *group, t int64) {
 	}
 	next := phase{from: t, present: make([]bool, len(k.members))}
 	for _, m := range g.members {
-		next.present[m.id] = m.step >= working
+		next.present[m.id] = m.inGroup()
 	}
 	if err := c.assign(&next, layout, s.layout); err != nil {
 		s.err = err
@@ -376,41 +293,52 @@ func (k *kafkaModel) grantAll(g *group) {
 }
 
 // apply revokes the partitions that are not granted, optionally with a commit, and starts to read
-// the new ones at their committed offsets. It reports whether it revoked any.
+// the new ones. It reports whether it revoked any.
 func (k *kafkaModel) apply(m *member, granted []*partitionLog, commit bool) (revoked bool) {
 	for _, pool := range m.pools {
 		k.work(pool, m.now)
 	}
 	for _, p := range m.partitions {
-		if !slices.Contains(granted, p) {
-			if revoked = true; commit {
-				k.commitOffset(p, p.firstUnfinished(Unknown-1), m.now) // Records in progress are completed first.
-			}
-			if p.pool != nil {
-				p.idleAt = p.pool.idleAt
-			}
+		if slices.Contains(granted, p) {
+			continue
+		}
+		revoked = true
+		if commit {
+			k.commitOffset(p, p.firstUnfinished(Unknown-1), m.now) // Records in progress are completed first.
+		}
+		if p.pool != nil {
+			p.idleAt = p.pool.idleAt
 		}
 	}
 	k.keepOnly(m, granted)
 	for _, p := range granted {
-		if p.owner != nil {
-			continue
-		}
-		if p.reset {
-			k.stats.Lost += p.skipTo(m.now)
-		}
-		p.owner, p.reset, p.position, p.fetched = m, false, p.committed, p.committed
-		// The client's initial order of partitions is arbitrary.
-		m.partitions = slices.Insert(m.partitions, k.random.IntN(m.buffered+1), p)
-		m.buffered++
-		m.fetchSent = max(m.fetchSent, m.now, p.idleAt)
-		if k.sim.config.ParallelPartitions {
-			p.pool.member, m.pools = m, append(m.pools, p.pool)
-		} else if m.pools != nil {
-			p.pool = m.pools[0]
+		if p.owner == nil {
+			k.startReading(m, p)
 		}
 	}
 	return revoked
+}
+
+// startReading makes a member read a partition from its committed offset.
+func (k *kafkaModel) startReading(m *member, p *partitionLog) {
+	if p.reset { // There is no committed offset, so the member starts at the end.
+		k.stats.Lost += p.skipTo(m.now)
+		p.reset = false
+	}
+	p.owner = m
+	p.position = p.committed
+	p.fetched = p.committed
+
+	// The client's initial order of partitions is arbitrary.
+	m.partitions = slices.Insert(m.partitions, k.random.IntN(m.buffered+1), p)
+	m.buffered++
+	m.fetchSent = max(m.fetchSent, m.now, p.idleAt)
+	if k.sim.config.ParallelPartitions {
+		p.pool.member = m
+		m.pools = append(m.pools, p.pool)
+	} else if m.pools != nil {
+		p.pool = m.pools[0]
+	}
 }
 
 // keepOnly drops a member's other partitions, together with their buffered records.
@@ -422,7 +350,8 @@ func (k *kafkaModel) keepOnly(m *member, keep []*partitionLog) {
 		}
 		p.owner = nil
 		p.epoch++
-		if m.partitions = slices.Delete(m.partitions, i, i+1); i < m.buffered {
+		m.partitions = slices.Delete(m.partitions, i, i+1)
+		if i < m.buffered {
 			m.buffered--
 		} else {
 			m.fetchSent = max(m.fetchSent, m.now)
