@@ -84,3 +84,23 @@ func shortPath(path string) string {
 func (r Variant) Settings() []Setting {
 	return append(append([]Setting(nil), r.scenarioSweep...), r.parameterSweep...)
 }
+
+// RenameSwept changes how labels and results show the swept values. It fails if an assertion refers to a value that
+// would change.
+func (s *Scenario) RenameSwept(rename func(value string) string) error {
+	for i := range s.Variants {
+		v := &s.Variants[i]
+		for _, settings := range []*[]Setting{&v.scenarioSweep, &v.parameterSweep} {
+			*settings = slices.Clone(*settings) // Variants share them.
+			for j, old := range *settings {
+				renamed := rename(old.Value)
+				refers := func(a Assertion) bool { return strings.Contains(string(a), "="+old.Value) }
+				if renamed != old.Value && slices.ContainsFunc(s.Assert, refers) {
+					return fmt.Errorf("an assertion names a value of %s; remove that assertion", old.Path)
+				}
+				(*settings)[j].Value = renamed
+			}
+		}
+	}
+	return nil
+}

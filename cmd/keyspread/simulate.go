@@ -106,8 +106,8 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	simulator.Runs = o.runs
 	var cases []scenario.Case
 	for _, s := range scenarios {
-		if r.names != nil && sweepsNames(s) {
-			return nil, usagef("--redact cannot hide keys or tenants in the values of --sweep; use --set, once for each value")
+		if err := r.redactSweeps(s); err != nil {
+			return nil, err
 		}
 		cases = append(cases, s.Cases()...)
 	}
@@ -137,18 +137,26 @@ func (r *runner) simulator() bench.Runner {
 	}}
 }
 
-// sweepsNames reports whether a swept value holds a key or tenant, which would then appear in labels.
-func sweepsNames(s *scenario.Scenario) (found bool) {
+// redactSweeps replaces each swept value that holds a key or tenant, before it becomes part of a label.
+func (r *runner) redactSweeps(s *scenario.Scenario) error {
+	if r.names == nil {
+		return nil
+	}
+	var names []string
 	redact.MapNames(s, func(name partition.Name) partition.Name {
-		holds := func(swept scenario.Setting) bool { return strings.Contains(swept.Value, name.Reveal()) }
-		for _, v := range s.Variants {
-			if name.Reveal() != "" && slices.ContainsFunc(v.Settings(), holds) {
-				found = true
-			}
-		}
+		names = append(names, name.Reveal())
 		return name
 	})
-	return found
+	err := s.RenameSwept(func(value string) string {
+		if slices.ContainsFunc(names, func(name string) bool { return name != "" && strings.Contains(value, name) }) {
+			return r.names.Name(partition.KeyName(value)).Reveal()
+		}
+		return value
+	})
+	if err != nil {
+		return usagef("--redact: %w", err)
+	}
+	return nil
 }
 
 func (o *simulateOptions) warnOfOtherWindows(rows []*scenario.Row) {
