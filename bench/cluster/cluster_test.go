@@ -19,10 +19,10 @@ func captured(t *testing.T, state string) []ingest.PartitionLoads {
 	file, err := os.Open("../ingest/testdata/kafka/captured/describe-" + state + ".txt")
 	assert.NilError(t, err)
 	defer file.Close()
-	_, topics, _, err := ingest.ReadEither(file, state, ingest.Options{})
+	in, err := ingest.Load(file, state, ingest.Options{})
 	assert.NilError(t, err)
-	assert.Assert(t, len(topics) > 0)
-	return topics
+	assert.Assert(t, len(in.Loads) > 0)
+	return in.Loads
 }
 
 func TestFailoverMatchesKafka(t *testing.T) {

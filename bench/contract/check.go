@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -45,12 +46,8 @@ type Options struct {
 	Partitions int
 	Client     *partition.Client
 
-	// Topic, if set, describes the partitions that the keys were read from.
-	Topic *ingest.Topic
-
-	// Trace and Timeline, if set, hold the times of the records.
-	Trace    []traffic.Row
-	Timeline *traffic.Timeline
+	// Input, if set, is the source of the keys, with their times and partitions.
+	Input *ingest.Input
 
 	// Baseline, if set, is the earlier version to compare with.
 	Baseline *Baseline
@@ -80,9 +77,8 @@ type checker struct {
 
 	keyBurst, partitionBurst plan.Burst // the highest shares in any time window
 
-	topic      *ingest.Topic
-	trace      []traffic.Row
-	timeline   *traffic.Timeline
+	traffic    *traffic.Traffic // has the keys
+	scan       *profile.Scan    // nil unless they come from a topic
 	baseline   *Baseline
 	simulation *Simulation
 }
@@ -90,9 +86,13 @@ type checker struct {
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client),
 		baseline: o.Baseline, simulation: o.Simulation}
-	k.topic, k.trace, k.timeline = o.Topic, o.Trace, o.Timeline
 	if keys == nil {
 		k.keys = new(partition.KeyTable)
+	}
+	k.traffic = &traffic.Traffic{Keys: k.keys}
+	if o.Input != nil {
+		k.traffic = o.Input.Traffic
+		k.scan = o.Input.Scan
 	}
 	k.checked = Side{k.client.Name, cmp.Or(o.Partitions, c.Partitions)}
 	k.sample = newSample(k.keys, k.client.ForEncoding(c.KeyEncoding), c.By)
@@ -101,7 +101,7 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 
 func (k *checker) check(sampled bool) *Verdict {
 	spreader := placement.NewSpreader(k.keys, k.client, k.KeyEncoding)
-	spreader.Topic = k.observedTopic()
+	spreader.Traffic = k.measurable()
 	spreader.WeighBy(cmp.Or(k.By, placement.Records))
 	k.spread = spreader.Spread(k.checked.Partitions)
 	k.verdict = &Verdict{
@@ -115,9 +115,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	if k.spread.Basis == "measured" {
 		k.verdict.Records = k.spread.Records // These loads include null keys.
 	}
-	if k.topic != nil {
-		k.verdict.Warnings = append(k.verdict.Warnings, k.topic.Warnings...)
-	}
+	k.warn(k.sampleFindings()...)
 	present := k.Contract.Partitions
 	if k.baseline != nil {
 		k.verdict.Change = k.change()
@@ -287,19 +285,41 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 	return r
 }
 
-// observedTopic returns the topic of the sample, or nil. A contract describes the real topic, so the measured loads
-// apply even if the contract names the wrong client. Loads are simulated only for a change, or for a plan's routing.
-func (k *checker) observedTopic() *ingest.Topic {
-	if k.topic == nil {
-		return nil
-	}
-	t := *k.topic
-	if k.Placement != nil {
+// measurable returns the traffic, without its observed partitions if they do not apply. A contract describes the real
+// topic, so loads are simulated only for a change, or for a plan's routing.
+func (k *checker) measurable() *traffic.Traffic {
+	t := *k.traffic
+	changes := k.client != k.Client ||
+		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.proposed()
+	if k.Placement != nil || changes && !t.Explains(k.proposed()) {
 		t.Observed = nil
 	}
-	t.WhatIf = k.client != k.Client ||
-		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.proposed()
 	return &t
+}
+
+// sampleFindings returns the findings of the traffic, and a blocker if no client that the contract accepts has written
+// it. That is only a warning if the contract names no client and needs no simulated loads.
+func (k *checker) sampleFindings() []finding.Finding {
+	t, topic := k.traffic, partition.Topic{Client: k.Client, Encoding: k.KeyEncoding}
+	if k.Placement != nil { // Once it is deployed, the routing moves keys on purpose.
+		return t.Findings
+	}
+	accepted := slices.Concat([]*partition.Client{k.Client}, k.AllowedClients)
+	if k.baseline != nil && k.baseline.Contract != nil {
+		accepted = append(accepted, k.baseline.Contract.Client)
+	}
+	for _, client := range accepted {
+		found := t.FindingsOn(partition.Topic{Client: client, Encoding: k.KeyEncoding})
+		if len(found) == len(t.Findings) {
+			return found
+		}
+	}
+	found := t.FindingsOn(topic)
+	clientIsWrong := !k.ClientAssumed && !finding.Has(found, finding.UnevenNullKeys) || finding.Has(found, finding.WrongEncoding)
+	if !clientIsWrong && k.spread.Basis == "measured" && len(k.AllowedGrowth) == 0 && !k.planned {
+		return t.MeasuredFindingsOn(topic)
+	}
+	return found
 }
 
 // Allows returns an error if any client involved does not support a partition count that the check

@@ -1,8 +1,8 @@
 // Package contract checks a topic against declared limits, usually in CI.
 //
 //	contracts, err := contract.Parse(file, "orders.yaml")
-//	keys, _, err := ingest.Read(sample, "orders.csv", ingest.Options{Encoding: contracts[0].KeyEncoding})
-//	verdict := contracts[0].Check(keys, contract.Options{})
+//	in, err := ingest.Load(sample, "orders.csv", ingest.Options{Stated: contract.Settings(contracts)})
+//	verdict := contracts[0].Check(in.Traffic.Keys, contract.Options{Input: in})
 //	fmt.Println(verdict.Passed)
 //
 // Rules can also compare a contract with related topics ([Link]), with an earlier version
@@ -211,14 +211,14 @@ func (c *Contract) statesEncoding() bool {
 }
 
 // UseDetected fills in an undeclared client or key encoding with the one detected in a sample.
-func (c *Contract) UseDetected(t *ingest.Topic) {
-	if t.Detected == "" && t.Scan == nil {
+func (c *Contract) UseDetected(in *ingest.Input) {
+	if !in.Detected && in.Scan == nil {
 		return
 	}
 	if c.ClientAssumed {
-		c.Client = t.Clients[0]
+		c.Client = in.Topic.Client
 	}
 	if !c.statesEncoding() {
-		c.KeyEncoding, c.encodingDetected = t.Encoding, true
+		c.KeyEncoding, c.encodingDetected = in.Topic.Encoding, true
 	}
 }

@@ -54,7 +54,7 @@ func (k *checker) utilisation() *RuleResult {
 	r := k.result(RuleUtilisation, Share)
 	a := *k.advice
 	a.Routing = k.routing(k.checked.Partitions)
-	load, err := a.Apply(k.source())
+	load, err := a.Apply(k.traffic, k.proposed())
 	if err != nil {
 		r.Message = fmt.Sprintf("The utilisation cannot be calculated: %v.", err)
 		return r
@@ -87,8 +87,4 @@ func (k *checker) utilisation() *RuleResult {
 
 func describeWindow(start time.Time, length time.Duration) string {
 	return fmt.Sprintf("in the %s from %s", units.FormatSeconds(length.Seconds()), start.Format(time.RFC3339))
-}
-
-func (k *checker) source() plan.Source {
-	return plan.Source{Keys: k.keys, Trace: k.trace, Timeline: k.timeline, Client: k.client, Encoding: k.KeyEncoding}
 }

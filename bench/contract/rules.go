@@ -69,7 +69,7 @@ func (k *checker) findBursts() {
 	}
 	n := k.checked.Partitions
 	// The only error is a routing that cannot be applied, which maxImbalance reports.
-	k.keyBurst, k.partitionBurst, _ = plan.Bursts(k.source(), k.routing(n), n, cmp.Or(k.By, placement.Records))
+	k.keyBurst, k.partitionBurst, _ = plan.Bursts(k.traffic, k.proposed().Resized(n), k.routing(n), cmp.Or(k.By, placement.Records))
 }
 
 func (k *checker) maxImbalance() *RuleResult {
@@ -166,7 +166,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 		r.inconclusive()
 	} else if k.spread.Sampled() {
 		// The margin is three standard errors.
-		margin := 3 * math.Sqrt(max(share, *r.Limit)*float64(k.topic.Scan.EffectiveWeight)/float64(k.sample.records))
+		margin := 3 * math.Sqrt(max(share, *r.Limit)*float64(k.scan.EffectiveWeight)/float64(k.sample.records))
 		if k.spread.Biased || math.Abs(share-*r.Limit) < margin {
 			r.inconclusive()
 		}
@@ -226,16 +226,13 @@ func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	return r
 }
 
-// scannedTopic fails if the real topic has more partitions than the contract, or a client that it does not allow.
+// scannedTopic fails if the real topic has more partitions than the contract.
 // A topic with fewer partitions passes, because the contract may describe growth that is still to be applied.
 func (k *checker) scannedTopic() *RuleResult {
-	if k.topic == nil || k.topic.Scan == nil || k.planned {
+	if k.scan == nil || k.planned {
 		return nil
 	}
-	scan, clients := k.topic.Scan, append([]*partition.Client{k.Client}, k.AllowedClients...)
-	if k.baseline != nil && k.baseline.Contract != nil {
-		clients = append(clients, k.baseline.Contract.Client)
-	}
+	scan := k.scan
 	r := k.result(RuleTopic, Partitions)
 	limit, observed := float64(k.Contract.Partitions), float64(scan.Partitions)
 	r.Limit, r.Observed, r.Passed = &limit, &observed, observed <= limit
@@ -246,11 +243,6 @@ func (k *checker) scannedTopic() *RuleResult {
 	r.Message += "."
 	if observed < limit {
 		r.Message += " The other rules assume that it has grown."
-	}
-	if !slices.ContainsFunc(clients, func(c *partition.Client) bool { return !k.topic.Contradicts(c) }) {
-		r.Passed = false
-		r.Message += fmt.Sprintf(" Its records were not partitioned by client %s. Correct the contract or the producer.",
-			k.Client.Name)
 	}
 	if scan.Topic != k.Topic {
 		k.warn(finding.Finding{Code: OtherTopic, Subject: k.Topic, Other: scan.Topic})

@@ -12,3 +12,22 @@ const (
 	// UnevenNullKeys means that records without a key pile up on Partition.
 	UnevenNullKeys Code = "uneven-null-keys"
 )
+
+// Findings about recorded keys.
+const (
+	// SampledKeys means that only the heavy keys and a sample of the others were kept, out of about Total. A key can
+	// have up to Count more records than it shows.
+	SampledKeys Code = "sampled-keys"
+	// SharedKeys means that Count keys belong to several of the Total tenants. Count is 0 if only the null key does.
+	SharedKeys Code = "shared-keys"
+	// SampledRecords means that about one in Count records was read. The counts are as precise as those of one in
+	// Total independent records, and unreliable below Limit.
+	SampledRecords Code = "sampled-records"
+	// PartialScan means that reading a topic ended early.
+	PartialScan Code = "partial-scan"
+	// UntimedRecords means that the times were ignored, because Count of Total records have none.
+	UntimedRecords Code = "untimed-records"
+	// SampleTooSmall means that noise in a sample of Count records may decide a plan. Total records would be enough,
+	// and Total is 0 if that is most of the topic.
+	SampleTooSmall Code = "sample-too-small"
+)

@@ -64,7 +64,7 @@ func BenchmarkReadCSV(b *testing.B) {
 			b.SetBytes(int64(len(input.text)))
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, _, err := Read(bytes.NewReader(input.text), "list.csv", Options{}); err != nil {
+				if _, _, err := loadKeys(bytes.NewReader(input.text), "list.csv", Options{}); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -6,44 +6,50 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A collector receives the rows of one input from any format, and tracks errors and warnings.
+// A collector receives the rows of one input from any format, and tracks errors and findings.
 type collector struct {
 	Options
 	name         string // display name of the input
 	reason       string // reason for the detected format; empty if the user chose it
 	guessed      bool   // the format was detected from the content
-	layout       string // see Summary.Layout
+	layout       string // description, such as "csv with a header: key, count"
 	header       bool   // a header has been read
 	mayHaveCount bool   // the input has ignored columns and no count column
 	unixTimes    bool   // an unambiguous time has been read; see checkTime
 	raw          bool   // the encoding is raw, which is slow to check for every row
 	percent      int64  // calls of Progress so far
 
+	format      Format
+	encoding    partition.KeyEncoding // applied to the keys while they are counted
+	rows        int64                 // excludes the header, blank lines and skipped lines
+	integerKeys bool                  // the keys have an integer type in Parquet or JSON
+	findings    []finding.Finding
+
 	counter  *traffic.Counter
+	timeline *traffic.Timeline  // nil with NoTimes
+	trace    traffic.Trace      // nil unless rows are kept
 	loads    loadTable          // for formats without keys
 	onSample func(Sample) error // if set, receives the rows instead of the counter
 	fatal    error              // an error that SkipBad cannot skip
-	sum      Summary
-	profile  *profile.Profile // collects the timeline; if nil, times are not parsed
-	trace    traffic.Trace    // if not nil, receives every row
-	latest   int64            // highest time in the trace
-	late     int              // rows that followed one with a later time
-	encoded  []byte           // buffer for the current key
+	encoded  []byte             // buffer for the current key
 
 	totals   profile.Totals
 	pending  traffic.Load // not yet in totals
-	placed   keyPartitions
+	placed   traffic.KeyPartitions
 	producer *profile.Producer // the producer saved in the input, if it is a profile
+	window   window            // set if the input says that its keys are windowed
+	sources  []profile.Source  // nil for a plain file
 
 	scan       *profile.Scan // set for a topic, or a profile of one
 	serialized bool          // the keys are the producer's bytes and need no encoding
 
+	skipped  int        // see Options.SkipBad
 	firstBad *ReadError // first bad line after the SkipBad allowance ran out
 	badLines int        // number of bad lines after the SkipBad allowance ran out
 
@@ -60,17 +66,31 @@ type row struct {
 	null    bool   // the key is null, and its text is ignored
 	records int64
 	bytes   int64
-	tenant  []byte // only if Summary.HasTenant
+	tenant  []byte
 
 	observed int       // 1 + the partition that the record was read from, 0 if unknown
-	at       timestamp // set only for profiles and traces
+	at       timestamp // not set with NoTimes
 }
 
 func newCollector(name string, o Options) *collector {
-	return &collector{
-		Options: o, name: name, raw: o.Encoding == partition.Raw, counter: traffic.NewCounter(),
+	in := &collector{
+		Options: o, name: name, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
 		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}},
 	}
+	in.raw = in.encoding == partition.Raw
+	if o.Times >= Buckets {
+		in.timeline = new(traffic.Timeline)
+	}
+	if o.Times >= Rows {
+		in.trace = traffic.Trace{}
+	}
+	return in
+}
+
+// keepKeys counts the keys as they are, whatever encoding is stated.
+func (in *collector) keepKeys() {
+	in.encoding = partition.Raw
+	in.raw = true
 }
 
 func (in *collector) note(line string) {
@@ -86,8 +106,16 @@ func (in *collector) advance(done, total int64) {
 	}
 }
 
-func (in *collector) warn(format string, args ...any) {
-	in.sum.Warnings = append(in.sum.Warnings, in.name+": "+fmt.Sprintf(format, args...))
+func (in *collector) warn(f finding.Finding) {
+	f.Subject = in.name
+	in.findings = append(in.findings, f)
+}
+
+// warnOfRows adds a finding about n rows, unless n is 0.
+func (in *collector) warnOfRows(code finding.Code, n int, other string) {
+	if n > 0 {
+		in.warn(finding.Finding{Code: code, Count: int64(n), Other: other})
+	}
 }
 
 // bySchema is the reason for a format that the file names itself, and that is therefore not in doubt.
@@ -115,26 +143,78 @@ func (in *collector) add(r *row) *ReadError {
 	if readErr = cmp.Or(readErr, in.checkTime(r.at)); readErr != nil {
 		return readErr
 	}
-	if in.trace != nil {
-		return in.addToTrace(key, r)
+	if in.Times == Replay {
+		readErr = checkReplayed(r)
+	}
+	var at int64
+	if readErr == nil && in.trace != nil && r.at.known {
+		at, readErr = r.at.unixNano()
+	}
+	if readErr != nil {
+		return readErr
 	}
 	in.shrink()
 	i, err := in.counter.Put(key, r.records, r.bytes, r.tenant, partition.Extra{})
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
+	in.rows++
 	if r.observed > 0 {
 		in.notePartition(i, r)
 	}
-	in.countRow(i, r)
-	if in.OnRow != nil && r.at.known {
-		at, readErr := r.at.unixNano()
-		if readErr != nil {
-			return readErr
-		}
-		in.OnRow(traffic.Row{Time: at, Key: int32(i), Tenant: in.counter.TenantIndex(r.tenant), Records: r.records, Bytes: r.bytes})
+	if in.timeline != nil && r.at.known {
+		in.noteTime(i, at, r)
 	}
 	return nil
+}
+
+// noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
+func (in *collector) noteTime(key int, at int64, r *row) {
+	const rowBytes = 32
+	if err := in.timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+	}
+	if in.Memory != nil && int64(len(in.trace))*rowBytes > in.Memory.ForKeys() {
+		in.dropTrace()
+	}
+	if in.trace != nil {
+		tenant := in.counter.TenantIndex(r.tenant)
+		in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
+	}
+}
+
+// dropTrace gives up a trace that is optional.
+func (in *collector) dropTrace() {
+	if in.Times == Replay {
+		return
+	}
+	if len(in.trace) > 0 {
+		in.note(in.name + ": the trace does not fit in --memory; keeping only the hot keys of each time window")
+	}
+	in.trace = nil
+}
+
+// notePartition records the partition of a row with the given key index.
+func (in *collector) notePartition(key int, r *row) {
+	load := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
+	// Records arrive in runs per partition, so most of them need no map access.
+	if load.Partition != in.pending.Partition || len(in.totals) == 0 {
+		in.flushTotals()
+		in.pending.Partition = load.Partition
+		if err := in.totals.Add(in.pending); err != nil {
+			in.fatal = fmt.Errorf("%s: %w", in.name, err)
+		}
+	}
+	in.pending.Records += load.Records
+	in.pending.Bytes += load.Bytes
+	in.placed.Add(key, load)
+}
+
+func (in *collector) flushTotals() {
+	if p := &in.pending; p.Records > 0 || p.Bytes > 0 {
+		_ = in.totals.Add(*p) // notePartition has added the partition.
+		*p = traffic.Load{Partition: p.Partition}
+	}
 }
 
 // prefetch must be called before row i of n is added. It tells the counter the keys of the following rows. A wrong key
@@ -145,25 +225,15 @@ func (in *collector) prefetch(i, n int, key func(row int) []byte) {
 	}
 }
 
-// shrink samples the keys if they exceed the memory limit.
+// shrink samples the keys if they exceed the memory limit. A replay needs all of them, and fails instead.
 func (in *collector) shrink() {
-	if in.Memory == nil {
+	if in.Memory == nil || in.Times == Replay {
 		return
 	}
-	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.size)); index != nil {
-		in.placed.renumber(index)
-		if in.profile != nil {
-			in.profile.Timeline = in.profile.Timeline.Renumber(func(i int) int { return int(index[i]) })
-		}
-	}
-}
-
-func (in *collector) countRow(key int, r *row) {
-	in.sum.Rows++
-	if in.profile != nil && r.at.known {
-		if err := in.profile.Timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
-			in.fatal = fmt.Errorf("%s: %w", in.name, err)
-		}
+	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
+		in.placed.Renumber(index)
+		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
+		in.dropTrace()
 	}
 }
 
@@ -172,12 +242,12 @@ func (in *collector) keyBytes(r *row) ([]byte, *ReadError) {
 	switch {
 	case r.null:
 		return nil, nil
-	case !in.raw && !in.serialized:
-		encoded, err := in.Encoding.AppendKey(in.encoded[:0], string(r.key))
+	case !in.raw:
+		encoded, err := in.encoding.AppendKey(in.encoded[:0], string(r.key))
 		if err != nil {
 			return nil, &ReadError{
 				Field: keyColumn, Problem: err.Error(), Err: err,
-				Fix: fmt.Sprintf("--key-encoding is %s: choose the encoding that matches the keys", in.Encoding),
+				Fix: fmt.Sprintf("--key-encoding is %s: choose the encoding that matches the keys", in.encoding),
 			}
 		}
 		in.encoded = encoded
@@ -194,7 +264,7 @@ func (in *collector) emitSample(r *row) {
 		in.noPartition++
 		return
 	}
-	in.sum.Rows++
+	in.rows++
 	if in.firstBad == nil {
 		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
 	}
@@ -206,21 +276,21 @@ const maxBadLines = 1000
 // run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
 // The error suggests --skip-bad only if that would succeed and keep most of the input.
 func (in *collector) run(src *source, f format) error {
-	if in.trace == nil && in.onSample == nil && !f.loadsOnly {
+	if in.Times != Replay && in.onSample == nil && !f.loadsOnly {
 		src.memory = nil // The counter limits itself.
 	}
 	err := f.read(src, in)
 	if in.firstBad == nil {
 		return err
 	}
-	if in.sum.Rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly &&
+	if in.rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly &&
 		f.name != ConsoleConsumer {
 		names := in.Columns
 		names.Partition = noColumn
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
 	}
-	bad := in.sum.Skipped + in.badLines
-	few := int64(bad) <= (in.sum.Rows+9)/10
+	bad := in.skipped + in.badLines
+	few := int64(bad) <= (in.rows+9)/10
 	if err == nil && few && !f.loadsOnly { // Skipping a partition would change the imbalance.
 		if in.firstBad.Fix != "" {
 			in.firstBad.Fix += ", or "
@@ -236,60 +306,66 @@ func (in *collector) tolerate(err *ReadError) error {
 	if err == nil {
 		return in.fatal
 	}
-	if in.sum.Skipped >= in.SkipBad {
+	if in.skipped >= in.SkipBad {
 		in.firstBad = cmp.Or(in.firstBad, err)
 		if in.badLines++; in.badLines > maxBadLines {
 			return in.firstBad
 		}
 		return nil
 	}
-	in.sum.Skipped++
+	in.skipped++
 	skipped := *err
+	skipped.Text = ""
 	skipped.Fix = "skipped"
-	in.sum.Warnings = append(in.sum.Warnings, skipped.Error())
+	in.note(skipped.Error())
 	return nil
 }
 
-func (in *collector) finish() (*partition.KeyTable, error) {
+// finish returns the traffic as it was counted.
+func (in *collector) finish() (*traffic.Traffic, error) {
 	in.shrink()
-	c, table := in.counter, in.counter.Table()
-	in.sum.Keys, in.sum.HasNull = table.Distinct(), c.Index(nil) >= 0
-	in.addWarnings()
-	if c.Len() == 0 {
+	keys := in.counter.Table()
+	if keys.Len() == 0 && in.Times == Replay {
+		return nil, &ReadError{Name: in.name, Problem: "no records with a time", Fix: traceFix}
+	} else if keys.Len() == 0 {
 		return nil, in.emptyError("no keys")
 	}
-	for _, w := range profile.SamplingWarnings(table.Sampling()) {
-		in.warn("%s", w)
+	in.addWarnings()
+	in.warnOfPartitionNumbers(keys)
+	if in.mayHaveCount && in.Times != Replay && keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50 {
+		in.warn(finding.Finding{Code: NoRepeats})
 	}
-	in.warnOfPartitionNumbers(table)
-	if in.mayHaveCount && table.Len() >= minRows && int64(table.Len()) >= in.sum.Rows-in.sum.Rows/50 {
-		in.warn("few or no keys repeat and each row counts 1, " +
-			"so this input cannot show a hot key; if a column holds counts, choose it with --columns count=NAME")
+	t := &traffic.Traffic{Keys: keys}
+	if len(in.trace) > 0 {
+		t.Trace = in.trace
+		t.Trace.Sort()
 	}
-	records, _ := table.Total()
-	in.sum.Observed = in.observed(table, records)
-	return table, nil
+	if in.timeline != nil && len(in.timeline.Records) > 0 {
+		t.Timeline = in.timeline
+	}
+	in.flushTotals()
+	if len(in.totals) > 0 {
+		t.Observed = in.observed(in.totals.Sorted())
+	}
+	return t, nil
 }
 
-func (in *collector) summary() Summary {
-	in.sum.Layout = in.layout
-	return in.sum
+// observed describes at least one load. Unless the input is a scan, the partition count is only a lower bound.
+func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
+	o := &traffic.Observed{Partitions: loads[len(loads)-1].Partition + 1, Loads: loads, Keys: in.placed}
+	if in.scan != nil {
+		o.Partitions = max(o.Partitions, in.scan.Partitions)
+	}
+	return o
 }
 
 // addWarnings reports the irregular rows that were counted while reading.
 func (in *collector) addWarnings() {
-	if in.blank > 0 {
-		in.warn("skipped %s; write an empty key as two double quotes", units.Plural(in.blank, "blank line"))
-	}
-	if in.noBytes > 0 {
-		in.warn("rows without a size, counted as 0 bytes: %d", in.noBytes)
-	}
-	if in.quotedNull > 0 {
-		in.warn("quoted null markers, read as ordinary keys: %d", in.quotedNull)
-	}
-	if in.noPartition > 0 {
-		in.warn("skipped %s without a partition", units.Plural(in.noPartition, "row"))
-	}
+	in.warnOfRows(SkippedLines, in.skipped, "")
+	in.warnOfRows(BlankLines, in.blank, "")
+	in.warnOfRows(QuotedNull, in.quotedNull, "")
+	in.warnOfRows(MissingValues, in.noBytes, "size")
+	in.warnOfRows(MissingValues, in.noPartition, "partition")
 }
 
 // warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
@@ -306,8 +382,7 @@ func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
 		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
 	}
 	if isSequence(texts) {
-		in.warn("the keys are the numbers 0 to %d; "+
-			"if they are partitions, the results are wrong: use a table with the header partition,count", n-1)
+		in.warn(finding.Finding{Code: KeysArePartitions, Partition: n - 1})
 	}
 }
 
@@ -315,8 +390,8 @@ func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
 func (in *collector) emptyError(problem string) error {
 	err := &ReadError{Name: in.name, Problem: problem, Fix: "the input is empty"}
 	switch {
-	case in.sum.Skipped > 0:
-		err.Fix = "bad lines skipped: " + fmt.Sprint(in.sum.Skipped)
+	case in.skipped > 0:
+		err.Fix = "bad lines skipped: " + fmt.Sprint(in.skipped)
 	case in.header:
 		err.Fix = "it has a header and no rows"
 	}
@@ -325,8 +400,6 @@ func (in *collector) emptyError(problem string) error {
 
 // setField parses the text of a column into the row. The caller adds the position to the error.
 func (in *collector) setField(r *row, column role, text []byte, null bool) (readErr *ReadError) {
-	in.sum.HasBytes = in.sum.HasBytes || column == bytesRole
-	in.sum.HasTenant = in.sum.HasTenant || column == tenantRole
 	switch {
 	case column == keyRole:
 		r.key, r.null = text, null

@@ -11,17 +11,13 @@ import (
 	"testing"
 
 	"gotest.tools/v3/assert"
-
-	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // BenchmarkAdd measures the work per record of a topic, which arrives in runs per partition.
 func BenchmarkAdd(b *testing.B) {
 	for _, keys := range []uint64{1e3, 1e5, 1e9} {
 		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
-			in := newCollector("topic", Options{Memory: NewMemoryLimit(512e6)})
-			in.profile = &profile.Profile{Timeline: new(traffic.Timeline)}
+			in := newCollector("topic", Options{Memory: NewMemoryLimit(512e6), Times: Buckets})
 			key := []byte("customer00000000")
 			b.ReportAllocs()
 			for i := uint64(0); b.Loop(); i++ {
@@ -49,7 +45,7 @@ func TestProgress(t *testing.T) {
 		assert.NilError(t, err)
 		defer file.Close()
 		steps, atStart := 0, 0
-		_, _, err = Read(file, name, Options{Progress: func() { steps++ }, Note: func(string) { atStart = steps }})
+		_, _, err = loadKeys(file, name, Options{Progress: func() { steps++ }, Note: func(string) { atStart = steps }})
 		assert.NilError(t, err)
 		assert.Assert(t, steps == 100 && atStart < 50, "%s: %d steps, %d at the start", name, steps, atStart)
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // Columns selects input columns or JSON members that do not have the standard names: key, count,
@@ -30,7 +32,8 @@ var roleNames = [...]string{
 // partitionNames are other names that exports give the partition column.
 var partitionNames = []string{"partition_id", "partitionid", "kafka_partition", "_partition", "rowpartition"}
 
-func (c Columns) isSet() bool { return c != Columns{} }
+// isSet reports whether any column is selected. Every format can ignore its partitions.
+func (c Columns) isSet() bool { return c != Columns{} && c != Columns{Partition: noColumn} }
 
 // noColumn is the column name that means "no column has this role", as in --columns count=-.
 const noColumn = "-"
@@ -341,9 +344,8 @@ func (in *collector) describe(index columnIndex, header []string) string {
 		}
 		unused = append(unused, name)
 		in.mayHaveCount = !counted && in.Columns.Count != noColumn
-		if !counted && in.trace == nil && looksLikeCount(name) {
-			in.warn("no column is named count, so each row counts as 1; if %s is the number of records, use %s",
-				quote([]byte(name)), in.Columns.suggest([]string{name}, countRole))
+		if !counted && in.Times != Replay && looksLikeCount(name) {
+			in.warn(finding.Finding{Code: UnusedCount, Other: in.Columns.suggest([]string{name}, countRole)})
 		}
 	}
 	if len(unused) > 0 {

@@ -1,7 +1,6 @@
 package ingest
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -97,7 +96,7 @@ func TestNamedColumns(t *testing.T) {
 		}
 		for f, input := range inputs {
 			for _, format := range []Format{Auto, f} {
-				table, sum, err := Read(strings.NewReader(input), "-", Options{Columns: names, Format: format})
+				table, sum, err := loadKeys(strings.NewReader(input), "-", Options{Columns: names, Format: format})
 				if err != nil {
 					t.Errorf("%s, %s: %v", text, f, err)
 					continue
@@ -127,7 +126,7 @@ func TestNamedTimes(t *testing.T) {
 		"NDJSON":  `{"created_at":7,"time":"noon","user":"a","part":2}{"created_at":8,"time":"noon","user":"b","part":0}`,
 		"Parquet": parquetOf(t, []export{{7, "noon", "a", 2}, {8, "noon", "b", 0}}),
 	} {
-		trace, sum, err := ReadTrace(strings.NewReader(input), "x", Options{Columns: names})
+		trace, sum, err := loadTrace(strings.NewReader(input), "x", Options{Columns: names})
 		if err != nil || len(trace.Trace) != 2 ||
 			trace.Length() != 2*time.Second {
 			t.Errorf("%s: trace: %v", label, err)
@@ -135,7 +134,7 @@ func TestNamedTimes(t *testing.T) {
 		if want := `"user" as key, "created_at" as time, "part" as partition (each row counts 1); not used: "time"`; !strings.HasSuffix(sum.Layout, want) {
 			t.Errorf("%s: layout %q, want %q", label, sum.Layout, want)
 		}
-		p, _, err := ReadProfile(strings.NewReader(input), "x", Options{Columns: names})
+		p, _, err := loadProfile(strings.NewReader(input), "x", Options{Columns: names})
 		if err != nil || p.Timeline == nil || len(p.Partitions) != 2 {
 			t.Errorf("%s: profile: %v", label, err)
 		}
@@ -147,7 +146,7 @@ func TestNamedTimes(t *testing.T) {
 			t.Errorf("%s: partitions %v, %v", label, places, err)
 		}
 		// A selected time column must exist even if times are not used.
-		if _, _, err := Read(strings.NewReader(input), "x", Options{Columns: Columns{Key: "user", Time: "at"}}); err == nil || !strings.Contains(err.Error(), `no column is named "at"`) {
+		if _, _, err := loadKeys(strings.NewReader(input), "x", Options{Columns: Columns{Key: "user", Time: "at"}}); err == nil || !strings.Contains(err.Error(), `no column is named "at"`) {
 			t.Errorf("%s: error %v for a missing time column", label, err)
 		}
 	}
@@ -192,7 +191,7 @@ func TestNamedColumnsErrors(t *testing.T) {
 			}
 			test.o.Columns = names
 		}
-		if _, _, err := Read(strings.NewReader(test.input), "x", test.o); err == nil ||
+		if _, _, err := loadKeys(strings.NewReader(test.input), "x", test.o); err == nil ||
 			!strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: error\n%v, want\n%s", label, err, test.want)
 		}
@@ -209,7 +208,7 @@ func TestNamedColumnsDetected(t *testing.T) {
 		"x\torder_id\n1\ta\n":                  TSV,
 		`{"topic":"t","partition":0,"offset":1,"timestamp":1767225600000,"key":"k","order_id":7}`: NDJSON,
 	} {
-		if _, sum, err := Read(strings.NewReader(input), "-", Options{Columns: Columns{Key: "order_id"}}); err != nil ||
+		if _, sum, err := loadKeys(strings.NewReader(input), "-", Options{Columns: Columns{Key: "order_id"}}); err != nil ||
 			sum.Format != want {
 			t.Errorf("%q: read as %s, %v, want %s", input, sum.Format, err, want)
 		}
@@ -244,7 +243,6 @@ func TestUsedColumns(t *testing.T) {
 		N     int64  `parquet:"n"`
 		Key   string `parquet:"key"`
 	}
-	const noCount = `x: no column is named count, so each row counts as 1; if "%s" is the number of records, use --columns %s`
 	for label, test := range map[string]struct {
 		inputs []string // CSV, NDJSON, Parquet
 		want   string   // layout
@@ -264,7 +262,7 @@ func TestUsedColumns(t *testing.T) {
 		"country, totals": {[]string{"key,country,discount,account\na,1,1,1\n", `{"key":"a","country":1,"discount":1,"account":1}`}, `key (each row counts 1); not used: "country", "discount", "account"`, ""},
 	} {
 		for i, input := range test.inputs {
-			_, sum, err := Read(strings.NewReader(input), "x", Options{})
+			_, sum, err := loadKeys(strings.NewReader(input), "x", Options{})
 			if err != nil {
 				t.Errorf("%s: %v", label, err)
 				continue
@@ -274,7 +272,7 @@ func TestUsedColumns(t *testing.T) {
 			}
 			var want []string
 			if test.hint != "" {
-				want = []string{fmt.Sprintf(noCount, test.hint, ShellQuote("count="+test.hint))}
+				want = []string{"unused-count 0 --columns " + ShellQuote("count="+test.hint)}
 			}
 			if !slices.Equal(sum.Warnings, want) {
 				t.Errorf("%s, input %d: warnings %q, want %q", label, i, sum.Warnings, want)
@@ -282,13 +280,13 @@ func TestUsedColumns(t *testing.T) {
 		}
 	}
 	// A trace has one record per row, so it needs no warning about counts.
-	if _, sum, err := ReadTrace(strings.NewReader("time,key,total\n1,a,5\n"), "x", Options{}); err != nil ||
+	if _, sum, err := loadTrace(strings.NewReader("time,key,total\n1,a,5\n"), "x", Options{}); err != nil ||
 		len(sum.Warnings) > 0 {
 		t.Errorf("trace: %v, warnings %q", err, sum.Warnings)
 	}
 	// The format is reported once, before the first error.
 	var notes []string
-	_, _, err := Read(strings.NewReader(`{"key":"a","count":"x","size":1}`), "x", Options{Note: func(s string) { notes = append(notes, s) }})
+	_, _, err := loadKeys(strings.NewReader(`{"key":"a","count":"x","size":1}`), "x", Options{Note: func(s string) { notes = append(notes, s) }})
 	if want := `x: reading JSON objects: key, count; not used: "size"; format chosen because the first line is a JSON object with a key`; err == nil || len(notes) != 1 || notes[0] != want {
 		t.Errorf("%v, notes %q, want %q", err, notes, want)
 	}
@@ -317,7 +315,7 @@ func TestIntegerKeys(t *testing.T) {
 		"CSV is untyped":        {"key\n7\n", false},
 		"bare keys are untyped": {"7\n", false},
 	} {
-		if _, sum, err := Read(strings.NewReader(test.input), "x", Options{}); err != nil || sum.IntegerKeys != test.want {
+		if _, sum, err := loadKeys(strings.NewReader(test.input), "x", Options{}); err != nil || sum.IntegerKeys != test.want {
 			t.Errorf("%s: %v, integer keys %v, want %v", label, err, sum.IntegerKeys, test.want)
 		}
 	}

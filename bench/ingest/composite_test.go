@@ -26,15 +26,15 @@ func TestCompositeKey(t *testing.T) {
 			{Key: "REGION+shop"}:                 {`"1:a" 2 0`, `"2:a" 1 0`, `null 1 0`},
 			{Key: "shop+note"}:                   {`"x" 2 0`, `"y" 2 0`},
 		} {
-			table, summary, err := Read(strings.NewReader(input), "x", Options{Columns: columns})
+			table, summary, err := loadKeys(strings.NewReader(input), "x", Options{Columns: columns})
 			assert.NilError(t, err, "%s, %+v", format, columns)
 			assert.DeepEqual(t, content(table), want)
 			assert.Check(t, !summary.IntegerKeys, format)
 		}
-		_, _, err := Read(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+zone"}})
+		_, _, err := loadKeys(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+zone"}})
 		assert.ErrorContains(t, err, `"zone"`, format)
 	}
-	table, _, err := Read(strings.NewReader("a,7,b\na,8,b\n"), "x", Options{Columns: Columns{Key: "3+1"}})
+	table, _, err := loadKeys(strings.NewReader("a,7,b\na,8,b\n"), "x", Options{Columns: Columns{Key: "3+1"}})
 	assert.NilError(t, err)
 	assert.DeepEqual(t, content(table), []string{`"b:a" 2 0`})
 }
@@ -45,7 +45,7 @@ func TestCompositeKeyWithUnusedCount(t *testing.T) {
 	for i := range 2 * minRows {
 		input += fmt.Sprintf("s%d,%d,7\n", i%2, i/2)
 	}
-	_, _, err := Read(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+region"}})
+	_, _, err := loadKeys(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+region"}})
 	assert.ErrorContains(t, err, "use --key shop+region --columns count=3")
 }
 
@@ -64,7 +64,7 @@ func TestOtherKeyIgnoresPartitions(t *testing.T) {
 		for columns, want := range map[Columns]int{
 			{}: 2, {Key: "key"}: 2, {Key: "country"}: 0, {Key: "key+country"}: 0, {Key: "country", Partition: "partition"}: 2,
 		} {
-			p, _, err := ReadProfile(strings.NewReader(input), "x", Options{Columns: columns})
+			p, _, err := loadProfile(strings.NewReader(input), "x", Options{Columns: columns})
 			assert.NilError(t, err)
 			assert.Equal(t, len(p.Partitions), want, "%s, %+v", format, columns)
 		}

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition/detect"
 )
 
@@ -152,9 +151,7 @@ func readConsole(src *source, in *collector) error {
 		}
 		return true, r.setPartition(line, l.partition)
 	})
-	if continued > 0 {
-		in.warn("treated %s without labels as part of multi-line values", units.Plural(continued, "line"))
-	}
+	in.warnOfRows(MultiLineValues, continued, "")
 	return err
 }
 
@@ -168,7 +165,7 @@ func binaryKey(key []byte) *ReadError {
 
 // readMillis sets the time of a row from a part of the line that holds a Kafka timestamp.
 func (in *collector) readMillis(r *row, line, text []byte) *ReadError {
-	if in.profile == nil || text == nil || string(text) == "-1" {
+	if in.timeline == nil || text == nil || string(text) == "-1" {
 		return nil
 	}
 	err := errTime
@@ -389,7 +386,6 @@ func readDumpLog(src *source, in *collector) error {
 	const fix = "run kafka-dump-log with --print-data-log"
 	var topic string
 	var segment row // holds the partition of the current segment
-	in.sum.HasBytes = true
 	err := readRows(src, in, func(line []byte, r *row) (bool, *ReadError) {
 		if m := dumpSegment.FindSubmatch(line); m != nil {
 			if segment = (row{}); m[1] == nil {
@@ -428,7 +424,7 @@ func readDumpLog(src *source, in *collector) error {
 		}
 		return true, in.readMillis(r, m[1], m[1])
 	})
-	if err == nil && in.sum.Rows == 0 {
+	if err == nil && in.rows == 0 {
 		return &ReadError{Name: in.name, Problem: "no records", Fix: fix}
 	}
 	return err

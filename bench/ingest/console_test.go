@@ -34,7 +34,7 @@ func TestConsoleOptions(t *testing.T) {
 		on := func(field string) bool { return c.Options["print."+field] == "true" }
 		tab := c.Options["key.separator"] == "\t"
 		line, _, _ := strings.Cut(c.Output, "\n")
-		keys, sum, err := Read(strings.NewReader(c.Output), "x", Options{NullMarker: "null", HasNullMarker: true})
+		keys, sum, err := loadKeys(strings.NewReader(c.Output), "x", Options{NullMarker: "null", HasNullMarker: true})
 		if err != nil {
 			refused++
 			if on("key") && (on("partition") && (tab || !on("headers")) || tab && on("value") && c.Topic == "json") {
@@ -51,7 +51,7 @@ func TestConsoleOptions(t *testing.T) {
 			}
 		}
 		switch {
-		case cmp.Equal(got, c.Keys) && (sum.Observed != nil) == on("partition"):
+		case cmp.Equal(got, c.Keys) && sum.Observed == on("partition"):
 			read++
 		case sum.Format == Keys && regexp.MustCompile(`^[\w:-]+$`).MatchString(line) && len(sum.Warnings) > 0:
 			warned++ // A line such as user:7:v1 is also a valid key.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 )
 
@@ -119,7 +120,7 @@ func readDelimited(src *source, in *collector) error {
 	s := src.sample(sampleSize)
 	s.names = in.Columns
 	separator := byte(',')
-	if in.sum.Format == TSV {
+	if in.format == TSV {
 		separator = '\t'
 	}
 	t := s.tableOr(separator)
@@ -194,9 +195,9 @@ func (d *tableReader) start(t table) error {
 	if in.header {
 		with, header = "with", d.texts()
 	}
-	in.layout = fmt.Sprintf("%s %s a header: %s", in.sum.Format, with, in.describe(d.columns, header))
+	in.layout = fmt.Sprintf("%s %s a header: %s", in.format, with, in.describe(d.columns, header))
 	in.reportFormat()
-	if in.profile == nil {
+	if in.timeline == nil {
 		d.columns[timeRole] = -1
 	}
 	return nil
@@ -225,20 +226,20 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 	in.header = !isData
 	if i := slices.Index(header, topicMember); i >= 0 && distinct(t.column(i)) > 2 &&
 		in.Columns.named(topicMember) == unused {
-		in.warn("records of several topics are counted together")
+		in.warn(finding.Finding{Code: SeveralTopics})
 	}
 	if len(d.fields) > maxFields {
 		return &ReadError{
 			Field: "header", Problem: fmt.Sprintf("%d columns, but at most %d are read", len(d.fields), maxFields),
 		}
 	}
-	if d.columns, readErr = in.Columns.index(header, in.profile != nil); readErr != nil {
+	if d.columns, readErr = in.Columns.index(header, in.timeline != nil); readErr != nil {
 		return readErr
 	}
 	d.keyParts = in.Columns.keyParts(header)
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
-		in.warn("every key starts or ends with a space, which is read as part of the key")
+		in.warn(finding.Finding{Code: DecoratedKeys, Other: "spaces"})
 	}
 	if in.reason != "" && in.onSample == nil {
 		return t.checkUnusedCount(header, d.columns[keyRole], in.Columns)

@@ -68,7 +68,7 @@ func TestReadAgainstStandard(t *testing.T) {
 		if rapid.Bool().Draw(t, "byte by byte") {
 			r = iotest.OneByteReader(r)
 		}
-		table, sum, err := read(newSource(r, "-", rapid.IntRange(1, 4000).Draw(t, "buffer")), "-", Options{})
+		table, sum, err := keysFrom(newSource(r, "-", rapid.IntRange(1, 4000).Draw(t, "buffer")), "-", Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,12 +91,12 @@ func TestOneBadLine(t *testing.T) {
 	for i := range 20 {
 		text = fmt.Sprintf("a%d,1\n%sc%[1]d,2\n", i, text)
 	}
-	_, _, err := Read(strings.NewReader(text), "-", Options{})
+	_, _, err := loadKeys(strings.NewReader(text), "-", Options{})
 	var bad *ReadError
 	if !errors.As(err, &bad) || bad.Line != 21 || bad.Field != "count" {
 		t.Errorf("got error %v, want one of the count in line 21", err)
 	}
-	table, summary, err := Read(strings.NewReader(text), "-", Options{SkipBad: 1})
+	table, summary, err := loadKeys(strings.NewReader(text), "-", Options{SkipBad: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

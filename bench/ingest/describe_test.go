@@ -14,7 +14,7 @@ func TestDescribeOldFormat(t *testing.T) {
 	const input = "Topic:a\tPartitionCount:2\tReplicationFactor:2\tConfigs:\r\n" +
 		"\tTopic: a\tPartition: 0\tLeader: 0\tReplicas: 1001,0\tIsr: 0\r\n" +
 		"\tTopic: a\tPartition: 1\tLeader: -1\tReplicas: 1001,7\tIsr: 7\r\n"
-	_, topics, _, err := ReadEither(strings.NewReader(input), "x", Options{})
+	_, topics, _, err := keysOrLoads(strings.NewReader(input), "x", Options{})
 	assert.NilError(t, err)
 	assert.DeepEqual(t, topics[0].Layout.Brokers, []int{0, 7, 1001})
 	assert.DeepEqual(t, topics[0].Layout.Partitions, []cluster.Partition{
@@ -34,7 +34,7 @@ func TestDescribeIncomplete(t *testing.T) {
 		strings.TrimSuffix(topicsOutput, "Isr: 2\n"):  "missing or inconsistent",
 		strings.Replace(topicsOutput, "none", "9", 1): "missing or inconsistent",
 	} {
-		_, _, _, err := ReadEither(strings.NewReader(input), "x", Options{})
+		_, _, _, err := keysOrLoads(strings.NewReader(input), "x", Options{})
 		assert.ErrorContains(t, err, want)
 	}
 }

@@ -1,14 +1,13 @@
 // Package ingest reads keys, traces and partition loads from files and from the output of Kafka tools.
 //
-// Call [Open] to open and decompress an input, and [Read] to count its keys:
+// Call [Open] to open and decompress an input, and [Load] to read it as traffic:
 //
 //	in, err := ingest.Open("orders.csv.gz", os.Stdin)
 //	...
 //	defer in.Close()
-//	keys, summary, err := ingest.Read(in, "orders.csv.gz", ingest.Options{})
+//	input, err := ingest.Load(in, "orders.csv.gz", ingest.Options{})
 //
-// [ReadProfile] also collects times and partitions, [ReadTrace] keeps every record for replay, and [ReadEither] also
-// accepts partition loads. [Samples] and [Lines] stream records without counting them.
+// [Samples] and [Lines] stream records without counting them.
 //
 // The [Format] is detected unless [Options] sets it. Ambiguous input is an error that suggests a flag, because a
 // wrong guess would hide hot keys. Libraries parse CSV, JSON, Parquet and Prometheus text. The sizes that a Parquet

@@ -82,7 +82,7 @@ func TestFormats(t *testing.T) {
 				"byte by byte":  iotest.OneByteReader(strings.NewReader(test.input)),
 				"data with EOF": iotest.DataErrReader(strings.NewReader(test.input)),
 			} {
-				table, sum, err := Read(r, "-", Options{Format: test.format})
+				table, sum, err := loadKeys(r, "-", Options{Format: test.format})
 				if err != nil {
 					t.Fatalf("%s: %v", mode, err)
 				}
@@ -93,7 +93,7 @@ func TestFormats(t *testing.T) {
 					t.Errorf("%s: format %s, layout %q", mode, sum.Format, sum.Layout)
 				}
 			}
-			table, sum, err := Read(strings.NewReader(test.input), "-", Options{})
+			table, sum, err := loadKeys(strings.NewReader(test.input), "-", Options{})
 			if test.detected == "" && err != nil { // Detection must reject this ambiguous input.
 				return
 			}
@@ -119,7 +119,7 @@ func TestFormatErrors(t *testing.T) {
 		{"uniq, no key", Options{Format: Uniq}, "      1\n", `x:1:7: "      1": want a count, a space and a key; read whole lines as keys with --input-format keys`},
 		{"uniq, spaces", Options{Format: Uniq}, "   \n", `x:1:4: "   ": want a count, a space and a key; read whole lines as keys with --input-format keys`},
 		{"uniq, overflow", Options{Format: Uniq}, " 9223372036854775808 a\n", `x:1:2: count "9223372036854775808": larger than 9223372036854775807`},
-		{"uniq, encoding", Options{Format: Uniq, Encoding: encoded(t, "int32").Encoding}, "      1 7\n      1 x\n", `x:2:9: key "x": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
+		{"uniq, encoding", Options{Format: Uniq, Stated: encoded(t, "int32").Stated}, "      1 7\n      1 x\n", `x:2:9: key "x": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
 
 		{"ndjson, no key", Options{}, `{"key":1}` + "\n" + ` {"count":1}`, `x:2:2: "{\"count\":1}": the object has no member "key"; write "key":null for the null key, or skip bad lines with --skip-bad 1`},
 		{"ndjson, key of another kind", Options{}, `{"key":"a"} {"key":{"id":7}}`, `x:1:20: key "{\"id\":7}": not a string or number; convert it to a string with jq -c '.["key"] |= tojson', or skip bad lines with --skip-bad 1`},
@@ -134,7 +134,7 @@ func TestFormatErrors(t *testing.T) {
 		{"ndjson, no comma", Options{}, "{\"key\":1}\n{\n\"key\":1\n\"count\":2}", `x:4:1: "\"count\":2}": invalid character '"' after object value (expecting ',' or '}'); skip bad lines with --skip-bad 1`},
 		{"ndjson, half a surrogate pair", Options{}, `{"key":"\ud83d"}`, `x:1:8: key "\"\\ud83d\"": invalid surrogate pair`},
 		{"ndjson, nested too deep", Options{}, `{"key":1}` + "\n" + `{"x":` + nested, `x:2:10005: "[": exceeded max depth; skip bad lines with --skip-bad 1`},
-		{"ndjson, encoding", Options{Encoding: encoded(t, "int32").Encoding}, `{"key":"x"}`, `x:1:8: key "x": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys`},
+		{"ndjson, encoding", Options{Stated: encoded(t, "int32").Stated}, `{"key":"x"}`, `x:1:8: key "x": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys`},
 		{"ndjson, total", Options{}, `{"key":1,"count":9223372036854775807}` + "\n" + `{"key":1}`, `x:2:8: the total number of records exceeds 9223372036854775807; skip bad lines with --skip-bad 1`},
 		{"kcat -J, no key", Options{Format: KcatJSON}, `{"topic":"t"}`, `x:1:1: "{\"topic\":\"t\"}": the object has no member "key"; write "key":null for the null key`},
 
@@ -155,7 +155,7 @@ func TestFormatErrors(t *testing.T) {
 				"at once":      strings.NewReader(test.input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 			} {
-				_, _, err := Read(r, "x", test.options)
+				_, _, err := loadKeys(r, "x", test.options)
 				var e *ReadError
 				if !errors.As(err, &e) {
 					t.Fatalf("%s: error %v, want a ReadError", mode, err)
@@ -177,29 +177,29 @@ func TestFormatWarnings(t *testing.T) {
 		rows    int64
 		want    []string
 	}{
-		{"uniq", Options{Format: Uniq, SkipBad: 1}, "      1 a\nx\n      1 b\n", 2, []string{`x:2:1: "x": want a count, a space and a key; skipped`}},
+		{"uniq", Options{Format: Uniq, SkipBad: 1}, "      1 a\nx\n      1 b\n", 2, []string{`x:2:1: want a count, a space and a key; skipped`}},
 		{"ndjson", Options{SkipBad: 4}, "{\"key\":1}\n{\"key\":\n{\"key\":2}\n{\n  \"key\": 1,\n  x\n}\n{\"key\":3} y z\n{\"count\":1}{\"key\":4}", 4, []string{
-			`x:4:1: "{": invalid character '{' after object value (expecting ',' or '}'); skipped`,
-			`x:6:3: "x": invalid character 'x' at start of value; skipped`,
-			`x:8:11: "y z": not a JSON object; skipped`,
-			`x:9:1: "{\"count\":1}": the object has no member "key"; skipped`,
+			`x:4:1: invalid character '{' after object value (expecting ',' or '}'); skipped`,
+			`x:6:3: invalid character 'x' at start of value; skipped`,
+			`x:8:11: not a JSON object; skipped`,
+			`x:9:1: the object has no member "key"; skipped`,
 		}},
 		{"ndjson, some counts missing", Options{}, `{"key":1,"count":2}{"key":2}{"key":3,"bytes":null}`, 3, []string{
-			`x: assumed a count of 1 for 2 objects without a count`,
-			`x: rows without a size, counted as 0 bytes: 1`,
+			"missing-values 2 count",
+			"missing-values 1 size",
 		}},
-		{"rpk", Options{}, rpkOutput, 2, []string{`x: assumed the null key for 1 object without a key; rpk also omits empty keys`}},
-		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{`x: records of several topics are counted together`}},
-		{"kcat", Options{Format: KcatPK}, "3 \n3 a\n", 2, []string{`x: empty keys that may be null keys: 1; use --null-marker '' to read them as null, or export with kcat -J`}},
+		{"rpk", Options{}, rpkOutput, 2, []string{"missing-values 1 key"}},
+		{"topics", Options{}, `{"topic":"t","partition":3,"offset":1,"ts":1,"key":"a"}{"topic":"u","partition":3,"offset":1,"ts":1,"key":"a"}`, 2, []string{"several-topics 0"}},
+		{"kcat", Options{Format: KcatPK}, "3 \n3 a\n", 2, []string{"maybe-null 1 ''"}},
 		{"kcat, marker", Options{Format: KcatPK, HasNullMarker: true}, "3 \n3 a\n", 2, nil},
-		{"console", Options{}, "Partition:3\ta\tb\nc\n", 1, []string{`x: treated 1 line without labels as part of multi-line values`}},
+		{"console", Options{}, "Partition:3\ta\tb\nc\n", 1, []string{"multi-line-values 1"}},
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			for mode, r := range map[string]io.Reader{
 				"at once":      strings.NewReader(test.input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 			} {
-				_, sum, err := Read(r, "x", test.options)
+				_, sum, err := loadKeys(r, "x", test.options)
 				if err != nil {
 					t.Fatalf("%s: %v", mode, err)
 				}
@@ -232,13 +232,13 @@ func TestParseFormat(t *testing.T) {
 func TestLongJSON(t *testing.T) {
 	for _, over := range []int{0, 1} {
 		object := `{"key":"a","x":"` + strings.Repeat("x", MaxLine-len(`{"key":"a","x":""}`)+over) + `"}`
-		table, _, err := Read(strings.NewReader(object+"\n"+`{"key":"b"}`), "x", Options{})
+		table, _, err := loadKeys(strings.NewReader(object+"\n"+`{"key":"b"}`), "x", Options{})
 		if over == 0 && (err != nil || table.Len() != 2) || over == 1 && (err == nil || !strings.Contains(err.Error(), "longer than 16 MiB")) {
 			t.Errorf("%d bytes: %.200v", len(object), err)
 		}
 	}
 	endless := io.MultiReader(strings.NewReader(`{"key":"`), neverEnding('x'))
-	if _, _, err := Read(endless, "x", Options{}); err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
+	if _, _, err := loadKeys(endless, "x", Options{}); err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
 		t.Errorf("endless string: %.200v", err)
 	}
 }

@@ -44,7 +44,7 @@ func FuzzRead(f *testing.F) {
 			r = iotest.OneByteReader(r)
 		}
 		src := newSource(r, "x", 1+int(size))
-		table, sum, err := read(src, "x", o)
+		table, sum, err := keysFrom(src, "x", o)
 		if highest := 2*max(len(data), sampleSize) + 256; len(src.buf) > highest {
 			t.Errorf("a buffer of %d bytes for an input of %d", len(src.buf), len(data))
 		}
@@ -59,7 +59,7 @@ func FuzzRead(f *testing.F) {
 		// The reference parser supports neither detection nor partitions.
 		if sum.Format == CSV || sum.Format == TSV || sum.Format == Keys {
 			o.Format = sum.Format
-			table, _, err = read(fuzzReader(data, false, size), "x", o)
+			table, _, err = keysFrom(fuzzReader(data, false, size), "x", o)
 		}
 		if regexp.MustCompile(`(?i)partition|sep=`).Match(data) || err != nil && strings.Contains(err.Error(), "s, not by ") {
 			return
@@ -119,7 +119,7 @@ func FuzzOpen(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if _, _, err := Read(io.LimitReader(in, 1<<20), "-", Options{}); err != nil {
+		if _, _, err := loadKeys(io.LimitReader(in, 1<<20), "-", Options{}); err != nil {
 			checkMessage(t, err)
 		}
 		if err := in.Close(); err != nil {
@@ -362,7 +362,7 @@ func FuzzRows(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, formatIndex, size, skip uint8) {
 		o := Options{Format: fuzzed[int(formatIndex)%len(fuzzed)], SkipBad: int(skip % 8)}
 		src := fuzzReader(data, formatIndex >= 128, size)
-		table, sum, err := read(src, "x", o)
+		table, sum, err := keysFrom(src, "x", o)
 		if sum.Format == Parquet {
 			return // see FuzzParquet
 		}
@@ -373,7 +373,7 @@ func FuzzRows(f *testing.F) {
 			}
 		}
 		// The result must not depend on read sizes.
-		again, sum2, err2 := read(fuzzReader(data, formatIndex < 128, 255-size), "x", o)
+		again, sum2, err2 := keysFrom(fuzzReader(data, formatIndex < 128, 255-size), "x", o)
 		if (err == nil) != (err2 == nil) || err != nil && err.Error() != err2.Error() {
 			t.Fatalf("errors %v and %v", err, err2)
 		}
@@ -415,12 +415,12 @@ func FuzzLoads(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, formatIndex, size, skip uint8) {
 		o := Options{Format: fuzzed[int(formatIndex)%len(fuzzed)], SkipBad: int(skip % 8)}
 		src := fuzzReader(data, formatIndex >= 128, size)
-		_, loads, sum, err := readEither(src, "x", o)
-		if sum.Format == Parquet || sum.Keys > 0 {
+		keys, loads, sum, err := keysOrLoadsFrom(src, "x", o)
+		if sum.Format == Parquet || keys != nil {
 			return
 		}
 		checkBuffer(t, src, len(data))
-		_, again, sum2, err2 := readEither(fuzzReader(data, formatIndex < 128, 255-size), "x", o)
+		_, again, sum2, err2 := keysOrLoadsFrom(fuzzReader(data, formatIndex < 128, 255-size), "x", o)
 		if (err == nil) != (err2 == nil) {
 			t.Fatalf("errors %v and %v", err, err2)
 		}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // ndjsonFormat is a sequence of JSON objects whose members are named like CSV columns. An object may span lines.
@@ -112,15 +112,13 @@ func readJSON(src *source, in *collector, columns Columns) error {
 	if len(j.unseen) > 0 && j.firstNames != nil {
 		return src.sampleError(in.Columns.missingColumnError(j.unseen[0], j.firstNames))
 	}
-	in.sum.IntegerKeys = j.integers && !j.strings
-	if n := in.sum.Rows - j.counted; j.counted > 0 && n > 0 {
-		in.warn("assumed a count of 1 for %s without a count", units.Plural(n, "object"))
+	in.integerKeys = j.integers && !j.strings
+	if j.counted > 0 {
+		in.warnOfRows(MissingValues, int(in.rows-j.counted), "count")
 	}
-	if j.keyless > 0 {
-		in.warn("assumed the null key for %s without a key; rpk also omits empty keys", units.Plural(j.keyless, "object"))
-	}
+	in.warnOfRows(MissingValues, int(j.keyless), "key")
 	if j.severalTopics {
-		in.warn("records of several topics are counted together")
+		in.warn(finding.Finding{Code: SeveralTopics})
 	}
 	return nil
 }
@@ -285,13 +283,13 @@ func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError)
 			j.keyParts = nil
 		}
 		switch r, rank := j.roles[i].role, j.roles[i].rank; {
-		case r == unused, r == timeRole && (j.in.profile == nil || string(m.value) == "null"):
+		case r == unused, r == timeRole && (j.in.timeline == nil || string(m.value) == "null"):
 		case index[r] < 0 || rank < j.roles[index[r]].rank:
 			index[r] = i
 		case rank == j.roles[index[r]].rank:
 			return index, j.errorAt(m.value, &ReadError{Problem: "duplicate member " + quote(m.name)})
 		}
-		if string(m.name) == topicMember && j.in.sum.Format != NDJSON && !bytes.Equal(m.value, j.topic) {
+		if string(m.name) == topicMember && j.in.format != NDJSON && !bytes.Equal(m.value, j.topic) {
 			j.severalTopics, j.topic = j.topic != nil, bytes.Clone(m.value)
 		}
 	}
@@ -310,7 +308,7 @@ func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError)
 
 func (j *jsonReader) row(o jsonObject) *ReadError {
 	in, object, members := j.in, o.text, o.members
-	first := j.firstNames == nil && len(members) > 0 && in.sum.Format == NDJSON
+	first := j.firstNames == nil && len(members) > 0 && in.format == NDJSON
 	if first {
 		j.firstNames = jsonNames(members)
 		in.ignoreStalePartitions(j.firstNames)
@@ -327,7 +325,7 @@ func (j *jsonReader) row(o jsonObject) *ReadError {
 	switch {
 	case index[keyRole] >= 0:
 		j.key, key = index[keyRole], members[index[keyRole]].value
-	case in.sum.Format == RpkJSON:
+	case in.format == RpkJSON:
 		j.keyless++
 	default:
 		return j.errorAt(object, j.missingKey(object, members))
@@ -381,7 +379,7 @@ func (j *jsonReader) setField(r *row, column role, m *jsonMember) *ReadError {
 			Field: roleNames[column], Text: quote(m.value), Problem: "not a string or number",
 			Fix: fmt.Sprintf("convert it to a string with jq -c '.[%s] |= tojson'", quote(m.name)),
 		}
-	case column == timeRole && j.in.sum.Format != NDJSON && isDigits(text):
+	case column == timeRole && j.in.format != NDJSON && isDigits(text):
 		return j.in.readMillis(r, text, text)
 	}
 	return j.in.setField(r, column, text, string(m.value) == "null")
@@ -391,7 +389,7 @@ func (j *jsonReader) missingKey(object []byte, members []jsonMember) *ReadError 
 	names := j.in.Columns
 	key := quote([]byte(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn)))
 	fix := "write " + key + ":null for the null key"
-	if names.Key = ""; j.in.sum.Format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
+	if names.Key = ""; j.in.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
 		fix = "choose the key member, as in " + names.suggestKey(jsonNames(members)) + " or " + fix
 	}
 	return &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}

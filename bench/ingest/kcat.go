@@ -112,7 +112,6 @@ func (in *collector) parseKcatPOKS(line []byte, r *row) (bool, *ReadError) {
 	if readErr := r.setPartition(line, p.partition); readErr != nil {
 		return false, readErr
 	}
-	in.sum.HasBytes = true
 	in.kcatKey(r, p.key)
 	r.bytes = p.size
 	return true, nil
@@ -168,10 +167,7 @@ func readKcat(src *source, in *collector, parse lineParser) error {
 	if err := readRows(src, in, parse); err != nil {
 		return err
 	}
-	if in.emptyKeys > 0 {
-		in.warn("empty keys that may be null keys: %d; use --null-marker '' to read them as null, or export with kcat -J",
-			in.emptyKeys)
-	}
+	in.warnOfRows(MaybeNull, in.emptyKeys, ShellQuote(""))
 	return nil
 }
 

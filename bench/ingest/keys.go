@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // keysFormat is one key per line. It is only detected if the lines look like keys; see
@@ -27,8 +27,8 @@ func readKeys(src *source, in *collector) error {
 		if readErr := s.checkKeys(); readErr != nil {
 			return src.sampleError(readErr)
 		}
-		if warning := s.keysWarning(); warning != "" {
-			in.warn("%s", warning)
+		if f := s.keysWarning(); f.Code != "" {
+			in.warn(f)
 		}
 	}
 	in.reportFormat()
@@ -54,12 +54,11 @@ func readKeys(src *source, in *collector) error {
 		}
 	}
 	// Lines that include record values can look like keys, but they rarely repeat.
-	if detected && lines.Err() == nil && in.sum.Rows >= minRows && int64(in.counter.Len()) == in.sum.Rows {
-		in.warn("no line repeats, so this input cannot show a hot key; check that the lines hold only keys, without values")
+	if detected && lines.Err() == nil && in.rows >= minRows && int64(in.counter.Len()) == in.rows {
+		in.warn(finding.Finding{Code: NoRepeats})
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
-		in.warn("%s is read as a key on %s; if it means no key, use --null-marker %[1]s", ShellQuote(text),
-			units.Plural(nullTexts[text], "line"))
+		in.warnOfRows(MaybeNull, nullTexts[text], ShellQuote(text))
 	}
 	return lines.Err()
 }
@@ -208,13 +207,12 @@ func (s sample) distinctShare(part func(line []byte) []byte) float64 {
 func withoutLastColon(line []byte) []byte { return line[:bytes.LastIndexByte(line, ':')+1] }
 
 // keysWarning returns a warning for lines that are valid keys but may be something else.
-func (s sample) keysWarning() string {
+func (s sample) keysWarning() finding.Finding {
 	if s.find(90, func(line []byte) bool { return len(line) > 1 && line[0] == '"' && line[len(line)-1] == '"' }) != nil {
-		return "the double quotes are read as part of each key; if they are not, remove them, as jq -r does"
+		return finding.Finding{Code: DecoratedKeys, Other: "double quotes"}
 	}
 	if line := s.find(90, isJSON); line != nil && (Columns{}).likely(memberNames(line), keyRole) != "" {
-		return "each JSON object is read as one key; " +
-			"if one member is the key, name it, as in " + Columns{}.suggestKey(memberNames(line))
+		return finding.Finding{Code: WholeLines, Other: Columns{}.suggestKey(memberNames(line))}
 	}
 	prefixes := map[string]bool{}
 	line := s.find(100, func(line []byte) bool {
@@ -223,9 +221,9 @@ func (s sample) keysWarning() string {
 		return found
 	})
 	if line != nil && len(prefixes) > 2 {
-		return "each whole line is read as one key; if the lines are key:value, use --input-format kcat-key:"
+		return finding.Finding{Code: WholeLines, Other: "--input-format kcat-key:"}
 	}
-	return ""
+	return finding.Finding{}
 }
 
 // CheckKeys returns a [*ReadError] if text, the start of the named input, looks like a

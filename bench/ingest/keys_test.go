@@ -24,7 +24,7 @@ func TestBareKeysAreAccepted(t *testing.T) {
 		"user-7\nuser-8\n", "77\n78\n", "100:48069\nuser:17:3\n", "{user1}.a\n{user2}.b\n", "a@example.com\n/a/b?c=d\n",
 		"Paris\nNew York\nZ\xfcrich\n", `{"id": 1}` + "\n" + `{"id": 2}` + "\n", strings.Repeat(`{"db":1,"id":2}`+"\n", 3),
 	} {
-		_, sum, err := Read(iotest.HalfReader(strings.NewReader(input)), "x", Options{})
+		_, sum, err := loadKeys(iotest.HalfReader(strings.NewReader(input)), "x", Options{})
 		if err != nil || sum.Format != Keys || sum.Rows != int64(strings.Count(input, "\n")) {
 			t.Errorf("%q: %d rows as %s, %v", input, sum.Rows, sum.Format, err)
 		}
@@ -33,18 +33,18 @@ func TestBareKeysAreAccepted(t *testing.T) {
 
 func TestAmbiguousKeysGetAWarning(t *testing.T) {
 	for input, want := range map[string]string{
-		"\"a\"\n\"b\"\n":         "jq -r",
+		"\"a\"\n\"b\"\n":         "decorated-keys 0 double quotes",
 		`{"user_id":7}`:          "--key user_id",
 		"a:x\nb:y\nc:z\n":        "--input-format kcat-key:",
-		"a\nNULL\n":              "--null-marker NULL",
-		"a\n\n":                  "--null-marker ''",
-		"topic,key\nt,a\nu,a\n":  "several topics",
-		"a\nnull\n":              "--null-marker null",
-		"     90 0\n     10 1\n": "if they are partitions",
-		"time, key\n1, a\n":      "starts or ends with a space",
-		manyLines(20, func(i int) string { return fmt.Sprint("a-value", i) }): "no line repeats",
+		"a\nNULL\n":              "maybe-null 1 NULL",
+		"a\n\n":                  "maybe-null 1 ''",
+		"topic,key\nt,a\nu,a\n":  "several-topics",
+		"a\nnull\n":              "maybe-null 1 null",
+		"     90 0\n     10 1\n": "keys-like-partitions",
+		"time, key\n1, a\n":      "decorated-keys 0 spaces",
+		manyLines(20, func(i int) string { return fmt.Sprint("a-value", i) }): "no-repeated-keys",
 	} {
-		_, sum, err := Read(strings.NewReader(input), "x", Options{})
+		_, sum, err := loadKeys(strings.NewReader(input), "x", Options{})
 		if err != nil || len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], want) {
 			t.Errorf("%q: %v, warnings %q, want %q", input, err, sum.Warnings, want)
 		}
@@ -75,11 +75,11 @@ func TestDocuments(t *testing.T) {
 			"x.json", "user-7\n", "not a JSON object; if each whole line is one key, use --input-format keys",
 		},
 	} {
-		_, sum, err := Read(iotest.HalfReader(strings.NewReader(test.input)), test.name, Options{})
+		_, sum, err := loadKeys(iotest.HalfReader(strings.NewReader(test.input)), test.name, Options{})
 		if err == nil || !strings.Contains(err.Error(), test.want) || sum.Format != NDJSON {
 			t.Errorf("%s: read as %s, error %v, want %s", label, sum.Format, err, test.want)
 		}
-		table, _, err := Read(strings.NewReader(test.input), test.name, Options{Format: Keys})
+		table, _, err := loadKeys(strings.NewReader(test.input), test.name, Options{Format: Keys})
 		if err != nil || table.Len() == 0 {
 			t.Errorf("%s, as keys: %v", label, err)
 		}
@@ -100,7 +100,7 @@ func TestDocuments(t *testing.T) {
 		"objects with keys":    {"x.json", "{\n\"key\": 1\n}\n{\"key\":2}\n", NDJSON},
 		"key list named .json": {"x.json", "key,count\na,1\n", CSV},
 	} {
-		if _, sum, err := Read(strings.NewReader(test.input), test.name, Options{}); err != nil || sum.Format != test.format {
+		if _, sum, err := loadKeys(strings.NewReader(test.input), test.name, Options{}); err != nil || sum.Format != test.format {
 			t.Errorf("%s: read as %s, error %v, want %s", label, sum.Format, err, test.format)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/units"
 )
 
 // PartitionLoads holds the load of each partition of a topic, from an input without keys.
@@ -47,9 +47,8 @@ type PartitionLoad struct {
 }
 
 type loadTable struct {
-	topics       map[loadKey]map[int]*load
-	layouts      map[string]*cluster.Layout // by topic
-	negativeLags int
+	topics  map[loadKey]map[int]*load
+	layouts map[string]*cluster.Layout // by topic
 }
 
 type loadKey struct{ topic, group string }
@@ -102,17 +101,12 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
 	})
 	for i, p := range all {
-		in.sum.HasBytes = in.sum.HasBytes || p.HasBytes
 		if i < 5 { // Limit the warnings, because a cluster may have thousands of topics.
 			t.warnIncomplete(in, p)
 		}
 	}
-	if t.negativeLags > 0 {
-		in.warn("negative lag counts as 0 on %s", units.Plural(t.negativeLags, "partition"))
-	}
 	if t.lacksStartOffsets() {
-		in.warn("end offsets include deleted and compacted records; " +
-			"for retained records, subtract kafka-get-offsets --time earliest")
+		in.warn(finding.Finding{Code: EndOffsets})
 	}
 	in.addWarnings()
 	if len(all) == 0 {
@@ -133,13 +127,9 @@ func (t *loadTable) lacksStartOffsets() bool {
 }
 
 func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
-	topic := "the topic"
-	if p.Topic != "" {
-		topic = "topic " + quote([]byte(p.Topic))
-	}
 	last := p.Partitions[len(p.Partitions)-1].Partition
 	if missing := last + 1 - len(p.Partitions); missing > 0 {
-		in.warn("%s is missing %d of partitions 0 to %d", topic, missing, last)
+		in.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
 	}
 	var end, bytes, lag int64
 	for _, l := range t.topics[loadKey{p.Topic, p.Group}] {
@@ -152,8 +142,8 @@ func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
 		n     int64
 		label string
 	}{{p.HasRecords, end, "end offset"}, {p.HasBytes, bytes, "size"}, {p.HasLag, lag, "lag"}} {
-		if u.has && u.n > 0 {
-			in.warn("%s has %s with unknown %s, counted as 0", topic, units.Plural(u.n, "partition"), u.label)
+		if u.has {
+			in.warnOfRows(MissingValues, int(u.n), u.label)
 		}
 	}
 }
@@ -185,7 +175,6 @@ func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError)
 // ahead of the end offset that they fetched. It counts as 0.
 func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
 	if isInteger(text) && text[0] == '-' {
-		t.negativeLags++
 		return 0, nil
 	}
 	return parseCount(text, "lag", "records")
@@ -211,17 +200,17 @@ func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
 	switch {
 	case t.topics[key][partition] != nil:
 		fix := "pass the output of a single run"
-		if in.sum.Format == LoadTable {
+		if in.format == LoadTable {
 			fix = "use one row per partition, or name the key column with --key"
 		}
 		return &ReadError{Problem: fmt.Sprintf("partition %d is listed twice", partition), Fix: fix}
-	case in.sum.Rows == profile.MaxPartitions:
-		return &ReadError{Problem: fmt.Sprintf("more than %d partitions", in.sum.Rows), Fix: "select fewer topics"}
+	case in.rows == profile.MaxPartitions:
+		return &ReadError{Problem: fmt.Sprintf("more than %d partitions", in.rows), Fix: "select fewer topics"}
 	case t.topics[key] == nil:
 		t.topics[key] = map[int]*load{}
 	}
 	t.topics[key][partition] = &l
-	in.sum.Rows++
+	in.rows++
 	return nil
 }
 
@@ -337,7 +326,6 @@ func (in *collector) addMetric(q quantity, l map[string]string, value float64) *
 	case value >= 1<<63:
 		return &ReadError{Problem: "the value is too large"}
 	case value < 0 && q == consumerLag:
-		in.loads.negativeLags++
 		value = 0
 	case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
 		value = unknownLoad

@@ -70,8 +70,7 @@ func writeLoads(all []PartitionLoads) []string {
 }
 
 func TestReadLoads(t *testing.T) {
-	const everWritten = "x: end offsets include deleted and compacted records; " +
-		"for retained records, subtract kafka-get-offsets --time earliest"
+	const everWritten = "end-offsets 0"
 	for _, test := range []struct {
 		label    string
 		format   Format
@@ -80,18 +79,18 @@ func TestReadLoads(t *testing.T) {
 		want     []string // records, bytes and lag of each partition
 		warnings []string
 	}{
-		{"get-offsets, one line", GetOffsets, Keys, "orders:2:21\n", []string{"orders/ 2:21,,,"}, []string{`x: topic "orders" is missing 2 of partitions 0 to 2`, everWritten}},
+		{"get-offsets, one line", GetOffsets, Keys, "orders:2:21\n", []string{"orders/ 2:21,,,"}, []string{"missing-partitions 2 orders", everWritten}},
 		{
 			"get-offsets", GetOffsets, GetOffsets, "a.b:0:5\norders:0:21\norders:1:0\n",
 			[]string{"a.b/ 0:5,,,", "orders/ 0:21,,, 1:0,,,"}, []string{everWritten},
 		},
-		{"get-offsets, unknown", GetOffsets, Keys, "orders:0:21\r\norders:1:\r\n", []string{"orders/ 0:21,,, 1:0,,,"}, []string{`x: topic "orders" has 1 partition with unknown end offset, counted as 0`, everWritten}},
+		{"get-offsets, unknown", GetOffsets, Keys, "orders:0:21\r\norders:1:\r\n", []string{"orders/ 0:21,,, 1:0,,,"}, []string{"missing-values 1 end offset", everWritten}},
 		{
 			"get-offsets, a blank line", GetOffsets, GetOffsets, "orders:0:21\n\norders:1:7\n",
 			[]string{"orders/ 0:21,,, 1:7,,,"}, []string{everWritten},
 		},
 		{"redis keys", GetOffsets, Keys, "100:0:48069\n", []string{"100/ 0:48069,,,"}, []string{everWritten}},
-		{"consumer-groups", ConsumerGroups, ConsumerGroups, groupsOutput, []string{"orders/audit 0:1250,,1249,", "orders/billing 0:1250,,250, 1:20,,0,"}, []string{`x: topic "orders" has 1 partition with unknown lag, counted as 0`, everWritten}},
+		{"consumer-groups", ConsumerGroups, ConsumerGroups, groupsOutput, []string{"orders/audit 0:1250,,1249,", "orders/billing 0:1250,,250, 1:20,,0,"}, []string{"missing-values 1 lag", everWritten}},
 		{"topics-describe", TopicsDescribe, TopicsDescribe, topicsOutput, []string{"orders/ 0:,,, 1:,,,"}, nil},
 		{
 			"topics-describe, spaces", TopicsDescribe, TopicsDescribe,
@@ -101,14 +100,13 @@ func TestReadLoads(t *testing.T) {
 			"topics-describe, old", TopicsDescribe, TopicsDescribe,
 			"Topic:orders\tPartitionCount:1\tReplicationFactor:1\tConfigs:\n\tTopic: orders\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n", []string{"orders/ 0:,,,"}, nil,
 		},
-		{"log-dirs", LogDirs, LogDirs, logDirsOutput, []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: topic "my-topic" is missing 1 of partitions 0 to 1`}},
-		{"log-dirs, the JSON alone", LogDirs, LogDirs, logDirsOutput[strings.Index(logDirsOutput, "{"):], []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{`x: topic "my-topic" is missing 1 of partitions 0 to 1`}},
+		{"log-dirs", LogDirs, LogDirs, logDirsOutput, []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{"missing-partitions 1 my-topic"}},
+		{"log-dirs, the JSON alone", LogDirs, LogDirs, logDirsOutput[strings.Index(logDirsOutput, "{"):], []string{"my-topic/ 1:,5,,", "orders/ 0:,1000,,"}, []string{"missing-partitions 1 my-topic"}},
 		{"prometheus", Prometheus, Prometheus, prometheusOutput, []string{`orders/ 0:250,4096,, 3:1250,0,,`, "orders/audit 3:,,0,", "orders/billing 3:,,250,", `p"q\/ 0:7,,,`}, []string{
-			`x: topic "orders" is missing 2 of partitions 0 to 3`,
-			`x: topic "orders" has 1 partition with unknown size, counted as 0`,
-			`x: topic "orders" is missing 3 of partitions 0 to 3`,
-			`x: topic "orders" is missing 3 of partitions 0 to 3`,
-			"x: negative lag counts as 0 on 1 partition",
+			"missing-partitions 2 orders",
+			"missing-values 1 size",
+			"missing-partitions 3 orders",
+			"missing-partitions 3 orders",
 			everWritten,
 		}},
 	} {
@@ -117,7 +115,7 @@ func TestReadLoads(t *testing.T) {
 				"at once":      strings.NewReader(test.input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 			} {
-				_, loads, sum, err := ReadEither(r, "x", Options{Format: test.format})
+				_, loads, sum, err := keysOrLoads(r, "x", Options{Format: test.format})
 				if err != nil {
 					t.Fatalf("%s: %v", mode, err)
 				}
@@ -132,7 +130,7 @@ func TestReadLoads(t *testing.T) {
 					t.Errorf("%s: summary %+v", mode, sum)
 				}
 			}
-			_, sum, err := Read(strings.NewReader(test.input), "x", Options{})
+			_, sum, err := loadKeys(strings.NewReader(test.input), "x", Options{})
 			if sum.Format != test.detected {
 				t.Errorf("detected %s, want %s", sum.Format, test.detected)
 			}
@@ -173,7 +171,7 @@ func TestReadLoadsErrors(t *testing.T) {
 		{"prometheus, others", Options{Format: Prometheus}, "a 1\n", `no partitions in x; the input is empty`},
 	} {
 		t.Run(test.label, func(t *testing.T) {
-			_, _, _, err := ReadEither(strings.NewReader(test.input), "x", test.options)
+			_, _, _, err := keysOrLoads(strings.NewReader(test.input), "x", test.options)
 			var e *ReadError
 			if !errors.As(err, &e) {
 				t.Fatalf("error %v, want a ReadError", err)
@@ -184,18 +182,18 @@ func TestReadLoadsErrors(t *testing.T) {
 		})
 	}
 	endless := io.MultiReader(strings.NewReader(`{"partitions":[{"partition":"`), neverEnding('x'))
-	if _, _, _, err := ReadEither(endless, "x",
+	if _, _, _, err := keysOrLoads(endless, "x",
 		Options{Format: LogDirs, Memory: NewMemoryLimit(8 << 20)}); !errors.Is(err, ErrMemory) {
 		t.Errorf("endless string: %.200v", err)
 	}
 }
 
 func TestReadEither(t *testing.T) {
-	keys, loads, _, err := ReadEither(strings.NewReader("a\n"), "-", Options{})
+	keys, loads, _, err := keysOrLoads(strings.NewReader("a\n"), "-", Options{})
 	if keys == nil || loads != nil || err != nil {
 		t.Errorf("keys: %v, %v, %v", keys, loads, err)
 	}
-	keys, loads, _, err = ReadEither(strings.NewReader(groupsOutput), "-", Options{})
+	keys, loads, _, err = keysOrLoads(strings.NewReader(groupsOutput), "-", Options{})
 	if keys != nil || len(loads) != 2 || err != nil {
 		t.Errorf("loads: %v, %v, %v", keys, loads, err)
 	}
@@ -229,7 +227,7 @@ func TestMalformedOffsets(t *testing.T) {
 		"keys with two colons": {lines(40, func(i int, line string) string { return fmt.Sprintf("user:%d:%d", i*7, i) }), `x:1: "user:0:0": the lines could be topic:partition:offset`},
 		"equal numbers":        {lines(40, func(i int, line string) string { return fmt.Sprintf("user:17:%d", i) }), ""},
 	} {
-		keys, loads, _, err := ReadEither(strings.NewReader(test.input), "x", Options{})
+		keys, loads, _, err := keysOrLoads(strings.NewReader(test.input), "x", Options{})
 		if test.want == "" {
 			if err != nil || keys == nil {
 				t.Errorf("%s: keys %v, loads %v, error %v; want keys", label, keys, loads, err)
@@ -243,8 +241,8 @@ func TestMalformedOffsets(t *testing.T) {
 }
 
 func TestLoadTableWithoutTopic(t *testing.T) {
-	_, _, sum, err := ReadEither(strings.NewReader("partition,count\n0,5\n2,7\n"), "x", Options{})
-	want := []string{"x: the topic is missing 1 of partitions 0 to 2"}
+	_, _, sum, err := keysOrLoads(strings.NewReader("partition,count\n0,5\n2,7\n"), "x", Options{})
+	want := []string{"missing-partitions 1"}
 	if err != nil || !slices.Equal(sum.Warnings, want) {
 		t.Errorf("got %q, %v; want %q", sum.Warnings, err, want)
 	}
@@ -259,7 +257,7 @@ func TestExportsOfUIs(t *testing.T) {
 		"GROUP,PARTITION,CURRENT-OFFSET,LOG-END-OFFSET\nbilling,0,4,9\nbilling,1,-1,3\n": "/billing 0:9,,5, 1:3,,0,",
 		"Partition,Messages behind,Lag (seconds)\n0,7,1\n1,9,2\n":                        "/ 0:,,7, 1:,,9,",
 	} {
-		_, loads, _, err := ReadEither(strings.NewReader(input), "export.csv", Options{})
+		_, loads, _, err := keysOrLoads(strings.NewReader(input), "export.csv", Options{})
 		if got := strings.Join(writeLoads(loads), "\n"); err != nil || got != want {
 			t.Errorf("%q: got %q, %v; want %q", input, got, err, want)
 		}

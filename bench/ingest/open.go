@@ -270,7 +270,7 @@ func (l limitedReader) Read(p []byte) (int, error) {
 // for each row with the size of its key.
 func (in *collector) checkMemory(bytes int) error {
 	const rowBytes = 32
-	if in.trace == nil {
+	if in.Times != Replay {
 		return nil
 	}
 	if err := in.Memory.check(rowBytes + bytes); err != nil {

@@ -63,7 +63,7 @@ func openAndRead(t *testing.T, name string, data []byte) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	table, _, err := Read(in, path, Options{})
+	table, _, err := loadKeys(in, path, Options{})
 	if closing := in.Close(); closing != nil {
 		t.Errorf("%s: close: %v", name, closing)
 	}
@@ -188,7 +188,7 @@ func TestMemoryLimit(t *testing.T) {
 		fmt.Fprintf(&ndjson, "{\"key\":%q}\n", key)
 		records = append(records, record{key})
 	}
-	p, _, err := ReadProfile(strings.NewReader(csv.String()), "x", Options{})
+	p, _, err := loadProfile(strings.NewReader(csv.String()), "x", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,18 +207,18 @@ func TestMemoryLimit(t *testing.T) {
 	}
 	inputs := map[string]string{"csv": csv.String(), "ndjson": ndjson.String(), "profile": string(saved), "parquet": parquetOf(t, records)}
 	for name, text := range inputs {
-		if keys, _, err := Read(strings.NewReader(text), "x", limit(4<<20)); err != nil || keys.Len()*400 > 1<<20 {
+		if keys, _, err := loadKeys(strings.NewReader(text), "x", limit(4<<20)); err != nil || keys.Len()*400 > 1<<20 {
 			t.Errorf("%s: 8 MB of keys in 4 MiB: got %v, want a sample of 1 MiB", name, err)
 		}
-		if keys, _, err := Read(strings.NewReader(text), "x", limit(256<<20)); err != nil || keys.Len() != rows {
+		if keys, _, err := loadKeys(strings.NewReader(text), "x", limit(256<<20)); err != nil || keys.Len() != rows {
 			t.Errorf("%s: 8 MB of keys in 256 MiB: %v", name, err)
 		}
 	}
-	if _, _, err := ReadTrace(strings.NewReader(inputs["csv"]), "x", limit(4<<20)); !errors.Is(err, ErrMemory) {
+	if _, _, err := loadTrace(strings.NewReader(inputs["csv"]), "x", limit(4<<20)); !errors.Is(err, ErrMemory) {
 		t.Errorf("trace: got %v, want ErrMemory", err)
 	}
 	repeated := strings.Repeat(records[0].Key+"\n", rows)
-	if _, _, err := Read(strings.NewReader(repeated), "x", limit(4<<20)); err != nil {
+	if _, _, err := loadKeys(strings.NewReader(repeated), "x", limit(4<<20)); err != nil {
 		t.Errorf("8 MB with one distinct key: %v", err)
 	}
 }

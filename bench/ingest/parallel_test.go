@@ -15,9 +15,6 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
-
-	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // TestInOrder runs in a bubble, which fails if a goroutine is left blocked.
@@ -58,17 +55,16 @@ func TestInOrder(t *testing.T) {
 func outcome(r io.Reader, size int, o Options) string {
 	var b strings.Builder
 	o.Note = func(note string) { fmt.Fprintln(&b, note) }
-	o.OnRow = func(r traffic.Row) { fmt.Fprintln(&b, r) }
+	o.Times = Rows
 	src := newSource(r, "x", size)
 	in, f, err := begin(src, "x", o, nil)
 	if err != nil {
 		return err.Error()
 	}
-	in.profile = &profile.Profile{Timeline: new(traffic.Timeline)}
 	err = in.run(src, f)
 	keys := in.counter.Table()
 	in.addWarnings()
-	fmt.Fprintln(&b, err, in.summary(), in.profile.Timeline.Records, in.profile.Timeline.Bytes, content(keys))
+	fmt.Fprintln(&b, err, in.layout, in.rows, in.findings, in.trace, in.timeline.Records, in.timeline.Bytes, content(keys))
 	return b.String()
 }
 
@@ -134,14 +130,14 @@ func TestParquetBatches(t *testing.T) {
 	records := make([]record, 30_000)
 	records[4999].Bytes, records[29_999].Bytes = new(int64(-1)), new(int64(-2))
 	text := parquetOf(t, records, parquet.MaxRowsPerRowGroup(3000))
-	_, _, err := Read(strings.NewReader(text), "x", Options{SkipBad: 1})
+	_, _, err := loadKeys(strings.NewReader(text), "x", Options{SkipBad: 1})
 	assert.Error(t, err, `x:30000: bytes "-2": negative number of bytes; skip bad lines with --skip-bad 2`)
-	_, sum, err := Read(strings.NewReader(text), "x", Options{SkipBad: 2})
+	_, sum, err := loadKeys(strings.NewReader(text), "x", Options{SkipBad: 2})
 	assert.NilError(t, err)
 	assert.DeepEqual(t, sum.Warnings, []string{
-		`x:5000: bytes "-1": negative number of bytes; skipped`,
-		`x:30000: bytes "-2": negative number of bytes; skipped`,
-		"x: rows without a size, counted as 0 bytes: 29998",
+		`x:5000: bytes: negative number of bytes; skipped`,
+		`x:30000: bytes: negative number of bytes; skipped`,
+		"missing-values 29998 size",
 	})
 }
 
@@ -163,7 +159,7 @@ func TestChunksSampled(t *testing.T) {
 	read := func(text string, size int) []any {
 		src := newSource(strings.NewReader(text), "x", bufferSize)
 		src.chunkSize = size
-		keys, _, err := read(src, "x", Options{Memory: NewMemoryLimit(1)})
+		keys, _, err := keysFrom(src, "x", Options{Memory: NewMemoryLimit(1)})
 		assert.NilError(t, err)
 		assert.Assert(t, keys.Sampling() != nil)
 		return []any{content(keys), keys.Sampling()}

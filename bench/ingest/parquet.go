@@ -148,7 +148,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	}
 	p.in.Columns = p.in.Columns.resolve(header)
 	p.in.ignoreStalePartitions(header)
-	index, readErr := p.in.Columns.index(header, p.in.profile != nil)
+	index, readErr := p.in.Columns.index(header, p.in.timeline != nil)
 	if readErr != nil {
 		return readErr
 	}
@@ -168,7 +168,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		}
 	}
 	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
-	p.in.sum.IntegerKeys = p.used[0].integer() && !p.composite
+	p.in.integerKeys = p.used[0].integer() && !p.composite
 	return nil
 }
 
@@ -234,8 +234,6 @@ func (p *parquetReader) decode(b *parquetBatch) (err error) {
 func (p *parquetReader) addBatch(b *parquetBatch) error {
 	in := p.in
 	in.noBytes += b.fields.noBytes
-	in.sum.HasBytes = in.sum.HasBytes || b.fields.sum.HasBytes
-	in.sum.HasTenant = in.sum.HasTenant || b.fields.sum.HasTenant
 	for i := range b.rows {
 		in.prefetch(i, len(b.rows), func(i int) []byte { return b.rows[i].key })
 		r := &b.rows[i]
@@ -386,7 +384,7 @@ func (c *parquetColumn) set(b *parquetBatch, r *row, v *parquet.Value) *ReadErro
 		return in.setField(r, c.role, []byte("null"), true)
 	}
 	if c.role == bytesRole && c.kind == parquet.Int64 && v.Int64() >= 0 { // This avoids a conversion to text and back.
-		r.bytes, in.sum.HasBytes = v.Int64(), true
+		r.bytes = v.Int64()
 		return nil
 	}
 	text := c.text(v)

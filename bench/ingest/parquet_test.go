@@ -83,7 +83,7 @@ func TestParquet(t *testing.T) {
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			for _, name := range []string{"-", "x.parquet", "x.PARQUET.gz"} {
-				table, sum, err := Read(strings.NewReader(test.input), name, test.options)
+				table, sum, err := loadKeys(strings.NewReader(test.input), name, test.options)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -153,7 +153,7 @@ func TestParquetErrors(t *testing.T) {
 		{"not Parquet", "a,1\n", Options{Format: Parquet}, `not readable as Parquet: `},
 	} {
 		t.Run(test.label, func(t *testing.T) {
-			_, _, err := Read(strings.NewReader(test.input), "x", test.options)
+			_, _, err := loadKeys(strings.NewReader(test.input), "x", test.options)
 			var e *ReadError
 			if !errors.As(err, &e) {
 				t.Fatalf("error %v, want a ReadError", err)
@@ -186,14 +186,14 @@ func TestParquetSkipsBadRows(t *testing.T) {
 		rows = append(rows, r)
 	}
 	text := parquetOf(t, rows, parquet.MaxRowsPerRowGroup(999), parquet.PageBufferSize(300))
-	table, sum, err := Read(strings.NewReader(text), "x", Options{SkipBad: 2})
+	table, sum, err := loadKeys(strings.NewReader(text), "x", Options{SkipBad: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(content(c.Table()), content(table)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff([]string{`x:71: count "-1": negative number of records; skipped`, `x:5000: count "-1": negative number of records; skipped`}, sum.Warnings); diff != "" {
+	if diff := cmp.Diff([]string{`x:71: count: negative number of records; skipped`, `x:5000: count: negative number of records; skipped`}, sum.Warnings); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -204,7 +204,7 @@ func TestParquetThroughPipe(t *testing.T) {
 	t.Setenv("TMPDIR", dir)
 	text := encodeRecords(t, Parquet, testRecords(100))
 	for _, input := range []string{text, text[:len(text)-1]} {
-		_, _, err := Read(strings.NewReader(input), "-", Options{})
+		_, _, err := loadKeys(strings.NewReader(input), "-", Options{})
 		if (err == nil) != (input == text) {
 			t.Errorf("error %v", err)
 		}
@@ -249,7 +249,7 @@ func TestParquetOtherWriters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		table, sum, err := Read(in, path, Options{})
+		table, sum, err := loadKeys(in, path, Options{})
 		in.Close()
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -259,7 +259,7 @@ func TestParquetOtherWriters(t *testing.T) {
 		if diff := cmp.Diff(content(want.Table()), content(table), sorted); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
-		if want == all && !slices.Contains(sum.Warnings, path+": rows without a size, counted as 0 bytes: 28") {
+		if want == all && !slices.Contains(sum.Warnings, "missing-values 28 size") {
 			t.Errorf("%s: warnings %q", name, sum.Warnings)
 		}
 	}
@@ -280,7 +280,7 @@ func TestParquetHugeSizes(t *testing.T) {
 		// Replace the first page header with one that declares a data page of 1 GiB.
 		"PAR1\x15\x00\x15\x80\x80\x80\x80\x08\x15\x02\x00" + good[15:],
 	} {
-		_, _, err := Read(strings.NewReader(file), "x", Options{})
+		_, _, err := loadKeys(strings.NewReader(file), "x", Options{})
 		if err == nil || !strings.Contains(errors.Unwrap(err).Error(), "too large") {
 			t.Errorf("got %v, want a size error", err)
 		}
@@ -294,7 +294,7 @@ func parquetRows[T any](t *testing.T, n int, row func(i int) T, options ...parqu
 	for i := range n {
 		rows = append(rows, row(i))
 	}
-	table, sum, err := Read(strings.NewReader(parquetOf(t, rows, options...)), "x", Options{})
+	table, sum, err := loadKeys(strings.NewReader(parquetOf(t, rows, options...)), "x", Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

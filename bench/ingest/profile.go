@@ -150,13 +150,15 @@ func readProfile(src *source, in *collector) error {
 			Fix: "recreate it with keyspread merge; " + bareKeysFix,
 		}
 	}
+	if in.Times == Replay {
+		return errNotTrace(in.name)
+	}
 	p, f, err := profile.Decode(text, in.Memory.ForKeys())
 	if err != nil {
 		return damagedProfile(in.name, text, err)
 	}
 	in.layout = "a profile of " + units.Plural(f.Keys, "key")
 	in.reportFormat()
-	in.sum.HasBytes, in.sum.HasTenant = f.Bytes > 0, f.Tenants > 0
 	return in.addProfile(p)
 }
 
@@ -166,8 +168,11 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	in.producer = p.Producer
 	in.scan = profile.CombinedScan(p.Sources)
 	in.serialized = in.scan != nil && in.scan.KeyField == ""
+	if in.serialized {
+		in.keepKeys()
+	}
 
-	in.counter.Include(keys.Sampling(), in.Encoding == partition.Raw)
+	in.counter.Include(keys.Sampling(), in.raw)
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		readErr := in.addFrom(keys, i)
@@ -181,36 +186,33 @@ func (in *collector) addProfile(p *profile.Profile) error {
 	for _, t := range p.Partitions {
 		in.totals[t.Partition] = t
 	}
-	if in.profile == nil {
+	in.sources = p.Sources
+	if in.timeline == nil || p.Timeline == nil {
 		return nil
 	}
-	in.profile.Sources = p.Sources
-	if p.Timeline == nil {
-		return nil
-	}
-	p.Timeline = p.Timeline.Renumber(func(i int) int {
+	in.timeline = p.Timeline.Renumber(func(i int) int {
 		if key, err := in.keyBytes(&row{key: keys.Key(i), null: keys.Key(i) == nil}); err == nil {
 			return in.counter.Index(key)
 		}
 		return -1
 	})
-	in.profile.Timeline = p.Timeline
 	return nil
 }
 
 // addFrom adds key i of a table.
 func (in *collector) addFrom(keys *partition.KeyTable, i int) *ReadError {
 	key, readErr := in.keyBytes(&row{key: keys.Key(i), null: keys.Key(i) == nil})
-	switch {
-	case readErr != nil:
+	if readErr != nil {
 		return readErr
-	case in.trace != nil:
-		return &ReadError{Problem: "a profile is not a trace", Fix: "replace replay with profile, duration and rate"}
 	}
 	in.shrink()
 	if _, err := in.counter.PutFrom(key, keys, i); err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
-	in.sum.Rows++
+	in.rows++
 	return nil
+}
+
+func errNotTrace(name string) error {
+	return fmt.Errorf("%s is a profile, not a trace; replace replay with profile, duration and rate", name)
 }

@@ -4,21 +4,25 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Options configures reading. The zero value detects the format and uses raw keys.
+// Options configures reading. The zero value detects the format and topic, and ignores times.
 type Options struct {
-	Format   Format                // empty means Auto
-	Encoding partition.KeyEncoding // converts the text of a key to bytes
+	Format Format // empty means Auto
+	Times  Times  // what to keep of the times of the records
+	Stated Settings
 
 	// Resolve, if not nil, adds the codec to a key encoding that a file names, as serde.Schemas.Resolve does.
 	Resolve func(partition.KeyEncoding) (partition.KeyEncoding, error)
+
+	// KeySchema, if not nil, returns the encoding of a topic's binary key, or partition.Hex if it is unknown.
+	KeySchema func(key []byte) (partition.KeyEncoding, error)
 
 	// NullMarker is the text of the null key if HasNullMarker is set. It may be empty. In CSV and
 	// TSV it must be unquoted, and an unquoted \N is always null. For kafka-console-consumer it
@@ -29,13 +33,9 @@ type Options struct {
 	// Columns selects columns with non-standard names. It is an error for formats without columns.
 	Columns Columns
 
-	// SkipBad is the number of bad lines to skip, each with a warning. Errors that hide the start
+	// SkipBad is the number of bad lines to skip. Errors that hide the start
 	// of the next record, such as an unclosed quote, cannot be skipped.
 	SkipBad int
-
-	// OnRow, if set, receives every row that has a time from [ReadProfile], in input order. Its key
-	// indexes are invalid if the resulting table is sampled.
-	OnRow func(traffic.Row)
 
 	// Memory limits the memory used for reading. Nil means no limit.
 	Memory *MemoryLimit
@@ -48,74 +48,100 @@ type Options struct {
 	Note func(string)
 }
 
-// A Summary describes an input after reading.
-type Summary struct {
-	Format Format // never Auto
-	Layout string // description, such as "csv with a header: key, count"
-
-	Rows    int64 // excludes the header, blank lines and skipped lines
-	Skipped int   // see Options.SkipBad
-	Keys    int   // distinct keys; 0 for partition loads and Samples
-
-	HasBytes  bool // the input has record sizes
-	HasTenant bool
-	HasNull   bool
-
-	// IntegerKeys reports that the keys have an integer type in Parquet or JSON. The key encoding
-	// was applied to their decimal text.
-	IntegerKeys bool
-
-	// Observed holds the partitions of the records. It is nil if the input has none.
-	Observed *Observed
-
-	// Warnings lists reasons why results may be inaccurate.
-	Warnings []string
+// Settings holds what the user has said about the topic. Nil fields are detected from the partitions in the input.
+type Settings struct {
+	Clients    []*partition.Client
+	Encoding   *partition.KeyEncoding // converts the text of a key to bytes
+	Partitions []int
+	WhatIf     bool // see [traffic.Observed]
 }
 
-// Read counts the records and bytes of each distinct key in r, and returns the keys in order of
-// first occurrence. The input must be uncompressed; see [Open]. The name is used for messages and
-// format detection, and "-" means standard input.
+// Times says how much of the timing [Load] keeps. A time is RFC 3339, a date, or a Unix time whose unit is inferred
+// from its size. An empty time or -1 means unknown.
+type Times int
+
+// Each value keeps more than the one before.
+const (
+	NoTimes Times = iota // times are not even parsed
+	Buckets              // the timeline
+	Rows                 // also the trace, if it fits in the memory limit
+	Replay               // the trace or an error; each row must be one record with a time
+)
+
+// An Input is what [Load] has read.
+type Input struct {
+	Name   string // for messages
+	Format Format // never Auto
+
+	// Traffic has the keys in the encoding of Topic, and all findings. It is nil if the input has only Loads.
+	Traffic *traffic.Traffic
+	// Topic has the stated client and key encoding, else the detected ones, else java and raw. Its partition count is
+	// that of the records, or 0 if they have none.
+	Topic    partition.Topic
+	Detected bool // the partitions of the keys identify the producer
+
+	Loads []PartitionLoads // sorted by topic and group; nil if the input has keys
+
+	// Profile holds the counts for saving. Its keys have no encoding, unless one is stated for a file.
+	Profile *profile.Profile
+	Scan    *profile.Scan // nil unless the input is a topic, or a profile of one
+
+	// Findings are the part of Traffic.Findings that is about reading, and not about what was read.
+	Findings []finding.Finding
+}
+
+// Load reads keys with their counts, or the loads of partitions. The input must be uncompressed; see [Open]. The name
+// is used for messages and format detection, and "-" means standard input.
 //
 // Tables and JSON use the names listed for [Columns]. A table without a header is
 // key,count[,bytes][,tenant], or time,key[,tenant][,bytes] if it starts with a date and time. A
 // row without a count is one record. Bytes are the row's total and are not multiplied by the
-// count.
+// count. Keys are in order of first occurrence.
 //
-// If the keys exceed Options.Memory, the table is sampled; see [partition.Sampling].
-// Piped or compressed Parquet also needs a temporary file.
-// Invalid input, or input without keys, causes a [*ReadError].
-func Read(r io.Reader, name string, o Options) (*partition.KeyTable, Summary, error) {
-	return read(newSource(r, name, bufferSize), name, o)
-}
-
-func read(src *source, name string, o Options) (*partition.KeyTable, Summary, error) {
-	keys, _, sum, err := readEither(src, name, o)
-	if err == nil && keys == nil {
-		return nil, sum, noKeys(src.name, sum)
-	}
-	return keys, sum, err
-}
-
-// ReadEither is like [Read] but also accepts partition loads, which it sorts by topic and group.
-// On success, exactly one of the first two results is non-nil.
-func ReadEither(r io.Reader, name string, o Options) (*partition.KeyTable, []PartitionLoads, Summary, error) {
-	return readEither(newSource(r, name, bufferSize), name, o)
-}
-
-func readEither(src *source, name string, o Options) (*partition.KeyTable, []PartitionLoads, Summary, error) {
+// If the keys exceed Options.Memory, the table is sampled; see [partition.Sampling]. Piped or compressed Parquet
+// also needs a temporary file.
+//
+// Invalid or empty input causes a [*ReadError]. If the keys only do not fit the topic's encoding, Load returns the
+// input as well, so that the profile of a long scan is not lost.
+func Load(r io.Reader, name string, o Options) (*Input, error) {
+	src := newSource(r, name, bufferSize)
 	in, f, err := begin(src, name, o, nil)
 	if err != nil {
-		return nil, nil, Summary{}, err
+		return nil, err
 	}
+	return in.load(src, f)
+}
+
+func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	if err := in.run(src, f); err != nil {
-		return nil, nil, in.summary(), err
+		return nil, err
 	}
+	input := &Input{Name: in.name, Format: f.name, Scan: in.scan, Topic: in.Stated.Topic()}
 	if f.loadsOnly {
-		loads, err := in.loads.finish(in)
-		return nil, loads, in.summary(), err
+		input.Loads, err = in.loads.finish(in)
+	} else {
+		input.Traffic, err = in.finish()
 	}
-	keys, err := in.finish()
-	return keys, nil, in.summary(), err
+	if err != nil {
+		return nil, err
+	}
+	input.Findings = in.findings
+	if f.loadsOnly {
+		return input, nil
+	}
+	return input, in.resolve(input)
+}
+
+// RequireKeys returns a [*ReadError] if the input has only partition loads.
+func (in *Input) RequireKeys() error {
+	if in.Traffic != nil {
+		return nil
+	}
+	f, _ := formatNamed(in.Format)
+	return &ReadError{
+		Name: in.Name, Problem: "no keys",
+		Fix: "it has " + f.layout + "; export the keys with kcat -C -e -J, or use --input-format keys for bare keys",
+	}
 }
 
 // begin selects the format and returns a collector for it. If use is not nil, the collector passes
@@ -133,7 +159,8 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		}
 	}
 	if _, ok := src.r.(Records); ok {
-		in.sum.Format, in.layout = topicFormat.name, topicFormat.layout
+		in.keepKeys() // A scan is saved before its keys are encoded.
+		in.format, in.layout = topicFormat.name, topicFormat.layout
 		return in, topicFormat, nil
 	}
 	if src.skipBOM(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
@@ -153,18 +180,9 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 			return nil, f, err
 		}
 	}
-	in.sum.Format, in.layout = f.name, f.layout
+	in.format, in.layout = f.name, f.layout
 	in.guessed = in.reason != "" && in.reason != byName
 	return in, f, nil
-}
-
-// noKeys is the error for partition loads where keys are required.
-func noKeys(name string, sum Summary) error {
-	return &ReadError{
-		Name: name, Problem: "no keys",
-		Fix: fmt.Sprintf("it has %s; export the keys with kcat -C -e -J, or use --input-format keys for bare keys",
-			sum.Layout),
-	}
 }
 
 const (
@@ -177,72 +195,6 @@ func isUTF16(start []byte) bool {
 	return string(start) == utf16LittleEndian || string(start) == utf16BigEndian
 }
 
-// ReadProfile is like [Read] but also collects totals by partition and time. A time is RFC 3339, a
-// date, or a Unix time whose unit is inferred from its size. An empty time or -1 means unknown.
-//
-// Use the raw key encoding if the profile will be saved.
-func ReadProfile(r io.Reader, name string, o Options) (*profile.Profile, Summary, error) {
-	src := newSource(r, name, bufferSize)
-	in, f, err := begin(src, name, o, nil)
-	if err != nil {
-		return nil, Summary{}, err
-	}
-	in.profile = &profile.Profile{Timeline: &traffic.Timeline{}}
-	if err := in.run(src, f); err != nil {
-		return nil, in.summary(), err
-	}
-	if f.loadsOnly {
-		return nil, in.summary(), noKeys(src.name, in.summary())
-	}
-	keys, err := in.finish()
-	if err != nil {
-		return nil, in.summary(), err
-	}
-	p := in.profile
-	p.Keys, p.Encoding = keys, o.Encoding
-	if records, _ := keys.Total(); p.Sources == nil {
-		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(name, "\uFFFD"), Records: records}}
-	}
-	if len(p.Timeline.Records) == 0 {
-		p.Timeline = nil
-	}
-	if observed := in.sum.Observed; observed != nil {
-		p.Partitions = observed.Totals
-		p.Producer, _ = observed.producer(o.Encoding)
-	}
-	return p, in.summary(), nil
-}
-
-// ReadTrace reads one record per row for replay. It accepts the formats and times of
-// [ReadProfile]. Rows that are out of order are sorted, with a warning. Invalid input, or a row
-// without a time, causes a [*ReadError].
-func ReadTrace(r io.Reader, name string, o Options) (*traffic.Traffic, Summary, error) {
-	src := newSource(r, name, bufferSize)
-	in, f, err := begin(src, name, o, nil)
-	if err != nil {
-		return nil, Summary{}, err
-	}
-	if f.loadsOnly {
-		return nil, in.summary(), noKeys(src.name, in.summary())
-	}
-	in.profile, in.trace = &profile.Profile{Timeline: &traffic.Timeline{}}, traffic.Trace{}
-	if err := in.run(src, f); err != nil {
-		return nil, in.summary(), err
-	}
-	if in.sum.Rows == 0 {
-		return nil, in.summary(), &ReadError{Name: src.name, Problem: "no records with a time", Fix: traceFix}
-	}
-	if in.late > 0 && in.scan == nil { // A scan reads several partitions in turn.
-		in.warn("out-of-order rows that were sorted: %d", in.late)
-	}
-	in.trace.Sort()
-	trace := &traffic.Traffic{Keys: in.counter.Table(), Trace: in.trace}
-	in.sum.Keys = trace.Keys.Len()
-	in.sum.Observed = in.observed(trace.Keys, int64(len(in.trace)))
-	in.addWarnings()
-	return trace, in.summary(), nil
-}
-
 const traceFix = "a trace has the columns time,key[,tenant][,bytes]; name them in a header, or with --key, --tenant and --columns"
 
 func (t timestamp) unixNano() (int64, *ReadError) {
@@ -253,13 +205,11 @@ func (t timestamp) unixNano() (int64, *ReadError) {
 	return t.second*int64(time.Second) + int64(t.nano), nil
 }
 
-func (in *collector) addToTrace(key []byte, r *row) *ReadError {
-	at, readErr := r.at.unixNano()
+// checkReplayed returns an error unless a row can be replayed.
+func checkReplayed(r *row) *ReadError {
 	switch {
 	case !r.at.known:
 		return &ReadError{Problem: "no time", Fix: traceFix}
-	case readErr != nil:
-		return readErr
 	case r.bytes > traffic.MaxSize:
 		return &ReadError{Problem: fmt.Sprintf("%d bytes exceed the maximum record size", r.bytes)}
 	case r.records != 1:
@@ -267,22 +217,6 @@ func (in *collector) addToTrace(key []byte, r *row) *ReadError {
 			Problem: fmt.Sprintf("%d records in one row", r.records),
 			Fix:     "a trace has one row for each record: remove the count column, or repeat the row",
 		}
-	}
-	i, err := in.counter.Put(key, 1, r.bytes, r.tenant, partition.Extra{})
-	if err != nil {
-		return &ReadError{Problem: err.Error(), Err: err}
-	}
-	if len(in.trace) > 0 && at < in.latest {
-		in.late++
-	} else {
-		in.latest = at
-	}
-	tenant := in.counter.TenantIndex(r.tenant)
-	in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(i), Tenant: tenant, Records: 1, Bytes: r.bytes})
-	in.sum.Rows++
-	in.sum.HasNull = in.sum.HasNull || key == nil
-	if r.observed > 0 {
-		in.notePartition(i, r)
 	}
 	return nil
 }
@@ -296,31 +230,31 @@ type Sample struct {
 	Partition int
 }
 
-// Samples calls use with the key and partition of each record. It accepts the formats of [Read]
+// Samples calls use with the key and partition of each record. It accepts the formats of [Load]
 // that have partitions, and key,partition without a header. It ignores the key encoding.
 //
 // Rows without a partition are skipped with a warning. Invalid input causes a [*ReadError]. An
 // error from use stops reading and is returned.
-func Samples(r io.Reader, name string, o Options, use func(Sample) error) (Summary, error) {
+func Samples(r io.Reader, name string, o Options, use func(Sample) error) ([]finding.Finding, error) {
 	src := newSource(r, name, bufferSize)
 	in, f, err := begin(src, name, o, use)
 	if err != nil {
-		return Summary{}, err
+		return nil, err
 	}
 	if !f.hasPartitions {
-		return in.summary(), &ReadError{
+		return nil, &ReadError{
 			Name: src.name, Problem: "no key,partition pairs",
 			Fix: fmt.Sprintf("it has %s; pass lines such as user-7,3 or the output of kcat -f '%%p %%k\\n'", in.layout),
 		}
 	}
 	if err := in.run(src, f); err != nil {
-		return in.summary(), err
+		return nil, err
 	}
 	in.addWarnings()
-	if in.sum.Rows == 0 {
-		return in.summary(), &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "pass lines such as user-7,3"}
+	if in.rows == 0 {
+		return nil, &ReadError{Name: src.name, Problem: "no key,partition pairs", Fix: "pass lines such as user-7,3"}
 	}
-	return in.summary(), nil
+	return in.findings, nil
 }
 
 func parsePartition(text []byte) (int, *ReadError) {

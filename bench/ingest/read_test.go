@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -36,7 +37,7 @@ func encoded(t *testing.T, name string) Options {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Options{Encoding: e}
+	return Options{Stated: encodedAs(e)}
 }
 
 func TestRead(t *testing.T) {
@@ -126,7 +127,7 @@ func TestRead(t *testing.T) {
 		// Encodings.
 		{label: "int32", options: encoded(t, "int32"), input: "1\n-1\n01\n", format: Keys, want: `"\x00\x00\x00\x01" 2 0 | "\xff\xff\xff\xff" 1 0`},
 		{label: "hex in CSV", options: encoded(t, "hex"), input: "key,count\n6162,1\n,2\n\\N,3\n", format: CSV, want: `"ab" 1 0 | "" 2 0 | null 3 0`},
-		{label: "null marker before the encoding", options: Options{Encoding: partition.Int64, NullMarker: "-", HasNullMarker: true}, input: "-\n1\n", format: Keys, want: `null 1 0 | "\x00\x00\x00\x00\x00\x00\x00\x01" 1 0`},
+		{label: "null marker before the encoding", options: Options{Stated: encodedAs(partition.Int64), NullMarker: "-", HasNullMarker: true}, input: "-\n1\n", format: Keys, want: `null 1 0 | "\x00\x00\x00\x00\x00\x00\x00\x01" 1 0`},
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			if test.name == "" {
@@ -139,7 +140,7 @@ func TestRead(t *testing.T) {
 				"data with EOF":   iotest.DataErrReader(strings.NewReader(test.input)),
 				"half the buffer": iotest.HalfReader(strings.NewReader(test.input)),
 			} {
-				table, sum, err := Read(r, test.name, test.options)
+				table, sum, err := loadKeys(r, test.name, test.options)
 				if err != nil {
 					t.Fatalf("%s: %v", mode, err)
 				}
@@ -148,9 +149,6 @@ func TestRead(t *testing.T) {
 				}
 				if sum.Format != test.format {
 					t.Errorf("%s: format %s, want %s", mode, sum.Format, test.format)
-				}
-				if sum.Keys != table.Len() {
-					t.Errorf("%s: %d keys in the summary, %d in the table", mode, sum.Keys, table.Len())
 				}
 			}
 		})
@@ -207,7 +205,7 @@ func TestReadErrors(t *testing.T) {
 				"at once":      strings.NewReader(test.input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(test.input)),
 			} {
-				_, _, err := Read(r, test.name, test.options)
+				_, _, err := loadKeys(r, test.name, test.options)
 				var e *ReadError
 				if !errors.As(err, &e) {
 					t.Fatalf("%s: error %v, want a ReadError", mode, err)
@@ -221,7 +219,7 @@ func TestReadErrors(t *testing.T) {
 }
 
 func TestReadUnknownFormat(t *testing.T) {
-	_, _, err := Read(strings.NewReader("a\n"), "-", Options{Format: "xlsx"})
+	_, _, err := loadKeys(strings.NewReader("a\n"), "-", Options{Format: "xlsx"})
 	if err == nil || err.Error() != `unknown input format "xlsx": want auto|console-consumer|consumer-groups|csv|dump-log|get-offsets|kcat-json|kcat-key:|kcat-pk|kcat-poks|keys|log-dirs|ndjson|parquet|partition-loads|profile|prometheus|rpk-json|spark|topics-describe|tsv|uniq` {
 		t.Errorf("error %v", err)
 	}
@@ -230,7 +228,7 @@ func TestReadUnknownFormat(t *testing.T) {
 func TestReadFailingReader(t *testing.T) {
 	for _, name := range []string{"x.csv", "x.txt"} {
 		boom := errors.New("boom")
-		_, _, err := Read(io.MultiReader(strings.NewReader("a,1\nb,2\nc"), iotest.ErrReader(boom)), name, Options{})
+		_, _, err := loadKeys(io.MultiReader(strings.NewReader("a,1\nb,2\nc"), iotest.ErrReader(boom)), name, Options{})
 		var e *ReadError
 		if !errors.As(err, &e) || !errors.Is(err, boom) || e.Line != 3 || err.Error() != name+":3: boom" {
 			t.Errorf("%s: error %v, want boom in line 3", name, err)
@@ -239,7 +237,7 @@ func TestReadFailingReader(t *testing.T) {
 }
 
 func TestReadStuckReader(t *testing.T) {
-	_, _, err := Read(stuckReader{}, "-", Options{})
+	_, _, err := loadKeys(stuckReader{}, "-", Options{})
 	if !errors.Is(err, io.ErrNoProgress) {
 		t.Errorf("error %v, want no progress", err)
 	}
@@ -280,7 +278,7 @@ func TestNotes(t *testing.T) {
 	} {
 		t.Run(test.label, func(t *testing.T) {
 			var notes []string
-			_, _, err := Read(strings.NewReader(test.input), test.name, Options{
+			_, _, err := loadKeys(strings.NewReader(test.input), test.name, Options{
 				Format: test.format, Note: func(s string) { notes = append(notes, s) },
 			})
 			if err != nil {
@@ -294,17 +292,17 @@ func TestNotes(t *testing.T) {
 }
 
 func TestSummary(t *testing.T) {
-	table, sum, err := Read(strings.NewReader("key,count,tenant,bytes\na,1,x,5\n\nb,2,x,\na,1,y,6\nc,1e3,x,1\n\\N,0,z,1\n\"\\N\",1,x,1\n"), "o.csv", Options{SkipBad: 1})
+	table, sum, err := loadKeys(strings.NewReader("key,count,tenant,bytes\na,1,x,5\n\nb,2,x,\na,1,y,6\nc,1e3,x,1\n\\N,0,z,1\n\"\\N\",1,x,1\n"), "o.csv", Options{SkipBad: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := Summary{
+	want := summary{
 		Format: CSV, Layout: "csv with a header: key, count, bytes, tenant",
-		Rows: 5, Skipped: 1, Keys: 4, HasBytes: true, HasTenant: true, HasNull: true,
+		Rows: 5, Skipped: 1,
 		Warnings: []string{
-			`o.csv:6:3: count "1e3": not a whole number of records; skipped`,
-			`o.csv: rows without a size, counted as 0 bytes: 1`,
-			`o.csv: quoted null markers, read as ordinary keys: 1`,
+			`o.csv:6:3: count: not a whole number of records; skipped`,
+			"quoted-null 1",
+			"missing-values 1 size",
 		},
 	}
 	if diff := cmp.Diff(want, sum); diff != "" {
@@ -314,13 +312,13 @@ func TestSummary(t *testing.T) {
 		t.Errorf("total %d records, %d bytes, want 5 and 13", records, size)
 	}
 
-	_, sum, err = Read(strings.NewReader("\xFF\xFEa\x00\n\x00"), "-", Options{})
+	_, sum, err = loadKeys(strings.NewReader("\xFF\xFEa\x00\n\x00"), "-", Options{})
 	if err == nil || !strings.Contains(err.Error(), "UTF-16") {
 		t.Errorf("UTF-16: %v, %q", err, sum.Warnings)
 	}
-	_, sum, err = Read(strings.NewReader("key\na\n\n\nb\n"), "-", Options{})
+	_, sum, err = loadKeys(strings.NewReader("key\na\n\n\nb\n"), "-", Options{})
 	if err != nil || len(sum.Warnings) != 1 ||
-		sum.Warnings[0] != "standard input: skipped 2 blank lines; write an empty key as two double quotes" {
+		sum.Warnings[0] != "blank-lines 2" {
 		t.Errorf("blank lines: %v, %q", err, sum.Warnings)
 	}
 }
@@ -349,7 +347,7 @@ func TestBufferBoundaries(t *testing.T) {
 				"at once":      strings.NewReader(input),
 				"byte by byte": iotest.OneByteReader(strings.NewReader(input)),
 			} {
-				table, _, err := read(newSource(r, "-", size), "-", Options{Format: CSV})
+				table, _, err := keysFrom(newSource(r, "-", size), "-", Options{Format: CSV})
 				if err != nil {
 					t.Fatalf("buffer of %d, %s: %v", size, mode, err)
 				}
@@ -387,7 +385,7 @@ func TestTooLong(t *testing.T) {
 		{"unclosed quote", "x.csv", "a,1\nb,\"2\n" + strings.Repeat("customer-0000000001,3\n", MaxLine/10), `x.csv:2:3: "\"2": this quote is never closed; close it; if each whole line is one key, use --input-format keys`},
 	} {
 		t.Run(test.label, func(t *testing.T) {
-			_, _, err := Read(strings.NewReader(test.input), test.name, Options{})
+			_, _, err := loadKeys(strings.NewReader(test.input), test.name, Options{})
 			got := ""
 			if err != nil {
 				got = err.Error()
@@ -409,15 +407,15 @@ func TestSamples(t *testing.T) {
 		"map":        "key,client,partitions,partition\nuser-7,java,12,3\nx,librdkafka,12,\n\"a,b\",java,12,0\n\\N,java,12,5\n,java,12,2\n",
 	} {
 		var got []Sample
-		sum, err := Samples(strings.NewReader(text), "-", Options{}, func(s Sample) error {
+		findings, err := Samples(strings.NewReader(text), "-", Options{}, func(s Sample) error {
 			got = append(got, s)
 			return nil
 		})
-		if err != nil || !slices.Equal(got, want) || sum.Rows != int64(len(want)) {
-			t.Errorf("%s: got %+v (%d rows, %v), want %+v", name, got, sum.Rows, err, want)
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %+v (%v), want %+v", name, got, err, want)
 		}
-		if (name == "map") != (len(sum.Warnings) == 1) {
-			t.Errorf("%s: warnings %q", name, sum.Warnings)
+		if (name == "map") != finding.Has(findings, MissingValues) {
+			t.Errorf("%s: findings %v", name, findings)
 		}
 	}
 }

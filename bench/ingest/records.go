@@ -34,16 +34,15 @@ func (Records) Close() error { return nil }
 var topicFormat = format{name: "topic", layout: "a Kafka topic", read: readRecords, hasPartitions: true}
 
 func readRecords(src *source, in *collector) error {
-	in.sum.HasBytes = true
-	if in.profile != nil {
-		in.profile.Timeline.Fine = true
+	if in.timeline != nil {
+		in.timeline.Fine = true
 	}
 	var total int64
 	scan, err := src.r.(Records)(func(r *Record) error {
-		if total += r.Weight; in.trace != nil && r.Time.IsZero() {
+		total += r.Weight
+		if in.Times == Replay && r.Time.IsZero() {
 			return nil // The scan has a warning about these records.
 		}
-		in.sum.HasTenant = in.sum.HasTenant || r.Tenant != nil
 		in.serialized = r.Partition >= 0
 		readErr := in.add(&row{
 			key: r.Key, null: r.Key == nil, records: r.Weight, bytes: r.Size * r.Weight, tenant: r.Tenant,
@@ -54,7 +53,7 @@ func readRecords(src *source, in *collector) error {
 		case readErr != nil:
 			readErr.Text = quote(r.Key)
 			return readErr
-		case in.trace != nil:
+		case in.Times == Replay:
 			return in.checkMemory(len(r.Key))
 		}
 		return in.fatal
@@ -62,8 +61,7 @@ func readRecords(src *source, in *collector) error {
 	if err != nil {
 		return err
 	}
-	if in.scan = scan; in.profile != nil {
-		in.profile.Sources = []profile.Source{{Name: in.name, Records: total, Scan: scan}}
-	}
+	in.scan = scan
+	in.sources = []profile.Source{{Name: in.name, Records: total, Scan: scan}}
 	return nil
 }

@@ -47,6 +47,9 @@ func readSpark(src *source, in *collector) error {
 	if err != nil {
 		return err
 	}
+	if in.Times == Replay {
+		return errNotTrace(in.name)
+	}
 	var s sparkSummary
 	var p *profile.Profile
 	if err = json.Unmarshal(text, &s); err == nil {
@@ -56,13 +59,15 @@ func readSpark(src *source, in *collector) error {
 		return &ReadError{Name: in.name, Problem: err.Error(), Err: err,
 			Fix: "the file is truncated or damaged: copy it again, or rerun the Spark job"}
 	}
-	in.sum.HasBytes = s.Bytes > 0
 	// A second collector detects the client, because the pairs are not part of the load.
-	pairs := newCollector(in.name, Options{Encoding: in.Encoding})
+	pairs := newCollector(in.name, Options{Stated: in.Stated})
 	if in.onSample != nil {
 		pairs = in
 	}
 	pairs.scan, pairs.serialized = s.Scan, s.Scan != nil
+	if pairs.serialized {
+		pairs.keepKeys()
+	}
 	for _, pair := range s.Pairs {
 		// addProfile reports keys that do not fit the encoding.
 		_ = pairs.add(&row{key: pair.Key, records: 1, observed: max(-1, int(pair.Partition)) + 1})
@@ -73,9 +78,12 @@ func readSpark(src *source, in *collector) error {
 	if in.onSample != nil {
 		return nil
 	}
-	if o := pairs.observed(pairs.counter.Table(), 0); o != nil && len(p.Partitions) > 0 {
-		o.Totals = p.Partitions
-		p.Producer, _ = o.producer(in.Encoding)
+	if len(pairs.totals) > 0 && len(p.Partitions) > 0 {
+		sample := &traffic.Traffic{Keys: pairs.counter.Table(), Observed: pairs.observed(p.Partitions)}
+		fit := pairs.identify(sample)
+		fit.misplaced = int64(float64(fit.misplaced) / float64(pairs.rows) * float64(s.Records))
+		p.Producer = fit.saved(sample.Observed)
+		in.window = fit.window
 	}
 	return in.addProfile(p)
 }

@@ -15,7 +15,7 @@ func TestDamagedSparkSummary(t *testing.T) {
 	data, err := io.ReadAll(file)
 	assert.NilError(t, err)
 	text := string(data)
-	keys, _, err := Read(strings.NewReader(text), "summary", Options{})
+	keys, _, err := loadKeys(strings.NewReader(text), "summary", Options{})
 	assert.NilError(t, err)
 	assert.Equal(t, keys.Distinct(), 1504)
 	damaged := []string{text[:30], text[:len(text)/2], text[:len(text)-1], text + text}
@@ -23,7 +23,7 @@ func TestDamagedSparkSummary(t *testing.T) {
 		damaged = append(damaged, strings.Replace(text, member, member+"-1", 1))
 	}
 	for _, text := range damaged {
-		_, _, err := Read(strings.NewReader(text), "summary", Options{SkipBad: 1})
+		_, _, err := loadKeys(strings.NewReader(text), "summary", Options{SkipBad: 1})
 		assert.ErrorContains(t, err, "truncated or damaged")
 	}
 }

@@ -169,7 +169,7 @@ func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadEr
 		hasCount := func(row []string) bool {
 			return i < len(row) && isCount(row[i]) && !unixTime.MatchString(row[i])
 		}
-		if r, _ := names.role(plain); r != unused || plain == "" || strings.Contains(plain, "offset") ||
+		if r, _ := names.role(plain); r != unused || plain == "" || plain == partitionColumn || strings.Contains(plain, "offset") ||
 			slices.Contains(parts, i) || !t.mostRows(hasCount) {
 			continue
 		}

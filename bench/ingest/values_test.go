@@ -25,12 +25,12 @@ func TestCompactDates(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"20240101", "2024010112", "202401011200"} {
-		_, _, err := ReadTrace(strings.NewReader("time,key\n"+text+",a\n"), "x", Options{})
+		_, _, err := loadTrace(strings.NewReader("time,key\n"+text+",a\n"), "x", Options{})
 		if want := `x:2:1: time "` + text + `": this could be a date`; err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
-	if _, _, err := ReadTrace(strings.NewReader("time,key\n0,a\n20240101,a\n"), "x", Options{}); err != nil {
+	if _, _, err := loadTrace(strings.NewReader("time,key\n0,a\n20240101,a\n"), "x", Options{}); err != nil {
 		t.Errorf("seconds that count from 0: %v", err)
 	}
 }
@@ -99,7 +99,7 @@ func TestThousandsSeparators(t *testing.T) {
 		"20\u00a0000": 20_000, "20'000": 20_000, "20_000": 20_000, "12,34,567": 1_234_567,
 	} {
 		for _, header := range []string{"key,count\n", ""} {
-			keys, _, err := Read(strings.NewReader(header+`a,"`+text+"\"\nb,7\n"), "-", Options{})
+			keys, _, err := loadKeys(strings.NewReader(header+`a,"`+text+"\"\nb,7\n"), "-", Options{})
 			assert.NilError(t, err)
 			assert.Equal(t, keys.Records(0), want, "%q after %q", text, header)
 		}

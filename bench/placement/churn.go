@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -254,7 +253,7 @@ func (c *Churner) Churn(m int) *Churn {
 	if hasTopics(c.from.Client) && hasTopics(c.to.Client) {
 		r.Effects = effects(r, c.Parameters)
 	}
-	r.Warnings = append(changeWarnings(change, r.Undecided), profile.SamplingWarnings(c.keys.Sampling())...)
+	r.Warnings = changeWarnings(change, r.Undecided)
 	return r
 }
 
@@ -287,7 +286,7 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 	r := &ChurnSweep{
 		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
 		Basis: "simulated", Counts: []SweepPoint{},
-		Warnings: append([]string{}, profile.SamplingWarnings(c.keys.Sampling())...),
+		Warnings: []string{},
 	}
 	if c.from.Client.System == c.to.Client.System {
 		r.Warnings = append(r.Warnings, GrowthWarnings(c.to.Client, c.from.Partitions, largest)...)

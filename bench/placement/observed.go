@@ -11,7 +11,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -19,16 +18,16 @@ import (
 
 // observe replaces the computed partition loads in r with the loads recorded in the input.
 func (s *Spreader) observe(r *Spread) {
-	observed := s.Topic.Observed
-	explained := s.Topic.Explains(s.client)
+	observed := s.Traffic.Observed
+	explained := s.Traffic.Explains(partition.Topic{Client: s.client, Encoding: s.encoding})
 	r.Basis, r.Undecided, r.Warnings, r.HotKey = "measured", []Undecided{}, []string{}, nil
 	if r.ImbalanceError != nil { // Sampling does not affect the totals of the partitions.
-		r.ImbalanceError, r.Warnings = new(0.0), profile.SamplingWarnings(s.keys.Sampling())
+		r.ImbalanceError = new(0.0)
 	}
 	for p := range r.Load {
 		r.Load[p] = Load{Partition: p}
 	}
-	for _, t := range observed.Totals {
+	for _, t := range observed.Loads {
 		r.Load[t.Partition].Records, r.Load[t.Partition].Bytes = t.Records, t.Bytes
 	}
 	load, _ := r.loads()
@@ -38,8 +37,8 @@ func (s *Spreader) observe(r *Spread) {
 	var hot traffic.Load // the largest key's load on the busiest partition
 	hotIndex := -1
 	for i := range s.keys.Len() {
-		parts = observed.AppendKey(parts[:0], i)
-		if p, ok := s.placements[i].Partition(); ok && explained && !observed.HasKeys() {
+		parts = s.Traffic.AppendKeyLoads(parts[:0], i)
+		if p, ok := s.placements[i].Partition(); ok && explained && !observed.Keys.Known() {
 			records, bytes := s.keys.Counted(i)
 			parts = append(parts, traffic.Load{Partition: p, Records: records, Bytes: bytes})
 		}

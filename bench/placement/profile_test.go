@@ -54,11 +54,11 @@ func saved(t *rapid.T, p *profile.Profile) string {
 }
 
 func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTable {
-	keys, _, err := ingest.Read(strings.NewReader(text), "-", ingest.Options{Encoding: e})
+	in, err := ingest.Load(strings.NewReader(text), "-", ingest.Options{Stated: ingest.Settings{Encoding: &e}})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	return keys
+	return in.Traffic.Keys
 }
 
 // results returns the spreads for each client as JSON.
@@ -107,11 +107,11 @@ func TestProfileMatchesSource(t *testing.T) {
 			e, key = partition.Int64, rapid.OneOf(rapid.StringMatching(`0?[1-9]`), rapid.StringMatching(`-?[1-9][0-9]{0,17}`))
 		}
 		list := keyList(t, key)
-		p, _, err := ingest.ReadProfile(strings.NewReader(list), "-", ingest.Options{})
+		in, err := ingest.Load(strings.NewReader(list), "-", ingest.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		file := saved(t, p)
+		file := saved(t, in.Profile)
 		n := rapid.IntRange(1, 40).Draw(t, "partitions")
 		subset := rapid.SliceOfN(rapid.SampledFrom(partition.Clients()), 1, 3).Draw(t, "clients")
 		if got, want := results(t, readKeys(t, file, e), subset, e, n), results(t, readKeys(t, list, e), subset, e,

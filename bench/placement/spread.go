@@ -8,9 +8,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -150,9 +150,9 @@ type Spreader struct {
 	// Progress, if set, is called after each count in [Spreader.Spreads] and [Spreader.Sweep].
 	Progress func()
 
-	// Topic, if set, supplies measured loads. They replace computed loads when the client and
+	// Traffic, if set, supplies measured loads. They replace computed loads when the client and
 	// partition count match the input's topic. [Spreader.Sweep] ignores it.
-	Topic *ingest.Topic
+	Traffic *traffic.Traffic
 
 	// Top, if set before the first result, replaces [TopKeys].
 	Top int
@@ -267,7 +267,7 @@ func (s *Spreader) Spread(n int) *Spread {
 		p := heaviest(load)
 		result.HotKey = s.hotKey(int(heaviestOf[p]-1), n, load[p])
 	}
-	if s.Topic != nil && s.Topic.IsObserved(s.client, n) {
+	if s.Traffic != nil && s.Traffic.Measures(partition.Topic{Client: s.client, Encoding: s.encoding, Partitions: n}) {
 		s.observe(result)
 	}
 	result.Classify()
@@ -339,18 +339,17 @@ func (s *Spreader) newSpread(n int) *Spread {
 	z := math.Sqrt(2 * math.Log(100*float64(n))) // standard errors that none of n partitions is likely to exceed
 	if sampling := s.keys.Sampling(); sampling != nil {
 		r.ImbalanceError = new(z * math.Sqrt(s.variance*float64(n-1)) / float64(max(1, s.weights.Records())))
-		r.Warnings = append(r.Warnings, profile.SamplingWarnings(sampling)...)
 	}
-	if s.Topic == nil || s.Topic.Scan == nil {
+	if s.Traffic == nil {
 		return r
 	}
-	scan := s.Topic.Scan
-	if r.ReliableCount = scan.ReliableCount(); r.Sampled() {
-		e := z * math.Sqrt(float64(n-1)*float64(scan.EffectiveWeight-1)/float64(records))
+	sampled, _ := finding.Find(s.Traffic.Findings, finding.SampledRecords)
+	if r.ReliableCount = int64(sampled.Limit); r.Sampled() {
+		e := z * math.Sqrt(float64(n-1)*float64(sampled.Total-1)/float64(records))
 		r.ImbalanceError = new(math.Hypot(e, *cmp.Or(r.ImbalanceError, new(0.0))))
 	}
 	// A few large records can hold most of the bytes, and a sample gives no sign of those that it has missed.
-	r.Biased = scan.Biases() != nil || r.Sampled() && s.by == Bytes
+	r.Biased = finding.Blocked(s.Traffic.Findings) || r.Sampled() && s.by == Bytes
 	return r
 }
 

@@ -76,10 +76,10 @@ func newGenerator(i int) *generator {
 }
 
 // draw returns a sample with Poisson arrivals.
-func (g *generator) draw(t *testing.T, seed uint64) plan.Source {
+func (g *generator) draw(t *testing.T, seed uint64) *traffic.Traffic {
 	source := rand.NewPCG(seed, uint64(g.records))
 	random, ranks, counter := rand.New(source), distuv.NewCategorical(g.weights, source), traffic.NewCounter()
-	s := plan.Source{Client: java(t), Topic: g.name, Seed: 1}
+	s := new(traffic.Traffic)
 	for i, b := range append([]burst{{0, traceSeconds, float64(g.records) / traceSeconds}}, g.bursts...) {
 		for at := b.from; at < b.to; at += random.ExpFloat64() / b.rate {
 			rank, size := len(g.weights)+i, int64(0)
@@ -103,7 +103,7 @@ func (g *generator) draw(t *testing.T, seed uint64) plan.Source {
 
 // utilisation sends a sample through the deployed partitioner, with one consumer per partition. It returns the
 // highest utilisation in any minute of a trace, or else over the whole sample at the demanded rate.
-func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, s plan.Source) float64 {
+func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, s *traffic.Traffic) float64 {
 	partitioner, err := routing.Partitioner(deploy.Options{})
 	assert.NilError(t, err)
 	topic, by := partitioner.ForTopic(g.name), g.demand.By
@@ -126,7 +126,7 @@ func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, s plan.Sourc
 }
 
 // simulate runs a proposal with its deployed routing, with a seed that the planner does not use.
-func (g *generator) simulate(t *testing.T, s plan.Source, a *plan.Advice) *bench.Result {
+func (g *generator) simulate(t *testing.T, s *traffic.Traffic, a *plan.Advice) *bench.Result {
 	p := a.Plans[0]
 	records, size := s.Keys.Total()
 	rate := g.demand.Rate * float64(records) / float64(g.demand.By.Of(records, size))
@@ -159,7 +159,7 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 	if !g.timed {
 		input.Trace = nil
 	}
-	a, err := plan.Advise(t.Context(), input, g.demand)
+	a, err := plan.Advise(t.Context(), input, java(t), g.demand)
 	assert.NilError(t, err)
 	p := a.Plans[0]
 	assert.Assert(t, p.Feasible, p.Obstacle)
@@ -180,14 +180,14 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 	if !g.timed {
 		later.Trace = nil
 	}
-	load, err := a.Apply(later)
+	load, err := a.Apply(later, java(t))
 	assert.NilError(t, err)
 	assert.Check(t, load.Fits, "a fresh sample does not fit: %+v", load)
 
 	smallest := a
 	if slices.ContainsFunc(a.Plans, func(o *plan.Proposal) bool { return o.Feasible && o.Partitions < p.Partitions }) {
 		g.demand.Choice = plan.Salted
-		smallest, err = plan.Advise(t.Context(), input, g.demand)
+		smallest, err = plan.Advise(t.Context(), input, java(t), g.demand)
 		assert.NilError(t, err)
 	}
 	formula := func(n int) *deploy.Plan { return &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: n} }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -38,8 +39,8 @@ type Load struct {
 // If the plan took its rate from the times of a trace, so does Apply. If the plan has a stated rate, or the traffic
 // has no usable times, the traffic counts as a sample and is scaled to the rate of the plan. A trace that is busier
 // than both that rate and the planned trace raises the rate in proportion.
-func (a *Advice) Apply(source Source) (*Load, error) {
-	p, err := a.plannerForLater(source)
+func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error) {
+	p, err := a.plannerForLater(t, topic.Resized(0))
 	if err != nil {
 		return nil, err
 	}
@@ -64,13 +65,13 @@ func (a *Advice) Apply(source Source) (*Load, error) {
 }
 
 // plannerForLater selects the rate at which later traffic is judged.
-func (a *Advice) plannerForLater(source Source) (*Planner, error) {
+func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Planner, error) {
 	stated, recorded := a.Demand, a.Demand
 	recorded.Rate, recorded.GrowthPerYear = 0, 0
-	p, err := New(source, recorded)
+	p, err := New(t, topic, recorded)
 	switch {
 	case err != nil: // The traffic has no rate of its own. Any other error recurs.
-		return New(source, stated)
+		return New(t, topic, stated)
 	case a.Window != nil && !a.Window.Scaled:
 		return p, nil
 	}
@@ -78,7 +79,7 @@ func (a *Advice) plannerForLater(source Source) (*Planner, error) {
 	if risen := stated.Rate * p.demand.Rate / expected; risen > stated.designRate() {
 		stated.Rate, stated.GrowthPerYear = risen, 0
 	}
-	return New(source, stated)
+	return New(t, topic, stated)
 }
 
 // deployed returns the layout that a routing gives the keys on n partitions. A nil routing hashes all keys.
@@ -130,12 +131,19 @@ type Burst struct {
 // minBurstRecords is the number of records per partition that a window needs, so that a few records cannot skew it.
 const minBurstRecords = 50
 
-// Bursts returns the highest shares that a key and one of n partitions reach while some key has a burst. The routing
+// Bursts returns the highest shares that a key and a partition of the topic reach while some key has a burst. The routing
 // may be nil. Both results are zero unless a key's share of some window differs from its mean by more than chance.
 //
 // Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
 // their busiest partition has more than the mean load of a partition at the topic's peak.
-func Bursts(source Source, routing *deploy.Plan, n int, by placement.Weight) (ofKey, ofPartition Burst, err error) {
+func Bursts(
+	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by placement.Weight,
+) (ofKey, ofPartition Burst, err error) {
+	source, _, err := newSource(recorded, topic)
+	if err != nil {
+		return ofKey, ofPartition, err
+	}
+	n := topic.Partitions
 	s := newSample(source, &Demand{By: by})
 	if !s.timed() || s.peak() == 0 || n > len(partitionNumbers) {
 		return ofKey, ofPartition, nil

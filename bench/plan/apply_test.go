@@ -9,11 +9,12 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-func assertFitsOwnInput(t *testing.T, a *plan.Advice, input plan.Source) {
+func assertFitsOwnInput(t *testing.T, a *plan.Advice, input *traffic.Traffic) {
 	t.Helper()
-	load, err := a.Apply(input)
+	load, err := a.Apply(input, java(t))
 	assert.NilError(t, err)
 	assert.Check(t, load.Fits && math.Abs(load.Utilisation-a.Plans[0].Utilisation) < 1e-6,
 		"got %+v, planned a utilisation of %g", load, a.Plans[0].Utilisation)
@@ -27,7 +28,7 @@ func TestApply(t *testing.T) {
 	untimed.Trace = nil
 	for name, c := range map[string]struct {
 		rate  float64 // stated in the plan
-		later plan.Source
+		later *traffic.Traffic
 		want  float64
 	}{
 		"the same traffic":          {0, trace(t, 0, calm), 0.5},
@@ -41,7 +42,7 @@ func TestApply(t *testing.T) {
 	} {
 		a := adviseTrace(t, plan.Demand{Rate: c.rate, ConsumerRate: 100}, 0, calm)
 		assert.Equal(t, a.Plans[0].Partitions, 1)
-		load, err := a.Apply(c.later)
+		load, err := a.Apply(c.later, java(t))
 		assert.NilError(t, err)
 		assert.Check(t, math.Abs(load.Utilisation-c.want) < 0.002 && load.Fits == (c.want < 0.8), "%s: %+v", name, load)
 		assert.Check(t, finding.Has(load.Findings, finding.NoTimes) == (name == "no times"), name)
@@ -52,7 +53,7 @@ func TestApply(t *testing.T) {
 func TestApplyAllowsForSamplingError(t *testing.T) {
 	a := adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0, stream{"u", 500, 0, 600, 0.02, 1})
 	for rate, fits := range map[float64]bool{81: true, 90: false} {
-		load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 600, 1 / rate, 1}))
+		load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 600, 1 / rate, 1}), java(t))
 		assert.NilError(t, err)
 		assert.Check(t, load.Utilisation > load.Limit && load.Fits == fits, "%g/s: %+v", rate, load)
 	}
@@ -69,7 +70,7 @@ func TestBursts(t *testing.T) {
 		"a short session at night":    {[]stream{busy, {"owl", 1, 3000, 3030, 1, 1}}, 0},
 		"a session in sparse traffic": {[]stream{{"u", 500, 0, 3600, 6, 1}, {"owl", 1, 3000, 3010, 1, 1}}, 0},
 	} {
-		key, partition, err := plan.Bursts(trace(t, 0, c.streams...), nil, 4, placement.Records)
+		key, partition, err := plan.Bursts(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
 		assert.Check(t, math.Abs(key.Share-c.want) < 0.02, "%s: %+v", name, key)
 		if c.want > 0 { // The key's partition also has a quarter of the other half.

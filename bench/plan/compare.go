@@ -83,7 +83,7 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 			return nil, err
 		}
 	}
-	c := &Comparison{Experiment: p.experiment(hashed, t, p.source.Seed), OneWindow: p.bursty && !replay}
+	c := &Comparison{Experiment: p.experiment(hashed, t, p.demand.Seed), OneWindow: p.bursty && !replay}
 	c.Group.Assignor = assignor.Range
 	c.Utilisation = []float64{p.utilisation(hashed), p.utilisation(salted)}
 
@@ -118,7 +118,7 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 		seconds = min(seconds, float64(p.width)/1e9)
 	}
 	t := &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: time.Duration(math.Round(seconds * 1e9))}
-	if space, err := traffic.ParseKeySpace(p.source.Input); err == nil && p.source.Synthetic {
+	if space := p.source.KeySpace; space != nil {
 		t.Keys = nil
 		t.Users = traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -44,11 +45,14 @@ type Demand struct {
 	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
 	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
 
-	Partitions int `json:"partitions,omitempty"` // partition count today; 0 for a new topic
+	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
 	Consumers  int `json:"consumers,omitempty"`  // size of the consumer group today, which a plan may change
 
 	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 1000
 	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
+
+	Cluster *cluster.Layout `json:"-"` // brokers and existing partitions; may be nil
+	Seed    uint64          `json:"-"` // affects only the simulated metrics
 }
 
 // The defaults and limits of a [Demand].
@@ -160,6 +164,9 @@ func (d *Demand) need() Need {
 		ProcessingP99Seconds: d.processingP99(),
 	}
 }
+
+// window returns the period over which rates are averaged, in ns.
+func (d *Demand) window() int64 { return int64(cmp.Or(d.WindowSeconds*1e9, float64(DefaultWindow))) }
 
 // growth returns the growth factor over the planning horizon.
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }

@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // obstacle returns the reason why an option is infeasible, or "".
@@ -72,10 +73,10 @@ func (p *Planner) risks(l layout, simulated *bench.Result) (list []finding.Findi
 	if slices.ContainsFunc(l.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
 		add(finding.Finding{Code: finding.EmptyKeyRouted})
 	}
-	if c := p.source.Cluster; c != nil && l.partitions < len(c.Brokers) {
+	if c := p.demand.Cluster; c != nil && l.partitions < len(c.Brokers) {
 		add(finding.Finding{Code: finding.FewPartitions})
 	}
-	if l.table != nil && p.source.Synthetic {
+	if l.table != nil && p.source.KeySpace != nil {
 		add(finding.Finding{Code: finding.SyntheticRouting})
 	}
 	return list
@@ -117,6 +118,47 @@ func (p *Planner) doubts() (list []finding.Finding) {
 	return list
 }
 
+// inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan with n
+// partitions.
+func (p *Planner) inputFindings(n int) []finding.Finding {
+	list := slices.Clone(p.source.Findings)
+	keys := p.source.Keys
+	total, _ := keys.Total()
+	if p.demand.PerTenant { // The pools are sized as if each key had one tenant.
+		list = slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Code == finding.SharedKeys })
+		shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
+		if found || p.null >= 0 && ofOtherTenants(keys, p.null) > total/100 {
+			shared.Code = finding.SharedKeys
+			shared.Severity = finding.Blocker
+			list = append(list, shared)
+		}
+	}
+
+	// Sampling noise looks like skew, and could be the only reason to change the partition count.
+	const minPerPartition = 1000 // independent records
+	sampled, _ := finding.Find(list, finding.SampledRecords)
+	weight, effectiveWeight := sampled.Count, sampled.Total
+	needed := minPerPartition * int64(n) * effectiveWeight
+	if effectiveWeight > 1 && n != p.demand.Partitions && total < needed {
+		small := finding.Finding{Code: finding.SampleTooSmall, Severity: finding.Blocker, Count: total / weight}
+		if size := 2 * needed / weight; size < total/2 {
+			small.Total = size
+		}
+		list = append(list, small)
+	}
+	return list
+}
+
+// ofOtherTenants counts the records of a key that do not belong to its first tenant.
+func ofOtherTenants(keys *partition.KeyTable, key int) (records int64) {
+	for load := range keys.Tenants(key) {
+		if load.Tenant != keys.Tenant(key) {
+			records += load.Records
+		}
+	}
+	return records
+}
+
 // traceRisks lists what the replay and the back-test say about the best plan.
 func (p *Planner) traceRisks(best option, backtest *Backtest) (list []finding.Finding) {
 	step := p.resolution()
@@ -136,7 +178,7 @@ func (p *Planner) traceRisks(best option, backtest *Backtest) (list []finding.Fi
 // narrowFit returns the smallest count that fits the sample but was rejected as a risk, or nil.
 func (p *Planner) narrowFit(options []option, counts []Count) *NarrowFit {
 	i := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && o.layout != nil })
-	if i < 0 || p.source.Synthetic || p.demand.LatencyP99Seconds > 0 {
+	if i < 0 || p.source.KeySpace != nil || p.demand.LatencyP99Seconds > 0 {
 		return nil
 	}
 	n := p.demand.Partitions

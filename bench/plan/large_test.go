@@ -19,7 +19,7 @@ func BenchmarkAdvise(b *testing.B) {
 		rate float64
 	}{{"zipf:1.05", 50_000}, {"zipf:0.6", 500_000}} {
 		b.Run(c.keys, func(b *testing.B) {
-			keys, client := synthetic(b, c.keys+",keys=1e6"), java(b)
+			keys, client := synthetic(b, c.keys+",keys=1e6"), java(b).Client
 			start := time.Now()
 			for range 10 {
 				partition.NewDigests(keys, client)

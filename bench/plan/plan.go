@@ -1,6 +1,6 @@
 // Package plan recommends a partition count, a consumer count and a hot-key strategy for a topic.
 //
-//	advice, err := plan.Advise(ctx, plan.Source{Keys: keys, Client: java}, demand)
+//	advice, err := plan.Advise(ctx, traffic, topic, demand)
 //	fmt.Println(advice.Plans[0].Partitions, advice.Plans[0].Because)
 //
 // The planner works in four steps:
@@ -18,34 +18,62 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Source holds the keys and client to plan for.
-type Source struct {
-	// Keys holds a sample of the traffic. If it is nil, the planner assumes a million equally busy keys.
-	Keys *partition.KeyTable
-	// Trace optionally holds the same records with their times. Advise sorts and modifies it.
-	Trace []traffic.Row
-	// Timeline optionally holds the records by time bucket. It is used if Trace is nil.
-	Timeline  *traffic.Timeline
-	Client    *partition.Client
-	Encoding  partition.KeyEncoding // encoding of Keys
-	Synthetic bool                  // Keys are generated, so a routing table for them is only an example
-	Cluster   *cluster.Layout       // brokers and existing partitions; may be nil
+// A source is the traffic and topic to plan for.
+type source struct {
+	traffic.Traffic
+	partition.Topic
+}
 
-	Input, Topic string // names for the result
-	Bootstrap    string // for the suggested command; may be empty
-	Seed         uint64 // affects only the simulated metrics
+// newSource draws the keys of synthetic traffic, and drops the times if they would give false peaks. It returns the
+// reason for that, or an empty string.
+func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable string, err error) {
+	s = source{*t, topic}
+	if s.Keys == nil {
+		s.KeySpace = &traffic.KeySpace{
+			Distribution: cmp.Or[traffic.Distribution](t.Users.Distribution, traffic.Uniform{}),
+			KeyCount:     t.Users.Count, Records: traffic.DefaultRecords,
+		}
+		s.Keys, err = s.KeySpace.Keys(searchSeed)
+		return s, "", err
+	}
+	total, _ := s.Keys.Total()
+	untimed := total
+	for _, row := range s.Trace {
+		untimed -= row.Records
+	}
+	if s.Trace == nil && s.Timeline != nil {
+		for _, records := range s.Timeline.Records {
+			untimed -= records
+		}
+	}
+	switch {
+	case finding.Has(s.Findings, finding.PartialScan): // Its last windows have only some partitions.
+		unusable = "a partial scan has no peak rate"
+	case finding.Has(s.Findings, finding.SampledRecords):
+		unusable = "a sampled scan has no peak rate"
+	case untimed > total/100 && untimed < total:
+		unusable = fmt.Sprintf("%d of %d records have no time", untimed, total)
+		f := finding.Finding{Code: finding.UntimedRecords, Count: untimed, Total: total}
+		s.Findings = append(slices.Clone(s.Findings), f)
+	default:
+		return s, "", nil
+	}
+	s.Trace = nil
+	s.Timeline = nil
+	return s, unusable, nil
 }
 
 // needsRate returns the error for traffic whose peak rate is unknown.
@@ -54,29 +82,30 @@ func needsRate(problem string, args ...any) error {
 }
 
 // Advise returns the choices that meet a demand, best first. If none does, each has an [Obstacle].
-// Invalid parameters yield a [*finding.FieldError].
-func Advise(ctx context.Context, s Source, d Demand) (a *Advice, err error) {
-	assumed := s.Keys == nil
+//
+// The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. If it is nil, the planner assumes a
+// million equally busy keys. The topic has today's client, key encoding and partition count, which is 0 for a new
+// topic. Invalid parameters yield a [*finding.FieldError].
+func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
+	assumed := t == nil
 	if assumed {
 		if d.Rate == 0 {
 			return nil, needsRate("there is no input with timestamps")
 		}
-		if s.Keys, err = syntheticKeys("uniform,keys=1e6"); err != nil {
-			return nil, err
-		}
-		s.Synthetic = true
+		t = &traffic.Traffic{Users: traffic.Population{Count: 1e6}}
 	}
-	p, err := New(s, d)
+	p, err := New(t, topic, d)
 	if err != nil {
 		return nil, err
 	}
-	if a, err = p.Advise(ctx); err == nil && assumed && a.Plans[0].Feasible {
-		a.Skew, err = skews(ctx, s, d, p.best)
+	a, err := p.Advise(ctx)
+	if err == nil && assumed && a.Plans[0].Feasible {
+		a.Skew, err = skews(ctx, topic, d, p.best)
 	}
 	return a, err
 }
 
-// Advise is like the function [Advise], for the source and demand of p.
+// Advise is like the function [Advise], for the traffic and demand of p.
 func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
 	options, err := p.options(ctx)
 	if err != nil {
@@ -99,19 +128,34 @@ func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
 // It is not safe for concurrent use.
 type Planner struct {
 	fitter
-	source    Source
+	source    source
 	simulated map[string]*bench.Result // by layout and seed
 	poll      *Poll                    // nil if the default settings are safe
 	best      option                   // set by Advise
 }
 
-// New returns a planner for a source that has keys. It takes the rate and the record size from the source where
+// New returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
 // possible. Invalid parameters yield a [*finding.FieldError].
-func New(source Source, d Demand) (_ *Planner, err error) {
+func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) {
+	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
+	if d.By != placement.Bytes {
+		d.Rate = cmp.Or(d.Rate, t.Rate)
+	}
 	d.setDefaults()
 	if err := d.check(); err != nil {
 		return nil, err
 	}
+	if topic.Client == nil {
+		return nil, finding.Invalid("client", "name the producers' client", "missing")
+	}
+	source, unusable, err := newSource(t, topic)
+	if err != nil {
+		return nil, err
+	}
+	if unusable != "" && d.Rate == 0 {
+		return nil, needsRate("%s", unusable)
+	}
+	source.Findings = source.FindingsOn(topic)
 	if source.Keys, err = withRecordCounts(source, d.RecordBytes); err != nil {
 		return nil, err
 	}
@@ -119,7 +163,7 @@ func New(source Source, d Demand) (_ *Planner, err error) {
 	switch client := source.Client; {
 	case client.System != "Kafka":
 		return nil, finding.Invalid("client", "use a Kafka client", "%s is for %s", client.Name, client.System)
-	case d.PerTenant && !hasTenants(source.Keys):
+	case d.PerTenant && !source.Keys.HasTenants():
 		return nil, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	case records == 0:
 		return nil, errors.New("the input has no records")
@@ -129,6 +173,7 @@ func New(source Source, d Demand) (_ *Planner, err error) {
 		d.RecordBytes = float64(size) / float64(records)
 	}
 	s := newSample(source, &d)
+	window := d.window()
 	switch {
 	case s.measured && !s.timed():
 		return nil, needsRate("the input has no timestamps, or only one")
@@ -137,6 +182,9 @@ func New(source Source, d Demand) (_ *Planner, err error) {
 	case s.measured && s.hasOutliers():
 		return nil, needsRate("a few timestamps are far from the others, so the input has only totals per %v",
 			units.Duration(s.bucket))
+	case s.measured && s.coarseness(window) > 0:
+		return nil, needsRate("the input has only totals per %v, which hide the peak of %v",
+			units.Duration(s.coarseness(window)), units.Duration(window))
 	case s.measured && s.by != d.By:
 		return nil, needsRate("the input has no sizes, so its rate in bytes is unknown")
 	case s.peak() == 0:
@@ -152,7 +200,7 @@ func New(source Source, d Demand) (_ *Planner, err error) {
 }
 
 // withRecordCounts derives the counts of a list that has only the total bytes of each key.
-func withRecordCounts(s Source, recordBytes float64) (*partition.KeyTable, error) {
+func withRecordCounts(s source, recordBytes float64) (*partition.KeyTable, error) {
 	const maxRecordBytes = 1 << 20 // about the default of message.max.bytes
 	if records, size := s.Keys.Total(); s.Trace != nil || s.Timeline != nil || size == 0 ||
 		records != int64(s.Keys.Len()) {
@@ -170,7 +218,7 @@ func withRecordCounts(s Source, recordBytes float64) (*partition.KeyTable, error
 	return s.Keys.WithRecords(counts)
 }
 
-func plannerFor(source Source, s sample, digests *partition.Digests, d Demand) *Planner {
+func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *Planner {
 	if s.measured {
 		d.Rate = s.peak() / float64(s.width) * 1e9
 	}
@@ -208,13 +256,12 @@ func (p *Planner) optionsLike(ctx context.Context, o option) ([]option, error) {
 }
 
 // skews shows how Zipf distributions would change the plan for even load.
-func skews(ctx context.Context, s Source, d Demand, even option) (list []Skew, err error) {
+func skews(ctx context.Context, topic partition.Topic, d Demand, even option) (list []Skew, err error) {
 	d.Consumers, d.MaxConsumers = 0, 0
 	for _, distribution := range []string{"zipf:0.6,keys=1e5", "zipf:0.8,keys=1e5", "zipf:1.1,keys=1e5"} {
-		if s.Keys, err = syntheticKeys(distribution); err != nil {
-			return nil, err
-		}
-		p, err := New(s, d)
+		space, _ := traffic.ParseKeySpace(distribution) // The texts are valid.
+		users := traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
+		p, err := New(&traffic.Traffic{Users: users}, topic, d)
 		if err != nil {
 			return nil, err
 		}
@@ -233,12 +280,4 @@ func skews(ctx context.Context, s Source, d Demand, even option) (list []Skew, e
 		list = append(list, skew)
 	}
 	return list, nil
-}
-
-func syntheticKeys(distribution string) (*partition.KeyTable, error) {
-	space, err := traffic.ParseKeySpace(distribution)
-	if err != nil {
-		return nil, err
-	}
-	return space.Keys(searchSeed)
 }

@@ -26,13 +26,13 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-func java(t testing.TB) *partition.Client {
+func java(t testing.TB) partition.Topic {
 	t.Helper()
 	c, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return c
+	return partition.Topic{Client: c}
 }
 
 // weighted returns a key table with the given record counts.
@@ -66,7 +66,7 @@ func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 	if d.MaxPartitions == 0 {
 		d.MaxPartitions = 100
 	}
-	a, err := plan.Advise(context.Background(), plan.Source{Keys: keys, Client: java(t), Topic: "orders"}, d)
+	a, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestHotKey(t *testing.T) {
 	even := map[int]bool{} // one other key on each of 4 partitions
 	for i := 0; len(even) < 4; i++ {
 		name := fmt.Sprint("user-", i)
-		if p, _ := java(t).Place([]byte(name), 4).Partition(); !even[p] {
+		if p, _ := java(t).Client.Place([]byte(name), 4).Partition(); !even[p] {
 			even[p], records[name] = true, 100
 		}
 	}
@@ -194,7 +194,7 @@ func TestTopicNeverShrinks(t *testing.T) {
 			t.Errorf("%s on %d partitions: %+v, want a moved key share of %.2f", p.Choice, p.Partitions, p, want)
 		}
 	}
-	if _, err := plan.Advise(t.Context(), plan.Source{Keys: keys, Client: java(t)},
+	if _, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: keys}, java(t),
 		plan.Demand{By: placement.Records, Rate: 1, ConsumerRate: 1, Utilisation: 1, Partitions: 101,
 			MaxPartitions: 100}); err == nil {
 		t.Error("Partitions above MaxPartitions was accepted")
@@ -320,7 +320,7 @@ func synthetic(t testing.TB, distribution string) *partition.KeyTable {
 
 // The count for unchanged producers must still fit if all keys are renamed.
 func TestNoLuckyCounts(t *testing.T) {
-	keys, client := synthetic(t, "zipf:0.7,keys=1000"), java(t)
+	keys, client := synthetic(t, "zipf:0.7,keys=1000"), java(t).Client
 	p := advise(t, keys, plan.Demand{Rate: 40_000, ConsumerRate: 5000, Choice: plan.Unchanged}).Plans[0]
 	const trials = 1000
 	total, _ := keys.Total()
@@ -346,7 +346,7 @@ func TestNoLuckyCounts(t *testing.T) {
 func TestBothAssignors(t *testing.T) {
 	records := users(2000)
 	for p, i := 0, 0; p < 2; i++ {
-		if name := fmt.Sprint("hot-", i); int(java(t).Place([]byte(name), 4)) == p {
+		if name := fmt.Sprint("hot-", i); int(java(t).Client.Place([]byte(name), 4)) == p {
 			records[name] = 2500
 			p++
 		}
@@ -376,7 +376,7 @@ func TestReservedPartition(t *testing.T) {
 	if p := a.Plans[0]; p.Reserved != 1 || p.Partitions != 13 || *p.KeysMovedShare != 1.0/10_001 {
 		t.Errorf("got %+v, want 12 hashed partitions and a reserved one", p)
 	}
-	assertFitsOwnInput(t, a, plan.Source{Keys: keys, Client: java(t)})
+	assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
 }
 
 // An M/M/1 queue has a p99 latency of ln(100)/(μ-λ). For 10 ms and μ = 1,000/s, λ must be below 540/s.
@@ -423,7 +423,7 @@ func TestInvalidDemand(t *testing.T) {
 		"maxPartitions": {Rate: 1, ConsumerRate: 1, Partitions: 2000},
 		"drainSeconds":  {Rate: 1, ConsumerRate: 1, OutageSeconds: 60},
 	} {
-		_, err := plan.Advise(t.Context(), plan.Source{Keys: weighted(t, users(10)), Client: java(t)}, d)
+		_, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: weighted(t, users(10))}, java(t), d)
 		invalid, ok := errors.AsType[*finding.FieldError](err)
 		assert.Check(t, ok && invalid.Field == field, "%s: %v", field, err)
 	}

@@ -36,7 +36,9 @@ func (p *Planner) advice(ctx context.Context, options []option, backtest *Backte
 		a.Routing = p.routing(best)
 		a.Brokers = p.brokers(*best.layout)
 	}
-	a.AddFindings(slices.Concat(p.pollFindings(), risks, p.doubts(), p.traceRisks(best, backtest))...)
+	a.AddFindings(slices.Concat(
+		p.inputFindings(a.Plans[0].Partitions), p.pollFindings(), risks, p.doubts(), p.traceRisks(best, backtest),
+	)...)
 	return a, nil
 }
 
@@ -80,7 +82,7 @@ func (p *Planner) proposal(ctx context.Context, o option) (*Proposal, []finding.
 		r.OversizedKey = p.oversizedKey(o.method)
 		return r, nil, nil
 	}
-	result, err := p.simulate(ctx, l, p.source.Seed)
+	result, err := p.simulate(ctx, l, p.demand.Seed)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -179,7 +181,7 @@ func (p *Planner) routing(o option) *deploy.Plan {
 
 // brokers returns the load on each broker, in bytes if record sizes are known.
 func (p *Planner) brokers(l layout) *cluster.Report {
-	if p.source.Cluster == nil {
+	if p.demand.Cluster == nil {
 		return nil
 	}
 	d, s, scale := p.demand, p.sample, p.scale
@@ -192,7 +194,7 @@ func (p *Planner) brokers(l layout) *cluster.Report {
 	totals, _ := s.totals()
 	mean := ratesOf(t.byPartition(l, totals))
 	floats.Scale(scale*float64(s.width)/float64(s.length()), mean)
-	return p.source.Cluster.Grow(l.partitions).Load(cluster.Traffic{
+	return p.demand.Cluster.Grow(l.partitions).Load(cluster.Traffic{
 		Peak: t.partitionRates(l), Mean: mean,
 		Bytes: d.By == placement.Bytes || d.RecordBytes > 0, RetentionSeconds: d.RetentionSeconds,
 	})

@@ -37,13 +37,8 @@ const otherKeys = -1
 // minWindowRecords is the number of records that a window needs before it is scaled to a stated rate.
 const minWindowRecords = 1000
 
-func newSample(source Source, d *Demand) sample {
-	s := sample{rows: source.Trace, keys: source.Keys.Len(), null: -1, by: d.By, measured: d.Rate == 0}
-	for key := range s.keys {
-		if source.Keys.Key(key) == nil {
-			s.null = key
-		}
-	}
+func newSample(source source, d *Demand) sample {
+	s := sample{rows: source.Trace, keys: source.Keys.Len(), null: source.Keys.NullIndex(), by: d.By, measured: d.Rate == 0}
 	if _, size := source.Keys.Total(); size == 0 {
 		s.by = placement.Records // Assume equal record sizes.
 	}
@@ -58,10 +53,10 @@ func newSample(source Source, d *Demand) sample {
 		}
 		s.useTimeline(source.Timeline, source.Keys)
 	} else if s.aggregated() {
+		s.rows = slices.Clone(s.rows) // They belong to the caller.
 		s.removeJitter()
 	}
-	width := int64(cmp.Or(d.WindowSeconds*1e9, float64(DefaultWindow)))
-	s.width = min(s.wholeSteps(width), s.covered())
+	s.width = min(s.wholeSteps(d.window()), s.covered())
 	// A longer window estimates the rates of a sparse sample better, but would dilute a burst.
 	for !s.measured && d.WindowSeconds == 0 && s.width < s.covered() && s.sparse() && len(s.bursts(s.totals())) == 0 {
 		s.width = min(2*s.width, s.covered())
@@ -108,6 +103,36 @@ func (s sample) hasOutliers() bool {
 	}
 	_, sum := s.totals()
 	return 3*s.peak() > sum.rate
+}
+
+// coarseness returns the step of the times in ns if they are far too coarse for a window, as dates are. That is the
+// case if most records share their time with others, and no record follows for ten windows. Otherwise it returns 0.
+func (s sample) coarseness(window int64) int64 {
+	var total, piled, records, gap int64
+	step := int64(math.MaxInt64)
+	previous := s.rows[0].Time
+	endPile := func() {
+		if records > 1 && gap/10 >= window {
+			piled += records
+			step = min(step, gap)
+		}
+		total += records
+		records = 0
+	}
+	for _, r := range s.rows {
+		if r.Records > 0 && r.Time != previous {
+			gap = r.Time - previous
+			previous = r.Time
+			endPile()
+		}
+		records += r.Records
+	}
+	gap = max(gap, s.bucket)
+	endPile()
+	if 2*piled <= total {
+		return 0
+	}
+	return step
 }
 
 func (s sample) aggregated() bool {

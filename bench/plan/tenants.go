@@ -168,12 +168,3 @@ func (t *tenantLayout) strategy() *strategy.Tiered {
 	}
 	return s
 }
-
-func hasTenants(keys *partition.KeyTable) bool {
-	for key := range keys.Len() {
-		if keys.Tenant(key) != "" {
-			return true
-		}
-	}
-	return false
-}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -52,7 +53,7 @@ func TestAdviseTenants(t *testing.T) {
 		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
 			MaxPartitions: 500, PerTenant: true}
 		d.Partitions = int(seed % 2 * 7)
-		a, err := plan.Advise(context.Background(), plan.Source{Keys: keys, Client: java(t), Topic: "orders"}, d)
+		a, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +94,7 @@ func TestAdviseTenants(t *testing.T) {
 				t.Errorf("%s sends %d/s and has %d dedicated partitions", name, n, own.Partitions)
 			}
 		}
-		assertFitsOwnInput(t, a, plan.Source{Keys: keys, Client: java(t)})
+		assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
 		if t.Failed() {
 			t.Fatalf("random seed %d: %s", seed, text)
 		}
@@ -103,15 +104,14 @@ func TestAdviseTenants(t *testing.T) {
 func TestAdviseTenantsErrors(t *testing.T) {
 	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500,
 		PerTenant: true}
-	if _, err := plan.Advise(context.Background(), plan.Source{Keys: weighted(t, users(100)),
-		Client: java(t)}, d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
+	if _, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: weighted(t, users(100))}, java(t), d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
 		t.Errorf("error %v", err)
 	}
 	whale := tenantKeys(t, 500, 1)
 	if _, err := whale.Add([]byte("whale"), 5000, 0, 2); err != nil {
 		t.Fatal(err)
 	}
-	a, err := plan.Advise(context.Background(), plan.Source{Keys: whale, Client: java(t)}, d)
+	a, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: whale}, java(t), d)
 	if err != nil {
 		t.Fatal(err)
 	}

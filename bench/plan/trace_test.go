@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"testing"
@@ -23,9 +24,9 @@ type stream struct {
 	records            int64 // per row
 }
 
-func trace(t *testing.T, jitter time.Duration, streams ...stream) plan.Source {
+func trace(t *testing.T, jitter time.Duration, streams ...stream) *traffic.Traffic {
 	t.Helper()
-	s, counter := plan.Source{Client: java(t)}, traffic.NewCounter()
+	s, counter := new(traffic.Traffic), traffic.NewCounter()
 	for _, st := range streams {
 		for i := range int(math.Round((st.to - st.from) / st.interval)) {
 			key := fmt.Append(nil, st.prefix, i%st.keys)
@@ -41,7 +42,7 @@ func trace(t *testing.T, jitter time.Duration, streams ...stream) plan.Source {
 func adviseTrace(t *testing.T, d plan.Demand, jitter time.Duration, streams ...stream) *plan.Advice {
 	t.Helper()
 	d.MaxPartitions = 200
-	a, err := plan.Advise(t.Context(), trace(t, jitter, streams...), d)
+	a, err := plan.Advise(t.Context(), trace(t, jitter, streams...), java(t), d)
 	assert.NilError(t, err)
 	return a
 }
@@ -98,9 +99,9 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 			rows = append(rows, traffic.Row{Time: int64(i) * 1e6, Key: int32(key), Records: 1})
 		}
 		d := plan.Demand{By: placement.Records, ConsumerRate: 300, Utilisation: 0.8, MaxPartitions: 50, PerTenant: true}
-		want, err := plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Trace: rows}, d)
+		want, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Trace: rows}, java(t), d)
 		assert.NilError(t, err)
-		got, err := plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Timeline: timeline}, d)
+		got, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, java(t), d)
 		assert.NilError(t, err)
 		assert.Assert(t, math.Abs(got.Need.Rate-1000) < 1 && got.Plans[0].Feasible)
 		assert.Equal(t, got.Plans[0].Partitions, want.Plans[0].Partitions, "%d seconds", seconds)
@@ -115,7 +116,7 @@ func adviseTimeline(t *testing.T, records [][2]int) (*plan.Advice, error) {
 		assert.NilError(t, err)
 		assert.NilError(t, timeline.AddKey(int64(r[0]), key, 1, 0))
 	}
-	return plan.Advise(t.Context(), plan.Source{Client: java(t), Keys: counter.Table(), Timeline: timeline},
+	return plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, java(t),
 		plan.Demand{By: placement.Records, ConsumerRate: 1000, Utilisation: 0.8, MaxPartitions: 50})
 }
 
@@ -137,4 +138,20 @@ func TestTimelineLimits(t *testing.T) {
 
 	_, err := adviseTimeline(t, append(steady, [2]int{-400 * 86400, 0}))
 	assert.ErrorContains(t, err, "a few timestamps are far from the others")
+}
+
+func TestCoarseTimesNeedARate(t *testing.T) {
+	for step, asks := range map[time.Duration]bool{24 * time.Hour: true, time.Hour: true, time.Minute: false} {
+		recorded, err := traffic.FromRecords(func(yield func(traffic.Record) bool) {
+			for i := range 4000 {
+				yield(traffic.Record{Key: fmt.Append(nil, i%500), Time: time.Unix(0, 0).Add(step * time.Duration(i/1000))})
+			}
+		})
+		assert.NilError(t, err)
+		_, err = plan.New(recorded, java(t), plan.Demand{ConsumerRate: 10})
+		invalid, _ := errors.AsType[*finding.FieldError](err)
+		assert.Equal(t, invalid != nil && invalid.Field == "rate", asks, "step %v: %v", step, err)
+		_, err = plan.New(recorded, java(t), plan.Demand{ConsumerRate: 10, WindowSeconds: step.Seconds()})
+		assert.NilError(t, err)
+	}
 }

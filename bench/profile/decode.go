@@ -174,7 +174,7 @@ func (f *File) check() error {
 // CheckPartitions returns an error if the producer, the partition totals or the sources are invalid.
 func (f *File) CheckPartitions() error {
 	if f.Producer != nil {
-		if _, err := f.Producer.Side(); err != nil {
+		if _, err := f.Producer.Topic(); err != nil {
 			return fmt.Errorf("producer: %w", err)
 		}
 	}

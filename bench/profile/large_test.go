@@ -38,7 +38,7 @@ func BenchmarkProfile(b *testing.B) {
 	})
 	b.Run("read", func(b *testing.B) {
 		for b.Loop() {
-			if _, _, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{}); err != nil {
+			if _, _, err := load(bytes.NewReader(text), "x", ingest.Options{}); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -1,11 +1,12 @@
 package profile
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -16,13 +17,14 @@ type Merger struct {
 	// Limit is the memory for keys in bytes, or 0 for no limit. See [traffic.Counter.Shrink].
 	Limit int64
 
-	only      *Profile // the first profile, until a second is added
-	counter   *traffic.Counter
-	encoding  partition.KeyEncoding
-	timeline  *traffic.Timeline
-	sources   []Source
-	totals    Totals
-	producers []Producer
+	only     *Profile // the first profile, until a second is added
+	counter  *traffic.Counter
+	encoding partition.KeyEncoding
+	timeline *traffic.Timeline
+	sources  []Source
+	totals   Totals
+	producer *Producer
+	produced int64 // records of the profiles that producer describes
 }
 
 // Add adds a profile, which the caller must not modify afterwards. It fails if the key
@@ -60,11 +62,39 @@ func (m *Merger) add(p *Profile) error {
 		}
 	}
 	if p.Producer != nil { // A small input may not identify its producer.
-		m.producers = append(m.producers, *p.Producer)
+		records, _ := p.Keys.Total()
+		m.addProducer(*p.Producer, records)
 	}
 	m.sources = append(m.sources, p.Sources...)
 	m.timeline.Fine = m.timeline.Fine || CombinedScan(p.Sources) != nil
 	return nil
+}
+
+// addProducer combines the producers of the profiles. If they differ, the one with more records stands for all.
+func (m *Merger) addProducer(p Producer, records int64) {
+	old := m.producer
+	switch {
+	case old == nil:
+		m.produced = records
+	case old.Client == p.Client && old.KeyEncoding == p.KeyEncoding:
+		if old.Partitions != p.Partitions {
+			p.GrownFrom = min(cmp.Or(p.GrownFrom, p.Partitions), cmp.Or(old.GrownFrom, old.Partitions))
+		}
+		p.GrownFrom = cmp.Or(p.GrownFrom, old.GrownFrom)
+		p.Partitions = max(p.Partitions, old.Partitions)
+		p.Misplaced += old.Misplaced
+		p.Exact = p.Exact && old.Exact && p.GrownFrom == 0
+		m.produced += records
+	default:
+		others := min(records, m.produced)
+		if records < m.produced {
+			p = *old
+		}
+		p.Misplaced += others - others/int64(p.Partitions) // The rest agree by chance.
+		p.Exact = false
+		m.produced = max(records, m.produced)
+	}
+	m.producer = &p
 }
 
 // addKeys adds the keys of p and its timeline, which refers to them.
@@ -85,29 +115,30 @@ func (m *Merger) addKeys(p *Profile) error {
 }
 
 // checkScans compares the scans among the sources. It drops the partition loads if they are from several topics.
-func (m *Merger) checkScans() (warnings []string, _ error) {
+func (m *Merger) checkScans() (findings []finding.Finding, _ error) {
 	scans := slices.DeleteFunc(slices.Clone(m.sources), func(s Source) bool { return s.Scan == nil })
 	if len(scans) < 2 {
 		return nil, nil
 	}
 	all := CombinedScan(scans)
 	if all == nil {
-		m.totals, m.producers = Totals{}, nil
-		return []string{"the scans are of different topics, so the profile has their keys but no partitions"}, nil
+		m.totals = Totals{}
+		m.producer = nil
+		return []finding.Finding{{Code: DifferentTopics}}, nil
 	}
 	if n := missingOffsets(scans, all); n > 0 {
-		warnings = append(warnings, "the profile lacks "+units.Plural(n, "offset")+" between the scans")
+		findings = append(findings, finding.Finding{Code: GapBetweenScans, Count: n})
 	}
-	return warnings, checkPeriods(scans, m.timeline)
+	return findings, checkPeriods(scans, m.timeline)
 }
 
-// Profile returns the merged profile and any warnings. Call it once, after at least one call to
+// Profile returns the merged profile and the findings of merging. Call it once, after at least one call to
 // Add. It fails if scans of one topic cover different periods for different partitions.
-func (m *Merger) Profile() (*Profile, []string, error) {
+func (m *Merger) Profile() (*Profile, []finding.Finding, error) {
 	if m.only != nil {
 		return m.only, nil, nil
 	}
-	warnings, err := m.checkScans()
+	findings, err := m.checkScans()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -117,8 +148,6 @@ func (m *Merger) Profile() (*Profile, []string, error) {
 		p.Timeline = m.timeline
 	}
 	p.Encoding, p.Partitions = m.encoding, m.totals.Sorted()
-	if len(slices.Compact(m.producers)) == 1 {
-		p.Producer = &m.producers[0]
-	}
-	return p, warnings, nil
+	p.Producer = m.producer
+	return p, findings, nil
 }

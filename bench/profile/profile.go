@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -39,16 +38,19 @@ type Source struct {
 
 func byPartition(a, b traffic.Load) int { return cmp.Compare(a.Partition, b.Partition) }
 
-// A Producer is the detected configuration of the producer that wrote a topic.
+// A Producer is the known configuration that comes closest to the partitions of a topic.
 type Producer struct {
 	Client      string `json:"client"` // name of a preset
 	KeyEncoding string `json:"keyEncoding"`
 	Partitions  int    `json:"partitions"`
-	Exact       bool   `json:"exact"` // reproduces the partitions of at least 99% of the sampled keys
+	Exact       bool   `json:"exact"` // reproduces the partitions of nearly all records
+
+	Misplaced int64 `json:"misplaced,omitempty"` // see traffic.Observed
+	GrownFrom int   `json:"grownFrom,omitempty"` // likewise
 }
 
-// Side resolves the client and key encoding. It fails if a name is unknown or the partition count is invalid.
-func (p *Producer) Side() (s partition.Topic, err error) {
+// Topic resolves the client and key encoding. It fails if a name is unknown or the partition count is invalid.
+func (p *Producer) Topic() (s partition.Topic, err error) {
 	s.Partitions = p.Partitions
 	if s.Client, err = partition.Lookup(p.Client); err != nil {
 		return s, err
@@ -89,19 +91,3 @@ const (
 	MaxPartitions = 1_000_000 // about five times the size of a large cluster
 	MaxKeySize    = 16 << 20  // bytes
 )
-
-// SamplingWarnings returns the warning that belongs in every result that is computed from a sampled table. It
-// returns nil if s is nil.
-func SamplingWarnings(s *partition.Sampling) []string {
-	if s == nil {
-		return nil
-	}
-	about := "about"
-	if s.AtLeast {
-		about = "at least"
-	}
-	return []string{fmt.Sprintf("Only the heavy keys and a sample of the others were kept, out of %s %s. "+
-		"Numbers of keys and simulated loads are estimates, and a key's count can be up to %s too low. "+
-		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
-		about, units.Plural(s.Keys, "key"), units.Plural(s.Undercount, "record"))}
-}

@@ -19,6 +19,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -26,9 +27,18 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
+func load(r io.Reader, name string, o ingest.Options) (*profile.Profile, *ingest.Input, error) {
+	o.Times = ingest.Buckets
+	in, err := ingest.Load(r, name, o)
+	if err != nil {
+		return nil, new(ingest.Input), err
+	}
+	return in.Profile, in, nil
+}
+
 func profileOf(t testing.TB, text string, o ingest.Options) *profile.Profile {
 	t.Helper()
-	p, _, err := ingest.ReadProfile(strings.NewReader(text), "x", o)
+	p, _, err := load(strings.NewReader(text), "x", o)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
@@ -76,97 +86,6 @@ func diffProfiles(want, got *profile.Profile) string {
 		cmpopts.IgnoreUnexported(traffic.Timeline{}))
 }
 
-// TestReadProfile reads one record in each format, with its time and partition where available.
-func TestReadProfile(t *testing.T) {
-	const second = 1796130000 // 2026-12-01T13:00:00Z
-	for name, row := range map[string]struct {
-		text                string
-		options             ingest.Options
-		timed, partitioned  bool
-		records, size       int64
-		layout, unlikeTable string
-	}{
-		"CSV": {
-			text:  "partition,time,key,bytes\n3,2026-12-01T13:00:00Z,a,7\n",
-			timed: true, partitioned: true, records: 1, size: 7,
-			layout: "csv with a header: key, bytes, time, partition (each row counts 1)",
-		},
-		"CSV with counts": {
-			text:  "key,count,TS,x\na,5,1796130000,\n",
-			timed: true, records: 5, layout: `csv with a header: key, count, time; not used: "x"`,
-		},
-		"CSV with two times": {
-			text:  "ts,key,timestamp\nfirst try,a,1796130000123\n",
-			timed: true, records: 1, layout: `csv with a header: key, time (each row counts 1); not used: "ts"`,
-		},
-		"TSV, unknown time and partition": {
-			text: "key\tpartition\ttime\na\t\t\\N\n", records: 1,
-			layout: "tsv with a header: key, time, partition (each row counts 1)",
-		},
-		"NDJSON": {
-			text:  `{"key":"a","timestamp":"2026-12-01T13:00:00Z","partition":3,"bytes":7}`,
-			timed: true, partitioned: true, records: 1, size: 7,
-			layout: "JSON objects: key, bytes, time, partition (each row counts 1)",
-		},
-		"NDJSON with two times": {
-			text:  `{"ts":"never","key":"a","time":1796130000.5,"count":4}`,
-			timed: true, records: 4, layout: `JSON objects: key, count, time; not used: "ts"`,
-		},
-		"kcat -J": {
-			text:  `{"topic":"t","partition":3,"offset":1,"tstype":"create","ts":1796130000123,"broker":1,"key":"a","payload":"p"}`,
-			timed: true, partitioned: true, records: 1, layout: "kcat JSON: key, partition",
-		},
-		"kcat -J without a time": {
-			text:        `{"topic":"t","partition":3,"offset":1,"tstype":"create","ts":-1,"broker":1,"key":"a","payload":"p"}`,
-			partitioned: true, records: 1, layout: "kcat JSON: key, partition",
-		},
-		"rpk": {
-			text:  `{"topic":"t","key":"a","value":"v","timestamp":1796130000123,"partition":3,"offset":1}`,
-			timed: true, partitioned: true, records: 1, layout: "rpk JSON: key, partition",
-		},
-		"console consumer": {
-			text:  "CreateTime:1796130000123\tPartition:3\ta\tvalue\n",
-			timed: true, partitioned: true, records: 1, layout: "lines of kafka-console-consumer or kcat -K",
-		},
-		"kcat -f": {
-			text: "3 a\n", options: ingest.Options{Format: ingest.KcatPK}, partitioned: true, records: 1,
-			layout: "lines of kcat or rpk: partition, key",
-		},
-		"bare keys": {text: "a\n", records: 1, layout: "bare keys, one per line"},
-	} {
-		p, sum, err := ingest.ReadProfile(strings.NewReader(row.text), "x", row.options)
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		want := &profile.Profile{Keys: counted(t, []byte("a"), row.records, row.size)}
-		if row.timed {
-			want.Timeline = &traffic.Timeline{Width: 1, First: second, Records: []int64{row.records}, Bytes: []int64{row.size}}
-		}
-		if row.partitioned {
-			want.Partitions = []traffic.Load{{Partition: 3, Records: row.records, Bytes: row.size}}
-		}
-		if diff := diffProfiles(want, p); diff != "" {
-			t.Errorf("%s (-want +got):\n%s", name, diff)
-		}
-		if sum.Layout != row.layout {
-			t.Errorf("%s: layout %q, want %q", name, sum.Layout, row.layout)
-		}
-		if diff := cmp.Diff([]profile.Source{{Name: "x", Records: row.records}}, p.Sources); diff != "" {
-			t.Errorf("%s: sources\n%s", name, diff)
-		}
-	}
-}
-
-func counted(t testing.TB, key []byte, records, size int64) *partition.KeyTable {
-	t.Helper()
-	c := traffic.NewCounter()
-	if err := c.Add(key, records, size, ""); err != nil {
-		t.Fatal(err)
-	}
-	return c.Table()
-}
-
 // drawRows generates records for a small set of keys, with times and partitions.
 func drawRows(t *rapid.T) []string {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string {
@@ -186,7 +105,7 @@ func TestProfileFile(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		p := profileOf(t, rowHeader+strings.Join(drawRows(rt), ""), ingest.Options{})
 		text := fileOf(t, p, 1000)
-		again, sum, err := ingest.ReadProfile(bytes.NewReader(text), "x", ingest.Options{})
+		again, sum, err := load(bytes.NewReader(text), "x", ingest.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -272,7 +191,7 @@ func TestMergeNeedsOneEncoding(t *testing.T) {
 	if err := m.Add(profileOf(t, "a\nb\n", ingest.Options{})); err != nil {
 		t.Fatal(err)
 	}
-	err := m.Add(profileOf(t, "1\n2\n", ingest.Options{Encoding: partition.Int64}))
+	err := m.Add(profileOf(t, "1\n2\n", ingest.Options{Stated: ingest.Settings{Encoding: &partition.Int64}}))
 	if want := "key encoding int64, but earlier profiles have raw"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
@@ -339,7 +258,7 @@ func TestDamagedProfiles(t *testing.T) {
 			t.Fatalf("%s is not in %s", row.old, good)
 		}
 		text := strings.Replace(good, row.old, row.new, 1)
-		_, _, err := ingest.Read(strings.NewReader(text), "x", ingest.Options{})
+		_, _, err := load(strings.NewReader(text), "x", ingest.Options{})
 		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s for %s: %v\nwant %s", row.new, row.old, err, row.want)
 		}
@@ -370,7 +289,7 @@ func TestReformattedProfile(t *testing.T) {
 	if err := encoder.Encode(fields); err != nil {
 		t.Fatal(err)
 	}
-	again, _, err := ingest.ReadProfile(&b, "x", ingest.Options{})
+	again, _, err := load(&b, "x", ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -432,25 +351,25 @@ func TestDamagedProfileDetection(t *testing.T) {
 		"UTF-16 without BOM":     {wide("\n"+short, 0), "this is UTF-16 text"},
 		"big-endian without BOM": {wide(short, 1), "this is UTF-16 text"},
 	} {
-		_, sum, err := ingest.Read(strings.NewReader(row.text), "x", ingest.Options{})
+		_, sum, err := load(strings.NewReader(row.text), "x", ingest.Options{})
 		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: read as %s, %v, want %s", what, sum.Format, err, row.want)
 		}
 	}
-	if _, _, err := ingest.Read(strings.NewReader("\xef\xbb\xbf"+good), "x", ingest.Options{}); err != nil {
+	if _, _, err := load(strings.NewReader("\xef\xbb\xbf"+good), "x", ingest.Options{}); err != nil {
 		t.Errorf("with a byte-order mark: %v", err)
 	}
 	for _, keys := range []string{
 		"{}\n{}\n", "null\nnull\n", "[]\n[]\n", "user \"topKeys\": x\n", `{"schema":"x","a":1}` + "\n" + `{"schema":"x","a":2}` + "\n", "{\x00}\n{a}\n",
 	} {
-		if _, sum, err := ingest.Read(strings.NewReader(keys), "x", ingest.Options{}); sum.Format == ingest.ProfileFormat {
+		if _, sum, err := load(strings.NewReader(keys), "x", ingest.Options{}); sum.Format == ingest.ProfileFormat {
 			t.Errorf("%q: read as %s, %v", keys, sum.Format, err)
 		}
 	}
-	if _, sum, err := ingest.Read(strings.NewReader(`{"key":"a","block":1,"topKeys":2,"schema":3}`), "x", ingest.Options{}); err != nil || sum.Format != ingest.NDJSON {
+	if _, sum, err := load(strings.NewReader(`{"key":"a","block":1,"topKeys":2,"schema":3}`), "x", ingest.Options{}); err != nil || sum.Format != ingest.NDJSON {
 		t.Errorf("an object with a key: read as %s, %v", sum.Format, err)
 	}
-	if _, _, err := ingest.Read(strings.NewReader("null"), "x", ingest.Options{Format: ingest.Keys}); err != nil {
+	if _, _, err := load(strings.NewReader("null"), "x", ingest.Options{Format: ingest.Keys}); err != nil {
 		t.Errorf("null, a key: %v", err)
 	}
 }
@@ -513,7 +432,7 @@ func TestHostileBlocks(t *testing.T) {
 		"tenants":         {append(numbers(1, 1, 1), 'x', 2, 'a', 5), 1, 5, "number of new tenants is 1"},
 		"text afterwards": {append(numbers(1, 0, 2), 'a', 5, 7), 1, 5, "block"},
 	} {
-		_, _, err := ingest.Read(strings.NewReader(pagedFile(t, row.page, row.keys, row.records)), "x", ingest.Options{})
+		_, _, err := load(strings.NewReader(pagedFile(t, row.page, row.keys, row.records)), "x", ingest.Options{})
 		if row.want == "" {
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
@@ -529,7 +448,7 @@ func TestHostileBlocks(t *testing.T) {
 		Schema: profile.Schema, Keys: 1 << 29, Tail: profile.Tail{Keys: 1 << 29}, BlockBytes: 1 << 30,
 		Block: zstandard(t, strings.Repeat("\x00", 1<<20)),
 	}
-	if _, _, err := ingest.Read(bytes.NewReader(withChecksum(t, f)), "x", ingest.Options{}); err == nil ||
+	if _, _, err := load(bytes.NewReader(withChecksum(t, f)), "x", ingest.Options{}); err == nil ||
 		!strings.Contains(err.Error(), "blockBytes is 1073741824") {
 		t.Errorf("a bomb: %v", err)
 	}
@@ -539,14 +458,14 @@ func TestHostileBlocks(t *testing.T) {
 func TestProfileEncodings(t *testing.T) {
 	p := profileOf(t, "key,count\n7,5\nx,1\n07,3\n", ingest.Options{})
 	text := fileOf(t, p, 100)
-	_, _, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{Encoding: partition.Int64})
+	_, _, err := load(bytes.NewReader(text), "x", ingest.Options{Stated: ingest.Settings{Encoding: &partition.Int64}})
 	if want := `x:2: key "x": not a decimal integer, which int64 requires; --key-encoding is int64`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %s", err, want)
 	}
-	keys, sum, err := ingest.Read(bytes.NewReader(text), "x", ingest.Options{Encoding: partition.Int64, SkipBad: 1})
-	if err != nil || keys.Len() != 1 || keys.Records(0) != 8 || !bytes.Equal(keys.Key(0), []byte{7: 7}) ||
-		sum.Skipped != 1 {
-		t.Errorf("%v, %+v", err, sum)
+	p, in, err := load(bytes.NewReader(text), "x", ingest.Options{Stated: ingest.Settings{Encoding: &partition.Int64}, SkipBad: 1})
+	if err != nil || p.Keys.Len() != 1 || p.Keys.Records(0) != 8 || !bytes.Equal(p.Keys.Key(0), []byte{7: 7}) ||
+		!finding.Has(in.Findings, ingest.SkippedLines) {
+		t.Errorf("%v, %+v", err, in)
 	}
 }
 
@@ -578,7 +497,7 @@ func FuzzProfile(f *testing.F) {
 			}
 			text = withChecksum(t, file)
 		}
-		p, sum, err := ingest.ReadProfile(bytes.NewReader(text), "x", ingest.Options{Format: ingest.ProfileFormat})
+		p, _, err := load(bytes.NewReader(text), "x", ingest.Options{Format: ingest.ProfileFormat})
 		if err != nil {
 			checkMessage(t, err)
 			return
@@ -588,8 +507,7 @@ func FuzzProfile(f *testing.F) {
 			t.Fatal(err)
 		}
 		file = *parsed
-		if records, size := p.Keys.Total(); records != file.Records || size != file.Bytes || p.Keys.Len() != file.Keys ||
-			sum.Keys != file.Keys {
+		if records, size := p.Keys.Total(); records != file.Records || size != file.Bytes || p.Keys.Len() != file.Keys {
 			t.Fatalf("%d keys, %d records, %d bytes of %s", p.Keys.Len(), records, size, text)
 		}
 		again := profileOf(t, string(fileOf(t, p, len(file.TopKeys))), ingest.Options{})

@@ -40,7 +40,7 @@ func manyKeys(client *partition.Client) (lines []string) {
 
 func readWithin(t *testing.T, memory int64, text string) *profile.Profile {
 	t.Helper()
-	p, _, err := ingest.ReadProfile(strings.NewReader(text), "x", ingest.Options{Memory: ingest.NewMemoryLimit(memory)})
+	p, _, err := load(strings.NewReader(text), "x", ingest.Options{Memory: ingest.NewMemoryLimit(memory)})
 	assert.NilError(t, err)
 	return p
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Scan describes the part of a Kafka topic that a [Source] covers.
@@ -120,32 +119,40 @@ func CombinedScan(sources []Source) *Scan {
 	return all
 }
 
-// Biases returns the reasons why the scan's balance can differ widely from that of the topic's traffic.
-func (s *Scan) Biases() (lines []string) {
+// Findings about scans and profiles.
+const (
+	// UnscannedPartitions means that a scan covers only Count of the topic's Partitions.
+	UnscannedPartitions finding.Code = "unscanned-partitions"
+	// UnevenRetention means that retention has cut partitions at different times. All have their records since Time.
+	UnevenRetention finding.Code = "uneven-retention"
+	// GapBetweenScans means that merged scans leave out Count offsets.
+	GapBetweenScans finding.Code = "gap-between-scans"
+	// DifferentTopics means that scans of several topics were merged, and their partitions dropped.
+	DifferentTopics finding.Code = "different-topics"
+)
+
+// AllFindings returns s.Findings and those that follow from the other fields. A blocker means that the scan's balance
+// can differ widely from that of the topic's traffic.
+func (s *Scan) AllFindings() (list []finding.Finding) {
+	block := func(f finding.Finding) {
+		f.Severity = finding.Blocker
+		list = append(list, f)
+	}
 	if s.Partial {
-		lines = append(lines, "the scan is partial, so its counts and balance do not represent the topic; "+
-			"for a shorter scan, use --since or --sample")
+		block(finding.Finding{Code: finding.PartialScan})
 	}
 	if len(s.Ranges) < s.Partitions {
-		lines = append(lines, fmt.Sprintf("the scan covers only %d of %d partitions; "+
-			"for results about the topic, merge it with scans of the others", len(s.Ranges), s.Partitions))
+		block(finding.Finding{Code: UnscannedPartitions, Count: int64(len(s.Ranges)), Partitions: s.Partitions})
 	}
 	if !s.CommonStart.IsZero() {
-		lines = append(lines, "retention has left some partitions a shorter history, which can hide a hot partition; "+
-			"to compare equal periods, scan with --since "+s.CommonStart.Format(time.RFC3339))
+		block(finding.Finding{Code: UnevenRetention, Time: s.CommonStart})
 	}
-	return lines
-}
-
-// Caveats returns the biases and all other warnings.
-func (s *Scan) Caveats() []string {
-	lines := s.Biases()
-	if w := s.SampleWeight; w > 0 {
-		lines = append(lines, fmt.Sprintf("the counts are estimated from a sample of about 1 in %d records; "+
-			"counts below %s are unreliable, and rare keys, rare large records and short bursts can be missing",
-			w, units.FormatCount(s.ReliableCount())))
+	if s.SampleWeight > 0 {
+		list = append(list, finding.Finding{
+			Code: finding.SampledRecords, Count: s.SampleWeight, Total: s.EffectiveWeight, Limit: float64(s.ReliableCount()),
+		})
 	}
-	return append(lines, s.Warnings...)
+	return append(list, s.Findings...)
 }
 
 // ReliableCount returns the smallest count whose standard error is below a third of it. It is 0 without sampling.

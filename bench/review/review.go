@@ -10,11 +10,11 @@ import (
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -23,11 +23,11 @@ const Recommended = "recommended"
 
 // Options describes a topic and its requirements.
 type Options struct {
-	Source plan.Source // Keys must be set
-	Demand plan.Demand
-	// Topic, if set, supplies the measured partition loads of the input.
-	Topic  *ingest.Topic
-	Runner bench.Runner
+	Traffic     *traffic.Traffic // must have Keys
+	Topic       partition.Topic
+	Demand      plan.Demand
+	Name, Input string // of the topic and the source of its keys
+	Runner      bench.Runner
 	// Progress, if set, receives a description of each step as it starts.
 	Progress func(step string)
 }
@@ -100,7 +100,7 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 		o.Progress = func(string) {}
 	}
 	o.Progress("planning")
-	p, err := plan.New(o.Source, o.Demand)
+	p, err := plan.New(o.Traffic, o.Topic, o.Demand)
 	if err != nil {
 		return nil, err
 	}
@@ -163,32 +163,29 @@ func (r *Review) counts() (all []int, main, next int) {
 
 // place analyses each count without simulating time.
 func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) error {
-	s, d := o.Source, r.Plan.Demand
+	keys, d := o.Traffic.Keys, r.Plan.Demand
 	counts, main, next := r.counts()
-	spreader := placement.NewSpreader(s.Keys, s.Client, s.Encoding)
-	if _, bytes := s.Keys.Total(); bytes > 0 {
+	spreader := placement.NewSpreader(keys, o.Topic.Client, o.Topic.Encoding)
+	if _, bytes := keys.Total(); bytes > 0 {
 		spreader.WeighBy(d.By)
 	}
-	spreader.Topic = o.Topic
-	spreads, err := spreader.Spreads(ctx, counts, s.Seed)
+	spreader.Traffic = o.Traffic
+	spreads, err := spreader.Spreads(ctx, counts, d.Seed)
 	if err != nil {
 		return err
 	}
 	for i, spread := range spreads {
-		spread.Input = s.Input
-		if o.Topic != nil {
-			spread.Warnings = append(spread.Warnings, o.Topic.Warnings...)
-		}
+		spread.Input = o.Input
 		r.Counts = append(r.Counts, Count{Baseline: p.Unchanged(counts[i]), Spread: spread})
 	}
 	if d.Partitions > 0 {
-		from := partition.Topic{Client: s.Client, Encoding: s.Encoding, Partitions: d.Partitions}
-		churns, err := placement.NewResizer(s.Keys, from).Churns(ctx, counts[1:])
+		from := o.Topic.Resized(d.Partitions)
+		churns, err := placement.NewResizer(keys, from).Churns(ctx, counts[1:])
 		if err != nil {
 			return err
 		}
 		for i, c := range churns {
-			c.Input = s.Input
+			c.Input = o.Input
 			r.Counts[i+1].Churn = c
 		}
 	}
@@ -198,7 +195,7 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) error {
 }
 
 func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err error) {
-	r.Simulation = &scenario.Outcome{Seed: o.Source.Seed}
+	r.Simulation = &scenario.Outcome{Seed: o.Demand.Seed}
 	var cases []scenario.Case
 	add := func(e bench.Experiment, spec scenario.Spec, utilisation float64) {
 		e.Strategies = []strategy.Strategy{spec.Value}
@@ -221,7 +218,7 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 		}
 		r.Replayed = c.Traffic.Replays()
 		r.OneWindow = c.OneWindow
-		r.Simulation.Scenario = scenario.Describe(o.Source.Topic, o.Source.Input, c.Experiment)
+		r.Simulation.Scenario = scenario.Describe(o.Name, o.Input, c.Experiment)
 		hashed := len(r.Rows)
 		for i, s := range c.Strategies {
 			add(*c.Experiment, scenario.SpecOf(s), c.Utilisation[i])

@@ -142,10 +142,11 @@ func TestChurnScenario(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	keys, _, err := ingest.Read(in, file, ingest.Options{})
+	input, err := ingest.Load(in, file, ingest.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
+	keys := input.Traffic.Keys
 	client, err := partition.Lookup("java")
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -278,45 +277,36 @@ func (s *Scenario) readInput(d *config.Document, o Options, path, name string) e
 		return fail(err)
 	}
 	defer r.Close()
-	buffered := bufio.NewReader(r)
-	var in io.Reader = buffered
-	if _, isTopic := r.(ingest.Records); isTopic {
-		in = r
-	} else if start, _ := buffered.Peek(1 << 10); path == tracePath && profileRE.Match(start) {
-		return d.ErrorAt(path, config.Quote(name)+" is a profile, not a trace",
-			"replace replay with profile, duration and rate")
-	}
 	if s.topic.Encoding != partition.Raw {
 		fix = "check topic.keyEncoding"
 	}
-	o.Files.Encoding, o.Files.Note = s.topic.Encoding, o.Note
-	var summary ingest.Summary
+	o.Files.Stated = s.stated(d)
+	o.Files.Note = o.Note
 	if path == tracePath {
-		s.traffic, summary, err = ingest.ReadTrace(in, displayName, o.Files)
-	} else {
-		s.traffic.Keys, summary, err = ingest.Read(in, displayName, o.Files)
+		o.Files.Times = ingest.Replay
 	}
-	for _, warning := range summary.Warnings {
-		o.Note(warning)
+	in, err := ingest.Load(r, displayName, o.Files)
+	if err == nil {
+		err = in.RequireKeys()
 	}
 	if err != nil {
 		return fail(err)
 	}
-	topic := s.detectTopic(d, summary)
-	if err := topic.CheckCoverage(); err != nil {
-		return fail(err)
-	}
-	topic.Notify(name, o.Note)
-	s.traffic.Keys, err = topic.Encode(s.traffic.Keys)
-	if err != nil {
-		return fail(err)
+	s.use(in.Traffic)
+	if in.Topic.Partitions > 0 { // Fill in the settings that the file omits.
+		s.topic.Client = in.Topic.Client.ForEncoding(in.Topic.Encoding)
+		s.topic.Encoding = in.Topic.Encoding
+		s.Topic.Client = ClientName(s.topic.Client.Name)
+		s.Topic.KeyEncoding = s.topic.Encoding.String()
+		if o.Files.Stated.Partitions == nil {
+			s.Topic.Partitions = []int{in.Topic.Partitions}
+		}
 	}
 	return nil
 }
 
-// detectTopic fills in the topic settings that the file omits, if the input records partitions.
-func (s *Scenario) detectTopic(d *config.Document, summary ingest.Summary) *ingest.Topic {
-	var stated ingest.Settings
+// stated returns the topic settings that the file has.
+func (s *Scenario) stated(d *config.Document) (stated ingest.Settings) {
 	if d.At("topic.client") != nil {
 		client, _ := partition.Lookup(string(s.Topic.Client)) // loadInputs has checked the name.
 		stated.Clients = []*partition.Client{client}
@@ -327,15 +317,7 @@ func (s *Scenario) detectTopic(d *config.Document, summary ingest.Summary) *inge
 	if d.At("topic.partitions") != nil {
 		stated.Partitions = s.Topic.Partitions
 	}
-	topic := ingest.ResolveTopic(summary.Observed, stated)
-	if topic.Observed != nil {
-		s.topic.Client, s.topic.Encoding = topic.Clients[0].ForEncoding(topic.Encoding), topic.Encoding
-		s.Topic.Client, s.Topic.KeyEncoding = ClientName(s.topic.Client.Name), s.topic.Encoding.String()
-		if stated.Partitions == nil {
-			s.Topic.Partitions = []int{topic.Partitions}
-		}
-	}
-	return topic
+	return stated
 }
 
 // Opener returns a function for [Options.Open] that opens embedded inputs and files relative to dir.

@@ -178,11 +178,14 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 		Code: finding.Unexplained, Subject: topic.Client.Name, Count: o.Misplaced, Total: o.records(),
 		Value: float64(busiest.Records) * float64(o.Partitions) / float64(o.records()),
 	}
-	if !o.Stray(o.Misplaced) {
-		return f, true
-	}
 	m := t.model(topic)
-	if o.Producer != nil && !o.Stray(m.moved) {
+	switch {
+	case !o.Stray(o.Misplaced):
+		// The topic may still have the custom partitioner, or the client that ignores keys, that nobody has tried.
+		if m.moved == 0 || m.missing(o.Loads) > 0 {
+			return f, true
+		}
+	case o.Producer != nil && !o.Stray(m.moved):
 		f.Count = m.moved
 		f.Total, _ = t.Keys.Total()
 		if topic.Encoding.Equal(o.Producer.Encoding) {
@@ -233,6 +236,7 @@ func (t *Traffic) model(topic partition.Topic) model {
 	m := model{loads: make([]int64, o.Partitions)}
 	client := topic.Client.ForEncoding(topic.Encoding)
 	if client.Allows(o.Partitions) != nil {
+		m.loads[0] = o.records()
 		m.moved = o.records()
 		return m
 	}

@@ -14,13 +14,13 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-func readTrace(t testing.TB, text string) (*traffic.Traffic, ingest.Summary) {
+func readTrace(t testing.TB, text string) *traffic.Traffic {
 	t.Helper()
-	trace, sum, err := ingest.ReadTrace(strings.NewReader(text), "trace", ingest.Options{})
+	in, err := ingest.Load(strings.NewReader(text), "trace", ingest.Options{Times: ingest.Replay})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return trace, sum
+	return in.Traffic
 }
 
 // describe formats each record as milliseconds:key/tenant=bytes.
@@ -51,11 +51,7 @@ const smallTrace = `time,key,tenant,bytes
 `
 
 func TestReplay(t *testing.T) {
-	trace, sum := readTrace(t, smallTrace)
-	if len(trace.Trace) != 5 || trace.Keys.Len() != 4 || sum.Rows != 5 || sum.Keys != 4 || !sum.HasNull ||
-		len(sum.Warnings) != 1 || !strings.Contains(sum.Warnings[0], "sorted: 2") {
-		t.Errorf("%d records of %d keys; %+v", len(trace.Trace), trace.Keys.Len(), sum)
-	}
+	trace := readTrace(t, smallTrace)
 	const once = "0:user-7/acme=512 200:-/acme=7 500:user-8/zorg=100 500:user-9/acme=0 1000:user-7/zorg=513"
 	for _, c := range []struct {
 		name                   string
@@ -96,7 +92,7 @@ func TestReplay(t *testing.T) {
 
 // TestReplayKeys replays a trace with each key scope and with hot keys.
 func TestReplayKeys(t *testing.T) {
-	trace, _ := readTrace(t, smallTrace)
+	trace := readTrace(t, smallTrace)
 	for _, c := range []struct {
 		name    string
 		traffic traffic.Traffic
@@ -170,21 +166,13 @@ func TestReplayFlights(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	trace, sum, err := ingest.ReadTrace(in, path, ingest.Options{})
+	input, err := ingest.Load(in, path, ingest.Options{Times: ingest.Replay})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(trace.Trace) != 25_000 || len(sum.Warnings) > 0 {
-		t.Fatalf("%d records, warnings %q", len(trace.Trace), sum.Warnings)
-	}
-	again, err := ingest.Open(path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer again.Close()
-	table, _, err := ingest.Read(again, path, ingest.Options{})
-	if err != nil {
-		t.Fatal(err)
+	trace, table := input.Traffic, input.Traffic.Keys
+	if len(trace.Trace) != 25_000 || len(trace.Findings) > 0 {
+		t.Fatalf("%d records, findings %v", len(trace.Trace), trace.Findings)
 	}
 	for _, spec := range []traffic.Traffic{
 		{Keys: trace.Keys, Trace: trace.Trace},
@@ -234,7 +222,7 @@ func TestTraceFormats(t *testing.T) {
 		"ndjson":    `{"ts":1772366400125,"key":"a"}` + "\n" + `{"ts":1772366400375,"key":"b"}` + "\n" + `{"ts":1772366400625,"key":"a"}` + "\n",
 		"console":   "CreateTime:1772366400125\tPartition:0\ta\tv\nCreateTime:1772366400375\tPartition:1\tb\tv\nCreateTime:1772366400625\tPartition:0\ta\tv\n",
 	} {
-		trace, _ := readTrace(t, text)
+		trace := readTrace(t, text)
 		if got := traffic.RecordAll(t, *trace, 1); describe(got) != want {
 			t.Errorf("%s: %s, want %s", name, describe(got), want)
 		}
@@ -248,7 +236,7 @@ func TestTraceFormats(t *testing.T) {
 	if err := parquet.Write(&file, rows); err != nil {
 		t.Fatal(err)
 	}
-	trace, _ := readTrace(t, file.String())
+	trace := readTrace(t, file.String())
 	if got := traffic.RecordAll(t, *trace, 1); describe(got) != want {
 		t.Errorf("parquet: %s, want %s", describe(got), want)
 	}

@@ -3,9 +3,11 @@ package traffic
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/axiomhq/hyperloglog"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -173,4 +175,17 @@ func (c *Counter) sampling() *partition.Sampling {
 		s.Sketch, _ = c.sketch.MarshalBinary() // It cannot fail.
 	}
 	return s
+}
+
+// KeyFindings returns the findings that belong in Traffic.Findings for a table that is sampled, or whose keys have
+// several tenants.
+func KeyFindings(keys *partition.KeyTable) (list []finding.Finding) {
+	if s := keys.Sampling(); s != nil {
+		list = append(list, finding.Finding{Code: finding.SampledKeys, Count: s.Undercount, Total: int64(s.Keys)})
+	}
+	if n := keys.SharedKeys(); n > 0 {
+		tenants := slices.DeleteFunc(slices.Clone(keys.TenantNames()), func(name string) bool { return name == "" })
+		list = append(list, finding.Finding{Code: finding.SharedKeys, Count: int64(n), Total: int64(len(tenants))})
+	}
+	return list
 }

@@ -58,5 +58,5 @@ func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 			len(trace), total)
 	}
 	trace.Sort()
-	return &Traffic{Keys: keys, Trace: trace}, nil
+	return &Traffic{Keys: keys, Trace: trace, Findings: KeyFindings(keys)}, nil
 }

@@ -26,6 +26,8 @@ type Traffic struct {
 	Timeline *Timeline           // the records of Keys by time bucket, for planning without a Trace
 	Observed *Observed           // the partitions that the records of Keys were read from
 
+	KeySpace *KeySpace // set if Keys were drawn from it, and not recorded
+
 	Tenants Population // divides the users into tenant-0, …; overrides the tenants of Keys
 	Groups  Population // a second, independent division of the users
 	Group   string     // prefix of group names; default "country"

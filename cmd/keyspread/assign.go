@@ -97,14 +97,14 @@ func addTopics(r *runner, group *placement.Group, stated ingest.Settings, by pla
 		if counts != nil {
 			stated.Partitions = []int{counts[min(withKeys, len(counts)-1)]}
 		}
-		in, err := r.readInput(path, stated, readKeysOrLoads)
+		in, err := r.readInput(path, stated, ingest.NoTimes)
 		if err != nil {
 			return err
 		}
-		if in.keys != nil {
+		if in.Traffic != nil {
 			withKeys++
 		}
-		spreads, err := spreadInput(r, in, stated.Partitions, by)
+		spreads, err := spreadInput(r, in, stated, by)
 		if err != nil {
 			return err
 		}

@@ -35,11 +35,12 @@ func (r *runner) readLayout(value, topic string, replication int) (*cluster.Layo
 		return nil, usagef("--brokers takes a number or a file; scan and plan find the brokers of a topic without it")
 	}
 	layout, err := readFile(r, value, func(file io.Reader, name string) (*cluster.Layout, error) {
-		_, topics, _, err := ingest.ReadEither(file, name, ingest.Options{Format: ingest.TopicsDescribe})
+		in, err := ingest.Load(file, name, ingest.Options{Format: ingest.TopicsDescribe})
 		if err != nil {
 			return nil, err
 		}
-		if topics, err = selectTopic(topics, name, topic); err != nil {
+		topics, err := selectTopic(in.Loads, name, topic)
+		if err != nil {
 			return nil, err
 		}
 		return topics[0].Layout, nil
@@ -87,43 +88,43 @@ func (r *runner) spreadBrokerFlags() *spreadBrokers {
 }
 
 // leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
-func (b *spreadBrokers) leaders(r *runner, in *input) (_ *reports.Document, err error) {
+func (b *spreadBrokers) leaders(r *runner, in *ingest.Input) (_ *reports.Document, err error) {
 	for _, flag := range []string{"partitions", "client", "by", "brokers"} {
 		if r.isSet(flag) {
-			return nil, usagef("%s has leaders and replicas, but no keys or loads; remove --%s", in.name, flag)
+			return nil, usagef("%s has leaders and replicas, but no keys or loads; remove --%s", in.Name, flag)
 		}
 	}
 	if b.topic != "" {
-		if in.loads, err = selectTopic(in.loads, in.name, b.topic); err != nil {
+		if in.Loads, err = selectTopic(in.Loads, in.Name, b.topic); err != nil {
 			return nil, err
 		}
 	}
-	all := in.loads[0].Layout
-	for _, l := range in.loads[1:] {
+	all := in.Loads[0].Layout
+	for _, l := range in.Loads[1:] {
 		all.Topic, all.Partitions = "", append(all.Partitions, l.Layout.Partitions...)
 	}
 	return views.Spread(&views.SpreadResults{Results: []*placement.Spread{}, Brokers: all.Load(cluster.Traffic{})}), nil
 }
 
 // layout narrows the input to the selected topic and returns its layout, or nil without --brokers.
-func (b *spreadBrokers) layout(r *runner, in *input) (_ *cluster.Layout, err error) {
-	if in.loads != nil && r.isSet("brokers", "topic") {
-		if in.loads, err = selectTopic(in.loads, in.name, b.topic); err != nil {
+func (b *spreadBrokers) layout(r *runner, in *ingest.Input) (_ *cluster.Layout, err error) {
+	if in.Loads != nil && r.isSet("brokers", "topic") {
+		if in.Loads, err = selectTopic(in.Loads, in.Name, b.topic); err != nil {
 			return nil, err
 		}
-		b.topic = cmp.Or(b.topic, in.loads[0].Topic)
+		b.topic = cmp.Or(b.topic, in.Loads[0].Topic)
 	}
 	switch {
 	case b.value != "":
 		return r.readLayout(b.value, b.topic, b.replication)
-	case b.topic != "" && in.keys != nil:
+	case b.topic != "" && in.Traffic != nil:
 		return nil, usagef("keys cannot be selected by topic; remove --topic")
 	}
 	return nil, nil
 }
 
 // brokerShares puts the partition loads of one result on the brokers. It returns nil without a layout.
-func brokerShares(layout *cluster.Layout, in *input, results []*placement.Spread) (*cluster.Report, error) {
+func brokerShares(layout *cluster.Layout, in *ingest.Input, results []*placement.Spread) (*cluster.Report, error) {
 	if layout == nil {
 		return nil, nil
 	}
@@ -133,9 +134,9 @@ func brokerShares(layout *cluster.Layout, in *input, results []*placement.Spread
 		return nil, usagef("--brokers needs the records or bytes of each partition; remove --brokers")
 	case len(results) > 1:
 		return nil, usagef("--brokers needs one client and one partition count; give one of each")
-	case in.keys == nil && n > 0 && n != s.Partitions:
+	case in.Traffic == nil && n > 0 && n != s.Partitions:
 		return nil, fmt.Errorf("topic %q has %d partitions, but %s has %d; give the load of each partition of this topic",
-			layout.Topic, n, in.name, s.Partitions)
+			layout.Topic, n, in.Name, s.Partitions)
 	case n > s.Partitions:
 		return nil, usagef("topic %q has %d partitions and cannot shrink; use -p %[2]d", layout.Topic, n)
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -74,26 +73,17 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 	var keys *partition.KeyTable
 	sampled := slices.DeleteFunc(slices.Clone(contracts), (*contract.Contract).IgnoresSample)
 	if sample != "" && len(sampled) > 0 {
-		r.input.OnRow = func(row traffic.Row) { o.Trace = append(o.Trace, row) }
-		in, err := r.readInput(sample, contract.Settings(sampled), readProfile)
+		in, err := r.readKeys(sample, contract.Settings(sampled), ingest.Rows)
 		if _, ok := errors.AsType[*ingest.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
 		}
 		if err != nil {
 			return nil, err
 		}
-		if s := in.topic.Scan; s != nil && s.Biases() != nil {
-			return nil, fmt.Errorf("cannot check %s: %s", in.name, s.Biases()[0])
-		}
-		keys, o.Topic = in.keys, in.topic
-		if in.profile != nil {
-			o.Timeline = in.profile.Timeline
-		}
-		if s := in.topic.Scan; s != nil && s.SampleWeight > 0 || keys.Sampling() != nil {
-			o.Trace, o.Timeline = nil, nil
-		}
+		keys = in.Traffic.Keys
+		o.Input = in
 		for _, c := range sampled {
-			c.UseDetected(in.topic)
+			c.UseDetected(in)
 		}
 	}
 	results := &views.CheckResults{Verdicts: []*contract.Verdict{}}
@@ -203,7 +193,7 @@ func checkContract(
 	r *runner, c *contract.Contract, keys *partition.KeyTable, base *contract.Revision, o contract.Options,
 ) (_ *contract.Verdict, err error) {
 	if c.IgnoresSample() {
-		keys, o.Topic = nil, nil
+		keys, o.Input = nil, nil
 	}
 	if o.Baseline, err = base.Baseline(r.ctx, c); err != nil {
 		return nil, usageError(err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -38,6 +39,7 @@ type churnOptions struct {
 	toEncoding  *partition.KeyEncoding
 	effects     placement.EffectParameters
 	scenario    string
+	texts       *partition.KeyTable // without an encoding, because each side of the change has its own
 }
 
 func defineChurn(r *runner) action {
@@ -103,34 +105,32 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	if o.from > 0 {
 		stated.Partitions = []int{o.from}
 	}
-	// The keys stay unencoded, because each side of the change has its own encoding.
-	in, err := r.readEncoded(path, partition.Raw, stated, readKeys)
+	in, err := r.readKeys(path, stated, ingest.NoTimes)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.announce(in); err != nil {
-		return nil, err
+	if undecoded(in, stated) && o.toEncoding != nil {
+		return nil, usagef("--to-key-encoding needs the values of the keys; %s", decodeHint(in))
 	}
-	if in.undecoded(stated) && o.toEncoding != nil {
-		return nil, usagef("--to-key-encoding needs the values of the keys; %s", in.decodeHint())
+	if o.texts, err = in.KeyTexts(); err != nil {
+		return nil, fmt.Errorf("%s: %w", in.Name, err)
 	}
-	if in.keys, err = in.topic.Decode(in.keys); err != nil {
-		return nil, fmt.Errorf("%s: %w", in.name, err)
-	}
-	if in.topic.Scan != nil {
-		o.from = cmp.Or(o.from, in.topic.Partitions)
+	if in.Scan != nil {
+		o.from = cmp.Or(o.from, in.Topic.Partitions)
 	}
 	if o.from == 0 {
-		return nil, usagef("give the current partition count, for example -p %d", cmp.Or(in.topic.Partitions, 12))
+		return nil, usagef("give the current partition count, for example -p %d", cmp.Or(in.Topic.Partitions, 12))
 	} else if o.sweep > 0 && o.sweep <= o.from {
 		return nil, usagef("--sweep %d must be greater than -p %d", o.sweep, o.from)
 	}
 	results := new(views.ChurnResults)
-	bar := r.progress("partition counts", len(in.topic.Clients)*len(o.to)+max(0, o.sweep-o.from))
+	clients := clientsOrDefault(stated.Clients, in.Topic)
+	bar := r.progress("partition counts", len(clients)*len(o.to)+max(0, o.sweep-o.from))
 	defer bar.close()
-	for _, client := range in.topic.Clients {
-		from := partition.Topic{Client: client, Encoding: in.topic.Encoding}
+	for _, client := range clients {
+		from := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
 		to := partition.Topic{Client: cmp.Or(o.toClient, client), Encoding: *cmp.Or(o.toEncoding, &from.Encoding)}
+		r.findings = finding.Merge(r.findings, in.Traffic.FindingsOn(from))
 		if err := o.compare(r.ctx, in, from, to, bar, results); err != nil {
 			return nil, err
 		}
@@ -146,7 +146,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 
 // compare appends the changes from one mapping to another to the results.
 func (o *churnOptions) compare(
-	ctx context.Context, in *input, from, to partition.Topic, bar *progress, results *views.ChurnResults,
+	ctx context.Context, in *ingest.Input, from, to partition.Topic, bar *progress, results *views.ChurnResults,
 ) error {
 	counts := o.to
 	if counts == nil && o.sweep == 0 {
@@ -159,9 +159,9 @@ func (o *churnOptions) compare(
 	if err != nil {
 		return usageError(err)
 	}
-	churner, err := placement.NewChurner(in.keys, from.Resized(o.from), to)
+	churner, err := placement.NewChurner(o.texts, from.Resized(o.from), to)
 	if err != nil {
-		return fmt.Errorf("%s: %w; choose another key encoding", in.name, err)
+		return fmt.Errorf("%s: %w; choose another key encoding", in.Name, err)
 	}
 	churner.Parameters, churner.Progress = o.effects, bar.step
 	changes, err := churner.Churns(ctx, counts)

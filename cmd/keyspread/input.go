@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -201,105 +202,67 @@ func (r *runner) distinctArguments() (paths []string) {
 	return paths
 }
 
-// An input holds the keys of a source or, if it has none, its partition loads.
-type input struct {
-	name    string
-	keys    *partition.KeyTable
-	loads   []ingest.PartitionLoads
-	profile *profile.Profile // set by readProfile
-	topic   *ingest.Topic
-
-	warnings     []string // from reading
-	mixedSchemas bool     // the keys have several schema IDs
-}
-
-// An inputReader fills an input from an open file.
-type inputReader func(*input, io.Reader, ingest.Options) (ingest.Summary, error)
-
-func readKeys(in *input, file io.Reader, o ingest.Options) (summary ingest.Summary, err error) {
-	in.keys, summary, err = ingest.Read(file, in.name, o)
-	return summary, err
-}
-
-func readKeysOrLoads(in *input, file io.Reader, o ingest.Options) (summary ingest.Summary, err error) {
-	in.keys, in.loads, summary, err = ingest.ReadEither(file, in.name, o)
-	return summary, err
-}
-
-func readProfile(in *input, file io.Reader, o ingest.Options) (summary ingest.Summary, err error) {
-	if in.profile, summary, err = ingest.ReadProfile(file, in.name, o); err == nil {
-		in.keys = in.profile.Keys
+// load reads a source, and detects the settings that are not stated from its partitions. It can return an input with
+// an error; see [ingest.Load].
+func (r *runner) load(path string, stated ingest.Settings, times ingest.Times) (*ingest.Input, error) {
+	if traffic.IsKeySpace(path) {
+		return r.syntheticKeys(path, stated.Topic())
 	}
-	return summary, err
+	return readFile(r, path, func(file io.Reader, name string) (*ingest.Input, error) {
+		options := r.input
+		options.Stated = stated
+		options.Times = times
+		if strings.HasPrefix(path, scenario.ExamplePrefix) {
+			options.Note = nil // The format of an example is not in doubt.
+		}
+		bar := r.progress(name, 100)
+		defer bar.close()
+		options.Progress = bar.step
+		return ingest.Load(file, name, options)
+	})
 }
 
-// readInput reads a source and encodes its keys. Settings that are not stated are detected from
-// the partitions in the input.
-func (r *runner) readInput(path string, stated ingest.Settings, read inputReader) (*input, error) {
-	in, err := r.readEncoded(path, *cmp.Or(stated.Encoding, &partition.Raw), stated, read)
+// readInput reads keys or partition loads, and keeps their findings for the output.
+func (r *runner) readInput(path string, stated ingest.Settings, times ingest.Times) (*ingest.Input, error) {
+	if flag := r.cli.String("client"); flag == "all" || strings.Contains(flag, ",") {
+		stated.WhatIf = true // At most one of several clients has written the input.
+	}
+	in, err := r.load(path, stated, times)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.announce(in); err != nil {
-		return nil, err
-	}
-	if in.keys, err = in.topic.Encode(in.keys); err != nil {
-		return nil, fmt.Errorf("%s: %w", in.name, err)
+	r.addFindings(in, stated)
+	if in.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
+		r.addEmptyPartitions(in.Loads, stated.Partitions[0])
 	}
 	return in, nil
 }
 
-// announce prints what was detected in an input, or returns an error if the input cannot be analysed.
-func (r *runner) announce(in *input) error {
-	if err := in.topic.CheckCoverage(); err != nil {
-		return usagef("%s: %w", in.name, err)
+func (r *runner) addFindings(in *ingest.Input, stated ingest.Settings) {
+	r.findings = finding.Merge(r.findings, in.Findings)
+	if in.Traffic != nil {
+		r.findings = finding.Merge(r.findings, in.Traffic.Findings)
 	}
-	in.topic.Notify(in.name, r.note)
-	return nil
+	if undecoded(in, stated) {
+		r.notef("%s: showing the binary keys in hex; %s", in.Name, decodeHint(in))
+	}
 }
 
-// readEncoded reads a source with a fixed key encoding, even if it detects another one.
-func (r *runner) readEncoded(
-	path string, encoding partition.KeyEncoding, stated ingest.Settings, read inputReader,
-) (*input, error) {
-	if traffic.IsKeySpace(path) {
-		keys, err := r.syntheticKeys(path, encoding)
-		return &input{name: path, keys: keys, topic: ingest.ResolveTopic(nil, stated)}, err
+// readKeys is like readInput, but fails if the source has no keys.
+func (r *runner) readKeys(path string, stated ingest.Settings, times ingest.Times) (*ingest.Input, error) {
+	in, err := r.readInput(path, stated, times)
+	if err != nil {
+		return nil, err
 	}
-	return readFile(r, path, func(file io.Reader, name string) (*input, error) {
-		in, options := &input{name: name}, r.input
-		options.Encoding = encoding
-		if strings.HasPrefix(path, scenario.ExamplePrefix) {
-			options.Note = func(string) {} // The format of an example is not in doubt.
-		}
-		bar := r.progress(name, 100)
-		options.Progress = bar.step
-		summary, err := read(in, file, options)
-		bar.close()
-		r.notes(summary.Warnings)
-		in.warnings = summary.Warnings
-		if err != nil {
-			return nil, err
-		}
-		in.topic = ingest.ResolveTopic(summary.Observed, stated)
-		if in.topic.Scan != nil && stated.Encoding == nil {
-			if err := r.useKeySchema(in); err != nil {
-				return nil, err
-			}
-		}
-		if in.undecoded(stated) {
-			r.notef("%s: showing the binary keys in hex; %s", name, in.decodeHint())
-		}
-		if summary.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
-			r.addEmptyPartitions(in.loads, stated.Partitions[0])
-		}
-		if summary.IntegerKeys && encoding == partition.Raw && in.topic.Detected == "" &&
-			!r.isSet("key-encoding", "to-key-encoding") {
-			r.notef("%s: the integer keys are hashed as decimal text; if the producer writes them as long or int, "+
-				"use --key-encoding int64 or int32 (keyEncoding in a contract)", name)
-		}
-		return in, nil
-	})
+	return in, in.RequireKeys()
+}
+
+// clientsOrDefault returns the stated clients, or else the one of the topic.
+func clientsOrDefault(stated []*partition.Client, topic partition.Topic) []*partition.Client {
+	if stated != nil {
+		return stated
+	}
+	return []*partition.Client{topic.Client}
 }
 
 // addEmptyPartitions extends the loads to n partitions, because GROUP BY leaves out empty ones.
@@ -312,7 +275,7 @@ func (r *runner) addEmptyPartitions(loads []ingest.PartitionLoads, n int) {
 	}
 }
 
-func (r *runner) syntheticKeys(spec string, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
+func (r *runner) syntheticKeys(spec string, topic partition.Topic) (*ingest.Input, error) {
 	const maxKeys, bytesPerKey = 100_000_000, 50
 	space, err := traffic.ParseKeySpace(spec)
 	switch {
@@ -320,8 +283,8 @@ func (r *runner) syntheticKeys(spec string, encoding partition.KeyEncoding) (*pa
 		return nil, usageError(err)
 	case r.isSet("key", "tenant", "columns"):
 		return nil, usagef("synthetic keys have no columns; remove --key, --tenant and --columns")
-	case encoding != partition.Raw:
-		return nil, usagef("synthetic keys are strings such as user-0; remove the key encoding %v", encoding)
+	case topic.Encoding != partition.Raw:
+		return nil, usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
 	case space.KeyCount > maxKeys:
 		return nil, usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
 	}
@@ -329,7 +292,15 @@ func (r *runner) syntheticKeys(spec string, encoding partition.KeyEncoding) (*pa
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
 	r.notef("generating %v with seed %d", space, r.seed)
-	return space.Keys(r.seed)
+	keys, err := space.Keys(r.seed)
+	if err != nil {
+		return nil, err
+	}
+	records, _ := keys.Total()
+	return &ingest.Input{
+		Name: spec, Traffic: &traffic.Traffic{Keys: keys, KeySpace: &space}, Topic: topic,
+		Profile: &profile.Profile{Keys: keys, Sources: []profile.Source{{Name: spec, Records: records}}},
+	}, nil
 }
 
 // A library is a set of built-in scenarios.
@@ -381,7 +352,7 @@ func (r *runner) configError(err error) error {
 const partitionsUsage = "partition counts, such as 6,12 or 24..48 (default: detected, or 12)"
 
 // partitionsOrDefault returns the stated partition counts, or else the detected or default count.
-func (r *runner) partitionsOrDefault(stated []int, topic *ingest.Topic) []int {
+func (r *runner) partitionsOrDefault(stated []int, topic partition.Topic) []int {
 	if stated != nil {
 		return stated
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/scan"
@@ -156,7 +157,7 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 		return nil, "", usagef("this command reads files, not topics; give a file")
 	case err != nil:
 		return nil, "", err
-	case r.isSet("columns", "input-format", "null-marker", "skip-bad"):
+	case r.isSet("input-format", "null-marker", "skip-bad") || r.isSet("columns") && r.cli.String("columns") != "partition=-":
 		return nil, "", usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
 	}
 	keys, values, err := r.schemas()
@@ -202,46 +203,14 @@ func selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, 
 }
 
 // decodeHint says how to get the values of binary keys.
-func (in *input) decodeHint() string {
-	if in.mixedSchemas {
+func decodeHint(in *ingest.Input) string {
+	if finding.Has(in.Traffic.Findings, ingest.SeveralSchemas) {
 		return "to decode them, select a period with one schema ID with --since and --until"
 	}
 	return "decode them with --schema-registry, --key-schema, or an encoding such as --key-encoding int64"
 }
 
 // undecoded reports whether the input is a topic with binary keys of an unknown type.
-func (in *input) undecoded(stated ingest.Settings) bool {
-	return in.topic.Serialized && stated.Encoding == nil && in.topic.Encoding == partition.Hex
-}
-
-// useKeySchema sets the encoding of a topic's keys, if they all have the same known schema.
-func (r *runner) useKeySchema(in *input) (err error) {
-	if !in.topic.Serialized {
-		in.topic.Encoding, err = r.resolveEncoding(in.topic.Encoding)
-		return err
-	}
-	schemas, _, err := r.schemas()
-	if err != nil || schemas == nil || in.topic.Encoding != partition.Hex {
-		return err
-	}
-	seen := map[partition.KeyEncoding]bool{}
-	var names []string
-	for i := range in.keys.Len() {
-		if key := in.keys.Key(i); len(key) > 0 {
-			if in.topic.Encoding, err = schemas.Encoding(key); err != nil {
-				return fmt.Errorf("%s: %w", in.name, err)
-			}
-			if e := in.topic.Encoding; !seen[e] {
-				seen[e], names = true, append(names, e.String())
-			}
-		}
-	}
-	if len(names) > 1 || seen[partition.Raw] {
-		in.topic.Encoding = partition.Hex
-	}
-	if in.mixedSchemas = len(names) > 1; in.mixedSchemas {
-		in.topic.Warnings = append(in.topic.Warnings, fmt.Sprintf("the keys have several encodings (%s); "+
-			"the schema ID is hashed with the key, so equal keys can be on different partitions", joinNames(names)))
-	}
-	return nil
+func undecoded(in *ingest.Input, stated ingest.Settings) bool {
+	return in.Scan != nil && in.Scan.KeyField == "" && stated.Encoding == nil && in.Topic.Encoding == partition.Hex
 }

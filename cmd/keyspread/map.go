@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
@@ -83,13 +84,13 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 		}
 	}
 	detector := detect.New(o.clients, o.encodings, o.partitions)
-	summary, err := readFile(r, cmp.Or(r.cli.Args().First(), "-"),
-		func(file io.Reader, name string) (ingest.Summary, error) {
+	findings, err := readFile(r, cmp.Or(r.cli.Args().First(), "-"),
+		func(file io.Reader, name string) ([]finding.Finding, error) {
 			return ingest.Samples(file, name, r.input, func(s ingest.Sample) error {
 				return detector.Add(s.Key, s.Null, s.Partition)
 			})
 		})
-	r.notes(summary.Warnings)
+	r.findings = findings
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +124,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 }
 
 func newMapper(r *runner, o mapOptions) (m *placement.Mapper, err error) {
-	topic := ingest.ResolveTopic(nil, ingest.Settings{Clients: o.clients})
+	topic := ingest.Settings{Clients: o.clients}.Topic()
 	m = &placement.Mapper{
 		Partitions: r.partitionsOrDefault(o.partitions, topic),
 		Encoding:   cmp.Or(o.encodings...),
@@ -132,7 +133,7 @@ func newMapper(r *runner, o mapOptions) (m *placement.Mapper, err error) {
 	if o.clients == nil {
 		r.notef("assuming --client %s; other clients can choose other partitions", defaultClient)
 	}
-	m.Clients, err = r.supportedClients(topic.Clients, func(c *partition.Client) error {
+	m.Clients, err = r.supportedClients(clientsOrDefault(o.clients, topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(m.Partitions))
 	})
 	for i, client := range m.Clients {

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
@@ -58,28 +60,28 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 	}
 	merger := &profile.Merger{Limit: r.input.Memory.ForKeys()}
 	for _, path := range r.distinctArguments() {
-		p, err := readPart(r, path)
+		in, err := r.load(path, ingest.Settings{}, ingest.Buckets)
+		if in != nil { // The keys are saved as they are, and need not fit an encoding.
+			err = in.RequireKeys()
+		}
 		if err != nil {
 			return nil, err
 		}
-		if err := merger.Add(p); err != nil {
+		r.findings = append(r.findings, in.Findings...)
+		if f, found := finding.Find(in.Traffic.Findings, ingest.WindowedKeys); found {
+			r.findings = append(r.findings, f)
+		}
+		if err := merger.Add(in.Profile); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	merged, warnings, err := merger.Profile()
-	r.notes(warnings)
-	return merged, err
-}
-
-func readPart(r *runner, path string) (*profile.Profile, error) {
-	in, err := r.readEncoded(path, partition.Raw, ingest.Settings{}, readProfile)
+	merged, findings, err := merger.Profile()
 	if err != nil {
 		return nil, err
 	}
-	p := in.profile
-	if p == nil { // synthetic keys
-		records, _ := in.keys.Total()
-		p = &profile.Profile{Keys: in.keys, Sources: []profile.Source{{Name: path, Records: records}}}
+	r.findings = finding.Merge(r.findings, findings, traffic.KeyFindings(merged.Keys))
+	if scan := profile.CombinedScan(merged.Sources); scan != nil {
+		r.findings = finding.Merge(r.findings, scan.AllFindings())
 	}
-	return p, nil
+	return merged, nil
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
@@ -42,12 +41,13 @@ Examples:
 
 type planOptions struct {
 	demand          plan.Demand
-	source          plan.Source
 	stated          ingest.Settings
 	brokers, export string
-	input           *input        // nil without an INPUT
-	caveats         []string      // of the scan
-	scan            *profile.Scan // nil unless the input is a scan
+	name, bootstrap string // of the topic
+
+	input   *ingest.Input    // nil without an INPUT
+	traffic *traffic.Traffic // likewise
+	topic   partition.Topic  // today
 }
 
 func definePlan(r *runner) action {
@@ -64,14 +64,14 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
 	r.consumersFlag(d)
-	bind(r, &o.source.Topic, nonEmpty, "topic NAME", "topic name (default: the file name)")
+	bind(r, &o.name, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
 	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
 	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
 		def(plan.DefaultReplication)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
-	bind(r, &o.source.Seed, parseSeed, "seed SEED",
+	bind(r, &o.demand.Seed, parseSeed, "seed SEED",
 		"seed for the simulated latency; the plan does not depend on it").def(1)
 	r.inputFlags()
 	r.outputFlags()
@@ -94,7 +94,7 @@ func (o *planOptions) read(r *runner) error {
 	if err := o.readKeys(r); err != nil {
 		return err
 	}
-	if r.isSet("retention") && o.source.Cluster == nil {
+	if r.isSet("retention") && o.demand.Cluster == nil {
 		return usagef("--retention also needs --brokers; see %s --help", r.path)
 	}
 	return nil
@@ -116,9 +116,9 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	}
 	spinner := r.progress("planning", 0)
 	defer spinner.close()
-	advice, err := plan.Advise(r.ctx, o.source, o.demand)
+	advice, err := plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
 	if err == nil && o.requireTable(r, advice) {
-		advice, err = plan.Advise(r.ctx, o.source, o.demand)
+		advice, err = plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
 	}
 	if err != nil {
 		return nil, demandError(r, err)
@@ -128,23 +128,17 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 		return nil, err
 	}
 	d := show(r, views.Plan, file)
-	d.Warnings = slices.Clone(o.caveats)
 	if best, today := advice.Plans[0], advice.Demand.Partitions; best.Feasible && today > 0 {
-		d.Warnings = append(d.Warnings, placement.GrowthWarnings(o.source.Client, today, best.Partitions)...)
+		d.Warnings = append(d.Warnings, placement.GrowthWarnings(o.topic.Client, today, best.Partitions)...)
 	}
 	return d, nil
 }
 
 // publish adds what deploys and checks a feasible plan, and writes the --export file.
 func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error) {
-	if err := o.checkAdvice(a); err != nil {
-		return nil, err
-	}
-	// The findings of the plan go first, because the first line of JSON has room for only one.
-	a.AddFindings(r.findings...)
-	r.findings = nil
-	s, best := o.source, a.Plans[0]
-	file := &views.PlanFile{Schema: deploy.Schema, Topic: s.Topic, Input: s.Input, Basis: "simulated", Advice: a}
+	r.findings = nil // The advice has them, in the order of their importance for the plan.
+	best := a.Plans[0]
+	file := &views.PlanFile{Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a}
 	if !best.Feasible {
 		return file, nil
 	}
@@ -152,9 +146,8 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	if r.redact && best.Choice != plan.Unchanged { // Pseudonyms route no records, and the limits need the routing.
 		a.Routing = nil
 	} else {
-		today := partition.Topic{Client: s.Client, Encoding: s.Encoding, Partitions: a.Demand.Partitions}
 		file.Plan = a.Routing
-		file.Contract = contract.ForPlan(s.Topic, today, s.Keys, a)
+		file.Contract = contract.ForPlan(o.name, o.topic.Resized(a.Demand.Partitions), cmp.Or(o.traffic, new(traffic.Traffic)).Keys, a)
 	}
 	return file, o.exportTable(r, a.Routing)
 }
@@ -163,8 +156,8 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 func (o *planOptions) topicCommand(a *plan.Advice) string {
 	const format = `kafka-topics.sh --bootstrap-server %s --%s --topic %s --partitions %d`
 	d, n := a.Demand, a.Plans[0].Partitions
-	topic := ingest.ShellQuote(o.source.Topic)
-	brokers := ingest.ShellQuote(cmp.Or(o.source.Bootstrap, "localhost:9092"))
+	topic := ingest.ShellQuote(o.name)
+	brokers := ingest.ShellQuote(cmp.Or(o.bootstrap, "localhost:9092"))
 	switch d.Partitions {
 	case n:
 		return ""
@@ -230,27 +223,6 @@ func demandError(r *runner, err error) error {
 		return usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
 	}
 	return usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
-}
-
-// checkAdvice adds the caveats of a scan. It returns an error if sampling noise, which looks like skew, could be the
-// reason for the partition count.
-func (o *planOptions) checkAdvice(a *plan.Advice) error {
-	const minPerPartition = 1000 // independent records
-	partitions := a.Plans[0].Partitions
-	if o.scan == nil || o.scan.EffectiveWeight <= 1 || partitions == o.demand.Partitions {
-		return nil
-	}
-	total, _ := o.source.Keys.Total()
-	needed := minPerPartition * int64(partitions) * o.scan.EffectiveWeight
-	if total >= needed {
-		return nil
-	}
-	fix := "scan without --sample"
-	if size := 2 * needed / o.scan.SampleWeight; size < total/2 {
-		fix = fmt.Sprintf("scan with --sample %d", size)
-	}
-	return usagef("a sample of about %s is too small for this plan; %s",
-		units.Plural(total/o.scan.SampleWeight, "record"), fix)
 }
 
 const trafficGroup = "Traffic"
@@ -344,29 +316,30 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 		return nil
 	}
 	d := &o.demand
-	layout, err := r.readLayout(o.brokers, o.source.Topic, d.Replication)
+	layout, err := r.readLayout(o.brokers, o.name, d.Replication)
 	if err != nil {
 		return err
 	}
-	o.source.Cluster = layout
+	o.demand.Cluster = layout
 	switch n := len(layout.Partitions); {
 	case n == 0:
 	case r.isSet("partitions") && d.Partitions != n:
 		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.Partitions)
 	default:
-		d.Partitions, d.Replication, o.source.Topic = n, layout.Replication(), layout.Topic
+		d.Partitions, d.Replication, o.name = n, layout.Replication(), layout.Topic
 	}
 	return nil
 }
 
-// readKeys fills in the keys, trace and client of the source.
-func (o *planOptions) readKeys(r *runner) (err error) {
-	s, d := &o.source, &o.demand
+// readKeys fills in the traffic and the topic.
+func (o *planOptions) readKeys(r *runner) error {
+	d := &o.demand
 	if d.Partitions > 0 {
 		o.stated.Partitions = []int{d.Partitions}
 	}
 	if len(r.args) == 0 {
-		s.Client, s.Topic = ingest.ResolveTopic(nil, o.stated).Clients[0], cmp.Or(s.Topic, "topic")
+		o.topic = o.stated.Topic()
+		o.name = cmp.Or(o.name, "topic")
 		if r.isSet("key-encoding", "peak", "per-tenant") {
 			return usagef("--key-encoding, --peak and --per-tenant need keys; give an INPUT")
 		}
@@ -374,101 +347,51 @@ func (o *planOptions) readKeys(r *runner) (err error) {
 	}
 	path := r.args[0]
 	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
-	const rowBytes = 32
-	var rows int64
-	r.input.OnRow = func(row traffic.Row) {
-		if rows++; rows*rowBytes <= r.input.Memory.ForKeys() {
-			s.Trace = append(s.Trace, row)
-		} else {
-			s.Trace = nil
-		}
-	}
-	in, err := r.readInput(path, o.stated, readProfile)
+	o.stated.WhatIf = r.isSet("partitions") && o.stated.Partitions == nil
+	in, err := r.readKeys(path, o.stated, ingest.Rows)
 	if err != nil {
 		return err
 	}
-	if rows > 0 && (s.Trace == nil || in.keys.Sampling() != nil) {
-		s.Trace = nil
-		r.notef("%s: the trace does not fit in --memory; planning from the hot keys of each time window", in.name)
-	}
-	if in.topic.Scan != nil {
-		if err := o.useScan(r, in); err != nil {
-			return err
-		}
-	} else if !r.isSet("partitions") && d.Partitions == 0 && in.topic.Detected != "" {
-		d.Partitions = in.topic.Partitions
+	if in.Traffic.Timeline == nil && d.Rate > 0 && r.isSet("peak") {
+		return usagef("%s has no timestamps for its keys; remove --peak", in.Name)
 	}
 	o.input = in
-	s.Keys, s.Client, s.Encoding = in.keys, in.topic.Clients[0], in.topic.Encoding
-	s.Input, s.Synthetic = inputName(path), traffic.IsKeySpace(path)
-	if path == "-" || s.Synthetic {
+	o.traffic = in.Traffic
+	o.topic = in.Topic.Resized(0) // The demand has the count.
+	if !r.isSet("partitions") && (in.Detected || in.Scan != nil) {
+		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
+	}
+	if in.Scan != nil {
+		return o.useScan(r, in)
+	}
+	if path == "-" || in.Traffic.KeySpace != nil {
 		path = "topic"
 	}
-	s.Topic = cmp.Or(s.Topic, fileStem(path))
-	return o.checkTimes(r, in)
+	o.name = cmp.Or(o.name, fileStem(path))
+	return nil
 }
 
-// useScan takes the name, partition count and brokers from a scanned topic, unless flags set them.
-func (o *planOptions) useScan(r *runner, in *input) (err error) {
-	s, d, scan := &o.source, &o.demand, in.topic.Scan
-	switch {
-	case (scan.SampleWeight > 0 || scan.Partial) && d.Rate == 0:
-		return usagef("a sampled or partial scan has no peak rate; set it, as in --rate 10000/s")
-	case in.topic.Unexplained && !r.isSet("client"):
-		return usagef("no known partitioner explains the loads of %s; to plan for one anyway, add --client %s",
-			in.name, in.topic.Clients[0].Name)
-	case scan.Partial: // Its last windows have only some partitions, whose keys would seem to be in a burst.
-		s.Trace, in.profile.Timeline = nil, nil
+// useScan takes the name and the brokers from a scanned topic, unless flags set them.
+func (o *planOptions) useScan(r *runner, in *ingest.Input) (err error) {
+	d, scan := &o.demand, in.Scan
+	o.name = cmp.Or(o.name, scan.Topic)
+	if url := in.Profile.Sources[0].Name; isTopic(url) {
+		o.bootstrap, _ = splitTopicURL(url)
 	}
-	s.Topic, o.scan, o.caveats = cmp.Or(s.Topic, scan.Topic), scan, in.topic.Warnings
-	if scan.SampleWeight > 0 || scan.Partial {
-		o.caveats = append(o.caveats, "This scan does not show bursts, so the plan assumes that each key has a constant "+
-			"share. Before you add partitions, plan from a full scan of a busy period, such as --since 1d.")
-	}
-	if url := in.profile.Sources[0].Name; isTopic(url) {
-		s.Bootstrap, _ = splitTopicURL(url)
-	}
-	if !r.isSet("partitions") {
-		d.Partitions = cmp.Or(d.Partitions, scan.Partitions)
-	}
-	if scan.Layout == nil || s.Cluster != nil {
+	if scan.Layout == nil || d.Cluster != nil {
 		return nil
 	}
 	if !r.isSet("replication") {
 		d.Replication = scan.Layout.Replication()
 	}
-	if s.Cluster = scan.Layout; d.Partitions != scan.Partitions || d.Replication != scan.Layout.Replication() {
-		if s.Cluster, err = r.readLayout(strconv.Itoa(len(scan.Layout.Brokers)), s.Topic, d.Replication); err == nil {
-			s.Cluster.Brokers = scan.Layout.Brokers
-		}
-	}
-	return err
-}
-
-// checkTimes handles input that has times for only some records, and supplies the timeline.
-func (o *planOptions) checkTimes(r *runner, in *input) error {
-	if in.profile == nil || in.profile.Timeline == nil {
-		if o.demand.Rate > 0 && r.isSet("peak") {
-			return usagef("%s has no timestamps for its keys; remove --peak", in.name)
-		}
+	if d.Partitions == scan.Partitions && d.Replication == scan.Layout.Replication() {
+		d.Cluster = scan.Layout
 		return nil
 	}
-	total, _ := in.keys.Total()
-	untimed := total
-	for _, records := range in.profile.Timeline.Records {
-		untimed -= records
+	if d.Cluster, err = r.readLayout(strconv.Itoa(len(scan.Layout.Brokers)), o.name, d.Replication); err != nil {
+		return err
 	}
-	switch {
-	case untimed > total/100 && o.source.Trace != nil && in.topic.Scan == nil:
-		return usagef("%s: %d of %d records have no time; use --columns time=- and set --rate", in.name, untimed, total)
-	case untimed > total/100:
-		r.notef("ignoring the timestamps, because %d of %d records have none", untimed, total)
-		o.source.Trace = nil
-		return nil
-	case untimed > 0:
-		r.notef("ignoring %s without a time", units.Plural(untimed, "record"))
-	}
-	o.source.Timeline = in.profile.Timeline
+	d.Cluster.Brokers = scan.Layout.Brokers
 	return nil
 }
 

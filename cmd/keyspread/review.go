@@ -20,8 +20,8 @@ func (o *planOptions) review(r *runner) (*review.Review, error) {
 	spinner := r.progress("review", 0)
 	defer spinner.close()
 	result, err := review.Run(r.ctx, review.Options{
-		Source: o.source, Demand: o.demand, Topic: o.input.topic, Progress: spinner.describe,
-		Runner: r.simulator(),
+		Traffic: o.traffic, Topic: o.topic, Demand: o.demand, Name: o.name, Input: inputName(r.args[0]),
+		Progress: spinner.describe, Runner: r.simulator(),
 	})
 	return result, demandError(r, err)
 }
@@ -51,12 +51,6 @@ func (o *planOptions) writeReview(r *runner) error {
 	d := show(r, func(f *views.PlanFile) *reports.Document {
 		return views.Review(&views.ReviewPage{Review: result, File: f, Command: r.commandLine(), Version: version()})
 	}, file)
-	for _, warning := range slices.Concat(o.caveats, o.input.warnings) {
-		if r.redactor != nil {
-			warning = redactQuotes(warning)
-		}
-		d.Warnings = append(d.Warnings, warning)
-	}
 	return emitReview(r, d)
 }
 

@@ -55,9 +55,6 @@ func reviewOf(t *testing.T, format string, args ...any) (result *review.Review) 
 			if err = o.read(r); err == nil {
 				result, err = o.review(r)
 			}
-			if err == nil {
-				err = o.checkAdvice(result.Plan)
-			}
 			return nil, err
 		}
 	}

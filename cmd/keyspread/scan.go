@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -101,12 +100,16 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 	handlesInterrupt.Store(true)
 	slices.Sort(r.kafka.Partitions)
 	r.kafka.keepPartial, r.seed = true, 1
-	in, err := r.readEncoded(url, partition.Raw, stated, readProfile)
-	if err != nil {
-		return nil, err
+	in, encodingErr := r.load(url, stated, ingest.Buckets)
+	if in == nil {
+		return nil, encodingErr
 	}
 	r.ctx = context.WithoutCancel(r.ctx)
-	file, err := scanProfile(in)
+	// A wrong encoding must not be saved, nor cost the scan.
+	if encodingErr == nil && in.Topic.Encoding != partition.Raw {
+		in.Scan.KeyEncoding = in.Topic.Encoding.String()
+	}
+	file, err := in.Profile.File(profile.DefaultTopKeys)
 	if err != nil {
 		return nil, err
 	}
@@ -121,11 +124,15 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 		r.notef("saved the profile to %s", r.output)
 		r.format, r.output = reports.Text, ""
 	}
+	if encodingErr != nil {
+		return nil, encodingErr
+	}
+	r.addFindings(in, stated)
 	spread, err := scanSpread(r, in, top)
 	if err != nil {
 		return nil, err
 	}
-	encoding := in.topic.Encoding
+	encoding := in.Topic.Encoding
 	if r.redactor != nil {
 		r.redactor.Profile(file, encoding)
 		encoding = partition.Raw // Pseudonyms need no decoding.
@@ -142,25 +149,14 @@ func isDirectory(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-func scanProfile(in *input) (*profile.File, error) {
-	p := in.profile
-	// A wrong encoding must not be saved, nor cost the scan.
-	if _, err := in.topic.Encode(in.keys); err == nil && in.topic.Encoding != partition.Raw {
-		p.Sources[0].Scan.KeyEncoding = in.topic.Encoding.String()
-	}
-	return p.File(profile.DefaultTopKeys)
-}
-
 // scanSpread returns the measured balance or, with --key, the simulated one.
-func scanSpread(r *runner, in *input, top int) (_ *placement.Spread, err error) {
-	if in.keys, err = in.topic.Encode(in.keys); err != nil {
-		return nil, fmt.Errorf("%s: %w", in.name, err)
-	}
-	spreader := placement.NewSpreader(in.keys, in.topic.Clients[0], in.topic.Encoding)
-	spreader.Topic, spreader.Top = in.topic, top
-	s := spreader.Spread(in.topic.Partitions)
+func scanSpread(r *runner, in *ingest.Input, top int) (_ *placement.Spread, err error) {
+	r.findings = in.Traffic.MeasuredFindingsOn(in.Topic)
+	spreader := placement.NewSpreader(in.Traffic.Keys, in.Topic.Client, in.Topic.Encoding)
+	spreader.Traffic, spreader.Top = in.Traffic, top
+	s := spreader.Spread(in.Topic.Partitions)
 	spreader.Test(s, r.seed)
 	r.redactor.Spreads([]*placement.Spread{s})
-	s.Input, s.Warnings = in.name, append(s.Warnings, in.topic.Warnings...)
+	s.Input, s.Warnings = in.Name, append(s.Warnings, in.Scan.Warnings...)
 	return s, nil
 }

@@ -23,6 +23,13 @@ func (r *runner) schemaFlags() {
 		return cmp.Or(keys, remote), cmp.Or(values, remote), err
 	}
 	r.input.Resolve = r.resolveEncoding
+	r.input.KeySchema = func(key []byte) (partition.KeyEncoding, error) {
+		schemas, _, err := r.schemas()
+		if err != nil || schemas == nil {
+			return partition.Hex, err
+		}
+		return schemas.Encoding(key)
+	}
 }
 
 // registry returns nil unless url or the client properties name a Schema Registry.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -197,7 +196,7 @@ func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scen
 	options.Files = r.input
 	options.Note = r.note
 	for _, c := range o.comparisons {
-		file, err := o.describe(c, cmp.Or(o.keys.source.Input, "-"))
+		file, err := o.describe(c, r.args[0])
 		if err != nil {
 			return nil, err
 		}
@@ -216,7 +215,7 @@ func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scen
 }
 
 func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario.File, error) {
-	return scenario.Describe(o.keys.source.Topic, source, c.Experiment).File()
+	return scenario.Describe(o.keys.name, source, c.Experiment).File()
 }
 
 // hasKeys reports whether the argument is an INPUT instead of a scenario.
@@ -239,10 +238,10 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 		return nil, err
 	}
 	k.demand.Partitions = 0 // The planner only estimates the rates.
-	counts := r.partitionsOrDefault(o.Partitions, k.input.topic)
+	counts := r.partitionsOrDefault(o.Partitions, k.input.Topic)
 	spinner := r.progress("choosing parameters", 0)
 	defer spinner.close()
-	p, err := plan.New(k.source, k.demand)
+	p, err := plan.New(k.traffic, k.topic, k.demand)
 	if err != nil {
 		return nil, demandError(r, err)
 	}
@@ -254,7 +253,8 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 		comparisons = append(comparisons, c)
 	}
 	spinner.close()
-	if r.notes(k.caveats); comparisons[0].OneWindow {
+	r.findings = k.traffic.FindingsOn(k.topic)
+	if comparisons[0].OneWindow {
 		r.note("some keys have bursts; simulating only the worst time window")
 	}
 	return comparisons, nil

@@ -68,8 +68,9 @@ func runSpark(t *testing.T, dir, fixture, args string) {
 
 // readSummary returns a profile, and the records and bytes of each key itself.
 func readSummary(t *testing.T, dir, name string) (*profile.Profile, map[string][2]int64) {
-	p, _, err := ingest.ReadProfile(strings.NewReader(readText(t, filepath.Join(dir, name))), name, ingest.Options{})
+	in, err := ingest.Load(strings.NewReader(readText(t, filepath.Join(dir, name))), name, ingest.Options{Times: ingest.Buckets})
 	assert.NilError(t, err)
+	p := in.Profile
 	loads := map[string][2]int64{}
 	for i := range p.Keys.Len() {
 		records, bytes := p.Keys.Counted(i)

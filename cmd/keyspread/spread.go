@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
@@ -49,21 +50,21 @@ func defineSpread(r *runner) action {
 		if len(stated.Clients)*len(stated.Partitions) > maxResults {
 			return nil, usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 		}
-		in, err := r.readInput(r.args[0], stated, readKeysOrLoads)
+		in, err := r.readInput(r.args[0], stated, ingest.NoTimes)
 		if err != nil {
 			return nil, err
 		}
-		if in.loads != nil && in.loads[0].Layout != nil {
+		if in.Loads != nil && in.Loads[0].Layout != nil {
 			return brokers.leaders(r, in)
 		}
 		layout, err := brokers.layout(r, in)
 		if err != nil {
 			return nil, err
 		}
-		if stated.Partitions == nil && in.keys != nil && layout != nil && len(layout.Partitions) > 0 {
+		if stated.Partitions == nil && in.Traffic != nil && layout != nil && len(layout.Partitions) > 0 {
 			stated.Partitions = []int{len(layout.Partitions)}
 		}
-		results, err := spreadInput(r, in, stated.Partitions, by)
+		results, err := spreadInput(r, in, stated, by)
 		if err != nil {
 			return nil, err
 		}
@@ -74,7 +75,6 @@ func defineSpread(r *runner) action {
 		r.redactor.Spreads(results)
 		for _, s := range results {
 			s.Input = cmp.Or(s.Input, inputName(r.args[0]))
-			s.Warnings = append(s.Warnings, in.topic.Warnings...)
 		}
 		return views.Spread(&views.SpreadResults{Results: results, Brokers: report}), nil
 	}
@@ -82,25 +82,26 @@ func defineSpread(r *runner) action {
 
 // spreadInput returns the loads for every client and partition count, or the observed loads if
 // the input has no keys.
-func spreadInput(r *runner, in *input, partitions []int, by placement.Weight) (results []*placement.Spread, err error) {
-	if in.keys == nil {
-		results, err = placement.ObservedSpreads(in.loads, by)
+func spreadInput(r *runner, in *ingest.Input, stated ingest.Settings, by placement.Weight) (results []*placement.Spread, err error) {
+	partitions := stated.Partitions
+	if in.Traffic == nil {
+		results, err = placement.ObservedSpreads(in.Loads, by)
 		differs := func(s *placement.Spread) bool {
 			return partitions != nil && !slices.Equal(partitions, []int{s.Partitions})
 		}
 		// With several inputs, the flags can be meant for another one.
 		if err == nil && len(r.args) == 1 && (r.isSet("client") || slices.ContainsFunc(results, differs)) {
-			err = usagef("%s has partition loads but no keys to place; remove --client and --partitions", in.name)
+			err = usagef("%s has partition loads but no keys to place; remove --client and --partitions", in.Name)
 		}
 		return results, err
 	}
-	if _, bytes := in.keys.Total(); by == placement.Bytes && bytes == 0 {
-		return nil, usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.name)
+	if _, bytes := in.Traffic.Keys.Total(); by == placement.Bytes && bytes == 0 {
+		return nil, usagef("--by bytes: %s has no sizes; add a column, as in key,count,bytes", in.Name)
 	} else if by == placement.Lag {
-		return nil, usagef("--by lag: %s has no lag; use the output of kafka-consumer-groups --describe", in.name)
+		return nil, usagef("--by lag: %s has no lag; use the output of kafka-consumer-groups --describe", in.Name)
 	}
-	partitions = r.partitionsOrDefault(partitions, in.topic)
-	clients, err := r.supportedClients(in.topic.Clients, func(c *partition.Client) error {
+	partitions = r.partitionsOrDefault(partitions, in.Topic)
+	clients, err := r.supportedClients(clientsOrDefault(stated.Clients, in.Topic), func(c *partition.Client) error {
 		return c.Allows(slices.Max(partitions))
 	})
 	if err != nil {
@@ -109,12 +110,18 @@ func spreadInput(r *runner, in *input, partitions []int, by placement.Weight) (r
 	bar := r.progress("partition counts", len(clients)*len(partitions))
 	defer bar.close()
 	for _, client := range clients {
-		spreader := placement.NewSpreader(in.keys, client, in.topic.Encoding)
+		spreader := placement.NewSpreader(in.Traffic.Keys, client, in.Topic.Encoding)
 		spreader.WeighBy(cmp.Or(by, placement.Records))
-		spreader.Progress, spreader.Topic = bar.step, in.topic
+		spreader.Progress, spreader.Traffic = bar.step, in.Traffic
 		spreads, err := spreader.Spreads(r.ctx, partitions, r.seed)
 		if err != nil {
 			return nil, err
+		}
+		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
+		if len(partitions) == 1 && in.Traffic.Measures(topic.Resized(partitions[0])) {
+			r.findings = finding.Merge(r.findings, in.Traffic.MeasuredFindingsOn(topic))
+		} else {
+			r.findings = finding.Merge(r.findings, in.Traffic.FindingsOn(topic))
 		}
 		results = append(results, spreads...)
 	}

@@ -23,7 +23,6 @@ func Profile(p *profile.File) (*reports.Document, error) {
 		Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(sources, 4)) + ".",
 	}
 	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
-	d.Warnings = append(d.Warnings, profile.SamplingWarnings(p.Sampling)...)
 	name := keyName
 	if s := profile.CombinedScan(p.Sources); s != nil {
 		summarizeSavedScan(d, p, s)

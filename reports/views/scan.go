@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka/scan"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
@@ -69,8 +70,8 @@ func keyNamer(p *profile.File, e partition.KeyEncoding) func(partition.KeyText) 
 
 // summarizeSavedScan adds the findings of a saved scan.
 func summarizeSavedScan(d *reports.Document, p *profile.File, s *profile.Scan) {
-	d.Warnings = append(d.Warnings, s.Caveats()...)
-	if len(p.Partitions) > 0 && s.Biases() == nil {
+	d.Warnings = append(d.Warnings, s.Warnings...)
+	if len(p.Partitions) > 0 && !finding.Blocked(s.AllFindings()) {
 		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int {
 			return cmp.Compare(a.Records, b.Records)
 		})
@@ -103,7 +104,7 @@ func showScan(d *reports.Document, p *profile.File, s *profile.Scan) {
 	for _, t := range p.Partitions {
 		shares[t.Partition] = fraction(t.Records, p.Records)
 	}
-	known := len(p.Partitions) > 0 && s.Biases() == nil
+	known := len(p.Partitions) > 0 && !finding.Blocked(s.AllFindings())
 	if known && s.Layout != nil && len(s.Layout.Brokers) > 1 {
 		addBrokers(d, s.Layout.Load(cluster.Traffic{Mean: shares}))
 	}

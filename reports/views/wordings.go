@@ -3,7 +3,9 @@ package views
 import (
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
+	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/scenario"
 )
 
@@ -27,6 +29,161 @@ var wordings = map[finding.Code]wording{
 		"The producers serialise the keys as {{.Other}}, and not as {{.Subject}}, which puts " +
 			"{{share .Count .Total}} of the records on other partitions. The measured imbalance is {{ratio .Value}}.",
 		"To describe today's topic, set the key encoding to {{.Other}}. To simulate {{.Subject}}, " + ignorePartitions,
+	},
+	finding.SampledKeys: {
+		`Only the heavy keys and a sample of the others were kept, out of about {{plural .Total "key"}}. Numbers of keys ` +
+			`and simulated loads are estimates, and a key's count can be up to {{plural .Count "record"}} too low.`,
+		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
+	},
+	finding.SharedKeys: {
+		`{{if eq .Count 0}}Records without a key belong to several tenants, so the load of each pool is unknown.` +
+			`{{else}}{{plural .Count "key"}} belong{{if eq .Count 1}}s{{end}} to several tenants. Routing by tenant would ` +
+			`reorder their records. The input has {{number .Total}} tenants.{{end}}`,
+		"{{if eq .Severity 1}}Plan without --per-tenant. {{end}}If order matters only within a tenant, join the tenant " +
+			"and the key fields with + in --key.",
+	},
+	finding.SampledRecords: {
+		`The counts are estimated from a sample of about 1 in {{number .Count}} records. Counts below ` +
+			`{{printf "%.0f" .Limit}} are unreliable, and rare keys, rare large records and bursts can be missing.`,
+		"Before you change the topic, scan a busy period without --sample, as with --since 1d.",
+	},
+	finding.PartialScan: {
+		"The scan ended early, so its counts and balance do not represent the topic.",
+		"Scan again. For a shorter scan, use --since 1h or --sample 1%.",
+	},
+	finding.UntimedRecords: {
+		"The times are ignored, because {{number .Count}} of {{number .Total}} records have none. Bursts can be missed.",
+		"To include bursts, use an input in which every record has a time.",
+	},
+	finding.SampleTooSmall: {
+		`A sample of about {{plural .Count "record"}} is too small for this plan. Its noise looks like skew.`,
+		"Scan {{if .Total}}with --sample {{.Total}}{{else}}without --sample{{end}}.",
+	},
+	profile.UnscannedPartitions: {
+		"The scan covers only {{.Count}} of {{.Partitions}} partitions, so it says nothing about the topic's balance.",
+		"Scan the others, and combine the profiles with keyspread merge.",
+	},
+	profile.UnevenRetention: {
+		"Retention has left some partitions a shorter history, which can hide a hot partition.",
+		"To compare equal periods, scan with --since {{time .Time}}.",
+	},
+	profile.GapBetweenScans: {
+		`The profile lacks {{plural .Count "offset"}} between the scans, so it can miss a peak.`,
+		"Start each scan at the --until time of the one before.",
+	},
+	profile.DifferentTopics: {
+		"The scans are of different topics, so the profile has their keys but no partitions.",
+		"For measured loads, analyse each scan by itself.",
+	},
+	ingest.SkippedLines: {
+		`{{.Subject}}: {{plural .Count "bad line"}} skipped. The results are wrong if a hot key is among them.`,
+		"Correct the lines, and remove --skip-bad.",
+	},
+	ingest.BlankLines: {
+		`{{.Subject}}: {{plural .Count "blank line"}} skipped, which could be empty keys.`,
+		"Write an empty key as two double quotes.",
+	},
+	ingest.MissingValues: {
+		`{{.Subject}} has {{plural .Count "row"}} with no {{.Other}}, ` +
+			`{{if eq .Other "key"}}read as the null key. rpk also omits empty keys` +
+			`{{else if eq .Other "count"}}counted as 1 record each` +
+			`{{else if eq .Other "partition"}}so it cannot show the real load of each partition` +
+			`{{else}}counted as 0{{end}}.`,
+		"If that is wrong, export the input again with every {{.Other}}.",
+	},
+	ingest.MaybeNull: {
+		`{{.Subject}}: {{.Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
+		"If it means no key, use --null-marker {{.Other}}.",
+	},
+	ingest.QuotedNull: {
+		`{{.Subject}}: a quoted null marker is read as a key on {{plural .Count "line"}}.`,
+		"If it means no key, remove the quotes.",
+	},
+	ingest.DecoratedKeys: {
+		"{{.Subject}}: the {{.Other}} around each key are read as part of it, and change its partition.",
+		`If the producers do not send them, remove them{{if ne .Other "spaces"}}, as jq -r does{{end}}.`,
+	},
+	ingest.WholeLines: {
+		"{{.Subject}}: each whole line is read as one key, which can hide a hot key.",
+		"If the key is only a part of the line, use {{.Other}}.",
+	},
+	ingest.UnusedCount: {
+		"{{.Subject}}: each row counts as 1 record, although another column is named like a count.",
+		"If it is the number of records, use {{.Other}}.",
+	},
+	ingest.NoRepeats: {
+		"{{.Subject}}: few or no keys repeat and each row counts 1, so this input cannot show a hot key.",
+		"Check that the keys include no values. If a column holds counts, choose it with --columns count=NAME.",
+	},
+	ingest.MultiLineValues: {
+		`{{.Subject}}: {{plural .Count "line"}} without labels treated as part of multi-line values, and not counted.`,
+		"If they are records, export the topic without its values.",
+	},
+	ingest.SeveralTopics: {
+		"{{.Subject}}: records of several topics are counted together, which can hide the skew of each.",
+		"Export one topic per file.",
+	},
+	ingest.KeysArePartitions: {
+		"{{.Subject}}: the keys are the numbers 0 to {{.Partition}}. If they are partitions, the results are wrong.",
+		"In that case, use a table with the header partition,count.",
+	},
+	ingest.EndOffsets: {
+		"{{.Subject}}: end offsets include deleted and compacted records, so they can hide a recent change.",
+		"For retained records, subtract kafka-get-offsets --time earliest.",
+	},
+	ingest.MissingPartitions: {
+		"{{.Subject}} lacks {{.Count}} of the {{.Partitions}} partitions{{with .Other}} of topic {{.}}{{end}}" +
+			"{{if eq .Severity 1}}, which is too many for chance. It does not represent the topic." +
+			"{{else}}. Unless they are empty, the results are wrong.{{end}}",
+		"Export every partition.{{if eq .Severity 1}} To use these keys anyway, " + ignorePartitions + "{{end}}",
+	},
+	ingest.NotPartitions: {
+		"The partition column is ignored, because {{.Count}} is too large for a Kafka partition. All loads are simulated.",
+		"If another column has the partitions, choose it with --columns partition=NAME.",
+	},
+	ingest.OnePartition: {
+		"Every record is on partition 0, so the input may hold only a part of the topic.",
+		"If the topic has more partitions, export all of them.",
+	},
+	ingest.OtherCount: {
+		`The records come from a topic with {{plural .Partitions "partition"}}, so the loads on {{.Count}} are simulated.`,
+		"For the measured loads, set the partition count to {{.Partitions}}.",
+	},
+	ingest.AssumedClient: {
+		"The input does not identify the client. Simulated loads assume {{.Subject}}, and differ for other clients.",
+		"Name the producers' client, as in --client {{.Subject}}.",
+	},
+	ingest.TopicGrew: {
+		"The topic has grown from {{.Count}} to {{.Partitions}} partitions. Its measured loads include older records, " +
+			"so they differ from the traffic of today.",
+		"For today's loads, read only the records since the change, as with --since in a scan.",
+	},
+	ingest.StrayRecords: {
+		risk: "Only {{number .Count}} of {{number .Total}} records are not on the partition that {{.Subject}} chooses.",
+	},
+	ingest.SplitKeys: {
+		`{{plural .Count "key"}} {{if eq .Count 1}}is{{else}}are{{end}} on several partitions, and not in order. Key ` +
+			"{{name .Name}} has {{percent .Value}} of the records, on {{.Partitions}} partitions.",
+		"Unless you salt keys on purpose, make all producers use the same partitioner.",
+	},
+	ingest.WindowedKeys: {
+		"The keys are windowed keys of Kafka Streams, which does not hash their last {{.Count}} bytes. They are counted " +
+			"without those bytes, because all windows of a key share a partition. Routing tables do not apply to them.",
+		"To spread a hot key, change the key that the application groups by.",
+	},
+	ingest.MaybeWindowed: {
+		"The keys end in the start of a time window. If Kafka Streams wrote them, it does not hash the window, " +
+			"and the real skew is higher than shown.",
+		"Scan the topic, or export it with a partition column.",
+	},
+	ingest.IntegerKeys: {
+		"The integer keys are hashed as decimal text. A producer that writes a long or an int picks other partitions.",
+		"In that case, use --key-encoding int64 or int32 (keyEncoding in a contract or scenario).",
+	},
+	ingest.SeveralSchemas: {
+		"The keys have {{.Count}} encodings. The schema ID is hashed with the key, so equal keys can be on different " +
+			"partitions.",
+		"Pin the key schema in all producers. To decode the keys, select a period with --since and --until.",
 	},
 	finding.UnevenNullKeys: {
 		"Records without a key pile up on partition {{.Partition}}, but simulations spread them evenly. " +

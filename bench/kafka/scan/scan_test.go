@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -122,13 +123,13 @@ func (t testTopic) read(o Options) (tally, *profile.Scan) {
 	return got, s
 }
 
-func (t testTopic) profile(ctx context.Context, o Options) (p *profile.Profile, topic *ingest.Topic, scanErr error) {
-	p, summary, err := ingest.ReadProfile(ingest.Records(func(add func(*ingest.Record) error) (s *profile.Scan, _ error) {
+func (t testTopic) profile(ctx context.Context, o Options) (p *profile.Profile, in *ingest.Input, scanErr error) {
+	in, err := ingest.Load(ingest.Records(func(add func(*ingest.Record) error) (s *profile.Scan, _ error) {
 		s, scanErr = Read(ctx, t.client, t.name, o, add)
 		return s, nil
-	}), t.name, ingest.Options{})
+	}), t.name, ingest.Options{Times: ingest.Buckets})
 	assert.NilError(t, err, "scan: %v", scanErr)
-	return p, ingest.ResolveTopic(summary.Observed, ingest.Settings{}), scanErr
+	return in.Profile, in, scanErr
 }
 
 // midScan returns options that call f after the first round of fetches, which must not be the last.
@@ -160,7 +161,7 @@ func (t testTopic) wantNoRecord(partition int32, offset int64, cause string) {
 
 func wantWarning(t *testing.T, s *profile.Scan, text string) {
 	t.Helper()
-	assert.Assert(t, strings.Contains(strings.Join(s.Caveats(), "\n"), text), "warnings: %q", s.Caveats())
+	assert.Assert(t, strings.Contains(strings.Join(caveats(s), "\n"), text), "warnings: %q", caveats(s))
 }
 
 func (c testCluster) counts(t *testing.T) {
@@ -179,8 +180,8 @@ func (c testCluster) counts(t *testing.T) {
 	assert.Equal(t, fmt.Sprint(s.Ranges), "[{0 0 3000} {1 0 5} {2 0 4} {3 0 0}]")
 	assert.Equal(t, [3]int64{s.EmptyKeys, s.NullKeys, s.Tombstones}, [3]int64{2, 3, 4})
 	assert.Equal(t, p.Keys.Len(), 4)
-	assert.Equal(t, resolved.Partitions, 4, "the empty last partition counts")
-	assert.Equal(t, len(s.Caveats()), 0)
+	assert.Equal(t, resolved.Topic.Partitions, 4, "the empty last partition counts")
+	assert.Equal(t, len(caveats(s)), 0)
 
 	ranking, err := Rank(t.Context(), topic.client, time.Time{}, time.Time{})
 	assert.NilError(t, err)
@@ -269,10 +270,11 @@ func (c testCluster) history(t *testing.T) {
 	}
 	topic.deleteBefore(20)
 	_, s := topic.read(Options{})
-	wantWarning(t, s, "--since "+now.UTC().Format(time.RFC3339))
+	wantWarning(t, s, string(profile.UnevenRetention))
+	assert.Equal(t, s.CommonStart.Unix(), now.Unix())
 	got, s := topic.read(Options{Since: s.CommonStart})
 	assert.DeepEqual(t, got, tally{"hot": 20, "cold": 10})
-	assert.Equal(t, len(s.Caveats()), 0)
+	assert.Equal(t, len(caveats(s)), 0)
 }
 
 func (t testTopic) deleteBefore(offset int64) {
@@ -294,7 +296,7 @@ func (c testCluster) times(t *testing.T) {
 	write(1, 0)
 	got, s := topic.read(Options{Since: hour(1), Until: hour(3)})
 	assert.DeepEqual(t, got, tally{"1": 10, "2": 10})
-	assert.Equal(t, fmt.Sprint(s.Ranges, s.Caveats()), "[{0 10 30} {1 10 10} {2 0 0}] []")
+	assert.Equal(t, fmt.Sprint(s.Ranges, caveats(s)), "[{0 10 30} {1 10 10} {2 0 0}] []")
 
 	write(2, 9, 0) // The first producer's clock is wrong.
 	_, s = topic.read(Options{Until: hour(3)})
@@ -318,7 +320,7 @@ func (c testCluster) sample(t *testing.T) {
 	var fetched byteCounter
 	got, s := c.open(t, topic.name, kgo.WithHooks(&fetched)).read(Options{SampleShare: 0.01})
 	assert.DeepEqual(t, got, tally{"early": 30_000, "late": 10_000, "medium": 1234, "small": 7})
-	wantWarning(t, s, "estimated from a sample")
+	wantWarning(t, s, "sampled-records")
 	assert.Assert(t, fetched.Load() < 2e6, "fetched %d of 20 million bytes", fetched.Load())
 }
 
@@ -454,4 +456,12 @@ func TestWeekKeepsMinutes(t *testing.T) {
 	p, resolved, _ := topic.profile(t.Context(), Options{})
 	assert.Equal(t, len(p.Timeline.Records), 7*24*60+1)
 	wantWarning(t, resolved.Scan, "leave out 3 records")
+}
+
+func caveats(s *profile.Scan) []string {
+	list := slices.Clone(s.Warnings)
+	for _, f := range s.AllFindings() {
+		list = append(list, string(f.Code))
+	}
+	return list
 }
