@@ -7,7 +7,8 @@ const (
 	// Value is the mean time of a default poll, in seconds.
 	PollTooSlow Code = "poll-too-slow"
 	// PlanContradicted means that the plan fails in a simulation of Kafka clients. Count is the number of evictions.
-	// Value is the simulated utilisation of the busiest consumer, and Limit the calculated one.
+	// Value is the simulated utilisation of the busiest consumer, and Limit the calculated one. Subject, if set, is
+	// the consumer property that is too low.
 	PlanContradicted Code = "plan-contradicted"
 	// LatencyMissed means that Kafka clients have a p99 latency of Value, above the target of Limit, in seconds.
 	LatencyMissed Code = "latency-missed"

@@ -84,10 +84,14 @@ func (p *Planner) risks(l layout, simulated *bench.Result) (list []finding.Findi
 
 // Contradiction returns the blocker for a plan that fails in a simulation, despite its calculated utilisation.
 func Contradiction(simulated *bench.Result, calculated float64) finding.Finding {
-	return finding.Finding{
+	f := finding.Finding{
 		Code: finding.PlanContradicted, Severity: finding.Blocker,
 		Count: int64(simulated.Highest("evictions")), Value: simulated.LoadMax, Limit: calculated,
 	}
+	if finding.Has(simulated.Findings, finding.SmallFetches) {
+		f.Subject = "max.partition.fetch.bytes"
+	}
+	return f
 }
 
 // doubts lists the reasons to doubt the estimated rates.

@@ -421,7 +421,9 @@ var wordings = map[finding.Code]wording{
 	finding.PlanContradicted: {
 		"The plan {{if .Count}}has {{plural .Count \"eviction\"}}{{else}}falls behind{{end}} in a simulation of Kafka " +
 			"clients. The busiest consumer is at {{percent .Value}} there, and at {{percent .Limit}} by calculation.",
-		"{{if .Count}}Use faster consumers or smaller records.{{else}}Leave more room, as with --utilisation 50%.{{end}}",
+		"{{if .Subject}}Consumers wait for fetches. Raise {{.Subject}}, or give their real throughput with " +
+			"--consumer-rate.{{else if .Count}}Use faster consumers or smaller records.{{else}}" +
+			"Leave more room, as with --utilisation 50%.{{end}}",
 	},
 	finding.LatencyMissed: {
 		"With Java clients, the plan misses the p99 latency limit of {{timespan .Limit}}: it has {{timespan .Value}}.",
