@@ -34,7 +34,7 @@ type Demand struct {
 	OutageSeconds float64 `json:"outageSeconds,omitempty"` // length of a consumer outage to recover from
 	DrainSeconds  float64 `json:"drainSeconds,omitempty"`  // time allowed to clear the resulting backlog
 
-	Utilisation       float64 `json:"utilisation"`                 // maximum for any partition or consumer, up to 1; default 0.8
+	Utilisation       float64 `json:"utilisation"`                 // of any partition or consumer; default 0.8
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
 	KeepOrder         bool    `json:"keepOrder,omitempty"`         // rules out strategies that reorder a key's records
 	Choice            Choice  `json:"choice,omitempty"`            // overrides the recommendation

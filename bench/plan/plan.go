@@ -1,7 +1,8 @@
 // Package plan recommends a partition count, a consumer count and a hot-key strategy for a topic.
 //
-//	advice, err := plan.Advise(ctx, traffic, topic, demand)
-//	fmt.Println(advice.Plans[0].Partitions, advice.Plans[0].Because)
+// Start with [Advise]. The first of its plans is the recommendation, and can be used if it is feasible. It is not if
+// no plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures producers, and
+// [Advice.Apply] tests the plan against later traffic.
 //
 // The planner works in four steps:
 //
@@ -41,6 +42,9 @@ type source struct {
 // reason for that, or an empty string.
 func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable string, err error) {
 	s = source{*t, topic}
+	if s.Client == nil {
+		s.Client, _ = partition.Lookup("java")
+	}
 	if s.Keys == nil {
 		s.KeySpace = &traffic.KeySpace{
 			Distribution: cmp.Or[traffic.Distribution](t.Users.Distribution, traffic.Uniform{}),
@@ -85,7 +89,7 @@ func needsRate(problem string, args ...any) error {
 //
 // The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. If it is nil, the planner assumes a
 // million equally busy keys. The topic has today's client, key encoding and partition count, which is 0 for a new
-// topic. Invalid parameters yield a [*finding.FieldError].
+// topic. A nil client means the Java client. Invalid parameters yield a [*finding.FieldError].
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	assumed := t == nil
 	if assumed {
@@ -145,9 +149,6 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 	if err := d.check(); err != nil {
 		return nil, err
 	}
-	if topic.Client == nil {
-		return nil, finding.Invalid("client", "name the producers' client", "missing")
-	}
 	source, unusable, err := newSource(t, topic)
 	if err != nil {
 		return nil, err
@@ -155,7 +156,7 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 	if unusable != "" && d.Rate == 0 {
 		return nil, needsRate("%s", unusable)
 	}
-	source.Findings = source.FindingsOn(topic)
+	source.Findings = source.FindingsOn(source.Topic)
 	if source.Keys, err = withRecordCounts(source, d.RecordBytes); err != nil {
 		return nil, err
 	}
@@ -235,13 +236,15 @@ func (p *Planner) backtest(ctx context.Context, whole option) (*Backtest, error)
 	if !ok || whole.layout == nil || whole.slow {
 		return nil, nil
 	}
-	before, after := plannerFor(p.source, first, p.digests, *p.demand), plannerFor(p.source, second, p.digests, *p.demand)
+	before := plannerFor(p.source, first, p.digests, *p.demand)
+	after := plannerFor(p.source, second, p.digests, *p.demand)
 	options, err := before.optionsLike(ctx, whole)
 	if err != nil || options[0].layout == nil {
 		return nil, err
 	}
 	best := options[0]
-	fullness, growth := after.fullness(*best.layout), after.peakRate()/before.peakRate()
+	fullness := after.fullness(*best.layout)
+	growth := after.peakRate()/before.peakRate()
 	return &Backtest{
 		Choice: best.method.choice(), Partitions: best.partitions, Consumers: best.consumers,
 		Utilisation: after.utilisation(*best.layout), Passed: fullness <= 1, RateRatio: growth,
@@ -251,7 +254,8 @@ func (p *Planner) backtest(ctx context.Context, whole option) (*Backtest, error)
 
 // optionsLike is like options, but reuses the utilisation at which o meets the latency target. It needs no simulation.
 func (p *Planner) optionsLike(ctx context.Context, o option) ([]option, error) {
-	p.usable, p.demand.LatencyP99Seconds = o.usable, 0
+	p.usable = o.usable
+	p.demand.LatencyP99Seconds = 0
 	return p.options(ctx)
 }
 

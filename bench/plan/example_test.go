@@ -1,0 +1,36 @@
+package plan_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// One of 1,000 customers sends a third of the records, which is more than a consumer can process.
+func Example() {
+	keys := new(partition.KeyTable)
+	for i := range 1000 {
+		records := int64(1000)
+		if i == 7 {
+			records = 500_000
+		}
+		if _, err := keys.Add(fmt.Append(nil, "customer-", i), records, 0, 0); err != nil {
+			log.Fatal(err)
+		}
+	}
+	advice, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, partition.Topic{Partitions: 6},
+		plan.Demand{Rate: 9000, ConsumerRate: 2500})
+	if err != nil {
+		log.Fatal(err)
+	}
+	best := advice.Plans[0]
+	fmt.Println(best.Feasible, best.Choice, best.Partitions, best.HotKeys[0].Key.Reveal())
+	fmt.Println(advice.Plans[1].Choice, advice.Plans[1].Obstacle)
+	// Output:
+	// true salted 6 customer-7
+	// unchanged key-too-large
+}
