@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -21,16 +22,16 @@ type Planned struct {
 	Acknowledged    []Acknowledgement `json:"acknowledged,omitempty"`
 }
 
-// ForPlan returns the contract for the best plan of a, which must be feasible. Nil keys stand for very many.
-func ForPlan(name string, today partition.Topic, keys *partition.KeyTable, a *plan.Advice) *Planned {
+// ForPlan returns the contract for the best plan of a, which must be feasible. Nil traffic has very many keys.
+func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Advice) *Planned {
 	best := a.Plans[0]
 	n := best.Partitions
 	c := &Planned{
 		Topic: name, Client: today.Client.Name, Partitions: n, KeyEncoding: today.Encoding.String(),
 		MinDistinctKeys: 10 * n,
 	}
-	if keys != nil {
-		if s := newSample(keys, today.Client.ForEncoding(today.Encoding), placement.Records); s.keys < 20*n {
+	if t != nil {
+		if s := newSample(t.Keys, today.Client.ForEncoding(today.Encoding), placement.Records); s.keys < 20*n {
 			c.MinDistinctKeys = min(n, s.keys)
 		}
 	} else if today.Client.IgnoresKey() {

@@ -244,7 +244,7 @@ func (p *Planner) backtest(ctx context.Context, whole option) (*Backtest, error)
 	}
 	best := options[0]
 	fullness := after.fullness(*best.layout)
-	growth := after.peakRate()/before.peakRate()
+	growth := after.peakRate() / before.peakRate()
 	return &Backtest{
 		Choice: best.method.choice(), Partitions: best.partitions, Consumers: best.consumers,
 		Utilisation: after.utilisation(*best.layout), Passed: fullness <= 1, RateRatio: growth,

@@ -37,7 +37,7 @@ func (p *Planner) advice(ctx context.Context, options []option, backtest *Backte
 		a.Brokers = p.brokers(*best.layout)
 	}
 	a.AddFindings(slices.Concat(
-		p.inputFindings(a.Plans[0].Partitions), p.pollFindings(), risks, p.doubts(), p.traceRisks(best, backtest),
+		p.pollFindings(), p.inputFindings(a.Plans[0].Partitions), risks, p.doubts(), p.traceRisks(best, backtest),
 	)...)
 	return a, nil
 }

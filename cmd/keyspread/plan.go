@@ -136,9 +136,12 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 
 // publish adds what deploys and checks a feasible plan, and writes the --export file.
 func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error) {
-	r.findings = nil // The advice has them, in the order of their importance for the plan.
+	a.AddFindings(r.findings...) // A doubt from reading the input can block the plan too.
+	r.findings = nil             // The advice has them, in the order of their importance for the plan.
 	best := a.Plans[0]
-	file := &views.PlanFile{Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a}
+	file := &views.PlanFile{
+		Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a,
+	}
 	if !best.Feasible {
 		return file, nil
 	}
@@ -147,7 +150,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 		a.Routing = nil
 	} else {
 		file.Plan = a.Routing
-		file.Contract = contract.ForPlan(o.name, o.topic.Resized(a.Demand.Partitions), cmp.Or(o.traffic, new(traffic.Traffic)).Keys, a)
+		file.Contract = contract.ForPlan(o.name, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
 	}
 	return file, o.exportTable(r, a.Routing)
 }
