@@ -44,20 +44,20 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 	if err != nil {
 		return nil, err
 	}
-	l, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
+	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
 	if err != nil {
 		return nil, err
 	}
-	l.consumers = min(l.partitions, a.Plans[0].Consumers)
+	alloc.consumers = min(alloc.partitions, a.Plans[0].Consumers)
 	d := p.demand
 	result := &Load{
-		Utilisation: p.utilisation(l), Limit: d.consumerLimit() / d.ConsumerRate,
-		HottestRate: p.highestRate(l, l.eachPartition()), PartitionLimit: d.partitionLimit(),
+		Utilisation: p.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
+		HottestRate: p.highestRate(alloc, alloc.eachPartition()), PartitionLimit: d.partitionLimit(),
 		Rate: d.designRate(), Scaled: !p.measured, Findings: p.doubts(),
 	}
-	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(l)
+	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
 	if p.timed() {
-		result.Start, result.Window = p.startOf(p.worstWindow(l)), time.Duration(p.width)
+		result.Start, result.Window = p.startOf(p.worstWindow(alloc)), time.Duration(p.width)
 	} else if a.Window != nil {
 		result.Findings = append(result.Findings, finding.Finding{Code: finding.NoTimes})
 	}
@@ -82,35 +82,35 @@ func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Pl
 	return New(t, topic, stated)
 }
 
-// deployed returns the layout that a routing gives the keys on n partitions. A nil routing hashes all keys.
-func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (l layout, err error) {
-	l = keyHash(n)
+// deployed returns the allocation that a routing gives the keys on n partitions. A nil routing hashes all keys.
+func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocation, err error) {
+	a = keyHash(n)
 	if n > len(partitionNumbers) {
-		return l, finding.Invalid("partitions", "", "%d partitions are too many for a plan", n)
+		return a, finding.Invalid("partitions", "", "%d partitions are too many for a plan", n)
 	}
 	if routing == nil || !routing.Routes() {
-		return l, nil
+		return a, nil
 	}
 	if routing.Isolated != nil {
-		l.hashed -= routing.Isolated.Partitions
+		a.hashed -= routing.Isolated.Partitions
 	}
-	l.fixed, err = routing.PartitionsOf(keys)
-	return l, err
+	a.fixed, err = routing.PartitionsOf(keys)
+	return a, err
 }
 
 // withinError reports whether every load is less than three standard deviations above its limit.
-func (f fitter) withinError(l layout) bool {
-	loads := f.loads(l)
-	for _, c := range f.constraints(l) {
+func (f fitter) withinError(a allocation) bool {
+	loads := f.loads(a)
+	for _, c := range f.constraints(a) {
 		var busiest load
 		for i, w := range f.windows {
-			owners := f.ownerLoads(l, c.owners, w, loads[i])
+			owners := f.ownerLoads(a, c.owners, w, loads[i])
 			if owner := owners[floats.MaxIdx(ratesOf(owners))]; owner.rate > busiest.rate {
 				busiest = owner
 			}
 		}
 		deviation := min(math.Sqrt(max(0, busiest.variance)), maxSamplingError*c.limit)
-		if f.highestRate(l, c.owners) > c.limit+3*deviation {
+		if f.highestRate(a, c.owners) > c.limit+3*deviation {
 			return false
 		}
 	}
@@ -131,8 +131,8 @@ type Burst struct {
 // minBurstRecords is the number of records per partition that a window needs, so that a few records cannot skew it.
 const minBurstRecords = 50
 
-// Bursts returns the highest shares that a key and a partition of the topic reach while some key has a burst. The routing
-// may be nil. Both results are zero unless a key's share of some window differs from its mean by more than chance.
+// Bursts returns the highest shares that a key and a partition of the topic reach while some key has a burst. Both
+// are zero unless a key's share of some window differs from its mean by more than chance. The routing may be nil.
 //
 // Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
 // their busiest partition has more than the mean load of a partition at the topic's peak.
@@ -159,17 +159,17 @@ func Bursts(
 	if !t.bursty {
 		return ofKey, ofPartition, nil
 	}
-	l, err := deployed(routing, n, source.Keys)
+	a, err := deployed(routing, n, source.Keys)
 	if err != nil {
 		return ofKey, ofPartition, err
 	}
-	for i, loads := range t.partitionRates(l) {
+	for i, loads := range t.partitionRates(a) {
 		w, count := t.windows[i], 0.0
 		for _, r := range s.rows[w.from:w.to] {
 			count += records.amount(r)
 		}
 		if s.null >= 0 && !t.digests.Rule(s.null).Decides() {
-			floats.AddConst(-t.loadOf(s.null, w).rate/float64(l.hashed), loads[:l.hashed])
+			floats.AddConst(-t.loadOf(s.null, w).rate/float64(a.hashed), loads[:a.hashed])
 		}
 		if count < enough/2 || slices.Max(loads) < meanAtPeak {
 			continue

@@ -26,24 +26,24 @@ type Baseline struct {
 
 // Unchanged returns the load if all keys are hashed to n partitions, where 1 ≤ n ≤ 8000.
 func (p *Planner) Unchanged(n int) Baseline {
-	l := p.unchanged(n)
-	return Baseline{Partitions: n, Consumers: l.consumers, Utilisation: p.utilisation(l)}
+	a := p.unchanged(n)
+	return Baseline{Partitions: n, Consumers: a.consumers, Utilisation: p.utilisation(a)}
 }
 
-func (p *Planner) unchanged(n int) layout {
-	l := keyHash(n)
-	l.consumers = min(n, cmp.Or(p.demand.Consumers, n))
-	return l
+func (p *Planner) unchanged(n int) allocation {
+	a := keyHash(n)
+	a.consumers = min(n, cmp.Or(p.demand.Consumers, n))
+	return a
 }
 
 // Recommended returns an experiment with the traffic of c and the plan that [Planner.Advise] recommended, which must
 // be feasible.
 func (p *Planner) Recommended(c *Comparison) *bench.Experiment {
-	l := *p.best.layout
+	a := *p.best.allocation
 	e := *c.Experiment
-	e.Topic.Partitions = l.partitions
-	e.Group.Consumers = l.consumers
-	e.Strategies = []strategy.Strategy{p.strategy(l)}
+	e.Topic.Partitions = a.partitions
+	e.Group.Consumers = a.consumers
+	e.Strategies = []strategy.Strategy{p.strategy(a)}
 	e.Kafka = p.poll.kafka()
 	return &e
 }
@@ -147,18 +147,18 @@ const (
 )
 
 // enough returns the utilisation at which treating more keys is pointless.
-func (p *Planner) enough(l layout) float64 {
-	return max(headroom, p.peakRate()/float64(l.consumers)/p.demand.ConsumerRate/headroom)
+func (p *Planner) enough(a allocation) float64 {
+	return max(headroom, p.peakRate()/float64(a.consumers)/p.demand.ConsumerRate/headroom)
 }
 
 // fewestKeys treats the fewest top keys that are enough, or else the number that gives the lowest utilisation.
-func (p *Planner) fewestKeys(hashed layout, limit int, treat func(l *layout, top []topKey)) layout {
+func (p *Planner) fewestKeys(hashed allocation, limit int, treat func(a *allocation, top []topKey)) allocation {
 	best, lowest := hashed, math.Inf(1)
 	for k := range sizes(1, min(limit, maxTreatedKeys, len(p.top)), 3) {
-		l := hashed
-		treat(&l, p.top[:k])
-		if u := p.utilisation(l); u < 0.99*lowest {
-			best, lowest = l, u
+		a := hashed
+		treat(&a, p.top[:k])
+		if u := p.utilisation(a); u < 0.99*lowest {
+			best, lowest = a, u
 		}
 		if lowest <= p.enough(hashed) {
 			break
@@ -168,30 +168,30 @@ func (p *Planner) fewestKeys(hashed layout, limit int, treat func(l *layout, top
 }
 
 // salted routes keys as salting.Placed does.
-func (p *Planner) salted(hashed layout) layout {
+func (p *Planner) salted(hashed allocation) allocation {
 	n, salts := hashed.partitions, strategy.DefaultSalts
 	if len(p.top) > 0 { // Each part must leave room for the other keys of its partition.
 		salts = max(salts, ceil(4*p.top[0].peak/p.demand.ConsumerRate/p.enough(hashed)))
 	}
 	// Consecutive partitions tend to have the same consumer, so a smaller group needs more salts.
 	salts = min(salts*ceil(float64(n)/float64(hashed.consumers)), n)
-	return p.fewestKeys(hashed, maxTreatedKeys, func(l *layout, top []topKey) {
+	return p.fewestKeys(hashed, maxTreatedKeys, func(a *allocation, top []topKey) {
 		for _, hot := range top {
 			r := route{key: hot.key}
 			for salt := range salts {
-				r.partitions = append(r.partitions, (l.home(p.digests, hot.key)[0]+salt)%n)
+				r.partitions = append(r.partitions, (a.home(p.digests, hot.key)[0]+salt)%n)
 			}
-			l.table = append(l.table, r)
+			a.table = append(a.table, r)
 		}
 	})
 }
 
 // isolated gives each key one of the last partitions. It reserves at most half of them.
-func (p *Planner) isolated(hashed layout) layout {
-	return p.fewestKeys(hashed, hashed.partitions/2, func(l *layout, top []topKey) {
-		l.hashed -= len(top)
+func (p *Planner) isolated(hashed allocation) allocation {
+	return p.fewestKeys(hashed, hashed.partitions/2, func(a *allocation, top []topKey) {
+		a.hashed -= len(top)
 		for i, hot := range top {
-			l.table = append(l.table, route{hot.key, []int{l.hashed + i}})
+			a.table = append(a.table, route{hot.key, []int{a.hashed + i}})
 		}
 	})
 }

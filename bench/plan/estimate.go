@@ -201,7 +201,7 @@ func (t *estimate) keysAbove(rate float64) int {
 }
 
 func (t *estimate) loadOf(key int, w *window) load {
-	if i, ok := slices.BinarySearchFunc(w.bursty, key, func(l keyLoad, key int) int { return l.key - key }); ok {
+	if i, ok := slices.BinarySearchFunc(w.bursty, key, func(a keyLoad, key int) int { return a.key - key }); ok {
 		return w.bursty[i].load
 	}
 	return t.steady[key].times(w.steady)
@@ -217,34 +217,34 @@ func (t *estimate) rates(key int) []float64 {
 }
 
 // loads returns the load of each partition in each window.
-func (t *estimate) loads(l layout) [][]load {
-	steady := t.hashSteadyKeys(l)
+func (t *estimate) loads(a allocation) [][]load {
+	steady := t.hashSteadyKeys(a)
 	loads := make([][]load, len(t.windows))
 	for i, w := range t.windows {
-		loads[i] = make([]load, l.partitions)
+		loads[i] = make([]load, a.partitions)
 		for p, amount := range steady {
 			loads[i][p] = amount.times(w.steady)
 		}
 		for _, k := range w.bursty {
-			divide(loads[i], l.home(t.digests, k.key), k.load, 1)
+			divide(loads[i], a.home(t.digests, k.key), k.load, 1)
 		}
-		for _, r := range l.table {
-			divide(loads[i], l.home(t.digests, r.key), t.loadOf(r.key, w), -1)
+		for _, r := range a.table {
+			divide(loads[i], a.home(t.digests, r.key), t.loadOf(r.key, w), -1)
 			divide(loads[i], r.partitions, t.loadOf(r.key, w), 1)
 		}
 	}
 	return loads
 }
 
-// hashSteadyKeys sums the steady keys by partition, as if l had no table. It dominates the time of a search.
-func (t *estimate) hashSteadyKeys(l layout) []load {
-	if l.tenants != nil || l.fixed != nil {
-		return t.byPartition(l, t.steady)
-	} else if sums := t.steadyByCount[l.hashed]; sums != nil {
+// hashSteadyKeys sums the steady keys by partition, as if there were no table. It dominates the time of a search.
+func (t *estimate) hashSteadyKeys(a allocation) []load {
+	if a.tenants != nil || a.fixed != nil {
+		return t.byPartition(a, t.steady)
+	} else if sums := t.steadyByCount[a.hashed]; sums != nil {
 		return sums
 	}
-	sums, placements := make([]load, l.hashed), make([]partition.Placement, t.keys)
-	t.digests.Place(placements, l.hashed)
+	sums, placements := make([]load, a.hashed), make([]partition.Placement, t.keys)
+	t.digests.Place(placements, a.hashed)
 	var unkeyed load
 	for key, amount := range t.steady {
 		if p, ok := placements[key].Partition(); ok {
@@ -253,14 +253,14 @@ func (t *estimate) hashSteadyKeys(l layout) []load {
 			unkeyed.add(amount, 1)
 		}
 	}
-	divide(sums, partitionNumbers[:l.hashed], unkeyed, 1)
-	t.steadyByCount[l.hashed] = sums
+	divide(sums, partitionNumbers[:a.hashed], unkeyed, 1)
+	t.steadyByCount[a.hashed] = sums
 	return sums
 }
 
 // byPartition sums loads that are indexed by key.
-func (t *estimate) byPartition(l layout, byKey []load) []load {
-	sums, partitionsOf := make([]load, l.partitions), l.router(t.digests)
+func (t *estimate) byPartition(a allocation, byKey []load) []load {
+	sums, partitionsOf := make([]load, a.partitions), a.router(t.digests)
 	for key, amount := range byKey {
 		if amount.rate > 0 {
 			divide(sums, partitionsOf(key), amount, 1)
@@ -285,22 +285,22 @@ func ratesOf(loads []load) []float64 {
 }
 
 // partitionRates returns the rate of each partition in each window.
-func (t *estimate) partitionRates(l layout) (rates [][]float64) {
-	for _, loads := range t.loads(l) {
+func (t *estimate) partitionRates(a allocation) (rates [][]float64) {
+	for _, loads := range t.loads(a) {
 		rates = append(rates, ratesOf(loads))
 	}
 	return rates
 }
 
 // highestRate returns the highest rate of any owner. For a measured trace, it is exact and covers every window.
-func (t *estimate) highestRate(l layout, o owners) (highest float64) {
+func (t *estimate) highestRate(a allocation, o owners) (highest float64) {
 	if !t.measured || t.bucket > 0 {
-		for _, loads := range t.loads(l) {
+		for _, loads := range t.loads(a) {
 			highest = max(highest, slices.Max(ratesOf(o.sum(loads))))
 		}
 		return highest
 	}
-	now, partitionsOf := make([]float64, len(o)), l.router(t.digests)
+	now, partitionsOf := make([]float64, len(o)), a.router(t.digests)
 	for range t.slide(func(key int, amount float64) {
 		partitions := partitionsOf(key)
 		for _, p := range partitions {

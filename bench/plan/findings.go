@@ -15,9 +15,9 @@ import (
 // obstacle returns the reason why an option is infeasible, or "".
 func (p *Planner) obstacle(o option) Obstacle {
 	switch {
-	case o.layout == nil && p.oversizedKey(o.method) != nil:
+	case o.allocation == nil && p.oversizedKey(o.method) != nil:
 		return KeyTooLarge
-	case o.layout == nil:
+	case o.allocation == nil:
 		return NeedsPartitions
 	case o.slow && p.demand.tooSlow():
 		return SlowProcessing
@@ -47,36 +47,36 @@ func (p *Planner) oversizedKey(m method) *HotKey {
 }
 
 // risks lists the weaknesses of one plan.
-func (p *Planner) risks(l layout, simulated *bench.Result) (list []finding.Finding) {
+func (p *Planner) risks(a allocation, simulated *bench.Result) (list []finding.Finding) {
 	add := func(f finding.Finding) { list = append(list, f) }
 	d, group := p.demand, int64(p.demand.Consumers)
 	if evictions := simulated.Highest("evictions"); evictions > 0 {
-		add(Contradiction(simulated, p.utilisation(l)))
+		add(Contradiction(simulated, p.utilisation(a)))
 	}
-	if d.Consumers > l.partitions {
-		add(finding.Finding{Code: finding.GroupTooLarge, Count: group - int64(l.partitions), Total: group})
-	} else if d.Consumers > l.consumers {
+	if d.Consumers > a.partitions {
+		add(finding.Finding{Code: finding.GroupTooLarge, Count: group - int64(a.partitions), Total: group})
+	} else if d.Consumers > a.consumers {
 		// More consumers than planned can be worse, because the assignor then combines other partitions.
-		reassigned := l
+		reassigned := a
 		reassigned.consumers = d.Consumers
 		if u := p.utilisation(reassigned); u > d.Utilisation {
-			add(finding.Finding{Code: finding.GroupOverloaded, Count: int64(l.consumers), Total: group, Value: u})
+			add(finding.Finding{Code: finding.GroupOverloaded, Count: int64(a.consumers), Total: group, Value: u})
 		}
 	}
 	if p.measured && p.replays() && simulated.UtilisationMax > 1 &&
 		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
 		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: simulated.UtilisationMax})
 	}
-	if l.partitions == d.Partitions && l.table == nil && l.tenants == nil && p.hashRisk(l) > maxHashRisk {
-		add(finding.Finding{Code: finding.LuckyHash, Value: p.hashRisk(l)})
+	if a.partitions == d.Partitions && a.table == nil && a.tenants == nil && p.hashRisk(a) > maxHashRisk {
+		add(finding.Finding{Code: finding.LuckyHash, Value: p.hashRisk(a)})
 	}
-	if slices.ContainsFunc(l.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
+	if slices.ContainsFunc(a.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
 		add(finding.Finding{Code: finding.EmptyKeyRouted})
 	}
-	if c := p.demand.Cluster; c != nil && l.partitions < len(c.Brokers) {
+	if c := p.demand.Cluster; c != nil && a.partitions < len(c.Brokers) {
 		add(finding.Finding{Code: finding.FewPartitions})
 	}
-	if l.table != nil && p.source.KeySpace != nil {
+	if a.table != nil && p.source.KeySpace != nil {
 		add(finding.Finding{Code: finding.SyntheticRouting})
 	}
 	return list
@@ -181,7 +181,7 @@ func (p *Planner) traceRisks(best option, backtest *Backtest) (list []finding.Fi
 
 // narrowFit returns the smallest count that fits the sample but was rejected as a risk, or nil.
 func (p *Planner) narrowFit(options []option, counts []Count) *NarrowFit {
-	i := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && o.layout != nil })
+	i := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && o.allocation != nil })
 	if i < 0 || p.source.KeySpace != nil || p.demand.LatencyP99Seconds > 0 {
 		return nil
 	}
@@ -190,12 +190,12 @@ func (p *Planner) narrowFit(options []option, counts []Count) *NarrowFit {
 	if n == 0 && first >= 0 {
 		n = counts[first].Partitions
 	}
-	l := keyHash(n)
-	if n == 0 || n >= options[i].partitions || p.fullness(l) > 1 || p.fits(l) {
+	a := keyHash(n)
+	if n == 0 || n >= options[i].partitions || p.fullness(a) > 1 || p.fits(a) {
 		return nil
 	}
-	fit := &NarrowFit{Partitions: n, Utilisation: p.utilisation(l)}
-	if risk := p.hashRisk(l); risk > maxHashRisk {
+	fit := &NarrowFit{Partitions: n, Utilisation: p.utilisation(a)}
+	if risk := p.hashRisk(a); risk > maxHashRisk {
 		fit.HashRisk = risk
 	}
 	return fit

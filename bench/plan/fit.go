@@ -10,7 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/metrics"
 )
 
-// A fitter tests layouts against the limits of a demand.
+// A fitter tests allocations against the limits of a demand.
 type fitter struct {
 	*estimate
 	demand *Demand
@@ -40,54 +40,54 @@ func (f fitter) consumerLimit() float64 {
 	return f.usable * f.demand.consumerLimit() * (1 + roundingSlack)
 }
 
-func (f fitter) constraints(l layout) []constraint {
-	list := []constraint{{l.eachPartition(), f.partitionLimit()}}
-	if l.consumers < l.partitions {
-		for _, o := range l.assignments() {
+func (f fitter) constraints(a allocation) []constraint {
+	list := []constraint{{a.eachPartition(), f.partitionLimit()}}
+	if a.consumers < a.partitions {
+		for _, o := range a.assignments() {
 			list = append(list, constraint{o, f.consumerLimit()})
 		}
 	}
 	return list
 }
 
-// fits reports whether a layout is within the limits, allowing for the hash and for sampling error.
-func (f fitter) fits(l layout) bool { return f.hashRisk(l) <= maxHashRisk && f.fitsTheseKeys(l) }
+// fits reports whether an allocation is within the limits, allowing for the hash and for sampling error.
+func (f fitter) fits(a allocation) bool { return f.hashRisk(a) <= maxHashRisk && f.fitsTheseKeys(a) }
 
-func (f fitter) fitsTheseKeys(l layout) bool {
-	return f.samplingRisk(l) <= maxSamplingRisk && f.fullness(l) <= 1
+func (f fitter) fitsTheseKeys(a allocation) bool {
+	return f.samplingRisk(a) <= maxSamplingRisk && f.fullness(a) <= 1
 }
 
-// canKeep reports whether l is the existing topic and has room to spare. Adding partitions cannot be undone, so
+// canKeep reports whether a is the existing topic and has room to spare. Adding partitions cannot be undone, so
 // the risk of other keys is then only a warning.
-func (f fitter) canKeep(l layout) bool {
-	return l.partitions == f.demand.Partitions && l.table == nil && !f.demand.PerTenant &&
-		f.samplingRisk(l) <= maxSamplingRisk && f.fullness(l) <= 0.95
+func (f fitter) canKeep(a allocation) bool {
+	return a.partitions == f.demand.Partitions && a.table == nil && !f.demand.PerTenant &&
+		f.samplingRisk(a) <= maxSamplingRisk && f.fullness(a) <= 0.95
 }
 
 // fullness returns the highest rate of any partition or consumer as a fraction of its limit.
-func (f fitter) fullness(l layout) (highest float64) {
-	for _, c := range f.constraints(l) {
-		highest = max(highest, f.highestRate(l, c.owners)/c.limit)
+func (f fitter) fullness(a allocation) (highest float64) {
+	for _, c := range f.constraints(a) {
+		highest = max(highest, f.highestRate(a, c.owners)/c.limit)
 	}
 	return highest
 }
 
 // utilisation returns the highest utilisation of any consumer.
-func (f fitter) utilisation(l layout) (highest float64) {
-	for _, o := range l.assignments() {
-		highest = max(highest, f.highestRate(l, o)/f.demand.ConsumerRate)
+func (f fitter) utilisation(a allocation) (highest float64) {
+	for _, o := range a.assignments() {
+		highest = max(highest, f.highestRate(a, o)/f.demand.ConsumerRate)
 	}
 	return highest
 }
 
 // samplingRisk estimates the probability that another sample of the same traffic exceeds a limit. It treats loads
 // as normally distributed, and adds the probabilities of all owners (the union bound).
-func (f fitter) samplingRisk(l layout) (highest float64) {
-	loads := f.loads(l)
-	for _, c := range f.constraints(l) {
+func (f fitter) samplingRisk(a allocation) (highest float64) {
+	loads := f.loads(a)
+	for _, c := range f.constraints(a) {
 		for i, w := range f.windows {
 			risk := 0.0
-			for _, owner := range f.ownerLoads(l, c.owners, w, loads[i]) {
+			for _, owner := range f.ownerLoads(a, c.owners, w, loads[i]) {
 				risk += f.exceeds(owner, c.limit, w)
 			}
 			highest = max(highest, risk)
@@ -115,16 +115,16 @@ func (f fitter) mustSalt() bool {
 		return false
 	}
 	w := f.windows[floats.MaxIdx(f.top[0].rates)]
-	alone := f.ownerLoads(layout{}, owners{0}, w, []load{f.loadOf(f.top[0].key, w)})[0]
+	alone := f.ownerLoads(allocation{}, owners{0}, w, []load{f.loadOf(f.top[0].key, w)})[0]
 	return f.exceeds(alone, f.partitionLimit(), w) > maxSamplingRisk
 }
 
 // ownerLoads sums the partition loads of a window by owner, as expected in another sample.
-func (f fitter) ownerLoads(l layout, o owners, w *window, loads []load) []load {
+func (f fitter) ownerLoads(a allocation, o owners, w *window, loads []load) []load {
 	sums := o.sum(loads)
-	if l.tenants == nil {
-		for p, owner := range o[:l.hashed] {
-			sums[owner].rate += w.total.unseen/float64(l.hashed) - loads[p].unseen
+	if a.tenants == nil {
+		for p, owner := range o[:a.hashed] {
+			sums[owner].rate += w.total.unseen/float64(a.hashed) - loads[p].unseen
 		}
 	}
 	if !f.measured { // The total rate is given, so only the shares vary. This is the variance of a ratio.
@@ -135,7 +135,7 @@ func (f fitter) ownerLoads(l layout, o owners, w *window, loads []load) []load {
 	}
 	// Round-robin gives an owner an exact fraction of a salted key, so its variance scales with the square.
 	fractions := make([]float64, len(sums))
-	for _, r := range l.table {
+	for _, r := range a.table {
 		for _, p := range r.partitions {
 			fractions[o[p]] += 1 / float64(len(r.partitions))
 		}
@@ -153,20 +153,20 @@ const weightOfPeak = 1e12
 
 // hashRisk estimates the probability that the hashed keys exceed a limit if they are placed at random. A count
 // with a high risk fits only by luck. Routed keys are left out, because a new table would move them.
-func (f fitter) hashRisk(l layout) (highest float64) {
+func (f fitter) hashRisk(a allocation) (highest float64) {
 	unit := f.peakRate() / weightOfPeak
-	for _, i := range f.riskWindows(l) {
+	for _, i := range f.riskWindows(a) {
 		w := f.windows[i]
 		weights := f.tail(w).Clone()
-		for _, k := range f.top[len(l.table):] {
+		for _, k := range f.top[len(a.table):] {
 			weights.Add(int64(k.rates[i] / unit))
 		}
 		risk := func(bins int, limit float64) float64 {
 			return overloadRisk(weights, bins, min((limit-(w.unkeyed+w.total.unseen)/float64(bins))/unit, 2*weightOfPeak))
 		}
-		highest = max(highest, risk(l.hashed, f.partitionLimit()))
-		if each := ceil(float64(l.partitions) / float64(l.consumers)); each > 1 {
-			highest = max(highest, risk(l.partitions/each, f.consumerLimit()))
+		highest = max(highest, risk(a.hashed, f.partitionLimit()))
+		if each := ceil(float64(a.partitions) / float64(a.consumers)); each > 1 {
+			highest = max(highest, risk(a.partitions/each, f.consumerLimit()))
 		}
 		if highest > maxHashRisk {
 			break
@@ -177,9 +177,9 @@ func (f fitter) hashRisk(l layout) (highest float64) {
 
 // riskWindows returns the indexes of the busiest window, the busiest for steady keys, and the busiest for each of
 // the largest hashed keys.
-func (f fitter) riskWindows(l layout) []int {
+func (f fitter) riskWindows(a allocation) []int {
 	list := []int{0, min(1, len(f.windows)-1)}
-	for _, k := range f.top[len(l.table):min(len(l.table)+4, len(f.top))] {
+	for _, k := range f.top[len(a.table):min(len(a.table)+4, len(f.top))] {
 		list = append(list, floats.MaxIdx(k.rates))
 	}
 	slices.Sort(list)

@@ -133,7 +133,7 @@ func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
 type Planner struct {
 	fitter
 	source    source
-	simulated map[string]*bench.Result // by layout and seed
+	simulated map[string]*bench.Result // by allocation and seed
 	poll      *Poll                    // nil if the default settings are safe
 	best      option                   // set by Advise
 }
@@ -233,21 +233,21 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 // or if no count fits the first half.
 func (p *Planner) backtest(ctx context.Context, whole option) (*Backtest, error) {
 	first, second, ok := p.halves()
-	if !ok || whole.layout == nil || whole.slow {
+	if !ok || whole.allocation == nil || whole.slow {
 		return nil, nil
 	}
 	before := plannerFor(p.source, first, p.digests, *p.demand)
 	after := plannerFor(p.source, second, p.digests, *p.demand)
 	options, err := before.optionsLike(ctx, whole)
-	if err != nil || options[0].layout == nil {
+	if err != nil || options[0].allocation == nil {
 		return nil, err
 	}
 	best := options[0]
-	fullness := after.fullness(*best.layout)
+	fullness := after.fullness(*best.allocation)
 	growth := after.peakRate() / before.peakRate()
 	return &Backtest{
 		Choice: best.method.choice(), Partitions: best.partitions, Consumers: best.consumers,
-		Utilisation: after.utilisation(*best.layout), Passed: fullness <= 1, RateRatio: growth,
+		Utilisation: after.utilisation(*best.allocation), Passed: fullness <= 1, RateRatio: growth,
 		HotKeysChanged: best.table != nil && fullness > 1.1*max(1, growth),
 	}, nil
 }

@@ -34,7 +34,7 @@ func (p *Planner) advice(ctx context.Context, options []option, backtest *Backte
 	a.NarrowFit = p.narrowFit(options, a.Counts)
 	if p.feasible(best) {
 		a.Routing = p.routing(best)
-		a.Brokers = p.brokers(*best.layout)
+		a.Brokers = p.brokers(*best.allocation)
 	}
 	a.AddFindings(slices.Concat(
 		p.pollFindings(), p.inputFindings(a.Plans[0].Partitions), risks, p.doubts(), p.traceRisks(best, backtest),
@@ -70,40 +70,40 @@ func (p *Planner) recordedRate() float64 { return p.peak() * p.unit() / float64(
 func (p *Planner) proposal(ctx context.Context, o option) (*Proposal, []finding.Finding, error) {
 	d := p.demand
 	lowerBound := keyHash(min(max(d.throughputBound(), d.Partitions), d.MaxPartitions))
-	l := *cmp.Or(o.layout, &lowerBound)
-	hottest := p.highestRate(l, l.eachPartition())
+	a := *cmp.Or(o.allocation, &lowerBound)
+	hottest := p.highestRate(a, a.eachPartition())
 	r := &Proposal{
-		Choice: o.method.choice(), Partitions: l.partitions, Poll: p.poll,
+		Choice: o.method.choice(), Partitions: a.partitions, Poll: p.poll,
 		Feasible: p.feasible(o), Obstacle: p.obstacle(o),
-		Utilisation: p.utilisation(l), HottestRate: hottest, Imbalance: hottest * float64(l.partitions) / p.peakRate(),
-		WithinCapacity: 1 - p.samplingRisk(l), HotKeys: []HotKey{}, Cost: d.cost(l.partitions),
+		Utilisation: p.utilisation(a), HottestRate: hottest, Imbalance: hottest * float64(a.partitions) / p.peakRate(),
+		WithinCapacity: 1 - p.samplingRisk(a), HotKeys: []HotKey{}, Cost: d.cost(a.partitions),
 	}
-	if o.layout == nil {
+	if o.allocation == nil {
 		r.OversizedKey = p.oversizedKey(o.method)
 		return r, nil, nil
 	}
-	result, err := p.simulate(ctx, l, p.demand.Seed)
+	result, err := p.simulate(ctx, a, p.demand.Seed)
 	if err != nil {
 		return nil, nil, err
 	}
-	r.Consumers = l.consumers
+	r.Consumers = a.consumers
 	r.LatencyP99Seconds = result.LatencyP99Seconds
 	r.ReorderedShare = &result.ReorderedShare
-	for i, route := range l.table {
+	for i, route := range a.table {
 		r.HotKeys = append(r.HotKeys, p.hotKey(route.key, p.top[i].peak, route.partitions))
 	}
 	switch o.method {
 	case hashKeys:
-		r.SimilarKeys = new(1 - p.hashRisk(l))
-		r.Growth = new(p.step(l, keyHash(2*l.partitions)))
+		r.SimilarKeys = new(1 - p.hashRisk(a))
+		r.Growth = new(p.step(a, keyHash(2*a.partitions)))
 	case isolateKeys:
-		r.Reserved = len(l.table)
+		r.Reserved = len(a.table)
 	case isolateTenants:
-		r.Pools = l.tenants.describe()
+		r.Pools = a.tenants.describe()
 	}
-	risks := p.risks(l, result)
+	risks := p.risks(a, result)
 	if d.Partitions > 0 {
-		moved := p.step(keyHash(d.Partitions), l)
+		moved := p.step(keyHash(d.Partitions), a)
 		r.KeysMovedShare, r.RecordsMovedShare = &moved.KeysMovedShare, &moved.RecordsMovedShare
 		if r.Feasible && moved.KeysMovedShare > 0 {
 			risks = append(risks, finding.Finding{Code: finding.PlanMovesKeys, Value: moved.KeysMovedShare})
@@ -118,7 +118,7 @@ func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
 }
 
 // step measures the movement of the keys that the client hashes.
-func (p *Planner) step(from, to layout) Step {
+func (p *Planner) step(from, to allocation) Step {
 	var keys, records, keysMoved, recordsMoved float64
 	before, after := from.router(p.digests), to.router(p.digests)
 	for key := range p.keys {
@@ -140,8 +140,8 @@ func (p *Planner) step(from, to layout) Step {
 func (p *Planner) keyHashCounts(planned int) []Count {
 	d, list := p.demand, []Count{}
 	for n := range sizes(d.throughputBound(), min(max(4, 2*planned), d.MaxPartitions), 12) {
-		l, mean := keyHash(n), p.peakRate()/float64(n)
-		list = append(list, Count{n, p.highestRate(l, l.eachPartition()) / mean, d.partitionLimit() / mean})
+		a, mean := keyHash(n), p.peakRate()/float64(n)
+		list = append(list, Count{n, p.highestRate(a, a.eachPartition()) / mean, d.partitionLimit() / mean})
 	}
 	return list
 }
@@ -180,7 +180,7 @@ func (p *Planner) routing(o option) *deploy.Plan {
 }
 
 // brokers returns the load on each broker, in bytes if record sizes are known.
-func (p *Planner) brokers(l layout) *cluster.Report {
+func (p *Planner) brokers(a allocation) *cluster.Report {
 	if p.demand.Cluster == nil {
 		return nil
 	}
@@ -192,10 +192,10 @@ func (p *Planner) brokers(l layout) *cluster.Report {
 	}
 	t := newEstimate(s, p.digests, scale, 0)
 	totals, _ := s.totals()
-	mean := ratesOf(t.byPartition(l, totals))
+	mean := ratesOf(t.byPartition(a, totals))
 	floats.Scale(scale*float64(s.width)/float64(s.length()), mean)
-	return p.demand.Cluster.Grow(l.partitions).Load(cluster.Traffic{
-		Peak: t.partitionRates(l), Mean: mean,
+	return p.demand.Cluster.Grow(a.partitions).Load(cluster.Traffic{
+		Peak: t.partitionRates(a), Mean: mean,
 		Bytes: d.By == placement.Bytes || d.RecordBytes > 0, RetentionSeconds: d.RetentionSeconds,
 	})
 }

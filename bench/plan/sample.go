@@ -38,7 +38,9 @@ const otherKeys = -1
 const minWindowRecords = 1000
 
 func newSample(source source, d *Demand) sample {
-	s := sample{rows: source.Trace, keys: source.Keys.Len(), null: source.Keys.NullIndex(), by: d.By, measured: d.Rate == 0}
+	s := sample{
+		rows: source.Trace, keys: source.Keys.Len(), null: source.Keys.NullIndex(), by: d.By, measured: d.Rate == 0,
+	}
 	if _, size := source.Keys.Total(); size == 0 {
 		s.by = placement.Records // Assume equal record sizes.
 	}

@@ -32,12 +32,12 @@ const (
 	dedicatedFraction = 0.5
 )
 
-// An option is the smallest layout of one method.
+// An option is the smallest allocation of one method.
 type option struct {
-	method  method
-	*layout         // nil if no count is within the limits
-	slow    bool    // the layout misses the latency target
-	usable  float64 // see fitter
+	method      method
+	*allocation         // nil if no count is within the limits
+	slow        bool    // the allocation misses the latency target
+	usable      float64 // see fitter
 }
 
 // tolerable returns the highest partition count that is preferred to a more intrusive plan with n partitions.
@@ -84,8 +84,8 @@ func (p *Planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (o
 	}
 	isolated, err := p.search(ctx, isolateKeys, upper)
 	switch {
-	case isolated.layout == nil, p.feasible(pinned) && !p.feasible(isolated):
-	case pinned.layout == nil, p.feasible(isolated) && !p.feasible(pinned),
+	case isolated.allocation == nil, p.feasible(pinned) && !p.feasible(isolated):
+	case pinned.allocation == nil, p.feasible(isolated) && !p.feasible(pinned),
 		pinned.partitions > tolerable(isolated.partitions),
 		isolated.hashed == p.demand.Partitions && pinned.partitions > isolated.partitions: // Only the hot keys move.
 		return isolated, err
@@ -98,7 +98,7 @@ func (p *Planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (o
 func (p *Planner) rank(list []option) []option {
 	class := func(o option) int {
 		switch {
-		case o.layout == nil:
+		case o.allocation == nil:
 			return 4
 		case o.slow:
 			return 3
@@ -111,7 +111,7 @@ func (p *Planner) rank(list []option) []option {
 	}
 	slices.SortStableFunc(list, func(a, b option) int { return cmp.Compare(class(a), class(b)) })
 	best := slices.IndexFunc(list, func(o option) bool {
-		if o.layout == nil || o.partitions <= p.demand.Consumers {
+		if o.allocation == nil || o.partitions <= p.demand.Consumers {
 			return true // Fewer partitions would only leave consumers idle.
 		}
 		return !slices.ContainsFunc(list, func(other option) bool {
@@ -134,7 +134,7 @@ func moveToFront(list []option, i int) []option {
 }
 
 func (p *Planner) feasible(o option) bool {
-	return o.layout != nil && !o.slow && !p.lacksConsumers(o) && !p.breaksOrder(o)
+	return o.allocation != nil && !o.slow && !p.lacksConsumers(o) && !p.breaksOrder(o)
 }
 
 func (p *Planner) lacksConsumers(o option) bool {
@@ -153,20 +153,20 @@ func (p *Planner) search(ctx context.Context, m method, upper int) (option, erro
 	f := p.fitter
 	low, high := 0.0, p.usable
 	for range steps {
-		l := p.smallest(ctx, f, m, upper)
-		fast, err := p.meetsLatency(ctx, l)
+		a := p.smallest(ctx, f, m, upper)
+		fast, err := p.meetsLatency(ctx, a)
 		switch {
 		case err != nil:
 			return best, err
-		case l == nil:
+		case a == nil:
 			low = f.usable
 		case fast:
 			low = f.usable
-			best = option{method: m, layout: l, usable: f.usable}
+			best = option{method: m, allocation: a, usable: f.usable}
 		default:
 			high = f.usable
-			if best.layout == nil || best.slow {
-				best = option{method: m, layout: l, usable: f.usable, slow: true}
+			if best.allocation == nil || best.slow {
+				best = option{method: m, allocation: a, usable: f.usable, slow: true}
 			}
 		}
 		if low == high || best.slow && p.demand.tooSlow() {
@@ -177,58 +177,58 @@ func (p *Planner) search(ctx context.Context, m method, upper int) (option, erro
 	return best, ctx.Err()
 }
 
-// smallest returns the smallest layout that suits the consumer group, or else one with as many consumers as it
+// smallest returns the smallest allocation that suits the consumer group, or else one with as many consumers as it
 // needs. It returns nil if no count up to upper fits.
-func (p *Planner) smallest(ctx context.Context, f fitter, m method, upper int) *layout {
+func (p *Planner) smallest(ctx context.Context, f fitter, m method, upper int) *allocation {
 	if m == isolateTenants {
-		return p.tenantLayout(ctx, f)
+		return p.allocateTenants(ctx, f)
 	}
-	l := f.first(ctx, m, f.counts(m, upper), math.MaxInt)
-	if l == nil || m == isolateKeys {
-		return l
+	a := f.first(ctx, m, f.counts(m, upper), math.MaxInt)
+	if a == nil || m == isolateKeys {
+		return a
 	}
-	preferred, limit := f.forGroup(ctx, m, *l, f.demand.Consumers), f.demand.MaxConsumers
+	preferred, limit := f.forGroup(ctx, m, *a, f.demand.Consumers), f.demand.MaxConsumers
 	if limit > 0 && preferred.consumers > limit {
-		return f.forGroup(ctx, m, *l, limit)
+		return f.forGroup(ctx, m, *a, limit)
 	}
 	return preferred
 }
 
-// forGroup adapts a layout that has one consumer per partition to a group of the given size. If the size is 0 or too
-// small, the result has as few consumers as fit.
-func (f fitter) forGroup(ctx context.Context, m method, l layout, group int) *layout {
-	fewest := f.withFewestConsumers(l)
+// forGroup adapts an allocation that has one consumer per partition to a group of the given size. If the size is 0 or
+// too small, the result has as few consumers as fit.
+func (f fitter) forGroup(ctx context.Context, m method, a allocation, group int) *allocation {
+	fewest := f.withFewestConsumers(a)
 	if group == 0 {
 		return fewest
 	}
 	// An existing topic rarely divides evenly among the group, so slightly fewer consumers can fit better.
 	for consumers := group; f.demand.Partitions > 0 && consumers > max(0, group-4); consumers-- {
-		if shared := f.first(ctx, m, []int{l.partitions}, consumers); shared != nil {
+		if shared := f.first(ctx, m, []int{a.partitions}, consumers); shared != nil {
 			return shared
 		}
 	}
-	if shared := f.first(ctx, m, f.groupCounts(l.partitions, group), group); shared != nil || f.demand.Partitions == 0 {
+	if shared := f.first(ctx, m, f.groupCounts(a.partitions, group), group); shared != nil || f.demand.Partitions == 0 {
 		return cmp.Or(shared, fewest)
 	}
 	for consumers := range sizes(group+1, fewest.consumers-1, 12) {
-		if shared := f.first(ctx, m, []int{l.partitions}, consumers); shared != nil {
+		if shared := f.first(ctx, m, []int{a.partitions}, consumers); shared != nil {
 			return shared
 		}
 	}
 	return fewest
 }
 
-// withFewestConsumers gives each consumer more partitions for as long as the layout fits.
-func (f fitter) withFewestConsumers(l layout) *layout {
-	for each := 2; l.consumers > 1; each++ {
-		fewer := l
-		fewer.consumers = ceil(float64(l.partitions) / float64(each))
-		if fewer.consumers < l.consumers && !f.fits(fewer) {
+// withFewestConsumers gives each consumer more partitions for as long as the allocation fits.
+func (f fitter) withFewestConsumers(a allocation) *allocation {
+	for each := 2; a.consumers > 1; each++ {
+		fewer := a
+		fewer.consumers = ceil(float64(a.partitions) / float64(each))
+		if fewer.consumers < a.consumers && !f.fits(fewer) {
 			break
 		}
-		l = fewer
+		a = fewer
 	}
-	return &l
+	return &a
 }
 
 // counts lists the numbers of hashed partitions to try, in ascending order.
@@ -278,43 +278,43 @@ func (f fitter) dedicatedKeys() int {
 	return f.keysAbove(dedicatedFraction * f.usable * f.demand.partitionLimit())
 }
 
-// first returns the layout for the first count that fits, or nil.
-func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers int) *layout {
+// first returns the allocation for the first count that fits, or nil.
+func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers int) *allocation {
 	for _, n := range counts {
-		l := keyHash(n)
-		l.consumers = min(n, maxConsumers)
+		a := keyHash(n)
+		a.consumers = min(n, maxConsumers)
 		if ctx.Err() != nil || m != saltKeys && f.mustSalt() ||
 			m == isolateKeys && f.dedicatedKeys() == 0 || f.peakRate() > float64(maxConsumers)*f.consumerLimit() {
 			return nil
 		}
 		if m == isolateKeys {
 			for _, k := range f.top[:f.dedicatedKeys()] {
-				l.table = append(l.table, route{k.key, []int{l.partitions}})
-				l.partitions++
-				l.consumers++
+				a.table = append(a.table, route{k.key, []int{a.partitions}})
+				a.partitions++
+				a.consumers++
 			}
 		}
 		if m == pinKeys || m == saltKeys {
-			if routed := f.withTable(l, m == saltKeys); routed != nil {
+			if routed := f.withTable(a, m == saltKeys); routed != nil {
 				return routed
 			}
-		} else if f.fits(l) || f.canKeep(l) {
-			return &l
+		} else if f.fits(a) || f.canKeep(a) {
+			return &a
 		}
 	}
 	return nil
 }
 
-// withTable adds a routing table that makes l fit, or returns nil. It salts as few keys as possible, and then
-// lists as few as possible.
-func (f fitter) withTable(l layout, maySalt bool) *layout {
-	largest, limit := min(len(f.top), max(64, 4*l.partitions)), f.partitionLimit()
+// withTable adds a routing table that makes the allocation fit, or returns nil. It salts as few keys as possible,
+// and then lists as few as possible.
+func (f fitter) withTable(a allocation, maySalt bool) *allocation {
+	largest, limit := min(len(f.top), max(64, 4*a.partitions)), f.partitionLimit()
 	fewest, most := 0, 0
 	if maySalt {
 		fewest, most = max(1, f.keysAbove(limit)), min(largest, max(1, f.keysAbove(hotFraction*limit)))
 	}
 	// Packing is slow, so rule out what cannot fit first.
-	unplaced := f.unplaced(l, largest)
+	unplaced := f.unplaced(a, largest)
 	if fewest > most || f.samplingRisk(unplaced) > maxSamplingRisk || f.hashRisk(unplaced) > maxHashRisk {
 		return nil
 	}
@@ -326,11 +326,11 @@ func (f fitter) withTable(l layout, maySalt bool) *layout {
 	}
 	for extra := range sizes(0, most-fewest, 1) {
 		salted := fewest + extra
-		if !f.fitsTheseKeys(f.pack(l, largest, salted)) {
+		if !f.fitsTheseKeys(f.pack(a, largest, salted)) {
 			continue
 		}
 		for keys := range sizes(max(1, salted), largest, 2) {
-			if packed := f.pack(l, keys, salted); f.fitsTheseKeys(packed) && f.hashRisk(packed) <= maxHashRisk {
+			if packed := f.pack(a, keys, salted); f.fitsTheseKeys(packed) && f.hashRisk(packed) <= maxHashRisk {
 				return &packed
 			}
 		}
@@ -348,21 +348,21 @@ func sizes(lower, upper, divisor int) iter.Seq[int] {
 }
 
 // unplaced lists top keys in the table without partitions, which removes their load.
-func (f fitter) unplaced(l layout, keys int) layout {
+func (f fitter) unplaced(a allocation, keys int) allocation {
 	for _, k := range f.top[:keys] {
-		l.table = append(l.table, route{key: k.key})
+		a.table = append(a.table, route{key: k.key})
 	}
-	return l
+	return a
 }
 
 // pack routes the given number of top keys, of which the largest may be salted.
-func (f fitter) pack(l layout, keys, salted int) layout {
-	l = f.unplaced(l, keys)
-	packing := salting.Packing{Hashed: f.partitionRates(l), Split: salted}
+func (f fitter) pack(a allocation, keys, salted int) allocation {
+	a = f.unplaced(a, keys)
+	packing := salting.Packing{Hashed: f.partitionRates(a), Split: salted}
 	for _, k := range f.top[:keys] {
 		packing.Keys = append(packing.Keys, k.rates)
 	}
-	for _, c := range f.constraints(l) {
+	for _, c := range f.constraints(a) {
 		limits := make([]salting.Limit, slices.Max(c.owners)+1)
 		for p, owner := range c.owners {
 			limits[owner] = salting.Limit{Partitions: append(limits[owner].Partitions, p), Load: c.limit}
@@ -370,7 +370,7 @@ func (f fitter) pack(l layout, keys, salted int) layout {
 		packing.Limits = append(packing.Limits, limits...)
 	}
 	for i, partitions := range packing.Place() {
-		l.table[i].partitions = partitions
+		a.table[i].partitions = partitions
 	}
-	return l
+	return a
 }

@@ -27,13 +27,13 @@ const (
 	maxSimulatedRecords   = 2_000_000
 )
 
-// meetsLatency reports whether a layout meets the latency target with a margin for the noise of a simulation.
-func (p *Planner) meetsLatency(ctx context.Context, l *layout) (bool, error) {
-	if l == nil || p.demand.LatencyP99Seconds == 0 {
+// meetsLatency reports whether an allocation meets the latency target with a margin for the noise of a simulation.
+func (p *Planner) meetsLatency(ctx context.Context, a *allocation) (bool, error) {
+	if a == nil || p.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
 	for seed := range uint64(latencyRuns) {
-		r, err := p.simulate(ctx, *l, searchSeed+seed)
+		r, err := p.simulate(ctx, *a, searchSeed+seed)
 		if err != nil || p99(r)*latencyMargin > p.demand.LatencyP99Seconds {
 			return false, err
 		}
@@ -73,18 +73,18 @@ func (p *Planner) replays() bool {
 
 // simulate returns the slower of two simulations: a replay of the trace, and the worst window as constant traffic.
 // A measured trace needs only the first. A trace that is sped up needs both, because its bursts become shorter.
-func (p *Planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench.Result, err error) {
-	id := fmt.Sprintf("%v %d", l, seed)
-	if r = p.simulated[id]; r != nil && l.tenants == nil {
+func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (r *bench.Result, err error) {
+	id := fmt.Sprintf("%v %d", a, seed)
+	if r = p.simulated[id]; r != nil && a.tenants == nil {
 		return r, nil
 	}
 	if p.replays() {
-		if r, err = p.replay(ctx, l, seed); err != nil {
+		if r, err = p.replay(ctx, a, seed); err != nil {
 			return nil, err
 		}
 	}
 	if r == nil || !p.measured {
-		constant, err := p.simulateWorstWindow(ctx, l, seed)
+		constant, err := p.simulateWorstWindow(ctx, a, seed)
 		if err != nil {
 			return nil, err
 		}
@@ -96,29 +96,29 @@ func (p *Planner) simulate(ctx context.Context, l layout, seed uint64) (r *bench
 	return r, nil
 }
 
-func (p *Planner) replay(ctx context.Context, l layout, seed uint64) (*bench.Result, error) {
+func (p *Planner) replay(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
 	speed := math.Round(p.speed()*1e6) / 1e6
-	return p.run(ctx, p.experiment(l, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed))
+	return p.run(ctx, p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed))
 }
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
-func (p *Planner) simulateWorstWindow(ctx context.Context, l layout, seed uint64) (*bench.Result, error) {
-	keys, rate, err := p.keysOf(p.worstWindow(l))
+func (p *Planner) simulateWorstWindow(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
+	keys, rate, err := p.keysOf(p.worstWindow(a))
 	if err != nil {
 		return nil, err
 	}
-	records := min(max(simulatedPerPartition*float64(l.partitions), minSimulatedRecords), maxSimulatedRecords)
+	records := min(max(simulatedPerPartition*float64(a.partitions), minSimulatedRecords), maxSimulatedRecords)
 	duration := time.Duration(math.Ceil(min(records/rate*1e9, float64(traffic.MaxDuration/2))))
-	e := p.experiment(l, &traffic.Traffic{Keys: keys, Rate: rate, Duration: duration}, seed)
+	e := p.experiment(a, &traffic.Traffic{Keys: keys, Rate: rate, Duration: duration}, seed)
 	e.Warmup = duration / 10
 	return p.run(ctx, e)
 }
 
-// worstWindow returns the window in which the busiest partitions of the layouts have the highest sum.
-func (p *Planner) worstWindow(layouts ...layout) *window {
+// worstWindow returns the window in which the busiest partitions of the allocations have the highest sum.
+func (p *Planner) worstWindow(allocations ...allocation) *window {
 	highest := make([]float64, len(p.windows))
-	for _, l := range layouts {
-		for i, rates := range p.partitionRates(l) {
+	for _, a := range allocations {
+		for i, rates := range p.partitionRates(a) {
 			highest[i] += slices.Max(rates)
 		}
 	}
@@ -153,29 +153,29 @@ func (p *Planner) keysOf(w *window) (_ *partition.KeyTable, rate float64, err er
 	return table, rate, nil
 }
 
-// experiment sends traffic through a layout, to consumers with exponential processing times.
-func (p *Planner) experiment(l layout, t *traffic.Traffic, seed uint64) *bench.Experiment {
+// experiment sends traffic through an allocation, to consumers with exponential processing times.
+func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *bench.Experiment {
 	d := p.demand
 	if p.by != d.By {
 		t.Sizes = traffic.FixedSize(math.Round(d.recordBytes()))
 	}
 	return &bench.Experiment{
 		Traffic: t,
-		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: l.partitions},
+		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: a.partitions},
 		Group: bench.Group{
-			Consumers: l.consumers,
-			Assignor:  p.worseAssignor(l),
+			Consumers: a.consumers,
+			Assignor:  p.worseAssignor(a),
 			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: sim.Exponential},
 		},
-		Strategies: []strategy.Strategy{p.strategy(l)},
+		Strategies: []strategy.Strategy{p.strategy(a)},
 		Seed:       seed,
 	}
 }
 
 // worseAssignor returns the assignor that gives the busiest consumer the higher load.
-func (p *Planner) worseAssignor(l layout) assignor.Assignor {
-	both := l.assignments()
-	if len(both) > 1 && p.highestRate(l, both[1]) > p.highestRate(l, both[0]) {
+func (p *Planner) worseAssignor(a allocation) assignor.Assignor {
+	both := a.assignments()
+	if len(both) > 1 && p.highestRate(a, both[1]) > p.highestRate(a, both[0]) {
 		return assignor.RoundRobin
 	}
 	return assignor.Range
@@ -193,14 +193,14 @@ func (p *Planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, 
 	return results[0], nil
 }
 
-func (p *Planner) strategy(l layout) strategy.Strategy {
-	if l.tenants != nil && len(l.tenants.pools) > 1 {
-		return l.tenants.strategy()
-	} else if l.table == nil {
+func (p *Planner) strategy(a allocation) strategy.Strategy {
+	if a.tenants != nil && len(a.tenants.pools) > 1 {
+		return a.tenants.strategy()
+	} else if a.table == nil {
 		return &strategy.KeyHash{}
 	}
 	routes := map[string][]int{} // The stream numbers its keys differently.
-	for _, r := range l.table {
+	for _, r := range a.table {
 		routes[string(p.source.Keys.Key(r.key))] = r.partitions
 	}
 	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
@@ -211,7 +211,7 @@ func (p *Planner) strategy(l layout) strategy.Strategy {
 			}
 		}
 		return table.Builder(func(keys *partition.KeyTable, _ int) (partition.Router, error) {
-			return stream.ClientBuilder()(keys, l.hashed)
+			return stream.ClientBuilder()(keys, a.hashed)
 		}), nil
 	})
 }

@@ -15,8 +15,8 @@ import (
 // tenantHeadroom is the factor by which a tenant can exceed its peak rate before it reaches its quota.
 const tenantHeadroom = 1.2
 
-// A tenantLayout divides the partitions into pools. The first is shared, and each other belongs to one tenant.
-type tenantLayout struct {
+// A poolSet divides the partitions into pools. The first is shared, and each other belongs to one tenant.
+type poolSet struct {
 	pools  []*pool
 	poolOf []*pool // by key
 }
@@ -33,7 +33,7 @@ type pool struct {
 }
 
 // tenantPools gives each large tenant a pool, in order of name.
-func (p *Planner) tenantPools(limit float64) *tenantLayout {
+func (p *Planner) tenantPools(limit float64) *poolSet {
 	keys, indexes := p.source.Keys, map[string]int{}
 	tenantOf := make([]int, keys.Len())
 	for key := range tenantOf {
@@ -43,7 +43,7 @@ func (p *Planner) tenantPools(limit float64) *tenantLayout {
 		tenantOf[key] = indexes[keys.Tenant(key)]
 	}
 	peaks := p.peaks(len(indexes), func(key int) int { return tenantOf[key] })
-	t := &tenantLayout{pools: []*pool{{}}}
+	t := &poolSet{pools: []*pool{{}}}
 	byTenant := slices.Repeat(t.pools, len(indexes))
 	for _, name := range slices.Sorted(maps.Keys(indexes)) {
 		if name == "" {
@@ -77,8 +77,8 @@ func (p *Planner) tenantPools(limit float64) *tenantLayout {
 	return t
 }
 
-// tenantLayout sizes every pool, or returns nil if one does not fit.
-func (p *Planner) tenantLayout(ctx context.Context, f fitter) *layout {
+// allocateTenants sizes every pool, or returns nil if one does not fit.
+func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
 	d := f.demand
 	t := p.tenantPools(f.usable * d.partitionLimit())
 	counts, total := make([]int, len(t.pools)), 0
@@ -102,7 +102,7 @@ func (p *Planner) tenantLayout(ctx context.Context, f fitter) *layout {
 		pool.rows = nil
 	}
 	// Every partition has its own consumer. Otherwise a noisy tenant would still delay the others.
-	return &layout{partitions: total, consumers: total, hashed: counts[0], tenants: t}
+	return &allocation{partitions: total, consumers: total, hashed: counts[0], tenants: t}
 }
 
 // size returns the first count at which the pool fits with headroom, or 0. It also sets the quota.
@@ -130,20 +130,20 @@ func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*p
 	} else {
 		f.usable /= tenantHeadroom
 	}
-	l := f.first(ctx, hashKeys, counts, math.MaxInt)
-	if l == nil {
+	a := f.first(ctx, hashKeys, counts, math.MaxInt)
+	if a == nil {
 		return 0
 	}
-	busiest := f.highestRate(*l, l.eachPartition())
+	busiest := f.highestRate(*a, a.eachPartition())
 	if o.tenant == "" {
 		o.quota = limit - busiest
 	} else {
 		o.quota = o.peak * limit / busiest
 	}
-	return l.partitions
+	return a.partitions
 }
 
-func (t *tenantLayout) describe() (pools []Pool) {
+func (t *poolSet) describe() (pools []Pool) {
 	for _, o := range t.pools {
 		pools = append(pools, Pool{
 			Tenant: partition.TenantName(o.tenant), Tenants: o.tenants, Partitions: len(o.partitions),
@@ -159,8 +159,8 @@ func (o *pool) wholeQuota() deploy.TenantPlan {
 	return deploy.TenantPlan{Rate: rate, Burst: rate}
 }
 
-// strategy returns the simulator's form of the layout.
-func (t *tenantLayout) strategy() *strategy.Tiered {
+// strategy returns the simulator's form of the allocation.
+func (t *poolSet) strategy() *strategy.Tiered {
 	s := &strategy.Tiered{Tiers: []strategy.Tier{}}
 	for _, pool := range t.pools[1:] {
 		selection := strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(pool.tenant)}}

@@ -7,14 +7,14 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// A layout assigns keys to partitions, and partitions to consumers.
-type layout struct {
+// An allocation assigns keys to partitions, and partitions to consumers.
+type allocation struct {
 	partitions int
-	consumers  int           // at most partitions
-	hashed     int           // keys are hashed to this many partitions; any others are reserved
-	table      []route       // routes for a prefix of estimate.top
-	tenants    *tenantLayout // nil unless tenants have dedicated partitions
-	fixed      [][]int       // by key, its partitions under a deployed routing; nil while planning
+	consumers  int      // at most partitions
+	hashed     int      // keys are hashed to this many partitions; any others are reserved
+	table      []route  // routes for a prefix of estimate.top
+	tenants    *poolSet // nil unless tenants have dedicated partitions
+	fixed      [][]int  // by key, its partitions under a deployed routing; nil while planning
 }
 
 // A route divides the records of a key equally among partitions.
@@ -23,9 +23,9 @@ type route struct {
 	partitions []int
 }
 
-// keyHash returns the layout of unchanged producers, with one consumer per partition.
-func keyHash(partitions int) layout {
-	return layout{partitions: partitions, consumers: partitions, hashed: partitions}
+// keyHash returns the allocation of unchanged producers, with one consumer per partition.
+func keyHash(partitions int) allocation {
+	return allocation{partitions: partitions, consumers: partitions, hashed: partitions}
 }
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
@@ -38,13 +38,13 @@ var partitionNumbers = func() []int {
 }()
 
 // home returns the partition that a key is hashed to. Records that the client does not hash use a whole range.
-func (l *layout) home(digests *partition.Digests, key int) []int {
-	if l.fixed != nil && l.fixed[key] != nil {
-		return l.fixed[key]
+func (a *allocation) home(digests *partition.Digests, key int) []int {
+	if a.fixed != nil && a.fixed[key] != nil {
+		return a.fixed[key]
 	}
-	candidates := partitionNumbers[:l.hashed]
-	if l.tenants != nil {
-		candidates = l.tenants.poolOf[key].partitions
+	candidates := partitionNumbers[:a.hashed]
+	if a.tenants != nil {
+		candidates = a.tenants.poolOf[key].partitions
 	}
 	if p, ok := digests.PlaceKey(key, len(candidates)).Partition(); ok {
 		return candidates[p : p+1]
@@ -53,16 +53,16 @@ func (l *layout) home(digests *partition.Digests, key int) []int {
 }
 
 // router returns a function that gives the partitions of any key.
-func (l *layout) router(digests *partition.Digests) func(key int) []int {
-	table := make(map[int][]int, len(l.table))
-	for _, r := range l.table {
+func (a *allocation) router(digests *partition.Digests) func(key int) []int {
+	table := make(map[int][]int, len(a.table))
+	for _, r := range a.table {
 		table[r.key] = r.partitions
 	}
 	return func(key int) []int {
 		if partitions, listed := table[key]; listed {
 			return partitions
 		}
-		return l.home(digests, key)
+		return a.home(digests, key)
 	}
 }
 
@@ -77,22 +77,23 @@ func (o owners) sum(loads []load) []load {
 	return sums
 }
 
-func (l *layout) eachPartition() owners { return partitionNumbers[:l.partitions] }
+func (a *allocation) eachPartition() owners { return partitionNumbers[:a.partitions] }
 
 // assignments returns the consumer of each partition under the range and round-robin assignors. A plan must fit
 // both. With one topic, server-range equals range, and the sticky assignors start a new group as round-robin does.
 // Later sticky assignments, and those of uniform, depend on the order of joins and are not covered.
-func (l *layout) assignments() (list []owners) {
-	if l.consumers == l.partitions {
-		return []owners{l.eachPartition()}
+func (a *allocation) assignments() (list []owners) {
+	if a.consumers == a.partitions {
+		return []owners{a.eachPartition()}
 	}
-	members := make([]int32, l.consumers)
+	members := make([]int32, a.consumers)
 	for i := range members {
 		members[i] = int32(i)
 	}
-	for _, a := range []assignor.Assignor{assignor.Range, assignor.RoundRobin} {
+	topics := []assignor.Topic{{Partitions: a.partitions}}
+	for _, kind := range []assignor.Assignor{assignor.Range, assignor.RoundRobin} {
 		var o owners
-		for _, member := range assignor.NewGroup(0).Rebalance(a, []assignor.Topic{{Partitions: l.partitions}}, members)[0] {
+		for _, member := range assignor.NewGroup(0).Rebalance(kind, topics, members)[0] {
 			o = append(o, int(member))
 		}
 		list = append(list, o)
