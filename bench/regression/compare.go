@@ -12,6 +12,7 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/keyspread/keyspread/bench/benchfile"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 const (
@@ -32,10 +33,12 @@ type Options struct {
 // A Comparison is the result of [Compare].
 type Comparison struct {
 	Options
-	Machine    string   `json:"machine"`
-	Benchmarks []Change `json:"benchmarks"`
-	Warnings   []string `json:"warnings,omitempty"`
+	Machine    string            `json:"machine"`
+	Benchmarks []Change          `json:"benchmarks"`
+	Findings   []finding.Finding `json:"-"`
 }
+
+func (c *Comparison) warn(f finding.Finding) { c.Findings = append(c.Findings, f) }
 
 // A Change compares one benchmark. At least one of Time and Allocs is set.
 type Change struct {
@@ -96,11 +99,11 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 			if side[1].samples[b] != nil {
 				continue
 			}
-			problem := fmt.Sprintf("%s has no results for %s", side[1].name, b)
 			if !o.AllowMissing {
-				return nil, fmt.Errorf("%s; if the benchmark was added or removed, use --allow-missing", problem)
+				return nil, fmt.Errorf("%s has no results for %s; if the benchmark was added or removed, use --allow-missing",
+					side[1].name, b)
 			}
-			c.Warnings = append(c.Warnings, problem+".")
+			c.warn(finding.Finding{Code: MissingBenchmark, Subject: b.String(), Other: side[1].name})
 		}
 	}
 	for _, b := range head.benchmarks {
@@ -115,7 +118,7 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 		return nil, fmt.Errorf("%s has nothing to compare; write both files with: %s", head.name, goTest)
 	}
 	if !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
-		c.Warnings = append(c.Warnings, "Allocations were not compared. Run the benchmarks with -benchmem.")
+		c.warn(finding.Finding{Code: NoAllocations})
 	}
 	return c, nil
 }
@@ -154,9 +157,9 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 		c.Benchmarks = append(c.Benchmarks, change)
 	}
 	if !timed && !c.AllocsOnly {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("Benchmark %s reports no ns/op, so its time was not compared.", b))
+		c.warn(finding.Finding{Code: NoTime, Subject: b.String()})
 	} else if !counted && c.AllocsOnly {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("Benchmark %s reports no allocs/op, so it was not compared.", b))
+		c.warn(finding.Finding{Code: NoAllocations, Subject: b.String()})
 	}
 	return nil
 }

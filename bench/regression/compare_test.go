@@ -12,6 +12,7 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/regression"
 )
 
@@ -99,7 +100,8 @@ func TestPartialComparisons(t *testing.T) {
 	c, err := compare(base, without(slow, `BenchmarkEncode.*\n`), regression.Options{AllowMissing: true})
 	assert.NilError(t, err)
 	assert.Equal(t, len(c.Benchmarks), 2)
-	assert.DeepEqual(t, c.Warnings, []string{`head.txt has no results for "Encode-2" of "example.com/shop/parse".`})
+	const encode = `"Encode-2" of "example.com/shop/parse"`
+	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: regression.MissingBenchmark, Subject: encode, Other: "head.txt"}})
 
 	_, err = compare(base, "BenchmarkOther 1 5 ns/op\n", regression.Options{AllowMissing: true, AllocsOnly: true})
 	assert.ErrorContains(t, err, "no benchmark is in both files")
@@ -107,13 +109,12 @@ func TestPartialComparisons(t *testing.T) {
 	untimed := without(base, `[\d.]+ ns/op`)
 	c, err = compare(untimed, untimed, regression.Options{})
 	assert.NilError(t, err)
-	assert.Equal(t, c.Warnings[1],
-		`Benchmark "Encode-2" of "example.com/shop/parse" reports no ns/op, so its time was not compared.`)
+	assert.Equal(t, c.Findings[1], finding.Finding{Code: regression.NoTime, Subject: encode})
 
 	base, same := without(base, `\d+ B/op.*`), without(captured(t, "same"), `\d+ B/op.*`)
 	c, err = compare(base, same, regression.Options{})
 	assert.NilError(t, err)
-	assert.DeepEqual(t, c.Warnings, []string{"Allocations were not compared. Run the benchmarks with -benchmem."})
+	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: regression.NoAllocations}})
 	_, err = compare(base, same, regression.Options{AllocsOnly: true})
 	assert.ErrorContains(t, err, "nothing to compare")
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/regression"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
@@ -18,12 +19,12 @@ type CompareResults struct {
 	*regression.Comparison
 }
 
-// Compare shows how benchmarks have changed. Each time and each allocation count becomes a finding.
+// Compare shows how benchmarks have changed. Each time and each allocation count becomes a check.
 func Compare(s *CompareResults) *reports.Document {
 	var csv reports.Table
 	s.Schema, s.Basis = schema("compare"), "measured"
 	d := &reports.Document{
-		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Warnings: slices.Clone(s.Warnings),
+		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
 		Basis: "Measured on " + s.Machine + ".",
 	}
 	chart := &reports.Chart{
@@ -34,10 +35,10 @@ func Compare(s *CompareResults) *reports.Document {
 	var failed, inconclusive int
 	for i, b := range s.Benchmarks {
 		result, checks := judgeChange(names[i], b)
-		for _, f := range checks {
-			if f.Status == reports.Warning {
-				d.Warnings, inconclusive = append(d.Warnings, f.Subject+": "+f.Message), inconclusive+1
-			}
+		if t := b.Time; t != nil && t.Verdict == regression.Inconclusive {
+			noisy := finding.Finding{Code: regression.NoisyBenchmark, Subject: names[i], Value: t.Ratio(), Limit: t.P}
+			d.Findings = append(d.Findings, Findings([]finding.Finding{noisy})...)
+			inconclusive++
 		}
 		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Failed }) {
 			result, failed = "FAIL", failed+1

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
@@ -36,8 +36,8 @@ func DedupSimulate(r *dedupsim.SimulateResult) *reports.Document {
 			seconds("mean store latency", run.LatencySeconds))
 		csv.Add(dedupRunRow(run)...)
 	}
-	d.Warnings = mergeWarnings(r.Runs, func(run dedupsim.Run) (string, []string) {
-		return dedupRunName(r, run.Setup), dedupWarnings(run)
+	d.Findings = rowFindings(r.Runs, func(run dedupsim.Run) (string, []finding.Finding) {
+		return dedupRunName(r, run.Setup), run.Findings()
 	})
 	if slices.ContainsFunc(r.Runs, func(run dedupsim.Run) bool { return run.Backlog > 0 && run.Drain == nil }) {
 		if s.ConsumerRate == 0 {
@@ -89,27 +89,6 @@ func dedupRunName(r *dedupsim.SimulateResult, s dedupsim.Setup) string {
 		}
 	}
 	return cmp.Or(join(" ", parts...), "tiers="+string(s.Tiers))
-}
-
-func dedupWarnings(run dedupsim.Run) (warnings []string) {
-	warn := func(n int64, text string) {
-		if n > 0 {
-			warnings = append(warnings, units.FormatCount(n)+" "+text)
-		}
-	}
-	warn(run.Lost, "lost, because another message had the same key. Use a unique business ID.")
-	warn(run.Causes.KeyChanged, "duplicated, because the redelivery had another key. Use a stable business ID.")
-	warn(run.Causes.DuringOutage, "duplicated during the outage. Use fail-closed if a delay does less harm.")
-	warn(run.Causes.AfterOutage, "duplicated after the outage, because fail-open records nothing.")
-	warn(run.Causes.Expired, "duplicated after the TTL. Raise it or add a durable tier.")
-	warn(run.Causes.Flushed, "duplicated, because the hot tier lost its data. Add a durable tier.")
-	// A run can be too small to show that a key is unsafe.
-	if fields, err := dedup.ParseFields(run.Setup.Key); err == nil && run.Lost+run.Causes.KeyChanged == 0 {
-		for _, risk := range fields.Warnings() {
-			warnings = append(warnings, "The key is unsafe. "+risk+".")
-		}
-	}
-	return warnings
 }
 
 // duplicatesByTTL adds a chart if the runs have several TTLs. It has a line for each choice of the other settings.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/bench/units"
@@ -15,7 +14,7 @@ import (
 func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 	p := r.Parameters
 	d := &reports.Document{
-		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Warnings: r.Warnings, Details: slices.Clone(r.Advice),
+		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: Findings(r.Findings),
 		Basis: "Calculated as rate × TTL × entry size. The basis column gives the source of each entry size.",
 	}
 	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL,
@@ -31,9 +30,7 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
 	d.Summarize("It is %s if the store adds %d bytes per entry, which is typical.",
 		gigabytes(r.Estimates[1].Bytes), dedupsim.OverheadBytes)
-	if !slices.ContainsFunc(r.Warnings, func(w string) bool { return strings.Contains(w, r.TTL.Text) }) {
-		d.Note("%s", sentence(r.TTL.Text))
-	}
+	d.Note("%s", describeTTL(r))
 	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
 	if r.Benchmarked() {
 		d.Note(`All claim rates come from your benchmark. The "measured" and "published" sizes are built in.`)
@@ -52,6 +49,7 @@ func DedupSize(r *dedupsim.SizeResult) *reports.Document {
 		}
 		d.Explain("%s: %s", s.Store, about)
 	}
+	d.Explain("A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 	d.Explain("Store sizes are for completed keys without a stored result.")
 	d.Explain("Claim rates were measured on %s.", r.ClaimsCaveat())
 	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", dedupsim.ClaimBatch)
@@ -133,4 +131,20 @@ func sizeRows(r *dedupsim.SizeResult) *reports.Table {
 	}
 	add("sweep", "peak rows", entry, r.Sweep.PeakRows, nil)
 	return t
+}
+
+func describeTTL(r *dedupsim.SizeResult) string {
+	ttl, delay, required := r.Parameters.TTL, r.Parameters.LongestRedelivery, r.TTL.Required
+	switch r.TTL.Verdict {
+	case "unknown":
+		return "Set --redelivery to check the TTL. It must cover the longest outage or replay, plus a margin."
+	case "short":
+		return fmt.Sprintf("Redeliveries arrive up to %s late, but records expire after %s.", delay, ttl)
+	case "no-margin":
+		return fmt.Sprintf("A TTL of %s covers delays of %s with too little margin for clock skew and restarts.", ttl, delay)
+	case "long":
+		return fmt.Sprintf("A TTL of %s is %.0f times the required %s. Shorten it and keep history in a separate table.",
+			ttl, float64(ttl)/float64(required), required)
+	}
+	return fmt.Sprintf("A TTL of %s covers delays of %s with a margin of %s.", ttl, delay, ttl-delay)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/study/rebuild"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
@@ -63,7 +64,8 @@ func rebuildAdvice(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) 
 	case r.Advice.Use == rebuild.EventSourcing:
 		d.Note("CDC would be enough with: %s.", missing)
 	default:
-		d.Warnings = append(d.Warnings, "CDC does not meet the requirements yet. It needs: "+missing+".")
+		d.Note("CDC needs: %s.", missing)
+		d.Findings = Findings([]finding.Finding{{Code: rebuild.CDCFallsShort}})
 	}
 }
 
@@ -78,7 +80,7 @@ func rebuildTime(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
 		units.FormatCount(r.Backlog), idle, units.Plural(t.Partitions, "partition"))
 	live := units.FormatRate(float64(s.Live))
 	if t.CatchUpSeconds == nil {
-		d.Warnings = append(d.Warnings, "With live traffic of "+live+", the busiest partition never catches up.")
+		d.Findings = append(d.Findings, Findings([]finding.Finding{{Code: rebuild.NeverCatchesUp, Value: float64(s.Live)}})...)
 	} else if busy := units.FormatSeconds(*t.CatchUpSeconds); busy != idle {
 		d.Summarize("Catching up with live traffic of %s takes %s.", live, busy)
 	}

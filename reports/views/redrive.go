@@ -18,7 +18,7 @@ import (
 func RedriveStatus(s *redrive.Status) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
-		Title: "Dead letters: " + s.Topic, Result: s, Rows: csv.Each, Warnings: slices.Clone(s.Warnings),
+		Title: "Dead letters: " + s.Topic, Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
 		Basis: redriveBasis(s.Basis, s.Topic, s.Journal),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
@@ -30,10 +30,8 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		}
 		d.Gauges = append(d.Gauges, g)
 	}
-	failed := func(p redrive.Pending) deadletter.Timestamp { return p.Failed }
-	produced := func(p redrive.Pending) deadletter.Timestamp { return p.Produced }
 
-	oldest, oldestProduced := oldestAge(s.Records, s.Time, failed), oldestAge(s.Records, s.Time, produced)
+	oldest, oldestProduced := s.Oldest(s.Records)
 	d.Summarize("Topic %s has %s.", s.Topic, units.Plural(len(s.Records), "unresolved record"))
 	if oldest != nil {
 		d.Summarize("The oldest failed %s ago.", units.FormatSeconds(*oldest))
@@ -50,9 +48,10 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	classes, records := d.Table(""), d.VerboseTable("Unresolved records")
 	for _, same := range groupBy(s.Records, func(p redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }) {
 		last := same[len(same)-1]
+		failed, produced := s.Oldest(same)
 		classes.Add(text("group", last.Group), text("class", last.Class), count("records", len(same)),
-			seconds("oldest", oldestAge(same, s.Time, failed)),
-			seconds("since produced", oldestAge(same, s.Time, produced)).Verbose(), text("last error", firstLine(last.Error)))
+			seconds("oldest", failed),
+			seconds("since produced", produced).Verbose(), text("last error", firstLine(last.Error)))
 		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
 			"group", last.Group, "class", string(last.Class))
 	}
@@ -80,14 +79,6 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		gauge("replay_success_ratio", "Share of replays that have not failed again. It does not reveal duplicates.",
 			fraction(sent-bounced, sent))
 	}
-	if n := s.States[deadletter.PastRetention.String()]; n > 0 {
-		d.Warnings = append(d.Warnings,
-			fmt.Sprintf("The topic deleted %s before a replay. Raise its retention.", units.Plural(n, "record")))
-	}
-	if n := s.UnknownFailureTimes; n > 0 {
-		d.Warnings = append(d.Warnings, fmt.Sprintf("The time of the failure is unknown for %s, as with Kafka Connect. "+
-			"The ages and the arrival rate use the time when they were produced.", units.Plural(n, "record")))
-	}
 	d.Explain("A record is unresolved if it is quarantined, approved but not yet replayed, or unsafe.")
 	d.Explain("A failed replay keeps the time of its first failure.")
 	return d
@@ -114,18 +105,6 @@ func describeJournal(d *reports.Document, s *redrive.Status) {
 	d.Explain("Store the hash elsewhere to detect a later rewrite of the journal.")
 }
 
-// oldestAge returns the largest age in seconds, or nil if no record has a known time.
-func oldestAge(
-	records []redrive.Pending, now deadletter.Timestamp, at func(redrive.Pending) deadletter.Timestamp,
-) (age *float64) {
-	for _, p := range records {
-		if seconds := time.Duration(max(0, now-at(p))).Seconds(); at(p) != 0 && (age == nil || seconds > *age) {
-			age = &seconds
-		}
-	}
-	return age
-}
-
 // firstLine shortens an error message for a table.
 func firstLine(message string) string {
 	line, _, _ := strings.Cut(message, "\n")
@@ -139,7 +118,7 @@ func firstLine(message string) string {
 func RedriveResult(r *redrive.Result) *reports.Document {
 	var csv reports.Table
 	d := &reports.Document{
-		Title: "Redrive: " + r.Topic, Result: r, Rows: csv.Each, Warnings: r.Warnings,
+		Title: "Redrive: " + r.Topic, Result: r, Rows: csv.Each, Findings: Findings(r.Findings),
 		Basis: redriveBasis(r.Basis, r.Topic, ""),
 	}
 	byState := slices.SortedStableFunc(slices.Values(r.Records),

@@ -4,9 +4,13 @@ import (
 	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/kafka/redrive"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/regression"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/study/dedupsim"
+	"github.com/keyspread/keyspread/bench/study/rebuild"
 )
 
 const ignorePartitions = "ignore the measured partitions with --columns partition=-."
@@ -545,5 +549,114 @@ var wordings = map[finding.Code]wording{
 	},
 
 	// Other commands.
-
+	dedupsim.ShortTTL: {
+		"The TTL is too short, so a late redelivery can be applied twice.",
+		"Use a TTL of {{duration .Duration}}.",
+	},
+	dedupsim.SlowStore: {
+		"{{.Subject}}: {{rate .Value}} exceeds the measured claim rate of {{rate .Limit}}.",
+		"Batch the claims, shard the store, or measure your own with --benchmark.",
+	},
+	dedupsim.SharedKey: {
+		"{{number .Count}} lost, because another message had the same key.",
+		"Use a unique business ID.",
+	},
+	dedupsim.ChangingKey: {
+		"{{number .Count}} duplicated, because the redelivery had another key.",
+		"Use a stable business ID.",
+	},
+	dedupsim.DuplicatedInOutage: {
+		"{{number .Count}} duplicated during the outage.",
+		"Use fail-closed if a delay does less harm.",
+	},
+	dedupsim.DuplicatedAfterOutage: {
+		"{{number .Count}} duplicated after the outage, because fail-open records nothing.",
+		"Use fail-closed.",
+	},
+	dedupsim.DuplicatedAfterTTL: {
+		"{{number .Count}} duplicated after the TTL.",
+		"Raise it or add a durable tier.",
+	},
+	dedupsim.DuplicatedAfterFlush: {
+		"{{number .Count}} duplicated, because the hot tier lost its data.",
+		"Add a durable tier.",
+	},
+	dedupsim.UnstableField: {
+		"The key is unsafe, because a retry may have another {{.Subject}}.",
+		"Use a stable business ID.",
+	},
+	dedupsim.SharedField: {
+		"The key is unsafe, because a second effect for the same {{.Subject}} would be skipped.",
+		"Use a unique business ID.",
+	},
+	rebuild.CDCFallsShort: {
+		"CDC does not meet the requirements yet.",
+		"Add what it needs before you rely on it.",
+	},
+	rebuild.NeverCatchesUp: {
+		"With live traffic of {{rate .Value}}, the busiest partition never catches up.",
+		"Use more partitions or faster workers.",
+	},
+	redrive.HiddenOffsets: {
+		`An open transaction hides the last {{plural .Count "offset"}} of the topic.`,
+		"Run this again when it has ended.",
+	},
+	redrive.UnsafeTopic: {
+		"Records may be missing: {{.Subject}}.",
+		"Correct the configuration before more records arrive.",
+	},
+	redrive.DeletedUnseen: {
+		`The topic deleted up to {{plural .Count "record"}} that the journal has never seen.`,
+		"Raise its retention.",
+	},
+	redrive.DeletedBeforeReplay: {
+		`The topic deleted {{plural .Count "record"}} before a replay.`,
+		"Raise its retention.",
+	},
+	redrive.UnknownFailureTime: {
+		`The time of the failure is unknown for {{plural .Count "record"}}, as with Kafka Connect, so the ` +
+			"ages and the arrival rate use the time when they were produced.",
+		"Allow for that in the window of a policy.",
+	},
+	redrive.UnsafeStore: {
+		"Redis has {{.Subject}}:",
+		"{{.Other}}.",
+	},
+	redrive.AllDone: {
+		"All records are already done.",
+		"Check that the store is this consumer's.",
+	},
+	redrive.SelectsByAge: {
+		"The policy selects records by age, even if their cause is not fixed.",
+		"Prefer a policy with service, class, from and to.",
+	},
+	redrive.LongWindow: {
+		`A window of {{printf "%.0f" .Duration.Hours}} hours probably spans several incidents.`,
+		"Narrow it to the outage of {{.Subject}}.",
+	},
+	redrive.UnknownService: {
+		`No record has service "{{.Subject}}".`,
+		"The journal contains: {{.Other}}.",
+	},
+	redrive.UnknownClass: {
+		`No record has class "{{.Subject}}".`,
+		"The journal contains: {{.Other}}.",
+	},
+	regression.MissingBenchmark: {
+		"{{.Other}} has no results for {{.Subject}}, so it was not compared.",
+		"Check that it was added or removed on purpose.",
+	},
+	regression.NoTime: {
+		"Benchmark {{.Subject}} reports no ns/op, so its time was not compared.",
+		"Let it report ns/op, or use --allocs-only.",
+	},
+	regression.NoAllocations: {
+		"Allocations were not compared{{with .Subject}} for {{.}}{{end}}.",
+		"Run the benchmarks with -benchmem.",
+	},
+	regression.NoisyBenchmark: {
+		"{{.Subject}} takes {{ratio .Value}} the time, but the runs are too noisy to be sure (p = {{printf " +
+			`"%.2g" .Limit}}).`,
+		"To confirm this, use more runs or a quieter machine.",
+	},
 }

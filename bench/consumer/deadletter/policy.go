@@ -1,13 +1,8 @@
 package deadletter
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -113,37 +108,6 @@ func (p *Policy) matches(r *Record, now Time) bool {
 }
 
 func (p *Policy) approver() string { return "policy " + p.Name + " of " + p.ApprovedBy }
-
-// longWindow is the length above which a policy window probably spans several incidents.
-const longWindow = 24 * time.Hour
-
-// Warnings returns the risks of a valid policy. They include a service or class that no record has, because a
-// misspelled name would otherwise look like a finished redrive.
-func (q *Queue) Warnings(p *Policy) (warnings []string) {
-	if p.OlderThan > 0 {
-		return []string{"The policy selects records by age, even if their cause is not fixed."}
-	}
-	if window := time.Duration(p.To - p.From); window > longWindow {
-		warnings = append(warnings,
-			fmt.Sprintf("A window of %.0f hours probably spans several incidents. Narrow it to the outage of %s.",
-				window.Hours(), p.Service))
-	}
-	services, classes := map[string]bool{}, map[string]bool{}
-	for r := range q.All() {
-		services[r.Failure.Service], classes[string(r.Failure.Class)] = true, true
-	}
-	checkName := func(field, name string, known map[string]bool) {
-		if len(known) == 0 || known[name] {
-			return
-		}
-		delete(known, "")
-		names := cmp.Or(strings.Join(slices.Sorted(maps.Keys(known)), ", "), "none")
-		warnings = append(warnings, fmt.Sprintf("No record has %s %q. The journal contains: %s.", field, name, names))
-	}
-	checkName("service", p.Service, services)
-	checkName("class", string(p.Class), classes)
-	return warnings
-}
 
 // ApproveBy approves the records that [Queue.Select] returns, and returns their IDs.
 func (q *Queue) ApproveBy(p *Policy, now Time) ([]string, error) {

@@ -52,22 +52,6 @@ func TestNarrowPolicy(t *testing.T) {
 	}
 }
 
-func TestMisspelledNames(t *testing.T) {
-	queue := newQueue(t, deadletter.SchemaFirst)
-	move(t, queue, deadletter.Arrival("first", 60, "consumer",
-		deadletter.Failure{Class: deadletter.DependencyDown, Service: "payments"}))
-	right, wrong := outage(), outage()
-	wrong.Service, wrong.Class = "payment", "dependancy-down"
-	if warnings := queue.Warnings(&right); len(warnings) > 0 {
-		t.Errorf("warnings %q", warnings)
-	}
-	want := []string{`No record has service "payment". The journal contains: payments.`,
-		`No record has class "dependancy-down". The journal contains: dependency-down.`}
-	if got := queue.Warnings(&wrong); !slices.Equal(got, want) {
-		t.Errorf("warnings %q, want %q", got, want)
-	}
-}
-
 // A policy approves only matching records, up to its maximum (D14). The others wait for a person (D16).
 func TestSelection(t *testing.T) {
 	queue := newQueue(t, deadletter.SchemaFirst)

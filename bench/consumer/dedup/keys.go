@@ -165,23 +165,26 @@ func normalize(name string) string {
 	}, name)
 }
 
-// Warnings describes fields that are allowed but likely to miss duplicates or merge different
-// effects.
-func (f Fields) Warnings() []string {
-	var warnings []string
+// A FieldRisk is a field that is allowed in a key, but likely to miss duplicates or to merge different effects.
+type FieldRisk struct {
+	Field string
+	// Shared is true if different effects have the same value, so that all but the first would be skipped. Otherwise
+	// a retry may have another value, as with a timestamp or a hash of the payload.
+	Shared bool
+}
+
+// Risks judges the fields by their names.
+func (f Fields) Risks() (risks []FieldRisk) {
+	unstable := []string{"time", "date", "ts", "payload", "body", "payloadhash", "bodyhash", "contenthash", "checksum", "value"}
+	shared := []string{"userid", "customerid", "accountid", "tenantid", "recipient"}
 	for _, name := range f.names {
-		switch last := normalize(lastPathElement(name)); {
-		case strings.HasSuffix(last, "timestamp"), strings.HasSuffix(last,
-			"createdat"), last == "time", last == "date", last == "ts":
-			warnings = append(warnings,
-				fmt.Sprintf("%s: a retry may have a new timestamp, and different effects may share one", name))
-		case last == "payload", last == "body", last == "payloadhash", last == "bodyhash", last == "contenthash",
-			last == "checksum", last == "value":
-			warnings = append(warnings, fmt.Sprintf("%s: the value changes if a retry is serialised differently", name))
-		case len(f.names) == 1 && (last == "userid" || last == "customerid" || last == "accountid" || last == "tenantid" ||
-			last == "recipient"):
-			warnings = append(warnings, fmt.Sprintf("%s alone: a second effect for the same %s would be skipped", name, name))
+		last := normalize(lastPathElement(name))
+		switch {
+		case strings.HasSuffix(last, "timestamp"), strings.HasSuffix(last, "createdat"), slices.Contains(unstable, last):
+			risks = append(risks, FieldRisk{Field: name})
+		case len(f.names) == 1 && slices.Contains(shared, last):
+			risks = append(risks, FieldRisk{Field: name, Shared: true})
 		}
 	}
-	return warnings
+	return risks
 }

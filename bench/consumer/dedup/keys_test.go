@@ -328,8 +328,8 @@ func TestPaymentID(t *testing.T) {
 		t.Errorf("%+v, want two charges", got)
 	}
 	f, err := dedup.ParseFields("payment_id")
-	if err != nil || len(f.Warnings()) != 0 {
-		t.Errorf("payment_id: %v, %v", f.Warnings(), err)
+	if err != nil || len(f.Risks()) != 0 {
+		t.Errorf("payment_id: %v, %v", f.Risks(), err)
 	}
 	for _, brokers := range []string{"message_id", "topic+partition+offset", "receipt_handle"} {
 		if _, err := dedup.ParseFields(brokers); err == nil {
@@ -338,7 +338,7 @@ func TestPaymentID(t *testing.T) {
 	}
 }
 
-// Keying by user_id merges different payments, and Warnings reports it (P2).
+// Keying by user_id merges different payments, and Risks reports it (P2).
 func TestUserIDMergesPayments(t *testing.T) {
 	if got := charge(t, "user_id", payments()[1:]); got != (charged{Charges: 1, FalseMerges: 1}) {
 		t.Errorf("%+v, want one charge for two payments", got)
@@ -347,8 +347,8 @@ func TestUserIDMergesPayments(t *testing.T) {
 		"user_id": 1, "user_id+payment_id": 0, "user_id+amount+timestamp": 1, "payload_hash": 1, "createdAt+body": 2,
 		"email_id+recipient": 0,
 	} {
-		if got := fields(t, text).Warnings(); len(got) != warnings {
-			t.Errorf("%s: warnings %q, want %d", text, got, warnings)
+		if got := fields(t, text).Risks(); len(got) != warnings {
+			t.Errorf("%s: warnings %v, want %d", text, got, warnings)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // A Filter selects the records that match all of its fields. The zero value selects every record.
@@ -60,12 +61,12 @@ const ResultSchema = "keyspread/redrive-result/v1"
 
 // A Result lists the records that a command selected, and their new states.
 type Result struct {
-	Schema   string    `json:"schema"`
-	Basis    string    `json:"basis"` // "measured", or "simulated" for the demo
-	Topic    string    `json:"topic"`
-	Action   Action    `json:"action"`
-	Records  []Outcome `json:"records"`
-	Warnings []string  `json:"warnings,omitempty"`
+	Schema   string            `json:"schema"`
+	Basis    string            `json:"basis"` // "measured", or "simulated" for the demo
+	Topic    string            `json:"topic"`
+	Action   Action            `json:"action"`
+	Records  []Outcome         `json:"records"`
+	Findings []finding.Finding `json:"-"`
 }
 
 // An Action is what a command did.
@@ -99,7 +100,7 @@ const (
 func (t *Topic) result(action Action, letters []*letter) *Result {
 	result := &Result{
 		Schema: ResultSchema, Basis: t.basis(), Topic: t.name, Action: action, Records: []Outcome{},
-		Warnings: slices.Clone(t.warnings),
+		Findings: slices.Clone(t.findings),
 	}
 	for _, l := range letters {
 		result.Records = append(result.Records, t.outcome(l))
@@ -144,7 +145,7 @@ func (t *Topic) ApproveBy(p *deadletter.Policy) (*Result, error) {
 	}
 	approved := slices.DeleteFunc(candidates, func(l *letter) bool { return t.state(l.id).AwaitsApproval() })
 	result := t.result(Approve, approved)
-	result.Warnings = append(result.Warnings, t.queue.Warnings(p)...)
+	result.Findings = append(result.Findings, policyFindings(t.queue, p)...)
 	return result, nil
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/redrive"
 	"github.com/keyspread/keyspread/bench/kafka/scan"
@@ -590,13 +591,13 @@ func TestDeletedRecords(t *testing.T) {
 	assert.Equal(t, s.Archived[1], redrive.Archived{
 		ID: id(1), State: "past-retention", By: "keyspread redrive", Reason: "deleted from the dead-letter topic",
 	})
-	assert.DeepEqual(t, s.Warnings,
-		[]string{"The topic deleted up to 1 record that the journal has never seen. Raise its retention."})
+	assert.DeepEqual(t, s.Findings[0], finding.Finding{Code: redrive.DeletedUnseen, Count: 1})
+	assert.Equal(t, s.Findings[1].Code, redrive.DeletedBeforeReplay)
 }
 
 func TestHiddenRecordsCauseWarnings(t *testing.T) {
 	f := newFixture(t)
-	assert.Equal(t, len(f.status(time.Now()).Warnings), 0)
+	assert.Equal(t, len(f.status(time.Now()).Findings), 0)
 	producer, err := kgo.NewClient(kgo.SeedBrokers(f.fake.ListenAddrs()...), kgo.TransactionalID("open"))
 	assert.NilError(t, err)
 	defer producer.Close()
@@ -606,9 +607,9 @@ func TestHiddenRecordsCauseWarnings(t *testing.T) {
 	_, err = kadm.NewClient(producer).AlterTopicConfigs(t.Context(),
 		[]kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}, dlt)
 	assert.NilError(t, err)
-	warnings := strings.Join(f.status(time.Now()).Warnings, "\n")
-	assert.Assert(t, strings.Contains(warnings, "hides the last 2 offsets") && strings.Contains(warnings, "is compacted"),
-		warnings)
+	findings := f.status(time.Now()).Findings
+	assert.Equal(t, findings[0], finding.Finding{Code: redrive.HiddenOffsets, Count: 2})
+	assert.Assert(t, findings[1].Code == redrive.UnsafeTopic && strings.Contains(findings[1].Subject, "is compacted"))
 }
 
 func TestJournalOfAnotherTopic(t *testing.T) {

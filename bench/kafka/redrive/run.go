@@ -15,6 +15,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka/scan"
 	"github.com/keyspread/keyspread/bench/kafka/serde"
 )
@@ -86,7 +87,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 		return nil, err
 	}
 	result := t.result(DryRun, nil)
-	result.Warnings = append(result.Warnings, o.Store.warnings...)
+	result.Findings = append(result.Findings, o.Store.findings...)
 	if o.Execute {
 		result.Action = Execute
 	}
@@ -105,7 +106,7 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 	}
 	notDone := func(l *letter) bool { return t.state(l.id).Disposition != deadletter.AlreadyDone }
 	if len(letters) > 1 && !slices.ContainsFunc(letters, notDone) {
-		result.Warnings = append(result.Warnings, "All records are already done. Check that the store is this consumer's.")
+		result.Findings = append(result.Findings, finding.Finding{Code: AllDone})
 	}
 	return result, nil
 }

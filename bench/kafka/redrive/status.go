@@ -7,6 +7,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // StatusSchema identifies the JSON format of a [Status].
@@ -39,7 +40,7 @@ type Status struct {
 	// UnknownFailureTimes counts the records whose timestamp is not the time of the failure, as with Kafka Connect.
 	UnknownFailureTimes int64 `json:"unknownFailureTimes"`
 
-	Warnings []string `json:"warnings,omitempty"` // reasons why records may be missing
+	Findings []finding.Finding `json:"-"`
 }
 
 // A Pending record still needs an operator.
@@ -70,7 +71,7 @@ type Archived struct {
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	s := &Status{
 		Schema: StatusSchema, Basis: t.basis(), Topic: t.name, Time: deadletter.Timestamp(now),
-		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(), Warnings: t.warnings,
+		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(), Findings: slices.Clone(t.findings),
 	}
 	for r := range t.queue.All() {
 		s.States[r.Status()]++
@@ -93,5 +94,28 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 		}
 	}
 	slices.SortStableFunc(s.Records, func(a, b Pending) int { return cmp.Compare(a.Failed, b.Failed) })
+	if n := s.States[deadletter.PastRetention.String()]; n > 0 {
+		s.Findings = append(s.Findings, finding.Finding{Code: DeletedBeforeReplay, Count: n})
+	}
+	if n := s.UnknownFailureTimes; n > 0 {
+		s.Findings = append(s.Findings, finding.Finding{Code: UnknownFailureTime, Count: n})
+	}
 	return s
+}
+
+// Oldest returns the seconds since the first of the records failed, and since the first was produced. Either is nil
+// if no record has that time.
+func (s *Status) Oldest(records []Pending) (failed, produced *float64) {
+	older := func(age *float64, at deadletter.Timestamp) *float64 {
+		seconds := time.Duration(max(0, s.Time-at)).Seconds()
+		if at == 0 || age != nil && *age >= seconds {
+			return age
+		}
+		return &seconds
+	}
+	for _, p := range records {
+		failed = older(failed, p.Failed)
+		produced = older(produced, p.Produced)
+	}
+	return failed, produced
 }

@@ -14,13 +14,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // A Store is a consumer's dedup store. The idempotency check only reads it.
 type Store struct {
 	store    dedup.Store
 	history  historyFunc
-	warnings []string
+	findings []finding.Finding
 	close    func()
 }
 
@@ -107,7 +108,7 @@ func (s *Store) openRedis(ctx context.Context, url, name string) error {
 	}
 	risks, err := store.Risks(ctx)
 	for _, r := range risks {
-		s.warnings = append(s.warnings, fmt.Sprintf("Redis has %s %s: %s.", r.Setting, r.Value, r.Advice))
+		s.findings = append(s.findings, finding.Finding{Code: UnsafeStore, Subject: r.Setting + " " + r.Value, Other: r.Advice})
 	}
 	s.store, s.history = store, store.History
 	return err

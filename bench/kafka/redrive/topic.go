@@ -22,10 +22,10 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/scan"
 	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/units"
 )
 
 // malformed is the class of a record whose headers cannot be read.
@@ -42,7 +42,7 @@ type Topic struct {
 	queue   *deadletter.Queue
 	letters []*letter // by partition and offset
 
-	warnings []string // reasons why records may be missing
+	findings []finding.Finding // reasons why records may be missing
 }
 
 // A letter is a record of the dead-letter topic.
@@ -70,10 +70,10 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 		return nil, err
 	}
 	if hidden > 0 {
-		t.warn("An open transaction hides the last %s of the topic.", units.Plural(hidden, "offset"))
+		t.warn(finding.Finding{Code: HiddenOffsets, Count: hidden})
 	}
 	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
-		t.warn("Records may be missing: %v.", err)
+		t.warn(finding.Finding{Code: UnsafeTopic, Subject: err.Error()})
 	}
 	slices.SortStableFunc(t.letters, func(a, b *letter) int { return cmp.Compare(a.partition, b.partition) })
 	deleted, err := t.findDeleted(ranges)
@@ -149,8 +149,7 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 		unseen += max(0, ranges[partition].Start-offset)
 	}
 	if unseen > 0 {
-		t.warn("The topic deleted up to %s that the journal has never seen. Raise its retention.",
-			units.Plural(unseen, "record"))
+		t.warn(finding.Finding{Code: DeletedUnseen, Count: unseen})
 	}
 	return ids, nil
 }
@@ -171,9 +170,7 @@ func (t *Topic) Now() dedup.Time {
 	return dedup.Now()
 }
 
-func (t *Topic) warn(format string, args ...any) {
-	t.warnings = append(t.warnings, fmt.Sprintf(format, args...))
-}
+func (t *Topic) warn(f finding.Finding) { t.findings = append(t.findings, f) }
 
 // findArrivals returns the entries for the records that the queue does not have. It leaves out their error
 // messages, which can quote payloads, because nothing can be deleted from a journal.

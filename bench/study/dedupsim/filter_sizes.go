@@ -66,7 +66,7 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 }
 
 func (f FilterSize) sized(n int64, generations int64) FilterSize {
-	f.Bytes = ceilOf(float64(n) * f.BitsPerKey / 8)
+	f.Bytes = int64(math.Ceil(float64(n) * f.BitsPerKey / 8))
 	f.TwoGenerationsBytes = generations * f.Bytes
 	f.MB, f.TwoGenerationsMB = mb(f.Bytes), mb(f.TwoGenerationsBytes)
 	f.DroppedPerTTL = float64(n) * f.Target

@@ -2,8 +2,9 @@ package dedupsim
 
 import (
 	"fmt"
+	"time"
 
-	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // The assumptions of the mitigations.
@@ -43,27 +44,17 @@ func (r *SizeResult) addMitigation(name, text string, keys, durable int64) {
 	})
 }
 
-// advise adds warnings and advice, most important first.
+// advise adds the findings, most important first.
 func (r *SizeResult) advise() {
-	p := r.Parameters
-	switch r.TTL.Verdict {
-	case "short", "no-margin":
-		r.Warnings = append(r.Warnings, r.TTL.Text)
-	case "long", "unknown":
-		r.Advice = append(r.Advice, r.TTL.Text)
+	if r.Parameters.TTL < r.TTL.Required {
+		r.Findings = append(r.Findings, finding.Finding{Code: ShortTTL, Duration: time.Duration(r.TTL.Required)})
 	}
 	for _, s := range r.Stores {
-		if s.Load == nil || *s.Load <= 1 {
-			continue
+		if s.Load != nil && *s.Load > 1 {
+			slow := finding.Finding{Code: SlowStore, Subject: s.Store, Value: r.Parameters.Rate, Limit: s.ClaimsPerSecond}
+			r.Findings = append(r.Findings, slow)
 		}
-		text := fmt.Sprintf("%s: %s claims/s exceeds the measured %s/s (%s).",
-			s.Store, units.FormatNumber(p.Rate), units.FormatCount(ceilOf(s.ClaimsPerSecond)), r.ClaimsCaveat())
-		if s.BatchLoad != nil {
-			text += fmt.Sprintf(" Batches of %d reach %s/s.", ClaimBatch, units.FormatCount(ceilOf(s.BatchClaimsPerSecond)))
-		}
-		r.Warnings = append(r.Warnings, text)
 	}
-	r.Advice = append(r.Advice, "A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
 }
 
 // longTTL is the multiple of the required TTL at which a TTL is reported as too long.
@@ -72,29 +63,19 @@ const longTTL = 10
 // checkTTL compares the TTL with the longest redelivery delay.
 func (r *SizeResult) checkTTL() {
 	p := r.Parameters
-	v := &r.TTL
 	if p.LongestRedelivery == 0 {
-		v.Verdict = "unknown"
-		v.Text = "Set --redelivery to check the TTL. It must cover the longest outage or replay, plus a margin."
+		r.TTL.Verdict = "unknown"
 		return
 	}
-	v.Required = p.requiredTTL()
+	r.TTL.Required = p.requiredTTL()
 	switch {
 	case p.TTL < p.LongestRedelivery:
-		v.Verdict = "short"
-		v.Text = fmt.Sprintf("Redeliveries arrive up to %s late, but records expire after %s. Use a TTL of %s.",
-			p.LongestRedelivery, p.TTL, v.Required)
-	case p.TTL < v.Required:
-		v.Verdict = "no-margin"
-		v.Text = fmt.Sprintf("A TTL of %s covers delays of %s with too little margin for clock skew and restarts. Use a TTL of %s.",
-			p.TTL, p.LongestRedelivery, v.Required)
-	case p.TTL/longTTL >= v.Required:
-		v.Verdict = "long"
-		v.Text = fmt.Sprintf("A TTL of %s is %.0f times the required %s. Shorten it and keep history in a separate table.",
-			p.TTL, float64(p.TTL)/float64(v.Required), v.Required)
+		r.TTL.Verdict = "short"
+	case p.TTL < r.TTL.Required:
+		r.TTL.Verdict = "no-margin"
+	case p.TTL/longTTL >= r.TTL.Required:
+		r.TTL.Verdict = "long"
 	default:
-		v.Verdict = "enough"
-		v.Text = fmt.Sprintf("A TTL of %s covers delays of %s with a margin of %s.",
-			p.TTL, p.LongestRedelivery, p.TTL-p.LongestRedelivery)
+		r.TTL.Verdict = "enough"
 	}
 }

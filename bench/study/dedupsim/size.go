@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // SizeSchema identifies the JSON format of a [SizeResult].
@@ -49,8 +51,8 @@ type SizeResult struct {
 	Mitigations []Mitigation    `json:"waysOut"`
 	Sweep       SweepSize       `json:"sweep"`
 	TTL         TTLVerdict      `json:"ttl"`
-	Warnings    []string        `json:"warnings"`
-	Advice      []string        `json:"advice"`
+
+	Findings []finding.Finding `json:"-"`
 }
 
 // An Estimate is the total store size, assuming that EntryBytes either includes or excludes the
@@ -138,7 +140,6 @@ type TTLVerdict struct {
 	// long (far more than needed) or unknown (LongestRedelivery is not set).
 	Verdict  string   `json:"verdict"`
 	Required Duration `json:"requiredSeconds"` // longest redelivery + margin; 0 if unknown
-	Text     string   `json:"text"`
 }
 
 // OverheadBytes is a store's typical overhead per entry: 64 bytes for a string key and 48 for its
@@ -165,7 +166,7 @@ func Size(p SizeParameters) (*SizeResult, error) {
 	}
 	r := &SizeResult{
 		Schema: SizeSchema, Basis: "simulated", Parameters: p,
-		Stores: []StoreSize{}, Filters: []FilterSize{}, Mitigations: []Mitigation{}, Warnings: []string{}, Advice: []string{},
+		Stores: []StoreSize{}, Filters: []FilterSize{}, Mitigations: []Mitigation{},
 	}
 	for _, part := range []func() error{r.count, r.stores, r.sweep} {
 		if err := part(); err != nil {
@@ -317,5 +318,3 @@ func approx(n *big.Int) float64 {
 func gb(bytes int64) float64  { return float64(bytes) / 1e9 }
 func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
 func mb(bytes int64) float64  { return float64(bytes) / 1e6 }
-
-func ceilOf(x float64) int64 { return int64(math.Ceil(x)) }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
 func size(t *testing.T, p SizeParameters) *SizeResult {
@@ -217,9 +218,9 @@ func TestTTLCoversRedelivery(t *testing.T) {
 		if r.TTL.Verdict != row.verdict {
 			t.Errorf("ttl %s, longest %s: %s, want %s", row.ttl, row.longest, r.TTL.Verdict, row.verdict)
 		}
-		warned := slices.Contains(r.Warnings, r.TTL.Text)
+		warned := finding.Has(r.Findings, ShortTTL)
 		if warned != (row.verdict == "short" || row.verdict == "no-margin") {
-			t.Errorf("%s: %q", row.verdict, r.Warnings)
+			t.Errorf("%s: %v", row.verdict, r.Findings)
 		}
 	}
 }
@@ -350,17 +351,15 @@ func TestStoreLoad(t *testing.T) {
 			t.Errorf("%s: loads times capacities are %v, want the rate", store, got)
 		}
 	}
-	text := strings.Join(r.Warnings, "\n")
-	for store, warned := range map[string]bool{"postgres: 2,000 claims": true, "bolt: 2,000 claims": true,
-		"redis: 2,000 claims": false, "hot: 2,000 claims": false} {
-		if strings.Contains(text, store) != warned {
-			t.Errorf("%s: warned %v, want %v: %q", store, !warned, warned, text)
+	var slow []string
+	for _, f := range r.Findings {
+		if f.Code == SlowStore && f.Value == 2000 && f.Limit < 2000 {
+			slow = append(slow, f.Subject)
 		}
 	}
-	p.Rate = 30_000
-	if text := strings.Join(size(t, p).Warnings, "\n"); !strings.Contains(text,
-		"postgres: 30,000 claims/s exceeds the measured 501/s") || !strings.Contains(text, "21,093") {
-		t.Errorf("%q", text)
+	slices.Sort(slow)
+	if !slices.Equal(slow, []string{"bolt", "postgres"}) {
+		t.Errorf("slow stores: %v", slow)
 	}
 }
 
