@@ -148,7 +148,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 	switch e.kind {
 	case jsonKind:
 		if !utf8.ValidString(text) {
-			return nil, errors.New("not valid UTF-8, which JSON requires: use --key-encoding hex for binary keys")
+			return nil, errors.New("not valid UTF-8, which JSON requires: use the key encoding hex for binary keys")
 		}
 		return appendJSON(dst, text), nil
 	case int32Kind:
@@ -164,7 +164,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 		return appendUUID(dst, text)
 	case avroStringKind:
 		if !utf8.ValidString(text) {
-			return nil, errors.New("not valid UTF-8, which Avro requires: use --key-encoding hex for binary keys")
+			return nil, errors.New("not valid UTF-8, which Avro requires: use the key encoding hex for binary keys")
 		}
 		dst = append(dst, 0)
 		dst = binary.BigEndian.AppendUint32(dst, uint32(e.schema.ID))
@@ -172,7 +172,7 @@ func (e KeyEncoding) AppendKey(dst []byte, text string) ([]byte, error) {
 		return append(dst, text...), nil
 	case schemaKind:
 		if e.codec == nil {
-			return nil, fmt.Errorf("%v needs its schema: add --key-schema FILE or --schema-registry URL", e)
+			return nil, fmt.Errorf("%v needs its schema", e)
 		}
 		return e.codec.AppendKey(dst, text)
 	case hexKind:

@@ -208,7 +208,7 @@ var registry = []Client{
 		Default: true, Checked: VerifiedByRunning, Version: "2.3.0",
 		Source: "https://github.com/apache/flink/blob/master/flink-runtime/src/main/java/org/apache/flink/runtime/state/KeyGroupRangeAssignment.java",
 		Caveats: []string{"The partition count is the parallelism, with the default maximum parallelism. " +
-			"Use --key-encoding for Long, Integer or UUID keys."},
+			"Set the key encoding for Long, Integer or UUID keys."},
 	},
 	{
 		Name: "kinesis", System: "Kinesis", Unit: "shard", Hash: md5Hash, Reduction: evenRanges, Null: Refused,
@@ -282,7 +282,7 @@ func suggestion(name string) string {
 		}
 	}
 	if len(near) == 0 {
-		return "run keyspread map --clients for a list"
+		return "the most common are java, librdkafka, sarama, franz-go and kafkajs"
 	}
 	slices.SortFunc(near, func(a, b candidate) int {
 		return cmp.Or(a.distance-b.distance, strings.Compare(a.name, b.name))
@@ -291,5 +291,5 @@ func suggestion(name string) string {
 	for _, c := range near[:min(len(near), 4)] {
 		nearest = append(nearest, c.name)
 	}
-	return "did you mean " + strings.Join(nearest, ", ") + "? (keyspread map --clients lists all)"
+	return "did you mean " + strings.Join(nearest, ", ") + "?"
 }

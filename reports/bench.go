@@ -29,7 +29,7 @@ func (b *Benchmark) Add(unit, better string, value *float64) {
 
 func encodeBench(w io.Writer, d *Document) error {
 	if len(d.Benchmarks) == 0 {
-		return errors.New("this result has no benchmark form; use --format json")
+		return errors.New("this result has no benchmark form; use JSON")
 	}
 	for _, text := range d.Blockers() { // This is a configuration line, which benchstat shows above its tables.
 		fmt.Fprintf(w, "blocker: %s\n", EscapeText(text))

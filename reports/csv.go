@@ -13,7 +13,7 @@ import (
 
 func encodeCSV(w io.Writer, d *Document) error {
 	if d.Rows == nil {
-		return errors.New("this result has no CSV form; use --format json")
+		return errors.New("this result has no CSV form; use JSON")
 	}
 	out := csv.NewWriter(w)
 	var record []string

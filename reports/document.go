@@ -37,6 +37,8 @@ type Document struct {
 	Sections []*Document
 	// Verbose includes the details and the verbose tables and columns. Sections inherit it.
 	Verbose bool
+	// VerboseHint ends text output that leaves something out. It says how to get the rest.
+	VerboseHint string
 
 	// Result is the value for JSON output, which must encode as an object. The findings become its first member.
 	// A func(io.Writer) error is called to stream the JSON.

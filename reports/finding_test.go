@@ -43,7 +43,8 @@ func TestFindingsInJSON(t *testing.T) {
 
 func TestOnlyVerboseOutputHasNotes(t *testing.T) {
 	d := &Document{Summary: []string{"Fine."}, Findings: []Finding{{"a", finding.Note, "N."}, {"b", finding.Warning, "W."}}}
-	assert.Equal(t, encode(t, Text, d), "Fine.\n\nWarning: W.\nUse --verbose for details.\n")
+	d.VerboseHint = "There is more."
+	assert.Equal(t, encode(t, Text, d), "Fine.\n\nWarning: W.\nThere is more.\n")
 	d.Verbose = true
 	assert.Equal(t, encode(t, Text, d), "Fine.\n\n- N.\n\nWarning: W.\n")
 }

@@ -48,8 +48,8 @@ func encodeText(w io.Writer, d *Document) error {
 	if err := t.document(page); err != nil {
 		return err
 	}
-	if !d.Verbose && page.hasDetails() {
-		fmt.Fprintln(w, "Use --verbose for details.")
+	if !d.Verbose && d.VerboseHint != "" && page.hasDetails() {
+		fmt.Fprintln(w, d.VerboseHint)
 	}
 	return nil
 }

@@ -49,8 +49,8 @@ func defineCheck(r *runner) action {
 	r.decides = true
 	bind(r, &o.base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
-	bind(r, &o.Client, partition.Lookup, "to-client NAME", "check a proposed client")
-	bind(r, &o.client, partition.Lookup, "client,c NAME", "producer client of the topics whose files name none")
+	bind(r, &o.Client, parseClient, "to-client NAME", "check a proposed client")
+	bind(r, &o.client, parseClient, "client,c NAME", "producer client of the topics whose files name none")
 	bind(r, &o.topic, nonEmpty, "topic NAME", "check only this topic")
 	r.warnOnlyFlag()
 	r.seedFlag()

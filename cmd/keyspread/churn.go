@@ -54,7 +54,7 @@ func defineChurn(r *runner) action {
 	r.group = "Change"
 	bind(r, &o.to, partitionCounts, "to N,...", "new partition counts")
 	bind(r, &o.sweep, intRange(2, maxSweep), "sweep MAX", "rank all larger counts up to MAX")
-	bind(r, &o.toClient, partition.Lookup, "to-client NAME", "new client")
+	bind(r, &o.toClient, parseClient, "to-client NAME", "new client")
 	bind(r, &o.toEncoding, optional(r.parseEncoding), "to-key-encoding NAME", "new key encoding")
 	r.group = "Effects"
 	bind(r, &e.Lag, units.ParseCount, "lag N", "largest partition lag at the time of the change").requires("consumer-rate")

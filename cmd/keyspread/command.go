@@ -235,6 +235,7 @@ func (r *runner) githubFlag() {
 // emit writes a document and its figures, and returns an error if it has failed findings.
 func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
+	d.VerboseHint = "Use --verbose for details."
 	d.Findings = append(r.inputFindings(), d.Findings...)
 	if r.format != reports.Markdown && r.format != reports.HTML && r.output == "" {
 		d.Warnings = r.unprinted(d.Warnings)

@@ -98,7 +98,7 @@ func (r *runner) encodingFlag(s *ingest.Settings) {
 
 func (r *runner) clientFlag(s *ingest.Settings) {
 	r.flag("client,c NAME", clientUsage, func(name string) error {
-		client, err := partition.Lookup(name)
+		client, err := parseClient(name)
 		s.Clients = []*partition.Client{client}
 		return err
 	})

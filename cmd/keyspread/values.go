@@ -159,5 +159,13 @@ func parseClients(text string) ([]*partition.Client, error) {
 	if slices.Contains(strings.Split(text, ","), "all") {
 		return nil, fmt.Errorf("%q combines all with other names; use all alone", text)
 	}
-	return distinct(listOf(partition.Lookup))(text)
+	return distinct(listOf(parseClient))(text)
+}
+
+func parseClient(name string) (*partition.Client, error) {
+	client, err := partition.Lookup(name)
+	if err != nil {
+		return nil, fmt.Errorf("%w (keyspread map --clients lists all)", err)
+	}
+	return client, nil
 }

@@ -127,7 +127,7 @@ func (p *Plan) WriteTable(w io.Writer) error {
 	for i, r := range p.Table {
 		key, _ := r.Bytes()
 		if !utf8.Valid(key) {
-			return fmt.Errorf("plan: table[%d]: key %q is not UTF-8: use --format json and read keyHex", i, key)
+			return fmt.Errorf("plan: table[%d]: key %q is not UTF-8: use the JSON form of the plan and read keyHex", i, key)
 		}
 		salted := make([]string, len(r.Partitions))
 		copy(salted, r.SaltedKeys)

@@ -128,7 +128,7 @@ func (s *section) addTable(t *reports.Table) error {
 	}
 	tables := newTables(t.Title, rows, brief)
 	if total > int64(len(rows)) {
-		tables[0].Omitted = fmt.Sprintf("This page shows only the first %s of %s rows. Use --format csv for all rows.",
+		tables[0].Omitted = fmt.Sprintf("This page shows only the first %s of %s rows. CSV output has all of them.",
 			units.FormatCount(maxStreamedRows), units.FormatCount(total))
 	}
 	s.MainTables = append(s.MainTables, tables...)
