@@ -1,13 +1,13 @@
 package plan
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
 	"sort"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -170,22 +170,17 @@ func (t *estimate) newWindow(at span, bursts map[int]span, steadySum load) *wind
 
 // topKeys returns the largest keys that a routing table can list, without their rates by window.
 func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topKey) {
-	threshold := 0.0
-	trim := func() {
-		slices.SortStableFunc(top, func(a, b topKey) int { return cmp.Compare(b.peak, a.peak) })
-		if len(top) > maxTableKeys {
-			top, threshold = top[:maxTableKeys], top[maxTableKeys].peak
+	peak := func(key int) float64 {
+		if t.steady[key].unseen != 0 || !t.routable(key) {
+			return 0
+		}
+		return t.steady[key].rate*steadyScale + bursts[key].amount*t.scale
+	}
+	for _, key := range traffic.Largest(maxTableKeys, len(t.steady), peak) {
+		if peak(key) > 0 {
+			top = append(top, topKey{key: key, peak: peak(key)})
 		}
 	}
-	for key, amount := range t.steady {
-		peak := amount.rate*steadyScale + bursts[key].amount*t.scale
-		if peak > threshold && amount.unseen == 0 && t.routable(key) {
-			if top = append(top, topKey{key: key, peak: peak}); len(top) == 2*maxTableKeys {
-				trim()
-			}
-		}
-	}
-	trim()
 	return top
 }
 

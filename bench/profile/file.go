@@ -1,12 +1,10 @@
 package profile
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -180,7 +178,7 @@ func (f *File) summarise(p *Profile, topKeys int) {
 		f.RecordsError += p.Keys.Extra(i).Records
 	}
 	f.TopKeys, f.Tail = []Key{}, Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
-	for rank, i := range largest(topKeys+1, keys.Len(), p.counted) {
+	for rank, i := range traffic.Largest(topKeys+1, keys.Len(), p.counted) {
 		records, bytes := keys.Counted(i)
 		if rank == topKeys {
 			f.Tail.RecordsMax = records
@@ -219,7 +217,7 @@ func (f *File) summariseTenants(keys *partition.KeyTable) {
 	if f.Tenants == 0 {
 		return
 	}
-	for _, i := range largest(topTenants, len(tenants), func(i int) int64 { return tenants[i].Records }) {
+	for _, i := range traffic.Largest(topTenants, len(tenants), func(i int) int64 { return tenants[i].Records }) {
 		tenants[i].Share = f.share(tenants[i].Records)
 		f.TopTenants = append(f.TopTenants, *tenants[i])
 	}
@@ -227,24 +225,6 @@ func (f *File) summariseTenants(keys *partition.KeyTable) {
 
 func (f *File) share(records int64) float64 {
 	return float64(records) / float64(max(f.Records, 1))
-}
-
-// largest returns the k indexes below n with the largest weights, in descending order. Ties go to the lower index.
-func largest(k, n int, weight func(i int) int64) []int {
-	var top []int
-	trim := func() {
-		slices.SortFunc(top, func(a, b int) int { return cmp.Or(cmp.Compare(weight(b), weight(a)), a-b) })
-		top = top[:min(k, len(top))]
-	}
-	for i := 0; i < n && k > 0; i++ {
-		if len(top) < k || weight(i) > weight(top[k-1]) {
-			if top = append(top, i); len(top) == k || len(top) == 2*k {
-				trim()
-			}
-		}
-	}
-	trim()
-	return top
 }
 
 func timeText(second int64) string { return time.Unix(second, 0).UTC().Format(time.RFC3339) }

@@ -129,9 +129,9 @@ func findPeaks(rates *traffic.Rates, top int) keyPeaks {
 			peak[c.key], when[c.key] = now[c.key], c.time
 		}
 	}
-	for key, rate := range peak {
-		if at := sort.Search(len(p.keys), func(i int) bool { return peak[p.keys[i]] < rate }); at < top && rate > 0 {
-			p.keys = slices.Insert(p.keys[:min(len(p.keys), top-1)], at, int32(key))
+	for _, key := range traffic.Largest(top, len(peak), func(key int) float64 { return peak[key] }) {
+		if peak[key] > 0 {
+			p.keys = append(p.keys, int32(key))
 		}
 	}
 	for _, key := range p.keys {

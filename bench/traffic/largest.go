@@ -1,0 +1,38 @@
+package traffic
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Largest returns the k indexes below n that have the largest weights, in descending order. Ties go to the lower
+// index. It calls weight once for each index, and needs memory only for the result. The five hottest keys are:
+//
+//	traffic.Largest(5, t.Keys.Len(), t.Keys.Records)
+func Largest[W cmp.Ordered](k, n int, weight func(i int) W) []int {
+	type entry struct {
+		index  int
+		weight W
+	}
+	var top []entry // Once it has k entries, the first k are sorted.
+	trim := func() {
+		slices.SortFunc(top, func(a, b entry) int { return cmp.Or(cmp.Compare(b.weight, a.weight), a.index-b.index) })
+		top = top[:min(k, len(top))]
+	}
+	for i := 0; i < n && k > 0; i++ {
+		w := weight(i)
+		if len(top) >= k && w <= top[k-1].weight {
+			continue
+		}
+		top = append(top, entry{i, w})
+		if len(top) == k || len(top) == 2*k {
+			trim()
+		}
+	}
+	trim()
+	indexes := make([]int, len(top))
+	for i, e := range top {
+		indexes[i] = e.index
+	}
+	return indexes
+}
