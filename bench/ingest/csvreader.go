@@ -81,8 +81,8 @@ func (b *csvBatch) parse(text []byte, separator byte, last bool) {
 		raw, terminated := bytes.CutSuffix(text[b.length:end], newlineByte)
 		raw = dropCR(raw)
 		first := len(b.fields)
-		lines, err := b.addFields(raw[:min(len(raw), MaxLine+1)], cells)
-		if !last && end == len(text) && len(raw) <= MaxLine && (!terminated || err != nil) {
+		lines, err := b.addFields(raw[:min(len(raw), maxLine+1)], cells)
+		if !last && end == len(text) && len(raw) <= maxLine && (!terminated || err != nil) {
 			return
 		}
 		if b.err = err; err != nil {
@@ -110,7 +110,7 @@ func (b *csvBatch) addFields(raw []byte, cells []string) (lines int, err *ReadEr
 	if len(raw) > maxSeparators && bytes.Count(raw, []byte{b.separator}) > maxSeparators {
 		return 0, &ReadError{Problem: "a record has over a million separators", Fix: bareKeysFix}
 	}
-	if len(raw) > MaxLine && !bytes.Contains(raw, newlineByte) {
+	if len(raw) > maxLine && !bytes.Contains(raw, newlineByte) {
 		return 0, lineTooLong(raw)
 	}
 	at := 0
@@ -130,7 +130,7 @@ func (b *csvBatch) addFields(raw []byte, cells []string) (lines int, err *ReadEr
 		b.fields = append(b.fields, csvField{int32(at), int32(end)})
 		at = end + 1
 	}
-	if len(raw) > MaxLine {
+	if len(raw) > maxLine {
 		return 0, lineTooLong(raw)
 	}
 	return lines + 1, nil

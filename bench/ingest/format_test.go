@@ -231,7 +231,7 @@ func TestParseFormat(t *testing.T) {
 // TestLongJSON reads objects at the size limit and one byte over it.
 func TestLongJSON(t *testing.T) {
 	for _, over := range []int{0, 1} {
-		object := `{"key":"a","x":"` + strings.Repeat("x", MaxLine-len(`{"key":"a","x":""}`)+over) + `"}`
+		object := `{"key":"a","x":"` + strings.Repeat("x", maxLine-len(`{"key":"a","x":""}`)+over) + `"}`
 		table, _, err := loadKeys(strings.NewReader(object+"\n"+`{"key":"b"}`), "x", Options{})
 		if over == 0 && (err != nil || table.Len() != 2) || over == 1 && (err == nil || !strings.Contains(err.Error(), "longer than 16 MiB")) {
 			t.Errorf("%d bytes: %.200v", len(object), err)

@@ -142,7 +142,7 @@ func (b *jsonBatch) parse(text []byte, _ error) {
 		start, first := b.length+bytes.IndexByte(text[b.length:], '{'), len(b.members)
 		err := b.readValue(text)
 		end := int(b.decoder.InputOffset())
-		if err != nil || end-start > MaxLine {
+		if err != nil || end-start > maxLine {
 			return
 		}
 		b.objects, b.length = append(b.objects, jsonObject{text[start:end], b.members[first:]}), end
@@ -206,7 +206,7 @@ func (j *jsonReader) next() (complete bool, err error) {
 	}
 	const quotedBytes = utf8.UTFMax * (shownRunes + 1) // An error quotes this much text after its position.
 	switch {
-	case n > MaxLine:
+	case n > maxLine:
 		return true, s.tooLong()
 	case err == nil:
 		defer j.consume(n)

@@ -388,8 +388,8 @@ func (c *parquetColumn) set(b *parquetBatch, r *row, v *parquet.Value) *ReadErro
 		return nil
 	}
 	text := c.text(v)
-	if len(text) > MaxLine {
-		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", MaxLine>>20)}
+	if len(text) > maxLine {
+		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", maxLine>>20)}
 	}
 	var err error
 	switch {

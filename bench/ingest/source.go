@@ -12,8 +12,8 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// MaxLine is the maximum length of a line or multi-line record, in bytes.
-const MaxLine = profile.MaxKeySize
+// maxLine is the maximum length of a line or multi-line record, in bytes.
+const maxLine = profile.MaxKeySize
 
 // bufferSize is the initial buffer size in bytes. The buffer grows to fit long lines.
 const bufferSize = 256 << 10
@@ -135,7 +135,7 @@ func (s *source) tooLong() error {
 
 func lineTooLong(text []byte) *ReadError {
 	return &ReadError{
-		Text: quote(text), Problem: fmt.Sprintf("the line is longer than %d MiB", MaxLine>>20),
+		Text: quote(text), Problem: fmt.Sprintf("the line is longer than %d MiB", maxLine>>20),
 		Fix: "check that the file is text with one record per line",
 	}
 }
@@ -239,7 +239,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 		}
 		searched = len(w)
 		switch {
-		case searched > MaxLine+len("\r"):
+		case searched > maxLine+len("\r"):
 			l.err = s.tooLong()
 		case s.err == nil:
 			s.extend()
@@ -257,7 +257,7 @@ func (l *Lines) next() (text []byte, ok bool) {
 // take consumes line and the following end bytes (1 for a line feed, 0 at EOF). It returns line without a final CR.
 func (l *Lines) take(line []byte, end int) ([]byte, bool) {
 	text := dropCR(line)
-	if len(text) > MaxLine {
+	if len(text) > maxLine {
 		l.err = l.src.tooLong()
 		return nil, false
 	}

@@ -9,21 +9,21 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Alias draws weighted keys in constant time with the alias method (Walker, ACM TOMS 3, 1977;
+// An aliasTable draws weighted keys in constant time with the alias method (Walker, ACM TOMS 3, 1977;
 // construction by Vose, IEEE TSE 17, 1991). Each of n equally likely cells holds at most two keys.
 // It is safe for concurrent use.
 //
 // Thresholds are rounded to 32 bits so that a cell fits 8 bytes. The total variation error is
 // below 2^−32.
-type Alias struct {
+type aliasTable struct {
 	// The high 32 bits of cell i are a threshold. A random value below it selects key i. Any other
 	// value selects the alias, the key stored in the low 32 bits.
 	cells []uint64
 }
 
-// NewAlias builds a sampler in linear time. It fails unless the weights are finite, non-negative
+// newAliasTable builds a sampler in linear time. It fails unless the weights are finite, non-negative
 // and not all zero, and their number is at most [partition.MaxKeys].
-func NewAlias(weights []float64) (*Alias, error) {
+func newAliasTable(weights []float64) (*aliasTable, error) {
 	n := len(weights)
 	if n > partition.MaxKeys {
 		return nil, fmt.Errorf("%d weights: an alias table holds at most %d", n, partition.MaxKeys)
@@ -52,7 +52,7 @@ func NewAlias(weights []float64) (*Alias, error) {
 			stack[heavy] = int32(i)
 		}
 	}
-	a := &Alias{cells: make([]uint64, n)}
+	a := &aliasTable{cells: make([]uint64, n)}
 	for light > 0 && heavy < n {
 		light--
 		small, large := stack[light], stack[heavy]
@@ -81,13 +81,13 @@ func newCell(share float64, alias int32) uint64 {
 }
 
 // Len returns the number of keys.
-func (a *Alias) Len() int { return len(a.cells) }
+func (a *aliasTable) Len() int { return len(a.cells) }
 
 // Draw returns the index of a random key. It consumes one value from random.
-func (a *Alias) Draw(random rand.Source) int { return a.At(random.Uint64()) }
+func (a *aliasTable) Draw(random rand.Source) int { return a.At(random.Uint64()) }
 
 // At returns the index of the key that 64 random bits select.
-func (a *Alias) At(word uint64) int {
+func (a *aliasTable) At(word uint64) int {
 	at, fraction := bits.Mul64(word, uint64(len(a.cells)))
 	cell := a.cells[at]
 	key := int(uint32(cell))

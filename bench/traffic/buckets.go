@@ -13,14 +13,14 @@ const (
 	bucketSpread = 0.99
 )
 
-// newWeightedFiller returns a filler that picks keys in proportion to their weights. It fails as [NewAlias] does.
+// newWeightedFiller returns a filler that picks keys in proportion to their weights. It fails as newAliasTable does.
 func newWeightedFiller(weights []float64) (filler, error) {
 	if len(weights) > smallAlias && checkWeights(weights, 0) == nil {
 		if buckets := findBuckets(weights); buckets != nil {
 			return newBucketFiller(weights, buckets)
 		}
 	}
-	alias, err := NewAlias(weights)
+	alias, err := newAliasTable(weights)
 	return aliasFiller{alias}, err
 }
 
@@ -52,8 +52,8 @@ func findBuckets(weights []float64) (buckets []bucket) {
 // small table, and then any key of that bucket. Only the remainders, at most 1% of the total, need a cell per key.
 type bucketFiller struct {
 	buckets    []bucket
-	pick       *Alias // selects a bucket, or len(buckets) for the remainders
-	remainders *Alias // nil if all are 0
+	pick       *aliasTable // selects a bucket, or len(buckets) for the remainders
+	remainders *aliasTable // nil if all are 0
 }
 
 func newBucketFiller(weights []float64, buckets []bucket) (f bucketFiller, err error) {
@@ -68,11 +68,11 @@ func newBucketFiller(weights []float64, buckets []bucket) (f bucketFiller, err e
 	}
 	if sum := pairwiseSum(remainders); sum > 0 {
 		totals = append(totals, sum)
-		if f.remainders, err = NewAlias(remainders); err != nil {
+		if f.remainders, err = newAliasTable(remainders); err != nil {
 			return f, err
 		}
 	}
-	f.pick, err = NewAlias(totals)
+	f.pick, err = newAliasTable(totals)
 	return f, err
 }
 

@@ -207,7 +207,7 @@ func (m *merger) limit() int64 {
 }
 
 // aliasFiller picks a random user for each record, in proportion to the users' weights.
-type aliasFiller struct{ *Alias }
+type aliasFiller struct{ *aliasTable }
 
 func (a aliasFiller) fill(column, _ []int32, base uint64, first int) {
 	var words [256]uint64 // Generating random values in advance lets the CPU overlap the table lookups.

@@ -144,6 +144,6 @@ func (s *streamPlan) members(of membership, group int32) (filler, error) {
 	if len(m.users) == 0 {
 		return nil, nil
 	}
-	m.Alias, err = NewAlias(memberWeights)
+	m.aliasTable, err = newAliasTable(memberWeights)
 	return m, err
 }

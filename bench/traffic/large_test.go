@@ -63,7 +63,7 @@ func BenchmarkSamplers(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				alias, err := NewAlias(weights)
+				alias, err := newAliasTable(weights)
 				if err != nil {
 					b.Fatal(err)
 				}

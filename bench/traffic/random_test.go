@@ -24,7 +24,7 @@ func zipfWeights(t testing.TB, s float64, n int) []float64 {
 	return w
 }
 
-func drawCounts(s *Alias, random rand.Source, n, draws int) []int64 {
+func drawCounts(s *aliasTable, random rand.Source, n, draws int) []int64 {
 	counts := make([]int64, n)
 	for range draws {
 		counts[s.Draw(random)]++
@@ -44,7 +44,7 @@ func TestAliasFitsZipf(t *testing.T) {
 				draws = 400_000 // enough samples to detect an off-by-one rank
 			}
 			weights := zipfWeights(t, s, n)
-			alias, err := NewAlias(weights)
+			alias, err := newAliasTable(weights)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -60,7 +60,7 @@ func TestAliasFitsZipf(t *testing.T) {
 }
 
 // aliasShares returns the exact probability of each key in an alias table.
-func aliasShares(a *Alias) []float64 {
+func aliasShares(a *aliasTable) []float64 {
 	const whole = 1 << 32
 	shares := make([]float64, a.Len())
 	for i, cell := range a.cells {
@@ -94,7 +94,7 @@ func TestAliasShares(t *testing.T) {
 		cases["exponential"][i] = random.ExpFloat64()
 	}
 	for name, weights := range cases {
-		a, err := NewAlias(weights)
+		a, err := newAliasTable(weights)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -115,7 +115,7 @@ func TestAliasShares(t *testing.T) {
 func TestAliasInvalidWeights(t *testing.T) {
 	for _, weights := range [][]float64{nil, {}, {0}, {0, 0}, {1, -1}, {math.NaN()}, {1, math.Inf(1)},
 		{math.MaxFloat64, math.MaxFloat64}} {
-		if _, err := NewAlias(weights); err == nil {
+		if _, err := newAliasTable(weights); err == nil {
 			t.Errorf("%v: no error", weights)
 		}
 	}

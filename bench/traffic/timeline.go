@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// MaxBuckets is the usual limit on the buckets of a [Timeline]. The width is the smallest of 1s, 5s, 15s, 1m, 5m and
+// maxBuckets is the usual limit on the buckets of a [Timeline]. The width is the smallest of 1s, 5s, 15s, 1m, 5m and
 // so on that keeps to it.
-const MaxBuckets = 2_000
+const maxBuckets = 2_000
 
 // A Timeline counts records and bytes in consecutive time buckets. Buckets are aligned to the Unix
 // epoch, so timelines can be merged. The zero value is empty and adapts its width.
@@ -24,11 +24,11 @@ type Timeline struct {
 }
 
 // widths lists the adaptive bucket widths in seconds. Each is a multiple of the previous one. At
-// the last width, MaxBuckets buckets cover all valid times.
+// the last width, maxBuckets buckets cover all valid times.
 var widths = func() []int64 {
 	const minute, hour, day = 60, 3600, 86400
 	list := []int64{1, 5, 15, minute, 5 * minute, 15 * minute, hour, 6 * hour, day, 7 * day}
-	for list[len(list)-1] < (MaxSecond-MinSecond)/(MaxBuckets-1) {
+	for list[len(list)-1] < (MaxSecond-MinSecond)/(maxBuckets-1) {
 		list = append(list, 4*list[len(list)-1])
 	}
 	return list
@@ -70,12 +70,12 @@ func (t *Timeline) cover(from, to int64) error {
 		from, to = min(from, t.First*t.Width), max(to, (t.First+int64(n)-1)*t.Width)
 	}
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
-	fits := func(w int64) bool { return need(w) <= MaxBuckets || t.Fine && w >= 60 && need(w) <= maxHotBuckets }
+	fits := func(w int64) bool { return need(w) <= maxBuckets || t.Fine && w >= 60 && need(w) <= maxHotBuckets }
 	if !fits(t.Width) {
 		at := slices.IndexFunc(widths, func(w int64) bool { return w%t.Width == 0 && fits(w) })
 		if at < 0 {
 			return fmt.Errorf("buckets of %v cannot be combined into %d buckets from %s to %s",
-				seconds(t.Width), MaxBuckets, timeText(from), timeText(to))
+				seconds(t.Width), maxBuckets, timeText(from), timeText(to))
 		}
 		t.widen(widths[at])
 	}

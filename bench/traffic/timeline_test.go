@@ -33,7 +33,7 @@ func referenceTimeline(events []event) *Timeline {
 	for _, width := range widths {
 		first := floorDiv(from, width)
 		n := floorDiv(to, width) - first + 1
-		if n > MaxBuckets {
+		if n > maxBuckets {
 			continue
 		}
 		t := &Timeline{Width: width, First: first, Records: make([]int64, n), Bytes: make([]int64, n)}
