@@ -92,7 +92,7 @@ func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
 			return fit{Topic: topic}
 		}
 	}
-	return fit{Topic: in.fallback(lowest, len(t.Observed.Loads))}
+	return fit{Topic: in.fallback(lowest, len(t.Observed.Loads), t.Keys.Len())}
 }
 
 // detectionKeys is the number of keys used to detect the client. A few dozen identify
@@ -151,7 +151,7 @@ func (in *collector) guess(pairs []pair, o *traffic.Observed) partition.Topic {
 			return topic
 		}
 	}
-	return in.fallback(o.Partitions, len(o.Loads))
+	return in.fallback(o.Partitions, len(o.Loads), len(pairs))
 }
 
 // candidates lists the stated clients and the default partitioners, at each plausible partition count.
@@ -181,13 +181,14 @@ func (in *collector) counts(lowest int) []int {
 	return counts
 }
 
-// fallback returns the topic to assume if no candidate fits, given how many partitions have records.
-func (in *collector) fallback(lowest, used int) partition.Topic {
+// fallback returns the topic to assume if no candidate fits, given the numbers of used partitions and of keys.
+func (in *collector) fallback(lowest, used, keys int) partition.Topic {
 	topic := partition.Topic{Client: in.Stated.Topic().Client, Encoding: in.encoding, Partitions: in.counts(lowest)[0]}
 	if topic.Client.IgnoresKey() {
 		topic.Client = java()
 	}
-	if used == lowest && lowest > 1 { // A higher stated count is then more likely a question than the real count.
+	// If many keys fill exactly the lowest count, a higher stated count is a question, and not the real count.
+	if used == lowest && lowest > 1 && keys >= 3*lowest {
 		topic.Partitions = lowest
 	}
 	return topic

@@ -68,8 +68,10 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 			return nil, err
 		}
 		r.findings = append(r.findings, in.Findings...)
-		if f, found := finding.Find(in.Traffic.Findings, ingest.WindowedKeys); found {
-			r.findings = append(r.findings, f)
+		for _, f := range in.Traffic.Findings { // These do not follow from the merged profile.
+			if f.Code == ingest.WindowedKeys || f.Code == ingest.IntegerKeys {
+				r.findings = append(r.findings, f)
+			}
 		}
 		if err := merger.Add(in.Profile); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)

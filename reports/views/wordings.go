@@ -19,9 +19,9 @@ const ignorePartitions = "ignore the measured partitions with --columns partitio
 var wordings = map[finding.Code]wording{
 	// Traffic and its input.
 	finding.Unexplained: {
-		"No known partitioner explains the partitions of the input, so simulated loads do not describe this topic. " +
-			"At least {{share .Count .Total}} of the records are elsewhere than {{.Subject}} puts them, as with a " +
-			"custom partitioner or several clients. The measured imbalance is {{ratio .Value}}.",
+		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
+			"this topic. At least {{share .Count .Total}} of the records are on other partitions, as with a custom " +
+			"partitioner or several clients. The measured imbalance is {{ratio .Value}}.",
 		"Make all producers use one partitioner. To simulate that, " + ignorePartitions,
 	},
 	finding.WrongClient: {
