@@ -1,5 +1,7 @@
 package partition
 
+import "encoding/json"
+
 // A Topic holds everything that decides where a key lands.
 type Topic struct {
 	Client     *Client     // the producers' client library; see [Lookup]
@@ -19,3 +21,17 @@ func (t Topic) SameMapping(other Topic) bool {
 }
 
 func (t Topic) client() *Client { return t.Client.ForEncoding(t.Encoding) }
+
+// MarshalJSON writes the names of the client, the key encoding and the client's term for a partition.
+// A topic without a client is null.
+func (t Topic) MarshalJSON() ([]byte, error) {
+	if t.Client == nil {
+		return []byte("null"), nil
+	}
+	return json.Marshal(struct {
+		Client     string      `json:"client"`
+		Partitions int         `json:"partitions"`
+		Encoding   KeyEncoding `json:"keyEncoding"`
+		Unit       string      `json:"unit"`
+	}{t.Client.Name, t.Partitions, t.Encoding, t.Client.Unit})
+}

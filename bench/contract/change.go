@@ -2,12 +2,14 @@ package contract
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -31,17 +33,17 @@ type Acknowledgement struct {
 
 // A Change describes the difference from a [Baseline].
 type Change struct {
-	Since             string         `json:"since"` // file or git revision
-	New               bool           `json:"new"`   // the topic is new, and the other fields are empty
-	From              placement.Side `json:"from"`
-	To                placement.Side `json:"to"`
-	ExpectedShare     *float64       `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
-	KeysMoved         int            `json:"keysMoved"`      // counted in the sample
-	KeysMovedShare    *float64       `json:"keysMovedShare"` // nil without keys
-	RecordsMoved      int64          `json:"recordsMoved"`
-	RecordsMovedShare *float64       `json:"recordsMovedShare"`
-	CleanSplit        bool           `json:"cleanSplit"` // see partition.Change.CleanSplit
-	Acknowledged      []string       `json:"acknowledged,omitempty"`
+	Since             string          `json:"since"` // file or git revision
+	New               bool            `json:"new"`   // the topic is new, and the other fields are empty
+	From              partition.Topic `json:"from"`
+	To                partition.Topic `json:"to"`
+	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
+	KeysMoved         int             `json:"keysMoved"`      // counted in the sample
+	KeysMovedShare    *float64        `json:"keysMovedShare"` // nil without keys
+	RecordsMoved      int64           `json:"recordsMoved"`
+	RecordsMovedShare *float64        `json:"recordsMovedShare"`
+	CleanSplit        bool            `json:"cleanSplit"` // see partition.Change.CleanSplit
+	Acknowledged      []string        `json:"acknowledged,omitempty"`
 }
 
 func (k *checker) change() *Change {
@@ -50,11 +52,10 @@ func (k *checker) change() *Change {
 		return c
 	}
 	change := partition.Change{From: k.sideOf(k.baseline.Contract), To: k.proposed()}
-	c.From, c.To = placement.SideOf(change.From), placement.SideOf(change.To)
+	c.From, c.To = change.From, change.To
 	c.ExpectedShare = expected(change)
 	c.CleanSplit = change.CleanSplit()
-	if churner := k.churner(change.From, change.To); churner != nil {
-		churn := churner.Churn(change.To.Partitions)
+	if churn := k.churn(change.From, change.To); churn != nil {
 		c.KeysMoved, c.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
 		c.RecordsMoved, c.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
 	}
@@ -248,25 +249,21 @@ func (k *checker) sideOf(other *Contract) partition.Topic {
 	return side
 }
 
-// churner returns a Churner that counts the sampled keys that change partition between from and
-// to. It returns nil if a key cannot be encoded.
-func (k *checker) churner(from, to partition.Topic) *placement.Churner {
+// churn counts the sampled keys that change partition. It returns nil if a key cannot be encoded.
+func (k *checker) churn(from, to partition.Topic) *placement.Movement {
 	keys := k.keys
-	if from.Encoding == k.KeyEncoding && to.Encoding == k.KeyEncoding { // The keys are already encoded.
-		from, to = forEncodedKeys(from), forEncodedKeys(to)
-	} else if keys = k.texts(); keys == nil {
-		return nil
+	if from.Encoding != k.KeyEncoding {
+		texts := k.texts()
+		if texts == nil {
+			return nil
+		}
+		var err error
+		if keys, err = texts.Encode(from.Encoding); err != nil {
+			return nil
+		}
 	}
-	churner, err := placement.NewChurner(keys, from, to)
-	if err != nil {
-		return nil
-	}
-	return churner
-}
-
-// forEncodedKeys adapts a mapping so that it does not encode keys a second time.
-func forEncodedKeys(m partition.Topic) partition.Topic {
-	return partition.Topic{Client: m.Client.ForEncoding(m.Encoding), Encoding: partition.Raw, Partitions: m.Partitions}
+	churn, _ := placement.Churn(context.Background(), &traffic.Traffic{Keys: keys}, partition.Change{From: from, To: to})
+	return churn
 }
 
 // texts returns the sampled keys as text, as they were before key encoding.
@@ -287,10 +284,8 @@ func (k *checker) texts() *partition.KeyTable {
 // movedShare returns the share of keys that change partition, and a matching formatter. It uses
 // the sample, or else the formula for uniform hashes. The share is nil if neither is available.
 func (k *checker) movedShare(from, to partition.Topic) (moved *float64, format func(float64) string) {
-	if churner := k.churner(from, to); churner != nil {
-		if moved = churner.Churn(to.Partitions).KeysMovedShare; moved != nil {
-			return moved, sampleShareText
-		}
+	if churn := k.churn(from, to); churn != nil && churn.KeysMovedShare != nil {
+		return churn.KeysMovedShare, sampleShareText
 	}
 	moved = expected(partition.Change{From: from, To: to})
 	return moved, expectedShareText

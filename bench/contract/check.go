@@ -2,6 +2,7 @@ package contract
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -72,7 +73,7 @@ type checker struct {
 	checked Side
 	client  *partition.Client // the proposed client, or else the contract's
 	sample  sample
-	spread  *placement.Spread // partition loads for the client and partition count being checked
+	spread  *placement.Balance // partition loads for the client and partition count being checked
 	verdict *Verdict
 
 	keyBurst, partitionBurst plan.Burst // the highest shares in any time window
@@ -99,23 +100,41 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 	return k
 }
 
+// spreadOn returns the loads of the checked client on n partitions.
+func (k *checker) spreadOn(n int) *placement.Balance {
+	topic := partition.Topic{Client: k.client, Encoding: k.KeyEncoding, Partitions: n}
+	balance, err := placement.Spread(context.Background(), k.measurable(), topic, placement.Options{By: k.By})
+	if err != nil {
+		panic(err) // Contract.Allows has checked the count.
+	}
+	return balance
+}
+
+// spreadCodes are the findings of a balance that a verdict repeats. For the others, see sampleFindings.
+var spreadCodes = []finding.Code{
+	finding.KeysIgnored, finding.UnhashedRecords, finding.RejectedKeys, finding.WeakHash, finding.UnevenBytes,
+	finding.SampledBytes,
+}
+
 func (k *checker) check(sampled bool) *Verdict {
-	spreader := placement.NewSpreader(k.keys, k.client, k.KeyEncoding)
-	spreader.Traffic = k.measurable()
-	spreader.WeighBy(cmp.Or(k.By, placement.Records))
-	k.spread = spreader.Spread(k.checked.Partitions)
+	k.spread = k.spreadOn(k.checked.Partitions)
 	k.verdict = &Verdict{
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
 		Client: k.checked.Client, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
 		Present: Side{k.Client.Name, k.Contract.Partitions}, KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
 		Basis: k.spread.Basis, Sampled: k.spread.Sampled(), NoKeys: !sampled,
 		Records: k.sample.records, Keys: k.sample.keys, Passed: true,
-		Growth: k.growth(spreader), Clients: []ClientResult{}, Warnings: slices.Clone(k.spread.Warnings),
+		Growth: k.growth(), Clients: []ClientResult{},
 	}
 	if k.spread.Basis == "measured" {
 		k.verdict.Records = k.spread.Records // These loads include null keys.
 	}
 	k.warn(k.sampleFindings()...)
+	for _, f := range k.spread.Findings {
+		if slices.Contains(spreadCodes, f.Code) {
+			k.warn(f)
+		}
+	}
 	present := k.Contract.Partitions
 	if k.baseline != nil {
 		k.verdict.Change = k.change()
@@ -123,7 +142,7 @@ func (k *checker) check(sampled bool) *Verdict {
 		present = k.verdict.Change.From.Partitions
 	}
 	if present > 0 { // A new topic has no partitions yet.
-		k.verdict.Warnings = append(k.verdict.Warnings, placement.GrowthWarnings(k.client, present, k.checked.Partitions)...)
+		k.warn(placement.GrowthFindings(k.client, present, k.checked.Partitions)...)
 	}
 	if sampled {
 		k.verdict.Clients = k.compareClients()
@@ -207,7 +226,7 @@ func newSample(keys *partition.KeyTable, client *partition.Client, by placement.
 }
 
 // growth evaluates every allowed or proposed partition count.
-func (k *checker) growth(spreader *placement.Spreader) []Growth {
+func (k *checker) growth() []Growth {
 	list := []Growth{}
 	for _, n := range k.AllowedGrowth {
 		if n > k.Contract.Partitions {
@@ -218,18 +237,14 @@ func (k *checker) growth(spreader *placement.Spreader) []Growth {
 		list = append(list, Growth{Partitions: n})
 	}
 	slices.SortFunc(list, func(a, b Growth) int { return cmp.Compare(a.Partitions, b.Partitions) })
-	if len(list) == 0 {
-		return list
-	}
-	churner := k.churner(k.side(), partition.Topic{Client: k.client, Encoding: k.KeyEncoding})
 	for i := range list {
 		g := &list[i]
 		g.Proposed = g.Partitions == k.checked.Partitions
-		churn := churner.Churn(g.Partitions)
+		churn := k.churn(k.side(), k.proposed().Resized(g.Partitions))
 		g.KeysMoved, g.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
 		g.RecordsMoved, g.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
 		g.CleanSplit, g.ExpectedShare = churn.CleanSplit, churn.ExpectedShare
-		g.Imbalance = spreader.Spread(g.Partitions).Imbalance
+		g.Imbalance = k.spreadOn(g.Partitions).Imbalance
 		if loads, _ := k.plannedLoads(g.Partitions); floats.Sum(loads) > 0 { // maxImbalance reports errors.
 			g.Imbalance = new(slices.Max(loads) * float64(len(loads)) / floats.Sum(loads))
 		}

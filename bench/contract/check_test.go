@@ -315,8 +315,8 @@ func TestUncountedKeys(t *testing.T) {
 	if !v.Passed || v.Keys != 2 || v.Records != 4 {
 		t.Errorf("verdict %+v", v)
 	}
-	if len(v.Warnings) == 0 || !strings.Contains(v.Warnings[0], "null or empty key") {
-		t.Errorf("warnings %q", v.Warnings)
+	if !finding.Has(v.Findings, finding.UnhashedRecords) {
+		t.Errorf("findings %v", v.Findings)
 	}
 	if v := newContract(t, 2, "minDistinctKeys: 3").Check(keys, contract.Options{}); v.Passed {
 		t.Errorf("a key without records was counted: %+v", v)
@@ -449,19 +449,17 @@ func TestByBytes(t *testing.T) {
 
 // Only growth warns about auto.offset.reset, and limits that need keys are never skipped silently.
 func TestWarningsOfChange(t *testing.T) {
-	const lost = "Adding partitions can lose records"
 	limited := newContract(t, 12, "maxImbalance: 1.5\nmaxKeyShare: 20%")
 	for _, row := range []struct {
 		verdict *contract.Verdict
-		text    string
-		want    int
+		want    bool
 	}{
-		{since(t, topics("orders", 12), topics("orders", 24)), lost, 1},
-		{since(t, topics("orders", 24), topics("orders", 24)), lost, 0},
-		{limited.Check(numbered(t, 100), contract.Options{Partitions: 24}), lost, 1},
+		{since(t, topics("orders", 12), topics("orders", 24)), true},
+		{since(t, topics("orders", 24), topics("orders", 24)), false},
+		{limited.Check(numbered(t, 100), contract.Options{Partitions: 24}), true},
 	} {
-		if got := strings.Count(strings.Join(row.verdict.Warnings, "\n"), row.text); got != row.want {
-			t.Errorf("%q appears %d times, want %d: %q", row.text, got, row.want, row.verdict.Warnings)
+		if finding.Has(row.verdict.Findings, finding.AddsPartitions) != row.want {
+			t.Errorf("findings %v, want a warning: %v", row.verdict.Findings, row.want)
 		}
 	}
 	skipped, _ := finding.Find(limited.Check(nil, contract.Options{}).Findings, contract.RulesSkipped)

@@ -104,12 +104,11 @@ func (k *checker) maxImbalance() *RuleResult {
 	r.Message += fmt.Sprintf(" %s of the %s go to %s %d",
 		units.FormatPercent(slices.Max(loads)/total), k.spread.By, k.spread.Unit, floats.MaxIdx(loads))
 	if !r.Passed && hot != nil {
-		key, _ := hot.KeyText.Bytes()
 		share := float64(k.By.Of(hot.Records, hot.Bytes)) / total
-		r.Message += fmt.Sprintf(", and key %s alone has %s", r.mention(partition.KeyName(string(key))), units.FormatPercent(share))
+		r.Message += fmt.Sprintf(", and key %s alone has %s", r.mention(hot.Key), units.FormatPercent(share))
 	}
 	r.Message += "."
-	if e := k.spread.ImbalanceError; k.spread.Biased || e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
+	if e := k.spread.ImbalanceError; e != nil && math.Abs(*imbalance-k.MaxImbalance) < *e {
 		r.inconclusive()
 	}
 	return r
@@ -167,7 +166,7 @@ func (k *checker) maxKeyShare() *RuleResult {
 	} else if k.spread.Sampled() {
 		// The margin is three standard errors.
 		margin := 3 * math.Sqrt(max(share, *r.Limit)*float64(k.scan.EffectiveWeight)/float64(k.sample.records))
-		if k.spread.Biased || math.Abs(share-*r.Limit) < margin {
+		if math.Abs(share-*r.Limit) < margin {
 			r.inconclusive()
 		}
 	}

@@ -36,7 +36,6 @@ type Verdict struct {
 	Clients     []ClientResult    `json:"clients"`          // allowed and proposed other clients
 	Change      *Change           `json:"change,omitempty"` // nil without a baseline
 	Findings    []finding.Finding `json:"-"`
-	Warnings    []string          `json:"warnings"` // risks that do not fail the check
 }
 
 // A Side is a client and a partition count.

@@ -11,7 +11,7 @@ const (
 	// WeakHash: the client's hash gives short numbered keys the imbalance Value on Partitions partitions.
 	WeakHash Code = "weak-hash"
 	// UnevenBytes: the imbalance is Value in bytes, but only Limit in records. Partition has the most bytes, out
-	// of Partitions.
+	// of Partitions. If keys are known, the key Name has the most bytes, Count of Total.
 	UnevenBytes Code = "uneven-bytes"
 	// SampledBytes: the loads are bytes, and come from a sample of a topic's records.
 	SampledBytes Code = "sampled-bytes"

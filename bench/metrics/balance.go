@@ -68,3 +68,6 @@ func Idle(loads []int64) (idle int) {
 	}
 	return idle
 }
+
+// UnevenImbalance is the largest [Imbalance] that counts as even.
+const UnevenImbalance = 1.2

@@ -2,8 +2,7 @@
 // depend on the strategies that it evaluates. [Table] lists the metrics of a simulation result.
 //
 // For static loads, start with [Imbalance] or [CV]. [ExpectedCV], [KeyCounts],
-// [Weights.PlacementTest] and [Occupancy] compare loads with random placement, and
-// [VerdictInput.Classify] summarises the results.
+// [Weights.PlacementTest] and [Occupancy] compare loads with random placement.
 //
 // Collectors such as [Loads], [Lag], [Latency], [Order] and [Tenants] implement sim.Observer and
 // process records as a stream. Read their results after the simulation has finished.

@@ -7,9 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
@@ -22,7 +20,6 @@ type Assignments struct {
 	Topics      []GroupTopic  `json:"topics"`      // sorted by name
 	Groups      int           `json:"groups"`      // groups simulated where results vary, with seeds 0, 1, …
 	Assignments []*Assignment `json:"assignments"` // in the order of the group sizes, then of the assignors
-	Warnings    []string      `json:"warnings"`
 }
 
 // A GroupTopic is a topic that a consumer group reads.
@@ -39,13 +36,16 @@ type Assignment struct {
 	Assignor        string         `json:"assignor"`
 	ConsumersBefore int            `json:"consumersBefore"` // 0 for a new group
 	Consumers       []ConsumerLoad `json:"consumers"`
-	Heaviest        int64          `json:"heaviest"`        // load of the busiest consumer
-	Imbalance       *float64       `json:"imbalance"`       // Heaviest / mean load; nil without load
-	Floor           *float64       `json:"floor"`           // lower bound on Imbalance for any assignor
-	Speedup         *float64       `json:"speedup"`         // throughput relative to a single consumer
-	Idle            int            `json:"idle"`            // consumers without a partition
-	UsefulConsumers *int           `json:"usefulConsumers"` // smallest group that minimises Heaviest; see SearchedPartitions
-	Moved           int            `json:"moved"`           // median number of partitions that changed owner
+	Heaviest        int64          `json:"heaviest"`  // load of the busiest consumer
+	Imbalance       *float64       `json:"imbalance"` // Heaviest / mean load; nil without load
+	Floor           *float64       `json:"floor"`     // lower bound on Imbalance for any assignor
+	Speedup         *float64       `json:"speedup"`   // throughput relative to a single consumer
+	Idle            int            `json:"idle"`      // consumers without a partition
+	Moved           int            `json:"moved"`     // median number of partitions that changed owner
+
+	// UsefulConsumers is the smallest group that minimises Heaviest. It is nil for more than 500 partitions, and for
+	// [assignor.Uniform], whose result for a new group varies.
+	UsefulConsumers *int `json:"usefulConsumers"`
 
 	ImbalanceMin *float64 `json:"imbalanceMin"`
 	ImbalanceMax *float64 `json:"imbalanceMax"`
@@ -66,22 +66,8 @@ type TopicPartition struct {
 	Partition int    `json:"partition"`
 }
 
-// SearchedPartitions is the largest partition count for which [Assign] searches for
-// [Assignment.UsefulConsumers]. With more partitions, that field is nil. It is also nil for
-// [assignor.Uniform], whose result for a new group varies.
-const SearchedPartitions = 500
-
-// groupTopicOf returns a topic with the partition loads in s.
-func groupTopicOf(name string, s *Spread) GroupTopic {
-	topic := GroupTopic{Topic: name, Basis: s.Basis}
-	if s.Basis == "simulated" {
-		topic.Client = s.Client
-	}
-	for _, l := range s.Load {
-		topic.Load = append(topic.Load, s.Of(l.Records, l.Bytes))
-	}
-	return topic
-}
+// searchedPartitions is the largest partition count for which [Assign] searches for UsefulConsumers.
+const searchedPartitions = 500
 
 // EvenTopic returns a topic in which every partition has load 1.
 func EvenTopic(name string, partitions int) GroupTopic {
@@ -94,7 +80,7 @@ func EvenTopic(name string, partitions int) GroupTopic {
 func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []assignor.Assignor,
 	consumers []int) (*Assignments, error) {
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b GroupTopic) int { return cmp.Compare(a.Topic, b.Topic) })
-	r := &Assignments{Basis: "simulated", By: by, Topics: topics, Warnings: []string{}}
+	r := &Assignments{Basis: "simulated", By: by, Topics: topics}
 	g, err := newGroupLoads(topics)
 	if err != nil {
 		return nil, err
@@ -124,7 +110,9 @@ func Assign(ctx context.Context, topics []GroupTopic, by Weight, assignors []ass
 				group.resize(a, g.topics, n)
 			}
 			item := g.summarize(groups, n)
-			item.Assignor, item.ConsumersBefore, item.UsefulConsumers = string(a), before, useful
+			item.Assignor = string(a)
+			item.ConsumersBefore = before
+			item.UsefulConsumers = useful
 			r.Assignments[step*len(assignors)+i] = item
 		}
 	}
@@ -155,13 +143,16 @@ func (s *simulatedGroup) resize(a assignor.Assignor, topics []assignor.Topic, n 
 		i := s.random.IntN(len(s.consumers))
 		s.consumers = slices.Delete(s.consumers, i, i+1)
 	}
-	owners, load := s.group.Rebalance(a, topics, s.consumers), make([]int64, s.joined)
+	owners := s.group.Rebalance(a, topics, s.consumers)
+	load := make([]int64, s.joined)
 	for t := range owners {
 		for p, owner := range owners[t] {
 			load[owner] += topics[t].Load[p]
 		}
 	}
-	s.owners, s.heaviest, s.moved = owners, slices.Max(load), moved(s.owners, owners)
+	s.heaviest = slices.Max(load)
+	s.moved = moved(s.owners, owners)
+	s.owners = owners
 }
 
 // summarize returns the median and the extremes of groups with n consumers.
@@ -173,7 +164,8 @@ func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
 	slices.SortStableFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.heaviest, b.heaviest) })
 	r := &Assignment{Heaviest: groups[middle].heaviest, Floor: imbalance(g.lowerBound(n))}
 	r.Consumers, r.Idle = g.consumerLoads(groups[middle].owners, n)
-	r.Imbalance, r.Speedup = imbalance(r.Heaviest), finite(float64(g.total)/float64(r.Heaviest))
+	r.Imbalance = imbalance(r.Heaviest)
+	r.Speedup = finite(float64(g.total) / float64(r.Heaviest))
 	r.ImbalanceMin, r.ImbalanceMax = imbalance(groups[0].heaviest), imbalance(groups[last].heaviest)
 
 	slices.SortFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.moved, b.moved) })
@@ -256,7 +248,7 @@ func (g *groupLoads) lowerBound(n int) int64 {
 // usefulConsumers returns the smallest group size that minimises the busiest consumer's load.
 func (g *groupLoads) usefulConsumers(ctx context.Context, a assignor.Assignor) (*int, error) {
 	partitions := len(g.sums) - 1
-	if partitions > SearchedPartitions || a == assignor.Uniform {
+	if partitions > searchedPartitions || a == assignor.Uniform {
 		return nil, nil
 	}
 	useful, lowest := 0, int64(math.MaxInt64)
@@ -268,34 +260,10 @@ func (g *groupLoads) usefulConsumers(ctx context.Context, a assignor.Assignor) (
 			return nil, err
 		}
 		group := newSimulatedGroup(0)
-		if group.resize(a, g.topics, n); group.heaviest < lowest {
+		group.resize(a, g.topics, n)
+		if group.heaviest < lowest {
 			useful, lowest = n, group.heaviest
 		}
 	}
 	return &useful, nil
-}
-
-// A Group collects the topics that a consumer group reads, as input for [Assign].
-type Group struct {
-	Topics   []GroupTopic
-	By       Weight
-	Warnings []string
-}
-
-// Add adds the partition loads of s as a topic. It uses defaultName if s does not name a topic.
-// All topics must use the same unit of load.
-func (g *Group) Add(s *Spread, defaultName string) error {
-	name, _, _ := strings.Cut(s.Input, " (") // Drop the list of consumer groups.
-	name = cmp.Or(name, defaultName)
-	if len(g.Topics) > 0 && g.By != s.By {
-		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", name, s.By, g.By)
-	}
-	g.By, g.Topics = s.By, append(g.Topics, groupTopicOf(name, s))
-	for _, warning := range s.Warnings {
-		// These two warnings concern the verdict, which assignments do not report.
-		if warning != metrics.LoadsWarning && warning != metrics.BytesWarning {
-			g.Warnings = append(g.Warnings, name+": "+warning)
-		}
-	}
-	return nil
 }

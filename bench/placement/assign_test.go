@@ -177,10 +177,10 @@ func TestAssignLimits(t *testing.T) {
 		placement.Partitions, assignor.All(), []int{1}); err != context.Canceled {
 		t.Errorf("stopped: %v", err)
 	}
-	many := assign(t, []placement.GroupTopic{placement.EvenTopic("t", placement.SearchedPartitions+1)},
+	many := assign(t, []placement.GroupTopic{placement.EvenTopic("t", 500+1)},
 		[]assignor.Assignor{assignor.Range}, 2)[0]
 	if many.UsefulConsumers != nil {
-		t.Errorf("%d useful members of %d partitions", *many.UsefulConsumers, placement.SearchedPartitions+1)
+		t.Errorf("%d useful members of %d partitions", *many.UsefulConsumers, 500+1)
 	}
 	idle := assign(t, []placement.GroupTopic{{Topic: "t", Load: []int64{0, 0}}}, assignor.All(), 3)
 	for _, a := range idle {

@@ -6,17 +6,17 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Churn describes which keys move when the partition count, client or key encoding changes. Keys that have no
+// A Movement describes which keys move when the partition count, client or key encoding changes. Keys that have no
 // fixed partition before or after the change, such as null keys, are counted only in Undecided.
-type Churn struct {
-	Input             string          `json:"input"` // name of the key source
-	From              Side            `json:"from"`
-	To                Side            `json:"to"`
+type Movement struct {
+	Input             string          `json:"input"` // a label that the caller may set
+	From              partition.Topic `json:"from"`
+	To                partition.Topic `json:"to"`
 	Basis             string          `json:"basis"` // always "simulated"
 	Keys              int             `json:"keys"`
 	KeysMoved         int             `json:"keysMoved"`
@@ -36,15 +36,8 @@ type Churn struct {
 	Flow              []Flow          `json:"flow"`           // non-empty flows, sorted by From and To
 	Undecided         []UndecidedFlow `json:"undecided"`
 	Effects           *Effects        `json:"effects"` // nil for systems without topics
-	Warnings          []string        `json:"warnings"`
-}
 
-// A Side is the configuration before or after a change.
-type Side struct {
-	Client      string `json:"client"`
-	Partitions  int    `json:"partitions"`
-	KeyEncoding string `json:"keyEncoding"`
-	Unit        string `json:"unit"` // partition, shard, node or subtask
+	Findings []finding.Finding `json:"-"`
 }
 
 // A Flow counts the keys and records with a given old and new partition.
@@ -57,11 +50,11 @@ type Flow struct {
 
 // A MovedKey is a key that changes partition.
 type MovedKey struct {
-	partition.KeyText
-	Records int64   `json:"records"`
-	Share   float64 `json:"share"` // fraction of Churn.Records
-	From    int     `json:"from"`
-	To      int     `json:"to"`
+	Key     partition.Name `json:"key"`
+	Records int64          `json:"records"`
+	Share   float64        `json:"share"` // fraction of Movement.Records
+	From    int            `json:"from"`
+	To      int            `json:"to"`
 }
 
 // An UndecidedFlow counts keys that the old or the new client does not hash, such as null keys.
@@ -75,24 +68,18 @@ type UndecidedFlow struct {
 
 // A ChurnSweep compares key movement over a range of larger partition counts.
 type ChurnSweep struct {
-	Input    string       `json:"input"` // name of the key source
-	From     Side         `json:"from"`
-	To       Mapping      `json:"to"`
-	Largest  int          `json:"largest"`
-	Basis    string       `json:"basis"` // always "simulated"
-	Keys     int          `json:"keys"`
-	Records  int64        `json:"records"`
-	Counts   []SweepPoint `json:"counts"` // least movement first
-	Warnings []string     `json:"warnings"`
+	Input   string          `json:"input"` // a label that the caller may set
+	From    partition.Topic `json:"from"`
+	To      partition.Topic `json:"to"`    // with the largest count
+	Basis   string          `json:"basis"` // always "simulated"
+	Keys    int             `json:"keys"`
+	Records int64           `json:"records"`
+	Counts  []SweepPoint    `json:"counts"` // least movement first
+
+	Findings []finding.Finding `json:"-"`
 }
 
-// A Mapping names a client and key encoding.
-type Mapping struct {
-	Client      string `json:"client"`
-	KeyEncoding string `json:"keyEncoding"`
-}
-
-// A SweepPoint summarises the [Churn] for one target count.
+// A SweepPoint summarises the [Movement] for one target count.
 type SweepPoint struct {
 	Partitions        int      `json:"partitions"`
 	ExpectedShare     *float64 `json:"expectedShare"`
@@ -104,104 +91,95 @@ type SweepPoint struct {
 	CleanSplit        bool     `json:"cleanSplit"`
 }
 
-// A Churner compares key placement before and after a change. It hashes the keys once for all
-// target counts. It is not safe for concurrent use.
-type Churner struct {
-	// Parameters supplies the inputs for Churn.Effects.
-	Parameters EffectParameters
-
-	// Progress, if set, is called after each count in [Churner.Churns] and [Churner.Sweep].
-	Progress func()
-
-	from            partition.Topic
-	to              partition.Topic
-	keys            *partition.KeyTable
-	displayEncoding partition.KeyEncoding // decodes keys for display
-	digests         *partition.Digests    // hashes under the new mapping
-	before          []partition.Placement // old partition of each key
-	after           []partition.Placement // new partition of each key, for the latest target count
+// ChurnOptions configures [Churns] and [SweepChurn]. The zero value is valid.
+type ChurnOptions struct {
+	Effects  EffectParameters // the inputs for Movement.Effects
+	Progress func()           // if set, called after each partition count
 }
 
-// NewChurner encodes and hashes raw keys for the old and new configurations. If both use the same encoding, keys
-// that encode to the same bytes, such as 7 and 07 in int64, are merged. A key that cannot be encoded is an error.
-func NewChurner(texts *partition.KeyTable, from, to partition.Topic) (*Churner, error) {
-	c := &Churner{from: from, to: to, keys: texts}
-	if err := from.Client.Allows(from.Partitions); err != nil {
+// Churn reports which keys of t move in a change. The keys must be serialised in the encoding of change.From.
+//
+// It fails if t has no Keys, a client does not allow its partition count, a key does not fit the new encoding,
+// or ctx ends.
+func Churn(ctx context.Context, t *traffic.Traffic, change partition.Change) (*Movement, error) {
+	movements, err := Churns(ctx, t, change, []int{change.To.Partitions}, ChurnOptions{})
+	if err != nil {
 		return nil, err
 	}
-	source := texts
-	if from.Encoding == to.Encoding && from.Encoding != partition.Raw {
-		merged, err := merge(texts, from.Encoding)
-		if err != nil {
-			return nil, err
-		}
-		c.keys, c.displayEncoding, source = merged, from.Encoding, merged
-	} else {
-		var err error
-		if source, err = encode(texts, from.Encoding); err != nil {
-			return nil, err
-		}
-	}
-	c.before = make([]partition.Placement, source.Len())
-	partition.NewDigests(source, from.Client.ForEncoding(from.Encoding)).Place(c.before, from.Partitions)
+	return movements[0], nil
+}
 
-	if from.Encoding != to.Encoding {
-		var err error
-		if source, err = encode(texts, to.Encoding); err != nil {
+// Churns is like [Churn] for each of the counts in place of change.To.Partitions, and hashes the keys only once.
+func Churns(
+	ctx context.Context, t *traffic.Traffic, change partition.Change, counts []int, o ChurnOptions,
+) (movements []*Movement, _ error) {
+	if len(counts) == 0 {
+		return nil, nil
+	}
+	change.To.Partitions = counts[0]
+	c, err := newChurner(t, change, o)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range counts {
+		if err := cmp.Or(ctx.Err(), check(t, change.To.Resized(m))); err != nil {
 			return nil, err
 		}
+		movements = append(movements, c.churn(m))
+		c.Progress()
 	}
-	c.digests = partition.NewDigests(source, to.Client.ForEncoding(to.Encoding))
-	c.after = make([]partition.Placement, source.Len())
+	return movements, nil
+}
+
+// A churner holds what does not depend on the new partition count.
+type churner struct {
+	ChurnOptions
+	from, to partition.Topic
+	keys     *partition.KeyTable
+	findings []finding.Finding     // of the traffic
+	digests  *partition.Digests    // hashes under the new mapping
+	before   []partition.Placement // old partition of each key
+	after    []partition.Placement // new partition of each key, for the latest count
+}
+
+func newChurner(t *traffic.Traffic, change partition.Change, o ChurnOptions) (*churner, error) {
+	from, to := change.From, change.To
+	if err := cmp.Or(check(t, from), check(t, to)); err != nil {
+		return nil, err
+	}
+	converted := t.Keys
+	if from.Encoding != to.Encoding {
+		texts, err := t.Keys.Decode(from.Encoding)
+		if err == nil {
+			converted, err = texts.Encode(to.Encoding)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("convert the keys from %v to %v: %w", from.Encoding, to.Encoding, err)
+		}
+	}
+	if o.Progress == nil {
+		o.Progress = func() {}
+	}
+	c := &churner{
+		ChurnOptions: o, from: from, to: to, keys: t.Keys, findings: t.FindingsOn(from),
+		digests: partition.NewDigests(converted, to.Client.ForEncoding(to.Encoding)),
+		before:  make([]partition.Placement, t.Keys.Len()),
+		after:   make([]partition.Placement, t.Keys.Len()),
+	}
+	partition.NewDigests(t.Keys, from.Client.ForEncoding(from.Encoding)).Place(c.before, from.Partitions)
 	return c, nil
 }
 
-// NewResizer is like [NewChurner] for a change of only the partition count. The keys are already encoded.
-func NewResizer(keys *partition.KeyTable, from partition.Topic) *Churner {
-	c := &Churner{
-		from: from, to: from, keys: keys, displayEncoding: from.Encoding,
-		digests: partition.NewDigests(keys, from.Client.ForEncoding(from.Encoding)),
-		before:  make([]partition.Placement, keys.Len()), after: make([]partition.Placement, keys.Len()),
-	}
-	c.digests.Place(c.before, from.Partitions)
-	return c
-}
-
-// encode encodes the keys and preserves their indexes.
-func encode(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
-	if encoding == partition.Raw {
-		return texts, nil
-	}
-	keys, err := texts.Encode(encoding)
-	if err != nil {
-		return nil, fmt.Errorf("key encoding %s: %w", encoding, err)
-	}
-	return keys, nil
-}
-
-// merge encodes the keys and combines any that become equal.
-func merge(texts *partition.KeyTable, encoding partition.KeyEncoding) (*partition.KeyTable, error) {
-	keys, err := encode(texts, encoding)
-	if texts.Sampling() != nil {
-		return keys, err // Equal keys would change only the numbers of keys, which are estimates.
-	}
-	counter := traffic.NewCounter()
-	for i := 0; err == nil && i < keys.Len(); i++ {
-		_, err = counter.PutFrom(keys.Key(i), texts, i)
-	}
-	return counter.Table(), err
-}
-
-func (c *Churner) change(m int) partition.Change {
+func (c *churner) change(m int) partition.Change {
 	return partition.Change{From: c.from, To: c.to.Resized(m)}
 }
 
-// Churn reports which keys move when the topic changes to m partitions, where 1 ≤ m ≤ [partition.MaxPartitions].
-func (c *Churner) Churn(m int) *Churn {
+// churn returns the movement to m partitions.
+func (c *churner) churn(m int) *Movement {
 	c.digests.Place(c.after, m)
 	change := c.change(m)
-	r := &Churn{
-		From: SideOf(c.from), To: SideOf(change.To), Basis: "simulated",
+	r := &Movement{
+		From: change.From, To: change.To, Basis: "simulated",
 		ExpectedShare: finite(change.Expected()), OptimumShare: change.Optimum(),
 		CleanSplit: change.CleanSplit(), SameMapping: change.From.SameMapping(c.to),
 	}
@@ -233,10 +211,8 @@ func (c *Churner) Churn(m int) *Churn {
 			r.RecordsMoved += records
 			r.BytesMoved += c.keys.Bytes(i)
 		}
-		for load := range c.keys.Tenants(i) {
-			if load.Tenant != "" {
-				touched[load.Tenant] = touched[load.Tenant] || moved
-			}
+		if tenant := c.keys.Tenant(i); tenant != "" {
+			touched[tenant] = touched[tenant] || moved
 		}
 	}
 	for _, moved := range touched {
@@ -251,25 +227,25 @@ func (c *Churner) Churn(m int) *Churn {
 	r.Undecided = undecidedList(undecided)
 	r.TopMoved = c.topMoved(r.Records)
 	if hasTopics(c.from.Client) && hasTopics(c.to.Client) {
-		r.Effects = effects(r, c.Parameters)
+		r.Effects = effects(r, c.Effects)
 	}
-	r.Warnings = changeWarnings(change, r.Undecided)
+	r.Findings = c.findingsOf(change, r.Records)
 	return r
 }
 
 // topMoved lists the largest moved keys. Ties keep input order.
-func (c *Churner) topMoved(total int64) []MovedKey {
+func (c *churner) topMoved(total int64) []MovedKey {
 	weight := func(i int) int64 {
 		if before, after := c.before[i], c.after[i]; before == after || !before.Decided() || !after.Decided() {
 			return -1
 		}
 		return Records.Of(c.keys.Counted(i))
 	}
-	top := slices.DeleteFunc(heaviestKeys(len(c.before), TopKeys, weight), func(i int) bool { return weight(i) < 0 })
+	top := slices.DeleteFunc(heaviestKeys(len(c.before), topKeys, weight), func(i int) bool { return weight(i) < 0 })
 	list := make([]MovedKey, len(top))
 	for at, i := range top {
 		list[at] = MovedKey{
-			KeyText: c.keys.Text(i, c.displayEncoding), Records: weight(i),
+			Key: c.keys.Name(i, c.from.Encoding), Records: weight(i),
 			From: int(c.before[i]), To: int(c.after[i]),
 		}
 		if total > 0 {
@@ -279,20 +255,16 @@ func (c *Churner) topMoved(total int64) []MovedKey {
 	return list
 }
 
-// Sweep evaluates growth to every partition count up to largest. It sorts the counts by the
-// expected share of moved keys, or by the actual number if no formula applies. It calls stop
-// before each count and returns its error, if any.
-func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
-	r := &ChurnSweep{
-		From: SideOf(c.from), To: Mapping{c.to.Client.Name, c.to.Encoding.String()}, Largest: largest,
-		Basis: "simulated", Counts: []SweepPoint{},
-		Warnings: []string{},
+// SweepChurn evaluates growth to every partition count up to largest.To.Partitions. It sorts the counts by the
+// expected share of moved keys, or by the actual number if no formula applies. It fails as [Churn] does.
+func SweepChurn(ctx context.Context, t *traffic.Traffic, largest partition.Change, o ChurnOptions) (*ChurnSweep, error) {
+	c, err := newChurner(t, largest, o)
+	if err != nil {
+		return nil, err
 	}
-	if c.from.Client.System == c.to.Client.System {
-		r.Warnings = append(r.Warnings, GrowthWarnings(c.to.Client, c.from.Partitions, largest)...)
-	}
-	for m := c.from.Partitions + 1; m <= largest; m++ {
-		if err := stop(); err != nil {
+	r := &ChurnSweep{From: c.from, To: c.to, Basis: "simulated", Counts: []SweepPoint{}}
+	for m := c.from.Partitions + 1; m <= c.to.Partitions; m++ {
+		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		change := c.change(m)
@@ -317,14 +289,9 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 		count.KeysMovedShare = share(int64(count.KeysMoved), int64(r.Keys))
 		count.RecordsMovedShare = share(count.RecordsMoved, r.Records)
 		r.Counts = append(r.Counts, count)
-		if c.Progress != nil {
-			c.Progress()
-		}
+		c.Progress()
 	}
-	if total, _ := c.keys.Total(); total > r.Records {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("The shares leave out %s without a fixed partition, such as null keys.",
-			units.Plural(total-r.Records, "record")))
-	}
+	r.Findings = c.findingsOf(largest, r.Records)
 	slices.SortStableFunc(r.Counts, func(a, b SweepPoint) int {
 		if a.ExpectedShare != nil && b.ExpectedShare != nil {
 			return cmp.Compare(*a.ExpectedShare, *b.ExpectedShare)
@@ -332,11 +299,6 @@ func (c *Churner) Sweep(largest int, stop func() error) (*ChurnSweep, error) {
 		return cmp.Compare(a.KeysMoved, b.KeysMoved)
 	})
 	return r, nil
-}
-
-// SideOf converts a configuration to its JSON form.
-func SideOf(s partition.Topic) Side {
-	return Side{Client: s.Client.Name, Partitions: s.Partitions, KeyEncoding: s.Encoding.String(), Unit: s.Client.Unit}
 }
 
 // share returns part / all, or nil if all is 0.
@@ -367,66 +329,42 @@ func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlo
 	return list
 }
 
-func changeWarnings(change partition.Change, undecided []UndecidedFlow) []string {
-	list := []string{}
+// findingsOf returns the findings of a change in which the given number of records has a partition on both sides.
+func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Finding {
+	var found []finding.Finding
 	from, to := change.From.Client, change.To.Client
-	if change.To.Partitions < change.From.Partitions && hasTopics(to) {
-		list = append(list, to.System+" cannot reduce a partition count. This change needs a new topic.")
+	n, m := change.From.Partitions, change.To.Partitions
+	switch {
+	case from.System != to.System:
+		found = append(found, finding.Finding{Code: finding.NeedsNewTopic, Subject: from.System, Other: to.System})
+	case m < n && hasTopics(to):
+		found = append(found, finding.Finding{Code: finding.NeedsNewTopic, Subject: to.System})
+	case to.System == "Flink" && partition.FlinkKeyGroups(n) != partition.FlinkKeyGroups(m):
+		found = append(found, finding.Finding{Code: finding.KeyGroupsChange})
+	default:
+		found = GrowthFindings(to, n, m)
 	}
-	if from.System != to.System {
-		list = append(list, fmt.Sprintf("%s and %s are different systems, so this change needs a data migration.",
-			from.System, to.System))
-	} else {
-		list = append(list, GrowthWarnings(to, change.From.Partitions, change.To.Partitions)...)
+	if total, _ := c.keys.Total(); total > placed {
+		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: total - placed, Total: total})
 	}
-	for _, u := range undecided {
-		list = append(list, fmt.Sprintf("Excluded %s with %s not partitioned by key (before: %s, after: %s).",
-			units.Plural(u.Keys, "key"), units.Plural(u.Records, "record"), u.From, u.To))
-	}
-	for _, client := range slices.Compact([]*partition.Client{from, to}) {
-		for _, caveat := range client.Caveats {
-			list = append(list, client.Name+": "+caveat)
+	for _, client := range []*partition.Client{from, to} {
+		if client.Caveats != nil {
+			found = append(found, finding.Finding{Code: finding.ClientCaveat, Subject: client.Name})
 		}
 	}
-	if from.System == "Flink" && to.System == "Flink" && change.From.Partitions != change.To.Partitions &&
-		partition.FlinkKeyGroups(change.From.Partitions) != partition.FlinkKeyGroups(change.To.Partitions) {
-		list = append(list,
-			"Flink's default key-group count changes. A job restored from a savepoint keeps its count, so fewer keys move.")
-	}
-	return list
+	return finding.Merge(c.findings, found)
 }
 
-// GrowthWarnings returns the risks of changing a topic from one partition count to another, and the steps that avoid
-// them. It returns nil unless the count grows and the client is a Kafka client.
-func GrowthWarnings(client *partition.Client, from, to int) []string {
+// GrowthFindings returns the risks of changing a topic from one partition count to another. It returns nil unless
+// the count grows and the client is a Kafka client.
+func GrowthFindings(client *partition.Client, from, to int) []finding.Finding {
 	if client.System != "Kafka" || to <= from {
 		return nil
 	}
-	return []string{GrowthWarning}
+	return []finding.Finding{{Code: finding.AddsPartitions}}
 }
-
-// GrowthWarning is the warning that [GrowthWarnings] returns.
-const GrowthWarning = "Adding partitions can lose records. With auto.offset.reset=latest (Java's default), a group skips " +
-	"what reaches a new partition before the group discovers it, which can take 5 minutes. " +
-	"First check that every partition has a committed offset, then restart the consumers with " +
-	`auto.offset.reset=earliest, and only then add partitions. See "keyspread guide add-partitions".`
 
 // hasTopics reports whether the client's system leaves existing records in place after a resize.
 func hasTopics(client *partition.Client) bool {
 	return client.System == "Kafka" || client.System == "Pulsar"
-}
-
-// Churns calls [Churner.Churn] for each target count. It fails if the new client does not support
-// a count, or if ctx ends.
-func (c *Churner) Churns(ctx context.Context, targets []int) (results []*Churn, err error) {
-	for _, m := range targets {
-		if err := cmp.Or(ctx.Err(), c.to.Client.Allows(m)); err != nil {
-			return nil, err
-		}
-		results = append(results, c.Churn(m))
-		if c.Progress != nil {
-			c.Progress()
-		}
-	}
-	return results, nil
 }

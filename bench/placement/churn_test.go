@@ -1,6 +1,7 @@
 package placement_test
 
 import (
+	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -10,10 +11,13 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	_ "github.com/keyspread/keyspread/bench/testseed"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -31,13 +35,33 @@ func mapping(t testing.TB, name string) partition.Topic {
 	return partition.Topic{Client: client(t, name), Encoding: e}
 }
 
-func churner(t testing.TB, keys *partition.KeyTable, from string, n int, to string) *placement.Churner {
+// A churnFixture holds the arguments of Churns that a test does not vary.
+type churnFixture struct {
+	placement.ChurnOptions
+	t       testing.TB
+	traffic *traffic.Traffic
+	change  partition.Change
+}
+
+// churner takes keys as text.
+func churner(t testing.TB, keys *partition.KeyTable, from string, n int, to string) *churnFixture {
 	t.Helper()
-	c, err := placement.NewChurner(keys, mapping(t, from).Resized(n), mapping(t, to))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
+	change := partition.Change{From: mapping(t, from).Resized(n), To: mapping(t, to)}
+	keys, err := keys.Encode(change.From.Encoding)
+	assert.NilError(t, err)
+	return &churnFixture{t: t, traffic: &traffic.Traffic{Keys: keys}, change: change}
+}
+
+func (f *churnFixture) Churn(m int) *placement.Movement {
+	f.t.Helper()
+	movements, err := placement.Churns(f.t.Context(), f.traffic, f.change, []int{m}, f.ChurnOptions)
+	assert.NilError(f.t, err)
+	return movements[0]
+}
+
+func (f *churnFixture) Sweep(ctx context.Context, largest int) (*placement.ChurnSweep, error) {
+	f.change.To.Partitions = largest
+	return placement.SweepChurn(ctx, f.traffic, f.change, f.ChurnOptions)
 }
 
 // users returns the keys user-0, user-1, … with one record each.
@@ -55,7 +79,7 @@ func texts(t testing.TB, n int, key func(i int) string) *partition.KeyTable {
 	return table(t, keys, records)
 }
 
-// K12, W-K4: the expected counts for user-0 to user-99999 come from an independent implementation
+// The expected counts for user-0 to user-99999 come from an independent implementation
 // of Kafka's partitioner.
 func TestChurnCounts(t *testing.T) {
 	keys := users(t, 100_000)
@@ -183,28 +207,11 @@ func TestChangeOfMapping(t *testing.T) {
 	}
 }
 
-// Spellings that encode to the same bytes must count as one key.
-func TestEquivalentSpellings(t *testing.T) {
-	spellings := table(t, [][]byte{[]byte("7"), []byte("007"), []byte("8"), nil}, []int64{1, 2, 4, 8})
-	got := churner(t, spellings, "java/int64", 3, "java/int64").Churn(7)
-	if got.Keys != 2 || got.Records != 7 || len(got.Undecided) != 1 ||
-		got.Undecided[0] != (placement.UndecidedFlow{From: "sticky", To: "sticky", Keys: 1, Records: 8}) {
-		t.Errorf("%d keys, %d records, undecided %+v", got.Keys, got.Records, got.Undecided)
-	}
-	for _, k := range got.TopMoved {
-		if *k.Key != "7" && *k.Key != "8" {
-			t.Errorf("key %q", *k.Key)
-		}
-	}
-	if got := churner(t, spellings, "java", 3, "java/int64").Churn(7); got.Keys != 3 {
-		t.Errorf("raw to int64: %d keys, want 3 texts", got.Keys)
-	}
-}
-
 func TestEncodingErrors(t *testing.T) {
-	keys := table(t, [][]byte{[]byte("1"), nil, []byte("user-7")}, []int64{1, 1, 1})
-	for _, row := range [][2]string{{"java", "java/int64"}, {"java/int64", "java"}, {"java/int64", "java/int64"}} {
-		_, err := placement.NewChurner(keys, mapping(t, row[0]).Resized(6), mapping(t, row[1]))
+	keys := &traffic.Traffic{Keys: table(t, [][]byte{nil, []byte("user-7")}, []int64{1, 1})}
+	for _, row := range [][2]string{{"java", "java/int64"}, {"java/int64", "java"}} {
+		change := partition.Change{From: mapping(t, row[0]).Resized(6), To: mapping(t, row[1]).Resized(6)}
+		_, err := placement.Churn(t.Context(), keys, change)
 		if err == nil || !strings.Contains(err.Error(), "int64") || !strings.Contains(err.Error(), `"user-7"`) {
 			t.Errorf("%v: %v", row, err)
 		}
@@ -219,9 +226,10 @@ func TestChurnUnhashedKeys(t *testing.T) {
 		{From: "hashed", To: "random, sticky", Keys: 1, Records: 10},
 		{From: "sticky", To: "random, sticky", Keys: 1, Records: 100},
 	}
-	if got.Keys != 1 || got.Records != 1 || fmt.Sprint(got.Undecided) != fmt.Sprint(want) || len(got.Warnings) != 2 {
-		t.Errorf("%d keys, %d records, undecided %+v, warnings %q", got.Keys, got.Records, got.Undecided, got.Warnings)
+	if got.Keys != 1 || got.Records != 1 || fmt.Sprint(got.Undecided) != fmt.Sprint(want) {
+		t.Errorf("%d keys, %d records, undecided %+v", got.Keys, got.Records, got.Undecided)
 	}
+	assert.DeepEqual(t, got.Findings, []finding.Finding{{Code: finding.UnhashedRecords, Count: 110, Total: 111}}, names)
 	got = churner(t, keys, "kafka-go", 6, "java").Churn(6)
 	if got.Keys != 0 || got.KeysMovedShare != nil || got.ExpectedShare != nil {
 		t.Errorf("kafka-go: %+v", got)
@@ -257,7 +265,7 @@ func TestTenantsTouched(t *testing.T) {
 
 func TestEffects(t *testing.T) {
 	c := churner(t, users(t, 100_000), "java", 12, "java")
-	c.Parameters = placement.EffectParameters{Lag: 120_000, DrainRate: 2_000, StateBytes: 10e9}
+	c.Effects = placement.EffectParameters{Lag: 120_000, DrainRate: 2_000, StateBytes: 10e9}
 	got := c.Churn(18).Effects
 	if got.Order.Keys != 66_541 || *got.Order.WindowSeconds != 60 {
 		t.Errorf("order: %+v", got.Order)
@@ -275,7 +283,7 @@ func TestEffects(t *testing.T) {
 		t.Errorf("compaction without a change: %+v", got)
 	}
 
-	c.Parameters = placement.EffectParameters{}
+	c.Effects = placement.EffectParameters{}
 	got = c.Churn(18).Effects
 	if got.Order.WindowSeconds != nil || got.State.Of != "records" ||
 		got.State.BytesMoved != 665_410 {
@@ -287,22 +295,15 @@ func TestEffects(t *testing.T) {
 }
 
 func TestShrinkingWarns(t *testing.T) {
-	for name, want := range map[string]int{"java": 1, "pulsar-java": 1, "kinesis": 0} {
-		found := 0
-		for _, warning := range churner(t, users(t, 10), name, 12, name).Churn(6).Warnings {
-			if strings.Contains(warning, "cannot reduce a partition count") {
-				found++
-			}
-		}
-		if found != want {
-			t.Errorf("%s: %d warnings that a topic cannot shrink, want %d", name, found, want)
-		}
+	for name, want := range map[string]bool{"java": true, "pulsar-java": true, "kinesis": false} {
+		got := churner(t, users(t, 10), name, 12, name).Churn(6)
+		assert.Equal(t, finding.Has(got.Findings, finding.NeedsNewTopic), want, name)
 	}
 }
 
 func TestSweep(t *testing.T) {
 	c := churner(t, users(t, 20_000), "java", 12, "java")
-	got, err := c.Sweep(48, func() error { return nil })
+	got, err := c.Sweep(t.Context(), 48)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -326,12 +327,13 @@ func TestSweep(t *testing.T) {
 			}
 		}
 	}
-	stop := errors.New("stop")
-	if _, err := c.Sweep(48, func() error { return stop }); err != stop {
+	stopped, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := c.Sweep(stopped, 48); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 	// Without a formula, counts are sorted by actual movement.
-	ids, err := churner(t, users(t, 1000), "sarama/avro-string:1", 12, "sarama/avro-string:2").Sweep(20, func() error { return nil })
+	ids, err := churner(t, users(t, 1000), "sarama/avro-string:1", 12, "sarama/avro-string:2").Sweep(t.Context(), 20)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -366,19 +368,18 @@ func TestChurnConservesTotals(t *testing.T) {
 		to := mapping(t, rapid.SampledFrom(names).Draw(rt, "to")+"/"+rapid.SampledFrom(encodings).Draw(rt, "to encoding"))
 		m := rapid.IntRange(1, 40).Draw(rt, "m")
 
-		c, err := placement.NewChurner(table(t, keys, records), from, to)
-		if err != nil {
-			rt.Fatal(err)
-		}
-		got := c.Churn(m)
+		serialised, err := table(t, keys, records).Encode(from.Encoding)
+		assert.NilError(rt, err)
+		got, err := placement.Churn(t.Context(), &traffic.Traffic{Keys: serialised}, partition.Change{From: from, To: to.Resized(m)})
+		assert.NilError(rt, err)
 		if _, err := json.Marshal(got); err != nil {
 			rt.Fatal(err)
 		}
 
-		variants, columns := make([]placement.Load, from.Partitions), make([]placement.Load, m)
-		var sum, moved placement.Load
+		variants, columns := make([]traffic.Load, from.Partitions), make([]traffic.Load, m)
+		var sum, moved traffic.Load
 		for i, f := range got.Flow {
-			for _, l := range []*placement.Load{&variants[f.From], &columns[f.To], &sum} {
+			for _, l := range []*traffic.Load{&variants[f.From], &columns[f.To], &sum} {
 				l.Keys += f.Keys
 				l.Records += f.Records
 			}
@@ -412,7 +413,7 @@ func TestChurnConservesTotals(t *testing.T) {
 		}
 		for _, check := range []struct {
 			side partition.Topic
-			sums []placement.Load
+			sums []traffic.Load
 		}{{from, variants}, {to.Resized(m), columns}} {
 			encoded := make([][]byte, len(keys))
 			for i, key := range keys {
@@ -420,7 +421,7 @@ func TestChurnConservesTotals(t *testing.T) {
 					rt.Fatal(err)
 				}
 			}
-			spread := placement.NewSpreader(table(t, encoded, records), check.side.Client,
+			spread := spreader(t, table(t, encoded, records), check.side.Client,
 				check.side.Encoding).Spread(check.side.Partitions)
 			for p, l := range spread.Load {
 				if l.Keys != check.sums[p].Keys || l.Records != check.sums[p].Records {

@@ -31,7 +31,6 @@ const RestoreRate = 50e6
 type OrderRisk struct {
 	Keys          int      `json:"keys"`
 	WindowSeconds *float64 `json:"windowSeconds"` // nil unless Lag and DrainRate are set
-	Formula       string   `json:"formula"`
 }
 
 // Compaction describes the effect on a compacted topic. Compaction works per partition, so a moved
@@ -57,12 +56,11 @@ type StateMove struct {
 	Of           string   `json:"of"`           // source of Bytes: state, records or unknown
 	SecondsMoved *float64 `json:"secondsMoved"` // nil if Bytes is unknown
 	SecondsAll   *float64 `json:"secondsAll"`
-	Formula      string   `json:"formula"`
 }
 
-func effects(r *Churn, p EffectParameters) *Effects {
+func effects(r *Movement, p EffectParameters) *Effects {
 	e := &Effects{
-		Order:      OrderRisk{Keys: r.KeysMoved, Formula: "lag / drainRate"},
+		Order:      OrderRisk{Keys: r.KeysMoved},
 		Compaction: Compaction{KeysLeftBehind: r.KeysMoved, OffsetAsVersion: "pass"},
 		State:      stateMove(r, p),
 		Parameters: p,
@@ -76,15 +74,16 @@ func effects(r *Churn, p EffectParameters) *Effects {
 	return e
 }
 
-func stateMove(r *Churn, p EffectParameters) StateMove {
-	s := StateMove{Of: "unknown", Formula: "bytesMoved / restoreRate"}
+func stateMove(r *Movement, p EffectParameters) StateMove {
+	s := StateMove{Of: "unknown"}
 	switch {
 	case p.StateBytes > 0 && r.KeysMovedShare != nil:
-		s.Of, s.Bytes = "state", p.StateBytes
+		s.Of = "state"
+		s.Bytes = p.StateBytes
 		s.BytesMoved = int64(math.Round(float64(p.StateBytes) * *r.KeysMovedShare))
-		s.Formula = "stateBytes · keysMoved / keys / restoreRate"
 	case r.Bytes > 0:
-		s.Of, s.Bytes, s.BytesMoved = "records", r.Bytes, r.BytesMoved
+		s.Of = "records"
+		s.Bytes, s.BytesMoved = r.Bytes, r.BytesMoved
 	default:
 		return s
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 )
 
-// TestKafkaGrowth checks the loss and the steps that GrowthWarnings describes, with Java clients.
+// TestKafkaGrowth checks the loss and the steps of finding.AddsPartitions, with Java clients.
 func TestKafkaGrowth(t *testing.T) {
 	// The last digit of a value is its partition. 22 and 23 reach the new partitions before the groups do.
 	all, skipped := []int{10, 11, 20, 21, 22, 23, 30, 31, 32, 33}, []int{10, 11, 20, 21, 30, 31, 32, 33}

@@ -1,16 +1,18 @@
-// Package placement analyses where keys land, without simulating time.
+// Package placement answers where the keys of recorded traffic land, without simulating time.
 //
-// [NewSpreader] measures balance across partitions, [NewChurner] finds the keys that a change
-// moves, and [Assign] distributes partition loads over a consumer group:
-//
-//	java, err := partition.Lookup("java")
-//	result := placement.NewSpreader(keys, java, partition.Raw).Spread(12)
-//	fmt.Println(*result.Imbalance)
-//
-// For lag, latency and ordering, use package bench.
+// Start with [Spread], which gives the [Balance] of a topic. [Churn] finds the keys that a change of the topic moves,
+// and [Assign] distributes partition loads over a consumer group. For lag, latency and ordering, use package bench.
 package placement
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
 
 // A Weight is a unit of load.
 type Weight string
@@ -44,3 +46,29 @@ func (w Weight) Of(records, bytes int64) int64 {
 
 // MaxPartitions is the largest partition count for which per-partition loads are reported.
 const MaxPartitions = 1_000_000
+
+// check returns an error unless the traffic has keys and the topic is valid.
+func check(t *traffic.Traffic, topic partition.Topic) error {
+	switch {
+	case t.Keys == nil:
+		return finding.Invalid("keys", "count them with a traffic.Counter", "the traffic has no keys")
+	case topic.Client == nil:
+		return finding.Invalid("client", "get one from partition.Lookup", "the topic has no client")
+	}
+	return cmp.Or(partition.CheckCount(topic.Partitions), topic.Client.Allows(topic.Partitions))
+}
+
+// finite returns nil for NaN and infinity, which JSON cannot represent.
+func finite(f float64) *float64 {
+	if math.IsNaN(f) || math.IsInf(f, 0) {
+		return nil
+	}
+	return &f
+}
+
+func orNaN(f *float64) float64 {
+	if f == nil {
+		return math.NaN()
+	}
+	return *f
+}

@@ -2,7 +2,6 @@ package placement_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -65,14 +65,13 @@ func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTa
 func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int) []byte {
 	var all []any
 	for _, c := range clients {
-		spreader := placement.NewSpreader(keys, c, e)
-		spreads := []*placement.Spread{spreader.Spread(n), spreader.Spread(2 * n)}
-		swept, err := spreader.Sweep(context.Background(), []int{n, n + 1, n + 70})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, s := range append(spreads, swept...) {
-			all = append(all, s)
+		for _, list := range [][]int{{n, 2 * n}, counts(n, n+64)} {
+			topic := partition.Topic{Client: c, Encoding: e}
+			balances, err := placement.Spreads(t.Context(), &traffic.Traffic{Keys: keys}, topic, list, placement.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, balances[:2])
 		}
 	}
 	text, err := json.MarshalIndent(all, "", " ")
@@ -84,11 +83,11 @@ func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, 
 
 func churns(t *rapid.T, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding, n int) []byte {
 	m := partition.Topic{Client: c, Encoding: e}
-	churner, err := placement.NewChurner(keys, m.Resized(n), m)
+	change := partition.Change{From: m.Resized(n), To: m.Resized(2*n + 1)}
+	r, err := placement.Churn(t.Context(), &traffic.Traffic{Keys: keys}, change)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := churner.Churn(2*n + 1)
 	text, err := json.MarshalIndent(r, "", " ")
 	if err != nil {
 		t.Fatal(err)
@@ -118,7 +117,7 @@ func TestProfileMatchesSource(t *testing.T) {
 			n); !bytes.Equal(got, want) {
 			t.Fatalf("spread differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
-		texts, profiled := readKeys(t, list, partition.Raw), readKeys(t, file, partition.Raw)
+		texts, profiled := readKeys(t, list, e), readKeys(t, file, e)
 		if got, want := churns(t, profiled, subset[0], e, n), churns(t, texts, subset[0], e, n); !bytes.Equal(got, want) {
 			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
@@ -126,8 +125,8 @@ func TestProfileMatchesSource(t *testing.T) {
 }
 
 // The top keys must be ranked correctly wherever they occur in the input.
-func TestHeaviestKeys(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+func TestHeaviestKeys(outer *testing.T) {
+	rapid.Check(outer, func(t *rapid.T) {
 		var b strings.Builder
 		counts := rapid.SliceOfN(rapid.Int64Range(0, 50), 1, 100).Draw(t, "counts")
 		for i, n := range counts {
@@ -138,17 +137,17 @@ func TestHeaviestKeys(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := placement.NewSpreader(keys, java, partition.Raw).Spread(3)
+		r := spreader(outer, keys, java, partition.Raw).Spread(3)
 		for at, k := range r.TopKeys {
 			rank := 0
 			for i, n := range counts {
-				if local := fmt.Sprintf("k%d", i); local != *k.Key &&
-					(n > k.Records || n == k.Records && indexOf(local) < indexOf(*k.Key)) {
+				if local := fmt.Sprintf("k%d", i); local != k.Key.Reveal() &&
+					(n > k.Records || n == k.Records && indexOf(local) < indexOf(k.Key.Reveal())) {
 					rank++
 				}
 			}
 			if rank != at {
-				t.Fatalf("key %s with %d records is at %d, want %d of %v", *k.Key, k.Records, at, rank, counts)
+				t.Fatalf("key %s with %d records is at %d, want %d of %v", k.Key.Reveal(), k.Records, at, rank, counts)
 			}
 		}
 	})

@@ -2,19 +2,21 @@ package placement_test
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -39,11 +41,39 @@ func client(t testing.TB, name string) *partition.Client {
 	return c
 }
 
+// A fixture holds the arguments of Spreads that a test does not vary.
+type fixture struct {
+	placement.Options
+	t       testing.TB
+	traffic *traffic.Traffic
+	topic   partition.Topic
+}
+
+func spreader(t testing.TB, keys *partition.KeyTable, c *partition.Client, e partition.KeyEncoding) *fixture {
+	return &fixture{t: t, traffic: &traffic.Traffic{Keys: keys}, topic: partition.Topic{Client: c, Encoding: e}}
+}
+
+func (f *fixture) Spreads(counts ...int) []*placement.Balance {
+	f.t.Helper()
+	balances, err := placement.Spreads(f.t.Context(), f.traffic, f.topic, counts, f.Options)
+	assert.NilError(f.t, err)
+	return balances
+}
+
+func (f *fixture) Spread(n int) *placement.Balance { return f.Spreads(n)[0] }
+
+// Sweep adds enough counts to get compact results.
+func (f *fixture) Sweep(wanted ...int) []*placement.Balance {
+	return f.Spreads(append(wanted, counts(1, 64)...)...)[:len(wanted)]
+}
+
+var names = cmpopts.EquateComparable(partition.Name{})
+
 // A constant key uses one of 15 partitions: https://github.com/boom-astro/boom/issues/194
 func TestConstantKey(t *testing.T) {
 	keys := table(t, [][]byte{[]byte("ztf")}, []int64{1000})
 	for name, want := range map[string]int{"rust-rdkafka": 10, "java": 9} {
-		got := placement.NewSpreader(keys, client(t, name), partition.Raw).Spread(15)
+		got := spreader(t, keys, client(t, name), partition.Raw).Spread(15)
 		if *got.Imbalance != 15 || got.Idle != 14 || *got.TopKeys[0].Partition != want || got.Load[want].Records != 1000 {
 			t.Errorf("%s: imbalance %v, idle %d, partition %d", name, *got.Imbalance, got.Idle, *got.TopKeys[0].Partition)
 		}
@@ -58,12 +88,12 @@ func TestHotKey(t *testing.T) {
 	for i := range 2000 {
 		keys, records = append(keys, fmt.Appendf(nil, "cold-key-%d", i)), append(records, 1)
 	}
-	spreader := placement.NewSpreader(table(t, keys, records), client(t, "java"), partition.Raw)
+	s := spreader(t, table(t, keys, records), client(t, "java"), partition.Raw)
 	for _, row := range []struct {
 		n, partition     int
 		share, imbalance float64
 	}{{3, 0, .8668, 2.6}, {6, 3, .8344, 5.01}, {12, 3, .8179, 9.81}} {
-		got := spreader.Spread(row.n)
+		got := s.Spread(row.n)
 		share := float64(got.Load[row.partition].Records) / 10000
 		if *got.TopKeys[0].Partition != row.partition || math.Abs(share-row.share) > 1e-9 ||
 			math.Abs(*got.Imbalance-row.imbalance) > 0.006 {
@@ -94,8 +124,8 @@ func TestSpreadAddsUp(t *testing.T) {
 		}
 
 		c := client(t, name)
-		got := placement.NewSpreader(table(t, keys, records), c, partition.Raw).Spread(n)
-		want := make([]placement.Load, n)
+		got := spreader(t, table(t, keys, records), c, partition.Raw).Spread(n)
+		want := make([]traffic.Load, n)
 		undecided := int64(0)
 		total := int64(0)
 		for i, key := range keys {
@@ -147,18 +177,16 @@ func TestSpreadShowsKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := placement.NewSpreader(table(t, [][]byte{key}, []int64{1}), client(t, "java"), partition.Int64).Spread(12)
-	if *got.TopKeys[0].Key != "8831" || *got.TopKeys[0].Partition != 0 || got.KeyEncoding != "int64" {
-		t.Errorf("got %q on %d (%s), want 8831 on 0 (int64)", *got.TopKeys[0].Key, *got.TopKeys[0].Partition, got.KeyEncoding)
+	got := spreader(t, table(t, [][]byte{key}, []int64{1}), client(t, "java"), partition.Int64).Spread(12)
+	if got.TopKeys[0].Key.Reveal() != "8831" || *got.TopKeys[0].Partition != 0 || got.KeyEncoding != "int64" {
+		t.Errorf("got %q on %d (%s), want 8831 on 0 (int64)", got.TopKeys[0].Key.Reveal(), *got.TopKeys[0].Partition, got.KeyEncoding)
 	}
-	got = placement.NewSpreader(table(t, [][]byte{{0xc3, 0x28}, nil}, []int64{2, 1}), client(t, "java"),
+	got = spreader(t, table(t, [][]byte{{0xc3, 0x28}, nil}, []int64{2, 1}), client(t, "java"),
 		partition.Raw).Spread(12)
-	if *got.TopKeys[0].Key != "\ufffd(" || got.TopKeys[0].KeyHex != "c328" || got.TopKeys[1].Key != nil {
+	if got.TopKeys[0].Key.Reveal() != "\xc3(" || !got.TopKeys[1].Key.IsZero() {
 		t.Errorf("got %+v", got.TopKeys)
 	}
-	if len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "null or empty key") {
-		t.Errorf("warnings %q do not mention the null key", got.Warnings)
-	}
+	assert.DeepEqual(t, got.Findings, []finding.Finding{{Code: finding.UnhashedRecords, Count: 1, Total: 3}}, names)
 }
 
 // weigh returns two tables of the same keys. Byte counts in the first equal record counts in the
@@ -186,14 +214,16 @@ func weigh(t *testing.T, random *rand.Rand, keys int) (bytes, records *partition
 }
 
 // metricsOf normalises a spread so that results by bytes and by records can be compared.
-func metricsOf(r *placement.Spread, by placement.Weight) placement.Spread {
+func metricsOf(r *placement.Balance, by placement.Weight) placement.Balance {
 	normalised := *r
-	normalised.By, normalised.Records, normalised.Bytes, normalised.BytesImbalance, normalised.Reason,
-		normalised.Warnings = "", r.Of(r.Records, r.Bytes), 0, nil, "", nil
+	normalised.By = ""
+	normalised.Records, normalised.Bytes = r.Of(r.Records, r.Bytes), 0
+	normalised.BytesImbalance = nil
+	normalised.Findings = nil
 	normalised.Load, normalised.TopKeys, normalised.Undecided = nil, nil, nil
 	for _, l := range r.Load {
 		normalised.Load = append(normalised.Load,
-			placement.Load{Partition: l.Partition, Keys: l.Keys, Records: by.Of(l.Records, l.Bytes)})
+			traffic.Load{Partition: l.Partition, Keys: l.Keys, Records: by.Of(l.Records, l.Bytes)})
 	}
 	for _, k := range r.TopKeys {
 		k.Records, k.Bytes = by.Of(k.Records, k.Bytes), 0
@@ -211,23 +241,6 @@ func metricsOf(r *placement.Spread, by placement.Weight) placement.Spread {
 	return normalised
 }
 
-// spreads returns the spread at every count, with or without the placement test.
-func spreads(t *testing.T, s *placement.Spreader, counts []int, tested bool) []*placement.Spread {
-	t.Helper()
-	if tested || len(counts) > placement.TestedCounts {
-		list, err := s.Spreads(context.Background(), counts, 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return list
-	}
-	var list []*placement.Spread
-	for _, n := range counts {
-		list = append(list, s.Spread(n))
-	}
-	return list
-}
-
 // Weighting by bytes must give the same metrics as weighting by records when the numbers are
 // equal. The slow placement test runs only on the small inputs.
 func TestByBytes(t *testing.T) {
@@ -235,20 +248,20 @@ func TestByBytes(t *testing.T) {
 	for _, keys := range []int{5, 300, 3000} {
 		bytes, records := weigh(t, random, keys)
 		for _, name := range []string{"java", "librdkafka", "kinesis", "kafka-go"} {
-			byBytes := placement.NewSpreader(bytes, client(t, name), partition.Raw)
-			byRecords := placement.NewSpreader(records, client(t, name), partition.Raw)
-			plain := placement.NewSpreader(bytes, client(t, name), partition.Raw)
-			byBytes.WeighBy(placement.Bytes)
+			byBytes := spreader(t, bytes, client(t, name), partition.Raw)
+			byRecords := spreader(t, records, client(t, name), partition.Raw)
+			plain := spreader(t, bytes, client(t, name), partition.Raw)
+			byBytes.By = placement.Bytes
 			for _, list := range [][]int{{1, 2, 12, 40}, counts(1, 80)} {
 				tested := keys <= 300
-				got, want, unweighed := spreads(t, byBytes, list, tested), spreads(t, byRecords, list, tested), spreads(t,
-					plain, list, false)
+				byBytes.Test, byRecords.Test = tested, tested
+				got, want, unweighed := byBytes.Spreads(list...), byRecords.Spreads(list...), plain.Spreads(list...)
 				for i := range list {
-					if len(list) <= placement.TestedCounts && (got[i].ImbalancePValue != nil) != (tested && got[i].Imbalance != nil) {
+					if len(list) <= 16 && (got[i].ImbalancePValue != nil) != (tested && got[i].Imbalance != nil) {
 						t.Fatalf("%s, %d keys at %d: compared with random placements: %v",
 							name, keys, list[i], got[i].ImbalancePValue != nil)
 					}
-					if diff := gocmp.Diff(metricsOf(want[i], placement.Records), metricsOf(got[i], placement.Bytes)); diff != "" {
+					if diff := gocmp.Diff(metricsOf(want[i], placement.Records), metricsOf(got[i], placement.Bytes), names); diff != "" {
 						t.Fatalf("%s, %d keys at %d (-records +bytes):\n%s", name, keys, list[i], diff)
 					}
 					if diff := gocmp.Diff(got[i].Imbalance, unweighed[i].BytesImbalance); diff != "" ||
@@ -266,12 +279,9 @@ func TestByBytes(t *testing.T) {
 
 // Measured bytes are classified by imbalance alone, without a statistical test.
 func TestObservedBytes(t *testing.T) {
-	r := placement.ObservedSpread([]placement.Load{{Bytes: 300}, {Bytes: 100}, {Bytes: 200}}, placement.Bytes)
+	r := placement.Measure([]traffic.Load{{Bytes: 300}, {Bytes: 100}, {Bytes: 200}}, placement.Bytes)
 	if *r.Imbalance != 1.5 || *r.BytesImbalance != 1.5 || *r.Verdict != "uneven" || r.PValue != nil || r.Counted != "" {
 		t.Errorf("%+v", r)
-	}
-	if want := "Byte totals alone cannot show the cause."; r.Reason != want {
-		t.Errorf("got %q, want %q", r.Reason, want)
 	}
 }
 
@@ -279,17 +289,17 @@ func TestObservedBytes(t *testing.T) {
 func TestTenants(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 7))
-		names := []string{""}
+		tenants := []string{""}
 		for i := range 1 + random.IntN(40) {
-			names = append(names, fmt.Sprintf("tenant-%d", i))
+			tenants = append(tenants, fmt.Sprintf("tenant-%d", i))
 		}
-		names = append(names, "\xff")
+		tenants = append(tenants, "\xff")
 		keys := &partition.KeyTable{}
-		keys.SetTenants(names)
+		keys.SetTenants(tenants)
 		of := map[string]string{}
 		for i := range 200 {
-			key, tenant := fmt.Sprintf("user-%d", i), random.IntN(len(names))
-			of[key] = names[tenant]
+			key, tenant := fmt.Sprintf("user-%d", i), random.IntN(len(tenants))
+			of[key] = tenants[tenant]
 			if _, err := keys.Add([]byte(key), random.Int64N(1000), random.Int64N(1000), tenant); err != nil {
 				t.Fatal(err)
 			}
@@ -297,7 +307,7 @@ func TestTenants(t *testing.T) {
 		for _, by := range []placement.Weight{placement.Records, placement.Bytes} {
 			for _, n := range []int{1, 12, 70} {
 				c := client(t, "java")
-				all := map[string]*placement.TenantSpread{}
+				all := map[string]*placement.Tenant{}
 				reached := map[string]map[int]bool{}
 				var seen []string
 				for i := range keys.Len() {
@@ -307,7 +317,7 @@ func TestTenants(t *testing.T) {
 					}
 					if all[name] == nil {
 						seen = append(seen, name)
-						all[name], reached[name] = &placement.TenantSpread{Tenant: strings.ToValidUTF8(name, "\uFFFD")}, map[int]bool{}
+						all[name], reached[name] = &placement.Tenant{Name: partition.TenantName(name)}, map[int]bool{}
 					}
 					p, _ := c.Place(keys.Key(i), n).Partition()
 					reached[name][p] = true
@@ -315,7 +325,7 @@ func TestTenants(t *testing.T) {
 					all[name].Records += keys.Records(i)
 					all[name].Bytes += keys.Bytes(i)
 				}
-				var want []placement.TenantSpread
+				var want []placement.Tenant
 				total := by.Of(keys.Total())
 				for _, name := range seen {
 					tenant := all[name]
@@ -323,28 +333,25 @@ func TestTenants(t *testing.T) {
 					tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(total)
 					want = append(want, *tenant)
 				}
-				slices.SortStableFunc(want, func(a, b placement.TenantSpread) int {
+				slices.SortStableFunc(want, func(a, b placement.Tenant) int {
 					return cmp.Compare(by.Of(b.Records, b.Bytes), by.Of(a.Records, a.Bytes))
 				})
-				want = want[:min(len(want), placement.TopTenants)]
+				want = want[:min(len(want), 20)]
 
-				spreader := placement.NewSpreader(keys, c, partition.Raw)
-				spreader.WeighBy(by)
-				got := spreader.Spread(n)
-				if diff := gocmp.Diff(want, got.Tenants); diff != "" || got.TenantCount != len(all) {
+				s := spreader(t, keys, c, partition.Raw)
+				s.By = by
+				got := s.Spread(n)
+				if diff := gocmp.Diff(want, got.Tenants, names); diff != "" || got.TenantCount != len(all) {
 					t.Fatalf("seed %d, by %s at %d: %d of %d tenants (-want +got):\n%s", seed, by, n, got.TenantCount, len(all), diff)
 				}
-				swept, err := spreader.Sweep(context.Background(), []int{n})
-				if err != nil || swept[0].Tenants != nil || swept[0].TenantCount != 0 {
-					t.Fatalf("a sweep has tenants %v, %v", swept[0].Tenants, err)
-				}
+				assert.Equal(t, len(s.Sweep(n)[0].Tenants), 0)
 			}
 		}
 	}
 }
 
-func TestKeyRanksAgainstSorting(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+func TestKeyRanksAgainstSorting(outer *testing.T) {
+	rapid.Check(outer, func(t *rapid.T) {
 		var keys partition.KeyTable
 		sampling := &partition.Sampling{Undercount: 5}
 		sampled, by := rapid.Bool().Draw(t, "sampled"), rapid.SampledFrom([]placement.Weight{
@@ -376,12 +383,54 @@ func TestKeyRanksAgainstSorting(t *testing.T) {
 				want = append(want, placement.KeyRank{Rank: i + 1, Share: float64(load) / float64(total)})
 			}
 		}
-		java, _ := partition.Lookup("java")
-		s := placement.NewSpreader(&keys, java, partition.Raw)
-		s.Spread(2) // The ranks by records must not be reused.
-		s.WeighBy(by)
+		s := spreader(outer, &keys, client(outer, "java"), partition.Raw)
+		s.By = by
 		if diff := gocmp.Diff(want, s.Spread(3).KeyRanks); diff != "" {
 			t.Fatal(diff)
 		}
 	})
+}
+
+// One key has 6 of 7 MB, in 1% of the records.
+func TestUnevenBytes(t *testing.T) {
+	keys := traffic.NewCounter()
+	for i := range 10_000 {
+		assert.NilError(t, keys.Add(fmt.Append(nil, i), 1, 100, ""))
+	}
+	s := spreader(t, keys.Table(), client(t, "java"), partition.Raw)
+	assert.Equal(t, len(s.Spread(6).Findings), 0)
+
+	assert.NilError(t, keys.Add([]byte("video"), 100, 6e6, ""))
+	s.traffic.Keys = keys.Table()
+	b := s.Spread(6)
+	f, _ := finding.Find(b.Findings, finding.UnevenBytes)
+	assert.Equal(t, f.Name, partition.KeyName("video"))
+	assert.Equal(t, *b.Verdict, placement.Uneven)
+	check(t, "imbalance", b.Imbalance, 1.05, 0.05)
+	check(t, "imbalance in bytes", &f.Value, (6e6+1e6/6)/(7e6/6), 0.01)
+}
+
+// The producer sends all records to partition 0, which no client would do.
+func TestBlockedRowsHaveNoVerdict(t *testing.T) {
+	s := spreader(t, users(t, 1000), client(t, "java"), partition.Raw)
+	s.traffic.Observed = &traffic.Observed{Partitions: 4, Loads: []traffic.Load{{Records: 1000}}}
+	rows := s.Spreads(4, 8)
+	measured, simulated := rows[0], rows[1]
+	assert.Equal(t, *measured.Imbalance, 4.0)
+	assert.Equal(t, *measured.Verdict, placement.Uneven)
+	assert.Assert(t, simulated.Verdict == nil && finding.Blocked(simulated.Findings))
+	assert.Assert(t, s.Sweep(8)[0].Verdict == nil)
+
+	s.traffic.Findings = []finding.Finding{{Code: "about-the-input", Severity: finding.Blocker}}
+	assert.Assert(t, s.Spread(4).Verdict == nil)
+}
+
+func TestInvalidArguments(t *testing.T) {
+	recorded, java := &traffic.Traffic{Keys: users(t, 1)}, client(t, "java")
+	_, err := placement.Spread(t.Context(), new(traffic.Traffic), partition.Topic{Client: java, Partitions: 1}, placement.Options{})
+	assert.ErrorContains(t, err, "no keys")
+	_, err = placement.Spread(t.Context(), recorded, partition.Topic{Partitions: 1}, placement.Options{})
+	assert.ErrorContains(t, err, "no client")
+	_, err = placement.Churn(t.Context(), recorded, partition.Change{From: partition.Topic{Client: java, Partitions: 1}, To: partition.Topic{Client: java}})
+	assert.ErrorContains(t, err, "partition count")
 }

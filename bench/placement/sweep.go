@@ -1,9 +1,7 @@
 package placement
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"sync"
 
 	"github.com/keyspread/keyspread/partition"
@@ -12,63 +10,51 @@ import (
 // sweepHeaviest is the number of top keys that heaviestKey tries before it scans all keys.
 const sweepHeaviest = 1 << 16
 
-// Sweep returns one spread per partition count, without per-partition details (see
-// [Spread.Compact]). It is fast enough for thousands of counts, and each result takes about 1 kB.
-// It does not call [Spreader.Test], and fails only if ctx ends.
-func (s *Spreader) Sweep(ctx context.Context, counts []int) ([]*Spread, error) {
-	s.prepare()
-	s.heaviest = heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
-	swept := make(map[int]*Spread, len(counts))
+// sweep returns one compact balance per partition count. It is fast enough for thousands of counts.
+func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) {
+	largest := heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
+	swept := make(map[int]*Balance, len(counts))
 	var mu sync.Mutex
 	err := s.digests.Sweep(ctx, s.keys, counts, func(h partition.Histogram) {
-		r := s.compact(h)
+		b := s.compact(h, largest)
 		mu.Lock()
 		defer mu.Unlock()
-		swept[h.Partitions] = r
-		s.reportProgress()
+		swept[h.Partitions] = b
+		s.Progress()
 	})
 	if err != nil {
 		return nil, err
 	}
-	results := make([]*Spread, len(counts))
+	balances := make([]*Balance, len(counts))
 	for i, n := range counts {
-		results[i] = swept[n]
+		balances[i] = swept[n]
 	}
-	return results, nil
+	return balances, nil
 }
 
-// Compact reports whether r comes from [Spreader.Sweep] and omits Load, TopKeys, Tenants,
-// Occupancy and Reason.
-func (r *Spread) Compact() bool { return len(r.Load) == 0 }
-
-// compact builds a spread from a histogram. It is safe for concurrent use.
-func (s *Spreader) compact(h partition.Histogram) *Spread {
-	r := s.newSpread(h.Partitions)
-	load := h.Records
-	if s.by == Bytes {
-		load = h.Bytes
+// compact builds a balance from a histogram. It is safe for concurrent use.
+func (s *spreader) compact(h partition.Histogram, largest []int) *Balance {
+	b := s.newBalance(h.Partitions)
+	t := totals{load: h.Records, keys: h.Keys, bytes: h.Bytes}
+	if s.By == Bytes {
+		t.load = h.Bytes
 	}
-	if load == nil { // The input has no sizes.
-		load = make([]int64, h.Partitions)
+	if t.load == nil { // The input has no sizes.
+		t.load = make([]int64, h.Partitions)
 	}
-	s.measure(r, load, h.Keys, h.Bytes)
-	if r.Imbalance == nil {
-		r.Classify()
-		return r
+	b.measure(t)
+	s.expect(b)
+	if b.Imbalance != nil {
+		b.HotKey = s.hotKey(s.heaviestKey(heaviest(t.load), h.Partitions, largest), t)
 	}
-	p := heaviest(load)
-	r.HotKey = s.hotKey(s.heaviestKey(p, h.Partitions), h.Partitions, load[p])
-	verdict := r.verdictInput(load, h.Keys).Verdict()
-	if !r.Biased && !r.inconclusive(verdict) {
-		r.Verdict = &verdict
-	}
-	return r
+	s.conclude(b, t)
+	return b
 }
 
 // heaviestKey returns the index of the largest key on partition p, out of n partitions. Partition
-// p must have a key.
-func (s *Spreader) heaviestKey(p, n int) int {
-	for _, i := range s.heaviest {
+// p must have a key. It first tries the largest keys, which are in descending order.
+func (s *spreader) heaviestKey(p, n int, largest []int) int {
+	for _, i := range largest {
 		if at, ok := s.digests.PlaceKey(i, n).Partition(); ok && at == p {
 			return i
 		}
@@ -83,22 +69,4 @@ func (s *Spreader) heaviestKey(p, n int) int {
 		}
 	}
 	return heaviest
-}
-
-// ByClient groups results by client in order of appearance, and sorts each group by partition
-// count.
-func ByClient(results []*Spread) [][]*Spread {
-	var clients [][]*Spread
-	at := map[string]int{}
-	for _, r := range results {
-		if _, known := at[r.Client]; !known {
-			at[r.Client] = len(clients)
-			clients = append(clients, nil)
-		}
-		clients[at[r.Client]] = append(clients[at[r.Client]], r)
-	}
-	for _, c := range clients {
-		slices.SortStableFunc(c, func(a, b *Spread) int { return cmp.Compare(a.Partitions, b.Partitions) })
-	}
-	return clients
 }

@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -35,21 +37,15 @@ func TestSpreaderSweep(t *testing.T) {
 		"no records": make([]int64, len(records))} {
 		for _, c := range []string{"java", "librdkafka", "ruby-kafka", "sarama", "spring-hashcode", "kafka-go",
 			"kinesis", "flink"} {
-			spreader := placement.NewSpreader(table(t, keys, records), client(t, c), partition.Raw)
+			s := spreader(t, table(t, keys, records), client(t, c), partition.Raw)
 			list := append(counts(1, 150), 997, 12, 400) // includes a duplicate
-			swept, err := spreader.Sweep(context.Background(), list)
-			if err != nil {
-				t.Fatal(err)
-			}
+			swept := s.Sweep(list...)
 			for i, n := range list {
-				want := spreader.Spread(n)
-				want.Load, want.TopKeys, want.Occupancy, want.TenantCount, want.Tenants = []placement.Load{},
+				want := s.Spread(n)
+				want.Load, want.TopKeys, want.Occupancy, want.TenantCount, want.Tenants = []traffic.Load{},
 					[]placement.TopKey{}, nil, 0, nil
 				want.KeyRanks = nil
-				if want.Imbalance != nil {
-					want.Reason = ""
-				}
-				if diff := cmp.Diff(want, swept[i]); diff != "" {
+				if diff := cmp.Diff(want, swept[i], names); diff != "" {
 					t.Fatalf("%s, %s at %d (-spread +sweep):\n%s", name, c, n, diff)
 				}
 			}
@@ -68,14 +64,11 @@ func TestSpreaderSweepManyKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	spreader := placement.NewSpreader(&keys, client(t, "java"), partition.Raw)
+	s := spreader(t, &keys, client(t, "java"), partition.Raw)
 	list := []int{900_001, 900_002, 900_003, 900_004}
-	swept, err := spreader.Sweep(context.Background(), list)
-	if err != nil {
-		t.Fatal(err)
-	}
+	swept := s.Sweep(list...)
 	for i, n := range list {
-		if diff := cmp.Diff(spreader.Spread(n).HotKey, swept[i].HotKey); diff != "" {
+		if diff := cmp.Diff(s.Spread(n).HotKey, swept[i].HotKey, names); diff != "" {
 			t.Errorf("at %d (-spread +sweep):\n%s", n, diff)
 		}
 	}
@@ -83,8 +76,9 @@ func TestSpreaderSweepManyKeys(t *testing.T) {
 
 // Spreads switches to compact results above its limits.
 func TestSpreadsSweeps(t *testing.T) {
-	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b")}, []int64{3, 1}),
+	s := spreader(t, table(t, [][]byte{[]byte("a"), []byte("b")}, []int64{3, 1}),
 		client(t, "java"), partition.Raw)
+	s.Test = true
 	for _, row := range []struct {
 		counts          []int
 		compact, tested bool
@@ -93,12 +87,10 @@ func TestSpreadsSweeps(t *testing.T) {
 		{counts(1, 17), false, false},
 		{counts(1, 64), false, false},
 		{counts(1, 65), true, false},
-		{[]int{placement.ListedPartitions, 1}, true, false},
+		{[]int{4_000_000, 1}, true, false},
 	} {
-		results, err := spreader.Spreads(context.Background(), row.counts, 1)
-		if err != nil || len(results) != len(row.counts) {
-			t.Fatalf("%d results of %d counts, %v", len(results), len(row.counts), err)
-		}
+		results := s.Spreads(row.counts...)
+		assert.Equal(t, len(results), len(row.counts))
 		if r := results[1]; r.Compact() != row.compact || (r.PlacementTest != nil) != row.tested ||
 			r.Partitions != row.counts[1] {
 			t.Errorf("%d counts: compact %v, tested %v at %d",
@@ -107,17 +99,17 @@ func TestSpreadsSweeps(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := spreader.Spreads(ctx, counts(1, 100), 1); !errors.Is(err, context.Canceled) {
+	if _, err := placement.Spreads(ctx, s.traffic, s.topic, counts(1, 100), s.Options); !errors.Is(err, context.Canceled) {
 		t.Errorf("after cancelling: %v", err)
 	}
 }
 
 // The lower bound is the largest key's share times the partition count.
 func TestLowerBound(t *testing.T) {
-	spreader := placement.NewSpreader(table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 100}),
+	s := spreader(t, table(t, [][]byte{[]byte("a"), []byte("b"), nil}, []int64{3, 1, 100}),
 		client(t, "java"), partition.Raw)
 	for n, want := range map[int]float64{1: 1, 2: 1.5, 8: 6} { // The null key is excluded.
-		r := spreader.Spread(n)
+		r := s.Spread(n)
 		if *r.Floor != want || *r.Imbalance < *r.Floor {
 			t.Errorf("at %d: floor %v, imbalance %v, want %v", n, *r.Floor, *r.Imbalance, want)
 		}
@@ -135,12 +127,10 @@ func BenchmarkSpreaderSweep(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			spreader := placement.NewSpreader(&keys, client(b, "java"), partition.Raw)
+			s := spreader(b, &keys, client(b, "java"), partition.Raw)
 			list := counts(1, 1000)
 			for b.Loop() {
-				if _, err := spreader.Sweep(context.Background(), list); err != nil {
-					b.Fatal(err)
-				}
+				s.Spreads(list...)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(size)/float64(len(list)), "ns/key/count")
 		})

@@ -108,6 +108,9 @@ func (p *Planner) proposal(ctx context.Context, o option) (*Proposal, []finding.
 		if r.Feasible && moved.KeysMovedShare > 0 {
 			risks = append(risks, finding.Finding{Code: finding.PlanMovesKeys, Value: moved.KeysMovedShare})
 		}
+		if r.Feasible {
+			risks = append(risks, placement.GrowthFindings(p.source.Client, d.Partitions, r.Partitions)...)
+		}
 	}
 	return r, risks, nil
 }

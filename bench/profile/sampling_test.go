@@ -83,7 +83,7 @@ func TestSampling(t *testing.T) {
 	assert.Assert(t, exact.Keys.Sampling() == nil)
 	assert.Assert(t, jsonOf(t, small(csvOf(lines))) == jsonOf(t, sampled), "sampling is not deterministic")
 	assert.Assert(t, jsonOf(t, small(jsonOf(t, sampled))) == jsonOf(t, sampled), "reading changes a profile")
-	want := placement.NewSpreader(exact.Keys, client, partition.Raw).Spread(4)
+	want := spread(t, exact.Keys, client, 4)
 	for name, p := range map[string]*profile.Profile{
 		"time order":    sampled,
 		"sorted":        small(csvOf(slices.Sorted(slices.Values(lines)))),
@@ -106,7 +106,7 @@ func TestSampling(t *testing.T) {
 					t.Fatalf("key %s is %d records too low; the bound is %d", key, missed, bound)
 				}
 			}
-			got := placement.NewSpreader(p.Keys, client, partition.Raw).Spread(4)
+			got := spread(t, p.Keys, client, 4)
 			assert.Assert(t, math.Abs(float64(got.Keys)/float64(want.Keys)-1) < 0.025, got.Keys)
 			assert.Assert(t, math.Abs(*got.Imbalance-*want.Imbalance) < *got.ImbalanceError)
 			assert.Equal(t, *got.Verdict, *want.Verdict)
@@ -141,7 +141,7 @@ func TestShrinkKeepsJavaLoadsExact(t *testing.T) {
 	}
 	keys := c.Table()
 	assert.Assert(t, keys.Len() < 10_000)
-	for p, load := range placement.NewSpreader(keys, java, partition.Raw).Spread(len(want)).Load {
+	for p, load := range spread(t, keys, java, len(want)).Load {
 		assert.Equal(t, load.Records, want[p])
 	}
 }
@@ -158,4 +158,12 @@ func TestShrinkWithOneTenantPerKey(t *testing.T) {
 		assert.Equal(t, keys.Tenant(i), string(keys.Key(i)))
 		assert.Equal(t, c.Index(keys.Key(i)), i)
 	}
+}
+
+func spread(t *testing.T, keys *partition.KeyTable, client *partition.Client, n int) *placement.Balance {
+	t.Helper()
+	topic := partition.Topic{Client: client, Partitions: n}
+	balance, err := placement.Spread(t.Context(), &traffic.Traffic{Keys: keys}, topic, placement.Options{})
+	assert.NilError(t, err)
+	return balance
 }

@@ -54,8 +54,8 @@ type Review struct {
 // A Count describes the topic with unchanged producers at one partition count.
 type Count struct {
 	plan.Baseline
-	Spread *placement.Spread
-	Churn  *placement.Churn // from today's count; nil for that count, and for a new topic
+	Spread *placement.Balance
+	Churn  *placement.Movement // from today's count; nil for that count, and for a new topic
 }
 
 // A Row is one simulated strategy.
@@ -165,12 +165,11 @@ func (r *Review) counts() (all []int, main, next int) {
 func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) error {
 	keys, d := o.Traffic.Keys, r.Plan.Demand
 	counts, main, next := r.counts()
-	spreader := placement.NewSpreader(keys, o.Topic.Client, o.Topic.Encoding)
+	options := placement.Options{Test: true, Seed: d.Seed}
 	if _, bytes := keys.Total(); bytes > 0 {
-		spreader.WeighBy(d.By)
+		options.By = d.By
 	}
-	spreader.Traffic = o.Traffic
-	spreads, err := spreader.Spreads(ctx, counts, d.Seed)
+	spreads, err := placement.Spreads(ctx, o.Traffic, o.Topic, counts, options)
 	if err != nil {
 		return err
 	}
@@ -179,8 +178,8 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) error {
 		r.Counts = append(r.Counts, Count{Baseline: p.Unchanged(counts[i]), Spread: spread})
 	}
 	if d.Partitions > 0 {
-		from := o.Topic.Resized(d.Partitions)
-		churns, err := placement.NewResizer(keys, from).Churns(ctx, counts[1:])
+		growth := partition.Change{From: o.Topic.Resized(d.Partitions), To: o.Topic}
+		churns, err := placement.Churns(ctx, o.Traffic, growth, counts[1:], placement.ChurnOptions{})
 		if err != nil {
 			return err
 		}

@@ -152,12 +152,13 @@ func TestChurnScenario(t *testing.T) {
 		t.Fatal(err)
 	}
 	java := partition.Topic{Client: client}
-	churner, err := placement.NewChurner(keys, java.Resized(6), java)
+	options := placement.ChurnOptions{Effects: placement.EffectParameters{Lag: lag, DrainRate: rate}}
+	growth := partition.Change{From: java.Resized(6), To: java}
+	changes, err := placement.Churns(t.Context(), &traffic.Traffic{Keys: keys}, growth, []int{9}, options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	churner.Parameters = placement.EffectParameters{Lag: lag, DrainRate: rate}
-	change := churner.Churn(9)
+	change := changes[0]
 	text, err := scenario.FromChurn(change, source)
 	if err != nil {
 		t.Fatal(err)
@@ -181,9 +182,9 @@ func TestChurnScenario(t *testing.T) {
 
 // Special characters in source names must survive YAML quoting.
 func TestChurnScenarioNames(t *testing.T) {
-	change := &placement.Churn{
-		From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"},
-		To:   placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
+	change := &placement.Movement{
+		From: ingest.Settings{}.Topic().Resized(1),
+		To:   ingest.Settings{}.Topic().Resized(2), SameMapping: true,
 		Records: 5, Flow: []placement.Flow{{Records: 5}},
 		Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: 5, DrainRate: 10}},
 	}
@@ -217,9 +218,9 @@ func TestChurnScenarioLimits(t *testing.T) {
 		{math.MaxInt64, 1e-300, "take too long"},
 		{5, 1e12, "workload.rate: 5e+11"},
 	} {
-		change := &placement.Churn{
-			From: placement.Side{Client: "java", Partitions: 1, KeyEncoding: "raw"},
-			To:   placement.Side{Client: "java", Partitions: 2, KeyEncoding: "raw"}, SameMapping: true,
+		change := &placement.Movement{
+			From: ingest.Settings{}.Topic().Resized(1),
+			To:   ingest.Settings{}.Topic().Resized(2), SameMapping: true,
 			Records: 5, Flow: []placement.Flow{{Records: 5}},
 			Effects: &placement.Effects{Parameters: placement.EffectParameters{Lag: row.lag, DrainRate: row.rate}},
 		}

@@ -44,7 +44,7 @@ migrations: [at-once, drain-first, new-topic]
 
 // FromChurn returns a YAML scenario that simulates a partition increase with the lag and drain
 // rate in r.Effects. The source is a key file (see [RelativeSource]) or a distribution.
-func FromChurn(r *placement.Churn, source string) (string, error) {
+func FromChurn(r *placement.Movement, source string) (string, error) {
 	perPartition := make([]int64, r.From.Partitions)
 	for _, f := range r.Flow {
 		perPartition[f.From] += f.Records
@@ -54,7 +54,7 @@ func FromChurn(r *placement.Churn, source string) (string, error) {
 	case !r.SameMapping || r.To.Partitions <= r.From.Partitions:
 		return "", errors.New("only adding partitions can be simulated; keep the client and key encoding")
 	case r.Effects == nil:
-		return "", fmt.Errorf("%s does not write to a topic", r.From.Client)
+		return "", fmt.Errorf("%s does not write to a topic", r.From.Client.Name)
 	case r.Effects.Parameters.Lag == 0 || r.Effects.Parameters.DrainRate == 0:
 		return "", errors.New("the lag and drain rate are required; set --lag and --consumer-rate")
 	case fullest == 0:
@@ -73,8 +73,8 @@ func FromChurn(r *placement.Churn, source string) (string, error) {
 	rate := service / 2 * float64(r.Records) / fullest
 	var text bytes.Buffer
 	err = churnScenario.Execute(&text, map[string]any{
-		"From": r.From.Partitions, "To": r.To.Partitions, "Client": quoted(r.From.Client),
-		"KeyEncoding": quoted(r.From.KeyEncoding),
+		"From": r.From.Partitions, "To": r.To.Partitions, "Client": quoted(r.From.Client.Name),
+		"KeyEncoding": quoted(r.From.Encoding.String()),
 		"Waiting":     units.Plural(lag, "record"), "Users": users, "At": at, "Duration": 3 * at,
 		"Rate": units.RecordRate(units.Round(rate, 4)), "Service": units.RecordRate(service),
 	})

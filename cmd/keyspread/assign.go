@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
@@ -42,12 +43,12 @@ func defineAssign(r *runner) action {
 		stated    ingest.Settings
 		by        placement.Weight
 	)
-	group := placement.Group{By: placement.Partitions}
+	group := consumerGroup{by: placement.Partitions}
 	bind(r, &consumers, countList(maxConsumers), "consumers N,...",
 		"number of consumers").required("4")
 	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
 		"assignors to compare").def(joinNames(assignor.All()))
-	bindRepeated(r, &group.Topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")
+	bindRepeated(r, &group.topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")
 	bind(r, &stated.Partitions, countList(maxGroupPartitions), "partitions,p N,...",
 		"one partition count, or one per INPUT (default: detected, or 12)")
 	r.clientFlag(&stated)
@@ -66,20 +67,43 @@ func defineAssign(r *runner) action {
 			return nil, err
 		}
 		partitions := 0
-		for _, t := range group.Topics {
+		for _, t := range group.topics {
 			partitions += len(t.Load)
 		}
 		if partitions > maxGroupPartitions || len(consumers)*len(assignors) > maxAssignments {
 			return nil, usagef("%d partitions and %d assignments are too many; the limits are %d and %d",
 				partitions, len(consumers)*len(assignors), maxGroupPartitions, maxAssignments)
 		}
-		result, err := placement.Assign(r.ctx, group.Topics, group.By, assignors, consumers)
+		result, err := placement.Assign(r.ctx, group.topics, group.by, assignors, consumers)
 		if err != nil {
 			return nil, usageError(err)
 		}
-		result.Warnings = append(result.Warnings, group.Warnings...)
-		return views.Assign(result), nil
+		return show(r, views.Assign, result), nil
 	}
+}
+
+// A consumerGroup collects the topics that a group reads.
+type consumerGroup struct {
+	topics []placement.GroupTopic
+	by     placement.Weight
+}
+
+// add adds the loads of a balance as a topic. It uses defaultName if the balance does not name one.
+func (g *consumerGroup) add(b *placement.Balance, defaultName string) error {
+	name, _, _ := strings.Cut(b.Input, " (") // Drop the list of consumer groups.
+	topic := placement.GroupTopic{Topic: cmp.Or(name, defaultName), Basis: b.Basis}
+	if len(g.topics) > 0 && g.by != b.By {
+		return fmt.Errorf("topic %s is measured in %s, but earlier topics in %s; set --by", topic.Topic, b.By, g.by)
+	}
+	if b.Basis == "simulated" {
+		topic.Client = b.Client
+	}
+	for _, l := range b.Load {
+		topic.Load = append(topic.Load, b.Of(l.Records, l.Bytes))
+	}
+	g.by = b.By
+	g.topics = append(g.topics, topic)
+	return nil
 }
 
 func parseTopic(text string) (placement.GroupTopic, error) {
@@ -91,7 +115,7 @@ func parseTopic(text string) (placement.GroupTopic, error) {
 	return placement.EvenTopic(name, n), nil
 }
 
-func addTopics(r *runner, group *placement.Group, stated ingest.Settings, by placement.Weight) error {
+func addTopics(r *runner, group *consumerGroup, stated ingest.Settings, by placement.Weight) error {
 	counts, withKeys := stated.Partitions, 0
 	for _, path := range r.args {
 		if counts != nil {
@@ -108,8 +132,9 @@ func addTopics(r *runner, group *placement.Group, stated ingest.Settings, by pla
 		if err != nil {
 			return err
 		}
-		for _, s := range spreads {
-			if err := group.Add(s, cmp.Or(inputName(path), "stdin")); err != nil {
+		for _, s := range spreads.Results {
+			r.findings = finding.Merge(r.findings, s.Findings)
+			if err := group.add(s, cmp.Or(inputName(path), "stdin")); err != nil {
 				return usageError(err)
 			}
 		}

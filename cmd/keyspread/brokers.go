@@ -103,7 +103,7 @@ func (b *spreadBrokers) leaders(r *runner, in *ingest.Input) (_ *reports.Documen
 	for _, l := range in.Loads[1:] {
 		all.Topic, all.Partitions = "", append(all.Partitions, l.Layout.Partitions...)
 	}
-	return views.Spread(&views.SpreadResults{Results: []*placement.Spread{}, Brokers: all.Load(cluster.Traffic{})}), nil
+	return views.Spread(&views.SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}), nil
 }
 
 // layout narrows the input to the selected topic and returns its layout, or nil without --brokers.
@@ -124,7 +124,7 @@ func (b *spreadBrokers) layout(r *runner, in *ingest.Input) (_ *cluster.Layout, 
 }
 
 // brokerShares puts the partition loads of one result on the brokers. It returns nil without a layout.
-func brokerShares(layout *cluster.Layout, in *ingest.Input, results []*placement.Spread) (*cluster.Report, error) {
+func brokerShares(layout *cluster.Layout, in *ingest.Input, results []*placement.Balance) (*cluster.Report, error) {
 	if layout == nil {
 		return nil, nil
 	}

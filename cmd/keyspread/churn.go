@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
@@ -39,7 +38,6 @@ type churnOptions struct {
 	toEncoding  *partition.KeyEncoding
 	effects     placement.EffectParameters
 	scenario    string
-	texts       *partition.KeyTable // without an encoding, because each side of the change has its own
 }
 
 func defineChurn(r *runner) action {
@@ -73,11 +71,10 @@ func defineChurn(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		r.redactor.Churns(results.Changes)
 		if o.scenario != "" {
 			err = saveChurnScenario(r, o.scenario, results.Changes[0])
 		}
-		return views.Churn(results), err
+		return show(r, views.Churn, results), err
 	}
 }
 
@@ -112,9 +109,6 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	if undecoded(in, stated) && o.toEncoding != nil {
 		return nil, usagef("--to-key-encoding needs the values of the keys; %s", decodeHint(in))
 	}
-	if o.texts, err = in.KeyTexts(); err != nil {
-		return nil, fmt.Errorf("%s: %w", in.Name, err)
-	}
 	if in.Scan != nil {
 		o.from = cmp.Or(o.from, in.Topic.Partitions)
 	}
@@ -130,7 +124,6 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	for _, client := range clients {
 		from := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
 		to := partition.Topic{Client: cmp.Or(o.toClient, client), Encoding: *cmp.Or(o.toEncoding, &from.Encoding)}
-		r.findings = finding.Merge(r.findings, in.Traffic.FindingsOn(from))
 		if err := o.compare(r.ctx, in, from, to, bar, results); err != nil {
 			return nil, err
 		}
@@ -159,20 +152,20 @@ func (o *churnOptions) compare(
 	if err != nil {
 		return usageError(err)
 	}
-	churner, err := placement.NewChurner(o.texts, from.Resized(o.from), to)
-	if err != nil {
-		return fmt.Errorf("%s: %w; choose another key encoding", in.Name, err)
-	}
-	churner.Parameters, churner.Progress = o.effects, bar.step
-	changes, err := churner.Churns(ctx, counts)
+	change := partition.Change{From: from.Resized(o.from), To: to.Resized(o.sweep)}
+	options := placement.ChurnOptions{Effects: o.effects, Progress: bar.step}
+	changes, err := placement.Churns(ctx, in.Traffic, change, counts, options)
 	results.Changes = append(results.Changes, changes...)
 	if err == nil && o.sweep > 0 {
-		results.Sweep, err = churner.Sweep(o.sweep, ctx.Err)
+		results.Sweep, err = placement.SweepChurn(ctx, in.Traffic, change, options)
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%s: %w; choose another key encoding", in.Name, err)
 	}
 	return err
 }
 
-func saveChurnScenario(r *runner, file string, change *placement.Churn) error {
+func saveChurnScenario(r *runner, file string, change *placement.Movement) error {
 	source, err := scenario.RelativeSource(file, r.args[0])
 	if err != nil {
 		return usagef("--scenario: %w", err)

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -55,14 +54,13 @@ type runner struct {
 	output, figures           string
 	verbose, warnOnly, github bool
 
-	input    ingest.Options
-	kafka    kafkaOptions
-	schemas  func() (keys, values *serde.Schemas, err error) // set by schemaFlags
-	seed     uint64
-	redact   bool
-	redactor *views.Redactor  // nil without --redact
-	names    *redact.Redactor // nil without --redact
-	noted    map[string]bool
+	input   ingest.Options
+	kafka   kafkaOptions
+	schemas func() (keys, values *serde.Schemas, err error) // set by schemaFlags
+	seed    uint64
+	redact  bool
+	names   *redact.Redactor // nil without --redact
+	noted   map[string]bool
 
 	// findings are those of the inputs. They reach the output even if a result leaves them out.
 	findings []finding.Finding
@@ -127,8 +125,7 @@ func (r *runner) run(act action) error {
 		return usageError(err)
 	}
 	if r.redact {
-		secret := cmp.Or(os.Getenv(secretVariable), rand.Text())
-		r.redactor, r.names = views.NewRedactor(secret), redact.New(secret)
+		r.names = redact.New(os.Getenv(secretVariable))
 	}
 	d, err := act()
 	if err = cmp.Or(err, r.checkRecordFlags()); err == nil && d != nil {
@@ -342,7 +339,7 @@ func (r *runner) saveFigures(d *reports.Document) error {
 		}
 	}
 	r.notef("wrote %s to %s as SVG and PNG", units.Plural(len(names), "figure"), r.figures)
-	if files, _ := os.ReadDir(r.figures); r.redactor != nil && len(files) > 2*len(names) {
+	if files, _ := os.ReadDir(r.figures); r.redact && len(files) > 2*len(names) {
 		r.notef("%s also has %s that may not be redacted; to remove them, delete the directory and run this again",
 			r.figures, units.Plural(len(files)-2*len(names), "older file"))
 	}
@@ -389,7 +386,7 @@ func (r *runner) note(line string) {
 		return
 	}
 	r.noted[line] = true
-	if r.redactor != nil {
+	if r.redact {
 		line = redactQuotes(line)
 	}
 	fmt.Fprintf(r.cli.App.ErrWriter, "%s: %s\n", r.path, reports.EscapeControls(line))

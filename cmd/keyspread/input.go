@@ -342,7 +342,7 @@ func (r *runner) configError(err error) error {
 	unreadable := false
 	for _, e := range errs {
 		unreadable = unreadable || e.Err != nil
-		if r.redactor != nil {
+		if r.redact {
 			e.Excerpt = ""
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
 	"github.com/keyspread/keyspread/reports"
@@ -108,14 +107,15 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return views.Map(m, func(yield func([]placement.KeyPlacement) bool) error {
-		err := eachKey(r, m.Encoding, func(name string, key []byte) bool {
-			if r.redactor != nil && key != nil && name != "" {
-				name = r.redactor.Name(m.Encoding.Text(key))
+	return views.Map(m, func(yield func([]views.KeyPlacement) bool) error {
+		err := eachKey(r, m.Encoding, func(text string, key []byte) bool {
+			name := partition.KeyName(text)
+			if r.redact && key != nil && text != "" { // The keys are streamed, so show cannot redact them.
+				name = r.names.Name(partition.KeyName(m.Encoding.Text(key)))
 			}
 			return yield(m.Map(name, key))
 		})
-		r.notes(m.Warnings())
+		r.printFindings(views.Findings(m.Findings()))
 		if r.format == reports.CSV && err == nil { // The other formats include these notes.
 			r.notes(m.Agreement())
 		}
@@ -123,12 +123,12 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	}), nil
 }
 
-func newMapper(r *runner, o mapOptions) (m *placement.Mapper, err error) {
+func newMapper(r *runner, o mapOptions) (m *views.Mapper, err error) {
 	topic := ingest.Settings{Clients: o.clients}.Topic()
-	m = &placement.Mapper{
+	m = &views.Mapper{
 		Partitions: r.partitionsOrDefault(o.partitions, topic),
 		Encoding:   cmp.Or(o.encodings...),
-		Hashes:     r.format == reports.JSON && r.redactor == nil,
+		Hashes:     r.format == reports.JSON && !r.redact,
 	}
 	if o.clients == nil {
 		r.notef("assuming --client %s; other clients can choose other partitions", defaultClient)

@@ -49,8 +49,14 @@ func defineMerge(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		r.redactor.Profile(file, partition.Raw)
-		return views.Profile(file)
+		if r.format == reports.JSON {
+			return &reports.Document{Result: file}, nil
+		}
+		summary, err := views.SummarizeProfile(file, partition.Raw)
+		if err != nil {
+			return nil, err
+		}
+		return show(r, views.Profile, summary), nil
 	}
 }
 

@@ -127,11 +127,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := show(r, views.Plan, file)
-	if best, today := advice.Plans[0], advice.Demand.Partitions; best.Feasible && today > 0 {
-		d.Warnings = append(d.Warnings, placement.GrowthWarnings(o.topic.Client, today, best.Partitions)...)
-	}
-	return d, nil
+	return show(r, views.Plan, file), nil
 }
 
 // publish adds what deploys and checks a feasible plan, and writes the --export file.

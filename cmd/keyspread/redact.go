@@ -17,7 +17,7 @@ func (r *runner) redactFlags() {
 
 // checkProfileOutput refuses to write a profile with --redact. Pseudonyms hash to other partitions than their keys.
 func (r *runner) checkProfileOutput() error {
-	if r.redactor != nil && r.format == reports.JSON {
+	if r.redact && r.format == reports.JSON {
 		return usagef("a JSON profile needs the real keys, so it cannot be redacted; " +
 			"write a redacted report instead, as in --format html -o report.html")
 	}
@@ -30,7 +30,7 @@ func (e redactedError) Error() string { return redactQuotes(e.err.Error()) }
 func (e redactedError) Unwrap() error { return e.err }
 
 func (r *runner) redactError(err error) error {
-	if r.redactor == nil {
+	if !r.redact {
 		return err
 	}
 	return redactedError{err}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/review"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
@@ -40,9 +39,9 @@ func (o *planOptions) writeReview(r *runner) error {
 		return err
 	}
 	for _, c := range result.Counts {
-		r.redactor.Spreads([]*placement.Spread{c.Spread})
+		*c.Spread = redact.Copy(r.names, *c.Spread)
 		if c.Churn != nil {
-			r.redactor.Churns([]*placement.Churn{c.Churn})
+			*c.Churn = redact.Copy(r.names, *c.Churn)
 		}
 	}
 	if result.Simulation != nil {

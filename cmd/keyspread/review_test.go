@@ -86,8 +86,8 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			c.input = strings.Replace(c.input, "DIR", dir, 1)
 			r := reviewOf(t, "%s -p 12 %s", c.input, c.rates)
 			var counts []string
-			var spreads []*placement.Spread
-			var churns []*placement.Churn
+			var spreads []*placement.Balance
+			var churns []*placement.Movement
 			for _, c := range r.Counts {
 				counts = append(counts, fmt.Sprint(c.Partitions))
 				spreads = append(spreads, c.Spread)

@@ -80,7 +80,7 @@ func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 	err = r.withCluster(address, func(c *kafka.Client) error {
 		ranking, err := scan.Rank(r.ctx, c, r.kafka.Since, r.kafka.Until)
 		if err == nil {
-			d = views.Topics(ranking)
+			d = show(r, views.Topics, ranking)
 		}
 		return err
 	})
@@ -99,7 +99,8 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 	}
 	handlesInterrupt.Store(true)
 	slices.Sort(r.kafka.Partitions)
-	r.kafka.keepPartial, r.seed = true, 1
+	r.kafka.keepPartial = true
+	r.seed = 1
 	in, encodingErr := r.load(url, stated, ingest.Buckets)
 	if in == nil {
 		return nil, encodingErr
@@ -122,24 +123,26 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 			return nil, err
 		}
 		r.notef("saved the profile to %s", r.output)
-		r.format, r.output = reports.Text, ""
+		r.format = reports.Text
+		r.output = ""
 	}
 	if encodingErr != nil {
 		return nil, encodingErr
 	}
 	r.addFindings(in, stated)
-	spread, err := scanSpread(r, in, top)
+	options := placement.Options{Top: top, Test: true, Seed: r.seed}
+	balance, err := placement.Spread(r.ctx, in.Traffic, in.Topic, options)
 	if err != nil {
 		return nil, err
 	}
-	encoding := in.Topic.Encoding
-	if r.redactor != nil {
-		r.redactor.Profile(file, encoding)
-		encoding = partition.Raw // Pseudonyms need no decoding.
-	}
-	d, err := views.Scan(file, spread, encoding)
+	balance.Input = in.Name
+	summary, err := views.SummarizeProfile(file, in.Topic.Encoding)
 	if err != nil {
 		return nil, err
+	}
+	d := show(r, views.Scan, views.ScanResult{ProfileSummary: summary, Balance: balance})
+	if r.format == reports.JSON {
+		d.Result = file
 	}
 	return nil, cmp.Or(r.emit(d), r.kafka.stopped)
 }
@@ -147,16 +150,4 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 func isDirectory(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
-}
-
-// scanSpread returns the measured balance or, with --key, the simulated one.
-func scanSpread(r *runner, in *ingest.Input, top int) (_ *placement.Spread, err error) {
-	r.findings = in.Traffic.MeasuredFindingsOn(in.Topic)
-	spreader := placement.NewSpreader(in.Traffic.Keys, in.Topic.Client, in.Topic.Encoding)
-	spreader.Traffic, spreader.Top = in.Traffic, top
-	s := spreader.Spread(in.Topic.Partitions)
-	spreader.Test(s, r.seed)
-	r.redactor.Spreads([]*placement.Spread{s})
-	s.Input, s.Warnings = in.Name, append(s.Warnings, in.Scan.Warnings...)
-	return s, nil
 }

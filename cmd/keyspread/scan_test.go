@@ -12,7 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/reports/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // TestScannedKeys covers topics that the demo cluster lacks.
@@ -51,7 +52,7 @@ func TestScannedKeys(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "key.avsc", `"int"`)
 	t.Setenv(secretVariable, "s")
-	pseudonym := views.NewRedactor("s").Name("2001")
+	pseudonym := redact.New("s").Name(partition.KeyName("2001")).Reveal()
 	const demand = " --rate 100/s --consumer-rate 100/s"
 	for _, c := range []struct{ line, want string }{
 		{"scan URL/longs", "Key 00000000000007d1 has"},

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
@@ -68,29 +67,27 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		report, err := brokerShares(layout, in, results)
-		if err != nil {
+		if results.Brokers, err = brokerShares(layout, in, results.Results); err != nil {
 			return nil, err
 		}
-		r.redactor.Spreads(results)
-		for _, s := range results {
+		for _, s := range results.Results {
 			s.Input = cmp.Or(s.Input, inputName(r.args[0]))
 		}
-		return views.Spread(&views.SpreadResults{Results: results, Brokers: report}), nil
+		return show(r, views.Spread, results), nil
 	}
 }
 
 // spreadInput returns the loads for every client and partition count, or the observed loads if
 // the input has no keys.
-func spreadInput(r *runner, in *ingest.Input, stated ingest.Settings, by placement.Weight) (results []*placement.Spread, err error) {
+func spreadInput(r *runner, in *ingest.Input, stated ingest.Settings, by placement.Weight) (*views.SpreadResults, error) {
 	partitions := stated.Partitions
 	if in.Traffic == nil {
-		results, err = placement.ObservedSpreads(in.Loads, by)
-		differs := func(s *placement.Spread) bool {
+		results, err := measureLoads(in.Loads, by)
+		differs := func(s *placement.Balance) bool {
 			return partitions != nil && !slices.Equal(partitions, []int{s.Partitions})
 		}
 		// With several inputs, the flags can be meant for another one.
-		if err == nil && len(r.args) == 1 && (r.isSet("client") || slices.ContainsFunc(results, differs)) {
+		if err == nil && len(r.args) == 1 && (r.isSet("client") || slices.ContainsFunc(results.Results, differs)) {
 			err = usagef("%s has partition loads but no keys to place; remove --client and --partitions", in.Name)
 		}
 		return results, err
@@ -109,21 +106,15 @@ func spreadInput(r *runner, in *ingest.Input, stated ingest.Settings, by placeme
 	}
 	bar := r.progress("partition counts", len(clients)*len(partitions))
 	defer bar.close()
+	results := new(views.SpreadResults)
+	options := placement.Options{By: by, Test: true, Seed: r.seed, Progress: bar.step}
 	for _, client := range clients {
-		spreader := placement.NewSpreader(in.Traffic.Keys, client, in.Topic.Encoding)
-		spreader.WeighBy(cmp.Or(by, placement.Records))
-		spreader.Progress, spreader.Traffic = bar.step, in.Traffic
-		spreads, err := spreader.Spreads(r.ctx, partitions, r.seed)
+		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
+		balances, err := placement.Spreads(r.ctx, in.Traffic, topic, partitions, options)
 		if err != nil {
 			return nil, err
 		}
-		topic := partition.Topic{Client: client, Encoding: in.Topic.Encoding}
-		if len(partitions) == 1 && in.Traffic.Measures(topic.Resized(partitions[0])) {
-			r.findings = finding.Merge(r.findings, in.Traffic.MeasuredFindingsOn(topic))
-		} else {
-			r.findings = finding.Merge(r.findings, in.Traffic.FindingsOn(topic))
-		}
-		results = append(results, spreads...)
+		results.Results = append(results.Results, balances...)
 	}
 	return results, nil
 }

@@ -18,15 +18,16 @@ func Assign(r *placement.Assignments) *reports.Document {
 	loads := map[string][]int64{}
 	partitions := 0
 	for _, t := range r.Topics {
-		topics, loads[t.Topic], client = append(topics, t.Topic), t.Load, cmp.Or(client, t.Client)
+		topics = append(topics, t.Topic)
+		loads[t.Topic] = t.Load
+		client = cmp.Or(client, t.Client)
 		partitions += len(t.Load)
 	}
 	d := &reports.Document{
 		Title: "Consumer assignment: " + list(topics, 4),
 		Basis: fmt.Sprintf("Simulated with the assignors of Apache Kafka 4.4: %s.",
 			join(", client ", units.Plural(partitions, "partition"), client)),
-		Warnings: r.Warnings,
-		Rows:     assignRows(r, loads),
+		Rows: assignRows(r, loads),
 		Result: struct {
 			Schema string `json:"schema"`
 			*placement.Assignments

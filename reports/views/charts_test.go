@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
@@ -105,15 +106,18 @@ func TestKeyRankChart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := placement.NewSpreader(&keys, java, partition.Raw)
-	view := func() *reports.Document {
-		return Spread(&SpreadResults{Results: []*placement.Spread{s.Spread(2)}})
+	view := func(by placement.Weight) *reports.Document {
+		topic := partition.Topic{Client: java, Partitions: 2}
+		balance, err := placement.Spread(t.Context(), &traffic.Traffic{Keys: &keys}, topic, placement.Options{By: by})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return Spread(&SpreadResults{Results: []*placement.Balance{balance}})
 	}
 	// The mean excludes the null key, which the client does not hash.
-	wantChart(t, view(), "key-ranks", "[{partitions 2}]", "&lt;a&gt;: share of the records 40% at rank 1",
+	wantChart(t, view(placement.Records), "key-ranks", "[{partitions 2}]", "&lt;a&gt;: share of the records 40% at rank 1",
 		"(null): share of the records 30% at rank 2; has no fixed partition", "keys: share of the records 10% at rank 4",
 		"mean of 2 partitions: share of the records 35%")
-	s.WeighBy(placement.Bytes)
-	wantChart(t, view(), "key-ranks-bytes", "[{partitions 2}]", "c: share of the bytes 40% at rank 1",
+	wantChart(t, view(placement.Bytes), "key-ranks-bytes", "[{partitions 2}]", "c: share of the bytes 40% at rank 1",
 		"mean of 2 partitions: share of the bytes 40%")
 }

@@ -67,12 +67,6 @@ func Check(s *CheckResults) *reports.Document {
 			d.Summarize("Topic %s fails %d of %s: %s.", v.Topic, len(failed), units.Plural(len(v.Rules), "check"),
 				list(failed, 8))
 		}
-		for _, w := range v.Warnings {
-			d.Warnings = append(d.Warnings, cmp.Or(v.Resource, v.Topic)+": "+w)
-			d.Checks = append(d.Checks, reports.Check{
-				Subject: v.Topic, Rule: "contract", Status: reports.Warning, Message: w, File: v.Contract, Line: v.Line,
-			})
-		}
 		for _, f := range Findings(v.Findings) {
 			if f.Severity == finding.Warning {
 				d.Checks = append(d.Checks, reports.Check{

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -13,7 +15,7 @@ import (
 // The view fills in Schema.
 type ChurnResults struct {
 	Schema  string                `json:"schema"`
-	Changes []*placement.Churn    `json:"changes"`
+	Changes []*placement.Movement `json:"changes"`
 	Sweep   *placement.ChurnSweep `json:"sweep,omitempty"`
 }
 
@@ -30,7 +32,7 @@ func Churn(s *ChurnResults) *reports.Document {
 		churnChanges(d, s.Changes)
 	} else {
 		describe(s.Sweep.Input, s.Sweep.Records, s.Sweep.Keys)
-		s.Changes = []*placement.Churn{}
+		s.Changes = []*placement.Movement{}
 	}
 	if s.Sweep != nil {
 		churnSweep(d, s.Sweep)
@@ -41,23 +43,23 @@ func Churn(s *ChurnResults) *reports.Document {
 	return d
 }
 
-func sideName(s placement.Side) string {
-	name := fmt.Sprintf("%s/%d", s.Client, s.Partitions)
-	if s.KeyEncoding != "raw" {
-		name += " " + s.KeyEncoding
+func sideName(s partition.Topic) string {
+	name := fmt.Sprintf("%s/%d", s.Client.Name, s.Partitions)
+	if s.Encoding != partition.Raw {
+		name += " " + s.Encoding.String()
 	}
 	return name
 }
 
-func changeName(r *placement.Churn) string {
-	if r.From.Client == r.To.Client && r.From.KeyEncoding == r.To.KeyEncoding {
-		return fmt.Sprintf("%d to %s (%s)", r.From.Partitions, units.Plural(r.To.Partitions, r.To.Unit), r.To.Client)
+func changeName(r *placement.Movement) string {
+	if r.From.Client.Name == r.To.Client.Name && r.From.Encoding.String() == r.To.Encoding.String() {
+		return fmt.Sprintf("%d to %s (%s)", r.From.Partitions, units.Plural(r.To.Partitions, r.To.Client.Unit), r.To.Client.Name)
 	}
 	return sideName(r.From) + " to " + sideName(r.To)
 }
 
-func churnChanges(d *reports.Document, changes []*placement.Churn) {
-	least := slices.MinFunc(changes, func(a, b *placement.Churn) int { return a.KeysMoved - b.KeysMoved })
+func churnChanges(d *reports.Document, changes []*placement.Movement) {
+	least := slices.MinFunc(changes, func(a, b *placement.Movement) int { return a.KeysMoved - b.KeysMoved })
 	verb := "moves"
 	if len(changes) > 1 {
 		verb = "moves the least:"
@@ -68,13 +70,15 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 		d.Summarize("Going from %s %s %s of the keys and %s of the records.", changeName(least), verb,
 			units.FormatPercent(value(least.KeysMovedShare)), units.FormatPercent(value(least.RecordsMovedShare)))
 	}
-	if slices.ContainsFunc(changes, func(r *placement.Churn) bool { return r.KeysMoved > 0 }) {
+	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
 		d.Summarize("Records of a moved key can be processed out of order until the old partition is drained.")
 		d.Explain("In a compacted topic, the last value of a moved key stays on its old partition and is never replaced.")
 		d.Explain("A consumer that uses offsets as versions drops updates of a moved key until the new offsets pass the old ones.")
 		d.Explain("A Kafka Streams application must be reset and must rebuild its state.")
 	}
-	d.Warnings = mergeWarnings(changes, func(r *placement.Churn) (string, []string) { return changeName(r), r.Warnings })
+	d.Findings = rowFindings(changes, func(r *placement.Movement) (string, []finding.Finding) {
+		return changeName(r), r.Findings
+	})
 	d.Rows = flowRows(changes)
 	t := d.Table("")
 	for _, r := range changes {
@@ -87,7 +91,7 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 		d.Explain("%s: %s", changeName(r), describeSplit(r))
 		moved := d.VerboseTable(changeName(r) + ": largest moved keys")
 		for _, k := range r.TopMoved {
-			moved.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", k.Share),
+			moved.Add(text("key", inCell(k.Key)), count("records", k.Records), share("share", k.Share),
 				count("from", k.From), count("to", k.To))
 		}
 		if r.Effects != nil {
@@ -103,7 +107,7 @@ func churnChanges(d *reports.Document, changes []*placement.Churn) {
 }
 
 // describeSplit says how the old partitions map to the new ones.
-func describeSplit(r *placement.Churn) string {
+func describeSplit(r *placement.Movement) string {
 	switch {
 	case r.Keys == 0:
 		return "no key has a fixed partition on both sides."
@@ -112,17 +116,17 @@ func describeSplit(r *placement.Churn) string {
 	case r.CleanSplit:
 		return "clean split."
 	case !slices.ContainsFunc(r.Flow, func(f placement.Flow) bool { return f.From != f.To && f.To < r.From.Partitions }):
-		return "keys move only to the new " + r.To.Unit + "s."
+		return "keys move only to the new " + r.To.Client.Unit + "s."
 	}
 	sources, most := map[int]int{}, 0
 	for _, f := range r.Flow {
 		sources[f.To]++
 		most = max(most, sources[f.To])
 	}
-	return fmt.Sprintf("no clean split. A new %s receives these keys from up to %s.", r.To.Unit, units.Plural(most, "old one"))
+	return fmt.Sprintf("no clean split. A new %s receives these keys from up to %s.", r.To.Client.Unit, units.Plural(most, "old one"))
 }
 
-func churnEffects(d *reports.Document, r *placement.Churn) {
+func churnEffects(d *reports.Document, r *placement.Movement) {
 	e, name := r.Effects, changeName(r)
 	if window := e.Order.WindowSeconds; window != nil && r.KeysMoved > 0 {
 		d.Note("%s: ordering is at risk for %s (a lag of %s at %s).", name, units.FormatSeconds(*window),
@@ -141,13 +145,9 @@ func churnEffects(d *reports.Document, r *placement.Churn) {
 
 func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	const shown = 15
-	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.", units.Plural(s.Largest, "partition"),
+	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.", units.Plural(s.To.Partitions, "partition"),
 		sideName(s.From), s.Counts[0].Partitions, units.FormatPercent(value(s.Counts[0].KeysMovedShare)))
-	for _, w := range s.Warnings {
-		if !slices.Contains(d.Warnings, w) {
-			d.Warnings = append(d.Warnings, w)
-		}
-	}
+	d.Findings = append(d.Findings, Findings(s.Findings)...)
 	t, csv := d.Table(""), new(reports.Table)
 	for i, r := range s.Counts {
 		if i < shown {
@@ -159,8 +159,7 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 			share("optimumShare", r.OptimumShare),
 			count("keysMoved", r.KeysMoved), share("keysMovedShare", r.KeysMovedShare), count("recordsMoved", r.RecordsMoved),
 			share("recordsMovedShare", r.RecordsMovedShare), boolean("cleanSplit", r.CleanSplit))
-		to := placement.Side{Client: s.To.Client, KeyEncoding: s.To.KeyEncoding, Partitions: r.Partitions}
-		d.Benchmarks = append(d.Benchmarks, churnBenchmark(s.From, to, r))
+		d.Benchmarks = append(d.Benchmarks, churnBenchmark(s.From, s.To.Resized(r.Partitions), r))
 	}
 	if len(s.Counts) > shown {
 		d.Note("These are the best %d of %s. --format csv lists them all.", shown, units.Plural(len(s.Counts), "count"))
@@ -170,13 +169,13 @@ func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	}
 }
 
-func flowRows(changes []*placement.Churn) reports.RowSource {
+func flowRows(changes []*placement.Movement) reports.RowSource {
 	return func(add func(...reports.Cell) bool) error {
 		for _, r := range changes {
 			for _, f := range r.Flow {
-				add(text("fromClient", r.From.Client), count("fromPartitions", r.From.Partitions),
-					text("fromKeyEncoding", r.From.KeyEncoding),
-					text("toClient", r.To.Client), count("toPartitions", r.To.Partitions), text("toKeyEncoding", r.To.KeyEncoding),
+				add(text("fromClient", r.From.Client.Name), count("fromPartitions", r.From.Partitions),
+					text("fromKeyEncoding", r.From.Encoding.String()),
+					text("toClient", r.To.Client.Name), count("toPartitions", r.To.Partitions), text("toKeyEncoding", r.To.Encoding.String()),
 					count("from", f.From), count("to", f.To), count("keys", f.Keys), count("records", f.Records))
 			}
 		}
@@ -184,7 +183,7 @@ func flowRows(changes []*placement.Churn) reports.RowSource {
 	}
 }
 
-func flowChart(r *placement.Churn) *reports.Chart {
+func flowChart(r *placement.Movement) *reports.Chart {
 	m := &reports.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions, Value: "keys"}
 	for _, f := range r.Flow {
 		m.Cells = append(m.Cells, reports.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
@@ -193,21 +192,21 @@ func flowChart(r *placement.Churn) *reports.Chart {
 		Name:     "churn-" + sideName(r.From) + "-to-" + sideName(r.To),
 		Title:    fmt.Sprintf("%s: %s of the keys move", changeName(r), units.FormatPercent(value(r.KeysMovedShare))),
 		Subtitle: join(". ", r.Input, "Simulated: "+units.Plural(r.Keys, "key")+"."),
-		X:        axis("new "+r.To.Unit, units.KindCount),
-		Y:        axis("old "+r.From.Unit, units.KindCount),
+		X:        axis("new "+r.To.Client.Unit, units.KindCount),
+		Y:        axis("old "+r.From.Client.Unit, units.KindCount),
 		HeatMap:  m,
 	}
 }
 
-func churnBenchmark(from, to placement.Side, r placement.SweepPoint) reports.Benchmark {
-	b := reports.Benchmark{Name: "Churn/client=" + benchName(from.Client)}
-	if from.Client != to.Client {
-		b.Name = "Churn/fromClient=" + benchName(from.Client) + "/toClient=" + benchName(to.Client)
+func churnBenchmark(from, to partition.Topic, r placement.SweepPoint) reports.Benchmark {
+	b := reports.Benchmark{Name: "Churn/client=" + benchName(from.Client.Name)}
+	if from.Client.Name != to.Client.Name {
+		b.Name = "Churn/fromClient=" + benchName(from.Client.Name) + "/toClient=" + benchName(to.Client.Name)
 	}
-	if from.KeyEncoding != to.KeyEncoding {
-		b.Name += "/fromKeyEncoding=" + benchName(from.KeyEncoding) + "/toKeyEncoding=" + benchName(to.KeyEncoding)
-	} else if from.KeyEncoding != "raw" {
-		b.Name += "/keyEncoding=" + benchName(from.KeyEncoding)
+	if from.Encoding.String() != to.Encoding.String() {
+		b.Name += "/fromKeyEncoding=" + benchName(from.Encoding.String()) + "/toKeyEncoding=" + benchName(to.Encoding.String())
+	} else if from.Encoding.String() != "raw" {
+		b.Name += "/keyEncoding=" + benchName(from.Encoding.String())
 	}
 	b.Name += fmt.Sprintf("/from=%d/to=%d", from.Partitions, to.Partitions)
 	b.Add("keys-moved", "lower", new(float64(r.KeysMoved)))

@@ -7,7 +7,6 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -20,18 +19,18 @@ type mapHeader struct {
 }
 
 // A KeySource calls yield with the placements of each key, until yield returns false.
-type KeySource func(yield func([]placement.KeyPlacement) bool) error
+type KeySource func(yield func([]KeyPlacement) bool) error
 
 // Map shows the partition of each key. The keys are streamed, so the document can be encoded only
 // once. Its notes are complete after that.
-func Map(m *placement.Mapper, source KeySource) *reports.Document {
+func Map(m *Mapper, source KeySource) *reports.Document {
 	header := mapHeader{Schema: schema("map"), KeyEncoding: m.Encoding.String(), Partitions: m.Partitions}
 	for _, c := range m.Clients {
 		header.Clients = append(header.Clients, c.Name)
 	}
 	d := &reports.Document{Title: "Partition of each key"}
 	d.Result = func(w io.Writer) error { return streamMapJSON(w, header, source, m.Agreement) }
-	keys := func(yield func([]placement.KeyPlacement) bool) error {
+	keys := func(yield func([]KeyPlacement) bool) error {
 		err := source(yield)
 		d.Notes = m.Agreement()
 		return err
@@ -39,7 +38,7 @@ func Map(m *placement.Mapper, source KeySource) *reports.Document {
 	t := d.Table("")
 	t.Plain = len(header.Clients)*len(header.Partitions) == 1
 	t.Stream = func(add func(...reports.Cell) bool) error {
-		return keys(func(placements []placement.KeyPlacement) bool {
+		return keys(func(placements []KeyPlacement) bool {
 			row := reports.Row{keyCell(placements[0].KeyText)}
 			for _, p := range placements {
 				column := p.Client + "/" + strconv.Itoa(p.Partitions)
@@ -52,7 +51,7 @@ func Map(m *placement.Mapper, source KeySource) *reports.Document {
 		})
 	}
 	d.Rows = func(add func(...reports.Cell) bool) error {
-		return keys(func(placements []placement.KeyPlacement) (ok bool) {
+		return keys(func(placements []KeyPlacement) (ok bool) {
 			for _, p := range placements {
 				ok = add(keyCell(p.KeyText), text("client", p.Client), count("partitions", p.Partitions),
 					count("partition", p.Partition))
@@ -81,7 +80,7 @@ func streamMapJSON(w io.Writer, header mapHeader, keys KeySource, notes func() [
 	write("", header, "}\n")
 	fmt.Fprint(w, `,"mappings":[`)
 	separator := "\n  "
-	err := keys(func(placements []placement.KeyPlacement) bool {
+	err := keys(func(placements []KeyPlacement) bool {
 		for _, p := range placements {
 			write(separator, p, "\n")
 			separator = ",\n  "

@@ -12,25 +12,103 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Profile summarises a key profile. It returns an error if the profile's timeline is corrupt.
-func Profile(p *profile.File) (*reports.Document, error) {
-	var sources []string
-	for _, s := range p.Sources {
-		sources = append(sources, s.Name)
+// A ProfileSummary is the part of a saved profile that people read. Unlike the file, it holds keys, tenants and group
+// members only as names, so it can be redacted.
+type ProfileSummary struct {
+	Sources []string `json:"sources"`
+	Records int64    `json:"records"`
+	Keys    int      `json:"keys"`
+	Bytes   int64    `json:"bytes"`
+	Tenants int      `json:"tenants"`
+
+	TopKeys    []profileKey    `json:"topKeys"`
+	TopTenants []profileTenant `json:"topTenants"`
+	Partitions []traffic.Load  `json:"partitions"`
+	Client     string          `json:"client,omitempty"` // the preset that explains the partitions
+
+	Timeline *traffic.Timeline `json:"-"`
+	Peaks    []keyPeak         `json:"-"`
+
+	Scan  *profile.Scan `json:"scan,omitempty"` // without its group
+	Group *scanGroup    `json:"group,omitempty"`
+}
+
+type profileKey struct {
+	Key     partition.Name `json:"key"`
+	Tenant  partition.Name `json:"tenant,omitzero"`
+	Records int64          `json:"records"`
+	Bytes   int64          `json:"bytes"`
+}
+
+type profileTenant struct {
+	Tenant  partition.Name `json:"tenant"`
+	Keys    int            `json:"keys"`
+	Records int64          `json:"records"`
+}
+
+// A keyPeak is the load of a key in one bucket of a timeline.
+type keyPeak struct {
+	Key     partition.Name
+	Bucket  int
+	Records int64
+}
+
+// SummarizeProfile extracts the summary of a profile. It decodes the keys of a scan with e or, if e is raw, with the
+// saved encoding. It fails if the timeline is corrupt.
+func SummarizeProfile(p *profile.File, e partition.KeyEncoding) (_ *ProfileSummary, err error) {
+	s := &ProfileSummary{Records: p.Records, Keys: p.Keys, Bytes: p.Bytes, Tenants: p.Tenants, Partitions: p.Partitions}
+	for _, source := range p.Sources {
+		s.Sources = append(s.Sources, source.Name)
 	}
-	var csv reports.Table
-	d := &reports.Document{
-		Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(sources, 4)) + ".",
+	if p.Producer != nil && p.Producer.Exact {
+		s.Client = p.Producer.Client
 	}
-	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
-	name := keyName
-	if s := profile.CombinedScan(p.Sources); s != nil {
-		summarizeSavedScan(d, p, s)
-		name = keyNamer(p, savedEncoding(s))
+	if s.Scan = profile.CombinedScan(p.Sources); s.Scan != nil {
+		s.Group = newScanGroup(s.Scan.Group)
+		s.Scan.Group = nil
+	}
+	if s.Scan == nil || s.Scan.KeyField != "" {
+		e = partition.Raw
+	} else if e == partition.Raw {
+		e = savedEncoding(s.Scan)
+	}
+	name := func(k partition.KeyText) partition.Name {
+		if key, _ := k.Bytes(); key != nil {
+			return partition.KeyName(e.Text(key))
+		}
+		return partition.Name{}
 	}
 	for _, k := range p.TopKeys {
-		csv.Add(text("key", name(k.KeyText)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
-			size("bytes", k.Bytes).If(p.Bytes > 0), text("tenant", k.Tenant))
+		s.TopKeys = append(s.TopKeys,
+			profileKey{Key: name(k.KeyText), Tenant: partition.TenantName(k.Tenant), Records: k.Records, Bytes: k.Bytes})
+	}
+	for _, t := range p.TopTenants {
+		s.TopTenants = append(s.TopTenants,
+			profileTenant{Tenant: partition.TenantName(t.Tenant), Keys: t.Keys, Records: t.Records})
+	}
+	if p.Timeline == nil {
+		return s, nil
+	}
+	for _, k := range p.Timeline.HotKeys {
+		s.Peaks = append(s.Peaks, keyPeak{Key: name(k.KeyText), Bucket: k.Bucket, Records: k.Records})
+	}
+	s.Timeline, err = p.Timeline.Timeline()
+	return s, err
+}
+
+// Profile shows the summary of a profile.
+func Profile(p *ProfileSummary) *reports.Document {
+	var csv reports.Table
+	d := &reports.Document{
+		Title: "Key profile", Result: p, Rows: csv.Each, Basis: join(" from ", "Counted", list(p.Sources, 4)) + ".",
+	}
+	d.Summarize("The profile has %s and %s.", units.Plural(p.Records, "record"), units.Plural(p.Keys, "key"))
+	if p.Scan != nil {
+		summarizeSavedScan(d, p)
+	}
+	for _, k := range p.TopKeys {
+		csv.Add(text("key", inCell(k.Key)), count("count", k.Records), share("share", fraction(k.Records, p.Records)),
+			size("bytes", k.Bytes).If(p.Bytes > 0), text("tenant", k.Tenant.Reveal()))
 	}
 	d.Table("").Rows = first(csv.Rows, 10)
 	tenantTable(d.VerboseTable(""), p, 10)
@@ -38,33 +116,26 @@ func Profile(p *profile.File) (*reports.Document, error) {
 	for _, n := range p.Partitions {
 		t.Add(count("partition", n.Partition), count("records", n.Records))
 	}
-	return d, profileDetails(d, p, name)
+	profileDetails(d, p)
+	return d
 }
 
-func tenantTable(t *reports.Table, p *profile.File, rows int) {
+func tenantTable(t *reports.Table, p *ProfileSummary, rows int) {
 	t.Title = "Largest of " + units.Plural(p.Tenants, "tenant")
 	for _, n := range first(p.TopTenants, rows) {
-		t.Add(text("tenant", cmp.Or(n.Tenant, "(none)")), count("keys", n.Keys), count("records", n.Records),
+		t.Add(text("tenant", cmp.Or(n.Tenant.Reveal(), "(none)")), count("keys", n.Keys), count("records", n.Records),
 			share("share", fraction(n.Records, p.Records)))
 	}
 }
 
-func profileDetails(d *reports.Document, p *profile.File, name func(partition.KeyText) string) error {
-	if s := profile.CombinedScan(p.Sources); s != nil {
-		showScan(d, p, s)
+func profileDetails(d *reports.Document, p *ProfileSummary) {
+	if p.Scan != nil {
+		showScan(d, p)
 	}
-	if p.Timeline == nil {
-		return nil
+	if p.Timeline != nil && len(p.Timeline.Records) > 0 {
+		showTimeline(d, p.Timeline)
+		showPeaks(d, p.Timeline, p.Peaks)
 	}
-	timeline, err := p.Timeline.Timeline()
-	if err != nil {
-		return err
-	}
-	if len(timeline.Records) > 0 {
-		showTimeline(d, timeline)
-		showHotKeys(d, timeline, p.Timeline.HotKeys, name)
-	}
-	return nil
 }
 
 func showTimeline(d *reports.Document, t *traffic.Timeline) {
@@ -91,15 +162,16 @@ func showTimeline(d *reports.Document, t *traffic.Timeline) {
 	d.AddChart(c)
 }
 
-// showHotKeys lists the keys with the highest rates in any window.
-func showHotKeys(d *reports.Document, t *traffic.Timeline, keys []profile.HotKey, name func(partition.KeyText) string) {
-	keys = slices.Clone(keys)
-	slices.SortStableFunc(keys, func(a, b profile.HotKey) int { return cmp.Compare(b.Records, a.Records) })
-	table, shown := d.Table("Highest rates of single keys, in windows of "+units.FormatSeconds(float64(t.Width))), map[int]bool{}
-	for _, k := range keys {
-		if !shown[k.Index] && len(shown) < 3 {
-			shown[k.Index] = true
-			table.Add(text("key", name(k.KeyText)), text("window", t.Start(k.Bucket).Format(time.RFC3339)),
+// showPeaks lists the keys with the highest rates in any window.
+func showPeaks(d *reports.Document, t *traffic.Timeline, peaks []keyPeak) {
+	peaks = slices.Clone(peaks)
+	slices.SortStableFunc(peaks, func(a, b keyPeak) int { return cmp.Compare(b.Records, a.Records) })
+	table := d.Table("Highest rates of single keys, in windows of " + units.FormatSeconds(float64(t.Width)))
+	shown := map[partition.Name]bool{}
+	for _, k := range peaks {
+		if !shown[k.Key] && len(shown) < 3 {
+			shown[k.Key] = true
+			table.Add(text("key", inCell(k.Key)), text("window", t.Start(k.Bucket).Format(time.RFC3339)),
 				rate("rate", float64(k.Records)/float64(t.Width)), share("share", fraction(k.Records, t.Records[k.Bucket])))
 		}
 	}

@@ -150,11 +150,11 @@ func (v reviewView) recommendation() *reports.Document {
 
 func (v reviewView) balance() *reports.Document {
 	r := v.Main.Spread
-	s := Spread(&SpreadResults{Results: []*placement.Spread{r}})
+	s := Spread(&SpreadResults{Results: []*placement.Balance{r}})
 	s.Title, s.Tables = "Balance and hot keys", nil
 	keys := s.Table("Largest keys")
 	for _, k := range r.TopKeys {
-		keys.Add(text("key", keyName(k.KeyText)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
+		keys.Add(text("key", inCell(k.Key)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
 			share("share", k.Share), count("partition", k.Partition))
 	}
 	if !v.exists() {
@@ -285,7 +285,7 @@ func (v reviewView) tenants() *reports.Document {
 	s, simulated := &reports.Document{Title: "Tenants"}, *v.Simulation
 	simulated.Results = simulated.Results[:1]
 	s.Summarize("The largest of %s, %s, has %s of the load and uses %d of %s.", units.Plural(r.TenantCount, "tenant"),
-		r.Tenants[0].Tenant, units.FormatPercent(r.Tenants[0].Share), r.Tenants[0].Partitions,
+		inSentence(r.Tenants[0].Name), units.FormatPercent(r.Tenants[0].Share), r.Tenants[0].Partitions,
 		units.Plural(r.Partitions, "partition"))
 	v.d.Summarize("%s", s.Summary[0])
 	if hashed := simulated.Results[0]; len(hashed.NoisyTenants) > 0 && hashed.NoisyTenants[0].Victims > 0 {
@@ -295,7 +295,7 @@ func (v reviewView) tenants() *reports.Document {
 	}
 	t := s.Table("Largest tenants")
 	for _, tenant := range first(r.Tenants, 10) {
-		t.Add(text("tenant", tenant.Tenant), share("share", tenant.Share), count("keys", tenant.Keys),
+		t.Add(text("tenant", tenant.Name.Reveal()), share("share", tenant.Share), count("keys", tenant.Keys),
 			count("partitions", tenant.Partitions))
 	}
 	if !v.Plan.Demand.PerTenant {
@@ -317,7 +317,7 @@ func (v reviewView) migration() *reports.Document {
 	grows := v.best.Feasible && v.best.Partitions > v.Main.Partitions
 	routes := v.best.Feasible && v.best.Choice != plan.Unchanged
 	change := v.Next.Churn
-	churn := Churn(&ChurnResults{Changes: []*placement.Churn{change}})
+	churn := Churn(&ChurnResults{Changes: []*placement.Movement{change}})
 	s.Details, s.Basis = churn.Details, churn.Basis
 	if !grows && !routes {
 		s.Summarize("No migration is recommended, so no keys move.")
@@ -328,7 +328,7 @@ func (v reviewView) migration() *reports.Document {
 	risk := "reorder"
 	if grows {
 		risk = "lose or reorder"
-		s.Warnings, s.Charts = churn.Warnings, churn.Charts
+		s.Charts = churn.Charts
 	}
 	if grows && routes {
 		s.Note("The chart shows only the effect of hashing, without the new routing.")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
@@ -17,68 +16,60 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// Scan shows the profile of a topic with its balance, and decodes its keys with e.
-// It returns an error if the profile's timeline is corrupt.
-func Scan(p *profile.File, r *placement.Spread, e partition.KeyEncoding) (*reports.Document, error) {
-	s := profile.CombinedScan(p.Sources)
+// A ScanResult is the profile of a topic with its balance.
+type ScanResult struct {
+	*ProfileSummary
+	Balance *placement.Balance `json:"balance"`
+}
+
+// Scan shows the hot keys and the balance of a topic.
+func Scan(result ScanResult) *reports.Document {
+	p, s, r := result.ProfileSummary, result.Scan, result.Balance
+	results := []*placement.Balance{r}
 	d := &reports.Document{
-		Title: "Topic " + s.Topic, Result: p, Warnings: r.Warnings, Basis: spreadBasis([]*placement.Spread{r}),
-		Rows: spreadRows(&SpreadResults{Results: []*placement.Spread{r}}),
+		Title: "Topic " + s.Topic, Result: result, Findings: spreadFindings(results), Basis: spreadBasis(results),
+		Rows: spreadRows(&SpreadResults{Results: results}),
 	}
 	if s.KeyField != "" {
 		d.Summarize("This simulates topic %s with %s as the key, and client %s.", s.Topic, s.KeyField, r.Client)
 	}
-	if len(s.Ranges) < s.Partitions || s.Partial {
-		d.Summarize("The scan read only part of topic %s, so its balance is unknown.", s.Topic)
-	} else if !s.CommonStart.IsZero() {
-		d.Summarize("The partitions of topic %s cover different periods, so their loads cannot be compared.", s.Topic)
-	} else if summarizeSpreads(d, []*placement.Spread{r}); r.Imbalance != nil {
+	summarizeSpreads(d, results)
+	if r.Imbalance != nil {
 		loadTables(d, r)
 		d.AddChart(spreadChart(r))
 	}
 	summarizeProducer(d, p)
 	t := d.Table("")
 	for _, k := range r.TopKeys {
-		if k.Records < s.ReliableCount() {
+		if k.Records < r.ReliableCount {
 			break
 		}
-		t.Add(text("key", keyName(k.KeyText)), count("records", k.Records), share("share", fraction(k.Records, p.Records)),
+		t.Add(text("key", inCell(k.Key)), count("records", k.Records), share("share", fraction(k.Records, p.Records)),
 			size("bytes", k.Bytes), count("partition", k.Partition))
 	}
 	tenantTable(d.Table(""), p, max(5, len(r.TopKeys)))
-	return d, profileDetails(d, p, keyNamer(p, e))
+	profileDetails(d, p)
+	return d
 }
 
-func summarizeProducer(d *reports.Document, p *profile.File) {
-	if p.Producer != nil && p.Producer.Exact {
-		d.Summarize("The keys are on the partitions that the %s client chooses.", p.Producer.Client)
+func summarizeProducer(d *reports.Document, p *ProfileSummary) {
+	if p.Client != "" {
+		d.Summarize("The keys are on the partitions that the %s client chooses.", p.Client)
 	}
 }
 
-// keyNamer returns a function that names the keys of a profile. Those of a topic are decoded with e.
-func keyNamer(p *profile.File, e partition.KeyEncoding) func(partition.KeyText) string {
-	if s := profile.CombinedScan(p.Sources); s == nil || s.KeyField != "" {
-		return keyName
-	}
-	return func(k partition.KeyText) string {
-		if key, _ := k.Bytes(); key != nil {
-			k = partition.TextOf(e.Text(key))
-		}
-		return keyName(k)
-	}
-}
-
-// summarizeSavedScan adds the findings of a saved scan.
-func summarizeSavedScan(d *reports.Document, p *profile.File, s *profile.Scan) {
-	d.Warnings = append(d.Warnings, s.Warnings...)
-	if len(p.Partitions) > 0 && !finding.Blocked(s.AllFindings()) {
-		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int {
-			return cmp.Compare(a.Records, b.Records)
-		})
-		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(s.Partitions, "partition"),
-			top.Partition, units.FormatRatio(fraction(top.Records, p.Records)*float64(s.Partitions)))
+func summarizeSavedScan(d *reports.Document, p *ProfileSummary) {
+	if n := p.Scan.Partitions; p.loadsKnown() {
+		top := slices.MaxFunc(p.Partitions, func(a, b traffic.Load) int { return cmp.Compare(a.Records, b.Records) })
+		d.Summarize("The busiest of %s is %d, with %s the mean load.", units.Plural(n, "partition"),
+			top.Partition, units.FormatRatio(fraction(top.Records, p.Records)*float64(n)))
 	}
 	summarizeProducer(d, p)
+}
+
+// loadsKnown reports whether the partition totals of a scan represent the topic.
+func (p *ProfileSummary) loadsKnown() bool {
+	return len(p.Partitions) > 0 && !finding.Blocked(p.Scan.AllFindings())
 }
 
 // savedEncoding returns the encoding in which to show the keys of a saved scan.
@@ -91,7 +82,8 @@ func savedEncoding(s *profile.Scan) partition.KeyEncoding {
 }
 
 // showScan adds what a profile knows about its topic, brokers and consumer group.
-func showScan(d *reports.Document, p *profile.File, s *profile.Scan) {
+func showScan(d *reports.Document, p *ProfileSummary) {
+	s := p.Scan
 	note := func(n int64, kind string) {
 		if n > 0 {
 			d.Note("%s: %s (%s).", kind, units.Plural(n, "record"), units.FormatPercent(fraction(n, p.Records)))
@@ -104,37 +96,62 @@ func showScan(d *reports.Document, p *profile.File, s *profile.Scan) {
 	for _, t := range p.Partitions {
 		shares[t.Partition] = fraction(t.Records, p.Records)
 	}
-	known := len(p.Partitions) > 0 && !finding.Blocked(s.AllFindings())
+	known := p.loadsKnown()
 	if known && s.Layout != nil && len(s.Layout.Brokers) > 1 {
 		addBrokers(d, s.Layout.Load(cluster.Traffic{Mean: shares}))
 	}
-	if s.Group != nil {
-		groupTable(d, s.Group, shares, known)
+	if p.Group != nil {
+		groupTable(d, p.Group, shares, known)
 	}
 }
 
-func groupTable(d *reports.Document, g *profile.Group, shares []float64, sharesKnown bool) {
+// A scanGroup is a [profile.Group] whose member IDs are names, because they often contain host names.
+type scanGroup struct {
+	Name    string           `json:"name"`
+	State   string           `json:"state"`
+	Members []partition.Name `json:"members"`
+	Owners  []partition.Name `json:"owners"` // by partition
+	Lags    []*int64         `json:"lags"`   // by partition
+}
+
+func newScanGroup(g *profile.Group) *scanGroup {
+	if g == nil {
+		return nil
+	}
+	named := &scanGroup{Name: g.Name, State: g.State}
+	for _, id := range g.Members {
+		named.Members = append(named.Members, partition.MemberName(id))
+	}
+	for _, p := range g.Partitions {
+		named.Owners = append(named.Owners, partition.MemberName(p.Member))
+		named.Lags = append(named.Lags, p.Lag)
+	}
+	return named
+}
+
+func groupTable(d *reports.Document, g *scanGroup, shares []float64, sharesKnown bool) {
 	members := d.Table(fmt.Sprintf("Group %s (%s)", g.Name, g.State))
 	partitions := d.VerboseTable("Lag by partition")
 	uncommitted := 0
-	for _, member := range append(slices.Clone(g.Members), "") {
-		name := text("member", cmp.Or(member, "(unassigned)"))
-		var assigned []string
+	for _, member := range append(slices.Clone(g.Members), partition.Name{}) {
+		name := memberCell("member", member)
+		var assigned []int
 		var load float64
 		var lag *int64
-		for i, p := range g.Partitions {
-			if p.Member != member {
+		for p, owner := range g.Owners {
+			if owner != member {
 				continue
 			}
-			assigned, load = append(assigned, strconv.Itoa(i)), load+shares[i]
-			partitions.Add(count("partition", i), name, count("lag", p.Lag))
-			if p.Lag == nil {
+			assigned = append(assigned, p)
+			load += shares[p]
+			partitions.Add(count("partition", p), name, count("lag", g.Lags[p]))
+			if g.Lags[p] == nil {
 				uncommitted++
 			} else {
-				lag = new(*cmp.Or(lag, new(int64)) + *p.Lag)
+				lag = new(*cmp.Or(lag, new(int64)) + *g.Lags[p])
 			}
 		}
-		if member != "" || assigned != nil {
+		if !member.IsZero() || assigned != nil {
 			members.Add(name, text("partitions", list(assigned, 4)), share("load", load).If(sharesKnown), count("lag", lag))
 		}
 	}

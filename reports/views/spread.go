@@ -7,27 +7,52 @@ import (
 	"math/bits"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // SpreadResults is the JSON output of the spread command. The view fills in Schema and LoadsOmitted.
 type SpreadResults struct {
-	Schema       string              `json:"schema"`
-	LoadsOmitted bool                `json:"loadsOmitted,omitempty"`
-	Results      []*placement.Spread `json:"results"`
-	Brokers      *cluster.Report     `json:"brokers,omitempty"`
+	Schema       string               `json:"schema"`
+	LoadsOmitted bool                 `json:"loadsOmitted,omitempty"`
+	Results      []*placement.Balance `json:"results"`
+	Consumers    []ConsumerLags       `json:"consumers,omitempty"`
+	Brokers      *cluster.Report      `json:"brokers,omitempty"`
 }
+
+// ConsumerLags holds the lag of each member of a consumer group on one topic, largest first.
+type ConsumerLags struct {
+	Input   string        `json:"input"` // as in the balance of the same topic and group
+	Members []ConsumerLag `json:"members"`
+}
+
+// A ConsumerLag is the total lag of one member.
+type ConsumerLag struct {
+	Consumer   partition.Name `json:"consumer"` // zero for unassigned partitions
+	Partitions []int          `json:"partitions"`
+	Lag        int64          `json:"lag"` // in records
+}
+
+// UnusedLag: the input also has a lag of Total records, with Count on Partition. Subject is the group, if known.
+const UnusedLag finding.Code = "unused-lag"
+
+// chartedCounts is the most partition counts that get a chart each.
+const chartedCounts = 16
 
 // Spread shows the balance of one or more placements of the same input. Without placements,
 // it shows the balance of leaders.
 func Spread(s *SpreadResults) *reports.Document {
 	results := s.Results
-	s.Schema, s.LoadsOmitted = schema("spread"), slices.ContainsFunc(results, (*placement.Spread).Compact)
+	s.Schema = schema("spread")
+	s.LoadsOmitted = slices.ContainsFunc(results, (*placement.Balance).Compact)
 	if len(results) == 0 && s.Brokers != nil {
 		return leaderBalance(s)
 	}
@@ -35,7 +60,7 @@ func Spread(s *SpreadResults) *reports.Document {
 	if oneInput(results) {
 		d.Title = join(": ", d.Title, results[0].Input)
 	}
-	d.Warnings = mergeWarnings(results, func(r *placement.Spread) (string, []string) { return spreadName(r), r.Warnings })
+	d.Findings = spreadFindings(results)
 	summarizeSpreads(d, results)
 	if s.LoadsOmitted {
 		sweepTable(d, results)
@@ -43,6 +68,7 @@ func Spread(s *SpreadResults) *reports.Document {
 		balanceTable(d, results)
 		topKeyTables(d, first(results, 12))
 	}
+	lagTables(d, s.Consumers)
 	if s.Brokers != nil {
 		b := s.Brokers.Brokers
 		d.Summarize("Broker %d leads partitions with %s of the load: %s the mean of %s.", b[0].ID,
@@ -50,8 +76,8 @@ func Spread(s *SpreadResults) *reports.Document {
 			units.Plural(len(b), "broker"))
 		addBrokers(d, s.Brokers)
 	}
-	counts := groupBy(results, func(r *placement.Spread) int { return r.Partitions })
-	manyCounts := s.LoadsOmitted || len(counts) > placement.TestedCounts
+	counts := groupBy(results, func(r *placement.Balance) int { return r.Partitions })
+	manyCounts := s.LoadsOmitted || len(counts) > chartedCounts
 	if manyCounts {
 		d.AddChart(imbalanceChart(results))
 	}
@@ -63,7 +89,7 @@ func Spread(s *SpreadResults) *reports.Document {
 			if oneInput(results) { // Topics are not alternatives to each other.
 				c.Selection = partitionSelection(r.Partitions)
 			}
-			if oneInput(results) && len(placement.ByClient(results)) > 1 {
+			if oneInput(results) && len(byClient(results)) > 1 {
 				c.Selection = append(c.Selection, reports.Option{Name: "client", Value: r.Client})
 			}
 			d.AddChart(c)
@@ -83,18 +109,63 @@ func Spread(s *SpreadResults) *reports.Document {
 	return d
 }
 
-func spreadName(r *placement.Spread) string { return fmt.Sprintf("%s/%d", r.Client, r.Partitions) }
+func spreadName(r *placement.Balance) string { return fmt.Sprintf("%s/%d", r.Client, r.Partitions) }
 
-func oneInput(results []*placement.Spread) bool {
-	return len(groupBy(results, func(r *placement.Spread) string { return r.Input })) == 1
+// byClient groups results by client in order of appearance, and sorts each group by partition count.
+func byClient(results []*placement.Balance) [][]*placement.Balance {
+	clients := groupBy(results, func(r *placement.Balance) string { return r.Client })
+	for _, c := range clients {
+		slices.SortStableFunc(c, func(a, b *placement.Balance) int { return cmp.Compare(a.Partitions, b.Partitions) })
+	}
+	return clients
 }
 
-func byImbalance(a, b *placement.Spread) int {
+// worstBytes returns the finding about uneven bytes with the highest imbalance.
+func worstBytes(results []*placement.Balance) (worst finding.Finding, found bool) {
+	for _, r := range results {
+		if f, ok := finding.Find(r.Findings, finding.UnevenBytes); ok && f.Value > worst.Value {
+			worst = f
+		}
+	}
+	return worst, worst.Code != ""
+}
+
+// spreadFindings words the findings of all results. Of those that differ with the partition count, one of each
+// kind is enough.
+func spreadFindings(results []*placement.Balance) []reports.Finding {
+	var perCount []finding.Finding
+	if f, found := worstBytes(results); found {
+		perCount = append(perCount, f)
+	}
+	for _, r := range results {
+		if f, found := finding.Find(r.Findings, finding.WeakHash); found {
+			perCount = append(perCount, f)
+			break
+		}
+	}
+	name := spreadName
+	if results[0].Compact() { // The other findings are the same for all counts.
+		name = func(r *placement.Balance) string { return r.Client }
+		results = slices.CompactFunc(slices.Clone(results), func(a, b *placement.Balance) bool { return a.Client == b.Client })
+	}
+	worded := rowFindings(results, func(r *placement.Balance) (string, []finding.Finding) {
+		return name(r), slices.DeleteFunc(slices.Clone(r.Findings), func(f finding.Finding) bool {
+			return f.Code == finding.UnevenBytes || f.Code == finding.WeakHash
+		})
+	})
+	return append(worded, Findings(perCount)...)
+}
+
+func oneInput(results []*placement.Balance) bool {
+	return len(groupBy(results, func(r *placement.Balance) string { return r.Input })) == 1
+}
+
+func byImbalance(a, b *placement.Balance) int {
 	return cmp.Compare(value(a.Imbalance), value(b.Imbalance))
 }
 
-func summarizeSpreads(d *reports.Document, results []*placement.Spread) {
-	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Spread) bool { return r.Imbalance == nil })
+func summarizeSpreads(d *reports.Document, results []*placement.Balance) {
+	placed := slices.DeleteFunc(slices.Clone(results), func(r *placement.Balance) bool { return r.Imbalance == nil })
 	if len(placed) == 0 {
 		d.Summarize("The balance is unknown, because the input has no load that is placed by key.")
 		if results[0].By == placement.Lag {
@@ -103,24 +174,46 @@ func summarizeSpreads(d *reports.Document, results []*placement.Spread) {
 		return
 	}
 	best, worst := slices.MinFunc(placed, byImbalance), slices.MaxFunc(placed, byImbalance)
-	if len(results) == 1 && len(worst.Load) > 0 {
+	if len(results) == 1 && !worst.Compact() {
 		d.Summarize("The busiest of %s has %s the mean %s.", units.Plural(worst.Partitions, worst.Unit),
 			units.FormatRatio(*worst.Imbalance), loadName(worst.By))
-		d.Summarize("%s", sentence(worst.Reason))
+		summarizeBytes(d, results)
+		if why := reason(worst); why != "" {
+			d.Summarize("%s", why)
+		}
 		return
 	}
 	name := spreadName
-	if len(placement.ByClient(results)) == 1 {
-		name = func(r *placement.Spread) string { return units.Plural(r.Partitions, r.Unit) }
+	if len(byClient(results)) == 1 {
+		name = func(r *placement.Balance) string { return units.Plural(r.Partitions, r.Unit) }
 	}
 	d.Summarize("Imbalance ranges from %s (%s) to %s (%s).", units.FormatRatio(*best.Imbalance), name(best),
 		units.FormatRatio(*worst.Imbalance), name(worst))
-	if worst.Reason != "" {
-		d.Summarize("With %s: %s", name(worst), sentence(worst.Reason))
+	summarizeBytes(d, results)
+	if why := reason(worst); why != "" {
+		d.Summarize("With %s: %s", name(worst), why)
 	} else if value(worst.Floor) > metrics.UnevenImbalance {
 		top := *worst.Floor / float64(worst.Partitions)
 		d.Summarize("The top key has %s of the %s that %s places by key.", units.FormatPercent(top), worst.By, worst.Client)
 		d.Summarize("For these, no count is faster than %s evenly loaded partitions.", units.FormatNumber(1/top))
+	}
+}
+
+// summarizeBytes extends the latest sentence of the summary if the bytes are much more uneven than the records.
+func summarizeBytes(d *reports.Document, results []*placement.Balance) {
+	f, found := worstBytes(results)
+	if !found {
+		return
+	}
+	last := &d.Summary[len(d.Summary)-1]
+	bound := ""
+	if len(results) > 1 {
+		bound = "up to "
+	}
+	*last = fmt.Sprintf("%s in records, but %s%s in bytes.", strings.TrimSuffix(*last, "."), bound,
+		units.FormatRatio(f.Value))
+	if share := fraction(f.Count, f.Total); share*float64(f.Partitions) > 1 && !f.Name.IsZero() {
+		d.Summarize("Key %s has %s of the bytes.", inSentence(f.Name), units.FormatPercent(share))
 	}
 }
 
@@ -141,7 +234,7 @@ func loadUnit(by placement.Weight) units.Kind {
 	return units.KindCount
 }
 
-func spreadBasis(results []*placement.Spread) string {
+func spreadBasis(results []*placement.Balance) string {
 	r := results[0]
 	input := units.Plural(r.Records, "record")
 	if r.By == placement.Bytes {
@@ -174,7 +267,7 @@ func spreadBasis(results []*placement.Spread) string {
 }
 
 // placedShare returns a load as a share of the load that the client places by key.
-func placedShare(r *placement.Spread, records, bytes int64) float64 {
+func placedShare(r *placement.Balance, records, bytes int64) float64 {
 	placed := r.Of(r.Records, r.Bytes)
 	for _, u := range r.Undecided {
 		placed -= r.Of(u.Records, u.Bytes)
@@ -182,32 +275,36 @@ func placedShare(r *placement.Spread, records, bytes int64) float64 {
 	return fraction(r.Of(records, bytes), placed)
 }
 
+// topShare returns the placed share of the largest key that adds to the loads, or NaN if there is none.
+func topShare(r *placement.Balance) float64 {
+	for _, k := range r.TopKeys {
+		if r.Basis == "measured" && !k.Key.IsZero() || r.Basis != "measured" && k.Partition != nil {
+			return placedShare(r, k.Records, k.Bytes)
+		}
+	}
+	return math.NaN()
+}
+
 // busiestFirst returns the partitions in order of decreasing load.
-func busiestFirst(r *placement.Spread) []placement.Load {
-	return slices.SortedStableFunc(slices.Values(r.Load), func(a, b placement.Load) int {
+func busiestFirst(r *placement.Balance) []traffic.Load {
+	return slices.SortedStableFunc(slices.Values(r.Load), func(a, b traffic.Load) int {
 		return cmp.Compare(r.Of(b.Records, b.Bytes), r.Of(a.Records, a.Bytes))
 	})
 }
 
-func verdict(r *placement.Spread) reports.Cell {
+func verdict(r *placement.Balance) reports.Cell {
 	if r.Verdict == nil {
 		return text("verdict", "")
 	}
 	return text("verdict", *r.Verdict)
 }
 
-func balanceTable(d *reports.Document, results []*placement.Spread) {
+func balanceTable(d *reports.Document, results []*placement.Balance) {
 	t := d.Table("")
 	for _, r := range results {
-		known, busiest, top := r.Imbalance != nil, 0, math.NaN()
-		if known {
-			busiest = busiestFirst(r)[0].Partition
-		}
-		for _, k := range slices.Backward(r.TopKeys) {
-			if k.Partition != nil || r.Basis == "measured" && k.Key != nil {
-				top = placedShare(r, k.Records, k.Bytes)
-			}
-		}
+		known := r.Imbalance != nil
+		busiest := busiestFirst(r)[0].Partition
+		top := topShare(r)
 		t.Add(
 			text("client", r.Client).If(r.Keys > 0), text("topic", r.Input).If(r.Keys == 0),
 			count("partitions", r.Partitions), ratio("imbalance", r.Imbalance),
@@ -217,8 +314,8 @@ func balanceTable(d *reports.Document, results []*placement.Spread) {
 			ratio("lower bound", r.Floor).Verbose(), number("CV", r.CV).Verbose(),
 			number("expected CV", r.CVExpected).Verbose(), number("p-value", r.ImbalancePValue).Verbose(),
 		)
-		if len(results) > 1 && r.Reason != "" {
-			d.Explain("%s: %s", spreadName(r), sentence(r.Reason))
+		if why := reason(r); len(results) > 1 && why != "" {
+			d.Explain("%s: %s", spreadName(r), why)
 		}
 	}
 	d.Explain("CV is the standard deviation of the loads divided by their mean. The expected CV assumes a random hash.")
@@ -226,10 +323,10 @@ func balanceTable(d *reports.Document, results []*placement.Spread) {
 }
 
 // sweepTable groups many partition counts into ranges that double in size.
-func sweepTable(d *reports.Document, results []*placement.Spread) {
+func sweepTable(d *reports.Document, results []*placement.Balance) {
 	t := d.Table("")
-	for _, client := range placement.ByClient(results) {
-		for _, group := range groupBy(client, func(r *placement.Spread) int { return bits.Len(uint(r.Partitions)) }) {
+	for _, client := range byClient(results) {
+		for _, group := range groupBy(client, func(r *placement.Balance) int { return bits.Len(uint(r.Partitions)) }) {
 			best, worst := slices.MinFunc(group, byImbalance), slices.MaxFunc(group, byImbalance)
 			t.Add(
 				text("client", best.Client), text("partitions",
@@ -244,12 +341,12 @@ func sweepTable(d *reports.Document, results []*placement.Spread) {
 	d.Note("--format csv lists all %s.", units.Plural(len(results), "result"))
 }
 
-func topKeyTables(d *reports.Document, results []*placement.Spread) {
+func topKeyTables(d *reports.Document, results []*placement.Balance) {
 	r := results[0]
 	keys := d.VerboseTable("Top keys and their partitions")
 	for i, k := range r.TopKeys {
 		row := reports.Row{
-			text("key", keyName(k.KeyText)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
+			text("key", inCell(k.Key)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
 			share("share", k.Share),
 		}
 		for _, r := range results {
@@ -261,7 +358,7 @@ func topKeyTables(d *reports.Document, results []*placement.Spread) {
 		units.Plural(r.TenantCount, "tenant")))
 	for i, t := range first(r.Tenants, 10) {
 		row := reports.Row{
-			text("tenant", cmp.Or(t.Tenant, "(none)")), cell(string(r.By), loadUnit(r.By), r.Of(t.Records, t.Bytes)),
+			text("tenant", t.Name.Reveal()), cell(string(r.By), loadUnit(r.By), r.Of(t.Records, t.Bytes)),
 			share("share", t.Share), count("keys", t.Keys),
 		}
 		for _, r := range results {
@@ -271,7 +368,7 @@ func topKeyTables(d *reports.Document, results []*placement.Spread) {
 	}
 }
 
-func loadTables(d *reports.Document, r *placement.Spread) {
+func loadTables(d *reports.Document, r *placement.Balance) {
 	t, loads := d.VerboseTable(spreadName(r)+": all "+r.Unit+"s"), r.Load
 	if len(loads) > 24 {
 		t.Title, loads = spreadName(r)+": the 10 busiest "+r.Unit+"s", first(busiestFirst(r), 10)
@@ -284,11 +381,24 @@ func loadTables(d *reports.Document, r *placement.Spread) {
 			size("bytes", l.Bytes).If(r.Bytes > 0), count("keys", l.Keys).If(r.Keys > 0),
 		)
 	}
-	t = d.Table(join(": ", "Lag per consumer", r.Input))
-	for _, c := range r.Consumers {
-		t.Add(text("consumer", cmp.Or(c.Consumer, "(unassigned)")), count("partitions", len(c.Partitions)),
-			count("lag", c.Lag), share("share", placedShare(r, c.Lag, 0)))
+}
+
+func lagTables(d *reports.Document, groups []ConsumerLags) {
+	for _, group := range groups {
+		var total int64
+		for _, m := range group.Members {
+			total += m.Lag
+		}
+		t := d.Table(join(": ", "Lag per consumer", group.Input))
+		for _, m := range group.Members {
+			t.Add(memberCell("consumer", m.Consumer), count("partitions", len(m.Partitions)), count("lag", m.Lag),
+				share("share", fraction(m.Lag, total)))
+		}
 	}
+}
+
+func memberCell(column string, member partition.Name) reports.Cell {
+	return text(column, cmp.Or(member.Reveal(), "(unassigned)"))
 }
 
 func spreadRows(s *SpreadResults) reports.RowSource {
@@ -312,7 +422,7 @@ func spreadRows(s *SpreadResults) reports.RowSource {
 	}
 }
 
-func spreadBenchmark(r *placement.Spread) reports.Benchmark {
+func spreadBenchmark(r *placement.Balance) reports.Benchmark {
 	b := reports.Benchmark{Name: "Spread/client=" + benchName(r.Client)}
 	if r.KeyEncoding != "" && r.KeyEncoding != "raw" {
 		b.Name += "/keyEncoding=" + benchName(r.KeyEncoding)
@@ -339,18 +449,18 @@ func weightSuffix(by placement.Weight) string {
 	return "-" + string(by)
 }
 
-func spreadChart(r *placement.Spread) *reports.Chart {
+func spreadChart(r *placement.Balance) *reports.Chart {
 	bars := new(reports.Bars)
 	for _, l := range r.Load {
 		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
 	}
 	keys := r.TopKeys
-	if r.HotKey != nil { // The summary blames this key, which need not be the largest.
+	if r.HotKey != nil && r.HotKey.Partition != nil { // The summary blames this key, which need not be the largest.
 		keys = []placement.TopKey{r.HotKey.TopKey}
 	}
 	for _, k := range keys {
 		if k.Partition != nil {
-			bars.Highlight = fmt.Sprintf("key %s (%s)", keyName(k.KeyText),
+			bars.Highlight = fmt.Sprintf("key %s (%s)", inCell(k.Key),
 				units.FormatPercent(placedShare(r, k.Records, k.Bytes)))
 			bars.HighlightIndex, bars.HighlightValue = *k.Partition, float64(r.Of(k.Records, k.Bytes))
 			break
@@ -360,7 +470,7 @@ func spreadChart(r *placement.Spread) *reports.Chart {
 		Name: "spread-" + spreadName(r) + weightSuffix(r.By),
 		Title: fmt.Sprintf("Load on %s (%s): imbalance %s", units.Plural(r.Partitions, r.Unit), r.Client,
 			units.FormatRatio(*r.Imbalance)),
-		Subtitle: join(". ", r.Input, spreadBasis([]*placement.Spread{r})),
+		Subtitle: join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
 		X:        axis(r.Unit, units.KindCount),
 		Y:        axis(string(r.By), loadUnit(r.By)),
 		Bars:     bars,
@@ -372,11 +482,11 @@ func partitionSelection(n int) []reports.Option {
 }
 
 // keyRankChart has no data if the keys are unknown.
-func keyRankChart(r *placement.Spread) *reports.Chart {
+func keyRankChart(r *placement.Balance) *reports.Chart {
 	c := &reports.Chart{
 		Name:      "key-ranks" + weightSuffix(r.By),
 		Title:     "Keys by share of the " + string(r.By),
-		Subtitle:  join(". ", r.Input, spreadBasis([]*placement.Spread{r})),
+		Subtitle:  join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
 		X:         logAxis("rank", units.KindCount),
 		Y:         logAxis("share of the "+string(r.By), units.KindShare),
 		Selection: partitionSelection(r.Partitions),
@@ -392,7 +502,7 @@ func keyRankChart(r *placement.Spread) *reports.Chart {
 		c.AddPoint("keys", float64(k.Rank), k.Share)
 		// By bytes, a top key can be missing from the ranks of a sample.
 		if i < min(3, len(r.TopKeys)) && r.TopKeys[i].Share == k.Share {
-			m := reports.Mark{Name: keyName(r.TopKeys[i].KeyText), Point: reports.Point{X: float64(k.Rank), Y: k.Share}}
+			m := reports.Mark{Name: inCell(r.TopKeys[i].Key), Point: reports.Point{X: float64(k.Rank), Y: k.Share}}
 			if r.TopKeys[i].Partition == nil {
 				m.Warning = "has no fixed partition"
 			}
@@ -412,7 +522,7 @@ func keyRankChart(r *placement.Spread) *reports.Chart {
 	return c
 }
 
-func imbalanceChart(results []*placement.Spread) *reports.Chart {
+func imbalanceChart(results []*placement.Balance) *reports.Chart {
 	c := &reports.Chart{
 		Name:     "imbalance" + weightSuffix(results[0].By),
 		Title:    "Imbalance by partition count",

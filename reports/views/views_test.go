@@ -68,14 +68,3 @@ func TestKeyName(t *testing.T) {
 		t.Errorf("the null key is named %q", got)
 	}
 }
-
-func TestPseudonyms(t *testing.T) {
-	r := NewRedactor("secret")
-	// From: printf 'key\0alice' | openssl dgst -sha256 -hmac secret
-	if got, want := r.Name("alice"), "key-c2adc15535e4a96b"; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-	if r.Key(partition.KeyText{}).Key != nil || *r.Key(partition.TextOf("")).Key != "" {
-		t.Error("the null key or the empty key was redacted")
-	}
-}

@@ -198,6 +198,15 @@ var wordings = map[finding.Code]wording{
 	// Scans of a topic.
 
 	// Placement.
+	UnusedLag: {
+		`{{with .Subject}}Group {{.}} has{{else}}The consumers have{{end}} a lag of {{plural .Total "record"}}, with ` +
+			"{{number .Count}} on partition {{.Partition}}. This result does not show it.",
+		"To analyse it, use --by lag.",
+	},
+	UnplacedKeys: {
+		`{{.Subject}} has no fixed partition for {{plural .Count "key"}} ({{.Other}}).`,
+		"If their records must stay in order, choose another key or client.",
+	},
 	finding.KeysIgnored: {
 		"Client {{.Subject}} ignores keys ({{.Other}}), so the records of a key do not stay in order.",
 		`If they must, choose a partitioner that hashes the key; see "keyspread map --clients".`,
@@ -217,9 +226,9 @@ var wordings = map[finding.Code]wording{
 		"Avoid multiples of 30, 31 and 32.",
 	},
 	finding.UnevenBytes: {
-		"By bytes, the busiest of {{.Partitions}} partitions has {{ratio .Value}} the mean, against {{ratio .Limit}} " +
-			"by records. Its consumer and broker can be overloaded although the records fit.",
-		"To see the keys, use spread with --by bytes. To plan in bytes, give the rates in MB/s.",
+		"The busiest of {{.Partitions}} partitions has {{ratio .Value}} the mean load in bytes, so its consumer and " +
+			"broker can be overloaded although the records fit.",
+		"Use spread with --by bytes to see the keys, and plan with rates in MB/s.",
 	},
 	finding.SampledBytes: {
 		"A sample cannot show the balance in bytes. It can miss a few large records that hold most of them.",

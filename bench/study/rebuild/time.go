@@ -3,7 +3,6 @@ package rebuild
 import (
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -20,7 +19,8 @@ type Time struct {
 
 // An eventLog places the events of a backlog on partitions.
 type eventLog struct {
-	spreader     *placement.Spreader
+	keys         *partition.KeyTable
+	digests      *partition.Digests
 	events       int64
 	largestShare float64
 }
@@ -36,16 +36,20 @@ func newEventLog(events []int64) (*eventLog, error) {
 		total += n
 	}
 	largestShare := float64(slices.Max(events)) / float64(total)
-	return &eventLog{placement.NewSpreader(keys, client, partition.Raw), total, largestShare}, nil
+	return &eventLog{keys: keys, digests: partition.NewDigests(keys, client), events: total, largestShare: largestShare}, nil
 }
 
 // rebuildTime returns the time on n partitions. rate is that of one worker and live that of the
 // whole log, in events/s.
 func (l *eventLog) rebuildTime(n int, rate, live float64) Time {
 	t := Time{Partitions: n, SpeedUpBound: min(float64(n), 1/l.largestShare)}
-	for _, load := range l.spreader.Spread(n).Load {
-		t.BusiestEvents = max(t.BusiestEvents, load.Records)
+	events := make([]int64, n)
+	for i := range l.keys.Len() {
+		if p, ok := l.digests.PlaceKey(i, n).Partition(); ok {
+			events[p] += l.keys.Records(i)
+		}
 	}
+	t.BusiestEvents = slices.Max(events)
 	backlog := float64(t.BusiestEvents)
 	t.SpeedUp = float64(l.events) / backlog
 	t.Seconds = backlog / rate

@@ -79,3 +79,8 @@ victims: {of: [tenant-1]}
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// The value is from: printf 'key\0alice' | openssl dgst -sha256 -hmac secret
+func TestPseudonymIsHMAC(t *testing.T) {
+	assert.Equal(t, redact.New("secret").Name(partition.KeyName("alice")).Reveal(), "key-c2adc15535e4a96b")
+}

@@ -1,10 +1,12 @@
-package placement
+package views
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -49,7 +51,7 @@ type agreement struct{ same, total int64 }
 
 // Map returns the placements of an encoded key, ordered by client and then by partition count.
 // The name labels the placements.
-func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement) {
+func (m *Mapper) Map(name partition.Name, key []byte) (placements []KeyPlacement) {
 	if m.agreements == nil {
 		m.agreements = make([]agreement, len(m.Clients)*len(m.Partitions))
 		m.unplaced = map[[2]string]int64{}
@@ -61,7 +63,7 @@ func (m *Mapper) Map(name string, key []byte) (placements []KeyPlacement) {
 			m.unplaced[[2]string{client.Name, reason}]++
 		}
 		for j, n := range m.Partitions {
-			p := KeyPlacement{KeyText: partition.TextOf(name), Client: client.Name, Partitions: n, Unit: client.Unit,
+			p := KeyPlacement{KeyText: partition.TextOf(name.Reveal()), Client: client.Name, Partitions: n, Unit: client.Unit,
 				Reason: reason}
 			if number, ok := client.PlaceDigest(digest, rule, n).Partition(); ok {
 				p.Partition = &number
@@ -105,17 +107,21 @@ func (m *Mapper) Agreement() (notes []string) {
 	return notes
 }
 
-// Warnings returns the clients' caveats and the number of keys that have no fixed partition.
-func (m *Mapper) Warnings() (warnings []string) {
+// UnplacedKeys: client Subject gives Count keys no fixed partition, for the reason Other.
+const UnplacedKeys finding.Code = "unplaced-keys"
+
+// Findings returns the clients' caveats, and the keys so far that have no fixed partition.
+func (m *Mapper) Findings() (found []finding.Finding) {
 	for cause, n := range m.unplaced {
-		warnings = append(warnings,
-			fmt.Sprintf("%s: no fixed partition for %s (%s)", cause[0], units.Plural(n, "key"), cause[1]))
+		found = append(found, finding.Finding{Code: UnplacedKeys, Subject: cause[0], Other: cause[1], Count: n})
 	}
-	slices.Sort(warnings)
+	slices.SortFunc(found, func(a, b finding.Finding) int {
+		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Other, b.Other))
+	})
 	for _, client := range m.Clients {
-		for _, caveat := range client.Caveats {
-			warnings = append(warnings, client.Name+": "+caveat)
+		if client.Caveats != nil {
+			found = append(found, finding.Finding{Code: finding.ClientCaveat, Subject: client.Name})
 		}
 	}
-	return warnings
+	return found
 }

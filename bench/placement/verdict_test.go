@@ -10,13 +10,14 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -30,16 +31,15 @@ func numbered(t testing.TB, prefix string, first, last int) *partition.KeyTable 
 	return table(t, keys, slices.Repeat([]int64{1}, len(keys)))
 }
 
-func spread(t testing.TB, keys *partition.KeyTable, name string, n int) *placement.Spread {
+func spread(t testing.TB, keys *partition.KeyTable, name string, n int) *placement.Balance {
 	t.Helper()
-	spreads, err := placement.NewSpreader(keys, client(t, name), partition.Raw).Spreads(context.Background(), []int{n}, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return spreads[0]
+	s := spreader(t, keys, client(t, name), partition.Raw)
+	s.Test = true
+	s.Seed = 1
+	return s.Spread(n)
 }
 
-func keyCounts(r *placement.Spread) []int {
+func keyCounts(r *placement.Balance) []int {
 	var counts []int
 	for _, l := range r.Load {
 		counts = append(counts, l.Keys)
@@ -57,10 +57,10 @@ func check(t *testing.T, what string, got *float64, want, tolerance float64) {
 	}
 }
 
-func checkVerdict(t *testing.T, r *placement.Spread, want metrics.Verdict, reason string) {
+func checkVerdict(t *testing.T, r *placement.Balance, want placement.Verdict) {
 	t.Helper()
-	if r.Verdict == nil || *r.Verdict != want || !strings.Contains(r.Reason, reason) {
-		t.Errorf("%s on %d: %v, %q; want %s, %q", r.Client, r.Partitions, r.Verdict, r.Reason, want, reason)
+	if r.Verdict == nil || *r.Verdict != want {
+		t.Errorf("%s on %d: %v, want %s", r.Client, r.Partitions, r.Verdict, want)
 	}
 }
 
@@ -79,7 +79,7 @@ func TestChiSquaredOfUsers(t *testing.T) {
 		{"librdkafka", 6, 3.533, 0, nil}, {"librdkafka", 12, 9.068, 0, nil}, {"librdkafka", 50, 45.272, 0, nil},
 		{"librdkafka", 100, 99.112, 0, nil},
 	} {
-		r := placement.NewSpreader(keys, client(t, row.client), partition.Raw).Spread(row.n)
+		r := spreader(t, keys, client(t, row.client), partition.Raw).Spread(row.n)
 		check(t, fmt.Sprintf("%s on %d: chi-squared", row.client, row.n), r.ChiSquared, row.statistic, 0.00051)
 		if row.p > 0 {
 			check(t, fmt.Sprintf("%s on %d: p", row.client, row.n), r.PValue, row.p, 0.00051)
@@ -87,7 +87,7 @@ func TestChiSquaredOfUsers(t *testing.T) {
 		if row.counts != nil && !slices.Equal(keyCounts(r), row.counts) {
 			t.Errorf("%s on %d: %v, want %v", row.client, row.n, keyCounts(r), row.counts)
 		}
-		checkVerdict(t, r, metrics.Fair, "normal for hashing")
+		checkVerdict(t, r, placement.Fair)
 	}
 }
 
@@ -105,21 +105,21 @@ func TestNearlyConsecutiveIDs(t *testing.T) {
 	// With equal weights, the placement test must match the exact occupancy distribution.
 	exact := r.Occupancy.KeysMaxPValue
 	check(t, "p of the imbalance", r.ImbalancePValue, exact, 5*math.Sqrt(exact*(1-exact)/metrics.Placements))
-	checkVerdict(t, r, metrics.FewKeys, "normal for hashing (p = 0.23)")
+	checkVerdict(t, r, placement.FewKeys)
 }
 
 // The loads of six consumers are from https://github.com/travisdesell/ngafid2.0/pull/307.
 func TestObservedLoads(t *testing.T) {
-	r := placement.ObservedSpread(counted(97, 73, 81, 76, 93, 79), placement.Records)
+	r := placement.Measure(counted(97, 73, 81, 76, 93, 79), placement.Records)
 	check(t, "imbalance", r.Imbalance, 1.166, .0005)
 	check(t, "CV", r.CV, .106, .0005)
 	check(t, "chi-squared", r.ChiSquared, 5.59, .005)
 	check(t, "p", r.PValue, .35, .005)
-	checkVerdict(t, r, metrics.Fair, "normal for hashing 499 records (p = 0.35)")
-	if r.Records != 499 || r.Counted != "records" || r.Basis != "measured" || len(r.Warnings) != 1 || r.HotKey != nil {
+	checkVerdict(t, r, placement.Fair)
+	if r.Records != 499 || r.Counted != "records" || r.Basis != "measured" || r.Findings != nil || r.HotKey != nil {
 		t.Errorf("%+v", r)
 	}
-	if r = placement.ObservedSpread(counted(0, 0), placement.Records); r.Verdict != nil || r.Imbalance != nil ||
+	if r = placement.Measure(counted(0, 0), placement.Records); r.Verdict != nil || r.Imbalance != nil ||
 		r.Idle != 2 {
 		t.Errorf("without load: %+v", r)
 	}
@@ -134,12 +134,11 @@ func TestHotKeyVerdict(t *testing.T) {
 	}
 	for n, imbalance := range map[int]float64{3: 2.6, 6: 5.01, 12: 9.81} {
 		r := spread(t, table(t, keys, records), "java", n)
-		checkVerdict(t, r, metrics.HotKey, fmt.Sprintf(
-			"Key hot-key has 80.0%% of the records, so hashing cannot balance the load. The lowest possible imbalance is %.2f×.",
-			.8*float64(n)))
+		checkVerdict(t, r, placement.Hot)
+		check(t, "floor", r.Floor, .8*float64(n), 1e-9)
 		check(t, "excess share", r.HotKey.ExcessShare, map[int]float64{3: 1, 6: .998, 12: .998}[n], .0005)
 		check(t, "ceiling share", r.CeilingShare, 1/imbalance, .005/imbalance)
-		if *r.HotKey.Key != "hot-key" || *r.HotKey.Partition != *r.TopKeys[0].Partition {
+		if r.HotKey.Key.Reveal() != "hot-key" || *r.HotKey.Partition != *r.TopKeys[0].Partition {
 			t.Errorf("hot key %+v", r.HotKey)
 		}
 	}
@@ -171,9 +170,9 @@ func TestCountryCodes(t *testing.T) {
 	if r.PValue != nil {
 		t.Errorf("12 keys are too few for chi-square on 48 partitions, p = %v", *r.PValue)
 	}
-	checkVerdict(t, r, metrics.FewKeys,
-		"Key US, one of only 12 keys, has 80.0% of the records. "+
-			"The key counts are normal for hashing (p = 1.00): the fullest partition has 1, and 1.9 is typical.")
+	checkVerdict(t, r, placement.FewKeys)
+	check(t, "typical key count", &r.Occupancy.KeysMaxExpected, 1.9, .05)
+	assert.Assert(t, r.HasHotKey() && r.HotKey.Key == partition.KeyName("US"))
 }
 
 // Java's hashCode spreads 100,000 random UUIDs evenly:
@@ -185,25 +184,22 @@ func TestUUIDs(t *testing.T) {
 		a, b := rng.Uint64()&^0xf000|0x4000, rng.Uint64()&^(3<<62)|2<<62
 		keys[i] = fmt.Appendf(nil, "%08x-%04x-%04x-%04x-%012x", a>>32, a>>16&0xffff, a&0xffff, b>>48, b&(1<<48-1))
 	}
-	hashed := placement.NewSpreader(table(t, keys, slices.Repeat([]int64{1}, len(keys))),
+	hashed := spreader(t, table(t, keys, slices.Repeat([]int64{1}, len(keys))),
 		client(t, "spring-hashcode"), partition.Raw)
 	for n, imbalance := range map[int]float64{8: 1.007, 16: 1.02, 24: 1.025} {
+		hashed.Test = n == 24
 		r := hashed.Spread(n)
 		check(t, "imbalance", r.Imbalance, imbalance, .01)
-		if n == 24 {
-			hashed.Test(r, 1)
-			checkVerdict(t, r, metrics.Fair, "This is normal")
-		}
-		checkVerdict(t, r, metrics.Fair, "")
+		checkVerdict(t, r, placement.Fair)
 	}
 	r := spread(t, table(t, keys[:20], slices.Repeat([]int64{1}, 20)), "spring-hashcode", 8)
-	checkVerdict(t, r, metrics.FewKeys, "key counts are normal for hashing")
+	checkVerdict(t, r, placement.FewKeys)
 }
 
 // All records have the same key: https://github.com/boom-astro/boom/issues/194
 func TestConstantKeyVerdict(t *testing.T) {
 	r := spread(t, table(t, [][]byte{[]byte("ztf")}, []int64{1000}), "rust-rdkafka", 15)
-	checkVerdict(t, r, metrics.FewKeys, "A single key can use only one partition.")
+	checkVerdict(t, r, placement.FewKeys)
 	check(t, "p of the imbalance", r.ImbalancePValue, 1, 0)
 	check(t, "ceiling share", r.CeilingShare, 1./15, 1e-12)
 }
@@ -216,25 +212,26 @@ func TestUnfairHash(t *testing.T) {
 		keys = append(keys, fmt.Appendf(nil, "%c%c%c", 'a'+i%20, 'A'+i/20%20, '0'+2*(i/400)))
 	}
 	r := spread(t, table(t, keys, slices.Repeat([]int64{1}, len(keys))), "spring-hashcode", 31)
-	checkVerdict(t, r, metrics.Uneven, "unusually uneven for hashing (p < 0.0001)")
+	checkVerdict(t, r, placement.Uneven)
 	check(t, "p of the imbalance", r.ImbalancePValue, 0, .0001)
 }
 
-// The placement test runs only for up to TestedCounts partition counts.
+// The placement test runs only for up to 16 partition counts.
 func TestSpreadsTestsFewCounts(t *testing.T) {
-	s := placement.NewSpreader(numbered(t, "user-", 0, 99), client(t, "java"), partition.Raw)
-	counts := make([]int, placement.TestedCounts+1)
+	s := spreader(t, numbered(t, "user-", 0, 99), client(t, "java"), partition.Raw)
+	s.Test = true
+	s.Seed = 42
+	const limit = 16
+	counts := make([]int, limit+1)
 	for i := range counts {
 		counts[i] = i + 1
 	}
-	for _, n := range []int{placement.TestedCounts, placement.TestedCounts + 1} {
-		spreads, err := s.Spreads(context.Background(), counts[:n], 42)
-		if err != nil || len(spreads) != n {
-			t.Fatal(len(spreads), err)
-		}
+	for _, n := range []int{limit, limit + 1} {
+		spreads := s.Spreads(counts[:n]...)
+		assert.Equal(t, len(spreads), n)
 		for i, r := range spreads {
 			tested := r.ImbalancePValue != nil && r.PlacementTest != nil
-			if r.Partitions != i+1 || tested != (n <= placement.TestedCounts) || r.Verdict == nil {
+			if r.Partitions != i+1 || tested != (n <= limit) || r.Verdict == nil {
 				t.Errorf("%d counts, at %d: tested %v", n, r.Partitions, tested)
 			}
 			if tested &&
@@ -245,7 +242,7 @@ func TestSpreadsTestsFewCounts(t *testing.T) {
 	}
 	stopped, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := s.Spreads(stopped, counts, 1); !errors.Is(err, context.Canceled) {
+	if _, err := placement.Spreads(stopped, s.traffic, s.topic, counts, s.Options); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
@@ -279,7 +276,7 @@ func TestMetricsInJSON(t *testing.T) {
 	numbers := []string{"imbalance", "ceilingShare", "chiSquared", "pValue", "imbalancePValue",
 		"verdict"}
 	for what, row := range map[string]struct {
-		r    *placement.Spread
+		r    *placement.Balance
 		null []string
 	}{
 		"many keys":                  {spread(t, numbered(t, "user-", 0, 99), "java", 3), nil},
@@ -289,11 +286,11 @@ func TestMetricsInJSON(t *testing.T) {
 		"keys without records": {spread(t, table(t, [][]byte{[]byte("a")}, []int64{0}), "java", 3),
 			[]string{"imbalance", "ceilingShare", "pValue", "imbalancePValue", "verdict"}},
 		"no keys": {spread(t, &partition.KeyTable{}, "java", 3), numbers},
-		"counted loads": {placement.ObservedSpread(counted(9, 11), placement.Records),
+		"counted loads": {placement.Measure(counted(9, 11), placement.Records),
 			[]string{"imbalancePValue"}},
-		"counted bytes": {placement.ObservedSpread([]placement.Load{{Bytes: 9}, {Bytes: 11}},
+		"counted bytes": {placement.Measure([]traffic.Load{{Bytes: 9}, {Bytes: 11}},
 			placement.Bytes), []string{"chiSquared", "pValue", "imbalancePValue"}},
-		"counted loads without records": {placement.ObservedSpread(counted(0), placement.Records), numbers},
+		"counted loads without records": {placement.Measure(counted(0), placement.Records), numbers},
 	} {
 		text, err := json.Marshal(row.r)
 		if err != nil {
@@ -314,46 +311,41 @@ func TestMetricsInJSON(t *testing.T) {
 				null = append(null, name)
 			}
 		}
-		if reason, _ := fields["reason"].(string); reason == "" {
-			t.Errorf("%s: no reason", what)
-		}
 		if diff := cmp.Diff(row.null, null); diff != "" {
 			t.Errorf("%s: null metrics (-want +got):\n%s", what, diff)
 		}
 	}
 }
 
-// The reason must show any key as printable text.
-func TestReasonNamesKeys(t *testing.T) {
+func TestVerdictOnLoads(t *testing.T) {
 	for _, row := range []struct {
-		key  []byte
-		want string
+		loads []int64
+		want  placement.Verdict
 	}{
-		{[]byte("user-1"), "Key user-1,"}, {[]byte(""), `Key "",`}, {[]byte("a b"), `Key "a b",`},
-		{[]byte("null"), `Key "null",`},
-		{[]byte{0xc3, 0x28}, "Key 0xc328,"},
-		{bytes.Repeat([]byte("é"), 100), "Key " + strings.Repeat("é", 64) + "…,"},
+		{[]int64{0, 1, 1, 1, 4, 4, 6, 3}, placement.FewKeys},
+		{[]int64{13, 10, 7}, placement.Uneven},
+		{[]int64{12, 10, 8}, placement.Fair}, // exactly 1.2
+		{[]int64{1_100_000, 1_000_000}, placement.Fair},
+		{[]int64{50}, placement.Fair},
 	} {
-		r := spread(t, table(t, [][]byte{row.key, []byte("x"), []byte("y")}, []int64{100, 1, 1}), "java", 2)
-		if !strings.Contains(r.Reason, row.want) {
-			t.Errorf("%q: %s", row.key, r.Reason)
-		}
+		checkVerdict(t, placement.Measure(counted(row.loads...), placement.Records), row.want)
 	}
-	// Classifying again after redaction must remove the original name.
-	r := spread(t, table(t, [][]byte{[]byte("secret"), []byte("x")}, []int64{100, 1}), "java", 2)
-	name := "k-1f3a"
-	r.HotKey.Key = &name
-	r.Classify()
-	if strings.Contains(r.Reason, "secret") || !strings.Contains(r.Reason, name) {
-		t.Error(r.Reason)
+}
+
+func TestVerdictThresholds(t *testing.T) {
+	checkVerdict(t, spread(t, numbered(t, "user-", 1, 119), "java", 12), placement.FewKeys)
+	assert.Assert(t, *spread(t, numbered(t, "user-", 1, 120), "java", 12).Verdict != placement.FewKeys)
+	for excess, want := range map[float64]bool{0.4999: false, 0.5: true} {
+		b := placement.Balance{Imbalance: new(1.3), HotKey: &placement.HotKey{ExcessShare: &excess}}
+		assert.Equal(t, b.HasHotKey(), want)
 	}
 }
 
 // counted returns partition loads with the given record counts.
-func counted(records ...int64) []placement.Load {
-	loads := make([]placement.Load, len(records))
+func counted(records ...int64) []traffic.Load {
+	loads := make([]traffic.Load, len(records))
 	for p, n := range records {
-		loads[p] = placement.Load{Partition: p, Records: n}
+		loads[p] = traffic.Load{Partition: p, Records: n}
 	}
 	return loads
 }

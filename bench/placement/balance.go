@@ -1,0 +1,185 @@
+package placement
+
+import (
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Balance describes how evenly traffic loads the partitions of a topic. Loads are computed from keys, or measured
+// if Basis is "measured". Metrics that do not apply are nil.
+type Balance struct {
+	Input       string `json:"input"`  // a label that the caller may set
+	Client      string `json:"client"` // preset name, or "observed" if no client explains the measured loads
+	Partitions  int    `json:"partitions"`
+	Unit        string `json:"unit"` // partition, shard, node or subtask
+	KeyEncoding string `json:"keyEncoding"`
+	Basis       string `json:"basis"` // simulated or measured
+	By          Weight `json:"by"`    // unit of all load metrics
+	Records     int64  `json:"records"`
+	Keys        int    `json:"keys"`  // distinct keys; 0 if unknown
+	Bytes       int64  `json:"bytes"` // 0 if unknown
+
+	Imbalance      *float64 `json:"imbalance"`      // highest load / mean load
+	BytesImbalance *float64 `json:"bytesImbalance"` // imbalance in bytes, regardless of By
+	// Verdict is nil without load, with a blocker among the Findings, and if a sample is too small to tell.
+	Verdict      *Verdict `json:"verdict"`
+	Floor        *float64 `json:"floor"`        // lower bound on Imbalance without salting keys
+	CeilingShare *float64 `json:"ceilingShare"` // usable share of capacity: 1 / Imbalance
+	CV           *float64 `json:"cv"`           // coefficient of variation of the loads
+	CVExpected   *float64 `json:"cvExpected"`   // expected CV under random placement
+	Idle         int      `json:"idle"`         // partitions without load
+
+	ChiSquared      *float64       `json:"chiSquared"`      // has Partitions - 1 degrees of freedom
+	PValue          *float64       `json:"pValue"`          // p-value of ChiSquared; nil for small samples
+	Counted         string         `json:"counted"`         // unit of the chi-squared test: keys or records
+	ImbalancePValue *float64       `json:"imbalancePValue"` // chance that random placement is this imbalanced
+	PlacementTest   *PlacementTest `json:"placementTest"`   // parameters for ImbalancePValue
+	Occupancy       *Occupancy     `json:"occupancy"`       // set only with few keys per partition
+
+	HotKey      *HotKey        `json:"hotKey"`
+	TopKeys     []TopKey       `json:"topKeys"`               // largest first
+	SplitKeys   int            `json:"splitKeys,omitempty"`   // keys that were measured on several partitions
+	TenantCount int            `json:"tenantCount,omitempty"` // 0 if unknown
+	Tenants     []Tenant       `json:"tenants,omitempty"`     // the 20 largest, in order
+	Load        []traffic.Load `json:"load"`                  // indexed by partition
+	Undecided   []Undecided    `json:"undecided"`             // records not partitioned by key
+
+	// KeyRanks samples the keys in order of decreasing load: the first 10, about five per factor of 10 after them, and
+	// the last. If the input is a sample, it leaves out keys whose counts are too small to be reliable.
+	KeyRanks []KeyRank `json:"keyRanks,omitempty"`
+
+	// ImbalanceError is set if the keys are sampled. The exact imbalance is within this distance of Imbalance with
+	// about 99% confidence. Numbers of keys are then estimates, and no significance test applies.
+	ImbalanceError *float64 `json:"imbalanceError,omitempty"`
+	// ReliableCount is set if the input is a sample of a topic's records. Smaller counts may be sampling noise.
+	ReliableCount int64 `json:"reliableCount,omitempty"`
+
+	Findings []finding.Finding `json:"-"`
+}
+
+// Sampled reports whether the loads are estimated from a sample of a topic's records.
+func (b *Balance) Sampled() bool { return b.ReliableCount > 0 }
+
+// Compact reports whether b is one of so many results of [Spreads] that it omits Load, TopKeys, KeyRanks, Tenants
+// and Occupancy.
+func (b *Balance) Compact() bool { return len(b.Load) == 0 }
+
+// Of returns records or bytes, according to b.By.
+func (b *Balance) Of(records, bytes int64) int64 { return b.By.Of(records, bytes) }
+
+// A PlacementTest holds the parameters needed to reproduce a comparison with random placements.
+type PlacementTest struct {
+	Placements int    `json:"placements"` // number of random placements
+	Keys       int    `json:"keys"`       // number of keys placed
+	ExactKeys  int    `json:"exactKeys"`  // largest keys, placed individually; the rest are approximated
+	Seed       uint64 `json:"seed"`
+}
+
+// An Occupancy compares the number of keys per partition with uniform random placement.
+type Occupancy struct {
+	KeysMax         int     `json:"keysMax"` // most keys on one partition
+	KeysMaxExpected float64 `json:"keysMaxExpected"`
+	KeysMaxPValue   float64 `json:"keysMaxPValue"` // probability of KeysMax or more
+	IdleExpected    float64 `json:"idleExpected"`  // expected number of empty partitions
+}
+
+// A TopKey is one of the largest keys. Its numbers cover all partitions that it is on.
+type TopKey struct {
+	Key       partition.Name `json:"key"`
+	Records   int64          `json:"records"`
+	Bytes     int64          `json:"bytes"`     // 0 if unknown
+	Share     float64        `json:"share"`     // share of the total load
+	Partition *int           `json:"partition"` // nil unless the key has exactly one partition
+}
+
+// A HotKey is the largest key on the busiest partition.
+type HotKey struct {
+	TopKey
+	// ExcessShare is the fraction of the partition's load above the mean that would disappear if the key were spread
+	// over all partitions. It can exceed 1, and is nil if the loads are equal.
+	ExcessShare *float64 `json:"excessShare"`
+}
+
+// A KeyRank is the load of the key at one position in the ranking. The largest key has rank 1.
+type KeyRank struct {
+	Rank  int     `json:"rank"`
+	Share float64 `json:"share"` // share of the total load; always positive
+}
+
+// Undecided counts records that the client rejects or places without using the key. They are
+// excluded from partition loads.
+type Undecided struct {
+	Rule    string `json:"rule"` // the client's behaviour, such as sticky or random
+	Records int64  `json:"records"`
+	Bytes   int64  `json:"bytes"`
+	Keys    int    `json:"keys"`
+}
+
+// totals holds one number per partition. Load is in the unit of the balance, and bytes is nil if sizes are unknown.
+type totals struct{ load, keys, bytes []int64 }
+
+func (b *Balance) totals() (t totals) {
+	for _, l := range b.Load {
+		t.load = append(t.load, b.Of(l.Records, l.Bytes))
+		t.keys = append(t.keys, int64(l.Keys))
+		if b.Bytes > 0 {
+			t.bytes = append(t.bytes, l.Bytes)
+		}
+	}
+	return t
+}
+
+// measure sets the metrics that depend only on the totals.
+func (b *Balance) measure(t totals) {
+	imbalance := metrics.Imbalance(t.load)
+	b.Imbalance = finite(imbalance)
+	b.CeilingShare = finite(1 / imbalance)
+	b.CV = finite(metrics.CV(t.load))
+	b.Idle = metrics.Idle(t.load)
+	if t.bytes != nil {
+		b.BytesImbalance = finite(metrics.Imbalance(t.bytes))
+	}
+	test := metrics.ChiSquare{Statistic: math.NaN(), P: math.NaN()}
+	switch {
+	case b.ImbalanceError != nil:
+	case b.Keys > 0 || b.Records == 0 && b.By == Records:
+		b.Counted = "keys"
+		test = metrics.KeyCounts(t.keys)
+	case b.By == Records:
+		b.Counted = "records"
+		test = metrics.RecordCounts(t.load)
+	}
+	b.ChiSquared = finite(test.Statistic)
+	b.PValue = finite(test.P)
+}
+
+// occupancy returns nil unless there are few keys per partition.
+func occupancy(keys []int64) *Occupancy {
+	placed, n := int(sum(keys)), len(keys)
+	if placed == 0 || placed >= fewKeysPerPartition*n {
+		return nil
+	}
+	o := metrics.NewOccupancy(placed, n)
+	highest := int(slices.Max(keys))
+	return &Occupancy{
+		KeysMax:         highest,
+		KeysMaxExpected: o.Mean(),
+		KeysMaxPValue:   1 - o.AtMost(highest-1),
+		IdleExpected:    metrics.ExpectedIdle(placed, n),
+	}
+}
+
+// heaviest returns the first partition with the highest load.
+func heaviest(load []int64) int { return slices.Index(load, slices.Max(load)) }
+
+func sum(loads []int64) (all int64) {
+	for _, load := range loads {
+		all += load
+	}
+	return all
+}

@@ -1,0 +1,165 @@
+package views
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// reason gives the cause of an imbalance, and says whether chance explains it. It follows a sentence that states the
+// imbalance, and may be empty.
+func reason(r *placement.Balance) string {
+	var why string
+	switch {
+	case r.Imbalance == nil || r.Compact() || finding.Blocked(r.Findings):
+		return ""
+	case r.Verdict == nil:
+		why = "The sample is too small for a verdict."
+	case len(r.TopKeys) > 0 && r.TopKeys[0].Records < r.ReliableCount:
+		why = "No key is frequent enough for this sample to count it reliably."
+	case r.Partitions == 1:
+		why = "A single " + r.Unit + " receives all the load."
+	case r.HotKey == nil:
+		why = loadsReason(r)
+	default:
+		why = keysReason(r)
+	}
+	if e := value(r.ImbalanceError); e > 0 {
+		why += fmt.Sprintf(" Sampling can change the imbalance by up to %.2f.", max(e, 0.01))
+	}
+	return why
+}
+
+// loadsReason explains loads for which the keys of the busiest partition are unknown.
+func loadsReason(r *placement.Balance) string {
+	switch {
+	case len(r.TopKeys) > 0 && r.TopKeys[0].Key.IsZero():
+		return shareOfLoad(r, r.TopKeys[0].Share) + " have no key, so the producer chose their partitions."
+	case len(r.TopKeys) > 0:
+		return "The largest key has " + shareOfLoad(r, r.TopKeys[0].Share) + "."
+	case r.By == placement.Lag:
+		worst := busiestFirst(r)[0]
+		return fmt.Sprintf("The worst %s, %d, has %s.", r.Unit, worst.Partition,
+			shareOfLoad(r, fraction(worst.Records, r.Records)))
+	case r.By == placement.Bytes:
+		return "Byte totals alone cannot show the cause."
+	}
+	var chance, few string
+	if p := value(r.PValue); p < placement.Significance {
+		chance = fmt.Sprintf("This is too uneven for unique keys (%s), but repeated keys could explain it.", pValue(p))
+	} else if !math.IsNaN(p) && !finding.Has(r.Findings, finding.UnevenBytes) {
+		chance = fmt.Sprintf("This is normal for hashing %s (%s).", units.Plural(r.Records, "record"), pValue(p))
+	}
+	if *r.Verdict == placement.FewKeys {
+		few = "The input has too few records to ensure an even spread."
+	}
+	return join(" ", chance, few)
+}
+
+func keysReason(r *placement.Balance) string {
+	hotShare := placedShare(r, r.HotKey.Records, r.HotKey.Bytes)
+	top := topShare(r)
+	if !(top > hotShare) {
+		top = hotShare
+	}
+	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); r.SplitKeys > 0 &&
+		i >= 0 && r.TopKeys[i].Partition == nil {
+		return fmt.Sprintf("Key %s has %s, and is on several partitions.", inSentence(r.TopKeys[i].Key), shareOfLoad(r, top))
+	}
+	keys := 0
+	for _, l := range r.Load {
+		keys += l.Keys
+	}
+	switch {
+	case keys == 1:
+		return fmt.Sprintf("A single key can use only one %s.", r.Unit)
+	case *r.Verdict == placement.FewKeys:
+		return fewKeysReason(r, min(keys, r.Keys), hotShare)
+	case *r.Verdict == placement.Hot:
+		return hotKeyReason(r, hotShare, top)
+	}
+	return join(" ", chance(r), "The largest key has "+shareOfLoad(r, top)+".")
+}
+
+func shareOfLoad(r *placement.Balance, share float64) string {
+	return units.FormatPercent(share) + " of the " + string(r.By)
+}
+
+// hotKeyReason takes the shares of the hot key and of the largest key, which can be on another partition.
+func hotKeyReason(r *placement.Balance, hot, top float64) string {
+	n := float64(r.Partitions)
+	cause := fmt.Sprintf("Key %s has %s", inSentence(r.HotKey.Key), shareOfLoad(r, hot))
+	if hot*n > metrics.UnevenImbalance {
+		cause += ", so hashing cannot balance the load."
+	} else {
+		cause += " and causes most of the imbalance."
+	}
+	if top*n > 1 {
+		return cause + " The lowest possible imbalance is " + units.FormatRatio(top*n) + "."
+	}
+	return join(" ", cause, chance(r))
+}
+
+func fewKeysReason(r *placement.Balance, keys int, hot float64) string {
+	counted := units.Plural(keys, "key")
+	cause := counted + " are too few to ensure an even spread."
+	if keys < r.Partitions && r.SplitKeys == 0 {
+		cause = counted + " can use at most " + units.Plural(keys, r.Unit) + "."
+	}
+	// Blame a single key only if it is clearly larger than the average key.
+	if r.HasHotKey() && hot*float64(keys) > metrics.UnevenImbalance {
+		cause = fmt.Sprintf("Key %s, one of only %s, has %s.", inSentence(r.HotKey.Key), counted, shareOfLoad(r, hot))
+	}
+	o := r.Occupancy
+	if o == nil {
+		return cause
+	}
+	p := o.KeysMaxPValue // The keys can be too few for a chi-squared test.
+	if r.PValue != nil {
+		p = *r.PValue
+	}
+	return fmt.Sprintf("%s The key counts are %s: the fullest %s has %s, and %.1f is typical.",
+		cause, normalOrUnusual(p), r.Unit, units.FormatCount(int64(o.KeysMax)), o.KeysMaxExpected)
+}
+
+// chance returns a sentence on whether chance explains the imbalance, or "" if that is unknown or would mislead.
+func chance(r *placement.Balance) string {
+	switch p := value(r.ImbalancePValue); {
+	case finding.Has(r.Findings, finding.UnevenBytes):
+		return ""
+	case math.IsNaN(p) || value(r.PValue) < placement.Significance:
+	case p >= placement.Significance:
+		return fmt.Sprintf("This is normal: %.0f%% of hash functions would be at least this uneven.", 100*p)
+	default:
+		return fmt.Sprintf("This is unusually uneven for hashing these keys (%s).", pValue(p))
+	}
+	if r.PValue == nil {
+		return ""
+	}
+	return fmt.Sprintf("The key counts per %s are %s.", r.Unit, normalOrUnusual(*r.PValue))
+}
+
+func normalOrUnusual(p float64) string {
+	if p < placement.Significance {
+		return "unusually uneven for hashing (" + pValue(p) + ")"
+	}
+	return "normal for hashing (" + pValue(p) + ")"
+}
+
+// pValue returns "p = 0.23", "p = 0.0031" or "p < 0.0001".
+func pValue(p float64) string {
+	switch {
+	case p < 0.0001:
+		return "p < 0.0001"
+	case p >= 0.095:
+		return "p = " + strconv.FormatFloat(p, 'f', 2, 64)
+	}
+	decimals := 1 - int(math.Floor(math.Log10(p))) // two significant digits
+	return "p = " + strconv.FormatFloat(p, 'f', decimals, 64)
+}

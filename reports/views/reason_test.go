@@ -1,0 +1,86 @@
+package views
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// unevenBalance has 5,000 keys on 12 partitions. Its hot key has 4.7% of the records, and the largest key 9%.
+func unevenBalance() *placement.Balance {
+	return &placement.Balance{
+		Partitions: 12, Unit: "partition", By: placement.Records, Records: 100_000, Keys: 5000,
+		Imbalance: new(1.3), Verdict: new(placement.Uneven), PValue: new(0.42), ImbalancePValue: new(0.31),
+		Load:    []traffic.Load{{Keys: 5000}},
+		TopKeys: []placement.TopKey{{Key: partition.KeyName("top"), Records: 9000, Partition: new(1)}},
+		HotKey: &placement.HotKey{
+			TopKey:      placement.TopKey{Key: partition.KeyName("user 7"), Records: 4700},
+			ExcessShare: new(1.0),
+		},
+	}
+}
+
+func TestReason(t *testing.T) {
+	const largest = " The largest key has 9.0% of the records."
+	for want, change := range map[string]func(*placement.Balance){
+		"This is normal: 31% of hash functions would be at least this uneven." + largest: func(*placement.Balance) {},
+		"The key counts per partition are normal for hashing (p = 0.42)." + largest: func(b *placement.Balance) {
+			b.ImbalancePValue = nil
+		},
+		"This is unusually uneven for hashing these keys (p = 0.0031)." + largest: func(b *placement.Balance) {
+			b.ImbalancePValue = new(0.0031)
+		},
+		"The key counts per partition are unusually uneven for hashing (p < 0.0001)." + largest: func(b *placement.Balance) {
+			b.PValue = new(3e-9)
+		},
+		// The bound comes from the largest key, which is on another partition.
+		`Key "user 7" has 4.7% of the records and causes most of the imbalance. The lowest possible imbalance is 1.08×.`: func(b *placement.Balance) {
+			b.Verdict = new(placement.Hot)
+		},
+		"119 keys are too few to ensure an even spread. The key counts are normal for hashing (p = 0.42): " +
+			"the fullest partition has 15, and 15.3 is typical.": func(b *placement.Balance) {
+			b.Verdict = new(placement.FewKeys)
+			b.Load[0].Keys = 119
+			b.HotKey.ExcessShare = new(0.1)
+			b.Occupancy = &placement.Occupancy{KeysMax: 15, KeysMaxExpected: 15.3}
+		},
+		"A single key can use only one partition.":  func(b *placement.Balance) { b.Load[0].Keys = 1 },
+		"A single partition receives all the load.": func(b *placement.Balance) { b.Partitions = 1 },
+		"The sample is too small for a verdict.":    func(b *placement.Balance) { b.Verdict = nil },
+	} {
+		b := unevenBalance()
+		change(b)
+		assert.Check(t, reason(b) == want, "got %s\nwant %s", reason(b), want)
+	}
+}
+
+func TestReasonForLoads(t *testing.T) {
+	for want, records := range map[string][]int64{
+		"This is normal for hashing 499 records (p = 0.35).":                                   {97, 73, 81, 76, 93, 79},
+		"The input has too few records to ensure an even spread.":                              {1, 0},
+		"This is too uneven for unique keys (p < 0.0001), but repeated keys could explain it.": {1_100_000, 1_000_000},
+	} {
+		var loads []traffic.Load
+		for _, n := range records {
+			loads = append(loads, traffic.Load{Records: n})
+		}
+		assert.Equal(t, reason(placement.Measure(loads, placement.Records)), want)
+	}
+}
+
+func TestReasonShowsAnyKeyAsText(t *testing.T) {
+	for key, want := range map[string]string{
+		"": `""`, "null": `"null"`, "\xc3\x28": "0xc328", strings.Repeat("é", 100): strings.Repeat("é", 64) + "…",
+	} {
+		b := unevenBalance()
+		b.Verdict = new(placement.Hot)
+		b.HotKey.Key = partition.KeyName(key)
+		assert.Assert(t, strings.HasPrefix(reason(b), fmt.Sprintf("Key %s has", want)), reason(b))
+	}
+}
