@@ -2,8 +2,9 @@ package ingest
 
 import (
 	"hash/crc32"
-	"math"
 	"slices"
+
+	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -213,9 +214,11 @@ func unexplained(topic partition.Topic, pairs []pair) (rest []pair) {
 	return rest
 }
 
-// earlierCounts returns the lower partition counts at which the same client wrote some of the pairs.
+// earlierCounts returns the lower partition counts at which the same client wrote some of the pairs. It never
+// finds a count of 1, which looks the same as a producer that sends everything to partition 0.
 func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 	const maxCount, maxPairs = 1024, 200 // These bound the time of the search.
+	const alpha = 0.01                   // probability of finding a count by chance
 	pairs = unexplained(topic, pairs)
 	for len(pairs) > 0 {
 		var tried []pair
@@ -224,14 +227,17 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 		}
 		best, most := 0, 0
 		for n := 2; n < min(topic.Partitions, maxCount); n++ {
-			chance := 0.0
+			matches := len(tried) - len(unexplained(topic.Resized(n), tried))
+			if matches <= most || 4*matches < len(tried) {
+				continue
+			}
+			byChance := distuv.Binomial{P: 1 / float64(n)}
 			for _, p := range tried {
 				if p.partition < n {
-					chance += 1 / float64(n)
+					byChance.N++
 				}
 			}
-			matches := len(tried) - len(unexplained(topic.Resized(n), tried))
-			if matches > most && 4*matches >= len(tried) && float64(matches) > chance+4*math.Sqrt(chance)+1 {
+			if byChance.Survival(float64(matches-1)) < alpha/float64(topic.Partitions) {
 				best = n
 				most = matches
 			}

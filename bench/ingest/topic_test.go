@@ -96,6 +96,13 @@ func TestModelAgainstMeasurement(t *testing.T) {
 		"java":           {record: byJava},
 		"librdkafka":     {record: func(i int) Record { return written("librdkafka", user(i), 12) }},
 		"even null keys": {record: unless(every(2), func(i int) Record { return Record{Partition: i / 2 % 12} })},
+		"sticky null keys": {
+			record: unless(every(3), func(i int) Record { return Record{Partition: i / 450 % 12} }),
+		},
+		"few keys, doubled": {
+			record: func(i int) Record { return written("java", user(i%25), []int{6, 12}[i/3000]) },
+			want:   "warning: topic-grew",
+		},
 		"strays": {
 			record: unless(every(1999), func(i int) Record { return Record{Key: user(i), Partition: 3} }),
 			want:   "note: stray-records",
@@ -141,8 +148,8 @@ func TestModelAgainstMeasurement(t *testing.T) {
 func TestEncodingIsNeverAWhatIf(t *testing.T) {
 	record := func(i int) Record { return written("java", fmt.Append(nil, i%1000), 12) }
 	text := "key,partition\n"
-	for i := range 1000 {
-		text += fmt.Sprintf("%d,%d\n", i, record(i).Partition)
+	for i := range 2000 {
+		text += fmt.Sprintf("%d,%d\n", i%1000, record(i).Partition)
 	}
 	o := Options{Stated: Settings{Encoding: &partition.Int64, WhatIf: true}}
 	in, err := Load(strings.NewReader(text), "x", o)

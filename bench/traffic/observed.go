@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -108,7 +109,7 @@ func (t *Traffic) AppendKeyLoads(dst []Load, i int) []Load {
 // and a blocker if the topic's client and key encoding would not have put the records on the partitions that they
 // were read from. With Observed.WhatIf, another client is only a warning.
 //
-// The result does not depend on topic.Partitions. With Observed, the call hashes every key.
+// The result does not depend on topic.Partitions. With Observed, the call may hash every key.
 func (t *Traffic) FindingsOn(topic partition.Topic) []finding.Finding {
 	list := slices.Clone(t.Findings)
 	if f, differs := t.disagreement(topic); differs {
@@ -173,6 +174,9 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 	if o == nil || o.records() == 0 {
 		return finding.Finding{}, false
 	}
+	if o.Producer != nil && o.Misplaced == 0 && !t.Keys.HasNull() && topic.SameMapping(*o.Producer) {
+		return finding.Finding{}, false // The usual case needs no hashing.
+	}
 	busiest := slices.MaxFunc(o.Loads, func(a, b Load) int { return cmp.Compare(a.Records, b.Records) })
 	f := finding.Finding{
 		Code: finding.Unexplained, Subject: topic.Client.Name, Count: o.Misplaced, Total: o.records(),
@@ -209,7 +213,8 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 	// Records without a key, or a few misplaced ones, matter if they make the busiest partition busier.
 	const (
 		tolerance = 1.1
-		minExcess = 100 // Producers send about a batch of records without a key to one partition before they switch.
+		minExcess = 100 // records
+		batch     = 300 // records without a key that a sticky partitioner may send to one partition in a row
 	)
 	highest := slices.Max(m.loads) + m.unkeyed/int64(o.Partitions)
 	f.Count = busiest.Records - highest
@@ -219,7 +224,8 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 	if m.unkeyed >= f.Count {
 		f.Code = finding.UnevenNullKeys
 		f.Partition = busiest.Partition
-		return f, true
+		deviation := math.Sqrt(batch * float64(m.unkeyed) / float64(o.Partitions))
+		return f, float64(f.Count) > 3*deviation
 	}
 	return f, exact
 }

@@ -2,12 +2,14 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/reports/views"
 )
 
@@ -28,8 +30,9 @@ func spreadOf(t *testing.T, stdin, args string) (summary, stderr string) {
 		t.Fatalf("%s: %v", args, err)
 	}
 	r := saved.Results[0]
+	verdict := cmp.Or(r.Verdict, new(placement.Verdict)) // A blocked result has none.
 	return fmt.Sprintf("%d records, %d keys, %s/%d %s %.2f %s",
-		r.Records, r.Keys, r.Client, r.Partitions, r.Basis, *r.Imbalance, *r.Verdict), errs.String()
+		r.Records, r.Keys, r.Client, r.Partitions, r.Basis, *r.Imbalance, *verdict), errs.String()
 }
 
 func TestToolOutput(t *testing.T) {
@@ -39,14 +42,14 @@ func TestToolOutput(t *testing.T) {
 		{"console-headers.txt.gz -p 6", orders, ""},
 		{"console-epoch.txt.gz", orders, ""},
 		{"console-epoch.txt.gz -c franz-go", "3000 records, 260 keys, franz-go/6 measured 1.82", ""},
-		{"console-epoch.txt.gz -p 12", "3000 records, 260 keys, java/12 simulated", "6 partitions, not 12"},
+		{"console-epoch.txt.gz -p 12", "3000 records, 260 keys, java/12 simulated", "a topic with 6 partitions"},
 		{"dump-log.txt.gz -p 6", orders, ""},
 		{"console-key.txt.gz -p 6", "3000 records, 260 keys, java/6 simulated 1.82 hot-key", ""},
 		{"kcat-J-kcat.txt.gz -p 6", "3000 records, 260 keys, librdkafka/6 measured 2.17", ""},
-		{"kcat-J-kcat.txt.gz -c java", "3000 records, 260 keys, java/6 simulated 1.82", "contradicts"},
+		{"kcat-J-kcat.txt.gz -c java", "3000 records, 260 keys, observed/6 measured 2.17", "written by librdkafka"},
 		{"console-longs.txt.gz -p 6", "3000 records, 260 keys, java/6 measured 1.78", "int64"},
-		{"console-longs.txt.gz --key-encoding raw", "3000 records, 260 keys, java/6 simulated 2.14", "contradicts"},
-		{"kcat-c1000.txt.gz", "1000 records", "covers only 2 of 6 partitions"},
+		{"console-longs.txt.gz --key-encoding raw", "3000 records, 260 keys, observed/6 measured 1.78", "as int64, and not as raw"},
+		{"kcat-c1000.txt.gz", "1000 records", "lacks 4 of the 6 partitions"},
 		{"json-keys.txt -p 12", "240 records, 121 keys, java/12 simulated 6.45", ""},
 		{"sep.csv", "100 records, 2 keys", ""},
 		{"pipe.csv", "100 records, 2 keys", ""},
@@ -54,20 +57,20 @@ func TestToolOutput(t *testing.T) {
 		{"no-header.csv -p 12 --key 2", "300 records, 113 keys, java/12 simulated 5.44", ""},
 		{"uuid-keys.csv --key-encoding uuid", "24 records, 24 keys, java/12 measured", ""},
 		{"negative-lag.txt", "544100 records, 0 keys, observed/4 measured 1.00", ""},
-		{"negative-lag.prom", "900 records, 0 keys, observed/4 measured 4.00", "negative lag counts as 0 on 2"},
+		{"negative-lag.prom", "900 records, 0 keys, observed/4 measured 4.00", ""},
 		{"uneven-lag.txt --by lag", "38780000 records, 0 keys, observed/6 measured 1.99", ""},
 
 		{captured + "console-pretty.txt", "60 records, 41 keys, java/6 measured", "multi-line"},
 		{captured + "dump-pretty.txt", "60 records, 41 keys, java/6 measured", ""},
-		{captured + "console-custom.txt", "60 records, 41 keys, observed/6 measured 2.00", "cannot identify"},
-		{captured + "console-grown.txt", "120 records, 41 keys, observed/8 measured", "Partitions were added"},
+		{captured + "console-custom.txt", "60 records, 41 keys, observed/6 measured 2.00", "matches neither java"},
+		{captured + "console-grown.txt", "120 records, 41 keys, observed/8 measured", "grown from 6 to 8"},
 		{captured + "console-keys-only.txt -p 6", "60 records, 41 keys, java/6 simulated 3.00", ""},
 		{captured + "kcat-K.txt -p 6", "60 records, 41 keys, java/6 simulated 3.00", ""},
 		{captured + "kcat-longs.txt", "60 records, 41 keys, java/6 measured", ""},
-		{captured + "kcat-partition-0.txt -p 6", "5 records", "covers only 1 of 6"},
+		{captured + "kcat-partition-0.txt -p 6", "5 records", "lacks 5 of the 6"},
 		{captured + "kcat-fields.txt --key 4 --columns partition=2", "60 records, 41 keys, java/6 measured 3.00", ""},
 		{captured + "groups.txt", "60 records, 0 keys, observed/6 measured 3.00", ""},
-		{captured + "groups.txt --by lag", "55 records", "negative lag"},
+		{captured + "groups.txt --by lag", "55 records", ""},
 		{captured + "kcat-fields.txt", "", "--key 4"},
 		{captured + "console-longs.txt", "", "binary keys"},
 		{captured + "dump-longs.txt", "", "binary keys"},

@@ -13,7 +13,8 @@ import (
 	"github.com/keyspread/keyspread/bench/study/rebuild"
 )
 
-const ignorePartitions = "ignore the measured partitions with --columns partition=-."
+const ignorePartitions = "state the client and the partition count, and ignore the input's partitions with " +
+	"--columns partition=-."
 
 // wordings is the only place that turns a code into sentences.
 var wordings = map[finding.Code]wording{
