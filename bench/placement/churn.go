@@ -241,7 +241,7 @@ func (c *churner) topMoved(total int64) []MovedKey {
 		}
 		return Records.Of(c.keys.Counted(i))
 	}
-	top := slices.DeleteFunc(heaviestKeys(len(c.before), topKeys, weight), func(i int) bool { return weight(i) < 0 })
+	top := slices.DeleteFunc(traffic.Largest(topKeys, len(c.before), weight), func(i int) bool { return weight(i) < 0 })
 	list := make([]MovedKey, len(top))
 	for at, i := range top {
 		list[at] = MovedKey{

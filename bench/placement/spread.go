@@ -107,8 +107,8 @@ func newSpreader(t *traffic.Traffic, topic partition.Topic, o Options) *spreader
 		Options: o, traffic: t, keys: t.Keys, topic: topic,
 		digests: partition.NewDigests(t.Keys, topic.Client.ForEncoding(topic.Encoding)),
 	}
-	s.top = heaviestKeys(s.keys.Len(), cmp.Or(o.Top, topKeys), s.weightOf)
-	s.bulkiest = heaviestKeys(s.keys.Len(), 1, func(i int) int64 { return Bytes.Of(s.keys.Counted(i)) })
+	s.top = traffic.Largest(cmp.Or(o.Top, topKeys), s.keys.Len(), s.weightOf)
+	s.bulkiest = traffic.Largest(1, s.keys.Len(), func(i int) int64 { return Bytes.Of(s.keys.Counted(i)) })
 	var undecided [partition.Refused + 1]Undecided
 	for i := range s.keys.Len() {
 		rule := s.digests.Rule(i)
@@ -320,24 +320,4 @@ func (s *spreader) topKey(i, n int) TopKey {
 		k.Partition = &p
 	}
 	return k
-}
-
-// heaviestKeys returns the indexes of the n largest keys, largest first. Ties keep input order.
-func heaviestKeys(keys, n int, weight func(i int) int64) []int {
-	heavier := func(a, b int) int {
-		return cmp.Or(cmp.Compare(weight(b), weight(a)), cmp.Compare(a, b))
-	}
-	var top []int // Once top has n entries, the first n are kept sorted.
-	for i := range keys {
-		if len(top) >= n && weight(i) <= weight(top[n-1]) {
-			continue
-		}
-		top = append(top, i)
-		if len(top) == n || len(top) == 2*n {
-			slices.SortFunc(top, heavier)
-			top = top[:n]
-		}
-	}
-	slices.SortFunc(top, heavier)
-	return top[:min(n, len(top))]
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -12,7 +13,7 @@ const sweepHeaviest = 1 << 16
 
 // sweep returns one compact balance per partition count. It is fast enough for thousands of counts.
 func (s *spreader) sweep(ctx context.Context, counts []int) ([]*Balance, error) {
-	largest := heaviestKeys(s.keys.Len(), sweepHeaviest, s.weightOf)
+	largest := traffic.Largest(sweepHeaviest, s.keys.Len(), s.weightOf)
 	swept := make(map[int]*Balance, len(counts))
 	var mu sync.Mutex
 	err := s.digests.Sweep(ctx, s.keys, counts, func(h partition.Histogram) {

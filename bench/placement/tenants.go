@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -53,7 +54,7 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	if len(list) == 0 {
 		return &tenantIndex{}
 	}
-	order := heaviestKeys(len(list), topTenants, func(i int) int64 { return by.Of(list[i].Records, list[i].Bytes) })
+	order := traffic.Largest(topTenants, len(list), func(i int) int64 { return by.Of(list[i].Records, list[i].Bytes) })
 	t := &tenantIndex{count: len(list), rank: make([]int8, len(tenantOf))}
 	rank := slices.Repeat([]int8{-1}, len(list))
 	total := by.Of(keys.Total())
