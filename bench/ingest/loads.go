@@ -16,6 +16,7 @@ import (
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 // PartitionLoads holds the load of each partition of a topic, from an input without keys.
@@ -32,17 +33,11 @@ type PartitionLoads struct {
 	Layout *cluster.Layout
 }
 
-// A PartitionLoad is the load of one partition.
+// A PartitionLoad is what a tool reports about one partition. Its records are the end offset minus the start offset,
+// which is an upper bound for compacted and transactional topics. Its bytes are the size of the largest replica.
 type PartitionLoad struct {
-	Partition int
-
-	// Records is the end offset minus the start offset, if known. It is an upper bound for
-	// compacted and transactional topics.
-	Records int64
-
-	Bytes int64 // size of the largest replica
-	Lag   int64 // records that the group has not consumed; negative lag counts as 0
-
+	traffic.Load
+	Lag      int64  // records that the group has not consumed; negative lag counts as 0
 	Consumer string // ID of the assigned group member, or empty
 }
 
@@ -86,13 +81,9 @@ func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 			p.HasLag = p.HasLag || l.lag >= 0
 		}
 		for number, l := range byNumber {
-			p.Partitions = append(p.Partitions, PartitionLoad{
-				Partition: number,
-				Records:   max(l.end, 0) - min(max(l.start, 0), max(l.end, 0)),
-				Bytes:     max(l.bytes, 0),
-				Lag:       max(l.lag, 0),
-				Consumer:  l.consumer,
-			})
+			end := max(l.end, 0)
+			load := traffic.Load{Partition: number, Records: end - min(max(l.start, 0), end), Bytes: max(l.bytes, 0)}
+			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0), Consumer: l.consumer})
 		}
 		slices.SortFunc(p.Partitions, func(a, b PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
 		all = append(all, p)

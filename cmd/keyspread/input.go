@@ -273,7 +273,7 @@ func (r *runner) addEmptyPartitions(loads []ingest.PartitionLoads, n int) {
 	for i, l := range loads {
 		if next := l.Partitions[len(l.Partitions)-1].Partition + 1; next < n {
 			r.notef("partitions %d to %d are not in the table and count as empty", next, n-1)
-			loads[i].Partitions = append(l.Partitions, ingest.PartitionLoad{Partition: n - 1})
+			loads[i].Partitions = append(l.Partitions, ingest.PartitionLoad{Load: traffic.Load{Partition: n - 1}})
 		}
 	}
 }
