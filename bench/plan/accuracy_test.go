@@ -155,7 +155,7 @@ type outcome struct {
 // evaluate checks the promises of the recommendation. It returns the outcomes in the order of the published table.
 func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 	sample, fresh := g.draw(t, 1), g.draw(t, 2)
-	input := sample
+	input := new(*sample)
 	if !g.timed {
 		input.Trace = nil
 	}
@@ -176,7 +176,7 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 			r.LoadMax, latency, r.ReorderedShare, p.Utilisation, *p.LatencyP99Seconds, *p.ReorderedShare)
 	}
 	assertFitsOwnInput(t, a, input)
-	later := fresh
+	later := new(*fresh)
 	if !g.timed {
 		later.Trace = nil
 	}
