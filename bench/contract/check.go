@@ -78,10 +78,11 @@ type checker struct {
 
 	keyBurst, partitionBurst plan.Burst // the highest shares in any time window
 
-	traffic    *traffic.Traffic // has the keys
-	scan       *profile.Scan    // nil unless they come from a topic
-	baseline   *Baseline
-	simulation *Simulation
+	traffic        *traffic.Traffic // has the keys
+	scan           *profile.Scan    // nil unless they come from a topic
+	readerFindings []finding.Finding
+	baseline       *Baseline
+	simulation     *Simulation
 }
 
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
@@ -94,6 +95,7 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 	if o.Input != nil {
 		k.traffic = o.Input.Traffic
 		k.scan = o.Input.Scan
+		k.readerFindings = o.Input.Findings
 	}
 	k.checked = Side{k.client.Name, cmp.Or(o.Partitions, c.Partitions)}
 	k.sample = newSample(k.keys, k.client.ForEncoding(c.KeyEncoding), c.By)
@@ -129,6 +131,7 @@ func (k *checker) check(sampled bool) *Verdict {
 	if k.spread.Basis == "measured" {
 		k.verdict.Records = k.spread.Records // These loads include null keys.
 	}
+	k.warn(k.readerFindings...)
 	k.warn(k.sampleFindings()...)
 	for _, f := range k.spread.Findings {
 		if slices.Contains(spreadCodes, f.Code) {
@@ -316,8 +319,8 @@ func (k *checker) measurable() *traffic.Traffic {
 // it. That is only a warning if the contract names no client and needs no simulated loads.
 func (k *checker) sampleFindings() []finding.Finding {
 	t, topic := k.traffic, partition.Topic{Client: k.Client, Encoding: k.KeyEncoding}
-	if k.Placement != nil { // Once it is deployed, the routing moves keys on purpose.
-		return t.Findings
+	if k.Placement != nil {
+		return slices.DeleteFunc(t.FindingsOn(topic), k.causedByRouting)
 	}
 	accepted := slices.Concat([]*partition.Client{k.Client}, k.AllowedClients)
 	if k.baseline != nil && k.baseline.Contract != nil {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -88,4 +89,25 @@ func (k *checker) utilisation() *RuleResult {
 
 func describeWindow(start time.Time, length time.Duration) string {
 	return fmt.Sprintf("in the %s from %s", units.FormatSeconds(length.Seconds()), start.Format(time.RFC3339))
+}
+
+// causedByRouting reports whether a finding only says that records are not where hashing puts them, and the plan's
+// routing moves at least that many.
+func (k *checker) causedByRouting(f finding.Finding) bool {
+	if f.Code != finding.Unexplained {
+		return false
+	}
+	routes, err := k.Placement.PartitionsOf(k.keys)
+	if err != nil {
+		return true // Two choices can move every record.
+	}
+	client := k.Client.ForEncoding(k.KeyEncoding)
+	misplaced := f.Count
+	for i, partitions := range routes {
+		hashed := int(client.Place(k.keys.Key(i), k.Placement.Partitions))
+		if len(partitions) > 1 || len(partitions) == 1 && partitions[0] != hashed {
+			misplaced -= k.keys.Records(i)
+		}
+	}
+	return k.traffic.Observed.Stray(misplaced)
 }
