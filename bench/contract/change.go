@@ -51,7 +51,7 @@ func (k *checker) change() *Change {
 	if c.New {
 		return c
 	}
-	change := partition.Change{From: k.sideOf(k.baseline.Contract), To: k.proposed()}
+	change := partition.Change{From: k.topicOf(k.baseline.Contract), To: k.checked}
 	c.From, c.To = change.From, change.To
 	c.ExpectedShare = expected(change)
 	c.CleanSplit = change.CleanSplit()
@@ -111,7 +111,7 @@ func (k *checker) changeRule() *RuleResult {
 		}
 		return r
 	}
-	from, to := k.sideOf(k.baseline.Contract), k.proposed()
+	from, to := k.topicOf(k.baseline.Contract), k.checked
 	if k.deleted() {
 		r.Message = fmt.Sprintf("Terraform deletes the topic, with its %s and all its records.",
 			units.Plural(from.Partitions, "partition"))
@@ -231,22 +231,17 @@ func joinSteps(list []step) string {
 	return join(texts, "and")
 }
 
-// proposed returns the configuration being checked.
-func (k *checker) proposed() partition.Topic {
-	return partition.Topic{Client: k.client, Encoding: k.KeyEncoding, Partitions: k.checked.Partitions}
-}
-
-// sideOf returns the client, key encoding and partition count of another topic or version. If
+// topicOf returns the client, key encoding and partition count of another topic or version. If
 // either file names no client, both are assumed to use the same client and encoding.
-func (k *checker) sideOf(other *Contract) partition.Topic {
-	side := other.side()
+func (k *checker) topicOf(other *Contract) partition.Topic {
+	topic := other.declared()
 	if k.encodingDetected && !other.statesEncoding() {
-		side.Encoding = k.KeyEncoding
+		topic.Encoding = k.KeyEncoding
 	}
 	if other.ClientAssumed || k.ClientAssumed {
-		side = k.proposed().Resized(side.Partitions)
+		topic = k.checked.Resized(topic.Partitions)
 	}
-	return side
+	return topic
 }
 
 // churn counts the sampled keys that change partition. It returns nil if a key cannot be encoded.

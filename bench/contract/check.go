@@ -70,8 +70,7 @@ func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
 type checker struct {
 	*Contract
 	keys    *partition.KeyTable
-	checked Side
-	client  *partition.Client // the proposed client, or else the contract's
+	checked partition.Topic // the contract's topic, with any proposed client and count
 	sample  sample
 	spread  *placement.Balance // partition loads for the client and partition count being checked
 	verdict *Verdict
@@ -86,8 +85,7 @@ type checker struct {
 }
 
 func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
-	k := &checker{Contract: c, keys: keys, client: cmp.Or(o.Client, c.Client),
-		baseline: o.Baseline, simulation: o.Simulation}
+	k := &checker{Contract: c, keys: keys, baseline: o.Baseline, simulation: o.Simulation}
 	if keys == nil {
 		k.keys = new(partition.KeyTable)
 	}
@@ -97,14 +95,16 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 		k.scan = o.Input.Scan
 		k.readerFindings = o.Input.Findings
 	}
-	k.checked = Side{k.client.Name, cmp.Or(o.Partitions, c.Partitions)}
-	k.sample = newSample(k.keys, k.client.ForEncoding(c.KeyEncoding), c.By)
+	k.checked = partition.Topic{
+		Client: cmp.Or(o.Client, c.Client), Encoding: c.KeyEncoding, Partitions: cmp.Or(o.Partitions, c.Partitions),
+	}
+	k.sample = newSample(k.keys, k.checked.Client.ForEncoding(c.KeyEncoding), c.By)
 	return k
 }
 
 // spreadOn returns the loads of the checked client on n partitions.
 func (k *checker) spreadOn(n int) *placement.Balance {
-	topic := partition.Topic{Client: k.client, Encoding: k.KeyEncoding, Partitions: n}
+	topic := k.checked.Resized(n)
 	balance, err := placement.Spread(context.Background(), k.measurable(), topic, placement.Options{By: k.By})
 	if err != nil {
 		panic(err) // Contract.Allows has checked the count.
@@ -122,8 +122,8 @@ func (k *checker) check(sampled bool) *Verdict {
 	k.spread = k.spreadOn(k.checked.Partitions)
 	k.verdict = &Verdict{
 		Topic: k.Topic, Contract: k.Name, Line: k.Line,
-		Client: k.checked.Client, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
-		Present: Side{k.Client.Name, k.Contract.Partitions}, KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
+		Client: k.checked.Client.Name, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
+		Present: k.declared(), KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
 		Basis: k.spread.Basis, Sampled: k.spread.Sampled(), NoKeys: !sampled,
 		Records: k.sample.records, Keys: k.sample.keys, Passed: true,
 		Growth: k.growth(), Clients: []ClientResult{},
@@ -145,7 +145,7 @@ func (k *checker) check(sampled bool) *Verdict {
 		present = k.verdict.Change.From.Partitions
 	}
 	if present > 0 { // A new topic has no partitions yet.
-		k.warn(placement.GrowthFindings(k.client, present, k.checked.Partitions)...)
+		k.warn(placement.GrowthFindings(k.checked.Client, present, k.checked.Partitions)...)
 	}
 	if sampled {
 		k.verdict.Clients = k.compareClients()
@@ -243,7 +243,7 @@ func (k *checker) growth() []Growth {
 	for i := range list {
 		g := &list[i]
 		g.Proposed = g.Partitions == k.checked.Partitions
-		churn := k.churn(k.side(), k.proposed().Resized(g.Partitions))
+		churn := k.churn(k.declared(), k.checked.Resized(g.Partitions))
 		g.KeysMoved, g.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
 		g.RecordsMoved, g.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
 		g.CleanSplit, g.ExpectedShare = churn.CleanSplit, churn.ExpectedShare
@@ -263,15 +263,15 @@ func (k *checker) mayGrowTo(n int) bool {
 func (k *checker) compareClients() []ClientResult {
 	list := []ClientResult{}
 	others := slices.Clone(k.AllowedClients)
-	if !slices.Contains(others, k.client) {
-		others = append(others, k.client)
+	if !slices.Contains(others, k.checked.Client) {
+		others = append(others, k.checked.Client)
 	}
 	for _, other := range others {
 		if other == k.Client {
 			continue
 		}
 		r := k.compare(other, k.checked.Partitions)
-		r.Allowed, r.Proposed = slices.Contains(k.AllowedClients, other), other == k.client
+		r.Allowed, r.Proposed = slices.Contains(k.AllowedClients, other), other == k.checked.Client
 		list = append(list, r)
 	}
 	return list
@@ -307,9 +307,11 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 // topic, so loads are simulated only for a change, or for a plan's routing.
 func (k *checker) measurable() *traffic.Traffic {
 	t := *k.traffic
-	changes := k.client != k.Client ||
-		k.baseline != nil && k.baseline.Contract != nil && k.sideOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.proposed()
-	if k.Placement != nil || changes && !t.Explains(k.proposed()) {
+	changes := k.checked.Client != k.Client
+	if k.baseline != nil && k.baseline.Contract != nil {
+		changes = changes || k.topicOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.checked
+	}
+	if k.Routing != nil || changes && !t.Explains(k.checked) {
 		t.Observed = nil
 	}
 	return &t
@@ -319,7 +321,7 @@ func (k *checker) measurable() *traffic.Traffic {
 // it. That is only a warning if the contract names no client and needs no simulated loads.
 func (k *checker) sampleFindings() []finding.Finding {
 	t, topic := k.traffic, partition.Topic{Client: k.Client, Encoding: k.KeyEncoding}
-	if k.Placement != nil {
+	if k.Routing != nil {
 		return slices.DeleteFunc(t.FindingsOn(topic), k.causedByRouting)
 	}
 	accepted := slices.Concat([]*partition.Client{k.Client}, k.AllowedClients)
@@ -333,7 +335,8 @@ func (k *checker) sampleFindings() []finding.Finding {
 		}
 	}
 	found := t.FindingsOn(topic)
-	clientIsWrong := !k.ClientAssumed && !finding.Has(found, finding.UnevenNullKeys) || finding.Has(found, finding.WrongEncoding)
+	clientIsWrong := !k.ClientAssumed && !finding.Has(found, finding.UnevenNullKeys) ||
+		finding.Has(found, finding.WrongEncoding)
 	if !clientIsWrong && k.spread.Basis == "measured" && len(k.AllowedGrowth) == 0 && !k.planned {
 		return t.MeasuredFindingsOn(topic)
 	}

@@ -200,7 +200,7 @@ func TestProposals(t *testing.T) {
 				row.partitions, row.client, broken, strings.Join(messages, "\n"), row.broken, row.message)
 		}
 		if row.partitions > 0 && v.Partitions != row.partitions ||
-			v.Present != (contract.Side{Client: "java", Partitions: 12}) {
+			v.Present != (partition.Topic{Client: client(t, "java"), Partitions: 12}) {
 			t.Errorf("%d, %s: checked %s/%d, present %v", row.partitions, row.client, v.Client, v.Partitions, v.Present)
 		}
 	}

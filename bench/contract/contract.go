@@ -79,7 +79,7 @@ type Contract struct {
 	Acknowledged []Acknowledgement `json:"acknowledged,omitempty"`
 
 	ClientAssumed bool         `json:"-"` // the file names no client
-	Placement     *deploy.Plan `json:"-"` // custom routing from a plan file, or nil
+	Routing       *deploy.Plan `json:"-"` // custom routing from a plan file, or nil
 	Name          string       `json:"-"` // path of the file
 	Line          int          `json:"-"` // first line of the contract in the file
 
@@ -127,7 +127,7 @@ func (c *Contract) related() (list []*Contract) {
 	return list
 }
 
-func (c *Contract) side() partition.Topic {
+func (c *Contract) declared() partition.Topic {
 	return partition.Topic{Client: c.Client, Encoding: c.KeyEncoding, Partitions: c.Partitions}
 }
 

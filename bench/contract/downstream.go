@@ -29,7 +29,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 			problems, r.Observed = append(problems, problem), nil
 			continue
 		}
-		from, to := k.proposed(), k.sideOf(other)
+		from, to := k.checked, k.topicOf(other)
 		if from.Partitions == to.Partitions && (partition.Change{From: from, To: to}).CleanSplit() {
 			continue
 		}
@@ -88,7 +88,7 @@ func (k *checker) deadLetterOf() *RuleResult {
 	n := k.checked.Partitions
 	r.Limit, r.Observed, r.Passed = new(float64(source.Partitions)), new(float64(n)), n >= source.Partitions
 	r.Message = fmt.Sprintf("The topic has %s, and its source %s has %s.",
-		units.Plural(n, k.client.Unit), source.Topic, count(source.Partitions))
+		units.Plural(n, k.checked.Client.Unit), source.Topic, count(source.Partitions))
 	if !r.Passed {
 		r.Message += " Add partitions so that failed records can keep their partition number."
 	}
@@ -136,7 +136,7 @@ func (k *checker) threads() *RuleResult {
 		return nil
 	}
 	r := k.result(RuleThreads, Threads)
-	own := k.client.ForEncoding(k.KeyEncoding)
+	own := k.checked.Client.ForEncoding(k.KeyEncoding)
 	by, reached := own, w.Count
 	if other := clientWithHash(string(w.Hash)); other != nil && other.Hash.Name != own.Hash.Name {
 		by = other
@@ -149,26 +149,26 @@ func (k *checker) threads() *RuleResult {
 		return r
 	}
 	r.Limit, r.Observed, r.Passed = new(float64(w.Count)), new(float64(reached)), reached == w.Count
-	threads, partitions := units.Plural(w.Count, "thread"), units.Plural(k.checked.Partitions, k.client.Unit)
+	threads, partitions := units.Plural(w.Count, "thread"), units.Plural(k.checked.Partitions, k.checked.Client.Unit)
 	seen := ""
 	if k.sample.keys > 0 {
 		seen = fmt.Sprintf(" (%s in the sample)", count(k.busyThreads(by)))
 	}
 	if r.Passed {
 		r.Message = fmt.Sprintf("With %s and thread hash %s, each %s can use all %s%s.",
-			partitions, by.Hash.Name, k.client.Unit, threads, seen)
+			partitions, by.Hash.Name, k.checked.Client.Unit, threads, seen)
 		return r
 	}
 	r.Message = fmt.Sprintf(
 		"Hash %s selects both %s and thread, so each of %s uses only %s of %s%s. Use another hash or %s threads.",
-		by.Hash.Name, k.client.Unit, partitions, count(reached), threads, seen, count(coprime(w.Count, k.checked.Partitions)))
+		by.Hash.Name, k.checked.Client.Unit, partitions, count(reached), threads, seen, count(coprime(w.Count, k.checked.Partitions)))
 	return r
 }
 
 // busyThreads returns the largest number of threads that receive sampled keys from any one partition.
 func (k *checker) busyThreads(by *partition.Client) (upper int) {
 	partitions, threads := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
-	partition.NewDigests(k.keys, k.client.ForEncoding(k.KeyEncoding)).Place(partitions, k.checked.Partitions)
+	partition.NewDigests(k.keys, k.checked.Client.ForEncoding(k.KeyEncoding)).Place(partitions, k.checked.Partitions)
 	partition.NewDigests(k.keys, by).Place(threads, k.Threads.Count)
 	reached := map[partition.Placement]map[partition.Placement]bool{}
 	for i, p := range partitions {
@@ -207,9 +207,9 @@ func (k *checker) offsetAsVersion() *RuleResult {
 		return nil
 	}
 	r := k.result(RuleOffsetAsVersion, Share)
-	from, to := k.side(), k.proposed()
+	from, to := k.declared(), k.checked
 	if k.baseline != nil && k.baseline.Contract != nil {
-		from = k.sideOf(k.baseline.Contract)
+		from = k.topicOf(k.baseline.Contract)
 	}
 	change := "change"
 	if from == to && len(k.AllowedGrowth) > 0 && slices.Max(k.AllowedGrowth) > from.Partitions {

@@ -195,7 +195,7 @@ func (c *Contract) readPlan(text []byte) error {
 		return errors.New("the plan has no routing")
 	}
 	if file.Routes() {
-		c.Placement = &file.Plan
+		c.Routing = &file.Plan
 		if err := file.Check(); err != nil {
 			return err
 		}

@@ -169,7 +169,7 @@ func (brokenReader) Read([]byte) (int, error) { return 0, errBroken }
 
 // isForeign reports whether any contract comes from a manifest or plan file.
 func isForeign(contracts []*contract.Contract) bool {
-	return slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return c.ClientAssumed || c.Placement != nil })
+	return slices.ContainsFunc(contracts, func(c *contract.Contract) bool { return c.ClientAssumed || c.Routing != nil })
 }
 
 // Parse must not panic, accept values out of range, or put control characters in errors.
@@ -304,7 +304,7 @@ func TestPlanFile(t *testing.T) {
 	} {
 		c := parse(t, fmt.Sprintf(planFile, routing))[0]
 		if c.Topic != "orders" ||
-			c.MinDistinctKeys != 40 || c.LineOf("maxImbalance") == 0 || (c.Placement == nil) != (routing == "") {
+			c.MinDistinctKeys != 40 || c.LineOf("maxImbalance") == 0 || (c.Routing == nil) != (routing == "") {
 			t.Fatalf("read as %+v", c)
 		}
 		v := c.Check(keys, contract.Options{})

@@ -56,7 +56,7 @@ func (k *checker) utilisation() *RuleResult {
 	r := k.result(RuleUtilisation, Share)
 	a := *k.advice
 	a.Routing = k.routing(k.checked.Partitions)
-	load, err := a.Apply(k.traffic, k.proposed())
+	load, err := a.Apply(k.traffic, k.checked)
 	if err != nil {
 		r.Message = fmt.Sprintf("The utilisation cannot be calculated: %v.", err)
 		return r
@@ -97,14 +97,14 @@ func (k *checker) causedByRouting(f finding.Finding) bool {
 	if f.Code != finding.Unexplained {
 		return false
 	}
-	routes, err := k.Placement.PartitionsOf(k.keys)
+	routes, err := k.Routing.PartitionsOf(k.keys)
 	if err != nil {
 		return true // Two choices can move every record.
 	}
 	client := k.Client.ForEncoding(k.KeyEncoding)
 	misplaced := f.Count
 	for i, partitions := range routes {
-		hashed := int(client.Place(k.keys.Key(i), k.Placement.Partitions))
+		hashed := int(client.Place(k.keys.Key(i), k.Routing.Partitions))
 		if len(partitions) > 1 || len(partitions) == 1 && partitions[0] != hashed {
 			misplaced -= k.keys.Records(i)
 		}

@@ -35,10 +35,10 @@ func (k *checker) unmeasured() string {
 	if k.sample.records > 0 && k.sample.load == 0 {
 		return "the contract is in bytes and the sample has no bytes column"
 	}
-	if k.client.IgnoresKey() {
-		return fmt.Sprintf("%s ignores the key (%s)", k.client.Name, k.client.Keyed)
+	if k.checked.Client.IgnoresKey() {
+		return fmt.Sprintf("%s ignores the key (%s)", k.checked.Client.Name, k.checked.Client.Keyed)
 	}
-	return fmt.Sprintf("%s partitions no records by key", k.client.Name)
+	return fmt.Sprintf("%s partitions no records by key", k.checked.Client.Name)
 }
 
 // limitResult compares a ratio or share with its limit. The message starts with subject.
@@ -67,9 +67,9 @@ func (k *checker) findBursts() {
 	if k.MaxImbalance == 0 && k.MaxKeyShare == 0 || k.sample.load == 0 {
 		return
 	}
-	n := k.checked.Partitions
+	routing := k.routing(k.checked.Partitions)
 	// The only error is a routing that cannot be applied, which maxImbalance reports.
-	k.keyBurst, k.partitionBurst, _ = plan.Bursts(k.traffic, k.proposed().Resized(n), k.routing(n), cmp.Or(k.By, placement.Records))
+	k.keyBurst, k.partitionBurst, _ = plan.Bursts(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
 }
 
 func (k *checker) maxImbalance() *RuleResult {
@@ -122,7 +122,7 @@ func (r *RuleResult) inconclusive() {
 
 // plannedLoads returns the loads of n partitions under a plan file's custom routing, or nil without one.
 func (k *checker) plannedLoads(n int) ([]float64, error) {
-	if k.Placement == nil {
+	if k.Routing == nil {
 		return nil, nil
 	}
 	weights := make([]int64, k.keys.Len())
@@ -138,8 +138,8 @@ func (k *checker) plannedLoads(n int) ([]float64, error) {
 
 // routing returns the routing of a plan file for the checked client and n partitions. Any other hashes all keys.
 func (k *checker) routing(n int) *deploy.Plan {
-	routing := *cmp.Or(k.Placement, new(deploy.Plan))
-	routing.Client, routing.Partitions = k.client.Name, n
+	routing := *cmp.Or(k.Routing, new(deploy.Plan))
+	routing.Client, routing.Partitions = k.checked.Client.Name, n
 	return &routing
 }
 
@@ -179,8 +179,8 @@ func (k *checker) minDistinctKeys() *RuleResult {
 	}
 	r := k.countKeys(RuleMinDistinctKeys, k.MinDistinctKeys)
 	r.Message += ", and the minimum is " + count(k.MinDistinctKeys) + "."
-	if k.client.IgnoresKey() {
-		r.Message += " Client " + k.client.Name + " ignores keys."
+	if k.checked.Client.IgnoresKey() {
+		r.Message += " Client " + k.checked.Client.Name + " ignores keys."
 	} else if s := k.keys.Sampling(); k.spread.Sampled() && !r.Passed || s != nil && (s.AtLeast && !r.Passed ||
 		math.Abs(*r.Observed / *r.Limit - 1) < 0.025) {
 		r.inconclusive() // The margin is three standard errors of the sketch.
@@ -197,7 +197,7 @@ func (k *checker) enoughKeys() *RuleResult {
 	r := k.countKeys(RulePartitions, n)
 	r.Message += " for " + units.Plural(n, k.spread.Unit) + "."
 	if !r.Passed {
-		if records, _ := k.keys.Total(); records > k.sample.records && !k.client.IgnoresKey() {
+		if records, _ := k.keys.Total(); records > k.sample.records && !k.checked.Client.IgnoresKey() {
 			r.Message += " " + units.FormatPercent(1-float64(k.sample.records)/float64(records)) +
 				" of the records are not partitioned by key."
 		} else {
@@ -276,7 +276,7 @@ func (k *checker) allowedGrowth() *RuleResult {
 }
 
 func (k *checker) allowedClients() *RuleResult {
-	if k.AllowedClients == nil && k.client == k.Client {
+	if k.AllowedClients == nil && k.checked.Client == k.Client {
 		return nil
 	}
 	r := k.result(RuleAllowedClients, Share)

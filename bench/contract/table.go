@@ -9,8 +9,8 @@ import (
 // routes returns the sorted partitions of each key in a plan file's routing table.
 func (c *Contract) routes() map[string][]int {
 	routes := map[string][]int{}
-	if c.Placement != nil {
-		for _, r := range c.Placement.Table {
+	if c.Routing != nil {
+		for _, r := range c.Routing.Table {
 			key, _ := r.Bytes() // validated by readPlan
 			routes[string(key)] = slices.Sorted(slices.Values(r.Partitions))
 		}

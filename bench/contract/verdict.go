@@ -22,13 +22,13 @@ type Verdict struct {
 	Client      string            `json:"client"`             // after applying any proposal
 	Partitions  int               `json:"partitions"`         // after applying any proposal
 	Unit        string            `json:"unit"`               // partition, shard, node or subtask
-	Present     Side              `json:"present"`            // as declared in the contract
+	Present     partition.Topic   `json:"present"`            // as declared in the contract
 	KeyEncoding string            `json:"keyEncoding"`
 	Basis       string            `json:"basis"`                   // simulated or measured
 	NoKeys      bool              `json:"noKeys,omitempty"`        // rules that need a sample were skipped
 	Sampled     bool              `json:"sampled,omitempty"`       // the counts are estimated from a sample of a topic
 	Assumed     bool              `json:"clientAssumed,omitempty"` // the file names no client
-	Records     int64             `json:"records"`                 // all records if measured, else those partitioned by key
+	Records     int64             `json:"records"`                 // unless measured, only those partitioned by key
 	Keys        int               `json:"keys"`                    // distinct keys that the client hashes
 	Passed      bool              `json:"passed"`                  // every rule passed
 	Rules       []RuleResult      `json:"rules"`
@@ -36,12 +36,6 @@ type Verdict struct {
 	Clients     []ClientResult    `json:"clients"`          // allowed and proposed other clients
 	Change      *Change           `json:"change,omitempty"` // nil without a baseline
 	Findings    []finding.Finding `json:"-"`
-}
-
-// A Side is a client and a partition count.
-type Side struct {
-	Client     string `json:"client"`
-	Partitions int    `json:"partitions"`
 }
 
 // A RuleResult is the outcome of one rule.

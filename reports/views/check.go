@@ -126,8 +126,8 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 	if v.Assumed && (v.Resource == "" || !v.NoKeys || v.Change.From != v.Change.To) {
 		d.Note("%s: the file names no client, so %s is assumed.", cmp.Or(v.Resource, v.Topic), v.Client)
 	}
-	if v.Present.Partitions != v.Partitions || v.Present.Client != v.Client {
-		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client,
+	if v.Present.Partitions != v.Partitions || v.Present.Client.Name != v.Client {
+		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client.Name,
 			v.Present.Partitions)
 	}
 	if v.NoKeys || finding.Blocked(v.Findings) {
@@ -144,7 +144,7 @@ func checkDetails(d *reports.Document, v *contract.Verdict) {
 		t.Add(count(v.Unit+"s", g.Partitions), boolean("allowed", g.Allowed), share("keys moved", g.KeysMovedShare),
 			share("records moved", g.RecordsMovedShare), boolean("clean split", g.CleanSplit), ratio("imbalance", g.Imbalance))
 	}
-	t = d.VerboseTable(v.Topic + ": agreement with " + v.Present.Client)
+	t = d.VerboseTable(v.Topic + ": agreement with " + v.Present.Client.Name)
 	for _, c := range v.Clients {
 		example := ""
 		if k := c.First; k != nil {
