@@ -105,11 +105,11 @@ func (p *Planner) proposal(ctx context.Context, o option) (*Proposal, []finding.
 	if d.Partitions > 0 {
 		moved := p.step(keyHash(d.Partitions), a)
 		r.KeysMovedShare, r.RecordsMovedShare = &moved.KeysMovedShare, &moved.RecordsMovedShare
-		if r.Feasible && moved.KeysMovedShare > 0 {
-			risks = append(risks, finding.Finding{Code: finding.PlanMovesKeys, Value: moved.KeysMovedShare})
-		}
 		if r.Feasible {
 			risks = append(risks, placement.GrowthFindings(p.source.Client, d.Partitions, r.Partitions)...)
+		}
+		if r.Feasible && moved.KeysMovedShare > 0 {
+			risks = append(risks, finding.Finding{Code: finding.PlanMovesKeys, Value: moved.KeysMovedShare})
 		}
 	}
 	return r, risks, nil

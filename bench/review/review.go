@@ -112,6 +112,9 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 	if err := r.place(ctx, p, o); err != nil {
 		return nil, err
 	}
+	for _, c := range r.Counts {
+		r.block(c.Spread.Findings)
+	}
 	if finding.Blocked(r.Plan.Findings) {
 		return r, nil
 	}
@@ -119,8 +122,32 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 	if err := r.simulate(ctx, p, o); err != nil {
 		return nil, err
 	}
+	for _, row := range r.Rows {
+		r.block(row.Findings)
+	}
 	r.confirm()
 	return r, nil
+}
+
+// block passes the blockers of an analysis on to the plan, which rests on the same assumptions.
+func (r *Review) block(findings []finding.Finding) {
+	for _, f := range findings {
+		if f.Severity == finding.Blocker && !finding.Has(r.Plan.Findings, f.Code) {
+			r.Plan.AddFindings(f)
+		}
+	}
+}
+
+// CountFindings returns one finding for each code that only counts other than Main have.
+func (r *Review) CountFindings() (list []finding.Finding) {
+	for _, c := range r.Counts {
+		for _, f := range c.Spread.Findings {
+			if !finding.Has(r.Main.Spread.Findings, f.Code) && !finding.Has(list, f.Code) {
+				list = append(list, f)
+			}
+		}
+	}
+	return list
 }
 
 // confirm compares the recommended plan with its simulation.

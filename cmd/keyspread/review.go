@@ -9,7 +9,6 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/review"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/views"
 )
@@ -38,19 +37,8 @@ func (o *planOptions) writeReview(r *runner) error {
 	if err != nil {
 		return err
 	}
-	for _, c := range result.Counts {
-		*c.Spread = redact.Copy(r.names, *c.Spread)
-		if c.Churn != nil {
-			*c.Churn = redact.Copy(r.names, *c.Churn)
-		}
-	}
-	if result.Simulation != nil {
-		result.Simulation = redact.Copy(r.names, result.Simulation)
-	}
-	d := show(r, func(f *views.PlanFile) *reports.Document {
-		return views.Review(&views.ReviewPage{Review: result, File: f, Command: r.commandLine(), Version: version()})
-	}, file)
-	return emitReview(r, d)
+	page := &views.ReviewPage{Review: result, File: file, Command: r.commandLine(), Version: version()}
+	return emitReview(r, show(r, views.Review, page))
 }
 
 // emitReview writes the report, and prints its summary unless the report takes standard output.
@@ -58,7 +46,7 @@ func emitReview(r *runner, d *reports.Document) error {
 	if r.output == "" || r.output == "-" {
 		return r.emit(d)
 	}
-	summary := &reports.Document{Summary: d.Summary, Warnings: r.unprinted(d.Warnings), Checks: d.Checks}
+	summary := &reports.Document{Summary: d.Summary, Checks: d.Checks}
 	summary.Findings = slices.DeleteFunc(d.AllFindings(), func(f reports.Finding) bool {
 		return f.Severity < finding.Blocker && !slices.Contains(d.Findings, f)
 	})

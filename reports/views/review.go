@@ -34,8 +34,9 @@ func Review(page *ReviewPage) *reports.Document {
 		return v.d
 	}
 	v.d.Findings = Findings(without(f.Findings, migrationCodes))
-	for _, row := range v.Rows {
+	for i, row := range v.Rows {
 		row.Label = rowLabel(row)
+		v.Simulation.Results[i].Label = row.Label // A redacted copy does not share its rows.
 	}
 	v.d.Sections = slices.DeleteFunc([]*reports.Document{
 		v.recommendation(), v.balance(), v.counts(), v.strategies(), v.tenants(), v.migration(), v.assumptions(),
@@ -177,7 +178,7 @@ func (v reviewView) counts() *reports.Document {
 		spreads.Results = append(spreads.Results, c.Spread)
 	}
 	all := Spread(spreads)
-	s := &reports.Document{Title: "Partition counts", Basis: all.Basis}
+	s := &reports.Document{Title: "Partition counts", Basis: all.Basis, Findings: Findings(v.CountFindings())}
 	for _, p := range v.File.Plans {
 		if p.Choice == plan.Unchanged && p.Feasible {
 			s.Summarize("With producers unchanged, the topic needs %s.", units.Plural(p.Partitions, "partition"))
@@ -319,6 +320,7 @@ func (v reviewView) migration() *reports.Document {
 	change := v.Next.Churn
 	churn := Churn(&ChurnResults{Changes: []*placement.Movement{change}})
 	s.Details, s.Basis = churn.Details, churn.Basis
+	s.Findings = append(s.Findings, Findings(without(change.Findings, migrationCodes))...)
 	if !grows && !routes {
 		s.Summarize("No migration is recommended, so no keys move.")
 		s.Summarize("A later doubling to %s would move %s of the keys.", units.Plural(change.To.Partitions, "partition"),
@@ -352,7 +354,8 @@ func migrationSteps(grows, routes bool, consumers int) (steps []string) {
 			steps = append(steps, step)
 		}
 	}
-	add(grows, "Check with kafka-consumer-groups.sh --describe that every group has a committed offset for every partition.")
+	add(grows, "Check with kafka-consumer-groups.sh --describe that every group has a committed offset for every "+
+		"partition.")
 	add(grows, "Restart all consumers with auto.offset.reset=earliest, so that they skip no record on a new partition.")
 	add(true, "If the order of a key's records matters, stop the producers and wait until the lag is zero.")
 	add(grows, "Add the partitions with the kafka-topics.sh command in this section. This cannot be undone.")
@@ -368,7 +371,8 @@ func (v reviewView) assumptions() *reports.Document {
 	s.Note("The keys come from %s, with %s and %s. Future traffic is assumed to be like it.",
 		cmp.Or(v.File.Input, "standard input"), units.Plural(r.Records, "record"), units.Plural(r.Keys, "key"))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.", r.Client, r.KeyEncoding)
-	s.Note("The peak rate is %s. One consumer processes %s with one thread, and its processing times vary (exponentially).",
+	s.Note("The peak rate is %s. One consumer processes %s with one thread, and its processing times vary "+
+		"(exponentially).",
 		v.plan.rate(d.Rate), v.plan.rate(d.ConsumerRate))
 	if v.Plan.Need.Rate != d.Rate {
 		s.Note("Growth raises the peak rate to %s. All results are for that rate.", v.plan.rate(v.Plan.Need.Rate))
