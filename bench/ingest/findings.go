@@ -56,6 +56,9 @@ const (
 	WindowedKeys finding.Code = "windowed-keys"
 	// MaybeWindowed means that the keys end in the start of a time window, but are counted whole.
 	MaybeWindowed finding.Code = "maybe-windowed"
+	// OffsetGaps means that Count of Total offsets in a Spark summary have no record. It is a blocker if they are too
+	// many for transaction markers.
+	OffsetGaps finding.Code = "offset-gaps"
 	// IntegerKeys means that keys of an integer type are hashed as decimal text.
 	IntegerKeys finding.Code = "integer-keys"
 	// SeveralSchemas means that the keys have Count different schema IDs.

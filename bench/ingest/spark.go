@@ -124,6 +124,31 @@ func (s *sparkSummary) profile(name string) (*profile.Profile, error) {
 			return nil, err
 		}
 	}
+	if s.Scan != nil {
+ s.Scan.Findings = s.gapFindings()
+}
 	head := profile.File{Records: s.Records, Bytes: s.Bytes, Partitions: s.Partitions, Sources: p.Sources}
 	return p, head.CheckPartitions()
+}
+
+// gapFindings compares the counts with the offsets. Spark cannot tell transaction markers from removed records, but a
+// partition has at most about one marker per record.
+func (s *sparkSummary) gapFindings() []finding.Finding {
+	records := map[int]int64{}
+	for _, l := range s.Partitions {
+		records[l.Partition] = l.Records
+	}
+	f := finding.Finding{Code: OffsetGaps}
+	for _, r := range s.Scan.Ranges {
+		gaps := r.End - r.Start - records[r.Partition]
+		f.Count += gaps
+		f.Total += r.End - r.Start
+		if gaps-records[r.Partition] > s.Records/int64(10*len(s.Scan.Ranges)) {
+			f.Severity = finding.Blocker
+		}
+	}
+	if f.Severity != finding.Blocker && f.Count <= f.Total/100 {
+		return nil
+	}
+	return []finding.Finding{f}
 }

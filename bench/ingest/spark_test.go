@@ -1,11 +1,15 @@
 package ingest
 
 import (
+	"fmt"
 	"io"
 	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/traffic"
 )
 
 func TestDamagedSparkSummary(t *testing.T) {
@@ -25,5 +29,17 @@ func TestDamagedSparkSummary(t *testing.T) {
 	for _, text := range damaged {
 		_, _, err := loadKeys(strings.NewReader(text), "summary", Options{SkipBad: 1})
 		assert.ErrorContains(t, err, "truncated or damaged")
+	}
+}
+
+func TestSparkGaps(t *testing.T) {
+	for end, want := range map[int64]string{1000: "[]", 1900: "[warning: offset-gaps]", 3000: "[blocker: offset-gaps]"} {
+		s := sparkSummary{
+			Records: 2000, Partitions: []traffic.Load{{Partition: 0, Records: 1000}, {Partition: 1, Records: 1000}},
+			Scan: &profile.Scan{Ranges: []profile.Range{{Partition: 0, End: 1000}, {Partition: 1, End: end}}},
+		}
+		if got := fmt.Sprint(s.gapFindings()); got != want {
+			t.Errorf("end offset %d: %s, want %s", end, got, want)
+		}
 	}
 }

@@ -95,18 +95,13 @@ class Topic:
             startingOffsets=json.dumps({self.name: dict(enumerate(self.start))}),
             endingOffsets=json.dumps({self.name: dict(enumerate(self.end))}),
             includeHeaders=True,
-            failOnDataLoss=False,  # Compaction leaves gaps. The method scan reports retention.
+            failOnDataLoss=False,  # Compaction leaves gaps. keyspread compares the counts with the offsets.
             minPartitions=self.spark.sparkContext.defaultParallelism * 4,  # Several tasks share a hot partition.
             **{"kafka." + k: v for k, v in self.properties.items() if k not in IGNORED.split()},
         )
 
     def scan(self, total):
-        """Returns a profile.Scan. Call it after reading."""
-        deleted = self.offsets(self.spec.earliest(), self.end)
-        lost = sum(max(0, now - start) for now, start in zip(deleted, self.start))
-        warnings = [f"retention deleted up to {lost:,} records before the job read them"] if lost else []
-        if gaps := sum(self.end) - sum(self.start) - total.records:
-            warnings.append(f"{gaps:,} offsets have no committed record, as after compaction or with transactions")
+        """Returns a profile.Scan."""
         topic_id = self.description.topicId().toString()
         return {
             "cluster": self.admin.describeCluster().clusterId().get(),
@@ -116,7 +111,6 @@ class Topic:
             "ranges": [{"partition": p, "start": start, "end": self.end[p]} for p, start in enumerate(self.start)],
             **{name: timestamp(ms) for name, ms in self.period.items() if ms},
             **{name: total[name] for name in ("tombstones", "nullKeys", "emptyKeys")},
-            "warnings": warnings,
         }
 
 

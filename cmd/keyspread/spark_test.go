@@ -134,12 +134,13 @@ func TestSparkAgreesWithScan(t *testing.T) {
 		got, loads := compare(t, dir)
 		assert.Equal(t, len(loads), len(wantLoads))
 		assert.DeepEqual(t, got.Producer, want.Producer)
-		warnings := got.Sources[0].Scan.Warnings // Spark cannot tell aborted records from transaction markers.
-		assert.Assert(t, len(warnings) == 1 && strings.Contains(warnings[0], "have no committed record"), warnings)
+		findings := got.Sources[0].Scan.Findings // Spark cannot tell aborted records from transaction markers.
+		assert.Equal(t, fmt.Sprint(findings), "[warning: offset-gaps]")
 		until := got.Sources[0].Scan.Until // the start of the job, which is after that of the scan
 		assert.Assert(t, !until.Before(want.Sources[0].Scan.Until) && until.Before(time.Now()), until)
 		want.Sources[0].Scan.Until = until
-		want.Sources[0].Scan.Layout, want.Sources[0].Scan.Warnings = nil, warnings
+		want.Sources[0].Scan.Layout = nil
+		want.Sources[0].Scan.Findings = findings
 		assert.DeepEqual(t, got.Sources[0].Scan, want.Sources[0].Scan)
 		assert.Assert(t, strings.Contains(shell(t, dir, "! keyspread merge scan.json spark.json 2>&1"), "earlier input"))
 	})

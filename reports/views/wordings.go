@@ -181,6 +181,12 @@ var wordings = map[finding.Code]wording{
 			"and the real skew is higher than shown.",
 		"Scan the topic, or export it with a partition column.",
 	},
+	ingest.OffsetGaps: {
+		"{{share .Count .Total}} of the offsets have no committed record. {{if eq .Severity 1}}Compaction, retention or " +
+			"aborted transactions have removed records, so{{else}}Unless they are transaction markers,{{end}} the counts " +
+			"understate the rate and the hot keys.",
+		"If the topic is compacted, run the Spark job with --since for a period that is not compacted yet.",
+	},
 	ingest.IntegerKeys: {
 		"The integer keys are hashed as decimal text. A producer that writes a long or an int picks other partitions.",
 		"In that case, use --key-encoding int64 or int32 (keyEncoding in a contract or scenario).",
