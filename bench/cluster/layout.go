@@ -1,7 +1,9 @@
 // Package cluster computes the load that a topic puts on each Kafka broker.
 //
-// A [Layout] assigns the replicas of each partition to brokers. [Layout.Load] adds the traffic and
-// finds the worst failure of one broker. Racks, compression and fetching from followers are not simulated.
+// Start with a [Layout], which assigns the replicas of each partition to brokers. [New] and [Layout.Grow] make one
+// up. [Layout.Load] adds the traffic and finds the worst failure of one broker.
+//
+// Racks, compression and fetching from followers are not simulated.
 package cluster
 
 import (

@@ -122,7 +122,8 @@ func (l *Layout) brokers(t Traffic) []Broker {
 	for _, id := range l.Brokers {
 		b := Broker{ID: id, Leaders: len(led[id]), Replicas: len(held[id])}
 		if total > 0 {
-			b.LeaderShare, b.Disk = sum(t.Mean, led[id])/total, sum(t.Mean, held[id])*t.RetentionSeconds
+			b.LeaderShare = sum(t.Mean, led[id]) / total
+			b.Disk = sum(t.Mean, held[id]) * t.RetentionSeconds
 		}
 		for _, rates := range t.Peak {
 			out := 0.0
@@ -130,7 +131,8 @@ func (l *Layout) brokers(t Traffic) []Broker {
 				// The leader sends one copy to each follower and one to the consumer group.
 				out += rates[i] * float64(len(l.Partitions[i].ISR))
 			}
-			b.NetworkIn, b.NetworkOut = max(b.NetworkIn, sum(rates, inSync[id])), max(b.NetworkOut, out)
+			b.NetworkIn = max(b.NetworkIn, sum(rates, inSync[id]))
+			b.NetworkOut = max(b.NetworkOut, out)
 		}
 		brokers = append(brokers, b)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -118,15 +119,16 @@ func (s *sparkSummary) profile(name string) (*profile.Profile, error) {
 		}
 		key := -1
 		if i >= len(s.Buckets) { // The bucket already includes its hot keys. AddKey reports the same errors.
-			key, _ = keys.Index(b.Key), p.Timeline.Add(b.Second, -b.Records, -b.Bytes)
+			key = keys.Index(b.Key)
+			_ = p.Timeline.Add(b.Second, -b.Records, -b.Bytes)
 		}
 		if err := p.Timeline.AddKey(b.Second, key, b.Records, b.Bytes); err != nil {
 			return nil, err
 		}
 	}
 	if s.Scan != nil {
- s.Scan.Findings = s.gapFindings()
-}
+		s.Scan.Findings = s.gapFindings()
+	}
 	head := profile.File{Records: s.Records, Bytes: s.Bytes, Partitions: s.Partitions, Sources: p.Sources}
 	return p, head.CheckPartitions()
 }

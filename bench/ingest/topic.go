@@ -205,7 +205,9 @@ func (in *collector) explain(input *Input, f fit) {
 	} else if o.GrownFrom > 0 {
 		add(finding.Finding{Code: TopicGrew, Count: int64(o.GrownFrom), Partitions: o.Partitions})
 	} else if o.Misplaced > 0 {
-		add(finding.Finding{Code: StrayRecords, Severity: finding.Note, Count: o.Misplaced, Total: total, Subject: f.Client.Name})
+		add(finding.Finding{
+			Code: StrayRecords, Severity: finding.Note, Count: o.Misplaced, Total: total, Subject: f.Client.Name,
+		})
 	}
 	if counts := in.Stated.Partitions; len(counts) > 0 && !slices.Contains(counts, o.Partitions) {
 		add(finding.Finding{Code: OtherCount, Count: int64(counts[0]), Partitions: o.Partitions})
@@ -224,7 +226,8 @@ func (in *collector) explain(input *Input, f fit) {
 	}
 	if missing := o.Partitions - len(o.Loads); missing > 0 {
 		gap := finding.Finding{Code: MissingPartitions, Subject: in.name, Count: int64(missing), Partitions: o.Partitions}
-		if f.detected && stray && o.GrownFrom == 0 && logChanceOfEmpty(missing, o.Partitions, t.Keys.Len()) < math.Log(1e-4) {
+		hashed := f.detected && stray && o.GrownFrom == 0
+		if hashed && logChanceOfEmpty(missing, o.Partitions, t.Keys.Len()) < math.Log(1e-4) {
 			gap.Severity = finding.Blocker
 		}
 		add(gap)

@@ -46,11 +46,13 @@ func newSample(source source, d *Demand) sample {
 	}
 	s.rows.Sort()
 	if !s.timed() {
-		s.rows, s.width = make([]traffic.Row, s.keys), 1
+		s.rows = make([]traffic.Row, s.keys)
+		s.width = 1
 		for k := range s.rows {
 			s.rows[k] = traffic.Row{Key: int32(k), Records: source.Keys.Records(k), Bytes: source.Keys.Bytes(k)}
 		}
-		if s.sampled = source.Keys.Sampling(); source.Trace != nil || source.Timeline == nil {
+		s.sampled = source.Keys.Sampling()
+		if source.Trace != nil || source.Timeline == nil {
 			return s
 		}
 		s.useTimeline(source.Timeline, source.Keys)
@@ -69,7 +71,9 @@ func newSample(source source, d *Demand) sample {
 // useTimeline replaces one row per key with rows per bucket.
 func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
 	byKey, hot := s.rows, t.HotKeys(keys)
-	s.rows, s.bucket, s.part = nil, t.Width*1e9, 1
+	s.rows = nil
+	s.bucket = t.Width * 1e9
+	s.part = 1
 	for i, records := range t.Records {
 		rest := traffic.Row{Time: t.Start(i).UnixNano(), Key: otherKeys, Records: records, Bytes: t.Bytes[i]}
 		s.capped = s.capped || len(hot) >= traffic.MaxHotKeys && hot[traffic.MaxHotKeys-1].Bucket == i
@@ -146,7 +150,8 @@ func (s sample) aggregated() bool {
 func (s sample) removeJitter() {
 	rows, key := make([]int, s.keys), s.rows[0].Key
 	for _, r := range s.rows {
-		if rows[r.Key]++; rows[r.Key] > rows[key] {
+		rows[r.Key]++
+		if rows[r.Key] > rows[key] {
 			key = r.Key
 		}
 	}
@@ -355,10 +360,12 @@ func (s sample) busiestWindows(bursts map[int]span) (busiest []span, steady span
 		}
 	}) {
 		if now > highest {
-			highest, steady = now, w
+			highest = now
+			steady = w
 		}
 		if p := (rows[0].Time - s.rows[0].Time) / s.width; p != period {
-			period, busiest = p, append(busiest, w)
+			period = p
+			busiest = append(busiest, w)
 		} else if last := &busiest[len(busiest)-1]; w.amount > last.amount {
 			*last = w
 		}
@@ -377,6 +384,7 @@ func (s sample) halves() (first, second sample, ok bool) {
 	if !first.timed() || !second.timed() || first.peak() == 0 || second.peak() == 0 {
 		return first, second, false
 	}
-	first.width, second.width = min(s.width, first.covered()), min(s.width, second.covered())
+	first.width = min(s.width, first.covered())
+	second.width = min(s.width, second.covered())
 	return first, second, true
 }

@@ -154,7 +154,8 @@ func (p *Profile) File(topKeys int) (*File, error) {
 // and unknown fields therefore do not affect it.
 func (f *File) sum() (string, error) {
 	rest := *f
-	rest.Checksum, rest.Block = "", nil
+	rest.Checksum = ""
+	rest.Block = nil
 	h := sha256.New()
 	if err := json.NewEncoder(h).Encode(&rest); err != nil {
 		return "", err
@@ -177,7 +178,8 @@ func (f *File) summarise(p *Profile, topKeys int) {
 	for i := range keys.Len() {
 		f.RecordsError += p.Keys.Extra(i).Records
 	}
-	f.TopKeys, f.Tail = []Key{}, Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
+	f.TopKeys = []Key{}
+	f.Tail = Tail{Keys: f.Keys, Records: f.Records, Bytes: f.Bytes}
 	for rank, i := range traffic.Largest(topKeys+1, keys.Len(), p.counted) {
 		records, bytes := keys.Counted(i)
 		if rank == topKeys {
@@ -213,7 +215,8 @@ func (f *File) summariseTenants(keys *partition.KeyTable) {
 		}
 	}
 	delete(byName, "")
-	f.Tenants, f.TopTenants = len(byName), []Tenant{}
+	f.Tenants = len(byName)
+	f.TopTenants = []Tenant{}
 	if f.Tenants == 0 {
 		return
 	}

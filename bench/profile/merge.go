@@ -37,8 +37,11 @@ func (m *Merger) Add(p *Profile) error {
 		return nil
 	case m.counter == nil:
 		first := m.only
-		m.only, m.counter, m.encoding = nil, traffic.NewCounter(), first.Encoding
-		m.totals, m.timeline = Totals{}, &traffic.Timeline{}
+		m.only = nil
+		m.counter = traffic.NewCounter()
+		m.encoding = first.Encoding
+		m.totals = Totals{}
+		m.timeline = &traffic.Timeline{}
 		if err := m.add(first); err != nil {
 			return err
 		}
@@ -147,7 +150,8 @@ func (m *Merger) Profile() (*Profile, []finding.Finding, error) {
 	if len(m.timeline.Records) > 0 {
 		p.Timeline = m.timeline
 	}
-	p.Encoding, p.Partitions = m.encoding, m.totals.Sorted()
+	p.Encoding = m.encoding
+	p.Partitions = m.totals.Sorted()
 	p.Producer = m.producer
 	return p, findings, nil
 }

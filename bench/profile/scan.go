@@ -89,7 +89,9 @@ func CombinedScan(sources []Source) *Scan {
 			all = new(*s)
 		default:
 			if s.Partitions > all.Partitions || s.Partitions == all.Partitions && all.Layout == nil {
-				all.Partitions, all.Layout, all.Group = s.Partitions, s.Layout, s.Group
+				all.Partitions = s.Partitions
+				all.Layout = s.Layout
+				all.Group = s.Group
 			}
 			if s.CommonStart.After(all.CommonStart) {
 				all.CommonStart = s.CommonStart
@@ -102,7 +104,8 @@ func CombinedScan(sources []Source) *Scan {
 			all.EmptyKeys += s.EmptyKeys
 			all.SampleWeight = max(all.SampleWeight, s.SampleWeight)
 			all.EffectiveWeight = max(all.EffectiveWeight, s.EffectiveWeight)
-			all.Partial, all.Client = all.Partial || s.Partial, cmp.Or(all.Client, s.Client)
+			all.Partial = all.Partial || s.Partial
+			all.Client = cmp.Or(all.Client, s.Client)
 			all.Findings = finding.Merge(all.Findings, s.Findings)
 			all.Warnings = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Warnings, s.Warnings))))
 		}
@@ -235,7 +238,8 @@ func missingOffsets(sources []Source, all *Scan) (n int64) {
 func overlap(a, b []Range) (Range, bool) {
 	for _, r := range a {
 		if i, ok := slices.BinarySearchFunc(b, r.Partition, func(r Range, p int) int { return r.Partition - p }); ok {
-			if r.Start, r.End = max(r.Start, b[i].Start), min(r.End, b[i].End); r.Start < r.End {
+			r.Start, r.End = max(r.Start, b[i].Start), min(r.End, b[i].End)
+			if r.Start < r.End {
 				return r, true
 			}
 		}

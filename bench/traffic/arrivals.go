@@ -69,7 +69,10 @@ type poissonProcess struct {
 
 func (p *poissonProcess) open(base uint64, start, end int64) {
 	start, end = max(start, p.from), min(end, p.to)
-	p.random, p.start, p.length, p.at = splitMix(base), start, float64(end-start), 0
+	p.random = splitMix(base)
+	p.start = start
+	p.length = float64(end - start)
+	p.at = 0
 }
 
 func (p *poissonProcess) times(at []int64) int {
@@ -82,7 +85,8 @@ func (p *poissonProcess) times(at []int64) int {
 		}
 		at[n] = p.start + int64(now)
 	}
-	p.at, p.random = now, random
+	p.at = now
+	p.random = random
 	return n
 }
 
@@ -142,7 +146,8 @@ func (c *constantProcess) open(_ uint64, start, end int64) {
 	}
 	high, low = bits.Mul64(k, c.gap)
 	since, remainder := bits.Div64(high, low, c.unit)
-	c.next, c.remainder = c.from+int64(since), remainder
+	c.next = c.from + int64(since)
+	c.remainder = remainder
 }
 
 func (c *constantProcess) times(at []int64) int {
@@ -153,7 +158,8 @@ func (c *constantProcess) times(at []int64) int {
 		}
 		at[i] = c.next
 		c.next += whole
-		if c.remainder += part; c.remainder >= c.unit {
+		c.remainder += part
+		if c.remainder >= c.unit {
 			c.remainder -= c.unit
 			c.next++
 		}
@@ -229,7 +235,9 @@ func (p *burstProcess) enter(i int) {
 
 func (p *burstProcess) open(base uint64, start, end int64) {
 	end = min(end, p.to)
-	p.random, p.start, p.length = splitMix(base), start, float64(end-start)
+	p.random = splitMix(base)
+	p.start = start
+	p.length = float64(end - start)
 	p.enter(p.find(start))
 	p.at = max(0, p.current.from)
 }
@@ -249,7 +257,8 @@ func (p *burstProcess) times(at []int64) int {
 		}
 		at[n] = p.start + int64(now)
 	}
-	p.at, p.random = now, random
+	p.at = now
+	p.random = random
 	return n
 }
 
@@ -315,7 +324,10 @@ func (p *diurnalProcess) relative(t int64) float64 {
 
 func (p *diurnalProcess) open(base uint64, start, end int64) {
 	end = min(end, p.to)
-	p.random, p.start, p.length, p.at = splitMix(base), start, float64(end-start), 0
+	p.random = splitMix(base)
+	p.start = start
+	p.length = float64(end - start)
+	p.at = 0
 	p.low, p.high = p.bounds(start, end)
 	p.gap = p.mean / p.high
 }
@@ -360,6 +372,7 @@ func (p *diurnalProcess) times(at []int64) int {
 			n++
 		}
 	}
-	p.at, p.random = now, random
+	p.at = now
+	p.random = random
 	return n
 }

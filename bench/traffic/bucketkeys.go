@@ -40,7 +40,9 @@ func (h *hotTable) add(key int, records, bytes int64) {
 		}
 	}
 	if set.key[at] != id {
-		set.key[at], set.records[at], set.bytes[at] = id, 0, 0
+		set.key[at] = id
+		set.records[at] = 0
+		set.bytes[at] = 0
 	}
 	set.score[at] += hotScore(records, bytes)
 	set.records[at] += records

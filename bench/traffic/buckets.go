@@ -36,9 +36,12 @@ func findBuckets(weights []float64) (buckets []bucket) {
 	for i, w := range weights {
 		if n := len(buckets); n > 0 && min(w, buckets[n-1].lowest) >= bucketSpread*max(w, highest) {
 			b := &buckets[n-1]
-			b.size, b.lowest, highest = b.size+1, min(w, b.lowest), max(w, highest)
+			b.size = b.size + 1
+			b.lowest = min(w, b.lowest)
+			highest = max(w, highest)
 		} else if n < smallAlias/8 {
-			buckets, highest = append(buckets, bucket{int32(i), 1, w}), w
+			buckets = append(buckets, bucket{int32(i), 1, w})
+			highest = w
 		} else {
 			return nil
 		}

@@ -105,7 +105,9 @@ func (c *component) open(slice, start, end int64) {
 			c.bases[i+1] = partition.DrawBase(c.seed, fillerStreams[i], slice)
 		}
 	}
-	c.first, c.at, c.n = 0, 0, 0
+	c.first = 0
+	c.at = 0
+	c.n = 0
 }
 
 // fill generates records into r and returns how many. If r is not filled, the time slice has
@@ -126,7 +128,8 @@ func (c *component) fill(r *recordColumns) int {
 // refill generates records if the buffer is empty. It returns false at the end of the time slice.
 func (c *component) refill() bool {
 	if c.at == c.n {
-		c.at, c.n = 0, c.fill(&c.buffer)
+		c.at = 0
+		c.n = c.fill(&c.buffer)
 	}
 	return c.n > 0
 }
@@ -180,7 +183,8 @@ func (m *merger) fill(r *recordColumns) int {
 		}
 		r.take(n, &c.buffer, from, to)
 		n += to - from
-		if c.at = to; !c.refill() {
+		c.at = to
+		if !c.refill() {
 			last := len(m.heap) - 1
 			m.heap[0] = m.heap[last]
 			m.heap = m.heap[:last]

@@ -130,7 +130,8 @@ func fillPowers(w []float64, x, s float64) {
 				w[j] = power - power*s*t*series
 			}
 		}
-		w, x = w[run:], x+float64(run)
+		w = w[run:]
+		x = x + float64(run)
 	}
 }
 
@@ -247,7 +248,8 @@ func (p Pareto) fill(w []float64, first, n int) {
 	for len(w) > 0 && first <= exact {
 		i := float64(first)
 		w[0] = -math.Pow(i, t) * math.Expm1(t*math.Log1p(-1/i)) // This form avoids cancellation.
-		w, first = w[1:], first+1
+		w = w[1:]
+		first = first + 1
 	}
 	x := float64(first) - 0.5
 	fillPowers(w, x, 1-t)

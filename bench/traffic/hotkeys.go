@@ -79,7 +79,8 @@ func (s *streamPlan) addHot(name string, random *splitMix) (int32, *finding.Fiel
 func (s *streamPlan) setHot(wanted map[string][]int, name string, user int32) {
 	for _, i := range wanted[name] {
 		h := &s.hot[i]
-		h.userFiller, h.Key = constantFiller(user), user
+		h.userFiller = constantFiller(user)
+		h.Key = user
 		switch s.traffic.key() {
 		case ByTenant:
 			h.Key = s.users.tenant[user]
@@ -120,7 +121,8 @@ func (s *streamPlan) findHotGroups(wanted map[string][]int, names []string, of *
 			users = constantFiller(u)
 		}
 		for _, i := range hot {
-			s.hot[i].userFiller, s.hot[i].Key = users, int32(g)
+			s.hot[i].userFiller = users
+			s.hot[i].Key = int32(g)
 		}
 		delete(wanted, name)
 	}
@@ -138,7 +140,8 @@ func (s *streamPlan) members(of membership, group int32) (filler, error) {
 	var memberWeights []float64
 	for u, w := range weights {
 		if of[u] == group && w > 0 {
-			m.users, memberWeights = append(m.users, int32(u)), append(memberWeights, w)
+			m.users = append(m.users, int32(u))
+			memberWeights = append(memberWeights, w)
 		}
 	}
 	if len(m.users) == 0 {

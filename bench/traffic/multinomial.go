@@ -82,7 +82,8 @@ func apportion(weights []float64, records int64) ([]int64, error) {
 	left := records
 	for i, w := range weights {
 		whole, remainder := math.Modf(w / total * float64(records))
-		counts[i], remainders[i] = int64(whole), remainder
+		counts[i] = int64(whole)
+		remainders[i] = remainder
 		left -= counts[i]
 	}
 	if left == 0 {

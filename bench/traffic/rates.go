@@ -265,7 +265,8 @@ func (s *streamPlan) count(span int64) *counts {
 			}
 			at := min(uint32(now/minWindow), c.end-1)
 			if key := b.Key[i]; key >= 0 {
-				c.keys[key], c.all = addToBins(c.keys[key], at), addToBins(c.all, at)
+				c.keys[key] = addToBins(c.keys[key], at)
+				c.all = addToBins(c.all, at)
 			}
 			if b.Tenant != nil {
 				c.tenants[b.Tenant[i]] = addToBins(c.tenants[b.Tenant[i]], at)
@@ -332,7 +333,8 @@ func (c *counts) segments(bins []bin, per exposure) (list []segment) {
 	from := uint32(0)
 	add := func(to, records uint32) {
 		if e := per(from, to); e > 0 {
-			list, from = append(list, segment{to, float64(records), e}), to
+			list = append(list, segment{to, float64(records), e})
+			from = to
 		}
 	}
 	for _, b := range bins {
@@ -353,7 +355,8 @@ func (c *counts) segments(bins []bin, per exposure) (list []segment) {
 				if differ && (limit < significant || higher.records >= minBurst) {
 					break
 				}
-				s, merged = both, merged[:len(merged)-1]
+				s = both
+				merged = merged[:len(merged)-1]
 			}
 			merged = append(merged, s)
 		}

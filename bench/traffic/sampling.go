@@ -50,7 +50,8 @@ func (c *Counter) halve() []int32 {
 		}
 	}
 	c.undercount += lost // The same key can be omitted every time.
-	c.names, c.size = t.Combine(index), 0
+	c.names = t.Combine(index)
+	c.size = 0
 	clear(c.tenants)
 	for number, name := range c.names {
 		c.tenants[name] = number
@@ -111,18 +112,22 @@ func (c *Counter) draw() []int32 {
 	into, stratum, tenant := make([]int32, t.Len()), 0, c.names[0]
 	for i := range into {
 		w := weight(i)
-		if into[i] = int32(i); w >= threshold || len(t.Key(i)) == 0 {
+		into[i] = int32(i)
+		if w >= threshold || len(t.Key(i)) == 0 {
 			continue
 		}
 		if name := t.Tenant(i); name != tenant {
-			stratum, tenant = int(c.tenants[name])%strata, name
+			stratum = int(c.tenants[name]) % strata
+			tenant = name
 		}
 		g := &open[stratum*modulus+int(partition.Murmur2(t.Key(i))&math.MaxInt32)%modulus]
 		if g.weight == 0 || g.weight >= threshold {
-			g.first, g.weight = i, 0
+			g.first = i
+			g.weight = 0
 		}
 		into[i] = int32(g.first)
-		if g.weight += w; random.Float64()*g.weight < w {
+		g.weight += w
+		if random.Float64()*g.weight < w {
 			into[g.first] = int32(i)
 		}
 	}
@@ -148,7 +153,8 @@ func (c *Counter) Include(s *partition.Sampling, sameKeys bool) {
 	}
 	c.startSampling()
 	c.undercount += s.Undercount
-	c.distinct, c.atLeast = max(c.distinct, s.Keys), c.atLeast || s.AtLeast
+	c.distinct = max(c.distinct, s.Keys)
+	c.atLeast = c.atLeast || s.AtLeast
 	var sketch hyperloglog.Sketch
 	if !sameKeys || sketch.UnmarshalBinary(s.Sketch) != nil || c.sketch.Merge(&sketch) != nil {
 		c.unsketched = true

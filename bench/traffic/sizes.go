@@ -50,10 +50,12 @@ type UniformSizes struct{ Min, Max int }
 func (b UniformSizes) String() string { return fmt.Sprintf("uniform:%d,%d", b.Min, b.Max) }
 
 func (b UniformSizes) validate() (parameter, problem, fix string) {
-	if parameter, problem, fix = sizeProblem("min", b.Min); problem != "" {
+	parameter, problem, fix = sizeProblem("min", b.Min)
+	if problem != "" {
 		return parameter, problem, fix
 	}
-	if parameter, problem, fix = sizeProblem("max", b.Max); problem == "" && b.Max < b.Min {
+	parameter, problem, fix = sizeProblem("max", b.Max)
+	if problem == "" && b.Max < b.Min {
 		return "max", fmt.Sprintf("%d is below min, %d", b.Max, b.Min), "swap min and max"
 	}
 	return parameter, problem, fix

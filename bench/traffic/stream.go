@@ -212,7 +212,10 @@ const mergeSize = 512
 func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
 	c := s.component(partition.Draw(s.seed, extraStream, 0, i), 0)
 	c.process = s.traffic.arrivals().extra(h.Rate, h.From, h.To)
-	c.userFiller, c.from, c.to, c.order = h.userFiller, h.From, h.To, i+1
+	c.userFiller = h.userFiller
+	c.from = h.From
+	c.to = h.To
+	c.order = i + 1
 	c.buffer = newRecords(mergeSize, s.layout)
 	return c
 }
@@ -313,7 +316,8 @@ func (s *Stream) openSlice() {
 	if len(s.active) > 1 {
 		s.merge.open(s.active)
 	}
-	s.open, s.nextIndex = true, 0
+	s.open = true
+	s.nextIndex = 0
 }
 
 func (s *Stream) fill() int {

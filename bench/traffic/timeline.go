@@ -118,7 +118,10 @@ func (t *Timeline) widen(width int64) {
 		t.Bytes[at] += bytes
 		n = at + 1
 	}
-	t.Width, t.First, t.Records, t.Bytes = width, first, t.Records[:n], t.Bytes[:n]
+	t.Width = width
+	t.First = first
+	t.Records = t.Records[:n]
+	t.Bytes = t.Bytes[:n]
 	t.hot = nil
 	if len(narrow.Records) <= maxHotBuckets {
 		t.mergeHot(&narrow, sameIndex)

@@ -285,7 +285,8 @@ func (t Traffic) checkHot() *finding.FieldError {
 			return finding.Invalid(field("to"), fmt.Sprintf("use a time up to %v, or omit it to run until the end", duration),
 				"%v is after the run, which lasts %v", h.To, duration)
 		case h.To != 0 && h.To <= h.From:
-			return finding.Invalid(field("to"), fmt.Sprintf("use a time after %v", h.From), "%v is not after from, %v", h.To, h.From)
+			return finding.Invalid(field("to"), fmt.Sprintf("use a time after %v", h.From),
+				"%v is not after from, %v", h.To, h.From)
 		}
 		if err := checkRate(field("rate"), h.Rate); err != nil {
 			return err

@@ -102,7 +102,8 @@ func (r *runner) kafkaConfig(overrides ...string) (*kafka.Config, error) {
 // withCluster connects to a cluster for the duration of use.
 func (r *runner) withCluster(address string, use func(*kafka.Client) error) error {
 	o := &r.kafka
-	if o.opened = true; !o.Until.IsZero() && !o.Since.Before(o.Until) {
+	o.opened = true
+	if !o.Until.IsZero() && !o.Since.Before(o.Until) {
 		return usagef("--since must be earlier than --until, as in --since 2h --until 1h")
 	}
 	config, err := r.kafkaConfig()
@@ -112,7 +113,8 @@ func (r *runner) withCluster(address string, use func(*kafka.Client) error) erro
 			return err
 		}
 		defer demo.Close()
-		address, config = demo.ListenAddrs()[0], new(kafka.Config)
+		address = demo.ListenAddrs()[0]
+		config = new(kafka.Config)
 	}
 	if err != nil {
 		return err
@@ -157,7 +159,8 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 		return nil, "", usagef("this command reads files, not topics; give a file")
 	case err != nil:
 		return nil, "", err
-	case r.isSet("input-format", "null-marker", "skip-bad") || r.isSet("columns") && r.cli.String("columns") != "partition=-":
+	case r.isSet("input-format", "null-marker", "skip-bad"),
+		r.isSet("columns") && r.cli.String("columns") != "partition=-":
 		return nil, "", usagef("--columns, --input-format, --null-marker and --skip-bad apply only to files; remove them")
 	}
 	keys, values, err := r.schemas()
@@ -184,7 +187,8 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 			result.TopicID, result.Until = "", o.Until.UTC() // Each run has a new ID and time, but the same records.
 		}
 		if result != nil && o.keepPartial {
-			o.stopped, err = err, nil
+			o.stopped = err
+			err = nil
 		}
 		return result, err
 	}), url, nil
