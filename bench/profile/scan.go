@@ -47,9 +47,8 @@ type Scan struct {
 	// Client is the preset that explains the original keys, if KeyField is set and one was detected.
 	Client string `json:"client,omitempty"`
 
-	Layout   *cluster.Layout `json:"layout,omitempty"` // nil if unknown
-	Group    *Group          `json:"group,omitempty"`
-	Warnings []string        `json:"warnings,omitempty"`
+	Layout *cluster.Layout `json:"layout,omitempty"` // nil if unknown
+	Group  *Group          `json:"group,omitempty"`
 
 	// Findings are what the scanner noticed, beyond what the other fields say.
 	Findings []finding.Finding `json:"findings,omitempty"`
@@ -107,7 +106,6 @@ func CombinedScan(sources []Source) *Scan {
 			all.Partial = all.Partial || s.Partial
 			all.Client = cmp.Or(all.Client, s.Client)
 			all.Findings = finding.Merge(all.Findings, s.Findings)
-			all.Warnings = slices.Compact(slices.Sorted(slices.Values(slices.Concat(all.Warnings, s.Warnings))))
 		}
 		for _, r := range source.Scan.Ranges {
 			if known, ok := ranges[r.Partition]; ok {

@@ -144,6 +144,9 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 	if r.format == reports.JSON {
 		d.Result = file
 	}
+	if r.kafka.stopped == nil {
+		return d, nil
+	}
 	return nil, cmp.Or(r.emit(d), r.kafka.stopped)
 }
 

@@ -84,3 +84,39 @@ func TestScannedKeys(t *testing.T) {
 	}
 	assert.Assert(t, !strings.Contains(readText(t, "group.txt"), "secret-host"))
 }
+
+// Compaction hides that one key has half of the records. No command may give a verdict on the rest.
+func TestCompactedTopic(t *testing.T) {
+	cluster := kfake.MustCluster()
+	defer cluster.Close()
+	assert.NilError(t, cluster.CreateTopic("state", 4, map[string]string{"cleanup.policy": "compact"}))
+	producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.DefaultProduceTopic("state"))
+	assert.NilError(t, err)
+	defer producer.Close()
+	for _, last := range []int{1999, 2099} { // The latest batch of a partition is not compacted.
+		var records []*kgo.Record
+		for i := last / 2000 * 2000; i <= last; i++ {
+			records = append(records, kgo.KeyStringRecord(fmt.Sprint("user-", i*(i%2)), "v"))
+		}
+		assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
+	}
+	cluster.Compact()
+	t.Chdir(t.TempDir())
+	writeFile(t, "contract.yaml", "topic: state\npartitions: 4\nclient: java\nmaxImbalance: 1.5\n")
+	const demand = " --rate 100/s --consumer-rate 100/s"
+	for _, c := range []struct {
+		line string
+		exit int
+	}{
+		{"scan " + topicScheme + cluster.ListenAddrs()[0] + "/state -o state.json", 0},
+		{"spread state.json", 0},
+		{"plan state.json" + demand, exitCheckFailed},
+		{"review state.json -o page.html" + demand, exitCheckFailed},
+		{"check contract.yaml state.json", exitCheckFailed},
+	} {
+		var stdout, stderr bytes.Buffer
+		exit := run(t.Context(), strings.Fields(c.line), nil, &stdout, &stderr)
+		assert.Check(t, exit == c.exit && strings.HasPrefix(stdout.String(), "No reliable answer: The imbalance is 2.48× by offsets"),
+			"%s: exit code %d\n%s%s", c.line, exit, &stdout, &stderr)
+	}
+}

@@ -167,7 +167,7 @@ func Topics(r *scan.Ranking) *reports.Document {
 	r.Schema = schema("topics")
 	var all reports.Table
 	d := &reports.Document{
-		Title: "Topics by skew", Result: r, Rows: all.Each, Warnings: r.Warnings,
+		Title: "Topics by skew", Result: r, Rows: all.Each, Findings: Findings(r.Findings),
 		Basis: "Measured from offsets and log sizes.",
 	}
 	if top := r.Topics[0]; top.Small() {
@@ -186,10 +186,11 @@ func Topics(r *scan.Ranking) *reports.Document {
 	if slices.ContainsFunc(r.Topics, scan.TopicLoad.Small) {
 		d.Note("Topics with fewer than 100 offsets per partition come last, because chance can skew them.")
 	}
-	d.Explain("Offsets include transaction markers and compacted records. Sizes are those on the leaders' disks.")
+	d.Explain("Offsets include transaction markers, open transactions and compacted records. " +
+		"Sizes are those on the leaders' disks.")
 	if r.TimeRange {
 		d.Basis = "Measured from offsets."
-		d.Note("One record with a wrong timestamp can shift the range of its partition. Scan the topic to confirm.")
+		d.Note("Compaction or one wrong timestamp can shift the range of its partition. Scan the topic to confirm.")
 	} else {
 		d.Note("With retention.bytes, a hot partition can look normal. To compare recent traffic, use --since 1h.")
 	}

@@ -5,6 +5,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/kafka/redrive"
+	"github.com/keyspread/keyspread/bench/kafka/scan"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
 	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/regression"
@@ -203,6 +204,46 @@ var wordings = map[finding.Code]wording{
 	},
 
 	// Scans of a topic.
+	scan.EarlyRecords: {
+		`Timestamps are out of order, so the scan includes {{plural .Count "record"}} from before --since.`,
+		"If they matter, choose a later time.",
+	},
+	scan.LateRecords: {
+		`Timestamps are out of order, so the scan misses at least {{plural .Count "record"}} from before --until.`,
+		"Choose a later time, or remove --until.",
+	},
+	scan.StrayTimes: {
+		`Rates and replays leave out {{plural .Count "record"}} with a timestamp that is missing or more than a day out ` +
+			"of order.",
+		"Check the clocks of the producers.",
+	},
+	scan.MissingField: {
+		`The selected {{.Subject}} is missing in {{plural .Count "record"}}, counted as having none.`,
+		"Check the field in --{{.Subject}}.",
+	},
+	scan.UnknownSizes: {
+		"Some sizes are unknown, so a topic with uneven bytes can rank too low.",
+		"Make sure that all brokers are reachable, and that the user has the Describe ACL on the cluster.",
+	},
+	scan.UnrankedTopic: {
+		"Topic {{.Subject}} is left out: {{.Other}}.",
+		"Try again when all of its partitions have a leader.",
+	},
+	scan.Compacted: {
+		byOffsets + "Compaction or retention has removed {{share .Count .Total}} of the records, so the counts " +
+			"understate the rate and the hot keys.",
+		"{{if .Time.IsZero}}Scan a period that is not compacted yet with --since. To keep one, raise " +
+			"min.compaction.lag.ms.{{else}}To read only the intact part, scan with --since {{time .Time}}.{{end}}",
+	},
+	scan.Aborted: {
+		byOffsets + "The counts leave out {{share .Count .Total}} of the records, whose transactions were aborted.",
+		"To include them, " + readUncommitted +
+			"{{if not .Time.IsZero}} To read only later records, use --since {{time .Time}}.{{end}}",
+	},
+	scan.OpenTransaction: {
+		byOffsets + `An open transaction hides the last {{plural .Count "offset"}}, mostly on partition {{.Partition}}.`,
+		"To include them, " + readUncommitted,
+	},
 
 	// Placement.
 	UnusedLag: {
@@ -676,3 +717,9 @@ var wordings = map[finding.Code]wording{
 		"To confirm this, use more runs or a quieter machine.",
 	},
 }
+
+const (
+	byOffsets = "{{if and .Value (ne (ratio .Value) (ratio .Limit))}}" +
+		"The imbalance is {{ratio .Value}} by offsets, but {{ratio .Limit}} as counted. {{end}}"
+	readUncommitted = "scan with -X isolation.level=read_uncommitted."
+)

@@ -37,6 +37,7 @@ type batch struct {
 	bytes   int   // as sent by the broker
 	memory  int   // bytes after decoding
 	next    int64 // the offset after the fetched ones
+	aborted bool  // the offsets overlap an aborted transaction
 	err     error
 }
 
@@ -185,7 +186,10 @@ func (s *scanner) fetch(ctx context.Context, leader int32, cursors []*cursor, si
 			fetched, next := kgo.ProcessFetchPartition(options, &p, decompressor, func(m kgo.FetchBatchMetrics) {
 				memory += m.UncompressedBytes + recordMemory*m.NumRecords
 			})
-			batches = append(batches, batch{c, c.blocks, fetched.Records, len(p.RecordBatches), memory, next, fetched.Err})
+			batches = append(batches, batch{
+				cursor: c, blocks: c.blocks, records: fetched.Records, bytes: len(p.RecordBatches), memory: memory,
+				next: next, aborted: len(p.AbortedTransactions) > 0, err: fetched.Err,
+			})
 		}
 	}
 	return batches, kerr.ErrorForCode(response.ErrorCode)

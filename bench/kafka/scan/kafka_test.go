@@ -62,7 +62,7 @@ func TestKafkaBrokerKilled(t *testing.T) {
 	_, before := topic.read(Options{})
 	got, s := topic.read(midScan(t, func() { brokers.Kill(before.Layout.Partitions[0].Leader) }))
 	assert.DeepEqual(t, got, want)
-	assert.Equal(t, len(caveats(s)), 0)
+	assert.Equal(t, len(s.AllFindings()), 0)
 }
 
 // BenchmarkKafkaScan builds a full profile, and reports its rate relative to a franz-go loop that only polls.

@@ -4,29 +4,37 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/kafka"
 )
 
 // A Ranking lists the topics of a cluster by decreasing imbalance. Small topics come last.
 type Ranking struct {
-	Schema   string      `json:"schema"`
-	Topics   []TopicLoad `json:"topics"`
-	Warnings []string    `json:"warnings"`
+	Schema   string            `json:"schema"`
+	Topics   []TopicLoad       `json:"topics"`
+	Findings []finding.Finding `json:"-"`
 
 	TimeRange bool `json:"timeRange,omitempty"` // the offsets are those of a period, and sizes are left out
 }
+
+// Findings of a ranking.
+const (
+	// UnknownSizes means that some brokers did not report the sizes of their logs.
+	UnknownSizes finding.Code = "unknown-sizes"
+	// UnrankedTopic means that topic Subject is left out because of the error Other.
+	UnrankedTopic finding.Code = "unranked-topic"
+)
 
 // A TopicLoad is the balance of a topic. An imbalance is the largest partition divided by the mean, or 0 without data.
 type TopicLoad struct {
 	Topic          string  `json:"topic"`
 	Partitions     int     `json:"partitions"`
-	Offsets        int64   `json:"offsets"` // includes transaction markers and compacted records
+	Offsets        int64   `json:"offsets"` // includes markers, open transactions and compacted records
 	Imbalance      float64 `json:"imbalance"`
 	Busiest        int     `json:"busiest"` // the partition with the most offsets
 	Bytes          int64   `json:"bytes"`   // on the leaders' disks; 0 if unknown
@@ -48,18 +56,18 @@ func Rank(parent context.Context, c *kafka.Client, since, until time.Time) (*Ran
 	} else if len(topics) == 0 {
 		return nil, errors.New("the cluster has no topics, or this user lacks the Describe ACL for all of them")
 	}
-	r := &Ranking{Warnings: []string{}, TimeRange: !since.IsZero() || !until.IsZero()}
+	r := &Ranking{TimeRange: !since.IsZero() || !until.IsZero()}
 	b, listErr := listBounds(ctx, admin, since, until, topics.Names()...)
 	var dirs kadm.DescribedAllLogDirs
 	if !r.TimeRange {
 		if dirs, err = admin.DescribeAllLogDirs(ctx, nil); err != nil {
-			r.Warnings = append(r.Warnings, "some sizes are unknown; they need all brokers and the Describe ACL on the cluster")
+			r.Findings = append(r.Findings, finding.Finding{Code: UnknownSizes})
 		}
 	}
 	for _, topic := range topics.Sorted() {
 		if t, err := topicLoad(topic, b, dirs); err != nil {
 			listErr = cmp.Or(listErr, err)
-			r.Warnings = append(r.Warnings, fmt.Sprintf("topic %s is left out: %v", topic.Topic, err))
+			r.Findings = append(r.Findings, finding.Finding{Code: UnrankedTopic, Subject: topic.Topic, Other: err.Error()})
 		} else {
 			r.Topics = append(r.Topics, t)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/profile"
@@ -68,7 +69,8 @@ type scanner struct {
 
 	// These fields belong to the counting goroutine.
 	record            ingest.Record
-	records, markers  int64 // data records and transaction markers
+	records           int64 // data records, weighted
+	gaps              gaps
 	noTenant, noTime  int64
 	tooEarly, tooLate int64 // records on the wrong side of Since and of Until
 	detector          *detect.Detector
@@ -179,16 +181,28 @@ const clockSkew = time.Minute
 
 func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
 	since, until := s.Since.Add(-clockSkew).Unix(), s.Until.Add(-clockSkew).Unix()
+	c := b.cursor
+	s.gaps.aborted = s.gaps.aborted || b.aborted
 	for _, r := range b.records {
 		for r.Offset >= b.blocks[0].end {
-			if b.blocks = b.blocks[1:]; len(b.blocks) == 0 {
+			b.blocks = b.blocks[1:]
+			if len(b.blocks) == 0 {
 				return nil
 			}
 		}
-		switch weight := b.blocks[0].weight(r.Offset); {
-		case r.Offset < b.blocks[0].start:
+		if r.Offset < b.blocks[0].start {
+			continue
+		}
+		weight := b.blocks[0].weight(r.Offset)
+		missing := weight * (r.Offset - max(c.expected, b.blocks[0].start))
+		if r.Offset == c.Start {
+			missing += c.removedBefore
+		}
+		s.gaps.add(r, missing, b.aborted)
+		c.expected = r.Offset + 1
+		switch {
 		case r.Attrs.IsControl():
-			s.markers += weight
+			c.markers += weight
 		case weight == 0:
 			if r.Timestamp.Unix() < until {
 				s.tooLate++
@@ -197,16 +211,16 @@ func (s *scanner) count(b batch, add func(*ingest.Record) error) error {
 			if r.Timestamp.Unix() < since {
 				s.tooEarly += weight
 			}
-			if s.Key != nil && b.cursor.detected < 100 {
-				b.cursor.detected++
+			if s.Key != nil && c.detected < 100 {
+				c.detected++
 				_ = s.detector.Add(string(r.Key), r.Key == nil, int(r.Partition)) // The partition is valid.
 			}
-			err := s.convert(b.cursor, r, weight)
+			err := s.convert(c, r, weight)
 			if err == nil {
 				err = add(&s.record)
 			}
 			if s.result.SampleWeight > 0 {
-				b.cursor.variance.add(b.blocks[0], s.record.Key, weight)
+				c.variance.add(b.blocks[0], s.record.Key, weight)
 			}
 			if err != nil {
 				return fmt.Errorf("topic %s, partition %d, offset %d: %w", s.topic, r.Partition, r.Offset, err)
@@ -247,7 +261,9 @@ func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 	default:
 		s.noTime += weight
 	}
-	if s.records += weight; r.Value == nil {
+	s.records += weight
+	c.records += weight
+	if r.Value == nil {
 		s.result.Tombstones += weight
 	}
 	if s.Key != nil {
@@ -275,9 +291,22 @@ func (s *scanner) passed() (n int64) {
 	return n
 }
 
+// Findings about the records of a scan. All set Count to a number of records.
+const (
+	// EarlyRecords are included, although their timestamps are before Options.Since.
+	EarlyRecords finding.Code = "early-records"
+	// LateRecords are missed, although their timestamps are before Options.Until. Count is a lower bound.
+	LateRecords finding.Code = "late-records"
+	// StrayTimes are left out of the rates, because their timestamps are missing or implausible.
+	StrayTimes finding.Code = "stray-timestamps"
+	// MissingField records have no value for the selected Subject, which is "key" or "tenant".
+	MissingField finding.Code = "missing-field"
+)
+
 // finish completes the result. It fails if nothing useful was read.
 func (s *scanner) finish() error {
-	r, variance := &s.result, 0.0
+	r := &s.result
+	variance := 0.0
 	for _, c := range s.cursors {
 		variance += c.variance.total()
 		r.Ranges = append(r.Ranges, profile.Range{Partition: c.Partition, Start: c.Start, End: min(c.next, c.End)})
@@ -288,35 +317,32 @@ func (s *scanner) finish() error {
 	if side, ok := s.detector.Exact(); ok {
 		r.Client = side.Client.Name
 	}
-	warn := func(n int64, noun, format string) {
-		if n > 0 {
-			r.Warnings = append(r.Warnings, fmt.Sprintf(format, units.Plural(n, noun)))
-		}
-	}
-	warn(s.deleted, "offset", "retention deleted %s during the scan, so some partitions are undercounted")
-	// A busy transactional producer always has a few open or aborted records.
-	if s.unstable > s.offsets/100 {
-		warn(s.unstable, "offset", "open transactions hide the last %s; include them with -X isolation.level=read_uncommitted")
-	}
-	if gaps := s.passed() - s.records - s.markers - s.deleted; gaps > s.offsets/100 {
-		warn(gaps, "record", "compaction or aborted transactions removed %s, so the counts understate what producers sent")
-	}
-	warn(s.tooEarly, "record", "timestamps are out of order: the scan includes %s from before --since")
-	warn(s.tooLate, "record", "timestamps are out of order: the scan misses at least %s from before --until")
-	warn(s.noTime, "record", "rates and replays leave out %s with a timestamp that is missing or more than a day out of order")
 	var noKey int64
 	if s.Key != nil {
 		noKey = r.NullKeys
 	}
-	warn(noKey, "record", "the selected key is missing in %s, counted under the null key")
-	warn(s.noTenant, "record", "the selected tenant is missing in %s")
+	r.Findings = s.offsetFindings()
+	for _, f := range []finding.Finding{
+		{Code: EarlyRecords, Count: s.tooEarly},
+		{Code: LateRecords, Count: s.tooLate},
+		{Code: StrayTimes, Count: s.noTime},
+		{Code: MissingField, Count: noKey, Subject: "key"},
+		{Code: MissingField, Count: s.noTenant, Subject: "tenant"},
+	} {
+		if f.Count > 0 {
+			r.Findings = append(r.Findings, f)
+		}
+	}
 	switch s.records {
 	case 0:
-		fixes := r.Warnings
-		if !s.Since.IsZero() || !s.Until.IsZero() {
-			fixes = append(fixes, "widen the time range, or remove --since and --until")
+		parts := []string{"found no records in topic " + s.topic}
+		if s.unstable > 0 || s.gaps.aborted && !s.Uncommitted {
+			parts = append(parts, "include open and aborted transactions with -X isolation.level=read_uncommitted")
 		}
-		return errors.New(strings.Join(append([]string{"found no records in topic " + s.topic}, fixes...), "; "))
+		if !s.Since.IsZero() || !s.Until.IsZero() {
+			parts = append(parts, "widen the time range, or remove --since and --until")
+		}
+		return errors.New(strings.Join(parts, "; "))
 	case noKey:
 		return fmt.Errorf("no record of topic %s has a value for --key; check the name of the field", s.topic)
 	case s.noTenant:

@@ -8,7 +8,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,6 +21,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
@@ -60,6 +60,9 @@ func (c testCluster) runCases(t *testing.T) {
 	t.Run("counts", c.counts)
 	t.Run("transactions", c.transactions)
 	t.Run("compaction", c.compaction)
+	t.Run("compactedHotKey", c.compactedHotKey)
+	t.Run("openTransaction", c.openTransaction)
+	t.Run("healthyTransactions", c.healthyTransactions)
 	t.Run("retention", c.retention)
 	t.Run("history", c.history)
 	t.Run("times", c.times)
@@ -159,9 +162,11 @@ func (t testTopic) wantNoRecord(partition int32, offset int64, cause string) {
 	assert.ErrorContains(t, err, cause)
 }
 
-func wantWarning(t *testing.T, s *profile.Scan, text string) {
+func wantFinding(t *testing.T, s *profile.Scan, code finding.Code) finding.Finding {
 	t.Helper()
-	assert.Assert(t, strings.Contains(strings.Join(caveats(s), "\n"), text), "warnings: %q", caveats(s))
+	f, found := finding.Find(s.AllFindings(), code)
+	assert.Assert(t, found, "findings: %v", s.AllFindings())
+	return f
 }
 
 func (c testCluster) counts(t *testing.T) {
@@ -175,13 +180,13 @@ func (c testCluster) counts(t *testing.T) {
 		topic.write(5, record(0, "after the snapshot", 1))
 	}))
 	assert.NilError(t, err)
-	assert.Equal(t, fmt.Sprint(p.Partitions), "[{0 3000 3000000} {1 5 19} {2 4 16}]")
+	assert.Equal(t, fmt.Sprint(p.Partitions), "[{0 3000 0 3000000} {1 5 0 19} {2 4 0 16}]")
 	s := resolved.Scan
 	assert.Equal(t, fmt.Sprint(s.Ranges), "[{0 0 3000} {1 0 5} {2 0 4} {3 0 0}]")
 	assert.Equal(t, [3]int64{s.EmptyKeys, s.NullKeys, s.Tombstones}, [3]int64{2, 3, 4})
 	assert.Equal(t, p.Keys.Len(), 4)
 	assert.Equal(t, resolved.Topic.Partitions, 4, "the empty last partition counts")
-	assert.Equal(t, len(caveats(s)), 0)
+	assert.Equal(t, len(s.AllFindings()), 0)
 
 	ranking, err := Rank(t.Context(), topic.client, time.Time{}, time.Time{})
 	assert.NilError(t, err)
@@ -215,8 +220,8 @@ func (c testCluster) transactions(t *testing.T) {
 	})
 	got, s := topic.read(Options{})
 	assert.DeepEqual(t, got, tally{"committed": 10})
-	wantWarning(t, s, "open transactions hide the last 31 offsets")
-	wantWarning(t, s, "removed 20 records")
+	assert.Equal(t, wantFinding(t, s, OpenTransaction).Count, int64(31))
+	assert.Equal(t, wantFinding(t, s, Aborted).Count, int64(20))
 	got, _ = topic.read(Options{Uncommitted: true})
 	assert.DeepEqual(t, got, tally{"committed": 10, "aborted": 20, "open": 30})
 
@@ -242,7 +247,7 @@ func (c testCluster) compaction(t *testing.T) {
 		return nil
 	})
 	_, s := topic.read(Options{})
-	wantWarning(t, s, "removed 499 records")
+	assert.Equal(t, wantFinding(t, s, Compacted).Count, int64(499))
 
 	topic.wantNoRecord(0, 499, "compaction")
 	assert.Equal(t, topic.keyAt(500), "updated")
@@ -254,7 +259,7 @@ func (c testCluster) retention(t *testing.T) {
 	topic.write(700, record(0, "new", 1000))
 	got, s := topic.read(midScan(t, func() { topic.deleteBefore(1500) }))
 	assert.Equal(t, got["new"], int64(700))
-	wantWarning(t, s, "retention deleted "+units.Plural(1500-got["old"], "offset"))
+	assert.Equal(t, wantFinding(t, s, Compacted).Count, 1500-got["old"])
 
 	topic.wantNoRecord(0, 1499, "expired")
 	assert.Equal(t, topic.keyAt(1500), "new")
@@ -270,11 +275,11 @@ func (c testCluster) history(t *testing.T) {
 	}
 	topic.deleteBefore(20)
 	_, s := topic.read(Options{})
-	wantWarning(t, s, string(profile.UnevenRetention))
+	wantFinding(t, s, profile.UnevenRetention)
 	assert.Equal(t, s.CommonStart.Unix(), now.Unix())
 	got, s := topic.read(Options{Since: s.CommonStart})
 	assert.DeepEqual(t, got, tally{"hot": 20, "cold": 10})
-	assert.Equal(t, len(caveats(s)), 0)
+	assert.Equal(t, len(s.AllFindings()), 0)
 }
 
 func (t testTopic) deleteBefore(offset int64) {
@@ -296,13 +301,13 @@ func (c testCluster) times(t *testing.T) {
 	write(1, 0)
 	got, s := topic.read(Options{Since: hour(1), Until: hour(3)})
 	assert.DeepEqual(t, got, tally{"1": 10, "2": 10})
-	assert.Equal(t, fmt.Sprint(s.Ranges, caveats(s)), "[{0 10 30} {1 10 10} {2 0 0}] []")
+	assert.Equal(t, fmt.Sprint(s.Ranges, s.AllFindings()), "[{0 10 30} {1 10 10} {2 0 0}] []")
 
 	write(2, 9, 0) // The first producer's clock is wrong.
 	_, s = topic.read(Options{Until: hour(3)})
-	wantWarning(t, s, "misses at least 10 records")
+	assert.Equal(t, wantFinding(t, s, LateRecords).Count, int64(10))
 	_, s = topic.read(Options{Since: hour(1)})
-	wantWarning(t, s, "includes 10 records")
+	assert.Equal(t, wantFinding(t, s, EarlyRecords).Count, int64(10))
 }
 
 type byteCounter struct{ atomic.Int64 }
@@ -320,7 +325,7 @@ func (c testCluster) sample(t *testing.T) {
 	var fetched byteCounter
 	got, s := c.open(t, topic.name, kgo.WithHooks(&fetched)).read(Options{SampleShare: 0.01})
 	assert.DeepEqual(t, got, tally{"early": 30_000, "late": 10_000, "medium": 1234, "small": 7})
-	wantWarning(t, s, "sampled-records")
+	wantFinding(t, s, finding.SampledRecords)
 	assert.Assert(t, fetched.Load() < 2e6, "fetched %d of 20 million bytes", fetched.Load())
 }
 
@@ -330,7 +335,7 @@ func (c testCluster) cancel(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	p, resolved, err := topic.profile(ctx, midScan(t, cancel))
 	assert.ErrorIs(t, err, context.Canceled)
-	wantWarning(t, resolved.Scan, "partial")
+	wantFinding(t, resolved.Scan, finding.PartialScan)
 	assert.Equal(t, resolved.Scan.Ranges[0].End, p.Keys.Records(0))
 	assert.Assert(t, p.Keys.Records(0) < 3000)
 }
@@ -455,13 +460,5 @@ func TestWeekKeepsMinutes(t *testing.T) {
 	}
 	p, resolved, _ := topic.profile(t.Context(), Options{})
 	assert.Equal(t, len(p.Timeline.Records), 7*24*60+1)
-	wantWarning(t, resolved.Scan, "leave out 3 records")
-}
-
-func caveats(s *profile.Scan) []string {
-	list := slices.Clone(s.Warnings)
-	for _, f := range s.AllFindings() {
-		list = append(list, string(f.Code))
-	}
-	return list
+	assert.Equal(t, wantFinding(t, resolved.Scan, StrayTimes).Count, int64(3))
 }

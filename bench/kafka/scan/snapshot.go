@@ -20,7 +20,13 @@ type cursor struct {
 	next   int64   // the offset to fetch
 	blocks []block // the blocks that end after next
 
+	hidden        int64 // offsets after End that an open transaction hides
+	removedBefore int64 // offsets before Start that compaction may have removed from the selected period
+
 	// These fields belong to the counting goroutine.
+	records  int64 // data records, weighted
+	markers  int64 // transaction markers, weighted
+	expected int64 // the offset after the latest record or marker
 	detected int   // records used to detect the client
 	earliest int64 // Unix time of the first record, but not before Since
 	variance sampleVariance
@@ -93,9 +99,10 @@ func (s *scanner) snapshot(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.cursors = append(s.cursors, &cursor{Range: r})
+		hidden := max(0, all.End-max(all.Start, r.End))
+		s.cursors = append(s.cursors, &cursor{Range: r, hidden: hidden})
 		s.offsets += r.End - r.Start
-		s.unstable += max(0, all.End-max(all.Start, r.End))
+		s.unstable += hidden
 	}
 	share := cmp.Or(s.SampleShare, float64(s.SampleRecords)/float64(max(1, s.offsets)), 1)
 	for _, c := range s.cursors {
@@ -111,13 +118,34 @@ func (s *scanner) snapshot(ctx context.Context) error {
 		}
 		c.seek(c.Start)
 	}
-	return s.checkRetention(ctx, admin)
+	first, err := admin.ListOffsetsAfterMilli(ctx, 0, s.topic)
+	if err = cmp.Or(err, first.Error()); err != nil {
+		return err
+	}
+	return cmp.Or(s.checkStart(ctx, admin, first), s.checkRetention(ctx, admin, first))
+}
+
+// checkStart finds the partitions whose oldest remaining record is in the selected period, but not at the start of
+// the log. The time index leads past the offsets before it, although their records can belong to the period.
+func (s *scanner) checkStart(ctx context.Context, admin *kadm.Client, first kadm.ListedOffsets) error {
+	if s.Since.IsZero() {
+		return nil
+	}
+	starts, err := admin.ListStartOffsets(ctx, s.topic)
+	if err = cmp.Or(err, starts.Error()); err != nil {
+		return err
+	}
+	for _, c := range s.cursors {
+		if p := int32(c.Partition); c.Start == first[s.topic][p].Offset && c.Start < c.End {
+			c.removedBefore = max(0, c.Start-starts[s.topic][p].Offset)
+		}
+	}
+	return nil
 }
 
 // checkRetention sets CommonStart if over a tenth of the scan is older than the first record of a busy partition
 // whose start was deleted. retention.bytes does that to a hot partition, and so makes all partitions look alike.
-func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client) error {
-	first, err := admin.ListOffsetsAfterMilli(ctx, 0, s.topic)
+func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first kadm.ListedOffsets) error {
 	var start, older int64
 	for _, c := range s.cursors {
 		busy := 2*(c.End-c.Start)*int64(len(s.cursors)) >= s.offsets
@@ -125,8 +153,8 @@ func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client) error 
 			start = max(start, o.Timestamp)
 		}
 	}
-	if err != nil || start == 0 {
-		return cmp.Or(err, first.Error())
+	if start == 0 {
+		return nil
 	}
 	common := time.Unix(start/1000, 0).UTC()
 	after, err := admin.ListOffsetsAfterMilli(ctx, common.UnixMilli(), s.topic)
