@@ -40,6 +40,8 @@ type collector struct {
 	encoded  []byte             // buffer for the current key
 
 	totals   profile.Totals
+	counts   rowCounts
+	offsets  offsetRanges
 	pending  traffic.Load // not yet in totals
 	placed   traffic.KeyPartitions
 	producer *profile.Producer // the producer saved in the input, if it is a profile
@@ -68,6 +70,7 @@ type row struct {
 	bytes   int64
 	tenant  []byte
 
+	offset   int64     // 1 + the offset of the record, 0 if unknown
 	observed int       // 1 + the partition that the record was read from, 0 if unknown
 	at       timestamp // not set with NoTimes
 }
@@ -139,6 +142,7 @@ func (in *collector) add(r *row) *ReadError {
 		in.emitSample(r)
 		return nil
 	}
+	in.counts.current = r.records
 	key, readErr := in.keyBytes(r)
 	if readErr = cmp.Or(readErr, in.checkTime(r.at)); readErr != nil {
 		return readErr
@@ -159,6 +163,8 @@ func (in *collector) add(r *row) *ReadError {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
 	in.rows++
+	in.counts.add(r, in.rows)
+	in.offsets.add(r)
 	if r.observed > 0 {
 		in.notePartition(i, r)
 	}
@@ -265,6 +271,7 @@ func (in *collector) emitSample(r *row) {
 		return
 	}
 	in.rows++
+	in.counts.add(r, in.rows)
 	if in.firstBad == nil {
 		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
 	}
@@ -274,7 +281,7 @@ func (in *collector) emitSample(r *row) {
 const maxBadLines = 1000
 
 // run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
-// The error suggests --skip-bad only if that would succeed and keep most of the input.
+// The error suggests --skip-bad only if that would succeed, and cannot hide a hot key.
 func (in *collector) run(src *source, f format) error {
 	if in.Times != Replay && in.onSample == nil && !f.loadsOnly {
 		src.memory = nil // The counter limits itself.
@@ -290,8 +297,7 @@ func (in *collector) run(src *source, f format) error {
 		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
 	}
 	bad := in.skipped + in.badLines
-	few := int64(bad) <= (in.rows+9)/10
-	if err == nil && few && !f.loadsOnly { // Skipping a partition would change the imbalance.
+	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly { // Skipping a partition would change the imbalance.
 		if in.firstBad.Fix != "" {
 			in.firstBad.Fix += ", or "
 		}
@@ -303,6 +309,10 @@ func (in *collector) run(src *source, f format) error {
 // tolerate records a bad line, if err is not nil, and returns an error if reading must
 // stop. Reading continues after a bad line so that run can count them all.
 func (in *collector) tolerate(err *ReadError) error {
+	if err != nil {
+		in.counts.addBad(err)
+	}
+	in.counts.current = 0
 	if err == nil {
 		return in.fatal
 	}
@@ -332,6 +342,12 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	}
 	in.addWarnings()
 	in.warnOfPartitionNumbers(keys)
+	if f, found := in.counts.total(in.rows); found && in.format != Uniq { // uniq -c writes no total.
+		in.warn(f)
+	}
+	if f, found := in.offsets.disagreement(); found {
+		in.warn(f)
+	}
 	if in.mayHaveCount && in.Times != Replay && keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50 {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
@@ -361,7 +377,13 @@ func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
 
 // addWarnings reports the irregular rows that were counted while reading.
 func (in *collector) addWarnings() {
-	in.warnOfRows(SkippedLines, in.skipped, "")
+	if in.skipped > 0 {
+		f := finding.Finding{Code: SkippedLines, Count: int64(in.skipped)}
+		if in.counts.skippedHeavy() {
+			f.Severity = finding.Blocker
+		}
+		in.warn(f)
+	}
 	in.warnOfRows(BlankLines, in.blank, "")
 	in.warnOfRows(QuotedNull, in.quotedNull, "")
 	in.warnOfRows(MissingValues, in.noBytes, "size")
@@ -405,6 +427,8 @@ func (in *collector) setField(r *row, column role, text []byte, null bool) (read
 		r.key, r.null = text, null
 	case column == countRole:
 		r.records, readErr = parseCount(text, countColumn, "records")
+		in.counts.present = true
+		in.counts.current = r.records
 	case column == bytesRole && (null || len(text) == 0):
 		in.noBytes++
 	case null:

@@ -56,7 +56,8 @@ func cutLabelled(line []byte, label string) (value, rest []byte, ok bool) {
 // A consoleLine is one line, split into fields. All slices point into the line.
 type consoleLine struct {
 	text            []byte
-	time, partition []byte   // nil if not printed
+	time, partition []byte // nil if not printed
+	offset          []byte
 	labelled        int      // number of labelled fields
 	fields          [][]byte // the unlabelled fields
 }
@@ -72,6 +73,8 @@ func (l *consoleLine) split(line, separator []byte) {
 		l.labelled++
 		if label == "Partition:" {
 			l.partition = value
+		} else if label == "Offset:" {
+			l.offset = value
 		} else if strings.HasSuffix(label, "Time:") {
 			l.time = value
 		}
@@ -146,6 +149,7 @@ func readConsole(src *source, in *collector) error {
 		inValue = offset(line, key)+len(key) < len(line)
 		in.kcatKey(r, key)
 		r.null = r.null || !in.HasNullMarker && string(key) == "null"
+		r.setOffset(l.offset)
 		if readErr := in.readMillis(r, line, l.time); readErr != nil || l.partition == nil {
 			return true, readErr
 		}
@@ -410,6 +414,8 @@ func readDumpLog(src *source, in *collector) error {
 			return false, nil
 		}
 		r.observed, r.null = segment.observed, string(m[2]) == "-1"
+		digits, _ := cutNumber(line[len("| offset: "):])
+		r.setOffset(digits)
 		r.bytes, _ = parseUint(m[3]) // A tombstone has size -1 and counts as 0.
 		if !r.null {
 			rest, ok := bytes.CutPrefix(rest, []byte(" key: "))

@@ -113,6 +113,7 @@ type tableReader struct {
 	sample     table
 	columns    columnIndex
 	keyParts   []int // columns of a composite key
+	offset     int   // 1 + the column of the offsets, or 0
 	width      int   // fields per record; 0 before the first record
 }
 
@@ -237,6 +238,7 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 		return readErr
 	}
 	d.keyParts = in.Columns.keyParts(header)
+	d.offset = 1 + findColumn(header, offsetColumn)
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn(finding.Finding{Code: DecoratedKeys, Other: "spaces"})
@@ -283,6 +285,10 @@ func (d *tableReader) row() *ReadError {
 		if readErr := d.in.setField(&r, role, text, null); readErr != nil {
 			return d.fieldError(i, readErr)
 		}
+	}
+	if d.offset > 0 {
+		text, _ := d.field(d.offset - 1)
+		r.setOffset(text)
 	}
 	if d.keyParts != nil {
 		var key compositeKey
@@ -335,6 +341,8 @@ func (d *tableReader) widthError() *ReadError {
 		Name: d.in.name, Line: d.line, Text: quote(dropCR(record)),
 		Problem: fmt.Sprintf("%s, but %s %d", units.Plural(len(d.fields), "field"), first, d.width),
 		Fix:     strings.Join(fix, ", or "),
+
+		extraFields: len(d.fields) > d.width,
 	}
 }
 

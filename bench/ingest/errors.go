@@ -18,6 +18,8 @@ type ReadError struct {
 	Problem string
 	Fix     string
 	Err     error // underlying error, if any
+
+	extraFields bool // the row is too wide, as it is with 20,000 outside quotes
 }
 
 // Error returns one line in the form name:line:column: field "text": problem; fix.

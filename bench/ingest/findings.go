@@ -4,7 +4,7 @@ import "github.com/keyspread/keyspread/bench/finding"
 
 // Findings of reading. All set Subject to the name of the input.
 const (
-	// SkippedLines means that Count bad lines were skipped.
+	// SkippedLines means that Count bad lines were skipped. It is a blocker if one can have a large count.
 	SkippedLines finding.Code = "skipped-lines"
 	// BlankLines means that Count blank lines were skipped, which could be empty keys.
 	BlankLines finding.Code = "blank-lines"

@@ -115,7 +115,7 @@ func TestFormatErrors(t *testing.T) {
 		input   string
 		want    string
 	}{
-		{"uniq, no count", Options{Format: Uniq}, "      1 a\n  b\n", `x:2:3: "  b": want a count, a space and a key; read whole lines as keys with --input-format keys, or skip bad lines with --skip-bad 1`},
+		{"uniq, no count", Options{Format: Uniq}, "      1 a\n  b\n", `x:2:3: "  b": want a count, a space and a key; read whole lines as keys with --input-format keys`},
 		{"uniq, no key", Options{Format: Uniq}, "      1\n", `x:1:7: "      1": want a count, a space and a key; read whole lines as keys with --input-format keys`},
 		{"uniq, spaces", Options{Format: Uniq}, "   \n", `x:1:4: "   ": want a count, a space and a key; read whole lines as keys with --input-format keys`},
 		{"uniq, overflow", Options{Format: Uniq}, " 9223372036854775808 a\n", `x:1:2: count "9223372036854775808": larger than 9223372036854775807`},

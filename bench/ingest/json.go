@@ -63,7 +63,7 @@ var rpkJSONFormat = format{
 
 const topicMember = "topic"
 
-var positionMembers = []string{topicMember, partitionColumn, "offset"}
+var positionMembers = []string{topicMember, partitionColumn, offsetColumn}
 
 // firstObject returns a function that reports whether the sample starts with an object that has a given member.
 func (s sample) firstObject() (has func(name string) bool) {
@@ -335,6 +335,11 @@ func (j *jsonReader) row(o jsonObject) *ReadError {
 			if readErr := j.setField(&r, role, &members[i]); readErr != nil {
 				return j.errorAt(members[i].value, readErr)
 			}
+		}
+	}
+	for i := 0; r.observed > 0 && r.offset == 0 && i < len(members); i++ {
+		if string(members[i].name) == offsetColumn {
+			r.setOffset(members[i].value)
 		}
 	}
 	if j.keyParts != nil {

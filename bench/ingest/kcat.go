@@ -114,6 +114,7 @@ func (in *collector) parseKcatPOKS(line []byte, r *row) (bool, *ReadError) {
 	}
 	in.kcatKey(r, p.key)
 	r.bytes = p.size
+	r.offset = p.offset + 1
 	return true, nil
 }
 
@@ -217,6 +218,7 @@ func sniffUniq(s sample) (reason string, ok bool) {
 }
 
 func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
+	in.counts.present = true
 	text := bytes.TrimLeft(line, " ")
 	digits, key := cutNumber(text)
 	if len(digits) == 0 || len(key) == 0 || key[0] != ' ' {
@@ -232,7 +234,8 @@ func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
 	if in.guessed && bytes.IndexByte(key, '\t') >= 0 {
 		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}
 	}
-	r.key, r.records = key[1:], count
+	r.key = key[1:]
+	r.records = count
 	r.null = in.isNull(r.key)
 	return true, nil
 }

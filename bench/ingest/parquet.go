@@ -234,6 +234,7 @@ func (p *parquetReader) decode(b *parquetBatch) (err error) {
 func (p *parquetReader) addBatch(b *parquetBatch) error {
 	in := p.in
 	in.noBytes += b.fields.noBytes
+	in.counts.present = in.counts.present || b.fields.counts.present
 	for i := range b.rows {
 		in.prefetch(i, len(b.rows), func(i int) []byte { return b.rows[i].key })
 		r := &b.rows[i]

@@ -161,7 +161,7 @@ func (in *collector) candidates(lowest int) (list []partition.Topic) {
 		return !c.Default || c.System != "Kafka" || in.scan == nil // A few keys would fit one of them by chance.
 	})
 	for _, client := range slices.Concat(in.Stated.Clients, []*partition.Client{java()}, defaults) {
-		for _, n := range in.counts(lowest) {
+		for _, n := range in.likelyCounts(lowest) {
 			if !client.IgnoresKey() && client.Allows(n) == nil {
 				list = append(list, partition.Topic{Client: client, Encoding: in.encoding, Partitions: n})
 			}
@@ -170,8 +170,8 @@ func (in *collector) candidates(lowest int) (list []partition.Topic) {
 	return list
 }
 
-// counts lists the partition counts that the topic is likely to have, the stated ones first.
-func (in *collector) counts(lowest int) []int {
+// likelyCounts lists the partition counts that the topic is likely to have, the stated ones first.
+func (in *collector) likelyCounts(lowest int) []int {
 	if in.scan != nil {
 		return []int{lowest}
 	}
@@ -184,7 +184,7 @@ func (in *collector) counts(lowest int) []int {
 
 // fallback returns the topic to assume if no candidate fits, given the numbers of used partitions and of keys.
 func (in *collector) fallback(lowest, used, keys int) partition.Topic {
-	topic := partition.Topic{Client: in.Stated.Topic().Client, Encoding: in.encoding, Partitions: in.counts(lowest)[0]}
+	topic := partition.Topic{Client: in.Stated.Topic().Client, Encoding: in.encoding, Partitions: in.likelyCounts(lowest)[0]}
 	if topic.Client.IgnoresKey() {
 		topic.Client = java()
 	}

@@ -86,7 +86,7 @@ func (in *collector) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, 
 		}
 		whole := partition.Topic{Client: java(), Encoding: w.encoding}
 		inner := w.innerPairs(pairs)
-		counts := in.counts(o.Partitions)
+		counts := in.likelyCounts(o.Partitions)
 		if topic, ok := in.detect(inner, o.Partitions); ok {
 			counts = slices.Insert(counts, 0, max(topic.Partitions, o.Partitions))
 		}

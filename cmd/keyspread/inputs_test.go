@@ -134,7 +134,7 @@ func TestHintsWork(t *testing.T) {
 		"a;90\nb;10\n":                   "100 records, 2 keys",
 		"a 90\nb 10\n":                   "100 records, 2 keys",
 		"order_id|events\na|90\nb|10\n":  "100 records, 2 keys",
-		"key,count\na,90\nc,x\nb,10\n":   "100 records, 2 keys",
+		"key,bytes\na,90\nc,x\nb,10\n":   "2 records, 2 keys",
 		strings.Repeat("a,3\nb,5\n", 50): "100 records, 2 keys",
 		"0,90\n1,10\n":                   "100 records, 0 keys",
 		"t:1:90\nt:2:10\n":               "100 records, 0 keys",

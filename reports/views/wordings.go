@@ -82,8 +82,19 @@ var wordings = map[finding.Code]wording{
 		"For measured loads, analyse each scan by itself.",
 	},
 	ingest.SkippedLines: {
-		`{{.Subject}}: {{plural .Count "bad line"}} skipped. The results are wrong if a hot key is among them.`,
+		`{{.Subject}}: {{plural .Count "bad line"}} skipped{{if eq .Severity 1}}, with a count that could be that of ` +
+			`a hot key.{{else}}. The results are wrong if a hot key is among them.{{end}}`,
 		"Correct the lines, and remove --skip-bad.",
+	},
+	ingest.TotalRow: {
+		"Row {{name .Name}} equals the sum of all other rows of {{.Subject}}, so it " +
+			"{{if eq .Severity 1}}is probably{{else}}may be{{end}} a total, and not a key with half of the records.",
+		"If it is a total, remove it. If it is a key, split its count over two rows.",
+	},
+	ingest.MissingOffsets: {
+		byOffsets + "{{.Subject}} has only {{number .Count}} records for {{number .Total}} offsets of partition " +
+			"{{.Partition}}. Compaction may have removed the records of a hot key.",
+		"Export a period that is not compacted yet, or scan the topic, which finds one.",
 	},
 	ingest.BlankLines: {
 		`{{.Subject}}: {{plural .Count "blank line"}} skipped, which could be empty keys.`,
