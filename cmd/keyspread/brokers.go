@@ -103,7 +103,8 @@ func (b *spreadBrokers) leaders(r *runner, in *ingest.Input) (_ *reports.Documen
 	for _, l := range in.Loads[1:] {
 		all.Topic, all.Partitions = "", append(all.Partitions, l.Layout.Partitions...)
 	}
-	return views.Spread(&views.SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}), nil
+	results := &views.SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}
+	return show(r, views.Spread, results), nil
 }
 
 // layout narrows the input to the selected topic and returns its layout, or nil without --brokers.

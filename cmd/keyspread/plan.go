@@ -123,11 +123,33 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, demandError(r, err)
 	}
+	if err := o.checkBytes(r, advice); err != nil {
+		return nil, err
+	}
 	file, err := o.publish(r, advice)
 	if err != nil {
 		return nil, err
 	}
 	return show(r, views.Plan, file), nil
+}
+
+// checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.
+func (o *planOptions) checkBytes(r *runner, advice *plan.Advice) error {
+	partitions := cmp.Or(advice.Plans[0].Partitions, advice.Demand.Partitions)
+	if o.input == nil || advice.Demand.By != placement.Records || partitions == 0 {
+		return nil
+	}
+	if _, bytes := o.traffic.Keys.Total(); bytes == 0 {
+		return nil
+	}
+	balance, err := placement.Spread(r.ctx, o.traffic, o.topic.Resized(partitions), placement.Options{})
+	if err != nil {
+		return err
+	}
+	if f, found := finding.Find(balance.Findings, finding.UnevenBytes); found {
+		advice.AddFindings(f)
+	}
+	return nil
 }
 
 // publish adds what deploys and checks a feasible plan, and writes the --export file.

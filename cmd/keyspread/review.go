@@ -33,6 +33,9 @@ func (o *planOptions) writeReview(r *runner) error {
 	if err != nil {
 		return err
 	}
+	if err := o.checkBytes(r, result.Plan); err != nil {
+		return err
+	}
 	file, err := o.publish(r, result.Plan)
 	if err != nil {
 		return err

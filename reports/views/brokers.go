@@ -6,8 +6,15 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
+)
+
+// Findings about a cluster. Both set Count to a number of partitions.
+const (
+	offlinePartitions finding.Code = "offline-partitions"
+	underReplicated   finding.Code = "under-replicated-partitions"
 )
 
 // leaderBalance shows a layout whose partition loads are unknown.
@@ -62,11 +69,10 @@ func addBrokers(d *reports.Document, r *cluster.Report) {
 			units.Plural(r.Assumed, "partition"))
 	}
 	if r.Offline > 0 {
-		d.Warnings = append(d.Warnings, "the input has "+units.Plural(r.Offline, "offline partition"))
+		d.Findings = append(d.Findings, Findings([]finding.Finding{{Code: offlinePartitions, Count: int64(r.Offline)}})...)
 	}
-	if r.UnderReplicated > 0 {
-		d.Warnings = append(d.Warnings, "the input has "+units.Plural(r.UnderReplicated, "under-replicated partition")+
-			"; broker loads will change when all replicas are in sync")
+	if n := int64(r.UnderReplicated); n > 0 {
+		d.Findings = append(d.Findings, Findings([]finding.Finding{{Code: underReplicated, Count: n}})...)
 	}
 	if r.Brokers[0].LeaderShare > 0 {
 		d.Explain("Leader load is the share of the topic's load in the partitions that a broker leads.")

@@ -257,6 +257,14 @@ var wordings = map[finding.Code]wording{
 	},
 
 	// Placement.
+	offlinePartitions: {
+		`The input has {{plural .Count "offline partition"}}, whose load no broker carries.`,
+		"Restore the brokers, and describe the topics again.",
+	},
+	underReplicated: {
+		`The input has {{plural .Count "under-replicated partition"}}, so the loads of the brokers will change.`,
+		"Describe the topics again when all replicas are in sync.",
+	},
 	UnusedLag: {
 		`{{with .Subject}}Group {{.}} has{{else}}The consumers have{{end}} a lag of {{plural .Total "record"}}, with ` +
 			"{{number .Count}} on partition {{.Partition}}. This result does not show it.",
