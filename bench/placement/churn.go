@@ -211,8 +211,10 @@ func (c *churner) churn(m int) *Movement {
 			r.RecordsMoved += records
 			r.BytesMoved += c.keys.Bytes(i)
 		}
-		if tenant := c.keys.Tenant(i); tenant != "" {
-			touched[tenant] = touched[tenant] || moved
+		for load := range c.keys.Tenants(i) {
+			if load.Tenant != "" {
+				touched[load.Tenant] = touched[load.Tenant] || moved
+			}
 		}
 	}
 	for _, moved := range touched {

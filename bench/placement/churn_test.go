@@ -444,3 +444,12 @@ func BenchmarkChurn(b *testing.B) {
 		})
 	}
 }
+
+func TestKeyOfSeveralTenants(t *testing.T) {
+	keys := traffic.NewCounter()
+	assert.NilError(t, keys.Add([]byte("shared"), 1, 0, "small"))
+	assert.NilError(t, keys.Add([]byte("shared"), 9, 0, "large"))
+	assert.Equal(t, churner(t, keys.Table(), "java", 6, "java").Churn(12).Tenants, 2)
+	tenants := spread(t, keys.Table(), "java", 6).Tenants
+	assert.Equal(t, fmt.Sprint(tenants[0].Records, tenants[0].Partitions, tenants[1].Records, tenants[1].Partitions), "9 1 1 1")
+}

@@ -25,51 +25,50 @@ type Tenant struct {
 type tenantIndex struct {
 	count int      // total number of tenants
 	top   []Tenant // largest first; Partitions is not set
-	rank  []int8   // for each key, its tenant's index in top, or -1
+	ranks []uint32 // for each key, a bit mask of its tenants in top
 }
 
 // newTenantIndex totals the load per tenant. It ignores keys without a tenant.
 func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 	index := map[string]int{}
 	var list []Tenant
-	tenantOf := make([]int32, 0, 1024)
-	for i := range keys.Len() {
-		name := keys.Tenant(i)
-		if name == "" {
-			tenantOf = append(tenantOf, -1)
-			continue
-		}
-		at, known := index[name]
-		if !known {
-			at = len(list)
-			index[name] = at
-			list = append(list, Tenant{Name: partition.TenantName(name)})
-		}
-		tenantOf = append(tenantOf, int32(at))
-		t := &list[at]
-		t.Records += keys.Records(i)
-		t.Bytes += keys.Bytes(i)
-		t.Keys += keys.Represents(i)
-	}
-	if len(list) == 0 {
+	if !keys.HasTenants() {
 		return &tenantIndex{}
 	}
+	for i := range keys.Len() {
+		for load := range keys.Tenants(i) {
+			if load.Tenant == "" {
+				continue
+			}
+			at, known := index[load.Tenant]
+			if !known {
+				at = len(list)
+				index[load.Tenant] = at
+				list = append(list, Tenant{Name: partition.TenantName(load.Tenant)})
+			}
+			t := &list[at]
+			t.Records += load.Records
+			t.Bytes += load.Bytes
+			t.Keys += keys.Represents(i)
+		}
+	}
 	order := traffic.Largest(topTenants, len(list), func(i int) int64 { return by.Of(list[i].Records, list[i].Bytes) })
-	t := &tenantIndex{count: len(list), rank: make([]int8, len(tenantOf))}
-	rank := slices.Repeat([]int8{-1}, len(list))
+	t := &tenantIndex{count: len(list), ranks: make([]uint32, keys.Len())}
+	bit := make([]uint32, len(list))
 	total := by.Of(keys.Total())
 	for r, at := range order {
-		rank[at] = int8(r)
+		bit[at] = 1 << r
 		tenant := list[at]
 		if total > 0 {
 			tenant.Share = float64(by.Of(tenant.Records, tenant.Bytes)) / float64(total)
 		}
 		t.top = append(t.top, tenant)
 	}
-	for i, at := range tenantOf {
-		t.rank[i] = -1
-		if at >= 0 {
-			t.rank[i] = rank[at]
+	for i := range t.ranks {
+		for load := range keys.Tenants(i) {
+			if at, named := index[load.Tenant]; named {
+				t.ranks[i] |= bit[at]
+			}
 		}
 	}
 	return t
@@ -83,8 +82,9 @@ func (t *tenantIndex) spread(placements []partition.Placement, n int) []Tenant {
 	words := (n + 63) / 64
 	reached := make([]uint64, words*len(t.top)) // one bitset of partitions per tenant
 	for i, place := range placements {
-		if p, ok := place.Partition(); ok && t.rank[i] >= 0 {
-			reached[int(t.rank[i])*words+p/64] |= 1 << (p % 64)
+		p, ok := place.Partition()
+		for ranks := t.ranks[i]; ok && ranks != 0; ranks &= ranks - 1 {
+			reached[bits.TrailingZeros32(ranks)*words+p/64] |= 1 << (p % 64)
 		}
 	}
 	list := slices.Clone(t.top)
