@@ -346,11 +346,13 @@ func (c *churner) findingsOf(change partition.Change, placed int64) []finding.Fi
 	default:
 		found = GrowthFindings(to, n, m)
 	}
-	if total, _ := c.keys.Total(); total > placed {
+	if total, _ := c.keys.Total(); total > placed && !from.IgnoresKey() && !to.IgnoresKey() {
 		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: total - placed, Total: total})
 	}
 	for _, client := range []*partition.Client{from, to} {
-		if client.Caveats != nil {
+		if client.IgnoresKey() {
+			found = append(found, keysIgnored(client))
+		} else if client.Caveats != nil {
 			found = append(found, finding.Finding{Code: finding.ClientCaveat, Subject: client.Name})
 		}
 	}

@@ -134,7 +134,7 @@ func (s *spreader) weightOf(i int) int64 { return s.By.Of(s.keys.Counted(i)) }
 func (s *spreader) undecidedFindings() (found []finding.Finding) {
 	client := s.topic.Client
 	if client.IgnoresKey() {
-		return []finding.Finding{{Code: finding.KeysIgnored, Subject: client.Name, Other: client.Keyed.String()}}
+		return []finding.Finding{keysIgnored(client)}
 	}
 	var unhashed int64
 	for _, u := range s.undecided {
@@ -148,6 +148,10 @@ func (s *spreader) undecidedFindings() (found []finding.Finding) {
 		found = append(found, finding.Finding{Code: finding.UnhashedRecords, Count: unhashed, Total: total})
 	}
 	return found
+}
+
+func keysIgnored(client *partition.Client) finding.Finding {
+	return finding.Finding{Code: finding.KeysIgnored, Subject: client.Name, Other: client.Keyed.String()}
 }
 
 // spread returns the complete balance on n partitions.

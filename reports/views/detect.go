@@ -110,6 +110,9 @@ func ambiguity(r detect.Detection) string {
 		for _, s := range scores {
 			names = append(names, hypothesis(s))
 		}
+		if len(names) == 2 {
+			return names[0] + " and " + names[1]
+		}
 		return list(names, 3)
 	}
 	if len(r.Writers) > 0 {

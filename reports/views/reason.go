@@ -25,7 +25,7 @@ func reason(r *placement.Balance) string {
 		why = "No key is frequent enough for this sample to count it reliably."
 	case r.Partitions == 1:
 		why = "A single " + r.Unit + " receives all the load."
-	case r.HotKey == nil:
+	case r.HotKey == nil || r.Basis == "measured" && finding.Has(r.Findings, finding.UnevenNullKeys):
 		why = loadsReason(r)
 	default:
 		why = keysReason(r)
