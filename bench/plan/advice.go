@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/cluster"
@@ -40,11 +41,32 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	if !finding.Blocked(a.Findings) {
 		return
 	}
+	a.Findings = withoutMoot(a.Findings)
 	for _, p := range a.Plans {
 		p.Feasible = false
 		p.Obstacle = Blocked
 	}
 	a.Routing, a.Brokers, a.Skew, a.NarrowFit, a.Backtest = nil, nil, nil, nil, nil
+}
+
+// planCodes are the findings that describe a plan, and not the traffic.
+var planCodes = []finding.Code{
+	finding.PollTooSlow, finding.AddsPartitions, finding.PlanMovesKeys, finding.GroupTooLarge, finding.GroupOverloaded,
+	finding.ShortBursts, finding.LuckyHash, finding.SyntheticRouting, finding.FewPartitions, finding.BacktestFailed,
+	finding.HotKeysChange,
+}
+
+// withoutMoot leaves out the warnings about a withdrawn plan, and those that a blocker repeats.
+func withoutMoot(findings []finding.Finding) []finding.Finding {
+	moot := slices.Clone(planCodes)
+	for _, f := range findings {
+		if f.Severity == finding.Blocker {
+			moot = append(moot, f.Code)
+		}
+	}
+	return slices.DeleteFunc(findings, func(f finding.Finding) bool {
+		return f.Severity < finding.Blocker && slices.Contains(moot, f.Code)
+	})
 }
 
 // A Need is the lower bound: the capacity required if load were perfectly even.

@@ -407,10 +407,11 @@ func TestConsumersAreNotALimit(t *testing.T) {
 
 // A blocker withdraws every plan, even one that the calculation allows.
 func TestBlockedPlan(t *testing.T) {
-	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 5000, ConsumerRate: 1000})
-	assert.Assert(t, a.Plans[0].Feasible && a.Routing != nil)
+	a := advise(t, weighted(t, users(5000)), plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 2})
+	assert.Assert(t, a.Plans[0].Feasible && a.Routing != nil && finding.Has(a.Findings, finding.AddsPartitions))
 	a.AddFindings(finding.Finding{Code: "any", Severity: finding.Blocker})
 	assert.Assert(t, !a.Plans[0].Feasible && a.Plans[0].Obstacle == plan.Blocked && a.Routing == nil)
+	assert.Equal(t, len(a.Findings), 1)
 }
 
 func TestInvalidDemand(t *testing.T) {
