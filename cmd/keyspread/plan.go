@@ -157,6 +157,12 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	a.AddFindings(r.findings...) // A doubt from reading the input can block the plan too.
 	r.findings = nil             // The advice has them, in the order of their importance for the plan.
 	best := a.Plans[0]
+	if len(best.HotKeys) > 0 && finding.Has(a.Findings, ingest.WindowedKeys) {
+		hot := best.HotKeys[0]
+		a.AddFindings(finding.Finding{
+			Code: ingest.WindowedRouting, Severity: finding.Blocker, Name: hot.Key, Value: hot.Share,
+		})
+	}
 	file := &views.PlanFile{
 		Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a,
 	}

@@ -577,6 +577,12 @@ var wordings = map[finding.Code]wording{
 			"new hot key.",
 		"Plan from a longer trace, or leave more room with a lower --utilisation.",
 	},
+	ingest.WindowedRouting: {
+		"The plan needs a routing table, which cannot route the windowed keys of Kafka Streams. Key {{name .Name}} has " +
+			"{{percent .Value}} of the load.",
+		"To see whether more partitions are enough, add --choice unchanged. Otherwise change the key that the " +
+			"application groups by.",
+	},
 	finding.HotKeysChange: {
 		"Different keys are hot at different times, so this plan fits only past traffic.",
 		`Producers must detect new hot keys instead. See "keyspread guide hot-key".`,
