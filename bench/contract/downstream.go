@@ -161,7 +161,8 @@ func (k *checker) threads() *RuleResult {
 	}
 	r.Message = fmt.Sprintf(
 		"Hash %s selects both %s and thread, so each of %s uses only %s of %s%s. Use another hash or %s threads.",
-		by.Hash.Name, k.checked.Client.Unit, partitions, count(reached), threads, seen, count(coprime(w.Count, k.checked.Partitions)))
+		by.Hash.Name, k.checked.Client.Unit, partitions, count(reached), threads, seen,
+		count(coprime(w.Count, k.checked.Partitions)))
 	return r
 }
 

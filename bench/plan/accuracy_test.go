@@ -93,7 +93,8 @@ func (g *generator) draw(t *testing.T, seed uint64) *traffic.Traffic {
 			if err := counter.Add(key, 1, size, ""); err != nil {
 				t.Fatal(err)
 			}
-			s.Trace = append(s.Trace, traffic.Row{Time: int64(at * 1e9), Key: int32(counter.Index(key)), Records: 1, Bytes: size})
+			row := traffic.Row{Time: int64(at * 1e9), Key: int32(counter.Index(key)), Records: 1, Bytes: size}
+			s.Trace = append(s.Trace, row)
 		}
 	}
 	slices.SortFunc(s.Trace, func(a, b traffic.Row) int { return cmp.Compare(a.Time, b.Time) })

@@ -99,7 +99,7 @@ func TestOverPartitioning(t *testing.T) {
 	a := advise(t, weighted(t, users(2000)),
 		plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: 50e6, ConsumerRate: 25e6})
 	if best := a.Plans[0]; !best.Feasible || best.Partitions < 6 || best.Partitions > 8 || best.Choice != plan.Unchanged {
-		t.Errorf("the best plan is %d partitions, %s (feasible: %t); want 6 to 8", best.Partitions, best.Choice, best.Feasible)
+		t.Errorf("got %+v, want 6 to 8 partitions", best)
 	}
 	// This demand needs exactly 100 partitions.
 	many := advise(t, weighted(t, users(100_000)),

@@ -104,7 +104,8 @@ func TestAdviseTenants(t *testing.T) {
 func TestAdviseTenantsErrors(t *testing.T) {
 	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500,
 		PerTenant: true}
-	if _, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: weighted(t, users(100))}, java(t), d); err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
+	_, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: weighted(t, users(100))}, java(t), d)
+	if err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
 		t.Errorf("error %v", err)
 	}
 	whale := tenantKeys(t, 500, 1)

@@ -81,7 +81,8 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 	t.Setenv("GITHUB_STEP_SUMMARY", "")
 	writeFile(t, "mixed.csv", writtenBy(0, hashedBy(t, 6, "java", "librdkafka")))
 	writeFile(t, "orders.yaml", "{topic: orders, client: java, partitions: 6, maxImbalance: 5}")
-	const plan, check = "plan mixed.csv -p 6 --rate 1000/s --consumer-rate 100/s --export table.csv", "check orders.yaml mixed.csv"
+	const plan = "plan mixed.csv -p 6 --rate 1000/s --consumer-rate 100/s --export table.csv"
+	const check = "check orders.yaml mixed.csv"
 	for line, verdicts := range map[string][]string{
 		plan:                        {"kafka-topics", "yes"},
 		plan + " --format json":     {"kafka-topics", `"feasible": true`, `"contract"`, `"client"`},
