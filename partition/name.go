@@ -72,6 +72,22 @@ func (n Name) MarshalJSON() ([]byte, error) {
 	return json.Marshal(n.text)
 }
 
+// UnmarshalJSON reads what [Name.MarshalJSON] writes, and keeps the kind of n.
+func (n *Name) UnmarshalJSON(data []byte) error {
+	var binary struct{ Hex *string }
+	if json.Unmarshal(data, &binary) == nil && binary.Hex != nil {
+		text, err := hex.DecodeString(*binary.Hex)
+		*n = n.Replace(string(text))
+		return err
+	}
+	var text *string
+	err := json.Unmarshal(data, &text)
+	if text != nil {
+		*n = n.Replace(*text)
+	}
+	return err
+}
+
 // UnmarshalText sets the text of n, and keeps its kind.
 func (n *Name) UnmarshalText(text []byte) error {
 	*n = n.Replace(string(text))

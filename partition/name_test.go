@@ -25,3 +25,13 @@ func TestNameJSON(t *testing.T) {
 	assert.NilError(t, err)
 	assert.Equal(t, string(text), `[null,"","ATL",{"hex":"c328"},null]`)
 }
+
+func TestNameSurvivesJSON(t *testing.T) {
+	for _, want := range []partition.Name{{}, partition.KeyName(""), partition.KeyName("a"), partition.KeyName("\xc3(")} {
+		text, err := json.Marshal(want)
+		assert.NilError(t, err)
+		var got partition.Name
+		assert.NilError(t, json.Unmarshal(text, &got))
+		assert.Assert(t, got == want, string(text))
+	}
+}
