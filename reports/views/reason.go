@@ -95,7 +95,7 @@ func shareOfLoad(r *placement.Balance, share float64) string {
 func hotKeyReason(r *placement.Balance, hot, top float64) string {
 	n := float64(r.Partitions)
 	cause := fmt.Sprintf("Key %s has %s", inSentence(r.HotKey.Key), shareOfLoad(r, hot))
-	if hot*n > metrics.UnevenImbalance {
+	if hot > metrics.UnevenImbalance/n+1e-12 { // A share of exactly 20% on 6 partitions must not count.
 		cause += ", so hashing cannot balance the load."
 	} else {
 		cause += " and causes most of the imbalance."
