@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"bytes"
 	"regexp"
 	"strings"
 
@@ -68,7 +69,7 @@ func (c *rowCounts) safeToSkip(lines int) bool {
 // skippedHeavy reports whether the bad lines have a large count, or a number that could be one.
 func (c *rowCounts) skippedHeavy() bool { return c.present && (c.unreadable || !c.negligible(c.bad)) }
 
-var totalLabel = regexp.MustCompile(`(?i)total|sum|\ball\b|^\W*$`)
+var totalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^\W*$`)
 
 // total returns a finding if one of the rows equals the sum of the others. Spreadsheets and GROUP BY ROLLUP add such
 // a row, which looks like a key with half of the records.
@@ -80,9 +81,11 @@ func (c *rowCounts) total(rows int64) (_ finding.Finding, found bool) {
 	if c.largestKey != nil {
 		f.Name = partition.KeyName(string(c.largestKey))
 	}
-	// With few keys, shares such as 50%, 30% and 20% are common, so the label or the position must agree.
+	// A real key can have exactly half of the records. That is likely if it has a digit, as IDs do and labels do not,
+	// and if there are few keys, with shares such as 50%, 30% and 20%.
 	const fewRows = 5
-	if rows > fewRows || totalLabel.Match(c.largestKey) || rows > 3 && c.largestRow == rows {
+	unlikelyKey := !bytes.ContainsAny(c.largestKey, "0123456789") && (rows > fewRows || rows > 3 && c.largestRow == rows)
+	if unlikelyKey || totalLabel.Match(c.largestKey) {
 		f.Severity = finding.Blocker
 		return f, true
 	}

@@ -33,6 +33,8 @@ func TestTotalRow(t *testing.T) {
 		header + first + "Gesamt,6\n":                                      "blocker",
 		`{"key":"a","count":1}{"key":"b","count":2}{"key":null,"count":3}`: "blocker",
 
+		header + first + second + "Total 2026,21\n": "blocker",
+		header + first + second + "consumer-7,21\n": "warning",
 		header + "eu,500\nus,300\napac,200\n":       "warning",
 		header + first + second + "big,22\n":        "none",
 		header + first + second + "big,20\nbig,1\n": "none",

@@ -40,8 +40,8 @@ func (o *offsetRanges) add(r *row) {
 	p.records++
 }
 
-// disagreement reports whether the offsets are more uneven than the records, as they are if compaction has hidden a hot key.
-// Gaps alone prove nothing, because an export lacks transaction markers and may be a sample.
+// disagreement reports whether the offsets are more uneven than the records, as they are if compaction has
+// hidden a hot key. Gaps alone prove nothing, because an export lacks transaction markers and may be a sample.
 func (o offsetRanges) disagreement() (_ finding.Finding, found bool) {
 	f := finding.Finding{Code: MissingOffsets}
 	var offsets, records, mostRecords float64

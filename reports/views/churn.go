@@ -73,7 +73,8 @@ func churnChanges(d *reports.Document, changes []*placement.Movement) {
 	if slices.ContainsFunc(changes, func(r *placement.Movement) bool { return r.KeysMoved > 0 }) {
 		d.Summarize("Records of a moved key can be processed out of order until the old partition is drained.")
 		d.Explain("In a compacted topic, the last value of a moved key stays on its old partition and is never replaced.")
-		d.Explain("A consumer that uses offsets as versions drops updates of a moved key until the new offsets pass the old ones.")
+		d.Explain("A consumer that uses offsets as versions drops updates of a moved key " +
+			"until the new offsets pass the old ones.")
 		d.Explain("A Kafka Streams application must be reset and must rebuild its state.")
 	}
 	d.Findings = rowFindings(changes, func(r *placement.Movement) (string, []finding.Finding) {
@@ -145,8 +146,9 @@ func churnEffects(d *reports.Document, r *placement.Movement) {
 
 func churnSweep(d *reports.Document, s *placement.ChurnSweep) {
 	const shown = 15
-	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.", units.Plural(s.To.Partitions, "partition"),
-		sideName(s.From), s.Counts[0].Partitions, units.FormatPercent(value(s.Counts[0].KeysMovedShare)))
+	d.Summarize("Up to %s, the best count to grow %s to is %d. It moves %s of the keys.",
+		units.Plural(s.To.Partitions, "partition"), sideName(s.From), s.Counts[0].Partitions,
+		units.FormatPercent(value(s.Counts[0].KeysMovedShare)))
 	d.Findings = append(d.Findings, Findings(s.Findings)...)
 	t, csv := d.Table(""), new(reports.Table)
 	for i, r := range s.Counts {
@@ -175,7 +177,8 @@ func flowRows(changes []*placement.Movement) reports.RowSource {
 			for _, f := range r.Flow {
 				add(text("fromClient", r.From.Client.Name), count("fromPartitions", r.From.Partitions),
 					text("fromKeyEncoding", r.From.Encoding.String()),
-					text("toClient", r.To.Client.Name), count("toPartitions", r.To.Partitions), text("toKeyEncoding", r.To.Encoding.String()),
+					text("toClient", r.To.Client.Name), count("toPartitions", r.To.Partitions),
+					text("toKeyEncoding", r.To.Encoding.String()),
 					count("from", f.From), count("to", f.To), count("keys", f.Keys), count("records", f.Records))
 			}
 		}
@@ -204,7 +207,8 @@ func churnBenchmark(from, to partition.Topic, r placement.SweepPoint) reports.Be
 		b.Name = "Churn/fromClient=" + benchName(from.Client.Name) + "/toClient=" + benchName(to.Client.Name)
 	}
 	if from.Encoding.String() != to.Encoding.String() {
-		b.Name += "/fromKeyEncoding=" + benchName(from.Encoding.String()) + "/toKeyEncoding=" + benchName(to.Encoding.String())
+		b.Name += "/fromKeyEncoding=" + benchName(from.Encoding.String()) +
+			"/toKeyEncoding=" + benchName(to.Encoding.String())
 	} else if from.Encoding.String() != "raw" {
 		b.Name += "/keyEncoding=" + benchName(from.Encoding.String())
 	}
