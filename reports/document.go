@@ -24,8 +24,6 @@ type Document struct {
 	Steps []string
 	// Details are definitions and explanations that only verbose output shows.
 	Details []string
-	// Warnings are reasons to doubt the result.
-	Warnings []string
 	// Findings are what the reader must know in order to trust the result. A blocker replaces the summary.
 	Findings []Finding
 	// Command is a shell command that applies the result.

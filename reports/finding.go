@@ -72,7 +72,7 @@ func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 			fresh = append(fresh, f)
 		}
 	}
-	p := &Page{Document: d, Blocked: blocked, Warnings: slices.Concat(d.Warnings, texts(fresh, finding.Warning))}
+	p := &Page{Document: d, Blocked: blocked, Warnings: texts(fresh, finding.Warning)}
 	p.Details = slices.Concat(d.Details, texts(fresh, finding.Note))
 	if blocked {
 		p.Document = &Document{Title: d.Title, Tables: d.Tables, Basis: d.Basis, Checks: d.Checks}

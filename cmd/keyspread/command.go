@@ -229,14 +229,11 @@ func (r *runner) githubFlag() {
 	r.boolFlag(&r.github, "github", "write GitHub Actions annotations and a job summary")
 }
 
-// emit writes a document and its figures, and returns an error if it has failed findings.
+// emit writes a document and its figures, and returns an error if it has failed checks.
 func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
 	d.VerboseHint = "Use --verbose for details."
 	d.Findings = append(r.inputFindings(), d.Findings...)
-	if r.format != reports.Markdown && r.format != reports.HTML && r.output == "" {
-		d.Warnings = r.unprinted(d.Warnings)
-	}
 	if err := r.saveFigures(d); err != nil {
 		return err
 	}
@@ -250,7 +247,6 @@ func (r *runner) emit(d *reports.Document) error {
 		return err
 	}
 	if r.format != reports.Text && r.format != reports.Markdown && r.format != reports.HTML {
-		r.notes(d.Warnings)
 		r.printFindings(d.AllFindings())
 	} else if r.output != "" && r.output != "-" && len(d.Sections) == 0 { // A review prints its own summary.
 		r.printFindings(d.AllFindings())
@@ -283,14 +279,6 @@ func (r *runner) emit(d *reports.Document) error {
 		return nil
 	}
 	return exitError{errors.New(message), exitCheckFailed}
-}
-
-// unprinted leaves out the warnings that were printed while the input was read.
-func (r *runner) unprinted(warnings []string) []string {
-	for line := range r.noted {
-		warnings = slices.DeleteFunc(slices.Clone(warnings), func(w string) bool { return strings.HasSuffix(line, w) })
-	}
-	return warnings
 }
 
 // write calls encode with standard output, or with the --output file, which it replaces atomically.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -53,22 +52,6 @@ func value(x *float64) float64 {
 
 func fraction(part, whole int64) float64 { return float64(part) / float64(whole) }
 
-// keyName names the null key and the empty key, and quotes keys that could be mistaken for them.
-func keyName(k partition.KeyText) string {
-	key, err := k.Bytes()
-	switch name := strings.Trim(string(key), `"`); {
-	case err != nil:
-		return k.KeyHex
-	case key == nil:
-		return "(null)"
-	case len(key) == 0:
-		return "(empty)"
-	case name == "(null)" || name == "(empty)":
-		return `"` + string(key) + `"`
-	}
-	return string(key)
-}
-
 // first returns at most n items.
 func first[T any](items []T, n int) []T { return items[:min(n, len(items))] }
 
@@ -109,28 +92,6 @@ func groupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 		groups[index[k]] = append(groups[index[k]], item)
 	}
 	return groups
-}
-
-// mergeWarnings returns each distinct warning of the rows once. A warning that does not apply to
-// all rows starts with the names of its rows.
-func mergeWarnings[T any](rows []T, get func(T) (name string, warnings []string)) []string {
-	var merged []string
-	names := map[string][]string{}
-	for _, row := range rows {
-		name, warnings := get(row)
-		for _, w := range warnings {
-			if names[w] == nil {
-				merged = append(merged, w)
-			}
-			names[w] = append(names[w], name)
-		}
-	}
-	for i, w := range merged {
-		if len(names[w]) < len(rows) {
-			merged[i] = list(names[w], 4) + ": " + w
-		}
-	}
-	return merged
 }
 
 // benchName removes the characters that separate the parts of a benchmark name.

@@ -60,11 +60,11 @@ func TestKeyName(t *testing.T) {
 		"": "(empty)", "a": "a", `"a"`: `"a"`, "\xc3(": "\xc3(",
 		"(null)": `"(null)"`, `"(null)"`: `""(null)""`, "(empty)": `"(empty)"`,
 	} {
-		if got := keyName(partition.TextOf(key)); got != want {
-			t.Errorf("keyName(%q) = %q, want %q", key, got, want)
+		if got := inCell(partition.KeyName(key)); got != want {
+			t.Errorf("inCell(%q) = %q, want %q", key, got, want)
 		}
 	}
-	if got := keyName(partition.KeyText{}); got != "(null)" {
+	if got := inCell(partition.Name{}); got != "(null)" {
 		t.Errorf("the null key is named %q", got)
 	}
 }
