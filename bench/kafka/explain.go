@@ -26,6 +26,9 @@ type explained struct {
 func (e *explained) Error() string { return e.message }
 func (e *explained) Unwrap() error { return e.cause }
 
+// IsExplained reports whether err is about a connection or a request, as those of [Client.Explain] are.
+func IsExplained(err error) bool { return is[*explained](err) }
+
 func explainf(cause error, format string, args ...any) error {
 	return &explained{fmt.Sprintf(format, args...), cause}
 }

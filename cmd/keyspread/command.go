@@ -126,6 +126,7 @@ func (r *runner) run(act action) error {
 	}
 	if r.redact {
 		r.names = redact.New(os.Getenv(secretVariable))
+		r.input.Note = func(string) {} // A reader's remarks quote the header, which may be a record.
 	}
 	d, err := act()
 	if err = cmp.Or(err, r.checkRecordFlags()); err == nil && d != nil {
@@ -136,10 +137,7 @@ func (r *runner) run(act action) error {
 	if f, ok := errors.AsType[finding.Finding](err); ok {
 		return exitError{errors.New(views.Sentence(redact.Copy(r.names, f))), exitUsage}
 	}
-	if err != nil && exitCode(err) == exitFailure {
-		return r.redactError(err)
-	}
-	return err
+	return r.redactError(err)
 }
 
 // show passes a result to its view. This is the only way from a result to a document, so that --redact covers it.
@@ -368,22 +366,13 @@ func (r *runner) reportToGitHub(d *reports.Document) error {
 	return errors.Join(err, file.Close())
 }
 
-// note writes a line to standard error, unless it was written before.
+// note writes a line to standard error, unless it was written before. It must not hold data from records.
 func (r *runner) note(line string) {
 	if r.noted[line] {
 		return
 	}
 	r.noted[line] = true
-	if r.redact {
-		line = redactQuotes(line)
-	}
 	fmt.Fprintf(r.cli.App.ErrWriter, "%s: %s\n", r.path, reports.EscapeControls(line))
 }
 
 func (r *runner) notef(format string, args ...any) { r.note(fmt.Sprintf(format, args...)) }
-
-func (r *runner) notes(lines []string) {
-	for _, line := range lines {
-		r.note(line)
-	}
-}

@@ -66,7 +66,7 @@ func (r *runner) readingFlags() (flags string) {
 		"null-marker", "input-format", "columns", "skip-bad",
 		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
-		if r.isSet(flag) { // The "=" keeps redactQuotes from rewriting the names of columns.
+		if r.isSet(flag) {
 			flags += fmt.Sprintf(" --%s=%s", flag, ingest.ShellQuote(r.cli.String(flag)))
 		}
 	}
@@ -333,7 +333,7 @@ func (r *runner) openScenario(builtins library, path string) (io.ReadCloser, str
 }
 
 // configError turns a mistake in a YAML file into a usage error, unless the file only refers to
-// an unreadable input. With --redact, it removes the file's contents from the message.
+// an unreadable input.
 func (r *runner) configError(err error) error {
 	var errs config.Errors
 	if errs.Add(err); len(errs) == 0 {
@@ -342,14 +342,11 @@ func (r *runner) configError(err error) error {
 	unreadable := false
 	for _, e := range errs {
 		unreadable = unreadable || e.Err != nil
-		if r.redact {
-			e.Excerpt = ""
-		}
 	}
 	if unreadable {
 		return errs.Err()
 	}
-	return usageError(r.redactError(errs.Err()))
+	return usageError(errs.Err())
 }
 
 const partitionsUsage = "partition counts, such as 6,12 or 24..48 (default: detected, or 12)"

@@ -117,7 +117,9 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 		})
 		r.printFindings(views.Findings(m.Findings()))
 		if r.format == reports.CSV && err == nil { // The other formats include these notes.
-			r.notes(m.Agreement())
+			for _, line := range m.Agreement() {
+				r.note(line)
+			}
 		}
 		return err
 	}), nil
@@ -145,13 +147,15 @@ func newMapper(r *runner, o mapOptions) (m *views.Mapper, err error) {
 // eachKey yields the text and bytes of each argument or, without arguments, of each input line.
 // The bytes of the null key are nil.
 func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, key []byte) bool) error {
-	encode := func(text string) ([]byte, error) {
+	encode := func(text string) ([]byte, *ingest.ReadError) {
 		if r.input.HasNullMarker && text == r.input.NullMarker {
 			return nil, nil
 		}
 		key, err := encoding.AppendKey(nil, text)
 		if err != nil {
-			return nil, r.redactError(fmt.Errorf("key %.60q: %w; check --key-encoding %v", text, err, encoding))
+			return nil, &ingest.ReadError{
+				Field: "key", Text: fmt.Sprintf("%.60q", text), Problem: err.Error(), Fix: "check --key-encoding " + encoding.String(),
+			}
 		}
 		return key, nil
 	}
@@ -160,13 +164,14 @@ func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, 
 	}
 	for i, text := range r.args {
 		if isFile(text) {
-			r.notef("%q is read as a key; to read the file, use keyspread map < FILE", text)
+			r.notef("argument %d is read as a key; to read the file, use keyspread map < FILE", i+1)
 		} else if isTopic(text) {
 			r.note("a kafka:// argument is read as a key; to read the topic, add --detect, or use keyspread scan")
 		}
 		key, err := encode(text)
 		if err != nil {
-			return usagef("argument %d: %w", i+1, err)
+			err.Name, err.Line = "argument", i+1
+			return usageError(err)
 		}
 		if !yield(text, key) {
 			break
@@ -175,7 +180,7 @@ func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, 
 	return nil
 }
 
-func eachLine(r *runner, encode func(string) ([]byte, error), yield func(string, []byte) bool) error {
+func eachLine(r *runner, encode func(string) ([]byte, *ingest.ReadError), yield func(string, []byte) bool) error {
 	file, name, err := r.open("-")
 	if err != nil {
 		return err
@@ -188,12 +193,16 @@ func eachLine(r *runner, encode func(string) ([]byte, error), yield func(string,
 		if len(head) < 64<<10 {
 			head = append(append(head, line...), '\n')
 		}
-		switch key, err := encode(string(line)); {
+		key, err := encode(string(line))
+		if err != nil {
+			err.Name, err.Line = name, number
+		}
+		switch {
 		case err != nil && skipped == r.input.SkipBad:
-			return fmt.Errorf("%s:%d: %w", name, number, err)
+			return err
 		case err != nil:
 			skipped++
-			r.notef("%s:%d: skipped: %v", name, number, err)
+			r.notef("skipped %v", r.redactError(err))
 		case !yield(string(line), key):
 			return nil
 		default:
@@ -201,7 +210,7 @@ func eachLine(r *runner, encode func(string) ([]byte, error), yield func(string,
 		}
 	}
 	if err := ingest.CheckKeys(head, name); err != nil && r.input.Format != ingest.Keys {
-		r.notef("%v; map has read each whole line as one key", err)
+		r.notef("%v; map has read each whole line as one key", r.redactError(err))
 	}
 	if empty && lines.Err() == nil {
 		return errors.New("standard input has no keys")

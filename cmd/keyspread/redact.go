@@ -1,9 +1,16 @@
 package main
 
 import (
-	"regexp"
+	"context"
+	"errors"
+	"io/fs"
+	"strconv"
 	"strings"
+	"syscall"
 
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/bench/kafka"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -24,43 +31,52 @@ func (r *runner) checkProfileOutput() error {
 	return nil
 }
 
-type redactedError struct{ err error }
-
-func (e redactedError) Error() string { return redactQuotes(e.err.Error()) }
-func (e redactedError) Unwrap() error { return e.err }
-
+// redactError returns an error that is safe to print with --redact.
+//
+// Parsers quote their input in ways that nobody can list. So only errors that cannot hold data from records keep their
+// text. The others keep their place, if they have one, and their exit code.
 func (r *runner) redactError(err error) error {
-	if !r.redact {
+	if !r.redact || err == nil {
 		return err
 	}
-	return redactedError{err}
+	place, inInput := placeOf(err)
+	if !inInput && holdsNoData(err) {
+		return err
+	}
+	const hidden = "; --redact hides the reason, so run the command once without it"
+	if inInput {
+		return exitError{errors.New(place + ": invalid input" + hidden), exitCode(err)}
+	}
+	return exitError{errors.New("the command failed" + hidden), exitCode(err)}
 }
 
-// redactQuotes removes input data from a message. Messages quote all such data, except for column
-// names in a hint. It removes everything from the first quote to the last, because a
-// quote in a file name would otherwise shift the pairs.
-func redactQuotes(message string) string {
-	message = namedColumns.ReplaceAllStringFunc(message, func(flag string) string {
-		name, value, _ := strings.Cut(flag, " ")
-		switch {
-		case numberedColumns.MatchString(value):
-			return flag
-		case name == "--columns":
-			return "--columns ROLE=NAME"
+// placeOf returns the position of an error in a data file or a YAML file.
+func placeOf(err error) (place string, found bool) {
+	position := func(name string, line, column int) string {
+		for _, n := range []int{line, column} {
+			if n > 0 {
+				name += ":" + strconv.Itoa(n)
+			}
 		}
-		return name + " NAME"
-	})
-	return quoted.ReplaceAllStringFunc(message, func(text string) string {
-		if pseudonym.MatchString(text) {
-			return text
-		}
-		return "(redacted)"
-	})
+		return name
+	}
+	if e, ok := errors.AsType[*ingest.ReadError](err); ok {
+		return position(e.Name, e.Line, e.Column), true
+	}
+	if e, ok := errors.AsType[*config.Error](err); ok && !wraps[*fs.PathError](err) {
+		name, _, _ := strings.Cut(e.Name, "=") // It can be a flag with its value.
+		return position(name, e.Line, e.Column), true
+	}
+	return "", false
 }
 
-var (
-	namedColumns    = regexp.MustCompile(`--(?:key|tenant|columns) '(?:[^']|'\\'')*'|--(?:key |tenant |columns [a-z]+=)\S*[^\s,;]`)
-	numberedColumns = regexp.MustCompile(`^(([a-z]+=)?(\d\d?|-),?)+$`)
-	quoted          = regexp.MustCompile(`(?s)".*"`)
-	pseudonym       = regexp.MustCompile(`^"(key|tenant)-[0-9a-f]{16}"$`)
-)
+// holdsNoData reports whether err is about the command line, a redacted result, the machine or a connection.
+func holdsNoData(err error) bool {
+	return exitCode(err) != exitFailure || errors.Is(err, context.Canceled) || errors.Is(err, ingest.ErrMemory) ||
+		wraps[*fs.PathError](err) || wraps[syscall.Errno](err) || kafka.IsExplained(err)
+}
+
+func wraps[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
+	return ok
+}

@@ -4,13 +4,17 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/config"
+	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -65,7 +69,7 @@ topic: {partitions: [4]}
 consumers: {service: {rate: 20/s}}
 strategies:
   - salted: {keys: [sEcret-alice]}
-  - shared: {quota: {rate: 5/s, overrides: [{tenants: [sEcretTenant0], rate: 9/s}]}}
+  - shared: {quota: {rate: 5/s}}
   - dedicated: {tenants: [sEcretTenant0], quota: {rate: 5/s, over: reject}}
 assert: ["imbalance <= 1"]`,
 
@@ -113,7 +117,7 @@ assert: ["imbalance <= 1"]`,
 		"plan trace.csv -p 3 --consumer-rate 30/s", "plan list.csv -p 3 --rate 100/s --consumer-rate 50/s --keep-order",
 		"plan trace.csv --rate 100/s --consumer-rate 80/s --max-partitions 12 --per-tenant",
 		"simulate list.csv -p 3 --rate 100/s --consumer-rate 50/s",
-		"check contract.yaml list.csv --github", "simulate tenants.yaml", "assign list.csv -p 3 -m 2 --assignor range",
+		"check contract.yaml list.csv --github", "simulate tenants.yaml", "assign list.csv -p 3 --consumers 2 --assignor range",
 	} {
 		for _, format := range formats {
 			args := strings.Fields(line + " --format " + format)
@@ -128,7 +132,7 @@ assert: ["imbalance <= 1"]`,
 			}
 		}
 	}
-	for command, want := range map[string]int{"map": 25, "merge": 2, "spread": 25, "churn": 12, "plan": 11, "check": 5, "simulate": 3} {
+	for command, want := range map[string]int{"map": 25, "merge": 2, "spread": 25, "churn": 12, "plan": 11, "check": 5, "simulate": 6} {
 		if got := unredacted[command]; got < want {
 			t.Errorf("%d runs of %s show a secret without --redact, want at least %d", got, command, want)
 		}
@@ -206,21 +210,20 @@ func TestPseudonyms(t *testing.T) {
 	}
 }
 
-func TestRedactQuotes(t *testing.T) {
-	for message, want := range map[string]string{
-		`a.csv:3:3: count "1e3": not a whole number`:          `a.csv:3:3: count (redacted): not a whole number`,
-		`a"b.csv:3:3: count "1e3": no`:                        `a(redacted): no`,
-		`first: "key-0123456789abcdef", not UTF-8`:            `first: "key-0123456789abcdef", not UTF-8`,
-		`first: "key-0123456789abcdefx", not UTF-8`:           `first: (redacted), not UTF-8`,
-		"columns are \"alice\", \"b\\\"ob\n\" and 3 others":   "columns are (redacted) and 3 others",
-		"no key,partition pairs in a.csv; give lines such as": "no key,partition pairs in a.csv; give lines such as",
-		`as in --key alice --columns count=bob, or leave`:     `as in --key NAME --columns ROLE=NAME, or leave`,
-		`as in --tenant 'it'\''s, alice'; or`:                 `as in --tenant NAME; or`,
-		`as in --key 2 --columns count=3,time=-`:              `as in --key 2 --columns count=3,time=-`,
-		`or leave --columns out`:                              `or leave --columns out`,
+func TestRedactedErrors(t *testing.T) {
+	const hidden = "; --redact hides the reason, so run the command once without it"
+	r := &runner{redact: true}
+	inFile := &ingest.ReadError{Name: "a.csv", Line: 3, Column: 7, Text: "sEcret", Problem: "sEcret", Fix: "sEcret"}
+	inFlag := &config.Error{Name: "--set hot[0].key=sEcret", Problem: "sEcret"}
+	for err, want := range map[error]string{
+		errors.New("a new kind of error with sEcret"):             "the command failed" + hidden,
+		fmt.Errorf("sEcret: %w", inFile):                          "a.csv:3:7: invalid input" + hidden,
+		usageError(inFlag):                                        "--set hot[0].key: invalid input" + hidden,
+		usagef("remove --to"):                                     "remove --to",
+		&fs.PathError{Op: "open", Path: "a", Err: fs.ErrNotExist}: "open a: file does not exist",
 	} {
-		if got := redactQuotes(message); got != want {
-			t.Errorf("%s became %s, want %s", message, got, want)
+		if got := r.redactError(err); got.Error() != want || exitCode(got) != exitCode(err) {
+			t.Errorf("%v became %v with exit code %d, want %s", err, got, exitCode(got), want)
 		}
 	}
 }

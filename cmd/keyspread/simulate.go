@@ -194,7 +194,7 @@ func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scen
 	options := o.Options
 	options.Partitions = nil
 	options.Files = r.input
-	options.Note = r.note
+	options.Note = r.input.Note
 	for _, c := range o.comparisons {
 		file, err := o.describe(c, r.args[0])
 		if err != nil {
@@ -294,7 +294,7 @@ func (o *simulateOptions) show(r *runner) error {
 // readScenario parses a scenario file, and sets the options for reading the files that it names.
 func readScenario(r *runner, path string, o *scenario.Options) (*scenario.File, error) {
 	dir := filepath.Dir(path)
-	o.Files, o.Note = r.input, r.note
+	o.Files, o.Note = r.input, r.input.Note
 	o.Open = func(name string) (io.ReadCloser, string, error) {
 		if isTopic(name) {
 			return r.openTopic(name)
