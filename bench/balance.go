@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -16,8 +16,8 @@ type balanceCollector struct {
 	stream    *sharedStream
 	producers *producers
 	createdAt []int64 // creation time of each slot, which is a partition of any topic
-	loads     *metrics.Loads
-	keyLoads  *metrics.KeyLoads
+	loads     *collect.Loads
+	keyLoads  *collect.KeyLoads
 }
 
 func newBalanceCollector(stream *sharedStream, p *producers, createdAt []int64) *balanceCollector {
@@ -25,8 +25,8 @@ func newBalanceCollector(stream *sharedStream, p *producers, createdAt []int64) 
 		stream:    stream,
 		producers: p,
 		createdAt: createdAt,
-		loads:     metrics.NewLoads(len(createdAt)),
-		keyLoads:  metrics.NewKeyLoads(stream.watch, len(createdAt)),
+		loads:     collect.NewLoads(len(createdAt)),
+		keyLoads:  collect.NewKeyLoads(stream.watch, len(createdAt)),
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 )
 
@@ -76,7 +76,7 @@ func (c collectors) addUnadmitted(tenant int32, sent, wait int64) {
 	if sent < c.tenants.warmup {
 		return
 	}
-	if wait != metrics.Never {
+	if wait != collect.Never {
 		c.quota.unfinished[tenant]++
 	}
 	c.tenants.loads.Loads()[tenant].Latency.Add(wait)

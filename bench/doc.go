@@ -8,7 +8,7 @@
 //	traffic    keys and their rates over time, synthetic or recorded
 //	strategy   routers that assign records to partitions
 //	sim        Kafka clients, or ideal queues, that process the records
-//	metrics    collectors and the metric table
+//	metrics    the definitions of the results
 //
 // Brokers are never a bottleneck in a simulation. [Generate] and [Evaluate] let real clients take the place of
 // package sim.

@@ -5,25 +5,25 @@ import (
 	"sort"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 )
 
 // A latencyCollector measures latency and consumer lag.
 type latencyCollector struct {
 	config  *sim.Config
-	latency *metrics.Latency
-	lag     *metrics.Lag
+	latency *collect.Latency
+	lag     *collect.Lag
 }
 
 func newLatencyCollector(config *sim.Config, slots int, warmup time.Duration) *latencyCollector {
 	duration := config.Duration
-	lag := metrics.NewLag(slots, metrics.LagStep(duration), duration).LastArrival(duration)
+	lag := collect.NewLag(slots, collect.LagStep(duration), duration).LastArrival(duration)
 	parallel := config.Kafka != nil && (config.Kafka.Share || config.Kafka.Concurrency > 0)
 	if parallel || config.Fair != nil {
 		lag.Unordered()
 	}
-	return &latencyCollector{config: config, latency: metrics.NewLatency(int64(warmup)), lag: lag}
+	return &latencyCollector{config: config, latency: collect.NewLatency(int64(warmup)), lag: lag}
 }
 
 // fill needs r.Records and r.Bytes.
@@ -82,14 +82,14 @@ func (c *latencyCollector) series() []SeriesPoint {
 
 // downsample reduces samples to a maximum number of points and preserves peaks. The last sample
 // stays separate, so the series ends at zero lag.
-func downsample(samples []metrics.LagSample, maxPoints int) (list []SeriesPoint) {
+func downsample(samples []collect.LagSample, maxPoints int) (list []SeriesPoint) {
 	if n := len(samples); n > maxPoints && maxPoints > 1 {
 		return append(mergeSamples(samples[:n-1], maxPoints-1), mergeSamples(samples[n-1:], 1)...)
 	}
 	return mergeSamples(samples, maxPoints)
 }
 
-func mergeSamples(samples []metrics.LagSample, maxPoints int) (list []SeriesPoint) {
+func mergeSamples(samples []collect.LagSample, maxPoints int) (list []SeriesPoint) {
 	each := max(1, (len(samples)+maxPoints-1)/max(maxPoints, 1))
 	for from := 0; from < len(samples); from += each {
 		var p SeriesPoint

@@ -3,7 +3,7 @@ package bench
 import (
 	"cmp"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -11,13 +11,13 @@ import (
 // An orderCollector measures reordering within each key, user or tenant.
 type orderCollector struct {
 	stream *sharedStream
-	order  *metrics.Order
+	order  *collect.Order
 }
 
 // newOrderCollector tracks only the keys that mayReorder accepts, or all if it is nil.
 func newOrderCollector(stream *sharedStream, slots int, mayReorder func(key int) bool) *orderCollector {
 	entities := cmp.Or(stream.Entities(), stream.keys.Len())
-	return &orderCollector{stream: stream, order: metrics.NewOrder(entities, slots, mayReorder)}
+	return &orderCollector{stream: stream, order: collect.NewOrder(entities, slots, mayReorder)}
 }
 
 // mayReorder returns a function that reports whether the trial can reorder a key's records, or nil if it can reorder
@@ -78,7 +78,7 @@ func (c *orderCollector) entityName(i int) partition.Name {
 // A changeCollector measures what each [Change] costs.
 type changeCollector struct {
 	experiment *Experiment
-	stats      []*metrics.MigrationStats // one per change
+	stats      []*collect.MigrationStats // one per change
 }
 
 func newChangeCollector(config *sim.Config, e *Experiment) *changeCollector {
@@ -90,7 +90,7 @@ func newChangeCollector(config *sim.Config, e *Experiment) *changeCollector {
 			effective = config.ProducersSee(resize)
 			resize++
 		}
-		c.stats = append(c.stats, metrics.NewMigrationStats(effective))
+		c.stats = append(c.stats, collect.NewMigrationStats(effective))
 	}
 	return c
 }

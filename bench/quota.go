@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/minheap"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
@@ -66,7 +66,7 @@ type producerQuota struct {
 	stats   *quotaStats
 
 	// onUnadmitted is called for each record that is not admitted before the run ends. The
-	// wait is in nanoseconds, or [metrics.Never] for a rejection.
+	// wait is in nanoseconds, or [collect.Never] for a rejection.
 	onUnadmitted func(tenant int32, sent, wait int64)
 
 	waiting  minheap.Heap[delayedRecord]
@@ -139,7 +139,7 @@ func (g *producerQuota) delay(b *partition.Batch, i int, at int64, ok bool) {
 	case ok:
 		g.onUnadmitted(b.Tenant[i], b.Time[i], at-b.Time[i])
 	default:
-		g.onUnadmitted(b.Tenant[i], b.Time[i], metrics.Never)
+		g.onUnadmitted(b.Tenant[i], b.Time[i], collect.Never)
 	}
 }
 
@@ -221,7 +221,7 @@ func (i *consumerQuota) Admit(tenant int32, now, units int64) (at int64, ok bool
 // quotaStats counts throttled records per tenant.
 type quotaStats struct {
 	stream     *sharedStream
-	tenants    []metrics.ThrottleStats
+	tenants    []collect.ThrottleStats
 	unfinished []int64 // per tenant, the records sent after the warm-up that producers still hold at the end
 	exempt     int32   // the index that stands for records without a tenant, or -1
 	end        int64   // of the run, in nanoseconds
@@ -231,7 +231,7 @@ func newQuotaStats(stream *sharedStream) *quotaStats {
 	names := stream.tenants.Names
 	return &quotaStats{
 		stream:     stream,
-		tenants:    make([]metrics.ThrottleStats, len(names)),
+		tenants:    make([]collect.ThrottleStats, len(names)),
 		unfinished: make([]int64, len(names)),
 		exempt:     int32(slices.Index(names, "")),
 		end:        stream.Duration(),
@@ -253,7 +253,7 @@ func (h *quotaStats) count(tenant int32, at int64, ok bool) bool {
 	return false
 }
 
-func (h *quotaStats) total() (all metrics.ThrottleStats) {
+func (h *quotaStats) total() (all collect.ThrottleStats) {
 	for _, tenant := range h.tenants {
 		all.Add(tenant)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -128,7 +128,7 @@ func (o Runner) timings(e *Experiment, partitions int) int {
 	}
 	// A key costs about as much as a record, and a partition as much as its row of watched keys.
 	t := e.Traffic
-	cost := t.Records() + float64(t.Users.Count+partitions*metrics.MaxWatchedKeys)
+	cost := t.Records() + float64(t.Users.Count+partitions*collect.MaxWatchedKeys)
 	if t.Keys != nil && !t.Replays() {
 		cost += float64(t.Keys.Len())
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -18,7 +18,7 @@ type sharedStream struct {
 	keys     *partition.KeyTable // in encoding
 	encoding partition.KeyEncoding
 	rates    *traffic.Rates
-	watch    *metrics.KeyWatch
+	watch    *collect.KeyWatch
 
 	tenants *strategy.TenantInfo // nil if the traffic has no tenants
 	noisy   []int32              // tenants whose effect on others is measured
@@ -60,8 +60,8 @@ const (
 )
 
 // watchKeys selects the busiest keys for per-partition counting.
-func watchKeys(rates *traffic.Rates, partitions int) *metrics.KeyWatch {
-	n := min(metrics.MaxWatchedKeys, max(minWatchedKeys, watchedCounters/partitions))
+func watchKeys(rates *traffic.Rates, partitions int) *collect.KeyWatch {
+	n := min(collect.MaxWatchedKeys, max(minWatchedKeys, watchedCounters/partitions))
 	mean := rates.Mean()
 	var list []int32 // highest rate first
 	before := func(a, b int32) int { return cmp.Or(cmp.Compare(mean[b], mean[a]), cmp.Compare(a, b)) }
@@ -73,7 +73,7 @@ func watchKeys(rates *traffic.Rates, partitions int) *metrics.KeyWatch {
 		list = slices.Insert(list, at, k)
 		list = list[:min(len(list), n)]
 	}
-	return metrics.NewKeyWatch(list)
+	return collect.NewKeyWatch(list)
 }
 
 const maxListedTenants = 20

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 )
 
@@ -13,7 +13,7 @@ import (
 type tenantCollector struct {
 	stream    *sharedStream
 	config    *sim.Config
-	loads     *metrics.Tenants
+	loads     *collect.Tenants
 	warmup    int64
 	threshold float64            // see Victims.Above
 	excluded  int32              // the tenant that a baseline leaves out, or noTenant
@@ -22,7 +22,7 @@ type tenantCollector struct {
 
 func newTenantCollector(t *trial, slots int) *tenantCollector {
 	warmup := int64(t.spec.Warmup)
-	loads := metrics.NewTenants(len(t.stream.tenants.Names), slots, warmup, t.stream.Duration())
+	loads := collect.NewTenants(len(t.stream.tenants.Names), slots, warmup, t.stream.Duration())
 	if t.spec.excluded == noTenant {
 		loads.Watch(t.stream.listed, slots)
 	}
@@ -55,7 +55,7 @@ func (c *tenantCollector) fill(r *Result, threads []sim.ServerLoad) {
 	for _, s := range shares {
 		relative = append(relative, s.processed/s.fairShare)
 	}
-	r.Fairness = finite(metrics.Jain(relative))
+	r.Fairness = finite(collect.Jain(relative))
 	c.fillVictims(r, shares)
 	for _, s := range tenantsToList(shares) {
 		r.TenantLoads = append(r.TenantLoads, c.tenantLoad(s))
@@ -81,7 +81,7 @@ func (c *tenantCollector) shares(threads []sim.ServerLoad) (list []tenantShare) 
 	for _, thread := range threads {
 		capacity += float64(thread.Capacity) / c.config.Service.Mean()
 	}
-	for i, fairShare := range metrics.MaxMin(demands, capacity) {
+	for i, fairShare := range collect.MaxMin(demands, capacity) {
 		list[i].fairShare = fairShare
 	}
 	return list

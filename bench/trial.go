@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
@@ -182,7 +182,7 @@ func (t *trial) checkEffect(r *Result) {
 	}
 
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
-	throttled := t.throttled != nil && t.throttled.total() != metrics.ThrottleStats{}
+	throttled := t.throttled != nil && t.throttled.total() != collect.ThrottleStats{}
 	addIf(noHotKey, finding.NoHotKey)
 	if !t.producers.rerouted && !throttled && !t.sim.Reordered() {
 		addIf(!noHotKey, finding.NoEffect)

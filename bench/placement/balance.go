@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -139,20 +140,20 @@ func (b *Balance) measure(t totals) {
 	imbalance := metrics.Imbalance(t.load)
 	b.Imbalance = finite(imbalance)
 	b.CeilingShare = finite(1 / imbalance)
-	b.CV = finite(metrics.CV(t.load))
-	b.Idle = metrics.Idle(t.load)
+	b.CV = finite(stats.CV(t.load))
+	b.Idle = stats.Idle(t.load)
 	if t.bytes != nil {
 		b.BytesImbalance = finite(metrics.Imbalance(t.bytes))
 	}
-	test := metrics.ChiSquare{Statistic: math.NaN(), P: math.NaN()}
+	test := stats.ChiSquare{Statistic: math.NaN(), P: math.NaN()}
 	switch {
 	case b.ImbalanceError != nil:
 	case b.Keys > 0 || b.Records == 0 && b.By == Records:
 		b.Counted = "keys"
-		test = metrics.KeyCounts(t.keys)
+		test = stats.KeyCounts(t.keys)
 	case b.By == Records:
 		b.Counted = "records"
-		test = metrics.RecordCounts(t.load)
+		test = stats.RecordCounts(t.load)
 	}
 	b.ChiSquared = finite(test.Statistic)
 	b.PValue = finite(test.P)
@@ -164,13 +165,13 @@ func occupancy(keys []int64) *Occupancy {
 	if placed == 0 || placed >= fewKeysPerPartition*n {
 		return nil
 	}
-	o := metrics.NewOccupancy(placed, n)
+	o := stats.NewOccupancy(placed, n)
 	highest := int(slices.Max(keys))
 	return &Occupancy{
 		KeysMax:         highest,
 		KeysMaxExpected: o.Mean(),
 		KeysMaxPValue:   1 - o.AtMost(highest-1),
-		IdleExpected:    metrics.ExpectedIdle(placed, n),
+		IdleExpected:    stats.ExpectedIdle(placed, n),
 	}
 }
 

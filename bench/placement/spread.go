@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -88,7 +88,7 @@ type spreader struct {
 	findings  []finding.Finding // of a simulated result
 	top       []int             // indexes of the largest keys
 	bulkiest  []int             // index of the key with the most bytes, if there is any key
-	weights   metrics.Weights   // of the hashed keys
+	weights   stats.Weights     // of the hashed keys
 	variance  float64           // from sampling, summed over the hashed keys
 	undecided []Undecided       // keys that the client does not hash
 
@@ -271,9 +271,9 @@ func (s *spreader) newBalance(n int) *Balance {
 // expect sets the metrics that assume that a hash of its key places every record.
 func (s *spreader) expect(b *Balance) {
 	if b.ImbalanceError == nil {
-		b.CVExpected = finite(metrics.ExpectedCV(b.Partitions, s.weights.S2()))
+		b.CVExpected = finite(stats.ExpectedCV(b.Partitions, s.weights.S2()))
 	}
-	b.Floor = finite(metrics.MinImbalance(s.weights.Heaviest(), s.weights.Records(), b.Partitions))
+	b.Floor = finite(stats.MinImbalance(s.weights.Heaviest(), s.weights.Records(), b.Partitions))
 }
 
 // test compares b with random placements of the same keys, if they are comparable.
@@ -287,8 +287,8 @@ func (s *spreader) test(b *Balance, t totals) {
 	b.ImbalancePValue = finite(s.weights.PlacementTest(b.Partitions, slices.Max(t.load), s.Seed))
 	if b.ImbalancePValue != nil {
 		b.PlacementTest = &PlacementTest{
-			Placements: metrics.Placements, Keys: s.weights.Keys(),
-			ExactKeys: min(s.weights.Keys(), metrics.PlacementKeys), Seed: s.Seed,
+			Placements: stats.Placements, Keys: s.weights.Keys(),
+			ExactKeys: min(s.weights.Keys(), stats.PlacementKeys), Seed: s.Seed,
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -104,7 +104,7 @@ func TestNearlyConsecutiveIDs(t *testing.T) {
 	check(t, "p", r.PValue, .23, .005)
 	// With equal weights, the placement test must match the exact occupancy distribution.
 	exact := r.Occupancy.KeysMaxPValue
-	check(t, "p of the imbalance", r.ImbalancePValue, exact, 5*math.Sqrt(exact*(1-exact)/metrics.Placements))
+	check(t, "p of the imbalance", r.ImbalancePValue, exact, 5*math.Sqrt(exact*(1-exact)/stats.Placements))
 	checkVerdict(t, r, placement.FewKeys)
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -55,8 +55,8 @@ type window struct {
 	bursty  []keyLoad // sorted by key
 	repeats int       // number of periods that are about as busy, or busier
 
-	tail    *metrics.Weights // caches the hashed keys that are not in estimate.top
-	unkeyed float64          // rate that is not partitioned by key; set with tail
+	tail    *stats.Weights // caches the hashed keys that are not in estimate.top
+	unkeyed float64        // rate that is not partitioned by key; set with tail
 }
 
 type keyLoad struct {

@@ -7,7 +7,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/stats"
 )
 
 // A fitter tests allocations against the limits of a demand.
@@ -148,7 +148,7 @@ func (f fitter) ownerLoads(a allocation, o owners, w *window, loads []load) []lo
 	return sums
 }
 
-// weightOfPeak converts rates to the integers that [metrics.Weights] needs.
+// weightOfPeak converts rates to the integers that [stats.Weights] needs.
 const weightOfPeak = 1e12
 
 // hashRisk estimates the probability that the hashed keys exceed a limit if they are placed at random. A count
@@ -187,11 +187,11 @@ func (f fitter) riskWindows(a allocation) []int {
 }
 
 // tail returns the weights of the hashed keys in a window, except for the top keys.
-func (t *estimate) tail(w *window) *metrics.Weights {
+func (t *estimate) tail(w *window) *stats.Weights {
 	if w.tail != nil {
 		return w.tail
 	}
-	w.tail = new(metrics.Weights)
+	w.tail = new(stats.Weights)
 	isTop := make([]bool, t.keys)
 	for _, k := range t.top {
 		isTop[k.key] = true
@@ -208,11 +208,11 @@ func (t *estimate) tail(w *window) *metrics.Weights {
 
 // overloadRisk returns the share of random placements in which a bin exceeds the limit. It draws more placements
 // only while the result is close to maxHashRisk.
-func overloadRisk(weights *metrics.Weights, bins int, limit float64) (risk float64) {
+func overloadRisk(weights *stats.Weights, bins int, limit float64) (risk float64) {
 	for _, placements := range []int64{200, 2000} {
 		overloads, _ := weights.CountOverloads(bins, int64(limit)+1, placements, searchSeed)
 		risk = float64(overloads) / float64(placements)
-		if low, high := metrics.Wilson(overloads, placements); low > maxHashRisk || high < maxHashRisk {
+		if low, high := stats.Wilson(overloads, placements); low > maxHashRisk || high < maxHashRisk {
 			break
 		}
 	}

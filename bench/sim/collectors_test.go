@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/internal/orderref"
-	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/partition"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -26,11 +26,11 @@ func TestCollectorsAgainstReference(t *testing.T) {
 		}
 		step := rapid.Int64Range(1, 500).Draw(t, "step")
 		warmup := rapid.Int64Range(0, longest).Draw(t, "warmup")
-		order := metrics.NewOrder(3, n, split)
-		lag := metrics.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
+		order := collect.NewOrder(3, n, split)
+		lag := collect.NewLag(n, step, s.config.Duration).LastArrival(slices.Max(s.batch.Time))
 		latency := newLatencies(warmup)
-		loads := metrics.NewLoads(n)
-		migration := metrics.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "change time"))
+		loads := collect.NewLoads(n)
+		migration := collect.NewMigrationStats(rapid.Int64Range(1, longest).Draw(t, "change time"))
 		s.run(t, rapid.IntRange(1, 9).Draw(t, "batch"), order, lag, latency, loads, migration)
 		checkOrder(t, s, order)
 		checkFanout(t, s, order)
@@ -41,11 +41,11 @@ func TestCollectorsAgainstReference(t *testing.T) {
 	})
 }
 
-func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
+func checkOrder(t *rapid.T, s *scenario, got *collect.Order) {
 	type totals struct{ records, reordered, entities, buffer, held, delayMax int64 }
 	var want totals
 	var delay float64
-	var worst []metrics.EntityOrder
+	var worst []collect.EntityOrder
 	for e := range int32(3) {
 		records := completions(s.records)[e]
 		byArrival := slices.Clone(records)
@@ -54,7 +54,7 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 		for _, r := range records {
 			sequence = append(sequence, slices.Index(byArrival, r)+1)
 		}
-		stats := metrics.EntityOrder{Entity: int(e), Records: int64(len(records))}
+		stats := collect.EntityOrder{Entity: int(e), Records: int64(len(records))}
 		stats.Reordered = int64(len(orderref.Reordered(sequence)))
 		for occupancy := range orderref.BufferOccupancy(sequence) {
 			stats.ResequencerMax = max(stats.ResequencerMax, int64(occupancy))
@@ -84,7 +84,7 @@ func checkOrder(t *rapid.T, s *scenario, got *metrics.Order) {
 	if mean := delay / float64(max(want.records, 1)); math.Abs(got.DelayMean()-mean) > 1e-9*mean {
 		t.Fatalf("mean delay %g, want %g", got.DelayMean(), mean)
 	}
-	slices.SortStableFunc(worst, func(a, b metrics.EntityOrder) int { return int(b.Reordered - a.Reordered) })
+	slices.SortStableFunc(worst, func(a, b collect.EntityOrder) int { return int(b.Reordered - a.Reordered) })
 	if top := got.Worst(2); !slices.Equal(top, worst[:min(2, len(worst))]) {
 		t.Fatalf("worst %+v, want %+v", top, worst)
 	}
@@ -108,8 +108,8 @@ func fanout(records []*record) map[int32]int {
 	return n
 }
 
-func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
-	var want metrics.Fanout
+func checkFanout(t *rapid.T, s *scenario, got *collect.Order) {
+	var want collect.Fanout
 	reached := fanout(s.records)
 	for e, n := range reached {
 		want.Entities++
@@ -130,7 +130,7 @@ func checkFanout(t *rapid.T, s *scenario, got *metrics.Order) {
 	}
 }
 
-func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
+func checkLag(t *rapid.T, s *scenario, got *collect.Lag, step int64) {
 	var last, most int64
 	for _, r := range s.records {
 		last = max(last, r.done)
@@ -154,7 +154,7 @@ func checkLag(t *rapid.T, s *scenario, got *metrics.Lag, step int64) {
 		}
 		before = at
 		worst, total := lagAt(s.records, s.last.Slots(), at)
-		if want := (metrics.LagSample{Time: at, Worst: worst, Peak: peak, Total: total}); sample != want {
+		if want := (collect.LagSample{Time: at, Worst: worst, Peak: peak, Total: total}); sample != want {
 			t.Fatalf("lag %+v, want %+v", sample, want)
 		}
 		most = max(most, peak)
@@ -195,7 +195,7 @@ func checkLatency(t *rapid.T, s *scenario, got latencies, warmup int64) {
 	checkHistogram(t, &got.wait.Total, waits)
 }
 
-func checkMigrationStats(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
+func checkMigrationStats(t *rapid.T, s *scenario, got *collect.MigrationStats) {
 	type totals struct{ backlog, drained, during, blocked, longest, overtaken int64 }
 	want := totals{drained: got.At()}
 	var old, later []*record
@@ -238,7 +238,7 @@ func checkMigrationStats(t *rapid.T, s *scenario, got *metrics.MigrationStats) {
 	}
 }
 
-func checkHistogram(t *rapid.T, h *metrics.Histogram, values []int64) {
+func checkHistogram(t *rapid.T, h *collect.Histogram, values []int64) {
 	if h.Count() != int64(len(values)) {
 		t.Fatalf("%d values, want %d", h.Count(), len(values))
 	}
@@ -261,7 +261,7 @@ func checkHistogram(t *rapid.T, h *metrics.Histogram, values []int64) {
 	}
 }
 
-func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads) {
+func checkLoads(t *rapid.T, s *scenario, got *collect.Loads) {
 	records, bytes := make([]int64, s.last.Slots()), make([]int64, s.last.Slots())
 	for i, r := range s.records {
 		records[r.slot]++
@@ -276,12 +276,12 @@ func checkLoads(t *rapid.T, s *scenario, got *metrics.Loads) {
 
 // latencies also collects waiting times, by passing start times as completion times to a second collector.
 type latencies struct {
-	*metrics.Latency
-	wait *metrics.Latency
+	*collect.Latency
+	wait *collect.Latency
 }
 
 func newLatencies(warmup int64) latencies {
-	return latencies{metrics.NewLatency(warmup), metrics.NewLatency(warmup)}
+	return latencies{collect.NewLatency(warmup), collect.NewLatency(warmup)}
 }
 
 func (l latencies) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {

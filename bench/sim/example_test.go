@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -35,7 +35,7 @@ func Example() {
 		Layout: partition.LayoutOf(router, 12), Members: 12,
 		Service: sim.Service{Rate: 1_000}, Seed: 42, Duration: stream.Duration(),
 	}
-	lag := metrics.NewLag(12, metrics.LagStep(config.Duration), config.Duration)
+	lag := collect.NewLag(12, collect.LagStep(config.Duration), config.Duration)
 	s, err := sim.New(config, lag)
 	if err != nil {
 		panic(err)

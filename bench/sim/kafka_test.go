@@ -9,7 +9,7 @@ import (
 	"gotest.tools/v3/assert"
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
@@ -285,21 +285,21 @@ func (s *scenario) runReporting(t *rapid.T, observers ...sim.Observer) *sim.Sim 
 func TestKafkaModelIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawKafkaScenario(t)
-		collect := func(run func(...sim.Observer) *sim.Sim) []any {
-			got, latency := &recorder{}, metrics.NewLatency(0)
-			lag := metrics.NewLag(s.last.Slots(), 1000*milli, s.config.Duration)
+		observe := func(run func(...sim.Observer) *sim.Sim) []any {
+			got, latency := &recorder{}, collect.NewLatency(0)
+			lag := collect.NewLag(s.last.Slots(), 1000*milli, s.config.Duration)
 			if k := s.config.Kafka; k.Share || k.Concurrency > 0 || s.config.Fair != nil {
 				lag.Unordered()
 			}
-			order := metrics.NewOrder(3, s.last.Slots(), nil)
+			order := collect.NewOrder(3, s.last.Slots(), nil)
 			finished := run(got, latency, lag, order)
 			return []any{
 				got.begun, got.done, *finished.KafkaStats(), finished.Servers(), latency.Total, lag.Samples(), lag.Max(),
 				order.Reordered(), order.Held(), order.DelayMean(),
 			}
 		}
-		once := collect(func(o ...sim.Observer) *sim.Sim { return s.run(t, 7, o...) })
-		often := collect(func(o ...sim.Observer) *sim.Sim { return s.runReporting(t, o...) })
+		once := observe(func(o ...sim.Observer) *sim.Sim { return s.run(t, 7, o...) })
+		often := observe(func(o ...sim.Observer) *sim.Sim { return s.runReporting(t, o...) })
 		for i := range once {
 			if !reflect.DeepEqual(once[i], often[i]) {
 				t.Fatalf("result %d differs:\n%+v\n%+v\n%+v\n%+v", i, once[i], often[i], s.config, *s.config.Kafka)
@@ -312,7 +312,7 @@ func TestKafkaModelGuarantees(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawKafkaScenario(t)
 		c, k, got := s.config, s.config.Kafka, &recorder{}
-		order := metrics.NewOrder(3, s.last.Slots(), nil)
+		order := collect.NewOrder(3, s.last.Slots(), nil)
 		stats := s.runReporting(t, got, order).KafkaStats()
 		assert.Assert(t, len(got.done) == s.batch.Len() && len(got.open) == 0)
 
@@ -359,7 +359,7 @@ func TestKafkaModelGuarantees(t *testing.T) {
 func TestKafkaModelMemory(t *testing.T) {
 	c := kafkaConfig(8, 4)
 	c.Service.Rate, c.Duration = 5000, 1_000_000*milli
-	s, err := sim.New(c, metrics.NewLatency(0), metrics.NewOrder(1000, 8, nil))
+	s, err := sim.New(c, collect.NewLatency(0), collect.NewOrder(1000, 8, nil))
 	assert.NilError(t, err)
 	b, slots := partition.Batch{Time: make([]int64, 1000), Key: make([]int32, 1000)}, make([]int32, 1000)
 	var heap []uint64

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
@@ -23,7 +23,7 @@ func TestMigrations(t *testing.T) {
 		{sim.NewTopic, []int64{100, 200, 300, 400, 250, 500, 500}, 0},
 	} {
 		t.Run(c.migration.String(), func(t *testing.T) {
-			got, change := &recorder{}, metrics.NewMigrationStats(150)
+			got, change := &recorder{}, collect.NewMigrationStats(150)
 			s, err := sim.New(sim.Config{
 				Layout: partition.Layout{{Partitions: 1}}, Members: 2, ParallelPartitions: true,
 				Service: sim.Service{Rate: 1e7}, Duration: 1000,
@@ -93,7 +93,7 @@ func TestMigrationsKeepOrder(t *testing.T) {
 			s.config.Resizes[i].Migration = rapid.SampledFrom([]sim.Migration{sim.DrainFirst, sim.NewTopic}).Draw(t,
 				"ordered migration")
 		}
-		order := metrics.NewOrder(3, s.last.Slots(), nil)
+		order := collect.NewOrder(3, s.last.Slots(), nil)
 		s.run(t, 5, order)
 		if order.Reordered() > 0 {
 			t.Fatalf("%d records were overtaken", order.Reordered())

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
@@ -20,9 +20,9 @@ func TestDeterminism(t *testing.T) {
 		runtime.GOMAXPROCS(1)
 		one := s.run(t, 1, alone)
 		runtime.GOMAXPROCS(rapid.SampledFrom([]int{2, 8}).Draw(t, "GOMAXPROCS"))
-		other := s.run(t, rapid.IntRange(2, 7).Draw(t, "batch"), metrics.NewOrder(3, s.last.Slots(), nil), withOthers,
-			metrics.NewLatency(0), metrics.NewLag(s.last.Slots(), 100, longest),
-			metrics.NewLoads(s.last.Slots()))
+		other := s.run(t, rapid.IntRange(2, 7).Draw(t, "batch"), collect.NewOrder(3, s.last.Slots(), nil), withOthers,
+			collect.NewLatency(0), collect.NewLag(s.last.Slots(), 100, longest),
+			collect.NewLoads(s.last.Slots()))
 		if !slices.Equal(alone.begun, withOthers.begun) || !slices.Equal(alone.done, withOthers.done) ||
 			!slices.Equal(alone.slots, withOthers.slots) {
 			t.Fatalf("times differ: %v and %v", alone.done, withOthers.done)

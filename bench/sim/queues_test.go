@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
@@ -123,8 +123,8 @@ func TestCollectorsWithFairQueuing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSteady(t, 3)
 		n, step := s.last.Slots(), rapid.Int64Range(1, 500).Draw(t, "step")
-		got, order, lag, latency := &recorder{}, metrics.NewOrder(3, n, nil),
-			metrics.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
+		got, order, lag, latency := &recorder{}, collect.NewOrder(3, n, nil),
+			collect.NewLag(n, step, s.config.Duration).Unordered(), newLatencies(0)
 		s.runFair(t, rapid.IntRange(1, 7).Draw(t, "batch"), &fairqueue.Options{Quantum: 50}, got, order, lag, latency)
 		for i, r := range s.records {
 			r.begun, r.done = got.begun[i], got.done[i]

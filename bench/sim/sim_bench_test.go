@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -126,17 +126,17 @@ func liveHeap() float64 {
 // startEvents sets up a run. push simulates the next batch and returns its length.
 func startEvents(
 	b *testing.B, stream *traffic.Stream, router partition.Router, kafka *sim.Kafka,
-) (push func() int, order *metrics.Order) {
+) (push func() int, order *collect.Order) {
 	config := sim.Config{
 		Layout: partition.Layout{{Partitions: benchPartitions}}, Members: benchPartitions,
 		Service: sim.Service{Distribution: sim.Exponential, Rate: 15_000}, // No consumer is overloaded.
 		Kafka:   kafka, Seed: 1, Duration: stream.Duration(),
 	}
 	split := func(k int) bool { return partition.SplitsKey(router, k) }
-	order = metrics.NewOrder(stream.Keys().Len(), benchPartitions, split)
-	latency := metrics.NewLatency(0)
-	loads := metrics.NewLoads(config.Layout.Slots())
-	lag := metrics.NewLag(benchPartitions, metrics.LagStep(1000_000_000_000), stream.Duration())
+	order = collect.NewOrder(stream.Keys().Len(), benchPartitions, split)
+	latency := collect.NewLatency(0)
+	loads := collect.NewLoads(config.Layout.Slots())
+	lag := collect.NewLag(benchPartitions, collect.LagStep(1000_000_000_000), stream.Duration())
 	s, err := sim.New(config, order, latency, loads, lag)
 	if err != nil {
 		b.Fatal(err)

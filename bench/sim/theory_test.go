@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -140,7 +140,7 @@ func TestMG1(t *testing.T) {
 
 // releaseLatency measures latency after an unbounded resequencer, for a single entity.
 type releaseLatency struct {
-	times    metrics.Histogram
+	times    collect.Histogram
 	last     int64
 	from, to []int64
 }
@@ -162,14 +162,14 @@ func (r *releaseLatency) Finish()                                             { 
 // reordered records, and the latency including resequencing.
 func runParallel(
 	t *testing.T, servers int, rate float64, records int,
-) (held, reordered, mean float64, times *metrics.Histogram) {
+) (held, reordered, mean float64, times *collect.Histogram) {
 	t.Helper()
 	r := &releaseLatency{}
 	var all, heldRecords, late int64
 	var delay, latency float64
 	for seed := range uint64(replications) {
-		order := metrics.NewOrder(1, servers, nil)
-		total := metrics.NewLatency(0)
+		order := collect.NewOrder(1, servers, nil)
+		total := collect.NewLatency(0)
 		config := sim.Config{
 			Layout: partition.Layout{{Partitions: servers}}, Members: 1, ParallelPartitions: true,
 			Service: sim.Service{Rate: 1e9 / unit, Distribution: sim.Exponential}, Seed: seed, Duration: 1 << 50,
@@ -246,7 +246,7 @@ func TestUnlimitedHandlers(t *testing.T) {
 // drains in 400 s.
 func TestLagArithmetic(t *testing.T) {
 	const second = 1_000_000_000
-	lag, latency := metrics.NewLag(1, second, 1100*second), metrics.NewLatency(0)
+	lag, latency := collect.NewLag(1, second, 1100*second), collect.NewLatency(0)
 	s, err := sim.New(sim.Config{
 		Layout: partition.Layout{{Partitions: 1}}, Members: 1, Service: sim.Service{Rate: 1000}, Duration: 1100 * second,
 	}, lag, latency)
@@ -266,14 +266,14 @@ func TestLagArithmetic(t *testing.T) {
 		t.Fatal(err)
 	}
 	// When record 719,996 arrives, 599,995 are done.
-	if p := lag.Max(); p != (metrics.LagPeak{Value: 120_001, Time: 719_995 * second / 1200}) {
+	if p := lag.Max(); p != (collect.LagPeak{Value: 120_001, Time: 719_995 * second / 1200}) {
 		t.Errorf("largest lag %+v, want 120001 just before 600 s", p)
 	}
 	// The last records of the overload wait longest.
 	if age := latency.Total.Max(); math.Abs(float64(age)-120*second) > second/700 {
 		t.Errorf("largest age %d ns, want 120 s", age)
 	}
-	first := slices.IndexFunc(lag.Samples(), func(s metrics.LagSample) bool { return s.Time > 600*second && s.Worst <= 1 })
+	first := slices.IndexFunc(lag.Samples(), func(s collect.LagSample) bool { return s.Time > 600*second && s.Worst <= 1 })
 	if at := lag.Samples()[first].Time; at != 1000*second {
 		t.Errorf("drained after %d s, want 1000 s", at/second)
 	}

@@ -1,4 +1,4 @@
-package metrics_test
+package stats_test
 
 import (
 	"fmt"
@@ -11,30 +11,30 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/stats"
 )
 
-func weights(records ...int64) *metrics.Weights {
-	var w metrics.Weights
+func weights(records ...int64) *stats.Weights {
+	var w stats.Weights
 	for _, r := range records {
 		w.Add(r)
 	}
 	return &w
 }
 
-func equal(keys int, records int64) *metrics.Weights {
+func equal(keys int, records int64) *stats.Weights {
 	return weights(slices.Repeat([]int64{records}, keys)...)
 }
 
 // reached converts a p-value back to a count of placements.
-func reached(p float64) int { return int(math.Round(p*(metrics.Placements+1))) - 1 }
+func reached(p float64) int { return int(math.Round(p*(stats.Placements+1))) - 1 }
 
 // plausible is a two-sided binomial test of count against the exact probability, with α = 1e-6.
 func plausible(count int, exact float64) bool {
 	if exact == 1 {
-		return count == metrics.Placements
+		return count == stats.Placements
 	}
-	b := distuv.Binomial{N: metrics.Placements, P: exact}
+	b := distuv.Binomial{N: stats.Placements, P: exact}
 	return b.CDF(float64(count)) > 5e-7 && 1-b.CDF(float64(count-1)) > 5e-7
 }
 
@@ -42,7 +42,7 @@ func plausible(count int, exact float64) bool {
 // load.
 func TestPlacementOfEqualKeys(t *testing.T) {
 	for _, size := range [][2]int{{6, 6}, {60, 6}, {61, 7}, {100, 100}, {500, 50}, {3, 1000}} {
-		o := metrics.NewOccupancy(size[0], size[1])
+		o := stats.NewOccupancy(size[0], size[1])
 		w := equal(size[0], 7)
 		for _, q := range []float64{.01, .5, .9, .99} {
 			c := o.Quantile(q)
@@ -50,7 +50,7 @@ func TestPlacementOfEqualKeys(t *testing.T) {
 			got := reached(w.PlacementTest(size[1], int64(7*c), 1))
 			if !plausible(got, exact) {
 				t.Errorf("%d keys on %d, P(max ≥ %d): %d of %d placements, exact %v", size[0], size[1], c, got,
-					metrics.Placements, exact)
+					stats.Placements, exact)
 			}
 		}
 	}
@@ -66,7 +66,7 @@ func TestPlacementOfWeights(t *testing.T) {
 		for heaviest, exact := range exactMaximum(row.records, row.n) {
 			if got := reached(w.PlacementTest(row.n, heaviest, 2)); !plausible(got, exact) {
 				t.Errorf("%v on %d, P(max ≥ %d): %d of %d placements, exact %v", row.records, row.n, heaviest, got,
-					metrics.Placements, exact)
+					stats.Placements, exact)
 			}
 		}
 	}
@@ -99,7 +99,7 @@ func exactMaximum(records []int64, n int) map[int64]float64 {
 
 // This checks the power of the tests above: slightly biased samplers must fail.
 func TestPlacementRejectsBiasedSamplers(t *testing.T) {
-	o := metrics.NewOccupancy(60, 6)
+	o := stats.NewOccupancy(60, 6)
 	exact := 1 - o.AtMost(14)
 	if !plausible(simulate(60, 15, func(rng *rand.Rand, _ int) int { return rng.IntN(6) }), exact) {
 		t.Error("the uniform sampler was rejected")
@@ -124,7 +124,7 @@ func TestPlacementRejectsBiasedSamplers(t *testing.T) {
 func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 	rng := rand.New(rand.NewPCG(3, 4))
 	count := 0
-	for range metrics.Placements {
+	for range stats.Placements {
 		var loads [6]int
 		for key := range keys {
 			loads[pick(rng, key)]++
@@ -141,23 +141,23 @@ func simulate(keys, load int, pick func(rng *rand.Rand, key int) int) int {
 func TestPlacementWithTail(t *testing.T) {
 	for _, size := range [][2]int{{5000, 12}, {20_000, 50}, {20_000, 500}} {
 		keys, n := size[0], size[1]
-		o := metrics.NewOccupancy(keys, n)
+		o := stats.NewOccupancy(keys, n)
 		w := equal(keys, 3)
 		for _, q := range []float64{.5, .99} {
 			c := o.Quantile(q) + 1
 			exact := 1 - o.AtMost(c-1)
-			allowed := .1*exact + 5*math.Sqrt(exact*(1-exact)/metrics.Placements)
+			allowed := .1*exact + 5*math.Sqrt(exact*(1-exact)/stats.Placements)
 			near(t, fmt.Sprintf("%d keys on %d, P(max ≥ %d)", keys, n, c), w.PlacementTest(n, int64(3*c), 1), exact, allowed)
 		}
 	}
 
 	const keys, n = 20_000, 500
-	o := metrics.NewOccupancy(keys, n)
+	o := stats.NewOccupancy(keys, n)
 	c := o.Quantile(.5) + 1
 	exact := 1 - o.AtMost(c-1)
 	rng := rand.New(rand.NewPCG(1, 2))
 	count := 0
-	for range metrics.Placements {
+	for range stats.Placements {
 		heaviest := math.Inf(-1)
 		for range n {
 			heaviest = max(heaviest, keys/n+math.Sqrt(keys/n)*rng.NormFloat64())
@@ -166,7 +166,7 @@ func TestPlacementWithTail(t *testing.T) {
 			count++
 		}
 	}
-	if p := float64(count) / metrics.Placements; math.Abs(p-exact) <= .1*exact+5*math.Sqrt(exact*(1-exact)/metrics.Placements) {
+	if p := float64(count) / stats.Placements; math.Abs(p-exact) <= .1*exact+5*math.Sqrt(exact*(1-exact)/stats.Placements) {
 		t.Errorf("a plain normal passes: p = %v, exact %v", p, exact)
 	}
 }
@@ -193,7 +193,7 @@ func TestPlacementOfZipf(t *testing.T) {
 	w := weights(records...)
 	for _, p := range []float64{.9, .5, .1, .02} {
 		got := w.PlacementTest(n, maxima[int((1-p)*placements)], 7)
-		near(t, fmt.Sprintf("p of the %v-quantile", 1-p), got, p, 5*math.Sqrt(p*(1-p)*(1./placements+1./metrics.Placements)))
+		near(t, fmt.Sprintf("p of the %v-quantile", 1-p), got, p, 5*math.Sqrt(p*(1-p)*(1./placements+1./stats.Placements)))
 	}
 }
 
@@ -204,7 +204,7 @@ func TestPlacementIsDeterministic(t *testing.T) {
 	for _, procs := range []int{1, 2, 8} {
 		runtime.GOMAXPROCS(procs)
 		for _, row := range []struct {
-			w        *metrics.Weights
+			w        *stats.Weights
 			n        int
 			heaviest int64
 			seed     uint64
@@ -229,7 +229,7 @@ func TestPlacementProperties(t *testing.T) {
 		heaviest := rapid.Int64Range(1, total).Draw(rt, "heaviest")
 		seed := rapid.Uint64().Draw(rt, "seed")
 		p := weights(records...).PlacementTest(n, heaviest, seed)
-		if !(p >= 1./(metrics.Placements+1) && p <= 1) {
+		if !(p >= 1./(stats.Placements+1) && p <= 1) {
 			rt.Fatalf("p = %v", p)
 		}
 		if heaviest <= slices.Max(records) && p != 1 {
@@ -263,7 +263,7 @@ func TestPlacementUndefined(t *testing.T) {
 		"no keys":             weights().PlacementTest(3, 0, 1),
 		"keys without load":   weights(0, 0).PlacementTest(3, 0, 1),
 		"no partitions":       weights(1).PlacementTest(0, 1, 1),
-		"too many partitions": weights(1).PlacementTest(metrics.PlacementPartitionsMax+1, 1, 1),
+		"too many partitions": weights(1).PlacementTest(stats.PlacementPartitionsMax+1, 1, 1),
 	} {
 		if !math.IsNaN(p) {
 			t.Errorf("%s: p = %v, want NaN", what, p)
@@ -276,7 +276,7 @@ func TestPlacementUndefined(t *testing.T) {
 func BenchmarkPlacementTest(b *testing.B) {
 	for _, size := range [][2]int{{4096, 50}, {100_000, 1000}} {
 		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
-			var w metrics.Weights
+			var w stats.Weights
 			for i := range size[0] {
 				w.Add(int64(1e9 / float64(i+1)))
 			}
@@ -284,14 +284,14 @@ func BenchmarkPlacementTest(b *testing.B) {
 			for b.Loop() {
 				w.PlacementTest(size[1], 2*mean, 1)
 			}
-			b.ReportMetric(metrics.Placements*float64(min(size[0],
-				metrics.PlacementKeys))*float64(b.N)/1e6/b.Elapsed().Seconds(), "Mkeys/s")
+			b.ReportMetric(stats.Placements*float64(min(size[0],
+				stats.PlacementKeys))*float64(b.N)/1e6/b.Elapsed().Seconds(), "Mkeys/s")
 		})
 	}
 }
 
 func BenchmarkWeights(b *testing.B) {
-	var w metrics.Weights
+	var w stats.Weights
 	i := 0
 	for b.Loop() {
 		i++

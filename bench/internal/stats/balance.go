@@ -1,18 +1,9 @@
-package metrics
+// Package stats compares the loads of partitions with those of a random placement of the same keys.
+//
+// [KeyCounts] and [Occupancy] judge numbers of keys. [Weights.PlacementTest] judges numbers of records.
+package stats
 
 import "math"
-
-// Imbalance returns the largest load divided by the mean load. It is at least 1, or NaN if all
-// loads are 0.
-func Imbalance(loads []int64) float64 {
-	var total float64
-	var heaviest int64
-	for _, l := range loads {
-		total += float64(l)
-		heaviest = max(heaviest, l)
-	}
-	return float64(heaviest) * float64(len(loads)) / total
-}
 
 // MinImbalance returns a lower bound on the imbalance of any hash over n partitions, given the
 // record count of the largest key and the total: max(1, key · n / records). It is NaN if records
@@ -68,6 +59,3 @@ func Idle(loads []int64) (idle int) {
 	}
 	return idle
 }
-
-// UnevenImbalance is the largest [Imbalance] that counts as even.
-const UnevenImbalance = 1.2

@@ -1,4 +1,4 @@
-package metrics
+package collect
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package metrics_test
+package stats_test
 
 import (
 	"math"
@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/metrics"
 
 	_ "github.com/keyspread/keyspread/bench/testseed"
@@ -25,18 +26,18 @@ func near(t *testing.T, what string, got, want, tolerance float64) {
 func TestUploadConsumers(t *testing.T) {
 	loads := []int64{97, 73, 81, 76, 93, 79}
 	near(t, "imbalance", metrics.Imbalance(loads), 1.166, 0.0005)
-	near(t, "CV", metrics.CV(loads), 0.106, 0.0005) // The sample standard deviation would give 0.116.
+	near(t, "CV", stats.CV(loads), 0.106, 0.0005) // The sample standard deviation would give 0.116.
 }
 
 func TestBounds(t *testing.T) {
 	near(t, "imbalance of equal loads", metrics.Imbalance([]int64{7, 7, 7}), 1, 0)
 	near(t, "imbalance of one busy partition of 15", metrics.Imbalance(append(make([]int64, 14), 9)), 15, 1e-12)
-	near(t, "CV of equal loads", metrics.CV([]int64{7, 7, 7}), 0, 0)
-	if got := metrics.Idle([]int64{0, 3, 0}); got != 2 {
+	near(t, "CV of equal loads", stats.CV([]int64{7, 7, 7}), 0, 0)
+	if got := stats.Idle([]int64{0, 3, 0}); got != 2 {
 		t.Errorf("idle: got %d, want 2", got)
 	}
 	for what, got := range map[string]float64{
-		"imbalance": metrics.Imbalance([]int64{0, 0}), "CV": metrics.CV([]int64{0, 0}),
+		"imbalance": metrics.Imbalance([]int64{0, 0}), "CV": stats.CV([]int64{0, 0}),
 	} {
 		if !math.IsNaN(got) {
 			t.Errorf("%s without load: got %v, want NaN", what, got)
@@ -61,13 +62,13 @@ func TestExpectedCVOfZipf(t *testing.T) {
 		{10000, 2.0, .40004864, 1.4143, 2.0977, 4.4275, 6.2932},
 		{1000000, 1.0, .00794076, .1993, .2955, .6238, .8866},
 	} {
-		var c metrics.Concentration
+		var c stats.Concentration
 		for i := 1; i <= row.keys; i++ {
 			c.Add(int64(math.Round(1e15 * math.Pow(float64(i), -row.s))))
 		}
 		near(t, "S2", c.S2(), row.s2, 1e-6*row.s2)
 		for n, want := range map[int]float64{6: row.cv6, 12: row.cv12, 50: row.cv50, 100: row.cv100} {
-			near(t, "expected CV", metrics.ExpectedCV(n, c.S2()), want, 0.00005001)
+			near(t, "expected CV", stats.ExpectedCV(n, c.S2()), want, 0.00005001)
 		}
 	}
 }
@@ -75,7 +76,7 @@ func TestExpectedCVOfZipf(t *testing.T) {
 // The mean CV² of random placements must match the formula for n partitions, but not for n+1.
 func TestExpectedCVIsTheMean(t *testing.T) {
 	const keys, partitions, rounds = 50, 8, 20000
-	var c metrics.Concentration
+	var c stats.Concentration
 	weights := make([]int64, keys)
 	for i := range weights {
 		weights[i] = int64(100000 / (i + 1))
@@ -88,15 +89,15 @@ func TestExpectedCVIsTheMean(t *testing.T) {
 		for _, w := range weights {
 			loads[rng.IntN(partitions)] += w
 		}
-		cv := metrics.CV(loads)
+		cv := stats.CV(loads)
 		delta := cv*cv - mean
 		mean += delta / float64(round+1)
 		m2 += delta * (cv*cv - mean)
 	}
 	sigma := math.Sqrt(m2 / rounds / rounds)
-	want := math.Pow(metrics.ExpectedCV(partitions, c.S2()), 2)
+	want := math.Pow(stats.ExpectedCV(partitions, c.S2()), 2)
 	near(t, "mean CV²", mean, want, 5*sigma) // Five standard errors fail by chance with p < 1e-6.
-	if wrong := math.Pow(metrics.ExpectedCV(partitions+1, c.S2()), 2); math.Abs(mean-wrong) <= 5*sigma {
+	if wrong := math.Pow(stats.ExpectedCV(partitions+1, c.S2()), 2); math.Abs(mean-wrong) <= 5*sigma {
 		t.Errorf("the test cannot distinguish %d partitions from %d", partitions, partitions+1)
 	}
 }
@@ -119,7 +120,7 @@ func TestInequality(t *testing.T) {
 		if row.loads[0] == 97 {
 			tolerance = 5.1e-5
 		}
-		near(t, "CV", metrics.CV(row.loads), row.cv, tolerance)
+		near(t, "CV", stats.CV(row.loads), row.cv, tolerance)
 		near(t, "imbalance", metrics.Imbalance(row.loads), row.maxOverMean, tolerance)
 	}
 }
@@ -138,7 +139,7 @@ func TestInequalityProperties(t *testing.T) {
 		for i := range other {
 			other[i] *= 1000
 		}
-		for what, f := range map[string]func([]int64) float64{"imbalance": metrics.Imbalance, "CV": metrics.CV} {
+		for what, f := range map[string]func([]int64) float64{"imbalance": metrics.Imbalance, "CV": stats.CV} {
 			if a, b := f(loads), f(other); math.Abs(a-b) > 1e-12*max(1, a) {
 				rt.Fatalf("%s changed from %v to %v after scaling and shuffling", what, a, b)
 			}

@@ -1,8 +1,7 @@
-package metrics
+package stats
 
 import (
 	"math"
-
 	"math/bits"
 
 	"gonum.org/v1/gonum/stat/distuv"

@@ -1,4 +1,4 @@
-package metrics_test
+package stats_test
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 
 	"math/big"
 
-	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/internal/stats"
 	"pgregory.net/rapid"
 )
 
@@ -27,7 +27,7 @@ func TestChiSquareCriticalValues(t *testing.T) {
 			d := int64(math.Sqrt(critical * e / 2))
 			counts[0] += d
 			counts[1] -= d
-			got := metrics.KeyCounts(counts)
+			got := stats.KeyCounts(counts)
 			near(t, "statistic", got.Statistic, critical, 1e-6*critical)
 			// The tolerance allows for the table's three decimals.
 			near(t, fmt.Sprintf("P of %v at df %d", critical, row.df), got.P, p, p*0.0006)
@@ -51,27 +51,27 @@ func TestChiSquarePublishedCases(t *testing.T) {
 		{"https://github.com/spring-cloud/spring-cloud-stream/issues/3117",
 			[]int64{0, 1, 1, 1, 4, 4, 6, 3}, 12, .10},
 	} {
-		got := metrics.KeyCounts(row.counts)
+		got := stats.KeyCounts(row.counts)
 		near(t, row.url+": statistic", got.Statistic, row.statistic, .0051)
 		near(t, row.url+": p", got.P, row.p, .0051)
 	}
 }
 
 func TestChiSquareUndefined(t *testing.T) {
-	if got := metrics.KeyCounts([]int64{7}); got != (metrics.ChiSquare{P: 1}) {
+	if got := stats.KeyCounts([]int64{7}); got != (stats.ChiSquare{P: 1}) {
 		t.Errorf("one partition: %+v, want statistic 0, df 0, p 1", got)
 	}
-	if got := metrics.KeyCounts([]int64{0, 0, 0}); !math.IsNaN(got.Statistic) || !math.IsNaN(got.P) || got.DF != 2 {
+	if got := stats.KeyCounts([]int64{0, 0, 0}); !math.IsNaN(got.Statistic) || !math.IsNaN(got.P) || got.DF != 2 {
 		t.Errorf("all counts zero: %+v", got)
 	}
 	// Two keys on 100 partitions collide with probability 0.01, but chi-square would give about
 	// 1e-8.
 	collision := make([]int64, 100)
 	collision[3] = 2
-	if got := metrics.KeyCounts(collision); !math.IsNaN(got.P) || math.Abs(got.Statistic-198) > 1e-9 {
+	if got := stats.KeyCounts(collision); !math.IsNaN(got.P) || math.Abs(got.Statistic-198) > 1e-9 {
 		t.Errorf("two keys on 100 partitions: %+v", got)
 	}
-	if got := metrics.KeyCounts([]int64{9, 0}); !math.IsNaN(got.P) {
+	if got := stats.KeyCounts([]int64{9, 0}); !math.IsNaN(got.P) {
 		t.Errorf("nine keys: %+v", got)
 	}
 }
@@ -80,12 +80,12 @@ func TestChiSquareProperties(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		counts := rapid.SliceOfN(rapid.Int64Range(0, 1000), 2, 40).Draw(rt, "counts")
 		counts[0] += 1000
-		got := metrics.KeyCounts(counts)
+		got := stats.KeyCounts(counts)
 		if !(got.Statistic >= 0) || !(got.P >= 0 && got.P <= 1) {
 			rt.Fatalf("%+v", got)
 		}
 		counts[0]++ // Raising the largest count must not raise p.
-		if more := metrics.KeyCounts(counts); more.P > got.P+1e-12 {
+		if more := stats.KeyCounts(counts); more.P > got.P+1e-12 {
 			rt.Fatalf("p rose from %v to %v", got.P, more.P)
 		}
 	})
@@ -98,7 +98,7 @@ func TestWilson(t *testing.T) {
 		hits, trials int64
 		low, high    float64
 	}{{95, 100, 0.888250, 0.978456}, {0, 10, 0, 0.277533}, {10, 10, 0.722467, 1}, {1, 2, 0.094531, 0.905469}} {
-		low, high := metrics.Wilson(row.hits, row.trials)
+		low, high := stats.Wilson(row.hits, row.trials)
 		if math.Abs(low-row.low) > 1e-5 || math.Abs(high-row.high) > 1e-5 {
 			t.Errorf("%d of %d: %.6f to %.6f, want %.6f to %.6f", row.hits, row.trials, low, high, row.low, row.high)
 		}
@@ -118,13 +118,13 @@ func TestOccupancy(t *testing.T) {
 		{50, 50, 3.805455, 4, 6}, {500, 50, 17.761747, 18, 23},
 		{100, 100, 4.232595, 4, 6}, {1000, 100, 18.761660, 19, 24},
 	} {
-		o := metrics.NewOccupancy(row.keys, row.partitions)
+		o := stats.NewOccupancy(row.keys, row.partitions)
 		near(t, fmt.Sprintf("E[max] of %d on %d", row.keys, row.partitions), o.Mean(), row.mean, 5.1e-7)
 		if median, p99 := o.Quantile(.5), o.Quantile(.99); median != row.median || p99 != row.p99 {
 			t.Errorf("%d on %d: median %d, p99 %d; want %d, %d", row.keys, row.partitions, median, p99, row.median, row.p99)
 		}
 	}
-	near(t, "P(max = 1) of 6 on 6", metrics.NewOccupancy(6, 6).AtMost(1), 5./324, 1e-12)
+	near(t, "P(max = 1) of 6 on 6", stats.NewOccupancy(6, 6).AtMost(1), 5./324, 1e-12)
 }
 
 // The reference counts W(m, N), the placements of m keys on N partitions with at most c keys each.
@@ -135,7 +135,7 @@ func TestOccupancyMatchesExactCount(t *testing.T) {
 	worst := 0.0
 	for partitions := 1; partitions <= 12; partitions++ {
 		for _, keys := range []int{0, 1, 2, 3, 7, 12, 25, 60} {
-			o := metrics.NewOccupancy(keys, partitions)
+			o := stats.NewOccupancy(keys, partitions)
 			for c := 0; c <= keys+1; c++ {
 				want := atMost(keys, partitions, c)
 				worst = max(worst, math.Abs(o.AtMost(c)-want))
@@ -144,7 +144,7 @@ func TestOccupancyMatchesExactCount(t *testing.T) {
 		}
 	}
 	for _, row := range [][3]int{{600, 60, 20}, {600, 60, 17}, {1500, 150, 22}, {900, 3, 330}} {
-		got, want := metrics.NewOccupancy(row[0], row[1]).AtMost(row[2]), atMost(row[0], row[1], row[2])
+		got, want := stats.NewOccupancy(row[0], row[1]).AtMost(row[2]), atMost(row[0], row[1], row[2])
 		worst = max(worst, math.Abs(got-want))
 		near(t, fmt.Sprintf("P(max ≤ %d) of %d on %d", row[2], row[0], row[1]), got, want, 1e-11)
 	}
@@ -187,7 +187,7 @@ func TestOccupancyIsADistribution(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		keys := rapid.IntRange(0, 3000).Draw(rt, "keys")
 		partitions := rapid.IntRange(1, 500).Draw(rt, "partitions")
-		o := metrics.NewOccupancy(keys, partitions)
+		o := stats.NewOccupancy(keys, partitions)
 		smallest := (keys + partitions - 1) / partitions
 		last := 0.0
 		for c := -1; c <= keys; c++ {
@@ -212,17 +212,17 @@ func TestOccupancyIsADistribution(t *testing.T) {
 // The case of 12 country codes on 48 partitions comes from
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/.
 func TestExpectedIdle(t *testing.T) {
-	near(t, "idle", metrics.ExpectedIdle(12, 48), 37.28, 0.005)
-	near(t, "idle without keys", metrics.ExpectedIdle(0, 1), 1, 0)
-	near(t, "idle of one partition", metrics.ExpectedIdle(1, 1), 0, 0)
-	near(t, "idle of two", metrics.ExpectedIdle(2, 2), .5, 1e-15)
+	near(t, "idle", stats.ExpectedIdle(12, 48), 37.28, 0.005)
+	near(t, "idle without keys", stats.ExpectedIdle(0, 1), 1, 0)
+	near(t, "idle of one partition", stats.ExpectedIdle(1, 1), 0, 0)
+	near(t, "idle of two", stats.ExpectedIdle(2, 2), .5, 1e-15)
 }
 
 func BenchmarkOccupancy(b *testing.B) {
 	for _, size := range [][2]int{{1200, 12}, {100_000, 10_000}} {
 		b.Run(fmt.Sprintf("keys=%d/partitions=%d", size[0], size[1]), func(b *testing.B) {
 			for b.Loop() {
-				metrics.NewOccupancy(size[0], size[1])
+				stats.NewOccupancy(size[0], size[1])
 			}
 		})
 	}

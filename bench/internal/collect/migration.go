@@ -1,4 +1,4 @@
-package metrics
+package collect
 
 import "github.com/keyspread/keyspread/partition"
 

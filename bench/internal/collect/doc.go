@@ -1,0 +1,10 @@
+// Package collect measures load, lag, latency, ordering and fairness while a simulation runs.
+//
+// Collectors such as [Loads], [Lag], [Latency], [Order] and [Tenants] implement sim.Observer and
+// process records as a stream. Read their results after the simulation has finished.
+//
+// A slot is a partition, numbered consecutively across all topics. An entity is a key, user or
+// tenant whose records must stay in order. A record is pending until it has been processed, and
+// deferred if its completion time is unknown until the next resize or rebalance. Durations are in
+// nanoseconds, and times count from the start of the run.
+package collect
