@@ -35,7 +35,7 @@ var (
 	allowedDependencies = map[string]string{
 		`reports|reports/figures`:   `reports|partition|bench/(units|finding)`,
 		`reports/html`:              `reports|reports/figures|partition|bench/(units|finding)`,
-		`bench/traffic`:             `partition|salting/hotkeys|bench/(units|finding|internal/.*)`,
+		`bench/traffic`:             `partition|salting/(hotkeys|internal/.*)|bench/(units|finding|internal/.*)`,
 		`bench/consumer.*`:          `bench/(consumer.*|units|config|testseed|internal/.*)`,
 		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/murmur3"
 
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/salting/hotkeys"
+	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
 // Heads spreads the most frequent keys (the head of the distribution) over many partitions, and
@@ -30,7 +30,7 @@ type Heads struct {
 	// 1). The default is 1/(5N), as in the paper.
 	Share float64
 	// Rates holds the known rate of every key in the table, in any unit. If it is nil, each
-	// producer detects head keys with [hotkeys.SpaceSaving] once it has seen 1/Share records.
+	// producer detects head keys with a Space-Saving sketch once it has seen 1/Share records.
 	// Detection uses upper bounds, so it misses no head key.
 	Rates []float64
 	// Counters is the sketch size per producer. The default is 10/Share; smaller sketches mistake
@@ -110,9 +110,9 @@ func (h Heads) check(keys int) error {
 		return errors.New("unknown head policy")
 	case !(h.Share >= 0 && h.Share < 1):
 		return fmt.Errorf("head key share %v must be at least 0 and below 1", h.Share)
-	case h.Counters < 0 || h.Counters > hotkeys.MaxCounters:
+	case h.Counters < 0 || h.Counters > sketch.MaxCounters:
 		return fmt.Errorf("%d counters: must be from 1 to %d, or 0 for the default of 10/share", h.Counters,
-			hotkeys.MaxCounters)
+			sketch.MaxCounters)
 	case h.Rates != nil && len(h.Rates) != keys:
 		return fmt.Errorf("got %d rates for %d keys", len(h.Rates), keys)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
-	"github.com/keyspread/keyspread/salting/hotkeys"
+	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
 // primes holds the hash seeds of the reference simulator: the primes from 43 upwards.
@@ -247,12 +247,12 @@ func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 	if shuffled != 216127 {
 		t.Errorf("round robin uses %d key-partition pairs, want 216127", shuffled)
 	}
-	state := func(counters int, isHead func(e hotkeys.Estimate, total int64) bool) (state, head int) {
+	state := func(counters int, isHead func(e sketch.Estimate, total int64) bool) (state, head int) {
 		seen := make([]bool, keys.Len()*n)
-		var sketches [sources]*hotkeys.SpaceSaving
+		var sketches [sources]*sketch.SpaceSaving
 		var sent [sources][n]int
 		for i := range sketches {
-			sketches[i], _ = hotkeys.NewSpaceSaving(counters)
+			sketches[i], _ = sketch.NewSpaceSaving(counters)
 		}
 		for i, k := range stream {
 			s, loads := sketches[i%sources], &sent[i%sources]
@@ -274,7 +274,7 @@ func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 		return countTrue(seen), head
 	}
 	const theta = 1.0 / (5 * n)
-	inflated, head := state(100, func(e hotkeys.Estimate, total int64) bool {
+	inflated, head := state(100, func(e sketch.Estimate, total int64) bool {
 		return float64(e.Count+e.Error) > theta*float64(total)
 	})
 	if inflated != shuffled || head < len(stream)*99/100 {
@@ -292,7 +292,7 @@ func TestAddedErrorCausesFalseHeadKeys(t *testing.T) {
 	if _, state := routeReference(t, few.Builder(), keys, stream, n); state > 2*20562 {
 		t.Errorf("w-choices with 260 counters uses %d pairs; errors must not be added to counts", state)
 	}
-	right, head := state(10*5*n, func(e hotkeys.Estimate, total int64) bool {
+	right, head := state(10*5*n, func(e sketch.Estimate, total int64) bool {
 		return float64(e.Count) > theta*float64(total)
 	})
 	if right > 20562*3/2 || head > len(stream)/2 {

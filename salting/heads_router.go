@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/murmur3"
 
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/salting/hotkeys"
+	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
 // A headRouter implements [Heads].
@@ -28,16 +28,16 @@ type headRouter[P narrowInt] struct {
 	cache    map[uint64]*cachedCandidates // shared by all producers
 	producer []producer
 
-	head   []hotkeys.Estimate
+	head   []sketch.Estimate
 	shares []float64
 }
 
 // A producer holds the per-producer state for head keys.
 type producer struct {
 	tracker minTracker
-	sketch  *hotkeys.SpaceSaving // counts keys; nil if head keys are known in advance
-	d       int                  // number of candidates per head key; all partitions with WChoices
-	next    int64                // record count at which d is recomputed
+	sketch  *sketch.SpaceSaving // counts keys; nil if head keys are known in advance
+	d       int                 // number of candidates per head key; all partitions with WChoices
+	next    int64               // record count at which d is recomputed
 }
 
 // cachedCandidates holds the candidates computed so far for a detected head key.
@@ -61,9 +61,9 @@ func newHeads[P narrowInt](h Heads, keys *partition.KeyTable, n int) (partition.
 	}
 	if r.counters = h.Counters; r.counters == 0 {
 		c := math.Ceil(10 / r.share)
-		if c > hotkeys.MaxCounters {
+		if c > sketch.MaxCounters {
 			return nil, fmt.Errorf("%s: share %v needs %.0f counters; the limit is %d", h.Policy, r.share, c,
-				hotkeys.MaxCounters)
+				sketch.MaxCounters)
 		}
 		r.counters = int(c)
 	}
@@ -184,7 +184,7 @@ func (r *headRouter[P]) Route(b *partition.Batch, slots []int32) {
 func (r *headRouter[P]) observe(source int, id uint64) (d int) {
 	p := r.producerState(source)
 	if p.sketch == nil {
-		p.sketch, _ = hotkeys.NewSpaceSaving(r.counters) // The Builder validated the size.
+		p.sketch, _ = sketch.NewSpaceSaving(r.counters) // The Builder validated the size.
 	}
 	e, n := p.sketch.Add(id), p.sketch.N()
 	if least := r.share * float64(n); least < 1 || float64(e.Count) <= least {
@@ -198,7 +198,7 @@ func (r *headRouter[P]) observe(source int, id uint64) (d int) {
 }
 
 // estimateD computes the DChoices candidate count from a producer's sketch.
-func (r *headRouter[P]) estimateD(seen *hotkeys.SpaceSaving) int {
+func (r *headRouter[P]) estimateD(seen *sketch.SpaceSaving) int {
 	n := float64(seen.N())
 	r.head = seen.AppendAbove(r.head[:0], r.share*n)
 	r.shares = r.shares[:0]

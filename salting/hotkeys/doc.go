@@ -4,7 +4,7 @@
 // [AboveShare] and [AboveRate] derive it from the true [Rates], and so act as perfect detectors.
 //
 // A [Threshold] detects hot keys from the records sent, in bounded memory. Each producer counts
-// its own records with [SpaceSaving] sketches over a [Sliding] window:
+// its own records with Space-Saving sketches over a sliding window:
 //
 //	detector := hotkeys.Threshold{Rate: 100, Window: 10e9, Counters: 500}.Detector()
 //	hot := detector.Hot(key, producer, now)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
 // An Online configures hot key detection. It is stateless; each router creates its own [Detector].
@@ -36,7 +38,7 @@ func (a Always) Detector() Detector { return a }
 // Hot implements [Detector].
 func (Always) Hot(uint64, int, int64) bool { return true }
 
-// Threshold detects keys whose rate or share exceeds a limit in a [Sliding] window. It uses
+// Threshold detects keys whose rate or share exceeds a limit in a sliding window. It uses
 // hysteresis: a key becomes hot when the lower bound of its count exceeds the limit, and cold when
 // the upper bound falls below 80% of the limit.
 //
@@ -47,8 +49,8 @@ type Threshold struct {
 	Rate, Share float64
 	// Window is the window length in ns, at least 2.
 	Window int64
-	// Counters is the sketch size per producer and half window; see [NewSpaceSaving]. It defaults
-	// to 10/Share and is required with Rate.
+	// Counters is the sketch size per producer and half window. A count is too high by at most
+	// 1/Counters of the records. It defaults to 10/Share and is required with Rate.
 	Counters int
 	// OnTransition, if set, is called when a key becomes hot or cold.
 	OnTransition func(Transition)
@@ -76,15 +78,15 @@ func (t Threshold) Check() error {
 		return fmt.Errorf("hot keys: rate %v must be above 0", t.Rate)
 	case t.Window < 2:
 		return fmt.Errorf("hot keys: window of %d ns: must be 2 or more", t.Window)
-	case t.counters() < 1 || t.counters() > MaxCounters:
-		return fmt.Errorf("hot keys: %d counters: must be from 1 to %d", t.counters(), MaxCounters)
+	case t.counters() < 1 || t.counters() > sketch.MaxCounters:
+		return fmt.Errorf("hot keys: %d counters: must be from 1 to %d", t.counters(), sketch.MaxCounters)
 	}
 	return nil
 }
 
 func (t Threshold) counters() int {
 	if t.Counters == 0 && t.Share > 0 {
-		return int(math.Min(math.Ceil(10/t.Share), MaxCounters+1))
+		return int(math.Min(math.Ceil(10/t.Share), sketch.MaxCounters+1))
 	}
 	return t.Counters
 }
@@ -103,7 +105,7 @@ type thresholdDetector struct {
 }
 
 type producerState struct {
-	sketch *Sliding
+	sketch *sketch.Sliding
 	hot    map[uint64]struct{}
 	mask   uint64 // one-word Bloom filter that avoids most lookups in hot
 }
@@ -113,7 +115,7 @@ func bitOf(key uint64) uint64 { return 1 << (key * 0x9E3779B97F4A7C15 >> 58) }
 // Hot implements [Detector].
 func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
 	for source >= len(d.producers) {
-		seen, err := NewSliding(d.Counters, d.Window)
+		seen, err := sketch.NewSliding(d.Counters, d.Window)
 		if err != nil {
 			panic("hotkeys: invalid Threshold: " + err.Error())
 		}

@@ -1,11 +1,11 @@
-package hotkeys_test
+package sketch_test
 
 import (
 	"testing"
 
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/salting/hotkeys"
+	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
 // Estimates must bound the exact counts of the current and previous half windows.
@@ -13,7 +13,7 @@ func TestSliding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		counters, window := rapid.IntRange(1, 8).Draw(t, "counters"),
 			rapid.SampledFrom([]int64{2, 10, 41}).Draw(t, "window")
-		s, err := hotkeys.NewSliding(counters, window)
+		s, err := sketch.NewSliding(counters, window)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +58,7 @@ func TestSliding(t *testing.T) {
 		}
 	})
 	for _, invalid := range []int64{-1, 0, 1} {
-		if _, err := hotkeys.NewSliding(3, invalid); err == nil {
+		if _, err := sketch.NewSliding(3, invalid); err == nil {
 			t.Errorf("a window of %d ns was accepted", invalid)
 		}
 	}

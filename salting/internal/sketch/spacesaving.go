@@ -1,4 +1,5 @@
-package hotkeys
+// Package sketch counts the most frequent keys of a stream in bounded memory.
+package sketch
 
 import (
 	"cmp"

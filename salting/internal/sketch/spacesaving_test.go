@@ -1,4 +1,4 @@
-package hotkeys_test
+package sketch_test
 
 import (
 	"math/rand/v2"
@@ -8,12 +8,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/keyspread/keyspread/salting/hotkeys"
+	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
-func sketch(t testing.TB, counters int) *hotkeys.SpaceSaving {
+func newSketch(t testing.TB, counters int) *sketch.SpaceSaving {
 	t.Helper()
-	s, err := hotkeys.NewSpaceSaving(counters)
+	s, err := sketch.NewSpaceSaving(counters)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func sketch(t testing.TB, counters int) *hotkeys.SpaceSaving {
 // slowSpaceSaving is a reference implementation that uses linear search.
 type slowSpaceSaving struct {
 	capacity int
-	list     []hotkeys.Estimate
+	list     []sketch.Estimate
 }
 
 func (s *slowSpaceSaving) add(key uint64) {
@@ -34,7 +34,7 @@ func (s *slowSpaceSaving) add(key uint64) {
 		}
 	}
 	if len(s.list) < s.capacity {
-		s.list = append(s.list, hotkeys.Estimate{Key: key, Count: 1})
+		s.list = append(s.list, sketch.Estimate{Key: key, Count: 1})
 		return
 	}
 	least := 0
@@ -43,12 +43,12 @@ func (s *slowSpaceSaving) add(key uint64) {
 			least = i
 		}
 	}
-	s.list[least] = hotkeys.Estimate{Key: key, Count: s.list[least].Count + 1, Error: s.list[least].Count}
+	s.list[least] = sketch.Estimate{Key: key, Count: s.list[least].Count + 1, Error: s.list[least].Count}
 }
 
 // counts returns the counts in descending order. Unlike the keys, they do not depend on how
 // eviction ties are broken.
-func counts(list []hotkeys.Estimate) (counts []int64) {
+func counts(list []sketch.Estimate) (counts []int64) {
 	for _, e := range list {
 		counts = append(counts, e.Count)
 	}
@@ -58,7 +58,7 @@ func counts(list []hotkeys.Estimate) (counts []int64) {
 }
 
 // checkBounds checks the documented error bounds for n records and c counters.
-func checkBounds(t *rapid.T, s *hotkeys.SpaceSaving, truth map[uint64]int64, n int64, c int) {
+func checkBounds(t *rapid.T, s *sketch.SpaceSaving, truth map[uint64]int64, n int64, c int) {
 	t.Helper()
 	if s.N() != n {
 		t.Fatalf("n is %d, want %d", s.N(), n)
@@ -103,7 +103,7 @@ func TestSpaceSaving(t *testing.T) {
 			return u * u / (keys * keys * keys) << 40
 		}), 0, 300)
 		counters := rapid.IntRange(1, 20).Draw(t, "counters")
-		a, _ := hotkeys.NewSpaceSaving(counters)
+		a, _ := sketch.NewSpaceSaving(counters)
 		slow := slowSpaceSaving{capacity: counters}
 		truth := map[uint64]int64{}
 		records := stream.Draw(t, "records")
@@ -129,12 +129,12 @@ func TestSpaceSaving(t *testing.T) {
 }
 
 func TestSpaceSavingByHand(t *testing.T) {
-	s := sketch(t, 2)
+	s := newSketch(t, 2)
 	for _, k := range []uint64{7, 7, 8, 9, 9, 9} {
 		s.Add(k)
 	}
 	// Key 9 evicts key 8 and inherits its count of 1 as error.
-	want := []hotkeys.Estimate{{Key: 9, Count: 4, Error: 1}, {Key: 7, Count: 2}}
+	want := []sketch.Estimate{{Key: 9, Count: 4, Error: 1}, {Key: 7, Count: 2}}
 	if got := s.List(); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
@@ -145,8 +145,8 @@ func TestSpaceSavingByHand(t *testing.T) {
 	if s.N() != 0 || s.Len() != 0 || s.UntrackedMax() != 0 {
 		t.Error("the sketch is not empty after Reset")
 	}
-	for _, invalid := range []int{0, -1, hotkeys.MaxCounters + 1} {
-		if _, err := hotkeys.NewSpaceSaving(invalid); err == nil {
+	for _, invalid := range []int{0, -1, sketch.MaxCounters + 1} {
+		if _, err := sketch.NewSpaceSaving(invalid); err == nil {
 			t.Errorf("%d counters were accepted", invalid)
 		}
 	}
@@ -157,7 +157,7 @@ func TestSpaceSavingLargeStream(t *testing.T) {
 	t.Logf("random seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	zipf := rand.NewZipf(random, 1.1, 1, 1<<20)
-	s, truth := sketch(t, c), map[uint64]int64{}
+	s, truth := newSketch(t, c), map[uint64]int64{}
 	for range n {
 		k := zipf.Uint64()
 		s.Add(k)
@@ -188,7 +188,7 @@ func BenchmarkSpaceSaving(b *testing.B) {
 	}
 	for _, counters := range []int{100, 3200, 100_000} {
 		b.Run(size(counters), func(b *testing.B) {
-			s := sketch(b, counters)
+			s := newSketch(b, counters)
 			b.ReportAllocs()
 			i := 0
 			for b.Loop() {
