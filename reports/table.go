@@ -106,9 +106,9 @@ type Column struct {
 	Numeric bool
 }
 
-// Layout returns the visible columns of rows, split as in text output into parts that fit a page.
+// SplitColumns returns the visible columns of rows, split as in text output into parts that fit a page.
 // Each part repeats the columns that identify a row.
-func Layout(rows []Row, verbose bool) (parts [][]Column) {
+func SplitColumns(rows []Row, verbose bool) (parts [][]Column) {
 	// Unlike a terminal, a page can break a long key.
 	columns := columnsOf(rows, verbose, func(s string) string { return longWord.ReplaceAllString(EscapeText(s), "$0 ") })
 	if len(columns) == 0 {

@@ -29,14 +29,14 @@ func TestFailoverMatchesKafka(t *testing.T) {
 	for broker, states := range map[int][2]string{2: {"healthy", "without-2"}, 3: {"restarted", "without-3"}} {
 		after := captured(t, states[1])
 		for i, before := range captured(t, states[0]) {
-			got := cluster.Without(before.Layout, broker)
-			assert.DeepEqual(t, got.Partitions, after[i].Layout.Partitions, cmpopts.EquateEmpty())
+			got := cluster.Without(before.Assignment, broker)
+			assert.DeepEqual(t, got.Partitions, after[i].Assignment.Partitions, cmpopts.EquateEmpty())
 		}
 	}
 }
 
 // checkStriped checks that each complete round of partitions rotates one order of all brokers.
-func checkStriped(t *testing.T, l *cluster.Layout) {
+func checkStriped(t *testing.T, l *cluster.Assignment) {
 	t.Helper()
 	n := len(l.Brokers)
 	for round := range slices.Chunk(l.Partitions[:len(l.Partitions)/n*n], n) {
@@ -54,7 +54,7 @@ func checkStriped(t *testing.T, l *cluster.Layout) {
 
 func TestGrowStripesLikeKafka(t *testing.T) {
 	for _, topic := range captured(t, "healthy") {
-		checkStriped(t, topic.Layout)
+		checkStriped(t, topic.Assignment)
 	}
 	empty, err := cluster.New(7, 3)
 	assert.NilError(t, err)
@@ -67,7 +67,7 @@ func TestGrowStripesLikeKafka(t *testing.T) {
 }
 
 func TestGrowDuringReassignment(t *testing.T) {
-	l := captured(t, "reassigning")[0].Layout
+	l := captured(t, "reassigning")[0].Assignment
 	grown := l.Grow(3)
 	assert.DeepEqual(t, grown.Partitions[:1], l.Partitions)
 	assert.Equal(t, len(grown.Partitions[0].Replicas), 2)
@@ -103,7 +103,7 @@ func TestLoad(t *testing.T) {
 func TestIdleSingleBroker(t *testing.T) {
 	l, err := cluster.New(1, 1)
 	assert.NilError(t, err)
-	for _, l := range []*cluster.Layout{l.Grow(1), cluster.Without(l.Grow(1), 1)} {
+	for _, l := range []*cluster.Assignment{l.Grow(1), cluster.Without(l.Grow(1), 1)} {
 		r := l.Load(cluster.Traffic{Peak: [][]float64{{0}}, Mean: []float64{0}})
 		assert.Assert(t, r.WorstFailure == nil)
 		_, err := json.Marshal(r) // NaN is an error.

@@ -1,3 +1,3 @@
 package cluster
 
-var Without = (*Layout).without
+var Without = (*Assignment).without

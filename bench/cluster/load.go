@@ -6,7 +6,7 @@ import (
 )
 
 // Traffic is what producers write to a topic. Mean and each window of Peak have one finite value for
-// every partition of the layout. With the zero value, a report only counts leaders and replicas.
+// every partition of the assignment. With the zero value, a report only counts leaders and replicas.
 type Traffic struct {
 	Peak             [][]float64 // rate by time window and partition, for the network
 	Mean             []float64   // rate by partition, for disk; without a retention time, any unit will do
@@ -18,7 +18,7 @@ type Traffic struct {
 type Report struct {
 	Topic           string   `json:"topic,omitempty"`
 	Partitions      int      `json:"partitions"`
-	Assumed         int      `json:"assumed"`         // partitions whose placement is assumed; see Layout.Grow
+	Assumed         int      `json:"assumed"`         // partitions whose placement is assumed; see Assignment.Grow
 	Offline         int      `json:"offline"`         // partitions without a leader, which have no network traffic
 	UnderReplicated int      `json:"underReplicated"` // other partitions with a replica outside the ISR
 	Bytes           bool     `json:"bytes"`           // network and disk are in bytes instead of records
@@ -48,12 +48,12 @@ type Failure struct {
 }
 
 // Load returns the load on each broker, and the worst case with one broker down.
-func (l *Layout) Load(t Traffic) *Report {
+func (a *Assignment) Load(t Traffic) *Report {
 	r := &Report{
-		Topic: l.Topic, Partitions: len(l.Partitions), Assumed: l.assumed, Offline: l.offline(),
-		Bytes: t.Bytes, Brokers: l.brokers(t),
+		Topic: a.Topic, Partitions: len(a.Partitions), Assumed: a.assumed, Offline: a.offline(),
+		Bytes: t.Bytes, Brokers: a.brokers(t),
 	}
-	for _, p := range l.Partitions {
+	for _, p := range a.Partitions {
 		if p.Leader != NoLeader && len(p.ISR) < len(p.Replicas) {
 			r.UnderReplicated++
 		}
@@ -64,19 +64,19 @@ func (l *Layout) Load(t Traffic) *Report {
 			r.LeaderImbalance = max(r.LeaderImbalance, imbalance)
 		}
 	}
-	if len(l.Brokers) > 1 && r.Offline < r.Partitions {
-		r.WorstFailure = l.worstFailure(t)
+	if len(a.Brokers) > 1 && r.Offline < r.Partitions {
+		r.WorstFailure = a.worstFailure(t)
 	}
 	return r
 }
 
-func (l *Layout) worstFailure(t Traffic) (worst *Failure) {
-	offline := l.offline()
-	for _, id := range l.Brokers {
-		if !slices.ContainsFunc(l.Partitions, func(p Partition) bool { return slices.Contains(p.ISR, id) }) {
+func (a *Assignment) worstFailure(t Traffic) (worst *Failure) {
+	offline := a.offline()
+	for _, id := range a.Brokers {
+		if !slices.ContainsFunc(a.Partitions, func(p Partition) bool { return slices.Contains(p.ISR, id) }) {
 			continue // The broker is unused or already down.
 		}
-		after := l.without(id)
+		after := a.without(id)
 		remaining := slices.DeleteFunc(after.brokers(t), func(b Broker) bool { return b.ID == id })
 		f := &Failure{Broker: id, Offline: after.offline() - offline, Busiest: remaining[0]}
 		if worst == nil || cmp.Or(worst.Offline-f.Offline, busiestFirst(f.Busiest, worst.Busiest)) < 0 {
@@ -86,8 +86,8 @@ func (l *Layout) worstFailure(t Traffic) (worst *Failure) {
 	return worst
 }
 
-func (l *Layout) offline() (n int) {
-	for _, p := range l.Partitions {
+func (a *Assignment) offline() (n int) {
+	for _, p := range a.Partitions {
 		if p.Leader == NoLeader {
 			n++
 		}
@@ -101,9 +101,9 @@ func busiestFirst(a, b Broker) int {
 }
 
 // brokers returns the load on each broker, busiest first.
-func (l *Layout) brokers(t Traffic) []Broker {
+func (a *Assignment) brokers(t Traffic) []Broker {
 	led, inSync, held := map[int][]int{}, map[int][]int{}, map[int][]int{} // partitions by broker ID
-	for i, p := range l.Partitions {
+	for i, p := range a.Partitions {
 		for _, id := range p.Replicas {
 			held[id] = append(held[id], i)
 		}
@@ -119,7 +119,7 @@ func (l *Layout) brokers(t Traffic) []Broker {
 		total += rate
 	}
 	var brokers []Broker
-	for _, id := range l.Brokers {
+	for _, id := range a.Brokers {
 		b := Broker{ID: id, Leaders: len(led[id]), Replicas: len(held[id])}
 		if total > 0 {
 			b.LeaderShare = sum(t.Mean, led[id]) / total
@@ -129,7 +129,7 @@ func (l *Layout) brokers(t Traffic) []Broker {
 			out := 0.0
 			for _, i := range led[id] {
 				// The leader sends one copy to each follower and one to the consumer group.
-				out += rates[i] * float64(len(l.Partitions[i].ISR))
+				out += rates[i] * float64(len(a.Partitions[i].ISR))
 			}
 			b.NetworkIn = max(b.NetworkIn, sum(rates, inSync[id]))
 			b.NetworkOut = max(b.NetworkOut, out)

@@ -105,12 +105,12 @@ func readTopicsDescribe(src *source, in *collector) error {
 			}
 		}
 	}
-	in.loads.layouts = layoutsOf(topics)
+	in.loads.assignments = assignmentsOf(topics)
 	return nil
 }
 
-// layoutsOf gives every topic the brokers of all topics, because the tool does not list brokers.
-func layoutsOf(topics map[string][]cluster.Partition) map[string]*cluster.Layout {
+// assignmentsOf gives every topic the brokers of all topics, because the tool does not list brokers.
+func assignmentsOf(topics map[string][]cluster.Partition) map[string]*cluster.Assignment {
 	seen := map[int]bool{}
 	for _, partitions := range topics {
 		for _, p := range partitions {
@@ -119,11 +119,11 @@ func layoutsOf(topics map[string][]cluster.Partition) map[string]*cluster.Layout
 			}
 		}
 	}
-	brokers, layouts := slices.Sorted(maps.Keys(seen)), map[string]*cluster.Layout{}
+	brokers, assignments := slices.Sorted(maps.Keys(seen)), map[string]*cluster.Assignment{}
 	for topic, partitions := range topics {
-		layouts[topic] = &cluster.Layout{Topic: topic, Brokers: brokers, Partitions: partitions}
+		assignments[topic] = &cluster.Assignment{Topic: topic, Brokers: brokers, Partitions: partitions}
 	}
-	return layouts
+	return assignments
 }
 
 // replicaFields matches the brokers of a partition. Old versions print -1 instead of none.

@@ -16,8 +16,8 @@ func TestDescribeOldFormat(t *testing.T) {
 		"\tTopic: a\tPartition: 1\tLeader: -1\tReplicas: 1001,7\tIsr: 7\r\n"
 	_, topics, _, err := keysOrLoads(strings.NewReader(input), "x", Options{})
 	assert.NilError(t, err)
-	assert.DeepEqual(t, topics[0].Layout.Brokers, []int{0, 7, 1001})
-	assert.DeepEqual(t, topics[0].Layout.Partitions, []cluster.Partition{
+	assert.DeepEqual(t, topics[0].Assignment.Brokers, []int{0, 7, 1001})
+	assert.DeepEqual(t, topics[0].Assignment.Partitions, []cluster.Partition{
 		{Leader: 0, Replicas: []int{1001, 0}, ISR: []int{0}},
 		{Leader: cluster.NoLeader, Replicas: []int{1001, 7}, ISR: []int{7}},
 	})

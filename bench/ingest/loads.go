@@ -29,8 +29,8 @@ type PartitionLoads struct {
 	// These flags report which quantities the input has. Missing quantities are 0 in Partitions.
 	HasRecords, HasBytes, HasLag bool
 
-	// Layout is set only for kafka-topics --describe. It has the brokers of all topics in the input.
-	Layout *cluster.Layout
+	// Assignment is set only for kafka-topics --describe. It has the brokers of all topics in the input.
+	Assignment *cluster.Assignment
 }
 
 // A PartitionLoad is what a tool reports about one partition. Its records are the end offset minus the start offset,
@@ -42,8 +42,8 @@ type PartitionLoad struct {
 }
 
 type loadTable struct {
-	topics  map[loadKey]map[int]*load
-	layouts map[string]*cluster.Layout // by topic
+	topics      map[loadKey]map[int]*load
+	assignments map[string]*cluster.Assignment // by topic
 }
 
 type loadKey struct{ topic, group string }
@@ -74,7 +74,7 @@ func (l *load) at(q quantity) *int64 {
 func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
 	var all []PartitionLoads
 	for key, byNumber := range t.topics {
-		p := PartitionLoads{Topic: key.topic, Group: key.group, Layout: t.layouts[key.topic]}
+		p := PartitionLoads{Topic: key.topic, Group: key.group, Assignment: t.assignments[key.topic]}
 		for _, l := range byNumber {
 			p.HasRecords = p.HasRecords || l.end >= 0
 			p.HasBytes = p.HasBytes || l.bytes >= 0

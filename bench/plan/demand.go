@@ -51,8 +51,8 @@ type Demand struct {
 	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 1000
 	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
 
-	Cluster *cluster.Layout `json:"-"` // brokers and existing partitions; may be nil
-	Seed    uint64          `json:"-"` // affects only the simulated metrics
+	Cluster *cluster.Assignment `json:"-"` // brokers and existing partitions; may be nil
+	Seed    uint64              `json:"-"` // affects only the simulated metrics
 }
 
 // The defaults and limits of a [Demand].

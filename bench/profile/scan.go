@@ -47,8 +47,8 @@ type Scan struct {
 	// Client is the preset that explains the original keys, if KeyField is set and one was detected.
 	Client string `json:"client,omitempty"`
 
-	Layout *cluster.Layout `json:"layout,omitempty"` // nil if unknown
-	Group  *Group          `json:"group,omitempty"`
+	Assignment *cluster.Assignment `json:"assignment,omitempty"` // nil if unknown
+	Group      *Group              `json:"group,omitempty"`
 
 	// Findings are what the scanner noticed, beyond what the other fields say.
 	Findings []finding.Finding `json:"findings,omitempty"`
@@ -87,9 +87,9 @@ func CombinedScan(sources []Source) *Scan {
 		case all == nil:
 			all = new(*s)
 		default:
-			if s.Partitions > all.Partitions || s.Partitions == all.Partitions && all.Layout == nil {
+			if s.Partitions > all.Partitions || s.Partitions == all.Partitions && all.Assignment == nil {
 				all.Partitions = s.Partitions
-				all.Layout = s.Layout
+				all.Assignment = s.Assignment
 				all.Group = s.Group
 			}
 			if s.CommonStart.After(all.CommonStart) {

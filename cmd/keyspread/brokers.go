@@ -17,24 +17,24 @@ import (
 // maxBrokers bounds the time to try the failure of every broker.
 const maxBrokers = 1000
 
-// readLayout reads the value of --brokers. A number gives a layout without partitions. Anything else
+// readAssignment reads the value of --brokers. A number gives an assignment without partitions. Anything else
 // names the output of kafka-topics --describe. The topic may be empty if that file has only one.
-func (r *runner) readLayout(value, topic string, replication int) (*cluster.Layout, error) {
+func (r *runner) readAssignment(value, topic string, replication int) (*cluster.Assignment, error) {
 	if n, err := strconv.Atoi(value); err == nil {
 		if n < 1 || n > maxBrokers {
 			return nil, usagef("--brokers %q: want a file, or a number from 1 to %d", value, maxBrokers)
 		}
-		layout, err := cluster.New(n, replication)
+		assignment, err := cluster.New(n, replication)
 		if err != nil {
 			return nil, usagef("%w; use --replication %d", err, n)
 		}
-		layout.Topic = topic
-		return layout, nil
+		assignment.Topic = topic
+		return assignment, nil
 	}
 	if isTopic(value) {
 		return nil, usagef("--brokers takes a number or a file; scan and plan find the brokers of a topic without it")
 	}
-	layout, err := readFile(r, value, func(file io.Reader, name string) (*cluster.Layout, error) {
+	assignment, err := readFile(r, value, func(file io.Reader, name string) (*cluster.Assignment, error) {
 		in, err := ingest.Load(file, name, ingest.Options{Format: ingest.TopicsDescribe})
 		if err != nil {
 			return nil, err
@@ -43,15 +43,16 @@ func (r *runner) readLayout(value, topic string, replication int) (*cluster.Layo
 		if err != nil {
 			return nil, err
 		}
-		return topics[0].Layout, nil
+		return topics[0].Assignment, nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("--brokers: %w", err)
 	}
-	if r.isSet("replication") && replication != layout.Replication() {
-		return nil, usagef("topic %q has replication factor %d; remove --replication", layout.Topic, layout.Replication())
+	if r.isSet("replication") && replication != assignment.Replication() {
+		return nil, usagef("topic %q has replication factor %d; remove --replication",
+			assignment.Topic, assignment.Replication())
 	}
-	return layout, nil
+	return assignment, nil
 }
 
 // selectTopic returns the loads of one topic. The topic may be empty if the named input has only one.
@@ -99,16 +100,16 @@ func (b *spreadBrokers) leaders(r *runner, in *ingest.Input) (_ *reports.Documen
 			return nil, err
 		}
 	}
-	all := in.Loads[0].Layout
+	all := in.Loads[0].Assignment
 	for _, l := range in.Loads[1:] {
-		all.Topic, all.Partitions = "", append(all.Partitions, l.Layout.Partitions...)
+		all.Topic, all.Partitions = "", append(all.Partitions, l.Assignment.Partitions...)
 	}
 	results := &views.SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}
 	return show(r, views.Spread, results), nil
 }
 
-// layout narrows the input to the selected topic and returns its layout, or nil without --brokers.
-func (b *spreadBrokers) layout(r *runner, in *ingest.Input) (_ *cluster.Layout, err error) {
+// assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.
+func (b *spreadBrokers) assignment(r *runner, in *ingest.Input) (_ *cluster.Assignment, err error) {
 	if in.Loads != nil && r.isSet("brokers", "topic") {
 		if in.Loads, err = selectTopic(in.Loads, in.Name, b.topic); err != nil {
 			return nil, err
@@ -117,33 +118,35 @@ func (b *spreadBrokers) layout(r *runner, in *ingest.Input) (_ *cluster.Layout, 
 	}
 	switch {
 	case b.value != "":
-		return r.readLayout(b.value, b.topic, b.replication)
+		return r.readAssignment(b.value, b.topic, b.replication)
 	case b.topic != "" && in.Traffic != nil:
 		return nil, usagef("keys cannot be selected by topic; remove --topic")
 	}
 	return nil, nil
 }
 
-// brokerShares puts the partition loads of one result on the brokers. It returns nil without a layout.
-func brokerShares(layout *cluster.Layout, in *ingest.Input, results []*placement.Balance) (*cluster.Report, error) {
-	if layout == nil {
+// brokerShares puts the partition loads of one result on the brokers. It returns nil without an assignment.
+func brokerShares(
+	assignment *cluster.Assignment, in *ingest.Input, results []*placement.Balance,
+) (*cluster.Report, error) {
+	if assignment == nil {
 		return nil, nil
 	}
 	s := results[0]
-	switch n := len(layout.Partitions); {
+	switch n := len(assignment.Partitions); {
 	case s.By == placement.Lag || s.Imbalance == nil:
 		return nil, usagef("--brokers needs the records or bytes of each partition; remove --brokers")
 	case len(results) > 1:
 		return nil, usagef("--brokers needs one client and one partition count; give one of each")
 	case in.Traffic == nil && n > 0 && n != s.Partitions:
 		return nil, fmt.Errorf("topic %q has %d partitions, but %s has %d; give the load of each partition of this topic",
-			layout.Topic, n, in.Name, s.Partitions)
+			assignment.Topic, n, in.Name, s.Partitions)
 	case n > s.Partitions:
-		return nil, usagef("topic %q has %d partitions and cannot shrink; use -p %[2]d", layout.Topic, n)
+		return nil, usagef("topic %q has %d partitions and cannot shrink; use -p %[2]d", assignment.Topic, n)
 	}
 	var loads []float64
 	for _, l := range s.Load {
 		loads = append(loads, float64(s.Of(l.Records, l.Bytes)))
 	}
-	return layout.Grow(s.Partitions).Load(cluster.Traffic{Mean: loads, Bytes: s.By == placement.Bytes}), nil
+	return assignment.Grow(s.Partitions).Load(cluster.Traffic{Mean: loads, Bytes: s.By == placement.Bytes}), nil
 }

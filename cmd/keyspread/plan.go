@@ -343,17 +343,17 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 		return nil
 	}
 	d := &o.demand
-	layout, err := r.readLayout(o.brokers, o.name, d.Replication)
+	assignment, err := r.readAssignment(o.brokers, o.name, d.Replication)
 	if err != nil {
 		return err
 	}
-	o.demand.Cluster = layout
-	switch n := len(layout.Partitions); {
+	o.demand.Cluster = assignment
+	switch n := len(assignment.Partitions); {
 	case n == 0:
 	case r.isSet("partitions") && d.Partitions != n:
 		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.Partitions)
 	default:
-		d.Partitions, d.Replication, o.name = n, layout.Replication(), layout.Topic
+		d.Partitions, d.Replication, o.name = n, assignment.Replication(), assignment.Topic
 	}
 	return nil
 }
@@ -405,20 +405,20 @@ func (o *planOptions) useScan(r *runner, in *ingest.Input) (err error) {
 	if url := in.Profile.Sources[0].Name; isTopic(url) {
 		o.bootstrap, _ = splitTopicURL(url)
 	}
-	if scan.Layout == nil || d.Cluster != nil {
+	if scan.Assignment == nil || d.Cluster != nil {
 		return nil
 	}
 	if !r.isSet("replication") {
-		d.Replication = scan.Layout.Replication()
+		d.Replication = scan.Assignment.Replication()
 	}
-	if d.Partitions == scan.Partitions && d.Replication == scan.Layout.Replication() {
-		d.Cluster = scan.Layout
+	if d.Partitions == scan.Partitions && d.Replication == scan.Assignment.Replication() {
+		d.Cluster = scan.Assignment
 		return nil
 	}
-	if d.Cluster, err = r.readLayout(strconv.Itoa(len(scan.Layout.Brokers)), o.name, d.Replication); err != nil {
+	if d.Cluster, err = r.readAssignment(strconv.Itoa(len(scan.Assignment.Brokers)), o.name, d.Replication); err != nil {
 		return err
 	}
-	d.Cluster.Brokers = scan.Layout.Brokers
+	d.Cluster.Brokers = scan.Assignment.Brokers
 	return nil
 }
 

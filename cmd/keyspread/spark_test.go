@@ -139,7 +139,7 @@ func TestSparkAgreesWithScan(t *testing.T) {
 		until := got.Sources[0].Scan.Until // the start of the job, which is after that of the scan
 		assert.Assert(t, !until.Before(want.Sources[0].Scan.Until) && until.Before(time.Now()), until)
 		want.Sources[0].Scan.Until = until
-		want.Sources[0].Scan.Layout = nil
+		want.Sources[0].Scan.Assignment = nil
 		want.Sources[0].Scan.Findings = findings
 		assert.DeepEqual(t, got.Sources[0].Scan, want.Sources[0].Scan)
 		assert.Assert(t, strings.Contains(shell(t, dir, "! keyspread merge scan.json spark.json 2>&1"), "earlier input"))

@@ -53,21 +53,21 @@ func defineSpread(r *runner) action {
 		if err != nil {
 			return nil, err
 		}
-		if in.Loads != nil && in.Loads[0].Layout != nil {
+		if in.Loads != nil && in.Loads[0].Assignment != nil {
 			return brokers.leaders(r, in)
 		}
-		layout, err := brokers.layout(r, in)
+		assignment, err := brokers.assignment(r, in)
 		if err != nil {
 			return nil, err
 		}
-		if stated.Partitions == nil && in.Traffic != nil && layout != nil && len(layout.Partitions) > 0 {
-			stated.Partitions = []int{len(layout.Partitions)}
+		if stated.Partitions == nil && in.Traffic != nil && assignment != nil && len(assignment.Partitions) > 0 {
+			stated.Partitions = []int{len(assignment.Partitions)}
 		}
 		results, err := spreadInput(r, in, stated, by)
 		if err != nil {
 			return nil, err
 		}
-		if results.Brokers, err = brokerShares(layout, in, results.Results); err != nil {
+		if results.Brokers, err = brokerShares(assignment, in, results.Results); err != nil {
 			return nil, err
 		}
 		for _, s := range results.Results {

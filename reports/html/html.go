@@ -121,7 +121,7 @@ func (s *section) addTable(t *reports.Table) error {
 	if err != nil {
 		return err
 	}
-	brief, all := reports.Layout(rows, s.Open), reports.Layout(rows, true)
+	brief, all := reports.SplitColumns(rows, s.Open), reports.SplitColumns(rows, true)
 	if t.Verbose {
 		s.MoreTables = append(s.MoreTables, newTables(t.Title, rows, all)...)
 		return nil

@@ -97,8 +97,8 @@ func showScan(d *reports.Document, p *ProfileSummary) {
 		shares[t.Partition] = fraction(t.Records, p.Records)
 	}
 	known := p.loadsKnown()
-	if known && s.Layout != nil && len(s.Layout.Brokers) > 1 {
-		addBrokers(d, s.Layout.Load(cluster.Traffic{Mean: shares}))
+	if known && s.Assignment != nil && len(s.Assignment.Brokers) > 1 {
+		addBrokers(d, s.Assignment.Load(cluster.Traffic{Mean: shares}))
 	}
 	if p.Group != nil {
 		groupTable(d, p.Group, shares, known)

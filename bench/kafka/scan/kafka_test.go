@@ -60,7 +60,7 @@ func TestKafkaBrokerKilled(t *testing.T) {
 		want[fmt.Sprint(p)] = 3000
 	}
 	_, before := topic.read(Options{})
-	got, s := topic.read(midScan(t, func() { brokers.Kill(before.Layout.Partitions[0].Leader) }))
+	got, s := topic.read(midScan(t, func() { brokers.Kill(before.Assignment.Partitions[0].Leader) }))
 	assert.DeepEqual(t, got, want)
 	assert.Equal(t, len(s.AllFindings()), 0)
 }

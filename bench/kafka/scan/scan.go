@@ -152,7 +152,7 @@ func (s *scanner) prepare(ctx context.Context) error {
 	s.detail = m.Topics[s.topic]
 	n := len(s.detail.Partitions)
 	s.result = profile.Scan{
-		Cluster: m.Cluster, Topic: s.topic, Partitions: n, KeyField: s.KeyName, Layout: layoutOf(m, s.topic),
+		Cluster: m.Cluster, Topic: s.topic, Partitions: n, KeyField: s.KeyName, Assignment: assignmentOf(m, s.topic),
 		Since: s.Since.UTC().Truncate(time.Second), Until: time.Now().UTC().Truncate(time.Second),
 	}
 	if !s.Until.IsZero() && s.Until.Before(s.result.Until) {

@@ -167,14 +167,14 @@ func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first 
 	return cmp.Or(err, after.Error())
 }
 
-func layoutOf(m kadm.Metadata, topic string) *cluster.Layout {
+func assignmentOf(m kadm.Metadata, topic string) *cluster.Assignment {
 	ints := func(ids []int32) (list []int) {
 		for _, id := range ids {
 			list = append(list, int(id))
 		}
 		return list
 	}
-	l := &cluster.Layout{Topic: topic, Brokers: ints(m.Brokers.NodeIDs())}
+	l := &cluster.Assignment{Topic: topic, Brokers: ints(m.Brokers.NodeIDs())}
 	for _, p := range m.Topics[topic].Partitions.Sorted() {
 		l.Partitions = append(l.Partitions, cluster.Partition{
 			Leader: int(p.Leader), Replicas: ints(p.Replicas), ISR: ints(p.ISR),

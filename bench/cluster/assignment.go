@@ -1,7 +1,7 @@
 // Package cluster computes the load that a topic puts on each Kafka broker.
 //
-// Start with a [Layout], which assigns the replicas of each partition to brokers. [New] and [Layout.Grow] make one
-// up. [Layout.Load] adds the traffic and finds the worst failure of one broker.
+// Start with an [Assignment], which says where the replicas of each partition are. [New] and [Assignment.Grow] make
+// one up. [Assignment.Load] adds the traffic and finds the worst failure of one broker.
 //
 // Racks, compression and fetching from followers are not simulated.
 package cluster
@@ -25,8 +25,8 @@ type Partition struct {
 	Adding   []int `json:"adding,omitempty"` // the replicas that a reassignment is adding
 }
 
-// A Layout is the replica assignment of a topic.
-type Layout struct {
+// An Assignment lists the brokers that hold the replicas of a topic.
+type Assignment struct {
 	Topic      string      `json:"topic"`
 	Brokers    []int       `json:"brokers"`    // sorted IDs, including those of all replicas
 	Partitions []Partition `json:"partitions"` // indexed by partition
@@ -35,26 +35,26 @@ type Layout struct {
 	assumed     int // partitions that Grow placed
 }
 
-// New returns a layout without partitions, with broker IDs from 1. It returns an error unless the
+// New returns an assignment without partitions, with broker IDs from 1. It returns an error unless the
 // replication factor is between 1 and the number of brokers.
-func New(brokers, replication int) (*Layout, error) {
+func New(brokers, replication int) (*Assignment, error) {
 	if replication < 1 || replication > brokers {
 		return nil, fmt.Errorf("replication factor %d is not possible with %s",
 			replication, units.Plural(brokers, "broker"))
 	}
-	l := &Layout{replication: replication}
+	a := &Assignment{replication: replication}
 	for i := range brokers {
-		l.Brokers = append(l.Brokers, i+1)
+		a.Brokers = append(a.Brokers, i+1)
 	}
-	return l, nil
+	return a, nil
 }
 
 // Replication returns the replication factor. It does not count replicas that a reassignment is adding.
-func (l *Layout) Replication() int {
-	if len(l.Partitions) == 0 {
-		return l.replication
+func (a *Assignment) Replication() int {
+	if len(a.Partitions) == 0 {
+		return a.replication
 	}
-	return len(l.Partitions[0].Replicas) - len(l.Partitions[0].Adding)
+	return len(a.Partitions[0].Replicas) - len(a.Partitions[0].Adding)
 }
 
 // Grow returns a copy with at least n partitions. Existing partitions do not move.
@@ -62,15 +62,15 @@ func (l *Layout) Replication() int {
 // New partitions follow KRaft's StripedReplicaPlacer without racks. In each round, every broker leads
 // one partition, and the next brokers in order are its followers. The order is shuffled between rounds.
 // Kafka starts and shuffles at random. Grow always returns the same one of the possible outcomes.
-func (l *Layout) Grow(n int) *Layout {
-	grown := *l
-	grown.Partitions = slices.Clone(l.Partitions)
-	order, random := slices.Clone(l.Brokers), rand.New(rand.NewPCG(1, 1))
-	for i := range n - len(l.Partitions) {
+func (a *Assignment) Grow(n int) *Assignment {
+	grown := *a
+	grown.Partitions = slices.Clone(a.Partitions)
+	order, random := slices.Clone(a.Brokers), rand.New(rand.NewPCG(1, 1))
+	for i := range n - len(a.Partitions) {
 		if i > 0 && i%len(order) == 0 {
-			random.Shuffle(len(order), func(a, b int) { order[a], order[b] = order[b], order[a] })
+			random.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 		}
-		replicas := make([]int, l.Replication())
+		replicas := make([]int, a.Replication())
 		for j := range replicas {
 			replicas[j] = order[(i+j)%len(order)]
 		}
@@ -80,11 +80,11 @@ func (l *Layout) Grow(n int) *Layout {
 	return &grown
 }
 
-// without returns the layout after a broker stops. The controller elects the first replica that is
+// without returns the assignment after a broker stops. The controller elects the first replica that is
 // still in sync. Unclean leader election is off by default.
-func (l *Layout) without(broker int) *Layout {
-	after := *l
-	after.Partitions = slices.Clone(l.Partitions)
+func (a *Assignment) without(broker int) *Assignment {
+	after := *a
+	after.Partitions = slices.Clone(a.Partitions)
 	for i := range after.Partitions {
 		p := &after.Partitions[i]
 		if at := slices.Index(p.ISR, broker); at >= 0 {
