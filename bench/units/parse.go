@@ -1,7 +1,7 @@
 // Package units parses and formats durations, sizes, rates, counts and percentages.
 //
-// The types, such as [Duration] and [Rate], implement flag.Value and encoding.TextUnmarshaler,
-// so flags and files accept the same spellings. Their String methods are exact and can be
+// The types, such as [Duration] and [Rate], implement encoding.TextUnmarshaler with the Parse functions,
+// so all sources accept the same spellings. Their String methods are exact and can be
 // parsed again. The Format functions round values for display.
 //
 // Every parser accepts zero, rejects negative values, and returns an [*Error] on failure.

@@ -1,9 +1,10 @@
 package units
 
 import (
+	"encoding"
 	"encoding/json"
 	"errors"
-	"flag"
+	"fmt"
 	"math"
 	"strings"
 	"testing"
@@ -11,7 +12,10 @@ import (
 
 func TestParse(t *testing.T) {
 	for _, test := range []struct {
-		value   flag.Value
+		value interface {
+			encoding.TextUnmarshaler
+			fmt.Stringer
+		}
 		valid   map[string]string // maps each input to its canonical form
 		invalid []string
 	}{
@@ -29,8 +33,8 @@ func TestParse(t *testing.T) {
 		{new(Factor), map[string]string{"150%": "1.5", "2": "2"}, []string{"-1"}},
 	} {
 		for input, want := range test.valid {
-			if err := test.value.Set(input); err != nil || test.value.String() != want {
-				t.Errorf("%T.Set(%q) = %v, %v; want %s", test.value, input, test.value, err, want)
+			if err := test.value.UnmarshalText([]byte(input)); err != nil || test.value.String() != want {
+				t.Errorf("%T.UnmarshalText(%q) = %v, %v; want %s", test.value, input, test.value, err, want)
 			}
 			data, _ := json.Marshal(test.value)
 			if err := json.Unmarshal(data, test.value); err != nil || test.value.String() != want {
@@ -38,8 +42,9 @@ func TestParse(t *testing.T) {
 			}
 		}
 		for _, input := range append(test.invalid, "", "NaN", "Inf") {
-			if e, ok := errors.AsType[*Error](test.value.Set(input)); !ok || !strings.Contains(e.Problem, input) {
-				t.Errorf("%T.Set(%q) = %v, want an error that quotes the input", test.value, input, e)
+			err := test.value.UnmarshalText([]byte(input))
+			if e, ok := errors.AsType[*Error](err); !ok || !strings.Contains(e.Problem, input) {
+				t.Errorf("%T.UnmarshalText(%q) = %v, want an error that quotes the input", test.value, input, e)
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package units
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,9 +10,6 @@ import (
 
 // A Duration is a time.Duration that is written with units, such as 10m or 1d12h.
 type Duration time.Duration
-
-// Seconds returns the duration in seconds.
-func (d Duration) Seconds() float64 { return time.Duration(d).Seconds() }
 
 func (d Duration) String() string {
 	text := strings.ReplaceAll(time.Duration(d).String(), "µs", "us")
@@ -24,15 +22,12 @@ func (d Duration) String() string {
 	return text
 }
 
-// Set implements flag.Value using [ParseDuration].
-func (d *Duration) Set(text string) error {
-	value, err := ParseDuration(text)
+// UnmarshalText implements encoding.TextUnmarshaler using [ParseDuration].
+func (d *Duration) UnmarshalText(text []byte) error {
+	value, err := ParseDuration(string(text))
 	*d = Duration(value)
 	return err
 }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (d *Duration) UnmarshalText(text []byte) error { return d.Set(string(text)) }
 
 // MarshalText implements encoding.TextMarshaler.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
@@ -49,15 +44,12 @@ func (s Size) String() string {
 	return fmt.Sprintf("%dB", int64(s))
 }
 
-// Set implements flag.Value using [ParseSize].
-func (s *Size) Set(text string) error {
-	value, err := ParseSize(text)
+// UnmarshalText implements encoding.TextUnmarshaler using [ParseSize].
+func (s *Size) UnmarshalText(text []byte) error {
+	value, err := ParseSize(string(text))
 	*s = Size(value)
 	return err
 }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (s *Size) UnmarshalText(text []byte) error { return s.Set(string(text)) }
 
 // MarshalText implements encoding.TextMarshaler.
 func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
@@ -86,15 +78,12 @@ func (r Rate) Format() string {
 	return FormatRate(r.PerSecond)
 }
 
-// Set implements flag.Value using [ParseRate].
-func (r *Rate) Set(text string) error {
-	value, err := ParseRate(text)
+// UnmarshalText implements encoding.TextUnmarshaler using [ParseRate].
+func (r *Rate) UnmarshalText(text []byte) error {
+	value, err := ParseRate(string(text))
 	*r = value
 	return err
 }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (r *Rate) UnmarshalText(text []byte) error { return r.Set(string(text)) }
 
 // MarshalText implements encoding.TextMarshaler.
 func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
@@ -104,15 +93,12 @@ type RecordRate float64
 
 func (r RecordRate) String() string { return decimal(float64(r)) + "/s" }
 
-// Set implements flag.Value using [ParseRecordRate].
-func (r *RecordRate) Set(text string) error {
-	value, err := ParseRecordRate(text)
+// UnmarshalText implements encoding.TextUnmarshaler using [ParseRecordRate].
+func (r *RecordRate) UnmarshalText(text []byte) error {
+	value, err := ParseRecordRate(string(text))
 	*r = RecordRate(value)
 	return err
 }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (r *RecordRate) UnmarshalText(text []byte) error { return r.Set(string(text)) }
 
 // MarshalText implements encoding.TextMarshaler.
 func (r RecordRate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
@@ -122,36 +108,30 @@ type Share float64
 
 func (s Share) String() string { return decimal(float64(s)) }
 
-// Set implements flag.Value using [ParseShare].
-func (s *Share) Set(text string) error {
-	value, err := ParseShare(text)
+// UnmarshalText implements encoding.TextUnmarshaler using [ParseShare].
+func (s *Share) UnmarshalText(text []byte) error {
+	value, err := ParseShare(string(text))
 	*s = Share(value)
 	return err
 }
 
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (s *Share) UnmarshalText(text []byte) error { return s.Set(string(text)) }
-
 // UnmarshalJSON accepts a number or a string.
-func (s *Share) UnmarshalJSON(data []byte) error { return s.Set(strings.Trim(string(data), `"`)) }
+func (s *Share) UnmarshalJSON(data []byte) error { return s.UnmarshalText(bytes.Trim(data, `"`)) }
 
 // A Factor is like a [Share] but may exceed 1, such as 1.5 or 150%.
 type Factor float64
 
 func (f Factor) String() string { return decimal(float64(f)) }
 
-// Set implements flag.Value using [ParseFactor].
-func (f *Factor) Set(text string) error {
-	value, err := ParseFactor(text)
+// UnmarshalText implements encoding.TextUnmarshaler using [ParseFactor].
+func (f *Factor) UnmarshalText(text []byte) error {
+	value, err := ParseFactor(string(text))
 	*f = Factor(value)
 	return err
 }
 
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (f *Factor) UnmarshalText(text []byte) error { return f.Set(string(text)) }
-
 // UnmarshalJSON accepts a number or a string.
-func (f *Factor) UnmarshalJSON(data []byte) error { return f.Set(strings.Trim(string(data), `"`)) }
+func (f *Factor) UnmarshalJSON(data []byte) error { return f.UnmarshalText(bytes.Trim(data, `"`)) }
 
 // decimal formats x exactly and without an exponent.
 func decimal(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }

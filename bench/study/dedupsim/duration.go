@@ -15,7 +15,7 @@ type Duration units.Duration
 func (s Duration) Seconds() float64 { return time.Duration(s).Seconds() }
 
 // Set implements flag.Value.
-func (s *Duration) Set(text string) error { return (*units.Duration)(s).Set(text) }
+func (s *Duration) Set(text string) error { return (*units.Duration)(s).UnmarshalText([]byte(text)) }
 
 // String formats the duration exactly, using days for two or more whole days.
 func (s Duration) String() string {
