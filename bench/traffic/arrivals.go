@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"time"
+
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
 // Arrivals is an arrival process: [Constant], [Poisson], [Bursts] or [Diurnal]. All keep the
@@ -61,7 +63,7 @@ type poissonProcess struct {
 	gap      float64 // mean gap between records, ns
 	from, to int64   // period in which records are sent, in ns
 
-	random splitMix
+	random splitmix.Source
 	start  int64
 	length float64
 	at     float64 // time of the last record, ns after start
@@ -69,7 +71,7 @@ type poissonProcess struct {
 
 func (p *poissonProcess) open(base uint64, start, end int64) {
 	start, end = max(start, p.from), min(end, p.to)
-	p.random = splitMix(base)
+	p.random = splitmix.Source(base)
 	p.start = start
 	p.length = float64(end - start)
 	p.at = 0
@@ -79,7 +81,7 @@ func (p *poissonProcess) times(at []int64) int {
 	now, random := p.at, p.random
 	n := 0
 	for ; n < len(at); n++ {
-		now += p.gap * exponential(random.next())
+		now += p.gap * exponential(random.Uint64())
 		if now >= p.length {
 			break
 		}
@@ -206,7 +208,7 @@ type burstProcess struct {
 	to         int64   // end of the run
 	period, on int64
 
-	random  splitMix
+	random  splitmix.Source
 	start   int64
 	length  float64
 	number  int // index of the current burst
@@ -235,7 +237,7 @@ func (p *burstProcess) enter(i int) {
 
 func (p *burstProcess) open(base uint64, start, end int64) {
 	end = min(end, p.to)
-	p.random = splitMix(base)
+	p.random = splitmix.Source(base)
 	p.start = start
 	p.length = float64(end - start)
 	p.enter(p.find(start))
@@ -246,7 +248,7 @@ func (p *burstProcess) times(at []int64) int {
 	now, random := p.at, p.random
 	n := 0
 	for ; n < len(at); n++ {
-		now += p.gap * exponential(random.next())
+		now += p.gap * exponential(random.Uint64())
 		for now >= p.current.to && now < p.length {
 			over := now - p.current.to
 			p.enter(p.number + 1)
@@ -309,7 +311,7 @@ type diurnalProcess struct {
 	mean       float64 // time between records at the mean rate, in ns
 	to         int64
 
-	random    splitMix
+	random    splitmix.Source
 	start     int64
 	length    float64
 	at        float64
@@ -324,7 +326,7 @@ func (p *diurnalProcess) relative(t int64) float64 {
 
 func (p *diurnalProcess) open(base uint64, start, end int64) {
 	end = min(end, p.to)
-	p.random = splitMix(base)
+	p.random = splitmix.Source(base)
 	p.start = start
 	p.length = float64(end - start)
 	p.at = 0
@@ -362,12 +364,12 @@ func (p *diurnalProcess) times(at []int64) int {
 	acceptBelow := p.low / p.high
 	n := 0
 	for n < len(at) {
-		now += p.gap * exponential(random.next())
+		now += p.gap * exponential(random.Uint64())
 		if now >= p.length {
 			break
 		}
 		t := p.start + int64(now)
-		if u := random.unit(); u < acceptBelow || u*p.high < p.relative(t) {
+		if u := random.Float64(); u < acceptBelow || u*p.high < p.relative(t) {
 			at[n] = t
 			n++
 		}

@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -263,11 +264,11 @@ func TestDiurnal(t *testing.T) {
 // TestDiurnalBounds checks that the rate bounds of a slice are valid and tight.
 func TestDiurnalBounds(t *testing.T) {
 	for seed := range uint64(2000) {
-		random := splitMix(mix(seed))
-		p := &diurnalProcess{amplitude: random.unit(), day: 1 + int64(random.unit()*1e9), to: math.MaxInt64}
-		p.shift = int64(random.unit() * float64(p.day))
-		start := int64(random.unit() * 3e9)
-		end := start + 1 + int64(random.unit()*random.unit()*random.unit()*float64(p.day)*1.5)
+		random := splitmix.Source(mix(seed))
+		p := &diurnalProcess{amplitude: random.Float64(), day: 1 + int64(random.Float64()*1e9), to: math.MaxInt64}
+		p.shift = int64(random.Float64() * float64(p.day))
+		start := int64(random.Float64() * 3e9)
+		end := start + 1 + int64(random.Float64()*random.Float64()*random.Float64()*float64(p.day)*1.5)
 		low, high := p.bounds(start, end)
 		lowest, upper := math.Inf(1), math.Inf(-1)
 		for i := range 1001 {

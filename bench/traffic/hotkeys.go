@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
 // A resolvedHotKey is a [HotKey] whose name has been looked up.
@@ -58,7 +59,7 @@ func (s *streamPlan) findHot() error {
 }
 
 // addHot adds a user for a hot key that does not occur in the base traffic.
-func (s *streamPlan) addHot(name string, random *splitMix) (int32, *finding.FieldError) {
+func (s *streamPlan) addHot(name string, random *splitmix.Source) (int32, *finding.FieldError) {
 	p := s.users
 	u, err := p.add(name, random)
 	if err != nil {

@@ -3,6 +3,8 @@ package traffic
 import (
 	"math"
 	"math/rand/v2"
+
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 )
 
 // newPCG returns an independent random source for each combination of arguments, even for
@@ -12,13 +14,8 @@ func newPCG(seed, stream, index uint64) *rand.PCG {
 	return rand.NewPCG(high, mix(high+index))
 }
 
-// mix is one step of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
-func mix(x uint64) uint64 {
-	x += 0x9E3779B97F4A7C15
-	x = (x ^ x>>30) * 0xBF58476D1CE4E5B9
-	x = (x ^ x>>27) * 0x94D049BB133111EB
-	return x ^ x>>31
-}
+// mix is one step of SplitMix64.
+func mix(x uint64) uint64 { return splitmix.Mix(x + splitmix.Gamma) }
 
 // unit returns a number in [0, 1), a multiple of 2^−53.
 func unit(random rand.Source) float64 { return float64(random.Uint64()>>11) * 0x1p-53 }
@@ -73,7 +70,7 @@ func exponential(word uint64) float64 {
 }
 
 func exponentialByRejection(word uint64) float64 {
-	z, random := exponentials, splitMix(word)
+	z, random := exponentials, splitmix.Source(word)
 	beyond := 0.0
 	for {
 		x, final := z.trial(word)
@@ -82,10 +79,10 @@ func exponentialByRejection(word uint64) float64 {
 		}
 		if layer := word % layers; layer == 0 {
 			beyond += exponentialTail // The tail is a shifted copy of the distribution.
-		} else if z.underCurve(layer, random.unit(), math.Exp(-x)) {
+		} else if z.underCurve(layer, random.Float64(), math.Exp(-x)) {
 			return beyond + x
 		}
-		word = random.next()
+		word = random.Uint64()
 	}
 }
 
@@ -94,15 +91,3 @@ func exponentialByRejection(word uint64) float64 {
 func (z *ziggurat) underCurve(layer uint64, height, density float64) bool {
 	return z.y[layer]+height*(z.y[layer+1]-z.y[layer]) < density
 }
-
-// A splitMix is the state of a SplitMix64 generator.
-type splitMix uint64
-
-func (g *splitMix) next() uint64 {
-	word := mix(uint64(*g))
-	*g += 0x9E3779B97F4A7C15
-	return word
-}
-
-// unit returns a number in [0, 1).
-func (g *splitMix) unit() float64 { return float64(g.next()>>11) * 0x1p-53 }

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -126,8 +127,8 @@ func (s *streamPlan) initGroups() (err error) {
 }
 
 // generator returns a random source for values that are drawn once per run.
-func (s *streamPlan) generator(stream uint64) splitMix {
-	return splitMix(partition.DrawBase(s.seed, stream, 0))
+func (s *streamPlan) generator(stream uint64) splitmix.Source {
+	return splitmix.Source(partition.DrawBase(s.seed, stream, 0))
 }
 
 func (s *streamPlan) chooseColumns() {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/internal/splitmix"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -79,14 +80,14 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 }
 
 // add adds a user and assigns it the tenant and the group of randomly chosen existing users.
-func (p *userSet) add(name string, random *splitMix) (int32, *finding.FieldError) {
+func (p *userSet) add(name string, random *splitmix.Source) (int32, *finding.FieldError) {
 	if p.len() == partition.MaxKeys {
 		return 0, finding.Invalid("users.count", "use fewer users, because hot keys add more", "more than %d users",
 			partition.MaxKeys)
 	}
 	for _, g := range []*membership{&p.tenant, &p.group} {
 		if *g != nil {
-			at, _ := bits.Mul64(random.next(), uint64(len(*g)))
+			at, _ := bits.Mul64(random.Uint64(), uint64(len(*g)))
 			*g = append(*g, (*g)[at])
 		}
 	}
@@ -171,7 +172,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 
 // assign divides users among groups in proportion to the group weights. Membership is random and
 // independent of a user's rank.
-func assign(users int, groups Population, random splitMix) (membership, error) {
+func assign(users int, groups Population, random splitmix.Source) (membership, error) {
 	weights, err := groups.weights()
 	if err != nil {
 		return nil, err
@@ -187,7 +188,7 @@ func assign(users int, groups Population, random splitMix) (membership, error) {
 		}
 	}
 	for i := len(of) - 1; i > 0; i-- { // Fisher–Yates shuffle
-		at, _ := bits.Mul64(random.next(), uint64(i+1))
+		at, _ := bits.Mul64(random.Uint64(), uint64(i+1))
 		of[i], of[at] = of[at], of[i]
 	}
 	return of, nil
