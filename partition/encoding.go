@@ -81,21 +81,18 @@ var encodingNames = map[string]KeyEncoding{
 
 const keyEncodingNames = "raw, json, int32, int64, uuid, uuid-binary, hex, base64, avro:ID, protobuf:ID, avro-string:ID"
 
-// KeyEncodingHelp lists the bytes that each encoding produces, one encoding per line.
-const KeyEncodingHelp = `raw          the text unchanged (StringSerializer); also for keys that are already JSON
-json         the text as a JSON string, with quotes (a JSON serializer given a String)
-int32        4 bytes, big-endian (IntegerSerializer)
-int64        8 bytes, big-endian (LongSerializer)
-uuid         36 characters of lower-case text with hyphens (UUIDSerializer)
-uuid-binary  the 16 bytes of the UUID, most significant first
-hex, base64  the bytes that the text decodes to
-avro:ID, protobuf:ID, protobuf:ID:MESSAGE
-             the Confluent wire format; needs --key-schema or --schema-registry
-avro-string:ID
-             the same for the Avro schema "string", which needs neither`
-
-// ParseKeyEncoding returns the named encoding. [KeyEncodingHelp] lists the names. A schema ID is
-// from 0 to 2147483647. The results for avro:ID and protobuf:ID have no [KeyCodec] and reject every key.
+// ParseKeyEncoding returns the named encoding, or an error that lists the names. These are the bytes of a key:
+//
+//	raw                  the text unchanged (StringSerializer); also for keys that are already JSON
+//	json                 the text as a JSON string, with quotes
+//	int32, int64         4 or 8 bytes, big-endian (IntegerSerializer, LongSerializer)
+//	uuid                 36 characters of lower-case text with hyphens (UUIDSerializer)
+//	uuid-binary          the 16 bytes of the UUID, most significant first
+//	hex, base64          the bytes that the text decodes to
+//	avro-string:ID       the Confluent wire format for the Avro schema "string"
+//	avro:ID              the Confluent wire format for any schema; also protobuf:ID and protobuf:ID:MESSAGE
+//
+// A schema ID is from 0 to 2147483647. Encodings of the last kind reject every key until they have a [KeyCodec].
 func ParseKeyEncoding(name string) (KeyEncoding, error) {
 	if e, ok := encodingNames[name]; ok {
 		return e, nil

@@ -16,7 +16,6 @@ import (
 
 	"github.com/keyspread/keyspread/bench/metrics"
 	"github.com/keyspread/keyspread/bench/scenario"
-	"github.com/keyspread/keyspread/partition"
 )
 
 var (
@@ -106,8 +105,6 @@ func checkWidth(t *testing.T, output string) {
 
 func generate(t *testing.T, section string) (text string) {
 	switch section {
-	case "encodings":
-		return "```text\n" + partition.KeyEncodingHelp + "\n```\n"
 	case "java", "python":
 		name := map[string]string{"java": "RoutingTable.java", "python": "routing_table.py"}[section]
 		return "```" + section + "\n" + readText(t, "../../partition/deploy/testdata/producers/"+name) + "```\n"
