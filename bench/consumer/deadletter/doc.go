@@ -8,8 +8,8 @@
 //	approved, err := queue.ApproveBy(policy, now)
 //	disposition, err := replayer.Replay(ctx, approved[0], message, send)
 //
-// [Queue.Move] validates each transition and journals it before it takes effect. [Order.Edges] and
-// [Order.Extensions] list the legal transitions. A [Replayer] runs both checks. It checks
+// [Queue.Move] validates each transition and journals it before it takes effect. A record passes
+// through the values of [State], with the two checks in the queue's [Order]. A [Replayer] runs both. It checks
 // idempotency with the consumer's own lookup, in the consumer's own dedup store.
 //
 // # Replay safety

@@ -85,8 +85,8 @@ var dispositionNames = [...]string{
 	Refused: "refused", Malformed: "malformed",
 }
 
-// State returns the final state that corresponds to d.
-func (d Disposition) State() State {
+// state returns the final state that corresponds to d.
+func (d Disposition) state() State {
 	if d <= Bounced {
 		return Replayed
 	}

@@ -18,3 +18,11 @@ func Dispositions() []Disposition {
 var Allows = checkEdge
 
 func (q *Queue) Order() Order { return q.order }
+
+type Edge = edge
+
+func (o Order) Edges() []Edge                 { return o.edges() }
+func (o Order) Extensions() []Edge            { return extensions() }
+func (o Order) Checks() (first, second State) { return o.checks() }
+func (s State) Final() bool                   { return s.final() }
+func (r *Record) Passed(check State) bool     { return r.passed[check] }

@@ -121,7 +121,7 @@ func (q *Queue) ApproveBy(p *Policy, now Time) ([]string, error) {
 // Approve approves the given records for replay. If any of them is no longer awaiting approval, it
 // approves none.
 func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
-	first, _ := q.order.Checks()
+	first, _ := q.order.checks()
 	var entries []Entry
 	for _, id := range ids {
 		r, ok := q.Get(id)

@@ -23,9 +23,6 @@ type Record struct {
 	passed [End]bool // indexed by SchemaCheck and IdempotencyCheck
 }
 
-// Passed reports whether the record has passed the given check.
-func (r *Record) Passed(check State) bool { return check < End && r.passed[check] }
-
 // AwaitsApproval reports whether nobody has decided on the record yet.
 func (r Record) AwaitsApproval() bool { return r.State == Quarantined || r.State == UnderReview }
 
@@ -33,7 +30,7 @@ func (r Record) AwaitsApproval() bool { return r.State == Quarantined || r.State
 func (r Record) Approved() bool { return r.State == SchemaCheck || r.State == IdempotencyCheck }
 
 // Unresolved reports whether the record still needs an operator: it is not in a final state, or it is [Unsafe].
-func (r Record) Unresolved() bool { return !r.State.Final() || r.Disposition == Unsafe }
+func (r Record) Unresolved() bool { return !r.State.final() || r.Disposition == Unsafe }
 
 // Status returns one word for the record. It is the name of its state until it is approved, and "approved" during
 // the checks. In a final state it is the name of its disposition, except that a plain replay is "replayed".
@@ -41,7 +38,7 @@ func (r Record) Status() string {
 	switch {
 	case r.Approved():
 		return "approved"
-	case r.State.Final() && r.Disposition != Reprocessed:
+	case r.State.final() && r.Disposition != Reprocessed:
 		return r.Disposition.String()
 	}
 	return r.State.String()
@@ -84,7 +81,7 @@ func (o Order) validate(r *Record, e Entry) error {
 	missing := func(what string, values ...any) error {
 		return fmt.Errorf("%w: %s", ErrEvidence, fmt.Sprintf(what, values...))
 	}
-	first, _ := o.Checks()
+	first, _ := o.checks()
 	switch {
 	case e.ID == "":
 		return missing("ID is required")
@@ -100,9 +97,9 @@ func (o Order) validate(r *Record, e Entry) error {
 		return missing("failure class is required")
 	case (e.To == first && e.From == UnderReview) != (e.ApprovedBy != ""):
 		return missing("approvedBy must be set on entering the first check, and only then")
-	case e.To.Final() != (e.Disposition != 0):
+	case e.To.final() != (e.Disposition != 0):
 		return missing("disposition must be set on entering a final state, and only then")
-	case e.To.Final() && e.Disposition.State() != e.To:
+	case e.To.final() && e.Disposition.state() != e.To:
 		return missing("disposition %s is invalid in state %s", e.Disposition, e.To)
 	}
 	if err := validateCheck(e); err != nil {
@@ -110,7 +107,7 @@ func (o Order) validate(r *Record, e Entry) error {
 	}
 	if e.To == Replayed {
 		for _, check := range []State{SchemaCheck, IdempotencyCheck} {
-			if !r.Passed(check) && e.Check.Of != check {
+			if !r.passed[check] && e.Check.Of != check {
 				return fmt.Errorf("%w: %s", ErrUnchecked, check)
 			}
 		}

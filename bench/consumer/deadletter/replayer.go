@@ -86,7 +86,7 @@ func (p *Replayer) Replay(ctx context.Context, id string, m Message, send Sender
 	switch {
 	case !ok:
 		return 0, fmt.Errorf("record %q: %w", id, ErrNotFound)
-	case r.State.Final():
+	case r.State.final():
 		return 0, fmt.Errorf("record %q: %w: it is %s", id, ErrStateChanged, r.State)
 	case !r.Approved():
 		return 0, fmt.Errorf("record %q is %s: %w", id, r.State, ErrNotApproved)
@@ -254,7 +254,7 @@ func (a *attempt) toFirstCheck() []Entry {
 	if a.record.State != Archived {
 		return nil
 	}
-	first, _ := a.queue.order.Checks()
+	first, _ := a.queue.order.checks()
 	now, id, d := a.o.Clock(), a.record.ID, a.decision
 	return []Entry{
 		{Time: now, ID: id, From: Archived, To: UnderReview, Actor: d.By, Reason: d.Reason},
@@ -264,7 +264,7 @@ func (a *attempt) toFirstCheck() []Entry {
 
 // toSecondCheck returns the entries that take the record through the first check, unless it is past it.
 func (a *attempt) toSecondCheck() []Entry {
-	first, second := a.queue.order.Checks()
+	first, second := a.queue.order.checks()
 	if a.record.State == second {
 		return nil
 	}
@@ -276,13 +276,13 @@ func (a *attempt) toSecondCheck() []Entry {
 
 // finish atomically journals the way to the check that decided, and the final transition last.
 func (a *attempt) finish(last Entry) (Disposition, error) {
-	first, second := a.queue.order.Checks()
+	first, second := a.queue.order.checks()
 	entries, from := a.toSecondCheck(), second
 	if last.Check.Of == first && a.record.State != second {
 		entries, from = a.toFirstCheck(), first
 	}
 	last.Time, last.ID, last.Actor = a.o.Clock(), a.record.ID, a.o.Actor
-	last.From, last.To = from, last.Disposition.State()
+	last.From, last.To = from, last.Disposition.state()
 	if err := a.queue.Move(append(entries, last)...); err != nil {
 		return 0, err
 	}
@@ -292,13 +292,13 @@ func (a *attempt) finish(last Entry) (Disposition, error) {
 // MaybeSent reports whether [Replayer.Replay] began to send the record and has not journaled the result.
 func (q *Queue) MaybeSent(id string) bool {
 	r, _ := q.Get(id)
-	_, second := q.order.Checks()
+	_, second := q.order.checks()
 	return r.State == second
 }
 
 // ConfirmSent finishes a record for which [Queue.MaybeSent] is true. The reason gives the evidence.
 func (q *Queue) ConfirmSent(id, actor, reason string, now Time) (Disposition, error) {
-	_, second := q.order.Checks()
+	_, second := q.order.checks()
 	if err := q.Move(Entry{
 		Time: now, ID: id, From: second, To: Replayed, Disposition: Reprocessed, Actor: actor, Reason: reason,
 		Check: &Check{Of: second, Passed: true, Finding: "passed before the send"},

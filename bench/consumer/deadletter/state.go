@@ -25,7 +25,7 @@ const (
 	Replayed
 	// Archived is the final state of a message that is not replayed.
 	Archived
-	// End is a pseudo-state that appears only in diagrams.
+	// End is the pseudo-state after a final state. No record enters it.
 	End
 )
 
@@ -37,8 +37,8 @@ var stateNames = [...]string{
 // String returns the name used in journals.
 func (s State) String() string { return nameOf(stateNames[:], int(s), "state") }
 
-// Final reports whether s is a final state. Only an [Unsafe] record can leave a final state.
-func (s State) Final() bool { return s == Replayed || s == Archived }
+// final reports whether s is a final state. Only an [Unsafe] record can leave a final state.
+func (s State) final() bool { return s == Replayed || s == Archived }
 
 // MarshalText implements encoding.TextMarshaler.
 func (s State) MarshalText() ([]byte, error) { return marshalName(stateNames[:], int(s), "state") }
@@ -72,69 +72,52 @@ func (o *Order) UnmarshalText(text []byte) error {
 	return unmarshalName(o, orderNames[:], text, "order")
 }
 
-// Checks returns the two check states in order.
-func (o Order) Checks() (first, second State) {
+// checks returns the two check states in order.
+func (o Order) checks() (first, second State) {
 	if o == IdempotencyFirst {
 		return IdempotencyCheck, SchemaCheck
 	}
 	return SchemaCheck, IdempotencyCheck
 }
 
-// An Edge is a legal transition.
-type Edge struct {
-	From State
-	To   State
-	When string
-}
+// An edge is a legal transition.
+type edge struct{ From, To State }
 
-// Edge labels for passed and failed checks.
-var (
-	passes = map[State]string{SchemaCheck: "compatible", IdempotencyCheck: "not applied yet"}
-	fails  = map[State]string{SchemaCheck: "incompatible", IdempotencyCheck: "already applied, or unsafe"}
-)
-
-// Edges returns the nine transitions of the basic workflow.
-func (o Order) Edges() []Edge {
-	first, second := o.Checks()
-	return []Edge{
-		{Start, Quarantined, "retries are exhausted"},
-		{Quarantined, UnderReview, "review starts"},
-		{UnderReview, first, "approved for replay"},
-		{first, second, passes[first]},
-		{first, Archived, fails[first]},
-		{second, Replayed, passes[second]},
-		{second, Archived, fails[second]},
-		{Replayed, End, "reprocessed"},
-		{Archived, End, "kept with a reason"},
+// edges returns the transitions of the basic workflow.
+func (o Order) edges() []edge {
+	first, second := o.checks()
+	return []edge{
+		{Start, Quarantined},       // Retries are exhausted.
+		{Quarantined, UnderReview}, // The review starts.
+		{UnderReview, first},       // The replay is approved.
+		{first, second},
+		{first, Archived},
+		{second, Replayed},
+		{second, Archived},
+		{Replayed, End},
+		{Archived, End},
 	}
 }
 
-// Extensions returns the additional transitions for expiry, refusal, conversion, failed replays
-// and unsafe records.
-func (o Order) Extensions() []Edge {
-	afterSchema := IdempotencyCheck
-	if _, second := o.Checks(); second == SchemaCheck {
-		afterSchema = Replayed
-	}
-	return []Edge{
-		{Quarantined, Archived, "retention expired"},
-		{UnderReview, Archived, "refused, or retention expired"},
-		{SchemaCheck, afterSchema, "converted to the current schema"},
-		{Start, Quarantined, "replay failed; creates a child record"},
-		{Archived, UnderReview, "an operator resolves an unsafe record"},
+// extensions returns the additional transitions for expiry, refusal and unsafe records.
+func extensions() []edge {
+	return []edge{
+		{Quarantined, Archived}, // The retention has expired.
+		{UnderReview, Archived}, // The replay is refused, or the retention has expired.
+		{Archived, UnderReview}, // An operator resolves an unsafe record.
 	}
 }
 
 // ErrNotAllowed means that the state machine has no such transition.
 var ErrNotAllowed = errors.New("transition not allowed")
 
-var allowed = [...][]Edge{
-	SchemaFirst:      append(SchemaFirst.Edges(), SchemaFirst.Extensions()...),
-	IdempotencyFirst: append(IdempotencyFirst.Edges(), IdempotencyFirst.Extensions()...),
+var allowed = [...][]edge{
+	SchemaFirst:      append(SchemaFirst.edges(), extensions()...),
+	IdempotencyFirst: append(IdempotencyFirst.edges(), extensions()...),
 }
 
 // checkEdge returns an error wrapping [ErrNotAllowed] unless edges contains the transition.
-func checkEdge(edges []Edge, from, to State) error {
+func checkEdge(edges []edge, from, to State) error {
 	var targets []string
 	for _, e := range edges {
 		if e.From != from || e.To == End { // records never enter End
