@@ -5,14 +5,11 @@ import (
 	"slices"
 )
 
-// KeySeparator separates the parts of a composite key.
-const KeySeparator = ":"
-
 // JoinKey returns the composite key that has the given parts, such as "acme:eu". As in SQL, it is null (nil) if any
 // part is null.
 func JoinKey(parts [][]byte) []byte {
 	if slices.ContainsFunc(parts, func(part []byte) bool { return part == nil }) {
 		return nil
 	}
-	return bytes.Join(parts, []byte(KeySeparator))
+	return bytes.Join(parts, []byte(":"))
 }

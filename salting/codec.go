@@ -19,20 +19,20 @@ import (
 //	#NUMBER#…#      an unsalted key, after removing the last #
 //	anything else   an unsalted key
 //
-// NUMBER is a decimal from 0 to [MaxSalt], without a sign or leading zeros.
+// NUMBER is a decimal from 0 to 2147483647, without a sign or leading zeros.
 type Codec struct {
 	// Separator precedes the salt. The default is '#'. It must not be a digit.
 	Separator byte
 }
 
-// MaxSalt is the largest salt of a [Codec].
-const MaxSalt = math.MaxInt32
+// maxSalt is the largest salt of a [Codec].
+const maxSalt = math.MaxInt32
 
-// Append appends the salted key to dst. It panics if salt is outside [0, MaxSalt] or the separator
+// Append appends the salted key to dst. It panics if salt is outside [0, 2^31) or the separator
 // is a digit.
 func (c Codec) Append(dst, key []byte, salt int) []byte {
-	if salt < 0 || salt > MaxSalt {
-		panic(fmt.Sprintf("salting: salt %d must be from 0 to %d", salt, MaxSalt))
+	if salt < 0 || salt > maxSalt {
+		panic(fmt.Sprintf("salting: salt %d must be from 0 to %d", salt, maxSalt))
 	}
 	dst = append(dst, key...)
 	dst = append(dst, c.separator())
@@ -85,7 +85,7 @@ func (c Codec) split(encoded []byte) (key []byte, salt int, ok bool) {
 		}
 		number = 10*number + int64(d-'0')
 	}
-	if number > MaxSalt {
+	if number > maxSalt {
 		return nil, 0, false
 	}
 	return encoded[:at:at], int(number), true

@@ -21,7 +21,7 @@ import (
 type Demand struct {
 	By   placement.Weight `json:"by"`   // records (the default) or bytes
 	Rate float64          `json:"rate"` // peak rate of the topic today; 0 takes it from the times of the traffic
-	// WindowSeconds is the period over which rates in a trace are averaged. The default is [DefaultWindow], or longer
+	// WindowSeconds is the period over which rates in a trace are averaged. The default is a minute, or longer
 	// if Rate is set and the trace is sparse.
 	WindowSeconds float64 `json:"windowSeconds,omitempty"`
 
@@ -57,17 +57,17 @@ type Demand struct {
 
 // The defaults and limits of a [Demand].
 const (
-	DefaultUtilisation   = 0.8
+	defaultUtilisation   = 0.8
 	DefaultReplication   = 3
 	DefaultMaxPartitions = 1000
-	DefaultWindow        = time.Minute
+	defaultWindow        = time.Minute
 
 	MaxPartitions = 4000 // upper limit of Demand.MaxPartitions
 )
 
 func (d *Demand) setDefaults() {
 	d.By = cmp.Or(d.By, placement.Records)
-	d.Utilisation = cmp.Or(d.Utilisation, DefaultUtilisation)
+	d.Utilisation = cmp.Or(d.Utilisation, defaultUtilisation)
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
 	d.MaxPartitions = cmp.Or(d.MaxPartitions, DefaultMaxPartitions)
 }
@@ -166,7 +166,7 @@ func (d *Demand) need() Need {
 }
 
 // window returns the period over which rates are averaged, in ns.
-func (d *Demand) window() int64 { return int64(cmp.Or(d.WindowSeconds*1e9, float64(DefaultWindow))) }
+func (d *Demand) window() int64 { return int64(cmp.Or(d.WindowSeconds*1e9, float64(defaultWindow))) }
 
 // growth returns the growth factor over the planning horizon.
 func (d *Demand) growth() float64 { return math.Pow(1+d.GrowthPerYear, d.HorizonYears) }

@@ -110,7 +110,7 @@ func (p *Planner) doubts() (list []finding.Finding) {
 	if p.measured && p.width == p.covered() {
 		add(finding.Finding{Code: finding.ShortTrace, Duration: time.Duration(p.width)})
 	}
-	if bucket := time.Duration(p.bucket); bucket.Seconds() > cmp.Or(d.WindowSeconds, DefaultWindow.Seconds()) {
+	if bucket := time.Duration(p.bucket); bucket.Seconds() > cmp.Or(d.WindowSeconds, defaultWindow.Seconds()) {
 		add(finding.Finding{Code: finding.WideBuckets, Duration: bucket})
 	}
 	listsKeys := slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys })

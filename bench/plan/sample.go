@@ -104,7 +104,7 @@ func (s sample) sparse() bool {
 
 // hasOutliers reports whether outlying timestamps have made the buckets so wide that one holds much of the load.
 func (s sample) hasOutliers() bool {
-	if s.bucket <= int64(DefaultWindow) || s.length()/100 < s.bucket {
+	if s.bucket <= int64(defaultWindow) || s.length()/100 < s.bucket {
 		return false
 	}
 	_, sum := s.totals()

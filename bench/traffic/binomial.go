@@ -9,7 +9,7 @@ import (
 const inversionMean = 10
 
 // binomial draws the number of successes in n trials, exactly and in constant time, for n up to
-// [MaxRecords]. The caller passes q = 1 − p, because computing it here would lose precision.
+// maxRecords. The caller passes q = 1 − p, because computing it here would lose precision.
 func binomial(random rand.Source, n int64, p, q float64) int64 {
 	switch {
 	case p > q:

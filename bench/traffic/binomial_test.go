@@ -163,7 +163,7 @@ func TestBinomialNormal(t *testing.T) {
 	counts, weights, control := make([]int64, cells), make([]float64, cells), make([]float64, cells)
 	random := rand.NewPCG(14, 15)
 	for range draws {
-		z := (float64(drawBinomial(random, MaxRecords, 0.5)) - MaxRecords/2) / math.Sqrt(MaxRecords/4)
+		z := (float64(drawBinomial(random, maxRecords, 0.5)) - maxRecords/2) / math.Sqrt(maxRecords/4)
 		counts[min(cells-1, int(cells*normalCDF(z)))]++
 	}
 	for i := range weights {
@@ -212,7 +212,7 @@ func TestLogBinomial(t *testing.T) {
 	}{
 		{20, 0, 20, 0.5}, {30, 3, 0, 0.1}, {100, 50, 80, 0.5}, {100, 100, 90, 0.9}, {1e5, 1000, 1300, 0.01},
 		{1e9, 1e7, 1e7 + 2000, 0.01}, {1e12, 3e11, 3e11 + 3000, 0.3}, {1e12, 1e5 - 1000, 1e5 + 1000, 1e-7},
-		{MaxRecords, MaxRecords / 2, MaxRecords/2 - 3000, 0.5},
+		{maxRecords, maxRecords / 2, maxRecords/2 - 3000, 0.5},
 	} {
 		const precision = 300
 		ratio := big.NewFloat(1).SetPrec(precision)
@@ -305,11 +305,11 @@ func TestBinomialEdges(t *testing.T) {
 		p         float64
 		low, high int64
 	}{
-		{0, 0.5, 0, 0}, {0, 0, 0, 0}, {0, 1, 0, 0}, {MaxRecords, 0, 0, 0}, {MaxRecords, 1, MaxRecords, MaxRecords},
-		{1, 0.5, 0, 1}, {MaxRecords, 5e-324, 0, 0}, {1e12, 1e-30, 0, 0}, {
-			MaxRecords, 1 - 0x1p-53, MaxRecords - 20, MaxRecords,
+		{0, 0.5, 0, 0}, {0, 0, 0, 0}, {0, 1, 0, 0}, {maxRecords, 0, 0, 0}, {maxRecords, 1, maxRecords, maxRecords},
+		{1, 0.5, 0, 1}, {maxRecords, 5e-324, 0, 0}, {1e12, 1e-30, 0, 0}, {
+			maxRecords, 1 - 0x1p-53, maxRecords - 20, maxRecords,
 		},
-		{1e12, 0.5, 4e11, 6e11}, {3, 0.9999, 0, 3}, {MaxRecords, 1e-15, 0, 60},
+		{1e12, 0.5, 4e11, 6e11}, {3, 0.9999, 0, 3}, {maxRecords, 1e-15, 0, 60},
 	} {
 		for range 1000 {
 			if got := drawBinomial(random, c.n, c.p); got < c.low || got > c.high {

@@ -20,20 +20,20 @@ func TestParseDistribution(t *testing.T) {
 		text string
 		want KeySpace
 	}{
-		{"uniform", KeySpace{Uniform{}, DefaultKeyCount, DefaultRecords}},
+		{"uniform", KeySpace{Uniform{}, defaultKeyCount, DefaultRecords}},
 		{"uniform,keys=1", KeySpace{Uniform{}, 1, DefaultRecords}},
-		{"zipf:1.05", KeySpace{Zipf{1.05}, DefaultKeyCount, DefaultRecords}},
+		{"zipf:1.05", KeySpace{Zipf{1.05}, defaultKeyCount, DefaultRecords}},
 		{"zipf:1.05,keys=1e6,records=1e9", KeySpace{Zipf{1.05}, 1e6, 1e9}},
 		{"zipf:0.99,records=0,keys=10_000", KeySpace{Zipf{0.99}, 10_000, 0}},
 		{" zipf : 1 , keys = 2.5e3 ", KeySpace{Zipf{1}, 2500, DefaultRecords}},
-		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", KeySpace{Zipf{0.001}, partition.MaxKeys, MaxRecords}},
-		{"lognormal:0,1.5", KeySpace{LogNormal{0, 1.5}, DefaultKeyCount, DefaultRecords}},
+		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", KeySpace{Zipf{0.001}, partition.MaxKeys, maxRecords}},
+		{"lognormal:0,1.5", KeySpace{LogNormal{0, 1.5}, defaultKeyCount, DefaultRecords}},
 		{"lognormal:-2.5,0,keys=7", KeySpace{LogNormal{-2.5, 0}, 7, DefaultRecords}},
-		{"pareto:1.16,records=12", KeySpace{Pareto{1.16}, DefaultKeyCount, 12}},
-		{"hotset:20,80", KeySpace{HotSet{20, 80}, DefaultKeyCount, DefaultRecords}},
-		{"hotset:20%,80 %", KeySpace{HotSet{20, 80}, DefaultKeyCount, DefaultRecords}},
+		{"pareto:1.16,records=12", KeySpace{Pareto{1.16}, defaultKeyCount, 12}},
+		{"hotset:20,80", KeySpace{HotSet{20, 80}, defaultKeyCount, DefaultRecords}},
+		{"hotset:20%,80 %", KeySpace{HotSet{20, 80}, defaultKeyCount, DefaultRecords}},
 		{"hotset:0.1,100,keys=1e3", KeySpace{HotSet{0.1, 100}, 1000, DefaultRecords}},
-		{"hotset:100,100", KeySpace{HotSet{100, 100}, DefaultKeyCount, DefaultRecords}},
+		{"hotset:100,100", KeySpace{HotSet{100, 100}, defaultKeyCount, DefaultRecords}},
 	} {
 		got, err := ParseKeySpace(c.text)
 		if err != nil || got != c.want {
@@ -106,9 +106,9 @@ func TestParseDistributionErrors(t *testing.T) {
 }
 
 func TestValidate(t *testing.T) {
-	for _, d := range []KeySpace{{}, {Zipf{0}, 1, 1}, {Zipf{1}, 0, 1}, {Zipf{1}, 1, -1}, {Uniform{}, 1, MaxRecords + 1},
+	for _, d := range []KeySpace{{}, {Zipf{0}, 1, 1}, {Zipf{1}, 0, 1}, {Zipf{1}, 1, -1}, {Uniform{}, 1, maxRecords + 1},
 		{LogNormal{math.NaN(), 1}, 1, 1}} {
-		if d.Validate() == nil {
+		if d.validate() == nil {
 			t.Errorf("%v: no error", d)
 		}
 		if _, err := d.Weights(); err == nil {
@@ -140,7 +140,7 @@ func TestDistributionRoundTrip(t *testing.T) {
 		want := KeySpace{
 			Distribution: drawDistribution(t),
 			KeyCount:     rapid.IntRange(1, partition.MaxKeys).Draw(t, "n"),
-			Records:      rapid.Int64Range(0, MaxRecords).Draw(t, "m"),
+			Records:      rapid.Int64Range(0, maxRecords).Draw(t, "m"),
 		}
 		got, err := ParseKeySpace(want.String())
 		if err != nil || got != want {
@@ -169,7 +169,7 @@ func FuzzParseDistribution(f *testing.F) {
 			}
 			return
 		}
-		if again, err := ParseKeySpace(d.String()); err != nil || again != d || d.Validate() != nil {
+		if again, err := ParseKeySpace(d.String()); err != nil || again != d || d.validate() != nil {
 			t.Errorf("%q: %v is read back as %v, %v", text, d, again, err)
 		}
 	})

@@ -14,17 +14,17 @@ import (
 type KeySpace struct {
 	Distribution Distribution
 	KeyCount     int   // number of possible keys, 1 to [partition.MaxKeys]
-	Records      int64 // total records, 0 to [MaxRecords]
+	Records      int64 // total records, 0 to 2^53 − 1
 }
 
 // Defaults for [ParseKeySpace].
 const (
-	DefaultKeyCount = 1_000_000
+	defaultKeyCount = 1_000_000
 	DefaultRecords  = 1_000_000_000
 )
 
-// MaxRecords is the largest record count. A float64 represents all counts up to it exactly.
-const MaxRecords = 1<<53 - 1
+// maxRecords is the largest record count. A float64 represents all counts up to it exactly.
+const maxRecords = 1<<53 - 1
 
 // String returns the syntax of [ParseKeySpace], such as zipf:1.05,keys=1000000,records=1000000000.
 func (d KeySpace) String() string {
@@ -35,8 +35,8 @@ func (d KeySpace) String() string {
 	return fmt.Sprintf("%s,%s=%d,%s=%d", dist, keysOption, d.KeyCount, recordsOption, d.Records)
 }
 
-// Validate returns a [*finding.FieldError] if a parameter is out of range.
-func (d KeySpace) Validate() error {
+// validate returns a [*finding.FieldError] if a parameter is out of range.
+func (d KeySpace) validate() error {
 	if d.Distribution == nil {
 		return finding.Invalid("distribution", "name one of "+distributionNames(), "missing")
 	}
@@ -53,9 +53,9 @@ func (d KeySpace) Validate() error {
 }
 
 // Weights returns each key's expected share of the records, heaviest first. The shares sum to 1
-// and have a relative error of about 1e-13 or less. It fails if [KeySpace.Validate] does.
+// and have a relative error of about 1e-13 or less. It fails if a field is out of range.
 func (d KeySpace) Weights() ([]float64, error) {
-	if err := d.Validate(); err != nil {
+	if err := d.validate(); err != nil {
 		return nil, err
 	}
 	w := make([]float64, d.KeyCount)
@@ -82,7 +82,7 @@ type numberRange struct {
 
 var (
 	keysRange    = numberRange{"keys", 1, partition.MaxKeys}
-	recordsRange = numberRange{"records", 0, MaxRecords}
+	recordsRange = numberRange{"records", 0, maxRecords}
 )
 
 func (r numberRange) validate(n int64) (problem, fix string) {
@@ -102,7 +102,7 @@ const keyPrefix = "user-"
 // user-1 and so on, in descending order of weight. Keys that receive no records are omitted.
 //
 // The result depends only on d and the seed. Keys needs 16 bytes of temporary memory per key, and
-// fails if [KeySpace.Validate] does.
+// fails if a field is out of range.
 func (d KeySpace) Keys(seed uint64) (*partition.KeyTable, error) {
 	weights, err := d.Weights()
 	if err != nil {

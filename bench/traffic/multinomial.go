@@ -113,8 +113,8 @@ func apportion(weights []float64, records int64) ([]int64, error) {
 }
 
 func checkWeights(weights []float64, records int64) error {
-	if records < 0 || records > MaxRecords {
-		return fmt.Errorf("cannot distribute %d records: want 0 to %d", records, int64(MaxRecords))
+	if records < 0 || records > maxRecords {
+		return fmt.Errorf("cannot distribute %d records: want 0 to %d", records, int64(maxRecords))
 	}
 	sum := 0.0
 	for i, w := range weights {

@@ -131,7 +131,7 @@ func TestMultinomialDeterministic(t *testing.T) {
 func TestCountInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 2*blockSize+10).Draw(t, "n")
-		records := rapid.Int64Range(0, MaxRecords).Draw(t, "records") >> rapid.IntRange(0, 52).Draw(t, "shift")
+		records := rapid.Int64Range(0, maxRecords).Draw(t, "records") >> rapid.IntRange(0, 52).Draw(t, "shift")
 		exponent := rapid.Float64Range(0, 60).Draw(t, "exponent")
 		zeros := rapid.IntRange(1, 5).Draw(t, "zeros")
 		weights := make([]float64, n)
@@ -178,7 +178,7 @@ func TestApportion(t *testing.T) {
 		{[]float64{47000, 16000, 15900, 12000, 6000, 3100}, 10, []int64{5, 2, 1, 1, 1, 0}},
 		{[]float64{1, 1, 1}, 5, []int64{2, 2, 1}},
 		{[]float64{1, 1, 1}, 0, []int64{0, 0, 0}},
-		{[]float64{0, 3, 0}, MaxRecords, []int64{0, MaxRecords, 0}},
+		{[]float64{0, 3, 0}, maxRecords, []int64{0, maxRecords, 0}},
 	} {
 		got, err := apportion(c.weights, c.records)
 		if err != nil || !slices.Equal(got, c.want) {
@@ -192,7 +192,7 @@ func TestInvalidWeights(t *testing.T) {
 		weights []float64
 		records int64
 	}{{nil, 1}, {[]float64{0}, 1}, {[]float64{1, -1}, 1}, {[]float64{math.NaN()}, 1}, {[]float64{math.Inf(1)}, 1},
-		{[]float64{1}, -1}, {[]float64{1}, MaxRecords + 1}} {
+		{[]float64{1}, -1}, {[]float64{1}, maxRecords + 1}} {
 		if _, err := multinomial(c.weights, c.records, 1, 1); err == nil {
 			t.Errorf("%v %d: no error", c.weights, c.records)
 		}

@@ -42,13 +42,13 @@ var distributions = []distributionSyntax{
 //	lognormal:MU,SIGMA      see [LogNormal]
 //	pareto:A                see [Pareto]
 //	hotset:KEYS%,RECORDS%   see [HotSet]
-//	keys=N                  default [DefaultKeyCount]
+//	keys=N                  default 1000000
 //	records=N               default [DefaultRecords]
 //
 // Numbers may have exponents and underscores. Spaces around punctuation are ignored. The error is
 // a [*finding.FieldError].
 func ParseKeySpace(text string) (KeySpace, error) {
-	d := KeySpace{KeyCount: DefaultKeyCount, Records: DefaultRecords}
+	d := KeySpace{KeyCount: defaultKeyCount, Records: DefaultRecords}
 	parts := splitDistribution(text)
 	dist, options, err := parseDistribution(text, parts)
 	if err != nil {

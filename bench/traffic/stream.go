@@ -12,7 +12,7 @@ import (
 
 // A Stream generates the records of a [Traffic] in time order, in batches. Time is divided into
 // slices, each with its own random seed. A Stream is not safe for concurrent use; call
-// [Stream.From] for each goroutine.
+// [Traffic.Open] for each goroutine.
 type Stream struct {
 	*streamPlan
 	slice     int64 // index of the current time slice
@@ -219,21 +219,6 @@ func (s *streamPlan) hotComponent(i int, h resolvedHotKey) *component {
 	c.order = i + 1
 	c.buffer = newRecords(mergeSize, s.layout)
 	return c
-}
-
-// From returns an independent stream of the same records that starts at the given time slice. It
-// fails if the slice is out of range. With session keys the slice must be 0, because sessions
-// depend on earlier records.
-func (s *Stream) From(slice int64) (*Stream, error) {
-	if slice < 0 || slice > s.slices {
-		return nil, fmt.Errorf("cannot start at slice %d: the stream has %d", slice, s.slices)
-	}
-	if slice > 0 && s.starts != nil {
-		return nil, fmt.Errorf("cannot start at slice %d: sessions depend on the slices before it", slice)
-	}
-	st := s.stream()
-	st.slice = slice
-	return st, nil
 }
 
 // Duration returns the length of the run in ns.

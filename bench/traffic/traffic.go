@@ -52,8 +52,8 @@ const (
 	MaxDuration      = 100 * 365 * 24 * time.Hour
 	MinRate          = 1e-6 // records/s
 	MaxRate          = 1e9  // records/s
-	MaxProducers     = 1 << 20
-	MaxBatchSize     = 1 << 20
+	maxProducers     = 1 << 20
+	maxBatchSize     = 1 << 20
 	DefaultBatchSize = 4096
 )
 
@@ -163,9 +163,9 @@ func (t Traffic) checkTime() *finding.FieldError {
 	if err := checkRate("rate", t.Rate); err != nil {
 		return err
 	}
-	if records := t.Rate * t.Duration.Seconds(); records > MaxRecords {
+	if records := t.Rate * t.Duration.Seconds(); records > maxRecords {
 		return finding.Invalid("rate", "use a lower rate or a shorter duration",
-			"%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(MaxRecords))
+			"%g records/s for %v are more than %d records", t.Rate, t.Duration, int64(maxRecords))
 	}
 	if parameter, problem, fix := t.arrivals().validate(); problem != "" {
 		return finding.Invalid("arrivals."+parameter, fix, "%s", problem)
@@ -291,9 +291,9 @@ func (t Traffic) checkHot() *finding.FieldError {
 		if err := checkRate(field("rate"), h.Rate); err != nil {
 			return err
 		}
-		if records := h.Rate * duration.Seconds(); records > MaxRecords {
+		if records := h.Rate * duration.Seconds(); records > maxRecords {
 			return finding.Invalid(field("rate"), "use a lower rate", "%g records/s for %v may be more than %d records", h.Rate,
-				duration, int64(MaxRecords))
+				duration, int64(maxRecords))
 		}
 	}
 	return nil
@@ -303,11 +303,11 @@ func (t Traffic) checkRecords() *finding.FieldError {
 	switch {
 	case !(t.NullShare >= 0 && t.NullShare <= 1):
 		return finding.Invalid("nullShare", "use a value such as 0.1", "%g must be from 0 to 1", t.NullShare)
-	case t.Producers < 0 || t.Producers > MaxProducers:
-		return finding.Invalid("producers", "use a value such as 5", "%d must be from 1 to %d", t.Producers, MaxProducers)
-	case t.BatchSize < 0 || t.BatchSize > MaxBatchSize:
+	case t.Producers < 0 || t.Producers > maxProducers:
+		return finding.Invalid("producers", "use a value such as 5", "%d must be from 1 to %d", t.Producers, maxProducers)
+	case t.BatchSize < 0 || t.BatchSize > maxBatchSize:
 		return finding.Invalid("batchSize", fmt.Sprintf("use a value such as %d", DefaultBatchSize),
-			"%d must be from 1 to %d", t.BatchSize, MaxBatchSize)
+			"%d must be from 1 to %d", t.BatchSize, maxBatchSize)
 	}
 	if t.Sizes != nil {
 		if parameter, problem, fix := t.Sizes.validate(); problem != "" {

@@ -17,11 +17,11 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// FormatVersion is the supported version of the file format.
-const FormatVersion = 2
+// formatVersion is the supported version of the file format.
+const formatVersion = 2
 
-// DefaultLockTimeout is the default for [Options.LockTimeout].
-const DefaultLockTimeout = time.Second
+// defaultLockTimeout is the default for [Options.LockTimeout].
+const defaultLockTimeout = time.Second
 
 var (
 	headerBucket  = []byte("keyspread dedup")
@@ -38,7 +38,7 @@ type Options struct {
 	// Lifetimes holds the lease and the TTL. A TTL of 0 keeps completions forever.
 	Lifetimes dedup.Lifetimes
 
-	// LockTimeout is how long to wait for another owner to close the file.
+	// LockTimeout is how long to wait for another owner to close the file. The default is 1 s.
 	LockTimeout time.Duration
 
 	// NoSync skips fsync. A machine crash can then lose completions or corrupt the file. Use it
@@ -71,7 +71,7 @@ func Open(path string, options Options) (*Store, error) {
 	_, err := os.Stat(path)
 	created := errors.Is(err, fs.ErrNotExist)
 	if options.LockTimeout <= 0 {
-		options.LockTimeout = DefaultLockTimeout
+		options.LockTimeout = defaultLockTimeout
 	}
 
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{
@@ -106,10 +106,10 @@ func (s *Store) checkBuckets() error {
 		switch version := header.Get(versionName); {
 		case len(version) != 1:
 			return fmt.Errorf("unknown format version %q", version)
-		case version[0] > FormatVersion:
-			return fmt.Errorf("format version %d is newer than %d: use a newer keyspread", version[0], FormatVersion)
-		case version[0] < FormatVersion:
-			return fmt.Errorf("format version %d is not supported, want %d: start a new file", version[0], FormatVersion)
+		case version[0] > formatVersion:
+			return fmt.Errorf("format version %d is newer than %d: use a newer keyspread", version[0], formatVersion)
+		case version[0] < formatVersion:
+			return fmt.Errorf("format version %d is not supported, want %d: start a new file", version[0], formatVersion)
 		}
 		if tx.Bucket(recordsBucket) == nil {
 			return errors.New("the records are missing: restore the file from a backup")
@@ -124,7 +124,7 @@ func (s *Store) checkBuckets() error {
 		if err != nil {
 			return err
 		}
-		if err := header.Put(versionName, []byte{FormatVersion}); err != nil {
+		if err := header.Put(versionName, []byte{formatVersion}); err != nil {
 			return err
 		}
 		_, err = tx.CreateBucket(recordsBucket)

@@ -13,16 +13,16 @@ import (
 type BloomOptions struct {
 	// Keys is the expected number of distinct keys. Adding more raises the false-positive rate.
 	Keys int
-	// Rate is the target false-positive rate, from [MinRate] to [MaxRate].
+	// Rate is the target false-positive rate, from 0.000001 to 0.5.
 	Rate float64
 	// Seed seeds the hash. The zero value selects a random seed.
 	Seed [16]byte
 }
 
-// The supported false-positive rates. Below MinRate a split-block filter wastes space.
+// The supported false-positive rates. Below minRate a split-block filter wastes space.
 const (
-	MinRate = 1e-6
-	MaxRate = 0.5
+	minRate = 1e-6
+	maxRate = 0.5
 )
 
 const (
@@ -54,9 +54,9 @@ func NewBloom(o BloomOptions) (*Bloom, error) {
 	if o.Keys < 1 {
 		return nil, fmt.Errorf("bloom filter for %d keys: need at least 1", o.Keys)
 	}
-	if !(o.Rate >= MinRate && o.Rate <= MaxRate) {
+	if !(o.Rate >= minRate && o.Rate <= maxRate) {
 		return nil, fmt.Errorf("bloom filter with a false-positive rate of %g: must be between %g and %g",
-			o.Rate, float64(MinRate), MaxRate)
+			o.Rate, float64(minRate), maxRate)
 	}
 	blocks := BloomBlocks(o.Keys, o.Rate)
 	if int64(blocks) > maxBlocks {

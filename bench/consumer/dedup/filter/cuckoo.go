@@ -75,7 +75,7 @@ func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
 	f := uint(o.FingerprintBits)
 	c := &Cuckoo{
 		seed:    seed,
-		buckets: uint64(CuckooBuckets(o.Keys)),
+		buckets: uint64(cuckooBuckets(o.Keys)),
 		width:   f * bucketSlots,
 		slot:    1<<f - 1,
 		random:  rand.NewPCG(seed[0], seed[1]),
@@ -88,8 +88,8 @@ func NewCuckoo(o CuckooOptions) (*Cuckoo, error) {
 	return c, nil
 }
 
-// CuckooBuckets returns the bucket count for the given capacity.
-func CuckooBuckets(keys int) int {
+// cuckooBuckets returns the bucket count for the given capacity.
+func cuckooBuckets(keys int) int {
 	// The paper's load factor is asymptotic. Small filters need a few spare buckets.
 	return int(math.Ceil(float64(keys)/(bucketSlots*CuckooLoad))) + 4
 }

@@ -84,7 +84,7 @@ func TestCuckooFull(t *testing.T) {
 // The alternate bucket function must be its own inverse.
 func TestCuckooAltBucket(t *testing.T) {
 	for _, keys := range []int{1, 7, 1000, 43_200_000} {
-		c := &Cuckoo{buckets: uint64(CuckooBuckets(keys)), slot: 1<<12 - 1, seed: seed{1, 2}}
+		c := &Cuckoo{buckets: uint64(cuckooBuckets(keys)), slot: 1<<12 - 1, seed: seed{1, 2}}
 		for i := range uint64(2000) {
 			fingerprint, first := c.locate(numbered(i))
 			second := c.altBucket(fingerprint, first)

@@ -79,7 +79,7 @@ func TestNoFalseNegatives(t *testing.T) {
 			keys := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 200,
 				func(k []byte) string { return string(k) }).Draw(t, "keys")
 			capacity := rapid.IntRange(1, 300).Draw(t, "capacity")
-			bloom, err := NewBloom(BloomOptions{Keys: capacity, Rate: rapid.Float64Range(MinRate, MaxRate).Draw(t, "rate"),
+			bloom, err := NewBloom(BloomOptions{Keys: capacity, Rate: rapid.Float64Range(minRate, maxRate).Draw(t, "rate"),
 				Seed: fixed(1)})
 			if err != nil {
 				t.Fatal(err)
@@ -162,7 +162,7 @@ func TestFalsePositives(t *testing.T) {
 	}
 	for _, bits := range []int{12, 16} {
 		const keys = 5_000
-		load := float64(keys) / float64(bucketSlots*CuckooBuckets(keys))
+		load := float64(keys) / float64(bucketSlots*cuckooBuckets(keys))
 		mean, bound := falsePositives(func(r int) Set {
 			c, err := NewCuckoo(CuckooOptions{Keys: keys, FingerprintBits: bits, Seed: fixed(r)})
 			if err != nil {

@@ -49,9 +49,9 @@ type Options struct {
 	Shards int
 }
 
-// MaxUnits is the latest supported time in units of Resolution. In milliseconds it is the year
+// maxUnits is the latest supported time in units of Resolution. In milliseconds it is the year
 // 2248.
-const MaxUnits = 1<<43 - 3
+const maxUnits = 1<<43 - 3
 
 // A Table is an in-memory [dedup.Store].
 //
@@ -130,11 +130,11 @@ type instant struct {
 
 // instant rounds a time down to the table's resolution.
 func (t *Table) instant(now dedup.Time) (instant, error) {
-	if at := uint64(now)/uint64(t.resolution) + 1; now >= 0 && at <= MaxUnits+1 {
+	if at := uint64(now)/uint64(t.resolution) + 1; now >= 0 && at <= maxUnits+1 {
 		return instant{now, at}, nil
 	}
 	return instant{}, fmt.Errorf("time %d is out of range for a resolution of %s (0 to %d units): use a coarser resolution",
-		now, time.Duration(t.resolution), int64(MaxUnits))
+		now, time.Duration(t.resolution), int64(maxUnits))
 }
 
 // encodeExpiry encodes an expiry time, rounding up and clamping it to the representable range.

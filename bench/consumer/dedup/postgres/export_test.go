@@ -31,3 +31,5 @@ func (s *Store) Measure(ctx context.Context) (Sizes, error) {
 
 // Migration returns the script that Migrate would run.
 func (s *Store) Migration(ctx context.Context) (string, error) { return s.migration(ctx) }
+
+const MaxTableBytes = maxTableBytes

@@ -37,15 +37,15 @@ const maxTime = "9223372036854775807"
 func newStatements(options Options) (s statements, name string, err error) {
 	table := options.Table
 	if table == "" {
-		table = DefaultTable
+		table = defaultTable
 	}
 	for _, n := range []string{options.Schema, table} {
 		if strings.ContainsRune(n, 0) {
 			return s, "", fmt.Errorf("name %q: Postgres allows no zero byte in names", n)
 		}
 	}
-	if len(table) > MaxTableBytes {
-		return s, "", fmt.Errorf("table name %q has %d bytes: use at most %d", table, len(table), MaxTableBytes)
+	if len(table) > maxTableBytes {
+		return s, "", fmt.Errorf("table name %q has %d bytes: use at most %d", table, len(table), maxTableBytes)
 	}
 	qualified := func(name string) string {
 		if options.Schema == "" {

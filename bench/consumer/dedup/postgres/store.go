@@ -32,18 +32,18 @@ type Options struct {
 	Lifetimes dedup.Lifetimes
 	// Schema defaults to the first schema of the search path.
 	Schema string
-	// Table is the table name, of at most [MaxTableBytes] bytes. It defaults to [DefaultTable].
+	// Table is the table name, of at most 50 bytes. It defaults to "dedup_claims".
 	Table string
 	// ServerClock uses the server's clock instead of the caller's, which avoids clock skew between
 	// consumers.
 	ServerClock bool
 }
 
-// DefaultTable is the name of the table if none is given.
-const DefaultTable = "dedup_claims"
+// defaultTable is the name of the table if none is given.
+const defaultTable = "dedup_claims"
 
-// MaxTableBytes leaves room for index and sequence suffixes within Postgres's limit of 63 bytes.
-const MaxTableBytes = 50
+// maxTableBytes leaves room for index and sequence suffixes within Postgres's limit of 63 bytes.
+const maxTableBytes = 50
 
 // Store is a [dedup.Store] in a Postgres table.
 type Store struct {

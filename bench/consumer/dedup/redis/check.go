@@ -57,7 +57,7 @@ func (s *Store) Identity(ctx context.Context) (string, error) {
 // Used reports whether any key was ever claimed with the store's prefix.
 func (s *Store) Used(ctx context.Context) (used bool, _ error) {
 	var counters rueidis.Commands
-	for tag := range Tags {
+	for tag := range hashTags {
 		counters = append(counters, s.client.B().Exists().Key(fmt.Sprintf("%s:{%02x}", s.prefix, tag)).Build())
 	}
 	for _, reply := range s.client.DoMulti(ctx, counters...) {

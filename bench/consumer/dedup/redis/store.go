@@ -25,8 +25,8 @@ type Options struct {
 // DefaultPrefix is the prefix if none is given.
 const DefaultPrefix = "dedup"
 
-// Tags is the number of hash tags, which limits how many cluster slots the keys use.
-const Tags = 256
+// hashTags is the number of hash tags, which limits how many cluster slots the keys use.
+const hashTags = 256
 
 // Store is a [dedup.Store] in Redis. It uses the server's clock.
 type Store struct {
@@ -108,7 +108,7 @@ func milliseconds(d time.Duration) string {
 // names returns the Redis keys of a record and its token counter.
 func (s *Store) names(key dedup.Key) []string {
 	const digits = "0123456789abcdef"
-	tag := crc32.ChecksumIEEE(key) % Tags
+	tag := crc32.ChecksumIEEE(key) % hashTags
 	name := make([]byte, 0, len(s.prefix)+len(":{00}:")+len(key))
 	name = append(name, s.prefix...)
 	name = append(name, ':', '{', digits[tag>>4], digits[tag&15], '}')

@@ -1,0 +1,3 @@
+package hot
+
+const MaxUnits = maxUnits
