@@ -98,6 +98,7 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	k.setDelays()
 	k.slotOf = renumbering(c.Layout, s.layout)
 	k.target = slices.Repeat([]int32{noMember}, len(k.logs))
+	// Labels cost memory. Only worker pools and gates read a record's key or tenant.
 	labelled := c.Fair != nil || c.Quota != nil || k.Concurrency > 0 ||
 		slices.ContainsFunc(c.Resizes, func(r Resize) bool { return r.Migration != AtOnce })
 	for slot, rank := range k.random.Perm(len(k.logs)) {
@@ -117,16 +118,19 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 
 // push appends records to the logs. The consumers catch up when enough records have accumulated.
 func (k *kafkaModel) push(b *partition.Batch, slots []int32) {
-	c, works := &k.sim.config, k.sim.sampler.times(b)
-	for from, n := 0, b.Len(); from < n; {
-		to := n
+	c := &k.sim.config
+	works := k.sim.sampler.times(b)
+	n := b.Len()
+	for from := 0; from < n; {
+		to := n // A resize splits the batch, because it changes the meaning of slots.
 		if k.resizes < len(c.Resizes) {
 			at := c.ProducersSee(k.resizes)
 			to = from + sort.Search(n-from, func(i int) bool { return b.Time[from+i] >= at })
 		}
 		part := b.Part(from, to)
 		k.write(&part, slots[from:to], works[from:to])
-		if from = to; from < n {
+		from = to
+		if from < n {
 			k.switchLayout()
 		}
 	}
@@ -144,6 +148,7 @@ func (k *kafkaModel) switchLayout() {
 	k.resizes++
 	k.slotOf = renumbering(r.Layout, k.sim.layout)
 	if r.Migration != AtOnce {
+		// The gate must know which records are unfinished at the resize, and it opens only at ticks.
 		k.run(r.At)
 		k.gates = append(k.gates, newLogGate(k.logs, r, k.now))
 		k.nextTick = min(k.nextTick, k.now+tick)
@@ -169,35 +174,55 @@ func (k *kafkaModel) write(b *partition.Batch, slots []int32, works []int64) {
 			slots[i] = k.slotOf[slots[i]]
 		}
 		if time > r.due {
-			*r = produceRequest{r.number + 1, 0, time + k.Linger, max(r.written, time+k.Linger+k.delay(time)), r.written}
+			k.startRequest(time)
 		}
 		p := &k.logs[slots[i]]
 		if p.full() {
 			p.grow()
 		}
-		e := logEntry{r.written, works[i], Unknown, int64(valueOr(b.Bytes, i, DefaultRecordBytes)) + recordHeaderBytes}
-		if p.request != r.number {
-			p.request, p.batchBytes = r.number, 0
-			e.bytes += batchHeaderBytes
+		size := int64(valueOr(b.Bytes, i, DefaultRecordBytes)) + recordHeaderBytes
+		if p.request != r.number { // The first record of a batch carries its header.
+			p.request = r.number
+			p.batchBytes = 0
+			size += batchHeaderBytes
 		}
-		*p.at(p.next), offsets[i] = e, p.next
+		*p.at(p.next) = logEntry{written: r.written, work: works[i], done: Unknown, bytes: size}
 		if p.labels != nil {
-			*p.label(p.next) = logLabel{b.Key[i], b.Entities()[i], valueOr(b.Tenant, i, noMember), valueOr(b.Bytes, i, 0)}
+			*p.label(p.next) = logLabel{
+				key:    b.Key[i],
+				entity: b.Entities()[i],
+				tenant: valueOr(b.Tenant, i, noMember),
+				bytes:  valueOr(b.Bytes, i, 0),
+			}
 		}
-		if p.next++; len(k.gates) == 0 {
+		offsets[i] = p.next
+		p.next++
+		if len(k.gates) == 0 { // During a migration, openGates decides when a record can be fetched.
 			p.end = p.next
 		}
 		r.records++
-		if p.batchBytes += e.bytes; p.batchBytes >= k.BatchBytes {
+		p.batchBytes += size
+		if p.batchBytes >= k.BatchBytes {
 			k.sendEarly(time, len(k.fresh.slots)-len(slots)+i+1)
 		}
 	}
 }
 
+// startRequest begins to collect records at time t. The request cannot overtake the previous one.
+func (k *kafkaModel) startRequest(t int64) {
+	r := &k.request
+	r.number++
+	r.records = 0
+	r.due = t + k.Linger
+	r.earliest = r.written
+	r.written = max(r.earliest, r.due+k.delay(t))
+}
+
 // sendEarly sends the request at time t. Its records are those before index end in k.fresh.
 func (k *kafkaModel) sendEarly(t int64, end int) {
 	r := &k.request
-	r.due, r.written = -1, max(r.earliest, t+k.delay(t))
+	r.due = -1
+	r.written = max(r.earliest, t+k.delay(t))
 	for i := end - r.records; i < end; i++ {
 		k.logs[k.fresh.slots[i]].at(k.fresh.offsets[i]).written = r.written
 	}
@@ -213,7 +238,8 @@ const (
 func (k *kafkaModel) setDelays() {
 	jitter := min(k.Delay, meanJitter)
 	for i, rank := range k.random.Perm(len(k.delays)) {
-		k.delays[i] = k.Delay - jitter + toTime(-float64(jitter)*math.Log((float64(rank)+0.5)/float64(len(k.delays))))
+		quantile := (float64(rank) + 0.5) / float64(len(k.delays))
+		k.delays[i] = k.Delay - jitter + toTime(-float64(jitter)*math.Log(quantile))
 	}
 }
 
@@ -255,16 +281,18 @@ func (k *kafkaModel) runMembers(until int64) {
 
 // advance simulates the consumers up to now and reports to the observers.
 func (k *kafkaModel) advance(now int64) {
-	for c := &k.sim.config; k.resizes < len(c.Resizes) && c.ProducersSee(k.resizes) <= now; {
+	c := &k.sim.config
+	for k.resizes < len(c.Resizes) && c.ProducersSee(k.resizes) <= now {
 		k.switchLayout()
 	}
 	k.run(now)
 	for i := range k.logs {
-		if p := &k.logs[i]; p.reset {
+		p := &k.logs[i]
+		if p.reset { // Its first owner will skip these records, so the log need not keep them.
 			k.stats.Lost += p.skipTo(k.now - 1)
 		}
 		for _, g := range k.gates { // The logs may drop the records that are reported next.
-			g.update(&k.logs[i], k.now)
+			g.update(p, k.now)
 		}
 	}
 	// A record that is not yet in its log may or may not be lost, so it has to wait.
@@ -281,25 +309,35 @@ func (k *kafkaModel) finish() {
 	for k.sim.err == nil && !k.allCommitted() {
 		if k.now > 2*maxTime {
 			k.sim.err = errTimeOverflow
-		} else if k.stalled > maxStalled*len(k.members) && len(k.events) == 0 && k.now > k.sim.config.lastSpeedChange() {
+		} else if k.livelocked() {
 			k.giveUp()
 			break
 		}
 		k.run(k.nextTick)
 	}
+	k.findFetchBound()
+	if k.sim.err == nil {
+		k.now = Unknown // Every completion is now final.
+		k.report(len(k.fresh.slots))
+	}
+}
+
+// livelocked reports whether evictions prevent every commit, and no future change can end that.
+func (k *kafkaModel) livelocked() bool {
+	return k.stalled > maxStalled*len(k.members) && len(k.events) == 0 && k.now > k.sim.config.lastSpeedChange()
+}
+
+// findFetchBound sets [KafkaStats.FetchBoundMax].
+func (k *kafkaModel) findFetchBound() {
 	for i := range k.members {
 		m := &k.members[i]
 		busy := m.fetchWait
-		if m.pools == nil && !k.sim.config.ParallelPartitions {
+		if m.pools == nil && !k.sim.config.ParallelPartitions { // The polling thread cannot work while it waits.
 			busy += k.sim.servers[i].work
 		}
 		if m.fetchWait > busy/10 {
 			k.stats.FetchBoundMax = max(k.stats.FetchBoundMax, busy)
 		}
-	}
-	if k.sim.err == nil {
-		k.now = Unknown
-		k.report(len(k.fresh.slots))
 	}
 }
 
@@ -312,10 +350,12 @@ func (k *kafkaModel) allCommitted() bool {
 	return true
 }
 
+// giveUp ends a livelock. An unprocessed record completes now, but not before earlier ones of its partition.
 func (k *kafkaModel) giveUp() {
 	k.stats.Livelock = true
 	for i := range k.logs {
-		p, last := &k.logs[i], k.now
+		p := &k.logs[i]
+		last := k.now
 		k.stats.CommittedLagMax = max(k.stats.CommittedLagMax, p.next-p.committed)
 		server := int32(i) // Unprocessed records still count as load.
 		if !k.sim.config.ParallelPartitions {
@@ -343,10 +383,14 @@ type loggedRecords struct {
 
 // add appends records, and returns their slots and offsets for the caller to set.
 func (r *loggedRecords) add(b *partition.Batch, slots []int32) ([]int32, []int64) {
-	to, n := &r.batch, len(r.slots)
-	to.Time, to.Sent = append(to.Time, b.Time...), append(to.Sent, b.Sent...)
-	to.Key, to.Entity = append(to.Key, b.Key...), append(to.Entity, b.Entity...)
-	to.Tenant, to.Bytes = append(to.Tenant, b.Tenant...), append(to.Bytes, b.Bytes...)
+	n := len(r.slots)
+	to := &r.batch
+	to.Time = append(to.Time, b.Time...)
+	to.Sent = append(to.Sent, b.Sent...)
+	to.Key = append(to.Key, b.Key...)
+	to.Entity = append(to.Entity, b.Entity...)
+	to.Tenant = append(to.Tenant, b.Tenant...)
+	to.Bytes = append(to.Bytes, b.Bytes...)
 	r.slots = append(r.slots, slots...)
 	r.offsets = slices.Grow(r.offsets, len(slots))[:len(r.slots)]
 	return r.slots[n:], r.offsets[n:]
@@ -362,10 +406,14 @@ func (r *loggedRecords) addUnknown(from *loggedRecords, done []int64) {
 		}
 	}
 	to, b := &r.batch, &from.batch
-	to.Time, to.Sent = appendAt(to.Time, b.Time, r.indexes), appendAt(to.Sent, b.Sent, r.indexes)
-	to.Key, to.Entity = appendAt(to.Key, b.Key, r.indexes), appendAt(to.Entity, b.Entity, r.indexes)
-	to.Tenant, to.Bytes = appendAt(to.Tenant, b.Tenant, r.indexes), appendAt(to.Bytes, b.Bytes, r.indexes)
-	r.slots, r.offsets = appendAt(r.slots, from.slots, r.indexes), appendAt(r.offsets, from.offsets, r.indexes)
+	to.Time = appendAt(to.Time, b.Time, r.indexes)
+	to.Sent = appendAt(to.Sent, b.Sent, r.indexes)
+	to.Key = appendAt(to.Key, b.Key, r.indexes)
+	to.Entity = appendAt(to.Entity, b.Entity, r.indexes)
+	to.Tenant = appendAt(to.Tenant, b.Tenant, r.indexes)
+	to.Bytes = appendAt(to.Bytes, b.Bytes, r.indexes)
+	r.slots = appendAt(r.slots, from.slots, r.indexes)
+	r.offsets = appendAt(r.offsets, from.offsets, r.indexes)
 }
 
 // appendAt appends the elements of column at the given indexes, unless the column is nil.
@@ -381,7 +429,9 @@ func appendAt[T any](to, column []T, indexes []int32) []T {
 
 // clear removes all records and keeps the memory.
 func (r *loggedRecords) clear() {
-	r.batch, r.slots, r.offsets = r.batch.Part(0, 0), r.slots[:0], r.offsets[:0]
+	r.batch = r.batch.Part(0, 0)
+	r.slots = r.slots[:0]
+	r.offsets = r.offsets[:0]
 }
 
 // report passes the deferred records and the first n fresh ones to the observers.
@@ -398,6 +448,7 @@ func (k *kafkaModel) report(n int) {
 	if n > 0 {
 		k.reportFresh(n)
 	}
+	// A log must keep its records from the first one that has not been reported as complete.
 	for i := range k.logs {
 		k.logs[i].reported = k.logs[i].next
 	}
@@ -409,9 +460,11 @@ func (k *kafkaModel) report(n int) {
 }
 
 func (k *kafkaModel) reportFresh(n int) {
-	s, all := k.sim, k.fresh
-	b, slots := all.batch.Part(0, n), all.slots[:n]
-	if lost := k.lookUp(&all, n); lost {
+	s := k.sim
+	all := k.fresh
+	b := all.batch.Part(0, n)
+	slots := all.slots[:n]
+	if lost := k.lookUp(&all, n); lost { // A lost record has no entity, so that it cannot count as reordered.
 		k.entities = append(k.entities[:0], b.Entities()...)
 		for i, begun := range s.begun {
 			if begun == Lost {
@@ -425,6 +478,8 @@ func (k *kafkaModel) reportFresh(n int) {
 		o.Arrive(&b, slots, s.begun, s.done)
 	}
 	k.deferred.addUnknown(&all, s.done)
+
+	// The remaining records move to the front of the same buffers.
 	rest := all.batch.Part(n, len(all.slots))
 	k.fresh.clear()
 	_, offsets := k.fresh.add(&rest, all.slots[n:])
@@ -437,13 +492,20 @@ func (k *kafkaModel) reportFresh(n int) {
 func (k *kafkaModel) lookUp(r *loggedRecords, n int) (lost bool) {
 	s := k.sim
 	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
-	logs, now, offsets, begun, done := k.logs, k.now, r.offsets[:n], s.begun[:n], s.done[:n]
+	// Local slices of length n save loads and bounds checks in the loop.
+	logs := k.logs
+	now := k.now
+	offsets := r.offsets[:n]
+	begun, done := s.begun[:n], s.done[:n]
 	for i, slot := range r.slots[:n] {
-		switch p, offset := &logs[slot], offsets[i]; {
+		p := &logs[slot]
+		offset := offsets[i]
+		switch {
 		case offset >= p.untouched || p.at(offset).done >= now: // The first test saves reading a long backlog.
 			begun[i], done[i] = Unknown, Unknown
 		case p.at(offset).done == Lost:
-			begun[i], done[i], lost = Lost, r.batch.Time[i], true
+			begun[i], done[i] = Lost, r.batch.Time[i]
+			lost = true
 		default:
 			e := p.at(offset)
 			begun[i], done[i] = e.done-e.work, e.done
@@ -468,7 +530,8 @@ func (k *kafkaModel) meter(b *partition.Batch, slots []int32) {
 		to := from + sort.Search(len(slots)-from, func(i int) bool { return b.Time[from+i] >= end })
 		part := b.Part(from, to)
 		s.meter(&part, slots[from:to])
-		if from = to; from < len(slots) {
+		from = to
+		if from < len(slots) {
 			s.enterPhase(s.phase + 1)
 		}
 	}

@@ -42,7 +42,8 @@ const pollTimeout = second / 10
 
 func (k *kafkaModel) addMembers() {
 	c := &k.sim.config
-	pooled, commitInterval := c.Fair != nil || c.Quota != nil || k.Concurrency > 0, k.CommitInterval
+	pooled := c.Fair != nil || c.Quota != nil || k.Concurrency > 0
+	commitInterval := k.CommitInterval
 	if pooled || c.ParallelPartitions {
 		commitInterval = max(commitInterval, pollTimeout)
 	}
@@ -50,15 +51,8 @@ func (k *kafkaModel) addMembers() {
 	for i := range k.members {
 		m := &k.members[i]
 		*m = member{id: int32(i), speeds: c.runningSpeeds(i), evictedAt: Unknown}
-		m.commits = timer{k.Timing.groupTimer(commitInterval, math.Sqrt(3)).next(0), commitInterval}
-		m.heartbeats = k.Timing.groupTimer(k.Heartbeat, math.Sqrt(7))
-		if k.Protocol == ServerSide { // No rebalance restarts the timers of all members.
-			m.heartbeats = newTimer(-k.Heartbeat, k.Heartbeat, k.random.Float64())
-			if len(c.Resizes) > 0 && (k.Timing == mostLoss || k.Timing == leastLoss) {
-				_, phase := k.Timing.metadataPhases()
-				m.heartbeats.first = (c.Resizes[0].At+int64(phase*float64(k.Heartbeat-1)))%k.Heartbeat - k.Heartbeat
-			}
-		}
+		m.commits = timer{first: k.Timing.groupTimer(commitInterval, math.Sqrt(3)).next(0), period: commitInterval}
+		m.heartbeats = k.newHeartbeats()
 		m.killedAt = c.nextKill(i, 0)
 		if pooled && !c.ParallelPartitions {
 			m.pools = []*workerPool{k.newPool(m, int32(i))}
@@ -71,11 +65,27 @@ func (k *kafkaModel) addMembers() {
 	}
 }
 
+// newHeartbeats returns the heartbeat timer of one member.
+func (k *kafkaModel) newHeartbeats() timer {
+	if k.Protocol != ServerSide { // A classic rebalance restarts the timers of all members together.
+		return k.Timing.groupTimer(k.Heartbeat, math.Sqrt(7))
+	}
+	heartbeats := newTimer(-k.Heartbeat, k.Heartbeat, k.random.Float64())
+	resizes := k.sim.config.Resizes
+	if len(resizes) > 0 && (k.Timing == mostLoss || k.Timing == leastLoss) {
+		// A member learns of new partitions from a heartbeat, so the extreme cases fix its distance from the resize.
+		_, phase := k.Timing.metadataPhases()
+		noticed := resizes[0].At + int64(phase*float64(k.Heartbeat-1))
+		heartbeats.first = noticed%k.Heartbeat - k.Heartbeat
+	}
+	return heartbeats
+}
+
 // consume runs the polls that start before until.
 func (k *kafkaModel) consume(m *member, until int64) {
 	until = min(until, m.killedAt)
 	for m.now < until {
-		if !m.polling {
+		if !m.polling { // A call of poll begins with the group protocol and the automatic commit.
 			m.polling = true
 			if !m.group.stable {
 				k.takePart(m)
@@ -89,10 +99,11 @@ func (k *kafkaModel) consume(m *member, until int64) {
 		if m.commits.first < waited && m.commits.period > 0 { // A poll that is waiting for records commits on time.
 			k.commitWhileWaiting(m, waited)
 		}
-		if at == Unknown {
+		if at == Unknown { // The same poll continues in the next call.
 			break
 		}
-		m.now, m.polling = at, false
+		m.now = at
+		m.polling = false
 		k.process(m)
 	}
 	for _, pool := range m.pools {
@@ -104,12 +115,13 @@ func (k *kafkaModel) consume(m *member, until int64) {
 // until waited, which is no later than until.
 func (k *kafkaModel) nextRecords(m *member, until int64) (waited, at int64) {
 	at = m.now
-	if k.Concurrency > 0 {
-		if at = max(at, k.waitForRoom(m.pools[0], until)); at >= until {
+	if k.Concurrency > 0 { // The member pauses its partitions while its threads have enough records.
+		at = max(at, k.waitForRoom(m.pools[0], until))
+		if at >= until {
 			return until, Unknown
 		}
 	}
-	if m.buffered < len(m.partitions) {
+	if m.buffered < len(m.partitions) { // An earlier fetch has records left.
 		return at, at
 	}
 	answered := k.answerTime(m, until)
@@ -139,58 +151,78 @@ func (k *kafkaModel) answerTime(m *member, until int64) int64 {
 	received := m.fetchSent + k.delay(m.fetchSent)
 	if first > received+k.FetchWait { // The answer was empty. The member repeats the fetch while it polls.
 		cycle := k.FetchWait + 2*k.Delay
-		deadlines := timer{max(m.fetchSent+cycle, m.now) + k.Delay + k.FetchWait, cycle}
+		resent := max(m.fetchSent+cycle, m.now)
+		deadlines := timer{first: resent + k.Delay + k.FetchWait, period: cycle}
 		received = deadlines.next(first) - k.FetchWait
 	}
 	from := max(received, first)
-	if k.FetchMinBytes <= batchHeaderBytes {
+	if k.FetchMinBytes <= batchHeaderBytes { // Any record is enough.
 		return from
 	}
-	wait := max(0, min(received+k.FetchWait, until)-from) + microsecond - 1
-	return from + int64(sort.Search(int(min(wait/microsecond, math.MaxInt32)), func(i int) bool {
-		available := int64(0)
-		for _, p := range m.partitions {
-			_, bytes, full := p.read(from+int64(i)*microsecond, k.PartitionFetchBytes)
-			if full { // The broker counts bytes up to the limit, not whole records.
-				bytes = max(bytes, k.PartitionFetchBytes)
-			}
-			available += bytes
+	// The broker holds the fetch until it has fetch.min.bytes, or until fetch.max.wait.ms has passed.
+	deadline := min(received+k.FetchWait, until)
+	steps := (max(0, deadline-from) + microsecond - 1) / microsecond
+	waited := sort.Search(int(min(steps, math.MaxInt32)), func(i int) bool {
+		return k.availableBytes(m, from+int64(i)*microsecond) >= k.FetchMinBytes
+	})
+	return from + int64(waited)*microsecond
+}
+
+// availableBytes returns what the broker counts towards fetch.min.bytes at time t.
+func (k *kafkaModel) availableBytes(m *member, t int64) (available int64) {
+	for _, p := range m.partitions {
+		_, bytes, full := p.read(t, k.PartitionFetchBytes)
+		if full { // The broker counts bytes up to the limit, not whole records.
+			bytes = max(bytes, k.PartitionFetchBytes)
 		}
-		return available >= k.FetchMinBytes
-	}))*microsecond
+		available += bytes
+	}
+	return available
 }
 
 // fetch fills the buffer with the broker's answer at time t.
 func (k *kafkaModel) fetch(m *member, t int64) {
 	m.behind = false
-	empty, filled, room := m.partitions[:0], k.filled[:0], k.FetchBytes
+	empty := m.partitions[:0]
+	filled := k.filled[:0]
+	room := k.FetchBytes
 	for _, p := range m.partitions {
-		if p.position == p.end || p.at(p.position).written > t || room <= 0 && len(filled) > 0 {
+		answerFull := room <= 0 && len(filled) > 0 // The first partition may exceed fetch.max.bytes.
+		if p.position == p.end || p.at(p.position).written > t || answerFull {
 			empty = append(empty, p)
 			continue
 		}
 		end, bytes, full := p.read(t, min(room, k.PartitionFetchBytes))
-		p.fetched, filled, room, m.behind = end, append(filled, p), room-bytes, m.behind || full
+		p.fetched = end
+		filled = append(filled, p)
+		room -= bytes
+		m.behind = m.behind || full
 	}
-	m.buffered, k.filled = len(empty), filled
+	// The partitions with records move to the end, so that the others come first in the next fetch.
+	m.buffered = len(empty)
 	for i, p := range filled {
 		m.partitions[m.buffered+i] = p
 	}
+	k.filled = filled
 }
 
 // process handles the records of one poll, and sets the time of the next.
 func (k *kafkaModel) process(m *member) {
-	start, polled := m.now, k.polled[:0]
+	start := m.now
+	polled := k.polled[:0]
 	for left := k.MaxPollRecords; left > 0 && m.buffered < len(m.partitions); {
 		p := m.partitions[m.buffered]
 		end := min(p.fetched, p.position+left)
-		if polled, left = append(polled, pollPart{p, end}), left-(end-p.position); end == p.fetched {
+		polled = append(polled, pollPart{p, end})
+		left -= end - p.position
+		if end == p.fetched { // Otherwise the next poll continues with this partition.
 			m.buffered++
 		}
 	}
 	k.processAll(m, polled)
 	m.fetchSent = start // This matters only if the poll has emptied the buffer.
-	if deadline := start + k.MaxPollInterval; m.now > deadline && deadline < m.killedAt {
+	deadline := start + k.MaxPollInterval
+	if m.now > deadline && deadline < m.killedAt { // The heartbeat thread leaves the group while the work goes on.
 		m.evictedAt = deadline
 	}
 }
@@ -204,7 +236,8 @@ type pollPart struct {
 // processAll processes the records of a poll from m.now on. The application receives the partitions
 // in the order of a hash map, which is arbitrary but the same in every poll.
 func (k *kafkaModel) processAll(m *member, polled []pollPart) {
-	if k.polled = polled; len(polled) > 1 {
+	k.polled = polled
+	if len(polled) > 1 {
 		slices.SortFunc(polled, func(a, b pollPart) int { return a.rank - b.rank })
 	}
 	for _, part := range polled {
@@ -213,7 +246,8 @@ func (k *kafkaModel) processAll(m *member, polled []pollPart) {
 		} else {
 			k.handOver(m, part.partitionLog, part.end)
 		}
-		part.position, part.untouched = part.end, max(part.untouched, part.end)
+		part.position = part.end
+		part.untouched = max(part.untouched, part.end)
 	}
 }
 
@@ -223,7 +257,7 @@ func (k *kafkaModel) processInOrder(m *member, p *partitionLog, end, t int64) in
 	server := &k.sim.servers[m.id]
 	for offset := p.position; offset < end; offset++ {
 		e := p.at(offset)
-		if e.done == Unknown && t+e.work <= m.fastUntil {
+		if e.done == Unknown && t+e.work <= m.fastUntil { // The common case is a first delivery at normal speed.
 			t += e.work
 			e.done = t
 			server.work += e.work
@@ -243,9 +277,11 @@ func (k *kafkaModel) processOne(m *member, server *server, e *logEntry, start in
 		m.interval--
 	}
 	_, done, _, last, ok := schedule(m.speeds, m.interval, start, e.work)
-	if m.fastUntil = -1; done > m.killedAt {
+	m.fastUntil = -1
+	if done > m.killedAt { // The record stays unprocessed for the partition's next owner.
 		return m.killedAt
-	} else if !ok {
+	}
+	if !ok {
 		k.sim.err = errTimeOverflow
 		return 2 * maxTime
 	}
@@ -257,7 +293,7 @@ func (k *kafkaModel) processOne(m *member, server *server, e *logEntry, start in
 	} else {
 		k.stats.Duplicates++
 	}
-	e.done = min(e.done, done)
+	e.done = min(e.done, done) // Latency and order count the first completion.
 	return done
 }
 
@@ -298,5 +334,6 @@ func (k *kafkaModel) commitOffset(p *partitionLog, offset, t int64) {
 	if beyond := p.committed + k.stats.CommittedLagMax; beyond < p.end && p.at(beyond).written <= t {
 		k.stats.CommittedLagMax = p.endAt(beyond, t) - p.committed
 	}
-	p.committed, k.stalled = offset, 0
+	p.committed = offset
+	k.stalled = 0
 }

@@ -25,7 +25,7 @@ const (
 	NewTopic
 )
 
-// String returns the name used in scenario files.
+// String returns "at-once", "drain-first" or "new-topic".
 func (m Migration) String() string {
 	switch m {
 	case AtOnce:
@@ -145,8 +145,9 @@ func (s *Sim) serveBehindBarrier(b *partition.Batch, slots []int32, works []int6
 	for i, time := range b.Time {
 		slot := slots[i]
 		v := &s.servers[s.server[slot]]
-		start, end := s.serveGeneral(v, max(time, v.freeAt, s.earliestStart(entities[i], time)), works[i])
-		if end == Unknown {
+		ready := max(time, v.freeAt, s.earliestStart(entities[i], time))
+		start, end := s.serveGeneral(v, ready, works[i])
+		if end == Unknown { // A later phase decides when the record completes.
 			s.deferRecord(v, b, i, slot, works[i], start)
 			start = Unknown
 		} else if s.slotDone != nil {
@@ -186,7 +187,8 @@ func newLogGate(logs []partitionLog, r Resize, now int64) *logGate {
 	g := &logGate{barrier: barrier{at: r.At, perEntity: r.Migration == NewTopic}, pending: map[int32]int{}}
 	for i := range logs {
 		p := &logs[i]
-		g.from, g.to = append(g.from, p.reported), append(g.to, p.next)
+		g.from = append(g.from, p.reported)
+		g.to = append(g.to, p.next)
 		for offset := p.reported; offset < p.next; offset++ {
 			if key, ok := g.backlogKey(p.label(offset).entity); ok {
 				g.pending[key]++
@@ -199,15 +201,21 @@ func newLogGate(logs []partitionLog, r Resize, now int64) *logGate {
 
 // update removes a partition's old records from pending once they are done.
 func (g *logGate) update(p *partitionLog, now int64) {
-	for from := &g.from[p.slot]; *from < g.to[p.slot] && p.at(*from).done < now; *from++ {
-		if key, ok := g.backlogKey(p.label(*from).entity); ok {
-			if g.pending[key]--; g.pending[key] == 0 {
-				delete(g.pending, key)
-			}
+	offset := g.from[p.slot]
+	for ; offset < g.to[p.slot] && p.at(offset).done < now; offset++ {
+		key, ok := g.backlogKey(p.label(offset).entity)
+		if !ok {
+			continue
+		}
+		g.pending[key]--
+		if g.pending[key] == 0 { // The gate is removed once the map is empty.
+			delete(g.pending, key)
 		}
 	}
+	g.from[p.slot] = offset
 }
 
+// blocks reports whether a record was sent after the resize and must still wait for an older one.
 func (g *logGate) blocks(p *partitionLog, offset int64) bool {
 	key, ok := g.backlogKey(p.label(offset).entity)
 	return ok && offset >= g.to[p.slot] && g.pending[key] > 0
@@ -225,13 +233,21 @@ func (k *kafkaModel) openGates() {
 	}
 	k.gates = slices.DeleteFunc(k.gates, func(g *logGate) bool { return len(g.pending) == 0 })
 	for i := range k.logs {
-		for p := &k.logs[i]; p.end < p.next; p.end++ {
-			e := p.at(p.end)
-			if len(k.gates) > 0 && e.written >= k.now ||
-				slices.ContainsFunc(k.gates, func(g *logGate) bool { return g.blocks(p, p.end) }) {
-				break
-			}
-			e.written = max(e.written, k.now)
+		k.releaseRecords(&k.logs[i])
+	}
+}
+
+// releaseRecords lets members fetch a partition up to its first blocked record.
+func (k *kafkaModel) releaseRecords(p *partitionLog) {
+	blocksNext := func(g *logGate) bool { return g.blocks(p, p.end) }
+	for ; p.end < p.next; p.end++ {
+		e := p.at(p.end)
+		if len(k.gates) > 0 && e.written >= k.now { // A later tick judges a record that has not arrived yet.
+			return
 		}
+		if slices.ContainsFunc(k.gates, blocksNext) {
+			return
+		}
+		e.written = max(e.written, k.now) // To a fetch, a held record appears when it is released.
 	}
 }

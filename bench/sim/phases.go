@@ -24,6 +24,30 @@ func (c *Config) phases() ([]phase, error) {
 		return plain.phases()
 	}
 	count := totalMembers(c.Layout, c.Members)
+	last := c.layoutAt(math.MaxInt64)
+	var all []phase
+	for _, t := range c.phaseStarts() {
+		p := phase{from: t, present: make([]bool, count)}
+		for m := range p.present {
+			p.present[m] = c.presentAt(m, t)
+		}
+		if err := c.assign(&p, c.layoutAt(t), last); err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	// Records wait for a later phase while their partition has no owner, so the last phase must assign them all.
+	for slot, m := range all[len(all)-1].owner {
+		if m < 0 {
+			topic, partition := last.At(slot)
+			return nil, configErrorf("Stops", "no consumer is left to read partition %d of topic %d", partition, topic)
+		}
+	}
+	return all, nil
+}
+
+// phaseStarts returns 0 and the times of all resizes and rebalances, in ascending order.
+func (c *Config) phaseStarts() []int64 {
 	times := []int64{0}
 	for _, g := range c.Resizes {
 		times = append(times, g.At)
@@ -37,27 +61,7 @@ func (c *Config) phases() ([]phase, error) {
 		}
 	}
 	slices.Sort(times)
-	times = slices.Compact(times)
-
-	last := c.layoutAt(math.MaxInt64)
-	var all []phase
-	for _, t := range times {
-		p := phase{from: t, present: make([]bool, count)}
-		for m := range p.present {
-			p.present[m] = c.presentAt(m, t)
-		}
-		if err := c.assign(&p, c.layoutAt(t), last); err != nil {
-			return nil, err
-		}
-		all = append(all, p)
-	}
-	for slot, m := range all[len(all)-1].owner {
-		if m < 0 {
-			topic, partition := last.At(slot)
-			return nil, configErrorf("Stops", "no consumer is left to read partition %d of topic %d", partition, topic)
-		}
-	}
-	return all, nil
+	return slices.Compact(times)
 }
 
 // LeavesGroup reports whether the stop causes a rebalance. Otherwise it only pauses the member.
@@ -68,10 +72,11 @@ func (s Stop) LeavesGroup() bool {
 
 // absence returns the period in which a stopped member is out of the group.
 func (s Stop) absence() (leave, back int64, away bool) {
-	leave, back = s.From+s.SessionTimeout, s.To
+	leave = s.From + s.SessionTimeout
+	back = s.To
 	if back == 0 {
 		back = math.MaxInt64
-	} else if s.Restart {
+	} else if s.Restart { // A restarted process is a new member, even within the session timeout.
 		back = max(back, leave+1)
 	}
 	return leave, back, s.Rebalance && leave < back
@@ -126,12 +131,11 @@ func (c *Config) assign(p *phase, l, last partition.Layout) error {
 	if len(owned) != l.Slots() {
 		return configErrorf("Assignor", "the assignor returned %d owners for %d slots", len(owned), l.Slots())
 	}
-	p.owner = make([]int32, last.Slots())
-	for slot := range p.owner {
-		p.owner[slot] = -1
-	}
+	p.owner = slices.Repeat([]int32{noMember}, last.Slots())
 	p.slot = renumbering(l, last)
-	from, start, nextMember := 0, 0, c.Members
+	from := 0               // slot in l
+	start := 0              // first slot of the topic in last
+	nextMember := c.Members // first member of the next topic with its own group
 	for i, t := range l {
 		low, high := 0, c.Members // range of members eligible for this topic
 		if i > 0 && t.Consumers > 0 {
@@ -166,19 +170,18 @@ func (c *Config) SlotStartTimes() []int64 {
 	since := make([]int64, 0, last.Slots())
 	for i, t := range last {
 		for n := range t.Partitions {
-			from := int64(0)
-			if n >= c.Layout[i].Partitions {
-				for r, g := range c.Resizes {
-					if n < g.Layout[i].Partitions {
-						from = c.ProducersSee(r)
-						break
-					}
-				}
-			}
-			since = append(since, from)
+			since = append(since, c.firstUse(i, n))
 		}
 	}
 	return since
+}
+
+// firstUse returns when producers learn of partition n of a topic. The partition must be in the final layout.
+func (c *Config) firstUse(topic, n int) int64 {
+	if n < c.Layout[topic].Partitions {
+		return 0
+	}
+	return c.ProducersSee(slices.IndexFunc(c.Resizes, func(r Resize) bool { return n < r.Layout[topic].Partitions }))
 }
 
 // totalMembers returns the size of all groups together, given the size of the main group.
@@ -204,9 +207,11 @@ func RoundRobin(l partition.Layout, group int, present []bool) []int32 {
 	assigned := 0 // partitions assigned in the main group so far
 	nextMember := group
 	for i, t := range l {
-		eligible, next := main, &assigned
+		eligible := main
+		next := &assigned // The turn carries over between the topics of the main group.
 		if i > 0 && t.Consumers > 0 {
-			eligible, next = nil, new(int)
+			eligible = nil
+			next = new(int)
 			for m := nextMember; m < nextMember+t.Consumers; m++ {
 				if present[m] {
 					eligible = append(eligible, int32(m))
@@ -305,15 +310,17 @@ func (s *Sim) enterPhase(next int) {
 		if v.freeAt == v.afterHandover { // The server has started nothing since the last reassignment; undo its wait.
 			v.freeAt = v.beforeHandover
 		}
-		v.afterHandover, v.beforeHandover = 0, v.freeAt
+		v.afterHandover = 0
+		v.beforeHandover = v.freeAt
 	}
 	for slot, owner := range p.owner {
 		switch {
-		case s.config.ParallelPartitions:
+		case s.config.ParallelPartitions: // The partition keeps its server, which takes on the new owner's speeds.
 			if v := &s.servers[slot]; v.member != owner {
-				v.member, v.interval = owner, 0
+				v.member = owner
+				v.interval = 0
 			}
-		case owner == noMember:
+		case owner == noMember: // The last server never runs, so the records are deferred.
 			s.server[slot] = int32(len(s.servers) - 1)
 		default:
 			s.server[slot] = owner
@@ -332,7 +339,8 @@ func (s *Sim) enterPhase(next int) {
 // resolve schedules the deferred records and reports them to the observers.
 func (s *Sim) resolve(now int64) {
 	a := &s.deferred
-	n, entities := a.len(), a.batch.Entities()
+	n := a.len()
+	entities := a.batch.Entities()
 	begun, done := make([]int64, n), make([]int64, n)
 	for i, slot := range a.slots {
 		v := &s.servers[s.server[slot]]
@@ -340,10 +348,12 @@ func (s *Sim) resolve(now int64) {
 			begun[i], done[i] = Unknown, Unknown
 			continue
 		}
-		start, end := s.serveGeneral(v, max(now, v.freeAt, s.earliestStart(entities[i], a.batch.Time[i])), a.works[i])
-		if end == Unknown {
+		ready := max(now, v.freeAt, s.earliestStart(entities[i], a.batch.Time[i]))
+		start, end := s.serveGeneral(v, ready, a.works[i])
+		if end == Unknown { // It is deferred again, and later records must not overtake it.
 			s.block(v, slot, start)
-			a.from[i], start = start, Unknown
+			a.from[i] = start
+			start = Unknown
 		} else {
 			s.resolveInBarriers(entities[i], a.batch.Time[i], end)
 			if s.slotDone != nil {

@@ -32,10 +32,12 @@ func (k *kafkaModel) assignShares(g *group) {
 			if len(order) == 0 {
 				order = k.random.Perm(len(g.members))
 			}
+			// The next member in turn gets the partition, unless it has it already.
 			i := slices.IndexFunc(order, func(i int) bool { return !slices.Contains(p.share.members, g.members[i].id) })
 			m := g.members[order[i]]
 			order = slices.Delete(order, i, i+1)
-			m.partitions, p.share.members = append(m.partitions, p), append(p.share.members, m.id)
+			m.partitions = append(m.partitions, p)
+			p.share.members = append(p.share.members, m.id)
 		}
 	}
 }
@@ -58,15 +60,19 @@ func (k *kafkaModel) runShareGroup(until int64) {
 	for i := range k.members {
 		fetches.Push(shareFetch{&k.members[i], 0})
 	}
-	for f := &fetches.Items[0]; f.at < until && k.sim.err == nil; fetches.FixTop() {
+	for fetches.Items[0].at < until && k.sim.err == nil {
+		f := &fetches.Items[0]
 		at := int64(Unknown)
 		for _, p := range f.member.partitions {
 			at = min(at, k.availableAt(p))
 		}
-		if at = max(at, f.member.now+k.Delay); at == f.at {
+		at = max(at, f.member.now+k.Delay)
+		// If the bound is exact, no other fetch is answered earlier. Otherwise this one queues again at its new time.
+		if at == f.at {
 			k.acquire(f.member, at)
 		}
 		f.at = at
+		fetches.FixTop()
 	}
 	for i := range k.logs {
 		k.logs[i].acknowledge(until - 1)
@@ -78,34 +84,43 @@ func (k *kafkaModel) availableAt(p *partitionLog) int64 {
 	if p.position == p.end {
 		return Unknown
 	}
-	at, start := max(p.at(p.position).written, p.share.acquired), p.committed
+	at := max(p.at(p.position).written, p.share.acquired)
+	// While all locks are taken, the record waits for the oldest acquisitions to be acknowledged.
+	start := p.committed
 	for _, a := range p.share.inFlight {
 		if p.position-start < k.RecordLocks {
 			break
 		}
-		at, start = max(at, a.acknowledged), a.end
+		at = max(at, a.acknowledged)
+		start = a.end
 	}
 	return at
 }
 
 // acknowledge advances the partition's start offset to time t.
 func (p *partitionLog) acknowledge(t int64) {
-	for s := p.share; len(s.inFlight) > 0 && s.inFlight[0].acknowledged <= t; s.inFlight = s.inFlight[1:] {
+	s := p.share
+	for len(s.inFlight) > 0 && s.inFlight[0].acknowledged <= t {
 		p.committed = s.inFlight[0].end
+		s.inFlight = s.inFlight[1:]
 	}
 }
 
 // acquire answers a member's fetch at time t, and processes the records.
 func (k *kafkaModel) acquire(m *member, t int64) {
 	m.now = t + k.delay(t)
-	left, room, taken := k.MaxPollRecords, k.FetchBytes, k.polled[:0]
+	left := k.MaxPollRecords
+	room := k.FetchBytes
+	taken := k.polled[:0]
 	for _, p := range m.partitions {
 		if left <= 0 || room <= 0 && len(taken) > 0 || k.availableAt(p) > t {
 			continue
 		}
 		p.acknowledge(t)
+		limit := min(p.end, p.position+left, p.committed+k.RecordLocks)
 		end := p.position
-		for limit := min(p.end, p.position+left, p.committed+k.RecordLocks); end < limit; end++ {
+		for ; end < limit; end++ {
+			// The first record may exceed fetch.max.bytes.
 			if p.at(end).written > t || room <= 0 && end > p.position {
 				break
 			}
@@ -114,14 +129,17 @@ func (k *kafkaModel) acquire(m *member, t int64) {
 		if end == p.committed+k.RecordLocks {
 			k.stats.LockLimited += end - p.position
 		}
-		p.share.inFlight, p.share.acquired = append(p.share.inFlight, acquisition{end: end}), t
-		left, taken = left-(end-p.position), append(taken, pollPart{p, end})
+		p.share.inFlight = append(p.share.inFlight, acquisition{end: end})
+		p.share.acquired = t
+		left -= end - p.position
+		taken = append(taken, pollPart{p, end})
 	}
 	k.processAll(m, taken)
+	acknowledged := m.now + k.Delay // The next fetch carries the acknowledgements.
 	for _, p := range taken {
-		p.share.inFlight[len(p.share.inFlight)-1].acknowledged = m.now + k.Delay
+		p.share.inFlight[len(p.share.inFlight)-1].acknowledged = acknowledged
 	}
-	if m.now+k.Delay > t+k.LockDuration {
+	if acknowledged > t+k.LockDuration { // A broker would deliver these records again. The model only counts them.
 		k.stats.ExpiredLocks += k.MaxPollRecords - left
 	}
 	// The broker rotates the partitions, so that a backlog on one does not starve the others.

@@ -61,7 +61,7 @@ func (k *kafkaModel) newPool(m *member, server int32) *workerPool {
 // handOver passes a partition's records from its position up to end to its pool.
 func (k *kafkaModel) handOver(m *member, p *partitionLog, end int64) {
 	pool := p.pool
-	k.work(pool, m.now)
+	k.work(pool, m.now) // The threads catch up first, or they would start these records too early.
 	pool.now = max(pool.now, m.now)
 	for offset := p.position; offset < end; offset++ {
 		pool.pushed++
@@ -108,7 +108,7 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 		pool.running.Push(runningTask{t, k.start(pool, t)})
 	}
 	next := int64(math.MaxInt64)
-	if pool.running.Len() < pool.threads {
+	if pool.running.Len() < pool.threads { // An idle thread can take a record as soon as its quota allows.
 		next = pool.queue.nextAdmission()
 	}
 	if pool.running.Len() > 0 {
@@ -117,15 +117,17 @@ func (k *kafkaModel) workOnce(pool *workerPool, until int64) bool {
 	if next >= until {
 		return false
 	}
-	for pool.now = next; pool.running.Len() > 0 && pool.running.Items[0].done <= next; pool.unfinished-- {
+	pool.now = next
+	for pool.running.Len() > 0 && pool.running.Items[0].done <= next {
 		pool.queue.finish(pool.running.Pop().task)
+		pool.unfinished--
 	}
 	return true
 }
 
 // start returns the completion time of a task that starts now.
 func (k *kafkaModel) start(pool *workerPool, t task) int64 {
-	if t.epoch != t.log.epoch {
+	if t.epoch != t.log.epoch { // The partition was revoked, so the thread drops the record.
 		return pool.now
 	}
 	e := t.log.at(t.offset)
@@ -133,11 +135,7 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 		e = &logEntry{work: t.work}
 	}
 	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
-		if missing := int(t.key) + 1 - len(k.keyWork); missing > 0 {
-			k.keyWork = append(k.keyWork, make([]int64, missing)...)
-		}
-		k.keyWork[t.key] += e.work
-		k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, k.keyWork[t.key])
+		k.addKeyWork(t.key, e.work)
 	}
 	k.reordered = k.reordered || t.number < pool.latest
 	pool.latest = max(pool.latest, t.number)
@@ -146,13 +144,24 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	return done
 }
 
+// addKeyWork counts a first delivery towards [KafkaStats.KeyWorkMax].
+func (k *kafkaModel) addKeyWork(key int32, work int64) {
+	if missing := int(key) + 1 - len(k.keyWork); missing > 0 {
+		k.keyWork = append(k.keyWork, make([]int64, missing)...)
+	}
+	k.keyWork[key] += work
+	k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, k.keyWork[key])
+}
+
 // A tenantQueue is in arrival order, except as fair queuing and quotas require.
 type tenantQueue struct{ serverQueue[task] }
 
 func (q *tenantQueue) push(now int64, t task) {
 	r := waitingRecord[task]{ref: t, tenant: noMember, work: t.work}
 	if t.log.labels != nil {
-		r.tenant, r.bytes = t.log.label(t.offset).tenant, t.log.label(t.offset).bytes
+		label := t.log.label(t.offset)
+		r.tenant = label.tenant
+		r.bytes = label.bytes
 	}
 	q.arrive(now, r)
 }
