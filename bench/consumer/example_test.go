@@ -7,10 +7,64 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 )
+
+// The event "welcome" is in the topic twice, but is handled once.
+func Example() {
+	cluster, err := kfake.NewCluster(kfake.SeedTopics(1, "emails", "emails.dlt"))
+	if err != nil {
+		panic(err)
+	}
+	defer cluster.Close()
+	brokers := kgo.SeedBrokers(cluster.ListenAddrs()...)
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+
+	producer, err := kgo.NewClient(brokers, kgo.DefaultProduceTopic("emails"))
+	if err != nil {
+		panic(err)
+	}
+	defer producer.Close()
+	for _, event := range []string{"welcome", "welcome", "goodbye"} {
+		if err := producer.ProduceSync(ctx, kgo.StringRecord(event)).FirstErr(); err != nil {
+			panic(err)
+		}
+	}
+
+	// This store is in memory. Those of packages postgres, redis and bolt survive a restart.
+	store, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
+	if err != nil {
+		panic(err)
+	}
+	send := func(_ context.Context, r consumer.Record) error {
+		fmt.Printf("sent %s\n", r.Value)
+		if string(r.Value) == "goodbye" {
+			stop()
+		}
+		return nil
+	}
+	err = consumer.Run(ctx, consumer.Config{
+		Group:           "mailer",
+		Topics:          []string{"emails"},
+		DeadLetterTopic: "emails.dlt",
+		DedupKey:        func(r *kgo.Record) (dedup.Key, error) { return r.Value, nil },
+		Handler:         consumer.AtLeastOnce(store, dedup.FailClosed, send),
+	}, brokers)
+	if err != nil {
+		panic(err)
+	}
+	// Output:
+	// sent welcome
+	// sent goodbye
+}
 
 // A handler for card charges marks the errors after which no money has moved.
 func ExampleAtMostOnce() {

@@ -1,17 +1,15 @@
 // Package sim simulates consumer groups. It computes when the processing of each record starts and
 // completes.
 //
-// Call [New] with a [Config] and collectors from package metrics, push routed batches, then
-// finish:
+// Package bench runs it for you, and measures the results. To measure something else, call [New] with a [Config] and
+// your own [Observer], push routed batches, then finish:
 //
-//	latency := metrics.NewLatency(0)
-//	s, err := sim.New(config, latency)
+//	s, err := sim.New(config, observer)
 //	for stream.Next(&batch) {
 //		router.Route(&batch, slots[:batch.Len()])
 //		s.Push(&batch, slots[:batch.Len()])
 //	}
 //	err = s.Finish()
-//	fmt.Println(latency.Total.Quantile(0.99))
 //
 // A slot is a partition, numbered consecutively across all topics. A server, as in queueing
 // theory, is a consumer thread that processes one record at a time.
@@ -29,7 +27,7 @@
 // # The Kafka model
 //
 // With [Config.Kafka], the simulator follows the Java clients: the producer's linger (kafka.go),
-// fetches, polls and commits (member.go), the group protocols (group.go), worker threads
-// (workers.go) and share groups (share.go). It keeps each partition's uncommitted records, so its
-// memory follows the backlog. It has one broker, which is never a bottleneck.
+// fetches, polls and commits (member.go), the group protocols (group.go, rebalance.go), worker
+// threads (workers.go) and share groups (share.go). It keeps each partition's uncommitted records, so
+// its memory follows the backlog. It has one broker, which is never a bottleneck.
 package sim

@@ -4,13 +4,33 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// This example simulates the lag caused by a 20-second burst on one key, with one consumer per
+// slowest is a [sim.Observer] that finds the record with the highest latency.
+type slowest struct {
+	slot          int32
+	sent, latency time.Duration
+}
+
+func (s *slowest) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
+	for i, sent := range b.Time {
+		latency := time.Duration(done[i] - sent)
+		if done[i] != sim.Unknown && latency > s.latency {
+			*s = slowest{slot: slots[i], sent: time.Duration(sent), latency: latency}
+		}
+	}
+}
+
+func (s *slowest) Resolve(b *partition.Batch, slots []int32, begun, done []int64) {
+	s.Arrive(b, slots, begun, done)
+}
+
+func (s *slowest) Finish() {}
+
+// This example simulates the delay caused by a 20-second burst on one key, with one consumer per
 // partition.
 func Example() {
 	spec := traffic.Traffic{
@@ -35,8 +55,8 @@ func Example() {
 		Layout: partition.LayoutOf(router, 12), Members: 12,
 		Service: sim.Service{Rate: 1_000}, Seed: 42, Duration: stream.Duration(),
 	}
-	lag := collect.NewLag(12, collect.LagStep(config.Duration), config.Duration)
-	s, err := sim.New(config, lag)
+	var worst slowest
+	s, err := sim.New(config, &worst)
 	if err != nil {
 		panic(err)
 	}
@@ -48,7 +68,7 @@ func Example() {
 	if err := s.Finish(); err != nil {
 		panic(err)
 	}
-	worst := lag.Max()
-	fmt.Printf("partition %d: %d records behind after %v\n", worst.Slot, worst.Value, time.Duration(worst.Time))
-	// Output: partition 3: 6592 records behind after 39.9965s
+	fmt.Printf("partition %d: a record sent at %.0f s takes %.1f s\n",
+		worst.slot, worst.sent.Seconds(), worst.latency.Seconds())
+	// Output: partition 3: a record sent at 40 s takes 6.6 s
 }
