@@ -44,7 +44,7 @@ for _ in $(seq "$rounds"); do
   echo 'target: memory of one strategy, without the shared workload: B/key <= 40'
   run bench/sim 'Memory/strategy=two-choices' -test.benchtime 1x
   echo 'target: memory of counting keys of 23 bytes: B/key <= 90'
-  run bench/profile 'CounterMemory/1000000$' -test.benchtime 1x
+  run bench/traffic 'CounterMemory/1000000$' -test.benchtime 1x
   claims=$(run bench/peers/claims ClaimRatio -test.benchtime 2000000x -test.cpu 1)
   echo 'target: one claim among 1 M entries: x-otter <= 0.35; B/entry <= 36; allocs/op <= 0'
   grep -E '^pkg:|/miss' <<< "$claims"
