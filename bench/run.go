@@ -45,8 +45,10 @@ type StrategyError struct {
 	Err        error
 }
 
+// Error returns "strategies[index]: cause".
 func (e *StrategyError) Error() string { return fmt.Sprintf("strategies[%d]: %v", e.Strategy, e.Err) }
 
+// Unwrap returns the cause.
 func (e *StrategyError) Unwrap() error { return e.Err }
 
 // Run is like the function [Run] for several experiments, whose results it concatenates. Neighbours with the same

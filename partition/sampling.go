@@ -15,7 +15,7 @@ type Sampling struct {
 	// records of an omitted key.
 	Undercount int64 `json:"undercount"`
 
-	// Sketch is a HyperLogLog sketch of all keys, which package profile uses to merge Keys. It may be nil.
+	// Sketch is a HyperLogLog sketch of all keys, from which Keys of merged tables is estimated. It may be nil.
 	Sketch []byte `json:"sketch,omitempty"`
 
 	// Extra holds the part of each key's load that belongs to omitted keys. It has one element per key.

@@ -1,7 +1,7 @@
 // Package reports writes results as text, Markdown, CSV, JSON, JUnit XML, Prometheus metrics and Go benchmark output.
 //
-// A [Document] describes a result without reference to any format. Package views builds documents,
-// [Encode] writes them, package figures draws their charts, and package html writes a page with both.
+// A [Document] describes a result without reference to any format. Fill one in and pass it to [Encode].
+// Package figures draws its charts, and package html writes a page with both.
 // Keys and tenant names are untrusted, so every encoder escapes every string. Callers pass strings unescaped.
 package reports
 

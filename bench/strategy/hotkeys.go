@@ -221,6 +221,7 @@ func (t *Threshold) UnmarshalText(text []byte) (err error) {
 // MarshalText implements encoding.TextMarshaler.
 func (t Threshold) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
+// String returns the text that [Threshold.UnmarshalText] reads.
 func (t Threshold) String() string {
 	if t.Share > 0 {
 		return units.Factor(math.Round(t.Share*1e14)/1e12).String() + "%"

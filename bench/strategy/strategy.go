@@ -16,7 +16,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// A Strategy assigns records to partitions. The tags of the built-in ones describe their fields to scenario files.
+// A Strategy assigns records to partitions. The tags of the built-in ones give the range and purpose of each field.
 type Strategy interface {
 	// Builder returns a router builder for the stream, or an error if the strategy does not apply
 	// to it.

@@ -15,7 +15,7 @@ import (
 // Hot keys do not follow bursts or daily cycles. Their records are evenly spaced under Constant,
 // and Poisson otherwise.
 type Arrivals interface {
-	// String returns the process in scenario syntax, such as bursts:0.2,10s.
+	// String returns the process with its parameters, such as bursts:0.2,10s.
 	fmt.Stringer
 
 	// validate describes the first invalid parameter. It returns empty strings if all are valid.
@@ -176,6 +176,7 @@ type Bursts struct {
 	Period time.Duration // length of a burst plus a pause
 }
 
+// String returns a text such as "bursts:0.2,10s".
 func (b Bursts) String() string { return fmt.Sprintf("bursts:%s,%v", formatFloat(b.On), b.Period) }
 
 func (b Bursts) validate() (parameter, problem, fix string) {
@@ -273,6 +274,7 @@ type Diurnal struct {
 	Start     time.Duration // offset into the cycle, from 0 to Day
 }
 
+// String returns "diurnal:" and the parameters.
 func (d Diurnal) String() string {
 	text := fmt.Sprintf("diurnal:%s,%v", formatFloat(d.Amplitude), d.Day)
 	if d.Start != 0 {

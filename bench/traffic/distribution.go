@@ -87,6 +87,7 @@ type Zipf struct {
 	S float64 // exponent, above 0
 }
 
+// String returns the text that [ParseDistribution] reads.
 func (z Zipf) String() string { return "zipf:" + formatFloat(z.S) }
 
 func (z Zipf) validate() (parameter int, problem, fix string) {
@@ -147,6 +148,7 @@ type LogNormal struct {
 	Sigma float64 // standard deviation of the log weight; 0 gives equal keys
 }
 
+// String returns the text that [ParseDistribution] reads.
 func (l LogNormal) String() string {
 	return "lognormal:" + formatFloat(l.Mu) + "," + formatFloat(l.Sigma)
 }
@@ -229,6 +231,7 @@ type Pareto struct {
 	A float64 // tail exponent; must exceed 1 for the mean to be finite
 }
 
+// String returns the text that [ParseDistribution] reads.
 func (p Pareto) String() string { return "pareto:" + formatFloat(p.A) }
 
 func (p Pareto) validate() (parameter int, problem, fix string) {
@@ -270,6 +273,7 @@ type HotSet struct {
 	Records float64 // percentage of records that go to hot keys, from Keys to 100
 }
 
+// String returns the text that [ParseDistribution] reads.
 func (h HotSet) String() string {
 	return "hotset:" + formatFloat(h.Keys) + "," + formatFloat(h.Records)
 }

@@ -32,6 +32,7 @@ func sizeProblem(parameter string, size int) (string, string, string) {
 // FixedSize gives every record the same size, from 0 to [MaxSize] bytes.
 type FixedSize int
 
+// String returns a text such as "fixed:512", in bytes.
 func (f FixedSize) String() string { return fmt.Sprintf("fixed:%d", int(f)) }
 
 func (f FixedSize) validate() (parameter, problem, fix string) { return sizeProblem("fixed", int(f)) }
@@ -47,6 +48,7 @@ func (f FixedSize) fill(column, _ []int32, _ uint64, _ int) {
 // UniformSizes draws sizes uniformly from Min to Max bytes, inclusive.
 type UniformSizes struct{ Min, Max int }
 
+// String returns a text such as "uniform:100,900", in bytes.
 func (b UniformSizes) String() string { return fmt.Sprintf("uniform:%d,%d", b.Min, b.Max) }
 
 func (b UniformSizes) validate() (parameter, problem, fix string) {

@@ -1,5 +1,7 @@
 // Package units parses and formats durations, sizes, rates, counts and percentages.
 //
+// Start with a Parse function, such as [ParseRate], or with [Kind.Format].
+//
 // The types, such as [Duration] and [Rate], implement encoding.TextUnmarshaler with the Parse functions,
 // so all sources accept the same spellings. Their String methods are exact and can be
 // parsed again. The Format functions round values for display.
@@ -63,6 +65,7 @@ type Error struct {
 	Fix     string // gives examples of valid values
 }
 
+// Error returns "problem; fix".
 func (e *Error) Error() string { return e.Problem + "; " + e.Fix }
 
 func invalid(text, problem, examples string) error {

@@ -11,6 +11,7 @@ import (
 // A Duration is a time.Duration that is written with units, such as 10m or 1d12h.
 type Duration time.Duration
 
+// String returns the exact value, such as "1m30s" or "36h".
 func (d Duration) String() string {
 	text := strings.ReplaceAll(time.Duration(d).String(), "µs", "us")
 	if strings.HasSuffix(text, "m0s") {
@@ -35,6 +36,7 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil
 // A Size is a number of bytes that is written with a unit, such as 512B or 2MiB.
 type Size int64
 
+// String returns the exact value, such as "512B" or "2MiB".
 func (s Size) String() string {
 	for _, unit := range []string{"GiB", "MiB", "KiB", "GB", "MB", "kB"} {
 		if scale := sizeUnits[unit]; s > 0 && int64(s)%scale == 0 {
@@ -60,6 +62,7 @@ type Rate struct {
 	Bytes     bool // PerSecond counts bytes instead of records
 }
 
+// String returns the exact value, such as "5000/s" or "20MB/s".
 func (r Rate) String() string {
 	switch size := Size(r.PerSecond); {
 	case r.Bytes && float64(size) == r.PerSecond:
@@ -91,6 +94,7 @@ func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 // A RecordRate is a throughput in records per second, for settings that cannot be in bytes.
 type RecordRate float64
 
+// String returns the exact value, such as "5000/s".
 func (r RecordRate) String() string { return decimal(float64(r)) + "/s" }
 
 // UnmarshalText implements encoding.TextUnmarshaler using [ParseRecordRate].
@@ -106,6 +110,7 @@ func (r RecordRate) MarshalText() ([]byte, error) { return []byte(r.String()), n
 // A Share is a fraction from 0 to 1, such as 0.8 or 80%. It is encoded as a JSON number.
 type Share float64
 
+// String returns the exact value, such as "0.8".
 func (s Share) String() string { return decimal(float64(s)) }
 
 // UnmarshalText implements encoding.TextUnmarshaler using [ParseShare].
@@ -121,6 +126,7 @@ func (s *Share) UnmarshalJSON(data []byte) error { return s.UnmarshalText(bytes.
 // A Factor is like a [Share] but may exceed 1, such as 1.5 or 150%.
 type Factor float64
 
+// String returns the exact value, such as "1.5".
 func (f Factor) String() string { return decimal(float64(f)) }
 
 // UnmarshalText implements encoding.TextUnmarshaler using [ParseFactor].

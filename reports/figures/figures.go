@@ -1,5 +1,6 @@
 // Package figures draws the charts of a document as SVG, PNG or PDF, with gonum/plot.
-// The same chart always produces the same bytes.
+//
+// Start with [Save], which writes files. [Render] returns one image. The same chart always produces the same bytes.
 package figures
 
 import (

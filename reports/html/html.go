@@ -1,5 +1,6 @@
-// Package html writes a document as one HTML page with its charts. The page needs no network, and
-// it is readable without JavaScript. The same document always produces the same bytes.
+// Package html writes a document as one HTML page with its charts. Start with [Encode].
+//
+// The page needs no network, and it is readable without JavaScript. The same document always produces the same bytes.
 package html
 
 import (

@@ -131,10 +131,12 @@ type TransitionError struct {
 	Err      error
 }
 
+// Error names the record, the transition and the cause.
 func (e *TransitionError) Error() string {
 	return fmt.Sprintf("record %q, from %s to %s: %v", e.ID, e.From, e.To, e.Err)
 }
 
+// Unwrap returns the cause, such as [ErrNotAllowed].
 func (e *TransitionError) Unwrap() error { return e.Err }
 
 func (e *Entry) refused(cause error) error { return &TransitionError{e.ID, e.From, e.To, cause} }

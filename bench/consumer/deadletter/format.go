@@ -164,8 +164,10 @@ type JournalError struct {
 	Err  error
 }
 
+// Error returns "name:line: cause".
 func (e *JournalError) Error() string { return fmt.Sprintf("%s:%d: %v", e.Name, e.Line, e.Err) }
 
+// Unwrap returns the cause.
 func (e *JournalError) Unwrap() error { return e.Err }
 
 // A Tail describes the end of a journal.

@@ -36,6 +36,7 @@ type PolicyError struct {
 	Fix     string
 }
 
+// Error returns "field: problem; fix".
 func (e *PolicyError) Error() string { return e.Field + ": " + e.Problem + "; " + e.Fix }
 
 // Is reports whether target is [ErrBroad].

@@ -108,6 +108,7 @@ const (
 	Overtaken
 )
 
+// String returns the name of the verdict, for logs.
 func (v Verdict) String() string {
 	switch v {
 	case Wait:

@@ -116,6 +116,7 @@ type Risk struct {
 	Advice  string // consequence and fix
 }
 
+// String describes the risk, for logs.
 func (r Risk) String() string {
 	return fmt.Sprintf("%s: %s %s: %s", r.Server, r.Setting, r.Value, r.Advice)
 }

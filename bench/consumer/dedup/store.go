@@ -53,6 +53,7 @@ const (
 	Done
 )
 
+// String returns the name of the outcome, for logs.
 func (o Outcome) String() string {
 	switch o {
 	case Claimed:

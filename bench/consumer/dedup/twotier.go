@@ -72,6 +72,7 @@ const (
 	ClaimsHot
 )
 
+// String returns the name of the mode.
 func (c Claims) String() string {
 	switch c {
 	case ClaimsDurable:
