@@ -69,7 +69,7 @@ test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci
 
 test-platforms: ## compile the tests for other systems, and check the version and checksums of make dist
 	GOOS=windows GOARCH=386 $(GO) vet ./...
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/internal/testserver
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/servertest
 	$(MAKE) dist VERSION=v0.0.0-ci
 	cd dist && $(SHA256) --check SHA256SUMS
 	dist/keyspread-v0.0.0-ci-$$($(GO) env GOOS)-$$($(GO) env GOARCH) --version | grep -F v0.0.0-ci

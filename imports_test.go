@@ -21,11 +21,11 @@ var (
 		`github.com/parquet-go/.*`:              `bench/ingest.*`,
 		`github.com/goccy/go-yaml.*`:            `bench/config`,
 		`github.com/jackc/pgx/.*`:               `bench/(consumer/dedup/postgres|kafka/redrive|internal/testserver)`,
-		`github.com/redis/rueidis`:              `bench/consumer/dedup/redis|bench/internal/testserver`,
+		`github.com/redis/rueidis`:              `bench/consumer/dedup/redis|bench/servertest`,
 		`bench/consumer/dedup/(redis|postgres)`: `bench/kafka/redrive`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
 		`bench/testseed`:                        `bench/consumer/dedup/storetest`,
-		`bench/internal/testserver`:             `bench/kafka/kafkatest`,
+		`bench/servertest`:                      `bench/servertest`,
 		`github.com/hashicorp/.*`:               `bench/contract`,
 		`github.com/aws/.*`:                     `bench/kafka`,
 		`reports.*`:                             `(cmd|reports)/.*`,
@@ -41,7 +41,7 @@ var (
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
 	}
 	// Only tests, examples and other programs may link an embedded database or a test server.
-	neverImported = `bench/consumer/dedup/bolt|bench/kafka/kafkatest`
+	neverImported = `bench/consumer/dedup/bolt|bench/servertest`
 )
 
 func matches(pattern, path string) bool {

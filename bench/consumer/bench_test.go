@@ -20,14 +20,13 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // BenchmarkKafka alternates between Run and a hand-written peer, on Apache Kafka and real stores. Both read the
 // same records of 200 bytes, which have 10,000 record keys and no duplicates. Postgres flushes each commit.
 func BenchmarkKafka(b *testing.B) {
-	kafka := kafkatest.Start(b, kafkatest.Options{})
+	kafka := servertest.Kafka(b, servertest.KafkaOptions{})
 
 	// The target for the ratio is 0.5.
 	b.Run("PostgresBatch", func(b *testing.B) {
@@ -66,7 +65,7 @@ func BenchmarkKafka(b *testing.B) {
 
 	// The peer makes one SET NX per record, so it would lose a record in a crash.
 	b.Run("Redis", func(b *testing.B) {
-		client, err := redis.Dial(testserver.NewRedis(b, "--appendonly", "yes").Address())
+		client, err := redis.Dial(servertest.NewRedis(b, "--appendonly", "yes").Address())
 		assert.NilError(b, err)
 		defer client.Close()
 		store, err := redis.New(client, redis.Options{Lifetimes: longLease})
@@ -97,7 +96,7 @@ func BenchmarkKafka(b *testing.B) {
 			benchmarkThreads(b, kafka, newTable(b), spread)
 		})
 		b.Run(fmt.Sprint("Threads/Redis/spread=", spread), func(b *testing.B) {
-			server := testserver.NewRedis(b, "--appendonly", "yes")
+			server := servertest.NewRedis(b, "--appendonly", "yes")
 			benchmarkThreads(b, kafka, newRedis(b, server.Address(), longLease), spread)
 		})
 	}
@@ -105,7 +104,7 @@ func BenchmarkKafka(b *testing.B) {
 
 // benchmarkThreads runs 64 threads on one partition. The handler takes 10 ms, plus or minus up to spread.
 // The target is 0.85 of the ideal 6,400 records/s, and the time in the store counts against it.
-func benchmarkThreads(b *testing.B, kafka *kafkatest.Cluster, store dedup.Store, spread time.Duration) {
+func benchmarkThreads(b *testing.B, kafka *servertest.Cluster, store dedup.Store, spread time.Duration) {
 	const threads, work = 64, 10 * time.Millisecond
 	r := newRace(b, kafka, 1, 30_000)
 	handler := atLeastOnce(store, func(_ context.Context, record consumer.Record) error {
@@ -139,7 +138,7 @@ type race struct {
 
 var races int
 
-func newRace(b *testing.B, kafka *kafkatest.Cluster, partitions int, records int64) *race {
+func newRace(b *testing.B, kafka *servertest.Cluster, partitions int, records int64) *race {
 	races++
 	c := newTopics(b, kafka, fmt.Sprint("race", races), partitions)
 	random := rand.New(rand.NewPCG(1, 2))
@@ -245,7 +244,7 @@ type benchDatabase struct {
 
 func newBenchDatabase(b *testing.B) *benchDatabase {
 	db := &benchDatabase{b: b}
-	config, err := pgxpool.ParseConfig(testserver.Postgres(b) + " pool_max_conns=4")
+	config, err := pgxpool.ParseConfig(servertest.Postgres(b) + " pool_max_conns=4")
 	assert.NilError(b, err)
 	config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)

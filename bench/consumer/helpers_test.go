@@ -28,7 +28,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 const (
@@ -318,7 +318,7 @@ type ledger struct {
 
 // newLedger returns an empty ledger with a pool of four connections, the default on a small machine.
 func newLedger(tb testing.TB, lifetimes dedup.Lifetimes) *ledger {
-	l := openLedger(tb, testserver.Postgres(tb)+" pool_max_conns=4 synchronous_commit=off", lifetimes)
+	l := openLedger(tb, servertest.Postgres(tb)+" pool_max_conns=4 synchronous_commit=off", lifetimes)
 	assert.NilError(tb, l.Migrate(tb.Context()))
 	_, err := l.pool.Exec(tb.Context(), "CREATE TABLE ledger (serial bigserial, id text)")
 	assert.NilError(tb, err)

@@ -24,13 +24,12 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // TestKafkaFaults runs faults of ordinary use on Apache Kafka, Postgres and Redis.
 func TestKafkaFaults(t *testing.T) {
-	kafka := kafkatest.Start(t, kafkatest.Options{})
+	kafka := servertest.Kafka(t, servertest.KafkaOptions{})
 	for name, test := range map[string]func(*testing.T, *cluster){
 		"groups-postgres": testTwoGroupsOnPostgres,
 		"groups-redis":    testTwoGroupsOnRedis,
@@ -54,7 +53,7 @@ func TestKafkaFaults(t *testing.T) {
 const faultPartitions = 8
 
 // newTopics returns a cluster whose group and topics have the name.
-func newTopics(tb testing.TB, kafka *kafkatest.Cluster, name string, partitions int) *cluster {
+func newTopics(tb testing.TB, kafka *servertest.Cluster, name string, partitions int) *cluster {
 	kafka.CreateTopic(tb, name, partitions, 1)
 	kafka.CreateTopic(tb, name+".dlt", 1, 1)
 	c := connect(tb, kafka.Addr)
@@ -85,7 +84,7 @@ func testTwoGroupsOnPostgres(t *testing.T, c *cluster) {
 }
 
 func testTwoGroupsOnRedis(t *testing.T, c *cluster) {
-	c.testTwoGroups(atLeastOnce(newRedis(t, testserver.NewRedis(t).Address(), longLease), c.send), c.sent)
+	c.testTwoGroups(atLeastOnce(newRedis(t, servertest.NewRedis(t).Address(), longLease), c.send), c.sent)
 	c.awaitLog("the dedup store can lose keys", 1) // This Redis does not persist them.
 }
 
@@ -118,7 +117,7 @@ func testKeyedByUser(t *testing.T, c *cluster) {
 	ids := byUser(0, 3, 0, 30)
 	c.produce(0, ids...)
 	c.produce(0, ids...)
-	config := c.defaults(atLeastOnce(newRedis(t, testserver.NewRedis(t).Address(), longLease), c.send))
+	config := c.defaults(atLeastOnce(newRedis(t, servertest.NewRedis(t).Address(), longLease), c.send))
 	config.Concurrency = 4
 	c.start(config)
 	c.awaitCommit(0, 60)
@@ -246,7 +245,7 @@ func testMigrate(t *testing.T, c *cluster) {
 
 func reject(context.Context, consumer.Record) error { return consumer.Permanent(errBusy) }
 
-func testRecreatedDeadLetterTopic(t *testing.T, c *cluster, kafka *kafkatest.Cluster) {
+func testRecreatedDeadLetterTopic(t *testing.T, c *cluster, kafka *servertest.Cluster) {
 	config := c.defaults(atLeastOnce(newLedger(t, longLease).Store, reject))
 	config.Concurrency = 8
 	c.start(config)
@@ -255,7 +254,7 @@ func testRecreatedDeadLetterTopic(t *testing.T, c *cluster, kafka *kafkatest.Clu
 
 	_, err := c.admin.DeleteTopic(t.Context(), c.deadLetterTopic)
 	assert.NilError(t, err)
-	kafkatest.Eventually(t, func() error {
+	servertest.Eventually(t, func() error {
 		topics, err := c.admin.ListTopics(t.Context())
 		if err == nil && topics.Has(c.deadLetterTopic) {
 			err = errors.New("the topic still exists")
@@ -289,7 +288,7 @@ func testLargeRecords(t *testing.T, c *cluster) {
 }
 
 func testHandlerHangs(t *testing.T, c *cluster) {
-	store := newRedis(t, testserver.NewRedis(t).Address(), dedup.Lifetimes{Lease: 2 * time.Second})
+	store := newRedis(t, servertest.NewRedis(t).Address(), dedup.Lifetimes{Lease: 2 * time.Second})
 	released, release := context.WithCancel(t.Context())
 	defer release()
 	c.produce(3, "honours its context")
@@ -314,7 +313,7 @@ func testHandlerHangs(t *testing.T, c *cluster) {
 // Redis is killed while the consumers are idle, and one of them stops during the outage.
 func testRedisOutageAndRebalances(t *testing.T, c *cluster) {
 	const partitions, step = faultPartitions, 250
-	server := testserver.NewRedis(t, "--appendonly", "yes")
+	server := servertest.NewRedis(t, "--appendonly", "yes")
 	store := newRedis(t, server.Address(), longLease)
 
 	var calls [2]atomic.Int32

@@ -10,7 +10,7 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // TestKafkaGrowth checks the loss and the steps of finding.AddsPartitions, with Java clients.
@@ -21,13 +21,13 @@ func TestKafkaGrowth(t *testing.T) {
 	for _, protocol := range []string{"classic", "consumer"} {
 		want[protocol+"/latest"], want[protocol+"/earliest"], want[protocol+"/by_duration:PT1H"] = skipped, all, all
 	}
-	c := kafkatest.Start(t, kafkatest.Options{Properties: map[string]string{
+	c := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{
 		"group.consumer.min.heartbeat.interval.ms": "500", "group.consumer.heartbeat.interval.ms": "500",
 	}})
 	c.CreateTopic(t, "t", 2, 1)
-	grow := kafkatest.Java(t, slices.AppendSeq([]string{"testdata/Grow.java", c.Addr}, maps.Keys(want))...)
+	grow := servertest.Java(t, slices.AppendSeq([]string{"testdata/Grow.java", c.Addr}, maps.Keys(want))...)
 	var got map[string][]int
-	assert.NilError(t, json.Unmarshal([]byte(kafkatest.Run(t, grow)), &got))
+	assert.NilError(t, json.Unmarshal([]byte(servertest.Run(t, grow)), &got))
 	for _, values := range got {
 		slices.Sort(values)
 	}

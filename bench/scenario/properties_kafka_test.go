@@ -10,13 +10,13 @@ import (
 
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // The names and defaults of properties must be those of Kafka's own configuration classes.
 func TestKafkaProperties(t *testing.T) {
 	defaults := map[string]string{}
-	for line := range strings.Lines(kafkatest.Run(t, kafkatest.Java(t, "testdata/Properties.java"))) {
+	for line := range strings.Lines(servertest.Run(t, servertest.Java(t, "testdata/Properties.java"))) {
 		path, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		defaults[path] = value
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // Every password contains "hunter2". As in Kafka's documentation, keytool's key stores also hold the CA.
@@ -45,9 +45,9 @@ done`
 
 // securedCluster writes the key stores to a new working directory. Its user "reader" has only Read and
 // Describe on the topic orders, "viewer" has only Describe, and "nobody" has no ACL.
-func securedCluster(t *testing.T) *kafkatest.Cluster {
+func securedCluster(t *testing.T) *servertest.Cluster {
 	t.Chdir(t.TempDir())
-	kafkatest.Run(t, exec.Command("sh", "-ec", keyStoreScript))
+	servertest.Run(t, exec.Command("sh", "-ec", keyStoreScript))
 	properties := map[string]string{
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"super.users":           "User:ANONYMOUS",
@@ -66,7 +66,7 @@ func securedCluster(t *testing.T) *kafkatest.Cluster {
 	} {
 		properties["listener.name."+name+".sasl.jaas.config"] = "org.apache.kafka.common.security." + module
 	}
-	c := kafkatest.Start(t, kafkatest.Options{Properties: properties, Listeners: map[string]kafkatest.Listener{
+	c := servertest.Kafka(t, servertest.KafkaOptions{Properties: properties, Listeners: map[string]servertest.Listener{
 		"TLS": {Protocol: "SSL"}, "MTLS": {Protocol: "SSL"},
 		"SASL": {Protocol: "SASL_PLAINTEXT"}, "BOTH": {Protocol: "SASL_SSL"},
 		"DOCKER": {Protocol: "PLAINTEXT", Advertised: "127.0.0.1:1"},
@@ -223,9 +223,9 @@ func TestKafkaSecurity(t *testing.T) {
 		_, advice, _ := strings.Cut(check(t, "not authorised to read", args...), "kafka-acls.sh")
 		advice = strings.Replace(advice, cluster.Listeners["SASL"], cluster.Addr, 1) // the administrator's listener
 		writeFile(t, "admin.properties", "")
-		tool := kafkatest.Java(t, "org.apache.kafka.tools.AclCommand").Args
-		kafkatest.Run(t, exec.Command("sh", append([]string{"-c", `"$@"` + advice, "sh"}, tool...)...))
-		kafkatest.Eventually(t, func() error {
+		tool := servertest.Java(t, "org.apache.kafka.tools.AclCommand").Args
+		servertest.Run(t, exec.Command("sh", append([]string{"-c", `"$@"` + advice, "sh"}, tool...)...))
+		servertest.Eventually(t, func() error {
 			if code := run(t.Context(), args, nil, io.Discard, io.Discard); code != exitOK {
 				return fmt.Errorf("exit code %d", code)
 			}

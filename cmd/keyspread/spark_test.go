@@ -16,8 +16,8 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 const (
@@ -53,7 +53,7 @@ func sparkRecords() (records []*kgo.Record) {
 
 // runSpark writes spark.json. With -update, it also saves the file for the tests of package ingest.
 func runSpark(t *testing.T, dir, fixture, args string) {
-	cmd := kafkatest.Spark(t, absolute(t, "../../bench/spark/summarize.py"))
+	cmd := servertest.Spark(t, absolute(t, "../../bench/spark/summarize.py"))
 	cmd.Dir, cmd.Args = dir, append(cmd.Args, strings.Fields(args+" spark.json"+sparkRange)...)
 	output, err := cmd.CombinedOutput()
 	log := string(output)
@@ -81,8 +81,8 @@ func readSummary(t *testing.T, dir, name string) (*profile.Profile, map[string][
 
 func TestSparkAgreesWithScan(t *testing.T) {
 	const login = "org.apache.kafka.common.security.plain.PlainLoginModule required "
-	c := kafkatest.Start(t, kafkatest.Options{
-		Listeners: map[string]kafkatest.Listener{"SASL": {Protocol: "SASL_PLAINTEXT"}},
+	c := servertest.Kafka(t, servertest.KafkaOptions{
+		Listeners: map[string]servertest.Listener{"SASL": {Protocol: "SASL_PLAINTEXT"}},
 		Properties: map[string]string{
 			"sasl.enabled.mechanisms":                   "PLAIN",
 			"listener.name.sasl.plain.sasl.jaas.config": login + `user_reader="` + sparkSecret + `";`,
@@ -100,7 +100,7 @@ func TestSparkAgreesWithScan(t *testing.T) {
 	}
 	_, err = c.Admin.UpdatePartitions(ctx, 8, "orders") // The last two stay empty.
 	assert.NilError(t, err)
-	kafkatest.Eventually(t, func() error {
+	servertest.Eventually(t, func() error {
 		c.Client.PurgeTopicsFromClient("orders")
 		stable, stableErr := c.Admin.ListCommittedOffsets(ctx, "orders")
 		end, err := c.Admin.ListEndOffsets(ctx, "orders")

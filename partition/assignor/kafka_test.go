@@ -13,12 +13,12 @@ import (
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // TestKafkaVectors checks that Kafka's classes still produce the recorded vectors. Use -update to record them.
 func TestKafkaVectors(t *testing.T) {
-	golden.Assert(t, kafkatest.Run(t, kafkatest.Java(t, "testdata/Vectors.java")), "vectors.jsonl")
+	golden.Assert(t, servertest.Run(t, servertest.Java(t, "testdata/Vectors.java")), "vectors.jsonl")
 }
 
 // TestKafkaUniform checks that identically configured groups of Java consumers get different assignments from a
@@ -38,13 +38,13 @@ func TestKafkaUniform(t *testing.T) {
 		predicted[describe(owned)] = true
 	}
 
-	c := kafkatest.Start(t, kafkatest.Options{Properties: map[string]string{
+	c := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{
 		"group.consumer.min.heartbeat.interval.ms": "200", "group.consumer.heartbeat.interval.ms": "200",
 	}})
 	c.CreateTopic(t, "t", partitions, 1)
-	join := kafkatest.Java(t, "testdata/Join.java", c.Addr, "t", strconv.Itoa(partitions), "1,2,3,4", "1,3,4", "2,4", "4")
+	join := servertest.Java(t, "testdata/Join.java", c.Addr, "t", strconv.Itoa(partitions), "1,2,3,4", "1,3,4", "2,4", "4")
 	measured := map[string]bool{}
-	for line := range strings.Lines(kafkatest.Run(t, join)) {
+	for line := range strings.Lines(servertest.Run(t, join)) {
 		var owned [][]int
 		assert.NilError(t, json.Unmarshal([]byte(line), &owned))
 		assert.Check(t, predicted[describe(owned)], "%v is not among the %d predicted outcomes", owned, len(predicted))

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -28,17 +28,17 @@ assert producer.flush(60) == 0
 
 // The guide's Java and Python producers must fill a real topic as the Go partitioner does.
 func TestKafkaProducers(t *testing.T) {
-	cluster := kafkatest.Start(t, kafkatest.Options{})
+	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
 	cluster.CreateTopic(t, "orders", 12, 1)
 	dir := t.TempDir()
 	assert.NilError(t, os.CopyFS(dir, os.DirFS("testdata/producers")))
 	for _, cmd := range []*exec.Cmd{
-		kafkatest.Java(t, "com.sun.tools.javac.Main", "-proc:none", "RoutingTable.java", "Send.java"),
-		kafkatest.Java(t, "Send"),
-		kafkatest.Python(t, "-c", sendPython),
+		servertest.Java(t, "com.sun.tools.javac.Main", "-proc:none", "RoutingTable.java", "Send.java"),
+		servertest.Java(t, "Send"),
+		servertest.Python(t, "-c", sendPython),
 	} {
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "BROKERS="+cluster.Addr)
-		kafkatest.Run(t, cmd)
+		servertest.Run(t, cmd)
 	}
 
 	plan, err := deploy.Load(strings.NewReader(producerFile(t, "plan.json")))

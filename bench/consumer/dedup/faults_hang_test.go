@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // When a server hangs, each message must finish within about one timeout, even without a context
@@ -28,9 +28,9 @@ func TestHang(t *testing.T) {
 		}
 		return store
 	}
-	openRedis := func(t *testing.T) (*testserver.Server, *redis.Store) {
+	openRedis := func(t *testing.T) (*servertest.Server, *redis.Store) {
 		t.Helper()
-		server := testserver.NewRedis(t)
+		server := servertest.NewRedis(t)
 		client, err := redis.Dial(server.Address())
 		if err != nil {
 			t.Fatal(err)
@@ -43,30 +43,30 @@ func TestHang(t *testing.T) {
 		return server, store
 	}
 	for name, row := range map[string]struct {
-		open    func(t *testing.T) (*testserver.Server, dedup.Store)
+		open    func(t *testing.T) (*servertest.Server, dedup.Store)
 		policy  dedup.FailurePolicy // the guard's policy
 		verdict dedup.Verdict
 		limit   time.Duration // per message
 	}{
-		"redis": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+		"redis": {func(t *testing.T) (*servertest.Server, dedup.Store) {
 			server, store := openRedis(t)
 			return server, bound(t, store)
 		}, dedup.FailClosed, dedup.Wait, 5 * timeout},
-		"redis, fail-open": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+		"redis, fail-open": {func(t *testing.T) (*servertest.Server, dedup.Store) {
 			server, store := openRedis(t)
 			return server, bound(t, store)
 		}, dedup.FailOpen, dedup.Unprotected, 5 * timeout},
-		"redis with default timeouts": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+		"redis with default timeouts": {func(t *testing.T) (*servertest.Server, dedup.Store) {
 			return openRedis(t)
 		}, dedup.FailClosed, dedup.Wait, 3*redis.DefaultTimeout + time.Second},
-		"redis as the hot tier": {func(t *testing.T) (*testserver.Server, dedup.Store) {
+		"redis as the hot tier": {func(t *testing.T) (*servertest.Server, dedup.Store) {
 			server, fast := openRedis(t)
 			return server, tiers(t, fast, openBolt(t, t.TempDir()+"/claims"), dedup.TwoTierOptions{
 				Claims: dedup.ClaimsDurable, HotTTL: lifetimes.TTL, HotTimeout: timeout,
 			})
 		}, dedup.FailClosed, dedup.Applied, 5 * timeout},
-		"postgres": {func(t *testing.T) (*testserver.Server, dedup.Store) {
-			server := testserver.NewPostgres(t)
+		"postgres": {func(t *testing.T) (*servertest.Server, dedup.Store) {
+			server := servertest.NewPostgres(t)
 			migrate(t, server.Address())
 			pool, err := pgxpool.New(t.Context(), server.Address())
 			if err != nil {

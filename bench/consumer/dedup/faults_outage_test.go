@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/filter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testseed"
 )
 
@@ -54,16 +54,16 @@ func during(t *testing.T, c *consumer, r *record, seed uint64, fault func(rng *r
 // This kills and restarts the server under a fail-closed consumer. No completion may be lost, and
 // every message must eventually be applied.
 func TestOutage(t *testing.T) {
-	testserver.SkipIfShort(t)
+	servertest.SkipIfShort(t)
 	const outages = 4
 	for _, store := range []string{"redis", "postgres"} {
 		t.Run(store, func(t *testing.T) {
 			seed := testseed.Get(t)
-			var server *testserver.Server
+			var server *servertest.Server
 			if store == "redis" {
-				server = testserver.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
+				server = servertest.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
 			} else {
-				server = testserver.NewPostgres(t)
+				server = servertest.NewPostgres(t)
 				migrate(t, server.Address())
 			}
 			a := consumerConfig{Store: store, Address: server.Address()}

@@ -17,14 +17,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // This kills 500 consumer processes at random times. No completion may be lost, and no effect may
 // be repeated within its lease. Transactional effects may not be repeated at all.
 func TestKills(t *testing.T) {
-	testserver.SkipIfShort(t)
+	servertest.SkipIfShort(t)
 	const kills = 125
 	for _, store := range []string{"bolt", "postgres", "postgres-tx", "redis"} {
 		t.Run(store, func(t *testing.T) {
@@ -34,9 +34,9 @@ func TestKills(t *testing.T) {
 			case "bolt":
 				address = filepath.Join(t.TempDir(), "claims")
 			case "redis":
-				address = testserver.Redis(t)
+				address = servertest.Redis(t)
 			default:
-				address = testserver.Postgres(t)
+				address = servertest.Postgres(t)
 				migrate(t, address)
 			}
 			runWithKills(t, consumerConfig{Store: store, Address: address}, kills, seed)

@@ -18,7 +18,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 var (
@@ -94,7 +94,7 @@ func measure(t *testing.T, cases []*testCase, dir string) {
 // atOnce returns the number of simultaneous runs. Replication multiplies the CPU time of each.
 func atOnce(c *testCase) int { return max(1, *concurrent/c.input.Replication) }
 
-func start(t *testing.T, c *testCase) *kafkatest.Cluster {
+func start(t *testing.T, c *testCase) *servertest.Cluster {
 	properties := map[string]string{
 		"group.initial.rebalance.delay.ms":                 "3000", // Kafka's default, which kafkatest changes
 		"share.coordinator.state.topic.num.partitions":     "1",
@@ -102,11 +102,11 @@ func start(t *testing.T, c *testCase) *kafkatest.Cluster {
 		"share.coordinator.state.topic.min.isr":            "1",
 	}
 	maps.Copy(properties, c.broker)
-	return kafkatest.Start(t, kafkatest.Options{Brokers: c.input.Replication, Properties: properties})
+	return servertest.Kafka(t, servertest.KafkaOptions{Brokers: c.input.Replication, Properties: properties})
 }
 
 // run runs each case once, and leaves the logs in dir.
-func run(t *testing.T, cluster *kafkatest.Cluster, cases []*testCase, dir string, batch int) []output {
+func run(t *testing.T, cluster *servertest.Cluster, cases []*testCase, dir string, batch int) []output {
 	var dirs []string
 	for i, c := range cases {
 		dirs = append(dirs, filepath.Join(dir, fmt.Sprintf("%s-%d-%d", c.Name, batch, i)))
@@ -119,7 +119,7 @@ func run(t *testing.T, cluster *kafkatest.Cluster, cases []*testCase, dir string
 	assert.NilError(t, err)
 	defer log.Close()
 	args := []string{"-Dlog4j2.level=INFO", "testdata/Runner.java", cluster.Addr, fmt.Sprint(atOnce(cases[0]))}
-	cmd := kafkatest.Java(t, append(args, dirs...)...)
+	cmd := servertest.Java(t, append(args, dirs...)...)
 	cmd.Stdout, cmd.Stderr = log, os.Stderr
 	assert.NilError(t, cmd.Run(), "Runner.java failed; see %s", log.Name())
 	outputs := make([]output, len(cases))

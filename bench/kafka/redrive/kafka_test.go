@@ -31,16 +31,15 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
 	"github.com/keyspread/keyspread/bench/kafka"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 	"github.com/keyspread/keyspread/bench/kafka/redrive"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 var lifetimes = dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
 
 func postgresStore(t *testing.T) (dedup.Store, string) {
-	url := testserver.Postgres(t)
+	url := servertest.Postgres(t)
 	pool, err := pgxpool.New(t.Context(), url)
 	assert.NilError(t, err)
 	t.Cleanup(pool.Close)
@@ -51,7 +50,7 @@ func postgresStore(t *testing.T) (dedup.Store, string) {
 }
 
 func redisStore(t *testing.T) (dedup.Store, string) {
-	url := testserver.NewRedis(t, "--appendonly", "yes").Address()
+	url := servertest.NewRedis(t, "--appendonly", "yes").Address()
 	client, err := redis.Dial(url + "?write_timeout=30s")
 	assert.NilError(t, err)
 	t.Cleanup(client.Close)
@@ -64,8 +63,8 @@ func redisStore(t *testing.T) (dedup.Store, string) {
 // delayed retry. The operator uses the command line while the consumer runs.
 func TestKafkaIncident(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "keyspread")
-	kafkatest.Run(t, exec.Command("go", "build", "-o", binary, "github.com/keyspread/keyspread/cmd/keyspread"))
-	cluster := kafkatest.Start(t, kafkatest.Options{})
+	servertest.Run(t, exec.Command("go", "build", "-o", binary, "github.com/keyspread/keyspread/cmd/keyspread"))
+	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
 	for name, row := range map[string]struct {
 		store   func(*testing.T) (dedup.Store, string)
 		killsAt []int // the numbers of replays after which run is killed
@@ -84,7 +83,7 @@ func TestKafkaIncident(t *testing.T) {
 				return exec.CommandContext(t.Context(), binary, append([]string{"redrive"}, args...)...)
 			}
 			output := func(args ...string) string {
-				out := kafkatest.Run(t, command(args...))
+				out := servertest.Run(t, command(args...))
 				t.Logf("keyspread redrive %s\n%s", strings.Join(args, " "), out)
 				return out
 			}
@@ -144,7 +143,7 @@ func TestKafkaIncident(t *testing.T) {
 }
 
 // Two records of 1,000,091 random bytes have references as dead letters. The second is deleted before its replay.
-func testLargeRecord(t *testing.T, cluster *kafkatest.Cluster, binary string) {
+func testLargeRecord(t *testing.T, cluster *servertest.Cluster, binary string) {
 	cluster.CreateTopic(t, source, 1, 1)
 	cluster.CreateTopic(t, dlt, 1, 1)
 	client, err := kafka.Connect(t.Context(), new(kafka.Config), cluster.Addr, time.Minute,
@@ -185,14 +184,14 @@ func testLargeRecord(t *testing.T, cluster *kafkatest.Cluster, binary string) {
 // A bank is a consumer that counts the charges of each payment. Its topic and its group have the same name.
 type bank struct {
 	*testing.T
-	cluster *kafkatest.Cluster
+	cluster *servertest.Cluster
 	name    string
 	down    atomic.Bool
 	mu      sync.Mutex
 	charges map[string]int
 }
 
-func startBank(t *testing.T, cluster *kafkatest.Cluster, name string, store dedup.Store) *bank {
+func startBank(t *testing.T, cluster *servertest.Cluster, name string, store dedup.Store) *bank {
 	cluster.CreateTopic(t, name, 6, 1)
 	cluster.CreateTopic(t, name+".dlt", 2, 1)
 	b := &bank{T: t, cluster: cluster, name: name, charges: map[string]int{}}
@@ -251,7 +250,7 @@ func (b *bank) end(topic string) (sum int64) {
 }
 
 func (b *bank) awaitEnd(topic string, want int64) {
-	kafkatest.Eventually(b, func() error {
+	servertest.Eventually(b, func() error {
 		if got := b.end(topic); got < want {
 			return fmt.Errorf("topic %s has %d of %d records", topic, got, want)
 		}
@@ -260,7 +259,7 @@ func (b *bank) awaitEnd(topic string, want int64) {
 }
 
 func (b *bank) awaitConsumer() {
-	kafkatest.Eventually(b, func() error {
+	servertest.Eventually(b, func() error {
 		commits, err := b.cluster.Admin.FetchOffsets(b.Context(), b.name)
 		lag := b.end(b.name)
 		for _, commit := range commits[b.name] {

@@ -11,8 +11,8 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
 	"github.com/keyspread/keyspread/bench/kafka/redrive"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 func TestStoreErrorsHideThePassword(t *testing.T) {
@@ -27,14 +27,14 @@ func TestStoreErrorsHideThePassword(t *testing.T) {
 }
 
 func TestUnusedStoreIsAnError(t *testing.T) {
-	for _, url := range []string{testserver.Postgres(t), testserver.Redis(t)} {
+	for _, url := range []string{servertest.Postgres(t), servertest.Redis(t)} {
 		_, err := redrive.OpenStore(t.Context(), url, "", time.Minute)
 		assert.ErrorContains(t, err, "--store-name")
 	}
 }
 
 func TestRedisRestartDuringRun(t *testing.T) {
-	server := testserver.NewRedis(t)
+	server := servertest.NewRedis(t)
 	f := newFixture(t)
 	client, err := redis.Dial(server.Address() + "?dial_timeout=1m&write_timeout=1m")
 	assert.NilError(t, err)
@@ -74,7 +74,7 @@ func TestRedisHistory(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, url := newFixture(t), testserver.NewRedis(t, row.settings...).Address()
+			f, url := newFixture(t), servertest.NewRedis(t, row.settings...).Address()
 			client, err := redis.Dial(url)
 			assert.NilError(t, err)
 			defer client.Close()

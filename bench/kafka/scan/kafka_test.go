@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-func startKafka(tb testing.TB, brokers int) (testCluster, *kafkatest.Cluster) {
-	c := kafkatest.Start(tb, kafkatest.Options{Brokers: brokers, Properties: map[string]string{
+func startKafka(tb testing.TB, brokers int) (testCluster, *servertest.Cluster) {
+	c := servertest.Kafka(tb, servertest.KafkaOptions{Brokers: brokers, Properties: map[string]string{
 		"log.cleaner.backoff.ms": "200", "log.cleaner.enable": "true",
 	}})
 	return testCluster{c.Addr, c.CreateTopic, func() {}}, c

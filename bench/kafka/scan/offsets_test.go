@@ -10,8 +10,8 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 func wantBlocker(t *testing.T, s *profile.Scan, code finding.Code) finding.Finding {
@@ -43,7 +43,7 @@ func (c testCluster) compactedHotKey(t *testing.T) {
 		write(1+i/10, 1, 1, fmt.Sprint("b", i))
 	}
 	c.compact()
-	kafkatest.Eventually(t, func() error {
+	servertest.Eventually(t, func() error {
 		if got, _ := topic.read(Options{}); got["hot"] != 1 {
 			return fmt.Errorf("read %v", got)
 		}
@@ -95,7 +95,7 @@ func (c testCluster) healthyTransactions(t *testing.T) {
 		producer.write(3, record(1, "b", 1))
 		assert.NilError(t, producer.client.EndTransaction(t.Context(), kgo.TryCommit))
 	}
-	kafkatest.Eventually(t, func() error { // Brokers write markers asynchronously.
+	servertest.Eventually(t, func() error { // Brokers write markers asynchronously.
 		if got, _ := topic.read(Options{}); got["a"]+got["b"] != 40 {
 			return fmt.Errorf("read %v", got)
 		}

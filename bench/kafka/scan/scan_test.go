@@ -24,8 +24,8 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/kafka"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/bench/servertest"
 	_ "github.com/keyspread/keyspread/bench/testseed"
 	"github.com/keyspread/keyspread/bench/units"
 )
@@ -212,7 +212,7 @@ func (c testCluster) transactions(t *testing.T) {
 	begin(b, 30, "open")
 	assert.NilError(t, a.client.EndTransaction(t.Context(), kgo.TryAbort))
 
-	kafkatest.Eventually(t, func() error { // Brokers write markers asynchronously.
+	servertest.Eventually(t, func() error { // Brokers write markers asynchronously.
 		if _, s := topic.read(Options{Uncommitted: true}); s.Ranges[0].End != 62 {
 			return fmt.Errorf("read %v", s.Ranges)
 		}
@@ -240,7 +240,7 @@ func (c testCluster) compaction(t *testing.T) {
 		topic.write([]int{1, 500, 1}[i], r)
 	}
 	c.compact()
-	kafkatest.Eventually(t, func() error {
+	servertest.Eventually(t, func() error {
 		if got, _ := topic.read(Options{}); !maps.Equal(got, tally{"first": 1, "updated": 1, "last": 1}) {
 			return fmt.Errorf("read %v", got)
 		}

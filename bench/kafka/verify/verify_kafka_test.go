@@ -11,8 +11,8 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/kafka"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
 	"github.com/keyspread/keyspread/bench/kafka/verify"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // overloaded gives its hot partition a backlog of about two seconds, which dwarfs the noise of a busy machine.
@@ -25,7 +25,7 @@ kafka: {consumer: {auto.commit.interval.ms: 1000}}
 `
 
 func TestKafkaVerify(t *testing.T) {
-	broker := kafkatest.Start(t, kafkatest.Options{Properties: map[string]string{
+	broker := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{
 		"group.consumer.heartbeat.interval.ms": "500", "group.consumer.min.heartbeat.interval.ms": "500",
 	}})
 	broker.CreateTopic(t, "orders", 1, 1)
@@ -55,7 +55,7 @@ func TestKafkaVerify(t *testing.T) {
 		}), context.Canceled)
 		cancel()
 	}
-	kafkatest.Eventually(t, func() error {
+	servertest.Eventually(t, func() error {
 		if got := contents(t, broker.Admin); got != "orders" {
 			return fmt.Errorf("the cluster has %s", got)
 		}

@@ -16,23 +16,22 @@ import (
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // TestKafkaLibraries checks the dead letters of Spring Kafka and Kafka Connect, in the versions of
-// bench/kafka/kafkatest/testdata/pom.xml. With -update, it saves them for [TestCapturedLetters].
+// bench/servertest/testdata/pom.xml. With -update, it saves them for [TestCapturedLetters].
 func TestKafkaLibraries(t *testing.T) {
-	cluster := kafkatest.Start(t, kafkatest.Options{Properties: map[string]string{"log.retention.ms": "-1"}})
+	cluster := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{"log.retention.ms": "-1"}})
 	deadLetterTopics := []string{"spring-dlt", "hops-dlt-dlt", "retry-dlt", "connect-dlt"}
 	_, err := cluster.Admin.CreateTopics(t.Context(), 2, 1, nil, append(deadLetterTopics,
 		"spring", "hops", "hops-dlt", "retry", "retry-retry-100", "retry-retry-200", "connect", "append")...)
 	assert.NilError(t, err)
 	cluster.CreateTopic(t, "append-dlt", 1, 1, "message.timestamp.type=LogAppendTime")
-	testserver.Launch(t, "Spring Kafka", `exec "$@"`,
-		kafkatest.Java(t, must(filepath.Abs("testdata/Listeners.java")), cluster.Addr).Args...)
-	testserver.Launch(t, "Kafka Connect", string(golden.Get(t, "connect.sh")),
-		append([]string{cluster.Addr, must(filepath.Abs("testdata/Sink.java"))}, kafkatest.Java(t).Args...)...)
+	servertest.Launch(t, "Spring Kafka", `exec "$@"`,
+		servertest.Java(t, must(filepath.Abs("testdata/Listeners.java")), cluster.Addr).Args...)
+	servertest.Launch(t, "Kafka Connect", string(golden.Get(t, "connect.sh")),
+		append([]string{cluster.Addr, must(filepath.Abs("testdata/Sink.java"))}, servertest.Java(t).Args...)...)
 
 	client := must(kgo.NewClient(kgo.SeedBrokers(cluster.Addr), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ConsumeTopics(append(deadLetterTopics, "append-dlt")...)))

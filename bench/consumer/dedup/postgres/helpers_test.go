@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // lifetimes holds the default lifetimes, in ticks.
@@ -43,7 +43,7 @@ func newStore(t testing.TB, pool *pgxpool.Pool, options postgres.Options) *postg
 // open returns an empty store with synchronous_commit off.
 func open(t testing.TB, lifetimes dedup.Lifetimes) (*postgres.Store, *pgxpool.Pool) {
 	t.Helper()
-	pool := openPool(t, testserver.Postgres(t)+" synchronous_commit=off")
+	pool := openPool(t, servertest.Postgres(t)+" synchronous_commit=off")
 	return newStore(t, pool, postgres.Options{Lifetimes: lifetimes}), pool
 }
 

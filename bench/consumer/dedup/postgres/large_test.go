@@ -8,13 +8,13 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 func BenchmarkPostgresStore(b *testing.B) {
 	storetest.Benchmark(b, storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-			return newStore(t, openPool(t, testserver.Postgres(t)), postgres.Options{Lifetimes: l})
+			return newStore(t, openPool(t, servertest.Postgres(t)), postgres.Options{Lifetimes: l})
 		},
 	})
 }

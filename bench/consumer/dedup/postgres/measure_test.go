@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // This measures disk use per completed 36-byte ID, for rows written once and for rows claimed and
@@ -26,7 +26,7 @@ func TestBytesPerEntry(t *testing.T) {
 		n = 1_000_000
 	}
 	ctx := context.Background()
-	pool := openPool(t, testserver.Postgres(t)+" synchronous_commit=off")
+	pool := openPool(t, servertest.Postgres(t)+" synchronous_commit=off")
 	vacuumed := func(store *postgres.Store, table string) postgres.Sizes {
 		t.Helper()
 		if _, err := pool.Exec(ctx, "vacuum analyze "+table); err != nil {

@@ -8,11 +8,11 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 func TestConcurrentMigrate(t *testing.T) {
-	dsn := testserver.Postgres(t)
+	dsn := servertest.Postgres(t)
 	var group sync.WaitGroup
 	for range 8 {
 		pool := openPool(t, dsn)
@@ -67,7 +67,7 @@ func TestMigrateDelaysNobody(t *testing.T) {
 func TestMigrateLocksOneTable(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	pool := openPool(t, testserver.Postgres(t))
+	pool := openPool(t, servertest.Postgres(t))
 	migrate := func(table string) error {
 		store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes, Table: table})
 		if err != nil {

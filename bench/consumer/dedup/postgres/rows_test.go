@@ -15,7 +15,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // During a rebalance two consumers process the same batch. Claims apply each message once, whereas
@@ -23,7 +23,7 @@ import (
 func TestRebalanceRace(t *testing.T) {
 	const messages = 200
 	ctx := context.Background()
-	dsn := testserver.Postgres(t) + " synchronous_commit=off"
+	dsn := servertest.Postgres(t) + " synchronous_commit=off"
 	consumers := make([]*postgres.Store, 2)
 	pools := make([]*pgxpool.Pool, 2)
 	for i := range consumers {
@@ -260,7 +260,7 @@ func scans(t testing.TB, tx pgx.Tx) map[string]int64 {
 // checked.
 func TestSystemOfRecord(t *testing.T) {
 	ctx := context.Background()
-	server := testserver.NewPostgres(t)
+	server := servertest.NewPostgres(t)
 	pool := openPool(t, server.Address())
 	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
 	const n = 60

@@ -15,14 +15,14 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testseed"
 )
 
 // This runs without synchronous commits. TestSystemOfRecord covers durability.
 func TestStore(t *testing.T) {
 	const withoutWaiting = " synchronous_commit=off"
-	testserver.SkipIfShort(t)
+	servertest.SkipIfShort(t)
 	const rounds = 300
 	var servers sync.Map // maps each store to its DSN
 	open := func(t testing.TB, dsn string, options postgres.Options) dedup.Store {
@@ -33,7 +33,7 @@ func TestStore(t *testing.T) {
 	t.Run("caller's clock", func(t *testing.T) {
 		storetest.Run(t, storetest.Subject{
 			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-				return open(t, testserver.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l})
+				return open(t, servertest.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l})
 			},
 			Reopen: func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
 				dsn, _ := servers.Load(store)
@@ -45,7 +45,7 @@ func TestStore(t *testing.T) {
 	t.Run("server's clock", func(t *testing.T) {
 		storetest.Run(t, storetest.Subject{
 			Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-				return open(t, testserver.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l, ServerClock: true})
+				return open(t, servertest.Postgres(t)+withoutWaiting, postgres.Options{Lifetimes: l, ServerClock: true})
 			},
 			OwnClock: true, Tick: time.Microsecond, Rounds: rounds,
 		})
@@ -189,7 +189,7 @@ func TestDuplicateWritesNothing(t *testing.T) {
 // These names would allow SQL injection if they were not quoted.
 func TestNamesAreQuoted(t *testing.T) {
 	ctx := context.Background()
-	pool := openPool(t, testserver.Postgres(t))
+	pool := openPool(t, servertest.Postgres(t))
 	schema := fmt.Sprintf(`odd "schema' %d`, time.Now().UnixNano())
 	quoted := `"` + strings.ReplaceAll(schema, `"`, `""`) + `"`
 	if _, err := pool.Exec(ctx, "create schema "+quoted); err != nil {
@@ -228,7 +228,7 @@ func TestNamesAreQuoted(t *testing.T) {
 // The store uses the caller's time exactly, unless ServerClock is set.
 func TestClocks(t *testing.T) {
 	ctx := context.Background()
-	pool := openPool(t, testserver.Postgres(t))
+	pool := openPool(t, servertest.Postgres(t))
 	l := dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}
 	server := newStore(t, pool, postgres.Options{Lifetimes: l, ServerClock: true, Table: "server"})
 	before := dedup.Time(time.Now().UnixNano())
@@ -263,7 +263,7 @@ func TestClocks(t *testing.T) {
 // Errors name the operation and, if possible, a fix.
 func TestErrors(t *testing.T) {
 	ctx := context.Background()
-	dsn := testserver.Postgres(t)
+	dsn := servertest.Postgres(t)
 	pool := openPool(t, dsn)
 	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
 

@@ -19,7 +19,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/bench/testseed"
 )
 
@@ -108,7 +108,7 @@ func TestTransact(t *testing.T) {
 	for _, mode := range []string{"cache_statement", "exec", "simple_protocol"} {
 		t.Run(mode, func(t *testing.T) {
 			var trips atomic.Int64
-			dsn := testserver.Postgres(t) + " pool_max_conns=1 default_query_exec_mode=" + mode
+			dsn := servertest.Postgres(t) + " pool_max_conns=1 default_query_exec_mode=" + mode
 			pool := configuredPool(t, dsn, func(config *pgxpool.Config) {
 				config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
 				config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -189,7 +189,7 @@ func TestTransactAndLeases(t *testing.T) {
 
 func TestTransactLifetimes(t *testing.T) {
 	ctx := t.Context()
-	pool := openPool(t, testserver.Postgres(t))
+	pool := openPool(t, servertest.Postgres(t))
 	nothing := func(postgres.Tx, []int) error { return nil }
 	forever := newStore(t, pool, postgres.Options{Lifetimes: dedup.Lifetimes{Lease: dedup.Forever}})
 	wantOnly(t, forever.Transact(ctx, keys(1), dedup.Now(), nothing), nil)
@@ -209,7 +209,7 @@ func TestTransactLifetimes(t *testing.T) {
 // Each effect first books a payment. Unless Transact returns nil, neither the payment nor its key may remain.
 func TestTransactOutcomes(t *testing.T) {
 	ctx := t.Context()
-	pool := openPool(t, testserver.Postgres(t)+" synchronous_commit=off pool_max_conns=1")
+	pool := openPool(t, servertest.Postgres(t)+" synchronous_commit=off pool_max_conns=1")
 	store := newStore(t, pool, postgres.Options{Lifetimes: long})
 	ledger := newLedger(t, pool)
 	exec(t, pool, `
@@ -367,7 +367,7 @@ func backend(t *testing.T, tx postgres.Tx) (pid int) {
 // A panic releases the only connection, and the effect's Tx cannot reach it afterwards.
 func TestTxAfterPanic(t *testing.T) {
 	ctx := t.Context()
-	pool := openPool(t, testserver.Postgres(t)+" pool_max_conns=1")
+	pool := openPool(t, servertest.Postgres(t)+" pool_max_conns=1")
 	store := newStore(t, pool, postgres.Options{Lifetimes: long})
 	ledger := newLedger(t, pool)
 	var leaked postgres.Tx
@@ -408,7 +408,7 @@ func TestTxAfterPanic(t *testing.T) {
 // The effect has the session's lock_timeout, and the session keeps its settings.
 func TestTransactSettings(t *testing.T) {
 	ctx := t.Context()
-	pool := openPool(t, testserver.Postgres(t)+" pool_max_conns=1")
+	pool := openPool(t, servertest.Postgres(t)+" pool_max_conns=1")
 	store := newStore(t, pool, postgres.Options{Lifetimes: long})
 	exec(t, pool, "set lock_timeout = '7s'")
 	const sql = "select current_setting('lock_timeout') || ' ' || current_setting('idle_in_transaction_session_timeout')"

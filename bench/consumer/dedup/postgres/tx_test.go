@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // A ledger is a table of effects in the same database as the claims.
@@ -62,7 +62,7 @@ func charge(
 // However a transaction ends, the claim and the effect are both committed or both absent.
 func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 	ctx := context.Background()
-	dsn := testserver.Postgres(t)
+	dsn := servertest.Postgres(t)
 	pool := openPool(t, dsn)
 	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
 	ledger := newLedger(t, pool)
@@ -133,7 +133,7 @@ func TestDedupRowAndLedgerRowCommitTogether(t *testing.T) {
 // outside the claim's transaction is applied twice.
 func TestServerCrash(t *testing.T) {
 	ctx := context.Background()
-	server := testserver.NewPostgres(t)
+	server := servertest.NewPostgres(t)
 	pool := openPool(t, server.Address())
 	store := newStore(t, pool, postgres.Options{Lifetimes: lifetimes})
 	ledger := newLedger(t, pool)

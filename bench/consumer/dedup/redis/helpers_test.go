@@ -12,7 +12,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // lifetimes is long enough that nothing expires during a test.
@@ -39,7 +39,7 @@ func newStore(t testing.TB, client rueidis.Client, lifetimes dedup.Lifetimes) *r
 
 func open(t testing.TB, lifetimes dedup.Lifetimes) (*redis.Store, rueidis.Client) {
 	t.Helper()
-	client := dial(t, testserver.Redis(t))
+	client := dial(t, servertest.Redis(t))
 	return newStore(t, client, lifetimes), client
 }
 

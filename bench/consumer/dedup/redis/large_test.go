@@ -7,13 +7,13 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 func BenchmarkRedisStore(b *testing.B) {
 	storetest.Benchmark(b, storetest.Subject{
 		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store {
-			return newStore(t, dial(t, testserver.Redis(t)), l)
+			return newStore(t, dial(t, servertest.Redis(t)), l)
 		},
 		OwnClock: true,
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // This measures used_memory per completed 36-byte ID, with and without a TTL. The bounds are half
@@ -25,7 +25,7 @@ func TestBytesPerEntry(t *testing.T) {
 		sizes = []int{260_000, 500_000, 530_000, 1_000_000}
 	}
 	for _, ttl := range []time.Duration{0, 24 * time.Hour} {
-		client := dial(t, testserver.NewRedis(t).Address())
+		client := dial(t, servertest.NewRedis(t).Address())
 		store := newStore(t, client, dedup.Lifetimes{Lease: time.Minute, TTL: ttl})
 		seed := [32]byte{byte(ttl >> 40)}
 		random := rand.NewChaCha8(seed)

@@ -14,12 +14,12 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/storetest"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 func TestStore(t *testing.T) {
 	var servers sync.Map // maps each store to its URL
-	testserver.SkipIfShort(t)
+	servertest.SkipIfShort(t)
 	const rounds = 1000
 	open := func(t testing.TB, url string, l dedup.Lifetimes) dedup.Store {
 		store := newStore(t, dial(t, url), l)
@@ -27,7 +27,7 @@ func TestStore(t *testing.T) {
 		return store
 	}
 	storetest.Run(t, storetest.Subject{
-		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store { return open(t, testserver.Redis(t), l) },
+		Open: func(t testing.TB, l dedup.Lifetimes) dedup.Store { return open(t, servertest.Redis(t), l) },
 		// This only reconnects. TestSurvivesARestart kills the server.
 		Reopen: func(t testing.TB, store dedup.Store, l dedup.Lifetimes) dedup.Store {
 			url, _ := servers.Load(store)
@@ -84,7 +84,7 @@ func TestMillisecondExpiry(t *testing.T) {
 func TestRebalanceRace(t *testing.T) {
 	const messages = 500
 	ctx := context.Background()
-	url := testserver.Redis(t)
+	url := servertest.Redis(t)
 	var lock sync.Mutex
 	charges := make(map[int]int)
 	charge := func(i int) {
@@ -136,7 +136,7 @@ func TestRebalanceRace(t *testing.T) {
 // Each operation costs one command. A batch pipelines one command per distinct key.
 func TestOneCommand(t *testing.T) {
 	ctx := context.Background()
-	server := testserver.NewRedis(t)
+	server := servertest.NewRedis(t)
 	client := dial(t, server.Address())
 	store := newStore(t, client, lifetimes)
 	calls := func(work func()) int64 {
@@ -191,7 +191,7 @@ func TestOneCommand(t *testing.T) {
 
 // The server deletes expired keys even if they are never read again.
 func TestRecordsExpireWithoutSweep(t *testing.T) {
-	client := dial(t, testserver.NewRedis(t).Address())
+	client := dial(t, servertest.NewRedis(t).Address())
 	store := newStore(t, client, dedup.Lifetimes{Lease: time.Minute, TTL: 20 * time.Millisecond})
 	const n = 500
 	for i := range n {
@@ -230,7 +230,7 @@ func TestSurvivesARestart(t *testing.T) {
 			if !durable {
 				settings = nil
 			}
-			server := testserver.NewRedis(t, settings...)
+			server := servertest.NewRedis(t, settings...)
 			store := newStore(t, dial(t, server.Address()), lifetimes)
 			const n = 50
 			var claims, duplicates []time.Duration
@@ -286,7 +286,7 @@ func TestSurvivesARestart(t *testing.T) {
 // A call must reload flushed scripts transparently.
 func TestScriptReload(t *testing.T) {
 	ctx := context.Background()
-	server := testserver.NewRedis(t)
+	server := servertest.NewRedis(t)
 	client := dial(t, server.Address())
 	store := newStore(t, client, lifetimes)
 	flush := func() { do(t, client, "SCRIPT", "FLUSH") }
@@ -348,7 +348,7 @@ func TestLargeTokens(t *testing.T) {
 // When memory is full, only new claims fail.
 func TestFullMemory(t *testing.T) {
 	ctx := context.Background()
-	server := testserver.NewRedis(t)
+	server := servertest.NewRedis(t)
 	client := dial(t, server.Address())
 	store := newStore(t, client, lifetimes)
 	done, held, given := claim(t, store, key(1), dedup.Claimed), claim(t, store, key(2), dedup.Claimed), claim(t, store,
@@ -385,7 +385,7 @@ func TestFullMemory(t *testing.T) {
 
 func TestRisks(t *testing.T) {
 	ctx := context.Background()
-	server := testserver.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
+	server := servertest.NewRedis(t, "--appendonly", "yes", "--appendfsync", "always")
 	client := dial(t, server.Address())
 	store := newStore(t, client, lifetimes)
 	for _, row := range []struct {
@@ -432,7 +432,7 @@ func TestRisks(t *testing.T) {
 }
 
 func TestIdentity(t *testing.T) {
-	server := testserver.NewRedis(t)
+	server := servertest.NewRedis(t)
 	client := dial(t, server.Address())
 	identity := func(prefix string) string {
 		t.Helper()
@@ -478,7 +478,7 @@ func TestCluster(t *testing.T) {
 	_, busPort, _ := net.SplitHostPort(bus.Addr().String())
 	listener.Close()
 	bus.Close()
-	server := testserver.NewRedis(t, "--cluster-enabled", "yes", "--bind", "127.0.0.1", "--port", port, "--cluster-port",
+	server := servertest.NewRedis(t, "--cluster-enabled", "yes", "--bind", "127.0.0.1", "--port", port, "--cluster-port",
 		busPort, "--databases", "1")
 	node := dial(t, server.Address())
 	do(t, node, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
@@ -518,7 +518,7 @@ func TestCluster(t *testing.T) {
 
 func TestOptionsAndErrors(t *testing.T) {
 	ctx := context.Background()
-	url := testserver.Redis(t)
+	url := servertest.Redis(t)
 	client := dial(t, url)
 	for _, options := range []redis.Options{
 		{},

@@ -12,7 +12,7 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 // A sent is a payment that was produced.
@@ -97,7 +97,7 @@ func TestCheck(t *testing.T) {
 func TestCreateLedger(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	url := testserver.Postgres(t)
+	url := servertest.Postgres(t)
 	var conns []*pgx.Conn
 	for range 8 {
 		conn, err := pgx.Connect(ctx, url)

@@ -26,8 +26,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
-	"github.com/keyspread/keyspread/bench/internal/testserver"
-	"github.com/keyspread/keyspread/bench/kafka/kafkatest"
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
 const (
@@ -79,8 +78,8 @@ func TestMain(m *testing.M) {
 type system struct {
 	*testing.T
 	result
-	kafka    *kafkatest.Cluster
-	database *testserver.Server
+	kafka    *servertest.Cluster
+	database *servertest.Server
 	pool     *pgxpool.Pool
 	producer *kgo.Client
 	random   *rand.Rand
@@ -104,12 +103,12 @@ type member struct {
 func newSystem(t *testing.T, membership membership, flags ...string) *system {
 	s := &system{T: t, membership: membership, flags: flags, random: rand.New(rand.NewPCG(1, 2))}
 	s.account = rand.NewZipf(s.random, 1.1, 1, accounts-1) // The largest account has a fifth of the payments.
-	s.kafka = kafkatest.Start(t, kafkatest.Options{
+	s.kafka = servertest.Kafka(t, servertest.KafkaOptions{
 		Properties: map[string]string{"group.min.session.timeout.ms": fmt.Sprint(sessionTimeout.Milliseconds())},
 	})
 	s.kafka.CreateTopic(t, "payments", partitions, 1)
 	s.kafka.CreateTopic(t, "payments.dlt", 1, 1)
-	s.database = testserver.NewPostgres(t, "fsync=off") // The page cache survives a SIGKILL.
+	s.database = servertest.NewPostgres(t, "fsync=off") // The page cache survives a SIGKILL.
 	var err error
 	s.pool, err = pgxpool.New(t.Context(), s.database.Address())
 	assert.NilError(t, err)

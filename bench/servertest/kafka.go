@@ -1,9 +1,4 @@
-// Package kafkatest starts Apache Kafka on loopback for tests, and runs real clients against it.
-//
-// It needs JDK 17, Maven and Python, and downloads the rest to keyspread-test in [os.UserCacheDir].
-// Tests that use it have the build tag kafka and a name that starts with TestKafka. Run them with
-// make test-kafka.
-package kafkatest
+package servertest
 
 import (
 	"cmp"
@@ -21,12 +16,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/poll"
-
-	"github.com/keyspread/keyspread/bench/internal/testserver"
 )
 
-// Options describes a cluster. The zero value is one broker with a plaintext listener.
-type Options struct {
+// KafkaOptions describes a cluster. The zero value is one broker with a plaintext listener.
+type KafkaOptions struct {
 	Brokers    int                 // The IDs are 1 to Brokers.
 	Properties map[string]string   // additions to server.properties
 	Listeners  map[string]Listener // additional listeners, by upper-case name
@@ -46,7 +39,7 @@ type Cluster struct {
 	Client    *kgo.Client       // connected to Addr, as User:ANONYMOUS
 	Admin     *kadm.Client      // wraps Client
 
-	nodes map[int]*testserver.Server
+	nodes map[int]*Server
 }
 
 // A later line of server.properties overrides an earlier one.
@@ -69,11 +62,11 @@ shift
 [ -d data ] || "$@" kafka.tools.StorageTool format -t a2V5c3ByZWFkLXRlc3RzMQ -c server.properties
 exec "$@" kafka.Kafka server.properties`
 
-// Start starts a cluster and waits for all brokers. With several brokers, the controller is a separate
+// Kafka starts a cluster and waits for all brokers. With several brokers, the controller is a separate
 // process, so that any broker may fail.
-func Start(tb testing.TB, o Options) *Cluster {
+func Kafka(tb testing.TB, o KafkaOptions) *Cluster {
 	tb.Helper()
-	c := &Cluster{Listeners: map[string]string{}, nodes: map[int]*testserver.Server{}}
+	c := &Cluster{Listeners: map[string]string{}, nodes: map[int]*Server{}}
 	brokers, controllerID, controller := max(o.Brokers, 1), 1, freeAddress(tb)
 	if brokers > 1 {
 		controllerID = 0
@@ -106,7 +99,7 @@ func Start(tb testing.TB, o Options) *Cluster {
 			text += name + "=" + strings.Join(values, ",") + "\n"
 		}
 		args := append([]string{text}, Java(tb, o.JVM...).Args...)
-		c.nodes[id] = testserver.Launch(tb, fmt.Sprint("Kafka node ", id), startScript, args...)
+		c.nodes[id] = Launch(tb, fmt.Sprint("Kafka node ", id), startScript, args...)
 	}
 	c.Addr = c.Listeners["PLAINTEXT"]
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(c.Addr, ",")...),

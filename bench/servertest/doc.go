@@ -1,4 +1,4 @@
-// Package testserver starts private Redis and Postgres servers for tests.
+// Package servertest starts private Kafka, Redis and Postgres servers for tests.
 //
 // [Redis] and [Postgres] return an empty database on a server shared by the test binary. Tests
 // that kill or pause a server use [NewRedis] or [NewPostgres]. Servers listen only on a Unix
@@ -6,4 +6,8 @@
 //
 // Under -short these functions skip the test. Otherwise a missing server fails the test. Run
 // .ci/services to install both. [Launch] runs any other server with the same cleanup.
-package testserver
+//
+// [Kafka] starts Apache Kafka on loopback, and [Java], [Python] and [Spark] run real clients against it. They need
+// JDK 17, Maven and Python, and download the rest to keyspread-test in [os.UserCacheDir]. Tests that use them have the
+// build tag kafka and a name that starts with TestKafka. Run them with make test-kafka.
+package servertest
