@@ -80,9 +80,9 @@ func (a *Assignment) Grow(n int) *Assignment {
 	return &grown
 }
 
-// without returns the assignment after a broker stops. The controller elects the first replica that is
+// Without returns the assignment after a broker stops. The controller elects the first replica that is
 // still in sync. Unclean leader election is off by default.
-func (a *Assignment) without(broker int) *Assignment {
+func (a *Assignment) Without(broker int) *Assignment {
 	after := *a
 	after.Partitions = slices.Clone(a.Partitions)
 	for i := range after.Partitions {

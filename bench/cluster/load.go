@@ -76,7 +76,7 @@ func (a *Assignment) worstFailure(t Traffic) (worst *Failure) {
 		if !slices.ContainsFunc(a.Partitions, func(p Partition) bool { return slices.Contains(p.ISR, id) }) {
 			continue // The broker is unused or already down.
 		}
-		after := a.without(id)
+		after := a.Without(id)
 		remaining := slices.DeleteFunc(after.brokers(t), func(b Broker) bool { return b.ID == id })
 		f := &Failure{Broker: id, Offline: after.offline() - offline, Busiest: remaining[0]}
 		if worst == nil || cmp.Or(worst.Offline-f.Offline, busiestFirst(f.Busiest, worst.Busiest)) < 0 {

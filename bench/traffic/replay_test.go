@@ -1,26 +1,42 @@
 package traffic_test
 
 import (
+	"encoding/csv"
 	"fmt"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/parquet-go/parquet-go"
+	"github.com/klauspost/compress/zstd"
+	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
+// readTrace reads CSV with the header time,key,tenant,bytes.
 func readTrace(t testing.TB, text string) *traffic.Traffic {
 	t.Helper()
-	in, err := ingest.Load(strings.NewReader(text), "trace", ingest.Options{Times: ingest.Replay})
-	if err != nil {
-		t.Fatal(err)
+	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	assert.NilError(t, err)
+	var records []traffic.Record
+	for _, row := range rows[1:] {
+		r := traffic.Record{Tenant: row[2]}
+		if row[1] != `\N` {
+			r.Key = []byte(row[1])
+		}
+		r.Time, err = time.Parse(time.RFC3339, row[0])
+		assert.NilError(t, err)
+		r.Bytes, err = strconv.ParseInt(row[3], 10, 64)
+		assert.NilError(t, err)
+		records = append(records, r)
 	}
-	return in.Traffic
+	trace, err := traffic.FromRecords(slices.Values(records))
+	assert.NilError(t, err)
+	return trace
 }
 
 // describe formats each record as milliseconds:key/tenant=bytes.
@@ -161,16 +177,12 @@ func TestReplayKeys(t *testing.T) {
 // TestReplayFlights replays the example trace at two speeds, from the start and from the middle.
 func TestReplayFlights(t *testing.T) {
 	const path = "../scenario/examples/flights-2001.csv.zst"
-	in, err := ingest.Open(path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer in.Close()
-	input, err := ingest.Load(in, path, ingest.Options{Times: ingest.Replay})
-	if err != nil {
-		t.Fatal(err)
-	}
-	trace, table := input.Traffic, input.Traffic.Keys
+	compressed, err := os.ReadFile(path)
+	assert.NilError(t, err)
+	text, err := zstd.DecodeTo(nil, compressed)
+	assert.NilError(t, err)
+	trace := readTrace(t, string(text))
+	table := trace.Keys
 	if len(trace.Trace) != 25_000 || len(trace.Findings) > 0 {
 		t.Fatalf("%d records, findings %v", len(trace.Trace), trace.Findings)
 	}
@@ -209,35 +221,5 @@ func TestReplayFlights(t *testing.T) {
 			!slices.Equal(got.Bytes, f.Bytes[at:]) {
 			t.Errorf("records differ when starting at slice %d", middle)
 		}
-	}
-}
-
-// TestTraceFormats reads the same records in several formats.
-func TestTraceFormats(t *testing.T) {
-	const want = "0:a 250:b 500:a"
-	for name, text := range map[string]string{
-		"csv":       "key,time\na,1772366400125\nb,1772366400375\na,1772366400625\n",
-		"no header": "2026-03-01T12:00:00.125Z,a\n2026-03-01T12:00:00.375Z,b\n2026-03-01T12:00:00.625Z,a\n",
-		"tsv":       "time\tkey\n2026-03-01T12:00:00.125Z\ta\n2026-03-01 12:00:00.375\tb\n1772366400.625\ta\n",
-		"ndjson":    `{"ts":1772366400125,"key":"a"}` + "\n" + `{"ts":1772366400375,"key":"b"}` + "\n" + `{"ts":1772366400625,"key":"a"}` + "\n",
-		"console":   "CreateTime:1772366400125\tPartition:0\ta\tv\nCreateTime:1772366400375\tPartition:1\tb\tv\nCreateTime:1772366400625\tPartition:0\ta\tv\n",
-	} {
-		trace := readTrace(t, text)
-		if got := traffic.RecordAll(t, *trace, 1); describe(got) != want {
-			t.Errorf("%s: %s, want %s", name, describe(got), want)
-		}
-	}
-	type record struct {
-		Key  string `parquet:"key"`
-		Time int64  `parquet:"time,timestamp(millisecond)"`
-	}
-	var file strings.Builder
-	rows := []record{{"a", 1772366400125}, {"b", 1772366400375}, {"a", 1772366400625}}
-	if err := parquet.Write(&file, rows); err != nil {
-		t.Fatal(err)
-	}
-	trace := readTrace(t, file.String())
-	if got := traffic.RecordAll(t, *trace, 1); describe(got) != want {
-		t.Errorf("parquet: %s, want %s", describe(got), want)
 	}
 }

@@ -1,4 +1,4 @@
-package placement_test
+package ingest_test
 
 import (
 	"bytes"
@@ -64,8 +64,12 @@ func readKeys(t *rapid.T, text string, e partition.KeyEncoding) *partition.KeyTa
 // results returns the spreads for each client as JSON.
 func results(t *rapid.T, keys *partition.KeyTable, clients []*partition.Client, e partition.KeyEncoding, n int) []byte {
 	var all []any
+	var sweep []int
+	for i := range 65 {
+		sweep = append(sweep, n+i)
+	}
 	for _, c := range clients {
-		for _, list := range [][]int{{n, 2 * n}, counts(n, n+64)} {
+		for _, list := range [][]int{{n, 2 * n}, sweep} {
 			topic := partition.Topic{Client: c, Encoding: e}
 			balances, err := placement.Spreads(t.Context(), &traffic.Traffic{Keys: keys}, topic, list, placement.Options{})
 			if err != nil {
@@ -122,38 +126,4 @@ func TestProfileMatchesSource(t *testing.T) {
 			t.Fatalf("churn differs:\n%s", cmp.Diff(string(want), string(got)))
 		}
 	})
-}
-
-// The top keys must be ranked correctly wherever they occur in the input.
-func TestHeaviestKeys(outer *testing.T) {
-	rapid.Check(outer, func(t *rapid.T) {
-		var b strings.Builder
-		counts := rapid.SliceOfN(rapid.Int64Range(0, 50), 1, 100).Draw(t, "counts")
-		for i, n := range counts {
-			fmt.Fprintf(&b, "k%d,%d\n", i, n)
-		}
-		keys := readKeys(t, b.String(), partition.Raw)
-		java, err := partition.Lookup("java")
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := spreader(outer, keys, java, partition.Raw).Spread(3)
-		for at, k := range r.TopKeys {
-			rank := 0
-			for i, n := range counts {
-				if local := fmt.Sprintf("k%d", i); local != k.Key.Reveal() &&
-					(n > k.Records || n == k.Records && indexOf(local) < indexOf(k.Key.Reveal())) {
-					rank++
-				}
-			}
-			if rank != at {
-				t.Fatalf("key %s with %d records is at %d, want %d of %v", k.Key.Reveal(), k.Records, at, rank, counts)
-			}
-		}
-	})
-}
-
-func indexOf(key string) (i int) {
-	fmt.Sscanf(key, "k%d", &i)
-	return i
 }

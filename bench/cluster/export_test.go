@@ -1,3 +1,0 @@
-package cluster
-
-var Without = (*Assignment).without
