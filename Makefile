@@ -86,9 +86,9 @@ test-browser: ## test the HTML output in Chromium; needs npm; SCREENSHOTS=DIR sa
 	$(GO) test -C reports/html/browser -count 1 . -screenshots '$(abspath $(SCREENSHOTS))'
 
 fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table
-	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./bench/kafka/fidelity \
+	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./cmd/keyspread/internal/kafka/fidelity \
 		-cases '$(value CASES)' -runs $(RUNS) -concurrent $(AT_ONCE)
-	$(GO) test ./bench/kafka/fidelity -update
+	$(GO) test ./cmd/keyspread/internal/kafka/fidelity -update
 
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
 	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)
@@ -121,7 +121,7 @@ speed: ## measure the speed targets, and update bench/speed; needs git and a C c
 	$(GO) run ./cmd/keyspread compare bench/speed/bench.txt -o bench/speed/README.md
 
 bench-scan: ## compare scan with a franz-go loop on Apache Kafka, and count 50 M keys in 512 MB
-	$(GO) test -tags kafka -run '^$$' -bench KafkaScan -benchtime 5x -timeout 30m ./bench/kafka/scan
+	$(GO) test -tags kafka -run '^$$' -bench KafkaScan -benchtime 5x -timeout 30m ./cmd/keyspread/internal/kafka/scan
 	$(GO) test -tags large -run '^$$' -bench '^BenchmarkMemory$$' -benchtime 1x -timeout 30m ./cmd/keyspread -keys 50000000
 
 bench-consumer: ## compare the consumer loop with hand-written code; needs what test-kafka needs

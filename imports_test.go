@@ -8,35 +8,45 @@ import (
 	"testing"
 )
 
-const module = "github.com/keyspread/keyspread/"
+const (
+	module   = "github.com/keyspread/keyspread/"
+	internal = "cmd/keyspread/internal/"
+)
 
 // The patterns in these rules match whole import paths, without the module prefix.
 var (
 	// allowedImporters restricts who may import a package directly.
 	allowedImporters = map[string]string{
-		`github.com/urfave/cli/.*`:              `cmd/.*`,
-		`gonum.org/v1/plot.*`:                   `reports/figures`,
-		`github.com/twmb/franz-go/.*`:           `partition/deploy|bench/kafka.*|bench/consumer(/deadletter/headers|/examples/.*)?`,
-		`github.com/(twmb/avro|bufbuild/.*)`:    `bench/kafka/serde`,
-		`github.com/parquet-go/.*`:              `bench/ingest.*`,
-		`github.com/goccy/go-yaml.*`:            `bench/config`,
-		`github.com/jackc/pgx/.*`:               `bench/(consumer/dedup/postgres|kafka/redrive|internal/testserver)`,
-		`github.com/redis/rueidis`:              `bench/consumer/dedup/redis|bench/servertest`,
-		`bench/consumer/dedup/(redis|postgres)`: `bench/kafka/redrive`,
+		// Imports point down this list. Package deploy is the exception, because it wraps the routers.
+		`cmd/.*`:              `cmd/.*`,
+		`reports.*`:           `(cmd|reports).*`,
+		`bench.*`:             `(cmd|reports|bench).*`,
+		`(salting|tenancy).*`: `(cmd|reports|bench|salting|tenancy).*|partition/deploy`,
+
+		// Only the command reads files and talks to other systems.
+		`github.com/urfave/cli/.*`:           `cmd/keyspread`,
+		`github.com/goccy/go-yaml.*`:         internal + `config`,
+		`github.com/invopop/jsonschema`:      internal + `.*`,
+		`github.com/parquet-go/.*`:           internal + `input`,
+		`github.com/hashicorp/.*`:            internal + `contract`,
+		`github.com/aws/.*`:                  internal + `kafka`,
+		`github.com/(twmb/avro|bufbuild/.*)`: internal + `kafka/serde`,
+		`gonum.org/v1/plot.*`:                `reports/figures`,
+
+		`github.com/twmb/franz-go/.*`: internal + `kafka.*|partition/deploy|bench/servertest|` +
+			`bench/consumer(/deadletter/headers|/examples/.*)?`,
+		`github.com/jackc/pgx/.*`:               internal + `kafka/redrive|bench/(consumer/dedup/postgres|servertest)`,
+		`github.com/redis/rueidis`:              `bench/(consumer/dedup/redis|servertest)`,
+		`bench/consumer/dedup/(redis|postgres)`: internal + `kafka/redrive`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
 		`bench/testseed`:                        `bench/consumer/dedup/storetest`,
-		`bench/servertest`:                      `bench/servertest`,
-		`github.com/hashicorp/.*`:               `bench/contract`,
-		`github.com/aws/.*`:                     `bench/kafka`,
-		`reports.*`:                             `(cmd|reports)/.*`,
-		`bench.*`:                               `(cmd|reports|bench).*`,
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports|reports/figures`:   `reports|partition|bench/(units|finding)`,
-		`reports/html`:              `reports|reports/figures|partition|bench/(units|finding)`,
-		`bench/traffic`:             `partition|salting/(hotkeys|internal/.*)|bench/(units|finding|internal/.*)`,
-		`bench/consumer.*`:          `bench/(consumer.*|units|config|testseed|internal/.*)`,
+		`reports.*`:                 `reports.*|partition|bench/(units|finding)`,
+		`bench/finding`:             `partition`,
+		`bench/traffic`:             `partition.*|salting.*|bench/(units|finding|internal/.*)`,
+		`bench/consumer.*`:          `bench/(consumer.*|units|testseed|internal/.*)`,
 		`bench/consumer/dedup.*`:    `bench/(consumer/dedup.*|units|testseed|internal/.*)`,
 		`bench/consumer/deadletter`: `bench/(consumer/dedup|units)`,
 	}
@@ -99,5 +109,16 @@ func TestSeedsAreFixed(t *testing.T) {
 		if strings.Contains(imports, "pgregory.net/rapid") && !strings.Contains(imports, module+"bench/testseed") {
 			t.Errorf("the tests of %s must import bench/testseed", pkg)
 		}
+	}
+}
+
+// A program that plans or simulates must not link the parsers of the command, even through another library.
+func TestLibraryLinksNoParsers(t *testing.T) {
+	out, err := exec.Command("go", "list", "-deps", "./bench", "./bench/plan", "./bench/placement").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	if found := regexp.MustCompile(`(?i).*(yaml|parquet|terraform|hashicorp|aws).*`).FindAllString(string(out), -1); found != nil {
+		t.Errorf("the library depends on %v", found)
 	}
 }

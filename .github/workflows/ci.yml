@@ -43,4 +43,4 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/check
         with:
-          files: bench/contract/testdata/terraform/create.json
+          files: cmd/keyspread/internal/contract/testdata/terraform/create.json

@@ -15,7 +15,7 @@ import (
 	"github.com/keyspread/keyspread/tenancy/fairqueue"
 )
 
-// The comparison with real clients is in package bench/kafka/fidelity.
+// The comparison with real clients is in package cmd/keyspread/internal/kafka/fidelity.
 
 const milli = int64(1e6)
 

@@ -40,7 +40,7 @@ func TestAction(t *testing.T) {
 		"my orders.yaml":       "topic: orders\nclient: java\npartitions: 18\n",
 		"-$(exit 9); old.yaml": "topic: orders\nclient: java\npartitions: 9\n",
 		"my keys.csv":          readText(t, inputs+"/flights-sample.csv"),
-		"my plan.json":         readText(t, "../../bench/contract/testdata/terraform/double.json"),
+		"my plan.json":         readText(t, "internal/contract/testdata/terraform/double.json"),
 	} {
 		writeFile(t, filepath.Join(workspace, name), text)
 	}

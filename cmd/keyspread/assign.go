@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var assignCommand = command{
@@ -40,7 +40,7 @@ func defineAssign(r *runner) action {
 	var (
 		consumers []int
 		assignors []assignor.Assignor
-		stated    ingest.Settings
+		stated    input.Settings
 		by        placement.Weight
 	)
 	group := consumerGroup{by: placement.Partitions}
@@ -115,13 +115,13 @@ func parseTopic(text string) (placement.GroupTopic, error) {
 	return placement.EvenTopic(name, n), nil
 }
 
-func addTopics(r *runner, group *consumerGroup, stated ingest.Settings, by placement.Weight) error {
+func addTopics(r *runner, group *consumerGroup, stated input.Settings, by placement.Weight) error {
 	counts, withKeys := stated.Partitions, 0
 	for _, path := range r.args {
 		if counts != nil {
 			stated.Partitions = []int{counts[min(withKeys, len(counts)-1)]}
 		}
-		in, err := r.readInput(path, stated, ingest.NoTimes)
+		in, err := r.readInput(path, stated, input.NoTimes)
 		if err != nil {
 			return err
 		}

@@ -8,10 +8,10 @@ import (
 	"strconv"
 
 	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 // maxBrokers bounds the time to try the failure of every broker.
@@ -35,7 +35,7 @@ func (r *runner) readAssignment(value, topic string, replication int) (*cluster.
 		return nil, usagef("--brokers takes a number or a file; scan and plan find the brokers of a topic without it")
 	}
 	assignment, err := readFile(r, value, func(file io.Reader, name string) (*cluster.Assignment, error) {
-		in, err := ingest.Load(file, name, ingest.Options{Format: ingest.TopicsDescribe})
+		in, err := input.Load(file, name, input.Options{Format: input.TopicsDescribe})
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +56,7 @@ func (r *runner) readAssignment(value, topic string, replication int) (*cluster.
 }
 
 // selectTopic returns the loads of one topic. The topic may be empty if the named input has only one.
-func selectTopic(loads []ingest.PartitionLoads, name, topic string) ([]ingest.PartitionLoads, error) {
+func selectTopic(loads []input.PartitionLoads, name, topic string) ([]input.PartitionLoads, error) {
 	last := loads[len(loads)-1].Topic // Internal topics, such as __consumer_offsets, tend to sort first.
 	if topic == "" && loads[0].Topic != last {
 		return nil, usagef("%s has several topics; select one, such as --topic %q", name, last)
@@ -64,7 +64,7 @@ func selectTopic(loads []ingest.PartitionLoads, name, topic string) ([]ingest.Pa
 	if topic == "" || last == "" {
 		return loads, nil
 	}
-	loads = slices.DeleteFunc(loads, func(l ingest.PartitionLoads) bool { return l.Topic != topic })
+	loads = slices.DeleteFunc(loads, func(l input.PartitionLoads) bool { return l.Topic != topic })
 	if len(loads) == 0 {
 		return nil, usagef("%s has no topic %q; select one that it has, such as --topic %q", name, topic, last)
 	}
@@ -89,7 +89,7 @@ func (r *runner) spreadBrokerFlags() *spreadBrokers {
 }
 
 // leaders reports on an input from kafka-topics --describe. Without --topic, it adds up all topics.
-func (b *spreadBrokers) leaders(r *runner, in *ingest.Input) (_ *reports.Document, err error) {
+func (b *spreadBrokers) leaders(r *runner, in *input.Input) (_ *reports.Document, err error) {
 	for _, flag := range []string{"partitions", "client", "by", "brokers"} {
 		if r.isSet(flag) {
 			return nil, usagef("%s has leaders and replicas, but no keys or loads; remove --%s", in.Name, flag)
@@ -109,7 +109,7 @@ func (b *spreadBrokers) leaders(r *runner, in *ingest.Input) (_ *reports.Documen
 }
 
 // assignment narrows the input to the selected topic and returns its assignment, or nil without --brokers.
-func (b *spreadBrokers) assignment(r *runner, in *ingest.Input) (_ *cluster.Assignment, err error) {
+func (b *spreadBrokers) assignment(r *runner, in *input.Input) (_ *cluster.Assignment, err error) {
 	if in.Loads != nil && r.isSet("brokers", "topic") {
 		if in.Loads, err = selectTopic(in.Loads, in.Name, b.topic); err != nil {
 			return nil, err
@@ -127,7 +127,7 @@ func (b *spreadBrokers) assignment(r *runner, in *ingest.Input) (_ *cluster.Assi
 
 // brokerShares puts the partition loads of one result on the brokers. It returns nil without an assignment.
 func brokerShares(
-	assignment *cluster.Assignment, in *ingest.Input, results []*placement.Balance,
+	assignment *cluster.Assignment, in *input.Input, results []*placement.Balance,
 ) (*cluster.Report, error) {
 	if assignment == nil {
 		return nil, nil

@@ -11,13 +11,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/contract"
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var checkCommand = command{
@@ -73,8 +73,8 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 	var keys *partition.KeyTable
 	sampled := slices.DeleteFunc(slices.Clone(contracts), (*contract.Contract).IgnoresSample)
 	if sample != "" && len(sampled) > 0 {
-		in, err := r.readKeys(sample, contract.Settings(sampled), ingest.Rows)
-		if _, ok := errors.AsType[*ingest.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
+		in, err := r.readKeys(sample, contract.Settings(sampled), input.Rows)
+		if _, ok := errors.AsType[*input.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
 		}
 		if err != nil {

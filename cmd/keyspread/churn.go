@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var churnCommand = command{
@@ -33,7 +33,7 @@ Examples:
 type churnOptions struct {
 	from, sweep int
 	to          []int
-	current     ingest.Settings
+	current     input.Settings
 	toClient    *partition.Client
 	toEncoding  *partition.KeyEncoding
 	effects     placement.EffectParameters
@@ -102,7 +102,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	if o.from > 0 {
 		stated.Partitions = []int{o.from}
 	}
-	in, err := r.readKeys(path, stated, ingest.NoTimes)
+	in, err := r.readKeys(path, stated, input.NoTimes)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 
 // compare appends the changes from one mapping to another to the results.
 func (o *churnOptions) compare(
-	ctx context.Context, in *ingest.Input, from, to partition.Topic, bar *progress, results *views.ChurnResults,
+	ctx context.Context, in *input.Input, from, to partition.Topic, bar *progress, results *views.ChurnResults,
 ) error {
 	counts := o.to
 	if counts == nil && o.sweep == 0 {
@@ -177,6 +177,6 @@ func saveChurnScenario(r *runner, file string, change *placement.Movement) error
 	if err := reports.WriteFile(file, copyFrom(strings.NewReader(text))); err != nil {
 		return err
 	}
-	r.note("to simulate this change, run: keyspread simulate " + ingest.ShellQuote(file) + r.readingFlags())
+	r.note("to simulate this change, run: keyspread simulate " + input.ShellQuote(file) + r.readingFlags())
 	return nil
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/kafka/serde"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 	"github.com/keyspread/keyspread/reports/html"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 // A command is either a group of subcommands or a leaf with a define function.
@@ -54,7 +54,7 @@ type runner struct {
 	output, figures           string
 	verbose, warnOnly, github bool
 
-	input   ingest.Options
+	input   input.Options
 	kafka   kafkaOptions
 	schemas func() (keys, values *serde.Schemas, err error) // set by schemaFlags
 	seed    uint64

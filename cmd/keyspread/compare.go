@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/keyspread/keyspread/bench/regression"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var compareCommand = command{

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/study/dedupsim"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var dedupCommand = command{
@@ -41,13 +41,13 @@ Examples:
 	}},
 }
 
-func dedupDuration(text string) (d dedupsim.Duration, err error) {
+func dedupDuration(text string) (d dedupsize.Duration, err error) {
 	err = d.Set(text)
 	return d, err
 }
 
 func defineDedupSize(r *runner) action {
-	var p dedupsim.SizeParameters
+	var p dedupsize.SizeParameters
 	var benchmark string
 	duration := positive(dedupDuration)
 	bind(r, &p.Rate, positiveRate, "rate RATE", "rate of new messages").required("500/s")
@@ -64,11 +64,11 @@ func defineDedupSize(r *runner) action {
 		}
 		if benchmark != "" {
 			var err error
-			if p.Benchmarked, err = readFile(r, benchmark, dedupsim.ReadBenchmark); err != nil {
+			if p.Benchmarked, err = readFile(r, benchmark, dedupsize.ReadBenchmark); err != nil {
 				return nil, err
 			}
 		}
-		result, err := dedupsim.Size(p)
+		result, err := dedupsize.Size(p)
 		if err != nil {
 			return nil, usageError(err)
 		}
@@ -77,24 +77,24 @@ func defineDedupSize(r *runner) action {
 }
 
 func defineDedupSimulate(r *runner) action {
-	const hour = dedupsim.Duration(time.Hour)
-	s := dedupsim.Scenario{
+	const hour = dedupsize.Duration(time.Hour)
+	s := dedupsize.Scenario{
 		Messages: 86_400, Rate: 1, Redelivered: 0.01, Seed: 1,
-		Delay: dedupsim.Delay{Kind: "exponential", Values: []dedupsim.Duration{hour}},
+		Delay: dedupsize.Delay{Kind: "exponential", Values: []dedupsize.Duration{hour}},
 	}
 	r.group = "Traffic"
 	bind(r, &s.Messages, positiveCount, "messages N", "number of messages")
 	bind(r, &s.Rate, positiveRate, "rate RATE", "rate of new messages").def(units.RecordRate(s.Rate))
 	bind(r, &s.Redelivered, units.ParseShare, "redelivered SHARE", "share of messages that are delivered twice").def("1%")
-	bind(r, &s.Delay, dedupsim.ParseDelay, "delay DELAY", "until the redelivery: 6h, uniform:1h..24h or list:1h,2h")
+	bind(r, &s.Delay, dedupsize.ParseDelay, "delay DELAY", "until the redelivery: 6h, uniform:1h..24h or list:1h,2h")
 	bind(r, &s.Seed, parseSeed, "seed SEED", "random seed")
 
-	keys, tiers, ttls := []string{"payment_id"}, []dedupsim.Tiers{dedupsim.BothTiers}, []dedupsim.Duration{hour}
+	keys, tiers, ttls := []string{"payment_id"}, []dedupsize.Tiers{dedupsize.BothTiers}, []dedupsize.Duration{hour}
 	policies := []dedup.FailurePolicy{0} // There is no default, and only an outage needs a policy.
 	r.group = "Store"
 	bind(r, &keys, distinct(listOf(nonEmpty)), "key FIELDS,...",
-		"dedup key; join fields with +: "+joinNames(dedupsim.KeyFields())).def(keys[0])
-	bind(r, &tiers, distinct(listOf(oneOf(dedupsim.HotTier, dedupsim.DurableTier, dedupsim.BothTiers))), "tiers NAME,...",
+		"dedup key; join fields with +: "+joinNames(dedupsize.KeyFields())).def(keys[0])
+	bind(r, &tiers, distinct(listOf(oneOf(dedupsize.HotTier, dedupsize.DurableTier, dedupsize.BothTiers))), "tiers NAME,...",
 		"hot (has a TTL), durable (keeps all keys) or both").def(tiers[0])
 	bind(r, &ttls, distinct(listOf(dedupDuration)), "ttl TIME,...", "TTL of the hot tier").def(ttls[0])
 
@@ -114,12 +114,12 @@ func defineDedupSimulate(r *runner) action {
 		if n := len(keys) * len(tiers) * len(ttls) * len(policies); n > maxRuns {
 			return nil, usagef("the lists give %d combinations, and the limit is %d; use shorter lists", n, maxRuns)
 		}
-		if r.isSet("ttl", "flush") && slices.Equal(tiers, []dedupsim.Tiers{dedupsim.DurableTier}) {
+		if r.isSet("ttl", "flush") && slices.Equal(tiers, []dedupsize.Tiers{dedupsize.DurableTier}) {
 			return nil, usagef("--ttl and --flush apply to the hot tier; use --tiers hot or --tiers both")
 		}
 		bar := r.progress("messages", shareSteps)
 		defer bar.close()
-		result, err := dedupsim.Simulate(r.ctx, s, dedupSetups(keys, tiers, ttls, policies), bar.reach)
+		result, err := dedupsize.Simulate(r.ctx, s, dedupSetups(keys, tiers, ttls, policies), bar.reach)
 		if err != nil {
 			return nil, usageError(err)
 		}
@@ -129,13 +129,13 @@ func defineDedupSimulate(r *runner) action {
 
 // dedupSetups returns every combination of the values.
 func dedupSetups(
-	keys []string, tiers []dedupsim.Tiers, ttls []dedupsim.Duration, policies []dedup.FailurePolicy,
-) (setups []dedupsim.Setup) {
+	keys []string, tiers []dedupsize.Tiers, ttls []dedupsize.Duration, policies []dedup.FailurePolicy,
+) (setups []dedupsize.Setup) {
 	for _, key := range keys {
 		for _, tier := range tiers {
 			for _, ttl := range ttls {
 				for _, policy := range policies {
-					setups = append(setups, dedupsim.Setup{Key: key, Tiers: tier, TTL: ttl, FailurePolicy: policy})
+					setups = append(setups, dedupsize.Setup{Key: key, Tiers: tier, TTL: ttl, FailurePolicy: policy})
 				}
 			}
 		}
@@ -143,11 +143,11 @@ func dedupSetups(
 	return setups
 }
 
-func parseOutage(text string) (*dedupsim.Outage, error) {
+func parseOutage(text string) (*dedupsize.Outage, error) {
 	from, until, ok := strings.Cut(text, "..")
 	if !ok {
 		return nil, fmt.Errorf("%q is not a time range; write it like 6h..7h", text)
 	}
-	outage := new(dedupsim.Outage)
+	outage := new(dedupsize.Outage)
 	return outage, cmp.Or(outage.From.Set(from), outage.Until.Set(until))
 }

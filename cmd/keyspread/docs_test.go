@@ -15,7 +15,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/keyspread/keyspread/bench/metrics"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
 var (
@@ -61,8 +61,10 @@ func TestDocumentation(t *testing.T) {
 // exampleDirectory returns a directory with a file for each YAML block that starts with "# NAME".
 func exampleDirectory(t *testing.T, text string) string {
 	dir := t.TempDir()
-	if err := os.Symlink(absolute(t, "../../bench"), filepath.Join(dir, "bench")); err != nil {
-		t.Fatal(err)
+	for _, folder := range []string{"bench", "cmd"} {
+		if err := os.Symlink(absolute(t, "../../"+folder), filepath.Join(dir, folder)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for _, file := range namedYAMLBlock.FindAllStringSubmatch(text, -1) {
 		writeFile(t, filepath.Join(dir, file[2]), file[1])

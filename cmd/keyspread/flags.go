@@ -10,8 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 )
 
 // An option is a flag with its parser. urfave/cli only collects the text, so that every flag
@@ -67,7 +67,7 @@ func (r *runner) isSet(names ...string) bool { return slices.ContainsFunc(names,
 func (r *runner) commandLine() string {
 	words := strings.Fields(r.path)
 	for _, arg := range r.args {
-		words = append(words, ingest.ShellQuote(arg))
+		words = append(words, input.ShellQuote(arg))
 	}
 	for _, o := range r.options {
 		switch name, value := o.names[0], r.cli.String(o.names[0]); {
@@ -76,9 +76,9 @@ func (r *runner) commandLine() string {
 		case o.placeholder == "":
 			words = append(words, "--"+name)
 		case name == "output" && !filepath.IsLocal(value):
-			words = append(words, "--output", ingest.ShellQuote("review"+filepath.Ext(value)))
+			words = append(words, "--output", input.ShellQuote("review"+filepath.Ext(value)))
 		default:
-			words = append(words, "--"+name, ingest.ShellQuote(value))
+			words = append(words, "--"+name, input.ShellQuote(value))
 		}
 	}
 	return strings.Join(words, " ")

@@ -12,12 +12,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/config"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/profile"
-	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -35,11 +35,11 @@ func (r *runner) inputFlags() {
 	r.group = inputGroup
 	o := &r.input
 	o.Note = r.note
-	bind(r, &o.Format, ingest.ParseFormat, "input-format FORMAT",
-		strings.ReplaceAll(ingest.FormatNames(), "|", ", ")).def(ingest.Auto)
+	bind(r, &o.Format, input.ParseFormat, "input-format FORMAT",
+		strings.ReplaceAll(input.FormatNames(), "|", ", ")).def(input.Auto)
 	r.flag("columns ROLE=COLUMN,...", "the columns of a file for count, bytes, time and partition, such as count=events",
 		func(text string) (err error) {
-			o.Columns, err = ingest.ParseColumns(text)
+			o.Columns, err = input.ParseColumns(text)
 			return err
 		})
 	r.fieldFlags()
@@ -67,7 +67,7 @@ func (r *runner) readingFlags() (flags string) {
 		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
 		if r.isSet(flag) {
-			flags += fmt.Sprintf(" --%s=%s", flag, ingest.ShellQuote(r.cli.String(flag)))
+			flags += fmt.Sprintf(" --%s=%s", flag, input.ShellQuote(r.cli.String(flag)))
 		}
 	}
 	return flags
@@ -77,7 +77,7 @@ func (r *runner) memoryFlag() {
 	o := &r.input
 	r.flag("memory SIZE", "memory limit, beyond which rare keys are sampled", func(text string) error {
 		size, err := positiveSize(text)
-		o.Memory = ingest.NewMemoryLimit(size)
+		o.Memory = input.NewMemoryLimit(size)
 		limitHeap(size)
 		return err
 	}).def("2GiB")
@@ -92,11 +92,11 @@ const (
 	encodingUsage = "key serialisation, such as int64 or uuid (default: detected, or raw)"
 )
 
-func (r *runner) encodingFlag(s *ingest.Settings) {
+func (r *runner) encodingFlag(s *input.Settings) {
 	bind(r, &s.Encoding, optional(r.parseEncoding), "key-encoding NAME", encodingUsage)
 }
 
-func (r *runner) clientFlag(s *ingest.Settings) {
+func (r *runner) clientFlag(s *input.Settings) {
 	r.flag("client,c NAME", clientUsage, func(name string) error {
 		client, err := parseClient(name)
 		s.Clients = []*partition.Client{client}
@@ -132,13 +132,13 @@ func (r *runner) open(path string) (file io.ReadCloser, name string, err error) 
 		if err != nil {
 			return nil, "", usageError(err)
 		}
-		file, err = ingest.Open("-", content)
+		file, err = input.Open("-", content)
 		return file, path, err
 	}
 	if err := r.protectInput(path); err != nil {
 		return nil, "", err
 	}
-	file, err = ingest.Open(path, r.cli.App.Reader)
+	file, err = input.Open(path, r.cli.App.Reader)
 	if hint := traffic.SuggestKeySpace(path); hint != "" && errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w; for synthetic keys, write %s", err, hint)
 	}
@@ -203,12 +203,12 @@ func (r *runner) distinctArguments() (paths []string) {
 }
 
 // load reads a source, and detects the settings that are not stated from its partitions. It can return an input with
-// an error; see [ingest.Load].
-func (r *runner) load(path string, stated ingest.Settings, times ingest.Times) (*ingest.Input, error) {
+// an error; see [input.Load].
+func (r *runner) load(path string, stated input.Settings, times input.Times) (*input.Input, error) {
 	if traffic.IsKeySpace(path) {
 		return r.syntheticKeys(path, stated.Topic())
 	}
-	return readFile(r, path, func(file io.Reader, name string) (*ingest.Input, error) {
+	return readFile(r, path, func(file io.Reader, name string) (*input.Input, error) {
 		options := r.input
 		options.Stated = stated
 		options.Times = times
@@ -218,12 +218,12 @@ func (r *runner) load(path string, stated ingest.Settings, times ingest.Times) (
 		bar := r.progress(name, 100)
 		defer bar.close()
 		options.Progress = bar.step
-		return ingest.Load(file, name, options)
+		return input.Load(file, name, options)
 	})
 }
 
 // readInput reads keys or partition loads, and keeps their findings for the output.
-func (r *runner) readInput(path string, stated ingest.Settings, times ingest.Times) (*ingest.Input, error) {
+func (r *runner) readInput(path string, stated input.Settings, times input.Times) (*input.Input, error) {
 	if flag := r.cli.String("client"); flag == "all" || strings.Contains(flag, ",") {
 		stated.WhatIf = true // At most one of several clients has written the input.
 	}
@@ -232,19 +232,19 @@ func (r *runner) readInput(path string, stated ingest.Settings, times ingest.Tim
 		return nil, err
 	}
 	r.addFindings(in, stated)
-	if in.Format == ingest.LoadTable && len(stated.Partitions) == 1 {
+	if in.Format == input.LoadTable && len(stated.Partitions) == 1 {
 		r.addEmptyPartitions(in.Loads, stated.Partitions[0])
 	}
 	return in, nil
 }
 
-func (r *runner) addFindings(in *ingest.Input, stated ingest.Settings) {
+func (r *runner) addFindings(in *input.Input, stated input.Settings) {
 	r.findings = finding.Merge(r.findings, in.Findings)
 	if in.Traffic != nil {
 		r.findings = finding.Merge(r.findings, in.Traffic.Findings)
 	}
 	if r.cli.String("by") == "lag" {
-		r.findings = slices.DeleteFunc(r.findings, func(f finding.Finding) bool { return f.Code == ingest.EndOffsets })
+		r.findings = slices.DeleteFunc(r.findings, func(f finding.Finding) bool { return f.Code == input.EndOffsets })
 	}
 	if undecoded(in, stated) {
 		r.notef("%s: showing the binary keys in hex; %s", in.Name, decodeHint(in))
@@ -252,7 +252,7 @@ func (r *runner) addFindings(in *ingest.Input, stated ingest.Settings) {
 }
 
 // readKeys is like readInput, but fails if the source has no keys.
-func (r *runner) readKeys(path string, stated ingest.Settings, times ingest.Times) (*ingest.Input, error) {
+func (r *runner) readKeys(path string, stated input.Settings, times input.Times) (*input.Input, error) {
 	in, err := r.readInput(path, stated, times)
 	if err != nil {
 		return nil, err
@@ -269,16 +269,16 @@ func clientsOrDefault(stated []*partition.Client, topic partition.Topic) []*part
 }
 
 // addEmptyPartitions extends the loads to n partitions, because GROUP BY leaves out empty ones.
-func (r *runner) addEmptyPartitions(loads []ingest.PartitionLoads, n int) {
+func (r *runner) addEmptyPartitions(loads []input.PartitionLoads, n int) {
 	for i, l := range loads {
 		if next := l.Partitions[len(l.Partitions)-1].Partition + 1; next < n {
 			r.notef("partitions %d to %d are not in the table and count as empty", next, n-1)
-			loads[i].Partitions = append(l.Partitions, ingest.PartitionLoad{Load: traffic.Load{Partition: n - 1}})
+			loads[i].Partitions = append(l.Partitions, input.PartitionLoad{Load: traffic.Load{Partition: n - 1}})
 		}
 	}
 }
 
-func (r *runner) syntheticKeys(spec string, topic partition.Topic) (*ingest.Input, error) {
+func (r *runner) syntheticKeys(spec string, topic partition.Topic) (*input.Input, error) {
 	const maxKeys, bytesPerKey = 100_000_000, 50
 	space, err := traffic.ParseKeySpace(spec)
 	switch {
@@ -300,7 +300,7 @@ func (r *runner) syntheticKeys(spec string, topic partition.Topic) (*ingest.Inpu
 		return nil, err
 	}
 	records, _ := keys.Total()
-	return &ingest.Input{
+	return &input.Input{
 		Name: spec, Traffic: &traffic.Traffic{Keys: keys, KeySpace: &space}, Topic: topic,
 		Profile: &profile.Profile{Keys: keys, Sources: []profile.Source{{Name: spec, Records: records}}},
 	}, nil

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/reports/views"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"gotest.tools/v3/assert"
 
-	"github.com/keyspread/keyspread/bench/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 )
 
 // After a signal, a blocked or busy command stops promptly, fails, and leaves no file behind.

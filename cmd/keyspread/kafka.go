@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/kafka"
-	"github.com/keyspread/keyspread/bench/kafka/scan"
-	"github.com/keyspread/keyspread/bench/kafka/serde"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -175,7 +175,7 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 	if o.Tenant, err = selectField("tenant", r.input.Columns.Tenant, keys, values); err != nil {
 		return nil, "", err
 	}
-	return ingest.Records(func(add func(*ingest.Record) error) (result *profile.Scan, err error) {
+	return input.Records(func(add func(*input.Record) error) (result *profile.Scan, err error) {
 		bar := r.progress(topic, shareSteps)
 		defer bar.close()
 		o.Progress = bar.reach
@@ -207,14 +207,14 @@ func selectField(flag, field string, keys, values *serde.Schemas) (serde.Field, 
 }
 
 // decodeHint says how to get the values of binary keys.
-func decodeHint(in *ingest.Input) string {
-	if finding.Has(in.Traffic.Findings, ingest.SeveralSchemas) {
+func decodeHint(in *input.Input) string {
+	if finding.Has(in.Traffic.Findings, input.SeveralSchemas) {
 		return "to decode them, select a period with one schema ID with --since and --until"
 	}
 	return "decode them with --schema-registry, --key-schema, or an encoding such as --key-encoding int64"
 }
 
 // undecoded reports whether the input is a topic with binary keys of an unknown type.
-func undecoded(in *ingest.Input, stated ingest.Settings) bool {
+func undecoded(in *input.Input, stated input.Settings) bool {
 	return in.Scan != nil && in.Scan.KeyField == "" && stated.Encoding == nil && in.Topic.Encoding == partition.Hex
 }

@@ -10,24 +10,24 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 // measureLoads returns one balance per topic in the output of a Kafka tool, or one per consumer group for lag.
 // If wanted is empty, it uses the first available of records, bytes and lag.
-func measureLoads(loads []ingest.PartitionLoads, wanted placement.Weight) (*views.SpreadResults, error) {
+func measureLoads(loads []input.PartitionLoads, wanted placement.Weight) (*views.SpreadResults, error) {
 	first := loads[0]
-	if !slices.ContainsFunc(loads, func(l ingest.PartitionLoads) bool { return weightOf(l, "") != "" }) {
+	if !slices.ContainsFunc(loads, func(l input.PartitionLoads) bool { return weightOf(l, "") != "" }) {
 		return nil, fmt.Errorf("the input has no loads for topic %q; use the output of kafka-get-offsets or "+
 			"kafka-log-dirs, or run keyspread spread KEYS -p %d",
 			first.Topic, first.Partitions[len(first.Partitions)-1].Partition+1)
 	}
 	if wanted != "" { // Exporters report offsets, sizes and lag together.
-		loads = slices.DeleteFunc(slices.Clone(loads), func(l ingest.PartitionLoads) bool { return weightOf(l, wanted) == "" })
+		loads = slices.DeleteFunc(slices.Clone(loads), func(l input.PartitionLoads) bool { return weightOf(l, wanted) == "" })
 		if len(loads) == 0 {
 			return nil, fmt.Errorf("--by %s: the input has no %[1]s for topic %q", wanted, first.Topic)
 		}
@@ -55,7 +55,7 @@ func measureLoads(loads []ingest.PartitionLoads, wanted placement.Weight) (*view
 }
 
 // weightOf returns the wanted unit if l has it, or without a wish the first that l has. Otherwise it returns "".
-func weightOf(l ingest.PartitionLoads, wanted placement.Weight) placement.Weight {
+func weightOf(l input.PartitionLoads, wanted placement.Weight) placement.Weight {
 	has := []bool{l.HasRecords, l.HasBytes, l.HasLag}
 	for i, w := range []placement.Weight{placement.Records, placement.Bytes, placement.Lag} {
 		if has[i] && (wanted == "" || wanted == w) {
@@ -67,14 +67,14 @@ func weightOf(l ingest.PartitionLoads, wanted placement.Weight) placement.Weight
 
 // topicLoads is the input for one balance: a topic's load or one group's lag.
 type topicLoads struct {
-	ingest.PartitionLoads
+	input.PartitionLoads
 	groups []string          // consumer groups that reported the topic
 	lags   []finding.Finding // one for each group with lag
 }
 
 // perTopic merges the end offsets that several consumer groups report for one topic. Lag belongs
 // to a single group and is not merged.
-func perTopic(loads []ingest.PartitionLoads, wanted placement.Weight) (list []topicLoads) {
+func perTopic(loads []input.PartitionLoads, wanted placement.Weight) (list []topicLoads) {
 	joined := map[string]int{} // index in list of each topic
 	for _, l := range loads {
 		t := topicLoads{PartitionLoads: l, lags: lagFindings(l)}
@@ -95,7 +95,7 @@ func perTopic(loads []ingest.PartitionLoads, wanted placement.Weight) (list []to
 	return list
 }
 
-func lagFindings(l ingest.PartitionLoads) []finding.Finding {
+func lagFindings(l input.PartitionLoads) []finding.Finding {
 	f := finding.Finding{Code: views.UnusedLag, Subject: l.Group}
 	for _, p := range l.Partitions {
 		f.Total += min(p.Lag, math.MaxInt64-f.Total)
@@ -112,7 +112,7 @@ func lagFindings(l ingest.PartitionLoads) []finding.Finding {
 
 // join merges another group's report on the same topic. For each partition it keeps the higher (newer) value.
 func (t *topicLoads) join(other topicLoads) {
-	byNumber := map[int]ingest.PartitionLoad{}
+	byNumber := map[int]input.PartitionLoad{}
 	for _, l := range slices.Concat(t.Partitions, other.Partitions) {
 		known := byNumber[l.Partition]
 		l.Records = max(l.Records, known.Records)
@@ -120,7 +120,7 @@ func (t *topicLoads) join(other topicLoads) {
 		byNumber[l.Partition] = l
 	}
 	t.Partitions = slices.SortedFunc(maps.Values(byNumber),
-		func(a, b ingest.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
+		func(a, b input.PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
 	t.HasBytes = t.HasBytes || other.HasBytes
 	t.Group = ""
 	t.groups = append(t.groups, other.groups...)
@@ -192,7 +192,7 @@ func observedNames(list []topicLoads) []string {
 
 // consumerLags sums the lag of each consumer, largest first. It returns nil if no
 // partition has a consumer.
-func consumerLags(loads []ingest.PartitionLoad) []views.ConsumerLag {
+func consumerLags(loads []input.PartitionLoad) []views.ConsumerLag {
 	var lags []views.ConsumerLag
 	index := map[string]int{}
 	for _, l := range loads {

@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var mapCommand = command{
@@ -85,7 +85,7 @@ func detectClients(r *runner, o mapOptions) (*reports.Document, error) {
 	detector := detect.New(o.clients, o.encodings, o.partitions)
 	findings, err := readFile(r, cmp.Or(r.cli.Args().First(), "-"),
 		func(file io.Reader, name string) ([]finding.Finding, error) {
-			return ingest.Samples(file, name, r.input, func(s ingest.Sample) error {
+			return input.Samples(file, name, r.input, func(s input.Sample) error {
 				return detector.Add(s.Key, s.Null, s.Partition)
 			})
 		})
@@ -100,7 +100,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 	switch {
 	case len(o.encodings) > 1:
 		return nil, usagef("a list of key encodings needs --detect; give one encoding")
-	case r.isSet("key", "tenant", "columns") || r.input.Format != ingest.Auto && r.input.Format != ingest.Keys:
+	case r.isSet("key", "tenant", "columns") || r.input.Format != input.Auto && r.input.Format != input.Keys:
 		return nil, usagef("--key, --tenant, --columns and --input-format need --detect; without it, each whole line is one key")
 	}
 	m, err := newMapper(r, o)
@@ -126,7 +126,7 @@ func mapKeys(r *runner, o mapOptions) (*reports.Document, error) {
 }
 
 func newMapper(r *runner, o mapOptions) (m *views.Mapper, err error) {
-	topic := ingest.Settings{Clients: o.clients}.Topic()
+	topic := input.Settings{Clients: o.clients}.Topic()
 	m = &views.Mapper{
 		Partitions: r.partitionsOrDefault(o.partitions, topic),
 		Encoding:   cmp.Or(o.encodings...),
@@ -147,13 +147,13 @@ func newMapper(r *runner, o mapOptions) (m *views.Mapper, err error) {
 // eachKey yields the text and bytes of each argument or, without arguments, of each input line.
 // The bytes of the null key are nil.
 func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, key []byte) bool) error {
-	encode := func(text string) ([]byte, *ingest.ReadError) {
+	encode := func(text string) ([]byte, *input.ReadError) {
 		if r.input.HasNullMarker && text == r.input.NullMarker {
 			return nil, nil
 		}
 		key, err := encoding.AppendKey(nil, text)
 		if err != nil {
-			return nil, &ingest.ReadError{
+			return nil, &input.ReadError{
 				Field: "key", Text: fmt.Sprintf("%.60q", text), Problem: err.Error(), Fix: "check --key-encoding " + encoding.String(),
 			}
 		}
@@ -180,13 +180,13 @@ func eachKey(r *runner, encoding partition.KeyEncoding, yield func(text string, 
 	return nil
 }
 
-func eachLine(r *runner, encode func(string) ([]byte, *ingest.ReadError), yield func(string, []byte) bool) error {
+func eachLine(r *runner, encode func(string) ([]byte, *input.ReadError), yield func(string, []byte) bool) error {
 	file, name, err := r.open("-")
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	lines := ingest.NewLines(r.input.Memory.Reader(file), name, r.note)
+	lines := input.NewLines(r.input.Memory.Reader(file), name, r.note)
 	empty, skipped := true, 0
 	var head []byte // Lines are printed as they arrive, so their format is checked at the end.
 	for number, line := range lines.All() {
@@ -209,7 +209,7 @@ func eachLine(r *runner, encode func(string) ([]byte, *ingest.ReadError), yield 
 			empty = false
 		}
 	}
-	if err := ingest.CheckKeys(head, name); err != nil && r.input.Format != ingest.Keys {
+	if err := input.CheckKeys(head, name); err != nil && r.input.Format != input.Keys {
 		r.notef("%v; map has read each whole line as one key", r.redactError(err))
 	}
 	if empty && lines.Err() == nil {

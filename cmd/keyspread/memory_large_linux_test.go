@@ -18,8 +18,8 @@ import (
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var distinctKeys = flag.Int64("keys", 100_000, "distinct keys in BenchmarkMemory; make bench-scan uses 50000000")

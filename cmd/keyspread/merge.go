@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/profile"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var mergeCommand = command{
@@ -66,7 +66,7 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 	}
 	merger := &profile.Merger{Limit: r.input.Memory.ForKeys()}
 	for _, path := range r.distinctArguments() {
-		in, err := r.load(path, ingest.Settings{}, ingest.Buckets)
+		in, err := r.load(path, input.Settings{}, input.Buckets)
 		if in != nil { // The keys are saved as they are, and need not fit an encoding.
 			err = in.RequireKeys()
 		}
@@ -75,7 +75,7 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 		}
 		r.findings = append(r.findings, in.Findings...)
 		for _, f := range in.Traffic.Findings { // These do not follow from the merged profile.
-			if f.Code == ingest.WindowedKeys || f.Code == ingest.IntegerKeys {
+			if f.Code == input.WindowedKeys || f.Code == input.IntegerKeys {
 				r.findings = append(r.findings, f)
 			}
 		}

@@ -10,17 +10,17 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/keyspread/keyspread/bench/contract"
 	"github.com/keyspread/keyspread/bench/finding"
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var planCommand = command{
@@ -41,11 +41,11 @@ Examples:
 
 type planOptions struct {
 	demand          plan.Demand
-	stated          ingest.Settings
+	stated          input.Settings
 	brokers, export string
 	name, bootstrap string // of the topic
 
-	input   *ingest.Input    // nil without an INPUT
+	input   *input.Input     // nil without an INPUT
 	traffic *traffic.Traffic // likewise
 	topic   partition.Topic  // today
 }
@@ -157,10 +157,10 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	a.AddFindings(r.findings...) // A doubt from reading the input can block the plan too.
 	r.findings = nil             // The advice has them, in the order of their importance for the plan.
 	best := a.Plans[0]
-	if len(best.HotKeys) > 0 && finding.Has(a.Findings, ingest.WindowedKeys) {
+	if len(best.HotKeys) > 0 && finding.Has(a.Findings, input.WindowedKeys) {
 		hot := best.HotKeys[0]
 		a.AddFindings(finding.Finding{
-			Code: ingest.WindowedRouting, Severity: finding.Blocker, Name: hot.Key, Value: hot.Share,
+			Code: input.WindowedRouting, Severity: finding.Blocker, Name: hot.Key, Value: hot.Share,
 		})
 	}
 	file := &views.PlanFile{
@@ -183,8 +183,8 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 func (o *planOptions) topicCommand(a *plan.Advice) string {
 	const format = `kafka-topics.sh --bootstrap-server %s --%s --topic %s --partitions %d`
 	d, n := a.Demand, a.Plans[0].Partitions
-	topic := ingest.ShellQuote(o.name)
-	brokers := ingest.ShellQuote(cmp.Or(o.bootstrap, "localhost:9092"))
+	topic := input.ShellQuote(o.name)
+	brokers := input.ShellQuote(cmp.Or(o.bootstrap, "localhost:9092"))
 	switch d.Partitions {
 	case n:
 		return ""
@@ -375,7 +375,7 @@ func (o *planOptions) readKeys(r *runner) error {
 	path := r.args[0]
 	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	o.stated.WhatIf = r.isSet("partitions") && o.stated.Partitions == nil
-	in, err := r.readKeys(path, o.stated, ingest.Rows)
+	in, err := r.readKeys(path, o.stated, input.Rows)
 	if err != nil {
 		return err
 	}
@@ -399,7 +399,7 @@ func (o *planOptions) readKeys(r *runner) error {
 }
 
 // useScan takes the name and the brokers from a scanned topic, unless flags set them.
-func (o *planOptions) useScan(r *runner, in *ingest.Input) (err error) {
+func (o *planOptions) useScan(r *runner, in *input.Input) (err error) {
 	d, scan := &o.demand, in.Scan
 	o.name = cmp.Or(o.name, scan.Topic)
 	if url := in.Profile.Sources[0].Name; isTopic(url) {

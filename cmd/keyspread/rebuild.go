@@ -1,9 +1,9 @@
 package main
 
 import (
-	"github.com/keyspread/keyspread/bench/study/rebuild"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var rebuildCommand = command{

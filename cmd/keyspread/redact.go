@@ -8,9 +8,9 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/reports"
 )
 
@@ -60,7 +60,7 @@ func placeOf(err error) (place string, found bool) {
 		}
 		return name
 	}
-	if e, ok := errors.AsType[*ingest.ReadError](err); ok {
+	if e, ok := errors.AsType[*input.ReadError](err); ok {
 		return position(e.Name, e.Line, e.Column), true
 	}
 	if e, ok := errors.AsType[*config.Error](err); ok && !wraps[*fs.PathError](err) {
@@ -72,7 +72,7 @@ func placeOf(err error) (place string, found bool) {
 
 // holdsNoData reports whether err is about the command line, a redacted result, the machine or a connection.
 func holdsNoData(err error) bool {
-	return exitCode(err) != exitFailure || errors.Is(err, context.Canceled) || errors.Is(err, ingest.ErrMemory) ||
+	return exitCode(err) != exitFailure || errors.Is(err, context.Canceled) || errors.Is(err, input.ErrMemory) ||
 		wraps[*fs.PathError](err) || wraps[syscall.Errno](err) || kafka.IsExplained(err)
 }
 

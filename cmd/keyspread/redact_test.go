@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/keyspread/keyspread/bench/config"
-	"github.com/keyspread/keyspread/bench/ingest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -213,7 +213,7 @@ func TestPseudonyms(t *testing.T) {
 func TestRedactedErrors(t *testing.T) {
 	const hidden = "; --redact hides the reason, so run the command once without it"
 	r := &runner{redact: true}
-	inFile := &ingest.ReadError{Name: "a.csv", Line: 3, Column: 7, Text: "sEcret", Problem: "sEcret", Fix: "sEcret"}
+	inFile := &input.ReadError{Name: "a.csv", Line: 3, Column: 7, Text: "sEcret", Problem: "sEcret", Fix: "sEcret"}
 	inFlag := &config.Error{Name: "--set hot[0].key=sEcret", Problem: "sEcret"}
 	for err, want := range map[error]string{
 		errors.New("a new kind of error with sEcret"):             "the command failed" + hidden,

@@ -17,10 +17,10 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/review"
-	"github.com/keyspread/keyspread/bench/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/review"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 // jsonResult runs a command in dir and decodes its JSON output.

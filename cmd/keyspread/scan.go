@@ -8,14 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/ingest"
-	"github.com/keyspread/keyspread/bench/kafka"
-	"github.com/keyspread/keyspread/bench/kafka/scan"
 	"github.com/keyspread/keyspread/bench/placement"
-	"github.com/keyspread/keyspread/bench/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var scanCommand = command{
@@ -39,7 +39,7 @@ func defineScan(r *runner) action {
 	var (
 		address string
 		top     int
-		stated  ingest.Settings
+		stated  input.Settings
 	)
 	bind(r, &address, nonEmpty, "bootstrap-server,b ADDRESS", "brokers as HOST:PORT,... (default: bootstrap.servers)")
 	bind(r, &r.kafka.Group, nonEmpty, "group NAME", "also show this consumer group's assignment and lag")
@@ -87,7 +87,7 @@ func rankTopics(r *runner, address string) (d *reports.Document, err error) {
 	return d, err
 }
 
-func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports.Document, error) {
+func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.Document, error) {
 	if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long scan, not after it.
 		return nil, usagef("cannot write %s; name a file in an existing directory", r.output)
 	}
@@ -101,7 +101,7 @@ func scanTopic(r *runner, url string, stated ingest.Settings, top int) (*reports
 	slices.Sort(r.kafka.Partitions)
 	r.kafka.keepPartial = true
 	r.seed = 1
-	in, encodingErr := r.load(url, stated, ingest.Buckets)
+	in, encodingErr := r.load(url, stated, input.Buckets)
 	if in == nil {
 		return nil, encodingErr
 	}

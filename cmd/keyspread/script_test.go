@@ -71,11 +71,11 @@ func TestLongScripts(t *testing.T) {
 // "golden -stderr" leaves out standard output. "exits CODE" is like "exec", but expects that exit code.
 func runScripts(t *testing.T, dir string) {
 	variables := map[string]string{
-		"BENCH":    absolute(t, "../../bench/regression/testdata"),
-		"DEDUP":    absolute(t, "../../bench/study/dedupsim/testdata"),
-		"SCHEMAS":  absolute(t, "../../bench/kafka/serde/testdata"),
-		"INGEST":   absolute(t, "../../bench/ingest/testdata"),
-		"PLANS":    absolute(t, "../../bench/contract/testdata/terraform"),
+		"BENCH":    absolute(t, "internal/regression/testdata"),
+		"DEDUP":    absolute(t, "internal/dedupsize/testdata"),
+		"SCHEMAS":  absolute(t, "internal/kafka/serde/testdata"),
+		"INGEST":   absolute(t, "internal/input/testdata"),
+		"PLANS":    absolute(t, "internal/contract/testdata/terraform"),
 		"INPUTS":   absolute(t, inputs),
 		"CAPTURED": absolute(t, filepath.Join(inputs, captured)),
 	}

@@ -9,14 +9,14 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/scenario"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var simulateCommand = command{
@@ -328,7 +328,7 @@ func keysNotScenario(r *runner, path string) error {
 		return usagef("%s holds keys, not a scenario; add the rates, as in --rate 10000/s --consumer-rate 2500/s", path)
 	}
 	return usagef("%s holds keys, not a scenario; make one with keyspread simulate %s --rate 10000/s "+
-		"--consumer-rate 2500/s --show", path, ingest.ShellQuote(path))
+		"--consumer-rate 2500/s --show", path, input.ShellQuote(path))
 }
 
 func listSimulations(r *runner) (*reports.Document, error) {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/ingest"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/views"
 )
 
 var spreadCommand = command{
@@ -33,7 +33,7 @@ func (r *runner) byFlag(by *placement.Weight) {
 }
 
 func defineSpread(r *runner) action {
-	var stated ingest.Settings
+	var stated input.Settings
 	var by placement.Weight
 	bind(r, &stated.Partitions, partitionCounts, "partitions,p N,...", partitionsUsage)
 	bind(r, &stated.Clients, parseClients, "client,c NAME,...|all", clientUsage)
@@ -49,7 +49,7 @@ func defineSpread(r *runner) action {
 		if len(stated.Clients)*len(stated.Partitions) > maxResults {
 			return nil, usagef("--client and --partitions give more than %d combinations; use fewer", maxResults)
 		}
-		in, err := r.readInput(r.args[0], stated, ingest.NoTimes)
+		in, err := r.readInput(r.args[0], stated, input.NoTimes)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +79,7 @@ func defineSpread(r *runner) action {
 
 // spreadInput returns the loads for every client and partition count, or the observed loads if
 // the input has no keys.
-func spreadInput(r *runner, in *ingest.Input, stated ingest.Settings, by placement.Weight) (*views.SpreadResults, error) {
+func spreadInput(r *runner, in *input.Input, stated input.Settings, by placement.Weight) (*views.SpreadResults, error) {
 	partitions := stated.Partitions
 	if in.Traffic == nil {
 		results, err := measureLoads(in.Loads, by)

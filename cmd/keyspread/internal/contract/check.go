@@ -1,0 +1,368 @@
+package contract
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Rule names, in the order in which a [Verdict] lists them. They match the YAML fields.
+const (
+	RuleMaxImbalance    = "maxImbalance"
+	RuleMaxKeyShare     = "maxKeyShare"
+	RuleMinDistinctKeys = "minDistinctKeys"
+	RulePartitions      = "partitions"
+	RuleAllowedGrowth   = "allowedGrowth"
+	RuleAllowedClients  = "allowedClients"
+
+	RuleMaxReorderedShare = "maxReorderedShare"
+	RuleCoPartitionedWith = "coPartitionedWith"
+	RuleDeadLetterOf      = "deadLetterOf"
+	RuleThreads           = "threads"
+	RuleOffsetAsVersion   = "offsetAsVersion"
+
+	// RuleUtilisation has no YAML field. It applies to the contract of a plan file.
+	RuleUtilisation = "utilisation"
+	// RuleChange has no YAML field. It applies whenever a baseline is given.
+	RuleChange = "change"
+	// RuleTopic has no YAML field. It applies whenever the sample is a scan of a topic.
+	RuleTopic = "topic"
+)
+
+// Options configures a check. The zero value checks the contract as written.
+type Options struct {
+	// Partitions and Client, if set, propose a change to the topic. Partitions is at most
+	// [MaxPartitions].
+	Partitions int
+	Client     *partition.Client
+
+	// Input, if set, is the source of the keys, with their times and partitions.
+	Input *input.Input
+
+	// Baseline, if set, is the earlier version to compare with.
+	Baseline *Baseline
+
+	// Simulation is the result of [Contract.Simulate]. The maxReorderedShare rule fails without
+	// it.
+	Simulation *Simulation
+}
+
+// Check evaluates the contract's rules after applying any proposal in o. The keys must be in the
+// contract's key encoding. If keys is nil, rules that need a sample are skipped with a warning. If
+// a sample exists but a metric cannot be measured, its rule fails.
+//
+// A proposed count or client must be listed in allowedGrowth or allowedClients.
+func (c *Contract) Check(keys *partition.KeyTable, o Options) *Verdict {
+	return newChecker(c, keys, o).check(keys != nil)
+}
+
+type checker struct {
+	*Contract
+	keys    *partition.KeyTable
+	checked partition.Topic // the contract's topic, with any proposed client and count
+	sample  sample
+	spread  *placement.Balance // partition loads for the client and partition count being checked
+	verdict *Verdict
+
+	keyBurst, partitionBurst plan.Burst // the highest shares in any time window
+
+	traffic        *traffic.Traffic // has the keys
+	scan           *profile.Scan    // nil unless they come from a topic
+	readerFindings []finding.Finding
+	baseline       *Baseline
+	simulation     *Simulation
+}
+
+func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
+	k := &checker{Contract: c, keys: keys, baseline: o.Baseline, simulation: o.Simulation}
+	if keys == nil {
+		k.keys = new(partition.KeyTable)
+	}
+	k.traffic = &traffic.Traffic{Keys: k.keys}
+	if o.Input != nil {
+		k.traffic = o.Input.Traffic
+		k.scan = o.Input.Scan
+		k.readerFindings = o.Input.Findings
+	}
+	k.checked = partition.Topic{
+		Client: cmp.Or(o.Client, c.Client), Encoding: c.KeyEncoding, Partitions: cmp.Or(o.Partitions, c.Partitions),
+	}
+	k.sample = newSample(k.keys, k.checked.Client.ForEncoding(c.KeyEncoding), c.By)
+	return k
+}
+
+// spreadOn returns the loads of the checked client on n partitions.
+func (k *checker) spreadOn(n int) *placement.Balance {
+	topic := k.checked.Resized(n)
+	balance, err := placement.Spread(context.Background(), k.measurable(), topic, placement.Options{By: k.By})
+	if err != nil {
+		panic(err) // Contract.Allows has checked the count.
+	}
+	return balance
+}
+
+// spreadCodes are the findings of a balance that a verdict repeats. For the others, see sampleFindings.
+var spreadCodes = []finding.Code{
+	finding.KeysIgnored, finding.UnhashedRecords, finding.RejectedKeys, finding.WeakHash, finding.UnevenBytes,
+	finding.SampledBytes,
+}
+
+func (k *checker) check(sampled bool) *Verdict {
+	k.spread = k.spreadOn(k.checked.Partitions)
+	k.verdict = &Verdict{
+		Topic: k.Topic, Contract: k.Name, Line: k.Line,
+		Client: k.checked.Client.Name, Partitions: k.checked.Partitions, Unit: k.spread.Unit,
+		Present: k.declared(), KeyEncoding: k.KeyEncoding.String(), Assumed: k.ClientAssumed,
+		Basis: k.spread.Basis, Sampled: k.spread.Sampled(), NoKeys: !sampled,
+		Records: k.sample.records, Keys: k.sample.keys, Passed: true,
+		Growth: k.growth(), Clients: []ClientResult{},
+	}
+	if k.spread.Basis == "measured" {
+		k.verdict.Records = k.spread.Records // These loads include null keys.
+	}
+	k.warn(k.readerFindings...)
+	k.warn(k.sampleFindings()...)
+	for _, f := range k.spread.Findings {
+		if slices.Contains(spreadCodes, f.Code) {
+			k.warn(f)
+		}
+	}
+	present := k.Contract.Partitions
+	if k.baseline != nil {
+		k.verdict.Change = k.change()
+		k.warnTableChange()
+		present = k.verdict.Change.From.Partitions
+	}
+	if present > 0 { // A new topic has no partitions yet.
+		k.warn(placement.GrowthFindings(k.checked.Client, present, k.checked.Partitions)...)
+	}
+	if sampled {
+		k.verdict.Clients = k.compareClients()
+		k.findBursts()
+		k.evaluate(k.utilisation, k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
+	}
+	k.evaluate(k.allowedGrowth)
+	if sampled {
+		k.evaluate(k.allowedClients)
+	}
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.threads, k.offsetAsVersion, k.changeRule,
+		k.scannedTopic)
+	if k.notInPlan {
+		k.warn(finding.Finding{Code: NotInTerraform})
+	}
+	if r := k.resource; r != nil {
+		k.verdict.Resource = r.address
+		if !k.planOnly() && r.declared != k.Contract.Partitions {
+			k.warn(finding.Finding{Code: TerraformCount, Count: int64(r.declared), Partitions: k.Contract.Partitions})
+		}
+	}
+	if sampled {
+		k.addWarnings()
+	} else {
+		k.warnUnchecked()
+	}
+	k.verdict.withdrawIfBlocked()
+	return k.verdict
+}
+
+// evaluate runs rules and records their results. A rule returns nil if it does not apply.
+func (k *checker) evaluate(rules ...func() *RuleResult) {
+	for _, rule := range rules {
+		if r := rule(); r != nil {
+			k.verdict.Rules = append(k.verdict.Rules, *r)
+			k.verdict.Passed = k.verdict.Passed && r.Passed
+		}
+	}
+}
+
+// warnUnchecked lists the rules that were skipped for lack of a sample.
+func (k *checker) warnUnchecked() {
+	var stated []string
+	if k.advice != nil {
+		stated = append(stated, RuleUtilisation)
+	}
+	for _, rule := range []string{RuleMaxImbalance, RuleMaxKeyShare, RuleMinDistinctKeys, RuleAllowedClients} {
+		if k.lines[rule] > 0 {
+			stated = append(stated, rule)
+		}
+	}
+	if len(stated) > 0 {
+		k.warn(finding.Finding{Code: RulesSkipped, Subject: join(stated, "and")})
+	}
+}
+
+// A sample summarises the input keys. It excludes keys without records and keys that do not determine a partition.
+type sample struct {
+	keys    int
+	records int64
+	load    int64 // records or bytes, as selected by Contract.By
+	topLoad int64
+	top     int // index of the largest key, or -1
+}
+
+func newSample(keys *partition.KeyTable, client *partition.Client, by placement.Weight) sample {
+	s := sample{top: -1}
+	for i := range keys.Len() {
+		rule := client.RuleOf(keys.Key(i))
+		if rule != partition.Hashed && rule != partition.PartitionZero || keys.Records(i) == 0 {
+			continue
+		}
+		s.keys += keys.Represents(i)
+		s.records += keys.Records(i)
+		s.load += by.Of(keys.Records(i), keys.Bytes(i))
+		if load := by.Of(keys.Counted(i)); load > s.topLoad {
+			s.top, s.topLoad = i, load
+		}
+	}
+	return s
+}
+
+// growth evaluates every allowed or proposed partition count.
+func (k *checker) growth() []Growth {
+	list := []Growth{}
+	for _, n := range k.AllowedGrowth {
+		if n > k.Contract.Partitions {
+			list = append(list, Growth{Partitions: n, Allowed: true})
+		}
+	}
+	if n := k.checked.Partitions; n != k.Contract.Partitions && !k.mayGrowTo(n) {
+		list = append(list, Growth{Partitions: n})
+	}
+	slices.SortFunc(list, func(a, b Growth) int { return cmp.Compare(a.Partitions, b.Partitions) })
+	for i := range list {
+		g := &list[i]
+		g.Proposed = g.Partitions == k.checked.Partitions
+		churn := k.churn(k.declared(), k.checked.Resized(g.Partitions))
+		g.KeysMoved, g.KeysMovedShare = churn.KeysMoved, churn.KeysMovedShare
+		g.RecordsMoved, g.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
+		g.CleanSplit, g.ExpectedShare = churn.CleanSplit, churn.ExpectedShare
+		g.Imbalance = k.spreadOn(g.Partitions).Imbalance
+		if loads, _ := k.plannedLoads(g.Partitions); floats.Sum(loads) > 0 { // maxImbalance reports errors.
+			g.Imbalance = new(slices.Max(loads) * float64(len(loads)) / floats.Sum(loads))
+		}
+	}
+	return list
+}
+
+func (k *checker) mayGrowTo(n int) bool {
+	return n > k.Contract.Partitions && slices.Contains(k.AllowedGrowth, n)
+}
+
+// compareClients evaluates every allowed or proposed client.
+func (k *checker) compareClients() []ClientResult {
+	list := []ClientResult{}
+	others := slices.Clone(k.AllowedClients)
+	if !slices.Contains(others, k.checked.Client) {
+		others = append(others, k.checked.Client)
+	}
+	for _, other := range others {
+		if other == k.Client {
+			continue
+		}
+		r := k.compare(other, k.checked.Partitions)
+		r.Allowed, r.Proposed = slices.Contains(k.AllowedClients, other), other == k.checked.Client
+		list = append(list, r)
+	}
+	return list
+}
+
+// compare compares another client with the contract's client at n partitions.
+func (k *checker) compare(other *partition.Client, n int) ClientResult {
+	ownPlacements, otherPlacements := make([]partition.Placement, k.keys.Len()), make([]partition.Placement, k.keys.Len())
+	partition.NewDigests(k.keys, k.Client.ForEncoding(k.KeyEncoding)).Place(ownPlacements, n)
+	partition.NewDigests(k.keys, other.ForEncoding(k.KeyEncoding)).Place(otherPlacements, n)
+	r := ClientResult{Client: other.Name}
+	for i := range ownPlacements {
+		switch {
+		case !ownPlacements[i].Decided() && !otherPlacements[i].Decided():
+			continue
+		case ownPlacements[i] == otherPlacements[i]:
+			r.Matching += k.keys.Represents(i)
+		case r.First == nil:
+			r.First = &Difference{
+				Key: k.keys.Name(i, k.KeyEncoding), Present: ownPlacements[i].String(), Other: otherPlacements[i].String(),
+			}
+		}
+		r.Keys += k.keys.Represents(i)
+	}
+	if r.Keys > 0 {
+		share := float64(r.Matching) / float64(r.Keys)
+		r.Share = &share
+	}
+	return r
+}
+
+// measurable returns the traffic, without its observed partitions if they do not apply. A contract describes the real
+// topic, so loads are simulated only for a change, or for a plan's routing.
+func (k *checker) measurable() *traffic.Traffic {
+	t := *k.traffic
+	changes := k.checked.Client != k.Client
+	if k.baseline != nil && k.baseline.Contract != nil {
+		changes = changes || k.topicOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.checked
+	}
+	if k.Routing != nil || changes && !t.Explains(k.checked) {
+		t.Observed = nil
+	}
+	return &t
+}
+
+// sampleFindings returns the findings of the traffic, and a blocker if no client that the contract accepts has written
+// it. That is only a warning if the contract names no client and needs no simulated loads.
+func (k *checker) sampleFindings() []finding.Finding {
+	t, topic := k.traffic, partition.Topic{Client: k.Client, Encoding: k.KeyEncoding}
+	if k.Routing != nil {
+		return slices.DeleteFunc(t.FindingsOn(topic), k.causedByRouting)
+	}
+	accepted := slices.Concat([]*partition.Client{k.Client}, k.AllowedClients)
+	if k.baseline != nil && k.baseline.Contract != nil {
+		accepted = append(accepted, k.baseline.Contract.Client)
+	}
+	for _, client := range accepted {
+		found := t.FindingsOn(partition.Topic{Client: client, Encoding: k.KeyEncoding})
+		if len(found) == len(t.Findings) {
+			return found
+		}
+	}
+	found := t.FindingsOn(topic)
+	clientIsWrong := !k.ClientAssumed && !finding.Has(found, finding.UnevenNullKeys) ||
+		finding.Has(found, finding.WrongEncoding)
+	if !clientIsWrong && k.spread.Basis == "measured" && len(k.AllowedGrowth) == 0 && !k.planned {
+		return t.MeasuredFindingsOn(topic)
+	}
+	return found
+}
+
+// Allows returns an error if any client involved does not support a partition count that the check
+// needs. Call it before [Contract.Check].
+func (c *Contract) Allows(o Options) error {
+	now := cmp.Or(o.Client, c.Client)
+	counts := append([]int{c.Partitions, cmp.Or(o.Partitions, c.Partitions)}, c.AllowedGrowth...)
+	for _, client := range append([]*partition.Client{c.Client, now}, c.AllowedClients...) {
+		for _, n := range counts {
+			if err := client.Allows(n); err != nil {
+				return err
+			}
+		}
+	}
+	others := c.related()
+	if o.Baseline != nil && o.Baseline.Contract != nil {
+		others = append(others, o.Baseline.Contract)
+	}
+	for _, other := range others {
+		if err := other.Client.Allows(other.Partitions); err != nil {
+			return fmt.Errorf("%s: %w", other.Name, err)
+		}
+	}
+	return nil
+}

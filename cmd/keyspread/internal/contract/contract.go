@@ -1,0 +1,224 @@
+// Package contract checks a topic against declared limits, usually in CI.
+//
+//	contracts, err := contract.Parse(file, "orders.yaml")
+//	in, err := input.Load(sample, "orders.csv", input.Options{Stated: contract.Settings(contracts)})
+//	verdict := contracts[0].Check(in.Traffic.Keys, contract.Options{Input: in})
+//	fmt.Println(verdict.Passed)
+//
+// Rules can also compare a contract with related topics ([Link]), with an earlier version
+// ([ReadRevision], [ParseTerraform]) or with a proposed change ([Options]). The package never contacts a broker.
+package contract
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// MaxPartitions is the largest partition count that a contract may declare.
+const MaxPartitions = 1_000_000
+
+// A Contract describes a topic and the limits that it must satisfy. In YAML:
+//
+//	topic: orders
+//	client: java
+//	partitions: 12
+//	maxImbalance: 1.5
+//	maxKeyShare: 20%
+//	allowedGrowth: [24, 48]
+//	allowedClients: [franz-go, kafkajs]
+//
+// Only topic, client and partitions are required. Limits are inclusive, and a zero or nil limit is not checked.
+type Contract struct {
+	Topic       string                `json:"topic" jsonschema:"minLength=1,example=orders"`
+	Client      *partition.Client     `json:"-"` // the client that writes the topic
+	KeyEncoding partition.KeyEncoding `json:"-"`
+
+	// Partitions is the current partition count. A sample must have at least this many distinct
+	// keys, unless a lower MinDistinctKeys explicitly accepts idle partitions.
+	Partitions int `json:"partitions" jsonschema:"minimum=1,maximum=1000000,example=12"`
+
+	// By is the unit of load for MaxImbalance and MaxKeyShare: records (the default) or bytes.
+	By placement.Weight `json:"by,omitempty"`
+	// MaxImbalance limits the load of the busiest partition, as a multiple of the mean.
+	MaxImbalance float64 `json:"maxImbalance,omitempty" jsonschema:"minimum=1,example=1.5"`
+	// MaxKeyShare limits the largest key's share of the load.
+	MaxKeyShare units.Share `json:"maxKeyShare,omitempty" jsonschema:"exclusiveMinimum=0,example=20%"`
+	// MinDistinctKeys is the required number of keys that have records and are partitioned by key.
+	MinDistinctKeys int `json:"minDistinctKeys,omitempty" jsonschema:"minimum=1,example=1000"`
+	// AllowedGrowth lists the partition counts that the topic may grow to.
+	AllowedGrowth []int `json:"allowedGrowth,omitempty" jsonschema:"uniqueItems=true,minimum=1,maximum=1000000,example=24"`
+	// AllowedClients lists other permitted producers. Each must place every key as Client does.
+	AllowedClients []*partition.Client `json:"-"`
+
+	// MaxReorderedShare limits the share of reordered records when Scenario is simulated.
+	MaxReorderedShare units.Share `json:"maxReorderedShare,omitempty" jsonschema:"exclusiveMinimum=0,example=0.1%"`
+	// Scenario is a path relative to the contract, or the name of an embedded scenario.
+	Scenario string `json:"scenario,omitempty" jsonschema:"minLength=1,example=peak.yaml"`
+	// Strategy selects the strategy to simulate. The default is [DefaultStrategy].
+	Strategy string `json:"strategy,omitempty"`
+
+	// CoPartitionedWith lists topics that are joined with this one and must place keys identically.
+	CoPartitionedWith []string `json:"coPartitionedWith,omitempty" jsonschema:"uniqueItems=true,minLength=1"`
+	// DeadLetterOf names the topic whose failed records go to this one.
+	DeadLetterOf string `json:"deadLetterOf,omitempty" jsonschema:"minLength=1,example=orders"`
+	// Threads describes the thread pool inside each consumer.
+	Threads *ThreadPool `json:"threads,omitempty"`
+	// OffsetAsVersion is true if consumers use offsets as version numbers, so keys must never move.
+	OffsetAsVersion bool `json:"offsetAsVersion,omitempty"`
+	// Acknowledged lists intentional changes that would otherwise fail the comparison with a [Baseline].
+	Acknowledged []Acknowledgement `json:"acknowledged,omitempty"`
+
+	ClientAssumed bool         `json:"-"` // the file names no client
+	Routing       *deploy.Plan `json:"-"` // custom routing from a plan file, or nil
+	Name          string       `json:"-"` // path of the file
+	Line          int          `json:"-"` // first line of the contract in the file
+
+	lines            map[string]int // line of each field that the file sets
+	others           []*Contract    // contracts that this one can refer to; see Link
+	manifest         bool           // a Strimzi or topicctl file, which cannot acknowledge a change
+	resource         *resource      // set for a topic in a Terraform plan
+	notInPlan        bool           // a Terraform plan has topics, but not this one
+	ignoresSample    bool           // see Select
+	planned          bool           // the contract is part of a plan file
+	encodingDetected bool           // KeyEncoding comes from a sample, not from the file
+	advice           *plan.Advice   // the parts of a plan file that the utilisation rule needs, or nil
+}
+
+// Link lets contracts refer to each other by topic name. [Parse] links the contracts within one
+// file; call Link to combine several files.
+func Link(contracts []*Contract) {
+	for _, c := range contracts {
+		c.others = contracts
+	}
+}
+
+// other returns the linked contract for a topic, or nil. It prefers a contract in the same file as c.
+func (c *Contract) other(topic string) (found *Contract) {
+	for _, o := range c.others {
+		if o.Topic == topic && (found == nil || found.Name != c.Name) {
+			found = o
+		}
+	}
+	return found
+}
+
+// NeedsKeys reports whether all of the contract's rules need a key sample.
+func (c *Contract) NeedsKeys() bool {
+	return c.Scenario == "" && c.CoPartitionedWith == nil && c.DeadLetterOf == "" && c.Threads == nil && !c.OffsetAsVersion
+}
+
+// related returns the contracts of the dead-letter source and co-partitioned topics.
+func (c *Contract) related() (list []*Contract) {
+	for _, topic := range append([]string{c.DeadLetterOf}, c.CoPartitionedWith...) {
+		if other := c.other(topic); other != nil {
+			list = append(list, other)
+		}
+	}
+	return list
+}
+
+func (c *Contract) declared() partition.Topic {
+	return partition.Topic{Client: c.Client, Encoding: c.KeyEncoding, Partitions: c.Partitions}
+}
+
+// LineOf returns the line of a top-level field, or the contract's first line if the field is not
+// set.
+func (c *Contract) LineOf(field string) int {
+	if line := c.lines[field]; line > 0 {
+		return line
+	}
+	return c.Line
+}
+
+// AssumeClient assigns client, if it is not nil, to the contracts that name none. It returns an error if a contract
+// names another one.
+func AssumeClient(contracts []*Contract, client *partition.Client) error {
+	for _, c := range contracts {
+		switch {
+		case client == nil:
+		case c.ClientAssumed:
+			c.Client, c.ClientAssumed = client, false
+		case c.Client != client:
+			return fmt.Errorf("%s already names client %s; to check a change, use --to-client %s", c.Name, c.Client.Name,
+				client.Name)
+		}
+	}
+	return nil
+}
+
+// Select returns the contracts for a topic, or all contracts if topic is empty.
+// Contracts that are checked against the same sample must have the same key encoding.
+//
+// A Terraform plan lists many unrelated topics. Unless topic names one, those without a contract file
+// are omitted if they keep their partitions, and otherwise ignore the sample.
+func Select(contracts []*Contract, topic string, hasSample bool) (selected []*Contract, err error) {
+	var topics []string
+	var first *Contract // the first that uses the sample
+	for _, c := range contracts {
+		topics = append(topics, c.Topic)
+		c.ignoresSample = c.deleted() || topic == "" && c.planOnly()
+		if cmp.Or(topic, c.Topic) != c.Topic || c.ignoresSample && !c.deleted() && c.resource.before == c.Partitions {
+			continue
+		}
+		selected = append(selected, c)
+		if !hasSample || c.ignoresSample {
+			continue
+		}
+		first = cmp.Or(first, c)
+		if c.KeyEncoding != first.KeyEncoding {
+			return nil, fmt.Errorf("%s:%d: %s has keyEncoding %s, but %s has %s; select one with --topic",
+				c.Name, c.LineOf(keyEncodingField), c.Topic, c.KeyEncoding, first.Topic, first.KeyEncoding)
+		}
+	}
+	switch {
+	case topic != "" && selected == nil:
+		return nil, fmt.Errorf("--topic: no contract for %q; %s", topic, config.Suggest(topic, topics))
+	case hasSample && topic == "" && !slices.ContainsFunc(contracts, (*Contract).hasFile):
+		return nil, errors.New("the topic of the sample is unknown; add a contract for it, or name it with --topic")
+	}
+	return selected, nil
+}
+
+// IgnoresSample reports whether [Select] has found that the sample does not belong to this topic.
+func (c *Contract) IgnoresSample() bool { return c.ignoresSample }
+
+// Settings returns the declared topic settings, for reading a sample.
+func Settings(contracts []*Contract) (s input.Settings) {
+	for _, c := range contracts {
+		s.Partitions = append(s.Partitions, c.Partitions)
+		if !c.ClientAssumed {
+			s.Clients = append(s.Clients, c.Client)
+		}
+		if c.statesEncoding() {
+			s.Encoding = &c.KeyEncoding
+		}
+	}
+	return s
+}
+
+func (c *Contract) statesEncoding() bool {
+	return c.lines[keyEncodingField] > 0 || c.KeyEncoding != partition.Raw
+}
+
+// UseDetected fills in an undeclared client or key encoding with the one detected in a sample.
+func (c *Contract) UseDetected(in *input.Input) {
+	if !in.Detected && in.Scan == nil {
+		return
+	}
+	if c.ClientAssumed {
+		c.Client = in.Topic.Client
+	}
+	if !c.statesEncoding() {
+		c.KeyEncoding, c.encodingDetected = in.Topic.Encoding, true
+	}
+}

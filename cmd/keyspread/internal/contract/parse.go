@@ -1,0 +1,209 @@
+package contract
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// Contract fields that are not rules.
+const (
+	clientField      = "client"
+	keyEncodingField = "keyEncoding"
+)
+
+// AssumedClient is the client preset for files that do not name one.
+const AssumedClient = "java"
+
+// contractFile is the YAML form of a contract. It adds the fields that name clients and encodings.
+type contractFile struct {
+	Contract
+	ClientName         string   `json:"client" jsonschema:"example=java"`
+	EncodingName       string   `json:"keyEncoding,omitempty" jsonschema:"minLength=1,example=raw"`
+	AllowedClientNames []string `json:"allowedClients,omitempty"`
+}
+
+// Check implements config.Checker. It also resolves the client and encoding names.
+func (f *contractFile) Check() (string, *config.Problem) {
+	switch {
+	case f.MaxReorderedShare != 0 && f.Scenario == "":
+		return RuleMaxReorderedShare, config.Problemf("add scenario: FILE", "needs a scenario")
+	case f.MaxReorderedShare == 0 && f.Scenario != "":
+		return "scenario", config.Problemf("add maxReorderedShare: 0.1%", "needs a limit")
+	case f.Strategy != "" && f.Scenario == "":
+		return "strategy", config.Problemf("add scenario: FILE", "needs a scenario")
+	}
+	var err error
+	if f.Client, err = partition.Lookup(f.ClientName); err != nil {
+		return clientField, config.Problemf("", "%v", err)
+	}
+	if f.KeyEncoding, err = partition.ParseKeyEncoding(cmp.Or(f.EncodingName, "raw")); err != nil {
+		return keyEncodingField, config.Problemf("", "%v", err)
+	}
+	if f.AllowedClientNames != nil {
+		f.AllowedClients = []*partition.Client{}
+	}
+	for i, name := range f.AllowedClientNames {
+		client, err := partition.Lookup(name)
+		if slices.Contains(f.AllowedClients, client) {
+			err = fmt.Errorf("%q is listed twice; remove one", name)
+		}
+		if err != nil {
+			return config.Item(RuleAllowedClients, i), config.Problemf("", "%v", err)
+		}
+		f.AllowedClients = append(f.AllowedClients, client)
+	}
+	selfReference := config.Problemf("name another topic", "%s is the topic itself", config.Quote(f.Topic))
+	switch strategies := scenario.Strategies().Names(); {
+	case f.By != "" && f.By != placement.Records && f.By != placement.Bytes:
+		return "by", config.Problemf("use records or bytes", "unknown unit %s", config.Quote(string(f.By)))
+	case f.Strategy != "" && !slices.Contains(strategies, f.Strategy):
+		fix := config.Suggest(f.Strategy, strategies)
+		return "strategy", config.Problemf(fix, "unknown strategy %s", config.Quote(f.Strategy))
+	case slices.Contains(f.CoPartitionedWith, f.Topic):
+		return RuleCoPartitionedWith, selfReference
+	case f.DeadLetterOf == f.Topic:
+		return RuleDeadLetterOf, selfReference
+	}
+	return "", nil
+}
+
+// Parse reads one contract from each YAML document in a file. The name appears in messages.
+// Invalid input yields a [*config.Error] or [config.Errors].
+//
+// Parse also accepts plan files, Strimzi KafkaTopic resources and topicctl topics. The last two
+// supply only a topic name and partition count. Other Kubernetes resources are skipped.
+func Parse(r io.Reader, name string) ([]*Contract, error) {
+	buffered := bufio.NewReader(r)
+	if is, _ := IsTerraform(buffered, name); is {
+		return nil, &config.Error{Name: name, Problem: "this is Terraform output, not a contract",
+			Fix: "pass a plan as the first argument, without --base"}
+	}
+	var text bytes.Buffer
+	input := io.TeeReader(buffered, &text)
+	originals := map[*config.Document]*config.Document{}
+	files, docs, err := config.LoadAll[contractFile](input, name, func(d *config.Document) error {
+		originals[d] = new(*d)
+		return extractContract(d)
+	})
+	if err != nil {
+		return nil, err
+	}
+	var contracts []*Contract
+	for i, d := range docs {
+		c, original := &files[i].Contract, originals[d]
+		c.Name, c.Line, c.lines = name, d.Root.Line, map[string]int{}
+		for _, f := range d.Root.Fields {
+			c.lines[f.Name] = f.Line
+		}
+		c.manifest = original.At("spec") != nil
+		c.ClientAssumed = c.manifest
+		c.planned = original.At("schema") != nil
+		if c.planned {
+			if err := c.readPlan(text.Bytes()); err != nil {
+				return nil, &config.Error{Name: name, Problem: err.Error(), Fix: "regenerate it with keyspread plan"}
+			}
+		}
+		if other := findTopic(contracts, c.Topic); other != nil {
+			problem := fmt.Sprintf("%s already has a contract on line %d", config.Quote(c.Topic), other.Line)
+			return nil, d.ErrorAt("topic", problem, "remove one")
+		}
+		contracts = append(contracts, c)
+	}
+	if len(contracts) == 0 {
+		return nil, &config.Error{Name: name, Problem: "no contract found", Fix: "add topic, client and partitions"}
+	}
+	Link(contracts)
+	return contracts, nil
+}
+
+// extractContract rewrites any supported document as a plain contract, keeping line numbers.
+func extractContract(d *config.Document) error {
+	switch schema := d.StringAt("schema"); {
+	case d.Root.Kind == config.List:
+		return d.ErrorAt("", "a list is not a contract", "separate contracts with a --- line")
+	case d.Root.Kind != config.Map:
+		return d.ErrorAt("", "not a contract", "pass the YAML contract first and the key file second")
+	case schema == deploy.Schema && d.At("contract") == nil:
+		return d.ErrorAt("contract", "is missing because no plan is feasible", "see plans[0].obstacle")
+	case schema == deploy.Schema:
+		d.Root = d.At("contract")
+	case strings.HasPrefix(schema, "keyspread/"):
+		return d.ErrorAt("schema", config.Quote(schema)+" is not supported", "pass a contract or a "+deploy.Schema+" file")
+	case d.At("apiVersion") != nil && d.StringAt("kind") == "KafkaTopic":
+		// https://strimzi.io/docs/operators/latest/configuring.html#type-KafkaTopicSpec-reference
+		if name := d.At("spec.topicName"); name != nil && name.Kind != config.Null {
+			return extractManifest(d, "spec.topicName")
+		}
+		return extractManifest(d, "metadata.name")
+	case d.At("apiVersion") != nil && d.At("kind") != nil:
+		d.Root = nil
+		return nil
+	case d.At("meta.name") != nil && d.At("spec") != nil:
+		// https://github.com/segmentio/topicctl#topics
+		return extractManifest(d, "meta.name")
+	}
+	for i, f := range d.Root.Fields {
+		if f.Name == "acknowledged" && f.Value.Kind != config.List {
+			d.Root.Fields[i].Value = &config.Node{Kind: config.List, Items: []*config.Node{f.Value}}
+		}
+	}
+	return nil
+}
+
+func extractManifest(d *config.Document, namePath string) error {
+	name, partitions := d.At(namePath), d.At("spec.partitions")
+	if name == nil {
+		return d.ErrorAt(namePath, "is missing", "add the topic name")
+	}
+	if partitions == nil {
+		return d.ErrorAt("spec.partitions", "is missing", "set it, because the broker default can change unnoticed")
+	}
+	d.Root = &config.Node{Kind: config.Map, Line: d.Root.Line, Fields: []config.Field{
+		{Name: "topic", Line: name.Line, Value: name},
+		{Name: RulePartitions, Line: partitions.Line, Value: partitions},
+		{Name: clientField, Value: &config.Node{Kind: config.String, Text: AssumedClient}},
+	}}
+	return nil
+}
+
+// readPlan reads the routing and the demand of a plan file.
+func (c *Contract) readPlan(text []byte) error {
+	var file struct {
+		deploy.Plan
+		Parameters plan.Demand
+		Window     *plan.Window
+		Plans      []struct{ Consumers int }
+	}
+	if err := json.Unmarshal(text, &file); err != nil {
+		return err
+	}
+	if file.Partitions == 0 {
+		return errors.New("the plan has no routing")
+	}
+	if file.Routes() {
+		c.Routing = &file.Plan
+		if err := file.Check(); err != nil {
+			return err
+		}
+	}
+	if len(file.Plans) == 0 || file.Plans[0].Consumers < 1 {
+		return nil // The file was written by hand.
+	}
+	best := &plan.Proposal{Consumers: file.Plans[0].Consumers}
+	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}}
+	return nil
+}

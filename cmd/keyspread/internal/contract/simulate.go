@@ -1,0 +1,90 @@
+package contract
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// DefaultStrategy is simulated if a contract names no strategy.
+const DefaultStrategy = "key-hash"
+
+// A Simulation is the result of running a contract's scenario.
+type Simulation struct {
+	Scenario string        // scenario name
+	OwnKeys  bool          // the scenario's keys were used instead of the sample
+	Worst    *scenario.Row // the result with the most reordering
+}
+
+// Simulate runs a scenario with the contract's client, key encoding and partition count, or the
+// proposed ones. If keys is not nil, it replaces the scenario's users, except in a trace replay.
+//
+// Clients use new partitions at once and skip no records. Otherwise a short scenario could end before
+// any record is reordered, and lost records would hide reordering.
+func (c *Contract) Simulate(ctx context.Context, file *scenario.File, keys *partition.KeyTable, o Options,
+	read scenario.Options, runner bench.Runner) (*Simulation, error) {
+	read.Topic = &partition.Topic{Client: cmp.Or(o.Client, c.Client), Encoding: c.KeyEncoding}
+	read.Partitions = []int{cmp.Or(o.Partitions, c.Partitions)}
+	read.Strategies = []string{cmp.Or(c.Strategy, DefaultStrategy)}
+	if keys != nil {
+		read.Sample = &traffic.Traffic{Keys: keys}
+	}
+	s, err := file.Scenario(read)
+	if err != nil {
+		return nil, err
+	}
+	cases := s.Cases()
+	for _, each := range cases {
+		each.Kafka.ProducerMetadataAge = 0
+		each.Kafka.ConsumerMetadataAge = 0
+		each.Kafka.ResetLatest = false
+	}
+	runner.SkipVictims = true
+	results, err := scenario.RunCases(ctx, runner, cases)
+	if err != nil {
+		return nil, err
+	}
+	worst := slices.MaxFunc(results, func(a, b *scenario.Row) int {
+		return cmp.Compare(a.Highest("reorderedShare"), b.Highest("reorderedShare"))
+	})
+	return &Simulation{Scenario: s.Name, OwnKeys: keys == nil || s.Workload.Replay != nil, Worst: worst}, nil
+}
+
+func (k *checker) maxReorderedShare() *RuleResult {
+	if k.MaxReorderedShare == 0 {
+		return nil
+	}
+	limit := float64(k.MaxReorderedShare)
+	if k.simulation == nil {
+		r := k.result(RuleMaxReorderedShare, Share)
+		r.Limit, r.Message = &limit, "Scenario "+k.Scenario+" was not simulated."
+		return r
+	}
+	if len(k.routes()) > 0 {
+		k.warn(finding.Finding{Code: RoutingIgnored, Subject: RuleMaxReorderedShare})
+	}
+	worst, keys := k.simulation.Worst, "the sampled keys"
+	if k.simulation.OwnKeys {
+		keys = "its own keys"
+	}
+	r := k.limitResult(RuleMaxReorderedShare, Share, "The share of reordered records",
+		new(worst.Highest("reorderedShare")), limit)
+	r.Message += fmt.Sprintf(" Scenario %s was simulated with %s and %s.", k.simulation.Scenario, keys, worst.Label)
+	return r
+}
+
+// ScenarioPath returns the path or embedded name of the contract's scenario.
+func (c *Contract) ScenarioPath() string {
+	if path := filepath.Join(filepath.Dir(c.Name), c.Scenario); !filepath.IsAbs(c.Scenario) && isFile(path) {
+		return path
+	}
+	return c.Scenario
+}

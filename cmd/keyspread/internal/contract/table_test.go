@@ -1,0 +1,52 @@
+package contract_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+)
+
+// withTable returns a plan file that routes the key hot to the given partitions, if there are any.
+func withTable(t *testing.T, partitions string) *contract.Contract {
+	if partitions != "" {
+		partitions = `"table": [{"key": "hot", "partitions": [` + partitions + `]}],`
+	}
+	return parse(t, fmt.Sprintf(planFile, partitions))[0]
+}
+
+func TestComparedTables(t *testing.T) {
+	for _, c := range []struct {
+		a, b         string
+		warns, joins bool
+	}{
+		{"1", "1", false, true}, {"1, 2", "2, 1", false, false},
+		{"1", "2", true, false}, {"", "1", true, false}, {"1", "", true, false},
+	} {
+		a, b := withTable(t, c.a), withTable(t, c.b)
+		v := a.Check(nil, contract.Options{Baseline: &contract.Baseline{Name: "HEAD", Contract: b}})
+		changed := finding.Finding{Code: contract.TableChanged, Subject: "HEAD", Count: 1}
+		if !v.Passed || slices.Contains(v.Findings, changed) != c.warns {
+			t.Errorf("%+v: passed %v, findings %v", c, v.Passed, v.Findings)
+		}
+		a.CoPartitionedWith, b.Topic = []string{"payments"}, "payments"
+		contract.Link([]*contract.Contract{a, b})
+		if r := result(t, a.Check(nil, contract.Options{}), contract.RuleCoPartitionedWith); r.Passed != c.joins {
+			t.Errorf("%+v: %s", c, r.Message)
+		}
+	}
+}
+
+func TestGrowthFollowsTable(t *testing.T) {
+	keys := numbered(t, 4000)
+	if _, err := keys.Add([]byte("hot"), 8000, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	v := withTable(t, "0, 1, 2, 3").Check(keys, contract.Options{Partitions: 8})
+	if got, want := *v.Growth[0].Imbalance, 2500./1500; math.Abs(got-want) > 0.05 {
+		t.Errorf("imbalance %v, want %v", got, want)
+	}
+}

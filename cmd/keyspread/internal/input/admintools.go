@@ -1,0 +1,291 @@
+package input
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// getOffsetsFormat is the output of kafka-get-offsets: topic:partition:offset.
+var getOffsetsFormat = format{
+	name:      GetOffsets,
+	layout:    "lines of kafka-get-offsets: topic, partition, end offset",
+	sniff:     sniffGetOffsets,
+	read:      func(src *source, in *collector) error { return forEachLine(src, in, in.parseGetOffsets) },
+	loadsOnly: true,
+}
+
+// maxBadOffsetPercent is the percentage of malformed lines that sniffGetOffsets tolerates. Such lines are then
+// reported as errors, instead of causing the whole input to be read as one key per line.
+const maxBadOffsetPercent = 10
+
+// sniffGetOffsets requires each topic to list partitions 0 to n-1 exactly once, which rules out keys such as
+// user:17:3. At least one topic must have two partitions. One partition may be missing for each malformed line.
+func sniffGetOffsets(s sample) (reason string, ok bool) {
+	seen := map[string]map[int]bool{} // partitions of each topic
+	lines, malformed := 0, 0
+	for line := range s.lines() {
+		if len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		lines++
+		topic, partition, offset := cutGetOffsets(line)
+		n, readErr := parsePartition(partition)
+		if readErr != nil || !isTopic(topic) || !isDigits(offset) || seen[string(topic)][n] {
+			malformed++
+			continue
+		}
+		if seen[string(topic)] == nil {
+			seen[string(topic)] = map[int]bool{}
+		}
+		seen[string(topic)][n] = true
+	}
+	var gaps int64
+	for _, partitions := range seen {
+		last := slices.Max(slices.Collect(maps.Keys(partitions)))
+		gaps += int64(last) + 1 - int64(len(partitions))
+		ok = ok || len(partitions) > 1
+	}
+	switch {
+	case malformed*100 > lines*maxBadOffsetPercent || gaps > int64(malformed):
+		return "", false
+	case malformed > 0:
+		return "because nearly every line is topic:partition:offset", ok
+	}
+	return "because every line is topic:partition:offset", ok
+}
+
+func cutGetOffsets(line []byte) (topic, partition, offset []byte) {
+	topic, rest, _ := bytes.Cut(line, []byte{':'})
+	partition, offset, _ = bytes.Cut(rest, []byte{':'})
+	return topic, partition, offset
+}
+
+func (in *collector) parseGetOffsets(line []byte) *ReadError {
+	if len(bytes.TrimSpace(line)) == 0 {
+		return nil
+	}
+	topic, partitionText, end := cutGetOffsets(line)
+	if !isTopic(topic) || bytes.Count(line, []byte{':'}) != 2 {
+		return &ReadError{
+			Column: 1, Problem: "want topic:partition:offset", Fix: "if these are keys, use --input-format keys",
+		}
+	}
+	n, readErr := parsePartition(partitionText)
+	if readErr != nil {
+		return readErr.at(line, partitionText)
+	}
+	l := noLoad
+	if len(end) > 0 { // The tool prints nothing if the offset is unknown.
+		if l.end, readErr = parseCount(end, "offset", "records"); readErr != nil {
+			return readErr.at(line, end)
+		}
+	}
+	return in.addLoad(loadKey{topic: string(topic)}, n, l)
+}
+
+// consumerGroupsFormat is the output of kafka-consumer-groups --describe, which has one table per
+// group.
+var consumerGroupsFormat = format{
+	name:      ConsumerGroups,
+	layout:    "tables of kafka-consumer-groups: topic, partition, end offset, lag",
+	sniff:     sniffConsumerGroups,
+	read:      readConsumerGroups,
+	loadsOnly: true,
+}
+
+func sniffConsumerGroups(s sample) (reason string, ok bool) {
+	for line := range s.lines() {
+		if _, header := groupColumns(line); header {
+			return "because the header has TOPIC, PARTITION and LAG", true
+		}
+		if !isGroupMessage(line) {
+			return "", false
+		}
+	}
+	return "", false
+}
+
+// isGroupMessage reports whether a line is blank or a status message.
+func isGroupMessage(line []byte) bool {
+	for _, start := range []string{"Consumer group '", "Warning: ", "Error: ", "Note: "} {
+		if bytes.HasPrefix(line, []byte(start)) {
+			return true
+		}
+	}
+	return len(bytes.TrimSpace(line)) == 0
+}
+
+// groupTable holds the index of each column, or -1.
+type groupTable struct {
+	group, topic, partition, end, lag, consumer int
+
+	width int // minimum number of fields in a row
+}
+
+func groupColumns(line []byte) (t groupTable, ok bool) {
+	t = groupTable{-1, -1, -1, -1, -1, -1, 0}
+	if !bytes.Contains(line, []byte("PARTITION")) {
+		return t, false
+	}
+	used := map[string]*int{"GROUP": &t.group, "TOPIC": &t.topic, "PARTITION": &t.partition,
+		"LOG-END-OFFSET": &t.end, "LAG": &t.lag}
+	for i, name := range bytes.Fields(line) {
+		if string(name) == "CONSUMER-ID" {
+			t.consumer = i
+		}
+		if column := used[string(name)]; column != nil && *column < 0 {
+			*column = i
+			t.width = i + 1
+		}
+	}
+	return t, t.topic >= 0 && t.partition >= 0 && (t.end >= 0 || t.lag >= 0)
+}
+
+func readConsumerGroups(src *source, in *collector) error {
+	var table *groupTable
+	return forEachLine(src, in, func(line []byte) *ReadError {
+		if isGroupMessage(line) {
+			return nil
+		}
+		if t, header := groupColumns(line); header {
+			table, in.header = &t, true
+			return nil
+		}
+		if table == nil {
+			return &ReadError{
+				Field: "header", Text: quote(line), Problem: "want a header with TOPIC, PARTITION and LAG first",
+				Fix: "pass the whole output of kafka-consumer-groups --describe --group …",
+			}
+		}
+		return table.row(in, line)
+	})
+}
+
+func (t *groupTable) row(in *collector, line []byte) *ReadError {
+	fields := bytes.Fields(line)
+	if len(fields) < t.width {
+		return &ReadError{Text: quote(line), Problem: units.Plural(len(fields), "column") + ", too few for the header above"}
+	}
+	const none = "-" // the tool's marker for an unknown value
+	if string(fields[t.partition]) == none {
+		return nil // This row is a group member with no assigned partitions.
+	}
+	n, readErr := parsePartition(fields[t.partition])
+	if readErr != nil {
+		readErr.Fix = "check for a group name that contains spaces"
+		return readErr
+	}
+	has := func(column int) bool { return column >= 0 && column < len(fields) && string(fields[column]) != none }
+	key, l := loadKey{topic: string(fields[t.topic])}, noLoad
+	if t.group >= 0 {
+		key.group = string(fields[t.group])
+	}
+	if has(t.consumer) {
+		l.consumer = string(fields[t.consumer])
+	}
+	if has(t.end) {
+		l.end, readErr = parseCount(fields[t.end], "log-end-offset", "records")
+	}
+	if has(t.lag) && readErr == nil {
+		l.lag, readErr = in.loads.parseLag(fields[t.lag])
+	}
+	if readErr != nil {
+		return readErr
+	}
+	return in.addLoad(key, n, l)
+}
+
+// logDirsFormat is the output of kafka-log-dirs --describe: status lines, then a JSON object with
+// replica sizes.
+var logDirsFormat = format{
+	name:      LogDirs,
+	layout:    "kafka-log-dirs JSON: topic, partition, bytes",
+	sniff:     sniffLogDirs,
+	read:      readLogDirs,
+	loadsOnly: true,
+}
+
+// sniffLogDirs accepts the JSON members in any order, because kafka-log-dirs serialises a hash map.
+func sniffLogDirs(s sample) (reason string, ok bool) {
+	text := s.text
+	for len(text) > 0 && text[0] != '{' {
+		line, rest, _ := bytes.Cut(text, newlineByte)
+		if !isLogDirsMessage(line) {
+			return "", false
+		}
+		text = rest
+	}
+	brokers := bytes.Contains(text[:min(len(text), 1024)], []byte(`"logDirs"`)) &&
+		bytes.Contains(text, []byte(`"brokers"`))
+	return "because it is a JSON object of brokers and their logDirs", brokers
+}
+
+func isLogDirsMessage(line []byte) bool {
+	return len(dropCR(line)) == 0 || bytes.HasPrefix(line, []byte("Querying brokers ")) ||
+		bytes.HasPrefix(line, []byte("Received log directory "))
+}
+
+type replica struct {
+	Partition string `json:"partition"` // topic-partition
+	Size      int64  `json:"size"`      // bytes
+	IsFuture  bool   `json:"isFuture"`  // the target of a move between log directories
+}
+
+func readLogDirs(src *source, in *collector) error {
+	in.reportFormat()
+	text, err := src.readAll()
+	start := regexp.MustCompile(`(?m)^\{`).FindIndex(text)
+	if err != nil || start == nil {
+		return err
+	}
+	line, _ := position(text, start[0])
+	var cluster struct {
+		Brokers []struct {
+			LogDirs []struct{ Partitions []replica }
+		}
+	}
+	if err := json.NewDecoder(bytes.NewReader(text[start[0]:])).Decode(&cluster); err != nil {
+		readErr := &ReadError{Problem: err.Error(), Fix: "pass the unmodified output of kafka-log-dirs --describe"}
+		if err == io.ErrUnexpectedEOF {
+			readErr = truncatedJSON()
+		}
+		readErr.Name, readErr.Line, readErr.Err = src.name, line+1, err
+		return readErr
+	}
+	for _, broker := range cluster.Brokers {
+		for _, dir := range broker.LogDirs {
+			for _, r := range dir.Partitions {
+				readErr := in.addReplica(r)
+				if readErr != nil {
+					readErr.Name, readErr.Line = src.name, line+1
+				}
+				if err := in.tolerate(readErr); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (in *collector) addReplica(r replica) *ReadError {
+	name := []byte(r.Partition)
+	dash := bytes.LastIndexByte(name, '-')
+	n, readErr := parsePartition(name[dash+1:])
+	switch {
+	case r.IsFuture:
+		return nil
+	case readErr != nil || dash < 0:
+		return &ReadError{Field: partitionColumn, Text: quote(name), Problem: "want topic-partition"}
+	case r.Size < 0:
+		return &ReadError{Field: "size", Text: fmt.Sprint(r.Size), Problem: "must not be negative"}
+	}
+	return in.maxLoad(loadKey{topic: r.Partition[:dash]}, n, sizeBytes, r.Size)
+}

@@ -1,0 +1,449 @@
+package input
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A collector receives the rows of one input from any format, and tracks errors and findings.
+type collector struct {
+	Options
+	name         string // display name of the input
+	reason       string // reason for the detected format; empty if the user chose it
+	guessed      bool   // the format was detected from the content
+	layout       string // description, such as "csv with a header: key, count"
+	header       bool   // a header has been read
+	mayHaveCount bool   // the input has ignored columns and no count column
+	unixTimes    bool   // an unambiguous time has been read; see checkTime
+	raw          bool   // the encoding is raw, which is slow to check for every row
+	percent      int64  // calls of Progress so far
+
+	format      Format
+	encoding    partition.KeyEncoding // applied to the keys while they are counted
+	rows        int64                 // excludes the header, blank lines and skipped lines
+	integerKeys bool                  // the keys have an integer type in Parquet or JSON
+	findings    []finding.Finding
+
+	counter  *traffic.Counter
+	timeline *traffic.Timeline  // nil with NoTimes
+	trace    traffic.Trace      // nil unless rows are kept
+	loads    loadTable          // for formats without keys
+	onSample func(Sample) error // if set, receives the rows instead of the counter
+	fatal    error              // an error that SkipBad cannot skip
+	encoded  []byte             // buffer for the current key
+
+	totals   profile.Totals
+	counts   rowCounts
+	offsets  offsetRanges
+	pending  traffic.Load // not yet in totals
+	placed   traffic.KeyPartitions
+	producer *profile.Producer // the producer saved in the input, if it is a profile
+	window   window            // set if the input says that its keys are windowed
+	sources  []profile.Source  // nil for a plain file
+
+	scan       *profile.Scan // set for a topic, or a profile of one
+	serialized bool          // the keys are the producer's bytes and need no encoding
+
+	skipped  int        // see Options.SkipBad
+	firstBad *ReadError // first bad line after the SkipBad allowance ran out
+	badLines int        // number of bad lines after the SkipBad allowance ran out
+
+	blank       int // skipped blank lines that could be empty keys
+	noBytes     int // rows without a size
+	quotedNull  int // keys that are a quoted null marker
+	emptyKeys   int // rows whose key may be null or empty
+	noPartition int // rows that Samples skipped because they have no partition
+}
+
+// A row is one parsed input record.
+type row struct {
+	key     []byte // before key encoding
+	null    bool   // the key is null, and its text is ignored
+	records int64
+	bytes   int64
+	tenant  []byte
+
+	offset   int64     // 1 + the offset of the record, 0 if unknown
+	observed int       // 1 + the partition that the record was read from, 0 if unknown
+	at       timestamp // not set with NoTimes
+}
+
+func newCollector(name string, o Options) *collector {
+	in := &collector{
+		Options: o, name: name, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
+		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}},
+	}
+	in.raw = in.encoding == partition.Raw
+	if o.Times >= Buckets {
+		in.timeline = new(traffic.Timeline)
+	}
+	if o.Times >= Rows {
+		in.trace = traffic.Trace{}
+	}
+	return in
+}
+
+// keepKeys counts the keys as they are, whatever encoding is stated.
+func (in *collector) keepKeys() {
+	in.encoding = partition.Raw
+	in.raw = true
+}
+
+func (in *collector) note(line string) {
+	if in.Note != nil {
+		in.Note(line)
+	}
+}
+
+// advance reports that done out of total units of the input have been read.
+func (in *collector) advance(done, total int64) {
+	for ; in.Progress != nil && in.percent < min(100, 100*done/max(1, total)); in.percent++ {
+		in.Progress()
+	}
+}
+
+func (in *collector) warn(f finding.Finding) {
+	f.Subject = in.name
+	in.findings = append(in.findings, f)
+}
+
+// warnOfRows adds a finding about n rows, unless n is 0.
+func (in *collector) warnOfRows(code finding.Code, n int, other string) {
+	if n > 0 {
+		in.warn(finding.Finding{Code: code, Count: int64(n), Other: other})
+	}
+}
+
+// bySchema is the reason for a format that the file names itself, and that is therefore not in doubt.
+const bySchema = "because of its schema"
+
+// reportFormat reports the detected format to the user.
+func (in *collector) reportFormat() {
+	if in.reason != "" && in.reason != bySchema {
+		in.note(fmt.Sprintf("%s: reading %s; format chosen %s", in.name, in.layout, in.reason))
+	}
+}
+
+// isNull reports whether an unquoted text is the user's null marker.
+func (in *collector) isNull(text []byte) bool {
+	return in.HasNullMarker && string(text) == in.NullMarker
+}
+
+// add counts a row. The caller adds the position to the error.
+func (in *collector) add(r *row) *ReadError {
+	if in.onSample != nil {
+		in.emitSample(r)
+		return nil
+	}
+	in.counts.current = r.records
+	key, readErr := in.keyBytes(r)
+	if readErr = cmp.Or(readErr, in.checkTime(r.at)); readErr != nil {
+		return readErr
+	}
+	if in.Times == Replay {
+		readErr = checkReplayed(r)
+	}
+	var at int64
+	if readErr == nil && in.trace != nil && r.at.known {
+		at, readErr = r.at.unixNano()
+	}
+	if readErr != nil {
+		return readErr
+	}
+	in.shrink()
+	i, err := in.counter.Put(key, r.records, r.bytes, r.tenant, partition.Extra{})
+	if err != nil {
+		return &ReadError{Problem: err.Error(), Err: err}
+	}
+	in.rows++
+	in.counts.add(r, in.rows)
+	in.offsets.add(r)
+	if r.observed > 0 {
+		in.notePartition(i, r)
+	}
+	if in.timeline != nil && r.at.known {
+		in.noteTime(i, at, r)
+	}
+	return nil
+}
+
+// noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
+func (in *collector) noteTime(key int, at int64, r *row) {
+	const rowBytes = 32
+	if err := in.timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
+	}
+	if in.Memory != nil && int64(len(in.trace))*rowBytes > in.Memory.ForKeys() {
+		in.dropTrace()
+	}
+	if in.trace != nil {
+		tenant := in.counter.TenantIndex(r.tenant)
+		in.trace = append(in.trace, traffic.Row{Time: at, Key: int32(key), Tenant: tenant, Records: r.records, Bytes: r.bytes})
+	}
+}
+
+// dropTrace gives up a trace that is optional.
+func (in *collector) dropTrace() {
+	if in.Times == Replay {
+		return
+	}
+	if len(in.trace) > 0 {
+		in.note(in.name + ": the trace does not fit in --memory; keeping only the hot keys of each time window")
+	}
+	in.trace = nil
+}
+
+// notePartition records the partition of a row with the given key index.
+func (in *collector) notePartition(key int, r *row) {
+	load := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
+	// Records arrive in runs per partition, so most of them need no map access.
+	if load.Partition != in.pending.Partition || len(in.totals) == 0 {
+		in.flushTotals()
+		in.pending.Partition = load.Partition
+		if err := in.totals.Add(in.pending); err != nil {
+			in.fatal = fmt.Errorf("%s: %w", in.name, err)
+		}
+	}
+	in.pending.Records += load.Records
+	in.pending.Bytes += load.Bytes
+	in.placed.Add(key, load)
+}
+
+func (in *collector) flushTotals() {
+	if p := &in.pending; p.Records > 0 || p.Bytes > 0 {
+		_ = in.totals.Add(*p) // notePartition has added the partition.
+		*p = traffic.Load{Partition: p.Partition}
+	}
+}
+
+// prefetch must be called before row i of n is added. It tells the counter the keys of the following rows. A wrong key
+// only costs time.
+func (in *collector) prefetch(i, n int, key func(row int) []byte) {
+	if i%traffic.PrefetchKeys == 0 && in.raw {
+		in.counter.Prefetch(n-i, func(j int) []byte { return key(i + j) })
+	}
+}
+
+// shrink samples the keys if they exceed the memory limit. A replay needs all of them, and fails instead.
+func (in *collector) shrink() {
+	if in.Memory == nil || in.Times == Replay {
+		return
+	}
+	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
+		in.placed.Renumber(index)
+		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
+		in.dropTrace()
+	}
+}
+
+// keyBytes returns the encoded key of a row, or nil for the null key.
+func (in *collector) keyBytes(r *row) ([]byte, *ReadError) {
+	switch {
+	case r.null:
+		return nil, nil
+	case !in.raw:
+		encoded, err := in.encoding.AppendKey(in.encoded[:0], string(r.key))
+		if err != nil {
+			return nil, &ReadError{
+				Field: keyColumn, Problem: err.Error(), Err: err,
+				Fix: fmt.Sprintf("--key-encoding is %s: choose the encoding that matches the keys", in.encoding),
+			}
+		}
+		in.encoded = encoded
+		return encoded, nil
+	case r.key == nil:
+		return []byte{}, nil // the empty key, not the null key
+	}
+	return r.key, nil
+}
+
+// emitSample passes a row to the callback of [Samples].
+func (in *collector) emitSample(r *row) {
+	if r.observed == 0 {
+		in.noPartition++
+		return
+	}
+	in.rows++
+	in.counts.add(r, in.rows)
+	if in.firstBad == nil {
+		in.fatal = in.onSample(Sample{Key: string(r.key), Null: r.null, Partition: r.observed - 1})
+	}
+}
+
+// maxBadLines limits how many bad lines are counted. Beyond it, reading stops and --skip-bad is not suggested.
+const maxBadLines = 1000
+
+// run reads the whole input. If more than SkipBad lines are bad, it returns the error for the first unskipped one.
+// The error suggests --skip-bad only if that would succeed, and cannot hide a hot key.
+func (in *collector) run(src *source, f format) error {
+	if in.Times != Replay && in.onSample == nil && !f.loadsOnly {
+		src.memory = nil // The counter limits itself.
+	}
+	err := f.read(src, in)
+	if in.firstBad == nil {
+		return err
+	}
+	if in.rows == 0 && in.firstBad.Field == partitionColumn && in.onSample == nil && f.columns && !f.loadsOnly &&
+		f.name != ConsoleConsumer {
+		names := in.Columns
+		names.Partition = noColumn
+		in.firstBad.Fix = "if the column is not a Kafka partition, ignore it with " + names.flags()
+	}
+	bad := in.skipped + in.badLines
+	if err == nil && in.rows > 0 && in.counts.safeToSkip(bad) && !f.loadsOnly { // Skipping a partition would change the imbalance.
+		if in.firstBad.Fix != "" {
+			in.firstBad.Fix += ", or "
+		}
+		in.firstBad.Fix += fmt.Sprintf("skip bad lines with --skip-bad %d", bad)
+	}
+	return in.firstBad
+}
+
+// tolerate records a bad line, if err is not nil, and returns an error if reading must
+// stop. Reading continues after a bad line so that run can count them all.
+func (in *collector) tolerate(err *ReadError) error {
+	if err != nil {
+		in.counts.addBad(err)
+	}
+	in.counts.current = 0
+	if err == nil {
+		return in.fatal
+	}
+	if in.skipped >= in.SkipBad {
+		in.firstBad = cmp.Or(in.firstBad, err)
+		if in.badLines++; in.badLines > maxBadLines {
+			return in.firstBad
+		}
+		return nil
+	}
+	in.skipped++
+	skipped := *err
+	skipped.Text = ""
+	skipped.Fix = "skipped"
+	in.note(skipped.Error())
+	return nil
+}
+
+// finish returns the traffic as it was counted.
+func (in *collector) finish() (*traffic.Traffic, error) {
+	in.shrink()
+	keys := in.counter.Table()
+	if keys.Len() == 0 && in.Times == Replay {
+		return nil, &ReadError{Name: in.name, Problem: "no records with a time", Fix: traceFix}
+	} else if keys.Len() == 0 {
+		return nil, in.emptyError("no keys")
+	}
+	in.addWarnings()
+	in.warnOfPartitionNumbers(keys)
+	if f, found := in.counts.total(in.rows); found && in.format != Uniq { // uniq -c writes no total.
+		in.warn(f)
+	}
+	if f, found := in.offsets.disagreement(); found {
+		in.warn(f)
+	}
+	if in.mayHaveCount && in.Times != Replay && keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50 {
+		in.warn(finding.Finding{Code: NoRepeats})
+	}
+	t := &traffic.Traffic{Keys: keys}
+	if len(in.trace) > 0 {
+		t.Trace = in.trace
+		t.Trace.Sort()
+	}
+	if in.timeline != nil && len(in.timeline.Records) > 0 {
+		t.Timeline = in.timeline
+	}
+	in.flushTotals()
+	if len(in.totals) > 0 {
+		t.Observed = in.observed(in.totals.Sorted())
+	}
+	return t, nil
+}
+
+// observed describes at least one load. Unless the input is a scan, the partition count is only a lower bound.
+func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
+	o := &traffic.Observed{Partitions: loads[len(loads)-1].Partition + 1, Loads: loads, Keys: in.placed}
+	if in.scan != nil {
+		o.Partitions = max(o.Partitions, in.scan.Partitions)
+	}
+	return o
+}
+
+// addWarnings reports the irregular rows that were counted while reading.
+func (in *collector) addWarnings() {
+	if in.skipped > 0 {
+		f := finding.Finding{Code: SkippedLines, Count: int64(in.skipped)}
+		if in.counts.skippedHeavy() {
+			f.Severity = finding.Blocker
+		}
+		in.warn(f)
+	}
+	in.warnOfRows(BlankLines, in.blank, "")
+	in.warnOfRows(QuotedNull, in.quotedNull, "")
+	in.warnOfRows(MissingValues, in.noBytes, "size")
+	in.warnOfRows(MissingValues, in.noPartition, "partition")
+}
+
+// warnOfPartitionNumbers warns if the keys are exactly 0 to n-1, as in the output of kcat -f '%p\n'.
+func (in *collector) warnOfPartitionNumbers(keys *partition.KeyTable) {
+	const maxPartitions = 1000
+	records, _ := keys.Total()
+	n := keys.Len()
+	if in.reason == "" || in.header || in.Columns.isSet() || len(in.totals) > 0 || n < 2 || n > maxPartitions ||
+		records <= int64(n) {
+		return
+	}
+	var texts []string
+	for i := range n {
+		texts = append(texts, strings.TrimPrefix(string(keys.Key(i)), "Partition:"))
+	}
+	if isSequence(texts) {
+		in.warn(finding.Finding{Code: KeysArePartitions, Partition: n - 1})
+	}
+}
+
+// emptyError explains why an input produced no rows.
+func (in *collector) emptyError(problem string) error {
+	err := &ReadError{Name: in.name, Problem: problem, Fix: "the input is empty"}
+	switch {
+	case in.skipped > 0:
+		err.Fix = "bad lines skipped: " + fmt.Sprint(in.skipped)
+	case in.header:
+		err.Fix = "it has a header and no rows"
+	}
+	return err
+}
+
+// setField parses the text of a column into the row. The caller adds the position to the error.
+func (in *collector) setField(r *row, column role, text []byte, null bool) (readErr *ReadError) {
+	switch {
+	case column == keyRole:
+		r.key, r.null = text, null
+	case column == countRole:
+		r.records, readErr = parseCount(text, countColumn, "records")
+		in.counts.present = true
+		in.counts.current = r.records
+	case column == bytesRole && (null || len(text) == 0):
+		in.noBytes++
+	case null:
+	case column == bytesRole:
+		r.bytes, readErr = parseCount(text, bytesColumn, "bytes")
+	case column == tenantRole:
+		r.tenant = text
+	case column == partitionRole && len(bytes.TrimSpace(text)) > 0:
+		r.observed, readErr = parsePartition(text)
+		r.observed++
+	case column == timeRole:
+		var err error
+		if r.at, err = parseTime(text); err != nil {
+			return timeError(text, err)
+		}
+	}
+	return readErr
+}

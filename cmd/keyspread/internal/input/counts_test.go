@@ -1,0 +1,89 @@
+package input
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// severityOf loads the text and returns the severity of a finding, or "none".
+func severityOf(t *testing.T, code finding.Code, text string, o Options) string {
+	t.Helper()
+	in, err := Load(strings.NewReader(text), "x", o)
+	assert.NilError(t, err)
+	if f, found := finding.Find(in.Traffic.Findings, code); found {
+		return f.Severity.String()
+	}
+	return "none"
+}
+
+func TestTotalRow(t *testing.T) {
+	const header, first, second = "key,count\n", "a,1\nb,2\nc,3\n", "d,4\ne,5\nf,6\n"
+	for text, want := range map[string]string{
+		header + first + second + "Grand Total,21\n":                       "blocker",
+		header + "Gesamt,21\n" + first + second:                            "blocker",
+		header + first + "\\N,21\n" + second:                               "blocker",
+		first + second + ",21\n":                                           "blocker",
+		header + "Total,8\na,5\nb,3\n":                                     "blocker",
+		header + first + "Gesamt,6\n":                                      "blocker",
+		`{"key":"a","count":1}{"key":"b","count":2}{"key":null,"count":3}`: "blocker",
+
+		header + first + second + "Total 2026,21\n": "blocker",
+		header + first + second + "consumer-7,21\n": "warning",
+		header + "eu,500\nus,300\napac,200\n":       "warning",
+		header + first + second + "big,22\n":        "none",
+		header + first + second + "big,20\nbig,1\n": "none",
+		header + "a,5\nb,5\n":                       "none",
+		"key\na\na\nb\nc\n":                         "none",
+	} {
+		assert.Check(t, severityOf(t, TotalRow, text, Options{}) == want, "%q: want %s", text, want)
+	}
+}
+
+// A hint must never drop a line that could be a hot key, and skipping one on request must not go unnoticed.
+func TestSkippingHeavyLines(t *testing.T) {
+	counted := "key,count\n" + manyLines(200, func(i int) string { return fmt.Sprint(i, ",100") })
+	single := "key,bytes\n" + manyLines(200, func(i int) string { return fmt.Sprint(i, ",100") })
+	for _, row := range []struct {
+		good, bad string
+		hint      bool
+		severity  string
+	}{
+		{counted, "7,20.000\n", false, "blocker"},
+		{counted, "7,20,000\n", false, "blocker"},
+		{counted, "7,20k\n", false, "blocker"},
+		{counted, "seven,20000\n", false, "blocker"},
+		{counted, "(200 rows)\n", false, "warning"},
+		{counted, "seven,100\n", true, "warning"},
+		{single, "seven,100\n", true, "warning"},
+		{single, strings.Repeat("seven,100\n", 15), false, "warning"},
+	} {
+		o := Options{Stated: encodedAs(partition.Int64)}
+		_, err := Load(strings.NewReader(row.good+row.bad), "x", o)
+		assert.Assert(t, err != nil)
+		assert.Check(t, strings.Contains(err.Error(), "--skip-bad") == row.hint, err)
+		o.SkipBad = 15
+		assert.Check(t, severityOf(t, SkippedLines, row.good+row.bad, o) == row.severity, row.bad)
+	}
+}
+
+func TestOffsetsOfAnExport(t *testing.T) {
+	for _, format := range []string{
+		"%[3]s,%[1]d,%[2]d", "%d\t%d\t%s\t10", "Partition:%d\tOffset:%d\t%s\tvalue",
+		`{"topic":"t","partition":%d,"offset":%d,"tstype":"create","ts":1,"key":"%s","payload":""}`,
+	} {
+		// The steps are between the offsets of the two partitions.
+		for steps, want := range map[[2]int]string{{1, 1}: "none", {2, 2}: "none", {9, 9}: "none", {2, 1}: "warning", {1, 5}: "blocker"} {
+			text := manyLines(100, func(i int) string { return fmt.Sprintf(format, i%2, 1000+i/2*steps[i%2], fmt.Sprint("k", i)) })
+			if strings.HasPrefix(format, "%[3]s") {
+				text = "key,partition,offset\n" + text
+			}
+			assert.Check(t, severityOf(t, MissingOffsets, text, Options{}) == want, "%s, steps %v: want %s", format, steps, want)
+		}
+	}
+}

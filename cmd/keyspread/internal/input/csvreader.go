@@ -1,0 +1,160 @@
+package input
+
+import (
+	"bytes"
+	"encoding/csv"
+	"io"
+)
+
+// maxFields limits the number of columns of a table.
+const maxFields = 4096
+
+// maxSeparators limits the fields of any record, because the parser allocates about 40 bytes for each.
+const maxSeparators = 1_000_000
+
+// A csvRecord is a record as raw text. A blank line has one empty field.
+type csvRecord struct {
+	line   int    // number of its first line
+	raw    []byte // without the final line ending
+	fields []csvField
+}
+
+// A csvField is the range of a field in the raw record, including its quotes.
+type csvField struct{ start, end int32 }
+
+// field returns the text of field i, and reports whether it was quoted.
+func (r *csvRecord) field(i int) (text []byte, quoted bool) {
+	text = r.raw[r.fields[i].start:r.fields[i].end]
+	if quoted = len(text) > 0 && text[0] == '"'; quoted {
+		text, _ = unquote(text)
+	}
+	return text, quoted
+}
+
+func (r *csvRecord) texts() (texts []string) {
+	for i := range r.fields {
+		text, _ := r.field(i)
+		texts = append(texts, string(text))
+	}
+	return texts
+}
+
+// A csvBatch holds the records of a chunk. It uses encoding/csv to find records and fields, and keeps their raw text.
+// Keys need details that encoding/csv discards: blank lines, whether \N was quoted, and CR LF inside quotes.
+//
+// Lines are counted from 0 at the start of the chunk.
+type csvBatch struct {
+	records       []csvRecord
+	fields        []csvField
+	length, lines int        // bytes and lines of the records
+	err           *ReadError // the error after the records, without the name of the input
+
+	separator  byte
+	unread     []byte
+	separators int // number of separators that the parser has read for the current record
+}
+
+// Read passes the chunk to the parser. It ends early in a record with too many separators.
+func (b *csvBatch) Read(p []byte) (int, error) {
+	if len(b.unread) == 0 || b.separators > maxSeparators {
+		return 0, io.EOF
+	}
+	n := copy(p, b.unread)
+	b.unread = b.unread[n:]
+	b.separators += bytes.Count(p[:n], []byte{b.separator})
+	return n, nil
+}
+
+// parse finds the records of text, up to the first that is invalid or that may continue in the next chunk.
+func (b *csvBatch) parse(text []byte, separator byte, last bool) {
+	*b = csvBatch{records: b.records[:0], fields: b.fields[:0], separator: separator, unread: text}
+	parser := csv.NewReader(b)
+	parser.Comma, parser.FieldsPerRecord, parser.ReuseRecord = rune(separator), -1, true
+	parser.LazyQuotes = true // TSV often has quotes in unquoted fields. Quoted fields are checked by unquote.
+	for b.length < len(text) {
+		cells, end := []string{""}, b.length+blankLine(text[b.length:])
+		if end == b.length {
+			b.separators = 0
+			cells, _ = parser.Read() // With lazy quotes, it fails only if no record is left.
+			end = int(parser.InputOffset())
+		}
+		raw, terminated := bytes.CutSuffix(text[b.length:end], newlineByte)
+		raw = dropCR(raw)
+		first := len(b.fields)
+		lines, err := b.addFields(raw[:min(len(raw), maxLine+1)], cells)
+		if !last && end == len(text) && len(raw) <= maxLine && (!terminated || err != nil) {
+			return
+		}
+		if b.err = err; err != nil {
+			err.Line += b.lines
+			return
+		}
+		b.records = append(b.records, csvRecord{b.lines, raw, b.fields[first:]})
+		b.length, b.lines = end, b.lines+lines
+	}
+}
+
+// blankLine returns the length of the blank line at the start of text, or 0. The text must not be empty.
+func blankLine(text []byte) int {
+	switch {
+	case text[0] == '\n', string(text) == "\r":
+		return 1
+	case text[0] == '\r' && text[1] == '\n':
+		return 2
+	}
+	return 0
+}
+
+// addFields locates the cells in a raw record, and returns its number of lines. A record that is too long may be cut.
+func (b *csvBatch) addFields(raw []byte, cells []string) (lines int, err *ReadError) {
+	if len(raw) > maxSeparators && bytes.Count(raw, []byte{b.separator}) > maxSeparators {
+		return 0, &ReadError{Problem: "a record has over a million separators", Fix: bareKeysFix}
+	}
+	if len(raw) > maxLine && !bytes.Contains(raw, newlineByte) {
+		return 0, lineTooLong(raw)
+	}
+	at := 0
+	for _, cell := range cells {
+		end := at + len(cell)
+		if at < len(raw) && raw[at] == '"' {
+			text, length := unquote(raw[at:])
+			if length == 0 {
+				return 0, quoteError(raw, at, "this quote is never closed", "close it; "+bareKeysFix)
+			}
+			if end = at + length; end < len(raw) && raw[end] != b.separator {
+				return 0, quoteError(raw, end, "text after the closing quote of a field",
+					"double any quote inside a quoted field")
+			}
+			lines += bytes.Count(text, newlineByte)
+		}
+		b.fields = append(b.fields, csvField{int32(at), int32(end)})
+		at = end + 1
+	}
+	if len(raw) > maxLine {
+		return 0, lineTooLong(raw)
+	}
+	return lines + 1, nil
+}
+
+func quoteError(raw []byte, at int, problem, fix string) *ReadError {
+	line, column := position(raw, at)
+	text, _, _ := bytes.Cut(raw[at:], newlineByte)
+	return &ReadError{Line: line, Column: column, Text: quote(dropCR(text)), Problem: problem, Fix: fix}
+}
+
+// unquote parses the quoted field at the start of raw. The length includes the quotes, or is 0 for
+// an unclosed field.
+func unquote(raw []byte) (text []byte, length int) {
+	for i := 1; i < len(raw); i++ {
+		if raw[i] != '"' {
+			continue
+		}
+		if i++; i == len(raw) || raw[i] != '"' {
+			if text = raw[1 : i-1]; bytes.IndexByte(text, '"') >= 0 { // ReplaceAll always allocates.
+				text = bytes.ReplaceAll(text, []byte(`""`), []byte(`"`))
+			}
+			return text, i
+		}
+	}
+	return nil, 0
+}

@@ -1,0 +1,95 @@
+package input
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// A ReadError describes invalid input, with its position and a suggested fix.
+type ReadError struct {
+	Name    string // display name of the input
+	Line    int    // from 1; 0 if the error concerns the whole input
+	Column  int    // in bytes, from 1; 0 if the error concerns the whole line
+	Field   string // such as key, count or header; may be empty
+	Text    string // the offending text, quoted, escaped and shortened; may be empty
+	Problem string
+	Fix     string
+	Err     error // underlying error, if any
+
+	extraFields bool // the row is too wide, as it is with 20,000 outside quotes
+}
+
+// Error returns one line in the form name:line:column: field "text": problem; fix.
+func (e *ReadError) Error() string {
+	var b strings.Builder
+	if e.Line == 0 {
+		fmt.Fprintf(&b, "%s in %s", e.Problem, e.Name)
+	} else {
+		fmt.Fprintf(&b, "%s:%d:", e.Name, e.Line)
+		if e.Column > 0 {
+			fmt.Fprintf(&b, "%d:", e.Column)
+		}
+		if label := strings.TrimSpace(e.Field + " " + e.Text); label != "" {
+			fmt.Fprintf(&b, " %s:", label)
+		}
+		fmt.Fprintf(&b, " %s", e.Problem)
+	}
+	if e.Fix != "" {
+		fmt.Fprintf(&b, "; %s", e.Fix)
+	}
+	return b.String()
+}
+
+// Unwrap returns the underlying error.
+func (e *ReadError) Unwrap() error { return e.Err }
+
+// shownRunes is the maximum length of input text in a message.
+const shownRunes = 60
+
+// quote shortens, escapes and quotes untrusted text for a message.
+func quote(text []byte) string {
+	end := 0
+	for range shownRunes {
+		if end == len(text) {
+			break
+		}
+		_, size := utf8.DecodeRune(text[end:])
+		end += size
+	}
+	if end == len(text) {
+		return strconv.Quote(string(text))
+	}
+	return strconv.Quote(string(text[:end]) + "…")
+}
+
+func displayName(name string) string {
+	if name == "-" || name == "" {
+		return "standard input"
+	}
+	return name
+}
+
+var newlineByte = []byte{'\n'}
+
+// position converts an offset to a line, counting from 0, and a column, counting from 1.
+func position(record []byte, at int) (line, column int) {
+	before := record[:at]
+	return bytes.Count(before, newlineByte), at - bytes.LastIndexByte(before, '\n')
+}
+
+// at sets the column to the position of part in line. It returns nil if e is nil.
+func (e *ReadError) at(line, part []byte) *ReadError {
+	if e != nil {
+		e.Column = offset(line, part) + 1
+	}
+	return e
+}
+
+// escaped is like quote without the quotation marks.
+func escaped(text string) string {
+	q := quote([]byte(text))
+	return q[1 : len(q)-1]
+}

@@ -1,0 +1,241 @@
+package input
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// kcatPKFormat is a partition, a space and a key. Such a line could also be a bare key, so the
+// format is only detected when the caller requires partitions.
+var kcatPKFormat = format{
+	name:          KcatPK,
+	layout:        "lines of kcat or rpk: partition, key",
+	sniff:         sniffKcatPK,
+	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPK) },
+	hasPartitions: true,
+}
+
+func sniffKcatPK(s sample) (reason string, ok bool) {
+	if !s.needsPartitions {
+		return "", false
+	}
+	lines := 0
+	for line := range s.lines() {
+		digits, rest := cutNumber(line)
+		if _, readErr := parsePartition(digits); readErr != nil || len(rest) == 0 || rest[0] != ' ' {
+			return "", false
+		}
+		lines++
+	}
+	return "because every line begins with a partition and a space", lines > 0
+}
+
+func (in *collector) parseKcatPK(line []byte, r *row) (bool, *ReadError) {
+	digits, key := cutNumber(line)
+	if len(key) == 0 || key[0] != ' ' {
+		return false, &ReadError{Column: 1, Problem: "want a partition, a space and a key", Fix: kcatFix}
+	}
+	if readErr := r.setPartition(line, digits); readErr != nil {
+		return false, readErr
+	}
+	in.kcatKey(r, key[1:])
+	return true, nil
+}
+
+// kcatPOKSFormat is kcat -f with %p, %o, %k and %S separated by tabs. The key may contain tabs.
+var kcatPOKSFormat = format{
+	name:          KcatPOKS,
+	layout:        "lines of kcat: partition, offset, key, value size",
+	sniff:         sniffKcatPOKS,
+	read:          func(src *source, in *collector) error { return readKcat(src, in, in.parseKcatPOKS) },
+	hasPartitions: true,
+}
+
+// sniffKcatPOKS must rule out a TSV key list, which also has four columns. It requires a
+// non-numeric third column, or repeated partitions with increasing offsets.
+func sniffKcatPOKS(s sample) (reason string, ok bool) {
+	lines, keys, growing := 0, false, true
+	offsets := map[string]int64{} // last offset of each partition
+	for line := range s.lines() {
+		p, readErr := cutKcatPOKS(line)
+		if readErr != nil {
+			return "", false
+		}
+		if lines++; len(p.key) > 0 && !isInteger(p.key) {
+			keys = true
+		}
+		if last, again := offsets[string(p.partition)]; again && p.offset <= last {
+			growing = false
+		}
+		offsets[string(p.partition)] = p.offset
+	}
+	grown := growing && lines >= 2*len(offsets)
+	return "because the lines have a partition, an offset, a key and a size", lines > 0 && (keys || grown)
+}
+
+type kcatPOKS struct {
+	partition, key []byte
+	offset, size   int64
+}
+
+func cutKcatPOKS(line []byte) (p kcatPOKS, readErr *ReadError) {
+	partition, rest, _ := bytes.Cut(line, tabByte)
+	offsetText, rest, ok := bytes.Cut(rest, tabByte)
+	last := bytes.LastIndexByte(rest, '\t')
+	if !ok || last < 0 {
+		return p, &ReadError{Column: 1, Problem: "want partition, offset, key and size, separated by tabs", Fix: kcatFix}
+	}
+	p.partition, p.key = partition, rest[:last]
+	if _, readErr := parsePartition(partition); readErr != nil {
+		readErr.Column = 1
+		return p, readErr
+	}
+	if p.offset, readErr = parseCount(offsetText, "offset", "records"); readErr != nil {
+		return p, readErr.at(line, offsetText)
+	}
+	size := rest[last+1:]
+	if string(size) == "-1" { // a tombstone
+		return p, nil
+	}
+	p.size, readErr = parseCount(size, bytesColumn, "bytes")
+	return p, readErr.at(line, size)
+}
+
+func (in *collector) parseKcatPOKS(line []byte, r *row) (bool, *ReadError) {
+	p, readErr := cutKcatPOKS(line)
+	if readErr != nil {
+		return false, readErr
+	}
+	if readErr := r.setPartition(line, p.partition); readErr != nil {
+		return false, readErr
+	}
+	in.kcatKey(r, p.key)
+	r.bytes = p.size
+	r.offset = p.offset + 1
+	return true, nil
+}
+
+// kcatKeyFormat is the output of kcat -K: key, separator, value. The user must name the separator.
+func kcatKeyFormat(name Format, separator string) (format, error) {
+	if strings.ContainsRune(separator, '\\') {
+		if text, err := strconv.Unquote(`"` + separator + `"`); err == nil {
+			separator = text
+		}
+	}
+	switch {
+	case separator == "":
+		return format{}, fmt.Errorf("input format %s needs kcat's separator appended, as in %s for kcat -K: or %s for tabs",
+			KcatKey, kcatKeyName(":"), ShellQuote(kcatKeyName(`\t`)))
+	case separator == "t": // The user meant a tab, but the shell removed the backslash.
+		return format{}, fmt.Errorf("input format %s would split at the letter t; for tabs use --input-format %s", name,
+			ShellQuote(kcatKeyName(`\t`)))
+	case strings.ContainsAny(separator, "\r\n"):
+		return format{}, errors.New("the separator of input format kcat-key must not contain a line break")
+	}
+	parse := func(in *collector) lineParser {
+		return func(line []byte, r *row) (bool, *ReadError) {
+			skip := jsonLength(line) // A JSON key may contain the separator.
+			key, _, ok := bytes.Cut(line[skip:], []byte(separator))
+			key = line[:skip+len(key)]
+			if !ok {
+				return false, &ReadError{
+					Column: 1, Problem: fmt.Sprintf("missing %q between key and value", separator),
+					Fix: "append kcat's -K separator to kcat-key",
+				}
+			}
+			in.kcatKey(r, key)
+			return true, nil
+		}
+	}
+	return format{
+		name:   name,
+		layout: fmt.Sprintf("lines of kcat: key, %q, value", separator),
+		read:   func(src *source, in *collector) error { return readKcat(src, in, parse(in)) },
+	}, nil
+}
+
+func kcatKeyName(separator string) string { return string(KcatKey) + separator }
+
+var tabByte = []byte{'\t'}
+
+const kcatFix = "read whole lines as keys with --input-format keys"
+
+// readKcat reads rows and warns about empty keys, which may be null keys.
+func readKcat(src *source, in *collector, parse lineParser) error {
+	if err := readRows(src, in, parse); err != nil {
+		return err
+	}
+	in.warnOfRows(MaybeNull, in.emptyKeys, ShellQuote(""))
+	return nil
+}
+
+func (in *collector) kcatKey(r *row, text []byte) {
+	r.key, r.null = text, in.isNull(text)
+	if len(text) == 0 && !r.null {
+		in.emptyKeys++
+	}
+}
+
+// setPartition parses a partition number. It must be a subslice of line, so that errors can give its column.
+func (r *row) setPartition(line, partition []byte) *ReadError {
+	n, readErr := parsePartition(partition)
+	if readErr != nil {
+		return readErr.at(line, partition)
+	}
+	r.observed = n + 1
+	return nil
+}
+
+// uniqFormat is the output of uniq -c: a right-aligned count, a space and the key.
+var uniqFormat = format{
+	name:   Uniq,
+	layout: "lines of uniq -c: count, key",
+	sniff:  sniffUniq,
+	read:   func(src *source, in *collector) error { return readRows(src, in, in.parseUniq) },
+}
+
+// sniffUniq requires counts that are padded to a common width, which is 7 for GNU and 4 for BSD.
+func sniffUniq(s sample) (reason string, ok bool) {
+	width, unpadded := 0, len(s.text)
+	for line := range s.lines() {
+		digits, rest := cutNumber(bytes.TrimLeft(line, " "))
+		if len(digits) == 0 || len(rest) == 0 || rest[0] != ' ' {
+			return "", false
+		}
+		switch n := offset(line, rest); {
+		case line[0] != ' ':
+			unpadded = min(unpadded, n)
+		case width != 0 && n != width:
+			return "", false
+		default:
+			width = n
+		}
+	}
+	return "because every line begins with a right-aligned count", width > 0 && unpadded >= width
+}
+
+func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
+	in.counts.present = true
+	text := bytes.TrimLeft(line, " ")
+	digits, key := cutNumber(text)
+	if len(digits) == 0 || len(key) == 0 || key[0] != ' ' {
+		return false, &ReadError{
+			Column: offset(line, text) + 1, Problem: "want a count, a space and a key",
+			Fix: "read whole lines as keys with --input-format keys",
+		}
+	}
+	count, readErr := parseCount(digits, countColumn, "records")
+	if readErr != nil {
+		return false, readErr.at(line, digits)
+	}
+	if in.guessed && bytes.IndexByte(key, '\t') >= 0 {
+		return false, &ReadError{Problem: "the line has several fields after the count", Fix: "give uniq -c only the keys"}
+	}
+	r.key = key[1:]
+	r.records = count
+	r.null = in.isNull(r.key)
+	return true, nil
+}

@@ -1,0 +1,239 @@
+package input
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+)
+
+// keysFormat is one key per line. It is only detected if the lines look like keys; see
+// [sample.checkKeys]. When the user selects it, every line is a key.
+var keysFormat = format{
+	name:   Keys,
+	layout: "bare keys, one per line",
+	sniff:  func(sample) (string, bool) { return "because no other format matches", true },
+	read:   readKeys,
+}
+
+func readKeys(src *source, in *collector) error {
+	detected := in.reason != ""
+	if detected {
+		s := src.sample(sampleSize)
+		if readErr := s.checkKeys(); readErr != nil {
+			return src.sampleError(readErr)
+		}
+		if f := s.keysWarning(); f.Code != "" {
+			in.warn(f)
+		}
+	}
+	in.reportFormat()
+	lines := linesOf(src, in.note)
+	nullTexts := map[string]int{}
+	for number, text := range lines.All() {
+		var err *ReadError
+		switch {
+		case detected && isToolMessage(text):
+		case detected && bytes.IndexByte(text, '\t') >= 0:
+			err = &ReadError{Problem: "the line has several fields", Fix: bareKeysFix}
+		default:
+			err = in.add(&row{key: text, null: in.isNull(text), records: 1})
+		}
+		if detected && !in.HasNullMarker && (len(text) == 0 || string(text) == "null" || string(text) == "NULL") {
+			nullTexts[string(text)]++
+		}
+		if err != nil {
+			err.Name, err.Line, err.Column, err.Text = src.name, number, 1, quote(text)
+		}
+		if err := in.tolerate(err); err != nil {
+			return err
+		}
+	}
+	// Lines that include record values can look like keys, but they rarely repeat.
+	if detected && lines.Err() == nil && in.rows >= minRows && int64(in.counter.Len()) == in.rows {
+		in.warn(finding.Finding{Code: NoRepeats})
+	}
+	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
+		in.warnOfRows(MaybeNull, nullTexts[text], ShellQuote(text))
+	}
+	return lines.Err()
+}
+
+// bareKeysFix is suggested when input does not look like one key per line. Such input is rejected
+// because reading whole records as keys makes every key distinct, which hides hot keys.
+
+const bareKeysFix = "if each whole line is one key, use --input-format keys"
+
+var (
+	// toolMessage matches the status lines that Kafka's tools and kcat print among records.
+	toolMessage = regexp.MustCompile(`^(Option --[\w.-]+ is deprecated|Warning: --[\w.-]+ is deprecated|(\^C)?Processed a total of \d+ messages|` +
+		`The consumer rebalance protocol \(KIP-848\)|% (Reached end of topic|Auto-selecting)|SLF4J(\(.\))?: |` +
+		`\[\d{4}-\d\d-\d\d [\d:,]+\] (INFO|WARN|ERROR) .*\([\w.$]+\)$|org\.apache\.kafka\.common\.errors\.TimeoutException)`)
+
+	tableRule    = regexp.MustCompile(`^[-+|=: \x{2500}-\x{257F}]*(---|===|[\x{2500}-\x{257F}]{3})[-+|=: \x{2500}-\x{257F}]*$`)
+	severalCells = regexp.MustCompile(`\t|  |^ +\S|.\{"|\r|\\t|\w<[A-Z]+>\w|^<.*>$`)
+	keyColonText = regexp.MustCompile(`^[\w.@-]*:(.*[^\d:].*)?$`)
+	numberAndKey = regexp.MustCompile(`^ *\d+ \S+$`)
+	offsetLine   = regexp.MustCompile(`^[\w.-]+:\d+:\d*$`)
+)
+
+func isToolMessage(line []byte) bool {
+	// Most lines are keys, so check the length and first byte before running the slow regular expression.
+	return len(line) > 20 && strings.IndexByte("OW^PT%S[o", line[0]) >= 0 && toolMessage.Match(line)
+}
+
+// hasControl reports whether text has a control character that text files do not use.
+func hasControl(text []byte) bool {
+	return slices.ContainsFunc(text, func(c byte) bool {
+		return c < ' ' &&
+			!strings.ContainsRune("\t\n\r\a\x1b", rune(c))
+	})
+}
+
+// find returns the first line that matches, if at least the given percentage of the
+// non-empty lines do.
+func (s sample) find(percent int, match func(line []byte) bool) (first []byte) {
+	lines, matches := 0, 0
+	for line := range s.lines() {
+		if len(line) == 0 {
+			continue
+		}
+		if lines++; match(line) {
+			if matches++; first == nil {
+				first = line
+			}
+		}
+	}
+	if matches*100 < lines*percent {
+		return nil
+	}
+	return first
+}
+
+// errorAt returns an error about a line of the sample, without the input's name.
+func (s sample) errorAt(line []byte, problem, fix string) *ReadError {
+	number, _ := position(s.text, offset(s.text, line))
+	return &ReadError{Line: 1 + number, Text: quote(line), Problem: problem, Fix: fix}
+}
+
+// checkText refuses binary data and tables that are drawn for a terminal.
+func (s sample) checkText() *ReadError {
+	for _, c := range compressions {
+		if c.matches(s.text) {
+			return &ReadError{Line: 1, Problem: "the data is compressed twice", Fix: "decompress it once first"}
+		}
+	}
+	t, _ := s.table()
+	if _, named := s.names.find(t.first(), keyRole); !named {
+		if line := s.find(10, hasControl); line != nil {
+			return s.errorAt(line, "this is binary data", "export the keys as text, for example with kcat -C -e -J")
+		}
+	}
+	if line := s.find(0, tableRule.Match); line != nil {
+		if readErr := s.errorAt(line, "this table is formatted for display",
+			"export it as CSV with a header"); readErr.Line <= 5 {
+			return readErr
+		}
+	}
+	return nil
+}
+
+// checkKeys returns an error unless the lines look like bare keys.
+func (s sample) checkKeys() *ReadError {
+	if line := s.find(90, isJSON); line != nil {
+		return s.checkJSONKeys(line)
+	}
+	if line := s.find(90, numberAndKey.Match); line != nil {
+		return s.errorAt(line, "the lines start with a number",
+			"if it is a partition, use --input-format kcat-pk; if it is a count, use --input-format uniq; "+bareKeysFix)
+	}
+	if line := s.find(90, offsetLine.Match); line != nil && s.distinctShare(withoutLastColon) == 1 {
+		return s.errorAt(line, "the lines could be topic:partition:offset",
+			"if so, use --input-format get-offsets; "+bareKeysFix)
+	}
+	if line := s.find(100, keyColonText.Match); line != nil && s.distinctShare(bytes.TrimSpace) == 1 {
+		// The output of kcat -K: has repeated prefixes but no repeated lines.
+		share := s.distinctShare(func(line []byte) []byte { return line[:bytes.IndexByte(line, ':')+1] })
+		if share < 0.9 && share*float64(bytes.Count(s.text, newlineByte)) >= minRows {
+			return s.errorAt(line, "the lines could be key:value", "use --input-format kcat-key: if they are; "+bareKeysFix)
+		}
+	}
+	line := s.find(5, func(line []byte) bool { return !isJSON(line) && severalCells.Match(line) })
+	if line == nil {
+		line = s.find(60, func(line []byte) bool { return bytes.ContainsAny(bytes.TrimSpace(line), ",;| ") })
+	}
+	if line == nil {
+		return nil
+	}
+	fix := "export the keys as CSV with a header, or with kcat -C -e -J"
+	if t, ok := s.table(); ok && len(t.rows) > 1 {
+		fix = "choose the key column, as in " + t.suggestColumns()
+	}
+	if s.find(100, func(line []byte) bool { return bytes.Count(line, tabByte) == 1 }) != nil &&
+		!s.split('\t').hasHeader() {
+		fix = "if they are key and value, use --input-format console-consumer --key 1; otherwise " + fix
+	}
+	return s.errorAt(line, "the lines have several fields in an unknown format", fix+"; "+bareKeysFix)
+}
+
+// checkJSONKeys distinguishes JSON keys from JSON records, which have several members and rarely
+// repeat.
+func (s sample) checkJSONKeys(line []byte) *ReadError {
+	names := memberNames(line)
+	if len(names) <= 1 || s.distinctShare(bytes.TrimSpace) < 0.9 {
+		return nil
+	}
+	fix := bareKeysFix
+	if (Columns{}).likely(names, keyRole) != "" {
+		fix = "if one member is the key, name it, as in " + Columns{}.suggestKey(names) + "; " + fix
+	}
+	return s.errorAt(line, "the lines look like JSON records without a member named key", fix)
+}
+
+// distinctShare applies part to every line and returns the number of distinct results divided by
+// the number of lines.
+func (s sample) distinctShare(part func(line []byte) []byte) float64 {
+	var values []string
+	for line := range s.lines() {
+		values = append(values, string(part(line)))
+	}
+	return float64(distinct(values)) / float64(len(values))
+}
+
+func withoutLastColon(line []byte) []byte { return line[:bytes.LastIndexByte(line, ':')+1] }
+
+// keysWarning returns a warning for lines that are valid keys but may be something else.
+func (s sample) keysWarning() finding.Finding {
+	if s.find(90, func(line []byte) bool { return len(line) > 1 && line[0] == '"' && line[len(line)-1] == '"' }) != nil {
+		return finding.Finding{Code: DecoratedKeys, Other: "double quotes"}
+	}
+	if line := s.find(90, isJSON); line != nil && (Columns{}).likely(memberNames(line), keyRole) != "" {
+		return finding.Finding{Code: WholeLines, Other: Columns{}.suggestKey(memberNames(line))}
+	}
+	prefixes := map[string]bool{}
+	line := s.find(100, func(line []byte) bool {
+		prefix, _, found := bytes.Cut(line, []byte(":"))
+		prefixes[string(prefix)] = true
+		return found
+	})
+	if line != nil && len(prefixes) > 2 {
+		return finding.Finding{Code: WholeLines, Other: "--input-format kcat-key:"}
+	}
+	return finding.Finding{}
+}
+
+// CheckKeys returns a [*ReadError] if text, the start of the named input, looks like a
+// table, a tool's output or binary data instead of one key per line.
+func CheckKeys(text []byte, name string) error {
+	s := sample{text: text, whole: true}
+	readErr := cmp.Or(s.checkText(), s.checkKeys())
+	if readErr == nil {
+		return nil
+	}
+	readErr.Name, readErr.Fix = displayName(name), ""
+	return readErr
+}

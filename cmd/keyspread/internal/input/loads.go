@@ -1,0 +1,329 @@
+package input
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+)
+
+// PartitionLoads holds the load of each partition of a topic, from an input without keys.
+type PartitionLoads struct {
+	Topic string // empty if the input does not name it
+	Group string // consumer group that the lag refers to; may be empty
+
+	Partitions []PartitionLoad // sorted by partition
+
+	// These flags report which quantities the input has. Missing quantities are 0 in Partitions.
+	HasRecords, HasBytes, HasLag bool
+
+	// Assignment is set only for kafka-topics --describe. It has the brokers of all topics in the input.
+	Assignment *cluster.Assignment
+}
+
+// A PartitionLoad is what a tool reports about one partition. Its records are the end offset minus the start offset,
+// which is an upper bound for compacted and transactional topics. Its bytes are the size of the largest replica.
+type PartitionLoad struct {
+	traffic.Load
+	Lag      int64  // records that the group has not consumed; negative lag counts as 0
+	Consumer string // ID of the assigned group member, or empty
+}
+
+type loadTable struct {
+	topics      map[loadKey]map[int]*load
+	assignments map[string]*cluster.Assignment // by topic
+}
+
+type loadKey struct{ topic, group string }
+
+// A load holds the quantities of one partition. Missing ones are unknownLoad.
+type load struct {
+	start, end, bytes, lag int64
+	consumer               string
+}
+
+const unknownLoad = -1
+
+// A quantity selects a field of a load.
+type quantity int
+
+const (
+	startOffset quantity = iota
+	endOffset
+	sizeBytes
+	consumerLag
+)
+
+func (l *load) at(q quantity) *int64 {
+	return [...]*int64{startOffset: &l.start, endOffset: &l.end, sizeBytes: &l.bytes, consumerLag: &l.lag}[q]
+}
+
+// finish returns the loads, sorted by topic and group.
+func (t *loadTable) finish(in *collector) ([]PartitionLoads, error) {
+	var all []PartitionLoads
+	for key, byNumber := range t.topics {
+		p := PartitionLoads{Topic: key.topic, Group: key.group, Assignment: t.assignments[key.topic]}
+		for _, l := range byNumber {
+			p.HasRecords = p.HasRecords || l.end >= 0
+			p.HasBytes = p.HasBytes || l.bytes >= 0
+			p.HasLag = p.HasLag || l.lag >= 0
+		}
+		for number, l := range byNumber {
+			end := max(l.end, 0)
+			load := traffic.Load{Partition: number, Records: end - min(max(l.start, 0), end), Bytes: max(l.bytes, 0)}
+			p.Partitions = append(p.Partitions, PartitionLoad{Load: load, Lag: max(l.lag, 0), Consumer: l.consumer})
+		}
+		slices.SortFunc(p.Partitions, func(a, b PartitionLoad) int { return cmp.Compare(a.Partition, b.Partition) })
+		all = append(all, p)
+	}
+	slices.SortFunc(all, func(a, b PartitionLoads) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
+	})
+	for i, p := range all {
+		if i < 5 { // Limit the warnings, because a cluster may have thousands of topics.
+			t.warnIncomplete(in, p)
+		}
+	}
+	if t.lacksStartOffsets() {
+		in.warn(finding.Finding{Code: EndOffsets})
+	}
+	in.addWarnings()
+	if len(all) == 0 {
+		return nil, in.emptyError("no partitions")
+	}
+	return all, nil
+}
+
+func (t *loadTable) lacksStartOffsets() bool {
+	for _, byNumber := range t.topics {
+		for _, l := range byNumber {
+			if l.end > 0 && l.start < 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (t *loadTable) warnIncomplete(in *collector, p PartitionLoads) {
+	last := p.Partitions[len(p.Partitions)-1].Partition
+	if missing := last + 1 - len(p.Partitions); missing > 0 {
+		in.warn(finding.Finding{Code: MissingPartitions, Count: int64(missing), Partitions: last + 1, Other: escaped(p.Topic)})
+	}
+	var end, bytes, lag int64
+	for _, l := range t.topics[loadKey{p.Topic, p.Group}] {
+		end -= min(l.end, 0)
+		bytes -= min(l.bytes, 0)
+		lag -= min(l.lag, 0)
+	}
+	for _, u := range []struct {
+		has   bool
+		n     int64
+		label string
+	}{{p.HasRecords, end, "end offset"}, {p.HasBytes, bytes, "size"}, {p.HasLag, lag, "lag"}} {
+		if u.has {
+			in.warnOfRows(MissingValues, int(u.n), u.label)
+		}
+	}
+}
+
+// forEachLine calls parse for each line, skipping blank lines and status messages. It adds
+// positions to errors.
+func forEachLine(src *source, in *collector, parse func(line []byte) *ReadError) error {
+	in.reportFormat()
+	lines := linesOf(src, nil)
+	for number, line := range lines.All() {
+		if len(line) == 0 || isToolMessage(line) {
+			continue
+		}
+		readErr := parse(line)
+		if readErr != nil {
+			readErr.Name, readErr.Line = src.name, number
+			if readErr.Text == "" {
+				readErr.Text = quote(line)
+			}
+		}
+		if err := in.tolerate(readErr); err != nil {
+			return err
+		}
+	}
+	return lines.Err()
+}
+
+// parseLag parses a lag. Tools report a negative one when the committed offset is
+// ahead of the end offset that they fetched. It counts as 0.
+func (t *loadTable) parseLag(text []byte) (int64, *ReadError) {
+	if isInteger(text) && text[0] == '-' {
+		return 0, nil
+	}
+	return parseCount(text, "lag", "records")
+}
+
+// isTopic reports whether text is a valid topic name.
+func isTopic(text []byte) bool {
+	const longest = 249 // bytes, org.apache.kafka.common.internals.Topic
+	for _, c := range text {
+		if c-'0' > 9 && c|0x20-'a' > 'z'-'a' && c != '.' && c != '_' && c != '-' {
+			return false
+		}
+	}
+	return len(text) > 0 && len(text) <= longest
+}
+
+// noLoad has no known quantities.
+var noLoad = load{start: unknownLoad, end: unknownLoad, bytes: unknownLoad, lag: unknownLoad}
+
+// addLoad records the load of a partition. It returns an error if the partition was already listed.
+func (in *collector) addLoad(key loadKey, partition int, l load) *ReadError {
+	t := &in.loads
+	switch {
+	case t.topics[key][partition] != nil:
+		fix := "pass the output of a single run"
+		if in.format == LoadTable {
+			fix = "use one row per partition, or name the key column with --key"
+		}
+		return &ReadError{Problem: fmt.Sprintf("partition %d is listed twice", partition), Fix: fix}
+	case in.rows == profile.MaxPartitions:
+		return &ReadError{Problem: fmt.Sprintf("more than %d partitions", in.rows), Fix: "select fewer topics"}
+	case t.topics[key] == nil:
+		t.topics[key] = map[int]*load{}
+	}
+	t.topics[key][partition] = &l
+	in.rows++
+	return nil
+}
+
+// maxLoad records a value reported by one replica. It keeps the largest, because followers may be
+// behind the leader.
+func (in *collector) maxLoad(key loadKey, partition int, q quantity, value int64) *ReadError {
+	if in.loads.topics[key][partition] == nil {
+		if readErr := in.addLoad(key, partition, noLoad); readErr != nil {
+			return readErr
+		}
+	}
+	at := in.loads.topics[key][partition].at(q)
+	*at = max(*at, value)
+	return nil
+}
+
+// prometheusFormat is the Prometheus text format. Unknown metrics are ignored.
+var prometheusFormat = format{
+	name:      Prometheus,
+	layout:    "Prometheus metrics: topic, partition, offsets, bytes, lag",
+	sniff:     sniffPrometheus,
+	read:      readPrometheus,
+	loadsOnly: true,
+}
+
+// metrics maps lower-case metric names to quantities.
+var metrics = map[string]quantity{
+	// danielqsj/kafka_exporter
+	"kafka_topic_partition_current_offset": endOffset,
+	"kafka_topic_partition_oldest_offset":  startOffset,
+	"kafka_consumergroup_lag":              consumerLag,
+	// Kafka's MBeans, through the JMX exporter
+	"kafka_log_log_size":           sizeBytes,
+	"kafka_log_log_logendoffset":   endOffset,
+	"kafka_log_log_logstartoffset": startOffset,
+	// kminion
+	"kminion_kafka_topic_partition_high_water_mark":    endOffset,
+	"kminion_kafka_topic_partition_low_water_mark":     startOffset,
+	"kminion_kafka_consumer_group_topic_partition_lag": consumerLag,
+	// klag
+	"klag_consumer_lag": consumerLag,
+	// kafka-lag-exporter
+	"kafka_partition_latest_offset":   endOffset,
+	"kafka_partition_earliest_offset": startOffset,
+	"kafka_consumergroup_group_lag":   consumerLag,
+	// Redpanda
+	"redpanda_kafka_max_offset": endOffset,
+}
+
+var (
+	metricLine    = regexp.MustCompile(`^[a-zA-Z_:][\w:]*(\{.*\})?\s+([-+.\deE]+|NaN|[-+]?Inf)(\s|$)`)
+	metricComment = regexp.MustCompile(`^# (TYPE|HELP) `)
+)
+
+// sniffPrometheus requires a known metric or a HELP or TYPE comment, because "user 7" is also a valid metric line.
+func sniffPrometheus(s sample) (reason string, ok bool) {
+	for line := range s.lines() {
+		if len(line) > 0 && line[0] != '#' && !metricLine.Match(line) {
+			return "", false
+		}
+		_, known := metricQuantity(line)
+		ok = ok || known || metricComment.Match(line)
+	}
+	return "because every line is a Prometheus metric", ok
+}
+
+func metricQuantity(line []byte) (quantity, bool) {
+	name, _, _ := bytes.Cut(line, []byte("{"))
+	q, ok := metrics[strings.ToLower(string(name))]
+	return q, ok
+}
+
+// readPrometheus parses known metrics one line at a time, because the Prometheus parser stops at its first error.
+func readPrometheus(src *source, in *collector) error {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	return forEachLine(src, in, func(line []byte) *ReadError {
+		q, known := metricQuantity(line)
+		if !known {
+			return nil
+		}
+		line, _, _ = bytes.Cut(line, []byte(" # {")) // Remove an OpenMetrics exemplar.
+		line = metricTimestamp.ReplaceAll(line, []byte("$1"))
+		families, err := parser.TextToMetricFamilies(strings.NewReader(strings.TrimSpace(string(line)) + "\n"))
+		if err != nil {
+			parse, _ := errors.AsType[expfmt.ParseError](err)
+			return &ReadError{Problem: cmp.Or(parse.Msg, "not a valid metric"), Err: err}
+		}
+		for _, family := range families { // One line has one metric.
+			m := family.GetMetric()[0]
+			labels := map[string]string{}
+			for _, l := range m.GetLabel() {
+				labels[l.GetName()] = l.GetValue()
+			}
+			return in.addMetric(q, labels, m.GetUntyped().GetValue())
+		}
+		return nil
+	})
+}
+
+// metricTimestamp matches the timestamp after a value. OpenMetrics allows fractions there, which
+// expfmt rejects.
+var metricTimestamp = regexp.MustCompile(`((?:^\w+\s|\})\s*[^\s{}]+)\s+[0-9][0-9.eE+]*\s*$`)
+
+func (in *collector) addMetric(q quantity, l map[string]string, value float64) *ReadError {
+	partition := cmp.Or(l["partition"], l["partition_id"], l["redpanda_partition"])
+	if partition == "" {
+		return nil // The metric is a sum over partitions.
+	}
+	n, readErr := parsePartition([]byte(partition))
+	switch {
+	case readErr != nil:
+		return readErr
+	case value >= 1<<63:
+		return &ReadError{Problem: "the value is too large"}
+	case value < 0 && q == consumerLag:
+		value = 0
+	case value < 0 || math.IsNaN(value): // The partition exists, but the exporter has no value.
+		value = unknownLoad
+	}
+	topic, group := cmp.Or(l["topic"], l["topic_name"], l["redpanda_topic"]), ""
+	if q == consumerLag {
+		group = cmp.Or(l["group"], l["group_id"], l["consumergroup"], l["consumer_group"], l["redpanda_group"])
+	}
+	return in.maxLoad(loadKey{topic, group}, n, q, int64(value))
+}

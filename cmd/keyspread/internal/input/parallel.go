@@ -1,0 +1,100 @@
+package input
+
+import (
+	"bytes"
+	"sync"
+)
+
+const (
+	// chunkSize is the amount of text in a batch, in bytes. A parsed batch then fits the cache of a core.
+	chunkSize = 64 << 10
+
+	// maxBatches limits the batches in memory. More would not help, because one goroutine counts all the rows.
+	maxBatches = 8
+)
+
+// inOrder fills batches concurrently, and calls use for each in order until it fails. The function start prepares the
+// next batch and returns the work that fills it, or nil at the end. Batches are reused.
+//
+// Only the work runs on other goroutines, and it has finished when inOrder returns.
+func inOrder[B any](start func(*B) (work func()), use func(*B) error) error {
+	var ring [maxBatches]struct {
+		batch B
+		work  sync.WaitGroup
+	}
+	for i := range ring {
+		defer ring[i].work.Wait()
+	}
+	for started, used := 0, 0; ; used++ {
+		for ; started < used+len(ring); started++ {
+			next := &ring[started%len(ring)]
+			work := start(&next.batch)
+			if work == nil {
+				break
+			}
+			next.work.Go(work)
+		}
+		if used == started {
+			return nil
+		}
+		oldest := &ring[used%len(ring)]
+		oldest.work.Wait()
+		if err := use(&oldest.batch); err != nil {
+			return err
+		}
+	}
+}
+
+// readChunks splits the rest of src into chunks, parses them concurrently, and calls use for each in order.
+//
+// The function parse receives a chunk and the error that follows it, which is io.EOF at the end of the input. During
+// use, the chunk is the window of src. Use must consume all complete records, and must not read from src.
+//
+// Chunks are split after the first byte of border, in the hope that a record starts there. If use leaves a part of a
+// record, that part and the next chunk are parsed again as one. The result therefore does not depend on the chunks.
+func readChunks[B any](src *source, border string, parse func(*B, []byte, error), use func(*B) error) error {
+	type chunk struct {
+		text   []byte
+		err    error
+		parsed B
+	}
+	input, ended := *src, false
+	start := func(c *chunk) func() {
+		if ended {
+			return nil
+		}
+		s := input.sample(input.chunkSize)
+		if i := bytes.LastIndex(s.text, []byte(border)); i >= 0 && !s.whole {
+			s.text = s.text[:i+1]
+		}
+		input.pos += len(s.text)
+		c.text, c.err = append(c.text[:0], s.text...), nil
+		if ended = s.whole; ended {
+			c.err = input.err
+		}
+		return func() { parse(&c.parsed, c.text, c.err) }
+	}
+	var rest []byte
+	var retryAt int
+	err := inOrder(start, func(c *chunk) error {
+		text := c.text
+		if len(rest) > 0 {
+			// Parsing a long record again after every chunk would take quadratic time.
+			if rest = append(rest, text...); len(rest) < retryAt && c.err == nil {
+				return nil
+			}
+			text = rest
+			parse(&c.parsed, text, c.err)
+		}
+		src.buf, src.pos, src.end, src.err = text, 0, len(text), c.err
+		err := use(&c.parsed)
+		rest = append(rest[:0], src.window()...)
+		retryAt = len(rest) + len(rest)/4
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	src.line += bytes.Count(rest, newlineByte)
+	return src.failure()
+}

@@ -1,0 +1,222 @@
+package input
+
+import (
+	"bytes"
+	"encoding/csv"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A table is the start of a delimited input. It is used to detect separator, header and columns.
+type table struct {
+	separator byte
+	rows      [][]string
+}
+
+// excelSeparator matches the line with which Excel names the separator of a CSV file.
+var excelSeparator = regexp.MustCompile(`^"?sep=([,;|\t])"?\r?\n`)
+
+// split parses the first rows of the sample with the given separator.
+func (s sample) split(separator byte) table {
+	const maxRows = 1000
+	text := s.text[len(excelSeparator.Find(s.text)):]
+	if end := bytes.LastIndexByte(text, '\n'); !s.whole && end >= 0 {
+		text = text[:end]
+	}
+	r := csv.NewReader(bytes.NewReader(text))
+	r.Comma, r.LazyQuotes, r.FieldsPerRecord = rune(separator), true, -1
+	t := table{separator: separator}
+	for row, err := r.Read(); err == nil && len(t.rows) < maxRows; row, err = r.Read() {
+		t.rows = append(t.rows, row)
+	}
+	return t
+}
+
+// table returns the sample split at its most likely separator. It reports false, and
+// splits at commas, if no separator gives several columns.
+func (s sample) table() (table, bool) {
+	if m := excelSeparator.FindSubmatch(s.text); m != nil {
+		return s.split(m[1][0]), true
+	}
+	for _, separator := range []byte("\t,;| ") {
+		t := s.split(separator)
+		if len(t.first()) < 2 {
+			continue
+		}
+		// Padding in an aligned table would become part of the keys.
+		padded := func(cell string) bool { return cell == "" || cell != strings.TrimSpace(cell) }
+		if (separator == '|' || separator == ' ') && slices.ContainsFunc(t.first(), padded) {
+			continue
+		}
+		_, named := s.names.find(t.first(), keyRole)
+		if named && separator != ' ' || t.mostRows(func(row []string) bool { return len(row) == len(t.first()) }) {
+			return t, true
+		}
+	}
+	return s.split(','), false
+}
+
+func (t table) first() []string {
+	if len(t.rows) == 0 {
+		return nil
+	}
+	return t.rows[0]
+}
+
+// mostRows reports whether f is true for at least 90% of the rows after the first.
+func (t table) mostRows(f func(row []string) bool) bool {
+	failed := 0
+	for _, row := range t.rows[1:] {
+		if !f(row) {
+			failed++
+		}
+	}
+	return failed*10 < len(t.rows)
+}
+
+func (t table) column(i int) (cells []string) {
+	for _, row := range t.rows {
+		if i < len(row) {
+			cells = append(cells, row[i])
+		}
+	}
+	return cells
+}
+
+func distinct(cells []string) int { return len(slices.Compact(slices.Sorted(slices.Values(cells)))) }
+
+func isNumberOrTime(cell string) bool {
+	_, err := strconv.ParseFloat(strings.TrimSpace(cell), 64)
+	return err == nil || isCount(cell) || isDateTime([]byte(cell))
+}
+
+// hasHeader guesses whether the first row names the columns. A header contains no number or time,
+// and has either a typical column name or a text cell above a numeric column.
+func (t table) hasHeader() bool {
+	if slices.ContainsFunc(t.first(), isNumberOrTime) {
+		return false
+	}
+	for i, cell := range t.first() {
+		name := columnName([]byte(cell))
+		if r, _ := new(Columns).role(name); r != unused || name == "id" || strings.HasSuffix(name, "_id") {
+			return true
+		}
+		if cell != "" && cell != nullText && len(t.rows) > 1 &&
+			t.mostRows(func(row []string) bool { return i < len(row) && isNumberOrTime(row[i]) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// header returns the column names, and c with its positions replaced by those names. If
+// c has only positions and the first row is data, the names are "1", "2" and so on.
+func (t table) header(c Columns) (names []string, resolved Columns, isData bool) {
+	if !c.byPosition() || t.hasHeader() {
+		return t.first(), c.resolve(t.first()), false
+	}
+	return columnNumbers(len(t.first())), c, true
+}
+
+func columnNumbers(n int) (names []string) {
+	for i := range n {
+		names = append(names, strconv.Itoa(i+1))
+	}
+	return names
+}
+
+// suggestColumns returns flags that select the most likely key column.
+func (t table) suggestColumns() string {
+	if t.hasHeader() || len(t.rows) == 0 {
+		return Columns{}.suggestKey(t.first())
+	}
+	key := max(0, slices.IndexFunc(t.first(), func(cell string) bool { return !isNumberOrTime(cell) }))
+	for i, cell := range t.first() {
+		if !isNumberOrTime(cell) && distinct(t.column(i)) > 1 { // A constant column may be the topic.
+			key = i
+			break
+		}
+	}
+	c := Columns{Key: strconv.Itoa(key + 1)}
+	if len(t.first()) == 2 && key == 0 && every(t.column(1), isCount) && distinct(t.column(0)) == len(t.rows) {
+		c.Count = "2"
+	}
+	return fmt.Sprintf("%s if the first key is %s", c.flags(), quote([]byte(t.first()[key])))
+}
+
+// minRows is the minimum number of rows for heuristics that depend on repeated keys.
+const minRows = 20
+
+// checkUnusedCount returns an error if no key repeats and an unused column holds whole numbers. Such a table is
+// probably the result of GROUP BY key, and ignoring its counts would hide hot keys.
+func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadError {
+	_, counted := names.find(header, countRole)
+	_, timed := names.find(header, timeRole)
+	keys, parts := t.column(key), names.keyParts(header)
+	for _, part := range parts {
+		for row, cell := range t.column(part)[:min(len(keys), len(t.column(part)))] {
+			keys[row] += "\x00" + cell
+		}
+	}
+	if counted || timed || names.Count == noColumn || len(t.rows) < minRows || distinct(keys) < len(t.rows) {
+		return nil
+	}
+	for i, name := range header {
+		plain := columnName([]byte(name))
+		hasCount := func(row []string) bool {
+			return i < len(row) && isCount(row[i]) && !unixTime.MatchString(row[i])
+		}
+		if r, _ := names.role(plain); r != unused || plain == "" || plain == partitionColumn || strings.Contains(plain, "offset") ||
+			slices.Contains(parts, i) || !t.mostRows(hasCount) {
+			continue
+		}
+		with, without := names, names
+		with.Count, without.Count = strconv.Itoa(i+1), noColumn
+		return &ReadError{
+			Problem: fmt.Sprintf("no key repeats, so column %s may be the record count", quote([]byte(name))),
+			Fix:     fmt.Sprintf("if it is, use %s; otherwise use %s", with.flags(), without.flags()),
+		}
+	}
+	return nil
+}
+
+var unixTime = regexp.MustCompile(`^1[5-9]\d{8}(\d{3})*(\.\d+)?$`)
+
+// checkKeyList returns an error if a table without a header may be something other than
+// key,count[,bytes][,tenant].
+func (t table) checkKeyList() *ReadError {
+	var problem, other string
+	switch first := t.column(0); {
+	case len(first) < 2:
+		return nil
+	case isSequence(first):
+		problem, other = "the first column counts from 0", "--columns partition=1,count=2"
+	case every(first, unixTime.MatchString):
+		problem, other = "the first column looks like a time", "--key 2 --columns time=1"
+	case every(t.column(1), unixTime.MatchString):
+		problem, other = "the second column looks like a time", "--key 1 --columns time=2"
+	case len(first) >= minRows && distinct(first)*10 < len(first)*9:
+		problem, other = "keys repeat, so the second column may not be a count", "--key 1"
+	default:
+		return nil
+	}
+	var list Columns
+	for i, r := range roleOrder[:min(len(t.first()), headerlessWidth)] {
+		*list.field(r) = strconv.Itoa(i + 1)
+	}
+	return &ReadError{
+		Problem: "the table has no header and " + problem,
+		Fix:     fmt.Sprintf("name the columns, as in %s or %s", other, list.flags()),
+	}
+}
+
+// isSequence reports whether the cells are the numbers 0 to n-1 in any order.
+func isSequence(cells []string) bool {
+	return distinct(cells) == len(cells) && every(cells, func(cell string) bool {
+		n, ok := parseUint([]byte(cell))
+		return ok && n < int64(len(cells))
+	})
+}

@@ -1,0 +1,284 @@
+package input
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"gonum.org/v1/gonum/stat/combin"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Topic returns the first stated client and the stated key encoding, or java and raw. It has no partition count.
+func (s Settings) Topic() partition.Topic {
+	topic := partition.Topic{Client: java(), Encoding: *cmp.Or(s.Encoding, &partition.Raw)}
+	if len(s.Clients) > 0 {
+		topic.Client = s.Clients[0]
+	}
+	return topic
+}
+
+func java() *partition.Client {
+	client, _ := partition.Lookup("java")
+	return client
+}
+
+// resolve completes an input that has keys. It finds the topic, encodes the keys for it, and adds all findings.
+func (in *collector) resolve(input *Input) error {
+	t := input.Traffic
+	if o := t.Observed; o != nil && o.Partitions > profile.MaxPartitions {
+		t.Findings = append(t.Findings, finding.Finding{Code: NotPartitions, Count: int64(o.Partitions - 1)})
+		t.Observed = nil
+	}
+	var f fit
+	if t.Observed != nil {
+		f = in.identify(t)
+		t.Observed.Partitions = max(t.Observed.Partitions, f.Partitions)
+	}
+	if err := in.removeWindows(t, cmp.Or(f.window, in.window)); err != nil {
+		return fmt.Errorf("%s: %w", in.name, err)
+	}
+	input.Profile = in.toProfile(t, f)
+	input.Detected = f.detected
+	err := in.selectTopic(input, f)
+	if err == nil {
+		err = in.encode(input)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", in.name, err)
+	}
+	if in.scan != nil {
+		t.Findings = append(in.scan.AllFindings(), t.Findings...)
+	}
+	if in.Columns.Partition == noColumn {
+		t.Observed = nil
+	}
+	if t.Observed != nil {
+		in.explain(input, f)
+	}
+	t.Findings = finding.Merge(in.findings, t.Findings, in.assumptions(input, f), traffic.KeyFindings(t.Keys))
+	return nil
+}
+
+func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
+	p := &profile.Profile{Keys: t.Keys, Encoding: in.encoding, Timeline: t.Timeline, Sources: in.sources}
+	if p.Sources == nil {
+		records, _ := t.Keys.Total()
+		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(in.name, "\uFFFD"), Records: records}}
+	}
+	if t.Observed != nil {
+		p.Partitions = t.Observed.Loads
+		p.Producer = f.saved(t.Observed)
+	}
+	return p
+}
+
+// selectTopic fills in the settings that are not stated.
+func (in *collector) selectTopic(input *Input, f fit) (err error) {
+	topic := &input.Topic
+	if o := input.Traffic.Observed; o != nil {
+		topic.Partitions = o.Partitions
+	}
+	if in.scan != nil {
+		topic.Partitions = max(topic.Partitions, in.scan.Partitions)
+		if f.Client == nil {
+			f.Client, _ = partition.Lookup(in.scan.Client) // It stays nil if the scan has not found one.
+		}
+	}
+	if in.Stated.Clients == nil {
+		topic.Client = cmp.Or(f.Client, topic.Client)
+	}
+	switch {
+	case in.Stated.Encoding != nil:
+	case in.serialized:
+		topic.Encoding, err = in.serialization(input.Traffic)
+	case in.scan != nil:
+		topic.Encoding, _ = partition.ParseKeyEncoding(in.scan.KeyEncoding) // It is raw if none was saved.
+		if in.Resolve != nil {
+			topic.Encoding, err = in.Resolve(topic.Encoding)
+		}
+	default:
+		topic.Encoding = f.Encoding
+	}
+	return err
+}
+
+// serialization returns the encoding of a topic's own keys. Binary keys that cannot be decoded get [partition.Hex].
+func (in *collector) serialization(t *traffic.Traffic) (partition.KeyEncoding, error) {
+	saved, err := partition.ParseKeyEncoding(in.scan.KeyEncoding)
+	if _, needsSchema := saved.Schema(); err == nil && !needsSchema && saved != partition.Hex {
+		return saved, nil
+	}
+	sample, binary := sampleKeys(t.Keys), 0
+	for _, i := range sample {
+		if key := t.Keys.Key(i); !utf8.Valid(key) || key[0] == 0 {
+			binary++
+		}
+	}
+	if 2*binary <= len(sample) && saved != partition.Hex {
+		return partition.Raw, nil
+	}
+	var seen []partition.KeyEncoding
+	for i := 0; i < t.Keys.Len() && in.KeySchema != nil; i++ {
+		if key := t.Keys.Key(i); len(key) > 0 {
+			e, err := in.KeySchema(key)
+			if err != nil {
+				return e, err
+			}
+			if !slices.Contains(seen, e) {
+				seen = append(seen, e)
+			}
+		}
+	}
+	if len(seen) == 1 && seen[0] != partition.Raw {
+		return seen[0], nil
+	}
+	if len(seen) > 1 {
+		t.Findings = append(t.Findings, finding.Finding{Code: SeveralSchemas, Count: int64(len(seen))})
+	}
+	return partition.Hex, nil
+}
+
+// encode converts the keys to the topic's encoding. Keys that a producer has serialised are only checked.
+func (in *collector) encode(input *Input) error {
+	t, encoding := input.Traffic, input.Topic.Encoding
+	if encoding == in.encoding {
+		return nil
+	}
+	if in.serialized {
+		_, err := t.Keys.Decode(encoding)
+		return err
+	}
+	keys, err := t.Keys.Encode(encoding)
+	switch {
+	case err == nil:
+		t.Keys = keys
+		return nil
+	case in.scan != nil:
+		return fmt.Errorf("%w; choose another key encoding than %v", err, encoding)
+	}
+	return fmt.Errorf("most keys match key encoding %v, but %w; remove such keys from the input", encoding, err)
+}
+
+// KeyTexts returns the keys without their encoding. The input must have keys.
+func (in *Input) KeyTexts() (*partition.KeyTable, error) {
+	if in.Topic.Encoding == partition.Raw || in.Profile.Keys != in.Traffic.Keys {
+		return in.Profile.Keys, nil
+	}
+	return in.Traffic.Keys.Decode(in.Topic.Encoding)
+}
+
+// explain completes Observed, so that [traffic.Traffic.FindingsOn] can compare any topic with it, and adds the
+// findings that hold for every topic.
+func (in *collector) explain(input *Input, f fit) {
+	t, topic := input.Traffic, input.Topic
+	o := t.Observed
+	o.WhatIf = in.Stated.WhatIf
+	o.Misplaced = f.misplaced
+	o.GrownFrom = f.grownFrom
+	if f.known {
+		o.Producer = &partition.Topic{Client: f.Client, Encoding: f.Encoding, Partitions: o.Partitions}
+		if in.serialized || f.Encoding.Equal(topic.Encoding) {
+			o.Producer.Encoding = topic.Encoding // Only this one has a codec.
+		}
+	}
+	if f.detected && in.serialized {
+		in.note(fmt.Sprintf("%s: detected client %s on %s", in.name, f.Client.Name, units.Plural(o.Partitions, "partition")))
+	} else if f.detected {
+		in.note(fmt.Sprintf("%s: detected client %s, key encoding %v and %s", in.name, f.Client.Name, f.Encoding,
+			units.Plural(o.Partitions, "partition")))
+	}
+
+	add := func(f finding.Finding) { t.Findings = append(t.Findings, f) }
+	total, _ := t.Keys.Total()
+	stray := o.Stray(o.Misplaced)
+	if !stray {
+		t.Findings = append(t.Findings, splitKeys(t, topic.Encoding)...)
+	} else if o.GrownFrom > 0 {
+		add(finding.Finding{Code: TopicGrew, Count: int64(o.GrownFrom), Partitions: o.Partitions})
+	} else if o.Misplaced > 0 {
+		add(finding.Finding{
+			Code: StrayRecords, Severity: finding.Note, Count: o.Misplaced, Total: total, Subject: f.Client.Name,
+		})
+	}
+	if counts := in.Stated.Partitions; len(counts) > 0 && !slices.Contains(counts, o.Partitions) {
+		add(finding.Finding{Code: OtherCount, Count: int64(counts[0]), Partitions: o.Partitions})
+	}
+	if in.scan != nil {
+		return // A scan knows what it has read.
+	}
+	for _, l := range o.Loads {
+		total -= l.Records
+	}
+	if total > 0 {
+		add(finding.Finding{Code: MissingValues, Subject: in.name, Count: total, Other: "partition"})
+	}
+	if o.Partitions == 1 {
+		add(finding.Finding{Code: OnePartition})
+	}
+	if missing := o.Partitions - len(o.Loads); missing > 0 {
+		gap := finding.Finding{Code: MissingPartitions, Subject: in.name, Count: int64(missing), Partitions: o.Partitions}
+		hashed := f.detected && stray && o.GrownFrom == 0
+		if hashed && logChanceOfEmpty(missing, o.Partitions, t.Keys.Len()) < math.Log(1e-4) {
+			gap.Severity = finding.Blocker
+		}
+		add(gap)
+	}
+}
+
+// logChanceOfEmpty bounds the log of the probability that hashed keys leave at least k of n partitions empty:
+// C(n, k) · (1 − k/n)^keys.
+func logChanceOfEmpty(k, n, keys int) float64 {
+	return combin.LogGeneralizedBinomial(float64(n), float64(k)) + float64(keys)*math.Log1p(-float64(k)/float64(n))
+}
+
+// splitKeys returns a finding if any key is on several partitions.
+func splitKeys(t *traffic.Traffic, encoding partition.KeyEncoding) []finding.Finding {
+	f := finding.Finding{Code: SplitKeys}
+	total, _ := t.Keys.Total()
+	var loads []traffic.Load
+	for i := range t.Keys.Len() {
+		loads = t.AppendKeyLoads(loads[:0], i)
+		if len(loads) < 2 || len(t.Keys.Key(i)) == 0 {
+			continue
+		}
+		f.Count++
+		records, _ := t.Keys.Counted(i)
+		if share := float64(records) / float64(total); share > f.Value {
+			f.Value = share
+			f.Name = t.Keys.Name(i, encoding)
+			f.Partitions = len(loads)
+		}
+	}
+	if f.Count == 0 {
+		return nil
+	}
+	return []finding.Finding{f}
+}
+
+// assumptions lists the settings that are neither stated nor detected, and that the input gives a reason to doubt.
+func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
+	t, topic := input.Traffic, input.Topic
+	fits := t.Observed != nil && t.Observed.Stray(f.misplaced)
+	if in.Stated.Clients == nil && !f.detected {
+		replaced := in.scan != nil && !in.serialized
+		if replaced && in.scan.Client == "" || fits && (in.scan != nil || topic.Client != java()) {
+			list = append(list, finding.Finding{Code: AssumedClient, Subject: topic.Client.Name})
+		}
+	}
+	if in.integerKeys && in.Stated.Encoding == nil && !f.detected {
+		list = append(list, finding.Finding{Code: IntegerKeys})
+	}
+	if !fits && slices.ContainsFunc(in.windows(), func(w window) bool { return w.endsInTimes(input.Profile.Keys) }) {
+		list = append(list, finding.Finding{Code: MaybeWindowed})
+	}
+	return list
+}

@@ -1,0 +1,151 @@
+package input
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A window is the suffix that Kafka Streams appends to a windowed key. Streams hashes only the inner key, with the
+// partitioner of the Java client; see WindowedStreamPartitioner. The zero value is no suffix.
+type window struct {
+	size     int                   // bytes
+	read     partition.KeyEncoding // already applied to the counted keys
+	encoding partition.KeyEncoding // converts the text of a key to its bytes
+}
+
+// windows lists the suffixes that the keys of this input could have.
+func (in *collector) windows() (list []window) {
+	// A time window adds its start, and the changelog of a window store a sequence number as well. A session window
+	// adds its end and its start.
+	sizes := []int{8, 12, 16}
+	encodings := []partition.KeyEncoding{in.encoding}
+	if in.Stated.Encoding == nil && in.scan == nil {
+		encodings = append(encodings, partition.Hex, partition.Base64)
+	}
+	for _, encoding := range encodings {
+		for _, size := range sizes {
+			list = append(list, window{size: size, read: in.encoding, encoding: encoding})
+		}
+	}
+	return list
+}
+
+// split returns the text of the inner key, and the suffix. It returns the whole text if the key has no such suffix.
+func (w window) split(text string) (inner string, suffix []byte) {
+	key, err := w.encoding.AppendKey(nil, text)
+	if err != nil || len(key) <= w.size {
+		return text, nil
+	}
+	end := len(key) - w.size
+	return w.encoding.Text(key[:end]), key[end:]
+}
+
+func (w window) innerPairs(pairs []pair) (inner []pair) {
+	seen := map[pair]bool{}
+	for _, p := range pairs {
+		p.text, _ = w.split(p.text)
+		if !seen[p] {
+			seen[p] = true
+			inner = append(inner, p)
+		}
+	}
+	return inner
+}
+
+// endsInTimes reports whether the suffix of nearly every key starts with a recent time in Unix milliseconds.
+func (w window) endsInTimes(keys *partition.KeyTable) bool {
+	from := time.Date(2010, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	to := time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	sample, others := sampleKeys(keys), 0
+	for _, i := range sample {
+		var millis int64
+		if _, suffix := w.split(w.read.Text(keys.Key(i))); suffix != nil {
+			millis = int64(binary.BigEndian.Uint64(suffix))
+		}
+		if millis < from || millis > to {
+			others++
+		}
+		if others > len(sample)/100 {
+			return false
+		}
+	}
+	return len(sample) > 0
+}
+
+// identifyWindowed looks for a suffix without which the Java client explains the pairs.
+func (in *collector) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, found bool) {
+	o := t.Observed
+	for _, w := range in.windows() {
+		if !w.endsInTimes(t.Keys) {
+			continue
+		}
+		whole := partition.Topic{Client: java(), Encoding: w.encoding}
+		inner := w.innerPairs(pairs)
+		counts := in.likelyCounts(o.Partitions)
+		if topic, ok := in.detect(inner, o.Partitions); ok {
+			counts = slices.Insert(counts, 0, max(topic.Partitions, o.Partitions))
+		}
+		for _, n := range counts {
+			topic := whole.Resized(n)
+			rest := unexplained(topic, inner)
+			for _, earlier := range earlierCounts(topic, inner) {
+				rest = unexplained(topic.Resized(earlier), rest)
+			}
+			if len(rest) <= len(inner)/10 && len(unexplained(topic, pairs)) > len(pairs)/10 {
+				return fit{Topic: topic, detected: true, known: true, window: w}, true
+			}
+		}
+	}
+	return fit{}, false
+}
+
+// removeWindows replaces each key with its inner key, so that everything else can hash whole keys.
+func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
+	if w.size == 0 {
+		return nil
+	}
+	counter := traffic.NewCounter()
+	for _, name := range t.Keys.TenantNames() { // The trace refers to their order.
+		counter.TenantIndex([]byte(name))
+	}
+	var placed traffic.KeyPartitions
+	index := make([]int, t.Keys.Len())
+	for i := range index {
+		key, err := t.Keys.Key(i), error(nil)
+		if inner, suffix := w.split(w.read.Text(key)); suffix != nil {
+			key, err = w.read.AppendKey(nil, inner)
+		}
+		// The load that a sampled key carries for others becomes part of the estimate for its inner key.
+		for load := range t.Keys.Tenants(i) {
+			if err == nil {
+				index[i], err = counter.Put(key, load.Records, load.Bytes, []byte(load.Tenant), partition.Extra{})
+			}
+		}
+		if err != nil {
+			return err
+		}
+		for _, l := range t.AppendKeyLoads(nil, i) {
+			placed.Add(index[i], l)
+		}
+	}
+	found := []finding.Finding{{Code: WindowedKeys, Count: int64(w.size)}}
+	if f, sampled := finding.Find(traffic.KeyFindings(t.Keys), finding.SampledKeys); sampled {
+		found = append(found, f)
+	}
+	if in.scan != nil { // A profile keeps the findings of its scan.
+		in.sources[0].Scan.Findings = append(in.sources[0].Scan.Findings, found...)
+	}
+	t.Findings = append(t.Findings, found...)
+	t.Keys = counter.Table()
+	t.Observed.Keys = placed
+	t.Timeline = t.Timeline.Renumber(func(i int) int { return index[i] })
+	for i, row := range t.Trace {
+		t.Trace[i].Key = int32(index[row.Key])
+	}
+	return nil
+}

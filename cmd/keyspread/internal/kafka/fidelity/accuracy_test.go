@@ -1,0 +1,222 @@
+package fidelity
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/golden"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/units"
+)
+
+// A miss is a figure outside its tolerance. The test fails if a miss is not listed, or if a listed one disappears.
+type miss struct{ name, metric, cause string }
+
+var knownMisses = []miss{
+	{"eviction", "duplicateRecords", "The evicted member repeats its last poll. " + jitter},
+	{"noisy-tenant", "tenantP99MaxSeconds", "This is the slowest record of a small tenant, in one large poll. " + jitter},
+}
+
+const jitter = "The size of that poll depends on delays of a few milliseconds when the backlog starts. " +
+	"The model's delays vary by about 1 ms, and the measured machine had pauses of up to 90 ms."
+
+// A metric agrees if the simulation is within the larger of two tolerances of the measured median.
+type metric struct {
+	name, label        string
+	relative, absolute float64
+	format             func(float64) string
+}
+
+var compared = []metric{
+	{"latencyP99Seconds", "p99 latency", 0.1, 0.025, seconds},
+	{"tenantP99MaxSeconds", "worst tenant p99", 0.1, 0.025, seconds},
+	{"lagMax", "max lag", 0.1, 15, count},
+	{"committedLagMax", "committed lag", 0.1, 15, count},
+	{"reorderedShare", "reordered", 0, 0.01, units.FormatPercent},
+	{"duplicateRecords", "duplicates", 0, 0, count},
+	{"lostRecords", "lost", 0, 0, count},
+}
+
+func count(x float64) string { return units.FormatCount(int64(math.Round(x))) }
+
+// seconds keeps three digits, because two cannot show an error of 10%.
+func seconds(x float64) string {
+	if x < 0.9995 {
+		return fmt.Sprintf("%.0f ms", x*1000)
+	}
+	return fmt.Sprintf("%#.3g s", x)
+}
+
+// A span is a value with its minimum and maximum.
+type span struct{ value, low, high float64 }
+
+const (
+	withinTolerance = "within tolerance"
+	withinRange     = "within range"
+	missed          = "**miss**"
+)
+
+func (m metric) verdict(simulated span, measured float64) string {
+	switch {
+	case m.absolute > 0 && math.Abs(simulated.value-measured) <= max(m.relative*measured, m.absolute):
+		return withinTolerance
+	case simulated.low <= measured && measured <= simulated.high:
+		return withinRange
+	}
+	return missed
+}
+
+func (m metric) text(s span) string {
+	if m.format(s.low) == m.format(s.high) {
+		return m.format(s.value)
+	}
+	return fmt.Sprintf("%s (%s–%s)", m.format(s.value), m.format(s.low), m.format(s.high))
+}
+
+func (m metric) simulated(r *bench.Result) (s span, ok bool) {
+	value := r.Value(m.name)
+	if value == nil {
+		return span{}, false
+	}
+	if interval, ok := r.Intervals[m.name]; ok {
+		return span{*value, interval[0], interval[1]}, true
+	}
+	return span{*value, *value, *value}, true
+}
+
+func (m metric) measured(runs []figures) (s span, ok bool) {
+	var values []float64
+	for _, f := range runs {
+		if value, ok := f[m.name]; ok {
+			values = append(values, value)
+		}
+	}
+	n := len(values)
+	if n == 0 {
+		return span{}, false
+	}
+	slices.Sort(values)
+	return span{(values[(n-1)/2] + values[n/2]) / 2, values[0], values[n-1]}, true
+}
+
+// shortCases are the cases that are simulated with -short. The page needs all of them.
+var shortCases = []string{"steady", "hot-key", "join-cooperative", "crash", "growth"}
+
+func TestAccuracy(t *testing.T) {
+	cases, measurements := readCases(t), readMeasurements(t)
+	var table, descriptions, causes strings.Builder
+	total, verdicts := 0, map[string]int{}
+	unseen := slices.Clone(knownMisses)
+	for _, c := range cases {
+		recorded := measurements[c.Name]
+		delete(measurements, c.Name)
+		if recorded.Digest != c.digest(t) {
+			t.Errorf("%s is new or has changed; run make fidelity CASES='^%[1]s$'", c.Name)
+			continue
+		}
+		if testing.Short() && !slices.Contains(shortCases, c.Name) {
+			unseen = slices.DeleteFunc(unseen, func(k miss) bool { return k.name == c.Name })
+			continue
+		}
+		results, err := bench.Runner{SkipVictims: true}.Run(t.Context(), c.Cases()[0].Experiment)
+		assert.NilError(t, err)
+		fmt.Fprintf(&descriptions, "| [%s](testdata/%[1]s.yaml) | %s | %d |\n", c.Name, c.Question, len(recorded.Runs))
+		label := c.Name
+		for _, m := range compared {
+			measured, ok := m.measured(recorded.Runs)
+			if !ok {
+				continue
+			}
+			simulated, ok := m.simulated(results[0])
+			if !ok {
+				t.Errorf("%s: the simulation does not give %s", c.Name, m.name)
+				continue
+			}
+			if simulated == (span{}) && measured == (span{}) {
+				continue
+			}
+			total++
+			verdict := m.verdict(simulated, measured.value)
+			if verdicts[verdict]++; verdict == missed {
+				i := slices.IndexFunc(unseen, func(k miss) bool { return k.name == c.Name && k.metric == m.name })
+				if i >= 0 {
+					fmt.Fprintf(&causes, "- **%s, %s.** %s\n", c.Name, m.label, unseen[i].cause)
+					unseen = slices.Delete(unseen, i, i+1)
+				} else {
+					t.Errorf("%s: %s is simulated as %s, but measured as %s; fix the model or add it to knownMisses",
+						c.Name, m.name, m.text(simulated), m.text(measured))
+				}
+			}
+			fmt.Fprintf(&table, "| %s | %s | %s | %s | %s |\n",
+				label, m.label, m.text(simulated), m.text(measured), verdict)
+			label = ""
+		}
+	}
+	for _, k := range unseen {
+		t.Errorf("%s: %s is not a miss; remove it from knownMisses", k.name, k.metric)
+	}
+	for name := range measurements {
+		t.Errorf("%s has no scenario; remove it from %s", name, measuredFile)
+	}
+	assert.Assert(t, total > 0, "no figure was compared")
+	if testing.Short() {
+		return
+	}
+	if verdicts[missed] == 0 {
+		causes.WriteString("There are none.\n")
+	}
+	page := fmt.Sprintf(readme, total, len(cases), verdicts[withinTolerance], verdicts[withinRange], verdicts[missed],
+		&table, &causes, &descriptions)
+	golden.Assert(t, page, "../README.md")
+}
+
+const readme = `# Accuracy of the simulator
+
+<!-- Generated by accuracy_test.go. Do not edit. -->
+
+This page compares the simulator with Java clients on Apache Kafka 4.4.0, in %d figures from %d cases. %d measurements
+are close to the prediction. %d are further off, but inside the predicted range. %d are misses.
+
+The cases are small: 30 to 75 s of traffic at a few hundred records per second, on one machine. Loss was measured only
+with a metadata refresh of at most 5 s. The model was developed with these cases at hand, except for crash-cooperative
+and growth-kip-848, so expect more misses on others.
+
+A measured figure is the median of the runs, with their minimum and maximum. A simulated figure is the median and the
+range over the [timings](../../../guides/kafka-model.md#ranges). The tolerance is 10%% or 25 ms for latency,
+10%% or 15 records for lag, and one percentage point for the reordered share. Duplicates and lost records are judged
+only against the range. Figures that are always zero on both sides are neither shown nor counted.
+
+| case | metric | simulated | measured | result |
+|---|---|--:|--:|---|
+%s
+## Misses
+
+%s
+## Cases
+
+| case | description | runs |
+|---|---|--:|
+%s
+## Method
+
+` + "`make fidelity`" + ` measures all cases in about 25 minutes and writes this page.
+It needs JDK 17, Maven and an idle machine.
+` + "`make test-long`" + ` compares the simulator with the [recorded runs](testdata/measured.json).
+
+The model has two parameters that are not Kafka settings:
+a transport delay of 2 ms, and its variation of 1 ms. They are the same in all cases.
+
+[Runner.java](testdata/Runner.java) uses one producer, and one thread per member with a poll loop and auto-commit.
+Clients have default settings unless the scenario changes them. Processing is a sleep. Values have 100 bytes unless
+the scenario gives sizes. Brokers and clients share one machine, so there is no network delay. The traffic starts at a
+random time after the group is stable. A run is repeated if the producer or the processing falls behind its schedule.
+
+The simulator's own collectors compute latency, max lag and the reordered share from the measured times. Committed lag
+is the peak of the log end offset minus the committed offset, on the worst partition. A lost record is one that the
+broker acknowledged and that the group skipped.
+`

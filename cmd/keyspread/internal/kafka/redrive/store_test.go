@@ -1,0 +1,97 @@
+package redrive_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
+)
+
+func TestStoreErrorsHideThePassword(t *testing.T) {
+	for _, url := range []string{
+		"mysql://u:hunter2@host/db", "postgres://u:hunter2@host:x/db", "redis://u:hunter2@host:x", "redis://:hunter2%@host",
+		"postgres://u:hunter2@127.0.0.1:1/db", "redis://u:hunter2@127.0.0.1:1", "redis://u:x/hunter2@127.0.0.1:1",
+		"redis://u:1/hunter2@127.0.0.1", "postgres://u:x@hunter2@127.0.0.1:1/db",
+	} {
+		_, err := redrive.OpenStore(t.Context(), url, "", time.Minute)
+		assert.Assert(t, err != nil && !strings.Contains(err.Error(), "hunter2"), "%v", err)
+	}
+}
+
+func TestUnusedStoreIsAnError(t *testing.T) {
+	for _, url := range []string{servertest.Postgres(t), servertest.Redis(t)} {
+		_, err := redrive.OpenStore(t.Context(), url, "", time.Minute)
+		assert.ErrorContains(t, err, "--store-name")
+	}
+}
+
+func TestRedisRestartDuringRun(t *testing.T) {
+	server := servertest.NewRedis(t)
+	f := newFixture(t)
+	client, err := redis.Dial(server.Address() + "?dial_timeout=1m&write_timeout=1m")
+	assert.NilError(t, err)
+	defer client.Close()
+	store, err := redis.New(client, redis.Options{Lifetimes: dedup.Lifetimes{Lease: time.Hour}})
+	assert.NilError(t, err)
+	claim, err := store.Claim(t.Context(), dedup.Key("a"), 0)
+	assert.NilError(t, err)
+	assert.NilError(t, store.Complete(t.Context(), dedup.Key("a"), claim.Token, nil, 0))
+	time.Sleep(3 * time.Second) // The uptime must exceed the age of the record.
+	f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-1500 * time.Millisecond) })
+	f.approveAll()
+	f.options.Store, err = redrive.OpenStore(t.Context(), server.Address(), "", time.Minute)
+	assert.NilError(t, err)
+	defer f.options.Store.Close()
+
+	server.Kill()
+	server.Restart()
+	result, err := f.run()
+	for range 20 { // Each broken connection fails one call.
+		if err != nil {
+			result, err = f.run()
+		}
+	}
+	assert.Equal(t, f.states(result, err), "unsafe")
+}
+
+func TestRedisHistory(t *testing.T) {
+	for name, row := range map[string]struct {
+		settings []string
+		want     string
+	}{
+		"append-only file": {[]string{"--appendonly", "yes"}, "replayed"},
+		"started since":    {nil, "unsafe"},
+		"evicted keys": {
+			[]string{"--appendonly", "yes", "--maxmemory", "3mb", "--maxmemory-policy", "volatile-lru"}, "unsafe",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, url := newFixture(t), servertest.NewRedis(t, row.settings...).Address()
+			client, err := redis.Dial(url)
+			assert.NilError(t, err)
+			defer client.Close()
+			store, err := redis.New(client,
+				redis.Options{Lifetimes: dedup.Lifetimes{Lease: time.Hour, TTL: time.Hour}, Prefix: "p"})
+			assert.NilError(t, err)
+			for i := range byte(60) { // 6 MB
+				claim, err := store.Claim(t.Context(), dedup.Key{i}, 0)
+				assert.NilError(t, err)
+				assert.NilError(t, store.Complete(t.Context(), dedup.Key{i}, claim.Token, make([]byte, 100_000), 0))
+			}
+			f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-time.Hour) })
+			f.approveAll()
+			f.options.Store, err = redrive.OpenStore(t.Context(), url, "p", time.Minute)
+			assert.NilError(t, err)
+			defer f.options.Store.Close()
+			assert.Equal(t, f.states(f.run()), row.want)
+		})
+	}
+}

@@ -1,0 +1,41 @@
+// Package policyfile reads replay policies from YAML. It is separate from package deadletter so
+// that consumers do not link a YAML parser.
+//
+// A file has one policy:
+//
+//	name: payments-down
+//	approvedBy: on-call lead
+//	service: payments
+//	class: dependency-down
+//	from: 2026-03-01T10:00:00Z
+//	to: 2026-03-01T11:30:00Z
+//	max: 500
+package policyfile
+
+import (
+	"errors"
+	"io"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+)
+
+// Read parses and validates the policy of a file. name is the file name for errors, and unsafe
+// allows a policy that selects by age. An invalid policy gives a [*config.Error] that wraps
+// [deadletter.ErrBroad].
+func Read(r io.Reader, name string, unsafe bool) (*deadletter.Policy, error) {
+	p, doc, err := config.Load(r, name, deadletter.Policy{})
+	if err != nil {
+		return nil, err
+	}
+	p.Unsafe = unsafe
+	if invalid, ok := errors.AsType[*deadletter.PolicyError](p.Validate()); ok {
+		e := doc.ErrorAt(invalid.Field, invalid.Problem, invalid.Fix)
+		if p.OlderThan > 0 && !unsafe && invalid.Field == "olderThan" {
+			e.Fix += " with --unsafe"
+		}
+		e.Err = invalid
+		return nil, e
+	}
+	return p, nil
+}

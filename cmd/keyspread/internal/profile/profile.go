@@ -1,0 +1,93 @@
+// Package profile saves the counts of recorded traffic in a mergeable file.
+//
+// [Profile.File] and [Decode] convert a [Profile] to and from JSON, and a [Merger] sums profiles.
+// Package input builds profiles from files and tool output.
+package profile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Profile summarises recorded traffic: records and bytes per key, per partition and over time.
+type Profile struct {
+	Keys     *partition.KeyTable
+	Encoding partition.KeyEncoding // the encoding that was applied to Keys
+
+	// Partitions is sorted by partition. It and Timeline cover only records whose partition or
+	// time is known, and may be nil.
+	Partitions []traffic.Load
+	Timeline   *traffic.Timeline
+
+	Producer *Producer // detected from the partitions; nil if unknown
+
+	Sources []Source
+}
+
+// A Source is an input that a profile was made from.
+type Source struct {
+	Name    string `json:"name"` // valid UTF-8
+	Records int64  `json:"records"`
+	Scan    *Scan  `json:"scan,omitempty"` // nil unless the input was a topic
+}
+
+func byPartition(a, b traffic.Load) int { return cmp.Compare(a.Partition, b.Partition) }
+
+// A Producer is the known configuration that comes closest to the partitions of a topic.
+type Producer struct {
+	Client      string `json:"client"` // name of a preset
+	KeyEncoding string `json:"keyEncoding"`
+	Partitions  int    `json:"partitions"`
+	Exact       bool   `json:"exact"` // reproduces the partitions of nearly all records
+
+	Misplaced int64 `json:"misplaced,omitempty"` // see traffic.Observed
+	GrownFrom int   `json:"grownFrom,omitempty"` // likewise
+}
+
+// Topic resolves the client and key encoding. It fails if a name is unknown or the partition count is invalid.
+func (p *Producer) Topic() (s partition.Topic, err error) {
+	s.Partitions = p.Partitions
+	if s.Client, err = partition.Lookup(p.Client); err != nil {
+		return s, err
+	}
+	if p.Partitions < 1 || p.Partitions > MaxPartitions {
+		return s, fmt.Errorf("%d is not a partition count", p.Partitions)
+	}
+	s.Encoding, err = partition.ParseKeyEncoding(p.KeyEncoding)
+	return s, err
+}
+
+// Totals sums records and bytes by partition.
+type Totals map[int]traffic.Load
+
+// Add adds t to its partition's total. It fails beyond [MaxPartitions] partitions.
+func (p Totals) Add(t traffic.Load) error {
+	sum, ok := p[t.Partition]
+	if !ok && len(p) == MaxPartitions {
+		return fmt.Errorf("more than %d partitions", MaxPartitions)
+	}
+	p[t.Partition] = traffic.Load{Partition: t.Partition, Records: sum.Records + t.Records, Bytes: sum.Bytes + t.Bytes}
+	return nil
+}
+
+// Sorted returns the totals in partition order.
+func (p Totals) Sorted() []traffic.Load {
+	return slices.SortedFunc(maps.Values(p), byPartition)
+}
+
+// counted returns the records by which key i is ranked.
+func (p *Profile) counted(i int) int64 {
+	records, _ := p.Keys.Counted(i)
+	return records
+}
+
+// Limits on the contents of a profile.
+const (
+	MaxPartitions = 1_000_000 // about five times the size of a large cluster
+	MaxKeySize    = 16 << 20  // bytes
+)

@@ -1,0 +1,194 @@
+// Package regression decides whether Go benchmarks have become slower or allocate more.
+//
+// [Read] parses the output of go test -bench, and [Compare] compares two such outputs. The statistics are those of
+// benchstat. The two runs should alternate on one machine, so that changes in its speed affect both.
+package regression
+
+import (
+	"fmt"
+	"slices"
+
+	"golang.org/x/perf/benchmath"
+	"gonum.org/v1/gonum/stat"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
+)
+
+const (
+	// Alpha is the significance level. It is stricter than benchstat's 0.05, because one false alarm among all
+	// benchmarks fails a build.
+	Alpha = 0.01
+	// minRuns is the smallest sample with which the Mann-Whitney U test can reach Alpha.
+	minRuns = 5
+)
+
+// Options controls [Compare].
+type Options struct {
+	Threshold    float64 `json:"threshold"`  // slowdown that is tolerated; 0.1 is 10%
+	AllocsOnly   bool    `json:"allocsOnly"` // ignore times, which allows single runs and different machines
+	AllowMissing bool    `json:"-"`          // skip benchmarks that only one side has
+}
+
+// A Comparison is the result of [Compare].
+type Comparison struct {
+	Options
+	Machine    string            `json:"machine"`
+	Benchmarks []Change          `json:"benchmarks"`
+	Findings   []finding.Finding `json:"-"`
+}
+
+func (c *Comparison) warn(f finding.Finding) { c.Findings = append(c.Findings, f) }
+
+// A Change compares one benchmark. At least one of Time and Allocs is set.
+type Change struct {
+	Package string  `json:"package"`
+	Name    string  `json:"name"`
+	Time    *Time   `json:"time,omitempty"`
+	Allocs  *Allocs `json:"allocs,omitempty"`
+}
+
+// Time compares the median time per operation.
+type Time struct {
+	BaseSeconds float64 `json:"baseSeconds"`
+	HeadSeconds float64 `json:"headSeconds"`
+	// The ratios of the lower and upper quartile of the head's runs to the base's median.
+	LowRatio  float64 `json:"lowRatio"`
+	HighRatio float64 `json:"highRatio"`
+	Runs      int     `json:"runs"` // of the side that has fewer
+	P         float64 `json:"p"`    // two-sided Mann-Whitney U test
+	Verdict   Verdict `json:"verdict"`
+}
+
+// Ratio returns the time of the head divided by that of the base.
+func (t *Time) Ratio() float64 { return t.HeadSeconds / t.BaseSeconds }
+
+// A Verdict classifies a change in time.
+type Verdict string
+
+// A change counts only if it exceeds the threshold and is significant.
+const (
+	Unchanged    Verdict = "unchanged"
+	Faster       Verdict = "faster"
+	Slower       Verdict = "slower"
+	Inconclusive Verdict = "inconclusive" // slower by more than the threshold, but not significantly
+)
+
+// Allocs compares the median number of allocations per operation.
+type Allocs struct {
+	Base float64 `json:"base"`
+	Head float64 `json:"head"`
+	// Increased is true if the median has risen, and either the rise is significant or the samples do not overlap.
+	Increased bool `json:"increased"`
+}
+
+// Compare compares the benchmarks of head with those of base. It fails if the two have different benchmarks or
+// metrics, if their times come from different machines, or if there are too few runs to detect a slowdown.
+func Compare(base, head *Results, o Options) (*Comparison, error) {
+	if base.machine != head.machine && !o.AllocsOnly {
+		return nil, fmt.Errorf("%s is from %q, but %s is from %q; run both on one machine, or use --allocs-only",
+			base.name, base.machine, head.name, head.machine)
+	}
+	if !slices.ContainsFunc(head.benchmarks, func(b benchmark) bool { return base.samples[b] != nil }) {
+		return nil, fmt.Errorf("no benchmark is in both files: %s starts with %s, and %s with %s; "+
+			"run both with the same packages, -bench and -cpu", base.name, base.benchmarks[0], head.name, head.benchmarks[0])
+	}
+	c := &Comparison{Options: o, Machine: head.machine}
+	for _, side := range [][2]*Results{{base, head}, {head, base}} {
+		for _, b := range side[0].benchmarks {
+			if side[1].samples[b] != nil {
+				continue
+			}
+			if !o.AllowMissing {
+				return nil, fmt.Errorf("%s has no results for %s; if the benchmark was added or removed, use --allow-missing",
+					side[1].name, b)
+			}
+			c.warn(finding.Finding{Code: MissingBenchmark, Subject: b.String(), Other: side[1].name})
+		}
+	}
+	for _, b := range head.benchmarks {
+		if base.samples[b] == nil {
+			continue
+		}
+		if err := c.add(b, base, head); err != nil {
+			return nil, err
+		}
+	}
+	if c.Benchmarks == nil {
+		return nil, fmt.Errorf("%s has nothing to compare; write both files with: %s", head.name, goTest)
+	}
+	if !slices.ContainsFunc(c.Benchmarks, func(b Change) bool { return b.Allocs != nil }) {
+		c.warn(finding.Finding{Code: NoAllocations})
+	}
+	return c, nil
+}
+
+func (b benchmark) String() string {
+	if b.pkg == "" {
+		return fmt.Sprintf("%q", b.name)
+	}
+	return fmt.Sprintf("%q of %q", b.name, b.pkg)
+}
+
+func (c *Comparison) add(b benchmark, base, head *Results) error {
+	before, after := base.samples[b], head.samples[b]
+	timed := !c.AllocsOnly && (before.seconds != nil || after.seconds != nil)
+	counted := before.allocs != nil || after.allocs != nil
+	for _, side := range []*Results{base, head} {
+		switch s := side.samples[b]; {
+		case counted && s.allocs == nil:
+			return fmt.Errorf("%s has no allocs/op for %s; run both sides with -benchmem", side.name, b)
+		case timed && len(s.seconds) < minRuns:
+			return fmt.Errorf("%s has %d of the %d runs of %s that are needed to detect a slowdown; use -count 10",
+				side.name, len(s.seconds), minRuns, b)
+		}
+	}
+	change := Change{Package: b.pkg, Name: b.name}
+	if counted {
+		change.Allocs = compareAllocs(before.allocs, after.allocs)
+	}
+	if timed {
+		if benchfile.Median(before.seconds) == 0 || benchfile.Median(after.seconds) == 0 {
+			return fmt.Errorf("the time of %s is 0; make it do some work", b)
+		}
+		change.Time = compareTimes(before.seconds, after.seconds, c.Threshold)
+	}
+	if timed || counted {
+		c.Benchmarks = append(c.Benchmarks, change)
+	}
+	if !timed && !c.AllocsOnly {
+		c.warn(finding.Finding{Code: NoTime, Subject: b.String()})
+	} else if !counted && c.AllocsOnly {
+		c.warn(finding.Finding{Code: NoAllocations, Subject: b.String()})
+	}
+	return nil
+}
+
+func compareAllocs(base, head []float64) *Allocs {
+	a := &Allocs{Base: benchfile.Median(base), Head: benchfile.Median(head)}
+	a.Increased = a.Head > a.Base && (slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha)
+	return a
+}
+
+func pValue(base, head []float64) float64 {
+	return benchmath.AssumeNothing.Compare(benchfile.Sample(base), benchfile.Sample(head)).P
+}
+
+func compareTimes(base, head []float64, threshold float64) *Time {
+	t := &Time{
+		BaseSeconds: benchfile.Median(base), HeadSeconds: benchfile.Median(head), Runs: min(len(base), len(head)),
+		P: pValue(base, head), Verdict: Unchanged,
+	}
+	sorted := slices.Sorted(slices.Values(head))
+	t.LowRatio = stat.Quantile(0.25, stat.Empirical, sorted, nil) / t.BaseSeconds
+	t.HighRatio = stat.Quantile(0.75, stat.Empirical, sorted, nil) / t.BaseSeconds
+	switch slower, significant := t.Ratio() > 1+threshold, t.P < Alpha; {
+	case slower && significant:
+		t.Verdict = Slower
+	case slower:
+		t.Verdict = Inconclusive
+	case significant && 1/t.Ratio() > 1+threshold:
+		t.Verdict = Faster
+	}
+	return t
+}

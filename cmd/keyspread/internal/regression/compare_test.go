@@ -1,0 +1,165 @@
+package regression_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/golden"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+)
+
+func captured(t *testing.T, name string) string {
+	t.Helper()
+	data, err := os.ReadFile("testdata/" + name + ".txt")
+	assert.NilError(t, err)
+	return string(data)
+}
+
+func compare(base, head string, o regression.Options) (*regression.Comparison, error) {
+	before, err := regression.Read(strings.NewReader(base), "base.txt")
+	if err != nil {
+		return nil, err
+	}
+	after, err := regression.Read(strings.NewReader(head), "head.txt")
+	if err != nil {
+		return nil, err
+	}
+	return regression.Compare(before, after, o)
+}
+
+func without(text, pattern string) string {
+	return regexp.MustCompile(pattern).ReplaceAllString(text, "")
+}
+
+// The expected values come from "benchstat -format csv base.txt slow.txt".
+func TestAgreesWithBenchstat(t *testing.T) {
+	c, err := compare(captured(t, "base"), captured(t, "slow"), regression.Options{Threshold: 0.1})
+	assert.NilError(t, err)
+	var got []string
+	for _, b := range c.Benchmarks {
+		got = append(got, fmt.Sprintf("%s %s %.4g %.4g p=%.3f %s %v", b.Package, b.Name, b.Time.BaseSeconds,
+			b.Time.HeadSeconds, b.Time.P, b.Time.Verdict, *b.Allocs))
+	}
+	assert.DeepEqual(t, got, []string{
+		"example.com/shop/parse Hash-2 6.444e-06 1.042e-05 p=0.002 slower {0 0 false}",
+		"example.com/shop/parse Encode-2 1.383e-07 1.69e-07 p=0.190 inconclusive {0 1 true}",
+		"example.com/shop/store Hash-2 9.765e-07 8.396e-07 p=0.190 unchanged {0 0 false}",
+	})
+}
+
+// The slowdown of the first benchmark is 62%.
+func TestThreshold(t *testing.T) {
+	for threshold, slower := range map[float64]bool{0.1: true, 0.7: false} {
+		c, err := compare(captured(t, "base"), captured(t, "slow"), regression.Options{Threshold: threshold})
+		assert.NilError(t, err)
+		assert.Equal(t, c.Benchmarks[0].Time.Verdict == regression.Slower, slower)
+	}
+	c, err := compare(captured(t, "slow"), captured(t, "base"), regression.Options{Threshold: 0.1})
+	assert.NilError(t, err)
+	assert.Equal(t, c.Benchmarks[0].Time.Verdict, regression.Faster)
+}
+
+func TestErrors(t *testing.T) {
+	base, same := captured(t, "base"), captured(t, "same")
+	var got strings.Builder
+	for _, c := range []struct{ name, head string }{
+		{"empty", ""},
+		{"no match", captured(t, "none")},
+		{"failed", same + captured(t, "fail")},
+		{"panicked", captured(t, "panic")},
+		{"printed", captured(t, "print")},
+		{"truncated", same[:strings.LastIndex(same, " ns/op")]},
+		{"killed", same[:strings.LastIndex(same, "PASS")] + same},
+		{"one run", same[:strings.Index(same, "ok  \texample.com/shop/store")]},
+		{"removed", without(same, `BenchmarkEncode.*\n`)},
+		{"added", same + "BenchmarkNew-2 1 5 ns/op\n"},
+		{"other -cpu", strings.ReplaceAll(same, "-2 ", "-8 ")},
+		{"other machine", strings.ReplaceAll(same, "AMD EPYC", "Apple M4")},
+		{"two machines", same + strings.ReplaceAll(same, "AMD EPYC", "Apple M4")},
+		{"no -benchmem", without(same, `\d+ B/op.*`)},
+		{"no times", without(same, `[\d.]+ ns/op`)},
+		{"not a number", same + "BenchmarkHash-2 1 NaN ns/op\n"},
+	} {
+		_, err := compare(base, c.head, regression.Options{})
+		assert.Assert(t, err != nil, c.name)
+		fmt.Fprintf(&got, "%s\n\t%v\n", c.name, err)
+	}
+	golden.Assert(t, got.String(), "errors.golden")
+}
+
+func TestPartialComparisons(t *testing.T) {
+	base, slow := captured(t, "base"), captured(t, "slow")
+	c, err := compare(base, without(slow, `BenchmarkEncode.*\n`), regression.Options{AllowMissing: true})
+	assert.NilError(t, err)
+	assert.Equal(t, len(c.Benchmarks), 2)
+	const encode = `"Encode-2" of "example.com/shop/parse"`
+	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: regression.MissingBenchmark, Subject: encode, Other: "head.txt"}})
+
+	_, err = compare(base, "BenchmarkOther 1 5 ns/op\n", regression.Options{AllowMissing: true, AllocsOnly: true})
+	assert.ErrorContains(t, err, "no benchmark is in both files")
+
+	untimed := without(base, `[\d.]+ ns/op`)
+	c, err = compare(untimed, untimed, regression.Options{})
+	assert.NilError(t, err)
+	assert.Equal(t, c.Findings[1], finding.Finding{Code: regression.NoTime, Subject: encode})
+
+	base, same := without(base, `\d+ B/op.*`), without(captured(t, "same"), `\d+ B/op.*`)
+	c, err = compare(base, same, regression.Options{})
+	assert.NilError(t, err)
+	assert.DeepEqual(t, c.Findings, []finding.Finding{{Code: regression.NoAllocations}})
+	_, err = compare(base, same, regression.Options{AllocsOnly: true})
+	assert.ErrorContains(t, err, "nothing to compare")
+}
+
+func TestAllocations(t *testing.T) {
+	lines := func(counts ...int) (text string) {
+		for _, n := range counts {
+			text += fmt.Sprintf("BenchmarkA 1 %d allocs/op\n", n)
+		}
+		return text
+	}
+	for _, c := range []struct {
+		base, head string
+		want       bool
+	}{
+		{lines(0), lines(1), true},
+		{lines(1), lines(0), false},
+		{lines(10_000, 10_000), lines(10_001, 10_001), true},
+		{lines(0, 0, 3, 0, 0, 0, 0, 0), lines(3, 3, 3, 3, 3, 3, 3, 3), true},
+		{lines(2240, 2241, 2240), lines(2241, 2242, 2241), false},
+	} {
+		got, err := compare(c.base, c.head, regression.Options{AllocsOnly: true})
+		assert.NilError(t, err)
+		assert.Equal(t, got.Benchmarks[0].Allocs.Increased, c.want, "%s%s", c.base, c.head)
+	}
+}
+
+// TestDetection simulates 50 runs whose times vary by 15%.
+func TestDetection(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	runs := func(ns float64) (text string) {
+		for range 50 {
+			text += fmt.Sprintf("BenchmarkA 1 %f ns/op\n", ns*math.Exp(0.15*random.NormFloat64()))
+		}
+		return text
+	}
+	for i, want := range []regression.Verdict{regression.Faster, regression.Unchanged, regression.Slower} {
+		ratio, hits := 75+25*i, 0
+		for range 100 {
+			c, err := compare(runs(100), runs(float64(ratio)), regression.Options{Threshold: 0.1})
+			assert.NilError(t, err)
+			if c.Benchmarks[0].Time.Verdict == want {
+				hits++
+			}
+		}
+		assert.Assert(t, hits >= 98, "%d%% of the time is %s in %d of 100 comparisons", ratio, want, hits)
+	}
+}

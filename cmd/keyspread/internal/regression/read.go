@@ -1,0 +1,84 @@
+package regression
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strings"
+
+	"golang.org/x/perf/benchfmt"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
+)
+
+// Results holds the output of go test -bench.
+type Results struct {
+	name       string
+	machine    string // goos, goarch and cpu
+	benchmarks []benchmark
+	samples    map[benchmark]*samples
+}
+
+// A benchmark identifies the lines that are runs of the same code.
+type benchmark struct{ pkg, name string }
+
+type samples struct{ seconds, allocs []float64 }
+
+// Read parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
+// is malformed, if a run failed or did not finish, or if the results come from different machines.
+func Read(r io.Reader, name string) (*Results, error) {
+	results := &Results{name: name, samples: map[benchmark]*samples{}}
+	var text strings.Builder
+	if err := benchfile.Read(io.TeeReader(r, &text), name, results.add); err != nil {
+		return nil, err
+	}
+	if line := unfinishedRun(text.String()); line > 0 {
+		return nil, fmt.Errorf("%s:%d: this run does not end with PASS; it may have been killed, so repeat it", name, line)
+	}
+	if results.benchmarks == nil {
+		return nil, fmt.Errorf("%s has no benchmark results; write it with: %s", name, goTest)
+	}
+	return results, nil
+}
+
+// unfinishedRun returns the first line of a run that has no last line, or 0. Its missing benchmarks would look as if
+// they had been removed.
+func unfinishedRun(text string) (start int) {
+	for i, line := range strings.Split(text, "\n") {
+		switch {
+		case strings.HasPrefix(line, "PASS"), strings.HasPrefix(line, "ok "):
+			start = 0
+		case strings.HasPrefix(line, "goos:"):
+			if start > 0 {
+				return start
+			}
+			start = i + 1
+		}
+	}
+	return start
+}
+
+const goTest = "go test -run '^$' -bench . -benchmem -count 10"
+
+func (s *Results) add(r *benchfmt.Result) error {
+	machine := fmt.Sprintf("%s/%s, %s", r.GetConfig("goos"), r.GetConfig("goarch"), r.GetConfig("cpu"))
+	if s.benchmarks != nil && machine != s.machine {
+		return fmt.Errorf("this result is from %q, but earlier ones are from %q; use one machine", machine, s.machine)
+	}
+	s.machine = machine
+	b := benchmark{r.GetConfig("pkg"), r.Name.String()}
+	if s.samples[b] == nil {
+		s.samples[b], s.benchmarks = new(samples), append(s.benchmarks, b)
+	}
+	for _, v := range r.Values {
+		list := map[string]*[]float64{"sec/op": &s.samples[b].seconds, "allocs/op": &s.samples[b].allocs}[v.Unit]
+		if list == nil {
+			continue
+		}
+		if !(v.Value >= 0) || math.IsInf(v.Value, 0) {
+			return fmt.Errorf("benchmark %q reports %g %s; run it again", b.name, v.Value, v.Unit)
+		}
+		*list = append(*list, v.Value)
+	}
+	return nil
+}

@@ -1,0 +1,252 @@
+package scenario
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// check validates constraints that span sections of the file. It reports the first error in each
+// section.
+func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
+	var errs config.Errors
+	for _, check := range []func() (path string, problem *config.Problem){
+		s.checkNames, s.checkConsumerChanges, s.checkExperiments,
+		func() (string, *config.Problem) { return s.checkStrategies(swept) },
+		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
+	} {
+		if path, problem := check(); problem != nil {
+			errs.Add(d.ErrorAt(path, problem.Text, problem.Fix))
+		}
+	}
+	if len(errs) == 0 {
+		s.noteNewKeys()
+	}
+	return errs.Err()
+}
+
+// fixes replaces the library's advice for these fields with something that can be pasted into a file.
+var fixes = map[string]string{
+	"traffic.users":      `use either a profile, a replay, or users: {count: 1000000, distribution: "zipf:1.05"}`,
+	"traffic.sessions":   "add sessions: {records: 20}",
+	"traffic.groups":     `add groups: {count: 30, distribution: "zipf:1"}`,
+	"traffic.tenants":    addTenants,
+	"group.service.rate": "add workload.sizes: {fixed: 1kB}, or use a record rate",
+}
+
+func (s *Scenario) checkExperiments() (string, *config.Problem) {
+	if s.Workload.Users == nil && s.topic.Encoding != partition.Raw && s.Workload.Key != KeyScope(traffic.ByUser) {
+		return "topic.keyEncoding", config.Problemf("use raw, or set key: user",
+			"keys derived from an input file support only the raw encoding")
+	}
+	grows := slices.ContainsFunc(s.Changes, func(c TopicChange) bool { return c.Partitions > 0 })
+	if len(s.Migrations) > 0 && !grows {
+		return "migrations", config.Problemf("add changes: [{at: 5m, partitions: 24}]", "no change adds partitions")
+	}
+	for _, n := range s.Topic.Partitions {
+		err := s.experiment(n).Validate()
+		if invalid, ok := errors.AsType[*finding.FieldError](err); ok {
+			return s.pathOf(invalid.Field), &config.Problem{Text: invalid.Problem, Fix: cmp.Or(fixes[invalid.Field], invalid.Fix)}
+		}
+		if err != nil {
+			return "", config.Problemf("", "%v", err)
+		}
+	}
+	return "", nil
+}
+
+// trafficPath converts a field name in a workload error to a scenario path.
+func (s *Scenario) trafficPath(field string) string {
+	w := s.Workload
+	switch name, rest, _ := strings.Cut(field, "."); {
+	case field == "arrivals.on": // Scenarios avoid the name "on", which YAML 1.1 reads as true.
+		return "workload.arrivals." + w.Arrivals.Name + ".onShare"
+	case name == "arrivals" && w.Arrivals != nil:
+		return strings.TrimSuffix("workload.arrivals."+w.Arrivals.Name+"."+rest, ".")
+	case name == "bytes" && w.Sizes != nil:
+		if rest == w.Sizes.Name {
+			return "workload.sizes." + rest
+		}
+		return strings.TrimSuffix("workload.sizes."+w.Sizes.Name+"."+rest, ".")
+	case name == "trace" || name == "speed":
+		return "workload.replay." + field
+	case field == "keys":
+		return "workload.profile"
+	case field == "":
+		return "workload"
+	}
+	return "workload." + field
+}
+
+const addTenants = "add workload.tenants: {count: 200}"
+
+func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
+	if s.Victims != nil && !s.traffic.HasTenants() {
+		return "victims", config.Problemf(addTenants, "the workload has no tenants")
+	}
+	for i, spec := range s.Strategies {
+		path := config.Item("strategies", i)
+		if isolated, ok := spec.Value.(*strategy.Isolated); ok && isolated.Topic == "" {
+			if lowest := slices.Min(s.Topic.Partitions); isolated.Partitions >= lowest {
+				fix := "add topic: hot for a separate topic"
+				if lowest > 1 {
+					fix = fmt.Sprintf("use at most %d, or ", lowest-1) + fix
+				}
+				return config.Join(path, "isolated.partitions"), config.Problemf(fix,
+					"reserving %d of %d partitions leaves none for other keys", isolated.Partitions, lowest)
+			}
+		}
+		switch spec.Value.(type) {
+		case strategy.TenantPolicy:
+			if !s.traffic.HasTenants() {
+				return path, config.Problemf(addTenants, "%s needs tenants", spec.Name)
+			}
+		case *strategy.Threads, *strategy.ShareGroup:
+			if s.Consumers.Model == FIFO {
+				return path, config.Problemf("set consumers.model: kafka", "%s needs the Kafka model", spec.Name)
+			}
+		}
+		for _, other := range s.Strategies[:i] {
+			if other.Equal(spec) && !swept {
+				return path, config.Problemf("remove one", "%s is listed twice", spec.Label())
+			}
+		}
+	}
+	return "", nil
+}
+
+// checkConsumerChanges reports mistakes in terms of the file, which the simulator would describe in nanoseconds.
+func (s *Scenario) checkConsumerChanges() (string, *config.Problem) {
+	if s.traffic.Validate() != nil {
+		return "", nil // checkExperiments reports this.
+	}
+	c, run := s.Consumers, units.Duration(s.traffic.Length())
+	for i, m := range c.Changes {
+		path := config.Item("consumers.changes", i)
+		switch {
+		case c.Model == FIFO && m.Stop && m.Until == nil && m.SessionTimeout == nil:
+			return path + ".until", config.Problemf("add until: 2m or sessionTimeout: 10s",
+				"the consumer's partitions would never be read again")
+		case m.At >= run:
+			return path + ".at", config.Problemf("use a time before "+run.String(),
+				"%s is outside the run, which lasts %s", m.At, run)
+		case m.Until != nil && *m.Until > run:
+			return path + ".until", config.Problemf("use at most "+run.String()+", or remove the field",
+				"%s is after the run, which lasts %s", *m.Until, run)
+		case m.Until != nil && *m.Until <= m.At:
+			return path + ".until", config.Problemf("use a later time", "%s is not after %s", *m.Until, m.At)
+		}
+	}
+	return "", nil
+}
+
+// populations maps each prefix of synthetic names, such as "user-", to the population size. It
+// returns nil if keys come from a file.
+func (s *Scenario) populations() map[string]int {
+	w := s.Workload
+	if w.Users == nil {
+		return nil
+	}
+	names := map[string]int{"user-": w.Users.Count}
+	if w.Tenants != nil && traffic.Scope(w.Key) == traffic.ByTenant {
+		names["tenant-"] = w.Tenants.Count
+	}
+	if w.Groups != nil && traffic.Scope(w.Key) == traffic.ByGroup {
+		group := cmp.Or(w.Groups.Name.Reveal(), "country")
+		names[group+"-"] = w.Groups.Count
+	}
+	return names
+}
+
+// isSynthetic reports whether name belongs to one of the populations.
+func isSynthetic(name string, populations map[string]int) bool {
+	for prefix, count := range populations {
+		digits, ok := strings.CutPrefix(name, prefix)
+		if n, err := strconv.Atoi(digits); ok && err == nil && n >= 0 && n < count && strconv.Itoa(n) == digits {
+			return true
+		}
+	}
+	return false
+}
+
+// correctTypo returns the synthetic name that name misspells, such as user-7 for usr-7, or "".
+func correctTypo(name string, populations map[string]int) string {
+	word := strings.TrimRight(name, "0123456789")
+	if digits := name[len(word):]; digits != "" {
+		for prefix, count := range populations {
+			n, err := strconv.Atoi(digits)
+			if err == nil && n < count && word != prefix && config.IsTypo(word, prefix) {
+				return prefix + strconv.Itoa(n)
+			}
+		}
+	}
+	return ""
+}
+
+// checkNames rejects misspelled hot keys, and workloads with more tenants or groups than users.
+func (s *Scenario) checkNames() (string, *config.Problem) {
+	w := s.Workload
+	if w.Users == nil {
+		return "", nil
+	}
+	for _, p := range []struct {
+		field string
+		*Population
+	}{{"tenants", w.Tenants}, {"groups", w.Groups.population()}} {
+		if p.Population != nil && p.Count > w.Users.Count {
+			return "workload." + p.field + ".count", config.Problemf(fmt.Sprintf("use at most %d", w.Users.Count),
+				"cannot fill %d %s with %d users", p.Count, p.field, w.Users.Count)
+		}
+	}
+	populations := s.populations()
+	for path, key := range s.namedKeys {
+		if matched := correctTypo(key.Reveal(), populations); matched != "" && !isSynthetic(key.Reveal(), populations) {
+			return path, config.Problemf("did you mean "+matched+"?", "unknown user %s", config.Quote(key.Reveal()))
+		}
+	}
+	return "", nil
+}
+
+// namedKeys yields the hot keys of the workload and of the strategies, with their paths.
+func (s *Scenario) namedKeys(yield func(string, partition.Name) bool) {
+	for i, h := range s.Workload.Hot {
+		if !yield(config.Item("workload.hot", i)+".key", h.Key) {
+			return
+		}
+	}
+	for i, spec := range s.Strategies {
+		var keys []partition.Name
+		switch v := spec.Value.(type) {
+		case *strategy.Salted:
+			keys = v.Keys
+		case *strategy.Isolated:
+			keys = v.Keys
+		}
+		for j, key := range keys {
+			if !yield(config.Item(config.Join(config.Item("strategies", i), spec.Name+".keys"), j), key) {
+				return
+			}
+		}
+	}
+}
+
+// noteNewKeys reports hot keys that are not existing users, in case that is a mistake.
+func (s *Scenario) noteNewKeys() {
+	populations := s.populations()
+	for _, h := range s.Workload.Hot {
+		if populations != nil && !isSynthetic(h.Key.Reveal(), populations) &&
+			traffic.Scope(s.Workload.Key) != traffic.ByTenantUser && traffic.Scope(s.Workload.Key) != traffic.BySession {
+			s.add(finding.Finding{Code: NewHotKey, Severity: finding.Note, Name: h.Key})
+		}
+	}
+}

@@ -1,0 +1,172 @@
+package scenario
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// A Case is one variant at one partition count. Its experiment has a single strategy.
+type Case struct {
+	Variant
+	*bench.Experiment
+}
+
+// Cases returns every variant at every partition count, ordered by the count. They share their traffic.
+func (s *Scenario) Cases() (list []Case) {
+	for _, n := range s.Topic.Partitions {
+		for _, v := range s.Variants {
+			e := s.experiment(n)
+			e.Strategies = []strategy.Strategy{v.Value}
+			e.Migration = v.Migration.mode()
+			list = append(list, Case{v, e})
+		}
+	}
+	return list
+}
+
+// experiment converts all but the strategies and migrations, for n partitions.
+func (s *Scenario) experiment(n int) *bench.Experiment {
+	e := &bench.Experiment{
+		Traffic: s.traffic,
+		Topic:   s.topic.Resized(n),
+		Group:   s.group(),
+		Kafka:   s.kafkaConfig(),
+		Unkeyed: s.unkeyed(),
+		Warmup:  time.Duration(s.Workload.Warmup),
+		Seed:    uint64(s.Seed),
+	}
+	for _, c := range s.Changes {
+		e.Changes = append(e.Changes, bench.Change{At: time.Duration(c.At), Partitions: c.Partitions, Consumers: c.Consumers})
+	}
+	if s.Victims != nil {
+		e.Victims = bench.Victims(*s.Victims)
+	}
+	return e
+}
+
+func (s *Scenario) group() bench.Group {
+	c := s.Consumers
+	g := bench.Group{
+		Consumers:          c.Count,
+		Service:            c.Service.model(),
+		Assignor:           assignor.Assignor(c.Assignor),
+		IdealQueues:        c.Model == FIFO,
+		ParallelPartitions: c.ParallelPartitions,
+	}
+	for _, change := range c.Changes {
+		if change.Stop {
+			g.Stops = append(g.Stops, s.stop(change))
+			continue
+		}
+		speed := sim.SpeedChange{Member: change.Consumer, At: int64(change.At), Factor: float64(*change.Speed)}
+		g.Speeds = append(g.Speeds, speed)
+		if change.Until != nil {
+			g.Speeds = append(g.Speeds, sim.SpeedChange{Member: change.Consumer, At: int64(*change.Until), Factor: 1})
+		}
+	}
+	return g
+}
+
+func (s Service) model() (m sim.Service) {
+	if s.Distribution == "exponential" {
+		m.Distribution = sim.Exponential
+	}
+	if s.Rate != nil {
+		m.Rate = s.Rate.PerSecond
+		m.PerByte = s.Rate.Bytes
+	}
+	for _, share := range slices.Sorted(maps.Keys(s.Quantiles)) {
+		m.Distribution = sim.FromQuantiles
+		m.Quantiles = append(m.Quantiles, sim.Quantile{Share: share, Time: int64(s.Quantiles[share])})
+	}
+	return m
+}
+
+func (s *Scenario) stop(m ConsumerChange) sim.Stop {
+	stop := sim.Stop{Member: m.Consumer, From: int64(m.At), Restart: m.Restart != nil && *m.Restart}
+	if m.Until != nil {
+		stop.To = int64(*m.Until)
+	}
+	if m.SessionTimeout != nil {
+		stop.Rebalance, stop.SessionTimeout = true, int64(*m.SessionTimeout)
+	} else if s.Consumers.Model != FIFO || stop.Restart {
+		stop.Rebalance, stop.SessionTimeout = true, s.Kafka.duration(s.groupProperty("session.timeout.ms"))
+	}
+	return stop
+}
+
+// JSONSchema lists and describes the migration methods.
+func (m Migration) JSONSchema() *jsonschema.Schema {
+	s := config.EnumSchema(m.Names())
+	s.Description = "at-once: producers continue, so records of moved keys can be reordered. " +
+		"drain-first: producers pause until the backlog is processed. " +
+		"new-topic: producers switch to a new topic, and consumers finish each key's old records first."
+	return s
+}
+
+// mode returns the simulator's equivalent of m. An empty Migration means at-once.
+func (m Migration) mode() sim.Migration {
+	return sim.Migration(max(0, slices.Index(m.Names(), string(m))))
+}
+
+// pathOf converts a field of an experiment to a path in the scenario.
+func (s *Scenario) pathOf(field string) string {
+	switch parent, rest, _ := strings.Cut(field, "."); {
+	case parent == "traffic":
+		return s.trafficPath(rest)
+	case field == "group.service.rate":
+		return "consumers.service.rate"
+	case parent == "group":
+		return s.simulationPath(rest)
+	case field == "warmup":
+		return "workload.warmup"
+	}
+	return field
+}
+
+// simulationPath converts a field name in a simulator error to a scenario path.
+func (s *Scenario) simulationPath(field string) string {
+	list, rest, _ := strings.Cut(field, "[")
+	digits, name, _ := strings.Cut(rest, "].")
+	index, err := strconv.Atoi(strings.TrimSuffix(digits, "]"))
+	names := map[string]string{"From": "at", "At": "at", "To": "until", "Factor": "speed", "Member": "consumer",
+		"SessionTimeout": "sessionTimeout"}
+	if err == nil && (list == "Stops" || list == "Speeds") {
+		for i, m := range s.Consumers.Changes {
+			if m.Stop != (list == "Stops") {
+				continue
+			}
+			if index == 0 || list == "Speeds" && index == 1 && m.Until != nil {
+				return strings.TrimSuffix(config.Item("consumers.changes", i)+"."+names[name], ".")
+			}
+			index--
+			if list == "Speeds" && m.Until != nil {
+				index--
+			}
+		}
+	}
+	switch {
+	case list == "Stops" && (err == nil || len(s.Consumers.Changes) == 0): // These stops stand for consumers that leave.
+		return "changes"
+	case list == "Stops":
+		return "consumers.changes"
+	case strings.HasPrefix(field, "Service.Quantiles"):
+		return "consumers.service.quantiles"
+	case strings.HasPrefix(field, "Service.Rate"):
+		return "consumers.service.rate"
+	case field == "Members":
+		return "consumers.count"
+	}
+	return "consumers"
+}

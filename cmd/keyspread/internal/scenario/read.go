@@ -1,0 +1,344 @@
+package scenario
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// Options controls how a scenario is read. The zero value uses the file as written.
+type Options struct {
+	// Set holds PATH=VALUE overrides, such as workload.rate=80000/s or
+	// strategies[1].salted.salts=16.
+	Set []string
+
+	// Partitions, if not nil, replaces topic.partitions.
+	Partitions []int
+
+	// Topic, if not nil, replaces the client and the key encoding.
+	Topic *partition.Topic
+
+	// Seed, if not nil, replaces the scenario's seed.
+	Seed *uint64
+
+	// Strategies, if not nil, selects strategies by name. A strategy that the file does not list
+	// gets default parameters. See also [AllStrategies].
+	Strategies []string
+
+	// Open returns the decompressed content of a trace or profile, and its name for messages. The
+	// default is [Opener] for the scenario's directory.
+	Open func(name string) (io.ReadCloser, string, error)
+
+	// Sample, if not nil, supplies encoded keys that replace the scenario's users or profile. It
+	// does not replace a replayed trace.
+	Sample *traffic.Traffic
+
+	// Trace, if not nil, is replayed in place of the file that the scenario names. Its keys are already encoded.
+	Trace *traffic.Traffic
+
+	// Files configures the input readers. Its Encoding and Note fields are ignored.
+	Files input.Options
+
+	// Note, if not nil, receives remarks about reading.
+	Note func(string)
+}
+
+// Read reads and validates a scenario and fills in defaults. The name appears in errors. Invalid
+// input yields a [*config.Error] or [config.Errors].
+func Read(r io.Reader, name string, o Options) (*Scenario, error) {
+	file, err := ReadFile(r, name)
+	if err != nil {
+		return nil, err
+	}
+	return file.Scenario(o)
+}
+
+// A File is an undecoded scenario. It can be decoded several times with different options.
+type File struct {
+	name string
+	text []byte
+}
+
+// ReadFile reads a scenario file into memory without decoding it. The name appears in errors.
+func ReadFile(r io.Reader, name string) (*File, error) {
+	text, err := io.ReadAll(io.LimitReader(r, config.MaxFileSize+1))
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", name, err)
+	}
+	if profileRE.Match(text) {
+		return nil, fmt.Errorf("%s is a profile, not a scenario; give it to keyspread simulate with --consumer-rate 2500/s", name)
+	}
+	return &File{name, text}, nil
+}
+
+// Scenario decodes and validates the file, as [Read] does.
+func (f *File) Scenario(o Options) (*Scenario, error) {
+	return f.scenario(o, nil, false)
+}
+
+// override returns an edit that sets one value on behalf of a command-line flag.
+func override(path, value, flag string) config.Edit {
+	return func(d *config.Document) error { return d.Set(path, value, flag) }
+}
+
+// scenario decodes the file with additional edits. If swept is set, duplicate strategies are
+// allowed.
+func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scenario, error) {
+	if o.Note == nil {
+		o.Note = func(string) {}
+	}
+	if o.Open == nil {
+		o.Open = Opener(filepath.Dir(f.name))
+	}
+	edits := []config.Edit{func(d *config.Document) error { return selectStrategies(d, o.Strategies) },
+		config.Overrides(o.Set)}
+	if o.Partitions != nil {
+		list := strings.ReplaceAll(fmt.Sprint(o.Partitions), " ", ", ")
+		edits = append(edits, override("topic.partitions", list, "--partitions"))
+	}
+	if o.Topic != nil {
+		edits = append(edits,
+			override("topic.client", strconv.Quote(o.Topic.Client.Name), "client"),
+			override("topic.keyEncoding", strconv.Quote(o.Topic.Encoding.String()), "keyEncoding"))
+	}
+	if o.Seed != nil {
+		edits = append(edits, override("seed", fmt.Sprint(*o.Seed), "--seed"))
+	}
+	edits = append(edits, sweepEdits...)
+	s, d, err := config.Load(bytes.NewReader(f.text), f.name, *defaultScenario(), edits...)
+	if err != nil {
+		return nil, err
+	}
+	if o.Sample != nil {
+		s.useProfile()
+	}
+	s.setDefaults()
+	s.markTenants()
+	if err := s.loadInputs(d, o); err != nil {
+		return nil, err
+	}
+	for _, resolve := range []func() (string, *config.Problem){s.resolveTraffic, s.resolveKafka} {
+		if path, problem := resolve(); problem != nil {
+			return nil, d.ErrorAt(path, problem.Text, problem.Fix)
+		}
+	}
+	if err := s.check(d, o, swept); err != nil {
+		return nil, err
+	}
+	var variants []Variant
+	for _, spec := range s.Strategies {
+		variants = append(variants, Variant{Spec: spec})
+	}
+	s.setVariants(variants)
+	return s, nil
+}
+
+// Question returns the scenario's question without opening its inputs, or "" if the file is invalid.
+func (f *File) Question() string {
+	s, _, err := config.Load(bytes.NewReader(f.text), f.name, Scenario{})
+	if err != nil {
+		return ""
+	}
+	return s.Question
+}
+
+// AllStrategies selects every strategy. Those for tenants and consumers are included only if the
+// scenario lists them.
+const AllStrategies = "all"
+
+// selectStrategies applies [Options.Strategies] to the document.
+func selectStrategies(d *config.Document, names []string) error {
+	if names == nil {
+		return nil
+	}
+	known := registry.Names()
+	if slices.Equal(names, []string{AllStrategies}) {
+		names = slices.DeleteFunc(slices.Clone(known), func(name string) bool {
+			return !routesKeys(name) && d.Choices("strategies", name) == nil
+		})
+	}
+	for i, name := range names {
+		problem := func(text, fix string) error {
+			return &config.Error{Name: "--strategy " + strings.Join(names, ","), Problem: text, Fix: fix}
+		}
+		if name == AllStrategies {
+			return problem("all cannot be combined with other names", "use --strategy "+AllStrategies)
+		}
+		if !slices.Contains(known, name) {
+			return problem("unknown strategy "+config.Quote(name), config.Suggest(name, append(known, AllStrategies)))
+		}
+		if slices.Contains(names[:i], name) {
+			return problem(name+" is listed twice", "remove one")
+		}
+	}
+	d.Select("strategies", names, "--strategy")
+	return nil
+}
+
+func (s *Scenario) setDefaults() {
+	if s.Strategies == nil {
+		s.Strategies = make([]Spec, 1)
+		s.Strategies[0].Choose("key-hash")
+	}
+	if s.Workload.Arrivals == nil && s.Workload.Replay == nil {
+		s.Workload.Arrivals = new(Arrivals)
+		s.Workload.Arrivals.Choose("poisson")
+	}
+	if s.Workload.Key == "" {
+		s.Workload.Key = KeyScope(traffic.ByUser)
+	}
+	if s.Workload.Producers == 0 {
+		s.Workload.Producers = 1
+	}
+}
+
+// markTenants gives the listed tenants their kind, so that they get the same pseudonyms as in results.
+func (s *Scenario) markTenants() {
+	mark := func(names []partition.Name) {
+		for i, name := range names {
+			names[i] = partition.TenantName(name.Reveal())
+		}
+	}
+	if s.Victims != nil {
+		mark(s.Victims.Of)
+	}
+	for _, spec := range s.Strategies {
+		switch v := spec.Value.(type) {
+		case *strategy.Dedicated:
+			mark(v.Tenants)
+		case *strategy.Tiered:
+			for _, tier := range v.Tiers {
+				mark(tier.Tenants)
+			}
+		}
+	}
+}
+
+const tracePath = "workload.replay.trace"
+
+// profileRE matches the start of a profile or a Spark summary.
+var profileRE = regexp.MustCompile(`(?s)^\s*\{.*"schema"\s*:\s*"keyspread/(profile|spark)/`)
+
+// loadInputs resolves the client and key encoding, and reads the trace or profile.
+func (s *Scenario) loadInputs(d *config.Document, o Options) error {
+	var err error
+	if s.topic.Encoding, err = partition.ParseKeyEncoding(s.Topic.KeyEncoding); err == nil && o.Files.Resolve != nil {
+		s.topic.Encoding, err = o.Files.Resolve(s.topic.Encoding)
+	}
+	if err != nil {
+		return d.ErrorAt("topic.keyEncoding", err.Error(), "")
+	}
+	client, err := partition.Lookup(string(s.Topic.Client))
+	if err != nil {
+		return d.ErrorAt("topic.client", err.Error(), "")
+	}
+	s.topic.Client = client.ForEncoding(s.topic.Encoding)
+	s.traffic = new(traffic.Traffic)
+	switch w := s.Workload; {
+	case w.Replay != nil && o.Trace != nil:
+		s.use(o.Trace)
+	case w.Replay != nil:
+		return s.readInput(d, o, tracePath, w.Replay.Trace)
+	case o.Sample != nil:
+		s.use(o.Sample)
+	case w.Profile != "":
+		return s.readInput(d, o, "workload.profile", w.Profile)
+	}
+	return nil
+}
+
+// use takes over what was recorded, but not how it is sent.
+func (s *Scenario) use(t *traffic.Traffic) {
+	s.traffic = &traffic.Traffic{Keys: t.Keys, Trace: t.Trace, Observed: t.Observed, Findings: slices.Clone(t.Findings)}
+}
+
+// readInput reads the trace or profile that the field at path names.
+func (s *Scenario) readInput(d *config.Document, o Options, path, name string) error {
+	fix := ""
+	fail := func(err error) error {
+		e := d.ErrorAt(path, err.Error(), fix)
+		e.Err = err
+		return e
+	}
+	r, displayName, err := o.Open(name)
+	if err != nil {
+		return fail(err)
+	}
+	defer r.Close()
+	if s.topic.Encoding != partition.Raw {
+		fix = "check topic.keyEncoding"
+	}
+	o.Files.Stated = s.stated(d)
+	o.Files.Note = o.Note
+	if path == tracePath {
+		o.Files.Times = input.Replay
+	}
+	in, err := input.Load(r, displayName, o.Files)
+	if err == nil {
+		err = in.RequireKeys()
+	}
+	if err != nil {
+		return fail(err)
+	}
+	s.use(in.Traffic)
+	if in.Topic.Partitions > 0 { // Fill in the settings that the file omits.
+		s.topic.Client = in.Topic.Client.ForEncoding(in.Topic.Encoding)
+		s.topic.Encoding = in.Topic.Encoding
+		s.Topic.Client = ClientName(s.topic.Client.Name)
+		s.Topic.KeyEncoding = s.topic.Encoding.String()
+		if o.Files.Stated.Partitions == nil {
+			s.Topic.Partitions = []int{in.Topic.Partitions}
+		}
+	}
+	return nil
+}
+
+// stated returns the topic settings that the file has.
+func (s *Scenario) stated(d *config.Document) (stated input.Settings) {
+	if d.At("topic.client") != nil {
+		client, _ := partition.Lookup(string(s.Topic.Client)) // loadInputs has checked the name.
+		stated.Clients = []*partition.Client{client}
+	}
+	if d.At("topic.keyEncoding") != nil {
+		stated.Encoding = &s.topic.Encoding
+	}
+	if d.At("topic.partitions") != nil {
+		stated.Partitions = s.Topic.Partitions
+	}
+	return stated
+}
+
+// Opener returns a function for [Options.Open] that opens embedded inputs and files relative to dir.
+func Opener(dir string) func(name string) (io.ReadCloser, string, error) {
+	return func(name string) (io.ReadCloser, string, error) {
+		switch {
+		case name == "-":
+			return nil, "", errStdin
+		case strings.HasPrefix(name, ExamplePrefix):
+			content, file, err := OpenInput(name)
+			if err != nil {
+				return nil, "", err
+			}
+			r, err := input.Open("-", content)
+			return r, file, err
+		case !filepath.IsAbs(name):
+			name = filepath.Join(dir, name)
+		}
+		r, err := input.Open(name, nil)
+		return r, name, err
+	}
+}
+
+var errStdin = errors.New("a scenario cannot refer to standard input; save the input to a file")

@@ -1,0 +1,295 @@
+// Package scenario reads and validates YAML descriptions of simulations.
+//
+// Use [Read] for one scenario, or [ReadFile] and [File.Sweep] to vary its settings. [Examples] lists
+// the embedded scenarios. [Scenario.Cases] turns a scenario into experiments, and [Run] runs them.
+package scenario
+
+import (
+	"encoding/json"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Scenario describes a workload, a topic, its consumers and the strategies to compare. Create
+// one with [Read] or [File.Scenario]. The json tags are the YAML field names.
+type Scenario struct {
+	Name       string        `json:"name" jsonschema:"minLength=1,example=black-friday" help:"Short name, such as black-friday."`
+	Question   string        `json:"question,omitempty" help:"The question that the scenario answers."`
+	Seed       Seed          `json:"seed,omitzero" jsonschema:"minimum=0" help:"Seed for all random choices. Default 1."`
+	Workload   Workload      `json:"workload" help:"The traffic to simulate."`
+	Topic      TopicSpec     `json:"topic,omitempty" help:"The topic and its producer client."`
+	Consumers  Consumers     `json:"consumers" help:"The consumer group."`
+	Kafka      Kafka         `json:"kafka,omitzero" help:"Properties of the Kafka clients and the broker. Default: Kafka's defaults."`
+	Strategies []Spec        `json:"strategies,omitempty" jsonschema:"minItems=1,example=key-hash" help:"Strategies to compare, with optional parameters. Default [key-hash]."`
+	Changes    []TopicChange `json:"changes,omitempty" help:"Changes to the topic or consumer group during the run."`
+	Migrations []Migration   `json:"migrations,omitempty" jsonschema:"minItems=1,uniqueItems=true,example=at-once" help:"Methods of adding partitions to compare. Default [at-once]."`
+	Victims    *Victims      `json:"victims,omitempty" help:"How to identify tenants that a noisy tenant slows down."`
+	Assert     []Assertion   `json:"assert,omitempty" help:"Limits such as 'salted: imbalance <= 1.5'. Omit the strategy to cover all results."`
+
+	// The remaining fields are resolved when the scenario is read.
+	Variants []Variant `json:"-"`
+	limits   []limit
+	topic    partition.Topic  // without the partition count
+	traffic  *traffic.Traffic // with the findings about the scenario
+}
+
+// Findings about a scenario file.
+const (
+	// KafkaIgnored means that the file sets Kafka properties, but selects ideal queues.
+	KafkaIgnored finding.Code = "kafka-ignored"
+	// PropertyIgnored means that the Kafka properties in Subject are not simulated.
+	PropertyIgnored finding.Code = "property-ignored"
+	// OnlyPause means that the stop with the index Count causes no rebalance.
+	OnlyPause finding.Code = "only-pause"
+	// AssertionSkipped means that no result matches the assertion in Subject.
+	AssertionSkipped finding.Code = "assertion-skipped"
+	// NewHotKey means that the hot key Name is not one of the users.
+	NewHotKey finding.Code = "new-hot-key"
+)
+
+// Findings returns the doubts about the file and its input. Every result repeats them.
+func (s *Scenario) Findings() []finding.Finding { return s.traffic.Findings }
+
+func (s *Scenario) add(f finding.Finding) { s.traffic.Findings = append(s.traffic.Findings, f) }
+
+// A Seed determines all random choices in a run. Zero is a valid seed.
+type Seed uint64
+
+// IsZero always returns false, so that encoding/json does not omit a seed of 0.
+func (Seed) IsZero() bool { return false }
+
+// A Workload describes the traffic of a [Scenario]. See [traffic.Traffic] for details.
+type Workload struct {
+	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
+	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
+	Arrivals  *Arrivals        `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
+	Users     *Population      `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
+	Profile   string           `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
+	Replay    *ReplaySpec      `json:"replay,omitempty" help:"Trace to replay instead of users."`
+	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants. The distribution sets each tenant's share of the users."`
+	Groups    *Groups          `json:"groups,omitempty" help:"Another grouping of users, such as country."`
+	Key       KeyScope         `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
+	Order     OrderScope       `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
+	Sessions  *Sessions        `json:"sessions,omitempty" help:"Session length. Applies only to key: session."`
+	Hot       []HotKeySpec     `json:"hot,omitempty" help:"Extra traffic for individual keys."`
+	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
+	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
+	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
+	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency metrics."`
+}
+
+// Check implements config.Checker.
+func (w *Workload) Check() (string, *config.Problem) {
+	switch {
+	case w.Replay != nil && w.Rate != 0 && w.Users == nil: // With users, the traffic has a better error.
+		return "rate", config.Problemf("remove it, or set speed: 10", "cannot be combined with a trace")
+	case w.Replay != nil && w.Profile != "":
+		return "profile", config.Problemf("remove one", "cannot be combined with a trace")
+	case w.Replay == nil && w.Duration == 0:
+		return "duration", config.Problemf("use a value such as 10m", "is missing")
+	case w.Replay == nil && w.Rate == 0:
+		return "rate", config.Problemf("use a value such as 50000/s", "is missing")
+	}
+	return "", nil
+}
+
+// A Population is a number of users or tenants with a popularity distribution. Each user or tenant
+// needs 30 to 80 bytes of memory.
+type Population struct {
+	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"`
+	Distribution Distribution `json:"distribution,omitempty" help:"uniform (default), zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%."`
+}
+
+// Groups is a named [Population] of user groups.
+type Groups struct {
+	Count        int            `json:"count" jsonschema:"minimum=1,maximum=20000000,example=30"`
+	Distribution Distribution   `json:"distribution,omitempty" help:"Distribution of users over groups. Default uniform."`
+	Name         partition.Name `json:"name,omitzero" help:"Prefix of group names. Default country."`
+}
+
+// Sessions sets the length of each user's consecutive sessions.
+type Sessions struct {
+	Records int `json:"records" jsonschema:"minimum=1,example=20"`
+}
+
+// A HotKeySpec adds traffic for one key during part of the run.
+type HotKeySpec struct {
+	Key  partition.Name   `json:"key" jsonschema:"minLength=1,example=user-8831" help:"An existing key or user. Any other name adds a new key."`
+	Rate units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
+	From units.Duration   `json:"from,omitempty"`
+	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`
+}
+
+// A ReplaySpec selects a recorded trace as the workload.
+type ReplaySpec struct {
+	Trace string  `json:"trace" jsonschema:"minLength=1,example=trace.csv" help:"File of time,key[,tenant][,bytes] relative to the scenario, or example:flights."`
+	Speed float64 `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=10" help:"Speed-up factor. Default 1."`
+}
+
+// A TopicSpec describes the topic and its producer client.
+type TopicSpec struct {
+	Partitions  []int      `json:"partitions,omitempty" jsonschema:"minItems=1,uniqueItems=true,minimum=1,maximum=10000,example=12" help:"Partition counts to compare. Default [12]."`
+	Client      ClientName `json:"client,omitempty" help:"Producer client preset. Default java."`
+	KeyEncoding string     `json:"keyEncoding,omitempty" help:"Key serialisation. Default raw."`
+}
+
+// Consumers describes a consumer group.
+type Consumers struct {
+	Model    Model            `json:"model,omitempty" help:"kafka (default) models the Java clients. With fifo, each thread is an ideal queue."`
+	Count    int              `json:"count,omitempty" jsonschema:"minimum=1,example=12" help:"Group size. Default: one consumer per partition."`
+	Assignor Assignor         `json:"assignor,omitempty" help:"Partition assignor. Default range, or uniform with group.protocol: consumer."`
+	Service  Service          `json:"service" help:"Processing speed."`
+	Changes  []ConsumerChange `json:"changes,omitempty" help:"Consumers that slow down or stop."`
+
+	ParallelPartitions bool `json:"parallelPartitions,omitempty" help:"Each consumer processes its partitions in parallel, each at the full service rate."`
+}
+
+// A Service describes the processing time of records.
+type Service struct {
+	Rate         *units.Rate         `json:"rate,omitempty" positive:"true" jsonschema:"example=6000/s" help:"Throughput of one thread, such as 6000/s or 20MB/s."`
+	Distribution ServiceDistribution `json:"distribution,omitempty" help:"Distribution of processing times. Default constant."`
+	Quantiles    Quantiles           `json:"quantiles,omitempty" help:"Processing times to use instead of rate, such as {0.5: 1ms, 0.99: 20ms, 1: 1s}."`
+}
+
+// Check implements config.Checker.
+func (s *Service) Check() (string, *config.Problem) {
+	switch {
+	case s.Rate == nil && s.Quantiles == nil:
+		return "rate", config.Problemf("use a value such as 6000/s", "is missing")
+	case s.Rate != nil && s.Quantiles != nil:
+		return "quantiles", config.Problemf("remove one", "cannot be combined with rate")
+	}
+	return "", nil
+}
+
+// A ConsumerChange changes the speed of one consumer or stops it.
+type ConsumerChange struct {
+	At             units.Duration  `json:"at"`
+	Consumer       int             `json:"consumer" jsonschema:"minimum=0,example=3" help:"Consumer index, starting at 0."`
+	Speed          *units.Factor   `json:"speed,omitempty" jsonschema:"exclusiveMinimum=0,example=0.5" help:"Speed relative to normal, such as 0.5 or 50%."`
+	Stop           bool            `json:"stop,omitempty" help:"The consumer crashes, or pauses if it returns within the session timeout."`
+	Until          *units.Duration `json:"until,omitempty" positive:"true" jsonschema:"example=2m" help:"Time at which the consumer returns to normal. Default: never."`
+	Restart        *bool           `json:"restart,omitempty" help:"The consumer returns as a new process, so the group waits for its old session to expire. Default: the same process continues."`
+	SessionTimeout *units.Duration `json:"sessionTimeout,omitempty" help:"Delay before the group reassigns the consumer's partitions. Default: session.timeout.ms, or never with model: fifo."`
+}
+
+// Check implements config.Checker.
+func (c *ConsumerChange) Check() (string, *config.Problem) {
+	switch {
+	case c.Stop && c.Speed != nil:
+		return "", config.Problemf("remove one", "stop cannot be combined with speed")
+	case !c.Stop && c.Speed == nil:
+		return "", config.Problemf("add stop: true or speed: 0.5", "the change is empty")
+	case !c.Stop && c.SessionTimeout != nil:
+		return "sessionTimeout", config.Problemf("add stop: true", "applies only to a stopped consumer")
+	case !c.Stop && c.Restart != nil:
+		return "restart", config.Problemf("add stop: true", "applies only to a stopped consumer")
+	case c.Restart != nil && c.Until == nil:
+		return "restart", config.Problemf("add until: 2m", "needs the time of the restart")
+	}
+	return "", nil
+}
+
+// A TopicChange adds partitions or resizes the consumer group. A departing
+// consumer finishes its poll and commits. In the FIFO model, it stops immediately.
+type TopicChange struct {
+	At         units.Duration `json:"at" positive:"true" jsonschema:"example=5m"`
+	Partitions int            `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=24" help:"New partition count. It must be larger."`
+	Consumers  int            `json:"consumers,omitempty" jsonschema:"minimum=1,example=24" help:"New group size. The newest consumers leave first."`
+}
+
+// Check implements config.Checker.
+func (c *TopicChange) Check() (string, *config.Problem) {
+	if c.Partitions == 0 && c.Consumers == 0 {
+		return "", config.Problemf("add partitions or consumers", "the change is empty")
+	}
+	return "", nil
+}
+
+func defaultScenario() *Scenario {
+	return &Scenario{
+		Seed:      1,
+		Topic:     TopicSpec{Partitions: []int{12}, Client: "java", KeyEncoding: "raw"},
+		Consumers: Consumers{Model: KafkaClients, Service: Service{Distribution: "constant"}},
+	}
+}
+
+// Schema returns the JSON schema of scenario files, for use in editors. Reading a scenario makes
+// further checks, for example that hot keys start before the run ends.
+func Schema() json.RawMessage {
+	s := config.Schema[Scenario]()
+	s.ID = "https://github.com/keyspread/keyspread/scenario/v1"
+	s.Title = "keyspread scenario"
+	text, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
+
+// Victims configures noisy-neighbour analysis. A victim is a tenant whose p99 latency is much
+// higher than in the same run without the noisy tenant.
+type Victims struct {
+	Of    []partition.Name `json:"of,omitempty" jsonschema:"minItems=1,maxItems=10,uniqueItems=true,example=tenant-0" help:"Noisy tenants; each adds a simulation. Default: the tenant with the highest peak rate."`
+	Above float64          `json:"above,omitempty" jsonschema:"minimum=1,example=2" help:"Factor by which a victim's p99 latency increases. Default 2."`
+}
+
+// Enumerated string fields.
+type (
+	KeyScope            string // attribute used as the record key
+	OrderScope          string // scope in which ordering is measured
+	Model               string // model of the producers and consumers
+	Assignor            string // partition assignor
+	Migration           string // method of adding partitions
+	ServiceDistribution string // distribution of processing times
+	ClientName          string // a name accepted by partition.Lookup
+)
+
+// Names implements config.Enum.
+func (KeyScope) Names() []string {
+	return []string{string(traffic.ByUser), string(traffic.BySession), string(traffic.ByTenant),
+		string(traffic.ByTenantUser), string(traffic.ByGroup)}
+}
+
+// Names implements config.Enum.
+func (OrderScope) Names() []string {
+	return []string{string(traffic.ByKey), string(traffic.ByUser), string(traffic.ByTenant)}
+}
+
+// The models of package sim.
+const (
+	KafkaClients Model = "kafka"
+	FIFO         Model = "fifo"
+)
+
+// Names implements config.Enum.
+func (Model) Names() []string { return []string{string(KafkaClients), string(FIFO)} }
+
+// Names implements config.Enum.
+func (Assignor) Names() []string {
+	return []string{"range", "round-robin", "sticky", "cooperative-sticky", "uniform", "server-range"}
+}
+
+// Names implements config.Enum.
+func (Migration) Names() []string {
+	return []string{sim.AtOnce.String(), sim.DrainFirst.String(), sim.NewTopic.String()}
+}
+
+// Names implements config.Enum.
+func (ServiceDistribution) Names() []string { return []string{"constant", "exponential"} }
+
+// JSONSchema accepts client presets and jump.
+func (ClientName) JSONSchema() *jsonschema.Schema {
+	var names []string
+	for _, c := range partition.Clients() {
+		names = append(names, c.Name)
+	}
+	return config.EnumSchema(append(names, partition.Jump().Name))
+}

@@ -1,0 +1,246 @@
+package scenario
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+)
+
+// A Sweep lists values to compare for one setting. Path is a strategy parameter, such as salts, or
+// a scenario path, such as workload.users.distribution.
+type Sweep struct {
+	Path   string
+	Values []string // each value is YAML text
+}
+
+// ParseSweep parses a sweep such as salts=1,2,4,8. Commas inside brackets, quotes or a distribution's parameters do
+// not separate values. A range expands in steps of its last decimal place: 1 for 1..8, and 0.1 for zipf:0.1..2.0.
+func ParseSweep(text string) (Sweep, error) {
+	const fix = "use a form such as salts=1,2,4,8"
+	path, list, found := strings.Cut(text, "=")
+	path = strings.TrimSpace(path)
+	if !found || path == "" {
+		return Sweep{}, config.Problemf(fix, "%s is not NAME=VALUES", config.Quote(text))
+	}
+	s := Sweep{Path: path}
+	for _, v := range joinDistributions(splitValues(list)) {
+		numbers, err := expandRange(v)
+		if err != nil {
+			return Sweep{}, err
+		}
+		s.Values = append(s.Values, numbers...)
+	}
+	for i, v := range s.Values {
+		if v == "" {
+			return Sweep{}, config.Problemf(fix, "%s has an empty value", config.Quote(text))
+		}
+		if slices.Contains(s.Values[:i], v) {
+			return Sweep{}, config.Problemf("remove one", "%s has %s twice", config.Quote(text), v)
+		}
+	}
+	return s, nil
+}
+
+// rangeRE captures the prefix, the start and its decimals, the end and its decimals, and the
+// suffix.
+var rangeRE = regexp.MustCompile(`^(.*?)([0-9]{1,9}(?:\.([0-9]{1,6}))?)\.\.([0-9]{1,9}(?:\.([0-9]{1,6}))?)([^0-9.]*)$`)
+
+// expandRange lists the values in a range. It returns any other value unchanged.
+func expandRange(value string) ([]string, error) {
+	m := rangeRE.FindStringSubmatch(value)
+	if m == nil {
+		return []string{value}, nil
+	}
+	places := max(len(m[3]), len(m[5]))
+	unit := math.Pow10(places)
+	whole := func(number string) int {
+		x, _ := strconv.ParseFloat(number, 64)
+		return int(math.Round(x * unit))
+	}
+	from, to := whole(m[2]), whole(m[4])
+	switch {
+	case to < from:
+		return nil, config.Problemf("use "+m[1]+m[4]+".."+m[2]+m[6], "%s is a descending range", config.Quote(value))
+	case to-from >= maxSweep:
+		return nil, config.Problemf("sweep fewer values", "%s has more than %d values", config.Quote(value), maxSweep)
+	}
+	var list []string
+	for i := from; i <= to; i++ {
+		list = append(list, m[1]+strconv.FormatFloat(float64(i)/unit, 'f', places, 64)+m[6])
+	}
+	return list, nil
+}
+
+// splitValues splits at commas outside of brackets and quotes.
+func splitValues(list string) []string {
+	var values []string
+	depth, quote, start := 0, byte(0), 0
+	for i := range len(list) {
+		switch c := list[i]; {
+		case quote != 0:
+			if c == quote {
+				quote = 0
+			}
+		case c == '"' || c == '\'':
+			quote = c
+		case c == '[' || c == '{':
+			depth++
+		case c == ']' || c == '}':
+			depth--
+		case c == ',' && depth == 0:
+			values = append(values, strings.TrimSpace(list[start:i]))
+			start = i + 1
+		}
+	}
+	return append(values, strings.TrimSpace(list[start:]))
+}
+
+// These match the two halves of a distribution such as lognormal:0,1 after splitting at commas.
+var (
+	distributionRE = regexp.MustCompile(`^[a-z]+ *:`)
+	parameterRE    = regexp.MustCompile(`^[-+]?[0-9.]+ *%?$`)
+)
+
+// joinDistributions rejoins distributions that splitValues split at their own commas.
+func joinDistributions(split []string) (values []string) {
+	for _, v := range split {
+		if last := len(values) - 1; last >= 0 && distributionRE.MatchString(values[last]) && parameterRE.MatchString(v) {
+			values[last] += "," + v
+		} else {
+			values = append(values, v)
+		}
+	}
+	return values
+}
+
+// maxSweep limits the number of results in a sweep.
+const maxSweep = 1000
+
+// Sweep expands the file for every combination of swept values. Sweeping a path such as workload.rate gives one
+// scenario per value. Sweeping a strategy parameter such as salts adds variants to each scenario, and these share
+// its traffic. Without sweeps, the result is one scenario.
+func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
+	plain, err := f.scenario(o, nil, len(sweeps) > 0)
+	if err != nil {
+		return nil, err
+	}
+	if len(sweeps) == 0 {
+		return []*Scenario{plain}, nil
+	}
+	o.Note = nil // Do not repeat remarks for each combination.
+	var scenarioSweeps, parameterSweeps []Sweep
+	for i, s := range sweeps {
+		if slices.ContainsFunc(sweeps[:i], func(other Sweep) bool { return other.Path == s.Path }) {
+			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "is listed twice", Fix: "list all values in one flag"}
+		}
+		if strings.ContainsAny(s.Path, ".[") || s.Path == "seed" { // a scenario path
+			scenarioSweeps = append(scenarioSweeps, s)
+			continue
+		}
+		if names := plain.parameterNames(); !slices.Contains(names, s.Path) {
+			return nil, &config.Error{Name: "--sweep " + s.Path, Problem: "no strategy in the scenario has this parameter",
+				Fix: config.Suggest(s.Path, names) + " (other settings need a path, such as workload.rate)"}
+		}
+		parameterSweeps = append(parameterSweeps, s)
+	}
+	if product(scenarioSweeps) > maxSweep || product(parameterSweeps) > maxSweep {
+		return nil, tooManyRows()
+	}
+	var scenarios []*Scenario
+	matched := make([]bool, len(plain.limits))
+	count := 0
+	for _, settings := range combinations(scenarioSweeps) {
+		s, err := f.scenario(o, sweepEdits(settings, ""), true)
+		if err != nil {
+			return nil, err
+		}
+		var variants []Variant
+		for i, spec := range s.Strategies {
+			var applicable []Sweep
+			for _, sweep := range parameterSweeps {
+				if slices.Contains(config.Fields(spec.Value), sweep.Path) {
+					applicable = append(applicable, sweep)
+				}
+			}
+			for _, chosen := range combinations(applicable) {
+				varied, err := f.scenario(o, append(sweepEdits(settings, ""),
+					sweepEdits(chosen, fmt.Sprintf("strategies[%d].%s.", i, spec.Name))...), true)
+				if err != nil {
+					return nil, err
+				}
+				variants = append(variants, Variant{Spec: varied.Strategies[i], parameterSweep: chosen, scenarioSweep: settings})
+				if count++; count*len(s.Topic.Partitions) > maxSweep {
+					return nil, tooManyRows()
+				}
+			}
+		}
+		s.setVariants(variants)
+		for i := range matched {
+			matched[i] = matched[i] || i >= len(s.limits) || slices.ContainsFunc(s.Variants, s.limits[i].appliesTo)
+		}
+		scenarios = append(scenarios, s)
+	}
+	for i, is := range matched {
+		if is {
+			continue
+		}
+		for _, s := range scenarios {
+			s.add(finding.Finding{Code: AssertionSkipped, Subject: plain.limits[i].Text})
+		}
+	}
+	return scenarios, nil
+}
+
+func tooManyRows() error {
+	return &config.Error{Name: "--sweep",
+		Problem: fmt.Sprintf("more than %d results", maxSweep), Fix: "sweep fewer values"}
+}
+
+// product counts the combinations. It stops above maxSweep to avoid overflow.
+func product(sweeps []Sweep) int {
+	n := 1
+	for _, s := range sweeps {
+		if n *= len(s.Values); n > maxSweep {
+			break
+		}
+	}
+	return n
+}
+
+// sweepEdits converts settings to edits and prepends prefix to each path.
+func sweepEdits(settings []Setting, prefix string) (list []config.Edit) {
+	for _, s := range settings {
+		list = append(list, override(prefix+s.Path, s.Value, "--sweep "+s.Path+"="+s.Value))
+	}
+	return list
+}
+
+// combinations returns the Cartesian product of the sweeps. The last sweep varies fastest.
+func combinations(sweeps []Sweep) [][]Setting {
+	all := [][]Setting{nil}
+	for _, s := range sweeps {
+		var more [][]Setting
+		for _, before := range all {
+			for _, v := range s.Values {
+				more = append(more, append(slices.Clone(before), Setting{s.Path, v}))
+			}
+		}
+		all = more
+	}
+	return all
+}
+
+// parameterNames returns the sorted parameter names of all strategies in the scenario.
+func (s *Scenario) parameterNames() (names []string) {
+	for _, spec := range s.Strategies {
+		names = append(names, config.Fields(spec.Value)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

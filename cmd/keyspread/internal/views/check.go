@@ -1,0 +1,156 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// CheckResults is the JSON output of the check command. The view fills in all fields but Verdicts.
+type CheckResults struct {
+	Schema   string              `json:"schema"`
+	Passed   bool                `json:"passed"`
+	Verdicts []*contract.Verdict `json:"verdicts"`
+}
+
+// Check shows whether topics satisfy their contracts. Each rule becomes a check.
+func Check(s *CheckResults) *reports.Document {
+	var csv reports.Table
+	s.Schema, s.Passed = schema("check"), true
+	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each}
+	if s.Verdicts != nil && len(s.Verdicts) == 0 { // Only an incomplete result has no list.
+		d.Summarize("No rule was checked: the plan does not create, resize or delete a topic that can be checked.")
+		return d
+	}
+	d.Basis = checkBasis(s.Verdicts[0])
+	t := d.Table("")
+	var checked, unchecked []string
+	for _, v := range s.Verdicts {
+		if len(v.Rules) == 0 {
+			unchecked = append(unchecked, v.Topic)
+		} else {
+			checked = append(checked, v.Topic)
+		}
+		var failed []string
+		for i := range v.Rules {
+			v.Rules[i].Message = ruleMessage(v.Rules[i])
+			r := v.Rules[i]
+			if v.Resource != "" { // Topics on several clusters can have the same name.
+				r.Message = v.Resource + ": " + r.Message
+			}
+			check := reports.Check{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
+			result := "pass"
+			if r.Blocked {
+				check.Status, result = reports.Warning, "unknown"
+			} else if !r.Passed {
+				check.Status, result = reports.Failed, "FAIL"
+				failed = append(failed, r.Rule)
+			}
+			d.Checks = append(d.Checks, check)
+			t.Add(text("topic", v.Topic).If(len(s.Verdicts) > 1), text("rule", r.Rule), text("result", result),
+				text("details", r.Message))
+			csv.Add(
+				text("topic", v.Topic), text("client", v.Client), count("partitions", v.Partitions), text("rule", r.Rule),
+				number("limit", r.Limit), number("observed", r.Observed), text("unit", r.Unit),
+				text("allowed", strings.Join(r.Allowed, " ")), boolean("passed", r.Passed), text("message", r.Message),
+				text("contract", v.Contract), count("line", r.Line),
+			)
+		}
+		s.Passed = s.Passed && v.Passed
+		if len(failed) > 0 {
+			d.Summarize("Topic %s fails %d of %s: %s.", v.Topic, len(failed), units.Plural(len(v.Rules), "check"),
+				list(failed, 8))
+		}
+		for _, f := range Findings(v.Findings) {
+			if f.Severity == finding.Warning {
+				d.Checks = append(d.Checks, reports.Check{
+					Subject: v.Topic, Rule: string(f.Code), Status: reports.Warning, Message: f.Text,
+					File: v.Contract, Line: v.Line,
+				})
+			}
+		}
+		checkDetails(d, v)
+	}
+	d.Findings = rowFindings(s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
+		return cmp.Or(v.Resource, v.Topic), v.Findings
+	})
+	if s.Passed && checked != nil {
+		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(slices.Compact(checked), 4))
+	}
+	if unchecked != nil {
+		d.Summarize("No rule was checked for %s.", list(unchecked, 4))
+	}
+	if len(groupBy(s.Verdicts, checkBasis)) > 1 {
+		d.Basis = ""
+		for _, v := range s.Verdicts {
+			d.Note("%s: %s", cmp.Or(v.Resource, v.Topic), checkBasis(v))
+		}
+	}
+	return d
+}
+
+// ruleMessage fills in the keys that a rule mentions.
+func ruleMessage(r contract.RuleResult) string {
+	parts := strings.SplitN(r.Message, contract.KeyMark, len(r.Keys)+1)
+	for i := range parts[1:] {
+		parts[i] += inSentence(r.Keys[i])
+	}
+	return strings.Join(parts, "")
+}
+
+func checkBasis(v *contract.Verdict) string {
+	if v.NoKeys {
+		return "Simulated without keys, assuming a uniform hash."
+	}
+	basis := "Simulated placement"
+	switch measured := v.Basis == "measured"; {
+	case measured && v.Sampled:
+		basis = "Estimated from a sample"
+	case measured:
+		basis = "Measured"
+	case v.Sampled:
+		basis += " of a sample"
+	}
+	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, units.Plural(v.Records, "record"),
+		units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)
+}
+
+func checkDetails(d *reports.Document, v *contract.Verdict) {
+	// The client does not matter if a Terraform plan only creates or deletes the topic.
+	if v.Assumed && (v.Resource == "" || !v.NoKeys || v.Change.From != v.Change.To) {
+		d.Note("%s: the file names no client, so %s is assumed.", cmp.Or(v.Resource, v.Topic), v.Client)
+	}
+	if v.Present.Partitions != v.Partitions || v.Present.Client.Name != v.Client {
+		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client.Name,
+			v.Present.Partitions)
+	}
+	if v.NoKeys || finding.Blocked(v.Findings) {
+		return
+	}
+	if c := v.Change; c != nil && c.From != c.To {
+		d.VerboseTable(v.Topic+": change since "+c.Since).Add(
+			text("from", sideName(c.From)), text("to", sideName(c.To)), share("keys moved", c.KeysMovedShare),
+			share("records moved", c.RecordsMovedShare), share("expected", c.ExpectedShare),
+			boolean("clean split", c.CleanSplit))
+	}
+	t := d.VerboseTable(v.Topic + ": other partition counts")
+	for _, g := range v.Growth {
+		t.Add(count(v.Unit+"s", g.Partitions), boolean("allowed", g.Allowed), share("keys moved", g.KeysMovedShare),
+			share("records moved", g.RecordsMovedShare), boolean("clean split", g.CleanSplit), ratio("imbalance", g.Imbalance))
+	}
+	t = d.VerboseTable(v.Topic + ": agreement with " + v.Present.Client.Name)
+	for _, c := range v.Clients {
+		example := ""
+		if k := c.First; k != nil {
+			example = fmt.Sprintf("%s: %s instead of %s", inCell(k.Key), k.Other, k.Present)
+		}
+		t.Add(text("client", c.Client), boolean("allowed", c.Allowed), share("same partition", c.Share),
+			text("first difference", example))
+	}
+}

@@ -1,0 +1,133 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// CompareResults is the JSON output of the compare command. The view fills in Schema and Basis.
+type CompareResults struct {
+	Schema string `json:"schema"`
+	Basis  string `json:"basis"`
+	*regression.Comparison
+}
+
+// Compare shows how benchmarks have changed. Each time and each allocation count becomes a check.
+func Compare(s *CompareResults) *reports.Document {
+	var csv reports.Table
+	s.Schema, s.Basis = schema("compare"), "measured"
+	d := &reports.Document{
+		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
+		Basis: "Measured on " + s.Machine + ".",
+	}
+	chart := &reports.Chart{
+		Name: "compare", Title: "Time relative to the base", X: axis("head / base", units.KindRatio),
+		Subtitle: "Measured: medians, the middle half of the head's runs, and the limit (dashed)", Limit: 1 + s.Threshold,
+	}
+	table, names := d.Table(""), changeNames(s.Benchmarks)
+	var failed, inconclusive int
+	for i, b := range s.Benchmarks {
+		result, checks := judgeChange(names[i], b)
+		if t := b.Time; t != nil && t.Verdict == regression.Inconclusive {
+			noisy := finding.Finding{Code: regression.NoisyBenchmark, Subject: names[i], Value: t.Ratio(), Limit: t.P}
+			d.Findings = append(d.Findings, Findings([]finding.Finding{noisy})...)
+			inconclusive++
+		}
+		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Failed }) {
+			result, failed = "FAIL", failed+1
+		}
+		d.Checks = append(d.Checks, checks...)
+		timed, counted := b.Time != nil, b.Allocs != nil
+		t, a := cmp.Or(b.Time, new(regression.Time)), cmp.Or(b.Allocs, new(regression.Allocs))
+		allocs := units.FormatCount(int64(a.Head))
+		if int64(a.Base) != int64(a.Head) {
+			allocs = units.FormatCount(int64(a.Base)) + " → " + allocs
+		}
+		table.Add(text("benchmark", names[i]), seconds("base", t.BaseSeconds).If(timed),
+			seconds("head", t.HeadSeconds).If(timed), ratio("ratio", t.Ratio()).If(timed),
+			number("p", t.P).If(timed).Verbose(), count("runs", t.Runs).If(timed).Verbose(),
+			text("allocs", allocs).If(counted), text("result", result))
+		csv.Add(text("package", b.Package), text("benchmark", b.Name), number("baseSeconds", t.BaseSeconds).If(timed),
+			number("headSeconds", t.HeadSeconds).If(timed), number("p", t.P).If(timed), text("verdict", t.Verdict),
+			number("baseAllocs", a.Base).If(counted), number("headAllocs", a.Head).If(counted),
+			boolean("allocsIncreased", a.Increased).If(counted))
+		if timed {
+			dot := reports.Dot{Name: names[i], Value: t.Ratio(), Low: t.LowRatio, High: t.HighRatio}
+			chart.Dots = append(chart.Dots, dot)
+		}
+	}
+	switch all := units.Plural(len(names), "benchmark"); {
+	case failed > 0:
+		d.Summarize("%d of %s regressed.", failed, all)
+	case inconclusive > 0:
+		d.Summarize("%d of %s may be slower, but the runs vary too much to tell.", inconclusive, all)
+	default:
+		d.Summarize("No regression was found in %s.", all)
+	}
+	for _, f := range d.Checks {
+		if f.Status == reports.Failed {
+			d.Summarize("%s: %s", f.Subject, f.Message)
+		}
+	}
+	if s.AllocsOnly {
+		d.Note("Only allocations were compared.")
+	} else {
+		d.Note("A benchmark fails if it allocates more, or if it is over %s slower with p < %g.",
+			units.FormatPercent(s.Threshold), regression.Alpha)
+	}
+	// A chart has a limited number of rows, so the slowest come first.
+	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
+	d.AddChart(chart)
+	return d
+}
+
+// changeNames adds the package to a name only if several benchmarks have that name.
+func changeNames(all []regression.Change) (names []string) {
+	uses := map[string]int{}
+	for _, b := range all {
+		uses[b.Name]++
+	}
+	for _, b := range all {
+		if uses[b.Name] > 1 {
+			b.Name = path.Join(b.Package, b.Name)
+		}
+		names = append(names, b.Name)
+	}
+	return names
+}
+
+// judgeChange returns the checks for a benchmark, and its result in case none of them has failed.
+func judgeChange(name string, b regression.Change) (result string, checks []reports.Check) {
+	result = "pass"
+	if t := b.Time; t != nil {
+		f := reports.Check{Subject: name, Rule: "time", Message: fmt.Sprintf("It takes %s the time (p = %.2g).",
+			units.FormatRatio(t.Ratio()), t.P)}
+		switch t.Verdict {
+		case regression.Slower:
+			f.Status = reports.Failed
+		case regression.Inconclusive:
+			f.Status, result = reports.Warning, "inconclusive"
+			f.Message += " To confirm this, use more runs or a quieter machine."
+		case regression.Faster:
+			result = "faster"
+		}
+		checks = append(checks, f)
+	}
+	if a := b.Allocs; a != nil {
+		f := reports.Check{Subject: name, Rule: "allocs", Message: fmt.Sprintf(
+			"Allocations per operation went from %s to %s.",
+			units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
+		if a.Increased {
+			f.Status = reports.Failed
+		}
+		checks = append(checks, f)
+	}
+	return result, checks
+}

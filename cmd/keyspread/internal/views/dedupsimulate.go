@@ -1,0 +1,144 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// DedupSimulate shows how many messages each setup of a consumer duplicates or loses.
+func DedupSimulate(r *dedupsize.SimulateResult) *reports.Document {
+	s := r.Scenario
+	csv := new(reports.Table)
+	d := &reports.Document{
+		Title: "Dedup simulation", Result: r, Rows: csv.Each,
+		Basis: fmt.Sprintf("Simulated: %s at %s, %s redelivered (--delay %s), seed %d.", units.Plural(s.Messages, "message"),
+			units.FormatRate(s.Rate), units.FormatPercent(s.Redelivered), s.Delay, s.Seed),
+	}
+	summarizeDedupRuns(d, r)
+
+	runs, tiers := d.Table(""), d.VerboseTable("The hot tier lowers latency, and the durable tier prevents duplicates")
+	for _, run := range r.Runs {
+		name := text("run", dedupRunName(r, run.Setup))
+		row := reports.Row{name, count("once", run.Once), count("duplicated", run.Duplicated), count("lost", run.Lost)}
+		if s.Outage == nil {
+			row = append(row, share("redelivered after the TTL", lateShare(run)).If(run.Setup.Tiers != dedupsize.DurableTier))
+		} else {
+			row = append(row, count("backlog", run.Backlog), drainTime("drain time", run))
+		}
+		runs.Add(row...)
+		tiers.Add(name, count("skipped by hot", run.Hot.Skipped), count("skipped by durable", run.Durable.Skipped),
+			seconds("mean store latency", run.LatencySeconds))
+		csv.Add(dedupRunRow(run)...)
+	}
+	d.Findings = rowFindings(r.Runs, func(run dedupsize.Run) (string, []finding.Finding) {
+		return dedupRunName(r, run.Setup), run.Findings()
+	})
+	if slices.ContainsFunc(r.Runs, func(run dedupsize.Run) bool { return run.Backlog > 0 && run.Drain == nil }) {
+		if s.ConsumerRate == 0 {
+			d.Note("Set --consumer-rate to see how long the backlog takes to drain.")
+		} else {
+			d.Note("The messages ran out before the backlog drained. Raise --messages to see the drain time.")
+		}
+	}
+	d.Note("A crash inside the handler can also cause a duplicate, and is not simulated.")
+	d.Explain("A redelivery comes from a crash before the commit (same record), a network blip (new offset) " +
+		"or a producer retry (new offset and timestamp). Each cause is equally likely.")
+	d.Explain("Payments come from %s and have %s.", units.Plural(dedupsize.Users, "user"), units.Plural(dedupsize.Amounts, "amount"))
+	d.Explain("The simulated latency of a call is %s for the hot tier and %s for the durable tier.",
+		units.FormatSeconds(dedupsize.HotLatency.Seconds()), units.FormatSeconds(dedupsize.DurableLatency.Seconds()))
+	if s.Outage != nil || len(s.Flushes) > 0 {
+		d.Explain("Few redeliveries are under way at the start, so place a failure after the typical --delay.")
+	}
+	duplicatesByTTL(d, r)
+	return d
+}
+
+func summarizeDedupRuns(d *reports.Document, r *dedupsize.SimulateResult) {
+	best := slices.MaxFunc(r.Runs, func(a, b dedupsize.Run) int { return cmp.Compare(a.Once, b.Once) })
+	outcomes := groupBy(r.Runs, func(run dedupsize.Run) [2]int64 { return [2]int64{run.Duplicated, run.Lost} })
+	prefix := "Of"
+	if len(outcomes) > 1 {
+		prefix = "The best run is " + dedupRunName(r, best.Setup) + ". Of"
+	} else if len(r.Runs) > 1 {
+		prefix = "All runs have the same outcome. Of"
+	}
+	d.Summarize("%s %s: %s duplicated, %s lost.", prefix, units.Plural(r.Scenario.Messages, "message"),
+		units.FormatCount(best.Duplicated), units.FormatCount(best.Lost))
+	if best.Setup.Tiers == dedupsize.BothTiers && best.Late > 0 && best.Duplicated+best.Lost == 0 {
+		d.Summarize("The durable tier catches the redeliveries that arrive after the TTL.")
+	}
+}
+
+// dedupRunName lists the settings in which the runs differ, or the tiers if there is only one run.
+func dedupRunName(r *dedupsize.SimulateResult, s dedupsize.Setup) string {
+	var parts []string
+	for _, setting := range []func(dedupsize.Setup) string{
+		func(s dedupsize.Setup) string { return "key=" + s.Key },
+		func(s dedupsize.Setup) string { return "tiers=" + string(s.Tiers) },
+		func(s dedupsize.Setup) string { return "ttl=" + s.TTL.String() },
+		func(s dedupsize.Setup) string { return s.FailurePolicy.String() },
+	} {
+		if slices.ContainsFunc(r.Runs, func(other dedupsize.Run) bool { return setting(other.Setup) != setting(s) }) {
+			parts = append(parts, setting(s))
+		}
+	}
+	return cmp.Or(join(" ", parts...), "tiers="+string(s.Tiers))
+}
+
+// duplicatesByTTL adds a chart if the runs have several TTLs. It has a line for each choice of the other settings.
+func duplicatesByTTL(d *reports.Document, r *dedupsize.SimulateResult) {
+	lines := groupBy(r.Runs, func(run dedupsize.Run) dedupsize.Setup {
+		run.Setup.TTL = 0
+		return run.Setup
+	})
+	if len(lines) == len(r.Runs) {
+		return
+	}
+	c := &reports.Chart{
+		Name: "dedup-ttl", Title: "Duplicate rate by TTL", Subtitle: d.Basis,
+		X: axis("TTL of the hot tier", units.KindSeconds), Y: axis("share of redeliveries", units.KindShare),
+	}
+	oneTTL := new(dedupsize.SimulateResult) // names the lines without the TTL
+	for _, line := range lines {
+		slices.SortFunc(line, func(a, b dedupsize.Run) int { return cmp.Compare(a.Setup.TTL, b.Setup.TTL) })
+		oneTTL.Runs = append(oneTTL.Runs, line[0])
+	}
+	for _, line := range lines {
+		for _, run := range line {
+			c.AddPoint("duplicated, "+dedupRunName(oneTTL, line[0].Setup), run.Setup.TTL.Seconds(),
+				fraction(run.Duplicated, max(1, run.Redeliveries)))
+		}
+	}
+	for _, run := range lines[0] {
+		c.AddPoint("redelivered after the TTL", run.Setup.TTL.Seconds(), lateShare(run)).Reference = true
+	}
+	d.AddChart(c)
+}
+
+func lateShare(run dedupsize.Run) float64 { return fraction(run.Late, max(1, run.Redeliveries)) }
+
+func drainTime(column string, run dedupsize.Run) reports.Cell {
+	if run.Drain == nil {
+		return reports.Cell{Column: column}
+	}
+	return seconds(column, run.Drain.Seconds())
+}
+
+func dedupRunRow(run dedupsize.Run) reports.Row {
+	s, c := run.Setup, run.Causes
+	return reports.Row{
+		text("key", s.Key), text("tiers", s.Tiers), seconds("ttlSeconds", s.TTL.Seconds()),
+		text("failurePolicy", s.FailurePolicy.String()).If(s.FailurePolicy != 0),
+		count("once", run.Once), count("duplicated", run.Duplicated), count("lost", run.Lost),
+		count("keyChanged", c.KeyChanged), count("duringOutage", c.DuringOutage), count("afterOutage", c.AfterOutage),
+		count("expired", c.Expired), count("flushed", c.Flushed),
+		count("redeliveries", run.Redeliveries), count("lateRedeliveries", run.Late),
+		seconds("latencySeconds", run.LatencySeconds), count("backlog", run.Backlog), drainTime("drainSeconds", run),
+	}
+}

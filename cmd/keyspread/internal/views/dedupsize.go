@@ -1,0 +1,150 @@
+package views
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// DedupSize shows how large a deduplication store must be, and how to make it smaller.
+func DedupSize(r *dedupsize.SizeResult) *reports.Document {
+	p := r.Parameters
+	d := &reports.Document{
+		Title: "Dedup store size", Result: r, Rows: sizeRows(r).Each, Findings: Findings(r.Findings),
+		Basis: "Calculated as rate × TTL × entry size. The basis column gives the source of each entry size.",
+	}
+	d.Summarize("At %s with a TTL of %s, the store holds %s.", units.FormatRate(p.Rate), p.TTL,
+		units.Plural(r.Keys, "key"))
+	gigabytes := func(bytes int64) string {
+		if bytes < 1e9 || bytes >= 1e12 {
+			return units.FormatBytes(float64(bytes))
+		}
+		return fmt.Sprintf("%s GB (%s GiB)", units.FormatNumber(float64(bytes)/1e9),
+			units.FormatNumber(float64(bytes)/(1<<30)))
+	}
+	d.Summarize("That is %s if the %d bytes per entry include the store's overhead.",
+		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
+	d.Summarize("It is %s if the store adds %d bytes per entry, which is typical.",
+		gigabytes(r.Estimates[1].Bytes), dedupsize.OverheadBytes)
+	d.Note("%s", describeTTL(r))
+	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
+	if r.Benchmarked() {
+		d.Note(`All claim rates come from your benchmark. The "measured" and "published" sizes are built in.`)
+		if slices.ContainsFunc(r.Stores, func(s dedupsize.StoreSize) bool { return s.Bytes == nil }) {
+			d.Note("A benchmark measures the entry size only of a store on the Go heap.")
+		}
+	}
+	d.Note(`The "hot" store is the in-memory table of keyspread.`)
+	t := d.Table("")
+	for _, s := range r.Stores {
+		t.Add(text("store", s.Store), number("bytes/entry", s.BytesPerEntry).If(s.Bytes != nil), size("size", s.Bytes),
+			share("throughput used", s.Load), share("if batched", s.BatchLoad), text("basis", s.Basis))
+		about := join(" ", sentence(s.Source), sentence(s.ClaimsSource))
+		if s.Expires != "" {
+			about += " Expiry: " + sentence(s.Expires)
+		}
+		d.Explain("%s: %s", s.Store, about)
+	}
+	d.Explain("A filter saves durable reads for new keys. Confirm every match with the store, or messages will be lost.")
+	d.Explain("Store sizes are for completed keys without a stored result.")
+	d.Explain("Claim rates were measured on %s.", r.ClaimsCaveat())
+	d.Explain("Batching means %d claims per call. Completions and redeliveries add further load.", dedupsize.ClaimBatch)
+	if n := r.Partitions; n != nil {
+		d.Note("With %s, the mean partition needs %s. A busier partition needs more in proportion.",
+			units.Plural(n.Count, "partition"), units.FormatBytes(float64(n.MeanBytes)))
+	}
+	sizeDetails(d, r)
+	sizeCharts(d, r)
+	return d
+}
+
+func sizeDetails(d *reports.Document, r *dedupsize.SizeResult) {
+	t := d.VerboseTable("Ways to use less memory")
+	for _, m := range r.Mitigations {
+		t.Add(text("option", m.Name), count("keys", m.Keys), size("memory", m.Bytes), share("saved", m.Saved),
+			size("disk", m.DurableBytes).If(m.DurableBytes > 0))
+		d.Explain("%s: %s", m.Name, sentence(m.Text))
+	}
+	t = d.VerboseTable("Filters in front of the durable tier")
+	for _, f := range r.Filters {
+		t.Add(text("filter", f.Kind), number("false positives, %", 100*f.FalsePositive), number("bits/key", f.BitsPerKey),
+			size("size", f.Bytes), size("two generations", f.TwoGenerationsBytes), boolean("can delete", f.CanDelete),
+			count("false positives per TTL", math.Round(f.DroppedPerTTL)))
+	}
+	d.Explain("A consumer that trusts a filter without checking the store loses one message per false positive.")
+	s := r.Sweep
+	d.VerboseTable(fmt.Sprintf("A database table that is cleaned every %s, %s at a time", dedupsize.SweepInterval,
+		units.Plural(dedupsize.SweepBatch, "row"))).Add(
+		count("rows needed", s.Rows), count("peak rows", s.PeakRows),
+		count("rows per cleanup", s.RowsPerSweep), count("delete statements", s.Batches))
+}
+
+func sizeCharts(d *reports.Document, r *dedupsize.SizeResult) {
+	memory := &reports.Chart{
+		Name: "dedup-memory", Title: "Size by store", Subtitle: "Calculated. " + d.Summary[0],
+		X: axis("size", units.KindBytes),
+	}
+	claims := &reports.Chart{
+		Name: "dedup-claims", Title: "Claim throughput by store", Subtitle: "Measured on " + r.ClaimsCaveat(),
+		X: logAxis("claims", units.KindRate),
+	}
+	add := func(c *reports.Chart, name string, x float64) {
+		if x > 0 {
+			c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x})
+		}
+	}
+	add(memory, "your entry size", float64(r.Estimates[0].Bytes))
+	add(claims, "your rate", r.Parameters.Rate)
+	for _, s := range r.Stores {
+		add(memory, s.Store, s.BytesPerEntry*float64(r.Keys))
+		add(claims, s.Store, s.ClaimsPerSecond)
+		add(claims, s.Store+", batched", s.BatchClaimsPerSecond)
+	}
+	d.AddChart(memory)
+	d.AddChart(claims)
+}
+
+func sizeRows(r *dedupsize.SizeResult) *reports.Table {
+	t, entry := new(reports.Table), float64(r.Parameters.EntryBytes)
+	add := func(part, name string, perEntry float64, keys int64, bytes *int64) {
+		t.Add(text("part", part), text("name", name), number("bytesPerEntry", perEntry).If(perEntry > 0),
+			count("keys", keys), size("bytes", bytes))
+	}
+	for _, e := range r.Estimates {
+		add("estimate", e.Name, float64(e.EntryBytes), r.Keys, &e.Bytes)
+	}
+	for _, s := range r.Stores {
+		add("store", s.Store, s.BytesPerEntry, r.Keys, s.Bytes)
+	}
+	if p := r.Partitions; p != nil {
+		add("partition", "mean", entry, p.MeanKeys, &p.MeanBytes)
+	}
+	for _, m := range r.Mitigations {
+		add("mitigation", m.Name, entry, m.Keys, &m.Bytes)
+	}
+	for _, f := range r.Filters {
+		add("filter", fmt.Sprintf("%s %.4g%%", f.Kind, 100*f.Target), f.BitsPerKey/8, r.Keys, &f.Bytes)
+	}
+	add("sweep", "peak rows", entry, r.Sweep.PeakRows, nil)
+	return t
+}
+
+func describeTTL(r *dedupsize.SizeResult) string {
+	ttl, delay, required := r.Parameters.TTL, r.Parameters.LongestRedelivery, r.TTL.Required
+	switch r.TTL.Verdict {
+	case "unknown":
+		return "Set --redelivery to check the TTL. It must cover the longest outage or replay, plus a margin."
+	case "short":
+		return fmt.Sprintf("Redeliveries arrive up to %s late, but records expire after %s.", delay, ttl)
+	case "no-margin":
+		return fmt.Sprintf("A TTL of %s covers delays of %s with too little margin for clock skew and restarts.", ttl, delay)
+	case "long":
+		return fmt.Sprintf("A TTL of %s is %.0f times the required %s. Shorten it and keep history in a separate table.",
+			ttl, float64(ttl)/float64(required), required)
+	}
+	return fmt.Sprintf("A TTL of %s covers delays of %s with a margin of %s.", ttl, delay, ttl-delay)
+}

@@ -1,0 +1,131 @@
+package views
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Rebuild recommends event sourcing or change data capture, gives the rebuild time, and compares
+// the two. CSV output has the time at each partition count.
+func Rebuild(s *rebuild.Scenario, r *rebuild.Result) *reports.Document {
+	d := &reports.Document{
+		Title: "Rebuild: " + r.Scenario, Result: r,
+		Basis: fmt.Sprintf("Simulated by arithmetic, not timed: scenario %s, one worker per partition at %s.",
+			r.Scenario, units.FormatRate(float64(s.Rate))),
+	}
+	rebuildAdvice(d, s, r)
+	rebuildTime(d, s, r)
+	rebuildComparison(d, s, r.CDC)
+	rebuildTimes(d, r)
+	return d
+}
+
+func rebuildAdvice(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
+	m := s.ReadModels
+	reasons := map[rebuild.Reason]string{
+		rebuild.NeedsHistory: fmt.Sprintf("Read models need %s of history, but change data capture (CDC) keeps %s.",
+			m.Back, s.CDC.Retention),
+		rebuild.NeedsIntent: fmt.Sprintf("The audit needs the reason for each change, "+
+			"but row changes lose it for %s of events.", units.FormatPercent(r.IntentLost)),
+		rebuild.ManyReadModels: fmt.Sprintf("All %d read models can be rebuilt from the same log when they change.",
+			m.Count),
+		rebuild.RetentionSuffices: fmt.Sprintf("Its retention of %s covers the %s that read models need.",
+			s.CDC.Retention, m.Back),
+		rebuild.NeverRebuilt: "No read model is added or changed.",
+		rebuild.NoAudit:      "No audit trail is required.",
+		rebuild.AuditMet:     "Row changes are a sufficient audit trail.",
+		rebuild.NoEventStore: "The team lacks the engineering time to run an event store.",
+	}
+	remedies := map[rebuild.Gap]string{
+		rebuild.ShortRetention:  fmt.Sprintf("a retention of %s", m.Back),
+		rebuild.NoSnapshot:      "an initial snapshot",
+		rebuild.NoReasonColumn:  "a reason column",
+		rebuild.InvisibleEvents: "a row for every event",
+	}
+	if r.Advice.Use == rebuild.EventSourcing {
+		d.Summarize("Use event sourcing.")
+	} else {
+		d.Summarize("Use change data capture (CDC).")
+	}
+	for _, reason := range r.Advice.Reasons {
+		d.Summarize("%s", reasons[reason])
+	}
+	var needs []string
+	for _, gap := range r.Advice.Gaps {
+		needs = append(needs, remedies[gap])
+	}
+	switch missing := strings.Join(needs, ", "); {
+	case missing == "":
+	case r.Advice.Use == rebuild.EventSourcing:
+		d.Note("CDC would be enough with: %s.", missing)
+	default:
+		d.Note("CDC needs: %s.", missing)
+		d.Findings = Findings([]finding.Finding{{Code: rebuild.CDCFallsShort}})
+	}
+}
+
+func rebuildTime(d *reports.Document, s *rebuild.Scenario, r *rebuild.Result) {
+	t := r.Time
+	idle := units.FormatSeconds(t.Seconds)
+	if r.Advice.Use != rebuild.EventSourcing && s.CDC.Retention < r.BacklogDays {
+		d.Summarize("CDC cannot rebuild %s of history, because it keeps %s. The time below is for a log that has all of it.",
+			r.BacklogDays, s.CDC.Retention)
+	}
+	d.Summarize("Rebuilding a read model from %s of events (%s) takes %s on %s.", r.BacklogDays,
+		units.FormatCount(r.Backlog), idle, units.Plural(t.Partitions, "partition"))
+	live := units.FormatRate(float64(s.Live))
+	if t.CatchUpSeconds == nil {
+		d.Findings = append(d.Findings, Findings([]finding.Finding{{Code: rebuild.NeverCatchesUp, Value: float64(s.Live)}})...)
+	} else if busy := units.FormatSeconds(*t.CatchUpSeconds); busy != idle {
+		d.Summarize("Catching up with live traffic of %s takes %s.", live, busy)
+	}
+	d.Note("The speed-up over one worker is %s. One entity has %s of the events, so more partitions give at most %s.",
+		units.FormatRatio(t.SpeedUp), units.FormatPercent(r.LargestShare), units.FormatRatio(1/r.LargestShare))
+}
+
+// rebuildComparison shows what each architecture can rebuild, and what it costs.
+func rebuildComparison(d *reports.Document, s *rebuild.Scenario, cdc rebuild.Coverage) {
+	t := d.Table("")
+	add := func(aspect, events, rows string) {
+		t.Add(text("aspect", aspect), text("event sourcing", events), text("CDC kept for "+s.CDC.Retention.String(), rows))
+	}
+	all := units.FormatPercent(1)
+	add("current state", all, units.FormatPercent(cdc.CurrentState))
+	add("history", all, units.FormatPercent(cdc.History))
+	add("intent", all, units.FormatPercent(cdc.Intent))
+	add("application", "events, projections, checkpoints", "unchanged; CDC reads the write-ahead log")
+	add("storage", "scaling, backups, compaction, snapshots", "the database's log and its retention")
+	add("processes", "projection workers and a message bus", "a connector tied to the log's format")
+	add("schema change", "event versions and upcasters",
+		"a rename or new type breaks "+units.Plural(s.ReadModels.Count, "consumer"))
+	d.Explain("Current state is the share of rows that a rebuild finds, and history the share of their changes.")
+	d.Explain("Intent is the share of events whose reason is recorded, or is the commonest for their row change.")
+}
+
+// rebuildTimes shows the time at other partition counts.
+func rebuildTimes(d *reports.Document, r *rebuild.Result) {
+	var csv reports.Table
+	t := d.VerboseTable("Rebuild time by partition count")
+	c := &reports.Chart{
+		Name: "rebuild-time", Title: t.Title, Subtitle: d.Basis,
+		X: axis("partitions", units.KindCount), Y: axis("rebuild time", units.KindSeconds),
+	}
+	for _, x := range r.Times {
+		t.Add(count("partitions", x.Partitions), seconds("rebuild time", x.Seconds), ratio("speed-up", x.SpeedUp),
+			count("events in the busiest partition", x.BusiestEvents))
+		csv.Add(count("partitions", x.Partitions), seconds("seconds", x.Seconds),
+			seconds("catchUpSeconds", x.CatchUpSeconds), ratio("speedUp", x.SpeedUp),
+			ratio("speedUpBound", x.SpeedUpBound), count("busiestEvents", x.BusiestEvents))
+		n, serial := float64(x.Partitions), x.Seconds*x.SpeedUp
+		c.AddPoint("these entities", n, x.Seconds)
+		c.AddPoint("even partitions", n, serial/n).Reference = true
+		c.AddPoint("largest entity alone", n, serial*r.LargestShare).Reference = true
+	}
+	d.Rows = csv.Each
+	d.AddChart(c)
+}

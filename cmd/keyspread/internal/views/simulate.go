@@ -1,0 +1,354 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// Simulate compares the strategies of a simulation. Each violated assertion becomes a failed check.
+func Simulate(o *scenario.Outcome) *reports.Document {
+	name, r := o.Scenario.Name, o.Results[0]
+	v := simulation{
+		Document: &reports.Document{Title: join(": ", "Simulation", name), Result: o}, results: o.Results,
+		entity: o.Scenario.Entity(),
+	}
+	v.severalCounts = len(groupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
+	facts := []string{
+		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.Seed),
+	}
+	if slices.ContainsFunc(o.Results, func(other *scenario.Row) bool { return other.Records != r.Records }) {
+		facts[0] += " (varies by row)"
+	}
+	if v.severalCounts {
+		facts[1] = ""
+	}
+	if r.LostRecords == nil {
+		facts = append(facts, "ideal queues")
+	} else {
+		facts = append(facts, "Java clients")
+	}
+	v.Basis = "Simulated: " + join(", ", facts...) + "."
+	v.subtitle = join(". ", name, v.Basis)
+	v.Findings = rowFindings(o.Results, func(r *scenario.Row) (string, []finding.Finding) { return v.name(r), r.Findings })
+	for _, violation := range o.Violations {
+		v.Checks = append(v.Checks, reports.Check{
+			Subject: name, Rule: violation.Assertion, Status: reports.Failed, Message: describeViolation(violation),
+		})
+		v.Summarize("Assertion failed: %s", sentence(describeViolation(violation)))
+	}
+	v.summarize(o)
+	v.overview()
+	v.delivery()
+	v.allMetrics(name)
+	v.changes()
+	v.keys()
+	v.tenants()
+	v.charts()
+	if r.Timings > 1 {
+		report := v.Explain
+		if v.showsRanges || r.Runs > 1 {
+			report = v.Note
+		}
+		report("Values are medians of %d repetitions with different client timings. Brackets show the range.",
+			r.Runs*r.Timings)
+	} else if r.Runs > 1 {
+		v.Note("Values are medians of %d runs. The brackets contain 95%% of the runs.", r.Runs)
+	}
+	if r.Runs > 1 {
+		v.Note("All runs use the same key names. Named keys, tenants and charts come from the first run.")
+	}
+	v.Explain(`"keyspread guide metrics" defines every metric.`)
+	return v.Document
+}
+
+// A simulation is the document of an outcome while it is being built.
+type simulation struct {
+	*reports.Document
+	results       []*scenario.Row
+	entity        string // unit of ordering, such as "key" or "user"
+	severalCounts bool
+	showsRanges   bool
+	subtitle      string
+}
+
+func (v simulation) name(r *scenario.Row) string {
+	if v.severalCounts {
+		return fmt.Sprintf("%s on %d", r.Label, r.Partitions)
+	}
+	return r.Label
+}
+
+func describeViolation(b scenario.Violation) string {
+	if b.Incomplete {
+		return fmt.Sprintf("%s with %d partitions: %s is incomplete because some records were not processed",
+			b.Label, b.Partitions, b.Metric)
+	}
+	value := "not available"
+	if b.Value != nil {
+		value = fmt.Sprintf("%.6g", *b.Value)
+	}
+	if b.WorstTiming {
+		value += " in the worst timing"
+	}
+	return fmt.Sprintf("%s with %d partitions: %s is %s, expected %s %.6g",
+		b.Label, b.Partitions, b.Metric, value, b.Operator, b.Limit)
+}
+
+func (v simulation) summarize(o *scenario.Outcome) {
+	base := o.Results[0]
+	latency := units.FormatSeconds(value(base.LatencyP99Seconds))
+	if base.LatencyP99Seconds != nil && slices.Contains(base.IncompleteLatencies, "latencyP99Seconds") {
+		latency = "at least " + latency
+	}
+	if base.Livelock {
+		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.name(base))
+	} else {
+		v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
+			latency, units.FormatPercent(base.UtilisationMax))
+	}
+	if i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
+		v.Summarize("With %s, consumers can lose up to %s.", v.name(v.results[i]),
+			units.Plural(int64(v.results[i].Highest("lostRecords")), "acknowledged record"))
+	}
+	if n := int64(base.Highest("duplicateRecords")); n > 0 {
+		v.Summarize("With %s, consumers can process up to %s again.", v.name(base), units.Plural(n, "record"))
+	}
+	h, which := base.Heaviest, "busiest partition"
+	if base.MostLagged != nil { // A burst can cause the latency without making its partition the busiest.
+		h, which = base.MostLagged, "partition with the highest lag"
+	}
+	if h != nil && h.TopKey != nil && value(base.Imbalance) > metrics.UnevenImbalance {
+		load := base.Load[h.Slot]
+		v.Summarize("Key %s sends %s of the records on the %s (%s).", inCell(h.TopKey.Key),
+			units.FormatPercent(fraction(h.TopKey.Records, load.Records)), which,
+			join("-", load.Topic.Reveal(), strconv.Itoa(load.Partition)))
+	}
+	v.compare(o)
+}
+
+// compare says what the other rows gain over the first.
+func (v simulation) compare(o *scenario.Outcome) {
+	base := o.Results[0]
+	if migrations := o.ByMigration(); len(migrations) > 1 {
+		for _, r := range migrations {
+			share := units.FormatPercent(r.Highest("reorderedShare"))
+			if share != units.FormatPercent(r.ReorderedShare) {
+				share = "up to " + share
+			}
+			v.Summarize("%s reorders %s of the records.", v.name(r), share)
+		}
+		return
+	}
+	if base.Victims != nil && *base.Victims > 0 {
+		v.Summarize("Noisy tenants slow down %s.", units.Plural(*base.Victims, "other tenant"))
+		best := o.FewestVictims()
+		if best != base {
+			v.Summarize("%s reduces that to %d.", v.name(best), *best.Victims)
+		}
+		if best != base && best.ReorderedRecords > 0 {
+			v.Summarize("%s", v.ordering(best))
+		}
+		return
+	}
+	if best := o.Faster(); best != nil {
+		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), units.FormatSeconds(*best.LatencyP99Seconds),
+			v.ordering(best))
+	} else if base.ReorderedRecords > 0 {
+		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
+	}
+}
+
+func (v simulation) ordering(r *scenario.Row) string {
+	switch {
+	case r.ReorderedRecords > 0:
+		return fmt.Sprintf("It processes %s of the records out of order.", units.FormatPercent(r.ReorderedShare))
+	case r.OrderedKeyShare < 1:
+		return fmt.Sprintf("No record was reordered, but some %ss use several partitions.", v.entity)
+	}
+	return "It keeps the order of every " + v.entity + "."
+}
+
+func metricCell(column string, m metrics.Metric, r *scenario.Row) reports.Cell {
+	median := r.Value(m.Name)
+	c := cell(column, m.Unit, median)
+	if i, ok := r.Intervals[m.Name]; ok && median != nil && i[0] != i[1] {
+		c.Value = reports.Interval{Median: *median, Low: i[0], High: i[1]}
+	}
+	return c
+}
+
+// withinAccuracy reports whether x is within 10%, 25 ms, 15 records or one percentage point of the
+// reference. That is the accuracy of the Kafka model.
+func withinAccuracy(unit units.Kind, x, reference float64) bool {
+	floor := map[units.Kind]float64{units.KindSeconds: 0.025, units.KindCount: 15, units.KindShare: 0.01}[unit]
+	return math.Abs(x-reference) <= max(0.1*reference, floor)
+}
+
+// briefCell leaves out a range over timings that is within the accuracy of the model.
+func (v *simulation) briefCell(m metrics.Metric, r *scenario.Row) reports.Cell {
+	c := metricCell(m.Label, m, r)
+	if i, ok := c.Value.(reports.Interval); ok && r.Runs == 1 {
+		if withinAccuracy(m.Unit, i.Low, i.Median) && withinAccuracy(m.Unit, i.High, i.Median) && i.Median > 0 {
+			return cell(m.Label, m.Unit, &i.Median)
+		}
+		v.showsRanges = true
+	}
+	return c
+}
+
+// delivery shows duplicates and lost records, if there can be any.
+func (v *simulation) delivery() {
+	if !slices.ContainsFunc(v.results, func(r *scenario.Row) bool {
+		return r.Highest("duplicateRecords")+r.Highest("lostRecords") > 0
+	}) {
+		return
+	}
+	t := v.Table("")
+	for _, r := range v.results {
+		row := reports.Row{text("strategy", v.name(r))}
+		for _, name := range []string{"committedLagMax", "duplicateRecords", "lostRecords"} {
+			m, _ := metrics.Lookup(name)
+			row = append(row, v.briefCell(m, r))
+		}
+		t.Add(row...)
+	}
+}
+
+// overviewMetrics are the columns of the main table. Metrics that do not apply are left out.
+var overviewMetrics = []string{"imbalance", "lagMax", "latencyP99Seconds", "reorderedShare", "fairness", "victims"}
+
+func (v *simulation) overview() {
+	t := v.Table("")
+	for _, r := range v.results {
+		row := reports.Row{text("strategy", r.Label), count("partitions", r.Partitions).If(v.severalCounts)}
+		for _, m := range metrics.Table {
+			if slices.Contains(overviewMetrics, m.Name) {
+				row = append(row, v.briefCell(m, r))
+			}
+		}
+		t.Add(row...)
+		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {
+			affected := ""
+			if len(r.TenantDelays) > 0 {
+				affected = " It affects " + inSentence(r.TenantDelays[0].Tenant) + " most."
+			}
+			v.Note("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
+				units.FormatCount(int64(*r.QuotaRejected)), affected)
+		}
+		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return !l.Topic.IsZero() }); n >= 0 {
+			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
+		}
+	}
+}
+
+// allMetrics derives the verbose table, the CSV rows and the benchmark lines from the metric table.
+func (v simulation) allMetrics(name string) {
+	t, csv, names := v.VerboseTable(""), new(reports.Table), scenario.NewBenchmarkNames(name)
+	for _, m := range metrics.Table {
+		row := reports.Row{text("metric", m.Label)}
+		for i, r := range v.results {
+			row = append(row, metricCell(fmt.Sprintf("%d. %s", i+1, r.Strategy), m, r))
+		}
+		if slices.ContainsFunc(row[1:], func(c reports.Cell) bool { return c.Value != nil }) {
+			t.Add(row...)
+		}
+	}
+	for _, r := range v.results {
+		row := reports.Row{
+			text("strategy", r.Strategy), text("label", r.Label), count("partitions", r.Partitions), count("runs", r.Runs),
+			text("basis", r.Basis),
+		}
+		b := reports.Benchmark{Name: names.Of(r)}
+		for _, m := range metrics.Table {
+			row = append(row, metricCell(m.Name, m, r))
+			if unit, ok := benchUnits[m.Name]; ok {
+				b.Add(unit, string(m.Better), r.Value(m.Name))
+			}
+		}
+		csv.Add(row...)
+		v.Benchmarks = append(v.Benchmarks, b)
+	}
+	v.Rows = csv.Each
+}
+
+func (v simulation) changes() {
+	title := "Changes during the run"
+	if v.results[0].Timings > 1 {
+		title += ", for the timing with the median p99 latency"
+	}
+	t := v.Table(title)
+	for _, r := range v.results {
+		for _, c := range r.Changes {
+			t.Add(text("strategy", v.name(r)), seconds("at", c.AtSeconds),
+				seconds("producers switch", c.EffectiveSeconds).If(c.EffectiveSeconds > c.AtSeconds),
+				count("partitions", c.Partitions).If(c.Partitions > 0),
+				count("consumers", c.Consumers).If(c.Consumers > 0), count("backlog", c.Backlog),
+				seconds("backlog time", c.BacklogSeconds), count("reordered", c.Reordered),
+				count("held back", c.Held).Verbose(), seconds("pause", c.PauseSeconds))
+		}
+	}
+}
+
+func (v simulation) keys() {
+	t := v.VerboseTable("The most reordered " + v.entity + " of each strategy")
+	for _, r := range v.results {
+		for _, k := range first(r.WorstKeys, 1) {
+			t.Add(text("strategy", v.name(r)), text(v.entity, inCell(k.Key)),
+				share("reordered", fraction(k.Reordered, k.Records)),
+				count("partitions", k.FanOut), count("resequencer buffer", k.ResequencerMax))
+		}
+		for _, k := range r.HeavyKeys {
+			for _, s := range k.Salting {
+				report := v.Explain
+				if s.Reached == 1 { // The strategy has no effect on this key, which the reader must see.
+					report = v.Note
+				}
+				if s.Reached < s.Possible {
+					report("%s: the %d parts of key %s hash to only %d of %d partitions.", v.name(r), s.Parts, inCell(k.Key),
+						s.Reached, s.Partitions)
+				}
+			}
+		}
+	}
+}
+
+func (v simulation) tenants() {
+	for _, r := range v.results {
+		var noisy, victims []bench.TenantLoad
+		for _, l := range r.TenantLoads {
+			if l.Victim {
+				victims = append(victims, l)
+			} else if l.Noisy.IsZero() {
+				noisy = append(noisy, l)
+			}
+		}
+		slices.SortStableFunc(victims, func(a, b bench.TenantLoad) int { return cmp.Compare(b.Slowdown(), a.Slowdown()) })
+		t := v.VerboseTable(v.name(r) + ": largest and most affected tenants")
+		for _, l := range slices.Concat(first(noisy, 3), first(victims, 3)) {
+			t.Add(text("tenant", l.Tenant.Reveal()), rate("throughput", l.DoneRate), rate("fair share", l.EntitledRate),
+				count("partitions", l.Partitions),
+				seconds("p99 latency", l.LatencyP99Seconds), seconds("without the noisy tenant", l.BaselineP99Seconds).If(l.Victim))
+		}
+		if len(victims) > 0 && (r.Strategy == "dedicated" || r.Strategy == "tiered") {
+			v.Explain("%s: dedicated partitions do not isolate a tenant if its consumers also read other partitions.", v.name(r))
+		}
+	}
+}
+
+// benchUnits names the metrics of the benchmark output. BenchmarkStrategy reports the same units,
+// so that benchstat can join both.
+var benchUnits = map[string]string{
+	"imbalance": "imbalance", "bytesImbalance": "bytes-imbalance", "lagMax": "lag-max",
+	"latencyP50Seconds": "p50-sec", "latencyP99Seconds": "p99-sec", "reorderedShare": "reordered-share",
+	"resequencerMax": "resequencer-records", "fanOutMax": "fan-out", "orderedKeyShare": "ordered-key-share",
+}

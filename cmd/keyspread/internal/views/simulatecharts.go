@@ -1,0 +1,232 @@
+package views
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/reports"
+)
+
+func (v simulation) chart(name, title string, x, y reports.Axis) *reports.Chart {
+	return &reports.Chart{Name: name, Title: title, Subtitle: v.subtitle, X: x, Y: y}
+}
+
+func (v simulation) charts() {
+	var settings []scenario.Setting
+	for _, r := range v.results {
+		settings = append(settings, r.Sweep...)
+	}
+	for _, same := range groupBy(settings, func(s scenario.Setting) string { return s.Path }) {
+		v.sweepCharts(same[0].Path)
+	}
+	if len(v.Charts) > 0 {
+		return
+	}
+	const limit = 12
+	counts := groupBy(v.results, func(r *scenario.Row) int { return r.Partitions })
+	if len(counts) > limit || len(counts[0]) > limit {
+		v.Explain("Charts of single results cover only the first %d partition counts and strategies.", limit)
+	}
+	for _, results := range first(counts, limit) {
+		n := results[0].Partitions
+		start := len(v.Charts)
+		v.loadChart(results)
+		v.latencyChart(results)
+		v.lagChart(results)
+		v.identify(start, fmt.Sprint("-", n), partitionSelection(n))
+		for _, r := range first(results, limit) {
+			strategy := r.Strategy
+			if slices.ContainsFunc(results, func(o *scenario.Row) bool { return o != r && o.Strategy == r.Strategy }) {
+				strategy = r.Label
+			}
+			start = len(v.Charts)
+			v.partitionLagChart(r, results)
+			v.tenantCharts(r)
+			v.identify(start, fmt.Sprintf("-%d-%s", n, strategy),
+				append(partitionSelection(n), reports.Option{Name: "strategy", Value: strategy}))
+		}
+	}
+}
+
+// identify says which results the charts from the given index on belong to.
+func (v simulation) identify(start int, suffix string, selection []reports.Option) {
+	for _, c := range v.Charts[start:] {
+		c.Name, c.Selection = c.Name+suffix, selection
+	}
+}
+
+// title adds the partition count unless the subtitle has it.
+func (v simulation) title(s string, r *scenario.Row) string {
+	if v.severalCounts {
+		return s + ", " + units.Plural(r.Partitions, "partition")
+	}
+	return s
+}
+
+// partitionAxis explains the numbers of the partitions if a strategy has a second topic.
+func partitionAxis(results ...*scenario.Row) reports.Axis {
+	for _, r := range results {
+		if n := len(r.Load); n > 0 && !r.Load[n-1].Topic.IsZero() {
+			return axis("partition, with topic "+r.Load[n-1].Topic.Reveal()+" last", units.KindCount)
+		}
+	}
+	return axis("partition", units.KindCount)
+}
+
+func (v simulation) loadChart(results []*scenario.Row) {
+	c := v.chart("load", v.title("Load per partition", results[0]), partitionAxis(results...),
+		axis("records", units.KindCount))
+	for _, r := range results {
+		bars := &reports.Bars{Name: r.Label}
+		for _, l := range r.Load {
+			bars.Values, bars.Even = append(bars.Values, float64(l.Records)), append(bars.Even, l.Even)
+		}
+		c.Panels = append(c.Panels, bars)
+	}
+	v.AddChart(c)
+}
+
+func (v simulation) latencyChart(results []*scenario.Row) {
+	c := v.chart("latency-ordering", v.title("Latency against reordering", results[0]),
+		axis("reordered records", units.KindShare), logAxis("p99 latency", units.KindSeconds))
+	for _, r := range results {
+		m := reports.Mark{Name: r.Label, Point: reports.Point{X: r.ReorderedShare, Y: value(r.LatencyP99Seconds)}}
+		if !r.KeepsUp() {
+			m.Warning = "cannot keep up; latency depends on the run length"
+		} else if slices.Contains(r.IncompleteLatencies, "latencyP99Seconds") {
+			m.Warning = "latency is a lower bound"
+		}
+		if m.Y > 0 {
+			c.Marks = append(c.Marks, m)
+		} else {
+			c.Subtitle += " " + r.Label + " has no p99 latency."
+		}
+	}
+	if len(results) > 1 {
+		v.AddChart(c)
+	}
+}
+
+func (v simulation) lagChart(results []*scenario.Row) {
+	c := v.chart("lag", v.title("Lag of the worst partition", results[0]),
+		axis("time", units.KindSeconds), axis("records", units.KindCount))
+	for _, r := range results {
+		for _, p := range r.Series {
+			c.AddPoint(r.Label, p.Seconds, float64(p.LagMax))
+		}
+	}
+	v.AddChart(c)
+}
+
+// partitionLagChart uses the same colours for r as for its alternatives.
+func (v simulation) partitionLagChart(r *scenario.Row, alternatives []*scenario.Row) {
+	lag := r.PartitionLag
+	if lag == nil {
+		return
+	}
+	m := &reports.HeatMap{
+		Rows: len(lag.Records), Columns: len(lag.Records[0]), Value: "records",
+		Timeline: &reports.Timeline{Seconds: lag.IntervalSeconds, Partitions: len(r.Load), Group: lag.Group},
+	}
+	for _, other := range alternatives {
+		m.Timeline.Max = max(m.Timeline.Max, other.Highest("lagMax"))
+	}
+	for i, row := range lag.Records {
+		for j, records := range row {
+			m.Cells = append(m.Cells, reports.HeatCell{Row: i, Column: j, Value: float64(records)})
+		}
+	}
+	c := v.chart("lag-partitions", v.title("Lag per partition: "+r.Label, r), axis("time", units.KindSeconds),
+		partitionAxis(r))
+	c.HeatMap = m
+	v.AddChart(c)
+}
+
+// sweepCharts plots imbalance and reordering against one swept parameter, if it is numeric.
+func (v simulation) sweepCharts(path string) {
+	lastField := func(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
+	name, x := lastField(path), axis(path, units.KindNumber)
+	if name == "distribution" {
+		name, x.Label = "skew", "Zipf exponent of "+path
+	}
+	imbalance := v.chart("sweep-"+name+"-imbalance", "Imbalance by "+name, x, axis("imbalance", units.KindRatio))
+	reordered := v.chart("sweep-"+name+"-reordered", "Reordering by "+name, x, axis("reordered records", units.KindShare))
+	for _, r := range v.results {
+		series, position := r.Strategy, math.NaN()
+		for _, s := range r.Sweep {
+			if s.Path == path {
+				position, x.Unit = sweepValue(s.Value)
+			} else {
+				series += " " + lastField(s.Path) + "=" + s.Value
+			}
+		}
+		if v.severalCounts {
+			series += fmt.Sprint(" on ", r.Partitions)
+		}
+		if position >= 0 && r.Imbalance != nil {
+			imbalance.X, reordered.X = x, x
+			imbalance.AddPoint(series, position, *r.Imbalance)
+			reordered.AddPoint(series, position, r.ReorderedShare)
+		}
+	}
+	for _, r := range v.results {
+		if name == "skew" && len(r.Sweep) == 1 && !v.severalCounts && r.Strategy == "key-hash" && r.ImbalanceFloor != nil {
+			if position, _ := sweepValue(r.Sweep[0].Value); position >= 0 {
+				imbalance.AddPoint("lower bound without salting", position, *r.ImbalanceFloor).Reference = true
+			}
+		}
+	}
+	v.AddChart(imbalance)
+	v.AddChart(reordered)
+}
+
+// sweepValue converts a swept value to its base unit, so that 90s sorts before 2m. It returns NaN
+// for a value that is not a quantity.
+func sweepValue(s string) (float64, units.Kind) {
+	if x, err := units.ParseFactor(strings.TrimPrefix(s, "zipf:")); err == nil {
+		return x, units.KindNumber
+	}
+	if d, err := units.ParseDuration(s); err == nil {
+		return d.Seconds(), units.KindSeconds
+	}
+	if r, err := units.ParseRate(s); err == nil && r.Bytes {
+		return r.PerSecond, units.KindBytes
+	} else if err == nil {
+		return r.PerSecond, units.KindRate
+	}
+	return math.NaN(), units.KindNumber
+}
+
+func (v simulation) tenantCharts(r *scenario.Row) {
+	latency := v.chart("tenant-latency", "Latency per tenant: "+v.name(r),
+		logAxis("p99 latency, with a line to its value without the noisy tenant", units.KindSeconds), reports.Axis{})
+	throughput := v.chart("tenant-share", "Throughput per tenant: "+v.name(r),
+		axis("throughput, with a line to the fair share", units.KindRate), reports.Axis{})
+	partitions := v.chart("tenant-map", "Records per tenant and partition: "+v.name(r),
+		axis("partition", units.KindCount), reports.Axis{})
+	dot := func(name string, x, reference float64) reports.Dot {
+		return reports.Dot{Name: name, Value: x, Low: min(x, reference), High: max(x, reference)}
+	}
+	m := &reports.HeatMap{Columns: len(r.Load), Value: "records"}
+	for _, t := range r.TenantLoads {
+		if d := dot(t.Tenant.Reveal(), value(t.LatencyP99Seconds), value(t.BaselineP99Seconds)); d.Low > 0 {
+			latency.Dots = append(latency.Dots, d)
+		}
+		throughput.Dots = append(throughput.Dots, dot(t.Tenant.Reveal(), t.DoneRate, t.EntitledRate))
+		if len(t.Load) > 0 && m.Rows < 16 {
+			for p, records := range t.Load {
+				m.Cells = append(m.Cells, reports.HeatCell{Row: m.Rows, Column: p, Value: float64(records)})
+			}
+			m.Rows++
+			m.RowNames = append(m.RowNames, t.Tenant.Reveal())
+			partitions.HeatMap = m
+		}
+	}
+	v.AddChart(latency)
+	v.AddChart(throughput)
+	v.AddChart(partitions)
+}

@@ -1,0 +1,109 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// verifiedMetrics are the rows of a comparison.
+var verifiedMetrics = []string{"latencyP50Seconds", "latencyP99Seconds", "lagMax", "committedLagMax", "reorderedShare",
+	"duplicateRecords", "lostRecords", "imbalance"}
+
+// Verify shows simulated and measured results side by side.
+func Verify(v *verify.Report) *reports.Document {
+	var csv reports.Table
+	d := &reports.Document{Title: "Simulation and measurement of " + v.Scenario, Result: v, Rows: csv.Each}
+	severalCounts := len(groupBy(v.Comparisons, func(c *verify.Comparison) int { return c.Partitions })) > 1
+	name := func(c *verify.Comparison) string {
+		if severalCounts {
+			return c.Label + " on " + units.Plural(c.Partitions, "partition")
+		}
+		return c.Label
+	}
+	broker := cmp.Or(v.Broker, "kfake")
+	var measured []*verify.Comparison
+	for i, c := range v.Comparisons {
+		if c.Measured == nil {
+			d.Note("Skipped %s: %s", name(c), sentence(c.Skipped))
+			continue
+		}
+		measured = append(measured, c)
+		if len(measured) <= 3 {
+			d.Summarize("With %s, p99 latency is %s simulated and %s measured.", name(c),
+				units.FormatSeconds(value(c.Simulated.LatencyP99Seconds)),
+				units.FormatSeconds(value(c.Measured.LatencyP99Seconds)))
+		}
+		if lost := *c.Measured.LostRecords; lost > 0 {
+			d.Summarize("With %s, the consumers lost %s.", name(c), units.Plural(lost, "acknowledged record"))
+		}
+		table := d.Table(name(c))
+		for _, metric := range verifiedMetrics {
+			m, _ := metrics.Lookup(metric)
+			simulated, ranged := c.Simulated.Intervals[metric]
+			x := value(c.Measured.Value(metric))
+			exact, median := metric == "duplicateRecords" || metric == "lostRecords", value(c.Simulated.Value(metric))
+			agrees := x == median || ranged && simulated[0] <= x && x <= simulated[1] ||
+				!exact && withinAccuracy(m.Unit, median, x)
+			table.Add(text("metric", m.Label), metricCell("simulated", m, c.Simulated),
+				metricCell("measured", m, c.Measured), boolean("agrees", agrees))
+			csv.Add(text("strategy", c.Label), count("partitions", c.Partitions), text("metric", metric),
+				number("simulated", c.Simulated.Value(metric)), number("simulatedLow", simulated[0]).If(ranged),
+				number("simulatedHigh", simulated[1]).If(ranged), number("measured", c.Measured.Value(metric)))
+			if len(measured) == 1 {
+				d.Explain("%s: %s", m.Label, m.Help)
+			}
+		}
+		lag := &reports.Chart{
+			Name:     fmt.Sprintf("verify-lag-%d-%s-%d", i+1, c.Simulated.Strategy, c.Partitions),
+			Title:    "Lag of the worst partition: " + name(c),
+			Subtitle: fmt.Sprintf("%s, simulated Java clients and measured franz-go clients on %s", v.Scenario, broker),
+			X:        axis("time", units.KindSeconds), Y: axis("records", units.KindCount),
+		}
+		for _, p := range c.Measured.Series {
+			lag.AddPoint("measured", p.Seconds, float64(p.LagMax))
+		}
+		for _, p := range c.Simulated.Series {
+			lag.AddPoint("simulated", p.Seconds, float64(p.LagMax))
+		}
+		d.AddChart(lag)
+	}
+	if measured == nil {
+		d.Summarize("Nothing was measured.")
+		return d
+	}
+	d.Note("Values agree if they are within the simulated range, 10%%, 25 ms, a lag of 15 or one percentage point.")
+	d.Findings = rowFindings(measured, func(c *verify.Comparison) (string, []finding.Finding) {
+		return name(c), c.Measured.Findings
+	})
+	d.Basis = fmt.Sprintf("Simulated: Java clients, seed %d. Measured: franz-go clients on %s.", v.Seed, broker)
+	return d
+}
+
+// VerifyPlan lists what a measurement would write.
+func VerifyPlan(v *verify.Report) *reports.Document {
+	d := &reports.Document{Title: "Dry run of " + v.Scenario}
+	table := d.Table("")
+	d.Rows = table.Each
+	total := 0.0
+	for _, c := range v.Comparisons {
+		if c.Skipped != "" {
+			d.Note("Would skip %s on %s: %s", c.Label, units.Plural(c.Partitions, "partition"), sentence(c.Skipped))
+			continue
+		}
+		total += c.ExpectedSeconds
+		table.Add(text("strategy", c.Label), count("partitions", c.Partitions), count("records", c.Records),
+			size("bytes", c.Bytes), seconds("duration", c.ExpectedSeconds))
+	}
+	d.Result = map[string]any{"comparisons": v.Comparisons}
+	d.Summarize("Dry run: nothing was written. The measurement on %s would take about %s.", cmp.Or(v.Broker, "kfake"),
+		units.FormatSeconds(total))
+	d.Note("Each run creates and deletes topics and groups whose names start with %s.", verify.Prefix)
+	d.Basis = "Durations are simulated."
+	return d
+}

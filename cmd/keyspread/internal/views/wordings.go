@@ -1,0 +1,750 @@
+package views
+
+import (
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/verify"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/rebuild"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+)
+
+const ignorePartitions = "state the client and the partition count, and ignore the input's partitions with " +
+	"--columns partition=-."
+
+// wordings is the only place that turns a code into sentences.
+var wordings = map[finding.Code]wording{
+	// Traffic and its input.
+	finding.Unexplained: {
+		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
+			"this topic. At least {{share .Count .Total}} of the records are on other partitions, as with a custom " +
+			"partitioner or several clients. The measured imbalance is {{ratio .Value}}.",
+		"Make all producers use one partitioner. To simulate that, " + ignorePartitions,
+	},
+	finding.WrongClient: {
+		"The input was written by {{.Other}}, and not by {{.Subject}}, which puts {{share .Count .Total}} of the " +
+			"records on other partitions. The measured imbalance is {{ratio .Value}}.",
+		"To describe today's topic, set the client to {{.Other}}. To simulate {{.Subject}}, " + ignorePartitions,
+	},
+	finding.WrongEncoding: {
+		"The producers serialise the keys as {{.Other}}, and not as {{.Subject}}, which puts " +
+			"{{share .Count .Total}} of the records on other partitions. The measured imbalance is {{ratio .Value}}.",
+		"To describe today's topic, set the key encoding to {{.Other}}. To simulate {{.Subject}}, " + ignorePartitions,
+	},
+	finding.SampledKeys: {
+		`Only the heavy keys and a sample of the others were kept, out of about {{plural .Total "key"}}. Numbers of keys ` +
+			`and simulated loads are estimates, and a key's count can be up to {{plural .Count "record"}} too low.`,
+		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
+	},
+	finding.SharedKeys: {
+		`{{if eq .Count 0}}Records without a key belong to several tenants, so the load of each pool is unknown.` +
+			`{{else}}{{plural .Count "key"}} belong{{if eq .Count 1}}s{{end}} to several tenants. Routing by tenant would ` +
+			`reorder their records. The input has {{number .Total}} tenants.{{end}}`,
+		"{{if eq .Severity 1}}Plan without --per-tenant. {{end}}If order matters only within a tenant, join the tenant " +
+			"and the key fields with + in --key.",
+	},
+	finding.SampledRecords: {
+		`The counts are estimated from a sample of about 1 in {{number .Count}} records. Counts below ` +
+			`{{printf "%.0f" .Limit}} are unreliable, and rare keys, rare large records and bursts can be missing.`,
+		"Before you change the topic, scan a busy period without --sample, as with --since 1d.",
+	},
+	finding.PartialScan: {
+		"The scan ended early, so its counts and balance do not represent the topic.",
+		"Scan again. For a shorter scan, use --since 1h or --sample 1%.",
+	},
+	finding.UntimedRecords: {
+		"The times are ignored, because {{number .Count}} of {{number .Total}} records have none. Bursts can be missed.",
+		"To include bursts, use an input in which every record has a time.",
+	},
+	finding.SampleTooSmall: {
+		`A sample of about {{plural .Count "record"}} is too small for this plan. Its noise looks like skew.`,
+		"Scan {{if .Total}}with --sample {{.Total}}{{else}}without --sample{{end}}.",
+	},
+	profile.UnscannedPartitions: {
+		"The scan covers only {{.Count}} of {{.Partitions}} partitions, so it says nothing about the topic's balance.",
+		"Scan the others, and combine the profiles with keyspread merge.",
+	},
+	profile.UnevenRetention: {
+		"Retention has left some partitions a shorter history, which can hide a hot partition.",
+		"To compare equal periods, scan with --since {{time .Time}}.",
+	},
+	profile.GapBetweenScans: {
+		`The profile lacks {{plural .Count "offset"}} between the scans, so it can miss a peak.`,
+		"Start each scan at the --until time of the one before.",
+	},
+	profile.DifferentTopics: {
+		"The scans are of different topics, so the profile has their keys but no partitions.",
+		"For measured loads, analyse each scan by itself.",
+	},
+	input.SkippedLines: {
+		`{{.Subject}}: {{plural .Count "bad line"}} skipped{{if eq .Severity 1}}, with a count that could be that of ` +
+			`a hot key.{{else}}. The results are wrong if a hot key is among them.{{end}}`,
+		"Correct the lines, and remove --skip-bad.",
+	},
+	input.TotalRow: {
+		"Row {{name .Name}} equals the sum of all other rows of {{.Subject}}, so it " +
+			"{{if eq .Severity 1}}is probably{{else}}may be{{end}} a total, and not a key with half of the records.",
+		"If it is a total, remove it. If it is a key, split its count over two rows.",
+	},
+	input.MissingOffsets: {
+		byOffsets + "{{.Subject}} has only {{number .Count}} records for {{number .Total}} offsets of partition " +
+			"{{.Partition}}. Compaction may have removed the records of a hot key.",
+		"Export a period that is not compacted yet, or scan the topic, which finds one.",
+	},
+	input.BlankLines: {
+		`{{.Subject}}: {{plural .Count "blank line"}} skipped, which could be empty keys.`,
+		"Write an empty key as two double quotes.",
+	},
+	input.MissingValues: {
+		`{{.Subject}} has {{plural .Count "row"}} with no {{.Other}}, ` +
+			`{{if eq .Other "key"}}read as the null key. rpk also omits empty keys` +
+			`{{else if eq .Other "count"}}counted as 1 record each` +
+			`{{else if eq .Other "partition"}}so it cannot show the real load of each partition` +
+			`{{else}}counted as 0{{end}}.`,
+		"If that is wrong, export the input again with every {{.Other}}.",
+	},
+	input.MaybeNull: {
+		`{{.Subject}}: {{.Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
+		"If it means no key, use --null-marker {{.Other}}.",
+	},
+	input.QuotedNull: {
+		`{{.Subject}}: a quoted null marker is read as a key on {{plural .Count "line"}}.`,
+		"If it means no key, remove the quotes.",
+	},
+	input.DecoratedKeys: {
+		"{{.Subject}}: the {{.Other}} around each key are read as part of it, and change its partition.",
+		`If the producers do not send them, remove them{{if ne .Other "spaces"}}, as jq -r does{{end}}.`,
+	},
+	input.WholeLines: {
+		"{{.Subject}}: each whole line is read as one key, which can hide a hot key.",
+		"If the key is only a part of the line, use {{.Other}}.",
+	},
+	input.UnusedCount: {
+		"{{.Subject}}: each row counts as 1 record, although another column is named like a count.",
+		"If it is the number of records, use {{.Other}}.",
+	},
+	input.NoRepeats: {
+		"{{.Subject}}: few or no keys repeat and each row counts 1, so this input cannot show a hot key.",
+		"Check that the keys include no values. If a column holds counts, choose it with --columns count=NAME.",
+	},
+	input.MultiLineValues: {
+		`{{.Subject}}: {{plural .Count "line"}} without labels treated as part of multi-line values, and not counted.`,
+		"If they are records, export the topic without its values.",
+	},
+	input.SeveralTopics: {
+		"{{.Subject}}: records of several topics are counted together, which can hide the skew of each.",
+		"Export one topic per file.",
+	},
+	input.KeysArePartitions: {
+		"{{.Subject}}: the keys are the numbers 0 to {{.Partition}}. If they are partitions, the results are wrong.",
+		"In that case, use a table with the header partition,count.",
+	},
+	input.EndOffsets: {
+		"{{.Subject}}: end offsets include deleted and compacted records, so they can hide a recent change.",
+		"For retained records, subtract kafka-get-offsets --time earliest.",
+	},
+	input.MissingPartitions: {
+		"{{.Subject}} lacks {{.Count}} of the {{.Partitions}} partitions{{with .Other}} of topic {{.}}{{end}}" +
+			"{{if eq .Severity 1}}, which is too many for chance. It does not represent the topic." +
+			"{{else}}. Unless they are empty, the results are wrong.{{end}}",
+		"Export every partition.{{if eq .Severity 1}} To use these keys anyway, " + ignorePartitions + "{{end}}",
+	},
+	input.NotPartitions: {
+		"The partition column is ignored, because {{.Count}} is too large for a Kafka partition. All loads are simulated.",
+		"If another column has the partitions, choose it with --columns partition=NAME.",
+	},
+	input.OnePartition: {
+		"Every record is on partition 0, so the input may hold only a part of the topic.",
+		"If the topic has more partitions, export all of them.",
+	},
+	input.OtherCount: {
+		`The records come from a topic with {{plural .Partitions "partition"}}, so the loads on {{.Count}} are simulated.`,
+		"For the measured loads, set the partition count to {{.Partitions}}.",
+	},
+	input.AssumedClient: {
+		"The input does not identify the client. Simulated loads assume {{.Subject}}, and differ for other clients.",
+		"Name the producers' client, as in --client {{.Subject}}.",
+	},
+	input.TopicGrew: {
+		"The topic has grown from {{.Count}} to {{.Partitions}} partitions. Its measured loads include older records, " +
+			"so they differ from the traffic of today.",
+		"For today's loads, read only the records since the change, as with --since in a scan.",
+	},
+	input.StrayRecords: {
+		risk: "Only {{number .Count}} of {{number .Total}} records are not on the partition that {{.Subject}} chooses.",
+	},
+	input.SplitKeys: {
+		`{{plural .Count "key"}} {{if eq .Count 1}}is{{else}}are{{end}} on several partitions, and not in order. Key ` +
+			"{{name .Name}} has {{percent .Value}} of the records, on {{.Partitions}} partitions.",
+		"Unless you salt keys on purpose, make all producers use the same partitioner.",
+	},
+	input.WindowedKeys: {
+		"The keys are windowed keys of Kafka Streams, which does not hash their last {{.Count}} bytes. They are counted " +
+			"without those bytes, because all windows of a key share a partition. Routing tables do not apply to them.",
+		"To spread a hot key, change the key that the application groups by.",
+	},
+	input.MaybeWindowed: {
+		"The keys end in the start of a time window. If Kafka Streams wrote them, it does not hash the window, " +
+			"and the real skew is higher than shown.",
+		"Scan the topic, or export it with a partition column.",
+	},
+	input.OffsetGaps: {
+		"{{share .Count .Total}} of the offsets have no committed record. {{if eq .Severity 1}}Compaction, retention or " +
+			"aborted transactions have removed records, so{{else}}Unless they are transaction markers,{{end}} the counts " +
+			"understate the rate and the hot keys.",
+		"If the topic is compacted, run the Spark job with --since for a period that is not compacted yet.",
+	},
+	input.IntegerKeys: {
+		"The integer keys are hashed as decimal text. A producer that writes a long or an int picks other partitions.",
+		"In that case, use --key-encoding int64 or int32 (keyEncoding in a contract or scenario).",
+	},
+	input.SeveralSchemas: {
+		"The keys have {{.Count}} encodings. The schema ID is hashed with the key, so equal keys can be on different " +
+			"partitions.",
+		"Pin the key schema in all producers. To decode the keys, select a period with --since and --until.",
+	},
+	finding.UnevenNullKeys: {
+		"Records without a key pile up on partition {{.Partition}}, but simulations spread them evenly. " +
+			"The measured imbalance is {{ratio .Value}}.",
+		"Give those records a key, or make their producers spread them. To simulate that, " + ignorePartitions,
+	},
+
+	// Scans of a topic.
+	scan.EarlyRecords: {
+		`Timestamps are out of order, so the scan includes {{plural .Count "record"}} from before --since.`,
+		"If they matter, choose a later time.",
+	},
+	scan.LateRecords: {
+		`Timestamps are out of order, so the scan misses at least {{plural .Count "record"}} from before --until.`,
+		"Choose a later time, or remove --until.",
+	},
+	scan.StrayTimes: {
+		`Rates and replays leave out {{plural .Count "record"}} with a timestamp that is missing or more than a day out ` +
+			"of order.",
+		"Check the clocks of the producers.",
+	},
+	scan.MissingField: {
+		`The selected {{.Subject}} is missing in {{plural .Count "record"}}, counted as having none.`,
+		"Check the field in --{{.Subject}}.",
+	},
+	scan.UnknownSizes: {
+		"Some sizes are unknown, so a topic with uneven bytes can rank too low.",
+		"Make sure that all brokers are reachable, and that the user has the Describe ACL on the cluster.",
+	},
+	scan.UnrankedTopic: {
+		"Topic {{.Subject}} is left out: {{.Other}}.",
+		"Try again when all of its partitions have a leader.",
+	},
+	scan.Compacted: {
+		byOffsets + "Compaction or retention has removed {{share .Count .Total}} of the records, so the counts " +
+			"understate the rate and the hot keys.",
+		"{{if .Time.IsZero}}Scan a period that is not compacted yet with --since. To keep one, raise " +
+			"min.compaction.lag.ms.{{else}}To read only the intact part, scan with --since {{time .Time}}.{{end}}",
+	},
+	scan.Aborted: {
+		byOffsets + "The counts leave out {{share .Count .Total}} of the records, whose transactions were aborted.",
+		"To include them, " + readUncommitted +
+			"{{if not .Time.IsZero}} To read only later records, use --since {{time .Time}}.{{end}}",
+	},
+	scan.OpenTransaction: {
+		byOffsets + `An open transaction hides the last {{plural .Count "offset"}}, mostly on partition {{.Partition}}.`,
+		"To include them, " + readUncommitted,
+	},
+
+	// Placement.
+	offlinePartitions: {
+		`The input has {{plural .Count "offline partition"}}, whose load no broker carries.`,
+		"Restore the brokers, and describe the topics again.",
+	},
+	underReplicated: {
+		`The input has {{plural .Count "under-replicated partition"}}, so the loads of the brokers will change.`,
+		"Describe the topics again when all replicas are in sync.",
+	},
+	UnusedLag: {
+		`{{with .Subject}}Group {{.}} has{{else}}The consumers have{{end}} a lag of {{plural .Total "record"}}, with ` +
+			"{{number .Count}} on partition {{.Partition}}. This result does not show it.",
+		"To analyse it, use --by lag.",
+	},
+	UnplacedKeys: {
+		`{{.Subject}} has no fixed partition for {{plural .Count "key"}} ({{.Other}}).`,
+		"If their records must stay in order, choose another key or client.",
+	},
+	finding.KeysIgnored: {
+		"Client {{.Subject}} ignores keys ({{.Other}}), so the records of a key do not stay in order.",
+		`If they must, choose a partitioner that hashes the key; see "keyspread map --clients".`,
+	},
+	finding.UnhashedRecords: {
+		`The result leaves out {{plural .Count "record"}} ({{share .Count .Total}}) without a fixed partition, ` +
+			"such as those with a null key. They add to the load, and have no order.",
+		"If they need one, give them a key.",
+	},
+	finding.RejectedKeys: {
+		`Client {{.Subject}} rejects the keys of {{plural .Count "record"}}, which the result leaves out.`,
+		"Check the client and the key encoding.",
+	},
+	finding.WeakHash: {
+		"Java's hashCode spreads short numbered keys unevenly over {{.Partitions}} partitions " +
+			`(about {{printf "%.1f" .Value}}×).`,
+		"Avoid multiples of 30, 31 and 32.",
+	},
+	finding.UnevenBytes: {
+		"The busiest of {{.Partitions}} partitions has {{ratio .Value}} the mean load in bytes, so its consumer and " +
+			"broker can be overloaded although the records fit.",
+		"Use spread with --by bytes to see the keys, and plan with rates in MB/s.",
+	},
+	finding.SampledBytes: {
+		"A sample cannot show the balance in bytes. It can miss a few large records that hold most of them.",
+		"Scan without --sample, and shorten the period with --since.",
+	},
+	finding.AddsPartitions: {
+		"Adding partitions can lose records. With auto.offset.reset=latest (Java's default), a group skips " +
+			"what reaches a new partition before the group discovers it, which can take 5 minutes.",
+		"First check that every partition has a committed offset, then restart the consumers with " +
+			`auto.offset.reset=earliest, and only then add partitions. See "keyspread guide add-partitions".`,
+	},
+	finding.NeedsNewTopic: {
+		"{{if .Other}}{{.Subject}} and {{.Other}} are different systems.{{else}}" +
+			"{{.Subject}} cannot reduce a partition count.{{end}}",
+		"Create a new topic, and migrate the data.",
+	},
+	finding.ClientCaveat: {
+		"{{.Subject}}: {{caveats .Subject}}",
+		"Confirm the partitioner on real records with map --detect.",
+	},
+	finding.KeyGroupsChange: {
+		"Flink's default number of key groups changes. A job that is restored from a savepoint keeps its number, " +
+			"so fewer keys move.",
+		"Set the maximum parallelism explicitly.",
+	},
+	unexplainedPairs: {
+		"{{number .Count}} of {{plural .Total \"key-partition pair\"}} match no detected client.",
+		"Look for another producer, or for one that sets the partition itself.",
+	},
+	wrongPartitionCount: {
+		"These records were not written for {{plural .Partitions \"partition\"}}.",
+		"Check the count, and whether partitions were added since.",
+	},
+	outlyingPairs: {
+		"Ignored {{plural .Count \"key-partition pair\"}} beyond the given partition count.",
+		"If the topic has more partitions, run this without -p.",
+	},
+	tiedClients: {
+		"{{.Subject}} and {{.Other}} agree on " +
+			"{{if .Partitions}}every key, but would differ with {{.Partitions}} partitions{{else}}these keys{{end}}.",
+		"{{if .Partitions}}Find out which one the producer uses before you add partitions." +
+			"{{else}}Use a larger sample to tell them apart.{{end}}",
+	},
+	otherSignRule: {
+		"Only keys with non-negative hashes match {{.Subject}}.",
+		"Check how the producer removes the sign of the hash; it may use abs().",
+	},
+
+	// Simulations.
+	finding.FallsBehind: {
+		"The busiest consumer cannot keep up{{if lt .Value 1.0}} at {{percent .Value}} of its normal " +
+			"capacity{{end}}, so its lag grows.",
+		"Spread its load, or process records faster.",
+	},
+	finding.TemporaryOverload: {
+		"A consumer is temporarily overloaded, at {{percent .Value}}.",
+		"Check that the latency is acceptable.",
+	},
+	finding.KeyExceedsThread: {
+		"The busiest key needs {{percent .Value}} of one thread, so more threads cannot help it.",
+		"Salt it, or process its records faster.",
+	},
+	finding.SmallFetches: {
+		"Fetches are too small: with the wait for them, a consumer's utilisation is {{percent .Value}}.",
+		"Raise kafka.consumer.max.partition.fetch.bytes.",
+	},
+	finding.FewLocks: {
+		"Consumers are idle because a partition has too few record locks.",
+		"Lower kafka.consumer.max.poll.records.",
+	},
+	finding.LocksExpire: {
+		`The locks of {{plural .Count "record"}} expire during processing. Their redelivery is not simulated.`,
+		"Lower kafka.consumer.max.poll.records.",
+	},
+	finding.Evictions: {
+		"Consumers are evicted because a poll takes longer than max.poll.interval.ms.",
+		"Raise it, or lower kafka.consumer.max.poll.records.",
+	},
+	finding.NeverRecovers: {
+		"The group never recovers from evictions: each poll exceeds max.poll.interval.ms, so nothing is " +
+			"committed. Latencies and duplicates are lower bounds.",
+		"Lower kafka.consumer.max.poll.records.",
+	},
+	finding.RecordsLost: {
+		"Records on the new partitions can be lost.",
+		"To prevent this, set kafka.consumer.auto.offset.reset=earliest.",
+	},
+	finding.LossNotSimulated: {
+		"Ideal queues cannot lose records, but real consumers can when partitions are added.",
+		"Simulate that with consumers.model=kafka.",
+	},
+	finding.ShortRun: {
+		"The run can end before the clients see the new partitions (metadata.max.age.ms), so it understates " +
+			"loss and reordering.",
+		"Make it last longer than {{duration .Duration}}.",
+	},
+	finding.QuotaRejects: {
+		`The quota rejects {{plural .Count "record"}}, so latencies that depend on them are not available.`,
+		"To keep these records, set over: delay.",
+	},
+	finding.QuotaHolds: {
+		`The quota delays {{plural .Count "record"}} past the end of the run, so their latency excludes ` +
+			"processing time.",
+		"If the tenant must catch up, raise the quota.",
+	},
+	finding.NoRecords: {
+		"The workload produced no records.",
+		"Raise its rate or its duration.",
+	},
+	finding.NoEffect: {
+		"The strategy has no effect: it behaves exactly like key-hash.",
+		"Change its parameters.",
+	},
+	finding.NoHotKey: {
+		"No key is hot, so hot-key handling has no effect.",
+		"Lower the threshold with above, or select keys with top.",
+	},
+	finding.QuotaUnused: {
+		"The quota has no effect because no tenant exceeds it.",
+		"Lower its rate.",
+	},
+	finding.FairQueueUnused: {
+		"Fair queuing has no effect: all records are processed in arrival order.",
+		"Compare it under a load that builds a backlog.",
+	},
+	finding.OneConsumer: {
+		"Partitioning has no effect on latency because one consumer reads all partitions.",
+		"Add consumers.",
+	},
+	finding.ShardsTooLarge: {
+		"Shuffle sharding has no effect because every tenant uses all partitions.",
+		"Give each tenant fewer.",
+	},
+	finding.NothingShared: {
+		"No partition is shared, because the share group has no more consumers than partitions.",
+		"Add consumers.",
+	},
+	finding.GroupSizeUnused: {
+		"The number of consumers has no effect because all partitions are processed in parallel.",
+		"Set consumers.parallelPartitions=false.",
+	},
+	finding.OverloadNotSimulated: {
+		"In a time window that is not simulated, a consumer is overloaded, at {{percent .Value}}.",
+		"Use keyspread plan, which covers every window.",
+	},
+	finding.UnknownName: {
+		"no record has the {{.Name.Kind}} {{name .Name}};",
+		"correct its spelling, or remove it from the scenario",
+	},
+	scenario.KafkaIgnored: {
+		"The kafka section has no effect with consumers.model: fifo.",
+		"Remove it, or set consumers.model: kafka.",
+	},
+	scenario.PropertyIgnored: {
+		"Not simulated, and therefore ignored: {{.Subject}}.",
+		"If they affect timing, check the result with keyspread verify.",
+	},
+	scenario.OnlyPause: {
+		"consumers.changes[{{.Count}}] is a pause, because it ends within the session timeout.",
+		"For a crash and a restart, add restart: true.",
+	},
+	scenario.AssertionSkipped: {
+		`The assertion "{{.Subject}}" is not checked, because it matches no result.`,
+		"Check its strategy, and the values of --strategy and --sweep.",
+	},
+	scenario.NewHotKey: {
+		"The hot key {{name .Name}} is not an existing user, so it is added as a new key.",
+		"",
+	},
+	verify.LateProducer: {
+		"The producer sent {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so the " +
+			"machine or the broker could not keep the schedule.",
+		"Lower the rates, or use an idle machine.",
+	},
+	verify.LateConsumers: {
+		"The consumers finished {{percent .Value}} of the records late, by up to {{seconds .Duration}}, so " +
+			"the machine could not keep the schedule.",
+		"Lower the rates, or use an idle machine.",
+	},
+	verify.UnknownGroupSettings: {
+		"The broker's group settings cannot be read, so they may differ from the scenario.",
+		"Allow DescribeConfigs on the cluster.",
+	},
+	verify.OtherAssignment: {
+		"With {{.Subject}}, members may get different partitions from those simulated.",
+		"For the same assignment, set consumers.assignor=range.",
+	},
+	verify.NotDeleted: {
+		"Could not delete {{.Subject}}.",
+		"Use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete.",
+	},
+	verify.MeasuredOnFake: {
+		"kfake is an in-process imitation, not a real broker.",
+		"Use -b HOST:PORT for Kafka.",
+	},
+
+	// Plans.
+	finding.PollTooSlow: {
+		"Consumers will be evicted unless you set {{poll .}}. With Kafka's defaults, a full poll takes about " +
+			"{{timespan .Value}} and must end within 5 min. After any backlog, the group may then never recover.",
+		"Change the consumers' configuration first. The plan's figures assume it.",
+	},
+	finding.PlanContradicted: {
+		"The plan {{if .Count}}has {{plural .Count \"eviction\"}}{{else}}falls behind{{end}} in a simulation of Kafka " +
+			"clients. The busiest consumer is at {{percent .Value}} there, and at {{percent .Limit}} by calculation.",
+		"{{if .Subject}}Consumers wait for fetches. Raise {{.Subject}}, or give their real throughput with " +
+			"--consumer-rate.{{else if .Count}}Use faster consumers or smaller records.{{else}}" +
+			"Leave more room, as with --utilisation 50%.{{end}}",
+	},
+	finding.LatencyMissed: {
+		"With Java clients, the plan misses the p99 latency limit of {{timespan .Limit}}: it has {{timespan .Value}}.",
+		"Clients add about 10 ms to ideal queues. Lower linger.ms, or raise --latency-p99.",
+	},
+	finding.BurstLatency: {
+		"The latencies are for constant traffic. With the short bursts of the input, the plan has a p99 latency of " +
+			"{{timespan .Value}}.",
+		"If that is too high, set a limit with --latency-p99.",
+	},
+	finding.GroupTooLarge: {
+		"With {{.Total}} consumers, {{.Count}} would be idle.", "Stop them, unless they are standbys.",
+	},
+	finding.GroupOverloaded: {
+		"With {{.Total}} consumers, peak utilisation would be {{percent .Value}}, because the assignor then combines " +
+			"other partitions.",
+		"Run exactly {{.Count}}.",
+	},
+	finding.ShortBursts: {
+		"Bursts shorter than {{duration .Duration}} load a consumer to {{percent .Value}}.",
+		"To plan for them, use --peak 1s.",
+	},
+	finding.LuckyHash: {
+		"The topic fits today's keys, but has a {{percent .Value}} risk of exceeding the limit if the keys change.",
+		"Save the plan with -o plan.json, and run keyspread check on new samples.",
+	},
+	finding.EmptyKeyRouted: {
+		"The empty key is hot. Unlike a null key, it is hashed to one partition.",
+		"If the input is a file in which it means null, add --null-marker ''.",
+	},
+	finding.SyntheticRouting: {
+		"The keys are synthetic, so the routing does not apply to a real topic.",
+		"Plan with real keys before you deploy it.",
+	},
+	finding.FewPartitions: {
+		"There are fewer partitions than brokers, so some brokers lead none.",
+		"To limit the load of each, set --partition-rate.",
+	},
+	finding.PlanMovesKeys: {
+		"The change moves {{percent .Value}} of the keys, which can reorder their records and affects compaction and joins.",
+		`See "keyspread guide add-partitions".`,
+	},
+	finding.NoisyPlan: {
+		"The sample of {{plural .Count \"record\"}} is too small: partition loads are uncertain by up to " +
+			"{{percent .Value}}. Another sample may give another answer.",
+		"Use about {{number .Total}} records.",
+	},
+	finding.ShortTrace: {
+		"The trace covers only {{seconds .Duration}}, so it may miss the peak.", "Use a longer one, or plan with --rate.",
+	},
+	finding.WideBuckets: {
+		"The input has only totals per {{seconds .Duration}}, so it hides shorter peaks.",
+		"Read a shorter period to see them.",
+	},
+	finding.NoTimes: {
+		"The plan is for the worst time window, but this input has no usable times. A burst or a higher rate in it " +
+			"would go unnoticed.",
+		"Check the topic itself, or a file with the time of each record.",
+	},
+	finding.HiddenBursts: {
+		"The input lists {{if .Count}}at most {{.Count}}{{else}}only the{{end}} hot keys per time window. It hides " +
+			"bursts that involve many keys, so the peak utilisation may be too low.",
+		"Use the topic itself, or a file with the time of each record.",
+	},
+	finding.RoundedTimes: {
+		"The timestamps are rounded to {{duration .Duration}}, so the replay overstates the latency.",
+		"Export finer timestamps if latency matters.",
+	},
+	finding.BacktestFailed: {
+		"The first half of the trace did not predict the second. The plan covers both, but not a higher peak or a " +
+			"new hot key.",
+		"Plan from a longer trace, or leave more room with a lower --utilisation.",
+	},
+	input.WindowedRouting: {
+		"The plan needs a routing table, which cannot route the windowed keys of Kafka Streams. Key {{name .Name}} has " +
+			"{{percent .Value}} of the load.",
+		"To see whether more partitions are enough, add --choice unchanged. Otherwise change the key that the " +
+			"application groups by.",
+	},
+	finding.HotKeysChange: {
+		"Different keys are hot at different times, so this plan fits only past traffic.",
+		`Producers must detect new hot keys instead. See "keyspread guide hot-key".`,
+	},
+
+	// Checks.
+	contract.NotInTerraform: {
+		"The Terraform plan has no topic of this name, so the contract does not apply to any of its changes.",
+		"If the plan manages the topic, use the name that it has there.",
+	},
+	contract.TerraformCount: {
+		"The contract has {{number .Count}} partitions, but the plan has {{.Partitions}}. The plan's count is checked.",
+		"Update the contract when you apply the plan.",
+	},
+	contract.RulesSkipped: {"Not checked without keys: {{.Subject}}.", "Pass a key file."},
+	contract.RoutingIgnored: {
+		"Rule {{.Subject}} ignores the plan's routing, so the real value can differ.",
+		"To include it, simulate a scenario with the same strategy.",
+	},
+	contract.TableChanged: {
+		"The routing table differs from {{.Subject}} for {{plural .Count \"key\"}}. Records of a key that moves can be " +
+			"reordered at rollout.",
+		"If order matters, stop the producers and wait until the lag is zero before you switch.",
+	},
+	contract.OtherTopic: {
+		"The contract is for topic {{.Subject}}, but the scan is of {{.Other}}.",
+		"Scan {{.Subject}}, unless both have the same traffic.",
+	},
+	contract.IdlePartitions: {
+		"The contract allows {{.Partitions}} partitions, of which at least {{number .Count}} would be idle.",
+		"To use them, choose a key with more values.",
+	},
+	contract.StaleGrowth: {
+		"The topic already has {{plural .Partitions \"partition\"}}, so part of allowedGrowth has no effect.",
+		"Remove the counts up to {{.Partitions}}.",
+	},
+	contract.UnevenGrowth: {
+		"Growth to {{.Partitions}} is allowed, but the imbalance would be {{ratio .Value}}, above the limit of " +
+			"{{ratio .Limit}}.",
+		"Remove that count from allowedGrowth, or raise maxImbalance.",
+	},
+	contract.ClientsAgreeByChance: {
+		"Client {{.Subject}} matches {{.Other}} today, but uses another algorithm. {{if .Partitions}}At the allowed " +
+			"count {{.Partitions}}, only {{percent .Value}} of keys match.{{else}}Other keys or counts may differ.{{end}}",
+		"Give all producers the same partitioner before you add partitions.",
+	},
+
+	// Other commands.
+	dedupsize.ShortTTL: {
+		"The TTL is too short, so a late redelivery can be applied twice.",
+		"Use a TTL of {{duration .Duration}}.",
+	},
+	dedupsize.SlowStore: {
+		"{{.Subject}}: {{rate .Value}} exceeds the measured claim rate of {{rate .Limit}}.",
+		"Batch the claims, shard the store, or measure your own with --benchmark.",
+	},
+	dedupsize.SharedKey: {
+		"{{number .Count}} lost, because another message had the same key.",
+		"Use a unique business ID.",
+	},
+	dedupsize.ChangingKey: {
+		"{{number .Count}} duplicated, because the redelivery had another key.",
+		"Use a stable business ID.",
+	},
+	dedupsize.DuplicatedInOutage: {
+		"{{number .Count}} duplicated during the outage.",
+		"Use fail-closed if a delay does less harm.",
+	},
+	dedupsize.DuplicatedAfterOutage: {
+		"{{number .Count}} duplicated after the outage, because fail-open records nothing.",
+		"Use fail-closed.",
+	},
+	dedupsize.DuplicatedAfterTTL: {
+		"{{number .Count}} duplicated after the TTL.",
+		"Raise it or add a durable tier.",
+	},
+	dedupsize.DuplicatedAfterFlush: {
+		"{{number .Count}} duplicated, because the hot tier lost its data.",
+		"Add a durable tier.",
+	},
+	dedupsize.UnstableField: {
+		"The key is unsafe, because a retry may have another {{.Subject}}.",
+		"Use a stable business ID.",
+	},
+	dedupsize.SharedField: {
+		"The key is unsafe, because a second effect for the same {{.Subject}} would be skipped.",
+		"Use a unique business ID.",
+	},
+	rebuild.CDCFallsShort: {
+		"CDC does not meet the requirements yet.",
+		"Add what it needs before you rely on it.",
+	},
+	rebuild.NeverCatchesUp: {
+		"With live traffic of {{rate .Value}}, the busiest partition never catches up.",
+		"Use more partitions or faster workers.",
+	},
+	redrive.HiddenOffsets: {
+		`An open transaction hides the last {{plural .Count "offset"}} of the topic.`,
+		"Run this again when it has ended.",
+	},
+	redrive.UnsafeTopic: {
+		"Records may be missing: {{.Subject}}.",
+		"Correct the configuration before more records arrive.",
+	},
+	redrive.DeletedUnseen: {
+		`The topic deleted up to {{plural .Count "record"}} that the journal has never seen.`,
+		"Raise its retention.",
+	},
+	redrive.DeletedBeforeReplay: {
+		`The topic deleted {{plural .Count "record"}} before a replay.`,
+		"Raise its retention.",
+	},
+	redrive.UnknownFailureTime: {
+		`The time of the failure is unknown for {{plural .Count "record"}}, as with Kafka Connect, so the ` +
+			"ages and the arrival rate use the time when they were produced.",
+		"Allow for that in the window of a policy.",
+	},
+	redrive.UnsafeStore: {
+		"Redis has {{.Subject}}:",
+		"{{.Other}}.",
+	},
+	redrive.AllDone: {
+		"All records are already done.",
+		"Check that the store is this consumer's.",
+	},
+	redrive.SelectsByAge: {
+		"The policy selects records by age, even if their cause is not fixed.",
+		"Prefer a policy with service, class, from and to.",
+	},
+	redrive.LongWindow: {
+		`A window of {{printf "%.0f" .Duration.Hours}} hours probably spans several incidents.`,
+		"Narrow it to the outage of {{.Subject}}.",
+	},
+	redrive.UnknownService: {
+		`No record has service "{{.Subject}}".`,
+		"The journal contains: {{.Other}}.",
+	},
+	redrive.UnknownClass: {
+		`No record has class "{{.Subject}}".`,
+		"The journal contains: {{.Other}}.",
+	},
+	regression.MissingBenchmark: {
+		"{{.Other}} has no results for {{.Subject}}, so it was not compared.",
+		"Check that it was added or removed on purpose.",
+	},
+	regression.NoTime: {
+		"Benchmark {{.Subject}} reports no ns/op, so its time was not compared.",
+		"Let it report ns/op, or use --allocs-only.",
+	},
+	regression.NoAllocations: {
+		"Allocations were not compared{{with .Subject}} for {{.}}{{end}}.",
+		"Run the benchmarks with -benchmem.",
+	},
+	regression.NoisyBenchmark: {
+		"{{.Subject}} takes {{ratio .Value}} the time, but the runs are too noisy to be sure (p = {{printf " +
+			`"%.2g" .Limit}}).`,
+		"To confirm this, use more runs or a quieter machine.",
+	},
+}
+
+const (
+	byOffsets = "{{if and .Value (ne (ratio .Value) (ratio .Limit))}}" +
+		"The imbalance is {{ratio .Value}} by offsets, but {{ratio .Limit}} as counted. {{end}}"
+	readUncommitted = "scan with -X isolation.level=read_uncommitted."
+)
