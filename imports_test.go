@@ -2,7 +2,12 @@
 package keyspread_test
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -43,7 +48,7 @@ var (
 	}
 	// allowedDependencies restricts which packages of this module a package may depend on, even indirectly.
 	allowedDependencies = map[string]string{
-		`reports.*`:                 `reports.*|partition|bench/(units|finding)`,
+		`reports(/.*)?`:             `reports.*|partition|bench/(units|finding)`,
 		`bench/finding`:             `partition`,
 		`bench/traffic`:             `partition.*|salting.*|bench/(units|finding|internal/.*)`,
 		`bench/consumer.*`:          `bench/(consumer.*|units|testseed|internal/.*)`,
@@ -120,5 +125,35 @@ func TestLibraryLinksNoParsers(t *testing.T) {
 	}
 	if found := regexp.MustCompile(`(?i).*(yaml|parquet|terraform|hashicorp|aws).*`).FindAllString(string(out), -1); found != nil {
 		t.Errorf("the library depends on %v", found)
+	}
+}
+
+// The library has no flags, and it reveals a name only to look it up or to write a file that needs real keys.
+func TestLibraryLeavesTextToTheCommand(t *testing.T) {
+	const mayReveal = `partition/.*|bench/strategy/.*`
+	flag := regexp.MustCompile(`(^|[\s"(])--[a-z]{2}`)
+	for _, root := range []string{"partition", "salting", "tenancy", "bench", "reports"} {
+		err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+			path = filepath.ToSlash(path)
+			if err != nil || !matches(`.*\.go`, path) || matches(`.*(_test\.go|/(testdata|examples|servertest)/.*)`, path) {
+				return err
+			}
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+			if err != nil {
+				return err
+			}
+			for node := range ast.Preorder(file) {
+				if literal, ok := node.(*ast.BasicLit); ok && flag.MatchString(literal.Value) {
+					t.Errorf("%s names a flag in %s", path, literal.Value)
+				}
+				if call, ok := node.(*ast.SelectorExpr); ok && call.Sel.Name == "Reveal" && !matches(mayReveal, path) {
+					t.Errorf("%s reveals a name, which --redact could then miss", path)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 }

@@ -132,11 +132,11 @@ func (p *Planner) hottest(n int, byName bool) strategy.HotSelection {
 	}
 	var names []partition.Name
 	for _, hot := range p.top[:n] {
-		name := p.source.Keys.Name(hot.key, p.source.Encoding)
-		if name.Reveal() == "" || !utf8.ValidString(name.Reveal()) {
+		text := p.source.Encoding.Text(p.source.Keys.Key(hot.key))
+		if text == "" || !utf8.ValidString(text) {
 			return strategy.HotSelection{Top: n}
 		}
-		names = append(names, name)
+		names = append(names, partition.KeyName(text))
 	}
 	return strategy.HotSelection{Keys: names}
 }
