@@ -102,7 +102,8 @@ func (b *spreadBrokers) leaders(r *runner, in *input.Input) (_ *reports.Document
 	}
 	all := in.Loads[0].Assignment
 	for _, l := range in.Loads[1:] {
-		all.Topic, all.Partitions = "", append(all.Partitions, l.Assignment.Partitions...)
+		all.Topic = ""
+		all.Partitions = append(all.Partitions, l.Assignment.Partitions...)
 	}
 	results := &views.SpreadResults{Results: []*placement.Balance{}, Brokers: all.Load(cluster.Traffic{})}
 	return show(r, views.Spread, results), nil

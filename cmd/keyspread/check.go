@@ -144,7 +144,8 @@ func (o *checkOptions) readContracts(r *runner) (all []*contract.Contract, sampl
 			return contract.Parse(buffered, name)
 		}
 		found, err := contract.ParseTerraform(buffered, name, r.note)
-		o.terraform, resources = true, append(resources, found...)
+		o.terraform = true
+		resources = append(resources, found...)
 		return nil, err
 	}
 	for i, path := range r.args {

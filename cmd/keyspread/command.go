@@ -83,7 +83,9 @@ func (c command) build(parent string) *cli.Command {
 	if c.define != nil {
 		act := c.define(r)
 		built.Action = func(ctx *cli.Context) error {
-			r.cli, r.ctx, r.args = ctx, ctx.Context, ctx.Args().Slice()
+			r.cli = ctx
+			r.ctx = ctx.Context
+			r.args = ctx.Args().Slice()
 			if err := r.checkArguments(c.args); err != nil {
 				return err
 			}

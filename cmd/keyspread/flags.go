@@ -148,7 +148,9 @@ func reorderArguments(c *cli.Command, args []string) ([]string, error) {
 		if sub == nil {
 			return nil, usagef("unknown command %q; %s", args[0], config.Suggest(args[0], commandNames(c.Subcommands)))
 		}
-		c, path, args = sub, append(path, args[0]), args[1:]
+		c = sub
+		path = append(path, args[0])
+		args = args[1:]
 	}
 	reordered, err := flagsFirst(c, args)
 	if err != nil {
@@ -193,7 +195,8 @@ func flagsFirst(c *cli.Command, args []string) ([]string, error) {
 			if len(args) == 0 {
 				return nil, fmt.Errorf("%s needs a value", arg)
 			}
-			flags, args = append(flags, args[0]), args[1:]
+			flags = append(flags, args[0])
+			args = args[1:]
 		}
 	}
 	return slices.Concat(flags, []string{"--"}, positional, args), nil

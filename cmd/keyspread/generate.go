@@ -90,7 +90,8 @@ func defineGenerate(r *runner) action {
 func writeTrace(r *runner, c scenario.Case) error {
 	name, compression := strings.ToLower(r.output), ""
 	if ext := filepath.Ext(name); ext == ".gz" || ext == ".zst" {
-		name, compression = strings.TrimSuffix(name, ext), ext
+		name = strings.TrimSuffix(name, ext)
+		compression = ext
 	}
 	switch filepath.Ext(name) {
 	case ".tsv", ".parquet", ".ndjson", ".jsonl", ".json":

@@ -159,7 +159,8 @@ func printGuide(r *runner) error {
 			return r.print(string(text))
 		}
 		title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
-		names, index = append(names, name), index+fmt.Sprintf("  %-18s%s\n", name, title)
+		names = append(names, name)
+		index = index + fmt.Sprintf("  %-18s%s\n", name, title)
 	}
 	if len(r.args) > 0 {
 		return usagef("unknown guide %q; %s", r.args[0], config.Suggest(r.args[0], names))

@@ -336,7 +336,8 @@ func (r *runner) openScenario(builtins library, path string) (io.ReadCloser, str
 // an unreadable input.
 func (r *runner) configError(err error) error {
 	var errs config.Errors
-	if errs.Add(err); len(errs) == 0 {
+	errs.Add(err)
+	if len(errs) == 0 {
 		return err
 	}
 	unreadable := false

@@ -142,7 +142,8 @@ func splitTopicURL(url string) (address, topic string) {
 func hasCredentials(url string) bool { return strings.ContainsAny(url, "@?") }
 
 func parseTopicURL(url string) (address, topic string, err error) {
-	switch address, topic = splitTopicURL(url); {
+	address, topic = splitTopicURL(url)
+	switch {
 	case hasCredentials(url): // The message leaves out the URL, which may hold a password.
 		err = usagef("a Kafka address cannot have credentials or options; use --command-config client.properties")
 	case topic == "" || !isTopic(url):
@@ -184,7 +185,8 @@ func (r *runner) openTopic(url string) (io.ReadCloser, string, error) {
 			return err
 		})
 		if result != nil && address == demoAddress {
-			result.TopicID, result.Until = "", o.Until.UTC() // Each run has a new ID and time, but the same records.
+			result.TopicID = ""
+			result.Until = o.Until.UTC() // Each run has a new ID and time, but the same records.
 		}
 		if result != nil && o.keepPartial {
 			o.stopped = err

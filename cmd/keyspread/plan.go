@@ -353,7 +353,9 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 	case r.isSet("partitions") && d.Partitions != n:
 		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.Partitions)
 	default:
-		d.Partitions, d.Replication, o.name = n, assignment.Replication(), assignment.Topic
+		d.Partitions = n
+		d.Replication = assignment.Replication()
+		o.name = assignment.Topic
 	}
 	return nil
 }

@@ -63,7 +63,8 @@ func (p *progress) tick() {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	if p.timer != nil {
-		if p.draw(); p.bar != nil {
+		p.draw()
+		if p.bar != nil {
 			p.bar.Describe(p.label) // This redraws the bar even if nothing has changed.
 		}
 		p.timer.Reset(progressDelay / 5)

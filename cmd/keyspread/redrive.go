@@ -221,7 +221,9 @@ func defineRedriveStatus(r *runner) action {
 		}
 		err = r.withDeadLetters(&o, false, func(t *redrive.Topic) error {
 			status := t.Status(t.Now(), time.Hour)
-			status.Journal, status.Chain, status.TornBytes = o.journal, o.tail.Chain, o.tail.Torn
+			status.Journal = o.journal
+			status.Chain = o.tail.Chain
+			status.TornBytes = o.tail.Torn
 			d = views.RedriveStatus(status)
 			return nil
 		})
@@ -333,7 +335,8 @@ func defineRedriveRun(r *runner) action {
 		if !r.onDemo() { // The variable names a real store.
 			storeURL = cmp.Or(storeURL, os.Getenv(storeVariable))
 		}
-		switch err = cmp.Or(err, r.conflict("json-schema", "subject")); {
+		err = cmp.Or(err, r.conflict("json-schema", "subject"))
+		switch {
 		case err != nil:
 		case isMissing(o.journal):
 			err = usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)

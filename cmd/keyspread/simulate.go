@@ -233,7 +233,9 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 		return nil, usagef("%s is a scenario, which sets its own traffic; change it with --set, "+
 			"as in --set workload.rate=8000/s --set consumers.service.rate=2500/s", path)
 	}
-	k.stated.Partitions, k.demand.Utilisation, k.demand.MaxPartitions = o.Partitions, 1, 1
+	k.stated.Partitions = o.Partitions
+	k.demand.Utilisation = 1
+	k.demand.MaxPartitions = 1
 	if err := k.read(r); err != nil {
 		return nil, err
 	}

@@ -84,7 +84,9 @@ func (d *Document) choice(n *Node, path string, c Choice) error {
 	case n.Kind == String:
 	case n.Kind == Map && len(n.Fields) == 1:
 		f := n.Fields[0]
-		at, name, parameters = f.keyNode(), f.Name, f.Value
+		at = f.keyNode()
+		name = f.Name
+		parameters = f.Value
 	case n.Kind == Map:
 		return d.errorAtNode(n, path, fmt.Sprintf("expected one option, found %d", len(n.Fields)),
 			"indent its parameters below it")

@@ -180,7 +180,8 @@ func (d *Document) find(path string) (at *Node, exact bool) {
 	for steps := parsePath(path); len(steps) > 0; {
 		var step step
 		var next *Node
-		switch step, steps = at.nextStep(steps); {
+		step, steps = at.nextStep(steps)
+		switch {
 		case step.name == "" && at.Kind == List && step.index < len(at.Items):
 			next = at.Items[step.index]
 		case step.name != "" && at.Kind == Map:

@@ -24,7 +24,8 @@ func parsePath(path string) (steps []step) {
 			return nil
 		}
 		index, _ := strconv.Atoi(m[2])
-		steps, rest = append(steps, step{m[1], index}), rest[len(m[0]):]
+		steps = append(steps, step{m[1], index})
+		rest = rest[len(m[0]):]
 	}
 	return steps
 }
@@ -57,7 +58,8 @@ func (d *Document) Set(path, value, origin string) error {
 	for len(list) > 0 {
 		n := *at
 		var s step
-		switch s, list = n.nextStep(list); {
+		s, list = n.nextStep(list)
+		switch {
 		case s.name == "":
 			walked += fmt.Sprintf("[%d]", s.index)
 			if n.Kind == Null {
@@ -154,7 +156,9 @@ func (d *Document) Select(path string, names []string, origin string) {
 	list := &Node{Kind: List, Origin: origin}
 	before, exact := d.find(path)
 	if exact && before.Kind == List {
-		list.Line, list.Column, list.Origin = before.Line, before.Column, before.Origin
+		list.Line = before.Line
+		list.Column = before.Column
+		list.Origin = before.Origin
 	}
 	for _, name := range names {
 		items := d.Choices(path, name)

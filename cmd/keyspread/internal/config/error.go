@@ -155,7 +155,8 @@ func printable(text string) string {
 
 func truncate(text string, runes int) string {
 	for at := range text {
-		if runes--; runes < 0 {
+		runes--
+		if runes < 0 {
 			return text[:at] + "…"
 		}
 	}

@@ -81,7 +81,8 @@ func LoadAll[T any](r io.Reader, name string, edits ...Edit) ([]*T, []*Document,
 			return nil, nil, err
 		}
 		if d.Root != nil {
-			values, kept = append(values, value), append(kept, d)
+			values = append(values, value)
+			kept = append(kept, d)
 		}
 	}
 	return values, kept, nil

@@ -83,7 +83,8 @@ func (d *Document) convert(v ast.Node, origin string) (*Node, error) {
 	case *ast.FloatNode:
 		n.Kind, n.Text = Number, v.Token.Value
 	case *ast.InfinityNode, *ast.NanNode:
-		n.Kind, n.Text = Number, v.GetToken().Value
+		n.Kind = Number
+		n.Text = v.GetToken().Value
 	case *ast.StringNode:
 		n.Kind, n.Text = String, v.Value
 		quoted := v.Token.Type == token.SingleQuoteType || v.Token.Type == token.DoubleQuoteType

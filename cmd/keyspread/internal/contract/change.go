@@ -132,7 +132,8 @@ func (k *checker) changeRule() *RuleResult {
 		joinSteps(list), describeMove(c.KeysMovedShare, c.ExpectedShare, c.CleanSplit))
 	switch {
 	case to.Partitions < from.Partitions:
-		r.Passed, r.Message = false, shrinkMessage(from.Partitions, to.Partitions)
+		r.Passed = false
+		r.Message = shrinkMessage(from.Partitions, to.Partitions)
 		return r
 	case from.Client.IgnoresKey() && to.Client.IgnoresKey():
 		r.Message = "Changing " + joinSteps(list) + " is safe because the client ignores keys."

@@ -271,7 +271,8 @@ func (k *checker) compareClients() []ClientResult {
 			continue
 		}
 		r := k.compare(other, k.checked.Partitions)
-		r.Allowed, r.Proposed = slices.Contains(k.AllowedClients, other), other == k.checked.Client
+		r.Allowed = slices.Contains(k.AllowedClients, other)
+		r.Proposed = other == k.checked.Client
 		list = append(list, r)
 	}
 	return list

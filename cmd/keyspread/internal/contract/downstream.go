@@ -16,17 +16,21 @@ func (k *checker) coPartitionedWith() *RuleResult {
 	}
 	r := k.result(RuleCoPartitionedWith, Share)
 	all := 1.0
-	r.Limit, r.Observed, r.Passed = &all, &all, true
+	r.Limit = &all
+	r.Observed = &all
+	r.Passed = true
 	var problems []string
 	for _, topic := range k.CoPartitionedWith {
 		other := k.other(topic)
 		if other == nil {
-			problems, r.Observed = append(problems, unknownTopic(topic)), nil
+			problems = append(problems, unknownTopic(topic))
+			r.Observed = nil
 			continue
 		}
 		if !tablesAgree(k.Contract, other) {
 			problem := fmt.Sprintf("A routing table puts keys on other partitions than in %s.", topic)
-			problems, r.Observed = append(problems, problem), nil
+			problems = append(problems, problem)
+			r.Observed = nil
 			continue
 		}
 		from, to := k.checked, k.topicOf(other)
@@ -46,7 +50,8 @@ func (k *checker) coPartitionedWith() *RuleResult {
 		problems = append(problems, problem+".")
 	}
 	if len(problems) > 0 {
-		r.Passed, r.Message = false, strings.Join(problems, " ")+" Joins need the same count, client and key encoding."
+		r.Passed = false
+		r.Message = strings.Join(problems, " ") + " Joins need the same count, client and key encoding."
 		return r
 	}
 	r.Message = fmt.Sprintf("Keys are on the same partitions as in %s.", join(k.CoPartitionedWith, "and"))
@@ -86,7 +91,9 @@ func (k *checker) deadLetterOf() *RuleResult {
 		return r
 	}
 	n := k.checked.Partitions
-	r.Limit, r.Observed, r.Passed = new(float64(source.Partitions)), new(float64(n)), n >= source.Partitions
+	r.Limit = new(float64(source.Partitions))
+	r.Observed = new(float64(n))
+	r.Passed = n >= source.Partitions
 	r.Message = fmt.Sprintf("The topic has %s, and its source %s has %s.",
 		units.Plural(n, k.checked.Client.Unit), source.Topic, count(source.Partitions))
 	if !r.Passed {
@@ -144,11 +151,14 @@ func (k *checker) threads() *RuleResult {
 		reached /= gcd(k.checked.Partitions, w.Count)
 	}
 	if by.IgnoresKey() {
-		r.Limit, r.Message = new(float64(w.Count)), fmt.Sprintf(
+		r.Limit = new(float64(w.Count))
+		r.Message = fmt.Sprintf(
 			"Client %s does not hash keys. Name the threads' hash, as in {count: %d, hash: murmur2}.", by.Name, w.Count)
 		return r
 	}
-	r.Limit, r.Observed, r.Passed = new(float64(w.Count)), new(float64(reached)), reached == w.Count
+	r.Limit = new(float64(w.Count))
+	r.Observed = new(float64(reached))
+	r.Passed = reached == w.Count
 	threads, partitions := units.Plural(w.Count, "thread"), units.Plural(k.checked.Partitions, k.checked.Client.Unit)
 	seen := ""
 	if k.sample.keys > 0 {
@@ -214,10 +224,13 @@ func (k *checker) offsetAsVersion() *RuleResult {
 	}
 	change := "change"
 	if from == to && len(k.AllowedGrowth) > 0 && slices.Max(k.AllowedGrowth) > from.Partitions {
-		to.Partitions, change = slices.Max(k.AllowedGrowth), "allowed growth"
+		to.Partitions = slices.Max(k.AllowedGrowth)
+		change = "allowed growth"
 	}
 	none := 0.0
-	r.Limit, r.Observed, r.Passed = &none, &none, true
+	r.Limit = &none
+	r.Observed = &none
+	r.Passed = true
 	if from == to {
 		r.Message = "The partition count is fixed, so offsets are valid versions."
 		return r

@@ -105,7 +105,9 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 	var contracts []*Contract
 	for i, d := range docs {
 		c, original := &files[i].Contract, originals[d]
-		c.Name, c.Line, c.lines = name, d.Root.Line, map[string]int{}
+		c.Name = name
+		c.Line = d.Root.Line
+		c.lines = map[string]int{}
 		for _, f := range d.Root.Fields {
 			c.lines[f.Name] = f.Line
 		}

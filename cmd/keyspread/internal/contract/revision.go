@@ -195,7 +195,9 @@ func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
 func runGit(ctx context.Context, dir string, args ...string) ([]byte, error) {
 	var stdout, stderr bytes.Buffer
 	command := exec.CommandContext(ctx, "git", args...)
-	command.Dir, command.Stdout, command.Stderr = dir, &stdout, &stderr
+	command.Dir = dir
+	command.Stdout = &stdout
+	command.Stderr = &stderr
 	if err := command.Run(); err != nil {
 		if message, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n"); message != "" {
 			err = errors.New(message)

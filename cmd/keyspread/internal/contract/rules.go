@@ -84,7 +84,9 @@ func (k *checker) maxImbalance() *RuleResult {
 	if planned, err := k.plannedLoads(k.checked.Partitions); err != nil {
 		k.warn(finding.Finding{Code: RoutingIgnored, Subject: RuleMaxImbalance})
 	} else if total := floats.Sum(planned); total > 0 {
-		subject, loads, hot = "Imbalance with the plan's routing", planned, nil
+		subject = "Imbalance with the plan's routing"
+		loads = planned
+		hot = nil
 		imbalance = new(max(1, slices.Max(loads)*float64(len(loads))/total))
 		if math.Abs(*imbalance/k.MaxImbalance-1) <= 1e-9 { // Do not fail because of rounding.
 			imbalance = &k.MaxImbalance
@@ -220,7 +222,9 @@ func (k *checker) acceptsIdle() bool {
 func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	r := k.result(rule, Keys)
 	limit, observed := float64(lower), float64(k.sample.keys)
-	r.Limit, r.Observed, r.Passed = &limit, &observed, k.sample.keys >= lower
+	r.Limit = &limit
+	r.Observed = &observed
+	r.Passed = k.sample.keys >= lower
 	r.Message = "The sample has " + units.Plural(k.sample.keys, "distinct key")
 	return r
 }
@@ -234,7 +238,9 @@ func (k *checker) scannedTopic() *RuleResult {
 	scan := k.scan
 	r := k.result(RuleTopic, Partitions)
 	limit, observed := float64(k.Contract.Partitions), float64(scan.Partitions)
-	r.Limit, r.Observed, r.Passed = &limit, &observed, observed <= limit
+	r.Limit = &limit
+	r.Observed = &observed
+	r.Passed = observed <= limit
 	r.Message = fmt.Sprintf("Topic %s has %s", scan.Topic, units.Plural(scan.Partitions, "partition"))
 	if observed != limit {
 		r.Message += ", but the contract says " + count(k.Contract.Partitions)
@@ -256,7 +262,8 @@ func (k *checker) allowedGrowth() *RuleResult {
 	}
 	r := k.result(RuleAllowedGrowth, Partitions)
 	observed := float64(n)
-	r.Observed, r.Passed = &observed, n == present || k.mayGrowTo(n)
+	r.Observed = &observed
+	r.Passed = n == present || k.mayGrowTo(n)
 	for _, allowed := range k.AllowedGrowth {
 		r.Allowed = append(r.Allowed, strconv.Itoa(allowed))
 	}
@@ -281,7 +288,9 @@ func (k *checker) allowedClients() *RuleResult {
 	}
 	r := k.result(RuleAllowedClients, Share)
 	all := 1.0
-	r.Limit, r.Observed, r.Passed = &all, &all, true
+	r.Limit = &all
+	r.Observed = &all
+	r.Passed = true
 	for _, client := range k.AllowedClients {
 		r.Allowed = append(r.Allowed, client.Name)
 	}

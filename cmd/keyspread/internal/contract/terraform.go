@@ -182,7 +182,8 @@ func Merge(contracts, resources []*Contract) ([]*Contract, error) {
 	var all, declared []*Contract
 	for _, c := range contracts {
 		if c.manifest || findTopic(resources, c.Topic) == nil {
-			all, c.notInPlan = append(all, c), !c.manifest && len(resources) > 0
+			all = append(all, c)
+			c.notInPlan = !c.manifest && len(resources) > 0
 			continue
 		}
 		declared = append(declared, c)
@@ -193,9 +194,12 @@ func Merge(contracts, resources []*Contract) ([]*Contract, error) {
 			merged := *c
 			if r.resource.deleted { // Limits do not apply to it.
 				merged = *r
-				merged.Name, merged.Line, merged.Acknowledged = c.Name, c.Line, c.Acknowledged
+				merged.Name = c.Name
+				merged.Line = c.Line
+				merged.Acknowledged = c.Acknowledged
 			}
-			merged.Partitions, merged.resource = r.Partitions, new(*r.resource)
+			merged.Partitions = r.Partitions
+			merged.resource = new(*r.resource)
 			merged.resource.declared = c.Partitions
 			all = append(all, &merged)
 		}

@@ -46,7 +46,8 @@ func ReadBenchmark(r io.Reader, name string) ([]StoreConstant, error) {
 		store, workload, consumers := parts[1], parts[2], cmp.Or(parts[3], "1")
 		i := slices.IndexFunc(all, func(s *storeRuns) bool { return s.store == store && s.consumers == consumers })
 		if i < 0 {
-			i, all = len(all), append(all, &storeRuns{store, consumers, result.Clone(), map[string][]float64{}})
+			i = len(all)
+			all = append(all, &storeRuns{store, consumers, result.Clone(), map[string][]float64{}})
 		}
 		if err := all[i].add(workload, result); err != nil {
 			return fmt.Errorf("%q %w", "Benchmark"+store, err)
@@ -107,7 +108,8 @@ func (s *storeRuns) summary() StoreConstant {
 	if sizes := s.values["new B/entry"]; sizes != nil {
 		c.Source = "heap size per completed key"
 		c.BytesPerEntry = s.median("new B/entry")
-		c.BytesPerEntryMin, c.BytesPerEntryMax = slices.Min(sizes), slices.Max(sizes)
+		c.BytesPerEntryMin = slices.Min(sizes)
+		c.BytesPerEntryMax = slices.Max(sizes)
 	}
 	return c
 }

@@ -42,7 +42,8 @@ func splitBlockSize(n int64, p float64) FilterSize {
 	const block = blockBits / 8
 	f.Bytes = (f.Bytes + block - 1) / block * block
 	f.TwoGenerationsBytes = 2 * f.Bytes
-	f.MB, f.TwoGenerationsMB = mb(f.Bytes), mb(f.TwoGenerationsBytes)
+	f.MB = mb(f.Bytes)
+	f.TwoGenerationsMB = mb(f.TwoGenerationsBytes)
 	return f
 }
 
@@ -68,7 +69,8 @@ func cuckooSize(n int64, target float64, fingerprint int) FilterSize {
 func (f FilterSize) sized(n int64, generations int64) FilterSize {
 	f.Bytes = int64(math.Ceil(float64(n) * f.BitsPerKey / 8))
 	f.TwoGenerationsBytes = generations * f.Bytes
-	f.MB, f.TwoGenerationsMB = mb(f.Bytes), mb(f.TwoGenerationsBytes)
+	f.MB = mb(f.Bytes)
+	f.TwoGenerationsMB = mb(f.TwoGenerationsBytes)
 	f.DroppedPerTTL = float64(n) * f.Target
 	return f
 }

@@ -220,10 +220,13 @@ func (r *SizeResult) count() error {
 			times(big.NewInt(r.Keys), estimate.EntryBytes)); err != nil {
 			return err
 		}
-		estimate.GB, estimate.GiB = gb(estimate.Bytes), gib(estimate.Bytes)
+		estimate.GB = gb(estimate.Bytes)
+		estimate.GiB = gib(estimate.Bytes)
 		r.Estimates = append(r.Estimates, estimate)
 	}
-	r.Bytes, r.GB, r.GiB = r.Estimates[0].Bytes, r.Estimates[0].GB, r.Estimates[0].GiB
+	r.Bytes = r.Estimates[0].Bytes
+	r.GB = r.Estimates[0].GB
+	r.GiB = r.Estimates[0].GiB
 	return nil
 }
 
@@ -231,7 +234,9 @@ func (r *SizeResult) stores() error {
 	own := r.Parameters.Benchmarked
 	for i, c := range slices.Concat(own, storeConstants) {
 		if len(own) > 0 && i >= len(own) {
-			c.ClaimsPerSecond, c.BatchClaimsPerSecond, c.ClaimsSource = 0, 0, ""
+			c.ClaimsPerSecond = 0
+			c.BatchClaimsPerSecond = 0
+			c.ClaimsSource = ""
 		}
 		s := StoreSize{StoreConstant: c}
 		if c.BytesPerEntry > 0 {
@@ -241,7 +246,9 @@ func (r *SizeResult) stores() error {
 				return err
 			}
 			inGB, inGiB := gb(bytes), gib(bytes)
-			s.Bytes, s.GB, s.GiB = &bytes, &inGB, &inGiB
+			s.Bytes = &bytes
+			s.GB = &inGB
+			s.GiB = &inGiB
 		}
 		load := func(capacity float64) *float64 {
 			if capacity == 0 {

@@ -256,7 +256,9 @@ func readLogDirs(src *source, in *collector) error {
 		if err == io.ErrUnexpectedEOF {
 			readErr = truncatedJSON()
 		}
-		readErr.Name, readErr.Line, readErr.Err = src.name, line+1, err
+		readErr.Name = src.name
+		readErr.Line = line + 1
+		readErr.Err = err
 		return readErr
 	}
 	for _, broker := range cluster.Brokers {

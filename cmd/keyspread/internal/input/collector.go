@@ -318,7 +318,8 @@ func (in *collector) tolerate(err *ReadError) error {
 	}
 	if in.skipped >= in.SkipBad {
 		in.firstBad = cmp.Or(in.firstBad, err)
-		if in.badLines++; in.badLines > maxBadLines {
+		in.badLines++
+		if in.badLines > maxBadLines {
 			return in.firstBad
 		}
 		return nil

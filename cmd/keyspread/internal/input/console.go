@@ -89,7 +89,8 @@ func (l *consoleLine) split(line, separator []byte) {
 		if n < 0 {
 			break
 		}
-		l.fields, line = append(l.fields, line[:skip+n]), line[skip+n+len(separator):]
+		l.fields = append(l.fields, line[:skip+n])
+		line = line[skip+n+len(separator):]
 	}
 	l.fields = append(l.fields, line)
 }
@@ -204,7 +205,8 @@ func separatorAfterLabel(s sample) (separator []byte, ok bool) {
 		for _, label := range labels {
 			if _, rest, found := cutLabelled(line, label); found {
 				if !ok {
-					separator, ok = bytes.Clone(leadingSeparator.Find(rest)), true
+					separator = bytes.Clone(leadingSeparator.Find(rest))
+					ok = true
 				}
 				for len(rest) > 0 && !bytes.HasPrefix(rest, separator) {
 					separator = separator[:len(separator)-1]
@@ -236,7 +238,8 @@ func separatorBeforeJSON(s sample) []byte {
 func splitConsole(s sample, separator []byte) (lines []consoleLine) {
 	for line := range s.lines() {
 		var l consoleLine
-		if l.split(line, separator); len(line) > 0 {
+		l.split(line, separator)
+		if len(line) > 0 {
 			lines = append(lines, l)
 		}
 	}
@@ -326,7 +329,8 @@ func (c *consoleLayout) findKeyByShape(lines []consoleLine) bool {
 	}
 	lowest, highest := math.MaxInt, 0
 	for _, l := range lines {
-		lowest, highest = min(lowest, len(l.fields)), max(highest, len(l.fields))
+		lowest = min(lowest, len(l.fields))
+		highest = max(highest, len(l.fields))
 	}
 	if lowest != key+2 {
 		return false
@@ -392,7 +396,8 @@ func readDumpLog(src *source, in *collector) error {
 	var segment row // holds the partition of the current segment
 	err := readRows(src, in, func(line []byte, r *row) (bool, *ReadError) {
 		if m := dumpSegment.FindSubmatch(line); m != nil {
-			if segment = (row{}); m[1] == nil {
+			segment = (row{})
+			if m[1] == nil {
 				return false, nil
 			}
 			if topic = cmp.Or(topic, string(m[1])); topic != string(m[1]) {
@@ -413,7 +418,8 @@ func readDumpLog(src *source, in *collector) error {
 		if bytes.HasPrefix(rest, []byte(" endTxnMarker: ")) || bytes.HasPrefix(rest, []byte(" controlType: ")) {
 			return false, nil
 		}
-		r.observed, r.null = segment.observed, string(m[2]) == "-1"
+		r.observed = segment.observed
+		r.null = string(m[2]) == "-1"
 		digits, _ := cutNumber(line[len("| offset: "):])
 		r.setOffset(digits)
 		r.bytes, _ = parseUint(m[3]) // A tombstone has size -1 and counts as 0.

@@ -194,7 +194,8 @@ func (d *tableReader) start(t table) error {
 	}
 	with, header := "without", []string(nil)
 	if in.header {
-		with, header = "with", d.texts()
+		with = "with"
+		header = d.texts()
 	}
 	in.layout = fmt.Sprintf("%s %s a header: %s", in.format, with, in.describe(d.columns, header))
 	in.reportFormat()
@@ -320,7 +321,10 @@ func (d *tableReader) value(column int, r role) (text []byte, null bool) {
 func (d *tableReader) fieldError(column int, err *ReadError) *ReadError {
 	text, _ := d.field(column)
 	line, offset := position(d.raw, int(d.fields[column].start))
-	err.Name, err.Line, err.Column, err.Text = d.in.name, d.line+line, offset, quote(text)
+	err.Name = d.in.name
+	err.Line = d.line + line
+	err.Column = offset
+	err.Text = quote(text)
 	return err
 }
 

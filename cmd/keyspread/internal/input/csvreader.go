@@ -69,7 +69,9 @@ func (b *csvBatch) Read(p []byte) (int, error) {
 func (b *csvBatch) parse(text []byte, separator byte, last bool) {
 	*b = csvBatch{records: b.records[:0], fields: b.fields[:0], separator: separator, unread: text}
 	parser := csv.NewReader(b)
-	parser.Comma, parser.FieldsPerRecord, parser.ReuseRecord = rune(separator), -1, true
+	parser.Comma = rune(separator)
+	parser.FieldsPerRecord = -1
+	parser.ReuseRecord = true
 	parser.LazyQuotes = true // TSV often has quotes in unquoted fields. Quoted fields are checked by unquote.
 	for b.length < len(text) {
 		cells, end := []string{""}, b.length+blankLine(text[b.length:])
@@ -85,7 +87,8 @@ func (b *csvBatch) parse(text []byte, separator byte, last bool) {
 		if !last && end == len(text) && len(raw) <= maxLine && (!terminated || err != nil) {
 			return
 		}
-		if b.err = err; err != nil {
+		b.err = err
+		if err != nil {
 			err.Line += b.lines
 			return
 		}
@@ -149,7 +152,8 @@ func unquote(raw []byte) (text []byte, length int) {
 		if raw[i] != '"' {
 			continue
 		}
-		if i++; i == len(raw) || raw[i] != '"' {
+		i++
+		if i == len(raw) || raw[i] != '"' {
 			if text = raw[1 : i-1]; bytes.IndexByte(text, '"') >= 0 { // ReplaceAll always allocates.
 				text = bytes.ReplaceAll(text, []byte(`""`), []byte(`"`))
 			}

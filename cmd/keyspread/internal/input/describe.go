@@ -148,7 +148,8 @@ func parseReplicas(line string) (p cluster.Partition, ok bool) {
 			*ids = append(*ids, id)
 		}
 	}
-	if p.Leader = cluster.NoLeader; leader != nil {
+	p.Leader = cluster.NoLeader
+	if leader != nil {
 		p.Leader = leader[0]
 	}
 	return p, isSubset(leader, p.ISR) && isSubset(p.ISR, p.Replicas) && len(p.Adding) < len(p.Replicas)

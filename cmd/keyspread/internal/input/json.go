@@ -136,7 +136,9 @@ type jsonObject struct {
 }
 
 func (b *jsonBatch) parse(text []byte, _ error) {
-	b.objects, b.members, b.length = b.objects[:0], b.members[:0], 0
+	b.objects = b.objects[:0]
+	b.members = b.members[:0]
+	b.length = 0
 	b.decoder.Reset(bytes.NewBuffer(text), lenientJSON...)
 	for b.decoder.PeekKind() == '{' {
 		start, first := b.length+bytes.IndexByte(text[b.length:], '{'), len(b.members)
@@ -145,7 +147,8 @@ func (b *jsonBatch) parse(text []byte, _ error) {
 		if err != nil || end-start > maxLine {
 			return
 		}
-		b.objects, b.length = append(b.objects, jsonObject{text[start:end], b.members[first:]}), end
+		b.objects = append(b.objects, jsonObject{text[start:end], b.members[first:]})
+		b.length = end
 	}
 }
 
@@ -173,7 +176,8 @@ func (j *jsonReader) addBatch(b *jsonBatch) error {
 	for {
 		j.skipBadObject()
 		w := j.src.window()
-		if j.consume(len(w) - len(bytes.TrimLeft(w, jsonSpace))); len(j.src.window()) == 0 {
+		j.consume(len(w) - len(bytes.TrimLeft(w, jsonSpace)))
+		if len(j.src.window()) == 0 {
 			return nil
 		}
 		if complete, err := j.next(); !complete || err != nil {
@@ -233,7 +237,9 @@ func (j *jsonReader) errorAt(part []byte, err *ReadError) *ReadError {
 	if line == 0 {
 		column += j.column
 	}
-	err.Name, err.Line, err.Column = j.src.name, j.src.line+line, column
+	err.Name = j.src.name
+	err.Line = j.src.line + line
+	err.Column = column
 	return err
 }
 
@@ -290,7 +296,8 @@ func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError)
 			return index, j.errorAt(m.value, &ReadError{Problem: "duplicate member " + quote(m.name)})
 		}
 		if string(m.name) == topicMember && j.in.format != NDJSON && !bytes.Equal(m.value, j.topic) {
-			j.severalTopics, j.topic = j.topic != nil, bytes.Clone(m.value)
+			j.severalTopics = j.topic != nil
+			j.topic = bytes.Clone(m.value)
 		}
 	}
 	if index[keyRole] >= 0 || !strings.Contains(j.columns.Key, "+") {
@@ -318,7 +325,8 @@ func (j *jsonReader) row(o jsonObject) *ReadError {
 	if first {
 		in.layout += ": " + in.describe(index, j.firstNames)
 	}
-	if j.reportFormat(); readErr != nil {
+	j.reportFormat()
+	if readErr != nil {
 		return readErr
 	}
 	r, key := row{records: 1, null: true}, object
@@ -394,7 +402,8 @@ func (j *jsonReader) missingKey(object []byte, members []jsonMember) *ReadError 
 	names := j.in.Columns
 	key := quote([]byte(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn)))
 	fix := "write " + key + ":null for the null key"
-	if names.Key = ""; j.in.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
+	names.Key = ""
+	if j.in.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
 		fix = "choose the key member, as in " + names.suggestKey(jsonNames(members)) + " or " + fix
 	}
 	return &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
@@ -486,7 +495,8 @@ func jsonText(value []byte) (text []byte, ok bool) {
 	if value[0] != '"' {
 		return value, true
 	}
-	text, ok = value[1:len(value)-1], true
+	text = value[1 : len(value)-1]
+	ok = true
 	if bytes.IndexByte(text, '\\') >= 0 {
 		// Decode only the escapes, because unquoting the whole string would replace invalid UTF-8.
 		text = jsonEscapes.ReplaceAllFunc(text, func(escapes []byte) []byte {
@@ -534,7 +544,8 @@ func sniffDocument(s sample) (reason string, ok bool) {
 	}
 	end, err := new(jsonScanner).scan(text)
 	if err == io.ErrUnexpectedEOF {
-		end, err = len(text), nil
+		end = len(text)
+		err = nil
 	}
 	return "because it starts with multi-line JSON", err == nil && bytes.Contains(text[:end], newlineByte)
 }

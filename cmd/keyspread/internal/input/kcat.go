@@ -64,7 +64,8 @@ func sniffKcatPOKS(s sample) (reason string, ok bool) {
 		if readErr != nil {
 			return "", false
 		}
-		if lines++; len(p.key) > 0 && !isInteger(p.key) {
+		lines++
+		if len(p.key) > 0 && !isInteger(p.key) {
 			keys = true
 		}
 		if last, again := offsets[string(p.partition)]; again && p.offset <= last {
@@ -173,7 +174,8 @@ func readKcat(src *source, in *collector, parse lineParser) error {
 }
 
 func (in *collector) kcatKey(r *row, text []byte) {
-	r.key, r.null = text, in.isNull(text)
+	r.key = text
+	r.null = in.isNull(text)
 	if len(text) == 0 && !r.null {
 		in.emptyKeys++
 	}

@@ -47,7 +47,10 @@ func readKeys(src *source, in *collector) error {
 			nullTexts[string(text)]++
 		}
 		if err != nil {
-			err.Name, err.Line, err.Column, err.Text = src.name, number, 1, quote(text)
+			err.Name = src.name
+			err.Line = number
+			err.Column = 1
+			err.Text = quote(text)
 		}
 		if err := in.tolerate(err); err != nil {
 			return err
@@ -102,8 +105,10 @@ func (s sample) find(percent int, match func(line []byte) bool) (first []byte) {
 		if len(line) == 0 {
 			continue
 		}
-		if lines++; match(line) {
-			if matches++; first == nil {
+		lines++
+		if match(line) {
+			matches++
+			if first == nil {
 				first = line
 			}
 		}
@@ -234,6 +239,7 @@ func CheckKeys(text []byte, name string) error {
 	if readErr == nil {
 		return nil
 	}
-	readErr.Name, readErr.Fix = displayName(name), ""
+	readErr.Name = displayName(name)
+	readErr.Fix = ""
 	return readErr
 }

@@ -237,7 +237,8 @@ func (m *MemoryLimit) check(n int) error {
 	if m == nil {
 		return nil
 	}
-	if m.pending += n; m.pending < 64<<10 {
+	m.pending += n
+	if m.pending < 64<<10 {
 		return nil
 	}
 	m.pending = 0

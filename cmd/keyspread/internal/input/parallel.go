@@ -68,7 +68,8 @@ func readChunks[B any](src *source, border string, parse func(*B, []byte, error)
 			s.text = s.text[:i+1]
 		}
 		input.pos += len(s.text)
-		c.text, c.err = append(c.text[:0], s.text...), nil
+		c.text = append(c.text[:0], s.text...)
+		c.err = nil
 		if ended = s.whole; ended {
 			c.err = input.err
 		}
@@ -86,7 +87,10 @@ func readChunks[B any](src *source, border string, parse func(*B, []byte, error)
 			text = rest
 			parse(&c.parsed, text, c.err)
 		}
-		src.buf, src.pos, src.end, src.err = text, 0, len(text), c.err
+		src.buf = text
+		src.pos = 0
+		src.end = len(text)
+		src.err = c.err
 		err := use(&c.parsed)
 		rest = append(rest[:0], src.window()...)
 		retryAt = len(rest) + len(rest)/4

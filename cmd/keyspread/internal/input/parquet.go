@@ -174,7 +174,8 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 
 // nextGroup opens the next row group, or returns io.EOF.
 func (p *parquetReader) nextGroup() error {
-	if p.closeGroup(); p.groups == len(p.parquet.RowGroups()) {
+	p.closeGroup()
+	if p.groups == len(p.parquet.RowGroups()) {
 		return io.EOF
 	}
 	group, m := p.parquet.RowGroups()[p.groups], &p.parquet.Metadata().RowGroups[p.groups]
@@ -182,9 +183,11 @@ func (p *parquetReader) nextGroup() error {
 		if err := checkPages(p.file, &m.Columns[c.index].MetaData); err != nil {
 			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
 		}
-		c.reader, c.values = parquet.NewColumnChunkValueReader(group.ColumnChunks()[c.index]), nil
+		c.reader = parquet.NewColumnChunkValueReader(group.ColumnChunks()[c.index])
+		c.values = nil
 	}
-	p.groups, p.left = p.groups+1, group.NumRows()
+	p.groups = p.groups + 1
+	p.left = group.NumRows()
 	return nil
 }
 
@@ -332,7 +335,8 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 		return nil, readErr
 	}
 	readErr.Problem = fmt.Sprintf("column %s is a %s", column.name, escaped(c.Type().String()))
-	column.index, column.kind = c.Index(), c.Type().Kind()
+	column.index = c.Index()
+	column.kind = c.Type().Kind()
 	whole, decimal := true, false // Dates, times and decimals may also be stored as integers.
 	if l := c.Type().LogicalType(); l != nil {
 		switch l := l.Value.(type) {
@@ -443,7 +447,8 @@ func (c *parquetColumn) initTime(in *parquet.Column) (*parquetColumn, *ReadError
 		return nil, readErr
 	}
 	readErr.Problem = fmt.Sprintf("column %s is a %s, not a time", c.name, escaped(in.Type().String()))
-	c.index, c.kind = in.Index(), in.Type().Kind()
+	c.index = in.Index()
+	c.kind = in.Type().Kind()
 	fits := c.kind == parquet.Int64 || c.kind == parquet.Int32 || c.kind == parquet.ByteArray
 	if converted := in.Type().ConvertedType(); converted != nil {
 		switch *converted {

@@ -110,19 +110,21 @@ func damagedProfile(name string, text []byte, err error) error {
 	}
 	at := int64(-1)
 	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
-		at, e.Problem = syntax.Offset-1, "not JSON: "+err.Error()
+		at = syntax.Offset - 1
+		e.Problem = "not JSON: " + err.Error()
 		var value json.RawMessage
 		switch d := json.NewDecoder(bytes.NewReader(text)); d.Decode(&value) {
 		case nil:
-			at, e.Problem = d.InputOffset(), "unexpected text after the profile"
+			at = d.InputOffset()
+			e.Problem = "unexpected text after the profile"
 			at += int64(len(text[at:]) - len(bytes.TrimLeft(text[at:], jsonSpace)))
 			e.Fix = "keep one profile per file and combine them with keyspread merge"
 		case io.ErrUnexpectedEOF:
 			e.Problem, e.Fix = "the JSON ends in the middle", "the file is truncated: recreate it with keyspread merge"
 		}
 	} else if wrongType := (*json.UnmarshalTypeError)(nil); errors.As(err, &wrongType) {
-		at, e.Problem = wrongType.Offset-1,
-			fmt.Sprintf("%s is a %s, which is the wrong type", wrongType.Field, escaped(wrongType.Value))
+		at = wrongType.Offset - 1
+		e.Problem = fmt.Sprintf("%s is a %s, which is the wrong type", wrongType.Field, escaped(wrongType.Value))
 	} else if schemaErr := (*profile.SchemaError)(nil); errors.As(err, &schemaErr) {
 		e.Problem, e.Fix = schemaErr.Problem, schemaErr.Fix
 	}
@@ -177,7 +179,9 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		key := keys.Key(i)
 		readErr := in.addFrom(keys, i)
 		if readErr != nil {
-			readErr.Name, readErr.Line, readErr.Text = in.name, i+1, quote(key)
+			readErr.Name = in.name
+			readErr.Line = i + 1
+			readErr.Text = quote(key)
 		}
 		if err := in.tolerate(readErr); err != nil {
 			return err

@@ -163,7 +163,8 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 		in.format, in.layout = topicFormat.name, topicFormat.layout
 		return in, topicFormat, nil
 	}
-	if src.skipBOM(); isUTF16(src.sample(len(utf16LittleEndian)).text) {
+	src.skipBOM()
+	if isUTF16(src.sample(len(utf16LittleEndian)).text) {
 		return nil, format{}, &ReadError{Name: src.name, Line: 1, Problem: "this is UTF-16 text", Fix: utf16Fix}
 	}
 	var f format

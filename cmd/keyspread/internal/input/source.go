@@ -161,7 +161,8 @@ func (s *source) copyTo(w io.Writer, limit int64, fix string) (size int64, err e
 	for ; ; s.fill() {
 		n, err := w.Write(s.window())
 		s.pos += n
-		switch size += int64(n); {
+		size += int64(n)
+		switch {
 		case err != nil:
 			return 0, fmt.Errorf("%s: %w", s.name, err)
 		case size > limit:

@@ -27,7 +27,9 @@ func (s sample) split(separator byte) table {
 		text = text[:end]
 	}
 	r := csv.NewReader(bytes.NewReader(text))
-	r.Comma, r.LazyQuotes, r.FieldsPerRecord = rune(separator), true, -1
+	r.Comma = rune(separator)
+	r.LazyQuotes = true
+	r.FieldsPerRecord = -1
 	t := table{separator: separator}
 	for row, err := r.Read(); err == nil && len(t.rows) < maxRows; row, err = r.Read() {
 		t.rows = append(t.rows, row)
@@ -174,7 +176,8 @@ func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadEr
 			continue
 		}
 		with, without := names, names
-		with.Count, without.Count = strconv.Itoa(i+1), noColumn
+		with.Count = strconv.Itoa(i + 1)
+		without.Count = noColumn
 		return &ReadError{
 			Problem: fmt.Sprintf("no key repeats, so column %s may be the record count", quote([]byte(name))),
 			Fix:     fmt.Sprintf("if it is, use %s; otherwise use %s", with.flags(), without.flags()),

@@ -93,7 +93,8 @@ func (c *Client) security(ctx context.Context, config *Config) (opts []kgo.Opt, 
 		if err != nil {
 			return nil, err
 		}
-		c.mechanism, c.principal = mechanism.Name(), cmp.Or(config.Get("sasl.username"), "NAME")
+		c.mechanism = mechanism.Name()
+		c.principal = cmp.Or(config.Get("sasl.username"), "NAME")
 		opts = append(opts, kgo.SASL(mechanism))
 	}
 	return opts, nil

@@ -234,7 +234,8 @@ func (c *Config) Registry() ([]sr.ClientOpt, error) {
 		}
 		if u.User != nil {
 			password, _ := u.User.Password()
-			info, u.User = cmp.Or(info, u.User.Username()+":"+password), nil
+			info = cmp.Or(info, u.User.Username()+":"+password)
+			u.User = nil
 		}
 		urls = append(urls, strings.TrimSuffix(u.String(), "/"))
 	}

@@ -109,7 +109,8 @@ func CombinedScan(sources []Source) *Scan {
 		}
 		for _, r := range source.Scan.Ranges {
 			if known, ok := ranges[r.Partition]; ok {
-				r.Start, r.End = min(r.Start, known.Start), max(r.End, known.End)
+				r.Start = min(r.Start, known.Start)
+				r.End = max(r.End, known.End)
 			}
 			ranges[r.Partition] = r
 		}
@@ -194,7 +195,8 @@ func checkPeriods(sources []Source, t *traffic.Timeline) error {
 		from, to := max(0, source.Scan.Since.Unix()), cmp.Or(max(0, source.Scan.Until.Unix()), now)
 		if len(t.Records) > 0 {
 			first, end := t.Start(0).Unix(), t.Start(len(t.Records)).Unix()
-			from, to = min(max(from, first), end), min(max(to, first), end)
+			from = min(max(from, first), end)
+			to = min(max(to, first), end)
 		}
 		for _, r := range source.Scan.Ranges {
 			if known, ok := since[r.Partition]; !ok || from < known {
@@ -236,7 +238,8 @@ func missingOffsets(sources []Source, all *Scan) (n int64) {
 func overlap(a, b []Range) (Range, bool) {
 	for _, r := range a {
 		if i, ok := slices.BinarySearchFunc(b, r.Partition, func(r Range, p int) int { return r.Partition - p }); ok {
-			r.Start, r.End = max(r.Start, b[i].Start), min(r.End, b[i].End)
+			r.Start = max(r.Start, b[i].Start)
+			r.End = min(r.End, b[i].End)
 			if r.Start < r.End {
 				return r, true
 			}

@@ -111,4 +111,6 @@ func replaceName(target any, f func(partition.Name) partition.Name) bool {
 	return true
 }
 
-func isScalar(t reflect.Type) bool { return t.Kind() <= reflect.Complex128 || t.Kind() == reflect.String }
+func isScalar(t reflect.Type) bool {
+	return t.Kind() <= reflect.Complex128 || t.Kind() == reflect.String
+}

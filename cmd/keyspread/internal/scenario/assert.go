@@ -90,7 +90,8 @@ func (s *Scenario) checkAsserts(o Options, swept bool) (string, *config.Problem)
 	labels := map[string]string{} // maps each way to name a strategy to its limit.label
 	for _, spec := range s.Strategies {
 		full := spec.Label(spec.Differences(s.Strategies)...)
-		labels[full], labels[spec.Label()] = spec.Label(), spec.Label()
+		labels[full] = spec.Label()
+		labels[spec.Label()] = spec.Label()
 		labels[spec.Name] = ""
 		for _, m := range s.Migrations {
 			labels[full+" "+string(m)] = full + " " + string(m)

@@ -99,9 +99,11 @@ func (s *Scenario) stop(m ConsumerChange) sim.Stop {
 		stop.To = int64(*m.Until)
 	}
 	if m.SessionTimeout != nil {
-		stop.Rebalance, stop.SessionTimeout = true, int64(*m.SessionTimeout)
+		stop.Rebalance = true
+		stop.SessionTimeout = int64(*m.SessionTimeout)
 	} else if s.Consumers.Model != FIFO || stop.Restart {
-		stop.Rebalance, stop.SessionTimeout = true, s.Kafka.duration(s.groupProperty("session.timeout.ms"))
+		stop.Rebalance = true
+		stop.SessionTimeout = s.Kafka.duration(s.groupProperty("session.timeout.ms"))
 	}
 	return stop
 }

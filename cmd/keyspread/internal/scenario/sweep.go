@@ -175,7 +175,8 @@ func (f *File) Sweep(o Options, sweeps []Sweep) ([]*Scenario, error) {
 					return nil, err
 				}
 				variants = append(variants, Variant{Spec: varied.Strategies[i], parameterSweep: chosen, scenarioSweep: settings})
-				if count++; count*len(s.Topic.Partitions) > maxSweep {
+				count++
+				if count*len(s.Topic.Partitions) > maxSweep {
 					return nil, tooManyRows()
 				}
 			}
@@ -206,7 +207,8 @@ func tooManyRows() error {
 func product(sweeps []Sweep) int {
 	n := 1
 	for _, s := range sweeps {
-		if n *= len(s.Values); n > maxSweep {
+		n *= len(s.Values)
+		if n > maxSweep {
 			break
 		}
 	}

@@ -29,7 +29,8 @@ func (s *Scenario) setVariants(variants []Variant) {
 		r := &s.Variants[i]
 		r.distinguishing = r.Differences(strategies)
 		label := r.FullLabel()
-		if count[label]++; count[label] > 1 { // Variants that differ only in list items have the same label.
+		count[label]++
+		if count[label] > 1 { // Variants that differ only in list items have the same label.
 			r.ordinal = count[label]
 		}
 	}

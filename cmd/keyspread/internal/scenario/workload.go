@@ -75,8 +75,13 @@ func (g *Groups) population() *Population {
 // unaffected.
 func (s *Scenario) useProfile() {
 	if w := &s.Workload; w.Replay == nil {
-		w.Users, w.Tenants, w.Groups, w.Sessions = nil, nil, nil, nil
-		w.Key, w.Order, w.Profile = "", "", cmp.Or(w.Profile, "keys")
+		w.Users = nil
+		w.Tenants = nil
+		w.Groups = nil
+		w.Sessions = nil
+		w.Key = ""
+		w.Order = ""
+		w.Profile = cmp.Or(w.Profile, "keys")
 	}
 }
 

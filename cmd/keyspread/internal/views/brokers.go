@@ -91,7 +91,9 @@ func brokerRows(r *cluster.Report) (rows []reports.Row) {
 		in, out := rate("records in", b.NetworkIn), rate("records out", b.NetworkOut)
 		disk := number("records on disk", b.Disk)
 		if r.Bytes {
-			in, out, disk = size("network in/s", b.NetworkIn), size("network out/s", b.NetworkOut), size("disk", b.Disk)
+			in = size("network in/s", b.NetworkIn)
+			out = size("network out/s", b.NetworkOut)
+			disk = size("disk", b.Disk)
 		}
 		rows = append(rows, reports.Row{
 			text("broker", strconv.Itoa(b.ID)), count("leaders", b.Leaders), count("replicas", b.Replicas),

@@ -22,7 +22,8 @@ type CheckResults struct {
 // Check shows whether topics satisfy their contracts. Each rule becomes a check.
 func Check(s *CheckResults) *reports.Document {
 	var csv reports.Table
-	s.Schema, s.Passed = schema("check"), true
+	s.Schema = schema("check")
+	s.Passed = true
 	d := &reports.Document{Title: "Contract check", Result: s, Rows: csv.Each}
 	if s.Verdicts != nil && len(s.Verdicts) == 0 { // Only an incomplete result has no list.
 		d.Summarize("No rule was checked: the plan does not create, resize or delete a topic that can be checked.")

@@ -22,7 +22,8 @@ type CompareResults struct {
 // Compare shows how benchmarks have changed. Each time and each allocation count becomes a check.
 func Compare(s *CompareResults) *reports.Document {
 	var csv reports.Table
-	s.Schema, s.Basis = schema("compare"), "measured"
+	s.Schema = schema("compare")
+	s.Basis = "measured"
 	d := &reports.Document{
 		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
 		Basis: "Measured on " + s.Machine + ".",

@@ -303,7 +303,8 @@ func (v reviewView) tenants() *reports.Document {
 		s.Note("To plan dedicated partitions and quotas, add --per-tenant.")
 	}
 	all := Simulate(&simulated)
-	s.Charts, s.Basis = charts(all, "tenant-latency", "tenant-map"), all.Basis
+	s.Charts = charts(all, "tenant-latency", "tenant-map")
+	s.Basis = all.Basis
 	return s
 }
 

@@ -83,7 +83,8 @@ func (v simulation) loadChart(results []*scenario.Row) {
 	for _, r := range results {
 		bars := &reports.Bars{Name: r.Label}
 		for _, l := range r.Load {
-			bars.Values, bars.Even = append(bars.Values, float64(l.Records)), append(bars.Even, l.Even)
+			bars.Values = append(bars.Values, float64(l.Records))
+			bars.Even = append(bars.Even, l.Even)
 		}
 		c.Panels = append(c.Panels, bars)
 	}

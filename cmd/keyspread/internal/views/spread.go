@@ -371,7 +371,8 @@ func topKeyTables(d *reports.Document, results []*placement.Balance) {
 func loadTables(d *reports.Document, r *placement.Balance) {
 	t, loads := d.VerboseTable(spreadName(r)+": all "+r.Unit+"s"), r.Load
 	if len(loads) > 24 {
-		t.Title, loads = spreadName(r)+": the 10 busiest "+r.Unit+"s", first(busiestFirst(r), 10)
+		t.Title = spreadName(r) + ": the 10 busiest " + r.Unit + "s"
+		loads = first(busiestFirst(r), 10)
 	}
 	for _, l := range loads {
 		t.Add(
@@ -462,7 +463,8 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 		if k.Partition != nil {
 			bars.Highlight = fmt.Sprintf("key %s (%s)", inCell(k.Key),
 				units.FormatPercent(placedShare(r, k.Records, k.Bytes)))
-			bars.HighlightIndex, bars.HighlightValue = *k.Partition, float64(r.Of(k.Records, k.Bytes))
+			bars.HighlightIndex = *k.Partition
+			bars.HighlightValue = float64(r.Of(k.Records, k.Bytes))
 			break
 		}
 	}

@@ -95,7 +95,8 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 		err := r.replay(ctx, l)
 		outcome := t.outcome(l)
 		if cause, ok := errors.AsType[notChecked](err); ok {
-			outcome.State, outcome.Reason = NotChecked, cause.Error()
+			outcome.State = NotChecked
+			outcome.Reason = cause.Error()
 		} else if err != nil {
 			return nil, fmt.Errorf("stopped after %d of %d records; repeat the command to resume: %w", i, len(letters), err)
 		}

@@ -95,7 +95,8 @@ func (t *Topic) add(r *kgo.Record) {
 	l := &letter{id: t.idOf(r), partition: r.Partition, timestamp: toTime(r.Timestamp)}
 	var err error
 	if l.Letter, err = headers.Parse(r); err != nil {
-		l.Letter, l.invalid = headers.Letter{Class: malformed, Error: err.Error()}, true
+		l.Letter = headers.Letter{Class: malformed, Error: err.Error()}
+		l.invalid = true
 	}
 	l.DedupKey = slices.Clone(l.DedupKey)
 	t.letters = append(t.letters, l)

@@ -88,13 +88,15 @@ func (s *scanner) round(ctx context.Context) (fetched []batch, failure error) {
 	}
 	var bytes, memory float64
 	for _, b := range s.fetchFromLeaders(ctx) {
-		bytes, memory = bytes+float64(b.bytes), memory+float64(b.memory)
+		bytes = bytes + float64(b.bytes)
+		memory = memory + float64(b.memory)
 		c := b.cursor
 		if errors.Is(b.err, kerr.OffsetOutOfRange) {
 			b.next, b.err = s.skipDeleted(ctx, c)
 		}
 		if b.err != nil {
-			s.stale, failure = true, fmt.Errorf("partition %d, offset %d: %w", c.Partition, c.next, b.err)
+			s.stale = true
+			failure = fmt.Errorf("partition %d, offset %d: %w", c.Partition, c.next, b.err)
 		} else if b.next > c.next {
 			fetched = append(fetched, b)
 			c.seek(b.next)
@@ -161,18 +163,24 @@ func (s *scanner) fetch(ctx context.Context, leader int32, cursors []*cursor, si
 	byPartition := map[int32]*cursor{}
 	for _, c := range cursors {
 		p := kmsg.NewFetchRequestTopicPartition()
-		p.Partition, p.FetchOffset, p.PartitionMaxBytes = int32(c.Partition), c.next, 1<<20
+		p.Partition = int32(c.Partition)
+		p.FetchOffset = c.next
+		p.PartitionMaxBytes = 1 << 20
 		if s.result.SampleWeight > 0 {
 			p.PartitionMaxBytes = sampleBytes
 		}
-		topic.Partitions, byPartition[p.Partition] = append(topic.Partitions, p), c
+		topic.Partitions = append(topic.Partitions, p)
+		byPartition[p.Partition] = c
 	}
 	request := kmsg.NewPtrFetchRequest()
-	request.Topics, request.MinBytes, request.MaxBytes, request.MaxWaitMillis = []kmsg.FetchRequestTopic{topic}, 1,
-		size, 500
+	request.Topics = []kmsg.FetchRequestTopic{topic}
+	request.MinBytes = 1
+	request.MaxBytes = size
+	request.MaxWaitMillis = 500
 	options := kgo.ProcessFetchPartitionOpts{Topic: s.topic, KeepControlRecords: true}
 	if !s.Uncommitted {
-		request.IsolationLevel, options.IsolationLevel = 1, kgo.ReadCommitted()
+		request.IsolationLevel = 1
+		options.IsolationLevel = kgo.ReadCommitted()
 	}
 	response, err := request.RequestWith(ctx, s.client.Broker(int(leader)))
 	if err != nil {

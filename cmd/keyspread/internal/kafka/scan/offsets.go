@@ -78,7 +78,8 @@ func (s *scanner) offsetFindings() (found []finding.Finding) {
 			f.Severity = finding.Blocker
 		}
 		if len(s.cursors) == s.result.Partitions && len(s.cursors) > 1 && sum(counted) > 0 {
-			f.Value, f.Limit = metrics.Imbalance(loads), metrics.Imbalance(counted)
+			f.Value = metrics.Imbalance(loads)
+			f.Limit = metrics.Imbalance(counted)
 		}
 		if blocks || float64(f.Count) > negligible*float64(f.Total) {
 			found = append(found, f)

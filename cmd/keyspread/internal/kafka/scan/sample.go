@@ -64,7 +64,8 @@ func (v *sampleVariance) endBlock() {
 	if v.block.size == 0 {
 		return
 	}
-	if v.blocks++; v.blocks > 1 {
+	v.blocks++
+	if v.blocks > 1 {
 		unread := 1 - float64(v.block.end-v.block.start)/float64(v.block.size)
 		for i, n := range v.current {
 			v.sum += unread * (n - v.previous[i]) * (n - v.previous[i]) / 2

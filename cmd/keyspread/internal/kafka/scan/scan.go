@@ -276,7 +276,8 @@ func (s *scanner) convert(c *cursor, r *kgo.Record, weight int64) (err error) {
 		s.result.EmptyKeys += weight
 	}
 	if s.Tenant != nil && err == nil {
-		if out.Tenant, err = s.Tenant(r); out.Tenant == nil {
+		out.Tenant, err = s.Tenant(r)
+		if out.Tenant == nil {
 			s.noTenant += weight
 		}
 	}

@@ -37,7 +37,8 @@ func (c *cursor) seek(offset int64) {
 	for len(c.blocks) > 0 && c.blocks[0].end <= offset {
 		c.blocks = c.blocks[1:]
 	}
-	if c.next = c.End; len(c.blocks) > 0 {
+	c.next = c.End
+	if len(c.blocks) > 0 {
 		c.next = max(offset, c.blocks[0].start)
 	}
 }
@@ -57,7 +58,8 @@ func listBounds(ctx context.Context, admin *kadm.Client, since, until time.Time,
 		b.start, errs[0] = admin.ListOffsetsAfterMilli(ctx, max(0, since.UnixMilli()), topics...)
 	}
 	b.end, errs[1] = admin.ListEndOffsets(ctx, topics...)
-	if b.until = b.end; !until.IsZero() {
+	b.until = b.end
+	if !until.IsZero() {
 		b.until, errs[2] = admin.ListOffsetsAfterMilli(ctx, max(0, until.UnixMilli()), topics...)
 	}
 	return b, cmp.Or(errs[:]...)
@@ -89,7 +91,9 @@ func (s *scanner) snapshot(ctx context.Context) error {
 			return err
 		}
 	}
-	s.cursors, s.offsets, s.unstable = nil, 0, 0
+	s.cursors = nil
+	s.offsets = 0
+	s.unstable = 0
 	for _, p := range s.Partitions {
 		r, err := visible.of(s.topic, p)
 		if err != nil {

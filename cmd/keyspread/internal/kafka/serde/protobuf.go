@@ -35,7 +35,8 @@ func messageIndex(file protoreflect.FileDescriptor, name string) (index []int, e
 		if message == nil {
 			return nil, fmt.Errorf("the schema has no message %q; name one that it declares", name)
 		}
-		index, messages = append(index, message.Index()), message.Messages()
+		index = append(index, message.Index())
+		messages = message.Messages()
 	}
 	return index, nil
 }
@@ -82,7 +83,8 @@ func appendSorted(dst, payload []byte, message protoreflect.MessageDescriptor) [
 			nested, _ := protowire.ConsumeBytes(field[protowire.SizeTag(number):])
 			copy(nested, appendSorted(nil, nested, d.Message()))
 		}
-		fields[number], payload = append(fields[number], field...), payload[size:]
+		fields[number] = append(fields[number], field...)
+		payload = payload[size:]
 	}
 	for _, number := range slices.Sorted(maps.Keys(fields)) {
 		dst = append(dst, fields[number]...)

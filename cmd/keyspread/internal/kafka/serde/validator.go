@@ -74,7 +74,8 @@ func jsonValidator(reader *jsonschema.Schema, name string) Validator {
 		}
 		id, body, err := header.DecodeID(payload)
 		if err == nil && id != 0 {
-			if payload = body; !json.Valid(body) {
+			payload = body
+			if !json.Valid(body) {
 				return "", fmt.Errorf("the payload has schema %d and is not JSON; use the Schema Registry", id)
 			}
 		}
@@ -161,7 +162,8 @@ func validateAvro(writer, reader *avroFormat, payload []byte) error {
 	node, path := writer.Root(), strings.Split(conflict.Path, ".")
 	want := conflict.WriterType
 	if want == "" { // The writer's record lacks the field.
-		path, want = path[:len(path)-1], "record"
+		path = path[:len(path)-1]
+		want = "record"
 	}
 	for _, name := range path {
 		if i := slices.IndexFunc(node.Fields, func(f avro.SchemaField) bool { return f.Name == name }); i >= 0 {

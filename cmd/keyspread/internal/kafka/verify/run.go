@@ -70,7 +70,9 @@ func newRun(c *Comparison) *run {
 		sending: func(i int, slot int32, at time.Duration, from *bench.Record, _ *kgo.Record) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			r.measurement.Slot[i], r.measurement.Sent[i], r.work[i] = slot, int64(at), from.Work
+			r.measurement.Slot[i] = slot
+			r.measurement.Sent[i] = int64(at)
+			r.work[i] = from.Work
 		},
 		acknowledged: func(slot int32, offset int64) {
 			r.mu.Lock()
@@ -87,7 +89,8 @@ func newRun(c *Comparison) *run {
 	for i, t := range c.layouts[len(c.layouts)-1] {
 		name, size := c.Topic, c.config.Members
 		if i > 0 {
-			name, size = fmt.Sprint(name, "-", i), t.Consumers
+			name = fmt.Sprint(name, "-", i)
+			size = t.Consumers
 		}
 		if size > 0 {
 			r.groups = append(r.groups, &group{name: name, first: members, size: size})
@@ -97,7 +100,8 @@ func newRun(c *Comparison) *run {
 		if size > 0 {
 			g = r.groups[len(r.groups)-1]
 		}
-		g.topics, r.producer.topics = append(g.topics, name), append(r.producer.topics, name)
+		g.topics = append(g.topics, name)
+		r.producer.topics = append(r.producer.topics, name)
 		for p := range t.Partitions {
 			r.slots = append(r.slots, slot{topic: name, partition: int32(p), added: p >= c.layouts[0][i].Partitions})
 		}
@@ -309,7 +313,8 @@ func (r *run) stable() bool {
 		generations, counts := map[int32]bool{}, []int{}
 		for _, m := range g.members {
 			_, generation := m.client.GroupMetadata()
-			generations[generation], counts = true, append(counts, owned[m])
+			generations[generation] = true
+			counts = append(counts, owned[m])
 		}
 		if len(g.members) < g.initialSize(r) || len(generations) > 1 ||
 			len(counts) > 0 && slices.Max(counts)-slices.Min(counts) > len(g.topics) {
@@ -417,7 +422,9 @@ func (r *run) removeMembers(ctx context.Context, client *kafka.Client, group str
 		described, _ := admin.DescribeConsumerGroups(ctx, group)
 		for _, m := range described[group].Members {
 			leave := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-			leave.Group, leave.MemberID, leave.MemberEpoch = group, m.MemberID, -1
+			leave.Group = group
+			leave.MemberID = m.MemberID
+			leave.MemberEpoch = -1
 			client.Request(ctx, leave)
 		}
 		return
