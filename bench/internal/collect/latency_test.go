@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "github.com/keyspread/keyspread/bench/testseed"
 )
 
 // Buckets must be contiguous and at most 1/128 as wide as their lower bound.

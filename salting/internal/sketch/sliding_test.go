@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "github.com/keyspread/keyspread/bench/testseed"
 	"github.com/keyspread/keyspread/salting/internal/sketch"
 )
 
