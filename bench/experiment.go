@@ -143,7 +143,11 @@ func (e *Experiment) checkChanges() error {
 		if err := e.checkChange(now, c); err != nil {
 			return finding.Within(fmt.Sprintf("changes[%d]", i), err)
 		}
-		now = Change{At: c.At, Partitions: cmp.Or(c.Partitions, now.Partitions), Consumers: cmp.Or(c.Consumers, now.Consumers)}
+		now = Change{
+			At:         c.At,
+			Partitions: cmp.Or(c.Partitions, now.Partitions),
+			Consumers:  cmp.Or(c.Consumers, now.Consumers),
+		}
 	}
 	return nil
 }

@@ -107,7 +107,8 @@ func (o Runner) newBatch(first int, experiments []*Experiment) (b batch) {
 	for i, e := range experiments {
 		for s := range e.Strategies {
 			for timing := range sim.Timing(b.timings) {
-				b.specs = append(b.specs, trialSpec{Experiment: e, index: first + i, strategy: s, timing: timing, excluded: noTenant})
+				spec := trialSpec{Experiment: e, index: first + i, strategy: s, timing: timing, excluded: noTenant}
+				b.specs = append(b.specs, spec)
 			}
 		}
 	}

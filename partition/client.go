@@ -13,7 +13,7 @@ const MaxPartitions = math.MaxInt32
 // A Client describes one partitioner of a client library: its hash, its reduction to a partition
 // number, and its handling of null and empty keys. Use [Lookup] or [Clients] to get one.
 type Client struct {
-	Name      string       // preset name, as in --client
+	Name      string       // preset name, for [Lookup]
 	Aliases   []string     // wrappers and frameworks that use the same partitioner
 	System    string       // Kafka, Pulsar, Flink, …
 	Unit      string       // the system's term: partition, shard or subtask

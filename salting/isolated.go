@@ -89,7 +89,8 @@ func (s Isolated) check(partitions int) error {
 	case s.Partitions < 1 || s.Partitions > partition.MaxPartitions:
 		return fmt.Errorf("isolated: %d partitions for hot keys: must be 1 or more", s.Partitions)
 	case !s.OwnTopic && s.Partitions >= partitions:
-		return fmt.Errorf("isolated: %d of %d partitions for hot keys leave none for other keys; use at most %d, or a separate topic",
+		return fmt.Errorf(
+			"isolated: %d of %d partitions for hot keys leave none for other keys; use at most %d, or a separate topic",
 			s.Partitions, partitions, partitions-1)
 	case s.Consumers < 0:
 		return fmt.Errorf("isolated: %d consumers: must be 0 or more", s.Consumers)
@@ -135,7 +136,9 @@ func (r *isolatedRouter) combineLayouts(s Isolated, others int) {
 	if s.OwnTopic {
 		r.layout = partition.Layout{a[0], {Name: s.Name, Partitions: b[0].Partitions, Consumers: s.Consumers}}
 	} else {
-		r.layout = partition.Layout{{Name: a[0].Name, Partitions: a[0].Partitions + b[0].Partitions, Consumers: a[0].Consumers}}
+		shared := a[0]
+		shared.Partitions += b[0].Partitions
+		r.layout = partition.Layout{shared}
 	}
 	r.layout = append(append(r.layout, a[1:]...), b[1:]...)
 	r.cold.slots, r.hot.slots = int32(a.Slots()), int32(b.Slots())

@@ -32,7 +32,9 @@ type pooledRouter struct {
 
 const notFixed = -1
 
-func newPooled(layout partition.Layout, pools []pool, tenantPools []int32, owner TenantOf, keys int) (*pooledRouter, error) {
+func newPooled(
+	layout partition.Layout, pools []pool, tenantPools []int32, owner TenantOf, keys int,
+) (*pooledRouter, error) {
 	if n := layout.Slots(); n > partition.MaxPartitions {
 		return nil, fmt.Errorf("the topics have %d partitions in total, above the limit of %d", n, partition.MaxPartitions)
 	}

@@ -36,7 +36,7 @@
 // # Threads
 //
 // By default each partition has one thread, which processes its records in order. With Config.Concurrency, a free
-// thread takes the oldest record whose record key is not in progress, as the threads of keyspread simulate do.
+// thread takes the oldest record whose record key is not in progress, as strategy.Threads simulates.
 // So a hot partition can use all threads, but a hot key only one. A record holds up the later records of its
 // key through all its retries and waits. It lends its thread to other keys while it waits for a claim.
 //

@@ -259,7 +259,9 @@ func (c *churner) topMoved(total int64) []MovedKey {
 
 // SweepChurn evaluates growth to every partition count up to largest.To.Partitions. It sorts the counts by the
 // expected share of moved keys, or by the actual number if no formula applies. It fails as [Churn] does.
-func SweepChurn(ctx context.Context, t *traffic.Traffic, largest partition.Change, o ChurnOptions) (*ChurnSweep, error) {
+func SweepChurn(
+	ctx context.Context, t *traffic.Traffic, largest partition.Change, o ChurnOptions,
+) (*ChurnSweep, error) {
 	c, err := newChurner(t, largest, o)
 	if err != nil {
 		return nil, err

@@ -53,7 +53,8 @@ func (q *TenantQuota) Check() error {
 		return finding.Invalid("over", "set over: delay or at: producers", "consumers cannot reject records")
 	}
 	if rate := q.Rate.PerSecond; rate != math.Trunc(rate) || rate > 1e12 {
-		return finding.Invalid("rate", "use a value such as 5/s", "%s must be a whole number per second, at most 1e12", q.Rate)
+		return finding.Invalid("rate", "use a value such as 5/s",
+			"%s must be a whole number per second, at most 1e12", q.Rate)
 	}
 	return cmp.Or(checkEnum("over", q.Over), checkEnum("at", q.At))
 }

@@ -480,7 +480,9 @@ func (s *search) evaluateEncoding(hypotheses []hypothesis, tallies []tally, keys
 }
 
 // digest hashes a key, reusing the previous mapping's digest if possible.
-func (m *mapping) digest(key []byte, previous *mapping, d partition.Digest, rule partition.Rule) (partition.Digest, partition.Rule) {
+func (m *mapping) digest(
+	key []byte, previous *mapping, d partition.Digest, rule partition.Rule,
+) (partition.Digest, partition.Rule) {
 	if previous != nil && previous.client.Hash.Name == m.client.Hash.Name && m.client.RuleOf(key) == rule {
 		return d, rule
 	}

@@ -28,7 +28,7 @@
 // # Operation
 //
 // With Kafka, consumers write only to the dead-letter topic (see package consumer), and the journal
-// belongs to the command keyspread redrive (see package kafka/redrive).
+// belongs to the command keyspread redrive.
 //
 // Each [Queue.Move] syncs the journal. Only one process can open a journal, but any number can [Read]
 // it. The file is append-only, and each record uses a few hundred bytes of memory.

@@ -13,7 +13,8 @@ func lock(file *os.File) error {
 	if err != nil {
 		return err
 	}
-	if failed := raw.Control(func(fd uintptr) { err = syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB) }); failed != nil {
+	flock := func(fd uintptr) { err = syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB) }
+	if failed := raw.Control(flock); failed != nil {
 		return failed
 	}
 	return err

@@ -79,7 +79,8 @@ var (
 	ErrAborted = errors.New("the transaction was rolled back")
 
 	// ErrLate means that claiming took more than half the lease, so the effect was not started.
-	ErrLate = errors.New("the claim used over half of its lease: retry, and shorten the store timeout or lengthen the lease")
+	ErrLate = errors.New(
+		"the claim used over half of its lease: retry, and shorten the store timeout or lengthen the lease")
 )
 
 // MaybeApplied reports whether an effect that returned err has an unknown outcome. That is the case for

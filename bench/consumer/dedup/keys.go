@@ -175,7 +175,9 @@ type FieldRisk struct {
 
 // Risks judges the fields by their names.
 func (f Fields) Risks() (risks []FieldRisk) {
-	unstable := []string{"time", "date", "ts", "payload", "body", "payloadhash", "bodyhash", "contenthash", "checksum", "value"}
+	unstable := []string{
+		"time", "date", "ts", "payload", "body", "payloadhash", "bodyhash", "contenthash", "checksum", "value",
+	}
 	shared := []string{"userid", "customerid", "accountid", "tenantid", "recipient"}
 	for _, name := range f.names {
 		last := normalize(lastPathElement(name))

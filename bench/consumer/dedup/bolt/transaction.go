@@ -74,7 +74,8 @@ func isFatal(err error) bool {
 
 // isFull reports whether err was caused by a full disk, a quota or a file size limit.
 func isFull(err error) bool {
-	return slices.ContainsFunc([]syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG}, func(cause syscall.Errno) bool {
+	causes := []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG}
+	return slices.ContainsFunc(causes, func(cause syscall.Errno) bool {
 		return errors.Is(err, cause) || isResizeError(err) && strings.Contains(err.Error(), cause.Error())
 	})
 }

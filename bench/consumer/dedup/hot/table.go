@@ -133,7 +133,8 @@ func (t *Table) instant(now dedup.Time) (instant, error) {
 	if at := uint64(now)/uint64(t.resolution) + 1; now >= 0 && at <= maxUnits+1 {
 		return instant{now, at}, nil
 	}
-	return instant{}, fmt.Errorf("time %d is out of range for a resolution of %s (0 to %d units): use a coarser resolution",
+	return instant{}, fmt.Errorf(
+		"time %d is out of range for a resolution of %s (0 to %d units): use a coarser resolution",
 		now, time.Duration(t.resolution), int64(maxUnits))
 }
 

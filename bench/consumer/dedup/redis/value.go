@@ -91,7 +91,8 @@ func parse(text string) (dedup.Claim, error) {
 	}
 	token, err := strconv.ParseUint(number, 10, 64)
 	if err != nil || token == 0 {
-		return dedup.Claim{}, fmt.Errorf("value %.20q has no token: the key was not written by this store: use another prefix", text)
+		return dedup.Claim{}, fmt.Errorf(
+			"value %.20q has no token: the key was not written by this store: use another prefix", text)
 	}
 	claim.Token = dedup.Token(token)
 	return claim, nil
