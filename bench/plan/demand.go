@@ -114,7 +114,7 @@ func (d *Demand) check() error {
 		{"partitionRate", d.PartitionRate, slowest, maxRate, perSecond},
 		{"utilisation", d.Utilisation, 0.01, 1, ""},
 		{"windowSeconds", d.WindowSeconds, 0.001, longest, " s"},
-		{"growthPerYear", d.GrowthPerYear, -0.999, 1e9, " per year"},
+		{"growthPerYear", d.GrowthPerYear, -0.999, 1e100, " per year"},
 		{"horizonYears", d.HorizonYears, 0, 100, " years"},
 		{"outageSeconds", d.OutageSeconds, 0, longest, " s"},
 		{"drainSeconds", d.DrainSeconds, d.OutageSeconds / 1000, longest, " s"},
