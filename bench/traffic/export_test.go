@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The replay tests are external because they import ingest, which imports this package.
+// The external replay tests need these.
 
 type Recording = recording
 

@@ -15,7 +15,7 @@ import (
 
 const (
 	inputs   = "testdata/inputs/"
-	captured = "../../../../bench/ingest/testdata/kafka/captured/" // relative to inputs
+	captured = "../../internal/input/testdata/kafka/captured/" // relative to inputs
 )
 
 // spreadOf runs spread and summarises its first result. The summary is empty if the command fails.

@@ -105,5 +105,5 @@ func TestInterruptSavesPartialScan(t *testing.T) {
 	assert.Equal(t, readText(t, path), "an earlier scan")
 	out, err := exec.Command("keyspread", "spread", path+".partial").CombinedOutput()
 	assert.NilError(t, err)
-	assert.Assert(t, strings.Contains(string(out), "the scan is partial"), "%s", out)
+	assert.Assert(t, strings.Contains(string(out), "No reliable answer: The scan ended early"), "%s", out)
 }

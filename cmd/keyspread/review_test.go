@@ -97,7 +97,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			assertSameJSON(t, "spread", spreads,
 				jsonResult[views.SpreadResults](t, dir, "spread %s -p %s %s", c.input, strings.Join(counts, ","), c.by).Results)
 			assertSameJSON(t, "churn", churns[1:],
-				jsonResult[views.ChurnResults](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
+				jsonResult[struct{ Changes []any }](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
 
 			got := slices.DeleteFunc(r.Simulation.Results, func(r *scenario.Row) bool { return r.Strategy == review.Recommended })
 			want := jsonResult[struct{ Results []any }](t, dir, "simulate %s -p 12,%d %s", c.input, r.Next.Partitions, c.rates).Results

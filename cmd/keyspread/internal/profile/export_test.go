@@ -1,5 +1,5 @@
 package profile
 
-// The external tests need this. They are external because they import ingest, which imports this package.
+// The external tests need this. They are external because they import input, which imports this package.
 
 func (f *File) Sum() (string, error) { return f.sum() }

@@ -12,7 +12,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
-// The row counts are checked without the ingest package.
+// The row counts are checked without the input package.
 func TestInputs(t *testing.T) {
 	rows := map[string]int{"flights": 25000, "npm": 5000}
 	first := map[string]string{"flights": "time,key,tenant,bytes", "npm": "key,count,tenant"}
