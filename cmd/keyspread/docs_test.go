@@ -107,6 +107,10 @@ func checkWidth(t *testing.T, output string) {
 
 func generate(t *testing.T, section string) (text string) {
 	switch section {
+	case "simulation":
+		_, code, _ := strings.Cut(readText(t, "../../bench/example_test.go"), "func Example() {")
+		code, _, _ = strings.Cut(code, "\t// Output:")
+		return "```go" + strings.ReplaceAll(code, "\n\t", "\n") + "```\n"
 	case "java", "python":
 		name := map[string]string{"java": "RoutingTable.java", "python": "routing_table.py"}[section]
 		return "```" + section + "\n" + readText(t, "../../partition/deploy/testdata/producers/"+name) + "```\n"

@@ -32,7 +32,7 @@ var rootCommand = command{
 	summary: "Show where Kafka keys land, what that costs, and what happens when it changes",
 	help: `Start with "keyspread plan --help", or read a guide with "keyspread guide".
 
-Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check.`,
+Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check or no answer.`,
 	subcommands: slices.Concat(
 		under("Start here", planCommand, scanCommand, simulateCommand, checkCommand),
 		under("Details", spreadCommand, mapCommand, churnCommand, assignCommand, generateCommand, verifyCommand,

@@ -31,7 +31,7 @@ var planCommand = command{
 	help: inputHelp + `
 Without INPUT, plan assumes even load. Give all rates in records (10k/s) or all in bytes (20MB/s).
 -o FILE.html or FILE.md writes a full design review, and FILE.json a plan for producers and check.
-The exit code is 3 if no plan fits. See "keyspread guide partition-count".
+The exit code is 3 if no plan fits, or if none is reliable. See "keyspread guide partition-count".
 
 Examples:
   keyspread plan --rate 50000/s --consumer-rate 2000/s
