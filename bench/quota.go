@@ -189,7 +189,11 @@ func (r *delayedRecord) fill(b *partition.Batch) {
 			column[0] = x
 		}
 	}
-	b.Slice, b.First, b.Time[0], b.Key[0], b.Tenant[0] = r.slice, r.first, r.at, r.key, r.tenant
+	b.Slice = r.slice
+	b.First = r.first
+	b.Time[0] = r.at
+	b.Key[0] = r.key
+	b.Tenant[0] = r.tenant
 	b.Sent[0] = r.sent
 	set(b.Entity, r.entity)
 	set(b.Bytes, r.bytes)

@@ -289,16 +289,24 @@ func (c *Client) ForEncoding(e KeyEncoding) *Client {
 	var size int
 	switch e.kind {
 	case int32Kind:
-		name, hashCode, size = "Integer.hashCode", javaIntegerHash, 4
+		name = "Integer.hashCode"
+		hashCode = javaIntegerHash
+		size = 4
 	case int64Kind:
-		name, hashCode, size = "Long.hashCode", javaLongHash, 8
+		name = "Long.hashCode"
+		hashCode = javaLongHash
+		size = 8
 	case uuidKind:
 		if c.Name == "pulsar-java" { // Pulsar hashes a text UUID as an ordinary string.
 			return c
 		}
-		name, hashCode, size = "UUID.hashCode", javaUUIDTextHash, 36
+		name = "UUID.hashCode"
+		hashCode = javaUUIDTextHash
+		size = 36
 	case uuidBinaryKind:
-		name, hashCode, size = "UUID.hashCode", javaUUIDHash, 16
+		name = "UUID.hashCode"
+		hashCode = javaUUIDHash
+		size = 16
 	default:
 		return c
 	}

@@ -48,7 +48,8 @@ func javaStringHash(key []byte) uint32 {
 	for _, r := range string(key) {
 		if utf16.RuneLen(r) == 2 {
 			high, low := utf16.EncodeRune(r)
-			h, r = 31*h+uint32(high), low
+			h = 31*h + uint32(high)
+			r = low
 		}
 		h = 31*h + uint32(r)
 	}

@@ -164,13 +164,16 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 	}
 	view := *t
 	view.shared = nil
-	view.records, view.totalRecords, view.totalBytes = records, 0, 0
+	view.records = records
+	view.totalRecords = 0
+	view.totalBytes = 0
 	for i, n := range records {
 		if err := view.addToTotals(n, t.Bytes(i)); err != nil {
 			return nil, err
 		}
 	}
-	view.arena, view.ends = view.arena[:len(view.arena):len(view.arena)], view.ends[:len(view.ends):len(view.ends)]
+	view.arena = view.arena[:len(view.arena):len(view.arena)]
+	view.ends = view.ends[:len(view.ends):len(view.ends)]
 	return &view, nil
 }
 
@@ -191,7 +194,8 @@ func (t *KeyTable) Decode(e KeyEncoding) (*KeyTable, error) {
 
 func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*KeyTable, error) {
 	view := *t
-	view.arena, view.ends = []byte{}, make([]int, t.Len())
+	view.arena = []byte{}
+	view.ends = make([]int, t.Len())
 	for i := range view.ends {
 		if key := t.Key(i); key != nil {
 			var err error
@@ -206,7 +210,8 @@ func (t *KeyTable) convert(appendKey func([]byte, string) ([]byte, error)) (*Key
 
 // SetTenants sets the names for the tenant indexes passed to [KeyTable.Add]. Nil removes the tenants of all keys.
 func (t *KeyTable) SetTenants(names []string) {
-	if t.tenants = names; names == nil {
+	t.tenants = names
+	if names == nil {
 		t.tenant = nil
 		t.shared = nil
 	}

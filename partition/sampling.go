@@ -27,7 +27,8 @@ type Extra struct{ Records, Bytes int64 }
 
 // MarkSampled declares that the table is a sample, or that it is exact if s is nil. Call it after adding all keys.
 func (t *KeyTable) MarkSampled(s *Sampling) {
-	if t.sampling = s; s == nil {
+	t.sampling = s
+	if s == nil {
 		return
 	}
 	// A sampled key stands for keys of about its own size.
@@ -42,7 +43,8 @@ func (t *KeyTable) MarkSampled(s *Sampling) {
 	for i, assigned := 0, 0; i < t.Len() && total > 0; i++ {
 		sum += others(i)
 		next := int(math.Round(sum / total * float64(t.Distinct()-t.Len())))
-		t.omitted[i], assigned = int32(min(next-assigned, math.MaxInt32)), next
+		t.omitted[i] = int32(min(next-assigned, math.MaxInt32))
+		assigned = next
 	}
 }
 
@@ -117,7 +119,8 @@ func (t *KeyTable) Combine(into []int32) (tenants []string) {
 	n, start, used := 0, 0, 0
 	for i, end := range t.ends {
 		key := t.arena[start:end]
-		if start = end; into[i] < 0 {
+		start = end
+		if into[i] < 0 {
 			continue
 		}
 		used += copy(t.arena[used:], key)
@@ -137,7 +140,10 @@ func (t *KeyTable) Combine(into []int32) (tenants []string) {
 		}
 		n++
 	}
-	t.arena, t.ends, t.records, t.bytes = t.arena[:used], t.ends[:n], t.records[:n], t.bytes[:min(n, len(t.bytes))]
+	t.arena = t.arena[:used]
+	t.ends = t.ends[:n]
+	t.records = t.records[:n]
+	t.bytes = t.bytes[:min(n, len(t.bytes))]
 	if t.tenant != nil {
 		t.tenant, t.tenants = t.tenant[:n], tenants
 	}

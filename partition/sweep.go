@@ -179,7 +179,8 @@ func newSweep(d *Digests, t *KeyTable) *sweep {
 		}
 	}
 	block := min(sweepBlock, d.Len())
-	s.dividends, s.weights = make([]uint32, 0, block), make([]uint64, 0, block)
+	s.dividends = make([]uint32, 0, block)
+	s.weights = make([]uint64, 0, block)
 	if keyBits := bits.Len(uint(keys)); keyBits+bits.Len64(uint64(records)) <= 64 {
 		s.keyBits = keyBits
 	}
@@ -245,7 +246,9 @@ func (s *sweep) run(ctx context.Context, multiples []countGroup, yield func(Hist
 
 // load makes the keys in [from, to) the current block.
 func (s *sweep) load(from, to int) {
-	s.dividends, s.weights, s.bytes = s.dividends[:0], s.weights[:0], s.bytes[:0]
+	s.dividends = s.dividends[:0]
+	s.weights = s.weights[:0]
+	s.bytes = s.bytes[:0]
 	dividend := s.digests.client.Reduction.Dividend
 	for i := from; i < to; i++ {
 		if !s.digests.hashes(i) {
@@ -285,7 +288,8 @@ func (s *sweep) histogram(t tally, n int) Histogram {
 	} else {
 		s.more = foldBins(s.more, t.keys, n)
 		for p, bin := range s.sums {
-			h.Records[p], h.Keys[p] = int64(bin), int64(s.more[p])
+			h.Records[p] = int64(bin)
+			h.Keys[p] = int64(s.more[p])
 		}
 	}
 	if t.bytes != nil {

@@ -63,7 +63,9 @@ func DefaultUnkeyed(c *Client) Unkeyed {
 	case "franz-go":
 		u.BatchBytes, u.Linger = franzBytes, franzLinger
 	case "franz-go-sarama-hasher": // StickyKeyPartitioner
-		u.Until, u.BatchBytes, u.Linger = UntilBatch, franzBatchBytes, franzLinger
+		u.Until = UntilBatch
+		u.BatchBytes = franzBatchBytes
+		u.Linger = franzLinger
 	}
 	return u
 }
@@ -145,7 +147,8 @@ func (u *unkeyedPlacer) place(rule Rule, b *Batch, i int) int32 {
 	switch rule {
 	case RoundRobin:
 		p := s.turn
-		if s.turn++; int(s.turn) == u.n {
+		s.turn++
+		if int(s.turn) == u.n {
 			s.turn = 0
 		}
 		return p

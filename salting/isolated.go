@@ -141,8 +141,10 @@ func (r *isolatedRouter) combineLayouts(s Isolated, others int) {
 		r.layout = partition.Layout{shared}
 	}
 	r.layout = append(append(r.layout, a[1:]...), b[1:]...)
-	r.cold.slots, r.hot.slots = int32(a.Slots()), int32(b.Slots())
-	r.cold.firstTopicSlots, r.hot.firstTopicSlots = int32(a[0].Partitions), int32(b[0].Partitions)
+	r.cold.slots = int32(a.Slots())
+	r.hot.slots = int32(b.Slots())
+	r.cold.firstTopicSlots = int32(a[0].Partitions)
+	r.hot.firstTopicSlots = int32(b[0].Partitions)
 	r.cold.otherOffset = r.hot.firstTopicSlots
 	r.hot.firstOffset, r.hot.otherOffset = r.cold.firstTopicSlots, r.cold.slots
 }
@@ -158,7 +160,8 @@ func (s subRouter) slot(slot int32) int32 {
 // cacheFixedSlots precomputes the placements that cannot change.
 func (r *isolatedRouter) cacheFixedSlots(hot []int32, keys int) {
 	if r.online {
-		r.coldFixed, r.hotFixed = allFixed(r.cold.router, keys), allFixed(r.hot.router, keys)
+		r.coldFixed = allFixed(r.cold.router, keys)
+		r.hotFixed = allFixed(r.hot.router, keys)
 		return
 	}
 	r.coldFixed = true

@@ -48,7 +48,8 @@ func (v *minTracker) scan(counts []int64) (minimum int64) {
 		minimum = min(minimum, c)
 	}
 	if v.candidates == nil {
-		v.candidates, v.tied = make([]int32, 0, len(counts)), make([]int32, 0, len(counts))
+		v.candidates = make([]int32, 0, len(counts))
+		v.tied = make([]int32, 0, len(counts))
 	}
 	v.candidates = v.candidates[:0]
 	for p, c := range counts {

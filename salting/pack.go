@@ -132,7 +132,8 @@ func (b *packer) choose(key []float64, windows []int, parts int) (partitions []i
 			heap.Fix(&candidates, 0)
 			continue
 		}
-		partitions, highest = append(partitions, best), max(highest, candidates[0].utilisation)
+		partitions = append(partitions, best)
+		highest = max(highest, candidates[0].utilisation)
 		heap.Pop(&candidates)
 		for _, l := range b.limitsOf[best] {
 			taken[l]++

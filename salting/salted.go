@@ -202,7 +202,8 @@ func (r *saltedRouter) Route(b *partition.Batch, slots []int32) {
 		r.keys[i] = r.first + c.rank*int32(r.Salts) + c.salt
 	}
 	r.salted = *b
-	r.salted.Key, r.salted.Entity = r.keys, b.Entities()
+	r.salted.Key = r.keys
+	r.salted.Entity = b.Entities()
 	r.wrapped.Route(&r.salted, slots)
 }
 
@@ -252,7 +253,8 @@ func (r *saltedRouter) chooseRoundRobin(b *partition.Batch, list []int32, choice
 		}
 		salt := nextSalt[at]
 		choices[j] = saltChoice{number, int32(salt)}
-		if salt++; int(salt) == salts {
+		salt++
+		if int(salt) == salts {
 			salt = 0
 		}
 		nextSalt[at] = salt

@@ -41,7 +41,8 @@ func (t Table) Builder(wrapped partition.Builder) partition.Builder {
 			return nil, err
 		}
 		r.layout = partition.LayoutOf(r.wrapped, partitions)
-		r.listed, r.next = newRankedSet(newKeySet(keys.Len(), listed...)), make([][]int32, len(listed))
+		r.listed = newRankedSet(newKeySet(keys.Len(), listed...))
+		r.next = make([][]int32, len(listed))
 		return r, nil
 	}
 }

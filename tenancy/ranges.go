@@ -103,7 +103,8 @@ func (j *layoutBuilder) add(r Range) error {
 		return errors.New("a tenant's separate topic cannot use a strategy that adds topics")
 	}
 	j.pools = append(j.pools, pool{router: router})
-	j.layouts, j.ranges = append(j.layouts, layout), append(j.ranges, r)
+	j.layouts = append(j.layouts, layout)
+	j.ranges = append(j.ranges, r)
 	return nil
 }
 

@@ -169,7 +169,9 @@ func (g *groupLoads) summarize(groups []*simulatedGroup, n int) *Assignment {
 	r.ImbalanceMin, r.ImbalanceMax = imbalance(groups[0].heaviest), imbalance(groups[last].heaviest)
 
 	slices.SortFunc(groups, func(a, b *simulatedGroup) int { return cmp.Compare(a.moved, b.moved) })
-	r.MovedMin, r.Moved, r.MovedMax = groups[0].moved, groups[middle].moved, groups[last].moved
+	r.MovedMin = groups[0].moved
+	r.Moved = groups[middle].moved
+	r.MovedMax = groups[last].moved
 	return r
 }
 

@@ -311,7 +311,8 @@ func share(part, all int64) *float64 { return finite(float64(part) / float64(all
 func flowList(flows map[[2]partition.Placement]Flow) []Flow {
 	list := make([]Flow, 0, len(flows))
 	for cell, f := range flows {
-		f.From, f.To = int(cell[0]), int(cell[1])
+		f.From = int(cell[0])
+		f.To = int(cell[1])
 		list = append(list, f)
 	}
 	slices.SortFunc(list, func(a, b Flow) int {
@@ -325,7 +326,8 @@ func undecidedList(undecided map[[2]partition.Rule]UndecidedFlow) []UndecidedFlo
 	for from := range partition.Refused + 1 {
 		for to := range partition.Refused + 1 {
 			if u, ok := undecided[[2]partition.Rule{from, to}]; ok {
-				u.From, u.To = from.String(), to.String()
+				u.From = from.String()
+				u.To = to.String()
 				list = append(list, u)
 			}
 		}

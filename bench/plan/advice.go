@@ -46,7 +46,11 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 		p.Feasible = false
 		p.Obstacle = Blocked
 	}
-	a.Routing, a.Brokers, a.Skew, a.NarrowFit, a.Backtest = nil, nil, nil, nil, nil
+	a.Routing = nil
+	a.Brokers = nil
+	a.Skew = nil
+	a.NarrowFit = nil
+	a.Backtest = nil
 }
 
 // planCodes are the findings that describe a plan, and not the traffic.

@@ -57,7 +57,8 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 	}
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
 	if p.timed() {
-		result.Start, result.Window = p.startOf(p.worstWindow(alloc)), time.Duration(p.width)
+		result.Start = p.startOf(p.worstWindow(alloc))
+		result.Window = time.Duration(p.width)
 	} else if a.Window != nil {
 		result.Findings = append(result.Findings, finding.Finding{Code: finding.NoTimes})
 	}
@@ -177,12 +178,14 @@ func Bursts(
 		total, burst := floats.Sum(loads), Burst{Start: t.startOf(w), Window: time.Duration(s.width)}
 		if share := slices.Max(loads) / total; share > ofPartition.Share {
 			ofPartition = burst
-			ofPartition.Share, ofPartition.Partition = share, floats.MaxIdx(loads)
+			ofPartition.Share = share
+			ofPartition.Partition = floats.MaxIdx(loads)
 		}
 		for _, k := range t.top {
 			if share := k.rates[i] / total; share > ofKey.Share {
 				ofKey = burst
-				ofKey.Share, ofKey.Key = share, source.Keys.Name(k.key, source.Encoding)
+				ofKey.Share = share
+				ofKey.Key = source.Keys.Name(k.key, source.Encoding)
 			}
 		}
 	}

@@ -38,7 +38,8 @@ func (p *Planner) oversizedKey(m method) *HotKey {
 		key, rate = p.top[0].key, p.top[0].peak
 	}
 	if p.null >= 0 && p.digests.Rule(p.null).Decides() && slices.Max(p.rates(p.null)) > rate {
-		key, rate = p.null, slices.Max(p.rates(p.null))
+		key = p.null
+		rate = slices.Max(p.rates(p.null))
 	}
 	if d := p.demand; d.throughputBound() > d.MaxPartitions || rate <= dedicatedFraction*d.partitionLimit() {
 		return nil

@@ -157,7 +157,8 @@ func (p *Planner) routing(o option) *deploy.Plan {
 	}
 	encoding := s.Encoding
 	if _, needed := encoding.Schema(); needed { // A partitioner has the serialised key, but no schema.
-		encoding, plan.KeyEncoding = partition.Hex, partition.Hex.String()
+		encoding = partition.Hex
+		plan.KeyEncoding = partition.Hex.String()
 	}
 	switch o.method {
 	case pinKeys, saltKeys:
@@ -171,7 +172,8 @@ func (p *Planner) routing(o option) *deploy.Plan {
 			plan.Isolated.Keys = append(plan.Isolated.Keys, s.Keys.Text(r.key, encoding))
 		}
 	case isolateTenants:
-		plan.Tenants, plan.QuotaBy = map[string]deploy.TenantPlan{}, string(p.demand.By)
+		plan.Tenants = map[string]deploy.TenantPlan{}
+		plan.QuotaBy = string(p.demand.By)
 		plan.Others = new(o.tenants.pools[0].wholeQuota())
 		for _, pool := range o.tenants.pools[1:] {
 			own := pool.wholeQuota()

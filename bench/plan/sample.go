@@ -81,7 +81,8 @@ func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
 			k := hot[0]
 			s.rows = append(s.rows, traffic.Row{Time: rest.Time, Key: int32(k.Key), Records: k.Records, Bytes: k.Bytes})
 			for _, r := range []*traffic.Row{&rest, &byKey[k.Key]} {
-				r.Records, r.Bytes = max(0, r.Records-k.Records), max(0, r.Bytes-k.Bytes)
+				r.Records = max(0, r.Records-k.Records)
+				r.Bytes = max(0, r.Bytes-k.Bytes)
 			}
 		}
 		s.rows = append(s.rows, rest)

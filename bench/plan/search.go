@@ -235,7 +235,8 @@ func (f fitter) withFewestConsumers(a allocation) *allocation {
 func (f fitter) counts(m method, upper int) (list []int) {
 	lower, from := ceil(f.peakRate()/(f.usable*f.demand.partitionLimit())), f.demand.Partitions
 	if m == isolateKeys {
-		lower, upper = lower-f.dedicatedKeys(), upper-f.dedicatedKeys()
+		lower = lower - f.dedicatedKeys()
+		upper = upper - f.dedicatedKeys()
 	}
 	for n := max(1, lower); n <= upper; n++ {
 		var try bool
@@ -311,7 +312,8 @@ func (f fitter) withTable(a allocation, maySalt bool) *allocation {
 	largest, limit := min(len(f.top), max(64, 4*a.partitions)), f.partitionLimit()
 	fewest, most := 0, 0
 	if maySalt {
-		fewest, most = max(1, f.keysAbove(limit)), min(largest, max(1, f.keysAbove(hotFraction*limit)))
+		fewest = max(1, f.keysAbove(limit))
+		most = min(largest, max(1, f.keysAbove(hotFraction*limit)))
 	}
 	// Packing is slow, so rule out what cannot fit first.
 	unplaced := f.unplaced(a, largest)

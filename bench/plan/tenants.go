@@ -118,7 +118,9 @@ func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*p
 		return counts[0]
 	}
 	f, s := whole, whole.sample
-	s.rows, s.part, s.others = o.rows, o.part, slices.Clone(s.others)
+	s.rows = o.rows
+	s.part = o.part
+	s.others = slices.Clone(s.others)
 	for key := range s.others {
 		if poolOf[key] != o {
 			s.others[key] = load{}

@@ -106,7 +106,8 @@ func Kafka(tb testing.TB, o KafkaOptions) *Cluster {
 		kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute))
 	assert.NilError(tb, err)
 	tb.Cleanup(client.Close)
-	c.Client, c.Admin = client, kadm.NewClient(client)
+	c.Client = client
+	c.Admin = kadm.NewClient(client)
 	for i, seed := range client.SeedBrokers() {
 		c.nodes[i+1].Await(func() error {
 			m, err := kmsg.NewPtrMetadataRequest().RequestWith(tb.Context(), seed)

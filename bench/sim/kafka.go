@@ -491,7 +491,8 @@ func (k *kafkaModel) reportFresh(n int) {
 // give the record to a member that completes it sooner.
 func (k *kafkaModel) lookUp(r *loggedRecords, n int) (lost bool) {
 	s := k.sim
-	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
+	s.begun = withLength(s.begun, n)
+	s.done = withLength(s.done, n)
 	// Local slices of length n save loads and bounds checks in the loop.
 	logs := k.logs
 	now := k.now

@@ -185,10 +185,14 @@ func (queues *serverQueues) buffer(b *partition.Batch, slots []int32) *bufferedB
 		batch, queues.free = queues.free[n-1], queues.free[:n-1]
 	}
 	n := b.Len()
-	batch.Slice, batch.First, batch.unscheduled = b.Slice, b.First, n
-	batch.Time, batch.slots = append(batch.Time[:0], b.Time...), append(batch.slots[:0], slots...)
+	batch.Slice = b.Slice
+	batch.First = b.First
+	batch.unscheduled = n
+	batch.Time = append(batch.Time[:0], b.Time...)
+	batch.slots = append(batch.slots[:0], slots...)
 	batch.Sent = append(batch.Sent[:0], b.Sent...)
-	batch.begun, batch.done = withLength(batch.begun, n), withLength(batch.done, n)
+	batch.begun = withLength(batch.begun, n)
+	batch.done = withLength(batch.done, n)
 	for _, column := range []struct {
 		to   *[]int32
 		from []int32

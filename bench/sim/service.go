@@ -55,7 +55,8 @@ func (s Service) Mean() float64 {
 		if i > 0 || q.Share > 0 {
 			mean += (q.Share - share) * (time + float64(q.Time)) / 2
 		}
-		share, time = q.Share, float64(q.Time)
+		share = q.Share
+		time = float64(q.Time)
 	}
 	return mean
 }

@@ -188,7 +188,8 @@ func (s *Sim) arrive(b *partition.Batch, slots []int32) {
 		}
 		slots = s.slots
 	}
-	s.begun, s.done = withLength(s.begun, n), withLength(s.done, n)
+	s.begun = withLength(s.begun, n)
+	s.done = withLength(s.done, n)
 	if constant := s.sampler.constantTime(); s.anyBarrierClosed(b.Time[0]) {
 		s.serveBehindBarrier(b, slots, s.sampler.times(b))
 	} else if constant > 0 && s.slotDone == nil {

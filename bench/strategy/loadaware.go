@@ -155,7 +155,8 @@ func (p keyPeaks) packing(hashed partition.Router, n int) salting.Packing {
 		}
 		total = max(total, floats.Sum(rates))
 		for i, key := range p.keys {
-			packing.Keys[i], rates[key] = append(packing.Keys[i], rates[key]), 0
+			packing.Keys[i] = append(packing.Keys[i], rates[key])
+			rates[key] = 0
 		}
 		loads := make([]float64, n)
 		for key, rate := range rates {

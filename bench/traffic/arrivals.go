@@ -70,7 +70,8 @@ type poissonProcess struct {
 }
 
 func (p *poissonProcess) open(base uint64, start, end int64) {
-	start, end = max(start, p.from), min(end, p.to)
+	start = max(start, p.from)
+	end = min(end, p.to)
 	p.random = splitmix.Source(base)
 	p.start = start
 	p.length = float64(end - start)
@@ -233,7 +234,8 @@ func (p *burstProcess) enter(i int) {
 		to = from + p.on
 	}
 	p.number = i
-	p.current.from, p.current.to = float64(from-p.start), float64(to-p.start)
+	p.current.from = float64(from - p.start)
+	p.current.to = float64(to - p.start)
 }
 
 func (p *burstProcess) open(base uint64, start, end int64) {
@@ -339,7 +341,8 @@ func (p *diurnalProcess) open(base uint64, start, end int64) {
 // bounds returns the lowest and highest λ/λ0 between start and end, with a margin for rounding.
 func (p *diurnalProcess) bounds(start, end int64) (low, high float64) {
 	const margin = 1e-9
-	low, high = p.relative(start), p.relative(end)
+	low = p.relative(start)
+	high = p.relative(end)
 	if low > high {
 		low, high = high, low
 	}

@@ -197,7 +197,8 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 			f.Other = o.Producer.Client.Name
 		} else {
 			f.Code = finding.WrongEncoding
-			f.Subject, f.Other = topic.Encoding.String(), o.Producer.Encoding.String()
+			f.Subject = topic.Encoding.String()
+			f.Other = o.Producer.Encoding.String()
 		}
 		return f, true
 	}

@@ -33,7 +33,8 @@ const layers = 256
 // newZiggurat builds layers of the given area. The tail starts at r.
 func newZiggurat(r, area float64, f, inverse func(float64) float64) *ziggurat {
 	z := new(ziggurat)
-	z.x[0], z.y[0] = area/f(r), 0
+	z.x[0] = area / f(r)
+	z.y[0] = 0
 	z.x[1], z.y[1] = r, f(r)
 	for i := 2; i < layers; i++ {
 		z.y[i] = z.y[i-1] + area/z.x[i-1]

@@ -67,7 +67,8 @@ func (t *Timeline) AddKey(second int64, key int, records, bytes int64) error {
 // cover extends the timeline to include the given Unix times, and widens the buckets if necessary.
 func (t *Timeline) cover(from, to int64) error {
 	if n := len(t.Records); n > 0 {
-		from, to = min(from, t.First*t.Width), max(to, (t.First+int64(n)-1)*t.Width)
+		from = min(from, t.First*t.Width)
+		to = max(to, (t.First+int64(n)-1)*t.Width)
 	}
 	need := func(width int64) int64 { return floorDiv(to, width) - floorDiv(from, width) + 1 }
 	fits := func(w int64) bool { return need(w) <= maxBuckets || t.Fine && w >= 60 && need(w) <= maxHotBuckets }
@@ -82,12 +83,15 @@ func (t *Timeline) cover(from, to int64) error {
 	first, n := floorDiv(from, t.Width), int(need(t.Width))
 	switch before := int(t.First - first); {
 	case len(t.Records) == 0:
-		t.Records, t.Bytes = make([]int64, n), make([]int64, n)
+		t.Records = make([]int64, n)
+		t.Bytes = make([]int64, n)
 	case before > 0:
-		t.Records, t.Bytes = shifted(t.Records, before, n), shifted(t.Bytes, before, n)
+		t.Records = shifted(t.Records, before, n)
+		t.Bytes = shifted(t.Bytes, before, n)
 		t.hot = shifted(t.hot, before, n)
 	default:
-		t.Records, t.Bytes = shifted(t.Records, 0, n), shifted(t.Bytes, 0, n)
+		t.Records = shifted(t.Records, 0, n)
+		t.Bytes = shifted(t.Bytes, 0, n)
 	}
 	t.First = first
 	return nil

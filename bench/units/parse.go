@@ -139,7 +139,9 @@ func ParseSize(text string) (int64, error) {
 func parseAmount(text string) (x float64, hasUnit, ok bool) {
 	scale := int64(1)
 	if m := sizeRE.FindStringSubmatch(strings.TrimSpace(text)); m != nil {
-		text, scale, hasUnit = m[1], sizeUnits[m[2]], true
+		text = m[1]
+		scale = sizeUnits[m[2]]
+		hasUnit = true
 	}
 	x, err := ParseNumber(text)
 	return x * float64(scale), hasUnit, err == nil && x >= 0
@@ -157,7 +159,8 @@ func ParseRate(text string) (Rate, error) {
 	if m := prefixedRE.FindStringSubmatch(strings.TrimSpace(amount)); m != nil {
 		x, _, ok = parseAmount(m[1] + m[2] + "B") // Records have the same decimal prefixes as bytes.
 	}
-	if x /= period.Seconds(); !ok || period == 0 || math.IsInf(x, 0) {
+	x /= period.Seconds()
+	if !ok || period == 0 || math.IsInf(x, 0) {
 		return Rate{}, invalid(text, "is not a rate", "5000/s, 300/min or 20MB/s")
 	}
 	return Rate{x, bytes}, nil

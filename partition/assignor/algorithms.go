@@ -29,7 +29,8 @@ func assignRanges(topics []Topic, byID []*member) {
 	for _, t := range topics {
 		for i, m := range byID[:min(len(byID), t.Partitions)] {
 			n := (t.Partitions + len(byID) - 1 - i) / len(byID)
-			m.owned, free = append(m.owned, free[:n]...), free[n:]
+			m.owned = append(m.owned, free[:n]...)
+			free = free[n:]
 		}
 	}
 }
@@ -72,7 +73,8 @@ func assignSticky(topics []Topic, byID, byHash []*member) {
 			queue = &reached
 		}
 		m := (*queue)[0]
-		*queue, m.owned = (*queue)[1:], append(m.owned, p)
+		*queue = (*queue)[1:]
+		m.owned = append(m.owned, p)
 		enqueue(m)
 	}
 }
@@ -110,7 +112,8 @@ func assignUniform(topics []Topic, topicHash []uint64, byHash []*member) {
 			continue
 		}
 		n := max(0, target[i]-len(m.owned))
-		m.owned, free = append(m.owned[:target[i]-n], free[:n]...), free[n:]
+		m.owned = append(m.owned[:target[i]-n], free[:n]...)
+		free = free[n:]
 		slices.SortStableFunc(m.owned, byTopic)
 		sortAsHashSets(m.owned)
 	}

@@ -120,7 +120,8 @@ func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
 	if t.RecordID != nil {
 		b.First = int(t.RecordID(r))
 	}
-	b.Time[0], b.Bytes[0] = t.Now(), recordSize(r)
+	b.Time[0] = t.Now()
+	b.Bytes[0] = recordSize(r)
 	if t.tenants != nil {
 		tenant, known := t.tenants[t.Tenant(r)]
 		if !known {

@@ -145,7 +145,11 @@ func sampleHash(text string) uint64 { return murmur3.StringSum64(text) }
 func (d *Detector) downsample() {
 	old := *d
 	d.level++
-	d.index, d.keys, d.seen, d.repeated, d.several = make(map[string]int32), nil, nil, nil, nil
+	d.index = make(map[string]int32)
+	d.keys = nil
+	d.seen = nil
+	d.repeated = nil
+	d.several = nil
 	for i, text := range old.keys {
 		if !d.sampled(text) {
 			continue

@@ -79,7 +79,8 @@ func (c *canvas) lines(chart *reports.Chart) error {
 				warnings = append(warnings, m.Warning)
 				legend = append(legend, swatch(strings.Repeat("*", len(warnings))+" "+m.Warning, vermillion))
 			}
-			fill, name = vermillion, strings.Repeat("*", 1+slices.Index(warnings, m.Warning))+" "+name
+			fill = vermillion
+			name = strings.Repeat("*", 1+slices.Index(warnings, m.Warning)) + " " + name
 		}
 		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, fill, 4))
 		names = append(names, name)
@@ -154,7 +155,8 @@ func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark,
 	for i, m := range marks {
 		x, y := f.x(m.X), f.y(m.Y)
 		style := legendStyle
-		if style.YAlign = draw.YCenter; m.Warning != "" {
+		style.YAlign = draw.YCenter
+		if m.Warning != "" {
 			style.Color = warningInk
 		}
 		text := fit(names[i], style, f.Size().X-1)
@@ -229,7 +231,8 @@ func (c *canvas) bars(chart *reports.Chart, panels []*reports.Bars) error {
 		}
 		n = max(n, len(b.Values))
 		for i, value := range b.Values {
-			top, anyHigh = max(top, value, even[i]), anyHigh || value > overloaded*even[i]
+			top = max(top, value, even[i])
+			anyHigh = anyHigh || value > overloaded*even[i]
 		}
 		if b.Highlight != "" {
 			highlights = append(highlights, swatch(shorten(b.Highlight, 50), vermillion))
@@ -280,7 +283,10 @@ func (c *canvas) panel(chart *reports.Chart, b *reports.Bars, n, group int, top 
 	p := newPlot(chart.X, chart.Y)
 	// A few bars would be very wide without padding.
 	padding := 0.5 + max(0, 4-float64(n))/2
-	p.X.Min, p.X.Max, p.X.Tick.Marker, p.Y.Max = -padding, float64(n-1)+padding, indexTicks(n), top
+	p.X.Min = -padding
+	p.X.Max = float64(n-1) + padding
+	p.X.Tick.Marker = indexTicks(n)
+	p.Y.Max = top
 	extend(&p.Y, false, float64(1+24/height))
 	f, even := c.plot(p, height, chart.X.Label), evenShares(b)
 	bar := func(i int, value float64, fill color.Color) {
@@ -334,7 +340,9 @@ func (c *canvas) nameRows(p *plot.Plot, names []string) {
 	for i, name := range names {
 		ticks = append(ticks, plot.Tick{Value: float64(-i), Label: shorten(c.escape(name), min(38, int(c.Size().X/16)))})
 	}
-	p.Y.Min, p.Y.Max, p.Y.Tick.Marker = 0.5-float64(len(names)), 0.5, ticks
+	p.Y.Min = 0.5 - float64(len(names))
+	p.Y.Max = 0.5
+	p.Y.Tick.Marker = ticks
 }
 
 func rowsHeight(rows int) vg.Length { return 24 + 22*vg.Length(max(2, rows)) }

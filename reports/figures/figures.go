@@ -131,7 +131,9 @@ type canvas struct {
 // draw draws the chart downwards from the origin of target, and returns its height.
 func (c *canvas) draw(target vg.Canvas, chart *reports.Chart, width vg.Length) (height vg.Length, err error) {
 	margin := min(20, width/40)
-	c.Canvas.Canvas, c.Min.X, c.Max = target, margin, vg.Point{X: width - margin, Y: -margin}
+	c.Canvas.Canvas = target
+	c.Min.X = margin
+	c.Max = vg.Point{X: width - margin, Y: -margin}
 	c.caption(chart.Title, titleStyle)
 	c.caption(chart.Subtitle, subtitleStyle)
 	switch {
@@ -277,7 +279,8 @@ func extend(axis *plot.Axis, log bool, factor float64) {
 		axis.Min /= factor
 		return
 	}
-	if axis.Min = 0; axis.Max < 1e-30 {
+	axis.Min = 0
+	if axis.Max < 1e-30 {
 		axis.Max = 1
 	}
 }

@@ -133,9 +133,14 @@ func (c *canvas) heatMap(chart *reports.Chart) error {
 		if err := checkValues(reports.Axis{Label: "time", Log: true}, t.Seconds, max(1, t.Max)); err != nil {
 			return err
 		}
-		p.X.Min, p.X.Max, h.rowHeight, indexes = 0, t.Seconds*float64(m.Columns), float64(t.Group), t.Partitions
+		p.X.Min = 0
+		p.X.Max = t.Seconds * float64(m.Columns)
+		h.rowHeight = float64(t.Group)
+		indexes = t.Partitions
 	} else {
-		p.X.Min, p.X.Max, p.X.Tick.Marker = -0.5, float64(m.Columns)-0.5, indexTicks(m.Columns)
+		p.X.Min = -0.5
+		p.X.Max = float64(m.Columns) - 0.5
+		p.X.Tick.Marker = indexTicks(m.Columns)
 	}
 	if m.RowNames != nil {
 		c.nameRows(p, m.RowNames)
@@ -145,7 +150,9 @@ func (c *canvas) heatMap(chart *reports.Chart) error {
 		for i := range ticks {
 			ticks[i].Value *= -1
 		}
-		p.Y.Min, p.Y.Max, p.Y.Tick.Marker = 0.5-float64(indexes), 0.5, ticks
+		p.Y.Min = 0.5 - float64(indexes)
+		p.Y.Max = 0.5
+		p.Y.Tick.Marker = ticks
 		height = min(height, rowsHeight(m.Rows))
 	}
 	colour, legend := heatColours(m, g)
@@ -194,14 +201,17 @@ func (c *canvas) fillCells(h heatPlot, g heatGrid, colour func(i, j int) color.C
 // labelCells writes the value into each cell if there is room.
 func (c *canvas) labelCells(h heatPlot, g heatGrid) {
 	style, peak := tickStyle, mat.Max(g.Dense)
-	style.Font.Size, style.XAlign, style.YAlign = 10, draw.XCenter, draw.YCenter
+	style.Font.Size = 10
+	style.XAlign = draw.XCenter
+	style.YAlign = draw.YCenter
 	room := h.bounds(g, 0, 0, 1).Size()
 	if room.Y < 13 || room.X < style.Width(units.KindCount.Format(peak))+6 || g.used() > maxRegions {
 		return
 	}
 	for n, value := range g.RawMatrix().Data {
 		i, j := n/g.RawMatrix().Cols, n%g.RawMatrix().Cols
-		if style.Color = ink; value >= 0.6*peak {
+		style.Color = ink
+		if value >= 0.6*peak {
 			style.Color = color.White
 		}
 		if r := h.bounds(g, i, j, j+1); value > 0 {
@@ -231,7 +241,8 @@ func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
 		amount := quantity(reports.Axis{Label: h.Value, Unit: units.KindCount}, value)
 		if t := h.Timeline; t != nil {
 			rows := func(from, to int) string { return span(chart.Y, from*t.Group, min(to*t.Group, t.Partitions)) }
-			if row, amount = rows(top, bottom), "up to "+amount; bottom-top > 1 {
+			row, amount = rows(top, bottom), "up to "+amount
+			if bottom-top > 1 {
 				peak := h.Cells[slices.IndexFunc(h.Cells, func(c reports.HeatCell) bool {
 					return c.Value == value && c.Row/g.rowBin == i && c.Column/g.columnBin == j
 				})]

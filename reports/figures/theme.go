@@ -81,7 +81,8 @@ func wrap(s string, sty text.Style, width vg.Length) (lines []string) {
 		if i := strings.LastIndexByte(s[:len(line)+1], ' '); i > 0 {
 			line = s[:i]
 		}
-		lines, s = append(lines, line), strings.TrimLeft(s[len(line):], " ")
+		lines = append(lines, line)
+		s = strings.TrimLeft(s[len(line):], " ")
 	}
 	return append(lines, fit(s, sty, width))
 }
@@ -156,7 +157,11 @@ var (
 func newPlot(x, y reports.Axis) *plot.Plot {
 	p := plot.New()
 	p.BackgroundColor = nil
-	p.X.Width, p.X.Color, p.X.Tick.Color, p.X.Tick.Length, p.X.Padding = 1, muted, muted, 4, 0
+	p.X.Width = 1
+	p.X.Color = muted
+	p.X.Tick.Color = muted
+	p.X.Tick.Length = 4
+	p.X.Padding = 0
 	p.Y.Width, p.Y.Tick.Length = 0, 0
 	for axis, a := range map[*plot.Axis]reports.Axis{&p.X: x, &p.Y: y} {
 		axis.Tick.Label.Font, axis.Tick.Label.Color = tickStyle.Font, muted
@@ -209,7 +214,8 @@ func spacedTicks(axis plot.Axis, length vg.Length, size func(label string) vg.Le
 		var ticks []plot.Tick
 		fits := true
 		for i := 0; i < len(all); i += n {
-			if ticks = append(ticks, all[i]); i > 0 {
+			ticks = append(ticks, all[i])
+			if i > 0 {
 				distance := length * vg.Length(math.Abs(axis.Norm(all[i].Value)-axis.Norm(all[i-n].Value)))
 				fits = fits && 2*distance >= size(all[i].Label)+size(all[i-n].Label)
 			}

@@ -114,7 +114,8 @@ func (s *section) addTable(t *reports.Table) error {
 	var rows []reports.Row
 	var total int64
 	err := t.Each(func(cells ...reports.Cell) bool {
-		if total++; t.Stream == nil || total <= maxStreamedRows {
+		total++
+		if t.Stream == nil || total <= maxStreamedRows {
 			rows = append(rows, cells)
 		}
 		return true // The notes of a stream are complete only at its end.
@@ -149,7 +150,8 @@ func newTables(title string, rows []reports.Row, parts [][]reports.Column) (tabl
 			}
 			t.Rows = append(t.Rows, cells)
 		}
-		tables, title = append(tables, t), ""
+		tables = append(tables, t)
+		title = ""
 	}
 	return tables
 }

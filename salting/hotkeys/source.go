@@ -47,9 +47,11 @@ func Ever(s Source) (ever, always []int32) {
 	for now := int64(0); ; {
 		keys, until := s.Hot(now)
 		if now == 0 {
-			ever, always = slices.Clone(keys), slices.Clone(keys)
+			ever = slices.Clone(keys)
+			always = slices.Clone(keys)
 		} else {
-			ever, always = union(ever, keys), intersection(always, keys)
+			ever = union(ever, keys)
+			always = intersection(always, keys)
 		}
 		if until == Forever {
 			return ever, always
@@ -196,7 +198,8 @@ func (h *ranking) Less(i, j int) bool {
 
 func (h *ranking) Swap(i, j int) {
 	h.keys[i], h.keys[j] = h.keys[j], h.keys[i]
-	h.index[h.keys[i]], h.index[h.keys[j]] = int32(i), int32(j)
+	h.index[h.keys[i]] = int32(i)
+	h.index[h.keys[j]] = int32(j)
 }
 
 func (h *ranking) Push(key any) {

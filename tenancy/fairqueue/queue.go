@@ -92,7 +92,8 @@ func (q *Queue[T]) Pop() (value T, ok bool) {
 			value = next.value
 			*next = item[T]{} // allow garbage collection
 			q.len--
-			if l.taken++; l.taken == len(l.items) {
+			l.taken++
+			if l.taken == len(l.items) {
 				q.leave(l)
 			} else if l.taken > 64 && l.taken > len(l.items)/2 {
 				l.items = l.items[:copy(l.items, l.items[l.taken:])]
@@ -108,9 +109,13 @@ func (q *Queue[T]) Pop() (value T, ok bool) {
 // leave removes an idle tenant from the circular list. It discards the unused budget to prevent a
 // later burst.
 func (q *Queue[T]) leave(l *tenantQueue[T]) {
-	if q.turn = l.next; l.next == l {
+	q.turn = l.next
+	if l.next == l {
 		q.turn = nil
 	}
 	l.prev.next, l.next.prev = l.next, l.prev
-	l.items, l.taken, l.deficit, l.credited = l.items[:0], 0, 0, false
+	l.items = l.items[:0]
+	l.taken = 0
+	l.deficit = 0
+	l.credited = false
 }

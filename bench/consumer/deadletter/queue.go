@@ -105,7 +105,8 @@ func (b *batch) add(e Entry) error {
 		parent.Disposition = Bounced
 		r.Failure.Origin = parent.Failure.Origin
 		r.Failure.Retention = min(r.Failure.Retention, parent.Failure.Retention)
-		r.Quarantined, r.Replays = min(parent.Quarantined, r.Quarantined), parent.Replays+1
+		r.Quarantined = min(parent.Quarantined, r.Quarantined)
+		r.Replays = parent.Replays + 1
 	}
 	b.moved[e.ID] = r
 	b.ids = append(b.ids, e.ID)

@@ -60,7 +60,9 @@ func (o Order) transition(r *Record, e Entry) error {
 		return err
 	}
 	if e.From == Start {
-		r.ID, r.Failure, r.Quarantined = e.ID, *e.Failure, e.Time
+		r.ID = e.ID
+		r.Failure = *e.Failure
+		r.Quarantined = e.Time
 	}
 	if e.From == Archived {
 		clear(r.passed[:])
@@ -71,8 +73,12 @@ func (o Order) transition(r *Record, e Entry) error {
 	if e.Check != nil && e.Check.Passed {
 		r.passed[e.Check.Of] = true
 	}
-	r.State, r.Since, r.Disposition = e.To, e.Time, e.Disposition
-	r.Actor, r.Reason, r.Note = e.Actor, e.Reason, e.Note
+	r.State = e.To
+	r.Since = e.Time
+	r.Disposition = e.Disposition
+	r.Actor = e.Actor
+	r.Reason = e.Reason
+	r.Note = e.Note
 	return nil
 }
 

@@ -279,9 +279,12 @@ func (a *attempt) finish(last Entry) (Disposition, error) {
 	first, second := a.queue.order.checks()
 	entries, from := a.toSecondCheck(), second
 	if last.Check.Of == first && a.record.State != second {
-		entries, from = a.toFirstCheck(), first
+		entries = a.toFirstCheck()
+		from = first
 	}
-	last.Time, last.ID, last.Actor = a.o.Clock(), a.record.ID, a.o.Actor
+	last.Time = a.o.Clock()
+	last.ID = a.record.ID
+	last.Actor = a.o.Actor
 	last.From, last.To = from, last.Disposition.state()
 	if err := a.queue.Move(append(entries, last)...); err != nil {
 		return 0, err

@@ -106,7 +106,8 @@ func (t *TwoTier) releaseHot(ctx context.Context, key Key, token Token, now Time
 	case ok:
 		return t.hotTier.release(ctx, key, token, now)
 	}
-	if _, ok, err = t.durableTier.peek(ctx, key, now); ok {
+	_, ok, err = t.durableTier.peek(ctx, key, now)
+	if ok {
 		return ErrLost
 	}
 	return err

@@ -131,7 +131,8 @@ func (l *Lag) LastArrival(t int64) *Lag {
 }
 
 func (l *Lag) raisePeak(slot int32, now int64) {
-	if l.peak++; l.peak > l.max.Value {
+	l.peak++
+	if l.peak > l.max.Value {
 		l.max = LagPeak{l.peak, int(slot), now}
 	}
 }
@@ -158,7 +159,8 @@ func (l *Lag) Arrive(b *partition.Batch, slots []int32, _, done []int64) {
 
 // arrive adds records. None of them may arrive after the next sample time.
 func (l *Lag) arrive(times []int64, slots []int32, done []int64) {
-	slots, done = slots[:len(times)], done[:len(times)]
+	slots = slots[:len(times)]
+	done = done[:len(times)]
 	last := l.last
 	for i, slot := range slots {
 		s := &l.slots[slot]

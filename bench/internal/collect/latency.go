@@ -23,7 +23,9 @@ func (l *Latency) Arrive(b *partition.Batch, _ []int32, begun, done []int64) {
 	times := b.SendTimes()
 	for i := slices.Index(begun, lost); i >= 0; i = slices.Index(begun, lost) {
 		l.add(times[:i], done[:i])
-		times, begun, done = times[i+1:], begun[i+1:], done[i+1:]
+		times = times[i+1:]
+		begun = begun[i+1:]
+		done = done[i+1:]
 	}
 	l.add(times, done)
 }
@@ -125,7 +127,8 @@ func (h *Histogram) AddDifferences(from, to []int64) {
 		shift := uint(bits.Len64(uint64(x)|1<<subBits) - subBits - 1)
 		counts[shift<<subBits+uint(uint64(x)>>(shift&63))]++
 		sum.add(uint64(x))
-		smallest, largest = min(smallest, x), max(largest, x)
+		smallest = min(smallest, x)
+		largest = max(largest, x)
 	}
 	h.min, h.max = smallest, largest
 	h.n += int64(len(from))
@@ -154,9 +157,11 @@ func (h *Histogram) Quantile(q float64) float64 {
 	}
 	left := rank(q, h.n)
 	for i, n := range h.counts {
-		if left -= n; left <= 0 {
+		left -= n
+		if left <= 0 {
 			low, high := bounds(i)
-			low, high = max(low, h.min), min(high, h.max)
+			low = max(low, h.min)
+			high = min(high, h.max)
 			return float64(low) + float64(high-low)/2
 		}
 	}
@@ -214,7 +219,8 @@ func (r *CompactHistogram) Quantile(q float64) float64 {
 	}
 	left := rank(q, r.n)
 	for i, n := range r.counts {
-		if left -= int64(n); left <= 0 {
+		left -= int64(n)
+		if left <= 0 {
 			bucket := r.first + i
 			shift := max(bucket>>compactSubBits-1, 0)
 			low := int64(bucket-shift<<compactSubBits) << shift

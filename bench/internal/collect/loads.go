@@ -106,7 +106,9 @@ func (l *KeyLoads) Heaviest() (records int64, slots int) {
 func (l *KeyLoads) Top(slot int) (key int32, records int64, ok bool) {
 	for i, k := range l.keys {
 		if n := l.counts[(1+i)*l.slots+slot]; n > records {
-			key, records, ok = k, n, true
+			key = k
+			records = n
+			ok = true
 		}
 	}
 	return key, records, ok

@@ -77,7 +77,8 @@ func (c *MigrationStats) addToBacklog(entity int32, done int64) {
 		s.unresolved++
 		return
 	}
-	c.drained, s.drained = max(c.drained, done), max(s.drained, done)
+	c.drained = max(c.drained, done)
+	s.drained = max(s.drained, done)
 	c.backlog = append(c.backlog, backlogRecord{entity, done})
 }
 

@@ -156,7 +156,9 @@ func (o *Order) drain(t *reorderTracker, now int64) {
 			t.lists = slices.Delete(t.lists, t.next, t.next+1)
 		} else {
 			r := &o.pending.records[next]
-			l.first, l.done, l.sequence = next, r.done, r.sequence
+			l.first = next
+			l.done = r.done
+			l.sequence = r.sequence
 		}
 		t.findNext()
 	}

@@ -164,11 +164,13 @@ func newGeneratingFunction(keys, partitions int) *generatingFunction {
 	g := &generatingFunction{keys: keys, partitions: partitions, lambda: k / float64(partitions)}
 	g.low = max(0, int(g.lambda-14*math.Sqrt(g.lambda)-60)) // Lower terms sum to less than 1e-30.
 	g.points = 2 * int(math.Ceil(6*math.Sqrt(k)+20))        // Pois(K; K ± points) < 1e-30
-	g.cos, g.sin = make([]float64, g.points), make([]float64, g.points)
+	g.cos = make([]float64, g.points)
+	g.sin = make([]float64, g.points)
 	for i := range g.points {
 		g.sin[i], g.cos[i] = math.Sincos(2 * math.Pi * float64(i) / float64(g.points))
 	}
-	g.re, g.im = make([]float64, g.points/2+1), make([]float64, g.points/2+1)
+	g.re = make([]float64, g.points/2+1)
+	g.im = make([]float64, g.points/2+1)
 	return g
 }
 
@@ -178,7 +180,8 @@ func (g *generatingFunction) addTerm(k int) {
 	for j := range g.re {
 		g.re[j] += q * g.cos[at]
 		g.im[j] += q * g.sin[at]
-		if at += step; at >= g.points {
+		at += step
+		if at >= g.points {
 			at -= g.points
 		}
 	}

@@ -153,7 +153,9 @@ func largerFirst(a, b Estimate) int {
 // Reset empties the sketch.
 func (s *SpaceSaving) Reset() {
 	s.n = 0
-	s.from, s.groups, s.unused = int32(s.capacity), s.groups[:0], s.unused[:0]
+	s.from = int32(s.capacity)
+	s.groups = s.groups[:0]
+	s.unused = s.unused[:0]
 	clear(s.table)
 }
 

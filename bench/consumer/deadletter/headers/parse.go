@@ -76,7 +76,8 @@ func Parse(r *kgo.Record) (Letter, error) {
 	l.Group = string(first(r.Headers[at:], f.group))
 	partition, err1 := f.position(r.Headers, f.partition, 32)
 	offset, err2 := f.position(r.Headers, f.offset, 64)
-	l.Partition, l.Offset = int32(partition), offset
+	l.Partition = int32(partition)
+	l.Offset = offset
 
 	var err3, err4, err5 error
 	if f == connect && r.Attrs.TimestampType() != logAppendTime {

@@ -122,7 +122,8 @@ func get(records *bbolt.Bucket, key dedup.Key) (r dedup.Record, found bool, err 
 			return r, false, fmt.Errorf("dedup store: next record: %w: restore the file from a backup", err)
 		}
 	}
-	if at, value = cursor.Prev(); at != nil {
+	at, value = cursor.Prev()
+	if at != nil {
 		if err := verifyNeighbour(at, value, bytes.Compare(at, key) < 0); err != nil {
 			return r, false, fmt.Errorf("dedup store: previous record: %w: restore the file from a backup", err)
 		}

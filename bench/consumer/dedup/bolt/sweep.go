@@ -127,7 +127,8 @@ func (s *Store) scan(
 				return fmt.Errorf("dedup store: %w: keys are out of order: restore the file from a backup", errRecord)
 			}
 			last = key
-			if limit--; !visit(key, r, nil) {
+			limit--
+			if !visit(key, r, nil) {
 				limit = 0
 			}
 		}

@@ -204,7 +204,8 @@ func (c *Cuckoo) kick(bucket, fingerprint uint64) bool {
 	}
 	for i := range path {
 		step := &path[i]
-		step.bucket, step.slot = bucket, uint(c.random.Uint64()%bucketSlots)
+		step.bucket = bucket
+		step.slot = uint(c.random.Uint64() % bucketSlots)
 		fingerprint = c.set(step.bucket, step.slot, fingerprint)
 		bucket = c.altBucket(fingerprint, bucket)
 		if c.insert(bucket, fingerprint) {

@@ -125,7 +125,8 @@ func (t *Table) read(f fingerprint, at uint64) (w, token uint64, ok bool) {
 	if !found {
 		return 0, 0, false
 	}
-	w, token = p.state(), p.token()
+	w = p.state()
+	token = p.token()
 	return w, token, !expired(w, at) && s.version.Load() == v
 }
 
@@ -276,7 +277,8 @@ func (t *Table) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.
 		s, v := t.lock(f.hi)
 		p, found := s.find(f)
 		if found {
-			w, token = p.state(), p.token()
+			w = p.state()
+			token = p.token()
 		}
 		s.unlockUnchanged(v)
 		if !found || expired(w, in.at) {

@@ -75,7 +75,8 @@ func (s *segment) candidateBlocks(hi uint64, rest uint32) (first, second uint32)
 	first = uint32(uint64(uint32(hi)) * n >> 32)
 	second = uint32(uint64(rest) * n >> 32)
 	if first == second {
-		if second++; second == uint32(n) {
+		second++
+		if second == uint32(n) {
 			second = 0
 		}
 	}
@@ -146,7 +147,8 @@ func (s *segment) vacate(first, second uint32, at uint64) (p slotRef, empty, ok 
 		for j, b := range others {
 			if mask := b.free(at); bits.OnesCount32(mask) > highest {
 				highest = bits.OnesCount32(mask)
-				p, to = s.candidate(first, second, i+j), slotRef{b, uint32(bits.TrailingZeros32(mask))}
+				p = s.candidate(first, second, i+j)
+				to = slotRef{b, uint32(bits.TrailingZeros32(mask))}
 			}
 		}
 		if highest != 0 {
@@ -174,7 +176,8 @@ func (p slotRef) move(to slotRef) {
 // needsGrowth reports whether over 7/8 of the slots hold unexpired records. Call it after each
 // write. It checks only once every s.slots() calls and otherwise returns false.
 func (s *segment) needsGrowth(at uint64) bool {
-	if s.writes++; int(s.writes) < s.slots() {
+	s.writes++
+	if int(s.writes) < s.slots() {
 		return false
 	}
 	s.writes = 0

@@ -154,7 +154,9 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, now dedup.Time
 // repeated returns the response for a key's later occurrences in a batch.
 func repeated(first dedup.Claim) dedup.Claim {
 	if first.Outcome == dedup.Claimed {
-		first.Outcome, first.TookOver, first.Lease = dedup.InProgress, false, 0
+		first.Outcome = dedup.InProgress
+		first.TookOver = false
+		first.Lease = 0
 	}
 	first.Result = bytes.Clone(first.Result)
 	return first
@@ -287,7 +289,9 @@ func (s *Store) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.
 	}
 	record := dedup.Record{Outcome: dedup.InProgress, Token: dedup.Token(token), Expires: dedup.Time(expires)}
 	if done {
-		record.Outcome, record.Result, record.HasResult = dedup.Done, result, len(result) > 0
+		record.Outcome = dedup.Done
+		record.Result = result
+		record.HasResult = len(result) > 0
 	}
 	return record, true, nil
 }

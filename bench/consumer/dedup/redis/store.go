@@ -152,14 +152,16 @@ func (s *Store) ClaimBatch(ctx context.Context, keys []dedup.Key, _ dedup.Time, 
 			continue
 		}
 		first[string(key)] = i
-		calls, at = append(calls, call{s.names(key), []string{s.lease}}), append(at, i)
+		calls = append(calls, call{s.names(key), []string{s.lease}})
+		at = append(at, i)
 	}
 	var firstErr error
 	failed := 0
 	for n, reply := range claimScript.runAll(ctx, s.client, calls) {
 		claim, err := s.claimed(reply)
 		if err != nil {
-			if failed++; failed == 1 {
+			failed++
+			if failed == 1 {
 				firstErr = err
 			}
 			continue

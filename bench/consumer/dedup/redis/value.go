@@ -86,7 +86,9 @@ func parse(text string) (dedup.Claim, error) {
 			if !found || after == "" {
 				return dedup.Claim{}, fmt.Errorf("value %.20q has an empty result: the key was not written by this store", text)
 			}
-			claim.HasResult, claim.Result, number = true, []byte(after), before
+			claim.HasResult = true
+			claim.Result = []byte(after)
+			number = before
 		}
 	}
 	token, err := strconv.ParseUint(number, 10, 64)

@@ -123,7 +123,8 @@ func (f *fixture) fill(ctx context.Context, n uint64) error {
 func (f *fixture) run(b *testing.B, redelivered []int, batch int) {
 	want, counter := dedup.Claimed, &f.issued
 	if redelivered != nil {
-		want, counter = dedup.Done, new(atomic.Uint64)
+		want = dedup.Done
+		counter = new(atomic.Uint64)
 	}
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {

@@ -29,7 +29,9 @@ const (
 func linearizable(t *testing.T, subject Subject) {
 	lease, ttl, phases := 2, 3, 20
 	if subject.OwnClock {
-		lease, ttl, phases = long, long, 2
+		lease = long
+		ttl = long
+		phases = 2
 	}
 	s := start(t, subject, lease, ttl)
 	seed := testseed.Get(t)
@@ -179,7 +181,8 @@ func (c *client) do(method string, keys []string) {
 		err = store.Release(ctx, key, token, now)
 	case method == "Peek":
 		record, found, peekErr := store.Peek(ctx, key, now)
-		if err = peekErr; found {
+		err = peekErr
+		if found {
 			responses[0] = dedup.Claim{Outcome: record.Outcome, Token: record.Token, Result: record.Result}
 		}
 	case method == "ClaimBatch" && hasBatches:

@@ -126,7 +126,8 @@ func Run(t *testing.T, subject Subject) {
 func runTimed(t *testing.T, subject Subject, test func(*testing.T, Subject)) {
 	for _, ticks := range []time.Duration{50, 200, 800} {
 		tooSlow := false
-		subject.step, subject.tooSlow = ticks*max(subject.Tick, time.Millisecond), &tooSlow
+		subject.step = ticks * max(subject.Tick, time.Millisecond)
+		subject.tooSlow = &tooSlow
 		if !t.Run("step="+subject.step.String(), func(t *testing.T) { test(t, subject) }) || !tooSlow {
 			return
 		}
