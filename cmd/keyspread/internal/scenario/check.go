@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ import (
 func (s *Scenario) check(d *config.Document, o Options, swept bool) error {
 	var errs config.Errors
 	for _, check := range []func() (path string, problem *config.Problem){
-		s.checkNames, s.checkConsumerChanges, s.checkExperiments,
+		s.checkNames, s.checkConsumerChanges, s.checkExperiments, s.checkListedKeys,
 		func() (string, *config.Problem) { return s.checkStrategies(swept) },
 		func() (string, *config.Problem) { return s.checkAsserts(o, swept) },
 	} {
@@ -109,7 +110,7 @@ func (s *Scenario) checkStrategies(swept bool) (string, *config.Problem) {
 		switch spec.Value.(type) {
 		case strategy.TenantPolicy:
 			if !s.traffic.HasTenants() {
-				return path, config.Problemf(addTenants, "%s needs tenants", spec.Name)
+				return path, config.Problemf(addTenants, "the workload has no tenants")
 			}
 		case *strategy.Threads, *strategy.ShareGroup:
 			if s.Consumers.Model == FIFO {
@@ -209,7 +210,8 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 		}
 	}
 	populations := s.populations()
-	for path, key := range s.namedKeys {
+	for i, h := range w.Hot {
+		path, key := config.Item("workload.hot", i)+".key", h.Key
 		if matched := correctTypo(key.Reveal(), populations); matched != "" && !isSynthetic(key.Reveal(), populations) {
 			return path, config.Problemf("did you mean "+matched+"?", "unknown user %s", config.Quote(key.Reveal()))
 		}
@@ -217,13 +219,48 @@ func (s *Scenario) checkNames() (string, *config.Problem) {
 	return "", nil
 }
 
-// namedKeys yields the hot keys of the workload and of the strategies, with their paths.
-func (s *Scenario) namedKeys(yield func(string, partition.Name) bool) {
-	for i, h := range s.Workload.Hot {
-		if !yield(config.Item("workload.hot", i)+".key", h.Key) {
-			return
+// checkListedKeys verifies that records have the keys that strategies list.
+func (s *Scenario) checkListedKeys() (string, *config.Problem) {
+	var keys *partition.KeyTable
+	for path, name := range s.listedKeys {
+		if s.Workload.Key == KeyScope(traffic.ByUser) && isSynthetic(name.Reveal(), s.populations()) {
+			continue // There is no need to generate the keys.
+		}
+		if keys == nil {
+			stream, err := s.traffic.Open(uint64(s.Seed))
+			if err != nil {
+				return "", nil // checkExperiments reports this.
+			}
+			keys = stream.Keys()
+		}
+		if s.hasKey(keys, name.Reveal()) {
+			continue
+		}
+		fix := "use a key from the workload"
+		if s.Workload.Users != nil {
+			fix += ", which is keyed by " + string(s.Workload.Key)
+		}
+		return path, config.Problemf(fix, "no record has the key %s", config.Quote(name.Reveal()))
+	}
+	return "", nil
+}
+
+// hasKey reports whether the keys of a stream include the one with the given text.
+func (s *Scenario) hasKey(keys *partition.KeyTable, text string) bool {
+	key := []byte(text)
+	if s.traffic.Keys != nil { // Recorded keys are already encoded.
+		key, _ = s.topic.Encoding.AppendKey(nil, text) // An invalid key matches none.
+	}
+	for i := range keys.Len() {
+		if key != nil && bytes.Equal(keys.Key(i), key) {
+			return true
 		}
 	}
+	return false
+}
+
+// listedKeys yields the keys that strategies list, with their paths.
+func (s *Scenario) listedKeys(yield func(string, partition.Name) bool) {
 	for i, spec := range s.Strategies {
 		var keys []partition.Name
 		switch v := spec.Value.(type) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 )
 
@@ -106,9 +107,7 @@ func TestRowLabels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var notes []string
-	swept, err := file.Sweep(scenario.Options{Note: func(text string) { notes = append(notes, text) }},
-		[]scenario.Sweep{{Path: "salts", Values: []string{"1", "2", "4"}}})
+	swept, err := file.Sweep(scenario.Options{}, []scenario.Sweep{{Path: "salts", Values: []string{"1", "2", "4"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +117,8 @@ func TestRowLabels(t *testing.T) {
 	if got := labelsOf(swept[0]); !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if len(notes) != 1 || !strings.Contains(notes[0], "sweep: salted(above=500/s, salts=8): imbalance") {
-		t.Errorf("%q", notes)
+	skipped, _ := finding.Find(swept[0].Findings(), scenario.AssertionSkipped)
+	if !strings.HasPrefix(skipped.Subject, "salted(above=500/s, salts=8): imbalance") {
+		t.Errorf("findings %v", swept[0].Findings())
 	}
 }

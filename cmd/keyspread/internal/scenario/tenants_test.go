@@ -151,7 +151,7 @@ func TestInvalidTenantStrategies(t *testing.T) {
 		{"dedicated: {top: 3, topics: true, consumers: 1000000}", "", "the limit is 1048576"},
 		{"dedicated: {partitions: 4}", "", "strategies[0].dedicated: no tenants are selected"},
 		{"tiered: {tiers: [{top: 1, partitions: 4}, {tenants: [tenant-0], partitions: 4}]}", "",
-			`tiers[1]: tenants[0]: "tenant-0" is already selected`},
+			`tiers[1]: tenants[0] is already selected`},
 		{"shuffle-shard", "workload={duration: 1s, rate: 100/s, users: {count: 10}}", "the workload has no tenants"},
 	} {
 		text := `
