@@ -15,12 +15,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Parse parses and verifies a profile file, like [Decode], and returns its fields.
-func Parse(text []byte) (*File, error) {
-	_, f, err := Decode(text, 0)
-	return f, err
-}
-
 // Decode parses a profile file and verifies its keys, summary and checksum. If the keys exceed limit, it samples
 // them as [traffic.Counter.Shrink] does, and cannot verify the summary. JSON of another kind
 // or version causes a [*SchemaError].
