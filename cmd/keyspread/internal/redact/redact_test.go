@@ -52,7 +52,8 @@ func TestPseudonyms(t *testing.T) {
 	assert.Assert(t, regexp.MustCompile(`^tenant-[0-9a-f]{16}$`).MatchString(pseudonym("a")))
 	assert.Equal(t, pseudonym("a"), pseudonym("a"))
 	assert.Assert(t, pseudonym("a") != pseudonym("b"))
-	assert.Assert(t, pseudonym("") != pseudonym(""))
+	first, second := pseudonym(""), pseudonym("")
+	assert.Assert(t, first != second)
 }
 
 func TestRedactedScenario(t *testing.T) {

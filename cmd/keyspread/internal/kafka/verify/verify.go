@@ -166,7 +166,7 @@ func (c *Comparison) Measure(ctx context.Context, cluster *Cluster, progress fun
 	reason, skipped := errors.AsType[skipError](err)
 	switch {
 	case err != nil && left != "": // Callers replace the text of a cancellation, so it must not be wrapped.
-		return fmt.Errorf("%v\nCould not delete %s. Use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete.",
+		return fmt.Errorf("%v\nCould not delete %s; use kafka-topics.sh --delete and kafka-consumer-groups.sh --delete",
 			err, left)
 	case skipped:
 		c.Skipped = string(reason)
