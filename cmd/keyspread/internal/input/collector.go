@@ -42,6 +42,7 @@ type collector struct {
 	totals   profile.Totals
 	counts   rowCounts
 	offsets  offsetRanges
+	newest   newestRecords
 	pending  traffic.Load // not yet in totals
 	placed   traffic.KeyPartitions
 	producer *profile.Producer // the producer saved in the input, if it is a profile
@@ -214,6 +215,7 @@ func (in *collector) notePartition(key int, r *row) {
 	in.pending.Records += load.Records
 	in.pending.Bytes += load.Bytes
 	in.placed.Add(key, load)
+	in.noteOrder(key, r)
 }
 
 func (in *collector) flushTotals() {
@@ -238,6 +240,7 @@ func (in *collector) shrink() {
 	}
 	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
 		in.placed.Renumber(index)
+		in.newest.renumber(index)
 		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
 		in.dropTrace()
 	}

@@ -68,10 +68,10 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 	f.Partitions = max(f.Partitions, o.Partitions)
 	counts := []int{f.Partitions}
 	if f.detected {
-		counts = append(counts, earlierCounts(f.Topic, pairs)...)
-	}
-	if len(counts) > 1 {
-		f.grownFrom = slices.Min(counts)
+		if earlier := earlierCounts(f.Topic, pairs); earlier != nil && !in.stillWrittenFor(earlier, t, f) {
+			counts = append(counts, earlier...)
+			f.grownFrom = slices.Min(earlier)
+		}
 	}
 	f.misplaced = in.countMisplaced(t, f, counts)
 	return f
@@ -251,27 +251,35 @@ func earlierCounts(topic partition.Topic, pairs []pair) (counts []int) {
 	return counts
 }
 
-// countMisplaced counts the records that f would not have put on their partitions at any of the counts. It looks at
-// every key, because a partitioner may treat only the hottest one specially.
-func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) (records int64) {
+// placer returns a function that reports whether f can put a key of t on a partition, at any of the counts.
+func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, partition int) bool {
 	client := f.Client.ForEncoding(f.Encoding)
-	counts = slices.DeleteFunc(counts, func(n int) bool { return client.Allows(n) != nil })
+	counts = slices.DeleteFunc(slices.Clone(counts), func(n int) bool { return client.Allows(n) != nil })
 	convert := !f.Encoding.Equal(in.encoding)
-	var loads []traffic.Load
 	var buffer []byte
-	for i := range t.Keys.Len() {
+	return func(i, p int) bool {
 		key := t.Keys.Key(i)
 		if len(key) == 0 {
-			continue
+			return true
 		}
 		if convert {
 			buffer, _ = f.Encoding.AppendKey(buffer[:0], in.encoding.Text(key)) // An invalid key counts as misplaced.
 			key = buffer
 		}
 		key = key[:max(0, len(key)-f.window.size)]
+		return slices.ContainsFunc(counts, func(n int) bool { return client.Place(key, n) == partition.Placement(p) })
+	}
+}
+
+// countMisplaced counts the records that f would not have put on their partitions at any of the counts. It looks at
+// every key, because a partitioner may treat only the hottest one specially.
+func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) (records int64) {
+	places := in.placer(t, f, counts)
+	var loads []traffic.Load
+	for i := range t.Keys.Len() {
 		loads = t.AppendKeyLoads(loads[:0], i)
 		for _, l := range loads {
-			if !slices.ContainsFunc(counts, func(n int) bool { return client.Place(key, n) == partition.Placement(l.Partition) }) {
+			if !places(i, l.Partition) {
 				records += l.Records + t.Keys.Extra(i).Records/int64(len(loads))
 			}
 		}

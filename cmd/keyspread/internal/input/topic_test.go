@@ -111,6 +111,18 @@ func TestModelAgainstMeasurement(t *testing.T) {
 			record: func(i int) Record { return written("java", user(i), []int{4, 7, 12}[i/2000]) },
 			want:   "warning: topic-grew",
 		},
+		"stale partition count": {
+			record: unless(every(7), func(i int) Record { return written("java", user(i), 6) }),
+			want:   "blocker: unexplained-partitions",
+		},
+		"lower count last": {
+			record: func(i int) Record { return written("java", user(i), []int{12, 8, 8}[i/2000]) },
+			want:   "blocker: unexplained-partitions",
+		},
+		"just grown": {
+			record: func(i int) Record { return written("java", user(i), []int{6, 12}[i/5000]) },
+			want:   "warning: topic-grew",
+		},
 		"custom partitioner": {
 			record: func(i int) Record { return Record{Key: user(i), Partition: i % 1000 % 12} },
 			want:   "blocker: unexplained-partitions",

@@ -1,0 +1,96 @@
+package input
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// newestRecords holds the last records of each partition. They show how the producers place keys today.
+type newestRecords [][]keyAt
+
+// A keyAt is the index of a record's key, with a position that ascends within a partition.
+type keyAt struct {
+	key      int
+	position int64
+}
+
+// maxNewest is the number of records to keep of each partition.
+const maxNewest = 100
+
+// noteOrder notes the position of a row that has a partition: its offset, or else its time, or else its place in the
+// file. Rows with counts have no order.
+func (in *collector) noteOrder(key int, r *row) {
+	const maxPartitions = 100_000
+	position := in.rows
+	switch {
+	case in.counts.present || r.observed > maxPartitions:
+		return
+	case r.offset > 0:
+		position = r.offset
+	case r.at.known:
+		position = r.at.second*1000 + int64(r.at.nano)/1e6
+	}
+	for len(in.newest) < r.observed {
+		in.newest = append(in.newest, nil)
+	}
+	list := &in.newest[r.observed-1]
+	if len(*list) == 4*maxNewest {
+		*list = append((*list)[:0], last(*list, maxNewest)...)
+	}
+	*list = append(*list, keyAt{key: key, position: position})
+}
+
+// last sorts the list and returns at most n records from its end.
+func last(list []keyAt, n int) []keyAt {
+	slices.SortStableFunc(list, func(a, b keyAt) int { return cmp.Compare(a.position, b.position) })
+	return list[max(0, len(list)-n):]
+}
+
+// renumber applies the result of [traffic.Counter.Shrink].
+func (n newestRecords) renumber(index []int32) {
+	for p, list := range n {
+		n[p] = slices.DeleteFunc(list, func(r keyAt) bool { return index[r.key] < 0 })
+		for i, r := range n[p] {
+			n[p][i].key = int(index[r.key])
+		}
+	}
+}
+
+// stillWrittenFor reports whether the newest records are placed for an earlier partition count. If the topic had
+// simply grown, that placement would have stopped.
+func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) bool {
+	isCurrent := in.placer(t, f, []int{f.Partitions})
+	isEarlier := in.placer(t, f, earlier)
+	current := make([]float64, len(in.newest)) // records by partition
+	var added float64                          // records on the added partitions
+	previous := slices.Max(earlier)
+	var loads []traffic.Load
+	for i := range t.Keys.Len() {
+		loads = t.AppendKeyLoads(loads[:0], i)
+		for _, l := range loads {
+			records := float64(l.Records + t.Keys.Extra(i).Records/int64(len(loads)))
+			if l.Partition >= previous {
+				added += records
+			} else if l.Partition < len(current) && len(t.Keys.Key(i)) > 0 && isCurrent(i, l.Partition) {
+				current[l.Partition] += records
+			}
+		}
+	}
+
+	// The added partitions give a lower bound on the share of the records since the change. Half of it allows for noise.
+	total, _ := t.Keys.Total()
+	recent := added / float64(total) / 2
+	var seen, stale int
+	for p, list := range in.newest {
+		for _, r := range last(list, min(maxNewest, int(recent*current[p]))) {
+			seen++
+			if !isCurrent(r.key, p) && isEarlier(r.key, p) {
+				stale++
+			}
+		}
+	}
+	const few = 3
+	return stale > max(few, seen/50)
+}
