@@ -102,12 +102,17 @@ func (k *checker) causedByRouting(f finding.Finding) bool {
 		return true // Two choices can move every record.
 	}
 	client := k.Client.ForEncoding(k.KeyEncoding)
-	misplaced := f.Count
+	var records, bytes int64
 	for i, partitions := range routes {
 		hashed := int(client.Place(k.keys.Key(i), k.Routing.Partitions))
 		if len(partitions) > 1 || len(partitions) == 1 && partitions[0] != hashed {
-			misplaced -= k.keys.Records(i)
+			records += k.keys.Records(i)
+			bytes += k.keys.Bytes(i)
 		}
 	}
-	return k.traffic.Observed.Stray(misplaced)
+	o := k.traffic.Observed
+	if o.Stray(records) { // The finding counts the bytes of so few records.
+		records = max(records, k.traffic.AsRecords(bytes))
+	}
+	return o.Stray(f.Count - records)
 }

@@ -273,7 +273,8 @@ func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, p
 
 // countMisplaced counts the records that f would not have put on their partitions at any of the counts. It looks at
 // every key, because a partitioner may treat only the hottest one specially.
-func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) (records int64) {
+func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) int64 {
+	var records, bytes int64
 	places := in.placer(t, f, counts)
 	var loads []traffic.Load
 	for i := range t.Keys.Len() {
@@ -281,8 +282,12 @@ func (in *collector) countMisplaced(t *traffic.Traffic, f fit, counts []int) (re
 		for _, l := range loads {
 			if !places(i, l.Partition) {
 				records += l.Records + t.Keys.Extra(i).Records/int64(len(loads))
+				bytes += l.Bytes + t.Keys.Extra(i).Bytes/int64(len(loads))
 			}
 		}
+	}
+	if byBytes := t.AsRecords(bytes); t.Observed.Stray(records) && !t.Observed.Stray(byBytes) {
+		return byBytes
 	}
 	return records
 }

@@ -174,6 +174,21 @@ func TestEncodingIsNeverAWhatIf(t *testing.T) {
 	assert.Equal(t, len(in.Traffic.FindingsOn(in.Topic)), 0)
 }
 
+func TestMisplacedBytes(t *testing.T) {
+	for size, want := range map[int]string{100: "[note: stray-records]", 100_000: "[blocker: unexplained-partitions]"} {
+		text := "key,partition,bytes\n"
+		for i := range 1000 {
+			text += fmt.Sprintf("%s,%d,100\n", user(i), written("java", user(i), 12).Partition)
+		}
+		for i := range 5 {
+			text += fmt.Sprintf("blob-%d,0,%d\n", i, size)
+		}
+		in, err := Load(strings.NewReader(text), "x", Options{})
+		assert.NilError(t, err)
+		assert.Equal(t, fmt.Sprint(in.Traffic.FindingsOn(in.Topic)), want)
+	}
+}
+
 func TestMissingPartitions(t *testing.T) {
 	for keys, want := range map[int]string{16: "[warning: missing-partitions]", 500: "[blocker: missing-partitions]"} {
 		text := "key,partition\n"

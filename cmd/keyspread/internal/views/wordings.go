@@ -22,8 +22,8 @@ var wordings = map[finding.Code]wording{
 	// Traffic and its input.
 	finding.Unexplained: {
 		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
-			"this topic. At least {{share .Count .Total}} of the records are on other partitions, as with a custom " +
-			"partitioner, several clients or an outdated partition count. The measured imbalance is {{ratio .Value}}.",
+			"this topic. At least {{share .Count .Total}} of the records or bytes are on other partitions, as with a " +
+			"custom partitioner, several clients or an outdated partition count. The measured imbalance is {{ratio .Value}}.",
 		"Make all producers use one partitioner. To simulate that, " + ignorePartitions,
 	},
 	finding.WrongClient: {
