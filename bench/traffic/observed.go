@@ -215,7 +215,7 @@ func (t *Traffic) disagreement(topic partition.Topic) (_ finding.Finding, differ
 	}
 	exact := t.Keys.Sampling() == nil
 	f.Count = m.missing(o.Loads)
-	if exact && o.Producer == nil && !o.Stray(f.Count) {
+	if exact && !o.Stray(f.Count) {
 		return f, true
 	}
 

@@ -12,6 +12,8 @@ const (
 	MissingValues finding.Code = "missing-values"
 	// MaybeNull means that Count rows have a key that may stand for the null key. Other is that marker, quoted.
 	MaybeNull finding.Code = "maybe-null"
+	// EmptyAsNull means that Count records with the empty key count as null keys, because of their partitions.
+	EmptyAsNull finding.Code = "empty-as-null"
 	// QuotedNull means that Count rows have a quoted null marker, which is an ordinary key.
 	QuotedNull finding.Code = "quoted-null"
 	// DecoratedKeys means that every key includes Other, which is "double quotes" or "spaces".

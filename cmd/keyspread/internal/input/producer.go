@@ -21,6 +21,8 @@ type fit struct {
 	misplaced int64  // see traffic.Observed
 	grownFrom int    // likewise
 	window    window // the part of each key that is not hashed
+
+	emptyIsNull bool // the empty key of a file stands for the null key
 }
 
 // saved returns the form for a profile. It is nil if the producer is only a guess that fits.
@@ -73,9 +75,32 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 			f.grownFrom = slices.Min(earlier)
 		}
 	}
+	f.emptyIsNull = in.scan == nil && in.emptyKeyIsElsewhere(t, f, counts)
 	f.misplaced = in.countMisplaced(t, f, counts)
 	return f
 }
+
+// emptyKeyIsElsewhere reports whether a good part of the records with the empty key are not where f hashes it.
+func (in *collector) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int) bool {
+	i := 0
+	for i < t.Keys.Len() && !isEmpty(t.Keys.Key(i)) {
+		i++
+	}
+	if i == t.Keys.Len() {
+		return false
+	}
+	places := in.placer(t, f, counts)
+	loads := t.AppendKeyLoads(nil, i)
+	var elsewhere int64
+	for _, l := range loads {
+		if !places(i, l.Partition) {
+			elsewhere += l.Records
+		}
+	}
+	return (f.detected || len(loads) > 1) && 4*elsewhere > t.Keys.Records(i)
+}
+
+func isEmpty(key []byte) bool { return key != nil && len(key) == 0 }
 
 // identifyFromTotals handles a profile. It has a producer, unless its input was too small to identify one.
 func (in *collector) identifyFromTotals(t *traffic.Traffic) fit {
@@ -256,10 +281,10 @@ func (in *collector) placer(t *traffic.Traffic, f fit, counts []int) func(key, p
 	client := f.Client.ForEncoding(f.Encoding)
 	counts = slices.DeleteFunc(slices.Clone(counts), func(n int) bool { return client.Allows(n) != nil })
 	convert := !f.Encoding.Equal(in.encoding)
-	var buffer []byte
+	buffer := []byte{} // A nil key would be the null key.
 	return func(i, p int) bool {
 		key := t.Keys.Key(i)
-		if len(key) == 0 {
+		if key == nil || len(key) == 0 && (f.emptyIsNull || client.RuleOf(key) != partition.Hashed) {
 			return true
 		}
 		if convert {

@@ -125,11 +125,11 @@ func (in *collector) load(src *source, f format) (_ *Input, err error) {
 	if err != nil {
 		return nil, err
 	}
-	input.Findings = in.findings
-	if f.loadsOnly {
-		return input, nil
+	if !f.loadsOnly {
+		err = in.resolve(input)
 	}
-	return input, in.resolve(input)
+	input.Findings = in.findings
+	return input, err
 }
 
 // RequireKeys returns a [*ReadError] if the input has only partition loads.

@@ -43,6 +43,11 @@ func (in *collector) resolve(input *Input) error {
 		f = in.identify(t)
 		t.Observed.Partitions = max(t.Observed.Partitions, f.Partitions)
 	}
+	if f.emptyIsNull {
+		if err := in.emptyToNull(t); err != nil {
+			return fmt.Errorf("%s: %w", in.name, err)
+		}
+	}
 	if err := in.removeWindows(t, cmp.Or(f.window, in.window)); err != nil {
 		return fmt.Errorf("%s: %w", in.name, err)
 	}
@@ -65,6 +70,47 @@ func (in *collector) resolve(input *Input) error {
 		in.explain(input, f)
 	}
 	t.Findings = finding.Merge(in.findings, t.Findings, in.assumptions(input, f), traffic.KeyFindings(t.Keys))
+	return nil
+}
+
+// emptyToNull counts the records with the empty key as records without a key.
+func (in *collector) emptyToNull(t *traffic.Traffic) error {
+	in.findings = slices.DeleteFunc(in.findings, func(f finding.Finding) bool {
+		return f.Code == MaybeNull && f.Other == ShellQuote("")
+	})
+	counter := traffic.NewCounter()
+	counter.Include(t.Keys.Sampling(), true)
+	return replaceKeys(t, counter, func(i int) (int, error) {
+		key := t.Keys.Key(i)
+		if isEmpty(key) {
+			key = nil
+			in.warn(finding.Finding{Code: EmptyAsNull, Severity: finding.Note, Count: t.Keys.Records(i)})
+		}
+		return counter.PutFrom(key, t.Keys, i)
+	})
+}
+
+// replaceKeys gives t the keys of a new counter. The function put adds key i to it, and returns the new index.
+func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(i int) (int, error)) (err error) {
+	for _, name := range t.Keys.TenantNames() { // The trace refers to their order.
+		counter.TenantIndex([]byte(name))
+	}
+	var placed traffic.KeyPartitions
+	index := make([]int, t.Keys.Len())
+	for i := range index {
+		if index[i], err = put(i); err != nil {
+			return err
+		}
+		for _, l := range t.AppendKeyLoads(nil, i) {
+			placed.Add(index[i], l)
+		}
+	}
+	t.Keys = counter.Table()
+	t.Observed.Keys = placed
+	t.Timeline = t.Timeline.Renumber(func(i int) int { return index[i] })
+	for i, row := range t.Trace {
+		t.Trace[i].Key = int32(index[row.Key])
+	}
 	return nil
 }
 

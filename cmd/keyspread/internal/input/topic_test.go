@@ -174,6 +174,28 @@ func TestEncodingIsNeverAWhatIf(t *testing.T) {
 	assert.Equal(t, len(in.Traffic.FindingsOn(in.Topic)), 0)
 }
 
+func TestEmptyKey(t *testing.T) {
+	withEmpty := func(partitionOf func(i int) int) func(int) Record {
+		return func(i int) Record {
+			if i%3 == 0 {
+				return Record{Key: []byte{}, Partition: partitionOf(i)}
+			}
+			return written("java", user(i), 12)
+		}
+	}
+	// A file cannot always tell the empty key from the null key, but a scan can.
+	for way, in := range loadEveryWay(t, withEmpty(func(i int) int { return i / 3 % 12 }), Settings{}) {
+		isFile := strings.HasSuffix(way, "file")
+		assert.Check(t, in.Traffic.Keys.HasNull() == isFile, way)
+		assert.Check(t, finding.Blocked(in.Traffic.FindingsOn(in.Topic)) != isFile, way)
+		assert.Check(t, finding.Has(in.Traffic.Findings, EmptyAsNull) == (way == "file"), way)
+	}
+	hashed := written("java", []byte{}, 12).Partition
+	for way, in := range loadEveryWay(t, withEmpty(func(int) int { return hashed }), Settings{}) {
+		assert.Check(t, !in.Traffic.Keys.HasNull() && len(in.Traffic.FindingsOn(in.Topic)) == 0, way)
+	}
+}
+
 func TestMisplacedBytes(t *testing.T) {
 	for size, want := range map[int]string{100: "[note: stray-records]", 100_000: "[blocker: unexplained-partitions]"} {
 		text := "key,partition,bytes\n"

@@ -109,30 +109,6 @@ func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
 	if w.size == 0 {
 		return nil
 	}
-	counter := traffic.NewCounter()
-	for _, name := range t.Keys.TenantNames() { // The trace refers to their order.
-		counter.TenantIndex([]byte(name))
-	}
-	var placed traffic.KeyPartitions
-	index := make([]int, t.Keys.Len())
-	for i := range index {
-		key, err := t.Keys.Key(i), error(nil)
-		if inner, suffix := w.split(w.read.Text(key)); suffix != nil {
-			key, err = w.read.AppendKey(nil, inner)
-		}
-		// The load that a sampled key carries for others becomes part of the estimate for its inner key.
-		for load := range t.Keys.Tenants(i) {
-			if err == nil {
-				index[i], err = counter.Put(key, load.Records, load.Bytes, []byte(load.Tenant), partition.Extra{})
-			}
-		}
-		if err != nil {
-			return err
-		}
-		for _, l := range t.AppendKeyLoads(nil, i) {
-			placed.Add(index[i], l)
-		}
-	}
 	found := []finding.Finding{{Code: WindowedKeys, Count: int64(w.size)}}
 	if f, sampled := finding.Find(traffic.KeyFindings(t.Keys), finding.SampledKeys); sampled {
 		found = append(found, f)
@@ -141,11 +117,18 @@ func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
 		in.sources[0].Scan.Findings = append(in.sources[0].Scan.Findings, found...)
 	}
 	t.Findings = append(t.Findings, found...)
-	t.Keys = counter.Table()
-	t.Observed.Keys = placed
-	t.Timeline = t.Timeline.Renumber(func(i int) int { return index[i] })
-	for i, row := range t.Trace {
-		t.Trace[i].Key = int32(index[row.Key])
-	}
-	return nil
+	counter := traffic.NewCounter()
+	return replaceKeys(t, counter, func(i int) (index int, err error) {
+		key := t.Keys.Key(i)
+		if inner, suffix := w.split(w.read.Text(key)); suffix != nil {
+			key, err = w.read.AppendKey(nil, inner)
+		}
+		// The load that a sampled key carries for others becomes part of the estimate for its inner key.
+		for load := range t.Keys.Tenants(i) {
+			if err == nil {
+				index, err = counter.Put(key, load.Records, load.Bytes, []byte(load.Tenant), partition.Extra{})
+			}
+		}
+		return index, err
+	})
 }

@@ -112,6 +112,10 @@ var wordings = map[finding.Code]wording{
 		`{{.Subject}}: {{.Other}} is read as a key on {{plural .Count "line"}}, so those records share a partition.`,
 		"If it means no key, use --null-marker {{.Other}}.",
 	},
+	input.EmptyAsNull: {
+		risk: `{{.Subject}}: the empty key of {{plural .Count "record"}} is read as the null key, because its partitions ` +
+			"show that it was not hashed.",
+	},
 	input.QuotedNull: {
 		`{{.Subject}}: a quoted null marker is read as a key on {{plural .Count "line"}}.`,
 		"If it means no key, remove the quotes.",
