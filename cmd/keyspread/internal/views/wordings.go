@@ -156,7 +156,8 @@ var wordings = map[finding.Code]wording{
 		"{{.Subject}} lacks {{.Count}} of the {{.Partitions}} partitions{{with .Other}} of topic {{.}}{{end}}" +
 			"{{if eq .Severity 1}}, which is too many for chance. It does not represent the topic." +
 			"{{else}}. Unless they are empty, the results are wrong.{{end}}",
-		"Export every partition.{{if eq .Severity 1}} To use these keys anyway, " + ignorePartitions + "{{end}}",
+		"{{if eq .Severity 1}}Export every partition, because a missing one may be the busiest." +
+			"{{else}}With few keys, empty partitions are normal. Otherwise, export every partition.{{end}}",
 	},
 	input.NotPartitions: {
 		"The partition column is ignored, because {{.Count}} is too large for a Kafka partition. All loads are simulated.",
