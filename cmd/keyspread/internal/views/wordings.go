@@ -24,7 +24,8 @@ var wordings = map[finding.Code]wording{
 		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
 			"this topic. At least {{share .Count .Total}} of the records or bytes are on other partitions, as with a " +
 			"custom partitioner, several clients or an outdated partition count. The measured imbalance is {{ratio .Value}}.",
-		"Make all producers use one partitioner. To simulate that, " + ignorePartitions,
+		"If a deployed plan routes these keys, test it with keyspread check. If nothing moves them on purpose, make " +
+			"all producers use one partitioner. To plan or simulate afresh from the keys, " + ignorePartitions,
 	},
 	finding.WrongClient: {
 		"The input was written by {{.Other}}, and not by {{.Subject}}, which puts {{share .Count .Total}} of the " +
