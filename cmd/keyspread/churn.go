@@ -45,7 +45,7 @@ func defineChurn(r *runner) action {
 	var o churnOptions
 	e := &o.effects
 	r.group = "Today"
-	bind(r, &o.from, partitionCount, "partitions,p N", "partition count (default: that of a scanned topic)")
+	bind(r, &o.from, partitionCount, "partitions,p N", "partition count (default: detected)")
 	bind(r, &o.current.Clients, parseClients, "client,c NAME,...", clientUsage)
 	r.encodingFlag(&o.current)
 	r.seedFlag()
@@ -109,7 +109,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	if undecoded(in, stated) && o.toEncoding != nil {
 		return nil, usagef("--to-key-encoding needs the values of the keys; %s", decodeHint(in))
 	}
-	if in.Scan != nil {
+	if in.Scan != nil || in.Detected {
 		o.from = cmp.Or(o.from, in.Topic.Partitions)
 	}
 	if o.from == 0 {
