@@ -58,7 +58,8 @@ const (
 	WindowedKeys finding.Code = "windowed-keys"
 	// WindowedRouting means that a plan would route the windowed key Name, which has the share Value of the load.
 	WindowedRouting finding.Code = "windowed-routing"
-	// MaybeWindowed means that the keys end in the start of a time window, but are counted whole.
+	// MaybeWindowed means that the keys end in the start of a time window, but are counted whole. It is a blocker
+	// if that would hide a hot key.
 	MaybeWindowed finding.Code = "maybe-windowed"
 	// OffsetGaps means that Count of Total offsets in a Spark summary have no record. It is a blocker if they are too
 	// many for transaction markers.

@@ -323,8 +323,18 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 	if in.integerKeys && in.Stated.Encoding == nil && !f.detected {
 		list = append(list, finding.Finding{Code: IntegerKeys})
 	}
-	if !fits && slices.ContainsFunc(in.windows(), func(w window) bool { return w.endsInTimes(input.Profile.Keys) }) {
-		list = append(list, finding.Finding{Code: MaybeWindowed})
+	if fits {
+		return list
+	}
+	keys := input.Profile.Keys
+	if windows := slices.DeleteFunc(in.windows(), func(w window) bool { return !w.endsInTimes(keys) }); len(windows) > 0 {
+		const usualPartitions = 12
+		n := slices.Max(append([]int{usualPartitions}, in.Stated.Partitions...))
+		maybe := finding.Finding{Code: MaybeWindowed}
+		if !f.known && windows[len(windows)-1].hidesHotKey(keys, n) {
+			maybe.Severity = finding.Blocker
+		}
+		list = append(list, maybe)
 	}
 	return list
 }

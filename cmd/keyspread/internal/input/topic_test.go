@@ -251,5 +251,17 @@ func TestWindowedKeys(t *testing.T) {
 		in, err := Load(strings.NewReader(fmt.Sprintf("key\n%x\n%x\n", record(0).Key, record(1).Key)), "x", Options{})
 		assert.NilError(t, err)
 		assert.Check(t, finding.Has(in.Traffic.Findings, MaybeWindowed))
+
+		// Without partitions, there is no answer if the windows hide a hot key. Only the even records have one.
+		for first, want := range []string{"blocker: maybe-windowed", "warning: maybe-windowed"} {
+			text := "key\n"
+			for i := first; i < 2000; i += 1 + first {
+				text += fmt.Sprintf("%x\n", record(i).Key)
+			}
+			in, err := Load(strings.NewReader(text), "x", Options{})
+			assert.NilError(t, err)
+			f, _ := finding.Find(in.Traffic.Findings, MaybeWindowed)
+			assert.Equal(t, f.Error(), want)
+		}
 	}
 }

@@ -77,6 +77,25 @@ func (w window) endsInTimes(keys *partition.KeyTable) bool {
 	return len(sample) > 0
 }
 
+// hidesHotKey reports whether the hottest inner key would load one of n partitions much more than any whole key.
+func (w window) hidesHotKey(keys *partition.KeyTable, n int) bool {
+	const (
+		tolerance = 0.2 // of the mean load of a partition
+		minExcess = 10  // records
+	)
+	byInner := map[string]int64{}
+	var hottestWhole, hottestInner int64
+	for i := range keys.Len() {
+		if inner, suffix := w.split(w.read.Text(keys.Key(i))); suffix != nil {
+			byInner[inner] += keys.Records(i)
+			hottestInner = max(hottestInner, byInner[inner])
+			hottestWhole = max(hottestWhole, keys.Records(i))
+		}
+	}
+	total, _ := keys.Total()
+	return float64(hottestInner-hottestWhole) > max(minExcess, tolerance*float64(total)/float64(n))
+}
+
 // identifyWindowed looks for a suffix without which the Java client explains the pairs.
 func (in *collector) identifyWindowed(t *traffic.Traffic, pairs []pair) (_ fit, found bool) {
 	o := t.Observed

@@ -195,7 +195,8 @@ var wordings = map[finding.Code]wording{
 		"To spread a hot key, change the key that the application groups by.",
 	},
 	input.MaybeWindowed: {
-		"The keys end in the start of a time window. If Kafka Streams wrote them, it does not hash the window, " +
+		"The keys end in the start of a time window{{if eq .Severity 1}}, which hides a hot key{{end}}. " +
+			"If Kafka Streams wrote them, it does not hash the window, " +
 			"and the real skew is higher than shown.",
 		"Scan the topic, or export it with a partition column.",
 	},
