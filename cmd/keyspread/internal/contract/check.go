@@ -305,14 +305,15 @@ func (k *checker) compare(other *partition.Client, n int) ClientResult {
 }
 
 // measurable returns the traffic, without its observed partitions if they do not apply. A contract describes the real
-// topic, so loads are simulated only for a change, or for a plan's routing.
+// topic, so loads are simulated only for a change, for a plan's routing, or if older records had fewer partitions.
 func (k *checker) measurable() *traffic.Traffic {
 	t := *k.traffic
 	changes := k.checked.Client != k.Client
 	if k.baseline != nil && k.baseline.Contract != nil {
 		changes = changes || k.topicOf(k.baseline.Contract).Resized(k.checked.Partitions) != k.checked
 	}
-	if k.Routing != nil || changes && !t.Explains(k.checked) {
+	grown := t.Observed != nil && t.Observed.GrownFrom > 0
+	if k.Routing != nil || grown || changes && !t.Explains(k.checked) {
 		t.Observed = nil
 	}
 	return &t
