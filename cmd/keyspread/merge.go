@@ -65,6 +65,7 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 		return nil, usagef("- is given twice, but standard input can be read only once")
 	}
 	merger := &profile.Merger{Limit: r.input.Memory.ForKeys()}
+	var piles []finding.Finding // of records without a key
 	for _, path := range r.distinctArguments() {
 		in, err := r.load(path, input.Settings{}, input.Buckets)
 		if in != nil { // The keys are saved as they are, and need not fit an encoding.
@@ -73,11 +74,8 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.findings = append(r.findings, in.Findings...)
-		for _, f := range in.Traffic.Findings { // These do not follow from the merged profile.
-			if f.Code == input.WindowedKeys || f.Code == input.IntegerKeys {
-				r.findings = append(r.findings, f)
-			}
+		if f, found := finding.Find(in.Traffic.FindingsOn(in.Topic), finding.UnevenNullKeys); found {
+			piles = append(piles, f)
 		}
 		if err := merger.Add(in.Profile); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
@@ -87,9 +85,13 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.findings = finding.Merge(r.findings, findings, traffic.KeyFindings(merged.Keys))
-	if scan := profile.CombinedScan(merged.Sources); scan != nil {
-		r.findings = finding.Merge(r.findings, scan.AllFindings())
+	unplaced, _ := merged.Keys.Total()
+	for _, l := range merged.Partitions {
+		unplaced -= l.Records
 	}
+	if unplaced > 0 { // The loads of the partitions no longer reveal a pile.
+		merged.Sources[0].Findings = finding.Merge(merged.Sources[0].Findings, piles)
+	}
+	r.findings = finding.Merge(r.findings, findings, traffic.KeyFindings(merged.Keys), profile.Findings(merged.Sources))
 	return merged, nil
 }

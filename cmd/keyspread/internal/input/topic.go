@@ -51,6 +51,7 @@ func (in *collector) resolve(input *Input) error {
 	if err := in.removeWindows(t, cmp.Or(f.window, in.window)); err != nil {
 		return fmt.Errorf("%s: %w", in.name, err)
 	}
+	t.Findings = append(in.savedFindings(), t.Findings...)
 	input.Profile = in.toProfile(t, f)
 	input.Detected = f.detected
 	err := in.selectTopic(input, f)
@@ -59,9 +60,6 @@ func (in *collector) resolve(input *Input) error {
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", in.name, err)
-	}
-	if in.scan != nil {
-		t.Findings = append(in.scan.AllFindings(), t.Findings...)
 	}
 	if in.Columns.Partition == noColumn {
 		t.Observed = nil
@@ -114,11 +112,24 @@ func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(i int) (
 	return nil
 }
 
+// savedFindings returns the findings of a scan or a profile, except those that the options have settled.
+func (in *collector) savedFindings() []finding.Finding {
+	return slices.DeleteFunc(profile.Findings(in.sources), func(f finding.Finding) bool {
+		return f.Code == IntegerKeys && in.Stated.Encoding != nil ||
+			f.Code == finding.UnevenNullKeys && in.Columns.Partition == noColumn
+	})
+}
+
 func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 	p := &profile.Profile{Keys: t.Keys, Encoding: in.encoding, Timeline: t.Timeline, Sources: in.sources}
 	if p.Sources == nil {
 		records, _ := t.Keys.Total()
 		p.Sources = []profile.Source{{Name: strings.ToValidUTF8(in.name, "\uFFFD"), Records: records}}
+	}
+	source := &p.Sources[0]
+	source.Findings = finding.Merge(source.Findings, in.findings)
+	if in.integerKeys && in.Stated.Encoding == nil && !f.detected {
+		source.Findings = append(source.Findings, finding.Finding{Code: IntegerKeys})
 	}
 	if t.Observed != nil {
 		p.Partitions = t.Observed.Loads
@@ -320,7 +331,7 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 			list = append(list, finding.Finding{Code: AssumedClient, Subject: topic.Client.Name})
 		}
 	}
-	if in.integerKeys && in.Stated.Encoding == nil && !f.detected {
+	if in.integerKeys && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
 		list = append(list, finding.Finding{Code: IntegerKeys})
 	}
 	if fits {

@@ -238,7 +238,7 @@ func TestWindowedKeys(t *testing.T) {
 			keys := in.Traffic.Keys
 			assert.Check(t, keys.Len() == 101 && string(keys.Key(0)) == "user-0" && keys.Records(0) == 3000, "%d, %s", size, way)
 			assert.Check(t, in.Traffic.Explains(in.Topic), "%d, %s", size, way)
-			assert.Check(t, way == "profile of a file" || finding.Has(in.Traffic.Findings, WindowedKeys), "%d, %s", size, way)
+			assert.Check(t, finding.Has(in.Traffic.Findings, WindowedKeys), "%d, %s", size, way)
 			assert.Check(t, way != "scan" || in.Traffic.Trace[5998].Key == 0)
 		}
 

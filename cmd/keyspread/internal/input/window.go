@@ -132,10 +132,7 @@ func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
 	if f, sampled := finding.Find(traffic.KeyFindings(t.Keys), finding.SampledKeys); sampled {
 		found = append(found, f)
 	}
-	if in.scan != nil { // A profile keeps the findings of its scan.
-		in.sources[0].Scan.Findings = append(in.sources[0].Scan.Findings, found...)
-	}
-	t.Findings = append(t.Findings, found...)
+	in.findings = append(in.findings, found...)
 	counter := traffic.NewCounter()
 	return replaceKeys(t, counter, func(i int) (index int, err error) {
 		key := t.Keys.Key(i)

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -125,8 +126,14 @@ func (p *Profile) File(topKeys int) (*File, error) {
 		Schema: Schema, Basis: "measured", Producer: p.Producer, Sampling: p.Keys.Sampling(),
 		Partitions: append([]traffic.Load{}, p.Partitions...), Sources: append([]Source{}, p.Sources...),
 	}
-	for i := range f.Sources {
-		f.Sources[i].Name = validText(f.Sources[i].Name)
+	for i, s := range f.Sources { // Invalid UTF-8 would not survive JSON, and so break the checksum.
+		s.Name = validText(s.Name)
+		s.Findings = slices.Clone(s.Findings)
+		for j, found := range s.Findings {
+			s.Findings[j].Subject = validText(found.Subject)
+			s.Findings[j].Other = validText(found.Other)
+		}
+		f.Sources[i] = s
 	}
 	if p.Encoding != partition.Raw {
 		return nil, fmt.Errorf("cannot save keys with key encoding %v; use %v", p.Encoding, partition.Raw)

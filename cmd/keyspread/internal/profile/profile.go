@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -34,6 +35,24 @@ type Source struct {
 	Name    string `json:"name"` // valid UTF-8
 	Records int64  `json:"records"`
 	Scan    *Scan  `json:"scan,omitempty"` // nil unless the input was a topic
+
+	// Findings are those of reading the input, which cannot be derived from its counts.
+	Findings []finding.Finding `json:"findings,omitempty"`
+}
+
+// Findings returns the findings of all sources and their scans.
+func Findings(sources []Source) (list []finding.Finding) {
+	scans := slices.DeleteFunc(slices.Clone(sources), func(s Source) bool { return s.Scan == nil })
+	if all := CombinedScan(scans); all != nil { // Together, the scans can cover all partitions.
+		scans = []Source{{Scan: all}}
+	}
+	for _, s := range scans {
+		list = finding.Merge(list, s.Scan.AllFindings())
+	}
+	for _, s := range sources {
+		list = finding.Merge(list, s.Findings)
+	}
+	return list
 }
 
 func byPartition(a, b traffic.Load) int { return cmp.Compare(a.Partition, b.Partition) }
