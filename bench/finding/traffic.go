@@ -23,6 +23,9 @@ const (
 	// SampledRecords means that about one in Count records was read. The counts are as precise as those of one in
 	// Total independent records, and unreliable below Limit.
 	SampledRecords Code = "sampled-records"
+	// SparseRecords means that an export has only Count records from Total offsets, so that its times understate the
+	// rate. It is a blocker if the rate is taken from them. Subject is the input.
+	SparseRecords Code = "sparse-records"
 	// PartialScan means that reading a topic ended early.
 	PartialScan Code = "partial-scan"
 	// UntimedRecords means that the times were ignored, because Count of Total records have none.

@@ -100,6 +100,10 @@ func (p *Planner) doubts() (list []finding.Finding) {
 	const tooLarge, wanted = 0.05, 0.02 // standard errors of the load of a full partition, relative to that load
 	add := func(f finding.Finding) { list = append(list, f) }
 	d := p.demand
+	if f, found := finding.Find(p.source.Findings, finding.SparseRecords); found && p.measured {
+		f.Severity = finding.Blocker
+		add(f)
+	}
 	noise := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate
 	if noise > tooLarge && p.source.Keys.Sampling() == nil {
 		records, _ := p.source.Keys.Total()

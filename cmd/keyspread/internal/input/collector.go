@@ -29,6 +29,7 @@ type collector struct {
 	encoding    partition.KeyEncoding // applied to the keys while they are counted
 	rows        int64                 // excludes the header, blank lines and skipped lines
 	integerKeys bool                  // the keys have an integer type in Parquet or JSON
+	topic       []byte                // of the first row that names one
 	findings    []finding.Finding
 
 	counter  *traffic.Counter
@@ -119,6 +120,16 @@ func (in *collector) warn(f finding.Finding) {
 func (in *collector) warnOfRows(code finding.Code, n int, other string) {
 	if n > 0 {
 		in.warn(finding.Finding{Code: code, Count: int64(n), Other: other})
+	}
+}
+
+// noteTopic adds a blocker if the rows name more than one topic.
+func (in *collector) noteTopic(name []byte) {
+	switch {
+	case len(in.topic) == 0:
+		in.topic = bytes.Clone(name)
+	case len(name) > 0 && !bytes.Equal(name, in.topic) && !finding.Has(in.findings, SeveralTopics):
+		in.warn(finding.Finding{Code: SeveralTopics, Severity: finding.Blocker})
 	}
 }
 
@@ -349,7 +360,7 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if f, found := in.counts.total(in.rows); found && in.format != Uniq { // uniq -c writes no total.
 		in.warn(f)
 	}
-	if f, found := in.offsets.disagreement(); found {
+	for _, f := range in.offsets.findings() {
 		in.warn(f)
 	}
 	if in.mayHaveCount && in.Times != Replay && keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50 {

@@ -78,7 +78,7 @@ func TestOffsetsOfAnExport(t *testing.T) {
 		`{"topic":"t","partition":%d,"offset":%d,"tstype":"create","ts":1,"key":"%s","payload":""}`,
 	} {
 		// The steps are between the offsets of the two partitions.
-		for steps, want := range map[[2]int]string{{1, 1}: "none", {2, 2}: "none", {9, 9}: "none", {2, 1}: "warning", {1, 5}: "blocker"} {
+		for steps, want := range map[[2]int]string{{1, 1}: "none", {2, 2}: "none", {9, 9}: "none", {2, 1}: "blocker", {1, 5}: "blocker"} {
 			text := manyLines(100, func(i int) string { return fmt.Sprintf(format, i%2, 1000+i/2*steps[i%2], fmt.Sprint("k", i)) })
 			if strings.HasPrefix(format, "%[3]s") {
 				text = "key,partition,offset\n" + text
@@ -86,4 +86,49 @@ func TestOffsetsOfAnExport(t *testing.T) {
 			assert.Check(t, severityOf(t, MissingOffsets, text, Options{}) == want, "%s, steps %v: want %s", format, steps, want)
 		}
 	}
+}
+
+func TestIncompleteExports(t *testing.T) {
+	// export writes four partitions. The function gives the offset and second of each one's records, up to the count.
+	export := func(counts [4]int, at func(p, i int) (offset, second int)) (rows string) {
+		for p, n := range counts {
+			rows += manyLines(n, func(i int) string {
+				offset, second := at(p, i)
+				return fmt.Sprintf("k%d,%d,%d,%d", p, p, offset, 1_700_000_000+second)
+			})
+		}
+		return rows
+	}
+	equal, uneven := [4]int{200, 200, 200, 200}, [4]int{200, 190, 210, 205}
+	first := func(p int) int { return 1 - min(p, 1) }
+	complete := export(uneven, func(_, i int) (int, int) { return i, i })
+	markers := export(uneven, func(_, i int) (int, int) { return 2*i + i/100*20, i })
+	for name, row := range map[string]struct{ rows, want string }{
+		"complete":           {complete, ""},
+		"markers and aborts": {markers, ""},
+		"two periods":        {export(uneven, func(_, i int) (int, int) { return i + min(i/100, 1)*5000, i }), ""},
+		"round robin":        {export(equal, func(p, i int) (int, int) { return 1000*p + i, i }), ""},
+		"transactional hot key": {
+			export([4]int{1000, 190, 210, 205}, func(p, i int) (int, int) { return i + first(p)*i*4/5, i }),
+			"warning: missing-offsets",
+		},
+		"hidden hot key": {
+			export(uneven, func(p, i int) (int, int) { return i + first(p)*i*4/5, i }), "blocker: missing-offsets",
+		},
+		"sample":             {export(uneven, func(_, i int) (int, int) { return 10 * i, i }), "note: sparse-records"},
+		"first records":      {export(equal, func(p, i int) (int, int) { return i, i * (1 + p) }), "blocker: capped-partitions"},
+		"last records":       {export(equal, func(p, i int) (int, int) { return 1000*p + i, 0 }), "blocker: capped-partitions"},
+		"twice":              {complete + complete, "blocker: repeated-offsets"},
+		"twice with markers": {markers + markers, "blocker: repeated-offsets"},
+	} {
+		in, err := Load(strings.NewReader("key,partition,offset,time\n"+row.rows), "x", Options{Times: Buckets})
+		assert.NilError(t, err)
+		var found []string
+		for _, f := range in.Findings {
+			found = append(found, f.Error())
+		}
+		assert.Check(t, strings.Join(found, ", ") == row.want, "%s: %v", name, found)
+	}
+	late := "topic,key\n" + strings.Repeat("orders,a\n", sampleSize/8) + "payments,a\n"
+	assert.Equal(t, severityOf(t, SeveralTopics, late, Options{}), "blocker")
 }

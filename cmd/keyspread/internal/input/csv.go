@@ -114,6 +114,7 @@ type tableReader struct {
 	columns    columnIndex
 	keyParts   []int // columns of a composite key
 	offset     int   // 1 + the column of the offsets, or 0
+	topic      int   // likewise for the topics
 	width      int   // fields per record; 0 before the first record
 }
 
@@ -226,9 +227,8 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 		return d.defaultColumns(header)
 	}
 	in.header = !isData
-	if i := slices.Index(header, topicMember); i >= 0 && distinct(t.column(i)) > 2 &&
-		in.Columns.named(topicMember) == unused {
-		in.warn(finding.Finding{Code: SeveralTopics})
+	if in.Columns.named(topicMember) == unused {
+		d.topic = 1 + slices.Index(header, topicMember)
 	}
 	if len(d.fields) > maxFields {
 		return &ReadError{
@@ -286,6 +286,10 @@ func (d *tableReader) row() *ReadError {
 		if readErr := d.in.setField(&r, role, text, null); readErr != nil {
 			return d.fieldError(i, readErr)
 		}
+	}
+	if d.topic > 0 {
+		text, _ := d.field(d.topic - 1)
+		d.in.noteTopic(text)
 	}
 	if d.offset > 0 {
 		text, _ := d.field(d.offset - 1)

@@ -13,8 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
-
-	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // ndjsonFormat is a sequence of JSON objects whose members are named like CSV columns. An object may span lines.
@@ -91,10 +89,9 @@ type jsonReader struct {
 	formatReported bool
 	firstNames     []string // members of the first object
 	unseen         []role   // selected roles that no object has had yet
-	topic          []byte   // topic of the previous object
 
-	keyless, counted                 int64 // numbers of objects that lack a key and that have a count
-	severalTopics, integers, strings bool
+	keyless, counted  int64 // numbers of objects that lack a key and that have a count
+	integers, strings bool
 }
 
 type memberRole struct {
@@ -117,9 +114,6 @@ func readJSON(src *source, in *collector, columns Columns) error {
 		in.warnOfRows(MissingValues, int(in.rows-j.counted), "count")
 	}
 	in.warnOfRows(MissingValues, int(j.keyless), "key")
-	if j.severalTopics {
-		in.warn(finding.Finding{Code: SeveralTopics})
-	}
 	return nil
 }
 
@@ -295,9 +289,8 @@ func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError)
 		case rank == j.roles[index[r]].rank:
 			return index, j.errorAt(m.value, &ReadError{Problem: "duplicate member " + quote(m.name)})
 		}
-		if string(m.name) == topicMember && j.in.format != NDJSON && !bytes.Equal(m.value, j.topic) {
-			j.severalTopics = j.topic != nil
-			j.topic = bytes.Clone(m.value)
+		if string(m.name) == topicMember && j.in.format != NDJSON {
+			j.in.noteTopic(m.value)
 		}
 	}
 	if index[keyRole] >= 0 || !strings.Contains(j.columns.Key, "+") {

@@ -141,13 +141,18 @@ func (s *sparkSummary) gapFindings() []finding.Finding {
 		records[l.Partition] = l.Records
 	}
 	f := finding.Finding{Code: OffsetGaps}
+	var ranges offsetRanges
 	for _, r := range s.Scan.Ranges {
+		ranges = append(ranges, offsetRange{first: r.Start, last: r.End - 1, records: records[r.Partition]})
 		gaps := r.End - r.Start - records[r.Partition]
 		f.Count += gaps
 		f.Total += r.End - r.Start
 		if gaps-records[r.Partition] > s.Records/int64(10*len(s.Scan.Ranges)) {
 			f.Severity = finding.Blocker
 		}
+	}
+	if uneven, found := ranges.disagreement(); found {
+		f.Severity = max(f.Severity, uneven.Severity)
 	}
 	if f.Severity != finding.Blocker && f.Count <= f.Total/100 {
 		return nil

@@ -33,13 +33,18 @@ func TestDamagedSparkSummary(t *testing.T) {
 }
 
 func TestSparkGaps(t *testing.T) {
-	for end, want := range map[int64]string{1000: "[]", 1900: "[warning: offset-gaps]", 3000: "[blocker: offset-gaps]"} {
+	for ends, want := range map[[2]int64]string{
+		{1000, 1000}: "[]",
+		{1800, 1900}: "[warning: offset-gaps]",
+		{1000, 1900}: "[blocker: offset-gaps]",
+		{3000, 3000}: "[blocker: offset-gaps]",
+	} {
 		s := sparkSummary{
 			Records: 2000, Partitions: []traffic.Load{{Partition: 0, Records: 1000}, {Partition: 1, Records: 1000}},
-			Scan: &profile.Scan{Ranges: []profile.Range{{Partition: 0, End: 1000}, {Partition: 1, End: end}}},
+			Scan: &profile.Scan{Ranges: []profile.Range{{Partition: 0, End: ends[0]}, {Partition: 1, End: ends[1]}}},
 		}
 		if got := fmt.Sprint(s.gapFindings()); got != want {
-			t.Errorf("end offset %d: %s, want %s", end, got, want)
+			t.Errorf("end offsets %d: %s, want %s", ends, got, want)
 		}
 	}
 }

@@ -97,6 +97,21 @@ var wordings = map[finding.Code]wording{
 			"{{.Partition}}. Compaction may have removed the records of a hot key.",
 		"Export a period that is not compacted yet, or scan the topic, which finds one.",
 	},
+	input.RepeatedOffsets: {
+		"{{share .Count .Total}} of the records repeat a partition and offset, which inflates the rate. {{.Subject}} " +
+			"seems to hold several exports.",
+		"Export one topic once, into a new file.",
+	},
+	input.CappedPartitions: {
+		"{{.Partitions}} partitions have exactly {{number .Count}} records each, which hides their skew. {{.Subject}} " +
+			"seems to hold only the first or last records of each partition.",
+		"Export the same period of all partitions, as with kcat -o s@MILLISECONDS, or scan the topic with --since 1h.",
+	},
+	finding.SparseRecords: {
+		"Only {{share .Count .Total}} of the offsets have a record, so the times understate the rate. {{.Subject}} is " +
+			"a sample, or compaction has removed records, which can also hide hot keys.",
+		"For a random sample, give plan the peak rate, as in --rate 1000/s. Otherwise export a complete period.",
+	},
 	input.BlankLines: {
 		`{{.Subject}}: {{plural .Count "blank line"}} skipped, which could be empty keys.`,
 		"Write an empty key as two double quotes.",
@@ -142,8 +157,8 @@ var wordings = map[finding.Code]wording{
 		"If they are records, export the topic without its values.",
 	},
 	input.SeveralTopics: {
-		"{{.Subject}}: records of several topics are counted together, which can hide the skew of each.",
-		"Export one topic per file.",
+		"Records of several topics are counted together in {{.Subject}}, which inflates the rate and can hide skew.",
+		"Export one topic per file. To count them together, remove the topic and offset fields.",
 	},
 	input.KeysArePartitions: {
 		"{{.Subject}}: the keys are the numbers 0 to {{.Partition}}. If they are partitions, the results are wrong.",
