@@ -9,7 +9,7 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TotalRow means that the row of key Name has Count records, which is the sum of all other rows.
+// TotalRow means that the row of key Name has Count records, which seems to be a sum of other rows.
 const TotalRow finding.Code = "total-row"
 
 // rowCounts watches the counts of rows. If each row is one record, no single row can change a result. In a table of
@@ -22,6 +22,7 @@ type rowCounts struct {
 	largest    int64  // count of the largest row
 	largestKey []byte // its key before encoding; nil for the null key
 	largestRow int64  // its number, from 1
+	confirmed  bool   // the next row has the same key and one record, which marks it as a real key
 
 	bad        int64 // records in the bad lines whose counts are known
 	uncounted  bool  // some bad line has no known count
@@ -32,8 +33,10 @@ type rowCounts struct {
 func (c *rowCounts) add(r *row, n int64) {
 	c.records += r.records
 	if r.records <= c.largest {
+		c.confirmed = c.confirmed || n == c.largestRow+1 && r.records == 1 && bytes.Equal(r.key, c.largestKey)
 		return
 	}
+	c.confirmed = false
 	c.largest = r.records
 	c.largestRow = n
 	c.largestKey = nil
@@ -69,23 +72,35 @@ func (c *rowCounts) safeToSkip(lines int) bool {
 // skippedHeavy reports whether the bad lines have a large count, or a number that could be one.
 func (c *rowCounts) skippedHeavy() bool { return c.present && (c.unreadable || !c.negligible(c.bad)) }
 
-var totalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^\W*$`)
+var (
+	totalLabel      = regexp.MustCompile(`(?i)(^\W*|\s)(sub|grand)?[-_]?totals?(\W*$|\s)|^\W*sum\W*$`)
+	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^\W*$`)
+)
 
-// total returns a finding if one of the rows equals the sum of the others. Spreadsheets and GROUP BY ROLLUP add such
-// a row, which looks like a key with half of the records.
+// total returns a finding if the largest row is labelled as a total, or equals the sum of the others. Spreadsheets and
+// GROUP BY ROLLUP add such rows, which look like hot keys. No key is larger than the total that includes it.
 func (c *rowCounts) total(rows int64) (_ finding.Finding, found bool) {
-	if !c.present || rows < 3 || c.largest < 2 || c.largest != c.records-c.largest {
+	if !c.present || rows < 3 || c.largest < 2 || c.confirmed {
 		return finding.Finding{}, false
 	}
 	f := finding.Finding{Code: TotalRow, Count: c.largest}
 	if c.largestKey != nil {
 		f.Name = partition.KeyName(string(c.largestKey))
 	}
+	others := c.records - c.largest
+	const fewRows = 5
+	withSubtotals := others == 2*c.largest && rows > fewRows && maybeTotalLabel.Match(c.largestKey)
+	if withSubtotals || totalLabel.Match(c.largestKey) {
+		f.Severity = finding.Blocker
+		return f, true
+	}
+	if others != c.largest {
+		return finding.Finding{}, false
+	}
 	// A real key can have exactly half of the records. That is likely if it has a digit, as IDs do and labels do not,
 	// and if there are few keys, with shares such as 50%, 30% and 20%.
-	const fewRows = 5
 	unlikelyKey := !bytes.ContainsAny(c.largestKey, "0123456789") && (rows > fewRows || rows > 3 && c.largestRow == rows)
-	if unlikelyKey || totalLabel.Match(c.largestKey) {
+	if unlikelyKey || maybeTotalLabel.Match(c.largestKey) {
 		f.Severity = finding.Blocker
 		return f, true
 	}

@@ -33,6 +33,14 @@ func TestTotalRow(t *testing.T) {
 		header + first + "Gesamt,6\n":                                      "blocker",
 		`{"key":"a","count":1}{"key":"b","count":2}{"key":null,"count":3}`: "blocker",
 
+		header + first + second + "Total,21\nGrand Total,21\n":     "blocker",
+		header + first + "Subtotal,6\n" + second + "Subtotal,15\n": "blocker",
+		header + first + ",6\n" + second + ",15\n,21\n":            "blocker",
+		header + first + second + "TOTAL:,22\n":                    "blocker",
+		header + first + second + "total,22\ntotal,1\n":            "none",
+		header + first + second + "total,2\n":                      "none",
+		header + first + second + "orders.total,22\n":              "none",
+
 		header + first + second + "Total 2026,21\n": "blocker",
 		header + first + second + "consumer-7,21\n": "warning",
 		header + "eu,500\nus,300\napac,200\n":       "warning",

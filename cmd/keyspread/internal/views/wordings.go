@@ -88,9 +88,9 @@ var wordings = map[finding.Code]wording{
 		"Correct the lines, and remove --skip-bad.",
 	},
 	input.TotalRow: {
-		"Row {{name .Name}} equals the sum of all other rows of {{.Subject}}, so it " +
-			"{{if eq .Severity 1}}is probably{{else}}may be{{end}} a total, and not a key with half of the records.",
-		"If it is a total, remove it. If it is a key, split its count over two rows.",
+		"Row {{name .Name}} {{if eq .Severity 1}}is probably{{else}}may be{{end}} a total of other rows of " +
+			"{{.Subject}}, and not a key with {{number .Count}} records.",
+		"Remove all totals and subtotals. If it is a key, move 1 of its count to a new row directly below it.",
 	},
 	input.MissingOffsets: {
 		byOffsets + "{{.Subject}} has only {{number .Count}} records for {{number .Total}} offsets of partition " +
