@@ -103,3 +103,39 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 	exported, err := filepath.Glob("table.csv")
 	assert.Check(t, err == nil && exported == nil)
 }
+
+func TestSampleNeedsARate(t *testing.T) {
+	t.Chdir(t.TempDir())
+	export := func(name string, step int) {
+		text := []byte("key,partition,offset,time\n")
+		place := hashedBy(t, 4, "java")
+		var offsets [4]int
+		for i := range 1200 {
+			key := fmt.Sprint("user-", i%400)
+			p := place(i, key, "")
+			text = fmt.Appendf(text, "%s,%d,%d,%d\n", key, p, offsets[p], 1_700_000_000_000+100*i)
+			offsets[p] += step
+		}
+		writeFile(t, name, string(text))
+	}
+	export("all.csv", 1)
+	export("sample.csv", 10)
+	runHere(t, exitOK, "plan all.csv --consumer-rate 10/s -o plan.json")
+	runHere(t, exitOK, "check plan.json all.csv")
+	for _, line := range []string{"plan sample.csv --consumer-rate 10/s", "check plan.json sample.csv"} {
+		assert.Check(t, strings.Contains(runHere(t, exitCheckFailed, line+" --format json"), `"sparse-records"`), line)
+	}
+	runHere(t, exitOK, "plan sample.csv --consumer-rate 100/s --rate 100/s -o plan.json")
+	runHere(t, exitOK, "check plan.json sample.csv")
+}
+
+func TestMergeKeepsPiledNullKeys(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "pile.csv", writtenBy(0, hashedBy(t, 6, "java"))+strings.Repeat("\\N,a,3\n", 3000))
+	writeFile(t, "keys.csv", "key\na\nb\n")
+	writeFile(t, "orders.yaml", "{topic: orders, client: java, partitions: 6, maxImbalance: 1.5}")
+	runHere(t, exitOK, "merge pile.csv keys.csv -o merged.json")
+	out := runHere(t, exitCheckFailed, "check orders.yaml merged.json --format json")
+	assert.Check(t, strings.Contains(out, `"uneven-null-keys"`), out)
+	runHere(t, exitOK, "check orders.yaml merged.json --columns partition=-")
+}
