@@ -2,6 +2,7 @@
 //
 // Start with [Spread], which gives the [Balance] of a topic. [Churn] finds the keys that a change of the topic moves,
 // and [Assign] distributes partition loads over a consumer group. For lag, latency and ordering, use package bench.
+// Traffic with a field that only a simulation applies is an error; see [traffic.Traffic.CheckUnshaped].
 package placement
 
 import (
@@ -55,7 +56,7 @@ func check(t *traffic.Traffic, topic partition.Topic) error {
 	case topic.Client == nil:
 		return finding.Invalid("client", "get one from partition.Lookup", "the topic has no client")
 	}
-	return cmp.Or(partition.CheckCount(topic.Partitions), topic.Client.Allows(topic.Partitions))
+	return cmp.Or(t.CheckUnshaped(), partition.CheckCount(topic.Partitions), topic.Client.Allows(topic.Partitions))
 }
 
 // finite returns nil for NaN and infinity, which JSON cannot represent.

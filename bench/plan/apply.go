@@ -34,12 +34,20 @@ type Load struct {
 }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
-// a.Demand, a.Window, a.Routing, which must be set, and the plan's number of consumers.
+// a.Demand, a.Window, a.Routing and the plan's number of consumers. It returns a [*finding.FieldError] without a
+// routing, as for an infeasible plan. The JSON of an Advice has none either; save it separately for [deploy.Load].
 //
 // If the plan took its rate from the times of a trace, so does Apply. If the plan has a stated rate, or the traffic
 // has no usable times, the traffic counts as a sample and is scaled to the rate of the plan. A trace that is busier
 // than both that rate and the planned trace raises the rate in proportion.
 func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error) {
+	switch {
+	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
+		return nil, finding.Invalid("plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
+	case a.Routing == nil:
+		return nil, finding.Invalid("routing", "save it separately, and restore it with deploy.Load",
+			"missing, as in an advice that was read from JSON")
+	}
 	p, err := a.plannerForLater(t, topic.Resized(0))
 	if err != nil {
 		return nil, err

@@ -1,8 +1,11 @@
 package plan_test
 
 import (
+	"encoding/json"
+	"errors"
 	"math"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 
@@ -75,6 +78,50 @@ func TestBursts(t *testing.T) {
 		assert.Check(t, math.Abs(key.Share-c.want) < 0.02, "%s: %+v", name, key)
 		if c.want > 0 { // The key's partition also has a quarter of the other half.
 			assert.Check(t, key.Key.Reveal() == "bot0" && math.Abs(partition.Share-0.625) < 0.03, "%s: %+v", name, partition)
+		}
+	}
+}
+
+func invalidField(err error) string {
+	if invalid, ok := errors.AsType[*finding.FieldError](err); ok {
+		return invalid.Field
+	}
+	return ""
+}
+
+func TestApplyNeedsARouting(t *testing.T) {
+	hot := stream{"bot", 1, 0, 60, 0.1, 1}
+	infeasible := adviseTrace(t, plan.Demand{ConsumerRate: 5, KeepOrder: true}, 0, hot)
+	_, err := infeasible.Apply(trace(t, 0, hot), java(t))
+	assert.Equal(t, invalidField(err), "plans")
+
+	text, err := json.Marshal(adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0, hot))
+	assert.NilError(t, err)
+	var restored plan.Advice
+	assert.NilError(t, json.Unmarshal(text, &restored))
+	_, err = restored.Apply(trace(t, 0, hot), java(t))
+	assert.Equal(t, invalidField(err), "routing")
+}
+
+func TestSimulationFieldsAreNotIgnored(t *testing.T) {
+	for field, set := range map[string]func(*traffic.Traffic){
+		"hot":       func(s *traffic.Traffic) { s.Hot = []traffic.HotKey{{Key: "bot", Rate: 1000}} },
+		"nullShare": func(s *traffic.Traffic) { s.NullShare = 0.5 },
+		"key":       func(s *traffic.Traffic) { s.Key = traffic.ByTenant },
+		"tenants":   func(s *traffic.Traffic) { s.Tenants.Count = 3 },
+		"sizes":     func(s *traffic.Traffic) { s.Sizes = traffic.FixedSize(100) },
+		"duration":  func(s *traffic.Traffic) { s.Duration = time.Second },
+		"speed":     func(s *traffic.Traffic) { s.Speed = 3 },
+	} {
+		shaped := trace(t, 0, stream{"u", 50, 0, 60, 0.1, 1})
+		set(shaped)
+		_, err := plan.Advise(t.Context(), shaped, java(t), plan.Demand{ConsumerRate: 100})
+		assert.Equal(t, invalidField(err), field)
+		_, err = placement.Spread(t.Context(), shaped, java(t).Resized(4), placement.Options{})
+		if field == "speed" { // It does not change the shares of the partitions.
+			assert.NilError(t, err)
+		} else {
+			assert.Equal(t, invalidField(err), field)
 		}
 	}
 }

@@ -41,6 +41,9 @@ type source struct {
 // newSource draws the keys of synthetic traffic, and drops the times if they would give false peaks. It returns the
 // reason for that, or an empty string.
 func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable string, err error) {
+	if err := checkTraffic(t); err != nil {
+		return s, "", err
+	}
 	s = source{*t, topic}
 	if s.Client == nil {
 		s.Client, _ = partition.Lookup("java")
@@ -80,6 +83,18 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 	return s, unusable, nil
 }
 
+// checkTraffic rejects the fields that would change the load in a simulation, but not in a plan.
+func checkTraffic(t *traffic.Traffic) error {
+	switch {
+	case t.Speed != 0 && t.Speed != 1:
+		return finding.Invalid("speed", "remove it, and set Demand.Rate to the peak rate", "only a replay applies this field")
+	case t.Arrivals != nil && t.Arrivals != traffic.Arrivals(traffic.Poisson{}):
+		return finding.Invalid("arrivals", "remove it, and set Demand.Rate to the peak rate",
+			"only a simulation applies this field")
+	}
+	return t.CheckUnshaped()
+}
+
 // needsRate returns the error for traffic whose peak rate is unknown.
 func needsRate(problem string, args ...any) error {
 	return finding.Invalid("rate", "give the peak rate", problem, args...)
@@ -89,7 +104,10 @@ func needsRate(problem string, args ...any) error {
 //
 // The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. If it is nil, the planner assumes a
 // million equally busy keys. The topic has today's client, key encoding and partition count, which is 0 for a new
-// topic. A nil client means the Java client. Invalid parameters yield a [*finding.FieldError].
+// topic. A nil client means the Java client.
+//
+// Invalid parameters yield a [*finding.FieldError]. So do the fields of the traffic that only a simulation applies:
+// Speed, Arrivals, and those of [traffic.Traffic.CheckUnshaped]. Traffic.Rate is the default rate in records.
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	assumed := t == nil
 	if assumed {
@@ -142,8 +160,11 @@ type Planner struct {
 // possible. Invalid parameters yield a [*finding.FieldError].
 func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) {
 	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
-	if d.By != placement.Bytes {
-		d.Rate = cmp.Or(d.Rate, t.Rate)
+	if d.Rate == 0 && t.Rate != 0 {
+		if d.By == placement.Bytes {
+			return nil, needsRate("the rate of the traffic is in records, but the demand is in bytes")
+		}
+		d.Rate = t.Rate
 	}
 	d.setDefaults()
 	if err := d.check(); err != nil {

@@ -38,6 +38,10 @@ type Record struct {
 // FromRecords returns traffic with the Keys of the records, and with their Trace if they have times. The records may
 // come in any order. It returns a [*finding.FieldError] if a size is negative, or if only some records have a time.
 //
+// Records have no offsets or partitions, so the traffic has no Findings and no Observed. Results cannot tell that
+// compaction has removed the records of a hot key, or that producers use another partitioner. Pass all records of a
+// period that is not compacted yet, and set Traffic.Observed if you know their partitions.
+//
 // If you have counts instead of records, fill a [Counter] and set Traffic.Keys to its table.
 func FromRecords(records iter.Seq[Record]) (*Traffic, error) {
 	counter := NewCounter()

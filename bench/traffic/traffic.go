@@ -249,6 +249,28 @@ func (t Traffic) order() Scope {
 	return order
 }
 
+// CheckUnshaped returns a [*finding.FieldError] if a field adds, removes or changes records when a stream is opened.
+// A calculation that reads only Keys, Trace or Users would overlook such a field.
+func (t Traffic) CheckUnshaped() error {
+	for _, f := range []struct {
+		name  string
+		isSet bool
+	}{
+		{"hot", len(t.Hot) > 0},
+		{"nullShare", t.NullShare != 0},
+		{"key", t.key() != ByUser},
+		{"tenants", t.Tenants != Population{}},
+		{"sizes", t.Sizes != nil},
+		{"duration", t.Duration != 0 && t.Replays()},
+	} {
+		if f.isSet {
+			return finding.Invalid(f.name, "remove it and pass the resulting records to traffic.FromRecords, or use bench.Run",
+				"only a simulation applies this field")
+		}
+	}
+	return nil
+}
+
 // Replays reports whether a stream sends the records of the trace, instead of drawing keys at t.Rate.
 func (t Traffic) Replays() bool { return t.replay() != nil }
 
