@@ -64,11 +64,16 @@ func (p *Planner) unit() float64 {
 }
 
 // replays reports whether the trace can be replayed. Aggregated rows cannot. Slowing a trace down much would turn
-// the producer's batches into bursts.
+// the producer's batches into bursts. One stray timestamp, such as 0, can make a trace too long for the simulator.
 func (p *Planner) replays() bool {
-	return p.timed() && p.speed() >= 0.5 && slices.ContainsFunc(p.rows,
-		func(r traffic.Row) bool { return int(r.Key) != p.null }) &&
-		!p.aggregated()
+	if !p.timed() || p.speed() < 0.5 || p.aggregated() {
+		return false
+	}
+	length := float64(p.rows[len(p.rows)-1].Time) - float64(p.rows[0].Time)
+	if length/min(1, p.speed()) >= float64(traffic.MaxDuration/2) {
+		return false
+	}
+	return slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return int(r.Key) != p.null })
 }
 
 // simulate returns the slower of two simulations: a replay of the trace, and the worst window as constant traffic.

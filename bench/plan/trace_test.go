@@ -155,3 +155,11 @@ func TestCoarseTimesNeedARate(t *testing.T) {
 		assert.NilError(t, err)
 	}
 }
+
+func TestTimestampZero(t *testing.T) {
+	const now = 1.7e9
+	a := adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0,
+		stream{"unset", 1, 0, 1, 1, 1}, stream{"u", 500, now, now + 120, 0.125, 1})
+	assert.Check(t, a.Plans[0].Feasible && !a.Window.Replayed)
+	assert.Check(t, math.Abs(a.Need.Rate-8) < 0.1, "rate %g", a.Need.Rate)
+}
