@@ -20,6 +20,7 @@ type Load struct {
 	Utilisation float64 // of the busiest consumer, in its worst window
 	Limit       float64 // the highest utilisation that the plan allows
 	// Fits is true if no consumer is overloaded, and if sampling error explains any excess over a limit.
+	// It is false with a blocker.
 	Fits bool
 
 	HottestRate    float64 // of the busiest partition, in its worst window
@@ -37,9 +38,9 @@ type Load struct {
 // a.Demand, a.Window, a.Routing and the plan's number of consumers. It returns a [*finding.FieldError] without a
 // routing, as for an infeasible plan. The JSON of an Advice has none either; save it separately for [deploy.Load].
 //
-// If the plan took its rate from the times of a trace, so does Apply. If the plan has a stated rate, or the traffic
-// has no usable times, the traffic counts as a sample and is scaled to the rate of the plan. A trace that is busier
-// than both that rate and the planned trace raises the rate in proportion.
+// If the plan took its rate from the times of a trace, so does Apply, and times that are too coarse for that are a
+// blocker. If the plan has a stated rate, or the traffic has no times, the traffic counts as a sample and is scaled to
+// the rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
 func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error) {
 	switch {
 	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
@@ -64,6 +65,14 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 		Rate: d.designRate(), Scaled: !p.measured, Findings: p.doubts(),
 	}
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
+	if f, hidden := p.hiddenPeak(d.window()); hidden && !p.measured {
+		if a.measured() { // The planner would not take a rate from these times either.
+			f.Severity = finding.Blocker
+			result.Fits = false
+		}
+		result.Findings = slices.DeleteFunc(result.Findings, func(old finding.Finding) bool { return old.Code == f.Code })
+		result.Findings = append(result.Findings, f)
+	}
 	if p.timed() {
 		result.Start = p.startOf(p.worstWindow(alloc))
 		result.Window = time.Duration(p.width)
@@ -73,6 +82,9 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 	return result, nil
 }
 
+// measured reports whether the plan took its rate from the times of a trace.
+func (a *Advice) measured() bool { return a.Window != nil && !a.Window.Scaled }
+
 // plannerForLater selects the rate at which later traffic is judged.
 func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Planner, error) {
 	stated, recorded := a.Demand, a.Demand
@@ -81,7 +93,7 @@ func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Pl
 	switch {
 	case err != nil: // The traffic has no rate of its own. Any other error recurs.
 		return New(t, topic, stated)
-	case a.Window != nil && !a.Window.Scaled:
+	case a.measured():
 		return p, nil
 	}
 	expected := max(stated.Rate, cmp.Or(a.Window, new(Window)).Rate)
@@ -144,18 +156,22 @@ const minBurstRecords = 50
 // are zero unless a key's share of some window differs from its mean by more than chance. The routing may be nil.
 //
 // Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
-// their busiest partition has more than the mean load of a partition at the topic's peak.
+// their busiest partition has more than the mean load of a partition at the topic's peak. The doubts say if the times
+// are too coarse to show a burst.
 func Bursts(
 	recorded *traffic.Traffic, topic partition.Topic, routing *deploy.Plan, by placement.Weight,
-) (ofKey, ofPartition Burst, err error) {
+) (ofKey, ofPartition Burst, doubts []finding.Finding, err error) {
 	source, _, err := newSource(recorded, topic)
 	if err != nil {
-		return ofKey, ofPartition, err
+		return ofKey, ofPartition, doubts, err
 	}
 	n := topic.Partitions
 	s := newSample(source, &Demand{By: by})
 	if !s.timed() || s.peak() == 0 || n > len(partitionNumbers) {
-		return ofKey, ofPartition, nil
+		return ofKey, ofPartition, doubts, nil
+	}
+	if f, hidden := s.hiddenPeak(int64(defaultWindow)); hidden {
+		doubts = append(doubts, f)
 	}
 	records, enough := s, float64(max(minWindowRecords, minBurstRecords*n))
 	records.by = placement.Records
@@ -166,11 +182,11 @@ func Bursts(
 	meanAtPeak := s.peak() / float64(n)
 	t := newEstimate(s, partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding)), 1, meanAtPeak)
 	if !t.bursty {
-		return ofKey, ofPartition, nil
+		return ofKey, ofPartition, doubts, nil
 	}
 	a, err := deployed(routing, n, source.Keys)
 	if err != nil {
-		return ofKey, ofPartition, err
+		return ofKey, ofPartition, doubts, err
 	}
 	for i, loads := range t.partitionRates(a) {
 		w, count := t.windows[i], 0.0
@@ -197,5 +213,5 @@ func Bursts(
 			}
 		}
 	}
-	return ofKey, ofPartition, nil
+	return ofKey, ofPartition, doubts, nil
 }

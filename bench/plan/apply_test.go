@@ -73,8 +73,9 @@ func TestBursts(t *testing.T) {
 		"a short session at night":    {[]stream{busy, {"owl", 1, 3000, 3030, 1, 1}}, 0},
 		"a session in sparse traffic": {[]stream{{"u", 500, 0, 3600, 6, 1}, {"owl", 1, 3000, 3010, 1, 1}}, 0},
 	} {
-		key, partition, err := plan.Bursts(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
+		key, partition, doubts, err := plan.Bursts(trace(t, 0, c.streams...), java(t).Resized(4), nil, placement.Records)
 		assert.NilError(t, err)
+		assert.Check(t, doubts == nil, name)
 		assert.Check(t, math.Abs(key.Share-c.want) < 0.02, "%s: %+v", name, key)
 		if c.want > 0 { // The key's partition also has a quarter of the other half.
 			assert.Check(t, key.Key.Reveal() == "bot0" && math.Abs(partition.Share-0.625) < 0.03, "%s: %+v", name, partition)
@@ -123,5 +124,30 @@ func TestSimulationFieldsAreNotIgnored(t *testing.T) {
 		} else {
 			assert.Equal(t, invalidField(err), field)
 		}
+	}
+}
+
+func TestCoarseTimesHideBursts(t *testing.T) {
+	calm := stream{"u", 500, 0, 600, 0.1, 1}
+	hourly := trace(t, 0, stream{"u", 500, 0, 4 * 3600, 2, 1})
+	for i, row := range hourly.Trace {
+		hourly.Trace[i].Time -= row.Time % int64(time.Hour)
+	}
+	stretched := trace(t, 0, stream{"old", 1, 0, 1, 1, 1}, stream{"u", 500, 4e7, 4e7 + 600, 0.125, 1})
+	stretched.Timeline = new(traffic.Timeline)
+	for _, row := range stretched.Trace {
+		assert.NilError(t, stretched.Timeline.AddKey(row.Time/1e9, int(row.Key), 1, 0))
+	}
+	stretched.Trace = nil
+	for _, coarse := range []*traffic.Traffic{hourly, stretched} {
+		for rate, blocked := range map[float64]bool{0: true, 10: false} {
+			load, err := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 100}, 0, calm).Apply(coarse, java(t))
+			assert.NilError(t, err)
+			assert.Check(t, finding.Has(load.Findings, finding.WideBuckets), "%+v", load)
+			assert.Check(t, finding.Blocked(load.Findings) == blocked && load.Fits != blocked, "%+v", load)
+		}
+		_, _, doubts, err := plan.Bursts(coarse, java(t).Resized(4), nil, placement.Records)
+		assert.NilError(t, err)
+		assert.Check(t, finding.Has(doubts, finding.WideBuckets))
 	}
 }

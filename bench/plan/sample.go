@@ -5,9 +5,11 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"time"
 
 	"gonum.org/v1/gonum/stat"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -140,6 +142,17 @@ func (s sample) coarseness(window int64) int64 {
 		return 0
 	}
 	return step
+}
+
+// hiddenPeak returns a finding if the times are too coarse to show the peak of a window.
+func (s sample) hiddenPeak(window int64) (_ finding.Finding, hidden bool) {
+	var step int64
+	if s.timed() && s.hasOutliers() {
+		step = s.bucket
+	} else if s.timed() {
+		step = s.coarseness(window)
+	}
+	return finding.Finding{Code: finding.WideBuckets, Duration: time.Duration(step)}, step > 0
 }
 
 func (s sample) aggregated() bool {

@@ -64,6 +64,9 @@ func (k *checker) utilisation() *RuleResult {
 	k.warn(load.Findings...)
 	subject := "The utilisation of the busiest consumer"
 	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, units.Round(load.Limit, 4))
+	if finding.Blocked(load.Findings) {
+		return r
+	}
 	rate := func(x float64) string {
 		return units.Rate{PerSecond: x, Bytes: a.Demand.By == placement.Bytes}.Format()
 	}

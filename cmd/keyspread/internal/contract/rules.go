@@ -68,8 +68,10 @@ func (k *checker) findBursts() {
 		return
 	}
 	routing := k.routing(k.checked.Partitions)
+	var doubts []finding.Finding
 	// The only error is a routing that cannot be applied, which maxImbalance reports.
-	k.keyBurst, k.partitionBurst, _ = plan.Bursts(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
+	k.keyBurst, k.partitionBurst, doubts, _ = plan.Bursts(k.traffic, k.checked, routing, cmp.Or(k.By, placement.Records))
+	k.warn(doubts...)
 }
 
 func (k *checker) maxImbalance() *RuleResult {

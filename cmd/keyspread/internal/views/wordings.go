@@ -577,8 +577,8 @@ var wordings = map[finding.Code]wording{
 		"The trace covers only {{seconds .Duration}}, so it may miss the peak.", "Use a longer one, or plan with --rate.",
 	},
 	finding.WideBuckets: {
-		"The input has only totals per {{seconds .Duration}}, so it hides shorter peaks.",
-		"Read a shorter period to see them.",
+		"The input has only totals per {{seconds .Duration}}, so it hides shorter peaks and bursts.",
+		"To see them, use the exact time of each record, or read a shorter period that has no stray timestamps.",
 	},
 	finding.NoTimes: {
 		"The plan is for the worst time window, but this input has no usable times. A burst or a higher rate in it " +
