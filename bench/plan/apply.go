@@ -152,8 +152,8 @@ type Burst struct {
 // minBurstRecords is the number of records per partition that a window needs, so that a few records cannot skew it.
 const minBurstRecords = 50
 
-// Bursts returns the highest shares that a key and a partition of the topic reach while some key has a burst. Both
-// are zero unless a key's share of some window differs from its mean by more than chance. The routing may be nil.
+// Bursts returns the highest shares that a key and a partition of the topic reach during a burst, in which the share
+// of a key or a partition exceeds its mean by more than chance. Both are zero without one. The routing may be nil.
 //
 // Windows last a minute, or longer if the traffic is sparse. They count only if they have enough records, and if
 // their busiest partition has more than the mean load of a partition at the topic's peak. The doubts say if the times
@@ -181,12 +181,15 @@ func Bursts(
 	s.width = records.width
 	meanAtPeak := s.peak() / float64(n)
 	t := newEstimate(s, partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding)), 1, meanAtPeak)
-	if !t.bursty {
-		return ofKey, ofPartition, doubts, nil
-	}
 	a, err := deployed(routing, n, source.Keys)
 	if err != nil {
 		return ofKey, ofPartition, doubts, err
+	}
+	if s.bucket == 0 { // A timeline has times only for its hot keys.
+		ofPartition = t.partitionBurst(a, enough/2, meanAtPeak)
+	}
+	if !t.bursty {
+		return ofKey, ofPartition, doubts, nil
 	}
 	for i, loads := range t.partitionRates(a) {
 		w, count := t.windows[i], 0.0
@@ -214,4 +217,37 @@ func Bursts(
 		}
 	}
 	return ofKey, ofPartition, doubts, nil
+}
+
+// partitionBurst finds a burst of many keys on one partition, each of which is too small to stand out. A window
+// counts if it has minRecords, and minAmount on that partition.
+func (t *estimate) partitionBurst(a allocation, minRecords, minAmount float64) (highest Burst) {
+	// In this sample, each partition is a key. One more key stands for the records that are salted.
+	s := sample{keys: a.partitions + 1, null: -1, by: t.by, width: t.width, rows: make(traffic.Trace, 0, len(t.rows))}
+	partitionsOf := a.router(t.digests)
+	for _, r := range t.rows {
+		if !t.digests.Rule(int(r.Key)).Decides() {
+			continue
+		}
+		partitions := partitionsOf(int(r.Key))
+		r.Key = int32(a.partitions)
+		if len(partitions) == 1 {
+			r.Key = int32(partitions[0])
+		}
+		s.rows = append(s.rows, r)
+	}
+	bursts := s.bursts(s.totals())
+	for p := range a.partitions {
+		w := bursts[p]
+		var records, total float64
+		for _, r := range s.rows[w.from:w.to] {
+			records += float64(r.Records)
+			total += s.amount(r)
+		}
+		if records >= minRecords && w.amount >= minAmount && w.amount/total > highest.Share {
+			start := time.Unix(0, s.rows[w.from].Time).UTC()
+			highest = Burst{Share: w.amount / total, Partition: p, Start: start, Window: time.Duration(s.width)}
+		}
+	}
+	return highest
 }

@@ -3,7 +3,9 @@ package plan_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -150,4 +152,23 @@ func TestCoarseTimesHideBursts(t *testing.T) {
 		assert.NilError(t, err)
 		assert.Check(t, finding.Has(doubts, finding.WideBuckets))
 	}
+}
+
+// For one minute, 3,000 keys of partition 2 double the traffic with one record each.
+func TestBurstOfManyKeys(t *testing.T) {
+	topic := java(t).Resized(4)
+	var records []traffic.Record
+	for i := range 30_000 {
+		records = append(records, traffic.Record{Key: fmt.Append(nil, "u", i%500), Time: time.UnixMilli(int64(20 * i))})
+	}
+	for i := 0; len(records) < 33_000; i++ {
+		if key := fmt.Append(nil, "job", i); topic.Client.Place(key, 4) == 2 {
+			records = append(records, traffic.Record{Key: key, Time: time.UnixMilli(int64(20 * (len(records) - 15_000)))})
+		}
+	}
+	recorded, err := traffic.FromRecords(slices.Values(records))
+	assert.NilError(t, err)
+	key, partition, _, err := plan.Bursts(recorded, topic, nil, placement.Records)
+	assert.NilError(t, err)
+	assert.Check(t, key.Share == 0 && partition.Partition == 2 && math.Abs(partition.Share-0.625) < 0.03, "%+v", partition)
 }
