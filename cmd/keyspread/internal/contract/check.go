@@ -36,7 +36,7 @@ const (
 	RuleUtilisation = "utilisation"
 	// RuleChange has no YAML field. It applies whenever a baseline is given.
 	RuleChange = "change"
-	// RuleTopic has no YAML field. It applies whenever the sample is a scan of a topic.
+	// RuleTopic has no YAML field. It applies to a scan of a topic, and to any sample with another partition count.
 	RuleTopic = "topic"
 )
 
@@ -157,7 +157,7 @@ func (k *checker) check(sampled bool) *Verdict {
 		k.evaluate(k.allowedClients)
 	}
 	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.threads, k.offsetAsVersion, k.changeRule,
-		k.scannedTopic)
+		k.realTopic)
 	if k.notInPlan {
 		k.warn(finding.Finding{Code: NotInTerraform})
 	}

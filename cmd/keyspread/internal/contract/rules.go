@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -231,28 +232,40 @@ func (k *checker) countKeys(rule string, lower int) *RuleResult {
 	return r
 }
 
-// scannedTopic fails if the real topic has more partitions than the contract.
+// realTopic fails if the topic that the sample comes from has more partitions than the contract.
 // A topic with fewer partitions passes, because the contract may describe growth that is still to be applied.
-func (k *checker) scannedTopic() *RuleResult {
-	if k.scan == nil || k.planned {
+func (k *checker) realTopic() *RuleResult {
+	other, differs := finding.Find(k.traffic.Findings, input.OtherCount)
+	name, partitions := "The sample's topic", other.Partitions
+	if k.scan != nil && !k.planned {
+		name = "Topic " + k.scan.Topic
+		partitions = k.scan.Partitions
+		if k.scan.Topic != k.Topic {
+			k.warn(finding.Finding{Code: OtherTopic, Subject: k.Topic, Other: k.scan.Topic})
+		}
+	} else if !differs {
 		return nil
 	}
-	scan := k.scan
+	k.verdict.Findings = slices.DeleteFunc(k.verdict.Findings, func(f finding.Finding) bool {
+		return f.Code == input.OtherCount // This rule replaces it.
+	})
 	r := k.result(RuleTopic, Partitions)
-	limit, observed := float64(k.Contract.Partitions), float64(scan.Partitions)
+	limit, observed := float64(k.Contract.Partitions), float64(partitions)
 	r.Limit = &limit
 	r.Observed = &observed
 	r.Passed = observed <= limit
-	r.Message = fmt.Sprintf("Topic %s has %s", scan.Topic, units.Plural(scan.Partitions, "partition"))
+	r.Message = fmt.Sprintf("%s has %s", name, units.Plural(partitions, "partition"))
 	if observed != limit {
 		r.Message += ", but the contract says " + count(k.Contract.Partitions)
 	}
 	r.Message += "."
-	if observed < limit {
+	switch {
+	case observed < limit:
 		r.Message += " The other rules assume that it has grown."
-	}
-	if scan.Topic != k.Topic {
-		k.warn(finding.Finding{Code: OtherTopic, Subject: k.Topic, Other: scan.Topic})
+	case observed > limit && k.planned:
+		r.Message += " Plan again with this traffic."
+	case observed > limit:
+		r.Message += " Update the contract's partitions."
 	}
 	return r
 }

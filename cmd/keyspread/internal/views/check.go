@@ -87,6 +87,14 @@ func Check(s *CheckResults) *reports.Document {
 	if unchecked != nil {
 		d.Summarize("No rule was checked for %s.", list(unchecked, 4))
 	}
+	for _, v := range s.Verdicts {
+		for _, r := range v.Rules {
+			if r.Rule == contract.RuleTopic && r.Passed && *r.Observed < min(*r.Limit, float64(v.Partitions)) {
+				d.Summary[0] += fmt.Sprintf(" This is for %s with the planned %d partitions, and not with today's %.0f.",
+					v.Topic, v.Partitions, *r.Observed)
+			}
+		}
+	}
 	if len(groupBy(s.Verdicts, checkBasis)) > 1 {
 		d.Basis = ""
 		for _, v := range s.Verdicts {
