@@ -140,7 +140,7 @@ func extractContract(d *config.Document) error {
 	case d.Root.Kind != config.Map:
 		return d.ErrorAt("", "not a contract", "pass the YAML contract first and the key file second")
 	case schema == deploy.Schema && d.At("contract") == nil:
-		return d.ErrorAt("contract", "is missing because no plan is feasible", "see plans[0].obstacle")
+		return missingContract(d)
 	case schema == deploy.Schema:
 		d.Root = d.At("contract")
 	case strings.HasPrefix(schema, "keyspread/"):
@@ -164,6 +164,19 @@ func extractContract(d *config.Document) error {
 		}
 	}
 	return nil
+}
+
+// missingContract says why a plan file has no contract.
+func missingContract(d *config.Document) error {
+	switch obstacle := plan.Obstacle(d.StringAt("plans[0].obstacle")); {
+	case obstacle == plan.Blocked:
+		return d.ErrorAt("contract", "is missing because the plan had no reliable answer",
+			"resolve the blocker in the file's findings, and plan again")
+	case obstacle == "" && d.At("plans[0]") != nil:
+		return d.ErrorAt("contract", "is missing because the hot keys are redacted",
+			"plan again with the real keys, without --redact")
+	}
+	return d.ErrorAt("contract", "is missing because no plan is feasible", "see plans[0].obstacle")
 }
 
 func extractManifest(d *config.Document, namePath string) error {

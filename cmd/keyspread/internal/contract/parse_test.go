@@ -262,6 +262,8 @@ func TestManifests(t *testing.T) {
 		"apiVersion: v1\nkind: ConfigMap\n",
 		kafkaTopic+"---\n"+kafkaTopic,
 		`{"schema": "keyspread/plan/v1", "plans": []}`,
+		`{"schema": "keyspread/plan/v1", "plans": [{"feasible": false, "obstacle": "blocked"}]}`,
+		`{"schema": "keyspread/plan/v1", "plans": [{"feasible": true}]}`,
 		`{"schema": "keyspread/plan/v1", "contract": {"topic": "t", "typo": 1}}`,
 	)
 }

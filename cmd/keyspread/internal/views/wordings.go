@@ -30,12 +30,14 @@ var wordings = map[finding.Code]wording{
 	finding.WrongClient: {
 		"The input was written by {{.Other}}, and not by {{.Subject}}, which puts {{share .Count .Total}} of the " +
 			"records on other partitions. The measured imbalance is {{ratio .Value}}.",
-		"To describe today's topic, set the client to {{.Other}}. To simulate {{.Subject}}, " + ignorePartitions,
+		"To describe today's topic, set the client to {{.Other}} (for check, edit the contract's client or plan " +
+			"again). To simulate {{.Subject}}, " + ignorePartitions,
 	},
 	finding.WrongEncoding: {
 		"The producers serialise the keys as {{.Other}}, and not as {{.Subject}}, which puts " +
 			"{{share .Count .Total}} of the records on other partitions. The measured imbalance is {{ratio .Value}}.",
-		"To describe today's topic, set the key encoding to {{.Other}}. To simulate {{.Subject}}, " + ignorePartitions,
+		"To describe today's topic, set the key encoding to {{.Other}} (for check, edit the contract's keyEncoding " +
+			"or plan again). To simulate {{.Subject}}, " + ignorePartitions,
 	},
 	finding.SampledKeys: {
 		`Only the heavy keys and a sample of the others were kept, out of about {{plural .Total "key"}}. Numbers of keys ` +
