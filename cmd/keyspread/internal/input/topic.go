@@ -262,6 +262,7 @@ func (in *collector) explain(input *Input, f fit) {
 	} else if o.GrownFrom > 0 {
 		add(finding.Finding{Code: TopicGrew, Count: int64(o.GrownFrom), Partitions: o.Partitions})
 	} else if o.Misplaced > 0 {
+		t.Findings = append(t.Findings, splitKeys(t, topic.Encoding)...)
 		add(finding.Finding{
 			Code: StrayRecords, Severity: finding.Note, Count: o.Misplaced, Total: total, Subject: f.Client.Name,
 		})

@@ -11,6 +11,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -167,6 +168,8 @@ func (v planView) reason(p *plan.Proposal) string {
 		return table + " No key is salted."
 	case v.IgnoresKeys:
 		return "The client ignores keys, so their records are not kept in order."
+	case finding.Has(v.Findings, input.SplitKeys):
+		return "The plan assumes one partition for each key, but some keys of the input are on several."
 	}
 	return "Each key has one partition, which keeps its order."
 }
