@@ -188,7 +188,7 @@ func TestEmptyKey(t *testing.T) {
 		isFile := strings.HasSuffix(way, "file")
 		assert.Check(t, in.Traffic.Keys.HasNull() == isFile, way)
 		assert.Check(t, finding.Blocked(in.Traffic.FindingsOn(in.Topic)) != isFile, way)
-		assert.Check(t, finding.Has(in.Traffic.Findings, EmptyAsNull) == (way == "file"), way)
+		assert.Check(t, finding.Has(in.Traffic.Findings, EmptyAsNull) == isFile, way)
 	}
 	hashed := written("java", []byte{}, 12).Partition
 	for way, in := range loadEveryWay(t, withEmpty(func(int) int { return hashed }), Settings{}) {
