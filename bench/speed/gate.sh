@@ -4,6 +4,7 @@
 #   bench/speed/gate.sh ROUNDS TREE OUTPUT [TREE OUTPUT]...
 #
 # The trees take turns on each benchmark, in runs that are short enough to see the same load on the machine.
+# Functions are aligned to cache lines. Otherwise an unchanged loop can take twice the time when other code moves it.
 set -euo pipefail
 list=$(dirname "$0")/gate.txt
 rounds=$1
@@ -16,7 +17,7 @@ outputs=()
 while [ $# -gt 0 ]; do
   for package in $(sed -n 's/^pkg: //p' "$list"); do
     if go list -C "$1" "$package" > /dev/null; then # An older tree may lack a package.
-      go test -C "$1" -c -o "$binaries/${#trees[@]}/$package.test" "$package"
+      go test -C "$1" -ldflags=-funcalign=64 -c -o "$binaries/${#trees[@]}/$package.test" "$package"
     fi
   done
   : > "$2"
