@@ -75,7 +75,7 @@ func (in *collector) identify(t *traffic.Traffic) fit {
 			f.grownFrom = slices.Min(earlier)
 		}
 	}
-	f.emptyIsNull = in.scan == nil && in.emptyKeyIsElsewhere(t, f, counts)
+	f.emptyIsNull = in.scan == nil && f.detected && in.emptyKeyIsElsewhere(t, f, counts)
 	f.misplaced = in.countMisplaced(t, f, counts)
 	return f
 }
@@ -90,14 +90,13 @@ func (in *collector) emptyKeyIsElsewhere(t *traffic.Traffic, f fit, counts []int
 		return false
 	}
 	places := in.placer(t, f, counts)
-	loads := t.AppendKeyLoads(nil, i)
 	var elsewhere int64
-	for _, l := range loads {
+	for _, l := range t.AppendKeyLoads(nil, i) {
 		if !places(i, l.Partition) {
 			elsewhere += l.Records
 		}
 	}
-	return (f.detected || len(loads) > 1) && 4*elsewhere > t.Keys.Records(i)
+	return 4*elsewhere > t.Keys.Records(i)
 }
 
 func isEmpty(key []byte) bool { return key != nil && len(key) == 0 }
