@@ -90,6 +90,7 @@ type Contract struct {
 	notInPlan        bool           // a Terraform plan has topics, but not this one
 	ignoresSample    bool           // see Select
 	planned          bool           // the contract is part of a plan file
+	newTopic         bool           // that plan is for a topic that does not exist yet
 	encodingDetected bool           // KeyEncoding comes from a sample, not from the file
 	advice           *plan.Advice   // the parts of a plan file that the utilisation rule needs, or nil
 }

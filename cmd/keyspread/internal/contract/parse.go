@@ -115,6 +115,7 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 		c.ClientAssumed = c.manifest
 		c.planned = original.At("schema") != nil
 		if c.planned {
+			c.newTopic = original.At("parameters.partitions") == nil
 			if err := c.readPlan(text.Bytes()); err != nil {
 				return nil, &config.Error{Name: name, Problem: err.Error(), Fix: "regenerate it with keyspread plan"}
 			}

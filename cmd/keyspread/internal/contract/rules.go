@@ -234,6 +234,7 @@ func (k *checker) countKeys(rule string, lower int) *RuleResult {
 
 // realTopic fails if the topic that the sample comes from has more partitions than the contract.
 // A topic with fewer partitions passes, because the contract may describe growth that is still to be applied.
+// The sample for a new topic may come from a topic of any size.
 func (k *checker) realTopic() *RuleResult {
 	other, differs := finding.Find(k.traffic.Findings, input.OtherCount)
 	name, partitions := "The sample's topic", other.Partitions
@@ -253,13 +254,15 @@ func (k *checker) realTopic() *RuleResult {
 	limit, observed := float64(k.Contract.Partitions), float64(partitions)
 	r.Limit = &limit
 	r.Observed = &observed
-	r.Passed = observed <= limit
+	r.Passed = observed <= limit || k.newTopic
 	r.Message = fmt.Sprintf("%s has %s", name, units.Plural(partitions, "partition"))
 	if observed != limit {
 		r.Message += ", but the contract says " + count(k.Contract.Partitions)
 	}
 	r.Message += "."
 	switch {
+	case k.newTopic:
+		r.Message += " The plan is for a new topic."
 	case observed < limit:
 		r.Message += " The other rules assume that it has grown."
 	case observed > limit && k.planned:

@@ -89,7 +89,7 @@ func Check(s *CheckResults) *reports.Document {
 	}
 	for _, v := range s.Verdicts {
 		for _, r := range v.Rules {
-			if r.Rule == contract.RuleTopic && r.Passed && *r.Observed < min(*r.Limit, float64(v.Partitions)) {
+			if r.Rule == contract.RuleTopic && r.Passed && *r.Observed != *r.Limit && *r.Observed != float64(v.Partitions) {
 				d.Summary[0] += fmt.Sprintf(" This is for %s with the planned %d partitions, and not with today's %.0f.",
 					v.Topic, v.Partitions, *r.Observed)
 			}
