@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -52,9 +53,13 @@ func encodeBlock(p *Profile, shape blockShape) (block []byte, size int64, err er
 		_, _ = z.Write(page) // Close reports the error.
 		rows = rows[:0]
 	}
+	var loads []partition.TenantLoad
 	for i := range p.Keys.Len() {
 		extra := p.Keys.Extra(i)
-		for load := range p.Keys.Tenants(i) {
+		loads = slices.AppendSeq(loads[:0], p.Keys.Tenants(i))
+		// After the first, their order depends on how the table numbers its tenants, which the block does not keep.
+		slices.SortFunc(loads[1:], func(a, b partition.TenantLoad) int { return cmp.Compare(a.Tenant, b.Tenant) })
+		for _, load := range loads {
 			row := blockRow{key: p.Keys.Key(i), records: load.Records, bytes: load.Bytes, tenant: load.Tenant}
 			row.extra = partition.Extra{Records: min(extra.Records, load.Records), Bytes: min(extra.Bytes, load.Bytes)}
 			extra.Records -= row.extra.Records
