@@ -30,6 +30,8 @@ type Assignment struct {
 	Topic      string      `json:"topic"`
 	Brokers    []int       `json:"brokers"`    // sorted IDs, including those of all replicas
 	Partitions []Partition `json:"partitions"` // indexed by partition
+	// Compacted is true if the topic's cleanup.policy is known to include compact.
+	Compacted bool `json:"compacted,omitempty"`
 
 	replication int // applies while there are no partitions
 	assumed     int // partitions that Grow placed

@@ -55,8 +55,12 @@ const (
 	unfilteredFix = "pass the complete output of kafka-topics --describe, with no filter but --topic"
 )
 
+// compactPolicy matches a cleanup.policy that includes compact. Commas separate both its values and the configs.
+var compactPolicy = regexp.MustCompile(`\bcleanup\.policy=(delete, *)?compact\b`)
+
 func readTopicsDescribe(src *source, in *collector) error {
 	counts := map[string]int{}
+	compacted := map[string]bool{}
 	topics := map[string][]cluster.Partition{}
 	err := forEachLine(src, in, func(line []byte) *ReadError {
 		if len(bytes.TrimSpace(line)) == 0 {
@@ -68,6 +72,7 @@ func readTopicsDescribe(src *source, in *collector) error {
 		}
 		topic := string(name)
 		if text, ok := topicsField(line, "PartitionCount:"); ok {
+			compacted[topic] = compactPolicy.Match(line)
 			var readErr *ReadError
 			counts[topic], readErr = parsePartition(text)
 			return readErr
@@ -106,6 +111,9 @@ func readTopicsDescribe(src *source, in *collector) error {
 		}
 	}
 	in.loads.assignments = assignmentsOf(topics)
+	for topic, a := range in.loads.assignments {
+		a.Compacted = compacted[topic]
+	}
 	return nil
 }
 

@@ -23,6 +23,22 @@ func TestDescribeOldFormat(t *testing.T) {
 	})
 }
 
+func TestDescribeCompacted(t *testing.T) {
+	for configs, want := range map[string]bool{
+		"":                       false,
+		"cleanup.policy=compact": true,
+		"segment.ms=1,cleanup.policy=compact,delete,retention.ms=1": true,
+		"cleanup.policy=delete,compact":                             true,
+		"cleanup.policy=delete,min.compaction.lag.ms=1":             false,
+	} {
+		other := strings.ReplaceAll(topicsOutput, "orders", "payments")
+		_, topics, _, err := keysOrLoads(strings.NewReader(strings.Replace(topicsOutput, "a=b", configs, 1)+other), "x", Options{})
+		assert.NilError(t, err)
+		assert.Equal(t, topics[0].Assignment.Compacted, want, configs)
+		assert.Assert(t, !topics[1].Assignment.Compacted, configs)
+	}
+}
+
 func TestDescribeIncomplete(t *testing.T) {
 	lines := strings.SplitAfter(topicsOutput, "\n")
 	for input, want := range map[string]string{
