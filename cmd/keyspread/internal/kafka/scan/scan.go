@@ -78,6 +78,7 @@ type scanner struct {
 
 // Read calls add for each selected record, up to the end offsets that the topic has now. Records are in offset order
 // within each partition, and are valid only during the call. Read needs the Read and Describe ACLs on the topic.
+// With DescribeConfigs, it also finds out whether the topic is compacted.
 //
 // Read follows leader changes, and fails if it makes no progress for the client's timeout. If that happens after some
 // records, or ctx is cancelled, it returns a scan that is marked partial as well as the error.
@@ -90,6 +91,7 @@ func Read(
 	if err := s.prepare(ctx); err != nil {
 		return nil, err
 	}
+	s.result.Assignment.Compacted = isCompacted(ctx, c, topic)
 	fetchErr, countErr := s.each(ctx, func(b batch) error { return s.count(b, add) })
 	if countErr != nil {
 		return nil, countErr

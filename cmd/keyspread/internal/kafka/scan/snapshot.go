@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/keyspread/keyspread/bench/cluster"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
@@ -169,6 +171,16 @@ func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first 
 		s.result.CommonStart = common
 	}
 	return cmp.Or(err, after.Error())
+}
+
+// isCompacted reports whether a topic's cleanup.policy includes compact. A user who may not read the configuration
+// can still scan, so an error only means false.
+func isCompacted(ctx context.Context, c *kafka.Client, topic string) bool {
+	topics, _ := kadm.NewClient(c.Client).DescribeTopicConfigs(ctx, topic)
+	described, _ := topics.On(topic, nil)
+	return slices.ContainsFunc(described.Configs, func(config kadm.Config) bool {
+		return config.Key == "cleanup.policy" && strings.Contains(config.MaybeValue(), "compact")
+	})
 }
 
 func assignmentOf(m kadm.Metadata, topic string) *cluster.Assignment {

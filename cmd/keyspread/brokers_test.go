@@ -1,0 +1,54 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/urfave/cli/v2"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/reports"
+)
+
+// readsCompacted reports whether plan finds a compacted topic in its arguments.
+func readsCompacted(t *testing.T, args string) bool {
+	t.Helper()
+	var o planOptions
+	read := command{name: "plan", args: "[INPUT]", define: func(r *runner) action {
+		o.flags(r)
+		return func() (*reports.Document, error) { return nil, o.read(r) }
+	}}
+	app := &cli.App{Commands: []*cli.Command{read.build("")}, ErrWriter: io.Discard}
+	assert.NilError(t, app.RunContext(t.Context(), strings.Fields("keyspread plan --consumer-rate 1/s "+args)))
+	return o.compacted()
+}
+
+// No record has been removed from these topics, so only their configuration shows the policy.
+func TestCompacted(t *testing.T) {
+	t.Chdir(t.TempDir())
+	brokers := kfake.MustCluster(kfake.NumBrokers(1))
+	defer brokers.Close()
+	producer, err := kgo.NewClient(kgo.SeedBrokers(brokers.ListenAddrs()...))
+	assert.NilError(t, err)
+	defer producer.Close()
+	url := "kafka://" + brokers.ListenAddrs()[0] + "/"
+	for policy, want := range map[string]bool{"compact": true, "delete": false} {
+		assert.NilError(t, brokers.CreateTopic(policy, 1, map[string]string{"cleanup.policy": policy}))
+		assert.NilError(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: policy, Key: []byte("a")}).FirstErr())
+		runHere(t, exitOK, "scan -o profile.json "+url+policy)
+		writeFile(t, "topic.txt", fmt.Sprintf("Topic: a PartitionCount: 1 Configs: cleanup.policy=%s\n"+
+			"Topic: a Partition: 0 Leader: 1 Replicas: 1 Isr: 1\n", policy))
+		for _, args := range []string{url + policy, "profile.json", "-p 6 profile.json", "--brokers topic.txt"} {
+			assert.Equal(t, readsCompacted(t, args), want, "%s: %s", policy, args)
+		}
+	}
+
+	brokers.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Err: kerr.TopicAuthorizationFailed})
+	assert.Assert(t, !readsCompacted(t, url+"compact"))
+}
