@@ -49,9 +49,9 @@ type kafkaModel struct {
 	filled   []*partitionLog // scratch space for fetch
 	polled   []pollPart      // scratch space for polls
 
-	keyWork   []int64 // processing time by key; only for parallel consumers
-	stalled   int     // evictions since the last commit that advanced an offset
-	reordered bool    // a worker pool has taken records out of arrival order
+	laneWork  map[lane]int64 // processing time of first deliveries; only with Concurrency
+	stalled   int            // evictions since the last commit that advanced an offset
+	reordered bool           // a worker pool has taken records out of arrival order
 	stats     KafkaStats
 }
 
@@ -64,9 +64,11 @@ type KafkaStats struct {
 	ExpiredLocks    int64 // records that a member of a share group held for longer than LockDuration
 	LockLimited     int64 // records in acquisitions that RecordLocks cut short
 
-	// KeyWorkMax is the processing time of the busiest key in ns, if keys are processed in parallel.
-	// One key can use only one thread.
+	// KeyWorkMax is the longest processing time of one key on one partition in ns, if keys are processed in parallel.
+	// Those records can use only one thread.
 	KeyWorkMax int64
+	// KeyPeak is the busiest time window of such a thread, among the keys that are busier than their member.
+	KeyPeak Peak
 
 	// FetchBoundMax is the longest time in ns that a member needs to fetch and process its records, among the
 	// members that spend a tenth of it waiting because fetches are too small for their backlog.
@@ -94,6 +96,7 @@ func newKafkaModel(s *Sim) (*kafkaModel, error) {
 	c := &s.config
 	k := &kafkaModel{Kafka: *c.Kafka, sim: s, logs: make([]partitionLog, s.layout.Slots())}
 	k.request.due = -1
+	k.laneWork = map[lane]int64{}
 	k.random = rand.New(rand.NewPCG(uint64(k.Timing), 0))
 	k.setDelays()
 	k.slotOf = renumbering(c.Layout, s.layout)
@@ -316,6 +319,7 @@ func (k *kafkaModel) finish() {
 		k.run(k.nextTick)
 	}
 	k.findFetchBound()
+	k.findBusiestLane()
 	if k.sim.err == nil {
 		k.now = Unknown // Every completion is now final.
 		k.report(len(k.fresh.slots))

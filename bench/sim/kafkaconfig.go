@@ -25,8 +25,8 @@ type Kafka struct {
 	ResetLatest         bool  // auto.offset.reset is latest, not earliest
 	Protocol            Protocol
 
-	// Concurrency, if positive, is the number of threads per member that process different keys in
-	// parallel. A member stops fetching while it holds Buffer or more unfinished records.
+	// Concurrency, if positive, is the number of threads per member that process different keys and
+	// partitions in parallel. A member stops fetching while it holds Buffer or more unfinished records.
 	Concurrency, Buffer int
 
 	// Share replaces the consumer group with a share group (KIP-932). It cannot be combined with
@@ -182,6 +182,9 @@ func (c *Config) checkKafka() error {
 	}
 	if (k.Share || k.Concurrency > 0) && c.ParallelPartitions {
 		return configErrorf("ParallelPartitions", "cannot be combined with share groups or threads")
+	}
+	if k.Concurrency > 0 && (c.Fair != nil || c.Quota != nil) {
+		return configErrorf("Kafka.Concurrency", "threads cannot be combined with fair queuing or a quota at the consumers")
 	}
 	return nil
 }

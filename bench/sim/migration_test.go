@@ -4,10 +4,11 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
-	"pgregory.net/rapid"
 )
 
 // The topic grows from one partition to two at time 150, and each record takes 100 ns. Key 0 has a

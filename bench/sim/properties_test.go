@@ -5,10 +5,11 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
-	"pgregory.net/rapid"
 )
 
 // Results must not depend on batch size, other observers or GOMAXPROCS.

@@ -3,9 +3,10 @@ package sim_test
 import (
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/partition"
-	"pgregory.net/rapid"
 )
 
 // A scenario is a small random configuration with its records.

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/keyspread/keyspread/partition"
 	"gonum.org/v1/gonum/stat"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // The table lookup must match math.Log at the extremes, at table boundaries and at random points.

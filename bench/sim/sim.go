@@ -20,8 +20,8 @@ type Sim struct {
 	phaseEnd int64   // start of the next phase
 	server   []int32 // index of the server that reads each slot
 	servers  []server
-	meters   []peakMeter // one per server
-	slotDone []int64     // latest known completion time by slot; nil if slots never change servers
+	meters   []serverMeter // one per server
+	slotDone []int64       // latest known completion time by slot; nil if slots never change servers
 
 	kafka *kafkaModel // nil in the FIFO model
 
@@ -99,7 +99,7 @@ func New(c Config, observers ...Observer) (*Sim, error) {
 			return nil, err
 		}
 	}
-	s.meters = make([]peakMeter, len(s.servers))
+	s.addMeters()
 	s.enterPhase(0)
 	return s, nil
 }

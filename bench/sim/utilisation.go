@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
 
@@ -116,12 +117,33 @@ type tally struct{ sum, squares float64 }
 
 func (t tally) plus(u tally) tally { return tally{t.sum + u.sum, t.squares + u.squares} }
 
-// A peakMeter finds the [Peak] of one server.
+// A peakMeter finds the [Peak] of one server, or of one of its lanes.
 type peakMeter struct {
-	open   tally       // arrivals in the current second
-	end    int64       // end of the current second, in ns
-	levels []peakLevel // intervals of level i last 2^i seconds
-	peak   Peak
+	server  int
+	threads float64     // that can process the records
+	levels  []peakLevel // intervals of level i last 2^i seconds
+	peak    Peak
+}
+
+// A serverMeter counts the arrivals of each second for the meters of a server and its lanes.
+type serverMeter struct {
+	peakMeter
+	end       int64               // end of the current second, in ns
+	open      tally               // arrivals in the current second
+	openLanes map[lane]tally      // the same by lane; nil with one thread
+	lanes     map[lane]*peakMeter // only those that have been busier than the server
+}
+
+func (s *Sim) addMeters() {
+	s.meters = make([]serverMeter, len(s.servers))
+	for i := range s.meters {
+		m := &s.meters[i]
+		m.peakMeter = peakMeter{server: i, threads: s.threads()}
+		if m.threads > 1 {
+			m.openLanes = map[lane]tally{}
+			m.lanes = map[lane]*peakMeter{}
+		}
+	}
 }
 
 // A peakLevel counts arrivals in two consecutive intervals, which together form a sliding window.
@@ -130,49 +152,66 @@ type peakLevel struct {
 	previous, current tally
 }
 
-// meter adds each record to the peakMeter of the server that reads its partition.
+// meter adds each record to the meter of the server that reads its partition.
 func (s *Sim) meter(b *partition.Batch, slots []int32) {
 	meters, serverOf, perByte := s.meters, s.server, s.config.Service.PerByte
 	for i, now := range b.Time {
-		server := serverOf[slots[i]]
-		m := &meters[server]
+		m := &meters[serverOf[slots[i]]]
 		if now >= m.end {
-			s.closeSecond(int(server))
+			s.closeSecond(m)
 			m.end = (now/second + 1) * second
 		}
 		size := 1.0
 		if perByte {
 			size = float64(b.Bytes[i])
 		}
-		m.open = m.open.plus(tally{size, size * size})
+		record := tally{size, size * size}
+		m.open = m.open.plus(record)
+		if m.openLanes != nil && b.Key[i] >= 0 {
+			l := lane{slot: slots[i], key: b.Key[i]}
+			m.openLanes[l] = m.openLanes[l].plus(record)
+		}
 	}
 }
 
-func (s *Sim) closeSecond(server int) {
-	m := &s.meters[server]
+func (s *Sim) closeSecond(m *serverMeter) {
 	if m.open.sum == 0 {
 		return
 	}
+	s.addSecond(&m.peakMeter, m.end, m.open)
+	for l, arrivals := range m.openLanes {
+		// A meter for every lane would take too much memory, and only a lane that is busier than its server matters.
+		if m.lanes[l] == nil && arrivals.sum > m.open.sum/m.threads {
+			m.lanes[l] = &peakMeter{server: m.server, threads: 1}
+		}
+		if meter := m.lanes[l]; meter != nil {
+			s.addSecond(meter, m.end, arrivals)
+		}
+	}
+	m.open = tally{}
+	clear(m.openLanes)
+}
+
+// addSecond adds the arrivals of the second before end.
+func (s *Sim) addSecond(m *peakMeter, end int64, t tally) {
 	if m.levels == nil {
 		m.levels = make([]peakLevel, bits.Len64(uint64(s.config.Duration/second)))
 	}
-	s.considerPeak(server, m.end-second, m.end, m.open)
-	s.addToLevel(server, 0, m.end/second-1, m.open)
-	m.open = tally{}
+	s.considerPeak(m, end-second, end, t)
+	s.addToLevel(m, 0, end/second-1, t)
 }
 
 // addToLevel adds arrivals to interval number index of a level. When the index changes, it checks
 // the finished window for a peak and passes the finished interval to the next level.
-func (s *Sim) addToLevel(server, level int, index int64, t tally) {
-	levels := s.meters[server].levels
-	if level == len(levels) {
+func (s *Sim) addToLevel(m *peakMeter, level int, index int64, t tally) {
+	if level == len(m.levels) {
 		return
 	}
-	l := &levels[level]
+	l := &m.levels[level]
 	if index != l.index {
 		length := int64(second) << level
-		s.considerPeak(server, (l.index-1)*length, (l.index+1)*length, l.previous.plus(l.current))
-		s.addToLevel(server, level+1, l.index/2, l.current)
+		s.considerPeak(m, (l.index-1)*length, (l.index+1)*length, l.previous.plus(l.current))
+		s.addToLevel(m, level+1, l.index/2, l.current)
 		if index != l.index+1 {
 			l.current = tally{}
 		}
@@ -183,13 +222,30 @@ func (s *Sim) addToLevel(server, level int, index int64, t tally) {
 
 // closeMeter closes all open intervals at the end of the run.
 func (s *Sim) closeMeter(server int) {
-	s.closeSecond(server)
-	for level := range s.meters[server].levels {
-		s.addToLevel(server, level, -1, tally{})
+	m := &s.meters[server]
+	s.closeSecond(m)
+	s.closeLevels(&m.peakMeter)
+	for _, meter := range m.lanes {
+		s.closeLevels(meter)
+		if stats := &s.kafka.stats; meter.peak.above(stats.KeyPeak) {
+			stats.KeyPeak = meter.peak
+		}
 	}
 }
 
-func (s *Sim) considerPeak(server int, from, to int64, t tally) {
+// above ranks peaks. The earlier of two equal ones wins, so that the order of comparisons does not matter.
+func (p Peak) above(q Peak) bool {
+	return cmp.Or(cmp.Compare(p.LowerBound, q.LowerBound), cmp.Compare(q.From, p.From)) > 0
+}
+
+func (s *Sim) closeLevels(m *peakMeter) {
+	for level := range m.levels {
+		s.addToLevel(m, level, -1, tally{})
+	}
+}
+
+func (s *Sim) considerPeak(m *peakMeter, from, to int64, t tally) {
+	server := m.server
 	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
 	if !(root > noiseMargin) || s.servers[server].member == noMember {
 		return
@@ -199,9 +255,9 @@ func (s *Sim) considerPeak(server int, from, to int64, t tally) {
 	// Count a stopped consumer as running at normal speed. Otherwise its utilisation would be
 	// infinite.
 	available := s.sumOverOwners(server, from, to, capacity) + to - from - s.sumOverOwners(server, from, to, uptime)
-	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available)) / s.threads()
+	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available)) / m.threads
 	certain := 1 - noiseMargin/root
-	if m, bound := &s.meters[server], utilisation*certain*certain; bound > m.peak.LowerBound {
-		m.peak = Peak{from, to, utilisation, bound}
+	if bound := utilisation * certain * certain; bound > m.peak.LowerBound {
+		m.peak = Peak{From: from, To: to, Utilisation: utilisation, LowerBound: bound}
 	}
 }

@@ -32,6 +32,12 @@ type task struct {
 	key    int32
 }
 
+// A lane is the records of one key on one partition. They run in order, so they use at most one thread. A key that is
+// spread over several partitions has a lane on each, even if one member reads them all.
+type lane struct{ slot, key int32 }
+
+func (t task) lane() lane { return lane{slot: t.log.slot, key: t.key} }
+
 type runningTask struct {
 	task
 	done int64
@@ -49,7 +55,7 @@ func (k *kafkaModel) newPool(m *member, server int32) *workerPool {
 	pool := &workerPool{member: m, server: &k.sim.servers[server], threads: max(1, k.Concurrency)}
 	pool.running.Less = func(a, b *runningTask) bool { return a.done < b.done || a.done == b.done && a.number < b.number }
 	if k.Concurrency > 0 {
-		q := &keyQueue{waiting: map[int32][]task{}}
+		q := &keyQueue{waiting: map[lane][]task{}}
 		q.ready.Less = func(a, b *task) bool { return a.number < b.number }
 		pool.queue = q
 	} else {
@@ -135,7 +141,7 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 		e = &logEntry{work: t.work}
 	}
 	if t.key >= 0 && k.Concurrency > 0 && e.done == Unknown {
-		k.addKeyWork(t.key, e.work)
+		k.laneWork[t.lane()] += e.work
 	}
 	k.reordered = k.reordered || t.number < pool.latest
 	pool.latest = max(pool.latest, t.number)
@@ -144,13 +150,11 @@ func (k *kafkaModel) start(pool *workerPool, t task) int64 {
 	return done
 }
 
-// addKeyWork counts a first delivery towards [KafkaStats.KeyWorkMax].
-func (k *kafkaModel) addKeyWork(key int32, work int64) {
-	if missing := int(key) + 1 - len(k.keyWork); missing > 0 {
-		k.keyWork = append(k.keyWork, make([]int64, missing)...)
+// findBusiestLane sets [KafkaStats.KeyWorkMax].
+func (k *kafkaModel) findBusiestLane() {
+	for _, work := range k.laneWork {
+		k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, work)
 	}
-	k.keyWork[key] += work
-	k.stats.KeyWorkMax = max(k.stats.KeyWorkMax, k.keyWork[key])
 }
 
 // A tenantQueue is in arrival order, except as fair queuing and quotas require.
@@ -174,21 +178,21 @@ func (q *tenantQueue) pop(now int64) (task, bool) {
 
 func (q *tenantQueue) finish(task) {}
 
-// A keyQueue offers the oldest record whose key is not in progress. Records without a key have no
+// A keyQueue offers the oldest record whose lane is not in progress. Records without a key have no
 // order.
 type keyQueue struct {
 	ready   minheap.Heap[task]
-	waiting map[int32][]task // has an entry for each key with a record that is ready or in progress
+	waiting map[lane][]task // has an entry for each lane with a record that is ready or in progress
 }
 
 func (q *keyQueue) push(_ int64, t task) {
 	if t.key >= 0 {
-		later, busy := q.waiting[t.key]
+		later, busy := q.waiting[t.lane()]
 		if busy {
-			q.waiting[t.key] = append(later, t)
+			q.waiting[t.lane()] = append(later, t)
 			return
 		}
-		q.waiting[t.key] = nil
+		q.waiting[t.lane()] = nil
 	}
 	q.ready.Push(t)
 }
@@ -201,11 +205,11 @@ func (q *keyQueue) pop(int64) (task, bool) {
 }
 
 func (q *keyQueue) finish(t task) {
-	if later := q.waiting[t.key]; len(later) > 0 {
+	if later := q.waiting[t.lane()]; len(later) > 0 {
 		q.ready.Push(later[0])
-		q.waiting[t.key] = later[1:]
+		q.waiting[t.lane()] = later[1:]
 	} else {
-		delete(q.waiting, t.key)
+		delete(q.waiting, t.lane())
 	}
 }
 
