@@ -43,6 +43,11 @@ type Group struct {
 	Service   sim.Service       // processing time of one thread
 	Assignor  assignor.Assignor // the default is [assignor.Range]
 
+	// Threads is the number of threads in each consumer. The records of one key on one partition run in order, and all
+	// others in parallel. 0 and 1 mean a plain consumer. More need the Kafka model, and no fair queuing or quota at the
+	// consumers. [strategy.Threads] overrides the number, and [strategy.ShareGroup] has plain consumers.
+	Threads int
+
 	// IdealQueues replaces the model of the Java clients with one FIFO queue per thread.
 	IdealQueues bool
 	// ParallelPartitions gives each partition of a consumer its own thread.
@@ -185,6 +190,12 @@ func (e *Experiment) checkGroup() error {
 	}
 	if e.Group.Consumers < 0 {
 		return finding.Invalid("group.consumers", "", "%d is negative", e.Group.Consumers)
+	}
+	if e.Group.Threads < 0 {
+		return finding.Invalid("group.threads", "", "%d is negative", e.Group.Threads)
+	}
+	if e.Group.Threads > 1 && e.Group.IdealQueues {
+		return finding.Invalid("group.threads", "use the Kafka model", "ideal queues have no threads")
 	}
 	if _, err := assignor.Parse(string(e.Group.Assignor)); err != nil {
 		return finding.Invalid("group.assignor", "", "%v", err)

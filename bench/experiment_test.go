@@ -31,6 +31,7 @@ func TestInvalidExperiments(t *testing.T) {
 		"traffic.rate":          func(e *bench.Experiment) { e.Traffic.Rate = -1 },
 		"topic.partitions":      func(e *bench.Experiment) { e.Topic.Partitions = 0 },
 		"group.consumers":       func(e *bench.Experiment) { e.Group.Consumers = -1 },
+		"group.threads":         func(e *bench.Experiment) { e.Group.Threads, e.Group.IdealQueues = 8, true },
 		"group.assignor":        func(e *bench.Experiment) { e.Group.Assignor = "best" },
 		"group.service.rate":    func(e *bench.Experiment) { e.Group.Service.PerByte = true },
 		"warmup":                func(e *bench.Experiment) { e.Warmup = time.Hour },

@@ -33,6 +33,10 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) s
 		config.Kafka = new(*e.Kafka)
 		config.Kafka.Protocol = protocolOf(g.Assignor)
 		config.Kafka.Timing = timing
+		if g.Threads > 1 {
+			config.Kafka.Concurrency = g.Threads
+			config.Kafka.Buffer = strategy.DefaultBuffer
+		}
 	}
 	return config
 }
@@ -131,6 +135,7 @@ func configureGroup(c *sim.Config, s strategy.Strategy) error {
 		c.Kafka.Buffer = cmp.Or(s.Buffer, strategy.DefaultBuffer)
 	case *strategy.ShareGroup:
 		c.Kafka.Share = true
+		c.Kafka.Concurrency = 0
 		c.Members = cmp.Or(s.Consumers, c.Members)
 	}
 	return nil
@@ -208,6 +213,12 @@ func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
 	}
 	bottleneck(finding.KeyExceedsThread, stats.KeyWorkMax)
 	bottleneck(finding.SmallFetches, stats.FetchBoundMax)
+	if peak := stats.KeyPeak; peak.LowerBound > float64(stats.KeyWorkMax)/float64(c.config.Duration) {
+		r.UtilisationMax = max(r.UtilisationMax, peak.Utilisation)
+		if peak.LowerBound > 1 && !finding.Has(r.Findings, finding.KeyExceedsThread) {
+			r.add(finding.Finding{Code: finding.KeyExceedsThread, Value: peak.Utilisation})
+		}
+	}
 
 	if stats.LockLimited > r.Records/100 {
 		r.add(finding.Finding{Code: finding.FewLocks})

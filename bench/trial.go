@@ -190,7 +190,7 @@ func (t *trial) checkEffect(r *Result) {
 	}
 	addIf(t.throttled != nil && !throttled, finding.QuotaUnused)
 	addIf(t.config.Fair != nil && !t.sim.Reordered(), finding.FairQueueUnused)
-	addIf(t.producers.rerouted && len(t.sim.Servers()) == 1, finding.OneConsumer)
+	addIf(t.producers.rerouted && len(t.sim.Servers()) == 1 && t.spec.Group.Threads <= 1, finding.OneConsumer)
 	shard, sharded := t.strategy().(*strategy.ShuffleShard)
 	addIf(sharded && shard.Partitions >= len(r.Load), finding.ShardsTooLarge)
 }

@@ -7,7 +7,8 @@ const (
 	FallsBehind Code = "falls-behind"
 	// TemporaryOverload means that a consumer is overloaded for a part of the run. Value is its peak utilisation.
 	TemporaryOverload Code = "temporary-overload"
-	// KeyExceedsThread means that one key needs more than a thread. Value is the utilisation of that thread.
+	// KeyExceedsThread means that one key needs more than a thread on one partition, for all or a part of the run.
+	// Value is the utilisation of that thread.
 	KeyExceedsThread Code = "key-exceeds-thread"
 	// SmallFetches means that a consumer falls behind because it waits for fetches. Value is its utilisation with that
 	// wait.

@@ -1,0 +1,90 @@
+package bench_test
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// threadedExperiment has a key with 200 records/s, and threads that process 100 records/s each.
+func threadedExperiment(consumers int, strategies ...strategy.Strategy) *bench.Experiment {
+	return &bench.Experiment{
+		Traffic: &traffic.Traffic{
+			Duration: time.Minute, Rate: 200, Users: traffic.Population{Count: 1000},
+			Hot: []traffic.HotKey{{Key: "hot", Rate: 200}},
+		},
+		Topic:      partition.Topic{Partitions: 8},
+		Group:      bench.Group{Consumers: consumers, Threads: 16, Service: sim.Service{Rate: 100}},
+		Strategies: strategies,
+	}
+}
+
+func runOnce(t *testing.T, e *bench.Experiment) []*bench.Result {
+	t.Helper()
+	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
+	assert.NilError(t, err)
+	return results
+}
+
+func assertNear(t *testing.T, got, want float64) {
+	t.Helper()
+	assert.Assert(t, math.Abs(got/want-1) < 0.1, "got %g, want %g", got, want)
+}
+
+func TestSaltedKeyHasAThreadOnEachPartition(t *testing.T) {
+	for _, consumers := range []int{1, 2, 8} {
+		salted := &strategy.Salted{Salts: 4, Place: "placed"}
+		results := runOnce(t, threadedExperiment(consumers, &strategy.KeyHash{}, salted))
+
+		r := results[0]
+		assertNear(t, r.LoadMax, 2)
+		assert.Assert(t, finding.Has(r.Findings, finding.KeyExceedsThread))
+		assertNear(t, *r.LatencyMaxSeconds, 60) // Two minutes of work arrive in one.
+		assert.Equal(t, r.ReorderedRecords, int64(0))
+
+		r = results[1]
+		assertNear(t, r.LoadMax, 0.5)
+		assertNear(t, r.UtilisationMax, 0.5)
+		assert.Assert(t, len(r.Findings) == 0, "%v", r.Findings)
+		assert.Assert(t, *r.LatencyP99Seconds < 0.1, *r.LatencyP99Seconds)
+		assert.Assert(t, r.ReorderedRecords > 0 && r.KeysReordered == 1)
+	}
+}
+
+func TestBurstOfAKeyExceedsItsThread(t *testing.T) {
+	e := threadedExperiment(2)
+	e.Traffic.Hot[0].From = 16 * time.Second
+	e.Traffic.Hot[0].To = 32 * time.Second
+	r := runOnce(t, e)[0]
+	assertNear(t, r.LoadMax, 2*16.0/60)
+	assertNear(t, r.UtilisationMax, 2)
+	assert.Assert(t, finding.Has(r.Findings, finding.KeyExceedsThread))
+}
+
+func TestStrategiesOverrideThreads(t *testing.T) {
+	e := threadedExperiment(1, &strategy.KeyHash{}, &strategy.Threads{Count: 4}, &strategy.ShareGroup{})
+	e.Traffic.Hot = nil
+	for i, r := range runOnce(t, e) {
+		threads := []float64{16, 4, 1}[i]
+		assertNear(t, r.LoadMax, 2/threads)
+	}
+}
+
+func TestThreadsRefuseFairQueuing(t *testing.T) {
+	e := smallExperiment()
+	e.Group.Threads = 4
+	shared := &strategy.Shared{}
+	shared.Fair = true
+	e.Strategies = []strategy.Strategy{shared}
+	_, err := bench.Run(t.Context(), e)
+	assert.ErrorContains(t, err, "threads cannot be combined with fair queuing")
+}
