@@ -7,6 +7,7 @@ import (
 	"sort"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -59,6 +60,7 @@ func BenchmarkRoute(b *testing.B) {
 		{"salted/round-robin", salting.Salted{Hot: hot, Salts: 8, Choose: salting.ByRoundRobin}.Builder(java)},
 		{"salted/placed", salting.Salted{Hot: hot, Salts: 8, Place: salting.Placed}.Builder(java)},
 		{"isolated", salting.Isolated{Hot: hot, Partitions: 8}.Builder(java)},
+		{"overflow", salting.Overflow{KeyRate: 700, PartitionRate: 17_000, Decay: time.Second, Producers: 5}.Builder(java)},
 		{"salted/detected", salting.Salted{Detect: detect, Salts: 8}.Builder(java)},
 		{"isolated/detected", salting.Isolated{Detect: detect, Partitions: 8}.Builder(java)},
 		{"two-choices", salting.TwoChoices{Client: client(b, "java"), Unkeyed: partition.StickyPerBytes()}.Builder()},
@@ -74,7 +76,7 @@ func BenchmarkRoute(b *testing.B) {
 			r := build(b, row.builder, keys, n)
 			bytes := float64(heap() - before)
 			b.ReportAllocs()
-			detects := strings.HasSuffix(row.name, "detected")
+			detects := strings.HasSuffix(row.name, "detected") || row.name == "overflow"
 			for i := 0; b.Loop(); i++ {
 				batch := &stream[i%batches]
 				if detects { // A sliding window needs time to advance when the batches repeat.

@@ -3,6 +3,7 @@
 //   - [Salted] spreads a hot key over several keys, such as user-8831#0 to #7.
 //   - [Isolated] gives hot keys dedicated partitions.
 //   - [Table] pins or salts the largest keys on partitions that a [Packing] chooses by load.
+//   - [Overflow] diverts the excess of any hot key while its partition is overloaded.
 //   - [TwoChoices] sends each record to the less loaded of two partitions.
 //   - [Heads] extends TwoChoices with more partitions for frequent keys.
 //

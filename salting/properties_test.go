@@ -3,6 +3,7 @@ package salting_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -36,7 +37,12 @@ func compositions(t testing.TB, hot hotkeys.Source) map[string]partition.Builder
 	both.Within = salting.Salted{Detect: hotkeys.Always{}, Salts: 4, Place: salting.Placed}.Builder(key)
 	within := isolated
 	within.Within = nextSalt.Builder(key)
+	overflow := salting.Overflow{KeyRate: 1e-3, PartitionRate: 1e-2, Decay: time.Second}
+	limiter := overflow
+	limiter.Topic = partition.Destination{Partitions: 2}
 	return map[string]partition.Builder{
+		"overflow":                overflow.Builder(key),
+		"overflow to a topic":     limiter.Builder(own.Builder(key)),
 		"salted, random":          random.Builder(key),
 		"salted, round robin":     nextSalt.Builder(key),
 		"salted, by record":       record.Builder(key),
