@@ -2,6 +2,7 @@ package bench_test
 
 import (
 	"errors"
+	"math"
 	"testing"
 	"time"
 
@@ -50,13 +51,44 @@ func TestStrategiesHaveDefaults(t *testing.T) {
 	e := smallExperiment()
 	e.Strategies = []strategy.Strategy{
 		&strategy.Salted{}, &strategy.Isolated{}, &strategy.LoadAware{}, &strategy.WChoices{}, &strategy.DChoices{},
-		&strategy.Threads{}, &strategy.ShareGroup{}, &strategy.Shared{}, &strategy.ShuffleShard{},
+		&strategy.Threads{}, &strategy.ShareGroup{}, &strategy.Shared{}, &strategy.ShuffleShard{}, &strategy.Overflow{},
 		&strategy.Dedicated{TenantSelection: strategy.TenantSelection{Top: 1}},
 	}
 	results, err := bench.Runner{MaxTimings: 1}.Run(t.Context(), e)
 	assert.NilError(t, err)
 	assert.Equal(t, len(results), len(e.Strategies))
 	assert.Assert(t, e.Topic.Client == nil && e.Kafka == nil, "Run changed the experiment")
+}
+
+// One key has 1,500 records/s, and the default budget of its partition is 720/s.
+func TestOverflowCountsDivertedRecords(t *testing.T) {
+	keys := new(partition.KeyTable)
+	_, err := keys.Add([]byte("hot"), 1, 0, 0)
+	assert.NilError(t, err)
+	for name, row := range map[string]struct {
+		strategy  strategy.Overflow
+		consumers int
+		stay      float64 // records/s
+	}{
+		"defaults":                    {stay: 720},
+		"two partitions per consumer": {consumers: 3, stay: 360},
+		"half of the true producers":  {strategy: strategy.Overflow{PartitionRate: new(300.0), Producers: 2}, stay: 600},
+		"limiter": {
+			strategy: strategy.Overflow{KeyRate: 600, PartitionRate: new(0.0), Topic: "overflow", Consumers: 2}, stay: 600,
+		},
+	} {
+		e := smallExperiment()
+		e.Traffic = &traffic.Traffic{Keys: keys, Duration: 30 * time.Second, Rate: 1500, Producers: 4}
+		e.Group.Consumers = row.consumers
+		row.strategy.Decay = 500 * time.Millisecond
+		e.Strategies = []strategy.Strategy{&strategy.KeyHash{}, &row.strategy}
+		results, err := bench.Run(t.Context(), e)
+		assert.NilError(t, err)
+		hashed, r := results[0], results[1]
+		assert.Assert(t, hashed.DivertedShare == nil && !hashed.KeepsUp() && r.KeepsUp(), name)
+		assert.Equal(t, *r.DivertedKeys, 1, name)
+		assert.Assert(t, math.Abs(*r.DivertedShare-(1-row.stay/1500)) < 0.015, "%s: %v", name, *r.DivertedShare)
+	}
 }
 
 func TestInvalidStrategyIsIdentified(t *testing.T) {

@@ -17,10 +17,27 @@ type producers struct {
 	phase    int   // index into phases
 	phaseEnd int64 // start time of the next phase
 
-	hotKeys  *int // number of keys that the strategy has treated as hot; nil if it ignores hot keys
-	rerouted bool // a record was placed differently than the client would
+	hotKeys  *int        // number of keys that the strategy has treated as hot; nil if it ignores hot keys
+	rerouted bool        // a record was placed differently than the client would
+	diverted *diversions // nil unless the strategy is overflow
 
 	slots, clientSlots []int32 // scratch space
+}
+
+// diversions counts the records that are placed differently than the client would, and their keys.
+type diversions struct {
+	records, total int64
+	keys           map[int32]struct{}
+}
+
+func (d *diversions) add(keys, slots, clientSlots []int32) {
+	d.total += int64(len(keys))
+	for i, key := range keys {
+		if slots[i] != clientSlots[i] {
+			d.records++
+			d.keys[key] = struct{}{}
+		}
+	}
 }
 
 // A phase is a period with a constant partition count.
@@ -110,10 +127,13 @@ func (p *producers) routeInPhase(b *partition.Batch) {
 	phase := &p.phases[p.phase]
 	p.slots = resized(p.slots, b.Len())
 	phase.router.Route(b, p.slots)
-	if phase.clientRouter != nil && !p.rerouted {
+	if phase.clientRouter != nil && (!p.rerouted || p.diverted != nil) {
 		p.clientSlots = resized(p.clientSlots, b.Len())
 		phase.clientRouter.Route(b, p.clientSlots)
-		p.rerouted = !slices.Equal(p.slots, p.clientSlots)
+		p.rerouted = p.rerouted || !slices.Equal(p.slots, p.clientSlots)
+		if p.diverted != nil {
+			p.diverted.add(b.Key, p.slots, p.clientSlots)
+		}
 	}
 	phase.records += int64(b.Len())
 	for _, bytes := range b.Bytes {

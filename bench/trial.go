@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench/internal/collect"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -97,16 +98,24 @@ func (t *trial) startProducers() error {
 	}
 
 	info := strategy.StreamInfo{
-		Topic:     e.Topic.Resized(e.maxPartitions()),
-		Unkeyed:   *e.Unkeyed,
-		Keys:      t.stream.keys,
-		Rates:     t.stream.rates,
-		Tenants:   t.stream.tenants,
-		Producers: e.Traffic.Producers,
-		Seed:      t.stream.seed,
+		Topic:      e.Topic.Resized(e.maxPartitions()),
+		Unkeyed:    *e.Unkeyed,
+		Keys:       t.stream.keys,
+		Rates:      t.stream.rates,
+		Tenants:    t.stream.tenants,
+		Producers:  e.Traffic.Producers,
+		Seed:       t.stream.seed,
+		HasSizes:   e.Traffic.HasSizes(),
+		Throughput: units.Rate{PerSecond: 1e9 / e.Group.Service.Mean(), Bytes: e.Group.Service.PerByte},
+	}
+	if !e.Group.ParallelPartitions {
+		info.Threads = e.Group.Consumers
 	}
 	info.Unkeyed.Seed = t.stream.seed
 	compare := t.spec.excluded == noTenant && t.shouldDiffer()
+	if _, diverts := t.strategy().(*strategy.Overflow); diverts {
+		t.producers.diverted = &diversions{keys: map[int32]struct{}{}}
+	}
 	if err := t.producers.buildRouters(t.strategy(), info, compare); err != nil {
 		return err
 	}
@@ -164,6 +173,10 @@ func (t *trial) newResult(basis string) *Result {
 	r := &Result{Basis: basis, Partitions: t.spec.Topic.Partitions, Runs: 1, HotKeys: t.producers.hotKeys}
 	r.DurationSeconds = seconds(t.stream.Duration())
 	r.Tenants = len(t.stream.Tenants())
+	if d := t.producers.diverted; d != nil {
+		r.DivertedShare = new(float64(d.records) / float64(max(d.total, 1)))
+		r.DivertedKeys = new(len(d.keys))
+	}
 	return r
 }
 

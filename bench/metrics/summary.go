@@ -16,6 +16,7 @@ type Summary struct {
 	LatencySummary
 	DeliverySummary
 	QuotaSummary
+	OverflowSummary
 	OrderingSummary
 	FanOutSummary
 	FairnessSummary
@@ -68,6 +69,12 @@ type QuotaSummary struct {
 	QuotaDelayed  *int `json:"quotaDelayed"`
 	QuotaRejected *int `json:"quotaRejected"`
 	QuotaHeld     *int `json:"quotaHeld"`
+}
+
+// OverflowSummary describes what the overflow strategy diverted. Its fields are nil for other strategies.
+type OverflowSummary struct {
+	DivertedShare *float64 `json:"divertedShare"`
+	DivertedKeys  *int     `json:"divertedKeys"`
 }
 
 // OrderingSummary describes out-of-order processing and the cost of restoring order.
@@ -169,6 +176,11 @@ var Table = []Metric{
 		"Records that a quota rejects."},
 	{"quotaHeld", "held by quota", units.KindCount, LowerIsBetter,
 		"Records still waiting for quota when the run ends."},
+
+	{"divertedShare", "diverted", units.KindShare, LowerIsBetter,
+		"Share of the records that the overflow strategy sends away from their key's partition."},
+	{"divertedKeys", "diverted keys", units.KindCount, LowerIsBetter,
+		"Keys with at least one diverted record."},
 
 	{"reorderedShare", "reordered", units.KindShare, LowerIsBetter,
 		"Share of keyed records processed after a later record with the same key (RFC 4737)."},

@@ -1,8 +1,8 @@
 // Package strategy describes the ways to place and consume records that an experiment can compare.
 //
 // Start with [KeyHash], which is what producers do by default. For hot keys, compare it with [Salted], [Isolated],
-// [LoadAware] and [Threads]. For tenants, use [Shared], [Dedicated], [Tiered] and [ShuffleShard]. Pass pointers, and
-// leave a field at zero for its default. The routers themselves are in packages partition, salting and tenancy.
+// [LoadAware], [Overflow] and [Threads]. For tenants, use [Shared], [Dedicated], [Tiered] and [ShuffleShard]. Pass
+// pointers, and leave a field at zero for its default. The routers are in packages partition, salting and tenancy.
 //
 // A strategy of your own implements [Strategy]; the examples of package bench have one.
 package strategy
@@ -13,6 +13,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -44,6 +45,10 @@ type StreamInfo struct {
 
 	Tenants   *TenantInfo // nil if the workload has no tenants
 	Producers int         // number of producers; 0 means 1
+	HasSizes  bool        // the records have sizes
+
+	Throughput units.Rate // of one consumer thread
+	Threads    int        // consumer threads that share the partitions at the start; 0 means one per partition
 }
 
 // ClientBuilder returns a builder for the client's own partitioner, which other strategies wrap.
