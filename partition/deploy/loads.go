@@ -12,7 +12,13 @@ import (
 )
 
 // Routes reports whether the plan sends any record elsewhere than its client does.
-func (p *Plan) Routes() bool {
+func (p *Plan) Routes() bool { return p.Overflow != nil || p.placesOtherwise() }
+
+// countsLoad reports whether a record's partition depends on the records before it.
+func (p *Plan) countsLoad() bool { return p.Overflow != nil || p.TwoChoices != nil }
+
+// placesOtherwise reports whether the plan has a placement other than overflow.
+func (p *Plan) placesOtherwise() bool {
 	return len(p.Table) > 0 || len(p.Salted) > 0 || p.Isolated != nil || p.TwoChoices != nil ||
 		p.dedicatedTenants() != nil
 }
@@ -33,10 +39,10 @@ func (p *Plan) Loads(keys *partition.KeyTable) ([]float64, error) {
 }
 
 // PartitionsOf lists, for each of the encoded keys, the partitions that get equal parts of its records. The list is
-// nil if the client spreads or rejects the key. It fails for two-choices plans.
+// nil if the client spreads or rejects the key. It fails for overflow and two-choices plans.
 func (p *Plan) PartitionsOf(keys *partition.KeyTable) ([][]int, error) {
-	if p.TwoChoices != nil {
-		return nil, errors.New("cannot compute loads for two choices: placement depends on record order")
+	if p.countsLoad() {
+		return nil, errors.New("with overflow or two choices, a key has no fixed partitions: they depend on record order")
 	}
 	cycles, err := p.cycles()
 	if err != nil {

@@ -44,6 +44,7 @@ type Plan struct {
 	Salted      []SaltedKey   `json:"salted,omitempty"`
 	Isolated    *IsolatedKeys `json:"isolated,omitempty"`
 	TwoChoices  *TwoChoices   `json:"twoChoices,omitempty"`
+	Overflow    *Overflow     `json:"overflow,omitempty"`
 
 	Tenants map[string]TenantPlan `json:"tenants,omitempty"`
 	Others  *TenantPlan           `json:"otherTenants,omitempty"` // quota for each unlisted tenant
@@ -131,7 +132,7 @@ func (p *Plan) Check() error {
 }
 
 // Partitioner returns a partitioner that implements the plan. Records that the client does not
-// hash may go to any available partition, unless the plan reserves partitions or uses two choices.
+// hash may go to any available partition, unless the plan reserves partitions or counts their load.
 func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 	keys, build, err := p.Builder(o.Seed)
 	if err != nil {
@@ -145,7 +146,7 @@ func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
 		for i, name := range names {
 			o.tenants[name] = int32(i)
 		}
-	} else if p.Isolated == nil && p.TwoChoices == nil {
+	} else if p.Isolated == nil && !p.countsLoad() {
 		c, _ := partition.Lookup(p.Client) // validated by Builder
 		o.canReroute = func(key []byte) bool {
 			rule := c.RuleOf(key)
@@ -181,6 +182,9 @@ func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, err
 	build := partition.NewMapping(c, unkeyed)
 	if p.TwoChoices != nil {
 		build = salting.TwoChoices{Client: c, Unkeyed: unkeyed, Seed: p.TwoChoices.Seed}.Builder()
+	}
+	if build, err = p.overflow(seed, build); err != nil {
+		return nil, nil, err
 	}
 	keys := &namedKeys{client: c, encoding: encoding, index: make(map[string]int32), table: new(partition.KeyTable)}
 	if build, err = p.table(keys, seed, build); err != nil {

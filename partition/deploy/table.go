@@ -118,10 +118,13 @@ func (r Route) findSaltedKeys(client *partition.Client, encoding partition.KeyEn
 
 // WriteTable writes the routing table as CSV with the header key,partition,salted_key and one row per key
 // and partition. Keys are exact, before key encoding. The last column is empty for a route without SaltedKeys.
-// It writes nothing and fails if the plan is invalid or a key is not UTF-8.
+// It writes nothing and fails if the plan is invalid, uses overflow or two choices, or has a key that is not UTF-8.
 func (p *Plan) WriteTable(w io.Writer) error {
 	if err := p.Check(); err != nil {
 		return err
+	}
+	if p.countsLoad() {
+		return errors.New("plan: overflow and two choices have no routing table: use the JSON form of the plan")
 	}
 	rows := [][]string{{"key", "partition", "salted_key"}}
 	for i, r := range p.Table {

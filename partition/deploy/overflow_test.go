@@ -1,0 +1,105 @@
+package deploy_test
+
+import (
+	"io"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
+)
+
+const overflowField = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5,"producers":2}`
+
+// The simulation has every key in its table, and the partitioner has none.
+func TestOverflowMatchesSimulation(t *testing.T) {
+	java := client(t, "java")
+	unkeyed := partition.DefaultUnkeyed(java)
+	unkeyed.Seed = 5
+	hash := partition.NewMapping(java, unkeyed)
+	keys, b := traffic(t, 10_000)
+	all := records(keys, b, "orders")
+	for field, o := range map[string]salting.Overflow{
+		overflowField: {KeyRate: 10, PartitionRate: 200, Decay: 1500 * time.Millisecond, Producers: 2, Seed: 5},
+		`"overflow":{"keyRate":100,"partitionRate":1000,"decaySeconds":2,"byBytes":true}`: {
+			KeyRate: 100, PartitionRate: 1000, Decay: 2 * time.Second, ByBytes: true, Seed: 5,
+		},
+	} {
+		r, err := o.Builder(hash)(keys, 12)
+		assert.NilError(t, err)
+		want := make([]int32, b.Len())
+		r.Route(b, want)
+
+		plan, err := deploy.Load(strings.NewReader(planWith(field)))
+		assert.NilError(t, err)
+		p, err := plan.Partitioner(deploy.Options{Seed: 5, Now: ticks()})
+		assert.NilError(t, err)
+		topic := p.ForTopic("orders")
+		diverted := 0
+		for i, record := range all {
+			assert.Equal(t, topic.Partition(record, 12), int(want[i]), "record %d", i)
+			if record.Key != nil && want[i] != int32(java.Place(record.Key, 12)) {
+				diverted++
+			}
+		}
+		assert.Assert(t, diverted > 100, "%d records were diverted", diverted)
+	}
+}
+
+func TestOverflowHasNoTable(t *testing.T) {
+	plan, err := deploy.Load(strings.NewReader(planWith(overflowField)))
+	assert.NilError(t, err)
+	assert.Assert(t, plan.Routes())
+	_, err = plan.PartitionsOf(table(t, "a"))
+	assert.ErrorContains(t, err, "no fixed partitions")
+	assert.ErrorContains(t, plan.WriteTable(io.Discard), "no routing table")
+}
+
+func TestOverflowErrors(t *testing.T) {
+	for fields, want := range map[string]string{
+		`"overflow":{}`:                                                     "plan: overflow: key rate 0",
+		`"overflow":{"keyRate":1}`:                                          "plan: overflow: decay 0s",
+		`"overflow":{"keyRate":1,"decaySeconds":1e300}`:                     "must be from a millisecond to a year",
+		overflowField + `,"table":[{"key":"a","partitions":[1]}]`:           "cannot be combined",
+		overflowField + `,"salted":[{"key":"a","salts":2}]`:                 "cannot be combined",
+		overflowField + `,"twoChoices":{"seed":1}`:                          "cannot be combined",
+		overflowField + `,"isolated":{"keys":[{"key":"a"}],"partitions":1}`: "cannot be combined",
+	} {
+		_, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":12,` + fields + "}"))
+		assert.ErrorContains(t, err, want)
+	}
+}
+
+// BenchmarkHotKeyPlans sends a third of the records with one key, and the others with 100,000 keys.
+func BenchmarkHotKeyPlans(b *testing.B) {
+	all := make([]kgo.Record, 1<<17)
+	for i := range all {
+		all[i].Key = []byte("user-" + strconv.Itoa(i%100_000))
+		if i%3 == 0 {
+			all[i].Key = []byte("user-8831")
+		}
+	}
+	for _, row := range []struct{ name, field string }{
+		{"table", `"table":[{"key":"user-8831","partitions":[0,5,7]}]`},
+		{"overflow", `"overflow":{"keyRate":30000,"partitionRate":720000,"decaySeconds":1}`},
+	} {
+		b.Run(row.name, func(b *testing.B) {
+			plan, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":64,` +
+				row.field + "}"))
+			assert.NilError(b, err)
+			p, err := plan.Partitioner(deploy.Options{})
+			assert.NilError(b, err)
+			topic := p.ForTopic("orders")
+			b.ReportAllocs()
+			for i := 0; b.Loop(); i++ {
+				topic.Partition(&all[i%len(all)], 64)
+			}
+		})
+	}
+}
