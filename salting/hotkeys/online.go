@@ -42,7 +42,8 @@ func (Always) Hot(uint64, int, int64) bool { return true }
 // hysteresis: a key becomes hot when the lower bound of its count exceeds the limit, and cold when
 // the upper bound falls below 80% of the limit.
 //
-// Apart from counting error, a key at r > 1 times the limit is detected within Window/r.
+// Apart from counting error, a key at r > 1 times the limit is detected within Window/r. With Share, a key
+// also needs more than [MinRecords] records in the window, however few records its producer sends.
 type Threshold struct {
 	// Rate is the limit in records/s per producer. Share is the limit as a fraction of the
 	// producer's records, in (0, 1). Set exactly one.
@@ -126,9 +127,10 @@ func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
 		d.expire(w, source, now)
 	}
 	e := w.sketch.Add(key)
-	limit, known := d.limit(w, now)
+	limit := d.limit(w, now)
 	if w.mask&bitOf(key) == 0 || !w.has(key) {
-		if !known || float64(e.LowerBound()) <= limit {
+		tooFew := d.Share > 0 && e.LowerBound() <= MinRecords
+		if tooFew || float64(e.LowerBound()) <= limit {
 			return false
 		}
 		w.hot[key] = struct{}{}
@@ -136,7 +138,7 @@ func (d *thresholdDetector) Hot(key uint64, source int, now int64) bool {
 		d.notify(Transition{key, source, now, true})
 		return true
 	}
-	if known && float64(e.Count) < coolRatio*limit {
+	if float64(e.Count) < coolRatio*limit {
 		d.markCold(w, Transition{key, source, now, false})
 		return false
 	}
@@ -148,18 +150,16 @@ func (w *producerState) has(key uint64) bool {
 	return hot
 }
 
-// limit returns the threshold as a record count in the current window. known is false until the
-// window has enough records to estimate a share.
-func (d *thresholdDetector) limit(w *producerState, now int64) (limit float64, known bool) {
+// limit returns the threshold as a record count in the current window.
+func (d *thresholdDetector) limit(w *producerState, now int64) float64 {
 	if d.Share > 0 {
-		n := float64(w.sketch.N())
-		return d.Share * n, d.Share*n >= minShareRecords
+		return d.Share * float64(w.sketch.N())
 	}
-	return d.Rate * float64(w.sketch.Covered(now)) / 1e9, true
+	return d.Rate * float64(w.sketch.Covered(now)) / 1e9
 }
 
-// minShareRecords delays detection by share until the threshold amounts to this many records.
-const minShareRecords = 10
+// MinRecords is the count in a window up to which a producer cannot tell a hot key from chance.
+const MinRecords = 10
 
 // expire rechecks all hot keys, so that a key becomes cold even if it has no more records.
 func (d *thresholdDetector) expire(w *producerState, source int, now int64) {
@@ -168,9 +168,9 @@ func (d *thresholdDetector) expire(w *producerState, source int, now int64) {
 		d.keys = append(d.keys, key)
 	}
 	slices.Sort(d.keys)
-	limit, known := d.limit(w, now)
+	limit := d.limit(w, now)
 	for _, key := range d.keys {
-		if e := w.sketch.Estimate(key); known && float64(e.Count) < coolRatio*limit {
+		if e := w.sketch.Estimate(key); float64(e.Count) < coolRatio*limit {
 			d.markCold(w, Transition{key, source, now, false})
 		}
 	}

@@ -137,7 +137,7 @@ func TestDetectorsMissNoHeavyKey(t *testing.T) {
 			if hot[k] && float64(truth[k]) < .8*limit {
 				t.Fatalf("record %d: key %d with %d records is hot at a limit of %v", i, k, truth[k], limit)
 			}
-			if limit >= 10 && !hot[k] && float64(truth[k]) > limit+float64((i+1)/counters) {
+			if !hot[k] && float64(truth[k]) > max(limit, hotkeys.MinRecords)+float64((i+1)/counters) {
 				t.Fatalf("record %d: key %d with %d records is not hot at a limit of %v and an error of %d", i, k, truth[k],
 					limit, (i+1)/counters)
 			}
