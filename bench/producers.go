@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -17,9 +18,10 @@ type producers struct {
 	phase    int   // index into phases
 	phaseEnd int64 // start time of the next phase
 
-	hotKeys  *int        // number of keys that the strategy has treated as hot; nil if it ignores hot keys
-	rerouted bool        // a record was placed differently than the client would
-	diverted *diversions // nil unless the strategy is overflow
+	hotKeys  *int              // number of keys that the strategy has treated as hot; nil if it ignores hot keys
+	rerouted bool              // a record was placed differently than the client would
+	diverted *diversions       // nil unless the strategy is overflow
+	findings []finding.Finding // of the strategy
 
 	slots, clientSlots []int32 // scratch space
 }
@@ -54,6 +56,7 @@ type phase struct {
 // differ from the client's.
 func (p *producers) buildRouters(s strategy.Strategy, info strategy.StreamInfo, compare bool) error {
 	info.OnHotKeys = func(n int) { p.hotKeys = &n }
+	info.OnFinding = func(f finding.Finding) { p.findings = append(p.findings, f) }
 	build, err := s.Builder(info)
 	if err != nil {
 		return err

@@ -161,7 +161,7 @@ func (t *trial) result() (*Result, error) {
 		}
 	}
 	r := t.newResult("simulated")
-	r.Findings = t.spec.Traffic.FindingsOn(t.spec.Topic)
+	r.Findings = finding.Merge(t.spec.Traffic.FindingsOn(t.spec.Topic), t.producers.findings)
 	t.collectors.fill(r, t.sim)
 	t.collectors.changes.fill(r)
 	groupCollector{&t.config, t.spec.Topic.Partitions}.fill(r, t.sim)
@@ -196,7 +196,7 @@ func (t *trial) checkEffect(r *Result) {
 
 	noHotKey := r.HotKeys != nil && *r.HotKeys == 0
 	throttled := t.throttled != nil && t.throttled.total() != collect.ThrottleStats{}
-	addIf(noHotKey, finding.NoHotKey)
+	addIf(noHotKey && !finding.Has(r.Findings, finding.HotKeysUndetected), finding.NoHotKey)
 	if !t.producers.rerouted && !throttled && !t.sim.Reordered() {
 		addIf(!noHotKey, finding.NoEffect)
 		return

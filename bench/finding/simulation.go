@@ -38,6 +38,9 @@ const (
 	NoEffect Code = "no-effect"
 	// NoHotKey means that the strategy treats no key as hot.
 	NoHotKey Code = "no-hot-key"
+	// HotKeysUndetected means that each producer sees too few records of Count hot keys to detect them reliably.
+	// Value is the rate that a key needs, in records/s, and Duration the window that would be long enough.
+	HotKeysUndetected Code = "hot-keys-undetected"
 	// QuotaUnused means that no tenant exceeds the quota.
 	QuotaUnused Code = "quota-unused"
 	// FairQueueUnused means that fair queuing processes all records in arrival order.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -99,9 +100,11 @@ func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 	if h.Window != nil {
 		t.Window = int64(*h.Window)
 	}
+	// A window covers at least half its length. At a lower rate than this, its counts are mostly chance.
+	detectable := hotkeys.MinRecords * float64(producers) / (time.Duration(t.Window).Seconds() / 2)
 	upper := 10 / t.Share
 	if above.Share == 0 {
-		t.Rate = above.Rate / float64(producers)
+		t.Rate = max(above.Rate, detectable) / float64(producers)
 		upper = 10 * peakRate(s.Rates) / above.Rate
 	}
 	t.Counters = counters(upper, s.Keys)
@@ -116,7 +119,41 @@ func (h HotSelection) detect(s StreamInfo) (hotkeys.Online, error) {
 			s.OnHotKeys(len(detected))
 		}
 	}
-	return t, t.Check()
+	if err := t.Check(); err != nil {
+		return nil, err
+	}
+	return t, h.reportUndetected(s, time.Duration(t.Window), detectable)
+}
+
+// reportUndetected reports the hot keys that never reach the detectable rate, in records/s of all producers.
+func (h HotSelection) reportUndetected(s StreamInfo, window time.Duration, detectable float64) error {
+	above := h.threshold(s)
+	threshold := above.Rate
+	for _, rate := range s.Rates.Mean() {
+		threshold += above.Share * rate
+	}
+	if s.OnFinding == nil || threshold >= detectable {
+		return nil
+	}
+	hot, err := h.find(s)
+	if err != nil {
+		return err
+	}
+	detected, err := HotSelection{Above: &Threshold{Rate: detectable}}.find(s)
+	if err != nil {
+		return err
+	}
+	hotKeys, _ := hotkeys.Ever(hot)
+	detectedKeys, _ := hotkeys.Ever(detected)
+	missed := slices.DeleteFunc(hotKeys, func(key int32) bool { return slices.Contains(detectedKeys, key) })
+	if len(missed) > 0 {
+		needed := math.Ceil(units.Round(window.Seconds()*detectable/threshold, 6))
+		s.OnFinding(finding.Finding{
+			Code: finding.HotKeysUndetected, Count: int64(len(missed)), Value: detectable,
+			Duration: time.Duration(needed) * time.Second,
+		})
+	}
+	return nil
 }
 
 // peakRate returns the highest total rate during the run.

@@ -41,7 +41,8 @@ type StreamInfo struct {
 	Rates   *traffic.Rates      // true rate of each key
 	Seed    uint64              // random seed for the router
 
-	OnHotKeys func(keys int) // if set, receives the number of keys that are ever hot, or detected as hot so far
+	OnHotKeys func(keys int)        // if set, receives the number of keys that are ever hot, or detected as hot so far
+	OnFinding func(finding.Finding) // if set, receives doubts about the strategy
 
 	Tenants   *TenantInfo // nil if the workload has no tenants
 	Producers int         // number of producers; 0 means 1

@@ -437,6 +437,11 @@ var wordings = map[finding.Code]wording{
 		"No key is hot, so hot-key handling has no effect.",
 		"Lower the threshold with above, or select keys with top.",
 	},
+	finding.HotKeysUndetected: {
+		`Online detection misses {{plural .Count "hot key"}} much of the time. Each producer sees so few records ` +
+			"in a window that a key needs {{rate .Value}} in total to stand out.",
+		"Set window: {{duration .Duration}}, in a run that is longer than that.",
+	},
 	finding.QuotaUnused: {
 		"The quota has no effect because no tenant exceeds it.",
 		"Lower its rate.",
