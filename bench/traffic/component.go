@@ -20,6 +20,7 @@ const (
 	extraStream          // seed of each hot key
 	tenantStream         // tenants of users
 	groupStream          // groups of users
+	trendStream          // start times of trends
 )
 
 // recordColumns holds consecutive records before users are mapped to keys. Unused columns are nil.
@@ -79,7 +80,7 @@ type filler interface {
 	fill(column, users []int32, base uint64, first int)
 }
 
-// A component is an independent source of records: the base traffic or one hot key.
+// A component is an independent source of records: the base traffic or one step of a hot key.
 type component struct {
 	process    process
 	userFiller filler

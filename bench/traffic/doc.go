@@ -12,7 +12,7 @@
 //	var batch partition.Batch
 //	for stream.Next(&batch) { ... }
 //
-// Base traffic means all records except the extra ones that a [HotKey] adds.
+// Base traffic means all records except the extra ones that a [HotKey] or [Trends] add.
 //
 // The samplers are implemented here because results must depend only on the seed, and not on
 // library versions, batch sizes or the number of CPUs.

@@ -1,28 +1,71 @@
 package traffic
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/internal/splitmix"
+	"github.com/keyspread/keyspread/partition"
 )
 
-// A resolvedHotKey is a [HotKey] whose name has been looked up.
+// A resolvedHotKey is a step of a [HotKey] whose name has been looked up.
 type resolvedHotKey struct {
 	Window
 	userFiller filler
 }
 
+// hotKeys returns t.Hot, followed by the keys of t.Trends. The last of those may outlast the run.
+func (t Traffic) hotKeys(seed uint64) []HotKey {
+	keys := slices.Clone(t.Hot)
+	random := splitmix.Source(partition.DrawBase(seed, trendStream, 0))
+	trends, run := t.Trends, t.Length()
+	for period := time.Duration(0); trends.Every > 0 && period < run; period += min(trends.Every, run) {
+		from := period + time.Duration(random.Float64()*float64(min(trends.Every, run-period)))
+		keys = append(keys, HotKey{
+			Key: fmt.Sprint("trend-", len(keys)-len(t.Hot)), Rate: trends.Rate, From: from, To: from + trends.Duration,
+			Rise: trends.Duration / 3, Fade: trends.Duration / 3,
+		})
+	}
+	return keys
+}
+
+// rampSteps is the number of constant rates in a rise or a fade.
+const rampSteps = 8
+
+// steps returns the consecutive periods within the run in which the key has a constant rate. They have no Key yet.
+func (h HotKey) steps(run time.Duration) (steps []Window) {
+	add := func(from, to time.Duration, level float64) {
+		if end := min(to, run); from < end {
+			steps = append(steps, Window{Key: -1, From: int64(from), To: int64(end), Rate: level * h.Rate})
+		}
+	}
+	// Each step has the rate that a straight line has in its middle, so both send the same number of records.
+	level := func(step time.Duration) float64 { return (float64(step) + 0.5) / rampSteps }
+	rise, fade := h.Rise/rampSteps, h.Fade/rampSteps
+	top := h.From + rampSteps*rise
+	decline := cmp.Or(h.To, run) - rampSteps*fade
+	for step := range time.Duration(rampSteps) {
+		add(h.From+step*rise, h.From+(step+1)*rise, level(step))
+	}
+	add(top, decline, 1)
+	for step := range time.Duration(rampSteps) {
+		add(decline+step*fade, decline+(step+1)*fade, 1-level(step))
+	}
+	return steps
+}
+
 // findHot finds the tenant, group or user that each hot key names, in that order of preference.
 func (s *streamPlan) findHot() error {
+	keys := s.traffic.hotKeys(s.seed)
 	wanted := map[string][]int{} // unresolved names, with their indexes in s.hot
-	for i, h := range s.traffic.Hot {
-		to := int64(h.To)
-		if to == 0 {
-			to = s.duration
+	for _, h := range keys {
+		for _, step := range h.steps(s.traffic.Length()) {
+			wanted[h.Key] = append(wanted[h.Key], len(s.hot))
+			s.hot = append(s.hot, resolvedHotKey{Window: step})
 		}
-		s.hot = append(s.hot, resolvedHotKey{Window: Window{Key: -1, From: int64(h.From), To: to, Rate: h.Rate}})
-		wanted[h.Key] = append(wanted[h.Key], i)
 	}
 	if len(wanted) == 0 {
 		return nil
@@ -44,13 +87,12 @@ func (s *streamPlan) findHot() error {
 		s.findHotUsers(wanted, p.appendName)
 	}
 	random := s.generator(fallbackTenantStream)
-	for i, h := range s.traffic.Hot { // Iterating over the map would not be deterministic.
+	for _, h := range keys { // Iterating over the map would not be deterministic.
 		if _, unresolved := wanted[h.Key]; !unresolved {
 			continue
 		}
 		u, err := s.addHot(h.Key, &random)
 		if err != nil {
-			err.Field = fmt.Sprintf("hot[%d].key", i)
 			return err
 		}
 		s.setHot(wanted, h.Key, u)

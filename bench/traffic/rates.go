@@ -13,7 +13,7 @@ import (
 // [Rates.ShareWindows] describe how the base rates vary over time.
 type Rates struct {
 	Base     []float64 // mean records/s by key, without hot-key traffic
-	Windows  []Window  // one per element of Traffic.Hot
+	Windows  []Window  // the steps of Traffic.Hot and Traffic.Trends
 	Duration int64     // length of the run, ns
 
 	arrivals varying // nil unless the arrival process changes its rate

@@ -23,7 +23,9 @@ func TestRates(t *testing.T) {
 func TestStreamRates(t *testing.T) {
 	traffic := Traffic{
 		Duration: 100 * time.Second, Rate: 2000, Users: Population{40, Zipf{1}}, Tenants: Population{6, Zipf{1}}, Groups: Population{4, nil}, NullShare: 0.25,
-		Hot: []HotKey{{"user-3", 500, 20 * time.Second, 70 * time.Second}, {"bot", 100, 0, 0}},
+		Hot: []HotKey{
+			{Key: "user-3", Rate: 500, From: 20 * time.Second, To: 70 * time.Second}, {Key: "bot", Rate: 100},
+		},
 	}
 	for _, key := range []Scope{ByUser, ByTenant, ByTenantUser, ByGroup, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}
@@ -96,7 +98,7 @@ func TestTenantOf(t *testing.T) {
 func TestTenantRates(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Tenants = Population{10, Zipf{1}}
-	traffic.Hot = []HotKey{{"user-3", 3000, time.Second, 6 * time.Second}}
+	traffic.Hot = []HotKey{{Key: "user-3", Rate: 3000, From: time.Second, To: 6 * time.Second}}
 	f := recordTraffic(t, traffic, 3)
 	counts := make([]float64, 10)
 	for _, tenant := range f.Tenant {

@@ -115,11 +115,14 @@ func (t Traffic) Length() time.Duration {
 	return t.Duration
 }
 
-// Records returns the expected number of records, including hot keys. t must be valid.
+// Records returns the expected number of records, including hot keys. It is approximate with Trends, whose times
+// depend on the seed. t must be valid.
 func (t Traffic) Records() float64 {
 	records := t.rate() * t.Length().Seconds()
-	for _, h := range t.Hot {
-		records += h.Rate * (cmp.Or(h.To, t.Length()) - h.From).Seconds()
+	for _, h := range t.hotKeys(0) {
+		for _, step := range h.steps(t.Length()) {
+			records += step.Rate * time.Duration(step.To-step.From).Seconds()
+		}
 	}
 	return records
 }

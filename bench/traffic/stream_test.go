@@ -200,7 +200,8 @@ func TestFrom(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Producers, traffic.NullShare = 11*time.Second, 10_001, 3, 0.2
 	traffic.Hot = []HotKey{
-		{"user-3", 3000, time.Second, 3500 * time.Millisecond}, {"bot", 4000, 2 * time.Second, 9 * time.Second},
+		{Key: "user-3", Rate: 3000, From: time.Second, To: 3500 * time.Millisecond},
+		{Key: "bot", Rate: 4000, From: 2 * time.Second, To: 9 * time.Second},
 	}
 	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.2, 700 * time.Millisecond}, Diurnal{0.5, 10 * time.Second, 0}} {
 		traffic.Arrivals = a
@@ -246,7 +247,7 @@ func TestFrom(t *testing.T) {
 func TestFromConcurrently(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.Rate, traffic.Tenants = 8*time.Second, 10_001, Population{10, Zipf{1}}
-	traffic.Sizes, traffic.Hot = UniformSizes{1, 100}, []HotKey{{"tenant-2", 500, 0, 0}}
+	traffic.Sizes, traffic.Hot = UniformSizes{1, 100}, []HotKey{{Key: "tenant-2", Rate: 500}}
 	traffic.Key = ByTenant
 	whole := openTraffic(t, traffic, 9)
 	var wait sync.WaitGroup
@@ -275,7 +276,7 @@ func TestStreamGolden(t *testing.T) {
 		Duration: 2 * time.Second, Rate: 1000, Users: Population{1000, Zipf{1.05}}, Tenants: Population{20, Zipf{1.2}},
 		Groups:    Population{5, Zipf{1}},
 		NullShare: 0.1, Producers: 5, Sizes: UniformSizes{100, 1000},
-		Hot: []HotKey{{"user-7", 300, time.Second, 1500 * time.Millisecond}},
+		Hot: []HotKey{{Key: "user-7", Rate: 300, From: time.Second, To: 1500 * time.Millisecond}},
 	}
 	for _, c := range []struct {
 		name   string
@@ -336,7 +337,8 @@ func TestHotKeyPreservesBase(t *testing.T) {
 		traffic.Arrivals, traffic.Hot = a, nil
 		base := recordTraffic(t, traffic, 5)
 		traffic.Hot = []HotKey{
-			{"bot", 500, 2 * time.Second, 5 * time.Second}, {"bot", 20_000, 3 * time.Second, 4 * time.Second},
+			{Key: "bot", Rate: 500, From: 2 * time.Second, To: 5 * time.Second},
+			{Key: "bot", Rate: 20_000, From: 3 * time.Second, To: 4 * time.Second},
 		}
 		hot := recordTraffic(t, traffic, 5)
 		hot.check(t)
@@ -366,9 +368,9 @@ func TestHotKeyPreservesBase(t *testing.T) {
 func TestHotCounts(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Hot = []HotKey{
-		{"user-0", 5000, 2 * time.Second, 12 * time.Second},
-		{"user-900", 8000, 5 * time.Second, 15 * time.Second},
-		{"bot", 4000, 0, 0},
+		{Key: "user-0", Rate: 5000, From: 2 * time.Second, To: 12 * time.Second},
+		{Key: "user-900", Rate: 8000, From: 5 * time.Second, To: 15 * time.Second},
+		{Key: "bot", Rate: 4000},
 	}
 	f := recordTraffic(t, traffic, 6)
 	f.check(t)
@@ -409,7 +411,7 @@ func TestHotGroups(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Users = Population{40, Zipf{1}}
 	traffic.Tenants, traffic.Key, traffic.Order = Population{4, nil}, ByTenant, ByUser
-	traffic.Hot = []HotKey{{"tenant-2", 50_000, 0, 0}, {"whale", 1000, 0, 0}, {"user-0", 2000, 0, 0}}
+	traffic.Hot = []HotKey{{Key: "tenant-2", Rate: 50_000}, {Key: "whale", Rate: 1000}, {Key: "user-0", Rate: 2000}}
 	f := recordTraffic(t, traffic, 7)
 	f.check(t)
 	if f.Keys().Len() != 5 || f.Stream.Entities() != 41 || f.EntityName(40) != "whale" || f.EntityName(3) != "user-3" ||
@@ -450,7 +452,7 @@ func TestHotTenantWithoutUsers(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Users = Population{3, nil}
 	traffic.Tenants, traffic.Key = Population{10, nil}, ByTenant
-	traffic.Hot = []HotKey{{"tenant-9", 100, 0, 0}}
+	traffic.Hot = []HotKey{{Key: "tenant-9", Rate: 100}}
 	f := recordTraffic(t, traffic, 7)
 	f.check(t)
 	if n := countBy(f.Key, 10)[9]; !fitMean(int(n), 2000) {
@@ -587,7 +589,7 @@ func TestGroups(t *testing.T) {
 func TestSessions(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Key, traffic.NullShare = BySession, 0.1
-	traffic.Hot = []HotKey{{"user-5", 300, time.Second, 9 * time.Second}, {"bot", 50, 0, 0}}
+	traffic.Hot = []HotKey{{Key: "user-5", Rate: 300, From: time.Second, To: 9 * time.Second}, {Key: "bot", Rate: 50}}
 	for _, c := range []Sessions{{Records: 7}, {Records: 1}} {
 		traffic.Sessions = c
 		f := recordTraffic(t, traffic, 12)
@@ -735,7 +737,9 @@ func TestNextDoesNotAllocate(t *testing.T) {
 	traffic.Duration, traffic.BatchSize = 60*time.Second, 256
 	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{5, nil}, 3, 0.1,
 		UniformSizes{100, 1500}
-	traffic.Hot = []HotKey{{"user-1", 1000, 0, 0}, {"user-2", 1000, 20 * time.Second, 0}, {"user-3", 100, 0, 0}}
+	traffic.Hot = []HotKey{
+		{Key: "user-1", Rate: 1000}, {Key: "user-2", Rate: 1000, From: 20 * time.Second}, {Key: "user-3", Rate: 100},
+	}
 	for _, key := range []Scope{ByUser, ByTenant, BySession} {
 		traffic.Key, traffic.Sessions = key, Sessions{}
 		if key == BySession {

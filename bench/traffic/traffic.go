@@ -37,6 +37,7 @@ type Traffic struct {
 	Sessions Sessions // required if Key is BySession
 
 	Hot       []HotKey
+	Trends    Trends
 	NullShare float64 // share of base records with a null key, 0 to 1
 	Producers int     // each record comes from a random producer; default 1
 	Sizes     Sizes   // default: the sizes of Keys or Trace, if any
@@ -100,13 +101,26 @@ type HotKey struct {
 	Rate float64       // additional records/s, from MinRate to MaxRate
 	From time.Duration // since the start of the run
 	To   time.Duration // 0 means the end of the run
+
+	// The rate grows from 0 during Rise after From, and returns to 0 during Fade before To. It changes in eight steps.
+	Rise, Fade time.Duration
 }
+
+// Trends adds a series of new hot keys, named trend-0, trend-1, …. One appears in each period of length Every, at a
+// time that the seed determines. It rises for a third of Duration, stays at Rate for a third, and then fades.
+type Trends struct {
+	Every    time.Duration // a run can have up to 500 periods
+	Duration time.Duration // of one key
+	Rate     float64       // records/s of one key at its peak, from MinRate to MaxRate
+}
+
+const maxTrends = 500
 
 // Validate returns a [*finding.FieldError] if a field is invalid. Only [Traffic.Open] checks the counts
 // of Keys.
 func (t Traffic) Validate() error {
 	for _, check := range []func() *finding.FieldError{
-		t.checkUsers, t.checkTrace, t.checkTime, t.checkKeys, t.checkHot, t.checkRecords,
+		t.checkUsers, t.checkTrace, t.checkTime, t.checkKeys, t.checkHot, t.checkTrends, t.checkRecords,
 	} {
 		if err := check(); err != nil {
 			return err
@@ -257,6 +271,7 @@ func (t Traffic) CheckUnshaped() error {
 		isSet bool
 	}{
 		{"hot", len(t.Hot) > 0},
+		{"trends", t.Trends != Trends{}},
 		{"nullShare", t.NullShare != 0},
 		{"key", t.key() != ByUser},
 		{"tenants", t.Tenants != Population{}},
@@ -295,6 +310,7 @@ func (t Traffic) checkHot() *finding.FieldError {
 	duration := t.Length()
 	for i, h := range t.Hot {
 		field := func(name string) string { return fmt.Sprintf("hot[%d].%s", i, name) }
+		length := cmp.Or(h.To, duration) - h.From
 		switch {
 		case h.Key == "":
 			return finding.Invalid(field("key"), "use a value such as user-8831", "must not be empty")
@@ -309,16 +325,44 @@ func (t Traffic) checkHot() *finding.FieldError {
 		case h.To != 0 && h.To <= h.From:
 			return finding.Invalid(field("to"), fmt.Sprintf("use a time after %v", h.From),
 				"%v is not after from, %v", h.To, h.From)
+		case h.Rise < 0 || h.Rise > length:
+			return finding.Invalid(field("rise"), fmt.Sprintf("use at most %v", length),
+				"%v does not fit into the %v for which the key is hot", h.Rise, length)
+		case h.Fade < 0 || h.Fade > length-h.Rise:
+			return finding.Invalid(field("fade"), fmt.Sprintf("use at most %v", length-h.Rise),
+				"%v does not fit into the %v for which the key is hot after its rise", h.Fade, length-h.Rise)
 		}
-		if err := checkRate(field("rate"), h.Rate); err != nil {
+		if err := checkHotRate(field("rate"), h.Rate, duration); err != nil {
 			return err
-		}
-		if records := h.Rate * duration.Seconds(); records > maxRecords {
-			return finding.Invalid(field("rate"), "use a lower rate", "%g records/s for %v may be more than %d records", h.Rate,
-				duration, int64(maxRecords))
 		}
 	}
 	return nil
+}
+
+func checkHotRate(field string, rate float64, duration time.Duration) *finding.FieldError {
+	if err := checkRate(field, rate); err != nil {
+		return err
+	}
+	if records := rate * duration.Seconds(); records > maxRecords {
+		return finding.Invalid(field, "use a lower rate", "%g records/s for %v may be more than %d records", rate,
+			duration, int64(maxRecords))
+	}
+	return nil
+}
+
+func (t Traffic) checkTrends() *finding.FieldError {
+	trends, run := t.Trends, t.Length()
+	switch shortest := (run + maxTrends - 1) / maxTrends; {
+	case trends == Trends{}:
+		return nil
+	case trends.Every < shortest:
+		return finding.Invalid("trends.every", fmt.Sprintf("use at least %v", shortest),
+			"%v gives more than %d keys in a run of %v", trends.Every, maxTrends, run)
+	case trends.Duration <= 0 || trends.Duration > MaxDuration:
+		return finding.Invalid("trends.duration", "use a value such as 30s", "%v must be above 0 and at most 100 years",
+			trends.Duration)
+	}
+	return checkHotRate("trends.rate", trends.Rate, run)
 }
 
 func (t Traffic) checkRecords() *finding.FieldError {

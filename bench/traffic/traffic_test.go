@@ -28,7 +28,7 @@ func TestTrafficErrors(t *testing.T) {
 		*t = trace
 		t.Speed = speed
 	}
-	hot := func(t *Traffic, h HotKey) { t.Hot = []HotKey{{"user-1", 5, 0, 0}, h} }
+	hot := func(t *Traffic, h HotKey) { t.Hot = []HotKey{{Key: "user-1", Rate: 5}, h} }
 	for _, c := range []struct {
 		want   string // beginning of the message, with the field
 		change func(*Traffic)
@@ -71,15 +71,28 @@ func TestTrafficErrors(t *testing.T) {
 		{"sessions: -1 records", func(t *Traffic) { t.Key, t.Sessions.Records = BySession, -1 }},
 		{`order: "session" is unknown`, func(t *Traffic) { t.Order = BySession }},
 		{"order: the traffic has no tenants", func(t *Traffic) { t.Order = ByTenant }},
-		{"hot[1].key: ", func(t *Traffic) { hot(t, HotKey{"", 5, 0, 0}) }},
-		{"hot[1].rate: 0 ", func(t *Traffic) { hot(t, HotKey{"a", 0, 0, 0}) }},
-		{"hot[1].rate: -1 ", func(t *Traffic) { hot(t, HotKey{"a", -1, 0, 0}) }},
-		{"hot[1].rate: 1e+09 records/s for 8760h0m0s ", func(t *Traffic) { t.Duration = 365 * 24 * time.Hour; hot(t, HotKey{"a", 1e9, 0, 0}) }},
-		{"hot[1].from: -1s is before the start", func(t *Traffic) { hot(t, HotKey{"a", 1, -time.Second, 0}) }},
-		{"hot[1].from: 20s is not within the run, which lasts 20s", func(t *Traffic) { hot(t, HotKey{"a", 1, 20 * time.Second, 0}) }},
-		{"hot[1].to: 21s is after the run, which lasts 20s", func(t *Traffic) { hot(t, HotKey{"a", 1, 0, 21 * time.Second}) }},
-		{"hot[1].to: 2s is not after from, 3s", func(t *Traffic) { hot(t, HotKey{"a", 1, 3 * time.Second, 2 * time.Second}) }},
-		{"hot[1].to: -1s is not after from, 0s", func(t *Traffic) { hot(t, HotKey{"a", 1, 0, -time.Second}) }},
+		{"hot[1].key: ", func(t *Traffic) { hot(t, HotKey{Key: "", Rate: 5}) }},
+		{"hot[1].rate: 0 ", func(t *Traffic) { hot(t, HotKey{Key: "a", Rate: 0}) }},
+		{"hot[1].rate: -1 ", func(t *Traffic) { hot(t, HotKey{Key: "a", Rate: -1}) }},
+		{"hot[1].rate: 1e+09 records/s for 8760h0m0s ", func(t *Traffic) {
+			t.Duration = 365 * 24 * time.Hour
+			hot(t, HotKey{Key: "a", Rate: 1e9})
+		}},
+		{"hot[1].from: -1s is before the start", func(t *Traffic) {
+			hot(t, HotKey{Key: "a", Rate: 1, From: -time.Second})
+		}},
+		{"hot[1].from: 20s is not within the run, which lasts 20s", func(t *Traffic) {
+			hot(t, HotKey{Key: "a", Rate: 1, From: 20 * time.Second})
+		}},
+		{"hot[1].to: 21s is after the run, which lasts 20s", func(t *Traffic) {
+			hot(t, HotKey{Key: "a", Rate: 1, To: 21 * time.Second})
+		}},
+		{"hot[1].to: 2s is not after from, 3s", func(t *Traffic) {
+			hot(t, HotKey{Key: "a", Rate: 1, From: 3 * time.Second, To: 2 * time.Second})
+		}},
+		{"hot[1].to: -1s is not after from, 0s", func(t *Traffic) {
+			hot(t, HotKey{Key: "a", Rate: 1, To: -time.Second})
+		}},
 		{"nullShare: -0.1 ", func(t *Traffic) { t.NullShare = -0.1 }},
 		{"nullShare: 1.1 ", func(t *Traffic) { t.NullShare = 1.1 }},
 		{"nullShare: NaN ", func(t *Traffic) { t.NullShare = math.NaN() }},
@@ -103,7 +116,10 @@ func TestTrafficErrors(t *testing.T) {
 		{"speed: at 1e+09 the trace has more than 1e+09 records/s", func(t *Traffic) { replay(t, 1e9) }},
 		{"duration: 2s is longer than the trace, which lasts 1.25s", func(t *Traffic) { replay(t, 0); t.Duration = 2 * time.Second }},
 		{"duration: -1s ", func(t *Traffic) { replay(t, 0); t.Duration = -time.Second }},
-		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) { replay(t, 0); t.Hot = []HotKey{{"a", 1, 2 * time.Second, 0}} }},
+		{"hot[0].from: 2s is not within the run, which lasts 1.25s", func(t *Traffic) {
+			replay(t, 0)
+			t.Hot = []HotKey{{Key: "a", Rate: 1, From: 2 * time.Second}}
+		}},
 	} {
 		traffic := plainTraffic
 		c.change(&traffic)
@@ -125,10 +141,11 @@ func TestTrafficErrors(t *testing.T) {
 func TestTrafficExtremes(t *testing.T) {
 	one := Population{1, nil}
 	for name, traffic := range map[string]Traffic{
-		"a nanosecond":  {Duration: 1, Rate: MaxRate, Users: one},
-		"a century":     {Duration: MaxDuration, Rate: MinRate, Users: one},
-		"constant":      {Duration: MaxDuration, Rate: MinRate, Users: one, Arrivals: Constant{}},
-		"fast":          {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one, Hot: []HotKey{{"user-0", MaxRate, 0, 0}}},
+		"a nanosecond": {Duration: 1, Rate: MaxRate, Users: one},
+		"a century":    {Duration: MaxDuration, Rate: MinRate, Users: one},
+		"constant":     {Duration: MaxDuration, Rate: MinRate, Users: one, Arrivals: Constant{}},
+		"fast": {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one,
+			Hot: []HotKey{{Key: "user-0", Rate: MaxRate}}},
 		"fast constant": {Duration: 200 * time.Microsecond, Rate: MaxRate, Users: one, Arrivals: Constant{}},
 		"rare bursts":   {Duration: MaxDuration, Rate: MinRate, Users: one, Arrivals: Bursts{1e-9, MaxDuration / 2}},
 		"long bursts":   {Duration: time.Second, Rate: 100, Users: one, Arrivals: Bursts{0.5, MaxDuration}},

@@ -79,6 +79,7 @@ type Workload struct {
 	Order     OrderScope       `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
 	Sessions  *Sessions        `json:"sessions,omitempty" help:"Session length. Applies only to key: session."`
 	Hot       []HotKeySpec     `json:"hot,omitempty" help:"Extra traffic for individual keys."`
+	Trends    *Trends          `json:"trends,omitempty" help:"A series of new hot keys, trend-0, trend-1 and so on, which appear, peak and fade."`
 	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
 	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
 	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
@@ -125,6 +126,15 @@ type HotKeySpec struct {
 	Rate units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s"`
 	From units.Duration   `json:"from,omitempty"`
 	To   units.Duration   `json:"to,omitempty" positive:"true" jsonschema:"example=4m" help:"End time. Default: the end of the run."`
+	Rise units.Duration   `json:"rise,omitempty" jsonschema:"example=30s" help:"Time after from in which the rate grows from zero. Default: at once."`
+	Fade units.Duration   `json:"fade,omitempty" jsonschema:"example=1m" help:"Time before to in which the rate returns to zero. Default: at once."`
+}
+
+// Trends describes a series of new hot keys. See [traffic.Trends].
+type Trends struct {
+	Every    units.Duration   `json:"every" positive:"true" jsonschema:"example=20s" help:"One key appears in each such period, at a random time."`
+	Duration units.Duration   `json:"duration" positive:"true" jsonschema:"example=30s" help:"Lifetime of a key. It rises, peaks and fades for a third each."`
+	Rate     units.RecordRate `json:"rate" positive:"true" jsonschema:"example=5000/s" help:"Rate of a key at its peak."`
 }
 
 // A ReplaySpec selects a recorded trace as the workload.

@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // resolveTraffic adds the workload section to s.traffic, which holds what was read from an input.
@@ -42,8 +43,20 @@ func (s *Scenario) resolveTraffic() (string, *config.Problem) {
 		t.Groups = g.population().model()
 		t.Group = g.Name.Reveal()
 	}
+	if w.Trends != nil {
+		if t.Keys != nil && s.topic.Encoding != partition.Raw {
+			return "workload.trends", config.Problemf("list keys with a rise and a fade in workload.hot",
+				"cannot invent keys for an input with the key encoding %s", s.topic.Encoding)
+		}
+		t.Trends = traffic.Trends{
+			Every: time.Duration(w.Trends.Every), Duration: time.Duration(w.Trends.Duration), Rate: float64(w.Trends.Rate),
+		}
+	}
 	for i, h := range w.Hot {
-		hot := traffic.HotKey{Key: h.Key.Reveal(), Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To)}
+		hot := traffic.HotKey{
+			Key: h.Key.Reveal(), Rate: float64(h.Rate), From: time.Duration(h.From), To: time.Duration(h.To),
+			Rise: time.Duration(h.Rise), Fade: time.Duration(h.Fade),
+		}
 		if t.Keys != nil { // Recorded keys are already encoded, while synthetic ones are encoded later.
 			encoded, err := s.topic.Encoding.AppendKey(nil, hot.Key)
 			if err != nil {
