@@ -54,6 +54,10 @@ type runner struct {
 	output, figures           string
 	verbose, warnOnly, github bool
 
+	keys         []string              // the list in --key
+	comparesKeys bool                  // that list may have several
+	copies       map[string]*inputCopy // by path
+
 	input   input.Options
 	kafka   kafkaOptions
 	schemas func() (keys, values *serde.Schemas, err error) // set by schemaFlags
@@ -70,7 +74,10 @@ type runner struct {
 
 // build converts c and its subcommands for urfave/cli.
 func (c command) build(parent string) *cli.Command {
-	r := &runner{path: strings.TrimSpace(parent + " " + c.name), group: "Options", noted: map[string]bool{}}
+	r := &runner{
+		path: strings.TrimSpace(parent + " " + c.name), group: "Options",
+		noted: map[string]bool{}, copies: map[string]*inputCopy{},
+	}
 	built := &cli.Command{
 		Name:            c.name,
 		Usage:           c.summary,

@@ -55,8 +55,9 @@ func (r *runner) inputFlags() {
 
 func (r *runner) fieldFlags() {
 	c := &r.input.Columns
-	bind(r, &c.Key, nonEmpty, "key FIELD", "the field that is the key: a column of a file, by name or position; "+
-		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. a+b is a composite key, joined with a colon")
+	r.flag("key FIELD", "the field that is the key: a column of a file, by name or position; "+
+		"or in a topic value:PATH, header:NAME, key:PATH or key:/REGEX/. a+b is a composite key, joined with a colon",
+		r.setKeys)
 	bind(r, &c.Tenant, nonEmpty, "tenant FIELD", "the field that is the tenant")
 }
 
@@ -124,6 +125,10 @@ func (r *runner) supportedClients(
 
 // open opens a topic, a file, "-" or a built-in example, and decompresses it. The name is for messages.
 func (r *runner) open(path string) (file io.ReadCloser, name string, err error) {
+	if c := r.copies[path]; c != nil {
+		file, err = c.open(r.input.Columns.Key)
+		return file, c.name, err
+	}
 	if isTopic(path) {
 		return r.openTopic(path)
 	}

@@ -44,6 +44,7 @@ type planOptions struct {
 	stated          input.Settings
 	brokers, export string
 	name, bootstrap string // of the topic
+	orderedBy       string
 
 	input   *input.Input     // nil without an INPUT
 	traffic *traffic.Traffic // likewise
@@ -60,6 +61,7 @@ func definePlan(r *runner) action {
 func (o *planOptions) flags(r *runner) {
 	d := &o.demand
 	limitFlags(r, d, trafficFlags(r, d))
+	o.orderedByFlag(r)
 	r.group = "Topic"
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
@@ -103,6 +105,9 @@ func (o *planOptions) read(r *runner) error {
 func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
 		return nil, usagef("the table needs its own file; use --export table.csv")
+	}
+	if len(r.keys) > 1 || o.orderedBy != "" {
+		return o.chooseKey(r)
 	}
 	// The runner would check the record flags only after this action has written its files.
 	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {

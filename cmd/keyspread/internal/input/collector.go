@@ -174,6 +174,9 @@ func (in *collector) add(r *row) *ReadError {
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
+	if in.EachKey != nil && r.records > 0 {
+		in.EachKey(in.rows+int64(in.skipped), key)
+	}
 	in.rows++
 	in.counts.add(r, in.rows)
 	in.offsets.add(r)
@@ -363,7 +366,8 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	for _, f := range in.offsets.findings() {
 		in.warn(f)
 	}
-	if in.mayHaveCount && in.Times != Replay && keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50 {
+	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50
+	if unique && in.mayHaveCount && in.Times != Replay && !in.Candidate {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
 	t := &traffic.Traffic{Keys: keys}

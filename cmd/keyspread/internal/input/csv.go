@@ -244,7 +244,7 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn(finding.Finding{Code: DecoratedKeys, Other: "spaces"})
 	}
-	if in.reason != "" && in.onSample == nil {
+	if in.reason != "" && in.onSample == nil && !in.Candidate {
 		return t.checkUnusedCount(header, d.columns[keyRole], in.Columns)
 	}
 	return nil

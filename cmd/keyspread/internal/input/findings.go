@@ -2,7 +2,7 @@ package input
 
 import "github.com/keyspread/keyspread/bench/finding"
 
-// Findings of reading. All set Subject to the name of the input.
+// Findings of reading. Subject is the name of the input, unless a comment says otherwise.
 const (
 	// SkippedLines means that Count bad lines were skipped. It is a blocker if one can have a large count.
 	SkippedLines finding.Code = "skipped-lines"
@@ -24,6 +24,9 @@ const (
 	UnusedCount finding.Code = "unused-count"
 	// NoRepeats means that nearly every row has its own key, and counts as one record.
 	NoRepeats finding.Code = "no-repeated-keys"
+	// UntestedOrder means that the key Other may break the order of a field, whose values never repeat. Subject is the
+	// name of that field.
+	UntestedOrder finding.Code = "untested-order"
 	// MultiLineValues means that Count lines were taken for the rest of a value.
 	MultiLineValues finding.Code = "multi-line-values"
 	// SeveralTopics means that the records of several topics are counted together.

@@ -33,6 +33,13 @@ type Options struct {
 	// Columns selects columns with non-standard names. It is an error for formats without columns.
 	Columns Columns
 
+	// Candidate means that the key is one of several to compare, so it is no surprise if it never repeats.
+	Candidate bool
+
+	// EachKey, if set, receives the encoded key of each row that has records, in order. Rows are numbered from 0 and
+	// include those that SkipBad skips, so the numbers do not depend on the choice of key. The null key is nil.
+	EachKey func(row int64, key []byte)
+
 	// SkipBad is the number of bad lines to skip. Errors that hide the start
 	// of the next record, such as an unclosed quote, cannot be skipped.
 	SkipBad int

@@ -154,6 +154,10 @@ var wordings = map[finding.Code]wording{
 		"{{.Subject}}: few or no keys repeat and each row counts 1, so this input cannot show a hot key.",
 		"Check that the keys include no values. If a column holds counts, choose it with --columns count=NAME.",
 	},
+	input.UntestedOrder: {
+		"No value of {{.Subject}} repeats in this input, so it cannot show that {{.Other}} keeps their order.",
+		"Check that each {{.Subject}} always has the same {{.Other}}, or read a longer period.",
+	},
 	input.MultiLineValues: {
 		`{{.Subject}}: {{plural .Count "line"}} without labels treated as part of multi-line values, and not counted.`,
 		"If they are records, export the topic without its values.",

@@ -46,6 +46,9 @@ type Options struct {
 	Key, Tenant func(*kgo.Record) ([]byte, error)
 	KeyName     string
 
+	// Visit, if set, receives the whole record before each call of add. An error ends the scan.
+	Visit func(*kgo.Record) error
+
 	// Progress, if set, receives the finished share of the scan, from another goroutine.
 	Progress func(done float64)
 }
@@ -218,6 +221,9 @@ func (s *scanner) count(b batch, add func(*input.Record) error) error {
 				_ = s.detector.Add(string(r.Key), r.Key == nil, int(r.Partition)) // The partition is valid.
 			}
 			err := s.convert(c, r, weight)
+			if err == nil && s.Visit != nil {
+				err = s.Visit(r)
+			}
 			if err == nil {
 				err = add(&s.record)
 			}

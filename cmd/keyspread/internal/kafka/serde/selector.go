@@ -51,6 +51,8 @@ func parsePart(text string) (s Selector, err error) {
 		s.part, s.name = part, name
 	}
 	switch isPattern := strings.HasPrefix(s.name, "/"); {
+	case !isPattern && strings.Contains(s.name, ","):
+		err = fmt.Errorf("%q is a list; give one field, or join several with +", text)
 	case s.part == "header" && s.name != "":
 	case s.part == "key" && isPattern && strings.HasSuffix(s.name[1:], "/"):
 		if s.pattern, err = regexp.Compile(s.name[1 : len(s.name)-1]); err == nil && s.pattern.NumSubexp() == 0 {

@@ -1,0 +1,203 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A KeyChoice compares candidates for the key of a topic.
+type KeyChoice struct {
+	Schema      string          `json:"schema"` // set by Keys
+	Input       string          `json:"input"`
+	Demand      plan.Demand     `json:"parameters"`
+	OrderedBy   string          `json:"orderedBy,omitempty"`
+	Compacted   bool            `json:"-"`
+	Partitions  int             `json:"partitions"`            // for the imbalance of all candidates
+	Recommended string          `json:"recommended,omitempty"` // empty if no candidate works
+	Candidates  []*KeyCandidate `json:"candidates"`            // in the order given
+}
+
+// A KeyCandidate is a field that could be the key, with the plan that it needs.
+type KeyCandidate struct {
+	Key          string            `json:"key"`
+	Works        bool              `json:"works"` // the plan is feasible, and keeps the order of KeyChoice.OrderedBy
+	Today        bool              `json:"today"` // the input shows that this is today's key
+	Keys         int               `json:"keys"`
+	TopShare     float64           `json:"topShare"`
+	UnkeyedShare float64           `json:"unkeyedShare"`
+	Imbalance    float64           `json:"imbalance"`
+	Orders       []KeyOrder        `json:"orders"`   // with key hashing
+	Reorders     bool              `json:"reorders"` // the plan does not keep the order of each key
+	Plan         *plan.Proposal    `json:"plan"`
+	Findings     []finding.Finding `json:"-"`
+}
+
+// A KeyOrder says how a key treats the records that have the same value in a field.
+type KeyOrder struct {
+	Field    string `json:"field"`
+	Repeated int    `json:"repeated"` // values that are in several rows
+	Split    int    `json:"split"`    // repeated values that have several keys, or a null key
+	Implied  bool   `json:"implied"`  // the key is a part of the field, so no evidence is needed
+}
+
+func (o KeyOrder) kept() bool { return o.Split == 0 && (o.Implied || o.Repeated > 0) }
+
+// Order returns the entry for a field, or the zero value.
+func (c *KeyCandidate) Order(field string) KeyOrder {
+	if i := slices.IndexFunc(c.Orders, func(o KeyOrder) bool { return o.Field == field }); i >= 0 {
+		return c.Orders[i]
+	}
+	return KeyOrder{}
+}
+
+// KeptOrders returns the fields whose order the key and its plan are known to keep.
+func (c *KeyCandidate) KeptOrders() (fields []string) {
+	for _, o := range c.Orders {
+		if o.kept() && !c.Reorders {
+			fields = append(fields, o.Field)
+		}
+	}
+	return fields
+}
+
+// OrderFindings returns a warning if the input cannot show whether the key keeps the order of a field.
+func (c *KeyCandidate) OrderFindings(field string) []finding.Finding {
+	if o := c.Order(field); field == "" || o.kept() || o.Split > 0 {
+		return nil
+	}
+	return []finding.Finding{{Code: input.UntestedOrder, Subject: field, Other: c.Key}}
+}
+
+// planWords describes a feasible plan in a few words.
+func planWords(p *plan.Proposal) string {
+	return fmt.Sprintf("%s, %s at %s, %s", units.Plural(p.Partitions, "partition"),
+		units.Plural(p.Consumers, "consumer"), units.FormatPercent(p.Utilisation), choiceNames[p.Choice])
+}
+
+// Keys shows which key to use. It has a failed check if none works.
+func Keys(k *KeyChoice) *reports.Document {
+	k.Schema = schema("keys")
+	var csv reports.Table
+	d := &reports.Document{Title: "Choice of key: " + cmp.Or(k.Input, "standard input"), Result: k, Rows: csv.Each}
+	d.Basis = fmt.Sprintf("Simulated: imbalance with key hashing on %s; consumers at their peak utilisation.",
+		units.Plural(k.Partitions, "partition"))
+	t := d.Table("")
+	var best *KeyCandidate
+	for _, c := range k.Candidates {
+		needs := "none fits"
+		if c.Plan.Feasible {
+			needs = planWords(c.Plan)
+		}
+		kept := strings.Join(c.KeptOrders(), ", ")
+		t.Add(text("key", c.Key), count("keys", c.Keys), share("top share", c.TopShare), ratio("imbalance", c.Imbalance),
+			text("plan", needs), text("keeps order of", cmp.Or(kept, "none")))
+		csv.Add(text("key", c.Key), boolean("recommended", c.Key == k.Recommended), boolean("works", c.Works),
+			count("keys", c.Keys), share("topShare", c.TopShare), ratio("imbalance", c.Imbalance),
+			text("choice", c.Plan.Choice), boolean("feasible", c.Plan.Feasible), count("partitions", c.Plan.Partitions),
+			count("consumers", c.Plan.Consumers), share("utilisation", c.Plan.Utilisation), text("keepsOrderOf", kept))
+		if c.Key == k.Recommended {
+			best = c
+		}
+	}
+	if best == nil {
+		k.refuse(d)
+	} else {
+		k.recommend(d, best)
+	}
+	return d
+}
+
+func (k *KeyChoice) refuse(d *reports.Document) {
+	d.Findings = rowFindings(k.Candidates, func(c *KeyCandidate) (string, []finding.Finding) {
+		return c.Key, slices.DeleteFunc(slices.Clone(c.Findings), func(f finding.Finding) bool {
+			return f.Severity != finding.Blocker
+		})
+	})
+	answer := "None of these keys works."
+	if len(k.Candidates) == 1 {
+		answer = "Do not use this key."
+	}
+	d.Summary = []string{answer}
+	for _, c := range k.Candidates {
+		d.Summary = append(d.Summary, k.objection(c))
+	}
+	if k.OrderedBy != "" && !slices.ContainsFunc(k.Candidates, func(c *KeyCandidate) bool { return c.Key == k.OrderedBy }) {
+		d.Summarize("Try --key %s.", input.ShellQuote(k.OrderedBy))
+	}
+	if d.Findings == nil {
+		message := strings.Join(d.Summary[1:], " ")
+		d.Checks = []reports.Check{{Subject: cmp.Or(k.Input, "-"), Rule: "key", Status: reports.Failed, Message: message}}
+	}
+}
+
+func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
+	d.Findings = Findings(best.Findings)
+	answer := fmt.Sprintf("%s as the key. Of the keys that work, it needs the least change: %s.",
+		best.Key, planWords(best.Plan))
+	switch {
+	case k.OrderedBy == "" && (best.Reorders || best.Order(best.Key).Repeated == 0):
+		d.Summarize("If no order matters, use %s", answer)
+	case k.OrderedBy == "":
+		d.Summarize("If only the order of %s matters, use %s", strings.Join(best.KeptOrders(), " and "), answer)
+	case best.Order(k.OrderedBy).kept():
+		d.Summarize("To keep the order of %s, use %s", k.OrderedBy, answer)
+	default:
+		d.Summarize("If each %s has only one %s, which this input cannot show, use %s", k.OrderedBy, best.Key, answer)
+	}
+	if k.OrderedBy == "" {
+		d.Summarize("The choice depends on whose order matters. Name that field, as in --ordered-by %s.",
+			input.ShellQuote(best.Key))
+	}
+	for _, c := range k.Candidates {
+		if !c.Works {
+			d.Note("%s", k.objection(c))
+		}
+		if c.UnkeyedShare > 0 {
+			d.Note("With %s, %s of the load has no key, and so no order.", c.Key, units.FormatPercent(c.UnkeyedShare))
+		}
+	}
+	for _, o := range best.Orders {
+		switch {
+		case k.OrderedBy != "" && o.Field != k.OrderedBy:
+		case o.Repeated == 0:
+			d.Note("No value of %s repeats, so the input cannot show which other keys keep its order.", o.Field)
+		case o.kept() && !o.Implied:
+			d.Note("Each %s has one %s in this input, where %s repeated. Check that this always holds.",
+				o.Field, best.Key, units.Plural(o.Repeated, "value"))
+		}
+	}
+	if best.Today {
+		d.Note("%s is today's key. Changing it would move every record.", best.Key)
+	} else {
+		d.Note("Changing the key of an existing topic moves every record, so new records can overtake old ones.")
+	}
+	if k.Compacted {
+		d.Note("The topic is compacted, so its key also decides which records are deleted. Use a new topic for a new key.")
+	}
+	d.Note("For the full plan, run this again with --key %s.", input.ShellQuote(best.Key))
+}
+
+// objection says why a candidate does not work.
+func (k *KeyChoice) objection(c *KeyCandidate) string {
+	reason := fmt.Sprintf("no plan meets your limits. For the reason, plan with --key %s alone.", input.ShellQuote(c.Key))
+	blocker := slices.IndexFunc(c.Findings, func(f finding.Finding) bool { return f.Severity == finding.Blocker })
+	switch o := c.Order(k.OrderedBy); {
+	case o.Split > 0:
+		reason = fmt.Sprintf("it breaks the order of %s for %s.", o.Field, units.Plural(o.Split, "value"))
+	case blocker >= 0:
+		return fmt.Sprintf("%s has no reliable plan. %s", c.Key, Sentence(c.Findings[blocker]))
+	case c.Plan.OversizedKey != nil:
+		reason = fmt.Sprintf("its value %s alone is too much for one consumer.", inSentence(c.Plan.OversizedKey.Key))
+	case c.Reorders:
+		reason = "the plan that it needs reorders records."
+	}
+	return c.Key + " is ruled out: " + reason
+}

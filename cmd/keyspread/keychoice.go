@@ -1,0 +1,303 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// listedKey matches up to the next comma that is neither in a pattern nor, as in "order, id", in a column name.
+var listedKey = regexp.MustCompile(`(?s)([^,]*?key:/.*?/(?:\+[^,]*)?|(?:[^,]|, )*),`)
+
+// setKeys parses the value of --key.
+func (r *runner) setKeys(text string) error {
+	for _, match := range listedKey.FindAllStringSubmatch(text+",", -1) {
+		key, err := nonEmpty(match[1])
+		if err != nil {
+			return err
+		}
+		if slices.Contains(r.keys, key) {
+			return fmt.Errorf("%q is listed twice; list it once", key)
+		}
+		r.keys = append(r.keys, key)
+	}
+	if len(r.keys) > 1 && !r.comparesKeys {
+		return fmt.Errorf("only plan compares several keys; give one, as in --key %s", input.ShellQuote(r.keys[0]))
+	}
+	r.input.Columns.Key = r.keys[0]
+	return nil
+}
+
+func (o *planOptions) orderedByFlag(r *runner) {
+	r.comparesKeys = true
+	bind(r, &o.orderedBy, nonEmpty, "ordered-by FIELD", "field whose order must be kept; --key A,B compares keys")
+}
+
+// chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
+func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
+	switch {
+	case len(r.args) == 0 || traffic.IsKeySpace(r.args[0]):
+		return nil, usagef("choosing a key needs records with fields; give a file or a topic as INPUT")
+	case o.export != "" && len(r.keys) > 1:
+		return nil, usagef("a comparison of keys has no routing table; remove --export, or give one --key")
+	case o.demand.ConsumerRate == 0:
+		return nil, o.read(r) // This reports the missing flag before a long scan.
+	}
+	if r.keys == nil {
+		r.keys = []string{""} // the input's own key
+	}
+	var fields []*field
+	for _, name := range r.keys {
+		fields = append(fields, &field{name: name})
+	}
+	if o.orderedBy != "" {
+		o.demand.KeepOrder = true
+		if !slices.Contains(r.keys, o.orderedBy) {
+			fields = append(fields, &field{name: o.orderedBy})
+		}
+	}
+	defer r.removeCopies()
+	if err := cmp.Or(r.copyInput(o.brokers, nil), r.copyInput(r.args[0], fields)); err != nil {
+		return nil, err
+	}
+	result := &views.KeyChoice{Input: inputName(r.args[0]), OrderedBy: o.orderedBy}
+	if err := o.survey(r, fields, result); err != nil {
+		return nil, err
+	}
+	if first := result.Candidates[0]; len(r.keys) == 1 && first.Order(o.orderedBy).Split == 0 {
+		r.findings = finding.Merge(r.findings, first.OrderFindings(o.orderedBy))
+		if !first.Today && fields[len(fields)-1].today {
+			r.input.Columns.Partition = "-" // The other field has put the records on their partitions.
+		}
+		o.orderedBy = ""
+		return o.run(r)
+	}
+	for i, c := range result.Candidates {
+		if err := o.evaluate(r, fields[i], c, result); err != nil {
+			return nil, err
+		}
+	}
+	ranked := slices.Clone(result.Candidates)
+	slices.SortStableFunc(ranked, func(a, b *views.KeyCandidate) int {
+		return slices.Compare(cost(result, a), cost(result, b))
+	})
+	if ranked[0].Works {
+		result.Recommended = ranked[0].Key
+	}
+	return show(r, views.Keys, result), nil
+}
+
+// A field is a candidate for the key, or the field whose order matters.
+type field struct {
+	name     string
+	values   []uint64          // one for each row: a hash or a special value
+	today    bool              // the records were written with this key
+	blockers []finding.Finding // from reading the input with its partitions
+}
+
+// The special values of a field.
+const (
+	noRecord = iota // the row was skipped, or has the count 0
+	nullValue
+	emptyValue
+)
+
+// survey reads every field, and adds the candidates to the result with the orders that they keep. If the partitions
+// of the input identify one field as today's key, its topic applies to all candidates.
+func (o *planOptions) survey(r *runner, fields []*field, result *views.KeyChoice) error {
+	for i, f := range fields {
+		in, err := f.read(r, len(fields))
+		if e, ok := errors.AsType[*input.ReadError](err); ok && i == len(r.keys) {
+			e.Fix = strings.NewReplacer("--key ", "--ordered-by ", "the key ", "the ").Replace(e.Fix)
+		}
+		if err != nil {
+			return err
+		}
+		// A field that only sometimes equals the key is detected too.
+		if seen := in.Traffic.Observed; in.Detected && seen != nil && seen.Stray(seen.Misplaced) {
+			f.today = true
+		}
+		f.blockers = slices.DeleteFunc(in.Findings, func(f finding.Finding) bool { return f.Severity != finding.Blocker })
+		if in.Detected && !r.isSet("partitions") {
+			o.demand.Partitions = in.Topic.Partitions
+		}
+		if in.Detected && o.stated.Clients == nil {
+			o.stated.Clients = []*partition.Client{in.Topic.Client}
+		}
+	}
+	for _, key := range fields[:len(r.keys)] {
+		c := &views.KeyCandidate{Key: cmp.Or(key.name, "key"), Today: key.today}
+		for _, f := range fields {
+			c.Orders = append(c.Orders, f.orderUnder(key))
+		}
+		result.Candidates = append(result.Candidates, c)
+	}
+	return nil
+}
+
+// read sets the values of one of n fields.
+func (f *field) read(r *runner, n int) (*input.Input, error) {
+	defer r.selectKey(f.name)()
+	rowBytes := int64(8*n + 24) // for the values of all fields, and for the map in orderUnder
+	seed := maphash.MakeSeed()
+	var rows int64
+	var full bool
+	r.input.EachKey = func(row int64, key []byte) {
+		rows = row + 1
+		full = full || r.input.Memory.Fits(rows*rowBytes) != nil
+		if full {
+			return // Keep counting, so that the error names a limit that is high enough.
+		}
+		f.values = append(f.values, make([]uint64, rows-int64(len(f.values)))...)
+		switch {
+		case key == nil:
+			f.values[row] = nullValue
+		case len(key) == 0:
+			f.values[row] = emptyValue
+		default:
+			f.values[row] = maphash.Bytes(seed, key)
+		}
+	}
+	in, err := r.load(r.args[0], input.Settings{}, input.NoTimes)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(in.RequireKeys(), r.input.Memory.Fits(rows*rowBytes)); err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(f.values, func(v uint64) bool { return v > emptyValue }) {
+		return nil, usagef("no record of %s has a value for %s; check the name of the field", in.Name, cmp.Or(f.name, "key"))
+	}
+	return in, nil
+}
+
+// selectKey makes a field the key of the inputs that are read until restore is called.
+func (r *runner) selectKey(name string) (restore func()) {
+	before := r.input
+	r.input.Columns.Key = name
+	r.input.Candidate = true
+	r.input.Note = nil // Each pass would call the other fields unused.
+	if strings.EqualFold(r.input.Columns.Tenant, name) {
+		r.input.Columns.Tenant = "" // A column has only one role.
+	}
+	return func() { r.input = before }
+}
+
+// orderUnder counts the values of f whose records a key would send to several partitions. Records without a value of
+// f have no order to lose, and records without a key can go anywhere.
+func (f *field) orderUnder(key *field) views.KeyOrder {
+	order := views.KeyOrder{Field: cmp.Or(f.name, "key"), Implied: true}
+	for part := range strings.SplitSeq(key.name, "+") {
+		order.Implied = order.Implied && slices.Contains(strings.Split(f.name, "+"), part)
+	}
+	type history struct {
+		firstKey        uint64
+		repeated, split bool
+	}
+	seen := map[uint64]history{}
+	for row := range min(len(f.values), len(key.values)) {
+		value := f.values[row]
+		k := key.values[row]
+		if value <= emptyValue || k == noRecord {
+			continue
+		}
+		h, repeated := seen[value]
+		if !repeated {
+			seen[value] = history{firstKey: k}
+			continue
+		}
+		h.repeated = true
+		h.split = h.split || k != h.firstKey || k == nullValue
+		seen[value] = h
+	}
+	for _, h := range seen {
+		order.Repeated += oneIf(h.repeated)
+		order.Split += oneIf(h.split)
+	}
+	return order
+}
+
+func oneIf(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
+}
+
+// evaluate plans for one candidate. It has a copy of the options, because reading changes them.
+func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result *views.KeyChoice) error {
+	defer r.selectKey(f.name)()
+	if !f.today {
+		r.input.Columns.Partition = "-" // Another key has put the records on their partitions.
+	}
+	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
+		return err
+	}
+	spinner := r.progress("planning for "+c.Key, 0)
+	defer spinner.close()
+	advice, err := plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
+	if err != nil {
+		return demandError(r, err)
+	}
+	advice.AddFindings(slices.Concat(r.findings, f.blockers, c.OrderFindings(o.orderedBy))...)
+	r.findings = nil // They belong to this candidate alone.
+
+	result.Demand = advice.Demand
+	result.Compacted = o.compacted()
+	result.Partitions = cmp.Or(advice.Demand.Partitions, defaultPartitions)
+	balance, err := placement.Spread(r.ctx, o.traffic, o.topic.Resized(result.Partitions),
+		placement.Options{By: advice.Demand.By})
+	if err != nil {
+		return err
+	}
+	c.Keys = balance.Keys
+	c.Imbalance = *cmp.Or(balance.Imbalance, new(1.0))
+	if i := slices.IndexFunc(balance.TopKeys, func(k placement.TopKey) bool { return !k.Key.IsZero() }); i >= 0 {
+		c.TopShare = balance.TopKeys[i].Share
+	}
+	c.UnkeyedShare = advice.UnkeyedShare
+	c.Plan = advice.Plans[0]
+	c.Reorders = c.Plan.Choice == plan.Salted || advice.IgnoresKeys
+	c.Findings = advice.Findings
+	c.Works = c.Plan.Feasible && (o.orderedBy == "" || !c.Reorders && c.Order(o.orderedBy).Split == 0)
+	return nil
+}
+
+// leastChange lists the choices that keep order, from the smallest change to the largest.
+var leastChange = []plan.Choice{plan.Unchanged, "threads", "partitions", plan.Pinned}
+
+// cost returns the criteria by which candidates are ranked, the most important first. Lower is better.
+func cost(result *views.KeyChoice, c *views.KeyCandidate) []int {
+	d := result.Demand
+	var orders int // If the user has not said whose order matters, more is safer.
+	for _, o := range c.Orders {
+		orders += oneIf(result.OrderedBy == "" && o.Repeated > 0 && o.Split == 0)
+	}
+	return []int{
+		oneIf(!c.Works),
+		oneIf(c.Reorders),
+		len(c.OrderFindings(result.OrderedBy)),
+		oneIf(!c.Today),
+		slices.Index(leastChange, c.Plan.Choice),
+		oneIf(d.Partitions > 0 && c.Plan.Partitions > d.Partitions),
+		// A key that leaves partitions idle must not win because it needs fewer consumers.
+		oneIf(c.Imbalance > metrics.UnevenImbalance),
+		max(c.Plan.Consumers, cmp.Or(d.Consumers, d.Partitions)),
+		-orders,
+		int(1000 * c.Imbalance),
+	}
+}
