@@ -179,8 +179,11 @@ func (f *field) read(r *runner, n int) (*input.Input, error) {
 	if err := cmp.Or(in.RequireKeys(), r.input.Memory.Fits(rows*rowBytes)); err != nil {
 		return nil, err
 	}
+	if rows == 0 {
+		return nil, usagef("%s has only the counts of its keys; give the records, or remove --ordered-by", in.Name)
+	}
 	if !slices.ContainsFunc(f.values, func(v uint64) bool { return v > emptyValue }) {
-		return nil, usagef("no record of %s has a value for %s; check the name of the field", in.Name, cmp.Or(f.name, "key"))
+		return nil, usagef("no record of %s has a value for %s; check the field's name", in.Name, cmp.Or(f.name, "key"))
 	}
 	return in, nil
 }
