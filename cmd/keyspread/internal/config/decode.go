@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
@@ -59,6 +60,8 @@ func (d *Document) decode(n *Node, path string, v reflect.Value) error {
 		return d.errorAtNode(n, path, "has no value", "add a value or remove the field")
 	}
 	switch to := v.Addr().Interface().(type) {
+	case *time.Duration:
+		return d.decode(n, path, reflect.ValueOf((*units.Duration)(to)).Elem())
 	case Choice:
 		return d.choice(n, path, to)
 	case Entries:
@@ -156,7 +159,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 			continue
 		}
 		f, path := fields[i], Join(path, entry.Name)
-		err := d.decode(entry.Value, path, v.FieldByIndex(f.Index))
+		err := d.field(entry.Value, path, f, v.FieldByIndex(f.Index))
 		if err == nil {
 			err = d.validate(entry.Value, path, f, v.FieldByIndex(f.Index))
 		}
@@ -182,6 +185,21 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 		}
 	}
 	return nil
+}
+
+// field is like decode, but a number with the tag unit:"rate" can also be written as in 500/s.
+func (d *Document) field(n *Node, path string, f structField, v reflect.Value) error {
+	if f.Tag.Get("unit") != "rate" || n.Kind != String {
+		return d.decode(n, path, v)
+	}
+	rate, err := units.ParseRecordRate(n.Text)
+	if err != nil {
+		return d.valueError(n, path, err)
+	}
+	plain := *n
+	plain.Kind = Number
+	plain.Text = strconv.FormatFloat(rate, 'f', -1, 64)
+	return d.decode(&plain, path, v)
 }
 
 func (d *Document) entries(n *Node, path string, to Entries) error {

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/invopop/jsonschema"
 
@@ -21,6 +22,7 @@ func Schema[T any]() *jsonschema.Schema {
 }
 
 var unitPatterns = map[reflect.Type]string{
+	reflect.TypeFor[time.Duration]():    units.DurationPattern,
 	reflect.TypeFor[units.Duration]():   units.DurationPattern,
 	reflect.TypeFor[units.Size]():       units.SizePattern,
 	reflect.TypeFor[units.Rate]():       units.RatePattern,
@@ -61,6 +63,9 @@ func generateSchema(root reflect.Type) *jsonschema.Schema {
 	for _, f := range fieldsOf(root) {
 		property := s.Properties.Value(f.name)
 		property.Description = f.Tag.Get("help")
+		if f.Tag.Get("unit") == "rate" {
+			property.Pattern = units.RecordRatePattern
+		}
 		if f.Tag.Get("positive") == "true" {
 			property.ExclusiveMinimum = "0"
 		}
