@@ -248,7 +248,9 @@ func (k *checker) growth() []Growth {
 		g.RecordsMoved, g.RecordsMovedShare = churn.RecordsMoved, churn.RecordsMovedShare
 		g.CleanSplit, g.ExpectedShare = churn.CleanSplit, churn.ExpectedShare
 		g.Imbalance = k.spreadOn(g.Partitions).Imbalance
-		if loads, _ := k.plannedLoads(g.Partitions); floats.Sum(loads) > 0 { // maxImbalance reports errors.
+		if loads, err := k.plannedLoads(g.Partitions); err != nil { // maxImbalance reports it.
+			g.Imbalance = nil
+		} else if floats.Sum(loads) > 0 {
 			g.Imbalance = new(slices.Max(loads) * float64(len(loads)) / floats.Sum(loads))
 		}
 	}

@@ -28,7 +28,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 			continue
 		}
 		if !tablesAgree(k.Contract, other) {
-			problem := fmt.Sprintf("A routing table puts keys on other partitions than in %s.", topic)
+			problem := fmt.Sprintf("A plan puts keys on other partitions than in %s.", topic)
 			problems = append(problems, problem)
 			r.Observed = nil
 			continue
@@ -218,6 +218,10 @@ func (k *checker) offsetAsVersion() *RuleResult {
 		return nil
 	}
 	r := k.result(RuleOffsetAsVersion, Share)
+	if k.splitsKeys() {
+		r.Message = "The plan sends a key to several partitions, so its updates can be lost. Store a version in the record."
+		return r
+	}
 	from, to := k.declared(), k.checked
 	if k.baseline != nil && k.baseline.Contract != nil {
 		from = k.topicOf(k.baseline.Contract)

@@ -198,6 +198,9 @@ func (k *checker) enoughKeys() *RuleResult {
 	if k.planned && k.MinDistinctKeys == 0 && k.MaxImbalance == 0 {
 		return nil // The plan is for records that are not partitioned by key.
 	}
+	if k.splitsKeys() {
+		return nil // A few keys can use all partitions.
+	}
 	n := k.checked.Partitions
 	r := k.countKeys(RulePartitions, n)
 	r.Message += " for " + units.Plural(n, k.spread.Unit) + "."

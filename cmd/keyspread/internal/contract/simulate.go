@@ -68,7 +68,7 @@ func (k *checker) maxReorderedShare() *RuleResult {
 		r.Limit, r.Message = &limit, "Scenario "+k.Scenario+" was not simulated."
 		return r
 	}
-	if len(k.routes()) > 0 {
+	if k.Routing != nil {
 		k.warn(finding.Finding{Code: RoutingIgnored, Subject: RuleMaxReorderedShare})
 	}
 	worst, keys := k.simulation.Worst, "the sampled keys"

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // routes returns the sorted partitions of each key in a plan file's routing table.
@@ -39,12 +40,17 @@ func (k *checker) warnTableChange() {
 	}
 }
 
-// tablesAgree reports whether two routing tables pin the same keys to the same partitions and salt none.
-func tablesAgree(a, b *Contract) bool {
-	for _, partitions := range a.routes() {
-		if len(partitions) > 1 {
-			return false
-		}
+// splitsKeys reports whether a plan file's routing can send the records of one key to several partitions.
+func (c *Contract) splitsKeys() bool {
+	p := c.Routing
+	if p == nil {
+		return false
 	}
-	return changedRoutes(a, b) == 0
+	salts := slices.ContainsFunc(p.Table, func(r deploy.Route) bool { return len(r.Partitions) > 1 })
+	return salts || len(p.Salted) > 0 || p.Overflow != nil || p.TwoChoices != nil
+}
+
+// tablesAgree reports whether two plans pin the same keys to the same partitions and split none.
+func tablesAgree(a, b *Contract) bool {
+	return !a.splitsKeys() && !b.splitsKeys() && changedRoutes(a, b) == 0
 }

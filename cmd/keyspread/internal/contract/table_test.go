@@ -50,3 +50,27 @@ func TestGrowthFollowsTable(t *testing.T) {
 		t.Errorf("imbalance %v, want %v", got, want)
 	}
 }
+
+// Such a plan has no table, but it still takes keys away from their hashed partitions.
+func TestPlansThatSplitKeys(t *testing.T) {
+	for _, routing := range []string{
+		`"overflow": {"keyRate": 30, "partitionRate": 720, "decaySeconds": 20},`,
+		`"salted": [{"key": "a", "salts": 4}],`,
+	} {
+		c, joined := parse(t, fmt.Sprintf(planFile, routing))[0], withTable(t, "")
+		joined.Topic = "payments"
+		c.CoPartitionedWith = []string{joined.Topic}
+		c.OffsetAsVersion = true
+		c.MinDistinctKeys = 2
+		contract.Link([]*contract.Contract{c, joined})
+		v := c.Check(table(t, []string{"a", "b"}, 100, 100), contract.Options{Partitions: 4})
+		for _, rule := range []string{contract.RuleCoPartitionedWith, contract.RuleOffsetAsVersion} {
+			if r := result(t, v, rule); r.Passed {
+				t.Errorf("%s: %s", routing, r.Message)
+			}
+		}
+		if finding.Has(v.Findings, contract.IdlePartitions) {
+			t.Errorf("%s: %v", routing, v.Findings)
+		}
+	}
+}
