@@ -58,7 +58,7 @@ func inputHelpText() string {
   kafka://HOST:PORT/TOPIC     a live topic; kafka://demo/orders needs no cluster
   FILE, or - for stdin        key counts, a trace, a profile, or the output of a Kafka tool
   zipf:1.05,keys=1e6          synthetic keys from a distribution
-  example:NAME                real keys: airports, flights or npm
+  example:NAME                real keys: airports, flights, npm or wikipedia
 
 See "keyspread guide inputs" and "keyspread guide connect".
 `)

@@ -31,6 +31,10 @@ var exampleInputs = map[string]string{
 	// Monthly downloads of the 5,000 most downloaded npm packages. The key is the package and the
 	// tenant is its scope. Source: npm registry download counts, autumn 2026.
 	"npm": "npm-downloads.csv.zst",
+	// A sample of 39,244 Wikipedia edits on 12 September 2015, in which bots start and stop. The key is the editor,
+	// replaced by a number, and the tenant is the wiki. Source: the wikiticker sample in the Maven artifact
+	// org.apache.druid:druid-sql:28.0.0:tests (Apache-2.0).
+	"wikipedia": "wikipedia-edits.csv.zst",
 }
 
 // Examples returns the names of the embedded scenarios in alphabetical order.
@@ -45,7 +49,8 @@ func OpenExample(name string) (content io.Reader, file string, err error) {
 func OpenInput(name string) (content io.Reader, file string, err error) {
 	file, ok := exampleInputs[strings.TrimPrefix(name, ExamplePrefix)]
 	if !ok {
-		return nil, "", fmt.Errorf("no embedded input %q; use example:airports, example:flights or example:npm", name)
+		const known = "example:airports, example:flights, example:npm or example:wikipedia"
+		return nil, "", fmt.Errorf("no embedded input %q; use %s", name, known)
 	}
 	data, err := fs.ReadFile(examples, file)
 	return bytes.NewReader(data), file, err

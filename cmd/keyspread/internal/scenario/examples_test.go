@@ -14,8 +14,10 @@ import (
 
 // The row counts are checked without the input package.
 func TestInputs(t *testing.T) {
-	rows := map[string]int{"flights": 25000, "npm": 5000}
-	first := map[string]string{"flights": "time,key,tenant,bytes", "npm": "key,count,tenant"}
+	rows := map[string]int{"flights": 25000, "npm": 5000, "wikipedia": 39244}
+	first := map[string]string{
+		"flights": "time,key,tenant,bytes", "npm": "key,count,tenant", "wikipedia": "time,key,tenant",
+	}
 	for name := range rows {
 		content, file, err := scenario.OpenInput(scenario.ExamplePrefix + name)
 		if err != nil {
@@ -42,7 +44,7 @@ func TestInputs(t *testing.T) {
 
 func TestUnknownInput(t *testing.T) {
 	if _, _, err := scenario.OpenInput("example:nothing"); err == nil ||
-		!strings.Contains(err.Error(), "example:flights or example:npm") {
+		!strings.Contains(err.Error(), "example:npm or example:wikipedia") {
 		t.Errorf("got error %v", err)
 	}
 }
