@@ -14,11 +14,11 @@ import (
 
 // Overflow diverts the excess of hot keys while their partition is overloaded. See [salting.Overflow].
 type Overflow struct {
-	KeyRate       float64       `json:"keyRate,omitempty" positive:"true" jsonschema:"example=30" help:"A key below this many records per second never moves. Default: 3% of a consumer's throughput."`
-	PartitionRate *float64      `json:"partitionRate,omitempty" jsonschema:"minimum=0,example=720" help:"Records per second above which a partition sheds hot keys; 0 means always. Default: 72% of a consumer's throughput, divided by its partitions."`
+	KeyRate       float64       `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3% of a consumer's throughput."`
+	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of a consumer's throughput, divided by its partitions."`
 	Decay         time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: 20s, or a tenth of a shorter run."`
 	Producers     int           `json:"producers,omitempty" jsonschema:"minimum=1,example=5" help:"Number of producers that each one assumes. Default: the true number."`
-	ByBytes       bool          `json:"byBytes,omitempty" help:"The rates are in bytes per second. Without rates, the unit is that of the consumers' throughput."`
+	ByBytes       bool          `json:"byBytes,omitempty" help:"The rates count bytes, so 2M/s means 2 MB/s. Without rates, the unit is that of the consumers' throughput."`
 
 	Topic      string `json:"topic,omitempty" help:"Separate topic for diverted records. Default: the least loaded partition of the main topic."`
 	Partitions int    `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=10000,example=4" help:"Partitions of that topic. Default: as many as its consumers, or 1."`

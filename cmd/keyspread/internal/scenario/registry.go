@@ -25,6 +25,7 @@ var registry = config.Options[strategy.Strategy]{
 		"Spreads each hot key over several subkeys, such as user-8831#0 to #7."),
 	option("isolated", &strategy.Isolated{Partitions: 1, Place: "hashed"}, "Reserves partitions for hot keys."),
 	option("load-aware", &strategy.LoadAware{}, "Pins or salts the largest keys by load, and hashes the others."),
+	option("overflow", &strategy.Overflow{}, "Diverts the excess of hot keys while their partition is overloaded."),
 	option("two-choices", &strategy.TwoChoices{}, "Picks the less loaded of two partitions per key."),
 	option("w-choices", &strategy.WChoices{Head: "detected"}, "Like two-choices, but frequent keys may use any partition."),
 	option("d-choices", &strategy.DChoices{Head: "detected"}, "Like two-choices, but frequent keys get just enough extra choices."),

@@ -358,7 +358,7 @@ func randomScenario(t *rapid.T) string {
 		pick("isolated", "isolated: {top: 1}",
 			"isolated: {above: 100/s, topic: hot, partitions: 3, consumers: 2, salts: 4}",
 			"isolated: {top: 3, topic: hot, partitions: 2, place: round-robin}"),
-		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "load-aware"))
+		pick("other", "round-robin", "sticky", "two-choices", "w-choices", "d-choices", "load-aware", "overflow"))
 	return b.String()
 }
 

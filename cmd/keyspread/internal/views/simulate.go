@@ -245,6 +245,11 @@ func (v *simulation) overview() {
 			v.Note("%s: the quota delays %s and rejects %s.%s", v.name(r), units.Plural(*r.QuotaDelayed+*r.QuotaHeld, "record"),
 				units.FormatCount(int64(*r.QuotaRejected)), affected)
 		}
+		if r.DivertedKeys != nil && *r.DivertedKeys > 0 {
+			records := int64(math.Round(*r.DivertedShare * float64(r.Records)))
+			v.Note("%s diverts %s (%s), from %s.", v.name(r), units.Plural(records, "record"),
+				units.FormatPercent(*r.DivertedShare), units.Plural(*r.DivertedKeys, "key"))
+		}
 		if n := slices.IndexFunc(r.Load, func(l bench.SlotLoad) bool { return !l.Topic.IsZero() }); n >= 0 {
 			v.Note("%s also uses %s outside the topic.", v.name(r), units.Plural(len(r.Load)-n, "partition"))
 		}
