@@ -223,11 +223,20 @@ func (r *overflowRouter) addProducer(source int) {
 // takeTokens takes a record's tokens from its key's bucket, or reports false if that is empty.
 func (r *overflowRouter) takeTokens(p *overflowProducer, hash uint32, size int32, now int64) bool {
 	bucket := p.bucket(hash, hash>>(32-r.setBits))
-	if bucket.hash != hash || bucket.fullAt <= now {
+	cost := r.cost(size)
+	if bucket.hash != hash {
+		// Keys compete for the bucket by majority vote (Boyer and Moore). If any key could take it at once, small keys
+		// would keep evicting a new hot key. A lost vote can delay a diversion, but never causes one.
+		bucket.fullAt -= cost
+		if bucket.fullAt > now {
+			return true
+		}
+	}
+	if bucket.fullAt <= now {
 		*bucket = keyBucket{fullAt: now, hash: hash}
 	}
 	bucket.largest = max(bucket.largest, size)
-	fullAt := bucket.fullAt + r.cost(size)
+	fullAt := bucket.fullAt + cost
 	record := r.cost(bucket.largest)
 	if fullAt-now > int64(r.Decay)+min(max(r.margin, minMargin*record), maxMargin*record) {
 		return false
@@ -244,8 +253,7 @@ func (r *overflowRouter) cost(size int32) int64 {
 	return maxCost
 }
 
-// bucket returns the bucket of a key, or else the fullest one of its set. Replacing that one can only delay the
-// diversion of its key, and never causes one.
+// bucket returns the bucket of a key, or else the fullest one of its set.
 func (p *overflowProducer) bucket(hash, set uint32) *keyBucket {
 	buckets := &p.sets[set]
 	fullest := &buckets[0]

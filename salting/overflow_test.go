@@ -89,6 +89,28 @@ func TestOverflowHoldsTheBudget(t *testing.T) {
 	}
 }
 
+// Twice as many keys as there are buckets exceed the key rate, and have emptied their buckets when a large key appears.
+func TestOverflowFindsNewKeyAmongManyFrequentOnes(t *testing.T) {
+	const n = 4
+	keys := users(t, 2000)
+	b := poisson(keys.Len(), 300, 10, 1, 30)
+	for i, key := range b.Key {
+		if key == 0 && b.Time[i] < 25e9 {
+			b.Key[i] = partition.NullKey
+		}
+	}
+	o := salting.Overflow{KeyRate: 5, Decay: 20 * time.Second, Topic: partition.Destination{Partitions: 1}}
+	diverted := 0
+	for i, slot := range route(build(t, o.Builder(plain(t, "java")), keys, n), b) {
+		if b.Key[i] == 0 && slot == n {
+			diverted++
+		}
+	}
+	if diverted < 1000 {
+		t.Errorf("%d of about 1,500 records of the new key moved", diverted)
+	}
+}
+
 func TestOverflowLeavesCalmTraffic(t *testing.T) {
 	keys := users(t, 200)
 	java := plain(t, "java")
