@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -31,6 +32,9 @@ const (
 	overflowBudgetShare = 0.72
 	overflowDecay       = 20 * time.Second
 )
+
+// maxOverflowPairs limits producers × partitions. A pair takes up to 520 bytes, and at least 64 partitions count.
+const maxOverflowPairs = 1 << 22
 
 // MarshalJSON writes Decay with its unit, as other strategies do.
 func (s Overflow) MarshalJSON() ([]byte, error) {
@@ -68,7 +72,9 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 		ByBytes:   s.ByBytes || consumer.Bytes && !hasKeyRate && !hasBudget,
 		Seed:      info.Seed,
 	}
-	switch {
+	switch maxProducers := maxOverflowPairs / max(64, info.Topic.Partitions); {
+	case info.Producers > maxProducers:
+		return nil, fmt.Errorf("%d producers need too much memory; use at most %d", info.Producers, maxProducers)
 	case o.ByBytes && !info.HasSizes:
 		return nil, errors.New("byBytes needs record sizes; give the records sizes, or remove byBytes")
 	case o.ByBytes != consumer.Bytes && !(hasKeyRate && hasBudget):
