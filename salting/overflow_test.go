@@ -89,10 +89,10 @@ func TestOverflowHoldsTheBudget(t *testing.T) {
 	}
 }
 
-// Twice as many keys as there are buckets exceed the key rate, and have emptied their buckets when a large key appears.
+// Four times as many keys as there are buckets exceed the key rate, and have emptied their buckets when a large key appears.
 func TestOverflowFindsNewKeyAmongManyFrequentOnes(t *testing.T) {
 	const n = 4
-	keys := users(t, 2000)
+	keys := users(t, 4000)
 	b := poisson(keys.Len(), 300, 10, 1, 30)
 	for i, key := range b.Key {
 		if key == 0 && b.Time[i] < 25e9 {
