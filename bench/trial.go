@@ -166,6 +166,7 @@ func (t *trial) result() (*Result, error) {
 	t.collectors.changes.fill(r)
 	groupCollector{&t.config, t.spec.Topic.Partitions}.fill(r, t.sim)
 	t.checkEffect(r)
+	t.checkSharedKeys(r)
 	return r, nil
 }
 
@@ -206,4 +207,25 @@ func (t *trial) checkEffect(r *Result) {
 	addIf(t.producers.rerouted && len(t.sim.Servers()) == 1 && t.spec.Group.Threads <= 1, finding.OneConsumer)
 	shard, sharded := t.strategy().(*strategy.ShuffleShard)
 	addIf(sharded && shard.Partitions >= len(r.Load), finding.ShardsTooLarge)
+}
+
+// checkSharedKeys reports the keys whose tenants the strategy routes, delays or schedules separately. The ordering
+// metrics can miss that: a short run may have no overtaking, and they start after a quota at the producers.
+func (t *trial) checkSharedKeys(r *Result) {
+	_, byTenant := t.strategy().(strategy.TenantPolicy)
+	if _, together := t.strategy().(*strategy.Shared); together {
+		byTenant = t.config.Fair != nil || t.throttled != nil
+	}
+	if !byTenant || t.stream.Entities() > 0 { // With entities, order matters only within a user or a tenant.
+		return
+	}
+	var shared int64
+	for key := range t.stream.keys.Len() {
+		if _, oneTenant := t.stream.tenants.Owner(key); !oneTenant {
+			shared++
+		}
+	}
+	if shared > 0 {
+		r.add(finding.Finding{Code: finding.ReordersSharedKeys, Count: shared})
+	}
 }

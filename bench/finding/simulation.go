@@ -41,6 +41,9 @@ const (
 	// HotKeysUndetected means that each producer sees too few records of Count hot keys to detect them reliably.
 	// Value is the rate that a key needs, in records/s, and Duration the window that would be long enough.
 	HotKeysUndetected Code = "hot-keys-undetected"
+	// ReordersSharedKeys means that the strategy treats tenants separately, while Count keys belong to several of
+	// them. Those keys keep their order only within each tenant.
+	ReordersSharedKeys Code = "reorders-shared-keys"
 	// QuotaUnused means that no tenant exceeds the quota.
 	QuotaUnused Code = "quota-unused"
 	// FairQueueUnused means that fair queuing processes all records in arrival order.

@@ -446,6 +446,11 @@ var wordings = map[finding.Code]wording{
 			"in a window that a key needs {{rate .Value}} in total to stand out.",
 		"Set window: {{duration .Duration}}, in a run that is longer than that.",
 	},
+	finding.ReordersSharedKeys: {
+		`{{plural .Count "key"}} belong{{if eq .Count 1}}s{{end}} to several tenants, and can be reordered because ` +
+			"each tenant is treated separately.",
+		"Use this only if order matters just within a tenant.",
+	},
 	finding.QuotaUnused: {
 		"The quota has no effect because no tenant exceeds it.",
 		"Lower its rate.",
