@@ -111,6 +111,11 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.bursty && p.source.Keys.SharedKeys() > 0 {
+		if keys, err = shareLike(keys, p.source.Keys); err != nil {
+			return nil, err
+		}
+	}
 	loaded := min(math.Ceil(p.demand.designRate()/p.demand.ConsumerRate), float64(n))
 	records := min(max(min(comparedRecords, comparedSeconds*rate), comparedPerConsumer*loaded), maxComparedRecords)
 	seconds := units.Round(records/rate, 2)
@@ -123,6 +128,21 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 		t.Users = traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
 	}
 	return t, nil
+}
+
+// shareLike divides each key's records among its tenants in source, which has the same keys with other counts.
+func shareLike(keys, source *partition.KeyTable) (*partition.KeyTable, error) {
+	counter := traffic.NewCounter()
+	for key := range keys.Len() {
+		factor := float64(keys.Records(key)) / float64(max(1, source.Records(key)))
+		for load := range source.Tenants(key) {
+			records, bytes := int64(factor*float64(load.Records)), int64(factor*float64(load.Bytes))
+			if err := counter.Add(keys.Key(key), records, bytes, load.Tenant); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return counter.Table(), nil
 }
 
 // hottest selects the n largest keys, by name if that is wanted and every one of them has a name that is text.
