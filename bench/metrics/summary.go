@@ -204,7 +204,7 @@ var Table = []Metric{
 
 	{"fairness", "fairness", units.KindNumber, HigherIsBetter,
 		"Jain's index of tenant throughput relative to the max-min fair share; 1 is fair."},
-	{"tenantP99MaxSeconds", "worst tenant p99", units.KindSeconds, LowerIsBetter,
+	{"tenantP99MaxSeconds", "p99 of other tenants", units.KindSeconds, LowerIsBetter,
 		"Highest p99 latency of any tenant other than the noisy ones."},
 	{"victims", "victims", units.KindCount, LowerIsBetter,
 		"Tenants whose p99 latency a noisy tenant multiplies by more than victims.above."},

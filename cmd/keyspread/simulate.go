@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -24,7 +25,8 @@ var simulateCommand = command{
 	args:    "[INPUT|SCENARIO...]",
 	summary: "Compare partitioning strategies on lag, latency, ordering and fairness",
 	help: `With --consumer-rate or --processing-time, simulate compares key hashing, salting and isolation for
-the keys of INPUT. Otherwise it runs one SCENARIO.
+the keys of INPUT. If INPUT has tenants, it compares quotas, fair queuing, dedicated partitions and
+shuffle sharding by the latency of the other tenants. Without these flags, it runs one SCENARIO.
 
 ` + inputHelp + "\n" + scenarioHelp + `
 See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.
@@ -123,7 +125,21 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	if !r.isSet("set", "sweep") { // The calculation does not know of other parameters.
 		o.warnOfOtherWindows(outcome.Results)
 	}
+	dropGeneralWarning(r, outcome.Results)
 	return show(r, views.Simulate, outcome), nil
+}
+
+// dropGeneralWarning removes the input's warning about shared keys if another names the strategies that reorder them.
+func dropGeneralWarning(r *runner, rows []*scenario.Row) {
+	reorders := func(row *scenario.Row) bool { return finding.Has(row.Findings, finding.ReordersSharedKeys) }
+	if !slices.ContainsFunc(rows, reorders) {
+		return
+	}
+	general := func(f finding.Finding) bool { return f.Code == finding.SharedKeys }
+	r.findings = slices.DeleteFunc(slices.Clone(r.findings), general)
+	for _, row := range rows {
+		row.Findings = slices.DeleteFunc(row.Findings, general)
+	}
 }
 
 // simulator returns a runner that keeps to --memory.
@@ -215,7 +231,20 @@ func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scen
 }
 
 func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario.File, error) {
-	return scenario.Describe(o.keys.name, source, c.Experiment).File()
+	e := *c.Experiment
+	forTenants, err := bench.TenantStrategies(&e)
+	if err != nil {
+		return nil, err
+	}
+	if forTenants != nil && o.Strategies == nil { // --strategy can select any of them.
+		e.Strategies = e.Strategies[:1]
+		// No strategy for tenants helps the tenant of a hot key, so salting stays if it relieves a busy consumer.
+		if hashed, salted := c.Utilisation[0], c.Utilisation[1]; hashed > 0.8 && salted < 0.9*hashed {
+			e.Strategies = c.Strategies[:2]
+		}
+	}
+	e.Strategies = slices.Concat(e.Strategies, forTenants)
+	return scenario.Describe(o.keys.name, source, &e).File()
 }
 
 // hasKeys reports whether the argument is an INPUT instead of a scenario.

@@ -3,6 +3,7 @@ package scenario
 import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
@@ -29,6 +30,9 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	}
 	for _, compared := range e.Strategies {
 		s.Strategies = append(s.Strategies, SpecOf(compared))
+		if _, forTenants := compared.(strategy.TenantPolicy); forTenants {
+			s.Question = "Which strategy protects the other tenants from the largest one?"
+		}
 	}
 
 	s.Workload = Workload{Rate: units.RecordRate(t.Rate), Duration: units.Duration(t.Duration)}

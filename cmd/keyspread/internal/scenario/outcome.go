@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -157,29 +158,53 @@ func (o *Outcome) ByMigration() (rows []*Row) {
 	return rows
 }
 
-// FewestVictims returns the alternative to the first row that protects the most tenants. The first row must count
-// victims.
-func (o *Outcome) FewestVictims() *Row {
-	victims := func(r *Row) int { return *cmp.Or(r.Victims, o.Results[0].Victims) }
-	return slices.MinFunc(o.alternatives(), func(a, b *Row) int { return victims(a) - victims(b) })
+// ComparesTenants reports whether the latency of the other tenants decides between the rows. That is so if the scenario
+// asks for victims, or if any strategy is meant for tenants.
+func (o *Outcome) ComparesTenants() bool {
+	if o.Results[0].Victims == nil {
+		return false
+	}
+	return o.Scenario.Victims != nil || slices.ContainsFunc(o.Results, func(r *Row) bool {
+		_, forTenants := r.Parameters.(strategy.TenantPolicy)
+		return forTenants
+	})
 }
 
-// Faster returns the alternative to the first row that has the lowest p99 latency. It returns nil unless that gains
-// more than 10%, which is the noise of one run.
-func (o *Outcome) Faster() (best *Row) {
-	limit := math.Inf(1)
-	if base := o.Results[0].LatencyP99Seconds; base != nil {
-		limit = 0.9 * *base
+// LatencyMetric returns the name of the metric that decides between the rows.
+func (o *Outcome) LatencyMetric() string {
+	if o.ComparesTenants() {
+		return "tenantP99MaxSeconds"
 	}
-	for _, r := range o.alternatives()[1:] {
-		// A short run can hide an overload from the p99 latency.
-		reliable := r.KeepsUp() && r.LatencyP99Seconds != nil && !slices.Contains(r.IncompleteLatencies, "latencyP99Seconds")
-		if reliable && *r.LatencyP99Seconds < limit {
-			best = r
-			limit = *r.LatencyP99Seconds
+	return "latencyP99Seconds"
+}
+
+// Faster returns the alternative to the first row that has the lowest [Outcome.LatencyMetric], or one that keeps order
+// at up to twice that. It returns nil unless that gains more than 10%, which is the noise of one run. Other
+// tenants that are not victims must gain half.
+func (o *Outcome) Faster() *Row {
+	metric, ofTenants := o.LatencyMetric(), o.ComparesTenants()
+	limit := math.Inf(1)
+	if base := o.Results[0].Value(metric); base != nil {
+		limit = 0.9 * *base
+		if ofTenants && *o.Results[0].Victims == 0 {
+			limit = 0.5 * *base
 		}
 	}
-	return best
+	faster := slices.DeleteFunc(o.alternatives()[1:], func(r *Row) bool {
+		// A short run can hide an overload from the p99 latency. But a noisy tenant is meant to fall behind.
+		reliable := (ofTenants || r.KeepsUp()) && r.Value(metric) != nil && !slices.Contains(r.IncompleteLatencies, metric)
+		return !reliable || *r.Value(metric) >= limit
+	})
+	if len(faster) == 0 {
+		return nil
+	}
+	cost := func(r *Row) float64 {
+		if r.ReorderedRecords > 0 || finding.Has(r.Findings, finding.ReordersSharedKeys) {
+			return 2 * *r.Value(metric)
+		}
+		return *r.Value(metric)
+	}
+	return slices.MinFunc(faster, func(a, b *Row) int { return cmp.Compare(cost(a), cost(b)) })
 }
 
 // BenchmarkNames gives results the same names as BenchmarkStrategy does, so that benchstat can

@@ -20,8 +20,9 @@ func Simulate(o *scenario.Outcome) *reports.Document {
 	name, r := o.Scenario.Name, o.Results[0]
 	v := simulation{
 		Document: &reports.Document{Title: join(": ", "Simulation", name), Result: o}, results: o.Results,
-		entity: o.Scenario.Entity(),
+		entity: o.Scenario.Entity(), ofTenants: o.ComparesTenants(),
 	}
+	v.latency, _ = metrics.Lookup(o.LatencyMetric())
 	v.severalCounts = len(groupBy(o.Results, func(r *scenario.Row) int { return r.Partitions })) > 1
 	facts := []string{
 		units.Plural(r.Records, "record"), units.Plural(r.Partitions, "partition"), fmt.Sprint("seed ", o.Seed),
@@ -75,7 +76,9 @@ func Simulate(o *scenario.Outcome) *reports.Document {
 type simulation struct {
 	*reports.Document
 	results       []*scenario.Row
-	entity        string // unit of ordering, such as "key" or "user"
+	entity        string         // unit of ordering, such as "key" or "user"
+	latency       metrics.Metric // decides between the rows
+	ofTenants     bool           // it is the latency of the other tenants
 	severalCounts bool
 	showsRanges   bool
 	subtitle      string
@@ -106,15 +109,17 @@ func describeViolation(b scenario.Violation) string {
 
 func (v simulation) summarize(o *scenario.Outcome) {
 	base := o.Results[0]
-	latency := units.FormatSeconds(value(base.LatencyP99Seconds))
-	if base.LatencyP99Seconds != nil && slices.Contains(base.IncompleteLatencies, "latencyP99Seconds") {
-		latency = "at least " + latency
-	}
-	if base.Livelock {
+	switch {
+	case base.Livelock:
 		v.Summarize("With %s, the group never recovers from evictions. Lower max.poll.records.", v.name(base))
-	} else {
+	case v.ofTenants:
+		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.name(base), p99(base, v.latency.Name))
+	default:
 		v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
-			latency, units.FormatPercent(base.UtilisationMax))
+			p99(base, v.latency.Name), units.FormatPercent(base.UtilisationMax))
+	}
+	if v.ofTenants || base.Victims != nil && *base.Victims > 0 {
+		v.countVictims(base)
 	}
 	if i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
 		v.Summarize("With %s, consumers can lose up to %s.", v.name(v.results[i]),
@@ -136,6 +141,26 @@ func (v simulation) summarize(o *scenario.Outcome) {
 	v.compare(o)
 }
 
+// p99 formats a latency metric, which may be only a lower bound.
+func p99(r *scenario.Row, metric string) string {
+	latency := units.FormatSeconds(value(r.Value(metric)))
+	if r.Value(metric) != nil && slices.Contains(r.IncompleteLatencies, metric) {
+		return "at least " + latency
+	}
+	return latency
+}
+
+func (v simulation) countVictims(r *scenario.Row) {
+	noisy, victims := units.Plural(len(r.NoisyTenants), "noisy tenant"), units.Plural(*r.Victims, "other tenant")
+	if len(r.NoisyTenants) == 1 {
+		noisy = inSentence(r.NoisyTenants[0].Tenant)
+	}
+	if *r.Victims == 0 {
+		victims = "no other tenant"
+	}
+	v.Summarize("The load of %s slows down %s.", noisy, victims)
+}
+
 // compare says what the other rows gain over the first.
 func (v simulation) compare(o *scenario.Outcome) {
 	base := o.Results[0]
@@ -149,21 +174,14 @@ func (v simulation) compare(o *scenario.Outcome) {
 		}
 		return
 	}
-	if base.Victims != nil && *base.Victims > 0 {
-		v.Summarize("Noisy tenants slow down %s.", units.Plural(*base.Victims, "other tenant"))
-		best := o.FewestVictims()
-		if best != base {
-			v.Summarize("%s reduces that to %d.", v.name(best), *best.Victims)
-		}
-		if best != base && best.ReorderedRecords > 0 {
-			v.Summarize("%s", v.ordering(best))
-		}
-		return
-	}
-	if best := o.Faster(); best != nil {
-		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), units.FormatSeconds(*best.LatencyP99Seconds),
-			v.ordering(best))
-	} else if base.ReorderedRecords > 0 {
+	switch best := o.Faster(); {
+	case v.ofTenants && best != nil:
+		v.Summarize("%s lowers their p99 latency to %s. %s", v.name(best), p99(best, v.latency.Name), v.ordering(best))
+	case v.ofTenants && len(v.results) > 1:
+		v.Summarize("No other strategy lowers their latency much.")
+	case best != nil:
+		v.Summarize("%s lowers p99 latency to %s. %s", v.name(best), p99(best, v.latency.Name), v.ordering(best))
+	case base.ReorderedRecords > 0:
 		v.Summarize("%s of the records are processed out of order.", units.FormatPercent(base.ReorderedShare))
 	}
 }
@@ -172,6 +190,8 @@ func (v simulation) ordering(r *scenario.Row) string {
 	switch {
 	case r.ReorderedRecords > 0:
 		return fmt.Sprintf("It processes %s of the records out of order.", units.FormatPercent(r.ReorderedShare))
+	case finding.Has(r.Findings, finding.ReordersSharedKeys):
+		return "It can reorder the keys that belong to several tenants."
 	case r.OrderedKeyShare < 1:
 		return fmt.Sprintf("No record was reordered, but some %ss use several partitions.", v.entity)
 	}
@@ -224,17 +244,21 @@ func (v *simulation) delivery() {
 	}
 }
 
-// overviewMetrics are the columns of the main table. Metrics that do not apply are left out.
-var overviewMetrics = []string{"imbalance", "lagMax", "latencyP99Seconds", "reorderedShare", "fairness", "victims"}
-
+// overview writes the main table.
 func (v *simulation) overview() {
+	columns := []string{"imbalance", "lagMax", "latencyP99Seconds", "reorderedShare"}
+	if v.ofTenants {
+		columns = []string{v.latency.Name, "victims", "latencyP99Seconds", "lagMax", "reorderedShare"}
+	}
 	t := v.Table("")
 	for _, r := range v.results {
 		row := reports.Row{text("strategy", r.Label), count("partitions", r.Partitions).If(v.severalCounts)}
-		for _, m := range metrics.Table {
-			if slices.Contains(overviewMetrics, m.Name) {
-				row = append(row, v.briefCell(m, r))
+		for _, name := range columns {
+			m, _ := metrics.Lookup(name)
+			if v.ofTenants && name == "latencyP99Seconds" {
+				m.Label = "p99 of all"
 			}
+			row = append(row, v.briefCell(m, r))
 		}
 		t.Add(row...)
 		if r.QuotaRejected != nil && *r.QuotaRejected+*r.QuotaDelayed+*r.QuotaHeld > 0 {

@@ -93,12 +93,12 @@ func (v simulation) loadChart(results []*scenario.Row) {
 
 func (v simulation) latencyChart(results []*scenario.Row) {
 	c := v.chart("latency-ordering", v.title("Latency against reordering", results[0]),
-		axis("reordered records", units.KindShare), logAxis("p99 latency", units.KindSeconds))
+		axis("reordered records", units.KindShare), logAxis(v.latency.Label, units.KindSeconds))
 	for _, r := range results {
-		m := reports.Mark{Name: r.Label, Point: reports.Point{X: r.ReorderedShare, Y: value(r.LatencyP99Seconds)}}
-		if !r.KeepsUp() {
+		m := reports.Mark{Name: r.Label, Point: reports.Point{X: r.ReorderedShare, Y: value(r.Value(v.latency.Name))}}
+		if !r.KeepsUp() && !v.ofTenants {
 			m.Warning = "cannot keep up; latency depends on the run length"
-		} else if slices.Contains(r.IncompleteLatencies, "latencyP99Seconds") {
+		} else if slices.Contains(r.IncompleteLatencies, v.latency.Name) {
 			m.Warning = "latency is a lower bound"
 		}
 		if m.Y > 0 {
