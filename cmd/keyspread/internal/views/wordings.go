@@ -444,7 +444,7 @@ var wordings = map[finding.Code]wording{
 	finding.HotKeysUndetected: {
 		`Online detection misses {{plural .Count "hot key"}} much of the time. Each producer sees so few records ` +
 			"in a window that a key needs {{rate .Value}} in total to stand out.",
-		"Set window: {{duration .Duration}}, in a run that is longer than that.",
+		"Set window: {{duration .Duration}}, in a longer run. Keys that are hot for less time need fewer producers.",
 	},
 	finding.ReordersSharedKeys: {
 		`{{plural .Count "key"}} belong{{if eq .Count 1}}s{{end}} to several tenants, and can be reordered because ` +
