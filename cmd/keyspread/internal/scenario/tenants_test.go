@@ -118,12 +118,14 @@ func TestInvalidVictims(t *testing.T) {
 	assert.ErrorContains(t, err, "victims: the workload has no tenants")
 }
 
-// The embedded tenant scenarios state their conclusions as assertions, which must hold.
-func TestTenantScenarios(t *testing.T) {
+// These embedded scenarios state their conclusions as assertions, which must hold.
+func TestConclusionsOfScenarios(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
-	for _, name := range []string{"noisy-neighbour", "huge-tenant", "many-tenants", "shifting-tenants", "hot-user"} {
+	for _, name := range []string{
+		"noisy-neighbour", "huge-tenant", "many-tenants", "shifting-tenants", "hot-user", "trending-keys",
+	} {
 		content, file, err := scenario.OpenExample(name)
 		if err != nil {
 			t.Fatal(err)
