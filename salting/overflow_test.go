@@ -89,7 +89,7 @@ func TestOverflowHoldsTheBudget(t *testing.T) {
 	}
 }
 
-// Four times as many keys as there are buckets exceed the key rate, and have emptied their buckets when a large key appears.
+// Four times as many keys as there are buckets have exceeded the key rate for some time when a large key appears.
 func TestOverflowFindsNewKeyAmongManyFrequentOnes(t *testing.T) {
 	const n = 4
 	keys := users(t, 4000)

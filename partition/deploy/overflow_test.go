@@ -71,7 +71,8 @@ func TestOverflowErrors(t *testing.T) {
 		overflowField + `,"twoChoices":{"seed":1}`:                          "cannot be combined",
 		overflowField + `,"isolated":{"keys":[{"key":"a"}],"partitions":1}`: "cannot be combined",
 	} {
-		_, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":12,` + fields + "}"))
+		text := `{"schema":"keyspread/plan/v1","client":"java","partitions":12,` + fields + "}"
+		_, err := deploy.Load(strings.NewReader(text))
 		assert.ErrorContains(t, err, want)
 	}
 }
