@@ -47,7 +47,8 @@ func TestTenantStrategiesProtectOtherTenants(t *testing.T) {
 		results := runOnce(t, e)
 		assert.Check(t, *results[0].TenantP99MaxSeconds > 1, name)
 		for i, r := range results[1:] {
-			assert.Check(t, *r.TenantP99MaxSeconds < 0.2, "%s: %+v gives %g s", name, forTenants[i], *r.TenantP99MaxSeconds)
+			p99 := *r.TenantP99MaxSeconds
+			assert.Check(t, p99 < 0.2, "%s: %+v gives %g s", name, forTenants[i], p99)
 			assert.Check(t, !finding.Has(r.Findings, finding.ReordersSharedKeys))
 		}
 	}
@@ -70,7 +71,8 @@ func TestTenantStrategiesReportSharedKeys(t *testing.T) {
 	quota.Rate.PerSecond = 50
 	e.Strategies = []strategy.Strategy{
 		&strategy.KeyHash{}, &strategy.Shared{},
-		&strategy.Shared{Sharing: strategy.Sharing{Quota: quota}}, &strategy.Shared{Sharing: strategy.Sharing{Fair: true}},
+		&strategy.Shared{Sharing: strategy.Sharing{Quota: quota}},
+		&strategy.Shared{Sharing: strategy.Sharing{Fair: true}},
 		&strategy.ShuffleShard{},
 	}
 	for i, r := range runOnce(t, e) {

@@ -184,7 +184,8 @@ func (c *Config) checkKafka() error {
 		return configErrorf("ParallelPartitions", "cannot be combined with share groups or threads")
 	}
 	if k.Concurrency > 0 && (c.Fair != nil || c.Quota != nil) {
-		return configErrorf("Kafka.Concurrency", "threads cannot be combined with fair queuing or a quota at the consumers")
+		return configErrorf("Kafka.Concurrency",
+			"threads cannot be combined with fair queuing or a quota at the consumers")
 	}
 	return nil
 }

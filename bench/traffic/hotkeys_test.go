@@ -37,7 +37,9 @@ func timesByKey(t *testing.T, tr traffic.Traffic, seed uint64) map[string][]floa
 
 func TestHotKeyRisesAndFades(t *testing.T) {
 	tr := calmMinute()
-	tr.Hot = []traffic.HotKey{{Key: "sale", Rate: 1000, From: 10 * time.Second, Rise: 8 * time.Second, Fade: 32 * time.Second}}
+	tr.Hot = []traffic.HotKey{
+		{Key: "sale", Rate: 1000, From: 10 * time.Second, Rise: 8 * time.Second, Fade: 32 * time.Second},
+	}
 	times := timesByKey(t, tr, 1)["sale"]
 	// These are the areas under a trapezium, up to each time.
 	for until, want := range map[float64]float64{10: 0, 14: 1000, 18: 4000, 28: 14_000, 44: 26_000, 60: 30_000} {
@@ -67,7 +69,7 @@ func TestInvalidChangingKeys(t *testing.T) {
 	const second = time.Second
 	for field, invalid := range map[string]traffic.Traffic{
 		"hot[0].rise":     {Hot: []traffic.HotKey{{Key: "k", Rate: 1, From: 50 * second, Rise: 11 * second}}},
-		"hot[0].fade":     {Hot: []traffic.HotKey{{Key: "k", Rate: 1, To: 9 * second, Rise: 5 * second, Fade: 5 * second}}},
+		"hot[0].fade":     {Hot: []traffic.HotKey{{Key: "k", Rate: 1, Rise: 30 * second, Fade: 31 * second}}},
 		"trends.every":    {Trends: traffic.Trends{Every: time.Millisecond, Duration: second, Rate: 1}},
 		"trends.duration": {Trends: traffic.Trends{Every: second, Rate: 1}},
 		"trends.rate":     {Trends: traffic.Trends{Every: second, Duration: second}},

@@ -192,8 +192,9 @@ func (o *Outcome) Faster() *Row {
 	}
 	faster := slices.DeleteFunc(o.alternatives()[1:], func(r *Row) bool {
 		// A short run can hide an overload from the p99 latency. But a noisy tenant is meant to fall behind.
-		reliable := (ofTenants || r.KeepsUp()) && r.Value(metric) != nil && !slices.Contains(r.IncompleteLatencies, metric)
-		return !reliable || *r.Value(metric) >= limit
+		overloaded := !ofTenants && !r.KeepsUp()
+		incomplete := r.Value(metric) == nil || slices.Contains(r.IncompleteLatencies, metric)
+		return overloaded || incomplete || *r.Value(metric) >= limit
 	})
 	if len(faster) == 0 {
 		return nil
