@@ -118,7 +118,7 @@ func (v simulation) summarize(o *scenario.Outcome) {
 		v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
 			p99(base, v.latency.Name), units.FormatPercent(base.UtilisationMax))
 	}
-	if v.ofTenants || base.Victims != nil && *base.Victims > 0 {
+	if v.ofTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
 		v.countVictims(base)
 	}
 	if i := slices.IndexFunc(v.results, func(r *scenario.Row) bool { return r.Highest("lostRecords") > 0 }); i >= 0 {
