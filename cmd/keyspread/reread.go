@@ -9,12 +9,9 @@ import (
 	"os"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
@@ -73,7 +70,7 @@ func (c *inputCopy) copyTopic(r *runner, records input.Records) error {
 	if err != nil {
 		return err
 	}
-	var selectors []serde.Field
+	r.kafka.Fields = nil
 	for i, f := range c.fields {
 		flag := "key"
 		if i == len(r.keys) {
@@ -83,20 +80,13 @@ func (c *inputCopy) copyTopic(r *runner, records input.Records) error {
 		if err != nil {
 			return err
 		}
-		if selector == nil {
-			selector = func(record *kgo.Record) ([]byte, error) { return record.Key, nil }
-		}
-		selectors = append(selectors, selector)
+		r.kafka.Fields = append(r.kafka.Fields, selector)
 		f.today = true
 	}
-	copied := copiedRecord{Values: make([][]byte, len(selectors))}
-	r.kafka.Visit = func(record *kgo.Record) error {
-		for i, selector := range selectors {
-			value, err := selector(record)
-			if err != nil {
-				return err
-			}
-			if record.Value != nil && !bytes.Equal(value, record.Key) { // A tombstone has no fields.
+	copied := copiedRecord{Values: make([][]byte, len(c.fields))}
+	r.kafka.Visit = func(key []byte, tombstone bool, values [][]byte) {
+		for i, value := range values {
+			if !tombstone && !bytes.Equal(value, key) { // A tombstone has no fields.
 				c.fields[i].today = false
 			}
 			copied.Values[i] = nil
@@ -104,7 +94,6 @@ func (c *inputCopy) copyTopic(r *runner, records input.Records) error {
 				copied.Values[i] = append([]byte{0}, value...)
 			}
 		}
-		return nil
 	}
 	w := bufio.NewWriter(c.file)
 	encoder := gob.NewEncoder(w)

@@ -46,8 +46,10 @@ type Options struct {
 	Key, Tenant func(*kgo.Record) ([]byte, error)
 	KeyName     string
 
-	// Visit, if set, receives the whole record before each call of add. An error ends the scan.
-	Visit func(*kgo.Record) error
+	// Visit, if set, receives the real key and the Fields of a record before each call of add. A nil field selects
+	// the key. The values are valid only during the call.
+	Visit  func(key []byte, tombstone bool, values [][]byte)
+	Fields []func(*kgo.Record) ([]byte, error)
 
 	// Progress, if set, receives the finished share of the scan, from another goroutine.
 	Progress func(done float64)
@@ -222,7 +224,7 @@ func (s *scanner) count(b batch, add func(*input.Record) error) error {
 			}
 			err := s.convert(c, r, weight)
 			if err == nil && s.Visit != nil {
-				err = s.Visit(r)
+				err = s.visit(r)
 			}
 			if err == nil {
 				err = add(&s.record)
@@ -357,5 +359,18 @@ func (s *scanner) finish() error {
 	case s.noTenant:
 		return fmt.Errorf("no record of topic %s has a value for --tenant; check the name of the field", s.topic)
 	}
+	return nil
+}
+
+func (o *Options) visit(r *kgo.Record) (err error) {
+	values := make([][]byte, len(o.Fields))
+	for i, field := range o.Fields {
+		if field == nil {
+			values[i] = r.Key
+		} else if values[i], err = field(r); err != nil {
+			return err
+		}
+	}
+	o.Visit(r.Key, r.Value == nil, values)
 	return nil
 }
