@@ -20,7 +20,7 @@ const (
 // A userSet holds the users of the base traffic, followed by users that were added for hot keys.
 type userSet struct {
 	base    int                       // excludes the users added for hot keys
-	table   *partition.KeyTable       // user names; nil for synthetic users
+	table   *partition.KeyTable       // user names, apart from its null key; nil for synthetic users
 	weights func() ([]float64, error) // excludes the users added for hot keys
 
 	added []string // names of the added users
@@ -74,6 +74,9 @@ func (p *userSet) appendName(b []byte, i int) []byte {
 	case i >= p.base:
 		return append(b, p.added[i-p.base]...)
 	case p.table != nil:
+		if null := p.table.NullIndex(); null >= 0 && i >= null {
+			i++
+		}
 		return append(b, p.table.Key(i)...)
 	}
 	return strconv.AppendInt(append(b, keyPrefix...), int64(i), 10)
@@ -119,7 +122,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 	if total == 0 {
 		return nil, 0, finding.Invalid("keys", "give counts above 0", "all counts are 0")
 	}
-	p = &userSet{table: new(partition.KeyTable), tenants: slices.Clone(tenants), shared: map[int32][]tenantShare{}}
+	p = &userSet{table: table, tenants: slices.Clone(tenants), shared: map[int32][]tenantShare{}}
 	numbers := map[string]int32{}
 	for i, name := range tenants {
 		numbers[name] = int32(i)
@@ -141,10 +144,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 			null = weight / float64(total)
 			continue
 		}
-		user, err := p.table.Add(table.Key(i), 0, 0, 0)
-		if err != nil {
-			return nil, 0, err
-		}
+		user := len(weights)
 		weights = append(weights, weight)
 		shares = shares[:0]
 		upTo := 0.0
@@ -161,7 +161,7 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 	if null == 1 {
 		return nil, 0, finding.Invalid("keys", "give keys with counts above 0", "all keys are null")
 	}
-	p.base = p.table.Len()
+	p.base = len(weights)
 	p.weights = func() ([]float64, error) { return weights, nil }
 	if len(p.tenants) == 1 && p.tenants[0] == "" {
 		p.tenant = nil
