@@ -10,16 +10,19 @@ const (
 	// Value is the simulated utilisation of the busiest consumer, and Limit the calculated one. Subject, if set, is
 	// the consumer property that is too low.
 	PlanContradicted Code = "plan-contradicted"
-	// LatencyMissed means that Kafka clients have a p99 latency of Value, above the target of Limit, in seconds.
-	LatencyMissed Code = "latency-missed"
-	// BurstLatency means that short bursts, which a simulation left out, give a p99 latency of Value seconds.
-	BurstLatency Code = "burst-latency"
 
 	// GroupTooLarge means that Count of today's Total consumers would have no partition.
 	GroupTooLarge Code = "group-too-large"
-	// GroupOverloaded means that the plan has a utilisation of Value with today's Total consumers, instead of the
-	// Count that it asks for.
-	GroupOverloaded Code = "group-overloaded"
+	// AboveLimit means that the plan has a utilisation of Value, which is below 1 but above the Limit.
+	AboveLimit Code = "above-limit"
+	// UnknownSize means that a partition receives Value records/s of unknown size. Above Limit bytes each, they
+	// exceed the default throughput of a partition.
+	UnknownSize Code = "unknown-size"
+	// ProducerCount means that the overflow router assumes Count producers. With twice as many, the utilisation is
+	// Value. With half as many, the share Limit of the records is diverted.
+	ProducerCount Code = "producer-count"
+	// SparseProducers means that each of Count producers sees too few records for the overflow router. Up to Total would.
+	SparseProducers Code = "sparse-producers"
 	// ShortBursts means that bursts shorter than the window of Duration raise the utilisation to Value.
 	ShortBursts Code = "short-bursts"
 	// LuckyHash means that other keys with the same rates exceed the limit with the probability Value.
@@ -46,8 +49,12 @@ const (
 	HiddenBursts Code = "hidden-bursts"
 	// RoundedTimes means that a replayed trace has timestamps in steps of Duration.
 	RoundedTimes Code = "rounded-times"
-	// BacktestFailed means that the plan for the first half of a trace exceeds its limits in the second.
+	// BacktestFailed means that the plan for the first half of a trace has a utilisation of Value in the second.
 	BacktestFailed Code = "backtest-failed"
-	// HotKeysChange means that the plan routes hot keys, although different keys are hot at different times.
+	// HotKeysChange means that keys are hot for only part of a trace, and that the next could overload a consumer.
+	// The largest, Name, rises by Value times the throughput of one thread. Subject, if set, is a remedy that the
+	// permission to reorder would allow.
 	HotKeysChange Code = "hot-keys-change"
+	// UntestedTable means that the plan lists hot keys, but could not be back-tested.
+	UntestedTable Code = "untested-table"
 )

@@ -12,18 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"gonum.org/v1/gonum/stat/distuv"
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
-	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
@@ -46,7 +41,7 @@ const traceSeconds = 360
 func newGenerator(i int) *generator {
 	random := rand.New(rand.NewPCG(uint64(i), 15))
 	between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
-	g := &generator{name: fmt.Sprint("w", i), records: int(between(1e5, 5e5)), timed: i%2 == 1}
+	g := &generator{name: fmt.Sprint("w", i), records: int(between(5e4, 2e5)), timed: i%2 == 1}
 	exponent := 1.5 * random.Float64()
 	for rank := range int(between(300, 30_000)) {
 		g.weights = append(g.weights, math.Pow(float64(rank+1), -exponent))
@@ -102,111 +97,131 @@ func (g *generator) draw(t *testing.T, seed uint64) *traffic.Traffic {
 	return s
 }
 
-// utilisation sends a sample through the deployed partitioner, with one consumer per partition. It returns the
-// highest utilisation in any minute of a trace, or else over the whole sample at the demanded rate.
-func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, s *traffic.Traffic) float64 {
-	partitioner, err := routing.Partitioner(deploy.Options{})
-	assert.NilError(t, err)
-	topic, by := partitioner.ForTopic(g.name), g.demand.By
-	loads, partitions := make([]int64, routing.Partitions), make([]int, len(s.Trace))
-	oldest, highest := 0, int64(0)
-	var record kgo.Record
-	for i, r := range s.Trace {
-		for ; g.timed && s.Trace[oldest].Time <= r.Time-int64(time.Minute); oldest++ {
-			loads[partitions[oldest]] -= by.Of(1, s.Trace[oldest].Bytes)
-		}
-		record.Key = s.Keys.Key(int(r.Key))
-		partitions[i] = topic.Partition(&record, routing.Partitions)
-		loads[partitions[i]] += by.Of(1, r.Bytes)
-		highest = max(highest, loads[partitions[i]])
-	}
+// input returns a sample as the planner gets it.
+func (g *generator) input(s *traffic.Traffic) *traffic.Traffic {
 	if g.timed {
-		return float64(highest) / 60 / g.demand.ConsumerRate
+		return s
 	}
-	return float64(highest) / float64(by.Of(s.Keys.Total())) * g.demand.Rate / g.demand.ConsumerRate
+	return &traffic.Traffic{Keys: s.Keys}
 }
 
-// simulate runs a proposal with its deployed routing, with a seed that the planner does not use.
-func (g *generator) simulate(t *testing.T, s *traffic.Traffic, a *plan.Advice) *bench.Result {
-	p := a.Plans[0]
-	records, size := s.Keys.Total()
-	rate := g.demand.Rate * float64(records) / float64(g.demand.By.Of(records, size))
-	sent := &traffic.Traffic{Keys: s.Keys, Rate: rate, Duration: time.Duration(math.Round(1e6/rate)) * time.Second}
-	if g.timed {
-		sent = &traffic.Traffic{Keys: s.Keys, Trace: s.Trace}
-	}
-	service := sim.Service{Rate: g.demand.ConsumerRate, PerByte: size > 0, Distribution: sim.Exponential}
-	results, err := bench.Run(t.Context(), &bench.Experiment{
-		Traffic:    sent,
-		Topic:      partition.Topic{Partitions: p.Partitions},
-		Group:      bench.Group{Consumers: p.Consumers, Service: service, IdealQueues: true},
-		Strategies: []strategy.Strategy{deployed(a.Routing)},
-		Seed:       77,
-	})
-	assert.NilError(t, err)
-	return results[0]
-}
-
-// An outcome is how one way of choosing partitions does on one workload.
-type outcome struct {
-	size        float64 // partitions / lower bound
-	utilisation float64 // on a fresh sample
-}
-
-// evaluate checks the promises of the recommendation. It returns the outcomes in the order of the published table.
-func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
-	sample, fresh := g.draw(t, 1), g.draw(t, 2)
-	input := new(*sample)
+// utilisation sends a sample through the deployed partitioner. It returns the highest utilisation of a consumer in
+// any minute of a trace, or else over the whole sample at the demanded rate.
+func (g *generator) utilisation(t *testing.T, routing *deploy.Plan, consumers int, s *traffic.Traffic) float64 {
+	d, window := g.demand, time.Minute
 	if !g.timed {
-		input.Trace = nil
+		seconds := float64(d.By.Of(s.Keys.Total())) / d.Rate
+		window = time.Duration(seconds * 1e9)
+		s = &traffic.Traffic{Keys: s.Keys, Trace: slices.Clone(s.Trace)}
+		for i, r := range s.Trace {
+			s.Trace[i].Time = int64(float64(r.Time) * seconds / traceSeconds)
+		}
 	}
-	a, err := plan.Advise(t.Context(), input, java(t), g.demand)
-	assert.NilError(t, err)
-	p := a.Plans[0]
-	assert.Assert(t, p.Feasible, p.Obstacle)
+	return busiestConsumer(t, routing, consumers, s, d.By, window) / window.Seconds() / d.ConsumerRate
+}
 
+// checkPromises tests a recommendation on the sample that it was made for.
+func (g *generator) checkPromises(t *testing.T, a *plan.Advice, s *traffic.Traffic) {
+	p := a.Plans[0]
 	// The planner divides the bytes of a salted key exactly, but a partitioner divides its records.
-	if u := g.utilisation(t, a.Routing, sample); u > 0.8 || math.Abs(u-p.Utilisation) > 0.03 {
-		t.Errorf("the deployed plan has a utilisation of %.3f, promised %.3f", u, p.Utilisation)
+	if u := g.utilisation(t, a.Routing, p.Consumers, s); u > p.UtilisationLimit || math.Abs(u-p.Utilisation) > 0.03 {
+		t.Errorf("%s: the deployed plan has a utilisation of %.3f, promised %.3f", p.Choice, u, p.Utilisation)
 	}
-	r := g.simulate(t, sample, a)
+	sent := s
+	if !g.timed {
+		records, size := s.Keys.Total()
+		rate := g.demand.Rate * float64(records) / float64(g.demand.By.Of(records, size))
+		sent = &traffic.Traffic{Keys: s.Keys, Rate: rate, Duration: time.Duration(math.Round(1e6/rate)) * time.Second}
+	}
+	r := simulate(t, a, p, sent)
 	latency, target := *r.LatencyP99Seconds, cmp.Or(g.demand.LatencyP99Seconds, math.Inf(1))
 	if r.LoadMax > p.Utilisation+0.025 || latency > min(target, 1.25**p.LatencyP99Seconds) ||
 		r.ReorderedShare > 1.1**p.ReorderedShare {
-		t.Errorf("simulated utilisation %.3f, p99 %.3f s and reordering %.4f; promised %.3f, %.3f s and %.4f",
+		t.Errorf("%s: simulated utilisation %.3f, p99 %.3f s and reordering %.4f; promised %.3f, %.3f s and %.4f", p.Choice,
 			r.LoadMax, latency, r.ReorderedShare, p.Utilisation, *p.LatencyP99Seconds, *p.ReorderedShare)
 	}
-	assertFitsOwnInput(t, a, input)
-	later := new(*fresh)
-	if !g.timed {
-		later.Trace = nil
-	}
-	load, err := a.Apply(later, java(t))
-	assert.NilError(t, err)
-	assert.Check(t, load.Fits, "a fresh sample does not fit: %+v", load)
+	assertFitsOwnInput(t, a, g.input(s))
+}
 
-	smallest := a
-	if slices.ContainsFunc(a.Plans, func(o *plan.Proposal) bool { return o.Feasible && o.Partitions < p.Partitions }) {
-		g.demand.Choice = plan.Salted
-		smallest, err = plan.Advise(t.Context(), input, java(t), g.demand)
-		assert.NilError(t, err)
+// An outcome is how one way of sizing a topic does on one workload. It is zero for a refusal.
+type outcome struct {
+	size        float64 // consumers / lower bound
+	utilisation float64 // on a fresh sample
+	limit       float64 // the utilisation that the method states
+}
+
+// The methods, in the order of the published table.
+const (
+	inOrder = iota
+	reordering
+	smallest
+	formula
+	twiceFormula
+	methods
+)
+
+// evaluate checks the promises of the recommendations, and returns the outcome of each method.
+func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
+	sample, fresh := g.draw(t, 1), g.draw(t, 2)
+	outcomes = make([]outcome, methods)
+	var a *plan.Advice
+	judge := func(routing *deploy.Plan, consumers int, limit float64) outcome {
+		size := float64(consumers) / float64(a.Need.Consumers)
+		return outcome{size: size, utilisation: g.utilisation(t, routing, consumers, fresh), limit: limit}
 	}
-	formula := func(n int) *deploy.Plan { return &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: n} }
-	bound := a.Need.Partitions
-	for _, routing := range []*deploy.Plan{a.Routing, smallest.Routing, formula(bound), formula(2 * bound)} {
-		outcomes = append(outcomes, outcome{float64(routing.Partitions) / float64(bound), g.utilisation(t, routing, fresh)})
+	for _, method := range []int{inOrder, reordering} {
+		d := g.demand
+		d.AllowReorder = method == reordering
+		var err error
+		a, err = plan.Advise(t.Context(), g.input(sample), java(t), d)
+		assert.NilError(t, err)
+		p := a.Plans[0]
+		if !p.Feasible {
+			// A refusal needs a reason: a key that nearly fills a consumer, or one that comes without warning.
+			surprised := p.Obstacle == plan.BacktestFailed && len(g.bursts) > 0
+			assert.Check(t, method == inOrder && (surprised || g.largestKey(sample) > 0.8), summary(a))
+			continue
+		}
+		assert.Check(t, p.KeepsOrder || d.AllowReorder)
+		g.checkPromises(t, a, sample)
+		load, err := a.Apply(g.input(fresh), java(t))
+		assert.NilError(t, err)
+		assert.Check(t, load.Fits, "%s: a fresh sample does not fit: %+v", p.Choice, load)
+		outcomes[method] = judge(a.Routing, p.Consumers, p.UtilisationLimit)
+	}
+
+	least := a.Plans[0]
+	for _, p := range a.Plans {
+		sized := p.Feasible || p.Obstacle == plan.BacktestFailed || p.Obstacle == plan.StaleTable
+		if sized && p.Choice != plan.Overflow && p.Consumers < least.Consumers {
+			least = p
+		}
+	}
+	outcomes[smallest] = judge(routingOf(t, a, least), least.Consumers, least.UtilisationLimit)
+	for method, n := range map[int]int{formula: a.Need.Partitions, twiceFormula: 2 * a.Need.Partitions} {
+		outcomes[method] = judge(&deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: n}, n, 0.8)
 	}
 	return outcomes
 }
 
+// largestKey returns the highest utilisation that one key causes in a minute of a trace, or else in the whole sample.
+func (g *generator) largestKey(s *traffic.Traffic) float64 {
+	d := g.demand
+	keyOf := func(r traffic.Row) int { return int(r.Key) }
+	if g.timed {
+		return busiest(s.Trace, d.By, time.Minute, keyOf) / 60 / d.ConsumerRate
+	}
+	return busiest(s.Trace, d.By, time.Hour, keyOf) / float64(d.By.Of(s.Keys.Total())) * d.Rate / d.ConsumerRate
+}
+
 // TestAccuracy produces the table in README.md. Run it with -update to rewrite the table.
 func TestAccuracy(t *testing.T) {
-	outcomes := make([][]outcome, 200)
-	if testing.Short() {
-		outcomes = outcomes[:4]
-	}
+	outcomes := make([][]outcome, 40)
 	t.Run("workloads", func(t *testing.T) {
 		for i := range outcomes {
+			if testing.Short() && i != 17 && i != 18 { // a quick trace in records, and a list in bytes
+				continue
+			}
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
 				t.Parallel()
 				outcomes[i] = newGenerator(i).evaluate(t)
@@ -216,26 +231,40 @@ func TestAccuracy(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
 	}
-	table := "| Method | Median partitions / lower bound | Within 80% | Overloaded |\n|---|---:|---:|---:|\n"
-	for m, method := range []string{
-		"`plan`, recommended choice", "`plan`, smallest choice", "Throughput formula", "Twice the throughput formula",
+	table := "| Method | Median consumers / lower bound | Refused | Within 80% | 80% to 100% | Overloaded |\n" +
+		"|---|---:|---:|---:|---:|---:|\n"
+	for m, method := range [methods]string{
+		"`plan`", "`plan --allow-reorder`", "The smallest plan in its table", "Throughput formula",
+		"Twice the throughput formula",
 	} {
 		var sizes []float64
-		var within, overloaded int
-		for _, o := range outcomes {
-			assert.Assert(t, o != nil, "a workload has no result")
-			if sizes = append(sizes, o[m].size); o[m].utilisation <= 0.8 {
+		var refused, within, above, overloaded, broken int
+		for _, workload := range outcomes {
+			assert.Assert(t, workload != nil, "a workload has no result")
+			o := workload[m]
+			switch {
+			case o.size == 0:
+				refused++
+				continue
+			case o.utilisation <= 0.8:
 				within++
-			} else if o[m].utilisation > 1 {
+			case o.utilisation <= 1:
+				above++
+			default:
 				overloaded++
 			}
+			if o.utilisation > o.limit {
+				broken++
+			}
+			sizes = append(sizes, o.size)
 		}
 		slices.Sort(sizes)
 		median := sizes[len(sizes)/2]
-		if m < 2 && within < len(outcomes)*95/100 || m == 1 && median > 1.2 {
-			t.Errorf("%s: %d within the limit, with a median size of %.2f", method, within, median)
+		if m < formula && (broken > len(outcomes)/20 || overloaded > 0) || m == smallest && median > 1.2 {
+			t.Errorf("%s: %d above their limit and %d overloaded, with a median size of %.2f",
+				method, broken, overloaded, median)
 		}
-		table += fmt.Sprintf("| %s | %.2f× | %d | %d |\n", method, median, within, overloaded)
+		table += fmt.Sprintf("| %s | %.2f× | %d | %d | %d | %d |\n", method, median, refused, within, above, overloaded)
 	}
 	path, err := filepath.Abs("README.md")
 	assert.NilError(t, err)

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"github.com/keyspread/keyspread/bench"
+
 	"slices"
 	"time"
 
@@ -14,22 +16,22 @@ import (
 type Advice struct {
 	Demand Demand      `json:"parameters"` // with its defaults, and with the rate and record size of the traffic
 	Need   Need        `json:"need"`
-	Plans  []*Proposal `json:"plans"` // at least one; the recommendation first, infeasible plans last
+	Plans  []*Proposal `json:"plans"` // the recommendation, and then the others in the order of Choices
 
 	// Routing configures producers for the first plan, and holds real keys. It is nil if that plan is infeasible.
 	Routing *deploy.Plan `json:"-"`
 	// Findings are those of the traffic and of the first plan. If one is a blocker, no plan is feasible.
 	Findings []finding.Finding `json:"-"`
 
-	Today     *Baseline       `json:"today,omitempty"`     // nil for a new topic
-	NarrowFit *NarrowFit      `json:"narrowFit,omitempty"` // a smaller count that was rejected as a risk
-	Brokers   *cluster.Report `json:"brokers,omitempty"`   // nil without a cluster or a feasible plan
-	Window    *Window         `json:"window,omitempty"`    // nil without times
-	Backtest  *Backtest       `json:"backtest,omitempty"`  // nil without times
-	Skew      []Skew          `json:"skew,omitempty"`      // only without keys
-	Counts    []Count         `json:"counts"`              // key hashing at some counts from the lower bound upwards
+	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
+	Margin    *Margin         `json:"margin,omitempty"`       // nil if no count fits unchanged producers
+	Oversized *Oversized      `json:"oversizedKey,omitempty"` // nil if every key can be kept in order
+	Brokers   *cluster.Report `json:"brokers,omitempty"`      // nil without a cluster or a feasible plan
+	Window    *Window         `json:"window,omitempty"`       // nil without times
+	Skew      []Skew          `json:"skew,omitempty"`         // only without keys
+	Counts    []Count         `json:"counts"`                 // key hashing at some counts from the lower bound upwards
 
-	HotKeyCount        int     `json:"hotKeyCount"`                  // keys above 10% of the limit of a partition
+	AssumedKeys        bool    `json:"assumedKeys,omitempty"`        // there was no traffic, so load is even
 	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`       // of the load; assumed to spread evenly
 	AssumedRecordBytes float64 `json:"assumedRecordBytes,omitempty"` // set if rates are in bytes, but sizes are unknown
 	IgnoresKeys        bool    `json:"ignoresKeys,omitempty"`        // the client does not partition by key
@@ -49,15 +51,15 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Routing = nil
 	a.Brokers = nil
 	a.Skew = nil
-	a.NarrowFit = nil
-	a.Backtest = nil
+	a.Margin = nil
+	a.Oversized = nil
 }
 
 // planCodes are the findings that describe a plan, and not the traffic.
 var planCodes = []finding.Code{
-	finding.PollTooSlow, finding.AddsPartitions, finding.PlanMovesKeys, finding.GroupTooLarge, finding.GroupOverloaded,
+	finding.PollTooSlow, finding.AddsPartitions, finding.PlanMovesKeys, finding.GroupTooLarge, finding.AboveLimit,
 	finding.ShortBursts, finding.LuckyHash, finding.SyntheticRouting, finding.FewPartitions, finding.BacktestFailed,
-	finding.HotKeysChange,
+	finding.HotKeysChange, finding.UntestedTable, finding.ProducerCount, finding.SparseProducers, finding.UnknownSize,
 }
 
 // withoutMoot leaves out the warnings about a withdrawn plan, and those that a blocker repeats.
@@ -84,68 +86,85 @@ type Need struct {
 	ProcessingP99Seconds float64 `json:"processingP99Seconds"`
 }
 
-// A Choice is what a plan asks of producers.
-type Choice string
-
-// The choices, in order of preference.
-const (
-	Unchanged Choice = "unchanged"  // all keys are hashed
-	Pinned    Choice = "pinned"     // each hot key goes to one chosen partition, so its records stay in order
-	Salted    Choice = "salted"     // some hot keys use several partitions
-	PerTenant Choice = "per-tenant" // large tenants have dedicated partitions; see Demand.PerTenant
-)
-
-func (m method) choice() Choice { return []Choice{Unchanged, Pinned, Pinned, Salted, PerTenant}[m] }
-
-// An Obstacle is the reason why a plan is infeasible.
-type Obstacle string
-
-// The obstacles.
-const (
-	Blocked         Obstacle = "blocked"          // Advice.Findings has a blocker
-	KeyTooLarge     Obstacle = "key-too-large"    // Proposal.OversizedKey does not fit in a partition
-	NeedsPartitions Obstacle = "needs-partitions" // no count up to Demand.MaxPartitions fits
-	NeedsConsumers  Obstacle = "needs-consumers"  // the plan exceeds only Demand.MaxConsumers
-	SlowProcessing  Obstacle = "slow-processing"  // even an idle consumer misses the latency target
-	SlowQueues      Obstacle = "slow-queues"      // every count that was tried misses the latency target
-	BreaksOrder     Obstacle = "breaks-order"     // the plan or the client conflicts with Demand.KeepOrder
-)
-
-// A Proposal is the smallest plan for one choice. If no partition count fits, Consumers is 0 and the loads
-// describe key hashing at the lower bound.
+// A Proposal is the smallest plan for one choice. If the choice has no size, Consumers is 0 and Partitions is the
+// lower bound. [Unchanged] then describes the largest group that today's topic allows.
 type Proposal struct {
-	Choice     Choice `json:"choice"`
-	Partitions int    `json:"partitions"`
-	Consumers  int    `json:"consumers"`
+	Choice   Choice   `json:"choice"`
+	Feasible bool     `json:"feasible"`           // the plan fits, and nothing rules it out
+	Obstacle Obstacle `json:"obstacle,omitempty"` // empty if the plan is feasible
+
+	Partitions int `json:"partitions"`
+	Consumers  int `json:"consumers"`
+	Threads    int `json:"threads"` // per consumer
 	// Reserved is the number of partitions at the end of the topic that each hold one isolated key.
 	Reserved int `json:"reserved,omitempty"`
 	// Poll holds settings that the consumers need. It is nil if Kafka's defaults cause no evictions.
 	Poll *Poll `json:"consumerConfig,omitempty"`
 
-	Feasible     bool     `json:"feasible"`
-	Obstacle     Obstacle `json:"obstacle,omitempty"`     // empty if the plan is feasible
-	OversizedKey *HotKey  `json:"oversizedKey,omitempty"` // set with KeyTooLarge
+	// Utilisation is that of the busiest consumer in its worst window. With threads, it is that of the largest key on
+	// its one thread if that is higher.
+	Utilisation float64 `json:"utilisation"`
+	// UtilisationLimit is what the plan was sized for. It exceeds Demand.Utilisation if nothing else keeps order, and
+	// for overflow, which lets a partition fill up before it acts.
+	UtilisationLimit float64 `json:"utilisationLimit"`
+	// WriteUtilisation is that of the busiest partition, relative to Demand.PartitionRate. It is nil without that limit.
+	WriteUtilisation *float64 `json:"writeUtilisation,omitempty"`
+	HottestRate      float64  `json:"hottestRate"` // of the busiest partition, in its worst window
+	Imbalance        float64  `json:"imbalance"`   // HottestRate / mean partition rate at the peak
+	DecidedBy        Limit    `json:"decidedBy,omitempty"`
 
-	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
-	HottestRate float64 `json:"hottestRate"` // of the busiest partition, in its worst window
-	Imbalance   float64 `json:"imbalance"`   // HottestRate / mean partition rate at the peak
-	// WithinCapacity estimates the probability that another sample of the same traffic stays within the limits.
-	WithinCapacity float64 `json:"withinCapacity"`
-	// SimilarKeys estimates the probability that the plan fits if the keys are replaced by others with the same
-	// rates. It is nil for custom routing, which would have to be planned again.
-	SimilarKeys *float64 `json:"similarKeys"`
+	KeepsOrder bool `json:"keepsOrder"` // of every key, apart from the switch to the plan
+	// These are simulated with the Kafka model. They are nil for a plan without a size.
+	LatencyP99Seconds *float64      `json:"latencyP99Seconds"`
+	ReorderedShare    *float64      `json:"reorderedShare"`
+	DivertedShare     *float64      `json:"divertedShare,omitempty"` // of the records; only for Overflow
+	Simulation        *bench.Result `json:"-"`
 
-	// These are simulated with ideal queues or, if Poll is set, with Kafka clients that have those settings.
-	LatencyP99Seconds *float64 `json:"latencyP99Seconds"` // nil if the plan was not simulated
-	ReorderedShare    *float64 `json:"reorderedShare"`    // nil if the plan was not simulated
-
-	HotKeys []HotKey `json:"hotKeys"`         // largest first
-	Pools   []Pool   `json:"pools,omitempty"` // only for PerTenant; the shared pool is first
 	// KeysMovedShare is the share of keys that move from Demand.Partitions hashed partitions. It is nil for a new topic.
 	KeysMovedShare    *float64 `json:"keysMovedShare,omitempty"`
 	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
-	Growth            *Step    `json:"growth"`                      // nil for custom routing
-	Cost              Cost     `json:"cost"`
+
+	Headroom *Headroom `json:"headroom,omitempty"` // nil for a plan that does not fit
+	Backtest *Backtest `json:"backtest,omitempty"` // nil without times
+	HotKeys  []HotKey  `json:"hotKeys"`            // largest first
+	Pools    []Pool    `json:"pools,omitempty"`    // only for PerTenant; the shared pool is first
+}
+
+// A Limit is a part of a [Demand] that can decide the size of a plan.
+type Limit string
+
+// The limits.
+const (
+	ConsumerLimit  Limit = "utilisation"
+	PartitionLimit Limit = "partition-rate"
+	RecoveryLimit  Limit = "recovery"
+	LatencyLimit   Limit = "latency"
+)
+
+// Headroom says what a plan survives. Each value is the point at which a consumer or a partition is full.
+type Headroom struct {
+	Rate       float64 `json:"rate"`       // of the topic, if all keys grow alike
+	NewKeyRate float64 `json:"newKeyRate"` // of one more key, wherever it lands
+	// CatchUpSeconds is the time to clear the backlog of a one-hour outage while the peak lasts. It is nil if the
+	// plan has no spare capacity.
+	CatchUpSeconds *float64 `json:"catchUpSeconds"`
+	// FewestConsumers is the smallest group that is safe with the same topic and routing. It is 0 if that is the
+	// group of the plan.
+	FewestConsumers int `json:"fewestConsumers,omitempty"`
+}
+
+// An Oversized key exceeds what one thread or one partition can do, so that no plan keeps it in order.
+type Oversized struct {
+	HotKey
+	Limit       Limit   `json:"limit"`       // ConsumerLimit or PartitionLimit
+	Utilisation float64 `json:"utilisation"` // of that thread or partition, from this key alone
+	// The rest applies to hashed keys and today's group, or to the topic for even load. After PeakSeconds at the peak,
+	// the key's consumer is WaitSeconds behind. That delays NeighbourShare of the other records too. If the key had
+	// a consumer to itself, it would wait AloneSeconds, and no other key would.
+	PeakSeconds    float64 `json:"peakSeconds"`
+	WaitSeconds    float64 `json:"waitSeconds"`
+	NeighbourShare float64 `json:"neighbourShare"`
+	AloneSeconds   float64 `json:"aloneSeconds"`
 }
 
 // A HotKey is a key that a plan routes.
@@ -165,19 +184,20 @@ type Pool struct {
 	Quota      float64        `json:"quota"` // for each tenant
 }
 
-// A NarrowFit is a partition count at which unchanged producers fit the sample, but without a margin.
-type NarrowFit struct {
-	Partitions  int     `json:"partitions"`
-	Utilisation float64 `json:"utilisation"`
-	// HashRisk is the probability that other keys exceed the limit. It is 0 if the risk is sampling error instead.
-	HashRisk float64 `json:"hashRisk,omitempty"`
+// A Margin compares two partition counts for unchanged producers, with one consumer per partition.
+type Margin struct {
+	Smallest Fit  `json:"smallest"` // fits today's keys
+	Safe     *Fit `json:"safe"`     // also fits other keys and another sample; nil if no count does
+	// Evenest has the lowest utilisation up to twice the smallest count. It is set only if the safe count is beyond that.
+	Evenest *Fit `json:"evenest,omitempty"`
 }
 
-// A Step is the suggested next resize, which doubles the partition count.
-type Step struct {
-	Partitions        int     `json:"partitions"`
-	KeysMovedShare    float64 `json:"keysMovedShare"`
-	RecordsMovedShare float64 `json:"recordsMovedShare"`
+// A Fit is the load at one partition count.
+type Fit struct {
+	Partitions  int     `json:"partitions"`
+	Utilisation float64 `json:"utilisation"`
+	// Risk is the probability that a limit is exceeded if other keys become as hot, or else in another sample.
+	Risk float64 `json:"risk"`
 }
 
 // A Count compares the imbalance of key hashing at one partition count with the highest imbalance
@@ -193,41 +213,14 @@ type Window struct {
 	Start    time.Time `json:"start"` // time of its first record
 	Seconds  float64   `json:"seconds"`
 	Rate     float64   `json:"rate"`     // of the trace itself, before any scaling
+	Widened  bool      `json:"widened"`  // the requested window had too few records to be scaled
 	Scaled   bool      `json:"scaled"`   // the trace was scaled to a stated rate
 	Replayed bool      `json:"replayed"` // the plans were confirmed by replaying the trace
 }
 
-// A Backtest is the plan for the first half of a trace, evaluated on the second half.
-type Backtest struct {
-	Choice      Choice  `json:"choice"`
-	Partitions  int     `json:"partitions"`
-	Consumers   int     `json:"consumers"`
-	Utilisation float64 `json:"utilisation"` // of the busiest consumer in the second half
-	Passed      bool    `json:"passed"`      // all loads stayed within their limits
-	RateRatio   float64 `json:"rateRatio"`   // peak rate of the second half / peak rate of the first
-	// HotKeysChanged is true if the plan routes hot keys, and fails by more than a higher rate explains.
-	HotKeysChanged bool `json:"hotKeysChanged"`
-}
-
-// A Skew gives the partition counts that a key distribution would need.
+// A Skew gives the safe partition count for a key distribution, with unchanged producers.
 type Skew struct {
 	Keys        string  `json:"keys"` // see traffic.ParseKeySpace
 	TopKeyShare float64 `json:"topKeyShare"`
-	Unchanged   *int    `json:"unchanged"` // nil if infeasible
-	Routed      *int    `json:"routed"`    // with hot keys pinned or salted; nil if that does not help
-}
-
-// A Cost estimates the fixed broker overhead of a partition count.
-type Cost struct {
-	Replicas   int     `json:"replicas"`   // partitions × replication factor
-	IndexBytes float64 `json:"indexBytes"` // index size of active segments, over all brokers
-	OpenFiles  int     `json:"openFiles"`  // lower bound, summed over all brokers
-}
-
-func (d *Demand) cost(partitions int) Cost {
-	// Each active segment has a log, an offset index and a time index. An index has up to 10 MB; see
-	// segment.index.bytes in https://kafka.apache.org/documentation/#topicconfigs.
-	const indexBytes, openFiles = 2 * 10e6, 3
-	replicas := partitions * d.Replication
-	return Cost{Replicas: replicas, IndexBytes: indexBytes * float64(replicas), OpenFiles: openFiles * replicas}
+	Partitions  *int    `json:"partitions"` // nil if no count is safe
 }

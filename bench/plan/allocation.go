@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"github.com/keyspread/keyspread/salting"
+
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
@@ -10,11 +12,14 @@ import (
 // An allocation assigns keys to partitions, and partitions to consumers.
 type allocation struct {
 	partitions int
-	consumers  int      // at most partitions
-	hashed     int      // keys are hashed to this many partitions; any others are reserved
-	table      []route  // routes for a prefix of estimate.top
-	tenants    *poolSet // nil unless tenants have dedicated partitions
-	fixed      [][]int  // by key, its partitions under a deployed routing; nil while planning
+	consumers  int               // at most partitions
+	threads    int               // per consumer, at least 1
+	shared     bool              // a share group; each of the threads is then a consumer of its own
+	overflow   *salting.Overflow // nil unless producers divert the excess of large keys
+	hashed     int               // keys are hashed to this many partitions; any others are reserved
+	table      []route           // routes for a prefix of estimate.top
+	tenants    *poolSet          // nil unless tenants have dedicated partitions
+	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
 }
 
 // A route divides the records of a key equally among partitions.
@@ -25,8 +30,38 @@ type route struct {
 
 // keyHash returns the allocation of unchanged producers, with one consumer per partition.
 func keyHash(partitions int) allocation {
-	return allocation{partitions: partitions, consumers: partitions, hashed: partitions}
+	return allocation{partitions: partitions, consumers: partitions, threads: 1, hashed: partitions}
 }
+
+// withGroup is like keyHash for a smaller group.
+func withGroup(partitions, consumers int) allocation {
+	a := keyHash(partitions)
+	a.consumers = consumers
+	return a
+}
+
+// members returns the size of the consumer group.
+func (a *allocation) members() int {
+	if a.shared {
+		return a.consumers * a.threads
+	}
+	return a.consumers
+}
+
+// partitionsPerConsumer returns the most partitions that a consumer gets.
+func (a *allocation) partitionsPerConsumer() int {
+	return (a.partitions + a.consumers - 1) / a.consumers
+}
+
+func (a *allocation) hasThreads() bool { return a.threads > 1 && !a.shared }
+
+// salts reports whether the table gives a key several partitions.
+func (a *allocation) salts() bool {
+	return slices.ContainsFunc(a.table, func(r route) bool { return len(r.partitions) > 1 })
+}
+
+// isolates reports whether keys have reserved partitions.
+func (a *allocation) isolates() bool { return a.table != nil && a.hashed < a.partitions }
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
 var partitionNumbers = func() []int {

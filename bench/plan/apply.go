@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"github.com/keyspread/keyspread/salting"
+
 	"cmp"
 	"math"
 	"slices"
@@ -18,6 +20,7 @@ import (
 // A Load is what some traffic does to a plan. Rates are per second, in the unit of the plan's demand.
 type Load struct {
 	Utilisation float64 // of the busiest consumer, in its worst window
+	OneKey      bool    // Utilisation is that of one key on its thread, so more threads would not help
 	Limit       float64 // the highest utilisation that the plan allows
 	// Fits is true if no consumer is overloaded, and if sampling error explains any excess over a limit.
 	// It is false with a blocker.
@@ -35,8 +38,9 @@ type Load struct {
 }
 
 // Apply calculates the load of the first plan under other traffic, in the way in which it was planned. It uses only
-// a.Demand, a.Window, a.Routing and the plan's number of consumers. It returns a [*finding.FieldError] without a
-// routing, as for an infeasible plan. The JSON of an Advice has none either; save it separately for [deploy.Load].
+// a.Demand, a.Window, a.Routing and the first plan's choice, consumers, threads and limit. It returns a
+// [*finding.FieldError] without a routing, as for an infeasible plan. The JSON of an Advice has none either; save it
+// separately for [deploy.Load].
 //
 // If the plan took its rate from the times of a trace, so does Apply, and times that are too coarse for that are a
 // blocker. If the plan has a stated rate, or the traffic has no times, the traffic counts as a sample and is scaled to
@@ -57,13 +61,22 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 	if err != nil {
 		return nil, err
 	}
-	alloc.consumers = min(alloc.partitions, a.Plans[0].Consumers)
+	best := a.Plans[0]
+	alloc.consumers = min(alloc.partitions, best.Consumers)
+	alloc.threads = max(1, best.Threads)
+	if best.Choice == ShareGroup {
+		alloc.shared = true
+		alloc.threads = max(1, best.Consumers/alloc.partitions)
+	}
+	p.demand.Utilisation = max(p.demand.Utilisation, best.UtilisationLimit)
 	d := p.demand
 	result := &Load{
 		Utilisation: p.utilisation(alloc), Limit: d.consumerLimit() / d.ConsumerRate,
-		HottestRate: p.highestRate(alloc, alloc.eachPartition()), PartitionLimit: d.partitionLimit(),
+		HottestRate: p.written(alloc), PartitionLimit: p.partitionLimit(alloc),
 		Rate: d.designRate(), Scaled: !p.measured, Findings: p.doubts(),
 	}
+	result.OneKey = alloc.hasThreads() && alloc.overflow == nil &&
+		p.busiestKey(alloc) > p.busiestConsumer(alloc)/float64(alloc.threads)
 	result.Fits = result.Utilisation <= 1+roundingSlack && p.withinError(alloc)
 	if f, hidden := p.hiddenPeak(d.window()); hidden && !p.measured {
 		if a.measured() { // The planner would not take a rate from these times either.
@@ -112,6 +125,13 @@ func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocati
 	if routing == nil || !routing.Routes() {
 		return a, nil
 	}
+	if o := routing.Overflow; o != nil {
+		a.overflow = &salting.Overflow{
+			KeyRate: o.KeyRate, PartitionRate: o.PartitionRate, Decay: time.Duration(o.DecaySeconds * 1e9),
+			Producers: o.Producers, ByBytes: o.ByBytes,
+		}
+		return a, routing.Check()
+	}
 	if routing.Isolated != nil {
 		a.hashed -= routing.Isolated.Partitions
 	}
@@ -135,7 +155,14 @@ func (f fitter) withinError(a allocation) bool {
 			return false
 		}
 	}
-	return true
+	if f.inBytes != nil && f.written(a) > f.writeLimit()*(1+maxSamplingError) {
+		return false
+	}
+	if !a.hasThreads() || len(f.top) == 0 {
+		return true
+	}
+	largest := f.loadOf(f.top[0].key, f.windows[floats.MaxIdx(f.top[0].rates)])
+	return f.busiestKey(a) <= f.threadLimit()+3*min(math.Sqrt(largest.variance), maxSamplingError*f.threadLimit())
 }
 
 func (t *estimate) startOf(w *window) time.Time { return time.Unix(0, t.rows[w.from].Time).UTC() }
@@ -148,9 +175,6 @@ type Burst struct {
 	Start     time.Time
 	Window    time.Duration
 }
-
-// minBurstRecords is the number of records per partition that a window needs, so that a few records cannot skew it.
-const minBurstRecords = 50
 
 // Bursts returns the highest shares that a key and a partition of the topic reach during a burst, in which the share
 // of a key or a partition exceeds its mean by more than chance. Both are zero without one. The routing may be nil.
@@ -173,18 +197,15 @@ func Bursts(
 	if f, hidden := s.hiddenPeak(int64(defaultWindow)); hidden {
 		doubts = append(doubts, f)
 	}
-	records, enough := s, float64(max(minWindowRecords, minBurstRecords*n))
-	records.by = placement.Records
-	for records.width < s.covered() && records.peak() < enough {
-		records.width = min(2*records.width, s.covered())
-	}
-	s.width = records.width
+	enough := float64(max(minWindowRecords, minPartitionRecords*n))
+	s.widen(int(enough))
 	meanAtPeak := s.peak() / float64(n)
 	t := newEstimate(s, partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding)), 1, meanAtPeak)
 	a, err := deployed(routing, n, source.Keys)
 	if err != nil {
 		return ofKey, ofPartition, doubts, err
 	}
+	a.overflow = nil   // The bursts are those that the router has to handle.
 	if s.bucket == 0 { // A timeline has times only for its hot keys.
 		ofPartition = t.partitionBurst(a, enough/2, meanAtPeak)
 	}
@@ -194,7 +215,7 @@ func Bursts(
 	for i, loads := range t.partitionRates(a) {
 		w, count := t.windows[i], 0.0
 		for _, r := range s.rows[w.from:w.to] {
-			count += records.amount(r)
+			count += float64(r.Records)
 		}
 		if s.null >= 0 && !t.digests.Rule(s.null).Decides() {
 			floats.AddConst(-t.loadOf(s.null, w).rate/float64(a.hashed), loads[:a.hashed])

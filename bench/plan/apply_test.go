@@ -54,6 +54,38 @@ func TestApply(t *testing.T) {
 	}
 }
 
+// These plans fit a key of 15/s among 40/s of others, but not four times that traffic.
+func TestApplyToEachKindOfConsumer(t *testing.T) {
+	input := trace(t, 0, stream{"u", 500, 0, 180, 0.025, 1}, stream{"bot", 1, 0, 180, 1.0 / 15, 1})
+	later := trace(t, 0, stream{"u", 500, 0, 180, 0.025 / 4, 1}, stream{"bot", 1, 0, 180, 1.0 / 60, 1})
+	for _, choice := range []plan.Choice{plan.Threads, plan.Overflow, plan.ShareGroup} {
+		d := plan.Demand{ConsumerRate: 20, PerThread: choice == plan.Threads, Partitions: 4, Choice: choice}
+		a, err := plan.Advise(t.Context(), input, java(t), d)
+		assert.NilError(t, err)
+		p := a.Plans[0]
+		assert.Assert(t, p.Feasible && p.Choice == choice, summary(a))
+		assertFitsOwnInput(t, a, input)
+
+		load, err := a.Apply(later, java(t))
+		assert.NilError(t, err)
+		want := 4 * p.Utilisation
+		if choice == plan.Overflow {
+			want = busiestConsumer(t, a.Routing, p.Consumers, later, placement.Records, time.Minute) / 60 / 20
+		}
+		assert.Check(t, !load.Fits && near(load.Utilisation, want, 0.02), "%s: %+v, want %g", choice, load, want)
+	}
+}
+
+// A new key of 30/s exceeds its one thread, although its consumer has threads to spare.
+func TestApplyGivesAKeyOneThread(t *testing.T) {
+	d := plan.Demand{ConsumerRate: 20, PerThread: true, Partitions: 2}
+	a := adviseTrace(t, d, 0, stream{"u", 500, 0, 120, 0.005, 1})
+	assert.Assert(t, a.Plans[0].Threads > 5, summary(a))
+	load, err := a.Apply(trace(t, 0, stream{"u", 500, 0, 120, 0.05, 1}, stream{"bot", 1, 0, 120, 1.0 / 30, 1}), java(t))
+	assert.NilError(t, err)
+	assert.Check(t, !load.Fits && near(load.Utilisation, 1.5, 0.02), "%+v", load)
+}
+
 // A load above the limit fits only if the sample is too small to be sure of it.
 func TestApplyAllowsForSamplingError(t *testing.T) {
 	a := adviseTrace(t, plan.Demand{ConsumerRate: 100}, 0, stream{"u", 500, 0, 600, 0.02, 1})
@@ -94,7 +126,7 @@ func invalidField(err error) string {
 
 func TestApplyNeedsARouting(t *testing.T) {
 	hot := stream{"bot", 1, 0, 60, 0.1, 1}
-	infeasible := adviseTrace(t, plan.Demand{ConsumerRate: 5, KeepOrder: true}, 0, hot)
+	infeasible := adviseTrace(t, plan.Demand{ConsumerRate: 5}, 0, hot)
 	_, err := infeasible.Apply(trace(t, 0, hot), java(t))
 	assert.Equal(t, invalidField(err), "plans")
 

@@ -31,21 +31,7 @@ func (p *Planner) Unchanged(n int) Baseline {
 }
 
 func (p *Planner) unchanged(n int) allocation {
-	a := keyHash(n)
-	a.consumers = min(n, cmp.Or(p.demand.Consumers, n))
-	return a
-}
-
-// Recommended returns an experiment with the traffic of c and the plan that [Planner.Advise] recommended, which must
-// be feasible.
-func (p *Planner) Recommended(c *Comparison) *bench.Experiment {
-	a := *p.best.allocation
-	e := *c.Experiment
-	e.Topic.Partitions = a.partitions
-	e.Group.Consumers = a.consumers
-	e.Strategies = []strategy.Strategy{p.strategy(a)}
-	e.Kafka = p.poll.kafka()
-	return &e
+	return withGroup(n, min(n, cmp.Or(p.demand.Consumers, n)))
 }
 
 // A Comparison is an experiment with key hashing, salting and, if there are several partitions, isolation.
@@ -194,7 +180,7 @@ func (p *Planner) salted(hashed allocation) allocation {
 		salts = max(salts, ceil(4*p.top[0].peak/p.demand.ConsumerRate/p.enough(hashed)))
 	}
 	// Consecutive partitions tend to have the same consumer, so a smaller group needs more salts.
-	salts = min(salts*ceil(float64(n)/float64(hashed.consumers)), n)
+	salts = min(salts*hashed.partitionsPerConsumer(), n)
 	return p.fewestKeys(hashed, maxTreatedKeys, func(a *allocation, top []topKey) {
 		for _, hot := range top {
 			r := route{key: hot.key}

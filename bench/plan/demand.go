@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"github.com/keyspread/keyspread/bench/units"
+
 	"cmp"
 	"fmt"
 	"math"
@@ -28,28 +30,37 @@ type Demand struct {
 	GrowthPerYear float64 `json:"growthPerYear,omitempty"` // compound growth; 0.3 means 30% per year
 	HorizonYears  float64 `json:"horizonYears,omitempty"`  // how long the plan must last
 
-	ConsumerRate  float64 `json:"consumerRate"`            // throughput of one consumer
-	PartitionRate float64 `json:"partitionRate,omitempty"` // throughput of one partition
+	ConsumerRate float64 `json:"consumerRate"` // throughput of one consumer, or of one thread
+	// PerThread says that ConsumerRate is for one thread whose handler mostly waits, so that threads multiply it.
+	PerThread bool `json:"perThread,omitempty"`
+	// PartitionRate is the write throughput of one partition, in either unit. The default is 10 MB/s, which applies
+	// only if record sizes are known.
+	PartitionRate units.Rate `json:"partitionRate,omitzero"`
+	Producers     int        `json:"producers"` // number of producer instances, which only overflow depends on; default 1
 
 	OutageSeconds float64 `json:"outageSeconds,omitempty"` // length of a consumer outage to recover from
 	DrainSeconds  float64 `json:"drainSeconds,omitempty"`  // time allowed to clear the resulting backlog
 
 	Utilisation       float64 `json:"utilisation"`                 // of any partition or consumer; default 0.8
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
-	KeepOrder         bool    `json:"keepOrder,omitempty"`         // rules out strategies that reorder a key's records
-	Choice            Choice  `json:"choice,omitempty"`            // overrides the recommendation
+	AllowReorder      bool    `json:"allowReorder,omitempty"`      // hot keys may lose their order
+	Choice            Choice  `json:"choice,omitempty"`            // used even if it reorders or fails its back-test
 	TableOnly         bool    `json:"tableOnly,omitempty"`         // rules out reserved partitions for hot keys
-	PerTenant         bool    `json:"perTenant,omitempty"`         // dedicate partitions to large tenants, and set quotas
+
+	// Keys must stay on their partitions if the topic is compacted, or is joined with another by partition.
+	Compacted bool `json:"compacted,omitempty"`
+	Joined    bool `json:"joined,omitempty"`
 
 	Replication      int     `json:"replication,omitempty"` // replication factor; default 3
 	RetentionSeconds float64 `json:"retentionSeconds,omitempty"`
 	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
 
 	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
-	Consumers  int `json:"consumers,omitempty"`  // size of the consumer group today, which a plan may change
+	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition
 
 	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 1000
 	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
+	MaxThreads    int `json:"maxThreads"`             // per consumer; default 32
 
 	Cluster *cluster.Assignment `json:"-"` // brokers and existing partitions; may be nil
 	Seed    uint64              `json:"-"` // affects only the simulated metrics
@@ -60,16 +71,22 @@ const (
 	defaultUtilisation   = 0.8
 	DefaultReplication   = 3
 	DefaultMaxPartitions = 1000
+	DefaultMaxThreads    = 32
 	defaultWindow        = time.Minute
 
 	MaxPartitions = 4000 // upper limit of Demand.MaxPartitions
 )
+
+// DefaultPartitionRate returns 10 MB/s. Managed services state about 5 to 15 MB/s.
+func DefaultPartitionRate() units.Rate { return units.Rate{PerSecond: 10e6, Bytes: true} }
 
 func (d *Demand) setDefaults() {
 	d.By = cmp.Or(d.By, placement.Records)
 	d.Utilisation = cmp.Or(d.Utilisation, defaultUtilisation)
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
 	d.MaxPartitions = cmp.Or(d.MaxPartitions, DefaultMaxPartitions)
+	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
+	d.Producers = cmp.Or(d.Producers, 1)
 }
 
 // A bound is the valid range of a field.
@@ -93,8 +110,10 @@ func (d *Demand) check() error {
 	switch {
 	case d.By != placement.Records && d.By != placement.Bytes:
 		return finding.Invalid("by", "use records or bytes", "the unit %q is unknown", d.By)
-	case !slices.Contains([]Choice{"", Unchanged, Pinned, Salted}, d.Choice):
-		return finding.Invalid("choice", "use unchanged, pinned or salted", "%q cannot be selected", d.Choice)
+	case d.Choice == Unchanged && d.Partitions == 0:
+		return finding.Invalid("partitions", "give today's count", "the choice %s is for an existing topic", d.Choice)
+	case d.Choice != "" && !slices.Contains(Choices(false), d.Choice):
+		return finding.Invalid("choice", fmt.Sprint("use one of ", Choices(false)), "%q is unknown", d.Choice)
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
 		return finding.Invalid("drainSeconds", "set the time to catch up", "an outage needs a drain time")
 	case d.MaxPartitions > 0 && d.Partitions > d.MaxPartitions && d.Partitions <= MaxPartitions:
@@ -111,7 +130,7 @@ func (d *Demand) check() error {
 	}
 	for _, b := range []bound{
 		{"rate", d.Rate, traffic.MinRate, maxRate, perSecond},
-		{"partitionRate", d.PartitionRate, slowest, maxRate, perSecond},
+		{"partitionRate", d.PartitionRate.PerSecond, 1e-4, maxRate, "/s"},
 		{"utilisation", d.Utilisation, 0.01, 1, ""},
 		{"windowSeconds", d.WindowSeconds, 0.001, longest, " s"},
 		{"growthPerYear", d.GrowthPerYear, -0.999, 1e100, " per year"},
@@ -126,6 +145,8 @@ func (d *Demand) check() error {
 		{"maxPartitions", float64(d.MaxPartitions), 1, MaxPartitions, ""},
 		{"consumers", float64(d.Consumers), 0, math.MaxInt32, ""},
 		{"maxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
+		{"maxThreads", float64(d.MaxThreads), 1, 10_000, ""},
+		{"producers", float64(d.Producers), 1, 10_000, ""},
 	} {
 		if err := b.check(); err != nil && b.value != 0 {
 			return err
@@ -146,6 +167,10 @@ func (d *Demand) checkRates() error {
 	if rate := d.recordRate(); !(rate >= traffic.MinRate && rate <= traffic.MaxRate) {
 		return finding.Invalid("growthPerYear", "use less growth or a shorter horizon",
 			"a future rate of %.3g records/s is out of range", rate)
+	}
+	if byBytes := d.By == placement.Bytes; d.PartitionRate.PerSecond > 0 && d.PartitionRate.Bytes != byBytes &&
+		d.RecordBytes == 0 {
+		return finding.Invalid("recordBytes", "give the mean size", "the partition rate is in another unit than the others")
 	}
 	if seconds := 1 / d.serviceRate(); d.By == placement.Bytes && seconds > maxProcessingSeconds {
 		return finding.Invalid("consumerRate", "use a higher rate or smaller records",
@@ -183,17 +208,33 @@ func (d *Demand) recovery() float64 {
 	return 1 + d.OutageSeconds/d.DrainSeconds
 }
 
-// consumerLimit returns the highest rate that a plan may give one consumer.
+// consumerLimit returns the highest rate that a plan may give a consumer with one thread.
 func (d *Demand) consumerLimit() float64 { return d.ConsumerRate * min(d.Utilisation, 1/d.recovery()) }
 
-// partitionLimit returns the highest rate that a plan may give one partition. It cannot exceed the
-// consumer limit, because one consumer reads each partition.
-func (d *Demand) partitionLimit() float64 {
-	if d.PartitionRate == 0 {
-		return d.consumerLimit()
+// writeRate returns the throughput of one partition. It is infinite if that is unknown.
+func (d *Demand) writeRate() float64 {
+	rate := cmp.Or(d.PartitionRate, DefaultPartitionRate())
+	switch {
+	case rate.Bytes == (d.By == placement.Bytes):
+		return rate.PerSecond
+	case !rate.Bytes:
+		return rate.PerSecond * d.recordBytes()
+	case d.RecordBytes > 0:
+		return rate.PerSecond / d.RecordBytes
 	}
-	return min(d.consumerLimit(), d.PartitionRate*d.Utilisation)
+	return math.Inf(1)
 }
+
+// limitsBytes reports whether the throughput of a partition is in bytes.
+func (d *Demand) limitsBytes() bool { return cmp.Or(d.PartitionRate, DefaultPartitionRate()).Bytes }
+
+// writeLimit returns the highest rate that a plan may write to one partition.
+func (d *Demand) writeLimit() float64 { return d.writeRate() * d.Utilisation }
+
+// partitionLimit returns the highest rate for a partition whose consumer has one thread.
+func (d *Demand) partitionLimit() float64 { return min(d.consumerLimit(), d.writeLimit()) }
+
+func (d *Demand) keysMustStay() bool { return d.Compacted || d.Joined }
 
 // roundingSlack is the relative tolerance for floating-point error.
 const roundingSlack = 1e-9

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -45,6 +46,10 @@ type estimate struct {
 	top     []topKey  // largest first
 
 	steadyByCount map[int][]load // caches steady, summed by partition
+	overflow      overflowReplay
+	// inBytes is for a demand in records whose partitions have a limit in bytes, and is otherwise nil. Its rates count
+	// each record by its size relative to the mean.
+	inBytes *estimate
 }
 
 // A window holds the rates during one span. Variances describe the difference from another sample.
@@ -228,6 +233,9 @@ func (t *estimate) loads(a allocation) [][]load {
 			divide(loads[i], a.home(t.digests, r.key), t.loadOf(r.key, w), -1)
 			divide(loads[i], r.partitions, t.loadOf(r.key, w), 1)
 		}
+		if a.overflow != nil {
+			t.divert(loads[i], a, i)
+		}
 	}
 	return loads
 }
@@ -290,15 +298,22 @@ func (t *estimate) partitionRates(a allocation) (rates [][]float64) {
 
 // highestRate returns the highest rate of any owner. For a measured trace, it is exact and covers every window.
 func (t *estimate) highestRate(a allocation, o owners) (highest float64) {
-	if !t.measured || t.bucket > 0 {
+	if !t.measured || t.bucket > 0 || a.overflow != nil && t.aggregated() {
 		for _, loads := range t.loads(a) {
 			highest = max(highest, slices.Max(ratesOf(o.sum(loads))))
 		}
 		return highest
 	}
+	if a.overflow != nil {
+		return slices.Max(t.diverted(a).peaks(len(o), func(p int) int { return o[p] })) * t.scale
+	}
 	now, partitionsOf := make([]float64, len(o)), a.router(t.digests)
+	known := make([][]int, t.keys)
 	for range t.slide(func(key int, amount float64) {
-		partitions := partitionsOf(key)
+		if known[key] == nil {
+			known[key] = partitionsOf(key)
+		}
+		partitions := known[key]
 		for _, p := range partitions {
 			now[o[p]] += amount / float64(len(partitions))
 			highest = max(highest, now[o[p]])
@@ -306,4 +321,13 @@ func (t *estimate) highestRate(a allocation, o owners) (highest float64) {
 	}) {
 	}
 	return highest * t.scale
+}
+
+// written returns the highest rate of any partition, for a comparison with its write limit.
+func (t *estimate) written(a allocation) float64 {
+	w := cmp.Or(t.inBytes, t)
+	if w != t && len(w.top) > 0 && w.top[0].peak > 2*slices.Max(t.rates(w.top[0].key)) {
+		a.overflow = nil // The router counts records, so it would overlook a key with few but large ones.
+	}
+	return w.highestRate(a, a.eachPartition())
 }

@@ -23,14 +23,14 @@ func Example() {
 		}
 	}
 	advice, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, partition.Topic{Partitions: 6},
-		plan.Demand{Rate: 9000, ConsumerRate: 2500})
+		plan.Demand{Rate: 9000, ConsumerRate: 2500, AllowReorder: true})
 	if err != nil {
 		log.Fatal(err)
 	}
 	best := advice.Plans[0]
-	fmt.Println(best.Feasible, best.Choice, best.Partitions, best.HotKeys[0].Key.Reveal())
-	fmt.Println(advice.Plans[1].Choice, advice.Plans[1].Obstacle)
+	fmt.Println(best.Feasible, best.Choice, best.Partitions, best.KeepsOrder)
+	fmt.Println(advice.Plans[1].Choice, advice.Plans[1].Obstacle, advice.Oversized.Key.Reveal())
 	// Output:
-	// true salted 6 customer-7
-	// unchanged key-too-large
+	// true overflow 6 false
+	// unchanged key-too-large customer-7
 }

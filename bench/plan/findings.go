@@ -2,89 +2,124 @@ package plan
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// obstacle returns the reason why an option is infeasible, or "".
-func (p *Planner) obstacle(o option) Obstacle {
-	switch {
-	case o.allocation == nil && p.oversizedKey(o.method) != nil:
-		return KeyTooLarge
-	case o.allocation == nil:
-		return NeedsPartitions
-	case o.slow && p.demand.tooSlow():
-		return SlowProcessing
-	case o.slow:
-		return SlowQueues
-	case p.breaksOrder(o):
-		return BreaksOrder
-	case p.lacksConsumers(o):
-		return NeedsConsumers
+// risks lists the weaknesses of the first plan, the most important first.
+func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []finding.Finding, err error) {
+	if r.obstacle == Contradicted {
+		return []finding.Finding{contradiction(r.simulated, plan.Utilisation)}, nil
 	}
-	return ""
-}
-
-// oversizedKey returns the largest key that a method leaves on one partition, if that key is why no count fits.
-func (p *Planner) oversizedKey(m method) *HotKey {
-	key, rate := 0, 0.0
-	if m != saltKeys && len(p.top) > 0 {
-		key, rate = p.top[0].key, p.top[0].peak
+	if r.obstacle != "" {
+		return nil, nil
 	}
-	if p.null >= 0 && p.digests.Rule(p.null).Decides() && slices.Max(p.rates(p.null)) > rate {
-		key = p.null
-		rate = slices.Max(p.rates(p.null))
-	}
-	if d := p.demand; d.throughputBound() > d.MaxPartitions || rate <= dedicatedFraction*d.partitionLimit() {
-		return nil
-	}
-	return new(p.hotKey(key, rate, nil))
-}
-
-// risks lists the weaknesses of one plan.
-func (p *Planner) risks(a allocation, simulated *bench.Result) (list []finding.Finding) {
 	add := func(f finding.Finding) { list = append(list, f) }
-	d, group := p.demand, int64(p.demand.Consumers)
-	if evictions := simulated.Highest("evictions"); evictions > 0 {
-		add(Contradiction(simulated, p.utilisation(a)))
+	d, a := p.demand, *r.allocation
+	if plan.Poll != nil {
+		add(p.pollFinding(plan.Poll))
 	}
-	if d.Consumers > a.partitions {
-		add(finding.Finding{Code: finding.GroupTooLarge, Count: group - int64(a.partitions), Total: group})
-	} else if d.Consumers > a.consumers {
-		// More consumers than planned can be worse, because the assignor then combines other partitions.
-		reassigned := a
-		reassigned.consumers = d.Consumers
-		if u := p.utilisation(reassigned); u > d.Utilisation {
-			add(finding.Finding{Code: finding.GroupOverloaded, Count: int64(a.consumers), Total: group, Value: u})
+	if p.aboveLimit(r) {
+		highest := max(plan.Utilisation, p.written(a)/d.writeRate())
+		add(finding.Finding{Code: finding.AboveLimit, Value: highest, Limit: d.Utilisation})
+	}
+	list = append(list, p.keyRisks(r)...)
+	if a.overflow != nil {
+		more, err := p.producerRisks(ctx, a)
+		if err != nil {
+			return nil, err
 		}
+		list = append(list, more...)
 	}
-	if p.measured && p.replays() && simulated.UtilisationMax > 1 &&
+	largest := DefaultPartitionRate().PerSecond / plan.HottestRate // record size, in bytes
+	if math.IsInf(d.writeRate(), 1) && largest < assumedRecordBytes {
+		add(finding.Finding{Code: finding.UnknownSize, Value: plan.HottestRate, Limit: largest})
+	}
+	if d.Consumers > plan.Consumers {
+		idle := int64(d.Consumers - plan.Consumers)
+		add(finding.Finding{Code: finding.GroupTooLarge, Count: idle, Total: int64(d.Consumers)})
+	}
+	if p.measured && p.replays() && r.simulated.UtilisationMax > 1 &&
 		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
-		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: simulated.UtilisationMax})
+		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: r.simulated.UtilisationMax})
 	}
-	if a.partitions == d.Partitions && a.table == nil && a.tenants == nil && p.hashRisk(a) > maxHashRisk {
-		add(finding.Finding{Code: finding.LuckyHash, Value: p.hashRisk(a)})
+	step := p.resolution()
+	if p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
+		add(finding.Finding{Code: finding.RoundedTimes, Duration: time.Duration(step)})
 	}
 	if slices.ContainsFunc(a.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
 		add(finding.Finding{Code: finding.EmptyKeyRouted})
 	}
-	if c := p.demand.Cluster; c != nil && a.partitions < len(c.Brokers) {
+	if d.Cluster != nil && a.partitions < len(d.Cluster.Brokers) {
 		add(finding.Finding{Code: finding.FewPartitions})
 	}
-	if a.table != nil && p.source.KeySpace != nil {
+	if d.Partitions > 0 {
+		list = append(list, placement.GrowthFindings(p.source.Client, d.Partitions, a.partitions)...)
+		if moved := *plan.KeysMovedShare; moved > 0 {
+			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
+		}
+	}
+	return list, nil
+}
+
+// keyRisks says what other hot keys would do to a remedy.
+func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
+	add := func(f finding.Finding) { list = append(list, f) }
+	a := *r.allocation
+	if r.backtest != nil && !r.backtest.Passed {
+		add(finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
+	}
+	switch {
+	case a.overflow != nil:
+	case p.threatened(a):
+		key, surge := p.largestSurge()
+		name := p.source.Keys.Name(key, p.source.Encoding)
+		f := finding.Finding{Code: finding.HotKeysChange, Name: name, Value: surge / p.demand.ConsumerRate}
+		if d := p.demand; !d.keysMustStay() && !d.AllowReorder && d.Choice == "" {
+			f.Subject = string(Overflow)
+		}
+		add(f)
+	case a.table != nil && p.source.KeySpace != nil:
 		add(finding.Finding{Code: finding.SyntheticRouting})
+	case a.table != nil && r.backtest == nil:
+		add(finding.Finding{Code: finding.UntestedTable})
+	case a.table == nil && a.tenants == nil && !p.keysAreStable() && !p.aboveLimit(r):
+		if risk := p.hashRisk(a); risk > maxHashRisk {
+			add(finding.Finding{Code: finding.LuckyHash, Value: risk})
+		}
 	}
 	return list
 }
 
-// Contradiction returns the blocker for a plan that fails in a simulation, despite its calculated utilisation.
-func Contradiction(simulated *bench.Result, calculated float64) finding.Finding {
+// producerRisks says how overflow depends on the number of producers.
+func (p *Planner) producerRisks(ctx context.Context, a allocation) (list []finding.Finding, err error) {
+	producers := int64(a.overflow.Producers)
+	if most := int64(p.maxProducers(a.overflow)); producers > most {
+		list = append(list, finding.Finding{Code: finding.SparseProducers, Count: producers, Total: most})
+	}
+	fewer, err := p.simulate(ctx, misjudged(a, 0.5), p.demand.Seed)
+	if err != nil {
+		return nil, err
+	}
+	return append(list, finding.Finding{
+		Code: finding.ProducerCount, Count: producers, Value: p.utilisation(misjudged(a, 2)), Limit: *fewer.DivertedShare,
+	}), nil
+}
+
+// contradiction returns the blocker for a plan that fails in its simulation, despite its calculated utilisation.
+func contradiction(simulated *bench.Result, calculated float64) finding.Finding {
+	if f, found := finding.Find(simulated.Findings, finding.LocksExpire); found {
+		f.Severity = finding.Blocker
+		return f
+	}
 	f := finding.Finding{
 		Code: finding.PlanContradicted, Severity: finding.Blocker,
 		Count: int64(simulated.Highest("evictions")), Value: simulated.LoadMax, Limit: calculated,
@@ -121,26 +156,20 @@ func (p *Planner) doubts() (list []finding.Finding) {
 	listsKeys := slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys })
 	if p.capped {
 		add(finding.Finding{Code: finding.HiddenBursts, Count: traffic.MaxHotKeys})
-	} else if p.bucket > 0 && (!listsKeys || d.PerTenant) {
+	} else if p.bucket > 0 && (!listsKeys || d.Choice == PerTenant) {
 		add(finding.Finding{Code: finding.HiddenBursts})
 	}
 	return list
 }
 
-// inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan with n
-// partitions.
-func (p *Planner) inputFindings(n int) []finding.Finding {
+// inputFindings returns the findings of the traffic, and the blockers that follow from them for a plan.
+func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
+	n := plan.Partitions
 	list := slices.Clone(p.source.Findings)
-	keys := p.source.Keys
-	total, _ := keys.Total()
-	if p.demand.PerTenant { // The pools are sized as if each key had one tenant.
+	total, _ := p.source.Keys.Total()
+	if plan.Choice == PerTenant {
 		list = slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Code == finding.SharedKeys })
-		shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
-		if found || p.null >= 0 && ofOtherTenants(keys, p.null) > total/100 {
-			shared.Code = finding.SharedKeys
-			shared.Severity = finding.Blocker
-			list = append(list, shared)
-		}
+		list = append(list, p.tenantFindings()...)
 	}
 
 	// Sampling noise looks like skew, and could be the only reason to change the partition count.
@@ -158,6 +187,19 @@ func (p *Planner) inputFindings(n int) []finding.Finding {
 	return list
 }
 
+// tenantFindings returns a blocker if keys have several tenants. The pools are sized as if each key had one.
+func (p *Planner) tenantFindings() []finding.Finding {
+	keys := p.source.Keys
+	total, _ := keys.Total()
+	shared, found := finding.Find(traffic.KeyFindings(keys), finding.SharedKeys)
+	if !found && (p.null < 0 || ofOtherTenants(keys, p.null) <= total/100) {
+		return nil
+	}
+	shared.Code = finding.SharedKeys
+	shared.Severity = finding.Blocker
+	return []finding.Finding{shared}
+}
+
 // ofOtherTenants counts the records of a key that do not belong to its first tenant.
 func ofOtherTenants(keys *partition.KeyTable, key int) (records int64) {
 	for load := range keys.Tenants(key) {
@@ -166,42 +208,4 @@ func ofOtherTenants(keys *partition.KeyTable, key int) (records int64) {
 		}
 	}
 	return records
-}
-
-// traceRisks lists what the replay and the back-test say about the best plan.
-func (p *Planner) traceRisks(best option, backtest *Backtest) (list []finding.Finding) {
-	step := p.resolution()
-	if p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
-		list = append(list, finding.Finding{Code: finding.RoundedTimes, Duration: time.Duration(step)})
-	}
-	switch {
-	case backtest == nil:
-	case backtest.HotKeysChanged && best.table != nil:
-		list = append(list, finding.Finding{Code: finding.HotKeysChange})
-	case !backtest.Passed:
-		list = append(list, finding.Finding{Code: finding.BacktestFailed})
-	}
-	return list
-}
-
-// narrowFit returns the smallest count that fits the sample but was rejected as a risk, or nil.
-func (p *Planner) narrowFit(options []option, counts []Count) *NarrowFit {
-	i := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && o.allocation != nil })
-	if i < 0 || p.source.KeySpace != nil || p.demand.LatencyP99Seconds > 0 {
-		return nil
-	}
-	n := p.demand.Partitions
-	first := slices.IndexFunc(counts, func(c Count) bool { return c.Imbalance <= c.Allowed })
-	if n == 0 && first >= 0 {
-		n = counts[first].Partitions
-	}
-	a := keyHash(n)
-	if n == 0 || n >= options[i].partitions || p.fullness(a) > 1 || p.fits(a) {
-		return nil
-	}
-	fit := &NarrowFit{Partitions: n, Utilisation: p.utilisation(a)}
-	if risk := p.hashRisk(a); risk > maxHashRisk {
-		fit.HashRisk = risk
-	}
-	return fit
 }

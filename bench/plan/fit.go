@@ -13,8 +13,16 @@ import (
 // A fitter tests allocations against the limits of a demand.
 type fitter struct {
 	*estimate
-	demand *Demand
-	usable float64 // fraction of the limits that may be used; below 1 for headroom or lower latency
+	demand       *Demand
+	usable       float64 // fraction of the limits that may be used; below 1 for headroom or lower latency
+	minConsumers int     // a plan does not shrink today's group
+}
+
+// with returns a fitter for a changed copy of the demand.
+func (f fitter) with(change func(*Demand)) fitter {
+	f.demand = new(*f.demand)
+	change(f.demand)
+	return f
 }
 
 const (
@@ -33,51 +41,133 @@ type constraint struct {
 	limit float64
 }
 
-func (f fitter) partitionLimit() float64 {
-	return f.usable * f.demand.partitionLimit() * (1 + roundingSlack)
+// withoutMargin returns a fitter whose limits are the full capacity.
+func (f fitter) withoutMargin() fitter {
+	f.usable = 1
+	return f.with(func(d *Demand) {
+		d.Utilisation = 1
+		d.OutageSeconds = 0
+	})
 }
-func (f fitter) consumerLimit() float64 {
+
+// threadLimit returns the highest rate for one thread, and therefore for one key on one partition.
+func (f fitter) threadLimit() float64 {
 	return f.usable * f.demand.consumerLimit() * (1 + roundingSlack)
 }
 
+func (f fitter) consumerLimit(a allocation) float64 { return f.threadLimit() * float64(a.threads) }
+
+// partitionLimit cannot exceed the consumer limit, because one consumer reads each partition.
+func (f fitter) partitionLimit(a allocation) float64 {
+	return min(f.consumerLimit(a), f.writeLimit())
+}
+
+func (f fitter) writeLimit() float64 { return f.usable * f.demand.writeLimit() * (1 + roundingSlack) }
+
 func (f fitter) constraints(a allocation) []constraint {
-	list := []constraint{{a.eachPartition(), f.partitionLimit()}}
+	list := []constraint{{a.eachPartition(), f.partitionLimit(a)}}
 	if a.consumers < a.partitions {
 		for _, o := range a.assignments() {
-			list = append(list, constraint{o, f.consumerLimit()})
+			list = append(list, constraint{o, f.consumerLimit(a)})
 		}
 	}
 	return list
 }
 
-// fits reports whether an allocation is within the limits, allowing for the hash and for sampling error.
-func (f fitter) fits(a allocation) bool { return f.hashRisk(a) <= maxHashRisk && f.fitsTheseKeys(a) }
-
-func (f fitter) fitsTheseKeys(a allocation) bool {
-	return f.samplingRisk(a) <= maxSamplingRisk && f.fullness(a) <= 1
+// exceedsCapacity reports whether even perfectly balanced load would not fit.
+func (f fitter) exceedsCapacity(a allocation) bool {
+	return f.peakRate() > min(float64(a.partitions)*f.partitionLimit(a), float64(a.consumers)*f.consumerLimit(a))
 }
 
-// canKeep reports whether a is the existing topic and has room to spare. Adding partitions cannot be undone, so
-// the risk of other keys is then only a warning.
-func (f fitter) canKeep(a allocation) bool {
-	return a.partitions == f.demand.Partitions && a.table == nil && !f.demand.PerTenant &&
-		f.samplingRisk(a) <= maxSamplingRisk && f.fullness(a) <= 0.95
+// fitsTheseKeys reports whether the traffic, exactly as it was sampled, is within the limits.
+func (f fitter) fitsTheseKeys(a allocation) bool { return f.mayFit(a) && f.fullness(a) <= 1 }
+
+// fitsAnotherSample also allows for sampling error.
+func (f fitter) fitsAnotherSample(a allocation) bool {
+	return f.mayFit(a) && f.samplingRisk(a) <= maxSamplingRisk && f.fullness(a) <= 1
 }
 
-// fullness returns the highest rate of any partition or consumer as a fraction of its limit.
+// isSafe also allows for other keys becoming as hot.
+func (f fitter) isSafe(a allocation) bool {
+	return !f.exceedsCapacity(a) && f.suitsOtherKeys(a) && f.fitsAnotherSample(a)
+}
+
+// mayFit rules out most allocations without a pass over all keys or records.
+func (f fitter) mayFit(a allocation) bool {
+	tolerance := 1.0
+	if f.measured { // The estimated windows can be a little busier than the real ones.
+		tolerance = 1.1
+	}
+	if f.exceedsCapacity(a) || !a.shared && f.busiestKey(a) > tolerance*f.threadLimit() {
+		return false
+	}
+	loads := f.loads(a)
+	for _, c := range f.constraints(a) {
+		for _, inWindow := range loads {
+			if slices.Max(ratesOf(c.sum(inWindow))) > tolerance*c.limit {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// fullness returns the highest rate of any partition, consumer or thread as a fraction of its limit.
 func (f fitter) fullness(a allocation) (highest float64) {
 	for _, c := range f.constraints(a) {
 		highest = max(highest, f.highestRate(a, c.owners)/c.limit)
 	}
+	if a.hasThreads() {
+		highest = max(highest, f.busiestKey(a)/f.threadLimit())
+	}
+	if f.inBytes != nil {
+		highest = max(highest, f.written(a)/f.writeLimit())
+	}
 	return highest
 }
 
-// utilisation returns the highest utilisation of any consumer.
-func (f fitter) utilisation(a allocation) (highest float64) {
+// utilisation returns the highest utilisation of any consumer, or of the one thread that a key can use.
+func (f fitter) utilisation(a allocation) float64 {
+	perThread := f.busiestConsumer(a) / float64(a.threads)
+	if a.hasThreads() {
+		perThread = max(perThread, f.busiestKey(a))
+	}
+	return perThread / f.demand.ConsumerRate
+}
+
+// busiestConsumer returns the highest rate of any consumer.
+func (t *estimate) busiestConsumer(a allocation) (highest float64) {
 	for _, o := range a.assignments() {
-		highest = max(highest, f.highestRate(a, o)/f.demand.ConsumerRate)
+		highest = max(highest, t.highestRate(a, o))
 	}
 	return highest
+}
+
+// busiestKey returns the highest rate that one key sends to one partition, where it has one thread. With overflow,
+// any key may fill a partition.
+func (t *estimate) busiestKey(a allocation) (highest float64) {
+	if a.overflow != nil {
+		return t.highestRate(a, a.eachPartition())
+	}
+	partitionsOf := a.router(t.digests)
+	for _, k := range t.top {
+		if k.peak <= highest {
+			break
+		}
+		highest = max(highest, k.peak/float64(len(partitionsOf(k.key))))
+	}
+	return highest
+}
+
+// largestKey returns the key that has the highest rate in any window, among those that have one partition.
+func (t *estimate) largestKey() (key int, rate float64) {
+	if len(t.top) > 0 {
+		key, rate = t.top[0].key, t.top[0].peak
+	}
+	if t.null >= 0 && t.digests.Rule(t.null).Decides() && slices.Max(t.rates(t.null)) > rate {
+		return t.null, slices.Max(t.rates(t.null))
+	}
+	return key, rate
 }
 
 // samplingRisk estimates the probability that another sample of the same traffic exceeds a limit. It treats loads
@@ -110,13 +200,13 @@ func (f fitter) exceeds(l load, limit float64, w *window) float64 {
 }
 
 // mustSalt reports whether the largest key would not fit even if it had a partition to itself.
-func (f fitter) mustSalt() bool {
+func (f fitter) mustSalt(a allocation) bool {
 	if len(f.top) == 0 {
 		return false
 	}
 	w := f.windows[floats.MaxIdx(f.top[0].rates)]
 	alone := f.ownerLoads(allocation{}, owners{0}, w, []load{f.loadOf(f.top[0].key, w)})[0]
-	return f.exceeds(alone, f.partitionLimit(), w) > maxSamplingRisk
+	return f.exceeds(alone, f.partitionLimit(a), w) > maxSamplingRisk
 }
 
 // ownerLoads sums the partition loads of a window by owner, as expected in another sample.
@@ -153,7 +243,15 @@ const weightOfPeak = 1e12
 
 // hashRisk estimates the probability that the hashed keys exceed a limit if they are placed at random. A count
 // with a high risk fits only by luck. Routed keys are left out, because a new table would move them.
-func (f fitter) hashRisk(a allocation) (highest float64) {
+func (f fitter) hashRisk(a allocation) float64 { return f.estimateHashRisk(a, []int64{200, 2000}) }
+
+// suitsOtherKeys reports whether the hash risk is acceptable. A few placements rule out most allocations.
+func (f fitter) suitsOtherKeys(a allocation) bool {
+	return f.estimateHashRisk(a, []int64{16, 200, 2000}) <= maxHashRisk
+}
+
+// estimateHashRisk uses the next number of placements only while the result is close to maxHashRisk.
+func (f fitter) estimateHashRisk(a allocation, placements []int64) (highest float64) {
 	unit := f.peakRate() / weightOfPeak
 	for _, i := range f.riskWindows(a) {
 		w := f.windows[i]
@@ -162,11 +260,18 @@ func (f fitter) hashRisk(a allocation) (highest float64) {
 			weights.Add(int64(k.rates[i] / unit))
 		}
 		risk := func(bins int, limit float64) float64 {
-			return overloadRisk(weights, bins, min((limit-(w.unkeyed+w.total.unseen)/float64(bins))/unit, 2*weightOfPeak))
+			room := limit - (w.unkeyed+w.total.unseen)/float64(bins)
+			return overloadRisk(weights, bins, min(room/unit, 2*weightOfPeak), placements)
 		}
-		highest = max(highest, risk(a.hashed, f.partitionLimit()))
-		if each := ceil(float64(a.partitions) / float64(a.consumers)); each > 1 {
-			highest = max(highest, risk(a.partitions/each, f.consumerLimit()))
+		highest = max(highest, risk(a.hashed, f.partitionLimit(a)))
+		if each := a.partitionsPerConsumer(); each > 1 {
+			// Some consumers have one partition fewer. Each kind adds risk in proportion to its partitions.
+			full := float64(each*(a.partitions-(each-1)*a.consumers)) / float64(a.partitions)
+			ofGroup := full * risk(a.partitions/each, f.consumerLimit(a))
+			if full < 1 {
+				ofGroup += (1 - full) * risk(a.partitions/(each-1), f.consumerLimit(a))
+			}
+			highest = max(highest, ofGroup)
 		}
 		if highest > maxHashRisk {
 			break
@@ -206,10 +311,9 @@ func (t *estimate) tail(w *window) *stats.Weights {
 	return w.tail
 }
 
-// overloadRisk returns the share of random placements in which a bin exceeds the limit. It draws more placements
-// only while the result is close to maxHashRisk.
-func overloadRisk(weights *stats.Weights, bins int, limit float64) (risk float64) {
-	for _, placements := range []int64{200, 2000} {
+// overloadRisk returns the share of random placements in which a bin exceeds the limit.
+func overloadRisk(weights *stats.Weights, bins int, limit float64, stages []int64) (risk float64) {
+	for _, placements := range stages {
 		overloads, _ := weights.CountOverloads(bins, int64(limit)+1, placements, searchSeed)
 		risk = float64(overloads) / float64(placements)
 		if low, high := stats.Wilson(overloads, placements); low > maxHashRisk || high < maxHashRisk {

@@ -1,18 +1,18 @@
-// Package plan recommends a partition count, a consumer count and a hot-key strategy for a topic.
+// Package plan compares the remedies for a topic whose consumers must keep up, and recommends one.
 //
 // Start with [Advise]. The first of its plans is the recommendation, and can be used if it is feasible. It is not if
 // no plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures producers, and
 // [Advice.Apply] tests the plan against later traffic.
 //
-// The planner works in four steps:
+// The planner works in five steps:
 //
 //  1. It estimates the rate of every key in the worst time windows (sample.go, estimate.go).
-//  2. For each [Choice], it finds the fewest partitions that fit (search.go). A count fits if every partition and
-//     consumer is within its limit, and would stay there with another sample or other key hashes (fit.go).
-//  3. It simulates each result, and lowers the limits if the latency is too high (simulate.go).
-//  4. It recommends the simplest choice that is not much larger than the smallest.
+//  2. For each [Choice], it finds the smallest size that is within the limits (search.go, fit.go, overflow.go).
+//  3. It confirms each size with the Kafka model of package bench (simulate.go).
+//  4. It repeats the sizing on the first half of a trace, and tests the result on the second (backtest.go).
+//  5. It recommends the least change that is not ruled out (remedy.go).
 //
-// README.md shows how well the advice holds on generated workloads.
+// README.md shows how well the advice holds on real and on generated traffic.
 package plan
 
 import (
@@ -100,7 +100,7 @@ func needsRate(problem string, args ...any) error {
 	return finding.Invalid("rate", "give the peak rate", problem, args...)
 }
 
-// Advise returns the choices that meet a demand, best first. If none does, each has an [Obstacle].
+// Advise returns a plan for each [Choice]. A plan that cannot be recommended has an [Obstacle].
 //
 // The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. If it is nil, the planner assumes a
 // million equally busy keys. The topic has today's client, key encoding and partition count, which is 0 for a new
@@ -121,29 +121,24 @@ func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 		return nil, err
 	}
 	a, err := p.Advise(ctx)
-	if err == nil && assumed && a.Plans[0].Feasible {
-		a.Skew, err = skews(ctx, topic, d, p.best)
+	if err != nil {
+		return nil, err
 	}
+	if best := a.Plans[0]; assumed && best.Feasible && best.Threads == 1 {
+		a.Skew, err = skews(ctx, topic, d)
+	}
+	a.AssumedKeys = assumed
 	return a, err
 }
 
 // Advise is like the function [Advise], for the traffic and demand of p.
 func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
-	options, err := p.options(ctx)
+	p.prepareBacktest()
+	remedies, err := p.remedies(ctx)
 	if err != nil {
 		return nil, err
 	}
-	backtest, err := p.backtest(ctx, options[0])
-	if err != nil {
-		return nil, err
-	}
-	if backtest != nil && backtest.HotKeysChanged && p.demand.Choice == "" {
-		// A table of past hot keys would not help with the next ones.
-		unchanged := slices.IndexFunc(options, func(o option) bool { return o.method == hashKeys && p.feasible(o) })
-		options = moveToFront(options, max(0, unchanged))
-	}
-	p.best = options[0]
-	return p.advice(ctx, options, backtest)
+	return p.advice(ctx, p.recommend(remedies), remedies)
 }
 
 // A Planner holds the estimated rate of every key, for several questions about the same traffic.
@@ -152,8 +147,7 @@ type Planner struct {
 	fitter
 	source    source
 	simulated map[string]*bench.Result // by allocation and seed
-	poll      *Poll                    // nil if the default settings are safe
-	best      option                   // set by Advise
+	history
 }
 
 // New returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
@@ -185,7 +179,7 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 	switch client := source.Client; {
 	case client.System != "Kafka":
 		return nil, finding.Invalid("client", "use a Kafka client", "%s is for %s", client.Name, client.System)
-	case d.PerTenant && !source.Keys.HasTenants():
+	case d.Choice == PerTenant && !source.Keys.HasTenants():
 		return nil, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	case records == 0:
 		return nil, errors.New("the input has no records")
@@ -241,48 +235,21 @@ func withRecordCounts(s source, recordBytes float64) (*partition.KeyTable, error
 }
 
 func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *Planner {
-	if s.measured {
-		d.Rate = s.peak() / float64(s.width) * 1e9
-	}
 	t := newEstimate(s, digests, d.designRate()/s.peak(), d.partitionLimit())
-	p := &Planner{fitter: fitter{t, &d, 1}, source: source, simulated: map[string]*bench.Result{}}
-	p.poll = p.safePoll()
-	return p
-}
-
-// backtest plans on the first half of a trace and evaluates the plan on the second. It returns nil without a trace,
-// or if no count fits the first half.
-func (p *Planner) backtest(ctx context.Context, whole option) (*Backtest, error) {
-	first, second, ok := p.halves()
-	if !ok || whole.allocation == nil || whole.slow {
-		return nil, nil
+	t.overflow = overflowReplay{keys: source.Keys, client: source.Client.ForEncoding(source.Encoding)}
+	if _, size := source.Keys.Total(); size > 0 && s.by == placement.Records && d.limitsBytes() &&
+		2*d.designRate() > d.writeLimit() {
+		s.by = placement.Bytes
+		s.measured = false
+		t.inBytes = newEstimate(s, digests, t.scale/d.RecordBytes, d.writeLimit())
 	}
-	before := plannerFor(p.source, first, p.digests, *p.demand)
-	after := plannerFor(p.source, second, p.digests, *p.demand)
-	options, err := before.optionsLike(ctx, whole)
-	if err != nil || options[0].allocation == nil {
-		return nil, err
-	}
-	best := options[0]
-	fullness := after.fullness(*best.allocation)
-	growth := after.peakRate() / before.peakRate()
-	return &Backtest{
-		Choice: best.method.choice(), Partitions: best.partitions, Consumers: best.consumers,
-		Utilisation: after.utilisation(*best.allocation), Passed: fullness <= 1, RateRatio: growth,
-		HotKeysChanged: best.table != nil && fullness > 1.1*max(1, growth),
-	}, nil
-}
-
-// optionsLike is like options, but reuses the utilisation at which o meets the latency target. It needs no simulation.
-func (p *Planner) optionsLike(ctx context.Context, o option) ([]option, error) {
-	p.usable = o.usable
-	p.demand.LatencyP99Seconds = 0
-	return p.options(ctx)
+	f := fitter{estimate: t, demand: &d, usable: 1, minConsumers: cmp.Or(d.Consumers, d.Partitions, 1)}
+	return &Planner{fitter: f, source: source, simulated: map[string]*bench.Result{}}
 }
 
 // skews shows how Zipf distributions would change the plan for even load.
-func skews(ctx context.Context, topic partition.Topic, d Demand, even option) (list []Skew, err error) {
-	d.Consumers, d.MaxConsumers = 0, 0
+func skews(ctx context.Context, topic partition.Topic, d Demand) (list []Skew, err error) {
+	d.MaxConsumers = 0
 	for _, distribution := range []string{"zipf:0.6,keys=1e5", "zipf:0.8,keys=1e5", "zipf:1.1,keys=1e5"} {
 		space, _ := traffic.ParseKeySpace(distribution) // The texts are valid.
 		users := traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
@@ -290,19 +257,11 @@ func skews(ctx context.Context, topic partition.Topic, d Demand, even option) (l
 		if err != nil {
 			return nil, err
 		}
-		options, err := p.optionsLike(ctx, even)
-		if err != nil {
-			return nil, err
-		}
 		skew := Skew{Keys: distribution, TopKeyShare: p.steady[0].rate / p.sum.rate}
-		for _, o := range options {
-			if p.feasible(o) && o.method == hashKeys {
-				skew.Unchanged = &o.partitions
-			} else if p.feasible(o) && (skew.Routed == nil || o.partitions < *skew.Routed) {
-				skew.Routed = &o.partitions
-			}
+		if a := p.first(ctx, p.counts(), p.groups, unchangedIf(p.isSafe)); a != nil {
+			skew.Partitions = &a.partitions
 		}
 		list = append(list, skew)
 	}
-	return list, nil
+	return list, ctx.Err()
 }

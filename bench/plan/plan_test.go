@@ -19,11 +19,10 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/sim"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
-	"github.com/keyspread/keyspread/salting"
 )
 
 func java(t testing.TB) partition.Topic {
@@ -61,6 +60,23 @@ func users(n int) map[string]int64 {
 	return records
 }
 
+// withWhale returns n keys of equal weight, and the key "whale" with a share of all records.
+func withWhale(t testing.TB, n int, share float64) *partition.KeyTable {
+	t.Helper()
+	records := users(n)
+	records["whale"] = int64(math.Round(10 * float64(n) * share / (1 - share)))
+	return weighted(t, records)
+}
+
+// keyOn returns a key that the Java client hashes to partition p of n.
+func keyOn(t testing.TB, prefix string, p, n int) string {
+	for i := 0; ; i++ {
+		if name := fmt.Sprint(prefix, i); int(java(t).Client.Place([]byte(name), n)) == p {
+			return name
+		}
+	}
+}
+
 func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
 	t.Helper()
 	if d.MaxPartitions == 0 {
@@ -72,6 +88,28 @@ func advise(t testing.TB, keys *partition.KeyTable, d plan.Demand) *plan.Advice 
 	}
 	return a
 }
+
+// planFor returns the plan for one choice.
+func planFor(t testing.TB, a *plan.Advice, choice plan.Choice) *plan.Proposal {
+	t.Helper()
+	i := slices.IndexFunc(a.Plans, func(p *plan.Proposal) bool { return p.Choice == choice })
+	assert.Assert(t, i >= 0, "there is no plan for %s", choice)
+	return a.Plans[i]
+}
+
+// summary describes all plans for the message of a failure.
+func summary(a *plan.Advice) (text string) {
+	for _, p := range a.Plans {
+		text += fmt.Sprintf("\n%s: %d partitions, %d × %d consumers at %.3f %s",
+			p.Choice, p.Partitions, p.Consumers, p.Threads, p.Utilisation, p.Obstacle)
+	}
+	return text
+}
+
+// near reports whether got is within a fraction of want.
+func near(got, want, tolerance float64) bool { return math.Abs(got-want) <= tolerance*want }
+
+func bytesPerSecond(rate float64) units.Rate { return units.Rate{PerSecond: rate, Bytes: true} }
 
 // The expected count is max(T/P, T/C) for topic rate T, partition throughput P and consumer throughput C.
 func TestThroughputBound(t *testing.T) {
@@ -85,8 +123,9 @@ func TestThroughputBound(t *testing.T) {
 		{"https://conduktor.io/blog/stop-over-partitioning-kafka", 100 * mb, 50 * mb, 25 * mb, 4},
 		{"the partition is the limit", 100 * mb, 10 * mb, 25 * mb, 10},
 	} {
-		a := advise(t, weighted(t, users(2000)),
-			plan.Demand{By: placement.Bytes, Rate: row.t, PartitionRate: row.p, ConsumerRate: row.c, Utilisation: 1})
+		a := advise(t, weighted(t, users(2000)), plan.Demand{
+			By: placement.Bytes, Rate: row.t, PartitionRate: bytesPerSecond(row.p), ConsumerRate: row.c, Utilisation: 1,
+		})
 		if a.Need.Partitions != row.partitions {
 			t.Errorf("%s: %d partitions, want %d", row.name, a.Need.Partitions, row.partitions)
 		}
@@ -94,21 +133,13 @@ func TestThroughputBound(t *testing.T) {
 }
 
 // https://conduktor.io/blog/stop-over-partitioning-kafka recommends 6 to 8 partitions for this
-// demand, and gives the cost of 100.
+// demand.
 func TestOverPartitioning(t *testing.T) {
 	a := advise(t, weighted(t, users(2000)),
-		plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: 50e6, ConsumerRate: 25e6})
-	if best := a.Plans[0]; !best.Feasible || best.Partitions < 6 || best.Partitions > 8 || best.Choice != plan.Unchanged {
+		plan.Demand{By: placement.Bytes, Rate: 100e6, PartitionRate: bytesPerSecond(50e6), ConsumerRate: 25e6})
+	best := a.Plans[0]
+	if !best.Feasible || best.Partitions < 6 || best.Partitions > 8 || best.Choice != plan.Partitions {
 		t.Errorf("got %+v, want 6 to 8 partitions", best)
-	}
-	// This demand needs exactly 100 partitions.
-	many := advise(t, weighted(t, users(100_000)),
-		plan.Demand{Rate: 100, ConsumerRate: 1.25, MaxPartitions: 100, Replication: 1}).Plans[0]
-	if many.Partitions != 100 {
-		t.Fatalf("planned %d partitions, want 100", many.Partitions)
-	}
-	if c := many.Cost; c.IndexBytes != 2e9 {
-		t.Errorf("100 partitions cost %g bytes of indexes, want 2e9", c.IndexBytes)
 	}
 }
 
@@ -117,32 +148,26 @@ func TestOverPartitioning(t *testing.T) {
 // https://conduktor.io/blog/stop-over-partitioning-kafka and
 // https://www.michal-drozd.com/en/blog/kafka-partition-skew-contracts/.
 func TestHotKey(t *testing.T) {
-	records := map[string]int64{"whale": 600}
-	even := map[int]bool{} // one other key on each of 4 partitions
-	for i := 0; len(even) < 4; i++ {
-		name := fmt.Sprint("user-", i)
-		if p, _ := java(t).Client.Place([]byte(name), 4).Partition(); !even[p] {
-			even[p], records[name] = true, 100
-		}
+	records := map[string]int64{"whale": 600e6} // The sampling error is negligible.
+	for p := range 4 {
+		records[keyOn(t, "user-", p, 4)] = 100e6
 	}
-	for name := range records {
-		records[name] *= 1e6 // Make the sampling error negligible.
-	}
-	a := advise(t, weighted(t, records), plan.Demand{By: placement.Bytes, Rate: 100e6, ConsumerRate: 25.1e6,
-		Utilisation: 1})
+	a := advise(t, weighted(t, records), plan.Demand{
+		By: placement.Bytes, Rate: 100e6, ConsumerRate: 25.1e6, PartitionRate: bytesPerSecond(100e6), Utilisation: 1,
+		Partitions: 4, Choice: plan.Salted,
+	})
 	if a.Need.Partitions != 4 {
 		t.Errorf("the formula gives %d, want 4", a.Need.Partitions)
 	}
-	if p := a.Plans[0]; p.Choice != plan.Salted || p.Partitions != 4 || len(p.HotKeys[0].Partitions) != 4 ||
+	if p := a.Plans[0]; !p.Feasible || p.Partitions != 4 || len(p.HotKeys[0].Partitions) != 4 ||
 		math.Abs(p.HottestRate-25e6) > 1 {
 		t.Errorf("got %+v, want 4 partitions, 4 salts and 25 MB/s", p)
 	}
-	for _, p := range a.Plans[1:3] {
-		if p.Feasible || p.Partitions != 4 || math.Abs(p.HottestRate-70e6) > 1 || p.WithinCapacity != 0 ||
-			p.OversizedKey.Key.Reveal() != "whale" || math.Abs(p.OversizedKey.Rate-60e6) > 1 {
-			t.Errorf("got %+v, want infeasible with 70 MB/s on one of 4", p)
-		}
+	for _, choice := range []plan.Choice{plan.Unchanged, plan.Partitions, plan.Pinned} {
+		assert.Equal(t, planFor(t, a, choice).Obstacle, plan.KeyTooLarge, choice)
 	}
+	assert.Check(t, near(planFor(t, a, plan.Unchanged).HottestRate, 70e6, 1e-9))
+	assert.Check(t, a.Oversized.Key.Reveal() == "whale" && near(a.Oversized.Rate, 60e6, 1e-9), "%+v", a.Oversized)
 }
 
 // Consumers must drain an outage's backlog while new records arrive.
@@ -161,13 +186,14 @@ func TestRecovery(t *testing.T) {
 }
 
 func TestMaxConsumers(t *testing.T) {
-	keys, d := weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, MaxConsumers: 12}
+	keys, d := weighted(t, users(5000)), plan.Demand{Rate: 10_000, ConsumerRate: 1000, MaxConsumers: 9}
 	a := advise(t, keys, d)
 	p := a.Plans[0]
 	if p.Obstacle != plan.NeedsConsumers || p.Feasible || a.Need.Consumers != 13 || a.Routing != nil {
 		t.Errorf("%+v, want an infeasible plan that asks for more consumers", p)
 	}
-	if d.MaxConsumers = p.Consumers; !advise(t, keys, d).Plans[0].Feasible {
+	d.MaxConsumers = p.Consumers
+	if !advise(t, keys, d).Plans[0].Feasible {
 		t.Errorf("the advised %d consumers are not enough", p.Consumers)
 	}
 }
@@ -184,6 +210,10 @@ func TestTopicNeverShrinks(t *testing.T) {
 	}
 	demand.Partitions = 12
 	for _, p := range advise(t, keys, demand).Plans {
+		if p.Consumers == 0 {
+			assert.Check(t, p.Partitions >= 12 && !p.Feasible, "%+v", p)
+			continue
+		}
 		hashed := p.Partitions - p.Reserved
 		common := min(12, hashed) // becomes the greatest common divisor
 		for 12%common != 0 || hashed%common != 0 {
@@ -201,30 +231,21 @@ func TestTopicNeverShrinks(t *testing.T) {
 	}
 }
 
-// KeepOrder rules out salting.
+// Order is a requirement unless the demand waives it.
 func TestOrderIsKept(t *testing.T) {
 	records := users(500)
 	records["whale"] = 10_000
-	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500, KeepOrder: true})
+	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500})
 	for _, p := range a.Plans {
 		if p.Feasible {
 			t.Errorf("%s over %d partitions is feasible", p.Choice, p.Partitions)
 		}
 	}
-}
-
-// deployed returns a strategy that routes keys as the partitioner of a plan does.
-func deployed(routing *deploy.Plan) strategy.Strategy {
-	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
-		routes, err := routing.PartitionsOf(stream.Keys)
-		table := salting.Table{}
-		for key, partitions := range routes {
-			if partitions != nil {
-				table[int32(key)] = partitions
-			}
-		}
-		return table.Builder(stream.ClientBuilder()), err
-	})
+	assert.Check(t, a.Plans[0].Obstacle == plan.KeyTooLarge && a.Routing == nil, summary(a))
+	for _, choice := range []plan.Choice{plan.Overflow, plan.Salted} {
+		p := planFor(t, a, choice)
+		assert.Check(t, p.Obstacle == plan.BreaksOrder && !p.KeepsOrder && *p.ReorderedShare > 0, "%+v", p)
+	}
 }
 
 // Each plan must meet its goals when simulated independently with another seed.
@@ -233,45 +254,35 @@ func TestPlansMeetGoals(t *testing.T) {
 	hot["whale"], hot["shark"] = 20_000, 4_000
 	isolated := users(3000)
 	isolated["whale"] = 5_000
-	for name, records := range map[string]map[string]int64{"even": users(3000), "hot": hot, "isolated": isolated} {
+	for want, records := range map[plan.Choice]map[string]int64{
+		plan.Partitions: users(3000), plan.Salted: hot, plan.Pinned: isolated,
+	} {
 		keys := weighted(t, records)
-		d := plan.Demand{Rate: 20_000, ConsumerRate: 4000, LatencyP99Seconds: 0.05}
-		a := advise(t, keys, d)
-		if !a.Plans[0].Feasible {
-			t.Errorf("%s: no plan: %q", name, a.Plans[0].Obstacle)
-		}
-		strategies := map[string]bool{}
+		a := advise(t, keys, plan.Demand{
+			Rate: 20_000, ConsumerRate: 4000, LatencyP99Seconds: 0.05, AllowReorder: true, Choice: plan.Overflow,
+		})
+		assert.Check(t, planFor(t, a, want).Feasible, "%s: %s", want, summary(a))
 		for _, p := range a.Plans {
 			if !p.Feasible {
 				continue
 			}
-			strategies[string(p.Choice)] = true
-			d.Choice = p.Choice
-			results, err := bench.Run(t.Context(), &bench.Experiment{
-				Traffic:    &traffic.Traffic{Keys: keys, Rate: 20_000, Duration: 30 * time.Second},
-				Topic:      partition.Topic{Partitions: p.Partitions},
-				Group:      bench.Group{Service: sim.Service{Rate: 4000, Distribution: sim.Exponential}},
-				Strategies: []strategy.Strategy{deployed(advise(t, keys, d).Routing)},
-				Seed:       7,
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			r := results[0]
+			r := simulate(t, a, p, &traffic.Traffic{Keys: keys, Rate: 20_000, Duration: 30 * time.Second})
 			if r.LoadMax > 0.82 || *r.LatencyP99Seconds > 0.06 {
 				t.Errorf("%s, %s over %d: the busiest consumer is at %.3f, p99 %.4f s",
-					name, p.Choice, p.Partitions, r.LoadMax, *r.LatencyP99Seconds)
+					want, p.Choice, p.Partitions, r.LoadMax, *r.LatencyP99Seconds)
 			}
-			if math.Abs(r.LoadMax-p.Utilisation) > 0.02 || math.Abs(*r.Imbalance-p.Imbalance) > 0.05*p.Imbalance {
+			tolerance := 0.02
+			if p.Choice == plan.Overflow { // The router starts without any history.
+				tolerance += p.Utilisation * a.Routing.Overflow.DecaySeconds / 30
+			}
+			if math.Abs(r.LoadMax-p.Utilisation) > tolerance || math.Abs(*r.Imbalance-p.Imbalance) > 0.05*p.Imbalance {
 				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
-					name, p.Choice, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
+					want, p.Choice, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
 			}
-			if lost := p.Choice == plan.Salted; lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
-				t.Errorf("%s, %s: reordered %g, planned %g", name, p.Choice, r.ReorderedShare, *p.ReorderedShare)
+			lost := p.Choice == plan.Salted || p.Choice == plan.Overflow && *p.DivertedShare > 0
+			if lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {
+				t.Errorf("%s, %s: reordered %g, planned %g", want, p.Choice, r.ReorderedShare, *p.ReorderedShare)
 			}
-		}
-		if want := map[string]string{"even": "unchanged", "hot": "salted", "isolated": "pinned"}[name]; !strategies[want] {
-			t.Errorf("%s: planned %v, want %s among them", name, strategies, want)
 		}
 	}
 }
@@ -280,7 +291,7 @@ func TestPlansMeetGoals(t *testing.T) {
 func TestPlanIsDeployed(t *testing.T) {
 	records := users(500)
 	records["whale"] = 10_000
-	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500})
+	a := advise(t, weighted(t, records), plan.Demand{Rate: 10_000, ConsumerRate: 2500, Choice: plan.Salted})
 	text, err := json.Marshal(a.Routing)
 	if err != nil {
 		t.Fatal(err)
@@ -318,38 +329,50 @@ func synthetic(t testing.TB, distribution string) *partition.KeyTable {
 	return keys
 }
 
-// The count for unchanged producers must still fit if all keys are renamed.
+// The count for unchanged producers must still fit if all keys are renamed. The margin shows the risk of fewer.
 func TestNoLuckyCounts(t *testing.T) {
 	keys, client := synthetic(t, "zipf:0.7,keys=1000"), java(t).Client
-	p := advise(t, keys, plan.Demand{Rate: 40_000, ConsumerRate: 5000, Choice: plan.Unchanged}).Plans[0]
-	const trials = 1000
+	d := plan.Demand{Rate: 40_000, ConsumerRate: 5000}
+	a := advise(t, keys, d)
 	total, _ := keys.Total()
-	overloads := func(n int) (count int) {
+	overloads := func(n int, name func(key int) []byte) bool {
+		loads := make([]int64, n)
+		for i := range keys.Len() {
+			loads[client.Place(name(i), n)] += keys.Records(i)
+		}
+		return slices.Max(loads) > total/10
+	}
+	risk := func(n int) (share float64) {
+		const trials = 1000
 		for trial := range trials {
-			loads := make([]int64, n)
-			for i := range keys.Len() {
-				loads[client.Place(fmt.Appendf(nil, "%d-%d", trial, i), n)] += keys.Records(i)
-			}
-			if slices.Max(loads) > total/10 {
-				count++
+			if overloads(n, func(key int) []byte { return fmt.Appendf(nil, "%d-%d", trial, key) }) {
+				share += 1.0 / trials
 			}
 		}
-		return count
+		return share
 	}
-	if planned, fewer := overloads(p.Partitions), overloads(p.Partitions*3/4); planned > 60 || fewer < 60 {
-		t.Errorf("%d partitions are overloaded in %d of %d trials, and 25%% fewer in %d", p.Partitions, planned, trials,
-			fewer)
+	p := a.Plans[0]
+	assert.Equal(t, p.Choice, plan.Partitions)
+	if planned, fewer := risk(p.Partitions), risk(p.Partitions*3/4); planned > 0.06 || fewer < 0.06 {
+		t.Errorf("%d partitions have a risk of %.3f, and 25%% fewer of %.3f", p.Partitions, planned, fewer)
 	}
+	assert.Check(t, a.Margin.Safe.Partitions == p.Partitions && !finding.Has(a.Findings, finding.LuckyHash))
+
+	regular := []int{10, 12, 15, 16, 18, 20, 24, 25, 27, 30}
+	smallest := regular[slices.IndexFunc(regular, func(n int) bool { return !overloads(n, keys.Key) })]
+	assert.Equal(t, a.Margin.Smallest.Partitions, smallest)
+	assert.Check(t, math.Abs(a.Margin.Smallest.Risk-risk(smallest)) < 0.1, "%+v, want %g", a.Margin, risk(smallest))
+
+	d.Partitions = smallest // Today's count stays if it fits.
+	a = advise(t, keys, d)
+	assert.Check(t, a.Plans[0].Choice == plan.Unchanged && finding.Has(a.Findings, finding.LuckyHash), summary(a))
 }
 
 // With 4 partitions, the range assignor would give both hot keys to one consumer.
 func TestBothAssignors(t *testing.T) {
 	records := users(2000)
-	for p, i := 0, 0; p < 2; i++ {
-		if name := fmt.Sprint("hot-", i); int(java(t).Client.Place([]byte(name), 4)) == p {
-			records[name] = 2500
-			p++
-		}
+	for p := range 2 {
+		records[keyOn(t, "hot-", p, 4)] = 2500
 	}
 	keys := weighted(t, records)
 	a := advise(t, keys, plan.Demand{Rate: 1000, ConsumerRate: 550, Utilisation: 1, Partitions: 4, MaxConsumers: 2})
@@ -372,22 +395,22 @@ func TestReservedPartition(t *testing.T) {
 	records := users(10_000)
 	records["whale"] = 10_000
 	keys := weighted(t, records)
-	a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 1250, Partitions: 12, KeepOrder: true})
+	a := advise(t, keys, plan.Demand{Rate: 9900, ConsumerRate: 1250, Partitions: 12, Choice: plan.Pinned})
 	if p := a.Plans[0]; p.Reserved != 1 || p.Partitions != 13 || *p.KeysMovedShare != 1.0/10_001 {
 		t.Errorf("got %+v, want 12 hashed partitions and a reserved one", p)
 	}
 	assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
 }
 
-// An M/M/1 queue has a p99 latency of ln(100)/(μ-λ). For 10 ms and μ = 1,000/s, λ must be below 540/s.
+// An M/M/1 queue has a p99 latency of ln(100)/(μ-λ). For 1 s and μ = 10/s, λ must be below 5.4/s.
 func TestLatencyTarget(t *testing.T) {
-	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 5000, ConsumerRate: 1000, LatencyP99Seconds: 0.01}
+	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 50, ConsumerRate: 10, LatencyP99Seconds: 1}
 	if p := advise(t, keys, d).Plans[0]; !p.Feasible || p.Partitions < 10 || p.Partitions > 12 {
 		t.Errorf("got %+v, want 10 to 12 partitions", p)
 	}
-	d.LatencyP99Seconds = 0.004
+	d.LatencyP99Seconds = 0.4
 	a := advise(t, keys, d)
-	if p := a.Plans[0]; p.Obstacle != plan.SlowProcessing || math.Abs(a.Need.ProcessingP99Seconds-0.0046) > 1e-4 {
+	if p := a.Plans[0]; p.Obstacle != plan.SlowProcessing || math.Abs(a.Need.ProcessingP99Seconds-0.46) > 0.01 {
 		t.Errorf("got %+v, want an infeasible plan that names the processing time", p)
 	}
 }
@@ -422,6 +445,10 @@ func TestInvalidDemand(t *testing.T) {
 		"growthPerYear": {Rate: 1000, ConsumerRate: 1, GrowthPerYear: 9, HorizonYears: 20},
 		"utilisation":   {Rate: 1, ConsumerRate: 1, Utilisation: math.NaN()},
 		"maxPartitions": {Rate: 1, ConsumerRate: 1, Partitions: 2000},
+		"partitions":    {Rate: 1, ConsumerRate: 1, Choice: plan.Unchanged},
+		"choice":        {Rate: 1, ConsumerRate: 1, Choice: "magic"},
+		"maxThreads":    {Rate: 1, ConsumerRate: 1, MaxThreads: -1},
+		"producers":     {Rate: 1, ConsumerRate: 1, Producers: -1},
 		"drainSeconds":  {Rate: 1, ConsumerRate: 1, OutageSeconds: 60},
 	} {
 		_, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: weighted(t, users(10))}, java(t), d)

@@ -36,14 +36,18 @@ func (p *Poll) kafka() *sim.Kafka {
 const maxEvictionRisk = 1e-9
 
 // safePoll returns the settings that prevent evictions, or nil if the defaults do. It assumes full polls, because
-// any outage builds the backlog for them.
-func (p *Planner) safePoll() *Poll {
+// any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.
+func (p *Planner) safePoll(a allocation) *Poll {
 	interval := time.Duration(defaults.MaxPollInterval)
-	if p.longestPoll(defaults.MaxPollRecords) <= interval.Seconds() {
+	deadline := interval.Seconds()
+	if a.shared { // The records of a poll go to another consumer when their locks expire.
+		deadline = time.Duration(defaults.LockDuration).Seconds()
+	}
+	if a.hasThreads() || p.longestPoll(defaults.MaxPollRecords) <= deadline {
 		return nil
 	}
 	for _, records := range []int64{200, 100, 50, 20, 10, 5, 2} {
-		if p.longestPoll(records) <= interval.Seconds() {
+		if p.longestPoll(records) <= deadline {
 			return &Poll{Records: records, IntervalMS: interval.Milliseconds()}
 		}
 	}
@@ -72,15 +76,12 @@ func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
 	return min(float64(limit), math.Ceil(float64(defaults.FetchBytes)/size)), size / d.ConsumerRate
 }
 
-// pollFindings reports that the plans depend on p.poll.
-func (p *Planner) pollFindings() []finding.Finding {
-	if p.poll == nil {
-		return nil
-	}
+// pollFinding reports that a plan depends on its settings.
+func (p *Planner) pollFinding(poll *Poll) finding.Finding {
 	records, seconds := p.fullPoll(defaults.MaxPollRecords)
-	f := finding.Finding{Code: finding.PollTooSlow, Count: p.poll.Records, Value: records * seconds}
-	if interval := time.Duration(p.poll.IntervalMS) * time.Millisecond; int64(interval) != defaults.MaxPollInterval {
+	f := finding.Finding{Code: finding.PollTooSlow, Count: poll.Records, Value: records * seconds}
+	if interval := time.Duration(poll.IntervalMS) * time.Millisecond; int64(interval) != defaults.MaxPollInterval {
 		f.Duration = interval
 	}
-	return []finding.Finding{f}
+	return f
 }

@@ -3,43 +3,43 @@ package plan
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
+	"time"
 
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench/cluster"
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-// advice simulates and describes the ranked options.
-func (p *Planner) advice(ctx context.Context, options []option, backtest *Backtest) (*Advice, error) {
-	d, best := p.demand, options[0]
-	a := &Advice{Demand: *d, Need: d.need(), Backtest: backtest}
-	var risks []finding.Finding
-	for i, o := range options {
-		proposal, found, err := p.proposal(ctx, o)
+// advice describes the remedies, with the best one first.
+func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) (*Advice, error) {
+	d := p.demand
+	a := &Advice{Demand: *d, Need: d.need(), Margin: p.margin(ctx), Oversized: p.oversized()}
+	for _, r := range remedies {
+		proposal, err := p.proposal(ctx, r)
 		if err != nil {
 			return nil, err
 		}
-		a.Plans = append(a.Plans, proposal)
-		if i == 0 {
-			risks = found
+		if r == best {
+			a.Plans = slices.Insert(a.Plans, 0, proposal)
+		} else {
+			a.Plans = append(a.Plans, proposal)
 		}
 	}
 	p.describeTraffic(a)
 	a.Counts = p.keyHashCounts(a.Plans[0].Partitions)
-	a.NarrowFit = p.narrowFit(options, a.Counts)
-	if p.feasible(best) {
-		a.Routing = p.routing(best)
+	if best.obstacle == "" {
+		a.Routing = p.deployable(*best.allocation)
 		a.Brokers = p.brokers(*best.allocation)
+		a.Plans[0].Headroom.FewestConsumers = best.limits.fewestConsumers(*best.allocation)
 	}
-	a.AddFindings(slices.Concat(
-		p.pollFindings(), p.inputFindings(a.Plans[0].Partitions), risks, p.doubts(), p.traceRisks(best, backtest),
-	)...)
-	return a, nil
+	risks, err := p.risks(ctx, best, a.Plans[0])
+	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), risks, p.doubts())...)
+	return a, cmp.Or(err, ctx.Err())
 }
 
 // describeTraffic sets the fields that do not depend on a plan.
@@ -51,7 +51,7 @@ func (p *Planner) describeTraffic(a *Advice) {
 	if p.timed() {
 		a.Window = &Window{
 			Start: p.startOf(busiest), Seconds: float64(p.width) / 1e9,
-			Rate: p.recordedRate(), Scaled: !p.measured, Replayed: p.replays(),
+			Rate: p.recordedRate(), Widened: p.widened, Scaled: !p.measured, Replayed: p.replays(),
 		}
 	}
 	if p.by != d.By {
@@ -59,60 +59,193 @@ func (p *Planner) describeTraffic(a *Advice) {
 	}
 	p.tail(busiest) // This sets unkeyed.
 	a.UnkeyedShare = busiest.unkeyed / p.peakRate()
-	a.HotKeyCount = p.keysAbove(hotFraction * d.partitionLimit())
 	a.IgnoresKeys = p.source.Client.IgnoresKey()
 }
 
 // recordedRate returns the rate in the busiest window of a trace, before any scaling.
 func (p *Planner) recordedRate() float64 { return p.peak() * p.unit() / float64(p.width) * 1e9 }
 
-// proposal describes an option, and returns its risks.
-func (p *Planner) proposal(ctx context.Context, o option) (*Proposal, []finding.Finding, error) {
+// proposal describes a remedy.
+func (p *Planner) proposal(ctx context.Context, r *remedy) (_ *Proposal, err error) {
 	d := p.demand
-	lowerBound := keyHash(min(max(d.throughputBound(), d.Partitions), d.MaxPartitions))
-	a := *cmp.Or(o.allocation, &lowerBound)
-	hottest := p.highestRate(a, a.eachPartition())
-	r := &Proposal{
-		Choice: o.method.choice(), Partitions: a.partitions, Poll: p.poll,
-		Feasible: p.feasible(o), Obstacle: p.obstacle(o),
-		Utilisation: p.utilisation(a), HottestRate: hottest, Imbalance: hottest * float64(a.partitions) / p.peakRate(),
-		WithinCapacity: 1 - p.samplingRisk(a), HotKeys: []HotKey{}, Cost: d.cost(a.partitions),
+	out := &Proposal{
+		Choice: r.choice, Feasible: r.obstacle == "", Obstacle: r.obstacle, Partitions: p.evenCount(),
+		KeepsOrder: p.keepsOrder(r.choice), Backtest: r.backtest, Simulation: r.simulated, HotKeys: []HotKey{},
 	}
-	if o.allocation == nil {
-		r.OversizedKey = p.oversizedKey(o.method)
-		return r, nil, nil
+	var a allocation
+	switch {
+	case r.allocation != nil:
+		a = *r.allocation
+		out.Headroom = p.headroom(a)
+	case r.choice == Unchanged:
+		a = keyHash(d.Partitions)
+		if out.Simulation, err = p.simulate(ctx, a, d.Seed); err != nil {
+			return nil, err
+		}
+	default:
+		return out, nil
 	}
-	result, err := p.simulate(ctx, a, p.demand.Seed)
-	if err != nil {
-		return nil, nil, err
+
+	out.Partitions = a.partitions
+	out.Consumers = a.members()
+	out.Threads = a.threads * a.consumers / a.members()
+	out.Poll = p.safePoll(a)
+	out.DecidedBy = r.limits.decidedBy(a)
+	if written := p.written(a) / d.writeRate(); written > 0 {
+		out.WriteUtilisation = &written
 	}
-	r.Consumers = a.consumers
-	r.LatencyP99Seconds = result.LatencyP99Seconds
-	r.ReorderedShare = &result.ReorderedShare
-	for i, route := range a.table {
-		r.HotKeys = append(r.HotKeys, p.hotKey(route.key, p.top[i].peak, route.partitions))
+	out.Utilisation = p.utilisation(a)
+	out.UtilisationLimit = r.limits.demand.Utilisation
+	if a.overflow != nil {
+		out.UtilisationLimit = min(1, overflowTolerance*d.Utilisation)
 	}
-	switch o.method {
-	case hashKeys:
-		r.SimilarKeys = new(1 - p.hashRisk(a))
-		r.Growth = new(p.step(a, keyHash(2*a.partitions)))
-	case isolateKeys:
-		r.Reserved = len(a.table)
-	case isolateTenants:
-		r.Pools = a.tenants.describe()
-	}
-	risks := p.risks(a, result)
+	out.HottestRate = p.highestRate(a, a.eachPartition())
+	out.Imbalance = out.HottestRate * float64(a.partitions) / p.peakRate()
+	out.LatencyP99Seconds = out.Simulation.LatencyP99Seconds
+	out.ReorderedShare = &out.Simulation.ReorderedShare
+	out.DivertedShare = out.Simulation.DivertedShare
 	if d.Partitions > 0 {
-		moved := p.step(keyHash(d.Partitions), a)
-		r.KeysMovedShare, r.RecordsMovedShare = &moved.KeysMovedShare, &moved.RecordsMovedShare
-		if r.Feasible {
-			risks = append(risks, placement.GrowthFindings(p.source.Client, d.Partitions, r.Partitions)...)
-		}
-		if r.Feasible && moved.KeysMovedShare > 0 {
-			risks = append(risks, finding.Finding{Code: finding.PlanMovesKeys, Value: moved.KeysMovedShare})
+		out.KeysMovedShare, out.RecordsMovedShare = p.churn(a)
+	}
+	for i, route := range a.table {
+		out.HotKeys = append(out.HotKeys, p.hotKey(route.key, p.top[i].peak, route.partitions))
+	}
+	if a.isolates() {
+		out.Reserved = len(a.table)
+	}
+	if a.tenants != nil {
+		out.Pools = a.tenants.describe()
+	}
+	return out, nil
+}
+
+// evenCount returns the partition count for even load, within what the topic allows.
+func (p *Planner) evenCount() int {
+	d := p.demand
+	return min(max(d.throughputBound(), d.Partitions), d.MaxPartitions)
+}
+
+// decidedBy returns the limit that an allocation comes closest to.
+func (f fitter) decidedBy(a allocation) Limit {
+	d := f.demand
+	switch {
+	case f.usable < 1:
+		return LatencyLimit
+	case f.written(a)/d.writeLimit() > f.utilisation(a)*d.ConsumerRate/d.consumerLimit():
+		return PartitionLimit
+	case 1/d.recovery() < d.Utilisation:
+		return RecoveryLimit
+	}
+	return ConsumerLimit
+}
+
+func (p *Planner) headroom(a allocation) *Headroom {
+	const outage = time.Hour
+	u := p.utilisation(a)
+	written := p.written(a) / p.demand.writeRate()
+	h := &Headroom{Rate: p.demand.designRate() / max(u, written), NewKeyRate: p.roomForNewKey(a)}
+	if a.overflow != nil {
+		h.Rate = p.overflowHeadroom(a)
+	}
+	if u < 1 {
+		h.CatchUpSeconds = new(outage.Seconds() * u / (1 - u))
+	}
+	return h
+}
+
+// roomForNewKey returns the highest rate of a new key that overloads nothing, wherever it lands.
+func (p *Planner) roomForNewKey(a allocation) float64 {
+	d := p.demand
+	if a.overflow != nil { // The key can use what all partitions have left below their budgets.
+		return max(0, float64(a.partitions)*a.overflow.PartitionRate-p.peakRate())
+	}
+	if a.isolates() && a.consumers == a.partitions { // A new key cannot reach the consumers of the isolated ones.
+		isolated := len(a.table)
+		a.table = nil
+		a = p.unplaced(a, isolated)
+	}
+	room := min(d.ConsumerRate*float64(a.threads)-p.busiestConsumer(a), d.writeRate()-p.written(a))
+	if a.hasThreads() {
+		room = min(room, d.ConsumerRate)
+	}
+	return max(0, room)
+}
+
+// fewestConsumers returns the smallest group that is safe with the same routing, or 0 if there is no smaller one.
+func (f fitter) fewestConsumers(a allocation) int {
+	if a.overflow != nil || a.tenants != nil || a.threads > 1 || f.usable < 1 {
+		return 0
+	}
+	f.minConsumers = 1
+	for _, consumers := range f.groups(a.partitions) {
+		fewer := a
+		fewer.consumers = consumers
+		if consumers < a.consumers && f.isSafe(fewer) {
+			return consumers
 		}
 	}
-	return r, risks, nil
+	return 0
+}
+
+func (p *Planner) margin(ctx context.Context) *Margin {
+	f := p.with(func(d *Demand) { d.MaxConsumers = 0 })
+	f.minConsumers = math.MaxInt
+	describe := func(a allocation) *Fit {
+		return &Fit{Partitions: a.partitions, Utilisation: f.utilisation(a), Risk: max(f.hashRisk(a), f.samplingRisk(a))}
+	}
+	smallest := f.first(ctx, f.counts(), f.groups, unchangedIf(f.fitsTheseKeys))
+	if smallest == nil {
+		return nil
+	}
+	m := &Margin{Smallest: *describe(*smallest)}
+	if safe := f.first(ctx, f.counts(), f.groups, unchangedIf(f.isSafe)); safe != nil {
+		m.Safe = describe(*safe)
+	}
+	if m.Safe != nil && m.Safe.Partitions <= 2*smallest.partitions {
+		return m
+	}
+	lowest := 0.9 * m.Smallest.Utilisation // A smaller gain is not worth a mention.
+	for _, n := range between(f.counts(), smallest.partitions, 2*smallest.partitions) {
+		if a := keyHash(n); f.fitsTheseKeys(a) && f.utilisation(a) < lowest {
+			m.Evenest = describe(a)
+			lowest = m.Evenest.Utilisation
+		}
+	}
+	return m
+}
+
+// largestKeyLoad returns the key that fills the largest part of one thread or one partition, and which of them it is.
+func (p *Planner) largestKeyLoad() (key int, utilisation float64, of Limit) {
+	key, rate := p.largestKey()
+	writer, written := cmp.Or(p.inBytes, p.estimate).largestKey()
+	if d := p.demand; written/d.writeRate() > rate/d.ConsumerRate {
+		return writer, written / d.writeRate(), PartitionLimit
+	}
+	return key, rate / p.demand.ConsumerRate, ConsumerLimit
+}
+
+// oversized returns the largest key if it cannot be kept in order.
+func (p *Planner) oversized() *Oversized {
+	d := p.demand
+	key, utilisation, limit := p.largestKeyLoad()
+	if utilisation <= 1 {
+		return nil
+	}
+	o := &Oversized{
+		HotKey: p.hotKey(key, slices.Max(p.rates(key)), nil), Limit: limit, Utilisation: utilisation,
+		PeakSeconds: float64(d.window()) / 1e9,
+	}
+	a := p.unchanged(cmp.Or(d.Partitions, p.evenCount()))
+	window := floats.MaxIdx(p.rates(key))
+	consumers := a.assignments()[0]
+	together := consumers.sum(p.loads(a)[window])[consumers[a.home(p.digests, key)[0]]].rate
+	own := p.rates(key)[window]
+	o.AloneSeconds = o.PeakSeconds * (o.Utilisation - 1)
+	o.WaitSeconds = max(o.AloneSeconds, o.PeakSeconds*(together/d.ConsumerRate-1))
+	if others := p.windows[window].total.rate - own; others > 0 {
+		o.NeighbourShare = min(1, max(0, together-own)/others)
+	}
+	return o
 }
 
 func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
@@ -120,9 +253,10 @@ func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
 	return HotKey{Key: name, Rate: peak, Share: peak / p.peakRate(), Partitions: partitions}
 }
 
-// step measures the movement of the keys that the client hashes.
-func (p *Planner) step(from, to allocation) Step {
+// churn returns the shares of the hashed keys, and of their records, that an allocation moves from today's partitions.
+func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 	var keys, records, keysMoved, recordsMoved float64
+	from := keyHash(p.demand.Partitions)
 	before, after := from.router(p.digests), to.router(p.digests)
 	for key := range p.keys {
 		if !p.digests.Rule(key).Decides() {
@@ -136,7 +270,7 @@ func (p *Planner) step(from, to allocation) Step {
 			recordsMoved += n
 		}
 	}
-	return Step{to.partitions, keysMoved / max(1, keys), recordsMoved / max(1, records)}
+	return new(keysMoved / max(1, keys)), new(recordsMoved / max(1, records))
 }
 
 // keyHashCounts evaluates unchanged producers from the lower bound to twice the planned count.
@@ -149,8 +283,8 @@ func (p *Planner) keyHashCounts(planned int) []Count {
 	return list
 }
 
-// routing returns the configuration for producers.
-func (p *Planner) routing(o option) *deploy.Plan {
+// deployable returns the configuration for producers.
+func (p *Planner) deployable(o allocation) *deploy.Plan {
 	s := p.source
 	plan := &deploy.Plan{
 		Schema: deploy.Schema, Client: s.Client.Name, KeyEncoding: s.Encoding.String(), Partitions: o.partitions,
@@ -160,18 +294,23 @@ func (p *Planner) routing(o option) *deploy.Plan {
 		encoding = partition.Hex
 		plan.KeyEncoding = partition.Hex.String()
 	}
-	switch o.method {
-	case pinKeys, saltKeys:
+	switch {
+	case o.overflow != nil:
+		plan.Overflow = &deploy.Overflow{
+			KeyRate: o.overflow.KeyRate, PartitionRate: o.overflow.PartitionRate,
+			DecaySeconds: o.overflow.Decay.Seconds(), Producers: o.overflow.Producers, ByBytes: o.overflow.ByBytes,
+		}
+	case o.table != nil && !o.isolates():
 		for _, r := range o.table {
 			plan.Table = append(plan.Table, deploy.Route{KeyText: s.Keys.Text(r.key, encoding), Partitions: r.partitions})
 		}
 		plan.AddSaltedKeys()
-	case isolateKeys:
+	case o.table != nil:
 		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table), Place: "round-robin"}
 		for _, r := range o.table {
 			plan.Isolated.Keys = append(plan.Isolated.Keys, s.Keys.Text(r.key, encoding))
 		}
-	case isolateTenants:
+	case o.tenants != nil:
 		plan.Tenants = map[string]deploy.TenantPlan{}
 		plan.QuotaBy = string(p.demand.By)
 		plan.Others = new(o.tenants.pools[0].wholeQuota())
@@ -189,6 +328,7 @@ func (p *Planner) brokers(a allocation) *cluster.Report {
 	if p.demand.Cluster == nil {
 		return nil
 	}
+	a.overflow = nil // Its rates are in another unit. Without it, the busiest broker can only be busier.
 	d, s, scale := p.demand, p.sample, p.scale
 	if _, size := p.source.Keys.Total(); size > 0 {
 		s.by = placement.Bytes

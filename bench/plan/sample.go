@@ -5,6 +5,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"gonum.org/v1/gonum/stat"
@@ -17,11 +18,12 @@ import (
 
 // A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
 type sample struct {
-	rows  traffic.Trace
-	keys  int // upper bound of the key indexes
-	null  int // index of the null key, or -1
-	by    placement.Weight
-	width int64 // length of a window, in ns
+	rows    traffic.Trace
+	keys    int // upper bound of the key indexes
+	null    int // index of the null key, or -1
+	by      placement.Weight
+	width   int64 // length of a window, in ns
+	widened bool  // the requested window had too few records
 	// measured is true if the rows are all of the topic's records. Otherwise they are scaled to a stated rate.
 	measured bool
 	sampled  *partition.Sampling // set if each row is a key of a sampled table
@@ -36,8 +38,11 @@ type sample struct {
 // otherKeys is the key of a row that stands for many keys.
 const otherKeys = -1
 
-// minWindowRecords is the number of records that a window needs before it is scaled to a stated rate.
-const minWindowRecords = 1000
+// A window needs this many records, in total and per partition, so that a few records cannot skew it.
+const (
+	minWindowRecords    = 1000
+	minPartitionRecords = 50
+)
 
 func newSample(source source, d *Demand) sample {
 	s := sample{
@@ -63,9 +68,13 @@ func newSample(source source, d *Demand) sample {
 		s.removeJitter()
 	}
 	s.width = min(s.wholeSteps(d.window()), s.covered())
-	// A longer window estimates the rates of a sparse sample better, but would dilute a burst.
-	for !s.measured && d.WindowSeconds == 0 && s.width < s.covered() && s.sparse() && len(s.bursts(s.totals())) == 0 {
-		s.width = min(2*s.width, s.covered())
+	// Scaled up to a stated rate, a handful of records would look like a hot key. Near their own rate, they are one.
+	stated := d.Rate
+	if s.by != d.By {
+		stated /= d.recordBytes()
+	}
+	if !s.measured && stated > 2*s.peak()/float64(s.width)*1e9 {
+		s.widen(max(minWindowRecords, minPartitionRecords*d.throughputBound()))
 	}
 	return s
 }
@@ -100,9 +109,15 @@ func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
 	s.sampled = nil
 }
 
-func (s sample) sparse() bool {
-	s.by = placement.Records
-	return s.peak() < minWindowRecords
+// widen doubles the window until the busiest one has enough records, or covers the sample.
+func (s *sample) widen(enough int) {
+	records := *s
+	records.by = placement.Records
+	for covered := s.covered(); records.width < covered && records.peak() < float64(enough); {
+		records.width = min(2*records.width, covered)
+	}
+	s.widened = s.widened || records.width > s.width
+	s.width = records.width
 }
 
 // hasOutliers reports whether outlying timestamps have made the buckets so wide that one holds much of the load.
@@ -353,7 +368,7 @@ func (s sample) bursts(totals []load, sum load) map[int]span {
 				busiest[r.Key] = span{w.from, w.to, x}
 			}
 			expected, recordSize := w.amount*total.rate/sum.rate, total.variance/total.rate
-			if x > expected && x*math.Log(x/expected)-(x-expected) > burstDeviance*recordSize {
+			if x > expected && deviance(x, expected) > burstDeviance*recordSize {
 				bursts[int(r.Key)] = span{}
 			}
 		}
@@ -388,17 +403,31 @@ func (s sample) busiestWindows(bursts map[int]span) (busiest []span, steady span
 	return busiest, steady
 }
 
-// halves divides the sample in time. It reports false if a half has no duration or no load.
-func (s sample) halves() (first, second sample, ok bool) {
-	// A few very old or very new timestamps must not leave one half almost empty.
-	middle := min(max(s.rows[0].Time+s.length()/2, s.rows[len(s.rows)/4].Time), s.rows[len(s.rows)*3/4].Time)
-	i := slices.IndexFunc(s.rows, func(r traffic.Row) bool { return r.Time >= middle })
-	first, second = s, s
-	first.rows, second.rows = s.rows[:i], s.rows[i:]
-	if !first.timed() || !second.timed() || first.peak() == 0 || second.peak() == 0 {
-		return first, second, false
+// split divides the sample into n periods, which have windows of the same length. It returns nil if a period has no
+// duration or no load.
+func (s sample) split(n int) []sample {
+	if !s.timed() {
+		return nil
 	}
-	first.width = min(s.width, first.covered())
-	second.width = min(s.width, second.covered())
-	return first, second, true
+	parts := slices.Repeat([]sample{s}, n)
+	rest, width := s.rows, s.width
+	for i := range parts {
+		end := len(rest)
+		if i < n-1 {
+			// A few very old or very new timestamps must not leave a period almost empty.
+			earliest := s.rows[len(s.rows)*(2*i+1)/(2*n)].Time
+			latest := s.rows[len(s.rows)*(2*i+3)/(2*n)].Time
+			boundary := min(max(s.rows[0].Time+s.length()/int64(n)*int64(i+1), earliest), latest)
+			end = sort.Search(len(rest), func(i int) bool { return rest[i].Time >= boundary })
+		}
+		parts[i].rows, rest = rest[:end], rest[end:]
+		if !parts[i].timed() || parts[i].peak() == 0 {
+			return nil
+		}
+		width = min(width, parts[i].covered())
+	}
+	for i := range parts {
+		parts[i].width = width
+	}
+	return parts
 }

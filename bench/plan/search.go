@@ -12,19 +12,8 @@ import (
 	"github.com/keyspread/keyspread/salting"
 )
 
-// A method is a way to route keys. Later methods ask more of producers and consumers.
-type method int
-
 const (
-	hashKeys    method = iota
-	pinKeys            // a table sends each large key to one partition
-	isolateKeys        // each very large key has a reserved partition
-	saltKeys           // a table sends hot keys to several partitions
-	isolateTenants
-)
-
-const (
-	// searchSeed is used for all randomness that decides a plan, so that advice does not depend on the caller's seed.
+	// searchSeed is used for all randomness that decides a size, so that it does not depend on the caller's seed.
 	searchSeed = 1
 	// hotFraction is the fraction of the partition limit above which a key is hot.
 	hotFraction = 0.1
@@ -32,227 +21,112 @@ const (
 	dedicatedFraction = 0.5
 )
 
-// An option is the smallest allocation of one method.
-type option struct {
-	method      method
-	*allocation         // nil if no count is within the limits
-	slow        bool    // the allocation misses the latency target
-	usable      float64 // see fitter
-}
-
-// tolerable returns the highest partition count that is preferred to a more intrusive plan with n partitions.
-func tolerable(n int) int { return max(2*n, n+12) }
-
-// options returns the useful options, best first. Each must save at least 5% over any simpler, feasible one.
-func (p *Planner) options(ctx context.Context) ([]option, error) {
-	if p.demand.PerTenant {
-		o, err := p.search(ctx, isolateTenants, p.demand.MaxPartitions)
-		return []option{o}, err
+// smallest returns the smallest allocation of a choice that is within the limits of f, or nil.
+func (p *Planner) smallest(ctx context.Context, f fitter, c Choice) *allocation {
+	switch c {
+	case Unchanged:
+		return f.hashing(ctx, []int{f.demand.Partitions})
+	case Threads:
+		return f.first(ctx, f.countsForConsumers(), f.threadedGroups, f.withThreads)
+	case Partitions:
+		return f.hashing(ctx, f.counts())
+	case Pinned:
+		return f.pinning(ctx, p.demand.Utilisation)
+	case Overflow:
+		return f.overflowing(ctx)
+	case Salted:
+		return f.salting(ctx)
+	case ShareGroup:
+		return f.sharing(ctx)
 	}
-	var list []option
-	upper, smallest := p.demand.MaxPartitions, math.MaxInt
-	for _, m := range []method{hashKeys, pinKeys, saltKeys} {
-		o, err := p.search(ctx, m, upper)
-		if err == nil && m == pinKeys {
-			o, err = p.pinOrIsolate(ctx, o, upper)
+	return p.allocateTenants(ctx, f)
+}
+
+// A builder completes an allocation of hashed keys so that it fits, or returns nil.
+type builder func(allocation) *allocation
+
+// unchangedIf returns a builder that only tests the allocation.
+func unchangedIf(fits func(allocation) bool) builder {
+	return func(a allocation) *allocation {
+		if fits(a) {
+			return &a
 		}
-		if err != nil {
-			return nil, err
-		}
-		switch {
-		case p.feasible(o) && o.partitions < smallest:
-			list = append(list, o)
-			smallest = o.partitions
-			upper = smallest * 19 / 20
-		case smallest == math.MaxInt:
-			list = append(list, o)
-		}
-		if len(p.top) == 0 || !p.hasHotKeys() && p.feasible(o) && p.demand.Choice == "" {
-			break // Without hot keys, a table saves little and would need constant updates.
-		}
+		return nil
 	}
-	return p.rank(list), nil
 }
 
-func (p *Planner) hasHotKeys() bool { return p.keysAbove(hotFraction*p.demand.partitionLimit()) > 0 }
-
-// pinOrIsolate replaces a routing table with reserved partitions if that saves many partitions. It does when a key
-// leaves no room for hashed keys. Reserving partitions needs a custom partitioner, so a table is preferred.
-func (p *Planner) pinOrIsolate(ctx context.Context, pinned option, upper int) (option, error) {
-	if p.demand.TableOnly {
-		return pinned, nil
-	}
-	isolated, err := p.search(ctx, isolateKeys, upper)
-	switch {
-	case isolated.allocation == nil, p.feasible(pinned) && !p.feasible(isolated):
-	case pinned.allocation == nil, p.feasible(isolated) && !p.feasible(pinned),
-		pinned.partitions > tolerable(isolated.partitions),
-		isolated.hashed == p.demand.Partitions && pinned.partitions > isolated.partitions: // Only the hot keys move.
-		return isolated, err
-	}
-	return pinned, err
-}
-
-// rank puts feasible options first, and then those that lack only consumers or permission to reorder. The first
-// place goes to the simplest option that is not much larger than the smallest.
-func (p *Planner) rank(list []option) []option {
-	class := func(o option) int {
-		switch {
-		case o.allocation == nil:
-			return 4
-		case o.slow:
-			return 3
-		case p.breaksOrder(o):
-			return 2
-		case p.lacksConsumers(o):
-			return 1
+// first returns the allocation with the first partition count, and then the first group size, that build accepts.
+func (f fitter) first(ctx context.Context, counts []int, groups func(partitions int) []int, build builder) *allocation {
+	upper := math.MaxInt
+	for _, n := range counts {
+		if n > upper || ctx.Err() != nil {
+			break
 		}
-		return 0
-	}
-	slices.SortStableFunc(list, func(a, b option) int { return cmp.Compare(class(a), class(b)) })
-	best := slices.IndexFunc(list, func(o option) bool {
-		if o.allocation == nil || o.partitions <= p.demand.Consumers {
-			return true // Fewer partitions would only leave consumers idle.
+		sizes := groups(n)
+		if len(sizes) == 0 {
+			continue
 		}
-		return !slices.ContainsFunc(list, func(other option) bool {
-			return class(other) == class(o) && o.partitions > tolerable(other.partitions)
-		})
-	})
-	// A selected choice is missing if it saves nothing. The next simpler one then takes its place.
-	selected := false
-	for m := saltKeys; m >= hashKeys; m-- {
-		selected = selected || m.choice() == p.demand.Choice
-		if i := slices.IndexFunc(list, func(o option) bool { return o.method == m }); selected && i >= 0 {
-			return moveToFront(list, i)
+		ideal := build(keyHash(n)) // No group does better than one consumer per partition.
+		if ideal == nil {
+			continue
 		}
-	}
-	return moveToFront(list, best)
-}
-
-func moveToFront(list []option, i int) []option {
-	return slices.Concat(list[i:i+1], list[:i], list[i+1:])
-}
-
-func (p *Planner) feasible(o option) bool {
-	return o.allocation != nil && !o.slow && !p.lacksConsumers(o) && !p.breaksOrder(o)
-}
-
-func (p *Planner) lacksConsumers(o option) bool {
-	return p.demand.MaxConsumers > 0 && o.consumers > p.demand.MaxConsumers
-}
-
-func (p *Planner) breaksOrder(o option) bool {
-	return p.demand.KeepOrder && (o.method == saltKeys || p.source.Client.IgnoresKey())
-}
-
-// search finds the option of one method. If it misses the latency target, a bisection finds how much of the
-// capacity can be used.
-func (p *Planner) search(ctx context.Context, m method, upper int) (option, error) {
-	const steps = 6
-	best := option{method: m}
-	f := p.fitter
-	low, high := 0.0, p.usable
-	for range steps {
-		a := p.smallest(ctx, f, m, upper)
-		fast, err := p.meetsLatency(ctx, a)
-		switch {
-		case err != nil:
-			return best, err
-		case a == nil:
-			low = f.usable
-		case fast:
-			low = f.usable
-			best = option{method: m, allocation: a, usable: f.usable}
-		default:
-			high = f.usable
-			if best.allocation == nil || best.slow {
-				best = option{method: m, allocation: a, usable: f.usable, slow: true}
+		upper = min(upper, max(4*n, 12)) // Beyond that, a smaller group could fit only by luck.
+		if most := sizes[len(sizes)-1]; most < n && build(withGroup(n, most)) == nil {
+			continue
+		}
+		for _, consumers := range sizes {
+			a := ideal
+			if consumers < n {
+				a = build(withGroup(n, consumers))
+			}
+			if a != nil && f.usefulConsumers(*a) < consumers {
+				a = build(withGroup(n, f.usefulConsumers(*a)))
+			}
+			if a != nil {
+				return a
 			}
 		}
-		if low == high || best.slow && p.demand.tooSlow() {
-			break
-		}
-		f.usable = (low + high) / 2
 	}
-	return best, ctx.Err()
+	return nil
 }
 
-// smallest returns the smallest allocation that suits the consumer group, or else one with as many consumers as it
-// needs. It returns nil if no count up to upper fits.
-func (p *Planner) smallest(ctx context.Context, f fitter, m method, upper int) *allocation {
-	if m == isolateTenants {
-		return p.allocateTenants(ctx, f)
+// usefulConsumers limits the group of a new partition count to the partitions that get traffic, or to today's size.
+func (f fitter) usefulConsumers(a allocation) int {
+	const manyKeys = 50 // per partition, which leaves none empty
+	if a.partitions == f.demand.Partitions || a.consumers <= f.minConsumers || a.overflow != nil ||
+		f.keys > manyKeys*a.partitions {
+		return a.consumers
 	}
-	a := f.first(ctx, m, f.counts(m, upper), math.MaxInt)
-	if a == nil || m == isolateKeys {
-		return a
+	busy := map[int]bool{}
+	partitionsOf := a.router(f.digests)
+	for key := range f.keys {
+		for _, p := range partitionsOf(key) {
+			busy[p] = true
+		}
 	}
-	preferred, limit := f.forGroup(ctx, m, *a, f.demand.Consumers), f.demand.MaxConsumers
-	if limit > 0 && preferred.consumers > limit {
-		return f.forGroup(ctx, m, *a, limit)
-	}
-	return preferred
+	return min(a.consumers, max(f.minConsumers, len(busy)))
 }
 
-// forGroup adapts an allocation that has one consumer per partition to a group of the given size. If the size is 0 or
-// too small, the result has as few consumers as fit.
-func (f fitter) forGroup(ctx context.Context, m method, a allocation, group int) *allocation {
-	fewest := f.withFewestConsumers(a)
-	if group == 0 {
-		return fewest
-	}
-	// An existing topic rarely divides evenly among the group, so slightly fewer consumers can fit better.
-	for consumers := group; f.demand.Partitions > 0 && consumers > max(0, group-4); consumers-- {
-		if shared := f.first(ctx, m, []int{a.partitions}, consumers); shared != nil {
-			return shared
-		}
-	}
-	if shared := f.first(ctx, m, f.groupCounts(a.partitions, group), group); shared != nil || f.demand.Partitions == 0 {
-		return cmp.Or(shared, fewest)
-	}
-	for consumers := range sizes(group+1, fewest.consumers-1, 12) {
-		if shared := f.first(ctx, m, []int{a.partitions}, consumers); shared != nil {
-			return shared
-		}
-	}
-	return fewest
-}
-
-// withFewestConsumers gives each consumer more partitions for as long as the allocation fits.
-func (f fitter) withFewestConsumers(a allocation) *allocation {
-	for each := 2; a.consumers > 1; each++ {
-		fewer := a
-		fewer.consumers = ceil(float64(a.partitions) / float64(each))
-		if fewer.consumers < a.consumers && !f.fits(fewer) {
-			break
-		}
-		a = fewer
-	}
-	return &a
-}
-
-// counts lists the numbers of hashed partitions to try, in ascending order.
-func (f fitter) counts(m method, upper int) (list []int) {
-	lower, from := ceil(f.peakRate()/(f.usable*f.demand.partitionLimit())), f.demand.Partitions
-	if m == isolateKeys {
-		lower = lower - f.dedicatedKeys()
-		upper = upper - f.dedicatedKeys()
-	}
-	for n := max(1, lower); n <= upper; n++ {
-		var try bool
-		switch {
-		case from > 0: // Only a multiple keeps the keys of different partitions apart.
-			try = n%from == 0
-		case m == hashKeys:
-			try = isRegular(n) || n == upper
-		default: // Larger steps keep the search fast when the count is far above the lower bound.
-			try = list == nil || n > list[len(list)-1]+(n-lower)/12 || n == upper
-		}
-		if try {
+// counts lists the partition counts to try, in ascending order. They are multiples of today's count, because each new
+// partition then takes keys from only one old one. A new topic has at least one for each of today's consumers.
+func (f fitter) counts() (list []int) {
+	d := f.demand
+	step := max(1, d.Partitions)
+	lowest := cmp.Or(d.Partitions, min(d.Consumers, d.MaxPartitions), 1)
+	for n := lowest; n <= d.MaxPartitions; n += step {
+		if isRegular(n/step) || n == lowest || n == d.MaxPartitions {
 			list = append(list, n)
 		}
 	}
 	return list
+}
+
+// countsForConsumers is like counts for a remedy that changes only the consumers, and need not move any key.
+func (f fitter) countsForConsumers() []int {
+	if d := f.demand; d.Partitions > 0 && d.keysMustStay() {
+		return []int{d.Partitions}
+	}
+	return f.counts()
 }
 
 // isRegular reports whether n has no prime factor above 5. Such counts divide evenly among many group sizes.
@@ -265,51 +139,213 @@ func isRegular(n int) bool {
 	return n == 1
 }
 
-// groupCounts lists the counts to try for a group of the given size, given that n partitions suffice. The list is
-// short, because more partitions do not reduce the load of a consumer.
-func (f fitter) groupCounts(n, group int) (list []int) {
-	step := cmp.Or(f.demand.Partitions, group)
-	for count := max(1, n/step) * step; count <= min(3*max(n, step), f.demand.MaxPartitions); count += step {
-		list = append(list, count)
+// groups lists the group sizes to try for a partition count, in ascending order. Apart from the bounds, a size is
+// useful only if it gives the busiest consumer fewer partitions than the next smaller one.
+func (f fitter) groups(partitions int) []int {
+	most := min(partitions, cmp.Or(f.demand.MaxConsumers, partitions))
+	fewest := min(f.minConsumers, most)
+	list := []int{fewest, most, f.keys}
+	for each := 1; each <= partitions; each++ {
+		list = append(list, ceil(float64(partitions)/float64(each)))
 	}
-	return list
+	list = slices.DeleteFunc(list, func(n int) bool { return n < fewest || n > most })
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
-func (f fitter) dedicatedKeys() int {
-	return f.keysAbove(dedicatedFraction * f.usable * f.demand.partitionLimit())
+// hashing sizes a topic with unchanged producers and consumers. It keeps today's topic and group if they fit.
+// Otherwise it prefers a size that would also fit other keys, and then another sample, unless that is more than twice
+// the smallest.
+func (f fitter) hashing(ctx context.Context, counts []int) *allocation {
+	smallest := f.first(ctx, counts, f.groups, unchangedIf(f.fitsTheseKeys))
+	if smallest == nil {
+		return nil
+	}
+	today := f.demand.Partitions
+	if len(counts) == 1 && smallest.partitions == today && smallest.consumers <= f.minConsumers {
+		return smallest
+	}
+	// The bound comes from slightly less traffic, or a small change of the rate could more than double the count.
+	calmer := f
+	calmer.usable *= 1.05
+	bound := 2 * cmp.Or(calmer.first(ctx, counts, f.groups, unchangedIf(calmer.fitsTheseKeys)), smallest).partitions
+	for _, fits := range []func(allocation) bool{f.isSafe, f.fitsAnotherSample} {
+		a := f.first(ctx, between(counts, smallest.partitions, bound), f.groups, unchangedIf(fits))
+		if a != nil && (len(counts) > 1 || a.consumers <= 2*smallest.consumers) {
+			return a
+		}
+	}
+	return smallest
 }
 
-// first returns the allocation for the first count that fits, or nil.
-func (f fitter) first(ctx context.Context, m method, counts []int, maxConsumers int) *allocation {
-	for _, n := range counts {
+// between returns the counts from lower to upper, inclusive.
+func between(counts []int, lower, upper int) []int {
+	return slices.DeleteFunc(slices.Clone(counts), func(n int) bool { return n < lower || n > upper })
+}
+
+// minThreadedConsumers keeps a group with threads available when one consumer fails.
+const minThreadedConsumers = 3
+
+// threadedGroups is like groups for consumers with threads. If the count is not today's, the group can still double.
+func (f fitter) threadedGroups(partitions int) []int {
+	d := f.demand
+	if d.Consumers < 2 {
+		f.minConsumers = max(f.minConsumers, minThreadedConsumers)
+	}
+	if partitions == d.Partitions {
+		return f.groups(partitions)
+	}
+	return slices.DeleteFunc(f.groups(partitions), func(n int) bool { return 2*n > partitions })
+}
+
+// withThreads gives each consumer the fewest threads that are safe. Today's topic need only fit today's keys.
+func (f fitter) withThreads(a allocation) *allocation {
+	a.threads = f.demand.MaxThreads
+	if !f.fitsTheseKeys(a) {
+		return nil
+	}
+	fewest := ceil(f.busiestConsumer(a) / f.threadLimit())
+	for threads := max(1, fewest); threads <= f.demand.MaxThreads; threads += max(1, threads/16) {
+		safer := a
+		safer.threads = threads
+		if f.isSafe(safer) {
+			return &safer
+		}
+	}
+	if a.partitions == f.demand.Partitions || f.isSafe(a) {
+		return &a
+	}
+	return nil
+}
+
+// sharing sizes a share group. Kafka gives every partition the same number of consumers, whatever its load.
+func (f fitter) sharing(ctx context.Context) *allocation {
+	const (
+		maxMembers = 1000 // the upper limit of group.share.max.size
+		// By default, a partition has locks for four full polls.
+		membersPerPartition = 4
+	)
+	for _, n := range f.countsForConsumers() {
 		a := keyHash(n)
-		a.consumers = min(n, maxConsumers)
-		if ctx.Err() != nil || m != saltKeys && f.mustSalt() ||
-			m == isolateKeys && f.dedicatedKeys() == 0 || f.peakRate() > float64(maxConsumers)*f.consumerLimit() {
+		a.shared = true
+		if f.demand.Partitions == 0 && float64(n*membersPerPartition)*f.threadLimit() < f.peakRate() {
+			continue
+		}
+		a.threads = max(1, ceil(f.busiestConsumer(a)/f.threadLimit()))
+		if a.members() > maxMembers || ctx.Err() != nil {
 			return nil
 		}
-		if m == isolateKeys {
-			for _, k := range f.top[:f.dedicatedKeys()] {
-				a.table = append(a.table, route{k.key, []int{a.partitions}})
-				a.partitions++
-				a.consumers++
-			}
-		}
-		if m == pinKeys || m == saltKeys {
-			if routed := f.withTable(a, m == saltKeys); routed != nil {
-				return routed
-			}
-		} else if f.fits(a) || f.canKeep(a) {
+		if f.fitsTheseKeys(a) {
 			return &a
 		}
 	}
 	return nil
 }
 
+// pinning sizes a routing table, or reserved partitions if they need fewer consumers. They do when a key leaves no
+// room for hashed keys. A table moves fewer keys, and is otherwise preferred.
+//
+// If f allows more than the wanted utilisation, isolation uses that only for the isolated keys, and comes first.
+func (f fitter) pinning(ctx context.Context, wanted float64) *allocation {
+	reserved := f.isolating(ctx, wanted)
+	if reserved != nil && f.demand.Utilisation > wanted {
+		return reserved
+	}
+	table := f.first(ctx, f.counts(), f.groups, f.routing(false))
+	if table == nil || reserved == nil {
+		return cmp.Or(table, reserved)
+	}
+	if cmp.Or(reserved.consumers-table.consumers, reserved.partitions-table.partitions) < 0 {
+		return reserved
+	}
+	return table
+}
+
+// isolating reserves the last partitions for the largest keys. The other keys stay within the wanted utilisation.
+func (f fitter) isolating(ctx context.Context, wanted float64) *allocation {
+	isolated := f.keysAbove(dedicatedFraction * f.partitionLimit(keyHash(1)))
+	if isolated == 0 || f.demand.TableOnly {
+		return nil
+	}
+	var counts []int
+	for _, n := range f.counts() {
+		counts = append(counts, min(n+isolated, f.demand.MaxPartitions))
+		// To reserve some of today's partitions moves nearly every key, so only a limit on the group justifies it.
+		if d := f.demand; d.Partitions == 0 || d.MaxConsumers > 0 && n+isolated > d.MaxConsumers {
+			counts = append(counts, n)
+		}
+	}
+	slices.Sort(counts)
+	others := f.with(func(d *Demand) { d.Utilisation = wanted })
+	return f.first(ctx, slices.Compact(counts), f.groups, func(a allocation) *allocation {
+		a.hashed -= isolated
+		if a.hashed < 1 {
+			return nil
+		}
+		rest := f.unplaced(a, isolated)
+		for i, k := range f.top[:isolated] {
+			a.table = append(a.table, route{k.key, []int{a.hashed + i}})
+		}
+		if f.busiestKey(a) > f.partitionLimit(a) || !others.suitsOtherKeys(rest) {
+			return nil
+		}
+		if others.samplingRisk(rest) > maxSamplingRisk || !f.fitsTheseKeys(a) {
+			return nil
+		}
+		return &a
+	})
+}
+
+// salting sizes a routing table that splits keys. With threads, only the keys that exceed a thread need it, and each
+// gets enough partitions to use half a thread on each.
+func (f fitter) salting(ctx context.Context) *allocation {
+	plain := f.first(ctx, f.counts(), f.groups, f.routing(true))
+	oversized := f.top[:f.keysAbove(f.threadLimit())]
+	if !f.demand.PerThread || len(oversized) == 0 {
+		return plain
+	}
+	return threadsIfWorthIt(plain, f.first(ctx, f.counts(), f.threadedGroups, func(a allocation) *allocation {
+		next := 0
+		for _, k := range oversized {
+			r := route{key: k.key}
+			for range min(ceil(2*k.peak/f.demand.ConsumerRate), a.partitions) {
+				r.partitions = append(r.partitions, next%a.partitions)
+				next++
+			}
+			slices.Sort(r.partitions)
+			a.table = append(a.table, r)
+		}
+		return f.withThreads(a)
+	}))
+}
+
+// threadsIfWorthIt chooses between two sizes of a routing, either of which may be nil.
+func threadsIfWorthIt(plain, threaded *allocation) *allocation {
+	if plain == nil || threaded != nil && plain.members()-threaded.members() > worthSaving {
+		return threaded
+	}
+	return plain
+}
+
+// routing returns a builder that adds a table only where it helps.
+func (f fitter) routing(maySalt bool) builder {
+	return func(a allocation) *allocation {
+		switch {
+		case f.fitsTheseKeys(a):
+			return &a
+		case f.exceedsCapacity(a), !maySalt && f.mustSalt(a):
+			return nil
+		case f.keysAbove(hotFraction*f.partitionLimit(a)) == 0:
+			return nil // A table of small keys saves little, and would need constant updates.
+		}
+		return f.withTable(a, maySalt)
+	}
+}
+
 // withTable adds a routing table that makes the allocation fit, or returns nil. It salts as few keys as possible,
 // and then lists as few as possible.
 func (f fitter) withTable(a allocation, maySalt bool) *allocation {
-	largest, limit := min(len(f.top), max(64, 4*a.partitions)), f.partitionLimit()
+	largest, limit := min(len(f.top), max(64, 4*a.partitions)), f.partitionLimit(a)
 	fewest, most := 0, 0
 	if maySalt {
 		fewest = max(1, f.keysAbove(limit))
@@ -317,7 +353,7 @@ func (f fitter) withTable(a allocation, maySalt bool) *allocation {
 	}
 	// Packing is slow, so rule out what cannot fit first.
 	unplaced := f.unplaced(a, largest)
-	if fewest > most || f.samplingRisk(unplaced) > maxSamplingRisk || f.hashRisk(unplaced) > maxHashRisk {
+	if fewest > most || f.samplingRisk(unplaced) > maxSamplingRisk || !f.suitsOtherKeys(unplaced) {
 		return nil
 	}
 	hashed := f.partitionRates(unplaced)
@@ -328,11 +364,11 @@ func (f fitter) withTable(a allocation, maySalt bool) *allocation {
 	}
 	for extra := range sizes(0, most-fewest, 1) {
 		salted := fewest + extra
-		if !f.fitsTheseKeys(f.pack(a, largest, salted)) {
+		if !f.fitsAnotherSample(f.pack(a, largest, salted)) {
 			continue
 		}
 		for keys := range sizes(max(1, salted), largest, 2) {
-			if packed := f.pack(a, keys, salted); f.fitsTheseKeys(packed) && f.hashRisk(packed) <= maxHashRisk {
+			if packed := f.pack(a, keys, salted); f.fitsAnotherSample(packed) && f.suitsOtherKeys(packed) {
 				return &packed
 			}
 		}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"github.com/keyspread/keyspread/bench/finding"
+
 	"cmp"
 	"context"
 	"fmt"
@@ -22,22 +24,22 @@ import (
 
 // These constants set the number of records in a simulation of constant traffic.
 const (
-	simulatedPerPartition = 10_000
-	minSimulatedRecords   = 200_000
-	maxSimulatedRecords   = 2_000_000
+	simulatedPerConsumer = 5000
+	minSimulatedRecords  = 200_000
+	maxSimulatedRecords  = 1_000_000
 )
 
 // meetsLatency reports whether an allocation meets the latency target with a margin for the noise of a simulation.
-func (p *Planner) meetsLatency(ctx context.Context, a *allocation) (bool, error) {
-	if a == nil || p.demand.LatencyP99Seconds == 0 {
+func (p *Planner) meetsLatency(ctx context.Context, a allocation) (bool, error) {
+	if p.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
 	for seed := range uint64(latencyRuns) {
-		r, err := p.simulate(ctx, *a, searchSeed+seed)
+		r, err := p.simulate(ctx, a, searchSeed+seed)
 		if err != nil || p99(r)*latencyMargin > p.demand.LatencyP99Seconds {
 			return false, err
 		}
-		if r.Records >= maxSimulatedRecords/2 {
+		if r.Records >= maxSimulatedRecords*3/4 {
 			break // One long run is as precise as several short ones.
 		}
 	}
@@ -49,6 +51,18 @@ const (
 	latencyRuns   = 3
 	latencyMargin = 1.1
 )
+
+// contradicts reports whether an allocation fails in its simulation.
+func (p *Planner) contradicts(r *bench.Result, a allocation) bool {
+	// A short run can exceed the calculated value by chance. Arrivals and processing times each add the variance of
+	// a Poisson count.
+	tolerance := 3 * math.Sqrt(2*float64(a.members())/float64(max(1, r.Records)))
+	if a.overflow != nil {
+		tolerance += a.overflow.Decay.Seconds() / r.DurationSeconds
+	}
+	overloaded := r.LoadMax > max(1, p.utilisation(a)*(1+tolerance))
+	return overloaded || r.Highest("evictions") > 0 || finding.Has(r.Findings, finding.LocksExpire)
+}
 
 func p99(r *bench.Result) float64 { return *cmp.Or(r.LatencyP99Seconds, new(0.0)) }
 
@@ -79,7 +93,7 @@ func (p *Planner) replays() bool {
 // simulate returns the slower of two simulations: a replay of the trace, and the worst window as constant traffic.
 // A measured trace needs only the first. A trace that is sped up needs both, because its bursts become shorter.
 func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (r *bench.Result, err error) {
-	id := fmt.Sprintf("%v %d", a, seed)
+	id := fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.hashed, a.table, a.overflow, seed)
 	if r = p.simulated[id]; r != nil && a.tenants == nil {
 		return r, nil
 	}
@@ -93,30 +107,57 @@ func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (r *b
 		if err != nil {
 			return nil, err
 		}
-		if r == nil || p99(constant) > p99(r) {
-			r = constant
-		}
+		r = worseOf(r, constant)
 	}
 	p.simulated[id] = r
 	return r, nil
 }
 
+// worseOf returns the slower result, with the higher loss of order. The replay may be nil.
+func worseOf(replay, constant *bench.Result) *bench.Result {
+	if replay == nil {
+		return constant
+	}
+	slower, other := *replay, constant
+	if p99(constant) > p99(replay) {
+		slower, other = *constant, replay
+	}
+	if other.ReorderedShare > slower.ReorderedShare {
+		slower.ReorderedShare = other.ReorderedShare
+		slower.DivertedShare = other.DivertedShare
+	}
+	return &slower
+}
+
 func (p *Planner) replay(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
 	speed := math.Round(p.speed()*1e6) / 1e6
-	return p.run(ctx, p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed))
+	if a.overflow != nil && !p.measured { // The bursts of a sample become shorter than they would be.
+		a = hastened(a, time.Duration(float64(p.width)/3/speed))
+	}
+	return p.run(ctx, a, p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed))
 }
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
 func (p *Planner) simulateWorstWindow(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
-	keys, rate, err := p.keysOf(p.worstWindow(a))
+	deciding := a
+	if a.overflow != nil || a.salts() { // These reorder most where hashing would be worst.
+		deciding = keyHash(a.partitions)
+	}
+	keys, rate, err := p.keysOf(p.worstWindow(a, deciding))
 	if err != nil {
 		return nil, err
 	}
-	records := min(max(simulatedPerPartition*float64(a.partitions), minSimulatedRecords), maxSimulatedRecords)
+	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
+	var settling time.Duration // The overflow router starts without any history.
+	if a.overflow != nil {
+		a = hastened(a, time.Duration(2*maxSimulatedRecords/rate/6*1e9))
+		settling = 3 * a.overflow.Decay
+		records = max(records, 2*settling.Seconds()*rate)
+	}
 	duration := time.Duration(math.Ceil(min(records/rate*1e9, float64(traffic.MaxDuration/2))))
 	e := p.experiment(a, &traffic.Traffic{Keys: keys, Rate: rate, Duration: duration}, seed)
-	e.Warmup = duration / 10
-	return p.run(ctx, e)
+	e.Warmup = min(max(duration/10, settling), duration/2)
+	return p.run(ctx, a, e)
 }
 
 // worstWindow returns the window in which the busiest partitions of the allocations have the highest sum.
@@ -164,7 +205,10 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	if p.by != d.By {
 		t.Sizes = traffic.FixedSize(math.Round(d.recordBytes()))
 	}
-	return &bench.Experiment{
+	if a.overflow != nil {
+		t.Producers = a.overflow.Producers
+	}
+	e := &bench.Experiment{
 		Traffic: t,
 		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: a.partitions},
 		Group: bench.Group{
@@ -175,6 +219,10 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 		Strategies: []strategy.Strategy{p.strategy(a)},
 		Seed:       seed,
 	}
+	if a.hasThreads() {
+		e.Group.Threads = a.threads
+	}
+	return e
 }
 
 // worseAssignor returns the assignor that gives the busiest consumer the higher load.
@@ -186,12 +234,9 @@ func (p *Planner) worseAssignor(a allocation) assignor.Assignor {
 	return assignor.Range
 }
 
-// run uses ideal queues if no poll can lead to an eviction. Without a backlog, real clients then add only a delay that
-// no partition count changes.
-func (p *Planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
-	e.Group.IdealQueues = p.poll == nil
-	e.Kafka = p.poll.kafka()
-	results, err := bench.Runner{SkipVictims: true}.Run(ctx, e)
+func (p *Planner) run(ctx context.Context, a allocation, e *bench.Experiment) (*bench.Result, error) {
+	e.Kafka = p.safePoll(a).kafka()
+	results, err := bench.Runner{SkipVictims: true, MaxTimings: 1}.Run(ctx, e)
 	if err != nil {
 		return nil, err
 	}
@@ -199,9 +244,16 @@ func (p *Planner) run(ctx context.Context, e *bench.Experiment) (*bench.Result, 
 }
 
 func (p *Planner) strategy(a allocation) strategy.Strategy {
-	if a.tenants != nil && len(a.tenants.pools) > 1 {
+	switch o := a.overflow; {
+	case a.shared:
+		return &strategy.ShareGroup{Consumers: a.members()}
+	case o != nil:
+		return &strategy.Overflow{
+			KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: o.Decay, Producers: o.Producers, ByBytes: o.ByBytes,
+		}
+	case a.tenants != nil && len(a.tenants.pools) > 1:
 		return a.tenants.strategy()
-	} else if a.table == nil {
+	case a.table == nil:
 		return &strategy.KeyHash{}
 	}
 	routes := map[string][]int{} // The stream numbers its keys differently.

@@ -85,8 +85,11 @@ func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
 	// The shared pool is sized last, because it rounds the total up to a multiple of the current count.
 	for i, pool := range slices.Backward(t.pools) {
 		var candidates []int
-		for n := 1; total+n <= d.MaxPartitions; n++ {
-			if i > 0 || (total+n)%max(1, d.Partitions) == 0 {
+		for n := range sizes(1, d.MaxPartitions-total, 16) {
+			if i == 0 && d.Partitions > 0 {
+				n += (d.Partitions - (total+n)%d.Partitions) % d.Partitions
+			}
+			if total+n <= d.MaxPartitions && !slices.Contains(candidates, n) {
 				candidates = append(candidates, n)
 			}
 		}
@@ -102,7 +105,7 @@ func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
 		pool.rows = nil
 	}
 	// Every partition has its own consumer. Otherwise a noisy tenant would still delay the others.
-	return &allocation{partitions: total, consumers: total, hashed: counts[0], tenants: t}
+	return &allocation{partitions: total, consumers: total, threads: 1, hashed: counts[0], tenants: t}
 }
 
 // size returns the first count at which the pool fits with headroom, or 0. It also sets the quota.
@@ -127,12 +130,13 @@ func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*p
 		}
 	}
 	f.estimate = newEstimate(s, whole.digests, whole.scale, limit)
+	f.minConsumers = math.MaxInt // A pool may have partitions without traffic.
 	if o.tenant == "" {
 		f.usable *= 1 - tenantHeadroom*o.peak/limit
 	} else {
 		f.usable /= tenantHeadroom
 	}
-	a := f.first(ctx, hashKeys, counts, math.MaxInt)
+	a := f.first(ctx, counts, func(n int) []int { return []int{n} }, unchangedIf(f.isSafe))
 	if a == nil {
 		return 0
 	}

@@ -39,7 +39,11 @@ func tenantKeys(t testing.TB, records ...int64) *partition.KeyTable {
 // Under the deployed plan, no partition may exceed its limit, even if a small tenant sends its
 // whole quota to one partition.
 func TestAdviseTenants(t *testing.T) {
-	for seed := range uint64(20) {
+	seeds := uint64(20)
+	if testing.Short() {
+		seeds = 6
+	}
+	for seed := range seeds {
 		random := rand.New(rand.NewPCG(seed, 5))
 		var records []int64
 		for range 2 + random.IntN(10) {
@@ -51,7 +55,7 @@ func TestAdviseTenants(t *testing.T) {
 		keys := tenantKeys(t, records...)
 		total, _ := keys.Total()
 		d := plan.Demand{By: placement.Records, Rate: float64(total), ConsumerRate: 2500, Utilisation: 0.8,
-			MaxPartitions: 500, PerTenant: true}
+			MaxPartitions: 500, Choice: plan.PerTenant}
 		d.Partitions = int(seed % 2 * 7)
 		a, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: keys}, java(t), d)
 		if err != nil {
@@ -103,7 +107,7 @@ func TestAdviseTenants(t *testing.T) {
 
 func TestAdviseTenantsErrors(t *testing.T) {
 	d := plan.Demand{By: placement.Records, Rate: 10_000, ConsumerRate: 2500, Utilisation: 0.8, MaxPartitions: 500,
-		PerTenant: true}
+		Choice: plan.PerTenant}
 	_, err := plan.Advise(context.Background(), &traffic.Traffic{Keys: weighted(t, users(100))}, java(t), d)
 	if err == nil || !strings.Contains(err.Error(), "the keys have no tenants") {
 		t.Errorf("error %v", err)
@@ -116,7 +120,7 @@ func TestAdviseTenantsErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p := a.Plans[0]; p.Obstacle != plan.KeyTooLarge || p.OversizedKey.Key.Reveal() != "whale" || a.Routing != nil {
+	if p := a.Plans[0]; p.Obstacle != plan.KeyTooLarge || a.Oversized.Key.Reveal() != "whale" || a.Routing != nil {
 		t.Errorf("a key larger than a partition: %+v", p)
 	}
 }

@@ -67,7 +67,7 @@ func TestPeakRate(t *testing.T) {
 // The worst window for a partition need not be the busiest for the topic. A stated rate must not dilute it.
 func TestBurstInQuietPeriod(t *testing.T) {
 	for _, rate := range []float64{0, 5} {
-		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2}, 0,
+		p := adviseTrace(t, plan.Demand{Rate: rate, ConsumerRate: 2, Choice: plan.Salted}, 0,
 			stream{"u", 500, 0, 1800, 0.2, 1}, stream{"u", 500, 1800, 3600, 2, 1}, stream{"bot", 1, 3000, 3060, 0.25, 1},
 		).Plans[0]
 		if p.Choice != plan.Salted || p.HotKeys[0].Key.Reveal() != "bot0" || math.Abs(p.HotKeys[0].Rate-4) > 0.01 {
@@ -76,15 +76,29 @@ func TestBurstInQuietPeriod(t *testing.T) {
 	}
 }
 
+// A table is recommended only if the keys that it lists stay hot. A key of 40/s needs two consumers.
 func TestBacktest(t *testing.T) {
-	for second, changed := range map[string]bool{"bot": false, "other": true} {
-		b := adviseTrace(t, plan.Demand{ConsumerRate: 20}, 0,
-			stream{"u", 500, 0, 600, 0.05, 1}, stream{"bot", 1, 60, 120, 0.025, 1}, stream{second, 1, 400, 460, 0.025, 1},
-		).Backtest
-		if b.Passed == changed || b.HotKeysChanged != changed || b.Utilisation > 2 != changed {
-			t.Errorf("second burst by %s: got %+v", second, b)
-		}
+	calm := stream{"u", 500, 0, 600, 0.05, 1}
+	hot := func(name string, from, to float64) stream { return stream{name, 1, from, to, 0.025, 1} }
+	d := plan.Demand{ConsumerRate: 20, AllowReorder: true}
+	for want, streams := range map[plan.Obstacle][]stream{
+		"":                  {calm, hot("bot", 0, 600)},
+		plan.StaleTable:     {calm, hot("bot", 60, 120), hot("bot", 480, 540)},
+		plan.BacktestFailed: {calm, hot("bot", 60, 120), hot("other", 480, 540)},
+	} {
+		a := adviseTrace(t, d, 0, streams...)
+		p, failed := planFor(t, a, plan.Salted), want == plan.BacktestFailed
+		assert.Equal(t, p.Obstacle, want)
+		assert.Check(t, p.Backtest.Passed != failed && p.Backtest.Utilisation > 2 == failed, "%q: %+v", want, p.Backtest)
+		assert.Check(t, a.Plans[0].Choice == plan.Overflow && a.Plans[0].Backtest.Passed, summary(a))
 	}
+
+	d.Choice = plan.Salted
+	a := adviseTrace(t, d, 0, calm, hot("bot", 60, 120), hot("other", 480, 540))
+	assert.Check(t, a.Plans[0].Feasible && finding.Has(a.Findings, finding.BacktestFailed), summary(a))
+	d.Rate = 60
+	a = advise(t, trace(t, 0, calm, hot("bot", 0, 600)).Keys, d)
+	assert.Check(t, a.Plans[0].Backtest == nil && finding.Has(a.Findings, finding.UntestedTable), summary(a))
 }
 
 func TestTimelineAgreesWithTrace(t *testing.T) {
@@ -98,7 +112,7 @@ func TestTimelineAgreesWithTrace(t *testing.T) {
 			assert.NilError(t, timeline.AddKey(int64(i/1000), key, 1, 0))
 			rows = append(rows, traffic.Row{Time: int64(i) * 1e6, Key: int32(key), Records: 1})
 		}
-		d := plan.Demand{By: placement.Records, ConsumerRate: 300, Utilisation: 0.8, MaxPartitions: 50, PerTenant: true}
+		d := plan.Demand{ConsumerRate: 300, MaxPartitions: 50, Choice: plan.PerTenant}
 		want, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Trace: rows}, java(t), d)
 		assert.NilError(t, err)
 		got, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: counter.Table(), Timeline: timeline}, java(t), d)

@@ -64,11 +64,8 @@ func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
 	for _, name := range r.keys {
 		fields = append(fields, &field{name: name})
 	}
-	if o.orderedBy != "" {
-		o.demand.KeepOrder = true
-		if !slices.Contains(r.keys, o.orderedBy) {
-			fields = append(fields, &field{name: o.orderedBy})
-		}
+	if o.orderedBy != "" && !slices.Contains(r.keys, o.orderedBy) {
+		fields = append(fields, &field{name: o.orderedBy})
 	}
 	defer r.removeCopies()
 	if err := cmp.Or(r.copyInput(o.brokers, nil), r.copyInput(r.args[0], fields)); err != nil {
@@ -260,7 +257,7 @@ func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result
 	r.findings = nil // They belong to this candidate alone.
 
 	result.Demand = advice.Demand
-	result.Compacted = o.compacted()
+	result.Compacted = o.demand.Compacted
 	result.Partitions = cmp.Or(advice.Demand.Partitions, defaultPartitions)
 	balance, err := placement.Spread(r.ctx, o.traffic, o.topic.Resized(result.Partitions),
 		placement.Options{By: advice.Demand.By})
@@ -274,14 +271,13 @@ func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result
 	}
 	c.UnkeyedShare = advice.UnkeyedShare
 	c.Plan = advice.Plans[0]
-	c.Reorders = c.Plan.Choice == plan.Salted || advice.IgnoresKeys
+	c.Oversized = advice.Oversized
+	c.Reorders = !c.Plan.KeepsOrder
 	c.Findings = advice.Findings
-	c.Works = c.Plan.Feasible && (o.orderedBy == "" || !c.Reorders && c.Order(o.orderedBy).Split == 0)
+	keepsOrder := !advice.IgnoresKeys && c.Order(o.orderedBy).Split == 0 // A plan reorders only with permission.
+	c.Works = c.Plan.Feasible && (o.orderedBy == "" || keepsOrder)
 	return nil
 }
-
-// leastChange lists the choices that keep order, from the smallest change to the largest.
-var leastChange = []plan.Choice{plan.Unchanged, "threads", "partitions", plan.Pinned}
 
 // cost returns the criteria by which candidates are ranked, the most important first. Lower is better.
 func cost(result *views.KeyChoice, c *views.KeyCandidate) []int {
@@ -295,7 +291,7 @@ func cost(result *views.KeyChoice, c *views.KeyCandidate) []int {
 		oneIf(c.Reorders),
 		len(c.OrderFindings(result.OrderedBy)),
 		oneIf(!c.Today),
-		slices.Index(leastChange, c.Plan.Choice),
+		slices.Index(plan.Choices(d.Partitions == 0), c.Plan.Choice),
 		oneIf(d.Partitions > 0 && c.Plan.Partitions > d.Partitions),
 		// A key that leaves partitions idle must not win because it needs fewer consumers.
 		oneIf(c.Imbalance > metrics.UnevenImbalance),

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -27,11 +28,10 @@ var planCommand = command{
 	name:    "plan",
 	args:    "[INPUT]",
 	alias:   "review",
-	summary: "Recommend a partition count, a consumer count and what to do with hot keys",
+	summary: "Compare the remedies for a topic, and recommend the smallest change",
 	help: inputHelp + `
-Without INPUT, plan assumes even load. Give all rates in records (10k/s) or all in bytes (20MB/s).
--o FILE.html or FILE.md writes a full design review, and FILE.json a plan for producers and check.
-The exit code is 3 if no plan fits, or if none is reliable. See "keyspread guide partition-count".
+Without INPUT, plan assumes even load. The exit code is 3 if no plan fits, or if none is reliable.
+-o FILE.html writes a review, FILE.json a plan to deploy. See "keyspread guide partition-count".
 
 Examples:
   keyspread plan --rate 50000/s --consumer-rate 2000/s
@@ -42,6 +42,7 @@ Examples:
 type planOptions struct {
 	demand          plan.Demand
 	stated          input.Settings
+	perTenant       bool
 	brokers, export string
 	name, bootstrap string // of the topic
 	orderedBy       string
@@ -60,12 +61,14 @@ func definePlan(r *runner) action {
 
 func (o *planOptions) flags(r *runner) {
 	d := &o.demand
-	limitFlags(r, d, trafficFlags(r, d))
-	o.orderedByFlag(r)
-	r.group = "Topic"
+	r.group = "Traffic and topic"
+	trafficFlags(r, d)
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
 	r.consumersFlag(d)
+	bind(r, &d.Producers, intRange(1, 10_000), "producers N", "number of producer instances, for overflow").def(1)
+	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
+	r.boolFlag(&d.Joined, "joined", "the topic is joined or has state by partition, so keys must not move")
 	bind(r, &o.name, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
@@ -73,8 +76,9 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
 		def(plan.DefaultReplication)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
-	bind(r, &o.demand.Seed, parseSeed, "seed SEED",
-		"seed for the simulated latency; the plan does not depend on it").def(1)
+	bind(r, &d.Seed, parseSeed, "seed SEED", "seed for the simulation; sizes do not depend on it").def(1)
+	limitFlags(r, d, &o.perTenant)
+	o.orderedByFlag(r)
 	r.inputFlags()
 	r.outputFlags()
 	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
@@ -87,6 +91,9 @@ func (o *planOptions) read(r *runner) error {
 	if err := cmp.Or(r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant")); err != nil {
 		return err
 	}
+	if o.perTenant {
+		o.demand.Choice = plan.PerTenant
+	}
 	if o.demand.ConsumerRate == 0 {
 		return usagef("give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms")
 	}
@@ -96,6 +103,7 @@ func (o *planOptions) read(r *runner) error {
 	if err := o.readKeys(r); err != nil {
 		return err
 	}
+	o.demand.Compacted = o.demand.Compacted || o.compacted()
 	if r.isSet("retention") && o.demand.Cluster == nil {
 		return usagef("--retention also needs --brokers; see %s --help", r.path)
 	}
@@ -162,21 +170,16 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	a.AddFindings(r.findings...) // A doubt from reading the input can block the plan too.
 	r.findings = nil             // The advice has them, in the order of their importance for the plan.
 	best := a.Plans[0]
-	if len(best.HotKeys) > 0 && finding.Has(a.Findings, input.WindowedKeys) {
-		hot := best.HotKeys[0]
-		a.AddFindings(finding.Finding{
-			Code: input.WindowedRouting, Severity: finding.Blocker, Name: hot.Key, Value: hot.Share,
-		})
-	}
 	file := &views.PlanFile{
 		Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a,
+		Hashing: o.topic,
 	}
 	if !best.Feasible {
 		return file, nil
 	}
 	file.Command = o.topicCommand(a)
-	if r.redact && best.Choice != plan.Unchanged { // Pseudonyms route no records, and the limits need the routing.
-		a.Routing = nil
+	if r.redact && (len(best.HotKeys) > 0 || best.Pools != nil) {
+		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
 	} else {
 		file.Plan = a.Routing
 		file.Contract = contract.ForPlan(o.name, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
@@ -197,6 +200,9 @@ func (o *planOptions) topicCommand(a *plan.Advice) string {
 		create := fmt.Sprintf(format+" --replication-factor %d", brokers, "create", topic, n, d.Replication)
 		if d.RetentionSeconds > 0 {
 			create += fmt.Sprintf(" --config retention.ms=%.0f", 1000*d.RetentionSeconds)
+		}
+		if d.Compacted {
+			create += " --config cleanup.policy=compact"
 		}
 		return create
 	}
@@ -229,7 +235,9 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"retentionSeconds":  {"retention", "--retention 7d"},
 	"recordBytes":       {"record-size", "--record-size 1kB"},
 	"replication":       {"replication", "--replication 3"},
-	"partitions":        {"partitions", ""},
+	"partitions":        {"partitions", "-p 12"},
+	"maxThreads":        {"max-threads", ""},
+	"producers":         {"producers", ""},
 	"maxPartitions":     {"max-partitions", ""},
 	"perTenant":         {"per-tenant", "--tenant merchant_id"},
 	"client":            {"client", "--client java"},
@@ -257,11 +265,9 @@ func demandError(r *runner, err error) error {
 	return usagef("--%s: %s; %s", f.flag, invalid.Problem, invalid.Fix)
 }
 
-const trafficGroup = "Traffic"
-
-// trafficFlags returns the parser for rates. The first rate sets the unit of the demand, and the others must match it.
-func trafficFlags(r *runner, d *plan.Demand) (rate func(string) (float64, error)) {
-	rate = positive(func(text string) (float64, error) {
+// trafficFlags defines the rates. The first sets the unit of the demand, and the others must match it.
+func trafficFlags(r *runner, d *plan.Demand) {
+	rate := positive(func(text string) (float64, error) {
 		rate, err := units.ParseRate(text)
 		by := placement.Records
 		if rate.Bytes {
@@ -272,11 +278,13 @@ func trafficFlags(r *runner, d *plan.Demand) (rate func(string) (float64, error)
 		}
 		return rate.PerSecond, err
 	})
-	r.group = trafficGroup
-	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer")
-	r.flag("processing-time TIME", "mean time to process a record, instead of --consumer-rate", func(text string) error {
+	bind(r, &d.ConsumerRate, rate, "consumer-rate RATE", "throughput of one consumer, in records (10k/s) or bytes (20MB/s)")
+	const processingTime = "mean time for a record on one thread, instead of --consumer-rate"
+	r.flag("processing-time TIME", processingTime, func(text string) error {
 		seconds, err := parseSeconds(text)
-		d.By, d.ConsumerRate = placement.Records, 1/seconds
+		d.By = placement.Records
+		d.ConsumerRate = 1 / seconds
+		d.PerThread = true
 		return err
 	})
 	bind(r, &d.Rate, rate, "rate RATE", "peak rate of the topic (default: from the input's timestamps)")
@@ -290,18 +298,18 @@ func trafficFlags(r *runner, d *plan.Demand) (rate func(string) (float64, error)
 		d.RecordBytes = float64(size)
 		return err
 	})
-	return rate
 }
 
 func (r *runner) consumersFlag(d *plan.Demand) {
 	bind(r, &d.Consumers, consumerCount, "consumers N", "size of the consumer group today (default: one per partition)")
 }
 
-func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
+func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
 	r.group = "Limits"
 	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
 		"maximum utilisation of any partition or consumer").def("80%")
-	bind(r, &d.PartitionRate, rate, "partition-rate RATE", "maximum write throughput of one partition")
+	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
+		"write limit of one partition (default: 10MB/s, if sizes are known)")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
 		outage, drain, _ := strings.Cut(text, "/")
 		if d.OutageSeconds, err = parseSeconds(outage); err == nil {
@@ -316,10 +324,20 @@ func limitFlags(r *runner, d *plan.Demand, rate func(string) (float64, error)) {
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
 		"largest count to consider").def(plan.DefaultMaxPartitions)
 	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
-	r.boolFlag(&d.KeepOrder, "keep-order", "never salt a key")
-	bind(r, &d.Choice, oneOf(plan.Unchanged, plan.Pinned, plan.Salted), "choice NAME",
-		"select unchanged, pinned or salted instead of the recommendation")
-	r.boolFlag(&d.PerTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")
+	bind(r, &d.MaxThreads, intRange(1, 10_000), "max-threads N",
+		"most threads per consumer, with --processing-time").def(plan.DefaultMaxThreads)
+	r.boolFlag(&d.AllowReorder, "allow-reorder", "let the records of hot keys lose their order")
+	bind(r, &d.Choice, oneOf(plan.Choices(false)...), "choice NAME",
+		"select a remedy from the table instead of the recommendation")
+	r.boolFlag(perTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")
+}
+
+func parsePartitionRate(text string) (units.Rate, error) {
+	rate, err := units.ParseRate(text)
+	if err == nil && rate.PerSecond == 0 {
+		err = fmt.Errorf("%q must be above 0", text)
+	}
+	return rate, err
 }
 
 func parseYears(text string) (float64, error) {
@@ -355,6 +373,13 @@ func (o *planOptions) readCluster(r *runner) (err error) {
 	o.demand.Cluster = assignment
 	switch n := len(assignment.Partitions); {
 	case n == 0:
+	case r.isSet("partitions") && d.Partitions == 0: // A new topic replaces the described one, on the same brokers.
+		d.Compacted = d.Compacted || assignment.Compacted
+		d.Replication = assignment.Replication()
+		if d.Cluster, err = cluster.New(len(assignment.Brokers), d.Replication); err != nil {
+			return err
+		}
+		d.Cluster.Brokers = assignment.Brokers
 	case r.isSet("partitions") && d.Partitions != n:
 		return usagef("%s has %d partitions, not %d; remove -p", o.brokers, n, d.Partitions)
 	default:
@@ -391,7 +416,8 @@ func (o *planOptions) readKeys(r *runner) error {
 	}
 	o.input = in
 	o.traffic = in.Traffic
-	o.topic = in.Topic.Resized(0) // The demand has the count.
+	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, input.WindowedKeys) // Kafka Streams has state by partition.
+	o.topic = in.Topic.Resized(0)                                               // The demand has the count.
 	if !r.isSet("partitions") && (in.Detected || in.Scan != nil) {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
@@ -436,8 +462,8 @@ func (o *planOptions) exportTable(r *runner, routing *deploy.Plan) error {
 		return nil
 	case routing == nil:
 		return usagef("redacted keys cannot be exported; plan with the real keys, or remove --export")
-	case routing.Tenants != nil:
-		return usagef("a table cannot express tenants; replace --export with --format json -o plan.json")
+	case routing.Tenants != nil || routing.Overflow != nil:
+		return usagef("a table cannot express tenants or overflow; replace --export with --format json -o plan.json")
 	case routing.Table == nil:
 		r.notef("the plan routes no keys, so %s has no rows; see --choice", o.export)
 	}

@@ -49,10 +49,10 @@ func runHere(t *testing.T, want int, line string) string {
 func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for flags, hot := range map[string]int{
-		"--rate 10000/s --consumer-rate 2500/s":                    6000, // salted
-		"--rate 10000/s --consumer-rate 1300/s --choice pinned":    100,
-		"--rate 10000/s --consumer-rate 1650/s --keep-order -p 12": 500, // isolated
-		"--rate 10000/s --consumer-rate 2500/s --per-tenant":       0,
+		"--rate 10000/s --consumer-rate 2500/s --choice salted": 6000,
+		"--rate 10000/s --consumer-rate 1300/s --choice pinned": 100,
+		"--rate 10000/s --consumer-rate 1650/s -p 12":           500, // isolated
+		"--rate 10000/s --consumer-rate 2500/s --per-tenant":    0,
 	} {
 		writeFile(t, "before.csv", writtenBy(hot, hashedBy(t, 12, "java")))
 		if !strings.Contains(flags, "-p 12") {
@@ -84,11 +84,11 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 	const plan = "plan mixed.csv -p 6 --rate 1000/s --consumer-rate 100/s --export table.csv"
 	const check = "check orders.yaml mixed.csv"
 	for line, verdicts := range map[string][]string{
-		plan:                        {"kafka-topics", "yes"},
+		plan:                        {"kafka-topics", "recommended", "fits"},
 		plan + " --format json":     {"kafka-topics", `"feasible": true`, `"contract"`, `"client"`},
-		plan + " --format csv":      {"true"},
+		plan + " --format csv":      {"unchanged,true", "partitions,true"},
 		plan + " --format markdown": {"kafka-topics", "keeps up", "recommended"},
-		plan + " -o review.html":    {"keeps up", "With the plan"},
+		plan + " -o review.html":    {"keeps up", "The plan has room"},
 		check:                       {" pass ", "passed"},
 		check + " --format json":    {`"passed": true`},
 		check + " --format csv":     {"true"},

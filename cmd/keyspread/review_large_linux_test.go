@@ -35,7 +35,8 @@ func BenchmarkReview(b *testing.B) {
 			var peak int64
 			for b.Loop() {
 				for i, line := range []string{"plan -p 24", "plan -p 24 -o review.html"} {
-					cmd := exec.Command("keyspread", strings.Fields(line+" keys.csv --rate 100000/s --consumer-rate 5000/s")...)
+					line += " keys.csv --rate 100000/s --consumer-rate 5000/s --allow-reorder"
+					cmd := exec.Command("keyspread", strings.Fields(line)...)
 					cmd.Dir = dir
 					start := time.Now()
 					assert.NilError(b, cmd.Run())

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +17,6 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/review"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -66,11 +64,11 @@ func reviewOf(t *testing.T, format string, args ...any) (result *review.Review) 
 }
 
 func TestReviewEqualsSingleCommands(t *testing.T) {
-	for name, c := range map[string]struct{ setup, input, rates, by string }{
+	for name, c := range map[string]struct{ setup, input, rates, limits, by string }{
 		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
-		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 5ms --consumers 16"},
-		"bytes":        {input: "example:flights", rates: "--rate 1MB/s --consumer-rate 90kB/s", by: "--by bytes"},
-		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s"},
+		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 2ms --consumers 16"},
+		"bytes":        {input: "example:flights --tenant -", rates: "--rate 1MB/s --consumer-rate 90kB/s", by: "--by bytes"},
+		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s", limits: "--allow-reorder"},
 		"integer keys": {
 			setup: "(echo key,count; seq -f %g,500 300) > ids.csv", input: "DIR/ids.csv --key-encoding int64 -c librdkafka",
 			rates: "--rate 1500/s --consumer-rate 200/s --growth 30%/y --horizon 2y",
@@ -84,7 +82,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			dir := t.TempDir()
 			shell(t, dir, c.setup)
 			c.input = strings.Replace(c.input, "DIR", dir, 1)
-			r := reviewOf(t, "%s -p 12 %s", c.input, c.rates)
+			r := reviewOf(t, "%s -p 12 %s %s", c.input, c.rates, c.limits)
 			var counts []string
 			var spreads []*placement.Balance
 			var churns []*placement.Movement
@@ -93,15 +91,14 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 				spreads = append(spreads, c.Spread)
 				churns = append(churns, c.Churn)
 			}
-			assertSameJSON(t, "plan", r.Plan, jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates))
+			assertSameJSON(t, "plan", r.Plan, jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s %s", c.input, c.rates, c.limits))
 			assertSameJSON(t, "spread", spreads,
 				jsonResult[views.SpreadResults](t, dir, "spread %s -p %s %s", c.input, strings.Join(counts, ","), c.by).Results)
 			assertSameJSON(t, "churn", churns[1:],
 				jsonResult[struct{ Changes []any }](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
 
-			got := slices.DeleteFunc(r.Simulation.Results, func(r *scenario.Row) bool { return r.Strategy == review.Recommended })
-			want := jsonResult[struct{ Results []any }](t, dir, "simulate %s -p 12,%d %s", c.input, r.Next.Partitions, c.rates).Results
-			assertSameJSON(t, "simulate", got, want)
+			want := jsonResult[struct{ Results []any }](t, dir, "simulate %s -p 12 %s", c.input, c.rates).Results
+			assertSameJSON(t, "simulate", r.Simulation.Results, want)
 		})
 	}
 }
@@ -116,19 +113,21 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 	shell(t, "", "keyspread scan kafka://demo/orders -o "+profile)
 	for _, input := range []string{
 		"example:airports -p 12 --rate 3000/s --consumer-rate 250/s",
-		profile + " --consumer-rate 40/s", // One key has a burst.
+		profile + " --consumer-rate 40/s --allow-reorder", // One key has a burst.
 	} {
 		r := reviewOf(t, "%s", input)
-		planned := map[string]float64{"key-hash": r.Counts[0].Utilisation, review.Recommended: r.Plan.Plans[0].Utilisation}
-		for _, result := range r.Simulation.Results {
-			if want, ok := planned[result.Strategy]; ok {
-				if delete(planned, result.Strategy); result.LoadMax < 0.95*want || result.LoadMax > 1.08*want {
-					t.Errorf("%s: %s has a simulated utilisation of %.3f, want about %.3f", input, result.Label, result.LoadMax, want)
-				}
+		hashed, best := r.Simulation.Results[0], r.Plan.Plans[0]
+		for _, c := range []struct {
+			name               string
+			simulated, planned float64
+		}{
+			{"key hashing", hashed.LoadMax, r.Main.Utilisation},
+			{"the plan", best.Simulation.LoadMax, best.Utilisation},
+		} {
+			if c.simulated < 0.95*c.planned || c.simulated > 1.08*c.planned {
+				t.Errorf("%s: %s has a simulated utilisation of %.3f, want about %.3f", input, c.name, c.simulated, c.planned)
 			}
 		}
-		assert.Equal(t, len(planned), 0, "%s: results are missing", input)
-		hashed := r.Simulation.Results[0]
 		assert.Equal(t, hashed.Heaviest.Slot, *r.Counts[0].Spread.HotKey.Partition, input)
 	}
 }
@@ -156,7 +155,7 @@ func TestReviewCommandReproducesIt(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "my keys.csv"), "it's,n\na,9000\nb,500\nc,500\n")
 	page := shell(t, dir, `keyspread plan 'my keys.csv' --key "it's" --columns count=n -p 2 --rate 100/s `+
-		"--consumer-rate 200/s --keep-order --per-tenant=false --seed 7 --format markdown")
+		"--consumer-rate 200/s --allow-reorder --per-tenant=false --seed 7 --format markdown")
 	command := regexp.MustCompile(`(?m)^ *keyspread plan (.*\\\n)*.*`)
 	assert.Equal(t, shell(t, dir, command.FindString(page)), page)
 
@@ -196,10 +195,11 @@ func TestReviewFindsOverloads(t *testing.T) {
 	twoPeaks := burstTrace(burst{"bot", 0, 60, 70}, burst{"", 120, 180, 600})
 	for name, c := range map[string]struct{ trace, command, want string }{
 		"short burst": { // The partition gets 1,000 extra records, and has 33/s to spare.
-			burstTrace(burst{"bot", 30, 35, 200}), "plan trace.csv -p 6 --consumer-rate 50/s --format markdown", `p99 latency is \d\d s`,
+			burstTrace(burst{"bot", 30, 35, 200}), "plan trace.csv -p 6 --consumer-rate 50/s --format markdown",
+			`\| unchanged .* \| \d\d s \|`,
 		},
 		"peak without the hot key": { // 700/s exceed the 660/s of 12 consumers.
-			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --format markdown", "salting falls behind",
+			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --allow-reorder --format markdown", "salting falls behind",
 		},
 		"scaled peak without the hot key": {
 			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up",
@@ -210,21 +210,23 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
-			"plan trace.csv -p 6 --consumer-rate 50/s --format markdown", "salting of 3 keys",
+			"plan trace.csv -p 6 --consumer-rate 50/s --allow-reorder --format markdown", "salting of 3 keys",
 		},
 		"latency limit": {
-			command: "plan example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms --format markdown",
-			want:    "Warning.* With Java clients, the plan misses",
+			command: "plan example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms " +
+				"--format markdown || test $? = 3",
+			want: "No size keeps the p99 latency safely below 8 ms",
 		},
 		"small group": {
 			command: "plan example:airports -p 24 --consumers 16 --rate 2000/s --consumer-rate 250/s --format markdown", want: "salting keeps up",
 		},
 		"barely overloaded": {
-			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown", want: "falls behind, at 101.3%",
+			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown",
+			want:    `\| 101\.3% \| grows .* overloaded`,
 		},
 		"hopeless": {
 			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
-			want:    "Your limits cannot be met",
+			want:    "alone needs .* of a thread, so no plan keeps its order",
 		},
 		"counts in an unused column": {
 			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),
@@ -252,8 +254,9 @@ func TestReviewSummaryHasTenLines(t *testing.T) {
 	t.Parallel()
 	// This review has a sentence for every section.
 	summary := shell(t, t.TempDir(), "keyspread plan example:npm -p 12 --rate 5000/s --consumer-rate 250/s --choice pinned -o r.html")
+	summary = regexp.MustCompile(`(?m)^Warning:.*\n(  .*\n)*\n?`).ReplaceAllString(summary, "")
 	assert.Check(t, strings.Count(summary, "\n") <= 10 && strings.Contains(summary, "tenants") &&
-		strings.Contains(summary, "routing table"), summary)
+		strings.Contains(summary, "reassigns"), summary)
 }
 
 func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
@@ -262,6 +265,6 @@ func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
 	}
 	t.Parallel()
 	page := shell(t, "", "keyspread plan example:npm -p 1000 --rate 20000/s --consumer-rate 200/s --format html")
-	assert.Check(t, strings.Count(page, "<svg") >= 30 && len(page) < 2e6, "%d charts in %d bytes",
+	assert.Check(t, strings.Count(page, "<svg") >= 20 && len(page) < 2e6, "%d charts in %d bytes",
 		strings.Count(page, "<svg"), len(page))
 }

@@ -18,7 +18,8 @@ import (
 
 // TestScannedKeys covers topics that the demo cluster lacks.
 func TestScannedKeys(t *testing.T) {
-	cluster := kfake.MustCluster(kfake.SeedTopics(12, "longs", "avro", "versions", "custom", "few", "nulls", "unkeyed"))
+	cluster := kfake.MustCluster(
+		kfake.SeedTopics(12, "longs", "avro", "versions", "custom", "few", "nulls", "unkeyed", "events"))
 	defer cluster.Close()
 	producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -42,6 +43,8 @@ func TestScannedKeys(t *testing.T) {
 		add("nulls", fmt.Append(nil, i), -1)
 		add("nulls", nil, 3)
 		add("unkeyed", nil, i%12)
+		add("events", fmt.Append(nil, i), -1)
+		records[len(records)-1].Value = fmt.Appendf(nil, `{"id":%d,"region":%q}`, i, name)
 	}
 	assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
 	member, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...), kgo.ClientID("secret-host"),
@@ -73,9 +76,10 @@ func TestScannedKeys(t *testing.T) {
 		{"plan URL/custom" + demand, "No reliable answer: The input matches neither"},
 		{"scan URL/nulls", "\n50.0% of the records have no key"},
 		{"plan URL/nulls" + demand, "No reliable answer: Records without a key pile up on partition 3"},
-		{"plan URL/nulls --columns partition=- -p 12" + demand, "keep 12 partitions"},
+		{"plan URL/nulls --columns partition=- -p 12" + demand, "Keep 12 partitions"},
 		{"plan URL/unkeyed" + demand, "give only the rates"},
 		{"plan URL/few --format json" + demand, `"client": "librdkafka"`},
+		{"plan URL/events --key value:region,value:id --ordered-by value:region" + demand, "value:region for 3 values"},
 	} {
 		var out bytes.Buffer
 		run(t.Context(), strings.Fields(strings.Replace(c.line, "URL", topicScheme+cluster.ListenAddrs()[0], 1)), nil,

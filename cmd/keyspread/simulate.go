@@ -20,6 +20,8 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
+const trafficGroup = "Traffic"
+
 var simulateCommand = command{
 	name:    "simulate",
 	args:    "[INPUT|SCENARIO...]",
@@ -62,6 +64,7 @@ func defineSimulate(r *runner) action {
 	bind(r, &o.runs, intRange(1, 1000), "runs N", "repeat with N seeds, and report medians and ranges").def(1)
 	bind(r, &o.Seed, optional(parseSeed), "seed SEED", "override the random seed")
 	r.warnOnlyFlag()
+	r.group = trafficGroup
 	trafficFlags(r, &o.keys.demand)
 	r.consumersFlag(&o.keys.demand)
 	r.clientFlag(&o.keys.stated)

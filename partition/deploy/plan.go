@@ -110,9 +110,9 @@ func Load(r io.Reader) (*Plan, error) {
 // accepts them.
 type advice struct {
 	Topic, Input, Basis, Command, Contract, Findings           json.RawMessage
-	Parameters, Need, Plans, Counts, Today, NarrowFit          json.RawMessage
-	Window, Backtest, Skew, Brokers                            json.RawMessage
-	HotKeyCount, UnkeyedShare, AssumedRecordBytes, IgnoresKeys json.RawMessage
+	Parameters, Need, Plans, Counts, Today, Margin             json.RawMessage
+	OversizedKey, Window, Skew, Brokers                        json.RawMessage
+	AssumedKeys, UnkeyedShare, AssumedRecordBytes, IgnoresKeys json.RawMessage
 }
 
 func wrongSchema(schema string) error {

@@ -55,7 +55,7 @@ var testPages = []testPage{
 	{name: "churn", charts: true, command: "churn example:flights -p 12 --to 18,24"},
 	{name: "dedup", charts: true, command: "dedup size --rate 5000/s --ttl 24h --entry-size 150B"},
 	{name: "hostile-review", charts: true, controls: true, hostile: true,
-		command: "plan hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --verbose"},
+		command: "plan hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --choice salted --verbose"},
 	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv"},
 }
 

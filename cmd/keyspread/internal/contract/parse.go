@@ -202,7 +202,11 @@ func (c *Contract) readPlan(text []byte) error {
 		deploy.Plan
 		Parameters plan.Demand
 		Window     *plan.Window
-		Plans      []struct{ Consumers int }
+		Plans      []struct {
+			Choice             plan.Choice
+			Consumers, Threads int
+			UtilisationLimit   float64
+		}
 	}
 	if err := json.Unmarshal(text, &file); err != nil {
 		return err
@@ -219,7 +223,10 @@ func (c *Contract) readPlan(text []byte) error {
 	if len(file.Plans) == 0 || file.Plans[0].Consumers < 1 {
 		return nil // The file was written by hand.
 	}
-	best := &plan.Proposal{Consumers: file.Plans[0].Consumers}
+	saved := file.Plans[0]
+	best := &plan.Proposal{
+		Choice: saved.Choice, Consumers: saved.Consumers, Threads: saved.Threads, UtilisationLimit: saved.UtilisationLimit,
+	}
 	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}}
 	return nil
 }

@@ -63,6 +63,9 @@ func (k *checker) utilisation() *RuleResult {
 	}
 	k.warn(load.Findings...)
 	subject := "The utilisation of the busiest consumer"
+	if load.OneKey {
+		subject = "The utilisation of the one thread that the largest key can use"
+	}
 	r = k.limitResult(RuleUtilisation, Share, subject, &load.Utilisation, units.Round(load.Limit, 4))
 	if finding.Blocked(load.Findings) {
 		return r

@@ -59,8 +59,6 @@ const (
 	SplitKeys finding.Code = "split-keys"
 	// WindowedKeys means that the keys are counted without their last Count bytes, which Kafka Streams does not hash.
 	WindowedKeys finding.Code = "windowed-keys"
-	// WindowedRouting means that a plan would route the windowed key Name, which has the share Value of the load.
-	WindowedRouting finding.Code = "windowed-routing"
 	// MaybeWindowed means that the keys end in the start of a time window, but are counted whole. It is a blocker
 	// if that would hide a hot key.
 	MaybeWindowed finding.Code = "maybe-windowed"

@@ -18,9 +18,6 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Recommended is the strategy name of the recommended plan in [Review.Simulation].
-const Recommended = "recommended"
-
 // Options describes a topic and its requirements.
 type Options struct {
 	Traffic     *traffic.Traffic // must have Keys
@@ -34,7 +31,7 @@ type Options struct {
 
 // A Review holds the analyses of one topic.
 type Review struct {
-	// Plan also has the findings from the simulation of the recommendation. If one is a blocker, only Main is reliable.
+	// Plan also has the blockers of the other analyses. With one, only Main is reliable.
 	Plan *plan.Advice
 
 	// Counts compares partition counts with unchanged producers, in ascending order. Main is today's count or, for a
@@ -42,10 +39,8 @@ type Review struct {
 	Counts     []Count
 	Main, Next Count
 
-	// Rows compares key hashing, salting and isolation at the counts Main and Next, starting with key hashing at Main.
-	// One more row has the recommended plan, unless it would equal another.
+	// Rows compares key hashing, salting and isolation at the count Main, starting with key hashing.
 	Rows       []Row
-	Planned    *Row              // the row of the recommended plan; nil if that is infeasible
 	Simulation *scenario.Outcome // has the results of Rows
 	Replayed   bool              // the simulation replays the input
 	OneWindow  bool              // see plan.Comparison
@@ -125,7 +120,6 @@ func Run(ctx context.Context, o Options) (*Review, error) {
 	for _, row := range r.Rows {
 		r.block(row.Findings)
 	}
-	r.confirm()
 	return r, nil
 }
 
@@ -150,25 +144,7 @@ func (r *Review) CountFindings() (list []finding.Finding) {
 	return list
 }
 
-// confirm compares the recommended plan with its simulation.
-func (r *Review) confirm() {
-	row, best := r.Planned, r.Plan.Plans[0]
-	if row == nil {
-		return
-	}
-	simulated := *cmp.Or(row.LatencyP99Seconds, new(0.0))
-	planned := *cmp.Or(best.LatencyP99Seconds, new(0.0))
-	switch limit := r.Plan.Demand.LatencyP99Seconds; {
-	case row.State != KeepsUp:
-		r.Plan.AddFindings(plan.Contradiction(row.Result, best.Utilisation))
-	case limit > 0 && simulated > limit:
-		r.Plan.AddFindings(finding.Finding{Code: finding.LatencyMissed, Value: simulated, Limit: limit})
-	case planned > 2*simulated && r.Plan.Window != nil:
-		r.Plan.AddFindings(finding.Finding{Code: finding.BurstLatency, Value: planned})
-	}
-}
-
-// counts returns the counts of the plans, the count for even load, and multiples of the main count.
+// counts returns the counts of the plan and its margin, the count for even load, and multiples of the main count.
 func (r *Review) counts() (all []int, main, next int) {
 	d, best := r.Plan.Demand, r.Plan.Plans[0]
 	main = cmp.Or(d.Partitions, best.Partitions)
@@ -176,9 +152,9 @@ func (r *Review) counts() (all []int, main, next int) {
 	if best.Feasible && best.Partitions > main {
 		next = best.Partitions
 	}
-	all = []int{main, 2 * main, min(r.Plan.Need.Partitions, d.MaxPartitions)}
-	for _, choice := range r.Plan.Plans {
-		all = append(all, choice.Partitions)
+	all = []int{main, next, 2 * main, min(r.Plan.Need.Partitions, d.MaxPartitions)}
+	if m := r.Plan.Margin; m != nil {
+		all = append(all, m.Smallest.Partitions, cmp.Or(m.Safe, &m.Smallest).Partitions)
 	}
 	if 4*main <= d.MaxPartitions {
 		all = append(all, 4*main)
@@ -220,14 +196,21 @@ func (r *Review) place(ctx context.Context, p *plan.Planner, o Options) error {
 	return nil
 }
 
-func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err error) {
-	r.Simulation = &scenario.Outcome{Seed: o.Demand.Seed}
+func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) error {
+	c, err := p.Compare(r.Main.Partitions)
+	if err != nil {
+		return err
+	}
+	r.Replayed = c.Traffic.Replays()
+	r.OneWindow = c.OneWindow
+	r.Simulation = &scenario.Outcome{Seed: o.Demand.Seed, Scenario: scenario.Describe(o.Name, o.Input, c.Experiment)}
 	var cases []scenario.Case
-	add := func(e bench.Experiment, spec scenario.Spec, utilisation float64) {
-		e.Strategies = []strategy.Strategy{spec.Value}
-		cases = append(cases, scenario.Case{Variant: scenario.Variant{Spec: spec}, Experiment: &e})
-		row := Row{Consumers: e.Group.Consumers, Utilisation: utilisation}
-		switch s := spec.Value.(type) {
+	for i, s := range c.Strategies {
+		e := *c.Experiment
+		e.Strategies = []strategy.Strategy{s}
+		cases = append(cases, scenario.Case{Variant: scenario.Variant{Spec: scenario.SpecOf(s)}, Experiment: &e})
+		row := Row{Consumers: e.Group.Consumers, Utilisation: c.Utilisation[i]}
+		switch s := s.(type) {
 		case *strategy.Salted:
 			row.Keys = s.Top + len(s.Keys)
 			row.Salts = s.Salts
@@ -236,41 +219,12 @@ func (r *Review) simulate(ctx context.Context, p *plan.Planner, o Options) (err 
 		}
 		r.Rows = append(r.Rows, row)
 	}
-	best, planned := r.Plan.Plans[0], -1
-	for _, n := range []int{r.Main.Partitions, r.Next.Partitions} {
-		c, err := p.Compare(n)
-		if err != nil {
-			return err
-		}
-		r.Replayed = c.Traffic.Replays()
-		r.OneWindow = c.OneWindow
-		r.Simulation.Scenario = scenario.Describe(o.Name, o.Input, c.Experiment)
-		hashed := len(r.Rows)
-		for i, s := range c.Strategies {
-			add(*c.Experiment, scenario.SpecOf(s), c.Utilisation[i])
-		}
-		if !best.Feasible || n != best.Partitions {
-			continue
-		}
-		if best.Choice == plan.Unchanged && best.Consumers == c.Group.Consumers && best.Poll == nil {
-			planned = hashed
-			continue
-		}
-		planned = len(r.Rows)
-		e := p.Recommended(c)
-		recommended := scenario.SpecOf(e.Strategies[0])
-		recommended.Name = Recommended
-		add(*e, recommended, best.Utilisation)
-	}
 	if r.Simulation.Results, err = scenario.RunCases(ctx, o.Runner, cases); err != nil {
 		return err
 	}
 	for i, result := range r.Simulation.Results {
 		r.Rows[i].Row = result
 		r.Rows[i].judge()
-	}
-	if planned >= 0 {
-		r.Planned = &r.Rows[planned]
 	}
 	return nil
 }

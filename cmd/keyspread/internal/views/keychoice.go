@@ -37,6 +37,7 @@ type KeyCandidate struct {
 	Orders       []KeyOrder        `json:"orders"`   // with key hashing
 	Reorders     bool              `json:"reorders"` // the plan does not keep the order of each key
 	Plan         *plan.Proposal    `json:"plan"`
+	Oversized    *plan.Oversized   `json:"oversizedKey,omitempty"`
 	Findings     []finding.Finding `json:"-"`
 }
 
@@ -78,8 +79,15 @@ func (c *KeyCandidate) OrderFindings(field string) []finding.Finding {
 
 // planWords describes a feasible plan in a few words.
 func planWords(p *plan.Proposal) string {
-	return fmt.Sprintf("%s, %s at %s, %s", units.Plural(p.Partitions, "partition"),
-		units.Plural(p.Consumers, "consumer"), units.FormatPercent(p.Utilisation), choiceNames[p.Choice])
+	group := units.Plural(p.Consumers, "consumer")
+	if p.Threads > 1 {
+		group = fmt.Sprintf("%d × %d threads", p.Consumers, p.Threads)
+	}
+	size := fmt.Sprintf("%s, %s at %s", units.Plural(p.Partitions, "partition"), group, units.FormatPercent(p.Utilisation))
+	if p.Choice.Routes() || p.Choice == plan.ShareGroup {
+		return size + ", " + remedyNames[p.Choice]
+	}
+	return size
 }
 
 // Keys shows which key to use. It has a failed check if none works.
@@ -102,7 +110,8 @@ func Keys(k *KeyChoice) *reports.Document {
 		csv.Add(text("key", c.Key), boolean("recommended", c.Key == k.Recommended), boolean("works", c.Works),
 			count("keys", c.Keys), share("topShare", c.TopShare), ratio("imbalance", c.Imbalance),
 			text("choice", c.Plan.Choice), boolean("feasible", c.Plan.Feasible), count("partitions", c.Plan.Partitions),
-			count("consumers", c.Plan.Consumers), share("utilisation", c.Plan.Utilisation), text("keepsOrderOf", kept))
+			count("consumers", c.Plan.Consumers), count("threads", c.Plan.Threads),
+			share("utilisation", c.Plan.Utilisation), text("keepsOrderOf", kept))
 		if c.Key == k.Recommended {
 			best = c
 		}
@@ -147,6 +156,8 @@ func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 		d.Summarize("If no order matters, use %s", answer)
 	case k.OrderedBy == "":
 		d.Summarize("If only the order of %s matters, use %s", strings.Join(best.KeptOrders(), " and "), answer)
+	case best.Reorders:
+		d.Summarize("If hot keys may lose their order, use %s", answer)
 	case best.Order(k.OrderedBy).kept():
 		d.Summarize("To keep the order of %s, use %s", k.OrderedBy, answer)
 	default:
@@ -194,10 +205,10 @@ func (k *KeyChoice) objection(c *KeyCandidate) string {
 		reason = fmt.Sprintf("it breaks the order of %s for %s.", o.Field, units.Plural(o.Split, "value"))
 	case blocker >= 0:
 		return fmt.Sprintf("%s has no reliable plan. %s", c.Key, Sentence(c.Findings[blocker]))
-	case c.Plan.OversizedKey != nil:
-		reason = fmt.Sprintf("its value %s alone is too much for one consumer.", inSentence(c.Plan.OversizedKey.Key))
+	case c.Oversized != nil:
+		reason = fmt.Sprintf("its value %s alone is too much for one consumer thread.", inSentence(c.Oversized.Key))
 	case c.Reorders:
-		reason = "the plan that it needs reorders records."
+		reason = "the client ignores keys."
 	}
 	return c.Key + " is ruled out: " + reason
 }

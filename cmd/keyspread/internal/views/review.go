@@ -69,7 +69,7 @@ type reviewView struct {
 func (v reviewView) exists() bool { return v.Plan.Demand.Partitions > 0 }
 
 var strategyNames = map[string]string{
-	"key-hash": "key hashing", "salted": "salting", "isolated": "isolation", review.Recommended: "recommended plan",
+	"key-hash": "key hashing", "salted": "salting", "isolated": "isolation",
 }
 
 func rowLabel(r review.Row) string {
@@ -109,42 +109,17 @@ func charts(d *reports.Document, prefixes ...string) (list []*reports.Chart) {
 
 func (v reviewView) recommendation() *reports.Document {
 	s := &reports.Document{Title: "Recommendation", Summary: v.plan.summary(), Basis: v.plan.basis()}
-	v.d.Summary = []string{v.plan.headline()}
-	if !v.best.Feasible || v.best.Choice != plan.Unchanged || v.Plan.IgnoresKeys {
-		v.d.Summarize("%s", v.plan.reason(v.best))
+	margin := v.plan.margin() // The section on partition counts has it.
+	v.d.Summary = slices.DeleteFunc(v.plan.summary(), func(line string) bool { return line == margin })
+	if v.exists() && v.Rows[0].State == review.Evicted {
+		v.d.Summarize("Without a change, the consumers are evicted, although utilisation is only %s.",
+			units.FormatPercent(v.Rows[0].Utilisation))
 	}
-	t := s.Table("")
-	if now := v.Rows[0]; v.exists() {
-		t.Add(v.cells(now, "option", "no change")...)
-		format := map[review.State]string{
-			review.KeepsUp:     "Without a change, the busiest of %s keeps up, at %s utilisation (limit: %s).",
-			review.FallsBehind: "Without a change, the busiest of %s falls behind, at %s utilisation (limit: %s).",
-			review.Evicted:     "Without a change, the %s are evicted, although utilisation is only %s (limit: %s).",
-		}[now.State]
-		v.d.Summarize(format, units.Plural(now.Consumers, "consumer"), units.FormatPercent(now.Utilisation),
-			units.FormatPercent(v.Plan.Demand.Utilisation))
-	}
-	if r := v.Planned; r != nil {
-		t.Add(v.cells(*r, "option", "recommended")...)
-		order := "keys stay in order"
-		if r.ReorderedRecords > 0 {
-			order = units.FormatPercent(r.ReorderedShare) + " of the records are reordered"
-		}
-		v.d.Summarize("With the plan, utilisation is %s, p99 latency is %s, and %s.", units.FormatPercent(r.Utilisation),
-			units.FormatSeconds(value(r.LatencyP99Seconds)), order)
-	}
-	choices := v.plan.choices(false)
-	choices.Title = "Fewest partitions for each choice"
-	s.Tables = append(s.Tables, choices)
+	s.Tables = append(s.Tables, v.plan.remedies())
 	s.Note("%s", "Utilisation is the rate that the busiest consumer receives divided by its throughput. "+
-		"Above 100%, its lag and latency grow for as long as the peak lasts.")
-	if v.exists() && v.Plan.Demand.Consumers == 0 {
-		s.Note(`"No change" assumes one consumer per partition. The plan uses as few as fit.`)
-	}
-	if len(v.Plan.Plans) > 1 {
-		s.Note("Pinning and salting change the code of all producers. A pinned key goes to one " +
-			"chosen partition and keeps its order. A salted key goes to several and loses it.")
-	}
+		"Above 100%, its lag and latency grow for as long as the peak lasts. Churn is the share of keys that move.")
+	s.Note("A pinned key goes to one chosen partition and keeps its order. A salted key goes to several and loses it. " +
+		"With overflow, a large key leaves its partition only while that is overloaded.")
 	v.plan.addReasoning(s, len(v.best.HotKeys) <= 10)
 	return s
 }
@@ -179,15 +154,18 @@ func (v reviewView) counts() *reports.Document {
 	}
 	all := Spread(spreads)
 	s := &reports.Document{Title: "Partition counts", Basis: all.Basis, Findings: Findings(v.CountFindings())}
-	for _, p := range v.File.Plans {
-		if p.Choice == plan.Unchanged && p.Feasible {
-			s.Summarize("With producers unchanged, the topic needs %s.", units.Plural(p.Partitions, "partition"))
-		} else if p.Choice == plan.Unchanged {
-			s.Summarize("With producers unchanged, no count meets the limits. %s", v.plan.reason(p))
-		}
+	if m := v.Plan.Margin; m == nil {
+		s.Summarize("With plain hashing and one consumer per partition, no count meets the limits.")
+	} else {
+		s.Summarize("%s", cmp.Or(v.plan.margin(), fmt.Sprintf("With plain hashing and one consumer per partition, "+
+			"today's keys fit %s.", units.Plural(m.Smallest.Partitions, "partition"))))
 	}
 	s.Summarize("Each row uses the client's own partitioner. The utilisation limit is %s.",
 		units.FormatPercent(demand.Utilisation))
+	if need := v.Plan.Need; need.PartitionRate < need.ConsumerRate {
+		s.Summarize("A partition may receive at most %s of %s.",
+			units.FormatPercent(demand.Utilisation), v.plan.partitionRate())
+	}
 	t := s.Table("")
 	for _, b := range v.Counts {
 		var roles []string
@@ -203,8 +181,10 @@ func (v reviewView) counts() *reports.Document {
 		}
 		if b.Partitions == v.best.Partitions && v.best.Feasible {
 			role := "recommended"
-			if v.best.Choice != plan.Unchanged {
-				role += " only with " + choiceNames[v.best.Choice]
+			if v.best.Choice != plan.Unchanged && v.best.Choice != plan.Partitions {
+				role += " only with " + remedyNames[v.best.Choice]
+			} else if b.Consumers != v.best.Consumers {
+				role += " with " + groupOf(v.best)
 			}
 			roles = append(roles, role)
 		}
@@ -258,9 +238,7 @@ func (v reviewView) strategies() *reports.Document {
 		if r.State == review.KeepsUp && r.ReorderedRecords > 0 {
 			effect += " but reorders " + units.FormatPercent(r.ReorderedShare) + " of the records"
 		}
-		if r.Partitions == n && r.Strategy != review.Recommended {
-			effects = append(effects, strategyNames[r.Strategy]+effect)
-		}
+		effects = append(effects, strategyNames[r.Strategy]+effect)
 	}
 	s.Summarize("On %s, %s.", units.Plural(n, "partition"), strings.Join(effects, "; "))
 	s.Summarize("Salting spreads the hottest keys over several partitions, which loses their order. " +
@@ -270,10 +248,10 @@ func (v reviewView) strategies() *reports.Document {
 		if r.State != review.KeepsUp {
 			findings = without(findings, overloadCodes)
 		}
-		return fmt.Sprintf("%s, with %s in total", r.Label, units.Plural(r.Partitions, "partition")), findings
+		return r.Label, findings
 	})
-	s.Note("Salting and isolation are tuned to these keys. Unlike the recommended plan, they have no margin for " +
-		"sampling error or new keys.")
+	s.Note("This comparison changes only the routing, and is tuned to these keys. The table of remedies has the " +
+		"sizes that meet your limits.")
 	s.Note("Isolation also changes the partition of most other keys, because fewer partitions remain for them.")
 	return s
 }
@@ -299,7 +277,7 @@ func (v reviewView) tenants() *reports.Document {
 		t.Add(text("tenant", tenant.Name.Reveal()), share("share", tenant.Share), count("keys", tenant.Keys),
 			count("partitions", tenant.Partitions))
 	}
-	if !v.Plan.Demand.PerTenant {
+	if v.best.Choice != plan.PerTenant {
 		s.Note("To plan dedicated partitions and quotas, add --per-tenant.")
 	}
 	all := Simulate(&simulated)
@@ -317,7 +295,7 @@ func (v reviewView) migration() *reports.Document {
 		return s
 	}
 	grows := v.best.Feasible && v.best.Partitions > v.Main.Partitions
-	routes := v.best.Feasible && v.best.Choice != plan.Unchanged
+	routes := v.best.Feasible && v.best.Choice.Routes()
 	change := v.Next.Churn
 	churn := Churn(&ChurnResults{Changes: []*placement.Movement{change}})
 	s.Details, s.Basis = churn.Details, churn.Basis
@@ -336,20 +314,24 @@ func (v reviewView) migration() *reports.Document {
 	if grows && routes {
 		s.Note("The chart shows only the effect of hashing, without the new routing.")
 	}
+	if !grows && v.best.Choice == plan.Overflow {
+		s.Summarize("No key moves until its partition is overloaded, so producers can switch one at a time.")
+		return s
+	}
 	s.Summarize("The plan reassigns %s of keys (%s of traffic). The switch can %s records.",
 		units.FormatPercent(value(v.best.KeysMovedShare)), units.FormatPercent(value(v.best.RecordsMovedShare)), risk)
 	v.d.Summary = append(v.d.Summary, s.Summary...)
-	s.Steps = migrationSteps(grows, routes, v.best.Consumers)
+	s.Steps = migrationSteps(grows, routes, groupOf(v.best))
 	s.Summarize("The numbered steps prevent this.")
 	s.Note("The steps do not cover compacted topics, joins or state that is stored by partition.")
-	if v.best.Choice == plan.Salted {
-		s.Summarize("The salted keys stay out of order afterwards.")
+	if !v.best.KeepsOrder {
+		s.Summarize("The plan itself still gives up order afterwards.")
 	}
 	return s
 }
 
 // migrationSteps summarises the guides add-partitions and routing-table.
-func migrationSteps(grows, routes bool, consumers int) (steps []string) {
+func migrationSteps(grows, routes bool, group string) (steps []string) {
 	add := func(needed bool, step string) {
 		if needed {
 			steps = append(steps, step)
@@ -361,7 +343,7 @@ func migrationSteps(grows, routes bool, consumers int) (steps []string) {
 	add(true, "If the order of a key's records matters, stop the producers and wait until the lag is zero.")
 	add(grows, "Add the partitions with the kafka-topics.sh command in this section. This cannot be undone.")
 	add(routes, `Deploy the routing to all producers. See "keyspread guide routing-table".`)
-	add(true, fmt.Sprintf("Run %s, and start the producers if you stopped them.", units.Plural(consumers, "consumer")))
+	add(true, fmt.Sprintf("Run %s, and start the producers if you stopped them.", group))
 	add(grows, "Return to auto.offset.reset=latest, if you want to, only when every new partition has a committed offset.")
 	return steps
 }
@@ -372,9 +354,8 @@ func (v reviewView) assumptions() *reports.Document {
 	s.Note("The keys come from %s, with %s and %s. Future traffic is assumed to be like it.",
 		cmp.Or(v.File.Input, "standard input"), units.Plural(r.Records, "record"), units.Plural(r.Keys, "key"))
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.", r.Client, r.KeyEncoding)
-	s.Note("The peak rate is %s. One consumer processes %s with one thread, and its processing times vary "+
-		"(exponentially).",
-		v.plan.rate(d.Rate), v.plan.rate(d.ConsumerRate))
+	s.Note("The peak rate is %s. One %s processes %s, and its processing times vary (exponentially).",
+		v.plan.rate(d.Rate), v.plan.worker(), v.plan.rate(d.ConsumerRate))
 	if v.Plan.Need.Rate != d.Rate {
 		s.Note("Growth raises the peak rate to %s. All results are for that rate.", v.plan.rate(v.Plan.Need.Rate))
 	}

@@ -543,29 +543,37 @@ var wordings = map[finding.Code]wording{
 			"--consumer-rate.{{else if .Count}}Use faster consumers or smaller records.{{else}}" +
 			"Leave more room, as with --utilisation 50%.{{end}}",
 	},
-	finding.LatencyMissed: {
-		"With Java clients, the plan misses the p99 latency limit of {{timespan .Limit}}: it has {{timespan .Value}}.",
-		"Clients add about 10 ms to ideal queues. Lower linger.ms, or raise --latency-p99.",
-	},
-	finding.BurstLatency: {
-		"The latencies are for constant traffic. With the short bursts of the input, the plan has a p99 latency of " +
-			"{{timespan .Value}}.",
-		"If that is too high, set a limit with --latency-p99.",
-	},
 	finding.GroupTooLarge: {
 		"With {{.Total}} consumers, {{.Count}} would be idle.", "Stop them, unless they are standbys.",
 	},
-	finding.GroupOverloaded: {
-		"With {{.Total}} consumers, peak utilisation would be {{percent .Value}}, because the assignor then combines " +
-			"other partitions.",
-		"Run exactly {{.Count}}.",
+	finding.AboveLimit: {
+		"The plan runs at {{percent .Value}}, above the limit of {{percent .Limit}}, so it has little room " +
+			"for growth or to catch up after an outage.",
+		"Watch the lag. For more room, use a faster handler or a finer key.",
+	},
+	finding.UnknownSize: {
+		"Record sizes are unknown, and one partition receives {{rate .Value}}. If records are larger than " +
+			"{{bytes .Limit}}, that is over the 10 MB/s that a partition typically sustains.",
+		"Give their size, as in --record-size 1kB.",
+	},
+	finding.ProducerCount: {
+		`The router assumes {{plural .Count "producer"}}. With twice as many, it acts late, and this traffic ` +
+			"reaches {{percent .Value}} utilisation.{{if gt .Count 1}} With half as many, it diverts " +
+			"{{percent .Limit}} of the records. It also diverts far more if each key comes from only one producer.{{end}}",
+		"Keep --producers at the real number.",
+	},
+	finding.SparseProducers: {
+		"{{number .Count}} producers are too many for this traffic: each sees too few records to tell which " +
+			"partition is overloaded.",
+		"Use at most {{.Total}}, or send the records through fewer instances.",
 	},
 	finding.ShortBursts: {
 		"Bursts shorter than {{duration .Duration}} load a consumer to {{percent .Value}}.",
 		"To plan for them, use --peak 1s.",
 	},
 	finding.LuckyHash: {
-		"The topic fits today's keys, but has a {{percent .Value}} risk of exceeding the limit if the keys change.",
+		"The plan fits today's hot keys. If other keys become as hot, the risk of exceeding the limit is " +
+			"{{percent .Value}}.",
 		"Save the plan with -o plan.json, and run keyspread check on new samples.",
 	},
 	finding.EmptyKeyRouted: {
@@ -611,19 +619,21 @@ var wordings = map[finding.Code]wording{
 		"Export finer timestamps if latency matters.",
 	},
 	finding.BacktestFailed: {
-		"The first half of the trace did not predict the second. The plan covers both, but not a higher peak or a " +
-			"new hot key.",
+		"This remedy failed its back-test: sized on the first half of the input, it reaches {{percent " +
+			".Value}} in the second.",
 		"Plan from a longer trace, or leave more room with a lower --utilisation.",
 	},
-	input.WindowedRouting: {
-		"The plan needs a routing table, which cannot route the windowed keys of Kafka Streams. Key {{name .Name}} has " +
-			"{{percent .Value}} of the load.",
-		"To see whether more partitions are enough, add --choice unchanged. Otherwise change the key that the " +
-			"application groups by.",
-	},
 	finding.HotKeysChange: {
-		"Different keys are hot at different times, so this plan fits only past traffic.",
-		`Producers must detect new hot keys instead. See "keyspread guide hot-key".`,
+		"Hot keys change over time: key {{name .Name}} rises by {{percent .Value}} of a consumer thread from " +
+			"one period to another. The next such key can overload a consumer.",
+		"{{if .Subject}}If hot keys may lose their order, add --allow-reorder for a plan that adapts. " +
+			"Otherwise alert{{else}}Alert{{end}} on lag, and run keyspread check on new traffic.",
+	},
+	finding.UntestedTable: {
+		"The routing was not tested against changing hot keys, because the input has no usable times. It " +
+			"helps only while the same keys stay hot.",
+		"Plan from a trace with times, or save the plan with -o plan.json and run keyspread check on later " +
+			"traffic.",
 	},
 
 	// Checks.

@@ -1,7 +1,7 @@
 # Every 15 s a new key rises to more than one consumer's throughput, and fades again.
 # Key hashing overloads one partition after another. A list of the keys that were hot
-# in the first half minute does not help with the later ones. Overflow needs no list,
-# and moves a key's records only while its partition is overloaded.
+# in the first half minute does not help with the later ones. Online salting and overflow
+# need no list. Overflow moves a key's records only while its partition is overloaded.
 name: trending-keys
 question: Hot keys appear, peak and fade. Which strategy copes with keys that it has never seen?
 seed: 42
@@ -16,8 +16,9 @@ consumers: {count: 12, service: {rate: 1000/s, distribution: exponential}}
 strategies:
   - key-hash
   - salted: {keys: [trend-0, trend-1], place: placed}
+  - salted: {detect: online, place: placed}
   - overflow: {decay: 2s}
 assert:
   - "key-hash: latencyP99Seconds >= 5s"
-  - "salted: latencyP99Seconds >= 5s"
+  - "salted(keys=2 listed, place=placed): latencyP99Seconds >= 5s"
   - "overflow: latencyP99Seconds <= 200ms"

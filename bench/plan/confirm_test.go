@@ -1,0 +1,235 @@
+package plan_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
+)
+
+// routingOf returns the routing of any plan of an advice. For overflow, that must be the first.
+func routingOf(t *testing.T, a *plan.Advice, p *plan.Proposal) *deploy.Plan {
+	t.Helper()
+	if p == a.Plans[0] && a.Routing != nil {
+		return a.Routing
+	}
+	assert.Assert(t, p.Choice != plan.Overflow)
+	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: p.Partitions}
+	if p.Reserved > 0 {
+		routing.Isolated = &deploy.IsolatedKeys{Partitions: p.Reserved, Place: "round-robin"}
+	}
+	for _, hot := range p.HotKeys {
+		text := weighted(t, map[string]int64{hot.Key.Reveal(): 1}).Text(0, java(t).Encoding)
+		if p.Reserved > 0 {
+			routing.Isolated.Keys = append(routing.Isolated.Keys, text)
+		} else {
+			routing.Table = append(routing.Table, deploy.Route{KeyText: text, Partitions: hot.Partitions})
+		}
+	}
+	return routing
+}
+
+// deployed returns a strategy that routes keys as the partitioner of a plan does.
+func deployed(routing *deploy.Plan) strategy.Strategy {
+	if o := routing.Overflow; o != nil {
+		return &strategy.Overflow{
+			KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: time.Duration(o.DecaySeconds * 1e9),
+			Producers: o.Producers, ByBytes: o.ByBytes,
+		}
+	}
+	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
+		routes, err := routing.PartitionsOf(stream.Keys)
+		table := salting.Table{}
+		for key, partitions := range routes {
+			if partitions != nil {
+				table[int32(key)] = partitions
+			}
+		}
+		return table.Builder(stream.ClientBuilder()), err
+	})
+}
+
+// simulate runs a plan with the Kafka model and a seed that the planner does not use. It returns the result of the
+// worse assignor.
+func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traffic) (worst *bench.Result) {
+	t.Helper()
+	d := a.Demand
+	e := &bench.Experiment{
+		Traffic: new(*sent),
+		Topic:   partition.Topic{Partitions: p.Partitions},
+		Group: bench.Group{
+			Consumers: p.Consumers,
+			Threads:   p.Threads,
+			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: sim.Exponential},
+		},
+		Strategies: []strategy.Strategy{deployed(routingOf(t, a, p))},
+		Kafka:      sim.DefaultKafka(sim.Eager),
+		Seed:       77,
+	}
+	e.Traffic.Producers = d.Producers
+	if sent.Trace == nil {
+		e.Warmup = sent.Duration / 5
+	}
+	if p.Poll != nil {
+		e.Kafka.MaxPollRecords = p.Poll.Records
+		e.Kafka.MaxPollInterval = p.Poll.IntervalMS * 1e6
+	}
+	if p.Choice == plan.ShareGroup {
+		e.Group.Consumers = 0
+		e.Strategies = []strategy.Strategy{&strategy.ShareGroup{Consumers: p.Consumers}}
+	}
+	assignors := []assignor.Assignor{assignor.Range}
+	if p.Consumers < p.Partitions {
+		assignors = append(assignors, assignor.RoundRobin)
+	}
+	for _, e.Group.Assignor = range assignors {
+		results, err := bench.Runner{SkipVictims: true, MaxTimings: 1}.Run(t.Context(), e)
+		assert.NilError(t, err)
+		if worst == nil || results[0].LoadMax > worst.LoadMax {
+			worst = results[0]
+		}
+	}
+	return worst
+}
+
+// steady returns Poisson arrivals of a number of records.
+func steady(keys *partition.KeyTable, rate, records float64) *traffic.Traffic {
+	return &traffic.Traffic{Keys: keys, Rate: rate, Duration: time.Duration(math.Ceil(records/rate)) * time.Second}
+}
+
+// assignments returns the consumer of each partition under the range and the round-robin assignor.
+func assignments(partitions, consumers int) [2][]int {
+	var roundRobin []int
+	for p := range partitions {
+		roundRobin = append(roundRobin, p%consumers)
+	}
+	return [2][]int{slices.Sorted(slices.Values(roundRobin)), roundRobin}
+}
+
+// busiest returns the most records or bytes that one group of rows has in any window. The rows are in time order.
+func busiest(rows traffic.Trace, by placement.Weight, window time.Duration, groupOf func(traffic.Row) int) float64 {
+	loads := map[int]int64{}
+	oldest, highest := 0, int64(0)
+	for _, r := range rows {
+		for ; rows[oldest].Time <= r.Time-int64(window); oldest++ {
+			loads[groupOf(rows[oldest])] -= by.Of(1, rows[oldest].Bytes)
+		}
+		loads[groupOf(r)] += by.Of(1, r.Bytes)
+		highest = max(highest, loads[groupOf(r)])
+	}
+	return float64(highest)
+}
+
+// busiestConsumer sends a trace through the franz-go partitioner of a routing. It returns the most records or bytes
+// that a consumer gets in any window, under either assignor.
+func busiestConsumer(
+	t *testing.T, routing *deploy.Plan, consumers int, s *traffic.Traffic, by placement.Weight, window time.Duration,
+) (highest float64) {
+	t.Helper()
+	var now int64
+	partitioner, err := routing.Partitioner(deploy.Options{Now: func() int64 { return now }})
+	assert.NilError(t, err)
+	topic := partitioner.ForTopic("topic")
+	routed := slices.Clone(s.Trace) // with partitions in the place of keys
+	routed.Sort()
+	var record kgo.Record
+	for i, r := range routed {
+		now = r.Time
+		record.Key = s.Keys.Key(int(r.Key))
+		size := max(0, int(r.Bytes)-len(record.Key))
+		record.Value = slices.Grow(record.Value[:0], size)[:size]
+		routed[i].Key = int32(topic.Partition(&record, routing.Partitions))
+	}
+	for _, owners := range assignments(routing.Partitions, consumers) {
+		highest = max(highest, busiest(routed, by, window, func(r traffic.Row) int { return owners[r.Key] }))
+	}
+	return highest
+}
+
+// randomDemand returns keys and a demand that some plan can usually meet.
+func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.Demand) {
+	between := func(low, high float64) float64 { return low * math.Pow(high/low, random.Float64()) }
+	oneIn := func(n int) bool { return random.IntN(n) == 0 }
+	keys := synthetic(t, fmt.Sprintf("zipf:%.2f,keys=%.0f", between(0.2, 1.4), between(3, 5000)))
+	d := plan.Demand{
+		ConsumerRate: between(2, 5000), Utilisation: between(0.5, 0.9), MaxPartitions: 100,
+		PerThread: oneIn(2), AllowReorder: !oneIn(3), Compacted: oneIn(8), Producers: int(between(1, 10)),
+	}
+	d.Rate = d.ConsumerRate * between(0.8, 20)
+	if oneIn(2) {
+		d.Partitions = int(between(1, 24))
+	}
+	if oneIn(3) {
+		d.Consumers = int(between(1, 24))
+	}
+	if oneIn(5) {
+		d.MaxConsumers = int(between(2, 30))
+	}
+	if oneIn(4) {
+		d.MaxThreads = int(between(1, 8))
+	}
+	if oneIn(6) {
+		d.Choice = plan.ShareGroup
+	}
+	return keys, d
+}
+
+// Every feasible plan obeys its demand, and stays within its limit in a simulation.
+func TestFeasiblePlansHold(t *testing.T) {
+	demands := 60
+	if testing.Short() {
+		demands = 6
+	}
+	for seed := range demands {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			keys, d := randomDemand(t, rand.New(rand.NewPCG(uint64(seed), 33)))
+			t.Cleanup(func() {
+				if t.Failed() {
+					t.Logf("%+v", d)
+				}
+			})
+			all := advise(t, keys, d)
+			assert.Equal(t, all.Routing != nil, all.Plans[0].Feasible)
+			for i, p := range all.Plans {
+				if !p.Feasible {
+					continue
+				}
+				a := all
+				assert.Check(t, d.Choice != "" || a.Plans[0].Feasible, summary(a))
+				if p.Choice == plan.Overflow && i > 0 { // Only the first plan has the parameters of its router.
+					selected := d
+					selected.Choice = plan.Overflow
+					a = advise(t, keys, selected)
+					p = a.Plans[0]
+				}
+				assert.Check(t, p.Partitions >= d.Partitions && p.Partitions <= d.MaxPartitions, summary(a))
+				assert.Check(t, d.MaxConsumers == 0 || p.Consumers <= d.MaxConsumers, summary(a))
+				assert.Check(t, p.Threads <= a.Demand.MaxThreads && (d.PerThread || p.Threads == 1), summary(a))
+				assert.Check(t, p.KeepsOrder || d.AllowReorder || p.Choice == d.Choice, summary(a))
+				assert.Check(t, !d.Compacted || d.Partitions == 0 || *p.KeysMovedShare == 0, summary(a))
+				assert.Check(t, p.Utilisation <= p.UtilisationLimit+1e-6 && p.UtilisationLimit <= 1, summary(a))
+
+				r := simulate(t, a, p, steady(keys, d.Rate, max(200_000, 60*d.Rate)))
+				assert.Check(t, r.LoadMax <= p.UtilisationLimit+0.03 && r.Highest("evictions") == 0,
+					"%s is simulated at %.3f: %s", p.Choice, r.LoadMax, summary(a))
+				assert.Check(t, !p.KeepsOrder || r.ReorderedShare == 0, "%s reorders records", p.Choice)
+			}
+		})
+	}
+}

@@ -1,0 +1,125 @@
+package plan_test
+
+import (
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// Today's topic fits in every case. Overflow replaces it only if the next key that surges could overload it.
+func TestChangingKeysCallForOverflow(t *testing.T) {
+	calm := stream{"u", 500, 0, 600, 0.025, 1}
+	surge, stable := stream{"bot", 1, 480, 540, 0.25, 1}, stream{"bot", 1, 0, 600, 0.25, 1}
+	for name, c := range map[string]struct {
+		bot          stream
+		consumerRate float64
+		allowReorder bool
+		want         plan.Choice
+		warns        bool
+	}{
+		"a surge":           {bot: surge, consumerRate: 20, allowReorder: true, want: plan.Overflow},
+		"order is required": {bot: surge, consumerRate: 20, want: plan.Unchanged, warns: true},
+		"ample capacity":    {bot: surge, consumerRate: 40, allowReorder: true, want: plan.Unchanged},
+		"a stable key":      {bot: stable, consumerRate: 20, allowReorder: true, want: plan.Unchanged},
+	} {
+		d := plan.Demand{ConsumerRate: c.consumerRate, Partitions: 4, AllowReorder: c.allowReorder}
+		a := adviseTrace(t, d, 0, calm, c.bot)
+		assert.Check(t, a.Plans[0].Choice == c.want && planFor(t, a, plan.Unchanged).Feasible, "%s: %s", name, summary(a))
+		assert.Check(t, finding.Has(a.Findings, finding.HotKeysChange) == c.warns, name)
+	}
+}
+
+// A burst has 2,400 records. With 2,000 producers, hardly any sees enough of them to notice it.
+func TestTooManyProducers(t *testing.T) {
+	for producers, want := range map[int]plan.Obstacle{5: "", 2000: plan.TooManyProducers} {
+		d := plan.Demand{ConsumerRate: 20, Producers: producers, Choice: plan.Overflow}
+		a := adviseTrace(t, d, 0, stream{"u", 500, 0, 600, 0.05, 1}, stream{"bot", 1, 300, 360, 0.025, 1})
+		assert.Equal(t, a.Plans[0].Obstacle, want, summary(a))
+		if want == "" {
+			assert.Check(t, a.Routing.Overflow.Producers == producers && finding.Has(a.Findings, finding.ProducerCount))
+		}
+	}
+}
+
+// Rows with several records cannot go through the router, so their load is estimated. It must agree with the router.
+func TestOverflowEstimateAgreesWithRouter(t *testing.T) {
+	withKey := func(rate, from, to float64, perRow int64) *traffic.Traffic {
+		n := float64(perRow)
+		return trace(t, 0, stream{"u", 500, 0, 300, n / 200, perRow}, stream{"bot", 1, from, to, n / rate, perRow})
+	}
+	d := plan.Demand{ConsumerRate: 100, Partitions: 8, Choice: plan.Overflow}
+	a, err := plan.Advise(t.Context(), withKey(200, 0, 300, 1), java(t), d)
+	assert.NilError(t, err)
+	assert.Assert(t, a.Plans[0].Feasible, summary(a))
+	for name, c := range map[string]struct{ rate, from, to float64 }{
+		"below the budget":   {20, 0, 300},
+		"a steady hot key":   {200, 0, 300},
+		"a burst":            {200, 120, 180},
+		"above all budgets":  {450, 0, 300},
+		"above the capacity": {800, 120, 240},
+	} {
+		records := withKey(c.rate, c.from, c.to, 1)
+		want := busiestConsumer(t, a.Routing, a.Plans[0].Consumers, records, placement.Records, time.Minute) / 60 / 100
+		load, err := a.Apply(withKey(c.rate, c.from, c.to, 5), java(t))
+		assert.NilError(t, err)
+		assert.Check(t, near(load.Utilisation, want, 0.05), "%s: estimated %.3f, routed %.3f", name, load.Utilisation, want)
+	}
+}
+
+// The headroom of overflow is far above that of a single consumer.
+func TestOverflowHeadroom(t *testing.T) {
+	keys := withWhale(t, 5000, 0.4)
+	a := advise(t, keys, plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 12, Choice: plan.Overflow})
+	p := a.Plans[0]
+	assert.Assert(t, p.Feasible && p.Headroom.NewKeyRate > 4000, "%+v: %s", p.Headroom, summary(a))
+	withKey := steady(keys, 4000, 200_000)
+	withKey.Hot = []traffic.HotKey{{Key: "new", Rate: p.Headroom.NewKeyRate}}
+	grown := steady(keys, p.Headroom.Rate, 200_000)
+	for name, sent := range map[string]*traffic.Traffic{"growth": grown, "a new key": withKey} {
+		r := simulate(t, a, p, sent)
+		assert.Check(t, r.KeepsUp(), "%s: %.3f", name, r.LoadMax)
+	}
+}
+
+// The bot sends 2,500/s outside the peak of the topic, so a consumer at 1,000/s needs 1,500 of 4,500/s diverted.
+func TestOrderIsMeasuredWhereKeysAreHot(t *testing.T) {
+	a := adviseTrace(t, plan.Demand{Partitions: 12, ConsumerRate: 1000, AllowReorder: true}, 0,
+		stream{"user-", 600, 0, 240, 0.1, 700}, stream{"user-", 600, 240, 600, 0.1, 200}, stream{"bot-", 1, 360, 540, 1, 2500})
+	best := a.Plans[0]
+	assert.Equal(t, best.Choice, plan.Overflow)
+	assert.Assert(t, *best.DivertedShare > 1500.0/4500, *best.DivertedShare)
+	assert.Assert(t, *best.ReorderedShare > 0.1, *best.ReorderedShare)
+}
+
+// The run is too short for the decay time of so many producers, but must still show their steady state.
+func TestOverflowOfHeavyTraffic(t *testing.T) {
+	d := plan.Demand{Rate: 2e6, ConsumerRate: 1e5, Producers: 10_000, Choice: plan.Overflow}
+	best := advise(t, withWhale(t, 10_000, 0.3), d).Plans[0]
+	assert.Assert(t, best.Feasible, best.Obstacle)
+	// The whale exceeds a consumer by a quarter of all records.
+	assert.Assert(t, *best.DivertedShare > 0.2, *best.DivertedShare)
+}
+
+func TestOverflowRateHeadroom(t *testing.T) {
+	keys := withWhale(t, 10_000, 0.3)
+	a := advise(t, keys, plan.Demand{Partitions: 12, Rate: 6000, ConsumerRate: 1000, Choice: plan.Overflow})
+	best := a.Plans[0]
+	for factor, overloaded := range map[float64]bool{0.9: false, 1.1: true} {
+		r := simulate(t, a, best, steady(keys, factor*best.Headroom.Rate, 1e6))
+		assert.Equal(t, r.LoadMax > 1, overloaded, "%v times the headroom: %v", factor, r.LoadMax)
+	}
+}
+
+func TestOverflowRecoversInTime(t *testing.T) {
+	d := plan.Demand{ConsumerRate: 10, AllowReorder: true, OutageSeconds: 3600, DrainSeconds: 3600}
+	a := adviseTrace(t, d, 0, stream{"user-", 500, 0, 600, 0.025, 1}, stream{"bot-", 1, 400, 500, 0.02, 1})
+	best := a.Plans[0]
+	assert.Assert(t, best.Choice == plan.Overflow && best.Feasible, summary(a))
+	assert.Assert(t, *best.Headroom.CatchUpSeconds <= d.DrainSeconds, *best.Headroom.CatchUpSeconds)
+}
