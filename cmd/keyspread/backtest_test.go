@@ -1,0 +1,320 @@
+package main_test
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+	"gotest.tools/v3/assert"
+)
+
+// TestBacktest plans on the first half of a trace, and measures the plan on the second. With -v it prints the scores.
+//
+// To add traces, set KEYSPREAD_TRACES to a directory with a file traces.txt. Each line names a CSV file with a time
+// column, its key column, and the period to compress to one minute, as in "earthquakes.csv.gz key 168h".
+func TestBacktest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs in make test-long")
+	}
+	traces := map[string][]record{
+		"wikipedia": readTrace(t, "internal/scenario/examples/wikipedia-edits.csv.zst", "key", time.Hour),
+		// The first 100,000 US domestic flights of 2001, keyed by origin airport. Source: US Bureau of Transportation
+		// Statistics, from the npm package vega-datasets 3.2.1.
+		"flights": readTrace(t, "testdata/backtest/flights-2001.csv.zst", "key", 3*time.Hour),
+		"swarms":  swarms(),
+	}
+	if dir := os.Getenv("KEYSPREAD_TRACES"); dir != "" {
+		list, err := os.ReadFile(filepath.Join(dir, "traces.txt"))
+		assert.NilError(t, err)
+		for line := range strings.Lines(string(list)) {
+			fields := strings.Fields(line)
+			assert.Assert(t, len(fields) == 3, "want a file, a key column and a period: %q", line)
+			period, err := time.ParseDuration(fields[2])
+			assert.NilError(t, err)
+			traces[fields[0]+":"+fields[1]] = readTrace(t, filepath.Join(dir, fields[0]), fields[1], period)
+		}
+	}
+
+	scores := &scoreboard{diverted: map[int][]float64{}}
+	for _, name := range slices.Sorted(maps.Keys(traces)) {
+		t.Run(name, func(t *testing.T) {
+			halves := split(t, name, traces[name])
+			for _, even := range []int{4, 10, 24} {
+				t.Run(strconv.Itoa(even), func(t *testing.T) {
+					c := backtestCase{T: t, halves: halves, even: even, scores: scores}
+					c.checkReordered()
+					c.checkOverflow(1)
+					c.checkOverflow(5)
+					c.checkOrdered()
+				})
+			}
+		})
+	}
+	t.Run("large", func(t *testing.T) {
+		c := backtestCase{T: t, halves: split(t, "50,000/s", largeTraffic()), even: 24, scores: scores}
+		c.checkOverflow(manyProducers)
+	})
+	scores.report(t)
+}
+
+// manyProducers send the large traffic. Its generated keys decide how much must be diverted, so that has no bound.
+const manyProducers = 100
+
+// A scoreboard collects the results that count across cases.
+type scoreboard struct {
+	rows     []string
+	diverted map[int][]float64 // shares of the overflow plans, by number of producers
+	factors  []float64         // by which the partition count changed with the rate
+}
+
+func (s *scoreboard) report(t *testing.T) {
+	t.Log("\n| case | options | choice | partitions / even load | later utilisation | diverted | warning |\n" +
+		"|---|---|---|--:|--:|--:|---|\n" + strings.Join(s.rows, "\n"))
+	for _, producers := range slices.Sorted(maps.Keys(s.diverted)) {
+		mean := 0.0
+		for _, share := range s.diverted[producers] {
+			mean += share / float64(len(s.diverted[producers]))
+		}
+		t.Logf("With --producers %d, overflow diverts %.1f%% of the records on average.", producers, 100*mean)
+		assert.Check(t, mean <= 0.12 || producers == manyProducers, "that is more than 12%")
+	}
+	if len(s.factors) > 0 {
+		slices.Sort(s.factors)
+		median := s.factors[len(s.factors)/2]
+		t.Logf("A change of the rate by 5%% changes the count by a median factor of %.2f, and at most %.2f.",
+			median, slices.Max(s.factors))
+		assert.Check(t, median <= 1.2, "the count is not stable")
+	}
+}
+
+// A backtestCase is a trace with consumers so fast that even load needs a given number of them at 80%.
+type backtestCase struct {
+	*testing.T
+	*halves
+	even   int
+	scores *scoreboard
+}
+
+func (c backtestCase) consumerRate() float64 { return c.peak / 0.8 / float64(c.even) }
+
+func (c backtestCase) checkReordered() {
+	s := c.score(1, "--allow-reorder")
+	assert.Check(c, s.plan != nil, "--allow-reorder: no recommendation")
+	assert.Check(c, s.utilisation <= 1, "--allow-reorder: a consumer is overloaded")
+	c.checkStable(s.plan, "--allow-reorder")
+}
+
+func (c backtestCase) checkOverflow(producers int) {
+	s := c.score(producers, "--allow-reorder", "--choice", "overflow", "--producers", strconv.Itoa(producers))
+	if s.plan == nil || s.plan.Overflow == nil {
+		c.Errorf("%d producers: no overflow plan", producers)
+		return
+	}
+	assert.Check(c, s.utilisation <= 1, "%d producers: a consumer is overloaded", producers)
+	assert.Check(c, 10*s.plan.Partitions <= 16*c.even, "%d producers: too many partitions", producers)
+	c.scores.diverted[producers] = append(c.scores.diverted[producers], s.diverted)
+}
+
+func (c backtestCase) checkOrdered() {
+	s := c.score(1)
+	if c.name == "flights" && c.even < 24 {
+		assert.Check(c, s.plan != nil && !s.warned, "stable keys must get a recommendation without a warning")
+	}
+	if s.plan == nil {
+		return
+	}
+	keepsOrder := s.plan.Plans[0].KeepsOrder && s.plan.Overflow == nil
+	for _, route := range s.plan.Table {
+		keepsOrder = keepsOrder && len(route.Partitions) == 1
+	}
+	assert.Check(c, keepsOrder, "the recommendation gives up order")
+	assert.Check(c, s.utilisation <= 1 || s.warned, "a consumer is overloaded without a warning")
+	c.checkStable(s.plan)
+}
+
+// checkStable compares a plan with those for slightly different rates.
+func (c backtestCase) checkStable(base *planFile, options ...string) {
+	for _, change := range []float64{0.95, 1.05} {
+		other := c.plan(append([]string{"--rate", fmt.Sprintf("%f/s", change*c.peak)}, options...))
+		if base == nil || other == nil {
+			continue // The rate is at the limit of what any plan can do.
+		}
+		factor := float64(max(base.Partitions, other.Partitions)) / float64(min(base.Partitions, other.Partitions))
+		assert.Check(c, factor <= 2, "%v: %d partitions, but %d at %v times the rate",
+			options, base.Partitions, other.Partitions, change)
+		c.scores.factors = append(c.scores.factors, factor)
+	}
+}
+
+// plan runs the command on the first half. It returns nil if there is no recommendation.
+func (c backtestCase) plan(options []string) *planFile {
+	args := []string{"plan", c.firstFile, "--consumer-rate", fmt.Sprintf("%f/s", c.consumerRate()), "--format", "json"}
+	command := exec.CommandContext(c.Context(), "keyspread", append(args, options...)...)
+	var stderr bytes.Buffer
+	command.Stderr = &stderr
+	text, err := command.Output()
+	if command.ProcessState.ExitCode() == 3 {
+		return nil
+	}
+	assert.NilError(c, err, "%v: %s", options, &stderr)
+	p := new(planFile)
+	assert.NilError(c, json.Unmarshal(text, p))
+	best := p.Plans[0]
+	assert.Assert(c, best.Feasible && best.Partitions == p.Partitions, "%v: %+v", options, best)
+	assert.Assert(c, best.Threads <= 1, "%v: the consumer rate already includes any threads", options)
+	known := p.Client == "java" && p.Salted == nil && p.TwoChoices == nil && p.Tenants == nil
+	assert.Assert(c, known && (p.Overflow == nil || !p.Overflow.ByBytes), "%v: unknown routing", options)
+	return p
+}
+
+type score struct {
+	plan                  *planFile // nil without a recommendation
+	utilisation, diverted float64
+	warned                bool // about hot keys that change
+}
+
+// score makes a plan, measures it on the second half, and adds a row to the table.
+func (c backtestCase) score(producers int, options ...string) score {
+	s := score{plan: c.plan(options)}
+	row := fmt.Sprintf("| %s, %d | %s |", c.name, c.even, strings.Join(options, " "))
+	if s.plan == nil {
+		c.scores.rows = append(c.scores.rows, row+" none | | | | |")
+		return s
+	}
+	busiest, diverted := s.plan.measure(c.second, producers, c.weight)
+	s.utilisation = busiest / c.consumerRate()
+	s.diverted = diverted
+	warning := ""
+	for _, f := range s.plan.Findings {
+		if f.Code == "hot-keys-change" {
+			s.warned = true
+			warning = f.Code
+		}
+	}
+	c.scores.rows = append(c.scores.rows, fmt.Sprintf("%s %s | %d / %d | %.0f%% | %.1f%% | %s |",
+		row, s.plan.Plans[0].Choice, s.plan.Partitions, c.even, 100*s.utilisation, 100*s.diverted, warning))
+	return s
+}
+
+// halves is a trace that is split at the middle of its time span.
+type halves struct {
+	name      string
+	firstFile string
+	peak      float64 // records/s in the first half
+	second    []record
+	weight    float64 // of a record in the second half, so that growth is not held against a plan
+}
+
+func split(t *testing.T, name string, records []record) *halves {
+	byTime := func(a, b record) int { return cmp.Compare(a.time, b.time) }
+	slices.SortStableFunc(records, byTime)
+	middle := record{time: (records[0].time + records[len(records)-1].time) / 2}
+	at, _ := slices.BinarySearchFunc(records, middle, byTime)
+	h := &halves{name: name, firstFile: filepath.Join(t.TempDir(), "first.csv"), second: records[at:]}
+	everyone := func(int) int { return 0 }
+	h.peak = peakRate(records[:at], everyone)
+	h.weight = min(1, h.peak/peakRate(h.second, everyone))
+
+	file, err := os.Create(h.firstFile)
+	assert.NilError(t, err)
+	w := csv.NewWriter(file)
+	assert.NilError(t, w.Write([]string{"time", "key"}))
+	start := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, r := range records[:at] {
+		_ = w.Write([]string{start.Add(time.Duration(r.time * 1e9)).Format(time.RFC3339Nano), r.key}) // See w.Error.
+	}
+	w.Flush()
+	assert.NilError(t, cmp.Or(w.Error(), file.Close()))
+	return h
+}
+
+// readTrace reads a CSV file whose times are ascending, and in RFC 3339 or Unix milliseconds. It compresses them so
+// that the period lasts one window.
+func readTrace(t *testing.T, path, keyColumn string, period time.Duration) (records []record) {
+	data, err := os.ReadFile(path)
+	assert.NilError(t, err)
+	var text io.Reader = bytes.NewReader(data)
+	switch filepath.Ext(path) {
+	case ".gz":
+		text, err = gzip.NewReader(text)
+	case ".zst":
+		text, err = zstd.NewReader(text, zstd.WithDecoderConcurrency(1))
+	}
+	assert.NilError(t, err)
+	rows, err := csv.NewReader(text).ReadAll()
+	assert.NilError(t, err)
+	timeAt, keyAt := slices.Index(rows[0], "time"), slices.Index(rows[0], keyColumn)
+	assert.Assert(t, timeAt >= 0 && keyAt >= 0, "%s has the columns %v", path, rows[0])
+	timeOf := func(row []string) time.Time {
+		if ms, err := strconv.ParseInt(row[timeAt], 10, 64); err == nil {
+			return time.UnixMilli(ms)
+		}
+		parsed, err := time.Parse(time.RFC3339, row[timeAt])
+		assert.NilError(t, err)
+		return parsed
+	}
+	start := timeOf(rows[1])
+	for _, row := range rows[1:] {
+		periods := float64(timeOf(row).Sub(start)) / float64(period)
+		records = append(records, record{time: periods * windowSeconds, key: row[keyAt]})
+	}
+	return records
+}
+
+// background returns Poisson arrivals whose keys have a Zipf distribution. The largest has about 2% of the records.
+func background(random *rand.Rand, rate, seconds float64) (records []record) {
+	names := make([]string, 5000)
+	for i := range names {
+		names[i] = "key-" + strconv.Itoa(i)
+	}
+	zipf := rand.NewZipf(random, 1.1, 10, uint64(len(names)-1))
+	for now := 0.0; now < seconds; now += random.ExpFloat64() / rate {
+		records = append(records, record{time: now, key: names[zipf.Uint64()]})
+	}
+	return records
+}
+
+// swarms resembles a catalogue of earthquakes. New keys appear without warning, have up to a third of a window's
+// records, and fade like aftershocks.
+func swarms() []record {
+	const seconds = 44 * windowSeconds
+	random := rand.New(rand.NewPCG(2016, 1))
+	records := background(random, 12, seconds)
+	for swarm := range 14 {
+		start := random.Float64() * (seconds - 5*windowSeconds)
+		for range int(40 * math.Pow(12, random.Float64())) {
+			delay := math.Pow(4*windowSeconds, random.Float64()) // By Omori's law, the rate falls as 1/t.
+			records = append(records, record{time: start + delay, key: "swarm-" + strconv.Itoa(swarm)})
+		}
+	}
+	return records
+}
+
+// largeTraffic has 50,000 records/s. A tenth of them belong to a key that changes every 40 seconds.
+func largeTraffic() []record {
+	random := rand.New(rand.NewPCG(2016, 2))
+	records := background(random, 50_000, 3*windowSeconds)
+	hot := []string{"hot-1", "hot-2", "hot-3", "hot-4", "hot-5"}
+	for i, r := range records {
+		if random.IntN(10) == 0 {
+			records[i].key = hot[int(r.time/40)]
+		}
+	}
+	return records
+}
