@@ -4,7 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"path/filepath"
-	"sync/atomic"
+	"sync"
 	"testing"
 	"time"
 
@@ -182,6 +182,34 @@ func TestHotOwnerRestart(t *testing.T) {
 	}
 }
 
+// A setBackStore passes on the times of a clock that is set back between calls. A reading from before two steps would
+// be more than a lease ahead of the others, which no store can tell from an expired lease.
+type setBackStore struct {
+	dedup.Store
+	mu     sync.RWMutex
+	behind dedup.Time
+}
+
+func (s *setBackStore) setBack(by dedup.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.behind += by
+}
+
+func (s *setBackStore) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.Store.Claim(ctx, key, now-s.behind)
+}
+
+func (s *setBackStore) Complete(
+	ctx context.Context, key dedup.Key, token dedup.Token, result []byte, now dedup.Time,
+) error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.Store.Complete(ctx, key, token, result, now-s.behind)
+}
+
 // Setting the clock back by up to an hour must not cause duplicates.
 func TestClockBackwards(t *testing.T) {
 	for name, open := range map[string]func(t *testing.T) dedup.Store{
@@ -199,13 +227,13 @@ func TestClockBackwards(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			seed := testseed.Get(t)
-			var recoveredAt atomic.Int64
 			r := newRecord(longLease)
-			c := &consumer{store: open(t), now: func() dedup.Time { return wallClock() - dedup.Time(recoveredAt.Load()) }}
+			store := &setBackStore{Store: open(t)}
+			c := &consumer{store: store, now: wallClock}
 			during(t, c, r, seed, func(rng *rand.Rand) {
 				for range 30 {
 					time.Sleep(time.Duration(rng.IntN(8)) * time.Millisecond)
-					recoveredAt.Add(rng.Int64N(int64(time.Hour)))
+					store.setBack(dedup.Time(rng.Int64N(int64(time.Hour))))
 				}
 			})
 			once(t, r)
