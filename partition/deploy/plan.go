@@ -110,6 +110,7 @@ func Load(r io.Reader) (*Plan, error) {
 // accepts them.
 type advice struct {
 	Topic, Input, Basis, Command, Contract, Findings           json.RawMessage
+	Steps, Undo, Groups                                        json.RawMessage
 	Parameters, Need, Plans, Counts, Today, Margin             json.RawMessage
 	OversizedKey, Window, Skew, Brokers                        json.RawMessage
 	AssumedKeys, UnkeyedShare, AssumedRecordBytes, IgnoresKeys json.RawMessage
