@@ -73,6 +73,7 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 	var keys *partition.KeyTable
 	sampled := slices.DeleteFunc(slices.Clone(contracts), (*contract.Contract).IgnoresSample)
 	if sample != "" && len(sampled) > 0 {
+		r.input.Newest = true
 		in, err := r.readKeys(sample, contract.Settings(sampled), input.Rows)
 		if _, ok := errors.AsType[*input.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
@@ -82,6 +83,7 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		}
 		keys = in.Traffic.Keys
 		o.Input = in
+		r.findings = nil // The verdicts have those that apply to their contracts.
 		for _, c := range sampled {
 			c.UseDetected(in)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -68,8 +69,13 @@ func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
 		writeFile(t, "after.csv", writtenBy(hot, func(_ int, key, tenant string) int {
 			return topic.Partition(&kgo.Record{Key: []byte(key), Value: []byte(tenant)}, routing.Partitions)
 		}))
-		runHere(t, exitOK, "check plan.json before.csv")
+		runHere(t, exitOK, "check plan.json before.csv --columns partition=-")
 		runHere(t, exitOK, "check plan.json after.csv")
+		runHere(t, exitOK, "merge after.csv -o profile.json")
+		ofTotals := runHere(t, exitOK, "check plan.json profile.json --format json")
+		assert.Check(t, strings.Contains(ofTotals, string(contract.PlacementSkipped)), flags)
+		writeFile(t, "unrouted.csv", writtenBy(hot, hashedBy(t, routing.Partitions, "java")))
+		runHere(t, exitCheckFailed, "check plan.json unrouted.csv")
 		writeFile(t, "other.csv", writtenBy(hot, hashedBy(t, routing.Partitions, "librdkafka")))
 		runHere(t, exitCheckFailed, "check plan.json other.csv")
 	}

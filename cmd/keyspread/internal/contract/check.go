@@ -32,6 +32,8 @@ const (
 	RuleThreads           = "threads"
 	RuleOffsetAsVersion   = "offsetAsVersion"
 
+	// RulePlacement has no YAML field. It applies to a plan file, if the sample has partitions.
+	RulePlacement = "placement"
 	// RuleUtilisation has no YAML field. It applies to the contract of a plan file.
 	RuleUtilisation = "utilisation"
 	// RuleChange has no YAML field. It applies whenever a baseline is given.
@@ -79,6 +81,7 @@ type checker struct {
 
 	traffic        *traffic.Traffic // has the keys
 	scan           *profile.Scan    // nil unless they come from a topic
+	newest         []input.Placed
 	readerFindings []finding.Finding
 	baseline       *Baseline
 	simulation     *Simulation
@@ -93,6 +96,7 @@ func newChecker(c *Contract, keys *partition.KeyTable, o Options) *checker {
 	if o.Input != nil {
 		k.traffic = o.Input.Traffic
 		k.scan = o.Input.Scan
+		k.newest = o.Input.Newest
 		k.readerFindings = o.Input.Findings
 	}
 	k.checked = partition.Topic{
@@ -147,17 +151,22 @@ func (k *checker) check(sampled bool) *Verdict {
 	if present > 0 { // A new topic has no partitions yet.
 		k.warn(placement.GrowthFindings(k.checked.Client, present, k.checked.Partitions)...)
 	}
+	placed := k.placement()
 	if sampled {
 		k.verdict.Clients = k.compareClients()
 		k.findBursts()
+		k.evaluate(func() *RuleResult { return placed })
 		k.evaluate(k.utilisation, k.maxImbalance, k.maxKeyShare, k.minDistinctKeys, k.enoughKeys)
 	}
 	k.evaluate(k.allowedGrowth)
 	if sampled {
 		k.evaluate(k.allowedClients)
 	}
-	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.threads, k.offsetAsVersion, k.changeRule,
-		k.realTopic)
+	k.evaluate(k.maxReorderedShare, k.coPartitionedWith, k.deadLetterOf, k.threads, k.offsetAsVersion, k.changeRule)
+	if placed == nil {
+		k.evaluate(k.realTopic)
+	}
+	k.placementFindings(placed)
 	if k.notInPlan {
 		k.warn(finding.Finding{Code: NotInTerraform})
 	}
@@ -326,7 +335,7 @@ func (k *checker) measurable() *traffic.Traffic {
 func (k *checker) sampleFindings() []finding.Finding {
 	t, topic := k.traffic, partition.Topic{Client: k.Client, Encoding: k.KeyEncoding}
 	if k.Routing != nil {
-		return slices.DeleteFunc(t.FindingsOn(topic), k.causedByRouting)
+		return t.FindingsOn(topic)
 	}
 	accepted := slices.Concat([]*partition.Client{k.Client}, k.AllowedClients)
 	if k.baseline != nil && k.baseline.Contract != nil {

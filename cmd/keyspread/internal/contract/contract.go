@@ -91,6 +91,7 @@ type Contract struct {
 	ignoresSample    bool           // see Select
 	planned          bool           // the contract is part of a plan file
 	newTopic         bool           // that plan is for a topic that does not exist yet
+	before           int            // the partition count before that plan
 	encodingDetected bool           // KeyEncoding comes from a sample, not from the file
 	advice           *plan.Advice   // the parts of a plan file that the utilisation rule needs, or nil
 }

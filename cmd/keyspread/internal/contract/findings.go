@@ -10,6 +10,8 @@ const (
 	TerraformCount finding.Code = "terraform-count"
 	// RulesSkipped means that the rules listed in Subject need a sample.
 	RulesSkipped finding.Code = "rules-skipped"
+	// PlacementSkipped means that the input has partitions, but cannot show whether they follow a plan's routing.
+	PlacementSkipped finding.Code = "placement-skipped"
 	// RoutingIgnored means that the rule Subject cannot apply the routing of a plan file.
 	RoutingIgnored finding.Code = "routing-ignored"
 	// TableChanged means that Count keys have other routes than in the revision Subject.

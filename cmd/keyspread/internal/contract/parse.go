@@ -214,6 +214,7 @@ func (c *Contract) readPlan(text []byte) error {
 	if file.Partitions == 0 {
 		return errors.New("the plan has no routing")
 	}
+	c.before = file.Parameters.Partitions
 	if file.Routes() {
 		c.Routing = &file.Plan
 		if err := file.Check(); err != nil {

@@ -96,29 +96,3 @@ func (k *checker) utilisation() *RuleResult {
 func describeWindow(start time.Time, length time.Duration) string {
 	return fmt.Sprintf("in the %s from %s", units.FormatSeconds(length.Seconds()), start.Format(time.RFC3339))
 }
-
-// causedByRouting reports whether a finding only says that records are not where hashing puts them, and the plan's
-// routing moves at least that many.
-func (k *checker) causedByRouting(f finding.Finding) bool {
-	if f.Code != finding.Unexplained {
-		return false
-	}
-	routes, err := k.Routing.PartitionsOf(k.keys)
-	if err != nil {
-		return true // Two choices can move every record.
-	}
-	client := k.Client.ForEncoding(k.KeyEncoding)
-	var records, bytes int64
-	for i, partitions := range routes {
-		hashed := int(client.Place(k.keys.Key(i), k.Routing.Partitions))
-		if len(partitions) > 1 || len(partitions) == 1 && partitions[0] != hashed {
-			records += k.keys.Records(i)
-			bytes += k.keys.Bytes(i)
-		}
-	}
-	o := k.traffic.Observed
-	if o.Stray(records) { // The finding counts the bytes of so few records.
-		records = max(records, k.traffic.AsRecords(bytes))
-	}
-	return o.Stray(f.Count - records)
-}

@@ -143,7 +143,7 @@ func (k *checker) plannedLoads(n int) ([]float64, error) {
 
 // routing returns the routing of a plan file for the checked client and n partitions. Any other hashes all keys.
 func (k *checker) routing(n int) *deploy.Plan {
-	routing := *cmp.Or(k.Routing, new(deploy.Plan))
+	routing := *cmp.Or(k.Routing, &deploy.Plan{Schema: deploy.Schema})
 	routing.Client, routing.Partitions = k.checked.Client.Name, n
 	return &routing
 }

@@ -254,7 +254,7 @@ func (in *collector) shrink() {
 	}
 	if index := in.counter.Shrink(max(1, in.Memory.ForKeys()-in.placed.Size())); index != nil {
 		in.placed.Renumber(index)
-		in.newest.renumber(index)
+		in.newest.renumber(func(i int) int { return int(index[i]) })
 		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
 		in.dropTrace()
 	}

@@ -3,6 +3,7 @@ package input
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/keyspread/keyspread/bench/traffic"
 )
@@ -14,32 +15,72 @@ type newestRecords [][]keyAt
 type keyAt struct {
 	key      int
 	position int64
+	millis   int64 // Unix time; 0 if unknown
 }
 
-// maxNewest is the number of records to keep of each partition.
-const maxNewest = 100
+// A Placed is a record with the partition that it was read from.
+type Placed struct {
+	Key       int // index in Traffic.Keys
+	Partition int
+	Time      time.Time
+}
+
+// minNewest is the number of records of each partition that tell a topic's current partition count.
+const minNewest = 100
+
+// keptNewest returns the number of records to keep of each partition.
+func (in *collector) keptNewest() int {
+	const total = 1 << 18
+	if !in.Newest {
+		return minNewest
+	}
+	return max(minNewest, total/len(in.newest))
+}
+
+// placedNewest returns the records of the period for which no partition has dropped any.
+func (in *collector) placedNewest() (placed []Placed) {
+	start := int64(1)
+	for _, list := range in.newest {
+		if n := in.keptNewest(); len(list) >= n {
+			start = max(start, last(list, n)[0].millis)
+		}
+	}
+	for p, list := range in.newest {
+		for _, r := range list {
+			if r.millis >= start {
+				placed = append(placed, Placed{Key: r.key, Partition: p, Time: time.UnixMilli(r.millis)})
+			}
+		}
+	}
+	// A partition's records would form a long run if times are coarse, so equal times are ordered by key.
+	slices.SortFunc(placed, func(a, b Placed) int { return cmp.Or(a.Time.Compare(b.Time), a.Key-b.Key) })
+	return placed
+}
 
 // noteOrder notes the position of a row that has a partition: its offset, or else its time, or else its place in the
 // file. Rows with counts have no order.
 func (in *collector) noteOrder(key int, r *row) {
 	const maxPartitions = 100_000
-	position := in.rows
+	position, millis := in.rows, int64(0)
+	if r.at.known {
+		millis = r.at.second*1000 + int64(r.at.nano)/1e6
+	}
 	switch {
 	case in.counts.present || r.observed > maxPartitions:
 		return
 	case r.offset > 0:
 		position = r.offset
 	case r.at.known:
-		position = r.at.second*1000 + int64(r.at.nano)/1e6
+		position = millis
 	}
 	for len(in.newest) < r.observed {
 		in.newest = append(in.newest, nil)
 	}
 	list := &in.newest[r.observed-1]
-	if len(*list) == 4*maxNewest {
-		*list = append((*list)[:0], last(*list, maxNewest)...)
+	if n := in.keptNewest(); len(*list) >= 4*n {
+		*list = append((*list)[:0], last(*list, n)...)
 	}
-	*list = append(*list, keyAt{key: key, position: position})
+	*list = append(*list, keyAt{key: key, position: position, millis: millis})
 }
 
 // last sorts the list and returns at most n records from its end.
@@ -48,12 +89,12 @@ func last(list []keyAt, n int) []keyAt {
 	return list[max(0, len(list)-n):]
 }
 
-// renumber applies the result of [traffic.Counter.Shrink].
-func (n newestRecords) renumber(index []int32) {
+// renumber gives the keys new indexes, and drops those whose index is negative.
+func (n newestRecords) renumber(index func(int) int) {
 	for p, list := range n {
-		n[p] = slices.DeleteFunc(list, func(r keyAt) bool { return index[r.key] < 0 })
+		n[p] = slices.DeleteFunc(list, func(r keyAt) bool { return index(r.key) < 0 })
 		for i, r := range n[p] {
-			n[p][i].key = int(index[r.key])
+			n[p][i].key = index(r.key)
 		}
 	}
 }
@@ -84,7 +125,7 @@ func (in *collector) stillWrittenFor(earlier []int, t *traffic.Traffic, f fit) b
 	recent := added / float64(total) / 2
 	var seen, stale int
 	for p, list := range in.newest {
-		for _, r := range last(list, min(maxNewest, int(recent*current[p]))) {
+		for _, r := range last(list, min(minNewest, int(recent*current[p]))) {
 			seen++
 			if !isCurrent(r.key, p) && isEarlier(r.key, p) {
 				stale++

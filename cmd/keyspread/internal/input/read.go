@@ -36,6 +36,9 @@ type Options struct {
 	// Candidate means that the key is one of several to compare, so it is no surprise if it never repeats.
 	Candidate bool
 
+	// Newest asks for Input.Newest.
+	Newest bool
+
 	// EachKey, if set, receives the encoded key of each row that has records, in order. Rows are numbered from 0 and
 	// include those that SkipBad skips, so the numbers do not depend on the choice of key. The null key is nil.
 	EachKey func(row int64, key []byte)
@@ -86,6 +89,9 @@ type Input struct {
 	// that of the records, or 0 if they have none.
 	Topic    partition.Topic
 	Detected bool // the partitions of the keys identify the producer
+
+	// Newest has all records from some time on, in time order. It needs Options.Newest, times and partitions.
+	Newest []Placed
 
 	Loads []PartitionLoads // sorted by topic and group; nil if the input has keys
 

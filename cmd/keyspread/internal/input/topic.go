@@ -66,6 +66,9 @@ func (in *collector) resolve(input *Input) error {
 	}
 	if t.Observed != nil {
 		in.explain(input, f)
+		if in.Newest {
+			input.Newest = in.placedNewest()
+		}
 	}
 	t.Findings = finding.Merge(in.findings, t.Findings, in.assumptions(input, f), traffic.KeyFindings(t.Keys))
 	return nil
@@ -78,7 +81,7 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 	})
 	counter := traffic.NewCounter()
 	counter.Include(t.Keys.Sampling(), true)
-	return replaceKeys(t, counter, func(i int) (int, error) {
+	return in.replaceKeys(t, counter, func(i int) (int, error) {
 		key := t.Keys.Key(i)
 		if isEmpty(key) {
 			key = nil
@@ -89,7 +92,7 @@ func (in *collector) emptyToNull(t *traffic.Traffic) error {
 }
 
 // replaceKeys gives t the keys of a new counter. The function put adds key i to it, and returns the new index.
-func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(i int) (int, error)) (err error) {
+func (in *collector) replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(int) (int, error)) (err error) {
 	for _, name := range t.Keys.TenantNames() { // The trace refers to their order.
 		counter.TenantIndex([]byte(name))
 	}
@@ -105,6 +108,7 @@ func replaceKeys(t *traffic.Traffic, counter *traffic.Counter, put func(i int) (
 	}
 	t.Keys = counter.Table()
 	t.Observed.Keys = placed
+	in.newest.renumber(func(i int) int { return index[i] })
 	t.Timeline = t.Timeline.Renumber(func(i int) int { return index[i] })
 	for i, row := range t.Trace {
 		t.Trace[i].Key = int32(index[row.Key])

@@ -134,7 +134,7 @@ func (in *collector) removeWindows(t *traffic.Traffic, w window) error {
 	}
 	in.findings = append(in.findings, found...)
 	counter := traffic.NewCounter()
-	return replaceKeys(t, counter, func(i int) (index int, err error) {
+	return in.replaceKeys(t, counter, func(i int) (index int, err error) {
 		key := t.Keys.Key(i)
 		if inner, suffix := w.split(w.read.Text(key)); suffix != nil {
 			key, err = w.read.AppendKey(nil, inner)

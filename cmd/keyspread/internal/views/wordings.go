@@ -24,8 +24,8 @@ var wordings = map[finding.Code]wording{
 		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +
 			"this topic. At least {{share .Count .Total}} of the records or bytes are on other partitions, as with a " +
 			"custom partitioner, several clients or an outdated partition count. The measured imbalance is {{ratio .Value}}.",
-		"If a deployed plan routes these keys, test it with keyspread check. If nothing moves them on purpose, make " +
-			"all producers use one partitioner. To plan or simulate afresh from the keys, " + ignorePartitions,
+		"If a deployed plan routes these keys, run keyspread check plan.json on this input. If nothing moves them on " +
+			"purpose, make all producers use one partitioner. To plan or simulate afresh from the keys, " + ignorePartitions,
 	},
 	finding.WrongClient: {
 		"The input was written by {{.Other}}, and not by {{.Subject}}, which puts {{share .Count .Total}} of the " +
@@ -646,6 +646,11 @@ var wordings = map[finding.Code]wording{
 		"Update the contract when you apply the plan.",
 	},
 	contract.RulesSkipped: {"Not checked without keys: {{.Subject}}.", "Pass a key file."},
+	contract.PlacementSkipped: {
+		"The check cannot tell whether the producers follow the plan. That needs the partition and time of each record, " +
+			"and its tenant if the plan has tenants. A saved scan has only totals.",
+		"Check the topic itself, as in keyspread check plan.json kafka://HOST:PORT/TOPIC.",
+	},
 	contract.RoutingIgnored: {
 		"Rule {{.Subject}} ignores the plan's routing, so the real value can differ.",
 		"To include it, simulate a scenario with the same strategy.",

@@ -1,0 +1,96 @@
+package contract
+
+import (
+	"fmt"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+func (p placer) overflow() *deploy.Overflow { return p.routing(p.Partitions).Overflow }
+
+// size returns the mean amount that a record of a key adds to the router's counts.
+func (p placer) size(key int) float64 {
+	if !p.Routing.Overflow.ByBytes {
+		return 1
+	}
+	return float64(p.keys.Bytes(key)) / float64(p.keys.Records(key))
+}
+
+// emptyBuckets returns a function that takes records in time order, and reports whether the overflow router may have
+// diverted them. It assumes the worst: all buckets start empty, and one producer sends all records of a key.
+func (p placer) emptyBuckets() func(input.Placed) bool {
+	o := p.overflow()
+	if o == nil {
+		return func(input.Placed) bool { return false }
+	}
+	fullAt := map[int]float64{} // in seconds
+	return func(rec input.Placed) bool {
+		now := rec.Time.Sub(p.newest[0].Time).Seconds()
+		at, known := fullAt[rec.Key]
+		if !known {
+			at = o.DecaySeconds
+		}
+		fullAt[rec.Key] = max(at, now) + p.size(rec.Key)*float64(max(1, o.Producers))/o.KeyRate
+		return fullAt[rec.Key]-now > o.DecaySeconds
+	}
+}
+
+// recent returns the records of the last three decay times. If any was diverted, the records before it are left out,
+// because they may predate the router.
+func (p placer) recent() []input.Placed {
+	end := p.newest[len(p.newest)-1].Time
+	list := p.newest[slices.IndexFunc(p.newest, func(rec input.Placed) bool {
+		return end.Sub(rec.Time).Seconds() <= 3*p.Routing.Overflow.DecaySeconds
+	}):]
+	return list[max(0, slices.IndexFunc(list, p.diverted)):]
+}
+
+// undiverted looks for a partition that receives far more than the overflow router would let through.
+func (p placer) undiverted(r *RuleResult) string {
+	const tolerance = 1.25
+	const margin = 16 // records that a producer's bucket may hold beyond its rate
+	o := p.overflow()
+	if o == nil {
+		return ""
+	}
+	list := p.recent()
+	seconds := list[len(list)-1].Time.Sub(list[0].Time).Seconds()
+	loads := make([]float64, p.Partitions)
+	atHome := make([]float64, p.keys.Len())
+	for _, rec := range list {
+		loads[rec.Partition] += p.size(rec.Key)
+		if rec.Partition == p.hashed[rec.Key] {
+			atHome[rec.Key] += p.size(rec.Key)
+		}
+	}
+	busiest := floats.MaxIdx(loads)
+	unmovable := loads[busiest]
+	for key, amount := range atHome {
+		if p.hashed[key] != busiest {
+			atHome[key] = 0
+		} else if amount > 0 {
+			bucket := o.KeyRate*(seconds+o.DecaySeconds) + margin*float64(max(1, o.Producers))*p.size(key)
+			unmovable -= max(0, amount-bucket)
+		}
+	}
+	budget := o.PartitionRate * (seconds + o.DecaySeconds/2) // An idle partition accepts a burst.
+	if seconds == 0 || loads[busiest] <= tolerance*max(budget, unmovable, floats.Sum(loads)/float64(len(loads))) {
+		return ""
+	}
+	r.Observed = new(loads[busiest] / seconds / o.PartitionRate)
+	r.Unit = Ratio
+	rate := func(x float64) string { return units.Rate{PerSecond: x, Bytes: o.ByBytes}.Format() }
+	text := fmt.Sprintf("Partition %d receives %s, and its budget is %s.", busiest, rate(loads[busiest]/seconds),
+		rate(o.PartitionRate))
+	key := r.mention(p.keys.Name(floats.MaxIdx(atHome), p.KeyEncoding))
+	if !p.diverted(list[0]) {
+		return text + " Key " + key + " is not diverted, so the router is missing." + deployFix + waitFix
+	}
+	return text + fmt.Sprintf(" Too little of key %s is diverted: a producer lacks the router, or there are more than %s.",
+		key, units.Plural(max(1, o.Producers), "producer")) + deployFix + waitFix
+}

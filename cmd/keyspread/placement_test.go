@@ -1,0 +1,117 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// A topic has 6 partitions for 20 s. Then four producers, some of them faulty, write for another 3 s or more.
+func TestPlacement(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const (
+		hashed   = ``
+		pinned   = `"table": [{"key": "whale", "partitions": [5]}],`
+		salted   = `"table": [{"key": "whale", "partitions": [0, 1, 2, 3, 4, 5]}],`
+		isolated = `"isolated": {"keys": [{"key": "whale"}], "partitions": 1},`
+		overflow = `"overflow": {"keyRate": 6, "partitionRate": 130, "decaySeconds": 3, "producers": 4},`
+	)
+	for _, c := range []struct {
+		routing    string
+		partitions int
+		producers  string // p has the plan, j is the stock Java client, o still sees 6 partitions, and c uses CRC32
+		seconds    int
+		fault      string
+	}{
+		{hashed, 6, "pppp", 3, ""},
+		{hashed, 12, "pppp", 3, ""},
+		{hashed, 12, "oooo", 3, "The topic has 6 partitions, but the plan is for 12"},
+		{hashed, 12, "pppo", 3, "written for 6 partitions"},
+		{hashed, 12, "pppc", 3, "another hash"},
+		{pinned, 6, "pppp", 3, ""},
+		{pinned, 12, "pppp", 3, ""},
+		{pinned, 6, "jjjj", 3, "not deployed"},
+		{pinned, 6, "pppj", 3, "Some producers"},
+		{pinned, 6, "pppc", 3, "another hash"},
+		{isolated, 7, "pppp", 3, ""},
+		{isolated, 7, "pppj", 3, "Some producers"},
+		{salted, 6, "pppp", 3, ""},
+		{salted, 6, "jjjj", 3, "does not have the plan"},
+		{salted, 6, "pppj", 3, "does not have the plan"},
+		{overflow, 6, "pppp", 3, ""},
+		{overflow, 6, "pppp", 20, ""},
+		{overflow, 12, "pppp", 3, ""},
+		{overflow, 6, "jjjj", 3, "router is missing"},
+		{overflow, 6, "ppjj", 20, "lacks the router"},
+		{overflow, 6, "pppc", 20, "another hash"},
+	} {
+		file := fmt.Sprintf(`{"schema": "keyspread/plan/v1", "client": "java", "partitions": %d, %s
+			"parameters": {"partitions": 6}, "contract": {"topic": "orders", "client": "java", "partitions": %[1]d}}`,
+			c.partitions, c.routing)
+		writeFile(t, "plan.json", file)
+		routing, err := deploy.Load(strings.NewReader(file))
+		assert.NilError(t, err)
+		writeFile(t, "orders.csv", switchedTo(t, routing, c.producers, time.Duration(c.seconds)*time.Second))
+
+		var out, remarks strings.Builder
+		run(t.Context(), strings.Fields("check plan.json orders.csv --format json"), nil, &out, &remarks)
+		var got struct {
+			Passed   bool
+			Verdicts []struct{ Rules []contract.RuleResult }
+			Findings []struct{ Code string }
+		}
+		assert.NilError(t, json.Unmarshal([]byte(out.String()), &got), &remarks)
+		assert.Assert(t, len(got.Verdicts) == 1, "%s%s", &out, &remarks)
+		r := got.Verdicts[0].Rules[0]
+		assert.Check(t, r.Rule == contract.RulePlacement && got.Passed == (c.fault == "") &&
+			strings.Contains(r.Message, c.fault), "%+v: %s", c, r.Message)
+		assert.Check(t, len(got.Findings) == 0, "%+v: %v", c, got.Findings)
+	}
+}
+
+// switchedTo returns 500 records per second, of which the key whale has 60%.
+func switchedTo(t *testing.T, routing *deploy.Plan, producers string, length time.Duration) string {
+	const before = 20 * time.Second
+	var now time.Duration
+	var routers []kgo.TopicPartitioner
+	for i := range producers {
+		p, err := routing.Partitioner(deploy.Options{Seed: uint64(i), Now: func() int64 { return int64(now - before) }})
+		assert.NilError(t, err)
+		routers = append(routers, p.ForTopic("orders"))
+	}
+	java, err := partition.Lookup("java")
+	assert.NilError(t, err)
+	crc32, err := partition.Lookup("librdkafka")
+	assert.NilError(t, err)
+	random := rand.New(rand.NewPCG(1, 2))
+	text := []byte("time,key,partition\n")
+	for ; now < before+length; now += 2 * time.Millisecond {
+		key := []byte("whale")
+		if random.Float64() > 0.6 {
+			key = fmt.Append(nil, "user-", random.IntN(2000))
+		}
+		var at int
+		switch i := random.IntN(len(producers)); {
+		case now < before || producers[i] == 'o':
+			at = int(java.Place(key, 6))
+		case producers[i] == 'j':
+			at = int(java.Place(key, routing.Partitions))
+		case producers[i] == 'c':
+			at = int(crc32.Place(key, routing.Partitions))
+		default:
+			at = routers[i].Partition(&kgo.Record{Key: key}, routing.Partitions)
+		}
+		text = fmt.Appendf(text, "%d,%s,%d\n", 1_700_000_000_000+now.Milliseconds(), key, at)
+	}
+	return string(text)
+}
