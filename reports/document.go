@@ -20,13 +20,13 @@ type Document struct {
 	Tables  []*Table
 	// Notes are sentences that follow the tables.
 	Notes []string
-	// Steps are instructions to follow in order.
-	Steps []string
 	// Details are definitions and explanations that only verbose output shows.
 	Details []string
 	// Findings are what the reader must know in order to trust the result. A blocker replaces the summary.
 	Findings []Finding
-	// Command is a shell command that applies the result.
+	// Procedure applies the result. It follows the warnings.
+	Procedure
+	// Command is a shell command that reproduces the result.
 	Command string
 	// Basis states whether the result is simulated or measured, and from which input.
 	Basis  string
@@ -49,6 +49,20 @@ type Document struct {
 	Gauges []Gauge
 	// Checks are the results for JUnit output, GitHub annotations and the exit code.
 	Checks []Check
+}
+
+// A Procedure is a list of steps to follow in order.
+type Procedure struct {
+	Steps []Step `json:"steps,omitempty"`
+	Undo  string `json:"undo,omitempty"` // how to go back, and what cannot be undone
+}
+
+// A Step is one instruction.
+type Step struct {
+	Action     string   `json:"action"` // identifies the step for programs; only JSON has it
+	Text       string   `json:"text"`
+	Command    string   `json:"command,omitempty"`    // one line for a POSIX shell
+	Properties []string `json:"properties,omitempty"` // settings, each as name=value
 }
 
 // A Check is the outcome of one comparison with a limit.

@@ -12,7 +12,9 @@ import (
 
 func blockedDocument() *Document {
 	d := hostileDocument()
-	d.Summary, d.Steps, d.Command = []string{"VERDICT"}, []string{"VERDICT"}, "VERDICT"
+	d.Summary = []string{"VERDICT"}
+	d.Procedure = Procedure{Steps: []Step{{Text: "VERDICT"}}, Undo: "VERDICT"}
+	d.Command = "VERDICT"
 	d.Sections = []*Document{{Summary: []string{"VERDICT"}, Findings: []Finding{{"doubt", finding.Blocker, "DOUBT"}}}}
 	return d
 }
@@ -47,4 +49,37 @@ func TestOnlyVerboseOutputHasNotes(t *testing.T) {
 	assert.Equal(t, encode(t, Text, d), "Fine.\n\nWarning: W.\nThere is more.\n")
 	d.Verbose = true
 	assert.Equal(t, encode(t, Text, d), "Fine.\n\n- N.\n\nWarning: W.\n")
+}
+
+func TestStepsFollowTheWarnings(t *testing.T) {
+	d := &Document{Findings: []Finding{{"a", finding.Warning, "W."}}, Basis: "B."}
+	d.Steps = []Step{{Text: "Run.", Command: "ls --all\x1b"}, {Text: "Set.", Properties: []string{"a=1", "b=\n"}}}
+	d.Undo = "U."
+	assert.Equal(t, encode(t, Text, d), `Warning: W.
+
+1. Run.
+       ls --all\x1b
+2. Set.
+       a=1
+       b=\x0a
+
+Undo: U.
+
+B.
+`)
+	assert.Equal(t, encode(t, Markdown, d), `- **Warning:** W.
+
+1. Run.
+
+       ls --all\x1b
+
+1. Set.
+
+       a=1
+       b=\x0a
+
+**Undo:** U.
+
+B.
+`)
 }

@@ -42,9 +42,8 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 			}
 		}
 	}
-	m.block(commandLines(d.Command)...) // After a list, it would become part of the last item.
+	m.block(commandLines(d.Command, codeIndent)...) // After a list, it would become part of the last item.
 	m.lines("- ", d.Notes...)
-	m.lines("1. ", d.Steps...)
 	for _, c := range d.Charts {
 		if c.Link != "" {
 			m.block(fmt.Sprintf("![%s](%s)", escapeMarkdown(c.Title), &url.URL{Path: c.Link}))
@@ -54,6 +53,13 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		m.lines("- ", d.Details...)
 	}
 	m.lines("- **Warning:** ", d.Warnings...)
+	for _, step := range d.Steps {
+		m.lines("1. ", step.Text)
+		m.block(step.code("   " + codeIndent)...)
+	}
+	if d.Undo != "" {
+		m.lines("**Undo:** ", d.Undo)
+	}
 	m.lines("", d.Basis)
 	for _, section := range d.Sections {
 		if err := m.document(section, "#"+heading); err != nil {

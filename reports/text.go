@@ -13,6 +13,8 @@ import (
 const (
 	lineWidth = 100
 	columnGap = "  "
+	// codeIndent makes Markdown show a line as code.
+	codeIndent = "    "
 	// minWrapWidth is the width below which a column of sentences becomes hard to read.
 	minWrapWidth = 24
 )
@@ -64,16 +66,15 @@ func (t *textWriter) document(d *Page) error {
 		}
 	}
 	t.sentences("", d.Notes...)
-	var steps []string
-	for i, step := range d.Steps {
-		steps = append(steps, Wrap(fmt.Sprintf("%d. %s", i+1, EscapeText(step)), lineWidth, "   "))
-	}
-	t.block(steps...)
 	if t.verbose {
 		t.sentences("- ", d.Details...)
 	}
 	t.sentences("Warning: ", d.Warnings...)
-	t.block(commandLines(d.Command)...)
+	t.steps(d.Steps)
+	if d.Undo != "" {
+		t.sentences("Undo: ", d.Undo)
+	}
+	t.block(commandLines(d.Command, codeIndent)...)
 	t.sentences("", d.Basis)
 	for _, section := range d.Sections {
 		t.heading(section.Title, "-")
@@ -82,6 +83,20 @@ func (t *textWriter) document(d *Page) error {
 		}
 	}
 	return nil
+}
+
+func (t *textWriter) steps(steps []Step) {
+	var lines []string
+	for i, step := range steps {
+		number := fmt.Sprintf("%d. ", i+1)
+		if len(steps) == 1 {
+			number = ""
+		}
+		indent := strings.Repeat(" ", len(number))
+		lines = append(lines, Wrap(number+EscapeText(step.Text), lineWidth, indent))
+		lines = append(lines, step.code(indent+codeIndent)...)
+	}
+	t.block(lines...)
 }
 
 func (t *textWriter) heading(title, underline string) {
@@ -216,9 +231,17 @@ func Wrap(s string, width int, indent string) string {
 	return b.String()
 }
 
+// code returns the command and the properties as indented lines.
+func (s Step) code(indent string) []string {
+	lines := commandLines(s.Command, indent)
+	for _, property := range s.Properties {
+		lines = append(lines, indent+EscapeText(property))
+	}
+	return lines
+}
+
 // commandLines indents a shell command, and continues it on a new line before a flag that does not fit.
-func commandLines(command string) (lines []string) {
-	const indent = "    " // Markdown shows such lines as code.
+func commandLines(command, indent string) (lines []string) {
 	if command == "" {
 		return nil
 	}

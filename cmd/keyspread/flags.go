@@ -62,9 +62,9 @@ func (r *runner) boolFlag(target *bool, spec, usage string) *option {
 
 func (r *runner) isSet(names ...string) bool { return slices.ContainsFunc(names, r.cli.IsSet) }
 
-// commandLine returns the command as a shell would take it. It leaves out the flags that can hold secrets, and an
-// output path outside the working directory.
-func (r *runner) commandLine() string {
+// commandLine returns the command as a shell would take it. It leaves out the given flags, those that can hold
+// secrets, and an output path outside the working directory.
+func (r *runner) commandLine(without ...string) string {
 	words := strings.Fields(r.path)
 	for _, arg := range r.args {
 		words = append(words, input.ShellQuote(arg))
@@ -72,6 +72,7 @@ func (r *runner) commandLine() string {
 	for _, o := range r.options {
 		switch name, value := o.names[0], r.cli.String(o.names[0]); {
 		case !r.isSet(name), name == "X", name == "schema-registry" && strings.Contains(value, "@"):
+		case slices.Contains(without, name):
 		case o.placeholder == "" && !r.cli.Bool(name):
 		case o.placeholder == "":
 			words = append(words, "--"+name)

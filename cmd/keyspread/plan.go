@@ -44,7 +44,7 @@ type planOptions struct {
 	stated          input.Settings
 	perTenant       bool
 	brokers, export string
-	name, bootstrap string // of the topic
+	name            string // of the topic
 	orderedBy       string
 
 	input   *input.Input     // nil without an INPUT
@@ -177,36 +177,14 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	if !best.Feasible {
 		return file, nil
 	}
-	file.Command = o.topicCommand(a)
 	if r.redact && (len(best.HotKeys) > 0 || best.Pools != nil) {
 		a.Routing = nil // Pseudonyms route no records, and the limits need the routing.
 	} else {
 		file.Plan = a.Routing
 		file.Contract = contract.ForPlan(o.name, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
 	}
+	file.Site = o.site(r, file.Plan != nil)
 	return file, o.exportTable(r, a.Routing)
-}
-
-// topicCommand returns the shell command that gives the topic its planned partitions, or "" if it has them.
-func (o *planOptions) topicCommand(a *plan.Advice) string {
-	const format = `kafka-topics.sh --bootstrap-server %s --%s --topic %s --partitions %d`
-	d, n := a.Demand, a.Plans[0].Partitions
-	topic := input.ShellQuote(o.name)
-	brokers := input.ShellQuote(cmp.Or(o.bootstrap, "localhost:9092"))
-	switch d.Partitions {
-	case n:
-		return ""
-	case 0:
-		create := fmt.Sprintf(format+" --replication-factor %d", brokers, "create", topic, n, d.Replication)
-		if d.RetentionSeconds > 0 {
-			create += fmt.Sprintf(" --config retention.ms=%.0f", 1000*d.RetentionSeconds)
-		}
-		if d.Compacted {
-			create += " --config cleanup.policy=compact"
-		}
-		return create
-	}
-	return fmt.Sprintf(format, brokers, "alter", topic, n)
 }
 
 // requireTable rules out isolation if --export cannot express the advice. It reports whether it changed the demand.
@@ -435,9 +413,6 @@ func (o *planOptions) readKeys(r *runner) error {
 func (o *planOptions) useScan(r *runner, in *input.Input) (err error) {
 	d, scan := &o.demand, in.Scan
 	o.name = cmp.Or(o.name, scan.Topic)
-	if url := in.Profile.Sources[0].Name; isTopic(url) {
-		o.bootstrap, _ = splitTopicURL(url)
-	}
 	if scan.Assignment == nil || d.Cluster != nil {
 		return nil
 	}

@@ -58,7 +58,13 @@ func emitReview(r *runner, d *reports.Document) error {
 		warnings += len(s.Warnings)
 	}
 	has := "details"
-	if warnings > 0 {
+	hasSteps := slices.ContainsFunc(d.Sections, func(s *reports.Document) bool { return s.Steps != nil })
+	switch {
+	case hasSteps && warnings > 0:
+		has = "steps, details and " + units.Plural(warnings, "warning")
+	case hasSteps:
+		has = "steps and details"
+	case warnings > 0:
 		has += " and " + units.Plural(warnings, "warning")
 	}
 	if r.format == reports.Markdown && r.figures == "" {

@@ -109,7 +109,7 @@ func Load(r io.Reader) (*Plan, error) {
 // advice lists the explanatory fields that "keyspread plan" also writes, so that strict decoding
 // accepts them.
 type advice struct {
-	Topic, Input, Basis, Command, Contract, Findings           json.RawMessage
+	Topic, Input, Basis, Contract, Findings                    json.RawMessage
 	Steps, Undo, Groups                                        json.RawMessage
 	Parameters, Need, Plans, Counts, Today, Margin             json.RawMessage
 	OversizedKey, Window, Skew, Brokers                        json.RawMessage

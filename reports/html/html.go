@@ -32,7 +32,8 @@ var (
 // table, the page shows the first 1,000 rows and the number of all rows.
 // Encode returns an error if a chart cannot be drawn, or if a row source or w fails.
 func Encode(w io.Writer, d *reports.Document) error {
-	page, err := template.New("page").Funcs(template.FuncMap{"text": reports.EscapeText}).Parse(markup)
+	funcs := template.FuncMap{"text": reports.EscapeText, "commandParts": commandParts}
+	page, err := template.New("page").Funcs(funcs).Parse(markup)
 	if err != nil {
 		return err
 	}
@@ -89,10 +90,8 @@ func newSection(d *reports.Page, id string, level int, verbose bool) (*section, 
 	return s, nil
 }
 
-// CommandParts splits the command before each flag and drops its dashes, so that lines break between flags.
-func (s *section) CommandParts() []string {
-	return strings.Split(reports.EscapeText(s.Command), " --")
-}
+// commandParts splits a command before each flag and drops its dashes, so that lines break between flags.
+func commandParts(command string) []string { return strings.Split(reports.EscapeText(command), " --") }
 
 type table struct {
 	Title   string

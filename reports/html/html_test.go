@@ -31,8 +31,9 @@ func chart(title string, selection ...reports.Option) *reports.Chart {
 func TestEveryStringIsEscaped(t *testing.T) {
 	const s = "</script><img src=x onerror='a'>\"\x1b\u202e\xff"
 	section := reports.Document{
-		Title: s, Summary: []string{s, s, s}, Notes: []string{s}, Steps: []string{s}, Details: []string{s},
-		Findings: []reports.Finding{{Text: s}}, Command: s, Basis: s,
+		Title: s, Summary: []string{s, s, s}, Notes: []string{s}, Details: []string{s},
+		Procedure: reports.Procedure{Steps: []reports.Step{{Text: s, Command: s, Properties: []string{s}}}, Undo: s},
+		Findings:  []reports.Finding{{Text: s}}, Command: s, Basis: s,
 		Checks: []reports.Check{{Subject: s, Rule: s, Message: s, Status: reports.Failed}},
 		Charts: []*reports.Chart{
 			chart(s, reports.Option{Name: s, Value: s}), chart(s, reports.Option{Name: s, Value: s + s}),

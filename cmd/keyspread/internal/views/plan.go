@@ -29,7 +29,9 @@ type PlanFile struct {
 	*plan.Advice
 	Hashing partition.Topic `json:"-"` // the client and key encoding, also without a Plan
 
-	Command  string            `json:"command,omitempty"`  // creates or grows the topic
+	Site              Site `json:"-"`
+	reports.Procedure      // The view fills it in. It is empty unless the best plan is feasible.
+
 	Contract *contract.Planned `json:"contract,omitempty"` // nil if Plan is nil
 }
 
@@ -38,7 +40,7 @@ func Plan(f *PlanFile) *reports.Document {
 	v := planView{f, f.Plans[0]}
 	d := &reports.Document{
 		Title: "Capacity plan: " + cmp.Or(f.Input, f.Topic), Findings: Findings(f.Findings),
-		Command: f.Command, Basis: v.basis(), Result: f, Rows: v.csv().Each, Checks: v.checks(),
+		Basis: v.basis(), Result: f, Rows: v.csv().Each, Checks: v.checks(),
 	}
 	if finding.Blocked(f.Findings) {
 		return d
@@ -46,6 +48,8 @@ func Plan(f *PlanFile) *reports.Document {
 	d.Summary = v.summary()
 	d.Tables = append(d.Tables, v.remedies())
 	v.addReasoning(d, false)
+	f.Procedure = v.procedure()
+	d.Procedure = f.Procedure
 	d.AddChart(v.chart())
 	return d
 }
@@ -203,10 +207,6 @@ func (v planView) addAlternatives(d *reports.Document) {
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
 		d.Note("N × T means N consumers with T threads each. Threads assume a handler that mostly waits.")
 	}
-	if v.best.Feasible && v.best.Threads > 1 {
-		d.Note("The threads must keep each key in order, and commit only finished offsets. Use Config.Concurrency of " +
-			"bench/consumer in Go, or a library such as Decaton in Java. Spring's concurrency adds consumers instead.")
-	}
 	if salted := v.find(plan.Salted); v.best.Choice == plan.Overflow && salted.Feasible {
 		d.Note("Unlike salting, overflow also handles keys that become hot later. For a fixed list, add --choice salted.")
 	}
@@ -288,12 +288,8 @@ func (v planView) addRouting(d *reports.Document, listKeys bool) {
 	}
 	if v.Plan != nil && v.Overflow != nil {
 		o := v.Overflow
-		d.Note("The router diverts a key above %s while its partition is above %s, counted over %s. "+
-			"So far it runs only in franz-go producers.",
+		d.Note("The router diverts a key above %s while its partition is above %s, counted over %s.",
 			v.rate(o.KeyRate), v.rate(o.PartitionRate), units.FormatSeconds(o.DecaySeconds))
-	}
-	if v.Plan != nil && v.best.Choice.Routes() {
-		d.Note(`To deploy the plan, save it with -o plan.json and see "keyspread guide routing-table".`)
 	}
 }
 

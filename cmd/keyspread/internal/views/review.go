@@ -287,7 +287,7 @@ func (v reviewView) tenants() *reports.Document {
 }
 
 func (v reviewView) migration() *reports.Document {
-	s := &reports.Document{Title: "Key movement and migration", Command: v.File.Command}
+	s := &reports.Document{Title: "Key movement and migration", Procedure: v.plan.procedure()}
 	s.Findings = Findings(v.File.Findings) // A page shows only those that it has not shown yet.
 	if !v.exists() {
 		s.Summarize("No keys move in a new topic. For an existing one, add its partition count, as in -p 12.")
@@ -315,37 +315,18 @@ func (v reviewView) migration() *reports.Document {
 		s.Note("The chart shows only the effect of hashing, without the new routing.")
 	}
 	if !grows && v.best.Choice == plan.Overflow {
-		s.Summarize("No key moves until its partition is overloaded, so producers can switch one at a time.")
+		s.Summarize("No key moves until its partition is overloaded.")
 		return s
 	}
 	s.Summarize("The plan reassigns %s of keys (%s of traffic). The switch can %s records.",
 		units.FormatPercent(value(v.best.KeysMovedShare)), units.FormatPercent(value(v.best.RecordsMovedShare)), risk)
 	v.d.Summary = append(v.d.Summary, s.Summary...)
-	s.Steps = migrationSteps(grows, routes, groupOf(v.best))
-	s.Summarize("The numbered steps prevent this.")
-	s.Note("The steps do not cover compacted topics, joins or state that is stored by partition.")
-	if !v.best.KeepsOrder {
-		s.Summarize("The plan itself still gives up order afterwards.")
+	if v.best.KeepsOrder {
+		s.Summarize("The numbered steps prevent this.")
+	} else {
+		s.Summarize("The numbered steps lose no record, but the plan itself gives up order.")
 	}
 	return s
-}
-
-// migrationSteps summarises the guides add-partitions and routing-table.
-func migrationSteps(grows, routes bool, group string) (steps []string) {
-	add := func(needed bool, step string) {
-		if needed {
-			steps = append(steps, step)
-		}
-	}
-	add(grows, "Check with kafka-consumer-groups.sh --describe that every group has a committed offset for every "+
-		"partition.")
-	add(grows, "Restart all consumers with auto.offset.reset=earliest, so that they skip no record on a new partition.")
-	add(true, "If the order of a key's records matters, stop the producers and wait until the lag is zero.")
-	add(grows, "Add the partitions with the kafka-topics.sh command in this section. This cannot be undone.")
-	add(routes, `Deploy the routing to all producers. See "keyspread guide routing-table".`)
-	add(true, fmt.Sprintf("Run %s, and start the producers if you stopped them.", group))
-	add(grows, "Return to auto.offset.reset=latest, if you want to, only when every new partition has a committed offset.")
-	return steps
 }
 
 func (v reviewView) assumptions() *reports.Document {

@@ -332,8 +332,7 @@ var wordings = map[finding.Code]wording{
 	finding.AddsPartitions: {
 		"Adding partitions can lose records. With auto.offset.reset=latest (Java's default), a group skips " +
 			"what reaches a new partition before the group discovers it, which can take 5 minutes.",
-		"First check that every partition has a committed offset, then restart the consumers with " +
-			`auto.offset.reset=earliest, and only then add partitions. See "keyspread guide add-partitions".`,
+		`The steps for adding partitions prevent this; see "keyspread guide add-partitions".`,
 	},
 	finding.NeedsNewTopic: {
 		"{{if .Other}}{{.Subject}} and {{.Other}} are different systems.{{else}}" +
@@ -534,7 +533,7 @@ var wordings = map[finding.Code]wording{
 	finding.PollTooSlow: {
 		"Consumers will be evicted unless you set {{poll .}}. With Kafka's defaults, a full poll takes about " +
 			"{{timespan .Value}} and must end within 5 min. After any backlog, the group may then never recover.",
-		"Change the consumers' configuration first. The plan's figures assume it.",
+		"The steps set it, and the plan's figures assume it.",
 	},
 	finding.PlanContradicted: {
 		"The plan {{if .Count}}has {{plural .Count \"eviction\"}}{{else}}falls behind{{end}} in a simulation of Kafka " +
@@ -590,7 +589,7 @@ var wordings = map[finding.Code]wording{
 	},
 	finding.PlanMovesKeys: {
 		"The change moves {{percent .Value}} of the keys, which can reorder their records and affects compaction and joins.",
-		`See "keyspread guide add-partitions".`,
+		"Follow the steps in order. If the topic is compacted or joined, add --compacted or --joined.",
 	},
 	finding.NoisyPlan: {
 		"The sample of {{plural .Count \"record\"}} is too small: partition loads are uncertain by up to " +

@@ -1,0 +1,344 @@
+package views
+
+import (
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A Site holds the names that the commands in the steps need.
+type Site struct {
+	Topic, Bootstrap string
+	CommandConfig    string   // file of client properties; may be empty
+	HasProperties    bool     // the user also gave properties with -X, which are never printed
+	Groups           []string // all groups that read the topic; nil if they are unknown
+
+	PlanFile   string // where the plan is, or will be, saved as JSON
+	Save       string // the command that writes PlanFile; empty if this run does
+	Table      string // the exported routing table; may be empty
+	Live       bool   // the input is the topic itself
+	FieldFlags string // the flags that select its keys and tenants, each after a space
+}
+
+// A change describes what is to be done to a topic, its producers and its consumers.
+type change struct {
+	Site
+	client *partition.Client
+	// today has the partitions and consumers before the change, which are 0 for a new topic. It also has the settings
+	// of such a topic, and the number of producers.
+	today plan.Demand
+	// to is the state after the change. If it has no consumers, the group stays as it is.
+	to *plan.Proposal
+	// partitionThreads is the number of threads that the busiest partition needs.
+	partitionThreads int
+}
+
+// procedure returns the steps of the best plan. It has none if that plan is not feasible.
+func (v planView) procedure() reports.Procedure {
+	if !v.best.Feasible {
+		return reports.Procedure{}
+	}
+	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: v.best}
+	c.partitionThreads = int(math.Ceil(v.best.HottestRate / v.Need.ConsumerRate))
+	if v.Today != nil {
+		c.today.Consumers = v.Today.Consumers
+	}
+	return c.procedure()
+}
+
+func (c change) isNew() bool  { return c.today.Partitions == 0 }
+func (c change) grows() bool  { return !c.isNew() && c.to.Partitions > c.today.Partitions }
+func (c change) routes() bool { return c.to.Choice.Routes() }
+func (c change) shares() bool { return c.to.Choice == plan.ShareGroup }
+
+// reroutes reports whether the routing moves a key that is to keep its order.
+func (c change) reroutes() bool {
+	return len(saltedKeys(c.to)) < len(c.to.HotKeys) || c.to.Reserved > 0 || len(c.to.Pools) > 1
+}
+
+// pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records, and a
+// share group, which starts at the end of the topic, would skip the backlog.
+func (c change) pauses() bool {
+	return !c.isNew() && (c.shares() || c.reroutes() || c.grows() && !c.client.IgnoresKey())
+}
+
+func (c change) changesGroup() bool {
+	return c.to.Consumers > 0 && (c.isNew() || c.shares() || c.to.Threads > 1 || c.to.Consumers != c.today.Consumers)
+}
+
+// procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
+// added. The partitioner comes after them, because it uses the stock hash while the count differs from its plan.
+func (c change) procedure() reports.Procedure {
+	if !c.changesGroup() && !c.grows() && !c.routes() && c.to.Poll == nil {
+		text := "The topic, its producers and the size of the group need no change."
+		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: text}}}
+	}
+	// The assignor matters wherever the load of partitions changes and consumers share them.
+	runs := c.changesGroup() || (c.grows() || c.routes()) && c.sharesPartitions()
+	// More threads, or more consumers for today's partitions, shorten the drain.
+	fillsGroup := c.today.Consumers < min(c.to.Consumers, c.today.Partitions)
+	runsEarly := c.pauses() && !c.shares() && (c.to.Threads > 1 || fillsGroup)
+
+	var steps []reports.Step
+	add := func(needed bool, action string, step func() reports.Step) {
+		if needed {
+			s := step()
+			s.Action = action
+			steps = append(steps, s)
+		}
+	}
+	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
+	add(c.isNew(), "create-topic", c.createTopic)
+	add(c.grows(), "check-offsets", c.checkOffsets)
+	add(c.grows() || c.to.Poll != nil && !c.isNew() && !c.shares(), "configure-consumers", c.configureConsumers)
+	add(runsEarly, "run-consumers", c.runConsumers)
+	add(c.pauses(), "pause-producers", c.pauseProducers)
+	add(c.pauses(), "drain", c.drain)
+	add(c.grows(), "add-partitions", c.addPartitions)
+	add(c.routes(), "deploy-partitioner", c.deployPartitioner)
+	add(runs && !runsEarly, "run-consumers", c.runConsumers)
+	add(c.pauses(), "resume-producers", c.resumeProducers)
+	add(true, "verify", c.verify)
+	if c.HasProperties {
+		steps[0].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
+	}
+	return reports.Procedure{Steps: steps, Undo: c.undo()}
+}
+
+func (c change) sharesPartitions() bool {
+	return c.to.Consumers > 1 && c.to.Consumers < c.to.Partitions && !c.shares()
+}
+
+func (s Site) configFlag() string {
+	if s.CommandConfig == "" {
+		return ""
+	}
+	return " --command-config " + input.ShellQuote(s.CommandConfig)
+}
+
+// tool returns a call of one of Kafka's scripts.
+func (s Site) tool(name, arguments string) string {
+	return fmt.Sprintf("%s --bootstrap-server %s%s %s", name, input.ShellQuote(s.Bootstrap), s.configFlag(), arguments)
+}
+
+func (s Site) describeGroups() string {
+	arguments := "--describe"
+	for _, group := range s.Groups {
+		arguments += " --group " + input.ShellQuote(group)
+	}
+	if len(s.Groups) == 0 {
+		arguments += " --all-groups"
+	}
+	return s.tool("kafka-consumer-groups.sh", arguments)
+}
+
+// shareGroup names the share group. It cannot have the ID of a consumer group.
+func (s Site) shareGroup() string { return s.Topic + "-share" }
+
+func (c change) topicCommand(verb string) string {
+	arguments := fmt.Sprintf("--%s --topic %s --partitions %d", verb, input.ShellQuote(c.Topic), c.to.Partitions)
+	return c.tool("kafka-topics.sh", arguments)
+}
+
+func (c change) savePlan() reports.Step {
+	text := "Save the plan for the producers."
+	if c.Live {
+		text += fmt.Sprintf(" This reads the topic again, so check that the file has %s.",
+			units.Plural(c.to.Partitions, "partition"))
+	}
+	return reports.Step{Text: text, Command: c.Save}
+}
+
+func (c change) createTopic() reports.Step {
+	command := fmt.Sprintf("%s --replication-factor %d", c.topicCommand("create"), c.today.Replication)
+	if c.today.RetentionSeconds > 0 {
+		command += fmt.Sprintf(" --config retention.ms=%.0f", 1000*c.today.RetentionSeconds)
+	}
+	if c.today.Compacted {
+		command += " --config cleanup.policy=compact"
+	}
+	return reports.Step{Text: "Create the topic.", Command: command}
+}
+
+func (c change) checkOffsets() reports.Step {
+	return reports.Step{
+		Text: "Check that every group of the topic has a CURRENT-OFFSET for every partition with records. " +
+			"Without one, the next step replays that partition.",
+		Command: c.describeGroups(),
+	}
+}
+
+func (c change) configureConsumers() reports.Step {
+	s := reports.Step{Text: "Restart the consumers with these settings."}
+	if c.grows() {
+		s.Text = "Restart the consumers of every group, so that they find new partitions soon and skip nothing."
+		s.Properties = []string{"auto.offset.reset=earliest", "metadata.max.age.ms=5000"}
+	}
+	if !c.shares() {
+		s.Properties = append(s.Properties, pollProperties(c.to.Poll)...)
+	}
+	return s
+}
+
+func pollProperties(p *plan.Poll) []string {
+	const defaultIntervalMS = 300_000
+	if p == nil {
+		return nil
+	}
+	properties := []string{fmt.Sprint("max.poll.records=", p.Records)}
+	if p.IntervalMS != defaultIntervalMS {
+		properties = append(properties, fmt.Sprint("max.poll.interval.ms=", p.IntervalMS))
+	}
+	return properties
+}
+
+func (c change) runConsumers() reports.Step {
+	if c.shares() {
+		return c.runShareGroup()
+	}
+	s := reports.Step{Text: fmt.Sprintf("Run %s.", groupOf(c.to))}
+	if c.sharesPartitions() {
+		s.Text += " The plan assumes the range (Java's default) or round-robin assignor."
+	}
+	if c.isNew() {
+		s.Properties = append([]string{"auto.offset.reset=earliest"}, pollProperties(c.to.Poll)...)
+	}
+	if threads := c.to.Threads; threads > 1 {
+		s.Text += fmt.Sprintf(" The threads must keep each key in order, and commit only finished offsets. "+
+			"In Go, set Config.Concurrency = %d in bench/consumer. In Java, use LINE's Decaton, which counts threads "+
+			"per partition. Spring's concurrency adds consumers instead.", threads)
+		// Decaton's partitions cannot lend each other threads, so the mean may be too few for the busiest.
+		mean := (threads*c.to.Consumers + c.to.Partitions - 1) / c.to.Partitions
+		s.Properties = append(s.Properties, fmt.Sprint("decaton.partition.concurrency=", max(mean, c.partitionThreads)))
+	}
+	return s
+}
+
+func (c change) runShareGroup() reports.Step {
+	const defaultMaxSize = 200
+	text := fmt.Sprintf("Run %s (KafkaShareConsumer, Kafka 4.2 or later)", groupOf(c.to))
+	if !c.isNew() {
+		text += " in place of today's group"
+	}
+	text += ". It starts at the end of the topic, so let it fetch before any producer starts."
+	if c.to.Consumers > defaultMaxSize {
+		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.to.Consumers)
+	}
+	return reports.Step{Text: text, Properties: append([]string{"group.id=" + c.shareGroup()}, pollProperties(c.to.Poll)...)}
+}
+
+func (c change) pauseProducers() reports.Step {
+	if c.routes() {
+		return reports.Step{Text: "When the new partitioner is ready to deploy, stop every producer."}
+	}
+	return reports.Step{Text: "Stop every producer."}
+}
+
+func (c change) drain() reports.Step {
+	text := "Wait until LAG is 0 in every group, so that no moved key overtakes its older records."
+	if c.shares() {
+		text = "Wait until LAG is 0 in every group."
+	}
+	return reports.Step{Text: text, Command: c.describeGroups()}
+}
+
+func (c change) addPartitions() reports.Step {
+	return reports.Step{
+		Text:    "Add the partitions, unless the topic is compacted or joined. This cannot be undone.",
+		Command: c.topicCommand("alter"),
+	}
+}
+
+func (c change) deployPartitioner() reports.Step {
+	const (
+		guide  = `See "keyspread guide deploy".`
+		quotas = "A partitioner cannot delay records, so enforce the quotas with plan.Quota and tenancy.NewBucket."
+	)
+	where := "every producer"
+	if !c.isNew() && !c.pauses() {
+		where += ", one at a time"
+	}
+	deploy := fmt.Sprintf("Deploy %s to %s.", c.PlanFile, where)
+	name := c.client.Name
+	var s reports.Step
+	switch {
+	case len(c.to.Pools) == 1:
+		s.Text = join(" ", deploy, quotas)
+	case len(c.to.Pools) > 1:
+		s.Text = join(" ", deploy, "Only franz-go can route tenants: use deploy.Load, and plan.Partitioner with "+
+			"Options.Tenant.", quotas)
+	case name == "java" || strings.HasPrefix(name, "franz-go"):
+		s.Text = deploy + " With franz-go, use deploy.Load and plan.Partitioner. " +
+			"In Java, add the keyspread-partitioner jar and these properties."
+		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}
+		if c.to.Choice == plan.Overflow {
+			s.Properties = append(s.Properties, fmt.Sprint("keyspread.producers=", c.today.Producers))
+		}
+	case c.Table != "":
+		s.Text = fmt.Sprintf("Deploy %s to %s. Send each key that it lists to its partition.", c.Table, where)
+	case c.to.Choice == plan.Overflow:
+		s.Text = fmt.Sprintf("%s There is no partitioner for %s, so they must move to franz-go, and use deploy.Load "+
+			"and plan.Partitioner. For a fixed table instead, plan with --choice salted --export table.csv.", deploy, name)
+	default:
+		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so plan with "+
+			"--export table.csv, and send each key in that table to its partition.", where, name)
+	}
+	s.Text = join(" ", s.Text, guide)
+	return s
+}
+
+func (c change) resumeProducers() reports.Step {
+	text := "Start the producers."
+	if c.grows() {
+		text += fmt.Sprintf(" Restart any that were only paused, or they keep using %s for up to 5 minutes, "+
+			"which breaks the order.", units.Plural(c.today.Partitions, "partition"))
+	}
+	return reports.Step{Text: text}
+}
+
+func (c change) verify() reports.Step {
+	text := "Check that the lag falls and stays low."
+	hasFile := c.PlanFile != "" && (c.Save == "" || c.routes())
+	switch {
+	case c.shares():
+		arguments := "--describe --group " + input.ShellQuote(c.shareGroup())
+		return reports.Step{Text: text, Command: c.tool("kafka-share-groups.sh", arguments)}
+	case hasFile && (c.Live || c.to.Pools == nil): // Only a live input says where a record has its tenant.
+		url := input.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
+		return reports.Step{
+			Text:    "After some minutes of traffic, check the topic against the plan.",
+			Command: fmt.Sprintf("keyspread check %s %s%s%s", input.ShellQuote(c.PlanFile), url, c.FieldFlags, c.configFlag()),
+		}
+	case c.isNew():
+		text = "Start the producers, and check that the lag stays low."
+	}
+	return reports.Step{Text: text, Command: c.describeGroups()}
+}
+
+func (c change) undo() string {
+	var parts []string
+	add := func(needed bool, text string) {
+		if needed {
+			parts = append(parts, text)
+		}
+	}
+	add(c.isNew(), "Partitions can be added later, but never removed.")
+	add(c.grows(), "Partitions cannot be removed. Return to auto.offset.reset=latest only when every new partition has "+
+		"a committed offset.")
+	add(c.reroutes(), "Removing the routing moves keys, so stop the producers and drain every group first.")
+	add(c.routes() && !c.reroutes(), "Remove the routing from one producer at a time.")
+	if !c.isNew() {
+		add(c.shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+
+			"group's offsets to the latest.")
+		add(!c.shares() && c.changesGroup(), fmt.Sprintf("You can return to today's %s at any time.",
+			units.Plural(c.today.Consumers, "consumer")))
+	}
+	add(parts == nil, "You can restore the settings at any time.")
+	return strings.Join(parts, " ")
+}
