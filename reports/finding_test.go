@@ -73,7 +73,7 @@ B.
 
        ls --all\x1b
 
-1. Set.
+2. Set.
 
        a=1
        b=\x0a

@@ -53,9 +53,10 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		m.lines("- ", d.Details...)
 	}
 	m.lines("- **Warning:** ", d.Warnings...)
-	for _, step := range d.Steps {
-		m.lines("1. ", step.Text)
-		m.block(step.code("   " + codeIndent)...)
+	for i, step := range d.Steps {
+		number := fmt.Sprintf("%d. ", i+1)
+		m.lines(number, step.Text)
+		m.block(step.code(strings.Repeat(" ", len(number)) + codeIndent)...)
 	}
 	if d.Undo != "" {
 		m.lines("**Undo:** ", d.Undo)

@@ -47,6 +47,9 @@ func TestCompacted(t *testing.T) {
 		for _, args := range []string{url + policy, "profile.json", "-p 6 profile.json", "--brokers topic.txt"} {
 			assert.Equal(t, readsCompacted(t, args), want, "%s: %s", policy, args)
 		}
+		churn := shell(t, "", "keyspread churn --to 2 "+url+policy)
+		alter := "--bootstrap-server " + brokers.ListenAddrs()[0] + " --alter --topic " + policy
+		assert.Equal(t, strings.Contains(churn, alter), !want, churn)
 	}
 
 	brokers.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Err: kerr.TopicAuthorizationFailed})

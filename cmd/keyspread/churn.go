@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -117,7 +118,13 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	} else if o.sweep > 0 && o.sweep <= o.from {
 		return nil, usagef("--sweep %d must be greater than -p %d", o.sweep, o.from)
 	}
-	results := new(views.ChurnResults)
+	results := &views.ChurnResults{
+		Compacted: in.Scan != nil && in.Scan.Assignment != nil && in.Scan.Assignment.Compacted,
+		Joined:    finding.Has(in.Traffic.Findings, input.WindowedKeys),
+	}
+	if !finding.Blocked(r.findings) {
+		results.Site = new(r.site(topicName(path, in), in))
+	}
 	clients := clientsOrDefault(stated.Clients, in.Topic)
 	bar := r.progress("partition counts", len(clients)*len(o.to)+max(0, o.sweep-o.from))
 	defer bar.close()

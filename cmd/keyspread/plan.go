@@ -399,20 +399,16 @@ func (o *planOptions) readKeys(r *runner) error {
 	if !r.isSet("partitions") && (in.Detected || in.Scan != nil) {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
+	o.name = cmp.Or(o.name, topicName(path, in))
 	if in.Scan != nil {
 		return o.useScan(r, in)
 	}
-	if path == "-" || in.Traffic.KeySpace != nil {
-		path = "topic"
-	}
-	o.name = cmp.Or(o.name, fileStem(path))
 	return nil
 }
 
-// useScan takes the name and the brokers from a scanned topic, unless flags set them.
+// useScan takes the brokers from a scanned topic, unless flags set them.
 func (o *planOptions) useScan(r *runner, in *input.Input) (err error) {
 	d, scan := &o.demand, in.Scan
-	o.name = cmp.Or(o.name, scan.Topic)
 	if scan.Assignment == nil || d.Cluster != nil {
 		return nil
 	}

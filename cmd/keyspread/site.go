@@ -10,6 +10,17 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
+// topicName returns the name of a scanned topic, or guesses one from the path of an input.
+func topicName(path string, in *input.Input) string {
+	switch {
+	case in.Scan != nil:
+		return in.Scan.Topic
+	case path == "-" || in.Traffic.KeySpace != nil:
+		return "topic"
+	}
+	return fileStem(path)
+}
+
 // site returns what the steps need to address a topic. The input may be nil.
 func (r *runner) site(topic string, in *input.Input) views.Site {
 	s := views.Site{

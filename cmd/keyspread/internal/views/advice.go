@@ -331,10 +331,7 @@ func (v planView) reason(p *plan.Proposal) string {
 	case plan.NeedsProcessingTime:
 		return "If the handler mostly waits, or has threads already, give --processing-time instead of --consumer-rate."
 	case plan.KeysMustStay:
-		if d.Compacted {
-			return "The topic is compacted. If a key moves, its old records stay behind and are never replaced or deleted."
-		}
-		return "The topic is joined, or has state by partition. A key that moves loses its state and its join partner."
+		return whyKeysMustStay(d.Compacted)
 	case plan.NeedsConsumers:
 		return fmt.Sprintf("This needs %d consumers. Allow them with --max-consumers %[1]d.", p.Consumers)
 	case plan.SlowProcessing:
@@ -363,6 +360,13 @@ func (v planView) reason(p *plan.Proposal) string {
 		return "To select it, add --per-tenant."
 	}
 	return ""
+}
+
+func whyKeysMustStay(compacted bool) string {
+	if compacted {
+		return "The topic is compacted. If a key moves, its old records stay behind and are never replaced or deleted."
+	}
+	return "The topic is joined, or has state by partition. A key that moves loses its state and its join partner."
 }
 
 func (v planView) tooFewPartitions(p *plan.Proposal) string {

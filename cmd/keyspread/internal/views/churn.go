@@ -6,17 +6,22 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
 
 // ChurnResults is the JSON output of the churn command. It has changes, a sweep or both.
-// The view fills in Schema.
+// The view fills in Schema and Procedure.
 type ChurnResults struct {
-	Schema  string                `json:"schema"`
-	Changes []*placement.Movement `json:"changes"`
-	Sweep   *placement.ChurnSweep `json:"sweep,omitempty"`
+	Schema            string                `json:"schema"`
+	Changes           []*placement.Movement `json:"changes"`
+	Sweep             *placement.ChurnSweep `json:"sweep,omitempty"`
+	reports.Procedure                       // only for one change that adds partitions
+
+	Site              *Site `json:"-"` // nil if no steps are wanted
+	Compacted, Joined bool  `json:"-"`
 }
 
 // Churn shows which keys move when the partition count, client or key encoding changes.
@@ -37,10 +42,30 @@ func Churn(s *ChurnResults) *reports.Document {
 	if s.Sweep != nil {
 		churnSweep(d, s.Sweep)
 	}
+	s.addSteps(d)
 	d.Note(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
 
 	d.Explain("In a clean split, each new partition receives keys from only one old partition.")
 	return d
+}
+
+// addSteps says how to add the partitions, if that is the only change.
+func (s *ChurnResults) addSteps(d *reports.Document) {
+	if s.Site == nil || len(s.Changes) != 1 || s.Sweep != nil {
+		return
+	}
+	m := s.Changes[0]
+	switch {
+	case !finding.Has(m.Findings, finding.AddsPartitions), finding.Blocked(m.Findings):
+	case sideName(m.From.Resized(m.To.Partitions)) != sideName(m.To):
+	case s.Compacted || s.Joined:
+		d.Summarize("Do not add partitions. %s", whyKeysMustStay(s.Compacted))
+	default:
+		c := change{Site: *s.Site, client: m.From.Client, to: &plan.Proposal{Partitions: m.To.Partitions}}
+		c.today.Partitions = m.From.Partitions
+		s.Procedure = c.procedure()
+		d.Procedure = s.Procedure
+	}
 }
 
 func sideName(s partition.Topic) string {

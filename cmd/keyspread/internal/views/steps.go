@@ -72,6 +72,12 @@ func (c change) changesGroup() bool {
 	return c.to.Consumers > 0 && (c.isNew() || c.shares() || c.to.Threads > 1 || c.to.Consumers != c.today.Consumers)
 }
 
+// runsEarly reports whether the new group shortens the drain, with threads or with more consumers that have work.
+func (c change) runsEarly() bool {
+	fillsGroup := c.today.Consumers < min(c.to.Consumers, c.today.Partitions)
+	return c.pauses() && !c.shares() && (c.to.Threads > 1 || fillsGroup)
+}
+
 // procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
 // added. The partitioner comes after them, because it uses the stock hash while the count differs from its plan.
 func (c change) procedure() reports.Procedure {
@@ -81,9 +87,6 @@ func (c change) procedure() reports.Procedure {
 	}
 	// The assignor matters wherever the load of partitions changes and consumers share them.
 	runs := c.changesGroup() || (c.grows() || c.routes()) && c.sharesPartitions()
-	// More threads, or more consumers for today's partitions, shorten the drain.
-	fillsGroup := c.today.Consumers < min(c.to.Consumers, c.today.Partitions)
-	runsEarly := c.pauses() && !c.shares() && (c.to.Threads > 1 || fillsGroup)
 
 	var steps []reports.Step
 	add := func(needed bool, action string, step func() reports.Step) {
@@ -97,12 +100,12 @@ func (c change) procedure() reports.Procedure {
 	add(c.isNew(), "create-topic", c.createTopic)
 	add(c.grows(), "check-offsets", c.checkOffsets)
 	add(c.grows() || c.to.Poll != nil && !c.isNew() && !c.shares(), "configure-consumers", c.configureConsumers)
-	add(runsEarly, "run-consumers", c.runConsumers)
+	add(c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.pauses(), "pause-producers", c.pauseProducers)
 	add(c.pauses(), "drain", c.drain)
 	add(c.grows(), "add-partitions", c.addPartitions)
 	add(c.routes(), "deploy-partitioner", c.deployPartitioner)
-	add(runs && !runsEarly, "run-consumers", c.runConsumers)
+	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.pauses(), "resume-producers", c.resumeProducers)
 	add(true, "verify", c.verify)
 	if c.HasProperties {
@@ -163,7 +166,11 @@ func (c change) createTopic() reports.Step {
 	if c.today.Compacted {
 		command += " --config cleanup.policy=compact"
 	}
-	return reports.Step{Text: "Create the topic.", Command: command}
+	text := "Create the topic."
+	if c.Live {
+		text += " It needs a name that is not in use, which you can give with --topic."
+	}
+	return reports.Step{Text: text, Command: command}
 }
 
 func (c change) checkOffsets() reports.Step {
@@ -203,6 +210,9 @@ func (c change) runConsumers() reports.Step {
 		return c.runShareGroup()
 	}
 	s := reports.Step{Text: fmt.Sprintf("Run %s.", groupOf(c.to))}
+	if c.runsEarly() && c.to.Consumers > c.today.Partitions {
+		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.today.Partitions)
+	}
 	if c.sharesPartitions() {
 		s.Text += " The plan assumes the range (Java's default) or round-robin assignor."
 	}
@@ -296,8 +306,8 @@ func (c change) deployPartitioner() reports.Step {
 func (c change) resumeProducers() reports.Step {
 	text := "Start the producers."
 	if c.grows() {
-		text += fmt.Sprintf(" Restart any that were only paused, or they keep using %s for up to 5 minutes, "+
-			"which breaks the order.", units.Plural(c.today.Partitions, "partition"))
+		text += fmt.Sprintf(" Restart any that were only paused, or they hash to %s for up to 5 more minutes "+
+			"and reorder records.", units.Plural(c.today.Partitions, "partition"))
 	}
 	return reports.Step{Text: text}
 }
@@ -336,8 +346,7 @@ func (c change) undo() string {
 	if !c.isNew() {
 		add(c.shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+
 			"group's offsets to the latest.")
-		add(!c.shares() && c.changesGroup(), fmt.Sprintf("You can return to today's %s at any time.",
-			units.Plural(c.today.Consumers, "consumer")))
+		add(!c.shares() && c.changesGroup(), "You can return to today's consumers at any time.")
 	}
 	add(parts == nil, "You can restore the settings at any time.")
 	return strings.Join(parts, " ")

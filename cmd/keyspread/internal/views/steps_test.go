@@ -1,0 +1,132 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A remedyCase is a plan, and whether its routing moves a key that keeps its order.
+type remedyCase struct {
+	plan.Proposal
+	movesOrderedKey bool
+}
+
+func remedyCases() []remedyCase {
+	pinned, salted := plan.HotKey{Partitions: []int{1}}, plan.HotKey{Partitions: []int{1, 2}}
+	return []remedyCase{
+		{Proposal: plan.Proposal{Choice: plan.Partitions}},
+		{Proposal: plan.Proposal{Choice: plan.Overflow}},
+		{Proposal: plan.Proposal{Choice: plan.ShareGroup}},
+		{Proposal: plan.Proposal{Choice: plan.Salted, HotKeys: []plan.HotKey{salted}}},
+		{Proposal: plan.Proposal{Choice: plan.PerTenant, Pools: make([]plan.Pool, 1)}},
+		{plan.Proposal{Choice: plan.Salted, HotKeys: []plan.HotKey{salted, pinned}}, true},
+		{plan.Proposal{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned}}, true},
+		{plan.Proposal{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned}, Reserved: 1}, true},
+		{plan.Proposal{Choice: plan.PerTenant, Pools: make([]plan.Pool, 2)}, true},
+	}
+}
+
+func testChange(t *testing.T, client string, from int, to plan.Proposal) change {
+	t.Helper()
+	c, err := partition.Lookup(client)
+	assert.NilError(t, err)
+	site := Site{Topic: "t", Bootstrap: "b:1", CommandConfig: "c.properties", PlanFile: "plan.json", Save: "save"}
+	return change{Site: site, client: c, today: plan.Demand{Partitions: from, Consumers: min(from, 3)}, to: &to}
+}
+
+func TestStepsAreInASafeOrder(t *testing.T) {
+	for _, remedy := range remedyCases() {
+		for _, from := range []int{0, 6, 12} {
+			for variant := range 16 {
+				to := remedy.Proposal
+				to.Partitions = 12
+				to.Consumers = []int{3, 12}[variant&1]
+				to.Threads = []int{1, 8}[variant>>1&1]
+				to.Poll = []*plan.Poll{nil, {Records: 20, IntervalMS: 300_000}}[variant>>2&1]
+				c := testChange(t, []string{"java", "librdkafka"}[variant>>3], from, to)
+				t.Run(fmt.Sprint(to.Choice, "/", from, "/", variant), func(t *testing.T) {
+					checkOrder(t, c, remedy.movesOrderedKey)
+				})
+			}
+		}
+	}
+}
+
+func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
+	procedure := c.procedure()
+	var actions []string
+	setAt := map[string]string{} // the action that sets each property
+	for _, s := range procedure.Steps {
+		assert.Assert(t, !slices.Contains(actions, s.Action), "%s is repeated", s.Action)
+		actions = append(actions, s.Action)
+		for _, property := range s.Properties {
+			setAt[property] = s.Action
+		}
+		if s.Command != "" && s.Action != "save-plan" {
+			assert.Check(t, strings.Contains(s.Command, " --command-config c.properties"), s.Command)
+		}
+	}
+	inOrder := func(wanted ...string) {
+		t.Helper()
+		got := slices.DeleteFunc(slices.Clone(actions), func(a string) bool { return !slices.Contains(wanted, a) })
+		assert.Check(t, slices.Equal(got, wanted), "want %v in %v", wanted, actions)
+	}
+	exists, grows := c.today.Partitions > 0, c.today.Partitions == 6
+	shares := c.to.Choice == plan.ShareGroup
+	drains := exists && (grows || movesOrderedKey || shares)
+
+	assert.Equal(t, actions[len(actions)-1], "verify")
+	assert.Equal(t, procedure.Undo == "", len(actions) == 1)
+	assert.Equal(t, slices.Contains(actions, "create-topic"), !exists)
+	assert.Equal(t, slices.Contains(actions, "add-partitions"), grows)
+	assert.Equal(t, slices.Contains(actions, "pause-producers"), drains)
+	assert.Equal(t, slices.Contains(actions, "deploy-partitioner"), c.to.Choice.Routes())
+	if grows {
+		inOrder("check-offsets", setAt["auto.offset.reset=earliest"], "pause-producers", "drain", "add-partitions",
+			"resume-producers")
+		assert.Check(t, strings.Contains(procedure.Undo, "cannot be removed"))
+	}
+	if c.to.Choice.Routes() {
+		inOrder("save-plan", "deploy-partitioner")
+	}
+	if c.to.Choice.Routes() && drains {
+		inOrder("pause-producers", "drain", "deploy-partitioner", "resume-producers")
+	}
+	if c.to.Choice.Routes() && grows {
+		inOrder("add-partitions", "deploy-partitioner")
+	}
+	assert.Equal(t, strings.Contains(procedure.Undo, "drain every group"), movesOrderedKey)
+	if c.to.Poll != nil {
+		inOrder(setAt["max.poll.records=20"], "verify")
+	}
+	switch {
+	case shares && exists:
+		inOrder("drain", "run-consumers", "resume-producers")
+	case drains && (c.to.Threads > 1 || c.to.Consumers > 3):
+		inOrder("run-consumers", "pause-producers")
+	}
+	if c.to.Poll != nil && drains && !shares { // A group that is evicted never drains.
+		inOrder(setAt["max.poll.records=20"], "drain")
+	}
+}
+
+func TestDecatonCountsThreadsPerPartition(t *testing.T) {
+	// Each of 3 consumers has 4 partitions, so 10 threads are 2.5 for each.
+	c := testChange(t, "java", 12, plan.Proposal{Choice: plan.Threads, Partitions: 12, Consumers: 3, Threads: 10})
+	assert.DeepEqual(t, c.runConsumers().Properties, []string{"decaton.partition.concurrency=3"})
+	c.partitionThreads = 5
+	assert.DeepEqual(t, c.runConsumers().Properties, []string{"decaton.partition.concurrency=5"})
+}
+
+func TestStepsNameEveryGroup(t *testing.T) {
+	s := Site{Bootstrap: "b:1", Groups: []string{"billing", "a b"}}
+	assert.Equal(t, s.describeGroups(),
+		"kafka-consumer-groups.sh --bootstrap-server b:1 --describe --group billing --group 'a b'")
+}
