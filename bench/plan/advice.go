@@ -87,7 +87,8 @@ type Need struct {
 }
 
 // A Proposal is the smallest plan for one choice. If the choice has no size, Consumers is 0 and Partitions is the
-// lower bound. [Unchanged] then describes the largest group that today's topic allows.
+// lower bound. [Unchanged] then describes the largest group that today's topic allows, and [Partitions] that of
+// Demand.To.
 type Proposal struct {
 	Choice   Choice   `json:"choice"`
 	Feasible bool     `json:"feasible"`           // the plan fits, and nothing rules it out

@@ -58,6 +58,9 @@ type Demand struct {
 	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
 	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition
 
+	// To is a proposed partition count for an existing topic. If it is set, a feasible plan has exactly that count.
+	To int `json:"to,omitempty"`
+
 	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 1000
 	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
 	MaxThreads    int `json:"maxThreads"`             // per consumer; default 32
@@ -84,7 +87,7 @@ func (d *Demand) setDefaults() {
 	d.By = cmp.Or(d.By, placement.Records)
 	d.Utilisation = cmp.Or(d.Utilisation, defaultUtilisation)
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
-	d.MaxPartitions = cmp.Or(d.MaxPartitions, DefaultMaxPartitions)
+	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, DefaultMaxPartitions), d.To)
 	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
 	d.Producers = cmp.Or(d.Producers, 1)
 }
@@ -112,6 +115,13 @@ func (d *Demand) check() error {
 		return finding.Invalid("by", "use records or bytes", "the unit %q is unknown", d.By)
 	case d.Choice == Unchanged && d.Partitions == 0:
 		return finding.Invalid("partitions", "give today's count", "the choice %s is for an existing topic", d.Choice)
+	case d.To > 0 && d.Partitions == 0:
+		return finding.Invalid("partitions", "give today's count", "a proposed count is for an existing topic")
+	case d.To > 0 && d.To < d.Partitions:
+		return finding.Invalid("to", fmt.Sprintf("use %d or more, such as %d", d.Partitions, 2*d.Partitions),
+			"the topic has %d partitions, and Kafka cannot remove any", d.Partitions)
+	case d.To > d.Partitions && d.Choice == Unchanged:
+		return finding.Invalid("to", "remove it", "the choice %s keeps today's count", d.Choice)
 	case d.Choice != "" && !slices.Contains(Choices(false), d.Choice):
 		return finding.Invalid("choice", fmt.Sprint("use one of ", Choices(false)), "%q is unknown", d.Choice)
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
@@ -142,6 +152,7 @@ func (d *Demand) check() error {
 		{"recordBytes", d.RecordBytes, 1, traffic.MaxSize, " bytes"},
 		{"replication", float64(d.Replication), 1, math.MaxInt16, ""},
 		{"partitions", float64(d.Partitions), 0, MaxPartitions, ""},
+		{"to", float64(d.To), 0, MaxPartitions, ""},
 		{"maxPartitions", float64(d.MaxPartitions), 1, MaxPartitions, ""},
 		{"consumers", float64(d.Consumers), 0, math.MaxInt32, ""},
 		{"maxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
@@ -233,6 +244,11 @@ func (d *Demand) writeLimit() float64 { return d.writeRate() * d.Utilisation }
 
 // partitionLimit returns the highest rate for a partition whose consumer has one thread.
 func (d *Demand) partitionLimit() float64 { return min(d.consumerLimit(), d.writeLimit()) }
+
+// isGiven reports whether a partition count is today's or the proposed one. It need not leave room to grow.
+func (d *Demand) isGiven(partitions int) bool {
+	return partitions == d.Partitions || partitions == d.To
+}
 
 func (d *Demand) keysMustStay() bool { return d.Compacted || d.Joined }
 

@@ -76,7 +76,7 @@ func (f fitter) fairLimit(a allocation) float64 {
 func (f fitter) withOverflow(a allocation) *allocation {
 	limit := f.fairLimit(a)
 	capacity := float64(a.partitions) * limit
-	fixed := a.partitions == f.demand.Partitions || a.partitions == f.demand.MaxPartitions ||
+	fixed := f.demand.isGiven(a.partitions) || a.partitions == f.demand.MaxPartitions ||
 		a.consumers == f.demand.MaxConsumers
 	if a.consumers < 2 || capacity < minOverflowSpare*f.peakRate() ||
 		!fixed && capacity+limit <= overflowSpare*f.peakRate() {

@@ -250,6 +250,7 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 // skews shows how Zipf distributions would change the plan for even load.
 func skews(ctx context.Context, topic partition.Topic, d Demand) (list []Skew, err error) {
 	d.MaxConsumers = 0
+	d.To = 0
 	for _, distribution := range []string{"zipf:0.6,keys=1e5", "zipf:0.8,keys=1e5", "zipf:1.1,keys=1e5"} {
 		space, _ := traffic.ParseKeySpace(distribution) // The texts are valid.
 		users := traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}

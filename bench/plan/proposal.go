@@ -77,8 +77,11 @@ func (p *Planner) proposal(ctx context.Context, r *remedy) (_ *Proposal, err err
 	case r.allocation != nil:
 		a = *r.allocation
 		out.Headroom = p.headroom(a)
-	case r.choice == Unchanged:
+	case r.choice == Unchanged, r.choice == Partitions && d.To > d.Partitions:
 		a = keyHash(d.Partitions)
+		if r.choice == Partitions {
+			a = keyHash(d.To)
+		}
 		if out.Simulation, err = p.simulate(ctx, a, d.Seed); err != nil {
 			return nil, err
 		}
@@ -122,7 +125,7 @@ func (p *Planner) proposal(ctx context.Context, r *remedy) (_ *Proposal, err err
 // evenCount returns the partition count for even load, within what the topic allows.
 func (p *Planner) evenCount() int {
 	d := p.demand
-	return min(max(d.throughputBound(), d.Partitions), d.MaxPartitions)
+	return cmp.Or(d.To, min(max(d.throughputBound(), d.Partitions), d.MaxPartitions))
 }
 
 // decidedBy returns the limit that an allocation comes closest to.
@@ -188,7 +191,10 @@ func (f fitter) fewestConsumers(a allocation) int {
 }
 
 func (p *Planner) margin(ctx context.Context) *Margin {
-	f := p.with(func(d *Demand) { d.MaxConsumers = 0 })
+	f := p.with(func(d *Demand) {
+		d.MaxConsumers = 0
+		d.To = 0
+	})
 	f.minConsumers = math.MaxInt
 	describe := func(a allocation) *Fit {
 		return &Fit{Partitions: a.partitions, Utilisation: f.utilisation(a), Risk: max(f.hashRisk(a), f.samplingRisk(a))}

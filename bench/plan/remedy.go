@@ -53,6 +53,7 @@ const (
 // These obstacles rule out a remedy that has a size. If there are several, a plan has the first.
 const (
 	Blocked          Obstacle = "blocked"            // Advice.Findings has a blocker
+	OtherCount       Obstacle = "other-count"        // it keeps today's partition count, and Demand.To is another
 	KeysMustStay     Obstacle = "keys-must-stay"     // it moves keys of a compacted or joined topic
 	NeedsConsumers   Obstacle = "needs-consumers"    // it exceeds Demand.MaxConsumers
 	SlowProcessing   Obstacle = "slow-processing"    // even an idle consumer misses the latency target
@@ -242,6 +243,8 @@ func (p *Planner) obstacle(r *remedy) Obstacle {
 	movesKeys := r.choice.Routes() || d.Partitions > 0 && r.partitions > d.Partitions
 	fails := p.contradicts(r.simulated, *r.allocation)
 	switch {
+	case d.To > 0 && r.partitions != d.To:
+		return OtherCount
 	case movesKeys && d.keysMustStay():
 		return KeysMustStay
 	case d.MaxConsumers > 0 && r.members() > d.MaxConsumers:
@@ -279,6 +282,12 @@ func (p *Planner) keepsOrder(c Choice) bool {
 
 // recommend selects one of the remedies. If none is feasible, it returns the one that best explains why.
 func (p *Planner) recommend(list []*remedy) *remedy {
+	if p.demand.To > p.demand.Partitions {
+		// The topic grows anyway, so the choices rank as for a new one.
+		order := Choices(true)
+		list = slices.DeleteFunc(slices.Clone(list), func(r *remedy) bool { return r.choice == Unchanged })
+		slices.SortFunc(list, func(a, b *remedy) int { return slices.Index(order, a.choice) - slices.Index(order, b.choice) })
+	}
 	find := func(match func(*remedy) bool) *remedy {
 		if i := slices.IndexFunc(list, match); i >= 0 {
 			return list[i]

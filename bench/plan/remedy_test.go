@@ -283,3 +283,36 @@ func TestSaltingCanSaveThePartitionsOfOverflow(t *testing.T) {
 	assert.Assert(t, a.Plans[0].Choice == plan.Salted && a.Plans[0].Partitions == 12, summary(a))
 	assert.Assert(t, planFor(t, a, plan.Overflow).Feasible)
 }
+
+// A feasible plan has exactly the proposed count, even if today's would do, and plain hashing comes before threads.
+func TestProposedCount(t *testing.T) {
+	even := weighted(t, users(5000))
+	for _, c := range []struct {
+		want     plan.Choice
+		obstacle plan.Obstacle
+		keys     *partition.KeyTable
+		demand   plan.Demand
+	}{
+		{plan.Partitions, "", even, plan.Demand{Rate: 1000, To: 7}},
+		{plan.Partitions, "", even, plan.Demand{Rate: 4000, To: 7, PerThread: true}},
+		{plan.Threads, "", even, plan.Demand{Rate: 9000, To: 7, PerThread: true}},
+		{plan.Unchanged, "", even, plan.Demand{Rate: 1000, To: 4}},
+		{plan.Pinned, "", weighted(t, colliding(t)), plan.Demand{Rate: 2500, To: 4}},
+		{plan.Overflow, "", withWhale(t, 1000, 0.5), plan.Demand{Rate: 4000, To: 11, AllowReorder: true}},
+		{plan.Partitions, plan.NeedsPartitions, even, plan.Demand{Rate: 9000, To: 7}},
+		{plan.Partitions, plan.KeysMustStay, even, plan.Demand{Rate: 1000, To: 8, Compacted: true}},
+	} {
+		c.demand.ConsumerRate = 1000
+		c.demand.Partitions = 4
+		a := advise(t, c.keys, c.demand)
+		best := a.Plans[0]
+		assert.Check(t, best.Choice == c.want && best.Obstacle == c.obstacle && best.Partitions == c.demand.To,
+			"%+v: %s", c.demand, summary(a))
+		for _, p := range a.Plans {
+			assert.Check(t, !p.Feasible || p.Partitions == c.demand.To, "%+v: %s", c.demand, summary(a))
+		}
+		if c.obstacle == plan.NeedsPartitions { // 9,000/s at 80% needs 11.25 partitions.
+			assert.Check(t, a.Margin.Smallest.Partitions == 12, "%+v", a.Margin)
+		}
+	}
+}

@@ -111,6 +111,9 @@ func (f fitter) usefulConsumers(a allocation) int {
 // partition then takes keys from only one old one. A new topic has at least one for each of today's consumers.
 func (f fitter) counts() (list []int) {
 	d := f.demand
+	if d.To > 0 {
+		return []int{d.To}
+	}
 	step := max(1, d.Partitions)
 	lowest := cmp.Or(d.Partitions, min(d.Consumers, d.MaxPartitions), 1)
 	for n := lowest; n <= d.MaxPartitions; n += step {
@@ -123,7 +126,7 @@ func (f fitter) counts() (list []int) {
 
 // countsForConsumers is like counts for a remedy that changes only the consumers, and need not move any key.
 func (f fitter) countsForConsumers() []int {
-	if d := f.demand; d.Partitions > 0 && d.keysMustStay() {
+	if d := f.demand; d.Partitions > 0 && d.To == 0 && d.keysMustStay() {
 		return []int{d.Partitions}
 	}
 	return f.counts()
@@ -192,7 +195,7 @@ func (f fitter) threadedGroups(partitions int) []int {
 	if d.Consumers < 2 {
 		f.minConsumers = max(f.minConsumers, minThreadedConsumers)
 	}
-	if partitions == d.Partitions {
+	if d.isGiven(partitions) {
 		return f.groups(partitions)
 	}
 	return slices.DeleteFunc(f.groups(partitions), func(n int) bool { return 2*n > partitions })
@@ -212,7 +215,7 @@ func (f fitter) withThreads(a allocation) *allocation {
 			return &safer
 		}
 	}
-	if a.partitions == f.demand.Partitions || f.isSafe(a) {
+	if f.demand.isGiven(a.partitions) || f.isSafe(a) {
 		return &a
 	}
 	return nil
@@ -274,6 +277,9 @@ func (f fitter) isolating(ctx context.Context, wanted float64) *allocation {
 		if d := f.demand; d.Partitions == 0 || d.MaxConsumers > 0 && n+isolated > d.MaxConsumers {
 			counts = append(counts, n)
 		}
+	}
+	if f.demand.To > 0 {
+		counts = f.counts()
 	}
 	slices.Sort(counts)
 	others := f.with(func(d *Demand) { d.Utilisation = wanted })

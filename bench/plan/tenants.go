@@ -93,6 +93,12 @@ func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
 				candidates = append(candidates, n)
 			}
 		}
+		if i == 0 && d.To > 0 {
+			if total >= d.To {
+				return nil
+			}
+			candidates = []int{d.To - total}
+		}
 		counts[i] = pool.size(ctx, f, candidates, t.poolOf)
 		if counts[i] == 0 {
 			return nil

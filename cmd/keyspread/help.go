@@ -20,6 +20,7 @@ const (
 	inputGroup      = "Input"
 	recordsGroup    = "Records of a topic"
 	connectionGroup = "Connection"
+	brokersGroup    = "Brokers, only for plan"
 )
 
 // under puts commands under one heading of the help.
@@ -41,10 +42,12 @@ func helpText(c command, r *runner) string {
 	}
 	writeCommands(&b, c.subcommands)
 	own := slices.DeleteFunc(slices.Clone(r.options), func(o *option) bool {
-		return o.group == inputGroup || o.group == recordsGroup || o.group == connectionGroup
+		return slices.Contains([]string{inputGroup, recordsGroup, connectionGroup, brokersGroup}, o.group)
 	})
 	writeFlags(&b, own)
-	if r.schemas != nil {
+	if slices.ContainsFunc(r.options, func(o *option) bool { return o.group == brokersGroup }) {
+		b.WriteString("\nFor --key, --since, --brokers, --replication and the other flags, run \"keyspread help input\".\n")
+	} else if r.schemas != nil {
 		b.WriteString("\nFor --key, --tenant, --since and the other input and connection flags, run \"keyspread help input\".\n")
 	} else if len(own) < len(r.options) {
 		b.WriteString("\nFor --command-config and the other connection flags, run \"keyspread help input\".\n")
@@ -64,6 +67,7 @@ See "keyspread guide inputs" and "keyspread guide connect".
 `)
 	r := new(runner)
 	r.inputFlags()
+	new(planOptions).brokerFlags(r)
 	writeFlags(&b, r.options)
 	return b.String()
 }

@@ -34,7 +34,6 @@ Without INPUT, plan assumes even load. The exit code is 3 if no plan fits, or if
 -o FILE.html writes a review, FILE.json a plan to deploy. See "keyspread guide partition-count".
 
 Examples:
-  keyspread plan --rate 50000/s --consumer-rate 2000/s
   keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s -o review.html`,
 	define: definePlan,
 }
@@ -65,6 +64,7 @@ func (o *planOptions) flags(r *runner) {
 	trafficFlags(r, d)
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
+	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this new partition count")
 	r.consumersFlag(d)
 	bind(r, &d.Producers, intRange(1, 10_000), "producers N", "number of producer instances, for overflow").def(1)
 	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
@@ -72,14 +72,11 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &o.name, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
-	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
-	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
-		def(plan.DefaultReplication)
-	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
 	bind(r, &d.Seed, parseSeed, "seed SEED", "seed for the simulation; sizes do not depend on it").def(1)
 	limitFlags(r, d, &o.perTenant)
 	o.orderedByFlag(r)
 	r.inputFlags()
+	o.brokerFlags(r)
 	r.outputFlags()
 	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
 	r.figuresFlag()
@@ -89,6 +86,9 @@ func (o *planOptions) flags(r *runner) {
 // read checks the flags, and reads the input and the cluster.
 func (o *planOptions) read(r *runner) error {
 	if err := cmp.Or(r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant")); err != nil {
+		return err
+	}
+	if err := r.conflict("to", "max-partitions"); err != nil {
 		return err
 	}
 	if o.perTenant {
@@ -214,6 +214,7 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"recordBytes":       {"record-size", "--record-size 1kB"},
 	"replication":       {"replication", "--replication 3"},
 	"partitions":        {"partitions", "-p 12"},
+	"to":                {"to", ""},
 	"maxThreads":        {"max-threads", ""},
 	"producers":         {"producers", ""},
 	"maxPartitions":     {"max-partitions", ""},
@@ -276,6 +277,15 @@ func trafficFlags(r *runner, d *plan.Demand) {
 		d.RecordBytes = float64(size)
 		return err
 	})
+}
+
+func (o *planOptions) brokerFlags(r *runner) {
+	d := &o.demand
+	r.group = brokersGroup
+	bind(r, &o.brokers, nonEmpty, "brokers N|FILE", "number of brokers, or the output of kafka-topics --describe")
+	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
+		def(plan.DefaultReplication)
+	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
 }
 
 func (r *runner) consumersFlag(d *plan.Demand) {

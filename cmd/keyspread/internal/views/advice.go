@@ -233,7 +233,7 @@ func (v planView) saving() string {
 
 // refusal explains why the first plan is not feasible, and names the ways out.
 func (v planView) refusal() []string {
-	p := v.best
+	p, d := v.best, v.Demand
 	if o := v.find(plan.Overflow); p.Obstacle == plan.KeyTooLarge && v.Demand.AllowReorder && v.Demand.Choice == "" &&
 		o.Obstacle != plan.KeysMustStay {
 		p = o // Order was waived, so the obstacle is whatever stops the key from being split.
@@ -242,6 +242,12 @@ func (v planView) refusal() []string {
 	switch {
 	case p.Obstacle == plan.KeyTooLarge || v.Oversized != nil && v.Demand.Choice == "" && !v.Demand.AllowReorder:
 		lines = v.oversizedKey()
+	case d.To > d.Partitions && (d.Compacted || d.Joined):
+		return []string{fmt.Sprintf("The topic cannot grow to %d partitions.", d.To), whyKeysMustStay(d.Compacted),
+			"Remove --to for a plan that moves no keys."}
+	case d.To > 0 && d.Choice == "" && p.Obstacle == plan.NeedsPartitions:
+		lines = []string{fmt.Sprintf("No plan with %s fits %s%s.", units.Plural(d.To, "partition"), v.designRate(),
+			v.forRecovery()), v.otherCount()}
 	case v.Demand.Choice != "":
 		lines = []string{fmt.Sprintf("The remedy %s does not work at %s.", p.Choice, v.designRate()), v.reason(p)}
 	case p.Obstacle == plan.KeysMustStay:
@@ -254,7 +260,23 @@ func (v planView) refusal() []string {
 	default:
 		lines = []string{fmt.Sprintf("No plan meets your limits at %s%s.", v.designRate(), v.forRecovery()), v.reason(p)}
 	}
+	if d.To > 0 && p.Obstacle != plan.NeedsPartitions && v.find(plan.Partitions).Obstacle == plan.NeedsPartitions {
+		lines = append(lines, v.otherCount())
+	}
 	return append(lines, v.wayOut()...)
+}
+
+// otherCount names a partition count that fits where the proposed one does not.
+func (v planView) otherCount() string {
+	if d := v.Demand; d.Compacted || d.Joined {
+		return whyKeysMustStay(d.Compacted) + " For a new topic, replace --to with -p 0."
+	}
+	if v.Margin == nil {
+		return "With plain hashing, no count fits. Remove --to for a plan with any count."
+	}
+	fit := v.Margin.Smallest
+	return fmt.Sprintf("With plain hashing, %d partitions fit, at %s. Use --to %[1]d, or remove --to.",
+		fit.Partitions, units.FormatPercent(fit.Utilisation))
 }
 
 // forRecovery names the limit on utilisation if it follows from the time to recover.
@@ -375,6 +397,8 @@ func (v planView) tooFewPartitions(p *plan.Proposal) string {
 	case p.Choice == plan.Unchanged && d.Choice == plan.Unchanged:
 		return fmt.Sprintf("Even with one consumer for each of its %s, the topic is overloaded.",
 			units.Plural(d.Partitions, "partition"))
+	case d.To > 0:
+		return v.otherCount()
 	case p.Choice == plan.ShareGroup:
 		return "A share group has at most 1,000 consumers, and cannot relieve a partition that is written too fast."
 	case d.MaxPartitions == plan.MaxPartitions || v.Need.Partitions > plan.MaxPartitions:

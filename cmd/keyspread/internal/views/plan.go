@@ -143,7 +143,7 @@ var obstacleLabels = map[plan.Obstacle]string{
 	plan.NotNeeded: "not needed", plan.NeedsConsumers: "too large", plan.SlowProcessing: "too slow",
 	plan.SlowQueues: "too slow", plan.TooManyProducers: "unreliable", plan.Contradicted: "falls behind",
 	plan.BacktestFailed: "fails later", plan.StaleTable: "stale table", plan.BreaksOrder: "reorders",
-	plan.NotSelected: "on request", plan.KeysMustStay: "moves keys",
+	plan.NotSelected: "on request", plan.KeysMustStay: "moves keys", plan.OtherCount: "other count",
 }
 
 func (v planView) verdict(p *plan.Proposal) string {

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/reports"
+)
+
+func procedureOf(t *testing.T, text string) (p reports.Procedure) {
+	t.Helper()
+	assert.NilError(t, json.Unmarshal([]byte(text), &p))
+	return p
+}
+
+func TestStepsForAddingPartitionsAgree(t *testing.T) {
+	t.Parallel()
+	const change = " example:flights -p 12 --to 24 --format json"
+	churn := procedureOf(t, shell(t, "", "keyspread churn"+change))
+	plan := procedureOf(t, shell(t, "", "keyspread plan --rate 1000/s --consumer-rate 1000/s"+change))
+	assert.Equal(t, len(churn.Steps), 7)
+	plan.Steps = slices.DeleteFunc(plan.Steps, func(s reports.Step) bool { return s.Action == "run-consumers" })
+	assert.DeepEqual(t, plan, churn)
+
+	var text strings.Builder
+	assert.NilError(t, reports.Encode(&text, reports.Text, &reports.Document{Procedure: churn}))
+	assert.Check(t, strings.Contains(readText(t, "guides/add-partitions.md"), text.String()))
+}
+
+// The first step saves the same plan with its real keys, and no step shows a property from the command line.
+func TestStepsSaveThePlan(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "my client.properties"), "")
+	const plan = "keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --choice pinned " +
+		"--command-config 'my client.properties' -X sasl.password=hunter2"
+	redacted := shell(t, dir, plan+" --redact -o shared.json; cat shared.json")
+	assert.Check(t, !strings.Contains(redacted, "hunter2") && !strings.Contains(redacted, "ORD"))
+
+	steps := procedureOf(t, redacted).Steps
+	assert.Equal(t, steps[0].Action, "save-plan")
+	saved := shell(t, dir, steps[0].Command+"; cat plan.json")
+	assert.Check(t, strings.Contains(saved, `"key": "ORD"`))
+	assert.DeepEqual(t, procedureOf(t, saved).Steps, steps[1:])
+	assert.Equal(t, steps[len(steps)-1].Command,
+		"keyspread check plan.json kafka://localhost:9092/airports --command-config 'my client.properties'")
+}
