@@ -32,7 +32,7 @@ func routingOf(t *testing.T, a *plan.Advice, p *plan.Proposal) *deploy.Plan {
 	assert.Assert(t, p.Choice != plan.Overflow)
 	routing := &deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: p.Partitions}
 	if p.Reserved > 0 {
-		routing.Isolated = &deploy.IsolatedKeys{Partitions: p.Reserved, Place: "round-robin"}
+		routing.Isolated = &deploy.IsolatedKeys{Partitions: p.Reserved}
 	}
 	for _, hot := range p.HotKeys {
 		text := weighted(t, map[string]int64{hot.Key.Reveal(): 1}).Text(0, java(t).Encoding)
@@ -143,7 +143,7 @@ func busiestConsumer(
 ) (highest float64) {
 	t.Helper()
 	var now int64
-	partitioner, err := routing.Partitioner(deploy.Options{Now: func() int64 { return now }})
+	partitioner, err := routing.Partitioner(deploy.Options{Seed: 1, Now: func() int64 { return now }})
 	assert.NilError(t, err)
 	topic := partitioner.ForTopic("topic")
 	routed := slices.Clone(s.Trace) // with partitions in the place of keys

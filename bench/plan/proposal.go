@@ -308,13 +308,14 @@ func (p *Planner) deployable(o allocation) *deploy.Plan {
 		}
 	case o.table != nil && !o.isolates():
 		for _, r := range o.table {
-			plan.Table = append(plan.Table, deploy.Route{KeyText: s.Keys.Text(r.key, encoding), Partitions: r.partitions})
+			key := deploy.KeyOf(s.Keys.Key(r.key), encoding)
+			plan.Table = append(plan.Table, deploy.Route{KeyText: key, Partitions: r.partitions})
 		}
 		plan.AddSaltedKeys()
 	case o.table != nil:
-		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table), Place: "round-robin"}
+		plan.Isolated = &deploy.IsolatedKeys{Partitions: len(o.table)}
 		for _, r := range o.table {
-			plan.Isolated.Keys = append(plan.Isolated.Keys, s.Keys.Text(r.key, encoding))
+			plan.Isolated.Keys = append(plan.Isolated.Keys, deploy.KeyOf(s.Keys.Key(r.key), encoding))
 		}
 	case o.tenants != nil:
 		plan.Tenants = map[string]deploy.TenantPlan{}

@@ -25,14 +25,13 @@ type planFile struct {
 	Isolated *struct {
 		Keys       []struct{ Key string }
 		Partitions int
-		Place      string
 	}
 	Overflow *struct {
 		KeyRate, PartitionRate, DecaySeconds float64
 		Producers                            int
 		ByBytes                              bool
 	}
-	Salted, TwoChoices, Tenants json.RawMessage // The checker does not know these.
+	Tenants json.RawMessage // The checker does not know these.
 
 	Plans []struct {
 		Choice                         string
@@ -80,11 +79,7 @@ func (p *planFile) listedRoutes() (routes map[string][]int, shared int) {
 	}
 	shared = p.Partitions - p.Isolated.Partitions
 	for i, listed := range p.Isolated.Keys {
-		reserved := hashed(listed.Key, p.Isolated.Partitions)
-		if p.Isolated.Place == "round-robin" {
-			reserved = i % p.Isolated.Partitions
-		}
-		routes[listed.Key] = []int{shared + reserved}
+		routes[listed.Key] = []int{shared + i%p.Isolated.Partitions}
 	}
 	return routes, shared
 }

@@ -178,7 +178,7 @@ func (c backtestCase) plan(options []string) *planFile {
 	best := p.Plans[0]
 	assert.Assert(c, best.Feasible && best.Partitions == p.Partitions, "%v: %+v", options, best)
 	assert.Assert(c, best.Threads <= 1, "%v: the consumer rate already includes any threads", options)
-	known := p.Client == "java" && p.Salted == nil && p.TwoChoices == nil && p.Tenants == nil
+	known := p.Client == "java" && p.Tenants == nil
 	assert.Assert(c, known && (p.Overflow == nil || !p.Overflow.ByBytes), "%v: unknown routing", options)
 	return p
 }

@@ -59,8 +59,8 @@ func TestPlacement(t *testing.T) {
 			"parameters": {"partitions": 6}, "contract": {"topic": "orders", "client": "java", "partitions": %[1]d}}`,
 			c.partitions, c.routing)
 		writeFile(t, "plan.json", file)
-		routing, err := deploy.Load(strings.NewReader(file))
-		assert.NilError(t, err)
+		routing := new(deploy.Plan)
+		assert.NilError(t, json.Unmarshal([]byte(file), routing))
 		writeFile(t, "orders.csv", switchedTo(t, routing, c.producers, time.Duration(c.seconds)*time.Second))
 
 		var out, remarks strings.Builder

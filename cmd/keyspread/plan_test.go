@@ -63,7 +63,9 @@ func TestCheckAcceptsTheRoutedTopic(t *testing.T) {
 		routing, err := deploy.Load(strings.NewReader(readText(t, "plan.json")))
 		assert.NilError(t, err)
 		assert.Assert(t, routing.Routes(), flags)
-		partitioner, err := routing.Partitioner(deploy.Options{Tenant: func(r *kgo.Record) string { return string(r.Value) }})
+		partitioner, err := routing.Partitioner(deploy.Options{
+			Seed: 1, Tenant: func(r *kgo.Record) string { return string(r.Value) },
+		})
 		assert.NilError(t, err)
 		topic := partitioner.ForTopic("before")
 		writeFile(t, "after.csv", writtenBy(hot, func(_ int, key, tenant string) int {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"log/slog"
 	"strconv"
 	"strings"
 	"sync"
@@ -14,6 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -142,35 +144,24 @@ func produce(t *testing.T, p kgo.Partitioner, all []*kgo.Record, topics map[stri
 	return on
 }
 
-const planText = `{
-  "schema": "keyspread/plan/v1",
-  "client": %q,
-  "partitions": 12,
-  "salted": [
-    {"key": "user-8831", "salts": 8},
-    {"key": "bot-1", "salts": 3, "place": "placed", "choose": "round-robin"}
-  ],
-  "isolated": {"keys": [{"key": "bot-2"}, {"key": "bot-1"}, {"key": "vip"}], "partitions": 3, "place": "hashed"}
-}`
+var discard = slog.New(slog.DiscardHandler)
 
-// simulated builds the router for planText by hand, with all keys in its table.
-func simulated(t testing.TB, name string, keys *partition.KeyTable, n int) partition.Router {
-	c := client(t, name)
-	unkeyed := partition.DefaultUnkeyed(c)
-	unkeyed.Seed = 99
-	build := partition.NewMapping(c, unkeyed)
-	build = salting.Salted{Hot: hotkeys.List(1), Salts: 8, Seed: 99}.Builder(build)
-	build = salting.Salted{Hot: hotkeys.List(2), Salts: 3, Seed: 99, Place: salting.Placed, Choose: salting.ByRoundRobin}.Builder(build)
-	build = salting.Isolated{Hot: hotkeys.List(2, 3, 4), Partitions: 3}.Builder(build)
-	r, err := build(keys, n)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
+func partitionerOf(t testing.TB, text string, o deploy.Options) kgo.Partitioner {
+	t.Helper()
+	plan, err := deploy.Load(strings.NewReader(text))
+	assert.NilError(t, err)
+	p, err := plan.Partitioner(o)
+	assert.NilError(t, err)
+	return p
 }
 
-// TestProducerMatchesSimulation checks that a real producer sends each record to the simulated
-// partition.
+// ordersOf returns a plan's partitioner for the topic orders.
+func ordersOf(t testing.TB, text string, o deploy.Options) kgo.TopicPartitioner {
+	t.Helper()
+	return partitionerOf(t, text, o).ForTopic("orders")
+}
+
+// A real producer must send each record to the partition that the simulation gives it.
 func TestProducerMatchesSimulation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs in make test-long")
@@ -178,242 +169,115 @@ func TestProducerMatchesSimulation(t *testing.T) {
 	for _, name := range []string{"java", "librdkafka", "sarama"} {
 		keys, b := traffic(t, 10_000)
 		all := records(keys, b, "orders")
-		plan, err := deploy.Load(strings.NewReader(fmt.Sprintf(planText, name)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := plan.Partitioner(deploy.Options{Seed: 99, Now: ticks()})
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := client(t, name)
+		unkeyed := partition.DefaultUnkeyed(c)
+		unkeyed.Seed = 99
+		isolated := salting.Isolated{Hot: hotkeys.List(2, 3, 4), Partitions: 3, RoundRobin: true}
+		router, err := isolated.Builder(partition.NewMapping(c, unkeyed))(keys, 12)
+		assert.NilError(t, err)
 		want := make([]int32, b.Len())
-		simulated(t, name, keys, 12).Route(b, want)
-		compare(t, name, b, produce(t, p, all, map[string]int{"orders": 12}), want)
+		router.Route(b, want)
+
+		plan := planWith(fmt.Sprintf(
+			`"client":%q,"isolated":{"keys":[{"key":"bot-1"},{"key":"bot-2"},{"key":"vip"}],"partitions":3}`, name))
+		p := partitionerOf(t, plan, deploy.Options{Seed: 99, Now: ticks()})
+		assert.DeepEqual(t, produce(t, p, all, map[string]int{"orders": 12}), want)
 	}
 }
 
-func compare(t *testing.T, name string, b *partition.Batch, got, want []int32) {
-	t.Helper()
-	for i := range want {
-		if got[i] != want[i] {
-			t.Fatalf("%s: record %d with key %d is on %d, want %d", name, i, b.Key[i], got[i], want[i])
-		}
+// kgo uses the partitioners of different topics concurrently.
+func TestPlanAppliesToItsTopic(t *testing.T) {
+	pinned := func(topic string, to int) string {
+		return planWith(fmt.Sprintf(`"topic":%q,"table":[{"key":"bot","partitions":[%d]}]`, topic, to))
 	}
-}
-
-// TestTwoChoicesAreDeployed covers both New and Plan.Partitioner.
-func TestTwoChoicesAreDeployed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-long")
-	}
-	java := client(t, "java")
-	keys, b := traffic(t, 10_000)
-	all := records(keys, b, "orders")
-	unkeyed := partition.DefaultUnkeyed(java)
-	unkeyed.Seed = 5
-	build := salting.TwoChoices{Client: java, Unkeyed: unkeyed, Seed: 42}.Builder()
-	r, err := build(keys, 12)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := make([]int32, b.Len())
-	r.Route(b, want)
-
-	p, err := deploy.New(keys, build, deploy.Options{Now: ticks()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	compare(t, "New", b, produce(t, p, all, map[string]int{"orders": 12}), want)
-
-	plan := deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 12, TwoChoices: &deploy.TwoChoices{Seed: 42}}
-	if p, err = plan.Partitioner(deploy.Options{Seed: 5, Now: ticks()}); err != nil {
-		t.Fatal(err)
-	}
-	compare(t, "plan", b, produce(t, p, records(keys, b, "orders"), map[string]int{"orders": 12}), want)
-}
-
-// TestTopicsAndGoroutines checks that topics have independent routers and can be used
-// concurrently.
-func TestTopicsAndGoroutines(t *testing.T) {
-	plan := deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: 12}
-	p, err := plan.Partitioner(deploy.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	other, err := deploy.New(table(t), partition.NewRoundRobin(), deploy.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	byTopic := deploy.Topics(map[string]kgo.Partitioner{"turns": other}, p)
-	counts := map[string]int{"a": 6, "b": 12, "turns": 4}
-	java := client(t, "java")
+	clicks := partitionerOf(t, pinned("clicks", 2), deploy.Options{Logger: discard})
+	both := partitionerOf(t, pinned("orders", 1), deploy.Options{OtherTopics: clicks, Logger: discard})
+	bot := &kgo.Record{Key: []byte("bot")}
 	var group sync.WaitGroup
-	for topic, n := range counts {
-		group.Go(func() {
-			tp := byTopic.ForTopic(topic)
-			for i := range 1000 {
-				key := fmt.Appendf(nil, "user-%d", i)
-				want := i % n
-				if topic != "turns" {
-					want, _ = java.Place(key, n).Partition()
-				}
-				if got := tp.Partition(&kgo.Record{Key: key}, n); got != want {
-					t.Errorf("topic %s: record %d is on %d, want %d", topic, i, got, want)
-					return
-				}
-			}
-		})
+	for topic, want := range map[string]int{"orders": 1, "clicks": 2} {
+		group.Go(func() { assert.Check(t, both.ForTopic(topic).Partition(bot, 12) == want, topic) })
 	}
 	group.Wait()
+
+	all := []*kgo.Record{{Topic: "other", Key: bot.Key, Value: []byte("0")}}
+	hashed := int32(client(t, "java").Place(bot.Key, 12))
+	assert.Assert(t, hashed > 2)
+	assert.DeepEqual(t, produce(t, both, all, map[string]int{"other": 12}), []int32{hashed})
+	assert.Equal(t, partitionerOf(t, pinned("", 1), deploy.Options{}).ForTopic("other").Partition(bot, 12), 1)
 }
 
-// TestGrowth checks that each partition count has its own router, which keeps its state.
-func TestGrowth(t *testing.T) {
-	plan := deploy.Plan{
-		Schema: deploy.Schema, Client: "java", Partitions: 6,
-		Salted: []deploy.SaltedKey{{KeyText: partition.TextOf("user-1042"), Salts: 3, Place: "placed", Choose: "round-robin"}},
-	}
-	p, err := plan.Partitioner(deploy.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	tp, r := p.ForTopic("t"), &kgo.Record{Key: []byte("user-1042")}
-	var got []int
-	for _, n := range []int{6, 6, 12, 12, 6} { // user-1042 hashes to partition 4 at both counts
-		got = append(got, tp.Partition(r, n))
-	}
-	if want := []int{4, 5, 4, 5, 0}; !slices.Equal(got, want) {
-		t.Errorf("%v, want %v", got, want)
+func TestUnusedPlanIsLogged(t *testing.T) {
+	for topics, want := range map[string]int{"a b c": 1, "orders a b": 0} {
+		var log strings.Builder
+		p := partitionerOf(t, planWith(`"topic":"orders"`), deploy.Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		for topic := range strings.FieldsSeq(topics) {
+			p.ForTopic(topic)
+		}
+		assert.Equal(t, strings.Count(log.String(), "planned=orders"), want, log.String())
 	}
 }
 
-// TestConsistency checks that only unhashed records may be rerouted.
+func TestFallback(t *testing.T) {
+	var log strings.Builder
+	plan := planWith(`"client":"sarama","table":[{"key":"bot","partitions":[11]}]`)
+	topic := ordersOf(t, plan, deploy.Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	bot := &kgo.Record{Key: []byte("bot")}
+	for _, n := range []int{6, 6, 12, 13, 6, 12} {
+		want := 11
+		if n != 12 {
+			want = int(client(t, "sarama").Place(bot.Key, n))
+		}
+		assert.Equal(t, topic.Partition(bot, n), want, "%d partitions", n)
+	}
+	topic.Partition(&kgo.Record{}, 11) // For a null key, kgo leaves out a partition without a leader.
+	assert.Equal(t, strings.Count(log.String(), "\n"), 2, log.String())
+	assert.Assert(t, cmp.Contains(log.String(), "topic=orders partitions=6 planned=12"))
+	assert.Assert(t, cmp.Contains(log.String(), "topic=orders partitions=13 planned=12"))
+}
+
+// The chance that 64 random seeds choose the same of three partitions is below 1e-30.
+func TestDefaultSeedIsRandom(t *testing.T) {
+	first := map[int]bool{}
+	for range 64 {
+		first[ordersOf(t, planWith(tableField), deploy.Options{}).Partition(&kgo.Record{Key: []byte("bot")}, 12)] = true
+	}
+	assert.Assert(t, len(first) > 1)
+}
+
+// Only records that are not hashed may avoid a partition without a leader.
 func TestConsistency(t *testing.T) {
-	key, empty, null := &kgo.Record{Key: []byte("k")}, &kgo.Record{Key: []byte{}}, &kgo.Record{}
-	isolated := &deploy.IsolatedKeys{Keys: []partition.KeyText{partition.TextOf("bot")}, Partitions: 1}
-	for _, row := range []struct {
-		plan             deploy.Plan
-		key, empty, null bool
-	}{
-		{deploy.Plan{Client: "java"}, true, true, false},
-		{deploy.Plan{Client: "librdkafka"}, true, false, false},
-		{deploy.Plan{Client: "librdkafka-consistent"}, true, true, true},
-		{deploy.Plan{Client: "kafka-go"}, false, false, false},
-		{deploy.Plan{Client: "spring-hashcode"}, true, true, true},
-		{deploy.Plan{Client: "java", Isolated: isolated}, true, true, true},
-		{deploy.Plan{Client: "java", TwoChoices: &deploy.TwoChoices{}}, true, true, true},
+	for fields, want := range map[string][]bool{ // for a normal, an empty and a null key
+		`"client":"java"`:                  {true, true, false},
+		`"client":"librdkafka"`:            {true, false, false},
+		`"client":"librdkafka-consistent"`: {true, true, true},
+		`"client":"kafka-go"`:              {false, false, false},
+		`"client":"spring-hashcode"`:       {true, true, true},
+		isolatedField:                      {true, true, true},
+		overflowField:                      {true, true, true},
 	} {
-		row.plan.Schema, row.plan.Partitions = deploy.Schema, 6
-		p, err := row.plan.Partitioner(deploy.Options{})
-		if err != nil {
-			t.Fatal(err)
+		topic := ordersOf(t, planWith(fields), deploy.Options{})
+		for i, key := range [][]byte{[]byte("k"), {}, nil} {
+			assert.Equal(t, topic.RequiresConsistency(&kgo.Record{Key: key}), want[i], "%s: key %#v", fields, key)
 		}
-		tp := p.ForTopic("t")
-		if tp.RequiresConsistency(key) != row.key || tp.RequiresConsistency(empty) != row.empty || tp.RequiresConsistency(null) != row.null {
-			t.Errorf("%+v: RequiresConsistency for a normal, empty and null key = %v, %v, %v, want %v, %v, %v", row.plan,
-				tp.RequiresConsistency(key), tp.RequiresConsistency(empty), tp.RequiresConsistency(null), row.key, row.empty, row.null)
-		}
-	}
-	p, err := deploy.New(table(t), partition.NewRoundRobin(), deploy.Options{})
-	if err != nil || !p.ForTopic("t").RequiresConsistency(null) {
-		t.Errorf("New must require consistency for all records (error: %v)", err)
 	}
 }
 
-// TestUnroutableRecordsFail checks that routing errors fail the record instead of panicking.
-func TestUnroutableRecordsFail(t *testing.T) {
-	var reported []string
-	o := deploy.Options{OnError: func(topic string, err error) { reported = append(reported, topic+": "+err.Error()) }}
-	plan := deploy.Plan{
-		Schema: deploy.Schema, Client: "java", Partitions: 6,
-		Isolated: &deploy.IsolatedKeys{Keys: []partition.KeyText{partition.TextOf("bot")}, Partitions: 3},
-	}
-	p, err := plan.Partitioner(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tp := p.ForTopic("small")
-	for range 3 {
-		if got := tp.Partition(&kgo.Record{Key: []byte("k")}, 3); got != -1 {
-			t.Errorf("got partition %d, want -1", got)
-		}
-	}
-	if len(reported) != 1 || !strings.Contains(reported[0], `small: topic "small" with 3 partitions: isolated: 3 of 3`) {
-		t.Errorf("OnError received %q", reported)
-	}
-
-	// Spring rejects null keys and invalid UTF-8.
-	spring := deploy.Plan{Schema: deploy.Schema, Client: "spring-hashcode", Partitions: 6}
-	if p, err = spring.Partitioner(o); err != nil {
-		t.Fatal(err)
-	}
+// Spring rejects null keys and invalid UTF-8. That must fail the record, and not panic.
+func TestRejectedKeysFail(t *testing.T) {
+	topic := ordersOf(t, planWith(`"client":"spring-hashcode"`), deploy.Options{})
 	for _, key := range [][]byte{nil, {0xff}} {
-		if got := p.ForTopic("t").Partition(&kgo.Record{Key: key}, 6); got != -1 {
-			t.Errorf("key %q is on %d, want -1", key, got)
-		}
-	}
-
-	// A partitioner cannot use a second topic.
-	reported = nil
-	keys := table(t, "bot")
-	own := salting.Isolated{Hot: hotkeys.List(0), Partitions: 2, OwnTopic: true}.Builder(partition.NewRoundRobin())
-	if p, err = deploy.New(keys, own, o); err != nil {
-		t.Fatal(err)
-	}
-	if got := p.ForTopic("t").Partition(&kgo.Record{}, 6); got != -1 || len(reported) != 1 || !strings.Contains(reported[0], "2 topics with 8 partitions") {
-		t.Errorf("got partition %d and errors %q", got, reported)
-	}
-
-	if _, err := deploy.New(table(t, "a", "b", "a"), own, o); err == nil || !strings.Contains(err.Error(), `key "a" is listed twice, at indexes 0 and 2`) {
-		t.Errorf("duplicate key: got error %v", err)
-	}
-	null := new(partition.KeyTable)
-	if _, err := null.Add(nil, 0, 0, 0); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := deploy.New(null, own, o); err == nil {
-		t.Error("New accepted the null key")
-	}
-}
-
-// TestRecordID checks that a resent record gets the same salt.
-func TestRecordID(t *testing.T) {
-	build := salting.Salted{Hot: hotkeys.List(0), Salts: 12, Place: salting.Placed, Choose: salting.ByRecord}.
-		Builder(partition.NewMapping(client(t, "java"), partition.StickyPerBytes()))
-	p, err := deploy.New(table(t, "k"), build, deploy.Options{RecordID: func(r *kgo.Record) uint64 { return uint64(r.Value[0]) }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	tp := p.ForTopic("t")
-	first, seen := map[byte]int{}, map[int]bool{}
-	for i := range 1000 {
-		id := byte(i % 50)
-		got := tp.Partition(&kgo.Record{Key: []byte("k"), Value: []byte{id}}, 12)
-		if was, ok := first[id]; ok && was != got {
-			t.Fatalf("record %d is on %d and %d", id, was, got)
-		}
-		first[id], seen[got] = got, true
-	}
-	if len(seen) < 10 { // 50 random records almost always reach 10 of 12 partitions
-		t.Errorf("50 records are on %d partitions", len(seen))
+		assert.Equal(t, topic.Partition(&kgo.Record{Key: key}, 12), -1)
 	}
 }
 
 func BenchmarkPartition(b *testing.B) {
-	plan, err := deploy.Load(strings.NewReader(fmt.Sprintf(planText, "java")))
-	if err != nil {
-		b.Fatal(err)
-	}
-	p, err := plan.Partitioner(deploy.Options{})
-	if err != nil {
-		b.Fatal(err)
-	}
-	for _, key := range []string{"user-8831", "vip", "user-77519"} {
+	for _, key := range []string{"user-8831", "user-77519"} {
 		b.Run(key, func(b *testing.B) {
-			tp, r := p.ForTopic("t"), &kgo.Record{Key: []byte(key), Value: make([]byte, 100)}
+			topic := ordersOf(b, planWith(`"table":[{"key":"user-8831","partitions":[0,5,7]}]`), deploy.Options{})
+			r := &kgo.Record{Key: []byte(key), Value: make([]byte, 100)}
 			b.ReportAllocs()
 			for b.Loop() {
-				tp.Partition(r, 12)
+				topic.Partition(r, 12)
 			}
 		})
 	}

@@ -1,14 +1,11 @@
-// Package deploy runs a simulated strategy in a real producer. It turns a saved [Plan], or any
-// [partition.Builder], into a franz-go partitioner:
+// Package deploy runs a file from "keyspread plan" in a franz-go producer:
 //
 //	plan, err := deploy.Load(file)
-//	partitioner, err := plan.Partitioner(deploy.Options{Seed: rand.Uint64()})
+//	partitioner, err := plan.Partitioner(deploy.Options{})
 //	client, err := kgo.NewClient(kgo.RecordPartitioner(partitioner), …)
 //
-// Keys that the plan does not list are hashed by the plan's client preset. Salting changes only a
-// record's partition and not its key, so consumers need no decoding step. Producers do not share
-// state.
+// Keys that the plan does not list are hashed as the plan's client hashes them. A plan changes only a record's
+// partition and not its key, so consumers need no decoding step. Producers do not share state.
 //
-// Strategies that use several topics are not supported, because a partitioner cannot change the
-// topic.
+// The directory java has a partitioner for Java producers, which reads the same files and makes the same decisions.
 package deploy

@@ -2,6 +2,8 @@ package deploy_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -12,21 +14,20 @@ import (
 // planFile would normally be read from a file.
 const planFile = `{
   "schema": "keyspread/plan/v1",
+  "topic": "orders",
   "client": "java",
   "partitions": 12,
-  "salted": [{"key": "user-8831", "salts": 8, "place": "placed"}],
-  "isolated": {"keys": [{"key": "bot-1"}], "partitions": 2}
+  "table": [{"key": "user-8831", "partitions": [0, 5, 7]}, {"key": "bot-1", "partitions": [3]}]
 }`
 
-// This producer splits user-8831 over eight partitions and isolates bot-1 on the last two. Other
-// keys are hashed over the first ten.
+// This producer salts user-8831 over three partitions, and pins bot-1 to one. Other keys are hashed.
 func Example() {
 	plan, err := deploy.Load(strings.NewReader(planFile))
 	if err != nil {
 		fmt.Println(err)
 		return
 	}
-	partitioner, err := plan.Partitioner(deploy.Options{Seed: 1}) // use a different seed in each producer
+	partitioner, err := plan.Partitioner(deploy.Options{})
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -34,18 +35,15 @@ func Example() {
 
 	// In a real producer, pass kgo.RecordPartitioner(partitioner) to kgo.NewClient.
 	topic := partitioner.ForTopic("orders")
-	used := map[string]map[int]bool{}
 	for _, key := range []string{"user-8831", "bot-1", "user-1042"} {
-		used[key] = map[int]bool{}
-		for range 200 {
-			used[key][topic.Partition(kgo.KeyStringRecord(key, "value"), 12)] = true
+		used := map[int]bool{}
+		for range 10 {
+			used[topic.Partition(kgo.KeyStringRecord(key, "value"), 12)] = true
 		}
-		fmt.Println(key, "uses", len(used[key]), "of 12 partitions")
+		fmt.Println(key, slices.Sorted(maps.Keys(used)))
 	}
-	fmt.Println("bot-1 is isolated:", used["bot-1"][10] || used["bot-1"][11])
 	// Output:
-	// user-8831 uses 8 of 12 partitions
-	// bot-1 uses 1 of 12 partitions
-	// user-1042 uses 1 of 12 partitions
-	// bot-1 is isolated: true
+	// user-8831 [0 5 7]
+	// bot-1 [3]
+	// user-1042 [4]
 }

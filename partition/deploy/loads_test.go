@@ -44,22 +44,16 @@ func TestLoads(t *testing.T) {
 
 	salted := users(8)
 	salted[place("bot", 8)] += 500
-	for salt := range 4 {
-		salted[(place("hot", 8)+salt)%8] += 2000
-	}
-	hashed := users(8)
-	hashed[place("bot", 8)] += 500
-	for salt := range 3 {
-		hashed[place(fmt.Sprintf("hot#%d", salt), 8)] += 8000. / 3
+	for _, p := range []int{0, 2, 4, 6} {
+		salted[p] += 2000
 	}
 	isolated := append(users(6), 8000, 500)
 	for _, row := range []struct {
 		plan string
 		want []float64
 	}{
-		{`"salted": [{"key": "hot", "salts": 4, "place": "placed"}]}`, salted},
-		{`"salted": [{"key": "hot", "salts": 3}]}`, hashed},
-		{`"isolated": {"keys": [{"key": "hot"}, {"key": "bot"}], "partitions": 2, "place": "round-robin"}}`, isolated},
+		{`"table": [{"key": "hot", "partitions": [0, 2, 4, 6]}]}`, salted},
+		{`"isolated": {"keys": [{"key": "hot"}, {"key": "bot"}], "partitions": 2}}`, isolated},
 	} {
 		p, err := deploy.Load(strings.NewReader(start + row.plan))
 		if err != nil {
@@ -75,12 +69,5 @@ func TestLoads(t *testing.T) {
 				break
 			}
 		}
-	}
-	p, err := deploy.Load(strings.NewReader(start + `"twoChoices": {}}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := p.Loads(&keys); err == nil || !strings.Contains(err.Error(), "two choices") {
-		t.Errorf("two choices: %v", err)
 	}
 }

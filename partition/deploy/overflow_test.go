@@ -2,6 +2,7 @@ package deploy_test
 
 import (
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,8 +15,6 @@ import (
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
 )
-
-const overflowField = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5,"producers":2}`
 
 // The simulation has every key in its table, and the partitioner has none.
 func TestOverflowMatchesSimulation(t *testing.T) {
@@ -61,20 +60,18 @@ func TestOverflowHasNoTable(t *testing.T) {
 	assert.ErrorContains(t, plan.WriteTable(io.Discard), "no routing table")
 }
 
-func TestOverflowErrors(t *testing.T) {
-	for fields, want := range map[string]string{
-		`"overflow":{}`:                                                     "plan: overflow: key rate 0",
-		`"overflow":{"keyRate":1}`:                                          "plan: overflow: decay 0s",
-		`"overflow":{"keyRate":1,"decaySeconds":1e300}`:                     "must be from a millisecond to a year",
-		overflowField + `,"table":[{"key":"a","partitions":[1]}]`:           "cannot be combined",
-		overflowField + `,"salted":[{"key":"a","salts":2}]`:                 "cannot be combined",
-		overflowField + `,"twoChoices":{"seed":1}`:                          "cannot be combined",
-		overflowField + `,"isolated":{"keys":[{"key":"a"}],"partitions":1}`: "cannot be combined",
-	} {
-		text := `{"schema":"keyspread/plan/v1","client":"java","partitions":12,` + fields + "}"
-		_, err := deploy.Load(strings.NewReader(text))
-		assert.ErrorContains(t, err, want)
+func TestProducersOverrideThePlan(t *testing.T) {
+	place := func(text string, producers int) (partitions []int) {
+		topic := ordersOf(t, text, deploy.Options{Seed: 1, Now: ticks(), Producers: producers})
+		for range 1000 {
+			partitions = append(partitions, topic.Partition(&kgo.Record{Key: []byte("bot")}, 12))
+		}
+		return partitions
 	}
+	two := planWith(overflowField)
+	five := strings.Replace(two, `"producers":2`, `"producers":5`, 1)
+	assert.DeepEqual(t, place(two, 5), place(five, 0))
+	assert.Assert(t, !slices.Equal(place(two, 5), place(two, 0)))
 }
 
 // BenchmarkHotKeyPlans sends a third of the records with one key, and the others with 100,000 keys.
@@ -91,12 +88,7 @@ func BenchmarkHotKeyPlans(b *testing.B) {
 		{"overflow", `"overflow":{"keyRate":30000,"partitionRate":720000,"decaySeconds":1}`},
 	} {
 		b.Run(row.name, func(b *testing.B) {
-			plan, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":64,` +
-				row.field + "}"))
-			assert.NilError(b, err)
-			p, err := plan.Partitioner(deploy.Options{})
-			assert.NilError(b, err)
-			topic := p.ForTopic("orders")
+			topic := ordersOf(b, planWith(`"partitions":64,`+row.field), deploy.Options{})
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				topic.Partition(&all[i%len(all)], 64)

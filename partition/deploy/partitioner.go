@@ -1,8 +1,13 @@
 package deploy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -10,149 +15,136 @@ import (
 	"github.com/keyspread/keyspread/partition"
 )
 
-// Options configures a partitioner. The zero value is valid.
+// Options configures a partitioner. The zero value suits every plan that does not route by tenant.
 type Options struct {
-	// Seed is the random seed for a [Plan]. Give each producer a different seed, or they will all
-	// pick the same partitions at the same time.
-	Seed uint64
-	// Now returns the elapsed time in nanoseconds, for time-dependent routers. It must be safe for
-	// concurrent use. The default is the time since the partitioner was created.
-	Now func() int64
-	// RecordID returns a stable ID for a record. With "choose": "record" in the plan, the ID
-	// determines the salt, so a resent record reaches the same partition. The default is a
-	// counter.
-	RecordID func(r *kgo.Record) uint64
-	// OnError, if set, is called when a router cannot be built, which fails the topic's records.
-	// It runs synchronously, once per topic and partition count.
-	OnError func(topic string, err error)
-
-	// Tenant returns a record's tenant, for example from a header. It is required if the [Plan]
-	// dedicates partitions to tenants.
+	// Producers is the number of producers that share the rates of an overflow plan. 0 means the plan's number.
+	Producers int
+	// Tenant returns a record's tenant, for example from a header. It is required if the plan dedicates partitions to
+	// tenants.
 	Tenant func(r *kgo.Record) string
+	// OtherTopics places the records of topics that the plan does not name. It can be the partitioner of another plan.
+	// The default is that of franz-go.
+	OtherTopics kgo.Partitioner
+	// Logger gets a warning if the plan is not applied. The default is [slog.Default].
+	Logger *slog.Logger
 
-	// tenants maps the names of tenants with dedicated partitions to their indexes.
-	tenants map[string]int32
-
-	// canReroute, if set, reports whether a key may go to any available partition.
-	canReroute func(key []byte) bool
+	// Seed makes the decisions repeatable. 0 means a random seed, so that producers do not all choose alike.
+	Seed uint64
+	// Now returns the nanoseconds since the partitioner was created, and must be safe for concurrent use. The default
+	// reads the monotonic clock.
+	Now func() int64
 }
 
-// New returns a partitioner that uses the routers created by build, which must implement
-// [partition.KeyRouter]. The table lists the keys with special handling, such as hot keys. New
-// rejects duplicate and null keys.
+// Partitioner returns a partitioner for one client. It fails if the plan or the options are invalid.
 //
-// A router is created for each topic and partition count on first use. A
-// [partition.StatefulRouter] keeps its state when partitions are added. Records are never rerouted
-// away from a partition without a leader.
-func New(keys *partition.KeyTable, build partition.Builder, o Options) (kgo.Partitioner, error) {
-	index := make(map[string]int32, keys.Len())
-	for i := range keys.Len() {
-		key := keys.Key(i)
-		if key == nil {
-			return nil, errors.New("partitioner: the key table must not contain the null key")
-		}
-		if at, duplicate := index[string(key)]; duplicate {
-			return nil, fmt.Errorf("partitioner: key %q is listed twice, at indexes %d and %d", key, at, i)
-		}
-		index[string(key)] = int32(i)
+// The plan applies to its topic while that has the planned number of partitions. With any other number, all keys are
+// hashed as the plan's client hashes them, and a warning is logged once for that number. A record fails if that client
+// would reject its key.
+func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
+	if o.Producers < 0 {
+		return nil, fmt.Errorf("plan: Options.Producers is %d: want 1 or more, or 0 for the plan's number", o.Producers)
+	}
+	plan := *p
+	if p.Overflow != nil {
+		plan.Overflow = new(*p.Overflow)
+		plan.Overflow.Producers = cmp.Or(o.Producers, p.Overflow.Producers)
+	}
+	compiled, err := plan.compile(cmp.Or(o.Seed, rand.Uint64()))
+	if err != nil {
+		return nil, err
+	}
+	if compiled.tenants != nil && o.Tenant == nil {
+		return nil, errors.New("plan: Options.Tenant is required because some tenants have dedicated partitions")
+	}
+	if o.OtherTopics == nil {
+		o.OtherTopics = kgo.UniformBytesPartitioner(64<<10, true, true, nil)
 	}
 	if o.Now == nil {
 		start := time.Now()
 		o.Now = func() int64 { return int64(time.Since(start)) }
 	}
-	return &partitioner{Options: o, keys: keys, index: index, build: build}, nil
+	return &partitioner{
+		options:       o,
+		routing:       compiled,
+		topic:         p.Topic,
+		placesUnkeyed: p.Isolated != nil || p.Overflow != nil || compiled.tenants != nil,
+	}, nil
 }
 
-// A partitioner is immutable and shared by all topics.
+// A partitioner is shared by all topics of a client.
 type partitioner struct {
-	Options
-	keys  *partition.KeyTable
-	index map[string]int32 // position of each key in keys
-	build partition.Builder
+	options       Options
+	routing       *routing
+	topic         string
+	placesUnkeyed bool // The plan reserves partitions or counts their load, so no record may go just anywhere.
+	used          atomic.Bool
+	unusedWarning sync.Once
 }
 
+// ForTopic implements [kgo.Partitioner].
 func (p *partitioner) ForTopic(topic string) kgo.TopicPartitioner {
-	return &topicPartitioner{
-		partitioner: p,
-		topic:       topic,
-		routers:     make(map[int]partition.KeyRouter),
-		batch:       partition.Batch{Time: make([]int64, 1), Key: make([]int32, 1), Bytes: make([]int32, 1)},
-		slot:        make([]int32, 1),
+	if p.topic == "" || p.topic == topic {
+		p.used.Store(true)
+		return &topicPartitioner{
+			partitioner: p,
+			name:        topic,
+			planned:     p.routing.newPlacer(p.routing.planned, p.routing.partitions),
+			stock:       map[int]*placer{},
+			warned:      map[int]bool{},
+		}
 	}
+	if !p.used.Load() { // A plan is named after its input file by default, so its topic may be one that does not exist.
+		p.unusedWarning.Do(func() {
+			p.warn(`keyspread: the plan is for another topic, and is unused so far; if it is meant for this one, `+
+				`correct "topic" in its file`, "topic", topic, "planned", p.topic)
+		})
+	}
+	return p.options.OtherTopics.ForTopic(topic)
+}
+
+func (p *partitioner) warn(message string, args ...any) {
+	cmp.Or(p.options.Logger, slog.Default()).Warn(message, args...)
 }
 
 // A topicPartitioner holds one topic's routers. It needs no lock because kgo serializes calls.
 type topicPartitioner struct {
 	*partitioner
-	topic   string
-	routers map[int]partition.KeyRouter // one router per partition count; nil if it could not be built
-	last    partition.KeyRouter         // most recently built router
-	records int                         // number of records seen
-	batch   partition.Batch             // reusable single-record batch
-	slot    []int32
+	name    string
+	planned *placer
+	stock   map[int]*placer // by partition count
+	warned  map[int]bool    // by partition count
 }
 
-// RequiresConsistency implements [kgo.TopicPartitioner].
+// RequiresConsistency implements [kgo.TopicPartitioner]. If it reports false, kgo counts only the available partitions.
 func (t *topicPartitioner) RequiresConsistency(r *kgo.Record) bool {
-	return t.canReroute == nil || !t.canReroute(r.Key)
+	rule := t.routing.client.RuleOf(r.Key)
+	return t.placesUnkeyed || rule.Decides() || rule == partition.Refused
 }
 
-// Partition implements [kgo.TopicPartitioner]. It returns -1, which fails the record, if the
-// router cannot be built or the client rejects the key.
+// Partition implements [kgo.TopicPartitioner]. It returns -1, which fails the record, if the client rejects the key.
 func (t *topicPartitioner) Partition(r *kgo.Record, n int) int {
-	router, ok := t.routers[n]
-	if !ok {
-		var err error
-		if router, err = t.router(n); err != nil && t.OnError != nil {
-			t.OnError(t.topic, err)
-		}
-		if router != nil && t.last != nil {
-			partition.TransferState(t.last, router)
-		}
-		t.routers[n], t.last = router, router
+	if n != t.routing.partitions {
+		return t.fallBack(r, n)
 	}
-	if router == nil {
-		return -1
+	tenant := ""
+	if t.routing.tenants != nil {
+		tenant = t.options.Tenant(r)
 	}
-	b := &t.batch
-	b.First = t.records
-	t.records++
-	if t.RecordID != nil {
-		b.First = int(t.RecordID(r))
-	}
-	b.Time[0] = t.Now()
-	b.Bytes[0] = recordSize(r)
-	if t.tenants != nil {
-		tenant, known := t.tenants[t.Tenant(r)]
-		if !known {
-			tenant = -1
-		}
-		b.Tenant = append(b.Tenant[:0], tenant)
-	}
-	if r.Key != nil {
-		if k, known := t.index[string(r.Key)]; known {
-			b.Key[0] = k
-			router.Route(b, t.slot)
-			return int(t.slot[0])
-		}
-	}
-	return int(router.RouteKey(r.Key, b))
+	return t.planned.place(r.Key, tenant, recordSize(r), t.options.Now())
 }
 
-func (t *topicPartitioner) router(n int) (partition.KeyRouter, error) {
-	r, err := t.build(t.keys, n)
-	if err != nil {
-		return nil, fmt.Errorf("topic %q with %d partitions: %w", t.topic, n, err)
+// fallBack places a record as the plan's client does. It is not final, because metadata can be out of date for minutes
+// after partitions are added.
+func (t *topicPartitioner) fallBack(r *kgo.Record, n int) int {
+	if !t.warned[n] && t.RequiresConsistency(r) {
+		t.warned[n] = true
+		t.warn("keyspread: the plan is for another partition count, so keys are hashed until the counts match",
+			"topic", t.name, "partitions", n, "planned", t.routing.partitions)
 	}
-	keyRouter, ok := r.(partition.KeyRouter)
-	if !ok {
-		return nil, fmt.Errorf("topic %q: the router does not implement partition.KeyRouter", t.topic)
+	if t.stock[n] == nil {
+		t.stock[n] = t.routing.newPlacer(t.routing.stock, n)
 	}
-	if l := partition.LayoutOf(r, n); len(l) != 1 || l.Slots() != n {
-		return nil, fmt.Errorf("topic %q: the router needs %d topics with %d partitions, "+
-			"but a partitioner cannot change the topic", t.topic, len(l), l.Slots())
-	}
-	return keyRouter, nil
+	return t.stock[n].place(r.Key, "", recordSize(r), t.options.Now())
 }
 
 // recordSize approximates the bytes that a record adds to a producer batch.
@@ -164,19 +156,53 @@ func recordSize(r *kgo.Record) int32 {
 	return int32(min(n, 1<<30))
 }
 
-// Topics returns a partitioner that delegates to byTopic, or to fallback for unlisted topics.
-func Topics(byTopic map[string]kgo.Partitioner, fallback kgo.Partitioner) kgo.Partitioner {
-	return topics{byTopic, fallback}
+// A placer passes single records to a router.
+type placer struct {
+	routing *routing
+	router  partition.KeyRouter
+	batch   partition.Batch
+	slot    []int32
 }
 
-type topics struct {
-	byTopic  map[string]kgo.Partitioner
-	fallback kgo.Partitioner
-}
-
-func (t topics) ForTopic(topic string) kgo.TopicPartitioner {
-	if p, ok := t.byTopic[topic]; ok {
-		return p.ForTopic(topic)
+// newPlacer takes r.planned with the planned count, or r.stock with any count. [Plan.compile] has tried the first, and
+// with it the listed keys.
+func (r *routing) newPlacer(build partition.Builder, partitions int) *placer {
+	router, err := build(r.keys, partitions)
+	if err != nil {
+		panic(err)
 	}
-	return t.fallback.ForTopic(topic)
+	return &placer{
+		routing: r,
+		router:  router.(partition.KeyRouter),
+		batch:   partition.Batch{Time: make([]int64, 1), Key: make([]int32, 1), Bytes: make([]int32, 1)},
+		slot:    make([]int32, 1),
+	}
+}
+
+// place returns a record's partition, or -1 if the client rejects its key.
+func (p *placer) place(key []byte, tenant string, size int32, now int64) int {
+	b := &p.batch
+	b.Time[0] = now
+	b.Bytes[0] = size
+	if p.routing.tenants != nil {
+		index, dedicated := p.routing.tenants[tenant]
+		if !dedicated {
+			index = -1
+		}
+		b.Tenant = append(b.Tenant[:0], index)
+	}
+	if index, listed := p.routing.indexOf(key); listed {
+		b.Key[0] = index
+		p.router.Route(b, p.slot)
+	} else {
+		p.slot[0] = p.router.RouteKey(key, b)
+	}
+	b.First++
+	return int(p.slot[0])
+}
+
+// indexOf returns the index of a listed key. The null key differs from the empty key, and is never listed.
+func (r *routing) indexOf(key []byte) (int32, bool) {
+	index, listed := r.index[string(key)]
+	return index, listed && key != nil
 }

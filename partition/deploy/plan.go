@@ -3,14 +3,13 @@ package deploy
 import (
 	"bytes"
 	"cmp"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
@@ -20,30 +19,28 @@ import (
 // Schema identifies the format and version of [Plan] files.
 const Schema = "keyspread/plan/v1"
 
-// A Plan lists the keys and tenants of a topic that need special placement. It is stored as JSON:
+// A Plan says where the records of a topic go. It is stored as JSON:
 //
 //	{
 //	  "schema": "keyspread/plan/v1",
+//	  "topic": "orders",
 //	  "client": "java",
 //	  "partitions": 12,
-//	  "salted": [{"key": "user-8831", "salts": 8, "place": "placed", "choose": "random"}],
-//	  "isolated": {"keys": [{"key": "bot-1"}], "partitions": 2, "place": "round-robin"}
+//	  "table": [{"key": "user-8831", "partitions": [0, 5, 7]}, {"key": "bot-1", "partitions": [3]}]
 //	}
 //
-// A key that is both isolated and salted is split over the isolated partitions.
+// It has at most one of Table, Isolated, Overflow and Tenants with dedicated partitions.
 //
-// A routing table names the partitions of each key. It cannot be combined with other placements:
-//
-//	"table": [{"key": "user-8831", "partitions": [0, 5, 7]}, {"key": "bot-1", "partitions": [3]}]
+// A listed key is matched by its serialised bytes, so a partitioner needs no key encodings. These are in "keyHex",
+// unless the encoding is raw and they are the text in "key". See [KeyOf].
 type Plan struct {
 	Schema      string        `json:"schema"`
+	Topic       string        `json:"topic,omitempty"`       // if empty, the plan applies to all topics
 	Client      string        `json:"client"`                // Kafka client preset for unlisted keys
 	KeyEncoding string        `json:"keyEncoding,omitempty"` // defaults to raw
 	Partitions  int           `json:"partitions"`            // planned partition count
 	Table       []Route       `json:"table,omitempty"`
-	Salted      []SaltedKey   `json:"salted,omitempty"`
 	Isolated    *IsolatedKeys `json:"isolated,omitempty"`
-	TwoChoices  *TwoChoices   `json:"twoChoices,omitempty"`
 	Overflow    *Overflow     `json:"overflow,omitempty"`
 
 	Tenants map[string]TenantPlan `json:"tenants,omitempty"`
@@ -51,54 +48,47 @@ type Plan struct {
 	QuotaBy string                `json:"quotaBy,omitempty"`      // quota unit: records or bytes
 }
 
-// A SaltedKey is a hot key that is split over several partitions. See [salting.Salted].
-type SaltedKey struct {
-	partition.KeyText
-	Salts  int    `json:"salts"`            // 1 to 65536
-	Place  string `json:"place,omitempty"`  // hashed (default) or placed
-	Choose string `json:"choose,omitempty"` // random (default), round-robin or record
-}
-
-// IsolatedKeys lists hot keys that use reserved partitions. See [salting.Isolated].
+// IsolatedKeys lists hot keys that get the last partitions of the topic, in turn. Other keys are hashed over the rest.
+// See [salting.Isolated].
 type IsolatedKeys struct {
 	Keys       []partition.KeyText `json:"keys"`
-	Partitions int                 `json:"partitions"`      // number of partitions reserved at the end of the topic
-	Place      string              `json:"place,omitempty"` // hashed (default) or round-robin
+	Partitions int                 `json:"partitions"` // number of reserved partitions
 }
 
-// TwoChoices gives every key a second candidate partition. See [salting.TwoChoices].
-type TwoChoices struct {
-	Seed uint64 `json:"seed"` // seed of the second hash, shared by all producers
+// KeyOf returns the form in which a plan lists a serialised key, which must not be null.
+func KeyOf(serialised []byte, e partition.KeyEncoding) partition.KeyText {
+	key := partition.TextOf(e.Text(serialised))
+	if e != partition.Raw {
+		key.KeyHex = hex.EncodeToString(serialised)
+	}
+	return key
 }
 
-// Load reads and validates a plan file.
+// Load reads and validates a plan file. An unknown field is an error, except at the top level of a file from
+// "keyspread plan", which also explains itself there.
 func Load(r io.Reader) (*Plan, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
-	var head struct {
-		Schema string `json:"schema"`
-	}
-	if err := json.Unmarshal(text, &head); err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
-	}
-	if head.Schema != Schema {
-		return nil, wrongSchema(head.Schema)
-	}
 	var file struct {
-		Plan
-		advice
+		Schema string
+		Plans  []proposal
 	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&file); err != nil {
+	if err := json.Unmarshal(text, &file); err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
-	p := &file.Plan
-	if p.Partitions == 0 && file.Plans != nil {
-		return nil, errors.New("plan: the file has no placement: either no plan is feasible (see plans[0].obstacle), " +
-			"or the hot keys are redacted and the plan must be made from real keys")
+	if file.Schema != Schema {
+		return nil, wrongSchema(file.Schema)
+	}
+	p := new(Plan)
+	if len(file.Plans) == 0 {
+		err = decodeStrictly(text, p)
+	} else {
+		err = p.decodeAdvice(text, file.Plans[0])
+	}
+	if err != nil {
+		return nil, fmt.Errorf("plan: %w", err)
 	}
 	if err := p.Check(); err != nil {
 		return nil, err
@@ -106,14 +96,46 @@ func Load(r io.Reader) (*Plan, error) {
 	return p, nil
 }
 
-// advice lists the explanatory fields that "keyspread plan" also writes, so that strict decoding
-// accepts them.
-type advice struct {
-	Topic, Input, Basis, Contract, Findings                    json.RawMessage
-	Steps, Undo, Groups                                        json.RawMessage
-	Parameters, Need, Plans, Counts, Today, Margin             json.RawMessage
-	OversizedKey, Window, Skew, Brokers                        json.RawMessage
-	AssumedKeys, UnkeyedShare, AssumedRecordBytes, IgnoresKeys json.RawMessage
+func decodeStrictly(text []byte, p *Plan) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	return decoder.Decode(p)
+}
+
+// A proposal is one of the remedies in a file from "keyspread plan".
+type proposal struct {
+	Choice   string
+	Feasible bool
+}
+
+// decodeAdvice reads the routing in a file from "keyspread plan". The other fields change between releases, and must
+// not stop a producer. So it is the recommendation that tells whether the name of a routing section is misspelt.
+func (p *Plan) decodeAdvice(text []byte, best proposal) error {
+	var routing struct {
+		Schema, Topic, Client, KeyEncoding, Partitions            json.RawMessage
+		Table, Isolated, Overflow, Tenants, OtherTenants, QuotaBy json.RawMessage
+	}
+	if err := json.Unmarshal(text, &routing); err != nil {
+		return err
+	}
+	text, err := json.Marshal(routing)
+	if err != nil {
+		return err
+	}
+	if err := decodeStrictly(text, p); err != nil {
+		return err
+	}
+	needsRouting := slices.Contains([]string{"pinned", "salted", "overflow", "per-tenant"}, best.Choice)
+	switch {
+	case !best.Feasible:
+		return errors.New("no plan is feasible: see plans[0].obstacle")
+	case routing.Partitions == nil:
+		return errors.New("the file has no partitions: if its keys are redacted, plan again with the real keys")
+	case needsRouting && !p.Routes() && p.Others == nil:
+		return fmt.Errorf("the choice is %s, but the file has no table, isolated, overflow or tenants: "+
+			"check their spelling", best.Choice)
+	}
+	return nil
 }
 
 func wrongSchema(schema string) error {
@@ -128,204 +150,129 @@ func wrongSchema(schema string) error {
 
 // Check returns an error for the first invalid field.
 func (p *Plan) Check() error {
-	_, _, err := p.Builder(0)
+	_, err := p.compile(0)
 	return err
 }
 
-// Partitioner returns a partitioner that implements the plan. Records that the client does not
-// hash may go to any available partition, unless the plan reserves partitions or counts their load.
-func (p *Plan) Partitioner(o Options) (kgo.Partitioner, error) {
-	keys, build, err := p.Builder(o.Seed)
+// Routes reports whether the plan sends any record elsewhere than its client does.
+func (p *Plan) Routes() bool { return p.sections() > 0 }
+
+// sections returns the number of the plan's sections that route records.
+func (p *Plan) sections() (n int) {
+	for _, present := range []bool{len(p.Table) > 0, p.Isolated != nil, p.Overflow != nil, p.dedicatedTenants() != nil} {
+		if present {
+			n++
+		}
+	}
+	return n
+}
+
+// A routing is a valid plan in the form that routers need. It is not changed after [Plan.compile].
+type routing struct {
+	partitions int
+	client     *partition.Client // adapted to the encoding
+	encoding   partition.KeyEncoding
+	keys       *partition.KeyTable // the listed keys, in the plan's order
+	index      map[string]int32    // position of each key in keys
+	tenants    map[string]int32    // index of each tenant with dedicated partitions
+	stock      partition.Builder   // places records as the client does
+	planned    partition.Builder
+}
+
+// compile validates the plan. The seed selects the producer's random choices.
+func (p *Plan) compile(seed uint64) (*routing, error) {
+	if p.Schema != Schema {
+		return nil, wrongSchema(p.Schema)
+	}
+	r, err := p.hashing(seed)
+	if err != nil {
+		return nil, fmt.Errorf("plan: %w", err)
+	}
+	if err := p.checkTenants(); err != nil {
+		return nil, err
+	}
+	switch {
+	case p.sections() > 1:
+		err = errors.New("table, isolated, overflow and dedicated tenant partitions cannot be combined: keep one")
+	case len(p.Table) > 0:
+		err = r.addTable(p.Table, seed)
+	case p.Isolated != nil:
+		err = r.isolate(p.Isolated)
+	case p.Overflow != nil:
+		r.planned = p.Overflow.router(seed).Builder(r.stock)
+	case p.dedicatedTenants() != nil:
+		r.dedicate(p)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("plan: %w", err)
+	}
+	if _, err := r.planned(r.keys, p.Partitions); err != nil {
+		return nil, fmt.Errorf("plan: %w", err)
+	}
+	return r, nil
+}
+
+// hashing returns the routing of the plan's client alone.
+func (p *Plan) hashing(seed uint64) (*routing, error) {
+	client, err := partition.Lookup(p.Client)
 	if err != nil {
 		return nil, err
 	}
-	if names := p.dedicatedTenants(); names != nil {
-		if o.Tenant == nil {
-			return nil, errors.New("plan: Options.Tenant is required because some tenants have dedicated partitions")
-		}
-		o.tenants = make(map[string]int32, len(names))
-		for i, name := range names {
-			o.tenants[name] = int32(i)
-		}
-	} else if p.Isolated == nil && !p.countsLoad() {
-		c, _ := partition.Lookup(p.Client) // validated by Builder
-		o.canReroute = func(key []byte) bool {
-			rule := c.RuleOf(key)
-			return !rule.Decides() && rule != partition.Refused
-		}
-	}
-	return New(keys, build, o)
-}
-
-// Builder returns a table of the plan's keys and a Builder for its router, using the given random
-// seed.
-func (p *Plan) Builder(seed uint64) (*partition.KeyTable, partition.Builder, error) {
-	if p.Schema != Schema {
-		return nil, nil, wrongSchema(p.Schema)
-	}
-	c, err := partition.Lookup(p.Client)
-	if err != nil {
-		return nil, nil, fmt.Errorf("plan: %w", err)
-	}
-	if c.System != "Kafka" {
-		return nil, nil, fmt.Errorf("plan: client %s is for %s, but plans support only Kafka", c.Name, c.System)
+	if client.System != "Kafka" {
+		return nil, fmt.Errorf("client %q is for %s, but plans support only Kafka", client.Name, client.System)
 	}
 	encoding, err := partition.ParseKeyEncoding(cmp.Or(p.KeyEncoding, "raw"))
 	if err != nil {
-		return nil, nil, fmt.Errorf("plan: %w", err)
+		return nil, err
 	}
-	if err := c.Allows(p.Partitions); err != nil {
-		return nil, nil, fmt.Errorf("plan: %w", err)
+	if err := client.Allows(p.Partitions); err != nil {
+		return nil, err
 	}
-	c = c.ForEncoding(encoding)
-	unkeyed := partition.DefaultUnkeyed(c)
+	client = client.ForEncoding(encoding)
+	unkeyed := partition.DefaultUnkeyed(client)
 	unkeyed.Seed = seed
-	build := partition.NewMapping(c, unkeyed)
-	if p.TwoChoices != nil {
-		build = salting.TwoChoices{Client: c, Unkeyed: unkeyed, Seed: p.TwoChoices.Seed}.Builder()
-	}
-	if build, err = p.overflow(seed, build); err != nil {
-		return nil, nil, err
-	}
-	keys := &namedKeys{client: c, encoding: encoding, index: make(map[string]int32), table: new(partition.KeyTable)}
-	if build, err = p.table(keys, seed, build); err != nil {
-		return nil, nil, err
-	}
-	isolated, err := p.isolated(keys) // Round robin follows key indexes, so add these keys first.
-	if err != nil {
-		return nil, nil, err
-	}
-	if build, err = p.salted(keys, seed, build); err != nil {
-		return nil, nil, err
-	}
-	if p.Isolated != nil {
-		build = isolated.Builder(build)
-	}
-	if err := p.checkTenants(); err != nil {
-		return nil, nil, err
-	}
-	build = p.dedicate(build)
-	if _, err := build(keys.table, p.Partitions); err != nil {
-		return nil, nil, fmt.Errorf("plan: %w", err)
-	}
-	return keys.table, build, nil
+	stock := partition.NewMapping(client, unkeyed)
+	return &routing{
+		partitions: p.Partitions, client: client, encoding: encoding,
+		keys: new(partition.KeyTable), index: map[string]int32{}, stock: stock, planned: stock,
+	}, nil
 }
 
-// salted adds the plan's salting to build, with one wrapper per group of keys with equal settings.
-func (p *Plan) salted(keys *namedKeys, seed uint64, build partition.Builder) (partition.Builder, error) {
-	var configs []salting.Salted
-	hot := make(map[int][]int32)
-	seen := make(map[int32]bool)
-	for i, s := range p.Salted {
-		where := fmt.Sprintf("plan: salted[%d]", i)
-		k, err := keys.add(s.KeyText)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", where, err)
-		}
-		if seen[k] {
-			return nil, fmt.Errorf("%s: key %q is salted twice", where, keys.table.Key(int(k)))
-		}
-		seen[k] = true
-		if s.Salts < 1 || s.Salts > salting.MaxSalts {
-			return nil, fmt.Errorf("%s: %d salts: want 1 to %d", where, s.Salts, salting.MaxSalts)
-		}
-		config := salting.Salted{Salts: s.Salts, Seed: seed, Encoding: keys.encoding}
-		switch s.Place {
-		case "", "hashed":
-		case "placed":
-			config.Place = salting.Placed
-		default:
-			return nil, fmt.Errorf("%s: place %q: want hashed or placed", where, s.Place)
-		}
-		switch s.Choose {
-		case "", "random":
-		case "round-robin":
-			config.Choose = salting.ByRoundRobin
-		case "record":
-			config.Choose = salting.ByRecord
-		default:
-			return nil, fmt.Errorf("%s: choose %q: want random, round-robin or record", where, s.Choose)
-		}
-		at := slices.Index(configs, config)
-		if at < 0 {
-			at = len(configs)
-			configs = append(configs, config)
-		}
-		hot[at] = append(hot[at], k)
+func (r *routing) isolate(section *IsolatedKeys) error {
+	if len(section.Keys) == 0 {
+		return errors.New("isolated: the key list is empty")
 	}
-	for i, config := range configs {
-		config.Hot = hotkeys.List(hot[i]...)
-		build = config.Builder(build)
+	hot := make([]int32, len(section.Keys))
+	for i, key := range section.Keys {
+		if err := r.addKey(key); err != nil {
+			return fmt.Errorf("isolated.keys[%d]: %w", i, err)
+		}
+		hot[i] = int32(i)
 	}
-	return build, nil
+	isolated := salting.Isolated{Hot: hotkeys.List(hot...), Partitions: section.Partitions, RoundRobin: true}
+	r.planned = isolated.Builder(r.stock)
+	return nil
 }
 
-func (p *Plan) isolated(keys *namedKeys) (isolated salting.Isolated, err error) {
-	if p.Isolated == nil {
-		return isolated, nil
-	}
-	const where = "plan: isolated"
-	isolated.Partitions = p.Isolated.Partitions
-	var hot []int32
-	for i, text := range p.Isolated.Keys {
-		k, err := keys.add(text)
-		if err != nil {
-			return isolated, fmt.Errorf("%s.keys[%d]: %w", where, i, err)
-		}
-		if int(k) < i { // The key was added earlier, or its index would be i.
-			return isolated, fmt.Errorf("%s.keys[%d]: key %q is isolated twice", where, i, keys.table.Key(int(k)))
-		}
-		hot = append(hot, k)
-	}
-	if len(hot) == 0 {
-		return isolated, fmt.Errorf("%s: the key list is empty", where)
-	}
-	switch p.Isolated.Place {
-	case "", "hashed":
-	case "round-robin":
-		isolated.RoundRobin = true
-	default:
-		return isolated, fmt.Errorf("%s: place %q: want hashed or round-robin", where, p.Isolated.Place)
-	}
-	isolated.Hot = hotkeys.List(hot...)
-	return isolated, nil
-}
-
-// namedKeys collects the keys listed in a plan.
-type namedKeys struct {
-	client   *partition.Client
-	encoding partition.KeyEncoding
-	index    map[string]int32
-	table    *partition.KeyTable
-}
-
-// add returns the index of a key, adding it to the table if necessary.
-func (n *namedKeys) add(text partition.KeyText) (int32, error) {
-	b, err := text.Bytes()
+// addKey gives a listed key the next index.
+func (r *routing) addKey(listed partition.KeyText) error {
+	key, err := listed.Bytes()
 	if err != nil {
-		return 0, err
+		return err
 	}
-	if b == nil {
-		return 0, errors.New("the null key cannot be salted or isolated, or be listed in a table")
+	if key == nil {
+		return errors.New("the null key cannot be listed")
 	}
-	if _, needed := n.encoding.Schema(); needed {
-		return 0, fmt.Errorf("keyEncoding %v needs a schema, which plans do not store: "+
-			"use hex with serialised keys, or avro-string:ID if the key is a plain string", n.encoding)
+	if r.encoding != partition.Raw && listed.KeyHex == "" && len(key) > 0 {
+		return fmt.Errorf("key %q needs keyHex, its serialised bytes in hexadecimal, because keyEncoding is not raw", key)
 	}
-	key, err := n.encoding.AppendKey(nil, string(b))
-	if err != nil {
-		return 0, fmt.Errorf("key %q is not a valid %s: %w", b, n.encoding, err)
+	if _, known := r.index[string(key)]; known {
+		return fmt.Errorf("key %q is listed twice", key)
 	}
-	if k, known := n.index[string(key)]; known {
-		return k, nil
+	if why := r.client.UnplacedReason(key); why != "" {
+		return fmt.Errorf("client %s does not hash key %q: %s", r.client.Name, key, why)
 	}
-	if why := n.client.UnplacedReason(key); why != "" {
-		return 0, fmt.Errorf("client %s does not hash key %q: %s", n.client.Name, b, why)
-	}
-	k, err := n.table.Add(key, 0, 0, 0)
-	if err != nil {
-		return 0, err
-	}
-	n.index[string(key)] = int32(k)
-	return int32(k), nil
+	i, err := r.keys.Add(key, 0, 0, 0)
+	r.index[string(key)] = int32(i)
+	return err
 }

@@ -4,175 +4,188 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
 
-func TestPlanRoundTrip(t *testing.T) {
-	plan, err := deploy.Load(strings.NewReader(fmt.Sprintf(planText, "java")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := json.Marshal(plan)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again, err := deploy.Load(bytes.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !reflect.DeepEqual(plan, again) {
-		t.Errorf("%+v is read back as %+v", plan, again)
-	}
-	if len(plan.Salted) != 2 || *plan.Salted[1].Key != "bot-1" || plan.Salted[1].Salts != 3 || len(plan.Isolated.Keys) != 3 {
-		t.Errorf("read %s", text)
-	}
-}
+const (
+	tableField = `"table":[{"key":"bot","partitions":[2,5,9]},{"key":"vip","partitions":[0,7]},` +
+		`{"key":"Zürich","partitions":[9],"saltedKeys":["Zürich#1"]},{"key":"","partitions":[4]},` +
+		`{"key":"?","keyHex":"FF00","partitions":[3]}]`
+	isolatedField = `"isolated":{"keys":[{"key":"vip"},{"key":"bot"},{"key":"Zürich"}],"partitions":2}`
+	overflowField = `"overflow":{"keyRate":10,"partitionRate":200,"decaySeconds":1.5,"producers":2}`
+	int64Fields   = `"keyEncoding":"int64","table":[{"key":"8831","keyHex":"000000000000227f","partitions":[10,11]}]`
+)
 
-func TestPlanEncodings(t *testing.T) {
-	plan := `{"schema":"keyspread/plan/v1","client":"java","keyEncoding":"int64","partitions":12,
-		"isolated":{"keys":[{"key":"8831"}],"partitions":1}}`
-	p, err := deploy.Load(strings.NewReader(plan))
-	if err != nil {
-		t.Fatal(err)
-	}
-	partitioner, err := p.Partitioner(deploy.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	tp := partitioner.ForTopic("t")
-	if got := tp.Partition(&kgo.Record{Key: []byte{0, 0, 0, 0, 0, 0, 0x22, 0x7f}}, 12); got != 11 {
-		t.Errorf("the long 8831 is on %d, want 11", got)
-	}
-	if got := tp.Partition(&kgo.Record{Key: []byte("8831")}, 12); got == 11 {
-		t.Error("the string 8831 was isolated, want only the long")
-	}
-	hex := strings.Replace(plan, `{"key":"8831"}`, `{"key":"?","keyHex":"ff00"}`, 1)
-	hex = strings.Replace(hex, `"int64"`, `"raw"`, 1)
-	if p, err = deploy.Load(strings.NewReader(hex)); err != nil {
-		t.Fatal(err)
-	}
-	if partitioner, err = p.Partitioner(deploy.Options{}); err != nil {
-		t.Fatal(err)
-	}
-	if got := partitioner.ForTopic("t").Partition(&kgo.Record{Key: []byte{0xff, 0}}, 12); got != 11 {
-		t.Errorf("the key ff00 is on %d, want 11", got)
-	}
-}
-
-// TestPlanIsolatesInTurn checks that isolated keys are assigned in file order, even if they are
-// also salted.
-func TestPlanIsolatesInTurn(t *testing.T) {
-	p, err := deploy.Load(strings.NewReader(`{"schema":"keyspread/plan/v1","client":"java","partitions":6,
-		"salted":[{"key":"c","salts":2}],
-		"isolated":{"keys":[{"key":"a"},{"key":"b"},{"key":"c"}],"partitions":2,"place":"round-robin"}}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	partitioner, err := p.Partitioner(deploy.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	tp := partitioner.ForTopic("t")
-	for i, key := range []string{"a", "b", "c"} {
-		if got := tp.Partition(&kgo.Record{Key: []byte(key)}, 6); got != 4+i%2 {
-			t.Errorf("%s is on %d, want %d", key, got, 4+i%2)
-		}
-	}
-}
-
-func TestPlanErrors(t *testing.T) {
-	for want, plan := range map[string]string{
-		"plan: missing schema":                                         `{}`,
-		`schema "keyspread/plan/v2" is an unsupported version`:         `{"schema":"keyspread/plan/v2"}`,
-		`schema "keyspread/result/v1" is not a plan`:                   `{"schema":"keyspread/result/v1"}`,
-		`unknown field "salt"`:                                         `{"schema":"keyspread/plan/v1","salt":[]}`,
-		"plan: unexpected end of JSON input":                           `{"schema":`,
-		"invalid character 'x' after top-level value":                  `{"schema":"keyspread/plan/v1"} x`,
-		`plan: unknown client "jav"`:                                   planWith(`"client":"jav"`),
-		"client flink is for Flink":                                    planWith(`"client":"flink"`),
-		`plan: unknown key encoding "int"`:                             planWith(`"keyEncoding":"int"`),
-		"partition count 0 is out of range":                            planWith(`"partitions":0`),
-		"salted[0]: 0 salts: want 1 to 65536":                          planWith(`"salted":[{"key":"a"}]`),
-		`salted[1]: key "a" is salted twice`:                           planWith(`"salted":[{"key":"a","salts":2},{"key":"a","salts":2}]`),
-		`salted[0]: place "here": want hashed or placed`:               planWith(`"salted":[{"key":"a","salts":2,"place":"here"}]`),
-		`salted[0]: choose "best": want random, round-robin or record`: planWith(`"salted":[{"key":"a","salts":2,"choose":"best"}]`),
-		"salted[0]: the null key cannot be salted":                     planWith(`"salted":[{"salts":2}]`),
-		`salted[0]: key "a" is not a valid int64`:                      planWith(`"keyEncoding":"int64","salted":[{"key":"a","salts":2}]`),
-		`key "5" in encoding int64`:                                    planWith(`"keyEncoding":"int64","salted":[{"key":"5","salts":2}]`),
-		`client kafka-go does not hash key "a"`:                        planWith(`"client":"kafka-go","salted":[{"key":"a","salts":2}]`),
-		"isolated: the key list is empty":                              planWith(`"isolated":{"keys":[],"partitions":2}`),
-		`isolated.keys[1]: key "a" is isolated twice`:                  planWith(`"isolated":{"keys":[{"key":"a"},{"key":"a"}],"partitions":2}`),
-		"isolated: 12 of 12 partitions for hot keys leave none":        planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`),
-		"isolated: 0 partitions for hot keys":                          planWith(`"isolated":{"keys":[{"key":"a"}]}`),
-		`isolated: place "placed": want hashed or round-robin`:         planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":2,"place":"placed"}`),
-		`isolated.keys[0]: keyHex "f": encoding/hex: odd length hex`:   planWith(`"isolated":{"keys":[{"keyHex":"f"}],"partitions":2}`),
-	} {
-		if _, err := deploy.Load(strings.NewReader(plan)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s\n\terror %v\n\twant  %s", plan, err, want)
-		}
-	}
-}
-
-// planWith returns a minimal plan with the given fields added or replaced.
+// planWith returns a plan for Java and 12 partitions, with the given fields added or replaced.
 func planWith(fields string) string {
-	plan := `{"schema":"keyspread/plan/v1"`
-	for _, usual := range []string{`"client":"java"`, `"partitions":12`} {
-		if name, _, _ := strings.Cut(usual, ":"); !strings.Contains(fields, name+":") || name == `"partitions"` && !strings.HasPrefix(fields, name) {
-			plan += "," + usual
-		}
+	plan := map[string]any{"schema": deploy.Schema, "client": "java", "partitions": 12}
+	decoder := json.NewDecoder(strings.NewReader("{" + fields + "}"))
+	decoder.UseNumber()
+	if err := decoder.Decode(&plan); err != nil {
+		panic(err)
 	}
-	return plan + "," + fields + "}"
+	text, _ := json.Marshal(plan)
+	return string(text)
+}
+
+// advice returns the fields with which "keyspread plan" explains a choice.
+func advice(choice string) string {
+	return fmt.Sprintf(`"plans":[{"choice":%q,"feasible":true}],"aFutureField":[{"a":1}]`, choice)
+}
+
+// Both Go and Java must accept these plans.
+var validPlans = []string{
+	planWith(`"table":[],"isolated":null,"topic":null`),
+	planWith(tableField),
+	planWith(isolatedField),
+	planWith(overflowField),
+	planWith(int64Fields),
+	planWith(`"keyEncoding":"protobuf:7:shop.Order"`),
+	planWith(`"Overflow":{"keyrate":1e3,"decaySeconds":1}`),
+	planWith(advice("threads")),
+	planWith(advice("salted") + "," + tableField),
+}
+
+// Both Go and Java must reject these plans, with a message that matches the pattern.
+var invalidPlans = map[string]string{
+	``:                                     `unexpected end|schema ""`,
+	`[]`:                                   `cannot unmarshal array|want an object`,
+	`{}`:                                   `schema.*want "keyspread/plan/v1"`,
+	`{"schema":`:                           `unexpected end|End of input`,
+	`{schema:"keyspread/plan/v1"}`:         `invalid character|malformed JSON`,
+	planWith(``) + ` x`:                    `invalid character|malformed JSON`,
+	`{"schema":"keyspread/plan/v2"}`:       `schema "keyspread/plan/v2" is`,
+	`{"schema":"keyspread/result/v1"}`:     `schema "keyspread/result/v1" is not`,
+	planWith(`"tabel":[]`):                 `unknown field "tabel"`,
+	planWith(`"topic":1`):                  `topic`,
+	planWith(`"client":"jav"`):             `client "jav"`,
+	planWith(`"client":"flink"`):           `client "flink"`,
+	planWith(`"keyEncoding":"int"`):        `unknown key encoding "int"`,
+	planWith(`"partitions":0`):             `partition count 0 is out of range`,
+	planWith(`"partitions":"12"`):          `partitions`,
+	planWith(`"partitions":12.5`):          `partitions`,
+	planWith(`"partitions":4294967308`):    `4294967308`,
+	planWith(`"tenants":{"t":{"rate":1}}`): `tenant`,
+
+	`{"schema":"keyspread/plan/v1","plans":[{"feasible":false}]}`: `no plan is feasible`,
+	`{"schema":"keyspread/plan/v1","plans":[{"feasible":true}]}`:  `keys are redacted`,
+	planWith(advice("pinned") + `,"tabel":[]`):                    `the choice is pinned, but the file has no table`,
+	planWith(advice("overflow") + `,"overflow":{"rate":1}`):       `unknown field "rate"`,
+
+	planWith(tableField + "," + isolatedField):    `cannot be combined`,
+	planWith(tableField + "," + overflowField):    `cannot be combined`,
+	planWith(isolatedField + "," + overflowField): `cannot be combined`,
+
+	planWith(`"table":{}`):                                                   `table`,
+	planWith(`"table":[{"key":"a"}]`):                                        `table\[0\]: the partition list is empty`,
+	planWith(`"table":[{"key":"a","partition":1}]`):                          `unknown field "partition"`,
+	planWith(`"table":[{"key":1,"partitions":[1]}]`):                         `table.*key`,
+	planWith(`"table":[{"key":"a","partitions":[12]}]`):                      `table\[0\]: partition 12 is out of range`,
+	planWith(`"table":[{"key":"a","partitions":[-1]}]`):                      `table\[0\]: partition -1 is out of range`,
+	planWith(`"table":[{"key":null,"partitions":[1]}]`):                      `table\[0\]: the null key`,
+	planWith(`"table":[{"keyHex":"f","partitions":[1]}]`):                    `table\[0\]: keyHex "f"`,
+	planWith(`"table":[{"keyHex":"-1","partitions":[1]}]`):                   `table\[0\]: keyHex "-1"`,
+	planWith(`"table":[{"key":"a","partitions":[1,2],"saltedKeys":["a"]}]`):  `one per partition`,
+	planWith(`"keyEncoding":"int64","table":[{"key":"5","partitions":[1]}]`): `key "5" needs keyHex`,
+
+	planWith(`"isolated":{"keys":[],"partitions":2}`):                            `isolated: the key list is empty`,
+	planWith(`"isolated":{"keys":[{"key":"a"}]}`):                                `isolated: 0 .*partitions for hot keys`,
+	planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":12}`):                `isolated: 12 of 12 partitions`,
+	planWith(`"isolated":{"keys":[{"key":"a"}],"partitions":1,"place":"x"}`):     `unknown field "place"`,
+	planWith(`"isolated":{"keys":[{"key":"a","salts":2}],"partitions":1}`):       `unknown field "salts"`,
+	planWith(`"isolated":{"keys":[{"key":"a"},{"keyHex":"61"}],"partitions":2}`): `isolated.keys\[1\]: key .* twice`,
+
+	planWith(`"overflow":{}`):                                                `overflow: key rate 0`,
+	planWith(`"overflow":{"keyRate":1e16,"decaySeconds":1}`):                 `overflow: key rate 1`,
+	planWith(`"overflow":{"keyRate":1}`):                                     `overflow: decay 0`,
+	planWith(`"overflow":{"keyRate":1,"decaySeconds":1e300}`):                `from a millisecond to a year`,
+	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"partitionRate":-1}`): `overflow: partition rate -1`,
+	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"producers":-1}`):     `overflow: -1 producers`,
+	planWith(`"overflow":{"keyRate":1,"decaySeconds":1,"byBytes":"true"}`):   `overflow.byBytes`,
+}
+
+func TestValidPlans(t *testing.T) {
+	for _, text := range validPlans {
+		plan, err := deploy.Load(strings.NewReader(text))
+		assert.NilError(t, err, text)
+		saved, err := json.Marshal(plan)
+		assert.NilError(t, err)
+		again, err := deploy.Load(bytes.NewReader(saved))
+		assert.NilError(t, err)
+		savedAgain, err := json.Marshal(again)
+		assert.NilError(t, err)
+		assert.Equal(t, string(savedAgain), string(saved))
+	}
+}
+
+func TestInvalidPlans(t *testing.T) {
+	for text, want := range invalidPlans {
+		_, err := deploy.Load(strings.NewReader(text))
+		assert.Check(t, cmp.Regexp(want, fmt.Sprint(err)), text)
+		assert.Check(t, err != nil, text)
+	}
+	_, err := deploy.Load(strings.NewReader(planWith(`"client":"kafka-go",` + tableField)))
+	assert.ErrorContains(t, err, `client kafka-go does not hash key "bot"`)
+}
+
+func TestKeysAreMatchedAsSerialised(t *testing.T) {
+	for _, c := range []struct{ encoding, text, serialised string }{
+		{"raw", "Zürich", "Zürich"},
+		{"raw", "\uFFFD", "\xff"},
+		{"int64", "8831", "\x00\x00\x00\x00\x00\x00\x22\x7f"},
+		{"json", "bot", `"bot"`},
+		{"hex", "00ff", "\x00\xff"},
+		{"avro-string:7", "bot", "\x00\x00\x00\x00\x07\x06bot"},
+	} {
+		encoding, err := partition.ParseKeyEncoding(c.encoding)
+		assert.NilError(t, err)
+		key := deploy.KeyOf([]byte(c.serialised), encoding)
+		assert.Equal(t, *key.Key, c.text)
+		listed, err := json.Marshal(key)
+		assert.NilError(t, err)
+		plan := planWith(fmt.Sprintf(`"keyEncoding":%q,"isolated":{"keys":[%s],"partitions":1}`, c.encoding, listed))
+		topic := ordersOf(t, plan, deploy.Options{})
+		assert.Equal(t, topic.Partition(&kgo.Record{Key: []byte(c.serialised)}, 12), 11, c)
+		assert.Equal(t, topic.Partition(&kgo.Record{Key: []byte(c.text)}, 12) == 11, c.text == c.serialised, c)
+	}
+}
+
+func TestKeysAreIsolatedInTurn(t *testing.T) {
+	topic := ordersOf(t, planWith(isolatedField), deploy.Options{})
+	for key, want := range map[string]int{"vip": 10, "bot": 11, "Zürich": 10} {
+		assert.Equal(t, topic.Partition(&kgo.Record{Key: []byte(key)}, 12), want, key)
+	}
 }
 
 // FuzzLoad checks that every plan that loads can partition records.
 func FuzzLoad(f *testing.F) {
-	f.Add(fmt.Sprintf(planText, "java"))
-	f.Add(fmt.Sprintf(planText, "librdkafka"))
-	f.Add(planWith(`"twoChoices":{"seed":3},"salted":[{"key":"a","keyHex":"ff","salts":2,"choose":"record"}]`))
+	for _, text := range validPlans {
+		f.Add(text)
+	}
+	f.Add(tenantPlan)
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := deploy.Load(strings.NewReader(text))
-		if err != nil || p.Partitions > 1e6 { // two choices allocates a counter per partition
+		if err != nil || p.Partitions > 1e6 { // Overflow allocates a counter per partition.
 			return
 		}
-		partitioner, err := p.Partitioner(deploy.Options{OnError: func(_ string, err error) { t.Fatal(err) }})
-		if err != nil {
-			t.Fatal(err)
-		}
-		tp := partitioner.ForTopic("t")
-		for _, s := range p.Salted {
-			b, _ := s.Bytes()
-			if got := tp.Partition(&kgo.Record{Key: b}, p.Partitions); got < -1 || got >= p.Partitions {
-				t.Fatalf("key %q is on %d of %d", b, got, p.Partitions)
+		partitioner, err := p.Partitioner(deploy.Options{
+			Seed: 1, Logger: discard, Tenant: func(*kgo.Record) string { return "acme" },
+		})
+		assert.NilError(t, err)
+		topic := partitioner.ForTopic(p.Topic)
+		for _, n := range []int{p.Partitions, 1} {
+			for _, key := range [][]byte{nil, {}, []byte("bot")} {
+				got := topic.Partition(&kgo.Record{Key: key}, n)
+				assert.Assert(t, got >= -1 && got < n, "key %q is on %d of %d", key, got, n)
 			}
 		}
 	})
-}
-
-// TestJump checks plans with consistent hashing, before and after adding a partition.
-func TestJump(t *testing.T) {
-	const name = "jump"
-	c := client(t, name)
-	plan, err := deploy.Load(strings.NewReader(fmt.Sprintf(`{"schema":"keyspread/plan/v1","client":%q,"partitions":12}`, name)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := plan.Partitioner(deploy.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	topic := p.ForTopic("orders")
-	for _, n := range []int{12, 13} {
-		for i := range 200 {
-			key := fmt.Appendf(nil, "user-%d", i)
-			if got, want := topic.Partition(&kgo.Record{Key: key}, n), int(c.Place(key, n)); got != want {
-				t.Fatalf("%s, %s among %d: partition %d, want %d", name, key, n, got, want)
-			}
-		}
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -24,31 +25,26 @@ type Route struct {
 	SaltedKeys []string `json:"saltedKeys,omitempty"`
 }
 
-// routeStream is the stream number for [partition.Draw].
-const routeStream = 119
+func (r *routing) addTable(routes []Route, seed uint64) error {
+	table := make(salting.Table, len(routes))
+	for i, route := range routes {
+		if err := cmp.Or(r.addKey(route.KeyText), route.check(r.partitions)); err != nil {
+			return fmt.Errorf("table[%d]: %w", i, err)
+		}
+		// Every real producer is producer 0 of its own router, so the seed selects where it starts. Java has no unsigned
+		// numbers, so the sign bit is left out.
+		start := (seed & math.MaxInt64) % uint64(len(route.Partitions))
+		table[int32(i)] = slices.Concat(route.Partitions[start:], route.Partitions[:start])
+	}
+	r.planned = table.Builder(r.stock)
+	return nil
+}
 
-// table adds the plan's routing table to build.
-func (p *Plan) table(keys *namedKeys, seed uint64, build partition.Builder) (partition.Builder, error) {
-	if len(p.Table) == 0 {
-		return build, nil
-	}
-	if len(p.Salted) > 0 || p.Isolated != nil || p.TwoChoices != nil || len(p.Tenants) > 0 {
-		return nil, errors.New("plan: table cannot be combined with salted, isolated, twoChoices or tenants: remove one")
-	}
-	table := make(salting.Table, len(p.Table))
-	for i, r := range p.Table {
-		k, err := keys.add(r.KeyText)
-		if err = cmp.Or(err, r.check(p.Partitions)); err != nil {
-			return nil, fmt.Errorf("plan: table[%d]: %w", i, err)
-		}
-		if table[k] != nil {
-			return nil, fmt.Errorf("plan: table[%d]: key %q is listed twice", i, keys.table.Key(int(k)))
-		}
-		// Every real producer is producer 0 of its own router, so the seed selects where it starts.
-		start := partition.Draw(seed, routeStream, 0, i) % uint64(len(r.Partitions))
-		table[k] = slices.Concat(r.Partitions[start:], r.Partitions[:start])
-	}
-	return table.Builder(build), nil
+// text returns the route's key before key encoding, or false if it has no exact form in UTF-8.
+func (r Route) text(encoding partition.KeyEncoding) (string, bool) {
+	serialised, _ := r.Bytes() // validated by addKey
+	text := encoding.Text(serialised)
+	return text, utf8.ValidString(text)
 }
 
 func (r Route) check(partitions int) error {
@@ -72,21 +68,21 @@ func (r Route) check(partitions int) error {
 // A route gets no salted keys if its key is not UTF-8, or if the key encoding allows no suffix, as with int64
 // and uuid. An invalid plan is left unchanged.
 func (p *Plan) AddSaltedKeys() {
-	if p.Check() != nil {
+	compiled, err := p.compile(0)
+	if err != nil {
 		return
 	}
-	client, _ := partition.Lookup(p.Client)
-	encoding, _ := partition.ParseKeyEncoding(cmp.Or(p.KeyEncoding, "raw"))
 	for i, r := range p.Table {
-		p.Table[i].SaltedKeys = r.findSaltedKeys(client.ForEncoding(encoding), encoding, p.Partitions)
+		p.Table[i].SaltedKeys = r.findSaltedKeys(compiled.client, compiled.encoding, p.Partitions)
 	}
 }
 
 func (r Route) findSaltedKeys(client *partition.Client, encoding partition.KeyEncoding, n int) []string {
 	var codec salting.Codec
-	key, _ := r.Bytes()
+	name, exact := r.text(encoding)
+	key := []byte(name)
 	encoded, err := encoding.AppendKey(nil, string(codec.Append(nil, key, 0)))
-	if err != nil || !utf8.Valid(key) {
+	if err != nil || !exact {
 		return nil
 	}
 	place := func(text []byte) int {
@@ -118,24 +114,25 @@ func (r Route) findSaltedKeys(client *partition.Client, encoding partition.KeyEn
 
 // WriteTable writes the routing table as CSV with the header key,partition,salted_key and one row per key
 // and partition. Keys are exact, before key encoding. The last column is empty for a route without SaltedKeys.
-// It writes nothing and fails if the plan is invalid, uses overflow or two choices, or has a key that is not UTF-8.
+// It writes nothing and fails if the plan is invalid, uses overflow, or has a key that is not UTF-8.
 func (p *Plan) WriteTable(w io.Writer) error {
-	if err := p.Check(); err != nil {
+	compiled, err := p.compile(0)
+	if err != nil {
 		return err
 	}
-	if p.countsLoad() {
-		return errors.New("plan: overflow and two choices have no routing table: use the JSON form of the plan")
+	if p.Overflow != nil {
+		return errors.New("plan: overflow has no routing table: use the JSON form of the plan")
 	}
 	rows := [][]string{{"key", "partition", "salted_key"}}
 	for i, r := range p.Table {
-		key, _ := r.Bytes()
-		if !utf8.Valid(key) {
+		key, exact := r.text(compiled.encoding)
+		if !exact {
 			return fmt.Errorf("plan: table[%d]: key %q is not UTF-8: use the JSON form of the plan and read keyHex", i, key)
 		}
 		salted := make([]string, len(r.Partitions))
 		copy(salted, r.SaltedKeys)
 		for j, at := range r.Partitions {
-			rows = append(rows, []string{string(key), strconv.Itoa(at), salted[j]})
+			rows = append(rows, []string{key, strconv.Itoa(at), salted[j]})
 		}
 	}
 	return csv.NewWriter(w).WriteAll(rows)

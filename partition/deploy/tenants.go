@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/tenancy"
 )
 
@@ -57,11 +56,8 @@ func (p *Plan) checkTenants() error {
 			return err
 		}
 	}
-	switch {
-	case limited && p.QuotaBy != "records" && p.QuotaBy != "bytes":
+	if limited && p.QuotaBy != "records" && p.QuotaBy != "bytes" {
 		return fmt.Errorf("plan: quotaBy is %q: want records or bytes", p.QuotaBy)
-	case p.Isolated != nil && p.dedicatedTenants() != nil:
-		return errors.New("plan: isolated keys cannot be combined with dedicated tenant partitions: remove one of them")
 	}
 	return nil
 }
@@ -76,16 +72,14 @@ func (p *Plan) dedicatedTenants() (names []string) {
 	return names
 }
 
-// dedicate wraps build so that tenants stay within their dedicated partitions.
-func (p *Plan) dedicate(build partition.Builder) partition.Builder {
-	names := p.dedicatedTenants()
-	if names == nil {
-		return build
-	}
+// dedicate keeps the plan's tenants within their dedicated partitions.
+func (r *routing) dedicate(p *Plan) {
 	var s tenancy.Ranges
-	for i, name := range names {
+	r.tenants = map[string]int32{}
+	for i, name := range p.dedicatedTenants() {
+		r.tenants[name] = int32(i)
 		s.Of = append(s.Of, int32(i))
 		s.Ranges = append(s.Ranges, tenancy.Range{Partitions: p.Tenants[name].Partitions})
 	}
-	return s.Builder(build)
+	r.planned = s.Builder(r.stock)
 }

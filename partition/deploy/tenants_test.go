@@ -12,12 +12,10 @@ import (
 )
 
 const tenantPlan = `{"schema":"keyspread/plan/v1","client":"java","partitions":12,
-	"salted":[{"key":"whale","salts":3,"place":"placed"}],
 	"tenants":{"acme":{"partitions":3,"rate":700,"burst":900},"zeta":{"partitions":1},"small":{"rate":5,"burst":5}},
 	"otherTenants":{"rate":50,"burst":60},"quotaBy":"records"}`
 
-// TestPlanTenants checks that tenants get the last partitions in name order, and that salted keys
-// stay within them.
+// TestPlanTenants checks that tenants get the last partitions in name order.
 func TestPlanTenants(t *testing.T) {
 	p, err := deploy.Load(strings.NewReader(tenantPlan))
 	if err != nil {
@@ -37,11 +35,11 @@ func TestPlanTenants(t *testing.T) {
 	}
 	for tenant, own := range map[string]struct{ first, partitions int }{"acme": {8, 3}, "zeta": {11, 1}, "small": {0, 8}, "": {0, 8}} {
 		reached := map[int]bool{}
-		for _, key := range []string{"a", "b", "c", "d", "e", "f", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale", "whale"} {
+		for _, key := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"} {
 			r := &kgo.Record{Key: []byte(key), Headers: []kgo.RecordHeader{{Key: "tenant", Value: []byte(tenant)}}}
 			got := tp.Partition(r, 12)
 			reached[got] = true
-			if home, _ := java.Place([]byte(key), own.partitions).Partition(); key != "whale" && got != own.first+home {
+			if home, _ := java.Place([]byte(key), own.partitions).Partition(); got != own.first+home {
 				t.Errorf("%s of %q is on %d, want %d", key, tenant, got, own.first+home)
 			}
 			if got < own.first || got >= own.first+own.partitions {
@@ -66,7 +64,7 @@ func TestPlanTenantErrors(t *testing.T) {
 		{`"burst":900`, `"burst":0`, `tenants["acme"]: quota burst of 0`},
 		{`"quotaBy":"records"`, `"quotaBy":"years"`, `quotaBy is "years"`},
 		{`"otherTenants":{`, `"otherTenants":{"partitions":2,`, "remove otherTenants.partitions"},
-		{`"salted"`, `"isolated":{"keys":[{"key":"x"}],"partitions":1},"salted"`, "cannot be combined"},
+		{`"quotaBy"`, isolatedField + `,"quotaBy"`, "cannot be combined"},
 	} {
 		if _, err := deploy.Load(strings.NewReader(strings.Replace(tenantPlan, row.old, row.new, 1))); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: error %v, want %s", row.new, err, row.want)

@@ -182,7 +182,7 @@ func FuzzParse(f *testing.F) {
 	f.Add(everyRule)
 	f.Add(kafkaTopic)
 	f.Add(topicctl)
-	f.Add(`{"schema": "keyspread/plan/v1", "client": "java", "partitions": 2, "salted": [{"key": "a", "salts": 2}], "contract": {"topic": "t", "client": "java", "partitions": 2}}`)
+	f.Add(`{"schema": "keyspread/plan/v1", "client": "java", "partitions": 2, "table": [{"key": "a", "partitions": [0, 1]}], "contract": {"topic": "t", "client": "java", "partitions": 2}}`)
 	f.Add("- topic: [\x1b]\n\t: \xff")
 	f.Fuzz(func(t *testing.T, text string) {
 		contracts, err := contract.Parse(strings.NewReader(text), "fuzz.yaml")
@@ -299,10 +299,10 @@ func TestPlanFile(t *testing.T) {
 	}
 	for routing, want := range map[string]float64{
 		"": 0.75 * 4, // the hot key plus a quarter of the users
-		`"salted": [{"key": "hot", "salts": 4, "place": "placed"}],`: 1,
-		`"table": [{"key": "hot", "partitions": [0, 1, 3]}],`:        11. / 36 * 4,
-		`"salted": [{"key": "hot", "salts": 2, "place": "placed"}],`: 5. / 12 * 4,
-		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`:   8. / 12 * 4,
+		`"table": [{"key": "hot", "partitions": [0, 1, 2, 3]}],`:   1,
+		`"table": [{"key": "hot", "partitions": [0, 1, 3]}],`:      11. / 36 * 4,
+		`"table": [{"key": "hot", "partitions": [0, 1]}],`:         5. / 12 * 4,
+		`"isolated": {"keys": [{"key": "hot"}], "partitions": 1},`: 8. / 12 * 4,
 	} {
 		c := parse(t, fmt.Sprintf(planFile, routing))[0]
 		if c.Topic != "orders" ||
@@ -326,13 +326,14 @@ func TestPlanFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	alone := fmt.Sprintf(text, `"isolated": {"keys": [{"key": "a"}, {"key": "b"}], "partitions": 2, "place": "round-robin"},`)
+	alone := fmt.Sprintf(text, `"isolated": {"keys": [{"key": "a"}, {"key": "b"}], "partitions": 2},`)
 	if r := result(t, parse(t, alone)[0].Check(few, contract.Options{}), contract.RuleMaxImbalance); !r.Passed ||
 		*r.Observed != 1.2 {
 		t.Errorf("40 of 100 records on one of 3 partitions, limit 1.2: %+v, observed %v", r, *r.Observed)
 	}
 
-	chosen := parse(t, fmt.Sprintf(planFile, `"twoChoices": {"seed": 1},`))[0].Check(keys, contract.Options{})
+	const overflow = `"overflow": {"keyRate": 30, "partitionRate": 720, "decaySeconds": 20},`
+	chosen := parse(t, fmt.Sprintf(planFile, overflow))[0].Check(keys, contract.Options{})
 	if r := result(t, chosen, contract.RuleMaxImbalance); r.Passed || !finding.Has(chosen.Findings, contract.RoutingIgnored) {
 		t.Errorf("%+v, %v", r, chosen.Findings)
 	}
@@ -345,8 +346,8 @@ func TestPlanFile(t *testing.T) {
 		"plan.json"); err == nil || !strings.Contains(err.Error(), `"keyspread/plan/v2" is not supported`) {
 		t.Errorf("a plan of another version: %v", err)
 	}
-	if _, err := contract.Parse(strings.NewReader(fmt.Sprintf(planFile, `"salted": [{"key": "hot", "salts": 0}],`)),
-		"plan.json"); err == nil || !strings.Contains(err.Error(), "65536; regenerate") {
+	if _, err := contract.Parse(strings.NewReader(fmt.Sprintf(planFile, `"table": [{"key": "hot", "partitions": [4]}],`)),
+		"plan.json"); err == nil || !strings.Contains(err.Error(), "0 to 3; regenerate") {
 		t.Errorf("a wrong placement: %v", err)
 	}
 }

@@ -47,7 +47,7 @@ func (c *Contract) splitsKeys() bool {
 		return false
 	}
 	salts := slices.ContainsFunc(p.Table, func(r deploy.Route) bool { return len(r.Partitions) > 1 })
-	return salts || len(p.Salted) > 0 || p.Overflow != nil || p.TwoChoices != nil
+	return salts || p.Overflow != nil
 }
 
 // tablesAgree reports whether two plans pin the same keys to the same partitions and split none.

@@ -51,11 +51,10 @@ func TestGrowthFollowsTable(t *testing.T) {
 	}
 }
 
-// Such a plan has no table, but it still takes keys away from their hashed partitions.
 func TestPlansThatSplitKeys(t *testing.T) {
 	for _, routing := range []string{
 		`"overflow": {"keyRate": 30, "partitionRate": 720, "decaySeconds": 20},`,
-		`"salted": [{"key": "a", "salts": 4}],`,
+		`"table": [{"key": "a", "partitions": [0, 1]}],`,
 	} {
 		c, joined := parse(t, fmt.Sprintf(planFile, routing))[0], withTable(t, "")
 		joined.Topic = "payments"
