@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -52,10 +53,17 @@ func command(tb testing.TB, name string, args ...string) *exec.Cmd {
 // the Java client, Kafka Connect, Spring Kafka and the command's directory.
 func Java(tb testing.TB, args ...string) *exec.Cmd {
 	tb.Helper()
+	return JavaWith(tb, nil, args...)
+}
+
+// JavaWith is like [Java], but puts more jars first on the class path, such as the [PartitionerJar].
+func JavaWith(tb testing.TB, first []string, args ...string) *exec.Cmd {
+	tb.Helper()
 	const maven = "mvn -B -q -U dependency:copy-dependencies -DoutputDirectory=."
 	jars := install(tb, "cat > pom.xml; "+maven+" || "+maven, pom)
+	classPath := strings.Join(slices.Concat(first, []string{jars + "/*", "."}), ":")
 	return command(tb, "java", append([]string{
-		"-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-cp", jars + "/*:.",
+		"-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-cp", classPath,
 	}, args...)...)
 }
 

@@ -111,9 +111,8 @@ func generate(t *testing.T, section string) (text string) {
 		_, code, _ := strings.Cut(readText(t, "../../bench/example_test.go"), "func Example() {")
 		code, _, _ = strings.Cut(code, "\t// Output:")
 		return "```go" + strings.ReplaceAll(code, "\n\t", "\n") + "```\n"
-	case "java", "python":
-		name := map[string]string{"java": "RoutingTable.java", "python": "routing_table.py"}[section]
-		return "```" + section + "\n" + readText(t, "../../partition/deploy/testdata/producers/"+name) + "```\n"
+	case "python":
+		return "```python\n" + readText(t, "../../partition/deploy/testdata/producers/routing_table.py") + "```\n"
 	case "storebenchmark":
 		_, code, _ := strings.Cut(readText(t, "../../bench/consumer/dedup/bolt/store_large_test.go"), "\nfunc ")
 		return "```go\nfunc " + code + "```\n"

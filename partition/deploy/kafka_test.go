@@ -5,7 +5,6 @@ package deploy_test
 import (
 	"context"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -26,20 +25,16 @@ for method in "explicit", "salted":
 assert producer.flush(60) == 0
 `
 
-// The guide's Java and Python producers must fill a real topic as the Go partitioner does.
-func TestKafkaProducers(t *testing.T) {
+// The guide's Python producer must fill a real topic as the Go partitioner does.
+func TestKafkaPython(t *testing.T) {
 	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
 	cluster.CreateTopic(t, "orders", 12, 1)
 	dir := t.TempDir()
 	assert.NilError(t, os.CopyFS(dir, os.DirFS("testdata/producers")))
-	for _, cmd := range []*exec.Cmd{
-		servertest.Java(t, "com.sun.tools.javac.Main", "-proc:none", "RoutingTable.java", "Send.java"),
-		servertest.Java(t, "Send"),
-		servertest.Python(t, "-c", sendPython),
-	} {
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "BROKERS="+cluster.Addr)
-		servertest.Run(t, cmd)
-	}
+	cmd := servertest.Python(t, "-c", sendPython)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "BROKERS="+cluster.Addr)
+	servertest.Run(t, cmd)
 
 	plan, err := deploy.Load(strings.NewReader(producerFile(t, "plan.json")))
 	assert.NilError(t, err)
@@ -49,8 +44,10 @@ func TestKafkaProducers(t *testing.T) {
 		producer, key string
 		partition     int
 	}
-	topic, got, want, unread := partitioner.ForTopic("orders"), map[cell]int{}, map[cell]int{}, 0
-	for _, producer := range []string{"java explicit", "java salted", "python explicit", "python salted"} {
+	topic := partitioner.ForTopic("orders")
+	got, want := map[cell]int{}, map[cell]int{}
+	unread := 0
+	for _, producer := range []string{"python explicit", "python salted"} {
 		for key := range strings.SplitSeq(strings.TrimSpace(producerFile(t, "keys.txt")), "\n") {
 			for range 6 {
 				want[cell{producer, key, topic.Partition(&kgo.Record{Key: []byte(key)}, 12)}]++

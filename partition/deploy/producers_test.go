@@ -17,7 +17,7 @@ func producerFile(t *testing.T, name string) string {
 	return string(text)
 }
 
-// The files that the guide's producers read in TestKafkaProducers must be what keyspread exports.
+// The files that the guide's producer reads in TestKafkaPython must be what keyspread exports.
 func TestProducerFiles(t *testing.T) {
 	plan, err := deploy.Load(strings.NewReader(producerFile(t, "plan.json")))
 	if err != nil {

@@ -1,0 +1,165 @@
+package io.github.keyspread;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonParseException;
+import com.google.gson.Strictness;
+import java.io.FileInputStream;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.kafka.common.config.ConfigException;
+
+/** The routing in a plan file. Plan in the Go package deploy defines the format. */
+final class Plan {
+  private static final String SCHEMA = "keyspread/plan/v1";
+  private static final String CLASSPATH = "classpath:";
+  private static final String KEY_ENCODINGS =
+      "raw|json|int32|int64|uuid|uuid-binary|hex|base64|(avro|avro-string):\\d+|protobuf:\\d+(:.*)?";
+
+  /** The clients that hash every key as Java does, and spread records without a key. */
+  private static final List<String> CLIENTS = Arrays.asList("java", "kafka-streams", "ksqldb", "spring-kafka",
+      "franz-go", "librdkafka-murmur2-random", "sarama-murmur2", "kafka-go-murmur2", "kafka-python", "aiokafka",
+      "kafkajs");
+
+  final String topic; // "" if the plan is for all topics
+  final int partitions;
+  final int reserved; // the number of partitions for isolated keys, at the end of the topic
+  final Routes routes; // pinned, salted and isolated keys
+  final Overflow.Settings overflow; // null if the plan has none
+  private final boolean rawKeys;
+
+  /** Reads a file or a resource, and throws a ConfigException unless it is a plan that can run here. */
+  static Plan load(String name) {
+    try (Reader reader = new InputStreamReader(open(name), UTF_8)) {
+      Gson strict = new GsonBuilder().setStrictness(Strictness.STRICT).create();
+      JsonElement file = strict.fromJson(reader, JsonElement.class);
+      return new Plan(new Field("", file == null ? JsonNull.INSTANCE : file));
+    } catch (IOException | JsonParseException e) {
+      String problem = (e.getCause() == null ? e : e.getCause()).getMessage();
+      throw new ConfigException(PlanPartitioner.PLAN_CONFIG, name, problem);
+    }
+  }
+
+  private static InputStream open(String name) throws IOException {
+    if (!name.startsWith(CLASSPATH)) {
+      return new FileInputStream(name);
+    }
+    String resource = name.substring(CLASSPATH.length()).replaceFirst("^/", "");
+    ClassLoader application = Thread.currentThread().getContextClassLoader();
+    for (ClassLoader loader : Arrays.asList(application, Plan.class.getClassLoader())) {
+      InputStream stream = loader == null ? null : loader.getResourceAsStream(resource);
+      if (stream != null) {
+        return stream;
+      }
+    }
+    throw new FileNotFoundException("the class path has no resource " + resource);
+  }
+
+  private Plan(Field file) {
+    String schema = file.get("schema").string();
+    file.require(schema.equals(SCHEMA), "schema \"" + schema + "\" is not supported: want \"" + SCHEMA + "\"");
+    List<Field> table = file.get("table").items();
+    Field isolated = file.get("isolated");
+    int sections = (table.isEmpty() ? 0 : 1) + (isolated.isSet() ? 1 : 0) + (file.get("overflow").isSet() ? 1 : 0);
+    file.require(!file.get("tenants").isSet() && !file.get("otherTenants").isSet(),
+        "a Java partitioner cannot see a record's tenant: use the Go package, or plan again without --per-tenant");
+    checkFields(file, sections > 0);
+    file.require(sections <= 1, "table, isolated and overflow cannot be combined: keep one");
+
+    topic = file.get("topic").string();
+    String client = file.get("client").string();
+    file.require(CLIENTS.contains(client), "client \"" + client + "\" does not place keys as Java does: "
+        + "plan again with --client java, or use the Go package");
+    String encoding = file.get("keyEncoding").string();
+    rawKeys = encoding.isEmpty() || encoding.equals("raw");
+    file.require(rawKeys || encoding.matches(KEY_ENCODINGS), "unknown key encoding \"" + encoding + "\"");
+    long count = file.get("partitions").integer();
+    file.require(count >= 1 && count <= Integer.MAX_VALUE,
+        "partition count " + count + " is out of range: want 1 to " + Integer.MAX_VALUE);
+    partitions = (int) count;
+
+    routes = new Routes(table.size() + isolated.get("keys").items().size());
+    table.forEach(this::addRoute);
+    reserved = isolated.isSet() ? isolate(isolated) : 0;
+    overflow = file.get("overflow").isSet() ? new Overflow.Settings(file.get("overflow")) : null;
+  }
+
+  /**
+   * A file from keyspread plan also explains itself, in fields that change between releases. They are ignored, so its
+   * recommendation must tell whether a routing section is misspelt. Any other file has only routing.
+   */
+  private static void checkFields(Field file, boolean routes) {
+    List<Field> plans = file.get("plans").items();
+    if (plans.isEmpty()) {
+      file.allowOnly("schema", "topic", "client", "keyEncoding", "partitions", "table", "isolated", "overflow",
+          "tenants", "otherTenants", "quotaBy");
+      return;
+    }
+    file.require(plans.get(0).get("feasible").bool(), "no plan is feasible: see plans[0].obstacle");
+    file.require(file.get("partitions").isSet(),
+        "the file has no partitions: if its keys are redacted, plan again without --redact");
+    String choice = plans.get(0).get("choice").string();
+    file.require(routes || !choice.matches("pinned|salted|overflow|per-tenant"),
+        "the choice is " + choice + ", but the file has no table, isolated, overflow or tenants: check their spelling");
+  }
+
+  private void addRoute(Field route) {
+    route.allowOnly("key", "keyHex", "partitions", "saltedKeys");
+    List<Field> listed = route.get("partitions").items();
+    route.require(!listed.isEmpty(), "the partition list is empty");
+    int[] turns = new int[listed.size()];
+    for (int i = 0; i < turns.length; i++) {
+      long partition = listed.get(i).integer();
+      route.require(partition >= 0 && partition < partitions,
+          "partition " + partition + " is out of range: want 0 to " + (partitions - 1));
+      turns[i] = (int) partition;
+    }
+    List<Field> saltedKeys = route.get("saltedKeys").items(); // for other producers, so they are only checked
+    saltedKeys.forEach(Field::string);
+    route.require(saltedKeys.isEmpty() || saltedKeys.size() == turns.length,
+        "saltedKeys has length " + saltedKeys.size() + ": want " + turns.length + ", one per partition");
+    add(route, turns);
+  }
+
+  /** Gives the isolated keys the last partitions in turn, and returns the number of those. */
+  private int isolate(Field section) {
+    section.allowOnly("keys", "partitions");
+    List<Field> keys = section.get("keys").items();
+    section.require(!keys.isEmpty(), "the key list is empty");
+    long count = section.get("partitions").integer();
+    section.require(count >= 1 && count < partitions,
+        count + " of " + partitions + " partitions for hot keys: want 1 to " + (partitions - 1));
+    for (int i = 0; i < keys.size(); i++) {
+      keys.get(i).allowOnly("key", "keyHex");
+      add(keys.get(i), new int[] {(int) (partitions - count + i % count)});
+    }
+    return (int) count;
+  }
+
+  private void add(Field entry, int[] turns) {
+    String text = entry.get("key").string();
+    String hex = entry.get("keyHex").string();
+    byte[] key = text.getBytes(UTF_8);
+    if (hex.isEmpty()) {
+      entry.require(entry.get("key").isSet(), "the null key cannot be listed");
+      entry.require(rawKeys || text.isEmpty(),
+          "key \"" + text + "\" needs keyHex, its serialised bytes in hexadecimal, because keyEncoding is not raw");
+    } else {
+      entry.require(hex.length() % 2 == 0 && hex.matches("\\p{XDigit}+"), "keyHex \"" + hex + "\" is not hexadecimal");
+      key = new byte[hex.length() / 2];
+      for (int i = 0; i < key.length; i++) {
+        key[i] = (byte) Integer.parseInt(hex.substring(2 * i, 2 * i + 2), 16);
+      }
+    }
+    entry.require(routes.add(key, turns), "key \"" + text + "\" is listed twice");
+  }
+}

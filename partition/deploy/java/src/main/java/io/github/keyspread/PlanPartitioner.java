@@ -1,0 +1,139 @@
+package io.github.keyspread;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import org.apache.kafka.clients.producer.Partitioner;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.common.config.ConfigDef.Type;
+import org.apache.kafka.common.config.ConfigException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Places records as a file from {@code keyspread plan} says. A producer needs only these properties:
+ *
+ * <pre>
+ * partitioner.class=io.github.keyspread.PlanPartitioner
+ * keyspread.plan=/etc/orders/plan.json
+ * </pre>
+ *
+ * <p>A plan applies to the topic that it names, while that topic has the planned number of partitions. All other
+ * records are placed as the built-in partitioner places them. This class is thread-safe.
+ */
+public final class PlanPartitioner implements Partitioner {
+  /** The plan files, one per topic and separated by commas. A name that starts with "classpath:" is a resource. */
+  public static final String PLAN_CONFIG = "keyspread.plan";
+
+  /** The number of producers that share the rates of an overflow plan. The default is the number in the plan. */
+  public static final String PRODUCERS_CONFIG = "keyspread.producers";
+
+  private static final ConfigDef CONFIG = new ConfigDef()
+      .define(PLAN_CONFIG, Type.LIST, Importance.HIGH, "The plan files.")
+      .define(PRODUCERS_CONFIG, Type.INT, null, Importance.LOW, "The number of producers.")
+      .define(ProducerConfig.BATCH_SIZE_CONFIG, Type.INT, 16384, Importance.LOW, "The producer's batch size.");
+
+  private static final Logger LOG = LoggerFactory.getLogger(PlanPartitioner.class);
+
+  private final long seed;
+  private final LongSupplier clock;
+  private final Map<String, Plan> plans = new HashMap<>(); // by topic; "" is the plan for all topics
+  private final Map<String, TopicRouter> routers = new ConcurrentHashMap<>();
+  private final AtomicBoolean warnedOfUnusedPlan = new AtomicBoolean();
+  private Integer producers;
+  private int batchSize;
+
+  /** The producer calls this constructor, and then {@link #configure}. */
+  public PlanPartitioner() {
+    this(ThreadLocalRandom.current().nextLong(), elapsedSince(System.nanoTime()));
+  }
+
+  /** The seed and the clock, in nanoseconds from 0, mean the same as Seed and Now in Go's deploy.Options. */
+  PlanPartitioner(long seed, LongSupplier clock) {
+    this.seed = seed;
+    this.clock = clock;
+  }
+
+  private static LongSupplier elapsedSince(long start) {
+    return () -> System.nanoTime() - start;
+  }
+
+  /**
+   * Reads the plans.
+   *
+   * @throws ConfigException if a plan is missing or invalid, or if it cannot run in Java. The producer then fails.
+   */
+  @Override
+  public void configure(Map<String, ?> configs) {
+    Map<String, Object> values = CONFIG.parse(configs);
+    batchSize = (Integer) values.get(ProducerConfig.BATCH_SIZE_CONFIG);
+    producers = (Integer) values.get(PRODUCERS_CONFIG);
+    if (producers != null && producers < 1) {
+      throw new ConfigException(PRODUCERS_CONFIG, producers, "want 1 or more");
+    }
+    List<?> files = (List<?>) values.get(PLAN_CONFIG);
+    if (files == null || files.isEmpty()) {
+      throw new ConfigException(PLAN_CONFIG, files, "want the file that keyspread plan -o plan.json writes");
+    }
+    for (Object file : files) {
+      Plan plan = Plan.load(file.toString());
+      if (plans.put(plan.topic, plan) != null) {
+        throw new ConfigException(PLAN_CONFIG, files, "two plans are for the topic \"" + plan.topic + "\": remove one");
+      }
+      LOG.info("Loaded the plan {} for topic \"{}\" with {} partitions.", file, plan.topic, plan.partitions);
+    }
+  }
+
+  @Override
+  public int partition(String topic, Object key, byte[] keyBytes, Object value, byte[] valueBytes, Cluster cluster) {
+    TopicRouter router = routers.get(topic);
+    if (router == null) {
+      router = routers.computeIfAbsent(topic, this::newRouter);
+    }
+    return router.partition(keyBytes, valueBytes, cluster);
+  }
+
+  private TopicRouter newRouter(String topic) {
+    Plan plan = plans.getOrDefault(topic, plans.get(""));
+    if (plan == null) {
+      warnOfUnusedPlan(topic);
+    }
+    Overflow overflow = null;
+    if (plan != null && plan.overflow != null) {
+      long sharing = producers != null ? producers : plan.overflow.producers;
+      overflow = new Overflow(plan.overflow, sharing, plan.partitions, seed, clock);
+    }
+    return new TopicRouter(topic, plan, overflow, seed, batchSize);
+  }
+
+  /** A plan is named after its input file by default, so its topic may be one that does not exist. */
+  private void warnOfUnusedPlan(String topic) {
+    TreeSet<String> unused = new TreeSet<>(plans.keySet());
+    unused.removeIf(routers::containsKey);
+    if (!unused.isEmpty() && !warnedOfUnusedPlan.getAndSet(true)) {
+      LOG.warn("Topic {} has no plan, so its keys are hashed. The plans for {} are unused so far. "
+          + "If one is meant for this topic, correct \"topic\" in its file.", topic, unused);
+    }
+  }
+
+  /** Clients before 4.0 call this when a record starts a batch, and then ask for its partition again. */
+  @Override
+  @SuppressWarnings("deprecation")
+  public void onNewBatch(String topic, Cluster cluster, int prevPartition) {
+    TopicRouter router = routers.get(topic);
+    if (router != null) {
+      router.expectRepeat(prevPartition);
+    }
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,152 @@
+package io.github.keyspread;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.utils.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Places the records of one topic. It is thread-safe, and allocates nothing per record. */
+final class TopicRouter {
+  private static final Logger LOG = LoggerFactory.getLogger(PlanPartitioner.class);
+
+  /** The usual number of bytes that a batch needs for a record, apart from its key and value. */
+  private static final int RECORD_OVERHEAD = 9;
+
+  /** Stands for the hash of a null key. No int has this value. */
+  private static final long NULL_KEY = Long.MIN_VALUE;
+
+  /** A thread's last decision. */
+  private static final class Decision {
+    long hash;
+    int partition = -1;
+    boolean repeats; // The producer is about to ask for the same record again.
+  }
+
+  private final String topic;
+  private final Plan plan; // null if the topic has none
+  private final Overflow overflow; // null unless the plan has that section
+  private final long seed;
+  private final int batchSize;
+  private final AtomicLongArray sent; // records of each salted key, by Route.index
+  private final ThreadLocal<Decision> lastDecision = ThreadLocal.withInitial(Decision::new);
+  private final Set<Integer> loggedCounts = ConcurrentHashMap.newKeySet();
+  private volatile int lastLoggedCount;
+  private int stickyPartition = -1; // guarded by this
+  private long stickyBytes; // guarded by this
+
+  TopicRouter(String topic, Plan plan, Overflow overflow, long seed, int batchSize) {
+    this.topic = topic;
+    this.plan = plan;
+    this.overflow = overflow;
+    this.seed = seed;
+    this.batchSize = batchSize;
+    this.sent = new AtomicLongArray(plan == null ? 0 : plan.routes.size());
+  }
+
+  int partition(byte[] key, byte[] value, Cluster cluster) {
+    long hash = key == null ? NULL_KEY : Utils.murmur2(key);
+    Decision last = lastDecision.get();
+    // Placing a record twice would skip a turn of a salted key, or count its load twice.
+    boolean repeated = last.repeats && last.hash == hash;
+    last.repeats = false;
+    if (!repeated) {
+      last.hash = hash;
+      last.partition = place(key, (int) hash, length(key) + length(value), cluster);
+    }
+    return last.partition;
+  }
+
+  private int place(byte[] key, int hash, int size, Cluster cluster) {
+    int count = cluster.partitionsForTopic(topic).size();
+    if (!planApplies(count)) {
+      return key == null ? sticky(size, count, cluster) : Utils.toPositive(hash) % count;
+    }
+    int shared = count - plan.reserved;
+    if (key == null) {
+      int partition = sticky(size, shared, cluster);
+      if (overflow != null) {
+        overflow.countUnkeyed(partition, size);
+      }
+      return partition;
+    }
+    Routes.Route route = plan.routes.find(key, hash);
+    if (route != null) {
+      return nextTurn(route);
+    }
+    int usual = Utils.toPositive(hash) % shared;
+    return overflow == null ? usual : overflow.place(hash, usual, size);
+  }
+
+  /**
+   * Notes that this thread's last record may be placed again. The producer also reports records that have an explicit
+   * partition, and never asks about those. So a decision is repeated only for the same partition and key.
+   */
+  void expectRepeat(int partition) {
+    Decision last = lastDecision.get();
+    last.repeats = last.partition == partition;
+  }
+
+  /** Tests the count on every record, because metadata can be out of date for minutes after partitions are added. */
+  private boolean planApplies(int count) {
+    if (plan == null) {
+      return false;
+    }
+    if (count == plan.partitions) {
+      return true;
+    }
+    if (count != lastLoggedCount && loggedCounts.add(count)) {
+      LOG.warn("Topic {} has {} partitions, but its plan is for {}. Its keys are hashed until the counts match.",
+          topic, count, plan.partitions);
+    }
+    lastLoggedCount = count;
+    return false;
+  }
+
+  /** The seed selects the first turn, so that producers do not all start with the same partition. */
+  private int nextTurn(Routes.Route route) {
+    int turns = route.partitions.length;
+    if (turns == 1) {
+      return route.partitions[0];
+    }
+    long first = (seed & Long.MAX_VALUE) % turns;
+    return route.partitions[(int) ((first + sent.getAndIncrement(route.index)) % turns)];
+  }
+
+  /** Stays on one of the first shared partitions for batch.size bytes, as the built-in partitioner does (KIP-794). */
+  private synchronized int sticky(int size, int shared, Cluster cluster) {
+    if (stickyPartition < 0 || stickyPartition >= shared || stickyBytes >= batchSize) {
+      stickyPartition = randomPartition(shared, cluster.availablePartitionsForTopic(topic));
+      stickyBytes = 0;
+    }
+    stickyBytes += size + RECORD_OVERHEAD;
+    return stickyPartition;
+  }
+
+  /** Returns a partition below the limit, with a leader if there is one. */
+  private static int randomPartition(int limit, List<PartitionInfo> available) {
+    ThreadLocalRandom random = ThreadLocalRandom.current();
+    int chosen = random.nextInt(limit);
+    int candidates = 0;
+    for (int i = 0; i < available.size(); i++) { // An iterator would be an allocation.
+      int partition = available.get(i).partition();
+      if (partition < limit) {
+        candidates++;
+        if (random.nextInt(candidates) == 0) { // reservoir sampling
+          chosen = partition;
+        }
+      }
+    }
+    return chosen;
+  }
+
+  /** The limit keeps a sum from overflowing. Kafka rejects such a record anyway. */
+  private static int length(byte[] bytes) {
+    return bytes == null ? 0 : Math.min(bytes.length, 1 << 29);
+  }
+}

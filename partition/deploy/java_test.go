@@ -1,0 +1,364 @@
+//go:build kafka
+
+package deploy_test
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/servertest"
+	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/deploy"
+)
+
+// A jvm runs the classes of testdata/java with the partitioner's jar, in a directory of its own.
+type jvm struct{ dir, jar string }
+
+func newJVM(t *testing.T) jvm {
+	j := jvm{dir: t.TempDir(), jar: servertest.PartitionerJar(t)}
+	assert.NilError(t, os.CopyFS(j.dir, os.DirFS("testdata/java")))
+	servertest.Run(t, j.command(t, "com.sun.tools.javac.Main", "-proc:none", "-d", ".", "Driver.java", "Send.java"))
+	return j
+}
+
+func (j jvm) command(t *testing.T, args ...string) *exec.Cmd {
+	cmd := servertest.JavaWith(t, []string{j.jar}, args...)
+	cmd.Dir = j.dir
+	return cmd
+}
+
+func (j jvm) write(t *testing.T, name, text string) {
+	assert.NilError(t, os.WriteFile(filepath.Join(j.dir, name), []byte(text), 0o644))
+}
+
+// load returns "accepted" or the message of the ConfigException, for each value of keyspread.plan.
+func (j jvm) load(t *testing.T, values ...string) []string {
+	out := servertest.Run(t, j.command(t, append([]string{"io.github.keyspread.Driver", "load"}, values...)...))
+	lines := strings.Split(strings.TrimSpace(out), "\n")
+	assert.Equal(t, len(lines), len(values), out)
+	return lines
+}
+
+// loadTexts is like load, but takes the contents of the files.
+func (j jvm) loadTexts(t *testing.T, plans []string) []string {
+	var names []string
+	for i, plan := range plans {
+		names = append(names, fmt.Sprintf("%d.json", i))
+		j.write(t, names[i], plan)
+	}
+	return j.load(t, names...)
+}
+
+// A sent is a record for the topic orders, with the time and the partition count that the producer sees.
+type sent struct {
+	time       int64
+	partitions int
+	key        []byte
+	valueBytes int
+}
+
+// A replay passes the same records to the partitioners of both languages.
+type replay struct {
+	plan      string
+	records   []sent
+	producers int // overrides the plan's number
+	threads   int // in Java; 0 means 1
+}
+
+const replaySeed = 0xfedc_ba98_7654_3211 // negative in Java
+
+func (r replay) inGo(t *testing.T) []int {
+	var now int64
+	topic := ordersOf(t, r.plan, deploy.Options{
+		Seed: replaySeed, Now: func() int64 { return now }, Producers: r.producers, Logger: discard,
+		OtherTopics: kgo.StickyKeyPartitioner(nil), // The default needs the queue lengths of a real client.
+	})
+	value := make([]byte, 1000)
+	partitions := make([]int, len(r.records))
+	for i, s := range r.records {
+		now = s.time
+		partitions[i] = topic.Partition(&kgo.Record{Key: s.key, Value: value[:s.valueBytes]}, s.partitions)
+	}
+	return partitions
+}
+
+// inJava also returns the bytes that the second half of the records allocated, and the logged warnings.
+func (r replay) inJava(t *testing.T, j jvm) (partitions []int, allocated int, log string) {
+	var in []byte
+	for _, s := range r.records {
+		length := int32(len(s.key))
+		if s.key == nil {
+			length = -1
+		}
+		in = binary.BigEndian.AppendUint64(in, uint64(s.time))
+		in = binary.BigEndian.AppendUint32(in, uint32(s.partitions))
+		in = binary.BigEndian.AppendUint32(in, uint32(s.valueBytes))
+		in = binary.BigEndian.AppendUint32(in, uint32(length))
+		in = append(in, s.key...)
+	}
+	j.write(t, "records.bin", string(in))
+	j.write(t, "plan.json", r.plan)
+	args := []string{
+		"-Dlog4j2.level=WARN", "io.github.keyspread.Driver", "replay", strconv.FormatUint(replaySeed, 10),
+		strconv.Itoa(max(r.threads, 1)), "keyspread.plan=plan.json", "batch.size=1000",
+	}
+	if r.producers > 0 {
+		args = append(args, fmt.Sprint("keyspread.producers=", r.producers))
+	}
+	log = servertest.Run(t, j.command(t, args...))
+	out, err := os.ReadFile(filepath.Join(j.dir, "partitions.bin"))
+	assert.NilError(t, err)
+	for word := range slices.Chunk(out, 4) {
+		partitions = append(partitions, int(int32(binary.BigEndian.Uint32(word))))
+	}
+	return partitions[:len(r.records)], partitions[len(r.records)], log
+}
+
+// changingHotKeys returns about 5,000 records per second. A tenth have keys that the test plans list, and a third have
+// two hot keys that change every ten seconds. Sometimes the producer is idle for long.
+func changingHotKeys(n, partitions int) []sent {
+	listed := []string{"", "bot", "vip", "Zürich", "\xff\x00", "\x00\x00\x00\x00\x00\x00\x22\x7f"}
+	records := make([]sent, n)
+	var now int64
+	for i := range records {
+		draw := func(stream uint64, n int) int { return int(partition.Draw(1, stream, 0, i) % uint64(n)) }
+		now += int64(draw(1, 400_000))
+		if i%300_000 == 299_999 {
+			now += 100e9
+		}
+		key := fmt.Sprint("user-", draw(2, 100_000))
+		switch kind := draw(3, 30); {
+		case kind < 3:
+			key = listed[draw(4, len(listed))]
+		case kind < 13:
+			key = fmt.Sprint("hot-", now/10e9, "-", draw(5, 2))
+		}
+		records[i] = sent{time: now, partitions: partitions, key: []byte(key), valueBytes: draw(6, 1000)}
+	}
+	return records
+}
+
+func repeated(n int, s sent) []sent { return slices.Repeat([]sent{s}, n) }
+
+func histogram(partitions []int) map[int]int {
+	counts := map[int]int{}
+	for _, p := range partitions {
+		counts[p]++
+	}
+	return counts
+}
+
+func TestKafkaJava(t *testing.T) {
+	j := newJVM(t)
+	t.Run("SameDecisions", j.testSameDecisions)
+	t.Run("SamePlans", j.testSamePlans)
+	t.Run("Clients", j.testClients)
+	t.Run("Files", j.testFiles)
+	t.Run("Fallback", j.testFallback)
+	t.Run("NullKeys", j.testNullKeys)
+	t.Run("Threads", j.testThreads)
+	t.Run("Producer", j.testProducer)
+}
+
+func (j jvm) testSameDecisions(t *testing.T) {
+	const million = 1_000_000
+	java := client(t, "java")
+	records := changingHotKeys(million, 12)
+	const inRecords = `"overflow":{"keyRate":21.7,"partitionRate":520.3,"decaySeconds":1.7,"producers":1}`
+	for name, c := range map[string]struct {
+		replay
+		leastMoved int
+	}{
+		"plain":    {replay{plan: planWith(`"topic":"orders"`), records: records}, 0},
+		"table":    {replay{plan: planWith(tableField), records: records}, 40_000},
+		"isolated": {replay{plan: planWith(isolatedField), records: records}, 500_000},
+		"int64":    {replay{plan: planWith(int64Fields), records: records}, 5000},
+		"overflow": {replay{plan: planWith(inRecords), records: records}, 150_000},
+		"bytes": {replay{
+			plan:    planWith(`"overflow":{"keyRate":3e4,"partitionRate":9e5,"decaySeconds":2,"producers":9,"byBytes":true}`),
+			records: records, producers: 3,
+		}, 100_000},
+		"no budget": {replay{
+			plan:    planWith(`"partitions":300,"overflow":{"keyRate":5,"decaySeconds":0.3}`),
+			records: changingHotKeys(million, 300),
+		}, 300_000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			want := c.inGo(t)
+			got, allocated, log := c.inJava(t, j)
+			moved := 0
+			for i, r := range c.records {
+				if got[i] != want[i] {
+					t.Fatalf("record %d with key %q is on %d in Java and %d in Go", i, r.key, got[i], want[i])
+				}
+				if got[i] != int(java.Place(r.key, r.partitions)) {
+					moved++
+				}
+			}
+			t.Logf("%d records moved, and Java allocated %d bytes", moved, allocated)
+			assert.Assert(t, moved >= c.leastMoved && (moved > 0) == (c.leastMoved > 0), "%d records moved", moved)
+			assert.Assert(t, allocated < 10_000, "500,000 records allocated %d bytes", allocated)
+			assert.Equal(t, log, "")
+		})
+	}
+}
+
+func (j jvm) testSamePlans(t *testing.T) {
+	invalid := slices.Sorted(maps.Keys(invalidPlans))
+	results := j.loadTexts(t, slices.Concat(invalid, validPlans, []string{tenantPlan}))
+	for i, plan := range invalid {
+		assert.Check(t, cmp.Contains(results[i], "for configuration keyspread.plan"), plan)
+		assert.Check(t, cmp.Regexp(invalidPlans[plan], results[i]), plan)
+	}
+	for i, plan := range validPlans {
+		assert.Check(t, cmp.Equal(results[len(invalid)+i], "accepted"), plan)
+	}
+	assert.Check(t, cmp.Contains(results[len(results)-1], "cannot see a record's tenant"))
+}
+
+// Java accepts exactly the presets that place keys as it does.
+func (j jvm) testClients(t *testing.T) {
+	var names, plans []string
+	for _, c := range partition.Clients() {
+		for _, name := range append([]string{c.Name}, c.Aliases...) {
+			names = append(names, name)
+			plans = append(plans, planWith(fmt.Sprintf(`"client":%q`, name)))
+		}
+	}
+	java := client(t, "java")
+	for i, result := range j.loadTexts(t, plans) {
+		c := client(t, names[i])
+		sameHash := c.Hash.Name == java.Hash.Name && c.Reduction.Name == java.Reduction.Name
+		want := "does not place keys as Java does"
+		if sameHash && c.Empty == partition.Hashed && !c.Null.Decides() {
+			want = "accepted"
+		}
+		assert.Check(t, cmp.Contains(result, want), names[i])
+	}
+}
+
+func (j jvm) testFiles(t *testing.T) {
+	j.write(t, "a.json", planWith(`"topic":"a"`))
+	j.write(t, "b.json", planWith(`"topic":"b"`))
+	cases := map[string]string{
+		"a.json, classpath:b.json": "accepted",
+		"classpath:/a.json":        "accepted",
+		"a.json,classpath:a.json":  `two plans are for the topic "a"`,
+		"a.json,c.json":            "c.json (No such file or directory)",
+		"classpath:c.json":         "the class path has no resource c.json",
+		"":                         "want the file that keyspread plan",
+	}
+	values := slices.Sorted(maps.Keys(cases))
+	for i, result := range j.load(t, values...) {
+		assert.Check(t, cmp.Contains(result, cases[values[i]]), values[i])
+	}
+}
+
+func (j jvm) testFallback(t *testing.T) {
+	r := replay{plan: planWith(tableField)}
+	for _, n := range []int{6, 12, 13, 6, 12} {
+		r.records = append(r.records, changingHotKeys(500, n)...)
+	}
+	got, _, log := r.inJava(t, j)
+	assert.DeepEqual(t, got, r.inGo(t))
+	assert.Equal(t, strings.Count(log, "\n"), 2, log)
+	assert.Assert(t, cmp.Contains(log, "Topic orders has 6 partitions, but its plan is for 12."))
+	assert.Assert(t, cmp.Contains(log, "Topic orders has 13 partitions, but its plan is for 12."))
+
+	r.plan = planWith(`"topic":"export",` + tableField)
+	got, _, log = r.inJava(t, j)
+	assert.DeepEqual(t, got, r.inGo(t))
+	assert.Equal(t, strings.Count(log, "\n"), 1, log)
+	assert.Assert(t, cmp.Contains(log, "Topic orders has no plan, so its keys are hashed. The plans for [export]"))
+}
+
+// Ten records fill the batch.size of 1,000 bytes. Partition 1 has no leader, and 10 and 11 can be reserved.
+func (j jvm) testNullKeys(t *testing.T) {
+	for field, want := range map[string][]int{
+		isolatedField:     {0, 2, 3, 4, 5, 6, 7, 8, 9},
+		overflowField:     {0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11},
+		`"topic":"other"`: {0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11},
+	} {
+		r := replay{plan: planWith(field), records: repeated(100_000, sent{partitions: 12, valueBytes: 95})}
+		got, allocated, _ := r.inJava(t, j)
+		for batch := range slices.Chunk(got, 10) {
+			assert.Equal(t, slices.Min(batch), slices.Max(batch), "a batch is split: %v", batch)
+		}
+		assert.DeepEqual(t, slices.Sorted(maps.Keys(histogram(got))), want)
+		switches := len(slices.Compact(got))
+		assert.Assert(t, switches > 8000, "%d of 10,000 batches changed the partition", switches)
+		assert.Assert(t, allocated < 10_000, "50,000 records allocated %d bytes", allocated)
+	}
+}
+
+// With equal records at one time, the order of the threads cannot change the totals. A lost update would.
+func (j jvm) testThreads(t *testing.T) {
+	for _, field := range []string{tableField, overflowField} {
+		r := replay{plan: planWith(field), records: repeated(1_000_000, sent{partitions: 12, key: []byte("bot")}), threads: 8}
+		got, _, _ := r.inJava(t, j)
+		assert.DeepEqual(t, histogram(got), histogram(r.inGo(t)))
+	}
+}
+
+// A real producer gets the partitioner from its properties alone.
+func (j jvm) testProducer(t *testing.T) {
+	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
+	for topic, partitions := range map[string]int{"orders": 12, "clicks": 12, "grown": 13, "other": 12} {
+		cluster.CreateTopic(t, topic, partitions, 1)
+	}
+	j.write(t, "orders.json", planWith(`"topic":"orders",`+tableField))
+	j.write(t, "grown.json", planWith(`"topic":"grown",`+tableField))
+	j.write(t, "clicks.json", planWith(`"topic":"clicks","overflow":{"keyRate":0.001,"decaySeconds":600}`))
+	send := func(plans string, lines []string) *exec.Cmd {
+		j.write(t, "producer.properties", fmt.Sprintf(`bootstrap.servers=%s
+			key.serializer=org.apache.kafka.common.serialization.StringSerializer
+			value.serializer=org.apache.kafka.common.serialization.StringSerializer
+			linger.ms=0
+			partitioner.class=io.github.keyspread.PlanPartitioner
+			keyspread.plan=%s`, cluster.Addr, plans))
+		cmd := j.command(t, "Send")
+		cmd.Stdin = strings.NewReader(strings.Join(lines, "\n"))
+		return cmd
+	}
+
+	const each = 126
+	kinds := []string{"orders:vip", "orders:Zürich", "orders:user-1", "grown:bot", "other:bot", "clicks:bot"}
+	lines := slices.Repeat(kinds, each)
+	out := servertest.Run(t, send("orders.json,grown.json,classpath:clicks.json", lines))
+	var partitions []int
+	assert.NilError(t, json.Unmarshal([]byte("["+strings.Join(strings.Fields(out), ",")+"]"), &partitions), out)
+	assert.Equal(t, len(partitions), len(lines))
+	got := map[string][]int{}
+	for i, line := range lines {
+		got[line] = append(got[line], partitions[i])
+	}
+	hashed := func(key string, n int) map[int]int {
+		return map[int]int{int(client(t, "java").Place([]byte(key), n)): each}
+	}
+	assert.DeepEqual(t, histogram(got["orders:vip"]), map[int]int{0: each / 2, 7: each / 2})
+	assert.DeepEqual(t, histogram(got["orders:Zürich"]), map[int]int{9: each})
+	assert.DeepEqual(t, histogram(got["orders:user-1"]), hashed("user-1", 12))
+	assert.DeepEqual(t, histogram(got["grown:bot"]), hashed("bot", 13))
+	assert.DeepEqual(t, histogram(got["other:bot"]), hashed("bot", 12))
+	// The key's bucket holds 16 records, and the others level the remaining partitions.
+	levels := slices.Sorted(maps.Values(histogram(got["clicks:bot"])))
+	assert.DeepEqual(t, levels, append(slices.Repeat([]int{10}, 11), 16))
+
+	failure, err := send("missing.json", lines).CombinedOutput()
+	assert.Assert(t, err != nil)
+	assert.Assert(t, cmp.Contains(string(failure), "Failed to construct kafka producer"))
+	assert.Assert(t, cmp.Contains(string(failure), "ConfigException: Invalid value missing.json"))
+}
