@@ -31,7 +31,7 @@ SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
 	(Scripts|Documentation|Help|NoControlCharacters|Sweep|BytesPerEntry|EmbeddedScenarios|HotKeysPerWindow|$\
 	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
 
-.PHONY: help demo build dist test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
+.PHONY: help demo build dist jar test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
 	test-platforms test-spark test-browser fidelity bench-scan bench-consumer bench-ci bench-check vectors golden lint
 
 help: ## list the targets
@@ -44,15 +44,23 @@ demo: build ## review a topic that is keyed by real airports, and write out/revi
 build: ## build bin/keyspread
 	$(GO) build -o bin/keyspread ./cmd/keyspread
 
-dist: ## build static binaries for Linux, macOS and Windows, with checksums, in dist/
+dist: ## build binaries for Linux, macOS and Windows, and the Java partitioner if a JDK and Maven are present, in dist/
 	rm -rf dist
 	for target in $(TARGETS); do \
 		os=$${target%/*} arch=$${target#*/} suffix=; [ $$os != windows ] || suffix=.exe; \
 		CGO_ENABLED=0 GOOS=$$os GOARCH=$$arch $(GO) build -trimpath -ldflags '-s -w -X main.release=$(VERSION)' \
 			-o dist/keyspread-$(VERSION)-$$os-$$arch$$suffix ./cmd/keyspread || exit 1; \
 	done
+	@if ! javac -version >/dev/null 2>&1; then echo 'skipped the Java partitioner: install a JDK and Maven'; \
+	elif ! command -v mvn >/dev/null; then echo 'skipped the Java partitioner: there is a JDK, but Maven is missing'; \
+	else $(MAKE) --no-print-directory jar; fi
 	cp LICENSE dist
 	cd dist && $(SHA256) keyspread-* > SHA256SUMS
+
+jar: ## build only the Java partitioner, in dist/; needs a JDK from version 11 and Maven
+	mvn -B -q -f partition/deploy/java -Drevision=$(VERSION) package
+	mkdir -p dist
+	cp partition/deploy/java/target/keyspread-partitioner.jar dist/keyspread-partitioner-$(VERSION).jar
 
 test: ## run the quick tests, which start no server
 	$(GO) test -short ./...
@@ -67,11 +75,12 @@ test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci
 	$(GO) test -C bench/peers ./partitioners ./claims
 	$(MAKE) race
 
-test-platforms: ## compile the tests for other systems, and check the version and checksums of make dist
+test-platforms: ## compile the tests for other systems, and check make dist; needs a JDK and Maven
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/servertest
 	$(MAKE) dist VERSION=v0.0.0-ci
 	cd dist && $(SHA256) --check SHA256SUMS
+	grep -F keyspread-partitioner-v0.0.0-ci.jar dist/SHA256SUMS
 	dist/keyspread-v0.0.0-ci-$$($(GO) env GOOS)-$$($(GO) env GOARCH) --version | grep -F v0.0.0-ci
 
 test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python, OpenSSL, Redis and Postgres
