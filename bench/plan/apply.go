@@ -46,28 +46,11 @@ type Load struct {
 // blocker. If the plan has a stated rate, or the traffic has no times, the traffic counts as a sample and is scaled to
 // the rate of the plan. A trace that is busier than both that rate and the planned trace raises the rate in proportion.
 func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error) {
-	switch {
-	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
-		return nil, finding.Invalid("plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
-	case a.Routing == nil:
-		return nil, finding.Invalid("routing", "save it separately, and restore it with deploy.Load",
-			"missing, as in an advice that was read from JSON")
-	}
-	p, err := a.plannerForLater(t, topic.Resized(0))
-	if err != nil {
-		return nil, err
-	}
-	alloc, err := deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
+	p, alloc, err := a.deploy(t, topic)
 	if err != nil {
 		return nil, err
 	}
 	best := a.Plans[0]
-	alloc.consumers = min(alloc.partitions, best.Consumers)
-	alloc.threads = max(1, best.Threads)
-	if best.Choice == ShareGroup {
-		alloc.shared = true
-		alloc.threads = max(1, best.Consumers/alloc.partitions)
-	}
 	p.demand.Utilisation = max(p.demand.Utilisation, best.UtilisationLimit)
 	d := p.demand
 	result := &Load{
@@ -93,6 +76,54 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 		result.Findings = append(result.Findings, finding.Finding{Code: finding.NoTimes})
 	}
 	return result, nil
+}
+
+// ConsumersFor sizes another group for the topic and routing of the first plan. Its consumers have the given throughput,
+// in the unit of the demand. It returns the fewest, but no fewer than today, that are within the limit or no busier than
+// those of the plan. It returns 0 if one for each partition is too few. The errors are those of [Advice.Apply].
+func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consumerRate float64, today int) (int, error) {
+	p, alloc, err := a.deploy(t, topic)
+	if err != nil {
+		return 0, err
+	}
+	alloc.shared = false
+	alloc.threads = 1
+	limit := consumerRate * max(a.Need.ConsumerRate/a.Demand.ConsumerRate, a.Plans[0].Utilisation) * (1 + roundingSlack)
+	fewest := max(today, ceil(p.peakRate()/limit))
+	for n := min(fewest, alloc.partitions); n <= alloc.partitions; n++ {
+		alloc.consumers = n
+		if p.busiestConsumer(alloc) <= limit {
+			return max(today, n), nil
+		}
+	}
+	return 0, nil
+}
+
+// deploy returns a planner for other traffic, and the allocation that the first plan gives it.
+func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, alloc allocation, err error) {
+	switch {
+	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
+		return nil, alloc, finding.Invalid("plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
+	case a.Routing == nil:
+		return nil, alloc, finding.Invalid("routing", "save it separately, and restore it with deploy.Load",
+			"missing, as in an advice that was read from JSON")
+	}
+	p, err = a.plannerForLater(t, topic.Resized(0))
+	if err != nil {
+		return nil, alloc, err
+	}
+	alloc, err = deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
+	if err != nil {
+		return nil, alloc, err
+	}
+	best := a.Plans[0]
+	alloc.consumers = min(alloc.partitions, best.Consumers)
+	alloc.threads = max(1, best.Threads)
+	if best.Choice == ShareGroup {
+		alloc.shared = true
+		alloc.threads = max(1, best.Consumers/alloc.partitions)
+	}
+	return p, alloc, nil
 }
 
 // measured reports whether the plan took its rate from the times of a trace.
