@@ -1,6 +1,8 @@
 package views
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/dedupsize"
@@ -19,6 +21,47 @@ const ignorePartitions = "state the client and the partition count, and ignore t
 
 // wordings is the only place that turns a code into sentences.
 var wordings = map[finding.Code]wording{
+	// Live topics and their consumer groups.
+	scan.UnknownPolicy: {
+		"The topic's cleanup.policy could not be read. If it is compacted, no key may move.",
+		"Ask for the DescribeConfigs ACL, or add --compacted if it is.",
+	},
+	lag.SteadyLag: {
+		"Group {{.Subject}} processes records exactly as fast as they arrive. If it delays them on purpose, " +
+			"its consumers are faster than measured, and the plan is too large.",
+		"In that case, give --consumer-rate or --processing-time.",
+	},
+	lag.OtherTopics: {
+		"The members of group {{.Subject}} also read other topics, so the measured throughput is only what " +
+			"these leave over.",
+		"If that will change, give --consumer-rate.",
+	},
+	lag.ParallelPartitions: {
+		"The partitions of each member of group {{.Subject}} advance together. If each has its own thread, as" +
+			" with sarama, a consumer with fewer partitions is slower than measured, and the plan is too small.",
+		`In that case, count threads as consumers with --consumer-rate {{printf "%.3g" .Value}}/s --consumers` +
+			" {{.Partitions}}.",
+	},
+	lag.RoughRate: {
+		"Group {{.Subject}} commits so rarely or irregularly that its measured throughput can be wrong by " +
+			"over 10%.",
+		"Measure again with --observe {{duration .Duration}}.",
+	},
+	lag.SlowerThanStated: {
+		"A consumer of group {{.Subject}} processed only {{rate .Value}}, but the plan assumes {{rate " +
+			".Limit}}, and is too small for that.",
+		"Unless the handler will become faster, remove --consumer-rate or --processing-time.",
+	},
+	lag.BusierThanPlanned: {
+		"The topic received {{rate .Value}} while group {{.Subject}} was watched, but the plan is for a peak " +
+			"of {{rate .Limit}}.",
+		`If that can last, add --rate {{printf "%.0f" .Value}}/s.`,
+	},
+	lag.Unserved: {
+		"The plan is too small for group {{.Subject}}, whose consumers process {{rate .Value}}.",
+		"Plan for that group with --group, and take the higher partition count.",
+	},
+
 	// Traffic and its input.
 	finding.Unexplained: {
 		"The input matches neither {{.Subject}} nor another identifiable partitioner, so simulated loads do not describe " +

@@ -6,76 +6,202 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
-// describeGroup returns the assignment and lag of a group on a topic with n partitions, without joining the group.
-func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n int) (g *profile.Group, err error) {
-	admin := kadm.NewClient(c.Client)
-	err = retry(ctx, c, func(ctx context.Context) error {
-		g = &profile.Group{Name: name, Partitions: make([]profile.GroupPartition, n)}
-		return cmp.Or(addMembers(ctx, admin, g, topic), addLag(ctx, admin, g, topic))
-	})
+// groups reads the state of consumer groups on one topic, without joining them.
+type groups struct {
+	client     *kafka.Client
+	topic      string
+	partitions int
+	clock      Clock
+	stable     bool // end the partitions at their open transactions, as a consumer with read_committed does
+
+	names   []string
+	states  map[string]string
+	members map[string][]lag.Assignment
+}
+
+func (g *groups) admin() *kadm.Client { return kadm.NewClient(g.client.Client) }
+
+// describeGroup returns the assignment and lag of a group on a topic with n partitions.
+func describeGroup(ctx context.Context, c *kafka.Client, name, topic string, n int) (*profile.Group, error) {
+	g := &groups{client: c, topic: topic, partitions: n, clock: realClock{}}
+	samples, err := g.find(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	s := samples[0]
+	described := &profile.Group{Name: name, State: g.states[name], Partitions: make([]profile.GroupPartition, n)}
+	for _, m := range s.Members {
+		described.Members = append(described.Members, m.ID)
+		for _, p := range m.Partitions {
+			described.Partitions[p].Member = m.ID
+		}
+	}
+	for p, offset := range s.Committed {
+		if offset >= 0 {
+			described.Partitions[p].Lag = new(max(0, s.End[p]-offset))
+		}
+	}
+	return described, nil
+}
+
+// find selects the named group, or all that the user may describe if the name is empty. It keeps those that have
+// members or offsets for the topic, and returns a sample of each.
+func (g *groups) find(ctx context.Context, name string) (found []lag.Sample, err error) {
+	g.names = []string{name}
+	if name == "" {
+		if err := retry(ctx, g.client, g.list); err != nil {
+			return nil, g.client.Explain(err, g.topic)
+		}
+	}
+	samples, err := g.sample(ctx, true)
 	switch {
 	case errors.Is(err, kerr.GroupAuthorizationFailed):
 		return nil, fmt.Errorf("missing ACL: Describe on group %q; ask for it, or remove --group", name)
-	case errors.Is(err, kerr.GroupIDNotFound) || g.State == "Dead":
-		return nil, fmt.Errorf("group %q does not exist; list the groups with kafka-consumer-groups.sh --list", name)
 	case err != nil:
-		return nil, c.Explain(err, topic)
-	case g.Members == nil && !slices.ContainsFunc(g.Partitions,
-		func(p profile.GroupPartition) bool { return p.Lag != nil }):
-		return nil, fmt.Errorf("group %q does not consume topic %s; choose another group, or remove --group", name, topic)
+		return nil, g.client.Explain(err, g.topic)
 	}
-	slices.Sort(g.Members)
-	return g, nil
+	var names []string
+	for i, s := range samples {
+		if s.Members != nil || slices.Max(s.Committed) >= 0 {
+			names = append(names, g.names[i])
+			found = append(found, s)
+		}
+	}
+	g.names = names
+	switch {
+	case name == "" || found != nil:
+		return found, nil
+	case g.states[name] == "" || g.states[name] == "Dead":
+		return nil, fmt.Errorf("group %q does not exist; list the groups with kafka-consumer-groups.sh --list", name)
+	}
+	return nil, fmt.Errorf("group %q does not consume topic %s; choose another group, or remove --group", name, g.topic)
 }
 
-func addMembers(ctx context.Context, admin *kadm.Client, g *profile.Group, topic string) error {
-	add := func(member string, subscribed []string, assigned kadm.TopicsSet) {
-		if len(assigned[topic]) > 0 || slices.Contains(subscribed, topic) {
-			g.Members = append(g.Members, member)
+func (g *groups) list(ctx context.Context) error {
+	listed, err := g.admin().ListGroups(ctx)
+	g.names = nil
+	for _, group := range listed.Sorted() {
+		// A consumer that assigns itself partitions has no protocol. Share groups and Connect workers have no offsets.
+		if slices.Contains([]string{"", "consumer", "streams"}, group.ProtocolType) {
+			g.names = append(g.names, group.Group)
 		}
-		for p := range g.Partitions {
-			if assigned.Lookup(topic, int32(p)) {
-				g.Partitions[p].Member = member
+	}
+	return err
+}
+
+// sample returns the offsets of each group. Unless describe is set, it assumes that the members have not changed.
+func (g *groups) sample(ctx context.Context, describe bool) (samples []lag.Sample, err error) {
+	if g.names == nil {
+		return nil, nil
+	}
+	err = retry(ctx, g.client, func(ctx context.Context) error {
+		if describe {
+			if err := g.describe(ctx); err != nil {
+				return err
+			}
+		}
+		samples, err = g.offsets(ctx)
+		return err
+	})
+	return samples, err
+}
+
+func (g *groups) offsets(ctx context.Context) (samples []lag.Sample, _ error) {
+	commits := g.admin().FetchManyOffsets(ctx, g.names...)
+	now := g.clock.Now()
+	listEnds := g.admin().ListEndOffsets
+	if g.stable {
+		listEnds = g.admin().ListCommittedOffsets
+	}
+	listed, err := listEnds(ctx, g.topic)
+	if err = cmp.Or(err, listed.Error()); err != nil {
+		return nil, err
+	}
+	ends := make([]int64, g.partitions)
+	for p := range ends {
+		end, ok := listed.Lookup(g.topic, int32(p))
+		if !ok {
+			return nil, fmt.Errorf("partition %d: %w", p, kerr.LeaderNotAvailable)
+		}
+		ends[p] = end.Offset
+	}
+	for _, name := range g.names {
+		if err := commits[name].Err; err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+			return nil, err
+		}
+		committed := slices.Repeat([]int64{-1}, g.partitions)
+		for p := range committed {
+			if commit, ok := commits[name].Fetched.Lookup(g.topic, int32(p)); ok && commit.Err != nil {
+				return nil, commit.Err
+			} else if ok {
+				committed[p] = commit.At
+			}
+		}
+		samples = append(samples, lag.Sample{Time: now, Members: g.members[name], Committed: committed, End: ends})
+	}
+	return samples, nil
+}
+
+// describe reads the state and the members of each group.
+func (g *groups) describe(ctx context.Context) error {
+	g.states = map[string]string{}
+	g.members = map[string][]lag.Assignment{}
+	var classic []string
+	// This request fails for classic groups, and on brokers without KIP-848.
+	modern, _ := g.admin().DescribeConsumerGroups(ctx, g.names...)
+	for _, name := range g.names {
+		group, found := modern[name]
+		if !found || group.Err != nil {
+			classic = append(classic, name)
+			continue
+		}
+		g.states[name] = group.State
+		for _, m := range group.Members {
+			g.add(name, m.ClientID+"-"+m.MemberID, m.ClientHost, m.SubscribedTopics, m.Assignment) // as in classic IDs
+		}
+	}
+	if classic == nil {
+		return nil
+	}
+	described, err := g.admin().DescribeGroups(ctx, classic...)
+	for name, group := range described {
+		if !errors.Is(group.Err, kerr.GroupIDNotFound) {
+			err = cmp.Or(err, group.Err)
+			g.states[name] = group.State
+		}
+		for _, m := range group.Members {
+			if join, ok := m.Join.AsConsumer(); ok {
+				only := kadm.DescribedGroup{Members: []kadm.DescribedGroupMember{m}}
+				g.add(name, m.MemberID, m.ClientHost, join.Topics, only.AssignedPartitions())
 			}
 		}
 	}
-	// This request fails for classic groups, and on brokers without KIP-848.
-	if groups, err := admin.DescribeConsumerGroups(ctx, g.Name); err == nil && groups.Error() == nil {
-		g.State = groups[g.Name].State
-		for _, m := range groups[g.Name].Members {
-			add(m.ClientID+"-"+m.MemberID, m.SubscribedTopics, m.Assignment) // Classic IDs have the same form.
-		}
-		return nil
-	}
-	groups, err := admin.DescribeGroups(ctx, g.Name)
-	g.State = groups[g.Name].State
-	for _, m := range groups[g.Name].Members {
-		if join, ok := m.Join.AsConsumer(); ok {
-			only := kadm.DescribedGroup{Members: []kadm.DescribedGroupMember{m}}
-			add(m.MemberID, join.Topics, only.AssignedPartitions())
-		}
-	}
-	return cmp.Or(err, groups.Error())
+	return err
 }
 
-func addLag(ctx context.Context, admin *kadm.Client, g *profile.Group, topic string) error {
-	commits, err := admin.FetchOffsets(ctx, g.Name)
-	if err != nil {
-		return err
-	}
-	ends, err := admin.ListEndOffsets(ctx, topic)
-	for p := range g.Partitions {
-		if commit, ok := commits.Lookup(topic, int32(p)); ok && commit.At >= 0 {
-			g.Partitions[p].Lag = new(max(0, ends[topic][int32(p)].Offset-commit.At))
+// add adds a member to a group, if it reads the topic.
+func (g *groups) add(group, id, host string, subscribed []string, assigned kadm.TopicsSet) {
+	a := lag.Assignment{ID: id, Host: strings.TrimPrefix(host, "/"), Partitions: []int{}}
+	for p := range g.partitions {
+		if assigned.Lookup(g.topic, int32(p)) {
+			a.Partitions = append(a.Partitions, p)
 		}
 	}
-	return cmp.Or(err, ends.Error(), commits.Error())
+	for topic, partitions := range assigned {
+		a.OtherTopics = a.OtherTopics || topic != g.topic && len(partitions) > 0
+	}
+	if len(a.Partitions) > 0 || slices.Contains(subscribed, g.topic) {
+		g.members[group] = append(g.members[group], a)
+		slices.SortFunc(g.members[group], func(a, b lag.Assignment) int { return cmp.Compare(a.ID, b.ID) })
+	}
 }

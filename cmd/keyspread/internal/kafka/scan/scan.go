@@ -61,6 +61,8 @@ type scanner struct {
 	topic  string
 	result profile.Scan
 
+	notBefore int64 // the lowest offset to read
+
 	offsets  int64 // in the snapshot
 	unstable int64 // offsets after the start of an open transaction
 	latest   int64 // the present or Until, whichever is later, in Unix seconds
@@ -96,13 +98,17 @@ func Read(
 	if err := s.prepare(ctx); err != nil {
 		return nil, err
 	}
-	s.result.Assignment.Compacted = isCompacted(ctx, c, topic)
+	compacted, policyKnown := isCompacted(ctx, c, topic)
+	s.result.Assignment.Compacted = compacted
 	fetchErr, countErr := s.each(ctx, func(b batch) error { return s.count(b, add) })
 	if countErr != nil {
 		return nil, countErr
 	}
 	if err := s.finish(); err != nil {
 		return nil, cmp.Or(fetchErr, err)
+	}
+	if !policyKnown {
+		s.result.Findings = append(s.result.Findings, finding.Finding{Code: UnknownPolicy, Severity: finding.Note})
 	}
 	s.result.Partial = fetchErr != nil
 	return &s.result, fetchErr
@@ -313,6 +319,9 @@ const (
 	// MissingField records have no value for the selected Subject, which is "key" or "tenant".
 	MissingField finding.Code = "missing-field"
 )
+
+// UnknownPolicy means that cleanup.policy could not be read. It is a note, unless a plan would move keys.
+const UnknownPolicy finding.Code = "unknown-cleanup-policy"
 
 // finish completes the result. It fails if nothing useful was read.
 func (s *scanner) finish() error {

@@ -105,6 +105,7 @@ func (s *scanner) snapshot(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		r.Start = min(max(r.Start, s.notBefore), r.End)
 		hidden := max(0, all.End-max(all.Start, r.End))
 		s.cursors = append(s.cursors, &cursor{Range: r, hidden: hidden})
 		s.offsets += r.End - r.Start
@@ -174,13 +175,13 @@ func (s *scanner) checkRetention(ctx context.Context, admin *kadm.Client, first 
 }
 
 // isCompacted reports whether a topic's cleanup.policy includes compact. A user who may not read the configuration
-// can still scan, so an error only means false.
-func isCompacted(ctx context.Context, c *kafka.Client, topic string) bool {
+// can still scan, so that is not an error.
+func isCompacted(ctx context.Context, c *kafka.Client, topic string) (compacted, known bool) {
 	topics, _ := kadm.NewClient(c.Client).DescribeTopicConfigs(ctx, topic)
 	described, _ := topics.On(topic, nil)
 	return slices.ContainsFunc(described.Configs, func(config kadm.Config) bool {
 		return config.Key == "cleanup.policy" && strings.Contains(config.MaybeValue(), "compact")
-	})
+	}), described.Configs != nil
 }
 
 func assignmentOf(m kadm.Metadata, topic string) *cluster.Assignment {
