@@ -32,6 +32,7 @@ type kafkaOptions struct {
 	keepPartial bool  // continue with the records of a scan that ended early
 	stopped     error // why the scan ended early
 	opened      bool
+	clock       scan.Clock // of the open cluster; nil means real time
 }
 
 func (r *runner) kafkaFlags() {
@@ -113,6 +114,7 @@ func (r *runner) withCluster(address string, use func(*kafka.Client) error) erro
 			return err
 		}
 		defer demo.Close()
+		o.clock = demo
 		address = demo.ListenAddrs()[0]
 		config = new(kafka.Config)
 	}

@@ -54,8 +54,6 @@ func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
 		return nil, usagef("choosing a key needs records with fields; give a file or a topic as INPUT")
 	case o.export != "" && len(r.keys) > 1:
 		return nil, usagef("a comparison of keys has no routing table; remove --export, or give one --key")
-	case o.demand.ConsumerRate == 0:
-		return nil, o.read(r) // This reports the missing flag before a long scan.
 	}
 	if r.keys == nil {
 		r.keys = []string{""} // the input's own key
@@ -81,7 +79,7 @@ func (o *planOptions) chooseKey(r *runner) (*reports.Document, error) {
 			r.input.Columns.Partition = "-" // The other field has put the records on their partitions.
 		}
 		o.orderedBy = ""
-		return o.run(r)
+		return o.advise(r)
 	}
 	for i, c := range result.Candidates {
 		if err := o.evaluate(r, fields[i], c, result); err != nil {

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+
 	"cmp"
 	"errors"
 	"fmt"
@@ -45,6 +47,7 @@ type planOptions struct {
 	brokers, export string
 	name            string // of the topic
 	orderedBy       string
+	groupOptions
 
 	input   *input.Input     // nil without an INPUT
 	traffic *traffic.Traffic // likewise
@@ -65,7 +68,8 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
 	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this new partition count")
-	r.consumersFlag(d)
+	bind(r, &d.Consumers, consumerCount, "consumers N", "group size today (default: detected, or one per partition)")
+	o.groupFlags(r)
 	bind(r, &d.Producers, intRange(1, 10_000), "producers N", "number of producer instances, for overflow").def(1)
 	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
 	r.boolFlag(&d.Joined, "joined", "the topic is joined or has state by partition, so keys must not move")
@@ -83,20 +87,8 @@ func (o *planOptions) flags(r *runner) {
 	r.redactFlags()
 }
 
-// read checks the flags, and reads the input and the cluster.
+// read reads the input and the cluster.
 func (o *planOptions) read(r *runner) error {
-	if err := cmp.Or(r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant")); err != nil {
-		return err
-	}
-	if err := r.conflict("to", "max-partitions"); err != nil {
-		return err
-	}
-	if o.perTenant {
-		o.demand.Choice = plan.PerTenant
-	}
-	if o.demand.ConsumerRate == 0 {
-		return usagef("give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms")
-	}
 	if err := o.readCluster(r); err != nil {
 		return err
 	}
@@ -114,9 +106,30 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
 		return nil, usagef("the table needs its own file; use --export table.csv")
 	}
+	if err := cmp.Or(r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant")); err != nil {
+		return nil, err
+	}
+	if err := r.conflict("to", "max-partitions"); err != nil {
+		return nil, err
+	}
+	if o.perTenant {
+		o.demand.Choice = plan.PerTenant
+	}
+	if err := o.watchGroups(r); err != nil {
+		return nil, err
+	}
+	if o.demand.ConsumerRate == 0 {
+		_, topic := splitTopicURL(r.args[0])
+		return show(r, views.Lag, &views.Unmeasured{Topic: topic, Groups: o.measuredGroups(r)}), nil
+	}
 	if len(r.keys) > 1 || o.orderedBy != "" {
 		return o.chooseKey(r)
 	}
+	return o.advise(r)
+}
+
+// advise plans for one key.
+func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 	// The runner would check the record flags only after this action has written its files.
 	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
 		return nil, err
@@ -169,10 +182,14 @@ func (o *planOptions) checkBytes(r *runner, advice *plan.Advice) error {
 func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error) {
 	a.AddFindings(r.findings...) // A doubt from reading the input can block the plan too.
 	r.findings = nil             // The advice has them, in the order of their importance for the plan.
+	groups, err := o.plannedGroups(r, a)
+	if err != nil {
+		return nil, err
+	}
 	best := a.Plans[0]
 	file := &views.PlanFile{
 		Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a,
-		Hashing: o.topic,
+		Hashing: o.topic, Groups: groups,
 	}
 	if !best.Feasible {
 		return file, nil
@@ -182,6 +199,11 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	} else {
 		file.Plan = a.Routing
 		file.Contract = contract.ForPlan(o.name, o.topic.Resized(a.Demand.Partitions), o.traffic, a)
+	}
+	for i, f := range a.Findings {
+		if f.Code == scan.UnknownPolicy && best.KeysMovedShare != nil && (*best.KeysMovedShare > 0 || best.Choice.Routes()) {
+			a.Findings[i].Severity = finding.Warning
+		}
 	}
 	file.Site = o.site(r, file.Plan != nil)
 	return file, o.exportTable(r, a.Routing)
@@ -286,10 +308,6 @@ func (o *planOptions) brokerFlags(r *runner) {
 	bind(r, &d.Replication, partitionCount, "replication,replication-factor N", "replication factor").
 		def(plan.DefaultReplication)
 	bind(r, &d.RetentionSeconds, parseSeconds, "retention TIME", "retention time, such as 7d")
-}
-
-func (r *runner) consumersFlag(d *plan.Demand) {
-	bind(r, &d.Consumers, consumerCount, "consumers N", "size of the consumer group today (default: one per partition)")
 }
 
 func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
@@ -419,6 +437,7 @@ func (o *planOptions) readKeys(r *runner) error {
 // useScan takes the brokers from a scanned topic, unless flags set them.
 func (o *planOptions) useScan(r *runner, in *input.Input) (err error) {
 	d, scan := &o.demand, in.Scan
+	o.decodeHotKeys()
 	if scan.Assignment == nil || d.Cluster != nil {
 		return nil
 	}

@@ -66,7 +66,8 @@ func defineSimulate(r *runner) action {
 	r.warnOnlyFlag()
 	r.group = trafficGroup
 	trafficFlags(r, &o.keys.demand)
-	r.consumersFlag(&o.keys.demand)
+	bind(r, &o.keys.demand.Consumers, consumerCount, "consumers N",
+		"size of the consumer group today (default: one per partition)")
 	r.clientFlag(&o.keys.stated)
 	r.encodingFlag(&o.keys.stated)
 	r.group = "Scenario files"

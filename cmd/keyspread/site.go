@@ -2,7 +2,10 @@ package main
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
@@ -50,7 +53,14 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 	s.PlanFile = r.output
 	if r.format != reports.JSON || r.output == "" || r.output == "-" || !hasRealKeys {
 		s.PlanFile = "plan.json"
-		s.Save = r.commandLine("output", "format", "figures", "verbose", "redact") + " -o plan.json"
+		s.Save = o.repeatCommand(r) + " -o plan.json"
+	}
+	if o.group == "" { // The steps concern every group, and not only a selected one.
+		s.Groups = slices.Clone(o.inactive)
+		for _, g := range o.groups {
+			s.Groups = append(s.Groups, g.Name)
+		}
+		slices.Sort(s.Groups)
 	}
 	s.Live = isTopic(r.cli.Args().First())
 	if !s.Live {
@@ -64,4 +74,23 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 		}
 	}
 	return s
+}
+
+// repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
+func (o *planOptions) repeatCommand(r *runner) string {
+	without := []string{"output", "format", "figures", "verbose", "redact"}
+	if !isTopic(r.cli.Args().First()) {
+		return r.commandLine(without...)
+	}
+	command := r.commandLine(append(without, "observe", "since", "until")...)
+	if since := o.input.Scan.Since; !since.IsZero() {
+		command += " --since " + since.Format(time.RFC3339)
+	}
+	if until := o.input.Scan.Until; !until.IsZero() {
+		command += " --until " + until.Format(time.RFC3339)
+	}
+	if !r.isSet("consumer-rate", "processing-time") {
+		command += fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
+	}
+	return command + " --observe 0s"
 }

@@ -18,12 +18,17 @@ var remedyNames = map[plan.Choice]string{
 	plan.PerTenant: "per-tenant routing",
 }
 
-// summary says what to do, why, and how long that lasts. Without a feasible plan, it says why there is none.
+// summary says why a live group lags, what to do, and how long that lasts. Without a feasible plan, it says why there
+// is none.
 func (v planView) summary() []string {
 	if !v.best.Feasible {
-		return v.refusal()
+		return append(v.diagnosis(), v.refusal()...)
 	}
-	lines := []string{v.action(), join(" ", v.effect(), v.order())}
+	action := join(" ", v.action(), v.sizes())
+	if v.needsRepair() {
+		action = "The plan is for the time after that repair. " + action
+	}
+	lines := append(v.diagnosis(), action, join(" ", v.effect(), v.order()))
 	if v.best.Choice == plan.Partitions {
 		lines = append(lines, v.margin())
 	}

@@ -27,6 +27,7 @@ type PlanFile struct {
 	Input string `json:"input"`
 	Basis string `json:"basis"` // always "simulated"
 	*plan.Advice
+	Groups
 	Hashing partition.Topic `json:"-"` // the client and key encoding, also without a Plan
 
 	Site              Site `json:"-"`
@@ -43,6 +44,7 @@ func Plan(f *PlanFile) *reports.Document {
 		Basis: v.basis(), Result: f, Rows: v.csv().Each, Checks: v.checks(),
 	}
 	if finding.Blocked(f.Findings) {
+		d.Notes = f.diagnosis()
 		return d
 	}
 	d.Summary = v.summary()
@@ -73,8 +75,8 @@ func (v planView) worker() string {
 }
 
 func (v planView) basis() string {
-	return fmt.Sprintf("Simulated: %s per %s, exponential processing times, client %s, key encoding %s.",
-		v.rate(v.Demand.ConsumerRate), v.worker(), v.Hashing.Client.Name, v.Hashing.Encoding)
+	return join(" ", fmt.Sprintf("Simulated: %s per %s, exponential processing times, client %s, key encoding %s.",
+		v.rate(v.Demand.ConsumerRate), v.worker(), v.Hashing.Client.Name, v.Hashing.Encoding), v.measurement())
 }
 
 func (v planView) checks() []reports.Check {
@@ -189,6 +191,7 @@ func (v planView) addReasoning(d *reports.Document, listKeys bool) {
 	v.addAlternatives(d)
 	v.addBacktest(d)
 	v.addAssumptions(d)
+	v.addEvidence(d, true)
 	v.addRouting(d, listKeys)
 	v.addCalculation(d)
 	skew := d.Table("If the keys are skewed")

@@ -37,6 +37,7 @@ type change struct {
 	to *plan.Proposal
 	// partitionThreads is the number of threads that the busiest partition needs.
 	partitionThreads int
+	groups           Groups // of a live topic; to has the consumers of the first
 }
 
 // procedure returns the steps of the best plan. It has none if that plan is not feasible.
@@ -44,7 +45,7 @@ func (v planView) procedure() reports.Procedure {
 	if !v.best.Feasible {
 		return reports.Procedure{}
 	}
-	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: v.best}
+	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: v.best, groups: v.Groups}
 	c.partitionThreads = int(math.Ceil(v.best.HottestRate / v.Need.ConsumerRate))
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
@@ -69,7 +70,8 @@ func (c change) pauses() bool {
 }
 
 func (c change) changesGroup() bool {
-	return c.to.Consumers > 0 && (c.isNew() || c.shares() || c.to.Threads > 1 || c.to.Consumers != c.today.Consumers)
+	return c.to.Consumers > 0 && (c.isNew() || c.shares() || c.to.Threads > 1 || c.to.Consumers != c.today.Consumers) ||
+		c.groups.growing() != nil
 }
 
 // runsEarly reports whether the new group shortens the drain, with threads or with more consumers that have work.
@@ -81,7 +83,7 @@ func (c change) runsEarly() bool {
 // procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
 // added. The partitioner comes after them, because it uses the stock hash while the count differs from its plan.
 func (c change) procedure() reports.Procedure {
-	if !c.changesGroup() && !c.grows() && !c.routes() && c.to.Poll == nil {
+	if !c.changesGroup() && !c.grows() && !c.routes() && c.to.Poll == nil && !c.groups.needsRepair() {
 		text := "The topic, its producers and the size of the group need no change."
 		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: text}}}
 	}
@@ -97,6 +99,7 @@ func (c change) procedure() reports.Procedure {
 		}
 	}
 	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
+	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.isNew(), "create-topic", c.createTopic)
 	add(c.grows(), "check-offsets", c.checkOffsets)
 	add(c.grows() || c.to.Poll != nil && !c.isNew() && !c.shares(), "configure-consumers", c.configureConsumers)
@@ -158,6 +161,10 @@ func (c change) savePlan() reports.Step {
 	return reports.Step{Text: text, Command: c.Save}
 }
 
+func (c change) repairConsumers() reports.Step {
+	return reports.Step{Text: "Repair the stuck or slow members, and check that their lag falls.", Command: c.describeGroups()}
+}
+
 func (c change) createTopic() reports.Step {
 	command := fmt.Sprintf("%s --replication-factor %d", c.topicCommand("create"), c.today.Replication)
 	if c.today.RetentionSeconds > 0 {
@@ -209,7 +216,14 @@ func (c change) runConsumers() reports.Step {
 	if c.shares() {
 		return c.runShareGroup()
 	}
-	s := reports.Step{Text: fmt.Sprintf("Run %s.", groupOf(c.to))}
+	sizes := []string{groupOf(c.to)}
+	if len(c.groups.Active) > 1 {
+		sizes[0] += " in group " + c.groups.Active[0].Name
+	}
+	for _, g := range c.groups.growing() {
+		sizes = append(sizes, fmt.Sprintf("%d in %s", g.Consumers, g.Name))
+	}
+	s := reports.Step{Text: fmt.Sprintf("Run %s.", strings.Join(sizes, ", and "))}
 	if c.runsEarly() && c.to.Consumers > c.today.Partitions {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.today.Partitions)
 	}
