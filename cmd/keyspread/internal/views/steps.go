@@ -254,12 +254,13 @@ func (c change) runShareGroup() reports.Step {
 	if c.to.Consumers > defaultMaxSize {
 		text += fmt.Sprintf(" The brokers need group.share.max.size=%d.", c.to.Consumers)
 	}
-	return reports.Step{Text: text, Properties: append([]string{"group.id=" + c.shareGroup()}, pollProperties(c.to.Poll)...)}
+	properties := append([]string{"group.id=" + c.shareGroup()}, pollProperties(c.to.Poll)...)
+	return reports.Step{Text: text, Properties: properties}
 }
 
 func (c change) pauseProducers() reports.Step {
 	if c.routes() {
-		return reports.Step{Text: "When the new partitioner is ready to deploy, stop every producer."}
+		return reports.Step{Text: "When the routing is ready to deploy, as described below, stop every producer."}
 	}
 	return reports.Step{Text: "Stop every producer."}
 }
@@ -297,7 +298,9 @@ func (c change) deployPartitioner() reports.Step {
 	case len(c.to.Pools) > 1:
 		s.Text = join(" ", deploy, "Only franz-go can route tenants: use deploy.Load, and plan.Partitioner with "+
 			"Options.Tenant.", quotas)
-	case name == "java" || strings.HasPrefix(name, "franz-go"):
+	case strings.HasPrefix(name, "franz-go-"): // The Java partitioner has only murmur2.
+		s.Text = deploy + " Use deploy.Load and plan.Partitioner."
+	case name == "java" || name == "franz-go":
 		s.Text = deploy + " With franz-go, use deploy.Load and plan.Partitioner. " +
 			"In Java, add the keyspread-partitioner jar and these properties."
 		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}
@@ -306,9 +309,13 @@ func (c change) deployPartitioner() reports.Step {
 		}
 	case c.Table != "":
 		s.Text = fmt.Sprintf("Deploy %s to %s. Send each key that it lists to its partition.", c.Table, where)
-	case c.to.Choice == plan.Overflow:
-		s.Text = fmt.Sprintf("%s There is no partitioner for %s, so they must move to franz-go, and use deploy.Load "+
-			"and plan.Partitioner. For a fixed table instead, plan with --choice salted --export table.csv.", deploy, name)
+	case c.to.Choice == plan.Overflow || c.to.Reserved > 0:
+		flags := "--export table.csv"
+		if c.to.Choice == plan.Overflow {
+			flags = "--choice salted " + flags
+		}
+		s.Text = fmt.Sprintf("%s There is no partitioner for %s, so use franz-go with deploy.Load and plan.Partitioner. "+
+			"For a table that any client can use, plan with %s and follow those steps instead.", deploy, name, flags)
 	default:
 		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so plan with "+
 			"--export table.csv, and send each key in that table to its partition.", where, name)
