@@ -156,6 +156,19 @@ func (groups Groups) needsRepair() bool {
 	})
 }
 
+// drainSeconds returns the time in which today's members would clear their lag without new records, or 0 if none
+// has been measured.
+func (groups Groups) drainSeconds() (longest float64) {
+	for _, g := range groups.Active {
+		for _, m := range g.Members {
+			if m.Busy {
+				longest = max(longest, float64(m.Lag)/m.Rate)
+			}
+		}
+	}
+	return longest
+}
+
 // growing returns the groups after the first that need more consumers.
 func (groups Groups) growing() (list []*Group) {
 	for i, g := range groups.Active {

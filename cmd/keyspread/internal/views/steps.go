@@ -270,6 +270,9 @@ func (c change) drain() reports.Step {
 	if c.shares() {
 		text = "Wait until LAG is 0 in every group."
 	}
+	if seconds := c.groups.drainSeconds(); seconds >= 1 {
+		text += fmt.Sprintf(" Today's consumers would need %s for today's lag.", units.FormatSeconds(seconds))
+	}
 	return reports.Step{Text: text, Command: c.describeGroups()}
 }
 
