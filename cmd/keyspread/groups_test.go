@@ -1,0 +1,104 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+	"gotest.tools/v3/assert/cmp"
+)
+
+// startMember runs a consumer that takes the given time for each batch, and returns when it has fetched.
+func startMember(t *testing.T, brokers []string, group string, batch int, each time.Duration) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumerGroup(group), kgo.ConsumeTopics("orders"),
+		kgo.DisableAutoCommit())
+	assert.NilError(t, err)
+	assert.NilError(t, client.PollRecords(t.Context(), 1).Err())
+	var running sync.WaitGroup
+	t.Cleanup(client.Close)
+	t.Cleanup(running.Wait)
+	running.Go(func() {
+		for t.Context().Err() == nil {
+			client.PollRecords(t.Context(), batch)
+			time.Sleep(each)
+			client.CommitUncommittedOffsets(t.Context())
+		}
+	})
+}
+
+// The topic has had 600/s. Its groups process at most 100/s and 400/s, keep up, and do not run.
+func TestSeveralGroups(t *testing.T) {
+	if testing.Short() {
+		t.Skip("watches groups in real time; make test-long runs it")
+	}
+	t.Parallel()
+	cluster := kfake.MustCluster(kfake.SeedTopics(4, "orders"))
+	t.Cleanup(cluster.Close)
+	brokers := cluster.ListenAddrs()
+	producer, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.DefaultProduceTopic("orders"))
+	assert.NilError(t, err)
+	defer producer.Close()
+	var records []*kgo.Record
+	for i := range 120_000 {
+		at := time.Unix(1e9, 0).Add(time.Duration(i) * time.Second / 600)
+		records = append(records, &kgo.Record{Key: fmt.Append(nil, i), Timestamp: at})
+	}
+	assert.NilError(t, producer.ProduceSync(t.Context(), records...).FirstErr())
+	admin := kadm.NewClient(producer)
+	starts, err := admin.ListStartOffsets(t.Context(), "orders")
+	assert.NilError(t, err)
+	for _, group := range []string{"slow", "fast", "stopped"} {
+		assert.NilError(t, admin.CommitAllOffsets(t.Context(), group, starts.Offsets()))
+	}
+	startMember(t, brokers, "slow", 50, 500*time.Millisecond)
+	startMember(t, brokers, "fast", 200, 500*time.Millisecond)
+	startMember(t, brokers, "idle", 0, 0)
+
+	type group struct {
+		Name         string
+		ConsumerRate float64
+		Consumers    int
+	}
+	var got struct {
+		Groups []group
+		Plans  []struct{ Partitions, Consumers int }
+		Steps  []struct{ Action, Text, Command string }
+	}
+	plan := func(flags ...string) (output string, code int) {
+		var out strings.Builder
+		args := append([]string{"plan", "kafka://" + brokers[0] + "/orders", "--observe", "1s"}, flags...)
+		code = run(t.Context(), args, nil, &out, io.Discard)
+		return out.String(), code
+	}
+	output, code := plan("--format", "json")
+	assert.Equal(t, code, exitOK)
+	assert.NilError(t, json.Unmarshal([]byte(output), &got))
+	assert.Assert(t, cmp.Len(got.Groups, 3))
+	slow, fast := got.Groups[0], got.Groups[1]
+	assert.Equal(t, slow.Name+" "+fast.Name, "slow fast")
+	assert.Equal(t, got.Groups[2], group{Name: "idle", Consumers: 1})
+	assert.Equal(t, slow.Consumers, got.Plans[0].Consumers)
+	assert.Check(t, got.Plans[0].Partitions >= slow.Consumers && fast.Consumers < slow.Consumers)
+	for _, g := range []group{slow, fast} {
+		assert.Check(t, 0.8*g.ConsumerRate*float64(g.Consumers) >= 600, "%+v", g)
+	}
+	steps := map[string]string{}
+	for _, s := range got.Steps {
+		steps[s.Action] = s.Text + s.Command
+	}
+	assert.Check(t, cmp.Contains(steps["drain"], "--group fast --group idle --group slow --group stopped"))
+	assert.Check(t, cmp.Contains(steps["run-consumers"], fmt.Sprint(fast.Consumers, " in fast")))
+
+	output, code = plan("--group", "idle")
+	assert.Equal(t, code, exitCheckFailed)
+	assert.Check(t, strings.HasPrefix(output, "Group idle keeps up"), output)
+	assert.Check(t, cmp.Contains(output, "--consumer-rate"))
+}
