@@ -7,6 +7,7 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonParseException;
+import com.google.gson.JsonSyntaxException;
 import com.google.gson.Strictness;
 import java.io.FileInputStream;
 import java.io.FileNotFoundException;
@@ -16,6 +17,8 @@ import java.io.InputStreamReader;
 import java.io.Reader;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigException;
 
 /** The routing in a plan file. Plan in the Go package deploy defines the format. */
@@ -43,9 +46,14 @@ final class Plan {
       Gson strict = new GsonBuilder().setStrictness(Strictness.STRICT).create();
       JsonElement file = strict.fromJson(reader, JsonElement.class);
       return new Plan(new Field("", file == null ? JsonNull.INSTANCE : file));
+    } catch (JsonSyntaxException e) {
+      // Apart from the position, Gson's message is advice for programmers.
+      Matcher position = Pattern.compile(" at line \\d+ column \\d+").matcher(e.getMessage());
+      String where = position.find() ? position.group() : "";
+      throw new ConfigException(PlanPartitioner.PLAN_CONFIG, name,
+          "the file is not valid JSON" + where + ": write it with keyspread plan -o plan.json");
     } catch (IOException | JsonParseException e) {
-      String problem = (e.getCause() == null ? e : e.getCause()).getMessage();
-      throw new ConfigException(PlanPartitioner.PLAN_CONFIG, name, problem);
+      throw new ConfigException(PlanPartitioner.PLAN_CONFIG, name, e.getMessage());
     }
   }
 
