@@ -57,7 +57,7 @@ dist: ## build binaries for Linux, macOS and Windows, and the Java partitioner i
 	cp LICENSE dist
 	cd dist && $(SHA256) keyspread-* > SHA256SUMS
 
-jar: ## build only the Java partitioner, in dist/; needs a JDK from version 11 and Maven
+jar: ## build only the Java partitioner, in dist/; needs a JDK and Maven
 	mvn -B -q -f partition/deploy/java -Drevision=$(VERSION) package
 	mkdir -p dist
 	cp partition/deploy/java/target/keyspread-partitioner.jar dist/keyspread-partitioner-$(VERSION).jar

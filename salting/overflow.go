@@ -129,7 +129,7 @@ func overflowHash(key []byte) int64 {
 }
 
 // An overflowRouter implements [Overflow]. Its state is all integers, and it never adds floating-point numbers, so
-// every platform makes the same decisions.
+// every platform makes the same decisions. Overflow.java in partition/deploy/java is a port: change them together.
 type overflowRouter struct {
 	Overflow
 	usual       partition.Router

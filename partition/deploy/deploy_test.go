@@ -209,7 +209,8 @@ func TestPlanAppliesToItsTopic(t *testing.T) {
 func TestUnusedPlanIsLogged(t *testing.T) {
 	for topics, want := range map[string]int{"a b c": 1, "orders a b": 0} {
 		var log strings.Builder
-		p := partitionerOf(t, planWith(`"topic":"orders"`), deploy.Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		logger := slog.New(slog.NewTextHandler(&log, nil))
+		p := partitionerOf(t, planWith(`"topic":"orders"`), deploy.Options{Logger: logger})
 		for topic := range strings.FieldsSeq(topics) {
 			p.ForTopic(topic)
 		}
@@ -267,18 +268,5 @@ func TestRejectedKeysFail(t *testing.T) {
 	topic := ordersOf(t, planWith(`"client":"spring-hashcode"`), deploy.Options{})
 	for _, key := range [][]byte{nil, {0xff}} {
 		assert.Equal(t, topic.Partition(&kgo.Record{Key: key}, 12), -1)
-	}
-}
-
-func BenchmarkPartition(b *testing.B) {
-	for _, key := range []string{"user-8831", "user-77519"} {
-		b.Run(key, func(b *testing.B) {
-			topic := ordersOf(b, planWith(`"table":[{"key":"user-8831","partitions":[0,5,7]}]`), deploy.Options{})
-			r := &kgo.Record{Key: []byte(key), Value: make([]byte, 100)}
-			b.ReportAllocs()
-			for b.Loop() {
-				topic.Partition(r, 12)
-			}
-		})
 	}
 }

@@ -306,8 +306,9 @@ func (j jvm) testNullKeys(t *testing.T) {
 
 // With equal records at one time, the order of the threads cannot change the totals. A lost update would.
 func (j jvm) testThreads(t *testing.T) {
+	records := repeated(1_000_000, sent{partitions: 12, key: []byte("bot")})
 	for _, field := range []string{tableField, overflowField} {
-		r := replay{plan: planWith(field), records: repeated(1_000_000, sent{partitions: 12, key: []byte("bot")}), threads: 8}
+		r := replay{plan: planWith(field), records: records, threads: 8}
 		got, _, _ := r.inJava(t, j)
 		assert.DeepEqual(t, histogram(got), histogram(r.inGo(t)))
 	}

@@ -2,6 +2,7 @@ package deploy_test
 
 import (
 	"io"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,6 +73,22 @@ func TestProducersOverrideThePlan(t *testing.T) {
 	five := strings.Replace(two, `"producers":2`, `"producers":5`, 1)
 	assert.DeepEqual(t, place(two, 5), place(five, 0))
 	assert.Assert(t, !slices.Equal(place(two, 5), place(two, 0)))
+}
+
+// The buckets have a fixed size, which is largest from 8,193 partitions.
+func TestOverflowMemoryIsBounded(t *testing.T) {
+	const partitions = 10_000
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	topic := ordersOf(t, planWith(`"partitions":10000,`+overflowField), deploy.Options{Seed: 1, Now: ticks()})
+	r := new(kgo.Record)
+	for i := range int64(2_000_000) {
+		r.Key = strconv.AppendInt(r.Key[:0], i, 10)
+		topic.Partition(r, partitions)
+	}
+	runtime.ReadMemStats(&after)
+	allocated := after.TotalAlloc - before.TotalAlloc
+	assert.Assert(t, allocated < 5<<20, "2 million keys allocated %d bytes", allocated)
 }
 
 // BenchmarkHotKeyPlans sends a third of the records with one key, and the others with 100,000 keys.

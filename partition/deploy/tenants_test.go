@@ -24,7 +24,9 @@ func TestPlanTenants(t *testing.T) {
 	if _, err := p.Partitioner(deploy.Options{}); err == nil || !strings.Contains(err.Error(), "Options.Tenant") {
 		t.Errorf("got error %v, want one about Options.Tenant", err)
 	}
-	partitioner, err := p.Partitioner(deploy.Options{Tenant: func(r *kgo.Record) string { return string(r.Headers[0].Value) }})
+	partitioner, err := p.Partitioner(deploy.Options{
+		Tenant: func(r *kgo.Record) string { return string(r.Headers[0].Value) },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +35,9 @@ func TestPlanTenants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for tenant, own := range map[string]struct{ first, partitions int }{"acme": {8, 3}, "zeta": {11, 1}, "small": {0, 8}, "": {0, 8}} {
+	for tenant, own := range map[string]struct{ first, partitions int }{
+		"acme": {8, 3}, "zeta": {11, 1}, "small": {0, 8}, "": {0, 8},
+	} {
 		reached := map[int]bool{}
 		for _, key := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"} {
 			r := &kgo.Record{Key: []byte(key), Headers: []kgo.RecordHeader{{Key: "tenant", Value: []byte(tenant)}}}
@@ -50,7 +54,9 @@ func TestPlanTenants(t *testing.T) {
 			t.Errorf("acme uses %d partitions, want 3", len(reached))
 		}
 	}
-	for tenant, want := range map[string]tenancy.Quota{"acme": {Rate: 700, Burst: 900}, "zeta": {}, "small": {Rate: 5, Burst: 5}, "new": {Rate: 50, Burst: 60}} {
+	for tenant, want := range map[string]tenancy.Quota{
+		"acme": {Rate: 700, Burst: 900}, "zeta": {}, "small": {Rate: 5, Burst: 5}, "new": {Rate: 50, Burst: 60},
+	} {
 		if got, limited := p.Quota(tenant); got != want || limited != (want.Rate > 0) {
 			t.Errorf("the quota of %s is %+v (%v), want %+v", tenant, got, limited, want)
 		}
@@ -66,7 +72,8 @@ func TestPlanTenantErrors(t *testing.T) {
 		{`"otherTenants":{`, `"otherTenants":{"partitions":2,`, "remove otherTenants.partitions"},
 		{`"quotaBy"`, isolatedField + `,"quotaBy"`, "cannot be combined"},
 	} {
-		if _, err := deploy.Load(strings.NewReader(strings.Replace(tenantPlan, row.old, row.new, 1))); err == nil || !strings.Contains(err.Error(), row.want) {
+		_, err := deploy.Load(strings.NewReader(strings.Replace(tenantPlan, row.old, row.new, 1)))
+		if err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%s: error %v, want %s", row.new, err, row.want)
 		}
 	}
