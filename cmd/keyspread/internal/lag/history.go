@@ -46,7 +46,7 @@ func (h *History) Settled() bool {
 		return elapsed >= h.Period
 	}
 	for _, t := range h.tracks() {
-		if len(t.suspects) > 0 || t.behind && !t.reliable() {
+		if len(t.suspects) > 0 || t.unclear || t.behind && !t.reliable() {
 			return false
 		}
 	}
@@ -97,6 +97,7 @@ type track struct {
 	intervals []interval // between its commits
 	busy      []interval // in which records were always waiting
 	behind    bool       // it has a backlog on partitions that are not stuck
+	unclear   bool       // records were waiting at its latest commit, but too few intervals show a trend
 
 	stuck, suspects, waiting []int // partitions that stand still
 }
@@ -249,7 +250,9 @@ func (h *History) findBacklog(t *track) {
 	for _, i := range t.intervals {
 		before, after := h.lag(i.from, working...), h.lag(i.to, working...)
 		// A member that fetches all there is can finish it within the interval, but has more waiting by then.
-		neverIdle := h.pending(working, i.from, i.to) || after > before
+		// A single interval can seem fast by chance, so a member stays behind while its lag is above the first one.
+		grows := after > before || t.behind && after > h.lag(t.intervals[0].from, working...)
+		neverIdle := h.pending(working, i.from, i.to) || grows
 		t.behind = neverIdle && float64(min(before, after)) > backlog
 		if t.behind {
 			t.busy = append(t.busy, i)
@@ -260,6 +263,10 @@ func (h *History) findBacklog(t *track) {
 		t.behind = h.pending(working, h.Samples[0], h.last()) || t.latest != nil && float64(h.lag(*t.latest, working...)) > backlog
 	}
 	t.behind = t.behind && float64(h.lag(h.last(), working...)) > backlog
+	const trend = 4 // intervals
+	if !t.behind && t.latest != nil && len(t.intervals) < trend {
+		t.unclear = float64(h.lag(*t.latest, working...)) > backlog
+	}
 }
 
 // measured reports whether the member has shown its capacity.

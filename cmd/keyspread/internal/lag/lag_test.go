@@ -329,3 +329,21 @@ func TestDoubts(t *testing.T) {
 	delayed := world{arrivals: each(6, 70), backlog: each(6, 70*60), speeds: each(3, 1000), client: spring, delay: time.Minute}
 	assert.DeepEqual(t, codes(delayed, right, true), []finding.Code{lag.SteadyLag})
 }
+
+// A Java consumer with 100 records per second receives 115. It fetches its whole backlog, so its polls grow. One poll
+// seems fast, because processing times vary and a sample was late.
+func TestOneFastInterval(t *testing.T) {
+	watch := func(commits ...int64) *lag.History { // every 5 s
+		h := &lag.History{Name: "g", Period: 10 * time.Second}
+		for second := range int64(5*len(commits) - 2) {
+			h.Samples = append(h.Samples, lag.Sample{
+				Time: time.Unix(second, 0), Members: []lag.Assignment{{ID: "consumer-1", Partitions: []int{0}}},
+				Committed: []int64{commits[second/5]}, End: []int64{250 + 115*second},
+			})
+		}
+		return h
+	}
+	assert.Assert(t, !watch(0, 500, 1080).Settled())
+	g := watch(0, 500, 1000, 1490, 1980, 2560).Diagnose(nil)
+	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.TooFewConsumers})
+}
