@@ -53,10 +53,12 @@ func (h *History) Settled() bool {
 	return true
 }
 
-// CaughtUp reports whether the members have processed all that was there at the start.
+// CaughtUp reports whether the members have processed all that was there at the start, and have no new backlog.
 func (h *History) CaughtUp() bool {
-	return !slices.ContainsFunc(h.last().Members, func(a Assignment) bool {
-		return h.pending(a.Partitions, h.Samples[0], h.last())
+	return !slices.ContainsFunc(h.tracks(), func(t *track) bool {
+		backlog := max(minBacklogSeconds*h.arrivalRate(t.Partitions...), float64(minBacklog+len(t.Partitions)))
+		waiting := t.latest != nil && float64(h.lag(*t.latest, t.Partitions...)) > backlog
+		return waiting || h.pending(t.Partitions, h.Samples[0], h.last())
 	})
 }
 

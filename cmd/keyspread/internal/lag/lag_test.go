@@ -343,6 +343,7 @@ func TestOneFastInterval(t *testing.T) {
 		}
 		return h
 	}
+	assert.Assert(t, !watch(0, 500).CaughtUp())
 	assert.Assert(t, !watch(0, 500, 1080).Settled())
 	g := watch(0, 500, 1000, 1490, 1980, 2560).Diagnose(nil)
 	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.TooFewConsumers})
