@@ -288,6 +288,10 @@ func (t *track) reliable() bool {
 		least = min(least, ahead)
 	}
 	offsets := rate * span.Seconds()
+	const poll = 500 // the default of max.poll.records
+	if t.CommitsAhead && poll > maxError*offsets {
+		return false
+	}
 	// Two intervals can be wrong by the same amount. The mean of 400 exponential times has a deviation of 5%.
 	enough := len(t.busy) > 2 && offsets >= 400
 	long := maxError*span.Seconds() >= CommitInterval.Seconds()

@@ -25,6 +25,10 @@ type Assignment struct {
 	ID, Host    string
 	Partitions  []int // ascending
 	OtherTopics bool  // it also has partitions of other topics
+
+	// CommitsAhead means that a commit can include the poll that the member is still processing. Java consumers do
+	// that with group.protocol=consumer and automatic commits.
+	CommitsAhead bool
 }
 
 // A Backlog describes the offsets of one partition from Start up to End, by a sample of their records.

@@ -33,6 +33,7 @@ type world struct {
 	delay   time.Duration // for which a record is held back
 	period  time.Duration // 0 means 30 s
 	fresh   bool          // nothing is committed at the start
+	ahead   bool          // see lag.Assignment
 	restart time.Duration // when member 0 gets a new ID; 0 means never
 }
 
@@ -100,7 +101,7 @@ func (w world) watch(seed uint64) *lag.Group {
 		}
 		for i, m := range members {
 			id := fmt.Sprint(w.client.name, i, i == 0 && w.restart > 0 && now-start > w.restart)
-			s.Members = append(s.Members, lag.Assignment{ID: id, Partitions: m.partitions})
+			s.Members = append(s.Members, lag.Assignment{ID: id, Partitions: m.partitions, CommitsAhead: w.ahead})
 		}
 		h.Samples = append(h.Samples, s)
 		if len(h.Samples)%5 == 1 && h.Settled() {
@@ -305,6 +306,8 @@ func TestEqualMembers(t *testing.T) {
 func TestWatchesLongerOnlyIfNeeded(t *testing.T) {
 	w := world{arrivals: each(6, 70), backlog: each(6, 2000), speeds: each(3, 100), client: java}
 	assert.Equal(t, w.watch(1).WatchedSeconds, 30.0)
+	w.ahead = true // One poll must be less than a tenth of what is measured.
+	assert.Assert(t, w.watch(1).WatchedSeconds >= 50)
 	w = world{arrivals: each(6, 20), speeds: each(3, 100), client: java, stuck: []int{3}}
 	stuck := w.watch(1).Causes[0]
 	assert.DeepEqual(t, stuck.Partitions, []int{3})

@@ -167,7 +167,8 @@ func (g *groups) describe(ctx context.Context) error {
 		}
 		g.states[name] = group.State
 		for _, m := range group.Members {
-			g.add(name, m.ClientID+"-"+m.MemberID, m.ClientHost, m.SubscribedTopics, m.Assignment) // as in classic IDs
+			id := m.ClientID + "-" + m.MemberID // as in a classic group
+			g.add(name, lag.Assignment{ID: id, Host: m.ClientHost, CommitsAhead: true}, m.SubscribedTopics, m.Assignment)
 		}
 	}
 	if classic == nil {
@@ -182,7 +183,7 @@ func (g *groups) describe(ctx context.Context) error {
 		for _, m := range group.Members {
 			if join, ok := m.Join.AsConsumer(); ok {
 				only := kadm.DescribedGroup{Members: []kadm.DescribedGroupMember{m}}
-				g.add(name, m.MemberID, m.ClientHost, join.Topics, only.AssignedPartitions())
+				g.add(name, lag.Assignment{ID: m.MemberID, Host: m.ClientHost}, join.Topics, only.AssignedPartitions())
 			}
 		}
 	}
@@ -190,8 +191,9 @@ func (g *groups) describe(ctx context.Context) error {
 }
 
 // add adds a member to a group, if it reads the topic.
-func (g *groups) add(group, id, host string, subscribed []string, assigned kadm.TopicsSet) {
-	a := lag.Assignment{ID: id, Host: strings.TrimPrefix(host, "/"), Partitions: []int{}}
+func (g *groups) add(group string, a lag.Assignment, subscribed []string, assigned kadm.TopicsSet) {
+	a.Host = strings.TrimPrefix(a.Host, "/")
+	a.Partitions = []int{}
 	for p := range g.partitions {
 		if assigned.Lookup(g.topic, int32(p)) {
 			a.Partitions = append(a.Partitions, p)
