@@ -160,6 +160,7 @@ func TestAccuracy(t *testing.T) {
 	for _, k := range unseen {
 		t.Errorf("%s: %s is not a miss; remove it from knownMisses", k.name, k.metric)
 	}
+	promises := promiseTable(t, measurements)
 	for name := range measurements {
 		t.Errorf("%s has no scenario; remove it from %s", name, measuredFile)
 	}
@@ -171,7 +172,7 @@ func TestAccuracy(t *testing.T) {
 		causes.WriteString("There are none.\n")
 	}
 	page := fmt.Sprintf(readme, total, len(cases), verdicts[withinTolerance], verdicts[withinRange], verdicts[missed],
-		&table, &causes, &descriptions)
+		&table, &causes, promises, &descriptions)
 	golden.Assert(t, page, "../README.md")
 }
 
@@ -197,6 +198,17 @@ only against the range. Figures that are always zero on both sides are neither s
 ## Misses
 
 %s
+## Plans
+
+In these [cases](plans_test.go) a real group falls behind. ` + "`keyspread plan`" + ` measures it, and
+the test follows the printed steps. After the lag has drained, the group is measured for two minutes. Arrivals are
+Poisson and processing times exponential, as the planner assumes. The overflow case gets a hot key that its plan has
+never seen. Each run makes its own plan, so the promises have a range too. The tolerance is 15%% between the medians.
+A promised p99 is simulated from two minutes of traffic, so it has a large sampling error, as the measured one does.
+
+| case | metric | promised | measured | difference | result |
+|---|---|--:|--:|--:|---|
+%s
 ## Cases
 
 | case | description | runs |
@@ -204,7 +216,7 @@ only against the range. Figures that are always zero on both sides are neither s
 %s
 ## Method
 
-` + "`make fidelity`" + ` measures all cases in about 25 minutes and writes this page.
+` + "`make fidelity`" + ` measures all cases in about 45 minutes and writes this page.
 It needs JDK 17, Maven and an idle machine.
 ` + "`make test-long`" + ` compares the simulator with the [recorded runs](testdata/measured.json).
 

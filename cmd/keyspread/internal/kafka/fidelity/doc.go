@@ -1,4 +1,4 @@
-// Package fidelity compares the simulator with Java clients on Apache Kafka. It has only tests.
+// Package fidelity compares the simulator and the planner with Java clients on Apache Kafka. It has only tests.
 //
 // Each scenario in testdata is a case. The command make fidelity measures the cases with testdata/Runner.java and
 // records the figures in testdata/measured.json. TestAccuracy needs only Go. It compares the simulation with the
@@ -8,5 +8,10 @@
 //
 //	make fidelity CASES='^name$'
 //
-// The event log and the client log of each run stay in out/fidelity.
+// TestKafkaLoop overloads real groups, runs the plan command on their topics, and follows the printed steps with
+// testdata/Clients.java. To compare the promises of those plans with measurements, run
+//
+//	make fidelity CASES='^plan-'
+//
+// The event log and the client log of each scenario stay in out/fidelity.
 package fidelity

@@ -54,7 +54,11 @@ func TestFidelity(t *testing.T) {
 			byCluster[name] = append(byCluster[name], c)
 		}
 	}
-	assert.Assert(t, len(byCluster) > 0, "no case matches %q", *selected)
+	plans := slices.DeleteFunc(slices.Clone(planCases), func(c lagCase) bool { return !pattern.MatchString(c.name) })
+	assert.Assert(t, len(byCluster)+len(plans) > 0, "no case matches %q", *selected)
+	if len(plans) > 0 {
+		t.Run("plans", func(t *testing.T) { measurePlans(t, plans) })
+	}
 	dir, err := filepath.Abs("../../../../../out/fidelity/" + time.Now().Format("20060102-150405"))
 	assert.NilError(t, err)
 	for i, name := range slices.Sorted(maps.Keys(byCluster)) {
@@ -78,7 +82,7 @@ func measure(t *testing.T, cases []*testCase, dir string) {
 				c.Name, batch, i, f, out.SendLateP99, out.SendLateMax, out.WorkLateP99, out.WorkLateMax)
 			if max(out.SendLateP99, out.WorkLateP99) <= lateP99 && max(out.SendLateMax, out.WorkLateMax) <= lateMax {
 				if valid[c] = append(valid[c], f); len(valid[c]) == *runs {
-					save(t, c, valid[c])
+					save(t, c.Name, measurement{Digest: c.digest(t), Runs: valid[c]})
 				}
 			} else if rejected[c]++; rejected[c] <= *runs {
 				t.Logf("%s: repeating the run, because it fell behind its schedule", c.Name)
@@ -145,9 +149,9 @@ func evaluate(t *testing.T, c *testCase, out output) figures {
 	return f
 }
 
-func save(t *testing.T, c *testCase, runs []figures) {
+func save(t *testing.T, name string, m measurement) {
 	all := readMeasurements(t)
-	all[c.Name] = measurement{c.digest(t), runs}
+	all[name] = m
 	data, err := json.MarshalIndent(all, "", "  ")
 	assert.NilError(t, err)
 	assert.NilError(t, os.WriteFile(measuredFile+".new", append(data, '\n'), 0o644))

@@ -1,0 +1,285 @@
+//go:build kafka
+
+package fidelity
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/stat"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/servertest"
+)
+
+// TestKafkaLoop overloads real groups, and asks the plan command why they lag. Where a plan is the cure, it follows the
+// plan's steps.
+func TestKafkaLoop(t *testing.T) {
+	l := newLab(t)
+	cases := append([]lagCase{
+		{name: "slow-member", partitions: 2, rate: 100, slowdown: 3, cause: "slow-member"},
+		{name: "stuck-partition", partitions: 2, rate: 20, stuck: true, cause: "stuck-partition"},
+	}, planCases...)
+	var running sync.WaitGroup // The cases mostly sleep, so t.Parallel would run too few at a time.
+	for _, c := range cases {
+		running.Go(func() {
+			t.Run(c.name, func(t *testing.T) {
+				s := newSystem(t, l, c, c.name, 1)
+				s.awaitTraffic(10 * time.Second)
+				// With group.protocol=consumer, a commit can include the current poll, and so hide 500 records.
+				s.await("a backlog", func() bool {
+					_, backlog := s.counts()
+					return backlog > 1000 || c.choice == ""
+				})
+				p := s.diagnose()
+				if c.choice != "" {
+					s.follow(p)
+					s.finish(p)
+				}
+			})
+		})
+	}
+	running.Wait()
+}
+
+// measurePlans records the utilisation and the latency that plans promise, and those that their groups then have.
+func measurePlans(t *testing.T, cases []lagCase) {
+	l := newLab(t)
+	var mu sync.Mutex
+	results := map[string][]figures{}
+	var running sync.WaitGroup
+	slots := make(chan struct{}, *concurrent)
+	for i, c := range slices.Repeat(cases, *runs) {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			t.Run(c.name, func(t *testing.T) {
+				f := newSystem(t, l, c, fmt.Sprint(c.name, "-", i), uint64(i)).measure()
+				t.Log(f)
+				mu.Lock()
+				defer mu.Unlock()
+				results[c.name] = append(results[c.name], f)
+				if len(results[c.name]) == *runs {
+					save(t, c.name, measurement{Digest: c.digest(), Runs: results[c.name]})
+				}
+			})
+		})
+	}
+	running.Wait()
+}
+
+func (s *system) measure() figures {
+	s.awaitTraffic(time.Minute)
+	p := s.diagnose()
+	s.follow(p)
+	first, _ := s.counts()
+	s.awaitTraffic(2 * time.Minute)
+	s.finish(p)
+
+	records := s.since(first)
+	period := records[len(records)-1].sent.Sub(records[0].sent).Seconds()
+	var latencies []float64
+	busy := map[any]float64{} // the utilisation of each consumer, and with threads of each key
+	for _, d := range records {
+		latencies = append(latencies, d.end.Sub(d.sent).Seconds())
+		share := d.end.Sub(d.start).Seconds() / period
+		busy[d.consumer] += share / float64(s.threads)
+		if s.threads > 1 {
+			busy[d.key] += share
+		}
+	}
+	slices.Sort(latencies)
+	f := figures{
+		"utilisation":                       slices.Max(slices.Collect(maps.Values(busy))),
+		"latencyP99Seconds":                 stat.Quantile(0.99, stat.Empirical, latencies, nil),
+		promisePrefix + "utilisation":       p.Plans[0].Utilisation,
+		promisePrefix + "latencyP99Seconds": p.Plans[0].LatencyP99Seconds,
+	}
+	for name, value := range f {
+		f[name] = math.Round(value*1e5) / 1e5
+	}
+	return f
+}
+
+// A lab is a broker, with the programs that a user has.
+type lab struct {
+	*servertest.Cluster
+	bin       string   // has keyspread and Kafka's scripts
+	classPath []string // has Clients and the partitioner
+}
+
+func newLab(t *testing.T) *lab {
+	bin := t.TempDir()
+	servertest.Run(t, exec.Command("go", "build", "-o", bin, "github.com/keyspread/keyspread/cmd/keyspread"))
+	servertest.Run(t, servertest.Java(t, "com.sun.tools.javac.Main", "-proc:none", "-d", bin, "testdata/Clients.java"))
+	for name, class := range map[string]string{
+		"kafka-topics.sh":          "org.apache.kafka.tools.TopicCommand",
+		"kafka-consumer-groups.sh": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+	} {
+		script := fmt.Sprintf("#!/bin/sh\nexec '%s' \"$@\"\n", strings.Join(servertest.Java(t, class).Args, "' '"))
+		assert.NilError(t, os.WriteFile(filepath.Join(bin, name), []byte(script), 0o755))
+	}
+	classPath := []string{bin, servertest.PartitionerJar(t)}
+	return &lab{Cluster: servertest.Kafka(t, servertest.KafkaOptions{}), bin: bin, classPath: classPath}
+}
+
+// shell runs a command line as a user would paste it, and returns all its output.
+func (s *system) shell(line string) (string, error) {
+	cmd := exec.CommandContext(s.t.Context(), "sh", "-c", line)
+	cmd.Dir = s.dir
+	cmd.Env = append(os.Environ(), "PATH="+s.bin+":"+os.Getenv("PATH"))
+	out, err := cmd.CombinedOutput()
+	s.t.Logf("%s $ %s\n%s", time.Now().Format(time.TimeOnly), line, out)
+	return string(out), err
+}
+
+// A planFile has the fields of a plan's JSON that a user acts on.
+type planFile struct {
+	Groups []struct {
+		ConsumerRate float64
+		Causes       []struct{ Cause string }
+	}
+	Plans []struct {
+		Choice                         string
+		Consumers, Threads             int
+		KeepsOrder                     bool
+		Utilisation, LatencyP99Seconds float64
+	}
+	Steps []struct {
+		Action, Text, Command string
+		Properties            []string
+	}
+}
+
+// diagnose runs the plan command, and checks what it says about the group.
+func (s *system) diagnose() (p planFile) {
+	t := s.t
+	flags := slices.Clone(s.flags)
+	if s.inGo {
+		flags = append(flags, "--processing-time", s.processingTime(time.Time{}).String())
+	}
+	_, before := s.counts()
+	start := time.Now()
+	line := fmt.Sprintf("keyspread plan kafka://%s/%s -o plan.json ", s.Addr, s.topic)
+	_, err := s.shell(line + strings.Join(flags, " "))
+	assert.Assert(t, err == nil || s.choice == "", err) // No plan cures the other causes.
+	_, after := s.counts()
+	assert.Assert(t, after > before+100, "the group must fall behind, but its backlog went from %d to %d", before, after)
+
+	text, err := os.ReadFile(filepath.Join(s.dir, "plan.json"))
+	assert.NilError(t, err)
+	assert.NilError(t, json.Unmarshal(text, &p))
+	t.Logf("groups %+v, plan %+v", p.Groups, p.Plans[:min(1, len(p.Plans))])
+	assert.Assert(t, len(p.Groups) == 1, "%s", text)
+	g := p.Groups[0]
+	assert.Check(t, len(g.Causes) == 1 && g.Causes[0].Cause == s.cause, "the causes are %v, want %s", g.Causes, s.cause)
+	if s.choice != "" {
+		handled := 1 / s.processingTime(start).Seconds()
+		t.Logf("the handler's rate is %.1f/s", handled)
+		assert.Check(t, math.Abs(g.ConsumerRate/handled-1) <= 0.1, "measured %.1f/s", g.ConsumerRate)
+		assert.Equal(t, p.Plans[0].Choice, s.choice)
+	}
+	return p
+}
+
+// processingTime returns the mean time that the handler has taken since a moment, in consumers with a backlog.
+func (s *system) processingTime(from time.Time) time.Duration {
+	var seconds []float64
+	for _, d := range s.since(0) {
+		if d.start.After(from) && d.start.Sub(d.sent) > time.Second {
+			seconds = append(seconds, d.end.Sub(d.start).Seconds())
+		}
+	}
+	return time.Duration(stat.Mean(seconds, nil) * 1e9).Round(time.Microsecond)
+}
+
+// follow takes the steps of a plan, and returns when the group keeps up.
+func (s *system) follow(p planFile) {
+	t, best := s.t, p.Plans[0]
+	for _, step := range p.Steps {
+		_, backlog := s.counts()
+		t.Logf("%s %s, with a backlog of %d: %s %v", time.Now().Format(time.TimeOnly), step.Action, backlog, step.Text,
+			step.Properties)
+		switch step.Action {
+		case "check-offsets", "add-partitions": // They have only a command.
+		case "configure-consumers":
+			n := s.consumers
+			s.stopConsumers()
+			s.consumerProperties = append(s.consumerProperties, step.Properties...)
+			s.startConsumers(n)
+		case "run-consumers":
+			if best.Threads != s.threads || step.Properties != nil {
+				s.stopConsumers()
+			}
+			s.threads = best.Threads
+			s.consumerProperties = append(s.consumerProperties, step.Properties...)
+			s.startConsumers(best.Consumers)
+		case "pause-producers":
+			s.stopProducers()
+		case "drain":
+			s.awaitCommits()
+		case "deploy-partitioner":
+			s.producerProperties = append(s.producerProperties, step.Properties...)
+			if s.sending {
+				s.startProducers()
+			}
+		case "resume-producers":
+			s.startProducers()
+		case "verify":
+			s.awaitRecovery()
+		default:
+			t.Fatalf("unknown action %q", step.Action)
+		}
+		if step.Command != "" {
+			out, err := s.shell(step.Command)
+			assert.NilError(t, err)
+			assert.Assert(t, !strings.Contains(out, "Error")) // kafka-consumer-groups.sh exits with 0 even then.
+		}
+	}
+}
+
+// awaitRecovery waits for a small backlog, after enough traffic to give the old group a large one.
+func (s *system) awaitRecovery() {
+	if s.choice == "overflow" {
+		s.heat(1) // The plan has never seen this key.
+	}
+	s.awaitTraffic(40 * time.Second)
+	s.await("the lag to drain", func() bool {
+		_, backlog := s.counts()
+		return backlog < 50
+	})
+}
+
+// finish checks the topic against the plan, stops the traffic, and checks what the group has processed.
+func (s *system) finish(p planFile) {
+	t := s.t
+	out, err := s.shell(fmt.Sprintf("keyspread check plan.json kafka://%s/%s", s.Addr, s.topic))
+	assert.Check(t, err)
+	assert.Check(t, strings.Contains(out, "placement") && !strings.Contains(out, "Warning"))
+	s.stopProducers()
+	s.awaitCommits()
+	s.stopConsumers() // Its answer follows all their reports.
+	_, lost := s.counts()
+	assert.Assert(t, lost == 0, "%d records are lost", lost)
+
+	previous := map[string]time.Time{} // by key
+	reordered := 0
+	for _, d := range s.since(0) {
+		if d.start.Before(previous[d.key]) {
+			reordered++
+		}
+		previous[d.key] = d.end
+	}
+	assert.Equal(t, p.Plans[0].KeepsOrder, s.choice != "overflow")
+	assert.Check(t, reordered == 0 || !p.Plans[0].KeepsOrder, "%d records overtook their predecessors", reordered)
+}
