@@ -358,6 +358,9 @@ func (j jvm) testProducer(t *testing.T) {
 	levels := slices.Sorted(maps.Values(histogram(got["clicks:bot"])))
 	assert.DeepEqual(t, levels, append(slices.Repeat([]int{10}, 11), 16))
 
+	out = servertest.Run(t, send("orders.json\npartitioner.ignore.keys=true\nbatch.size=1", slices.Repeat([]string{"other:bot"}, each)))
+	assert.Assert(t, len(slices.Compact(strings.Fields(out))) > each/2, "a topic without a plan must still ignore keys")
+
 	failure, err := send("missing.json", lines).CombinedOutput()
 	assert.Assert(t, err != nil)
 	assert.Assert(t, cmp.Contains(string(failure), "Failed to construct kafka producer"))

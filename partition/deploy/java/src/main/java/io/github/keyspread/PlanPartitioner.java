@@ -36,9 +36,12 @@ public final class PlanPartitioner implements Partitioner {
   /** The number of producers that share the rates of an overflow plan. The default is the number in the plan. */
   public static final String PRODUCERS_CONFIG = "keyspread.producers";
 
+  private static final String IGNORE_KEYS_CONFIG = "partitioner.ignore.keys"; // since Kafka 3.3
+
   private static final ConfigDef CONFIG = new ConfigDef()
       .define(PLAN_CONFIG, Type.LIST, Importance.HIGH, "The plan files.")
       .define(PRODUCERS_CONFIG, Type.INT, null, Importance.LOW, "The number of producers.")
+      .define(IGNORE_KEYS_CONFIG, Type.BOOLEAN, false, Importance.LOW, "Whether topics without a plan ignore keys.")
       .define(ProducerConfig.BATCH_SIZE_CONFIG, Type.INT, 16384, Importance.LOW, "The producer's batch size.");
 
   private static final Logger LOG = LoggerFactory.getLogger(PlanPartitioner.class);
@@ -50,6 +53,7 @@ public final class PlanPartitioner implements Partitioner {
   private final AtomicBoolean warnedOfUnusedPlan = new AtomicBoolean();
   private Integer producers;
   private int batchSize;
+  private boolean ignoreKeys;
 
   /** The producer calls this constructor, and then {@link #configure}. */
   public PlanPartitioner() {
@@ -75,6 +79,7 @@ public final class PlanPartitioner implements Partitioner {
   public void configure(Map<String, ?> configs) {
     Map<String, Object> values = CONFIG.parse(configs);
     batchSize = (Integer) values.get(ProducerConfig.BATCH_SIZE_CONFIG);
+    ignoreKeys = (Boolean) values.get(IGNORE_KEYS_CONFIG);
     producers = (Integer) values.get(PRODUCERS_CONFIG);
     if (producers != null && producers < 1) {
       throw new ConfigException(PRODUCERS_CONFIG, producers, "want 1 or more");
@@ -111,7 +116,7 @@ public final class PlanPartitioner implements Partitioner {
       long sharing = producers != null ? producers : plan.overflow.producers;
       overflow = new Overflow(plan.overflow, sharing, plan.partitions, seed, clock);
     }
-    return new TopicRouter(topic, plan, overflow, seed, batchSize);
+    return new TopicRouter(topic, plan, overflow, seed, batchSize, ignoreKeys && plan == null);
   }
 
   /** A plan is named after its input file by default, so its topic may be one that does not exist. */

@@ -33,6 +33,7 @@ final class TopicRouter {
   private final Overflow overflow; // null unless the plan has that section
   private final long seed;
   private final int batchSize;
+  private final boolean ignoreKeys;
   private final AtomicLongArray sent; // records of each salted key, by Route.index
   private final ThreadLocal<Decision> lastDecision = ThreadLocal.withInitial(Decision::new);
   private final Set<Integer> loggedCounts = ConcurrentHashMap.newKeySet();
@@ -40,12 +41,13 @@ final class TopicRouter {
   private int stickyPartition = -1; // guarded by this
   private long stickyBytes; // guarded by this
 
-  TopicRouter(String topic, Plan plan, Overflow overflow, long seed, int batchSize) {
+  TopicRouter(String topic, Plan plan, Overflow overflow, long seed, int batchSize, boolean ignoreKeys) {
     this.topic = topic;
     this.plan = plan;
     this.overflow = overflow;
     this.seed = seed;
     this.batchSize = batchSize;
+    this.ignoreKeys = ignoreKeys;
     this.sent = new AtomicLongArray(plan == null ? 0 : plan.routes.size());
   }
 
@@ -65,7 +67,7 @@ final class TopicRouter {
   private int place(byte[] key, int hash, int size, Cluster cluster) {
     int count = cluster.partitionsForTopic(topic).size();
     if (!planApplies(count)) {
-      return key == null ? sticky(size, count, cluster) : Utils.toPositive(hash) % count;
+      return key == null || ignoreKeys ? sticky(size, count, cluster) : Utils.toPositive(hash) % count;
     }
     int shared = count - plan.reserved;
     if (key == null) {
