@@ -71,6 +71,7 @@ func Load(r io.Reader) (*Plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
+	text = bytes.TrimPrefix(text, []byte("\ufeff")) // Windows editors add a byte order mark.
 	var file struct {
 		Schema string
 		Plans  []proposal
