@@ -303,6 +303,13 @@ func (p *Planner) recommend(list []*remedy) *remedy {
 		return r.choice != Overflow && p.aboveLimit(r) // Overflow acts only on partitions that are nearly full.
 	})
 	best := cmp.Or(p.leastChange(withinLimit), p.leastChange(feasible))
+	if best != nil && best.choice == Partitions && p.demand.Partitions > 0 && p.demand.To == 0 && p.aboveLimit(best) {
+		// Growth cannot be undone, so it must not also be the larger and the busier plan.
+		best = cmp.Or(find(func(r *remedy) bool {
+			return r.choice == Pinned && r.obstacle == "" && r.partitions < best.partitions &&
+				p.fullness(*r.allocation) < p.fullness(*best.allocation)
+		}), best)
+	}
 	if best == nil {
 		return cmp.Or(find(func(r *remedy) bool { return r.allocation != nil && !r.choice.Reorders() }), list[0])
 	}

@@ -126,6 +126,14 @@ func TestOrderOutweighsTheLimit(t *testing.T) {
 	assert.Check(t, a.Plans[0].Utilisation <= 0.8 && !finding.Has(a.Findings, finding.AboveLimit), summary(a))
 }
 
+// One key needs 82% of a consumer, so no plan is within the limit.
+func TestAboveTheLimitGrowthComesLast(t *testing.T) {
+	a := advise(t, withWhale(t, 5000, 0.4), plan.Demand{Rate: 2050, ConsumerRate: 1000, Partitions: 3})
+	growth := planFor(t, a, plan.Partitions)
+	assert.Assert(t, growth.Feasible && growth.Consumers < 25, summary(a))
+	assert.Check(t, a.Plans[0].Choice == plan.Pinned && a.Plans[0].Utilisation < growth.Utilisation, summary(a))
+}
+
 // Two consumers would be enough for 1,000/s.
 func TestGroupNeverShrinks(t *testing.T) {
 	for today, want := range map[int]int{0: 12, 5: 5} {
