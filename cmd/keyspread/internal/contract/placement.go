@@ -25,6 +25,11 @@ func (k *checker) placement() *RuleResult {
 	}
 	o := k.traffic.Observed
 	r := k.result(RulePlacement, Share)
+	if k.Routing != nil && k.scan != nil && k.scan.Topic != k.Topic {
+		r.Message = fmt.Sprintf("The plan is for topic %s, so producers do not apply it to %s. Plan again with --topic %s.",
+			k.Topic, k.scan.Topic, input.ShellQuote(k.scan.Topic))
+		return r
+	}
 	if other, differs := finding.Find(k.traffic.Findings, input.OtherCount); differs {
 		r.Unit = Partitions
 		r.Observed = new(float64(other.Partitions))

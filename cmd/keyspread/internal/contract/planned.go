@@ -81,6 +81,9 @@ func (k *checker) utilisation() *RuleResult {
 			rate(load.HottestRate), rate(load.PartitionLimit))
 	}
 	r.Passed = load.Fits
+	if k.scan != nil { // The group that runs may be another.
+		r.Message += fmt.Sprintf(" This assumes the plan's %s.", units.Plural(a.Plans[0].Consumers, "consumer"))
+	}
 	if load.Window > 0 {
 		r.Message += fmt.Sprintf(" That is %s.", describeWindow(load.Start, load.Window))
 	}
