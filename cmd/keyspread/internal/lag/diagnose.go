@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"gonum.org/v1/gonum/stat"
 
@@ -120,9 +119,11 @@ func median(values []float64) float64 {
 func (d *diagnosis) describe() {
 	last := d.last()
 	g := &Group{Name: d.Name, WatchedSeconds: d.elapsed().Seconds(), Members: []*Member{}, Causes: []Cause{}}
+	g.NoOffsets = !d.HasOffsets()
 	g.Commits = !slices.Equal(d.Samples[0].Committed, last.Committed)
 	for p := range last.End {
 		g.Lag += d.lag(last, p)
+		g.LagIsPartial = g.LagIsPartial || last.Committed[p] < 0 && d.Samples[0].End[p] > 0
 		g.ArrivalRate += d.density * d.arrivalRate(p)
 	}
 	for _, t := range d.all {
@@ -289,12 +290,26 @@ func (d *diagnosis) setRate(healthy []*track) {
 	warn(finding.Finding{Code: SteadyLag}, func(t *track) bool {
 		return math.Abs(d.arrivalRate(t.working()...)-d.rate(t)) < steady*d.rate(t)
 	})
-	busiest := slices.MaxFunc(healthy, func(a, b *track) int { return cmp.Compare(d.rate(a), d.rate(b)) })
-	parallel := finding.Finding{Code: ParallelPartitions, Value: d.fastestPartition(busiest), Partitions: len(d.last().End)}
-	warn(parallel, func(t *track) bool {
-		isJava := strings.HasPrefix(t.ID, "consumer-") // That is its default client ID, and it has one thread.
-		return len(t.parallel()) > 1 && !isJava
-	})
+	if slices.ContainsFunc(healthy, d.hasThreads) {
+		for _, t := range healthy {
+			g.PartitionRate = max(g.PartitionRate, d.fastestPartition(t))
+		}
+	}
+}
+
+// hasThreads reports whether a member seems to process several partitions at once. With one thread, it would finish a
+// whole fetch of a long backlog while the other partitions stand still.
+func (d *diagnosis) hasThreads(t *track) bool {
+	const fetchBytes = 1 << 20 // the default of max.partition.fetch.bytes
+	b := d.backlogOf(t)
+	parallel := t.parallel()
+	if b == nil || len(parallel) < 2 || !slices.Contains(parallel, b.Partition) {
+		return false
+	}
+	_, span := rateOf(t.busy)
+	perCommit := d.fastestPartition(t) * span.Seconds() / float64(len(t.busy))
+	fetch := min(float64(d.lag(d.last(), b.Partition)), fetchBytes/max(1, b.Bytes))
+	return fetch > 3*perCommit
 }
 
 // fastestPartition returns the highest rate in records at which one partition of a member advanced while it was busy.

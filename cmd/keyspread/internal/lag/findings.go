@@ -1,6 +1,8 @@
 package lag
 
 import (
+	"slices"
+
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -12,9 +14,12 @@ const (
 	SteadyLag finding.Code = "steady-lag"
 	// OtherTopics means that the measured members also read other topics.
 	OtherTopics finding.Code = "other-topics"
-	// ParallelPartitions means that a member's partitions advance together, each at up to the rate Value.
-	// Partitions is the number that the topic has.
+	// ParallelPartitions means that the members seem to have threads, so that one partition may not be able to use
+	// all their throughput. None exceeded the rate Value, but the plan has one with Limit.
 	ParallelPartitions finding.Code = "parallel-partitions"
+	// OnlyHotMember means that only the member with the hot key Name has shown its capacity, and that the plan moves
+	// keys. It is a blocker if another member has reached the much higher rate Limit, where that one has Value.
+	OnlyHotMember finding.Code = "only-hot-member"
 	// RoughRate means that commits were so rare or irregular that the throughput can be wrong by over 10%.
 	// Duration is a time to watch that would do better.
 	RoughRate finding.Code = "rough-rate"
@@ -35,6 +40,14 @@ func (g *Group) Doubts(a *plan.Advice, measured bool) (list []finding.Finding) {
 	if g.ArrivalRate > distinct*d.Rate && g.ArrivalRate*g.WatchedSeconds > 100 { // Fewer records could be chance.
 		list = append(list, finding.Finding{Code: BusierThanPlanned, Subject: g.Name, Value: g.ArrivalRate, Limit: d.Rate})
 	}
+	if best := a.Plans[0]; measured && best.Feasible && g.PartitionRate > 0 && best.HottestRate > g.PartitionRate {
+		list = append(list, finding.Finding{
+			Code: ParallelPartitions, Subject: g.Name, Value: g.PartitionRate, Limit: best.HottestRate,
+		})
+	}
+	if f, found := g.onlyHotMember(); measured && found && (f.Severity == finding.Blocker || movesKeys(a.Plans[0])) {
+		list = append(list, f)
+	}
 	if measured {
 		return append(list, g.Findings...)
 	}
@@ -44,4 +57,29 @@ func (g *Group) Doubts(a *plan.Advice, measured bool) (list []finding.Finding) {
 		})
 	}
 	return list
+}
+
+func movesKeys(p *plan.Proposal) bool {
+	return p.Feasible && p.KeysMovedShare != nil && *p.KeysMovedShare > 0
+}
+
+// onlyHotMember finds a throughput that may describe a costly key, or one thread, and not a consumer.
+func (g *Group) onlyHotMember() (f finding.Finding, found bool) {
+	i := slices.IndexFunc(g.Causes, func(c Cause) bool { return c.Kind == HotKey })
+	if i < 0 {
+		return f, false
+	}
+	hot := g.Causes[i]
+	f = finding.Finding{Code: OnlyHotMember, Subject: g.Name, Name: hot.Key, Value: hot.Member.Rate}
+	alone := true
+	for _, m := range g.Members {
+		if m != hot.Member {
+			alone = alone && !m.Busy
+			f.Limit = max(f.Limit, m.Rate)
+		}
+	}
+	if f.Limit > 1.5*f.Value {
+		f.Severity = finding.Blocker
+	}
+	return f, alone || f.Severity == finding.Blocker
 }

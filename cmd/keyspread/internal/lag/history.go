@@ -28,6 +28,22 @@ const (
 	maxError = 0.1
 )
 
+// Add appends a sample. Members that have all lost their partitions, in a rebalance or a crash, stay responsible for them.
+func (h *History) Add(s Sample) {
+	if len(h.Samples) > 0 && !s.assigned() && h.last().assigned() {
+		s.Members = h.last().Members
+		s.interrupted = true
+	}
+	h.Samples = append(h.Samples, s)
+}
+
+func (s Sample) assigned() bool {
+	return slices.ContainsFunc(s.Members, func(a Assignment) bool { return len(a.Partitions) > 0 })
+}
+
+// HasOffsets reports whether the group has committed any offset.
+func (h *History) HasOffsets() bool { return slices.Max(h.last().Committed) >= 0 }
+
 // patience returns the time for which a partition must stand still to be called stuck. A Java consumer commits only
 // between polls of 500 records, and Kafka Connect only once a minute.
 func (h *History) patience() time.Duration { return max(4*h.Period, 75*time.Second) }
@@ -44,6 +60,9 @@ func (h *History) elapsed() time.Duration { return h.last().Time.Sub(h.Samples[0
 func (h *History) Settled() bool {
 	if elapsed := h.elapsed(); elapsed < h.Period || elapsed >= h.Limit() {
 		return elapsed >= h.Period
+	}
+	if !h.HasOffsets() { // Its first poll may be a long one.
+		return h.elapsed() >= h.patience() || slices.Max(h.last().End) == 0
 	}
 	for _, t := range h.tracks() {
 		if len(t.suspects) > 0 || t.unclear || t.behind && !t.reliable() {
@@ -125,17 +144,22 @@ func rateOf(intervals []interval) (rate float64, span time.Duration) {
 // tracks returns one track for each member that the group has at the end.
 func (h *History) tracks() (tracks []*track) {
 	var longest time.Duration
-	commits := false
 	for _, a := range h.last().Members {
 		t := h.follow(a)
 		tracks = append(tracks, t)
-		commits = commits || t.latest != nil
 		for _, i := range t.intervals {
 			longest = max(longest, i.duration())
 		}
 	}
+	if !h.HasOffsets() {
+		return tracks
+	}
+	// Members that keep crashing have no intervals, but the commits of the whole group have.
+	gap, commits := h.longestGap()
+	onlyOnce := longest == 0 && commits > 0 && commits <= len(tracks)
+	longest = max(longest, gap)
 	patience := max(h.patience(), 3*longest)
-	if commits && longest == 0 { // The group works, but its polls may be very long.
+	if onlyOnce { // The group works, but its polls may be very long.
 		patience = h.Limit()
 	}
 	for _, t := range tracks {
@@ -145,13 +169,29 @@ func (h *History) tracks() (tracks []*track) {
 	return tracks
 }
 
+// longestGap returns the longest time between two commits of any members, and the number of commits.
+func (h *History) longestGap() (longest time.Duration, commits int) {
+	var latest time.Time
+	for i, s := range h.Samples[1:] {
+		if slices.Equal(h.Samples[i].Committed, s.Committed) {
+			continue
+		}
+		if commits > 0 {
+			longest = max(longest, s.Time.Sub(latest))
+		}
+		latest = s.Time
+		commits++
+	}
+	return longest, commits
+}
+
 // follow finds the commits of a member.
 func (h *History) follow(a Assignment) *track {
 	t := &track{Assignment: a}
 	var start *Sample // the latest commit, unless the assignment has changed since
 	for i := 1; i < len(h.Samples); i++ {
 		before, s := h.Samples[i-1], h.Samples[i]
-		if !before.has(a) || !s.has(a) {
+		if !before.has(a) || !s.has(a) || s.interrupted {
 			start = nil
 			continue
 		}
@@ -202,7 +242,7 @@ func (h *History) findStalls(t *track, longest, patience time.Duration) {
 		start := h.stallStart(p)
 		passedOver := slices.ContainsFunc(t.intervals, func(i interval) bool { return i.from.Time.After(start.Time) })
 		switch stall := h.last().Time.Sub(start.Time); {
-		case h.lag(start, p) <= minBacklog, stall <= 2*longest && !passedOver:
+		case h.lag(start, p) <= minBacklog, stall <= 2*max(longest, CommitInterval) && !passedOver:
 		case h.hasOlderWork(t, start) && len(t.parallel()) < 2:
 			// A consumer finishes a whole fetch of one partition before it turns to the next. That can take minutes.
 			t.waiting = append(t.waiting, p)
@@ -262,7 +302,8 @@ func (h *History) findBacklog(t *track) {
 	}
 	if t.intervals == nil {
 		backlog = max(backlog, minBacklogSeconds*h.arrivalRate(working...))
-		t.behind = h.pending(working, h.Samples[0], h.last()) || t.latest != nil && float64(h.lag(*t.latest, working...)) > backlog
+		leftOver := t.latest != nil && float64(h.lag(*t.latest, working...)) > backlog
+		t.behind = leftOver || h.pending(working, h.Samples[0], h.last())
 	}
 	t.behind = t.behind && float64(h.lag(h.last(), working...)) > backlog
 	const trend = 4 // intervals

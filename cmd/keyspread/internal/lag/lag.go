@@ -1,7 +1,7 @@
 // Package lag measures how fast a consumer group is, and says why it lags. It uses only what a broker shows to anybody:
 // the assignment, the committed offsets and the end offsets.
 //
-// Append a [Sample] to a [History] several times per second until [History.Settled] reports true. Then read the
+// Add a [Sample] to a [History] several times per second until [History.Settled] reports true. Then read the
 // [History.Backlogs] from the topic, and call [History.Diagnose].
 package lag
 
@@ -18,6 +18,8 @@ type Sample struct {
 	Members   []Assignment // those that subscribe to the topic, sorted by ID
 	Committed []int64      // by partition; -1 without a committed offset
 	End       []int64      // by partition; the last stable offset
+
+	interrupted bool // no member had a partition, and Members are those from before
 }
 
 // An Assignment is what one member reads.
@@ -36,6 +38,7 @@ type Backlog struct {
 	Partition  int
 	Start, End int64
 
+	Bytes    float64        // mean size of a record
 	Density  float64        // records per offset; transaction markers and compaction lower it
 	Key      partition.Name // the most frequent key
 	KeyShare float64
@@ -48,6 +51,10 @@ type Group struct {
 	WatchedSeconds float64 `json:"watchedSeconds"`
 	Lag            int64   `json:"lag"`         // in offsets, at the end
 	ArrivalRate    float64 `json:"arrivalRate"` // of the topic
+	// LagIsPartial means that a partition with records has no committed offset. Its lag counts only new records.
+	LagIsPartial bool `json:"lagIsPartial,omitempty"`
+	// NoOffsets means that no partition has one, as with a console consumer. Such a group has no causes.
+	NoOffsets bool `json:"noOffsets,omitempty"`
 	// Commits is true if any committed offset moved. A group can commit without members, as Flink does.
 	Commits bool `json:"commits"`
 
@@ -63,6 +70,8 @@ type Group struct {
 
 	// Findings are the doubts about ConsumerRate.
 	Findings []finding.Finding `json:"-"`
+	// PartitionRate is the most that any partition reached. It is set only if the members seem to have threads.
+	PartitionRate float64 `json:"partitionRate,omitempty"`
 }
 
 // A Member is the measurement of one consumer.
@@ -73,7 +82,7 @@ type Member struct {
 	Lag         int64          `json:"lag"`
 	ArrivalRate float64        `json:"arrivalRate"`
 	Rate        float64        `json:"rate"`   // at which it processed records
-	Busy        bool           `json:"busy"`   // records were always waiting while Rate was measured, so that is its capacity
+	Busy        bool           `json:"busy"`   // it was never idle, so Rate is its capacity
 	Behind      bool           `json:"behind"` // it still had a backlog at the end
 }
 

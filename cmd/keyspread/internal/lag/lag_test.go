@@ -32,6 +32,7 @@ type world struct {
 	hung    []int         // members that do nothing
 	delay   time.Duration // for which a record is held back
 	period  time.Duration // 0 means 30 s
+	crashes bool          // the only member is gone for 3 s of every 6
 	fresh   bool          // nothing is committed at the start
 	ahead   bool          // see lag.Assignment
 	restart time.Duration // when member 0 gets a new ID; 0 means never
@@ -103,13 +104,20 @@ func (w world) watch(seed uint64) *lag.Group {
 			id := fmt.Sprint(w.client.name, i, i == 0 && w.restart > 0 && now-start > w.restart)
 			s.Members = append(s.Members, lag.Assignment{ID: id, Partitions: m.partitions, CommitsAhead: w.ahead})
 		}
-		h.Samples = append(h.Samples, s)
+		if w.crashes {
+			s.Members[0].ID += fmt.Sprint(now / (6 * time.Second))
+			if now/(3*time.Second)%2 == 1 {
+				s.Members = nil
+			}
+		}
+		h.Add(s)
 		if len(h.Samples)%5 == 1 && h.Settled() {
 			break
 		}
 	}
 	backlogs := h.Backlogs()
 	for _, b := range backlogs {
+		b.Bytes = 100
 		b.Density = cmp.Or(w.density, 1)
 		b.Key = partition.KeyName("top")
 		b.KeyShare = 0.02
@@ -252,6 +260,11 @@ func TestDiagnose(t *testing.T) {
 			world:  world{arrivals: each(6, 20), speeds: healthy, stuck: []int{3}, fresh: true},
 			causes: only(lag.StuckPartition),
 		},
+		"crash loop": {
+			world:  world{arrivals: each(2, 20), speeds: each(1, 1000), stuck: []int{1}, crashes: true},
+			causes: only(lag.StuckPartition),
+		},
+		"never commits": {world: world{arrivals: each(2, 20), speeds: each(1, 100), hung: []int{0}, fresh: true}},
 		"hung member": {
 			world:  world{arrivals: each(6, 20), speeds: healthy, hung: []int{1}},
 			causes: only(lag.StuckPartition),
@@ -317,7 +330,8 @@ func TestWatchesLongerOnlyIfNeeded(t *testing.T) {
 func TestDoubts(t *testing.T) {
 	codes := func(w world, d plan.Demand, measured bool) (list []finding.Code) {
 		d.By = "records"
-		for _, f := range w.watch(1).Doubts(&plan.Advice{Demand: d, Plans: []*plan.Proposal{{Partitions: 6, Consumers: 6}}}, measured) {
+		plans := []*plan.Proposal{{Feasible: true, HottestRate: 70, KeysMovedShare: new(0.5)}}
+		for _, f := range w.watch(1).Doubts(&plan.Advice{Demand: d, Plans: plans}, measured) {
 			list = append(list, f.Code)
 		}
 		return list
@@ -327,8 +341,16 @@ func TestDoubts(t *testing.T) {
 	assert.DeepEqual(t, codes(overloaded, right, true), []finding.Code(nil))
 	assert.DeepEqual(t, codes(overloaded, plan.Demand{Rate: 300, ConsumerRate: 200}, false),
 		[]finding.Code{lag.BusierThanPlanned, lag.SlowerThanStated})
+	overloaded.client = client{name: "whole polls", fetch: 10_000, poll: 10_000, commit: 5 * time.Second, timer: true}
+	assert.Check(t, !slices.Contains(codes(overloaded, right, true), lag.ParallelPartitions))
 	overloaded.client = interleaved
 	assert.DeepEqual(t, codes(overloaded, right, true), []finding.Code{lag.ParallelPartitions})
+	hot := world{arrivals: with(each(6, 25), 95), backlog: []float64{3000}, hotShare: 0.74, speeds: each(3, 100), client: java}
+	assert.DeepEqual(t, codes(hot, right, true), []finding.Code{lag.OnlyHotMember})
+	hot.speeds[0] = 30
+	assert.Check(t, finding.Blocked(hot.watch(1).Doubts(&plan.Advice{
+		Demand: plan.Demand{By: "records", Rate: 420}, Plans: []*plan.Proposal{{}},
+	}, true)))
 	delayed := world{arrivals: each(6, 70), backlog: each(6, 70*60), speeds: each(3, 1000), client: spring, delay: time.Minute}
 	assert.DeepEqual(t, codes(delayed, right, true), []finding.Code{lag.SteadyLag})
 }

@@ -37,10 +37,18 @@ var wordings = map[finding.Code]wording{
 		"If that will change, give --consumer-rate.",
 	},
 	lag.ParallelPartitions: {
-		"The partitions of each member of group {{.Subject}} advance together. If each has its own thread, as" +
-			" with sarama, a consumer with fewer partitions is slower than measured, and the plan is too small.",
-		`In that case, count threads as consumers with --consumer-rate {{printf "%.3g" .Value}}/s --consumers` +
-			" {{.Partitions}}.",
+		"The partitions of a member of group {{.Subject}} advance side by side, as with sarama, Decaton or " +
+			"other threads. None was faster than {{rate .Value}}, but the plan needs {{rate .Limit}} on one. With" +
+			" threads, more consumers or partitions may not help.",
+		"If there are threads, give the time for one record with --processing-time.",
+	},
+	lag.OnlyHotMember: {
+		"{{if eq .Severity 1}}The member of group {{.Subject}} with key {{name .Name}} processes {{rate " +
+			".Value}}, but others reach {{rate .Limit}}. Either the key's records take longer, or it is limited " +
+			"to one thread.{{else}}Only the member with key {{name .Name}} has shown its capacity. If that key's " +
+			"records take longer than others, the plan can be too small.{{end}}",
+		"{{if eq .Severity 1}}Give{{else}}In that case, give{{end}} the time for one of its records with " +
+			"--processing-time.",
 	},
 	lag.RoughRate: {
 		"Group {{.Subject}} commits so rarely or irregularly that its measured throughput can be wrong by " +
@@ -610,7 +618,7 @@ var wordings = map[finding.Code]wording{
 		"Use at most {{.Total}}, or send the records through fewer instances.",
 	},
 	finding.ShortBursts: {
-		"Bursts shorter than {{duration .Duration}} load a consumer to {{percent .Value}}.",
+		"Bursts shorter than {{seconds .Duration}} load a consumer to {{percent .Value}}.",
 		"To plan for them, use --peak 1s.",
 	},
 	finding.LuckyHash: {

@@ -30,7 +30,11 @@ type Demo struct {
 	now       time.Time
 	orders    int // produced so far
 	committed [demoPartitions]int64
-	turns     [demoMembers]int
+	members   [demoMembers]struct {
+		fetches   int
+		partition int32 // of the latest fetch
+		fetched   int64 // records that are left of it
+	}
 }
 
 // StartDemo starts a demo cluster. The caller must close it.
@@ -177,15 +181,21 @@ func (d *Demo) Sleep(ctx context.Context, duration time.Duration) error {
 	return d.commit(ctx)
 }
 
-// consume lets a member process a record of the next partition that has one.
+// consume lets a member process a record. As a Java consumer does, it finishes all that it has fetched from one
+// partition before it turns to the next.
 func (d *Demo) consume(member int, ends map[int32]kadm.ListedOffset) {
 	partitions := demoAssignment(member)
+	m := &d.members[member]
 	for range partitions {
-		d.turns[member]++
-		p := partitions[d.turns[member]%len(partitions)]
-		if d.committed[p] < ends[p].Offset {
-			d.committed[p]++
-			return
+		if m.fetched > 0 {
+			break
 		}
+		m.partition = partitions[m.fetches%len(partitions)]
+		m.fetches++
+		m.fetched = ends[m.partition].Offset - d.committed[m.partition]
+	}
+	if m.fetched > 0 {
+		m.fetched--
+		d.committed[m.partition]++
 	}
 }

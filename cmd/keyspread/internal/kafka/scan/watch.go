@@ -81,7 +81,9 @@ func (g *groups) watch(ctx context.Context, o WatchOptions) (histories []*lag.Hi
 		return histories, nil
 	}
 	all := func(is func(*lag.History) bool) bool {
-		return !slices.ContainsFunc(histories, func(h *lag.History) bool { return !is(h) })
+		// A group that never commits, such as a console consumer, must not delay the answer for the others.
+		others := slices.ContainsFunc(histories, (*lag.History).HasOffsets)
+		return !slices.ContainsFunc(histories, func(h *lag.History) bool { return (h.HasOffsets() || !others) && !is(h) })
 	}
 	start := g.clock.Now()
 	for i := 0; ; i++ {
@@ -101,7 +103,7 @@ func (g *groups) watch(ctx context.Context, o WatchOptions) (histories []*lag.Hi
 			return nil, g.client.Explain(err, g.topic)
 		}
 		for i, s := range samples {
-			histories[i].Samples = append(histories[i].Samples, s)
+			histories[i].Add(s)
 		}
 	}
 }
@@ -118,7 +120,7 @@ func readBacklog(ctx context.Context, c *kafka.Client, topic string, b *lag.Back
 		return err
 	}
 	blocks := slices.Clone(s.cursors[0].blocks)
-	var offsets, records float64
+	var offsets, records, bytes float64
 	for _, block := range blocks {
 		offsets += float64(block.end - block.start)
 	}
@@ -127,6 +129,7 @@ func readBacklog(ctx context.Context, c *kafka.Client, topic string, b *lag.Back
 	var earliest, latest time.Time
 	count := func(r *kgo.Record) {
 		records++
+		bytes += float64(len(r.Key) + len(r.Value))
 		if earliest.IsZero() {
 			earliest = r.Timestamp
 		}
@@ -150,6 +153,7 @@ func readBacklog(ctx context.Context, c *kafka.Client, topic string, b *lag.Back
 		return nil
 	})
 	if records > 0 {
+		b.Bytes = bytes / records
 		b.Density = records / offsets
 		b.Key = partition.KeyName(top)
 		b.KeyShare = counts[top] / records
