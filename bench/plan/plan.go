@@ -183,7 +183,7 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 		return nil, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	case records == 0:
 		return nil, errors.New("the input has no records")
-	case source.Keys.Len() == 1 && source.Keys.HasNull() && source.Observed == nil: // A file may lack the right column.
+	case source.Keys.Len() == 1 && source.Keys.HasNull():
 		return nil, errors.New("no record has a key; to plan for even load, give only the rates")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)

@@ -275,6 +275,9 @@ func (r *runner) emit(d *reports.Document) error {
 		return nil
 	}
 	message := units.Plural(len(failures), "check") + " failed"
+	if len(d.Checks) == 1 && d.Checks[0].Rule == views.PlanRule {
+		message = "no plan"
+	}
 	if r.format != reports.Text || r.output != "" { // Otherwise the failures are on the screen already.
 		message += ":\n  " + strings.Join(failures, "\n  ")
 	}

@@ -22,7 +22,7 @@ type groupOptions struct {
 	observe time.Duration
 
 	groups   []*lag.Group // the active ones; the plan is for the first
-	inactive []string
+	inactive []*lag.Group
 }
 
 func (o *groupOptions) groupFlags(r *runner) {
@@ -34,7 +34,6 @@ func (o *groupOptions) groupFlags(r *runner) {
 // at 0 if that is neither stated nor measured, but there is a group to report on.
 func (o *planOptions) watchGroups(r *runner) error {
 	d := &o.demand
-	const giveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
 	stated := d.ConsumerRate > 0
 	switch live := len(r.args) > 0 && isTopic(r.args[0]); {
 	case !live && r.isSet("group", "observe"):
@@ -50,20 +49,20 @@ func (o *planOptions) watchGroups(r *runner) error {
 	if err != nil {
 		return err
 	}
+	slices.SortStableFunc(groups, slowestFirst)
 	for _, g := range groups {
-		if g.Active() {
+		if g.Active() || o.groups == nil { // If none runs, that is the answer.
 			o.groups = append(o.groups, g)
 		} else {
-			o.inactive = append(o.inactive, g.Name)
+			o.inactive = append(o.inactive, g)
 		}
 	}
 	if o.groups == nil && !stated {
-		return usagef("found no running consumer group on %s that you may describe; %s", r.args[0], giveRate)
+		return usagef("found no consumer group on %s that you may describe; %s", r.args[0], giveRate)
 	}
 	if o.groups == nil {
 		return nil
 	}
-	slices.SortStableFunc(o.groups, slowestFirst)
 	slowest := o.groups[0]
 	if newTopic := r.isSet("partitions") && d.Partitions == 0; !newTopic {
 		d.Consumers = cmp.Or(d.Consumers, len(slowest.Members))
@@ -111,11 +110,15 @@ func (o *planOptions) watch(r *runner, lagOnly bool) (groups []*lag.Group, _ err
 
 // slowestFirst orders groups by their throughput. Those without one follow, the one that needs help most first.
 func slowestFirst(a, b *lag.Group) int {
+	backlog := func(g *lag.Group) int64 { return g.Lag * int64(oneIf(g.Behind())) }
 	return cmp.Or(
+		oneIf(b.Active())-oneIf(a.Active()),
 		oneIf(a.ConsumerRate == 0)-oneIf(b.ConsumerRate == 0),
 		cmp.Compare(a.ConsumerRate, b.ConsumerRate),
-		oneIf(b.Behind())-oneIf(a.Behind()),
+		oneIf(a.NoOffsets)-oneIf(b.NoOffsets),
+		cmp.Compare(backlog(b), backlog(a)),
 		len(b.Members)-len(a.Members),
+		cmp.Compare(a.Lag, b.Lag)*oneIf(!a.Active()), // The group that stopped last is least likely to be abandoned.
 	)
 }
 

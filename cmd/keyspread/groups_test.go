@@ -97,6 +97,9 @@ func TestSeveralGroups(t *testing.T) {
 	assert.Check(t, cmp.Contains(steps["drain"], "--group fast --group idle --group slow --group stopped"))
 	assert.Check(t, cmp.Contains(steps["run-consumers"], fmt.Sprint(fast.Consumers, " in fast")))
 
+	output, _ = plan("--group", "stopped")
+	assert.Check(t, strings.HasPrefix(output, "Group stopped has no members, and lags by 120,000 records."), output)
+
 	output, code = plan("--group", "idle")
 	assert.Equal(t, code, exitCheckFailed)
 	assert.Check(t, strings.HasPrefix(output, "Group idle keeps up"), output)

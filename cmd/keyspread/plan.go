@@ -87,8 +87,22 @@ func (o *planOptions) flags(r *runner) {
 	r.redactFlags()
 }
 
-// read reads the input and the cluster.
+func (o *planOptions) checkConflicts(r *runner) error {
+	return cmp.Or(
+		r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant"), r.conflict("to", "max-partitions"),
+	)
+}
+
+const giveRate = "give the throughput of one consumer, such as --consumer-rate 2500/s or --processing-time 20ms"
+
+// read checks the flags, and reads the input and the cluster.
 func (o *planOptions) read(r *runner) error {
+	if err := o.checkConflicts(r); err != nil {
+		return err
+	}
+	if o.demand.ConsumerRate == 0 {
+		return usagef(giveRate)
+	}
 	if err := o.readCluster(r); err != nil {
 		return err
 	}
@@ -106,10 +120,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	if o.export == "-" || o.export != "" && filepath.Clean(o.export) == filepath.Clean(r.output) {
 		return nil, usagef("the table needs its own file; use --export table.csv")
 	}
-	if err := cmp.Or(r.conflict("processing-time", "consumer-rate"), r.conflict("choice", "per-tenant")); err != nil {
-		return nil, err
-	}
-	if err := r.conflict("to", "max-partitions"); err != nil {
+	if err := o.checkConflicts(r); err != nil {
 		return nil, err
 	}
 	if o.perTenant {
@@ -120,7 +131,7 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	}
 	if o.demand.ConsumerRate == 0 {
 		_, topic := splitTopicURL(r.args[0])
-		return show(r, views.Lag, &views.Unmeasured{Topic: topic, Groups: o.measuredGroups(r)}), nil
+		return show(r, views.Lag, &views.Unplanned{Topic: topic, Groups: o.measuredGroups(r)}), nil
 	}
 	if len(r.keys) > 1 || o.orderedBy != "" {
 		return o.chooseKey(r)
@@ -133,6 +144,10 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 	// The runner would check the record flags only after this action has written its files.
 	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {
 		return nil, err
+	}
+	if o.groups != nil && o.traffic.Keys.Len() == 1 && o.traffic.Keys.HasNull() {
+		unkeyed := &views.Unplanned{Topic: o.name, Groups: o.measuredGroups(r), Unkeyed: &o.demand}
+		return show(r, views.Lag, unkeyed), nil
 	}
 	if r.format == reports.HTML || r.format == reports.Markdown {
 		if o.input != nil {
@@ -156,7 +171,15 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return show(r, views.Plan, file), nil
+	d := show(r, views.Plan, file)
+	if file.Active == nil || r.format != reports.JSON || r.output == "" || r.output == "-" {
+		return d, nil
+	}
+	// A measurement takes too long to repeat just for reading it.
+	if err = r.emit(d); err != nil && exitCode(err) != exitCheckFailed {
+		return nil, err
+	}
+	return nil, errors.Join(err, reports.Encode(r.cli.App.Writer, reports.Text, d))
 }
 
 // checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.

@@ -68,7 +68,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
 		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 2ms --consumers 16"},
 		"bytes":        {input: "example:flights --tenant -", rates: "--rate 1MB/s --consumer-rate 90kB/s", by: "--by bytes"},
-		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s", limits: "--allow-reorder"},
+		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s --consumers 2", limits: "--allow-reorder"},
 		"integer keys": {
 			setup: "(echo key,count; seq -f %g,500 300) > ids.csv", input: "DIR/ids.csv --key-encoding int64 -c librdkafka",
 			rates: "--rate 1500/s --consumer-rate 200/s --growth 30%/y --horizon 2y",

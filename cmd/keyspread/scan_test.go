@@ -77,6 +77,8 @@ func TestScannedKeys(t *testing.T) {
 		{"scan URL/nulls", "\n50.0% of the records have no key"},
 		{"plan URL/nulls" + demand, "No reliable answer: Records without a key pile up on partition 3"},
 		{"plan URL/nulls --columns partition=- -p 12" + demand, "Keep 12 partitions"},
+		{"plan URL/custom --columns partition=- --allow-reorder" + demand, "Stop every producer."},
+		{"plan URL/events --columns partition=-" + demand, "need no change."},
 		{"plan URL/unkeyed" + demand, "give only the rates"},
 		{"plan URL/few --format json" + demand, `"client": "librdkafka"`},
 		{"plan URL/events --key value:region,value:id --ordered-by value:region" + demand, "value:region for 3 values"},

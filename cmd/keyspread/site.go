@@ -51,14 +51,26 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 	s := r.site(o.name, o.input)
 	s.Table = o.export
 	s.PlanFile = r.output
+	if in := o.input; in != nil {
+		p := in.Profile.Producer
+		hashed := p != nil && p.Exact && p.Client == o.topic.Client.Name
+		if in.Scan != nil {
+			s.KeyField = in.Scan.KeyField
+		}
+		s.Switches = s.KeyField != "" || r.input.Columns.Partition == "-" && !hashed
+	}
 	if r.format != reports.JSON || r.output == "" || r.output == "-" || !hasRealKeys {
 		s.PlanFile = "plan.json"
-		s.Save = o.repeatCommand(r) + " -o plan.json"
+		if s.Switches { // The deployed plan may have that name, and is needed to go back.
+			s.PlanFile = "new-plan.json"
+		}
+		s.Save = o.repeatCommand(r) + " -o " + s.PlanFile
 	}
 	if o.group == "" { // The steps concern every group, and not only a selected one.
-		s.Groups = slices.Clone(o.inactive)
-		for _, g := range o.groups {
-			s.Groups = append(s.Groups, g.Name)
+		for _, g := range slices.Concat(o.groups, o.inactive) {
+			if !g.NoOffsets { // It has no lag to show.
+				s.Groups = append(s.Groups, g.Name)
+			}
 		}
 		slices.Sort(s.Groups)
 	}
@@ -91,6 +103,9 @@ func (o *planOptions) repeatCommand(r *runner) string {
 	}
 	if !r.isSet("consumer-rate", "processing-time") {
 		command += fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
+	}
+	if len(o.groups) > 1 {
+		command += " --group " + input.ShellQuote(o.groups[0].Name)
 	}
 	return command + " --observe 0s"
 }

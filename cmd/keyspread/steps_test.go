@@ -47,6 +47,6 @@ func TestStepsSaveThePlan(t *testing.T) {
 	saved := shell(t, dir, steps[0].Command+"; cat plan.json")
 	assert.Check(t, strings.Contains(saved, `"key": "ORD"`))
 	assert.DeepEqual(t, procedureOf(t, saved).Steps, steps[1:])
-	assert.Equal(t, steps[len(steps)-1].Command,
+	assert.Equal(t, steps[len(steps)-2].Command,
 		"keyspread check plan.json kafka://localhost:9092/airports --command-config 'my client.properties'")
 }

@@ -1,6 +1,8 @@
 package views
 
 import (
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+
 	"cmp"
 	"fmt"
 	"slices"
@@ -25,6 +27,14 @@ func (v planView) summary() []string {
 		return append(v.diagnosis(), v.refusal()...)
 	}
 	action := join(" ", v.action(), v.sizes())
+	if finding.Has(v.Findings, lag.ParallelPartitions) {
+		action = "This plan is wrong if a consumer processes several records at once, and that seems to be so. " +
+			"In that case, add --processing-time. Otherwise: " + action
+	}
+	if f, slower := finding.Find(v.Findings, lag.SlowerThanStated); slower {
+		action = fmt.Sprintf("This plan is wrong unless a %s gets faster, to %s. If it does: %s",
+			v.worker(), v.rate(f.Limit), action)
+	}
 	if v.needsRepair() {
 		action = "The plan is for the time after that repair. " + action
 	}
@@ -61,7 +71,11 @@ func (v planView) action() string {
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
 		poll = fmt.Sprintf("Set %s, or consumers will be evicted.", pollSettings(f))
 	}
-	return join(" ", poll, routingOf(p), size)
+	var hashing string
+	if v.Site.Switches && v.Today != nil && !p.Choice.Routes() {
+		hashing = fmt.Sprintf("Make every producer hash %s with the stock partitioner.", cmp.Or(v.Site.KeyField, "the key"))
+	}
+	return join(" ", poll, hashing, routingOf(p), size)
 }
 
 // groupOf describes the consumers of a plan.
@@ -174,7 +188,7 @@ func (v planView) order() string {
 		return fmt.Sprintf("The records of %s lose their order.", hotKeyNames(saltedKeys(p)))
 	case finding.Has(v.Findings, input.SplitKeys):
 		return "The plan assumes one partition for each key, but some keys of the input are on several."
-	case p.KeysMovedShare != nil && *p.KeysMovedShare > 0:
+	case p.KeysMovedShare != nil && (*p.KeysMovedShare > 0 || v.Site.Switches):
 		return "After the switch, every key keeps its order."
 	}
 	return "Every key keeps its order."
@@ -262,6 +276,9 @@ func (v planView) refusal() []string {
 		lines = []string{fmt.Sprintf("No plan for %s can be relied on, because the hot keys change.", v.designRate()),
 			fmt.Sprintf("To accept that risk with %s and %s, add --choice %s.",
 				units.Plural(p.Partitions, "partition"), groupOf(p), p.Choice)}
+		if v.Active != nil {
+			lines = append(lines, "If today's hot keys will stay, plan only for their period, as with --since 5m.")
+		}
 	default:
 		lines = []string{fmt.Sprintf("No plan meets your limits at %s%s.", v.designRate(), v.forRecovery()), v.reason(p)}
 	}

@@ -1,10 +1,17 @@
 package views
 
 import (
+	"cmp"
+	"strconv"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+
 	"fmt"
 	"regexp"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/reports"
@@ -12,9 +19,9 @@ import (
 
 // Groups holds the consumer groups of a live topic.
 type Groups struct {
-	Active   []*Group `json:"groups,omitempty"` // a plan is for the first
-	Inactive []string `json:"-"`                // have offsets, but do not run
-	Measured bool     `json:"-"`                // the user has not stated the throughput
+	Active   []*Group     `json:"groups,omitempty"` // a plan is for the first
+	Inactive []*lag.Group `json:"-"`                // have offsets, but do not run
+	Measured bool         `json:"-"`                // the user has not stated the throughput
 }
 
 // A Group is a measured group with its part of a plan.
@@ -23,28 +30,44 @@ type Group struct {
 	Consumers int `json:"consumers,omitempty"` // under the first plan; 0 if that is infeasible or does not serve it
 }
 
-// Unmeasured is the JSON output of the plan command if no group has shown its throughput.
-type Unmeasured struct {
+// Unplanned is the JSON output of the plan command if no group has shown its throughput, or no record has a key.
+type Unplanned struct {
 	Schema string `json:"schema"`
 	Topic  string `json:"topic"`
 	Groups
+	Unkeyed *plan.Demand `json:"-"` // set if the throughput is known, but the keys are missing
 }
 
-// Lag says how the groups are doing, and asks for the throughput that a plan needs. It has a failed check.
-func Lag(u *Unmeasured) *reports.Document {
+// request says what a plan needs.
+func (u *Unplanned) request() string {
+	g := u.Active[0]
+	if d := u.Unkeyed; d != nil {
+		throughput := fmt.Sprintf("--consumer-rate %s/s", strconv.FormatFloat(d.ConsumerRate, 'f', -1, 64))
+		if d.PerThread {
+			throughput = fmt.Sprintf("--processing-time %.4gms", 1000/d.ConsumerRate)
+		}
+		return fmt.Sprintf("No record has a key. To plan for even load, put the peak rate into: keyspread plan --topic %s "+
+			"-p %d --consumers %d --rate %.0f/s %s", input.ShellQuote(u.Topic), d.Partitions,
+			max(1, d.Consumers), cmp.Or(d.Rate, max(1, g.ArrivalRate)), throughput)
+	}
+	const request = "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one record " +
+		"with --processing-time."
+	if g.ConsumerRateAtLeast == 0 {
+		return request
+	}
+	return fmt.Sprintf("A healthy consumer processes at least %s, but only a backlog shows its capacity. %s",
+		roughRate(g.ConsumerRateAtLeast), request)
+}
+
+// Lag says how the groups are doing, and asks for what a plan needs. It has a failed check.
+func Lag(u *Unplanned) *reports.Document {
 	u.Schema = schema("lag")
 	g := u.Active[0]
-	request := "For a plan, give the throughput of one consumer with --consumer-rate, or the time for one record with " +
-		"--processing-time."
-	if g.ConsumerRateAtLeast > 0 {
-		bound := units.FormatRate(units.Round(g.ConsumerRateAtLeast, 3))
-		request = fmt.Sprintf("A healthy consumer processes at least %s, but only a backlog shows its capacity. %s",
-			bound, request)
-	}
+	request := u.request()
 	d := &reports.Document{
 		Title: "Consumer lag: " + u.Topic, Summary: append(u.diagnosis(), request), Result: u,
 		Basis:  fmt.Sprintf("Measured for %s from the committed offsets.", units.FormatSeconds(g.WatchedSeconds)),
-		Checks: []reports.Check{{Subject: u.Topic, Rule: "plan", Status: reports.Failed, Message: request}},
+		Checks: []reports.Check{{Subject: u.Topic, Rule: PlanRule, Status: reports.Failed, Message: request}},
 	}
 	u.addEvidence(d, false)
 	d.Rows = u.members().Each
@@ -53,10 +76,8 @@ func Lag(u *Unmeasured) *reports.Document {
 
 // diagnosis says why each group lags. If none does, it describes the first.
 func (groups Groups) diagnosis() (lines []string) {
-	for _, g := range groups.Active {
-		for _, causes := range groupBy(g.Causes, func(c lag.Cause) lag.Kind { return c.Kind }) {
-			lines = append(lines, g.cause(causes, causes[0].Kind != g.Causes[0].Kind))
-		}
+	for _, f := range groups.causes() {
+		lines = append(lines, f.Text)
 	}
 	if lines == nil && groups.Active != nil {
 		lines = append(lines, groups.Active[0].state())
@@ -64,11 +85,29 @@ func (groups Groups) diagnosis() (lines []string) {
 	return lines
 }
 
+// causes returns the causes as warnings, which remain when a blocker replaces the summary.
+func (groups Groups) causes() (list []reports.Finding) {
+	for _, g := range groups.Active {
+		for i, causes := range groupBy(g.Causes, func(c lag.Cause) lag.Kind { return c.Kind }) {
+			list = append(list, reports.Finding{Code: finding.Code(causes[0].Kind), Text: g.cause(causes, i > 0)})
+		}
+	}
+	return list
+}
+
+// backlog gives the lag.
+func (g *Group) backlog() string {
+	if g.LagIsPartial {
+		return "at least " + units.Plural(g.Lag, "record")
+	}
+	return units.Plural(g.Lag, "record")
+}
+
 // cause words the causes of one kind, of which the first is the worst.
 func (g *Group) cause(causes []lag.Cause, also bool) string {
 	c := causes[0]
 	m := c.Member
-	lags := fmt.Sprintf("Group %s lags by %s", g.Name, units.Plural(g.Lag, "record"))
+	lags := fmt.Sprintf("Group %s lags by %s", g.Name, g.backlog())
 	if also {
 		lags = "It also lags"
 	}
@@ -87,8 +126,9 @@ func (g *Group) cause(causes []lag.Cause, also bool) string {
 		if len(partitions) > 1 {
 			text += fmt.Sprintf(" Also stuck: %s.", list(partitions[1:], 8))
 		}
-		return text + " More partitions or consumers will not help. Look in that member's log for a record that it " +
-			"retries or hangs on, and repair or dead-letter it. If commits can be this rare, use a longer --observe."
+		return text + " More partitions or consumers will not help. Look in that member's log for a record at " +
+			"or after that offset that it retries or hangs on, and repair or dead-letter it. " +
+			"If commits can be this rare, use a longer --observe."
 	case lag.SlowMember:
 		text := fmt.Sprintf("%s because member %s is slow: it processes %s, and others reach %s.",
 			lags, memberName(m), roughRate(m.Rate), roughRate(c.PeerRate))
@@ -106,22 +146,36 @@ func (g *Group) cause(causes []lag.Cause, also bool) string {
 		return fmt.Sprintf("%s because of a hot key: %s, on partition %d, is %s of %s.",
 			lags, inSentence(c.Key), c.Partitions[0], units.FormatPercent(c.KeyShare), load)
 	}
-	text := fmt.Sprintf("%s because it has too few consumers: ", lags)
 	if !m.FallsBehind() {
-		return text + fmt.Sprintf("its backlog was written faster than its %s can process. It is catching up now.",
-			units.Plural(len(g.Members), "member"))
+		return fmt.Sprintf("%s because it had too few consumers for a burst. It will catch up by itself in about %s, so "+
+			"a plan is needed only if such bursts recur.", lags, units.FormatSeconds(g.catchUpSeconds()))
 	}
-	return text + fmt.Sprintf("the busiest of %d receives %s and processes %s.",
-		len(g.Members), roughRate(m.ArrivalRate), roughRate(m.Rate))
+	return fmt.Sprintf("%s because it has too few consumers: the busiest of %d receives %s and processes %s.",
+		lags, len(g.Members), roughRate(m.ArrivalRate), roughRate(m.Rate))
+}
+
+// catchUpSeconds returns the longest time that any member needs, among those that are catching up.
+func (g *Group) catchUpSeconds() (longest float64) {
+	for _, m := range g.Members {
+		if m.Behind && !m.FallsBehind() {
+			longest = max(longest, float64(m.Lag)/(m.Rate-m.ArrivalRate))
+		}
+	}
+	return longest
 }
 
 // state describes a group whose lag has no cause.
 func (g *Group) state() string {
-	members, backlog := units.Plural(len(g.Members), "member"), units.Plural(g.Lag, "record")
+	members, backlog := units.Plural(len(g.Members), "member"), g.backlog()
 	switch {
+	case !g.Active():
+		return fmt.Sprintf("Group %s has no members, and lags by %s. If it is meant to run, start it.", g.Name, backlog)
 	case len(g.Members) == 0:
 		return fmt.Sprintf("Group %s commits offsets without members, as Flink does, so its consumers cannot be "+
 			"measured. It lags by %s.", g.Name, backlog)
+	case g.NoOffsets:
+		return fmt.Sprintf("Group %s has no committed offset, so it cannot be measured. If it is meant to commit, "+
+			"it has not finished its first poll: look in its log for a record that it hangs on.", g.Name)
 	case g.WatchedSeconds == 0:
 		return fmt.Sprintf("Group %s has %s, and lags by %s.", g.Name, members, backlog)
 	case !g.Behind():
@@ -130,14 +184,8 @@ func (g *Group) state() string {
 		return fmt.Sprintf("Group %s lags by %s, but commits too rarely to show why. Try --observe %v.",
 			g.Name, backlog, units.Duration(int64(g.WatchedSeconds/60+1)*60e9))
 	}
-	var longest float64
-	for _, m := range g.Members {
-		if m.Behind {
-			longest = max(longest, float64(m.Lag)/(m.Rate-m.ArrivalRate))
-		}
-	}
 	return fmt.Sprintf("Group %s lags by %s, but its %s will catch up in about %s.",
-		g.Name, backlog, members, units.FormatSeconds(longest))
+		g.Name, backlog, members, units.FormatSeconds(g.catchUpSeconds()))
 }
 
 func roughRate(perSecond float64) string { return units.FormatRate(units.Round(perSecond, 3)) }
@@ -156,10 +204,13 @@ func (groups Groups) needsRepair() bool {
 	})
 }
 
-// drainSeconds returns the time in which today's members would clear their lag without new records, or 0 if none
-// has been measured.
+// drainSeconds returns the time in which today's members would clear their lag without new records, or 0 if that is
+// unknown.
 func (groups Groups) drainSeconds() (longest float64) {
 	for _, g := range groups.Active {
+		if g.LagIsPartial || groups.needsRepair() {
+			return 0
+		}
 		for _, m := range g.Members {
 			if m.Busy {
 				longest = max(longest, float64(m.Lag)/m.Rate)
@@ -223,9 +274,13 @@ func (groups Groups) addEvidence(d *reports.Document, verbose bool) {
 				"moves, it is stuck.", g.Name, list(g.Waiting, 8))
 		}
 	}
-	if groups.Inactive != nil {
-		d.Note("These groups have no members, and were not sized: %s. Unless they are abandoned, any steps apply to them too.",
-			list(groups.Inactive, 8))
+	var inactive []string
+	for _, g := range groups.Inactive {
+		inactive = append(inactive, fmt.Sprintf("%s (lag %s)", g.Name, units.FormatCount(g.Lag)))
+	}
+	if inactive != nil {
+		d.Note("These groups have no members, and were not sized: %s. Unless they are abandoned, "+
+			"any steps apply to them too.", list(inactive, 8))
 	}
 }
 
@@ -234,8 +289,9 @@ func (groups Groups) members() *reports.Table {
 	for _, g := range groups.Active {
 		for _, m := range g.Members {
 			t.Add(
-				text("group", g.Name), text("member", shortID(m)), count("partitions", len(m.Partitions)), count("lag", m.Lag),
-				rate("receives", m.ArrivalRate), rate("processes", m.Rate).If(m.Busy || !m.Behind), boolean("at capacity", m.Busy),
+				text("group", g.Name), text("member", shortID(m)), count("partitions", len(m.Partitions)),
+				count("lag", m.Lag), rate("receives", m.ArrivalRate), rate("processes", m.Rate).If(m.Busy || !m.Behind),
+				boolean("at capacity", m.Busy),
 			)
 		}
 	}

@@ -1,6 +1,8 @@
 package views
 
 import (
+	"github.com/keyspread/keyspread/bench/plan"
+
 	"strings"
 	"testing"
 
@@ -10,6 +12,14 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/partition"
 )
+
+func TestLagOfATopicWithoutKeys(t *testing.T) {
+	d := Lag(&Unplanned{
+		Topic: "logs", Unkeyed: &plan.Demand{Partitions: 6, Consumers: 3, ConsumerRate: 98.5},
+		Groups: Groups{Active: []*Group{{Group: &lag.Group{Name: "g", ArrivalRate: 420.3}}}},
+	})
+	assert.Check(t, cmp.Contains(d.Summary[1], "plan --topic logs -p 6 --consumers 3 --rate 420/s --consumer-rate 98.5/s"))
+}
 
 func TestLagStartsWithTheCause(t *testing.T) {
 	member := func(arrivalRate, rate float64, behind bool) *lag.Member {
@@ -28,7 +38,7 @@ func TestLagStartsWithTheCause(t *testing.T) {
 		{member(50, 150, true), lag.Cause{}, "will catch up in about 60 s."},
 		{member(50, 0, true), lag.Cause{}, "commits too rarely to show why. Try --observe 3m."},
 		{member(150, 100, true), lag.Cause{Kind: lag.TooFewConsumers}, "receives 150/s and processes 100/s."},
-		{member(0, 100, true), lag.Cause{Kind: lag.TooFewConsumers}, "It is catching up now."},
+		{member(0, 100, true), lag.Cause{Kind: lag.TooFewConsumers}, "It will catch up by itself in about 60 s"},
 		{
 			member(50, 20, true), lag.Cause{Kind: lag.SlowMember, PeerRate: 90},
 			"member app-2-0f1e2d3c (10.0.0.7) is slow: it processes 20/s, and others reach 90/s. More partitions will not help.",
@@ -47,7 +57,7 @@ func TestLagStartsWithTheCause(t *testing.T) {
 			c.cause.Member = c.member
 			g.Causes = []lag.Cause{c.cause}
 		}
-		d := Lag(&Unmeasured{Groups: Groups{Active: []*Group{{Group: g}}}})
+		d := Lag(&Unplanned{Groups: Groups{Active: []*Group{{Group: g}}}})
 		assert.Check(t, cmp.Contains(d.Summary[0], c.want))
 		assert.Check(t, strings.Contains(d.Summary[1], "at least 50/s") && strings.Contains(d.Summary[1], "--consumer-rate"))
 	}

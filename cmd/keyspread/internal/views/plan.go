@@ -36,6 +36,9 @@ type PlanFile struct {
 	Contract *contract.Planned `json:"contract,omitempty"` // nil if Plan is nil
 }
 
+// PlanRule names the check that fails if there is no plan.
+const PlanRule = "plan"
+
 // Plan shows the recommendation and the table of remedies. It has a failed check if the first plan is not feasible.
 func Plan(f *PlanFile) *reports.Document {
 	v := planView{f, f.Plans[0]}
@@ -44,7 +47,7 @@ func Plan(f *PlanFile) *reports.Document {
 		Basis: v.basis(), Result: f, Rows: v.csv().Each, Checks: v.checks(),
 	}
 	if finding.Blocked(f.Findings) {
-		d.Notes = f.diagnosis()
+		d.Findings = append(d.Findings, f.causes()...)
 		return d
 	}
 	d.Summary = v.summary()
@@ -83,7 +86,7 @@ func (v planView) checks() []reports.Check {
 	if v.best.Feasible || v.best.Obstacle == plan.Blocked {
 		return nil
 	}
-	return []reports.Check{{Subject: v.Topic, Rule: "plan", Status: reports.Failed, Message: v.refusal()[0]}}
+	return []reports.Check{{Subject: v.Topic, Rule: PlanRule, Status: reports.Failed, Message: v.refusal()[0]}}
 }
 
 // find returns the plan for a choice, or an empty one.
@@ -246,6 +249,9 @@ func (v planView) addBacktest(d *reports.Document) {
 }
 
 func (v planView) addAssumptions(d *reports.Document) {
+	if v.Site.Switches && v.Today != nil {
+		d.Note("Today's utilisation and the churn are for plain hashing, which the producers may not use.")
+	}
 	if v.best.Pools != nil {
 		d.Note("The shared partitions have room for one tenant at its full quota, but not for all at once.")
 	}

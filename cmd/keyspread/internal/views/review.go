@@ -29,7 +29,7 @@ func Review(page *ReviewPage) *reports.Document {
 	v := reviewView{ReviewPage: page, plan: planView{f, f.Plans[0]}, best: f.Plans[0]}
 	v.d = &reports.Document{Title: "Partitioning review: " + f.Topic, Checks: v.plan.checks()}
 	if finding.Blocked(f.Findings) {
-		v.d.Findings = Findings(f.Findings)
+		v.d.Findings = append(Findings(f.Findings), f.causes()...)
 		v.d.Sections = []*reports.Document{v.balance(), v.assumptions()}
 		return v.d
 	}

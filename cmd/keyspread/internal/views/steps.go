@@ -1,6 +1,9 @@
 package views
 
 import (
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+
 	"fmt"
 	"math"
 	"strings"
@@ -18,6 +21,10 @@ type Site struct {
 	CommandConfig    string   // file of client properties; may be empty
 	HasProperties    bool     // the user also gave properties with -X, which are never printed
 	Groups           []string // all groups that read the topic; nil if they are unknown
+
+	// Switches means that the producers may not hash the planned key today, so that any key can move.
+	Switches bool
+	KeyField string // the planned key, if it is not the record's own
 
 	PlanFile   string // where the plan is, or will be, saved as JSON
 	Save       string // the command that writes PlanFile; empty if this run does
@@ -38,6 +45,7 @@ type change struct {
 	// partitionThreads is the number of threads that the busiest partition needs.
 	partitionThreads int
 	groups           Groups // of a live topic; to has the consumers of the first
+	findings         []finding.Finding
 }
 
 // procedure returns the steps of the best plan. It has none if that plan is not feasible.
@@ -46,6 +54,7 @@ func (v planView) procedure() reports.Procedure {
 		return reports.Procedure{}
 	}
 	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: v.best, groups: v.Groups}
+	c.findings = v.Findings
 	c.partitionThreads = int(math.Ceil(v.best.HottestRate / v.Need.ConsumerRate))
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
@@ -58,9 +67,11 @@ func (c change) grows() bool  { return !c.isNew() && c.to.Partitions > c.today.P
 func (c change) routes() bool { return c.to.Choice.Routes() }
 func (c change) shares() bool { return c.to.Choice == plan.ShareGroup }
 
+func (c change) switches() bool { return c.Switches && !c.isNew() }
+
 // reroutes reports whether the routing moves a key that is to keep its order.
 func (c change) reroutes() bool {
-	return len(saltedKeys(c.to)) < len(c.to.HotKeys) || c.to.Reserved > 0 || len(c.to.Pools) > 1
+	return c.switches() || len(saltedKeys(c.to)) < len(c.to.HotKeys) || c.to.Reserved > 0 || len(c.to.Pools) > 1
 }
 
 // pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records, and a
@@ -83,7 +94,7 @@ func (c change) runsEarly() bool {
 // procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
 // added. The partitioner comes after them, because it uses the stock hash while the count differs from its plan.
 func (c change) procedure() reports.Procedure {
-	if !c.changesGroup() && !c.grows() && !c.routes() && c.to.Poll == nil && !c.groups.needsRepair() {
+	if !c.changesGroup() && !c.grows() && !c.routes() && !c.switches() && c.to.Poll == nil && !c.groups.needsRepair() {
 		text := "The topic, its producers and the size of the group need no change."
 		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: text}}}
 	}
@@ -98,6 +109,7 @@ func (c change) procedure() reports.Procedure {
 			steps = append(steps, s)
 		}
 	}
+	add(c.assumptions() != nil, "confirm-consumers", c.confirmConsumers)
 	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
 	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.isNew(), "create-topic", c.createTopic)
@@ -107,10 +119,14 @@ func (c change) procedure() reports.Procedure {
 	add(c.pauses(), "pause-producers", c.pauseProducers)
 	add(c.pauses(), "drain", c.drain)
 	add(c.grows(), "add-partitions", c.addPartitions)
+	add(c.switches(), "switch-producers", c.switchProducers)
 	add(c.routes(), "deploy-partitioner", c.deployPartitioner)
 	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.pauses(), "resume-producers", c.resumeProducers)
-	add(true, "verify", c.verify)
+	// Only a live input says where a record has its tenant.
+	hasFile := c.PlanFile != "" && (c.Save == "" || c.routes())
+	add(hasFile && !c.shares() && (c.Live || c.to.Pools == nil), "check-plan", c.checkPlan)
+	add(true, "verify", c.checkLag)
 	if c.HasProperties {
 		steps[0].Text += " (The commands leave out your -X properties. Put them in a file for --command-config.)"
 	}
@@ -161,6 +177,22 @@ func (c change) savePlan() reports.Step {
 	return reports.Step{Text: text, Command: c.Save}
 }
 
+// assumptions lists what a measurement cannot show, but the steps depend on.
+func (c change) assumptions() (list []string) {
+	if finding.Has(c.findings, lag.ParallelPartitions) {
+		list = append(list, "a consumer processes one record at a time")
+	}
+	if f, found := finding.Find(c.findings, lag.OnlyHotMember); found && c.grows() {
+		list = append(list, fmt.Sprintf("the records of key %s take no longer than others", inSentence(f.Name)))
+	}
+	return list
+}
+
+func (c change) confirmConsumers() reports.Step {
+	return reports.Step{Text: fmt.Sprintf("Confirm that %s. If not, stop here, and plan with --processing-time.",
+		strings.Join(c.assumptions(), ", and that "))}
+}
+
 func (c change) repairConsumers() reports.Step {
 	return reports.Step{Text: "Repair the stuck or slow members, and check that their lag falls.", Command: c.describeGroups()}
 }
@@ -183,7 +215,7 @@ func (c change) createTopic() reports.Step {
 func (c change) checkOffsets() reports.Step {
 	return reports.Step{
 		Text: "Check that every group of the topic has a CURRENT-OFFSET for every partition with records. " +
-			"Without one, the next step replays that partition.",
+			"Otherwise wait until it commits, because the next step would replay that partition.",
 		Command: c.describeGroups(),
 	}
 }
@@ -193,6 +225,9 @@ func (c change) configureConsumers() reports.Step {
 	if c.grows() {
 		s.Text = "Restart the consumers of every group, so that they find new partitions soon and skip nothing."
 		s.Properties = []string{"auto.offset.reset=earliest", "metadata.max.age.ms=5000"}
+		if strings.HasPrefix(c.client.Name, "librdkafka") {
+			s.Properties[1] = "topic.metadata.refresh.interval.ms=5000"
+		}
 	}
 	if !c.shares() {
 		s.Properties = append(s.Properties, pollProperties(c.to.Poll)...)
@@ -266,9 +301,9 @@ func (c change) pauseProducers() reports.Step {
 }
 
 func (c change) drain() reports.Step {
-	text := "Wait until LAG is 0 in every group, so that no moved key overtakes its older records."
-	if c.shares() {
-		text = "Wait until LAG is 0 in every group."
+	text := "Wait until LAG is 0 in every group (with transactions, it can stay at 1)."
+	if !c.shares() {
+		text += " A moved key could otherwise overtake its older records."
 	}
 	if seconds := c.groups.drainSeconds(); seconds >= 1 {
 		text += fmt.Sprintf(" Today's consumers would need %s for today's lag.", units.FormatSeconds(seconds))
@@ -283,6 +318,17 @@ func (c change) addPartitions() reports.Step {
 	}
 }
 
+func (c change) switchProducers() reports.Step {
+	text := "Remove any routing or custom partitioner from the producers."
+	if c.KeyField != "" {
+		text += fmt.Sprintf(" Make %s the key of their records.", c.KeyField)
+	}
+	if !c.routes() {
+		text += fmt.Sprintf(" They must hash keys as the %s client does.", c.client.Name)
+	}
+	return reports.Step{Text: text}
+}
+
 func (c change) deployPartitioner() reports.Step {
 	const (
 		guide  = `See "keyspread guide deploy".`
@@ -293,6 +339,9 @@ func (c change) deployPartitioner() reports.Step {
 		where += ", one at a time"
 	}
 	deploy := fmt.Sprintf("Deploy %s to %s.", c.PlanFile, where)
+	if !c.Live {
+		deploy += fmt.Sprintf(" It applies only to the topic %s; for another, plan with --topic.", c.Topic)
+	}
 	name := c.client.Name
 	var s reports.Step
 	switch {
@@ -336,23 +385,24 @@ func (c change) resumeProducers() reports.Step {
 	return reports.Step{Text: text}
 }
 
-func (c change) verify() reports.Step {
+func (c change) checkLag() reports.Step {
 	text := "Check that the lag falls and stays low."
-	hasFile := c.PlanFile != "" && (c.Save == "" || c.routes())
 	switch {
 	case c.shares():
 		arguments := "--describe --group " + input.ShellQuote(c.shareGroup())
 		return reports.Step{Text: text, Command: c.tool("kafka-share-groups.sh", arguments)}
-	case hasFile && (c.Live || c.to.Pools == nil): // Only a live input says where a record has its tenant.
-		url := input.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
-		return reports.Step{
-			Text:    "After some minutes of traffic, check the topic against the plan.",
-			Command: fmt.Sprintf("keyspread check %s %s%s%s", input.ShellQuote(c.PlanFile), url, c.FieldFlags, c.configFlag()),
-		}
 	case c.isNew():
-		text = "Start the producers, and check that the lag stays low."
+		text = "Once the producers run, check that the lag stays low."
 	}
 	return reports.Step{Text: text, Command: c.describeGroups()}
+}
+
+func (c change) checkPlan() reports.Step {
+	url := input.ShellQuote("kafka://" + c.Bootstrap + "/" + c.Topic)
+	return reports.Step{
+		Text:    "After some minutes of traffic, check that the producers follow the plan, and that it still fits.",
+		Command: fmt.Sprintf("keyspread check %s %s%s%s", input.ShellQuote(c.PlanFile), url, c.FieldFlags, c.configFlag()),
+	}
 }
 
 func (c change) undo() string {
@@ -365,7 +415,7 @@ func (c change) undo() string {
 	add(c.isNew(), "Partitions can be added later, but never removed.")
 	add(c.grows(), "Partitions cannot be removed. Return to auto.offset.reset=latest only when every new partition has "+
 		"a committed offset.")
-	add(c.reroutes(), "Removing the routing moves keys, so stop the producers and drain every group first.")
+	add(c.reroutes(), "Going back to the old routing moves keys, so stop the producers and drain every group first.")
 	add(c.routes() && !c.reroutes(), "Remove the routing from one producer at a time.")
 	if !c.isNew() {
 		add(c.shares(), "To return to the old group, stop the producers, drain the share group, and reset the old "+

@@ -44,15 +44,16 @@ func testChange(t *testing.T, client string, from int, to plan.Proposal) change 
 func TestStepsAreInASafeOrder(t *testing.T) {
 	for _, remedy := range remedyCases() {
 		for _, from := range []int{0, 6, 12} {
-			for variant := range 16 {
+			for variant := range 32 {
 				to := remedy.Proposal
 				to.Partitions = 12
 				to.Consumers = []int{3, 12}[variant&1]
 				to.Threads = []int{1, 8}[variant>>1&1]
 				to.Poll = []*plan.Poll{nil, {Records: 20, IntervalMS: 300_000}}[variant>>2&1]
-				c := testChange(t, []string{"java", "librdkafka"}[variant>>3], from, to)
+				c := testChange(t, []string{"java", "librdkafka"}[variant>>3&1], from, to)
+				c.Switches = variant>>4 == 1
 				t.Run(fmt.Sprint(to.Choice, "/", from, "/", variant), func(t *testing.T) {
-					checkOrder(t, c, remedy.movesOrderedKey)
+					checkOrder(t, c, remedy.movesOrderedKey || c.Switches && from > 0)
 				})
 			}
 		}
@@ -98,6 +99,9 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	}
 	if c.to.Choice.Routes() && drains {
 		inOrder("pause-producers", "drain", "deploy-partitioner", "resume-producers")
+	}
+	if c.Switches && exists {
+		inOrder("drain", "switch-producers", "resume-producers")
 	}
 	if c.to.Choice.Routes() && grows {
 		inOrder("add-partitions", "deploy-partitioner")
