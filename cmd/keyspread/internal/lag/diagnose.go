@@ -152,8 +152,11 @@ func (d *diagnosis) explain(t *track) (slow bool) {
 	}
 	if t.stuck != nil {
 		p := t.stuck[0]
-		stall := d.last().Time.Sub(d.stallStart(p).Time)
-		add(Cause{Kind: StuckPartition, Partitions: t.stuck, Offset: d.last().Committed[p], Seconds: stall.Seconds()})
+		start := d.stallStart(p)
+		add(Cause{
+			Kind: StuckPartition, Partitions: t.stuck, Offset: d.last().Committed[p],
+			Seconds: d.last().Time.Sub(start.Time).Seconds(), Handovers: d.handovers(p, start),
+		})
 	}
 	if !t.behind || !t.measured() {
 		return false
@@ -306,10 +309,13 @@ func (d *diagnosis) hasThreads(t *track) bool {
 	if b == nil || len(parallel) < 2 || !slices.Contains(parallel, b.Partition) {
 		return false
 	}
-	_, span := rateOf(t.busy)
-	perCommit := d.fastestPartition(t) * span.Seconds() / float64(len(t.busy))
-	fetch := min(float64(d.lag(d.last(), b.Partition)), fetchBytes/max(1, b.Bytes))
-	return fetch > 3*perCommit
+	var committed, fetchable float64
+	for _, i := range t.busy {
+		committed += float64(i.to.Committed[b.Partition] - i.from.Committed[b.Partition])
+		fetchable += min(float64(d.lag(i.from, b.Partition)), fetchBytes/max(1, b.Bytes))
+	}
+	// A client that commits a whole poll late can lag by several polls, but not by this many.
+	return fetchable > 5*committed
 }
 
 // fastestPartition returns the highest rate in records at which one partition of a member advanced while it was busy.

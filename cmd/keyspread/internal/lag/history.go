@@ -28,17 +28,21 @@ const (
 	maxError = 0.1
 )
 
-// Add appends a sample. Members that have all lost their partitions, in a rebalance or a crash, stay responsible for them.
+// Add appends a sample. While a rebalance or a crash leaves partitions without a member, the earlier assignment counts.
 func (h *History) Add(s Sample) {
-	if len(h.Samples) > 0 && !s.assigned() && h.last().assigned() {
+	if len(h.Samples) > 0 && s.assigned() < h.last().assigned() {
 		s.Members = h.last().Members
 		s.interrupted = true
 	}
 	h.Samples = append(h.Samples, s)
 }
 
-func (s Sample) assigned() bool {
-	return slices.ContainsFunc(s.Members, func(a Assignment) bool { return len(a.Partitions) > 0 })
+// assigned returns the number of partitions that have a member.
+func (s Sample) assigned() (n int) {
+	for _, a := range s.Members {
+		n += len(a.Partitions)
+	}
+	return n
 }
 
 // HasOffsets reports whether the group has committed any offset.
@@ -162,8 +166,9 @@ func (h *History) tracks() (tracks []*track) {
 	if onlyOnce { // The group works, but its polls may be very long.
 		patience = h.Limit()
 	}
+	overloaded := slices.ContainsFunc(tracks, h.worksOnBacklog)
 	for _, t := range tracks {
-		h.findStalls(t, longest, patience)
+		h.findStalls(t, longest, patience, overloaded)
 		h.findBacklog(t)
 	}
 	return tracks
@@ -237,12 +242,23 @@ func (h *History) stallStart(p int) Sample {
 }
 
 // findStalls sorts the partitions of a member that have stood still for longer than the group's commits explain.
-func (h *History) findStalls(t *track, longest, patience time.Duration) {
+func (h *History) findStalls(t *track, longest, patience time.Duration, overloaded bool) {
 	for _, p := range t.Partitions {
 		start := h.stallStart(p)
+		if h.lag(start, p) <= minBacklog {
+			continue
+		}
+		stall := h.last().Time.Sub(start.Time)
 		passedOver := slices.ContainsFunc(t.intervals, func(i interval) bool { return i.from.Time.After(start.Time) })
-		switch stall := h.last().Time.Sub(start.Time); {
-		case h.lag(start, p) <= minBacklog, stall <= 2*max(longest, CommitInterval) && !passedOver:
+		unsettled := h.handovers(p, start) > 1
+		switch {
+		case unsettled && overloaded: // Each new member starts again with its other partitions.
+			t.waiting = append(t.waiting, p)
+		case unsettled && stall >= h.patience(): // Its members crash, which also makes their other commits rare.
+			t.stuck = append(t.stuck, p)
+		case unsettled:
+			t.suspects = append(t.suspects, p)
+		case stall <= 2*max(longest, CommitInterval) && !passedOver: // The next commit may move it.
 		case h.hasOlderWork(t, start) && len(t.parallel()) < 2:
 			// A consumer finishes a whole fetch of one partition before it turns to the next. That can take minutes.
 			t.waiting = append(t.waiting, p)
@@ -252,6 +268,39 @@ func (h *History) findStalls(t *track, longest, patience time.Duration) {
 			t.suspects = append(t.suspects, p)
 		}
 	}
+	slices.SortStableFunc(t.stuck, func(a, b int) int { return h.stallStart(a).Time.Compare(h.stallStart(b).Time) })
+}
+
+// handovers returns how often a partition has changed its member since a sample.
+func (h *History) handovers(p int, since Sample) (n int) {
+	owner := since.owner(p)
+	for _, s := range h.Samples {
+		if s.Time.After(since.Time) && s.owner(p) != owner {
+			owner = s.owner(p)
+			n++
+		}
+	}
+	return n
+}
+
+// owner returns the ID of the member that has a partition, or "".
+func (s Sample) owner(p int) string {
+	for _, a := range s.Members {
+		if slices.Contains(a.Partitions, p) {
+			return a.ID
+		}
+	}
+	return ""
+}
+
+// worksOnBacklog reports whether a member has for some time advanced partitions without reaching their end.
+func (h *History) worksOnBacklog(t *track) bool {
+	_, span := rateOf(slices.DeleteFunc(slices.Clone(t.intervals), func(i interval) bool {
+		return !slices.ContainsFunc(t.Partitions, func(p int) bool {
+			return i.to.Committed[p] > i.from.Committed[p] && h.pending([]int{p}, i.from, i.to)
+		})
+	}))
+	return span >= minSpan
 }
 
 // hasOlderWork reports whether the member is working on records that it could have fetched before the given sample.

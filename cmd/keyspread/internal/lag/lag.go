@@ -19,7 +19,7 @@ type Sample struct {
 	Committed []int64      // by partition; -1 without a committed offset
 	End       []int64      // by partition; the last stable offset
 
-	interrupted bool // no member had a partition, and Members are those from before
+	interrupted bool // some partitions had no member, and Members are those from before
 }
 
 // An Assignment is what one member reads.
@@ -105,6 +105,7 @@ type Cause struct {
 	Partitions []int   `json:"partitions,omitempty"` // that are stuck, or that has the hot key
 	Offset     int64   `json:"offset,omitempty"`     // committed on the first stuck partition; -1 for none
 	Seconds    float64 `json:"seconds,omitempty"`    // for which that partition has not moved
+	Handovers  int     `json:"handovers,omitempty"`  // from one member to another in that time
 
 	PeerRate float64 `json:"peerRate,omitempty"` // what other members than a slow one reach
 

@@ -32,7 +32,7 @@ type world struct {
 	hung    []int         // members that do nothing
 	delay   time.Duration // for which a record is held back
 	period  time.Duration // 0 means 30 s
-	crashes bool          // the only member is gone for 3 s of every 6
+	crashes bool          // member 0 is gone for 3 s of every 6
 	fresh   bool          // nothing is committed at the start
 	ahead   bool          // see lag.Assignment
 	restart time.Duration // when member 0 gets a new ID; 0 means never
@@ -107,7 +107,7 @@ func (w world) watch(seed uint64) *lag.Group {
 		if w.crashes {
 			s.Members[0].ID += fmt.Sprint(now / (6 * time.Second))
 			if now/(3*time.Second)%2 == 1 {
-				s.Members = nil
+				s.Members = s.Members[1:]
 			}
 		}
 		h.Add(s)
@@ -264,6 +264,10 @@ func TestDiagnose(t *testing.T) {
 			world:  world{arrivals: each(2, 20), speeds: each(1, 1000), stuck: []int{1}, crashes: true},
 			causes: only(lag.StuckPartition),
 		},
+		"one member in a crash loop": {
+			world:  world{arrivals: each(4, 20), speeds: each(2, 1000), stuck: []int{1}, crashes: true},
+			causes: only(lag.StuckPartition),
+		},
 		"never commits": {world: world{arrivals: each(2, 20), speeds: each(1, 100), hung: []int{0}, fresh: true}},
 		"hung member": {
 			world:  world{arrivals: each(6, 20), speeds: healthy, hung: []int{1}},
@@ -372,4 +376,25 @@ func TestOneFastInterval(t *testing.T) {
 	assert.Assert(t, !watch(0, 500, 1080).Settled())
 	g := watch(0, 500, 1000, 1490, 1980, 2560).Diagnose(nil)
 	assert.DeepEqual(t, kinds(g), []lag.Kind{lag.TooFewConsumers})
+}
+
+// Partition 1 stands still, and gets a new member every 10 s. Member a has the other, and commits every 5 s.
+func TestRebalances(t *testing.T) {
+	diagnose := func(backlog int64) *lag.Group {
+		h := &lag.History{Name: "g", Period: 30 * time.Second}
+		for second := int64(0); h.Samples == nil || !h.Settled(); second++ {
+			done := second / 5 * 5 * 100
+			h.Add(lag.Sample{
+				Time: time.Unix(second, 0), Committed: []int64{done, 0}, End: []int64{backlog + 100*second, 1000},
+				Members: []lag.Assignment{{ID: "a", Partitions: []int{0}}, {ID: fmt.Sprint("b", second/10), Partitions: []int{1}}},
+			})
+		}
+		return h.Diagnose(nil)
+	}
+	crashing := diagnose(0)
+	assert.DeepEqual(t, kinds(crashing), []lag.Kind{lag.StuckPartition})
+	assert.Equal(t, crashing.Causes[0].Handovers, 12)
+	overloaded := diagnose(50_000)
+	assert.DeepEqual(t, kinds(overloaded), []lag.Kind{lag.TooFewConsumers})
+	assert.DeepEqual(t, overloaded.Waiting, []int{1})
 }

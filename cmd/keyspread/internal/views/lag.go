@@ -123,6 +123,9 @@ func (g *Group) cause(causes []lag.Cause, also bool) string {
 		}
 		text := fmt.Sprintf("%s because partition %d is stuck: it has stayed %s for %s, on member %s.",
 			lags, partitions[0], place, units.FormatSeconds(c.Seconds), memberName(m))
+		if c.Handovers > 1 {
+			text += fmt.Sprintf(" It has changed members %d times, so they may crash on it.", c.Handovers)
+		}
 		if len(partitions) > 1 {
 			text += fmt.Sprintf(" Also stuck: %s.", list(partitions[1:], 8))
 		}
