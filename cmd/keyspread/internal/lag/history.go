@@ -379,7 +379,8 @@ func (t *track) reliable() bool {
 	}
 	offsets := rate * span.Seconds()
 	const poll = 500 // the default of max.poll.records
-	if t.CommitsAhead && poll > maxError*offsets {
+	// One poll must not use up the accepted error.
+	if t.CommitsAhead && 1.5*poll > maxError*offsets {
 		return false
 	}
 	// Two intervals can be wrong by the same amount. The mean of 400 exponential times has a deviation of 5%.
