@@ -205,6 +205,8 @@ the test follows the printed steps. After the lag has drained, the group is meas
 Poisson and processing times exponential, as the planner assumes. The overflow case gets a hot key that its plan has
 never seen. Each run makes its own plan, so the promises have a range too. The tolerance is 15%% between the medians.
 A promised p99 is simulated from two minutes of traffic, so it has a large sampling error, as the measured one does.
+It also assumes spare CPU. With six cases at once, which saturated two cores, all four medians of p99 missed, by -39%% to
++81%%, while utilisation stayed within 5%%.
 
 | case | metric | promised | measured | difference | result |
 |---|---|--:|--:|--:|---|
