@@ -35,6 +35,17 @@ func TestChangingKeysCallForOverflow(t *testing.T) {
 	}
 }
 
+// The same traffic must get the same promise from a short trace as from a long one.
+func TestOverflowLatencyOfAShortTrace(t *testing.T) {
+	p99 := func(seconds float64) float64 {
+		d := plan.Demand{ConsumerRate: 100, Partitions: 4, Producers: 2, Choice: plan.Overflow}
+		a := adviseTrace(t, d, 0, stream{"u", 500, 0, seconds, 0.016, 1}, stream{"bot", 1, 0, seconds, 0.008, 1})
+		return *a.Plans[0].LatencyP99Seconds
+	}
+	short, long := p99(90), p99(1200)
+	assert.Assert(t, near(short, long, 0.15), "%g s and %g s", short, long)
+}
+
 // A burst has 2,400 records. With 2,000 producers, hardly any sees enough of them to notice it.
 func TestTooManyProducers(t *testing.T) {
 	for producers, want := range map[int]plan.Obstacle{5: "", 2000: plan.TooManyProducers} {

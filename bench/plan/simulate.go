@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"github.com/keyspread/keyspread/bench/finding"
-
 	"cmp"
 	"context"
 	"fmt"
@@ -13,6 +11,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -134,7 +133,18 @@ func (p *Planner) replay(ctx context.Context, a allocation, seed uint64) (*bench
 	if a.overflow != nil && !p.measured { // The bursts of a sample become shorter than they would be.
 		a = hastened(a, time.Duration(float64(p.width)/3/speed))
 	}
-	return p.run(ctx, a, p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed))
+	e := p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed)
+	e.Warmup = min(a.settling(), e.Traffic.Length()/10)
+	return p.run(ctx, a, e)
+}
+
+// settling returns how long the router takes to learn the traffic. A simulated router starts without any history, and
+// the backlog from that time would decide the p99 of a short run.
+func (a allocation) settling() time.Duration {
+	if a.overflow == nil {
+		return 0
+	}
+	return 3 * a.overflow.Decay
 }
 
 // simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
@@ -148,15 +158,13 @@ func (p *Planner) simulateWorstWindow(ctx context.Context, a allocation, seed ui
 		return nil, err
 	}
 	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
-	var settling time.Duration // The overflow router starts without any history.
 	if a.overflow != nil {
 		a = hastened(a, time.Duration(2*maxSimulatedRecords/rate/6*1e9))
-		settling = 3 * a.overflow.Decay
-		records = max(records, 2*settling.Seconds()*rate)
+		records = max(records, 2*a.settling().Seconds()*rate)
 	}
 	duration := time.Duration(math.Ceil(min(records/rate*1e9, float64(traffic.MaxDuration/2))))
 	e := p.experiment(a, &traffic.Traffic{Keys: keys, Rate: rate, Duration: duration}, seed)
-	e.Warmup = min(max(duration/10, settling), duration/2)
+	e.Warmup = min(max(duration/10, a.settling()), duration/2)
 	return p.run(ctx, a, e)
 }
 
