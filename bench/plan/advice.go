@@ -1,11 +1,10 @@
 package plan
 
 import (
-	"github.com/keyspread/keyspread/bench"
-
 	"slices"
 	"time"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"

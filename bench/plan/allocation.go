@@ -1,12 +1,11 @@
 package plan
 
 import (
-	"github.com/keyspread/keyspread/salting"
-
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // An allocation assigns keys to partitions, and partitions to consumers.

@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"github.com/keyspread/keyspread/salting"
-
 	"cmp"
 	"math"
 	"slices"
@@ -15,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
+	"github.com/keyspread/keyspread/salting"
 )
 
 // A Load is what some traffic does to a plan. Rates are per second, in the unit of the plan's demand.

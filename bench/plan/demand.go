@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"github.com/keyspread/keyspread/bench/units"
-
 	"cmp"
 	"fmt"
 	"math"
@@ -14,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 )
 
 // A Demand holds the rates, capacity and goals to plan for. Rates are per second in the unit By.

@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"github.com/keyspread/keyspread/bench/units"
-
 	"context"
 	"math"
 	"math/rand/v2"
@@ -11,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
-
 	"cmp"
 	"errors"
 	"fmt"
@@ -20,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"

@@ -1,8 +1,6 @@
 package views
 
 import (
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
-
 	"cmp"
 	"fmt"
 	"slices"
@@ -12,6 +10,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 )
 
 var remedyNames = map[plan.Choice]string{

@@ -1,14 +1,13 @@
 package views
 
 import (
-	"github.com/keyspread/keyspread/bench/plan"
-
 	"strings"
 	"testing"
 
 	"gotest.tools/v3/assert"
 	"gotest.tools/v3/assert/cmp"
 
+	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/partition"
 )

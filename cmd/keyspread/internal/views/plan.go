@@ -1,8 +1,6 @@
 package views
 
 import (
-	"github.com/keyspread/keyspread/partition"
-
 	"cmp"
 	"fmt"
 	"slices"
@@ -14,6 +12,7 @@ import (
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 )
