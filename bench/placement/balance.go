@@ -101,8 +101,8 @@ type TopKey struct {
 // A HotKey is the largest key on the busiest partition.
 type HotKey struct {
 	TopKey
-	// ExcessShare is the fraction of the partition's load above the mean that would disappear if the key were spread
-	// over all partitions. It can exceed 1, and is nil if the loads are equal.
+	// ExcessShare is the fraction of the imbalance above 1 that would disappear with the key. It is negative if the
+	// imbalance would rise, and nil if the loads are equal.
 	ExcessShare *float64 `json:"excessShare"`
 }
 

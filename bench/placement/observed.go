@@ -53,10 +53,9 @@ func (s *spreader) observe(b *Balance) totals {
 		b.Occupancy = occupancy(t.keys)
 	}
 	if hot.load > 0 {
-		mean := float64(sum(t.load)) / float64(b.Partitions)
 		b.HotKey = &HotKey{
 			TopKey:      s.topKey(hot.index, b.Partitions),
-			ExcessShare: excessShare(hot.load, slices.Max(t.load), mean, b.Partitions),
+			ExcessShare: excessShare(hot.load, t.load),
 		}
 		b.HotKey.Partition = hot.partition
 	}

@@ -309,9 +309,7 @@ func (s *spreader) conclude(b *Balance, t totals) {
 
 // hotKey describes key i as the hot key of simulated loads.
 func (s *spreader) hotKey(i int, t totals) *HotKey {
-	n := len(t.load)
-	mean := float64(s.weights.Records()) / float64(n)
-	return &HotKey{TopKey: s.topKey(i, n), ExcessShare: excessShare(s.weightOf(i), slices.Max(t.load), mean, n)}
+	return &HotKey{TopKey: s.topKey(i, len(t.load)), ExcessShare: excessShare(s.weightOf(i), t.load)}
 }
 
 func (s *spreader) topKey(i, n int) TopKey {

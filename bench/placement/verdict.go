@@ -2,6 +2,7 @@ package placement
 
 import (
 	"math"
+	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/metrics"
@@ -27,17 +28,27 @@ const (
 	unevenBytesRatio    = 1.25 // of the imbalance in bytes to that in records
 )
 
-// HasHotKey reports whether the load is uneven, and b.HotKey causes at least half of the excess.
+// HasHotKey reports whether the load is uneven because of b.HotKey. Either that key alone makes a partition too busy,
+// or removing it removes at least half of the excess.
 func (b *Balance) HasHotKey() bool {
-	return b.HotKey != nil && orNaN(b.Imbalance) > metrics.UnevenImbalance && orNaN(b.HotKey.ExcessShare) >= hotKeyExcess
+	if b.HotKey == nil || !(orNaN(b.Imbalance) > metrics.UnevenImbalance) {
+		return false
+	}
+	const rounding = 1e-9 // A share of exactly 20% on 6 partitions must not count.
+	tooLarge := b.HotKey.Partition != nil && b.HotKey.Share*float64(b.Partitions) > metrics.UnevenImbalance+rounding
+	return tooLarge || orNaN(b.HotKey.ExcessShare) >= hotKeyExcess
 }
 
-// excessShare computes [HotKey.ExcessShare] as key · (1 - 1/n) / (load - mean).
-func excessShare(key, load int64, mean float64, n int) *float64 {
-	if excess := float64(load) - mean; excess > 0 {
-		return new(float64(key) * (1 - 1/float64(n)) / excess)
+// excessShare computes [HotKey.ExcessShare] for a key on the busiest partition. Without the key, another partition can
+// be the busiest.
+func excessShare(key int64, loads []int64) *float64 {
+	excess := func(loads []int64) float64 {
+		mean := float64(max(1, sum(loads))) / float64(len(loads))
+		return max(0, float64(slices.Max(loads))/mean-1)
 	}
-	return nil
+	without := slices.Clone(loads)
+	without[heaviest(loads)] -= key
+	return finite(1 - excess(without)/excess(loads))
 }
 
 // unevenBytes returns a finding if a balance in records hides a much worse one in bytes.

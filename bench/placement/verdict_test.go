@@ -136,7 +136,8 @@ func TestHotKeyVerdict(t *testing.T) {
 		r := spread(t, table(t, keys, records), "java", n)
 		checkVerdict(t, r, placement.Hot)
 		check(t, "floor", r.Floor, .8*float64(n), 1e-9)
-		check(t, "excess share", r.HotKey.ExcessShare, map[int]float64{3: 1, 6: .998, 12: .998}[n], .0005)
+		without := spread(t, table(t, keys[1:], records[1:]), "java", n)
+		check(t, "excess share", r.HotKey.ExcessShare, (*r.Imbalance-*without.Imbalance)/(*r.Imbalance-1), 1e-9)
 		check(t, "ceiling share", r.CeilingShare, 1/imbalance, .005/imbalance)
 		if r.HotKey.Key.Reveal() != "hot-key" || *r.HotKey.Partition != *r.TopKeys[0].Partition {
 			t.Errorf("hot key %+v", r.HotKey)

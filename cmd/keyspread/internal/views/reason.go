@@ -134,6 +134,8 @@ func chance(r *placement.Balance) string {
 	case finding.Has(r.Findings, finding.UnevenBytes):
 		return ""
 	case math.IsNaN(p) || value(r.PValue) < placement.Significance:
+	case p >= placement.Significance && *r.Imbalance > metrics.UnevenImbalance:
+		return fmt.Sprintf("Another hash function is no remedy: %.0f%% would be at least this uneven.", 100*p)
 	case p >= placement.Significance:
 		return fmt.Sprintf("This is normal: %.0f%% of hash functions would be at least this uneven.", 100*p)
 	default:

@@ -29,7 +29,10 @@ func unevenBalance() *placement.Balance {
 func TestReason(t *testing.T) {
 	const largest = " The largest key has 9.0% of the records."
 	for want, change := range map[string]func(*placement.Balance){
-		"This is normal: 31% of hash functions would be at least this uneven." + largest: func(*placement.Balance) {},
+		"This is normal: 31% of hash functions would be at least this uneven." + largest: func(b *placement.Balance) {
+			b.Imbalance = new(1.1)
+		},
+		"Another hash function is no remedy: 31% would be at least this uneven." + largest: func(*placement.Balance) {},
 		"The key counts per partition are normal for hashing (p = 0.42)." + largest: func(b *placement.Balance) {
 			b.ImbalancePValue = nil
 		},
