@@ -28,8 +28,8 @@ func DedupSize(r *dedupsize.SizeResult) *reports.Document {
 	}
 	d.Summarize("That is %s if the %d bytes per entry include the store's overhead.",
 		gigabytes(r.Estimates[0].Bytes), p.EntryBytes)
-	d.Summarize("It is %s if the store adds %d bytes per entry, which is typical.",
-		gigabytes(r.Estimates[1].Bytes), dedupsize.OverheadBytes)
+	d.Summarize("It is %s if the store adds %d bytes per entry.", gigabytes(r.Estimates[1].Bytes), dedupsize.OverheadBytes)
+	d.Summarize("%s.", storeRange(r))
 	d.Note("%s", describeTTL(r))
 	d.Note("Throughput used is your rate divided by the store's measured claim rate.")
 	if r.Benchmarked() {
@@ -58,7 +58,7 @@ func DedupSize(r *dedupsize.SizeResult) *reports.Document {
 			units.Plural(n.Count, "partition"), units.FormatBytes(float64(n.MeanBytes)))
 	}
 	sizeDetails(d, r)
-	sizeCharts(d, r)
+	d.AddChart(sizeChart(r, d.Summary[0]))
 	return d
 }
 
@@ -83,29 +83,28 @@ func sizeDetails(d *reports.Document, r *dedupsize.SizeResult) {
 		count("rows per cleanup", s.RowsPerSweep), count("delete statements", s.Batches))
 }
 
-func sizeCharts(d *reports.Document, r *dedupsize.SizeResult) {
-	memory := &reports.Chart{
-		Name: "dedup-memory", Title: "Size by store", Subtitle: "Calculated. " + d.Summary[0],
-		X: axis("size", units.KindBytes),
-	}
-	claims := &reports.Chart{
-		Name: "dedup-claims", Title: "Claim throughput by store", Subtitle: "Measured on " + r.ClaimsCaveat(),
-		X: logAxis("claims", units.KindRate),
-	}
-	add := func(c *reports.Chart, name string, x float64) {
-		if x > 0 {
-			c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x})
+// storeRange gives the smallest and the largest size in the table of stores.
+func storeRange(r *dedupsize.SizeResult) string {
+	var sizes []float64
+	for _, s := range r.Stores {
+		if s.Bytes != nil {
+			sizes = append(sizes, float64(*s.Bytes))
 		}
 	}
-	add(memory, "your entry size", float64(r.Estimates[0].Bytes))
-	add(claims, "your rate", r.Parameters.Rate)
-	for _, s := range r.Stores {
-		add(memory, s.Store, s.BytesPerEntry*float64(r.Keys))
-		add(claims, s.Store, s.ClaimsPerSecond)
-		add(claims, s.Store+", batched", s.BatchClaimsPerSecond)
+	return fmt.Sprintf("Real stores need from %s to %s",
+		units.FormatBytes(slices.Min(sizes)), units.FormatBytes(slices.Max(sizes)))
+}
+
+func sizeChart(r *dedupsize.SizeResult, keys string) *reports.Chart {
+	c := &reports.Chart{
+		Name: "dedup-memory", Title: storeRange(r), Subtitle: "Calculated. " + keys, X: axis("size", units.KindBytes),
 	}
-	d.AddChart(memory)
-	d.AddChart(claims)
+	for _, s := range r.Stores {
+		if s.Bytes != nil {
+			c.Dots = append(c.Dots, reports.Dot{Name: s.Store, Value: float64(*s.Bytes), High: float64(*s.Bytes)})
+		}
+	}
+	return c
 }
 
 func sizeRows(r *dedupsize.SizeResult) *reports.Table {
