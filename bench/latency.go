@@ -40,8 +40,6 @@ func (c *latencyCollector) fill(r *Result) {
 	r.LagEpisodes = episodes.Count
 	r.LagLongestSeconds = seconds(episodes.Longest)
 
-	grid := c.lag.Grid()
-	r.PartitionLag = &PartitionLag{IntervalSeconds: seconds(grid.Interval), Group: grid.Group, Records: grid.Rows}
 	r.Series = c.series()
 }
 

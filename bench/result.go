@@ -46,7 +46,6 @@ type Result struct {
 	// MostLagged is the partition with the highest lag. It is nil if that is Heaviest, or if there is no lag episode.
 	MostLagged *Heaviest `json:"mostLagged,omitempty"`
 
-	PartitionLag *PartitionLag `json:"partitionLag,omitempty"`
 	// Livelock is true if, in at least one run, the group never recovered from evictions.
 	Livelock bool `json:"livelock,omitempty"`
 }
@@ -89,14 +88,6 @@ type SeriesPoint struct {
 	LagTotal int64   `json:"lagTotal"` // records pending on all partitions
 }
 
-// PartitionLag is the sampled lag per partition while traffic arrives. A burst between two samples can exceed it.
-type PartitionLag struct {
-	IntervalSeconds float64 `json:"intervalSeconds"`
-	Group           int     `json:"group"` // consecutive entries of Result.Load per row
-	// Records has at most 100 rows and 30 intervals per row. Each value is the highest lag of one partition.
-	Records [][]int64 `json:"records"`
-}
-
 // A ChangeCost describes the effect of one change to the topic or consumer group.
 type ChangeCost struct {
 	AtSeconds  float64 `json:"atSeconds"`
@@ -134,8 +125,6 @@ type TenantLoad struct {
 	Noisy              partition.Name `json:"noisy,omitzero"` // the noisy tenant that affects this one most
 	BaselineP99Seconds *float64       `json:"calmP99Seconds"` // p99 latency without that noisy tenant
 	Victim             bool           `json:"victim"`
-
-	Load []int64 `json:"load,omitempty"` // records per entry of Result.Load; only for large and noisy tenants
 }
 
 // Slowdown returns the p99 latency relative to the baseline, or 0 if either is unknown.

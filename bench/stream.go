@@ -22,7 +22,6 @@ type sharedStream struct {
 
 	tenants *strategy.TenantInfo // nil if the traffic has no tenants
 	noisy   []int32              // tenants whose effect on others is measured
-	listed  []int32              // tenants whose load is reported per partition
 }
 
 // openStream starts the traffic of e, for trials with up to the given number of partitions.
@@ -76,9 +75,7 @@ func watchKeys(rates *traffic.Rates, partitions int) *collect.KeyWatch {
 	return collect.NewKeyWatch(list)
 }
 
-const maxListedTenants = 20
-
-// watchTenants selects the noisy and the largest tenants for detailed reporting.
+// watchTenants selects the noisy tenants.
 func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 	s.tenants = &strategy.TenantInfo{Names: s.Tenants(), Rates: s.TenantRates(), Owner: s.TenantOf}
 	switch {
@@ -92,12 +89,6 @@ func (s *sharedStream) watchTenants(noisy []partition.Name) error {
 				return err
 			}
 			s.noisy = append(s.noisy, tenant)
-		}
-	}
-	s.listed = slices.Clone(s.noisy)
-	for _, tenant := range s.tenants.ByRate()[:min(maxListedTenants, len(s.tenants.Names))] {
-		if !slices.Contains(s.listed, tenant) {
-			s.listed = append(s.listed, tenant)
 		}
 	}
 	return nil

@@ -23,9 +23,6 @@ type tenantCollector struct {
 func newTenantCollector(t *trial, slots int) *tenantCollector {
 	warmup := int64(t.spec.Warmup)
 	loads := collect.NewTenants(len(t.stream.tenants.Names), slots, warmup, t.stream.Duration())
-	if t.spec.excluded == noTenant {
-		loads.Watch(t.stream.listed, slots)
-	}
 	return &tenantCollector{
 		stream:    t.stream,
 		config:    &t.config,
@@ -143,6 +140,8 @@ func (c *tenantCollector) p99(tenant int) float64 {
 	return c.loads.Loads()[tenant].Latency.Quantile(0.99)
 }
 
+const maxListedTenants = 20
+
 // maxListedVictims is the number of affected tenants listed in addition to the largest ones.
 const maxListedVictims = 10
 
@@ -165,7 +164,6 @@ func (c *tenantCollector) tenantLoad(s tenantShare) TenantLoad {
 		EntitledRate: s.fairShare / s.demand * float64(l.Records) / duration,
 		Partitions:   c.loads.Fanout(s.tenant),
 		LagEnd:       l.Late,
-		Load:         c.loads.SlotRecords(s.tenant),
 	}
 	if h := &l.Latency; h.Count() > 0 {
 		load.LatencyP99Seconds = finite(seconds(h.Quantile(0.99)))

@@ -25,17 +25,9 @@ type Chart struct {
 	// Limit, if positive, is a value on the X axis of Dots that is marked with a dashed line.
 	Limit float64
 
-	// Selection identifies the result that the chart shows, if a document has one such chart for each
-	// of several results. HTML output has a control for each name, and shows the charts that match all controls.
-	// The first value of each name is the default.
-	Selection []Option
-
 	// Link is the URL path of the drawn figure. If it is set, Markdown output embeds the figure.
 	Link string
 }
-
-// An Option is one value of a control, such as {"partitions", "12"}.
-type Option struct{ Name, Value string }
 
 // An Axis describes the values along one side of a chart.
 type Axis struct {
@@ -81,34 +73,16 @@ type Dot struct {
 	Value, Low, High float64
 }
 
-// A HeatMap is a sparse matrix of non-negative values.
+// A HeatMap is a sparse matrix of the keys that go from one partition (row) to another (column).
 type HeatMap struct {
 	Rows, Columns int
 	Cells         []HeatCell
-	// Value names the values of the cells, such as "keys".
-	Value string
-	// RowNames labels the rows. If it and Timeline are nil, the matrix shows keys that move from one
-	// partition (row) to another (column), and the diagonal gets its own colour.
-	RowNames []string
-	Timeline *Timeline
-}
-
-// A Timeline declares that each cell of a heat map is a maximum over a time interval (column) and a group of
-// partitions (row). The colours then follow a logarithmic scale.
-type Timeline struct {
-	Seconds    float64 // length of an interval
-	Partitions int     // number of partitions in all rows
-	Group      int     // number of partitions per row
-	Max        float64 // top of the colour scale, which charts can share
 }
 
 // Validate returns an error if the matrix is empty or a cell lies outside it.
 func (m *HeatMap) Validate() error {
 	if m.Rows < 1 || m.Columns < 1 {
 		return errors.New("the matrix is empty")
-	}
-	if t := m.Timeline; t != nil && (t.Group < 1 || t.Group > t.Partitions || (t.Partitions-1)/t.Group+1 != m.Rows) {
-		return fmt.Errorf("%d partitions do not form %d groups of %d", t.Partitions, m.Rows, t.Group)
 	}
 	for _, c := range m.Cells {
 		if c.Row < 0 || c.Row >= m.Rows || c.Column < 0 || c.Column >= m.Columns {

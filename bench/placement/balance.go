@@ -50,10 +50,6 @@ type Balance struct {
 	Load        []traffic.Load `json:"load"`                  // indexed by partition
 	Undecided   []Undecided    `json:"undecided"`             // records not partitioned by key
 
-	// KeyRanks samples the keys in order of decreasing load: the first 10, about five per factor of 10 after them, and
-	// the last. If the input is a sample, it leaves out keys whose counts are too small to be reliable.
-	KeyRanks []KeyRank `json:"keyRanks,omitempty"`
-
 	// ImbalanceError is set if the keys are sampled. The exact imbalance is within this distance of Imbalance with
 	// about 99% confidence. Numbers of keys are then estimates, and no significance test applies.
 	ImbalanceError *float64 `json:"imbalanceError,omitempty"`
@@ -66,7 +62,7 @@ type Balance struct {
 // Sampled reports whether the loads are estimated from a sample of a topic's records.
 func (b *Balance) Sampled() bool { return b.ReliableCount > 0 }
 
-// Compact reports whether b is one of so many results of [Spreads] that it omits Load, TopKeys, KeyRanks, Tenants
+// Compact reports whether b is one of so many results of [Spreads] that it omits Load, TopKeys, Tenants
 // and Occupancy.
 func (b *Balance) Compact() bool { return len(b.Load) == 0 }
 
@@ -104,12 +100,6 @@ type HotKey struct {
 	// ExcessShare is the fraction of the imbalance above 1 that would disappear with the key. It is negative if the
 	// imbalance would rise, and nil if the loads are equal.
 	ExcessShare *float64 `json:"excessShare"`
-}
-
-// A KeyRank is the load of the key at one position in the ranking. The largest key has rank 1.
-type KeyRank struct {
-	Rank  int     `json:"rank"`
-	Share float64 `json:"share"` // share of the total load; always positive
 }
 
 // Undecided counts records that the client rejects or places without using the key. They are

@@ -3,7 +3,6 @@ package placement
 import (
 	"cmp"
 	"context"
-	"maps"
 	"math"
 	"slices"
 
@@ -94,7 +93,6 @@ type spreader struct {
 
 	// Compact results do not need these fields, so they are set on first use.
 	placements []partition.Placement // at the latest partition count
-	ranks      []KeyRank
 	tenants    *tenantIndex
 }
 
@@ -160,7 +158,6 @@ func (s *spreader) spread(n int) *Balance {
 	if s.placements == nil {
 		s.placements = make([]partition.Placement, s.keys.Len())
 		s.tenants = newTenantIndex(s.keys, s.By)
-		s.ranks = s.keyRanks(b.ReliableCount)
 	}
 	s.digests.Place(s.placements, n)
 	b.Load = make([]traffic.Load, n)
@@ -176,7 +173,6 @@ func (s *spreader) spread(n int) *Balance {
 	} else {
 		t = s.simulate(b)
 	}
-	b.KeyRanks = s.ranks
 	b.TenantCount = s.tenants.count
 	b.Tenants = s.tenants.spread(s.placements, n)
 	s.test(b, t)
@@ -208,38 +204,6 @@ func (s *spreader) simulate(b *Balance) totals {
 		b.HotKey = s.hotKey(int(heaviestOf[heaviest(t.load)]-1), t)
 	}
 	return t
-}
-
-// keyRanks samples the ranking of the keys that have at least the given number of records.
-func (s *spreader) keyRanks(minRecords int64) []KeyRank {
-	if sampling := s.keys.Sampling(); sampling != nil { // Omitted keys could outrank smaller keys.
-		minRecords = max(minRecords, sampling.Undercount+1)
-	}
-	// Most keys share their load with many others, so there are far fewer loads to sort than keys.
-	keysWith := map[int64]int{}
-	keys := 0
-	for i := range s.keys.Len() {
-		if records, bytes := s.keys.Counted(i); records >= minRecords && s.By.Of(records, bytes) > 0 {
-			keysWith[s.By.Of(records, bytes)]++
-			keys++
-		}
-	}
-	ranks := []KeyRank{}
-	total := float64(s.By.Of(s.keys.Total()))
-	next := 1 // the rank to report
-	seen := 0
-	for _, load := range slices.Backward(slices.Sorted(maps.Keys(keysWith))) {
-		seen += keysWith[load]
-		for next <= seen {
-			ranks = append(ranks, KeyRank{next, float64(load) / total})
-			if next < 10 || next == keys {
-				next++
-			} else {
-				next = min(keys, next+next*3/5)
-			}
-		}
-	}
-	return ranks
 }
 
 // newBalance returns a simulated result without loads.

@@ -350,47 +350,6 @@ func TestTenants(t *testing.T) {
 	}
 }
 
-func TestKeyRanksAgainstSorting(outer *testing.T) {
-	rapid.Check(outer, func(t *rapid.T) {
-		var keys partition.KeyTable
-		sampling := &partition.Sampling{Undercount: 5}
-		sampled, by := rapid.Bool().Draw(t, "sampled"), rapid.SampledFrom([]placement.Weight{
-			placement.Records, placement.Bytes}).Draw(t, "by")
-		var loads []int64
-		var total int64
-		for i := range rapid.IntRange(1, 300).Draw(t, "keys") {
-			records, bytes := rapid.Int64Range(1, 40).Draw(t, "records"), rapid.Int64Range(1, 900).Draw(t, "bytes")
-			var extra partition.Extra
-			if sampled && records < 10 {
-				extra = partition.Extra{Records: 100, Bytes: 1000}
-			}
-			if _, err := keys.Add(fmt.Append(nil, i), records+extra.Records, bytes+extra.Bytes, 0); err != nil {
-				t.Fatal(err)
-			}
-			sampling.Extra, total = append(sampling.Extra, extra), total+by.Of(records+extra.Records, bytes+extra.Bytes)
-			if !sampled || records > sampling.Undercount {
-				loads = append(loads, by.Of(records, bytes))
-			}
-		}
-		if sampling.Keys = 10 * keys.Len(); sampled {
-			keys.MarkSampled(sampling)
-		}
-		slices.Sort(loads)
-		slices.Reverse(loads)
-		want := []placement.KeyRank{}
-		for i, load := range loads {
-			if i < 10 || i == len(loads)-1 || slices.Contains([]int{16, 25, 40, 64, 102, 163, 260}, i+1) {
-				want = append(want, placement.KeyRank{Rank: i + 1, Share: float64(load) / float64(total)})
-			}
-		}
-		s := spreader(outer, &keys, client(outer, "java"), partition.Raw)
-		s.By = by
-		if diff := gocmp.Diff(want, s.Spread(3).KeyRanks); diff != "" {
-			t.Fatal(diff)
-		}
-	})
-}
-
 // One key has 6 of 7 MB, in 1% of the records.
 func TestUnevenBytes(t *testing.T) {
 	keys := traffic.NewCounter()

@@ -44,7 +44,6 @@ func TestSpreaderSweep(t *testing.T) {
 				want := s.Spread(n)
 				want.Load, want.TopKeys, want.Occupancy, want.TenantCount, want.Tenants = []traffic.Load{},
 					[]placement.TopKey{}, nil, 0, nil
-				want.KeyRanks = nil
 				if diff := cmp.Diff(want, swept[i], names); diff != "" {
 					t.Fatalf("%s, %s at %d (-spread +sweep):\n%s", name, c, n, diff)
 				}

@@ -165,22 +165,6 @@ func checkLag(t *rapid.T, s *scenario, got *collect.Lag, step int64) {
 	if got.Max().Value != most {
 		t.Fatalf("largest lag %+v, want %d", got.Max(), most)
 	}
-	grid := got.Grid()
-	for slot, row := range grid.Rows {
-		want := make([]int64, len(row))
-		for at := step; at <= s.config.Duration; at += step {
-			var lag int64
-			for _, r := range s.records {
-				if int(r.slot) == slot && r.time <= at && at < r.done {
-					lag++
-				}
-			}
-			want[(at-1)/grid.Interval] = max(want[(at-1)/grid.Interval], lag)
-		}
-		if len(grid.Rows) != s.last.Slots() || len(row) > 30 || !slices.Equal(row, want) {
-			t.Fatalf("row %d of %d is %v, want %v", slot, len(grid.Rows), row, want)
-		}
-	}
 }
 
 func checkLatency(t *rapid.T, s *scenario, got latencies, warmup int64) {

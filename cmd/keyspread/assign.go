@@ -57,7 +57,6 @@ func defineAssign(r *runner) action {
 	r.seedFlag()
 	r.inputFlags()
 	r.outputFlags()
-	r.figuresFlag()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		if r.isSet("topic") == (len(r.args) > 0) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -122,7 +123,7 @@ assert: ["imbalance <= 1"]`,
 	} {
 		for _, format := range formats {
 			args := strings.Fields(line + " --format " + format)
-			if format == "text" && args[0] != "map" && args[0] != "merge" && args[0] != "check" {
+			if format == "text" && !slices.Contains([]string{"map", "merge", "check", "assign"}, args[0]) {
 				args = append(args, "--figures", "figures")
 			}
 			if leak.MatchString(outputs(t, args, bare.String())) {

@@ -265,6 +265,6 @@ func TestReviewOfManyPartitionsIsSmall(t *testing.T) {
 	}
 	t.Parallel()
 	page := shell(t, "", "keyspread plan example:npm -p 1000 --rate 20000/s --consumer-rate 200/s --format html")
-	assert.Check(t, strings.Count(page, "<svg") >= 20 && len(page) < 2e6, "%d charts in %d bytes",
+	assert.Check(t, strings.Count(page, "<svg") >= 6 && len(page) < 2e6, "%d charts in %d bytes",
 		strings.Count(page, "<svg"), len(page))
 }

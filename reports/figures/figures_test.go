@@ -28,17 +28,11 @@ func charts(s string, x float64) []*reports.Chart {
 		{Name: "dots", Dots: []reports.Dot{{Name: s, Value: x, Low: x / 2, High: x}}},
 		{
 			Name: "heatmap", HeatMap: &reports.HeatMap{
-				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}}, Value: s,
+				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
 			},
 		},
 		{Name: "panels", Panels: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
 		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: 1, Y: x}, Warning: s}}},
-		{
-			Name: "timeline", HeatMap: &reports.HeatMap{
-				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: 5 * x}}, Value: s,
-				Timeline: &reports.Timeline{Seconds: 2, Partitions: 3, Group: 3, Max: x},
-			},
-		},
 	}
 	for _, c := range all {
 		c.Title, c.Subtitle, c.X, c.Y = s, s, axis, axis
@@ -185,7 +179,7 @@ func TestPanelsShareTheirScale(t *testing.T) {
 }
 
 func TestLargeHeatMapKeepsItsTotal(t *testing.T) {
-	m, random, want := &reports.HeatMap{Rows: 500, Columns: 999, Value: "keys"}, rand.New(rand.NewPCG(1, 2)), 0
+	m, random, want := &reports.HeatMap{Rows: 500, Columns: 999}, rand.New(rand.NewPCG(1, 2)), 0
 	for i := range 20_000 {
 		m.Cells = append(m.Cells, reports.HeatCell{Row: random.IntN(500), Column: random.IntN(999), Value: float64(i % 3)})
 		want += i % 3
@@ -202,37 +196,13 @@ func TestLargeHeatMapKeepsItsTotal(t *testing.T) {
 	}
 }
 
-func TestMergedRegionsNameThePeak(t *testing.T) {
-	m := &reports.HeatMap{
-		Rows: 100, Columns: 30, Value: "records", Timeline: &reports.Timeline{Seconds: 1, Partitions: 100, Group: 1},
-	}
-	for i := range 3000 {
-		m.Cells = append(m.Cells, reports.HeatCell{Row: i / 30, Column: i % 30, Value: 1})
-	}
-	m.Cells[42*30+1].Value = 900
-	got, _ := inline(t, &reports.Chart{
-		X: reports.Axis{Unit: units.KindSeconds}, Y: reports.Axis{Label: "partition"}, HeatMap: m,
-	}, 900)
-	if want := "partitions 40 to 47, 0 s to 4 s: up to 900 records, on partition 42"; !slices.Contains(got.Values, want) {
-		t.Errorf("got %q, want %q among them", got.Values, want)
-	}
-}
-
 func TestHeatMapColours(t *testing.T) {
 	m := &reports.HeatMap{Rows: 128, Columns: 128, Cells: []reports.HeatCell{
 		{Row: 0, Column: 0, Value: 5}, {Row: 1, Column: 0, Value: 2}, {Row: 127, Column: 1, Value: 4},
 	}}
-	colour, _ := heatColours(m, binCells(m, 2, 2))
-	if colour(0, 0) != shades("Blues", 5)[4] || colour(63, 0) != shades("Reds", 5)[2] || colour(1, 1) != nil {
-		t.Error("want dark blue for 7 keys that mostly stay, medium red for 4 that move, and no colour without keys")
-	}
-	m = &reports.HeatMap{Rows: 1, Columns: 3, Timeline: &reports.Timeline{Max: 1e6}, Cells: []reports.HeatCell{
-		{Column: 0, Value: 2999}, {Column: 1, Value: 3000}, {Column: 2, Value: 1e5},
-	}}
-	colour, legend := heatColours(m, binCells(m, 1, 1))
-	if colour(0, 0) != nil || colour(0, 1) != legend[1].line.Color || colour(0, 2) != legend[4].line.Color ||
-		legend[1].label != "3,000+" || legend[4].label != "100,000+" {
-		t.Errorf("the colours do not follow the legend %v", legend)
+	colour, _ := heatColours(binCells(m, 2, 2))
+	if colour(0, 0) != shades("Greys", 5)[4] || colour(63, 0) != shades("Purples", 5)[2] || colour(1, 1) != nil {
+		t.Error("want dark grey for 7 keys that mostly stay, medium purple for 4 that move, and no colour without keys")
 	}
 }
 

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"image/color"
 	"math"
-	"slices"
-	"strings"
 
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
@@ -30,18 +28,14 @@ type heatGrid struct {
 	rowBin, columnBin int        // matrix rows and columns per bin
 }
 
-// binCells sums the cells into bins. For a timeline, it takes their maximum.
+// binCells sums the cells into bins.
 func binCells(m *reports.HeatMap, rowBin, columnBin int) heatGrid {
 	rows, columns := ceilDiv(m.Rows, rowBin), ceilDiv(m.Columns, columnBin)
 	g := heatGrid{mat.NewDense(rows, columns, nil), mat.NewDense(rows, columns, nil), rowBin, columnBin}
 	for _, cell := range m.Cells {
 		i, j := cell.Row/rowBin, cell.Column/columnBin
-		if m.Timeline != nil {
-			g.Set(i, j, max(g.At(i, j), cell.Value))
-			continue
-		}
 		g.Set(i, j, g.At(i, j)+cell.Value)
-		if m.RowNames == nil && cell.Row != cell.Column {
+		if cell.Row != cell.Column {
 			g.moved.Set(i, j, g.moved.At(i, j)+cell.Value)
 		}
 	}
@@ -60,38 +54,21 @@ func shades(name string, n int) []color.Color {
 }
 
 // heatColours returns the colour of each bin, which is nil for the background, and the legend.
-func heatColours(m *reports.HeatMap, g heatGrid) (colour func(i, j int) color.Color, legend []legendEntry) {
-	if m.Timeline != nil {
-		// The scale starts at 100 or more, so that short random queues have no colour.
-		steps, colours := []float64{100, 300, 1e3, 3e3, 1e4, 3e4}, shades("YlOrRd", 6)
-		for 10*steps[4] <= m.Timeline.Max {
-			steps = append(steps[1:], 10*steps[4])
-		}
-		legend = []legendEntry{swatch("under "+quantity(reports.Axis{Label: m.Value, Unit: units.KindCount}, steps[0]), pale)}
-		for i, x := range steps {
-			legend = append(legend, swatch(units.KindCount.Format(x)+"+", colours[i]))
-		}
-		return func(i, j int) color.Color {
-			for k, x := range slices.Backward(steps) {
-				if g.At(i, j) >= x {
-					return colours[k]
-				}
-			}
-			return nil
-		}, legend
-	}
-	peak, blues, reds := max(mat.Max(g.Dense), 1), shades("Blues", 5), shades("Reds", 5)
-	scale := fmt.Sprintf(" (darkest: %s)", units.KindCount.Format(peak))
-	legend = []legendEntry{swatch(m.Value+scale, blues[4])}
-	if m.RowNames == nil {
-		legend = []legendEntry{swatch("keys that stay", blues[4]), swatch("keys that move"+scale, reds[4])}
+func heatColours(g heatGrid) (colour func(i, j int) color.Color, legend []legendEntry) {
+	peak := max(mat.Max(g.Dense), 1)
+	stay, move := shades("Greys", 5), shades("Purples", 5)
+	legend = []legendEntry{
+		swatch("keys that stay (on the diagonal)", stay[3]),
+		swatch(fmt.Sprintf("keys that move (darkest: %s)", units.KindCount.Format(peak)), move[4]),
 	}
 	return func(i, j int) color.Color {
 		value := g.At(i, j)
-		if shade := min(4, int(5*value/peak)); 2*g.moved.At(i, j) > value {
-			return reds[shade]
-		} else if value > 0 {
-			return blues[shade]
+		shade := min(4, int(5*value/peak))
+		switch {
+		case 2*g.moved.At(i, j) > value:
+			return move[shade]
+		case value > 0:
+			return stay[shade]
 		}
 		return nil
 	}, legend
@@ -101,7 +78,6 @@ func heatColours(m *reports.HeatMap, g heatGrid) (colour func(i, j int) color.Co
 type heatPlot struct {
 	frame
 	*reports.HeatMap
-	rowHeight float64 // in the unit of the Y axis
 }
 
 // bounds returns the area of the bins from column j up to but excluding end. It has whole coordinates, which
@@ -109,7 +85,7 @@ type heatPlot struct {
 func (h heatPlot) bounds(g heatGrid, i, j, end int) vg.Rectangle {
 	whole := func(x vg.Length) vg.Length { return vg.Length(math.Round(float64(x))) }
 	x := func(j int) vg.Length { return whole(h.X(min(1, float64(j*g.columnBin)/float64(h.Columns)))) }
-	y := func(i int) vg.Length { return whole(max(h.Min.Y, h.y(0.5-float64(i*g.rowBin)*h.rowHeight))) }
+	y := func(i int) vg.Length { return whole(max(h.Min.Y, h.y(0.5-float64(i*g.rowBin)))) }
 	return rectangle(x(j), y(i), x(end), y(i+1))
 }
 
@@ -124,52 +100,31 @@ func (c *canvas) heatMap(chart *reports.Chart) error {
 		}
 	}
 	g := binCells(m, ceilDiv(m.Rows, maxBins), ceilDiv(m.Columns, maxBins))
-	if m.Timeline == nil && g.used() > 2000 { // Such detail is noise, and makes the file large.
+	if g.used() > 2000 { // Such detail is noise, and makes the file large.
 		g = binCells(m, ceilDiv(m.Rows, 40), ceilDiv(m.Columns, 50))
 	}
-	p, height, indexes := newPlot(chart.X, chart.Y), c.plotHeight(), m.Rows
-	h := heatPlot{HeatMap: m, rowHeight: 1}
-	if t := m.Timeline; t != nil {
-		if err := checkValues(reports.Axis{Label: "time", Log: true}, t.Seconds, max(1, t.Max)); err != nil {
-			return err
-		}
-		p.X.Min = 0
-		p.X.Max = t.Seconds * float64(m.Columns)
-		h.rowHeight = float64(t.Group)
-		indexes = t.Partitions
-	} else {
-		p.X.Min = -0.5
-		p.X.Max = float64(m.Columns) - 0.5
-		p.X.Tick.Marker = indexTicks(m.Columns)
+	p := newPlot(chart.X, chart.Y)
+	p.X.Min = -0.5
+	p.X.Max = float64(m.Columns) - 0.5
+	p.X.Tick.Marker = indexTicks(m.Columns)
+	downwards := indexTicks(m.Rows)
+	for i := range downwards {
+		downwards[i].Value *= -1
 	}
-	if m.RowNames != nil {
-		c.nameRows(p, m.RowNames)
-		height = rowsHeight(m.Rows)
-	} else {
-		ticks := indexTicks(indexes)
-		for i := range ticks {
-			ticks[i].Value *= -1
-		}
-		p.Y.Min = 0.5 - float64(indexes)
-		p.Y.Max = 0.5
-		p.Y.Tick.Marker = ticks
-		height = min(height, rowsHeight(m.Rows))
-	}
-	colour, legend := heatColours(m, g)
+	p.Y.Min = 0.5 - float64(m.Rows)
+	p.Y.Max = 0.5
+	p.Y.Tick.Marker = downwards
+
+	colour, legend := heatColours(g)
 	c.legend(legend...)
-	if n := g.rowBin * int(h.rowHeight); n > 1 && m.Timeline != nil {
-		c.caption(fmt.Sprintf("%s (each row is the maximum of %d)", chart.Y.Label, n), axisStyle)
-	} else if g.rowBin*g.columnBin > 1 {
-		c.caption(strings.TrimSpace(fmt.Sprintf("%s (each cell is the sum of %d × %d)", chart.Y.Label, g.rowBin,
-			g.columnBin)), axisStyle)
-	} else {
-		c.caption(chart.Y.Label, axisStyle)
+	label := chart.Y.Label
+	if g.rowBin*g.columnBin > 1 {
+		label += fmt.Sprintf(" (each cell is the sum of %d × %d)", g.rowBin, g.columnBin)
 	}
-	h.frame = c.plot(p, height, chart.X.Label)
+	c.caption(label, axisStyle)
+	h := heatPlot{c.plot(p, min(c.plotHeight(), rowsHeight(m.Rows)), chart.X.Label), m}
 	c.fillCells(h, g, colour)
-	if m.Timeline == nil {
-		c.labelCells(h, g)
-	}
+	c.labelCells(h, g)
 	c.hoverCells(chart, h, g)
 	return nil
 }
@@ -224,7 +179,7 @@ func (c *canvas) labelCells(h heatPlot, g heatGrid) {
 func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
 	for g.used() > maxRegions {
 		rows, columns := g.Dims()
-		if columns > 1 && (h.RowNames != nil || 2*columns > rows) {
+		if columns > 1 && 2*columns > rows {
 			g = binCells(h.HeatMap, g.rowBin, 2*g.columnBin)
 		} else {
 			g = binCells(h.HeatMap, 2*g.rowBin, g.columnBin)
@@ -238,20 +193,7 @@ func (c *canvas) hoverCells(chart *reports.Chart, h heatPlot, g heatGrid) {
 		top, bottom := i*g.rowBin, min((i+1)*g.rowBin, h.Rows)
 		left, right := j*g.columnBin, min((j+1)*g.columnBin, h.Columns)
 		row, column := span(chart.Y, top, bottom), span(chart.X, left, right)
-		amount := quantity(reports.Axis{Label: h.Value, Unit: units.KindCount}, value)
-		if t := h.Timeline; t != nil {
-			rows := func(from, to int) string { return span(chart.Y, from*t.Group, min(to*t.Group, t.Partitions)) }
-			row, amount = rows(top, bottom), "up to "+amount
-			if bottom-top > 1 {
-				peak := h.Cells[slices.IndexFunc(h.Cells, func(c reports.HeatCell) bool {
-					return c.Value == value && c.Row/g.rowBin == i && c.Column/g.columnBin == j
-				})]
-				amount += ", on " + rows(peak.Row, peak.Row+1)
-			}
-			column = format(chart.X, float64(left)*t.Seconds) + " to " + format(chart.X, float64(right)*t.Seconds)
-		} else if h.RowNames != nil {
-			row = shorten(h.RowNames[top], 80)
-		}
+		amount := quantity(reports.Axis{Label: "keys", Unit: units.KindCount}, value)
 		c.hover(h.bounds(g, i, j, j+1), row+", "+column+": "+amount)
 	}
 }

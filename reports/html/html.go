@@ -60,7 +60,7 @@ type section struct {
 	Open                   bool // whether the details are expanded
 	Failures               []reports.Check
 	MainTables, MoreTables []table
-	Figures                charts
+	Figures                []figure
 	Children               []*section
 }
 
@@ -77,7 +77,7 @@ func newSection(d *reports.Page, id string, level int, verbose bool) (*section, 
 		}
 	}
 	var err error
-	if s.Figures, err = newCharts(d.Charts); err != nil {
+	if s.Figures, err = newFigures(d.Charts); err != nil {
 		return nil, err
 	}
 	for i, part := range d.Sections {

@@ -3,7 +3,6 @@ package html_test
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -24,8 +23,8 @@ func encode(t *testing.T, d *reports.Document) string {
 	return page[strings.Index(page, "<main"):strings.LastIndex(page, "</main>")]
 }
 
-func chart(title string, selection ...reports.Option) *reports.Chart {
-	return &reports.Chart{Name: title, Title: title, Bars: &reports.Bars{Values: []float64{1, 2}}, Selection: selection}
+func chart(title string) *reports.Chart {
+	return &reports.Chart{Name: title, Title: title, Bars: &reports.Bars{Values: []float64{1, 2}}}
 }
 
 func TestEveryStringIsEscaped(t *testing.T) {
@@ -35,9 +34,7 @@ func TestEveryStringIsEscaped(t *testing.T) {
 		Procedure: reports.Procedure{Steps: []reports.Step{{Text: s, Command: s, Properties: []string{s}}}, Undo: s},
 		Findings:  []reports.Finding{{Text: s}}, Command: s, Basis: s,
 		Checks: []reports.Check{{Subject: s, Rule: s, Message: s, Status: reports.Failed}},
-		Charts: []*reports.Chart{
-			chart(s, reports.Option{Name: s, Value: s}), chart(s, reports.Option{Name: s, Value: s + s}),
-		},
+		Charts: []*reports.Chart{chart(s)},
 	}
 	section.Table(s).Add(reports.Cell{Column: s, Value: reports.Key(s)})
 	d := section
@@ -96,22 +93,4 @@ func TestStream(t *testing.T) {
 	var b strings.Builder
 	assert.ErrorIs(t, html.Encode(&b, d), failure)
 	assert.Equal(t, b.String(), "")
-}
-
-func TestSelection(t *testing.T) {
-	option := func(name, value string) reports.Option { return reports.Option{Name: name, Value: value} }
-	java := option("client", "java")
-	page := encode(t, &reports.Document{Charts: []*reports.Chart{
-		chart("hash-12", java, option("partitions", "12"), option("strategy", "hash")),
-		chart("salted-12", java, option("partitions", "12"), option("strategy", "salted")),
-		chart("all-24", option("partitions", "24")),
-		chart("all-12", option("partitions", "12")),
-		chart("ranks", java),
-	}})
-	var got []string
-	for _, m := range regexp.MustCompile(`(?:data-name="|<option>|<summary>)([^"<]+)`).FindAllStringSubmatch(page, -1) {
-		got = append(got, m[1])
-	}
-	assert.DeepEqual(t, got,
-		[]string{"ranks", "12", "24", "hash", "salted", "hash-12", "all-12", "Other charts", "salted-12", "all-24"})
 }

@@ -46,27 +46,6 @@ for (const command of navigator.clipboard ? all(".command") : []) {
   });
 }
 
-// A chart is visible if it matches every control that it names.
-for (const group of all(".selectable")) {
-  const controls = all("select", group);
-  const charts = all("figure", group).sort((a, b) => a.dataset.index - b.dataset.index)
-    .map(figure => ({ figure, options: Object.entries(JSON.parse(figure.dataset.selection)) }));
-  const mismatches = chart => chart.options.filter(([i, value]) => controls[i].selectedIndex !== value).length;
-  const show = () => charts.forEach(chart => chart.figure.hidden = mismatches(chart) > 0);
-  controls.forEach((control, changed) => control.addEventListener("change", () => {
-    // Not every combination has a chart, so the other controls move to the nearest one that does.
-    const [nearest] = charts
-      .filter(chart => chart.options.some(([i, value]) => Number(i) === changed && value === control.selectedIndex))
-      .sort((a, b) => b.options.length - a.options.length || mismatches(a) - mismatches(b));
-    nearest.options.forEach(([i, value]) => controls[i].selectedIndex = value);
-    show();
-  }));
-  group.append(...charts.map(chart => chart.figure));
-  group.querySelector("details").remove();
-  group.querySelector(".controls").hidden = false;
-  show();
-}
-
 // The tooltip takes the title of a mark while it is shown. Otherwise the browser would add its own.
 const tooltip = Object.assign(document.createElement("div"), { className: "tooltip", role: "status" });
 document.querySelector("main").append(tooltip);

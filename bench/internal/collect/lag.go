@@ -20,7 +20,6 @@ type Lag struct {
 	horizon   int64 // upper bound on arrival times
 	peak      int64 // largest lag of a slot since the last sample
 	max       LagPeak
-	grid      LagGrid
 
 	unordered *unorderedLag // nil if slots are processed in FIFO order
 }
@@ -38,30 +37,6 @@ type LagPeak struct {
 	Value int64
 	Slot  int
 	Time  int64
-}
-
-// A LagGrid holds the highest sampled lag of groups of slots in equal intervals. It covers the run, without the
-// time that the backlog takes to drain afterwards.
-type LagGrid struct {
-	Interval int64     // in ns; column j has the samples after j·Interval, up to and including (j+1)·Interval
-	Group    int       // number of consecutive slots per row
-	Rows     [][]int64 // in records
-}
-
-// These limits keep saved results small.
-const (
-	lagGridRows    = 100
-	lagGridColumns = 30
-)
-
-func newLagGrid(slots int, step, duration int64) LagGrid {
-	samples := max(1, duration/step)
-	each := (samples-1)/lagGridColumns + 1
-	g := LagGrid{Interval: each * step, Group: (slots-1)/lagGridRows + 1}
-	for range (slots-1)/g.Group + 1 {
-		g.Rows = append(g.Rows, make([]int64, (samples-1)/each+1))
-	}
-	return g
 }
 
 // slotLag tracks the lag of a slot that is processed in FIFO order.
@@ -116,7 +91,6 @@ func LagStep(duration int64) int64 {
 // 10,000 further samples.
 func NewLag(slots int, step, duration int64) *Lag {
 	l := &Lag{step: step, end: duration, slots: make([]slotLag, slots), next: step, horizon: unknown - 1}
-	l.grid = newLagGrid(slots, step, duration)
 	for i := range l.slots {
 		l.slots[i].nextSample = step
 	}
@@ -254,7 +228,7 @@ func (l *Lag) Finish() {
 // sample takes the next sample. All arrivals up to that time must have been added.
 func (l *Lag) sample() {
 	now := l.next
-	sample, column := LagSample{Time: now, Peak: l.peak}, (now-1)/l.grid.Interval
+	sample := LagSample{Time: now, Peak: l.peak}
 	if l.unordered != nil {
 		l.unordered.advance(now)
 	}
@@ -271,14 +245,7 @@ func (l *Lag) sample() {
 			lag = l.unordered.waiting[i]
 		}
 		sample.Total += lag
-		if lag == 0 {
-			continue
-		}
 		sample.Worst = max(sample.Worst, lag)
-		if now <= l.end {
-			cell := &l.grid.Rows[i/l.grid.Group][column]
-			*cell = max(*cell, lag)
-		}
 	}
 	l.peak = sample.Worst
 	l.samples = append(l.samples, sample)
@@ -287,9 +254,6 @@ func (l *Lag) sample() {
 
 // Samples returns the samples in time order.
 func (l *Lag) Samples() []LagSample { return l.samples }
-
-// Grid returns the lag by slot and time, in at most 100 rows and 30 columns.
-func (l *Lag) Grid() LagGrid { return l.grid }
 
 // Max returns the largest lag of a slot at any time, in records.
 func (l *Lag) Max() LagPeak { return l.max }

@@ -1,10 +1,7 @@
 package collect
 
 import (
-	"reflect"
 	"testing"
-
-	"github.com/keyspread/keyspread/partition"
 )
 
 // With a threshold of 10, an episode ends at a lag of 5 or less.
@@ -22,23 +19,6 @@ func TestLagEpisodes(t *testing.T) {
 	l = &Lag{step: 60, samples: []LagSample{{Time: 60}, {Time: 120, Peak: 11}}}
 	if got, want := l.Episodes(10), (LagEpisodes{Count: 1, Longest: 60}); got != want {
 		t.Errorf("between samples: %+v, want %+v", got, want)
-	}
-}
-
-// Slot 998 has two records from time 5 to 25, and slot 999 has one from time 5 until after the run.
-func TestLagGridTakesTheMaximum(t *testing.T) {
-	l := NewLag(1000, 10, 600)
-	l.Arrive(&partition.Batch{Time: []int64{5, 5, 5}}, []int32{998, 998, 999}, nil, []int64{25, 26, 900})
-	l.Finish()
-	want := LagGrid{Interval: 20, Group: 10}
-	for range 100 {
-		want.Rows = append(want.Rows, make([]int64, 30))
-	}
-	for j := range 30 {
-		want.Rows[99][j] = 1
-	}
-	if want.Rows[99][0] = 2; !reflect.DeepEqual(l.Grid(), want) {
-		t.Errorf("got %v, want %v", l.Grid(), want)
 	}
 }
 

@@ -16,8 +16,6 @@ type Tenants struct {
 	all         []TenantLoad
 	words       int      // bitset words per tenant
 	usedSlots   []uint64 // bitset of the slots used by each tenant
-	row         []uint8  // 1-based row of each tenant in slotRecords; 0 if not watched
-	slotRecords [][]int64
 }
 
 // A TenantLoad holds the metrics of one tenant.
@@ -38,16 +36,6 @@ func NewTenants(tenants, slots int, warmup, duration int64) *Tenants {
 	}
 }
 
-// Watch enables per-slot record counts for up to 255 tenants and returns t.
-func (t *Tenants) Watch(tenants []int32, slots int) *Tenants {
-	t.row = make([]uint8, len(t.all))
-	for i, tenant := range tenants {
-		t.row[tenant] = uint8(i + 1)
-		t.slotRecords = append(t.slotRecords, make([]int64, slots))
-	}
-	return t
-}
-
 // Arrive implements sim.Observer.
 func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64) {
 	for i, tenant := range b.Tenant {
@@ -61,14 +49,6 @@ func (t *Tenants) Arrive(b *partition.Batch, slots []int32, begun, done []int64)
 			l.Late++
 		}
 		t.add(l, b.SendTimes()[i], begun[i], done[i])
-	}
-	if t.row == nil {
-		return
-	}
-	for i, tenant := range b.Tenant {
-		if row := t.row[tenant]; row > 0 {
-			t.slotRecords[row-1][slots[i]]++
-		}
 	}
 }
 
@@ -98,14 +78,6 @@ func (t *Tenants) Finish() {}
 
 // Loads returns the metrics indexed by tenant.
 func (t *Tenants) Loads() []TenantLoad { return t.all }
-
-// SlotRecords returns a tenant's record count per slot, or nil if the tenant is not watched.
-func (t *Tenants) SlotRecords(tenant int) []int64 {
-	if t.row == nil || t.row[tenant] == 0 {
-		return nil
-	}
-	return t.slotRecords[t.row[tenant]-1]
-}
 
 // Fanout returns the number of slots used by a tenant.
 func (t *Tenants) Fanout(tenant int) int {

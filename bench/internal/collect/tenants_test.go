@@ -8,13 +8,14 @@ import (
 
 	"slices"
 
-	"github.com/keyspread/keyspread/partition"
 	"pgregory.net/rapid"
+
+	"github.com/keyspread/keyspread/partition"
 )
 
 // The fourth record is deferred twice before it completes.
 func TestTenants(t *testing.T) {
-	c := NewTenants(3, 70, 5, 100).Watch([]int32{1}, 70)
+	c := NewTenants(3, 70, 5, 100)
 	b := &partition.Batch{Time: []int64{0, 10, 20, 30, 40}, Tenant: []int32{0, 1, 0, 1, 0}, Bytes: []int32{1, 2, 3, 4, 5}}
 	c.Arrive(b, []int32{0, 69, 69, 69, 3}, []int64{0, 10, 25, unknown, 90}, []int64{5, 15, 30, unknown, 110})
 	c.Resolve(&partition.Batch{Time: []int64{30}, Tenant: []int32{1}}, []int32{69}, []int64{unknown}, []int64{unknown})
@@ -34,9 +35,6 @@ func TestTenants(t *testing.T) {
 			got.Latency.Count() != want.timed || got.Latency.Max() != want.most || c.Fanout(tenant) != want.reach {
 			t.Errorf("tenant %d: %+v, fan-out %d; want %+v", tenant, got, c.Fanout(tenant), want)
 		}
-	}
-	if loads := c.SlotRecords(1); loads[69] != 2 || loads[3] != 0 || c.SlotRecords(0) != nil {
-		t.Errorf("records per slot: tenant 1 has %v, unwatched tenant 0 has %v", loads, c.SlotRecords(0))
 	}
 }
 

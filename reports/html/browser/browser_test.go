@@ -13,7 +13,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -41,20 +40,20 @@ var screenshots = flag.String("screenshots", "", "save the pages, screenshots an
 
 // A testPage is the output of a command line. The other fields state what the page must have.
 type testPage struct {
-	name, command    string
-	charts, controls bool
-	hostile          bool // It shows the names in hostile.csv, unless --redact is added.
-	exit             int
+	name, command string
+	charts        bool
+	hostile       bool // It shows the names in hostile.csv, unless --redact is added.
+	exit          int
 }
 
 var testPages = []testPage{
-	{name: "review", charts: true, controls: true,
+	{name: "review", charts: true,
 		command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s"},
-	{name: "spread", charts: true, controls: true, command: "spread example:npm -p 12,50,1000"},
-	{name: "simulate", charts: true, controls: true, command: "simulate bot-among-users"},
+	{name: "spread", charts: true, command: "spread example:npm -p 12,50,1000"},
+	{name: "simulate", charts: true, command: "simulate bot-among-users"},
 	{name: "churn", charts: true, command: "churn example:flights -p 12 --to 18,24"},
 	{name: "dedup", charts: true, command: "dedup size --rate 5000/s --ttl 24h --entry-size 150B"},
-	{name: "hostile-review", charts: true, controls: true, hostile: true,
+	{name: "hostile-review", charts: true, hostile: true,
 		command: "plan hostile.csv -p 3 --rate 100/s --consumer-rate 40/s --choice salted --verbose"},
 	{name: "hostile-check", hostile: true, exit: exitCheckFailed, command: "check contract.yaml hostile.csv"},
 }
@@ -133,7 +132,6 @@ func TestBrowser(t *testing.T) {
 			check("keyboard", true, true, tab.checkKeyboard)
 			check("accessibility", true, true, func(b tab) { b.checkAccessibility(axe) })
 			check("no-script", true, false, func(b tab) { b.checkWithoutScript(page) })
-			check("controls", page.controls, true, tab.checkControls)
 			check("values", page.charts, true, tab.checkValues)
 			check("download", page.charts, true, tab.checkDownload)
 			check("hostile", page.hostile, true, tab.checkHostile)
@@ -174,28 +172,6 @@ func TestBrowser(t *testing.T) {
 			cdpinput.DispatchKeyEventParams{Type: cdpinput.DispatchKeyEventTypeKeyDown, Commands: []string{"paste"}})
 		assert.NilError(t, err)
 		assert.Equal(t, value[string](b, `document.activeElement.value`), command)
-	})
-
-	t.Run("missing-combination", func(t *testing.T) {
-		var d reports.Document
-		for _, name := range []string{"12 hash", "12 salted", "24 hash", "48 isolated"} {
-			partitions, strategy, _ := strings.Cut(name, " ")
-			d.AddChart(&reports.Chart{Name: name, Title: name, Bars: &reports.Bars{Values: []float64{1, 2}},
-				Selection: []reports.Option{{Name: "partitions", Value: partitions}, {Name: "strategy", Value: strategy}}})
-		}
-		b := openDocument(t, chromium, &d)
-		for _, step := range []struct {
-			control   int
-			key, want string
-		}{
-			{1, kb.ArrowDown, "12 salted"}, {0, kb.ArrowDown, "24 hash"},
-			{1, kb.End, "48 isolated"}, {0, kb.Home, "12 hash"},
-		} {
-			b.eval(`all("select")[%d].focus()`, step.control)
-			b.do(chromedp.KeyEvent(step.key))
-			assert.Equal(t, value[string](b, `visible("figure").map(f => f.ariaLabel).join()`), step.want)
-			assert.Equal(t, value[string](b, `all("select").map(s => s.value).join(" ")`), step.want)
-		}
 	})
 }
 
@@ -354,26 +330,8 @@ func (b tab) checkWithoutScript(page testPage) {
 	assert.Check(b, is.Equal(b.count("button, select"), 0))
 	assert.Check(b, b.count("h1") == 1 && b.count(".answer") > 0 && b.count("td") > 0)
 	assert.Check(b, is.Equal(b.count("figure svg") > 0, page.charts))
-	assert.Check(b, is.Equal(b.count(".selectable > figure") > 0, page.controls))
 	b.openDetails()
 	assert.Check(b, is.Equal(b.count("figure svg"), value[int](b, `all("figure").length`)))
-}
-
-// checkControls steps through all values of each control with the keyboard.
-func (b tab) checkControls() {
-	assert.Assert(b, b.count("select") > 0)
-	for i := range b.count("select") {
-		var seen []string
-		b.eval(`all("select")[%d].focus()`, i)
-		b.do(chromedp.KeyEvent(kb.Home))
-		for range value[int](b, `document.activeElement.length`) {
-			charts := value[string](b, `visible("figure svg")
-				.filter(s => document.activeElement.closest(".selectable").contains(s)).map(s => s.textContent).join()`)
-			assert.Check(b, charts != "" && !slices.Contains(seen, charts), "control %d, value %d", i, len(seen))
-			seen = append(seen, charts)
-			b.do(chromedp.KeyEvent(kb.ArrowDown))
-		}
-	}
 }
 
 // checkValues reads a value of every chart with the mouse, the keyboard and a finger.

@@ -27,12 +27,8 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 `)
 	for _, r := range run(t, s, bench.Runner{}) {
 		var records, bytes, late int64
-		onSlots := make([]int64, len(r.Load))
 		for _, l := range r.TenantLoads {
 			records, bytes, late = records+l.Records, bytes+l.Bytes, late+l.LagEnd
-			for slot, n := range l.Load {
-				onSlots[slot] += n
-			}
 			if done := float64(l.Records-l.LagEnd) / 5; math.Abs(l.DoneRate-done) > 1e-9*done {
 				t.Errorf("%s: %s has %g records/s done, want %g", r.Label, l.Tenant, l.DoneRate, done)
 			}
@@ -40,11 +36,6 @@ strategies: [key-hash, two-choices, dedicated: {top: 1, partitions: 3}, dedicate
 		if len(r.TenantLoads) != 12 || records != r.Records || bytes != r.Bytes {
 			t.Errorf("%s: %d tenants sum to %d records and %d bytes; want %d records and %d bytes",
 				r.Label, len(r.TenantLoads), records, bytes, r.Records, r.Bytes)
-		}
-		for slot, l := range r.Load {
-			if onSlots[slot] != l.Records {
-				t.Errorf("%s: tenants have %d records on slot %d, which has %d", r.Label, onSlots[slot], slot, l.Records)
-			}
 		}
 		if end := r.Series[len(r.Series)-1]; r.DrainSeconds > 0 && late == 0 {
 			t.Errorf("%s: no tenant has lag at the end, but draining lasts until %g s", r.Label, end.Seconds)

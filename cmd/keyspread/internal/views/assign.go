@@ -92,7 +92,7 @@ func imbalanceRange(a *placement.Assignment, separator string) string {
 }
 
 func consumerLoads(d *reports.Document, r *placement.Assignments, a *placement.Assignment) {
-	t, bars := d.VerboseTable(a.Assignor+", "+units.Plural(len(a.Consumers), "consumer")), new(reports.Bars)
+	t := d.VerboseTable(a.Assignor + ", " + units.Plural(len(a.Consumers), "consumer"))
 	for _, m := range a.Consumers {
 		var names []string
 		for _, p := range m.Partitions {
@@ -104,12 +104,7 @@ func consumerLoads(d *reports.Document, r *placement.Assignments, a *placement.A
 		}
 		t.Add(count("consumer", m.Consumer), cell("load", loadUnit(r.By), m.Load), share("share", fraction(m.Load, r.Load)),
 			text("partitions", list(names, 12)))
-		bars.Values = append(bars.Values, float64(m.Load))
 	}
-	d.AddChart(&reports.Chart{
-		Name: fmt.Sprintf("assign-%s-%d", a.Assignor, len(a.Consumers)), Title: t.Title, Subtitle: d.Basis,
-		X: axis("consumer", units.KindCount), Y: axis(string(r.By), loadUnit(r.By)), Bars: bars,
-	})
 }
 
 func assignRows(r *placement.Assignments, loads map[string][]int64) reports.RowSource {

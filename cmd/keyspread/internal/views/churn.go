@@ -212,7 +212,7 @@ func flowRows(changes []*placement.Movement) reports.RowSource {
 }
 
 func flowChart(r *placement.Movement) *reports.Chart {
-	m := &reports.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions, Value: "keys"}
+	m := &reports.HeatMap{Rows: r.From.Partitions, Columns: r.To.Partitions}
 	for _, f := range r.Flow {
 		m.Cells = append(m.Cells, reports.HeatCell{Row: f.From, Column: f.To, Value: float64(f.Keys)})
 	}

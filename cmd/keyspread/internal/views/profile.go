@@ -149,17 +149,6 @@ func showTimeline(d *reports.Document, t *traffic.Timeline) {
 		start(0), start(len(t.Records)))
 	d.Note("The peak rate is %s, in the %s window that starts at %s.", units.FormatRate(float64(peak)/width),
 		units.FormatSeconds(width), start(slices.Index(t.Records, peak)))
-	c := &reports.Chart{
-		Name: "timeline", Title: "Record rate over time", Subtitle: d.Basis,
-		X: axis("time since "+start(0), units.KindSeconds),
-		Y: axis("rate in windows of "+units.FormatSeconds(width), units.KindRate),
-	}
-	// Long timelines are thinned to about 1,000 points. Taking the maximum keeps the peaks.
-	step := len(t.Records)/1000 + 1
-	for i := 0; i < len(t.Records); i += step {
-		c.AddPoint("records", float64(i)*width, float64(slices.Max(first(t.Records[i:], step)))/width)
-	}
-	d.AddChart(c)
 }
 
 // showPeaks lists the keys with the highest rates in any window.

@@ -199,9 +199,7 @@ func (v reviewView) counts() *reports.Document {
 		s.Note("A smaller count is within the utilisation limit for these keys. The plan must also meet any other " +
 			"limits, and leave a margin for sampling error and for new keys.")
 	}
-	main := partitionSelection(v.Main.Partitions) // The previous section shows it.
-	s.Charts = append([]*reports.Chart{v.utilisationChart()}, slices.DeleteFunc(charts(all, "spread"),
-		func(c *reports.Chart) bool { return slices.Equal(c.Selection, main) })...)
+	s.AddChart(v.utilisationChart())
 	return s
 }
 

@@ -37,25 +37,9 @@ func (v simulation) charts() {
 		v.loadChart(results)
 		v.latencyChart(results)
 		v.lagChart(results)
-		v.identify(start, fmt.Sprint("-", n), partitionSelection(n))
-		for _, r := range first(results, limit) {
-			strategy := r.Strategy
-			if slices.ContainsFunc(results, func(o *scenario.Row) bool { return o != r && o.Strategy == r.Strategy }) {
-				strategy = r.Label
-			}
-			start = len(v.Charts)
-			v.partitionLagChart(r, results)
-			v.tenantCharts(r)
-			v.identify(start, fmt.Sprintf("-%d-%s", n, strategy),
-				append(partitionSelection(n), reports.Option{Name: "strategy", Value: strategy}))
+		for _, c := range v.Charts[start:] {
+			c.Name += fmt.Sprint("-", n)
 		}
-	}
-}
-
-// identify says which results the charts from the given index on belong to.
-func (v simulation) identify(start int, suffix string, selection []reports.Option) {
-	for _, c := range v.Charts[start:] {
-		c.Name, c.Selection = c.Name+suffix, selection
 	}
 }
 
@@ -123,30 +107,6 @@ func (v simulation) lagChart(results []*scenario.Row) {
 	v.AddChart(c)
 }
 
-// partitionLagChart uses the same colours for r as for its alternatives.
-func (v simulation) partitionLagChart(r *scenario.Row, alternatives []*scenario.Row) {
-	lag := r.PartitionLag
-	if lag == nil {
-		return
-	}
-	m := &reports.HeatMap{
-		Rows: len(lag.Records), Columns: len(lag.Records[0]), Value: "records",
-		Timeline: &reports.Timeline{Seconds: lag.IntervalSeconds, Partitions: len(r.Load), Group: lag.Group},
-	}
-	for _, other := range alternatives {
-		m.Timeline.Max = max(m.Timeline.Max, other.Highest("lagMax"))
-	}
-	for i, row := range lag.Records {
-		for j, records := range row {
-			m.Cells = append(m.Cells, reports.HeatCell{Row: i, Column: j, Value: float64(records)})
-		}
-	}
-	c := v.chart("lag-partitions", v.title("Lag per partition: "+r.Label, r), axis("time", units.KindSeconds),
-		partitionAxis(r))
-	c.HeatMap = m
-	v.AddChart(c)
-}
-
 // sweepCharts plots imbalance and reordering against one swept parameter, if it is numeric.
 func (v simulation) sweepCharts(path string) {
 	lastField := func(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
@@ -200,34 +160,4 @@ func sweepValue(s string) (float64, units.Kind) {
 		return r.PerSecond, units.KindRate
 	}
 	return math.NaN(), units.KindNumber
-}
-
-func (v simulation) tenantCharts(r *scenario.Row) {
-	latency := v.chart("tenant-latency", "Latency per tenant: "+v.name(r),
-		logAxis("p99 latency, with a line to its value without the noisy tenant", units.KindSeconds), reports.Axis{})
-	throughput := v.chart("tenant-share", "Throughput per tenant: "+v.name(r),
-		axis("throughput, with a line to the fair share", units.KindRate), reports.Axis{})
-	partitions := v.chart("tenant-map", "Records per tenant and partition: "+v.name(r),
-		axis("partition", units.KindCount), reports.Axis{})
-	dot := func(name string, x, reference float64) reports.Dot {
-		return reports.Dot{Name: name, Value: x, Low: min(x, reference), High: max(x, reference)}
-	}
-	m := &reports.HeatMap{Columns: len(r.Load), Value: "records"}
-	for _, t := range r.TenantLoads {
-		if d := dot(t.Tenant.Reveal(), value(t.LatencyP99Seconds), value(t.BaselineP99Seconds)); d.Low > 0 {
-			latency.Dots = append(latency.Dots, d)
-		}
-		throughput.Dots = append(throughput.Dots, dot(t.Tenant.Reveal(), t.DoneRate, t.EntitledRate))
-		if len(t.Load) > 0 && m.Rows < 16 {
-			for p, records := range t.Load {
-				m.Cells = append(m.Cells, reports.HeatCell{Row: m.Rows, Column: p, Value: float64(records)})
-			}
-			m.Rows++
-			m.RowNames = append(m.RowNames, t.Tenant.Reveal())
-			partitions.HeatMap = m
-		}
-	}
-	v.AddChart(latency)
-	v.AddChart(throughput)
-	v.AddChart(partitions)
 }

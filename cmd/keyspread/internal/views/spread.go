@@ -6,7 +6,6 @@ import (
 	"math"
 	"math/bits"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/cluster"
@@ -85,23 +84,7 @@ func Spread(s *SpreadResults) *reports.Document {
 		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))
 		if r.Imbalance != nil && !manyCounts {
 			loadTables(d, r)
-			c := spreadChart(r)
-			if oneInput(results) { // Topics are not alternatives to each other.
-				c.Selection = partitionSelection(r.Partitions)
-			}
-			if oneInput(results) && len(byClient(results)) > 1 {
-				c.Selection = append(c.Selection, reports.Option{Name: "client", Value: r.Client})
-			}
-			d.AddChart(c)
-		}
-	}
-	if !manyCounts {
-		for _, same := range counts {
-			c := keyRankChart(same[0])
-			if len(counts) > 1 {
-				c.Name += fmt.Sprint("-", same[0].Partitions)
-			}
-			d.AddChart(c)
+			d.AddChart(spreadChart(r))
 		}
 	}
 	d.Explain("Imbalance is the load of the busiest partition divided by the mean load.")
@@ -477,51 +460,6 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 		Y:        axis(string(r.By), loadUnit(r.By)),
 		Bars:     bars,
 	}
-}
-
-func partitionSelection(n int) []reports.Option {
-	return []reports.Option{{Name: "partitions", Value: strconv.Itoa(n)}}
-}
-
-// keyRankChart has no data if the keys are unknown.
-func keyRankChart(r *placement.Balance) *reports.Chart {
-	c := &reports.Chart{
-		Name:      "key-ranks" + weightSuffix(r.By),
-		Title:     "Keys by share of the " + string(r.By),
-		Subtitle:  join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
-		X:         logAxis("rank", units.KindCount),
-		Y:         logAxis("share of the "+string(r.By), units.KindShare),
-		Selection: partitionSelection(r.Partitions),
-	}
-	if len(r.KeyRanks) == 0 || r.Imbalance == nil {
-		return c
-	}
-	c.Subtitle += " Hashing cannot balance a key above the dotted line."
-	if r.ImbalanceError != nil {
-		c.Subtitle += " Shares are estimates. Keys with too few records to estimate are left out."
-	}
-	for i, k := range r.KeyRanks {
-		c.AddPoint("keys", float64(k.Rank), k.Share)
-		// By bytes, a top key can be missing from the ranks of a sample.
-		if i < min(3, len(r.TopKeys)) && r.TopKeys[i].Share == k.Share {
-			m := reports.Mark{Name: inCell(r.TopKeys[i].Key), Point: reports.Point{X: float64(k.Rank), Y: k.Share}}
-			if r.TopKeys[i].Partition == nil {
-				m.Warning = "has no fixed partition"
-			}
-			c.Marks = append(c.Marks, m)
-		}
-	}
-	var placed int64
-	for _, l := range r.Load {
-		placed += r.Of(l.Records, l.Bytes)
-	}
-	mean := fraction(placed, r.Of(r.Records, r.Bytes)) / float64(r.Partitions)
-	last := max(10, c.Lines[0].Points[len(r.KeyRanks)-1].X)
-	c.Lines = append(c.Lines, reports.Line{
-		Name:   "mean of " + units.Plural(r.Partitions, r.Unit),
-		Points: []reports.Point{{X: 1, Y: mean}, {X: last, Y: mean}}, Reference: true,
-	})
-	return c
 }
 
 func imbalanceChart(results []*placement.Balance) *reports.Chart {
