@@ -8,21 +8,22 @@ import (
 	"github.com/keyspread/keyspread/bench/units"
 )
 
-// A Chart is the data of a figure. Set exactly one of Lines, Marks, Bars, Panels, Dots and HeatMap,
-// or both Lines and Marks.
+// A Chart is the data of a figure. Set exactly one of Lines, Marks, Loads, Bars, Dots and HeatMap. Lines and Loads can
+// also have Marks.
 type Chart struct {
-	// Name is the base of the file name, such as "spread-java-12".
-	Name            string
+	// Name identifies the chart, and is the base of its file name, such as "spread-java-12".
+	Name string
+	// Title states the finding. Subtitle says what is shown, and whether it is simulated or measured.
 	Title, Subtitle string
 	X, Y            Axis
 
 	Lines   []Line
 	Marks   []Mark
-	Bars    *Bars
-	Panels  []*Bars // drawn side by side on one scale
+	Loads   []*Loads // drawn side by side on one scale
+	Bars    []*Bars  // likewise
 	Dots    []Dot
 	HeatMap *HeatMap
-	// Limit, if positive, is a value on the X axis of Dots that is marked with a dashed line.
+	// Limit, if positive, is a value of Loads or Dots that is marked with a dashed line.
 	Limit float64
 
 	// Link is the URL path of the drawn figure. If it is set, Markdown output embeds the figure.
@@ -42,20 +43,29 @@ type Line struct {
 	Points []Point
 	// Reference marks a limit or an expectation, which is drawn dashed.
 	Reference bool
+	Tone      Tone
 }
 
 // A Point is a position in the units of the axes.
 type Point struct{ X, Y float64 }
 
-// A Mark is a labelled point.
+// A Mark is a labelled point. If Y is +Inf, it is drawn above the scale.
 type Mark struct {
 	Name string
 	Point
-	// Warning says why the position is misleading. It may be empty.
-	Warning string
+	Tone Tone
 }
 
-// Bars is the load of each partition or consumer.
+// Loads is a series of utilisations, in which 1 is full capacity. Each bar has the colour of [ToneOf].
+type Loads struct {
+	Name   string // title of a panel, which then also states its highest value
+	First  int    // position of the first value on the X axis
+	Values []float64
+	// Proportional says that the values are proportional to the rate, so that a page may rescale them.
+	Proportional bool
+}
+
+// Bars is the load of each partition, where the capacity is unknown.
 type Bars struct {
 	Name   string // title of a panel
 	Values []float64
@@ -71,6 +81,7 @@ type Bars struct {
 type Dot struct {
 	Name             string
 	Value, Low, High float64
+	Tone             Tone
 }
 
 // A HeatMap is a sparse matrix of the keys that go from one partition (row) to another (column).
@@ -112,7 +123,7 @@ func (c *Chart) AddPoint(name string, x, y float64) *Line {
 
 // AddChart appends c unless it has no data.
 func (d *Document) AddChart(c *Chart) {
-	if len(c.Lines)+len(c.Marks)+len(c.Panels)+len(c.Dots) > 0 || c.Bars != nil || c.HeatMap != nil {
+	if len(c.Lines)+len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Dots) > 0 || c.HeatMap != nil {
 		d.Charts = append(d.Charts, c)
 	}
 }

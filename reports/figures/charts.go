@@ -7,9 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
-	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
@@ -26,9 +24,6 @@ const (
 	maxLines = 14
 	maxRows  = 20
 )
-
-// overloaded is the multiple of the even share above which a bar is highlighted.
-const overloaded = 1.2
 
 // truncate returns the first n items, and states on the figure if there were more.
 func truncate[T any](c *canvas, items []T, n int) []T {
@@ -53,11 +48,15 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		}
 		slices.SortStableFunc(points, func(a, b plotter.XY) int { return cmp.Compare(a.X, b.X) })
 		style := draw.LineStyle{Color: lineColours[i%len(lineColours)], Width: 1.8, Dashes: lineDashes[i%len(lineDashes)]}
+		if series.Tone != "" {
+			style.Color = toneColours[series.Tone]
+		}
 		if series.Reference {
-			style.Width, style.Dashes = 1.4, []vg.Length{2, 3}
+			style = referenceLine
+			style.Dashes = referenceDashes[i%len(referenceDashes)]
 		} else if len(points) <= 25 && len(marks) == 0 {
 			p.Add(markers(points, style.Color, 3))
-		} else if len(points) > 500 {
+		} else if len(points) > 600 {
 			style.Width, style.Dashes = 0.8, nil
 		}
 		p.Add(&plotter.Line{XYs: points, LineStyle: style})
@@ -68,36 +67,51 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			legend = append(legend, legendEntry{series.Name, style})
 		}
 	}
-	var warnings, names []string
 	for _, m := range marks {
-		if err := cmp.Or(checkValues(chart.X, m.X), checkValues(chart.Y, m.Y)); err != nil {
+		if err := checkValues(chart.X, m.X); err != nil {
 			return err
 		}
-		fill, name := darkBlue, shorten(c.escape(m.Name), 60)
-		if m.Warning != "" {
-			if !slices.Contains(warnings, m.Warning) {
-				warnings = append(warnings, m.Warning)
-				legend = append(legend, swatch(strings.Repeat("*", len(warnings))+" "+m.Warning, vermillion))
-			}
-			fill = vermillion
-			name = strings.Repeat("*", 1+slices.Index(warnings, m.Warning)) + " " + name
+		p.X.Max = max(p.X.Max, m.X)
+		if isUnbounded(m) {
+			continue
 		}
-		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, fill, 4))
-		names = append(names, name)
+		if err := checkValues(chart.Y, m.Y); err != nil {
+			return err
+		}
+		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, toneColours[m.Tone], markRadius))
 	}
-	extend(&p.X, chart.X.Log, 1.02)
-	if len(marks) > 0 && chart.Y.Log {
-		extend(&p.Y, true, max(1.5, math.Pow(p.Y.Max/p.Y.Min, 0.12))) // Leave room for the labels.
+	extend(&p.X, chart.X.Log, 1.03)
+	if len(marks) > 0 {
+		makeRoomForMarks(p, chart.Y, marks)
 	}
 	extend(&p.Y, chart.Y.Log, 1.1)
 	c.legend(legend...)
 	c.caption(chart.Y.Label, axisStyle)
 	f := c.plot(p, max(c.plotHeight(), 22*vg.Length(len(marks))), chart.X.Label)
 	c.hoverLines(f, chart, lines)
-	if len(marks) > 0 {
-		c.labelMarks(f, chart, marks, names)
-	}
+	c.labelMarks(f, chart, marks)
 	return nil
+}
+
+const markRadius = 5
+
+func isUnbounded(m reports.Mark) bool { return math.IsInf(m.Y, 1) }
+
+// makeRoomForMarks extends the Y axis for the labels. Unbounded marks get a band at the top, which has no ticks.
+func makeRoomForMarks(p *plot.Plot, y reports.Axis, marks []reports.Mark) {
+	if p.Y.Min > p.Y.Max { // No value is finite.
+		p.Y.Min, p.Y.Max = 1, 1
+	}
+	room, band := 1.12, 1.4
+	if y.Log {
+		room = max(1.5, math.Pow(p.Y.Max/p.Y.Min, 0.12))
+		band = room * room
+	}
+	extend(&p.Y, y.Log, room)
+	if slices.ContainsFunc(marks, isUnbounded) {
+		p.Y.Tick.Marker = plot.ConstantTicks(ticker(y).Ticks(p.Y.Min, p.Y.Max))
+		p.Y.Max *= band
+	}
 }
 
 // hoverLines divides the plot into vertical strips. Each names the highest point of every line within it.
@@ -133,11 +147,17 @@ func describePoint(chart *reports.Chart, name string, p reports.Point) string {
 }
 
 // labelMarks writes each name at the nearest free place beside its point.
-func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark, names []string) {
+func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark) {
 	const rowHeight, gap = 15, 12
+	position := func(m reports.Mark) (x, y vg.Length) { return f.x(m.X), min(f.y(m.Y), f.Max.Y-8) }
 	var taken []vg.Rectangle // the marks, then points along the lines, and then the labels
 	for _, m := range marks {
-		taken = append(taken, rectangle(f.x(m.X)-6, f.y(m.Y)-6, f.x(m.X)+6, f.y(m.Y)+6))
+		x, y := position(m)
+		taken = append(taken, rectangle(x-6, y-6, x+6, y+6))
+		if isUnbounded(m) {
+			arrow := draw.GlyphStyle{Color: toneColours[m.Tone], Radius: markRadius + 2, Shape: draw.PyramidGlyph{}}
+			f.DrawGlyphNoClip(arrow, vg.Point{X: x, Y: y})
+		}
 	}
 	for _, line := range chart.Lines {
 		for i := 1; i < len(line.Points); i++ {
@@ -150,16 +170,17 @@ func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark,
 		}
 	}
 	describe := func(m reports.Mark) string {
-		return strings.TrimSuffix(describePoint(chart, m.Name, m.Point)+"; "+m.Warning, "; ")
+		if isUnbounded(m) {
+			return m.Name + ", at " + quantity(chart.X, m.X)
+		}
+		return describePoint(chart, m.Name, m.Point)
 	}
 	for i, m := range marks {
-		x, y := f.x(m.X), f.y(m.Y)
+		x, y := position(m)
 		style := legendStyle
 		style.YAlign = draw.YCenter
-		if m.Warning != "" {
-			style.Color = warningInk
-		}
-		text := fit(names[i], style, f.Size().X-1)
+		style.Color = toneInks[m.Tone]
+		text := fit(c.escape(m.Name), style, f.Size().X-1)
 		width := style.Width(text)
 		// The candidates alternate between right and left, and between above and below.
 		for n := range 8 * maxLines {
@@ -217,107 +238,91 @@ func evenShares(b *reports.Bars) []float64 {
 	return slices.Repeat([]float64{stat.Mean(b.Values, nil)}, len(b.Values))
 }
 
-// bars draws the panels in a grid, with the same axes.
-func (c *canvas) bars(chart *reports.Chart, panels []*reports.Bars) error {
-	const minPanelWidth, gap = 260, 16
-	panels = truncate(c, panels, maxLines)
-	top, n, anyHigh := 0.0, 0, false
-	var highlights []legendEntry
+// bars draws the panels with the same axes.
+func (c *canvas) bars(chart *reports.Chart) error {
+	panels := truncate(c, chart.Bars, maxLines)
+	top, n := 0.0, 0
+	legend := []legendEntry{{"even share", referenceLine}}
 	for _, b := range panels {
-		even := evenShares(b)
-		if err := cmp.Or(checkValues(chart.Y, slices.Concat(b.Values, even)...),
-			checkValues(chart.Y, b.HighlightValue)); err != nil {
+		values := slices.Concat(b.Values, evenShares(b))
+		if err := cmp.Or(checkValues(chart.Y, values...), checkValues(chart.Y, b.HighlightValue)); err != nil {
 			return err
 		}
 		n = max(n, len(b.Values))
-		for i, value := range b.Values {
-			top = max(top, value, even[i])
-			anyHigh = anyHigh || value > overloaded*even[i]
-		}
+		top = max(top, slices.Max(values))
 		if b.Highlight != "" {
-			highlights = append(highlights, swatch(shorten(b.Highlight, 50), vermillion))
+			legend = append(legend, swatch(shorten(b.Highlight, 50), purple))
 		}
 	}
-	legend := []legendEntry{{"even share", referenceLine}}
-	if anyHigh {
-		legend = append(legend, swatch(fmt.Sprintf("above %g× the even share", overloaded), orange))
+	c.legend(legend...)
+	limit, label := min(150, 300/len(panels)), chart.Y.Label
+	if n > limit {
+		label += fmt.Sprintf(" (each bar is the maximum of %d %ss)", ceilDiv(n, limit), name(chart.X))
 	}
-	c.legend(append(legend, highlights...)...)
+	c.caption(label, axisStyle)
+	heading := func(c *canvas, i int) { c.caption(panels[i].Name, noteStyle) }
+	c.panels(len(panels), heading, func(c *canvas, i int, height vg.Length) {
+		p := newPlot(chart.X, chart.Y)
+		p.X.Min = -barPadding(n)
+		p.X.Max = float64(n-1) + barPadding(n)
+		p.X.Tick.Marker = indexTicks(0, n)
+		p.Y.Max = top
+		extend(&p.Y, false, float64(1+24/height))
+		c.barPanel(c.plot(p, height, chart.X.Label), chart, panels[i], limit)
+	})
+	return nil
+}
 
-	rows := ceilDiv(len(panels), int(c.Size().X/minPanelWidth))
-	columns := ceilDiv(len(panels), rows)
+// panels lays out n plots in a grid. Their headings can differ in height, but the plots of a row are level.
+func (c *canvas) panels(n int, heading func(c *canvas, i int), body func(c *canvas, i int, height vg.Length)) {
+	const minPanelWidth, gap = 220, 24
+	rows := ceilDiv(n, int(c.Size().X/minPanelWidth))
+	columns := ceilDiv(n, rows)
 	width, height := (c.Size().X+gap)/vg.Length(columns)-gap, c.plotHeight()
 	if rows > 1 {
 		height = 150
 	}
-	// With many partitions, each bar shows the maximum of a group, so that no peak is lost.
-	group := ceilDiv(n, min(150, int(width/2.5), 300/len(panels)))
-	if group > 1 {
-		c.caption(fmt.Sprintf("%s (each bar is the maximum of %d %ss)", chart.Y.Label, group, name(chart.X)), axisStyle)
-	} else {
-		c.caption(chart.Y.Label, axisStyle)
-	}
-	for row := range slices.Chunk(panels, columns) {
-		areas, start := make([]canvas, len(row)), *c
-		for i, b := range row {
-			areas[i] = start
+	for first := 0; first < n; first += columns {
+		areas := slices.Repeat([]canvas{*c}, min(columns, n-first))
+		for i := range areas {
 			areas[i].Min.X += vg.Length(i) * (width + gap)
 			areas[i].Max.X = areas[i].Min.X + width
-			areas[i].caption(b.Name, noteStyle)
+			heading(&areas[i], first+i)
 			c.Max.Y = min(c.Max.Y, areas[i].Max.Y)
 		}
-		below := c.Max.Y // Titles can differ in height, but the plots must be level.
-		for i, b := range row {
+		below := c.Max.Y
+		for i := range areas {
 			areas[i].Max.Y = below
-			areas[i].panel(chart, b, n, group, top, height)
+			body(&areas[i], first+i, height)
 			c.Max.Y = areas[i].Max.Y
 		}
 	}
-	return nil
 }
 
 func ceilDiv(a, b int) int { return (a-1)/b + 1 }
 
-// panel draws one bar chart whose axes have room for n values up to top.
-func (c *canvas) panel(chart *reports.Chart, b *reports.Bars, n, group int, top float64, height vg.Length) {
-	p := newPlot(chart.X, chart.Y)
-	// A few bars would be very wide without padding.
-	padding := 0.5 + max(0, 4-float64(n))/2
-	p.X.Min = -padding
-	p.X.Max = float64(n-1) + padding
-	p.X.Tick.Marker = indexTicks(n)
-	p.Y.Max = top
-	extend(&p.Y, false, float64(1+24/height))
-	f, even := c.plot(p, height, chart.X.Label), evenShares(b)
-	bar := func(i int, value float64, fill color.Color) {
-		left, right := f.x(float64(i/group*group)-0.5), f.x(float64(min(i/group*group+group, len(b.Values)))-0.5)
-		space := (right - left) / 10
-		c.SetColor(fill)
-		c.Fill(rectangle(left+space, f.y(0), right-space, f.y(value)).Path())
-	}
+// barPanel draws at most limit bars.
+func (c *canvas) barPanel(f frame, chart *reports.Chart, b *reports.Bars, limit int) {
+	even := evenShares(b)
 	var reference []vg.Point
-	for first := 0; first < len(b.Values); first += group {
-		end := min(first+group, len(b.Values))
-		i := first + floats.MaxIdx(b.Values[first:end])
-		fill := blue
-		if b.Values[i] > overloaded*even[i] {
-			fill = orange
+	for _, at := range columnsOf(f, b.Values, 0, limit) {
+		i := at.position
+		c.bar(f, at, silver)
+		if x := f.x(float64(b.HighlightIndex)); b.Highlight != "" && at.left < x && x < at.right {
+			at.value = b.HighlightValue
+			c.bar(f, at, purple)
 		}
-		bar(i, b.Values[i], fill)
-		left, right, y := f.x(float64(first)-0.5), f.x(float64(end)-0.5), f.y(even[i])
+		y := f.y(even[i])
 		if last := len(reference) - 1; last > 0 && reference[last].Y == y {
-			reference[last].X = right
+			reference[last].X = at.right
 		} else {
-			reference = append(reference, vg.Point{X: left, Y: y}, vg.Point{X: right, Y: y})
+			reference = append(reference, vg.Point{X: at.left, Y: y}, vg.Point{X: at.right, Y: y})
 		}
 		text := span(chart.X, i, i+1) + ": " + quantity(chart.Y, b.Values[i])
 		if even[i] > 0 {
 			text += ", " + units.FormatRatio(b.Values[i]/even[i]) + " the even share"
 		}
-		c.hover(rectangle(left, f.Min.Y, right, f.Max.Y), text)
-	}
-	if b.Highlight != "" && b.HighlightIndex >= 0 && b.HighlightIndex < len(b.Values) {
-		bar(b.HighlightIndex, b.HighlightValue, vermillion)
+		c.hover(rectangle(at.left, f.Min.Y, at.right, f.Max.Y), text)
 	}
 	c.StrokeLines(referenceLine, reference)
 	peak := 0 // Partitions that were added later have a smaller even share.
@@ -338,14 +343,14 @@ func (c *canvas) panel(chart *reports.Chart, b *reports.Bars, n, group int, top 
 func (c *canvas) nameRows(p *plot.Plot, names []string) {
 	var ticks plot.ConstantTicks
 	for i, name := range names {
-		ticks = append(ticks, plot.Tick{Value: float64(-i), Label: shorten(c.escape(name), min(38, int(c.Size().X/16)))})
+		ticks = append(ticks, plot.Tick{Value: float64(-i), Label: shorten(c.escape(name), min(44, int(c.Size().X/13)))})
 	}
 	p.Y.Min = 0.5 - float64(len(names))
 	p.Y.Max = 0.5
 	p.Y.Tick.Marker = ticks
 }
 
-func rowsHeight(rows int) vg.Length { return 24 + 22*vg.Length(max(2, rows)) }
+func rowsHeight(rows int) vg.Length { return 24 + 26*vg.Length(max(2, rows)) }
 
 func (c *canvas) dots(chart *reports.Chart) error {
 	p, dots := newPlot(chart.X, chart.Y), truncate(c, chart.Dots, maxRows)
@@ -358,9 +363,9 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		p.Add(
 			&plotter.Line{
 				XYs:       plotter.XYs{{X: dot.Low, Y: y}, {X: dot.High, Y: y}},
-				LineStyle: draw.LineStyle{Color: darkBlue, Width: 1.6},
+				LineStyle: draw.LineStyle{Color: toneColours[dot.Tone], Width: 2},
 			},
-			markers(plotter.XYs{{X: dot.Value, Y: y}}, darkBlue, 4.5),
+			markers(plotter.XYs{{X: dot.Value, Y: y}}, toneColours[dot.Tone], 5),
 			label(max(dot.High, chart.Limit), y, chart.X.Unit.Format(dot.Value), legendStyle, vg.Point{X: 8}),
 		)
 		names = append(names, dot.Name)
@@ -370,11 +375,14 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		p.Add(&plotter.Line{XYs: ends, LineStyle: referenceLine})
 	}
 	c.nameRows(p, names)
+	if chart.X.Log {
+		p.X.Min /= 1.5
+	}
 	extend(&p.X, chart.X.Log, 1.1)
 	f := c.plot(p, rowsHeight(len(dots)), chart.X.Label)
 	for i, dot := range dots {
 		text := shorten(dot.Name, 80) + ": " + quantity(chart.X, dot.Value)
-		if dot.Low < dot.High {
+		if 0 < dot.Low && dot.Low < dot.High {
 			text += fmt.Sprintf(", line from %s to %s", format(chart.X, dot.Low), format(chart.X, dot.High))
 		}
 		c.hover(rectangle(c.Min.X, f.y(float64(-i)-0.5), c.Max.X, f.y(float64(-i)+0.5)), text)

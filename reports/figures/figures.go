@@ -37,6 +37,10 @@ const (
 // Inline draws a chart as one svg element for an HTML page. The width is in CSS pixels, from 340 to 960, and the
 // height follows from the content. The element has no ids and no style sheet. Its transparent rectangles of the
 // class "value" each have a title element with the values at that place, on one or more lines.
+//
+// A script can rescale [reports.Loads] through groups with these classes: "title", "peak", "ticks", "rule" with its
+// data-height in pixels, and "bars" with one path for each of its data-values, which stands on data-zero.
+//
 // Inline returns an error if the chart is empty or has a value that its axes cannot show.
 func Inline(chart *reports.Chart, width int) ([]byte, error) {
 	if width < minWidth || width > maxWidth {
@@ -130,21 +134,21 @@ type canvas struct {
 
 // draw draws the chart downwards from the origin of target, and returns its height.
 func (c *canvas) draw(target vg.Canvas, chart *reports.Chart, width vg.Length) (height vg.Length, err error) {
-	margin := min(20, width/40)
+	margin := min(16, width/32)
 	c.Canvas.Canvas = target
 	c.Min.X = margin
 	c.Max = vg.Point{X: width - margin, Y: -margin}
-	c.caption(chart.Title, titleStyle)
+	c.group(`class="title"`, func() { c.caption(chart.Title, titleStyle) })
 	c.caption(chart.Subtitle, subtitleStyle)
 	switch {
+	case len(chart.Loads) > 0:
+		err = c.loads(chart)
 	case len(chart.Lines)+len(chart.Marks) > 0:
 		err = c.lines(chart)
 	case len(chart.Dots) > 0:
 		err = c.dots(chart)
-	case chart.Bars != nil:
-		err = c.bars(chart, []*reports.Bars{chart.Bars})
-	case len(chart.Panels) > 0:
-		err = c.bars(chart, chart.Panels)
+	case len(chart.Bars) > 0:
+		err = c.bars(chart)
 	case chart.HeatMap != nil:
 		err = c.heatMap(chart)
 	default:
@@ -169,7 +173,7 @@ func (c *canvas) caption(s string, style text.Style) {
 }
 
 // plotHeight is the usual height of a plot with its axes.
-func (c *canvas) plotHeight() vg.Length { return min(300, max(240, c.Size().X/2)) }
+func (c *canvas) plotHeight() vg.Length { return min(220, max(170, 0.45*c.Size().X)) }
 
 // A frame is the data area of a drawn plot.
 type frame struct {
@@ -197,6 +201,15 @@ func (c *canvas) plot(p *plot.Plot, height vg.Length, xLabel string) frame {
 
 func rectangle(x0, y0, x1, y1 vg.Length) vg.Rectangle {
 	return vg.Rectangle{Min: vg.Point{X: min(x0, x1), Y: min(y0, y1)}, Max: vg.Point{X: max(x0, x1), Y: max(y0, y1)}}
+}
+
+// group wraps what draw adds in an SVG element with the given attributes.
+func (c *canvas) group(attributes string, draw func()) {
+	if c.svg != nil {
+		c.svg.markup("<g " + attributes + ">")
+		defer c.svg.markup("</g>")
+	}
+	draw()
 }
 
 // hover shows lines of text while the pointer is within r.

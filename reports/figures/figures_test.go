@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"gonum.org/v1/plot/vg"
+	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -24,15 +25,16 @@ func charts(s string, x float64) []*reports.Chart {
 	axis := reports.Axis{Label: s, Unit: units.KindCount}
 	all := []*reports.Chart{
 		{Name: "lines", Lines: []reports.Line{{Name: s, Points: []reports.Point{{X: 1, Y: x}, {X: 5, Y: x / 2}}}}},
-		{Name: "bars", Bars: &reports.Bars{Values: []float64{x, x / 4, 0}, Highlight: s, HighlightValue: x / 2}},
+		{Name: "bars", Bars: []*reports.Bars{{Values: []float64{x, x / 4, 0}, Highlight: s, HighlightValue: x / 2}}},
 		{Name: "dots", Dots: []reports.Dot{{Name: s, Value: x, Low: x / 2, High: x}}},
 		{
 			Name: "heatmap", HeatMap: &reports.HeatMap{
 				Rows: 1, Columns: 2, Cells: []reports.HeatCell{{Value: x}, {Column: 1, Value: x / 2}},
 			},
 		},
-		{Name: "panels", Panels: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
-		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: 1, Y: x}, Warning: s}}},
+		{Name: "panels", Bars: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
+		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: x, Y: x}}}},
+		{Name: "loads", Limit: 0.8, Loads: []*reports.Loads{{Name: s, Values: []float64{x, 0.9}}, {Name: s, Values: []float64{0.5}}}},
 	}
 	for _, c := range all {
 		c.Title, c.Subtitle, c.X, c.Y = s, s, axis, axis
@@ -91,11 +93,11 @@ func TestExtremeValues(t *testing.T) {
 }
 
 func TestManyPartitionsKeepThePeak(t *testing.T) {
-	c := &reports.Chart{Bars: &reports.Bars{Values: slices.Repeat([]float64{1}, 1_000_000)}}
-	c.Bars.Values[777_777] = 3
+	c := &reports.Chart{Bars: []*reports.Bars{{Values: slices.Repeat([]float64{1}, 1_000_000)}}}
+	c.Bars[0].Values[777_777] = 3
 	svg := render(t, c, "svg")
-	if len(svg) > 100<<10 || !bytes.Contains(svg, []byte("3.00×")) || !bytes.Contains(svg, []byte("#E69F00")) {
-		t.Errorf("got %d bytes, want a small file with an orange bar labelled 3.00×", len(svg))
+	if len(svg) > 100<<10 || !bytes.Contains(svg, []byte("3.00×")) {
+		t.Errorf("got %d bytes, want a small file with a bar labelled 3.00×", len(svg))
 	}
 }
 
@@ -107,15 +109,15 @@ type image struct {
 		Y      float64 `xml:"y,attr"`
 		Length float64 `xml:"textLength,attr"`
 		Text   string  `xml:",chardata"`
-	} `xml:"g>g>text"`
-	Values []string `xml:"g>rect>title"`
+	} `xml:"text"`
+	Values []string `xml:"rect>title"`
 }
 
 func inline(t *testing.T, c *reports.Chart, width int) (parsed image, size int) {
 	t.Helper()
 	svg, err := Inline(c, width)
 	if err == nil {
-		err = xml.Unmarshal(svg, &parsed)
+		err = xml.Unmarshal(regexp.MustCompile(`</?g\b[^>]*>`).ReplaceAll(svg, nil), &parsed)
 	}
 	if err != nil || !bytes.HasPrefix(svg, []byte("<svg ")) || regexp.MustCompile(`<style|<!| id=`).Match(svg) {
 		t.Fatalf("%s cannot be embedded: %v\n%s", c.Name, err, svg)
@@ -166,7 +168,7 @@ func TestLabelsOfEqualPointsDoNotCollide(t *testing.T) {
 }
 
 func TestPanelsShareTheirScale(t *testing.T) {
-	got, _ := inline(t, &reports.Chart{Panels: []*reports.Bars{{Values: []float64{800}}, {Values: []float64{3}}}}, 900)
+	got, _ := inline(t, &reports.Chart{Bars: []*reports.Bars{{Values: []float64{800}}, {Values: []float64{3}}}}, 900)
 	var heights []float64
 	for _, text := range got.Texts {
 		if text.Text == "800" {
@@ -213,5 +215,38 @@ func TestSaveUsesSafeDistinctNames(t *testing.T) {
 	files, _ := os.ReadDir(dir)
 	if err != nil || !slices.Equal(names, []string{"a-b", "A-b-2"}) || len(files) != 4 {
 		t.Errorf("got %q, %d files, %v", names, len(files), err)
+	}
+}
+
+// Uneven load has no colour of its own. Only the limit and the capacity decide.
+func TestColourMeansOverload(t *testing.T) {
+	values := make([]float64, 500)
+	for i := range values {
+		values[i] = 0.8 * float64(i%10) / 9
+	}
+	fills := func(c *reports.Chart) (counts [3]int) {
+		for i, fill := range []string{"#4FAE98", "#F2B632", "#B3261E"} {
+			counts[i] = bytes.Count(render(t, c, "svg"), []byte("fill:"+fill))
+		}
+		return counts
+	}
+	loads := &reports.Chart{Limit: 0.8, Loads: []*reports.Loads{{Values: values}}}
+	assert.Equal(t, fills(loads), [3]int{500, 0, 0})
+	copy(values, []float64{0.81, 1, 1.01})
+	assert.Equal(t, fills(loads), [3]int{497, 2, 1})
+	assert.Equal(t, fills(&reports.Chart{Bars: []*reports.Bars{{Values: values}}}), [3]int{})
+}
+
+func TestUnboundedMarkIsAboveTheScale(t *testing.T) {
+	marks := []reports.Mark{{Name: "grows", Point: reports.Point{Y: math.Inf(1)}}, {Name: "b", Point: reports.Point{Y: 5}}}
+	for _, marks := range [][]reports.Mark{marks, marks[:1]} {
+		got, _ := inline(t, &reports.Chart{Marks: marks, Y: reports.Axis{Log: true}}, 400)
+		highest := got.Texts[0]
+		for _, text := range got.Texts {
+			if text.Y < highest.Y {
+				highest = text
+			}
+		}
+		assert.Equal(t, highest.Text, "grows")
 	}
 }

@@ -106,8 +106,8 @@ func (c *canvas) heatMap(chart *reports.Chart) error {
 	p := newPlot(chart.X, chart.Y)
 	p.X.Min = -0.5
 	p.X.Max = float64(m.Columns) - 0.5
-	p.X.Tick.Marker = indexTicks(m.Columns)
-	downwards := indexTicks(m.Rows)
+	p.X.Tick.Marker = indexTicks(0, m.Columns)
+	downwards := indexTicks(0, m.Rows)
 	for i := range downwards {
 		downwards[i].Value *= -1
 	}

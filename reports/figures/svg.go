@@ -17,12 +17,28 @@ type svgCanvas struct {
 	*vgsvg.Canvas
 	widths  []vg.Length // one per text; 0 leaves the width to the viewer
 	regions bytes.Buffer
+	body    strings.Builder // what was drawn before the latest markup
 }
 
 func newSVGCanvas() *svgCanvas {
-	c := &svgCanvas{Canvas: vgsvg.New(1, 1)}
-	c.Translate(vg.Point{Y: 1})
+	c := new(svgCanvas)
+	c.restart()
 	return c
+}
+
+func (c *svgCanvas) restart() {
+	c.Canvas = vgsvg.New(1, 1)
+	c.Translate(vg.Point{Y: 1})
+}
+
+// markup inserts a tag after all that was drawn so far. Package vgsvg has no way to do that, so it starts afresh.
+func (c *svgCanvas) markup(tag string) {
+	var document strings.Builder
+	c.WriteTo(&document) // A strings.Builder cannot fail.
+	drawn := document.String()
+	c.body.WriteString(drawn[strings.Index(drawn, "<g "):strings.LastIndex(drawn, "</svg>")])
+	c.body.WriteString(tag)
+	c.restart()
 }
 
 // FillString fixes the width of long texts, so that the layout holds if the viewer lacks the font.
@@ -48,12 +64,9 @@ var inheritedStyle = strings.NewReplacer("\n\t"+`style="font-family:Liberation S
 
 // element returns the svg element. Screen readers announce the name.
 func (c *svgCanvas) element(width, height vg.Length, name string) []byte {
-	var document strings.Builder
-	c.WriteTo(&document) // A strings.Builder cannot fail.
+	c.markup("")
 	// Drawn text is escaped, so these patterns match only markup.
-	body := document.String()
-	body = body[strings.Index(body, "<g "):strings.LastIndex(body, "</svg>")]
-	texts := strings.Split(body, "<text ")
+	texts := strings.Split(c.body.String(), "<text ")
 	for i, width := range c.widths {
 		attributes, content, _ := strings.Cut(texts[i+1], ">")
 		if width > 0 {

@@ -22,12 +22,30 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// The colours come from Okabe and Ito's palette for colour-blind readers. They also differ in
-// lightness, for greyscale printing.
+// Green, amber, red and strong blue are reserved for the tones, and match html/page.css. The three levels also differ in
+// lightness, for colour-blind readers and greyscale printing.
 var (
-	blue       = color.NRGBA{0x56, 0xb4, 0xe9, 0xff}
-	orange     = color.NRGBA{0xe6, 0x9f, 0x00, 0xff}
-	vermillion = color.NRGBA{0xd5, 0x5e, 0x00, 0xff}
+	toneColours = map[reports.Tone]color.Color{
+		"":                  slate,
+		reports.Fine:        color.NRGBA{0x4f, 0xae, 0x98, 0xff},
+		reports.AtRisk:      color.NRGBA{0xf2, 0xb6, 0x32, 0xff},
+		reports.Overloaded:  red,
+		reports.Recommended: blue,
+	}
+	// toneInks have enough contrast for text.
+	toneInks = map[reports.Tone]color.Color{
+		"":                  ink,
+		reports.Fine:        color.NRGBA{0x11, 0x6a, 0x56, 0xff},
+		reports.AtRisk:      color.NRGBA{0x85, 0x56, 0x00, 0xff},
+		reports.Overloaded:  red,
+		reports.Recommended: blue,
+	}
+
+	red    = color.NRGBA{0xb3, 0x26, 0x1e, 0xff}
+	blue   = color.NRGBA{0x0b, 0x5c, 0xb8, 0xff}
+	slate  = color.NRGBA{0x66, 0x72, 0x80, 0xff}
+	silver = color.NRGBA{0xa9, 0xb4, 0xc0, 0xff} // bars without a capacity
+	purple = color.NRGBA{0x6f, 0x42, 0xa8, 0xff} // keys
 
 	ink   = color.NRGBA{0x1f, 0x23, 0x28, 0xff} // titles and reference lines
 	muted = color.NRGBA{0x57, 0x60, 0x6a, 0xff} // axes and labels; contrast 6:1 on white
@@ -49,12 +67,13 @@ func style(size vg.Length, ink color.Color, weight xfont.Weight) text.Style {
 }
 
 var (
-	titleStyle    = style(15, ink, xfont.WeightBold)
+	titleStyle    = style(16, ink, xfont.WeightBold)
 	subtitleStyle = style(12, muted, xfont.WeightNormal)
-	legendStyle   = style(11.5, ink, xfont.WeightNormal)
-	axisStyle     = style(11.5, muted, xfont.WeightNormal)
-	tickStyle     = style(11, muted, xfont.WeightNormal)
-	noteStyle     = style(11.5, ink, xfont.WeightBold)
+	legendStyle   = style(12, ink, xfont.WeightNormal)
+	axisStyle     = style(12, muted, xfont.WeightNormal)
+	tickStyle     = style(11.5, muted, xfont.WeightNormal)
+	noteStyle     = style(12.5, ink, xfont.WeightBold)
+	peakStyle     = style(19, ink, xfont.WeightBold)
 )
 
 // fit truncates s to the given width.
@@ -141,13 +160,13 @@ func drawable(face font.Face, r rune) bool {
 }
 
 var (
-	darkBlue    = color.NRGBA{0x00, 0x72, 0xb2, 0xff}
-	warningInk  = color.NRGBA{0xa8, 0x42, 0x00, 0xff} // vermillion with enough contrast for text
-	lineColours = []color.NRGBA{darkBlue, vermillion, {0x00, 0x9e, 0x73, 0xff}, {0xcc, 0x79, 0xa7, 0xff}, orange, blue}
+	lineColours = []color.NRGBA{slate, purple, {0xcc, 0x79, 0xa7, 0xff}, {0x8c, 0x6d, 0x54, 0xff}, ink, silver}
 	// Dashes keep overlapping lines visible.
-	lineDashes = [][]vg.Length{nil, {9, 3}, {4, 2}, {9, 3, 2, 3}, {14, 3}}
+	lineDashes      = [][]vg.Length{nil, {7, 2}, {2, 2}, {7, 2, 2, 2}, {14, 3}}
+	referenceDashes = [][]vg.Length{{5, 4}, {1.5, 3}}
 
 	referenceLine = draw.LineStyle{Color: ink, Width: 1.2, Dashes: []vg.Length{5, 4}}
+	capacityLine  = draw.LineStyle{Color: ink, Width: 1.4}
 	leaderLine    = draw.LineStyle{Color: muted, Width: 0.6}
 	gridLine      = draw.LineStyle{Color: grid, Width: 0.8}
 )
@@ -174,7 +193,7 @@ func newPlot(x, y reports.Axis) *plot.Plot {
 	return p
 }
 
-// A ticker labels gonum's ticks in the unit of an axis.
+// A ticker labels ticks in the unit of an axis.
 type ticker reports.Axis
 
 // Ticks implements plot.Ticker. The ticks are in ascending order.
@@ -186,7 +205,7 @@ func (t ticker) Ticks(low, high float64) []plot.Tick {
 			scale = seconds
 		}
 	}
-	ticks := plot.DefaultTicks{}.Ticks(low/scale, high/scale)
+	ticks := roundTicks(low/scale, high/scale)
 	if t.Log && high/low > 8 { // LogTicks can omit the lowest decade, so it gets one more.
 		ticks = slices.DeleteFunc(plot.LogTicks{}.Ticks(low/10, high), func(tick plot.Tick) bool {
 			return tick.IsMinor() && (high/low >= 1000 || !strings.ContainsAny(fmt.Sprintf("%e", tick.Value)[:1], "25"))
@@ -204,6 +223,22 @@ func (t ticker) Ticks(low, high float64) []plot.Tick {
 		ticks[i] = plot.Tick{Value: tick.Value * scale, Label: format(reports.Axis(t), tick.Value*scale)}
 	}
 	slices.SortFunc(ticks, func(a, b plot.Tick) int { return cmp.Compare(a.Value, b.Value) })
+	return ticks
+}
+
+// roundTicks returns up to nine multiples of 1, 2 or 5 times a power of ten. The default ticks of gonum/plot can be
+// as odd as 13, 33 and 53.
+func roundTicks(low, high float64) (ticks []plot.Tick) {
+	least := (high - low) / 8
+	step := math.Pow(10, math.Ceil(math.Log10(least)))
+	if step/5 >= least {
+		step /= 5
+	} else if step/2 >= least {
+		step /= 2
+	}
+	for i := range 9 {
+		ticks = append(ticks, plot.Tick{Value: (math.Ceil(low/step) + float64(i)) * step})
+	}
 	return ticks
 }
 
@@ -226,12 +261,12 @@ func spacedTicks(axis plot.Axis, length vg.Length, size func(label string) vg.Le
 	}
 }
 
-// indexTicks labels up to 25 of the positions 0 to n-1.
-func indexTicks(n int) (ticks plot.ConstantTicks) {
+// indexTicks labels up to 25 of the n positions that start at first.
+func indexTicks(first, n int) (ticks plot.ConstantTicks) {
 	if n > 25 {
-		return ticker{Unit: units.KindCount}.Ticks(0, float64(n))
+		return ticker{Unit: units.KindCount}.Ticks(float64(first), float64(first+n-1))
 	}
-	for i := range n {
+	for i := first; i < first+n; i++ {
 		ticks = append(ticks, plot.Tick{Value: float64(i), Label: strconv.Itoa(i)})
 	}
 	return ticks

@@ -24,7 +24,7 @@ func encode(t *testing.T, d *reports.Document) string {
 }
 
 func chart(title string) *reports.Chart {
-	return &reports.Chart{Name: title, Title: title, Bars: &reports.Bars{Values: []float64{1, 2}}}
+	return &reports.Chart{Name: title, Title: title, Bars: []*reports.Bars{{Values: []float64{1, 2}}}}
 }
 
 func TestEveryStringIsEscaped(t *testing.T) {

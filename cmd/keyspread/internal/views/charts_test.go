@@ -58,10 +58,10 @@ strategies: [key-hash, round-robin]
 		n := r.Partitions
 		wantChart(t, d, fmt.Sprint("load-", n), fmt.Sprintf("partition %d: %s, %s the even share",
 			r.Heaviest.Slot, units.Plural(r.Load[r.Heaviest.Slot].Records, "record"), units.FormatRatio(*r.Imbalance)))
-		point := fmt.Sprintf("%s: p99 latency %s at ", r.Label, units.FormatSeconds(*r.LatencyP99Seconds))
-		marks := wantChart(t, d, fmt.Sprint("latency-ordering-", n), point, "* key-hash",
+		point := fmt.Sprintf(": p99 latency %s at ", units.FormatSeconds(*r.LatencyP99Seconds))
+		marks := wantChart(t, d, fmt.Sprint("latency-ordering-", n), point,
 			"cannot keep up").Marks
-		if marks[0].Warning == "" || marks[1].Warning != "" || marks[0].X != 0 || marks[1].X == 0 {
+		if marks[0].Tone == "" || marks[1].Tone != "" || marks[0].X != 0 || marks[1].X == 0 {
 			t.Errorf("got %v, want a warning only for key-hash, and reordering only for round-robin", marks)
 		}
 		var peak int64

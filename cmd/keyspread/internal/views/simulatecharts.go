@@ -70,7 +70,7 @@ func (v simulation) loadChart(results []*scenario.Row) {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
 		}
-		c.Panels = append(c.Panels, bars)
+		c.Bars = append(c.Bars, bars)
 	}
 	v.AddChart(c)
 }
@@ -81,9 +81,10 @@ func (v simulation) latencyChart(results []*scenario.Row) {
 	for _, r := range results {
 		m := reports.Mark{Name: r.Label, Point: reports.Point{X: r.ReorderedShare, Y: value(r.Value(v.latency.Name))}}
 		if !r.KeepsUp() && !v.ofTenants {
-			m.Warning = "cannot keep up; latency depends on the run length"
+			m.Name += " (cannot keep up)"
+			m.Tone = reports.Overloaded
 		} else if slices.Contains(r.IncompleteLatencies, v.latency.Name) {
-			m.Warning = "latency is a lower bound"
+			m.Name += " (at least)"
 		}
 		if m.Y > 0 {
 			c.Marks = append(c.Marks, m)

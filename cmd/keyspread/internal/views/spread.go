@@ -453,12 +453,12 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 	}
 	return &reports.Chart{
 		Name: "spread-" + spreadName(r) + weightSuffix(r.By),
-		Title: fmt.Sprintf("Load on %s (%s): imbalance %s", units.Plural(r.Partitions, r.Unit), r.Client,
-			units.FormatRatio(*r.Imbalance)),
+		Title: fmt.Sprintf("The busiest of %s has %s the mean %s (%s)", units.Plural(r.Partitions, r.Unit),
+			units.FormatRatio(*r.Imbalance), loadName(r.By), r.Client),
 		Subtitle: join(". ", r.Input, spreadBasis([]*placement.Balance{r})),
 		X:        axis(r.Unit, units.KindCount),
 		Y:        axis(string(r.By), loadUnit(r.By)),
-		Bars:     bars,
+		Bars:     []*reports.Bars{bars},
 	}
 }
 
