@@ -59,8 +59,8 @@ strategies: [key-hash, round-robin]
 		wantChart(t, d, fmt.Sprint("load-", n), fmt.Sprintf("partition %d: %s, %s the even share",
 			r.Heaviest.Slot, units.Plural(r.Load[r.Heaviest.Slot].Records, "record"), units.FormatRatio(*r.Imbalance)))
 		point := fmt.Sprintf(": p99 latency %s at ", units.FormatSeconds(*r.LatencyP99Seconds))
-		marks := wantChart(t, d, fmt.Sprint("latency-ordering-", n), point,
-			"cannot keep up").Marks
+		marks := wantChart(t, d, fmt.Sprint("ordering-", n), point,
+			"hashing: overloaded").Marks
 		if marks[0].Tone == "" || marks[1].Tone != "" || marks[0].X != 0 || marks[1].X == 0 {
 			t.Errorf("got %v, want a warning only for key-hash, and reordering only for round-robin", marks)
 		}
@@ -72,7 +72,10 @@ strategies: [key-hash, round-robin]
 		}
 		lag := units.Plural(peak, "record")
 		if r.Strategy == "key-hash" { // The lag of the hot partition grows until the traffic ends.
-			wantChart(t, d, fmt.Sprint("lag-", n), "key-hash: "+lag+" at time 10 s")
+			points := wantChart(t, d, fmt.Sprint("lag-", n), "hashing: "+lag+" at time 10 s").Lines[0].Points
+			if last := points[len(points)-1]; last != (reports.Point{X: 10, Y: float64(peak)}) {
+				t.Errorf("the lag ends at %v, want its peak when the producers stop", last)
+			}
 		}
 	}
 }

@@ -68,10 +68,6 @@ type reviewView struct {
 
 func (v reviewView) exists() bool { return v.Plan.Demand.Partitions > 0 }
 
-var strategyNames = map[string]string{
-	"key-hash": "key hashing", "salted": "salting", "isolated": "isolation",
-}
-
 func rowLabel(r review.Row) string {
 	label := strategyNames[r.Strategy]
 	if r.Keys > 0 {
@@ -224,7 +220,7 @@ func (v reviewView) utilisationChart() *reports.Chart {
 func (v reviewView) strategies() *reports.Document {
 	all, n := Simulate(v.Simulation), v.Main.Partitions
 	s := &reports.Document{
-		Title: "Salting and isolation", Basis: all.Basis, Charts: charts(all, "lag-partitions", "load", "latency-ordering"),
+		Title: "Salting and isolation", Basis: all.Basis, Charts: charts(all, "lag", "load", "ordering"),
 	}
 	t := s.Table("")
 	var effects []string

@@ -1,11 +1,15 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/reports"
@@ -26,29 +30,71 @@ func (v simulation) charts() {
 	if len(v.Charts) > 0 {
 		return
 	}
-	const limit = 12
-	counts := groupBy(v.results, func(r *scenario.Row) int { return r.Partitions })
-	if len(counts) > limit || len(counts[0]) > limit {
-		v.Explain("Charts of single results cover only the first %d partition counts and strategies.", limit)
-	}
-	for _, results := range first(counts, limit) {
-		n := results[0].Partitions
-		start := len(v.Charts)
-		v.loadChart(results)
-		v.latencyChart(results)
-		v.lagChart(results)
-		for _, c := range v.Charts[start:] {
-			c.Name += fmt.Sprint("-", n)
+	for _, results := range groupBy(v.results, func(r *scenario.Row) int { return r.Partitions }) {
+		charts := []*reports.Chart{v.loadChart(results), v.orderingChart(results), v.lagChart(results)}
+		if v.ofTenants { // The other charts are about the noisy tenant, so that doing nothing would look best.
+			charts = []*reports.Chart{v.tenantChart(results)}
+		}
+		for _, c := range charts {
+			if n := results[0].Partitions; v.severalCounts {
+				c.Name += fmt.Sprint("-", n)
+				c.Title += ", on " + units.Plural(n, "partition")
+			}
+			v.AddChart(c)
+		}
+		if len(v.Charts) >= chartedCounts {
+			v.Explain("The charts end at %s.", units.Plural(results[0].Partitions, "partition"))
+			break
 		}
 	}
 }
 
-// title adds the partition count unless the subtitle has it.
-func (v simulation) title(s string, r *scenario.Row) string {
-	if v.severalCounts {
-		return s + ", " + units.Plural(r.Partitions, "partition")
+var strategyNames = map[string]string{
+	"key-hash": "hashing", "salted": "salting", "isolated": "isolation", "share-group": "share group",
+	"shared": "shared partitions", "dedicated": "dedicated partitions", "shuffle-shard": "shuffle sharding",
+}
+
+// strategyName names a strategy without its parameters.
+func strategyName(s strategy.Strategy) string {
+	if shared, ok := s.(*strategy.Shared); ok {
+		switch {
+		case shared.Quota != nil && shared.Fair:
+			return "quota and fair queuing"
+		case shared.Quota != nil:
+			return "quota"
+		case shared.Fair:
+			return "fair queuing"
+		}
 	}
-	return s
+	name := scenario.SpecOf(s).Name
+	return cmp.Or(strategyNames[name], name)
+}
+
+// plainLabel names a row in a chart. It has parameters only if nothing else tells it from another row.
+func plainLabel(r *scenario.Row, all []*scenario.Row) string {
+	plain := func(r *scenario.Row) string { return join(", ", strategyName(r.Parameters), string(r.Migration)) }
+	if slices.ContainsFunc(all, func(other *scenario.Row) bool { return other != r && plain(other) == plain(r) }) {
+		return r.Label
+	}
+	return plain(r)
+}
+
+// contrast states a metric for the first row, and for the row with the lowest value if that is another.
+func contrast(rows []*scenario.Row, subject, metric string) string {
+	m, _ := metrics.Lookup(metric)
+	with := func(r *scenario.Row) string {
+		return m.Unit.Format(value(r.Value(metric))) + " with " + plainLabel(r, rows)
+	}
+	lowest := rows[0]
+	for _, r := range rows {
+		if value(r.Value(metric)) < value(lowest.Value(metric)) && !slices.Contains(r.IncompleteLatencies, metric) {
+			lowest = r
+		}
+	}
+	if lowest == rows[0] {
+		return subject + " " + with(lowest)
+	}
+	return fmt.Sprintf("%s %s, and %s", subject, with(rows[0]), with(lowest))
 }
 
 // partitionAxis explains the numbers of the partitions if a strategy has a second topic.
@@ -61,51 +107,101 @@ func partitionAxis(results ...*scenario.Row) reports.Axis {
 	return axis("partition", units.KindCount)
 }
 
-func (v simulation) loadChart(results []*scenario.Row) {
-	c := v.chart("load", v.title("Load per partition", results[0]), partitionAxis(results...),
-		axis("records", units.KindCount))
+func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
+	title := contrast(results, "The imbalance is", "imbalance")
+	c := v.chart("load", title, partitionAxis(results...), axis("records", units.KindCount))
 	for _, r := range results {
-		bars := &reports.Bars{Name: r.Label}
+		bars := &reports.Bars{Name: plainLabel(r, results)}
 		for _, l := range r.Load {
 			bars.Values = append(bars.Values, float64(l.Records))
 			bars.Even = append(bars.Even, l.Even)
 		}
 		c.Bars = append(c.Bars, bars)
 	}
-	v.AddChart(c)
+	return c
 }
 
-func (v simulation) latencyChart(results []*scenario.Row) {
-	c := v.chart("latency-ordering", v.title("Latency against reordering", results[0]),
-		axis("reordered records", units.KindShare), logAxis(v.latency.Label, units.KindSeconds))
+// orderingChart has no data for a single row.
+func (v simulation) orderingChart(results []*scenario.Row) *reports.Chart {
+	c := newOrderingChart(contrast(results, "The p99 latency is", v.latency.Name), v.subtitle)
+	if len(results) == 1 {
+		return c
+	}
 	for _, r := range results {
-		m := reports.Mark{Name: r.Label, Point: reports.Point{X: r.ReorderedShare, Y: value(r.Value(v.latency.Name))}}
-		if !r.KeepsUp() && !v.ofTenants {
-			m.Name += " (cannot keep up)"
+		m := reports.Mark{Name: v.latencyLabel(r, results)}
+		m.X, m.Y = r.ReorderedShare, value(r.LatencyP99Seconds)
+		if !r.KeepsUp() {
+			m.Name += ": overloaded, still growing"
 			m.Tone = reports.Overloaded
-		} else if slices.Contains(r.IncompleteLatencies, v.latency.Name) {
-			m.Name += " (at least)"
 		}
 		if m.Y > 0 {
 			c.Marks = append(c.Marks, m)
 		} else {
-			c.Subtitle += " " + r.Label + " has no p99 latency."
+			c.Subtitle += " There is no p99 latency for " + plainLabel(r, results) + "."
 		}
 	}
-	if len(results) > 1 {
-		v.AddChart(c)
+	return c
+}
+
+func (v simulation) latencyLabel(r *scenario.Row, all []*scenario.Row) string {
+	if slices.Contains(r.IncompleteLatencies, v.latency.Name) {
+		return plainLabel(r, all) + " (at least)"
+	}
+	return plainLabel(r, all)
+}
+
+func (v simulation) tenantChart(results []*scenario.Row) *reports.Chart {
+	c := newTenantChart(contrast(results, "The other tenants wait", v.latency.Name), v.subtitle)
+	for _, r := range results {
+		addTenantLatency(c, v.latencyLabel(r, results), r.Result, "")
+	}
+	return c
+}
+
+func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
+	c := newLagChart(contrast(results, "The lag reaches", "lagMax"), v.subtitle)
+	for _, r := range results {
+		addLag(c, plainLabel(r, results), r.Result, "")
+	}
+	return c
+}
+
+// The review has the next three charts too.
+
+func newOrderingChart(title, subtitle string) *reports.Chart {
+	return &reports.Chart{
+		Name: "ordering", Title: title, Subtitle: subtitle,
+		X: axis("records processed out of order", units.KindShare), Y: logAxis("p99 latency", units.KindSeconds),
 	}
 }
 
-func (v simulation) lagChart(results []*scenario.Row) {
-	c := v.chart("lag", v.title("Lag of the worst partition", results[0]),
-		axis("time", units.KindSeconds), axis("records", units.KindCount))
-	for _, r := range results {
-		for _, p := range r.Series {
-			c.AddPoint(r.Label, p.Seconds, float64(p.LagMax))
+func newTenantChart(title, subtitle string) *reports.Chart {
+	x := logAxis("worst p99 latency of the other tenants", units.KindSeconds)
+	return &reports.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
+}
+
+func addTenantLatency(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) {
+	if x := value(r.TenantP99MaxSeconds); x > 0 {
+		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: x, High: x, Tone: tone})
+	} else {
+		c.Subtitle += " There is no p99 latency for " + name + "."
+	}
+}
+
+func newLagChart(title, subtitle string) *reports.Chart {
+	return &reports.Chart{
+		Name: "lag", Title: title, Subtitle: subtitle,
+		X: axis("time", units.KindSeconds), Y: axis("records, waiting on the worst partition", units.KindCount),
+	}
+}
+
+// addLag ends its line with the traffic. After that, lag falls only because the producers have stopped.
+func addLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) {
+	for _, p := range r.Series {
+		if p.Seconds <= r.DurationSeconds {
+			c.AddPoint(name, p.Seconds, float64(p.LagMax)).Tone = tone
 		}
 	}
-	v.AddChart(c)
 }
 
 // sweepCharts plots imbalance and reordering against one swept parameter, if it is numeric.
@@ -118,12 +214,12 @@ func (v simulation) sweepCharts(path string) {
 	imbalance := v.chart("sweep-"+name+"-imbalance", "Imbalance by "+name, x, axis("imbalance", units.KindRatio))
 	reordered := v.chart("sweep-"+name+"-reordered", "Reordering by "+name, x, axis("reordered records", units.KindShare))
 	for _, r := range v.results {
-		series, position := r.Strategy, math.NaN()
+		series, position := strategyName(r.Parameters), math.NaN()
 		for _, s := range r.Sweep {
 			if s.Path == path {
 				position, x.Unit = sweepValue(s.Value)
 			} else {
-				series += " " + lastField(s.Path) + "=" + s.Value
+				series += ", " + lastField(s.Path) + " " + s.Value
 			}
 		}
 		if v.severalCounts {

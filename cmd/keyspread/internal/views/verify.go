@@ -59,18 +59,14 @@ func Verify(v *verify.Report) *reports.Document {
 				d.Explain("%s: %s", m.Label, m.Help)
 			}
 		}
-		lag := &reports.Chart{
-			Name:     fmt.Sprintf("verify-lag-%d-%s-%d", i+1, c.Simulated.Strategy, c.Partitions),
-			Title:    "Lag of the worst partition: " + name(c),
-			Subtitle: fmt.Sprintf("%s, simulated Java clients and measured franz-go clients on %s", v.Scenario, broker),
-			X:        axis("time", units.KindSeconds), Y: axis("records", units.KindCount),
-		}
-		for _, p := range c.Measured.Series {
-			lag.AddPoint("measured", p.Seconds, float64(p.LagMax))
-		}
-		for _, p := range c.Simulated.Series {
-			lag.AddPoint("simulated", p.Seconds, float64(p.LagMax))
-		}
+		title := fmt.Sprintf("With %s, the lag reaches %s, against %s in the simulation",
+			strategyName(c.Simulated.Parameters), units.Plural(c.Measured.LagMax, "record"),
+			units.FormatCount(c.Simulated.LagMax))
+		lag := newLagChart(title, fmt.Sprintf("%s, %s. Simulated Java clients and measured franz-go clients on %s.",
+			v.Scenario, units.Plural(c.Partitions, "partition"), broker))
+		lag.Name = fmt.Sprintf("verify-lag-%d-%s-%d", i+1, c.Simulated.Strategy, c.Partitions)
+		addLag(lag, "measured", c.Measured.Result, "")
+		addLag(lag, "simulated", c.Simulated.Result, "")
 		d.AddChart(lag)
 	}
 	if measured == nil {
