@@ -127,3 +127,12 @@ func (d *Document) AddChart(c *Chart) {
 		d.Charts = append(d.Charts, c)
 	}
 }
+
+// AllCharts returns the charts of d and its sections, in order.
+func (d *Document) AllCharts() []*Chart {
+	all := slices.Clone(d.Charts)
+	for _, section := range d.Sections {
+		all = append(all, section.AllCharts()...)
+	}
+	return all
+}

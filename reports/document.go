@@ -30,7 +30,7 @@ type Document struct {
 	Command string
 	// Basis states whether the result is simulated or measured, and from which input.
 	Basis  string
-	Charts []*Chart
+	Charts []*Chart // the main one first
 	// Sections are the parts of a longer report.
 	Sections []*Document
 	// Verbose includes the details and the verbose tables and columns. Sections inherit it.
@@ -129,6 +129,11 @@ const (
 	GitHub   Format = "github"   // GitHub Actions annotations
 
 	Prometheus Format = "prometheus" // the text exposition format, as for the node exporter's textfile collector
+
+	// These hold one chart. Package figures writes them, and [Encode] does not.
+	SVG Format = "svg"
+	PNG Format = "png"
+	PDF Format = "pdf"
 )
 
 // CommonFormats returns the formats that every result supports.

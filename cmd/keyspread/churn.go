@@ -62,7 +62,7 @@ func defineChurn(r *runner) action {
 	bind(r, &o.scenario, nonEmpty, "scenario FILE", "save the change as a scenario for simulate").requires("lag")
 	r.inputFlags()
 	r.outputFlags(reports.Bench)
-	r.figuresFlag()
+	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		if err := o.validate(r); err != nil {

@@ -20,7 +20,6 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/redact"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
-	"github.com/keyspread/keyspread/reports/figures"
 	"github.com/keyspread/keyspread/reports/html"
 )
 
@@ -51,7 +50,8 @@ type runner struct {
 	group   string // help heading of the flags that are declared next
 
 	format                    reports.Format
-	output, figures           string
+	output, figures, chart    string
+	hasCharts                 bool
 	verbose, warnOnly, github bool
 
 	keys         []string              // the list in --key
@@ -195,9 +195,14 @@ func (r *runner) useExtension(path string, formats []reports.Format) error {
 	format := formatOf(path)
 	var impossible bool
 	switch extension {
-	case ".png", ".svg", ".pdf", ".jpg", ".jpeg", ".gif", ".webp", ".bmp", ".tif", ".tiff", ".eps":
-		if slices.ContainsFunc(r.options, func(o *option) bool { return o.names[0] == "figures" }) {
-			return fmt.Errorf("cannot write a %s file; for SVG and PNG charts, use --figures DIR instead", extension)
+	case ".png", ".svg", ".pdf":
+		if r.hasCharts && r.isSet("format") {
+			return fmt.Errorf("a %s file holds a chart; remove --format", extension)
+		}
+		impossible = !r.hasCharts
+	case ".jpg", ".jpeg", ".gif", ".webp", ".bmp", ".tif", ".tiff", ".eps":
+		if r.hasCharts {
+			return fmt.Errorf("cannot write a %s file; end the name in .png, .svg or .pdf", extension)
 		}
 		impossible = true
 	case ".xls", ".xlsx", ".ods", ".doc", ".docx", ".pptx", ".parquet", ".tsv", ".gz", ".zst", ".zip":
@@ -221,11 +226,8 @@ func formatOf(path string) reports.Format {
 	return map[string]reports.Format{
 		".txt": reports.Text, ".md": reports.Markdown, ".html": reports.HTML, ".htm": reports.HTML,
 		".csv": reports.CSV, ".json": reports.JSON, ".xml": reports.JUnit, ".prom": reports.Prometheus,
+		".png": reports.PNG, ".svg": reports.SVG, ".pdf": reports.PDF,
 	}[strings.ToLower(filepath.Ext(path))]
-}
-
-func (r *runner) figuresFlag() {
-	bind(r, &r.figures, nonEmpty, "figures DIR", "write charts to DIR as SVG and PNG")
 }
 
 func (r *runner) warnOnlyFlag() {
@@ -241,16 +243,12 @@ func (r *runner) emit(d *reports.Document) error {
 	d.Verbose = r.verbose
 	d.VerboseHint = "Use --verbose for details."
 	d.Findings = append(r.inputFindings(), d.Findings...)
-	if err := r.saveFigures(d); err != nil {
-		return err
-	}
-	encode := func(w io.Writer) error {
-		if r.format == reports.HTML {
-			return html.Encode(w, d)
+	if r.figures != "" {
+		if err := r.saveFigures(d, r.figures, reports.SVG, reports.PNG); err != nil {
+			return err
 		}
-		return reports.Encode(w, r.format, d)
 	}
-	if err := r.write(encode); err != nil {
+	if err := r.encode(d); err != nil {
 		return err
 	}
 	if r.format != reports.Text && r.format != reports.Markdown && r.format != reports.HTML {
@@ -291,8 +289,23 @@ func (r *runner) emit(d *reports.Document) error {
 	return exitError{errors.New(message), exitCheckFailed}
 }
 
+func (r *runner) encode(d *reports.Document) error {
+	if r.writesImage() {
+		return r.writeImage(d)
+	}
+	return r.write(func(w io.Writer) error {
+		if r.format == reports.HTML {
+			return html.Encode(w, d)
+		}
+		return reports.Encode(w, r.format, d)
+	})
+}
+
 // write calls encode with standard output, or with the --output file, which it replaces atomically.
 func (r *runner) write(encode func(io.Writer) error) error {
+	if r.writesImage() {
+		return usagef("this output is text, and not a chart; remove -o %s", r.output)
+	}
 	if r.output == "" || r.output == "-" {
 		return encode(r.cli.App.Writer)
 	}
@@ -307,54 +320,6 @@ func copyFrom(source io.Reader) func(io.Writer) error {
 }
 
 func (r *runner) print(text string) error { return r.write(copyFrom(strings.NewReader(text))) }
-
-// saveFigures draws the charts and links them relative to the output file.
-func (r *runner) saveFigures(d *reports.Document) error {
-	if r.figures == "" {
-		return nil
-	}
-	charts := d.Charts
-	for _, section := range d.Sections {
-		charts = append(charts, section.Charts...)
-	}
-	if d.Blockers() != nil {
-		r.note("drawing no figures, because the result is not reliable")
-		return nil
-	}
-	if len(charts) == 0 {
-		r.note("this result has no figures")
-		return nil
-	}
-	spinner := r.progress("drawing figures", 0)
-	names, err := figures.Save(r.figures, charts)
-	spinner.close()
-	if err != nil {
-		return err
-	}
-	for i, name := range names {
-		if charts[i].Link, err = relativePath(r.output, filepath.Join(r.figures, name+".svg")); err != nil {
-			return err
-		}
-	}
-	r.notef("wrote %s to %s as SVG and PNG", units.Plural(len(names), "figure"), r.figures)
-	if files, _ := os.ReadDir(r.figures); r.redact && len(files) > 2*len(names) {
-		r.notef("%s also has %s that may not be redacted; to remove them, delete the directory and run this again",
-			r.figures, units.Plural(len(files)-2*len(names), "older file"))
-	}
-	return nil
-}
-
-// relativePath returns the path by which a file refers to target, with forward slashes.
-func relativePath(file, target string) (string, error) {
-	dir, err := filepath.Abs(filepath.Dir(file))
-	if err == nil {
-		target, err = filepath.Abs(target)
-	}
-	if relative, err := filepath.Rel(dir, target); err == nil { // It fails across Windows drives.
-		target = relative
-	}
-	return filepath.ToSlash(target), err
-}
 
 // reportToGitHub writes annotations and appends the document to the job summary.
 func (r *runner) reportToGitHub(d *reports.Document) error {

@@ -34,7 +34,7 @@ func defineCompare(r *runner) action {
 	r.warnOnlyFlag()
 	r.outputFlags(reports.JUnit)
 	r.githubFlag()
-	r.figuresFlag()
+	r.chartFlags()
 	return func() (*reports.Document, error) {
 		if len(r.args) == 1 {
 			return showBenchmarks(r)

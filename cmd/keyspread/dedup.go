@@ -57,7 +57,7 @@ func defineDedupSize(r *runner) action {
 	bind(r, &benchmark, nonEmpty, "benchmark FILE", "results of storetest.Benchmark for your own store")
 	bind(r, &p.Partitions, partitionCount, "partitions,p N", "also size one store per partition")
 	r.outputFlags()
-	r.figuresFlag()
+	r.chartFlags()
 	return func() (*reports.Document, error) {
 		if !r.isSet("ttl", "redelivery") {
 			return nil, usagef("--ttl or --redelivery is required, for example --ttl 24h")
@@ -108,7 +108,7 @@ func defineDedupSimulate(r *runner) action {
 	bind(r, &s.ConsumerRate, positiveRate, "consumer-rate RATE",
 		"throughput of the consumer (default unlimited)").requires("outage")
 	r.outputFlags()
-	r.figuresFlag()
+	r.chartFlags()
 	return func() (*reports.Document, error) {
 		const maxRuns = 64
 		if n := len(keys) * len(tiers) * len(ttls) * len(policies); n > maxRuns {

@@ -31,8 +31,7 @@ var planCommand = command{
 	alias:   "review",
 	summary: "Compare the remedies for a topic, and recommend the smallest change",
 	help: inputHelp + `
-Without INPUT, plan assumes even load. The exit code is 3 if no plan fits, or if none is reliable.
--o FILE.html writes a review, FILE.json a plan to deploy. See "keyspread guide partition-count".
+Without it, load is even. -o x.html writes a review, x.json a plan. Exit code 3 means no plan.
 
 Examples:
   keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s -o review.html`,
@@ -82,7 +81,7 @@ func (o *planOptions) flags(r *runner) {
 	o.brokerFlags(r)
 	r.outputFlags()
 	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
-	r.figuresFlag()
+	r.chartFlags()
 	r.redactFlags()
 }
 

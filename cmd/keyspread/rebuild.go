@@ -21,7 +21,7 @@ func defineRebuild(r *runner) action {
 	r.boolFlag(&show, "show", "print the scenario file")
 	bindRepeated(r, &overrides, nonEmpty, "set PATH=VALUE", "override a field, such as cdc.retention=7y")
 	r.outputFlags()
-	r.figuresFlag()
+	r.chartFlags()
 	return func() (*reports.Document, error) {
 		if err := r.conflict("show", "set"); err != nil {
 			return nil, err

@@ -53,7 +53,7 @@ func defineScan(r *runner) action {
 	r.schemaFlags()
 	r.kafkaFlags()
 	r.outputFlags()
-	r.figuresFlag()
+	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		switch {

@@ -36,7 +36,7 @@ See "keyspread guide scenarios". The exit code is 3 if an assertion in the scena
 Examples:
   keyspread simulate example:airports -p 12 --rate 20000/s --consumer-rate 2500/s
   keyspread simulate --list
-  keyspread simulate bot-among-users --figures out
+  keyspread simulate bot-among-users --chart lag -o lag.png
   keyspread simulate bot-among-users --strategy salted --sweep salts=2,4,8`,
 	define: defineSimulate,
 }
@@ -76,7 +76,7 @@ func defineSimulate(r *runner) action {
 	r.boolFlag(&schema, "schema", "print the JSON schema of scenario files")
 	r.inputFlags()
 	r.outputFlags(reports.Bench)
-	r.figuresFlag()
+	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		switch {

@@ -90,7 +90,7 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 
 // repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
 func (o *planOptions) repeatCommand(r *runner) string {
-	without := []string{"output", "format", "figures", "verbose", "redact"}
+	without := []string{"output", "format", "figures", "chart", "verbose", "redact"}
 	if !isTopic(r.cli.Args().First()) {
 		return r.commandLine(without...)
 	}

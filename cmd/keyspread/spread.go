@@ -20,7 +20,7 @@ var spreadCommand = command{
 Examples:
   keyspread spread example:npm -p 12
   keyspread spread example:flights -p 6,12,24 --client java,librdkafka --by bytes
-  keyspread spread example:npm -p 1..1000 --figures out`,
+  keyspread spread example:npm -p 1..1000 -o imbalance.png`,
 	define: defineSpread,
 }
 
@@ -43,7 +43,7 @@ func defineSpread(r *runner) action {
 	brokers := r.spreadBrokerFlags()
 	r.inputFlags()
 	r.outputFlags(reports.Bench)
-	r.figuresFlag()
+	r.chartFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
 		if len(stated.Clients)*len(stated.Partitions) > maxResults {

@@ -24,7 +24,7 @@ See "keyspread guide verify".
 
 Examples:
   keyspread verify bot-among-users -b localhost:9092 --dry-run
-  keyspread verify quiet-baseline --set workload.duration=3s --figures out`,
+  keyspread verify quiet-baseline --set workload.duration=3s -o lag.png`,
 	define: defineVerify,
 }
 
@@ -40,7 +40,7 @@ func defineVerify(r *runner) action {
 	o.overrideFlags(r)
 	r.inputFlags()
 	r.outputFlags()
-	r.figuresFlag()
+	r.chartFlags()
 	return func() (*reports.Document, error) {
 		if dir := filepath.Dir(r.output); !isDirectory(dir) || isDirectory(r.output) { // Fail before a long run.
 			return nil, usagef("cannot write %s; name a file in an existing directory", r.output)

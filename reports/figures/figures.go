@@ -1,6 +1,6 @@
 // Package figures draws the charts of a document as SVG, PNG or PDF, with gonum/plot.
 //
-// Start with [Save], which writes files. [Render] returns one image. The same chart always produces the same bytes.
+// Start with [Save], which writes a file. [Render] returns one image. The same chart always produces the same bytes.
 package figures
 
 import (
@@ -10,8 +10,6 @@ import (
 	"image/color"
 	"io"
 	"math"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -55,9 +53,9 @@ func Inline(chart *reports.Chart, width int) ([]byte, error) {
 	return svg.element(vg.Length(width), height, name), nil
 }
 
-// Render draws a chart in the format "svg", "png" or "pdf". It fails in the same cases as [Inline].
-func Render(chart *reports.Chart, format string) ([]byte, error) {
-	if format == "svg" {
+// Render draws a chart as SVG, PNG or PDF. It fails in the same cases as [Inline].
+func Render(chart *reports.Chart, format reports.Format) ([]byte, error) {
+	if format == reports.SVG {
 		return Inline(chart, fileWidth)
 	}
 	// The other formats need the height in advance.
@@ -67,9 +65,9 @@ func Render(chart *reports.Chart, format string) ([]byte, error) {
 	}
 	var target vg.CanvasWriterTo
 	switch format {
-	case "png":
+	case reports.PNG:
 		target = vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(fileWidth, height), vgimg.UseDPI(dpi))}
-	case "pdf":
+	case reports.PDF:
 		target = outlinedPDF{vgpdf.New(fileWidth, height)}
 	default:
 		return nil, fmt.Errorf("unknown figure format %q; use svg, png or pdf", format)
@@ -82,7 +80,7 @@ func Render(chart *reports.Chart, format string) ([]byte, error) {
 	if _, err := target.WriteTo(&b); err != nil {
 		return nil, err
 	}
-	if format == "pdf" {
+	if format == reports.PDF {
 		return pdfDate.ReplaceAll(b.Bytes(), []byte("Date (D:20000101000000)")), nil
 	}
 	return b.Bytes(), nil
@@ -93,13 +91,23 @@ var (
 	unsafeName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 )
 
-// Save writes each chart to dir as SVG and PNG, and returns the file names without extensions.
-// It creates dir if necessary. Charts with the same name get a numeric suffix.
-func Save(dir string, charts []*reports.Chart) ([]string, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, fmt.Errorf("save figures: %w", err)
+// IsFormat reports whether [Render] supports a format.
+func IsFormat(f reports.Format) bool { return f == reports.SVG || f == reports.PNG || f == reports.PDF }
+
+// Save draws a chart as [Render] does, and replaces the file at path atomically.
+func Save(path string, chart *reports.Chart, format reports.Format) error {
+	image, err := Render(chart, format)
+	if err != nil {
+		return err
 	}
-	var names []string
+	return reports.WriteFile(path, func(w io.Writer) error {
+		_, err := w.Write(image)
+		return err
+	})
+}
+
+// Names returns a safe file name without an extension for each chart. Equal names get a numeric suffix.
+func Names(charts []*reports.Chart) (names []string) {
 	for _, chart := range charts {
 		base := strings.Trim(unsafeName.ReplaceAllString(chart.Name, "-"), "-.")
 		base = base[:min(len(base), 100)]
@@ -109,21 +117,8 @@ func Save(dir string, charts []*reports.Chart) ([]string, error) {
 			name = fmt.Sprintf("%s-%d", base, n)
 		}
 		names = append(names, name)
-		for _, format := range []string{"svg", "png"} {
-			image, err := Render(chart, format)
-			if err != nil {
-				return nil, err
-			}
-			err = reports.WriteFile(filepath.Join(dir, name+"."+format), func(w io.Writer) error {
-				_, err := w.Write(image)
-				return err
-			})
-			if err != nil {
-				return nil, err
-			}
-		}
 	}
-	return names, nil
+	return names
 }
 
 // A canvas is the free area of a figure. Titles, legends and plots take space from its top. It has no bottom.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -42,7 +41,7 @@ func charts(s string, x float64) []*reports.Chart {
 	return all
 }
 
-func render(t *testing.T, c *reports.Chart, format string) []byte {
+func render(t *testing.T, c *reports.Chart, format reports.Format) []byte {
 	t.Helper()
 	data, err := Render(c, format)
 	if err != nil {
@@ -68,7 +67,7 @@ func TestHostileNames(t *testing.T) {
 
 func TestDeterminism(t *testing.T) {
 	c := charts("2× 日本", 5)[1]
-	for format, magic := range map[string]string{"png": "\x89PNG", "pdf": "%PDF"} {
+	for format, magic := range map[reports.Format]string{"png": "\x89PNG", "pdf": "%PDF"} {
 		if data := render(t, c, format); !bytes.HasPrefix(data, []byte(magic)) || !bytes.Equal(data, render(t, c, format)) {
 			t.Errorf("%s output is invalid or changes between runs", format)
 		}
@@ -208,14 +207,8 @@ func TestHeatMapColours(t *testing.T) {
 	}
 }
 
-func TestSaveUsesSafeDistinctNames(t *testing.T) {
-	dir, two := t.TempDir(), charts("label", 1)[:2]
-	two[0].Name, two[1].Name = "../a/b", "A b"
-	names, err := Save(dir, two)
-	files, _ := os.ReadDir(dir)
-	if err != nil || !slices.Equal(names, []string{"a-b", "A-b-2"}) || len(files) != 4 {
-		t.Errorf("got %q, %d files, %v", names, len(files), err)
-	}
+func TestNamesAreSafeAndDistinct(t *testing.T) {
+	assert.DeepEqual(t, Names([]*reports.Chart{{Name: "../a/b"}, {Name: "A b"}}), []string{"a-b", "A-b-2"})
 }
 
 // Uneven load has no colour of its own. Only the limit and the capacity decide.
