@@ -31,6 +31,8 @@ type Runner struct {
 	MaxTimings int
 	// SkipVictims leaves out the simulations that identify the victims of noisy tenants.
 	SkipVictims bool
+	// SkipBaselines leaves them out too, but still tells the noisy tenants from the others in the latencies.
+	SkipBaselines bool
 
 	// Progress, if set, is called [Work].Steps times, possibly concurrently.
 	Progress func()
@@ -212,6 +214,7 @@ func (o Runner) runPass(ctx context.Context, stream *sharedStream, specs []trial
 	if o.SkipVictims {
 		stream.noisy = nil
 	}
+	stream.skipBaselines = o.SkipBaselines
 	trials, err := parallelMap(o.Workers, specs, func(spec trialSpec) (*trial, error) { return newTrial(spec, stream) })
 	if err != nil {
 		return nil, err
@@ -254,7 +257,7 @@ func (o Runner) Estimate(experiments ...*Experiment) (w Work) {
 	for _, b := range o.batches(experiments) {
 		e := b.specs[0]
 		trials := runs * len(b.specs)
-		if e.Traffic.HasTenants() && !o.SkipVictims {
+		if e.Traffic.HasTenants() && !o.SkipVictims && !o.SkipBaselines {
 			trials *= 1 + max(1, len(e.Victims.Of))
 		}
 		records := e.Traffic.Records() * float64(trials)

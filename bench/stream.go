@@ -22,6 +22,8 @@ type sharedStream struct {
 
 	tenants *strategy.TenantInfo // nil if the traffic has no tenants
 	noisy   []int32              // tenants whose effect on others is measured
+
+	skipBaselines bool // see Runner.SkipBaselines
 }
 
 // openStream starts the traffic of e, for trials with up to the given number of partitions.

@@ -90,8 +90,8 @@ func (c *tenantCollector) fillVictims(r *Result, shares []tenantShare) {
 	if len(c.baselines) > 0 {
 		r.Victims = new(0)
 	}
-	for _, baseline := range c.baselines {
-		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: c.stream.tenantName(int(baseline.excluded))})
+	for _, tenant := range c.stream.noisy {
+		r.NoisyTenants = append(r.NoisyTenants, NoisyTenant{Tenant: c.stream.tenantName(int(tenant))})
 	}
 	var worst float64
 	for i := range shares {

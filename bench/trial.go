@@ -47,7 +47,7 @@ func newTrial(spec trialSpec, stream *sharedStream) (*trial, error) {
 	if err := t.connect(); err != nil {
 		return nil, spec.fail(err)
 	}
-	if spec.excluded != noTenant {
+	if spec.excluded != noTenant || stream.skipBaselines {
 		return t, nil
 	}
 	for _, tenant := range stream.noisy {
