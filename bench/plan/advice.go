@@ -21,6 +21,8 @@ type Advice struct {
 	Routing *deploy.Plan `json:"-"`
 	// Findings are those of the traffic and of the first plan. If one is a blocker, no plan is feasible.
 	Findings []finding.Finding `json:"-"`
+	// Evidence is set only by [Review], and is nil with a blocker.
+	Evidence *Evidence `json:"-"`
 
 	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
 	Margin    *Margin         `json:"margin,omitempty"`       // nil if no count fits unchanged producers
@@ -36,6 +38,16 @@ type Advice struct {
 	IgnoresKeys        bool    `json:"ignoresKeys,omitempty"`        // the client does not partition by key
 }
 
+// Find returns the plan for a choice. It is empty if the choice does not apply to the topic.
+func (a *Advice) Find(c Choice) *Proposal {
+	for _, p := range a.Plans {
+		if p.Choice == c {
+			return p
+		}
+	}
+	return new(Proposal)
+}
+
 // AddFindings adds findings to a. A blocker withdraws every plan.
 func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Findings = finding.Merge(a.Findings, findings)
@@ -48,6 +60,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 		p.Obstacle = Blocked
 	}
 	a.Routing = nil
+	a.Evidence = nil
 	a.Brokers = nil
 	a.Skew = nil
 	a.Margin = nil
@@ -104,6 +117,8 @@ type Proposal struct {
 	// Utilisation is that of the busiest consumer in its worst window. With threads, it is that of the largest key on
 	// its one thread if that is higher.
 	Utilisation float64 `json:"utilisation"`
+	// Loads holds the same for every consumer, busiest first.
+	Loads []float64 `json:"-"`
 	// UtilisationLimit is what the plan was sized for. It exceeds Demand.Utilisation if nothing else keeps order, and
 	// for overflow, which lets a partition fill up before it acts.
 	UtilisationLimit float64 `json:"utilisationLimit"`

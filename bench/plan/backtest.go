@@ -53,9 +53,14 @@ func (p *Planner) backtest(ctx context.Context, whole *remedy) *Backtest {
 	if r.allocation == nil {
 		return nil
 	}
-	b := &Backtest{Partitions: r.partitions, Consumers: r.members(), Utilisation: p.after.utilisation(*r.allocation)}
+	return p.testLater(*r.allocation)
+}
+
+// testLater applies an allocation to the second half.
+func (p *Planner) testLater(a allocation) *Backtest {
+	b := &Backtest{Partitions: a.partitions, Consumers: a.members(), Utilisation: p.after.utilisation(a)}
 	full := p.after.withoutMargin()
-	b.Passed = full.fullness(*r.allocation) <= 1 || !p.measured && full.withinError(*r.allocation)
+	b.Passed = full.fullness(a) <= 1 || !p.measured && full.withinError(a)
 	return b
 }
 

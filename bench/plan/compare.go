@@ -61,14 +61,15 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 	}
 	hashed := p.unchanged(n)
 	salted, isolated := p.salted(hashed), p.isolated(hashed)
-	t := &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), 6)}
-	replay := p.measured && p.replays() && len(p.rows) <= maxReplayedRecords
-	if !replay {
-		var err error
-		if t, err = p.constantTraffic(p.worstWindow(hashed, salted, isolated), n); err != nil {
-			return nil, err
-		}
+	t, err := p.comparedTraffic(hashed, salted, isolated)
+	if err != nil {
+		return nil, err
 	}
+	if space := p.source.KeySpace; space != nil { // A scenario can then name the distribution.
+		t.Keys = nil
+		t.Users = traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
+	}
+	replay := t.Replays()
 	c := &Comparison{Experiment: p.experiment(hashed, t, p.demand.Seed), OneWindow: p.bursty && !replay}
 	c.Group.Assignor = assignor.Range
 	c.Utilisation = []float64{p.utilisation(hashed), p.utilisation(salted)}
@@ -91,6 +92,14 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 	return c, nil
 }
 
+// comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for the allocations.
+func (p *Planner) comparedTraffic(allocations ...allocation) (*traffic.Traffic, error) {
+	if p.measured && p.replays() && len(p.rows) <= maxReplayedRecords {
+		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), 6)}, nil
+	}
+	return p.constantTraffic(p.worstWindow(allocations...), allocations[0].partitions)
+}
+
 // constantTraffic returns the key rates of a window, for long enough to compare strategies on n partitions.
 func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 	keys, rate, err := p.keysOf(w)
@@ -108,12 +117,8 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 	if p.bursty && p.measured { // A longer run would exaggerate the backlog of a burst.
 		seconds = min(seconds, float64(p.width)/1e9)
 	}
-	t := &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: time.Duration(math.Round(seconds * 1e9))}
-	if space := p.source.KeySpace; space != nil {
-		t.Keys = nil
-		t.Users = traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
-	}
-	return t, nil
+	duration := time.Duration(math.Round(seconds * 1e9))
+	return &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: duration}, nil
 }
 
 // shareLike divides each key's records among its tenants in source, which has the same keys with other counts.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
@@ -296,16 +298,24 @@ func (t *estimate) partitionRates(a allocation) (rates [][]float64) {
 	return rates
 }
 
-// highestRate returns the highest rate of any owner. For a measured trace, it is exact and covers every window.
-func (t *estimate) highestRate(a allocation, o owners) (highest float64) {
+// highestRate returns the highest rate of any owner.
+func (t *estimate) highestRate(a allocation, o owners) float64 {
+	return slices.Max(t.highestRates(a, o))
+}
+
+// highestRates returns the highest rate of each owner. For a measured trace, it is exact and covers every window.
+func (t *estimate) highestRates(a allocation, o owners) []float64 {
+	highest := make([]float64, slices.Max(o)+1)
 	if !t.measured || t.bucket > 0 || a.overflow != nil && t.aggregated() {
 		for _, loads := range t.loads(a) {
-			highest = max(highest, slices.Max(ratesOf(o.sum(loads))))
+			for i, l := range o.sum(loads) {
+				highest[i] = max(highest[i], l.rate)
+			}
 		}
 		return highest
 	}
 	if a.overflow != nil {
-		return slices.Max(t.diverted(a).peaks(len(o), func(p int) int { return o[p] })) * t.scale
+		return floats.ScaleTo(highest, t.scale, t.diverted(a).peaks(len(highest), func(p int) int { return o[p] }))
 	}
 	now, partitionsOf := make([]float64, len(o)), a.router(t.digests)
 	known := make([][]int, t.keys)
@@ -316,11 +326,12 @@ func (t *estimate) highestRate(a allocation, o owners) (highest float64) {
 		partitions := known[key]
 		for _, p := range partitions {
 			now[o[p]] += amount / float64(len(partitions))
-			highest = max(highest, now[o[p]])
+			highest[o[p]] = max(highest[o[p]], now[o[p]])
 		}
 	}) {
 	}
-	return highest * t.scale
+	floats.Scale(t.scale, highest)
+	return highest
 }
 
 // written returns the highest rate of any partition, for a comparison with its write limit.

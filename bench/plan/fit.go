@@ -159,6 +159,49 @@ func (t *estimate) busiestKey(a allocation) (highest float64) {
 	return highest
 }
 
+// consumerLoads returns the utilisation of each consumer in its own worst window, busiest first. The assignor is the one
+// that gives the highest.
+func (f fitter) consumerLoads(a allocation) (worst []float64) {
+	largestKeys := f.largestKeyRates(a)
+	for _, o := range a.assignments() {
+		loads := f.highestRates(a, o)
+		for i := range loads {
+			loads[i] /= float64(a.threads)
+		}
+		for p, rate := range largestKeys {
+			loads[o[p]] = max(loads[o[p]], rate)
+		}
+		if worst == nil || slices.Max(loads) > slices.Max(worst) {
+			worst = loads
+		}
+	}
+	for i := range worst {
+		worst[i] /= f.demand.ConsumerRate
+	}
+	worst = slices.Repeat(worst, a.members()/a.consumers)
+	slices.Sort(worst)
+	slices.Reverse(worst)
+	return worst
+}
+
+// largestKeyRates is like busiestKey for each partition. It returns nil without threads, where keys are no limit.
+func (t *estimate) largestKeyRates(a allocation) []float64 {
+	if !a.hasThreads() {
+		return nil
+	}
+	if a.overflow != nil {
+		return t.highestRates(a, a.eachPartition())
+	}
+	rates, partitionsOf := make([]float64, a.partitions), a.router(t.digests)
+	for _, k := range t.top {
+		partitions := partitionsOf(k.key)
+		for _, p := range partitions {
+			rates[p] = max(rates[p], k.peak/float64(len(partitions)))
+		}
+	}
+	return rates
+}
+
 // largestKey returns the key that has the highest rate in any window, among those that have one partition.
 func (t *estimate) largestKey() (key int, rate float64) {
 	if len(t.top) > 0 {

@@ -2,7 +2,7 @@
 //
 // Start with [Advise]. The first of its plans is the recommendation, and can be used if it is feasible. It is not if
 // no plan meets the [Demand], or if the traffic has a blocker. Advice.Routing configures producers, and
-// [Advice.Apply] tests the plan against later traffic.
+// [Advice.Apply] tests the plan against later traffic. [Review] adds the evidence for a design review.
 //
 // The planner works in five steps:
 //
@@ -109,6 +109,15 @@ func needsRate(problem string, args ...any) error {
 // Invalid parameters yield a [*finding.FieldError]. So do the fields of the traffic that only a simulation applies:
 // Speed, Arrivals, and those of [traffic.Traffic.CheckUnshaped]. Traffic.Rate is the default rate in records.
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
+	return advise(ctx, t, topic, d, false)
+}
+
+// Review is like [Advise], and also sets Advice.Evidence. That takes up to nine more simulations.
+func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
+	return advise(ctx, t, topic, d, true)
+}
+
+func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand, review bool) (*Advice, error) {
 	assumed := t == nil
 	if assumed {
 		if d.Rate == 0 {
@@ -120,7 +129,7 @@ func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	if err != nil {
 		return nil, err
 	}
-	a, err := p.Advise(ctx)
+	a, err := p.advise(ctx, review)
 	if err != nil {
 		return nil, err
 	}
@@ -133,12 +142,20 @@ func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 
 // Advise is like the function [Advise], for the traffic and demand of p.
 func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
+	return p.advise(ctx, false)
+}
+
+func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	p.prepareBacktest()
 	remedies, err := p.remedies(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return p.advice(ctx, p.recommend(remedies), remedies)
+	a, err := p.advice(ctx, p.recommend(remedies), remedies)
+	if err == nil && review && !finding.Blocked(a.Findings) {
+		a.Evidence, err = p.evidence(ctx, a, remedies)
+	}
+	return a, err
 }
 
 // A Planner holds the estimated rate of every key, for several questions about the same traffic.

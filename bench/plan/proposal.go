@@ -97,7 +97,8 @@ func (p *Planner) proposal(ctx context.Context, r *remedy) (_ *Proposal, err err
 	if written := p.written(a) / d.writeRate(); written > 0 {
 		out.WriteUtilisation = &written
 	}
-	out.Utilisation = p.utilisation(a)
+	out.Loads = p.consumerLoads(a)
+	out.Utilisation = out.Loads[0]
 	out.UtilisationLimit = r.limits.demand.Utilisation
 	if a.overflow != nil {
 		out.UtilisationLimit = min(1, overflowTolerance*d.Utilisation)

@@ -242,9 +242,12 @@ func (p *Planner) worseAssignor(a allocation) assignor.Assignor {
 	return assignor.Range
 }
 
+// quickRunner simulates each strategy once.
+var quickRunner = bench.Runner{SkipBaselines: true, MaxTimings: 1}
+
 func (p *Planner) run(ctx context.Context, a allocation, e *bench.Experiment) (*bench.Result, error) {
 	e.Kafka = p.safePoll(a).kafka()
-	results, err := bench.Runner{SkipVictims: true, MaxTimings: 1}.Run(ctx, e)
+	results, err := quickRunner.Run(ctx, e)
 	if err != nil {
 		return nil, err
 	}

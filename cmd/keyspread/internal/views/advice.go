@@ -252,7 +252,7 @@ func (v planView) saving() string {
 // refusal explains why the first plan is not feasible, and names the ways out.
 func (v planView) refusal() []string {
 	p, d := v.best, v.Demand
-	if o := v.find(plan.Overflow); p.Obstacle == plan.KeyTooLarge && v.Demand.AllowReorder && v.Demand.Choice == "" &&
+	if o := v.Find(plan.Overflow); p.Obstacle == plan.KeyTooLarge && v.Demand.AllowReorder && v.Demand.Choice == "" &&
 		o.Obstacle != plan.KeysMustStay {
 		p = o // Order was waived, so the obstacle is whatever stops the key from being split.
 	}
@@ -281,7 +281,7 @@ func (v planView) refusal() []string {
 	default:
 		lines = []string{fmt.Sprintf("No plan meets your limits at %s%s.", v.designRate(), v.forRecovery()), v.reason(p)}
 	}
-	if d.To > 0 && p.Obstacle != plan.NeedsPartitions && v.find(plan.Partitions).Obstacle == plan.NeedsPartitions {
+	if d.To > 0 && p.Obstacle != plan.NeedsPartitions && v.Find(plan.Partitions).Obstacle == plan.NeedsPartitions {
 		lines = append(lines, v.otherCount())
 	}
 	return append(lines, v.wayOut()...)

@@ -88,21 +88,11 @@ func (v planView) checks() []reports.Check {
 	return []reports.Check{{Subject: v.Topic, Rule: PlanRule, Status: reports.Failed, Message: v.refusal()[0]}}
 }
 
-// find returns the plan for a choice, or an empty one.
-func (v planView) find(c plan.Choice) *plan.Proposal {
-	for _, p := range v.Plans {
-		if p.Choice == c {
-			return p
-		}
-	}
-	return new(plan.Proposal)
-}
-
 // remedies returns the table of all plans, from the least to the most change.
 func (v planView) remedies() *reports.Table {
 	t := new(reports.Table)
 	for _, choice := range plan.Choices(v.Demand.Partitions == 0) {
-		p := v.find(choice)
+		p := v.Find(choice)
 		if p.Choice == "" {
 			continue
 		}
@@ -212,7 +202,7 @@ func (v planView) addAlternatives(d *reports.Document) {
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
 		d.Note("N × T means N consumers with T threads each. Threads assume a handler that mostly waits.")
 	}
-	if salted := v.find(plan.Salted); v.best.Choice == plan.Overflow && salted.Feasible {
+	if salted := v.Find(plan.Salted); v.best.Choice == plan.Overflow && salted.Feasible {
 		d.Note("Unlike salting, overflow also handles keys that become hot later. For a fixed list, add --choice salted.")
 	}
 	if v.best.Choice != plan.Partitions && v.best.Threads < 2 {

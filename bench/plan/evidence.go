@@ -1,0 +1,200 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// Evidence holds what a design review shows besides the plans. Wherever it covers a plan, it has that plan's numbers.
+type Evidence struct {
+	// Hashing is the baseline: today's topic and group or, for a new topic, the size for plain hashing.
+	Hashing *Proposal
+	// These treat the hot keys. Each is the plan of its remedy. Where salting or isolation has none, it is applied to
+	// the baseline's topic. All are nil if no key is hot, and each if it is impossible.
+	Salting, Isolation, Overflow *Proposal
+
+	Keys     []HotKey  // the largest, in order; only those that are hot
+	Timeline *Timeline // nil unless the traffic covers several windows
+
+	// Counts holds the utilisation of plain hashing with one consumer per partition, for every count from FirstCount.
+	Counts     []float64
+	FirstCount int
+	Resizes    []Resize // in ascending order; nil for a new topic
+
+	// Before and After send the same records through the baseline, with Kafka's default settings, and through the first
+	// plan. After is nil if that is infeasible. The records are the trace if Replayed, and else its worst window.
+	Before, After *bench.Result
+	Replayed      bool
+	Tenants       []TenantRun // the same records on the baseline's topic; nil with fewer than two tenants
+}
+
+// A Resize is the share of the keys that move if today's topic grows, with unchanged producers.
+type Resize struct {
+	Partitions     int
+	KeysMovedShare float64
+}
+
+// A TenantRun is the result of a strategy that protects the other tenants from the busiest.
+type TenantRun struct {
+	Strategy strategy.Strategy
+	*bench.Result
+}
+
+// shownKeys is the highest length of Evidence.Keys.
+const shownKeys = 6
+
+// evidence needs the remedies behind an advice that is not blocked.
+func (p *Planner) evidence(ctx context.Context, a *Advice, remedies []*remedy) (e *Evidence, err error) {
+	sized := map[Choice]*allocation{}
+	for _, r := range remedies {
+		sized[r.choice] = r.allocation
+	}
+	baseline := p.unchanged(cmp.Or(p.demand.Partitions, p.evenCount()))
+	e = new(Evidence)
+	if a.Today == nil && sized[Partitions] != nil {
+		baseline = *sized[Partitions]
+		e.Hashing = a.Find(Partitions)
+	} else if e.Hashing, err = p.treatment(ctx, Unchanged, baseline, (*Planner).untreated); err != nil {
+		return nil, err
+	}
+	hot := p.top[:min(shownKeys, p.keysAbove(hotFraction*p.demand.partitionLimit()))]
+	for _, k := range hot {
+		e.Keys = append(e.Keys, p.hotKey(k.key, k.peak, nil))
+	}
+	if len(hot) > 0 {
+		if err := p.addTreatments(ctx, e, a, baseline); err != nil {
+			return nil, err
+		}
+	}
+	e.Timeline = p.timeline(hot)
+	p.addCounts(ctx, e, a)
+	p.addResizes(e, a)
+
+	var planned *allocation
+	if best := a.Plans[0]; best.Feasible {
+		planned = sized[best.Choice]
+	}
+	return e, cmp.Or(p.addRuns(ctx, e, baseline, planned), ctx.Err())
+}
+
+func (p *Planner) addTreatments(ctx context.Context, e *Evidence, a *Advice, baseline allocation) (err error) {
+	if overflow := a.Find(Overflow); overflow.Consumers > 0 {
+		e.Overflow = overflow
+	}
+	if salted := a.Find(Salted); salted.Consumers > 0 {
+		e.Salting = salted
+	} else if baseline.partitions > 1 {
+		if e.Salting, err = p.treatment(ctx, Salted, baseline, (*Planner).salted); err != nil {
+			return err
+		}
+	}
+	if pinned := a.Find(Pinned); pinned.Reserved > 0 {
+		e.Isolation = pinned
+	} else if baseline.partitions > 1 {
+		e.Isolation, err = p.treatment(ctx, Pinned, baseline, (*Planner).isolated)
+	}
+	return err
+}
+
+func (*Planner) untreated(hashed allocation) allocation { return hashed }
+
+// treatment describes a routing that keeps the size of the baseline, whether or not that fits. It is never feasible.
+func (p *Planner) treatment(
+	ctx context.Context, c Choice, baseline allocation, treat func(*Planner, allocation) allocation,
+) (_ *Proposal, err error) {
+	r := &remedy{choice: c, allocation: new(treat(p, baseline)), limits: p.fitter, obstacle: NotSelected}
+	if r.simulated, err = p.simulate(ctx, *r.allocation, p.demand.Seed); err != nil {
+		return nil, err
+	}
+	if p.before != nil {
+		r.backtest = p.testLater(treat(p.before, baseline))
+	}
+	return p.proposal(ctx, r)
+}
+
+// maxCountWork limits the rows or keys that are placed for all of Evidence.Counts together.
+const maxCountWork = 500_000_000
+
+// addCounts covers today's count and those that the advice names. Below half the count for even load, none comes close.
+func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
+	d := p.demand
+	fitting := p.evenCount()
+	if a.Margin != nil {
+		fitting = a.Margin.Smallest.Partitions
+	}
+	first := max(1, d.Partitions, min(d.throughputBound(), fitting)/2)
+	last := max(2*fitting, min(4*fitting, 48), a.Find(Partitions).Partitions*5/4)
+	last = min(last, d.MaxPartitions)
+
+	work := p.keys
+	if p.measured {
+		work = len(p.rows)
+	}
+	if most := max(24, maxCountWork/work); last-first > most {
+		first = max(first, fitting-most/2)
+		last = min(last, first+most)
+	}
+	e.FirstCount = first
+	for n := first; n <= last && ctx.Err() == nil; n++ {
+		e.Counts = append(e.Counts, p.utilisation(keyHash(n)))
+		delete(p.steadyByCount, n) // Thousands of counts would take much memory.
+	}
+}
+
+func (p *Planner) addResizes(e *Evidence, a *Advice) {
+	n := p.demand.Partitions
+	if n == 0 || a.IgnoresKeys {
+		return
+	}
+	counts := []int{n + 1, n + (n+1)/2, 2 * n, min(3*n, 2*MaxPartitions)}
+	if grown := a.Find(Partitions); grown.Consumers > 0 && grown.Partitions > n {
+		counts = append(counts, grown.Partitions)
+	}
+	slices.Sort(counts)
+	for _, to := range slices.Compact(counts) {
+		moved, _ := p.churn(keyHash(to))
+		e.Resizes = append(e.Resizes, Resize{to, *moved})
+	}
+}
+
+// addRuns simulates the baseline, the strategies for tenants, and the plan unless that is nil.
+func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
+	t, err := p.comparedTraffic(baseline)
+	if err != nil {
+		return err
+	}
+	e.Replayed = t.Replays()
+	before := p.experiment(baseline, t, p.demand.Seed)
+	forTenants, err := bench.TenantStrategies(before)
+	if err != nil {
+		return err
+	}
+	before.Strategies = append(before.Strategies, forTenants...)
+	results, err := quickRunner.Run(ctx, before)
+	if err != nil {
+		return err
+	}
+	e.Before = results[0]
+	for i, s := range forTenants {
+		e.Tenants = append(e.Tenants, TenantRun{s, results[1+i]})
+	}
+	if planned != nil {
+		e.After, err = p.runOn(ctx, *planned, t)
+	}
+	return err
+}
+
+// runOn simulates a plan with the given traffic. As in the plan's own figures, the router has time to settle.
+func (p *Planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (*bench.Result, error) {
+	if a.overflow != nil && !t.Replays() {
+		a = hastened(a, t.Duration/30)
+	}
+	e := p.experiment(a, t, p.demand.Seed)
+	e.Warmup = min(a.settling(), t.Length()/10)
+	return p.run(ctx, a, e)
+}

@@ -1,0 +1,88 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+)
+
+// A Timeline is the traffic as the planner sees it: averaged over a sliding window, and scaled to the planned rate.
+// Each rate is the highest of the windows that end in one step, so no peak is lost.
+type Timeline struct {
+	Start         time.Time
+	Steps         []TimeStep // at most 240
+	HotKeysChange bool
+}
+
+// A TimeStep holds rates per second, in the unit Demand.By.
+type TimeStep struct {
+	Seconds float64 // since Timeline.Start
+	Total   float64
+	Keys    []float64 // for each of Evidence.Keys
+}
+
+const timelineSteps = 240
+
+// timeline returns nil if the traffic is too short to show a change.
+func (p *Planner) timeline(keys []topKey) *Timeline {
+	if !p.timed() || p.covered() < 2*p.width {
+		return nil
+	}
+	start, length := p.rows[0].Time, p.length()
+	if length/2 > p.covered() { // A stray timestamp would squeeze all others into one step.
+		start, length = p.rows[len(p.rows)/100].Time, p.covered()
+	}
+	step := p.wholeSteps(length/timelineSteps + 1)
+	steps := make([]TimeStep, (length-1)/step+1)
+	for i := range steps {
+		steps[i] = TimeStep{Seconds: float64(int64(i)*step) / 1e9, Keys: make([]float64, len(keys))}
+	}
+
+	amounts := p.keyAmounts()
+	for w, rows := range p.slide(amounts.change) {
+		i := min(max(0, (rows[0].Time-start)/step), int64(len(steps)-1))
+		s := &steps[i]
+		s.Total = max(s.Total, w.amount*p.scale)
+		for j, k := range keys {
+			s.Keys[j] = max(s.Keys[j], amounts.of(k.key)*p.scale)
+		}
+	}
+	// A step without a record has no window. Its rate is 0 only if the latest record is a whole window ago.
+	latest := 0.0
+	steps = slices.DeleteFunc(steps, func(s TimeStep) bool {
+		if s.Total > 0 {
+			latest = s.Seconds
+		}
+		return s.Total == 0 && s.Seconds-latest < float64(p.width)/1e9
+	})
+	// The first windows are not full yet, and would look like rising traffic.
+	for len(steps) > 1 && steps[1].Seconds < float64(p.width)/1e9 {
+		steps = steps[1:]
+	}
+	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: len(p.surges) > 0}
+}
+
+// windowAmounts tracks the amount of every key in a sliding window.
+type windowAmounts struct {
+	*estimate
+	byKey                  []float64
+	steadyNow, steadyTotal float64 // of all steady keys, in the window and in the whole sample
+}
+
+func (t *estimate) keyAmounts() *windowAmounts {
+	return &windowAmounts{estimate: t, byKey: make([]float64, t.keys), steadyTotal: floats.Sum(ratesOf(t.steady))}
+}
+
+func (w *windowAmounts) change(key int, amount float64) {
+	if key == otherKeys || w.steady[key].rate > 0 {
+		w.steadyNow += amount
+	} else {
+		w.byKey[key] += amount
+	}
+}
+
+// of gives a steady key its share of the steady traffic, as the plans do.
+func (w *windowAmounts) of(key int) float64 {
+	return w.byKey[key] + w.steadyNow*w.steady[key].rate/max(1, w.steadyTotal)
+}
