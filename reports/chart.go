@@ -121,8 +121,11 @@ func (c *Chart) AddPoint(name string, x, y float64) *Line {
 	return &c.Lines[i]
 }
 
-// AddChart appends c unless it has no data.
+// AddChart appends c unless it is nil or has no data.
 func (d *Document) AddChart(c *Chart) {
+	if c == nil {
+		return
+	}
 	if len(c.Lines)+len(c.Marks)+len(c.Loads)+len(c.Bars)+len(c.Dots) > 0 || c.HeatMap != nil {
 		d.Charts = append(d.Charts, c)
 	}

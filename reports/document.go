@@ -14,7 +14,9 @@ import (
 // A Document is the presentation of one result. Every field is optional.
 type Document struct {
 	// Title is the heading in Markdown and in combined reports.
-	Title string
+	Title    string
+	Decision *Decision
+	WhatIf   *WhatIf // precedes the tables
 	// Summary gives the answer in one to three sentences.
 	Summary []string
 	Tables  []*Table
@@ -33,6 +35,8 @@ type Document struct {
 	Charts []*Chart // the main one first
 	// Sections are the parts of a longer report.
 	Sections []*Document
+	// Collapsed makes Markdown output show only the title of a section until the reader opens it.
+	Collapsed bool
 	// Verbose includes the details and the verbose tables and columns. Sections inherit it.
 	Verbose bool
 	// VerboseHint ends text output that leaves something out. It says how to get the rest.

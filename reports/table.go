@@ -19,6 +19,8 @@ type Table struct {
 	Verbose bool
 	// Plain makes text output omit the header and the alignment, for use in pipelines.
 	Plain bool
+	// Whole makes HTML output keep all columns together, however wide they are.
+	Whole bool
 }
 
 // A Row has at most one cell for each column.
@@ -33,7 +35,13 @@ type Cell struct {
 	// Value is a string, bool, int64, float64, [Interval] or [Key]. It is nil if the value is unknown.
 	Value any
 	// Unit selects the formatting of a number.
-	Unit    units.Kind
+	Unit units.Kind
+
+	// Only HTML output uses these.
+	Tone    Tone     // Recommended marks the whole row
+	Gloss   string   // explains the value, on a second line
+	Rescale *Rescale // nil if the value does not depend on the rates
+
 	verbose bool
 }
 
@@ -107,20 +115,25 @@ type Column struct {
 }
 
 // SplitColumns returns the visible columns of rows, split as in text output into parts that fit a page.
-// Each part repeats the columns that identify a row.
-func SplitColumns(rows []Row, verbose bool) (parts [][]Column) {
+// Each part repeats the columns that identify a row. A [Table.Whole] table has one part.
+func (t *Table) SplitColumns(rows []Row, verbose bool) (parts [][]Column) {
 	// Unlike a terminal, a page can break a long key.
 	columns := columnsOf(rows, verbose, func(s string) string { return longWord.ReplaceAllString(EscapeText(s), "$0 ") })
 	if len(columns) == 0 {
 		return nil
 	}
-	splitColumns(columns, func(columns []column) {
+	add := func(columns []column) {
 		var part []Column
 		for _, c := range columns {
 			part = append(part, Column{c.name, c.numeric})
 		}
 		parts = append(parts, part)
-	})
+	}
+	if t.Whole {
+		add(columns)
+	} else {
+		splitColumns(columns, add)
+	}
 	return parts
 }
 

@@ -23,3 +23,8 @@ func ToneOf(utilisation, limit float64) Tone {
 	}
 	return Fine
 }
+
+// Label returns the tone in words, with a capital letter.
+func (t Tone) Label() string {
+	return map[Tone]string{Fine: "Fine", AtRisk: "At risk", Overloaded: "Overloaded", Recommended: "Recommended"}[t]
+}

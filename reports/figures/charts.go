@@ -187,7 +187,7 @@ func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark)
 			side, row := vg.Length(1-n%2*2), vg.Length((n/2+1)/2*(n/2%2*2-1))
 			left := min(max(x+side*(gap+width/2)-width/2, f.Min.X), f.Max.X-width)
 			at := vg.Point{X: left, Y: y + row*rowHeight}
-			box := rectangle(left, at.Y-7, left+width, at.Y+7)
+			box := rectangle(left-3, at.Y-7, left+width+3, at.Y+7)
 			if box.Min.Y < f.Min.Y || box.Max.Y > f.Max.Y ||
 				slices.ContainsFunc(taken, func(r vg.Rectangle) bool { return overlap(r, box) }) {
 				continue

@@ -7,15 +7,20 @@ import (
 	"github.com/keyspread/keyspread/reports/figures"
 )
 
-// The widths of a chart in CSS pixels, for the column of page.css and for a phone.
-const wide, narrow = 840, 368
+// The widths of a chart in CSS pixels, for the column of page.css, for half of it, and for a phone.
+const full, half, narrow = 918, 450, 366
 
 type figure struct {
 	Name, Title  string
 	Wide, Narrow template.HTML
 }
 
-func newFigures(charts []*reports.Chart) (list []figure, err error) {
+// newFigures draws the charts of a section. Below the top level, they stand in pairs.
+func newFigures(charts []*reports.Chart, level int) (list []figure, err error) {
+	wide := full
+	if level > 1 {
+		wide = half
+	}
 	for _, chart := range charts {
 		f := figure{Name: chart.Name, Title: chart.Title}
 		if f.Wide, err = draw(chart, wide); err != nil {

@@ -9,10 +9,13 @@ import (
 	"crypto/sha256"
 	_ "embed"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"html/template"
 	"io"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
@@ -26,13 +29,15 @@ var (
 	style string
 	//go:embed page.js
 	script string
+	//go:embed whatif.js
+	whatIfScript string
 )
 
 // Encode writes d as an HTML page. The details are collapsed unless d is verbose. Of a streamed
 // table, the page shows the first 1,000 rows and the number of all rows.
 // Encode returns an error if a chart cannot be drawn, or if a row source or w fails.
 func Encode(w io.Writer, d *reports.Document) error {
-	funcs := template.FuncMap{"text": reports.EscapeText, "commandParts": commandParts}
+	funcs := template.FuncMap{"text": reports.EscapeText, "commandParts": commandParts, "input": newInput}
 	page, err := template.New("page").Funcs(funcs).Parse(markup)
 	if err != nil {
 		return err
@@ -42,7 +47,7 @@ func Encode(w io.Writer, d *reports.Document) error {
 		return err
 	}
 	// A browser normalises line endings before it checks the hash.
-	js := strings.ReplaceAll(script, "\r", "")
+	js := strings.ReplaceAll(script+whatIfScript, "\r", "")
 	hash := sha256.Sum256([]byte(js))
 	b := bufio.NewWriter(w)
 	err = page.Execute(b, map[string]any{
@@ -67,7 +72,7 @@ type section struct {
 func newSection(d *reports.Page, id string, level int, verbose bool) (*section, error) {
 	s := &section{Page: d, ID: id, Heading: cmp.Or(d.Title, "Result"), Level: level, Open: verbose}
 	for _, f := range d.Checks {
-		if f.Status == reports.Failed {
+		if f.Status == reports.Failed && d.Decision == nil {
 			s.Failures = append(s.Failures, f)
 		}
 	}
@@ -77,7 +82,7 @@ func newSection(d *reports.Page, id string, level int, verbose bool) (*section, 
 		}
 	}
 	var err error
-	if s.Figures, err = newFigures(d.Charts); err != nil {
+	if s.Figures, err = newFigures(d.Charts, level); err != nil {
 		return nil, err
 	}
 	for i, part := range d.Sections {
@@ -93,6 +98,19 @@ func newSection(d *reports.Page, id string, level int, verbose bool) (*section, 
 // commandParts splits a command before each flag and drops its dashes, so that lines break between flags.
 func commandParts(command string) []string { return strings.Split(reports.EscapeText(command), " --") }
 
+// An input is a control as the template needs it.
+type input struct {
+	reports.Control
+	Shown, Step string
+}
+
+// newInput rounds the value. An arrow key changes its second digit.
+func newInput(c reports.Control) input {
+	decimal := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
+	step := math.Pow10(int(math.Floor(math.Log10(c.Value))) - 1)
+	return input{c, decimal(units.Round(c.Value, 5)), decimal(step)}
+}
+
 type table struct {
 	Title   string
 	Omitted string // says which rows are missing
@@ -101,9 +119,11 @@ type table struct {
 }
 
 type cell struct {
-	Text    string
-	Numeric bool
-	Value   string // the unrounded number by which the cell sorts, if it has one
+	Text, Gloss string
+	Tone        reports.Tone
+	Rescale     string // JSON, or empty
+	Numeric     bool
+	Value       string // the unrounded number by which the cell sorts, if it has one
 }
 
 // maxStreamedRows keeps the page usable if a stream has millions of rows.
@@ -122,7 +142,7 @@ func (s *section) addTable(t *reports.Table) error {
 	if err != nil {
 		return err
 	}
-	brief, all := reports.SplitColumns(rows, s.Open), reports.SplitColumns(rows, true)
+	brief, all := t.SplitColumns(rows, s.Open), t.SplitColumns(rows, true)
 	if t.Verbose {
 		s.MoreTables = append(s.MoreTables, newTables(t.Title, rows, all)...)
 		return nil
@@ -161,6 +181,15 @@ func newCell(row reports.Row, column reports.Column) cell {
 		source = row[i]
 	}
 	c := cell{Text: source.String(), Numeric: column.Numeric}
+	if source.Value == nil {
+		return c
+	}
+	c.Gloss = source.Gloss
+	c.Tone = source.Tone
+	if source.Rescale != nil {
+		text, _ := json.Marshal(source.Rescale) // It fails only for a load that is not finite, which cannot be rescaled.
+		c.Rescale = string(text)
+	}
 	switch v := source.Value.(type) {
 	case int64, float64:
 		c.Value = fmt.Sprint(v)

@@ -30,14 +30,17 @@ func chart(title string) *reports.Chart {
 func TestEveryStringIsEscaped(t *testing.T) {
 	const s = "</script><img src=x onerror='a'>\"\x1b\u202e\xff"
 	section := reports.Document{
-		Title: s, Summary: []string{s, s, s}, Notes: []string{s}, Details: []string{s},
+		Decision: &reports.Decision{Status: reports.Fine, Problem: s, Action: s, Cost: s, Caution: s, Risk: s},
+		WhatIf:   &reports.WhatIf{Rate: reports.Control{Label: s, Value: 1, Unit: s}, Throughput: reports.Control{Value: 1}},
+		Title:    s, Summary: []string{s, s, s}, Notes: []string{s}, Details: []string{s},
 		Procedure: reports.Procedure{Steps: []reports.Step{{Text: s, Command: s, Properties: []string{s}}}, Undo: s},
 		Findings:  []reports.Finding{{Text: s}}, Command: s, Basis: s,
 		Checks: []reports.Check{{Subject: s, Rule: s, Message: s, Status: reports.Failed}},
 		Charts: []*reports.Chart{chart(s)},
 	}
-	section.Table(s).Add(reports.Cell{Column: s, Value: reports.Key(s)})
+	section.Table(s).Add(reports.Cell{Column: s, Value: reports.Key(s), Gloss: s})
 	d := section
+	d.Decision = nil // It would hide the failed check.
 	d.Sections = []*reports.Document{&section, &section}
 	page := encode(t, &d)
 	for _, raw := range []string{"</script", "<img", "\x1b", "\u202e", "\xff", "\ufffd", "ZgotmplZ"} {

@@ -1,0 +1,48 @@
+package reports
+
+// A Decision opens a page for people who approve a change. HTML and Markdown output show it in place of failed checks.
+type Decision struct {
+	Status Tone // Fine, AtRisk or Overloaded
+	// Each of these is a few sentences at most.
+	Problem, Action, Cost string
+	// Caution is a doubt that could change the answer, and Risk one that remains if it holds. Both may be empty.
+	Caution, Risk string
+}
+
+// A WhatIf gives an HTML page two controls, which rescale its [Loads] and the cells that have a [Rescale].
+type WhatIf struct {
+	Rate, Throughput Control
+	// These are the highest utilisations that fit, of a consumer and of a partition's write throughput.
+	Limit, WriteLimit float64
+}
+
+// A Control is a positive number that the reader can change.
+type Control struct {
+	Label string
+	Value float64
+	Unit  string // follows the number, as in "/s" or " MB/s"
+}
+
+// A Rescale says how a cell follows the controls of a [WhatIf].
+type Rescale struct {
+	Shows Figure `json:"shows"`
+	// Consumer is a utilisation that is proportional to the rate divided by the throughput. Write is one that is
+	// proportional to the rate alone, or 0.
+	Consumer float64 `json:"consumer,omitempty"`
+	Write    float64 `json:"write,omitempty"`
+	// Caveat is a part of a verdict that holds at any rate, such as "reorders".
+	Caveat string `json:"caveat,omitempty"`
+	// Unconfirmed says that only a new run can show that a verdict is "fits".
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+}
+
+// A Figure is the content of a cell that depends on the rates.
+type Figure string
+
+// The figures.
+const (
+	Utilisation Figure = "utilisation"
+	Verdict     Figure = "verdict"
+	HighestRate Figure = "rate"    // at which a consumer or a partition is full
+	NeedsRun    Figure = "new-run" // cannot be calculated for other rates
+)

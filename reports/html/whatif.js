@@ -1,0 +1,127 @@
+// The controls rescale loads that the page already has. With fixed routing, a consumer's utilisation is proportional to
+// the rate and inversely proportional to its throughput. Everything else is marked as needing a new run.
+function addWhatIf(form) {
+  const [rate, throughput] = all("input", form);
+  const limit = Number(form.dataset.limit);
+  const writeLimit = Number(form.dataset.writeLimit);
+  const cells = all("[data-rescale]");
+  const charts = all("figure svg:has(.bars)");
+  const originals = [...cells, ...charts].map(element => ({ element, copy: element.cloneNode(true) }));
+
+  const needsRun = "needs a new run";
+  const labels = { "fine": "within the limit", "at-risk": "above the limit", "overloaded": "overloaded" };
+  const verdicts = { "fine": "fits", "at-risk": "above limit", "overloaded": "overloaded" };
+  const rounding = 1e-9;
+  const toneOf = (x, highest = limit) => x > 1 + rounding ? "overloaded" : x > highest + rounding ? "at-risk" : "fine";
+  const percent = new Intl.NumberFormat("en", { style: "percent", minimumFractionDigits: 1 }).format;
+  const inUnit = (x, digits) => x.toLocaleString("en", { maximumSignificantDigits: digits }) + rate.dataset.unit;
+  const colour = name => getComputedStyle(form).getPropertyValue("--" + name);
+  // An input shows a rounded value, so the exact one applies until the reader changes it.
+  const factorOf = input => input.value === input.defaultValue ? 1 : input.valueAsNumber / input.dataset.exact;
+
+  function verdictOf({ consumer, write, caveat, unconfirmed }) {
+    let tone = toneOf(consumer);
+    let text = verdicts[tone];
+    if (toneOf(write, writeLimit) !== "fine" && write > consumer) {
+      tone = toneOf(write, writeLimit);
+      text = "write limit";
+    }
+    if (tone === "fine" && unconfirmed) return { text: needsRun };
+    if (tone === "fine" && caveat) return { text: `fits, but ${caveat}`, tone: "" };
+    return { text, tone };
+  }
+
+  function figureOf(load) {
+    switch (load.shows) {
+      case "utilisation":
+        return { text: percent(load.consumer), value: load.consumer, tone: toneOf(load.consumer) };
+      case "verdict":
+        return verdictOf(load);
+      case "rate": {
+        const value = rate.dataset.exact * factorOf(rate) / Math.max(load.consumer, load.write);
+        return { text: inUnit(value, 3), value, tone: "" };
+      }
+    }
+    return { text: needsRun };
+  }
+
+  function rescaleCell(cell, factor) {
+    const load = { consumer: 0, write: 0, ...JSON.parse(cell.dataset.rescale) };
+    load.consumer *= factor;
+    load.write *= factorOf(rate);
+    const { text, value = NaN, tone = "stale" } = figureOf(load);
+    cell.textContent = text;
+    Object.assign(cell.dataset, { value, tone });
+  }
+
+  function relabel(group, text, fill) {
+    const [first, ...others] = all("text", group);
+    others.forEach(line => line.remove());
+    first.textContent = text;
+    first.removeAttribute("textLength");
+    first.style.fill = fill;
+  }
+
+  // The scale zooms so that the highest bar and the line at 100% stay within the plot.
+  function rescaleChart(svg, factor, title) {
+    const panels = all(".bars", svg).map(group => {
+      const proportional = group.dataset.proportional === "true";
+      const values = group.dataset.values.split(" ").map(Number);
+      return { group, proportional, values, peak: Math.max(...values), growth: proportional ? factor : 0 };
+    });
+    const zoom = Math.max(1, ...panels.map(p => p.peak)) / Math.max(1, ...panels.map(p => p.peak * p.growth));
+    panels.forEach(({ group, proportional, values, peak, growth }, i) => {
+      const scale = growth * zoom;
+      all("path", group).forEach((bar, j) => {
+        bar.setAttribute("transform", `translate(0 ${group.dataset.zero * (1 - scale)}) scale(1 ${scale})`);
+        bar.style.fill = colour(toneOf(values[j] * growth));
+      });
+      const heading = all(".peak", svg)[i];
+      const tone = toneOf(peak * growth);
+      if (heading && proportional) relabel(heading, `${percent(peak * growth)}, ${labels[tone]}`, colour(tone + "-ink"));
+      if (heading && !proportional) relabel(heading, needsRun, colour("muted"));
+    });
+    all(".rule", svg).forEach(rule => rule.setAttribute("transform", `translate(0 ${rule.dataset.height * (1 - zoom)})`));
+    all(".ticks, .value", svg).forEach(outdated => outdated.remove());
+    relabel(svg.querySelector(".title"), title, colour("text"));
+    svg.ariaLabel = title;
+  }
+
+  function restore() {
+    showValue(null);
+    for (const { element, copy } of originals) {
+      element.getAttributeNames().forEach(name => element.removeAttribute(name));
+      [...copy.attributes].forEach(attribute => element.setAttributeNodeNS(attribute.cloneNode()));
+      element.replaceChildren(...copy.cloneNode(true).childNodes);
+    }
+  }
+
+  function update() {
+    const factor = factorOf(rate) / factorOf(throughput);
+    const valid = factorOf(rate) > 0 && factor > 0 && isFinite(factor);
+    const changed = valid && (factorOf(rate) !== 1 || factorOf(throughput) !== 1);
+    const output = form.querySelector("output");
+    restore();
+    document.body.classList.toggle("rescaled", changed);
+    output.textContent = valid ? "" : "Enter two numbers above 0. The page shows the reviewed rates.";
+    if (!changed) return;
+
+    const title = `What if: ${inUnit(rate.valueAsNumber, 6)}, throughput ${inUnit(throughput.valueAsNumber, 6)}`;
+    cells.forEach(cell => rescaleCell(cell, factor));
+    charts.forEach(svg => rescaleChart(svg, factor, title));
+    const fitting = cells
+      .filter(cell => JSON.parse(cell.dataset.rescale).shows === "verdict" && cell.dataset.tone === "fine")
+      .map(cell => cell.parentNode.cells[0].firstChild.textContent);
+    output.textContent = fitting.length ? `These fit at the sizes below: ${fitting.join(", ")}.` :
+      "At the sizes below, no remedy is known to meet all requirements.";
+  }
+
+  form.addEventListener("input", update);
+  addButton(form.querySelector(".inputs"), "Reset", () => {
+    [rate, throughput].forEach(input => input.value = input.defaultValue);
+    update();
+  });
+  form.hidden = false;
+}
+
+all(".what-if").forEach(addWhatIf);
