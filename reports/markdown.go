@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"html"
 	"io"
 	"net/url"
 	"regexp"
@@ -21,19 +22,24 @@ func encodeMarkdown(w io.Writer, d *Document) error {
 		m.lines("", page.Summary...)
 		page.Summary = nil
 	}
-	if len(d.Sections) > 0 {
-		return m.document(page, "# ")
-	}
 	return m.document(page, "## ")
 }
 
 func (m *markdownWriter) document(d *Page, heading string) error {
-	m.lines(heading, d.Title)
-	if len(d.Sections) > 0 {
-		m.lines("- ", d.Summary...)
+	if d.Collapsed {
+		m.block("<details><summary>" + html.EscapeString(EscapeText(d.Title)) + "</summary>")
+		defer m.block("</details>")
 	} else {
-		m.lines("", d.Summary...)
+		m.lines(heading, d.Title)
 	}
+	if x := d.Decision; x != nil {
+		m.lines("**"+x.Status.Label()+".** ", x.Problem)
+		m.lines("**Caution:** ", x.Caution)
+		m.lines("**What to do:** ", x.Action)
+		m.lines("**What it costs:** ", x.Cost)
+		m.lines("**Risk:** ", x.Risk)
+	}
+	m.lines("", d.Summary...)
 	for _, t := range d.Tables {
 		if t.visible(m.verbose) {
 			m.lines("#"+heading, t.Title)

@@ -30,7 +30,6 @@ type Advice struct {
 	Brokers   *cluster.Report `json:"brokers,omitempty"`      // nil without a cluster or a feasible plan
 	Window    *Window         `json:"window,omitempty"`       // nil without times
 	Skew      []Skew          `json:"skew,omitempty"`         // only without keys
-	Counts    []Count         `json:"counts"`                 // key hashing at some counts from the lower bound upwards
 
 	AssumedKeys        bool    `json:"assumedKeys,omitempty"`        // there was no traffic, so load is even
 	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`       // of the load; assumed to spread evenly
@@ -85,6 +84,13 @@ func withoutMoot(findings []finding.Finding) []finding.Finding {
 	return slices.DeleteFunc(findings, func(f finding.Finding) bool {
 		return f.Severity < finding.Blocker && slices.Contains(moot, f.Code)
 	})
+}
+
+// A Baseline is the load with unchanged producers at one partition count.
+type Baseline struct {
+	Partitions  int     `json:"partitions"`
+	Consumers   int     `json:"consumers"`   // Demand.Consumers, but at most one per partition
+	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
 }
 
 // A Need is the lower bound: the capacity required if load were perfectly even.
@@ -213,14 +219,6 @@ type Fit struct {
 	Utilisation float64 `json:"utilisation"`
 	// Risk is the probability that a limit is exceeded if other keys become as hot, or else in another sample.
 	Risk float64 `json:"risk"`
-}
-
-// A Count compares the imbalance of key hashing at one partition count with the highest imbalance
-// that keeps every partition within its limit.
-type Count struct {
-	Partitions int     `json:"partitions"`
-	Imbalance  float64 `json:"imbalance"`
-	Allowed    float64 `json:"allowed"`
 }
 
 // A Window is the busiest period of a trace.

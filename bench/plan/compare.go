@@ -17,19 +17,6 @@ import (
 	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// A Baseline is the load with unchanged producers at one partition count.
-type Baseline struct {
-	Partitions  int     `json:"partitions"`
-	Consumers   int     `json:"consumers"`   // Demand.Consumers, but at most one per partition
-	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
-}
-
-// Unchanged returns the load if all keys are hashed to n partitions, where 1 ≤ n ≤ 8000.
-func (p *Planner) Unchanged(n int) Baseline {
-	a := p.unchanged(n)
-	return Baseline{Partitions: n, Consumers: a.consumers, Utilisation: p.utilisation(a)}
-}
-
 func (p *Planner) unchanged(n int) allocation {
 	return withGroup(n, min(n, cmp.Or(p.demand.Consumers, n)))
 }

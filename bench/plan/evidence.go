@@ -15,7 +15,8 @@ type Evidence struct {
 	// Hashing is the baseline: today's topic and group or, for a new topic, the size for plain hashing.
 	Hashing *Proposal
 	// These treat the hot keys. Each is the plan of its remedy. Where salting or isolation has none, it is applied to
-	// the baseline's topic. All are nil if no key is hot, and each if it is impossible.
+	// the baseline's topic or, if that is too small for even load, to that of overflow. All are nil if no key is hot,
+	// and each if it is impossible.
 	Salting, Isolation, Overflow *Proposal
 
 	Keys     []HotKey  // the largest, in order; only those that are hot
@@ -85,6 +86,9 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, remedies []*remedy) (
 func (p *Planner) addTreatments(ctx context.Context, e *Evidence, a *Advice, baseline allocation) (err error) {
 	if overflow := a.Find(Overflow); overflow.Consumers > 0 {
 		e.Overflow = overflow
+		if p.exceedsCapacity(baseline) { // No routing could help on it.
+			baseline = keyHash(overflow.Partitions)
+		}
 	}
 	if salted := a.Find(Salted); salted.Consumers > 0 {
 		e.Salting = salted
@@ -191,10 +195,13 @@ func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation,
 
 // runOn simulates a plan with the given traffic. As in the plan's own figures, the router has time to settle.
 func (p *Planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (*bench.Result, error) {
-	if a.overflow != nil && !t.Replays() {
-		a = hastened(a, t.Duration/30)
+	if t.Replays() {
+		return p.simulate(ctx, a, p.demand.Seed)
+	}
+	if a.overflow != nil {
+		a = hastened(a, t.Duration/6)
 	}
 	e := p.experiment(a, t, p.demand.Seed)
-	e.Warmup = min(a.settling(), t.Length()/10)
+	e.Warmup = min(a.settling(), t.Duration/2)
 	return p.run(ctx, a, e)
 }

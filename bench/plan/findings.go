@@ -174,7 +174,7 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 
 	// Sampling noise looks like skew, and could be the only reason to change the partition count.
 	const minPerPartition = 1000 // independent records
-	sampled, _ := finding.Find(list, finding.SampledRecords)
+	sampled, isSample := finding.Find(list, finding.SampledRecords)
 	weight, effectiveWeight := sampled.Count, sampled.Total
 	needed := minPerPartition * int64(n) * effectiveWeight
 	if effectiveWeight > 1 && n != p.demand.Partitions && total < needed {
@@ -183,6 +183,9 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 			small.Total = size
 		}
 		list = append(list, small)
+	}
+	if isSample && p.by == placement.Bytes {
+		list = append(list, finding.Finding{Code: finding.SampledBytes, Severity: finding.Blocker})
 	}
 	return list
 }

@@ -140,11 +140,6 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return a, err
 }
 
-// Advise is like the function [Advise], for the traffic and demand of p.
-func (p *Planner) Advise(ctx context.Context) (*Advice, error) {
-	return p.advise(ctx, false)
-}
-
 func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	p.prepareBacktest()
 	remedies, err := p.remedies(ctx)

@@ -31,7 +31,6 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 		}
 	}
 	p.describeTraffic(a)
-	a.Counts = p.keyHashCounts(a.Plans[0].Partitions)
 	if best.obstacle == "" {
 		a.Routing = p.deployable(*best.allocation)
 		a.Brokers = p.brokers(*best.allocation)
@@ -46,7 +45,8 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 func (p *Planner) describeTraffic(a *Advice) {
 	d, busiest := p.demand, p.windows[0]
 	if d.Partitions > 0 {
-		a.Today = new(p.Unchanged(d.Partitions))
+		today := p.unchanged(d.Partitions)
+		a.Today = &Baseline{Partitions: d.Partitions, Consumers: today.consumers, Utilisation: p.utilisation(today)}
 	}
 	if p.timed() {
 		a.Window = &Window{
@@ -278,16 +278,6 @@ func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 		}
 	}
 	return new(keysMoved / max(1, keys)), new(recordsMoved / max(1, records))
-}
-
-// keyHashCounts evaluates unchanged producers from the lower bound to twice the planned count.
-func (p *Planner) keyHashCounts(planned int) []Count {
-	d, list := p.demand, []Count{}
-	for n := range sizes(d.throughputBound(), min(max(4, 2*planned), d.MaxPartitions), 12) {
-		a, mean := keyHash(n), p.peakRate()/float64(n)
-		list = append(list, Count{n, p.highestRate(a, a.eachPartition()) / mean, d.partitionLimit() / mean})
-	}
-	return list
 }
 
 // deployable returns the configuration for producers.

@@ -147,18 +147,16 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 		unkeyed := &views.Unplanned{Topic: o.name, Groups: o.measuredGroups(r), Unkeyed: &o.demand}
 		return show(r, views.Lag, unkeyed), nil
 	}
-	if r.format == reports.HTML || r.format == reports.Markdown {
-		if o.input != nil {
-			return nil, o.writeReview(r)
-		}
-		r.note("writing only the plan; a full review needs an INPUT with keys")
+	advise := plan.Advise
+	if r.writesReview() || r.writesImage() || r.figures != "" {
+		advise = plan.Review
 	}
 	spinner := r.progress("planning", 0)
-	defer spinner.close()
-	advice, err := plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
+	advice, err := advise(r.ctx, o.traffic, o.topic, o.demand)
 	if err == nil && o.requireTable(r, advice) {
-		advice, err = plan.Advise(r.ctx, o.traffic, o.topic, o.demand)
+		advice, err = advise(r.ctx, o.traffic, o.topic, o.demand)
 	}
+	spinner.close()
 	if err != nil {
 		return nil, demandError(r, err)
 	}
@@ -168,6 +166,9 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 	file, err := o.publish(r, advice)
 	if err != nil {
 		return nil, err
+	}
+	if r.writesReview() {
+		return nil, o.writeReview(r, file)
 	}
 	d := show(r, views.Plan, file)
 	if file.Active == nil || r.format != reports.JSON || r.output == "" || r.output == "-" {

@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,11 +16,11 @@ import (
 	"gotest.tools/v3/assert"
 	is "gotest.tools/v3/assert/cmp"
 
-	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/review"
+	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
+	"github.com/keyspread/keyspread/reports/figures"
 )
 
 // jsonResult runs a command in dir and decodes its JSON output.
@@ -43,32 +45,38 @@ func assertSameJSON(t *testing.T, name string, got, want any) {
 	}
 }
 
-// reviewOf returns the analyses behind the page that plan writes. It runs in this process.
-func reviewOf(t *testing.T, format string, args ...any) (result *review.Review) {
+// reviewOf returns the plan behind the page that the command writes. It runs in this process.
+func reviewOf(t *testing.T, format string, args ...any) (file *views.PlanFile) {
 	t.Helper()
 	define := func(r *runner) action {
 		var o planOptions
 		o.flags(r)
-		return func() (_ *reports.Document, err error) {
-			if err = o.read(r); err == nil {
-				result, err = o.review(r)
-			}
+		return func() (*reports.Document, error) {
+			assert.NilError(t, o.read(r))
+			advice, err := plan.Review(r.ctx, o.traffic, o.topic, o.demand)
+			assert.NilError(t, err)
+			file, err = o.publish(r, advice)
 			return nil, err
 		}
 	}
-	root := command{name: "keyspread", subcommands: []command{{name: "plan", args: "INPUT", define: define}}}
+	root := command{name: "keyspread", subcommands: []command{{name: "plan", args: "[INPUT]", define: define}}}
 	var stderr strings.Builder
 	code := root.run(t.Context(), strings.Fields("plan "+fmt.Sprintf(format, args...)), nil, io.Discard, &stderr)
 	assert.Equal(t, code, exitOK, &stderr)
-	return result
+	return file
+}
+
+func assertClose(t *testing.T, name string, got, want float64) {
+	t.Helper()
+	assert.Check(t, math.Abs(got-want) <= 1e-9*want, "%s is %g, want %g", name, got, want)
 }
 
 func TestReviewEqualsSingleCommands(t *testing.T) {
-	for name, c := range map[string]struct{ setup, input, rates, limits, by string }{
+	for name, c := range map[string]struct{ setup, input, rates, by string }{
 		"key counts":   {input: "example:airports", rates: "--rate 2000/s --consumer-rate 250/s"},
 		"distribution": {input: "zipf:1.1,keys=5000", rates: "--rate 2000/s --processing-time 2ms --consumers 16"},
 		"bytes":        {input: "example:flights --tenant -", rates: "--rate 1MB/s --consumer-rate 90kB/s", by: "--by bytes"},
-		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s --consumers 2", limits: "--allow-reorder"},
+		"live topic":   {input: "kafka://demo/orders", rates: "--consumer-rate 40/s --consumers 2 --allow-reorder"},
 		"integer keys": {
 			setup: "(echo key,count; seq -f %g,500 300) > ids.csv", input: "DIR/ids.csv --key-encoding int64 -c librdkafka",
 			rates: "--rate 1500/s --consumer-rate 200/s --growth 30%/y --horizon 2y",
@@ -82,23 +90,34 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			dir := t.TempDir()
 			shell(t, dir, c.setup)
 			c.input = strings.Replace(c.input, "DIR", dir, 1)
-			r := reviewOf(t, "%s -p 12 %s %s", c.input, c.rates, c.limits)
-			var counts []string
-			var spreads []*placement.Balance
-			var churns []*placement.Movement
-			for _, c := range r.Counts {
-				counts = append(counts, fmt.Sprint(c.Partitions))
-				spreads = append(spreads, c.Spread)
-				churns = append(churns, c.Churn)
+			a := reviewOf(t, "%s -p 12 %s", c.input, c.rates).Advice
+			e := a.Evidence
+			assertSameJSON(t, "plan", a, jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates))
+			for _, r := range e.Resizes {
+				type churn struct {
+					Changes []struct{ KeysMovedShare float64 }
+				}
+				moved := jsonResult[churn](t, dir, "churn %s -p 12 --to %d", c.input, r.Partitions).Changes[0]
+				assertClose(t, "churn", r.KeysMovedShare, moved.KeysMovedShare)
 			}
-			assertSameJSON(t, "plan", r.Plan, jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s %s", c.input, c.rates, c.limits))
-			assertSameJSON(t, "spread", spreads,
-				jsonResult[views.SpreadResults](t, dir, "spread %s -p %s %s", c.input, strings.Join(counts, ","), c.by).Results)
-			assertSameJSON(t, "churn", churns[1:],
-				jsonResult[struct{ Changes []any }](t, dir, "churn %s -p 12 --to %s", c.input, strings.Join(counts[1:], ",")).Changes)
-
-			want := jsonResult[struct{ Results []any }](t, dir, "simulate %s -p 12 %s", c.input, c.rates).Results
-			assertSameJSON(t, "simulate", r.Simulation.Results, want)
+			if name == "live topic" {
+				return // It has a burst, and spread shows the mean.
+			}
+			last := e.FirstCount + len(e.Counts) - 1
+			spreads := jsonResult[views.SpreadResults](t, dir, "spread %s -p %d..%d %s", c.input, e.FirstCount, last, c.by)
+			total := a.Need.Rate / a.Demand.ConsumerRate
+			for i, b := range spreads.Results {
+				assertClose(t, fmt.Sprint("the utilisation of ", b.Partitions), e.Counts[i], *b.Imbalance*total/float64(b.Partitions))
+			}
+			today := jsonResult[views.SpreadResults](t, dir, "spread %s -p 12 %s", c.input, c.by).Results[0]
+			var shares []float64
+			for _, l := range today.Load {
+				shares = append(shares, float64(today.Of(l.Records, l.Bytes))/float64(today.Of(today.Records, today.Bytes)))
+			}
+			slices.Sort(shares)
+			for i, share := range shares {
+				assertClose(t, "the load of a consumer", e.Hashing.Loads[11-i], share*total)
+			}
 		})
 	}
 }
@@ -115,20 +134,107 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 		"example:airports -p 12 --rate 3000/s --consumer-rate 250/s",
 		profile + " --consumer-rate 40/s --allow-reorder", // One key has a burst.
 	} {
-		r := reviewOf(t, "%s", input)
-		hashed, best := r.Simulation.Results[0], r.Plan.Plans[0]
+		a := reviewOf(t, "%s", input)
+		best := a.Plans[0]
 		for _, c := range []struct {
 			name               string
 			simulated, planned float64
 		}{
-			{"key hashing", hashed.LoadMax, r.Main.Utilisation},
+			{"key hashing", a.Evidence.Before.LoadMax, a.Today.Utilisation},
 			{"the plan", best.Simulation.LoadMax, best.Utilisation},
 		} {
 			if c.simulated < 0.95*c.planned || c.simulated > 1.08*c.planned {
 				t.Errorf("%s: %s has a simulated utilisation of %.3f, want about %.3f", input, c.name, c.simulated, c.planned)
 			}
 		}
-		assert.Equal(t, hashed.Heaviest.Slot, *r.Counts[0].Spread.HotKey.Partition, input)
+	}
+}
+
+const demo = "example:wikipedia -p 12 --rate 6000/s --consumer-rate 1000/s"
+
+func TestReviewDecides(t *testing.T) {
+	const airports = "example:airports -p 12 --consumer-rate 2500/s --rate "
+	for name, c := range map[string]struct {
+		args   string
+		status reports.Tone
+		says   string // matches the problem, the action and the cost
+		charts string
+	}{
+		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*no more consumers.* out of order`,
+			"load traffic partitions lag ordering resize tenants"},
+		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*Overflow takes`,
+			"load traffic partitions lag ordering resize"},
+		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`, "load traffic partitions"},
+		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*24 more consumers.*must stop once`,
+			"load traffic partitions lag ordering resize"},
+		"above the limit": {airports + "15000/s", reports.AtRisk, `93.8%.*above the limit`,
+			"load traffic partitions lag ordering resize"},
+		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125.0%`,
+			"load traffic partitions lag ordering resize"},
+		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
+			"load traffic partitions lag ordering resize"},
+		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", reports.Overloaded,
+			`equal shares.*threads each.*consumer's code`, "load partitions lag resize"},
+		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `12 more consumers.*out of order`,
+			"load traffic partitions lag ordering resize"},
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*Create 5`, "load partitions"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if testing.Short() && name != "demo" {
+				t.Skip("runs in make test-long")
+			}
+			t.Parallel()
+			page := &views.ReviewPage{PlanFile: reviewOf(t, "%s", c.args)}
+			d := views.Review(page)
+			assert.Check(t, is.Equal(d.Decision.Status, c.status))
+			assert.Check(t, is.Regexp(c.says, d.Decision.Problem+d.Decision.Action+d.Decision.Cost))
+			assert.Check(t, is.Equal(strings.Join(figures.Names(d.AllCharts()), " "), c.charts))
+			checkChartsAgree(t, d, page.Advice)
+
+			var text strings.Builder
+			d.Verbose = true
+			assert.NilError(t, reports.Encode(&text, reports.Markdown, d))
+			assert.Check(t, is.Len(regexp.MustCompile(`(?m)^\S.* --?[a-z].*`).FindAllString(text.String(), -1), 0),
+				"only commands may have flags")
+
+			short := views.ShortReview(page)
+			text.Reset()
+			assert.NilError(t, reports.Encode(&text, reports.Markdown, short))
+			assert.Check(t, len(short.AllCharts()) <= 3 && strings.Count(text.String(), "\n| ---") == 1, &text)
+		})
+	}
+}
+
+// checkChartsAgree compares the charts of a review with its sentences and with the plans in its table.
+func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
+	t.Helper()
+	panels := d.Charts[0].Loads
+	assert.Check(t, is.Contains(d.Decision.Problem, units.FormatPercent(slices.Max(panels[0].Values))))
+	if a.Today != nil {
+		assert.Check(t, is.Len(panels[0].Values, a.Today.Consumers))
+		assertClose(t, "today's highest bar", slices.Max(panels[0].Values), a.Today.Utilisation)
+	}
+	if best, bars := a.Plans[0], panels[len(panels)-1].Values; best.Feasible {
+		assert.Check(t, is.Len(bars, best.Consumers))
+		assertClose(t, "the plan's highest bar", slices.Max(bars), best.Utilisation)
+	}
+	for _, c := range d.AllCharts() {
+		switch {
+		case c.Name == "traffic" && c.Lines != nil:
+			assertClose(t, "the marked peak", c.Marks[0].Y, a.Need.Rate)
+			highest := 0.0
+			for _, p := range c.Lines[1].Points {
+				highest = max(highest, p.Y)
+			}
+			assertClose(t, "the hot key's peak", highest, a.Oversized.Rate)
+		case c.Name == "ordering":
+			p := a.Find(plan.Overflow)
+			point := reports.Point{X: *p.ReorderedShare, Y: *p.LatencyP99Seconds}
+			assert.Check(t, slices.ContainsFunc(c.Marks, func(m reports.Mark) bool { return m.Point == point }))
+		case c.Name == "lag" && a.Today.Utilisation > 1.1:
+			points := c.Lines[0].Points
+			assert.Check(t, points[len(points)-1].Y > 0.9*float64(a.Evidence.Before.LagMax), "the lag falls at the end")
+		}
 	}
 }
 
@@ -199,7 +305,8 @@ func TestReviewFindsOverloads(t *testing.T) {
 			`\| unchanged .* \| \d\d s \|`,
 		},
 		"peak without the hot key": { // 700/s exceed the 660/s of 12 consumers.
-			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --allow-reorder --format markdown", "salting falls behind",
+			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --allow-reorder --format markdown",
+			`equal shares, each would get 106\.1%`,
 		},
 		"scaled peak without the hot key": {
 			twoPeaks, "simulate trace.csv -p 12 --rate 700/s --consumer-rate 55/s -s salted", "cannot keep up",
@@ -210,23 +317,24 @@ func TestReviewFindsOverloads(t *testing.T) {
 		},
 		"hot keys in turn": { // Salting only one of them is not enough.
 			burstTrace(burst{"a", 0, 60, 60}, burst{"b", 60, 120, 60}, burst{"c", 120, 180, 60}),
-			"plan trace.csv -p 6 --consumer-rate 50/s --allow-reorder --format markdown", "salting of 3 keys",
+			"plan trace.csv -p 6 --consumer-rate 50/s --choice salted --format markdown", "pread 3 hot keys",
 		},
 		"latency limit": {
 			command: "plan example:airports -p 12 --rate 2000/s --consumer-rate 2500/s --latency-p99 8ms " +
 				"--format markdown || test $? = 3",
-			want: "No size keeps the p99 latency safely below 8 ms",
+			want: "At risk.*the p99 latency is not safely below 8 ms",
 		},
 		"small group": {
-			command: "plan example:airports -p 24 --consumers 16 --rate 2000/s --consumer-rate 250/s --format markdown", want: "salting keeps up",
+			command: "plan example:airports -p 24 --consumers 16 --rate 2000/s --consumer-rate 250/s -o r.html",
+			want:    `salting +[1-7]\d\.\d% +24 +16`,
 		},
 		"barely overloaded": {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown",
-			want:    `\| 101\.3% \| grows .* overloaded`,
+			want:    `overloaded \| 101\.3% .* grows`,
 		},
 		"hopeless": {
 			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
-			want:    "alone needs .* of a thread, so no plan keeps its order",
+			want:    "(?s)alone needs .* of a thread.*No plan keeps every key in order",
 		},
 		"counts in an unused column": {
 			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),
@@ -250,13 +358,11 @@ func TestReviewFindsOverloads(t *testing.T) {
 	}
 }
 
-func TestReviewSummaryHasTenLines(t *testing.T) {
+func TestReviewSummaryIsShort(t *testing.T) {
 	t.Parallel()
-	// This review has a sentence for every section.
 	summary := shell(t, t.TempDir(), "keyspread plan example:npm -p 12 --rate 5000/s --consumer-rate 250/s --choice pinned -o r.html")
-	summary = regexp.MustCompile(`(?m)^Warning:.*\n(  .*\n)*\n?`).ReplaceAllString(summary, "")
-	assert.Check(t, strings.Count(summary, "\n") <= 10 && strings.Contains(summary, "tenants") &&
-		strings.Contains(summary, "reassigns"), summary)
+	answer, _, _ := strings.Cut(summary, "\n\n")
+	assert.Check(t, strings.Count(answer, "\n") < 7 && strings.HasSuffix(summary, "The review is in r.html.\n"), summary)
 }
 
 func TestReviewOfManyPartitionsIsSmall(t *testing.T) {

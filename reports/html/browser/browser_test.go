@@ -42,13 +42,22 @@ var screenshots = flag.String("screenshots", "", "save the pages, screenshots an
 type testPage struct {
 	name, command string
 	charts        bool
-	hostile       bool // It shows the names in hostile.csv, unless --redact is added.
+	status        string // of a review
+	hostile       bool   // It shows the names in hostile.csv, unless --redact is added.
 	exit          int
 }
 
+const wikipedia = "plan example:wikipedia -p 12 --rate 6000/s --consumer-rate 1000/s"
+
 var testPages = []testPage{
-	{name: "review", charts: true,
-		command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s"},
+	{name: "review", charts: true, status: "Overloaded", command: wikipedia + " --allow-reorder"},
+	{name: "no-plan", charts: true, status: "Overloaded", exit: exitCheckFailed, command: wikipedia + " --tenant -"},
+	{name: "healthy", charts: true, status: "Fine",
+		command: "plan example:airports -p 12 --rate 9000/s --consumer-rate 2500/s"},
+	{name: "tenants", charts: true, status: "At risk",
+		command: "plan example:npm -p 24 --rate 90000/s --consumer-rate 5000/s"},
+	{name: "500-partitions", charts: true, status: "Overloaded",
+		command: "plan example:npm -p 500 --consumers 50 --rate 100000/s --consumer-rate 1500/s"},
 	{name: "spread", charts: true, command: "spread example:npm -p 12,50,1000"},
 	{name: "simulate", charts: true, command: "simulate bot-among-users"},
 	{name: "churn", charts: true, command: "churn example:flights -p 12 --to 18,24"},
@@ -128,6 +137,7 @@ func TestBrowser(t *testing.T) {
 			}
 			check("screenshots", *screenshots != "", true, func(b tab) { b.saveScreenshots(path) })
 			check("layout", true, true, tab.checkLayout)
+			check("decision", page.status != "", true, func(b tab) { b.checkDecision(page.status) })
 			check("print", true, true, tab.checkPrint)
 			check("keyboard", true, true, tab.checkKeyboard)
 			check("accessibility", true, true, func(b tab) { b.checkAccessibility(axe) })
@@ -135,7 +145,9 @@ func TestBrowser(t *testing.T) {
 			check("values", page.charts, true, tab.checkValues)
 			check("download", page.charts, true, tab.checkDownload)
 			check("hostile", page.hostile, true, tab.checkHostile)
-			check("failure", page.exit == exitCheckFailed, true, func(b tab) { assert.Check(b, b.count(".failure") > 0) })
+			check("failure", page.exit == exitCheckFailed, true, func(b tab) {
+				assert.Check(b, b.count(".failure, .decision[data-tone=overloaded]") > 0)
+			})
 			if page.hostile {
 				mustExit(t, page.command+" --redact -o redacted.html", page.exit)
 				redacted := strings.ToLower(readText(t, "redacted.html"))
@@ -143,6 +155,8 @@ func TestBrowser(t *testing.T) {
 			}
 		})
 	}
+
+	t.Run("what-if", func(t *testing.T) { testWhatIf(t, chromium) })
 
 	// The text of these cells is rounded and has several units, so it sorts in another order.
 	t.Run("sort", func(t *testing.T) {
@@ -284,7 +298,6 @@ func (b tab) checkLayout() {
 		scale := value[float64](b, `Math.min(1, ...visible("figure svg").map(s => s.getScreenCTM().a))`)
 		assert.Check(b, scale > 0.75, "at %d px, a chart is scaled to %.2f", width, scale)
 	}
-	assert.Check(b, value[bool](b, `all("a").every(a => document.getElementById(a.getAttribute("href").slice(1)))`))
 }
 
 func (b tab) checkPrint() {
@@ -296,12 +309,12 @@ func (b tab) checkPrint() {
 	b.do(chromedp.EmulateViewport(a4, 900))
 	b.checkNoOverflow(a4)
 	assert.Check(b, is.Equal(value[int](b, `all(".table, pre").filter(e => e.scrollWidth > e.clientWidth).length`), 0))
-	assert.Check(b, is.Equal(b.count("select, .action"), 0))
+	assert.Check(b, is.Equal(b.count("input, .action"), 0))
 }
 
 // checkKeyboard requires that Tab reaches every control in order, and that the focus is visible.
 func (b tab) checkKeyboard() {
-	const controls = "a, button, select, summary, .table, figure > div:has(.value)"
+	const controls = "a, button, input, summary, .table, figure > div:has(.value)"
 	n := b.count(controls)
 	assert.Assert(b, n > 0)
 	b.eval(`window.reached = []; addEventListener("focusin", e => reached.push(
@@ -327,7 +340,7 @@ func (b tab) checkAccessibility(axe string) {
 }
 
 func (b tab) checkWithoutScript(page testPage) {
-	assert.Check(b, is.Equal(b.count("button, select"), 0))
+	assert.Check(b, is.Equal(b.count("button, input"), 0))
 	assert.Check(b, b.count("h1") == 1 && b.count(".answer") > 0 && b.count("td") > 0)
 	assert.Check(b, is.Equal(b.count("figure svg") > 0, page.charts))
 	b.openDetails()

@@ -158,7 +158,7 @@ func (v planView) effect() string {
 			text, units.FormatPercent(value(p.WriteUtilisation)), v.partitionRate())
 	case plan.RecoveryLimit:
 		return fmt.Sprintf("%s. To recover in time, the limit is %s.",
-			text, units.FormatPercent(v.Need.ConsumerRate/d.ConsumerRate))
+			text, units.FormatPercent(v.limit()))
 	case plan.LatencyLimit:
 		return fmt.Sprintf("%s. The p99 latency limit of %s decides.", text, units.FormatSeconds(d.LatencyP99Seconds))
 	}
@@ -302,7 +302,7 @@ func (v planView) otherCount() string {
 
 // forRecovery names the limit on utilisation if it follows from the time to recover.
 func (v planView) forRecovery() string {
-	if limit := v.Need.ConsumerRate / v.Demand.ConsumerRate; limit < v.Demand.Utilisation-1e-9 {
+	if limit := v.limit(); limit < v.Demand.Utilisation-1e-9 {
 		return fmt.Sprintf(", with utilisation at most %s to recover in time", units.FormatPercent(limit))
 	}
 	return ""

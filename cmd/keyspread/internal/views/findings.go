@@ -3,6 +3,7 @@ package views
 import (
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -43,6 +44,10 @@ func Sentence(f finding.Finding) string {
 	if !known {
 		return fmt.Sprintf("The finding %q is unknown to this version. Update keyspread.", f.Code)
 	}
+	return w.of(f)
+}
+
+func (w wording) of(f finding.Finding) string {
 	var text strings.Builder
 	t := template.Must(template.New(string(f.Code)).Funcs(wordingFuncs).Parse(join(" ", w.risk, w.remedy)))
 	if err := t.Execute(&text, f); err != nil {
@@ -55,6 +60,19 @@ func Sentence(f finding.Finding) string {
 func Findings(lists ...[]finding.Finding) (worded []reports.Finding) {
 	for _, f := range finding.Merge(lists...) {
 		worded = append(worded, reports.Finding{Code: f.Code, Severity: f.Severity, Text: Sentence(f)})
+	}
+	return worded
+}
+
+var flagName = regexp.MustCompile(`\s--?[a-zA-Z]`)
+
+// findingsWithoutFlags is like [Findings] for people who do not run the command. It omits each remedy that needs a flag.
+func findingsWithoutFlags(list []finding.Finding) []reports.Finding {
+	worded := Findings(list)
+	for i, f := range finding.Merge(list) {
+		if w := wordings[f.Code]; flagName.MatchString(w.remedy) {
+			worded[i].Text = wording{risk: w.risk}.of(f)
+		}
 	}
 	return worded
 }

@@ -131,7 +131,7 @@ func (g *Group) cause(causes []lag.Cause, also bool) string {
 		}
 		return text + " More partitions or consumers will not help. Look in that member's log for a record at " +
 			"or after that offset that it retries or hangs on, and repair or dead-letter it. " +
-			"If commits can be this rare, use a longer --observe."
+			"If commits can be this rare, watch the group for longer."
 	case lag.SlowMember:
 		text := fmt.Sprintf("%s because member %s is slow: it processes %s, and others reach %s.",
 			lags, memberName(m), roughRate(m.Rate), roughRate(c.PeerRate))

@@ -40,7 +40,7 @@ const PlanRule = "plan"
 
 // Plan shows the recommendation and the table of remedies. It has a failed check if the first plan is not feasible.
 func Plan(f *PlanFile) *reports.Document {
-	v := planView{f, f.Plans[0]}
+	v := f.view()
 	d := &reports.Document{
 		Title: "Capacity plan: " + cmp.Or(f.Input, f.Topic), Findings: Findings(f.Findings),
 		Basis: v.basis(), Result: f, Rows: v.csv().Each, Checks: v.checks(),
@@ -51,10 +51,12 @@ func Plan(f *PlanFile) *reports.Document {
 	}
 	d.Summary = v.summary()
 	d.Tables = append(d.Tables, v.remedies())
-	v.addReasoning(d, false)
+	v.addReasoning(d)
 	f.Procedure = v.procedure()
 	d.Procedure = f.Procedure
-	d.AddChart(v.chart())
+	if f.Evidence != nil {
+		d.Charts = append([]*reports.Chart{v.loadChart()}, v.evidenceCharts()...)
+	}
 	return d
 }
 
@@ -62,6 +64,8 @@ type planView struct {
 	*PlanFile
 	best *plan.Proposal
 }
+
+func (f *PlanFile) view() planView { return planView{f, f.Plans[0]} }
 
 // rate formats a rate in the unit of the demand.
 func (v planView) rate(x float64) string {
@@ -97,22 +101,30 @@ func (v planView) remedies() *reports.Table {
 			continue
 		}
 		sized := p.Consumers > 0
-		consumers := count("consumers", p.Consumers).If(sized)
-		if p.Threads > 1 {
-			consumers.Value = fmt.Sprintf("%d × %d", p.Consumers, p.Threads)
-		}
-		latency := seconds("p99", p.LatencyP99Seconds)
-		if p.Utilisation > 1 { // A number would only reflect the length of the run.
-			latency.Value = "grows"
-		}
 		t.Add(
-			text("remedy", choice), text("changes", v.changes(p)), count("partitions", p.Partitions).If(sized), consumers,
-			share("utilisation", p.Utilisation).If(sized), latency, share("reordered", p.ReorderedShare),
+			text("remedy", choice), text("changes", v.changes(p)), count("partitions", p.Partitions).If(sized), groupCell(p),
+			share("utilisation", p.Utilisation).If(sized), latencyCell("p99", p), share("reordered", p.ReorderedShare),
 			share("churn", p.KeysMovedShare).If(v.Demand.Partitions > 0), text("verdict", v.verdict(p)),
 			ratio("imbalance", p.Imbalance).If(sized).Verbose(),
 		)
 	}
 	return t
+}
+
+func groupCell(p *plan.Proposal) reports.Cell {
+	c := count("consumers", p.Consumers).If(p.Consumers > 0)
+	if p.Threads > 1 {
+		c.Value = fmt.Sprintf("%d × %d", p.Consumers, p.Threads)
+	}
+	return c
+}
+
+func latencyCell(column string, p *plan.Proposal) reports.Cell {
+	c := seconds(column, p.LatencyP99Seconds)
+	if p.Utilisation > 1 { // A number would only reflect the length of the run.
+		c.Value = "grows"
+	}
+	return c
 }
 
 // changes names what a remedy changes above all.
@@ -152,7 +164,7 @@ func (v planView) verdict(p *plan.Proposal) string {
 		return "selected"
 	case p == v.best:
 		return "recommended"
-	case p.Choice != plan.Overflow && p.UtilisationLimit > v.Demand.Utilisation:
+	case v.toneOf(p) != reports.Fine, reports.ToneOf(value(p.WriteUtilisation), v.Demand.Utilisation) != reports.Fine:
 		return "above limit"
 	}
 	return "fits"
@@ -178,13 +190,13 @@ func (v planView) csv() *reports.Table {
 	return t
 }
 
-// addReasoning adds all that follows the table of remedies. Without listKeys, only verbose output has the routed keys.
-func (v planView) addReasoning(d *reports.Document, listKeys bool) {
+// addReasoning adds all that follows the table of remedies.
+func (v planView) addReasoning(d *reports.Document) {
 	v.addAlternatives(d)
 	v.addBacktest(d)
 	v.addAssumptions(d)
 	v.addEvidence(d, true)
-	v.addRouting(d, listKeys)
+	v.addRouting(d, false)
 	v.addCalculation(d)
 	skew := d.Table("If the keys are skewed")
 	for _, s := range v.Skew {
@@ -262,7 +274,7 @@ func (v planView) addAssumptions(d *reports.Document) {
 	}
 	length := units.FormatSeconds(w.Seconds)
 	if w.Widened {
-		d.Note("The input has too few records to scale a short window to --rate, so windows were widened to %s. "+
+		d.Note("The input has too few records to scale a short window to the peak, so windows were widened to %s. "+
 			"Shorter bursts are not planned for.", length)
 	}
 	d.Explain("The busiest window of %s starts at %s.", length, w.Start.Format(time.RFC3339))
@@ -317,19 +329,4 @@ func (v planView) addCalculation(d *reports.Document) {
 		d.Explain("Utilisation holds for the range (Java's default) and round-robin assignors. " +
 			`For the others, run "keyspread assign".`)
 	}
-}
-
-func (v planView) chart() *reports.Chart {
-	c := &reports.Chart{
-		Name: "plan", Title: "Imbalance by partition count", Subtitle: v.summary()[0] + " Simulated.",
-		X: logAxis("partitions", units.KindCount), Y: logAxis("imbalance", units.KindRatio),
-	}
-	for _, n := range v.Counts {
-		c.AddPoint("key-hash", float64(n.Partitions), max(1, n.Imbalance))
-		c.AddPoint("maximum that the consumers allow", float64(n.Partitions), max(1, n.Allowed)).Reference = true
-	}
-	if v.best.Feasible && len(v.Counts) > 0 {
-		c.AddPoint("recommended plan", float64(v.best.Partitions), max(1, v.best.Imbalance))
-	}
-	return c
 }

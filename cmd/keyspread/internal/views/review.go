@@ -10,47 +10,72 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
 	"github.com/keyspread/keyspread/bench/units"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/review"
 	"github.com/keyspread/keyspread/reports"
 )
 
-// A ReviewPage is a review with what only the command knows.
+// A ReviewPage is a plan with its evidence, and with what only the command knows.
 type ReviewPage struct {
-	*review.Review
-	File    *PlanFile
+	*PlanFile
+	Records int64 // of the input; 0 without one
+	Keys    int
 	Command string // reproduces the review
 	Version string
 }
 
-// Review presents all analyses of a topic, with one section for each. The document itself has the conclusions, in about
-// eight lines, and the findings that affect them. It has a failed check if no plan is feasible.
+// Review presents a plan to the people who approve it: the decision, the remedies, the evidence, the steps and the
+// assumptions. It has a failed check if no plan is feasible.
 func Review(page *ReviewPage) *reports.Document {
-	f := page.File
-	v := reviewView{ReviewPage: page, plan: planView{f, f.Plans[0]}, best: f.Plans[0]}
-	v.d = &reports.Document{Title: "Partitioning review: " + f.Topic, Checks: v.plan.checks()}
+	v := page.view()
+	d := v.opening()
+	if d.Decision != nil {
+		d.Sections = []*reports.Document{v.remedySection(), v.evidenceSection(), v.stepSection()}
+	}
+	d.Sections = append(d.Sections, v.assumptionSection(page))
+	d.Sections = slices.DeleteFunc(d.Sections, func(s *reports.Document) bool { return s == nil })
+	return d
+}
+
+// ShortReview is like [Review] for a pull request. It has one table and at most three charts.
+func ShortReview(page *ReviewPage) *reports.Document {
+	v := page.view()
+	d := v.opening()
+	if d.Decision != nil {
+		remedies := v.remedySection()
+		// Of the evidence, one chart shows the cause, and one why the plan answers it.
+		reason := v.countsChart()
+		if v.best.Choice.Routes() || v.Oversized != nil {
+			reason = v.orderingChart()
+		}
+		remedies.AddChart(v.trafficChart())
+		remedies.AddChart(reason)
+		d.Sections = append(d.Sections, remedies)
+	}
+	for _, s := range []*reports.Document{v.stepSection(), v.assumptionSection(page)} {
+		if s != nil {
+			s.Tables = nil
+			s.Collapsed = true
+			d.Sections = append(d.Sections, s)
+		}
+	}
+	return d
+}
+
+// ReviewSummary is for the terminal while the review goes to a file. Unlike the review, it says which flags to use.
+func ReviewSummary(f *PlanFile) *reports.Document {
+	v := f.view()
+	d := &reports.Document{Findings: Findings(v.planFindings())}
 	if finding.Blocked(f.Findings) {
-		v.d.Findings = append(Findings(f.Findings), f.causes()...)
-		v.d.Sections = []*reports.Document{v.balance(), v.assumptions()}
-		return v.d
+		d.Findings = append(Findings(f.Findings), f.causes()...)
+		return d
 	}
-	v.d.Findings = Findings(without(f.Findings, migrationCodes))
-	for i, row := range v.Rows {
-		row.Label = rowLabel(row)
-		v.Simulation.Results[i].Label = row.Label // A redacted copy does not share its rows.
-	}
-	v.d.Sections = slices.DeleteFunc([]*reports.Document{
-		v.recommendation(), v.balance(), v.counts(), v.strategies(), v.tenants(), v.migration(), v.assumptions(),
-	}, func(s *reports.Document) bool { return s == nil })
-	return v.d
+	d.Summary = v.summary()
+	d.Tables = []*reports.Table{v.treatmentTable()}
+	d.Basis = "Simulated with Java clients."
+	return d
 }
 
 // migrationCodes are the findings of a plan that belong next to the steps that address them.
 var migrationCodes = []finding.Code{finding.AddsPartitions, finding.PlanMovesKeys}
-
-// overloadCodes are the findings of a simulation that the state of its row already reports.
-var overloadCodes = []finding.Code{
-	finding.FallsBehind, finding.TemporaryOverload, finding.Evictions, finding.NeverRecovers,
-}
 
 func without(findings []finding.Finding, codes []finding.Code) []finding.Finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(f finding.Finding) bool {
@@ -58,300 +83,262 @@ func without(findings []finding.Finding, codes []finding.Code) []finding.Finding
 	})
 }
 
-// A reviewView builds the sections of a review. Each adds its conclusion to the summary of d.
-type reviewView struct {
-	*ReviewPage
-	plan planView
-	best *plan.Proposal
-	d    *reports.Document
+// planFindings leaves out the findings that belong to the steps, or to the comparison of tenants.
+func (v planView) planFindings() []finding.Finding {
+	return without(without(v.Findings, migrationCodes), []finding.Code{finding.SharedKeys})
 }
 
-func (v reviewView) exists() bool { return v.Plan.Demand.Partitions > 0 }
-
-func rowLabel(r review.Row) string {
-	label := strategyNames[r.Strategy]
-	if r.Keys > 0 {
-		label += " of " + units.Plural(r.Keys, "key")
+// opening returns the first screen. With a blocker, it has no decision.
+func (v planView) opening() *reports.Document {
+	d := &reports.Document{Title: "Partitioning review: " + v.Topic, Checks: v.checks()}
+	if finding.Blocked(v.Findings) {
+		d.Findings = append(Findings(v.Findings), v.causes()...)
+		return d
 	}
-	if r.Salts > 0 {
-		label += ", " + units.Plural(r.Salts, "salt")
-	}
-	return label
+	d.Decision = v.decision()
+	d.AddChart(v.loadChart())
+	d.Basis = "Producers write records to the partitions of a topic, and consumers are the workers that process them. " +
+		"Records with the same key, such as one customer, go to the same partition and so stay in order. " +
+		"A hot key has much of the traffic."
+	return d
 }
 
-func (v reviewView) cells(r review.Row, column, name string) reports.Row {
-	latency := seconds("p99 latency", r.LatencyP99Seconds)
-	// A number would only reflect the length of the run, unless the real overload ends within it.
-	if r.Livelock || r.State == review.FallsBehind && !(v.Replayed && r.KeepsUp()) {
-		latency.Value = "unbounded"
-	}
-	return reports.Row{
-		text(column, name), count("partitions", r.Partitions), share("peak utilisation", r.Utilisation),
-		share("reordered", r.ReorderedShare), latency, count("consumers", r.Consumers),
-	}
-}
-
-// charts returns the charts of d whose names start with one of the prefixes, in the order of the prefixes.
-func charts(d *reports.Document, prefixes ...string) (list []*reports.Chart) {
-	for _, prefix := range prefixes {
-		for _, c := range d.Charts {
-			if strings.HasPrefix(c.Name, prefix) && !slices.Contains(list, c) {
-				list = append(list, c)
-			}
-		}
-	}
-	return list
-}
-
-func (v reviewView) recommendation() *reports.Document {
-	s := &reports.Document{Title: "Recommendation", Summary: v.plan.summary(), Basis: v.plan.basis()}
-	margin := v.plan.margin() // The section on partition counts has it.
-	v.d.Summary = slices.DeleteFunc(v.plan.summary(), func(line string) bool { return line == margin })
-	if v.exists() && v.Rows[0].State == review.Evicted {
-		v.d.Summarize("Without a change, the consumers are evicted, although utilisation is only %s.",
-			units.FormatPercent(v.Rows[0].Utilisation))
-	}
-	s.Tables = append(s.Tables, v.plan.remedies())
-	s.Note("%s", "Utilisation is the rate that the busiest consumer receives divided by its throughput. "+
-		"Above 100%, its lag and latency grow for as long as the peak lasts. Churn is the share of keys that move.")
-	s.Note("A pinned key goes to one chosen partition and keeps its order. A salted key goes to several and loses it. " +
-		"With overflow, a large key leaves its partition only while that is overloaded.")
-	v.plan.addReasoning(s, len(v.best.HotKeys) <= 10)
-	return s
-}
-
-func (v reviewView) balance() *reports.Document {
-	r := v.Main.Spread
-	s := Spread(&SpreadResults{Results: []*placement.Balance{r}})
-	s.Title, s.Tables = "Balance and hot keys", nil
-	keys := s.Table("Largest keys")
-	for _, k := range r.TopKeys {
-		keys.Add(text("key", inCell(k.Key)), cell(string(r.By), loadUnit(r.By), r.Of(k.Records, k.Bytes)),
-			share("share", k.Share), count("partition", k.Partition))
-	}
-	if !v.exists() {
-		s.Note("This is the balance of a new topic. For an existing one, add its partition count, as in -p 12.")
-	}
-	if i := slices.IndexFunc(r.TopKeys, func(k placement.TopKey) bool { return k.Partition != nil }); i >= 0 {
-		format := "Hashing gives the busiest of %s %s the mean load. The top key has a share of %s."
-		if v.Plan.Window != nil {
-			format = "On average, the busiest of %s has %s the mean load. The top key has a share of %s."
-		}
-		v.d.Summarize(format, units.Plural(r.Partitions, "partition"), units.FormatRatio(value(r.Imbalance)),
-			units.FormatPercent(r.TopKeys[i].Share))
-	}
-	return s
-}
-
-func (v reviewView) counts() *reports.Document {
-	demand, spreads := v.Plan.Demand, new(SpreadResults)
-	for _, c := range v.Counts {
-		spreads.Results = append(spreads.Results, c.Spread)
-	}
-	all := Spread(spreads)
-	s := &reports.Document{Title: "Partition counts", Basis: all.Basis, Findings: Findings(v.CountFindings())}
-	if m := v.Plan.Margin; m == nil {
-		s.Summarize("With plain hashing and one consumer per partition, no count meets the limits.")
-	} else {
-		s.Summarize("%s", cmp.Or(v.plan.margin(), fmt.Sprintf("With plain hashing and one consumer per partition, "+
-			"today's keys fit %s.", units.Plural(m.Smallest.Partitions, "partition"))))
-	}
-	s.Summarize("Each row uses the client's own partitioner. The utilisation limit is %s.",
-		units.FormatPercent(demand.Utilisation))
-	if need := v.Plan.Need; need.PartitionRate < need.ConsumerRate {
-		s.Summarize("A partition may receive at most %s of %s.",
-			units.FormatPercent(demand.Utilisation), v.plan.partitionRate())
-	}
-	t := s.Table("")
-	for _, b := range v.Counts {
-		var roles []string
-		var moved *float64
-		if b.Partitions == demand.Partitions {
-			roles = append(roles, "current")
-			moved = new(0.0)
-		} else if v.exists() {
-			moved = b.Churn.KeysMovedShare
-		}
-		if b.Partitions == v.Plan.Need.Partitions {
-			roles = append(roles, "enough for even load")
-		}
-		if b.Partitions == v.best.Partitions && v.best.Feasible {
-			role := "recommended"
-			if v.best.Choice != plan.Unchanged && v.best.Choice != plan.Partitions {
-				role += " only with " + remedyNames[v.best.Choice]
-			} else if b.Consumers != v.best.Consumers {
-				role += " with " + groupOf(v.best)
-			}
-			roles = append(roles, role)
-		}
-		t.Add(count("partitions", b.Partitions), count("consumers", b.Consumers), ratio("imbalance", b.Spread.Imbalance),
-			share("peak utilisation", b.Utilisation), share("keys moved", moved), text("remark", strings.Join(roles, "; ")))
-	}
-	s.Note("Imbalance is the load of the busiest partition divided by the mean load. It tends to rise with the count, " +
-		"because a large key stays on one partition. Utilisation can rise too, if large keys then share a partition.")
-	if v.best.Feasible && slices.ContainsFunc(v.Counts, func(b review.Count) bool {
-		return b.Partitions < v.best.Partitions && b.Utilisation <= demand.Utilisation
-	}) {
-		s.Note("A smaller count is within the utilisation limit for these keys. The plan must also meet any other " +
-			"limits, and leave a margin for sampling error and for new keys.")
-	}
-	s.AddChart(v.utilisationChart())
-	return s
-}
-
-func (v reviewView) utilisationChart() *reports.Chart {
-	limit := v.Plan.Demand.Utilisation
-	c := &reports.Chart{
-		Name: "utilisation", Title: "Peak utilisation by partition count", Subtitle: "Calculated for the busiest consumer.",
-		X: axis("utilisation, with a line to the limit of "+units.FormatPercent(limit), units.KindShare),
-	}
-	add := func(name string, x float64) {
-		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: x, Low: min(x, limit), High: max(x, limit)})
-	}
-	for _, b := range v.Counts {
-		add(units.Plural(b.Partitions, "partition"), b.Utilisation)
+func (v planView) remedySection() *reports.Document {
+	s := &reports.Document{
+		Title: "Remedies", WhatIf: v.whatIf(), Tables: []*reports.Table{v.reviewTable()},
+		Findings: findingsWithoutFlags(v.planFindings()),
 	}
 	if v.best.Feasible {
-		add("recommended plan", v.best.Utilisation)
+		s.Summarize("%s", v.lasts())
+	}
+	if saving := v.saving(); saving != "" {
+		s.Note("%s", saving)
+	}
+	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Latency and reordering are simulated %s.",
+		v.simulatedPeriod())
+	if v.Evidence.Hashing.Backtest != nil {
+		s.Basis += " The back-test sizes a remedy on the first half of the input, and gives its utilisation in the second."
+	}
+	return s
+}
+
+func (v planView) lasts() string {
+	p := v.best
+	full := v.rate(units.Round(p.Headroom.Rate, 3))
+	text := fmt.Sprintf("The plan lasts up to %s, or %s the peak, before it is full.", full, units.FormatRatio(p.Headroom.Rate/v.Need.Rate))
+	if p.Choice != plan.Overflow && p.DecidedBy != plan.PartitionLimit && v.toneOf(p) == reports.Fine && v.limit() < 1 {
+		text += fmt.Sprintf(" It reaches the limit at %s.", v.rate(units.Round(v.Need.Rate*v.limit()/p.Utilisation, 3)))
+	}
+	return text
+}
+
+func (v planView) whatIf() *reports.WhatIf {
+	unit, size := "/s", 1.0
+	if v.Demand.By == placement.Bytes {
+		unit, size = " MB/s", 1e6
+	}
+	return &reports.WhatIf{
+		Rate:       reports.Control{Label: "Peak rate", Value: v.Need.Rate / size, Unit: unit},
+		Throughput: reports.Control{Label: "Throughput of one " + v.worker(), Value: v.Demand.ConsumerRate / size, Unit: unit},
+		Limit:      v.limit(), WriteLimit: v.Demand.Utilisation,
+	}
+}
+
+var remedyGlosses = map[plan.Choice]string{
+	plan.Unchanged: "only resize the group", plan.Threads: "work in parallel, by key", plan.Partitions: "more partitions",
+	plan.Pinned: "place or isolate hot keys", plan.Overflow: "divert a key's excess", plan.Salted: "spread listed keys",
+	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants",
+}
+
+var obstacleGlosses = map[plan.Obstacle]string{
+	plan.KeyTooLarge: "one key is too large", plan.NeedsConsumers: "too many consumers",
+	plan.TooManyProducers: "too many producers", plan.BacktestFailed: "in the back-test",
+	plan.StaleTable: "the hot keys change", plan.BreaksOrder: "order is required", plan.KeysMustStay: "keys must stay",
+}
+
+// reviewTable is like the table of remedies in the terminal. It starts with today, and omits what does not apply.
+func (v planView) reviewTable() *reports.Table {
+	t := &reports.Table{Whole: true}
+	add := func(name, gloss string, p *plan.Proposal) {
+		remedy := text("remedy", name)
+		remedy.Gloss = gloss
+		t.Add(slices.Concat(reports.Row{remedy, v.verdictCell(p)}, v.figures(p, true))...)
+	}
+	if v.Today != nil && !v.isBaseline(v.Find(plan.Unchanged)) {
+		add("today", "change nothing", v.Evidence.Hashing)
+	}
+	for _, choice := range plan.Choices(v.Today == nil) {
+		p, gloss := v.Find(choice), remedyGlosses[choice]
+		moot := []plan.Obstacle{"", plan.NotNeeded, plan.NeedsProcessingTime, plan.NotSelected}
+		if p.Consumers == 0 && slices.Contains(moot, p.Obstacle) {
+			continue
+		}
+		if v.isBaseline(p) {
+			gloss = "plain hashing"
+		}
+		add(string(choice), gloss, p)
+	}
+	return t
+}
+
+func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
+	c := text("verdict", v.verdict(p))
+	c.Gloss = v.verdictGloss(p)
+	c.Rescale = rescale(p, reports.Verdict)
+	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Backtest != nil && !p.Backtest.Passed
+	switch {
+	case p == v.best && p.Feasible:
+		c.Tone = reports.Recommended
+	case p == v.Evidence.Hashing && v.Today != nil:
+		c.Tone, _ = v.status()
+		if v.toneOf(p) == reports.Overloaded {
+			c.Tone = reports.Overloaded
+		}
+		c.Value = strings.ToLower(c.Tone.Label())
+	case p.Feasible:
+		c.Tone = v.toneOf(p)
+	case p.Obstacle == plan.KeyTooLarge || p.Obstacle == plan.NeedsPartitions:
+		c.Tone = v.overloadTone(p)
+		if c.Tone == reports.Overloaded {
+			c.Value = "overloaded"
+		}
+	case p.Obstacle == plan.Contradicted || p.Obstacle == plan.TooManyProducers:
+		c.Rescale.Unconfirmed = true
+	default:
+		c.Rescale.Caveat = v.verdict(p)
 	}
 	return c
 }
 
-func (v reviewView) strategies() *reports.Document {
-	all, n := Simulate(v.Simulation), v.Main.Partitions
-	s := &reports.Document{
-		Title: "Salting and isolation", Basis: all.Basis, Charts: charts(all, "lag", "load", "ordering"),
+// verdictGloss says why a plan is not the recommendation.
+func (v planView) verdictGloss(p *plan.Proposal) string {
+	switch {
+	case p == v.best && p.Feasible:
+		return ""
+	case !p.Feasible && p.Obstacle != plan.NotSelected:
+		return obstacleGlosses[p.Obstacle]
+	case p.Choice == plan.ShareGroup:
+		return "no key keeps its order"
+	case p.Choice.Routes():
+		return "changes every producer"
+	case v.changeTo(p).grows():
+		return "cannot be undone"
 	}
-	t := s.Table("")
-	var effects []string
-	for _, r := range v.Rows {
-		t.Add(append(v.cells(r, "strategy", r.Label), count("max lag", r.LagMax))...)
-		effect := map[review.State]string{
-			review.KeepsUp: " keeps up", review.FallsBehind: " falls behind at the peak", review.Evicted: " has evictions",
-		}[r.State]
-		if r.State == review.KeepsUp && r.ReorderedRecords > 0 {
-			effect += " but reorders " + units.FormatPercent(r.ReorderedShare) + " of the records"
-		}
-		effects = append(effects, strategyNames[r.Strategy]+effect)
-	}
-	s.Summarize("On %s, %s.", units.Plural(n, "partition"), strings.Join(effects, "; "))
-	s.Summarize("Salting spreads the hottest keys over several partitions, which loses their order. " +
-		"Isolation gives each of them a partition of its own, which keeps their order.")
-	s.Findings = rowFindings(v.Rows, func(r review.Row) (string, []finding.Finding) {
-		findings := r.Findings
-		if r.State != review.KeepsUp {
-			findings = without(findings, overloadCodes)
-		}
-		return r.Label, findings
-	})
-	s.Note("This comparison changes only the routing, and is tuned to these keys. The table of remedies has the " +
-		"sizes that meet your limits.")
-	s.Note("Isolation also changes the partition of most other keys, because fewer partitions remain for them.")
-	return s
+	return ""
 }
 
-func (v reviewView) tenants() *reports.Document {
-	r := v.Main.Spread
-	if len(r.Tenants) == 0 {
+// rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
+// proportional.
+func rescale(p *plan.Proposal, figure reports.Figure) *reports.Rescale {
+	if p.Consumers == 0 || p.Choice == plan.Overflow || figure == reports.NeedsRun {
+		return &reports.Rescale{Shows: reports.NeedsRun}
+	}
+	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: *cmp.Or(p.WriteUtilisation, new(0.0))}
+}
+
+// figures returns the numbers of a plan. Both tables of a review use it, so that they agree.
+func (v planView) figures(p *plan.Proposal, withHeadroom bool) reports.Row {
+	if v.isBaseline(p) {
+		p = v.Evidence.Hashing // It has a back-test even if it does not fit.
+	}
+	sized := p.Consumers > 0
+	follows := func(figure reports.Figure, c reports.Cell) reports.Cell {
+		c.Rescale = rescale(p, figure)
+		return c.If(sized)
+	}
+	utilisation := share("utilisation", p.Utilisation)
+	utilisation.Tone = v.toneOf(p)
+	backtest := share("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil)
+	if p.Backtest != nil {
+		backtest.Tone = reports.ToneOf(p.Backtest.Utilisation, v.limit())
+	}
+	lasts := rate("lasts up to", units.Round(v.highestRate(p), 3))
+	if v.Demand.By == placement.Bytes {
+		lasts.Column, lasts.Unit = "lasts up to, per second", units.KindBytes
+	}
+	return reports.Row{
+		follows(reports.Utilisation, utilisation), count("partitions", p.Partitions).If(sized), groupCell(p),
+		follows(reports.HighestRate, lasts.If(withHeadroom)), follows(reports.NeedsRun, latencyCell("p99 latency", p)),
+		follows(reports.NeedsRun, share("reordered", p.ReorderedShare)), follows(reports.NeedsRun, backtest),
+	}
+}
+
+// highestRate is Headroom.Rate, also for a plan that does not fit.
+func (v planView) highestRate(p *plan.Proposal) float64 {
+	if p.Headroom != nil {
+		return p.Headroom.Rate
+	}
+	return v.Need.Rate / max(p.Utilisation, *cmp.Or(p.WriteUtilisation, new(0.0)))
+}
+
+func (v planView) treatmentTable() *reports.Table {
+	t := &reports.Table{Whole: true}
+	for _, way := range v.treatments() {
+		t.Add(append(reports.Row{text("routing", way.name)}, v.figures(way.Proposal, false)...)...)
+	}
+	return t
+}
+
+func (v planView) evidenceSection() *reports.Document {
+	s := &reports.Document{Title: "Evidence", Charts: v.evidenceCharts(), Tables: []*reports.Table{v.treatmentTable()}}
+	s.Tables[0].Title = "Ways to route the hot keys"
+	if v.treatments() != nil {
+		s.Basis = "Salting spreads each hot key over several partitions. Isolation gives it one of its own. " +
+			"With overflow, it leaves its partition only while that is too busy."
+	}
+	s.Findings = findingsWithoutFlags(without(v.Findings, migrationCodes))
+	s.Notes = v.diagnosis()
+	v.addEvidence(s, true)
+	addBrokers(s, v.Brokers)
+	if s.Charts == nil && s.Notes == nil {
 		return nil
 	}
-	s, simulated := &reports.Document{Title: "Tenants"}, *v.Simulation
-	simulated.Results = simulated.Results[:1]
-	s.Summarize("The largest of %s, %s, has %s of the load and uses %d of %s.", units.Plural(r.TenantCount, "tenant"),
-		inSentence(r.Tenants[0].Name), units.FormatPercent(r.Tenants[0].Share), r.Tenants[0].Partitions,
-		units.Plural(r.Partitions, "partition"))
-	v.d.Summarize("%s", s.Summary[0])
-	if hashed := simulated.Results[0]; len(hashed.NoisyTenants) > 0 && hashed.NoisyTenants[0].Victims > 0 {
-		noisy := hashed.NoisyTenants[0]
-		s.Summarize("With key hashing, the p99 latency of %s is over %g times as high as without tenant %s.",
-			units.Plural(noisy.Victims, "other tenant"), hashed.VictimsAbove, inSentence(noisy.Tenant))
-	}
-	t := s.Table("Largest tenants")
-	for _, tenant := range first(r.Tenants, 10) {
-		t.Add(text("tenant", tenant.Name.Reveal()), share("share", tenant.Share), count("keys", tenant.Keys),
-			count("partitions", tenant.Partitions))
-	}
-	if v.best.Choice != plan.PerTenant {
-		s.Note("To plan dedicated partitions and quotas, add --per-tenant.")
-	}
-	all := Simulate(&simulated)
-	s.Charts = charts(all, "tenant-latency", "tenant-map")
-	s.Basis = all.Basis
 	return s
 }
 
-func (v reviewView) migration() *reports.Document {
-	s := &reports.Document{Title: "Key movement and migration", Procedure: v.plan.procedure()}
-	s.Findings = Findings(v.File.Findings) // A page shows only those that it has not shown yet.
-	if !v.exists() {
-		s.Summarize("No keys move in a new topic. For an existing one, add its partition count, as in -p 12.")
-		v.d.Summarize("This is a plan for a new topic. To review an existing one, add -p with its partition count.")
-		return s
+func (v planView) stepSection() *reports.Document {
+	c := v.changeTo(v.best)
+	c.forReview = true
+	if !v.best.Feasible || c.isEmpty() {
+		return nil
 	}
-	grows := v.best.Feasible && v.best.Partitions > v.Main.Partitions
-	routes := v.best.Feasible && v.best.Choice.Routes()
-	change := v.Next.Churn
-	churn := Churn(&ChurnResults{Changes: []*placement.Movement{change}})
-	s.Details, s.Basis = churn.Details, churn.Basis
-	s.Findings = append(s.Findings, Findings(without(change.Findings, migrationCodes))...)
-	if !grows && !routes {
-		s.Summarize("No migration is recommended, so no keys move.")
-		s.Summarize("A later doubling to %s would move %s of the keys.", units.Plural(change.To.Partitions, "partition"),
-			units.FormatPercent(value(change.KeysMovedShare)))
-		return s
+	s := &reports.Document{Title: "Steps", Procedure: c.procedure()}
+	// A page shows only the findings that it has not shown yet.
+	s.Findings = findingsWithoutFlags(without(v.Findings, []finding.Code{finding.SharedKeys}))
+	v.addRouting(s, len(v.best.HotKeys) <= 5)
+	return s
+}
+
+func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
+	s := &reports.Document{Title: "Assumptions", Command: page.Command}
+	s.Basis = join(" ", "This command reproduces the review. Made with keyspread", page.Version) + "."
+	d := v.Demand
+	if !v.AssumedKeys {
+		s.Note("Future traffic is like %s, which has %s and %s.",
+			cmp.Or(v.Input, "standard input"), units.Plural(page.Records, "record"), units.Plural(page.Keys, "key"))
 	}
-	risk := "reorder"
-	if grows {
-		risk = "lose or reorder"
-		s.Charts = churn.Charts
+	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.",
+		v.Hashing.Client.Name, v.Hashing.Encoding)
+	s.Note("%s", join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with exponential processing times.",
+		v.designRate(), v.worker(), v.rate(d.ConsumerRate)), v.measurement()))
+	if d.Consumers == 0 && v.Today != nil {
+		s.Note("The topic has one consumer per partition today.")
 	}
-	if grows && routes {
-		s.Note("The chart shows only the effect of hashing, without the new routing.")
+	if d.PerThread {
+		s.Note("A consumer has one thread unless it is shown as N × T, for N consumers with T threads each. " +
+			"Threads assume a handler that mostly waits.")
 	}
-	if !grows && v.best.Choice == plan.Overflow {
-		s.Summarize("No key moves until its partition is overloaded.")
-		return s
-	}
-	s.Summarize("The plan reassigns %s of keys (%s of traffic). The switch can %s records.",
-		units.FormatPercent(value(v.best.KeysMovedShare)), units.FormatPercent(value(v.best.RecordsMovedShare)), risk)
-	v.d.Summary = append(v.d.Summary, s.Summary...)
-	if v.best.KeepsOrder {
-		s.Summarize("The numbered steps prevent this.")
+	if v.Window == nil {
+		s.Note("Each key has a constant share of the traffic.")
 	} else {
-		s.Summarize("The numbered steps lose no record, but the plan itself gives up order.")
+		s.Note("Utilisation is for the worst window of %s.", units.FormatSeconds(v.Window.Seconds))
 	}
-	return s
-}
-
-func (v reviewView) assumptions() *reports.Document {
-	s := &reports.Document{Title: "Assumptions", Command: v.Command}
-	d, r := v.Plan.Demand, v.Counts[0].Spread
-	s.Note("The keys come from %s, with %s and %s. Future traffic is assumed to be like it.",
-		cmp.Or(v.File.Input, "standard input"), units.Plural(r.Records, "record"), units.Plural(r.Keys, "key"))
-	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.", r.Client, r.KeyEncoding)
-	s.Note("The peak rate is %s. One %s processes %s, and its processing times vary (exponentially).",
-		v.plan.rate(d.Rate), v.plan.worker(), v.plan.rate(d.ConsumerRate))
-	if v.Plan.Need.Rate != d.Rate {
-		s.Note("Growth raises the peak rate to %s. All results are for that rate.", v.plan.rate(v.Plan.Need.Rate))
+	s.Note("Lag and latency are simulated for Java clients. Brokers are never a bottleneck.")
+	v.addAssumptions(s)
+	if v.best.Feasible {
+		s.Explain("%s", v.headroom())
 	}
-	if d.Consumers == 0 && v.exists() {
-		s.Note("The topic now has one consumer per partition. If the group is smaller, add its size, as in --consumers 6.")
-	}
-	switch {
-	case v.Replayed:
-		s.Note("Utilisation is for the worst time window. Lag, latency and reordering come from a replay of the whole input.")
-	case v.OneWindow:
-		s.Note("Some keys have bursts. Utilisation is for the worst time window of each option. Lag, latency and " +
-			"reordering are simulated for one busy window, at a constant rate.")
-	default:
-		s.Note("Each key has a constant share of the traffic, and the simulation runs at the peak rate.")
-	}
-	settings := "default settings"
-	if f, slow := finding.Find(v.File.Findings, finding.PollTooSlow); slow {
-		settings += ", except that the recommended plan has " + pollSettings(f)
-	}
-	s.Note("Lag and latency are simulated for Java clients with %s. Brokers are never a bottleneck.", settings)
-	s.Summarize("These assumptions apply to all sections. The command reproduces this review.")
-	s.Basis = join(" ", "Made with keyspread", v.Version) + "."
+	s.Explain("%s", v.margin())
+	v.addCalculation(s)
 	return s
 }

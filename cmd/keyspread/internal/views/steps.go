@@ -45,6 +45,7 @@ type change struct {
 	partitionThreads int
 	groups           Groups // of a live topic; to has the consumers of the first
 	findings         []finding.Finding
+	forReview        bool // the reader does not run this command
 }
 
 // procedure returns the steps of the best plan. It has none if that plan is not feasible.
@@ -52,13 +53,17 @@ func (v planView) procedure() reports.Procedure {
 	if !v.best.Feasible {
 		return reports.Procedure{}
 	}
-	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: v.best, groups: v.Groups}
+	return v.changeTo(v.best).procedure()
+}
+
+func (v planView) changeTo(p *plan.Proposal) change {
+	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: p, groups: v.Groups}
 	c.findings = v.Findings
-	c.partitionThreads = int(math.Ceil(v.best.HottestRate / v.Need.ConsumerRate))
+	c.partitionThreads = int(math.Ceil(p.HottestRate / v.Need.ConsumerRate))
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
 	}
-	return c.procedure()
+	return c
 }
 
 func (c change) isNew() bool  { return c.today.Partitions == 0 }
@@ -84,6 +89,18 @@ func (c change) changesGroup() bool {
 		c.groups.growing() != nil
 }
 
+func (c change) isEmpty() bool {
+	return !c.changesGroup() && !c.grows() && !c.routes() && !c.switches() && c.to.Poll == nil && !c.groups.needsRepair()
+}
+
+// hint returns advice about a flag, which a review leaves out.
+func (c change) hint(text string) string {
+	if c.forReview {
+		return ""
+	}
+	return text
+}
+
 // runsEarly reports whether the new group shortens the drain, with threads or with more consumers that have work.
 func (c change) runsEarly() bool {
 	fillsGroup := c.today.Consumers < min(c.to.Consumers, c.today.Partitions)
@@ -93,7 +110,7 @@ func (c change) runsEarly() bool {
 // procedure puts the steps in a safe order. Partitions cannot be removed, so every precondition comes before they are
 // added. The partitioner comes after them, because it uses the stock hash while the count differs from its plan.
 func (c change) procedure() reports.Procedure {
-	if !c.changesGroup() && !c.grows() && !c.routes() && !c.switches() && c.to.Poll == nil && !c.groups.needsRepair() {
+	if c.isEmpty() {
 		text := "The topic, its producers and the size of the group need no change."
 		return reports.Procedure{Steps: []reports.Step{{Action: "verify", Text: text}}}
 	}
@@ -188,8 +205,8 @@ func (c change) assumptions() (list []string) {
 }
 
 func (c change) confirmConsumers() reports.Step {
-	return reports.Step{Text: fmt.Sprintf("Confirm that %s. If not, stop here, and plan with --processing-time.",
-		strings.Join(c.assumptions(), ", and that "))}
+	return reports.Step{Text: fmt.Sprintf("Confirm that %s. If not, stop here%s.",
+		strings.Join(c.assumptions(), ", and that "), c.hint(", and plan with --processing-time"))}
 }
 
 func (c change) repairConsumers() reports.Step {
@@ -206,7 +223,7 @@ func (c change) createTopic() reports.Step {
 	}
 	text := "Create the topic."
 	if c.Live {
-		text += " It needs a name that is not in use, which you can give with --topic."
+		text += " It needs a name that is not in use" + c.hint(", which you can give with --topic") + "."
 	}
 	return reports.Step{Text: text, Command: command}
 }
@@ -339,7 +356,7 @@ func (c change) deployPartitioner() reports.Step {
 	}
 	deploy := fmt.Sprintf("Deploy %s to %s.", c.PlanFile, where)
 	if !c.Live {
-		deploy += fmt.Sprintf(" It applies only to the topic %s; for another, plan with --topic.", c.Topic)
+		deploy += fmt.Sprintf(" It applies only to the topic %s%s.", c.Topic, c.hint("; for another, plan with --topic"))
 	}
 	name := c.client.Name
 	var s reports.Step

@@ -607,7 +607,7 @@ var wordings = map[finding.Code]wording{
 		"Give their size, as in --record-size 1kB.",
 	},
 	finding.ProducerCount: {
-		`The router assumes {{plural .Count "producer"}}. With twice as many, it acts late, and this traffic ` +
+		`Overflow is set up for {{plural .Count "producer"}}. With twice as many, it acts late, and this traffic ` +
 			"reaches {{percent .Value}} utilisation.{{if gt .Count 1}} With half as many, it diverts " +
 			"{{percent .Limit}} of the records. It also diverts far more if each key comes from only one producer.{{end}}",
 		"Keep --producers at the real number.",

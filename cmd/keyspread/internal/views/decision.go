@@ -1,0 +1,337 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// decision is for a reader who knows neither Kafka nor the flags of this command.
+func (v planView) decision() *reports.Decision {
+	d := &reports.Decision{Caution: v.caution(), Risk: v.risk()}
+	d.Status, d.Problem = v.status()
+	other := v.alternative()
+	switch {
+	case v.best.Feasible:
+		d.Action = v.instruction(v.best)
+		d.Cost = v.cost("It", v.best)
+	case other != nil:
+		d.Action = v.noPlan(other)
+		d.Cost = v.cost(capitalise(remedyName(other)), other)
+	default:
+		d.Action = v.noPlan(nil)
+		d.Cost = "This review cannot put a cost on that change."
+	}
+	return d
+}
+
+// limit returns the highest utilisation that a consumer should have.
+func (v planView) limit() float64 { return v.Need.ConsumerRate / v.Demand.ConsumerRate }
+
+func (v planView) toneOf(p *plan.Proposal) reports.Tone {
+	return reports.ToneOf(p.Utilisation, v.limit())
+}
+
+// status judges today's topic or, if there is none, the plan. One switch selects the status and its sentence, so that
+// they cannot disagree.
+func (v planView) status() (reports.Tone, string) {
+	p := v.Evidence.Hashing
+	if v.Today == nil && v.best.Feasible {
+		p = v.best
+	}
+	load := v.peakLoad(p)
+	growth := v.Need.Rate / v.Demand.Rate
+	written := value(p.WriteUtilisation)
+	byWrites := reports.ToneOf(written, v.Demand.Utilisation)
+	limit := units.FormatPercent(v.limit())
+	unchanged := v.Find(plan.Unchanged)
+	// An overload that only growth brings has not happened yet.
+	overload := func(utilisation float64) reports.Tone { return reports.ToneOf(utilisation/max(1, growth), 0) }
+
+	switch {
+	case v.toneOf(p) == reports.Overloaded:
+		return overload(p.Utilisation), join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
+	case byWrites != reports.Fine:
+		return overload(written), fmt.Sprintf("%s, and one partition receives %s of the %s that it can take.",
+			load, units.FormatPercent(written), v.partitionRate())
+	case v.toneOf(p) == reports.AtRisk:
+		return reports.AtRisk, join(" ", v.backlogs(), load+", which is above the limit of "+limit+".", v.whyBusy(p))
+	case v.backlogs() != "":
+		return reports.AtRisk, join(" ", v.backlogs(), load+".")
+	case v.Today != nil && p.Poll != nil:
+		return reports.AtRisk, load + ". But records take so long that, with its default settings, Kafka can evict consumers."
+	case v.missesLatency(p):
+		return reports.AtRisk, fmt.Sprintf("%s. But the p99 latency is not safely below %s.",
+			load, units.FormatSeconds(v.Demand.LatencyP99Seconds))
+	case finding.Has(v.Findings, finding.HotKeysChange), unchanged.Obstacle == plan.BacktestFailed,
+		v.Today != nil && v.best.Choice == plan.Overflow && v.Demand.Choice == "":
+		return reports.AtRisk, load + ". But the hot keys change, and the next one could overload a consumer."
+	case v.Today == nil && !v.best.Feasible:
+		return reports.AtRisk, load + ", but no plan meets all requirements."
+	}
+	return reports.Fine, load + ", which is within the limit of " + limit + "."
+}
+
+// missesLatency reports whether the latency target rules out the size of p.
+func (v planView) missesLatency(p *plan.Proposal) bool {
+	same := v.Find(p.Choice)
+	return same.Obstacle == plan.SlowQueues || same.Obstacle == plan.SlowProcessing ||
+		same.DecidedBy == plan.LatencyLimit && same.Consumers > p.Consumers
+}
+
+// peakLoad is a sentence without its end.
+func (v planView) peakLoad(p *plan.Proposal) string {
+	rate := units.FormatNumber(v.Need.Rate) + " records per second"
+	if v.Demand.By == placement.Bytes {
+		rate = v.rate(v.Need.Rate)
+	}
+	peak, verb := "At the peak of ", "gets"
+	if v.Need.Rate != v.Demand.Rate {
+		peak, verb = "After growth to a peak of ", "will get"
+	}
+	if v.Today == nil {
+		peak, verb = "This is a new topic. "+peak, "would get"
+	}
+	return fmt.Sprintf("%s%s, the busiest consumer %s %s of the work that it can do",
+		peak, rate, verb, units.FormatPercent(p.Utilisation))
+}
+
+// whyBusy names a key only if that key alone is above the limit.
+func (v planView) whyBusy(p *plan.Proposal) string {
+	throughput := v.Demand.ConsumerRate
+	mean := v.Need.Rate / throughput / float64(p.Consumers*p.Threads)
+	keys := v.Evidence.Keys
+	if v.Oversized != nil {
+		keys = []plan.HotKey{v.Oversized.HotKey}
+	}
+	var causes []string
+	if mean > v.limit() {
+		causes = append(causes, fmt.Sprintf("Even with equal shares, each would get %s.", units.FormatPercent(mean)))
+	}
+	if len(keys) > 0 && keys[0].Rate/throughput > v.limit() && p.KeepsOrder {
+		causes = append(causes, fmt.Sprintf("One hot key, %s, alone needs %s of a %s.",
+			inSentence(keys[0].Key), units.FormatPercent(keys[0].Rate/throughput), v.worker()))
+	}
+	return cmp.Or(join(" ", causes...),
+		fmt.Sprintf("The work is uneven: the average consumer gets only %s.", units.FormatPercent(mean)))
+}
+
+// backlogs names the first live group that lags for a known cause.
+func (groups Groups) backlogs() string {
+	for _, g := range groups.Active {
+		if len(g.Causes) == 0 {
+			continue
+		}
+		fault := map[lag.Kind]string{
+			lag.HotKey:         ", because of the hot key " + inSentence(g.Causes[0].Key),
+			lag.StuckPartition: ", because a partition is stuck",
+			lag.SlowMember:     ", because one of its consumers is slow",
+		}[g.Causes[0].Kind]
+		return fmt.Sprintf("Group %s is %s behind%s (measured).", g.Name, g.backlog(), fault)
+	}
+	return ""
+}
+
+// caution states the doubts that could change the answer.
+func (v planView) caution() string {
+	var doubts []string
+	if finding.Has(v.Findings, lag.ParallelPartitions) {
+		doubts = append(doubts, "This plan is wrong if a consumer processes several records at once, and that seems to be so.")
+	}
+	if f, slower := finding.Find(v.Findings, lag.SlowerThanStated); slower {
+		doubts = append(doubts, fmt.Sprintf("This plan is wrong unless a %s gets faster, to %s.", v.worker(), v.rate(f.Limit)))
+	}
+	if f, failed := finding.Find(v.Findings, finding.BacktestFailed); failed {
+		doubts = append(doubts, fmt.Sprintf("In its back-test, this remedy reached %s.", units.FormatPercent(f.Value)))
+	}
+	if v.AssumedKeys {
+		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
+	}
+	if v.Site.Switches && v.Today != nil {
+		doubts = append(doubts, "Today's load is that of plain hashing, which the producers may not use.")
+	}
+	return join(" ", doubts...)
+}
+
+// risk gives the first warning that the decision does not cover otherwise, and counts the rest.
+func (v planView) risk() string {
+	covered := []finding.Code{lag.ParallelPartitions, lag.SlowerThanStated, finding.BacktestFailed, finding.PollTooSlow}
+	risks := slices.DeleteFunc(without(v.planFindings(), covered), func(f finding.Finding) bool {
+		return f.Severity != finding.Warning
+	})
+	if len(risks) == 0 {
+		return ""
+	}
+	text := wording{risk: wordings[risks[0].Code].risk}.of(risks[0])
+	if len(risks) > 1 {
+		text += fmt.Sprintf(" See %s below.", units.Plural(len(risks)-1, "more warning"))
+	}
+	return text
+}
+
+// instruction says in one sentence what to do.
+func (v planView) instruction(p *plan.Proposal) string {
+	var do clauses
+	do.add(v.needsRepair(), "repair the stuck or slow consumers")
+	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
+		do.add(true, "let consumers take less at a time (%s)", pollSettings(f))
+	}
+	do.add(v.Site.Switches && v.Today != nil && !p.Choice.Routes(), "make every producer hash %s",
+		cmp.Or(v.Site.KeyField, "the key"))
+	if v.Today == nil {
+		do.add(true, "create %s", units.Plural(p.Partitions, "partition"))
+	} else {
+		do.add(p.Partitions > v.Today.Partitions, "grow the topic from %d to %d partitions", v.Today.Partitions, p.Partitions)
+	}
+	do.add(p.Choice.Routes(), "%s", routingClause(p))
+	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || p.Threads > 1 || p.Choice == plan.ShareGroup,
+		"run %s", groupClause(p))
+	for _, g := range v.growing() {
+		do.add(true, "run %d in group %s", g.Consumers, g.Name)
+	}
+	if do == nil {
+		do.add(true, "keep the %s and %s", units.Plural(p.Partitions, "partition"), groupOf(p))
+		status, _ := v.status()
+		do.add(status != reports.Fine, "set an alert on their backlog")
+	}
+	return capitalise(do.String()) + "."
+}
+
+func groupClause(p *plan.Proposal) string {
+	if p.Threads > 1 {
+		return groupOf(p) + ", to process several keys at once"
+	}
+	return groupOf(p)
+}
+
+func routingClause(p *plan.Proposal) string {
+	switch {
+	case p.Choice == plan.Overflow:
+		return "let the producers send a hot key's excess to less busy consumers (overflow)"
+	case len(p.Pools) > 1:
+		return fmt.Sprintf("dedicate partitions to %s, with a quota for every tenant", units.Plural(len(p.Pools)-1, "tenant"))
+	case p.Choice == plan.PerTenant:
+		return "give every tenant a quota"
+	case p.Reserved == 1:
+		return fmt.Sprintf("give key %s a partition of its own (isolation)", hotKeyNames(p.HotKeys))
+	case p.Reserved > 1:
+		return fmt.Sprintf("give %d hot keys partitions of their own (isolation)", p.Reserved)
+	case p.Choice == plan.Salted:
+		return fmt.Sprintf("spread %s over several partitions (salting)", units.Plural(len(saltedKeys(p)), "hot key"))
+	}
+	return fmt.Sprintf("move %s to chosen partitions (pinning)", units.Plural(len(p.HotKeys), "hot key"))
+}
+
+// cost names the capacity, the work, the interruption and the order that a plan takes.
+func (v planView) cost(subject string, p *plan.Proposal) string {
+	c := v.changeTo(p)
+	consumers := p.Consumers - max(c.today.Consumers, v.Demand.Consumers)
+	for _, g := range v.growing() {
+		consumers += g.Consumers - len(g.Members)
+	}
+	var takes clauses
+	takes.add(c.isNew(), "%s on %s", units.Plural(p.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
+	takes.add(!c.isNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
+	takes.add(c.grows(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
+	takes.add(p.Threads > 1 || c.shares(), "a change to the consumer's code")
+	takes.add(c.routes() || c.switches(), "a change to every producer")
+	takes.add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
+	if takes == nil {
+		return "Nothing."
+	}
+	text := subject + " takes " + takes.String()
+	if !c.isNew() && consumers <= 0 {
+		text += ", but no more consumers"
+	}
+	text += "."
+	if c.pauses() {
+		text += " The producers must stop once, until the backlog is cleared."
+	}
+	if !p.KeepsOrder {
+		return fmt.Sprintf("%s %s, %s of the records are processed out of order.",
+			text, capitalise(v.simulatedPeriod()), units.FormatPercent(value(p.ReorderedShare)))
+	}
+	return text + " Every key keeps its order."
+}
+
+// simulatedPeriod names the time that the latency and reordering of the plans refer to.
+func (v planView) simulatedPeriod() string {
+	if w := v.Window; w != nil && w.Replayed && !w.Scaled {
+		return "over the whole input"
+	}
+	return "at the peak"
+}
+
+// alternative returns the plan that is nearest to being allowed if the first is infeasible. It may be nil.
+func (v planView) alternative() *plan.Proposal {
+	if v.best.Feasible {
+		return nil
+	}
+	for _, obstacle := range []plan.Obstacle{"", plan.OtherCount, plan.NeedsConsumers, plan.BreaksOrder} {
+		if i := slices.IndexFunc(v.Plans, func(p *plan.Proposal) bool { return p.Obstacle == obstacle }); i >= 0 {
+			return v.Plans[i]
+		}
+	}
+	return nil
+}
+
+// noPlan says in one sentence why there is no plan, and names the ways out. The other plan may be nil.
+func (v planView) noPlan(other *plan.Proposal) string {
+	d := v.Demand
+	why, way := "No plan meets the requirements", "make the consumers faster"
+	switch obstacle := v.best.Obstacle; {
+	case v.Oversized != nil && v.Oversized.Limit == plan.PartitionLimit:
+		why, way = "No plan keeps every key in order", "use a finer key"
+	case v.Oversized != nil:
+		why, way = "No plan keeps every key in order", "make the consumers faster or the key finer"
+	case obstacle == plan.KeysMustStay:
+		why, way = "The keys of this topic must not move", "make the consumers faster or migrate to a new topic"
+	case d.Choice != "":
+		why = "The proposed remedy does not work"
+	case d.To > 0:
+		why = fmt.Sprintf("No plan works with the proposed %d partitions", d.To)
+	case obstacle == plan.BacktestFailed || obstacle == plan.StaleTable:
+		why = "No plan that keeps order is reliable, because the hot keys change"
+	}
+	switch {
+	case other == nil:
+		return fmt.Sprintf("%s: %s.", why, way)
+	case other.Obstacle == plan.BreaksOrder:
+		return fmt.Sprintf("%s: %s, or accept some records out of order (%s).", why, way, remedyName(other))
+	case other.Obstacle == plan.NeedsConsumers:
+		return fmt.Sprintf("%s: %s, or allow %s.", why, way, groupOf(other))
+	}
+	return why + ". " + v.instruction(other)
+}
+
+func remedyName(p *plan.Proposal) string {
+	if p.Reserved > 0 {
+		return "isolation"
+	}
+	return remedyNames[p.Choice]
+}
+
+// clauses are the parts of an enumeration.
+type clauses []string
+
+func (c *clauses) add(applies bool, format string, args ...any) {
+	if applies {
+		*c = append(*c, fmt.Sprintf(format, args...))
+	}
+}
+
+func (c clauses) String() string {
+	last := len(c) - 1
+	return join(", and ", strings.Join(c[:last], ", "), c[last])
+}
+
+// capitalise needs a text that starts with an ASCII character.
+func capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -1,0 +1,345 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// evidenceCharts returns the charts that follow the main one. Each is left out if it has nothing to say.
+func (v planView) evidenceCharts() []*reports.Chart {
+	var d reports.Document
+	for _, chart := range []*reports.Chart{
+		v.trafficChart(), v.countsChart(), v.lagChart(), v.orderingChart(), v.resizeChart(), v.tenantChart(),
+	} {
+		d.AddChart(chart)
+	}
+	return d.Charts
+}
+
+// baselineName is a short adverbial for Evidence.Hashing.
+func (v planView) baselineName() string {
+	switch {
+	case v.Today == nil:
+		return "with hashing"
+	case v.Need.Rate != v.Demand.Rate:
+		return "without a change"
+	}
+	return "today"
+}
+
+// isBaseline reports whether a plan has the topic, routing and group of the baseline.
+func (v planView) isBaseline(p *plan.Proposal) bool {
+	h := v.Evidence.Hashing
+	plain := p.Choice == plan.Unchanged || p.Choice == plan.Partitions
+	return plain && p.Partitions == h.Partitions && p.Consumers == h.Consumers
+}
+
+// needsNoRemedy reports whether plain hashing stays as it is, and is within the limit.
+func (v planView) needsNoRemedy() bool {
+	return v.best.Feasible && v.isBaseline(v.best) && v.toneOf(v.best) == reports.Fine
+}
+
+func (v planView) loadChart() *reports.Chart {
+	c := &reports.Chart{
+		Name: "load", Limit: v.limit(),
+		Subtitle: "Each bar is a consumer's utilisation at its busiest time: the work that it gets, as a share of what " +
+			"it can do. Simulated.",
+		X: axis("consumer, busiest first", units.KindCount), Y: axis("utilisation", units.KindShare),
+	}
+	var peaks clauses
+	add := func(name string, p *plan.Proposal) {
+		peaks.add(true, "at %s %s", units.FormatPercent(p.Utilisation), name)
+		c.Loads = append(c.Loads, &reports.Loads{
+			Name: capitalise(name) + ": " + groupOf(p), First: 1, Values: p.Loads, Proportional: p.Choice != plan.Overflow,
+		})
+	}
+	if v.Today != nil || !v.best.Feasible {
+		add(v.baselineName(), v.Evidence.Hashing)
+	}
+	if other := v.alternative(); other != nil && !v.isBaseline(other) {
+		add("with "+remedyName(other), other)
+	} else if v.best.Feasible && (v.Today == nil || !v.isBaseline(v.best)) {
+		add("with the plan", v.best)
+	}
+	c.Title = "The busiest consumer runs " + peaks.String()
+	return c
+}
+
+func (v planView) rateAxis() reports.Axis {
+	if v.Demand.By == placement.Bytes {
+		return axis("bytes per second", units.KindBytes)
+	}
+	return axis("rate", units.KindRate)
+}
+
+// trafficChart shows the hot keys over time or, without times, by size.
+func (v planView) trafficChart() *reports.Chart {
+	t, keys := v.Evidence.Timeline, first(v.Evidence.Keys, 3)
+	if t == nil {
+		return v.keysChart()
+	}
+	c := &reports.Chart{
+		Name: "traffic", Title: "Traffic peaks at " + v.rate(v.Need.Rate),
+		Subtitle: fmt.Sprintf("Measured in windows of %s.", units.FormatSeconds(v.Window.Seconds)),
+		X:        axis("time, since "+t.Start.Format("2006-01-02 15:04 MST"), units.KindSeconds), Y: v.rateAxis(),
+	}
+	switch {
+	case len(keys) == 0:
+		c.Title += ", without a hot key"
+	case t.HotKeysChange:
+		c.Title += ", and hot keys come and go"
+	default:
+		c.Title += ", and its largest key at " + v.rate(keys[0].Rate)
+	}
+	if v.rate(v.Window.Rate) != v.rate(v.Need.Rate) {
+		c.Subtitle += fmt.Sprintf(" Scaled from a peak of %s.", v.rate(v.Window.Rate))
+	}
+	c.Lines = []reports.Line{{Name: "all keys"}}
+	for _, k := range keys {
+		c.Lines = append(c.Lines, reports.Line{Name: inCell(k.Key)})
+	}
+	peak := reports.Mark{Name: "peak"}
+	for _, step := range t.Steps {
+		rates := append([]float64{step.Total}, step.Keys...)
+		for i := range c.Lines {
+			c.Lines[i].Points = append(c.Lines[i].Points, reports.Point{X: step.Seconds, Y: rates[i]})
+		}
+		if step.Total > peak.Y {
+			peak.Point = reports.Point{X: step.Seconds, Y: step.Total}
+		}
+	}
+	c.Marks = []reports.Mark{peak}
+	if capacity := v.Demand.ConsumerRate; capacity < peak.Y {
+		ends := []reports.Point{{Y: capacity}, {X: t.Steps[len(t.Steps)-1].Seconds, Y: capacity}}
+		c.Lines = append(c.Lines, reports.Line{Name: "what one " + v.worker() + " can do", Points: ends, Reference: true})
+	}
+	return c
+}
+
+func (v planView) keysChart() *reports.Chart {
+	keys, throughput := v.Evidence.Keys, v.Demand.ConsumerRate
+	if len(keys) == 0 {
+		return nil
+	}
+	c := &reports.Chart{
+		Name: "traffic", X: v.rateAxis(), Limit: throughput,
+		Title: fmt.Sprintf("The largest key needs %s of a %s", units.FormatPercent(keys[0].Rate/throughput), v.worker()),
+		Subtitle: fmt.Sprintf("A key stays in order only on one %s, which can do %s (dashed). Calculated for the peak.",
+			v.worker(), v.rate(throughput)),
+	}
+	for _, k := range keys {
+		dot := reports.Dot{Name: inCell(k.Key), Value: k.Rate, High: k.Rate}
+		if k.Rate > throughput {
+			dot.Tone = reports.Overloaded
+		}
+		c.Dots = append(c.Dots, dot)
+	}
+	return c
+}
+
+func (v planView) countsChart() *reports.Chart {
+	counts, from := v.Evidence.Counts, v.Evidence.FirstCount
+	if len(counts) < 2 {
+		return nil
+	}
+	to := from + len(counts) - 1
+	c := &reports.Chart{
+		Name: "partitions", Limit: v.limit(), Loads: []*reports.Loads{{First: from, Values: counts, Proportional: true}},
+		Subtitle: fmt.Sprintf("The busiest consumer, with plain hashing and one %s per partition. Simulated.", v.worker()),
+		X:        axis("partition count", units.KindCount), Y: axis("utilisation", units.KindShare),
+	}
+	fits := func(x float64) bool { return reports.ToneOf(x, v.limit()) == reports.Fine }
+	firstFit := slices.IndexFunc(counts, fits)
+	switch fitting := floats.Count(fits, counts); fitting {
+	case 0:
+		c.Title = fmt.Sprintf("No partition count from %d to %d is enough", from, to)
+	case len(counts) - firstFit:
+		c.Title = fmt.Sprintf("Every count from %d to %d is within the limit", from+firstFit, to)
+	default:
+		c.Title = fmt.Sprintf("The first count within the limit is %d, but not every higher one is", from+firstFit)
+	}
+	if p := v.best; p.Feasible && p.Choice == plan.Partitions && p.Partitions >= from && p.Partitions <= to {
+		c.Marks = []reports.Mark{{Name: fmt.Sprint("plan: ", p.Partitions), Point: reports.Point{X: float64(p.Partitions)}}}
+		if firstFit >= 0 && from+firstFit < p.Partitions && v.Demand.To == 0 {
+			c.Subtitle += " " + v.whyMorePartitions()
+		}
+	}
+	return c
+}
+
+func (v planView) whyMorePartitions() string {
+	switch {
+	case v.best.DecidedBy == plan.PartitionLimit || v.best.DecidedBy == plan.LatencyLimit:
+		return fmt.Sprintf("The plan has more, for its %s limit.", v.best.DecidedBy)
+	case v.Today != nil:
+		return fmt.Sprintf("A count can fit by luck. The plan takes a multiple of %d, which splits each partition cleanly.",
+			v.Today.Partitions)
+	}
+	return "A count can fit by luck, so the plan has more."
+}
+
+// runBasis describes the traffic of the charts of lag and tenants.
+func (v planView) runBasis() string {
+	if v.Evidence.Replayed {
+		return "Simulated replay of the input, starting without lag."
+	}
+	return fmt.Sprintf("Simulated for %s of the worst traffic.", units.FormatSeconds(v.Evidence.Before.DurationSeconds))
+}
+
+func (v planView) lagChart() *reports.Chart {
+	e := v.Evidence
+	if v.needsNoRemedy() && !e.Replayed && v.best.Poll == nil || v.Today == nil && v.best.Feasible && !e.Replayed {
+		return nil // It would show only the noise of short queues.
+	}
+	c := newLagChart("", v.runBasis())
+	c.Title = fmt.Sprintf("The simulated lag reaches %s %s", units.Plural(e.Before.LagMax, "record"), v.baselineName())
+	addLag(c, v.baselineName(), e.Before, v.overloadTone(e.Hashing))
+	if e.After != nil && (!v.isBaseline(v.best) || v.best.Poll != nil) {
+		c.Title += fmt.Sprintf(", and %s with the plan", units.FormatCount(e.After.LagMax))
+		addLag(c, "with the plan", e.After, reports.Recommended)
+	}
+	if !e.Replayed && e.Hashing.Utilisation > 1 {
+		c.Subtitle += " With overload, the lag grows for as long as that traffic lasts."
+	}
+	return c
+}
+
+// overloadTone is neutral unless a consumer is overloaded. It is for charts whose values are not utilisations.
+func (v planView) overloadTone(p *plan.Proposal) reports.Tone {
+	if v.toneOf(p) == reports.Overloaded {
+		return reports.Overloaded
+	}
+	return ""
+}
+
+// A treatment is one way to handle hot keys.
+type treatment struct {
+	name string
+	*plan.Proposal
+}
+
+// treatments returns hashing and its alternatives, or nil if hot keys need none.
+func (v planView) treatments() []treatment {
+	e := v.Evidence
+	all := []treatment{{"hashing", e.Hashing}, {"salting", e.Salting}, {"isolation", e.Isolation}, {"overflow", e.Overflow}}
+	all = slices.DeleteFunc(all, func(t treatment) bool { return t.Proposal == nil })
+	if status, _ := v.status(); len(all) == 1 || v.needsNoRemedy() && status == reports.Fine {
+		return nil
+	}
+	if v.best.Feasible && !slices.ContainsFunc(all, v.isRecommended) {
+		all = append(all, treatment{"the plan", v.best})
+	}
+	return all
+}
+
+// isRecommended compares values, because a redacted advice shares no pointers.
+func (v planView) isRecommended(t treatment) bool {
+	if v.best.Feasible && v.isBaseline(v.best) {
+		return v.isBaseline(t.Proposal)
+	}
+	return t.Feasible && t.Choice == v.best.Choice
+}
+
+func (v planView) orderingChart() *reports.Chart {
+	c := newOrderingChart("No way to route the hot keys keeps up",
+		"99% of the records are done within the p99 latency. With overload, it keeps growing. Simulated "+
+			v.simulatedPeriod()+".")
+	var gentlest treatment // has the least reordering of those that keep up
+	for _, t := range v.treatments() {
+		m := reports.Mark{Name: t.name, Tone: v.overloadTone(t.Proposal)}
+		if h := v.Evidence.Hashing; t.Partitions != h.Partitions {
+			m.Name += ", " + units.Plural(t.Partitions, "partition")
+		} else if t.Consumers != h.Consumers {
+			m.Name += ", " + units.Plural(t.Consumers, "consumer")
+		}
+		m.X, m.Y = value(t.ReorderedShare), value(t.LatencyP99Seconds)
+		if m.Tone == reports.Overloaded {
+			m.Name += ": overloaded"
+			m.Y = math.Inf(1)
+		} else if gentlest.Proposal == nil || m.X < *gentlest.ReorderedShare || t.KeepsOrder && v.isRecommended(t) {
+			gentlest = t
+		}
+		if v.isRecommended(t) {
+			m.Name += " (" + v.verdict(v.best) + ")"
+			m.Tone = reports.Recommended
+		}
+		if m.Y > 0 {
+			c.Marks = append(c.Marks, m)
+		}
+	}
+	switch {
+	case gentlest.Proposal == nil:
+	case gentlest.KeepsOrder:
+		c.Title = capitalise(gentlest.name) + " keeps up without losing order"
+	default:
+		c.Title = fmt.Sprintf("To keep up, %s processes %s of the records out of order",
+			gentlest.name, units.FormatPercent(*gentlest.ReorderedShare))
+	}
+	return c
+}
+
+func (v planView) resizeChart() *reports.Chart {
+	if v.needsNoRemedy() || v.Evidence.Resizes == nil {
+		return nil
+	}
+	c := &reports.Chart{
+		Name: "resize", X: axis("keys that change their partition", units.KindShare),
+		Subtitle: "A key that moves can overtake its own older records, so producers must stop for a resize. Simulated.",
+	}
+	add := func(name string, moved float64, tone reports.Tone) {
+		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: moved, High: moved, Tone: tone})
+	}
+	p, today := v.best, v.Today.Partitions
+	for _, r := range v.Evidence.Resizes {
+		if r.Partitions == 2*today {
+			c.Title = "Doubling the topic would move " + units.FormatPercent(r.KeysMovedShare) + " of the keys"
+		}
+		if !p.Feasible || p.Choice.Routes() || r.Partitions != p.Partitions {
+			add(fmt.Sprintf("%d to %d partitions", today, r.Partitions), r.KeysMovedShare, "")
+		}
+	}
+	if p.Feasible {
+		add("the plan, "+units.Plural(p.Partitions, "partition"), *p.KeysMovedShare, reports.Recommended)
+	}
+	if p.Feasible && *p.KeysMovedShare > 0 {
+		c.Title = fmt.Sprintf("The plan moves %s of the keys, with %s of the records",
+			units.FormatPercent(*p.KeysMovedShare), units.FormatPercent(*p.RecordsMovedShare))
+	}
+	return c
+}
+
+func (v planView) tenantChart() *reports.Chart {
+	e := v.Evidence
+	if e.Tenants == nil || e.Before.TenantP99MaxSeconds == nil {
+		return nil
+	}
+	c := newTenantChart("", fmt.Sprintf("All tenants but the busiest, %s, which a strategy may delay instead. %s",
+		inSentence(e.Before.NoisyTenants[0].Tenant), v.runBasis()))
+	addTenantLatency(c, v.baselineName(), e.Before, "")
+	for _, run := range e.Tenants {
+		name := "with " + strategyName(run.Strategy)
+		if slices.Contains(run.IncompleteLatencies, "tenantP99MaxSeconds") {
+			name += " (at least)"
+		}
+		addTenantLatency(c, name, run.Result, "")
+	}
+	shown := slices.MinFunc(c.Dots, func(a, b reports.Dot) int { return cmp.Compare(a.Value, b.Value) })
+	if e.After != nil && !v.isBaseline(v.best) {
+		addTenantLatency(c, "with the plan", e.After, reports.Recommended)
+		shown = c.Dots[len(c.Dots)-1]
+	}
+	c.Title = fmt.Sprintf("Other tenants wait up to %s %s", units.FormatSeconds(c.Dots[0].Value), c.Dots[0].Name)
+	if shown.Tone == reports.Recommended || 2*shown.Value < c.Dots[0].Value {
+		c.Title += fmt.Sprintf(", and %s %s", units.FormatSeconds(shown.Value), shown.Name)
+	}
+	return c
+}

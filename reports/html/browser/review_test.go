@@ -1,0 +1,123 @@
+package browser
+
+import (
+	"cmp"
+	"context"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"math"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// checkDecision requires that the first screen is enough to decide, and that the page is short.
+func (b tab) checkDecision(status string) {
+	assert.Check(b, is.Equal(value[string](b, `all(".status")[0].textContent`), status))
+	for _, selector := range []string{".decision", "figure[data-name=load]"} {
+		bottom := value[float64](b, `visible(%q)[0].getBoundingClientRect().bottom`, selector)
+		assert.Check(b, bottom <= 800, "%s ends at %.0f px", selector, bottom)
+	}
+	assert.Check(b, is.Equal(value[int](b, `visible(".table").filter(e => e.scrollWidth > e.clientWidth).length`), 0))
+	pdf := result(b, chromedp.PrintToPDF(chromedp.PDFPaper(chromedp.PaperA4)))
+	sheets := len(regexp.MustCompile(`/Type /Page\b`).FindAll(pdf, -1))
+	assert.Check(b, sheets >= 1 && sheets <= 4, "the page prints on %d sheets", sheets)
+}
+
+// engineUtilisation applies the plan in plan.json to its input at other rates.
+func engineUtilisation(t *testing.T, input string, rate, throughput float64) float64 {
+	var file map[string]any
+	assert.NilError(t, json.Unmarshal([]byte(readText(t, "plan.json")), &file))
+	parameters := file["parameters"].(map[string]any)
+	parameters["rate"] = rate
+	parameters["consumerRate"] = throughput
+	text, err := json.Marshal(file)
+	assert.NilError(t, err)
+	writeFile(t, "changed.json", string(text))
+
+	mustExit(t, "check changed.json "+input+" --warn-only -o checked.csv", 0)
+	rows, err := csv.NewReader(strings.NewReader(readText(t, "checked.csv"))).ReadAll()
+	assert.NilError(t, err)
+	row := rows[slices.IndexFunc(rows, func(row []string) bool { return slices.Contains(row, "utilisation") })]
+	observed, err := strconv.ParseFloat(row[slices.Index(rows[0], "observed")], 64)
+	assert.NilError(t, err)
+	return observed
+}
+
+func (b tab) enter(rate, throughput float64) {
+	for i, x := range []float64{rate, throughput} {
+		b.eval(`all("input")[%d].focus(); document.activeElement.select()`, i)
+		b.do(chromedp.KeyEvent(fmt.Sprint(x)))
+	}
+}
+
+// remedy returns the texts in a row of the first table, by column.
+func (b tab) remedy(name string) map[string]string {
+	return value[map[string]string](b, `const [header, ...rows] = all("table")[0].rows;
+		const row = rows.find(r => r.cells[0].firstChild.textContent === %q);
+		Object.fromEntries([...row.cells].map((c, i) => [header.cells[i].textContent, c.textContent]))`, name)
+}
+
+// drawnUtilisation measures the highest bar of the plan against the line at 100%.
+func (b tab) drawnUtilisation() float64 {
+	return value[float64](b, `const bars = visible("[data-name=load] .bars").at(-1).getBoundingClientRect();
+		const full = visible("[data-name=load] .rule path").at(-2).getBoundingClientRect();
+		bars.height / (bars.bottom - (full.top + full.bottom) / 2)`)
+}
+
+func testWhatIf(t *testing.T, chromium context.Context) {
+	verdicts := map[reports.Tone]string{reports.Fine: "fits", reports.AtRisk: "above limit", reports.Overloaded: "overloaded"}
+	for _, c := range []struct {
+		choice, input, flags string
+		rate, throughput     float64
+	}{
+		{"partitions", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
+		{"pinned", "example:airports", "--consumer-rate 2500/s", 20000, 2500},
+		{"salted", "example:wikipedia", "--consumer-rate 1000/s", 6000, 1000},
+		{"threads", "example:npm", "--processing-time 50ms --consumers 5", 2000, 20},
+	} {
+		t.Run(c.choice, func(t *testing.T) {
+			path := filepath.Join(cmp.Or(*screenshots, t.TempDir()), "what-if-"+c.choice+".html")
+			command := fmt.Sprintf("plan %s -p 12 --rate %g %s --choice %s -o ", c.input, c.rate, c.flags, c.choice)
+			mustExit(t, command+path, 0)
+			mustExit(t, command+"plan.json", 0)
+			b := openTab(t, chromium, path, true)
+			original := value[string](b, `all("main")[0].innerHTML`)
+			for _, factor := range [][2]float64{{0.5, 1}, {1.5, 0.75}, {1, 2}, {1.25, 1}} {
+				rate, throughput := c.rate*factor[0], c.throughput*factor[1]
+				want := engineUtilisation(t, c.input, rate, throughput)
+				b.enter(rate, throughput)
+				row := b.remedy(c.choice)
+				assert.Check(t, is.Equal(row["utilisation"], units.FormatPercent(want)))
+				assert.Check(t, is.Equal(row["verdict"], verdicts[reports.ToneOf(want, 0.8)]))
+				assert.Check(t, is.Equal(row["lasts up to"], units.FormatRate(units.Round(rate/want, 3))))
+				assert.Check(t, math.Abs(b.drawnUtilisation()-want) < 0.01, "drawn: %g, want %g", b.drawnUtilisation(), want)
+				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.choice)
+				assert.Check(t, is.Equal(listed, want <= 0.8))
+				overflow := b.remedy("overflow")
+				for _, text := range []string{row["p99 latency"], row["reordered"], overflow["utilisation"], overflow["verdict"]} {
+					assert.Check(t, is.Equal(text, "needs a new run"))
+				}
+			}
+			if *screenshots != "" {
+				b.saveScreenshots(path)
+			}
+			b.enter(c.rate, 0)
+			assert.Check(t, b.count(".rescaled") == 0 && b.count("output:not(:empty)") == 1, "0 is not rejected")
+			b.enter(1, 1)
+			b.eval(`all(".what-if button")[0].click()`)
+			assert.Check(t, value[string](b, `all("main")[0].innerHTML`) == original, "Reset does not restore the page")
+		})
+	}
+}
