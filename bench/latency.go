@@ -79,7 +79,7 @@ func (c *latencyCollector) series() []SeriesPoint {
 }
 
 // downsample reduces samples to a maximum number of points and preserves peaks. The last sample
-// stays separate, so the series ends at zero lag.
+// stays separate, so the series ends at a total of zero.
 func downsample(samples []collect.LagSample, maxPoints int) (list []SeriesPoint) {
 	if n := len(samples); n > maxPoints && maxPoints > 1 {
 		return append(mergeSamples(samples[:n-1], maxPoints-1), mergeSamples(samples[n-1:], 1)...)
@@ -93,7 +93,7 @@ func mergeSamples(samples []collect.LagSample, maxPoints int) (list []SeriesPoin
 		var p SeriesPoint
 		for _, s := range samples[from:min(from+each, len(samples))] {
 			p.Seconds = seconds(s.Time)
-			p.LagMax = max(p.LagMax, s.Worst)
+			p.LagMax = max(p.LagMax, s.Peak)
 			p.LagTotal = max(p.LagTotal, s.Total)
 		}
 		list = append(list, p)

@@ -84,7 +84,7 @@ type SlotLoad struct {
 // A SeriesPoint is a sample of consumer lag.
 type SeriesPoint struct {
 	Seconds  float64 `json:"seconds"`  // since the start of the run
-	LagMax   int64   `json:"lagMax"`   // records pending on the worst partition
+	LagMax   int64   `json:"lagMax"`   // most records pending on one partition since the previous point
 	LagTotal int64   `json:"lagTotal"` // records pending on all partitions
 }
 

@@ -233,7 +233,7 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 			assert.Check(t, slices.ContainsFunc(c.Marks, func(m reports.Mark) bool { return m.Point == point }))
 		case c.Name == "lag" && a.Today.Utilisation > 1.1:
 			points := c.Lines[0].Points
-			assert.Check(t, points[len(points)-1].Y > 0.9*float64(a.Evidence.Before.LagMax), "the lag falls at the end")
+			assertClose(t, "the lag at the end", points[len(points)-1].Y, float64(a.Evidence.Before.LagMax))
 		}
 	}
 }

@@ -32,8 +32,8 @@ func (v simulation) charts() {
 	}
 	for _, results := range groupBy(v.results, func(r *scenario.Row) int { return r.Partitions }) {
 		charts := []*reports.Chart{v.loadChart(results), v.orderingChart(results), v.lagChart(results)}
-		if v.ofTenants { // The other charts are about the noisy tenant, so that doing nothing would look best.
-			charts = []*reports.Chart{v.tenantChart(results)}
+		if v.ofTenants { // By the latency of all tenants, doing nothing would look best.
+			charts = []*reports.Chart{v.tenantChart(results), v.loadChart(results), v.lagChart(results)}
 		}
 		for _, c := range charts {
 			if n := results[0].Partitions; v.severalCounts {
@@ -131,7 +131,7 @@ func (v simulation) orderingChart(results []*scenario.Row) *reports.Chart {
 		m := reports.Mark{Name: v.latencyLabel(r, results)}
 		m.X, m.Y = r.ReorderedShare, value(r.LatencyP99Seconds)
 		if !r.KeepsUp() {
-			m.Name += ": overloaded, still growing"
+			m.Name += ": overloaded"
 			m.Tone = reports.Overloaded
 		}
 		if m.Y > 0 {
@@ -159,9 +159,17 @@ func (v simulation) tenantChart(results []*scenario.Row) *reports.Chart {
 }
 
 func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
-	c := newLagChart(contrast(results, "The lag reaches", "lagMax"), v.subtitle)
+	c := newLagChart("", v.subtitle)
+	var peaks []int64
 	for _, r := range results {
-		addLag(c, plainLabel(r, results), r.Result, "")
+		peaks = append(peaks, addLag(c, plainLabel(r, results), r.Result, ""))
+	}
+	c.Title = fmt.Sprintf("The lag reaches %s with %s", units.Plural(peaks[0], "record"), plainLabel(results[0], results))
+	if i := slices.Index(peaks, slices.Min(peaks)); i > 0 {
+		c.Title += fmt.Sprintf(", and %s with %s", units.FormatCount(peaks[i]), plainLabel(results[i], results))
+	}
+	if results[0].Runs > 1 || results[0].Timings > 1 {
+		c.Subtitle += " This is one of several runs."
 	}
 	return c
 }
@@ -195,13 +203,17 @@ func newLagChart(title, subtitle string) *reports.Chart {
 	}
 }
 
-// addLag ends its line with the traffic. After that, lag falls only because the producers have stopped.
-func addLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) {
+// addLag ends its line with the traffic. After that, lag falls only because the producers have stopped. It returns the
+// highest lag of the line, which is from one run, whereas r.LagMax can be the median of several.
+func addLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) (highest int64) {
 	for _, p := range r.Series {
-		if p.Seconds <= r.DurationSeconds {
-			c.AddPoint(name, p.Seconds, float64(p.LagMax)).Tone = tone
+		c.AddPoint(name, min(p.Seconds, r.DurationSeconds), float64(p.LagMax)).Tone = tone
+		highest = max(highest, p.LagMax)
+		if p.Seconds >= r.DurationSeconds {
+			break
 		}
 	}
+	return highest
 }
 
 // sweepCharts plots imbalance and reordering against one swept parameter, if it is numeric.

@@ -59,14 +59,13 @@ func Verify(v *verify.Report) *reports.Document {
 				d.Explain("%s: %s", m.Label, m.Help)
 			}
 		}
-		title := fmt.Sprintf("With %s, the lag reaches %s, against %s in the simulation",
-			strategyName(c.Simulated.Parameters), units.Plural(c.Measured.LagMax, "record"),
-			units.FormatCount(c.Simulated.LagMax))
-		lag := newLagChart(title, fmt.Sprintf("%s, %s. Simulated Java clients and measured franz-go clients on %s.",
+		lag := newLagChart("", fmt.Sprintf("%s, %s. Simulated Java clients and measured franz-go clients on %s.",
 			v.Scenario, units.Plural(c.Partitions, "partition"), broker))
 		lag.Name = fmt.Sprintf("verify-lag-%d-%s-%d", i+1, c.Simulated.Strategy, c.Partitions)
-		addLag(lag, "measured", c.Measured.Result, "")
-		addLag(lag, "simulated", c.Simulated.Result, "")
+		measuredLag := addLag(lag, "measured", c.Measured.Result, "")
+		simulatedLag := addLag(lag, "simulated", c.Simulated.Result, "")
+		lag.Title = fmt.Sprintf("With %s, the lag reaches %s, against %s in a simulated run",
+			strategyName(c.Simulated.Parameters), units.Plural(measuredLag, "record"), units.FormatCount(simulatedLag))
 		d.AddChart(lag)
 	}
 	if measured == nil {
