@@ -202,7 +202,7 @@ func TestHeatMapColours(t *testing.T) {
 		{Row: 0, Column: 0, Value: 5}, {Row: 1, Column: 0, Value: 2}, {Row: 127, Column: 1, Value: 4},
 	}}
 	colour, _ := heatColours(binCells(m, 2, 2))
-	if colour(0, 0) != shades("Greys", 5)[4] || colour(63, 0) != shades("Purples", 5)[2] || colour(1, 1) != nil {
+	if colour(0, 0) != shades("Greys", 8)[5] || colour(63, 0) != shades("Purples", 5)[2] || colour(1, 1) != nil {
 		t.Error("want dark grey for 7 keys that mostly stay, medium purple for 4 that move, and no colour without keys")
 	}
 }

@@ -56,7 +56,7 @@ func shades(name string, n int) []color.Color {
 // heatColours returns the colour of each bin, which is nil for the background, and the legend.
 func heatColours(g heatGrid) (colour func(i, j int) color.Color, legend []legendEntry) {
 	peak := max(mat.Max(g.Dense), 1)
-	stay, move := shades("Greys", 5), shades("Purples", 5)
+	stay, move := shades("Greys", 8)[1:], shades("Purples", 5)
 	legend = []legendEntry{
 		swatch("keys that stay (on the diagonal)", stay[3]),
 		swatch(fmt.Sprintf("keys that move (darkest: %s)", units.KindCount.Format(peak)), move[4]),

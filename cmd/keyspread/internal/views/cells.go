@@ -102,3 +102,6 @@ func axis(label string, unit units.Kind) reports.Axis { return reports.Axis{Labe
 func logAxis(label string, unit units.Kind) reports.Axis {
 	return reports.Axis{Label: label, Unit: unit, Log: true}
 }
+
+// headline returns the answer of a document as the title of its main chart.
+func headline(d *reports.Document) string { return strings.TrimSuffix(d.Summary[0], ".") }

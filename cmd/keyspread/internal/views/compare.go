@@ -29,7 +29,7 @@ func Compare(s *CompareResults) *reports.Document {
 		Basis: "Measured on " + s.Machine + ".",
 	}
 	chart := &reports.Chart{
-		Name: "compare", Title: "Time relative to the base", X: axis("head / base", units.KindRatio),
+		Name: "compare", X: axis("time relative to the base", units.KindRatio),
 		Subtitle: "Measured: medians, the middle half of the head's runs, and the limit (dashed)", Limit: 1 + s.Threshold,
 	}
 	table, names := d.Table(""), changeNames(s.Benchmarks)
@@ -85,6 +85,7 @@ func Compare(s *CompareResults) *reports.Document {
 	}
 	// A chart has a limited number of rows, so the slowest come first.
 	slices.SortStableFunc(chart.Dots, func(a, b reports.Dot) int { return cmp.Compare(b.Value, a.Value) })
+	chart.Title = headline(d)
 	d.AddChart(chart)
 	return d
 }

@@ -55,7 +55,7 @@ func DedupSimulate(r *dedupsize.SimulateResult) *reports.Document {
 	if s.Outage != nil || len(s.Flushes) > 0 {
 		d.Explain("Few redeliveries are under way at the start, so place a failure after the typical --delay.")
 	}
-	duplicatesByTTL(d, r)
+	addDedupChart(d, r)
 	return d
 }
 
@@ -91,17 +91,18 @@ func dedupRunName(r *dedupsize.SimulateResult, s dedupsize.Setup) string {
 	return cmp.Or(join(" ", parts...), "tiers="+string(s.Tiers))
 }
 
-// duplicatesByTTL adds a chart if the runs have several TTLs. It has a line for each choice of the other settings.
-func duplicatesByTTL(d *reports.Document, r *dedupsize.SimulateResult) {
+// addDedupChart adds the chart. With several TTLs, it has a line for each choice of the other settings.
+func addDedupChart(d *reports.Document, r *dedupsize.SimulateResult) {
 	lines := groupBy(r.Runs, func(run dedupsize.Run) dedupsize.Setup {
 		run.Setup.TTL = 0
 		return run.Setup
 	})
 	if len(lines) == len(r.Runs) {
+		d.AddChart(faultChart(d, r))
 		return
 	}
 	c := &reports.Chart{
-		Name: "dedup-ttl", Title: "Duplicate rate by TTL", Subtitle: d.Basis,
+		Name: "dedup-ttl", Title: headline(d), Subtitle: d.Basis,
 		X: axis("TTL of the hot tier", units.KindSeconds), Y: axis("share of redeliveries", units.KindShare),
 	}
 	oneTTL := new(dedupsize.SimulateResult) // names the lines without the TTL
@@ -119,6 +120,17 @@ func duplicatesByTTL(d *reports.Document, r *dedupsize.SimulateResult) {
 		c.AddPoint("redelivered after the TTL", run.Setup.TTL.Seconds(), lateShare(run)).Reference = true
 	}
 	d.AddChart(c)
+}
+
+func faultChart(d *reports.Document, r *dedupsize.SimulateResult) *reports.Chart {
+	c := &reports.Chart{Name: "dedup-faults", Title: headline(d), Subtitle: d.Basis, X: axis("messages", units.KindCount)}
+	for _, run := range r.Runs {
+		name, duplicated, lost := dedupRunName(r, run.Setup), float64(run.Duplicated), float64(run.Lost)
+		c.Dots = append(c.Dots,
+			reports.Dot{Name: name + ": duplicated", Value: duplicated, High: duplicated},
+			reports.Dot{Name: name + ": lost", Value: lost, High: lost})
+	}
+	return c
 }
 
 func lateShare(run dedupsize.Run) float64 { return fraction(run.Late, max(1, run.Redeliveries)) }

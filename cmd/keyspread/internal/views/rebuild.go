@@ -111,8 +111,11 @@ func rebuildComparison(d *reports.Document, s *rebuild.Scenario, cdc rebuild.Cov
 func rebuildTimes(d *reports.Document, r *rebuild.Result) {
 	var csv reports.Table
 	t := d.VerboseTable("Rebuild time by partition count")
+	fewest, most := r.Times[0], r.Times[len(r.Times)-1]
 	c := &reports.Chart{
-		Name: "rebuild-time", Title: t.Title, Subtitle: d.Basis,
+		Name: "rebuild-time", Subtitle: d.Basis,
+		Title: fmt.Sprintf("A rebuild takes %s on %s, and %s on %d", units.FormatSeconds(fewest.Seconds),
+			units.Plural(fewest.Partitions, "partition"), units.FormatSeconds(most.Seconds), most.Partitions),
 		X: axis("partitions", units.KindCount), Y: axis("rebuild time", units.KindSeconds),
 	}
 	for _, x := range r.Times {

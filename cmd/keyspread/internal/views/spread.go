@@ -78,7 +78,7 @@ func Spread(s *SpreadResults) *reports.Document {
 	counts := groupBy(results, func(r *placement.Balance) int { return r.Partitions })
 	manyCounts := s.LoadsOmitted || len(counts) > chartedCounts
 	if manyCounts {
-		d.AddChart(imbalanceChart(results))
+		d.AddChart(imbalanceChart(results, headline(d)))
 	}
 	for _, r := range results {
 		d.Benchmarks = append(d.Benchmarks, spreadBenchmark(r))
@@ -439,7 +439,7 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 		bars.Values = append(bars.Values, float64(r.Of(l.Records, l.Bytes)))
 	}
 	keys := r.TopKeys
-	if r.HotKey != nil && r.HotKey.Partition != nil { // The summary blames this key, which need not be the largest.
+	if r.HasHotKey() && r.HotKey.Partition != nil { // The summary blames this key, which need not be the largest.
 		keys = []placement.TopKey{r.HotKey.TopKey}
 	}
 	for _, k := range keys {
@@ -462,10 +462,10 @@ func spreadChart(r *placement.Balance) *reports.Chart {
 	}
 }
 
-func imbalanceChart(results []*placement.Balance) *reports.Chart {
+func imbalanceChart(results []*placement.Balance, title string) *reports.Chart {
 	c := &reports.Chart{
 		Name:     "imbalance" + weightSuffix(results[0].By),
-		Title:    "Imbalance by partition count",
+		Title:    title,
 		Subtitle: join(". ", results[0].Input, spreadBasis(results)),
 		X:        logAxis(results[0].Unit+"s", units.KindCount),
 		Y:        logAxis("imbalance in "+string(results[0].By), units.KindRatio),
