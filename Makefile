@@ -37,9 +37,9 @@ SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-demo: build ## review a topic that is keyed by real airports, and write out/review.html
+demo: build ## review a real day of Wikipedia edits, and write out/review.html
 	@mkdir -p out
-	bin/keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s -o out/review.html
+	bin/keyspread plan example:wikipedia -p 12 --rate 6k/s --consumer-rate 1k/s --allow-reorder -o out/review.html
 
 build: ## build bin/keyspread
 	$(GO) build -o bin/keyspread ./cmd/keyspread

@@ -30,7 +30,10 @@ var (
 // figures, generated sections, links and make targets.
 func TestDocumentation(t *testing.T) {
 	paths, _ := filepath.Glob("guides/*.md")
-	for _, path := range append(paths, "../../README.md", "../../.github/CONTRIBUTING.md") {
+	for _, path := range []string{"README.md", ".github/CONTRIBUTING.md", "bench/README.md", "bench/consumer/README.md"} {
+		paths = append(paths, "../../"+path)
+	}
+	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
 			text := readText(t, path)
@@ -44,7 +47,7 @@ func TestDocumentation(t *testing.T) {
 			for _, link := range localLink.FindAllStringSubmatch(text, -1) {
 				target := filepath.Join(filepath.Dir(path), link[1])
 				if filepath.Ext(target) == ".svg" {
-					checkGolden(t, target, readText(t, filepath.Join(dir, "out", filepath.Base(target))))
+					checkGolden(t, target, readText(t, filepath.Join(dir, filepath.Base(target))))
 				} else if _, err := os.Stat(target); err != nil {
 					t.Errorf("broken link: %v", err)
 				}
