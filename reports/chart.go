@@ -58,11 +58,10 @@ type Mark struct {
 
 // Loads is a series of utilisations, in which 1 is full capacity. Each bar has the colour of [ToneOf].
 type Loads struct {
-	Name   string // title of a panel, which then also states its highest value
-	First  int    // position of the first value on the X axis
-	Values []float64
-	// Proportional says that the values are proportional to the rate, so that a page may rescale them.
-	Proportional bool
+	Name    string // title of a panel, which then also states its highest value
+	First   int    // position of the first value on the X axis
+	Values  []float64
+	Follows Scaling
 }
 
 // Bars is the load of each partition, where the capacity is unknown.

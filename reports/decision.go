@@ -20,7 +20,7 @@ type WhatIf struct {
 type Control struct {
 	Label string
 	Value float64
-	Unit  string // follows the number, as in "/s" or " MB/s"
+	Unit  string // follows the number, as in "/s" or "MB/s"
 }
 
 // A Rescale says how a cell follows the controls of a [WhatIf].
@@ -35,6 +35,15 @@ type Rescale struct {
 	// Unconfirmed says that only a new run can show that a verdict is "fits".
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
+
+// A Scaling says how [Loads] follow the controls. The zero value means that they need a new run.
+type Scaling string
+
+// The scalings are those of [Rescale].
+const (
+	AsConsumer Scaling = "consumer"
+	AsWrite    Scaling = "write"
+)
 
 // A Figure is the content of a cell that depends on the rates.
 type Figure string

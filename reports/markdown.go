@@ -43,7 +43,7 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 	for _, t := range d.Tables {
 		if t.visible(m.verbose) {
 			m.lines("#"+heading, t.Title)
-			if err := t.eachPage(m.verbose, escapeMarkdown, m.table); err != nil {
+			if err := withGlosses(t).eachPage(m.verbose, escapeMarkdown, m.table); err != nil {
 				return err
 			}
 		}
@@ -74,6 +74,21 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		}
 	}
 	return nil
+}
+
+// withGlosses returns a table in which each gloss follows its value.
+func withGlosses(t *Table) *Table {
+	glossed := &Table{Stream: t.Stream}
+	for _, row := range t.Rows {
+		row = slices.Clone(row)
+		for i, c := range row {
+			if c.Gloss != "" {
+				row[i].Value = fmt.Sprintf("%s (%s)", c, c.Gloss)
+			}
+		}
+		glossed.Add(row...)
+	}
+	return glossed
 }
 
 func (m *markdownWriter) lines(prefix string, texts ...string) {

@@ -37,9 +37,9 @@ type Cell struct {
 	// Unit selects the formatting of a number.
 	Unit units.Kind
 
-	// Only HTML output uses these.
+	// Only HTML output uses these, and Markdown the gloss.
 	Tone    Tone     // Recommended marks the whole row
-	Gloss   string   // explains the value, on a second line
+	Gloss   string   // explains the value
 	Rescale *Rescale // nil if the value does not depend on the rates
 
 	verbose bool

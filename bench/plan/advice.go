@@ -129,10 +129,11 @@ type Proposal struct {
 	// for overflow, which lets a partition fill up before it acts.
 	UtilisationLimit float64 `json:"utilisationLimit"`
 	// WriteUtilisation is that of the busiest partition, relative to Demand.PartitionRate. It is nil without that limit.
-	WriteUtilisation *float64 `json:"writeUtilisation,omitempty"`
-	HottestRate      float64  `json:"hottestRate"` // of the busiest partition, in its worst window
-	Imbalance        float64  `json:"imbalance"`   // HottestRate / mean partition rate at the peak
-	DecidedBy        Limit    `json:"decidedBy,omitempty"`
+	WriteUtilisation *float64  `json:"writeUtilisation,omitempty"`
+	WriteLoads       []float64 `json:"-"`           // the same for every partition, busiest first
+	HottestRate      float64   `json:"hottestRate"` // of the busiest partition, in its worst window
+	Imbalance        float64   `json:"imbalance"`   // HottestRate / mean partition rate at the peak
+	DecidedBy        Limit     `json:"decidedBy,omitempty"`
 
 	KeepsOrder bool `json:"keepsOrder"` // of every key, apart from the switch to the plan
 	// These are simulated with the Kafka model. They are nil for a plan without a size.

@@ -335,10 +335,13 @@ func (t *estimate) highestRates(a allocation, o owners) []float64 {
 }
 
 // written returns the highest rate of any partition, for a comparison with its write limit.
-func (t *estimate) written(a allocation) float64 {
+func (t *estimate) written(a allocation) float64 { return slices.Max(t.writeRates(a)) }
+
+// writeRates is like written for each partition.
+func (t *estimate) writeRates(a allocation) []float64 {
 	w := cmp.Or(t.inBytes, t)
 	if w != t && len(w.top) > 0 && w.top[0].peak > 2*slices.Max(t.rates(w.top[0].key)) {
 		a.overflow = nil // The router counts records, so it would overlook a key with few but large ones.
 	}
-	return w.highestRate(a, a.eachPartition())
+	return w.highestRates(a, a.eachPartition())
 }

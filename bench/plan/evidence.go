@@ -23,9 +23,11 @@ type Evidence struct {
 	Timeline *Timeline // nil unless the traffic covers several windows
 
 	// Counts holds the utilisation of plain hashing with one consumer per partition, for every count from FirstCount.
-	Counts     []float64
-	FirstCount int
-	Resizes    []Resize // in ascending order; nil for a new topic
+	// If a partition fills up before its consumer, CountsWrites is true, and they are write utilisations.
+	Counts       []float64
+	CountsWrites bool
+	FirstCount   int
+	Resizes      []Resize // in ascending order; nil for a new topic
 
 	// Before and After send the same records through the baseline, with Kafka's default settings, and through the first
 	// plan. After is nil if that is infeasible. The records are the trace if Replayed, and else its worst window.
@@ -143,9 +145,15 @@ func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
 		first = max(first, fitting-most/2)
 		last = min(last, first+most)
 	}
+	ofPartition := func(a allocation) float64 { return p.written(a) / d.writeRate() }
+	utilisation := p.utilisation
+	if ofPartition(keyHash(first)) > p.utilisation(keyHash(first)) {
+		e.CountsWrites = true
+		utilisation = ofPartition
+	}
 	e.FirstCount = first
 	for n := first; n <= last && ctx.Err() == nil; n++ {
-		e.Counts = append(e.Counts, p.utilisation(keyHash(n)))
+		e.Counts = append(e.Counts, utilisation(keyHash(n)))
 		delete(p.steadyByCount, n) // Thousands of counts would take much memory.
 	}
 }
@@ -169,6 +177,9 @@ func (p *Planner) addResizes(e *Evidence, a *Advice) {
 // addRuns simulates the baseline, the strategies for tenants, and the plan unless that is nil.
 func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
 	t, err := p.comparedTraffic(baseline)
+	if err == nil && t.Replays() && p.hasStrayTimes() {
+		t, err = p.constantTraffic(p.worstWindow(baseline), baseline.partitions)
+	}
 	if err != nil {
 		return err
 	}

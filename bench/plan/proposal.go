@@ -94,8 +94,11 @@ func (p *Planner) proposal(ctx context.Context, r *remedy) (_ *Proposal, err err
 	out.Threads = a.threads * a.consumers / a.members()
 	out.Poll = p.safePoll(a)
 	out.DecidedBy = r.limits.decidedBy(a)
-	if written := p.written(a) / d.writeRate(); written > 0 {
-		out.WriteUtilisation = &written
+	if !math.IsInf(d.writeRate(), 1) {
+		for _, rate := range slices.Backward(slices.Sorted(slices.Values(p.writeRates(a)))) {
+			out.WriteLoads = append(out.WriteLoads, rate/d.writeRate())
+		}
+		out.WriteUtilisation = &out.WriteLoads[0]
 	}
 	out.Loads = p.consumerLoads(a)
 	out.Utilisation = out.Loads[0]

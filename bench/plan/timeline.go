@@ -30,7 +30,7 @@ func (p *Planner) timeline(keys []topKey) *Timeline {
 		return nil
 	}
 	start, length := p.rows[0].Time, p.length()
-	if length/2 > p.covered() { // A stray timestamp would squeeze all others into one step.
+	if p.hasStrayTimes() {
 		start, length = p.rows[len(p.rows)/100].Time, p.covered()
 	}
 	step := p.wholeSteps(length/timelineSteps + 1)
@@ -62,6 +62,9 @@ func (p *Planner) timeline(keys []topKey) *Timeline {
 	}
 	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: len(p.surges) > 0}
 }
+
+// hasStrayTimes reports whether a few timestamps would squeeze all others into a small part of a chart.
+func (s sample) hasStrayTimes() bool { return s.length()/2 > s.covered() }
 
 // windowAmounts tracks the amount of every key in a sliding window.
 type windowAmounts struct {

@@ -336,6 +336,28 @@ func TestReviewFindsOverloads(t *testing.T) {
 			command: "plan example:npm -p 12 --rate 50000/s --processing-time 100ms --memory 200MB --format markdown || test $? = 3",
 			want:    "(?s)alone needs .* of a thread.*No plan keeps every key in order",
 		},
+		"write limit": { // The consumers are at 47.6%, so their bars would be green.
+			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 5000/s --partition-rate 2000/s --format html",
+			want:    `(?s)>Overloaded<.*The busiest partition runs at 119\.0% today.*For the write limit`,
+		},
+		"write limit and growth": {
+			command: "plan example:airports -p 24 --rate 20000/s --consumer-rate 2500/s --partition-rate 2000/s " +
+				"--growth 10%/y --horizon 1y --format markdown",
+			want: `Overloaded.*One partition receives 130\.9%`,
+		},
+		"too few consumers allowed": { // Plain hashing needs 36.
+			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +
+				"--format markdown || test $? = 3",
+			want: "allow 12 consumers with pinning",
+		},
+		"a tenant without simulated records": {
+			"key,count,tenant\na,9000000,big\nb,8000000,big\nc,1,small\n",
+			"plan trace.csv -p 2 --rate 100/s --consumer-rate 500/s --format html", ">Fine<",
+		},
+		"stray timestamp": {
+			burstTrace() + "1600000000000,old\n", "plan trace.csv -p 2 --consumer-rate 40/s --format html",
+			"If the peak lasts 60 s, the lag",
+		},
 		"counts in an unused column": {
 			"id,events\nuser-1,1\n" + strings.Join(strings.Fields(shell(t, "", "seq -f user-%g,7 2000")), "\n"),
 			"plan trace.csv --key id --rate 100/s --consumer-rate 80/s --format markdown", "Warning.*cannot show a hot key",

@@ -359,14 +359,17 @@ func (c *canvas) dots(chart *reports.Chart) error {
 		if err := checkValues(chart.X, dot.Value, dot.Low, dot.High); err != nil {
 			return err
 		}
-		y := float64(-i)
+		y, end := float64(-i), dot.High
+		if end > 0.8*chart.Limit { // The line would cross the label.
+			end = max(end, chart.Limit)
+		}
 		p.Add(
 			&plotter.Line{
 				XYs:       plotter.XYs{{X: dot.Low, Y: y}, {X: dot.High, Y: y}},
 				LineStyle: draw.LineStyle{Color: toneColours[dot.Tone], Width: 2},
 			},
 			markers(plotter.XYs{{X: dot.Value, Y: y}}, toneColours[dot.Tone], 5),
-			label(max(dot.High, chart.Limit), y, chart.X.Unit.Format(dot.Value), legendStyle, vg.Point{X: 8}),
+			label(end, y, chart.X.Unit.Format(dot.Value), legendStyle, vg.Point{X: 8}),
 		)
 		names = append(names, dot.Name)
 	}

@@ -33,7 +33,9 @@ func charts(s string, x float64) []*reports.Chart {
 		},
 		{Name: "panels", Bars: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
 		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: x, Y: x}}}},
-		{Name: "loads", Limit: 0.8, Loads: []*reports.Loads{{Name: s, Values: []float64{x, 0.9}}, {Name: s, Values: []float64{0.5}}}},
+		{Name: "loads", Limit: 0.8, Loads: []*reports.Loads{
+			{Name: s, Values: []float64{x, 0.9}}, {Name: s, Values: []float64{0.5}},
+		}},
 	}
 	for _, c := range all {
 		c.Title, c.Subtitle, c.X, c.Y = s, s, axis, axis

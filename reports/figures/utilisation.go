@@ -2,6 +2,7 @@ package figures
 
 import (
 	"fmt"
+	"html"
 	"image/color"
 	"slices"
 	"strings"
@@ -120,8 +121,8 @@ func (c *canvas) loadBars(f frame, l *reports.Loads, limit float64) {
 	for _, column := range columns {
 		values = append(values, fmt.Sprintf("%.10g", column.value))
 	}
-	attributes := fmt.Sprintf(`class="bars" data-values="%s" data-zero="%.5g" data-proportional="%t"`,
-		strings.Join(values, " "), f.y(0), l.Proportional)
+	attributes := fmt.Sprintf(`class="bars" data-values="%s" data-zero="%.5g" data-follows="%s"`,
+		strings.Join(values, " "), f.y(0), html.EscapeString(string(l.Follows)))
 	c.group(attributes, func() {
 		for _, column := range columns {
 			c.bar(f, column, toneColours[reports.ToneOf(column.value, limit)])

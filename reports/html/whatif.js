@@ -14,7 +14,8 @@ function addWhatIf(form) {
   const rounding = 1e-9;
   const toneOf = (x, highest = limit) => x > 1 + rounding ? "overloaded" : x > highest + rounding ? "at-risk" : "fine";
   const percent = new Intl.NumberFormat("en", { style: "percent", minimumFractionDigits: 1 }).format;
-  const inUnit = (x, digits) => x.toLocaleString("en", { maximumSignificantDigits: digits }) + rate.dataset.unit;
+  const unit = rate.dataset.unit.replace(/^\w/, " $&");
+  const inUnit = (x, digits) => x.toLocaleString("en", { maximumSignificantDigits: digits }) + unit;
   const colour = name => getComputedStyle(form).getPropertyValue("--" + name);
   // An input shows a rounded value, so the exact one applies until the reader changes it.
   const factorOf = input => input.value === input.defaultValue ? 1 : input.valueAsNumber / input.dataset.exact;
@@ -65,26 +66,35 @@ function addWhatIf(form) {
   // The scale zooms so that the highest bar and the line at 100% stay within the plot.
   function rescaleChart(svg, factor, title) {
     const panels = all(".bars", svg).map(group => {
-      const proportional = group.dataset.proportional === "true";
+      const growth = { consumer: factor, write: factorOf(rate) }[group.dataset.follows] ?? 0;
+      const highest = group.dataset.follows === "write" ? writeLimit : limit;
       const values = group.dataset.values.split(" ").map(Number);
-      return { group, proportional, values, peak: Math.max(...values), growth: proportional ? factor : 0 };
+      return { group, highest, values, peak: Math.max(...values), growth };
     });
     const zoom = Math.max(1, ...panels.map(p => p.peak)) / Math.max(1, ...panels.map(p => p.peak * p.growth));
-    panels.forEach(({ group, proportional, values, peak, growth }, i) => {
+    panels.forEach(({ group, highest, values, peak, growth }, i) => {
       const scale = growth * zoom;
       all("path", group).forEach((bar, j) => {
         bar.setAttribute("transform", `translate(0 ${group.dataset.zero * (1 - scale)}) scale(1 ${scale})`);
-        bar.style.fill = colour(toneOf(values[j] * growth));
+        bar.style.fill = colour(toneOf(values[j] * growth, highest));
       });
       const heading = all(".peak", svg)[i];
-      const tone = toneOf(peak * growth);
-      if (heading && proportional) relabel(heading, `${percent(peak * growth)}, ${labels[tone]}`, colour(tone + "-ink"));
-      if (heading && !proportional) relabel(heading, needsRun, colour("muted"));
+      const tone = toneOf(peak * growth, highest);
+      if (heading && growth > 0) relabel(heading, `${percent(peak * growth)}, ${labels[tone]}`, colour(tone + "-ink"));
+      if (heading && growth === 0) relabel(heading, needsRun, colour("muted"));
     });
     all(".rule", svg).forEach(rule => rule.setAttribute("transform", `translate(0 ${rule.dataset.height * (1 - zoom)})`));
     all(".ticks, .value", svg).forEach(outdated => outdated.remove());
     relabel(svg.querySelector(".title"), title, colour("text"));
     svg.ariaLabel = title;
+  }
+
+  // The table after the controls starts with the name of each remedy, and its verdict.
+  function remediesWith(tone) {
+    return all("tbody tr", form.nextElementSibling)
+      .filter(row => row.cells[1].dataset.tone === tone)
+      .map(row => row.cells[0].firstChild.textContent)
+      .join(", ");
   }
 
   function restore() {
@@ -109,11 +119,8 @@ function addWhatIf(form) {
     const title = `What if: ${inUnit(rate.valueAsNumber, 6)}, throughput ${inUnit(throughput.valueAsNumber, 6)}`;
     cells.forEach(cell => rescaleCell(cell, factor));
     charts.forEach(svg => rescaleChart(svg, factor, title));
-    const fitting = cells
-      .filter(cell => JSON.parse(cell.dataset.rescale).shows === "verdict" && cell.dataset.tone === "fine")
-      .map(cell => cell.parentNode.cells[0].firstChild.textContent);
-    output.textContent = fitting.length ? `These fit at the sizes below: ${fitting.join(", ")}.` :
-      "At the sizes below, no remedy is known to meet all requirements.";
+    output.textContent = `Remedies that fit as sized: ${remediesWith("fine") || "none of those that scale"}.`;
+    if (remediesWith("stale")) output.textContent += ` Unknown without a new run: ${remediesWith("stale")}.`;
   }
 
   form.addEventListener("input", update);

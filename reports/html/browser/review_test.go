@@ -121,3 +121,15 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 		})
 	}
 }
+
+// Faster consumers do not relieve a partition. At 100 MB/s, the busiest of 12 is at 96.4%, and that of 24 at 51.1%.
+func testWhatIfWrites(t *testing.T, chromium context.Context) {
+	path := filepath.Join(t.TempDir(), "writes.html")
+	mustExit(t, "plan example:flights --tenant - -p 12 --rate 100MB/s --consumer-rate 20MB/s -o "+path, 0)
+	b := openTab(t, chromium, path, true)
+	b.enter(150, 200)
+	row := b.remedy("unchanged")
+	assert.Check(t, is.Equal(row["verdict"], "write limit"))
+	assert.Check(t, is.Equal(row["lasts up to, per second"], "104 MB/s"))
+	assert.Check(t, math.Abs(b.drawnUtilisation()-1.5*0.511) < 0.01, "drawn: %g", b.drawnUtilisation())
+}

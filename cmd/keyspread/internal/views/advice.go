@@ -256,6 +256,9 @@ func (v planView) refusal() []string {
 		o.Obstacle != plan.KeysMustStay {
 		p = o // Order was waived, so the obstacle is whatever stops the key from being split.
 	}
+	if other := v.alternative(); other != nil && other.Obstacle == p.Obstacle && d.Choice == "" {
+		p = other // It may need fewer consumers.
+	}
 	var lines []string
 	switch {
 	case p.Obstacle == plan.KeyTooLarge || v.Oversized != nil && v.Demand.Choice == "" && !v.Demand.AllowReorder:

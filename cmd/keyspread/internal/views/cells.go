@@ -100,7 +100,7 @@ var benchName = strings.NewReplacer(" ", "_", "/", "_", "=", "_", "*", "_", `\`,
 func axis(label string, unit units.Kind) reports.Axis { return reports.Axis{Label: label, Unit: unit} }
 
 func logAxis(label string, unit units.Kind) reports.Axis {
-	return reports.Axis{Label: label, Unit: unit, Log: true}
+	return reports.Axis{Label: label + ", log scale", Unit: unit, Log: true}
 }
 
 // headline returns the answer of a document as the title of its main chart.

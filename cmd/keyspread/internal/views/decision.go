@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -40,6 +41,27 @@ func (v planView) toneOf(p *plan.Proposal) reports.Tone {
 	return reports.ToneOf(p.Utilisation, v.limit())
 }
 
+// writeTone judges the busiest partition against its write limit.
+func (v planView) writeTone(p *plan.Proposal) reports.Tone {
+	return reports.ToneOf(written(p), v.Demand.Utilisation)
+}
+
+// written returns the write utilisation, or 0 without that limit.
+func written(p *plan.Proposal) float64 { return *cmp.Or(p.WriteUtilisation, new(0.0)) }
+
+// writesDecide reports whether a partition is above its limit, and fuller than any consumer.
+func (v planView) writesDecide(p *plan.Proposal) bool {
+	return v.writeTone(p) != reports.Fine && written(p) > p.Utilisation
+}
+
+// worstTone judges the consumers and the partitions together.
+func (v planView) worstTone(p *plan.Proposal) reports.Tone {
+	if v.writesDecide(p) {
+		return v.writeTone(p)
+	}
+	return v.toneOf(p)
+}
+
 // status judges today's topic or, if there is none, the plan. One switch selects the status and its sentence, so that
 // they cannot disagree.
 func (v planView) status() (reports.Tone, string) {
@@ -49,19 +71,17 @@ func (v planView) status() (reports.Tone, string) {
 	}
 	load := v.peakLoad(p)
 	growth := v.Need.Rate / v.Demand.Rate
-	written := value(p.WriteUtilisation)
-	byWrites := reports.ToneOf(written, v.Demand.Utilisation)
 	limit := units.FormatPercent(v.limit())
 	unchanged := v.Find(plan.Unchanged)
 	// An overload that only growth brings has not happened yet.
 	overload := func(utilisation float64) reports.Tone { return reports.ToneOf(utilisation/max(1, growth), 0) }
 
 	switch {
+	case v.writesDecide(p):
+		return overload(written(p)), fmt.Sprintf("%s. One partition receives %s of the %s that it can take.",
+			load, units.FormatPercent(written(p)), v.partitionRate())
 	case v.toneOf(p) == reports.Overloaded:
 		return overload(p.Utilisation), join(" ", v.backlogs(), load+", so records pile up.", v.whyBusy(p))
-	case byWrites != reports.Fine:
-		return overload(written), fmt.Sprintf("%s, and one partition receives %s of the %s that it can take.",
-			load, units.FormatPercent(written), v.partitionRate())
 	case v.toneOf(p) == reports.AtRisk:
 		return reports.AtRisk, join(" ", v.backlogs(), load+", which is above the limit of "+limit+".", v.whyBusy(p))
 	case v.backlogs() != "":
@@ -152,6 +172,12 @@ func (v planView) caution() string {
 	if f, failed := finding.Find(v.Findings, finding.BacktestFailed); failed {
 		doubts = append(doubts, fmt.Sprintf("In its back-test, this remedy reached %s.", units.FormatPercent(f.Value)))
 	}
+	if client := v.Hashing.Client.Name; v.best.Feasible && len(v.best.Pools) > 1 && !strings.HasPrefix(client, "franz-go") {
+		doubts = append(doubts, fmt.Sprintf("Only franz-go can route by tenant, but the producers use %s.", client))
+	}
+	if c := v.Demand.Choice; c != "" && c != v.best.Choice {
+		doubts = append(doubts, fmt.Sprintf("The proposed remedy, %s, is not needed.", remedyNames[c]))
+	}
 	if v.AssumedKeys {
 		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
 	}
@@ -161,18 +187,26 @@ func (v planView) caution() string {
 	return join(" ", doubts...)
 }
 
-// risk gives the first warning that the decision does not cover otherwise, and counts the rest.
+// risk gives the first warning that the decision does not cover otherwise.
 func (v planView) risk() string {
 	covered := []finding.Code{lag.ParallelPartitions, lag.SlowerThanStated, finding.BacktestFailed, finding.PollTooSlow}
 	risks := slices.DeleteFunc(without(v.planFindings(), covered), func(f finding.Finding) bool {
 		return f.Severity != finding.Warning
 	})
-	if len(risks) == 0 {
-		return ""
+	var text string
+	if len(risks) > 0 {
+		text = wording{risk: wordings[risks[0].Code].risk}.of(risks[0])
 	}
-	text := wording{risk: wordings[risks[0].Code].risk}.of(risks[0])
 	if len(risks) > 1 {
-		text += fmt.Sprintf(" See %s below.", units.Plural(len(risks)-1, "more warning"))
+		return text + " More warnings follow below."
+	}
+	switch {
+	case v.alternative() != nil:
+		return join(" ", text, "The alternative needs a review of its own.")
+	case v.best.Feasible && v.changeTo(v.best).pauses():
+		return join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
+	case v.best.Feasible && v.best.Threads > 1:
+		return join(" ", text, "Threads help only if a consumer mostly waits, as for a database.")
 	}
 	return text
 }
@@ -255,6 +289,9 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	if c.pauses() {
 		text += " The producers must stop once, until the backlog is cleared."
 	}
+	if v.IgnoresKeys {
+		return text + " " + v.order()
+	}
 	if !p.KeepsOrder {
 		return fmt.Sprintf("%s %s, %s of the records are processed out of order.",
 			text, capitalise(v.simulatedPeriod()), units.FormatPercent(value(p.ReorderedShare)))
@@ -276,8 +313,16 @@ func (v planView) alternative() *plan.Proposal {
 		return nil
 	}
 	for _, obstacle := range []plan.Obstacle{"", plan.OtherCount, plan.NeedsConsumers, plan.BreaksOrder} {
-		if i := slices.IndexFunc(v.Plans, func(p *plan.Proposal) bool { return p.Obstacle == obstacle }); i >= 0 {
-			return v.Plans[i]
+		plans := slices.DeleteFunc(slices.Clone(v.Plans), func(p *plan.Proposal) bool { return p.Obstacle != obstacle })
+		if obstacle == plan.NeedsConsumers { // The smallest group that needs no other concession.
+			plans = slices.DeleteFunc(plans, func(p *plan.Proposal) bool {
+				reorders := p.Choice == plan.ShareGroup || p.Choice.Reorders() && !v.Demand.AllowReorder
+				return reorders || p.Backtest != nil && !p.Backtest.Passed
+			})
+			slices.SortStableFunc(plans, func(a, b *plan.Proposal) int { return a.Consumers - b.Consumers })
+		}
+		if len(plans) > 0 {
+			return plans[0]
 		}
 	}
 	return nil
@@ -286,14 +331,29 @@ func (v planView) alternative() *plan.Proposal {
 // noPlan says in one sentence why there is no plan, and names the ways out. The other plan may be nil.
 func (v planView) noPlan(other *plan.Proposal) string {
 	d := v.Demand
-	why, way := "No plan meets the requirements", "make the consumers faster"
+	faster := "make the consumers faster"
+	if factor := v.Evidence.Hashing.Utilisation / v.limit(); factor > 1 && !d.PerThread {
+		faster = "make the consumers " + units.FormatNumber(math.Ceil(10*factor)/10) + " times as fast"
+	}
+	why, way := "No plan meets the requirements", faster
+	if v.writesDecide(v.Evidence.Hashing) {
+		way = "allow more partitions"
+	}
 	switch obstacle := v.best.Obstacle; {
 	case v.Oversized != nil && v.Oversized.Limit == plan.PartitionLimit:
 		why, way = "No plan keeps every key in order", "use a finer key"
 	case v.Oversized != nil:
-		why, way = "No plan keeps every key in order", "make the consumers faster or the key finer"
+		why, way = "No plan keeps every key in order", faster+", or use a finer key"
 	case obstacle == plan.KeysMustStay:
-		why, way = "The keys of this topic must not move", "make the consumers faster or migrate to a new topic"
+		why, way = "The keys of this topic must not move", "migrate to a new topic"
+		if !v.writesDecide(v.Evidence.Hashing) {
+			way = faster + ", or " + way
+		}
+	case obstacle == plan.SlowQueues || obstacle == plan.SlowProcessing:
+		why, way = "No plan keeps the p99 latency safely below "+units.FormatSeconds(d.LatencyP99Seconds), "relax that target"
+	case obstacle == plan.NeedsConsumers:
+		why = "No plan fits " + units.Plural(d.MaxConsumers, "consumer")
+		way = "make them faster"
 	case d.Choice != "":
 		why = "The proposed remedy does not work"
 	case d.To > 0:
@@ -307,7 +367,7 @@ func (v planView) noPlan(other *plan.Proposal) string {
 	case other.Obstacle == plan.BreaksOrder:
 		return fmt.Sprintf("%s: %s, or accept some records out of order (%s).", why, way, remedyName(other))
 	case other.Obstacle == plan.NeedsConsumers:
-		return fmt.Sprintf("%s: %s, or allow %s.", why, way, groupOf(other))
+		return fmt.Sprintf("%s: %s, or allow %s with %s.", why, way, groupOf(other), remedyName(other))
 	}
 	return why + ". " + v.instruction(other)
 }

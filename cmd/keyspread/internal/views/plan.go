@@ -164,7 +164,7 @@ func (v planView) verdict(p *plan.Proposal) string {
 		return "selected"
 	case p == v.best:
 		return "recommended"
-	case v.toneOf(p) != reports.Fine, reports.ToneOf(value(p.WriteUtilisation), v.Demand.Utilisation) != reports.Fine:
+	case v.worstTone(p) != reports.Fine:
 		return "above limit"
 	}
 	return "fits"

@@ -46,8 +46,11 @@ func ShortReview(page *ReviewPage) *reports.Document {
 		if v.best.Choice.Routes() || v.Oversized != nil {
 			reason = v.orderingChart()
 		}
-		remedies.AddChart(v.trafficChart())
-		remedies.AddChart(reason)
+		if v.best.Choice == plan.PerTenant {
+			reason = v.tenantChart()
+		}
+		remedies.AddChart(v.ofTopic(v.trafficChart()))
+		remedies.AddChart(v.ofTopic(reason))
 		d.Sections = append(d.Sections, remedies)
 	}
 	for _, s := range []*reports.Document{v.stepSection(), v.assumptionSection(page)} {
@@ -97,9 +100,9 @@ func (v planView) opening() *reports.Document {
 	}
 	d.Decision = v.decision()
 	d.AddChart(v.loadChart())
-	d.Basis = "Producers write records to the partitions of a topic, and consumers are the workers that process them. " +
-		"Records with the same key, such as one customer, go to the same partition and so stay in order. " +
-		"A hot key has much of the traffic."
+	d.Basis = "Producers write records to partitions, and consumers are the workers that process them. " +
+		"Records with one key, such as a customer, share a partition and so stay in order. " +
+		"A hot key has much of the traffic. The limit leaves room for bursts and outages."
 	return d
 }
 
@@ -125,7 +128,8 @@ func (v planView) remedySection() *reports.Document {
 func (v planView) lasts() string {
 	p := v.best
 	full := v.rate(units.Round(p.Headroom.Rate, 3))
-	text := fmt.Sprintf("The plan lasts up to %s, or %s the peak, before it is full.", full, units.FormatRatio(p.Headroom.Rate/v.Need.Rate))
+	text := fmt.Sprintf("The plan lasts up to %s, or %s the peak, before it is full.",
+		full, units.FormatRatio(p.Headroom.Rate/v.Need.Rate))
 	if p.Choice != plan.Overflow && p.DecidedBy != plan.PartitionLimit && v.toneOf(p) == reports.Fine && v.limit() < 1 {
 		text += fmt.Sprintf(" It reaches the limit at %s.", v.rate(units.Round(v.Need.Rate*v.limit()/p.Utilisation, 3)))
 	}
@@ -135,7 +139,7 @@ func (v planView) lasts() string {
 func (v planView) whatIf() *reports.WhatIf {
 	unit, size := "/s", 1.0
 	if v.Demand.By == placement.Bytes {
-		unit, size = " MB/s", 1e6
+		unit, size = "MB/s", 1e6
 	}
 	return &reports.WhatIf{
 		Rate:       reports.Control{Label: "Peak rate", Value: v.Need.Rate / size, Unit: unit},
@@ -146,7 +150,7 @@ func (v planView) whatIf() *reports.WhatIf {
 
 var remedyGlosses = map[plan.Choice]string{
 	plan.Unchanged: "only resize the group", plan.Threads: "work in parallel, by key", plan.Partitions: "more partitions",
-	plan.Pinned: "place or isolate hot keys", plan.Overflow: "divert a key's excess", plan.Salted: "spread listed keys",
+	plan.Pinned: "place hot keys by load", plan.Overflow: "divert a key's excess", plan.Salted: "spread listed keys",
 	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants",
 }
 
@@ -173,10 +177,16 @@ func (v planView) reviewTable() *reports.Table {
 		if p.Consumers == 0 && slices.Contains(moot, p.Obstacle) {
 			continue
 		}
-		if v.isBaseline(p) {
+		name := string(choice)
+		switch {
+		case v.isBaseline(p):
 			gloss = "plain hashing"
+		case choice == plan.Unchanged:
+			name = "consumers"
+		case p.Reserved > 0:
+			gloss = "isolation of hot keys"
 		}
-		add(string(choice), gloss, p)
+		add(name, gloss, p)
 	}
 	return t
 }
@@ -195,12 +205,15 @@ func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 			c.Tone = reports.Overloaded
 		}
 		c.Value = strings.ToLower(c.Tone.Label())
+	case p.Consumers == 0:
+		c.Value = "no size found"
 	case p.Feasible:
-		c.Tone = v.toneOf(p)
+		c.Tone = v.worstTone(p)
 	case p.Obstacle == plan.KeyTooLarge || p.Obstacle == plan.NeedsPartitions:
-		c.Tone = v.overloadTone(p)
-		if c.Tone == reports.Overloaded {
-			c.Value = "overloaded"
+		c.Tone = v.worstTone(p)
+		c.Value = strings.ToLower(c.Tone.Label())
+		if d := v.Demand; d.MaxConsumers > 0 && p.Consumers > d.MaxConsumers {
+			c.Rescale.Caveat = obstacleLabels[plan.NeedsConsumers]
 		}
 	case p.Obstacle == plan.Contradicted || p.Obstacle == plan.TooManyProducers:
 		c.Rescale.Unconfirmed = true
@@ -215,6 +228,10 @@ func (v planView) verdictGloss(p *plan.Proposal) string {
 	switch {
 	case p == v.best && p.Feasible:
 		return ""
+	case v.writesDecide(p):
+		return "writes at " + units.FormatPercent(written(p))
+	case p.Consumers == 0 && p.Obstacle == plan.NeedsPartitions && v.Demand.Partitions > 1 && v.Demand.To == 0:
+		return fmt.Sprint("among multiples of ", v.Demand.Partitions)
 	case !p.Feasible && p.Obstacle != plan.NotSelected:
 		return obstacleGlosses[p.Obstacle]
 	case p.Choice == plan.ShareGroup:
@@ -233,7 +250,7 @@ func rescale(p *plan.Proposal, figure reports.Figure) *reports.Rescale {
 	if p.Consumers == 0 || p.Choice == plan.Overflow || figure == reports.NeedsRun {
 		return &reports.Rescale{Shows: reports.NeedsRun}
 	}
-	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: *cmp.Or(p.WriteUtilisation, new(0.0))}
+	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
 }
 
 // figures returns the numbers of a plan. Both tables of a review use it, so that they agree.
@@ -268,7 +285,7 @@ func (v planView) highestRate(p *plan.Proposal) float64 {
 	if p.Headroom != nil {
 		return p.Headroom.Rate
 	}
-	return v.Need.Rate / max(p.Utilisation, *cmp.Or(p.WriteUtilisation, new(0.0)))
+	return v.Need.Rate / max(p.Utilisation, written(p))
 }
 
 func (v planView) treatmentTable() *reports.Table {

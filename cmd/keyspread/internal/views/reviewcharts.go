@@ -20,7 +20,7 @@ func (v planView) evidenceCharts() []*reports.Chart {
 	for _, chart := range []*reports.Chart{
 		v.trafficChart(), v.countsChart(), v.lagChart(), v.orderingChart(), v.resizeChart(), v.tenantChart(),
 	} {
-		d.AddChart(chart)
+		d.AddChart(v.ofTopic(chart))
 	}
 	return d.Charts
 }
@@ -48,19 +48,29 @@ func (v planView) needsNoRemedy() bool {
 	return v.best.Feasible && v.isBaseline(v.best) && v.toneOf(v.best) == reports.Fine
 }
 
+// loadChart draws the consumers or, if the write limit is the problem, the partitions.
 func (v planView) loadChart() *reports.Chart {
-	c := &reports.Chart{
-		Name: "load", Limit: v.limit(),
-		Subtitle: "Each bar is a consumer's utilisation at its busiest time: the work that it gets, as a share of what " +
-			"it can do. Simulated.",
-		X: axis("consumer, busiest first", units.KindCount), Y: axis("utilisation", units.KindShare),
+	c := &reports.Chart{Name: "load", Limit: v.limit(), Y: axis("utilisation", units.KindShare)}
+	subject, meaning := "consumer", "the work that it gets, as a share of what it can do"
+	writes := v.writesDecide(v.Evidence.Hashing)
+	if writes {
+		subject, meaning = "partition", "what it receives, as a share of "+v.partitionRate()
+		c.Limit = v.Demand.Utilisation
 	}
 	var peaks clauses
 	add := func(name string, p *plan.Proposal) {
-		peaks.add(true, "at %s %s", units.FormatPercent(p.Utilisation), name)
-		c.Loads = append(c.Loads, &reports.Loads{
-			Name: capitalise(name) + ": " + groupOf(p), First: 1, Values: p.Loads, Proportional: p.Choice != plan.Overflow,
-		})
+		l := &reports.Loads{Name: groupOf(p), First: 1, Values: p.Loads, Follows: reports.AsConsumer}
+		if writes {
+			l.Name = units.Plural(p.Partitions, "partition")
+			l.Values = p.WriteLoads
+			l.Follows = reports.AsWrite
+		}
+		if p.Choice == plan.Overflow {
+			l.Follows = ""
+		}
+		l.Name = capitalise(name) + ": " + l.Name
+		c.Loads = append(c.Loads, l)
+		peaks.add(true, "at %s %s", units.FormatPercent(l.Values[0]), name)
 	}
 	if v.Today != nil || !v.best.Feasible {
 		add(v.baselineName(), v.Evidence.Hashing)
@@ -70,7 +80,20 @@ func (v planView) loadChart() *reports.Chart {
 	} else if v.best.Feasible && (v.Today == nil || !v.isBaseline(v.best)) {
 		add("with the plan", v.best)
 	}
-	c.Title = "The busiest consumer runs " + peaks.String()
+	c.Title = fmt.Sprintf("The busiest %s runs %s", subject, peaks)
+	c.Subtitle = fmt.Sprintf("Simulated utilisation of each %s: %s.", subject, meaning)
+	if v.Window != nil {
+		c.Subtitle += " Each bar is from its own busiest time."
+	}
+	c.X = axis(subject+", busiest first", units.KindCount)
+	return v.ofTopic(c)
+}
+
+// ofTopic names the topic, because a chart can stand alone. The chart may be nil.
+func (v planView) ofTopic(c *reports.Chart) *reports.Chart {
+	if c != nil && v.Input != "" {
+		c.Subtitle = "Topic " + v.Topic + ". " + c.Subtitle
+	}
 	return c
 }
 
@@ -153,19 +176,27 @@ func (v planView) countsChart() *reports.Chart {
 	}
 	to := from + len(counts) - 1
 	c := &reports.Chart{
-		Name: "partitions", Limit: v.limit(), Loads: []*reports.Loads{{First: from, Values: counts, Proportional: true}},
-		Subtitle: fmt.Sprintf("The busiest consumer, with plain hashing and one %s per partition. Simulated.", v.worker()),
+		Name: "partitions", Limit: v.limit(),
+		Loads:    []*reports.Loads{{First: from, Values: counts, Follows: reports.AsConsumer}},
+		Subtitle: "Simulated utilisation of the busiest consumer, with plain hashing.",
 		X:        axis("partition count", units.KindCount), Y: axis("utilisation", units.KindShare),
 	}
-	fits := func(x float64) bool { return reports.ToneOf(x, v.limit()) == reports.Fine }
+	setup := fmt.Sprintf("With one %s per partition", v.worker())
+	if v.Evidence.CountsWrites {
+		setup = "For the write limit"
+		c.Subtitle = "Simulated writes to the busiest partition with plain hashing, as a share of " + v.partitionRate() + "."
+		c.Limit = v.Demand.Utilisation
+		c.Loads[0].Follows = reports.AsWrite
+	}
+	fits := func(x float64) bool { return reports.ToneOf(x, c.Limit) == reports.Fine }
 	firstFit := slices.IndexFunc(counts, fits)
-	switch fitting := floats.Count(fits, counts); fitting {
+	switch floats.Count(fits, counts) {
 	case 0:
-		c.Title = fmt.Sprintf("No partition count from %d to %d is enough", from, to)
+		c.Title = fmt.Sprintf("%s, no count from %d to %d fits", setup, from, to)
 	case len(counts) - firstFit:
-		c.Title = fmt.Sprintf("Every count from %d to %d is within the limit", from+firstFit, to)
+		c.Title = fmt.Sprintf("%s, every count from %d to %d fits", setup, from+firstFit, to)
 	default:
-		c.Title = fmt.Sprintf("The first count within the limit is %d, but not every higher one is", from+firstFit)
+		c.Title = fmt.Sprintf("%s, a count of %d fits, but some higher ones do not", setup, from+firstFit)
 	}
 	if p := v.best; p.Feasible && p.Choice == plan.Partitions && p.Partitions >= from && p.Partitions <= to {
 		c.Marks = []reports.Mark{{Name: fmt.Sprint("plan: ", p.Partitions), Point: reports.Point{X: float64(p.Partitions)}}}
@@ -177,14 +208,12 @@ func (v planView) countsChart() *reports.Chart {
 }
 
 func (v planView) whyMorePartitions() string {
-	switch {
-	case v.best.DecidedBy == plan.PartitionLimit || v.best.DecidedBy == plan.LatencyLimit:
-		return fmt.Sprintf("The plan has more, for its %s limit.", v.best.DecidedBy)
-	case v.Today != nil:
-		return fmt.Sprintf("A count can fit by luck. The plan takes a multiple of %d, which splits each partition cleanly.",
-			v.Today.Partitions)
-	}
-	return "A count can fit by luck, so the plan has more."
+	var aims clauses
+	aims.add(v.best.DecidedBy == plan.LatencyLimit, "the latency target")
+	aims.add(v.best.Consumers < v.best.Partitions, "its smaller group")
+	aims.add(true, "a margin for other hot keys")
+	aims.add(v.Today != nil, "a clean split of today's partitions")
+	return fmt.Sprintf("A count can fit by luck. The plan also weighs %s.", aims)
 }
 
 // runBasis describes the traffic of the charts of lag and tenants.
@@ -192,17 +221,33 @@ func (v planView) runBasis() string {
 	if v.Evidence.Replayed {
 		return "Simulated replay of the input, starting without lag."
 	}
-	return fmt.Sprintf("Simulated for %s of the worst traffic.", units.FormatSeconds(v.Evidence.Before.DurationSeconds))
+	return "Simulated with the worst traffic."
+}
+
+// runLength starts a title, because under overload the lag and latency depend on it.
+func (v planView) runLength() string {
+	if v.Evidence.Replayed {
+		return "In a replay"
+	}
+	return "If the peak lasts " + units.FormatSeconds(v.Evidence.Before.DurationSeconds)
 }
 
 func (v planView) lagChart() *reports.Chart {
 	e := v.Evidence
+	if v.writesDecide(e.Hashing) && e.Hashing.Utilisation <= 1 {
+		return nil // The simulation has no write limit.
+	}
 	if v.needsNoRemedy() && !e.Replayed && v.best.Poll == nil || v.Today == nil && v.best.Feasible && !e.Replayed {
 		return nil // It would show only the noise of short queues.
 	}
 	c := newLagChart("", v.runBasis())
-	c.Title = fmt.Sprintf("The simulated lag reaches %s %s", units.Plural(e.Before.LagMax, "record"), v.baselineName())
-	addLag(c, v.baselineName(), e.Before, v.overloadTone(e.Hashing))
+	c.Title = fmt.Sprintf("%s, the lag reaches %s %s",
+		v.runLength(), units.Plural(e.Before.LagMax, "record"), v.baselineName())
+	var tone reports.Tone
+	if v.toneOf(e.Hashing) == reports.Overloaded {
+		tone = reports.Overloaded
+	}
+	addLag(c, v.baselineName(), e.Before, tone)
 	if e.After != nil && (!v.isBaseline(v.best) || v.best.Poll != nil) {
 		c.Title += fmt.Sprintf(", and %s with the plan", units.FormatCount(e.After.LagMax))
 		addLag(c, "with the plan", e.After, reports.Recommended)
@@ -211,14 +256,6 @@ func (v planView) lagChart() *reports.Chart {
 		c.Subtitle += " With overload, the lag grows for as long as that traffic lasts."
 	}
 	return c
-}
-
-// overloadTone is neutral unless a consumer is overloaded. It is for charts whose values are not utilisations.
-func (v planView) overloadTone(p *plan.Proposal) reports.Tone {
-	if v.toneOf(p) == reports.Overloaded {
-		return reports.Overloaded
-	}
-	return ""
 }
 
 // A treatment is one way to handle hot keys.
@@ -235,56 +272,72 @@ func (v planView) treatments() []treatment {
 	if status, _ := v.status(); len(all) == 1 || v.needsNoRemedy() && status == reports.Fine {
 		return nil
 	}
-	if v.best.Feasible && !slices.ContainsFunc(all, v.isRecommended) {
+	switch other := v.alternative(); {
+	case slices.ContainsFunc(all, v.isProposed):
+	case other != nil:
+		all = append(all, treatment{"the alternative", other})
+	case v.best.Feasible:
 		all = append(all, treatment{"the plan", v.best})
 	}
 	return all
 }
 
-// isRecommended compares values, because a redacted advice shares no pointers.
-func (v planView) isRecommended(t treatment) bool {
-	if v.best.Feasible && v.isBaseline(v.best) {
+// isProposed reports whether t is the plan or, without one, the alternative. It compares values, because a redacted
+// advice shares no pointers.
+func (v planView) isProposed(t treatment) bool {
+	p := v.alternative()
+	if v.best.Feasible {
+		p = v.best
+	}
+	if p != nil && v.isBaseline(p) {
 		return v.isBaseline(t.Proposal)
 	}
-	return t.Feasible && t.Choice == v.best.Choice
+	return p != nil && t.Choice == p.Choice && t.Obstacle == p.Obstacle
 }
 
+func (v planView) isRecommended(t treatment) bool { return v.best.Feasible && v.isProposed(t) }
+
 func (v planView) orderingChart() *reports.Chart {
-	c := newOrderingChart("No way to route the hot keys keeps up",
-		"99% of the records are done within the p99 latency. With overload, it keeps growing. Simulated "+
-			v.simulatedPeriod()+".")
-	var gentlest treatment // has the least reordering of those that keep up
+	c := newOrderingChart(v.orderingTitle(), fmt.Sprintf("99%% of the records are done within the p99 latency. "+
+		"With overload, it keeps growing. Simulated %s.", v.simulatedPeriod()))
 	for _, t := range v.treatments() {
-		m := reports.Mark{Name: t.name, Tone: v.overloadTone(t.Proposal)}
+		m := reports.Mark{Name: t.name}
+		m.X, m.Y = value(t.ReorderedShare), value(t.LatencyP99Seconds)
 		if h := v.Evidence.Hashing; t.Partitions != h.Partitions {
 			m.Name += ", " + units.Plural(t.Partitions, "partition")
 		} else if t.Consumers != h.Consumers {
 			m.Name += ", " + units.Plural(t.Consumers, "consumer")
 		}
-		m.X, m.Y = value(t.ReorderedShare), value(t.LatencyP99Seconds)
-		if m.Tone == reports.Overloaded {
+		switch {
+		case v.worstTone(t.Proposal) == reports.Overloaded:
 			m.Name += ": overloaded"
+			m.Tone = reports.Overloaded
 			m.Y = math.Inf(1)
-		} else if gentlest.Proposal == nil || m.X < *gentlest.ReorderedShare || t.KeepsOrder && v.isRecommended(t) {
-			gentlest = t
-		}
-		if v.isRecommended(t) {
+		case v.isRecommended(t):
 			m.Name += " (" + v.verdict(v.best) + ")"
 			m.Tone = reports.Recommended
+		case t.Backtest != nil && t.Backtest.Utilisation > 1:
+			m.Name += " (overloaded in the back-test)"
 		}
 		if m.Y > 0 {
 			c.Marks = append(c.Marks, m)
 		}
 	}
-	switch {
-	case gentlest.Proposal == nil:
-	case gentlest.KeepsOrder:
-		c.Title = capitalise(gentlest.name) + " keeps up without losing order"
-	default:
-		c.Title = fmt.Sprintf("To keep up, %s processes %s of the records out of order",
-			gentlest.name, units.FormatPercent(*gentlest.ReorderedShare))
-	}
 	return c
+}
+
+// orderingTitle is about the plan that the decision names.
+func (v planView) orderingTitle() string {
+	all := v.treatments()
+	i := slices.IndexFunc(all, v.isProposed)
+	switch {
+	case i < 0:
+		return "No way to route the hot keys gives a plan"
+	case all[i].KeepsOrder:
+		return capitalise(all[i].name) + " keeps up without losing order"
+	}
+	return fmt.Sprintf("%s keeps up, and processes %s of the records out of order",
+		capitalise(all[i].name), units.FormatPercent(*all[i].ReorderedShare))
 }
 
 func (v planView) resizeChart() *reports.Chart {
@@ -304,10 +357,12 @@ func (v planView) resizeChart() *reports.Chart {
 			c.Title = "Doubling the topic would move " + units.FormatPercent(r.KeysMovedShare) + " of the keys"
 		}
 		if !p.Feasible || p.Choice.Routes() || r.Partitions != p.Partitions {
-			add(fmt.Sprintf("%d to %d partitions", today, r.Partitions), r.KeysMovedShare, "")
+			add(fmt.Sprintf("hashing, %d to %d", today, r.Partitions), r.KeysMovedShare, "")
 		}
 	}
-	if p.Feasible {
+	if p.Feasible && p.Choice.Routes() {
+		add(remedyName(p)+" (plan)", *p.KeysMovedShare, reports.Recommended)
+	} else if p.Feasible {
 		add("the plan, "+units.Plural(p.Partitions, "partition"), *p.KeysMovedShare, reports.Recommended)
 	}
 	if p.Feasible && *p.KeysMovedShare > 0 {
@@ -319,7 +374,7 @@ func (v planView) resizeChart() *reports.Chart {
 
 func (v planView) tenantChart() *reports.Chart {
 	e := v.Evidence
-	if e.Tenants == nil || e.Before.TenantP99MaxSeconds == nil {
+	if e.Tenants == nil || !(value(e.Before.TenantP99MaxSeconds) > 0) {
 		return nil
 	}
 	c := newTenantChart("", fmt.Sprintf("All tenants but the busiest, %s, which a strategy may delay instead. %s",
@@ -337,7 +392,8 @@ func (v planView) tenantChart() *reports.Chart {
 		addTenantLatency(c, "with the plan", e.After, reports.Recommended)
 		shown = c.Dots[len(c.Dots)-1]
 	}
-	c.Title = fmt.Sprintf("Other tenants wait up to %s %s", units.FormatSeconds(c.Dots[0].Value), c.Dots[0].Name)
+	c.Title = fmt.Sprintf("%s, other tenants wait up to %s %s",
+		v.runLength(), units.FormatSeconds(c.Dots[0].Value), c.Dots[0].Name)
 	if shown.Tone == reports.Recommended || 2*shown.Value < c.Dots[0].Value {
 		c.Title += fmt.Sprintf(", and %s %s", units.FormatSeconds(shown.Value), shown.Name)
 	}

@@ -184,7 +184,7 @@ func newOrderingChart(title, subtitle string) *reports.Chart {
 }
 
 func newTenantChart(title, subtitle string) *reports.Chart {
-	x := logAxis("worst p99 latency of the other tenants", units.KindSeconds)
+	x := logAxis("worst p99 of other tenants", units.KindSeconds)
 	return &reports.Chart{Name: "tenants", Title: title, Subtitle: subtitle, X: x}
 }
 
