@@ -51,7 +51,7 @@ const (
 // A Letter is what the headers of a dead letter say about it.
 type Letter struct {
 	// Topic, Partition and Offset locate the record that failed. With @RetryableTopic, that is the record in
-	// the main topic.
+	// the main topic. Partition and Offset are -1 if [ParseFrom] does not know them.
 	Topic     string
 	Partition int32
 	Offset    int64
@@ -71,6 +71,10 @@ type Letter struct {
 	DedupTTL time.Duration // [dedup.Forever] without a TTL; 0 if unknown
 
 	ReplayOf string // ID of the dead letter whose replay failed, if any
+
+	// Lossy reports that the library may have dropped or changed the key, value or headers of the record.
+	// The record at Offset is then the better one to replay.
+	Lossy bool
 
 	// Reference is empty if the dead letter is a copy of the record. Otherwise the dead letter only refers to the
 	// record, and this is its checksum. See [Reference] and [Letter.RefersTo].
@@ -145,12 +149,7 @@ func replayHeaders(id string, produced time.Time) []kgo.RecordHeader {
 }
 
 // failurePrefixes match the headers that earlier failures, retries and replays have added.
-var failurePrefixes = []string{
-	ownPrefix, replayID, replayTimestamp,
-	"kafka_dlt-", "kafka_original-", "kafka_exception-", "kafka_key-exception-", "kafka_deliveryAttempt",
-	"retry_topic-", "springDeserializerException",
-	"__connect.errors.",
-}
+var failurePrefixes = append(formatPrefixes(), replayID, replayTimestamp)
 
 // without returns a copy of headers without those whose keys have one of the prefixes.
 func without(headers []kgo.RecordHeader, prefixes ...string) []kgo.RecordHeader {

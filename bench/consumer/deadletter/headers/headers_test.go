@@ -200,6 +200,33 @@ func TestUnknownValues(t *testing.T) {
 	assert.Equal(t, l.Class, deadletter.Unclassified)
 }
 
+func TestEmptyHeaderKey(t *testing.T) {
+	r := capturedLetters()["connect"]
+	r.Headers = append(r.Headers, header("", "5"))
+	assert.Check(t, headers.Produced(r).IsZero())
+}
+
+func TestParseFrom(t *testing.T) {
+	r := &kgo.Record{Timestamp: produced.Add(time.Hour), Headers: userHeaders}
+	_, err := headers.ParseFrom(r, "")
+	assert.ErrorIs(t, err, headers.ErrUnknownFormat)
+	want := headers.Letter{Topic: "orders", Partition: -1, Offset: -1, Class: deadletter.Unclassified}
+	assert.DeepEqual(t, must(headers.ParseFrom(r, "orders")), want)
+
+	want.Produced = produced
+	r.Headers = headers.Replay(replayed, r, want).Headers
+	want.ReplayOf = replayed
+	assert.DeepEqual(t, must(headers.ParseFrom(r, "orders")), want)
+
+	r.Headers = []kgo.RecordHeader{header("keyspread.replay.timestamp", "today")}
+	_, err = headers.ParseFrom(r, "orders")
+	assert.ErrorContains(t, err, `"today"`)
+
+	assert.Equal(t, must(headers.ParseFrom(capturedLetters()["spring"], "orders")).Topic, "spring")
+	_, err = headers.ParseFrom(edited("spring", "kafka_dlt-original-topic", nil), "orders")
+	assert.ErrorContains(t, err, "missing or null")
+}
+
 func TestInvalidHeaders(t *testing.T) {
 	_, err := headers.Parse(&kgo.Record{Headers: userHeaders})
 	assert.ErrorContains(t, err, "errors.deadletterqueue.context.headers.enable")
@@ -245,7 +272,7 @@ func FuzzParse(f *testing.F) {
 			assert.Assert(t, l.Topic != "" && l.Partition >= 0 && l.Offset >= 0 && l.Class != "", "%+v", l)
 			l.Reference = "" // Its original is not at hand.
 			_, err = headers.Parse(headers.Replay(replayed, r, l))
-			assert.ErrorContains(t, err, "no header names")
+			assert.ErrorIs(t, err, headers.ErrUnknownFormat)
 		}
 	})
 }

@@ -15,43 +15,12 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
-// A format holds the header keys of one kind of dead letter.
-type format struct {
-	topic, partition, offset, timestamp, group string
+// ErrUnknownFormat is the error of [Parse] for a record without the failure headers of any known format.
+var ErrUnknownFormat = errors.New("no header names the original topic; " +
+	"for Kafka Connect, set errors.deadletterqueue.context.headers.enable=true")
 
-	class, message []string // The last header with any of these keys counts.
-	binary         bool     // Numbers are big-endian and not decimal.
-}
-
-var (
-	own = &format{
-		topic: ownPrefix + "topic", partition: ownPrefix + "partition", offset: ownPrefix + "offset",
-		timestamp: ownPrefix + "timestamp", group: ownPrefix + "group",
-		class: []string{ownPrefix + "class"}, message: []string{ownPrefix + "error"},
-	}
-	connect = &format{
-		topic: "__connect.errors.topic", partition: "__connect.errors.partition", offset: "__connect.errors.offset",
-		group:   "__connect.errors.connector.name",
-		class:   []string{"__connect.errors.exception.class.name"},
-		message: []string{"__connect.errors.exception.message"},
-	}
-	recoverer  = spring("kafka_dlt-")
-	retryTopic = spring("kafka_")
-)
-
-func spring(prefix string) *format {
-	return &format{
-		topic: prefix + "original-topic", partition: prefix + "original-partition", offset: prefix + "original-offset",
-		timestamp: prefix + "original-timestamp", group: "kafka_dlt-original-consumer-group",
-		// The cause follows the exception that wraps it.
-		class:   []string{prefix + "exception-fqcn", prefix + "key-exception-fqcn", prefix + "exception-cause-fqcn"},
-		message: []string{prefix + "exception-message", prefix + "key-exception-message"},
-		binary:  true,
-	}
-}
-
-// Parse reads the headers of a record of a dead-letter topic. It returns an error if they do not
-// say where the record came from, or have an invalid value.
+// Parse reads the headers of a record of a dead-letter topic. It returns [ErrUnknownFormat] if they are of no known
+// format, and another error if they do not say where the record came from, or have an invalid value.
 //
 // A record that failed in several topics has several sets of headers, possibly of several formats. Produced
 // comes from the oldest set. All else comes from the newest, because only its topic is known to have held
@@ -60,13 +29,13 @@ func spring(prefix string) *format {
 func Parse(r *kgo.Record) (Letter, error) {
 	f := newest(r.Headers)
 	if f == nil {
-		return Letter{}, errors.New("no header names the original topic; " +
-			"for Kafka Connect, set errors.deadletterqueue.context.headers.enable=true")
+		return Letter{}, ErrUnknownFormat
 	}
 	text := func(keys ...string) string { return string(last(r.Headers, keys...)) }
 	l := Letter{
 		Topic: text(f.topic), Error: text(f.message...), ReplayOf: text(replayID),
 		Class: cmp.Or(deadletter.Class(text(f.class...)), deadletter.Unclassified),
+		Lossy: f.lossy,
 	}
 	if l.Topic == "" {
 		return Letter{}, invalid(f.topic, last(r.Headers, f.topic), "a topic")
@@ -80,14 +49,14 @@ func Parse(r *kgo.Record) (Letter, error) {
 	l.Offset = offset
 
 	var err3, err4, err5 error
-	if f == connect && r.Attrs.TimestampType() != logAppendTime {
-		// Without Connect's headers, this is the record that failed, with its timestamp.
+	if f.copiesTimestamp && r.Attrs.TimestampType() != logAppendTime {
+		// Without the headers of this failure, this is the record that failed, with its timestamp.
 		l.Produced, err3 = firstProduced(r.Headers[:at], r.Timestamp)
 	} else {
 		l.Failed = known(r.Timestamp)
 		l.Produced, err3 = firstProduced(r.Headers, time.Time{})
 	}
-	if f == own {
+	if f.dedup {
 		l.DedupKey = last(r.Headers, ownPrefix+"dedup-key")
 		l.Scope = text(ownPrefix + "dedup-scope")
 		l.Store = text(ownPrefix + "dedup-store")
@@ -100,16 +69,36 @@ func Parse(r *kgo.Record) (Letter, error) {
 	return l, nil
 }
 
+// ParseFrom is like [Parse], but takes a record of an unknown format for a dead letter of the given topic. Its
+// Partition and Offset are -1, its Class is [deadletter.Unclassified], and only the headers of an earlier [Replay]
+// set ReplayOf and Produced. With an empty topic, ParseFrom equals Parse.
+func ParseFrom(r *kgo.Record, topic string) (Letter, error) {
+	l, err := Parse(r)
+	if topic == "" || !errors.Is(err, ErrUnknownFormat) {
+		return l, err
+	}
+	// The record's timestamp could be that of the original or that of the failure.
+	produced, err := firstProduced(r.Headers, time.Time{})
+	if err != nil {
+		return Letter{}, err
+	}
+	return Letter{
+		Topic:     topic,
+		Partition: -1,
+		Offset:    -1,
+		Produced:  produced,
+		Class:     deadletter.Unclassified,
+		ReplayOf:  string(last(r.Headers, replayID)),
+	}, nil
+}
+
 const logAppendTime = 1 // a value of [kgo.RecordAttrs.TimestampType]
 
-// newest returns the format of the newest failure, or nil. All writers append their headers. The class counts
-// too, because @RetryableTopic writes the topic only for the first failure.
+// newest returns the format of the newest failure, or nil. All writers append their headers.
 func newest(headers []kgo.RecordHeader) *format {
 	for _, h := range slices.Backward(headers) {
-		for _, f := range []*format{own, connect, recoverer, retryTopic} {
-			if h.Key == f.topic || slices.Contains(f.class, h.Key) {
-				return f
-			}
+		if f := formatOf[h.Key]; f != nil {
+			return f
 		}
 	}
 	return nil
@@ -119,20 +108,18 @@ func newest(headers []kgo.RecordHeader) *format {
 // zero time if its headers do not have it. For any other record, it returns the given timestamp.
 func firstProduced(headers []kgo.RecordHeader, timestamp time.Time) (time.Time, error) {
 	if lastIndex(headers, replayID, replayTimestamp) >= 0 {
-		return own.time(headers, replayTimestamp)
+		var decimal format
+		return decimal.time(headers, replayTimestamp)
 	}
-	if lastIndex(headers, own.topic) >= 0 { // DeadLetter has already found the oldest timestamp.
-		return own.time(headers, own.timestamp)
-	}
+	var oldest *format
 	for _, h := range headers {
-		if h.Key == connect.topic {
-			return time.Time{}, nil
+		f := formatOf[h.Key]
+		if f != nil && h.Key == f.topic && (oldest == nil || f.oldestTimestamp) {
+			oldest = f
 		}
-		for _, f := range []*format{recoverer, retryTopic} {
-			if h.Key == f.topic {
-				return f.time(headers, f.timestamp)
-			}
-		}
+	}
+	if oldest != nil {
+		return oldest.time(headers, oldest.timestamp)
 	}
 	return known(timestamp), nil
 }
@@ -207,6 +194,9 @@ func invalid(key string, value []byte, want string) error {
 
 // first returns the value of the first header with the key, or nil.
 func first(headers []kgo.RecordHeader, key string) []byte {
+	if key == "" { // The format has no such header, but Kafka allows an application to use the empty key.
+		return nil
+	}
 	if i := slices.IndexFunc(headers, func(h kgo.RecordHeader) bool { return h.Key == key }); i >= 0 {
 		return headers[i].Value
 	}
