@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"time"
+	"unique"
 )
 
 // A journal is a JSON Lines file: a header followed by one [Entry] per line. The last field of
@@ -147,15 +148,20 @@ func (e *Entry) line() line {
 
 func (l *line) entry() Entry {
 	e := Entry{
-		Time: Time(l.Time), ID: l.ID, From: l.From, To: l.To, Actor: l.Actor, Reason: l.Reason, Note: l.Note,
-		ApprovedBy: l.ApprovedBy, Check: l.Check, Disposition: l.Disposition,
+		Time: Time(l.Time), ID: l.ID, From: l.From, To: l.To, Actor: intern(l.Actor), Reason: intern(l.Reason),
+		Note: intern(l.Note), ApprovedBy: intern(l.ApprovedBy), Check: l.Check, Disposition: l.Disposition,
 	}
-	if l.Failure != nil {
-		e.Failure = &l.Failure.Failure
-		e.Failure.Origin = Time(l.Failure.Origin)
+	if f := l.Failure; f != nil {
+		e.Failure = &Failure{
+			Class: intern(f.Class), Service: intern(f.Service), Scope: intern(f.Scope), Cluster: intern(f.Cluster),
+			Parent: f.Parent, Origin: Time(f.Origin), Retention: f.Retention,
+		}
 	}
 	return e
 }
+
+// intern lets records share the memory of equal strings.
+func intern[S ~string](s S) S { return unique.Make(s).Value() }
 
 // A JournalError reports an invalid line of a journal.
 type JournalError struct {

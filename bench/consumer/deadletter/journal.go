@@ -1,11 +1,15 @@
 package deadletter
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
+	"io"
+	"iter"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 )
 
 // A journal is a queue's append-only file.
@@ -53,7 +57,7 @@ func (j *journal) load(fresh *Queue) (*Queue, error) {
 		}
 	}
 	if queue == nil {
-		if err := j.write(header{journalSchema, fresh.order}); err != nil {
+		if err := j.write(slices.Values([]any{header{journalSchema, fresh.order}})); err != nil {
 			return nil, err
 		}
 		return fresh, syncDir(filepath.Dir(path))
@@ -65,41 +69,48 @@ func (j *journal) load(fresh *Queue) (*Queue, error) {
 	return queue, nil
 }
 
-func (j *journal) append(entries []Entry) error {
-	values := make([]any, len(entries))
-	for i := range entries {
-		l := entries[i].line()
-		l.More = i+1 < len(entries)
-		values[i] = l
-	}
-	return j.write(values...)
+// append writes a batch of count valid entries.
+func (j *journal) append(entries iter.Seq[Entry], count int) error {
+	return j.write(func(yield func(any) bool) {
+		for e := range entries {
+			_ = e.sanitize() // The entry is valid.
+			count--
+			l := e.line()
+			l.More = count > 0
+			if !yield(l) {
+				return
+			}
+		}
+	})
 }
 
 // write appends one line per value and syncs the file.
-func (j *journal) write(values ...any) error {
+func (j *journal) write(values iter.Seq[any]) (err error) {
 	if j.err != nil {
 		return fmt.Errorf("journal: closed; reopen it: %w", j.err)
-	}
-	var text []byte
-	last := j.last
-	for _, value := range values {
-		var err error
-		if text, last, err = appendLine(text, last, value); err != nil {
-			return err
-		}
 	}
 	if info, err := j.file.Stat(); err != nil || info.Size() != j.size {
 		j.err = errors.Join(fmt.Errorf("journal: modified by another process (expected %d bytes)", j.size), err)
 		return j.err
 	}
-	if _, err := j.file.WriteAt(text, j.size); err != nil {
+	out := bufio.NewWriter(io.NewOffsetWriter(j.file, j.size))
+	size, last := j.size, j.last
+	var text []byte
+	for value := range values {
+		if text, last, err = appendLine(text[:0], last, value); err != nil {
+			return j.undo(err)
+		}
+		out.Write(text) // Flush returns any error.
+		size += int64(len(text))
+	}
+	if err := out.Flush(); err != nil {
 		return j.undo(fmt.Errorf("journal: %w", err))
 	}
 	if err := j.file.Sync(); err != nil {
 		j.err = fmt.Errorf("journal: sync failed, so the last entries may be lost: %w", err)
 		return j.err
 	}
-	j.size += int64(len(text))
+	j.size = size
 	j.last = last
 	return nil
 }

@@ -123,35 +123,41 @@ func (q *Queue) ApproveBy(p *Policy, now Time) ([]string, error) {
 // approves none.
 func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 	first, _ := q.order.checks()
-	var entries []Entry
-	for _, id := range ids {
-		r, ok := q.Get(id)
-		if !ok {
-			return fmt.Errorf("approve %q: %w", id, ErrNotFound)
-		}
+	return q.moveEach(ids, func(r Record) (entries []Entry) {
 		if r.State == Quarantined {
-			entries = append(entries, Entry{Time: now, ID: id, From: Quarantined, To: UnderReview, Actor: by,
+			entries = append(entries, Entry{Time: now, ID: r.ID, From: r.State, To: UnderReview, Actor: by,
 				Reason: "selected for replay"})
 		}
-		entries = append(entries, Entry{Time: now, ID: id, From: UnderReview, To: first, Actor: by, Reason: reason,
+		return append(entries, Entry{Time: now, ID: r.ID, From: UnderReview, To: first, Actor: by, Reason: reason,
 			ApprovedBy: by})
-	}
-	return q.Move(entries...)
+	})
 }
 
 // Archive archives the given records with a disposition that needs no check, such as [Refused]. Each record must be
 // unfinished or [Unsafe], or none is archived.
 func (q *Queue) Archive(ids []string, d Disposition, by, reason string, now Time) error {
-	var entries []Entry
-	for _, id := range ids {
-		r, _ := q.Get(id)
-		e := Entry{Time: now, ID: id, From: r.State, To: UnderReview, Actor: by, Reason: reason}
-		if r.State == Archived { // Only an unsafe record can be reopened.
+	return q.moveEach(ids, func(r Record) (entries []Entry) {
+		e := Entry{Time: now, ID: r.ID, From: r.State, To: UnderReview, Actor: by, Reason: reason}
+		if r.Disposition == Unsafe {
 			entries = append(entries, e)
 			e.From = UnderReview
 		}
 		e.To, e.Disposition = Archived, d
-		entries = append(entries, e)
-	}
-	return q.Move(entries...)
+		return append(entries, e)
+	})
+}
+
+// moveEach atomically applies the entries that path returns for each of the records.
+func (q *Queue) moveEach(ids []string, path func(Record) []Entry) error {
+	return q.move(func(yield func(Entry) bool) {
+		for _, id := range ids {
+			r, _ := q.Get(id)
+			r.ID = id // An unknown ID is reported with its entry.
+			for _, e := range path(r) {
+				if !yield(e) {
+					return
+				}
+			}
+		}
+	})
 }

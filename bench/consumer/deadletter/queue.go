@@ -34,24 +34,22 @@ func (q *Queue) Journaled() bool { return q.journal != nil }
 
 // Move applies the entries atomically and syncs the journal. It returns a [*TransitionError] if an
 // entry is invalid, or an I/O error.
-func (q *Queue) Move(entries ...Entry) error {
-	if len(entries) == 0 {
-		return nil
-	}
-	entries = slices.Clone(entries)
-	for i := range entries {
-		if err := entries[i].sanitize(); err != nil {
+func (q *Queue) Move(entries ...Entry) error { return q.move(slices.Values(entries)) }
+
+// move is Move for more entries than should be in memory at once. It iterates over them twice.
+func (q *Queue) move(entries iter.Seq[Entry]) error {
+	b, count := q.batch(), 0
+	for e := range entries {
+		if err := e.sanitize(); err != nil {
 			return err
 		}
-	}
-	b := q.batch()
-	for _, e := range entries {
 		if err := b.add(e); err != nil {
 			return err
 		}
+		count++
 	}
-	if q.journal != nil {
-		if err := q.journal.append(entries); err != nil {
+	if q.journal != nil && count > 0 {
+		if err := q.journal.append(entries, count); err != nil {
 			return err
 		}
 	}
@@ -76,7 +74,7 @@ func (b *batch) find(id string) *Record {
 			return nil
 		}
 		changed := *r
-		b.moved[id] = &changed
+		b.moved[r.ID] = &changed // The map must not keep another copy of the ID.
 	}
 	return b.moved[id]
 }
