@@ -59,9 +59,6 @@ func NewPostgres(tb testing.TB, settings ...string) *Server {
 	return server
 }
 
-// postgresSocket is the socket name for the default port.
-const postgresSocket = ".s.PGSQL.5432"
-
 func startPostgres(settings ...string) (server *Server, err error) {
 	path, err := find("postgres")
 	if err != nil {

@@ -50,7 +50,7 @@ func command(tb testing.TB, name string, args ...string) *exec.Cmd {
 }
 
 // Java returns a command that runs a class or a source file. The class path has the broker, its tools,
-// the Java client, Kafka Connect, Spring Kafka and the command's directory.
+// the Java client, Kafka Connect, Kafka Streams, Spring Kafka, the Postgres driver and the command's directory.
 func Java(tb testing.TB, args ...string) *exec.Cmd {
 	tb.Helper()
 	return JavaWith(tb, nil, args...)
@@ -58,6 +58,18 @@ func Java(tb testing.TB, args ...string) *exec.Cmd {
 
 // JavaWith is like [Java], but puts more jars first on the class path, such as the [PartitionerJar].
 func JavaWith(tb testing.TB, first []string, args ...string) *exec.Cmd {
+	tb.Helper()
+	return java(tb, pom, first, args)
+}
+
+// JavaFrom is like [Java], but takes the jars from the text of another pom.xml. It is for libraries whose
+// dependencies conflict with those of the broker.
+func JavaFrom(tb testing.TB, pom string, args ...string) *exec.Cmd {
+	tb.Helper()
+	return java(tb, pom, nil, args)
+}
+
+func java(tb testing.TB, pom string, first, args []string) *exec.Cmd {
 	tb.Helper()
 	const maven = "mvn -B -q -U dependency:copy-dependencies -DoutputDirectory=."
 	jars := install(tb, "cat > pom.xml; "+maven+" || "+maven, pom)
