@@ -5,7 +5,10 @@
 //   - the consumer loop of this module;
 //   - the DeadLetterPublishingRecoverer of Spring Kafka, with kafka_dlt-* headers;
 //   - its @RetryableTopic, with kafka_original-* and kafka_exception-* headers;
-//   - a Kafka Connect sink with errors.deadletterqueue.context.headers.enable=true, with __connect.errors.* headers.
+//   - a Kafka Connect sink with errors.deadletterqueue.context.headers.enable=true, with __connect.errors.* headers;
+//   - the Kafka binder of Spring Cloud Stream, with x-original-* and x-exception-* headers;
+//   - Kafka Streams with errors.dead.letter.queue.topic.name (KIP-1034), with __streams.errors.* headers;
+//   - SmallRye Reactive Messaging, which Quarkus uses, with dead-letter-* or delayed-retry-* headers.
 //
 // The consumer loop writes these headers, whose values are text except for the dedup key:
 //
@@ -50,19 +53,20 @@ const (
 
 // A Letter is what the headers of a dead letter say about it.
 type Letter struct {
-	// Topic, Partition and Offset locate the record that failed. With @RetryableTopic, that is the record in
+	// Topic, Partition and Offset locate the record that failed. With retry topics, that is the record in
 	// the main topic. Partition and Offset are -1 if [ParseFrom] does not know them.
 	Topic     string
 	Partition int32
 	Offset    int64
 
 	// Kafka Connect copies the record's timestamp to the dead letter, so Failed is unknown. If its dead-letter
-	// topic has message.timestamp.type=LogAppendTime, Produced is unknown instead.
+	// topic has message.timestamp.type=LogAppendTime, Produced is unknown instead. Kafka Streams writes the
+	// application's event time, which tells neither. SmallRye saves Produced only with retry topics.
 	Produced time.Time // when the record was first produced, before any replay; zero if unknown
 	Failed   time.Time // when it was dead-lettered; zero if unknown
 
 	Group string           // consumer group or connector; empty if unknown
-	Class deadletter.Class // for Java, the exception that the application or plugin threw; [Parse] always sets it
+	Class deadletter.Class // for Java, the exception that the library reports; [Parse] always sets it
 	Error string           // can contain data of the record
 
 	DedupKey dedup.Key     // nil if unknown; the store holds it as [dedup.Scoped] returns it

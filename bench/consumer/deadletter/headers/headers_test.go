@@ -25,7 +25,7 @@ func must[T any](value T, err error) T {
 }
 
 const (
-	fixturePath = "testdata/letters.json" // from TestKafkaLibraries, with Spring Kafka 4.2.1 and Kafka 4.4.0
+	fixturePath = "testdata/letters.json" // from TestKafkaLibraries
 	replayed    = "payments-dlt/0/3"
 )
 
@@ -78,6 +78,13 @@ func checkLetters(t *testing.T, letters map[string]*kgo.Record) {
 		errant = failure{thrown.class, ""}
 		serde  = failure{"org.springframework.kafka.support.serializer.DeserializationException", "to deserialize"}
 		data   = failure{"org.apache.kafka.connect.errors.DataException", "serialization error: "}
+
+		ledger   = failure{thrown.class, "no ledger"}
+		second   = failure{thrown.class, "second attempt"}
+		wrapped  = failure{"org.springframework.messaging.MessagingException", "no ledger"}
+		size     = failure{"org.apache.kafka.common.errors.SerializationException", "is not 4"}
+		unread   = failure{"org.apache.kafka.common.errors.RecordDeserializationException", "is not 4"}
+		tooLarge = failure{"org.apache.kafka.common.errors.RecordTooLargeException", "max.request.size configuration."}
 	)
 	cases := map[string]struct {
 		topic  string
@@ -103,10 +110,41 @@ func checkLetters(t *testing.T, letters map[string]*kgo.Record) {
 		"spring-then-connect": {"connect", 3, "connect-sink", data, true, false},
 		"connect-append-time": {"append", 0, "append-sink", data, false, true},
 
+		"binder":                {"binder", 0, "", wrapped, true, true},
+		"binder-bad-value":      {"binder", 1, "", failure{wrapped.class, "#10]"}, true, true},
+		"binder-replay":         {"binder", 2, "", wrapped, true, true},
+		"binder-twice":          {"binder", 3, "", wrapped, true, true},
+		"streams":               {"streams", 0, "", ledger, false, false},
+		"streams-bad-value":     {"streams", 1, "", size, false, false},
+		"streams-serialize":     {"streams", 2, "", failure{thrown.class, "no schema"}, false, false},
+		"streams-produce":       {"streams", 3, "", tooLarge, false, false},
+		"streams-replay":        {"streams", 5, "", ledger, false, false},
+		"streams-twice":         {"streams", 6, "", ledger, false, false},
+		"smallrye":              {"smallrye", 0, "", ledger, false, true},
+		"smallrye-bad-value":    {"smallrye", 1, "", unread, false, true},
+		"smallrye-bad-key":      {"smallrye", 2, "", unread, false, true},
+		"smallrye-replay":       {"smallrye", 3, "", ledger, false, true},
+		"smallrye-twice":        {"smallrye", 4, "", ledger, false, true},
+		"delayed":               {"delayed", 0, "", second, true, true},
+		"delayed-bad-value":     {"delayed", 1, "", second, true, true},
+		"delayed-replay":        {"delayed", 2, "", second, true, true},
+		"delayed-then-smallrye": {"smallrye", 5, "", ledger, true, true},
+		"smallrye-then-delayed": {"delayed", 3, "", second, false, true},
+
 		// Spring keeps the first location, and skips the retry topics because it counts the old attempts.
 		"retry-then-spring-then-retry": {"retry", 0, "shipping", failure{thrown.class, "for retry"}, true, true},
 	}
-	assert.Equal(t, len(letters), len(cases))
+	refused := map[string]string{
+		"streams-punctuate":    "__streams.errors.topic is missing or null",
+		"streams-then-delayed": "failures of unknown order",
+	}
+	assert.Equal(t, len(letters), len(cases)+len(refused))
+	for name, want := range refused {
+		_, err := headers.ParseFrom(letters[name], "orders")
+		assert.Check(t, cmp.ErrorContains(err, want), name)
+		assert.Check(t, headers.Produced(letters[name]).IsZero(), name)
+	}
+	checkLosses(t, letters)
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			r := letters[name]
@@ -116,6 +154,7 @@ func checkLetters(t *testing.T, letters map[string]*kgo.Record) {
 			assert.Equal(t, got.Error == "", c.message == "", got.Error)
 			want := headers.Letter{
 				Topic: c.topic, Partition: 1, Offset: c.offset, Group: c.group, Class: c.class, Error: got.Error,
+				Lossy: slices.Contains([]string{"streams", "smallrye", "delayed"}, c.topic),
 			}
 			wantHeaders := append(slices.Clone(userHeaders), header("keyspread.replay.id", "next"))
 			if c.produced {
@@ -139,6 +178,34 @@ func checkLetters(t *testing.T, letters map[string]*kgo.Record) {
 			assert.DeepEqual(t, headers.Produced(replay), want.Produced)
 		})
 	}
+}
+
+// checkLosses checks what the libraries do that makes a format lossy, or its timestamp useless.
+func checkLosses(t *testing.T, letters map[string]*kgo.Record) {
+	for name, want := range map[string][][]byte{
+		"binder-bad-value":   {[]byte(`"order-7"`), []byte(`{"amount":`)},
+		"streams-serialize":  {[]byte("serialize"), []byte("good")},
+		"streams-produce":    {nil, nil},
+		"smallrye-bad-value": {[]byte("key1"), []byte("bad")},
+		"smallrye-bad-key":   {[]byte("bad key"), []byte("bad key")},
+	} {
+		assert.Check(t, cmp.DeepEqual([][]byte{letters[name].Key, letters[name].Value}, want), name)
+	}
+	assert.Check(t, letters["streams"].Timestamp.After(produced))
+	assert.Check(t, letters["streams-bad-value"].Timestamp.Equal(produced))
+}
+
+func TestHandWrittenHeaders(t *testing.T) {
+	url := header("x-original-url", "/pay")
+	r := &kgo.Record{Headers: []kgo.RecordHeader{
+		url,
+		header("x-original-topic", "orders"),
+		header("x-original-partition", "1"),
+		header("dead-letter-topic", "orders"),
+	}}
+	l, err := headers.ParseFrom(r, "orders")
+	assert.NilError(t, err)
+	assert.DeepEqual(t, headers.Replay(replayed, r, l).Headers[0], url)
 }
 
 func TestOwnFormat(t *testing.T) {

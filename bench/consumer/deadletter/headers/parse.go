@@ -26,34 +26,44 @@ var ErrUnknownFormat = errors.New("no header names the original topic; " +
 // comes from the oldest set. All else comes from the newest, because only its topic is known to have held
 // this value: applications often copy the headers of their input to their output. By default,
 // @RetryableTopic does not replace or add to the kafka_original-* headers that a record already has.
+//
+// SmallRye puts its headers first and all other libraries put theirs last. The order of a failure in SmallRye and
+// one in another Java library is therefore unknown, and Parse returns an error. A failure in the consumer loop counts
+// as the newer one. A failed punctuation in Kafka Streams is an error too, because it has no record.
 func Parse(r *kgo.Record) (Letter, error) {
-	f := newest(r.Headers)
-	if f == nil {
-		return Letter{}, ErrUnknownFormat
+	f, err := newest(r.Headers)
+	if err != nil {
+		return Letter{}, err
 	}
-	text := func(keys ...string) string { return string(last(r.Headers, keys...)) }
+	failure, origin := f.sets(r.Headers)
+	text := func(keys ...string) string { return string(last(failure, keys...)) }
 	l := Letter{
-		Topic: text(f.topic), Error: text(f.message...), ReplayOf: text(replayID),
-		Class: cmp.Or(deadletter.Class(text(f.class...)), deadletter.Unclassified),
-		Lossy: f.lossy,
+		Topic:    string(last(origin, f.topic)),
+		Class:    cmp.Or(deadletter.Class(text(f.class...)), deadletter.Unclassified),
+		Error:    text(f.message...),
+		ReplayOf: string(last(r.Headers, replayID)),
+		Lossy:    f.lossy,
 	}
 	if l.Topic == "" {
-		return Letter{}, invalid(f.topic, last(r.Headers, f.topic), "a topic")
+		return Letter{}, invalid(f.topic, last(origin, f.topic), "a topic")
 	}
 	// Both Spring formats use one key for the group, so take the one that belongs to the topic.
-	at := lastIndex(r.Headers, f.topic)
-	l.Group = string(first(r.Headers[at:], f.group))
-	partition, err1 := f.position(r.Headers, f.partition, 32)
-	offset, err2 := f.position(r.Headers, f.offset, 64)
+	at := lastIndex(origin, f.topic)
+	l.Group = string(first(origin[at:], f.group))
+	partition, err1 := f.position(origin, f.partition, 32)
+	offset, err2 := f.position(origin, f.offset, 64)
 	l.Partition = int32(partition)
 	l.Offset = offset
 
+	stampedOnFailure := f.clock == failureTime || r.Attrs.TimestampType() == logAppendTime
+	if stampedOnFailure {
+		l.Failed = known(r.Timestamp)
+	}
 	var err3, err4, err5 error
-	if f.copiesTimestamp && r.Attrs.TimestampType() != logAppendTime {
+	if f.clock == recordTime && !stampedOnFailure {
 		// Without the headers of this failure, this is the record that failed, with its timestamp.
 		l.Produced, err3 = firstProduced(r.Headers[:at], r.Timestamp)
 	} else {
-		l.Failed = known(r.Timestamp)
 		l.Produced, err3 = firstProduced(r.Headers, time.Time{})
 	}
 	if f.dedup {
@@ -94,14 +104,39 @@ func ParseFrom(r *kgo.Record, topic string) (Letter, error) {
 
 const logAppendTime = 1 // a value of [kgo.RecordAttrs.TimestampType]
 
-// newest returns the format of the newest failure, or nil. All writers append their headers.
-func newest(headers []kgo.RecordHeader) *format {
-	for _, h := range slices.Backward(headers) {
-		if f := formatOf[h.Key]; f != nil {
-			return f
+// newest returns the format of the newest failure.
+func newest(headers []kgo.RecordHeader) (*format, error) {
+	var appended, prepended *format
+	for _, h := range headers {
+		switch f := formatOf[h.Key]; {
+		case f == nil:
+		case !f.prepends:
+			appended = f
+		case prepended == nil:
+			prepended = f
 		}
 	}
-	return nil
+	switch {
+	case appended == nil && prepended == nil:
+		return nil, ErrUnknownFormat
+	case appended != nil && prepended != nil && !appended.preferred:
+		return nil, fmt.Errorf("headers %s and %s describe failures of unknown order", prepended.topic, appended.topic)
+	}
+	return cmp.Or(appended, prepended), nil
+}
+
+// sets cuts headers so that the last values describe the newest failure, and the record to replay.
+func (f *format) sets(headers []kgo.RecordHeader) (failure, origin []kgo.RecordHeader) {
+	failure = headers
+	if f.prepends {
+		if end := firstIndex(headers, f.offset); end >= 0 {
+			failure = headers[:end+1]
+		}
+	}
+	if f.retryTopics {
+		return failure, headers
+	}
+	return failure, failure
 }
 
 // firstProduced returns the original timestamp of a record that has been replayed or has failed before, or the
@@ -112,11 +147,20 @@ func firstProduced(headers []kgo.RecordHeader, timestamp time.Time) (time.Time, 
 		return decimal.time(headers, replayTimestamp)
 	}
 	var oldest *format
+	var unordered bool
 	for _, h := range headers {
-		f := formatOf[h.Key]
-		if f != nil && h.Key == f.topic && (oldest == nil || f.oldestTimestamp) {
+		switch f := formatOf[h.Key]; {
+		case f == nil || h.Key != f.topic && !f.commonKeys:
+		case f.oldestTimestamp:
+			return f.time(headers, f.timestamp)
+		case oldest != nil && f.prepends != oldest.prepends:
+			unordered = true
+		case oldest == nil || f.prepends:
 			oldest = f
 		}
+	}
+	if unordered {
+		return time.Time{}, nil
 	}
 	if oldest != nil {
 		return oldest.time(headers, oldest.timestamp)
@@ -197,7 +241,7 @@ func first(headers []kgo.RecordHeader, key string) []byte {
 	if key == "" { // The format has no such header, but Kafka allows an application to use the empty key.
 		return nil
 	}
-	if i := slices.IndexFunc(headers, func(h kgo.RecordHeader) bool { return h.Key == key }); i >= 0 {
+	if i := firstIndex(headers, key); i >= 0 {
 		return headers[i].Value
 	}
 	return nil
@@ -209,6 +253,10 @@ func last(headers []kgo.RecordHeader, keys ...string) []byte {
 		return headers[i].Value
 	}
 	return nil
+}
+
+func firstIndex(headers []kgo.RecordHeader, key string) int {
+	return slices.IndexFunc(headers, func(h kgo.RecordHeader) bool { return h.Key == key })
 }
 
 func lastIndex(headers []kgo.RecordHeader, keys ...string) int {
