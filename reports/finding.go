@@ -86,7 +86,7 @@ func (d *Document) page(blocked bool, shown map[Finding]bool) *Page {
 // hasDetails reports whether verbose output would show more than the default output.
 func (p *Page) hasDetails() bool {
 	return len(p.Details) > 0 || slices.ContainsFunc(p.Sections, (*Page).hasDetails) ||
-		slices.ContainsFunc(p.Tables, func(t *Table) bool { return t.Verbose && len(t.Rows) > 0 })
+		slices.ContainsFunc(p.Tables, func(t *Table) bool { return t.Verbose && t.visible(true) })
 }
 
 // checks returns the checks of d. Each blocker is a failed check, and comes first.
