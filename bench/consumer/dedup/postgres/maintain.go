@@ -38,10 +38,22 @@ func (s *Store) sweepBatch(ctx context.Context, now dedup.Time, limit int) (dele
 
 // Identity returns the ID of the table; see [dedup.Identity]. It is kept in the row with the empty key.
 func (s *Store) Identity(ctx context.Context) (string, error) {
+	if id, err := s.PeekIdentity(ctx); id != "" || err != nil {
+		return id, err
+	}
+	return s.scanIdentity(s.db.QueryRow(ctx, s.sql.createIdentity, []byte(rand.Text())))
+}
+
+// PeekIdentity is like [Store.Identity], but writes nothing. It returns "" if the table has no ID yet.
+func (s *Store) PeekIdentity(ctx context.Context) (string, error) {
+	return s.scanIdentity(s.db.QueryRow(ctx, s.sql.readIdentity))
+}
+
+func (s *Store) scanIdentity(row pgx.Row) (string, error) {
 	var id []byte
-	err := s.db.QueryRow(ctx, s.sql.readIdentity).Scan(&id)
+	err := row.Scan(&id)
 	if errors.Is(err, pgx.ErrNoRows) {
-		err = s.db.QueryRow(ctx, s.sql.createIdentity, []byte(rand.Text())).Scan(&id)
+		return "", nil
 	}
 	if err != nil {
 		return "", s.explain("read the identity", err)

@@ -38,15 +38,22 @@ func (s *Store) Risks(ctx context.Context) ([]dedup.Risk, error) {
 // Identity returns the ID of the records under the store's prefix; see [dedup.Identity]. It is kept in the key
 // PREFIX:identity.
 func (s *Store) Identity(ctx context.Context) (string, error) {
-	name := s.prefix + ":identity"
 	// Read first, because a server whose memory is full refuses SET.
-	id, err := s.client.Do(ctx, s.client.B().Get().Key(name).Build()).ToString()
+	if id, err := s.PeekIdentity(ctx); id != "" || err != nil {
+		return id, err
+	}
+	create := s.client.B().Setnx().Key(s.prefix + ":identity").Value(rand.Text()).Build()
+	if err := s.client.Do(ctx, create).Error(); err != nil {
+		return "", explain("create the identity", err)
+	}
+	return s.PeekIdentity(ctx)
+}
+
+// PeekIdentity is like [Store.Identity], but writes nothing. It returns "" if the prefix has no ID yet.
+func (s *Store) PeekIdentity(ctx context.Context) (string, error) {
+	id, err := s.client.Do(ctx, s.client.B().Get().Key(s.prefix+":identity").Build()).ToString()
 	if rueidis.IsRedisNil(err) {
-		created := rand.Text()
-		id, err = s.client.Do(ctx, s.client.B().Set().Key(name).Value(created).Nx().Get().Build()).ToString()
-		if rueidis.IsRedisNil(err) { // No other caller came first.
-			id, err = created, nil
-		}
+		return "", nil
 	}
 	if err != nil {
 		return "", explain("read the identity", err)
