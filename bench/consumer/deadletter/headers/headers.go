@@ -25,8 +25,8 @@
 //	keyspread.dlt.dedup-ttl    TTL of the dedup store, e.g. 24h0m0s, or "forever"; absent if unknown
 //	keyspread.dlt.reference    checksum of the original's key and value; present only in a [Reference]
 //
-// A replayed record has no failure or retry headers of any format. It has these instead, and Spring Kafka and
-// Kafka Connect keep them if the record fails again:
+// A replayed record has no failure or retry headers of any format. It has these instead, and can have an [Address].
+// All these libraries keep them if the record fails again:
 //
 //	keyspread.replay.id         ID of the dead letter, as topic/partition/offset
 //	keyspread.replay.timestamp  when the record was first produced, in Unix milliseconds; absent if unknown
@@ -153,7 +153,7 @@ func replayHeaders(id string, produced time.Time) []kgo.RecordHeader {
 }
 
 // failurePrefixes match the headers that earlier failures, retries and replays have added.
-var failurePrefixes = append(formatPrefixes(), replayID, replayTimestamp)
+var failurePrefixes = append(formatPrefixes(), replayID, replayTimestamp, addressPrefix)
 
 // without returns a copy of headers without those whose keys have one of the prefixes.
 func without(headers []kgo.RecordHeader, prefixes ...string) []kgo.RecordHeader {
