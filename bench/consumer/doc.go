@@ -67,6 +67,8 @@
 // a transaction has the class defect. Package headers describes the format. Dead letters are published at least
 // once: a record that is delivered again may be dead-lettered again, or succeed after later records of its key.
 //
+// A replay by keyspread redrive names the group that failed. Other groups skip it, unless the topic is compacted.
+//
 // Logs identify a record by topic, partition and offset. They include the errors of the handler and of
 // Config.DedupKey, so keep personal data out of those.
 //

@@ -3,6 +3,7 @@ package consumer
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -79,6 +80,7 @@ func AtLeastOnce(store dedup.Store, policy dedup.FailurePolicy, handle func(cont
 // AtMostOnce calls handle again only after an error that is marked with [NotApplied]. Any other error has an
 // unknown outcome, and the record is dead-lettered. So is a record whose earlier call was interrupted, or that is
 // older than the TTL of the store; see [dedup.Guard.DoAtMostOnce]. The age counts from [headers.Produced].
+// A replay gets one more call if an operator has confirmed that it was not applied; see [headers.Address].
 //
 // Unknown outcomes in a row slow the consumer down, to one call per thread and Config.MaxBackoff.
 // Records wait while the store is down. The store must have a positive [dedup.Guard.Retention].
@@ -131,7 +133,7 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 	}
 	var verdict dedup.Verdict
 	if w.Handler.guarantee == atMostOnce {
-		verdict, _, err = guard.DoAtMostOnce(w.work, t.scopedKey, origin(t), effect)
+		verdict, err = w.doAtMostOnce(guard, t, effect)
 	} else {
 		verdict, _, err = guard.Do(w.work, t.scopedKey, effect)
 	}
@@ -151,6 +153,28 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 		w.log(slog.LevelWarn, "record processed, but a duplicate is possible", &t.record, "error", err)
 	}
 	return nil
+}
+
+// doAtMostOnce applies an effect that has never been applied, according to the store or to an operator.
+func (w *worker) doAtMostOnce(guard *dedup.Guard, t *task, effect dedup.Effect) (verdict dedup.Verdict, err error) {
+	a, _ := headers.AddressOf(&t.record)
+	if a.NotApplied.IsZero() || !a.Names(w.Group, w.Scope) {
+		verdict, _, err = guard.DoAtMostOnce(w.work, t.scopedKey, origin(t), effect)
+		return verdict, err
+	}
+	// The operator's word covers only earlier calls. It has a dedup key of its own, so that a redelivery of the replay
+	// cannot use it again. No scope has a slash.
+	decided := dedup.Time(a.NotApplied.UnixNano())
+	decision := fmt.Appendf(nil, "not-applied/%d/%x", decided, sha256.Sum256(t.scopedKey))
+	verdict, _, err = guard.Do(w.work, t.scopedKey, func(ctx context.Context, token dedup.Token) ([]byte, error) {
+		t.token = token
+		once := func(ctx context.Context, _ dedup.Token) ([]byte, error) { return effect(ctx, token) }
+		if verdict, _, err := guard.DoAtMostOnce(ctx, decision, decided, once); !verdict.Acknowledge() {
+			return nil, err
+		}
+		return nil, nil
+	})
+	return verdict, err
 }
 
 // origin returns when a record was first produced, or 0 if that is unknown.

@@ -32,7 +32,7 @@ type Kind string
 const (
 	Processed  Kind = "processed"   // The handler succeeded.
 	Duplicate  Kind = "duplicate"   // The dedup key was processed before.
-	Skipped    Kind = "skipped"     // The handler or Config.DedupKey returned [ErrSkip].
+	Skipped    Kind = "skipped"     // See [ErrSkip]. A replay for another group is skipped too.
 	DeadLetter Kind = "dead-letter" // The broker acknowledged the dead letter.
 	Retry      Kind = "retry"       // The handler failed and will be called again.
 	Split      Kind = "split"       // A batch failed and is tried again in halves. The event names its first record.

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 )
 
@@ -51,8 +52,12 @@ func (c *consumer) process(j *job) {
 	}
 }
 
-// readKey sets the dedup key of a task.
+// readKey sets the dedup key of a task. It returns [ErrSkip] for a replay that is meant for another group.
 func (w *worker) readKey(t *task) error {
+	if a, ok := headers.AddressOf(&t.record); ok && !a.Shared && !a.Names(w.Group, w.Scope) {
+		w.log(slog.LevelDebug, "replay for another group skipped", &t.record, "for", a.Group)
+		return ErrSkip
+	}
 	w.step.enter(t.public(), "Config.DedupKey")
 	return protect(func() error {
 		key, err := w.DedupKey(&t.record)
