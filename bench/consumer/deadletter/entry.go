@@ -26,6 +26,9 @@ type Entry struct {
 	ApprovedBy  string      // set only on the transition to the first check
 	Check       *Check      // set when the transition results from a check
 	Disposition Disposition // set only on the transition to a final state
+
+	// Transform is the program that converted the payload, if any. It has at most [MaxTransformBytes].
+	Transform string
 }
 
 // A Failure describes why a message was dead-lettered.

@@ -26,6 +26,9 @@ const (
 	maxLine = 256 << 10
 )
 
+// MaxTransformBytes is the size of the longest program that a journal records.
+const MaxTransformBytes = 8 << 10
+
 // A chain is the hash of a line and all lines before it.
 type chain [sha256.Size]byte
 
@@ -68,6 +71,7 @@ type line struct {
 	ApprovedBy  string       `json:"approvedBy,omitempty"`
 	Check       *Check       `json:"check,omitempty"`
 	Disposition Disposition  `json:"disposition,omitempty"`
+	Transform   string       `json:"transform,omitempty"`
 
 	// More is set on every line of a batch except the last. Readers ignore an incomplete batch.
 	More bool `json:"more,omitempty"`
@@ -114,8 +118,21 @@ func appendLine(to []byte, before chain, value any) ([]byte, chain, error) {
 // ErrChain means that a line's chain hash is wrong.
 var ErrChain = errors.New("broken hash chain: this or an earlier line was changed, added or removed")
 
-// readLine verifies the chain hash of text, which has no newline, and decodes it into value.
-func readLine(text []byte, before chain, value any) (chain, error) {
+// A lineReader decodes lines until one is invalid. A decoder for each line would make most of the garbage.
+type lineReader struct {
+	object  bytes.Buffer
+	decoder *json.Decoder
+}
+
+func newLineReader() *lineReader {
+	r := new(lineReader)
+	r.decoder = json.NewDecoder(&r.object)
+	r.decoder.DisallowUnknownFields()
+	return r
+}
+
+// read verifies the chain hash of text, which has no newline, and decodes it into value.
+func (r *lineReader) read(text []byte, before chain, value any) (chain, error) {
 	at := len(text) - chainBytes
 	if at < 1 {
 		return before, ErrChain
@@ -124,12 +141,13 @@ func readLine(text []byte, before chain, value any) (chain, error) {
 	if string(text[at:]) != chainField+after.String()+`"}` {
 		return before, ErrChain
 	}
-	decoder := json.NewDecoder(io.MultiReader(bytes.NewReader(text[:at]), bytes.NewReader([]byte("}"))))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(value); err != nil {
+	r.object.Write(text[:at])
+	r.object.WriteByte('}')
+	end := r.decoder.InputOffset() + int64(r.object.Len())
+	if err := r.decoder.Decode(value); err != nil {
 		return before, fmt.Errorf("invalid journal line: %w", err)
 	}
-	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
+	if r.decoder.InputOffset() != end {
 		return before, errors.New("invalid journal line: more than one object")
 	}
 	return after, nil
@@ -138,7 +156,7 @@ func readLine(text []byte, before chain, value any) (chain, error) {
 func (e *Entry) line() line {
 	l := line{
 		Time: Timestamp(e.Time), ID: e.ID, From: e.From, To: e.To, Actor: e.Actor, Reason: e.Reason, Note: e.Note,
-		ApprovedBy: e.ApprovedBy, Check: e.Check, Disposition: e.Disposition,
+		ApprovedBy: e.ApprovedBy, Check: e.Check, Disposition: e.Disposition, Transform: e.Transform,
 	}
 	if e.Failure != nil {
 		l.Failure = &failureLine{*e.Failure, Timestamp(e.Failure.Origin)}
@@ -148,20 +166,16 @@ func (e *Entry) line() line {
 
 func (l *line) entry() Entry {
 	e := Entry{
-		Time: Time(l.Time), ID: l.ID, From: l.From, To: l.To, Actor: intern(l.Actor), Reason: intern(l.Reason),
-		Note: intern(l.Note), ApprovedBy: intern(l.ApprovedBy), Check: l.Check, Disposition: l.Disposition,
+		Time: Time(l.Time), ID: l.ID, From: l.From, To: l.To, Actor: l.Actor, Note: l.Note,
+		ApprovedBy: l.ApprovedBy, Check: l.Check, Disposition: l.Disposition, Transform: l.Transform,
+		Reason: unique.Make(l.Reason).Value(), // Most records share their reason.
 	}
-	if f := l.Failure; f != nil {
-		e.Failure = &Failure{
-			Class: intern(f.Class), Service: intern(f.Service), Scope: intern(f.Scope), Cluster: intern(f.Cluster),
-			Parent: f.Parent, Origin: Time(f.Origin), Retention: f.Retention,
-		}
+	if l.Failure != nil {
+		e.Failure = &l.Failure.Failure
+		e.Failure.Origin = Time(l.Failure.Origin)
 	}
 	return e
 }
-
-// intern lets records share the memory of equal strings.
-func intern[S ~string](s S) S { return unique.Make(s).Value() }
 
 // A JournalError reports an invalid line of a journal.
 type JournalError struct {
@@ -190,12 +204,13 @@ type Tail struct {
 // [*JournalError] with the given file name.
 func Read(r io.Reader, name string) (*Queue, Tail, error) {
 	var (
-		queue *Queue
-		open  *batch // the batch being read
-		tail  Tail
-		last  chain
-		lines = bufio.NewReaderSize(r, maxLine)
-		size  int64
+		queue   *Queue
+		open    *batch // the batch being read
+		tail    Tail
+		last    chain
+		lines   = bufio.NewReaderSize(r, maxLine)
+		entries = newLineReader()
+		size    int64
 	)
 	for number := 1; ; number++ {
 		text, err := lines.ReadSlice('\n')
@@ -220,7 +235,7 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 				open = queue.batch()
 			}
 			var more bool
-			if last, more, err = open.read(text[:len(text)-1], last); err == nil && !more {
+			if last, more, err = open.read(entries, text[:len(text)-1], last); err == nil && !more {
 				open.commit()
 				open = nil
 			}
@@ -248,7 +263,7 @@ func isHeaderPrefix(text []byte) bool {
 
 func readHeader(text []byte) (*Queue, chain, error) {
 	var h header
-	after, err := readLine(text, chain{}, &h)
+	after, err := newLineReader().read(text, chain{}, &h)
 	switch {
 	case errors.Is(err, ErrChain) && !isHeaderPrefix(text):
 		return nil, after, errNoJournal
@@ -262,9 +277,9 @@ func readHeader(text []byte) (*Queue, chain, error) {
 }
 
 // read adds a line to the batch and reports whether the batch continues.
-func (b *batch) read(text []byte, before chain) (after chain, more bool, err error) {
+func (b *batch) read(r *lineReader, text []byte, before chain) (after chain, more bool, err error) {
 	var l line
-	if after, err = readLine(text, before, &l); err != nil {
+	if after, err = r.read(text, before, &l); err != nil {
 		return before, false, err
 	}
 	return after, l.More, b.add(l.entry())

@@ -86,9 +86,9 @@ func (q *Queue) Select(p *Policy, now Time) ([]string, error) {
 		return nil, fmt.Errorf("policy %q: %w", p.Name, err)
 	}
 	var ids []string
-	for _, id := range q.ids {
-		if r := q.records[id]; r.AwaitsApproval() && p.matches(r, now) {
-			ids = append(ids, id)
+	for r := range q.All() {
+		if r.AwaitsApproval() && p.matches(&r, now) {
+			ids = append(ids, r.ID)
 		}
 	}
 	if before := q.approvals[p.approver()]; p.OlderThan == 0 && len(ids)+before > p.Max {
@@ -119,12 +119,12 @@ func (q *Queue) ApproveBy(p *Policy, now Time) ([]string, error) {
 	return ids, q.Approve(ids, p.approver(), "matches the policy", now)
 }
 
-// Approve approves the given records for replay. If any of them is no longer awaiting approval, it
-// approves none.
+// Approve approves the given records for replay. Each must await approval or be [Record.Reopenable], or
+// none is approved.
 func (q *Queue) Approve(ids []string, by, reason string, now Time) error {
 	first, _ := q.order.checks()
 	return q.moveEach(ids, func(r Record) (entries []Entry) {
-		if r.State == Quarantined {
+		if r.State == Quarantined || r.Reopenable() {
 			entries = append(entries, Entry{Time: now, ID: r.ID, From: r.State, To: UnderReview, Actor: by,
 				Reason: "selected for replay"})
 		}

@@ -7,9 +7,10 @@ import (
 	"strconv"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"pgregory.net/rapid"
 )
 
 // step returns an entry with all fields that the transition requires.
@@ -243,11 +244,14 @@ func TestRandomHistories(t *testing.T) {
 				continue
 			}
 			for _, r := range before {
-				if now, _ := queue.Get(r.ID); r.State.Final() && now.State != r.State {
+				if now, _ := queue.Get(r.ID); r.State.Final() && !r.Reopenable() && now.State != r.State {
 					t.Fatalf("%s left %s", r.ID, r.State)
 				}
 			}
 			for _, e := range entries {
+				if e.From == deadletter.Archived { // A record that is reopened must pass both checks again.
+					clear(passed[e.ID])
+				}
 				if e.Check != nil && e.Check.Passed {
 					passed[e.ID][e.Check.Of] = true
 				}

@@ -20,7 +20,9 @@ type Record struct {
 
 	Actor, Reason, Note string
 
-	passed [End]bool // indexed by SchemaCheck and IdempotencyCheck
+	passed      [End]bool // indexed by SchemaCheck and IdempotencyCheck
+	wasUnsafe   bool
+	transformed bool // the last transition had a Transform
 }
 
 // AwaitsApproval reports whether nobody has decided on the record yet.
@@ -31,6 +33,15 @@ func (r Record) Approved() bool { return r.State == SchemaCheck || r.State == Id
 
 // Unresolved reports whether the record still needs an operator: it is not in a final state, or it is [Unsafe].
 func (r Record) Unresolved() bool { return !r.State.final() || r.Disposition == Unsafe }
+
+// InDoubt reports whether the record is [Unsafe], or a [Replayer.ReplayUnsafe] of it was interrupted.
+func (r Record) InDoubt() bool { return r.wasUnsafe && r.Unresolved() }
+
+// Reopenable reports whether a check has archived the record as [AlreadyDone] or [Incompatible]. Such a record can be
+// approved again, because the check may have used a wrong store or schema, or lacked a transform.
+func (r Record) Reopenable() bool {
+	return r.Disposition == AlreadyDone || r.Disposition == Incompatible
+}
 
 // Status returns one word for the record. It is the name of its state until it is approved, and "approved" during
 // the checks. In a final state it is the name of its disposition, except that a plain replay is "replayed".
@@ -50,7 +61,7 @@ func (o Order) transition(r *Record, e Entry) error {
 	if e.From != r.State {
 		return fmt.Errorf("%w: it is in %s", ErrStateChanged, r.State)
 	}
-	if e.From == Archived && r.Disposition != Unsafe {
+	if e.From == Archived && r.Disposition != Unsafe && !r.Reopenable() {
 		return fmt.Errorf("%w: %s is final", ErrNotAllowed, Archived)
 	}
 	if err := checkEdge(allowed[o], e.From, e.To); err != nil {
@@ -73,6 +84,10 @@ func (o Order) transition(r *Record, e Entry) error {
 	if e.Check != nil && e.Check.Passed {
 		r.passed[e.Check.Of] = true
 	}
+	if e.To.final() {
+		r.wasUnsafe = e.Disposition == Unsafe
+	}
+	r.transformed = e.Transform != ""
 	r.State = e.To
 	r.Since = e.Time
 	r.Disposition = e.Disposition
@@ -97,6 +112,8 @@ func (o Order) validate(r *Record, e Entry) error {
 		return missing("actor is required")
 	case e.Reason == "":
 		return missing("reason is required")
+	case len(e.Transform) > MaxTransformBytes:
+		return missing("transform must not be longer than %d bytes", MaxTransformBytes)
 	case (e.From == Start) != (e.Failure != nil):
 		return missing("failure must be set on arrival, and only then")
 	case e.From == Start && e.Failure.Class == "":

@@ -14,10 +14,14 @@ import (
 type Message struct {
 	Key     dedup.Key // the dedup key that the consumer uses
 	Payload []byte
+	Origin  Time // applies if the record's [Failure] has none
 
 	// MaybeApplied, if set, says why the effect may have been applied without a trace in the dedup store.
 	// The record is then [Unsafe], unless the store shows that it is done.
 	MaybeApplied string
+	// Veto, if set, is called once both checks have passed. Its error prevents the replay and leaves the record
+	// unchanged.
+	Veto func() error
 }
 
 // A SchemaResult is the result of the schema check.
@@ -26,6 +30,7 @@ type SchemaResult struct {
 	Finding    string // human-readable; required
 	// Transformed, if not nil, is the payload converted to the current schema. It is sent instead of the original.
 	Transformed []byte
+	Transform   string // the program that converted it, for the journal
 }
 
 // A Replayer runs both checks on approved records, and sends those that pass to their original topic.
@@ -95,17 +100,19 @@ func (p *Replayer) Replay(ctx context.Context, id string, m Message, send Sender
 	return a.run(ctx, send)
 }
 
-// A Decision records who verified that the effect of an [Unsafe] record was not applied. Both
-// fields are required and are journaled. Verify only after the last attempt with that dedup key,
+// A Decision records who verified that the effect of an [Unsafe] record was not applied. By and
+// Reason are required and are journaled. Verify only after the last attempt with that dedup key,
 // including attempts for other records.
 type Decision struct {
 	By     string // the person
 	Reason string // the evidence, such as "the provider lists no charge for p-17"
+	// Unsent lets the decision resume an interrupted replay. Set it only if the topic does not have that replay.
+	Unsent bool
 }
 
 // ReplayUnsafe replays an [Unsafe] record after a person has confirmed that its effect was not applied.
-// The schema check still applies, and a completion in the store still gives [AlreadyDone]. The consumer does
-// not know the decision, so one that calls [dedup.Guard.DoAtMostOnce] refuses the message again.
+// The schema check still applies, and a completion in the store still gives [AlreadyDone]. The sender must pass
+// the decision on, or a consumer that calls [dedup.Guard.DoAtMostOnce] refuses the message again.
 //
 // The decision is journaled before the send and covers only this call. After a crash, [Replayer.Replay] checks the
 // record again. Errors are those of Replay, [ErrEvidence] if the decision is incomplete, and [ErrStateChanged] if
@@ -115,7 +122,7 @@ func (p *Replayer) ReplayUnsafe(ctx context.Context, id string, d Decision, m Me
 	switch {
 	case !ok:
 		return 0, fmt.Errorf("record %q: %w", id, ErrNotFound)
-	case r.Disposition != Unsafe:
+	case !r.InDoubt(), r.Disposition != Unsafe && !d.Unsent:
 		return 0, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrStateChanged)
 	case d.By == "" || d.Reason == "":
 		return 0, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
@@ -135,12 +142,10 @@ type attempt struct {
 
 func (a *attempt) run(ctx context.Context, send Sender) (Disposition, error) {
 	id := a.record.ID
-	var err error
-	if a.schema, err = a.o.Schema(a.message.Payload); err != nil {
-		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", id, err)
-	}
-	if !a.schema.Compatible && a.queue.order == SchemaFirst {
-		return a.archiveIncompatible()
+	if a.queue.order == SchemaFirst {
+		if d, err := a.checkSchema(); d != 0 || err != nil {
+			return d, err
+		}
 	}
 	done, err := a.lookUp(ctx)
 	switch {
@@ -158,8 +163,22 @@ func (a *attempt) run(ctx context.Context, send Sender) (Disposition, error) {
 			Disposition: AlreadyDone, Reason: "the effect was already applied",
 			Check: &Check{Of: IdempotencyCheck, Finding: "already applied"},
 		})
-	case !a.schema.Compatible:
-		return a.archiveIncompatible()
+	}
+	if a.queue.order == IdempotencyFirst {
+		if d, err := a.checkSchema(); d != 0 || err != nil {
+			return d, err
+		}
+	}
+	return a.send(ctx, send)
+}
+
+// send replays a record that has passed both checks.
+func (a *attempt) send(ctx context.Context, send Sender) (Disposition, error) {
+	id := a.record.ID
+	if a.message.Veto != nil {
+		if err := a.message.Veto(); err != nil {
+			return 0, fmt.Errorf("record %q: %w", id, err)
+		}
 	}
 
 	// Entering the second check is the journal's only sign that the message may have been sent.
@@ -169,7 +188,9 @@ func (a *attempt) run(ctx context.Context, send Sender) (Disposition, error) {
 	a.record, _ = a.queue.Get(id)
 	payload, last := a.message.Payload, Entry{Disposition: Reprocessed, Reason: "both checks passed"}
 	if a.schema.Transformed != nil {
-		payload, last.Disposition = a.schema.Transformed, Transformed
+		payload = a.schema.Transformed
+		last.Disposition = Transformed
+		last.Transform = a.schema.Transform
 	}
 	if a.decision != nil {
 		last.Reason = a.passed(IdempotencyCheck).Finding
@@ -189,7 +210,7 @@ var errFree = fmt.Errorf("the key is free: %w", dedup.ErrNotApplied)
 func (a *attempt) lookUp(ctx context.Context) (done bool, err error) {
 	var verdict dedup.Verdict
 	var doubt error
-	origin := min(a.record.Failure.Origin, a.record.Quarantined)
+	origin := cmp.Or(min(a.record.Failure.Origin, a.record.Quarantined), a.message.Origin)
 	free := func(context.Context, dedup.Token) ([]byte, error) {
 		if a.decision == nil {
 			doubt = a.doubt(origin)
@@ -230,7 +251,14 @@ func (a *attempt) doubt(origin Time) error {
 	return fmt.Errorf("%w: %s", dedup.ErrUnknownOutcome, cause)
 }
 
-func (a *attempt) archiveIncompatible() (Disposition, error) {
+// checkSchema archives a record that fails the schema check. It returns 0 if the record passes.
+func (a *attempt) checkSchema() (_ Disposition, err error) {
+	if a.schema, err = a.o.Schema(a.message.Payload); err != nil {
+		return 0, fmt.Errorf("record %q: the schema check failed to run: %w", a.record.ID, err)
+	}
+	if a.schema.Compatible {
+		return 0, nil
+	}
 	return a.finish(Entry{
 		Disposition: Incompatible, Reason: "incompatible with the current schema",
 		Note:  "needs manual handling: " + a.schema.Finding,
@@ -270,7 +298,7 @@ func (a *attempt) toSecondCheck() []Entry {
 	}
 	return append(a.toFirstCheck(), Entry{
 		Time: a.o.Clock(), ID: a.record.ID, From: first, To: second, Actor: a.o.Actor, Reason: "passed",
-		Check: a.passed(first),
+		Check: a.passed(first), Transform: a.schema.Transform,
 	})
 }
 
@@ -302,11 +330,15 @@ func (q *Queue) MaybeSent(id string) bool {
 // ConfirmSent finishes a record for which [Queue.MaybeSent] is true. The reason gives the evidence.
 func (q *Queue) ConfirmSent(id, actor, reason string, now Time) (Disposition, error) {
 	_, second := q.order.checks()
+	d := Reprocessed
+	if r, _ := q.Get(id); r.transformed {
+		d = Transformed
+	}
 	if err := q.Move(Entry{
-		Time: now, ID: id, From: second, To: Replayed, Disposition: Reprocessed, Actor: actor, Reason: reason,
+		Time: now, ID: id, From: second, To: Replayed, Disposition: d, Actor: actor, Reason: reason,
 		Check: &Check{Of: second, Passed: true, Finding: "passed before the send"},
 	}); err != nil {
 		return 0, err
 	}
-	return Reprocessed, nil
+	return d, nil
 }

@@ -37,7 +37,7 @@ var stateNames = [...]string{
 // String returns the name used in journals.
 func (s State) String() string { return nameOf(stateNames[:], int(s), "state") }
 
-// final reports whether s is a final state. Only an [Unsafe] record can leave a final state.
+// final reports whether s is a final state. Only a record that a check has archived can leave one.
 func (s State) final() bool { return s == Replayed || s == Archived }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -104,7 +104,7 @@ func extensions() []edge {
 	return []edge{
 		{Quarantined, Archived}, // The retention has expired.
 		{UnderReview, Archived}, // The replay is refused, or the retention has expired.
-		{Archived, UnderReview}, // An operator resolves an unsafe record.
+		{Archived, UnderReview}, // An operator reopens a record that a check has archived.
 	}
 }
 
