@@ -6,17 +6,47 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+	"unique"
 )
 
 // A Queue holds the state of every record of one dead-letter queue. It is not safe for concurrent use.
 type Queue struct {
 	order Order
 
-	records map[string]*Record
+	records map[string]*packed
 	ids     []string // in arrival order
 	journal *journal // nil for an in-memory queue
 
 	approvals map[string]int // record count by approver
+}
+
+// A packed record shares what it has in common with others, because an incident makes many that are almost equal.
+type packed struct {
+	id, parent, reason         string
+	origin, quarantined, since Time
+	rest                       unique.Handle[Record]
+}
+
+func pack(r Record) *packed {
+	p := new(packed)
+	p.swap(&r)
+	p.rest = unique.Make(r)
+	return p
+}
+
+func (p packed) unpack() Record {
+	r := p.rest.Value()
+	p.swap(&r)
+	return r
+}
+
+func (p *packed) swap(r *Record) {
+	p.id, r.ID = r.ID, p.id
+	p.parent, r.Failure.Parent = r.Failure.Parent, p.parent
+	p.reason, r.Reason = r.Reason, p.reason
+	p.origin, r.Failure.Origin = r.Failure.Origin, p.origin
+	p.quarantined, r.Quarantined = r.Quarantined, p.quarantined
+	p.since, r.Since = r.Since, p.since
 }
 
 // New returns an in-memory queue without a journal.
@@ -25,7 +55,7 @@ func New(order Order) (*Queue, error) {
 		return nil, fmt.Errorf("check order: %w", err)
 	}
 	return &Queue{
-		order: order, records: make(map[string]*Record), approvals: make(map[string]int),
+		order: order, records: make(map[string]*packed), approvals: make(map[string]int),
 	}, nil
 }
 
@@ -60,63 +90,56 @@ func (q *Queue) move(entries iter.Seq[Entry]) error {
 // A batch stages transitions until they are committed together.
 type batch struct {
 	queue *Queue
-	moved map[string]*Record // copies of the records that the batch changes, by ID
+	moved map[string]*packed // the records that the batch changes, by ID
 	ids   []string           // IDs of the records that the batch creates
 }
 
-func (q *Queue) batch() *batch { return &batch{queue: q, moved: map[string]*Record{}} }
+func (q *Queue) batch() *batch { return &batch{queue: q, moved: map[string]*packed{}} }
 
-// find returns the batch's copy of a record, or nil if the ID is unknown.
-func (b *batch) find(id string) *Record {
-	if b.moved[id] == nil {
-		r := b.queue.records[id]
-		if r == nil {
-			return nil
-		}
-		changed := *r
-		b.moved[r.ID] = &changed // The map must not keep another copy of the ID.
+// find is like [Queue.Get], with the changes of the batch.
+func (b *batch) find(id string) (Record, bool) {
+	if r := b.moved[id]; r != nil {
+		return r.unpack(), true
 	}
-	return b.moved[id]
+	return b.queue.Get(id)
 }
 
 func (b *batch) add(e Entry) error {
-	r := b.find(e.ID)
+	r, found := b.find(e.ID)
 	switch {
-	case r == nil && e.From != Start:
+	case !found && e.From != Start:
 		return e.refused(ErrNotFound)
-	case r != nil && e.From == Start:
+	case found && e.From == Start:
 		return e.refused(ErrDuplicate)
-	case r == nil:
-		r = new(Record)
 	}
-	if err := b.queue.order.transition(r, e); err != nil {
+	if err := b.queue.order.transition(&r, e); err != nil {
 		return e.refused(err)
 	}
-	if e.From != Start {
-		return nil
-	}
-	if r.Failure.Parent != "" {
-		parent := b.find(r.Failure.Parent)
-		if parent == nil || parent.State != Replayed {
+	if e.From == Start && r.Failure.Parent != "" {
+		parent, _ := b.find(r.Failure.Parent)
+		if parent.State != Replayed {
 			return e.refused(fmt.Errorf("%w: its parent %q was not replayed", ErrEvidence, r.Failure.Parent))
 		}
 		parent.Disposition = Bounced
+		b.moved[parent.ID] = pack(parent)
 		r.Failure.Origin = parent.Failure.Origin
 		r.Failure.Retention = min(r.Failure.Retention, parent.Failure.Retention)
 		r.Quarantined = min(parent.Quarantined, r.Quarantined)
 		r.Replays = parent.Replays + 1
 	}
-	b.moved[e.ID] = r
-	b.ids = append(b.ids, e.ID)
+	b.moved[r.ID] = pack(r)
+	if e.From == Start {
+		b.ids = append(b.ids, r.ID)
+	}
 	return nil
 }
 
 func (b *batch) commit() {
 	q := b.queue
 	for id, r := range b.moved {
-		before := q.records[id]
-		if r.ApprovedBy != "" && (before == nil || before.ApprovedBy == "") {
-			q.approvals[r.ApprovedBy]++
+		before, _ := q.Get(id)
+		if by := r.unpack().ApprovedBy; by != "" && before.ApprovedBy == "" {
+			q.approvals[by]++
 		}
 		q.records[id] = r
 	}
@@ -126,7 +149,7 @@ func (b *batch) commit() {
 // Get returns the record with the given ID and reports whether it exists.
 func (q *Queue) Get(id string) (Record, bool) {
 	if r := q.records[id]; r != nil {
-		return *r, true
+		return r.unpack(), true
 	}
 	return Record{}, false
 }
@@ -135,7 +158,7 @@ func (q *Queue) Get(id string) (Record, bool) {
 func (q *Queue) All() iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		for _, id := range q.ids {
-			if !yield(*q.records[id]) {
+			if !yield(q.records[id].unpack()) {
 				return
 			}
 		}
