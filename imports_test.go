@@ -41,7 +41,8 @@ var (
 		`github.com/twmb/franz-go/.*`: internal + `kafka.*|partition/deploy|bench/servertest|` +
 			`bench/consumer(/deadletter/headers|/examples/.*)?`,
 		`github.com/jackc/pgx/.*`:               internal + `kafka/redrive|bench/(consumer/dedup/postgres|servertest)`,
-		`github.com/redis/rueidis`:              `bench/(consumer/dedup/redis|servertest)`,
+		`github.com/redis/rueidis`:              internal + `kafka/redrive|bench/(consumer/dedup/redis|servertest)`,
+		`github.com/itchyny/gojq`:               internal + `kafka/redrive`,
 		`bench/consumer/dedup/(redis|postgres)`: internal + `kafka/redrive`,
 		`go.etcd.io/bbolt.*`:                    `bench/consumer/dedup/bolt`,
 		`bench/testseed`:                        `bench/consumer/dedup/storetest`,

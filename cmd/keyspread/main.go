@@ -46,7 +46,7 @@ Exit codes: 0 success, 1 input or output error, 2 invalid usage, 3 failed check 
 // handlesInterrupt is set by a command that needs time to save its work after a signal.
 var handlesInterrupt atomic.Bool
 
-// limitHeap applies --memory to the garbage collector. Only main sets it, because tests share one process.
+// limitHeap gives the garbage collector a memory limit. Only main sets it, because tests share one process.
 var limitHeap = func(bytes int64) {}
 
 func main() {

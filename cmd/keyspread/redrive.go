@@ -35,9 +35,10 @@ var redriveStatus = command{
 	name:    "status",
 	args:    "TOPIC",
 	summary: "Show the depth, age and failure classes of a dead-letter topic",
-	help: `Reads the headers of keyspread's consumer, Spring Kafka and Kafka Connect. It changes nothing.
-TOPIC has the form kafka://HOST:PORT/NAME. --format csv lists the IDs of the records. With
---journal, it also verifies the journal and counts the records by state.
+	help: `Reads the headers of keyspread's consumer, Spring Kafka, Spring Cloud Stream, Kafka Streams,
+Kafka Connect and SmallRye. It changes nothing. TOPIC has the form kafka://HOST:PORT/NAME.
+--format csv lists the IDs of the records. With --journal, it also verifies the journal and counts
+the records by state.
 
 Examples:
   keyspread redrive status kafka://demo/payments.dlt
@@ -50,7 +51,7 @@ var redriveApprove = command{
 	args:    "TOPIC [ID...]",
 	summary: "Approve dead letters for a replay",
 	help: `Approves the selected records that are quarantined now. It sends nothing, and creates the
-journal if it is missing.
+journal if it is missing. By ID, it also reopens records that are incompatible or already done.
 
 Examples:
   keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal \
@@ -63,9 +64,8 @@ var redriveRun = command{
 	args:    "TOPIC [ID...]",
 	summary: "Check approved dead letters and replay them",
 	help: `This is a dry run unless you give --execute. A record is sent to its original partition only if
-the consumer's dedup store does not have it and the current schema can read it. Records that
-fail a check are archived. Records that cannot be checked stay approved, and the exit code is 3.
-After an error or a crash, repeat the command. The demo has its own store and schema.
+the consumer has not processed it and the current schema can read it. If it fails a check, it is
+archived. If any record stays unresolved, the exit code is 3. After a crash, repeat the command.
 
 Examples:
   keyspread redrive approve kafka://demo/payments.dlt --journal demo.journal --all --reason fixed
@@ -91,6 +91,7 @@ type deadLetterOptions struct {
 	journal string
 	filter  redrive.Filter
 	reason  string
+	load    redrive.LoadOptions
 	tail    deadletter.Tail // of a journal that was only read
 }
 
@@ -137,30 +138,40 @@ func (r *runner) withDeadLetters(o *deadLetterOptions, write bool, use func(*red
 		return usagef("--since must be earlier than --until, as in --since 2h --until 1h")
 	}
 	o.filter.IDs = r.args[1:]
+	limitHeap(1e9) // A million dead letters fit. More make the garbage collector work harder.
 	return r.withDeadLetterCluster(address, func(c *kafka.Client) error {
 		if _, err := c.Topic(r.ctx, name); err != nil { // A misspelled topic must not leave a journal behind.
 			return err
 		}
-		queue, err := deadletter.New(deadletter.IdempotencyFirst)
-		if write && isMissing(o.journal) {
-			path, _ := filepath.Abs(o.journal)
-			r.notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
-		}
-		if write {
-			queue, err = deadletter.Open(o.journal, deadletter.IdempotencyFirst)
-		} else if o.journal != "" {
-			queue, err = readFile(r, o.journal, o.readJournal)
-		}
+		queue, err := r.openJournal(o, write)
 		if err != nil {
 			return err
 		}
 		defer queue.Close()
-		topic, err := redrive.Load(r.ctx, c, name, queue)
+		bar := r.progress("reading "+name, shareSteps)
+		o.load.Progress = bar.reach
+		topic, err := redrive.Load(r.ctx, c, name, queue, o.load)
+		bar.close()
 		if err != nil {
 			return err
 		}
 		return use(topic)
 	})
+}
+
+func (r *runner) openJournal(o *deadLetterOptions, write bool) (*deadletter.Queue, error) {
+	if o.journal == "" {
+		return deadletter.New(deadletter.IdempotencyFirst)
+	}
+	if write && isMissing(o.journal) {
+		path, _ := filepath.Abs(o.journal)
+		r.notef("creating the journal %q; if this topic has a journal elsewhere, its decisions do not apply", path)
+	}
+	defer r.progress("reading the journal", 0).close()
+	if write {
+		return deadletter.Open(o.journal, deadletter.IdempotencyFirst)
+	}
+	return readFile(r, o.journal, o.readJournal)
 }
 
 // withDeadLetterCluster is like withCluster, but its demo has the dead-letter topic instead of the traffic.
@@ -210,7 +221,7 @@ func isMissing(path string) bool {
 }
 
 func defineRedriveStatus(r *runner) action {
-	var o deadLetterOptions
+	o := deadLetterOptions{load: redrive.LoadOptions{Errors: true}}
 	r.journalFlag(&o)
 	r.connectionFlags()
 	r.outputFlags(reports.Prometheus)
@@ -311,40 +322,46 @@ func (r *runner) readPolicy(path string, unsafe bool) (*deadletter.Policy, error
 func defineRedriveRun(r *runner) action {
 	var o deadLetterOptions
 	var run redrive.RunOptions
-	var storeURL, storeName, subject, registryURL string
+	var store redrive.StoreOptions
+	var subject, registryURL string
 	var key *serde.Selector
 	r.journalFlag(&o).required("dlt.journal")
 	r.boolFlag(&run.Execute, "execute", "send the records and write the journal")
 	bind(r, &run.Rate, positive(units.ParseRecordRate), "max-rate RATE", "send at most this fast").def("100/s")
+	bind(r, &run.OriginalTopic, nonEmpty, "original-topic TOPIC", "replay to this topic if no header names one")
 	r.group = "Idempotency check"
-	bind(r, &storeURL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
-	bind(r, &storeName, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
-	bind(r, &key, optional(serde.ParseSelector), "key FIELD",
-		"dedup key of Spring or Connect records, such as value:id")
-	bind(r, &run.TTL, parseTTL, "ttl TIME", "TTL of the store for such records, such as 7d or forever")
+	bind(r, &store.URL, nonEmpty, "store URL", "the consumer's Postgres or Redis; or set $"+storeVariable)
+	bind(r, &store.Name, nonEmpty, "store-name NAME", "its table (default dedup_claims) or key prefix (default dedup)")
+	bind(r, &store.Lost, nonEmpty, "lost-store ID", "it replaces this store, whose dead letters are then unsafe")
+	bind(r, &store.Lookup, nonEmpty, "lookup QUERY", "your own check: SQL with $1, or a Redis key with {key}")
+	bind(r, &key, optional(serde.ParseSelector), "key FIELD", "dedup key if no header has it, such as value:id")
+	bind(r, &run.TTL, parseTTL, "ttl TIME", "how long processed keys are kept, such as 7d or forever")
 	bind(r, &o.reason, nonEmpty, "not-applied TEXT", "replay the selected unsafe records instead; TEXT is the evidence")
 	r.group = "Schema check"
 	bind(r, &run.Schema, serde.JSONSchemaValidator, "json-schema FILE", "the consumer's current JSON Schema")
 	bind(r, &subject, nonEmpty, "subject NAME", "use the latest version of this Schema Registry subject")
 	bind(r, &registryURL, nonEmpty, "schema-registry URL", "Schema Registry; see keyspread guide key-formats")
+	bind(r, &run.Transform, parseTransform, "transform JQ", "convert JSON that fails the check: a program or a .jq file")
 	r.filterFlags(&o.filter)
 	r.connectionFlags()
 	r.outputFlags()
 	return func() (*reports.Document, error) {
 		registry, err := r.registry(registryURL)
 		if !r.onDemo() { // The variable names a real store.
-			storeURL = cmp.Or(storeURL, os.Getenv(storeVariable))
+			store.URL = cmp.Or(store.URL, os.Getenv(storeVariable))
 		}
-		err = cmp.Or(err, r.conflict("json-schema", "subject"))
+		err = cmp.Or(err, r.conflict("json-schema", "subject"), r.conflict("lookup", "store-name", "lost-store"))
 		switch {
 		case err != nil:
 		case isMissing(o.journal):
 			err = usagef("the journal %q does not exist; check the path, or run keyspread redrive approve first", o.journal)
 		case o.reason != "" && len(r.args) == 1 && !r.isSet(filterFlags...):
 			err = usagef("select the records that --not-applied is about, with IDs or with flags such as --class")
-		case storeURL == "" && !r.onDemo():
+		case store.URL == "" && (!r.onDemo() || store.Lookup != ""):
 			err = usagef("the idempotency check needs the consumer's dedup store; " +
 				"add --store postgres://USER@HOST/DATABASE or --store redis://HOST:6379/0")
+		case store.Lookup != "" && run.TTL == 0:
+			err = usagef("--lookup needs to know how long processed keys are kept; add --ttl 7d or --ttl forever")
 		case run.Schema != nil:
 		case subject == "" && r.onDemo():
 			run.Schema, err = redrive.DemoSchema()
@@ -352,7 +369,7 @@ func defineRedriveRun(r *runner) action {
 			err = usagef("the schema check needs the consumer's schema; " +
 				"add --json-schema FILE, or --subject NAME with --schema-registry URL")
 		default:
-			run.Schema, err = registry.Validator(r.ctx, subject)
+			run.Schema, run.SchemaID, err = registry.Validator(r.ctx, subject)
 		}
 		if err != nil {
 			return nil, err
@@ -363,22 +380,41 @@ func defineRedriveRun(r *runner) action {
 		if key != nil {
 			run.Key = key.Bind(registry, registry)
 		}
-		if storeURL == "" {
+		if store.URL == "" {
 			run.Store, err = redrive.DemoStore(r.ctx)
 		} else {
-			run.Store, err = redrive.OpenStore(r.ctx, storeURL, storeName, r.kafka.timeout)
+			store.Timeout = r.kafka.timeout
+			run.Store, err = redrive.OpenStore(r.ctx, store)
 		}
 		if err != nil {
 			return nil, err
 		}
 		defer run.Store.Close()
 		return r.changeDeadLetters(&o, run.Execute, func(t *redrive.Topic) (*redrive.Result, error) {
-			bar := r.progress("records", shareSteps)
-			defer bar.close()
-			run.Filter, run.Progress = o.filter, bar.reach
+			bar := r.progress("reading the original topic", 0)
+			defer func() { bar.close() }()
+			run.Filter = o.filter
+			run.Progress = func(done float64) {
+				if bar.total == 0 { // The time until now must not enter the estimate.
+					bar.close()
+					bar = r.progress("checking records", shareSteps)
+				}
+				bar.reach(done)
+			}
 			return t.Run(r.ctx, run)
 		})
 	}
+}
+
+func parseTransform(text string) (*redrive.Transform, error) {
+	if filepath.Ext(text) != ".jq" {
+		return redrive.ParseTransform(text)
+	}
+	program, err := os.ReadFile(text)
+	if err != nil {
+		return nil, err
+	}
+	return redrive.ParseTransform(string(program))
 }
 
 func parseTTL(text string) (time.Duration, error) {

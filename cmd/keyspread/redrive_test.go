@@ -16,7 +16,7 @@ import (
 	"gotest.tools/v3/assert"
 )
 
-// The topic has dead letters that Spring Kafka and Kafka Connect wrote. Package redrive tests run on real servers.
+// The topic has dead letters that the Java libraries wrote. Package redrive tests run on real servers.
 func TestRedriveCommands(t *testing.T) {
 	t.Parallel()
 	cluster := kfake.MustCluster(kfake.SeedTopics(1, "dlt", "empty"))
@@ -41,14 +41,14 @@ func TestRedriveCommands(t *testing.T) {
 		code            int
 	}{
 		{"status @empty", "has 0 unresolved records", 0},
-		{"status @dlt", "has 17 unresolved records", 0},
+		{"status @dlt", "has 39 unresolved records", 0},
 		{"status @dlt --format csv", "org.apache.kafka.connect.errors.DataException", 0},
 		{"status @dlt --format csv", "serializer.DeserializationException", 0},
 		{"status @dlt", "The time of the failure is unknown", 0},
 		{"status @dlt $J", "does not exist yet", 0},
 		{"approve @dlt $J --policy DIR/policy.yaml", `No record has class "defect"`, 0},
 		{"archive @dlt dlt/0/0 dlt/0/2 $J --reason x", "Archived 2 records", 0},
-		{"approve @dlt $J --all --reason x", "Approved 15 records", 0},
+		{"approve @dlt $J --all --reason x", "Approved 37 records", 0},
 		{"status @empty $J", `not of topic "empty"`, 1},
 		{"run @dlt $J" + schema, "add --store", 2},
 		{"run @dlt $J --store redis://127.0.0.1:1", "add --json-schema", 2},
@@ -76,7 +76,7 @@ func TestRedriveCommands(t *testing.T) {
 	parser := expfmt.NewTextParser(model.LegacyValidation)
 	families, err := parser.TextToMetricFamilies(file)
 	assert.NilError(t, err)
-	for name, want := range map[string]float64{"depth": 15, "class_depth": 15, "records": 17} {
+	for name, want := range map[string]float64{"depth": 37, "class_depth": 37, "records": 39} {
 		sum := 0.0
 		for _, sample := range families["keyspread_dlt_"+name].GetMetric() {
 			sum += sample.GetGauge().GetValue()

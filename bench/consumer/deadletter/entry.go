@@ -78,14 +78,12 @@ const (
 	PastRetention
 	// Refused means that an operator rejected the replay.
 	Refused
-	// Malformed means that the message lacks what a replay needs, such as its original topic.
-	Malformed
 )
 
 var dispositionNames = [...]string{
 	Reprocessed: "reprocessed", Transformed: "transformed", Bounced: "bounced",
 	AlreadyDone: "already-done", Incompatible: "incompatible", Unsafe: "unsafe", PastRetention: "past-retention",
-	Refused: "refused", Malformed: "malformed",
+	Refused: "refused",
 }
 
 // state returns the final state that corresponds to d.

@@ -9,7 +9,7 @@ func Orders() []Order { return []Order{SchemaFirst, IdempotencyFirst} }
 
 func Dispositions() []Disposition {
 	var all []Disposition
-	for d := Reprocessed; d <= Malformed; d++ {
+	for d := Reprocessed; d <= Refused; d++ {
 		all = append(all, d)
 	}
 	return all

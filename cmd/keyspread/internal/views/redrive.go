@@ -1,8 +1,11 @@
 package views
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -16,9 +19,10 @@ import (
 
 // RedriveStatus shows the depth, ages, arrival rate, replay success and failure classes of a dead-letter topic.
 func RedriveStatus(s *redrive.Status) *reports.Document {
-	var csv reports.Table
+	head := *s
+	head.Records = nil
 	d := &reports.Document{
-		Title: "Dead letters: " + s.Topic, Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
+		Title: "Dead letters: " + s.Topic, Result: streamRecords(head, s.Records), Findings: Findings(s.Findings),
 		Basis: redriveBasis(s.Basis, s.Topic, s.Journal),
 	}
 	gauge := func(name, help string, value float64, labels ...string) {
@@ -45,8 +49,8 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		*cmp.Or(oldestProduced, new(0.0)))
 	gauge("arrivals_per_second", "Arrival rate over the last hour.", arrivalRate)
 
-	classes, records := d.Table(""), d.VerboseTable("Unresolved records")
-	for _, same := range groupBy(s.Records, func(p redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }) {
+	classes := d.Table("")
+	for _, same := range groupBy(s.Records, func(p *redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }) {
 		last := same[len(same)-1]
 		failed, produced := s.Oldest(same)
 		classes.Add(text("group", last.Group), text("class", last.Class), count("records", len(same)),
@@ -55,12 +59,18 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		gauge("class_depth", "Unresolved records by consumer group and failure class.", float64(len(same)),
 			"group", last.Group, "class", string(last.Class))
 	}
-	for _, p := range s.Records {
-		records.Add(text("id", p.ID), text("state", p.State), text("class", p.Class), text("error", firstLine(p.Error)))
-		csv.Add(text("id", p.ID), text("state", p.State), text("topic", p.Topic), text("group", p.Group),
+	streamTable(d, "Unresolved records", s.Records, func(p *redrive.Pending) reports.Row {
+		return reports.Row{
+			text("id", p.ID), text("state", p.State), text("class", p.Class), text("error", firstLine(p.Error)),
+		}
+	})
+	d.Rows = streamRows(s.Records, func(p *redrive.Pending) reports.Row {
+		return reports.Row{
+			text("id", p.ID), text("state", p.State), text("topic", p.Topic), text("group", p.Group),
 			text("class", p.Class), text("error", p.Error), text("failed", p.Failed.String()).If(p.Failed != 0),
-			text("produced", p.Produced.String()).If(p.Produced != 0), count("replays", p.Replays))
-	}
+			text("produced", p.Produced.String()).If(p.Produced != 0), count("replays", p.Replays),
+		}
+	})
 
 	if s.Journal == "" {
 		d.Note("Without a journal, records that were replayed or archived also count as unresolved.")
@@ -72,8 +82,8 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 		}
 		describeJournal(d, s)
 	}
-	if bounced := s.States[deadletter.Bounced.String()]; bounced+s.States[redrive.Replayed] > 0 {
-		sent := bounced + s.States[redrive.Replayed]
+	bounced := s.States[deadletter.Bounced.String()]
+	if sent := bounced + s.States[redrive.Replayed] + s.States[deadletter.Transformed.String()]; sent > 0 {
 		d.Note("Replay success is %s: %s of %s failed again so far. This figure does not reveal duplicates.",
 			units.FormatPercent(fraction(sent-bounced, sent)), units.FormatCount(bounced), units.Plural(sent, "replayed record"))
 		gauge("replay_success_ratio", "Share of replays that have not failed again. It does not reveal duplicates.",
@@ -93,10 +103,9 @@ func redriveBasis(basis, topic, journal string) string {
 
 // describeJournal adds what an audit needs.
 func describeJournal(d *reports.Document, s *redrive.Status) {
-	archived := d.VerboseTable("Records that were not replayed")
-	for _, a := range s.Archived {
-		archived.Add(text("id", a.ID), text("state", a.State), text("by", a.By), text("reason", a.Reason))
-	}
+	streamTable(d, "Records that were not replayed", s.Archived, func(a redrive.Archived) reports.Row {
+		return reports.Row{text("id", a.ID), text("state", a.State), text("by", a.By), text("reason", a.Reason)}
+	})
 	d.Note("The journal is intact.")
 	if s.TornBytes > 0 {
 		d.Note("An unfinished write of %s at its end was ignored.", units.Plural(s.TornBytes, "byte"))
@@ -114,89 +123,118 @@ func firstLine(message string) string {
 	return line
 }
 
-// RedriveResult shows what approve, archive or run did. Records that could not be checked are a failed finding.
+// RedriveResult shows what approve, archive or run did. Records that a run leaves unresolved fail a check.
 func RedriveResult(r *redrive.Result) *reports.Document {
-	var csv reports.Table
+	head := *r
+	head.Records = nil
 	d := &reports.Document{
-		Title: "Redrive: " + r.Topic, Result: r, Rows: csv.Each, Findings: Findings(r.Findings),
+		Title: "Redrive: " + r.Topic, Result: streamRecords(head, r.Records), Findings: Findings(r.Findings),
 		Basis: redriveBasis(r.Basis, r.Topic, ""),
 	}
-	byState := slices.SortedStableFunc(slices.Values(r.Records),
-		func(a, b redrive.Outcome) int { return cmp.Compare(a.State, b.State) })
-	for _, same := range groupBy(byState, func(o redrive.Outcome) string { return o.State }) {
-		switch same[0].State {
-		case redrive.Replayed:
-			d.Note("The replay goes to topic %s. All its consumer groups receive the records, "+
-				"after any newer ones with the same key.", same[0].Topic)
-		case redrive.NotChecked:
-			d.Checks = append(d.Checks, reports.Check{
-				Subject: r.Topic, Rule: "checks", Status: reports.Failed,
-				Message: fmt.Sprintf("%s could not be checked; the first reason is: %s",
-					units.Plural(len(same), "record"), same[0].Reason),
-			})
-			d.Note("Records that were not checked keep their state. Fix the cause and repeat the command.")
-		case deadletter.Unsafe.String():
-			d.Note("Ask the receiver whether an unsafe record was applied. If it was, archive it. " +
-				"If not, run it with its ID and --not-applied.")
-		}
-	}
-	summary := d.Table("")
-	switch r.Action {
-	case redrive.Approve, redrive.Archive:
+	switch {
+	case r.Action == redrive.Approve, r.Action == redrive.Archive:
 		d.Summarize("%s %s.", map[redrive.Action]string{redrive.Approve: "Approved", redrive.Archive: "Archived"}[r.Action],
 			units.Plural(len(r.Records), "record"))
-		byClass := func(o redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }
+		summary := d.Table("")
+		byClass := func(o *redrive.Outcome) string { return o.Group + "\x00" + string(o.Class) }
 		for _, same := range groupBy(r.Records, byClass) {
 			summary.Add(text("group", same[0].Group), text("class", same[0].Class), count("records", len(same)))
 		}
+	case len(r.Records) == 0:
+		d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
 	default:
-		if len(r.Records) == 0 {
-			d.Summarize("No record is ready for a replay. See keyspread redrive status and approve.")
-			break
-		}
-		d.Summarize("%s.", sumOfOutcomes(byState))
-		if r.Action == redrive.DryRun {
-			d.Summary[0] = "Dry run: " + d.Summary[0]
-			d.Summarize("This is what would happen. To send and archive the records, add --execute.")
-		} else if slices.ContainsFunc(r.Records, func(o redrive.Outcome) bool { return o.State == redrive.Replayed }) {
-			d.Summarize("The replayed records were sent.")
-		}
-		reasons := groupBy(byState, func(o redrive.Outcome) string { return o.State + "\x00" + o.Reason })
-		shown := map[string]int{}
-		for _, same := range reasons {
-			o := same[0]
-			shown[o.State]++
-			if shown[o.State] <= maxReasons {
-				summary.Add(text("state", o.State), count("records", len(same)), text("first ID", o.ID), text("reason", o.Reason))
-			}
-		}
-		if len(summary.Rows) < len(reasons) {
-			d.Note("The table has the first %d reasons of each state. Use --verbose for all records.", maxReasons)
-		}
+		describeRedrive(d, r)
 	}
-	records := d.VerboseTable("Records")
-	for _, o := range r.Records {
-		records.Add(text("id", o.ID), text("state", o.State), text("reason", o.Reason))
-		csv.Add(text("id", o.ID), text("state", o.State), text("topic", o.Topic), text("group", o.Group),
-			text("class", o.Class), text("reason", o.Reason))
-	}
+	streamTable(d, "Records", r.Records, func(o *redrive.Outcome) reports.Row {
+		return reports.Row{text("id", o.ID), text("state", o.State), text("reason", o.Reason)}
+	})
+	d.Rows = streamRows(r.Records, func(o *redrive.Outcome) reports.Row {
+		return reports.Row{
+			text("id", o.ID), text("state", o.State), text("topic", o.Topic), text("group", o.Group),
+			text("class", o.Class), text("reason", o.Reason),
+		}
+	})
 	return d
 }
 
-const maxReasons = 5
+// sumTerms has the states that count under another name in the sum of a run.
+var sumTerms = map[string]string{
+	deadletter.Incompatible.String(): deadletter.Archived.String(),
+	deadletter.Transformed.String():  redrive.Replayed,
+}
 
-// sumOfOutcomes returns a sum such as "5 records = 2 archived + 3 replayed". Archived records are those that are left
-// for manual work.
-func sumOfOutcomes(outcomes []redrive.Outcome) string {
-	counts := map[string]int64{}
-	for _, o := range outcomes {
-		term := strings.ReplaceAll(o.State, "-", " ")
-		if o.State == deadletter.Incompatible.String() || o.State == deadletter.Malformed.String() {
-			term = deadletter.Archived.String()
+// unresolvedAdvice has the states that leave a record unresolved.
+var unresolvedAdvice = map[string]string{
+	redrive.NotChecked: "Records that were not checked stay unresolved. Fix the cause and repeat the command, " +
+		"or archive them.",
+	redrive.Blocked: "Blocked records stay unresolved.",
+	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. If it was, archive it. " +
+		"If not, run it with its ID and --not-applied, after this command has run with --execute.",
+}
+
+func describeRedrive(d *reports.Document, r *redrive.Result) {
+	states := groupBy(r.Records, func(o *redrive.Outcome) string { return o.State })
+	slices.SortFunc(states, func(a, b []*redrive.Outcome) int { return cmp.Compare(a[0].State, b[0].State) })
+	reasons, counts := d.Table(""), map[string]int64{}
+	for _, same := range states {
+		state := same[0].State
+		term := cmp.Or(sumTerms[state], strings.ReplaceAll(state, "-", " "))
+		counts[term] += int64(len(same))
+		addReasons(reasons, same)
+		if advice, unresolved := unresolvedAdvice[state]; unresolved {
+			d.Note("%s", advice)
+			d.Checks = append(d.Checks, reports.Check{
+				Subject: r.Topic, Rule: state, Status: reports.Failed,
+				Message: fmt.Sprintf("%s; the first reason is: %s", units.Plural(len(same), "record"), same[0].Reason),
+			})
 		}
-		counts[term]++
 	}
-	total, names := units.Plural(len(outcomes), "record"), slices.Sorted(maps.Keys(counts))
+	sum, sends := sumOfOutcomes(len(r.Records), counts), counts[redrive.Replayed] > 0
+	if r.Action == redrive.DryRun {
+		d.Summarize("Dry run: %s.", sum)
+		d.Summarize("This is what would happen. To send and archive the records, add --execute.")
+	} else {
+		d.Summarize("%s.", sum)
+		if sends {
+			d.Summarize("The replayed records were sent.")
+		}
+	}
+	examples := d.Table("Examples of the transform")
+	for _, e := range r.Examples {
+		examples.Add(text("id", e.ID), text("version", "before"), text("value", string(e.Before)))
+		examples.Add(text("id", e.ID), text("version", "after"), text("value", string(e.After)))
+	}
+	switch t := r.Target; {
+	case t != nil && t.Compacted:
+		d.Note("Topic %s is compacted, so a record is replayed only if it is the last of its key.", t.Topic)
+	case sends:
+		d.Note("The replays go to topic %s, after any newer records with the same key.", t.Topic)
+	}
+	if sends && len(r.Target.OtherGroups) == 0 {
+		d.Note("No other consumer group that you may describe reads it.")
+	}
+}
+
+// addReasons adds a row for each of the first reasons of one state, and one row for the rest.
+func addReasons(table *reports.Table, outcomes []*redrive.Outcome) {
+	const maxReasons = 5
+	shown := map[string]bool{}
+	reasonOf := func(o *redrive.Outcome) string {
+		if !shown[o.Reason] && len(shown) == maxReasons {
+			return "other reasons"
+		}
+		shown[o.Reason] = true
+		return o.Reason
+	}
+	for _, same := range groupBy(outcomes, reasonOf) {
+		o := same[0]
+		table.Add(text("state", o.State), count("records", len(same)), text("first ID", o.ID), text("reason", reasonOf(o)))
+	}
+}
+
+// sumOfOutcomes returns a sum such as "5 records = 2 archived + 3 replayed".
+func sumOfOutcomes(records int, counts map[string]int64) string {
+	total, names := units.Plural(records, "record"), slices.Sorted(maps.Keys(counts))
 	if len(names) == 1 {
 		return total + " " + names[0]
 	}
@@ -205,4 +243,46 @@ func sumOfOutcomes(outcomes []redrive.Outcome) string {
 		terms = append(terms, units.FormatCount(counts[name])+" "+name)
 	}
 	return total + " = " + strings.Join(terms, " + ")
+}
+
+// streamRows makes each row only when it is written.
+func streamRows[T any](items []T, row func(T) reports.Row) reports.RowSource {
+	return func(add func(...reports.Cell) bool) error {
+		for _, item := range items {
+			if !add(row(item)...) {
+				break
+			}
+		}
+		return nil
+	}
+}
+
+// streamTable adds a verbose table, unless it would be empty.
+func streamTable[T any](d *reports.Document, title string, items []T, row func(T) reports.Row) {
+	if len(items) > 0 {
+		d.VerboseTable(title).Stream = streamRows(items, row)
+	}
+}
+
+// streamRecords returns a result with the members of head and the member "records", which has one record per line.
+func streamRecords[T any](head any, records []T) func(io.Writer) error {
+	return func(w io.Writer) error {
+		members, err := reports.MarshalJSON(head, "  ")
+		if err != nil {
+			return err
+		}
+		out := bufio.NewWriter(w) // Flush returns any error.
+		fmt.Fprintf(out, "%s,\n  \"records\": [", bytes.TrimSuffix(members, []byte("\n}\n")))
+		separator := ""
+		for _, record := range records {
+			line, err := reports.MarshalJSON(record, "")
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(out, "%s\n    %s", separator, bytes.TrimSpace(line))
+			separator = ","
+		}
+		out.WriteString("\n  ]\n}\n")
+		return out.Flush()
+	}
 }

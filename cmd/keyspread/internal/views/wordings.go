@@ -799,13 +799,33 @@ var wordings = map[finding.Code]wording{
 		"Raise its retention.",
 	},
 	redrive.UnknownFailureTime: {
-		`The time of the failure is unknown for {{plural .Count "record"}}, as with Kafka Connect, so the ` +
-			"ages and the arrival rate use the time when they were produced.",
+		`The time of the failure is unknown for {{plural .Count "record"}}, as with Kafka Connect and Streams, ` +
+			"so the ages and the arrival rate use their own timestamps.",
 		"Allow for that in the window of a policy.",
 	},
 	redrive.UnsafeStore: {
 		"Redis has {{.Subject}}:",
 		"{{.Other}}.",
+	},
+	redrive.UnreadableHeaders: {
+		`The headers of {{plural .Count "record"}} do not say where to replay to.`,
+		"For the class unknown-format, give run the topic with --original-topic.",
+	},
+	redrive.OtherGroups: {
+		"Other groups read topic {{.Subject}} and receive the replays too: {{.Other}}.",
+		"Check that each of them is idempotent or uses keyspread's consumer.",
+	},
+	redrive.UnnamedGroup: {
+		"The dead letters do not name their group. These groups receive the replays: {{.Other}}.",
+		"Check that all but the one that failed are idempotent or use keyspread's consumer.",
+	},
+	redrive.IdleGroup: {
+		"The replays are for group {{.Other}}, which has no visible member on topic {{.Subject}}.",
+		"Start it. If it is running, you lack the Describe ACL on groups, and other groups may be hidden too.",
+	},
+	redrive.UnverifiedStore: {
+		"The dead letters do not name their dedup store.",
+		"Check that the store is this consumer's.",
 	},
 	redrive.AllDone: {
 		"All records are already done.",

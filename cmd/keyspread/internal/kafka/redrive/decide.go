@@ -37,9 +37,9 @@ func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*
 		name, want string
 		of         func(*letter) string
 	}{
-		{"topic", f.Topic, func(l *letter) string { return l.Topic }},
-		{"group", f.Group, func(l *letter) string { return l.Group }},
-		{"class", string(f.Class), func(l *letter) string { return string(l.Class) }},
+		{"topic", f.Topic, func(l *letter) string { return l.topic }},
+		{"group", f.Group, func(l *letter) string { return l.group }},
+		{"class", string(f.Class), func(l *letter) string { return string(l.class) }},
 	} {
 		if field.want == "" {
 			continue
@@ -65,7 +65,9 @@ type Result struct {
 	Basis    string            `json:"basis"` // "measured", or "simulated" for the demo
 	Topic    string            `json:"topic"`
 	Action   Action            `json:"action"`
-	Records  []Outcome         `json:"records"`
+	Target   *Target           `json:"target,omitempty"`   // only for a run
+	Examples []Example         `json:"examples,omitempty"` // of the transform, only for a dry run
+	Records  []*Outcome        `json:"records,omitzero"`
 	Findings []finding.Finding `json:"-"`
 }
 
@@ -86,7 +88,7 @@ type Outcome struct {
 	Topic string           `json:"topic,omitempty"` // the original topic
 	Group string           `json:"group,omitempty"`
 	Class deadletter.Class `json:"class"`
-	// State is [NotChecked] or the [deadletter.Record.Status].
+	// State is [NotChecked], [Blocked] or the [deadletter.Record.Status].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
 }
@@ -95,11 +97,12 @@ type Outcome struct {
 const (
 	Replayed   = "replayed"    // sent to its original topic, and not dead-lettered again
 	NotChecked = "not-checked" // a check could not be made, so the record is unchanged
+	Blocked    = "blocked"     // both checks passed, but a replay would do harm, so the record is unchanged
 )
 
 func (t *Topic) result(action Action, letters []*letter) *Result {
 	result := &Result{
-		Schema: ResultSchema, Basis: t.basis(), Topic: t.name, Action: action, Records: []Outcome{},
+		Schema: ResultSchema, Basis: t.basis(), Topic: t.name, Action: action, Records: []*Outcome{},
 		Findings: slices.Clone(t.findings),
 	}
 	for _, l := range letters {
@@ -108,9 +111,9 @@ func (t *Topic) result(action Action, letters []*letter) *Result {
 	return result
 }
 
-func (t *Topic) outcome(l *letter) Outcome {
+func (t *Topic) outcome(l *letter) *Outcome {
 	r := t.state(l.id)
-	o := Outcome{ID: l.id, Topic: l.Topic, Group: l.Group, Class: l.Class, State: r.Status(), Reason: r.Reason}
+	o := &Outcome{ID: l.id, Topic: l.topic, Group: l.group, Class: l.class, State: r.Status(), Reason: r.Reason}
 	if r.Disposition == deadletter.Incompatible {
 		o.Reason = r.Note
 	}
@@ -125,9 +128,12 @@ func idsOf(letters []*letter) (ids []string) {
 }
 
 // Approve approves the quarantined records that match f. Records that arrive later are not approved.
+// Records that are [deadletter.Record.Reopenable] must be named by their IDs.
 // The journal records the person and the reason, which are both required.
 func (t *Topic) Approve(f Filter, by, reason string) (*Result, error) {
-	found, err := t.find(f, deadletter.Record.AwaitsApproval)
+	found, err := t.find(f, func(r deadletter.Record) bool {
+		return r.AwaitsApproval() || r.Reopenable() && len(f.IDs) > 0
+	})
 	if err == nil {
 		err = t.queue.Approve(idsOf(found), by, reason, t.Now())
 	}

@@ -27,6 +27,16 @@ const (
 	// UnsafeStore means that a setting of Redis can lose dedup records. Subject is the setting with its value, and
 	// Other the advice of [dedup.Risks].
 	UnsafeStore finding.Code = "unsafe-store"
+	// UnreadableHeaders means that Count unresolved records have headers of an unknown format, or invalid ones.
+	UnreadableHeaders finding.Code = "unreadable-headers"
+	// OtherGroups means that the groups that Other lists also read the original topic Subject.
+	OtherGroups finding.Code = "other-groups"
+	// UnnamedGroup is like OtherGroups, but one of the groups may be that of the dead letters.
+	UnnamedGroup finding.Code = "unnamed-group"
+	// IdleGroup means that no member of the dead letters' group Other reads the original topic Subject.
+	IdleGroup finding.Code = "idle-group"
+	// UnverifiedStore means that the dead letters do not name their dedup store.
+	UnverifiedStore finding.Code = "unverified-store"
 	// AllDone means that the store calls every record done, as the store of another consumer might.
 	AllDone finding.Code = "all-done"
 	// SelectsByAge means that a policy approves records for their age alone.

@@ -104,7 +104,7 @@ func (f *fixture) incident(old ...int) (charges map[string]int) {
 
 // inMemory loads the topic into a queue that has no journal.
 func (f *fixture) inMemory(queue *deadletter.Queue) *redrive.Topic {
-	topic, err := redrive.Load(f.Context(), f.client, dlt, queue)
+	topic, err := redrive.Load(f.Context(), f.client, dlt, queue, redrive.LoadOptions{Errors: true})
 	assert.NilError(f, err)
 	return topic
 }
@@ -240,7 +240,7 @@ func TestJournalOfTheDemo(t *testing.T) {
 	for writer, reader := range map[*fixture]*fixture{demo: copied, copied: demo} {
 		queue := newQueue(t, deadletter.IdempotencyFirst)
 		writer.inMemory(queue)
-		_, err := redrive.Load(t.Context(), reader.client, dlt, queue)
+		_, err := redrive.Load(t.Context(), reader.client, dlt, queue, redrive.LoadOptions{Errors: true})
 		assert.ErrorContains(t, err, "the journal belongs to the cluster")
 	}
 }
@@ -329,6 +329,7 @@ func TestSlowLeak(t *testing.T) {
 					r := &kgo.Record{Topic: source, Offset: f.offset, Timestamp: at, Value: []byte(`{"id":"a","cents":1}`)}
 					letter := headers.DeadLetter(dlt, r, headers.Letter{
 						Class: deadletter.DependencyDown, DedupKey: fmt.Append(nil, f.offset), DedupTTL: dedup.Forever,
+						Scope: "ledger",
 					})
 					letter.Timestamp = at
 					letters = append(letters, letter)

@@ -20,7 +20,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
@@ -29,50 +28,32 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
-	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
 
-var lifetimes = dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
-
-func postgresStore(t *testing.T) (dedup.Store, string) {
-	url := servertest.Postgres(t)
-	pool, err := pgxpool.New(t.Context(), url)
-	assert.NilError(t, err)
-	t.Cleanup(pool.Close)
-	store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
-	assert.NilError(t, err)
-	assert.NilError(t, store.Migrate(t.Context()))
-	return store, url
-}
-
-func redisStore(t *testing.T) (dedup.Store, string) {
-	url := servertest.NewRedis(t, "--appendonly", "yes").Address()
-	client, err := redis.Dial(url + "?write_timeout=30s")
-	assert.NilError(t, err)
-	t.Cleanup(client.Close)
-	store, err := redis.New(client, redis.Options{Lifetimes: lifetimes})
-	assert.NilError(t, err)
-	return store, url
+func build(t testing.TB) string {
+	binary := filepath.Join(t.TempDir(), "keyspread")
+	servertest.Run(t, exec.Command("go", "build", "-o", binary, "github.com/keyspread/keyspread/cmd/keyspread"))
+	return binary
 }
 
 // In the incident, 200 payments fail while the bank is down. Three have an old schema, and 12 others succeed on a
 // delayed retry. The operator uses the command line while the consumer runs.
 func TestKafkaIncident(t *testing.T) {
-	binary := filepath.Join(t.TempDir(), "keyspread")
-	servertest.Run(t, exec.Command("go", "build", "-o", binary, "github.com/keyspread/keyspread/cmd/keyspread"))
+	binary := build(t)
 	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
 	for name, row := range map[string]struct {
-		store   func(*testing.T) (dedup.Store, string)
-		killsAt []int // the numbers of replays after which run is killed
+		store       func(testing.TB) (dedup.Store, string)
+		killsAt     []int // the numbers of replays after which run is killed
+		transformed int
 	}{
-		"postgres":        {postgresStore, nil},
-		"postgres-killed": {postgresStore, []int{92}},
-		"redis":           {redisStore, nil},
-		"redis-killed":    {redisStore, []int{20, 40, 60, 80, 100}},
+		"postgres":        {postgresStore, nil, 0},
+		"postgres-killed": {postgresStore, []int{92}, 0},
+		"redis":           {redisStore, nil, 0},
+		"redis-killed":    {redisStore, []int{20, 40, 60, 80, 100}, 0},
+		"transform":       {postgresStore, nil, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			store, storeURL := row.store(t)
@@ -96,8 +77,14 @@ func TestKafkaIncident(t *testing.T) {
 			assert.Check(t, is.Contains(
 				output("approve", url, "--journal", journal, "--class", "dependency-down", "--reason", "the bank is up"),
 				"Approved 200 records."))
-			const sum = "200 records = 12 already done + 3 archived + 185 replayed."
+			sum := "200 records = 12 already done + 3 archived + 185 replayed."
 			run := []string{"run", url, "--journal", journal, "--store", storeURL, "--json-schema", schemaFile}
+			oldState := "incompatible"
+			if row.transformed > 0 {
+				run = append(run, "--transform", toCents)
+				sum = "200 records = 12 already done + 188 replayed."
+				oldState = "transformed"
+			}
 			approved, _ := os.ReadFile(journal)
 			assert.Check(t, is.Contains(output(run...), "Dry run: "+sum))
 			afterDryRun, _ := os.ReadFile(journal)
@@ -122,7 +109,7 @@ func TestKafkaIncident(t *testing.T) {
 
 			metrics := output("status", url, "--journal", journal, "--format", "prometheus")
 			for _, line := range []string{
-				`records{state="already-done",topic="%s.dlt"} 12`, `records{state="incompatible",topic="%s.dlt"} 3`,
+				`records{state="already-done",topic="%s.dlt"} 12`, `records{state="` + oldState + `",topic="%s.dlt"} 3`,
 				`records{state="replayed",topic="%s.dlt"} 185`, `depth{topic="%s.dlt"} 0`,
 				`replay_success_ratio{topic="%s.dlt"} 1`,
 			} {
@@ -130,16 +117,75 @@ func TestKafkaIncident(t *testing.T) {
 			}
 			assert.Check(t, is.Contains(output("status", url, "--journal", journal), "The journal is intact."))
 			assert.Check(t, is.Contains(output(run...), "No record is ready"))
-			assert.Assert(t, b.end(name) <= int64(212+185+len(row.killsAt)))
+			assert.Equal(t, b.end(name), int64(212+185+row.transformed))
 			b.mu.Lock()
 			defer b.mu.Unlock()
-			assert.Equal(t, len(b.charges), 197)
+			assert.Equal(t, len(b.charges), 197+row.transformed)
 			for payment, n := range b.charges {
 				assert.Check(t, n == 1, "%s was charged %d times", payment, n)
 			}
 		})
 	}
 	t.Run("reference", func(t *testing.T) { testLargeRecord(t, cluster, binary) })
+	for _, program := range []string{"StreamsLedger", "SpringLedger"} {
+		t.Run(program, func(t *testing.T) { testApplication(t, cluster, binary, program) })
+	}
+}
+
+// A Java application books payments in its own table, without any dedup. It dead-letters 200, of which 12 then succeed
+// on a retry. One replay comes too early and fails again, and one run is killed.
+func testApplication(t *testing.T, cluster *servertest.Cluster, binary, topic string) {
+	cluster.CreateTopic(t, topic, 3, 1)
+	cluster.CreateTopic(t, topic+"-dlt", 3, 1)
+	database := servertest.Postgres(t)
+	pool := openPool(t, database, `CREATE TABLE processed (topic text, id text); CREATE TABLE outage AS SELECT 1`)
+	program, err := filepath.Abs("testdata/" + topic + ".java")
+	assert.NilError(t, err)
+	servertest.Launch(t, topic, `exec "$@"`,
+		servertest.Java(t, program, cluster.Addr, servertest.JDBCURL(t, database), topic).Args...)
+	awaitBooked := func(want int) {
+		servertest.Eventually(t, func() error {
+			var rows, ids int
+			err := pool.QueryRow(t.Context(), `SELECT count(*), count(DISTINCT id) FROM processed`).Scan(&rows, &ids)
+			if err == nil && (rows != want || ids != want) {
+				err = fmt.Errorf("the table has %d rows for %d of %d payments", rows, ids, want)
+			}
+			return err
+		})
+	}
+	journal := filepath.Join(t.TempDir(), "journal")
+	command := func(name string, args ...string) *exec.Cmd {
+		common := []string{"redrive", name, "kafka://" + cluster.Addr + "/" + topic + "-dlt", "--journal", journal}
+		return exec.CommandContext(t.Context(), binary, append(common, args...)...)
+	}
+	run := func(args ...string) *exec.Cmd {
+		return command("run", append(args, "--store", database, "--lookup", "SELECT 1 FROM processed WHERE id = $1",
+			"--key", "value:id", "--ttl", "1d", "--json-schema", schemaFile, "--transform", toCents)...)
+	}
+
+	b := &bank{T: t, cluster: cluster, name: topic}
+	b.pay(0, 200)
+	b.awaitEnd(topic+"-dlt", 200)
+	servertest.Run(t, command("approve", topic+"-dlt/0/20", "--reason", "too early"))
+	servertest.Run(t, run("--execute"))
+	b.awaitEnd(topic+"-dlt", 201)
+	openPool(t, database, `DELETE FROM outage`)
+	b.pay(0, 12)
+	awaitBooked(12)
+
+	servertest.Run(t, command("approve", "--all", "--reason", "the ledger is up"))
+	dryRun := servertest.Run(t, run())
+	t.Log(dryRun)
+	assert.Check(t, is.Contains(dryRun, "200 records = 12 already done + 188 replayed."))
+	killed := run("--execute", "--max-rate", "20/s")
+	assert.NilError(t, killed.Start())
+	b.awaitEnd(topic, 213+20)
+	assert.NilError(t, killed.Process.Kill())
+	assert.ErrorContains(t, killed.Wait(), "killed")
+	servertest.Run(t, run("--execute"))
+	assert.Equal(t, b.end(topic), int64(213+188))
+	awaitBooked(200)
+	assert.Check(t, is.Contains(servertest.Run(t, command("status")), "has 0 unresolved records"))
 }
 
 // Two records of 1,000,091 random bytes have references as dead letters. The second is deleted before its replay.

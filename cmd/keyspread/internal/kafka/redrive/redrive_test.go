@@ -120,7 +120,7 @@ func (f *fixture) command(use func(*redrive.Topic) (*redrive.Result, error)) (*r
 	queue, err := deadletter.Open(f.journal, deadletter.IdempotencyFirst)
 	assert.NilError(f, err)
 	defer queue.Close()
-	topic, err := redrive.Load(f.Context(), f.client, dlt, queue)
+	topic, err := redrive.Load(f.Context(), f.client, dlt, queue, redrive.LoadOptions{Errors: true})
 	if err != nil {
 		return nil, err
 	}
@@ -168,8 +168,12 @@ func (f *fixture) approveAll() { f.states(f.approve(redrive.Filter{})) }
 func (f *fixture) replayed() []*kgo.Record { return f.read(source) }
 
 func (f *fixture) read(topic string) (records []*kgo.Record) {
-	_, _, err := scan.Records(f.Context(), f.client, topic, func(r *kgo.Record) { records = append(records, r) })
+	metadata, err := f.client.Topic(f.Context(), topic)
 	assert.NilError(f, err)
+	log := scan.NewLog(f.client, metadata, topic)
+	ranges, _, err := log.Ranges(f.Context(), time.Time{})
+	assert.NilError(f, err)
+	assert.NilError(f, log.Read(f.Context(), ranges, func(r *kgo.Record) { records = append(records, r) }))
 	return records
 }
 
@@ -193,11 +197,6 @@ func TestChecks(t *testing.T) {
 	const payment = "secret-1"
 	twoDaysOld := func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-48 * time.Hour) }
 	noTTL := func(_ *kgo.Record, l *headers.Letter) { l.DedupTTL = 0 }
-	selectKey := func(f *fixture, text string) {
-		selector, err := serde.ParseSelector(text)
-		assert.NilError(f, err)
-		f.options.Key = selector.Bind(nil, nil)
-	}
 	for name, row := range map[string]struct {
 		arrange       func(*fixture)
 		state, reason string
@@ -215,15 +214,15 @@ func TestChecks(t *testing.T) {
 		},
 		"done and old schema": {func(f *fixture) { f.fail(payment, value(`{}`)); f.complete(payment) }, "already-done", ""},
 		"no headers": {
-			func(f *fixture) { f.produce(&kgo.Record{Topic: dlt, Value: []byte(payment)}) }, "malformed", "header",
+			func(f *fixture) { f.produce(&kgo.Record{Topic: dlt, Value: []byte(payment)}) }, "not-checked", "--original-topic",
 		},
-		"not JSON and no key": {func(f *fixture) { f.fail(payment, noKey, value(payment)) }, "malformed", "no dedup key"},
+		"not JSON and no key": {func(f *fixture) { f.fail(payment, noKey, value(payment)) }, "not-checked", "--key"},
 		"no key":              {func(f *fixture) { f.fail(payment, noKey) }, "not-checked", "--key"},
 		"misspelled key field": {
-			func(f *fixture) { f.fail(payment, noKey); selectKey(f, "value:ID") }, "not-checked", "finds no value",
+			func(f *fixture) { f.fail(payment, noKey); f.selectKey("value:ID") }, "not-checked", "finds no value",
 		},
 		"key from a field": {
-			func(f *fixture) { f.fail(payment, noKey); f.complete(payment); selectKey(f, "value:id") }, "already-done", "",
+			func(f *fixture) { f.fail(payment, noKey); f.complete(payment); f.selectKey("value:id") }, "already-done", "",
 		},
 		"claim in progress": {func(f *fixture) { f.fail(payment); f.claim(payment, time.Now()) }, "not-checked", "claim"},
 		"expired claim": {
@@ -309,13 +308,20 @@ func (s *peekLog) Peek(ctx context.Context, key dedup.Key, now dedup.Time) (dedu
 	return s.Store.Peek(ctx, key, now)
 }
 
-// The real libraries wrote these dead letters. Their originals are in partition 1 of a topic with the same name.
-func TestReplayOfSpringAndConnect(t *testing.T) {
+func capturedLetters(t *testing.T) map[string]*kgo.Record {
 	data, err := os.ReadFile("../../../../../bench/consumer/deadletter/headers/testdata/letters.json")
 	assert.NilError(t, err)
 	var letters map[string]*kgo.Record
 	assert.NilError(t, json.Unmarshal(data, &letters))
-	for topic, name := range map[string]string{"spring": "spring", "retry": "retry", "connect": "connect-errant"} {
+	return letters
+}
+
+// The real libraries wrote these dead letters. Their originals are in partition 1 of a topic with the same name.
+func TestReplayOfSpringAndConnect(t *testing.T) {
+	letters := capturedLetters(t)
+	for topic, name := range map[string]string{
+		"spring": "spring", "retry": "retry", "connect": "connect-errant", "binder": "binder",
+	} {
 		t.Run(name, func(t *testing.T) {
 			f, letter := newFixture(t), letters[name]
 			_, err := kadm.NewClient(f.client.Client).CreateTopic(t.Context(), 2, 1, nil, topic)
@@ -324,16 +330,18 @@ func TestReplayOfSpringAndConnect(t *testing.T) {
 			f.produce(letter)
 			f.approveAll()
 			f.options.Schema = func([]byte) (string, error) { return "any schema", nil }
-			assert.Equal(t, f.states(f.run()), "not-checked")
-			f.options.Key, f.options.TTL = func(r *kgo.Record) ([]byte, error) { return r.Key, nil }, dedup.Forever
+			_, err = f.run()
+			assert.ErrorContains(t, err, "--lookup")
 			store := &peekLog{Store: f.store}
 			f.options.Store = redrive.NewStore(store)
+			f.useLookup()
+			f.selectKey("key:/(.*)/")
 			assert.Equal(t, f.states(f.run()), "replayed")
 			assert.DeepEqual(t, store.keys, []string{`"order-7"`}) // These formats have a group, but no scope.
 
 			got := f.read(topic)[0]
 			assert.Equal(t, fmt.Sprintf("%d %s %s", got.Partition, got.Key, got.Value), `1 "order-7" {"amount":5}`)
-			assert.DeepEqual(t, got.Headers, append(letter.Headers[:3:3],
+			assert.DeepEqual(t, got.Headers[:5], append(letter.Headers[:3:3],
 				kgo.RecordHeader{Key: "keyspread.replay.id", Value: []byte(id(0))},
 				kgo.RecordHeader{Key: "keyspread.replay.timestamp", Value: []byte("1700000000123")}))
 		})
@@ -366,7 +374,7 @@ func TestBounceAndStatus(t *testing.T) {
 	s := f.status(time.Now())
 	assert.DeepEqual(t, s.States, map[string]int64{"bounced": 1, "replayed": 1, "quarantined": 1})
 	first.ID, first.Replays = id(2), 1
-	assert.DeepEqual(t, s.Records, []redrive.Pending{first})
+	assert.DeepEqual(t, s.Records, []*redrive.Pending{first})
 	assert.Equal(t, s.Arrivals, int64(3))
 	assert.Equal(t, f.status(time.Now().Add(61*time.Minute)).Arrivals, int64(0))
 
@@ -376,6 +384,7 @@ func TestBounceAndStatus(t *testing.T) {
 
 func TestFailureOfAnotherGroupWithoutScopesIsNoBounce(t *testing.T) {
 	f := newFixture(t)
+	f.useLookup()
 	f.fail("a", from("ledger", ""))
 	f.approveAll()
 	f.states(f.run())
@@ -390,7 +399,7 @@ func TestResumeAfterSend(t *testing.T) {
 		copies    int
 		states    map[string]int64
 	}{
-		"not consumed yet": {func(*fixture) {}, 2, map[string]int64{"replayed": 1}},
+		"not consumed yet": {func(*fixture) {}, 1, map[string]int64{"replayed": 1}},
 		"consumed":         {func(f *fixture) { f.complete("a") }, 1, map[string]int64{"replayed": 1}},
 		"failed again": {
 			func(f *fixture) { f.deadLetter(f.replayed()[0], "a") }, 1, map[string]int64{"bounced": 1, "quarantined": 1},
@@ -619,7 +628,7 @@ func TestJournalOfAnotherTopic(t *testing.T) {
 	journal := f.readJournal()
 	queue, _, err := deadletter.Read(bytes.NewReader(journal), "journal")
 	assert.NilError(t, err)
-	_, err = redrive.Load(t.Context(), f.client, "other", queue)
+	_, err = redrive.Load(t.Context(), f.client, "other", queue, redrive.LoadOptions{Errors: true})
 	assert.ErrorContains(t, err, `not of topic "other"`)
 
 	f.newCluster()

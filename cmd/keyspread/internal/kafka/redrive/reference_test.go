@@ -145,3 +145,35 @@ func TestReferenceNeedsTheReadACL(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "replayed")
 	f.wantCopy(original)
 }
+
+// The real libraries wrote these dead letters, and some have lost their values.
+func TestLossyDeadLetters(t *testing.T) {
+	for name, withoutOriginal := range map[string]string{
+		"streams": "replayed", "streams-produce": "not-checked", "smallrye": "replayed", "smallrye-bad-key": "not-checked",
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, letter := newFixture(t), capturedLetters(t)[name]
+			l, err := headers.Parse(letter)
+			assert.NilError(t, err)
+			assert.NilError(t, f.fake.CreateTopic(l.Topic, 2, nil))
+			letter.Topic = dlt
+			f.produce(letter)
+			f.approveAll()
+			f.useLookup()
+			f.selectKey("header:trace")
+			f.options.Schema = func([]byte) (string, error) { return "any schema", nil }
+			assert.Equal(t, f.states(f.dryRun()), withoutOriginal)
+
+			producer := f.producer(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+			for offset := range l.Offset + 1 {
+				assert.NilError(t, producer.ProduceSync(t.Context(), &kgo.Record{
+					Topic: l.Topic, Partition: l.Partition, Value: fmt.Append(nil, offset),
+					Headers: []kgo.RecordHeader{{Key: "trace", Value: []byte("a")}},
+				}).FirstErr())
+			}
+			f.options.TTL = time.Hour // Only the original has the age.
+			assert.Equal(t, f.states(f.run()), "replayed")
+			assert.Equal(t, string(f.read(l.Topic)[l.Offset+1].Value), fmt.Sprint(l.Offset))
+		})
+	}
+}

@@ -30,7 +30,7 @@ type Status struct {
 	States map[string]int64 `json:"states"`
 	// Records are those that still need an operator: the quarantined, approved and unsafe ones.
 	// Their number is the depth.
-	Records []Pending `json:"records"`
+	Records []*Pending `json:"records,omitzero"`
 	// Archived are the resolved records that were not replayed, in the order of their arrival.
 	Archived []Archived `json:"archived,omitempty"`
 
@@ -50,7 +50,7 @@ type Pending struct {
 	Topic string           `json:"topic,omitempty"` // the original topic
 	Group string           `json:"group,omitempty"`
 	Class deadletter.Class `json:"class"`
-	Error string           `json:"error,omitempty"`
+	Error string           `json:"error,omitempty"` // see [LoadOptions]
 	// Failed is when the record was first dead-lettered, and Produced is when it was first produced. A failed
 	// replay changes neither. They are zero if unknown.
 	Failed   deadletter.Timestamp `json:"failed,omitzero"`
@@ -71,7 +71,8 @@ type Archived struct {
 func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 	s := &Status{
 		Schema: StatusSchema, Basis: t.basis(), Topic: t.name, Time: deadletter.Timestamp(now),
-		States: map[string]int64{}, Records: []Pending{}, WindowSeconds: window.Seconds(), Findings: slices.Clone(t.findings),
+		States: map[string]int64{}, Records: []*Pending{},
+		WindowSeconds: window.Seconds(), Findings: slices.Clone(t.findings),
 	}
 	for r := range t.queue.All() {
 		s.States[r.Status()]++
@@ -79,23 +80,30 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 			s.Archived = append(s.Archived, Archived{r.ID, r.Status(), r.Actor, cmp.Or(r.Note, r.Reason)})
 		}
 	}
+	var unreadable int64
 	for _, l := range t.letters {
 		if l.timestamp > now.Add(-window) {
 			s.Arrivals++
 		}
-		if l.Failed.IsZero() && !l.invalid {
+		if l.untimed {
 			s.UnknownFailureTimes++
 		}
 		if r := t.state(l.id); r.Unresolved() {
-			s.Records = append(s.Records, Pending{
-				ID: l.id, State: r.Status(), Topic: l.Topic, Group: r.Failure.Service, Class: r.Failure.Class, Error: l.Error,
+			if l.topic == "" {
+				unreadable++
+			}
+			s.Records = append(s.Records, &Pending{
+				ID: l.id, State: r.Status(), Topic: l.topic, Group: r.Failure.Service, Class: r.Failure.Class, Error: l.error,
 				Failed: deadletter.Timestamp(r.Quarantined), Produced: deadletter.Timestamp(r.Failure.Origin), Replays: r.Replays,
 			})
 		}
 	}
-	slices.SortStableFunc(s.Records, func(a, b Pending) int { return cmp.Compare(a.Failed, b.Failed) })
+	slices.SortStableFunc(s.Records, func(a, b *Pending) int { return cmp.Compare(a.Failed, b.Failed) })
 	if n := s.States[deadletter.PastRetention.String()]; n > 0 {
 		s.Findings = append(s.Findings, finding.Finding{Code: DeletedBeforeReplay, Count: n})
+	}
+	if unreadable > 0 {
+		s.Findings = append(s.Findings, finding.Finding{Code: UnreadableHeaders, Count: unreadable})
 	}
 	if n := s.UnknownFailureTimes; n > 0 {
 		s.Findings = append(s.Findings, finding.Finding{Code: UnknownFailureTime, Count: n})
@@ -105,7 +113,7 @@ func (t *Topic) Status(now dedup.Time, window time.Duration) *Status {
 
 // Oldest returns the seconds since the first of the records failed, and since the first was produced. Either is nil
 // if no record has that time.
-func (s *Status) Oldest(records []Pending) (failed, produced *float64) {
+func (s *Status) Oldest(records []*Pending) (failed, produced *float64) {
 	older := func(age *float64, at deadletter.Timestamp) *float64 {
 		seconds := time.Duration(max(0, s.Time-at)).Seconds()
 		if at == 0 || age != nil && *age >= seconds {

@@ -17,21 +17,40 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
-// A Store is a consumer's dedup store. The idempotency check only reads it.
+// A Store is what a consumer has processed. The idempotency check only reads it.
 type Store struct {
-	store    dedup.Store
+	StoreOptions
+	peek     func(context.Context, dedup.Key, dedup.Time) (dedup.Record, bool, error)
 	history  historyFunc
+	identity string // see [dedup.Identity]
 	findings []finding.Finding
 	close    func()
+}
+
+// StoreOptions configures [OpenStore]. URL and Timeout are required.
+type StoreOptions struct {
+	URL     string        // a Redis URL, or a Postgres URL or connection string
+	Timeout time.Duration // of each call
+
+	// Name is the key prefix or the [SCHEMA.]TABLE of a dedup store, or "" for its default.
+	Name string
+	// Lost is the identity of a store that this one replaces. Its dead letters are unsafe unless they are done.
+	Lost string
+
+	// Lookup is the application's own check, instead of a dedup store. For Postgres it is a query with the key as
+	// $1, which gives true or a number other than 0 if the key was processed. For Redis it is the name of a key that
+	// then exists, in which {key} stands for the dedup key.
+	Lookup string
 }
 
 // A historyFunc returns how far back a store has lost nothing before its TTL.
 type historyFunc func(context.Context) (time.Duration, error)
 
+func forever(context.Context) (time.Duration, error) { return dedup.Forever, nil }
+
 // NewStore returns a Store for a durable dedup store, which keeps expired claims until it is swept.
 func NewStore(store dedup.Store) *Store {
-	forever := func(context.Context) (time.Duration, error) { return dedup.Forever, nil }
-	return &Store{store: store, history: forever, close: func() {}}
+	return &Store{StoreOptions: StoreOptions{Timeout: time.Minute}, peek: store.Peek, history: forever, close: func() {}}
 }
 
 // Close closes the connections that [OpenStore] opened.
@@ -40,25 +59,21 @@ func (s *Store) Close() { s.close() }
 // anyLifetimes satisfies the constructors of the stores. Reads do not use it.
 var anyLifetimes = dedup.Lifetimes{Lease: time.Minute}
 
-// OpenStore connects to a Redis URL, or to a Postgres URL or connection string. The name is the key prefix or the
-// [SCHEMA.]TABLE, or "" for the store's default. The timeout limits each call. It returns an error if the store is
-// unreachable or no consumer has used it. Errors do not contain the URL, which can have a password.
-func OpenStore(ctx context.Context, url, name string, timeout time.Duration) (s *Store, err error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// OpenStore connects to a store. It returns an error if that is unreachable, if no consumer has used it, or if the
+// lookup is invalid. Errors do not contain the URL, which can have a password.
+func OpenStore(ctx context.Context, o StoreOptions) (s *Store, err error) {
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	s = NewStore(nil)
-	switch scheme, _, isURL := strings.Cut(url, "://"); {
-	case isURL && strings.Count(url, "@") > 1: // A part of the password would be taken for the host.
+	s = &Store{StoreOptions: o, history: forever, close: func() {}}
+	switch scheme, _, isURL := strings.Cut(o.URL, "://"); {
+	case isURL && strings.Count(o.URL, "@") > 1: // A part of the password would be taken for the host.
 		err = errors.New("invalid URL; write an @ in the user or the password as %40")
-	case scheme == "postgres", scheme == "postgresql", !isURL && strings.Contains(url, "="):
-		err = s.openPostgres(ctx, url, name)
+	case scheme == "postgres", scheme == "postgresql", !isURL && strings.Contains(o.URL, "="):
+		err = s.openPostgres(ctx)
 	case scheme == "redis", scheme == "rediss", scheme == "unix":
-		err = s.openRedis(ctx, url, name)
+		err = s.openRedis(ctx)
 	default:
 		err = errInvalidURL
-	}
-	if err == nil {
-		s.store, err = dedup.WithTimeout(s.store, timeout)
 	}
 	if err != nil {
 		s.Close()
@@ -69,66 +84,103 @@ func OpenStore(ctx context.Context, url, name string, timeout time.Duration) (s 
 
 var errInvalidURL = errors.New("invalid URL; write it like postgres://USER@HOST/DATABASE or redis://HOST:6379/0")
 
-func (s *Store) openPostgres(ctx context.Context, url, name string) error {
-	pool, err := pgxpool.New(context.WithoutCancel(ctx), url)
+func (s *Store) openPostgres(ctx context.Context) error {
+	pool, err := pgxpool.New(context.WithoutCancel(ctx), s.URL)
 	if err != nil {
 		return errInvalidURL
 	}
 	s.close = pool.Close
-	options := postgres.Options{Lifetimes: anyLifetimes, Table: name}
-	if schema, table, ok := strings.Cut(name, "."); ok {
-		options.Schema, options.Table = schema, table
-	}
-	if s.store, err = postgres.New(pool, options); err != nil {
+	if s.Lookup != "" {
+		lookup, err := sqlLookup(ctx, pool, s.Lookup)
+		s.peek = lookup.peek
 		return err
 	}
-	_, _, err = s.store.Peek(ctx, dedup.Key("probe"), 0)
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == undefinedTable {
-		return fmt.Errorf("%s; check the database, and give the consumer's table with --store-name", e.Message)
+	options := postgres.Options{Lifetimes: anyLifetimes, Table: s.Name}
+	if schema, table, ok := strings.Cut(s.Name, "."); ok {
+		options.Schema, options.Table = schema, table
+	}
+	store, err := postgres.New(pool, options)
+	if err != nil {
+		return err
+	}
+	s.peek = store.Peek
+	s.identity, err = store.PeekIdentity(ctx)
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && (e.Code == undefinedTable || e.Code == undefinedColumn) {
+		return fmt.Errorf("%s; give the table of keyspread's consumer with --store-name, "+
+			"or ask the application's own table with %s", e.Message, sqlExample)
 	}
 	return err
 }
 
-// undefinedTable is a Postgres error code.
-const undefinedTable = "42P01"
-
-func (s *Store) openRedis(ctx context.Context, url, name string) error {
-	client, err := redis.Dial(url)
+func (s *Store) openRedis(ctx context.Context) error {
+	client, err := redis.Dial(s.URL)
 	if err != nil {
 		return err
 	}
 	s.close = client.Close
-	store, err := redis.New(client, redis.Options{Lifetimes: anyLifetimes, Prefix: name})
+	store, err := redis.New(client, redis.Options{Lifetimes: anyLifetimes, Prefix: s.Name})
 	if err != nil {
 		return err
 	}
-	if used, err := store.Used(ctx); err != nil || !used {
-		return cmp.Or(err, fmt.Errorf("no Redis key has the prefix %q; check the database number, "+
-			"and give the consumer's prefix with --store-name", cmp.Or(name, redis.DefaultPrefix)))
-	}
 	risks, err := store.Risks(ctx)
+	if err != nil {
+		return err
+	}
 	for _, r := range risks {
 		s.findings = append(s.findings, finding.Finding{Code: UnsafeStore, Subject: r.Setting + " " + r.Value, Other: r.Advice})
 	}
-	s.store, s.history = store, store.History
-	return err
+	s.history = store.History
+	if s.Lookup != "" {
+		lookup, err := redisLookup(ctx, client, s.Lookup)
+		s.peek = lookup.peek
+		return err
+	}
+	s.peek = store.Peek
+	if s.identity, err = store.PeekIdentity(ctx); err != nil || s.identity != "" {
+		return err
+	}
+	if used, err := store.Used(ctx); err != nil || used {
+		return err
+	}
+	return fmt.Errorf("keyspread's consumer has not used the prefix %q in this database; give its prefix with "+
+		"--store-name, or ask the application's own keys with %s", cmp.Or(s.Name, redis.DefaultPrefix), redisExample)
+}
+
+// checkOwner returns an error if the store cannot be the one that the writer of a dead letter uses.
+func (s *Store) checkOwner(w *writer) error {
+	switch {
+	case s.Lookup != "":
+		return nil
+	case w.scope == "" && w.store == "":
+		return fmt.Errorf("the dead letters are not from keyspread's consumer, so its dedup store does not have them; "+
+			"ask the application's own data with %s or %s", sqlExample, redisExample)
+	case w.store == "", w.store == s.identity, w.store == s.Lost:
+		return nil
+	}
+	return fmt.Errorf("this is not the dedup store of group %q: its dead letters name the store %q, and this one is %q; "+
+		"correct --store or --store-name, or, only if the group has lost its store, add --lost-store %[2]q",
+		w.group, w.store, cmp.Or(s.identity, "unnamed"))
 }
 
 // A readOnly store answers a claim without making it, so that a dry run and a crash leave nothing in the consumer's
 // store. A claim would not protect the replay anyway: the consumer claims the key when the record arrives.
 type readOnly struct {
-	dedup.Store
-	history   historyFunc
-	retention time.Duration // the history at the last claim
+	dedup.Store // nil, because the check only claims and releases
+	from        *Store
+	ttl         time.Duration // limits the history
+	retention   time.Duration // the history at the last claim
 }
 
 func (s *readOnly) Claim(ctx context.Context, key dedup.Key, now dedup.Time) (dedup.Claim, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.from.Timeout)
+	defer cancel()
 	// At time 0 no record has expired. An expired record that is still stored is evidence too.
-	r, found, err := s.Peek(ctx, key, 0)
+	r, found, err := s.from.peek(ctx, key, 0)
 	if err != nil || r.Outcome == dedup.Done || found && !dedup.Expired(r.Expires, now) {
 		return dedup.Claim{Outcome: r.Outcome}, err
 	}
-	s.retention, err = s.history(ctx) // Redis may have restarted or evicted keys since the last claim.
+	history, err := s.from.history(ctx) // Redis may have restarted or evicted keys since the last claim.
+	s.retention = min(history, s.ttl)
 	return dedup.Claim{Outcome: dedup.Claimed, Token: 1, Lease: dedup.Forever, TookOver: found}, err
 }
 

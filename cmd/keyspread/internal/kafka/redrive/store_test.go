@@ -5,15 +5,44 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/postgres"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 )
+
+var lifetimes = dedup.Lifetimes{Lease: time.Minute, TTL: 24 * time.Hour}
+
+func postgresStore(t testing.TB) (dedup.Store, string) {
+	url := servertest.Postgres(t)
+	pool, err := pgxpool.New(t.Context(), url)
+	assert.NilError(t, err)
+	t.Cleanup(pool.Close)
+	store, err := postgres.New(pool, postgres.Options{Lifetimes: lifetimes})
+	assert.NilError(t, err)
+	assert.NilError(t, store.Migrate(t.Context()))
+	return store, url
+}
+
+func redisStore(t testing.TB) (dedup.Store, string) {
+	url := servertest.NewRedis(t, "--appendonly", "yes").Address()
+	client, err := redis.Dial(url + "?write_timeout=30s")
+	assert.NilError(t, err)
+	t.Cleanup(client.Close)
+	store, err := redis.New(client, redis.Options{Lifetimes: lifetimes})
+	assert.NilError(t, err)
+	return store, url
+}
+
+func storeAt(url string) redrive.StoreOptions {
+	return redrive.StoreOptions{URL: url, Timeout: time.Minute}
+}
 
 func TestStoreErrorsHideThePassword(t *testing.T) {
 	for _, url := range []string{
@@ -21,15 +50,16 @@ func TestStoreErrorsHideThePassword(t *testing.T) {
 		"postgres://u:hunter2@127.0.0.1:1/db", "redis://u:hunter2@127.0.0.1:1", "redis://u:x/hunter2@127.0.0.1:1",
 		"redis://u:1/hunter2@127.0.0.1", "postgres://u:x@hunter2@127.0.0.1:1/db",
 	} {
-		_, err := redrive.OpenStore(t.Context(), url, "", time.Minute)
+		_, err := redrive.OpenStore(t.Context(), storeAt(url))
 		assert.Assert(t, err != nil && !strings.Contains(err.Error(), "hunter2"), "%v", err)
 	}
 }
 
 func TestUnusedStoreIsAnError(t *testing.T) {
 	for _, url := range []string{servertest.Postgres(t), servertest.Redis(t)} {
-		_, err := redrive.OpenStore(t.Context(), url, "", time.Minute)
+		_, err := redrive.OpenStore(t.Context(), storeAt(url))
 		assert.ErrorContains(t, err, "--store-name")
+		assert.ErrorContains(t, err, "--lookup")
 	}
 }
 
@@ -47,7 +77,7 @@ func TestRedisRestartDuringRun(t *testing.T) {
 	time.Sleep(3 * time.Second) // The uptime must exceed the age of the record.
 	f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-1500 * time.Millisecond) })
 	f.approveAll()
-	f.options.Store, err = redrive.OpenStore(t.Context(), server.Address(), "", time.Minute)
+	f.options.Store, err = redrive.OpenStore(t.Context(), storeAt(server.Address()))
 	assert.NilError(t, err)
 	defer f.options.Store.Close()
 
@@ -88,7 +118,7 @@ func TestRedisHistory(t *testing.T) {
 			}
 			f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-time.Hour) })
 			f.approveAll()
-			f.options.Store, err = redrive.OpenStore(t.Context(), url, "p", time.Minute)
+			f.options.Store, err = redrive.OpenStore(t.Context(), redrive.StoreOptions{URL: url, Name: "p", Timeout: time.Minute})
 			assert.NilError(t, err)
 			defer f.options.Store.Close()
 			assert.Equal(t, f.states(f.run()), row.want)

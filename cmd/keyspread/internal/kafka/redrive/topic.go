@@ -11,6 +11,8 @@ package redrive
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,8 +30,11 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
-// malformed is the class of a record whose headers cannot be read.
-const malformed deadletter.Class = "malformed"
+// Classes of records whose headers cannot be read.
+const (
+	unknownFormat deadletter.Class = "unknown-format"
+	malformed     deadletter.Class = "malformed" // The format is known, but a value is invalid.
+)
 
 // actor is the name in the journal for transitions that no person decides.
 const actor = "keyspread redrive"
@@ -39,34 +44,83 @@ type Topic struct {
 	client  *kafka.Client
 	cluster string // its ID
 	name    string
+	log     scan.Log
 	queue   *deadletter.Queue
 	letters []*letter // by partition and offset
 
 	findings []finding.Finding // reasons why records may be missing
 }
 
-// A letter is a record of the dead-letter topic.
+// A letter is what stays in memory of a record of the dead-letter topic. A topic can have millions.
 type letter struct {
-	headers.Letter
+	*writer
 	id        string
-	partition int32
+	at, from  position // of the dead letter and of the original
 	timestamp dedup.Time
-	invalid   bool        // the headers cannot be read, and Error says why
-	record    *kgo.Record // set only by Run, so that other commands keep no payloads in memory
+	produced  dedup.Time
+	size      int // bytes of memory that a run needs for its record
+	error     string
+	replayOf  string
+	// effect is equal for two dead letters of the same effect. A consumer writes a second one if the producer sent a
+	// duplicate, or if it crashed before its commit.
+	effect digest
 }
+
+// A writer holds what many dead letters have in common.
+type writer struct {
+	topic, group, scope, store string // the original topic is empty if the headers cannot be read
+	class                      deadletter.Class
+	ttl                        time.Duration
+	keyed                      bool // The headers have the dedup key.
+	partial                    bool // The dead letter may not be a full copy of the record.
+	untimed                    bool // Its timestamp is not the time of the failure.
+}
+
+type position struct {
+	partition int32 // negative if unknown
+	offset    int64
+}
+
+func (p position) known() bool { return p.partition >= 0 }
+
+// A digest stands for a key of any length.
+type digest [16]byte
+
+func digestOf(key []byte) digest {
+	sum := sha256.Sum256(key)
+	return digest(sum[:])
+}
+
+func (w *writer) effectOf(key dedup.Key) digest {
+	return digestOf(dedup.Scoped(cmp.Or(w.scope, w.group), key))
+}
+
+// LoadOptions configures [Load].
+type LoadOptions struct {
+	Errors   bool               // keep the first 256 bytes of each error message, for [Topic.Status]
+	Progress func(done float64) // if set, receives the share of the topic that has been read
+}
+
+const (
+	maxErrorBytes    = 256
+	arrivalsPerWrite = 10_000
+)
 
 // Load reads a dead-letter topic up to its current end, and updates the queue. It adds new records, marks a replay
 // as bounced if its record has come back, and archives unresolved records that the topic no longer has.
 //
 // It returns an error if the queue belongs to another cluster or topic, or to an earlier topic of the same name.
-func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Queue) (*Topic, error) {
+func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Queue, o LoadOptions) (*Topic, error) {
 	metadata, err := c.Topic(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	t := &Topic{client: c, cluster: metadata.Cluster, name: name, queue: queue}
-	ranges, hidden, err := scan.Records(ctx, c, name, t.add)
+	t := &Topic{client: c, cluster: metadata.Cluster, name: name, log: scan.NewLog(c, metadata, name), queue: queue}
+	ranges, hidden, err := t.log.Ranges(ctx, time.Time{})
 	if err != nil {
+		return nil, err
+	}
+	if err := t.read(ctx, ranges, o); err != nil {
 		return nil, err
 	}
 	if hidden > 0 {
@@ -75,35 +129,74 @@ func Load(ctx context.Context, c *kafka.Client, name string, queue *deadletter.Q
 	if err := consumer.CheckDeadLetterTopic(ctx, c.Client, name); err != nil {
 		t.warn(finding.Finding{Code: UnsafeTopic, Subject: err.Error()})
 	}
-	slices.SortStableFunc(t.letters, func(a, b *letter) int { return cmp.Compare(a.partition, b.partition) })
 	deleted, err := t.findDeleted(ranges)
 	if err != nil {
 		return nil, err
 	}
-	arrivals, err := t.findArrivals()
-	if err != nil {
-		return nil, err
-	}
-	if err := queue.Move(arrivals...); err != nil {
-		return nil, err
+	for letters := range slices.Chunk(t.letters, arrivalsPerWrite) {
+		if err := t.quarantine(letters); err != nil {
+			return nil, err
+		}
 	}
 	deleted = slices.DeleteFunc(deleted, func(id string) bool { return !t.state(id).Unresolved() })
 	return t, queue.Archive(deleted, deadletter.PastRetention, actor, "deleted from the dead-letter topic", t.Now())
 }
 
-func (t *Topic) add(r *kgo.Record) {
-	l := &letter{id: t.idOf(r), partition: r.Partition, timestamp: toTime(r.Timestamp)}
-	var err error
-	if l.Letter, err = headers.Parse(r); err != nil {
-		l.Letter = headers.Letter{Class: malformed, Error: err.Error()}
-		l.invalid = true
-	}
-	l.DedupKey = slices.Clone(l.DedupKey)
-	t.letters = append(t.letters, l)
+func (t *Topic) read(ctx context.Context, ranges []profile.Range, o LoadOptions) error {
+	log := t.log
+	log.Progress = o.Progress
+	writers := map[writer]*writer{}
+	err := log.Read(ctx, ranges, func(r *kgo.Record) {
+		l := newLetter(r)
+		if writers[*l.writer] == nil {
+			writers[*l.writer] = l.writer
+		}
+		l.writer = writers[*l.writer]
+		l.id = cmp.Or(t.state(l.id).ID, l.id) // Share the queue's copy.
+		message := l.error[:min(len(l.error), maxErrorBytes)]
+		l.error = ""
+		if o.Errors {
+			l.error = strings.Clone(strings.ToValidUTF8(message, ""))
+		}
+		t.letters = append(t.letters, l)
+	})
+	slices.SortFunc(t.letters, func(a, b *letter) int { return a.compare(b.at) })
+	return err
 }
 
-func (t *Topic) idOf(r *kgo.Record) string {
-	return fmt.Sprintf("%s/%d/%d", t.name, r.Partition, r.Offset)
+func (l *letter) compare(p position) int {
+	return cmp.Or(cmp.Compare(l.at.partition, p.partition), cmp.Compare(l.at.offset, p.offset))
+}
+
+func newLetter(r *kgo.Record) *letter {
+	h, err := headers.Parse(r)
+	if err != nil {
+		h = headers.Letter{Partition: -1, Class: malformed, Error: err.Error(), Failed: r.Timestamp}
+	}
+	if errors.Is(err, headers.ErrUnknownFormat) {
+		h.Class = unknownFormat
+	}
+	l := &letter{
+		id: fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset),
+		at: position{r.Partition, r.Offset}, from: position{h.Partition, h.Offset},
+		timestamp: toTime(r.Timestamp), produced: toTime(h.Produced),
+		size:  recordOverhead + len(r.Key) + len(r.Value),
+		error: h.Error, replayOf: headers.ReplayOf(r),
+	}
+	l.writer = &writer{
+		topic: h.Topic, group: h.Group, scope: h.Scope, store: h.Store, class: h.Class, ttl: h.DedupTTL,
+		keyed: len(h.DedupKey) > 0, partial: h.Lossy || h.Reference != "", untimed: h.Failed.IsZero(),
+	}
+	for _, header := range r.Headers {
+		l.size += len(header.Value)
+	}
+	if l.partial && r.Value == nil {
+		l.size += 1 << 20 // The original can be as large as Kafka allows by default.
+	}
+	if l.keyed {
+		l.effect = l.effectOf(h.DedupKey)
+	}
+	return l
 }
 
 // toTime returns 0, which stands for an unknown time, if t is not a valid [dedup.Time].
@@ -117,10 +210,6 @@ func toTime(t time.Time) dedup.Time {
 // findDeleted returns the IDs of the queue's records that are missing from the topic, whose partitions have the given
 // offsets. It also checks that the queue belongs to the topic.
 func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
-	present := make(map[string]*letter, len(t.letters))
-	for _, l := range t.letters {
-		present[l.id] = l
-	}
 	next := map[int]int64{} // by partition, the offset after the queue's last record
 	for r := range t.queue.All() {
 		if r.Failure.Cluster != t.cluster {
@@ -129,19 +218,19 @@ func (t *Topic) findDeleted(ranges []profile.Range) (ids []string, _ error) {
 		}
 		var partition int
 		var offset int64
-		position, ok := strings.CutPrefix(r.ID, t.name+"/")
-		if _, err := fmt.Sscanf(position, "%d/%d", &partition, &offset); !ok || err != nil || partition < 0 {
+		suffix, ok := strings.CutPrefix(r.ID, t.name+"/")
+		if _, err := fmt.Sscanf(suffix, "%d/%d", &partition, &offset); !ok || err != nil || partition < 0 {
 			return nil, fmt.Errorf("the journal has the record %q, which is not of topic %q; "+
 				"use one journal for each dead-letter topic", r.ID, t.name)
 		}
-		l := present[r.ID]
+		i, present := slices.BinarySearchFunc(t.letters, position{int32(partition), offset}, (*letter).compare)
 		if partition >= len(ranges) || offset >= ranges[partition].End ||
-			l != nil && r.Replays == 0 && r.Quarantined != l.timestamp {
+			present && r.Replays == 0 && r.Quarantined != t.letters[i].timestamp {
 			return nil, fmt.Errorf("the record %q of the journal differs from the topic; "+
 				"check the cluster's address, or start a new journal if the topic was created again", r.ID)
 		}
 		next[partition] = max(next[partition], offset+1)
-		if l == nil {
+		if !present {
 			ids = append(ids, r.ID)
 		}
 	}
@@ -173,33 +262,34 @@ func (t *Topic) Now() dedup.Time {
 
 func (t *Topic) warn(f finding.Finding) { t.findings = append(t.findings, f) }
 
-// findArrivals returns the entries for the records that the queue does not have. It leaves out their error
+// quarantine adds those of the records that the queue does not have. It leaves out their error
 // messages, which can quote payloads, because nothing can be deleted from a journal.
-func (t *Topic) findArrivals() (entries []deadletter.Entry, _ error) {
-	for _, l := range t.letters {
+func (t *Topic) quarantine(letters []*letter) error {
+	var entries []deadletter.Entry
+	for _, l := range letters {
 		if _, known := t.queue.Get(l.id); known {
 			continue
 		}
 		var parent string
 		// Other groups receive a replay too. A group that was renamed has kept its scope.
-		if earlier := t.state(l.ReplayOf).Failure; earlier.Service == l.Group || l.Scope != "" && earlier.Scope == l.Scope {
-			parent = l.ReplayOf
+		if earlier := t.state(l.replayOf).Failure; earlier.Service == l.group || l.scope != "" && earlier.Scope == l.scope {
+			parent = l.replayOf
 		}
 		if t.queue.MaybeSent(parent) {
 			if _, err := t.queue.ConfirmSent(parent, actor, "came back as "+l.id, t.Now()); err != nil {
-				return nil, err
+				return err
 			}
 		}
 		failure := deadletter.Failure{
-			Class: l.Class, Service: l.Group, Scope: l.Scope, Cluster: t.cluster,
-			Origin: toTime(l.Produced), Retention: l.DedupTTL,
+			Class: l.class, Service: l.group, Scope: l.scope, Cluster: t.cluster,
+			Origin: l.produced, Retention: l.ttl,
 		}
 		if t.state(parent).State == deadletter.Replayed {
 			failure.Parent = parent
 		}
 		entries = append(entries, deadletter.Arrival(l.id, l.timestamp, actor, failure))
 	}
-	return entries, nil
+	return t.queue.Move(entries...)
 }
 
 // state returns the zero Record if the queue does not have the ID.
@@ -207,5 +297,3 @@ func (t *Topic) state(id string) deadletter.Record {
 	r, _ := t.queue.Get(id)
 	return r
 }
-
-func unsafe(r deadletter.Record) bool { return r.Disposition == deadletter.Unsafe }

@@ -114,30 +114,6 @@ func Read(
 	return &s.result, fetchErr
 }
 
-// Records calls add for each committed record of a topic, up to the end offsets that it has now. Unlike [Read], it
-// passes whole records, which add may keep, and accepts an empty topic. It returns the offsets that it read by
-// partition, and the number of later offsets that open transactions hide.
-func Records(
-	ctx context.Context, c *kafka.Client, topic string, add func(*kgo.Record),
-) (ranges []profile.Range, hidden int64, _ error) {
-	s := &scanner{client: c, topic: topic}
-	if err := s.prepare(ctx); err != nil {
-		return nil, 0, err
-	}
-	for _, c := range s.cursors {
-		ranges = append(ranges, c.Range)
-	}
-	err, _ := s.each(ctx, func(b batch) error {
-		for _, r := range b.records {
-			if !r.Attrs.IsControl() && r.Offset < ranges[r.Partition].End {
-				add(r)
-			}
-		}
-		return nil
-	})
-	return ranges, s.unstable, err
-}
-
 // each calls use for each batch, while another goroutine fetches the next ones.
 func (s *scanner) each(ctx context.Context, use func(batch) error) (fetchErr, useErr error) {
 	ctx, cancel := context.WithCancel(ctx)

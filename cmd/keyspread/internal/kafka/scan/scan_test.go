@@ -2,7 +2,6 @@ package scan
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -146,20 +145,30 @@ func midScan(t *testing.T, f func()) Options {
 	}}
 }
 
-// keyAt returns the key of the record at an offset of partition 0.
-func (t testTopic) keyAt(offset int64) string {
+// recordsAt returns what a [Log] has at an offset of partition 0.
+func (t testTopic) recordsAt(offset int64) (records []*kgo.Record) {
 	t.Helper()
-	r, err := Record(t.Context(), t.client, t.name, 0, offset)
+	m, err := t.client.Topic(t.Context(), t.name)
 	assert.NilError(t, err)
-	assert.Equal(t, r.Offset, offset)
-	return string(r.Key)
+	log := NewLog(t.client, m, t.name)
+	ranges, _, err := log.Ranges(t.Context(), time.Time{})
+	assert.NilError(t, err)
+	one := []profile.Range{{Start: offset, End: min(offset+1, ranges[0].End)}}
+	assert.NilError(t, log.Read(t.Context(), one, func(r *kgo.Record) { records = append(records, r) }))
+	return records
 }
 
-func (t testTopic) wantNoRecord(partition int32, offset int64, cause string) {
+func (t testTopic) keyAt(offset int64) string {
 	t.Helper()
-	_, err := Record(t.Context(), t.client, t.name, partition, offset)
-	assert.ErrorIs(t, err, ErrNoRecord)
-	assert.ErrorContains(t, err, cause)
+	records := t.recordsAt(offset)
+	assert.Equal(t, len(records), 1)
+	assert.Equal(t, records[0].Offset, offset)
+	return string(records[0].Key)
+}
+
+func (t testTopic) wantNoRecord(offset int64, cause string) {
+	t.Helper()
+	assert.Equal(t, len(t.recordsAt(offset)), 0, cause)
 }
 
 func wantFinding(t *testing.T, s *profile.Scan, code finding.Code) finding.Finding {
@@ -226,10 +235,9 @@ func (c testCluster) transactions(t *testing.T) {
 	assert.DeepEqual(t, got, tally{"committed": 10, "aborted": 20, "open": 30})
 
 	assert.Equal(t, topic.keyAt(7), "committed")
-	topic.wantNoRecord(0, 10, "aborted") // the commit marker
-	topic.wantNoRecord(0, 11, "aborted")
-	topic.wantNoRecord(0, 31, "open transaction")
-	topic.wantNoRecord(1, 0, "no partition 1")
+	topic.wantNoRecord(10, "aborted") // the commit marker
+	topic.wantNoRecord(11, "aborted")
+	topic.wantNoRecord(31, "open transaction")
 }
 
 func (c testCluster) compaction(t *testing.T) {
@@ -249,7 +257,7 @@ func (c testCluster) compaction(t *testing.T) {
 	_, s := topic.read(Options{})
 	assert.Equal(t, wantFinding(t, s, Compacted).Count, int64(499))
 
-	topic.wantNoRecord(0, 499, "compaction")
+	topic.wantNoRecord(499, "compaction")
 	assert.Equal(t, topic.keyAt(500), "updated")
 }
 
@@ -261,9 +269,9 @@ func (c testCluster) retention(t *testing.T) {
 	assert.Equal(t, got["new"], int64(700))
 	assert.Equal(t, wantFinding(t, s, Compacted).Count, 1500-got["old"])
 
-	topic.wantNoRecord(0, 1499, "expired")
+	topic.wantNoRecord(1499, "expired")
 	assert.Equal(t, topic.keyAt(1500), "new")
-	topic.wantNoRecord(0, 2200, "ends before it")
+	topic.wantNoRecord(2200, "ends before it")
 }
 
 // Partition 0 has twice the rate, but retention has left both partitions the same size.
@@ -389,10 +397,11 @@ func TestRecordFromBrokerThatHangs(t *testing.T) {
 		fake.KeepControl()
 		return nil, nil, true // There is no response.
 	})
+	m, err := topic.client.Topic(t.Context(), topic.name)
+	assert.NilError(t, err)
 	topic.client.Timeout = 300 * time.Millisecond
-	_, err := Record(t.Context(), topic.client, topic.name, 0, 0)
+	err = NewLog(topic.client, m, topic.name).Read(t.Context(), []profile.Range{{End: 1}}, func(*kgo.Record) {})
 	assert.ErrorContains(t, err, "no answer in time")
-	assert.Assert(t, !errors.Is(err, ErrNoRecord))
 }
 
 // Only the lower bound is checked, which a slow machine cannot break.

@@ -86,13 +86,14 @@ func jsonValidator(reader *jsonschema.Schema, name string) Validator {
 	}
 }
 
-// Validator returns a validator whose consumer has the version of subject that is the latest now. The schemas
-// must come from [Registry]. A payload that is not in the wire format is malformed. These cannot be checked:
+// Validator returns a validator whose consumer has the version of subject that is the latest now, and the ID of
+// that schema. The schemas must come from [Registry]. A payload that is not in the wire format is malformed.
+// These cannot be checked:
 //
 //   - a payload whose schema is not a version of the subject, because the registry or the subject may be wrong;
 //   - Avro whose schemas conflict only in a name, or in a union, enum, array or map that the payload may not use;
 //   - Protobuf with a field that the latest version has removed or changed.
-func (s *Schemas) Validator(ctx context.Context, subject string) (Validator, error) {
+func (s *Schemas) Validator(ctx context.Context, subject string) (_ Validator, id int, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	latest, err := s.client.SchemaByVersion(ctx, subject, -1)
@@ -104,7 +105,7 @@ func (s *Schemas) Validator(ctx context.Context, subject string) (Validator, err
 		if err = registryError(err); errors.Is(err, errUnknownID) {
 			err = errors.New("the Schema Registry has no such subject; the usual name is TOPIC-value")
 		}
-		return nil, fmt.Errorf("subject %q: %w", subject, err)
+		return nil, 0, fmt.Errorf("subject %q: %w", subject, err)
 	}
 	name := fmt.Sprintf("version %d of subject %q", latest.Version, subject)
 	reader, err := compile(ctx, s.client, latest.Schema)
@@ -113,7 +114,7 @@ func (s *Schemas) Validator(ctx context.Context, subject string) (Validator, err
 		jsonReader, err = compileJSON(ctx, s.client, latest.Schema)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, 0, fmt.Errorf("%s: %w", name, err)
 	}
 	return func(payload []byte) (string, error) {
 		if payload == nil {
@@ -142,7 +143,7 @@ func (s *Schemas) Validator(ctx context.Context, subject string) (Validator, err
 			return "", fmt.Errorf("schema %d and %s: %w", id, name, err)
 		}
 		return fmt.Sprintf("schema %d is compatible with %s", id, name), nil
-	}, nil
+	}, latest.ID, nil
 }
 
 // errMalformed replaces the errors of decoders, which can contain data.

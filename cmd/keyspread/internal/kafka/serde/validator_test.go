@@ -45,12 +45,14 @@ func TestRegistryValidator(t *testing.T) {
 		{"protobuf", "email", compatible, "version 2"},
 		{"protobuf", "phone", unchecked, "crm.Customer"},
 	} {
-		validate := must(schemas.Validator(t.Context(), c.format+"-value"))
+		validate, _, err := schemas.Validator(t.Context(), c.format+"-value")
+		assert.NilError(t, err)
 		payload := unhex(captured.Values[c.format+" "+c.value])
 		checkVerdict(t, validate, payload, c.want, c.text)
 		checkVerdict(t, validate, payload[:len(payload)-1], incompatible, "")
 	}
-	validate := must(schemas.Validator(t.Context(), "avro-value"))
+	validate, _, err := schemas.Validator(t.Context(), "avro-value")
+	assert.NilError(t, err)
 	checkVerdict(t, validate, nil, compatible, "tombstone")
 	checkVerdict(t, validate, []byte{}, incompatible, "wire format")
 	checkVerdict(t, validate, []byte(`{"card": "secret"}`), incompatible, "wire format")
@@ -58,14 +60,15 @@ func TestRegistryValidator(t *testing.T) {
 	checkVerdict(t, validate, unhex("000000006302"), unchecked, "schema 99 is not a version")
 	checkVerdict(t, validate, unhex(captured.Keys[0].Hex), unchecked, "schema 1 is not a version")
 
-	_, err := schemas.Validator(t.Context(), "other")
+	_, _, err = schemas.Validator(t.Context(), "other")
 	assert.ErrorContains(t, err, `subject "other": the Schema Registry has no such subject`)
 }
 
 func TestValidatorWithoutWriterSchema(t *testing.T) {
 	schemas, captured := registry(t)
 	delete(captured.Responses, "/schemas/ids/14")
-	validate := must(schemas.Validator(t.Context(), "avro-value"))
+	validate, _, err := schemas.Validator(t.Context(), "avro-value")
+	assert.NilError(t, err)
 	checkVerdict(t, validate, unhex(captured.Values["avro int amount"]), unchecked, "no such schema")
 }
 

@@ -1,0 +1,216 @@
+package redrive
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/finding"
+)
+
+// selectLetters returns the records of the run in the order of their replay. It skips the IDs of resolved records,
+// so that an interrupted command can be repeated.
+func (r *run) selectLetters() ([]*letter, error) {
+	ready := deadletter.Record.Approved
+	if r.NotApplied != nil {
+		ready = deadletter.Record.InDoubt
+	}
+	letters, err := r.find(r.Filter, func(record deadletter.Record) bool {
+		return ready(record) || record.State == deadletter.Archived || record.State == deadletter.Replayed
+	})
+	letters = slices.DeleteFunc(letters, func(l *letter) bool { return !ready(r.state(l.id)) })
+	sortForReplay(letters)
+	return letters, err
+}
+
+// prepare makes the checks that concern the whole run, and gathers what the checks of each record need.
+func (r *run) prepare(ctx context.Context, letters []*letter) error {
+	consumer, err := r.consumerOf(letters)
+	if err != nil {
+		return err
+	}
+	r.note(r.Store.findings...)
+	if r.target, err = openTarget(ctx, r.client, consumer.topic); err != nil || r.target.Partitions() == 0 {
+		return err
+	}
+	if consumer.store == "" && r.Store.Lookup == "" && r.Store.URL != "" {
+		r.note(finding.Finding{Code: UnverifiedStore})
+	}
+	var findings []finding.Finding
+	if r.result.Target, findings, err = r.target.describe(ctx, consumer); err != nil {
+		return err
+	}
+	if r.cluster != demoCluster { // The demo runs no consumer.
+		r.note(findings...)
+	}
+	if r.OriginalTopic != "" {
+		if err := r.target.detectProducers(ctx); err != nil {
+			return err
+		}
+	}
+	if err := r.followKeys(ctx, letters); err != nil {
+		return err
+	}
+	if err := r.confirmSent(ctx, letters); err != nil {
+		return err
+	}
+	return r.findDuplicates(ctx)
+}
+
+// topicOf returns the original topic, or "" if it is unknown.
+func (r *run) topicOf(l *letter) string {
+	if l.class == unknownFormat {
+		return r.OriginalTopic
+	}
+	return l.topic
+}
+
+// consumerOf returns the group and the topic of the dead letters. There must be one of each, with the run's store.
+func (r *run) consumerOf(letters []*letter) (*writer, error) {
+	first := new(writer)
+	for _, l := range letters {
+		topic := r.topicOf(l)
+		switch {
+		case topic == "":
+		case topic == r.name:
+			return nil, fmt.Errorf("the original topic cannot be the dead-letter topic %q", topic)
+		case first.topic == "":
+			*first = *l.writer
+			first.topic = topic
+		case !sameConsumer(first, l.writer):
+			return nil, fmt.Errorf("the records are from the groups %q and %q, and each can have its own dedup store; "+
+				"replay one at a time, as with --group %q", first.group, l.group, cmp.Or(first.group, l.group))
+		case topic != first.topic:
+			return nil, fmt.Errorf("the records are from the topics %q and %q, and each has its own schema; "+
+				"replay one at a time, as with --source %q", first.topic, topic, cmp.Or(l.topic, first.topic))
+		}
+	}
+	for _, l := range letters {
+		if r.topicOf(l) == "" {
+			continue
+		}
+		if err := r.Store.checkOwner(l.writer); err != nil {
+			return nil, err
+		}
+	}
+	return first, nil
+}
+
+// sameConsumer reports whether two dead letters are from one group, which may have been renamed between them.
+// Unrelated groups can choose the same scope if they have different stores.
+func sameConsumer(a, b *writer) bool {
+	return a.group == b.group || a.scope != "" && a.scope == b.scope && a.store == b.store
+}
+
+// followKeys finds the last record of each key of the dead letters, if the original topic is compacted.
+func (r *run) followKeys(ctx context.Context, letters []*letter) error {
+	if !r.target.compacted {
+		return nil
+	}
+	r.target.latest = map[digest][]sighting{}
+	err := r.eachPayload(ctx, letters, func(p *payload) error {
+		if p.original {
+			r.target.latest[digestOf(p.record.Key)] = nil
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.target.catchUp(ctx)
+}
+
+// confirmSent finishes the records that an interrupted run has sent without journaling it.
+func (r *run) confirmSent(ctx context.Context, letters []*letter) error {
+	const clockSkew = 5 * time.Minute // The broker may set the timestamps.
+	since := dedup.MaxTime
+	found := map[string]bool{}
+	for _, l := range letters {
+		if r.queue.MaybeSent(l.id) {
+			since = min(since, r.state(l.id).Since)
+			found[l.id] = false
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	log := r.target.Log
+	log.Uncommitted = true // An open transaction of another producer must not hide the replay.
+	ranges, _, err := log.Ranges(ctx, time.Unix(0, int64(since)).Add(-clockSkew))
+	if err == nil {
+		err = log.Read(ctx, ranges, func(record *kgo.Record) {
+			id := headers.ReplayOf(record)
+			if _, wanted := found[id]; wanted && r.maybeOurs(record, id) {
+				found[id] = true
+			}
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("look for the record that an interrupted run was sending: %w", err)
+	}
+	for _, l := range letters {
+		if !found[l.id] {
+			continue
+		}
+		if _, err := r.queue.ConfirmSent(l.id, actor, "an interrupted run has sent it", r.Now()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// maybeOurs reports false for a replay that is older than the journal's attempt, such as one of another journal.
+func (r *run) maybeOurs(replay *kgo.Record, id string) bool {
+	const logAppendTime = 1
+	began := r.state(id).Since.Truncate(time.Millisecond)
+	return replay.Attrs.TimestampType() == logAppendTime || toTime(replay.Timestamp) >= began
+}
+
+// findDuplicates remembers the dead letters whose fate matters to others of the same effect.
+func (r *run) findDuplicates(ctx context.Context) error {
+	r.maybeApplied = map[digest]*letter{}
+	if r.Store.Lookup != "" || r.NotApplied != nil {
+		r.replayed = map[digest]*letter{}
+	}
+	var unread []*letter
+	for _, l := range r.letters {
+		if r.usesHeaderKey(l) {
+			r.remember(l)
+		} else if r.indexFor(l) != nil && r.topicOf(l) == r.target.name {
+			unread = append(unread, l)
+		}
+	}
+	return r.eachPayload(ctx, unread, func(p *payload) error {
+		if key, err := r.dedupKey(p); err == nil {
+			p.effect = p.effectOf(key)
+			r.remember(p.letter)
+		}
+		return nil
+	})
+}
+
+// indexFor returns the map in which a dead letter belongs, or nil.
+func (r *run) indexFor(l *letter) map[digest]*letter {
+	switch record := r.state(l.id); {
+	case record.Disposition == deadletter.Bounced:
+		return nil
+	case record.State == deadletter.Replayed:
+		return r.replayed
+	case record.Disposition == deadletter.Refused, l.class == deadletter.UnknownOutcome:
+		return r.maybeApplied
+	}
+	return nil
+}
+
+func (r *run) remember(l *letter) {
+	if index := r.indexFor(l); index != nil {
+		index[l.effect] = l
+	}
+}
