@@ -32,7 +32,8 @@ SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
 	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
 
 .PHONY: help demo build dist jar test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-platforms test-spark test-browser fidelity bench-scan bench-consumer bench-ci bench-check vectors golden lint
+	test-platforms test-spark test-browser fidelity bench-scan bench-consumer bench-redrive bench-ci bench-check \
+	vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -135,6 +136,9 @@ bench-scan: ## compare scan with a franz-go loop on Apache Kafka, and count 50 M
 
 bench-consumer: ## compare the consumer loop with hand-written code; needs what test-kafka needs
 	$(GO) test -tags kafka -run '^$$' -bench Kafka -benchtime 3x -timeout 30m ./bench/consumer
+
+bench-redrive: ## check that a dry run of a million dead letters takes under 1 GB; needs what test-kafka needs
+	$(GO) test -tags kafka -run '^$$' -bench KafkaMemory -benchtime 1x -timeout 30m ./cmd/keyspread/internal/kafka/redrive
 
 measure-dedup: ## measure the bytes per entry in Redis and Postgres
 	KEYSPREAD_MEASURE=1 $(GO) test -count 1 -v -timeout 30m -run 'BytesPerEntry' \
