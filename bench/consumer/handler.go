@@ -158,7 +158,8 @@ func (w *worker) attemptGuarded(guard *dedup.Guard, t *task, handle func(context
 // doAtMostOnce applies an effect that has never been applied, according to the store or to an operator.
 func (w *worker) doAtMostOnce(guard *dedup.Guard, t *task, effect dedup.Effect) (verdict dedup.Verdict, err error) {
 	a, _ := headers.AddressOf(&t.record)
-	if a.NotApplied.IsZero() || !a.Names(w.Group, w.Scope) {
+	// An equal scope is not enough here, because unrelated groups can have one in different stores.
+	if a.NotApplied.IsZero() || a.Group != w.Group && a.Group != w.Scope {
 		verdict, _, err = guard.DoAtMostOnce(w.work, t.scopedKey, origin(t), effect)
 		return verdict, err
 	}
