@@ -12,11 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"gotest.tools/v3/assert"
+	"pgregory.net/rapid"
+
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/bolt"
-	"gotest.tools/v3/assert"
-	"pgregory.net/rapid"
 )
 
 const day = 24 * time.Hour
@@ -259,7 +260,7 @@ func TestUnsafeReasons(t *testing.T) {
 		"origin unknown": {func(s *system) {
 			s.created = 0
 			s.deliver("", refuses)
-		}, "origin of the message is not set"},
+		}, "age of the message is unknown"},
 		"origin unknown and TTL removed": {func(s *system) {
 			s.created = 0
 			s.deliver("", refuses)

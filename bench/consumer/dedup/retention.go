@@ -47,7 +47,7 @@ func (g *Guard) checkNeverApplied(claim Claim, origin Time) error {
 	case retention == Forever:
 		return nil
 	case origin <= 0:
-		return fmt.Errorf("%w: dedup entries expire and the origin of the message is not set", ErrUnknownOutcome)
+		return fmt.Errorf("%w: dedup entries expire and the age of the message is unknown", ErrUnknownOutcome)
 	case age > retention:
 		return fmt.Errorf("%w: the message is %s old and dedup entries are kept for %s",
 			ErrUnknownOutcome, age.Round(time.Millisecond), retention)
