@@ -68,6 +68,8 @@ type Letter struct {
 	Group string           // consumer group or connector; empty if unknown
 	Class deadletter.Class // for Java, the exception that the library reports; [Parse] always sets it
 	Error string           // can contain data of the record
+	// TimedOut means that a Java exception or its cause was a request without an answer, which may have had an effect.
+	TimedOut bool
 
 	DedupKey dedup.Key     // nil if unknown; the store holds it as [dedup.Scoped] returns it
 	Scope    string        // of the dedup key; empty if the consumer uses none

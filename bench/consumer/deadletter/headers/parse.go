@@ -1,12 +1,14 @@
 package headers
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -43,6 +45,7 @@ func Parse(r *kgo.Record) (Letter, error) {
 		Error:    text(f.message...),
 		ReplayOf: string(last(r.Headers, replayID)),
 		Lossy:    f.lossy,
+		TimedOut: !f.dedup && slices.ContainsFunc(failure, f.showsTimeout), // Our consumer has a class for it.
 	}
 	if l.Topic == "" {
 		return Letter{}, invalid(f.topic, last(origin, f.topic), "a topic")
@@ -123,6 +126,17 @@ func newest(headers []kgo.RecordHeader) (*format, error) {
 		return nil, fmt.Errorf("headers %s and %s describe failures of unknown order", prepended.topic, appended.topic)
 	}
 	return cmp.Or(appended, prepended), nil
+}
+
+// timeouts mark an unanswered request in the JDK and in Netty. A timeout while connecting has sent nothing.
+var timeouts = []string{
+	"Read timed out", ".ReadTimeoutException", ".HttpTimeoutException", "java.util.concurrent.TimeoutException",
+}
+
+// showsTimeout looks at all headers of the format, because only the stack trace has every cause.
+func (f *format) showsTimeout(h kgo.RecordHeader) bool {
+	return slices.ContainsFunc(f.prefixes, func(prefix string) bool { return strings.HasPrefix(h.Key, prefix) }) &&
+		slices.ContainsFunc(timeouts, func(text string) bool { return bytes.Contains(h.Value, []byte(text)) })
 }
 
 // sets cuts headers so that the last values describe the newest failure, and the record to replay.
