@@ -19,6 +19,9 @@ type Message struct {
 	// MaybeApplied, if set, says why the effect may have been applied without a trace in the dedup store.
 	// The record is then [Unsafe], unless the store shows that it is done.
 	MaybeApplied string
+	// Unsent means that the topic was seen not to have an interrupted replay of this record. It lets
+	// [Replayer.ReplayUnsafe] resume.
+	Unsent bool
 	// Veto, if set, is called once both checks have passed. Its error prevents the replay and leaves the record
 	// unchanged.
 	Veto func() error
@@ -100,14 +103,12 @@ func (p *Replayer) Replay(ctx context.Context, id string, m Message, send Sender
 	return a.run(ctx, send)
 }
 
-// A Decision records who verified that the effect of an [Unsafe] record was not applied. By and
-// Reason are required and are journaled. Verify only after the last attempt with that dedup key,
+// A Decision records who verified that the effect of an [Unsafe] record was not applied. Both
+// fields are required and are journaled. Verify only after the last attempt with that dedup key,
 // including attempts for other records.
 type Decision struct {
 	By     string // the person
 	Reason string // the evidence, such as "the provider lists no charge for p-17"
-	// Unsent lets the decision resume an interrupted replay. Set it only if the topic does not have that replay.
-	Unsent bool
 }
 
 // ReplayUnsafe replays an [Unsafe] record after a person has confirmed that its effect was not applied.
@@ -122,7 +123,7 @@ func (p *Replayer) ReplayUnsafe(ctx context.Context, id string, d Decision, m Me
 	switch {
 	case !ok:
 		return 0, fmt.Errorf("record %q: %w", id, ErrNotFound)
-	case !r.InDoubt(), r.Disposition != Unsafe && !d.Unsent:
+	case !r.InDoubt(), r.Disposition != Unsafe && !m.Unsent:
 		return 0, fmt.Errorf("record %q: %w: it is not archived as unsafe", id, ErrStateChanged)
 	case d.By == "" || d.Reason == "":
 		return 0, fmt.Errorf("record %q: %w: set By and Reason of the decision", id, ErrEvidence)
@@ -156,7 +157,7 @@ func (a *attempt) run(ctx context.Context, send Sender) (Disposition, error) {
 		})
 	case err != nil:
 		return 0, fmt.Errorf("record %q: %w", id, err)
-	case done && a.queue.MaybeSent(id):
+	case done && a.queue.MaybeSent(id) && !a.message.Unsent:
 		return a.queue.ConfirmSent(id, a.o.Actor, "the effect was applied after an interrupted send", a.o.Clock())
 	case done:
 		return a.finish(Entry{

@@ -50,7 +50,8 @@ func RedriveStatus(s *redrive.Status) *reports.Document {
 	gauge("arrivals_per_second", "Arrival rate over the last hour.", arrivalRate)
 
 	classes := d.Table("")
-	for _, same := range groupBy(s.Records, func(p *redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }) {
+	byClass := func(p *redrive.Pending) string { return p.Group + "\x00" + string(p.Class) }
+	for _, same := range groupBy(s.Records, byClass) {
 		last := same[len(same)-1]
 		failed, produced := s.Oldest(same)
 		classes.Add(text("group", last.Group), text("class", last.Class), count("records", len(same)),
@@ -146,12 +147,14 @@ func RedriveResult(r *redrive.Result) *reports.Document {
 		describeRedrive(d, r)
 	}
 	streamTable(d, "Records", r.Records, func(o *redrive.Outcome) reports.Row {
-		return reports.Row{text("id", o.ID), text("state", o.State), text("reason", o.Reason)}
+		return reports.Row{
+			text("id", o.ID), text("state", o.State), text("key", o.Key).If(o.Key != ""), text("reason", o.Reason),
+		}
 	})
 	d.Rows = streamRows(r.Records, func(o *redrive.Outcome) reports.Row {
 		return reports.Row{
 			text("id", o.ID), text("state", o.State), text("topic", o.Topic), text("group", o.Group),
-			text("class", o.Class), text("reason", o.Reason),
+			text("class", o.Class), text("reason", o.Reason), text("key", o.Key),
 		}
 	})
 	return d
@@ -168,8 +171,8 @@ var unresolvedAdvice = map[string]string{
 	redrive.NotChecked: "Records that were not checked stay unresolved. Fix the cause and repeat the command, " +
 		"or archive them.",
 	redrive.Blocked: "Blocked records stay unresolved.",
-	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied. If it was, archive it. " +
-		"If not, run it with its ID and --not-applied, after this command has run with --execute.",
+	deadletter.Unsafe.String(): "Ask the receiver whether an unsafe record was applied; --verbose lists the keys. " +
+		"If it was, archive it. If not, run it with its ID and --not-applied.",
 }
 
 func describeRedrive(d *reports.Document, r *redrive.Result) {

@@ -813,11 +813,11 @@ var wordings = map[finding.Code]wording{
 	},
 	redrive.OtherGroups: {
 		"Other groups read topic {{.Subject}} and receive the replays too: {{.Other}}.",
-		"Check that each of them is idempotent or uses keyspread's consumer.",
+		"Check that each of them is idempotent, or skips the replays; see keyspread guide redrive.",
 	},
 	redrive.UnnamedGroup: {
 		"The dead letters do not name their group. These groups receive the replays: {{.Other}}.",
-		"Check that all but the one that failed are idempotent or use keyspread's consumer.",
+		"Check that all but the one that failed are idempotent, or skip the replays.",
 	},
 	redrive.IdleGroup: {
 		"The replays are for group {{.Other}}, which has no visible member on topic {{.Subject}}.",
@@ -830,6 +830,10 @@ var wordings = map[finding.Code]wording{
 	redrive.AllDone: {
 		"All records are already done.",
 		"Check that the store is this consumer's.",
+	},
+	redrive.NoneDone: {
+		"The lookup found none of the keys, such as {{name .Name}}.",
+		"Check that --key selects the ID that the application stores.",
 	},
 	redrive.SelectsByAge: {
 		"The policy selects records by age, even if their cause is not fixed.",

@@ -28,7 +28,7 @@ func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*
 		case !known:
 			return nil, fmt.Errorf("unknown record %q; keyspread redrive status --format csv lists the IDs", id)
 		case !eligible(r):
-			return nil, fmt.Errorf("the record %q is %s, so this command cannot change it", id, r.Status())
+			return nil, fmt.Errorf("the record %q is %s, so this command cannot change it%s", id, r.Status(), nextStep(r))
 		}
 		ids[id] = true
 	}
@@ -54,6 +54,19 @@ func (t *Topic) find(f Filter, eligible func(deadletter.Record) bool) (found []*
 		return len(ids) > 0 && !ids[l.id] || at.Before(f.Since) || !f.Until.IsZero() && !at.Before(f.Until) ||
 			!eligible(t.state(l.id))
 	}), nil
+}
+
+// nextStep returns the end of an error about a record in the wrong state.
+func nextStep(r deadletter.Record) string {
+	switch {
+	case r.AwaitsApproval(), r.Reopenable():
+		return "; approve it by its ID first"
+	case r.InDoubt():
+		return "; archive it, or run it with --not-applied"
+	case r.Approved():
+		return "; run it with --execute first, and without --not-applied"
+	}
+	return ""
 }
 
 // ResultSchema identifies the JSON format of a [Result].
@@ -91,6 +104,8 @@ type Outcome struct {
 	// State is [NotChecked], [Blocked] or the [deadletter.Record.Status].
 	State  string `json:"state"`
 	Reason string `json:"reason"`
+	// Key is the dedup key of an unsafe record, so that the operator can ask the receiver about it.
+	Key string `json:"key,omitempty"`
 }
 
 // States of an [Outcome] that are not the name of a disposition.

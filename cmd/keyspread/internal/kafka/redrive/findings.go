@@ -39,6 +39,8 @@ const (
 	UnverifiedStore finding.Code = "unverified-store"
 	// AllDone means that the store calls every record done, as the store of another consumer might.
 	AllDone finding.Code = "all-done"
+	// NoneDone means that a lookup found none of the keys, of which Name is one.
+	NoneDone finding.Code = "none-done"
 	// SelectsByAge means that a policy approves records for their age alone.
 	SelectsByAge finding.Code = "selects-by-age"
 	// LongWindow means that a policy for the service Subject has a window of Duration.

@@ -27,6 +27,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter"
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
@@ -127,9 +128,40 @@ func TestKafkaIncident(t *testing.T) {
 		})
 	}
 	t.Run("reference", func(t *testing.T) { testLargeRecord(t, cluster, binary) })
+	t.Run("compacted", func(t *testing.T) { testTransactions(t, cluster) })
 	for _, program := range []string{"StreamsLedger", "SpringLedger"} {
 		t.Run(program, func(t *testing.T) { testApplication(t, cluster, binary, program) })
 	}
+}
+
+// A transaction deletes a key of a compacted topic. This needs a real broker, because kfake does not list aborted
+// transactions in a response that is full.
+func testTransactions(t *testing.T, cluster *servertest.Cluster) {
+	cluster.CreateTopic(t, "accounts", 1, 1, "cleanup.policy=compact")
+	cluster.CreateTopic(t, "accounts.dlt", 1, 1)
+	client, err := kafka.Connect(t.Context(), new(kafka.Config), cluster.Addr, time.Minute)
+	assert.NilError(t, err)
+	defer client.Close()
+	producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.Addr), kgo.TransactionalID("accounts"))
+	assert.NilError(t, err)
+	defer producer.Close()
+	f := &fixture{T: t, client: client}
+	for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
+		r := &kgo.Record{Topic: "accounts", Key: fmt.Append(nil, end), Value: []byte("{}")}
+		f.produce(r)
+		f.produce(headers.DeadLetter("accounts.dlt", r, failure(string(r.Key))))
+		assert.NilError(t, producer.BeginTransaction())
+		assert.NilError(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: r.Topic, Key: r.Key}).FirstErr())
+		assert.NilError(t, producer.EndTransaction(t.Context(), end))
+	}
+	(&bank{T: t, cluster: cluster}).awaitEnd("accounts", 6) // The markers follow later.
+	queue := newQueue(t, deadletter.IdempotencyFirst)
+	topic, err := redrive.Load(t.Context(), client, "accounts.dlt", queue, redrive.LoadOptions{})
+	assert.NilError(t, err)
+	f.states(topic.Approve(redrive.Filter{}, "operator", "fixed"))
+	options := redrive.RunOptions{Execute: true, Rate: 1e6, Store: redrive.NewStore(newStore(t))}
+	options.Schema = func([]byte) (string, error) { return "any schema", nil }
+	assert.Equal(t, f.states(topic.Run(t.Context(), options)), "blocked replayed")
 }
 
 // A Java application books payments in its own table, without any dedup. It dead-letters 200, of which 12 then succeed

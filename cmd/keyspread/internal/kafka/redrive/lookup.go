@@ -107,27 +107,31 @@ const keyPlaceholder = "{key}"
 
 var toGlob = strings.NewReplacer(keyPlaceholder, "*", `*`, `\*`, `?`, `\?`, `[`, `\[`, `\`, `\\`)
 
-// redisLookup returns a lookup for which a key is processed if its Redis key exists. Some key must match the
+// useRedisLookup sets up a lookup for which a key is processed if its Redis key exists. Some key must match the
 // pattern, because a misspelled one would call every record unprocessed.
-func redisLookup(ctx context.Context, client rueidis.Client, pattern string) (lookupFunc, error) {
+func (s *Store) useRedisLookup(ctx context.Context, client rueidis.Client) error {
+	pattern := s.Lookup
 	if !strings.Contains(pattern, keyPlaceholder) {
-		return nil, fmt.Errorf("the pattern %q has no {key}; write it like %s", pattern, redisExample)
+		return fmt.Errorf("the pattern %q has no {key}; write it like %s", pattern, redisExample)
 	}
 	lookup := func(ctx context.Context, key dedup.Key) (bool, error) {
 		name := strings.ReplaceAll(pattern, keyPlaceholder, string(key))
 		return client.Do(ctx, client.B().Exists().Key(name).Build()).AsBool()
 	}
+	s.peek = lookupFunc(lookup).peek
 	for _, node := range client.Nodes() {
 		keys := rueidis.NewScanner(func(cursor uint64) (rueidis.ScanEntry, error) {
 			scan := node.B().Scan().Cursor(cursor).Match(toGlob.Replace(pattern)).Count(1000)
 			return node.Do(ctx, scan.Build()).AsScanEntry()
 		})
-		for range keys.Iter() {
-			return lookup, nil
+		for key := range keys.Iter() {
+			ttl, err := client.Do(ctx, client.B().Ttl().Key(key).Build()).AsInt64()
+			s.expires = ttl != -1
+			return err
 		}
 		if err := keys.Err(); err != nil {
-			return nil, fmt.Errorf("look for a key that matches %q: %w", pattern, err)
+			return fmt.Errorf("look for a key that matches %q: %w", pattern, err)
 		}
 	}
-	return nil, fmt.Errorf("no Redis key matches %q; check the pattern and the database number", pattern)
+	return fmt.Errorf("no Redis key matches %q; check the pattern and the database number", pattern)
 }

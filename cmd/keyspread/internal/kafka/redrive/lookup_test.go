@@ -1,6 +1,8 @@
 package redrive_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -8,9 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"gotest.tools/v3/assert"
 
+	"github.com/keyspread/keyspread/bench/consumer"
 	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/consumer/dedup/redis"
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/servertest"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/redrive"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
@@ -102,7 +106,12 @@ func TestRedisLookup(t *testing.T) {
 	assert.ErrorContains(t, f.open(redrive.StoreOptions{URL: url, Lookup: "paid*"}), "has no {key}")
 	assert.ErrorContains(t, f.open(redrive.StoreOptions{URL: url, Lookup: "payed:{key}"}), "no Redis key matches")
 	assert.NilError(t, f.open(redrive.StoreOptions{URL: url, Lookup: "paid[1]:{{key}}"}))
-	assert.Equal(t, f.states(f.run()), "already-done replayed")
+	assert.Equal(t, f.states(f.dryRun()), "already-done replayed")
+
+	assert.NilError(t, client.Do(t.Context(), client.B().Expire().Key("paid[1]:{a}").Seconds(3600).Build()).Error())
+	assert.NilError(t, f.open(f.options.Store.StoreOptions))
+	_, err = f.run()
+	assert.ErrorContains(t, err, "--ttl 7d")
 }
 
 // An application that only records what it has processed would apply both copies.
@@ -154,6 +163,56 @@ func TestStoreOfAnotherConsumer(t *testing.T) {
 			assert.Equal(t, f.states(f.dryRun()), "already-done unsafe")
 			assert.NilError(t, f.open(storeAt(rightURL)))
 			assert.Equal(t, f.states(f.run()), "replayed replayed")
+		})
+	}
+}
+
+func TestDuplicateOfUnknownFormatIsNoBounce(t *testing.T) {
+	f := newFixture(t)
+	f.useLookup()
+	f.options.OriginalTopic = source
+	replay := func() string {
+		f.produce(&kgo.Record{Topic: dlt, Value: []byte(`{"id":"a","cents":1}`)})
+		f.approveAll()
+		return f.states(f.run())
+	}
+	assert.Equal(t, replay(), "replayed")
+	assert.Equal(t, replay(), "blocked")
+	f.consume(newStore(t), func(string, []byte) error { return consumer.ErrSkip })
+	assert.Equal(t, replay(), "replayed blocked")
+}
+
+func TestSecondJournalSendsNothingAgain(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a", foreign)
+	f.useLookup()
+	f.approveAll()
+	result, err := f.run()
+	assert.Equal(t, f.states(result, err), "replayed")
+	assert.Assert(t, finding.Has(result.Findings, redrive.NoneDone))
+	f.journal += "2"
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "blocked")
+}
+
+func TestJavaTimeout(t *testing.T) {
+	for cause, want := range map[string]string{"Read timed out": "unsafe 5", "Connect timed out": "replayed "} {
+		t.Run(cause, func(t *testing.T) {
+			f, letter := newFixture(t), capturedLetters(t)["spring"]
+			assert.NilError(t, f.fake.CreateTopic("spring", 2, nil))
+			for i, h := range letter.Headers {
+				if strings.HasSuffix(h.Key, "stacktrace") {
+					letter.Headers[i].Value = fmt.Append(h.Value, "\nCaused by: java.net.SocketTimeoutException: ", cause)
+				}
+			}
+			letter.Topic = dlt
+			f.produce(letter)
+			f.useLookup()
+			f.selectKey("amount")
+			f.options.Schema = func([]byte) (string, error) { return "any schema", nil }
+			f.approveAll()
+			result, err := f.run()
+			assert.Equal(t, f.states(result, err)+" "+result.Records[0].Key, want)
 		})
 	}
 }

@@ -22,6 +22,9 @@ const (
 	recordOverhead = 1 << 10 // bytes for a decoded record and its headers
 )
 
+// clockSkew is how far the clocks of clients are assumed to differ.
+const clockSkew = time.Second
+
 // A payload is a dead letter with the record that it stands for.
 type payload struct {
 	*letter
@@ -59,7 +62,8 @@ func (r *run) eachPayload(ctx context.Context, letters []*letter, use func(*payl
 			l := letters[len(copiesAt)]
 			size += l.size
 			copiesAt = append(copiesAt, l.at)
-			if (l.partial || r.target.compacted) && r.target.retains(l.from) {
+			// Only our consumer is certain to copy bytes. Spring, too, can serialise an object again and drop fields.
+			if (l.partial || l.scope == "" || r.target.compacted) && r.target.retains(l.from) {
 				originalsAt = append(originalsAt, l.from)
 			}
 		}
@@ -115,7 +119,7 @@ func (r *run) payloadOf(l *letter, copied, original *kgo.Record) *payload {
 	}
 	p.original = p.err == nil && original != nil && r.isOriginal(p, original)
 	switch {
-	case p.original && l.partial:
+	case p.original:
 		p.record = original
 		p.headers.Produced = cmp.Or(p.headers.Produced, headers.Produced(original))
 	case l.partial && (copied.Value == nil || bytes.Equal(copied.Value, copied.Key)):
@@ -141,6 +145,5 @@ func (r *run) isOriginal(p *payload, found *kgo.Record) bool {
 		other, _ := r.keyOf(found)
 		return bytes.Equal(key, other)
 	}
-	const clockSkew = time.Second
 	return p.headers.Lossy && found.Timestamp.Before(p.record.Timestamp.Add(clockSkew))
 }

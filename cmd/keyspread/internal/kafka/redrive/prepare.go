@@ -3,6 +3,7 @@ package redrive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -15,8 +16,8 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
-// selectLetters returns the records of the run in the order of their replay. It skips the IDs of resolved records,
-// so that an interrupted command can be repeated.
+// selectLetters returns the records of the run in the order of their replay. It skips the IDs of finished records,
+// so that an interrupted command can be repeated, unless that leaves none.
 func (r *run) selectLetters() ([]*letter, error) {
 	ready := deadletter.Record.Approved
 	if r.NotApplied != nil {
@@ -26,6 +27,9 @@ func (r *run) selectLetters() ([]*letter, error) {
 		return ready(record) || record.State == deadletter.Archived || record.State == deadletter.Replayed
 	})
 	letters = slices.DeleteFunc(letters, func(l *letter) bool { return !ready(r.state(l.id)) })
+	if len(letters) == 0 {
+		_, err = r.find(r.Filter, ready)
+	}
 	sortForReplay(letters)
 	return letters, err
 }
@@ -36,6 +40,9 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if err != nil {
 		return err
 	}
+	if r.Store.expires && r.TTL == dedup.Forever {
+		return errors.New("the Redis keys of the lookup expire; give their TTL, as in --ttl 7d")
+	}
 	r.note(r.Store.findings...)
 	if r.target, err = openTarget(ctx, r.client, consumer.topic); err != nil || r.target.Partitions() == 0 {
 		return err
@@ -44,9 +51,7 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 		r.note(finding.Finding{Code: UnverifiedStore})
 	}
 	var findings []finding.Finding
-	if r.result.Target, findings, err = r.target.describe(ctx, consumer); err != nil {
-		return err
-	}
+	r.result.Target, findings = r.target.describe(consumer)
 	if r.cluster != demoCluster { // The demo runs no consumer.
 		r.note(findings...)
 	}
@@ -58,10 +63,10 @@ func (r *run) prepare(ctx context.Context, letters []*letter) error {
 	if err := r.followKeys(ctx, letters); err != nil {
 		return err
 	}
-	if err := r.confirmSent(ctx, letters); err != nil {
+	if err := r.confirmSent(ctx); err != nil {
 		return err
 	}
-	return r.findDuplicates(ctx)
+	return r.findDuplicates(ctx, consumer)
 }
 
 // topicOf returns the original topic, or "" if it is unknown.
@@ -128,12 +133,12 @@ func (r *run) followKeys(ctx context.Context, letters []*letter) error {
 }
 
 // confirmSent finishes the records that an interrupted run has sent without journaling it.
-func (r *run) confirmSent(ctx context.Context, letters []*letter) error {
-	const clockSkew = 5 * time.Minute // The broker may set the timestamps.
+func (r *run) confirmSent(ctx context.Context) error {
+	const margin = 5 * time.Minute // The broker may set the timestamps.
 	since := dedup.MaxTime
 	found := map[string]bool{}
-	for _, l := range letters {
-		if r.queue.MaybeSent(l.id) {
+	for _, l := range r.letters {
+		if r.topicOf(l) == r.target.name && r.queue.MaybeSent(l.id) {
 			since = min(since, r.state(l.id).Since)
 			found[l.id] = false
 		}
@@ -141,11 +146,9 @@ func (r *run) confirmSent(ctx context.Context, letters []*letter) error {
 	if len(found) == 0 {
 		return nil
 	}
-	log := r.target.Log
-	log.Uncommitted = true // An open transaction of another producer must not hide the replay.
-	ranges, _, err := log.Ranges(ctx, time.Unix(0, int64(since)).Add(-clockSkew))
+	ranges, _, err := r.target.Ranges(ctx, time.Unix(0, int64(since)).Add(-margin))
 	if err == nil {
-		err = log.Read(ctx, ranges, func(record *kgo.Record) {
+		err = r.target.Read(ctx, ranges, func(record *kgo.Record) {
 			id := headers.ReplayOf(record)
 			if _, wanted := found[id]; wanted && r.maybeOurs(record, id) {
 				found[id] = true
@@ -155,7 +158,7 @@ func (r *run) confirmSent(ctx context.Context, letters []*letter) error {
 	if err != nil {
 		return fmt.Errorf("look for the record that an interrupted run was sending: %w", err)
 	}
-	for _, l := range letters {
+	for _, l := range r.letters {
 		if !found[l.id] {
 			continue
 		}
@@ -174,10 +177,13 @@ func (r *run) maybeOurs(replay *kgo.Record, id string) bool {
 }
 
 // findDuplicates remembers the dead letters whose fate matters to others of the same effect.
-func (r *run) findDuplicates(ctx context.Context) error {
+func (r *run) findDuplicates(ctx context.Context, consumer *writer) (err error) {
 	r.maybeApplied = map[digest]*letter{}
 	if r.Store.Lookup != "" || r.NotApplied != nil {
 		r.replayed = map[digest]*letter{}
+		if r.unconsumed, err = r.target.findUnconsumed(ctx, consumer); err != nil {
+			return err
+		}
 	}
 	var unread []*letter
 	for _, l := range r.letters {
@@ -199,18 +205,23 @@ func (r *run) findDuplicates(ctx context.Context) error {
 // indexFor returns the map in which a dead letter belongs, or nil.
 func (r *run) indexFor(l *letter) map[digest]*letter {
 	switch record := r.state(l.id); {
-	case record.Disposition == deadletter.Bounced:
-		return nil
+	case record.Disposition == deadletter.Bounced && r.NotApplied == nil:
+		return nil // It matters to a decision only, which may be older than this attempt.
 	case record.State == deadletter.Replayed:
 		return r.replayed
-	case record.Disposition == deadletter.Refused, l.class == deadletter.UnknownOutcome:
+	case record.Disposition == deadletter.Refused, l.inDoubt:
 		return r.maybeApplied
 	}
 	return nil
 }
 
+// remember keeps the dead letter of each effect that has changed last.
 func (r *run) remember(l *letter) {
-	if index := r.indexFor(l); index != nil {
+	index := r.indexFor(l)
+	if other := index[l.effect]; other != nil && r.state(other.id).Since > r.state(l.id).Since {
+		return
+	}
+	if index != nil {
 		index[l.effect] = l
 	}
 }

@@ -504,6 +504,36 @@ func TestDuplicateOfUnsafeOrRefusedRecordIsUnsafe(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "unsafe unsafe unsafe replayed")
 }
 
+func TestDecisionDoesNotOutliveItsReplay(t *testing.T) {
+	f := newFixture(t)
+	unknown := func(_ *kgo.Record, l *headers.Letter) { l.Class = deadletter.UnknownOutcome }
+	decision := &deadletter.Decision{By: "operator", Reason: "the bank has no charge"}
+	f.fail("a", unknown)
+	f.fail("a", unknown)
+	f.approveAll()
+	f.states(f.run())
+	f.options.NotApplied = decision
+	assert.Equal(t, f.states(f.run()), "replayed blocked")
+	f.deadLetter(f.replayed()[0], "a", unknown)
+	assert.Equal(t, f.states(f.run()), "blocked")
+
+	f.options.NotApplied = nil
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "unsafe")
+	f.options.NotApplied = decision
+	assert.Equal(t, f.states(f.run()), "replayed blocked")
+}
+
+func TestRejectedRecordIsNotCalledReplayed(t *testing.T) {
+	f := newFixture(t)
+	f.fail("a")
+	f.approveAll()
+	f.rejectNextProduce(kerr.MessageTooLarge)
+	assert.Equal(t, f.states(f.run()), "not-checked")
+	f.complete("a")
+	assert.Equal(t, f.states(f.run()), "already-done")
+}
+
 func TestRenamedGroup(t *testing.T) {
 	f := newFixture(t)
 	renamed := from("books", "ledger")

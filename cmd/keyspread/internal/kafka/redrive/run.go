@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 	"unique"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/keyspread/keyspread/bench/consumer/dedup"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // RunOptions configures [Topic.Run]. Store, Schema and Rate are required.
@@ -63,6 +63,9 @@ type run struct {
 	// These hold other dead letters by their effect.
 	maybeApplied map[digest]*letter // archived by an operator, or with an unknown outcome
 	replayed     map[digest]*letter // nil if the consumer is certain to skip a duplicate
+
+	unconsumed map[string]bool // IDs of dead letters whose replays wait in the topic
+	firstKey   dedup.Key       // of the first replay
 }
 
 // maxExamples limits the examples of a transform.
@@ -107,17 +110,30 @@ func (t *Topic) Run(ctx context.Context, o RunOptions) (*Result, error) {
 		if o.Progress != nil {
 			o.Progress(float64(len(r.result.Records)+1) / float64(len(letters)))
 		}
-		return r.report(p.letter, r.replay(ctx, p))
+		return r.report(p, r.replay(ctx, p))
 	})
 	if err != nil {
 		return nil, fmt.Errorf("stopped after %d of %d records; repeat the command to resume: %w",
 			len(r.result.Records), len(letters), err)
 	}
-	notDone := func(l *letter) bool { return t.state(l.id).Disposition != deadletter.AlreadyDone }
-	if len(letters) > 1 && !slices.ContainsFunc(letters, notDone) {
-		r.note(finding.Finding{Code: AllDone})
-	}
+	r.doubtStore(letters)
 	return r.result, nil
+}
+
+// doubtStore warns if the idempotency check gave only one answer, as it would with a wrong table or key.
+func (r *run) doubtStore(letters []*letter) {
+	done := 0
+	for _, l := range letters {
+		if r.state(l.id).Disposition == deadletter.AlreadyDone {
+			done++
+		}
+	}
+	switch {
+	case done > 1 && done == len(letters):
+		r.note(finding.Finding{Code: AllDone})
+	case done == 0 && r.firstKey != nil && r.Store.Lookup != "":
+		r.note(finding.Finding{Code: NoneDone, Name: partition.KeyName(partition.Raw.Text(r.firstKey))})
+	}
 }
 
 func (r *run) note(findings ...finding.Finding) {
@@ -131,8 +147,15 @@ type (
 )
 
 // report adds the outcome of a replay to the result. It returns an error that concerns more than this record.
-func (r *run) report(l *letter, err error) error {
-	outcome := r.outcome(l)
+func (r *run) report(p *payload, err error) error {
+	outcome := r.outcome(p.letter)
+	switch record := r.state(p.id); {
+	case record.InDoubt():
+		key, _ := r.dedupKey(p)
+		outcome.Key = partition.Raw.Text(key)
+	case record.State == deadletter.Replayed && r.firstKey == nil:
+		r.firstKey, _ = r.dedupKey(p)
+	}
 	if cause, ok := errors.AsType[notChecked](err); ok {
 		outcome.State = NotChecked
 		outcome.Reason = unique.Make(cause.Error()).Value()
@@ -161,6 +184,11 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 	if err != nil {
 		return notChecked{err}
 	}
+	if !p.from.known() { // Until it passes the schema check, the value may be an envelope with an ID of its own.
+		if _, err := r.checkSchema(ctx, p); err != nil {
+			return err
+		}
+	}
 	message.Veto = func() error { return r.veto(ctx, p) }
 	replayer, err := deadletter.NewReplayer(r.queue, r.store, deadletter.ReplayerOptions{
 		Actor: actor, Clock: r.Now, Retention: r.TTL,
@@ -171,9 +199,7 @@ func (r *run) replay(ctx context.Context, p *payload) error {
 	}
 	send := func(ctx context.Context, value []byte) error { return r.send(ctx, p, value) }
 	if r.NotApplied != nil {
-		decision := *r.NotApplied
-		decision.Unsent = true // See confirmSent.
-		_, err = replayer.ReplayUnsafe(ctx, p.id, decision, message, send)
+		_, err = replayer.ReplayUnsafe(ctx, p.id, *r.NotApplied, message, send)
 	} else {
 		_, err = replayer.Replay(ctx, p.id, message, send)
 	}
@@ -199,12 +225,15 @@ func (r *run) message(p *payload) (m deadletter.Message, err error) {
 	if r.Store.Lookup == "" {
 		m.Key = dedup.Scoped(p.scope, m.Key)
 	}
+	m.Unsent = true // See confirmSent.
 	m.Payload = p.record.Value
 	m.Origin = toTime(p.headers.Produced)
 	switch other := r.maybeApplied[p.effect]; {
 	case p.store != "" && p.store == r.Store.Lost:
 		m.MaybeApplied = "the consumer has lost its dedup store since"
-	case other != nil && other.class == deadletter.UnknownOutcome:
+	case p.inDoubt:
+		m.MaybeApplied = "a request of the consumer timed out"
+	case other != nil && other.inDoubt:
 		m.MaybeApplied = fmt.Sprintf("its duplicate %s has an unknown outcome", other.id)
 	case other != nil:
 		m.MaybeApplied = fmt.Sprintf("an operator archived its duplicate %s", other.id)
@@ -238,12 +267,11 @@ func (r *run) keyOf(record *kgo.Record) (dedup.Key, error) {
 
 // veto returns an error if the replay of a record that has passed both checks would do harm.
 func (r *run) veto(ctx context.Context, p *payload) error {
-	if other := r.replayed[p.effect]; other != nil {
-		// In an unknown format, only its later approval shows that a dead letter is a replay that failed again.
-		bounced := !p.from.known() && r.state(p.id).Since > r.state(other.id).Since
-		if !bounced {
-			return blocked{fmt.Errorf("its duplicate %s is replayed; repeat the command once that is processed", other.id)}
-		}
+	if other := r.replayed[p.effect]; other != nil && !r.isBounce(p.letter, r.state(other.id)) {
+		return blocked{fmt.Errorf("its duplicate %s is replayed; repeat the command once that is processed", other.id)}
+	}
+	if r.unconsumed[p.id] {
+		return blocked{errors.New("a run with another journal has replayed it; use that journal")}
 	}
 	if !r.target.compacted {
 		return nil
@@ -257,6 +285,16 @@ func (r *run) veto(ctx context.Context, p *payload) error {
 		return blocked{err}
 	}
 	return nil
+}
+
+// isBounce reports whether a dead letter stems from the replay of another one with the same effect.
+func (r *run) isBounce(l *letter, replayed deadletter.Record) bool {
+	record := r.state(l.id)
+	if l.from.known() || l.replayOf != "" {
+		return record.Replays > replayed.Replays
+	}
+	// An unknown format may drop our headers. The replay must then have been consumed, and the approval be later.
+	return !r.unconsumed[replayed.ID] && record.Since > replayed.Since
 }
 
 func (r *run) send(ctx context.Context, p *payload, value []byte) error {

@@ -23,6 +23,7 @@ type Store struct {
 	peek     func(context.Context, dedup.Key, dedup.Time) (dedup.Record, bool, error)
 	history  historyFunc
 	identity string // see [dedup.Identity]
+	expires  bool   // A key of the lookup has a TTL.
 	findings []finding.Finding
 	close    func()
 }
@@ -127,13 +128,12 @@ func (s *Store) openRedis(ctx context.Context) error {
 		return err
 	}
 	for _, r := range risks {
-		s.findings = append(s.findings, finding.Finding{Code: UnsafeStore, Subject: r.Setting + " " + r.Value, Other: r.Advice})
+		setting := r.Setting + " " + r.Value
+		s.findings = append(s.findings, finding.Finding{Code: UnsafeStore, Subject: setting, Other: r.Advice})
 	}
 	s.history = store.History
 	if s.Lookup != "" {
-		lookup, err := redisLookup(ctx, client, s.Lookup)
-		s.peek = lookup.peek
-		return err
+		return s.useRedisLookup(ctx, client)
 	}
 	s.peek = store.Peek
 	if s.identity, err = store.PeekIdentity(ctx); err != nil || s.identity != "" {

@@ -118,7 +118,8 @@ func TestRedisHistory(t *testing.T) {
 			}
 			f.fail("a", func(r *kgo.Record, _ *headers.Letter) { r.Timestamp = time.Now().Add(-time.Hour) })
 			f.approveAll()
-			f.options.Store, err = redrive.OpenStore(t.Context(), redrive.StoreOptions{URL: url, Name: "p", Timeout: time.Minute})
+			f.options.Store, err = redrive.OpenStore(t.Context(),
+				redrive.StoreOptions{URL: url, Name: "p", Timeout: time.Minute})
 			assert.NilError(t, err)
 			defer f.options.Store.Close()
 			assert.Equal(t, f.states(f.run()), row.want)

@@ -12,9 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/keyspread/keyspread/bench/consumer/deadletter/headers"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/detect"
@@ -34,12 +36,14 @@ type target struct {
 	name      string
 	ranges    []profile.Range // by partition, at the start of the run
 	compacted bool
+	groups    map[string]lag.Sample
 
 	producers *partition.Client // their partitioner, if it was needed and found
 
 	// These fields follow the keys of the dead letters in a compacted topic.
-	latest map[digest][]sighting // the last record of each key in each partition
-	read   []profile.Range       // the offsets that latest covers
+	latest  map[digest][]sighting // the last record of each key in each partition
+	read    []profile.Range       // the offsets that latest covers
+	pending map[digest]bool       // the keys of later records, which an open transaction hides
 }
 
 type sighting struct {
@@ -59,26 +63,25 @@ func openTarget(ctx context.Context, c *kafka.Client, name string) (*target, err
 		return nil, err
 	}
 	t.Log = scan.NewLog(c, m, name)
+	t.Uncommitted = true // An open transaction must not hide an original or a replay.
 	var known bool
 	if t.compacted, known = t.Compacted(ctx); !known {
 		return nil, fmt.Errorf("cannot read whether topic %q is compacted; add the DescribeConfigs ACL", name)
+	}
+	if t.groups, err = t.Groups(ctx); err != nil {
+		return nil, fmt.Errorf("list the consumer groups of topic %q: %w", name, err)
 	}
 	t.ranges, _, err = t.Ranges(ctx, time.Time{})
 	return t, err
 }
 
-// describe finds out who would receive the replays for the consumer of the dead letters.
-func (t *target) describe(ctx context.Context, of *writer) (_ *Target, findings []finding.Finding, _ error) {
-	active, err := t.Groups(ctx)
-	if err != nil {
-		return nil, nil, fmt.Errorf("list the consumer groups of topic %q: %w", t.name, err)
-	}
+// describe says who would receive the replays for the consumer of the dead letters.
+func (t *target) describe(of *writer) (_ *Target, findings []finding.Finding) {
 	d := &Target{Topic: t.name, Compacted: t.compacted, OtherGroups: []string{}}
-	ownNames := []string{of.group, of.scope, "connect-" + of.group}
 	var running bool
-	for _, name := range slices.Sorted(maps.Keys(active)) {
-		if slices.Contains(ownNames, name) {
-			running = running || active[name]
+	for _, name := range slices.Sorted(maps.Keys(t.groups)) {
+		if of.isGroup(name) {
+			running = running || len(t.groups[name].Members) > 0
 		} else {
 			d.OtherGroups = append(d.OtherGroups, name)
 		}
@@ -93,7 +96,30 @@ func (t *target) describe(ctx context.Context, of *writer) (_ *Target, findings 
 	if of.group != "" && !running {
 		findings = append(findings, finding.Finding{Code: IdleGroup, Subject: t.name, Other: of.group})
 	}
-	return d, findings, nil
+	return d, findings
+}
+
+func (w *writer) isGroup(name string) bool {
+	return name == w.group || name == w.scope || name == "connect-"+w.group
+}
+
+// findUnconsumed returns the IDs of the dead letters whose replays their consumer has not committed yet.
+func (t *target) findUnconsumed(ctx context.Context, of *writer) (map[string]bool, error) {
+	backlog := slices.Clone(t.ranges)
+	for p, r := range backlog {
+		var commits []int64
+		for name, group := range t.groups {
+			if of.group == "" || of.isGroup(name) {
+				commits = append(commits, group.Committed[p])
+			}
+		}
+		if commits != nil {
+			backlog[p].Start = max(r.Start, slices.Min(commits))
+		}
+	}
+	ids := map[string]bool{}
+	err := t.Read(ctx, backlog, func(r *kgo.Record) { ids[headers.ReplayOf(r)] = true })
+	return ids, err
 }
 
 func (t *target) retains(p position) bool {
@@ -111,9 +137,9 @@ func (t *target) whyMissing(p position, found *kgo.Record) string {
 	case p.offset < t.ranges[p.partition].Start:
 		return "it has expired or was deleted"
 	case p.offset >= t.ranges[p.partition].End:
-		return "the partition ends before it, or an open transaction hides it"
+		return "the partition ends before it"
 	}
-	return "compaction removed it, or its transaction was aborted"
+	return "compaction removed it"
 }
 
 // detectProducers finds the partitioner from the newest records, for dead letters that do not name their partition.
@@ -161,12 +187,11 @@ func (t *target) partitionOf(p *payload) (int32, error) {
 	return p.at.partition % int32(n), nil
 }
 
-// catchUp updates latest from the records that it has not seen. It includes transactions, because an open one can
-// still commit.
+// catchUp updates latest from the records that it has not seen. It also replaces pending.
 func (t *target) catchUp(ctx context.Context) error {
 	log := t.Log
-	log.Uncommitted = true
-	ranges, _, err := log.Ranges(ctx, time.Time{})
+	log.Uncommitted = false
+	ranges, hidden, err := log.Ranges(ctx, time.Time{})
 	if err != nil {
 		return err
 	}
@@ -174,16 +199,30 @@ func (t *target) catchUp(ctx context.Context) error {
 		ranges[p].Start = r.End
 	}
 	t.read = ranges
-	return log.Read(ctx, ranges, func(r *kgo.Record) {
+	t.pending = map[digest]bool{}
+	err = log.Read(ctx, ranges, func(r *kgo.Record) {
 		key := digestOf(r.Key)
 		if seen, followed := t.latest[key]; followed {
 			seen = slices.DeleteFunc(seen, func(s sighting) bool { return s.partition == r.Partition })
 			t.latest[key] = append(seen, sighting{position{r.Partition, r.Offset}, r.Timestamp.UnixMilli()})
 		}
 	})
+	if err != nil || hidden == 0 {
+		return err
+	}
+	tails, _, err := t.Ranges(ctx, time.Time{})
+	if err != nil {
+		return err
+	}
+	for p, r := range ranges {
+		tails[p].Start = r.End
+	}
+	return t.Read(ctx, tails, func(r *kgo.Record) { t.pending[digestOf(r.Key)] = true })
 }
 
 var (
+	errPending = errors.New("the topic is compacted and an open transaction hides a record with the key; " +
+		"repeat the command when it has ended")
 	errNoOriginal = errors.New("the topic is compacted and the original is not at a known offset, " +
 		"so a replay could bring back a deleted key; archive the record")
 	errSuperseded = errors.New("the topic is compacted and a later record has the key, " +
@@ -193,7 +232,11 @@ var (
 // checkLatest returns an error unless the original is the last record of its key. A key has records in several
 // partitions if partitions were added, and only their timestamps order those.
 func (t *target) checkLatest(p *payload) error {
-	seen := t.latest[digestOf(p.record.Key)]
+	key := digestOf(p.record.Key)
+	if t.pending[key] {
+		return errPending
+	}
+	seen := t.latest[key]
 	own := slices.IndexFunc(seen, func(s sighting) bool { return s.partition == p.from.partition })
 	if !p.original || own < 0 {
 		return errNoOriginal

@@ -39,6 +39,27 @@ func (f *fixture) producer(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
+// begin produces a record in a transaction, and leaves that open.
+func (f *fixture) begin(r *kgo.Record) *kgo.Client {
+	producer := f.producer(kgo.TransactionalID("open"))
+	assert.NilError(f, producer.BeginTransaction())
+	assert.NilError(f, producer.ProduceSync(f.Context(), r).FirstErr())
+	return producer
+}
+
+// The library has dropped a field, and an open transaction precedes the original.
+func TestOriginalIsPreferredToACopy(t *testing.T) {
+	f := newFixture(t)
+	producer := f.begin(&kgo.Record{Topic: source, Key: []byte("account")})
+	original := f.write("account", "a")
+	f.deadLetter(new(*original), "a", foreign, value(`{"id":"a"}`))
+	f.useLookup()
+	f.approveAll()
+	assert.Equal(t, f.states(f.run()), "replayed")
+	assert.NilError(t, producer.EndTransaction(t.Context(), kgo.TryCommit))
+	assert.DeepEqual(t, f.replayed()[2].Value, original.Value)
+}
+
 func TestCompactedSource(t *testing.T) {
 	tombstone := func(r *kgo.Record) *kgo.Record { return &kgo.Record{Topic: source, Key: r.Key} }
 	for name, row := range map[string]struct {
@@ -61,11 +82,7 @@ func TestCompactedSource(t *testing.T) {
 			assert.NilError(f, f.producer(kgo.RecordPartitioner(kgo.ManualPartitioner())).
 				ProduceSync(f.Context(), moved).FirstErr())
 		}, "blocked"},
-		"deleted in an open transaction": {func(f *fixture, r *kgo.Record) {
-			producer := f.producer(kgo.TransactionalID("open"))
-			assert.NilError(f, producer.BeginTransaction())
-			assert.NilError(f, producer.ProduceSync(f.Context(), tombstone(r)).FirstErr())
-		}, "blocked"},
+		"deleted in an open transaction": {func(f *fixture, r *kgo.Record) { f.begin(tombstone(r)) }, "blocked"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
@@ -150,7 +167,8 @@ func TestUnknownFormat(t *testing.T) {
 					&kgo.Record{Topic: dlt, Key: key, Value: fmt.Appendf(nil, `{"id":"%d","cents":1}`, i)},
 				).FirstErr())
 			}
-			f.produce(&kgo.Record{Topic: dlt, Value: []byte(`{"id":"envelope","error":"","payload":{}}`)})
+			f.produce(&kgo.Record{Topic: dlt, Value: []byte(`{"id":"ledger:envelope","error":"","payload":{}}`)})
+			f.complete("envelope")
 			f.useLookup()
 			f.approveAll()
 			f.states(f.run())

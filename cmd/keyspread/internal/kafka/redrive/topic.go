@@ -73,6 +73,7 @@ type writer struct {
 	ttl                        time.Duration
 	keyed                      bool // The headers have the dedup key.
 	partial                    bool // The dead letter may not be a full copy of the record.
+	inDoubt                    bool // An attempt has an unknown outcome.
 	untimed                    bool // Its timestamp is not the time of the failure.
 }
 
@@ -186,6 +187,7 @@ func newLetter(r *kgo.Record) *letter {
 	l.writer = &writer{
 		topic: h.Topic, group: h.Group, scope: h.Scope, store: h.Store, class: h.Class, ttl: h.DedupTTL,
 		keyed: len(h.DedupKey) > 0, partial: h.Lossy || h.Reference != "", untimed: h.Failed.IsZero(),
+		inDoubt: h.TimedOut || h.Class == deadletter.UnknownOutcome,
 	}
 	for _, header := range r.Headers {
 		l.size += len(header.Value)

@@ -148,7 +148,7 @@ func (r *run) transform(ctx context.Context, p *payload) (result deadletter.Sche
 	}, nil
 }
 
-var errKeyChanged = errors.New("the transform changes the dedup key; keep its fields, or name its new field with --key")
+var errKeyChanged = errors.New("the transform changes the dedup key; leave its field in place")
 
 // checkKeyKept returns an error unless the consumer would find the same dedup key with the new value.
 func (r *run) checkKeyKept(p *payload, value []byte, before, after any) error {
@@ -168,11 +168,11 @@ func (r *run) checkKeyKept(p *payload, value []byte, before, after any) error {
 	isPart := func(field string) bool { return field != "" && strings.Contains(string(key), field) }
 	switch {
 	case differs(before, after, isKey):
-		return errKeyChanged
+		return fmt.Errorf("%w, or name its new field with --key", errKeyChanged)
 	case differs(before, nil, isKey):
 		return nil
-	case len(newField) == 0:
-		return errors.New("no field of the value is the dedup key; name the field that it comes from with --key")
+	case !isPart(string(newField)):
+		return errors.New("the transform may change the dedup key; name a field that the key contains with --key")
 	case differs(before, after, isPart):
 		return errKeyChanged
 	}

@@ -67,6 +67,7 @@ func TestTransform(t *testing.T) {
 		},
 		"derived key":                {old, toCents, "pay/p-1", "", "not-checked", "--key"},
 		"derived key with its field": {old, toCents, "pay/p-1", "value:id", "transformed", `{"cents":1999,"id":"p-1"}`},
+		"hashed key":                 {old, toCents, "9f86d0", "value:id", "not-checked", "may change the dedup key"},
 		"changed part of a key":      {old, toCents, "p-1/19.99", "value:id", "not-checked", "changes the dedup key"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -97,7 +98,9 @@ func TestIncompatibleRecordIsReopenedByID(t *testing.T) {
 	assert.Equal(t, f.states(f.run()), "incompatible")
 	f.transform(toCents)
 	f.approveAll()
-	assert.Equal(t, f.states(f.run()), "")
+	f.options.IDs = []string{id(0)}
+	_, err := f.run()
+	assert.ErrorContains(t, err, "approve it by its ID")
 	assert.Equal(t, f.states(f.approve(redrive.Filter{IDs: []string{id(0)}})), "approved")
 	assert.Equal(t, f.states(f.run()), "transformed")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
@@ -94,14 +95,14 @@ func (l Log) Compacted(ctx context.Context) (compacted, known bool) {
 	return isCompacted(ctx, l.client, l.topic)
 }
 
-// Groups returns the consumer groups that have members or offsets for the topic, and whether each has members.
+// Groups returns the consumer groups that have members or offsets for the topic, by name.
 // The brokers leave out the groups that the user may not describe.
-func (l Log) Groups(ctx context.Context) (active map[string]bool, _ error) {
+func (l Log) Groups(ctx context.Context) (map[string]lag.Sample, error) {
 	g := &groups{client: l.client, topic: l.topic, partitions: l.Partitions(), clock: realClock{}}
 	samples, err := g.find(ctx, "")
-	active = map[string]bool{}
+	byName := map[string]lag.Sample{}
 	for i, s := range samples {
-		active[g.names[i]] = len(s.Members) > 0
+		byName[g.names[i]] = s
 	}
-	return active, err
+	return byName, err
 }
