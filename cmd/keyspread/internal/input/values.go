@@ -16,8 +16,17 @@ import (
 
 // parseUint parses a non-negative decimal integer and ignores surrounding spaces.
 func parseUint(text []byte) (int64, bool) {
-	n, err := strconv.ParseUint(string(bytes.Trim(text, " ")), 10, 63)
-	return int64(n), err == nil
+	if !isDigits(text) {
+		text = bytes.Trim(text, " ")
+		if !isDigits(text) {
+			return 0, false // An error from strconv would allocate, for every date in a time column.
+		}
+	}
+	if n, err := strconv.Atoi(string(text)); err == nil { // It is faster than ParseInt, but may have only 32 bits.
+		return int64(n), true
+	}
+	n, err := strconv.ParseInt(string(text), 10, 64)
+	return n, err == nil
 }
 
 // isInteger matches a decimal integer of any size or sign and ignores surrounding spaces.
