@@ -75,8 +75,14 @@ func TestProducersOverrideThePlan(t *testing.T) {
 	assert.Assert(t, !slices.Equal(place(two, 5), place(two, 0)))
 }
 
-// The buckets have a fixed size, which is largest from 8,193 partitions.
 func TestOverflowMemoryIsBounded(t *testing.T) {
+	allocated := overflowMemory(t)
+	assert.Assert(t, allocated < 5<<20, "2 million keys allocated %d bytes", allocated)
+}
+
+// overflowMemory returns the bytes that routing 2 million keys allocates. The buckets have a fixed size, which is
+// largest from 8,193 partitions.
+func overflowMemory(t testing.TB) uint64 {
 	const partitions = 10_000
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -87,12 +93,11 @@ func TestOverflowMemoryIsBounded(t *testing.T) {
 		topic.Partition(r, partitions)
 	}
 	runtime.ReadMemStats(&after)
-	allocated := after.TotalAlloc - before.TotalAlloc
-	assert.Assert(t, allocated < 5<<20, "2 million keys allocated %d bytes", allocated)
+	return after.TotalAlloc - before.TotalAlloc
 }
 
-// BenchmarkHotKeyPlans sends a third of the records with one key, and the others with 100,000 keys.
-func BenchmarkHotKeyPlans(b *testing.B) {
+// hotKeyRecords has one key in a third of the records, and 100,000 keys in the others.
+func hotKeyRecords() []kgo.Record {
 	all := make([]kgo.Record, 1<<17)
 	for i := range all {
 		all[i].Key = []byte("user-" + strconv.Itoa(i%100_000))
@@ -100,16 +105,45 @@ func BenchmarkHotKeyPlans(b *testing.B) {
 			all[i].Key = []byte("user-8831")
 		}
 	}
-	for _, row := range []struct{ name, field string }{
-		{"table", `"table":[{"key":"user-8831","partitions":[0,5,7]}]`},
-		{"overflow", `"overflow":{"keyRate":30000,"partitionRate":720000,"decaySeconds":1}`},
-	} {
-		b.Run(row.name, func(b *testing.B) {
-			topic := ordersOf(b, planWith(`"partitions":64,`+row.field), deploy.Options{})
+	return all
+}
+
+var hotKeyPlans = []struct{ name, fields string }{
+	{"table", `"partitions":64,"table":[{"key":"user-8831","partitions":[0,5,7]}]`},
+	{"overflow", `"partitions":64,"overflow":{"keyRate":30000,"partitionRate":720000,"decaySeconds":1}`},
+}
+
+func BenchmarkHotKeyPlans(b *testing.B) {
+	all := hotKeyRecords()
+	for _, plan := range hotKeyPlans {
+		b.Run(plan.name, func(b *testing.B) {
+			topic := ordersOf(b, planWith(plan.fields), deploy.Options{})
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				topic.Partition(&all[i%len(all)], 64)
 			}
 		})
 	}
+}
+
+// BenchmarkOverflow alternates between the two plans, and reports the ratio of their times.
+func BenchmarkOverflow(b *testing.B) {
+	all := hotKeyRecords()
+	route := func(topic kgo.TopicPartitioner) time.Duration {
+		start := time.Now()
+		for i := range all {
+			topic.Partition(&all[i], 64)
+		}
+		return time.Since(start)
+	}
+	table := ordersOf(b, planWith(hotKeyPlans[0].fields), deploy.Options{})
+	overflow := ordersOf(b, planWith(hotKeyPlans[1].fields), deploy.Options{})
+	var tableTime, overflowTime time.Duration
+	b.ReportAllocs()
+	for b.Loop() {
+		tableTime += route(table)
+		overflowTime += route(overflow)
+	}
+	b.ReportMetric(overflowTime.Seconds()/tableTime.Seconds(), "x-table")
+	b.ReportMetric(float64(overflowMemory(b))/1e6, "total-MB")
 }
