@@ -1,0 +1,58 @@
+package consumer
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/consumer/dedup"
+	"github.com/keyspread/keyspread/bench/consumer/dedup/hot"
+)
+
+// BenchmarkRecord takes new records from a fetch to the marked offset: through the scheduler, a claim in memory and an
+// empty handler. One operation is one record.
+func BenchmarkRecord(b *testing.B) {
+	for _, threads := range []int{0, 64} {
+		b.Run(fmt.Sprint("threads=", threads), func(b *testing.B) {
+			store, err := hot.New(hot.Options{Lifetimes: dedup.Lifetimes{Lease: time.Minute, TTL: time.Hour}})
+			assert.NilError(b, err)
+			var handled atomic.Int64
+			c, err := newConsumer(b.Context(), Config{
+				Group: "billing", Topics: []string{"orders"}, DeadLetterTopic: "orders.dlq", Concurrency: threads,
+				DedupKey: func(r *kgo.Record) (dedup.Key, error) { return r.Value[:8], nil },
+				Handler: AtLeastOnce(store, dedup.FailClosed, func(context.Context, Record) error {
+					handled.Add(1)
+					return nil
+				}),
+			}, nil)
+			assert.NilError(b, err)
+			c.client.Close()
+			source := new(fakeSource)
+			c.scheduler.source = source
+
+			fetch := make([]*kgo.Record, 500)
+			for i := range fetch {
+				fetch[i] = &kgo.Record{Key: fmt.Append(nil, "user-", i%100), Value: make([]byte, 200)}
+			}
+			b.ReportAllocs()
+			b.ResetTimer()
+			for offset := 0; offset < b.N; offset += len(fetch) {
+				fetch = fetch[:min(len(fetch), b.N-offset)]
+				for i, r := range fetch {
+					r.Offset = int64(offset + i)
+					binary.BigEndian.PutUint64(r.Value, uint64(r.Offset))
+				}
+				c.scheduler.add(fetch)
+				c.scheduler.running.Wait()
+			}
+			assert.Equal(b, handled.Load(), int64(b.N))
+			assert.Equal(b, source.marked, int64(b.N))
+		})
+	}
+}
