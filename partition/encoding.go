@@ -30,7 +30,7 @@ type KeySchema struct {
 }
 
 // A KeyCodec implements [KeyEncoding.AppendKey] and [KeyEncoding.Text] for one schema. Its type must be
-// comparable.
+// comparable, and safe for concurrent use.
 type KeyCodec interface {
 	AppendKey(dst []byte, text string) ([]byte, error)
 	Text(key []byte) string

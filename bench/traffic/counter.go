@@ -3,6 +3,7 @@ package traffic
 import (
 	"bytes"
 	"hash/maphash"
+	"sync"
 
 	"github.com/axiomhq/hyperloglog"
 
@@ -10,6 +11,8 @@ import (
 )
 
 // A Counter counts records by key. It is exact until [Counter.Shrink] omits keys.
+//
+// It is not safe for concurrent use. To count on several cores, see [Finder].
 type Counter struct {
 	table   *partition.KeyTable
 	null    int               // index of the null key, or -1
@@ -28,19 +31,16 @@ type Counter struct {
 	slots []slot
 	seed  maphash.Seed
 
-	prefetched int // keeps the compiler from removing the loads of Prefetch
-}
-
-type slot struct {
-	hash uint32
-	key  int32 // 1 + index in the table, or 0 if the slot is free
+	// Shrink moves keys, so it excludes finders and starts a new epoch, in which earlier hints are ignored.
+	shrinking sync.RWMutex
+	epoch     uint32 // from 1
 }
 
 // NewCounter returns an empty counter.
 func NewCounter() *Counter {
 	return &Counter{
 		table: new(partition.KeyTable), null: -1, tenants: map[string]int{},
-		slots: make([]slot, 1024), seed: maphash.MakeSeed(),
+		slots: make([]slot, 1024), seed: maphash.MakeSeed(), epoch: 1,
 	}
 }
 
@@ -55,7 +55,7 @@ func (c *Counter) Add(key []byte, records, bytes int64, tenant string) error {
 
 // Put is like Add, but returns the index of the key. Extra is the part of the load that may belong to other keys.
 func (c *Counter) Put(key []byte, records, bytes int64, tenant []byte, extra partition.Extra) (int, error) {
-	i, err := c.add(key, c.hash(key), records, bytes, tenant)
+	i, err := c.add(key, hashKey(c.seed, key), records, bytes, tenant)
 	if err == nil && extra != (partition.Extra{}) {
 		c.padExtra()
 		c.extra[i].Records += extra.Records
@@ -76,56 +76,10 @@ func (c *Counter) PutFrom(key []byte, from *partition.KeyTable, i int) (index in
 	return index, err
 }
 
-// PrefetchKeys is the largest number of keys that one call of [Counter.Prefetch] handles.
-const PrefetchKeys = 128
-
-// Prefetch makes it faster to add key(0) to key(n-1) next, and does not change any result. Adding a rare key waits for
-// several cache misses in turn. Prefetch loads the same memory for many keys at once, so that the misses overlap.
-func (c *Counter) Prefetch(n int, key func(i int) []byte) {
-	var hashBuffer [PrefetchKeys]uint32
-	var indexBuffer [PrefetchKeys]int
-	hashes, indexes := hashBuffer[:min(n, PrefetchKeys)], indexBuffer[:0]
-	t, mask, sum := c.table, len(c.slots)-1, 0
-	for i := range hashes {
-		hashes[i] = c.hash(key(i))
-	}
-	for _, hash := range hashes {
-		sum += int(c.slots[int(hash)&mask].key)
-	}
-	for _, hash := range hashes {
-		for at := int(hash); c.slots[at&mask].key != 0; at++ {
-			if s := c.slots[at&mask]; s.hash == hash {
-				indexes = append(indexes, int(s.key-1))
-				break
-			}
-		}
-	}
-	for _, i := range indexes {
-		sum += len(t.Key(i))
-	}
-	for _, i := range indexes {
-		sum += int(t.Records(i)+t.Bytes(i)) + len(t.Tenant(i))
-	}
-	for _, i := range indexes {
-		if k := t.Key(i); len(k) > 0 {
-			sum += int(k[0] + k[len(k)-1])
-		}
-	}
-	c.prefetched = sum
-}
-
-func (c *Counter) hash(key []byte) uint32 { return uint32(maphash.Bytes(c.seed, key)) }
-
 func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byte) (int, error) {
 	i, free := c.find(key, hash)
 	if i >= 0 {
-		err := c.table.Count(i, records, size)
-		if err == nil && c.table.Tenant(i) != string(tenant) {
-			if c.table.Attribute(i, int(c.TenantIndex(tenant)), records, size) {
-				c.size += entryBytes
-			}
-		}
-		return i, err
+		return i, c.count(i, records, size, tenant)
 	}
 	i, err := c.table.Add(key, records, size, int(c.TenantIndex(tenant)))
 	if err != nil {
@@ -135,12 +89,23 @@ func (c *Counter) add(key []byte, hash uint32, records, size int64, tenant []byt
 	if key == nil {
 		c.null = i
 	} else {
-		*free = slot{hash, int32(i + 1)}
+		free.store(newSlot(hash, i))
 	}
 	if c.Len() > len(c.slots)/4*3 {
 		c.rehash(2 * len(c.slots))
 	}
 	return i, nil
+}
+
+// count adds records to key i.
+func (c *Counter) count(i int, records, size int64, tenant []byte) error {
+	if err := c.table.Count(i, records, size); err != nil {
+		return err
+	}
+	if c.table.Tenant(i) != string(tenant) && c.table.Attribute(i, int(c.TenantIndex(tenant)), records, size) {
+		c.size += entryBytes
+	}
+	return nil
 }
 
 // find returns the index of a key, or -1 and the free slot for it. The null key has no slot.
@@ -150,7 +115,7 @@ func (c *Counter) find(key []byte, hash uint32) (int, *slot) {
 	}
 	for at := int(hash); ; at++ {
 		s := &c.slots[at&(len(c.slots)-1)]
-		if i := int(s.key) - 1; i < 0 || s.hash == hash && bytes.Equal(c.table.Key(i), key) {
+		if i := s.index(); i < 0 || s.hash() == hash && bytes.Equal(c.table.Key(i), key) {
 			return i, s
 		}
 	}
@@ -161,11 +126,11 @@ func (c *Counter) rehash(size int) {
 	c.slots = make([]slot, size)
 	mask := len(c.slots) - 1
 	for _, s := range old {
-		if s.key == 0 {
+		if s.index() < 0 {
 			continue
 		}
-		at := int(s.hash)
-		for c.slots[at&mask].key != 0 {
+		at := int(s.hash())
+		for c.slots[at&mask].index() >= 0 {
 			at++
 		}
 		c.slots[at&mask] = s
@@ -174,7 +139,7 @@ func (c *Counter) rehash(size int) {
 
 // Index returns the index of a key in the table, or -1 if it has not been added.
 func (c *Counter) Index(key []byte) int {
-	i, _ := c.find(key, c.hash(key))
+	i, _ := c.find(key, hashKey(c.seed, key))
 	return i
 }
 

@@ -38,6 +38,9 @@ func (c *Counter) Shrink(limit int64) []int32 {
 }
 
 func (c *Counter) halve() []int32 {
+	c.shrinking.Lock()
+	defer c.shrinking.Unlock()
+	c.epoch++
 	c.startSampling()
 	c.padExtra()
 	t, index, lost := c.table, c.draw(), int64(0)
@@ -71,8 +74,8 @@ func (c *Counter) halve() []int32 {
 		c.null = int(index[c.null])
 	}
 	for at, s := range c.slots {
-		if s.key != 0 {
-			c.slots[at].key = index[s.key-1] + 1
+		if s.index() >= 0 {
+			c.slots[at] = newSlot(s.hash(), int(index[s.index()]))
 		}
 	}
 	c.rehash(len(c.slots))

@@ -1,10 +1,10 @@
 package input
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -22,23 +22,20 @@ type collector struct {
 	header       bool   // a header has been read
 	mayHaveCount bool   // the input has ignored columns and no count column
 	unixTimes    bool   // an unambiguous time has been read; see checkTime
-	raw          bool   // the encoding is raw, which is slow to check for every row
 	percent      int64  // calls of Progress so far
 
-	format      Format
-	encoding    partition.KeyEncoding // applied to the keys while they are counted
-	rows        int64                 // excludes the header, blank lines and skipped lines
-	integerKeys bool                  // the keys have an integer type in Parquet or JSON
-	topic       []byte                // of the first row that names one
-	findings    []finding.Finding
+	format   Format
+	encoding partition.KeyEncoding // applied to the keys while they are counted
+	rows     int64                 // excludes the header, blank lines and skipped lines
+	findings []finding.Finding
 
 	counter  *traffic.Counter
-	timeline *traffic.Timeline  // nil with NoTimes
-	trace    traffic.Trace      // nil unless rows are kept
-	loads    loadTable          // for formats without keys
-	onSample func(Sample) error // if set, receives the rows instead of the counter
-	fatal    error              // an error that SkipBad cannot skip
-	encoded  []byte             // buffer for the current key
+	finder   atomic.Pointer[traffic.Finder] // knows the keys up to the last batch
+	timeline *traffic.Timeline              // nil with NoTimes
+	trace    traffic.Trace                  // nil unless rows are kept
+	loads    loadTable                      // for formats without keys
+	onSample func(Sample) error             // if set, receives the rows instead of the counter
+	fatal    error                          // an error that SkipBad cannot skip
 
 	totals   profile.Totals
 	counts   rowCounts
@@ -57,24 +54,9 @@ type collector struct {
 	firstBad *ReadError // first bad line after the SkipBad allowance ran out
 	badLines int        // number of bad lines after the SkipBad allowance ran out
 
-	blank       int // skipped blank lines that could be empty keys
-	noBytes     int // rows without a size
-	quotedNull  int // keys that are a quoted null marker
+	rowFacts
 	emptyKeys   int // rows whose key may be null or empty
 	noPartition int // rows that Samples skipped because they have no partition
-}
-
-// A row is one parsed input record.
-type row struct {
-	key     []byte // before key encoding
-	null    bool   // the key is null, and its text is ignored
-	records int64
-	bytes   int64
-	tenant  []byte
-
-	offset   int64     // 1 + the offset of the record, 0 if unknown
-	observed int       // 1 + the partition that the record was read from, 0 if unknown
-	at       timestamp // not set with NoTimes
 }
 
 func newCollector(name string, o Options) *collector {
@@ -82,7 +64,7 @@ func newCollector(name string, o Options) *collector {
 		Options: o, name: name, encoding: o.Stated.Topic().Encoding, counter: traffic.NewCounter(),
 		totals: profile.Totals{}, loads: loadTable{topics: map[loadKey]map[int]*load{}},
 	}
-	in.raw = in.encoding == partition.Raw
+	in.finder.Store(in.counter.Finder())
 	if o.Times >= Buckets {
 		in.timeline = new(traffic.Timeline)
 	}
@@ -95,7 +77,6 @@ func newCollector(name string, o Options) *collector {
 // keepKeys counts the keys as they are, whatever encoding is stated.
 func (in *collector) keepKeys() {
 	in.encoding = partition.Raw
-	in.raw = true
 }
 
 func (in *collector) note(line string) {
@@ -123,16 +104,6 @@ func (in *collector) warnOfRows(code finding.Code, n int, other string) {
 	}
 }
 
-// noteTopic adds a blocker if the rows name more than one topic.
-func (in *collector) noteTopic(name []byte) {
-	switch {
-	case len(in.topic) == 0:
-		in.topic = bytes.Clone(name)
-	case len(name) > 0 && !bytes.Equal(name, in.topic) && !finding.Has(in.findings, SeveralTopics):
-		in.warn(finding.Finding{Code: SeveralTopics, Severity: finding.Blocker})
-	}
-}
-
 // bySchema is the reason for a format that the file names itself, and that is therefore not in doubt.
 const bySchema = "because of its schema"
 
@@ -148,18 +119,14 @@ func (in *collector) isNull(text []byte) bool {
 	return in.HasNullMarker && string(text) == in.NullMarker
 }
 
-// add counts a row. The caller adds the position to the error.
-func (in *collector) add(r *row) *ReadError {
+// add counts a row with its encoded key. The hint may be zero. The caller adds the position to the error.
+func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 	if in.onSample != nil {
 		in.emitSample(r)
 		return nil
 	}
-	in.counts.current = r.records
-	key, readErr := in.keyBytes(r)
-	if readErr = cmp.Or(readErr, in.checkTime(r.at)); readErr != nil {
-		return readErr
-	}
-	if in.Times == Replay {
+	readErr := in.checkTime(r.at)
+	if readErr == nil && in.Times == Replay {
 		readErr = checkReplayed(r)
 	}
 	var at int64
@@ -170,7 +137,7 @@ func (in *collector) add(r *row) *ReadError {
 		return readErr
 	}
 	in.shrink()
-	i, err := in.counter.Put(key, r.records, r.bytes, r.tenant, partition.Extra{})
+	i, err := in.counter.PutFound(hint, key, r.records, r.bytes, r.tenant)
 	if err != nil {
 		return &ReadError{Problem: err.Error(), Err: err}
 	}
@@ -179,8 +146,8 @@ func (in *collector) add(r *row) *ReadError {
 	}
 	in.rows++
 	in.counts.add(r, in.rows)
-	in.offsets.add(r)
 	if r.observed > 0 {
+		in.offsets.add(r)
 		in.notePartition(i, r)
 	}
 	if in.timeline != nil && r.at.known {
@@ -239,14 +206,6 @@ func (in *collector) flushTotals() {
 	}
 }
 
-// prefetch must be called before row i of n is added. It tells the counter the keys of the following rows. A wrong key
-// only costs time.
-func (in *collector) prefetch(i, n int, key func(row int) []byte) {
-	if i%traffic.PrefetchKeys == 0 && in.raw {
-		in.counter.Prefetch(n-i, func(j int) []byte { return key(i + j) })
-	}
-}
-
 // shrink samples the keys if they exceed the memory limit. A replay needs all of them, and fails instead.
 func (in *collector) shrink() {
 	if in.Memory == nil || in.Times == Replay {
@@ -258,27 +217,6 @@ func (in *collector) shrink() {
 		in.timeline = in.timeline.Renumber(func(i int) int { return int(index[i]) })
 		in.dropTrace()
 	}
-}
-
-// keyBytes returns the encoded key of a row, or nil for the null key.
-func (in *collector) keyBytes(r *row) ([]byte, *ReadError) {
-	switch {
-	case r.null:
-		return nil, nil
-	case !in.raw:
-		encoded, err := in.encoding.AppendKey(in.encoded[:0], string(r.key))
-		if err != nil {
-			return nil, &ReadError{
-				Field: keyColumn, Problem: err.Error(), Err: err,
-				Fix: fmt.Sprintf("--key-encoding is %s: choose the encoding that matches the keys", in.encoding),
-			}
-		}
-		in.encoded = encoded
-		return encoded, nil
-	case r.key == nil:
-		return []byte{}, nil // the empty key, not the null key
-	}
-	return r.key, nil
 }
 
 // emitSample passes a row to the callback of [Samples].
@@ -326,13 +264,13 @@ func (in *collector) run(src *source, f format) error {
 // tolerate records a bad line, if err is not nil, and returns an error if reading must
 // stop. Reading continues after a bad line so that run can count them all.
 func (in *collector) tolerate(err *ReadError) error {
-	if err != nil {
-		in.counts.addBad(err)
-	}
-	in.counts.current = 0
 	if err == nil {
 		return in.fatal
 	}
+	if err.fatal {
+		return err
+	}
+	in.counts.addBad(err)
 	if in.skipped >= in.SkipBad {
 		in.firstBad = cmp.Or(in.firstBad, err)
 		in.badLines++
@@ -396,6 +334,9 @@ func (in *collector) observed(loads []traffic.Load) *traffic.Observed {
 
 // addWarnings reports the irregular rows that were counted while reading.
 func (in *collector) addWarnings() {
+	if in.severalTopics {
+		in.warn(finding.Finding{Code: SeveralTopics, Severity: finding.Blocker})
+	}
 	if in.skipped > 0 {
 		f := finding.Finding{Code: SkippedLines, Count: int64(in.skipped)}
 		if in.counts.skippedHeavy() {
@@ -437,32 +378,4 @@ func (in *collector) emptyError(problem string) error {
 		err.Fix = "it has a header and no rows"
 	}
 	return err
-}
-
-// setField parses the text of a column into the row. The caller adds the position to the error.
-func (in *collector) setField(r *row, column role, text []byte, null bool) (readErr *ReadError) {
-	switch {
-	case column == keyRole:
-		r.key, r.null = text, null
-	case column == countRole:
-		r.records, readErr = parseCount(text, countColumn, "records")
-		in.counts.present = true
-		in.counts.current = r.records
-	case column == bytesRole && (null || len(text) == 0):
-		in.noBytes++
-	case null:
-	case column == bytesRole:
-		r.bytes, readErr = parseCount(text, bytesColumn, "bytes")
-	case column == tenantRole:
-		r.tenant = text
-	case column == partitionRole && len(bytes.TrimSpace(text)) > 0:
-		r.observed, readErr = parsePartition(text)
-		r.observed++
-	case column == timeRole:
-		var err error
-		if r.at, err = parseTime(text); err != nil {
-			return timeError(text, err)
-		}
-	}
-	return readErr
 }

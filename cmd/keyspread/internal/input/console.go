@@ -170,9 +170,13 @@ func binaryKey(key []byte) *ReadError {
 
 // readMillis sets the time of a row from a part of the line that holds a Kafka timestamp.
 func (in *collector) readMillis(r *row, line, text []byte) *ReadError {
-	if in.timeline == nil || text == nil || string(text) == "-1" {
+	if in.Times == NoTimes || text == nil || string(text) == "-1" {
 		return nil
 	}
+	return r.setMillis(line, text)
+}
+
+func (r *row) setMillis(line, text []byte) *ReadError {
 	err := errTime
 	if n, ok := parseUint(text); ok {
 		r.at, err = fromUnix(n, 1e3)
@@ -401,8 +405,8 @@ func readDumpLog(src *source, in *collector) error {
 				return false, nil
 			}
 			if topic = cmp.Or(topic, string(m[1])); topic != string(m[1]) {
-				in.fatal = &ReadError{
-					Name: in.name, Problem: fmt.Sprintf("segments of topics %s and %s", topic, m[1]), Fix: "dump one topic",
+				return false, &ReadError{
+					Problem: fmt.Sprintf("segments of topics %s and %s", topic, m[1]), Fix: "dump one topic", fatal: true,
 				}
 			}
 			return false, segment.setPartition(m[2], m[2])

@@ -16,7 +16,7 @@ const TotalRow finding.Code = "total-row"
 // counts, one row can be the hot key.
 type rowCounts struct {
 	present bool  // the input has counts
-	current int64 // count of the row that is being read, or 0 if it is not known yet
+	rows    int64 // good rows that have a count
 	records int64 // in all good rows
 
 	largest    int64  // count of the largest row
@@ -32,6 +32,9 @@ type rowCounts struct {
 // add notes a good row, which is the nth.
 func (c *rowCounts) add(r *row, n int64) {
 	c.records += r.records
+	if r.counted {
+		c.rows++
+	}
 	if r.records <= c.largest {
 		c.confirmed = c.confirmed || n == c.largestRow+1 && r.records == 1 && bytes.Equal(r.key, c.largestKey)
 		return
@@ -51,10 +54,10 @@ func (c *rowCounts) addBad(err *ReadError) {
 	case err.Field == countColumn || err.extraFields:
 		c.uncounted = true
 		c.unreadable = c.unreadable || strings.ContainsAny(err.Text, "0123456789")
-	case c.current == 0:
+	case err.records == 0:
 		c.uncounted = true
 	default:
-		c.bad = max(c.bad, c.bad+c.current) // The sum can overflow.
+		c.bad = max(c.bad, c.bad+err.records) // The sum can overflow.
 	}
 }
 

@@ -106,16 +106,15 @@ func isKeyListRow(row []string) bool {
 	return len(row) > 1 && len(row) <= headerlessWidth && isCount(row[1])
 }
 
-// A tableReader converts CSV or TSV records to rows.
+// A tableReader converts CSV or TSV records to rows. It does not change after the header.
 type tableReader struct {
-	*csvRecord // the current record
-	in         *collector
-	sample     table
-	columns    columnIndex
-	keyParts   []int // columns of a composite key
-	offset     int   // 1 + the column of the offsets, or 0
-	topic      int   // likewise for the topics
-	width      int   // fields per record; 0 before the first record
+	in       *collector
+	sample   table
+	columns  columnIndex
+	keyParts []int // columns of a composite key
+	offset   int   // 1 + the column of the offsets, or 0
+	topic    int   // likewise for the topics
+	width    int   // fields per record
 }
 
 func readDelimited(src *source, in *collector) error {
@@ -142,61 +141,98 @@ func readDelimited(src *source, in *collector) error {
 	}
 	src.skipExcelSeparator()
 	d := &tableReader{in: in, sample: t}
-	parse := func(b *csvBatch, text []byte, err error) { b.parse(text, t.separator, err == io.EOF) }
-	return readChunks(src, "\n", parse, func(b *csvBatch) error { return d.addBatch(src, b) })
+	if err := d.readHeader(src); err != nil {
+		return err
+	}
+	return readChunks(src, in.batches(), "\n", d.fill, func(b *tableBatch) error { return d.addBatch(src, b) })
 }
 
-func (d *tableReader) addBatch(src *source, b *csvBatch) error {
-	key := func(i int) []byte {
-		r := &b.records[i]
-		text, _ := r.field(min(d.columns[keyRole], len(r.fields)-1))
-		return text
-	}
-	for i := range b.records {
-		d.in.prefetch(i, len(b.records), key)
-		b.records[i].line += src.line
-		if err := d.add(&b.records[i]); err != nil {
+// readHeader finds the columns from the first record that is not blank, and consumes it if it is a header. If there is
+// no valid record, it leaves the error to the caller, which then reads the same text.
+func (d *tableReader) readHeader(src *source) error {
+	var b csvBatch
+	for size := src.chunkSize; ; {
+		s := src.sample(size)
+		b.parse(s.text, d.sample.separator, s.whole && src.err == io.EOF)
+		for _, first := range b.records {
+			if len(first.raw) == 0 {
+				continue
+			}
+			first.line += src.line
+			err := d.start(&first)
+			if d.in.header {
+				end := offset(s.text, first.raw) + len(first.raw)
+				_, rest, _ := bytes.Cut(s.text[end:], newlineByte)
+				src.consume(len(s.text) - len(rest))
+			} else {
+				src.consume(offset(s.text, first.raw))
+			}
 			return err
 		}
+		if s.whole || b.err != nil {
+			return nil
+		}
+		src.consume(b.length)
+		if b.length == 0 {
+			size *= 2
+		}
 	}
-	if b.err != nil {
-		b.err.Name, b.err.Line = src.name, src.line+b.err.Line
-		return b.err
+}
+
+// A tableBatch has one record for each row.
+type tableBatch struct {
+	batch
+	parsed csvBatch
+}
+
+func (d *tableReader) fill(b *tableBatch, text []byte, err error) {
+	b.reset()
+	b.parsed.parse(text, d.sample.separator, err == io.EOF)
+	// In a single column, databases write the null key as a blank line and the empty key as "".
+	if all := b.parsed.records; d.width != 1 || !d.in.isNull(nil) {
+		b.parsed.records = slices.DeleteFunc(all, func(r csvRecord) bool { return len(r.raw) == 0 })
+		if d.width == 1 {
+			b.blank = len(all) - len(b.parsed.records)
+		}
 	}
-	src.pos, src.line = b.length, src.line+b.lines
+	for i := range b.parsed.records {
+		r := b.newRow()
+		r.err = d.setRow(&b.batch, r, &b.parsed.records[i])
+	}
+	d.in.findKeys(&b.batch)
+}
+
+func (d *tableReader) addBatch(src *source, b *tableBatch) error {
+	err := d.in.addBatch(&b.batch, func(row int, err *ReadError) {
+		d.locate(&b.parsed.records[row], err)
+		err.Line += src.line
+	})
+	if err != nil {
+		return err
+	}
+	if readErr := b.parsed.err; readErr != nil {
+		readErr.Name = src.name
+		readErr.Line += src.line
+		return readErr
+	}
+	src.pos = b.parsed.length
+	src.line += b.parsed.lines
 	return nil
 }
 
-func (d *tableReader) add(record *csvRecord) error {
-	d.csvRecord = record
-	// In a single column, databases write the null key as a blank line and the empty key as "".
-	if len(d.raw) == 0 && (d.width != 1 || !d.in.isNull(nil)) {
-		if d.width == 1 {
-			d.in.blank++
-		}
-		return nil
-	}
-	if d.width == 0 {
-		d.width = len(d.fields)
-		if err := d.start(d.sample); err != nil || d.in.header {
-			return err
-		}
-	}
-	return d.in.tolerate(d.row())
-}
-
 // start finds the columns from the first record and reports them to the user.
-func (d *tableReader) start(t table) error {
+func (d *tableReader) start(first *csvRecord) error {
 	in := d.in
-	readErr := d.findColumns(t)
+	d.width = len(first.fields)
+	readErr := d.findColumns(first.texts())
 	if readErr != nil {
-		readErr.Name, readErr.Line = d.in.name, d.line
+		readErr.Name, readErr.Line = d.in.name, first.line
 		return readErr
 	}
 	with, header := "without", []string(nil)
 	if in.header {
 		with = "with"
-		header = d.texts()
+		header = first.texts()
 	}
 	in.layout = fmt.Sprintf("%s %s a header: %s", in.format, with, in.describe(d.columns, header))
 	in.reportFormat()
@@ -207,9 +243,8 @@ func (d *tableReader) start(t table) error {
 }
 
 // findColumns sets the columns from the header, from the user's positions or by default.
-func (d *tableReader) findColumns(t table) (readErr *ReadError) {
-	in := d.in
-	header := d.texts()
+func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
+	in, t := d.in, d.sample
 	if in.onSample != nil && !in.Columns.isSet() && len(header) == 2 && isInteger([]byte(header[1])) {
 		in.Columns = Columns{Key: "1", Partition: "2"}
 	}
@@ -230,9 +265,9 @@ func (d *tableReader) findColumns(t table) (readErr *ReadError) {
 	if in.Columns.named(topicMember) == unused {
 		d.topic = 1 + slices.Index(header, topicMember)
 	}
-	if len(d.fields) > maxFields {
+	if d.width > maxFields {
 		return &ReadError{
-			Field: "header", Problem: fmt.Sprintf("%d columns, but at most %d are read", len(d.fields), maxFields),
+			Field: "header", Problem: fmt.Sprintf("%d columns, but at most %d are read", d.width, maxFields),
 		}
 	}
 	if d.columns, readErr = in.Columns.index(header, in.timeline != nil); readErr != nil {
@@ -272,85 +307,80 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 	}
 }
 
-func (d *tableReader) row() *ReadError {
-	if len(d.fields) != d.width {
-		return d.widthError()
+func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
+	if len(record.fields) != d.width {
+		return d.widthError(record)
 	}
-	r := row{records: 1}
 	for _, role := range roleOrder {
-		i := d.columns[role]
-		if i < 0 {
-			continue
-		}
-		text, null := d.value(i, role)
-		if readErr := d.in.setField(&r, role, text, null); readErr != nil {
-			return d.fieldError(i, readErr)
+		if i := d.columns[role]; i >= 0 {
+			if readErr := d.setField(b, r, role, record, i); readErr != nil {
+				return readErr
+			}
 		}
 	}
 	if d.topic > 0 {
-		text, _ := d.field(d.topic - 1)
-		d.in.noteTopic(text)
+		text, _ := record.field(d.topic - 1)
+		b.noteTopic(text)
 	}
 	if d.offset > 0 {
-		text, _ := d.field(d.offset - 1)
+		text, _ := record.field(d.offset - 1)
 		r.setOffset(text)
 	}
 	if d.keyParts != nil {
 		var key compositeKey
-		key.add(&r)
+		key.add(r)
 		for _, i := range d.keyParts[1:] {
-			r.key, r.null = d.value(i, keyRole)
-			key.add(&r)
+			_ = d.setField(b, r, keyRole, record, i) // Any text is a key.
+			key.add(r)
 		}
-		key.set(&r)
-	}
-	if readErr := d.in.add(&r); readErr != nil {
-		role := slices.Index(roleNames[:], cmp.Or(readErr.Field, countColumn))
-		return d.fieldError(max(d.columns[role], 0), readErr)
+		key.set(r)
 	}
 	return nil
 }
 
-// value returns the text of a field, and whether it stands for null.
-func (d *tableReader) value(column int, r role) (text []byte, null bool) {
-	text, quoted := d.field(column)
-	null = string(text) == nullText || d.in.isNull(text)
-	if null && quoted && r == keyRole {
-		d.in.quotedNull++
+func (d *tableReader) setField(b *batch, r *row, role role, record *csvRecord, column int) *ReadError {
+	text, quoted := record.field(column)
+	null := string(text) == nullText || d.in.isNull(text)
+	if null && quoted && role == keyRole {
+		b.quotedNull++
 	}
-	return text, null && !quoted
+	return b.setField(r, role, text, null && !quoted)
 }
 
-// fieldError adds the position and text of a field to err.
-func (d *tableReader) fieldError(column int, err *ReadError) *ReadError {
-	text, _ := d.field(column)
-	line, offset := position(d.raw, int(d.fields[column].start))
-	err.Name = d.in.name
-	err.Line = d.line + line
-	err.Column = offset
+// locate adds the position within the chunk to an error, and the text of the field that it names.
+func (d *tableReader) locate(record *csvRecord, err *ReadError) {
+	err.Line = record.line
+	if len(record.fields) != d.width {
+		return
+	}
+	role := slices.Index(roleNames[:], cmp.Or(err.Field, countColumn))
+	field := max(d.columns[role], 0)
+	text, _ := record.field(field)
+	line, column := position(record.raw, int(record.fields[field].start))
+	err.Line += line
+	err.Column = column
 	err.Text = quote(text)
-	return err
 }
 
-func (d *tableReader) widthError() *ReadError {
+func (d *tableReader) widthError(record *csvRecord) *ReadError {
 	first := "the first row has"
 	if d.in.header {
 		first = "the header has"
 	}
 	var fix []string
-	if len(d.fields) > d.width {
+	if len(record.fields) > d.width {
 		fix = append(fix, "put a field that contains a "+separatorName(d.sample.separator)+" in double quotes")
 	}
 	if d.in.guessed && !d.in.header {
 		fix = append(fix, "read whole lines as keys with --input-format keys")
 	}
-	record, _, _ := bytes.Cut(d.raw, newlineByte)
+	line, _, _ := bytes.Cut(record.raw, newlineByte)
 	return &ReadError{
-		Name: d.in.name, Line: d.line, Text: quote(dropCR(record)),
-		Problem: fmt.Sprintf("%s, but %s %d", units.Plural(len(d.fields), "field"), first, d.width),
+		Text:    quote(dropCR(line)),
+		Problem: fmt.Sprintf("%s, but %s %d", units.Plural(len(record.fields), "field"), first, d.width),
 		Fix:     strings.Join(fix, ", or "),
 
-		extraFields: len(d.fields) > d.width,
+		extraFields: len(record.fields) > d.width,
 	}
 }
 

@@ -13,6 +13,7 @@
 // wrong guess would hide hot keys. Libraries parse CSV, JSON, Parquet and Prometheus text. The sizes that a Parquet
 // file declares are checked first, because its library allocates them without a limit.
 //
-// CSV and JSON are parsed on several cores, and Parquet is decoded on a second core. The rows are counted in input
-// order, so results and errors do not depend on the number of cores.
+// A file is read in batches. All cores parse them, encode their keys and look these up in the one table of counts. One
+// goroutine then adds the batches in input order, which is cheap. Results and errors therefore do not depend on the
+// number of cores. That goroutine also splits the line formats, because a line can depend on earlier ones.
 package input

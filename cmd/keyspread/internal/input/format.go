@@ -33,7 +33,7 @@ const (
 	DumpLog         Format = "dump-log"         // kafka-dump-log --print-data-log
 )
 
-// Formats that contain partition loads but no keys. See [ReadEither].
+// Formats that contain partition loads but no keys. See [Load].
 const (
 	GetOffsets     Format = "get-offsets"     // kafka-get-offsets: topic:partition:offset
 	ConsumerGroups Format = "consumer-groups" // kafka-consumer-groups --describe

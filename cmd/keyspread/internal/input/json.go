@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -27,7 +28,7 @@ var ndjsonFormat = format{
 		has, key := s.firstObject(), cmp.Or(s.names.Key, keyColumn)
 		return "because the first line is a JSON object with a key", has(key) || slices.ContainsFunc(strings.Split(key, "+"), has)
 	},
-	read: func(src *source, in *collector) error { return readJSON(src, in, in.Columns) },
+	read: func(src *source, in *collector) error { return readJSON(src, in, nil) },
 }
 
 // kcatJSONFormat is the output of kcat -J.
@@ -41,7 +42,7 @@ var kcatJSONFormat = format{
 			every(positionMembers, has) && slices.ContainsFunc([]string{"ts", "tstype", "broker", "payload"}, has)
 	},
 	read: func(src *source, in *collector) error {
-		return readJSON(src, in, Columns{Time: "ts", Bytes: noColumn, Count: noColumn, Tenant: noColumn})
+		return readJSON(src, in, &Columns{Time: "ts", Bytes: noColumn, Count: noColumn, Tenant: noColumn})
 	},
 }
 
@@ -55,7 +56,7 @@ var rpkJSONFormat = format{
 		return "because the first object has the members that rpk prints", every(positionMembers, has) && has("timestamp")
 	},
 	read: func(src *source, in *collector) error {
-		return readJSON(src, in, Columns{Time: "timestamp", Bytes: "value_size", Count: noColumn, Tenant: noColumn})
+		return readJSON(src, in, &Columns{Time: "timestamp", Bytes: "value_size", Count: noColumn, Tenant: noColumn})
 	},
 }
 
@@ -74,24 +75,67 @@ func (s sample) firstObject() (has func(name string) bool) {
 	}
 }
 
+// A jsonReader adds the batches of a JSON input in order, and reads what they have left out.
 type jsonReader struct {
-	scanner  jsonScanner
-	src      *source
-	in       *collector
-	columns  Columns
-	roles    []memberRole // cached role of each member position, because most objects have the same members
-	column   int          // bytes of the current line that have been consumed
-	keyParts []int        // positions of the parts of a composite key; valid until roles changes
-	key      int          // position of the key among the members of the previous object
+	src    *source
+	in     *collector
+	single jsonBatch // for one object at a time
+	column int       // bytes of the current line that have been consumed
+
+	// The first object decides the columns. Batches that are filled before then stay empty.
+	columns    atomic.Pointer[Columns]
+	firstNames []string // members of the first object
+	seen       roleSet
 
 	skipping, lineStart bool // see skipBadObject
+	formatReported      bool
+}
 
-	formatReported bool
-	firstNames     []string // members of the first object
-	unseen         []role   // selected roles that no object has had yet
+// A roleSet has one bit for each role that some member has had.
+type roleSet uint
 
-	keyless, counted  int64 // numbers of objects that lack a key and that have a count
-	integers, strings bool
+// readJSON reads objects with the given columns, or with the user's if they are nil.
+func readJSON(src *source, in *collector, columns *Columns) error {
+	j := &jsonReader{src: src, in: in}
+	j.columns.Store(columns)
+	if err := readChunks(src, in.batches(), "\n{", j.fill, j.addChunk); err != nil {
+		return err
+	}
+	// Some tools omit null members, so a selected member counts as missing only if no object had it.
+	for _, r := range in.Columns.roles() {
+		if j.seen&(1<<r) == 0 && j.firstNames != nil {
+			return src.sampleError(in.Columns.missingColumnError(r, j.firstNames))
+		}
+	}
+	if in.counts.rows > 0 {
+		in.warnOfRows(MissingValues, int(in.rows-in.counts.rows), "count")
+	}
+	in.warnOfRows(MissingValues, in.noKey, "key")
+	return nil
+}
+
+// A jsonBatch holds the objects at the start of a chunk, up to the first that is incomplete or not strictly valid.
+type jsonBatch struct {
+	batch
+	jsonScanner
+	places [][]byte // by row, the part of the chunk that an error points to
+	length int      // bytes up to the end of the last object
+	seen   roleSet
+
+	format  Format
+	times   bool
+	columns *Columns
+	roles   []memberRole // cached role of each member position, because most objects have the same members
+	layout  jsonLayout   // of the last object
+}
+
+// A jsonLayout holds the positions of the members that are read, or -1.
+type jsonLayout struct {
+	index         columnIndex
+	topic, offset int
+	keyParts      []int // nil unless the key is composite
+	duplicate     int   // a member that repeats a role
+	nullTime      bool  // a time was passed over, so the layout does not follow from the names alone
 }
 
 type memberRole struct {
@@ -100,72 +144,66 @@ type memberRole struct {
 	rank int // see Columns.role
 }
 
-func readJSON(src *source, in *collector, columns Columns) error {
-	j := &jsonReader{src: src, in: in, columns: columns, unseen: in.Columns.roles()}
-	if err := readChunks(src, "\n{", (*jsonBatch).parse, j.addBatch); err != nil {
-		return err
-	}
-	// Some tools omit null members, so a selected member counts as missing only if no object had it.
-	if len(j.unseen) > 0 && j.firstNames != nil {
-		return src.sampleError(in.Columns.missingColumnError(j.unseen[0], j.firstNames))
-	}
-	in.integerKeys = j.integers && !j.strings
-	if j.counted > 0 {
-		in.warnOfRows(MissingValues, int(in.rows-j.counted), "count")
-	}
-	in.warnOfRows(MissingValues, int(j.keyless), "key")
-	return nil
-}
-
-// A jsonBatch holds the objects at the start of a chunk, up to the first that is incomplete or not strictly valid.
-type jsonBatch struct {
-	jsonScanner
-	objects []jsonObject
-	length  int // bytes up to the end of the last object
-}
-
-type jsonObject struct {
-	text    []byte
-	members []jsonMember
-}
-
-func (b *jsonBatch) parse(text []byte, _ error) {
-	b.objects = b.objects[:0]
-	b.members = b.members[:0]
+// reset empties a batch.
+func (j *jsonReader) reset(b *jsonBatch) {
+	b.reset()
+	b.places = b.places[:0]
 	b.length = 0
+	b.seen = 0
+	b.format = j.in.format
+	b.times = j.in.Times != NoTimes
+	b.columns = j.columns.Load()
+}
+
+func (j *jsonReader) fill(b *jsonBatch, text []byte, _ error) {
+	j.reset(b)
+	b.members = b.members[:0]
 	b.decoder.Reset(bytes.NewBuffer(text), lenientJSON...)
-	for b.decoder.PeekKind() == '{' {
-		start, first := b.length+bytes.IndexByte(text[b.length:], '{'), len(b.members)
-		err := b.readValue(text)
+	for b.columns != nil && b.decoder.PeekKind() == '{' {
+		start := b.length + bytes.IndexByte(text[b.length:], '{')
+		err := b.readObject(text)
 		end := int(b.decoder.InputOffset())
 		if err != nil || end-start > maxLine {
-			return
+			break
 		}
-		b.objects = append(b.objects, jsonObject{text[start:end], b.members[first:]})
+		b.addObject(text[start:end])
 		b.length = end
 	}
+	j.in.findKeys(&b.batch)
 }
 
-// addBatch adds the objects of a batch, and then reads the rest of its chunk one object at a time.
 func (j *jsonReader) addBatch(b *jsonBatch) error {
-	key := func(i int) []byte {
-		if members := b.objects[i].members; j.key < len(members) {
-			value := members[j.key].value
-			if value[0] == '"' {
-				return value[1 : len(value)-1]
-			}
-			return value
+	j.reportFormat()
+	j.seen |= b.seen
+	defer j.consume(b.length)
+	return j.in.addBatch(&b.batch, func(row int, err *ReadError) { j.errorAt(b.places[row], err) })
+}
+
+// addSingle adds the object that j.single has scanned.
+func (j *jsonReader) addSingle(object []byte) error {
+	in, b := j.in, &j.single
+	j.reset(b)
+	if b.columns == nil {
+		j.firstNames = jsonNames(b.members)
+		in.ignoreStalePartitions(j.firstNames)
+		b.columns = new(in.Columns)
+		if len(b.members) > 0 {
+			in.layout += ": " + in.describe(b.findLayout().index, j.firstNames)
+			j.columns.Store(b.columns)
 		}
-		return nil
 	}
-	if !j.skipping {
-		for i, object := range b.objects {
-			j.in.prefetch(i, len(b.objects), key)
-			if err := j.in.tolerate(j.row(object)); err != nil {
-				return err
-			}
+	b.addObject(object)
+	b.length = len(object)
+	in.findKeys(&b.batch)
+	return j.addBatch(b)
+}
+
+// addChunk adds the objects of a batch, and then reads the rest of its chunk one object at a time.
+func (j *jsonReader) addChunk(b *jsonBatch) error {
+	if !j.skipping && len(b.rows) > 0 {
+		if err := j.addBatch(b); err != nil {
+			return err
 		}
-		j.consume(b.length)
 	}
 	for {
 		j.skipBadObject()
@@ -197,7 +235,7 @@ func (j *jsonReader) next() (complete bool, err error) {
 	s, w := j.src, j.src.window()
 	n, err := 0, errNotObject
 	if w[0] == '{' {
-		n, err = j.scanner.scan(w)
+		n, err = j.single.scan(w)
 	}
 	if err == io.ErrUnexpectedEOF {
 		n = len(w)
@@ -207,8 +245,7 @@ func (j *jsonReader) next() (complete bool, err error) {
 	case n > maxLine:
 		return true, s.tooLong()
 	case err == nil:
-		defer j.consume(n)
-		return true, j.in.tolerate(j.row(jsonObject{w[:n], j.scanner.members}))
+		return true, j.addSingle(w[:n])
 	case s.err != io.EOF && len(w)-n < quotedBytes:
 		return false, nil
 	}
@@ -271,132 +308,133 @@ func (j *jsonReader) skipBadObject() {
 	}
 }
 
-// findMembers returns the position of each role among the members of an object.
-func (j *jsonReader) findMembers(members []jsonMember) (columnIndex, *ReadError) {
-	index := newColumnIndex()
-	for i := range members {
-		m := &members[i]
-		if i == len(j.roles) || j.roles[i].name != string(m.name) {
-			r, rank := j.columns.role(columnName(m.name))
-			j.roles = append(j.roles[:i], memberRole{string(m.name), r, rank})
-			j.unseen = slices.DeleteFunc(j.unseen, func(u role) bool { return u == r })
-			j.keyParts = nil
+func (b *jsonBatch) findLayout() jsonLayout {
+	l := jsonLayout{index: newColumnIndex(), topic: -1, offset: -1, duplicate: -1}
+	for i, m := range b.members {
+		if i == len(b.roles) || b.roles[i].name != string(m.name) {
+			r, rank := b.columns.role(columnName(m.name))
+			b.roles = append(b.roles[:i], memberRole{string(m.name), r, rank})
 		}
-		switch r, rank := j.roles[i].role, j.roles[i].rank; {
-		case r == unused, r == timeRole && (j.in.timeline == nil || string(m.value) == "null"):
-		case index[r] < 0 || rank < j.roles[index[r]].rank:
-			index[r] = i
-		case rank == j.roles[index[r]].rank:
-			return index, j.errorAt(m.value, &ReadError{Problem: "duplicate member " + quote(m.name)})
+		r, rank := b.roles[i].role, b.roles[i].rank
+		b.seen |= 1 << r
+		switch {
+		case r == unused, r == timeRole && !b.times:
+		case r == timeRole && string(m.value) == "null":
+			l.nullTime = true
+		case l.index[r] < 0 || rank < b.roles[l.index[r]].rank:
+			l.index[r] = i
+		case rank == b.roles[l.index[r]].rank:
+			l.duplicate = i
+			return l
 		}
-		if string(m.name) == topicMember && j.in.format != NDJSON {
-			j.in.noteTopic(m.value)
+		if string(m.name) == topicMember && b.format != NDJSON {
+			l.topic = i
+		} else if string(m.name) == offsetColumn {
+			l.offset = i
 		}
 	}
-	if index[keyRole] >= 0 || !strings.Contains(j.columns.Key, "+") {
-		return index, nil
+	if l.index[keyRole] < 0 && strings.Contains(b.columns.Key, "+") {
+		l.keyParts = b.columns.keyParts(jsonNames(b.members))
 	}
-	if j.keyParts == nil || slices.Max(j.keyParts) >= len(members) {
-		j.keyParts = j.columns.keyParts(jsonNames(members))
+	if l.keyParts != nil {
+		l.index[keyRole] = l.keyParts[0]
+		b.seen |= 1 << keyRole
 	}
-	if j.keyParts != nil {
-		index[keyRole] = j.keyParts[0]
-		j.unseen = slices.DeleteFunc(j.unseen, func(u role) bool { return u == keyRole })
-	}
-	return index, nil
+	return l
 }
 
-func (j *jsonReader) row(o jsonObject) *ReadError {
-	in, object, members := j.in, o.text, o.members
-	first := j.firstNames == nil && len(members) > 0 && in.format == NDJSON
-	if first {
-		j.firstNames = jsonNames(members)
-		in.ignoreStalePartitions(j.firstNames)
-		j.columns = in.Columns
+// sameLayout reports whether the layout of the previous object fits the current one.
+func (b *jsonBatch) sameLayout() bool {
+	if !b.sameNames || b.layout.nullTime || b.layout.duplicate >= 0 {
+		return false
 	}
-	index, readErr := j.findMembers(members)
-	if first {
-		in.layout += ": " + in.describe(index, j.firstNames)
+	i := b.layout.index[timeRole]
+	return i < 0 || string(b.members[i].value) != "null"
+}
+
+// addObject appends a row for the object whose members have just been scanned.
+func (b *jsonBatch) addObject(object []byte) {
+	if !b.sameLayout() {
+		b.layout = b.findLayout()
 	}
-	j.reportFormat()
-	if readErr != nil {
-		return readErr
-	}
-	r, key := row{records: 1, null: true}, object
+	r := b.newRow()
+	var place []byte
+	place, r.err = b.setRow(r, object)
+	b.places = append(b.places, place)
+}
+
+// setRow returns the part of the object that is wrong, or else its key.
+func (b *jsonBatch) setRow(r *row, object []byte) (place []byte, _ *ReadError) {
+	members, l := b.members, &b.layout
+	index := &l.index
 	switch {
+	case l.duplicate >= 0:
+		duplicate := members[l.duplicate]
+		return duplicate.value, &ReadError{Problem: "duplicate member " + quote(duplicate.name)}
 	case index[keyRole] >= 0:
-		j.key, key = index[keyRole], members[index[keyRole]].value
-	case in.format == RpkJSON:
-		j.keyless++
+		place = members[index[keyRole]].value
+	case b.format == RpkJSON:
+		place = object
+		r.null = true
+		b.noKey++
 	default:
-		return j.errorAt(object, j.missingKey(object, members))
+		return object, b.missingKey(object)
 	}
 	for _, role := range roleOrder {
 		if i := index[role]; i >= 0 {
-			if readErr := j.setField(&r, role, &members[i]); readErr != nil {
-				return j.errorAt(members[i].value, readErr)
+			if readErr := b.setMember(r, role, &members[i]); readErr != nil {
+				return members[i].value, readErr
 			}
 		}
 	}
-	for i := 0; r.observed > 0 && r.offset == 0 && i < len(members); i++ {
-		if string(members[i].name) == offsetColumn {
-			r.setOffset(members[i].value)
+	if l.topic >= 0 {
+		b.noteTopic(members[l.topic].value)
+	}
+	if l.offset >= 0 {
+		r.setOffset(members[l.offset].value)
+	}
+	if l.keyParts != nil {
+		var key compositeKey
+		for _, i := range l.keyParts {
+			if readErr := b.setMember(r, keyRole, &members[i]); readErr != nil {
+				return members[i].value, readErr
+			}
+			key.add(r)
 		}
+		key.set(r)
 	}
-	if j.keyParts != nil {
-		if readErr := j.setCompositeKey(&r, members); readErr != nil {
-			return readErr
-		}
+	switch {
+	case r.null || b.strings:
+	case l.keyParts == nil && isInteger(place):
+		b.integers = true
+	default:
+		b.strings = true
 	}
-	if readErr := in.add(&r); readErr != nil {
-		if readErr.Field == keyColumn {
-			readErr.Text = quote(r.key)
-		}
-		return j.errorAt(key, readErr)
-	}
-	if integer := isInteger(key) && j.keyParts == nil; !r.null {
-		j.integers, j.strings = j.integers || integer, j.strings || !integer
-	}
-	if index[countRole] >= 0 {
-		j.counted++
-	}
-	return nil
+	return place, nil
 }
 
-func (j *jsonReader) setCompositeKey(r *row, members []jsonMember) *ReadError {
-	var key compositeKey
-	for _, i := range j.keyParts {
-		if readErr := j.setField(r, keyRole, &members[i]); readErr != nil {
-			return j.errorAt(members[i].value, readErr)
-		}
-		key.add(r)
-	}
-	key.set(r)
-	return nil
-}
-
-func (j *jsonReader) setField(r *row, column role, m *jsonMember) *ReadError {
+func (b *jsonBatch) setMember(r *row, column role, m *jsonMember) *ReadError {
 	text, ok := jsonText(m.value)
 	switch {
 	case !ok:
 		return &ReadError{Field: roleNames[column], Text: quote(m.value), Problem: "invalid surrogate pair"}
-	case (column == keyRole || column == tenantRole) && strings.IndexByte("{[tf", m.value[0]) >= 0:
+	case (column == keyRole || column == tenantRole) && m.value[0] != '"' && strings.IndexByte("{[tf", m.value[0]) >= 0:
 		return &ReadError{
 			Field: roleNames[column], Text: quote(m.value), Problem: "not a string or number",
 			Fix: fmt.Sprintf("convert it to a string with jq -c '.[%s] |= tojson'", quote(m.name)),
 		}
-	case column == timeRole && j.in.format != NDJSON && isDigits(text):
-		return j.in.readMillis(r, text, text)
+	case column == timeRole && b.format != NDJSON && isDigits(text):
+		return r.setMillis(text, text)
 	}
-	return j.in.setField(r, column, text, string(m.value) == "null")
+	return b.setField(r, column, text, string(m.value) == "null")
 }
 
-func (j *jsonReader) missingKey(object []byte, members []jsonMember) *ReadError {
-	names := j.in.Columns
+func (b *jsonBatch) missingKey(object []byte) *ReadError {
+	names, members := *b.columns, b.members
 	key := quote([]byte(cmp.Or(missingPart(jsonNames(members), names.Key), keyColumn)))
 	fix := "write " + key + ":null for the null key"
 	names.Key = ""
-	if j.in.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
+	if b.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
 		fix = "choose the key member, as in " + names.suggestKey(jsonNames(members)) + " or " + fix
 	}
 	return &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
@@ -408,10 +446,15 @@ type jsonScanner struct {
 	decoder jsontext.Decoder
 	unread  []byte
 	members []jsonMember // members of the last scanned object, up to the first error
+
+	sameNames bool // the object before it, in the same text, had the same names in the same order
 }
 
-// A jsonMember is a member of an object. Its value is raw JSON and points into the scanned text.
-type jsonMember struct{ name, value []byte }
+// A jsonMember is a member of an object. Its label and value are raw JSON, and point into the scanned text.
+type jsonMember struct {
+	label       []byte // the name with any comma and spaces before it
+	name, value []byte
+}
 
 // Read passes one line to the decoder. It replaces each control character with one byte, so offsets do not change.
 func (s *jsonScanner) Read(p []byte) (int, error) {
@@ -440,38 +483,54 @@ var lenientJSON = []jsontext.Options{jsontext.AllowInvalidUTF8(true), jsontext.A
 // scan parses the JSON value at the start of text and returns its length. On failure it returns
 // the offset of the error instead. Truncated text yields [io.ErrUnexpectedEOF].
 func (s *jsonScanner) scan(text []byte) (int, error) {
-	s.unread, s.members = text, s.members[:0]
+	s.unread = text
+	s.members = s.members[:0]
 	s.decoder.Reset(s, lenientJSON...)
-	err := s.readValue(text)
+	var err error
+	if s.decoder.PeekKind() == '{' {
+		err = s.readObject(text)
+	} else {
+		err = s.decoder.SkipValue()
+	}
 	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		return int(syntax.ByteOffset), syntax.Err
 	}
 	return int(s.decoder.InputOffset()), err
 }
 
-func (s *jsonScanner) readValue(text []byte) error {
+// readObject sets the members from the next value of the decoder, which must be an object in text.
+func (s *jsonScanner) readObject(text []byte) error {
 	d := &s.decoder
-	if d.PeekKind() != '{' {
-		return d.SkipValue()
+	previous := s.members
+	s.members = s.members[:0]
+	s.sameNames = len(previous) > 0
+	if _, err := d.ReadToken(); err != nil {
+		return err
 	}
-	_, err := d.ReadToken()
-	next := func() (value []byte) {
-		if err == nil {
-			value, err = d.ReadValue()
+	for i := 0; ; i++ {
+		start := d.InputOffset()
+		if _, err := d.ReadToken(); err != nil {
+			return err
+		}
+		label := text[start:d.InputOffset()]
+		if label[len(label)-1] == '}' {
+			s.sameNames = s.sameNames && i == len(previous)
+			return nil
+		}
+		value, err := d.ReadValue()
+		if err != nil {
+			return err
+		}
+		if i < len(previous) && bytes.Equal(label, previous[i].label) {
+			s.members = s.members[:i+1]
+		} else {
+			name, _ := jsonText(label[bytes.IndexByte(label, '"'):])
+			s.members = append(s.members, jsonMember{label: label, name: name})
+			s.sameNames = false
 		}
 		end := int(d.InputOffset())
-		return text[end-len(value) : end]
+		s.members[i].value = text[end-len(value) : end]
 	}
-	for err == nil && d.PeekKind() != '}' {
-		if name, value := next(), next(); err == nil {
-			name, _ = jsonText(name)
-			s.members = append(s.members, jsonMember{name, value})
-		}
-	}
-	if err == nil {
-		_, err = d.ReadToken()
-	}
-	return err
 }
 
 func jsonNames(members []jsonMember) (names []string) {

@@ -220,7 +220,6 @@ func sniffUniq(s sample) (reason string, ok bool) {
 }
 
 func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
-	in.counts.present = true
 	text := bytes.TrimLeft(line, " ")
 	digits, key := cutNumber(text)
 	if len(digits) == 0 || len(key) == 0 || key[0] != ' ' {
@@ -238,6 +237,7 @@ func (in *collector) parseUniq(line []byte, r *row) (bool, *ReadError) {
 	}
 	r.key = key[1:]
 	r.records = count
+	r.counted = true
 	r.null = in.isNull(r.key)
 	return true, nil
 }

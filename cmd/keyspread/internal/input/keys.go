@@ -31,44 +31,36 @@ func readKeys(src *source, in *collector) error {
 			in.warn(f)
 		}
 	}
-	in.reportFormat()
-	lines := linesOf(src, in.note)
 	nullTexts := map[string]int{}
-	for number, text := range lines.All() {
-		var err *ReadError
+	err := readLines(linesOf(src, in.note), in, func(line []byte, r *row) (bool, *ReadError) {
 		switch {
-		case detected && isToolMessage(text):
-		case detected && bytes.IndexByte(text, '\t') >= 0:
-			err = &ReadError{Problem: "the line has several fields", Fix: bareKeysFix}
-		default:
-			err = in.add(&row{key: text, null: in.isNull(text), records: 1})
+		case !detected:
+		case isToolMessage(line):
+			return false, nil
+		case bytes.IndexByte(line, '\t') >= 0:
+			return false, &ReadError{Column: 1, Problem: "the line has several fields", Fix: bareKeysFix}
+		case !in.HasNullMarker && (len(line) == 0 || string(line) == "null" || string(line) == "NULL"):
+			nullTexts[string(line)]++
 		}
-		if detected && !in.HasNullMarker && (len(text) == 0 || string(text) == "null" || string(text) == "NULL") {
-			nullTexts[string(text)]++
-		}
-		if err != nil {
-			err.Name = src.name
-			err.Line = number
-			err.Column = 1
-			err.Text = quote(text)
-		}
-		if err := in.tolerate(err); err != nil {
-			return err
-		}
+		r.key = line
+		r.null = in.isNull(line)
+		return true, nil
+	})
+	if err != nil {
+		return err
 	}
 	// Lines that include record values can look like keys, but they rarely repeat.
-	if detected && lines.Err() == nil && in.rows >= minRows && int64(in.counter.Len()) == in.rows {
+	if detected && in.rows >= minRows && int64(in.counter.Len()) == in.rows {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
 	for _, text := range slices.Sorted(maps.Keys(nullTexts)) {
 		in.warnOfRows(MaybeNull, nullTexts[text], ShellQuote(text))
 	}
-	return lines.Err()
+	return nil
 }
 
 // bareKeysFix is suggested when input does not look like one key per line. Such input is rejected
 // because reading whole records as keys makes every key distinct, which hides hot keys.
-
 const bareKeysFix = "if each whole line is one key, use --input-format keys"
 
 var (

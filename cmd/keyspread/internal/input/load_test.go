@@ -39,7 +39,7 @@ func summarize(src *source, name string, o Options) (_ *Input, sum summary, _ er
 	}
 	input, err := in.load(src, f)
 	sum.Format, sum.Layout, sum.Rows, sum.Skipped = in.format, in.layout, in.rows, in.skipped
-	sum.IntegerKeys, sum.Observed = in.integerKeys, len(in.totals) > 0
+	sum.IntegerKeys, sum.Observed = in.integerKeys(), len(in.totals) > 0
 	for _, f := range in.findings {
 		if f.Code != SkippedLines {
 			sum.Warnings = append(sum.Warnings, strings.TrimSpace(fmt.Sprint(f.Code, " ", f.Count, " ", f.Other)))

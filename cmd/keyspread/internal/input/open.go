@@ -268,7 +268,7 @@ func (l limitedReader) Read(p []byte) (int, error) {
 }
 
 // checkMemory checks the size of a trace in formats that decompress their own data. It is called
-// for each row with the size of its key.
+// with the approximate size of each row or batch.
 func (in *collector) checkMemory(bytes int) error {
 	const rowBytes = 32
 	if in.Times != Replay {

@@ -2,26 +2,39 @@ package input
 
 import (
 	"bytes"
+	"runtime"
 	"sync"
 )
 
-const (
-	// chunkSize is the amount of text in a batch, in bytes. A parsed batch then fits the cache of a core.
-	chunkSize = 64 << 10
+// chunkSize is the amount of text in a batch, in bytes. A parsed batch then fits the cache of a core.
+const chunkSize = 64 << 10
 
-	// maxBatches limits the batches in memory. More would not help, because one goroutine counts all the rows.
-	maxBatches = 8
-)
+// batchRows is the most rows of a batch that is not cut from the text.
+const batchRows = 2048
 
-// inOrder fills batches concurrently, and calls use for each in order until it fails. The function start prepares the
-// next batch and returns the work that fills it, or nil at the end. Batches are reused.
+// batches returns the number of batches to work on at once.
+func (in *collector) batches() int {
+	const (
+		perCore   = 4        // A core should find work while the oldest batch is still being filled.
+		most      = 64       // More would not help, because one goroutine reads the input.
+		allowance = 32 << 20 // of the memory limit; a batch of very short rows needs a quarter of this
+	)
+	n := min(perCore*runtime.GOMAXPROCS(0), most)
+	if in.Memory != nil {
+		n = int(min(int64(n), max(2, in.Memory.bytes/allowance)))
+	}
+	return n
+}
+
+// inOrder fills n batches concurrently, and calls use for each in order until it fails. The function start prepares
+// the next batch and returns the work that fills it, or nil at the end. Batches are reused.
 //
 // Only the work runs on other goroutines, and it has finished when inOrder returns.
-func inOrder[B any](start func(*B) (work func()), use func(*B) error) error {
-	var ring [maxBatches]struct {
+func inOrder[B any](n int, start func(*B) (work func()), use func(*B) error) error {
+	ring := make([]struct {
 		batch B
 		work  sync.WaitGroup
-	}
+	}, n)
 	for i := range ring {
 		defer ring[i].work.Wait()
 	}
@@ -45,14 +58,14 @@ func inOrder[B any](start func(*B) (work func()), use func(*B) error) error {
 	}
 }
 
-// readChunks splits the rest of src into chunks, parses them concurrently, and calls use for each in order.
+// readChunks splits the rest of src into chunks, parses n of them concurrently, and calls use for each in order.
 //
 // The function parse receives a chunk and the error that follows it, which is io.EOF at the end of the input. During
 // use, the chunk is the window of src. Use must consume all complete records, and must not read from src.
 //
 // Chunks are split after the first byte of border, in the hope that a record starts there. If use leaves a part of a
 // record, that part and the next chunk are parsed again as one. The result therefore does not depend on the chunks.
-func readChunks[B any](src *source, border string, parse func(*B, []byte, error), use func(*B) error) error {
+func readChunks[B any](src *source, n int, border string, parse func(*B, []byte, error), use func(*B) error) error {
 	type chunk struct {
 		text   []byte
 		err    error
@@ -77,7 +90,7 @@ func readChunks[B any](src *source, border string, parse func(*B, []byte, error)
 	}
 	var rest []byte
 	var retryAt int
-	err := inOrder(start, func(c *chunk) error {
+	err := inOrder(n, start, func(c *chunk) error {
 		text := c.text
 		if len(rest) > 0 {
 			// Parsing a long record again after every chunk would take quadratic time.

@@ -19,6 +19,7 @@ import (
 
 // TestInOrder runs in a bubble, which fails if a goroutine is left blocked.
 func TestInOrder(t *testing.T) {
+	const maxBatches = 8
 	const batches = 5 * maxBatches
 	for _, failAt := range []int{0, maxBatches + 1, batches} {
 		synctest.Test(t, func(t *testing.T) {
@@ -37,7 +38,7 @@ func TestInOrder(t *testing.T) {
 					finished.Add(1)
 				}
 			}
-			err := inOrder(start, func(batch *int) error {
+			err := inOrder(maxBatches, start, func(batch *int) error {
 				if assert.Equal(t, *batch, used); used == failAt {
 					return io.ErrClosedPipe
 				}
@@ -86,6 +87,7 @@ func TestChunks(t *testing.T) {
 			"",
 			[]string{
 				`{"key":"a","time":1,"bytes":5}` + "\n", `{"time":2,"key":7}` + "\r\n", `{"key":null}`, "\n", " ",
+				`{"key":"c","time":null,"ts":3}` + "\n", `{"key":"c","time":4,"ts":5}` + "\n", `{"key":"a","time":1}`,
 				"{\n  \"key\": \"b\\u00e9\",\n  \"value\":\n{\"key\":\"c\"}\n}\n", "{\"key\":\"raw\t\x01\xff\"}\n",
 			},
 			[]string{

@@ -4,12 +4,12 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strconv"
 	"sync"
 
@@ -76,27 +76,22 @@ func readParquetFile(file io.ReaderAt, size int64, in *collector) (err error) {
 		return readErr
 	}
 	in.reportFormat()
-	defer p.closeGroup()
-	// The columns are streams, so each batch waits for the previous one. They are decoded ahead of the counter.
-	previous := new(sync.WaitGroup)
-	start := func(b *parquetBatch) func() {
-		before, done := previous, new(sync.WaitGroup)
-		previous = done
-		done.Add(1)
-		return func() {
-			defer done.Done()
-			before.Wait()
-			*b = parquetBatch{rows: b.rows[:0], text: b.text[:0]}
-			if p.err == nil {
-				p.err = p.decode(b)
-			}
-			b.err = p.err
-		}
+	var decoders sync.WaitGroup
+	defer decoders.Wait()
+	stop := make(chan struct{})
+	defer close(stop)
+	for _, c := range p.used {
+		c.pages = make(chan parquet.Page)
+		decoders.Go(func() {
+			defer close(c.pages)
+			c.err = p.decode(c, stop)
+		})
 	}
-	if err := inOrder(start, p.addBatch); err != io.EOF {
-		return err
+	err = inOrder(in.batches(), p.start, p.addBatch)
+	if err == nil && p.err != io.EOF {
+		return p.err
 	}
-	return nil
+	return err
 }
 
 // recoverParquet must be deferred around calls of parquet-go, which can panic on corrupt files.
@@ -113,32 +108,25 @@ func damagedParquet(name string, err error) error {
 	}
 }
 
-// A parquetReader reads only the key, count, bytes, tenant, time and partition columns.
+// A parquetReader reads only the key, count, bytes, tenant, time and partition columns. One goroutine for each column
+// decodes its pages, and each batch converts a slice of them.
 type parquetReader struct {
-	in      *collector
-	file    io.ReaderAt
-	parquet *parquet.File
-	line    int // rows before the current batch
-
-	// Only decode uses these fields once it has started.
+	in        *collector
+	file      io.ReaderAt
+	parquet   *parquet.File
 	used      []*parquetColumn
-	composite bool  // several of them have the key role
-	groups    int   // row groups that have been opened
-	left      int64 // unread rows of the open group
-	err       error // io.EOF after the last row
+	composite bool // several of them have the key role
+
+	line int   // rows that have been added
+	err  error // why no more batches start; io.EOF after the last row
 }
 
-// A parquetBatch holds consecutive rows.
+// A parquetBatch holds consecutive rows, whose keys and tenants can point into its pages.
 type parquetBatch struct {
-	rows   []parquetRow
-	text   []byte    // keys and tenants, which would not outlive their page
-	fields collector // receives what setField notes about the rows
-	err    error     // the error after the rows
-}
-
-type parquetRow struct {
-	row
-	err *ReadError
+	batch
+	pages  []parquet.Page // by used column
+	values [256]parquet.Value
+	err    error
 }
 
 func (p *parquetReader) columns(root *parquet.Column) *ReadError {
@@ -168,97 +156,105 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 		}
 	}
 	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
-	p.in.integerKeys = p.used[0].integer() && !p.composite
+	p.in.integers = p.used[0].integer() && !p.composite
 	return nil
 }
 
-// nextGroup opens the next row group, or returns io.EOF.
-func (p *parquetReader) nextGroup() error {
-	p.closeGroup()
-	if p.groups == len(p.parquet.RowGroups()) {
-		return io.EOF
-	}
-	group, m := p.parquet.RowGroups()[p.groups], &p.parquet.Metadata().RowGroups[p.groups]
-	for _, c := range p.used {
-		if err := checkPages(p.file, &m.Columns[c.index].MetaData); err != nil {
+// decode sends the pages of a column until stop is closed. It returns io.EOF after the last one.
+func (p *parquetReader) decode(c *parquetColumn, stop <-chan struct{}) (err error) {
+	defer recoverParquet(p.in.name, &err)
+	for group := range p.parquet.RowGroups() {
+		if err := p.decodeGroup(c, group, stop); err != nil {
 			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
 		}
-		c.reader = parquet.NewColumnChunkValueReader(group.ColumnChunks()[c.index])
-		c.values = nil
 	}
-	p.groups = p.groups + 1
-	p.left = group.NumRows()
+	return io.EOF
+}
+
+func (p *parquetReader) decodeGroup(c *parquetColumn, number int, stop <-chan struct{}) error {
+	if err := checkPages(p.file, &p.parquet.Metadata().RowGroups[number].Columns[c.index].MetaData); err != nil {
+		return err
+	}
+	group := p.parquet.RowGroups()[number]
+	pages := group.ColumnChunks()[c.index].Pages()
+	defer pages.Close()
+	for left := group.NumRows(); left > 0; {
+		page, err := pages.ReadPage()
+		if err != nil {
+			return fmt.Errorf("fewer values than rows: %w", err)
+		}
+		left -= page.NumRows()
+		if left < 0 {
+			return errors.New("more values than rows")
+		}
+		select {
+		case c.pages <- page:
+		case <-stop:
+			return context.Canceled
+		}
+	}
 	return nil
 }
 
-func (p *parquetReader) closeGroup() {
+// start gives a batch the next rows, up to the end of the shortest page. It returns the work that converts them.
+func (p *parquetReader) start(b *parquetBatch) (work func()) {
+	rows := int64(batchRows)
 	for _, c := range p.used {
-		if c.reader != nil {
-			c.reader.Close()
+		if p.err == nil {
+			p.err = c.awaitRows()
 		}
+		if p.err != nil {
+			return nil
+		}
+		rows = min(rows, c.page.NumRows()-c.taken)
 	}
+	b.pages = b.pages[:0]
+	for _, c := range p.used {
+		b.pages = append(b.pages, c.page.Slice(c.taken, c.taken+rows))
+		c.taken += rows
+	}
+	return func() { b.err = p.fill(b, int(rows)) }
 }
 
-// decode appends the next rows to an empty batch. It returns io.EOF after the last row.
-func (p *parquetReader) decode(b *parquetBatch) (err error) {
+func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
 	defer recoverParquet(p.in.name, &err)
-	const maxRows = 2048
-	b.rows = slices.Grow(b.rows, maxRows)
-	for ; len(b.rows) < maxRows && len(b.text) < chunkSize; p.left-- {
-		for p.left <= 0 {
-			if err := p.nextGroup(); err != nil {
-				return err
-			}
-		}
-		r := &b.rows[:len(b.rows)+1][len(b.rows)] // Filling a row in place is faster than appending it.
-		*r = parquetRow{}
-		r.records = 1
-		var key compositeKey
-		for _, c := range p.used {
-			v, err := c.next()
-			if err != nil {
-				return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
-			}
-			if r.err == nil {
-				r.err = c.set(b, &r.row, v)
-			}
-			if p.composite && c.role == keyRole {
-				key.add(&r.row)
-			}
-		}
-		if p.composite {
-			key.set(&r.row)
-		}
-		b.rows = b.rows[:len(b.rows)+1]
+	b.reset()
+	for range rows {
+		b.newRow()
 	}
+	var keys []compositeKey
+	if p.composite {
+		keys = make([]compositeKey, rows)
+	}
+	for i, c := range p.used {
+		if err := c.setAll(b, b.pages[i].Values()); err != nil {
+			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
+		}
+		for row := 0; row < len(keys) && c.role == keyRole; row++ {
+			keys[row].add(&b.rows[row])
+		}
+	}
+	for row, key := range keys {
+		key.set(&b.rows[row])
+	}
+	p.in.findKeys(&b.batch)
 	return nil
 }
 
 func (p *parquetReader) addBatch(b *parquetBatch) error {
-	in := p.in
-	in.noBytes += b.fields.noBytes
-	in.counts.present = in.counts.present || b.fields.counts.present
-	for i := range b.rows {
-		in.prefetch(i, len(b.rows), func(i int) []byte { return b.rows[i].key })
-		r := &b.rows[i]
-		if r.err == nil {
-			if r.err = in.add(&r.row); r.err != nil {
-				r.err.Text = quote(r.key)
-			}
-		}
-		if r.err != nil {
-			r.err.Name, r.err.Line = in.name, p.line+i+1
-		}
-		if err := in.tolerate(r.err); err != nil {
-			return err
-		}
-		if err := in.checkMemory(len(r.key)); err != nil {
-			return err
-		}
+	if b.err != nil {
+		return b.err
+	}
+	err := p.in.addBatch(&b.batch, func(row int, err *ReadError) {
+		err.Line = p.line + row + 1
+		err.Text = cmp.Or(err.Text, quote(b.rows[row].key))
+	})
+	for _, page := range b.pages {
+		parquet.Release(page)
 	}
 	p.line += len(b.rows)
-	in.advance(int64(p.line), p.parquet.NumRows())
-	return b.err
+	p.in.advance(int64(p.line), p.parquet.NumRows())
+	return cmp.Or(err, p.in.checkMemory(chunkSize))
 }
 
 // parquet-go allocates the sizes that a file declares, so they are checked first. Lengths inside a page are not
@@ -283,8 +279,8 @@ func checkFooter(file io.ReaderAt, size int64) error {
 
 // checkPages checks the sizes in the page headers of a column chunk.
 func checkPages(file io.ReaderAt, c *parquetformat.ColumnMetaData) error {
-	r := bufio.NewReader(io.NewSectionReader(file, cmp.Or(c.DictionaryPageOffset, c.DataPageOffset),
-		c.TotalCompressedSize))
+	chunk := io.NewSectionReader(file, cmp.Or(c.DictionaryPageOffset, c.DataPageOffset), c.TotalCompressedSize)
+	r := bufio.NewReader(chunk)
 	decoder := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(r))
 	for {
 		if _, err := r.Peek(1); err == io.EOF {
@@ -299,9 +295,10 @@ func checkPages(file io.ReaderAt, c *parquetformat.ColumnMetaData) error {
 		if size > maxPage || values > maxPageValues {
 			return fmt.Errorf("a page of %d bytes and %d values is too large", size, values)
 		}
-		if _, err := r.Discard(int(h.CompressedPageSize)); err != nil {
+		if _, err := chunk.Seek(int64(h.CompressedPageSize)-int64(r.Buffered()), io.SeekCurrent); err != nil {
 			return err
 		}
+		r.Reset(chunk)
 	}
 }
 
@@ -315,10 +312,10 @@ type parquetColumn struct {
 	uuid     bool
 	unit     int64 // timestamp units per second, or perDay; 0 for other types
 
-	reader  parquet.ColumnChunkValueReader
-	values  []parquet.Value // unread part of buffer
-	buffer  [256]parquet.Value
-	scratch []byte
+	pages chan parquet.Page
+	err   error        // why pages is closed
+	page  parquet.Page // the last one that was received
+	taken int64        // its rows that are in batches
 }
 
 // newParquetColumn checks that a column can be read in its role.
@@ -369,38 +366,59 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 
 func (c *parquetColumn) integer() bool { return c.kind == parquet.Int32 || c.kind == parquet.Int64 }
 
-// next returns the next value, which is valid until the following call.
-func (c *parquetColumn) next() (*parquet.Value, error) {
-	if len(c.values) == 0 {
-		n, err := c.reader.ReadValues(c.buffer[:])
-		if n == 0 {
-			return nil, fmt.Errorf("fewer values than rows: %w", cmp.Or(err, io.ErrNoProgress))
+// awaitRows makes sure that the current page has rows left.
+func (c *parquetColumn) awaitRows() error {
+	for c.page == nil || c.taken == c.page.NumRows() {
+		parquet.Release(c.page)
+		c.page = <-c.pages
+		c.taken = 0
+		if c.page == nil {
+			return c.err
 		}
-		c.values = c.buffer[:n]
 	}
-	v := &c.values[0]
-	c.values = c.values[1:]
-	return v, nil
+	return nil
 }
 
-func (c *parquetColumn) set(b *parquetBatch, r *row, v *parquet.Value) *ReadError {
-	in := &b.fields
+// setAll sets the column's field in all rows of a batch.
+func (c *parquetColumn) setAll(b *parquetBatch, values parquet.ValueReader) error {
+	for rows := b.rows; len(rows) > 0; {
+		n, err := values.ReadValues(b.values[:min(len(rows), len(b.values))])
+		if n == 0 {
+			return fmt.Errorf("fewer values than rows: %w", cmp.Or(err, io.ErrNoProgress))
+		}
+		for i := range n {
+			if r := &rows[i]; r.err == nil {
+				r.err = c.set(&b.batch, r, &b.values[i])
+			}
+		}
+		rows = rows[n:]
+	}
+	return nil
+}
+
+func (c *parquetColumn) set(b *batch, r *row, v *parquet.Value) *ReadError {
 	if v.IsNull() {
-		return in.setField(r, c.role, []byte("null"), true)
+		return b.setField(r, c.role, []byte("null"), true)
 	}
 	if c.role == bytesRole && c.kind == parquet.Int64 && v.Int64() >= 0 { // This avoids a conversion to text and back.
 		r.bytes = v.Int64()
 		return nil
 	}
-	text := c.text(v)
+	var text []byte
+	if c.kind == parquet.ByteArray {
+		text = v.ByteArray()
+	} else {
+		start := len(b.text)
+		b.text = c.appendText(b.text, v)
+		text = b.text[start:]
+	}
 	if len(text) > maxLine {
 		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", maxLine>>20)}
 	}
 	var err error
 	switch {
 	case c.unit == 0:
-		b.text = append(b.text, text...)
-		return in.setField(r, c.role, b.text[len(b.text)-len(text):], false)
+		return b.setField(r, c.role, text, false)
 	case c.unit == perDay:
 		r.at, err = newTimestamp(int64(v.Int32())*-perDay, 0)
 	default:
@@ -412,9 +430,8 @@ func (c *parquetColumn) set(b *parquetBatch, r *row, v *parquet.Value) *ReadErro
 	return nil
 }
 
-// text formats a value as it would appear in a CSV file.
-func (c *parquetColumn) text(v *parquet.Value) []byte {
-	b := c.scratch[:0]
+// appendText formats a value as it would appear in a CSV file.
+func (c *parquetColumn) appendText(b []byte, v *parquet.Value) []byte {
 	switch {
 	case c.uuid:
 		b = append(b, uuid.UUID(v.ByteArray()).String()...)
@@ -431,9 +448,8 @@ func (c *parquetColumn) text(v *parquet.Value) []byte {
 	case c.kind == parquet.Double:
 		b = strconv.AppendFloat(b, v.Double(), 'f', -1, 64)
 	default:
-		return v.ByteArray()
+		b = append(b, v.ByteArray()...)
 	}
-	c.scratch = b
 	return b
 }
 

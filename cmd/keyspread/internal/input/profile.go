@@ -174,7 +174,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		in.keepKeys()
 	}
 
-	in.counter.Include(keys.Sampling(), in.raw)
+	in.counter.Include(keys.Sampling(), in.encoding == partition.Raw)
 	for i := range keys.Len() {
 		key := keys.Key(i)
 		readErr := in.addFrom(keys, i)
@@ -195,7 +195,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		return nil
 	}
 	in.timeline = p.Timeline.Renumber(func(i int) int {
-		if key, err := in.keyBytes(&row{key: keys.Key(i), null: keys.Key(i) == nil}); err == nil {
+		if key, err := in.encodeKey(nil, keys.Key(i)); err == nil {
 			return in.counter.Index(key)
 		}
 		return -1
@@ -205,7 +205,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 
 // addFrom adds key i of a table.
 func (in *collector) addFrom(keys *partition.KeyTable, i int) *ReadError {
-	key, readErr := in.keyBytes(&row{key: keys.Key(i), null: keys.Key(i) == nil})
+	key, readErr := in.encodeKey(nil, keys.Key(i))
 	if readErr != nil {
 		return readErr
 	}

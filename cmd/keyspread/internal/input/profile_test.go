@@ -136,7 +136,7 @@ func profileOf(t testing.TB, text string, o Options) *profile.Profile {
 	return p
 }
 
-// TestReadProfile reads one record in each format, with its time and partition where available.
+// TestLoad reads one record in each format, with its time and partition where available.
 func TestReadProfile(t *testing.T) {
 	const second = 1796130000 // 2026-12-01T13:00:00Z
 	for name, row := range map[string]struct {

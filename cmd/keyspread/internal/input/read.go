@@ -165,6 +165,9 @@ func begin(src *source, name string, o Options, use func(Sample) error) (*collec
 	}
 	in := newCollector(src.name, o)
 	in.onSample, src.memory = use, o.Memory
+	if use != nil {
+		in.keepKeys()
+	}
 	if file, size := regularFile(src.r); file != nil && o.Progress != nil {
 		src.onRead = func() {
 			offset, _ := file.Seek(0, io.SeekCurrent) // An error only stops the progress reports.

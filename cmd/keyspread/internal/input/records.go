@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 )
 
@@ -48,7 +49,7 @@ func readRecords(src *source, in *collector) error {
 			key: r.Key, null: r.Key == nil, records: r.Weight, bytes: r.Size * r.Weight, tenant: r.Tenant,
 			observed: r.Partition + 1,
 			at:       timestamp{second: r.Time.Unix(), nano: int32(r.Time.Nanosecond()), known: !r.Time.IsZero()},
-		})
+		}, r.Key, traffic.Hint{})
 		switch {
 		case readErr != nil:
 			readErr.Text = quote(r.Key)

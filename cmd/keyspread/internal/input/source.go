@@ -43,6 +43,12 @@ func newSource(r io.Reader, name string, size int) *source {
 // window returns the buffered, unread bytes. They are valid until the next read.
 func (s *source) window() []byte { return s.buf[s.pos:s.end] }
 
+// consume skips n bytes of the window.
+func (s *source) consume(n int) {
+	s.line += bytes.Count(s.window()[:n], newlineByte)
+	s.pos += n
+}
+
 // fill reads until the buffer is full, so that a long record is not rescanned after every short
 // read.
 func (s *source) fill() {
@@ -282,19 +288,66 @@ func dropCR(line []byte) []byte {
 // that is not a record. The caller adds the name and line number to an error.
 type lineParser func(line []byte, r *row) (ok bool, readErr *ReadError)
 
-// readRows reads a format with one record per line.
+// readRows reads the output of a tool that prints one record per line. It skips blank lines and status messages.
 func readRows(src *source, in *collector, parse lineParser) error {
-	var r row
-	return forEachLine(src, in, func(line []byte) *ReadError {
-		r = row{records: 1}
-		ok, readErr := parse(line, &r)
-		if ok && readErr == nil {
-			if readErr = in.add(&r).at(line, r.key); readErr != nil {
-				readErr.Text = quote(r.key)
-			}
+	return readLines(linesOf(src, nil), in, func(line []byte, r *row) (bool, *ReadError) {
+		if len(line) == 0 || isToolMessage(line) {
+			return false, nil
 		}
-		return readErr
+		return parse(line, r)
 	})
+}
+
+// readLines counts the rows that parse finds. It calls parse in order, because a line can depend on earlier ones.
+func readLines(lines *Lines, in *collector, parse lineParser) error {
+	in.reportFormat()
+	start := func(b *lineBatch) func() {
+		b.fill(lines, parse)
+		if len(b.text) == 0 && len(b.rows) == 0 {
+			return nil
+		}
+		return func() { in.findKeys(&b.batch) }
+	}
+	err := inOrder(in.batches(), start, func(b *lineBatch) error { return in.addBatch(&b.batch, b.locate) })
+	return cmp.Or(err, lines.Err())
+}
+
+// A lineBatch holds rows of one line each.
+type lineBatch struct {
+	batch
+	places []linePlace // by row
+}
+
+// A linePlace is the line of a row, and the column of its key or its error.
+type linePlace struct{ line, column int }
+
+func (b *lineBatch) fill(lines *Lines, parse lineParser) {
+	b.reset()
+	b.places = b.places[:0]
+	for number, line := range lines.All() {
+		line = b.keep(line)
+		r := b.newRow()
+		isRecord, readErr := parse(line, r)
+		switch {
+		case readErr != nil:
+			readErr.Text = cmp.Or(readErr.Text, quote(line))
+			r.err = readErr
+			b.places = append(b.places, linePlace{number, readErr.Column})
+		case isRecord:
+			b.places = append(b.places, linePlace{number, offset(line, r.key) + 1})
+		default:
+			b.rows = b.rows[:len(b.rows)-1]
+		}
+		if len(b.text) >= lines.src.chunkSize || len(b.rows) == batchRows {
+			return
+		}
+	}
+}
+
+func (b *lineBatch) locate(row int, err *ReadError) {
+	err.Line = b.places[row].line
+	err.Column = b.places[row].column
+	err.Text = cmp.Or(err.Text, quote(b.rows[row].key))
 }
 
 // offset returns the position of the subslice part in line. It compares capacities, so do not clip part.

@@ -70,8 +70,12 @@ func readSpark(src *source, in *collector) error {
 		pairs.keepKeys()
 	}
 	for _, pair := range s.Pairs {
-		// addProfile reports keys that do not fit the encoding.
-		_ = pairs.add(&row{key: pair.Key, records: 1, observed: max(-1, int(pair.Partition)) + 1})
+		r := row{key: pair.Key, records: 1, observed: max(-1, int(pair.Partition)) + 1}
+		key, readErr := pairs.encodeKey(nil, r.rawKey())
+		if readErr != nil {
+			continue // addProfile reports keys that do not fit the encoding.
+		}
+		_ = pairs.add(&r, key, traffic.Hint{})
 		if pairs.fatal != nil {
 			return pairs.fatal
 		}

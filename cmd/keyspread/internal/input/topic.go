@@ -132,7 +132,7 @@ func (in *collector) toProfile(t *traffic.Traffic, f fit) *profile.Profile {
 	}
 	source := &p.Sources[0]
 	source.Findings = finding.Merge(source.Findings, in.findings)
-	if in.integerKeys && in.Stated.Encoding == nil && !f.detected {
+	if in.integerKeys() && in.Stated.Encoding == nil && !f.detected {
 		source.Findings = append(source.Findings, finding.Finding{Code: IntegerKeys})
 	}
 	if t.Observed != nil {
@@ -336,7 +336,7 @@ func (in *collector) assumptions(input *Input, f fit) (list []finding.Finding) {
 			list = append(list, finding.Finding{Code: AssumedClient, Subject: topic.Client.Name})
 		}
 	}
-	if in.integerKeys && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
+	if in.integerKeys() && finding.Has(input.Profile.Sources[0].Findings, IntegerKeys) {
 		list = append(list, finding.Finding{Code: IntegerKeys})
 	}
 	if fits {

@@ -1,0 +1,160 @@
+package traffic
+
+import (
+	"bytes"
+	"hash/maphash"
+	"slices"
+	"sync/atomic"
+
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A Finder looks up keys while their [Counter] goes on counting. The lookup is most of the cost of counting, so many
+// goroutines can share the work, and one adds the records in order with [Counter.PutFound]. The result is the same as
+// without finders, and the keys are in memory only once.
+//
+// A Finder is safe for concurrent use. It knows the keys that the counter had when the finder was made.
+type Finder struct {
+	counter *Counter
+	epoch   uint32
+	seed    maphash.Seed
+	slots   []slot             // shared with the counter, which only fills free slots during an epoch
+	table   partition.KeyTable // a shallow copy; only its keys and tenants are read, which are append-only
+}
+
+// A Hint is what a [Finder] has learnt about the key and tenant of a record. The zero value knows nothing.
+type Hint struct {
+	epoch      uint32
+	hash       uint32
+	key        int32 // 1 + index in the table, or 0 if the key was not found
+	sameTenant bool  // the tenant is the first of the key
+}
+
+// Finder returns a finder for the keys that have been added so far. It takes constant time.
+func (c *Counter) Finder() *Finder {
+	return &Finder{counter: c, epoch: c.epoch, seed: c.seed, slots: c.slots, table: *c.table}
+}
+
+// findBlock is the number of records whose memory is loaded together. It must stay in the first-level cache.
+const findBlock = 128
+
+// Find sets each hint from the key and the tenant that record returns for its position.
+func (f *Finder) Find(hints []Hint, record func(i int) (key, tenant []byte)) {
+	f.counter.shrinking.RLock()
+	defer f.counter.shrinking.RUnlock()
+	if f.epoch != f.counter.epoch {
+		clear(hints)
+		return
+	}
+	var keys, tenants [findBlock][]byte
+	next := 0
+	for block := range slices.Chunk(hints, findBlock) {
+		for i := range block {
+			keys[i], tenants[i] = record(next + i)
+			block[i] = Hint{epoch: f.epoch, hash: hashKey(f.seed, keys[i])}
+		}
+		next += len(block)
+		f.probe(block)
+		f.confirm(block, keys[:], tenants[:])
+	}
+}
+
+// probe sets each hint to the first key that has its hash.
+//
+// A rare key needs several cache misses in turn. Probe and confirm take each step for the whole block in a loop of its
+// own, so that the misses of different keys overlap.
+func (f *Finder) probe(block []Hint) {
+	slots := f.slots
+	mask := len(slots) - 1
+	var first [findBlock]slot
+	for i := range block {
+		first[i] = slots[int(block[i].hash)&mask].load()
+	}
+	for i := range block {
+		h, s := &block[i], first[i]
+		for at := int(h.hash) + 1; s.hash() != h.hash && s.index() >= 0; at++ {
+			s = slots[at&mask].load()
+		}
+		if s.index() < f.table.Len() {
+			h.key = int32(s.index() + 1)
+		}
+	}
+}
+
+// confirm compares the keys that probe has found, and their tenants.
+func (f *Finder) confirm(block []Hint, keys, tenants [][]byte) {
+	if f.table.Len() == 0 {
+		return
+	}
+	var found [findBlock][]byte
+	var owners [findBlock]string
+	for i := range block {
+		index := max(0, int(block[i].key)-1)
+		found[i] = f.table.Key(index)
+		owners[i] = f.table.Tenant(index)
+	}
+	var sum int64
+	for _, key := range found[:len(block)] {
+		if len(key) > 0 {
+			sum += int64(key[0] + key[len(key)-1])
+		}
+	}
+	keep(sum)
+	for i := range block {
+		if keys[i] == nil || !bytes.Equal(found[i], keys[i]) {
+			block[i].key = 0
+		}
+		block[i].sameTenant = owners[i] == string(tenants[i])
+	}
+}
+
+// Prefetch loads the memory that [Counter.PutFound] needs for these hints, so that the cache misses overlap. It changes
+// no result.
+func (c *Counter) Prefetch(hints []Hint) {
+	var sum int64
+	for _, h := range hints {
+		if i := int(h.key) - 1; i >= 0 && h.epoch == c.epoch {
+			sum += c.table.Records(i) + c.table.Bytes(i)
+		} else {
+			sum += int64(c.slots[int(h.hash)&(len(c.slots)-1)])
+		}
+	}
+	keep(sum)
+}
+
+// keep prevents the compiler from removing the loads that a value depends on.
+//
+//go:noinline
+func keep(int64) {}
+
+// PutFound is like [Counter.Put]. The hint must be zero, or come from a finder of c for the same key and tenant. It may
+// be of any age.
+func (c *Counter) PutFound(h Hint, key []byte, records, bytes int64, tenant []byte) (int, error) {
+	i := int(h.key) - 1
+	switch {
+	case h.epoch != c.epoch:
+		return c.add(key, hashKey(c.seed, key), records, bytes, tenant)
+	case i < 0:
+		return c.add(key, h.hash, records, bytes, tenant)
+	case h.sameTenant:
+		return i, c.table.Count(i, records, bytes)
+	}
+	return i, c.count(i, records, bytes, tenant)
+}
+
+func hashKey(seed maphash.Seed, key []byte) uint32 { return uint32(maphash.Bytes(seed, key)) }
+
+// A slot of the hash index holds the hash of a key and 1 + its index in one word, so that finders can read it
+// atomically.
+type slot uint64
+
+func newSlot(hash uint32, index int) slot { return slot(hash)<<32 | slot(index+1) }
+
+func (s slot) hash() uint32 { return uint32(s >> 32) }
+
+// index returns -1 if the slot is free.
+func (s slot) index() int { return int(uint32(s)) - 1 }
+
+func (s *slot) load() slot { return slot(atomic.LoadUint64((*uint64)(s))) }
+
+func (s *slot) store(value slot) { atomic.StoreUint64((*uint64)(s), uint64(value)) }
