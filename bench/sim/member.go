@@ -276,7 +276,7 @@ func (k *kafkaModel) processOne(m *member, server *server, e *logEntry, start in
 	for m.speeds[m.interval].from > start { // Threads of one member start records in any order.
 		m.interval--
 	}
-	_, done, _, last, ok := schedule(m.speeds, m.interval, start, e.work)
+	_, done, last, ok := schedule(m.speeds, m.interval, start, e.work)
 	m.fastUntil = -1
 	if done > m.killedAt { // The record stays unprocessed for the partition's next owner.
 		return m.killedAt

@@ -104,7 +104,7 @@ func TestServersDoNotIdle(t *testing.T) {
 		if c.Assignor != nil {
 			owners = c.Assignor(c.Layout, c.Members, present)
 		}
-		free, work, busy := map[int]int64{}, map[int]int64{}, map[int]int64{}
+		free, work := map[int]int64{}, map[int]int64{}
 		for i, slot := range s.slots {
 			server := int(slot)
 			if !c.ParallelPartitions {
@@ -116,15 +116,14 @@ func TestServersDoNotIdle(t *testing.T) {
 			}
 			free[server] = done
 			work[server] += done - begun
-			busy[server] += max(0, min(done, c.Duration)-begun)
 		}
 		for _, l := range run.Servers() {
 			server := l.Member
 			if c.ParallelPartitions {
 				server = l.Slot
 			}
-			if l.Work != work[server] || l.Busy != busy[server] {
-				t.Fatalf("server %d: %+v, want work %d and busy %d", server, l, work[server], busy[server])
+			if l.Work != work[server] {
+				t.Fatalf("server %d: %+v, want work %d", server, l, work[server])
 			}
 		}
 	})

@@ -44,9 +44,6 @@ type server struct {
 	afterHandover  int64 // value of freeAt after waiting for the previous owners of its partitions
 	beforeHandover int64 // value of freeAt before that wait, so that enterPhase can undo it
 
-	excess   int64 // processing time added by speed changes; negative if they saved time
-	busy     int64 // processing time within Config.Duration; set by close
-	closed   bool
 	member   int32
 	interval int32 // index at which to start searching the member's speed intervals
 }
@@ -161,9 +158,6 @@ func (s *Sim) Finish() error {
 	}
 	for i := range s.servers {
 		s.closeMeter(i)
-		if v := &s.servers[i]; !v.closed {
-			v.close(v.work + v.excess)
-		}
 	}
 	if s.err == nil {
 		for _, o := range s.observers {
@@ -268,7 +262,7 @@ func (s *Sim) serveGeneral(v *server, start, work int64) (begun, done int64) {
 	for intervals[v.interval+1].from <= start {
 		v.interval++
 	}
-	begun, done, busy, at, ok := schedule(intervals, int(v.interval), start, work)
+	begun, done, at, ok := schedule(intervals, int(v.interval), start, work)
 	if begun >= s.phaseEnd && s.phaseEnd != math.MaxInt64 {
 		return s.phaseEnd, Unknown
 	}
@@ -279,18 +273,11 @@ func (s *Sim) serveGeneral(v *server, start, work int64) (begun, done int64) {
 		s.err = errTimeOverflow
 		return 2 * maxTime, 2 * maxTime
 	}
-	if done > s.config.Duration && !v.closed {
-		v.close(v.work + v.excess + uptime(intervals, begun, s.config.Duration))
-	}
 	v.freeAt = done
 	v.work += work
-	v.excess += busy - work
 	v.interval = int32(at)
 	if intervals[at].speed == speedUnit {
-		v.fastUntil = min(intervals[at+1].from, s.phaseEnd)
-		if !v.closed {
-			v.fastUntil = min(v.fastUntil, s.config.Duration)
-		}
+		v.fastUntil = min(intervals[at+1].from, s.phaseEnd, 2*maxTime)
 	}
 	return begun, done
 }

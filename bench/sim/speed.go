@@ -112,20 +112,19 @@ func (c *Config) runningSpeeds(member int) []speedInterval {
 func (c *Config) Completion(member int) func(start, work int64) int64 {
 	intervals := c.runningSpeeds(member)
 	return func(start, work int64) int64 {
-		_, done, _, _, _ := schedule(intervals, 0, start, work)
+		_, done, _, _ := schedule(intervals, 0, start, work)
 		return done
 	}
 }
 
 // schedule computes when a record starts and completes while its consumer's speed changes. The
-// record is ready at start, which lies in intervals[at]. busy is the time spent working, and end
-// indexes the last interval used. If the record never completes, done is [Unknown] and ok is
-// false.
-func schedule(intervals []speedInterval, at int, start, work int64) (begun, done, busy int64, end int, ok bool) {
+// record is ready at start, which lies in intervals[at]. end indexes the last interval used. If the
+// record never completes, done is [Unknown] and ok is false.
+func schedule(intervals []speedInterval, at int, start, work int64) (begun, done int64, end int, ok bool) {
 	for intervals[at].speed == 0 || intervals[at+1].from <= start {
 		at++
 		if at == len(intervals)-1 {
-			return Unknown, Unknown, 0, 0, false
+			return Unknown, Unknown, 0, false
 		}
 		start = max(start, intervals[at].from)
 	}
@@ -142,12 +141,11 @@ func schedule(intervals []speedInterval, at int, start, work int64) (begun, done
 			if !ok || start+took > 2*maxTime {
 				break
 			}
-			return begun, start + took, busy + took, at, true
+			return begun, start + took, at, true
 		}
 		left = left.minus(available)
-		busy += until - start
 	}
-	return begun, Unknown, 0, 0, false
+	return begun, Unknown, 0, false
 }
 
 var errTimeOverflow = fmt.Errorf("the consumers are too slow: processing would take more than %d years",

@@ -13,7 +13,6 @@ type ServerLoad struct {
 	Member   int   // member that runs the thread at the end of the run
 	Slot     int   // partition that the thread reads; -1 without ParallelPartitions
 	Work     int64 // total service time at normal speed, in ns
-	Busy     int64 // time spent processing during the run, in ns; for the FIFO model only
 	Capacity int64 // work possible during the run, in ns, allowing for speed changes, stops and late creation
 	Peak     Peak  // busiest time window; zero unless significantly busier than the whole run
 }
@@ -32,7 +31,7 @@ func (s *Sim) Servers() []ServerLoad {
 		if v.member == noMember {
 			continue
 		}
-		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work, Busy: v.busy}
+		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work}
 		if s.config.ParallelPartitions {
 			l.Slot = i
 		}
@@ -52,8 +51,6 @@ func (s *Sim) threads() float64 {
 	}
 	return float64(max(1, s.kafka.Concurrency))
 }
-
-func (v *server) close(busy int64) { v.busy, v.closed = busy, true }
 
 // uptime returns the time in [from, to) during which a member is not stopped.
 func uptime(intervals []speedInterval, from, to int64) int64 {
