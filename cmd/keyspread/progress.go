@@ -71,13 +71,6 @@ func (p *progress) tick() {
 	}
 }
 
-// describe replaces the label.
-func (p *progress) describe(label string) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	p.label = label
-}
-
 // step records one finished step. It is safe for concurrent use.
 func (p *progress) step() {
 	p.mutex.Lock()

@@ -39,18 +39,15 @@ func TestProgressBar(t *testing.T) {
 func TestSpinner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		p := &progress{terminal: &out, label: "review", started: time.Now()}
+		p := &progress{terminal: &out, label: "planning", started: time.Now()}
 		p.start()
-		p.describe("planning")
-		time.Sleep(2 * time.Second)
-		p.describe("simulating")
-		time.Sleep(time.Second)
+		time.Sleep(3 * time.Second)
 		p.close()
 		got := out.String()
 		time.Sleep(time.Second)
-		if !strings.Contains(got, "planning") || !strings.Contains(got, "simulating") || out.String() != got ||
+		if strings.Count(got, "planning") < 2 || out.String() != got ||
 			strings.TrimSpace(got[strings.LastIndex(got, "\r"):]) != "" {
-			t.Errorf("got %q, want a spinner with both labels that is erased", &out)
+			t.Errorf("got %q, want a spinner that is redrawn and then erased", &out)
 		}
 	})
 }
