@@ -118,7 +118,6 @@ func (s *scanner) skipDeleted(ctx context.Context, c *cursor) (int64, error) {
 	if start.Offset <= c.next {
 		return 0, cmp.Or(err, start.Err, errTruncated)
 	}
-	s.deleted += max(0, min(start.Offset, c.End)-c.next)
 	return start.Offset, nil
 }
 

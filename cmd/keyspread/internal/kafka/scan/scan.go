@@ -72,7 +72,6 @@ type scanner struct {
 	stale     bool // the leaders in detail may have changed
 	cursors   []*cursor
 	roundSize float64 // bytes to fetch; it grows from one batch as far as the compression ratio allows
-	deleted   int64   // offsets that retention removed before they were read
 
 	// These fields belong to the counting goroutine.
 	record            input.Record
