@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
-	"math/rand/v2"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -79,12 +78,6 @@ func newCell(share float64, alias int32) uint64 {
 	threshold := uint64(share*(1<<32) + 0.5)
 	return min(threshold, math.MaxUint32)<<32 | uint64(alias)
 }
-
-// Len returns the number of keys.
-func (a *aliasTable) Len() int { return len(a.cells) }
-
-// Draw returns the index of a random key. It consumes one value from random.
-func (a *aliasTable) Draw(random rand.Source) int { return a.At(random.Uint64()) }
 
 // At returns the index of the key that 64 random bits select.
 func (a *aliasTable) At(word uint64) int {

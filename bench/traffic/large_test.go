@@ -85,7 +85,7 @@ func BenchmarkSamplers(b *testing.B) {
 					}},
 					{unit: "x-single", pass: func() {
 						for range draws {
-							sink += alias.Draw(random)
+							sink += alias.At(random.Uint64())
 						}
 					}},
 					{unit: "x-categorical", pass: func() {

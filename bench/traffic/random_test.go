@@ -27,7 +27,7 @@ func zipfWeights(t testing.TB, s float64, n int) []float64 {
 func drawCounts(s *aliasTable, random rand.Source, n, draws int) []int64 {
 	counts := make([]int64, n)
 	for range draws {
-		counts[s.Draw(random)]++
+		counts[s.At(random.Uint64())]++
 	}
 	return counts
 }
@@ -62,14 +62,14 @@ func TestAliasFitsZipf(t *testing.T) {
 // aliasShares returns the exact probability of each key in an alias table.
 func aliasShares(a *aliasTable) []float64 {
 	const whole = 1 << 32
-	shares := make([]float64, a.Len())
+	shares := make([]float64, len(a.cells))
 	for i, cell := range a.cells {
 		own := cell >> 32
 		shares[i] += float64(own)
 		shares[uint32(cell)] += float64(whole - own)
 	}
 	for i := range shares {
-		shares[i] /= whole * float64(a.Len())
+		shares[i] /= whole * float64(len(a.cells))
 	}
 	return shares
 }

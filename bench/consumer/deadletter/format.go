@@ -192,7 +192,6 @@ func (e *JournalError) Unwrap() error { return e.Err }
 
 // A Tail describes the end of a journal.
 type Tail struct {
-	Lines int    // committed lines
 	Bytes int64  // size of the committed lines
 	Torn  int64  // size of an incomplete write after the committed lines
 	Chain string // hash of the last line; store it elsewhere to detect tampering
@@ -244,7 +243,7 @@ func Read(r io.Reader, name string) (*Queue, Tail, error) {
 			return nil, tail, &JournalError{name, number, err}
 		}
 		if open == nil {
-			tail = Tail{Lines: number, Bytes: size, last: last}
+			tail = Tail{Bytes: size, last: last}
 		}
 	}
 }

@@ -128,10 +128,7 @@ func (s *SpaceSaving) Estimate(key uint64) (e Estimate, tracked bool) {
 	return Estimate{key, unseen, unseen}, false
 }
 
-// List returns all tracked keys, sorted by descending count and then by key.
-func (s *SpaceSaving) List() []Estimate { return s.AppendAbove(nil, 0) }
-
-// AppendAbove appends the tracked keys whose Count exceeds limit, sorted like [SpaceSaving.List].
+// AppendAbove appends the tracked keys whose Count exceeds limit, sorted by descending count and then by key.
 // list must be empty.
 func (s *SpaceSaving) AppendAbove(list []Estimate, limit float64) []Estimate {
 	for p := s.capacity - 1; p >= int(s.from); p-- {

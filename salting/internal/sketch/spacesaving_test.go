@@ -67,7 +67,7 @@ func checkBounds(t *rapid.T, s *sketch.SpaceSaving, truth map[uint64]int64, n in
 	if unseen := s.UntrackedMax(); unseen > limit {
 		t.Fatalf("UntrackedMax = %d, want at most n/c = %d", unseen, limit)
 	}
-	list := s.List()
+	list := s.AppendAbove(nil, 0)
 	if len(list) != s.Len() || len(list) > c {
 		t.Fatalf("%d keys in the list, %d counters of %d taken", len(list), s.Len(), c)
 	}
@@ -114,11 +114,11 @@ func TestSpaceSaving(t *testing.T) {
 				t.Fatalf("key %d occurred %d times, estimate %+v", k, truth[k], e)
 			}
 		}
-		if got, want := counts(a.List()), counts(slow.list); !slices.Equal(got, want) {
+		if got, want := counts(a.AppendAbove(nil, 0)), counts(slow.list); !slices.Equal(got, want) {
 			t.Fatalf("counts %v, want %v", got, want)
 		}
 		sum := int64(0)
-		for _, e := range a.List() {
+		for _, e := range a.AppendAbove(nil, 0) {
 			sum += e.Count
 		}
 		if sum != int64(len(records)) {
@@ -135,7 +135,7 @@ func TestSpaceSavingByHand(t *testing.T) {
 	}
 	// Key 9 evicts key 8 and inherits its count of 1 as error.
 	want := []sketch.Estimate{{Key: 9, Count: 4, Error: 1}, {Key: 7, Count: 2}}
-	if got := s.List(); !slices.Equal(got, want) {
+	if got := s.AppendAbove(nil, 0); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	if e, tracked := s.Estimate(8); tracked || e.Count != 2 || e.Error != 2 {

@@ -115,9 +115,6 @@ func (b *Bloom) mayContain(h uint64) bool {
 	return true
 }
 
-// Bytes returns the size of the bit array.
-func (b *Bloom) Bytes() int64 { return int64(len(b.blocks)) * blockBytes }
-
 // BloomRate returns the expected false-positive rate of a split-block filter.
 //
 // Blocks fill unevenly, so the classic formula is too low: it gives 1% instead of 1.5% at 9.6
