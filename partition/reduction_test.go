@@ -317,7 +317,7 @@ func TestFlinkKeyGroups(t *testing.T) {
 	}
 }
 
-// TestCountWarning measures the imbalances that the warning quotes, and checks that nearby counts
+// TestKnownImbalance measures the imbalances that the warning quotes, and checks that nearby counts
 // are balanced.
 func TestKnownImbalance(t *testing.T) {
 	if testing.Short() {
