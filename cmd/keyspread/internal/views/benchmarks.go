@@ -175,6 +175,7 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 		d.Note("Metrics such as imbalance and lag are simulated by the benchmarks, not timed.")
 	}
 	targets := d.Table("Targets")
+	var misses []string
 	function := func(b benchmarkSummary) string { return string(benchfmt.Name(b.Name).Base()) }
 	for _, group := range groupBy(s.Results, function) {
 		t := d.Table(function(group[0]))
@@ -192,12 +193,21 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 				if v.Unit == "sec/op" && v.Low > 0 {
 					chart.Dots = append(chart.Dots, reports.Dot{Name: name, Value: v.Median, Low: v.Low, High: v.High})
 				}
-				addTargets(targets, b, v)
+				misses = append(misses, addTargets(targets, b, v)...)
 			}
 			t.Add(row...)
 		}
 		t.Verbose = !slices.ContainsFunc(group, func(b benchmarkSummary) bool { return b.Targets == nil })
 		d.AddChart(chart)
+	}
+	switch all := len(targets.Rows); {
+	case all == 0:
+		d.Summarize("The file has %s.", units.Plural(len(s.Results), "benchmark"))
+	case misses == nil:
+		d.Summarize("Every target is met.")
+	default:
+		d.Summarize("The benchmarks meet %d of %s. They miss %s.", all-len(misses), units.Plural(all, "target"),
+			list(misses, 8))
 	}
 	return d
 }
@@ -215,7 +225,8 @@ func (v benchmarkValue) cell(column string) reports.Cell {
 	return c
 }
 
-func addTargets(t *reports.Table, b benchmarkSummary, v benchmarkValue) {
+// addTargets adds a row for each target of a value, and names those that it misses.
+func addTargets(t *reports.Table, b benchmarkSummary, v benchmarkValue) (misses []string) {
 	for _, target := range b.Targets {
 		if target.Unit != v.Unit {
 			continue
@@ -226,5 +237,9 @@ func addTargets(t *reports.Table, b benchmarkSummary, v benchmarkValue) {
 		}
 		t.Add(text("benchmark", b.Name), text("description", target.About), text("metric", v.Unit),
 			text("target", operator+median.Unit.Format(target.Value)), median, boolean("met", met))
+		if !met {
+			misses = append(misses, b.Name+" ("+v.Unit+")")
+		}
 	}
+	return misses
 }
