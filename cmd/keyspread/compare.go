@@ -14,7 +14,8 @@ var compareCommand = command{
 	name:    "compare",
 	args:    "BASE [HEAD]",
 	summary: "Compare two outputs of go test -bench, and exit with 3 on a regression",
-	help: `A benchmark fails if it allocates more, or if it is significantly slower by more than the threshold.
+	help: `A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
+by more than the threshold.
 Each file needs at least 5 runs of each benchmark. "keyspread guide benchmarks" has a script for CI.
 With only one file, compare shows its benchmarks as tables and charts.
 

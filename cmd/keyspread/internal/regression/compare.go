@@ -5,6 +5,7 @@
 package regression
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,6 +22,14 @@ const (
 	Alpha = 0.01
 	// minRuns is the smallest sample with which the Mann-Whitney U test can reach Alpha.
 	minRuns = 5
+
+	// Maps, pools and goroutines make the same code allocate a little more or less. Smaller relative rises are noise.
+	allocsNoise = 0.01
+	bytesNoise  = 0.05
+	// B/op includes rare allocations, divided by a varying number of iterations. So a rise must reach wordBytes, or
+	// amortisedBytes if the typical operation does not allocate.
+	wordBytes      = 8
+	amortisedBytes = 64
 )
 
 // Options controls [Compare].
@@ -36,6 +45,8 @@ type Comparison struct {
 	Machine    string            `json:"machine"`
 	Benchmarks []Change          `json:"benchmarks"`
 	Findings   []finding.Finding `json:"-"`
+
+	sameSetup bool // both sides have the same machine and core count
 }
 
 func (c *Comparison) warn(f finding.Finding) { c.Findings = append(c.Findings, f) }
@@ -46,6 +57,7 @@ type Change struct {
 	Name    string  `json:"name"`
 	Time    *Time   `json:"time,omitempty"`
 	Allocs  *Allocs `json:"allocs,omitempty"`
+	Bytes   *Allocs `json:"bytes,omitempty"` // nil unless both sides report B/op
 }
 
 // Time compares the median time per operation.
@@ -74,11 +86,12 @@ const (
 	Inconclusive Verdict = "inconclusive" // slower by more than the threshold, but not significantly
 )
 
-// Allocs compares the median number of allocations per operation.
+// Allocs compares the median number of allocations, or of allocated bytes, per operation.
 type Allocs struct {
 	Base float64 `json:"base"`
 	Head float64 `json:"head"`
-	// Increased is true if the median has risen, and either the rise is significant or the samples do not overlap.
+	// Increased is true if the median has risen by more than noise, and either the rise is significant or the
+	// samples do not overlap.
 	Increased bool `json:"increased"`
 }
 
@@ -89,11 +102,15 @@ func Compare(base, head *Results, o Options) (*Comparison, error) {
 		return nil, fmt.Errorf("%s is from %q, but %s is from %q; run both on one machine, or use --allocs-only",
 			base.name, base.machine, head.name, head.machine)
 	}
-	if !slices.ContainsFunc(head.benchmarks, func(b benchmark) bool { return base.samples[b] != nil }) {
+	c := &Comparison{Options: o, Machine: head.machine}
+	c.sameSetup = base.machine == head.machine && base.overlaps(head)
+	if o.AllocsOnly {
+		base = cmp.Or(base.namedLike(head), base)
+	}
+	if !base.overlaps(head) {
 		return nil, fmt.Errorf("no benchmark is in both files: %s starts with %s, and %s with %s; "+
 			"run both with the same packages, -bench and -cpu", base.name, base.benchmarks[0], head.name, head.benchmarks[0])
 	}
-	c := &Comparison{Options: o, Machine: head.machine}
 	for _, side := range [][2]*Results{{base, head}, {head, base}} {
 		for _, b := range side[0].benchmarks {
 			if side[1].samples[b] != nil {
@@ -145,7 +162,18 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 	}
 	change := Change{Package: b.pkg, Name: b.name}
 	if counted {
-		change.Allocs = compareAllocs(before.allocs, after.allocs)
+		noise := allocsNoise
+		if c.sameSetup && repeats(before.allocs) && repeats(after.allocs) {
+			noise = 0
+		}
+		change.Allocs = compareAllocs(before.allocs, after.allocs, noise, 0)
+	}
+	if counted && before.bytes != nil && after.bytes != nil {
+		minRise := float64(wordBytes)
+		if change.Allocs.Head == 0 {
+			minRise = amortisedBytes
+		}
+		change.Bytes = compareAllocs(before.bytes, after.bytes, bytesNoise, minRise)
 	}
 	if timed {
 		if benchfile.Median(before.seconds) == 0 || benchfile.Median(after.seconds) == 0 {
@@ -164,9 +192,14 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 	return nil
 }
 
-func compareAllocs(base, head []float64) *Allocs {
+// repeats reports whether there are several runs, and all have the same value.
+func repeats(runs []float64) bool { return len(runs) > 1 && slices.Min(runs) == slices.Max(runs) }
+
+// compareAllocs ignores a rise below the share noise of the base, or below minRise.
+func compareAllocs(base, head []float64, noise, minRise float64) *Allocs {
 	a := &Allocs{Base: benchfile.Median(base), Head: benchfile.Median(head)}
-	a.Increased = a.Head > a.Base && (slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha)
+	risen := a.Head > a.Base && a.Head-a.Base >= max(noise*a.Base, minRise)
+	a.Increased = risen && (slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha)
 	return a
 }
 

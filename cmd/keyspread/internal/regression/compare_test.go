@@ -163,3 +163,43 @@ func TestDetection(t *testing.T) {
 		assert.Assert(t, hits >= 98, "%d%% of the time is %s in %d of 100 comparisons", ratio, want, hits)
 	}
 }
+
+func TestMemoryNoise(t *testing.T) {
+	for _, c := range []struct {
+		base, head    string
+		allocs, bytes bool
+	}{
+		{"68483199 B/op 599106", "68527046 B/op 599239", false, false},
+		{"68483199 B/op 599106", "68527046 B/op 611000", true, false},
+		{"0 B/op 0", "1 B/op 1", true, false},
+		{"32 B/op 2", "48 B/op 3", true, true},
+		{"16 B/op 1", "24 B/op 1", false, true},
+		{"16 B/op 1", "19 B/op 1", false, false},
+		{"4096 B/op 1", "1024 B/op 1", false, false},
+		{"0 B/op 0", "11 B/op 0", false, false},
+		{"3 B/op 0", "900 B/op 0", false, true},
+	} {
+		for _, runs := range []int{1, 11} {
+			file := func(memory string) string {
+				// The first of several runs is disturbed.
+				return strings.Repeat("BenchmarkA 1 5 ns/op 0 B/op 0 allocs/op\n", min(1, runs-1)) +
+					strings.Repeat("BenchmarkA 1 5 ns/op "+memory+" allocs/op\n", runs)
+			}
+			got, err := compare(file(c.base), file(c.head), regression.Options{AllocsOnly: runs == 1})
+			assert.NilError(t, err)
+			b := got.Benchmarks[0]
+			assert.Check(t, b.Allocs.Increased == c.allocs && b.Bytes.Increased == c.bytes, "%v, %d runs", c, runs)
+		}
+	}
+}
+
+// The base has no B/op, like a baseline that is written by hand.
+func TestOtherCoreCount(t *testing.T) {
+	for _, cores := range [][2]string{{"-4", "-16"}, {"", "-2"}, {"-2", ""}} {
+		base := strings.Repeat("BenchmarkA/bytes=8-40"+cores[0]+" 1 599106 allocs/op\n", 2)
+		head := strings.Repeat("BenchmarkA/bytes=8-40"+cores[1]+" 1 800 B/op 599239 allocs/op\n", 2)
+		got, err := compare(base, head, regression.Options{AllocsOnly: true})
+		assert.NilError(t, err)
+		assert.Check(t, !got.Benchmarks[0].Allocs.Increased && got.Benchmarks[0].Bytes == nil, cores)
+	}
+}

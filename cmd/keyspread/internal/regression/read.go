@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
+	"slices"
 	"strings"
 
 	"golang.org/x/perf/benchfmt"
@@ -22,7 +24,7 @@ type Results struct {
 // A benchmark identifies the lines that are runs of the same code.
 type benchmark struct{ pkg, name string }
 
-type samples struct{ seconds, allocs []float64 }
+type samples struct{ seconds, allocs, bytes []float64 }
 
 // Read parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
 // is malformed, if a run failed or did not finish, or if the results come from different machines.
@@ -70,8 +72,9 @@ func (s *Results) add(r *benchfmt.Result) error {
 	if s.samples[b] == nil {
 		s.samples[b], s.benchmarks = new(samples), append(s.benchmarks, b)
 	}
+	runs := s.samples[b]
 	for _, v := range r.Values {
-		list := map[string]*[]float64{"sec/op": &s.samples[b].seconds, "allocs/op": &s.samples[b].allocs}[v.Unit]
+		list := map[string]*[]float64{"sec/op": &runs.seconds, "allocs/op": &runs.allocs, "B/op": &runs.bytes}[v.Unit]
 		if list == nil {
 			continue
 		}
@@ -81,4 +84,29 @@ func (s *Results) add(r *benchfmt.Result) error {
 		*list = append(*list, v.Value)
 	}
 	return nil
+}
+
+var coreSuffix = regexp.MustCompile(`-[0-9]+$`)
+
+// namedLike returns the results with the GOMAXPROCS suffix of other, or nil if no benchmark would then be in both.
+// A run on one core has no suffix, but its names can end as if they had one, as in "bytes=8-40".
+func (s *Results) namedLike(other *Results) *Results {
+	for _, from := range []string{"", coreSuffix.FindString(s.benchmarks[0].name)} {
+		for _, to := range []string{"", coreSuffix.FindString(other.benchmarks[0].name)} {
+			renamed := &Results{name: s.name, machine: s.machine, samples: map[benchmark]*samples{}}
+			for _, old := range s.benchmarks {
+				b := benchmark{old.pkg, strings.TrimSuffix(old.name, from) + to}
+				renamed.benchmarks = append(renamed.benchmarks, b)
+				renamed.samples[b] = s.samples[old]
+			}
+			if renamed.overlaps(other) {
+				return renamed
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Results) overlaps(other *Results) bool {
+	return slices.ContainsFunc(s.benchmarks, func(b benchmark) bool { return other.samples[b] != nil })
 }

@@ -19,7 +19,7 @@ type CompareResults struct {
 	*regression.Comparison
 }
 
-// Compare shows how benchmarks have changed. Each time and each allocation count becomes a check.
+// Compare shows how benchmarks have changed. Each time, allocation count and byte count becomes a check.
 func Compare(s *CompareResults) *reports.Document {
 	var csv reports.Table
 	s.Schema = schema("compare")
@@ -47,18 +47,17 @@ func Compare(s *CompareResults) *reports.Document {
 		d.Checks = append(d.Checks, checks...)
 		timed, counted := b.Time != nil, b.Allocs != nil
 		t, a := cmp.Or(b.Time, new(regression.Time)), cmp.Or(b.Allocs, new(regression.Allocs))
-		allocs := units.FormatCount(int64(a.Head))
-		if int64(a.Base) != int64(a.Head) {
-			allocs = units.FormatCount(int64(a.Base)) + " → " + allocs
-		}
+		sized, size := b.Bytes != nil, cmp.Or(b.Bytes, new(regression.Allocs))
 		table.Add(text("benchmark", names[i]), seconds("base", t.BaseSeconds).If(timed),
 			seconds("head", t.HeadSeconds).If(timed), ratio("ratio", t.Ratio()).If(timed),
 			number("p", t.P).If(timed).Verbose(), count("runs", t.Runs).If(timed).Verbose(),
-			text("allocs", allocs).If(counted), text("result", result))
+			text("allocs", allocsText(a)).If(counted), text("bytes", allocsText(size)).If(sized).Verbose(),
+			text("result", result))
 		csv.Add(text("package", b.Package), text("benchmark", b.Name), number("baseSeconds", t.BaseSeconds).If(timed),
 			number("headSeconds", t.HeadSeconds).If(timed), number("p", t.P).If(timed), text("verdict", t.Verdict),
 			number("baseAllocs", a.Base).If(counted), number("headAllocs", a.Head).If(counted),
-			boolean("allocsIncreased", a.Increased).If(counted))
+			boolean("allocsIncreased", a.Increased).If(counted), number("baseBytes", size.Base).If(sized),
+			number("headBytes", size.Head).If(sized), boolean("bytesIncreased", size.Increased).If(sized))
 		if timed {
 			dot := reports.Dot{Name: names[i], Value: t.Ratio(), Low: t.LowRatio, High: t.HighRatio}
 			chart.Dots = append(chart.Dots, dot)
@@ -88,6 +87,14 @@ func Compare(s *CompareResults) *reports.Document {
 	chart.Title = headline(d)
 	d.AddChart(chart)
 	return d
+}
+
+func allocsText(a *regression.Allocs) string {
+	base, head := units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head))
+	if base == head {
+		return head
+	}
+	return base + " → " + head
 }
 
 // changeNames adds the package to a name only if several benchmarks have that name.
@@ -122,14 +129,19 @@ func judgeChange(name string, b regression.Change) (result string, checks []repo
 		}
 		checks = append(checks, f)
 	}
-	if a := b.Allocs; a != nil {
-		f := reports.Check{Subject: name, Rule: "allocs", Message: fmt.Sprintf(
-			"Allocations per operation went from %s to %s.",
+	judge := func(rule, noun string, a *regression.Allocs) {
+		if a == nil {
+			return
+		}
+		f := reports.Check{Subject: name, Rule: rule, Message: fmt.Sprintf(
+			"%s per operation went from %s to %s.", noun,
 			units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
 		if a.Increased {
 			f.Status = reports.Failed
 		}
 		checks = append(checks, f)
 	}
+	judge("allocs", "Allocations", b.Allocs)
+	judge("bytes", "Bytes", b.Bytes)
 	return result, checks
 }
