@@ -82,11 +82,12 @@ type Check struct {
 // Status is the outcome of a check.
 type Status int
 
-// A Warning is advice and does not count as a check.
+// A Warning is advice and does not count as a check. A Skipped check could not be made.
 const (
 	Passed Status = iota
 	Warning
 	Failed
+	Skipped
 )
 
 // Summarize appends a sentence to the summary, in the manner of fmt.Printf.

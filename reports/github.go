@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// encodeGitHub writes a GitHub Actions workflow command for each warning and failure.
+// encodeGitHub writes a GitHub Actions workflow command for each check that has not passed.
 func encodeGitHub(w io.Writer, d *Document) error {
 	message := func(s string) string { return strings.ReplaceAll(EscapeText(s), "%", "%25") }
 	property := func(s string) string { return strings.NewReplacer(":", "%3A", ",", "%2C").Replace(message(s)) }
@@ -14,7 +14,7 @@ func encodeGitHub(w io.Writer, d *Document) error {
 		switch f.Status {
 		case Passed:
 			continue
-		case Warning:
+		case Warning, Skipped:
 			fmt.Fprint(w, "::warning ")
 		case Failed:
 			fmt.Fprint(w, "::error ")

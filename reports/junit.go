@@ -30,7 +30,12 @@ type junitCase struct {
 	Name    string        `xml:"name,attr"`
 	Class   string        `xml:"classname,attr"`
 	Failure *junitFailure `xml:"failure"`
+	Skipped *junitSkipped `xml:"skipped"`
 	Output  string        `xml:"system-out,omitempty"`
+}
+
+type junitSkipped struct {
+	Message string `xml:"message,attr"`
 }
 
 type junitFailure struct {
@@ -56,6 +61,9 @@ func encodeJUnit(w io.Writer, d *Document) error {
 			continue
 		case Passed:
 			test.Output = message
+		case Skipped:
+			test.Skipped = &junitSkipped{message}
+			suite.Skipped++
 		case Failed:
 			details := message
 			if f.File != "" {

@@ -104,6 +104,19 @@ func Check(s *CheckResults) *reports.Document {
 	return d
 }
 
+// mentionSkipped adds the number of skipped checks to the first line.
+func mentionSkipped(d *reports.Document) {
+	skipped := 0
+	for _, c := range d.Checks {
+		if c.Status == reports.Skipped {
+			skipped++
+		}
+	}
+	if skipped > 0 {
+		d.Summary[0] += " " + units.Plural(skipped, "check") + " could not be made."
+	}
+}
+
 // ruleMessage fills in the keys that a rule mentions.
 func ruleMessage(r contract.RuleResult) string {
 	parts := strings.SplitN(r.Message, contract.KeyMark, len(r.Keys)+1)

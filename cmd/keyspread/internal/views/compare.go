@@ -71,6 +71,11 @@ func Compare(s *CompareResults) *reports.Document {
 	default:
 		d.Summarize("No regression was found in %s.", all)
 	}
+	for _, f := range Findings(s.Findings) {
+		skipped := reports.Check{Subject: "benchmarks", Rule: string(f.Code), Status: reports.Skipped, Message: f.Text}
+		d.Checks = append(d.Checks, skipped)
+	}
+	mentionSkipped(d)
 	for _, f := range d.Checks {
 		if f.Status == reports.Failed {
 			d.Summarize("%s: %s", f.Subject, f.Message)
