@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
@@ -24,8 +22,9 @@ var checkCommand = command{
 	name:    "check",
 	args:    "CONTRACT... [INPUT]",
 	summary: "Check a topic against its contract, and exit with 3 if it fails",
-	help: `CONTRACT is a YAML file like the one below, a Strimzi or topicctl topic, a saved plan, or the
-output of "terraform show -json PLAN". "keyspread guide ci" lists all rules.
+	help: `CONTRACT is a YAML file like the one below, a Strimzi or topicctl topic, a directory of
+these, a saved plan, or the output of "terraform show -json PLAN". A topic that is removed or
+renamed fails, unless that is acknowledged. "keyspread guide ci" lists all rules.
 
   topic: orders
   client: java
@@ -39,15 +38,15 @@ output of "terraform show -json PLAN". "keyspread guide ci" lists all rules.
 
 type checkOptions struct {
 	contract.Options
-	base, topic string
-	client      *partition.Client // today; Options has the proposed one
-	terraform   bool              // an argument is a Terraform plan
+	sources contract.Sources
+	topic   string
+	client  *partition.Client // today; Options has the proposed one
 }
 
 func defineCheck(r *runner) action {
 	var o checkOptions
 	r.decides = true
-	bind(r, &o.base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
+	bind(r, &o.sources.Base, nonEmpty, "base REVISION", "compare with an earlier file or git revision, such as main")
 	bind(r, &o.Partitions, intRange(1, contract.MaxPartitions), "to N", "check a proposed partition count")
 	bind(r, &o.Client, parseClient, "to-client NAME", "check a proposed client")
 	bind(r, &o.client, parseClient, "client,c NAME", "producer client of the topics whose files name none")
@@ -62,17 +61,22 @@ func defineCheck(r *runner) action {
 }
 
 func (o *checkOptions) run(r *runner) (*reports.Document, error) {
-	contracts, sample, err := o.readContracts(r)
+	changes, sample, err := o.readChanges(r)
 	if err != nil {
 		return nil, usageError(err)
 	}
-	contracts, base, err := o.prepare(r, contracts, sample != "")
+	changes, err = o.prepare(r, changes, sample != "")
 	if err != nil {
 		return nil, usageError(err)
 	}
 	var keys *partition.KeyTable
-	sampled := slices.DeleteFunc(slices.Clone(contracts), (*contract.Contract).IgnoresSample)
-	if sample != "" && len(sampled) > 0 {
+	var sampled []*contract.Contract
+	for _, t := range changes {
+		if t.UsesSample {
+			sampled = append(sampled, t.After)
+		}
+	}
+	if len(sampled) > 0 {
 		r.input.Newest = true
 		in, err := r.readKeys(sample, contract.Settings(sampled), input.Rows)
 		if _, ok := errors.AsType[*input.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
@@ -89,12 +93,12 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 		}
 	}
 	results := &views.CheckResults{Verdicts: []*contract.Verdict{}}
-	for _, c := range contracts {
-		verdict, err := checkContract(r, c, keys, base, o.Options)
+	for _, t := range changes {
+		verdict, err := checkChange(r, t, keys, o.Options)
 		if err != nil {
 			return nil, err
 		}
-		if !c.IgnoresSample() {
+		if t.UsesSample {
 			verdict.Input = inputName(sample)
 		}
 		results.Verdicts = append(results.Verdicts, verdict)
@@ -102,82 +106,70 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 	return show(r, views.Check, results), nil
 }
 
-// prepare selects the contracts to check, and reads the --base revision if there is one.
+// prepare applies the flags, and selects the changes to check.
 func (o *checkOptions) prepare(
-	r *runner, all []*contract.Contract, hasSample bool,
-) (selected []*contract.Contract, base *contract.Revision, err error) {
-	if err := cmp.Or(r.conflict("base", "to", "to-client"), r.protectInput(o.base)); err != nil {
-		return nil, nil, err
+	r *runner, all []*contract.TopicChange, hasSample bool,
+) (selected []*contract.TopicChange, err error) {
+	if o.sources.Terraform && o.Partitions > 0 {
+		return nil, errors.New("the Terraform plan already sets the partition count; remove --to")
 	}
-	if o.terraform && o.Partitions > 0 {
-		return nil, nil, errors.New("the Terraform plan already sets the partition count; remove --to")
+	if err := contract.AssumeClient(all, o.client); err != nil {
+		return nil, err
 	}
-	err = contract.AssumeClient(all, o.client)
-	if err == nil && o.base != "" {
-		base, err = contract.ReadRevision(r.ctx, o.base, all, r.note)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, c := range all {
+	for _, t := range all {
+		c := t.Contract()
 		c.KeyEncoding, err = r.resolveEncoding(c.KeyEncoding)
-		if err != nil && hasSample && cmp.Or(o.topic, c.Topic) == c.Topic {
-			return nil, nil, fmt.Errorf("%s:%d: %w", c.Name, c.LineOf("keyEncoding"), err)
+		if err != nil && hasSample && t.HasPartitions() && cmp.Or(o.topic, c.Topic) == c.Topic {
+			return nil, fmt.Errorf("%s:%d: %w", c.Name, c.LineOf("keyEncoding"), err)
 		}
 	}
 	selected, err = contract.Select(all, o.topic, hasSample)
-	if err == nil && !hasSample && base == nil && !o.terraform &&
-		!slices.ContainsFunc(selected, func(c *contract.Contract) bool { return !c.NeedsKeys() }) {
+	if err == nil && !hasSample && o.sources.Base == "" && !o.sources.Terraform &&
+		!slices.ContainsFunc(selected, func(t *contract.TopicChange) bool { return !t.Contract().NeedsKeys() }) {
 		err = errors.New("nothing to check; add a file of keys, or compare revisions with --base")
 	}
-	return selected, base, err
+	return selected, err
 }
 
-// readContracts parses the first argument, all YAML files and all Terraform plans. The one remaining argument is
-// the sample.
-func (o *checkOptions) readContracts(r *runner) (all []*contract.Contract, sample string, err error) {
+// readChanges reads the first argument, and all YAML files, directories and Terraform plans. The one remaining
+// argument is the sample.
+func (o *checkOptions) readChanges(r *runner) (all []*contract.TopicChange, sample string, err error) {
 	if r.args[0] == "-" {
 		return nil, "", errors.New("the contract must be a file; standard input is for the keys")
 	}
-	var resources []*contract.Contract
-	parse := func(file io.Reader, name string) ([]*contract.Contract, error) {
-		buffered := bufio.NewReader(file)
-		if is, _ := contract.IsTerraform(buffered, name); !is {
-			return contract.Parse(buffered, name)
-		}
-		found, err := contract.ParseTerraform(buffered, name, r.note)
-		o.terraform = true
-		resources = append(resources, found...)
-		return nil, err
+	if err := cmp.Or(r.conflict("base", "to", "to-client"), r.protectInput(o.sources.Base)); err != nil {
+		return nil, "", err
 	}
 	for i, path := range r.args {
-		plan, err := isTerraformFile(path)
-		if err != nil {
+		switch plan, err := isTerraformFile(path); {
+		case err != nil:
 			return nil, "", err
-		}
-		if extension := strings.ToLower(filepath.Ext(path)); i > 0 && !plan && extension != ".yaml" && extension != ".yml" {
-			if sample != "" {
-				return nil, "", fmt.Errorf("%s and %s both look like key files; give one, and name contracts *.yaml", sample, path)
-			}
+		case i == 0 || plan || o.sources.IsSource(path):
+			o.sources.Paths = append(o.sources.Paths, path)
+		case sample != "":
+			return nil, "", fmt.Errorf("%s and %s both look like key files; give one, and name contracts *.yaml", sample, path)
+		default:
 			sample = path
-			continue
 		}
-		contracts, err := readFile(r, path, parse)
-		if e, ok := errors.AsType[*config.Error](err); ok {
-			check := reports.Check{
-				Subject: path, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name,
-				Line: e.Line,
-			}
-			err = errors.Join(err, r.reportToGitHub(&reports.Document{Checks: []reports.Check{check}}))
-		}
-		if err != nil {
-			return nil, "", err
-		}
-		all = append(all, contracts...)
 	}
-	all, err = contract.Merge(all, resources)
+	o.sources.ReadFile = func(path string) ([]byte, error) {
+		return readFile(r, path, func(file io.Reader, _ string) ([]byte, error) {
+			return io.ReadAll(io.LimitReader(file, maxSourceBytes))
+		})
+	}
+	all, err = o.sources.Changes(r.ctx)
+	if e, ok := errors.AsType[*config.Error](err); ok {
+		check := reports.Check{
+			Subject: e.Name, Rule: "contract", Status: reports.Failed, Message: e.Problem + "; " + e.Fix, File: e.Name,
+			Line: e.Line,
+		}
+		err = errors.Join(err, r.reportToGitHub(&reports.Document{Checks: []reports.Check{check}}))
+	}
 	return all, sample, err
 }
+
+// maxSourceBytes is enough for a Terraform plan, and bounds the memory if a key file is given first by mistake.
+const maxSourceBytes = 512 << 20
 
 // isTerraformFile looks only at regular files, because a pipe cannot be read twice.
 func isTerraformFile(path string) (bool, error) {
@@ -192,15 +184,17 @@ func isTerraformFile(path string) (bool, error) {
 	return contract.IsTerraform(bufio.NewReader(file), path)
 }
 
-func checkContract(
-	r *runner, c *contract.Contract, keys *partition.KeyTable, base *contract.Revision, o contract.Options,
-) (_ *contract.Verdict, err error) {
-	if c.IgnoresSample() {
+func checkChange(
+	r *runner, t *contract.TopicChange, keys *partition.KeyTable, o contract.Options,
+) (*contract.Verdict, error) {
+	if !t.UsesSample {
 		keys, o.Input = nil, nil
 	}
-	if o.Baseline, err = base.Baseline(r.ctx, c); err != nil {
-		return nil, usageError(err)
+	if !t.HasPartitions() {
+		return t.Check(nil, o), nil
 	}
+	c := t.After
+	o.Baseline = t.Baseline()
 	if b := o.Baseline; b != nil && b.Contract != nil { // Without the old schema, a formula gives the keys that move.
 		b.Contract.KeyEncoding, _ = r.resolveEncoding(b.Contract.KeyEncoding)
 	}
@@ -221,5 +215,5 @@ func checkContract(
 			return nil, fmt.Errorf("%s:%d: scenario: %w", c.Name, c.LineOf("scenario"), r.configError(err))
 		}
 	}
-	return c.Check(keys, o), nil
+	return t.Check(keys, o), nil
 }

@@ -100,7 +100,7 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 		check:                       {" pass ", "passed"},
 		check + " --format json":    {`"passed": true`},
 		check + " --format csv":     {"true"},
-		check + " --format junit":   {`name="maxImbalance"`, `failures="0" errors="0">`},
+		check + " --format junit":   {"\"keyspread.orders\">\n      <system-out>", `failures="0" errors="0">`},
 		check + " --github":         {" pass ", "passed"},
 	} {
 		out := runHere(t, exitCheckFailed, line)
@@ -108,6 +108,8 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 			assert.Check(t, !strings.Contains(out, verdict), "keyspread %s has %q:\n%.2000s", line, verdict, out)
 		}
 	}
+	junit := runHere(t, exitCheckFailed, check+" --format junit")
+	assert.Check(t, strings.Contains(junit, `name="orders" tests="2" failures="0" errors="0" skipped="2"`), junit)
 	exported, err := filepath.Glob("table.csv")
 	assert.Check(t, err == nil && exported == nil)
 }

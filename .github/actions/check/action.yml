@@ -3,7 +3,7 @@ description: Check Kafka topics against their contracts, or check the topic chan
 
 inputs:
   files:
-    description: Contracts, Strimzi or topicctl topics, and Terraform plans in JSON. One path or pattern per line.
+    description: Contracts, Strimzi or topicctl topics, and Terraform plans in JSON. One file, directory or pattern per line.
     required: true
   sample:
     description: A file of keys. It applies to every contract, unless topic selects one.

@@ -19,7 +19,7 @@ func TestDepth(t *testing.T) {
 		{braces(maxDepth), false}, {braces(maxDepth + 1), true}, {braces(50_000), true},
 		{dashes(maxDepth), false}, {dashes(50_000), true},
 	} {
-		_, err := parseDocuments(strings.NewReader(row.text), "deep.yaml")
+		_, err := ParseDocuments(strings.NewReader(row.text), "deep.yaml")
 		var configErr *Error
 		if deep := errors.As(err, &configErr) && strings.Contains(configErr.Problem, "nested more than"); deep != row.deep {
 			t.Errorf("%.20s…, %d bytes: %v", row.text, len(row.text), err)

@@ -24,8 +24,8 @@ type Document struct {
 	text []byte
 }
 
-// parseDocuments parses a file and skips documents that contain only comments.
-func parseDocuments(r io.Reader, name string) ([]*Document, error) {
+// ParseDocuments parses a file and skips documents that contain only comments.
+func ParseDocuments(r io.Reader, name string) ([]*Document, error) {
 	text, err := io.ReadAll(io.LimitReader(r, MaxFileSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)

@@ -31,7 +31,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// An Edit changes a document before it is decoded. It can set Root to nil to skip the document.
+// An Edit changes a document before it is decoded.
 type Edit func(*Document) error
 
 // Overrides returns an Edit that applies --set flags of the form PATH=VALUE.
@@ -54,51 +54,26 @@ func Overrides(assignments []string) Edit {
 // defaults. The name appears in errors. Use the returned Document to report further errors with
 // their position. Invalid input yields an [*Error] or [Errors].
 func Load[T any](r io.Reader, name string, defaults T, edits ...Edit) (*T, *Document, error) {
-	docs, err := parseNonEmpty(r, name)
+	docs, err := ParseDocuments(r, name)
 	if err != nil {
 		return nil, nil, err
+	}
+	if len(docs) == 0 {
+		return nil, nil, &Error{Name: name, Problem: "the file is empty", Fix: "add a YAML document"}
 	}
 	if len(docs) > 1 {
 		return nil, nil, docs[1].ErrorAt("", "unexpected second document", "move it to its own file")
 	}
-	if err := docs[0].load(&defaults, edits); err != nil {
+	if err := docs[0].Decode(&defaults, edits...); err != nil {
 		return nil, nil, err
 	}
 	return &defaults, docs[0], nil
 }
 
-// LoadAll is like [Load] for a file with one or more documents. It returns one value per returned document.
-func LoadAll[T any](r io.Reader, name string, edits ...Edit) ([]*T, []*Document, error) {
-	docs, err := parseNonEmpty(r, name)
-	if err != nil {
-		return nil, nil, err
-	}
-	var values []*T
-	var kept []*Document
-	for _, d := range docs {
-		value := new(T)
-		if err := d.load(value, edits); err != nil {
-			return nil, nil, err
-		}
-		if d.Root != nil {
-			values = append(values, value)
-			kept = append(kept, d)
-		}
-	}
-	return values, kept, nil
-}
-
-func parseNonEmpty(r io.Reader, name string) ([]*Document, error) {
-	docs, err := parseDocuments(r, name)
-	if err == nil && len(docs) == 0 {
-		return nil, &Error{Name: name, Problem: "the file is empty", Fix: "add a YAML document"}
-	}
-	return docs, err
-}
-
-func (d *Document) load(v any, edits []Edit) error {
+// Decode applies the edits, and stores the document in the struct that v points to. Its errors are those of [Load].
+func (d *Document) Decode(v any, edits ...Edit) error {
 	for _, edit := range edits {
-		if err := edit(d); err != nil || d.Root == nil {
+		if err := edit(d); err != nil {
 			return err
 		}
 	}

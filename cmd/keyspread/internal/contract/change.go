@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
@@ -22,19 +23,21 @@ type Baseline struct {
 
 // An Acknowledgement accepts a change that would otherwise fail the check, such as one that mixes
 // keys from different partitions. From and To are partition counts, clients or key encodings. To is
-// "deleted" if a Terraform plan deletes or replaces the topic. The YAML field takes one or a list:
+// "deleted" if the topic is removed, renamed or replaced. The YAML field takes one or a list:
 //
 //	acknowledged: {from: 12, to: 18, because: "consumers are drained first"}
 type Acknowledgement struct {
 	From    string `json:"from" jsonschema:"minLength=1,example=12"`
 	To      string `json:"to" jsonschema:"minLength=1,example=18"`
+	In      string `json:"in,omitempty"` // selects one of several topics with the same name
 	Because string `json:"because" jsonschema:"minLength=1,example='consumers are drained first'"`
 }
 
 // A Change describes the difference from a [Baseline].
 type Change struct {
-	Since             string          `json:"since"` // file or git revision
-	New               bool            `json:"new"`   // the topic is new, and the other fields are empty
+	Since             string          `json:"since"`             // file or git revision
+	New               bool            `json:"new"`               // the topic is new, and the other fields are empty
+	Removed           bool            `json:"removed,omitempty"` // the topic is removed, and From and To are empty
 	From              partition.Topic `json:"from"`
 	To                partition.Topic `json:"to"`
 	ExpectedShare     *float64        `json:"expectedShare"`  // KeysMovedShare for a uniform hash; nil if unknown
@@ -106,17 +109,12 @@ func (k *checker) changeRule() *RuleResult {
 	r.Allowed, r.Passed = []string{"clean split"}, true
 	if c.New {
 		r.Message = fmt.Sprintf("The topic is new: %s does not define %s.", c.Since, k.Topic)
-		if k.resource != nil {
+		if k.address != "" {
 			r.Message = fmt.Sprintf("Terraform creates the topic with %s.", units.Plural(k.Contract.Partitions, "partition"))
 		}
 		return r
 	}
 	from, to := k.topicOf(k.baseline.Contract), k.checked
-	if k.deleted() {
-		r.Message = fmt.Sprintf("Terraform deletes the topic, with its %s and all its records.",
-			units.Plural(from.Partitions, "partition"))
-		return k.acknowledge(r, "Keep the topic", step{from: fmt.Sprint(from.Partitions), to: "deleted", reshuffles: true})
-	}
 	list := steps(from, to)
 	if len(list) == 0 {
 		r.Observed = new(0.0)
@@ -145,12 +143,44 @@ func (k *checker) changeRule() *RuleResult {
 	advice := suggestAlternative(from, to)
 	if !listed {
 		source := c.Since
-		if k.resource != nil {
+		if k.address != "" {
 			source = k.baseline.Contract.Name
 		}
 		advice = fmt.Sprintf("Follow the contract in %s (%s)", source, describeGrowth(allowed))
 	}
 	return k.acknowledge(r, advice, list...)
+}
+
+// removalRule is the change rule for a topic that no longer exists under its name.
+func (k *checker) removalRule() *RuleResult {
+	r := k.result(RuleChange, Share)
+	from, contents := "unknown", "all its records"
+	if n := k.Contract.Partitions; n > 0 {
+		from = fmt.Sprint(n)
+		contents = "its " + units.Plural(n, "partition") + " and " + contents
+	}
+	switch {
+	case k.unmanaged:
+		r.Passed = true
+		r.Message = "The topic is no longer managed, and stays in Kafka."
+		return r
+	case k.source == terraform:
+		r.Message = "Terraform deletes the topic, with " + contents + "."
+	case k.source == strimzi:
+		r.Message = fmt.Sprintf("KafkaTopic %s was in %s, and is removed or renamed. "+
+			"Strimzi deletes a removed topic, with %s.", k.object, k.Name, contents)
+	default:
+		r.Message = fmt.Sprintf("The topic was in %s, and is removed or renamed.", k.Name)
+	}
+	return k.acknowledge(r, "Keep the topic", step{from: from, to: "deleted", reshuffles: true})
+}
+
+// knowsCount reports whether c has a partition count. If not, it records that the rule is skipped.
+func (k *checker) knowsCount(rule string, c *Contract) bool {
+	if c.Partitions == 0 {
+		k.warn(finding.Finding{Code: UnknownCount, Subject: rule, Other: cmp.Or(c.address, c.Name)})
+	}
+	return c.Partitions > 0
 }
 
 // acknowledge passes a rule if all its risky steps are acknowledged. Otherwise it adds the advice to the message.
@@ -161,11 +191,14 @@ func (k *checker) acknowledge(r *RuleResult, advice string, list ...step) *RuleR
 		r.Message += " This is acknowledged: " + strings.Join(k.verdict.Change.Acknowledged, "; ") + "."
 		return r
 	}
-	accept := fmt.Sprintf("add acknowledged: {from: %s, to: %s, because: …}", missing[0].from, missing[0].to)
-	if k.planOnly() {
-		accept += " to a contract for the topic"
-	} else if k.manifest {
-		accept = "accept it with --warn-only"
+	fields := fmt.Sprintf("from: %s, to: %s", missing[0].from, missing[0].to)
+	accept := "add acknowledged: {" + fields + ", because: …}"
+	if k.source != native || k.verdict.Change.Removed { // There is no contract to add it to.
+		if place := k.place(); place != "" {
+			fields += ", in: '" + strings.ReplaceAll(place, "'", "''") + "'"
+		}
+		accept = fmt.Sprintf("save {topic: '%s', acknowledged: {%s, because: …}} in a YAML file and pass that file too",
+			k.Topic, fields)
 	}
 	r.Message += " " + advice + ", or " + accept + "."
 	return r
@@ -175,7 +208,9 @@ func (k *checker) acknowledge(r *RuleResult, advice string, list ...step) *RuleR
 // acknowledged steps to the verdict.
 func (k *checker) unacknowledged(list []step) (missing []step) {
 	for _, s := range list {
-		at := slices.IndexFunc(k.Acknowledged, func(a Acknowledgement) bool { return a.From == s.from && a.To == s.to })
+		at := slices.IndexFunc(k.Acknowledged, func(a Acknowledgement) bool {
+			return a.From == s.from && a.To == s.to && (a.In == "" || a.In == k.place())
+		})
 		switch {
 		case at >= 0:
 			k.verdict.Change.Acknowledged = append(k.verdict.Change.Acknowledged, k.Acknowledged[at].Because)

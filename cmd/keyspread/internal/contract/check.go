@@ -167,15 +167,6 @@ func (k *checker) check(sampled bool) *Verdict {
 		k.evaluate(k.realTopic)
 	}
 	k.placementFindings(placed)
-	if k.notInPlan {
-		k.warn(finding.Finding{Code: NotInTerraform})
-	}
-	if r := k.resource; r != nil {
-		k.verdict.Resource = r.address
-		if !k.planOnly() && r.declared != k.Contract.Partitions {
-			k.warn(finding.Finding{Code: TerraformCount, Count: int64(r.declared), Partitions: k.Contract.Partitions})
-		}
-	}
 	if sampled {
 		k.addWarnings()
 	} else {
@@ -373,7 +364,7 @@ func (c *Contract) Allows(o Options) error {
 		others = append(others, o.Baseline.Contract)
 	}
 	for _, other := range others {
-		if err := other.Client.Allows(other.Partitions); err != nil {
+		if err := other.Client.Allows(other.Partitions); err != nil && other.Partitions > 0 {
 			return fmt.Errorf("%s: %w", other.Name, err)
 		}
 	}

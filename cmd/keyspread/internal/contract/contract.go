@@ -6,7 +6,7 @@
 //	fmt.Println(verdict.Passed)
 //
 // Rules can also compare a contract with related topics ([Link]), with an earlier version
-// ([ReadRevision], [ParseTerraform]) or with a proposed change ([Options]). The package never contacts a broker.
+// ([Sources]) or with a proposed change ([Options]). The package never contacts a broker.
 package contract
 
 import (
@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
@@ -85,15 +86,45 @@ type Contract struct {
 
 	lines            map[string]int // line of each field that the file sets
 	others           []*Contract    // contracts that this one can refer to; see Link
-	manifest         bool           // a Strimzi or topicctl file, which cannot acknowledge a change
-	resource         *resource      // set for a topic in a Terraform plan
-	notInPlan        bool           // a Terraform plan has topics, but not this one
-	ignoresSample    bool           // see Select
-	planned          bool           // the contract is part of a plan file
-	newTopic         bool           // that plan is for a topic that does not exist yet
-	before           int            // the partition count before that plan
-	encodingDetected bool           // KeyEncoding comes from a sample, not from the file
-	advice           *plan.Advice   // the parts of a plan file that the utilisation rule needs, or nil
+	source           source
+	cluster          cluster
+	path             string       // of the file in its git repository; empty unless the base is a revision
+	object           string       // metadata.name of a KafkaTopic
+	address          string       // of a Terraform resource
+	unmanaged        bool         // Strimzi or Terraform leaves the real topic alone
+	planned          bool         // the contract is part of a plan file
+	newTopic         bool         // that plan is for a topic that does not exist yet
+	before           int          // the partition count before that plan
+	encodingDetected bool         // KeyEncoding comes from a sample, not from the file
+	advice           *plan.Advice // the parts of a plan file that the utilisation rule needs, or nil
+}
+
+// A source is the kind of document that a contract comes from.
+type source int
+
+const (
+	native source = iota // a contract or a saved plan
+	strimzi
+	topicctl
+	terraform  // a resource without a contract
+	consent    // only a topic name and acknowledgements
+	unreadable // stands for all topics of a template or an invalid file
+)
+
+// A cluster is a namespace or environment, a cluster name and a region. A manifest may omit each part.
+type cluster [3]string
+
+// newContract returns a contract for a source that names no client.
+func newContract(s source) *Contract {
+	client, _ := partition.Lookup(AssumedClient) // The preset exists.
+	return &Contract{Client: client, ClientAssumed: true, Line: 1, source: s}
+}
+
+// place tells topics of the same name apart, as in "prod/topics.yaml@kafka@main". It may be empty.
+func (c *Contract) place() string {
+	parts := append([]string{c.path}, c.cluster[:]...)
+	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+	return cmp.Or(c.address, strings.Join(parts, "@"))
 }
 
 // Link lets contracts refer to each other by topic name. [Parse] links the contracts within one
@@ -144,12 +175,15 @@ func (c *Contract) LineOf(field string) int {
 
 // AssumeClient assigns client, if it is not nil, to the contracts that name none. It returns an error if a contract
 // names another one.
-func AssumeClient(contracts []*Contract, client *partition.Client) error {
-	for _, c := range contracts {
-		switch {
-		case client == nil:
+func AssumeClient(changes []*TopicChange, client *partition.Client) error {
+	for _, t := range changes {
+		switch c := t.After; {
+		case client == nil || c == nil:
 		case c.ClientAssumed:
 			c.Client, c.ClientAssumed = client, false
+			if t.Before != nil && t.Before.ClientAssumed {
+				t.Before.Client, t.Before.ClientAssumed = client, false
+			}
 		case c.Client != client:
 			return fmt.Errorf("%s already names client %s; to check a change, use --to-client %s", c.Name, c.Client.Name,
 				client.Name)
@@ -158,22 +192,28 @@ func AssumeClient(contracts []*Contract, client *partition.Client) error {
 	return nil
 }
 
-// Select returns the contracts for a topic, or all contracts if topic is empty.
+// Select returns the changes of a topic, or all if topic is empty. The removal of another topic is kept as unchecked.
 // Contracts that are checked against the same sample must have the same key encoding.
 //
 // A Terraform plan lists many unrelated topics. Unless topic names one, those without a contract file
 // are omitted if they keep their partitions, and otherwise ignore the sample.
-func Select(contracts []*Contract, topic string, hasSample bool) (selected []*Contract, err error) {
+func Select(changes []*TopicChange, topic string, hasSample bool) (selected []*TopicChange, err error) {
 	var topics []string
 	var first *Contract // the first that uses the sample
-	for _, c := range contracts {
+	hasFile := false
+	for _, t := range changes {
+		c := t.Contract()
 		topics = append(topics, c.Topic)
-		c.ignoresSample = c.deleted() || topic == "" && c.planOnly()
-		if cmp.Or(topic, c.Topic) != c.Topic || c.ignoresSample && !c.deleted() && c.resource.before == c.Partitions {
+		hasFile = hasFile || c.source != terraform
+		unrelated := topic == "" && c.source == terraform
+		other := cmp.Or(topic, c.Topic) != c.Topic && c.source != unreadable
+		if other && t.After != nil || unrelated && t.unchanged() {
 			continue
 		}
-		selected = append(selected, c)
-		if !hasSample || c.ignoresSample {
+		t.excluded = t.excluded || other
+		t.UsesSample = hasSample && t.HasPartitions() && !unrelated
+		selected = append(selected, t)
+		if !t.UsesSample {
 			continue
 		}
 		first = cmp.Or(first, c)
@@ -183,16 +223,13 @@ func Select(contracts []*Contract, topic string, hasSample bool) (selected []*Co
 		}
 	}
 	switch {
-	case topic != "" && selected == nil:
+	case topic != "" && !slices.Contains(topics, topic):
 		return nil, fmt.Errorf("--topic: no contract for %q; %s", topic, config.Suggest(topic, topics))
-	case hasSample && topic == "" && !slices.ContainsFunc(contracts, (*Contract).hasFile):
+	case hasSample && topic == "" && !hasFile:
 		return nil, errors.New("the topic of the sample is unknown; add a contract for it, or name it with --topic")
 	}
 	return selected, nil
 }
-
-// IgnoresSample reports whether [Select] has found that the sample does not belong to this topic.
-func (c *Contract) IgnoresSample() bool { return c.ignoresSample }
 
 // Settings returns the declared topic settings, for reading a sample.
 func Settings(contracts []*Contract) (s input.Settings) {

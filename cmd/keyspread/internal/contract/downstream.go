@@ -19,7 +19,7 @@ func (k *checker) coPartitionedWith() *RuleResult {
 	r.Limit = &all
 	r.Observed = &all
 	r.Passed = true
-	var problems []string
+	var problems, compared []string
 	for _, topic := range k.CoPartitionedWith {
 		other := k.other(topic)
 		if other == nil {
@@ -27,6 +27,10 @@ func (k *checker) coPartitionedWith() *RuleResult {
 			r.Observed = nil
 			continue
 		}
+		if !k.knowsCount(RuleCoPartitionedWith, other) {
+			continue
+		}
+		compared = append(compared, topic)
 		if !tablesAgree(k.Contract, other) {
 			problem := fmt.Sprintf("A plan puts keys on other partitions than in %s.", topic)
 			problems = append(problems, problem)
@@ -54,7 +58,10 @@ func (k *checker) coPartitionedWith() *RuleResult {
 		r.Message = strings.Join(problems, " ") + " Joins need the same count, client and key encoding."
 		return r
 	}
-	r.Message = fmt.Sprintf("Keys are on the same partitions as in %s.", join(k.CoPartitionedWith, "and"))
+	if compared == nil {
+		return nil
+	}
+	r.Message = fmt.Sprintf("Keys are on the same partitions as in %s.", join(compared, "and"))
 	return r
 }
 
@@ -89,6 +96,9 @@ func (k *checker) deadLetterOf() *RuleResult {
 	if source == nil {
 		r.Message = unknownTopic(k.DeadLetterOf)
 		return r
+	}
+	if !k.knowsCount(RuleDeadLetterOf, source) {
+		return nil
 	}
 	n := k.checked.Partitions
 	r.Limit = new(float64(source.Partitions))

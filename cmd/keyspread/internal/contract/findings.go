@@ -12,6 +12,14 @@ const (
 	RulesSkipped finding.Code = "rules-skipped"
 	// PlacementSkipped means that the input has partitions, but cannot show whether they follow a plan's routing.
 	PlacementSkipped finding.Code = "placement-skipped"
+	// UnknownCount means that the rule Subject lacks a partition count from the file or resource Other.
+	UnknownCount finding.Code = "unknown-count"
+	// UnreadableFile means that the file Subject is a template, or that it is invalid in the base.
+	UnreadableFile finding.Code = "unreadable-file"
+	// RemovalExcluded means that a topic is removed from the file Subject, but the check is of other files or topics.
+	RemovalExcluded finding.Code = "removal-excluded"
+	// MovedAway means that a topic has moved to the file Subject, which is not among those to check.
+	MovedAway finding.Code = "moved-away"
 	// RoutingIgnored means that the rule Subject cannot apply the routing of a plan file.
 	RoutingIgnored finding.Code = "routing-ignored"
 	// TableChanged means that Count keys have other routes than in the revision Subject.

@@ -84,8 +84,8 @@ func (f *contractFile) Check() (string, *config.Problem) {
 // Parse reads one contract from each YAML document in a file. The name appears in messages.
 // Invalid input yields a [*config.Error] or [config.Errors].
 //
-// Parse also accepts plan files, Strimzi KafkaTopic resources and topicctl topics. The last two
-// supply only a topic name and partition count. Other Kubernetes resources are skipped.
+// Parse also accepts plan files, Strimzi KafkaTopic resources, Kubernetes lists and topicctl topics. Other resources
+// are skipped. Partitions is 0 if a manifest omits it, and in a document that only acknowledges a change.
 func Parse(r io.Reader, name string) ([]*Contract, error) {
 	buffered := bufio.NewReader(r)
 	if is, _ := IsTerraform(buffered, name); is {
@@ -93,78 +93,123 @@ func Parse(r io.Reader, name string) ([]*Contract, error) {
 			Fix: "pass a plan as the first argument, without --base"}
 	}
 	var text bytes.Buffer
-	input := io.TeeReader(buffered, &text)
-	originals := map[*config.Document]*config.Document{}
-	files, docs, err := config.LoadAll[contractFile](input, name, func(d *config.Document) error {
-		originals[d] = new(*d)
-		return extractContract(d)
-	})
+	docs, err := config.ParseDocuments(io.TeeReader(buffered, &text), name)
 	if err != nil {
 		return nil, err
 	}
 	var contracts []*Contract
-	for i, d := range docs {
-		c, original := &files[i].Contract, originals[d]
+	for _, d := range expandLists(docs) {
+		c, err := decode(d)
+		if err != nil {
+			return nil, err
+		}
+		if c == nil {
+			continue
+		}
 		c.Name = name
 		c.Line = d.Root.Line
 		c.lines = map[string]int{}
 		for _, f := range d.Root.Fields {
 			c.lines[f.Name] = f.Line
 		}
-		c.manifest = original.At("spec") != nil
-		c.ClientAssumed = c.manifest
-		c.planned = original.At("schema") != nil
 		if c.planned {
-			c.newTopic = original.At("parameters.partitions") == nil
 			if err := c.readPlan(text.Bytes()); err != nil {
 				return nil, &config.Error{Name: name, Problem: err.Error(), Fix: "regenerate it with keyspread plan"}
 			}
 		}
-		if other := findTopic(contracts, c.Topic); other != nil {
-			problem := fmt.Sprintf("%s already has a contract on line %d", config.Quote(c.Topic), other.Line)
-			return nil, d.ErrorAt("topic", problem, "remove one")
+		for _, other := range contracts {
+			if other.Topic == c.Topic && other.cluster == c.cluster && other.source == c.source && c.source != consent {
+				problem := fmt.Sprintf("%s already has a contract on line %d", config.Quote(c.Topic), other.Line)
+				return nil, d.ErrorAt("topic", problem, "remove one")
+			}
 		}
 		contracts = append(contracts, c)
 	}
 	if len(contracts) == 0 {
-		return nil, &config.Error{Name: name, Problem: "no contract found", Fix: "add topic, client and partitions"}
+		return nil, noContract(name)
 	}
 	Link(contracts)
 	return contracts, nil
 }
 
-// extractContract rewrites any supported document as a plain contract, keeping line numbers.
-func extractContract(d *config.Document) error {
+var errNoContract = errors.New("no contract found")
+
+func noContract(name string) error {
+	const fix = "add topic, client and partitions"
+	return &config.Error{Name: name, Problem: errNoContract.Error(), Fix: fix, Err: errNoContract}
+}
+
+// expandLists replaces each Kubernetes list with its items.
+func expandLists(docs []*config.Document) (expanded []*config.Document) {
+	for _, d := range docs {
+		if !strings.HasSuffix(d.StringAt("kind"), "List") || d.At("items") == nil {
+			expanded = append(expanded, d)
+			continue
+		}
+		for _, root := range d.At("items").Items {
+			item := *d
+			item.Root = root
+			expanded = append(expanded, &item)
+		}
+	}
+	return expanded
+}
+
+// decode returns nil for a resource that is not a topic. It leaves the fields of the contract in d.Root.
+func decode(d *config.Document) (*Contract, error) {
+	var file contractFile
 	switch schema := d.StringAt("schema"); {
 	case d.Root.Kind == config.List:
-		return d.ErrorAt("", "a list is not a contract", "separate contracts with a --- line")
+		return nil, d.ErrorAt("", "a list is not a contract", "separate contracts with a --- line")
 	case d.Root.Kind != config.Map:
-		return d.ErrorAt("", "not a contract", "pass the YAML contract first and the key file second")
+		return nil, d.ErrorAt("", "not a contract", "pass the YAML contract first and the key file second")
 	case schema == deploy.Schema && d.At("contract") == nil:
-		return missingContract(d)
+		return nil, missingContract(d)
 	case schema == deploy.Schema:
+		file.planned = true
+		file.newTopic = d.At("parameters.partitions") == nil
 		d.Root = d.At("contract")
 	case strings.HasPrefix(schema, "keyspread/"):
-		return d.ErrorAt("schema", config.Quote(schema)+" is not supported", "pass a contract or a "+deploy.Schema+" file")
+		fix := "pass a contract or a " + deploy.Schema + " file"
+		return nil, d.ErrorAt("schema", config.Quote(schema)+" is not supported", fix)
 	case d.At("apiVersion") != nil && d.StringAt("kind") == "KafkaTopic":
 		// https://strimzi.io/docs/operators/latest/configuring.html#type-KafkaTopicSpec-reference
+		c := newContract(strimzi)
+		c.object = entry(d, "metadata", "name")
+		c.cluster = cluster{entry(d, "metadata", "namespace"), entry(d, "metadata.labels", "strimzi.io/cluster")}
+		c.unmanaged = entry(d, "metadata.annotations", "strimzi.io/managed") == "false"
 		if name := d.At("spec.topicName"); name != nil && name.Kind != config.Null {
-			return extractManifest(d, "spec.topicName")
+			return c, c.decodeManifest(d, "spec.topicName")
 		}
-		return extractManifest(d, "metadata.name")
-	case d.At("apiVersion") != nil && d.At("kind") != nil:
-		d.Root = nil
-		return nil
+		return c, c.decodeManifest(d, "metadata.name")
+	case d.At("apiVersion") != nil && d.At("kind") != nil, d.At("spec.bootstrapAddrs") != nil, d.At("spec.acls") != nil:
+		return nil, nil
 	case d.At("meta.name") != nil && d.At("spec") != nil:
 		// https://github.com/segmentio/topicctl#topics
-		return extractManifest(d, "meta.name")
+		c := newContract(topicctl)
+		c.cluster = cluster{entry(d, "meta", "environment"), entry(d, "meta", "cluster"), entry(d, "meta", "region")}
+		return c, c.decodeManifest(d, "meta.name")
 	}
 	for i, f := range d.Root.Fields {
 		if f.Name == "acknowledged" && f.Value.Kind != config.List {
 			d.Root.Fields[i].Value = &config.Node{Kind: config.List, Items: []*config.Node{f.Value}}
 		}
 	}
-	return nil
+	if len(d.Root.Fields) == 2 && d.At("acknowledged") != nil {
+		c := newContract(consent)
+		return c, c.decodePartial(d)
+	}
+	return &file.Contract, d.Decode(&file)
+}
+
+// entry returns a scalar of the mapping at path, or "". Unlike a path, its name may contain dots.
+func entry(d *config.Document, path, name string) string {
+	for _, f := range cmp.Or(d.At(path), new(config.Node)).Fields {
+		if f.Name == name {
+			return f.Value.Text
+		}
+	}
+	return ""
 }
 
 // missingContract says why a plan file has no contract.
@@ -180,20 +225,31 @@ func missingContract(d *config.Document) error {
 	return d.ErrorAt("contract", "is missing because no plan is feasible", "see plans[0].obstacle")
 }
 
-func extractManifest(d *config.Document, namePath string) error {
+func (c *Contract) decodeManifest(d *config.Document, namePath string) error {
 	name, partitions := d.At(namePath), d.At("spec.partitions")
 	if name == nil {
 		return d.ErrorAt(namePath, "is missing", "add the topic name")
 	}
-	if partitions == nil {
-		return d.ErrorAt("spec.partitions", "is missing", "set it, because the broker default can change unnoticed")
+	fields := []config.Field{{Name: "topic", Line: name.Line, Value: name}}
+	if partitions != nil && partitions.Kind != config.Null {
+		fields = append(fields, config.Field{Name: RulePartitions, Line: partitions.Line, Value: partitions})
 	}
-	d.Root = &config.Node{Kind: config.Map, Line: d.Root.Line, Fields: []config.Field{
-		{Name: "topic", Line: name.Line, Value: name},
-		{Name: RulePartitions, Line: partitions.Line, Value: partitions},
-		{Name: clientField, Value: &config.Node{Kind: config.String, Text: AssumedClient}},
-	}}
-	return nil
+	d.Root = &config.Node{Kind: config.Map, Line: d.Root.Line, Fields: fields}
+	return c.decodePartial(d)
+}
+
+// decodePartial reads a document that needs neither a client nor a partition count.
+func (c *Contract) decodePartial(d *config.Document) error {
+	var file struct {
+		Topic        string            `json:"topic" jsonschema:"minLength=1,example=orders"`
+		Partitions   int               `json:"partitions,omitempty" jsonschema:"minimum=1,maximum=1000000,example=12"`
+		Acknowledged []Acknowledgement `json:"acknowledged,omitempty"`
+	}
+	err := d.Decode(&file)
+	c.Topic = file.Topic
+	c.Partitions = file.Partitions
+	c.Acknowledged = file.Acknowledged
+	return err
 }
 
 // readPlan reads the routing and the demand of a plan file.

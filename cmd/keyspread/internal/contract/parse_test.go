@@ -201,7 +201,8 @@ func FuzzParse(f *testing.F) {
 			t.Error("a trailing unknown field was ignored")
 		}
 		for _, c := range contracts {
-			if c.Topic == "" || c.Client == nil || c.Partitions < 1 || c.Partitions > contract.MaxPartitions || c.Line < 1 ||
+			if c.Topic == "" || c.Client == nil || c.Partitions < 0 || c.Partitions == 0 && !c.ClientAssumed ||
+				c.Partitions > contract.MaxPartitions || c.Line < 1 ||
 				c.MaxImbalance != 0 && !(c.MaxImbalance >= 1) || !(c.MaxKeyShare >= 0 && c.MaxKeyShare <= 1) ||
 				c.MinDistinctKeys < 0 {
 				t.Errorf("accepted %+v", c)
@@ -244,6 +245,7 @@ func TestManifests(t *testing.T) {
 	}{
 		{kafkaTopic, "orders", 12, 8},
 		{strings.Replace(kafkaTopic, "  partitions", "  topicName: Orders_v2\n  partitions", 1), "Orders_v2", 12, 9},
+		{strings.Replace(kafkaTopic, "  partitions: 12\n", "", 1), "orders", 0, 1},
 		{topicctl, "payments", 9, 9},
 		{"apiVersion: v1\nkind: ConfigMap\ndata: {partitions: many}\n---\n" + kafkaTopic, "orders", 12, 12},
 	} {
@@ -256,7 +258,6 @@ func TestManifests(t *testing.T) {
 	}
 	checkParseErrors(t,
 		strings.Replace(kafkaTopic, "partitions: 12", "partitions: 0", 1),
-		strings.Replace(kafkaTopic, "  partitions: 12\n", "", 1),
 		strings.Replace(kafkaTopic, "  name: orders\n", "", 1),
 		strings.Replace(topicctl, "partitions: 9", "partitions: '9'", 1),
 		"apiVersion: v1\nkind: ConfigMap\n",
@@ -365,4 +366,20 @@ func checkParseErrors(t *testing.T, inputs ...string) {
 		messages = append(messages, message)
 	}
 	golden.Assert(t, strings.Join(messages, "\n")+"\n", t.Name()+".golden")
+}
+
+// A terminal report can wrap the suggested acknowledgement at any space.
+func TestWrappedAcknowledgement(t *testing.T) {
+	words := strings.Fields(`{topic: 'a', acknowledged: {from: 3, to: deleted, in: 't.x["a"]', because: …}}`)
+	want := []contract.Acknowledgement{{From: "3", To: "deleted", In: `t.x["a"]`, Because: "…"}}
+	for i := 1; i < len(words); i++ {
+		for j := i; j < len(words); j++ {
+			lines := []string{strings.Join(words[:i], " "), strings.Join(words[i:j], " "), strings.Join(words[j:], " ")}
+			text := strings.Join(lines, "\n"+strings.Repeat(" ", 25))
+			got, err := contract.Parse(strings.NewReader(text), "intended.yaml")
+			if err != nil || !slices.Equal(got[0].Acknowledged, want) {
+				t.Errorf("%q: %.60v", lines, err)
+			}
+		}
+	}
 }

@@ -2,193 +2,189 @@ package contract
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
 )
 
-// A Revision holds earlier versions of contracts, read from a file or a git revision.
-type Revision struct {
-	name      string
-	contracts map[string][]*Contract // indexed by the path of the current file
-	note      func(string)
-}
-
-// ReadRevision reads the earlier versions of the files that define the current contracts. The name
-// is a file or a git revision such as "main". It calls note for topics that have moved or disappeared.
-func ReadRevision(ctx context.Context, name string, current []*Contract, note func(string)) (*Revision, error) {
-	if name == "" {
-		return nil, errors.New("--base is empty; pass a file or a git revision")
-	}
-	r := &Revision{name, map[string][]*Contract{}, note}
-	var removed []*Contract
-	for _, c := range current {
-		if r.contracts[c.Name] != nil || !c.hasFile() {
-			continue
-		}
-		source := name
-		text, err := os.ReadFile(name)
-		if !isFile(name) {
-			source += ":" + c.Name
-			text, err = gitFile(ctx, name, c.Name)
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("--base %s: %w", name, err)
-		}
-		if r.contracts[c.Name], err = Parse(bytes.NewReader(text), source); err != nil {
-			return nil, err
-		}
-		for _, old := range r.contracts[c.Name] {
-			if findTopic(current, old.Topic) == nil && findTopic(removed, old.Topic) == nil {
-				removed = append(removed, old)
-				note(fmt.Sprintf("topic %s exists only in %s and is not checked", old.Topic, old.Name))
-			}
-		}
-	}
-	return r, nil
-}
-
-func isFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && !info.IsDir()
-}
-
-// Baseline returns the earlier version of a contract, matched by topic name. It returns nil if r is
-// nil, unless a Terraform plan gives the earlier version.
-func (r *Revision) Baseline(ctx context.Context, c *Contract) (b *Baseline, err error) {
-	if r != nil && !c.planOnly() {
-		b, err = r.find(ctx, c)
-	}
-	if c.resource != nil && err == nil {
-		b = c.terraformBaseline(b)
-	}
-	return b, err
-}
-
-// find looks in the contract's own file first, because a repository may define a topic for several
-// clusters.
-func (r *Revision) find(ctx context.Context, c *Contract) (*Baseline, error) {
-	if old := findTopic(r.contracts[c.Name], c.Topic); old != nil || isFile(r.name) {
-		return &Baseline{Name: r.name, Contract: old}, nil
-	}
-	found, err := r.search(ctx, c)
-	if err != nil {
-		return nil, fmt.Errorf("--base %s: %w", r.name, err)
-	}
-	if len(found) == 0 {
-		return &Baseline{Name: r.name}, nil
-	}
-	old := found[0]
-	for _, other := range found[1:] {
-		if other.Partitions != old.Partitions || other.Client.Name != old.Client.Name ||
-			other.KeyEncoding != old.KeyEncoding || !slices.Equal(other.AllowedGrowth, old.AllowedGrowth) {
-			return nil, fmt.Errorf("%s:%d: topic %s differs between %s and %s: "+
-				"save the right one with git show, and pass that file to --base",
-				c.Name, c.Line, c.Topic, old.Name, other.Name)
-		}
-	}
-	r.note(fmt.Sprintf("topic %s is compared with %s", c.Topic, old.Name))
-	return &Baseline{Name: r.name, Contract: old}, nil
-}
-
-func findTopic(contracts []*Contract, topic string) *Contract {
-	for _, c := range contracts {
-		if c.Topic == topic {
-			return c
-		}
-	}
-	return nil
-}
-
-// search finds a topic in all files of the git revision. It prefers files that no longer define
-// the topic, because the topic has probably moved from there.
-func (r *Revision) search(ctx context.Context, c *Contract) ([]*Contract, error) {
-	top, err := runGit(ctx, filepath.Dir(c.Name), "rev-parse", "--show-toplevel")
+// compareRevision pairs the given topics with those of a git revision. It also reads all other files that have changed,
+// because a topic may have moved from or to one of them, and because a shell pattern omits deleted files.
+func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*TopicChange, error) {
+	r, err := openRevision(ctx, s.Base, s.Paths[0])
 	if err != nil {
 		return nil, err
 	}
-	root := strings.TrimSuffix(string(top), "\n")
-	names, err := runGit(ctx, root, "grep", "--no-color", "-lzIF", "--all-match", "-e", c.Topic,
-		"-e", "partitions", r.name, "--", ":(icase)*.yaml", ":(icase)*.yml", "*.json", "*"+filepath.Ext(c.Name))
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && exit.ExitCode() == 1 { // no match
-		return nil, nil
-	} else if err != nil {
+	var patterns []string
+	for _, path := range s.Paths {
+		pattern := realPath(path)
+		patterns = append(patterns, pattern)
+		matched := func(file string) bool { return within(pattern, filepath.Join(r.root, file)) }
+		if found, _ := filepath.Glob(path); found == nil && !exists(path) && !slices.ContainsFunc(r.files, matched) {
+			return nil, fmt.Errorf("%s exists neither now nor in that revision; correct or remove the argument", path)
+		}
+	}
+	before, after, err := r.versions(ctx, s.files, given)
+	if err != nil {
 		return nil, err
 	}
-	var all, moved []*Contract
-	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
-		text, err := runGit(ctx, root, "show", "--no-textconv", name)
-		if err != nil {
-			return nil, err
-		}
-		// Treat a missing or invalid working copy as empty.
-		working, _ := os.ReadFile(filepath.Join(root, strings.TrimPrefix(name, r.name+":")))
-		current, _ := Parse(bytes.NewReader(working), name)
-		contracts, err := Parse(bytes.NewReader(text), name)
-		if err != nil && !bytes.Contains(working, []byte(c.Topic)) {
-			r.note(fmt.Sprintf("%s mentions %s, but is not a valid contract and is not compared", name, c.Topic))
-		}
-		if old := findTopic(contracts, c.Topic); old != nil {
-			all = append(all, old)
-			if findTopic(current, c.Topic) == nil {
-				moved = append(moved, old)
-			}
+	all, err := pair(s.Base, before, after)
+	if err != nil {
+		return nil, err
+	}
+	changes := slices.Clone(all[:len(given)])
+	for _, t := range all[len(given):] {
+		covered := t.Before != nil && covers(patterns, filepath.Join(r.root, t.Before.path))
+		if t.After == nil {
+			t.excluded = !covered
+			changes = append(changes, t)
+		} else if covered {
+			t.warn(finding.Finding{Code: MovedAway, Subject: t.After.Name})
+			changes = append(changes, t)
 		}
 	}
-	if len(moved) > 0 {
-		return moved, nil
-	}
-	return all, nil
+	return changes, nil
 }
 
-// gitFile returns a file's content at a revision, following renames. It returns fs.ErrNotExist for
-// a new file.
-func gitFile(ctx context.Context, revision, path string) ([]byte, error) {
-	if strings.HasPrefix(revision, "-") {
+// A revision is a git commit. Its paths are relative to root, with slashes.
+type revision struct {
+	name, root string
+	files      []string // all in the commit
+	changed    []string // YAML and JSON files that have since been added, edited or deleted
+}
+
+// openRevision finds a revision in the repository that holds path.
+func openRevision(ctx context.Context, name, path string) (*revision, error) {
+	if strings.HasPrefix(name, "-") {
 		return nil, errors.New("neither a file nor a git revision")
 	}
 	if _, err := exec.LookPath("git"); err != nil {
 		return nil, errors.New("no such file, and git is not installed")
 	}
-	dir, name := filepath.Split(path)
-	git := func(args ...string) ([]byte, error) { return runGit(ctx, dir, args...) }
-	if _, err := git("rev-parse", "--git-dir"); err != nil {
+	top, err := runGit(ctx, nearestDir(realPath(path)), "rev-parse", "--show-toplevel")
+	if err != nil {
 		return nil, fmt.Errorf("no such file, and %s is not in a git repository: %w", path, err)
 	}
-	if _, err := git("rev-parse", "--verify", "--quiet", revision+"^{commit}"); err != nil {
+	r := &revision{name: name, root: realPath(strings.TrimSuffix(string(top), "\n"))}
+	if _, err := runGit(ctx, r.root, "rev-parse", "--verify", "--quiet", name+"^{commit}"); err != nil {
 		return nil, errors.New("no such file or git revision; in a shallow clone, fetch it first (fetch-depth: 0)")
 	}
-	if listed, err := git("ls-tree", revision, "--", name); err != nil || len(listed) > 0 {
-		if err != nil {
-			return nil, err
+	list := func(args ...string) []string {
+		output, failure := runGit(ctx, r.root, args...)
+		err = errors.Join(err, failure)
+		return strings.FieldsFunc(string(output), func(c rune) bool { return c == 0 })
+	}
+	r.files = list("ls-tree", "-rz", "--name-only", name)
+	edited := list("diff", "-z", "--name-only", "--no-renames", name, "--")
+	untracked := list("ls-files", "-z", "--others", "--exclude-standard")
+	r.changed = slices.DeleteFunc(append(edited, untracked...), func(file string) bool {
+		return !isYAML(file) && filepath.Ext(file) != ".json"
+	})
+	return r, err
+}
+
+// versions returns the topics of the files that were read and of all changed files. After starts with given.
+func (r *revision) versions(
+	ctx context.Context, read []string, given []*Contract,
+) (before, after []*Contract, err error) {
+	for _, c := range given {
+		c.path = relative(r.root, c.Name)
+		if !filepath.IsLocal(c.path) {
+			return nil, nil, fmt.Errorf("%s is not in the git repository %s; check it separately", c.Name, r.root)
 		}
-		return git("show", "--no-textconv", revision+":./"+name)
 	}
-	// The file did not exist under this name, so look for a rename.
-	working, err := git("ls-files", "--full-name", "-z", "--", name)
-	if err != nil {
-		return nil, err
+	var paths []string
+	for _, file := range read {
+		paths = append(paths, relative(r.root, file))
 	}
-	renames, err := git("diff", "--find-renames", "--diff-filter=R", "--name-status", "-z", revision)
-	if err != nil {
-		return nil, err
-	}
-	fields := strings.Split(string(renames), "\x00") // triples of similarity, old path and new path
-	for i := 0; i+2 < len(fields); i += 3 {
-		if fields[i+2]+"\x00" == string(working) {
-			return git("show", "--no-textconv", revision+":"+fields[i+1])
+	after = slices.Clone(given)
+	for _, path := range r.changed {
+		if !slices.Contains(paths, path) {
+			paths = append(paths, path)
+			text, _ := os.ReadFile(filepath.Join(r.root, path)) // A deleted file has no topics.
+			after = append(after, r.parse(text, path)...)
 		}
 	}
-	return nil, fs.ErrNotExist
+	for _, path := range paths {
+		if slices.Contains(r.files, path) {
+			text, err := runGit(ctx, r.root, "cat-file", "blob", r.name+":"+path)
+			if err != nil {
+				return nil, nil, err
+			}
+			before = append(before, r.parse(text, path)...)
+		}
+	}
+	return before, after, nil
+}
+
+// parse accepts an invalid file, because a change that repairs it could otherwise never pass.
+func (r *revision) parse(text []byte, path string) []*Contract {
+	name := relative(realPath("."), filepath.Join(r.root, path))
+	contracts, err := parseVersion(text, name, false)
+	if err != nil {
+		contracts = unreadableFile(name)
+	}
+	for _, c := range contracts {
+		c.path = path
+	}
+	return topicsOf(contracts)
+}
+
+// covers reports whether the arguments include a file, or may come from a shell pattern that did before the file was
+// deleted. All paths are absolute.
+func covers(arguments []string, file string) bool {
+	depth := func(path string) int { return strings.Count(path, string(filepath.Separator)) }
+	common := "" // the directory that holds all files at the same depth
+	for _, argument := range arguments {
+		if within(argument, file) {
+			return true
+		}
+		if isFile(argument) && depth(argument) == depth(file) {
+			common = cmp.Or(common, filepath.Dir(argument))
+			for !within(common, argument) && common != filepath.Dir(common) {
+				common = filepath.Dir(common)
+			}
+		}
+	}
+	return common != "" && !exists(file) && (within(common, file) || within(nearestDir(file), common))
+}
+
+// within reports whether a name or pattern matches path or a directory above it.
+func within(pattern, path string) bool {
+	matched, _ := filepath.Match(pattern, path)
+	parent := filepath.Dir(path)
+	return matched || pattern == path || parent != path && within(pattern, parent)
+}
+
+// nearestDir returns the longest part of path that is an existing directory.
+func nearestDir(path string) string {
+	for !isDir(path) && path != filepath.Dir(path) {
+		path = filepath.Dir(path)
+	}
+	return path
+}
+
+// realPath returns an absolute path without symbolic links, as git does. The path need not exist.
+func realPath(path string) string {
+	path, _ = filepath.Abs(path) // Without a working directory, git fails too.
+	resolved, err := filepath.EvalSymlinks(path)
+	if err == nil || path == filepath.Dir(path) {
+		return resolved
+	}
+	return filepath.Join(realPath(filepath.Dir(path)), filepath.Base(path))
+}
+
+// relative returns the way from dir to path with slashes, or "" if there is none.
+func relative(dir, path string) string {
+	path, _ = filepath.Rel(dir, realPath(path))
+	return filepath.ToSlash(path)
 }
 
 // runGit runs git in dir and returns its standard output.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -52,25 +53,24 @@ func commit(t *testing.T, files map[string]string) {
 	git(t, "commit", "-q", "-m", "topics")
 }
 
-// baselines writes a file, and returns the notes and then the error or each topic's earlier partition count.
+// baselines writes a file, and returns the error or each topic's earlier partition count.
 func baselines(t *testing.T, revision, path, text string) string {
 	t.Helper()
 	writeFile(t, path, text)
-	contracts, err := contract.Parse(strings.NewReader(text), path)
-	assert.NilError(t, err)
-	var lines []string
-	r, err := contract.ReadRevision(t.Context(), revision, contracts, func(note string) { lines = append(lines, note) })
+	s := contract.Sources{Paths: []string{path}, Base: revision, ReadFile: os.ReadFile}
+	changes, err := s.Changes(t.Context())
 	if err != nil {
 		return err.Error()
 	}
-	for _, c := range contracts {
-		switch b, err := r.Baseline(t.Context(), c); {
-		case err != nil:
-			return err.Error()
-		case b.Contract == nil:
-			lines = append(lines, c.Topic+" is new")
+	var lines []string
+	for _, c := range changes {
+		switch {
+		case c.After == nil:
+			lines = append(lines, c.Before.Topic+" is removed")
+		case c.Before == nil:
+			lines = append(lines, c.After.Topic+" is new")
 		default:
-			lines = append(lines, fmt.Sprintf("%s had %d", c.Topic, b.Contract.Partitions))
+			lines = append(lines, fmt.Sprintf("%s had %d", c.After.Topic, c.Before.Partitions))
 		}
 	}
 	return strings.Join(lines, "; ")
@@ -86,10 +86,12 @@ func TestGitRevision(t *testing.T) {
 	assert.Equal(t, baselines(t, "main", "topics/orders.yaml", grown), "orders had 12")
 	assert.Equal(t, baselines(t, "main", "topics/new.yaml", topics("users", 3)), "users is new")
 	assert.Equal(t, baselines(t, "main", "topics/orders.yaml", topics("users", 3)),
-		"topic orders exists only in main:topics/orders.yaml and is not checked; users is new")
+		"users is new; orders is removed")
+	git(t, "checkout", "topics/orders.yaml")
 
 	git(t, "mv", "topics/payments.yaml", "payments.yaml")
 	assert.Equal(t, baselines(t, "main", "payments.yaml", fmt.Sprintf(topicctl, 9)), "payments had 6")
+	git(t, "commit", "-qam", "move")
 
 	t.Chdir("topics")
 	absolute, err := filepath.Abs("orders.yaml")
@@ -109,15 +111,114 @@ func TestMovedTopics(t *testing.T) {
 		"old/prod.yml": topics("orders", 18), "old/dev.yaml": topics("orders", 1),
 		"old/two.yaml": topics("users", 4, "payments", 8),
 	})
-	assert.Check(t, is.Contains(baselines(t, "HEAD", "new/renamed.yaml", topics("orders", 5)),
-		"new/renamed.yaml:2: topic orders differs between HEAD:old/dev.yaml and HEAD:old/prod.yml"))
+	assert.Equal(t, baselines(t, "HEAD", "new/renamed.yaml", topics("orders", 5)), "orders is new")
 
 	assert.NilError(t, os.Remove("old/prod.yml"))
-	assert.Equal(t, baselines(t, "HEAD", "new/renamed.yaml", topics("orders", 5)),
-		"topic orders is compared with HEAD:old/prod.yml; orders had 18")
+	assert.NilError(t, os.Remove("old/dev.yaml"))
+	assert.Check(t, is.Contains(baselines(t, "HEAD", "new/renamed.yaml", topics("orders", 5)),
+		"new/renamed.yaml:2: topic orders differs between old/dev.yaml and old/prod.yml in HEAD"))
+
+	git(t, "checkout", "old/dev.yaml")
+	assert.Equal(t, baselines(t, "HEAD", "new/renamed.yaml", topics("orders", 5)), "orders had 18")
 
 	assert.NilError(t, os.Remove("old/two.yaml"))
 	t.Chdir("old")
 	assert.Equal(t, baselines(t, "HEAD", "dev.yaml", topics("orders", 1, "payments", 2, "pay", 2)),
-		"orders had 1; topic payments is compared with HEAD:old/two.yaml; payments had 8; pay is new")
+		"orders had 1; payments had 8; pay is new; orders had 18; users is removed")
+}
+
+// manifest returns a KafkaTopic. The name may be followed by more metadata.
+func manifest(name, spec string) string {
+	return "---\n{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: " + name + "}, " +
+		"spec: {" + spec + "}}\n"
+}
+
+// outcomes checks paths against HEAD. It marks failed rules with ! and findings with ?. It also returns the
+// acknowledgements that the failures suggest.
+func outcomes(t *testing.T, paths string) (text string, fixes []string) {
+	t.Helper()
+	s := contract.Sources{Paths: strings.Fields(paths), Base: "HEAD", ReadFile: os.ReadFile}
+	changes, err := s.Changes(t.Context())
+	assert.NilError(t, err)
+	for _, c := range changes {
+		v := c.Check(nil, contract.Options{})
+		text += " " + filepath.ToSlash(v.Topic)
+		for _, r := range v.Rules {
+			if !r.Passed {
+				text += "!"
+				fixes = append(fixes, regexp.MustCompile(`\{topic: .*\}`).FindAllString(r.Message, 1)...)
+			}
+		}
+		for _, f := range v.Findings {
+			text += "?" + string(f.Code)
+		}
+	}
+	return strings.TrimSpace(text), fixes
+}
+
+func TestPullRequests(t *testing.T) {
+	type files = map[string]string
+	const x, y, dev = "prod/x.yaml", "prod/y.yaml", "dev/x.yaml"
+	const six = "partitions: 6"
+	a, b, smaller := manifest("a", six), manifest("b", six), manifest("a", "partitions: 3")
+	east, west := manifest("a, namespace: east", six), manifest("a, namespace: west", six)
+	unmanaged := manifest(`a, annotations: {strimzi.io/managed: "false"}`, six)
+	template := manifest("a", "partitions: {{ .Values.n }}")
+	list := "apiVersion: v1\nkind: List\nitems:\n" + strings.ReplaceAll(a+b, "---\n", "- ")
+	joined := "{topic: j, client: java, partitions: 6, coPartitionedWith: [a], deadLetterOf: a}"
+	for _, c := range []struct {
+		name          string
+		before, after files
+		paths, want   string
+	}{
+		{"document", files{x: a + b}, files{x: a}, x, "a b!"},
+		{"contract", files{x: topics("a", 1, "b", 1)}, files{x: topics("a", 1)}, x, "a b!"},
+		{"topicctl", files{x: topicctl}, nil, x, "payments!"},
+		{"list", files{x: list}, files{x: a}, x, "a b!"},
+		{"commented out", files{x: a}, files{x: "# a\n"}, x, "a!"},
+		{"expanded pattern", files{x: a, y: b}, files{x: a}, x, "a b!"},
+		{"expanded pattern of folders", files{x: a, dev: a}, files{x: a}, x, "a a!"},
+		{"pattern without a match", files{x: a}, nil, "prod/*.yaml", "a!"},
+		{"last file", files{x: a}, nil, "prod", "a!"},
+		{"other YAML", files{x: a}, files{x: a, y: "replicas: 3\n"}, "prod " + x, "a"},
+		{"other folder", files{x: a, dev: a}, files{x: a}, "prod", "a a?removal-excluded"},
+		{"both folders", files{x: a, dev: a}, nil, ".", "a! a!"},
+		{"new folder", files{x: a}, files{x: a, dev: smaller}, ".", "a a"},
+		{"moved and shrunk", files{x: a + b}, files{x: b, y: smaller}, "prod", "b a!"},
+		{"moved away", files{x: a + b}, files{x: b, y: a}, x, "b a?moved-away"},
+		{"moved folders", files{x: a, dev: smaller}, files{"k/" + x: a, "k/" + dev: smaller}, "k", "a a"},
+		{"renamed", files{x: a}, files{x: b}, x, "b a!"},
+		{"topicName", files{x: a}, files{x: manifest("a", "topicName: b, "+six)}, x, "b a!"},
+		{"renamed resource", files{x: a}, files{x: manifest("b", "topicName: a, "+six)}, x, "a a!"},
+		{"other namespace", files{x: east}, files{x: west}, x, "a a!"},
+		{"stated namespace", files{x: a}, files{x: west}, x, "a"},
+		{"both namespaces", files{x: east + west}, nil, x, "a! a!"},
+		{"unmanaged", files{x: unmanaged}, nil, x, "a"},
+		{"only a contract remains", files{x: a}, files{y: topics("a", 6)}, "prod", "a a!"},
+		{"only a manifest remains", files{x: a, y: topics("a", 6)}, files{x: a}, "prod", "a"},
+		{"count removed", files{x: a}, files{x: manifest("a", "")}, x, "a?unknown-count"},
+		{"count added", files{x: manifest("a", "")}, files{x: a}, x, "a?unknown-count"},
+		{"removed without a count", files{x: manifest("a", "")}, nil, x, "a!"},
+		{"related without a count", files{x: a}, files{x: manifest("a", ""), y: joined}, "prod",
+			"a?unknown-count j?unknown-count?unknown-count"},
+		{"template", files{x: a, y: b}, files{x: template}, "prod", x + "?unreadable-file b!"},
+		{"repaired", files{x: a + "["}, files{x: a}, x, "a?unreadable-file"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			commit(t, c.before)
+			git(t, "rm", "-qr", ".")
+			for path, text := range c.after {
+				writeFile(t, path, text)
+			}
+			got, fixes := outcomes(t, c.paths)
+			assert.Equal(t, got, c.want)
+
+			// Each suggested acknowledgement accepts exactly one failure.
+			for i := range fixes {
+				writeFile(t, "intended.yaml", strings.Join(fixes[:i+1], "\n---\n"))
+				got, _ = outcomes(t, c.paths+" intended.yaml")
+				assert.Equal(t, strings.Count(got, "!"), len(fixes)-i-1, got)
+			}
+		})
+	}
 }

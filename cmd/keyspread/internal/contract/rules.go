@@ -355,8 +355,8 @@ func (k *checker) describeAgreement(r *RuleResult, c ClientResult) string {
 // addWarnings reports risks that do not fail any rule.
 func (k *checker) addWarnings() {
 	reached := k.Contract.Partitions
-	if k.resource != nil { // A Terraform plan is not applied yet.
-		reached = min(reached, k.resource.before)
+	if k.address != "" && k.verdict.Change != nil { // A Terraform plan is not applied yet.
+		reached = min(reached, k.verdict.Change.From.Partitions)
 	}
 	if slices.ContainsFunc(k.AllowedGrowth, func(n int) bool { return n <= reached }) {
 		k.warn(finding.Finding{Code: StaleGrowth, Partitions: reached})

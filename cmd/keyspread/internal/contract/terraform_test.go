@@ -24,22 +24,35 @@ func readPlan(t *testing.T, name string) string {
 	return string(text)
 }
 
-// describePlan returns the notes, and then the error or the change rule of each selected topic.
+// changesOf reads a plan and contracts from memory.
+func changesOf(t *testing.T, name, plan, contracts, base string) ([]*contract.TopicChange, error) {
+	files := map[string]string{name: plan, "orders.yaml": contracts}
+	s := contract.Sources{Paths: []string{name, "orders.yaml"}}
+	s.ReadFile = func(path string) ([]byte, error) { return []byte(files[path]), nil }
+	if base != "" {
+		s.Base = filepath.Join(t.TempDir(), "base.yaml")
+		writeFile(t, s.Base, base)
+	}
+	return s.Changes(t.Context())
+}
+
+// describePlan returns the error, or the rules and findings of each selected topic.
 func describePlan(t *testing.T, plan string) (text string) {
-	contracts, err := contract.ParseTerraform(strings.NewReader(plan), "plan", func(note string) { text += note + "\n" })
+	changes, err := changesOf(t, "plan", plan, "", "")
 	if err != nil {
-		return text + err.Error()
+		return err.Error()
 	}
-	if contracts, err = contract.Select(contracts, "", false); err != nil {
-		t.Fatal(err)
+	if len(changes) == 0 {
+		return "contains no topic"
 	}
-	for _, c := range contracts {
-		baseline, err := (*contract.Revision)(nil).Baseline(t.Context(), c)
-		if err != nil {
-			t.Fatal(err)
+	changes, err = contract.Select(changes, "", false)
+	assert.NilError(t, err)
+	for _, c := range changes {
+		v := c.Check(nil, contract.Options{})
+		for _, r := range v.Rules {
+			text += fmt.Sprintf("%s %s %v: %s\n", v.Resource, v.Topic, v.Passed, r.Message)
 		}
-		v := c.Check(nil, contract.Options{Baseline: baseline})
-		text += fmt.Sprintf("%s %s %v: %s\n", v.Resource, v.Topic, v.Passed, v.Rules[0].Message)
+		text += fmt.Sprintf("%s %#v\n", v.Topic, v.Findings)
 	}
 	return text
 }
@@ -69,6 +82,9 @@ func TestEditedTerraformPlans(t *testing.T) {
 			"kafka_topic.audit changes, but partitions is sensitive, unset or unknown"},
 		{"shrink in place", "shrink.json", []string{`["delete","create"]`, `["update"]`},
 			"orders false: A topic cannot shrink from 12 to 6"},
+		{"forget", "delete.json", []string{`["delete"]`, `["forget"]`}, "refunds true: The topic is no longer managed"},
+		{"deletion with an unknown count", "delete.json", []string{`"partitions":6`, `"partitions":null`},
+			"refunds false: Terraform deletes the topic, with all its records"},
 		{"later format", "grow.json", []string{`"format_version":"1.2"`, `"format_version":"2.0"`},
 			"unsupported plan format version"},
 	} {
@@ -115,36 +131,20 @@ type planCheck struct {
 // run returns each topic with its failed rules, and all notes, messages and warnings.
 func (p planCheck) run(t *testing.T) (outcome, text string, err error) {
 	note := func(note string) { text += note + "\n" }
-	resources, err := contract.ParseTerraform(strings.NewReader(readPlan(t, p.plan)), p.plan, note)
+	changes, err := changesOf(t, p.plan, readPlan(t, p.plan), p.contracts, p.base)
 	if err != nil {
 		return "", "", err
 	}
-	var contracts []*contract.Contract
-	if p.contracts != "" {
-		contracts = parse(t, p.contracts)
-	}
-	if contracts, err = contract.Merge(contracts, resources); err != nil {
-		return "", "", err
-	}
-	var base *contract.Revision
-	if p.base != "" {
-		path := filepath.Join(t.TempDir(), "base.yaml")
-		writeFile(t, path, p.base)
-		base, err = contract.ReadRevision(t.Context(), path, contracts, note)
-		assert.NilError(t, err)
-	}
-	if contracts, err = contract.Select(contracts, p.topic, p.keys != nil); err != nil {
+	if changes, err = contract.Select(changes, p.topic, p.keys != nil); err != nil {
 		return "", "", err
 	}
 	var outcomes []string
-	for _, c := range contracts {
-		baseline, err := base.Baseline(t.Context(), c)
-		assert.NilError(t, err)
-		keys, outcome := p.keys, c.Topic
-		if c.IgnoresSample() {
+	for _, c := range changes {
+		keys, outcome := p.keys, c.Contract().Topic
+		if !c.UsesSample {
 			keys = nil
 		}
-		v := c.Check(keys, contract.Options{Baseline: baseline})
+		v := c.Check(keys, contract.Options{})
 		if !v.NoKeys {
 			outcome += " with keys"
 		}
@@ -184,12 +184,12 @@ func TestTerraformPlans(t *testing.T) {
 		{planCheck{plan: "grow.json"}, "orders !change", "12 to 18 moves about 66.7%"},
 		{planCheck{plan: "opentofu.json"}, "orders !change, refunds !change", "deletes the topic, with its 6 partitions"},
 		{planCheck{plan: "confluent.json"}, "orders !change, payments", "12 to 18"},
-		{planCheck{plan: "no-topics.json"}, "", "contains no topic that can be checked"},
+		{planCheck{plan: "no-topics.json"}, "", ""},
 		{planCheck{plan: "unchanged.json"}, "", ""},
 		{planCheck{plan: "clusters.json", topic: "clicks"}, "clicks, clicks !change", "from 4 to 6"},
 
 		// Every way to lose a topic fails. Accepting the growth does not accept a deletion.
-		{planCheck{plan: "delete.json"}, "refunds !change", "add acknowledged: {from: 6, to: deleted"},
+		{planCheck{plan: "delete.json"}, "refunds !change", "acknowledged: {from: 6, to: deleted"},
 		{planCheck{plan: "rename.json"}, "audit !change, audit-v2", "deletes the topic"},
 		{planCheck{plan: "shrink.json"}, "orders !change, orders", "deletes the topic"},
 		{planCheck{plan: "replace.json", contracts: drained}, "orders !change, orders",
@@ -221,7 +221,7 @@ func TestTerraformPlans(t *testing.T) {
 		{planCheck{plan: "sensitive-name.json"}, "kafka_topic.private !change", "from 3 to 4"},
 		{planCheck{plan: "sensitive-name.json", contracts: private}, "kafka_topic.private", "acknowledged: no keys"},
 		{planCheck{plan: "unknown-name.json"}, "audit !change, kafka_topic.audit", "creates the topic"},
-		{planCheck{plan: "unknown-count.json"}, "audit !change", "kafka_topic.audit is not checked"},
+		{planCheck{plan: "unknown-count.json"}, "audit !change, audit", string(contract.UnknownCount)},
 	} {
 		got, text, err := row.run(t)
 		if err != nil || got != row.want || !strings.Contains(text, row.says) {

@@ -19,6 +19,12 @@ type CheckResults struct {
 	Verdicts []*contract.Verdict `json:"verdicts"`
 }
 
+// skipCodes are the findings that stand for a check that could not be made.
+var skipCodes = []finding.Code{
+	contract.RulesSkipped, contract.PlacementSkipped, contract.UnknownCount, contract.UnreadableFile,
+	contract.RemovalExcluded, contract.MovedAway,
+}
+
 // Check shows whether topics satisfy their contracts. Each rule becomes a check.
 func Check(s *CheckResults) *reports.Document {
 	var csv reports.Table
@@ -48,7 +54,7 @@ func Check(s *CheckResults) *reports.Document {
 			check := reports.Check{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
 			result := "pass"
 			if r.Blocked {
-				check.Status, result = reports.Warning, "unknown"
+				check.Status, result = reports.Skipped, "unknown"
 			} else if !r.Passed {
 				check.Status, result = reports.Failed, "FAIL"
 				failed = append(failed, r.Rule)
@@ -69,9 +75,13 @@ func Check(s *CheckResults) *reports.Document {
 				list(failed, 8))
 		}
 		for _, f := range Findings(v.Findings) {
+			status := reports.Warning
+			if slices.Contains(skipCodes, f.Code) {
+				status = reports.Skipped
+			}
 			if f.Severity == finding.Warning {
 				d.Checks = append(d.Checks, reports.Check{
-					Subject: v.Topic, Rule: string(f.Code), Status: reports.Warning, Message: f.Text,
+					Subject: v.Topic, Rule: string(f.Code), Status: status, Message: f.Text,
 					File: v.Contract, Line: v.Line,
 				})
 			}
@@ -94,6 +104,9 @@ func Check(s *CheckResults) *reports.Document {
 					v.Topic, v.Partitions, *r.Observed)
 			}
 		}
+	}
+	if len(d.Summary) > 0 { // A blocker replaces the summary.
+		mentionSkipped(d)
 	}
 	if len(groupBy(s.Verdicts, checkBasis)) > 1 {
 		d.Basis = ""

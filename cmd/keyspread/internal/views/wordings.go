@@ -701,6 +701,22 @@ var wordings = map[finding.Code]wording{
 			"and its tenant if the plan has tenants. A saved scan has only totals.",
 		"Check the topic itself, as in keyspread check plan.json kafka://HOST:PORT/TOPIC.",
 	},
+	contract.UnknownCount: {
+		"Rule {{.Subject}} was not checked, because the partition count is unset or unknown in one version of {{.Other}}.",
+		"Compare the count with that of the real topic, and state it in the file.",
+	},
+	contract.UnreadableFile: {
+		"The topics in {{.Subject}} were not compared, because one version of it is a template or is invalid.",
+		"Render both versions, as with helm template, and run keyspread check new.yaml --base old.yaml.",
+	},
+	contract.RemovalExcluded: {
+		"The topic is removed from {{.Subject}}, but this check is of other files or topics.",
+		"To check the removal, pass that file, without --topic.",
+	},
+	contract.MovedAway: {
+		"The topic has moved to {{.Subject}}, outside the given files. If that file is not deployed, the topic is removed.",
+		"Pass that file too.",
+	},
 	contract.RoutingIgnored: {
 		"Rule {{.Subject}} ignores the plan's routing, so the real value can differ.",
 		"To include it, simulate a scenario with the same strategy.",

@@ -1,0 +1,194 @@
+package contract
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Sources names the files that define topics.
+type Sources struct {
+	Paths     []string                          // files, directories or patterns; may exist only in a git Base
+	Base      string                            // an earlier file or a git revision such as "main"; may be empty
+	ReadFile  func(path string) ([]byte, error) // reads the files of Paths
+	Terraform bool                              // set by [Sources.Changes] if a file is a Terraform plan
+
+	files     []string // all that were read
+	contracts []*Contract
+	resources []*TopicChange
+}
+
+// Changes reads the files, and lists every topic in them with its earlier version, and every removed topic.
+// An invalid file yields a [*config.Error]. Call it once.
+func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
+	for _, path := range s.Paths {
+		if err := s.walk(path); err != nil {
+			return nil, err
+		}
+	}
+	changes, err := s.compare(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(changes) == 0 && !s.Terraform {
+		return nil, noContract(s.Paths[0])
+	}
+	changes = merge(changes, s.resources)
+	var remaining []*Contract
+	for _, t := range changes {
+		c := t.Contract()
+		for _, other := range s.contracts {
+			if other.Topic == c.Topic && (other.source == consent || other.source == native && c.source != native) {
+				c.Acknowledged = slices.Concat(c.Acknowledged, other.Acknowledged)
+			}
+		}
+		if t.After != nil {
+			remaining = append(remaining, c)
+		}
+	}
+	Link(remaining)
+	return changes, checkLinks(remaining)
+}
+
+// walk reads a file, or the YAML files below a directory, or those that match a pattern.
+func (s *Sources) walk(pattern string) error {
+	matches, _ := filepath.Glob(pattern) // A malformed pattern is an ordinary name.
+	if exists(pattern) || matches == nil && (s.Base == "" || isFile(s.Base)) {
+		matches = []string{pattern}
+	}
+	for _, match := range matches {
+		if isDir(match) {
+			match += string(filepath.Separator) // This makes WalkDir follow a link.
+		}
+		err := filepath.WalkDir(match, func(path string, entry fs.DirEntry, err error) error {
+			if path == match && !isDir(path) || err == nil && !entry.IsDir() && isYAML(path) {
+				return s.read(path, path == pattern)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read adds the topics of a file. Unless it is named, it may be any YAML file.
+func (s *Sources) read(path string, named bool) error {
+	if slices.Contains(s.files, filepath.Clean(path)) {
+		return nil
+	}
+	s.files = append(s.files, filepath.Clean(path))
+	text, err := s.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if is, _ := IsTerraform(bufio.NewReader(bytes.NewReader(text)), path); is {
+		resources, err := parseTerraform(text, path)
+		s.Terraform = true
+		s.resources = append(s.resources, resources...)
+		return err
+	}
+	contracts, err := parseVersion(text, path, named)
+	s.contracts = append(s.contracts, contracts...)
+	return err
+}
+
+var (
+	definesTopic   = regexp.MustCompile(`(?m)kind"?: *["']?KafkaTopic\b|^\{?topic: *["'\w]|^meta:|"keyspread/plan/`)
+	templateAction = regexp.MustCompile(`(?m)^[^#\n]*\{\{`)
+)
+
+// parseVersion is like [Parse], but accepts a template and a file without topics. Unless the user has named the file,
+// it also accepts one that is about something else.
+func parseVersion(text []byte, name string, named bool) ([]*Contract, error) {
+	contracts, err := Parse(bytes.NewReader(text), name)
+	switch {
+	case err == nil || errors.Is(err, errNoContract) || !named && !definesTopic.Match(text):
+		return contracts, nil
+	case templateAction.Match(text):
+		return unreadableFile(name), nil
+	}
+	return nil, err
+}
+
+func unreadableFile(name string) []*Contract {
+	c := newContract(unreadable)
+	c.Topic, c.Name = name, name
+	return []*Contract{c}
+}
+
+// compare pairs the topics in the files with those in the base.
+func (s *Sources) compare(ctx context.Context) ([]*TopicChange, error) {
+	after := topicsOf(s.contracts)
+	if s.Base == "" || s.Terraform && len(s.Paths) == 1 {
+		return pair("", nil, after)
+	}
+	if !isFile(s.Base) {
+		changes, err := s.compareRevision(ctx, after)
+		if err != nil {
+			return nil, fmt.Errorf("--base %s: %w", s.Base, err)
+		}
+		return changes, nil
+	}
+	text, err := os.ReadFile(s.Base)
+	if err != nil {
+		return nil, err
+	}
+	before, err := parseVersion(text, s.Base, true)
+	if err != nil {
+		return nil, err
+	}
+	return pair(s.Base, topicsOf(before), after)
+}
+
+// topicsOf omits the documents that only acknowledge a change.
+func topicsOf(contracts []*Contract) []*Contract {
+	return slices.DeleteFunc(slices.Clone(contracts), func(c *Contract) bool { return c.source == consent })
+}
+
+// checkLinks fails if a contract refers to a topic that Terraform defines with different partition counts.
+func checkLinks(contracts []*Contract) error {
+	for _, c := range contracts {
+		for _, related := range c.related() {
+			for _, o := range contracts {
+				if o.Topic == related.Topic && o.Partitions != related.Partitions && o.address != "" {
+					return fmt.Errorf("%s:%d: topic %s is ambiguous, because %s and %s differ; "+
+						"check one plan for each cluster", c.Name, c.Line, o.Topic, related.place(), o.place())
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// IsSource reports whether a path is for a YAML file or a directory. With a base, that may be a deleted directory.
+func (s *Sources) IsSource(path string) bool {
+	deleted := s.Base != "" && path != "-" && !exists(path) && !strings.Contains(path, ":") && filepath.Ext(path) == ""
+	return isYAML(path) || isDir(path) || deleted
+}
+
+func isYAML(path string) bool {
+	extension := strings.ToLower(filepath.Ext(path))
+	return extension == ".yaml" || extension == ".yml"
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func isDir(path string) bool { return exists(path) && !isFile(path) }
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
+}

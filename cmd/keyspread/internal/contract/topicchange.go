@@ -1,0 +1,158 @@
+package contract
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A TopicChange is what happens to one topic, whichever kind of file defines it. A rename is a removal and an addition.
+type TopicChange struct {
+	Since      string    // names the earlier version; empty if there is none to compare with
+	Before     *Contract // nil if the topic is added
+	After      *Contract // nil if the topic is removed
+	UsesSample bool      // set by [Select]
+
+	excluded bool // a removal outside the files or the topic to check
+	findings []finding.Finding
+}
+
+// Contract returns the latest version of the topic.
+func (t *TopicChange) Contract() *Contract { return cmp.Or(t.After, t.Before) }
+
+// HasPartitions reports whether the topic remains and has a known partition count, as all rules about keys require.
+func (t *TopicChange) HasPartitions() bool { return t.After != nil && t.After.Partitions > 0 }
+
+// Baseline returns nil if there is no earlier version, or if its partition count is unknown.
+func (t *TopicChange) Baseline() *Baseline {
+	if t.Since == "" || t.Before != nil && t.Before.Partitions == 0 {
+		return nil
+	}
+	return &Baseline{Name: t.Since, Contract: t.Before}
+}
+
+func (t *TopicChange) unchanged() bool {
+	return t.Before != nil && t.After != nil && t.Before.Partitions == t.After.Partitions
+}
+
+func (t *TopicChange) warn(f finding.Finding) { t.findings = append(t.findings, f) }
+
+// Check is like [Contract.Check] with the change's baseline. It also judges a removal.
+// What it cannot check is a finding.
+func (t *TopicChange) Check(keys *partition.KeyTable, o Options) *Verdict {
+	c := t.Contract()
+	v := &Verdict{
+		Topic: c.Topic, Contract: c.Name, Line: c.Line, Client: c.Client.Name, Partitions: c.Partitions,
+		Unit: c.Client.Unit, Present: c.declared(), KeyEncoding: c.KeyEncoding.String(), Basis: "simulated",
+		NoKeys: true, Passed: true, Rules: []RuleResult{}, Growth: []Growth{}, Clients: []ClientResult{},
+	}
+	if t.HasPartitions() {
+		o.Baseline = t.Baseline()
+		v = c.Check(keys, o)
+	}
+	if v.Change == nil && t.Since != "" {
+		v.Change = &Change{Since: t.Since, New: t.Before == nil, Removed: t.After == nil}
+	}
+	v.Resource = c.address
+	k := &checker{Contract: c, verdict: v}
+	k.warn(t.findings...)
+	switch {
+	case c.source == unreadable || t.Before != nil && t.Before.source == unreadable:
+		k.warn(finding.Finding{Code: UnreadableFile, Subject: c.Name})
+	case t.excluded:
+		k.warn(finding.Finding{Code: RemovalExcluded, Subject: c.Name})
+	case t.After == nil:
+		k.evaluate(k.removalRule)
+	case t.Before == nil:
+		k.knowsCount(RulePartitions, c)
+	case k.knowsCount(RuleChange, c):
+		k.knowsCount(RuleChange, t.Before)
+	}
+	return v
+}
+
+// pair matches each topic with its earlier version. It returns a change for each of after, and then the removals.
+// It fails if a topic could have moved from either of two files that disagree.
+func pair(since string, before, after []*Contract) (changes []*TopicChange, err error) {
+	type match struct {
+		change   *TopicChange
+		old      *Contract
+		likeness int
+	}
+	var matches []match
+	for _, c := range after {
+		t := &TopicChange{Since: since, After: c}
+		changes = append(changes, t)
+		for _, old := range before {
+			if c.continues(old) {
+				matches = append(matches, match{t, old, likeness(old, c)})
+			}
+		}
+	}
+	slices.SortStableFunc(matches, func(a, b match) int { return cmp.Compare(b.likeness, a.likeness) })
+	kept := map[*Contract]bool{}
+	hasManifests := slices.ContainsFunc(after, func(c *Contract) bool { return c.source != native })
+	for _, m := range matches {
+		c, chosen := m.change.After, m.change.Before
+		switch {
+		case c.source == unreadable || m.old.source == unreadable: // Such a file can hold any number of topics.
+			m.change.Before = cmp.Or(chosen, m.old)
+			kept[m.old] = true
+		case kept[m.old] && c.path != "": // In a repository, a second definition is for another cluster.
+		case chosen == nil:
+			m.change.Before = m.old
+			// A contract deploys nothing. It stands for a manifest only if the two are compared directly.
+			direct := c.path == "" && !hasManifests
+			kept[m.old] = kept[m.old] || c.source != native || m.old.source == native || direct
+		case m.old.source == native && c.source != native: // Only the topic's limits are removed.
+			kept[m.old] = true
+		case m.likeness == likeness(chosen, c) && chosen.declared() != m.old.declared():
+			return nil, fmt.Errorf("%s:%d: topic %s differs between %s and %s in %s: "+
+				"save the right one with git show, and pass that file to --base",
+				c.Name, c.Line, c.Topic, chosen.place(), m.old.place(), since)
+		}
+	}
+	for _, old := range before {
+		if !kept[old] {
+			changes = append(changes, &TopicChange{Since: since, Before: old})
+		}
+	}
+	return changes, nil
+}
+
+// continues reports whether c can be a later version of old.
+func (c *Contract) continues(old *Contract) bool {
+	if c.source == unreadable || old.source == unreadable {
+		return c.path == old.path
+	}
+	if c.Topic != old.Topic {
+		return false
+	}
+	for i, part := range c.cluster {
+		if c.source == old.source && part != "" && old.cluster[i] != "" && part != old.cluster[i] {
+			return false
+		}
+	}
+	// Kubernetes cannot rename a resource. It deletes the old one, and Strimzi then deletes the topic.
+	return old.source != strimzi || old.unmanaged || c.source == native || c.object == old.object
+}
+
+// likeness ranks the candidates for an earlier version: by kind, file and cluster, and then by similar paths.
+func likeness(old, c *Contract) (score int) {
+	for _, same := range []bool{old.source == c.source, old.path == c.path, old.cluster == c.cluster} {
+		score *= 2
+		if same {
+			score += 100 // more than the parts of any path
+		}
+	}
+	for part := range strings.SplitSeq(old.path, "/") {
+		if slices.Contains(strings.Split(c.path, "/"), part) {
+			score++
+		}
+	}
+	return score
+}
