@@ -104,9 +104,9 @@ func (t *KeyTable) Add(key []byte, records, bytes int64, tenant int) (int, error
 	if t.arena == nil {
 		t.arena = []byte{} // keeps the empty key distinct from the null key
 	}
-	t.arena = append(t.arena, key...)
-	t.ends = append(t.ends, len(t.arena))
-	t.records = append(t.records, records)
+	t.arena = append(grown(t.arena, len(key)), key...)
+	t.ends = append(grown(t.ends, 1), len(t.arena))
+	t.records = append(grown(t.records, 1), records)
 	t.bytes = appendSparse(t.bytes, i, bytes)
 	t.tenant = appendSparse(t.tenant, i, int32(tenant))
 	return i, nil
@@ -121,7 +121,16 @@ func appendSparse[T int32 | int64](column []T, i int, value T) []T {
 		}
 		column = make([]T, i, i+i/4+1)
 	}
-	return append(column, value)
+	return append(grown(column, 1), value)
+}
+
+// grown doubles the capacity of a column that has no room for n more elements. Append grows a large slice by only a
+// quarter, so it would copy each element five times.
+func grown[T any](column []T, n int) []T {
+	if len(column)+n <= cap(column) {
+		return column
+	}
+	return append(make([]T, 0, 2*(len(column)+n)), column...)
 }
 
 // Count adds records and bytes to key i. It fails, and changes nothing, if a
