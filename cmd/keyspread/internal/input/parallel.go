@@ -10,7 +10,7 @@ import (
 const chunkSize = 64 << 10
 
 // batchRows is the most rows of a batch that is not cut from the text.
-const batchRows = 2048
+const batchRows = 4096
 
 // batches returns the number of batches to work on at once.
 func (in *collector) batches() int {

@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
+	"github.com/parquet-go/parquet-go/encoding"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	parquetformat "github.com/parquet-go/parquet-go/format"
 )
@@ -124,9 +125,8 @@ type parquetReader struct {
 // A parquetBatch holds consecutive rows, whose keys and tenants can point into its pages.
 type parquetBatch struct {
 	batch
-	pages  []parquet.Page // by used column
-	values [256]parquet.Value
-	err    error
+	pages []parquet.Page // by used column
+	err   error
 }
 
 func (p *parquetReader) columns(root *parquet.Column) *ReadError {
@@ -219,17 +219,16 @@ func (p *parquetReader) start(b *parquetBatch) (work func()) {
 func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
 	defer recoverParquet(p.in.name, &err)
 	b.reset()
-	for range rows {
-		b.newRow()
+	b.rows = append(b.rows, make([]row, rows)...)
+	for i := range b.rows {
+		b.rows[i].records = 1
 	}
 	var keys []compositeKey
 	if p.composite {
 		keys = make([]compositeKey, rows)
 	}
 	for i, c := range p.used {
-		if err := c.setAll(b, b.pages[i].Values()); err != nil {
-			return damagedParquet(p.in.name, fmt.Errorf("column %s: %w", c.name, err))
-		}
+		c.setAll(&b.batch, b.pages[i])
 		for row := 0; row < len(keys) && c.role == keyRole; row++ {
 			keys[row].add(&b.rows[row])
 		}
@@ -379,78 +378,103 @@ func (c *parquetColumn) awaitRows() error {
 	return nil
 }
 
-// setAll sets the column's field in all rows of a batch.
-func (c *parquetColumn) setAll(b *parquetBatch, values parquet.ValueReader) error {
-	for rows := b.rows; len(rows) > 0; {
-		n, err := values.ReadValues(b.values[:min(len(rows), len(b.values))])
-		if n == 0 {
-			return fmt.Errorf("fewer values than rows: %w", cmp.Or(err, io.ErrNoProgress))
-		}
-		for i := range n {
-			if r := &rows[i]; r.err == nil {
-				r.err = c.set(&b.batch, r, &b.values[i])
-			}
-		}
-		rows = rows[n:]
+// setAll sets the column's field in all rows of a batch. It reads the arrays that parquet-go has decoded, because
+// a parquet.Value for each field would take as long as the decoding. It panics if a damaged page has too few values.
+func (c *parquetColumn) setAll(b *batch, page parquet.Page) {
+	values := page.Data() // without nulls
+	var indexes []int32
+	dictionary := page.Dictionary()
+	if dictionary != nil {
+		indexes = values.Int32()
+		values = dictionary.Page().Data()
 	}
-	return nil
+	set := c.setter(b, &values)
+	defined := page.DefinitionLevels() // empty for a required column
+	next := 0
+	for i := range b.rows {
+		r := &b.rows[i]
+		var readErr *ReadError
+		switch {
+		case len(defined) > 0 && defined[i] == 0:
+			readErr = b.setField(r, c.role, nullWord, true)
+		case dictionary != nil:
+			readErr = set(r, int(indexes[next]))
+			next++
+		default:
+			readErr = set(r, next)
+			next++
+		}
+		if readErr != nil && r.err == nil {
+			r.err = readErr
+		}
+	}
 }
 
-func (c *parquetColumn) set(b *batch, r *row, v *parquet.Value) *ReadError {
-	if v.IsNull() {
-		return b.setField(r, c.role, []byte("null"), true)
+var nullWord = []byte("null")
+
+// setter returns a function that sets the column's field to value i. A value means what its text would in a CSV file.
+func (c *parquetColumn) setter(b *batch, values *encoding.Values) func(r *row, i int) *ReadError {
+	switch c.kind {
+	case parquet.Int32:
+		numbers := values.Int32()
+		if c.unsigned {
+			return func(r *row, i int) *ReadError { return c.setInteger(b, r, int64(uint32(numbers[i]))) }
+		}
+		return func(r *row, i int) *ReadError { return c.setInteger(b, r, int64(numbers[i])) }
+	case parquet.Int64:
+		numbers := values.Int64()
+		return func(r *row, i int) *ReadError { return c.setInteger(b, r, numbers[i]) }
+	case parquet.Float:
+		numbers := values.Float()
+		return func(r *row, i int) *ReadError { return c.setFloat(b, r, float64(numbers[i])) }
+	case parquet.Double:
+		numbers := values.Double()
+		return func(r *row, i int) *ReadError { return c.setFloat(b, r, numbers[i]) }
+	case parquet.FixedLenByteArray:
+		data, size := values.FixedLenByteArray()
+		return func(r *row, i int) *ReadError { return c.setBytes(b, r, data[i*size:(i+1)*size]) }
 	}
-	if c.role == bytesRole && c.kind == parquet.Int64 && v.Int64() >= 0 { // This avoids a conversion to text and back.
-		r.bytes = v.Int64()
-		return nil
-	}
-	var text []byte
-	if c.kind == parquet.ByteArray {
-		text = v.ByteArray()
-	} else {
-		start := len(b.text)
-		b.text = c.appendText(b.text, v)
-		text = b.text[start:]
-	}
-	if len(text) > maxLine {
+	data, offsets := values.ByteArray()
+	return func(r *row, i int) *ReadError { return c.setBytes(b, r, data[offsets[i]:offsets[i+1]]) }
+}
+
+func (c *parquetColumn) setBytes(b *batch, r *row, text []byte) *ReadError {
+	if c.uuid {
+		text = []byte(uuid.UUID(text).String())
+	} else if len(text) > maxLine {
 		return &ReadError{Field: c.name, Text: quote(text), Problem: fmt.Sprintf("longer than %d MiB", maxLine>>20)}
 	}
+	return b.setField(r, c.role, text, false)
+}
+
+func (c *parquetColumn) setFloat(b *batch, r *row, x float64) *ReadError {
+	return b.setField(r, c.role, strconv.AppendFloat(nil, x, 'f', -1, 64), false)
+}
+
+func (c *parquetColumn) setInteger(b *batch, r *row, n int64) *ReadError {
 	var err error
 	switch {
+	case c.role == bytesRole && n >= 0: // This avoids a conversion to text and back.
+		r.bytes = n
 	case c.unit == 0:
-		return b.setField(r, c.role, text, false)
+		return b.setField(r, c.role, c.digits(b, n), false)
 	case c.unit == perDay:
-		r.at, err = newTimestamp(int64(v.Int32())*-perDay, 0)
+		r.at, err = newTimestamp(n*-perDay, 0)
 	default:
-		r.at, err = fromUnix(v.Int64(), c.unit)
+		r.at, err = fromUnix(n, c.unit)
 	}
 	if err != nil {
-		return timeError(text, err)
+		return timeError(c.digits(b, n), err)
 	}
 	return nil
 }
 
-// appendText formats a value as it would appear in a CSV file.
-func (c *parquetColumn) appendText(b []byte, v *parquet.Value) []byte {
-	switch {
-	case c.uuid:
-		b = append(b, uuid.UUID(v.ByteArray()).String()...)
-	case c.kind == parquet.Int32 && c.unsigned:
-		b = strconv.AppendUint(b, uint64(v.Uint32()), 10)
-	case c.kind == parquet.Int32:
-		b = strconv.AppendInt(b, int64(v.Int32()), 10)
-	case c.kind == parquet.Int64 && c.unsigned:
-		b = strconv.AppendUint(b, v.Uint64(), 10)
-	case c.kind == parquet.Int64:
-		b = strconv.AppendInt(b, v.Int64(), 10)
-	case c.kind == parquet.Float:
-		b = strconv.AppendFloat(b, float64(v.Float()), 'f', -1, 64)
-	case c.kind == parquet.Double:
-		b = strconv.AppendFloat(b, v.Double(), 'f', -1, 64)
-	default:
-		b = append(b, v.ByteArray()...)
+func (c *parquetColumn) digits(b *batch, n int64) []byte {
+	var buffer [20]byte
+	if c.unsigned {
+		return b.keep(strconv.AppendUint(buffer[:0], uint64(n), 10))
 	}
-	return b
+	return b.keep(strconv.AppendInt(buffer[:0], n, 10))
 }
 
 // initTime prepares c to read a time column, which may hold timestamps, dates, strings or integers.
