@@ -111,10 +111,11 @@ type tableReader struct {
 	in       *collector
 	sample   table
 	columns  columnIndex
-	keyParts []int // columns of a composite key
-	offset   int   // 1 + the column of the offsets, or 0
-	topic    int   // likewise for the topics
-	width    int   // fields per record
+	roles    []role // those that have a column
+	keyParts []int  // columns of a composite key
+	offset   int    // 1 + the column of the offsets, or 0
+	topic    int    // likewise for the topics
+	width    int    // fields per record
 }
 
 func readDelimited(src *source, in *collector) error {
@@ -150,83 +151,80 @@ func readDelimited(src *source, in *collector) error {
 // readHeader finds the columns from the first record that is not blank, and consumes it if it is a header. If there is
 // no valid record, it leaves the error to the caller, which then reads the same text.
 func (d *tableReader) readHeader(src *source) error {
-	var b csvBatch
 	for size := src.chunkSize; ; {
 		s := src.sample(size)
-		b.parse(s.text, d.sample.separator, s.whole && src.err == io.EOF)
-		for _, first := range b.records {
-			if len(first.raw) == 0 {
-				continue
-			}
-			first.line += src.line
-			err := d.start(&first)
+		scanner := newCSVScanner(s.text, d.sample.separator, s.whole && src.err == io.EOF)
+		found := scanner.scan()
+		switch {
+		case found && len(scanner.record.raw) == 0:
+			src.consume(scanner.length)
+		case found:
+			err := d.start(&scanner.record, src.line)
 			if d.in.header {
-				end := offset(s.text, first.raw) + len(first.raw)
-				_, rest, _ := bytes.Cut(s.text[end:], newlineByte)
-				src.consume(len(s.text) - len(rest))
-			} else {
-				src.consume(offset(s.text, first.raw))
+				src.consume(scanner.length)
 			}
 			return err
-		}
-		if s.whole || b.err != nil {
+		case s.whole || scanner.err != nil:
 			return nil
-		}
-		src.consume(b.length)
-		if b.length == 0 {
+		default:
 			size *= 2
 		}
 	}
 }
 
-// A tableBatch has one record for each row.
+// A tableBatch has one row for each record of a chunk.
 type tableBatch struct {
 	batch
-	parsed csvBatch
+	scanner *csvScanner
+	starts  []int32 // by row, the offset of its record
 }
 
 func (d *tableReader) fill(b *tableBatch, text []byte, err error) {
 	b.reset()
-	b.parsed.parse(text, d.sample.separator, err == io.EOF)
-	// In a single column, databases write the null key as a blank line and the empty key as "".
-	if all := b.parsed.records; d.width != 1 || !d.in.isNull(nil) {
-		b.parsed.records = slices.DeleteFunc(all, func(r csvRecord) bool { return len(r.raw) == 0 })
-		if d.width == 1 {
-			b.blank = len(all) - len(b.parsed.records)
+	b.starts = b.starts[:0]
+	b.scanner = newCSVScanner(text, d.sample.separator, err == io.EOF)
+	record := &b.scanner.record
+	for start := 0; b.scanner.scan(); start = b.scanner.length {
+		// In a single column, databases write the null key as a blank line and the empty key as "".
+		if len(record.raw) > 0 || d.width == 1 && d.in.isNull(nil) {
+			r := b.newRow()
+			r.err = d.setRow(&b.batch, r, record)
+			b.starts = append(b.starts, int32(start))
+		} else if d.width == 1 {
+			b.blank++
 		}
-	}
-	for i := range b.parsed.records {
-		r := b.newRow()
-		r.err = d.setRow(&b.batch, r, &b.parsed.records[i])
 	}
 	d.in.findKeys(&b.batch)
 }
 
 func (d *tableReader) addBatch(src *source, b *tableBatch) error {
 	err := d.in.addBatch(&b.batch, func(row int, err *ReadError) {
-		d.locate(&b.parsed.records[row], err)
-		err.Line += src.line
+		text, start := b.scanner.text, b.starts[row]
+		again := newCSVScanner(text[start:], d.sample.separator, true)
+		again.scan()
+		err.Line = src.line + bytes.Count(text[:start], newlineByte)
+		d.locate(&again.record, err)
 	})
 	if err != nil {
 		return err
 	}
-	if readErr := b.parsed.err; readErr != nil {
+	if readErr := b.scanner.err; readErr != nil {
 		readErr.Name = src.name
 		readErr.Line += src.line
 		return readErr
 	}
-	src.pos = b.parsed.length
-	src.line += b.parsed.lines
+	src.pos = b.scanner.length
+	src.line += b.scanner.lines
 	return nil
 }
 
 // start finds the columns from the first record and reports them to the user.
-func (d *tableReader) start(first *csvRecord) error {
+func (d *tableReader) start(first *csvRecord, line int) error {
 	in := d.in
 	d.width = len(first.fields)
 	readErr := d.findColumns(first.texts())
 	if readErr != nil {
-		readErr.Name, readErr.Line = d.in.name, first.line
+		readErr.Name, readErr.Line = d.in.name, line
 		return readErr
 	}
 	with, header := "without", []string(nil)
@@ -239,6 +237,7 @@ func (d *tableReader) start(first *csvRecord) error {
 	if in.timeline == nil {
 		d.columns[timeRole] = -1
 	}
+	d.roles = slices.DeleteFunc(slices.Clone(roleOrder), func(r role) bool { return d.columns[r] < 0 })
 	return nil
 }
 
@@ -311,11 +310,9 @@ func (d *tableReader) setRow(b *batch, r *row, record *csvRecord) *ReadError {
 	if len(record.fields) != d.width {
 		return d.widthError(record)
 	}
-	for _, role := range roleOrder {
-		if i := d.columns[role]; i >= 0 {
-			if readErr := d.setField(b, r, role, record, i); readErr != nil {
-				return readErr
-			}
+	for _, role := range d.roles {
+		if readErr := d.setField(b, r, role, record, d.columns[role]); readErr != nil {
+			return readErr
 		}
 	}
 	if d.topic > 0 {
@@ -347,9 +344,8 @@ func (d *tableReader) setField(b *batch, r *row, role role, record *csvRecord, c
 	return b.setField(r, role, text, null && !quoted)
 }
 
-// locate adds the position within the chunk to an error, and the text of the field that it names.
+// locate adds the position and the text of the field that an error names. The error has the line of the record.
 func (d *tableReader) locate(record *csvRecord, err *ReadError) {
-	err.Line = record.line
 	if len(record.fields) != d.width {
 		return
 	}

@@ -14,7 +14,6 @@ const maxSeparators = 1_000_000
 
 // A csvRecord is a record as raw text. A blank line has one empty field.
 type csvRecord struct {
-	line   int    // number of its first line
 	raw    []byte // without the final line ending
 	fields []csvField
 }
@@ -39,62 +38,76 @@ func (r *csvRecord) texts() (texts []string) {
 	return texts
 }
 
-// A csvBatch holds the records of a chunk. It uses encoding/csv to find records and fields, and keeps their raw text.
+// A csvScanner reads the records of a chunk. It uses encoding/csv to find records and fields, and keeps their raw text.
 // Keys need details that encoding/csv discards: blank lines, whether \N was quoted, and CR LF inside quotes.
 //
 // Lines are counted from 0 at the start of the chunk.
-type csvBatch struct {
-	records       []csvRecord
-	fields        []csvField
-	length, lines int        // bytes and lines of the records
+type csvScanner struct {
+	record        csvRecord
+	length, lines int        // bytes and lines of the records so far
 	err           *ReadError // the error after the records, without the name of the input
 
+	parser     *csv.Reader
+	text       []byte
+	last       bool // no text follows
 	separator  byte
 	unread     []byte
 	separators int // number of separators that the parser has read for the current record
 }
 
+func newCSVScanner(text []byte, separator byte, last bool) *csvScanner {
+	s := &csvScanner{text: text, last: last, separator: separator, unread: text}
+	s.parser = csv.NewReader(s)
+	s.parser.Comma = rune(separator)
+	s.parser.FieldsPerRecord = -1
+	s.parser.ReuseRecord = true
+	s.parser.LazyQuotes = true // TSV often has quotes in unquoted fields. Quoted fields are checked by unquote.
+	return s
+}
+
 // Read passes the chunk to the parser. It ends early in a record with too many separators.
-func (b *csvBatch) Read(p []byte) (int, error) {
-	if len(b.unread) == 0 || b.separators > maxSeparators {
+func (s *csvScanner) Read(p []byte) (int, error) {
+	if len(s.unread) == 0 || s.separators > maxSeparators {
 		return 0, io.EOF
 	}
-	n := copy(p, b.unread)
-	b.unread = b.unread[n:]
-	b.separators += bytes.Count(p[:n], []byte{b.separator})
+	n := copy(p, s.unread)
+	s.unread = s.unread[n:]
+	s.separators += bytes.Count(p[:n], []byte{s.separator})
 	return n, nil
 }
 
-// parse finds the records of text, up to the first that is invalid or that may continue in the next chunk.
-func (b *csvBatch) parse(text []byte, separator byte, last bool) {
-	*b = csvBatch{records: b.records[:0], fields: b.fields[:0], separator: separator, unread: text}
-	parser := csv.NewReader(b)
-	parser.Comma = rune(separator)
-	parser.FieldsPerRecord = -1
-	parser.ReuseRecord = true
-	parser.LazyQuotes = true // TSV often has quotes in unquoted fields. Quoted fields are checked by unquote.
-	for b.length < len(text) {
-		cells, end := []string{""}, b.length+blankLine(text[b.length:])
-		if end == b.length {
-			b.separators = 0
-			cells, _ = parser.Read() // With lazy quotes, it fails only if no record is left.
-			end = int(parser.InputOffset())
-		}
-		raw, terminated := bytes.CutSuffix(text[b.length:end], newlineByte)
-		raw = dropCR(raw)
-		first := len(b.fields)
-		lines, err := b.addFields(raw[:min(len(raw), maxLine+1)], cells)
-		if !last && end == len(text) && len(raw) <= maxLine && (!terminated || err != nil) {
-			return
-		}
-		b.err = err
-		if err != nil {
-			err.Line += b.lines
-			return
-		}
-		b.records = append(b.records, csvRecord{b.lines, raw, b.fields[first:]})
-		b.length, b.lines = end, b.lines+lines
+var blankRecord = []string{""}
+
+// scan sets the next record. It reports false if there is none, or if it is invalid or may continue in the next chunk.
+func (s *csvScanner) scan() bool {
+	if s.length == len(s.text) {
+		return false
 	}
+	cells, end := blankRecord, s.length+blankLine(s.text[s.length:])
+	if end == s.length {
+		s.separators = 0
+		cells, _ = s.parser.Read() // With lazy quotes, it fails only if no record is left.
+		end = int(s.parser.InputOffset())
+	}
+	raw := s.text[s.length:end]
+	terminated := s.text[end-1] == '\n'
+	if terminated {
+		raw = raw[:len(raw)-1]
+	}
+	raw = dropCR(raw)
+	lines, err := s.setFields(raw[:min(len(raw), maxLine+1)], cells)
+	if !s.last && end == len(s.text) && len(raw) <= maxLine && (!terminated || err != nil) {
+		return false
+	}
+	if err != nil {
+		err.Line += s.lines
+		s.err = err
+		return false
+	}
+	s.record.raw = raw
+	s.length = end
+	s.lines += lines
+	return true
 }
 
 // blankLine returns the length of the blank line at the start of text, or 0. The text must not be empty.
@@ -108,14 +121,15 @@ func blankLine(text []byte) int {
 	return 0
 }
 
-// addFields locates the cells in a raw record, and returns its number of lines. A record that is too long may be cut.
-func (b *csvBatch) addFields(raw []byte, cells []string) (lines int, err *ReadError) {
-	if len(raw) > maxSeparators && bytes.Count(raw, []byte{b.separator}) > maxSeparators {
+// setFields locates the cells in a raw record, and returns its number of lines. A record that is too long may be cut.
+func (s *csvScanner) setFields(raw []byte, cells []string) (lines int, err *ReadError) {
+	if len(raw) > maxSeparators && bytes.Count(raw, []byte{s.separator}) > maxSeparators {
 		return 0, &ReadError{Problem: "a record has over a million separators", Fix: bareKeysFix}
 	}
 	if len(raw) > maxLine && !bytes.Contains(raw, newlineByte) {
 		return 0, lineTooLong(raw)
 	}
+	s.record.fields = s.record.fields[:0]
 	at := 0
 	for _, cell := range cells {
 		end := at + len(cell)
@@ -124,13 +138,13 @@ func (b *csvBatch) addFields(raw []byte, cells []string) (lines int, err *ReadEr
 			if length == 0 {
 				return 0, quoteError(raw, at, "this quote is never closed", "close it; "+bareKeysFix)
 			}
-			if end = at + length; end < len(raw) && raw[end] != b.separator {
+			if end = at + length; end < len(raw) && raw[end] != s.separator {
 				return 0, quoteError(raw, end, "text after the closing quote of a field",
 					"double any quote inside a quoted field")
 			}
 			lines += bytes.Count(text, newlineByte)
 		}
-		b.fields = append(b.fields, csvField{int32(at), int32(end)})
+		s.record.fields = append(s.record.fields, csvField{int32(at), int32(end)})
 		at = end + 1
 	}
 	if len(raw) > maxLine {
