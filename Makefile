@@ -125,7 +125,7 @@ bench-check: build ## run each short benchmark once, and check the allocations i
 	bench/speed/gate.sh 1 . out/allocs.txt
 	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only
 
-speed: ## measure the speed targets, and update bench/speed; needs git and a C compiler
+speed: ## measure the speed targets, and update bench/speed; needs git, a C compiler and what test-kafka needs
 	bench/speed/measure.sh $(ROUNDS) > bench/speed/new.txt
 	mv bench/speed/new.txt bench/speed/bench.txt
 	$(GO) run ./cmd/keyspread compare bench/speed/bench.txt -o bench/speed/README.md

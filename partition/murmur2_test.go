@@ -331,7 +331,7 @@ func randomKeys(random *rand.Rand, count int, length func() int) *keySet {
 	return set
 }
 
-// BenchmarkMurmur2 measures hashing a key table. One operation is one key. The x-franz-go-table metric is the
+// BenchmarkMurmur2 measures hashing a key table. One operation is one key. The rate-ratio metric is the
 // speedup over calling franz-go's hash in a loop. To reduce noise, the two alternate and the fastest pass of each
 // is used.
 func BenchmarkMurmur2(b *testing.B) {
@@ -365,7 +365,7 @@ func benchmarkMurmur2(b *testing.B, set *keySet) {
 		}
 		franz = min(franz, time.Since(start).Seconds())
 	}
-	b.ReportMetric(franz/ours, "x-franz-go-table")
+	b.ReportMetric(franz/ours, "rate-ratio")
 	b.ReportMetric(ours*1e9/float64(len(set.keys)), "ns/op")
 	b.ReportMetric(float64(set.bytes)/ours/1e6, "MB/s")
 }

@@ -118,7 +118,7 @@ func benchmarkThreads(b *testing.B, kafka *servertest.Cluster, store dedup.Store
 	}
 	rate := float64(r.records) * float64(b.N) / took.Seconds()
 	b.ReportMetric(rate, "records/s")
-	b.ReportMetric(rate*work.Seconds()/threads, "ratio")
+	b.ReportMetric(rate*work.Seconds()/threads, "rate-ratio")
 }
 
 func doNothing(context.Context, consumer.Record) error { return nil }
@@ -161,7 +161,7 @@ func (r *race) compare(ours, peer func(context.Context)) {
 	total := float64(r.records) * float64(r.b.N)
 	r.b.ReportMetric(total/peerTime.Seconds(), "peer-records/s")
 	r.b.ReportMetric(total/ourTime.Seconds(), "records/s")
-	r.b.ReportMetric(peerTime.Seconds()/ourTime.Seconds(), "ratio")
+	r.b.ReportMetric(peerTime.Seconds()/ourTime.Seconds(), "rate-ratio")
 }
 
 func (r *race) measure(consume func(context.Context)) (took time.Duration) {

@@ -4,29 +4,44 @@
 package speed_test
 
 import (
+	"bufio"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"gotest.tools/v3/assert"
 )
 
-// oldCommit is the version that the speed target of simulate refers to. It has only the FIFO model.
-const oldCommit = "768712e"
+const root = "../.."
 
-// run runs a program in dir, and returns its CPU time in seconds and its peak resident memory in MB.
-func run(b *testing.B, dir, program string, args ...string) (seconds, megabytes float64) {
+// A usage is what a program has needed.
+type usage struct {
+	wall, cpu float64 // seconds
+	peak      float64 // resident memory in MB
+	output    []byte
+}
+
+// run runs a program in dir.
+func run(b *testing.B, dir, program string, args ...string) usage {
 	b.Helper()
 	cmd := exec.CommandContext(b.Context(), program, args...)
 	cmd.Dir = dir
+	start := time.Now()
 	output, err := cmd.CombinedOutput()
 	assert.NilError(b, err, "%s\n%s", cmd, output)
 	state := cmd.ProcessState
 	kibibytes := state.SysUsage().(*syscall.Rusage).Maxrss
-	return (state.UserTime() + state.SystemTime()).Seconds(), float64(kibibytes) * 1024 / 1e6
+	return usage{
+		wall:   time.Since(start).Seconds(),
+		cpu:    (state.UserTime() + state.SystemTime()).Seconds(),
+		peak:   float64(kibibytes) * 1024 / 1e6,
+		output: output,
+	}
 }
 
 func build(b *testing.B, source string) (program string) {
@@ -36,7 +51,6 @@ func build(b *testing.B, source string) (program string) {
 }
 
 type workload struct {
-	strategy                  string
 	keys, records, partitions int
 }
 
@@ -48,62 +62,65 @@ name: speed
 workload: {duration: %ds, rate: 100000/s, users: {count: %d, distribution: "zipf:1"}}
 topic: {partitions: [%d]}
 consumers: {service: {rate: 30000/s}}
-strategies: [%s]
-`, w.records/100_000, w.keys, w.partitions, w.strategy), 0o644))
+strategies: [key-hash]
+`, w.records/100_000, w.keys, w.partitions), 0o644))
 	return path
 }
 
-const fifo = "--set=consumers.model=fifo"
-
-// BenchmarkSimulate runs 50 M records of 1 M keys on 64 partitions. It reports the CPU time of the FIFO model relative
-// to oldCommit, and that of the Kafka model relative to the FIFO model.
-func BenchmarkSimulate(b *testing.B) {
-	source := b.TempDir()
-	run(b, "../..", "git", "archive", "-o", filepath.Join(source, "source.tar"), oldCommit)
-	run(b, source, "tar", "-xf", "source.tar")
-	old, current := build(b, source), build(b, "../..")
-	for _, strategy := range []string{"key-hash", "two-choices"} {
-		b.Run("strategy="+strategy, func(b *testing.B) {
-			scenario := workload{strategy, 1e6, 50e6, 64}.write(b)
-			for b.Loop() {
-				before, _ := run(b, "", old, "simulate", scenario)
-				now, _ := run(b, "", current, "simulate", scenario, fifo)
-				kafka, _ := run(b, "", current, "simulate", scenario)
-				b.ReportMetric(now/before, "x-"+oldCommit)
-				b.ReportMetric(kafka/now, "x-fifo")
-			}
-			b.ReportMetric(0, "ns/op")
-		})
+// writeRows saves a CSV file of records with equally frequent keys in a scattered order, and returns its path. It
+// streams them, because the peak memory of this process is the minimum for its children.
+func (w workload) writeRows(b *testing.B) string {
+	file, err := os.Create(filepath.Join(b.TempDir(), "records.csv"))
+	assert.NilError(b, err)
+	defer file.Close()
+	out := bufio.NewWriter(file)
+	fmt.Fprintln(out, "key,bytes")
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range w.records {
+		key := i
+		if i >= w.keys {
+			key = random.IntN(w.keys)
+		}
+		fmt.Fprintf(out, "user-%018d,200\n", key)
 	}
+	assert.NilError(b, out.Flush())
+	return file.Name()
 }
 
-// BenchmarkGrowth shows how the CPU time and the memory of commands grow with their input.
+func (w workload) String() string {
+	return fmt.Sprintf("keys=%gM/records=%gM/partitions=%d", float64(w.keys)/1e6, float64(w.records)/1e6, w.partitions)
+}
+
+// BenchmarkGrowth shows how the time and the memory of commands grow with their input.
 func BenchmarkGrowth(b *testing.B) {
-	program := build(b, "../..")
-	measure := func(name string, args ...string) {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				seconds, megabytes := run(b, "", program, args...)
-				b.ReportMetric(seconds, "cpu-sec")
-				b.ReportMetric(megabytes, "peak-MB")
-			}
-			b.ReportMetric(0, "ns/op")
+	program := build(b, root)
+	measure := func(b *testing.B, args ...string) {
+		for b.Loop() {
+			u := run(b, "", program, args...)
+			b.ReportMetric(u.wall, "wall-sec")
+			b.ReportMetric(u.cpu, "cpu-sec")
+			b.ReportMetric(u.peak, "peak-MB")
+		}
+		b.ReportMetric(0, "ns/op")
+	}
+	workloads := []workload{
+		{1e6, 10e6, 64},
+		{1e5, 10e6, 64}, {10e6, 10e6, 64},
+		{1e6, 2e6, 64}, {1e6, 50e6, 64},
+		{1e6, 10e6, 640},
+	}
+	for _, w := range workloads {
+		b.Run(fmt.Sprint("spread/", w), func(b *testing.B) {
+			measure(b, "spread", w.writeRows(b), "-p", fmt.Sprint(w.partitions))
 		})
 	}
-	for _, w := range []workload{
-		{"key-hash", 1e6, 10e6, 64},
-		{"key-hash", 1e5, 10e6, 64}, {"key-hash", 10e6, 10e6, 64},
-		{"key-hash", 1e6, 1e6, 64}, {"key-hash", 1e6, 100e6, 64},
-		{"key-hash", 1e6, 10e6, 640}, {"key-hash", 1e6, 10e6, 6400},
-	} {
-		name := fmt.Sprintf("simulate/keys=%gM/records=%gM/partitions=%d", float64(w.keys)/1e6, float64(w.records)/1e6,
-			w.partitions)
-		measure(name, "simulate", w.write(b), fifo)
+	for _, w := range workloads {
+		b.Run(fmt.Sprint("simulate/", w), func(b *testing.B) { measure(b, "simulate", w.write(b)) })
 	}
-	for _, keys := range []float64{1, 10} {
-		for _, partitions := range []string{"64", "1..1000"} {
-			measure(fmt.Sprintf("spread/keys=%gM/partitions=%s", keys, partitions),
-				"spread", fmt.Sprintf("zipf:1,keys=%g,records=1e10", keys*1e6), "-p", partitions)
-		}
+	for _, keys := range []float64{0.1, 1, 5} {
+		b.Run(fmt.Sprintf("plan/keys=%gM/partitions=24", keys), func(b *testing.B) {
+			measure(b, "plan", fmt.Sprintf("zipf:0.7,keys=%g,records=1e10", keys*1e6),
+				"-p", "24", "--rate", "100k/s", "--consumer-rate", "5k/s")
+		})
 	}
 }

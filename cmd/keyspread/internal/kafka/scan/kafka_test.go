@@ -97,7 +97,7 @@ func BenchmarkKafkaScan(b *testing.B) {
 				b.StartTimer()
 			}
 			b.ReportMetric(float64(b.N*records)/b.Elapsed().Seconds(), "records/s")
-			b.ReportMetric(bare.Seconds()/b.Elapsed().Seconds(), "x-franz-go")
+			b.ReportMetric(bare.Seconds()/b.Elapsed().Seconds(), "rate-ratio")
 		})
 	}
 }
