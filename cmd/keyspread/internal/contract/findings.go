@@ -20,6 +20,8 @@ const (
 	RemovalExcluded finding.Code = "removal-excluded"
 	// MovedAway means that a topic has moved to the file Subject, which is not among those to check.
 	MovedAway finding.Code = "moved-away"
+	// SecondDefinition means that the file Subject adds a topic that the file Other has with another partition count.
+	SecondDefinition finding.Code = "second-definition"
 	// RoutingIgnored means that the rule Subject cannot apply the routing of a plan file.
 	RoutingIgnored finding.Code = "routing-ignored"
 	// TableChanged means that Count keys have other routes than in the revision Subject.

@@ -41,13 +41,26 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 	}
 	changes := slices.Clone(all[:len(given)])
 	for _, t := range all[len(given):] {
-		covered := t.Before != nil && covers(patterns, filepath.Join(r.root, t.Before.path))
-		if t.After == nil {
-			t.excluded = !covered
-			changes = append(changes, t)
-		} else if covered {
+		if t.Before == nil {
+			continue
+		}
+		file := filepath.Join(r.root, t.Before.path)
+		switch {
+		case t.After == nil:
+			t.excluded = !covers(patterns, file)
+		case contains(patterns, file) && !contains(patterns, filepath.Join(r.root, t.After.path)):
+			t.After = nil // The topic has left the directories that are deployed.
+		case covers(patterns, file):
 			t.warn(finding.Finding{Code: MovedAway, Subject: t.After.Name})
-			changes = append(changes, t)
+		default:
+			continue
+		}
+		changes = append(changes, t)
+	}
+	for _, path := range r.changed {
+		// Kustomize can remove, rename or resize a topic whose own file does not change.
+		if strings.HasPrefix(filepath.Base(path), "kustomization.") && covers(patterns, filepath.Join(r.root, path)) {
+			changes = append(changes, &TopicChange{After: unreadableFile(r.display(path))[0]})
 		}
 	}
 	return changes, nil
@@ -126,7 +139,7 @@ func (r *revision) versions(
 
 // parse accepts an invalid file, because a change that repairs it could otherwise never pass.
 func (r *revision) parse(text []byte, path string) []*Contract {
-	name := relative(realPath("."), filepath.Join(r.root, path))
+	name := r.display(path)
 	contracts, err := parseVersion(text, name, false)
 	if err != nil {
 		contracts = unreadableFile(name)
@@ -135,6 +148,16 @@ func (r *revision) parse(text []byte, path string) []*Contract {
 		c.path = path
 	}
 	return topicsOf(contracts)
+}
+
+// display returns a path of the revision as seen from the working directory.
+func (r *revision) display(path string) string {
+	return relative(realPath("."), filepath.Join(r.root, path))
+}
+
+// contains reports whether a directory or pattern among the arguments includes a file. All paths are absolute.
+func contains(arguments []string, file string) bool {
+	return slices.ContainsFunc(arguments, func(argument string) bool { return argument != file && within(argument, file) })
 }
 
 // covers reports whether the arguments include a file, or may come from a shell pattern that did before the file was

@@ -165,6 +165,8 @@ func TestPullRequests(t *testing.T) {
 	unmanaged := manifest(`a, annotations: {strimzi.io/managed: "false"}`, six)
 	template := manifest("a", "partitions: {{ .Values.n }}")
 	list := "apiVersion: v1\nkind: List\nitems:\n" + strings.ReplaceAll(a+b, "---\n", "- ")
+	limited := "{topic: a, client: java, partitions: 6, allowedGrowth: [12]}"
+	versioned := "{topic: a, client: java, partitions: 6, offsetAsVersion: true}"
 	joined := "{topic: j, client: java, partitions: 6, coPartitionedWith: [a], deadLetterOf: a}"
 	for _, c := range []struct {
 		name          string
@@ -183,9 +185,18 @@ func TestPullRequests(t *testing.T) {
 		{"other YAML", files{x: a}, files{x: a, y: "replicas: 3\n"}, "prod " + x, "a"},
 		{"other folder", files{x: a, dev: a}, files{x: a}, "prod", "a a?removal-excluded"},
 		{"both folders", files{x: a, dev: a}, nil, ".", "a! a!"},
-		{"new folder", files{x: a}, files{x: a, dev: smaller}, ".", "a a"},
+		{"new folder", files{x: a}, files{x: a, dev: smaller}, ".", "a?second-definition a"},
 		{"moved and shrunk", files{x: a + b}, files{x: b, y: smaller}, "prod", "b a!"},
 		{"moved away", files{x: a + b}, files{x: b, y: a}, x, "b a?moved-away"},
+		{"archived", files{x: a + b}, files{x: b, "archive/a.yaml": a}, "prod", "b a!"},
+		{"copied and resized", files{x: east}, files{x: east, y: manifest("a, namespace: east", "partitions: 9")},
+			"prod", "a a!?adds-partitions"},
+		{"kustomization", files{x: a}, files{x: a, "prod/kustomization.yaml": "resources: []"}, "prod",
+			"a prod/kustomization.yaml?unreadable-file"},
+		{"growth that a contract forbids", files{x: a, y: limited},
+			files{x: manifest("a", "partitions: 24"), y: limited}, "prod", "a!?adds-partitions"},
+		{"growth under versioned offsets", files{x: a, y: versioned},
+			files{x: manifest("a", "partitions: 12"), y: versioned}, "prod", "a!?adds-partitions"},
 		{"moved folders", files{x: a, dev: smaller}, files{"k/" + x: a, "k/" + dev: smaller}, "k", "a a"},
 		{"renamed", files{x: a}, files{x: b}, x, "b a!"},
 		{"topicName", files{x: a}, files{x: manifest("a", "topicName: b, "+six)}, x, "b a!"},
@@ -202,6 +213,7 @@ func TestPullRequests(t *testing.T) {
 		{"related without a count", files{x: a}, files{x: manifest("a", ""), y: joined}, "prod",
 			"a?unknown-count j?unknown-count?unknown-count"},
 		{"template", files{x: a, y: b}, files{x: template}, "prod", x + "?unreadable-file b!"},
+		{"deleted template", files{x: template, y: b}, files{y: b}, "prod", "b " + x + "!"},
 		{"repaired", files{x: a + "["}, files{x: a}, x, "a?unreadable-file"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

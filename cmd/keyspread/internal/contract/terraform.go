@@ -12,7 +12,6 @@ import (
 
 	tfjson "github.com/hashicorp/terraform-json"
 
-	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 )
@@ -147,55 +146,4 @@ func changesUnsupportedTopic(r *tfjson.ResourceChange) bool {
 	before := counts(r.Change.Before)
 	return before != nil &&
 		(slices.Contains(r.Change.Actions, tfjson.ActionDelete) || !slices.Equal(before, counts(r.Change.After)))
-}
-
-// merge combines the changes in files with those in Terraform plans. A contract supplies the client and limits of each
-// resource with its topic name. A Strimzi or topicctl topic is deployed on its own, so it is never combined.
-func merge(files, resources []*TopicChange) (all []*TopicChange) {
-	merged := map[*TopicChange]bool{}
-	for _, file := range files {
-		c := file.Contract()
-		same := slices.DeleteFunc(slices.Clone(resources), func(r *TopicChange) bool {
-			return r.Contract().Topic != c.Topic
-		})
-		if c.source != native || len(same) == 0 {
-			if c.source == native && file.After != nil && len(resources) > 0 {
-				file.warn(finding.Finding{Code: NotInTerraform})
-			}
-			all = append(all, file)
-			continue
-		}
-		replaced := slices.ContainsFunc(same, func(r *TopicChange) bool { return r.After == nil })
-		for _, r := range same {
-			merged[r] = true
-			all = append(all, r.withContract(file, replaced))
-		}
-	}
-	return append(all, slices.DeleteFunc(slices.Clone(resources), func(r *TopicChange) bool { return merged[r] })...)
-}
-
-// withContract returns the change of a contract file, with the partition counts of the resource t.
-func (t *TopicChange) withContract(file *TopicChange, replaced bool) *TopicChange {
-	if t.After == nil || file.After == nil {
-		return t
-	}
-	merged := &TopicChange{Since: t.Since, After: new(*file.After)}
-	merged.After.Partitions = t.After.Partitions
-	merged.After.address = t.After.address
-	updated := file.After.Partitions == t.After.Partitions
-	if !updated && t.HasPartitions() {
-		merged.warn(finding.Finding{
-			Code: TerraformCount, Count: int64(file.After.Partitions), Partitions: t.After.Partitions,
-		})
-	}
-	if t.Before != nil {
-		merged.Before = new(*cmp.Or(file.Before, file.After))
-		merged.Before.Partitions = t.Before.Partitions
-		if file.Before == nil && updated {
-			merged.Before.AllowedGrowth = nil // The list is about later growth.
-		}
-	} else if file.Before != nil && !replaced { // CI often plans without the state, and every topic then looks new.
-		merged.Since, merged.Before = file.Since, file.Before
-	}
-	return merged
 }

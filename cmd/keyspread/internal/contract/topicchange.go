@@ -3,6 +3,7 @@ package contract
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -61,12 +62,12 @@ func (t *TopicChange) Check(keys *partition.KeyTable, o Options) *Verdict {
 	k := &checker{Contract: c, verdict: v}
 	k.warn(t.findings...)
 	switch {
+	case t.After == nil && !t.excluded:
+		k.evaluate(k.removalRule)
 	case c.source == unreadable || t.Before != nil && t.Before.source == unreadable:
 		k.warn(finding.Finding{Code: UnreadableFile, Subject: c.Name})
 	case t.excluded:
 		k.warn(finding.Finding{Code: RemovalExcluded, Subject: c.Name})
-	case t.After == nil:
-		k.evaluate(k.removalRule)
 	case t.Before == nil:
 		k.knowsCount(RulePartitions, c)
 	case k.knowsCount(RuleChange, c):
@@ -102,7 +103,7 @@ func pair(since string, before, after []*Contract) (changes []*TopicChange, err 
 		case c.source == unreadable || m.old.source == unreadable: // Such a file can hold any number of topics.
 			m.change.Before = cmp.Or(chosen, m.old)
 			kept[m.old] = true
-		case kept[m.old] && c.path != "": // In a repository, a second definition is for another cluster.
+		case kept[m.old] && c.path != "" && !c.overwrites(m.old): // A second definition may be for another cluster.
 		case chosen == nil:
 			m.change.Before = m.old
 			// A contract deploys nothing. It stands for a manifest only if the two are compared directly.
@@ -114,6 +115,13 @@ func pair(since string, before, after []*Contract) (changes []*TopicChange, err 
 			return nil, fmt.Errorf("%s:%d: topic %s differs between %s and %s in %s: "+
 				"save the right one with git show, and pass that file to --base",
 				c.Name, c.Line, c.Topic, chosen.place(), m.old.place(), since)
+		}
+	}
+	for _, m := range matches {
+		// A second definition can also be a patch of the first.
+		t := m.change
+		if t.Before == nil && t.findings == nil && t.After.Partitions != m.old.Partitions {
+			t.warn(finding.Finding{Code: SecondDefinition, Subject: t.After.Name, Other: m.old.Name})
 		}
 	}
 	for _, old := range before {
@@ -141,6 +149,11 @@ func (c *Contract) continues(old *Contract) bool {
 	return old.source != strimzi || old.unmanaged || c.source == native || c.object == old.object
 }
 
+// overwrites reports whether c, a manifest for a topic of the same name, would be applied together with other.
+func (c *Contract) overwrites(other *Contract) bool {
+	return c.cluster != cluster{} && c.cluster == other.cluster && path.Dir(c.path) == path.Dir(other.path)
+}
+
 // likeness ranks the candidates for an earlier version: by kind, file and cluster, and then by similar paths.
 func likeness(old, c *Contract) (score int) {
 	for _, same := range []bool{old.source == c.source, old.path == c.path, old.cluster == c.cluster} {
@@ -155,4 +168,58 @@ func likeness(old, c *Contract) (score int) {
 		}
 	}
 	return score
+}
+
+// merge combines the changes in files with those in Terraform plans. A contract supplies the client and limits of each
+// Terraform resource with its topic name, and of each such Strimzi or topicctl topic that is resized.
+func merge(files, resources []*TopicChange) (all []*TopicChange) {
+	resized := slices.DeleteFunc(slices.Clone(files), func(t *TopicChange) bool {
+		return t.Contract().source == native || t.Before == nil || !t.HasPartitions() || t.unchanged()
+	})
+	merged := map[*TopicChange]bool{}
+	for _, file := range files {
+		c := file.Contract()
+		same := slices.DeleteFunc(slices.Concat(resources, resized), func(r *TopicChange) bool {
+			return r.Contract().Topic != c.Topic
+		})
+		if c.source != native || len(same) == 0 {
+			if c.source == native && file.After != nil && len(resources) > 0 {
+				file.warn(finding.Finding{Code: NotInTerraform})
+			}
+			all = append(all, file)
+			continue
+		}
+		replaced := slices.ContainsFunc(same, func(r *TopicChange) bool { return r.After == nil })
+		for _, r := range same {
+			merged[r] = true
+			all = append(all, r.withContract(file, replaced))
+		}
+	}
+	return slices.DeleteFunc(append(all, resources...), func(t *TopicChange) bool { return merged[t] })
+}
+
+// withContract returns the change of a contract file, with the partition counts of the resource t.
+func (t *TopicChange) withContract(file *TopicChange, replaced bool) *TopicChange {
+	if t.After == nil || file.After == nil {
+		return new(*t)
+	}
+	merged := &TopicChange{Since: t.Since, After: new(*file.After), findings: slices.Clone(t.findings)}
+	merged.After.Partitions = t.After.Partitions
+	merged.After.address = t.After.place()
+	updated := file.After.Partitions == t.After.Partitions
+	if !updated && t.HasPartitions() && t.After.source == terraform {
+		merged.warn(finding.Finding{
+			Code: TerraformCount, Count: int64(file.After.Partitions), Partitions: t.After.Partitions,
+		})
+	}
+	if t.Before != nil {
+		merged.Before = new(*cmp.Or(file.Before, file.After))
+		merged.Before.Partitions = t.Before.Partitions
+		if file.Before == nil && updated {
+			merged.Before.AllowedGrowth = nil // The list is about later growth.
+		}
+	} else if file.Before != nil && !replaced { // CI often plans without the state, and every topic then looks new.
+		merged.Since, merged.Before = file.Since, file.Before
+	}
+	return merged
 }

@@ -709,6 +709,10 @@ var wordings = map[finding.Code]wording{
 		"The topics in {{.Subject}} were not compared, because one version of it is a template or is invalid.",
 		"Render both versions, as with helm template, and run keyspread check new.yaml --base old.yaml.",
 	},
+	contract.SecondDefinition: {
+		"The topic in {{.Subject}} was checked as a new one, but {{.Other}} has it with another partition count.",
+		"If both are for the same cluster, run keyspread check {{.Subject}} --base {{.Other}}.",
+	},
 	contract.RemovalExcluded: {
 		"The topic is removed from {{.Subject}}, but this check is of other files or topics.",
 		"To check the removal, pass that file, without --topic.",
