@@ -23,9 +23,9 @@ type KeyTable struct {
 	bytes    []int64 // total size of those records; nil while all are 0
 	tenant   []int32 // index into tenants; nil while all are 0
 	tenants  []string
-	shared   map[int][]tenantPart // by key, the load of its other tenants in ascending order
-	sampling *Sampling            // nil unless keys are omitted
-	omitted  []int32              // with sampling, the number of omitted keys that key i stands for
+	shared   sharedLoads
+	sampling *Sampling // nil unless keys are omitted
+	omitted  []int32   // with sampling, the number of omitted keys that key i stands for
 
 	totalRecords, totalBytes int64
 }
@@ -150,6 +150,30 @@ func (t *KeyTable) Count(i int, records, bytes int64) error {
 	return nil
 }
 
+// Prefetch loads the memory that [KeyTable.Count] and [KeyTable.Attribute] need for these keys. It changes no result.
+// Each column has a short loop of its own, so that many cache misses overlap.
+func (t *KeyTable) Prefetch(keys []int32) {
+	touch(t.records, keys)
+	touch(t.bytes, keys)
+	if t.shared.lists != nil {
+		touch(t.tenant, keys)
+		touch(t.shared.list, keys)
+		t.shared.touch(keys)
+	}
+}
+
+// touch reads elements of a column. If it were inlined, the compiler would remove the loads.
+//
+//go:noinline
+func touch[T int32 | int64](column []T, keys []int32) (sum T) {
+	for _, i := range keys {
+		if int(i) < len(column) {
+			sum += column[i]
+		}
+	}
+	return sum
+}
+
 func (t *KeyTable) addToTotals(records, bytes int64) error {
 	if records < 0 || bytes < 0 {
 		return errors.New("records and bytes must not be negative")
@@ -172,7 +196,7 @@ func (t *KeyTable) WithRecords(records []int64) (*KeyTable, error) {
 		return nil, fmt.Errorf("got %d record counts for %d keys", len(records), t.Len())
 	}
 	view := *t
-	view.shared = nil
+	view.shared = sharedLoads{}
 	view.records = records
 	view.totalRecords = 0
 	view.totalBytes = 0
@@ -222,7 +246,7 @@ func (t *KeyTable) SetTenants(names []string) {
 	t.tenants = names
 	if names == nil {
 		t.tenant = nil
-		t.shared = nil
+		t.shared = sharedLoads{}
 	}
 }
 

@@ -95,7 +95,7 @@ func (t *KeyTable) Combine(into []int32) (tenants []string) {
 			if t.bytes != nil {
 				t.bytes[to] += t.bytes[i]
 			}
-			for _, p := range t.shared[i] {
+			for _, p := range t.shared.of(i) {
 				t.Attribute(int(to), int(p.tenant), p.records, p.bytes)
 			}
 			into[i] = -1
@@ -109,13 +109,11 @@ func (t *KeyTable) Combine(into []int32) (tenants []string) {
 		}
 		return numbers[tenant] - 1
 	}
-	if t.tenant == nil && t.shared != nil {
+	if t.tenant == nil && t.shared.lists != nil {
 		t.tenant = make([]int32, t.Len())
 	}
 	shared := t.shared
-	if shared != nil {
-		t.shared = map[int][]tenantPart{}
-	}
+	t.shared = sharedLoads{}
 	n, start, used := 0, 0, 0
 	for i, end := range t.ends {
 		key := t.arena[start:end]
@@ -131,12 +129,12 @@ func (t *KeyTable) Combine(into []int32) (tenants []string) {
 		if t.tenant != nil {
 			t.tenant[n] = renumber(t.tenant[i])
 		}
-		if parts := shared[i]; parts != nil {
+		if parts := shared.of(i); parts != nil {
 			for j := range parts {
 				parts[j].tenant = renumber(parts[j].tenant)
 			}
 			slices.SortFunc(parts, func(a, b tenantPart) int { return int(a.tenant - b.tenant) })
-			t.shared[n] = parts
+			t.shared.set(n, parts)
 		}
 		n++
 	}

@@ -111,13 +111,18 @@ func (f *Finder) confirm(block []Hint, keys, tenants [][]byte) {
 // Prefetch loads the memory that [Counter.PutFound] needs for these hints, so that the cache misses overlap. It changes
 // no result.
 func (c *Counter) Prefetch(hints []Hint) {
+	found := make([]int32, 0, findBlock)
 	var sum int64
-	for _, h := range hints {
-		if i := int(h.key) - 1; i >= 0 && h.epoch == c.epoch {
-			sum += c.table.Records(i) + c.table.Bytes(i)
-		} else {
-			sum += int64(c.slots[int(h.hash)&(len(c.slots)-1)])
+	for block := range slices.Chunk(hints, findBlock) {
+		found = found[:0]
+		for _, h := range block {
+			if h.key > 0 && h.epoch == c.epoch {
+				found = append(found, h.key-1)
+			} else {
+				sum += int64(c.slots[int(h.hash)&(len(c.slots)-1)])
+			}
 		}
+		c.table.Prefetch(found)
 	}
 	keep(sum)
 }
