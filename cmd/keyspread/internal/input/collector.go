@@ -41,7 +41,6 @@ type collector struct {
 	counts   rowCounts
 	offsets  offsetRanges
 	newest   newestRecords
-	pending  traffic.Load // not yet in totals
 	placed   traffic.KeyPartitions
 	producer *profile.Producer // the producer saved in the input, if it is a profile
 	window   window            // set if the input says that its keys are windowed
@@ -185,25 +184,11 @@ func (in *collector) dropTrace() {
 // notePartition records the partition of a row with the given key index.
 func (in *collector) notePartition(key int, r *row) {
 	load := traffic.Load{Partition: r.observed - 1, Records: r.records, Bytes: r.bytes}
-	// Records arrive in runs per partition, so most of them need no map access.
-	if load.Partition != in.pending.Partition || len(in.totals) == 0 {
-		in.flushTotals()
-		in.pending.Partition = load.Partition
-		if err := in.totals.Add(in.pending); err != nil {
-			in.fatal = fmt.Errorf("%s: %w", in.name, err)
-		}
+	if err := in.totals.Add(load); err != nil {
+		in.fatal = fmt.Errorf("%s: %w", in.name, err)
 	}
-	in.pending.Records += load.Records
-	in.pending.Bytes += load.Bytes
 	in.placed.Add(key, load)
 	in.noteOrder(key, r)
-}
-
-func (in *collector) flushTotals() {
-	if p := &in.pending; p.Records > 0 || p.Bytes > 0 {
-		_ = in.totals.Add(*p) // notePartition has added the partition.
-		*p = traffic.Load{Partition: p.Partition}
-	}
 }
 
 // shrink samples the keys if they exceed the memory limit. A replay needs all of them, and fails instead.
@@ -316,7 +301,6 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	if in.timeline != nil && len(in.timeline.Records) > 0 {
 		t.Timeline = in.timeline
 	}
-	in.flushTotals()
 	if len(in.totals) > 0 {
 		t.Observed = in.observed(in.totals.Sorted())
 	}

@@ -188,7 +188,7 @@ func (in *collector) addProfile(p *profile.Profile) error {
 		}
 	}
 	for _, t := range p.Partitions {
-		in.totals[t.Partition] = t
+		in.totals[t.Partition] = &t
 	}
 	in.sources = p.Sources
 	if in.timeline == nil || p.Timeline == nil {

@@ -7,7 +7,6 @@ package profile
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -82,21 +81,30 @@ func (p *Producer) Topic() (s partition.Topic, err error) {
 }
 
 // Totals sums records and bytes by partition.
-type Totals map[int]traffic.Load
+type Totals map[int]*traffic.Load
 
 // Add adds t to its partition's total. It fails beyond [MaxPartitions] partitions.
 func (p Totals) Add(t traffic.Load) error {
-	sum, ok := p[t.Partition]
-	if !ok && len(p) == MaxPartitions {
-		return fmt.Errorf("more than %d partitions", MaxPartitions)
+	sum := p[t.Partition]
+	if sum == nil {
+		if len(p) == MaxPartitions {
+			return fmt.Errorf("more than %d partitions", MaxPartitions)
+		}
+		sum = &traffic.Load{Partition: t.Partition}
+		p[t.Partition] = sum
 	}
-	p[t.Partition] = traffic.Load{Partition: t.Partition, Records: sum.Records + t.Records, Bytes: sum.Bytes + t.Bytes}
+	sum.Records += t.Records
+	sum.Bytes += t.Bytes
 	return nil
 }
 
 // Sorted returns the totals in partition order.
-func (p Totals) Sorted() []traffic.Load {
-	return slices.SortedFunc(maps.Values(p), byPartition)
+func (p Totals) Sorted() (loads []traffic.Load) {
+	for _, sum := range p {
+		loads = append(loads, *sum)
+	}
+	slices.SortFunc(loads, byPartition)
+	return loads
 }
 
 // counted returns the records by which key i is ranked.
