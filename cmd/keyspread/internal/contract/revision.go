@@ -47,7 +47,7 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 		file := filepath.Join(r.root, t.Before.path)
 		switch {
 		case t.After == nil:
-			t.excluded = !covers(patterns, file)
+			t.excluded = !covers(patterns, file) && !r.deletedBelow(given, file)
 		case contains(patterns, file) && !contains(patterns, filepath.Join(r.root, t.After.path)):
 			t.After = nil // The topic has left the directories that are deployed.
 		case covers(patterns, file):
@@ -127,14 +127,25 @@ func (r *revision) versions(
 	}
 	for _, path := range paths {
 		if slices.Contains(r.files, path) {
-			text, err := runGit(ctx, r.root, "cat-file", "blob", r.name+":"+path)
+			topics, err := r.topics(ctx, path)
 			if err != nil {
 				return nil, nil, err
 			}
-			before = append(before, r.parse(text, path)...)
+			before = append(before, topics...)
 		}
 	}
 	return before, after, nil
+}
+
+// topics returns the topics in a file of the commit, which may be a symbolic link.
+func (r *revision) topics(ctx context.Context, path string) ([]*Contract, error) {
+	output, err := pipeGit(ctx, r.root, r.name+":"+path+"\n", "cat-file", "--batch=%(objecttype)", "--follow-symlinks")
+	if text, isFile := bytes.CutPrefix(output, []byte("blob\n")); isFile {
+		return r.parse(text, path), nil
+	}
+	unknown := unreadableFile(r.display(path)) // The link is broken, or leaves the repository.
+	unknown[0].path = path
+	return unknown, err
 }
 
 // parse accepts an invalid file, because a change that repairs it could otherwise never pass.
@@ -153,6 +164,13 @@ func (r *revision) parse(text []byte, path string) []*Contract {
 // display returns a path of the revision as seen from the working directory.
 func (r *revision) display(path string) string {
 	return relative(realPath("."), filepath.Join(r.root, path))
+}
+
+// deletedBelow reports whether a file was deleted below the directory of a topic. A list from find would have had it.
+func (r *revision) deletedBelow(topics []*Contract, file string) bool {
+	return !exists(file) && slices.ContainsFunc(topics, func(c *Contract) bool {
+		return within(filepath.Join(r.root, filepath.Dir(c.path)), file)
+	})
 }
 
 // contains reports whether a directory or pattern among the arguments includes a file. All paths are absolute.
@@ -194,11 +212,11 @@ func nearestDir(path string) string {
 	return path
 }
 
-// realPath returns an absolute path without symbolic links, as git does. The path need not exist.
+// realPath returns an absolute path without links to directories, as git does. The path need not exist.
 func realPath(path string) string {
 	path, _ = filepath.Abs(path) // Without a working directory, git fails too.
 	resolved, err := filepath.EvalSymlinks(path)
-	if err == nil || path == filepath.Dir(path) {
+	if err == nil && !isFile(path) || path == filepath.Dir(path) {
 		return resolved
 	}
 	return filepath.Join(realPath(filepath.Dir(path)), filepath.Base(path))
@@ -212,9 +230,14 @@ func relative(dir, path string) string {
 
 // runGit runs git in dir and returns its standard output.
 func runGit(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	return pipeGit(ctx, dir, "", args...)
+}
+
+func pipeGit(ctx context.Context, dir, stdin string, args ...string) ([]byte, error) {
 	var stdout, stderr bytes.Buffer
 	command := exec.CommandContext(ctx, "git", args...)
 	command.Dir = dir
+	command.Stdin = strings.NewReader(stdin)
 	command.Stdout = &stdout
 	command.Stderr = &stderr
 	if err := command.Run(); err != nil {

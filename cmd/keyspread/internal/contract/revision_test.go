@@ -23,9 +23,14 @@ func topics(pairs ...any) (text string) {
 	return text
 }
 
+// writeFile writes a file, or a symbolic link if the text is "-> TARGET".
 func writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	assert.NilError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	if target, isLink := strings.CutPrefix(text, "-> "); isLink {
+		assert.NilError(t, os.Symlink(target, path))
+		return
+	}
 	assert.NilError(t, os.WriteFile(path, []byte(text), 0o644))
 }
 
@@ -159,6 +164,8 @@ func outcomes(t *testing.T, paths string) (text string, fixes []string) {
 func TestPullRequests(t *testing.T) {
 	type files = map[string]string
 	const x, y, dev = "prod/x.yaml", "prod/y.yaml", "dev/x.yaml"
+	const link = "-> ../"
+	const asJSON = `{"apiVersion": "v1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"partitions": %d}}`
 	const six = "partitions: 6"
 	a, b, smaller := manifest("a", six), manifest("b", six), manifest("a", "partitions: 3")
 	east, west := manifest("a, namespace: east", six), manifest("a, namespace: west", six)
@@ -214,6 +221,14 @@ func TestPullRequests(t *testing.T) {
 			"a?unknown-count j?unknown-count?unknown-count"},
 		{"template", files{x: a, y: b}, files{x: template}, "prod", x + "?unreadable-file b!"},
 		{"deleted template", files{x: template, y: b}, files{y: b}, "prod", "b " + x + "!"},
+		{"list from find", files{x: a, "prod/team/b.yaml": b}, files{x: a}, x, "a b!"},
+		{"JSON manifest", files{"prod/a.json": fmt.Sprintf(asJSON, 6)},
+			files{"prod/a.json": fmt.Sprintf(asJSON, 12), "prod/sample.json": "{}"}, "prod", "a?adds-partitions"},
+		{"deleted link", files{x: link + dev, y: b, dev: a}, files{y: b, dev: a}, "prod", "b a!"},
+		{"edited behind a link", files{x: link + dev, dev: a}, files{x: link + dev, dev: smaller}, "prod", "a!"},
+		{"redirected link", files{x: link + dev, dev: a, "s.yaml": smaller},
+			files{x: link + "s.yaml", dev: a, "s.yaml": smaller}, x, "a!"},
+		{"repaired link", files{x: link + dev}, files{x: a}, x, "a?unreadable-file"},
 		{"repaired", files{x: a + "["}, files{x: a}, x, "a?unreadable-file"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -58,7 +58,7 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 	return changes, checkLinks(remaining)
 }
 
-// walk reads a file, or the YAML files below a directory, or those that match a pattern.
+// walk reads a file, or the YAML files and manifests below a directory, or those that match a pattern.
 func (s *Sources) walk(pattern string) error {
 	matches, _ := filepath.Glob(pattern) // A malformed pattern is an ordinary name.
 	if exists(pattern) || matches == nil && (s.Base == "" || isFile(s.Base)) {
@@ -69,7 +69,7 @@ func (s *Sources) walk(pattern string) error {
 			match += string(filepath.Separator) // This makes WalkDir follow a link.
 		}
 		err := filepath.WalkDir(match, func(path string, entry fs.DirEntry, err error) error {
-			if path == match && !isDir(path) || err == nil && !entry.IsDir() && isYAML(path) {
+			if path == match && !isDir(path) || err == nil && !entry.IsDir() && (isYAML(path) || isJSONManifest(path)) {
 				return s.read(path, path == pattern)
 			}
 			return err
@@ -179,6 +179,15 @@ func (s *Sources) IsSource(path string) bool {
 func isYAML(path string) bool {
 	extension := strings.ToLower(filepath.Ext(path))
 	return extension == ".yaml" || extension == ".yml"
+}
+
+// isJSONManifest tells a Strimzi topic, which kubectl would apply, from samples and plans in the same directory.
+func isJSONManifest(path string) bool {
+	if filepath.Ext(path) != ".json" {
+		return false
+	}
+	text, err := os.ReadFile(path)
+	return err != nil || bytes.Contains(text, []byte(`"KafkaTopic"`)) // The next read reports the error.
 }
 
 func exists(path string) bool {
