@@ -29,7 +29,7 @@ const (
 	// Every tenth row has the next key, so that all keys occur. The other rows have log-uniform ranks.
 	generateSQL = `COPY (
 		SELECT TIMESTAMP '2026-03-01' + to_milliseconds(i) AS time, printf('user-%%018d', rank * 7919) AS key,
-			'tenant-' || rank %% 100 AS tenant, 100 + (hash(-i) %% 900)::BIGINT AS bytes
+			'tenant-' || %[3]s %% 100 AS tenant, 100 + (hash(-i) %% 900)::BIGINT AS bytes
 		FROM (
 			SELECT i, if(i %% 10 = 0, 1 + i // 10, floor(pow(%[1]d // 10, hash(i) / 2 ** 64))::BIGINT) AS rank
 			FROM range(%[1]d) AS rows(i))
@@ -46,16 +46,21 @@ func BenchmarkSpread(b *testing.B) {
 	build.Dir = "../.."
 	new(usage).run(b, build)
 	b.Chdir(dir)
-	for _, format := range []string{"csv", "parquet", "ndjson"} {
-		file := "records." + format
+	for _, input := range []struct{ name, file, tenantSQL string }{
+		{"format=csv", "records.csv", "rank"},
+		{"format=parquet", "records.parquet", "rank"},
+		{"format=ndjson", "records.ndjson", "rank"},
+		{"tenants=random", "records.csv", "hash(i, i)"},
+	} {
+		file := input.file
 		spread := func(flags ...string) *exec.Cmd {
 			args := []string{"spread", file, "-p", strconv.Itoa(partitions)}
 			return exec.Command(keyspread, append(args, flags...)...)
 		}
 		checked := false // With -count, the sub-benchmark runs several times.
-		b.Run("format="+format, func(b *testing.B) {
+		b.Run(input.name, func(b *testing.B) {
 			if !checked {
-				new(usage).run(b, duckDB(b, generateSQL, *rows, file))
+				new(usage).run(b, duckDB(b, generateSQL, *rows, file, input.tenantSQL))
 				if got, want := spreadLoads(b, spread("--format", "json")), duckDBLoads(b, file); got != want {
 					b.Fatalf("keyspread has the loads %v, but DuckDB has %v", got, want)
 				}

@@ -70,6 +70,7 @@ target 'one claim among 1 M entries: x-otter <= 0.35; B/entry <= 36; allocs/op <
 run bench/peers/claims ClaimRatio 2000000x -test.cpu 1
 
 target ''
+run bench/peers 'Spread/tenants' 1x
 run bench/consumer 'Kafka/Redis' 1x
 run cmd/keyspread/internal/kafka/scan KafkaScan 2x
 run bench/speed Growth 1x
