@@ -127,7 +127,7 @@ func judgeChange(name string, b regression.Change) (result string, checks []repo
 		case regression.Slower:
 			f.Status = reports.Failed
 		case regression.Inconclusive:
-			f.Status, result = reports.Warning, "inconclusive"
+			f.Status, result = reports.Skipped, "inconclusive"
 			f.Message += " To confirm this, use more runs or a quieter machine."
 		case regression.Faster:
 			result = "faster"
