@@ -46,7 +46,7 @@ type junitFailure struct {
 
 // encodeJUnit writes one test suite per subject and one test case per check.
 func encodeJUnit(w io.Writer, d *Document) error {
-	report := junitReport{junitTotals: junitTotals{Name: "keyspread check"}}
+	report := junitReport{junitTotals: junitTotals{Name: "keyspread"}}
 	var suite *junitSuite
 	for _, f := range d.checks() {
 		subject, message := EscapeText(f.Subject), EscapeText(f.Message)

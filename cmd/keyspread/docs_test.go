@@ -211,16 +211,21 @@ func TestGuideWorkflow(t *testing.T) {
 		t.Skip("needs git; runs in make test-long")
 	}
 	guide := readText(t, "guides/ci.md")
-	with := regexp.MustCompile(`files: .*\s+(\S+)\s+sample: (\S+).*\s+topic: .*\s+base: (\S+)`).FindStringSubmatch(guide)
-	dir, step := exampleDirectory(t, guide), "keyspread check --github "+with[1]+" "+with[2]+" --base "+with[3]
-	path := filepath.Join(dir, "orders.yaml")
-	original := readText(t, path)
-	const commit = "git add orders.yaml; git -c user.name=test -c user.email=test@example.com commit -qm change; "
-	shell(t, dir, "git init -q; "+commit+"keyspread merge example:flights -o sample.json")
-	for _, c := range []struct{ partitions, exit string }{{"24", "0\n"}, {"42", "3\n"}} {
-		writeFile(t, path, strings.Replace(original, "partitions: 12", "partitions: "+c.partitions, 1))
-		if got := shell(t, dir, commit+"set +e; GITHUB_STEP_SUMMARY=summary.md "+step+" >&2; echo $?"); got != c.exit {
-			t.Errorf("%s partitions: exit code %q, want %q", c.partitions, got, c.exit)
+	inputs := regexp.MustCompile(`files: .*\s+(\S+)\s+(\S+)\s+base: (\S+)(?s:.*?)files: (\S+)\s+sample: (\S+)`)
+	steps := inputs.ReplaceAllString(inputs.FindString(guide),
+		"keyspread check --github $1 $2 --base $3 >&2 && keyspread check --github $4 $5 >&2")
+	const commit = "git add topics; git -c user.name=test -c user.email=test@example.com commit -qm change; "
+	dir := exampleDirectory(t, guide)
+	shell(t, dir, "git init -q; mkdir topics; cp orders.yaml audit.yaml topics; "+commit)
+	shell(t, dir, "keyspread merge example:flights -o sample.json")
+	for _, c := range []struct{ change, exit string }{
+		{"sed 's/partitions: 12/partitions: 24/' orders.yaml > topics/orders.yaml", "0\n"},
+		{"sed 's/partitions: 12/partitions: 42/' orders.yaml > topics/orders.yaml", "3\n"},
+		{"rm topics/orders.yaml", "3\n"},
+	} {
+		got := shell(t, dir, c.change+"; "+commit+"set +e; export GITHUB_STEP_SUMMARY=summary.md; "+steps+"; echo $?")
+		if got != c.exit {
+			t.Errorf("%s: exit code %q, want %q", c.change, got, c.exit)
 		}
 	}
 }

@@ -197,8 +197,8 @@ func (k *checker) acknowledge(r *RuleResult, advice string, list ...step) *RuleR
 		if place := k.place(); place != "" {
 			fields += ", in: '" + strings.ReplaceAll(place, "'", "''") + "'"
 		}
-		accept = fmt.Sprintf("save {topic: '%s', acknowledged: {%s, because: …}} in a YAML file and pass that file too",
-			k.Topic, fields)
+		accept = fmt.Sprintf("save {topic: '%s', acknowledged: {%s, because: …}} in a YAML file, "+
+			"below a line with ---, and pass that file too", k.Topic, fields)
 	}
 	r.Message += " " + advice + ", or " + accept + "."
 	return r

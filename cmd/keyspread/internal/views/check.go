@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -38,6 +39,7 @@ func Check(s *CheckResults) *reports.Document {
 	d.Basis = checkBasis(s.Verdicts[0])
 	t := d.Table("")
 	var checked, unchecked []string
+	names := topicNames(s.Verdicts)
 	for _, v := range s.Verdicts {
 		if len(v.Rules) == 0 {
 			unchecked = append(unchecked, v.Topic)
@@ -50,8 +52,10 @@ func Check(s *CheckResults) *reports.Document {
 			r := v.Rules[i]
 			if v.Resource != "" { // Topics on several clusters can have the same name.
 				r.Message = v.Resource + ": " + r.Message
+			} else if names[v] != v.Topic {
+				r.Message = v.Contract + ": " + r.Message
 			}
-			check := reports.Check{Subject: v.Topic, Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
+			check := reports.Check{Subject: names[v], Rule: r.Rule, Message: r.Message, File: v.Contract, Line: r.Line}
 			result := "pass"
 			if r.Blocked {
 				check.Status, result = reports.Skipped, "unknown"
@@ -71,7 +75,7 @@ func Check(s *CheckResults) *reports.Document {
 		}
 		s.Passed = s.Passed && v.Passed
 		if len(failed) > 0 {
-			d.Summarize("Topic %s fails %d of %s: %s.", v.Topic, len(failed), units.Plural(len(v.Rules), "check"),
+			d.Summarize("Topic %s fails %d of %s: %s.", names[v], len(failed), units.Plural(len(v.Rules), "check"),
 				list(failed, 8))
 		}
 		for _, f := range Findings(v.Findings) {
@@ -81,15 +85,16 @@ func Check(s *CheckResults) *reports.Document {
 			}
 			if f.Severity == finding.Warning {
 				d.Checks = append(d.Checks, reports.Check{
-					Subject: v.Topic, Rule: string(f.Code), Status: status, Message: f.Text,
+					Subject: names[v], Rule: string(f.Code), Status: status, Message: f.Text,
 					File: v.Contract, Line: v.Line,
 				})
 			}
 		}
 		checkDetails(d, v)
 	}
+	noteAssumedClients(d, s.Verdicts)
 	d.Findings = rowFindings(s.Verdicts, func(v *contract.Verdict) (string, []finding.Finding) {
-		return cmp.Or(v.Resource, v.Topic), v.Findings
+		return cmp.Or(v.Resource, names[v]), v.Findings
 	})
 	if s.Passed && checked != nil {
 		d.Summarize("%s passed for %s.", units.Plural(len(t.Rows), "check"), list(slices.Compact(checked), 4))
@@ -115,6 +120,41 @@ func Check(s *CheckResults) *reports.Document {
 		}
 	}
 	return d
+}
+
+// noteAssumedClients adds one note for each client, however many topics there are.
+func noteAssumedClients(d *reports.Document, verdicts []*contract.Verdict) {
+	topics := map[string][]string{}
+	for _, v := range verdicts {
+		// The client does not matter if a Terraform plan only creates or deletes the topic.
+		if v.Assumed && (v.Resource == "" || !v.NoKeys || v.Change.From != v.Change.To) {
+			topics[v.Client] = append(topics[v.Client], cmp.Or(v.Resource, v.Topic))
+		}
+	}
+	for _, client := range slices.Sorted(maps.Keys(topics)) {
+		d.Note("%s: the file names no client, so %s is assumed.", list(topics[client], 4), client)
+	}
+}
+
+// topicNames adds the place to a topic's name if several topics have that name. A JUnit reader would otherwise merge
+// their cases, and could hide a failure.
+func topicNames(verdicts []*contract.Verdict) map[*contract.Verdict]string {
+	uses := map[string]int{}
+	for _, v := range verdicts {
+		uses[v.Topic]++
+	}
+	names := map[*contract.Verdict]string{}
+	for _, v := range verdicts {
+		names[v] = v.Topic
+		if uses[v.Topic] > 1 {
+			place := cmp.Or(v.Resource, fmt.Sprintf("%s:%d", v.Contract, v.Line))
+			if v.Change != nil && v.Change.Removed { // Its replacement may be in the same place.
+				place += ", removed"
+			}
+			names[v] += " (" + place + ")"
+		}
+	}
+	return names
 }
 
 // mentionSkipped adds the number of skipped checks to the first line.
@@ -157,10 +197,6 @@ func checkBasis(v *contract.Verdict) string {
 }
 
 func checkDetails(d *reports.Document, v *contract.Verdict) {
-	// The client does not matter if a Terraform plan only creates or deletes the topic.
-	if v.Assumed && (v.Resource == "" || !v.NoKeys || v.Change.From != v.Change.To) {
-		d.Note("%s: the file names no client, so %s is assumed.", cmp.Or(v.Resource, v.Topic), v.Client)
-	}
 	if v.Present.Partitions != v.Partitions || v.Present.Client.Name != v.Client {
 		d.Note("%s: checked as %s/%d. The contract has %s/%d.", v.Topic, v.Client, v.Partitions, v.Present.Client.Name,
 			v.Present.Partitions)
