@@ -36,6 +36,7 @@ runs:
       run: |
         keyspread="$RUNNER_TEMP/keyspread$(go env GOEXE)"
         GOWORK=off go build -C "$ACTION_PATH/../../.." -buildvcs=false -o "$keyspread" ./cmd/keyspread
-        IFS=$'\n' # $FILES is split into lines, and its patterns are expanded.
+        IFS=$'\n' # $FILES is split into lines.
+        set -f    # keyspread expands the patterns, because the shell would omit deleted files and misread **.
         "$keyspread" check --github --warn-only="$WARN_ONLY" ${TOPIC:+"--topic=$TOPIC"} ${BASE:+"--base=$BASE"} \
           -- $FILES ${SAMPLE:+"$SAMPLE"}

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bmatcuk/doublestar/v4"
+
 	"github.com/keyspread/keyspread/bench/finding"
 )
 
@@ -27,7 +29,8 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 		pattern := realPath(path)
 		patterns = append(patterns, pattern)
 		matched := func(file string) bool { return within(pattern, filepath.Join(r.root, file)) }
-		if found, _ := filepath.Glob(path); found == nil && !exists(path) && !slices.ContainsFunc(r.files, matched) {
+		found, _ := doublestar.FilepathGlob(path)
+		if found == nil && !exists(path) && !slices.ContainsFunc(r.files, matched) {
 			return nil, fmt.Errorf("%s exists neither now nor in that revision; correct or remove the argument", path)
 		}
 	}
@@ -199,7 +202,7 @@ func covers(arguments []string, file string) bool {
 
 // within reports whether a name or pattern matches path or a directory above it.
 func within(pattern, path string) bool {
-	matched, _ := filepath.Match(pattern, path)
+	matched, _ := doublestar.PathMatch(pattern, path)
 	parent := filepath.Dir(path)
 	return matched || pattern == path || parent != path && within(pattern, parent)
 }

@@ -229,6 +229,7 @@ func TestPullRequests(t *testing.T) {
 		{"redirected link", files{x: link + dev, dev: a, "s.yaml": smaller},
 			files{x: link + "s.yaml", dev: a, "s.yaml": smaller}, x, "a!"},
 		{"repaired link", files{x: link + dev}, files{x: a}, x, "a?unreadable-file"},
+		{"any depth", files{x: a, "prod/1/2/b.yaml": b}, files{x: a}, "prod/**/*.yaml", "a b!"},
 		{"repaired", files{x: a + "["}, files{x: a}, x, "a?unreadable-file"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
 )
 
 // Sources names the files that define topics.
@@ -60,7 +62,7 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 
 // walk reads a file, or the YAML files and manifests below a directory, or those that match a pattern.
 func (s *Sources) walk(pattern string) error {
-	matches, _ := filepath.Glob(pattern) // A malformed pattern is an ordinary name.
+	matches, _ := doublestar.FilepathGlob(pattern) // A malformed pattern is an ordinary name.
 	if exists(pattern) || matches == nil && (s.Base == "" || isFile(s.Base)) {
 		matches = []string{pattern}
 	}
@@ -170,10 +172,11 @@ func checkLinks(contracts []*Contract) error {
 	return nil
 }
 
-// IsSource reports whether a path is for a YAML file or a directory. With a base, that may be a deleted directory.
+// IsSource reports whether a path is for a YAML file, a pattern or a directory. With a base, it may be deleted.
 func (s *Sources) IsSource(path string) bool {
 	deleted := s.Base != "" && path != "-" && !exists(path) && !strings.Contains(path, ":") && filepath.Ext(path) == ""
-	return isYAML(path) || isDir(path) || deleted
+	pattern := strings.ContainsAny(path, "*?[") && !exists(path) && !strings.Contains(path, ":")
+	return isYAML(path) || isDir(path) || deleted || pattern
 }
 
 func isYAML(path string) bool {
