@@ -83,6 +83,19 @@ func (t *KeyTable) Represents(i int) int {
 	return 1 + int(t.omitted[i])
 }
 
+// RepresentsFor estimates how many of the keys that key i represents belong to one of its tenants. It assumes that
+// those keys have equally many records, and that each record has that tenant with the same probability.
+// The estimate tends to be low, because neither is quite true.
+func (t *KeyTable) RepresentsFor(i int, tenant TenantLoad) int {
+	keys := t.Represents(i)
+	if keys == 1 {
+		return 1
+	}
+	records := float64(t.Records(i))
+	absent := math.Pow(1-float64(tenant.Records)/records, records/float64(keys))
+	return max(1, int(math.Round(float64(keys)*(1-absent))))
+}
+
 // Combine adds the load of each key i to key into[i], and removes key i unless into[i] is i. A key that receives load
 // must stay, and so must the null key. Tenants without keys are removed too.
 //

@@ -49,7 +49,7 @@ func newTenantIndex(keys *partition.KeyTable, by Weight) *tenantIndex {
 			t := &list[at]
 			t.Records += load.Records
 			t.Bytes += load.Bytes
-			t.Keys += keys.Represents(i)
+			t.Keys += keys.RepresentsFor(i, load)
 		}
 	}
 	order := traffic.Largest(topTenants, len(list), func(i int) int64 { return by.Of(list[i].Records, list[i].Bytes) })

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"gotest.tools/v3/assert"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -155,4 +156,23 @@ func bytesPerKey(tb testing.TB, keys int) float64 {
 	runtime.ReadMemStats(&after)
 	runtime.KeepAlive(c)
 	return float64(after.HeapAlloc-before.HeapAlloc) / float64(keys)
+}
+
+func TestSampledKeysOfATenant(t *testing.T) {
+	const keys, tenants = 100_000, 10
+	random := rand.New(rand.NewPCG(1, 2))
+	c := NewCounter()
+	for i := range 2 * keys {
+		assert.NilError(t, c.Add(fmt.Append(nil, i/2), 1, 0, fmt.Sprint(random.IntN(tenants))))
+		c.Shrink(1 << 20)
+	}
+	table, got := c.Table(), 0
+	for i := range table.Len() {
+		for load := range table.Tenants(i) {
+			got += table.RepresentsFor(i, load)
+		}
+	}
+	const want = keys * (2 - 1.0/tenants) // pairs of a key and a tenant
+	assert.Assert(t, table.Len() < keys/10)
+	assert.Assert(t, math.Abs(float64(got)/want-1) < 0.15, "%d pairs, want %v", got, want)
 }

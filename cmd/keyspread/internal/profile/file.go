@@ -216,7 +216,7 @@ func (f *File) summariseTenants(keys *partition.KeyTable) {
 				byName[load.Tenant] = t
 				tenants = append(tenants, t)
 			}
-			t.Keys += keys.Represents(i)
+			t.Keys += keys.RepresentsFor(i, load)
 			t.Records += load.Records
 			t.Bytes += load.Bytes
 		}

@@ -92,7 +92,8 @@ var wordings = map[finding.Code]wording{
 	},
 	finding.SampledKeys: {
 		`Only the heavy keys and a sample of the others were kept, out of about {{plural .Total "key"}}. Numbers of keys ` +
-			`and simulated loads are estimates, and a key's count can be up to {{plural .Count "record"}} too low.`,
+			`and simulated loads are estimates, and a key's count can be up to {{plural .Count "record"}} too low. ` +
+			`Other warnings count only the kept keys.`,
 		"For exact results, read the original data with a higher --memory (--max-keys in Spark).",
 	},
 	finding.SharedKeys: {
