@@ -93,6 +93,8 @@ type Allocs struct {
 	// Increased is true if the median has risen by more than noise, and either the rise is significant or the
 	// samples do not overlap.
 	Increased bool `json:"increased"`
+	// Inconclusive is true if the median has risen by more than noise, but the runs vary too much to confirm it.
+	Inconclusive bool `json:"inconclusive,omitempty"`
 }
 
 // Compare compares the benchmarks of head with those of base. It fails if the two have different benchmarks or
@@ -200,6 +202,7 @@ func compareAllocs(base, head []float64, noise, minRise float64) *Allocs {
 	a := &Allocs{Base: benchfile.Median(base), Head: benchfile.Median(head)}
 	risen := a.Head > a.Base && a.Head-a.Base >= max(noise*a.Base, minRise)
 	a.Increased = risen && (slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha)
+	a.Inconclusive = risen && !a.Increased
 	return a
 }
 

@@ -49,9 +49,9 @@ func TestAgreesWithBenchstat(t *testing.T) {
 			b.Time.HeadSeconds, b.Time.P, b.Time.Verdict, *b.Allocs))
 	}
 	assert.DeepEqual(t, got, []string{
-		"example.com/shop/parse Hash-2 6.444e-06 1.042e-05 p=0.002 slower {0 0 false}",
-		"example.com/shop/parse Encode-2 1.383e-07 1.69e-07 p=0.190 inconclusive {0 1 true}",
-		"example.com/shop/store Hash-2 9.765e-07 8.396e-07 p=0.190 unchanged {0 0 false}",
+		"example.com/shop/parse Hash-2 6.444e-06 1.042e-05 p=0.002 slower {0 0 false false}",
+		"example.com/shop/parse Encode-2 1.383e-07 1.69e-07 p=0.190 inconclusive {0 1 true false}",
+		"example.com/shop/store Hash-2 9.765e-07 8.396e-07 p=0.190 unchanged {0 0 false false}",
 	})
 }
 

@@ -143,6 +143,9 @@ func judgeChange(name string, b regression.Change) (result string, checks []repo
 			units.FormatCount(int64(a.Base)), units.FormatCount(int64(a.Head)))}
 		if a.Increased {
 			f.Status = reports.Failed
+		} else if a.Inconclusive {
+			f.Status, result = reports.Skipped, "inconclusive"
+			f.Message += " To confirm this, use more runs."
 		}
 		checks = append(checks, f)
 	}
