@@ -191,17 +191,32 @@ func (k *checker) acknowledge(r *RuleResult, advice string, list ...step) *RuleR
 		r.Message += " This is acknowledged: " + strings.Join(k.verdict.Change.Acknowledged, "; ") + "."
 		return r
 	}
-	fields := fmt.Sprintf("from: %s, to: %s", missing[0].from, missing[0].to)
-	accept := "add acknowledged: {" + fields + ", because: …}"
-	if k.source != native || k.verdict.Change.Removed { // There is no contract to add it to.
-		if place := k.place(); place != "" {
-			fields += ", in: '" + strings.ReplaceAll(place, "'", "''") + "'"
-		}
-		accept = fmt.Sprintf("save {topic: '%s', acknowledged: {%s, because: …}} in a YAML file, "+
-			"below a line with ---, and pass that file too", k.Topic, fields)
+	accept := "add acknowledged: " + acknowledgements(missing, "")
+	switch {
+	case k.source != native || k.verdict.Change.Removed: // There is no contract to add it to.
+		accept = fmt.Sprintf("save {topic: '%s', acknowledged: %s} in a YAML file, below a line with ---, "+
+			"and pass that file too", k.Topic, acknowledgements(missing, k.place()))
+	case k.lines["acknowledged"] > 0:
+		risky := slices.DeleteFunc(list, func(s step) bool { return !s.reshuffles })
+		accept = "remove the earlier acknowledgement and add acknowledged: " + acknowledgements(risky, "")
 	}
 	r.Message += " " + advice + ", or " + accept + "."
 	return r
+}
+
+// acknowledgements returns the YAML value that accepts all the steps. The place may be empty.
+func acknowledgements(list []step, place string) string {
+	if place != "" {
+		place = ", in: '" + strings.ReplaceAll(place, "'", "''") + "'"
+	}
+	var items []string
+	for _, s := range list {
+		items = append(items, fmt.Sprintf("{from: %s, to: %s%s, because: …}", s.from, s.to, place))
+	}
+	if len(items) == 1 {
+		return items[0]
+	}
+	return "[" + strings.Join(items, ", ") + "]"
 }
 
 // unacknowledged returns the steps that still need an acknowledgement. It adds the reasons for
@@ -252,8 +267,8 @@ func shrinkMessage(from, to int) string {
 
 // suggestAlternative recommends a safer change.
 func suggestAlternative(from, to partition.Topic) string {
-	if to.Partitions%from.Partitions != 0 {
-		clean := (to.Partitions/from.Partitions + 1) * from.Partitions
+	clean := (to.Partitions/from.Partitions + 1) * from.Partitions
+	if to.Partitions%from.Partitions != 0 && (partition.Change{From: from, To: to.Resized(clean)}).CleanSplit() {
 		return "Grow to " + count(clean)
 	}
 	return "Migrate to a new topic"
