@@ -62,7 +62,9 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 	}
 	for _, path := range r.changed {
 		// Kustomize can remove, rename or resize a topic whose own file does not change.
-		if strings.HasPrefix(filepath.Base(path), "kustomization.") && covers(patterns, filepath.Join(r.root, path)) {
+		file := filepath.Join(r.root, path)
+		text, _ := os.ReadFile(file) // A patch is deleted together with its line in the kustomization.
+		if isKustomize(text, path) && covers(patterns, file) {
 			changes = append(changes, &TopicChange{After: unreadableFile(r.display(path))[0]})
 		}
 	}

@@ -151,7 +151,7 @@ func outcomes(t *testing.T, paths string) (text string, fixes []string) {
 		for _, r := range v.Rules {
 			if !r.Passed {
 				text += "!"
-				fixes = append(fixes, regexp.MustCompile(`\{topic: .*\}`).FindAllString(r.Message, 1)...)
+				fixes = append(fixes, regexp.MustCompile(`\{topic: .*\}|acknowledged: \[.*\]`).FindAllString(r.Message, 1)...)
 			}
 		}
 		for _, f := range v.Findings {
@@ -198,8 +198,8 @@ func TestPullRequests(t *testing.T) {
 		{"archived", files{x: a + b}, files{x: b, "archive/a.yaml": a}, "prod", "b a!"},
 		{"copied and resized", files{x: east}, files{x: east, y: manifest("a, namespace: east", "partitions: 9")},
 			"prod", "a a!?adds-partitions"},
-		{"kustomization", files{x: a}, files{x: a, "prod/kustomization.yaml": "resources: []"}, "prod",
-			"a prod/kustomization.yaml?unreadable-file"},
+		{"kustomization", files{x: a}, files{x: a, "prod/kustomization.yaml": "patches: [{target: {kind: KafkaTopic}}]"},
+			"prod", "a prod/kustomization.yaml?unreadable-file"},
 		{"growth that a contract forbids", files{x: a, y: limited},
 			files{x: manifest("a", "partitions: 24"), y: limited}, "prod", "a!?adds-partitions"},
 		{"growth under versioned offsets", files{x: a, y: versioned},
@@ -230,6 +230,10 @@ func TestPullRequests(t *testing.T) {
 			files{x: link + "s.yaml", dev: a, "s.yaml": smaller}, x, "a!"},
 		{"repaired link", files{x: link + dev}, files{x: a}, x, "a?unreadable-file"},
 		{"any depth", files{x: a, "prod/1/2/b.yaml": b}, files{x: a}, "prod/**/*.yaml", "a b!"},
+		{"patch", files{x: a}, files{x: a, y: "- {op: replace, path: /spec/partitions, value: 3}"}, "prod",
+			"a " + y + "?unreadable-file"},
+		{"variable", files{x: a}, files{x: manifest("a", `partitions: "${N}"`)}, x, x + "?unreadable-file"},
+		{"renamed folders", files{x: a, dev: smaller}, files{"live/x.yaml": a, "test/x.yaml": smaller}, ".", "a a"},
 		{"repaired", files{x: a + "["}, files{x: a}, x, "a?unreadable-file"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -248,5 +252,17 @@ func TestPullRequests(t *testing.T) {
 				assert.Equal(t, strings.Count(got, "!"), len(fixes)-i-1, got)
 			}
 		})
+	}
+}
+
+func TestOneFixAcceptsSeveralSteps(t *testing.T) {
+	const changed = "topic: a\nclient: sarama\npartitions: 18\n"
+	commit(t, map[string]string{"a.yaml": topics("a", 12)})
+	for _, earlier := range []string{"", "acknowledged: {from: 12, to: 18, because: drained}"} {
+		writeFile(t, "a.yaml", changed+earlier)
+		_, fixes := outcomes(t, "a.yaml")
+		writeFile(t, "a.yaml", changed+fixes[0])
+		got, _ := outcomes(t, "a.yaml")
+		assert.Equal(t, got, "a?adds-partitions")
 	}
 }

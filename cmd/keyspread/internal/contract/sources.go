@@ -106,8 +106,14 @@ func (s *Sources) read(path string, named bool) error {
 
 var (
 	definesTopic   = regexp.MustCompile(`(?m)kind"?: *["']?KafkaTopic\b|^\{?topic: *["'\w]|^meta:|"keyspread/plan/`)
-	templateAction = regexp.MustCompile(`(?m)^[^#\n]*\{\{`)
+	templateAction = regexp.MustCompile(`(?m)^[^#\n]*[{$]\{`)
+	patchesTopic   = regexp.MustCompile(`path"?: *["']?/(spec/partitions|spec/topicName|metadata/name)`)
 )
+
+// isKustomize reports whether a file is a kustomization, or a JSON patch that can resize or rename a topic.
+func isKustomize(text []byte, name string) bool {
+	return strings.HasPrefix(filepath.Base(name), "kustomization.") || patchesTopic.Match(text)
+}
 
 // parseVersion is like [Parse], but accepts a template and a file without topics. Unless the user has named the file,
 // it also accepts one that is about something else.
@@ -116,6 +122,8 @@ func parseVersion(text []byte, name string, named bool) ([]*Contract, error) {
 	switch {
 	case err == nil || errors.Is(err, errNoContract) || !named && !definesTopic.Match(text):
 		return contracts, nil
+	case isKustomize(text, name):
+		return nil, nil
 	case templateAction.Match(text):
 		return unreadableFile(name), nil
 	}

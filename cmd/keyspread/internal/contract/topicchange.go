@@ -154,7 +154,8 @@ func (c *Contract) overwrites(other *Contract) bool {
 	return c.cluster != cluster{} && c.cluster == other.cluster && path.Dir(c.path) == path.Dir(other.path)
 }
 
-// likeness ranks the candidates for an earlier version: by kind, file and cluster, and then by similar paths.
+// likeness ranks the candidates for an earlier version: by kind, file and cluster, then by similar paths, and last by
+// equal settings.
 func likeness(old, c *Contract) (score int) {
 	for _, same := range []bool{old.source == c.source, old.path == c.path, old.cluster == c.cluster} {
 		score *= 2
@@ -164,8 +165,11 @@ func likeness(old, c *Contract) (score int) {
 	}
 	for part := range strings.SplitSeq(old.path, "/") {
 		if slices.Contains(strings.Split(c.path, "/"), part) {
-			score++
+			score += 2
 		}
+	}
+	if old.declared() == c.declared() {
+		score++
 	}
 	return score
 }
