@@ -178,7 +178,7 @@ func (c *Contract) LineOf(field string) int {
 func AssumeClient(changes []*TopicChange, client *partition.Client) error {
 	for _, t := range changes {
 		switch c := t.After; {
-		case client == nil || c == nil:
+		case client == nil || c == nil || t.excluded:
 		case c.ClientAssumed:
 			c.Client, c.ClientAssumed = client, false
 			if t.Before != nil && t.Before.ClientAssumed {

@@ -16,8 +16,8 @@ const (
 	UnknownCount finding.Code = "unknown-count"
 	// UnreadableFile means that the file Subject is a template, or that it is invalid in the base.
 	UnreadableFile finding.Code = "unreadable-file"
-	// RemovalExcluded means that a topic is removed from the file Subject, but the check is of other files or topics.
-	RemovalExcluded finding.Code = "removal-excluded"
+	// ChangeExcluded means that a topic is removed or resized in the file Subject, but others are checked.
+	ChangeExcluded finding.Code = "change-excluded"
 	// MovedAway means that a topic has moved to the file Subject, which is not among those to check.
 	MovedAway finding.Code = "moved-away"
 	// SecondDefinition means that the file Subject adds a topic that the file Other has with another partition count.

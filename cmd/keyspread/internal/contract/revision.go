@@ -55,8 +55,10 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 			t.After = nil // The topic has left the directories that are deployed.
 		case covers(patterns, file):
 			t.warn(finding.Finding{Code: MovedAway, Subject: t.After.Name})
-		default:
+		case t.unchanged():
 			continue
+		default:
+			t.excluded = true
 		}
 		changes = append(changes, t)
 	}

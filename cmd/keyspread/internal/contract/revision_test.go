@@ -89,7 +89,7 @@ func TestGitRevision(t *testing.T) {
 	})
 	grown := fmt.Sprintf(strimzi, 24)
 	assert.Equal(t, baselines(t, "main", "topics/orders.yaml", grown), "orders had 12")
-	assert.Equal(t, baselines(t, "main", "topics/new.yaml", topics("users", 3)), "users is new")
+	assert.Equal(t, baselines(t, "main", "topics/new.yaml", topics("users", 3)), "users is new; orders had 12")
 	assert.Equal(t, baselines(t, "main", "topics/orders.yaml", topics("users", 3)),
 		"users is new; orders is removed")
 	git(t, "checkout", "topics/orders.yaml")
@@ -164,6 +164,8 @@ func outcomes(t *testing.T, paths string) (text string, fixes []string) {
 func TestPullRequests(t *testing.T) {
 	type files = map[string]string
 	const x, y, dev = "prod/x.yaml", "prod/y.yaml", "dev/x.yaml"
+	terraform, err := os.ReadFile("testdata/terraform/rename.json")
+	assert.NilError(t, err)
 	const link = "-> ../"
 	const asJSON = `{"apiVersion": "v1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"partitions": %d}}`
 	const six = "partitions: 6"
@@ -190,7 +192,7 @@ func TestPullRequests(t *testing.T) {
 		{"pattern without a match", files{x: a}, nil, "prod/*.yaml", "a!"},
 		{"last file", files{x: a}, nil, "prod", "a!"},
 		{"other YAML", files{x: a}, files{x: a, y: "replicas: 3\n"}, "prod " + x, "a"},
-		{"other folder", files{x: a, dev: a}, files{x: a}, "prod", "a a?removal-excluded"},
+		{"other folder", files{x: a, dev: a}, files{x: a}, "prod", "a a?change-excluded"},
 		{"both folders", files{x: a, dev: a}, nil, ".", "a! a!"},
 		{"new folder", files{x: a}, files{x: a, dev: smaller}, ".", "a?second-definition a"},
 		{"moved and shrunk", files{x: a + b}, files{x: b, y: smaller}, "prod", "b a!"},
@@ -225,7 +227,8 @@ func TestPullRequests(t *testing.T) {
 		{"JSON manifest", files{"prod/a.json": fmt.Sprintf(asJSON, 6)},
 			files{"prod/a.json": fmt.Sprintf(asJSON, 12), "prod/sample.json": "{}"}, "prod", "a?adds-partitions"},
 		{"deleted link", files{x: link + dev, y: b, dev: a}, files{y: b, dev: a}, "prod", "b a!"},
-		{"edited behind a link", files{x: link + dev, dev: a}, files{x: link + dev, dev: smaller}, "prod", "a!"},
+		{"edited behind a link", files{x: link + dev, dev: a}, files{x: link + dev, dev: smaller}, "prod",
+			"a! a?change-excluded"},
 		{"redirected link", files{x: link + dev, dev: a, "s.yaml": smaller},
 			files{x: link + "s.yaml", dev: a, "s.yaml": smaller}, x, "a!"},
 		{"repaired link", files{x: link + dev}, files{x: a}, x, "a?unreadable-file"},
@@ -234,6 +237,9 @@ func TestPullRequests(t *testing.T) {
 			"a " + y + "?unreadable-file"},
 		{"variable", files{x: a}, files{x: manifest("a", `partitions: "${N}"`)}, x, x + "?unreadable-file"},
 		{"renamed folders", files{x: a, dev: smaller}, files{"live/x.yaml": a, "test/x.yaml": smaller}, ".", "a a"},
+		{"resized elsewhere", files{x: a, dev: a}, files{x: a, dev: smaller}, "prod", "a a?change-excluded"},
+		{"plan in a folder", files{x: a}, files{"prod/plan.json": string(terraform)}, "prod",
+			"a! audit! audit-v2 kafka_topic.private orders payments refunds clicks clicks"},
 		{"repaired", files{x: a + "["}, files{x: a}, x, "a?unreadable-file"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

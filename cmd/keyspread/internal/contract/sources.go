@@ -52,7 +52,7 @@ func (s *Sources) Changes(ctx context.Context) ([]*TopicChange, error) {
 				c.Acknowledged = slices.Concat(c.Acknowledged, other.Acknowledged)
 			}
 		}
-		if t.After != nil {
+		if t.After != nil && !t.excluded {
 			remaining = append(remaining, c)
 		}
 	}
@@ -139,7 +139,7 @@ func unreadableFile(name string) []*Contract {
 // compare pairs the topics in the files with those in the base.
 func (s *Sources) compare(ctx context.Context) ([]*TopicChange, error) {
 	after := topicsOf(s.contracts)
-	if s.Base == "" || s.Terraform && len(s.Paths) == 1 {
+	if s.Base == "" || s.Terraform && len(s.Paths) == 1 && isFile(s.Paths[0]) {
 		return pair("", nil, after)
 	}
 	if !isFile(s.Base) {
@@ -192,13 +192,14 @@ func isYAML(path string) bool {
 	return extension == ".yaml" || extension == ".yml"
 }
 
-// isJSONManifest tells a Strimzi topic, which kubectl would apply, from samples and plans in the same directory.
+// isJSONManifest tells a Strimzi topic or a Terraform plan from the samples in the same directory.
 func isJSONManifest(path string) bool {
 	if filepath.Ext(path) != ".json" {
 		return false
 	}
 	text, err := os.ReadFile(path)
-	return err != nil || bytes.Contains(text, []byte(`"KafkaTopic"`)) // The next read reports the error.
+	hasTopics := bytes.Contains(text, []byte(`"KafkaTopic"`)) || bytes.Contains(text, []byte(`"resource_changes"`))
+	return hasTopics || err != nil // The next read reports the error.
 }
 
 func exists(path string) bool {

@@ -18,15 +18,18 @@ type TopicChange struct {
 	After      *Contract // nil if the topic is removed
 	UsesSample bool      // set by [Select]
 
-	excluded bool // a removal outside the files or the topic to check
+	excluded bool // a change outside the files or the topic to check
 	findings []finding.Finding
 }
 
 // Contract returns the latest version of the topic.
 func (t *TopicChange) Contract() *Contract { return cmp.Or(t.After, t.Before) }
 
-// HasPartitions reports whether the topic remains and has a known partition count, as all rules about keys require.
-func (t *TopicChange) HasPartitions() bool { return t.After != nil && t.After.Partitions > 0 }
+// HasPartitions reports whether the topic is checked, remains and has a known partition count. All rules about keys
+// require that.
+func (t *TopicChange) HasPartitions() bool {
+	return !t.excluded && t.After != nil && t.After.Partitions > 0
+}
 
 // Baseline returns nil if there is no earlier version, or if its partition count is unknown.
 func (t *TopicChange) Baseline() *Baseline {
@@ -67,7 +70,7 @@ func (t *TopicChange) Check(keys *partition.KeyTable, o Options) *Verdict {
 	case c.source == unreadable || t.Before != nil && t.Before.source == unreadable:
 		k.warn(finding.Finding{Code: UnreadableFile, Subject: c.Name})
 	case t.excluded:
-		k.warn(finding.Finding{Code: RemovalExcluded, Subject: c.Name})
+		k.warn(finding.Finding{Code: ChangeExcluded, Subject: c.Name})
 	case t.Before == nil:
 		k.knowsCount(RulePartitions, c)
 	case k.knowsCount(RuleChange, c):
@@ -186,7 +189,7 @@ func merge(files, resources []*TopicChange) (all []*TopicChange) {
 		same := slices.DeleteFunc(slices.Concat(resources, resized), func(r *TopicChange) bool {
 			return r.Contract().Topic != c.Topic
 		})
-		if c.source != native || len(same) == 0 {
+		if c.source != native || len(same) == 0 || file.excluded && file.After != nil {
 			if c.source == native && file.After != nil && len(resources) > 0 {
 				file.warn(finding.Finding{Code: NotInTerraform})
 			}

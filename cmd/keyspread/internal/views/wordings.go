@@ -714,9 +714,9 @@ var wordings = map[finding.Code]wording{
 		"The topic in {{.Subject}} was checked as a new one, but {{.Other}} has it with another partition count.",
 		"If both are for the same cluster, run keyspread check {{.Subject}} --base {{.Other}}.",
 	},
-	contract.RemovalExcluded: {
-		"The topic is removed from {{.Subject}}, but this check is of other files or topics.",
-		"To check the removal, pass that file, without --topic.",
+	contract.ChangeExcluded: {
+		"The topic is removed or resized in {{.Subject}}, but this check is of other files or topics.",
+		"To check the change, pass that file, without --topic.",
 	},
 	contract.MovedAway: {
 		"The topic has moved to {{.Subject}}, outside the given files. If that file is not deployed, the topic is removed.",
