@@ -26,6 +26,7 @@ func TestPlacement(t *testing.T) {
 		isolated = `"isolated": {"keys": [{"key": "whale"}], "partitions": 1},`
 		overflow = `"overflow": {"keyRate": 6, "partitionRate": 130, "decaySeconds": 3, "producers": 4},`
 	)
+	const unconfirmed = "above its budget"
 	for _, c := range []struct {
 		routing    string
 		partitions int
@@ -53,6 +54,7 @@ func TestPlacement(t *testing.T) {
 		{overflow, 12, "pppp", 3, ""},
 		{overflow, 6, "jjjj", 3, "router is missing"},
 		{overflow, 6, "ppjj", 20, "lacks the router"},
+		{overflow, 6, "pppj", 20, unconfirmed},
 		{overflow, 6, "pppc", 20, "another hash"},
 	} {
 		file := fmt.Sprintf(`{"schema": "keyspread/plan/v1", "client": "java", "partitions": %d, %s
@@ -73,9 +75,9 @@ func TestPlacement(t *testing.T) {
 		assert.NilError(t, json.Unmarshal([]byte(out.String()), &got), &remarks)
 		assert.Assert(t, len(got.Verdicts) == 1, "%s%s", &out, &remarks)
 		r := got.Verdicts[0].Rules[0]
-		assert.Check(t, r.Rule == contract.RulePlacement && got.Passed == (c.fault == "") &&
+		assert.Check(t, r.Rule == contract.RulePlacement && got.Passed == (c.fault == "" || c.fault == unconfirmed) &&
 			strings.Contains(r.Message, c.fault), "%+v: %s", c, r.Message)
-		assert.Check(t, len(got.Findings) == 0, "%+v: %v", c, got.Findings)
+		assert.Check(t, (len(got.Findings) > 0) == (c.fault == unconfirmed), "%+v: %v", c, got.Findings)
 	}
 }
 

@@ -24,6 +24,8 @@ const (
 	SecondDefinition finding.Code = "second-definition"
 	// RoutingIgnored means that the rule Subject cannot apply the routing of a plan file.
 	RoutingIgnored finding.Code = "routing-ignored"
+	// OverBudget means that Partition receives Value times its overflow budget, which is too little to prove a fault.
+	OverBudget finding.Code = "over-budget"
 	// TableChanged means that Count keys have other routes than in the revision Subject.
 	TableChanged finding.Code = "table-changed"
 	// OtherTopic means that the contract is for the topic Subject, and the scan of Other.

@@ -6,6 +6,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition/deploy"
@@ -50,9 +51,10 @@ func (p placer) recent() []input.Placed {
 	return list[max(0, slices.IndexFunc(list, p.diverted)):]
 }
 
-// undiverted looks for a partition that receives far more than the overflow router would let through.
+// undiverted looks for a partition that receives far more than the overflow router would let through. A smaller
+// excess can also come from bursts or unequal producers, so it is a finding.
 func (p placer) undiverted(r *RuleResult) string {
-	const tolerance = 1.25
+	const suspicious, tolerance = 1.05, 1.25
 	const margin = 16 // records that a producer's bucket may hold beyond its rate
 	o := p.overflow()
 	if o == nil {
@@ -79,10 +81,16 @@ func (p placer) undiverted(r *RuleResult) string {
 		}
 	}
 	budget := o.PartitionRate * (seconds + o.DecaySeconds/2) // An idle partition accepts a burst.
-	if seconds == 0 || loads[busiest] <= tolerance*max(budget, unmovable, floats.Sum(loads)/float64(len(loads))) {
+	excess := loads[busiest] / max(budget, unmovable, floats.Sum(loads)/float64(len(loads)))
+	if seconds == 0 || excess <= suspicious {
 		return ""
 	}
-	r.Observed = new(loads[busiest] / seconds / o.PartitionRate)
+	ratio := loads[busiest] / seconds / o.PartitionRate
+	if excess <= tolerance {
+		p.warn(finding.Finding{Code: OverBudget, Partition: busiest, Value: ratio})
+		return ""
+	}
+	r.Observed = &ratio
 	r.Unit = Ratio
 	rate := func(x float64) string { return units.Rate{PerSecond: x, Bytes: o.ByBytes}.Format() }
 	text := fmt.Sprintf("Partition %d receives %s, and its budget is %s.", busiest, rate(loads[busiest]/seconds),

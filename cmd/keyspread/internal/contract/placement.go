@@ -63,6 +63,9 @@ func (k *checker) placement() *RuleResult {
 	if p.overflow() != nil && !slices.ContainsFunc(p.recent(), p.diverted) {
 		r.Message += " None had to be diverted, so they cannot show whether the producers have the router."
 	}
+	if finding.Has(k.verdict.Findings, OverBudget) {
+		r.Message = "No record contradicts the plan, but a partition is above its budget."
+	}
 	return r
 }
 

@@ -23,7 +23,7 @@ type CheckResults struct {
 // skipCodes are the findings that stand for a check that could not be made.
 var skipCodes = []finding.Code{
 	contract.RulesSkipped, contract.PlacementSkipped, contract.UnknownCount, contract.UnreadableFile,
-	contract.ChangeExcluded, contract.MovedAway, contract.SecondDefinition,
+	contract.ChangeExcluded, contract.MovedAway, contract.SecondDefinition, contract.OverBudget,
 }
 
 // Check shows whether topics satisfy their contracts. Each rule becomes a check.

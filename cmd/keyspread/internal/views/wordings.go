@@ -706,6 +706,10 @@ var wordings = map[finding.Code]wording{
 		"Rule {{.Subject}} was not checked, because the partition count is unset or unknown in one version of {{.Other}}.",
 		"Compare the count with that of the real topic, and state it in the file.",
 	},
+	contract.OverBudget: {
+		"The rollout is not confirmed: partition {{.Partition}} receives {{percent .Value}} of its budget.",
+		"Check that every producer has the router, and that there are no more producers than in the plan.",
+	},
 	contract.UnreadableFile: {
 		"The topics in {{.Subject}} were not compared, because one version of it is a template or is invalid.",
 		"Render both versions, as with helm template, and run keyspread check new.yaml --base old.yaml.",
