@@ -270,6 +270,7 @@ func (c *Contract) readPlan(text []byte) error {
 	if file.Partitions == 0 {
 		return errors.New("the plan has no routing")
 	}
+	c.Topic = cmp.Or(file.Topic, c.Topic) // Producers read only this name, so users correct only this one.
 	c.before = file.Parameters.Partitions
 	if file.Routes() {
 		c.Routing = &file.Plan

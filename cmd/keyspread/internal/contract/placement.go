@@ -25,9 +25,9 @@ func (k *checker) placement() *RuleResult {
 	}
 	o := k.traffic.Observed
 	r := k.result(RulePlacement, Share)
-	if k.Routing != nil && k.scan != nil && k.scan.Topic != k.Topic {
+	if k.Routing != nil && k.Routing.Topic != "" && k.scan != nil && k.scan.Topic != k.Routing.Topic {
 		r.Message = fmt.Sprintf("The plan is for topic %s, so producers do not apply it to %s. Plan again with --topic %s.",
-			k.Topic, k.scan.Topic, input.ShellQuote(k.scan.Topic))
+			k.Routing.Topic, k.scan.Topic, input.ShellQuote(k.scan.Topic))
 		return r
 	}
 	if other, differs := finding.Find(k.traffic.Findings, input.OtherCount); differs {
