@@ -78,6 +78,7 @@ func TestScannedKeys(t *testing.T) {
 		{"plan URL/nulls" + demand, "No reliable answer: Records without a key pile up on partition 3"},
 		{"plan URL/nulls --columns partition=- -p 12" + demand, "Keep 12 partitions"},
 		{"plan URL/custom --columns partition=- --allow-reorder" + demand, "Stop every producer."},
+		{"plan URL/custom --columns partition=- --allow-reorder" + demand, "passes,"},
 		{"plan URL/events --columns partition=-" + demand, "need no change."},
 		{"plan URL/unkeyed" + demand, "give only the rates"},
 		{"plan URL/few --format json" + demand, `"client": "librdkafka"`},

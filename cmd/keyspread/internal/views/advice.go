@@ -34,6 +34,12 @@ func (v planView) summary() []string {
 		action = fmt.Sprintf("This plan is wrong unless a %s gets faster, to %s. If it does: %s",
 			v.worker(), v.rate(f.Limit), action)
 	}
+	if v.Site.Switches && v.Today != nil {
+		action += " Today's utilisation and the churn are for plain hashing, which the producers may not use."
+		if v.Site.KeyField == "" {
+			action += " If they have a plan that keyspread check passes, keep that one."
+		}
+	}
 	if v.needsRepair() {
 		action = "The plan is for the time after that repair. " + action
 	}

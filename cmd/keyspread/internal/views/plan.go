@@ -250,9 +250,6 @@ func (v planView) addBacktest(d *reports.Document) {
 }
 
 func (v planView) addAssumptions(d *reports.Document) {
-	if v.Site.Switches && v.Today != nil {
-		d.Note("Today's utilisation and the churn are for plain hashing, which the producers may not use.")
-	}
 	if v.best.Pools != nil {
 		d.Note("The shared partitions have room for one tenant at its full quota, but not for all at once.")
 	}
