@@ -162,10 +162,29 @@ func (t *KeyTable) Prefetch(keys []int32) {
 	}
 }
 
+// PrefetchKeys is like [KeyTable.Prefetch], for [KeyTable.Key] and [KeyTable.Tenant].
+func (t *KeyTable) PrefetchKeys(keys []int32) {
+	touch(t.ends, keys)
+	touch(t.tenant, keys)
+	touchEnds(t.arena, t.ends, keys)
+}
+
+// touchEnds reads the bytes at both ends of keys.
+//
+//go:noinline
+func touchEnds(arena []byte, ends []int, keys []int32) (sum byte) {
+	for _, i := range keys {
+		if i > 0 && ends[i] < len(arena) {
+			sum += arena[ends[i-1]] + arena[ends[i]]
+		}
+	}
+	return sum
+}
+
 // touch reads elements of a column. If it were inlined, the compiler would remove the loads.
 //
 //go:noinline
-func touch[T int32 | int64](column []T, keys []int32) (sum T) {
+func touch[T int | int32 | int64](column []T, keys []int32) (sum T) {
 	for _, i := range keys {
 		if int(i) < len(column) {
 			sum += column[i]

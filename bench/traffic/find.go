@@ -86,25 +86,17 @@ func (f *Finder) confirm(block []Hint, keys, tenants [][]byte) {
 	if f.table.Len() == 0 {
 		return
 	}
-	var found [findBlock][]byte
-	var owners [findBlock]string
+	var found [findBlock]int32
 	for i := range block {
-		index := max(0, int(block[i].key)-1)
-		found[i] = f.table.Key(index)
-		owners[i] = f.table.Tenant(index)
+		found[i] = max(0, block[i].key-1)
 	}
-	var sum int64
-	for _, key := range found[:len(block)] {
-		if len(key) > 0 {
-			sum += int64(key[0] + key[len(key)-1])
-		}
-	}
-	keep(sum)
+	f.table.PrefetchKeys(found[:len(block)])
 	for i := range block {
-		if keys[i] == nil || !bytes.Equal(found[i], keys[i]) {
+		index := int(found[i])
+		if keys[i] == nil || !bytes.Equal(f.table.Key(index), keys[i]) {
 			block[i].key = 0
 		}
-		block[i].sameTenant = owners[i] == string(tenants[i])
+		block[i].sameTenant = f.table.Tenant(index) == string(tenants[i])
 	}
 }
 
