@@ -5,6 +5,7 @@ package consumer_test
 import (
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net"
 	"runtime"
@@ -60,7 +61,9 @@ func BenchmarkKafka(b *testing.B) {
 			r.run(handler, 0)(ctx)
 			roundTrips += db.writes.Load() - before
 		}, r.poll(oneByOne(db.book)))
-		b.ReportMetric(float64(roundTrips)/float64(r.records)/float64(b.N), "round-trips/record")
+		// A run has about ten round trips that do not belong to a record.
+		perRecord := float64(roundTrips) / float64(r.records) / float64(b.N)
+		b.ReportMetric(math.Round(100*perRecord)/100, "round-trips/record")
 	})
 
 	// The peer makes one SET NX per record, so it would lose a record in a crash.
