@@ -206,8 +206,8 @@ func benchmarks(s *benchmarkResults) *reports.Document {
 	case misses == nil:
 		d.Summarize("Every target is met.")
 	default:
-		d.Summarize("The benchmarks meet %d of %s. They miss %s.", all-len(misses), units.Plural(all, "target"),
-			list(misses, 8))
+		d.Summarize("The benchmarks meet %d of %s. The misses are in %s.", all-len(misses), units.Plural(all, "target"),
+			list(slices.Compact(misses), 8))
 	}
 	return d
 }
@@ -225,7 +225,7 @@ func (v benchmarkValue) cell(column string) reports.Cell {
 	return c
 }
 
-// addTargets adds a row for each target of a value, and names those that it misses.
+// addTargets adds a row for each target of a value, and names the benchmark's function for each miss.
 func addTargets(t *reports.Table, b benchmarkSummary, v benchmarkValue) (misses []string) {
 	for _, target := range b.Targets {
 		if target.Unit != v.Unit {
@@ -238,7 +238,7 @@ func addTargets(t *reports.Table, b benchmarkSummary, v benchmarkValue) (misses 
 		t.Add(text("benchmark", b.Name), text("description", target.About), text("metric", v.Unit),
 			text("target", operator+median.Unit.Format(target.Value)), median, boolean("met", met))
 		if !met {
-			misses = append(misses, b.Name+" ("+v.Unit+")")
+			misses = append(misses, string(benchfmt.Name(b.Name).Base()))
 		}
 	}
 	return misses
