@@ -29,11 +29,22 @@ echo "note-1: x-PEER is our time divided by that of the peer in the same run, on
   "The peers are $(version bench/peers github.com/duckdb/duckdb-go-bindings)," \
   "$(version . github.com/twmb/franz-go) and $(version bench/peers github.com/maypok86/otter/v2)." \
   'The baseline is commit 1ac0e40, at which the targets were set.'
-echo 'note-2: For x-duckdb, DuckDB also sums bytes and keeps a tenant per key, as spread does. For x-duckdb-count, it' \
-  'only counts. spread parses rows and looks up keys on all cores, but one core inserts new keys and adds the counts.'
-echo 'note-3: A single claim spends half its time on cache misses in a table of 34 MB. With one hot key,' \
-  'both stores stay in the cache, and the keyed 128-bit fingerprint takes much of the time.'
-echo 'note-4: Run "make speed" to repeat these measurements.'
+echo 'note-2: Time grows in proportion to the records, and memory does not. Each distinct key adds about 80 bytes to' \
+  'spread, 60 to simulate and 300 to plan. Ten times the keys take up to three times as long in spread and' \
+  'simulate, and the time of plan follows the keys. The partition count hardly matters.'
+echo 'note-3: For x-duckdb, DuckDB also sums bytes and keeps a tenant per key. For x-duckdb-count, it reads only the' \
+  'key column, while spread still reads all three.'
+echo 'note-4: Spread misses because the library parsers take a third to a half of its time for text, and cache' \
+  'misses in the key table take a third for Parquet. All cores parse rows and look up keys, but one adds the' \
+  'counts, so many cores would widen the gap. With tenants=random, that core also counts each pair of a key and a' \
+  'tenant.'
+echo 'note-5: Threads with Redis miss if the handler always takes exactly 10 ms. All 64 threads then call Redis at' \
+  'once, and wait for the cores that they share with Redis and Kafka.'
+echo 'note-6: Scan has taken between 1.03 and 1.13 times the baseline in three series. The cause is not known.'
+echo 'note-7: The target of Sweep is a time and not a ratio. It was set on an AMD EPYC, which took 0.27 ns.'
+echo 'note-8: A single claim spends half its time on cache misses in a table of 34 MB. With one hot key, both stores' \
+  'stay in the cache, and the keyed 128-bit fingerprint takes much of the time.'
+echo 'note-9: Run "make speed" to repeat these measurements.'
 
 target '10 M rows with 1 M keys: x-duckdb <= 1.3; x-duckdb-count <= 1.3'
 run bench/peers 'Spread/format=csv' 3x
