@@ -15,6 +15,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/git"
 )
 
 // compareRevision pairs the given topics with those of a git revision. It also reads all other files that have changed,
@@ -88,16 +89,16 @@ func openRevision(ctx context.Context, name, path string) (*revision, error) {
 	if _, err := exec.LookPath("git"); err != nil {
 		return nil, errors.New("no such file, and git is not installed")
 	}
-	top, err := runGit(ctx, nearestDir(realPath(path)), "rev-parse", "--show-toplevel")
+	top, err := git.Run(ctx, nearestDir(realPath(path)), "rev-parse", "--show-toplevel")
 	if err != nil {
 		return nil, fmt.Errorf("no such file, and %s is not in a git repository: %w", path, err)
 	}
 	r := &revision{name: name, root: realPath(strings.TrimSuffix(string(top), "\n"))}
-	if _, err := runGit(ctx, r.root, "rev-parse", "--verify", "--quiet", name+"^{commit}"); err != nil {
+	if _, err := git.Commit(ctx, r.root, name); err != nil {
 		return nil, errors.New("no such file or git revision; in a shallow clone, fetch it first (fetch-depth: 0)")
 	}
 	list := func(args ...string) []string {
-		output, failure := runGit(ctx, r.root, args...)
+		output, failure := git.Run(ctx, r.root, args...)
 		err = errors.Join(err, failure)
 		return strings.FieldsFunc(string(output), func(c rune) bool { return c == 0 })
 	}
@@ -146,7 +147,7 @@ func (r *revision) versions(
 
 // topics returns the topics in a file of the commit, which may be a symbolic link.
 func (r *revision) topics(ctx context.Context, path string) ([]*Contract, error) {
-	output, err := pipeGit(ctx, r.root, r.name+":"+path+"\n", "cat-file", "--batch=%(objecttype)", "--follow-symlinks")
+	output, err := git.Pipe(ctx, r.root, r.name+":"+path+"\n", "cat-file", "--batch=%(objecttype)", "--follow-symlinks")
 	if text, isFile := bytes.CutPrefix(output, []byte("blob\n")); isFile {
 		return r.parse(text, path), nil
 	}
@@ -233,25 +234,4 @@ func realPath(path string) string {
 func relative(dir, path string) string {
 	path, _ = filepath.Rel(dir, realPath(path))
 	return filepath.ToSlash(path)
-}
-
-// runGit runs git in dir and returns its standard output.
-func runGit(ctx context.Context, dir string, args ...string) ([]byte, error) {
-	return pipeGit(ctx, dir, "", args...)
-}
-
-func pipeGit(ctx context.Context, dir, stdin string, args ...string) ([]byte, error) {
-	var stdout, stderr bytes.Buffer
-	command := exec.CommandContext(ctx, "git", args...)
-	command.Dir = dir
-	command.Stdin = strings.NewReader(stdin)
-	command.Stdout = &stdout
-	command.Stderr = &stderr
-	if err := command.Run(); err != nil {
-		if message, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n"); message != "" {
-			err = errors.New(message)
-		}
-		return nil, fmt.Errorf("git %s: %w", args[0], err)
-	}
-	return stdout.Bytes(), nil
 }
