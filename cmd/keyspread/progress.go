@@ -72,10 +72,12 @@ func (p *progress) tick() {
 }
 
 // step records one finished step. It is safe for concurrent use.
-func (p *progress) step() {
+func (p *progress) step() { p.advance(1) }
+
+func (p *progress) advance(steps int) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	p.done++
+	p.done += steps
 	elapsed := time.Since(p.started)
 	if p.terminal == nil {
 		left := elapsed.Seconds() / float64(p.done) * float64(p.total-p.done)
@@ -105,8 +107,9 @@ const shareSteps = 1000
 
 // reach records that a share of the work is finished. Unlike step, it is not safe for concurrent use.
 func (p *progress) reach(share float64) {
-	for float64(p.done+1) <= share*float64(p.total) {
-		p.step()
+	// The steps are taken at once. After only the first of them, the estimate would be far too long.
+	if steps := int(share*float64(p.total)) - p.done; steps > 0 {
+		p.advance(steps)
 	}
 }
 

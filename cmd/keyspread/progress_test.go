@@ -85,3 +85,15 @@ func TestEstimateComesFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestEstimateAfterALargeStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes []string
+		p := &progress{note: func(line string) { notes = append(notes, line) }, total: shareSteps, started: time.Now()}
+		time.Sleep(time.Minute)
+		p.reach(0.25)
+		if len(notes) != 1 || !strings.HasSuffix(notes[0], " 3 min") {
+			t.Errorf("got %q, want an estimate of 3 min", notes)
+		}
+	})
+}
