@@ -82,8 +82,10 @@ func demoTime(order int) time.Time {
 func (d *Demo) fill(ctx context.Context) error {
 	for p := range int32(demoPartitions) {
 		d.committed[p] = 2000
-		if err := d.MoveTopicPartition("orders", p, p%3); err != nil { // kfake chooses leaders at random.
-			return err
+		for _, topic := range []string{"orders", "payments"} {
+			if err := d.MoveTopicPartition(topic, p, p%3); err != nil { // kfake chooses leaders at random.
+				return err
+			}
 		}
 	}
 	started := map[string]bool{}
