@@ -11,7 +11,6 @@ import (
 )
 
 func TestGenerateAndVerifyOnCluster(t *testing.T) {
-	t.Parallel()
 	cluster, err := kfake.NewCluster(kfake.SeedTopics(3, "orders"))
 	assert.NilError(t, err)
 	defer cluster.Close()

@@ -18,7 +18,6 @@ import (
 
 // The topic has dead letters that the Java libraries wrote. Package redrive tests run on real servers.
 func TestRedriveCommands(t *testing.T) {
-	t.Parallel()
 	cluster := kfake.MustCluster(kfake.SeedTopics(1, "dlt", "empty"))
 	defer cluster.Close()
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.ListenAddrs()...))
