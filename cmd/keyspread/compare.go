@@ -1,8 +1,12 @@
 package main
 
 import (
-	"cmp"
 	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
@@ -12,48 +16,119 @@ import (
 
 var compareCommand = command{
 	name:    "compare",
-	args:    "BASE [HEAD]",
-	summary: "Compare two outputs of go test -bench, and exit with 3 on a regression",
-	help: `A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
-by more than the threshold.
-Each file needs at least 5 runs of each benchmark. "keyspread guide benchmarks" has a script for CI.
-With only one file, compare shows its benchmarks as tables and charts.
+	args:    "[PACKAGE...|FILE...]",
+	summary: "Compare Go benchmarks with those of an earlier commit, and exit with 3 on a regression",
+	help: `With --base, compare builds the benchmarks of that commit and of the work tree, and runs them in
+turns. The work tree does not change. Packages are given as for go test.
+
+Without --base, compare reads two saved outputs of go test -bench: first the base, then the head.
+With only one file, it shows the benchmarks as tables and charts.
+
+A benchmark fails if allocs/op or B/op rises by more than noise, or if it is significantly slower
+by more than the threshold. "keyspread guide benchmarks" has a workflow for CI.
 
 Example:
-  go test -run '^$' -bench . -benchmem -count 10 > base.txt
-  git switch my-change
-  go test -run '^$' -bench . -benchmem -count 10 > head.txt
+  keyspread compare --base main ./...
   keyspread compare base.txt head.txt`,
 	define: defineCompare,
 }
 
+// defaultRuns takes about 5 s per benchmark. With fewer runs, a busy CI machine often leaves a slowdown of 25%
+// inconclusive.
+const defaultRuns = 30
+
 func defineCompare(r *runner) action {
+	var revision string
+	selection := regression.Selection{Bench: ".", Count: defaultRuns}
 	o := regression.Options{Threshold: 0.1}
+	bind(r, &revision, nonEmpty, "base REVISION", "run the benchmarks of this git revision and of the work tree")
+	bind(r, &selection.Bench, parseBenchPattern, "bench REGEXP", "run only these benchmarks, as in go test").requires("base")
+	bind(r, &selection.Count, intRange(regression.MinRuns, 10_000), "count N", "runs of each benchmark").requires("base")
 	bind(r, &o.Threshold, units.ParseShare, "threshold SHARE", "slowdown that is tolerated").def("10%")
-	r.boolFlag(&o.AllocsOnly, "allocs-only", "ignore times; one run from any machine is then enough")
-	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has")
+	r.boolFlag(&o.AllocsOnly, "allocs-only", "ignore times; in files, one run from any machine is then enough")
+	r.boolFlag(&o.AllowMissing, "allow-missing", "skip benchmarks that only one file has; --base implies this")
 	r.warnOnlyFlag()
 	r.outputFlags(reports.JUnit)
 	r.githubFlag()
 	r.chartFlags()
 	return func() (*reports.Document, error) {
-		if len(r.args) == 1 {
-			return showBenchmarks(r)
-		}
-		if len(r.distinctArguments()) != 2 {
-			return nil, usagef("give two different files; usage: %s BASE HEAD [flags]", r.path)
-		}
-		base, baseErr := readFile(r, r.args[0], regression.Read)
-		head, headErr := readFile(r, r.args[1], regression.Read)
-		if err := cmp.Or(errors.Join(baseErr, headErr), r.conflict("threshold", "allocs-only")); err != nil {
+		if err := r.conflict("threshold", "allocs-only"); err != nil {
 			return nil, err
 		}
-		c, err := regression.Compare(base, head, o)
-		if err != nil {
-			return nil, usageError(err)
+		switch {
+		case revision != "":
+			selection.Packages = r.args
+			return compareRevision(r, revision, selection, o)
+		case slices.ContainsFunc(r.args, isPackagePattern):
+			return nil, usagef("packages need a commit to compare with, as in %s --base main %s", r.path, strings.Join(r.args, " "))
+		case len(r.args) == 1:
+			return showBenchmarks(r)
 		}
-		return views.Compare(&views.CompareResults{Comparison: c}), nil
+		return compareFiles(r, o)
 	}
+}
+
+// parseBenchPattern finds a mistake before the build, which can take minutes.
+func parseBenchPattern(text string) (string, error) {
+	if _, err := regexp.Compile(text); err != nil {
+		return "", fmt.Errorf("%w; write it like 'Encode|Decode'", err)
+	}
+	return nonEmpty(text)
+}
+
+func isPackagePattern(arg string) bool {
+	info, err := os.Stat(arg)
+	return strings.HasSuffix(arg, "...") || err == nil && info.IsDir()
+}
+
+func compareRevision(r *runner, revision string, s regression.Selection, o regression.Options) (*reports.Document, error) {
+	base, err := regression.FindBase(r.ctx, ".", revision)
+	if err != nil {
+		return nil, usagef("--base: %w", err)
+	}
+	if s.Packages == nil {
+		s.Packages = []string{"."} // as in go test
+	}
+	if o.AllocsOnly && !r.isSet("count") {
+		s.Count = regression.MinRuns // Allocations hardly depend on the load of the machine.
+	}
+	handlesInterrupt.Store(true) // Measure removes its copy of the base.
+	r.notef("building %s and the work tree, to run each benchmark %d times", base, s.Count)
+	bar := r.progress("building", 0)
+	before, after, err := base.Measure(r.ctx, s, func(share float64) {
+		if share == 0 { // The time of the builds must not count towards the estimate for the runs.
+			bar.close()
+			bar = r.progress("benchmarks", shareSteps)
+		}
+		bar.reach(share)
+	})
+	bar.close()
+	if err != nil {
+		return nil, err
+	}
+	// Both sides ran the same selection, so a benchmark that one side lacks was added or removed by the change.
+	o.AllowMissing = true
+	c, err := regression.Compare(before, after, o)
+	if err != nil {
+		return nil, err
+	}
+	return views.Compare(&views.CompareResults{Base: base, Comparison: c}), nil
+}
+
+func compareFiles(r *runner, o regression.Options) (*reports.Document, error) {
+	if len(r.args) != 2 || len(r.distinctArguments()) != 2 {
+		return nil, usagef("give --base or two different files, as in %s --base main ./... or %[1]s base.txt head.txt", r.path)
+	}
+	base, baseErr := readFile(r, r.args[0], regression.Read)
+	head, headErr := readFile(r, r.args[1], regression.Read)
+	if err := errors.Join(baseErr, headErr); err != nil {
+		return nil, err
+	}
+	c, err := regression.Compare(base, head, o)
+	if err != nil {
+		return nil, usageError(err)
+	}
+	return views.Compare(&views.CompareResults{Comparison: c}), nil
 }
 
 // showBenchmarks refuses the flags of a CI gate, which would always pass if a script lost one of its two files.

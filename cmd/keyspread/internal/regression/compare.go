@@ -1,7 +1,8 @@
 // Package regression decides whether Go benchmarks have become slower or allocate more.
 //
 // [Read] parses the output of go test -bench, and [Compare] compares two such outputs. The statistics are those of
-// benchstat. The two runs should alternate on one machine, so that changes in its speed affect both.
+// benchstat. The two runs should alternate on one machine, so that changes in its speed affect both. [Base.Measure] makes
+// such runs for a git commit and the work tree.
 package regression
 
 import (
@@ -20,8 +21,8 @@ const (
 	// Alpha is the significance level. It is stricter than benchstat's 0.05, because one false alarm among all
 	// benchmarks fails a build.
 	Alpha = 0.01
-	// minRuns is the smallest sample with which the Mann-Whitney U test can reach Alpha.
-	minRuns = 5
+	// MinRuns is the smallest sample with which the Mann-Whitney U test can reach Alpha.
+	MinRuns = 5
 
 	// Maps, pools and goroutines make the same code allocate a little more or less. Smaller relative rises are noise.
 	allocsNoise = 0.01
@@ -157,9 +158,9 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 		switch s := side.samples[b]; {
 		case counted && s.allocs == nil:
 			return fmt.Errorf("%s has no allocs/op for %s; run both sides with -benchmem", side.name, b)
-		case timed && len(s.seconds) < minRuns:
+		case timed && len(s.seconds) < MinRuns:
 			return fmt.Errorf("%s has %d of the %d runs of %s that are needed to detect a slowdown; use -count 10",
-				side.name, len(s.seconds), minRuns, b)
+				side.name, len(s.seconds), MinRuns, b)
 		}
 	}
 	change := Change{Package: b.pkg, Name: b.name}

@@ -16,6 +16,8 @@ import (
 type CompareResults struct {
 	Schema string `json:"schema"`
 	Basis  string `json:"basis"`
+	// Base is nil if the results come from two files.
+	Base *regression.Base `json:"base,omitempty"`
 	*regression.Comparison
 }
 
@@ -27,6 +29,9 @@ func Compare(s *CompareResults) *reports.Document {
 	d := &reports.Document{
 		Title: "Benchmark comparison", Result: s, Rows: csv.Each, Findings: Findings(s.Findings),
 		Basis: "Measured on " + s.Machine + ".",
+	}
+	if s.Base != nil {
+		d.Basis = fmt.Sprintf("Measured against %s on %s.", s.Base, s.Machine)
 	}
 	chart := &reports.Chart{
 		Name: "compare", X: axis("time relative to the base", units.KindRatio),

@@ -878,7 +878,7 @@ var wordings = map[finding.Code]wording{
 	},
 	regression.MissingBenchmark: {
 		"{{.Other}} has no results for {{.Subject}}, so it was not compared.",
-		"Check that it was added or removed on purpose.",
+		"Check that it was added or removed on purpose, and does not need a file that git ignores.",
 	},
 	regression.NoTime: {
 		"Benchmark {{.Subject}} reports no ns/op, so its time was not compared.",

@@ -1,0 +1,223 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gotest.tools/v3/assert"
+	is "gotest.tools/v3/assert/cmp"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/regression"
+)
+
+// shopBenchmarks report fixed times, so no verdict depends on the clock. Like real ones, they read a file, print
+// something, and depend on what an earlier benchmark has done.
+const shopBenchmarks = `package price
+
+import (
+	"fmt"
+	"os"
+	"testing"
+)
+
+func BenchmarkTotal(b *testing.B) {
+	if _, err := os.Stat("testdata/prices.txt"); err != nil {
+		b.Fatal(err)
+	}
+	fmt.Println("connected")
+	fmt.Print("loading... ")
+	b.ReportMetric(Nanoseconds, "ns/op")
+}
+
+func BenchmarkCart(b *testing.B) {
+	stored := 1.0
+	b.Run("Put", func(b *testing.B) {
+		stored = Nanoseconds
+		b.ReportMetric(50, "ns/op")
+	})
+	b.Run("Get", func(b *testing.B) { b.ReportMetric(stored, "ns/op") })
+}
+`
+
+// A shop is a small git repository that has nothing to do with Kafka. Its Go module is in a subdirectory.
+type shop struct {
+	*testing.T
+	root string
+}
+
+func newShop(t *testing.T) shop {
+	if testing.Short() {
+		t.Skip("needs git, and builds benchmarks; runs in make test-long")
+	}
+	s := shop{t, t.TempDir()}
+	s.write("go.mod", "module example.com/shop\n\ngo 1.22\n")
+	s.write(".gitattributes", "*_test.go export-ignore\n")
+	s.write("price/price_test.go", shopBenchmarks)
+	s.write("price/testdata/prices.txt", "")
+	s.setTime("100")
+	shell(t, s.root, "git init -q -b main")
+	s.commit()
+	return s
+}
+
+func (s shop) dir() string { return filepath.Join(s.root, "my shop") }
+
+func (s shop) write(name, text string) {
+	path := filepath.Join(s.dir(), name)
+	assert.NilError(s, os.MkdirAll(filepath.Dir(path), 0o755))
+	writeFile(s, path, text)
+}
+
+// setTime sets the Go expression that BenchmarkTotal reports as its time.
+func (s shop) setTime(nanoseconds string) {
+	s.write("price/price.go", "package price\n\nconst Nanoseconds = "+nanoseconds+"\n")
+}
+
+func (s shop) commit() {
+	shell(s.T, s.root, "git add . && git -c user.name=test -c user.email=test@example.com commit -qm change")
+}
+
+// snapshot returns the contents of all files, including those of git.
+func (s shop) snapshot() map[string]string {
+	files := map[string]string{}
+	assert.NilError(s, filepath.WalkDir(s.root, func(path string, entry fs.DirEntry, err error) error {
+		files[path] = ""
+		if err == nil && !entry.IsDir() {
+			files[path] = readText(s.T, path)
+		}
+		return err
+	}))
+	return files
+}
+
+// A comparison is the outcome of the compare command.
+type comparison struct {
+	Base       regression.Base
+	Benchmarks []regression.Change
+	Findings   []struct{ Code string }
+
+	stderr string
+}
+
+// compare runs the command, and checks its exit code. The command must leave nothing behind, however it ends.
+func (s shop) compare(wantCode int, args ...string) (c comparison) {
+	s.Helper()
+	before, temp := s.snapshot(), s.TempDir()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(s.Context(), "keyspread", append([]string{"compare", "--count=5", "--format=json"}, args...)...)
+	cmd.Dir = s.dir()
+	cmd.Env = append(cmd.Environ(), "TMPDIR="+temp, "GOMAXPROCS=2")
+	cmd.Stderr = &stderr
+	stdout, _ := cmd.Output()
+	c.stderr = stderr.String()
+	assert.Equal(s, cmd.ProcessState.ExitCode(), wantCode, c.stderr)
+	assert.DeepEqual(s, s.snapshot(), before)
+	left, _ := os.ReadDir(temp)
+	assert.Check(s, is.Len(left, 0))
+	if wantCode == exitOK || wantCode == exitCheckFailed {
+		assert.NilError(s, json.Unmarshal(stdout, &c))
+	}
+	return c
+}
+
+// verdicts returns a line such as "Total-2 slower 1.25" for each benchmark.
+func (c comparison) verdicts() (lines []string) {
+	for _, b := range c.Benchmarks {
+		lines = append(lines, fmt.Sprintf("%s %s %.2f", b.Name, b.Time.Verdict, b.Time.Ratio()))
+	}
+	return lines
+}
+
+func TestCompareBasePassesUnchangedCode(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	c := s.compare(exitOK, "--base", "main", "./...")
+	assert.DeepEqual(t, c.verdicts(), []string{"Total-2 unchanged 1.00", "Cart/Put-2 unchanged 1.00", "Cart/Get-2 unchanged 1.00"})
+	for _, b := range c.Benchmarks {
+		assert.Equal(t, b.Time.Runs, 5, b.Name)
+	}
+	assert.Check(t, is.Len(c.Findings, 0))
+	assert.Equal(t, c.Base.Commit+"\n", shell(t, s.root, "git rev-parse main"))
+}
+
+func TestCompareBaseFailsASlowdown(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	// One change is staged and a later one is not. The files on disk count.
+	s.setTime("101")
+	shell(t, s.root, "git add .")
+	s.setTime("125")
+	c := s.compare(exitCheckFailed, "--base", "main", "./price")
+	assert.DeepEqual(t, c.verdicts(), []string{"Total-2 slower 1.25", "Cart/Put-2 unchanged 1.00", "Cart/Get-2 slower 1.25"})
+
+	s.commit()
+	s.compare(exitCheckFailed, "--base", "HEAD^", "--bench", "Total", "example.com/shop/...")
+}
+
+func TestCompareBaseReportsAddedAndRemovedBenchmarks(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	const other = "package other\n\nimport \"testing\"\n\nfunc BenchmarkTotal(b *testing.B) {}\n"
+	s.write("removed/other_test.go", other)
+	s.commit()
+	assert.NilError(t, os.RemoveAll(filepath.Join(s.dir(), "removed")))
+	s.write("added/other_test.go", other)
+
+	c := s.compare(exitOK, "--base", "main", "--bench", "Total", "./...")
+	assert.DeepEqual(t, c.verdicts(), []string{"Total-2 unchanged 1.00"})
+	assert.Equal(t, fmt.Sprint(c.Findings), "[{missing-benchmark} {missing-benchmark}]")
+
+	// A gate that compares nothing must not pass.
+	s.compare(exitFailure, "--base", "main", "./added")
+	s.compare(exitFailure, "--base", "main", "--bench", "Typo", "./price")
+}
+
+// An error names the side that is at fault, and repeats what Go says about it.
+func TestCompareBaseNamesTheBrokenSide(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.setTime("undefinedName")
+	c := s.compare(exitFailure, "--base", "main", "./...")
+	assert.Check(t, is.Regexp(`(?s)work tree[^\n]*:\n.*price.go:3:.*undefinedName`, c.stderr))
+
+	s.commit()
+	s.setTime("100")
+	c = s.compare(exitFailure, "--base", "main", "--warn-only", "./...")
+	assert.Check(t, is.Regexp(`(?s)keyspread: [^\n]*main \([0-9a-f]{8}\)[^\n]*:\n.*price.go:3:.*undefinedName.*--base`, c.stderr))
+
+	assert.NilError(t, os.Remove(filepath.Join(s.dir(), "price/testdata/prices.txt")))
+	c = s.compare(exitFailure, "--base", "main^", "./...")
+	assert.Check(t, is.Regexp(`(?s)keyspread: [^\n]*example.com/shop/price[^\n]*work tree.*prices.txt`, c.stderr))
+}
+
+// With this workspace, an import path leads to the work tree even from the copy of the base.
+func TestCompareBaseNeverComparesTheWorkTreeWithItself(t *testing.T) {
+	s := newShop(t)
+	s.write("go.work", "go 1.22\n\nuse .\n")
+	t.Setenv("GOWORK", filepath.Join(s.dir(), "go.work"))
+	s.setTime("125")
+	c := s.compare(exitFailure, "--base", "main", "example.com/shop/price")
+	assert.Check(t, is.Contains(c.stderr, "GOWORK=off"))
+}
+
+// Git sets GIT_DIR for the hooks of a linked work tree.
+func TestCompareBaseInAHook(t *testing.T) {
+	s := newShop(t)
+	t.Setenv("GIT_DIR", filepath.Join(s.root, ".git"))
+	s.setTime("125")
+	s.compare(exitCheckFailed, "--base", "main", "--bench", "Total", "./...")
+}
+
+func TestCompareBaseSuggestsTheRemoteBranch(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	shell(t, s.root, "git update-ref refs/remotes/origin/trunk main")
+	assert.Check(t, is.Contains(s.compare(exitUsage, "--base", "trunk", "./...").stderr, "--base origin/trunk"))
+	assert.Check(t, is.Contains(s.compare(exitUsage, "--base", "HEAD^", "./...").stderr, "fetch-depth"))
+}

@@ -1,0 +1,238 @@
+package regression
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/benchfile"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/git"
+)
+
+// A Base is the commit with which the work tree is compared.
+type Base struct {
+	Revision string `json:"revision"` // as the user gave it, such as "main"
+	Commit   string `json:"commit"`   // the full hash
+
+	root   string // the top directory of the work tree
+	prefix string // the way from root to the working directory
+}
+
+// String returns the revision and the start of its hash, as in "main (1ac0e40b)".
+func (b *Base) String() string {
+	if strings.HasPrefix(b.Commit, b.Revision) {
+		return fmt.Sprintf("%.8s", b.Commit)
+	}
+	return fmt.Sprintf("%s (%.8s)", b.Revision, b.Commit)
+}
+
+// FindBase looks for a revision in the git repository that holds dir. It fails if git or go is not installed, if dir
+// is not in a repository, or if the repository lacks the revision.
+func FindBase(ctx context.Context, dir, revision string) (*Base, error) {
+	for _, program := range []string{"git", "go"} {
+		if _, err := exec.LookPath(program); err != nil {
+			return nil, fmt.Errorf("%s is not in $PATH; install it, or compare two saved outputs of go test -bench", program)
+		}
+	}
+	places, err := git.Run(ctx, dir, "rev-parse", "--show-toplevel", "--show-prefix")
+	if err != nil {
+		return nil, fmt.Errorf("run this inside the git repository that has the benchmarks: %w", err)
+	}
+	b := &Base{Revision: revision}
+	b.root, b.prefix, _ = strings.Cut(strings.TrimSuffix(string(places), "\n"), "\n")
+	b.Commit, err = git.Commit(ctx, dir, revision)
+	if err == nil {
+		return b, nil
+	}
+	// A clone has a local branch only for what it has checked out.
+	if _, err := git.Commit(ctx, dir, "origin/"+revision); err == nil {
+		return nil, fmt.Errorf("%q is not a local branch; use --base origin/%s", revision, revision)
+	}
+	return nil, fmt.Errorf("%q is not a commit of this repository; in a shallow clone, fetch it first (fetch-depth: 0)", revision)
+}
+
+// A Selection says which benchmarks [Base.Measure] runs, and how often.
+type Selection struct {
+	Packages []string // patterns as for go test, such as "./..."
+	Bench    string   // a pattern as for go test -bench
+	Count    int      // the runs of each benchmark on each side
+}
+
+// Measure builds the benchmarks of the base commit and of the work tree, with its uncommitted changes, and runs them in
+// turns. It calls progress with the share of the runs that is done, starting with 0 after the builds.
+// It writes only to a temporary directory, which it
+// removes. A benchmark that only one side has is in the results of that side alone.
+//
+// Measure fails if either side does not build, with a [*BuildError]. It also fails if a benchmark fails, or if no
+// benchmark is on both sides.
+func (b *Base) Measure(ctx context.Context, s Selection, progress func(float64)) (base, head *Results, err error) {
+	temp, err := os.MkdirTemp("", "keyspread-compare-")
+	if err != nil {
+		return nil, nil, err
+	}
+	defer os.RemoveAll(temp)
+	sides, err := b.checkOut(ctx, temp)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := buildSides(ctx, sides, s.Packages); err != nil {
+		return nil, nil, err
+	}
+	if err := alternate(ctx, sides, s, progress); err != nil {
+		return nil, nil, err
+	}
+	return sides[baseSide].results, sides[headSide].results, nil
+}
+
+// A side is the base or the work tree, with its measurements.
+type side struct {
+	tree
+	results *Results
+}
+
+// The work tree is built first, so that a mistake in the arguments is not blamed on the base.
+const (
+	headSide = iota
+	baseSide
+)
+
+// checkOut copies the base commit into temp.
+func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*side, err error) {
+	temp, err = filepath.Abs(temp)
+	if err != nil {
+		return sides, err
+	}
+	copied := filepath.Join(temp, "base")
+	if err := git.Export(ctx, b.root, b.Commit, copied); err != nil {
+		return sides, fmt.Errorf("copy %s: %w", b, err)
+	}
+	if _, err := os.Stat(filepath.Join(copied, b.prefix)); err != nil {
+		return sides, fmt.Errorf("%s has no directory %s; run this in a directory above, or use a later --base", b, b.prefix)
+	}
+	sides[headSide], err = newSide("the work tree", b.root, b.prefix, temp)
+	if err != nil {
+		return sides, err
+	}
+	sides[baseSide], err = newSide("the base "+b.String(), copied, b.prefix, temp)
+	return sides, err
+}
+
+func newSide(name, root, prefix, temp string) (*side, error) {
+	root, err := filepath.EvalSymlinks(root)
+	if err != nil {
+		return nil, err
+	}
+	temp, err = os.MkdirTemp(temp, "build")
+	if err != nil {
+		return nil, err
+	}
+	return &side{
+		tree:    tree{name: name, root: root, dir: filepath.Join(root, prefix), temp: temp},
+		results: &Results{name: name, samples: map[benchmark]*samples{}},
+	}, nil
+}
+
+func buildSides(ctx context.Context, sides [2]*side, patterns []string) error {
+	if i := slices.IndexFunc(patterns, filepath.IsAbs); i >= 0 {
+		return fmt.Errorf("the absolute path %s does not exist in the base; use ./... or another relative path", patterns[i])
+	}
+	// Both sides are aligned, or neither is.
+	align := sides[headSide].canAlign(ctx) && sides[baseSide].canAlign(ctx)
+	for i, side := range sides {
+		err := side.buildAll(ctx, patterns, i == baseSide, align)
+		if _, ok := errors.AsType[*BuildError](err); ok && i == baseSide {
+			return fmt.Errorf("%w\nchoose a --base that builds, or name only the packages that build there; "+
+				"the base has only committed files, without submodules", err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return sides[baseSide].checkIndependent(ctx, &sides[headSide].tree)
+}
+
+func (s *side) buildAll(ctx context.Context, patterns []string, lenient, align bool) error {
+	if err := s.list(ctx, patterns, lenient); err != nil {
+		return err
+	}
+	for _, p := range s.packages {
+		if err := s.build(ctx, p, align); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// alternate runs the benchmarks count times on each side. The sides take turns for each package, and a round takes
+// every package in turn, so that a disturbance of the machine spoils one run of many benchmarks, and not many runs of
+// one. A package runs as a whole, as in go test, because a benchmark such as "Get" often reads what "Put" has written.
+func alternate(ctx context.Context, sides [2]*side, s Selection, progress func(float64)) error {
+	progress(0)
+	var paths []string
+	for _, side := range sides {
+		for _, p := range side.packages {
+			if !slices.Contains(paths, p.ImportPath) {
+				paths = append(paths, p.ImportPath)
+			}
+		}
+	}
+	for round := range s.Count {
+		for i, path := range paths {
+			for turn := range sides {
+				side := sides[(round+turn)%len(sides)] // Neither side always finds the caches warm.
+				if err := side.sample(ctx, path, s.Bench); err != nil {
+					return err
+				}
+			}
+			progress((float64(round) + float64(i+1)/float64(len(paths))) / float64(s.Count))
+		}
+		// One run is enough to report the benchmarks that only one side has.
+		paths = slices.DeleteFunc(paths, func(path string) bool { return !shareBenchmarks(sides, path) })
+		if len(paths) == 0 {
+			return nothingToCompare(sides, s)
+		}
+	}
+	return nil
+}
+
+// gluedResult matches a result that follows, on the same line, what a benchmark has printed without a line break.
+var gluedResult = regexp.MustCompile(`Benchmark\S*[ ]*\t *\d+\t`)
+
+// sample adds one run of a package's benchmarks to the results, if this side has the package.
+func (s *side) sample(ctx context.Context, path, pattern string) error {
+	i := slices.IndexFunc(s.packages, func(p *testPackage) bool { return p.ImportPath == path })
+	if i < 0 {
+		return nil
+	}
+	output, err := s.run(ctx, s.packages[i], pattern)
+	if err != nil {
+		return err
+	}
+	output = gluedResult.ReplaceAll(output, []byte("\n$0"))
+	return benchfile.Read(bytes.NewReader(output), "the output of "+path+" in "+s.name, s.results.add)
+}
+
+// shareBenchmarks reports whether both sides have results for some benchmark of a package.
+func shareBenchmarks(sides [2]*side, path string) bool {
+	return slices.ContainsFunc(sides[headSide].results.benchmarks, func(b benchmark) bool {
+		return b.pkg == path && sides[baseSide].results.samples[b] != nil
+	})
+}
+
+// nothingToCompare returns an error, because a gate that compares nothing must not pass.
+func nothingToCompare(sides [2]*side, s Selection) error {
+	found := sides[headSide].results.benchmarks
+	if found == nil {
+		return fmt.Errorf("no benchmark in %s matches %q; check the packages and --bench, "+
+			"and give build tags as in GOFLAGS=-tags=integration", strings.Join(s.Packages, " "), s.Bench)
+	}
+	return fmt.Errorf("%s has none of the work tree's benchmarks, such as %s; commit them first, "+
+		"and use that commit as --base", sides[baseSide].name, found[0])
+}

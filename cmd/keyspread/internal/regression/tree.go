@@ -1,0 +1,184 @@
+package regression
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/version"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A tree is one version of the source code: the work tree, or a copy of the base commit.
+type tree struct {
+	name string // for errors, such as "the work tree"
+	root string // the top directory of the repository or of the copy, without symbolic links
+	dir  string // where the go command runs
+	temp string // holds the test binaries, and the temporary files of the go command
+
+	packages []*testPackage // only those that have benchmarks
+}
+
+// A testPackage has the fields of "go list -json" that are needed to build and run the benchmarks of a package.
+type testPackage struct {
+	ImportPath, Dir                           string
+	TestGoFiles, XTestGoFiles, InvalidGoFiles []string
+
+	binary string // set by tree.build
+}
+
+// list finds the packages with benchmarks. If lenient is true, a pattern may name a package that does not exist.
+func (t *tree) list(ctx context.Context, patterns []string, lenient bool) error {
+	args := []string{"list", "-json=ImportPath,Dir,TestGoFiles,XTestGoFiles,InvalidGoFiles", fmt.Sprint("-e=", lenient), "--"}
+	output, err := t.runGo(ctx, append(args, patterns...)...)
+	if err != nil {
+		return err
+	}
+	for decoder := json.NewDecoder(bytes.NewReader(output)); decoder.More(); {
+		p := new(testPackage)
+		if err := decoder.Decode(p); err != nil {
+			return fmt.Errorf("read the output of go list: %w", err)
+		}
+		if p.mayHaveBenchmarks() {
+			t.packages = append(t.packages, p)
+		}
+	}
+	return nil
+}
+
+// mayHaveBenchmarks saves the time to link the tests of all other packages. A false "yes" costs only that time, so a
+// search of the text is enough. A file that cannot be read or parsed counts as a "yes", so that the build reports it.
+func (p *testPackage) mayHaveBenchmarks() bool {
+	if p.InvalidGoFiles != nil {
+		return true
+	}
+	return slices.ContainsFunc(slices.Concat(p.TestGoFiles, p.XTestGoFiles), func(file string) bool {
+		source, err := os.ReadFile(filepath.Join(p.Dir, file))
+		return err != nil || bytes.Contains(source, []byte("Benchmark"))
+	})
+}
+
+// checkIndependent fails if the tree takes a module from the directory of another tree, as it does if $GOWORK or a
+// replace directive has an absolute path. Both trees would then run the same code, and every change would pass.
+func (t *tree) checkIndependent(ctx context.Context, other *tree) error {
+	// A module without a version is a directory. One with a version is in the module cache, which may be anywhere.
+	args := []string{"list", "-deps", "-test", "-f", "{{with .Module}}{{with or .Replace .}}{{if not .Version}}{{.Dir}}{{end}}{{end}}{{end}}"}
+	if t.packages == nil {
+		return nil
+	}
+	for _, p := range t.packages {
+		args = append(args, p.ImportPath)
+	}
+	output, err := t.runGo(ctx, args...)
+	for dir := range strings.SplitSeq(string(output), "\n") {
+		if dir != "" && other.contains(dir) && !t.contains(dir) {
+			return fmt.Errorf("%s would use the module in %s, which is part of %s; "+
+				"set GOWORK=off, or give the replace directive a relative path", t.name, dir, other.name)
+		}
+	}
+	return err
+}
+
+func (t *tree) contains(dir string) bool {
+	dir, _ = filepath.EvalSymlinks(dir) // On an error, dir is empty and Rel fails.
+	path, err := filepath.Rel(t.root, dir)
+	return err == nil && filepath.IsLocal(path)
+}
+
+// canAlign reports whether the linker has the flag -funcalign, and the user has no linker flags that it would replace.
+func (t *tree) canAlign(ctx context.Context) bool {
+	output, _ := t.runGo(ctx, "env", "GOVERSION", "GOFLAGS") // If this fails, the build fails too, and says why.
+	goVersion, flags, _ := strings.Cut(string(output), "\n")
+	return version.Compare(goVersion, "go1.25") >= 0 && !strings.Contains(flags, "-ldflags")
+}
+
+// build compiles the tests of a package.
+func (t *tree) build(ctx context.Context, p *testPackage, align bool) error {
+	// Windows needs the extension, and other systems ignore it.
+	p.binary = filepath.Join(t.temp, fmt.Sprint(slices.Index(t.packages, p), ".exe"))
+	args := []string{"test", "-c", "-vet=off", "-o", p.binary}
+	if align {
+		// An unchanged loop can take twice the time if other code pushes it across a cache line, which has 64 bytes.
+		args = append(args, "-ldflags=-funcalign=64")
+	}
+	_, err := t.runGo(ctx, append(args, p.ImportPath)...)
+	return err
+}
+
+func (t *tree) runGo(ctx context.Context, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, "go", args...)
+	cmd.Dir = t.dir
+	cmd.Env = append(cmd.Environ(), "GOTMPDIR="+t.temp) // A killed go command does not remove its files.
+	stdout, stderr, err := capture(ctx, cmd)
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		return nil, &BuildError{Tree: t.name, Output: excerpt(stderr)}
+	}
+	return stdout, err
+}
+
+// A BuildError means that the go command cannot list or compile the packages of one version of the code.
+type BuildError struct {
+	Tree   string // "the work tree", or the base with its commit
+	Output string // the first lines of what the go command printed
+}
+
+func (e *BuildError) Error() string { return e.Tree + " does not build:\n" + e.Output }
+
+// runTime is the length of one run of one benchmark. The load on a shared machine changes within seconds, so the two
+// sides see the same load only if their turns are short. Many short runs then beat a few long ones.
+const runTime = "50ms"
+
+// run runs the benchmarks of a package that match a pattern, and returns the output. Like go test, it runs them in the
+// directory of the package.
+func (t *tree) run(ctx context.Context, p *testPackage, pattern string) ([]byte, error) {
+	// Without -test.v, whatever a benchmark prints comes between its name and its result, and breaks that line.
+	cmd := exec.CommandContext(ctx, p.binary, "-test.run=^$", "-test.bench="+pattern, "-test.benchtime="+runTime,
+		"-test.benchmem", "-test.v", "-test.paniconexit0")
+	cmd.Dir = p.Dir
+	stdout, stderr, err := capture(ctx, cmd)
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		return nil, fmt.Errorf("a benchmark of %s fails in %s (%w); correct it there, or select others with --bench:\n%s",
+			p.ImportPath, t.name, err, excerpt(fromFailure(stdout), stderr))
+	}
+	return stdout, err
+}
+
+// capture runs a command, and returns its output. If ctx ends first, the error is that of ctx.
+func capture(ctx context.Context, cmd *exec.Cmd) (stdout, stderr []byte, err error) {
+	var out, errOut bytes.Buffer
+	cmd.Stdout = &out
+	cmd.Stderr = &errOut
+	// A child of the process can keep the pipes open, and Ctrl-C must stop keyspread within a second.
+	cmd.WaitDelay = 500 * time.Millisecond
+	err = cmd.Run()
+	if ctx.Err() != nil {
+		return nil, nil, ctx.Err()
+	}
+	if errors.Is(err, exec.ErrWaitDelay) { // The process itself has succeeded.
+		err = nil
+	}
+	return out.Bytes(), errOut.Bytes(), err
+}
+
+// fromFailure returns the output of a test binary from the start of the benchmark that failed first, or else of the last.
+func fromFailure(stdout []byte) []byte {
+	beforeFailure, _, _ := bytes.Cut(stdout, []byte("--- FAIL"))
+	return stdout[bytes.LastIndex(beforeFailure, []byte("\nBenchmark"))+1:]
+}
+
+// excerpt returns the first lines of some outputs, indented. The compiler and a panic both name the cause first.
+func excerpt(outputs ...[]byte) string {
+	const maxLines = 15 // With the message around them, these fit one screen.
+	text := strings.TrimSpace(string(bytes.Join(outputs, nil)))
+	lines := strings.Split(strings.ReplaceAll(text, "\t", "  "), "\n")
+	if len(lines) > maxLines {
+		lines = append(lines[:maxLines], "...")
+	}
+	return "  " + strings.Join(lines, "\n  ")
+}
