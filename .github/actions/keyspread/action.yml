@@ -1,0 +1,69 @@
+name: keyspread
+description: Check Kafka topics against their contracts, or check Go benchmarks against those of the base commit.
+
+inputs:
+  command:
+    description: Either check, for topics, or compare, for benchmarks.
+    default: check
+  base:
+    description: >-
+      The git revision to compare with. For check, this is optional and can also be a file. For compare, the default is
+      HEAD^1, which is the target of a pull request. Check out with fetch-depth 2 or more.
+    default: ''
+  warn-only:
+    description: If true, a failed check is a warning and the step succeeds.
+    default: 'false'
+  working-directory:
+    description: The directory to run in, such as that of a Go module.
+    default: .
+
+  files:
+    description: >-
+      Required for check. Contracts, Strimzi or topicctl topics, and Terraform plans in JSON. One file, directory or
+      pattern per line.
+    default: ''
+  sample:
+    description: For check, a file of keys. It applies to every contract, unless topic selects one.
+    default: ''
+  topic:
+    description: For check, the only topic to check.
+    default: ''
+
+  packages:
+    description: For compare, the packages as for go test. The default is ./...
+    default: ''
+  bench:
+    description: For compare, the benchmarks to run, as for go test -bench. The default is all.
+    default: ''
+  count:
+    description: For compare, the runs of each benchmark. The default is 30.
+    default: ''
+  threshold:
+    description: For compare, the slowdown that is tolerated. The default is 10%.
+    default: ''
+  allocs-only:
+    description: For compare, true ignores times, and judges only allocations.
+    default: ''
+
+runs:
+  using: composite
+  steps:
+    # The inputs reach the script as variables, so that the shell never runs their text.
+    - shell: bash
+      working-directory: ${{ inputs.working-directory }}
+      env:
+        ACTION_PATH: ${{ github.action_path }}
+        ACTION_REF: ${{ github.action_ref }}
+        ACTION_REPOSITORY: ${{ github.action_repository }}
+        INPUT_COMMAND: ${{ inputs.command }}
+        INPUT_BASE: ${{ inputs.base }}
+        INPUT_WARN_ONLY: ${{ inputs.warn-only }}
+        INPUT_FILES: ${{ inputs.files }}
+        INPUT_SAMPLE: ${{ inputs.sample }}
+        INPUT_TOPIC: ${{ inputs.topic }}
+        INPUT_PACKAGES: ${{ inputs.packages }}
+        INPUT_BENCH: ${{ inputs.bench }}
+        INPUT_COUNT: ${{ inputs.count }}
+        INPUT_THRESHOLD: ${{ inputs.threshold }}
+        INPUT_ALLOCS_ONLY: ${{ inputs.allocs-only }}
+      run: bash "$ACTION_PATH/run.sh"
