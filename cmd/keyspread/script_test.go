@@ -1,19 +1,16 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
-	"strconv"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/diff"
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/rogpeppe/go-internal/txtar"
+	"gotest.tools/v3/assert"
 	"gotest.tools/v3/golden"
 )
 
@@ -66,35 +63,38 @@ func TestLongScripts(t *testing.T) {
 	runScripts(t, "testdata/script/long")
 }
 
-// runScripts runs the scripts in a directory. Their extra command "golden" is like "exec", but
-// also records the output and the exit code, which must match testdata/golden/SCRIPT.txt.
-// "golden -stderr" leaves out standard output. "exits CODE" is like "exec", but expects that exit code.
+// fixtures are the directories that a script reaches through variables, such as $INPUTS.
+var fixtures = map[string]string{
+	"BENCH":    "internal/regression/testdata",
+	"DEDUP":    "internal/dedupsize/testdata",
+	"SCHEMAS":  "internal/kafka/serde/testdata",
+	"INGEST":   "internal/input/testdata",
+	"PLANS":    "internal/contract/testdata/terraform",
+	"INPUTS":   inputs,
+	"CAPTURED": filepath.Join(inputs, captured),
+}
+
+// runScripts runs the scripts in a directory. See [session] for the commands that they have in addition to testscript's.
 func runScripts(t *testing.T, dir string) {
-	variables := map[string]string{
-		"BENCH":    absolute(t, "internal/regression/testdata"),
-		"DEDUP":    absolute(t, "internal/dedupsize/testdata"),
-		"SCHEMAS":  absolute(t, "internal/kafka/serde/testdata"),
-		"INGEST":   absolute(t, "internal/input/testdata"),
-		"PLANS":    absolute(t, "internal/contract/testdata/terraform"),
-		"INPUTS":   absolute(t, inputs),
-		"CAPTURED": absolute(t, filepath.Join(inputs, captured)),
-	}
+	codes := findingCodes(t)
 	testscript.Run(t, testscript.Params{
 		Dir:             dir,
 		ContinueOnError: true,
-		Cmds:            map[string]func(*testscript.TestScript, bool, []string){"golden": recordCommand, "exits": exitsWith},
+		Cmds:            sessionCommands,
 		Setup: func(env *testscript.Env) error {
-			replacements := []string{env.WorkDir, "$WORK"}
-			for _, name := range slices.Sorted(maps.Keys(variables)) { // CAPTURED must precede INGEST, its parent.
-				path := variables[name]
-				env.Setenv(name, path)
-				replacements = append(replacements, path, "$"+name)
+			// The paths are relative, so that the lines of the output break at the same words in every checkout.
+			for name, path := range fixtures {
+				env.Setenv(name, name)
+				if err := os.Symlink(absolute(t, path), filepath.Join(env.WorkDir, name)); err != nil {
+					return err
+				}
 			}
-			transcript := new(strings.Builder)
-			env.Values["transcript"] = transcript
+			s := &session{codes: codes}
+			env.Values[sessionKey{}] = s
 			env.Defer(func() {
-				if name := strings.TrimPrefix(filepath.Base(env.WorkDir), "script-"); transcript.Len() > 0 {
-					checkGolden(t, "testdata/golden/"+name+".txt", strings.NewReplacer(replacements...).Replace(transcript.String()))
+				name := strings.TrimPrefix(filepath.Base(env.WorkDir), "script-")
+				if s.transcript.Len() > 0 {
+					checkGolden(t, "testdata/golden/"+name+".txt", strings.ReplaceAll(s.transcript.String(), env.WorkDir, "$WORK"))
 				}
 			})
 			return nil
@@ -102,32 +102,25 @@ func runScripts(t *testing.T, dir string) {
 	})
 }
 
-func recordCommand(ts *testscript.TestScript, wantFailure bool, args []string) {
-	onlyStderr := args[0] == "-stderr"
-	if onlyStderr {
-		args = args[1:]
-	}
-	err := ts.Exec(args[0], args[1:]...)
-	transcript := ts.Value("transcript").(*strings.Builder)
-	fmt.Fprintf(transcript, "$ %s\n", strings.Join(args, " "))
-	for line := range strings.Lines(ts.ReadFile("stderr")) {
-		transcript.WriteString("! " + line)
-	}
-	if !onlyStderr {
-		transcript.WriteString(ts.ReadFile("stdout"))
-	}
-	if err != nil {
-		fmt.Fprintf(transcript, "[%v]\n", err)
-	}
-	transcript.WriteString("\n")
-	if wantFailure != (err != nil) {
-		ts.Fatalf("got error %v, want failure: %v", err, wantFailure)
-	}
-}
-
-func exitsWith(ts *testscript.TestScript, _ bool, args []string) {
-	err := ts.Exec(args[1], args[2:]...)
-	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || strconv.Itoa(exit.ExitCode()) != args[0] {
-		ts.Fatalf("got error %v, want exit code %s", err, args[0])
+// A script asserts exit codes, JSON fields, finding codes, and names and numbers in the output. Sentences belong in the
+// golden files, which make golden can update. A negative assertion on a sentence is worse still: it passes for ever
+// once the sentence has changed.
+func TestScriptsDoNotDependOnWording(t *testing.T) {
+	threeWords := regexp.MustCompile(`^(! )?(stdout|stderr|grep) (-count=\d+ )?'[^']*[A-Za-z]+(( |\\s\+?)[A-Za-z]+){2}`)
+	// "! exec" accepts any exit code, even that of a crash. And make test-long would not run the lines after [!short].
+	vague := regexp.MustCompile(`^(! exec keyspread|\[!?short\])`)
+	quick, _ := filepath.Glob("testdata/script/*.txtar")
+	long, _ := filepath.Glob("testdata/script/long/*.txtar")
+	for _, path := range append(quick, long...) {
+		archive, err := txtar.ParseFile(path)
+		assert.NilError(t, err)
+		for i, line := range strings.Split(string(archive.Comment), "\n") {
+			if threeWords.MatchString(line) {
+				t.Errorf("%s:%d: asserts a phrase; use json or finding, and golden for the wording", path, i+1)
+			}
+			if vague.MatchString(line) {
+				t.Errorf("%s:%d: use exits CODE for a failure, and a script in long/ for a slow command", path, i+1)
+			}
+		}
 	}
 }

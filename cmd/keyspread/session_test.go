@@ -1,0 +1,215 @@
+package main
+
+import (
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/itchyny/gojq"
+	"github.com/rogpeppe/go-internal/testscript"
+	"gotest.tools/v3/assert"
+)
+
+// A session is the state of one script. It adds these commands to those of testscript:
+//
+//	exits CODE COMMAND...
+//		Runs a command, and expects that exit code. For the codes 1 and 2, the error goes to the golden file.
+//	golden [-stderr] [exits CODE] COMMAND...
+//		Runs a command, and adds its output, or only its standard error, to testdata/golden/SCRIPT.txt.
+//	json FILTER
+//		Expects the jq filter to give true for the result of the last command. See testdata/script/functions.jq.
+//	[!] finding CODE
+//		Expects that result to have a note or warning with this code. With "!", it expects no finding with the code.
+//	blocker CODE
+//		Expects that result to have a blocker with this code.
+//
+// For example, these lines keep the wording in the golden file, and the facts where make golden cannot change them:
+//
+//	golden exits 3 keyspread plan hot.csv --rate 10000/s --consumer-rate 2500/s
+//	json '.oversizedKey.key == "whale"'
+//	finding noisy-plan
+//
+// The result is the JSON on standard output, or in the file of "-o NAME.json". If the last command wrote neither, it
+// runs again with --format json. That needs a command that exits or golden has run, and that reads no standard input.
+type session struct {
+	codes      map[string]bool // of all findings
+	transcript strings.Builder
+
+	command []string // the last one that exits or golden has run
+	code    int      // its exit code
+	output  string   // its standard output and standard error
+	result  []byte   // its JSON; nil until it is needed
+}
+
+type sessionKey struct{}
+
+//go:embed testdata/script/functions.jq
+var jqFunctions string
+
+var sessionCommands = map[string]func(*testscript.TestScript, bool, []string){
+	"exits":  scriptCommand((*session).exits),
+	"golden": scriptCommand((*session).golden),
+	"json":   scriptCommand((*session).json),
+	"blocker": scriptCommand(func(s *session, ts *testscript.TestScript, args []string) {
+		s.expectFinding(ts, args, `any(. == "blocker")`)
+	}),
+	"finding": func(ts *testscript.TestScript, negated bool, args []string) {
+		severities := `length > 0 and all(. != "blocker")`
+		if negated {
+			severities = "length == 0"
+		}
+		ts.Value(sessionKey{}).(*session).expectFinding(ts, args, severities)
+	},
+}
+
+// scriptCommand adapts a method of session that cannot be negated.
+func scriptCommand(method func(*session, *testscript.TestScript, []string)) func(*testscript.TestScript, bool, []string) {
+	return func(ts *testscript.TestScript, negated bool, args []string) {
+		if negated || len(args) == 0 {
+			ts.Fatalf("this command needs arguments, and cannot be negated")
+		}
+		method(ts.Value(sessionKey{}).(*session), ts, args)
+	}
+}
+
+func (s *session) exits(ts *testscript.TestScript, args []string) {
+	want := s.run(ts, args[0], args[1:])
+	if want == exitFailure || want == exitUsage {
+		s.record(ts, false)
+	}
+}
+
+func (s *session) golden(ts *testscript.TestScript, args []string) {
+	withStdout := args[0] != "-stderr"
+	if !withStdout {
+		args = args[1:]
+	}
+	if args[0] != "exits" {
+		args = append([]string{"exits", "0"}, args...)
+	}
+	s.run(ts, args[1], args[2:])
+	s.record(ts, withStdout)
+}
+
+// run runs a command, and fails unless it has the exit code, which it returns as a number.
+func (s *session) run(ts *testscript.TestScript, code string, command []string) int {
+	want, err := strconv.Atoi(code)
+	ts.Check(err)
+	s.command = command
+	s.result = nil
+	s.code = 0
+	err = ts.Exec(command[0], command[1:]...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		s.code = exit.ExitCode()
+	} else {
+		ts.Check(err)
+	}
+	s.output = ts.ReadFile("stdout") + ts.ReadFile("stderr")
+	if s.code != want {
+		ts.Fatalf("got exit code %d, want %d", s.code, want)
+	}
+	return want
+}
+
+func (s *session) record(ts *testscript.TestScript, withStdout bool) {
+	fmt.Fprintf(&s.transcript, "$ %s\n", strings.Join(s.command, " "))
+	for line := range strings.Lines(ts.ReadFile("stderr")) {
+		s.transcript.WriteString("! " + line)
+	}
+	if withStdout {
+		s.transcript.WriteString(ts.ReadFile("stdout"))
+	}
+	if s.code != 0 {
+		fmt.Fprintf(&s.transcript, "[exit status %d]\n", s.code)
+	}
+	s.transcript.WriteString("\n")
+}
+
+func (s *session) expectFinding(ts *testscript.TestScript, args []string, severities string) {
+	// "! finding" would otherwise pass for ever after a code is renamed.
+	if len(args) != 1 || !s.codes[args[0]] {
+		ts.Fatalf("want one finding code that exists, got %q", args)
+	}
+	s.json(ts, []string{fmt.Sprintf("[.findings[] | select(.code == %q).severity] | %s", args[0], severities)})
+}
+
+func (s *session) json(ts *testscript.TestScript, args []string) {
+	query, err := gojq.Parse(jqFunctions + strings.Join(args, " "))
+	ts.Check(err)
+	text := s.lastResult(ts)
+	var result any
+	ts.Check(json.Unmarshal(text, &result))
+	var values []any
+	for iterator := query.Run(result); ; {
+		value, ok := iterator.Next()
+		if !ok {
+			break
+		}
+		values = append(values, value)
+	}
+	if len(values) != 1 || values[0] != true {
+		ts.Logf("%.4000s", text)
+		ts.Fatalf("got %v, want [true]", values)
+	}
+}
+
+// lastResult returns the JSON of the last command. It leaves the script's stdout and stderr as they are.
+func (s *session) lastResult(ts *testscript.TestScript) []byte {
+	stdout := ts.ReadFile("stdout")
+	if strings.HasPrefix(stdout, "{") {
+		return []byte(stdout)
+	}
+	if s.command == nil || s.output != stdout+ts.ReadFile("stderr") {
+		ts.Fatalf("the last command printed no JSON; run it with exits or golden instead of exec")
+	}
+	if i := slices.Index(s.command, "-o"); i >= 0 && filepath.Ext(s.command[i+1]) == ".json" {
+		return []byte(ts.ReadFile(s.command[i+1]))
+	}
+	if s.result == nil {
+		s.result = s.repeatAsJSON(ts)
+	}
+	return s.result
+}
+
+func (s *session) repeatAsJSON(ts *testscript.TestScript) []byte {
+	args := slices.Clone(s.command[1:])
+	for _, flag := range []string{"-o", "--format", "--figures", "--chart"} {
+		if i := slices.Index(args, flag); i >= 0 {
+			args = slices.Delete(args, i, i+2)
+		}
+	}
+	cmd := exec.Command(s.command[0], append(args, "--format", "json")...)
+	cmd.Dir = ts.MkAbs(".")
+	cmd.Env = append(cmd.Environ(), secretVariable+"="+ts.Getenv(secretVariable))
+	stdout, err := cmd.Output()
+	if code := cmd.ProcessState.ExitCode(); code != s.code {
+		ts.Fatalf("with --format json, the exit code is %d instead of %d: %v", code, s.code, err)
+	}
+	return stdout
+}
+
+// findingCodes returns the codes that the source code of the module declares.
+func findingCodes(t *testing.T) map[string]bool {
+	declaration := regexp.MustCompile(`(?:Code|Kind) = "([a-z-]+)"`) // The Kind of a cause of lag becomes a code.
+	codes := map[string]bool{}
+	for _, dir := range []string{"../../bench", "../../partition", "."} {
+		assert.NilError(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+			if filepath.Ext(path) == ".go" && !strings.HasSuffix(path, "_test.go") {
+				for _, match := range declaration.FindAllStringSubmatch(readText(t, path), -1) {
+					codes[match[1]] = true
+				}
+			}
+			return err
+		}))
+	}
+	return codes
+}
