@@ -74,7 +74,7 @@ func TestImports(t *testing.T) {
 		fields := strings.Split(line, ";")
 		pkg := fields[0]
 		for imported := range strings.FieldsSeq(fields[1]) {
-			if matches(neverImported, imported) && !matches(`bench/consumer/examples/.*`, pkg) {
+			if matches(neverImported, imported) && !matches(`bench/(consumer/examples/.*|servertest/withkafka)`, pkg) {
 				t.Errorf("%s imports %s outside a test", pkg, imported)
 			}
 			for pattern, importers := range allowedImporters {

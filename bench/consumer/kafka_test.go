@@ -29,7 +29,7 @@ import (
 
 // TestKafkaFaults runs faults of ordinary use on Apache Kafka, Postgres and Redis.
 func TestKafkaFaults(t *testing.T) {
-	kafka := servertest.Kafka(t, servertest.KafkaOptions{})
+	kafka := servertest.SharedKafka(t)
 	for name, test := range map[string]func(*testing.T, *cluster){
 		"groups-postgres": testTwoGroupsOnPostgres,
 		"groups-redis":    testTwoGroupsOnRedis,

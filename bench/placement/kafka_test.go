@@ -21,9 +21,7 @@ func TestKafkaGrowth(t *testing.T) {
 	for _, protocol := range []string{"classic", "consumer"} {
 		want[protocol+"/latest"], want[protocol+"/earliest"], want[protocol+"/by_duration:PT1H"] = skipped, all, all
 	}
-	c := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{
-		"group.consumer.min.heartbeat.interval.ms": "500", "group.consumer.heartbeat.interval.ms": "500",
-	}})
+	c := servertest.SharedKafka(t)
 	c.CreateTopic(t, "t", 2, 1)
 	grow := servertest.Java(t, slices.AppendSeq([]string{"testdata/Grow.java", c.Addr}, maps.Keys(want))...)
 	var got map[string][]int

@@ -7,7 +7,8 @@
 // Under -short these functions skip the test. Otherwise a missing server fails the test. Run
 // .ci/services to install both. [Launch] runs any other server with the same cleanup.
 //
-// [Kafka] starts Apache Kafka on loopback, and [Java], [Python] and [Spark] run real clients against it. They need
+// [SharedKafka] returns an Apache Kafka broker on loopback. Tests that kill a broker, or need other settings, start
+// their own with [Kafka]. [Java], [Python] and [Spark] run real clients against it. They need
 // JDK 17, Maven and Python, and download the rest to keyspread-test in [os.UserCacheDir]. Tests that use them have the
 // build tag kafka and a name that starts with TestKafka. Run them with make test-kafka. For Spark, these are
 // the tag spark, TestSpark and make test-spark.

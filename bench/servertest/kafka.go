@@ -6,6 +6,8 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net"
+	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -39,7 +41,8 @@ type Cluster struct {
 	Client    *kgo.Client       // connected to Addr, as User:ANONYMOUS
 	Admin     *kadm.Client      // wraps Client
 
-	nodes map[int]*Server
+	nodes  map[int]*Server // nil for the shared broker
+	killed []int           // broker IDs
 }
 
 // A later line of server.properties overrides an earlier one.
@@ -102,13 +105,8 @@ func Kafka(tb testing.TB, o KafkaOptions) *Cluster {
 		c.nodes[id] = Launch(tb, fmt.Sprint("Kafka node ", id), startScript, args...)
 	}
 	c.Addr = c.Listeners["PLAINTEXT"]
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(c.Addr, ",")...),
-		kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute))
-	assert.NilError(tb, err)
-	tb.Cleanup(client.Close)
-	c.Client = client
-	c.Admin = kadm.NewClient(client)
-	for i, seed := range client.SeedBrokers() {
+	c.connect(tb)
+	for i, seed := range c.Client.SeedBrokers() {
 		c.nodes[i+1].Await(func() error {
 			m, err := kmsg.NewPtrMetadataRequest().RequestWith(tb.Context(), seed)
 			if err == nil && len(m.Brokers) < brokers {
@@ -118,6 +116,39 @@ func Kafka(tb testing.TB, o KafkaOptions) *Cluster {
 		})
 	}
 	return c
+}
+
+// SharedKafkaVariable names the environment variable in which the program withkafka passes the address of its broker.
+const SharedKafkaVariable = "KEYSPREAD_TEST_KAFKA"
+
+// SharedKafka returns a broker that tests in other packages may be using at the same time. So the test must give its
+// topics, groups and transactions names of their own, and must not expect the cluster to have nothing else. It cannot
+// call [Cluster.Kill] or [Cluster.Restart]. Outside the program withkafka, SharedKafka starts a private broker.
+func SharedKafka(tb testing.TB) *Cluster {
+	tb.Helper()
+	addr := os.Getenv(SharedKafkaVariable)
+	if addr == "" {
+		// These properties only shorten waits. The heap is for the records of several tests at once.
+		addr = Kafka(tb, KafkaOptions{JVM: []string{"-Xmx1g"}, Properties: map[string]string{
+			"group.min.session.timeout.ms":             "3000",
+			"group.consumer.heartbeat.interval.ms":     "500",
+			"group.consumer.min.heartbeat.interval.ms": "500",
+			"log.cleaner.backoff.ms":                   "200",
+		}}).Addr
+	}
+	c := &Cluster{Addr: addr, Listeners: map[string]string{"PLAINTEXT": addr}}
+	c.connect(tb)
+	return c
+}
+
+func (c *Cluster) connect(tb testing.TB) {
+	tb.Helper()
+	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(c.Addr, ",")...),
+		kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute))
+	assert.NilError(tb, err)
+	tb.Cleanup(client.Close)
+	c.Client = client
+	c.Admin = kadm.NewClient(client)
 }
 
 var (
@@ -141,7 +172,7 @@ func freeAddress(tb testing.TB) string {
 // Kill sends SIGKILL to a broker. Its partitions get new leaders after about 5 s.
 func (c *Cluster) Kill(brokerID int) {
 	c.nodes[brokerID].Kill()
-	delete(c.nodes, brokerID)
+	c.killed = append(c.killed, brokerID)
 }
 
 // Restart sends SIGKILL to a running broker, starts it on the same data and ports, and waits until it answers.
@@ -162,7 +193,7 @@ func (c *Cluster) CreateTopic(tb testing.TB, name string, partitions, replicatio
 	_, err := c.Admin.CreateTopic(tb.Context(), int32(partitions), int16(replication), values, name)
 	assert.NilError(tb, err)
 	for i, seed := range c.Client.SeedBrokers() {
-		if c.nodes[i+1] == nil {
+		if slices.Contains(c.killed, i+1) {
 			continue
 		}
 		Eventually(tb, func() error {

@@ -21,6 +21,8 @@ func NewPostgres(tb testing.TB, _ ...string) *Server { return unsupported(tb) }
 func Launch(tb testing.TB, _, _ string, _ ...string) *Server { return unsupported(tb) }
 func (*Server) Await(func() error)                           {}
 
+func lock(testing.TB, string) (unlock func()) { return func() {} }
+
 func (*Server) Address() string { return "" }
 func (*Server) Kill()           {}
 func (*Server) Pause()          {}

@@ -31,15 +31,18 @@ func install(tb testing.TB, script, input string) string {
 		return dir
 	}
 	assert.NilError(tb, os.MkdirAll(filepath.Dir(dir), 0o755))
+	// Test binaries run side by side, and two Maven processes can damage the repository that they share.
+	defer lock(tb, filepath.Dir(dir))()
+	if _, err := os.Stat(dir); err == nil { // Another test binary has installed it meanwhile.
+		return dir
+	}
 	cmd := command(tb, "sh", "-ec", script)
 	cmd.Stdin = strings.NewReader(input)
 	cmd.Dir, err = os.MkdirTemp(filepath.Dir(dir), "new")
 	assert.NilError(tb, err)
 	defer os.RemoveAll(cmd.Dir)
 	Run(tb, cmd)
-	if err := os.Rename(cmd.Dir, dir); !os.IsExist(err) { // Another test binary may have been first.
-		assert.NilError(tb, err)
-	}
+	assert.NilError(tb, os.Rename(cmd.Dir, dir))
 	return dir
 }
 

@@ -38,11 +38,9 @@ func TestKafkaUniform(t *testing.T) {
 		predicted[describe(owned)] = true
 	}
 
-	c := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{
-		"group.consumer.min.heartbeat.interval.ms": "200", "group.consumer.heartbeat.interval.ms": "200",
-	}})
-	c.CreateTopic(t, "t", partitions, 1)
-	join := servertest.Java(t, "testdata/Join.java", c.Addr, "t", strconv.Itoa(partitions), "1,2,3,4", "1,3,4", "2,4", "4")
+	c := servertest.SharedKafka(t)
+	c.CreateTopic(t, "uniform", partitions, 1)
+	join := servertest.Java(t, "testdata/Join.java", c.Addr, "uniform", strconv.Itoa(partitions), "1,2,3,4", "1,3,4", "2,4", "4")
 	measured := map[string]bool{}
 	for line := range strings.Lines(servertest.Run(t, join)) {
 		var owned [][]int

@@ -316,7 +316,7 @@ func (j jvm) testThreads(t *testing.T) {
 
 // A real producer gets the partitioner from its properties alone.
 func (j jvm) testProducer(t *testing.T) {
-	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
+	cluster := servertest.SharedKafka(t)
 	for topic, partitions := range map[string]int{"orders": 12, "clicks": 12, "grown": 13, "other": 12} {
 		cluster.CreateTopic(t, topic, partitions, 1)
 	}

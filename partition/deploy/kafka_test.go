@@ -21,14 +21,14 @@ const sendPython = `
 from routing_table import producer, send
 for method in "explicit", "salted":
     for key in 6 * open("keys.txt").read().splitlines():
-        send("orders", key, "python " + method, method == "salted")
+        send("python-orders", key, "python " + method, method == "salted")
 assert producer.flush(60) == 0
 `
 
 // The guide's Python producer must fill a real topic as the Go partitioner does.
 func TestKafkaPython(t *testing.T) {
-	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
-	cluster.CreateTopic(t, "orders", 12, 1)
+	cluster := servertest.SharedKafka(t)
+	cluster.CreateTopic(t, "python-orders", 12, 1)
 	dir := t.TempDir()
 	assert.NilError(t, os.CopyFS(dir, os.DirFS("testdata/producers")))
 	cmd := servertest.Python(t, "-c", sendPython)
@@ -44,7 +44,7 @@ func TestKafkaPython(t *testing.T) {
 		producer, key string
 		partition     int
 	}
-	topic := partitioner.ForTopic("orders")
+	topic := partitioner.ForTopic("python-orders")
 	got, want := map[cell]int{}, map[cell]int{}
 	unread := 0
 	for _, producer := range []string{"python explicit", "python salted"} {
@@ -57,7 +57,7 @@ func TestKafkaPython(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	cluster.Client.AddConsumeTopics("orders")
+	cluster.Client.AddConsumeTopics("python-orders")
 	for unread > 0 {
 		fetches := cluster.Client.PollFetches(ctx)
 		assert.NilError(t, fetches.Err())

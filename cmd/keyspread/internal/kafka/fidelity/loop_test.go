@@ -25,7 +25,7 @@ import (
 // TestKafkaLoop overloads real groups, and asks the plan command why they lag. Where a plan is the cure, it follows the
 // plan's steps.
 func TestKafkaLoop(t *testing.T) {
-	l := newLab(t)
+	l := newLab(t, servertest.SharedKafka(t))
 	cases := append([]lagCase{
 		{name: "slow-member", partitions: 2, rate: 100, slowdown: 3, cause: "slow-member"},
 		{name: "stuck-partition", partitions: 2, rate: 20, stuck: true, cause: "stuck-partition"},
@@ -54,7 +54,7 @@ func TestKafkaLoop(t *testing.T) {
 
 // measurePlans records the utilisation and the latency that plans promise, and those that their groups then have.
 func measurePlans(t *testing.T, cases []lagCase) {
-	l := newLab(t)
+	l := newLab(t, servertest.Kafka(t, servertest.KafkaOptions{}))
 	var mu sync.Mutex
 	results := map[string][]figures{}
 	var running sync.WaitGroup
@@ -118,7 +118,7 @@ type lab struct {
 	classPath []string // has Clients and the partitioner
 }
 
-func newLab(t *testing.T) *lab {
+func newLab(t *testing.T, broker *servertest.Cluster) *lab {
 	bin := t.TempDir()
 	servertest.Run(t, exec.Command("go", "build", "-o", bin, "github.com/keyspread/keyspread/cmd/keyspread"))
 	servertest.Run(t, servertest.Java(t, "com.sun.tools.javac.Main", "-proc:none", "-d", bin, "testdata/Clients.java"))
@@ -130,7 +130,7 @@ func newLab(t *testing.T) *lab {
 		assert.NilError(t, os.WriteFile(filepath.Join(bin, name), []byte(script), 0o755))
 	}
 	classPath := []string{bin, servertest.PartitionerJar(t)}
-	return &lab{Cluster: servertest.Kafka(t, servertest.KafkaOptions{}), bin: bin, classPath: classPath}
+	return &lab{Cluster: broker, bin: bin, classPath: classPath}
 }
 
 // shell runs a command line as a user would paste it, and returns all its output.

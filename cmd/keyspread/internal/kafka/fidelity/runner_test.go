@@ -169,8 +169,7 @@ consumers: {count: 2, service: {rate: 100/s}, changes: [{at: 1s, consumer: 0, st
 kafka:
   consumer: {session.timeout.ms: 3000, heartbeat.interval.ms: 200, auto.commit.interval.ms: 200}
 `, "smoke.yaml")
-	c.broker = map[string]string{"group.min.session.timeout.ms": "3000", "group.initial.rebalance.delay.ms": "0"}
-	f := evaluate(t, c, run(t, start(t, c), []*testCase{c}, t.TempDir(), 0)[0])
+	f := evaluate(t, c, run(t, servertest.SharedKafka(t), []*testCase{c}, t.TempDir(), 0)[0])
 	assert.Equal(t, f["lostRecords"], 0.0)
 	assert.Equal(t, f["reorderedShare"], 0.0)
 	assert.Assert(t, 0 < f["duplicateRecords"] && f["duplicateRecords"] <= 100, "%v", f)

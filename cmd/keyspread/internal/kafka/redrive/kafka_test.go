@@ -44,7 +44,7 @@ func build(t testing.TB) string {
 // delayed retry. The operator uses the command line while the consumer runs.
 func TestKafkaIncident(t *testing.T) {
 	binary := build(t)
-	cluster := servertest.Kafka(t, servertest.KafkaOptions{})
+	cluster := servertest.SharedKafka(t)
 	for name, row := range map[string]struct {
 		store       func(testing.TB) (dedup.Store, string)
 		killsAt     []int // the numbers of replays after which run is killed

@@ -22,6 +22,7 @@ func startKafka(tb testing.TB, brokers int) (testCluster, *servertest.Cluster) {
 	return testCluster{c.Addr, c.CreateTopic, func() {}}, c
 }
 
+// These cases rank all topics of the cluster and count its groups, so they cannot share a broker.
 func TestKafkaScan(t *testing.T) {
 	c, broker := startKafka(t, 1)
 	c.runCases(t)

@@ -5,6 +5,7 @@ package verify_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,10 +26,8 @@ kafka: {consumer: {auto.commit.interval.ms: 1000}}
 `
 
 func TestKafkaVerify(t *testing.T) {
-	broker := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{
-		"group.consumer.heartbeat.interval.ms": "500", "group.consumer.min.heartbeat.interval.ms": "500",
-	}})
-	broker.CreateTopic(t, "orders", 1, 1)
+	broker := servertest.SharedKafka(t)
+	broker.CreateTopic(t, "not-for-verify", 1, 1)
 	cluster := &verify.Cluster{Config: new(kafka.Config), Address: broker.Addr, Timeout: 30 * time.Second}
 	for protocol, set := range map[string][]string{
 		"classic": nil,
@@ -56,7 +55,7 @@ func TestKafkaVerify(t *testing.T) {
 		cancel()
 	}
 	servertest.Eventually(t, func() error {
-		if got := contents(t, broker.Admin); got != "orders" {
+		if got := contents(t, broker.Admin); strings.Contains(got, verify.Prefix) || !strings.Contains(got, "not-for-verify") {
 			return fmt.Errorf("the cluster has %s", got)
 		}
 		return nil
