@@ -3,24 +3,28 @@
 package main
 
 import (
+	"flag"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-const payments = 100_000
+// Every fault strikes inside a transaction, however many payments there are. make test-nightly books 100,000.
+var payments = flag.Int("payments", 30_000, "number of payments in each crash test")
 
 // Static members book one payment at a time, through 100 SIGKILLs, a broker restart and a database outage.
 func TestKafkaCrashes(t *testing.T) {
-	s := newSystem(t, static)
+	s := newSystem(t, servertest.Kafka(t, servertest.KafkaOptions{}), static)
 	s.checkMetrics()
 	faults := slices.Repeat([]fault{(*system).kill}, 100)
 	faults = slices.Insert(faults, 33, (*system).restartBroker)
 	faults = slices.Insert(faults, 66, (*system).crashDatabase)
-	s.run(payments, faults)
+	s.run(*payments, faults)
 	assert.NilError(t, s.check())
 	assert.Equal(t, s.transactions(), len(s.ledger))
 	assert.Equal(t, s.overtaken(), 0)
@@ -39,27 +43,27 @@ var dynamicFaults = []fault{
 }
 
 func TestKafkaCrashesWithThreads(t *testing.T) {
-	s := newSystem(t, dynamic, "-concurrency=8")
-	s.run(payments, dynamicFaults)
+	s := newSystem(t, servertest.SharedKafka(t), dynamic, "-concurrency=8")
+	s.run(*payments, dynamicFaults)
 	assert.NilError(t, s.check())
 	assert.Equal(t, s.transactions(), len(s.ledger))
 	assert.Assert(t, s.overtaken() > 0, "no partition was processed in parallel")
 }
 
 func TestKafkaCrashesWithBatches(t *testing.T) {
-	s := newSystem(t, dynamic, "-concurrency=8", "-batch=50")
-	s.run(payments, dynamicFaults)
+	s := newSystem(t, servertest.SharedKafka(t), dynamic, "-concurrency=8", "-batch=50")
+	s.run(*payments, dynamicFaults)
 	assert.NilError(t, s.check())
 	assert.Assert(t, s.transactions() < len(s.ledger)/2, "%d transactions are too many for batches", s.transactions())
 }
 
 // The trigger deletes each dedup row in the statement that inserts it. The program is the same.
 func TestKafkaCrashesFailWithoutDedup(t *testing.T) {
-	s := newSystem(t, static)
+	s := newSystem(t, servertest.SharedKafka(t), static)
 	s.exec(`CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN DELETE FROM dedup_claims WHERE key = NEW.key; RETURN NULL; END';
 		CREATE TRIGGER forget AFTER INSERT ON dedup_claims FOR EACH ROW EXECUTE FUNCTION forget()`)
-	s.run(payments/10, slices.Repeat([]fault{(*system).kill}, 10))
+	s.run(10_000, slices.Repeat([]fault{(*system).kill}, 10))
 	assert.ErrorIs(t, s.check(), errBookedTwice)
 
 	// This shows that the kills cause redeliveries, and that the other tests do not only skip producer duplicates.

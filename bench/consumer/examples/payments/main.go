@@ -30,6 +30,8 @@ import (
 
 var (
 	brokers        = flag.String("brokers", "localhost:9092", "comma-separated broker `addresses`")
+	topic          = flag.String("topic", "payments", "`name` of the topic; its dead letters go to NAME.dlt")
+	group          = flag.String("group", "ledger", "`name` of the consumer group")
 	databaseURL    = flag.String("postgres", "postgres://localhost", "`URL` of the database")
 	instance       = flag.String("instance", "", "static member `ID`, which lets a restart skip the rebalance")
 	concurrency    = flag.Int("concurrency", 0, "`number` of threads (default one per partition)")
@@ -155,9 +157,9 @@ func run(lease time.Duration, options ...kgo.Opt) error {
 		options = append(options, kgo.InstanceID(*instance))
 	}
 	return consumer.Run(ctx, consumer.Config{
-		Group:           "ledger",
-		Topics:          []string{"payments"},
-		DeadLetterTopic: "payments.dlt",
+		Group:           *group,
+		Topics:          []string{*topic},
+		DeadLetterTopic: *topic + ".dlt",
 		DedupKey:        paymentID,
 		Handler:         handler,
 		Concurrency:     *concurrency,

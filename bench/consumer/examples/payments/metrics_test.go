@@ -31,8 +31,8 @@ func (s *system) checkMetrics() {
 			} else if i > 0 {
 				kind = consumer.Duplicate
 			}
-			want[fmt.Sprintf(`consumer_events_total{kind=%q, partition="%d", topic="payments"}`, kind, p.partition)]++
-			want[fmt.Sprintf(`consumer_event_elapsed_seconds_count{kind=%q, topic="payments"}`, kind)]++
+			want[fmt.Sprintf(`consumer_events_total{kind=%q, partition="%d", topic=%q}`, kind, p.partition, s.topic)]++
+			want[fmt.Sprintf(`consumer_event_elapsed_seconds_count{kind=%q, topic=%q}`, kind, s.topic)]++
 		}
 	}
 	s.awaitNoLag()

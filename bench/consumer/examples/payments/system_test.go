@@ -78,12 +78,13 @@ func TestMain(m *testing.M) {
 type system struct {
 	*testing.T
 	result
-	kafka    *servertest.Cluster
-	database *servertest.Server
-	pool     *pgxpool.Pool
-	producer *kgo.Client
-	random   *rand.Rand
-	account  *rand.Zipf
+	kafka        *servertest.Cluster
+	topic, group string // named after the test, because other tests can share the broker
+	database     *servertest.Server
+	pool         *pgxpool.Pool
+	producer     *kgo.Client
+	random       *rand.Rand
+	account      *rand.Zipf
 
 	membership membership
 	flags      []string
@@ -100,14 +101,13 @@ type member struct {
 }
 
 // newSystem starts three members at once on an empty database, and waits until they have partitions.
-func newSystem(t *testing.T, membership membership, flags ...string) *system {
-	s := &system{T: t, membership: membership, flags: flags, random: rand.New(rand.NewPCG(1, 2))}
+func newSystem(t *testing.T, kafka *servertest.Cluster, membership membership, flags ...string) *system {
+	s := &system{T: t, kafka: kafka, membership: membership, flags: flags, random: rand.New(rand.NewPCG(1, 2))}
+	s.topic = t.Name()
+	s.group = t.Name()
 	s.account = rand.NewZipf(s.random, 1.1, 1, accounts-1) // The largest account has a fifth of the payments.
-	s.kafka = servertest.Kafka(t, servertest.KafkaOptions{
-		Properties: map[string]string{"group.min.session.timeout.ms": fmt.Sprint(sessionTimeout.Milliseconds())},
-	})
-	s.kafka.CreateTopic(t, "payments", partitions, 1)
-	s.kafka.CreateTopic(t, "payments.dlt", 1, 1)
+	s.kafka.CreateTopic(t, s.topic, partitions, 1)
+	s.kafka.CreateTopic(t, s.topic+".dlt", 1, 1)
 	s.database = servertest.NewPostgres(t, "fsync=off") // The page cache survives a SIGKILL.
 	var err error
 	s.pool, err = pgxpool.New(t.Context(), s.database.Address())
@@ -140,8 +140,8 @@ func newSystem(t *testing.T, membership membership, flags ...string) *system {
 func (s *system) start(instance string) *member {
 	s.starts++
 	m := &member{name: fmt.Sprint("member", s.starts), instance: instance, exited: make(chan struct{})}
-	m.Cmd = exec.CommandContext(s.Context(), os.Args[0], "-brokers", s.kafka.Addr, "-instance", instance,
-		"-postgres", s.database.Address()+" application_name="+m.name, "-metrics", "127.0.0.1:0")
+	m.Cmd = exec.CommandContext(s.Context(), os.Args[0], "-brokers", s.kafka.Addr, "-topic", s.topic, "-group", s.group,
+		"-instance", instance, "-postgres", s.database.Address()+" application_name="+m.name, "-metrics", "127.0.0.1:0")
 	m.Args = append(m.Args, s.flags...)
 	m.Env = append(os.Environ(), "PAYMENTS_MEMBER="+m.name, "PAYMENTS_MEMBERSHIP="+string(s.membership))
 	m.Stderr = s.log
@@ -190,12 +190,12 @@ func (s *system) awaitExit(m *member, state string) {
 
 // assignment returns the number of partitions of each member of the group. All are 0 during a rebalance.
 func (s *system) assignment() map[string]int {
-	groups, _ := s.kafka.Admin.DescribeGroups(s.Context(), "ledger") // fails until the group exists
+	groups, _ := s.kafka.Admin.DescribeGroups(s.Context(), s.group) // fails until the group exists
 	counts := map[string]int{}
-	for _, m := range groups["ledger"].Members {
+	for _, m := range groups[s.group].Members {
 		counts[m.ClientID] = 0
 		assigned, ok := m.Assigned.AsConsumer()
-		if ok && len(assigned.Topics) > 0 && groups["ledger"].State == "Stable" {
+		if ok && len(assigned.Topics) > 0 && groups[s.group].State == "Stable" {
 			counts[m.ClientID] = len(assigned.Topics[0].Partitions)
 		}
 	}
@@ -225,9 +225,9 @@ func (s *system) awaitNoLag() {
 	s.Helper()
 	s.await("a lag of 0", func() bool {
 		time.Sleep(100 * time.Millisecond)
-		lags, err := s.kafka.Admin.Lag(s.Context(), "ledger")
-		lag := lags["ledger"].Lag
-		return err == nil && len(lag["payments"]) == partitions && !slices.ContainsFunc(lag.Sorted(),
+		lags, err := s.kafka.Admin.Lag(s.Context(), s.group)
+		lag := lags[s.group].Lag
+		return err == nil && len(lag[s.topic]) == partitions && !slices.ContainsFunc(lag.Sorted(),
 			func(l kadm.GroupMemberLag) bool { return l.Lag != 0 })
 	})
 }
@@ -305,7 +305,7 @@ func (s *system) record(i int) *kgo.Record {
 	if p.class == deadletter.Undecodable {
 		value = value[:len(value)-1]
 	}
-	return &kgo.Record{Topic: "payments", Partition: p.partition, Key: []byte(p.Account), Value: value}
+	return &kgo.Record{Topic: s.topic, Partition: p.partition, Key: []byte(p.Account), Value: value}
 }
 
 func (s *system) exec(sql string) {
@@ -332,11 +332,11 @@ func (s *system) readResult() {
 
 	ctx, cancel := context.WithTimeout(s.Context(), patience)
 	defer cancel()
-	ends, err := s.kafka.Admin.ListEndOffsets(ctx, "payments.dlt")
+	ends, err := s.kafka.Admin.ListEndOffsets(ctx, s.topic+".dlt")
 	assert.NilError(s, errors.Join(err, ends.Error()))
-	s.producer.AddConsumeTopics("payments.dlt")
+	s.producer.AddConsumeTopics(s.topic + ".dlt")
 	s.deadLetters = map[string]deadletter.Class{}
-	for next := int64(0); next < ends["payments.dlt"][0].Offset; {
+	for next := int64(0); next < ends[s.topic+".dlt"][0].Offset; {
 		fetches := s.producer.PollFetches(ctx)
 		assert.NilError(s, fetches.Err())
 		for r := range fetches.RecordsAll() {
