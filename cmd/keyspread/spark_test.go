@@ -53,7 +53,7 @@ func sparkRecords() (records []*kgo.Record) {
 
 // runSpark writes spark.json. With -update, it also saves the file for the tests of package input.
 func runSpark(t *testing.T, dir, fixture, args string) {
-	cmd := servertest.Spark(t, absolute(t, "../../bench/spark/summarize.py"))
+	cmd := servertest.Spark(t, absolute(t, sparkJob))
 	cmd.Dir, cmd.Args = dir, append(cmd.Args, strings.Fields(args+" spark.json"+sparkRange)...)
 	output, err := cmd.CombinedOutput()
 	log := string(output)
@@ -168,4 +168,7 @@ func TestSparkAgreesWithScan(t *testing.T) {
 			assert.Assert(t, loads[key][0] > 0, key)
 		}
 	})
+	if !t.Failed() {
+		writeFile(t, testedSparkJob, sparkJobDigest(t))
+	}
 }
