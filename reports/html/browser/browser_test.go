@@ -205,8 +205,9 @@ func fetchAxe(t *testing.T) string {
 
 func startChromium(t *testing.T) context.Context {
 	// The sandbox does not start in a container. The browser opens only our own files.
+	// A CI machine has no graphics processor, and to emulate one is slower than to draw without it.
 	ctx, cancel := chromedp.NewExecAllocator(context.Background(),
-		append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox)...)
+		append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.DisableGPU)...)
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewContext(ctx)
 	t.Cleanup(cancel)
