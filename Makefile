@@ -7,20 +7,29 @@ CASES    ?= .
 RUNS     ?= 3
 AT_ONCE  ?= 4
 TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
+IMAGE    ?= keyspread
+DOCKER   ?= docker
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 SHA256   ?= $(if $(shell command -v sha256sum),sha256sum,shasum -a 256)
 
-# The linter has its own module, so that programs that import keyspread do not inherit its versions.
-STATICCHECK = $$($(GO) tool -C $(CURDIR)/.ci/tools -n staticcheck)
+# The linters have their own module, so that programs that import keyspread do not inherit their versions.
+tool = $$($(GO) tool -C $(CURDIR)/.ci/tools -n $(1))
 
 # The payments example has its own module for the same reason.
 PAYMENTS = bench/consumer/examples/payments
 
-# Many short runs detect a slowdown on a busy machine better than a few long ones.
-GATE_ROUNDS ?= 50
+# make lint runs all of go vet. The smaller selection of go test would analyse every dependency again.
+GO_TEST = $(GO) test -vet=off
+
+# packages_with lists the packages of the main module in whose tests a line matches a pattern.
+packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
+	if grep -qs '$(1)' "$$dir"/*_test.go; then echo ".$${dir\#"$(CURDIR)"}"; fi; done)
 
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
-test test-random test-long race lint: export GOGC ?= 400
+test test-random test-long test-nightly race race-build lint: export GOGC ?= 400
+
+# These tests only add more records or more random cases to their quick versions, so test-long leaves them to test-nightly.
+SCALE = ^Test(MM1|MD1|MG1|Resequencing|UnlimitedHandlers|AccuracyOfPlans)$$|^TestBacktest$$/^large$$
 
 # The race detector runs only on packages that use synchronisation.
 CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
@@ -31,9 +40,26 @@ SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\
 	(Scripts|Documentation|Help|NoControlCharacters|Sweep|BytesPerEntry|EmbeddedScenarios|HotKeysPerWindow|$\
 	PeakUtilisation|BottlenecksAreNamed|BufferBoundaries|LongJSON|ConsoleOptions|ParquetEncodings)$$)
 
-.PHONY: help demo build dist jar test test-random test-long test-kafka race fuzz bench speed measure-dedup bench-dedup \
-	test-platforms test-spark test-browser fidelity bench-scan bench-consumer bench-redrive bench-ci bench-check \
-	vectors golden lint
+# These tests are also slow under the race detector. They run the same goroutines as quicker tests in their packages,
+# on more data, so race leaves them to test-nightly.
+RACE_SCALE = |^Test(Binomial|Compacted|PlacementOf|Chunks|$\
+	(BlockerWithdrawsEveryVerdict|CheckAcceptsTheRoutedTopic|ScannedKeys|ReviewDecides|StepsSaveThePlan|ToolOutput|$\
+	ReviewCommandReproducesIt|KeysOfAPartitionedExport|ModelAgainstMeasurement|FormatsAgree|WindowedKeys|$\
+	MultinomialJoint|SampledKeysOfATenant|SpreaderSweep|PlacementWithTail|SlowLeak|OverflowCountsDivertedRecords|$\
+	MemoryLimit|SamplesAgree|BucketDraws|From|HotGroups|HotKeyVerdict|ByBytes|UUIDs|FullDisk|FullFileSystem|$\
+	FalsePositives|OverflowMemoryIsBounded)$$)
+
+# The tests in these packages compare measured times with predicted ones, so they get the processor first.
+KAFKA_TIMED = ./cmd/keyspread/internal/kafka/fidelity ./cmd/keyspread/internal/kafka/verify
+KAFKA_TEST = $(GO_TEST) -tags kafka -count 1 -timeout 20m
+
+# The packages of bench/speed/gate.txt, and a pattern for go test -bench that selects exactly its benchmarks.
+GATE_PACKAGES = $$(sed -n 's/^pkg: //p' bench/speed/gate.txt)
+GATE_PATTERN = $$(awk '/^Benchmark/ {gsub("/", "$$/^", $$1); print "^" $$1 "$$"}' bench/speed/gate.txt | paste -s -d '|' -)
+
+.PHONY: help demo build dist jar image test test-random test-long test-nightly test-kafka kafka-timed kafka-others \
+	kafka-payments race race-build fuzz bench speed measure-dedup bench-dedup test-platforms test-release test-image \
+	test-spark test-browser fidelity bench-scan bench-consumer bench-redrive bench-ci bench-check vectors golden lint
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -63,37 +89,59 @@ jar: ## build only the Java partitioner, in dist/; needs a JDK and Maven
 	mkdir -p dist
 	cp partition/deploy/java/target/keyspread-partitioner.jar dist/keyspread-partitioner-$(VERSION).jar
 
+image: ## build the container image IMAGE from the binaries of make dist; needs Docker
+	$(DOCKER) build -f .github/Dockerfile --build-arg VERSION=$(VERSION) -t $(IMAGE):$(VERSION) dist
+
 test: ## run the quick tests, which start no server
-	$(GO) test -short ./...
+	$(GO_TEST) -short ./...
 
 test-random: ## run the quick tests with random seeds; repeat a failure with RAPID_SEED=N
-	RAPID_SEED=0 $(GO) test -short -count 1 ./...
-	RAPID_SEED=0 $(GO) test -count 1 -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
+	RAPID_SEED=0 $(GO_TEST) -short -count 1 ./...
+	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
 
-test-long: ## run all tests at full size; needs git, Redis and Postgres (see .ci/services)
-	$(GO) test -timeout 30m ./...
-	$(GO) test -short -tags purego ./partition/...
-	$(GO) test -C bench/peers ./partitioners ./claims
-	$(MAKE) race
+test-long: ## run the tests that make test skips or makes smaller; needs git, Redis and Postgres (see .ci/services)
+	$(GO) test -C .ci/tools -vet=off ./...
+	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 30m -skip '$(SCALE)' $$long
+	$(GO_TEST) -short -tags purego ./partition
+	$(GO) test -C bench/peers -vet=off ./partitioners ./claims
 
-test-platforms: ## compile the tests for other systems, and check make dist; needs a JDK and Maven
+test-nightly: ## run the tests of scale, of Spark and of Java's dead-letter libraries; needs what test-kafka needs
+	$(GO_TEST) -timeout 1h ./...
+	$(MAKE) race RACE_SCALE=
+	$(KAFKA_TEST) -run '^TestJavaLibraries$$' ./bench/consumer/deadletter/headers
+	$(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m . -payments 100000
+	$(MAKE) test-spark
+
+test-platforms: ## compile the tests for other systems
 	GOOS=windows GOARCH=386 $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./bench/servertest
-	$(MAKE) dist VERSION=v0.0.0-ci
-	cd dist && $(SHA256) --check SHA256SUMS
-	grep -F keyspread-partitioner-v0.0.0-ci.jar dist/SHA256SUMS
-	dist/keyspread-v0.0.0-ci-$$($(GO) env GOOS)-$$($(GO) env GOARCH) --version | grep -F v0.0.0-ci
 
+test-release: ## check make dist, and go install of the last commit; needs a JDK and Maven
+	.ci/release-test
+
+test-image: image ## check that the image reports its version, and can write a review
+	$(DOCKER) run --rm $(IMAGE):$(VERSION) --version | grep -Fx 'keyspread version $(VERSION)'
+	$(DOCKER) run --rm $(IMAGE):$(VERSION) plan kafka://demo/orders -o review.html
+
+# These tests mostly wait, so three groups of them run side by side on one broker.
 test-kafka: ## run the tests against Apache Kafka; needs JDK 17, Maven, Python, OpenSSL, Redis and Postgres
-	$(GO) test -tags kafka -p 1 -count 1 -timeout 20m -run '^TestKafka' \
-		$$(grep -rl '^//go:build kafka' --include '*_test.go' . | grep -vF $(PAYMENTS) | xargs -n 1 dirname | sort -u)
-	$(GO) test -C $(PAYMENTS) -tags kafka -count 1 -timeout 20m .
+	$(GO) run ./bench/servertest/withkafka $(MAKE) --no-print-directory -k -j 3 kafka-timed kafka-others kafka-payments
+
+kafka-timed:
+	$(KAFKA_TEST) -p 1 -run '^TestKafka' $(KAFKA_TIMED)
+
+kafka-others:
+	nice -n 5 $(KAFKA_TEST) -p 2 -run '^TestKafka' \
+		$$(echo "$(call packages_with,^//go:build kafka)" | grep -vFx $(addprefix -e ,$(KAFKA_TIMED)))
+
+kafka-payments:
+	nice -n 5 $(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m .
 
 test-spark: ## run the Spark job and compare it with scan; needs JDK 17, Maven and Python
-	$(GO) test -tags spark -count 1 -timeout 20m -run '^TestSpark' ./cmd/keyspread
+	$(GO_TEST) -tags spark -count 1 -timeout 20m -run '^TestSparkAgrees' ./cmd/keyspread
 
 test-browser: ## test the HTML output in Chromium; needs npm; SCREENSHOTS=DIR saves the pages
-	$(GO) test -C reports/html/browser -count 1 . -screenshots '$(abspath $(SCREENSHOTS))'
+	$(GO) test -C reports/html/browser -vet=off -count 1 . -screenshots '$(abspath $(SCREENSHOTS))'
 
 fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a time, and update the accuracy table
 	$(GO) test -tags kafka -count 1 -v -timeout 3h -run '^TestFidelity$$' ./cmd/keyspread/internal/kafka/fidelity \
@@ -101,8 +149,12 @@ fidelity: ## measure the CASES with Java clients, RUNS times and AT_ONCE at a ti
 	$(GO) test ./cmd/keyspread/internal/kafka/fidelity -update
 
 race: ## run the concurrent tests with the race detector; needs Redis and Postgres
-	$(GO) test -race -short -skip '$(SEQUENTIAL)' -timeout 40m $(CONCURRENT)
-	$(GO) test -race -run '^TestStore$$' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
+	$(GO_TEST) -race -short -skip '$(SEQUENTIAL)$(RACE_SCALE)' -timeout 40m $(CONCURRENT)
+	$(GO_TEST) -race -run '^TestStore$$' ./bench/consumer/dedup/redis ./bench/consumer/dedup/postgres
+
+# Compiling is half of make race. This target only fills the build cache, so that .ci/run can do so while tests wait.
+race-build:
+	$(GO) list -race -test -export $(CONCURRENT) > /dev/null
 
 fuzz: ## run each fuzz target for FUZZTIME
 	@sh .ci/fuzz $(FUZZTIME)
@@ -110,19 +162,14 @@ fuzz: ## run each fuzz target for FUZZTIME
 bench: ## run the benchmarks that match BENCH, COUNT times; TAGS=large adds the long ones
 	$(GO) test -tags '$(TAGS)' -run '^$$' -bench '$(BENCH)' -benchmem -count $(COUNT) -timeout 2h ./...
 
-bench-ci: build ## fail if this tree is slower than the commit BASE, or allocates more; writes out/bench
-	@git rev-parse --quiet --verify '$(BASE)^{commit}' || { echo 'BASE=$(BASE) is not a commit; try BASE=HEAD^'; exit 2; }
-	rm -rf out/bench && mkdir -p out/bench
-	base=$$(mktemp -d) && trap 'rm -rf "$$base"' EXIT && git archive '$(BASE)' | tar -x -C "$$base" && \
-		bench/speed/gate.sh $(GATE_ROUNDS) "$$base" out/bench/base.txt . out/bench/head.txt
-	bin/keyspread compare out/bench/base.txt out/bench/head.txt --allow-missing --warn-only
-	bin/keyspread compare out/bench/base.txt out/bench/head.txt --allow-missing \
-		-o out/bench/summary.md --figures out/bench $(if $(GITHUB_ACTIONS),--github)
+bench-ci: build ## fail if this tree is slower than the commit BASE, or allocates more; writes a chart to out/bench
+	bin/keyspread compare --base '$(or $(BASE),main)' --bench "$(GATE_PATTERN)" --figures out/bench \
+		$(if $(GITHUB_ACTIONS),--github) $(GATE_PACKAGES)
 
 bench-check: build ## run each short benchmark once, and check the allocations in bench/speed/gate.txt
-	$(GO) test -run '^$$' -bench . -benchtime 1x ./...
+	$(GO_TEST) -run '^$$' -bench . -benchtime 1x $(call packages_with,^func Benchmark)
 	@mkdir -p out
-	bench/speed/gate.sh 1 . out/allocs.txt
+	bench/speed/allocs.sh > out/allocs.txt
 	bin/keyspread compare bench/speed/gate.txt out/allocs.txt --allocs-only
 
 speed: ## measure the speed targets, and update bench/speed; needs git, a C compiler and what test-kafka needs
@@ -155,11 +202,13 @@ vectors: ## regenerate the test vectors with the real clients; needs their toolc
 golden: ## regenerate golden files and documentation output; review the diff afterwards
 	$(GO) test $$(grep -rlE 'flag.Bool\("update"|/golden"' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update
 
-lint: ## run gofmt, go vet and staticcheck, and check that the modules are tidy
+lint: ## run gofmt, go vet, staticcheck and actionlint, and check that the modules are tidy
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
 	$(GO) vet -tags kafka,spark,large ./...
-	$(STATICCHECK) -tags kafka,spark,large ./...
+	$(call tool,staticcheck) -tags kafka,spark,large ./...
 	$(GO) vet -C $(PAYMENTS) -tags kafka ./...
-	cd $(PAYMENTS) && $(STATICCHECK) -tags kafka ./...
+	cd $(PAYMENTS) && $(call tool,staticcheck) -tags kafka ./...
 	$(GO) vet -C reports/html/browser ./...
+	$(GO) vet -C .ci/tools ./...
+	$(call tool,actionlint) .github/workflows/*.yml
 	for module in . $(PAYMENTS) reports/html/browser .ci/tools; do $(GO) mod tidy -C $$module -diff || exit 1; done

@@ -3,20 +3,32 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # for a release
 
 permissions:
   contents: read
 
 jobs:
+  # Together, these jobs run the same targets as .ci/run without arguments.
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        targets:
+          - test demo bench-check
+          - lint
+          - test-long
+          - race
+          - test-kafka
+          - test-browser
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.targets }}
 
   bench:
     if: github.event_name == 'pull_request'
@@ -36,6 +48,7 @@ jobs:
           name: benchmarks
           path: out/bench
 
+  # A checkout is not a release, so the Action builds the command here.
   action:
     runs-on: ubuntu-latest
     timeout-minutes: 10
@@ -47,3 +60,10 @@ jobs:
       - uses: ./.github/actions/keyspread
         with:
           files: cmd/keyspread/internal/contract/testdata/terraform/create.json
+      - uses: ./.github/actions/keyspread
+        with:
+          command: compare
+          base: HEAD
+          packages: ./partition
+          bench: Murmur2/bytes=16$
+          warn-only: true # This step tests the Action. The job bench judges the times.

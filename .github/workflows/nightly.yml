@@ -27,6 +27,16 @@ jobs:
             **/testdata/fuzz
             **/testdata/rapid
 
+  scale:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: .ci/run test-nightly
+
   platforms:
     runs-on: ubuntu-latest
     timeout-minutes: 40
@@ -40,3 +50,5 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: make test-platforms
+      - run: make test-release
+      - run: make test-image VERSION=v0.0.0-test

@@ -214,8 +214,8 @@ func (g *generator) largestKey(s *traffic.Traffic) float64 {
 	return busiest(s.Trace, d.By, time.Hour, keyOf) / float64(d.By.Of(s.Keys.Total())) * d.Rate / d.ConsumerRate
 }
 
-// TestAccuracy produces the table in README.md. Run it with -update to rewrite the table.
-func TestAccuracy(t *testing.T) {
+// TestAccuracyOfPlans produces the table in README.md. Run it with -update to rewrite the table.
+func TestAccuracyOfPlans(t *testing.T) {
 	outcomes := make([][]outcome, 40)
 	t.Run("workloads", func(t *testing.T) {
 		for i := range outcomes {

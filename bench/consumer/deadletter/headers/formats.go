@@ -29,7 +29,7 @@ const (
 	eventTime         // The application chooses it, so it can be later than the record's.
 )
 
-// formats lists what [Parse] and [Replay] accept. TestKafkaLibraries checks the entries against the libraries.
+// formats lists what [Parse] and [Replay] accept. TestJavaLibraries checks the entries against the libraries.
 var formats = []*format{
 	{ // the consumer loop
 		topic:           ownPrefix + "topic",

@@ -25,7 +25,7 @@ func must[T any](value T, err error) T {
 }
 
 const (
-	fixturePath = "testdata/letters.json" // from TestKafkaLibraries
+	fixturePath = "testdata/letters.json" // from TestJavaLibraries
 	replayed    = "payments-dlt/0/3"
 )
 

@@ -20,9 +20,10 @@ import (
 	"github.com/keyspread/keyspread/bench/servertest"
 )
 
-// TestKafkaLibraries checks the dead letters of the Java libraries, in the versions of testdata/*.pom.xml and
+// TestJavaLibraries checks the dead letters of the Java libraries, in the versions of testdata/*.pom.xml and
 // bench/servertest/testdata/pom.xml. With -update, it saves them for [TestCapturedLetters].
-func TestKafkaLibraries(t *testing.T) {
+// Those versions are fixed, so this test runs only in make test-nightly.
+func TestJavaLibraries(t *testing.T) {
 	cluster := servertest.Kafka(t, servertest.KafkaOptions{Properties: map[string]string{"log.retention.ms": "-1"}})
 	deadLetterTopics := []string{
 		"spring-dlt", "hops-dlt-dlt", "retry-dlt", "connect-dlt", "streams-dlt", "smallrye-dlt", "binder-dlt",
