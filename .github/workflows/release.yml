@@ -4,13 +4,25 @@ on:
     tags: ['v*']
 
 permissions:
-  contents: write
+  contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
   release:
+    needs: ci
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
+    permissions:
+      contents: write
+      packages: write
+    env:
+      VERSION: ${{ github.ref_name }}
+      IMAGE: ${{ vars.IMAGE }} # the name of the image in GitHub's container registry, without a tag
+      GH_TOKEN: ${{ github.token }}
     steps:
+      - run: test -n "$IMAGE" || { echo '::error::Set the repository variable IMAGE. See CONTRIBUTING.md.'; exit 1; }
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
@@ -19,10 +31,40 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-      - run: make test
-      - run: make dist VERSION="$GITHUB_REF_NAME"
-      - run: test -f "dist/keyspread-partitioner-$GITHUB_REF_NAME.jar"
+      - uses: docker/setup-buildx-action@v3
+      - run: make dist
+      - run: test -f "dist/keyspread-partitioner-$VERSION.jar"
+      - run: make test-image
+      - name: publish the image
+        run: |
+          docker login "${IMAGE%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          docker buildx build --push --platform linux/amd64,linux/arm64 -f .github/Dockerfile \
+            --build-arg "VERSION=$VERSION" -t "$IMAGE:$VERSION" dist
+      # The Action starts to download as soon as the release is visible, so this is the last step.
       - name: publish the binaries, the jar and their checksums
+        run: |
+          prerelease=false
+          [[ $VERSION != *-* ]] || prerelease=true
+          gh release create "$VERSION" dist/* --verify-tag --generate-notes --prerelease=$prerelease \
+            --notes "The container image is $IMAGE:$VERSION."
+
+  # This job installs the published release as users do.
+  install:
+    needs: release
+    strategy:
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 15
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+      - name: download and verify the binary, as the Action does at this tag
         env:
-          GH_TOKEN: ${{ github.token }}
-        run: gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --generate-notes
+          ACTION_REF: ${{ github.ref_name }}
+          ACTION_REPOSITORY: ${{ github.repository }}
+          INPUT_COMMAND: check
+          INPUT_FILES: cmd/keyspread/internal/contract/testdata/terraform/create.json
+        run: ACTION_PATH=/nonexistent bash .github/actions/keyspread/run.sh # A build must not hide a missing download.
