@@ -26,7 +26,7 @@ packages_with = $$($(GO) list -f '{{.Dir}}' ./... | while read -r dir; do \
 	if grep -qs '$(1)' "$$dir"/*_test.go; then echo ".$${dir\#"$(CURDIR)"}"; fi; done)
 
 # Tests, the linker and the linter make much garbage, so this saves up to a quarter of their time.
-test test-random test-long test-nightly race race-build lint: export GOGC ?= 400
+test test-random test-long test-nightly race race-build golden lint: export GOGC ?= 400
 
 # These tests only add more records or more random cases to their quick versions, so test-long leaves them to test-nightly.
 SCALE = ^Test(MM1|MD1|MG1|Resequencing|UnlimitedHandlers|AccuracyOfPlans)$$|^TestBacktest$$/^large$$
@@ -199,8 +199,10 @@ vectors: ## regenerate the test vectors with the real clients; needs their toolc
 	partition/testdata/clients/generate.sh
 	$(GO) test -tags kafka -count 1 -run TestKafkaVectors ./partition/assignor -update
 
+# This includes the long tests, which can exceed the default timeout of go test on a busy machine.
 golden: ## regenerate golden files and documentation output; review the diff afterwards
-	$(GO) test $$(grep -rlE 'flag.Bool\("update"|/golden"' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update
+	$(GO_TEST) -timeout 1h \
+		$$(grep -rlE 'flag.Bool\("update"|/golden"' --include '*_test.go' . | xargs -n 1 dirname | sort -u) -update
 
 lint: ## run gofmt, go vet, staticcheck and actionlint, and check that the modules are tidy
 	@files=$$(gofmt -l .); [ -z "$$files" ] || { echo "run gofmt -w" $$files; exit 1; }
