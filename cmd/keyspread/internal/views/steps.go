@@ -316,8 +316,11 @@ func (c change) pauseProducers() reports.Step {
 	return reports.Step{Text: "Stop every producer."}
 }
 
+// drain waits for more than a lag of 0, because automatic commits can run ahead of the handler. On a real broker, a
+// Java consumer with group.protocol=consumer showed a lag of 0 with 229 records of its last poll still to process.
 func (c change) drain() reports.Step {
-	text := "Wait until LAG is 0 in every group (with transactions, it can stay at 1)."
+	text := "Wait until LAG is 0 in every group (with transactions, it can stay at 1), and then until the consumers " +
+		"are idle, because they can commit a poll before they have processed it."
 	if !c.shares() {
 		text += " A moved key could otherwise overtake its older records."
 	}

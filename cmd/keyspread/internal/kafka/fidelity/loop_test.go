@@ -228,6 +228,10 @@ func (s *system) follow(p planFile) {
 			s.stopProducers()
 		case "drain":
 			s.awaitCommits()
+			s.await("idle consumers", func() bool {
+				_, backlog := s.counts()
+				return backlog == 0
+			})
 		case "deploy-partitioner":
 			s.producerProperties = append(s.producerProperties, step.Properties...)
 			if s.sending {
