@@ -186,6 +186,7 @@ func TestActionComparesBenchmarks(t *testing.T) {
 
 	delete(step.with, "allocs-only")
 	step.with["threshold"] = "30%"
+	step.with["allocs-only"] = "false" // Only true conflicts with a threshold.
 	step.with["packages"] = "./price\nexample.com/shop/price"
 	step.execute(t, exitOK)
 }

@@ -60,7 +60,14 @@ func (r *runner) boolFlag(target *bool, spec, usage string) *option {
 	return bind(r, target, strconv.ParseBool, spec, usage)
 }
 
-func (r *runner) isSet(names ...string) bool { return slices.ContainsFunc(names, r.cli.IsSet) }
+// isSet reports whether the user gave any of the flags. A switch that is turned off, as in --allocs-only=false, counts
+// as absent, because scripts pass their own Boolean settings on in that way.
+func (r *runner) isSet(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		on, isSwitch := r.cli.Value(name).(bool)
+		return r.cli.IsSet(name) && (on || !isSwitch)
+	})
+}
 
 // commandLine returns the command as a shell would take it. It leaves out the given flags, those that can hold
 // secrets, and an output path outside the working directory.
@@ -73,7 +80,6 @@ func (r *runner) commandLine(without ...string) string {
 		switch name, value := o.names[0], r.cli.String(o.names[0]); {
 		case !r.isSet(name), name == "X", name == "schema-registry" && strings.Contains(value, "@"):
 		case slices.Contains(without, name):
-		case o.placeholder == "" && !r.cli.Bool(name):
 		case o.placeholder == "":
 			words = append(words, "--"+name)
 		case name == "output" && !filepath.IsLocal(value):
@@ -87,8 +93,10 @@ func (r *runner) commandLine(without ...string) string {
 
 // conflict returns an error if a flag is set together with any of the others.
 func (r *runner) conflict(name string, others ...string) error {
-	if i := slices.IndexFunc(others, r.cli.IsSet); i >= 0 && r.isSet(name) {
-		return usagef("--%s cannot be combined with --%s; remove one of them", name, others[i])
+	for _, other := range others {
+		if r.isSet(name) && r.isSet(other) {
+			return usagef("--%s cannot be combined with --%s; remove one of them", name, other)
+		}
 	}
 	return nil
 }
