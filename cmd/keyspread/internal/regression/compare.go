@@ -92,9 +92,10 @@ type Allocs struct {
 	Base float64 `json:"base"`
 	Head float64 `json:"head"`
 	// Increased is true if the median has risen by more than noise, and either the rise is significant or the
-	// samples do not overlap.
+	// samples do not overlap. The benchmark's setup must not be able to explain the rise.
 	Increased bool `json:"increased"`
-	// Inconclusive is true if the median has risen by more than noise, but the runs vary too much to confirm it.
+	// Inconclusive is true if the median has risen by more than noise, but the runs vary too much to confirm it, or the
+	// benchmark's setup could explain it.
 	Inconclusive bool `json:"inconclusive,omitempty"`
 }
 
@@ -164,19 +165,21 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 		}
 	}
 	change := Change{Package: b.pkg, Name: b.name}
+	// If the head runs half as many iterations, whatever the setup allocates counts twice as much in each.
+	setupFactor := benchfile.Median(before.iterations) / benchfile.Median(after.iterations)
 	if counted {
 		noise := allocsNoise
 		if c.sameSetup && repeats(before.allocs) && repeats(after.allocs) {
 			noise = 0
 		}
-		change.Allocs = compareAllocs(before.allocs, after.allocs, noise, 0)
+		change.Allocs = compareAllocs(before.allocs, after.allocs, noise, 0, setupFactor)
 	}
 	if counted && before.bytes != nil && after.bytes != nil {
 		minRise := float64(wordBytes)
 		if change.Allocs.Head == 0 {
 			minRise = amortisedBytes
 		}
-		change.Bytes = compareAllocs(before.bytes, after.bytes, bytesNoise, minRise)
+		change.Bytes = compareAllocs(before.bytes, after.bytes, bytesNoise, minRise, setupFactor)
 	}
 	if timed {
 		if benchfile.Median(before.seconds) == 0 || benchfile.Median(after.seconds) == 0 {
@@ -199,10 +202,17 @@ func (c *Comparison) add(b benchmark, base, head *Results) error {
 func repeats(runs []float64) bool { return len(runs) > 1 && slices.Min(runs) == slices.Max(runs) }
 
 // compareAllocs ignores a rise below the share noise of the base, or below minRise.
-func compareAllocs(base, head []float64, noise, minRise float64) *Allocs {
+//
+// A benchmark that lacks b.ResetTimer divides the allocations of its setup by the iterations, so slower code seems to
+// allocate up to setupFactor times as much. Such a figure changes with the iterations from run to run, while that of
+// the loop itself usually repeats. A varying figure therefore confirms a rise only if the setup cannot explain it.
+func compareAllocs(base, head []float64, noise, minRise, setupFactor float64) *Allocs {
 	a := &Allocs{Base: benchfile.Median(base), Head: benchfile.Median(head)}
 	risen := a.Head > a.Base && a.Head-a.Base >= max(noise*a.Base, minRise)
-	a.Increased = risen && (slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha)
+	varies := slices.Min(head) != slices.Max(head)
+	mayBeSetup := varies && a.Head < a.Base*setupFactor*(1+noise)
+	significant := slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha
+	a.Increased = risen && significant && !mayBeSetup
 	a.Inconclusive = risen && !a.Increased
 	return a
 }

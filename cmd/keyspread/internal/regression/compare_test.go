@@ -193,6 +193,30 @@ func TestMemoryNoise(t *testing.T) {
 	}
 }
 
+// The head takes twice the time, so it runs half as many iterations, and each gets twice the share of the setup.
+func TestSetupIsNotAnAllocationRegression(t *testing.T) {
+	runs := func(iterations, setupBytes, loopBytes int) (text string) {
+		for i := range 10 {
+			n := iterations + 2*i
+			text += fmt.Sprintf("BenchmarkA %d %d B/op 0 allocs/op\n", n, setupBytes/n+loopBytes)
+		}
+		return text
+	}
+	for _, c := range []struct {
+		name, base, head string
+		increased        bool
+	}{
+		{"only the setup allocates", runs(320, 65536, 0), runs(160, 65536, 0), false},
+		{"the loop starts to allocate too", runs(320, 65536, 0), runs(160, 65536, 100), true},
+		{"only the loop allocates", runs(320, 0, 200), runs(160, 0, 300), true},
+	} {
+		got, err := compare(c.base, c.head, regression.Options{AllocsOnly: true})
+		assert.NilError(t, err)
+		bytes := got.Benchmarks[0].Bytes
+		assert.Check(t, bytes.Increased == c.increased && bytes.Inconclusive == !c.increased, c.name)
+	}
+}
+
 // The base has no B/op, like a baseline that is written by hand.
 func TestOtherCoreCount(t *testing.T) {
 	for _, cores := range [][2]string{{"-4", "-16"}, {"", "-2"}, {"-2", ""}} {

@@ -24,7 +24,8 @@ type Results struct {
 // A benchmark identifies the lines that are runs of the same code.
 type benchmark struct{ pkg, name string }
 
-type samples struct{ seconds, allocs, bytes []float64 }
+// samples holds one value per run. All but the iterations are per operation.
+type samples struct{ iterations, seconds, allocs, bytes []float64 }
 
 // Read parses the output of go test -bench. The name appears in errors. It fails if there is no result, if a result
 // is malformed, if a run failed or did not finish, or if the results come from different machines.
@@ -73,6 +74,7 @@ func (s *Results) add(r *benchfmt.Result) error {
 		s.samples[b], s.benchmarks = new(samples), append(s.benchmarks, b)
 	}
 	runs := s.samples[b]
+	runs.iterations = append(runs.iterations, float64(r.Iters))
 	for _, v := range r.Values {
 		list := map[string]*[]float64{"sec/op": &runs.seconds, "allocs/op": &runs.allocs, "B/op": &runs.bytes}[v.Unit]
 		if list == nil {
