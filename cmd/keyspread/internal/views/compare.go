@@ -82,7 +82,9 @@ func Compare(s *CompareResults) *reports.Document {
 	}
 	mentionSkipped(d)
 	for _, f := range d.Checks {
-		if f.Status == reports.Failed {
+		// An inconclusive time has a warning of its own.
+		inconclusiveMemory := f.Status == reports.Skipped && (f.Rule == "allocs" || f.Rule == "bytes")
+		if f.Status == reports.Failed || inconclusiveMemory {
 			d.Summarize("%s: %s", f.Subject, f.Message)
 		}
 	}
@@ -150,7 +152,7 @@ func judgeChange(name string, b regression.Change) (result string, checks []repo
 			f.Status = reports.Failed
 		} else if a.Inconclusive {
 			f.Status, result = reports.Skipped, "inconclusive"
-			f.Message += " To confirm this, use more runs."
+			f.Message += " To confirm this, use more runs, and call b.ResetTimer after any setup."
 		}
 		checks = append(checks, f)
 	}
