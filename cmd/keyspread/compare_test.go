@@ -206,6 +206,30 @@ func TestCompareBaseNeverComparesTheWorkTreeWithItself(t *testing.T) {
 	assert.Check(t, is.Contains(c.stderr, "GOWORK=off"))
 }
 
+// The benchmark stands for an error that records its source file, and so allocates more in a longer directory.
+func TestCompareBaseInALongDirectory(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.write("price/caller_test.go", `package price
+
+import (
+	"runtime"
+	"testing"
+)
+
+func BenchmarkCaller(b *testing.B) {
+	_, file, _, _ := runtime.Caller(0)
+	b.ReportMetric(1, "allocs/op")
+	b.ReportMetric(float64(len(file)), "B/op")
+}
+`)
+	s.commit()
+	long := filepath.Join(t.TempDir(), strings.Repeat("payments", 15))
+	assert.NilError(t, os.Rename(s.root, long))
+	s.root = long
+	s.compare(exitOK, "--base", "main", "--bench", "Caller", "--allocs-only", "./...")
+}
+
 // Git sets GIT_DIR for the hooks of a linked work tree.
 func TestCompareBaseInAHook(t *testing.T) {
 	s := newShop(t)

@@ -67,8 +67,8 @@ type Selection struct {
 
 // Measure builds the benchmarks of the base commit and of the work tree, with its uncommitted changes, and runs them in
 // turns. It calls progress with the share of the runs that is done, starting with 0 after the builds.
-// It writes only to a temporary directory, which it
-// removes. A benchmark that only one side has is in the results of that side alone.
+// It writes only to a temporary directory, which it removes. A benchmark that only one side has is in the results of
+// that side alone.
 //
 // Measure fails if either side does not build, with a [*BuildError]. It also fails if a benchmark fails, or if no
 // benchmark is on both sides.
@@ -109,7 +109,7 @@ func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*side, err e
 	if err != nil {
 		return sides, err
 	}
-	copied := filepath.Join(temp, "base")
+	copied := padPath(filepath.Join(temp, "base"), len(b.root))
 	if err := git.Export(ctx, b.root, b.Commit, copied); err != nil {
 		return sides, fmt.Errorf("copy %s: %w", b, err)
 	}
@@ -122,6 +122,13 @@ func (b *Base) checkOut(ctx context.Context, temp string) (sides [2]*side, err e
 	}
 	sides[baseSide], err = newSide("the base "+b.String(), copied, b.prefix, temp)
 	return sides, err
+}
+
+// padPath extends the last element of a path until the path has the given length. Loggers and errors often record the
+// path of their source file, so unchanged code would allocate more in the work tree if its path were the longer one.
+func padPath(path string, length int) string {
+	const maxPadding = 200 // Most file systems allow 255 bytes in one element.
+	return path + strings.Repeat("_", min(max(length-len(path), 0), maxPadding))
 }
 
 func newSide(name, root, prefix, temp string) (*side, error) {
