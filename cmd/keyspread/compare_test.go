@@ -206,6 +206,17 @@ func TestCompareBaseNeverComparesTheWorkTreeWithItself(t *testing.T) {
 	assert.Check(t, is.Contains(c.stderr, "GOWORK=off"))
 }
 
+// A workspace that git ignores could give the work tree faster dependencies than the base has.
+func TestCompareBaseRefusesAWorkspaceOnOneSide(t *testing.T) {
+	s := newShop(t)
+	s.write("go.work", "go 1.22\n\nuse .\n")
+	c := s.compare(exitFailure, "--base", "main", "./...")
+	assert.Check(t, is.Contains(c.stderr, "GOWORK=off"))
+
+	t.Setenv("GOWORK", "off")
+	s.compare(exitOK, "--base", "main", "--bench", "Total", "./...")
+}
+
 // The benchmark stands for an error that records its source file, and so allocates more in a longer directory.
 func TestCompareBaseInALongDirectory(t *testing.T) {
 	t.Parallel()

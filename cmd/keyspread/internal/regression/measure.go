@@ -150,13 +150,18 @@ func buildSides(ctx context.Context, sides [2]*side, patterns []string) error {
 	if i := slices.IndexFunc(patterns, filepath.IsAbs); i >= 0 {
 		return fmt.Errorf("the absolute path %s does not exist in the base; use ./... or another relative path", patterns[i])
 	}
+	// A go.work that git ignores, or that is above the repository, gives only the work tree other dependencies. Their
+	// speed would then be blamed on the change, or would hide a slowdown.
+	if file := sides[headSide].workspace(ctx); file != "" && sides[baseSide].workspace(ctx) == "" {
+		return fmt.Errorf("the work tree uses %s, which is not part of %s; set GOWORK=off", file, sides[baseSide].name)
+	}
 	// Both sides are aligned, or neither is.
 	align := sides[headSide].canAlign(ctx) && sides[baseSide].canAlign(ctx)
 	for i, side := range sides {
 		err := side.buildAll(ctx, patterns, i == baseSide, align)
 		if _, ok := errors.AsType[*BuildError](err); ok && i == baseSide {
 			return fmt.Errorf("%w\nchoose a --base that builds, or name only the packages that build there; "+
-				"the base has only committed files, without submodules", err)
+				"the base has only the files that this repository has committed, without submodules", err)
 		}
 		if err != nil {
 			return err

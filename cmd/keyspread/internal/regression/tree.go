@@ -91,6 +91,15 @@ func (t *tree) contains(dir string) bool {
 	return err == nil && filepath.IsLocal(path)
 }
 
+// workspace returns the go.work file that applies to the tree, or "" if there is none.
+func (t *tree) workspace(ctx context.Context) string {
+	output, _ := t.runGo(ctx, "env", "GOWORK") // If this fails, the build fails too, and says why.
+	if file := strings.TrimSpace(string(output)); file != "off" {
+		return file
+	}
+	return ""
+}
+
 // canAlign reports whether the linker has the flag -funcalign, and the user has no linker flags that it would replace.
 func (t *tree) canAlign(ctx context.Context) bool {
 	output, _ := t.runGo(ctx, "env", "GOVERSION", "GOFLAGS") // If this fails, the build fails too, and says why.
