@@ -44,6 +44,8 @@ func Compare(s *CompareResults) *reports.Document {
 		if t := b.Time; t != nil && t.Verdict == regression.Inconclusive {
 			noisy := finding.Finding{Code: regression.NoisyBenchmark, Subject: names[i], Value: t.Ratio(), Limit: t.P}
 			d.Findings = append(d.Findings, Findings([]finding.Finding{noisy})...)
+		}
+		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Skipped }) {
 			inconclusive++
 		}
 		if slices.ContainsFunc(checks, func(f reports.Check) bool { return f.Status == reports.Failed }) {
@@ -72,7 +74,7 @@ func Compare(s *CompareResults) *reports.Document {
 	case failed > 0:
 		d.Summarize("%d of %s regressed.", failed, all)
 	case inconclusive > 0:
-		d.Summarize("%d of %s may be slower, but the runs vary too much to tell.", inconclusive, all)
+		d.Summarize("%d of %s may have regressed, but the runs cannot confirm it.", inconclusive, all)
 	default:
 		d.Summarize("No regression was found in %s.", all)
 	}
