@@ -60,12 +60,12 @@ func (r *runner) boolFlag(target *bool, spec, usage string) *option {
 	return bind(r, target, strconv.ParseBool, spec, usage)
 }
 
-// isSet reports whether the user gave any of the flags. A switch that is turned off, as in --allocs-only=false, counts
-// as absent, because scripts pass their own Boolean settings on in that way.
+// isSet reports whether the user gave any of the flags. A Boolean flag that is false counts as absent, because a script
+// such as the GitHub Action writes --allocs-only=false when its own setting is off.
 func (r *runner) isSet(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
-		on, isSwitch := r.cli.Value(name).(bool)
-		return r.cli.IsSet(name) && (on || !isSwitch)
+		on, isBool := r.cli.Value(name).(bool)
+		return r.cli.IsSet(name) && (on || !isBool)
 	})
 }
 

@@ -209,7 +209,7 @@ func repeats(runs []float64) bool { return len(runs) > 1 && slices.Min(runs) == 
 func compareAllocs(base, head []float64, noise, minRise, setupFactor float64) *Allocs {
 	a := &Allocs{Base: benchfile.Median(base), Head: benchfile.Median(head)}
 	risen := a.Head > a.Base && a.Head-a.Base >= max(noise*a.Base, minRise)
-	varies := slices.Min(head) != slices.Max(head)
+	varies := slices.Min(head) != slices.Max(head) // Unlike !repeats, this lets a single run confirm a rise.
 	mayBeSetup := varies && a.Head < a.Base*setupFactor*(1+noise)
 	significant := slices.Min(head) > slices.Max(base) || pValue(base, head) < Alpha
 	a.Increased = risen && significant && !mayBeSetup

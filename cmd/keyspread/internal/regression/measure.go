@@ -150,8 +150,8 @@ func buildSides(ctx context.Context, sides [2]*side, patterns []string) error {
 	if i := slices.IndexFunc(patterns, filepath.IsAbs); i >= 0 {
 		return fmt.Errorf("the absolute path %s does not exist in the base; use ./... or another relative path", patterns[i])
 	}
-	// A go.work that git ignores, or that is above the repository, gives only the work tree other dependencies. Their
-	// speed would then be blamed on the change, or would hide a slowdown.
+	// The copy of the base lacks a go.work that git ignores, or that is above the repository. The two sides would then
+	// have different dependencies, whose speed could fail unchanged code or hide a slowdown.
 	if file := sides[headSide].workspace(ctx); file != "" && sides[baseSide].workspace(ctx) == "" {
 		return fmt.Errorf("the work tree uses %s, which is not part of %s; set GOWORK=off", file, sides[baseSide].name)
 	}
