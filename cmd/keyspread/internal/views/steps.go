@@ -320,7 +320,7 @@ func (c change) pauseProducers() reports.Step {
 // Java consumer with group.protocol=consumer showed a lag of 0 with 229 records of its last poll still to process.
 func (c change) drain() reports.Step {
 	text := "Wait until LAG is 0 in every group (with transactions, it can stay at 1), and then until the consumers " +
-		"are idle, because they can commit a poll before they have processed it."
+		"are idle, because they can commit records before they have processed them."
 	if !c.shares() {
 		text += " A moved key could otherwise overtake its older records."
 	}
