@@ -30,7 +30,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	for _, r := range results {
-		fmt.Printf("utilisation %.0f%%, reordered %.0f%%, findings %v\n", 100*r.LoadMax, 100*r.ReorderedShare, r.Findings)
+		fmt.Printf("utilisation %.0f%%, reordered %.0f%%, findings %v\n", 100*r.MeanUtilisation, 100*r.ReorderedShare, r.Findings)
 	}
 	// Output:
 	// utilisation 147%, reordered 0%, findings [warning: falls-behind]

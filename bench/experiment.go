@@ -33,7 +33,8 @@ type Experiment struct {
 	Unkeyed *partition.Unkeyed
 
 	Victims Victims
-	Warmup  time.Duration // records that are sent earlier do not count for latency
+	Warmup  time.Duration // records that are sent earlier do not count for latency or utilisation
+	Peak    time.Duration // the window over which utilisation is averaged, in whole seconds; the default is a minute
 	Seed    uint64        // determines all random choices
 }
 
@@ -115,6 +116,9 @@ func (e *Experiment) Validate() error {
 		if err := check(); err != nil {
 			return err
 		}
+	}
+	if e.Peak < 0 {
+		return finding.Invalid("peak", "use a value such as 1m", "%s is negative", units.Duration(e.Peak))
 	}
 	if run := e.Traffic.Length(); e.Warmup >= run {
 		return finding.Invalid("warmup", "use a shorter warm-up", "%s is not shorter than the run, %s",

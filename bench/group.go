@@ -28,6 +28,8 @@ func (e *Experiment) simConfig(seed uint64, timing sim.Timing, duration int64) s
 		ParallelPartitions: g.ParallelPartitions,
 		Seed:               seed,
 		Duration:           duration,
+		Window:             int64(e.Peak),
+		Warmup:             int64(e.Warmup),
 	}
 	if !g.IdealQueues {
 		config.Kafka = new(*e.Kafka)
@@ -176,20 +178,29 @@ func (c groupCollector) fillUtilisation(r *Result, threads []sim.ServerLoad) {
 	peak := threads[0].Peak
 	for _, thread := range threads {
 		load := thread.Load(c.config.Duration)
-		r.UtilisationMax = max(r.UtilisationMax, load, thread.Peak.Utilisation)
-		if load > r.LoadMax {
-			r.LoadMax = load
+		r.Utilisation = max(r.Utilisation, thread.Utilisation)
+		if load > r.MeanUtilisation {
+			r.MeanUtilisation = load
 			capacity = float64(thread.Capacity) / float64(c.config.Duration)
 		}
 		if thread.Peak.LowerBound > peak.LowerBound {
 			peak = thread.Peak
 		}
 	}
+	c.raiseToMean(r)
 	switch {
-	case r.LoadMax > 1:
+	case r.MeanUtilisation > 1:
 		r.add(finding.Finding{Code: finding.FallsBehind, Value: min(1, capacity)})
 	case peak.LowerBound > 1:
 		r.add(finding.Finding{Code: finding.TemporaryOverload, Value: peak.Utilisation})
+	}
+}
+
+// raiseToMean keeps the worst window from being below the mean of the whole run. Only the mean knows of stopped
+// consumers and small fetches. But it includes the warm-up, in which a router may still be learning the traffic.
+func (c groupCollector) raiseToMean(r *Result) {
+	if c.config.MeteredFrom() == 0 || r.MeanUtilisation > 1 {
+		r.Utilisation = max(r.Utilisation, r.MeanUtilisation)
 	}
 }
 
@@ -205,19 +216,17 @@ func (c groupCollector) fillDelivery(r *Result, stats *sim.KafkaStats) {
 
 	bottleneck := func(code finding.Code, busy int64) {
 		load := float64(busy) / float64(c.config.Duration)
-		r.LoadMax = max(r.LoadMax, load)
-		r.UtilisationMax = max(r.UtilisationMax, load)
+		r.MeanUtilisation = max(r.MeanUtilisation, load)
 		if load > 1 {
 			r.add(finding.Finding{Code: code, Value: load})
 		}
 	}
 	bottleneck(finding.KeyExceedsThread, stats.KeyWorkMax)
 	bottleneck(finding.SmallFetches, stats.FetchBoundMax)
-	if peak := stats.KeyPeak; peak.LowerBound > float64(stats.KeyWorkMax)/float64(c.config.Duration) {
-		r.UtilisationMax = max(r.UtilisationMax, peak.Utilisation)
-		if peak.LowerBound > 1 && !finding.Has(r.Findings, finding.KeyExceedsThread) {
-			r.add(finding.Finding{Code: finding.KeyExceedsThread, Value: peak.Utilisation})
-		}
+	r.Utilisation = max(r.Utilisation, stats.KeyUtilisation)
+	c.raiseToMean(r)
+	if peak := stats.KeyPeak; peak.LowerBound > 1 && !finding.Has(r.Findings, finding.KeyExceedsThread) {
+		r.add(finding.Finding{Code: finding.KeyExceedsThread, Value: peak.Utilisation})
 	}
 
 	if stats.LockLimited > r.Records/100 {

@@ -53,7 +53,7 @@ type Result struct {
 func (r *Result) add(f finding.Finding) { r.Findings = append(r.Findings, f) }
 
 // KeepsUp reports whether no consumer is overloaded over the whole run, and the group recovers from evictions.
-func (r *Result) KeepsUp() bool { return r.LoadMax <= 1 && !r.Livelock }
+func (r *Result) KeepsUp() bool { return r.MeanUtilisation <= 1 && !r.Livelock }
 
 // Highest returns the upper end of a metric's range over all runs, or 0 if it has no value.
 func (r *Result) Highest(metric string) float64 {

@@ -46,14 +46,14 @@ func TestSaltedKeyHasAThreadOnEachPartition(t *testing.T) {
 		results := runOnce(t, threadedExperiment(consumers, &strategy.KeyHash{}, salted))
 
 		r := results[0]
-		assertNear(t, r.LoadMax, 2)
+		assertNear(t, r.MeanUtilisation, 2)
 		assert.Assert(t, finding.Has(r.Findings, finding.KeyExceedsThread))
 		assertNear(t, *r.LatencyMaxSeconds, 60) // Two minutes of work arrive in one.
 		assert.Equal(t, r.ReorderedRecords, int64(0))
 
 		r = results[1]
-		assertNear(t, r.LoadMax, 0.5)
-		assertNear(t, r.UtilisationMax, 0.5)
+		assertNear(t, r.MeanUtilisation, 0.5)
+		assertNear(t, r.Utilisation, 0.5)
 		assert.Assert(t, len(r.Findings) == 0, "%v", r.Findings)
 		assert.Assert(t, *r.LatencyP99Seconds < 0.1, *r.LatencyP99Seconds)
 		assert.Assert(t, r.ReorderedRecords > 0 && r.KeysReordered == 1)
@@ -64,9 +64,10 @@ func TestBurstOfAKeyExceedsItsThread(t *testing.T) {
 	e := threadedExperiment(2)
 	e.Traffic.Hot[0].From = 16 * time.Second
 	e.Traffic.Hot[0].To = 32 * time.Second
+	e.Peak = 16 * time.Second
 	r := runOnce(t, e)[0]
-	assertNear(t, r.LoadMax, 2*16.0/60)
-	assertNear(t, r.UtilisationMax, 2)
+	assertNear(t, r.MeanUtilisation, 2*16.0/60)
+	assertNear(t, r.Utilisation, 2)
 	assert.Assert(t, finding.Has(r.Findings, finding.KeyExceedsThread))
 }
 
@@ -75,7 +76,7 @@ func TestStrategiesOverrideThreads(t *testing.T) {
 	e.Traffic.Hot = nil
 	for i, r := range runOnce(t, e) {
 		threads := []float64{16, 4, 1}[i]
-		assertNear(t, r.LoadMax, 2/threads)
+		assertNear(t, r.MeanUtilisation, 2/threads)
 	}
 }
 

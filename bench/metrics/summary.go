@@ -33,11 +33,11 @@ type TrafficSummary struct {
 
 // BalanceSummary describes how evenly partitions and consumers are loaded.
 type BalanceSummary struct {
-	Imbalance      *float64 `json:"imbalance"`
-	ImbalanceFloor *float64 `json:"imbalanceFloor"`
-	BytesImbalance *float64 `json:"bytesImbalance"`
-	UtilisationMax float64  `json:"utilisationMax"`
-	LoadMax        float64  `json:"loadMax"`
+	Imbalance       *float64 `json:"imbalance"`
+	ImbalanceFloor  *float64 `json:"imbalanceFloor"`
+	BytesImbalance  *float64 `json:"bytesImbalance"`
+	Utilisation     float64  `json:"utilisation"`
+	MeanUtilisation float64  `json:"meanUtilisation"`
 }
 
 // LagSummary describes consumer lag.
@@ -140,10 +140,10 @@ var Table = []Metric{
 		"Imbalance caused by the largest key alone; null if partitions are added."},
 	{"bytesImbalance", "byte imbalance", units.KindRatio, LowerIsBetter,
 		"Imbalance in bytes; null if record sizes are unknown."},
-	{"utilisationMax", "max utilisation", units.KindShare, LowerIsBetter,
-		"Highest utilisation of any consumer in any time window."},
-	{"loadMax", "sustained utilisation", units.KindShare, LowerIsBetter,
-		"Utilisation of the busiest consumer over the whole run. Above 100% it cannot keep up."},
+	{"utilisation", "utilisation", units.KindShare, LowerIsBetter,
+		"The busiest consumer's work divided by its capacity, in the worst window of workload.peak (a minute)."},
+	{"meanUtilisation", "mean utilisation", units.KindShare, LowerIsBetter,
+		"The same over the whole run. Above 100% it cannot keep up."},
 
 	{"lagMax", "max lag", units.KindCount, LowerIsBetter,
 		"Most unprocessed records on one partition at any time."},

@@ -47,9 +47,10 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 		idle := int64(d.Consumers - plan.Consumers)
 		add(finding.Finding{Code: finding.GroupTooLarge, Count: idle, Total: int64(d.Consumers)})
 	}
-	if p.measured && p.replays() && r.simulated.UtilisationMax > 1 &&
+	burst, bursts := finding.Find(r.simulated.Findings, finding.TemporaryOverload)
+	if p.measured && p.replays() && bursts &&
 		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
-		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: r.simulated.UtilisationMax})
+		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: burst.Value})
 	}
 	step := p.resolution()
 	if p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
@@ -122,7 +123,7 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 	}
 	f := finding.Finding{
 		Code: finding.PlanContradicted, Severity: finding.Blocker,
-		Count: int64(simulated.Highest("evictions")), Value: simulated.LoadMax, Limit: calculated,
+		Count: int64(simulated.Highest("evictions")), Value: simulated.MeanUtilisation, Limit: calculated,
 	}
 	if finding.Has(simulated.Findings, finding.SmallFetches) {
 		f.Subject = "max.partition.fetch.bytes"

@@ -94,7 +94,7 @@ func TestOverflowHeadroom(t *testing.T) {
 	grown := steady(keys, p.Headroom.Rate, 200_000)
 	for name, sent := range map[string]*traffic.Traffic{"growth": grown, "a new key": withKey} {
 		r := simulate(t, a, p, sent)
-		assert.Check(t, r.KeepsUp(), "%s: %.3f", name, r.LoadMax)
+		assert.Check(t, r.KeepsUp(), "%s: %.3f", name, r.MeanUtilisation)
 	}
 }
 
@@ -123,7 +123,7 @@ func TestOverflowRateHeadroom(t *testing.T) {
 	best := a.Plans[0]
 	for factor, overloaded := range map[float64]bool{0.9: false, 1.1: true} {
 		r := simulate(t, a, best, steady(keys, factor*best.Headroom.Rate, 1e6))
-		assert.Equal(t, r.LoadMax > 1, overloaded, "%v times the headroom: %v", factor, r.LoadMax)
+		assert.Equal(t, r.MeanUtilisation > 1, overloaded, "%v times the headroom: %v", factor, r.MeanUtilisation)
 	}
 }
 

@@ -267,17 +267,17 @@ func TestPlansMeetGoals(t *testing.T) {
 				continue
 			}
 			r := simulate(t, a, p, &traffic.Traffic{Keys: keys, Rate: 20_000, Duration: 30 * time.Second})
-			if r.LoadMax > 0.82 || *r.LatencyP99Seconds > 0.06 {
+			if r.MeanUtilisation > 0.82 || *r.LatencyP99Seconds > 0.06 {
 				t.Errorf("%s, %s over %d: the busiest consumer is at %.3f, p99 %.4f s",
-					want, p.Choice, p.Partitions, r.LoadMax, *r.LatencyP99Seconds)
+					want, p.Choice, p.Partitions, r.MeanUtilisation, *r.LatencyP99Seconds)
 			}
 			tolerance := 0.02
 			if p.Choice == plan.Overflow { // The router starts without any history.
 				tolerance += p.Utilisation * a.Routing.Overflow.DecaySeconds / 30
 			}
-			if math.Abs(r.LoadMax-p.Utilisation) > tolerance || math.Abs(*r.Imbalance-p.Imbalance) > 0.05*p.Imbalance {
+			if math.Abs(r.MeanUtilisation-p.Utilisation) > tolerance || math.Abs(*r.Imbalance-p.Imbalance) > 0.05*p.Imbalance {
 				t.Errorf("%s, %s over %d: utilisation %.3f and imbalance %.3f, planned %.3f and %.3f",
-					want, p.Choice, p.Partitions, r.LoadMax, *r.Imbalance, p.Utilisation, p.Imbalance)
+					want, p.Choice, p.Partitions, r.MeanUtilisation, *r.Imbalance, p.Utilisation, p.Imbalance)
 			}
 			lost := p.Choice == plan.Salted || p.Choice == plan.Overflow && *p.DivertedShare > 0
 			if lost != (r.ReorderedShare > 0) || lost != (*p.ReorderedShare > 0) {

@@ -213,7 +213,7 @@ func TestHeadroom(t *testing.T) {
 		assert.Assert(t, p.Choice == choice && p.Feasible, summary(a))
 		h := p.Headroom
 		grown := simulate(t, a, p, steady(keys, h.Rate, 200_000))
-		assert.Check(t, near(grown.LoadMax, 1, 0.03), "%s: %.3f at %.0f/s", choice, grown.LoadMax, h.Rate)
+		assert.Check(t, near(grown.MeanUtilisation, 1, 0.03), "%s: %.3f at %.0f/s", choice, grown.MeanUtilisation, h.Rate)
 
 		// Ten records of the sample stand for 1/s.
 		busiest := func(records map[string]int64) (rate float64) {

@@ -59,7 +59,7 @@ func (p *Planner) contradicts(r *bench.Result, a allocation) bool {
 	if a.overflow != nil {
 		tolerance += a.overflow.Decay.Seconds() / r.DurationSeconds
 	}
-	overloaded := r.LoadMax > max(1, p.utilisation(a)*(1+tolerance))
+	overloaded := r.MeanUtilisation > max(1, p.utilisation(a)*(1+tolerance))
 	return overloaded || r.Highest("evictions") > 0 || finding.Has(r.Findings, finding.LocksExpire)
 }
 
@@ -226,6 +226,11 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 		},
 		Strategies: []strategy.Strategy{p.strategy(a)},
 		Seed:       seed,
+	}
+	// Constant traffic stands for the worst window, so all of it counts as one. Its busiest minute would be only noise.
+	e.Peak = t.Duration
+	if t.Replays() {
+		e.Peak = time.Duration(float64(p.width) / t.Speed)
 	}
 	if a.hasThreads() {
 		e.Group.Threads = a.threads

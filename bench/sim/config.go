@@ -35,6 +35,10 @@ type Config struct {
 	// Kafka selects the Kafka client model. If it is nil, each consumer thread is an ideal FIFO queue.
 	Kafka *Kafka
 
+	// Window is the period in ns over which [ServerLoad.Utilisation] is averaged. It is rounded up to whole seconds,
+	// and 0 means [DefaultWindow]. Records that arrive during the first Warmup ns do not count.
+	Window, Warmup int64
+
 	Seed     uint64 // seed for service times
 	Duration int64  // length of the traffic, above 0; any remaining backlog is processed afterwards
 }
@@ -177,3 +181,6 @@ func (c *Config) checkChanges() error {
 	}
 	return nil
 }
+
+// DefaultWindow is one minute, in ns. A consumer's backlog absorbs shorter bursts before anyone is paged for them.
+const DefaultWindow = 60 * second

@@ -69,6 +69,8 @@ type KafkaStats struct {
 	KeyWorkMax int64
 	// KeyPeak is the busiest time window of such a thread, among the keys that are busier than their member.
 	KeyPeak Peak
+	// KeyUtilisation is like [ServerLoad.Utilisation] for the thread of such a key.
+	KeyUtilisation float64
 
 	// FetchBoundMax is the longest time in ns that a member needs to fetch and process its records, among the
 	// members that spend a tenth of it waiting because fetches are too small for their backlog.

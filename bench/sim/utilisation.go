@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/keyspread/keyspread/partition"
 )
@@ -15,6 +16,8 @@ type ServerLoad struct {
 	Work     int64 // total service time at normal speed, in ns
 	Capacity int64 // work possible during the run, in ns, allowing for speed changes, stops and late creation
 	Peak     Peak  // busiest time window; zero unless significantly busier than the whole run
+	// Utilisation is the work that arrives in the busiest [Config.Window], divided by the work that the server can do.
+	Utilisation float64
 }
 
 // Load returns Work divided by Capacity; above 1, the server cannot keep up. To keep the result
@@ -31,7 +34,7 @@ func (s *Sim) Servers() []ServerLoad {
 		if v.member == noMember {
 			continue
 		}
-		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work}
+		l := ServerLoad{Member: int(v.member), Slot: -1, Work: v.work, Utilisation: s.meters[i].window.highest}
 		if s.config.ParallelPartitions {
 			l.Slot = i
 		}
@@ -120,6 +123,20 @@ type peakMeter struct {
 	threads float64     // that can process the records
 	levels  []peakLevel // intervals of level i last 2^i seconds
 	peak    Peak
+	window  slidingWindow
+}
+
+// A slidingWindow holds the arrivals of the latest [Config.Window], by second.
+type slidingWindow struct {
+	seconds []arrivals // oldest first; seconds without a record are left out
+	first   int        // index of the oldest second that is still in the window
+	sum     float64    // of the sizes from there on
+	highest float64    // utilisation of the busiest window so far
+}
+
+type arrivals struct {
+	end  int64 // of the second, in ns
+	size float64
 }
 
 // A serverMeter counts the arrivals of each second for the meters of a server and its lanes.
@@ -196,6 +213,60 @@ func (s *Sim) addSecond(m *peakMeter, end int64, t tally) {
 	}
 	s.considerPeak(m, end-second, end, t)
 	s.addToLevel(m, 0, end/second-1, t)
+	s.slide(m, arrivals{end, t.sum})
+}
+
+// add appends a second, and drops those that ended at least length ns before it.
+func (w *slidingWindow) add(latest arrivals, length int64) {
+	if w.seconds == nil {
+		w.seconds = make([]arrivals, 0, 2*DefaultWindow/second)
+	}
+	if 2*w.first >= cap(w.seconds) { // Reusing the front keeps a long run free of allocations.
+		w.seconds = slices.Delete(w.seconds, 0, w.first)
+		w.first = 0
+	}
+	w.seconds = append(w.seconds, latest)
+	w.sum += latest.size
+	for w.seconds[w.first].end <= latest.end-length {
+		w.sum -= w.seconds[w.first].size
+		w.first++
+	}
+}
+
+// slide moves the window of a meter, so that it ends with the given second.
+func (s *Sim) slide(m *peakMeter, latest arrivals) {
+	start := s.config.MeteredFrom()
+	if latest.end <= start || s.servers[m.server].member == noMember {
+		return
+	}
+	w := &m.window
+	length := wholeSeconds(cmp.Or(s.config.Window, DefaultWindow))
+	w.add(latest, length)
+	// At either end of the run, the window keeps its full length. A part of it would exaggerate a few records.
+	from := max(start, min(latest.end, s.config.Duration)-length)
+	to := min(from+length, s.config.Duration)
+	w.highest = max(w.highest, s.utilisation(m, from, to, w.sum))
+}
+
+// wholeSeconds rounds a time in ns up to the resolution of the meters.
+func wholeSeconds(ns int64) int64 { return (ns + second - 1) / second * second }
+
+// MeteredFrom returns the time in ns from which arrivals count for [ServerLoad.Utilisation]. That is the first whole
+// second after the warm-up, or 0 if the run ends within a second of it.
+func (c *Config) MeteredFrom() int64 {
+	if start := wholeSeconds(c.Warmup); start+second <= c.Duration {
+		return start
+	}
+	return 0
+}
+
+// utilisation returns the work of records with the given total size, divided by what the threads of a meter can do
+// during [from, to).
+func (s *Sim) utilisation(m *peakMeter, from, to int64, size float64) float64 {
+	// A stopped consumer counts as running at normal speed. Otherwise its utilisation would be infinite.
+	stopped := to - from - s.sumOverOwners(m.server, from, to, uptime)
+	available := s.sumOverOwners(m.server, from, to, capacity) + stopped
+	return size * s.config.Service.Mean() / float64(max(1, available)) / m.threads
 }
 
 // addToLevel adds arrivals to interval number index of a level. When the index changes, it checks
@@ -224,7 +295,9 @@ func (s *Sim) closeMeter(server int) {
 	s.closeLevels(&m.peakMeter)
 	for _, meter := range m.lanes {
 		s.closeLevels(meter)
-		if stats := &s.kafka.stats; meter.peak.above(stats.KeyPeak) {
+		stats := &s.kafka.stats
+		stats.KeyUtilisation = max(stats.KeyUtilisation, meter.window.highest)
+		if meter.peak.above(stats.KeyPeak) {
 			stats.KeyPeak = meter.peak
 		}
 	}
@@ -242,17 +315,13 @@ func (s *Sim) closeLevels(m *peakMeter) {
 }
 
 func (s *Sim) considerPeak(m *peakMeter, from, to int64, t tally) {
-	server := m.server
 	root := t.sum / math.Sqrt(t.squares) // square root of the effective record count
-	if !(root > noiseMargin) || s.servers[server].member == noMember {
+	if !(root > noiseMargin) || s.servers[m.server].member == noMember {
 		return
 	}
 	to = min(to, s.config.Duration)
 	from = max(0, min(from, to-second))
-	// Count a stopped consumer as running at normal speed. Otherwise its utilisation would be
-	// infinite.
-	available := s.sumOverOwners(server, from, to, capacity) + to - from - s.sumOverOwners(server, from, to, uptime)
-	utilisation := t.sum * s.config.Service.Mean() / float64(max(1, available)) / m.threads
+	utilisation := s.utilisation(m, from, to, t.sum)
 	certain := 1 - noiseMargin/root
 	if bound := utilisation * certain * certain; bound > m.peak.LowerBound {
 		m.peak = Peak{From: from, To: to, Utilisation: utilisation, LowerBound: bound}

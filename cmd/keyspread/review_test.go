@@ -140,8 +140,8 @@ func TestReviewSimulatesThePlannedTraffic(t *testing.T) {
 			name               string
 			simulated, planned float64
 		}{
-			{"key hashing", a.Evidence.Before.LoadMax, a.Today.Utilisation},
-			{"the plan", best.Simulation.LoadMax, best.Utilisation},
+			{"key hashing", a.Evidence.Before.MeanUtilisation, a.Today.Utilisation},
+			{"the plan", best.Simulation.MeanUtilisation, best.Utilisation},
 		} {
 			if c.simulated < 0.95*c.planned || c.simulated > 1.08*c.planned {
 				t.Errorf("%s: %s has a simulated utilisation of %.3f, want about %.3f", input, c.name, c.simulated, c.planned)

@@ -36,6 +36,7 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	}
 
 	s.Workload = Workload{Rate: units.RecordRate(t.Rate), Duration: units.Duration(t.Duration)}
+	s.Workload.Peak = units.Duration(e.Peak)
 	switch {
 	case t.Replays():
 		s.Workload.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}

@@ -34,7 +34,7 @@ func TestBottlenecksAreNamed(t *testing.T) {
 	} {
 		r := run(t, read(t, healthy, strings.Fields(row.set)...), bench.Runner{})[0]
 		assert.Check(t, finding.Has(r.Findings, row.code), "%s: %v", row.set, r.Findings)
-		assert.Check(t, r.LoadMax > 1 == row.overloaded && r.KeepsUp() != row.overloaded, "%s: %g", row.set, r.LoadMax)
+		assert.Check(t, r.MeanUtilisation > 1 == row.overloaded && r.KeepsUp() != row.overloaded, "%s: %g", row.set, r.MeanUtilisation)
 		assert.Check(t, r.CommittedLagMax == nil || int64(*r.CommittedLagMax) >= r.LagMax, row.set)
 	}
 	assert.Check(t, is.Len(run(t, read(t, healthy), bench.Runner{})[0].Findings, 0))

@@ -44,6 +44,7 @@ func (s *Scenario) experiment(n int) *bench.Experiment {
 		Kafka:   s.kafkaConfig(),
 		Unkeyed: s.unkeyed(),
 		Warmup:  time.Duration(s.Workload.Warmup),
+		Peak:    time.Duration(s.Workload.Peak),
 		Seed:    uint64(s.Seed),
 	}
 	for _, c := range s.Changes {

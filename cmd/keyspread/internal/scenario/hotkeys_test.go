@@ -111,18 +111,18 @@ consumers: {model: fifo, service: {rate: 2100/s}}
 strategies: [{salted: {detect: online}}, {salted: {detect: online, above: 30/s}}]
 `
 	for _, r := range run(t, read(t, text), bench.Runner{}) {
-		assert.Check(t, r.KeepsUp() && *r.HotKeys == 1, "%s: %d hot keys, load %g", r.Label, *r.HotKeys, r.LoadMax)
+		assert.Check(t, r.KeepsUp() && *r.HotKeys == 1, "%s: %d hot keys, load %g", r.Label, *r.HotKeys, r.MeanUtilisation)
 		assert.Check(t, !finding.Has(r.Findings, finding.HotKeysUndetected), r.Label)
 	}
 
 	many := []string{"workload.producers=3000", "strategies=[{salted: {detect: online, above: 20%}}]"}
 	r := run(t, read(t, text, many...), bench.Runner{})[0]
 	missed, found := finding.Find(r.Findings, finding.HotKeysUndetected)
-	assert.Assert(t, found && missed.Count == 1 && r.LoadMax > 0.8, "%v, load %g", r.Findings, r.LoadMax)
+	assert.Assert(t, found && missed.Count == 1 && r.MeanUtilisation > 0.8, "%v, load %g", r.Findings, r.MeanUtilisation)
 	assert.Equal(t, missed.Duration, 50*time.Second) // In half of it, a producer sends 50 records.
 
 	longer := append(many, "strategies[0].salted.window=50s", "workload.duration=1m")
 	r = run(t, read(t, text, longer...), bench.Runner{})[0]
-	assert.Assert(t, r.LoadMax < 0.6, r.LoadMax)
+	assert.Assert(t, r.MeanUtilisation < 0.6, r.MeanUtilisation)
 	assert.Assert(t, !finding.Has(r.Findings, finding.HotKeysUndetected))
 }

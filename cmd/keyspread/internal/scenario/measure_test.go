@@ -21,7 +21,7 @@ workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, arrivals: constant
 topic: {partitions: [2]}
 consumers: {model: fifo, count: 2, service: {rate: 2000/s}, changes: [CHANGE]}
 strategies: [round-robin]
-assert: ["loadMax <= 1"]
+assert: ["meanUtilisation <= 1"]
 `
 
 // Each consumer receives 30 s of work. Its capacity is the sum of speed × time.
@@ -43,13 +43,13 @@ func TestLoadIncludesSlowdowns(t *testing.T) {
 			s := read(t, strings.Replace(slow, "CHANGE", change, 1), "consumers.parallelPartitions="+parallel)
 			results := run(t, s, bench.Runner{})
 			r := results[0]
-			if math.Abs(r.LoadMax-want) > 0.002*want {
-				t.Errorf("%q %s: load %g, want %g", change, parallel, r.LoadMax, want)
+			if math.Abs(r.MeanUtilisation-want) > 0.002*want {
+				t.Errorf("%q %s: load %g, want %g", change, parallel, r.MeanUtilisation, want)
 			}
 			warned := finding.Has(r.Findings, finding.FallsBehind)
-			if over := r.LoadMax > 1; warned != over || len(s.Violations(results)) > 0 != over {
+			if over := r.MeanUtilisation > 1; warned != over || len(s.Violations(results)) > 0 != over {
 				t.Errorf("%q %s: load %g, warnings %q, violations %v",
-					change, parallel, r.LoadMax, r.Findings, s.Violations(results))
+					change, parallel, r.MeanUtilisation, r.Findings, s.Violations(results))
 			}
 		}
 	}
@@ -66,8 +66,8 @@ strategies: [round-robin]
 changes: [{at: 10s, partitions: 8}]
 `), bench.Runner{})[0]
 	// Each of 4 partitions gets 1000/s for 10 s, then each of 8 gets 500/s.
-	if want := 15.0 / 40; math.Abs(r.LoadMax-want) > 0.001 {
-		t.Errorf("load %g, want %g", r.LoadMax, want)
+	if want := 15.0 / 40; math.Abs(r.MeanUtilisation-want) > 0.001 {
+		t.Errorf("load %g, want %g", r.MeanUtilisation, want)
 	}
 	for i, l := range r.Load {
 		if want := map[bool]float64{true: 15000, false: 5000}[i < 4]; math.Abs(l.Even-want) > 2 {
@@ -259,35 +259,41 @@ workload: {duration: 60s, rate: 2000/s, users: {count: 1000}, sizes: {fixed: 1kB
 topic: {partitions: [4]}
 consumers: {service: {rate: 1000/s, distribution: exponential}}
 strategies: [round-robin]
-assert: ["utilisationMax <= 100 %"]
+assert: ["utilisation <= 100 %"]
 `
 
 const bursts = "workload.arrivals={bursts: {onShare: 0.2, period: 10s}}"
 
+// Utilisation is that of the worst window of workload.peak. A shorter overload is a finding.
 func TestPeakUtilisation(t *testing.T) {
 	const slowed = "consumers.changes=[{at: 10s, consumer: 1, speed: 0.25, until: 20s}]"
+	const short, long = "workload.peak=2s", "workload.peak=10s"
+	const diurnal = "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"
 	for name, c := range map[string]struct {
-		scenario *scenario.Scenario
-		want     float64
+		scenario  *scenario.Scenario
+		want      float64
+		temporary bool
 	}{
-		"steady": {read(t, steadyScenario), 0.5},
+		"steady": {read(t, steadyScenario), 0.5, false},
 		"noisy": {read(t, steadyScenario, "workload.duration=2h", "workload.rate=9/s", "topic.partitions=[1]",
-			"consumers.service.rate=10/s"), 0.9},
-		"bursts":        {read(t, steadyScenario, bursts), 2.5},
-		"bytes":         {read(t, steadyScenario, bursts, "consumers.service.rate=1MB/s"), 2.5},
-		"diurnal":       {read(t, steadyScenario, "workload.arrivals={diurnal: {amplitude: 0.8, day: 1m}}"), 0.9},
-		"slow consumer": {read(t, steadyScenario, slowed), 2},
-		"slow thread":   {read(t, steadyScenario, slowed, "consumers.parallelPartitions=true"), 2},
-		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [utilisationMax <= 1]"),
-			(40 + 20.0/6) / 20},
+			"consumers.service.rate=10/s", "workload.peak=1h"), 0.9, false},
+		"bursts":             {read(t, steadyScenario, bursts, short), 2.5, true},
+		"bursts in a minute": {read(t, steadyScenario, bursts), 0.5, true},
+		"bytes":              {read(t, steadyScenario, bursts, short, "consumers.service.rate=1MB/s"), 2.5, true},
+		"diurnal":            {read(t, steadyScenario, diurnal, short), 0.9, false},
+		"slow consumer":      {read(t, steadyScenario, slowed, long), 2, true},
+		"slow thread":        {read(t, steadyScenario, slowed, long, "consumers.parallelPartitions=true"), 2, true},
+		"in the warm-up":     {read(t, steadyScenario, slowed, long, "workload.warmup=20s"), 0.5, true},
+		"trace": {replay(t, 1800, botBurst, "consumers: {service: {rate: 20/s}}\nassert: [utilisation <= 1]"),
+			(40 + 20.0/6) / 20, true},
 	} {
 		results := run(t, c.scenario, bench.Runner{SkipVictims: true})
 		r := results[0]
-		if math.Abs(r.UtilisationMax/c.want-1) > 0.05 {
-			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.UtilisationMax, c.want)
+		if math.Abs(r.Utilisation/c.want-1) > 0.05 {
+			t.Errorf("%s: peak utilisation %.3f, want %.3f", name, r.Utilisation, c.want)
 		}
 		violations := c.scenario.Violations(results)
-		if over := c.want > 1; finding.Has(r.Findings, finding.TemporaryOverload) != over || len(violations) > 0 != over {
+		if finding.Has(r.Findings, finding.TemporaryOverload) != c.temporary || len(violations) > 0 != (c.want > 1) {
 			t.Errorf("%s: findings %v, violations %v", name, r.Findings, violations)
 		}
 	}

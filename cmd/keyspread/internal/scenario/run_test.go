@@ -132,7 +132,7 @@ func TestRunConservesRecords(t *testing.T) {
 			t.Errorf("%s: %d records, of which %d in loads; %d of %d bytes",
 				r.Label, r.Records, loads, bytes, r.Bytes)
 		}
-		if *r.Imbalance < 1 || r.UtilisationMax < r.LoadMax || r.OrderedKeyShare > 1 ||
+		if *r.Imbalance < 1 || r.Utilisation < r.MeanUtilisation || r.OrderedKeyShare > 1 ||
 			r.ReorderedRecords > r.Records || r.FanOutMax > len(r.Load) || *r.LatencyP50Seconds > *r.LatencyP99Seconds ||
 			*r.LatencyP99Seconds > *r.LatencyMaxSeconds {
 			t.Errorf("%s: %s", r.Label, asJSON(t, r))

@@ -83,7 +83,8 @@ type Workload struct {
 	Producers int              `json:"producers,omitempty" jsonschema:"minimum=1,maximum=1048576,example=5" help:"Number of independent producers. Default 1."`
 	Sizes     *Sizes           `json:"sizes,omitempty" help:"Record sizes, if the trace or profile has none."`
 	NullShare units.Share      `json:"nullShare,omitempty" jsonschema:"minimum=0,maximum=1,example=0.1" help:"Share of records without a key."`
-	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency metrics."`
+	Warmup    units.Duration   `json:"warmup,omitempty" help:"Initial period to exclude from latency and utilisation."`
+	Peak      units.Duration   `json:"peak,omitempty" positive:"true" jsonschema:"example=1m" help:"Window over which utilisation is averaged, in whole seconds. Default 1m."`
 }
 
 // Check implements config.Checker.

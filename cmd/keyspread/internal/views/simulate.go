@@ -116,7 +116,7 @@ func (v simulation) summarize(o *scenario.Outcome) {
 		v.Summarize("With %s, the worst p99 latency of the other tenants is %s.", v.name(base), p99(base, v.latency.Name))
 	default:
 		v.Summarize("With %s, p99 latency is %s and the busiest consumer peaks at %s utilisation.", v.name(base),
-			p99(base, v.latency.Name), units.FormatPercent(base.UtilisationMax))
+			p99(base, v.latency.Name), units.FormatPercent(base.Utilisation))
 	}
 	if v.ofTenants || base.Victims != nil && *base.Victims > 0 && len(o.ByMigration()) == 1 {
 		v.countVictims(base)
