@@ -98,18 +98,18 @@ func (t *trial) startProducers() error {
 	}
 
 	info := strategy.StreamInfo{
-		Topic:      e.Topic.Resized(e.maxPartitions()),
-		Unkeyed:    *e.Unkeyed,
-		Keys:       t.stream.keys,
-		Rates:      t.stream.rates,
-		Tenants:    t.stream.tenants,
-		Producers:  e.Traffic.Producers,
-		Seed:       t.stream.seed,
-		HasSizes:   e.Traffic.HasSizes(),
-		Throughput: units.Rate{PerSecond: 1e9 / e.Group.Service.Mean(), Bytes: e.Group.Service.PerByte},
+		Topic:       e.Topic.Resized(e.maxPartitions()),
+		Unkeyed:     *e.Unkeyed,
+		Keys:        t.stream.keys,
+		Rates:       t.stream.rates,
+		Tenants:     t.stream.tenants,
+		Producers:   e.Traffic.Producers,
+		Seed:        t.stream.seed,
+		RecordBytes: e.Traffic.MeanSize(),
+		Throughput:  units.Rate{PerSecond: 1e9 / e.Group.Service.Mean(), Bytes: e.Group.Service.PerByte},
 	}
 	if !e.Group.ParallelPartitions {
-		info.Threads = e.Group.Consumers
+		info.Threads = e.Group.Consumers * max(1, e.Group.Threads)
 	}
 	info.Unkeyed.Seed = t.stream.seed
 	compare := t.spec.excluded == noTenant && t.shouldDiffer()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -15,9 +16,9 @@ import (
 
 // Overflow diverts the excess of hot keys while their partition is overloaded. See [salting.Overflow].
 type Overflow struct {
-	KeyRate       float64       `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3% of a consumer's throughput."`
-	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of a consumer's throughput, divided by its partitions."`
-	Decay         time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: 20s, or a tenth of a shorter run."`
+	KeyRate       float64       `json:"keyRate,omitempty" unit:"rate" positive:"true" jsonschema:"example=30" help:"A key below this rate, such as 30/s, never moves. Default: 3.2% of a consumer's throughput, divided by its partitions."`
+	PartitionRate *float64      `json:"partitionRate,omitempty" unit:"rate" jsonschema:"minimum=0,example=720" help:"Rate above which a partition sheds hot keys; 0 means always. Default: 72% of the same, or 66% if producers see few records."`
+	Decay         time.Duration `json:"decay,omitempty" positive:"true" jsonschema:"example=20s" help:"Time over which a partition's load is counted. Default: the time in which a producer sends 100 records to a full partition, from 2s to 20s, and at most a tenth of the run."`
 	Producers     int           `json:"producers,omitempty" jsonschema:"minimum=1,example=5" help:"Number of producers that each one assumes. Default: the true number."`
 	ByBytes       bool          `json:"byBytes,omitempty" help:"The rates count bytes, so 2M/s means 2 MB/s. Without rates, the unit is that of the consumers' throughput."`
 
@@ -26,12 +27,44 @@ type Overflow struct {
 	Consumers  int    `json:"consumers,omitempty" jsonschema:"minimum=1,example=4" help:"Size of a separate consumer group for that topic. Default: use the main group."`
 }
 
-// The defaults of [Overflow]. The shares refer to the throughput of one consumer.
+// The defaults of [Overflow]. The shares refer to what a consumer can process of one partition.
 const (
-	overflowKeyShare    = 0.03
+	// overflowKeyShare leaves all but a few keys at home. Smaller keys cannot overload a partition by themselves.
+	overflowKeyShare = 0.032
+	// overflowBudgetShare is a tenth below the usual limit of 80%, because the router acts only above its budget.
 	overflowBudgetShare = 0.72
-	overflowDecay       = 20 * time.Second
+	// cautiousBudgetShare leaves twice that room, for the errors of producers that see too few records.
+	cautiousBudgetShare = 0.656
+
+	// overflowEvidence is the number of records from which a producer judges a partition, to within 10%.
+	overflowEvidence = 100
+	// minOverflowDecay spans many batches, so that one batch does not look like an overload.
+	minOverflowDecay = 2 * time.Second
+	// maxOverflowDecay is a third of a minute. A slower router would leave a whole minute overloaded.
+	maxOverflowDecay = 20 * time.Second
 )
+
+// DefaultOverflow returns the router for partitions of which consumers can process capacity per second. The planner
+// and the simulator both use it, so that they mean the same by overflow.
+//
+// If recordBytes is above 0, it is the mean size of a record, and capacity and the router's rates are in bytes.
+// Otherwise they are in records.
+func DefaultOverflow(capacity, recordBytes float64, producers int) salting.Overflow {
+	o := salting.Overflow{
+		KeyRate:       units.Round(overflowKeyShare*capacity, 3),
+		PartitionRate: units.Round(overflowBudgetShare*capacity, 3),
+		Producers:     max(1, producers),
+		ByBytes:       recordBytes > 0,
+	}
+	recordsPerProducer := o.PartitionRate / cmp.Or(recordBytes, 1) / float64(o.Producers)
+	seconds := overflowEvidence / recordsPerProducer
+	if seconds > maxOverflowDecay.Seconds() {
+		o.PartitionRate = units.Round(cautiousBudgetShare*capacity, 3)
+	}
+	seconds = min(max(seconds, minOverflowDecay.Seconds()), maxOverflowDecay.Seconds())
+	o.Decay = time.Duration(math.Round(units.Round(seconds, 2)*1e3)) * time.Millisecond
+	return o
+}
 
 // maxOverflowPairs limits producers × partitions. A pair takes up to 520 bytes, and at least 64 partitions count.
 const maxOverflowPairs = 1 << 22
@@ -64,36 +97,38 @@ func (s *Overflow) Builder(info StreamInfo) (partition.Builder, error) {
 	consumer := info.Throughput
 	hasKeyRate := s.KeyRate != 0
 	hasBudget := s.PartitionRate != nil
-	run := time.Duration(info.Rates.Duration)
-	o := salting.Overflow{
-		KeyRate:   cmp.Or(s.KeyRate, overflowKeyShare*consumer.PerSecond),
-		Decay:     cmp.Or(s.Decay, min(overflowDecay, max(run/10, time.Millisecond))),
-		Producers: cmp.Or(s.Producers, info.Producers),
-		ByBytes:   s.ByBytes || consumer.Bytes && !hasKeyRate && !hasBudget,
-		Seed:      info.Seed,
-	}
+	byBytes := s.ByBytes || consumer.Bytes && !hasKeyRate && !hasBudget
 	switch maxProducers := maxOverflowPairs / max(64, info.Topic.Partitions); {
 	case info.Producers > maxProducers:
 		return nil, fmt.Errorf("%d producers need too much memory; use at most %d", info.Producers, maxProducers)
-	case o.ByBytes && !info.HasSizes:
+	case byBytes && info.RecordBytes == 0:
 		return nil, errors.New("byBytes needs record sizes; give the records sizes, or remove byBytes")
-	case o.ByBytes != consumer.Bytes && !(hasKeyRate && hasBudget):
+	case byBytes != consumer.Bytes && !(hasKeyRate && hasBudget):
 		return nil, errors.New("the rates are in another unit than the consumers' throughput, so they have no defaults; " +
 			"set both keyRate and partitionRate")
 	}
-	if s.Topic != "" {
-		o.Topic = partition.Destination{
-			Name: s.Topic, Partitions: cmp.Or(s.Partitions, s.Consumers, 1), Consumers: s.Consumers,
-		}
+	var recordBytes float64
+	if consumer.Bytes {
+		recordBytes = info.RecordBytes
 	}
+	// In a short run, a slow router would still be learning the traffic when the run ends.
+	longestDecay := max(time.Duration(info.Rates.Duration)/10, time.Millisecond)
 	return func(keys *partition.KeyTable, partitions int) (partition.Router, error) {
-		sized := o
+		capacity := consumer.PerSecond / float64(info.partitionsPerThread(partitions))
+		o := DefaultOverflow(capacity, recordBytes, cmp.Or(s.Producers, info.Producers))
+		o.KeyRate = cmp.Or(s.KeyRate, o.KeyRate)
+		o.Decay = cmp.Or(s.Decay, min(o.Decay, longestDecay))
+		o.ByBytes = byBytes
+		o.Seed = info.Seed
 		if hasBudget {
-			sized.PartitionRate = *s.PartitionRate
-		} else {
-			sized.PartitionRate = overflowBudgetShare * consumer.PerSecond / float64(info.partitionsPerThread(partitions))
+			o.PartitionRate = *s.PartitionRate
 		}
-		return sized.Builder(info.ClientBuilder())(keys, partitions)
+		if s.Topic != "" {
+			o.Topic = partition.Destination{
+				Name: s.Topic, Partitions: cmp.Or(s.Partitions, s.Consumers, 1), Consumers: s.Consumers,
+			}
+		}
+		return o.Builder(info.ClientBuilder())(keys, partitions)
 	}, nil
 }
 

@@ -44,9 +44,9 @@ type StreamInfo struct {
 	OnHotKeys func(keys int)        // if set, receives the number of keys that are ever hot, or detected as hot so far
 	OnFinding func(finding.Finding) // if set, receives doubts about the strategy
 
-	Tenants   *TenantInfo // nil if the workload has no tenants
-	Producers int         // number of producers; 0 means 1
-	HasSizes  bool        // the records have sizes
+	Tenants     *TenantInfo // nil if the workload has no tenants
+	Producers   int         // number of producers; 0 means 1
+	RecordBytes float64     // mean size of a record; 0 if the records have no sizes
 
 	Throughput units.Rate // of one consumer thread
 	Threads    int        // consumer threads that share the partitions at the start; 0 means one per partition

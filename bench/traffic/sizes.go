@@ -16,6 +16,7 @@ type Sizes interface {
 	// validate describes the first invalid parameter. It returns empty strings if all are valid.
 	validate() (parameter, problem, fix string)
 
+	mean() float64 // in bytes
 	filler() filler
 }
 
@@ -36,6 +37,8 @@ type FixedSize int
 func (f FixedSize) String() string { return fmt.Sprintf("fixed:%d", int(f)) }
 
 func (f FixedSize) validate() (parameter, problem, fix string) { return sizeProblem("fixed", int(f)) }
+
+func (f FixedSize) mean() float64 { return float64(f) }
 
 func (f FixedSize) filler() filler { return f }
 
@@ -62,6 +65,8 @@ func (b UniformSizes) validate() (parameter, problem, fix string) {
 	}
 	return parameter, problem, fix
 }
+
+func (b UniformSizes) mean() float64 { return (float64(b.Min) + float64(b.Max)) / 2 }
 
 func (b UniformSizes) filler() filler { return b }
 

@@ -298,6 +298,18 @@ func (t Traffic) HasSizes() bool {
 	return bytes > 0
 }
 
+// MeanSize returns the mean size of a record in bytes, or 0 if the records have no sizes.
+func (t Traffic) MeanSize() float64 {
+	switch {
+	case t.Sizes != nil:
+		return t.Sizes.mean()
+	case t.Keys == nil:
+		return 0
+	}
+	records, bytes := t.Keys.Total()
+	return float64(bytes) / float64(max(1, records))
+}
+
 // HasNullKeys reports whether some records have no key.
 func (t Traffic) HasNullKeys() bool { return t.NullShare > 0 || t.Keys != nil && t.Keys.HasNull() }
 
