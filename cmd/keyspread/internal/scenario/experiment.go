@@ -60,6 +60,7 @@ func (s *Scenario) group() bench.Group {
 	c := s.Consumers
 	g := bench.Group{
 		Consumers:          c.Count,
+		Threads:            c.Threads,
 		Service:            c.Service.model(),
 		Assignor:           assignor.Assignor(c.Assignor),
 		IdealQueues:        c.Model == FIFO,
@@ -130,6 +131,8 @@ func (s *Scenario) pathOf(field string) string {
 		return s.trafficPath(rest)
 	case field == "group.service.rate":
 		return "consumers.service.rate"
+	case field == "group.threads":
+		return "consumers.threads"
 	case parent == "group":
 		return s.simulationPath(rest)
 	case field == "warmup":

@@ -59,3 +59,10 @@ func TestOverflowErrors(t *testing.T) {
 		assert.ErrorContains(t, err, want, parameters)
 	}
 }
+
+// With a thread for each of its three partitions, a consumer gives each the budget of a consumer of its own.
+func TestOverflowBudgetCountsThreads(t *testing.T) {
+	threaded := run(t, read(t, oneBusyKey, "consumers.count=2", "consumers.threads=3"), bench.Runner{})[0]
+	assert.Check(t, threaded.KeepsUp())
+	assert.Check(t, math.Abs(*threaded.DivertedShare-(1-360.0/1000)) < 0.03, *threaded.DivertedShare)
+}

@@ -155,6 +155,7 @@ type TopicSpec struct {
 type Consumers struct {
 	Model    Model            `json:"model,omitempty" help:"kafka (default) models the Java clients. With fifo, each thread is an ideal queue."`
 	Count    int              `json:"count,omitempty" jsonschema:"minimum=1,example=12" help:"Group size. Default: one consumer per partition."`
+	Threads  int              `json:"threads,omitempty" jsonschema:"minimum=1,maximum=100000,example=16" help:"Threads per consumer, which process different keys in parallel under every strategy. Default 1."`
 	Assignor Assignor         `json:"assignor,omitempty" help:"Partition assignor. Default range, or uniform with group.protocol: consumer."`
 	Service  Service          `json:"service" help:"Processing speed."`
 	Changes  []ConsumerChange `json:"changes,omitempty" help:"Consumers that slow down or stop."`
