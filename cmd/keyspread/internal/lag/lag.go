@@ -10,6 +10,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A Sample is the state of one group on one topic at one moment.
@@ -51,6 +52,8 @@ type Group struct {
 	WatchedSeconds float64 `json:"watchedSeconds"`
 	Lag            int64   `json:"lag"`         // in offsets, at the end
 	ArrivalRate    float64 `json:"arrivalRate"` // of the topic
+	// Assignor is the one that the broker reports. It is empty if that is unknown, or is not one of Kafka's.
+	Assignor assignor.Assignor `json:"assignor,omitempty"`
 	// LagIsPartial means that a partition with records has no committed offset. Its lag counts only new records.
 	LagIsPartial bool `json:"lagIsPartial,omitempty"`
 	// NoOffsets means that no partition has one, as with a console consumer. Such a group has no causes.

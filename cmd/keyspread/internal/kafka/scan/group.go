@@ -14,6 +14,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // groups reads the state of consumer groups on one topic, without joining them.
@@ -24,9 +25,10 @@ type groups struct {
 	clock      Clock
 	stable     bool // end the partitions at their open transactions, as a consumer with read_committed does
 
-	names   []string
-	states  map[string]string
-	members map[string][]lag.Assignment
+	names     []string
+	states    map[string]string
+	assignors map[string]assignor.Assignor // empty for a group whose assignor is unknown
+	members   map[string][]lag.Assignment
 }
 
 func (g *groups) admin() *kadm.Client { return kadm.NewClient(g.client.Client) }
@@ -155,6 +157,7 @@ func (g *groups) offsets(ctx context.Context) (samples []lag.Sample, _ error) {
 // describe reads the state and the members of each group.
 func (g *groups) describe(ctx context.Context) error {
 	g.states = map[string]string{}
+	g.assignors = map[string]assignor.Assignor{}
 	g.members = map[string][]lag.Assignment{}
 	var classic []string
 	// This request fails for classic groups, and on brokers without KIP-848.
@@ -166,6 +169,7 @@ func (g *groups) describe(ctx context.Context) error {
 			continue
 		}
 		g.states[name] = group.State
+		g.assignors[name] = assignor.OfProtocol(group.AssignorName, true)
 		for _, m := range group.Members {
 			id := m.ClientID + "-" + m.MemberID // as in a classic group
 			g.add(name, lag.Assignment{ID: id, Host: m.ClientHost, CommitsAhead: true}, m.SubscribedTopics, m.Assignment)
@@ -179,6 +183,7 @@ func (g *groups) describe(ctx context.Context) error {
 		if !errors.Is(group.Err, kerr.GroupIDNotFound) {
 			err = cmp.Or(err, group.Err)
 			g.states[name] = group.State
+			g.assignors[name] = assignor.OfProtocol(group.Protocol, false)
 		}
 		for _, m := range group.Members {
 			if join, ok := m.Join.AsConsumer(); ok {

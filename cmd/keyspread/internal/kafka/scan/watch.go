@@ -63,7 +63,9 @@ func Watch(ctx context.Context, c *kafka.Client, topic string, o WatchOptions) (
 				return nil, err
 			}
 		}
-		measured = append(measured, h.Diagnose(backlogs))
+		group := h.Diagnose(backlogs)
+		group.Assignor = g.assignors[h.Name]
+		measured = append(measured, group)
 	}
 	return measured, nil
 }
