@@ -38,10 +38,15 @@ func (s *streamPlan) buildUserKeys(appendName func([]byte, int) []byte) (err err
 	n := p.len()
 	columns := partition.KeyColumns{Ends: make([]int, n), Records: make([]int64, n), Tenant: p.tenant,
 		Tenants: p.tenants, Null: -1}
-	var arena []byte
-	if p.table == nil { // Estimate the buffer size from the name of the highest-numbered user.
-		arena = make([]byte, 0, p.base*len(appendName(nil, p.base-1)))
+	size := 0           // Growing the buffer step by step would allocate five times as much.
+	if p.table == nil { // The highest-numbered user has the longest name.
+		size = p.base * len(appendName(nil, p.base-1))
+	} else {
+		for i := range p.table.Len() {
+			size += len(p.table.Key(i))
+		}
 	}
+	arena := make([]byte, 0, size)
 	for i := range n {
 		arena = appendName(arena, i)
 		columns.Ends[i] = len(arena)
