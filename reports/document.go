@@ -42,6 +42,9 @@ type Document struct {
 	// VerboseHint ends text output that leaves something out. It says how to get the rest.
 	VerboseHint string
 
+	// Next is the last line of text output, and says what to run next. It replaces VerboseHint.
+	Next string
+
 	// Result is the value for JSON output, which must encode as an object. The findings become its first member.
 	// A func(io.Writer) error is called to stream the JSON.
 	Result any

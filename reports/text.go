@@ -50,7 +50,9 @@ func encodeText(w io.Writer, d *Document) error {
 	if err := t.document(page); err != nil {
 		return err
 	}
-	if !d.Verbose && d.VerboseHint != "" && page.hasDetails() {
+	if d.Next != "" {
+		fmt.Fprintln(w, EscapeText(d.Next))
+	} else if !d.Verbose && d.VerboseHint != "" && page.hasDetails() {
 		fmt.Fprintln(w, d.VerboseHint)
 	}
 	return nil
