@@ -123,8 +123,11 @@ func sharedTopics(l partition.Layout) (topics []assignor.Topic, slots []int) {
 	return topics, slots
 }
 
-// configureGroup applies the strategies that change the consumers instead of the placement.
+// configureGroup applies what a strategy changes for the consumers.
 func configureGroup(c *sim.Config, s strategy.Strategy) error {
+	if c.Kafka != nil {
+		c.Kafka.NullKeys = dropsKeys(s)
+	}
 	if !changesOnlyConsumers(s) {
 		return nil
 	}
@@ -141,6 +144,14 @@ func configureGroup(c *sim.Config, s strategy.Strategy) error {
 		c.Members = cmp.Or(s.Consumers, c.Members)
 	}
 	return nil
+}
+
+func dropsKeys(s strategy.Strategy) bool {
+	switch s.(type) {
+	case *strategy.Sticky, *strategy.RoundRobin:
+		return true
+	}
+	return false
 }
 
 func changesOnlyConsumers(s strategy.Strategy) bool {

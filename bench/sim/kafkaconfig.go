@@ -28,6 +28,9 @@ type Kafka struct {
 	// Concurrency, if positive, is the number of threads per member that process different keys and
 	// partitions in parallel. A member stops fetching while it holds Buffer or more unfinished records.
 	Concurrency, Buffer int
+	// NullKeys says that the producers drop the keys, so that any thread can take any record. The keys of the input then
+	// only show which records are out of order.
+	NullKeys bool
 
 	// Share replaces the consumer group with a share group (KIP-932). It cannot be combined with
 	// resizes or rebalances.

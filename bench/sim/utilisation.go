@@ -153,7 +153,7 @@ func (s *Sim) addMeters() {
 	for i := range s.meters {
 		m := &s.meters[i]
 		m.peakMeter = peakMeter{server: i, threads: s.threads()}
-		if m.threads > 1 {
+		if m.threads > 1 && !s.kafka.NullKeys {
 			m.openLanes = map[lane]tally{}
 			m.lanes = map[lane]*peakMeter{}
 		}

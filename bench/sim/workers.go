@@ -73,7 +73,9 @@ func (k *kafkaModel) handOver(m *member, p *partitionLog, end int64) {
 		pool.pushed++
 		pool.unfinished++
 		t := task{log: p, offset: offset, work: p.at(offset).work, number: pool.pushed, epoch: p.epoch}
-		if k.Concurrency > 0 {
+		if k.NullKeys {
+			t.key = -1
+		} else if k.Concurrency > 0 {
 			t.key = p.label(offset).key
 		}
 		pool.queue.push(pool.now, t)

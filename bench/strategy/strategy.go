@@ -63,7 +63,7 @@ type KeyHash struct{}
 // Builder implements Strategy.
 func (*KeyHash) Builder(s StreamInfo) (partition.Builder, error) { return s.ClientBuilder(), nil }
 
-// RoundRobin ignores keys and cycles through the partitions.
+// RoundRobin drops the keys and cycles through the partitions.
 type RoundRobin struct{}
 
 // Builder implements Strategy.
@@ -71,7 +71,7 @@ func (*RoundRobin) Builder(StreamInfo) (partition.Builder, error) {
 	return partition.NewRoundRobin(), nil
 }
 
-// Sticky ignores keys and fills one batch at a time.
+// Sticky drops the keys and fills one batch at a time.
 type Sticky struct{}
 
 // Builder implements Strategy.
