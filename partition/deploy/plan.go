@@ -126,7 +126,7 @@ func (p *Plan) decodeAdvice(text []byte, best proposal) error {
 	if err := decodeStrictly(text, p); err != nil {
 		return err
 	}
-	needsRouting := slices.Contains([]string{"pinned", "salted", "overflow", "per-tenant"}, best.Choice)
+	needsRouting := slices.Contains([]string{"pinned", "isolated", "salted", "overflow", "per-tenant"}, best.Choice)
 	switch {
 	case !best.Feasible:
 		return errors.New("no plan is feasible: see plans[0].obstacle")

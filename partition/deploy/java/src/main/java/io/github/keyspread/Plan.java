@@ -116,7 +116,7 @@ final class Plan {
     file.require(file.get("partitions").isSet(),
         "the file has no partitions: if its keys are redacted, plan again without --redact");
     String choice = plans.get(0).get("choice").string();
-    file.require(routes || !choice.matches("pinned|salted|overflow|per-tenant"),
+    file.require(routes || !choice.matches("pinned|isolated|salted|overflow|per-tenant"),
         "the choice is " + choice + ", but the file has no table, isolated, overflow or tenants: check their spelling");
   }
 
