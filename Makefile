@@ -31,9 +31,10 @@ test test-random test-long test-nightly race race-build golden lint: export GOGC
 # These tests only add more records or more random cases to their quick versions, so test-long leaves them to test-nightly.
 SCALE = ^Test(MM1|MD1|MG1|Resequencing|UnlimitedHandlers|AccuracyOfPlans)$$|^TestBacktest$$/^large$$
 
-# The race detector runs only on packages that use synchronisation.
+# The race detector runs only on packages that use synchronisation. The planner starts no goroutine, and uses
+# sync.OnceValue only to delay calculations.
 CONCURRENT = $$($(GO) list -f '{{.ImportPath}} {{.Imports}} {{.TestImports}} {{.XTestImports}}' ./... | \
-	sed -nE 's/ .*[[ /]sync[] /].*//p')
+	sed -nE 's/ .*[[ /]sync[] /].*//p' | grep -v '/bench/plan$$')
 
 # These tests are slow under the race detector and add no concurrency of their own.
 SEQUENTIAL = ^Test(Redacted|Review(Equals|Summary)|Shown|DetectionTakes|$\

@@ -52,6 +52,6 @@ type Figure string
 const (
 	Utilisation Figure = "utilisation"
 	Verdict     Figure = "verdict"
-	HighestRate Figure = "rate"    // at which a consumer or a partition is full
+	HighestRate Figure = "rate"    // at which a consumer or a partition reaches its limit
 	NeedsRun    Figure = "new-run" // cannot be calculated for other rates
 )

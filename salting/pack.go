@@ -122,8 +122,12 @@ func (b *packer) choose(key []float64, windows []int, parts int) (partitions []i
 		return u
 	}
 	candidates := make(candidateHeap, len(b.limitsOf))
-	for partition := range candidates {
-		candidates[partition] = packCandidate{partition, utilisationWithPart(partition)}
+	for partition, limits := range b.limitsOf {
+		c := packCandidate{partition: partition, utilisation: utilisationWithPart(partition)}
+		if len(limits) > 1 && len(windows) > 0 {
+			c.lastLoad = b.loads[limits[len(limits)-1]][windows[0]]
+		}
+		candidates[partition] = c
 	}
 	for heap.Init(&candidates); len(partitions) < parts; {
 		best := candidates[0].partition
@@ -145,9 +149,11 @@ func (b *packer) choose(key []float64, windows []int, parts int) (partitions []i
 type packCandidate struct {
 	partition   int
 	utilisation float64
+	lastLoad    float64 // of its last limit, if it has several
 }
 
-// A candidateHeap has the least utilised partition first. Ties go to the lowest number.
+// A candidateHeap has the least utilised partition first. Ties go to the lower load of the last limit, so that a
+// consumer's keys spread over its partitions, and then to the lowest number.
 type candidateHeap []packCandidate
 
 func (h candidateHeap) Len() int      { return len(h) }
@@ -155,7 +161,11 @@ func (h candidateHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
 func (h *candidateHeap) Push(x any)   { *h = append(*h, x.(packCandidate)) }
 
 func (h candidateHeap) Less(i, j int) bool {
-	return h[i].utilisation < h[j].utilisation || h[i].utilisation == h[j].utilisation && h[i].partition < h[j].partition
+	a, b := &h[i], &h[j]
+	if a.utilisation != b.utilisation {
+		return a.utilisation < b.utilisation
+	}
+	return cmp.Or(cmp.Compare(a.lastLoad, b.lastLoad), a.partition-b.partition) < 0
 }
 
 // Pop returns nothing, because callers read the first element beforehand.

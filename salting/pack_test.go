@@ -32,6 +32,10 @@ func TestPacking(t *testing.T) {
 			salting.Packing{Hashed: loads{{5, 0, 5}, {5, 0, 5}}, Keys: loads{{9, 0}, {0, 9}}, Limits: three},
 			[][]int{{1}, {1}},
 		},
+		"a consumer's keys spread over its partitions": {
+			salting.Packing{Hashed: loads{{1, 1}}, Keys: loads{{3}, {2}}, Limits: limits([]int{0, 1}, []int{0}, []int{1})},
+			[][]int{{0}, {1}},
+		},
 		"the parts of a key go to different consumers": {
 			salting.Packing{
 				Hashed: loads{{0, 0, 0, 0}}, Keys: loads{{18}}, Split: 1, Limits: limits([]int{0, 1}, []int{2, 3}),

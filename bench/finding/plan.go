@@ -21,14 +21,11 @@ const (
 	// ProducerCount means that the overflow router assumes Count producers. With twice as many, the utilisation is
 	// Value. With half as many, the share Limit of the records is diverted.
 	ProducerCount Code = "producer-count"
-	// SparseProducers means that each of Count producers sees too few records for the overflow router. Up to Total would.
-	SparseProducers Code = "sparse-producers"
 	// ShortBursts means that bursts shorter than the window of Duration raise the utilisation to Value.
 	ShortBursts Code = "short-bursts"
-	// LuckyHash means that other keys with the same rates exceed the limit with the probability Value.
-	LuckyHash Code = "lucky-hash"
-	// EmptyKeyRouted means that the plan treats the empty key as hot.
-	EmptyKeyRouted Code = "empty-key-routed"
+	// SuspectKey means that the hot key Name, with the share Value of the traffic, is empty or is nearly all of the
+	// traffic. Subject, if set, is a remedy that needs no key.
+	SuspectKey Code = "suspect-key"
 	// SyntheticRouting means that the plan routes generated keys.
 	SyntheticRouting Code = "synthetic-routing"
 	// FewPartitions means that the plan has fewer partitions than the cluster has brokers.
@@ -51,10 +48,8 @@ const (
 	RoundedTimes Code = "rounded-times"
 	// BacktestFailed means that the plan for the first half of a trace has a utilisation of Value in the second.
 	BacktestFailed Code = "backtest-failed"
-	// HotKeysChange means that keys are hot for only part of a trace, and that the next could overload a consumer.
-	// The largest, Name, rises by Value times the throughput of one thread. Subject, if set, is a remedy that the
+	// HotKeysChange means that keys are hot for only part of a trace, so the next could be larger than any in it.
+	// The largest, Name, needs Value times the throughput of one thread. Subject, if set, is a remedy that the
 	// permission to reorder would allow.
 	HotKeysChange Code = "hot-keys-change"
-	// UntestedTable means that the plan lists hot keys, but could not be back-tested.
-	UntestedTable Code = "untested-table"
 )

@@ -52,7 +52,7 @@ func newGenerator(i int) *generator {
 	rate := float64(g.records) / traceSeconds
 	g.demand = plan.Demand{
 		By: placement.Records, Rate: rate, ConsumerRate: rate / between(3, 30), Utilisation: 0.8,
-		MaxPartitions: plan.DefaultMaxPartitions,
+		MaxPartitions: plan.MaxPartitions,
 	}
 	if i%5 == 0 {
 		g.demand.LatencyP99Seconds = between(15, 50) / g.demand.ConsumerRate
@@ -154,7 +154,6 @@ type outcome struct {
 const (
 	inOrder = iota
 	reordering
-	smallest
 	formula
 	twiceFormula
 	methods
@@ -177,9 +176,8 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 		assert.NilError(t, err)
 		p := a.Plans[0]
 		if !p.Feasible {
-			// A refusal needs a reason: a key that nearly fills a consumer, or one that comes without warning.
-			surprised := p.Obstacle == plan.BacktestFailed && len(g.bursts) > 0
-			assert.Check(t, method == inOrder && (surprised || g.largestKey(sample) > 0.8), summary(a))
+			// A refusal needs a reason: a key that nearly fills a consumer.
+			assert.Check(t, method == inOrder && g.largestKey(sample) > 0.8, summary(a))
 			continue
 		}
 		assert.Check(t, p.KeepsOrder || d.AllowReorder)
@@ -190,14 +188,6 @@ func (g *generator) evaluate(t *testing.T) (outcomes []outcome) {
 		outcomes[method] = judge(a.Routing, p.Consumers, p.UtilisationLimit)
 	}
 
-	least := a.Plans[0]
-	for _, p := range a.Plans {
-		sized := p.Feasible || p.Obstacle == plan.BacktestFailed || p.Obstacle == plan.StaleTable
-		if sized && p.Choice != plan.Overflow && p.Consumers < least.Consumers {
-			least = p
-		}
-	}
-	outcomes[smallest] = judge(routingOf(t, a, least), least.Consumers, least.UtilisationLimit)
 	for method, n := range map[int]int{formula: a.Need.Partitions, twiceFormula: 2 * a.Need.Partitions} {
 		outcomes[method] = judge(&deploy.Plan{Schema: deploy.Schema, Client: "java", Partitions: n}, n, 0.8)
 	}
@@ -213,6 +203,10 @@ func (g *generator) largestKey(s *traffic.Traffic) float64 {
 	}
 	return busiest(s.Trace, d.By, time.Hour, keyOf) / float64(d.By.Of(s.Keys.Total())) * d.Rate / d.ConsumerRate
 }
+
+// samplingError is by how much a fresh sample may exceed a plan's limit. A plan may be right at its limit, because the
+// cost counts the noise of another sample only as a risk of overload.
+const samplingError = 0.05
 
 // TestAccuracyOfPlans produces the table in README.md. Run it with -update to rewrite the table.
 func TestAccuracyOfPlans(t *testing.T) {
@@ -234,8 +228,7 @@ func TestAccuracyOfPlans(t *testing.T) {
 	table := "| Method | Median consumers / lower bound | Refused | Within 80% | 80% to 100% | Overloaded |\n" +
 		"|---|---:|---:|---:|---:|---:|\n"
 	for m, method := range [methods]string{
-		"`plan`", "`plan --allow-reorder`", "The smallest plan in its table", "Throughput formula",
-		"Twice the throughput formula",
+		"`plan`", "`plan --allow-reorder`", "Throughput formula", "Twice the throughput formula",
 	} {
 		var sizes []float64
 		var refused, within, above, overloaded, broken int
@@ -253,14 +246,14 @@ func TestAccuracyOfPlans(t *testing.T) {
 			default:
 				overloaded++
 			}
-			if o.utilisation > o.limit {
+			if o.utilisation > o.limit+samplingError {
 				broken++
 			}
 			sizes = append(sizes, o.size)
 		}
 		slices.Sort(sizes)
 		median := sizes[len(sizes)/2]
-		if m < formula && (broken > len(outcomes)/20 || overloaded > 0) || m == smallest && median > 1.2 {
+		if m < formula && (broken > len(outcomes)/20 || overloaded > 0) {
 			t.Errorf("%s: %d above their limit and %d overloaded, with a median size of %.2f",
 				method, broken, overloaded, median)
 		}

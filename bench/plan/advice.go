@@ -25,11 +25,13 @@ type Advice struct {
 	Evidence *Evidence `json:"-"`
 
 	Today     *Baseline       `json:"today,omitempty"`        // nil for a new topic
-	Margin    *Margin         `json:"margin,omitempty"`       // nil if no count fits unchanged producers
+	Faster    *Faster         `json:"faster,omitempty"`       // nil unless faster consumers would bring today's topic to the limit
+	Binding   *Binding        `json:"binding,omitempty"`      // nil unless one limit forces a refusal, or added partitions
 	Oversized *Oversized      `json:"oversizedKey,omitempty"` // nil if every key can be kept in order
 	Brokers   *cluster.Report `json:"brokers,omitempty"`      // nil without a cluster or a feasible plan
 	Window    *Window         `json:"window,omitempty"`       // nil without times
-	Skew      []Skew          `json:"skew,omitempty"`         // only without keys
+
+	LargestKey *HotKey `json:"largestKey,omitempty"` // nil unless it needs a noticeable part of a consumer
 
 	AssumedKeys        bool    `json:"assumedKeys,omitempty"`        // there was no traffic, so load is even
 	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`       // of the load; assumed to spread evenly
@@ -61,16 +63,16 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Routing = nil
 	a.Evidence = nil
 	a.Brokers = nil
-	a.Skew = nil
-	a.Margin = nil
+	a.Faster = nil
+	a.Binding = nil
 	a.Oversized = nil
 }
 
 // planCodes are the findings that describe a plan, and not the traffic.
 var planCodes = []finding.Code{
 	finding.PollTooSlow, finding.AddsPartitions, finding.PlanMovesKeys, finding.GroupTooLarge, finding.AboveLimit,
-	finding.ShortBursts, finding.LuckyHash, finding.SyntheticRouting, finding.FewPartitions, finding.BacktestFailed,
-	finding.HotKeysChange, finding.UntestedTable, finding.ProducerCount, finding.SparseProducers, finding.UnknownSize,
+	finding.ShortBursts, finding.SyntheticRouting, finding.FewPartitions, finding.BacktestFailed,
+	finding.HotKeysChange, finding.ProducerCount, finding.UnknownSize,
 }
 
 // withoutMoot leaves out the warnings about a withdrawn plan, and those that a blocker repeats.
@@ -100,13 +102,35 @@ type Need struct {
 	PartitionRate float64 `json:"partitionRate"` // usable throughput of one partition
 	Partitions    int     `json:"partitions"`    // Rate / PartitionRate, rounded up
 	Consumers     int     `json:"consumers"`     // Rate / ConsumerRate, rounded up
-	// ProcessingP99Seconds is the 99th percentile of the processing time, which no plan's latency is below.
+	// EvenConsumers is the group of the cheapest plan if the keys were spread evenly. It is set only if the
+	// recommendation needs several times as many, which means that the key is too coarse.
+	EvenConsumers int `json:"evenConsumers,omitempty"`
+
+	// No plan's p99 latency is below these: that of the processing time, and that of the clients and the network with
+	// consumers that take no time. The second is simulated, and only for a latency target.
 	ProcessingP99Seconds float64 `json:"processingP99Seconds"`
+	IdleP99Seconds       float64 `json:"idleP99Seconds,omitempty"`
 }
 
-// A Proposal is the smallest plan for one choice. If the choice has no size, Consumers is 0 and Partitions is the
-// lower bound. [Unchanged] then describes the largest group that today's topic allows, and [Partitions] that of
-// Demand.To.
+// Faster says how fast today's consumers must become to be within the limit, on today's topic. Only their owners know
+// whether that is possible, so it has no cost. But unlike added partitions, it can be undone.
+type Faster struct {
+	Factor float64 `json:"factor"` // by which each consumer must become faster, with threads or batches
+	// Threads is the number of threads per consumer that gives that factor. It is 0 without Demand.PerThread, and if
+	// the largest key overloads its one thread.
+	Threads int `json:"threads,omitempty"`
+	// KeyUtilisation is what the largest key alone needs of one thread. Threads do not lower it.
+	KeyUtilisation float64 `json:"keyUtilisation"`
+}
+
+// A Binding is a limit of the demand without which there would be a plan, or a plan that adds no partitions.
+type Binding struct {
+	Limit Limit     `json:"limit"`
+	Plan  *Proposal `json:"plan"` // the cheapest without that limit
+}
+
+// A Proposal is the cheapest plan of one choice. If the choice has no size, Consumers is 0 and Partitions is the
+// lower bound.
 type Proposal struct {
 	Choice   Choice   `json:"choice"`
 	Feasible bool     `json:"feasible"`           // the plan fits, and nothing rules it out
@@ -125,8 +149,7 @@ type Proposal struct {
 	Utilisation float64 `json:"utilisation"`
 	// Loads holds the same for every consumer, busiest first.
 	Loads []float64 `json:"-"`
-	// UtilisationLimit is what the plan was sized for. It exceeds Demand.Utilisation if nothing else keeps order, and
-	// for overflow, which lets a partition fill up before it acts.
+	// UtilisationLimit is the limit for [Advice.Apply]: Demand.Utilisation, or the plan's own if that is higher.
 	UtilisationLimit float64 `json:"utilisationLimit"`
 	// WriteUtilisation is that of the busiest partition, relative to Demand.PartitionRate. It is nil without that limit.
 	WriteUtilisation *float64  `json:"writeUtilisation,omitempty"`
@@ -135,8 +158,14 @@ type Proposal struct {
 	Imbalance        float64   `json:"imbalance"`   // HottestRate / mean partition rate at the peak
 	DecidedBy        Limit     `json:"decidedBy,omitempty"`
 
+	// Risk is the share of trials in which a consumer exceeds 100%. In a trial, other keys are as hot as today's.
+	Risk  float64 `json:"risk"`
+	Cost  float64 `json:"cost"` // the sum of Costs
+	Costs Costs   `json:"costs,omitzero"`
+
 	KeepsOrder bool `json:"keepsOrder"` // of every key, apart from the switch to the plan
-	// These are simulated with the Kafka model. They are nil for a plan without a size.
+	// These are simulated with the Kafka model. They are nil for a plan without a size, and for one that is ruled out
+	// and costs more than the recommendation.
 	LatencyP99Seconds *float64      `json:"latencyP99Seconds"`
 	ReorderedShare    *float64      `json:"reorderedShare"`
 	DivertedShare     *float64      `json:"divertedShare,omitempty"` // of the records; only for Overflow
@@ -146,11 +175,17 @@ type Proposal struct {
 	KeysMovedShare    *float64 `json:"keysMovedShare,omitempty"`
 	RecordsMovedShare *float64 `json:"recordsMovedShare,omitempty"` // share of the records that those keys have
 
-	Headroom *Headroom `json:"headroom,omitempty"` // nil for a plan that does not fit
-	Backtest *Backtest `json:"backtest,omitempty"` // nil without times
+	Headroom *Headroom `json:"headroom,omitempty"` // nil for a plan without a size
+	Backtest *Backtest `json:"backtest,omitempty"` // nil without times; only [Review] has it for every plan
 	HotKeys  []HotKey  `json:"hotKeys"`            // largest first
 	Pools    []Pool    `json:"pools,omitempty"`    // only for PerTenant; the shared pool is first
+
+	experiment *bench.Experiment // It is not a public field, because it holds the real keys.
 }
+
+// Experiment returns the experiment of which Simulation is the result, or nil if there is none. The caller
+// may change a copy of it, and run that.
+func (p *Proposal) Experiment() *bench.Experiment { return p.experiment }
 
 // A Limit is a part of a [Demand] that can decide the size of a plan.
 type Limit string
@@ -161,17 +196,27 @@ const (
 	PartitionLimit Limit = "partition-rate"
 	RecoveryLimit  Limit = "recovery"
 	LatencyLimit   Limit = "latency"
+
+	// Only a [Binding] has these.
+	CountLimit         Limit = "to"
+	MaxThreadsLimit    Limit = "max-threads"
+	MaxConsumersLimit  Limit = "max-consumers"
+	MaxPartitionsLimit Limit = "max-partitions"
 )
 
-// Headroom says what a plan survives. Each value is the point at which a consumer or a partition is full.
+// Headroom says what a plan survives. Its rates are those of the whole topic, if all keys grow alike.
 type Headroom struct {
-	Rate       float64 `json:"rate"`       // of the topic, if all keys grow alike
-	NewKeyRate float64 `json:"newKeyRate"` // of one more key, wherever it lands
+	// Rate is where a consumer or a partition reaches its limit. For a plan above the limit, that is below today's rate.
+	Rate float64 `json:"rate"`
+	// ActRate is where another plan becomes cheaper, or else where a consumer is full. It is set only if the
+	// recommendation is to change nothing, although today is above the limit.
+	ActRate    float64 `json:"actRate,omitempty"`
+	NewKeyRate float64 `json:"newKeyRate"` // of one more key that fills a consumer, wherever it lands
 	// CatchUpSeconds is the time to clear the backlog of a one-hour outage while the peak lasts. It is nil if the
 	// plan has no spare capacity.
 	CatchUpSeconds *float64 `json:"catchUpSeconds"`
-	// FewestConsumers is the smallest group that is safe with the same topic and routing. It is 0 if that is the
-	// group of the plan.
+	// FewestConsumers is the cheapest group for today's topic, if it were allowed to shrink. It is set only if the
+	// recommendation is to change nothing, and only if it is smaller than today's.
 	FewestConsumers int `json:"fewestConsumers,omitempty"`
 }
 
@@ -189,7 +234,7 @@ type Oversized struct {
 	AloneSeconds   float64 `json:"aloneSeconds"`
 }
 
-// A HotKey is a key that a plan routes.
+// A HotKey is one of the largest keys.
 type HotKey struct {
 	Key        partition.Name `json:"key"`
 	Rate       float64        `json:"rate"`  // in the key's busiest window
@@ -206,22 +251,6 @@ type Pool struct {
 	Quota      float64        `json:"quota"` // for each tenant
 }
 
-// A Margin compares two partition counts for unchanged producers, with one consumer per partition.
-type Margin struct {
-	Smallest Fit  `json:"smallest"` // fits today's keys
-	Safe     *Fit `json:"safe"`     // also fits other keys and another sample; nil if no count does
-	// Evenest has the lowest utilisation up to twice the smallest count. It is set only if the safe count is beyond that.
-	Evenest *Fit `json:"evenest,omitempty"`
-}
-
-// A Fit is the load at one partition count.
-type Fit struct {
-	Partitions  int     `json:"partitions"`
-	Utilisation float64 `json:"utilisation"`
-	// Risk is the probability that a limit is exceeded if other keys become as hot, or else in another sample.
-	Risk float64 `json:"risk"`
-}
-
 // A Window is the busiest period of a trace.
 type Window struct {
 	Start    time.Time `json:"start"` // time of its first record
@@ -230,11 +259,4 @@ type Window struct {
 	Widened  bool      `json:"widened"`  // the requested window had too few records to be scaled
 	Scaled   bool      `json:"scaled"`   // the trace was scaled to a stated rate
 	Replayed bool      `json:"replayed"` // the plans were confirmed by replaying the trace
-}
-
-// A Skew gives the safe partition count for a key distribution, with unchanged producers.
-type Skew struct {
-	Keys        string  `json:"keys"` // see traffic.ParseKeySpace
-	TopKeyShare float64 `json:"topKeyShare"`
-	Partitions  *int    `json:"partitions"` // nil if no count is safe
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
+	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
 )
 
@@ -14,11 +14,13 @@ type allocation struct {
 	consumers  int               // at most partitions
 	threads    int               // per consumer, at least 1
 	shared     bool              // a share group; each of the threads is then a consumer of its own
+	keyless    bool              // producers send no key, so every partition gets the same load
 	overflow   *salting.Overflow // nil unless producers divert the excess of large keys
 	hashed     int               // keys are hashed to this many partitions; any others are reserved
 	table      []route           // routes for a prefix of estimate.top
 	tenants    *poolSet          // nil unless tenants have dedicated partitions
 	fixed      [][]int           // by key, its partitions under a deployed routing; nil while planning
+	deployed   *deploy.Plan      // that routing
 }
 
 // A route divides the records of a key equally among partitions.
@@ -54,17 +56,12 @@ func (a *allocation) partitionsPerConsumer() int {
 
 func (a *allocation) hasThreads() bool { return a.threads > 1 && !a.shared }
 
-// salts reports whether the table gives a key several partitions.
-func (a *allocation) salts() bool {
-	return slices.ContainsFunc(a.table, func(r route) bool { return len(r.partitions) > 1 })
-}
-
 // isolates reports whether keys have reserved partitions.
 func (a *allocation) isolates() bool { return a.table != nil && a.hashed < a.partitions }
 
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
 var partitionNumbers = func() []int {
-	numbers := make([]int, 2*MaxPartitions) // Proposal.Growth doubles the count.
+	numbers := make([]int, 2*MaxPartitions) // A review also shows what doubling the count would move.
 	for i := range numbers {
 		numbers[i] = i
 	}
@@ -77,6 +74,9 @@ func (a *allocation) home(digests *partition.Digests, key int) []int {
 		return a.fixed[key]
 	}
 	candidates := partitionNumbers[:a.hashed]
+	if a.keyless {
+		return candidates
+	}
 	if a.tenants != nil {
 		candidates = a.tenants.poolOf[key].partitions
 	}
@@ -111,26 +111,13 @@ func (o owners) sum(loads []load) []load {
 	return sums
 }
 
-func (a *allocation) eachPartition() owners { return partitionNumbers[:a.partitions] }
-
-// assignments returns the consumer of each partition under the range and round-robin assignors. A plan must fit
-// both. With one topic, server-range equals range, and the sticky assignors start a new group as round-robin does.
-// Later sticky assignments, and those of uniform, depend on the order of joins and are not covered.
-func (a *allocation) assignments() (list []owners) {
-	if a.consumers == a.partitions {
-		return []owners{a.eachPartition()}
+// sumRates is like sum for rates. It overwrites and returns sums, which has an element for each owner.
+func (o owners) sumRates(sums, rates []float64) []float64 {
+	clear(sums)
+	for p, rate := range rates {
+		sums[o[p]] += rate
 	}
-	members := make([]int32, a.consumers)
-	for i := range members {
-		members[i] = int32(i)
-	}
-	topics := []assignor.Topic{{Partitions: a.partitions}}
-	for _, kind := range []assignor.Assignor{assignor.Range, assignor.RoundRobin} {
-		var o owners
-		for _, member := range assignor.NewGroup(0).Rebalance(kind, topics, members)[0] {
-			o = append(o, int(member))
-		}
-		list = append(list, o)
-	}
-	return list
+	return sums
 }
+
+func (a *allocation) eachPartition() owners { return partitionNumbers[:a.partitions] }

@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
@@ -98,31 +99,75 @@ func (a *Advice) ConsumersFor(t *traffic.Traffic, topic partition.Topic, consume
 	return 0, nil
 }
 
-// deploy returns a planner for other traffic, and the allocation that the first plan gives it.
-func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, alloc allocation, err error) {
+// Experiment returns the experiment of the first plan for some traffic. For the traffic that was planned for, it is that
+// of [Proposal.Experiment], which an Advice loses in JSON. Nil traffic means what it means to [Advise]. Experiment uses
+// the same fields as [Advice.Apply], and has the same errors.
+func (a *Advice) Experiment(t *traffic.Traffic, topic partition.Topic) (*bench.Experiment, error) {
+	if err := a.checkDeployable(); err != nil {
+		return nil, err
+	}
+	d := a.savedDemand()
+	if a.measured() {
+		d.Rate = 0
+	}
+	p, err := New(cmp.Or(t, assumedTraffic()), topic.Resized(0), d)
+	if err != nil {
+		return nil, err
+	}
+	alloc, err := a.allocation(p.source.Keys)
+	if err != nil {
+		return nil, err
+	}
+	return p.experimentFor(alloc, d.Seed)
+}
+
+// savedDemand returns the demand under which other traffic is read.
+func (a *Advice) savedDemand() Demand {
+	d := a.Demand
+	if a.Plans[0].Choice == NoKey { // Later records may then all be without a key.
+		d.Choice = NoKey
+	}
+	return d
+}
+
+func (a *Advice) checkDeployable() error {
 	switch {
 	case len(a.Plans) == 0 || a.Plans[0].Obstacle != "" || a.Plans[0].Consumers < 1:
-		return nil, alloc, finding.Invalid("plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
+		return finding.Invalid("plans", "resolve its obstacle, and plan again", "the first plan is not feasible")
 	case a.Routing == nil:
-		return nil, alloc, finding.Invalid("routing", "save it separately, and restore it with deploy.Load",
+		return finding.Invalid("routing", "save it separately, and restore it with deploy.Load",
 			"missing, as in an advice that was read from JSON")
 	}
-	p, err = a.plannerForLater(t, topic.Resized(0))
-	if err != nil {
+	return nil
+}
+
+// deploy returns a planner for other traffic, and the allocation that the first plan gives it.
+func (a *Advice) deploy(t *traffic.Traffic, topic partition.Topic) (p *Planner, alloc allocation, err error) {
+	if err := a.checkDeployable(); err != nil {
 		return nil, alloc, err
 	}
-	alloc, err = deployed(a.Routing, a.Routing.Partitions, p.source.Keys)
-	if err != nil {
+	if p, err = a.plannerForLater(t, topic.Resized(0)); err != nil {
 		return nil, alloc, err
+	}
+	alloc, err = a.allocation(p.source.Keys)
+	return p, alloc, err
+}
+
+// allocation returns what the first plan does with some keys.
+func (a *Advice) allocation(keys *partition.KeyTable) (allocation, error) {
+	alloc, err := deployed(a.Routing, a.Routing.Partitions, keys)
+	if err != nil {
+		return alloc, err
 	}
 	best := a.Plans[0]
 	alloc.consumers = min(alloc.partitions, best.Consumers)
 	alloc.threads = max(1, best.Threads)
+	alloc.keyless = best.Choice == NoKey
 	if best.Choice == ShareGroup {
 		alloc.shared = true
 		alloc.threads = max(1, best.Consumers/alloc.partitions)
 	}
-	return p, alloc, nil
+	return alloc, nil
 }
 
 // measured reports whether the plan took its rate from the times of a trace.
@@ -130,7 +175,7 @@ func (a *Advice) measured() bool { return a.Window != nil && !a.Window.Scaled }
 
 // plannerForLater selects the rate at which later traffic is judged.
 func (a *Advice) plannerForLater(t *traffic.Traffic, topic partition.Topic) (*Planner, error) {
-	stated, recorded := a.Demand, a.Demand
+	stated, recorded := a.savedDemand(), a.savedDemand()
 	recorded.Rate, recorded.GrowthPerYear = 0, 0
 	p, err := New(t, topic, recorded)
 	switch {
@@ -155,6 +200,7 @@ func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocati
 	if routing == nil || !routing.Routes() {
 		return a, nil
 	}
+	a.deployed = routing
 	if o := routing.Overflow; o != nil {
 		a.overflow = &salting.Overflow{
 			KeyRate: o.KeyRate, PartitionRate: o.PartitionRate, Decay: time.Duration(o.DecaySeconds * 1e9),
@@ -169,30 +215,49 @@ func deployed(routing *deploy.Plan, n int, keys *partition.KeyTable) (a allocati
 	return a, err
 }
 
+// partitionLimit returns the highest rate for one partition, which one consumer reads.
+func (r ranker) partitionLimit(a allocation) float64 {
+	return min(r.demand.consumerLimit()*float64(a.threads), r.demand.writeLimit())
+}
+
 // withinError reports whether every load is less than three standard deviations above its limit.
-func (f fitter) withinError(a allocation) bool {
-	loads := f.loads(a)
-	for _, c := range f.constraints(a) {
-		var busiest load
-		for i, w := range f.windows {
-			owners := f.ownerLoads(a, c.owners, w, loads[i])
-			if owner := owners[floats.MaxIdx(ratesOf(owners))]; owner.rate > busiest.rate {
-				busiest = owner
-			}
-		}
-		deviation := min(math.Sqrt(max(0, busiest.variance)), maxSamplingError*c.limit)
-		if f.highestRate(a, c.owners) > c.limit+3*deviation {
-			return false
-		}
+func (r ranker) withinError(a allocation) bool {
+	d := r.demand
+	within := func(rate, variance, limit float64) bool {
+		deviation := min(math.Sqrt(max(0, variance)), weights.maxSamplingError*limit)
+		return rate <= limit*(1+roundingSlack)+3*deviation
 	}
-	if f.inBytes != nil && f.written(a) > f.writeLimit()*(1+maxSamplingError) {
+	consumers, partitions := r.owners(a), a.eachPartition()
+	if !within(r.highestRate(a, consumers), r.busiestVariance(a, consumers), d.consumerLimit()*float64(a.threads)) ||
+		!within(r.highestRate(a, partitions), r.busiestVariance(a, partitions), r.partitionLimit(a)) {
 		return false
 	}
-	if !a.hasThreads() || len(f.top) == 0 {
+	if r.inBytes != nil && r.written(a) > d.writeLimit()*(1+weights.maxSamplingError) {
+		return false
+	}
+	if !a.hasThreads() || len(r.top) == 0 {
 		return true
 	}
-	largest := f.loadOf(f.top[0].key, f.windows[floats.MaxIdx(f.top[0].rates)])
-	return f.busiestKey(a) <= f.threadLimit()+3*min(math.Sqrt(largest.variance), maxSamplingError*f.threadLimit())
+	largest := r.loadOf(r.top[0].key, r.windows[floats.MaxIdx(r.top[0].rates)])
+	return within(r.busiestKey(a), largest.variance, d.consumerLimit())
+}
+
+// busiestVariance returns the variance of the highest load of any owner, from one sample to another.
+func (r ranker) busiestVariance(a allocation, o owners) float64 {
+	var busiest load
+	for i, loads := range r.loads(a) {
+		for _, l := range o.sum(loads) {
+			if l.rate <= busiest.rate {
+				continue
+			}
+			if !r.measured { // The total rate is given, so only the shares vary. This is the variance of a ratio.
+				share := l.rate / r.demand.designRate()
+				l.variance += share * (share*r.windows[i].total.variance - 2*l.variance)
+			}
+			busiest = l
+		}
+	}
+	return busiest.variance
 }
 
 func (t *estimate) startOf(w *window) time.Time { return time.Unix(0, t.rows[w.from].Time).UTC() }
@@ -227,8 +292,9 @@ func Bursts(
 	if f, hidden := s.hiddenPeak(int64(defaultWindow)); hidden {
 		doubts = append(doubts, f)
 	}
-	enough := float64(max(minWindowRecords, minPartitionRecords*n))
-	s.widen(int(enough))
+	const perPartition = 50 // records, so that the share of a partition has an error of under 15%
+	enough := max(weights.windowRecords, float64(perPartition*n))
+	s.widen(enough)
 	meanAtPeak := s.peak() / float64(n)
 	t := newEstimate(s, partition.NewDigests(source.Keys, source.Client.ForEncoding(source.Encoding)), 1, meanAtPeak)
 	a, err := deployed(routing, n, source.Keys)

@@ -46,7 +46,7 @@ func TestApply(t *testing.T) {
 		"a burst in a slowed trace": {40, trace(t, 0, calm, burst), 1.2},
 	} {
 		a := adviseTrace(t, plan.Demand{Rate: c.rate, ConsumerRate: 100}, 0, calm)
-		assert.Equal(t, a.Plans[0].Partitions, 1)
+		assert.Equal(t, a.Plans[0].Consumers, 1)
 		load, err := a.Apply(c.later, java(t))
 		assert.NilError(t, err)
 		assert.Check(t, math.Abs(load.Utilisation-c.want) < 0.002 && load.Fits == (c.want < 0.8), "%s: %+v", name, load)

@@ -7,6 +7,8 @@ import (
 
 // A Backtest is the plan that the first half of a trace would have given, applied to the second half. The first half
 // is scaled to the peak rate of the whole, so that growth is not held against the plan.
+//
+// It does not affect the recommendation, because one outcome is weaker evidence than the trials. A failure is a warning.
 type Backtest struct {
 	Partitions  int     `json:"partitions"`
 	Consumers   int     `json:"consumers"`
@@ -15,16 +17,8 @@ type Backtest struct {
 	Passed bool `json:"passed"`
 }
 
-// A history holds what the times of a trace say about its future. It is zero without usable times.
-type history struct {
-	before, after *Planner // for the two halves
-	// surges holds the keys that are hot for only part of the trace, with the rate by which they then rise.
-	// It is nil if the trace is too short to tell.
-	surges map[int]float64
-}
-
+// prepareBacktest sets the planners for the two halves, if the traffic has usable times.
 func (p *Planner) prepareBacktest() {
-	p.surges = p.findSurges()
 	halves := p.split(2)
 	if halves == nil {
 		return
@@ -32,7 +26,7 @@ func (p *Planner) prepareBacktest() {
 	first, second := halves[0], halves[1]
 	if 2*first.peak()/float64(first.width) < p.peak()/float64(p.width) {
 		first.measured = false // It is scaled up so much that it is a sample.
-		first.widen(minWindowRecords)
+		first.widen(weights.windowRecords)
 	}
 	p.before = plannerFor(p.source, first, p.digests, *p.demand)
 
@@ -43,86 +37,28 @@ func (p *Planner) prepareBacktest() {
 
 // backtest returns nil without a trace, or if the remedy has no size for the first half.
 func (p *Planner) backtest(ctx context.Context, whole *remedy) *Backtest {
-	if p.before == nil {
+	switch {
+	case p.before == nil, whole.candidate == nil, whole.choice.treatsHotKeys() && len(p.before.top) == 0:
+		return nil
+	case whole.choice == Today:
+		return p.testLater(whole.allocation)
+	}
+	before := p.before.ranker
+	before.ceiling = whole.ceiling
+	c := before.cheapest(ctx, whole.choice, math.Inf(1))
+	if c == nil {
 		return nil
 	}
-	r := &remedy{choice: whole.choice, limits: p.before.fitter}
-	r.limits.usable = whole.limits.usable
-	r.limits.minConsumers = whole.limits.minConsumers
-	p.before.size(ctx, r)
-	if r.allocation == nil {
-		return nil
-	}
-	return p.testLater(*r.allocation)
+	return p.testLater(c.allocation)
 }
 
 // testLater applies an allocation to the second half.
 func (p *Planner) testLater(a allocation) *Backtest {
 	b := &Backtest{Partitions: a.partitions, Consumers: a.members(), Utilisation: p.after.utilisation(a)}
-	full := p.after.withoutMargin()
-	b.Passed = full.fullness(a) <= 1 || !p.measured && full.withinError(a)
+	full := p.after.with(func(d *Demand) {
+		d.Utilisation = 1
+		d.OutageSeconds = 0
+	})
+	b.Passed = max(b.Utilisation, full.writeUtilisation(a)) <= 1+roundingSlack || !p.measured && full.withinError(a)
 	return b
 }
-
-// findSurges compares the peak of each large key in three periods. With two, a burst in the middle would be in both.
-// A key has a surge if its rate and its share both at least double, by more than chance and by enough to make it hot.
-// A daily cycle therefore has none if the trace lasts a few days.
-func (p *Planner) findSurges() map[int]float64 {
-	periods := p.split(3)
-	if periods == nil {
-		return nil
-	}
-	ranks := make(map[int]int, len(p.top)) // from 1; all other keys have rank 0
-	for i, k := range p.top {
-		ranks[k.key] = i + 1
-	}
-	var peaks [][]float64 // by period and rank
-	var totals []float64
-	for _, s := range periods {
-		peaks = append(peaks, s.peaks(len(p.top)+1, func(key int) int { return ranks[key] }))
-		totals = append(totals, s.peak())
-	}
-	amounts, _ := p.totals()
-	scale := p.scale * float64(p.width) / float64(periods[0].width)
-	surges := map[int]float64{}
-	for key, rank := range ranks {
-		recordSize := amounts[key].variance / amounts[key].rate
-		for hot := range periods {
-			for calm := range periods {
-				x := peaks[hot][rank]
-				expected := max(recordSize, peaks[calm][rank]) * max(1, totals[hot]/totals[calm])
-				rise := (x - expected) * scale
-				if x > 2*expected && deviance(x, expected) > burstDeviance*recordSize &&
-					rise > hotFraction*p.demand.partitionLimit() {
-					surges[key] = max(surges[key], rise)
-				}
-			}
-		}
-	}
-	return surges
-}
-
-// deviance returns the log-likelihood ratio of a Poisson count x against its expected value.
-func deviance(x, expected float64) float64 { return x*math.Log(x/expected) - (x - expected) }
-
-// largestSurge returns the key with the largest surge, and a rate of 0 if there is none.
-func (p *Planner) largestSurge() (key int, rate float64) {
-	for _, k := range p.top {
-		if p.surges[k.key] > rate {
-			key, rate = k.key, p.surges[k.key]
-		}
-	}
-	return key, rate
-}
-
-// surgeGrowth is how much larger than any in the trace the next surge is taken to be. Their sizes have a long tail.
-const surgeGrowth = 5
-
-// threatened reports whether hot keys change, and the next one could overload a consumer.
-func (p *Planner) threatened(a allocation) bool {
-	_, surge := p.largestSurge()
-	return surge > 0 && surgeGrowth*surge > p.roomForNewKey(a)
-}
-
-// keysAreStable reports whether the traffic shows that its hot keys stay the same.
-func (p *Planner) keysAreStable() bool { return p.surges != nil && len(p.surges) == 0 }

@@ -14,11 +14,10 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 func (p *Planner) unchanged(n int) allocation {
-	return withGroup(n, min(n, cmp.Or(p.demand.Consumers, n)))
+	return withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
 }
 
 // A Comparison is an experiment with key hashing, salting and, if there are several partitions, isolation.
@@ -57,8 +56,11 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 		t.Users = traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
 	}
 	replay := t.Replays()
-	c := &Comparison{Experiment: p.experiment(hashed, t, p.demand.Seed), OneWindow: p.bursty && !replay}
-	c.Group.Assignor = assignor.Range
+	c := &Comparison{Experiment: p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1)), OneWindow: p.bursty && !replay}
+	c.Kafka = nil // The comparison is about keys, and assumes no other settings than Kafka's.
+	if !replay {
+		c.Warmup = t.Duration / 10 // A router that learns the traffic would otherwise look worse than in a plan.
+	}
 	c.Utilisation = []float64{p.utilisation(hashed), p.utilisation(salted)}
 
 	saltedKeys, salts, isolatedKeys := 1, min(strategy.DefaultSalts, n), min(1, n-1)
@@ -81,7 +83,7 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 
 // comparedTraffic returns the trace if it has all records, and otherwise the window that is worst for the allocations.
 func (p *Planner) comparedTraffic(allocations ...allocation) (*traffic.Traffic, error) {
-	if p.measured && p.replays() && len(p.rows) <= maxReplayedRecords {
+	if p.replays() && len(p.rows) <= maxReplayedRecords {
 		return &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: units.Round(p.speed(), 6)}, nil
 	}
 	return p.constantTraffic(p.worstWindow(allocations...), allocations[0].partitions)
@@ -139,20 +141,15 @@ func (p *Planner) hottest(n int, byName bool) strategy.HotSelection {
 	return strategy.HotSelection{Keys: names}
 }
 
-const (
-	maxTreatedKeys = 64
-	headroom       = 0.8 // the utilisation that salting and isolation aim at
-)
-
 // enough returns the utilisation at which treating more keys is pointless.
 func (p *Planner) enough(a allocation) float64 {
-	return max(headroom, p.peakRate()/float64(a.consumers)/p.demand.ConsumerRate/headroom)
+	return max(defaultUtilisation, p.evenRate(a)/p.demand.ConsumerRate/defaultUtilisation)
 }
 
 // fewestKeys treats the fewest top keys that are enough, or else the number that gives the lowest utilisation.
 func (p *Planner) fewestKeys(hashed allocation, limit int, treat func(a *allocation, top []topKey)) allocation {
 	best, lowest := hashed, math.Inf(1)
-	for k := range sizes(1, min(limit, maxTreatedKeys, len(p.top)), 3) {
+	for k := range sizes(1, min(limit, weights.listedKeys, len(p.top)), 3) {
 		a := hashed
 		treat(&a, p.top[:k])
 		if u := p.utilisation(a); u < 0.99*lowest {
@@ -173,7 +170,7 @@ func (p *Planner) salted(hashed allocation) allocation {
 	}
 	// Consecutive partitions tend to have the same consumer, so a smaller group needs more salts.
 	salts = min(salts*hashed.partitionsPerConsumer(), n)
-	return p.fewestKeys(hashed, maxTreatedKeys, func(a *allocation, top []topKey) {
+	return p.fewestKeys(hashed, weights.listedKeys, func(a *allocation, top []topKey) {
 		for _, hot := range top {
 			r := route{key: hot.key}
 			for salt := range salts {

@@ -18,7 +18,6 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/salting"
 )
@@ -65,9 +64,8 @@ func deployed(routing *deploy.Plan) strategy.Strategy {
 	})
 }
 
-// simulate runs a plan with the Kafka model and a seed that the planner does not use. It returns the result of the
-// worse assignor.
-func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traffic) (worst *bench.Result) {
+// simulate runs a plan with the Kafka model and a seed that the planner does not use.
+func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traffic) *bench.Result {
 	t.Helper()
 	d := a.Demand
 	e := &bench.Experiment{
@@ -94,18 +92,12 @@ func simulate(t *testing.T, a *plan.Advice, p *plan.Proposal, sent *traffic.Traf
 		e.Group.Consumers = 0
 		e.Strategies = []strategy.Strategy{&strategy.ShareGroup{Consumers: p.Consumers}}
 	}
-	assignors := []assignor.Assignor{assignor.Range}
-	if p.Consumers < p.Partitions {
-		assignors = append(assignors, assignor.RoundRobin)
+	if p.Choice == plan.NoKey {
+		e.Strategies = []strategy.Strategy{&strategy.Sticky{}}
 	}
-	for _, e.Group.Assignor = range assignors {
-		results, err := bench.Runner{SkipVictims: true, MaxTimings: 1}.Run(t.Context(), e)
-		assert.NilError(t, err)
-		if worst == nil || results[0].MeanUtilisation > worst.MeanUtilisation {
-			worst = results[0]
-		}
-	}
-	return worst
+	results, err := bench.Runner{SkipVictims: true, MaxTimings: 1}.Run(t.Context(), e)
+	assert.NilError(t, err)
+	return results[0]
 }
 
 // steady returns Poisson arrivals of a number of records.
@@ -113,13 +105,13 @@ func steady(keys *partition.KeyTable, rate, records float64) *traffic.Traffic {
 	return &traffic.Traffic{Keys: keys, Rate: rate, Duration: time.Duration(math.Ceil(records/rate)) * time.Second}
 }
 
-// assignments returns the consumer of each partition under the range and the round-robin assignor.
-func assignments(partitions, consumers int) [2][]int {
-	var roundRobin []int
+// rangeOwners returns the consumer of each partition under the range assignor, which is Java's default.
+func rangeOwners(partitions, consumers int) (owners []int) {
 	for p := range partitions {
-		roundRobin = append(roundRobin, p%consumers)
+		owners = append(owners, p%consumers)
 	}
-	return [2][]int{slices.Sorted(slices.Values(roundRobin)), roundRobin}
+	slices.Sort(owners)
+	return owners
 }
 
 // busiest returns the most records or bytes that one group of rows has in any window. The rows are in time order.
@@ -137,10 +129,10 @@ func busiest(rows traffic.Trace, by placement.Weight, window time.Duration, grou
 }
 
 // busiestConsumer sends a trace through the franz-go partitioner of a routing. It returns the most records or bytes
-// that a consumer gets in any window, under either assignor.
+// that a consumer gets in any window.
 func busiestConsumer(
 	t *testing.T, routing *deploy.Plan, consumers int, s *traffic.Traffic, by placement.Weight, window time.Duration,
-) (highest float64) {
+) float64 {
 	t.Helper()
 	var now int64
 	partitioner, err := routing.Partitioner(deploy.Options{Seed: 1, Now: func() int64 { return now }})
@@ -156,10 +148,8 @@ func busiestConsumer(
 		record.Value = slices.Grow(record.Value[:0], size)[:size]
 		routed[i].Key = int32(topic.Partition(&record, routing.Partitions))
 	}
-	for _, owners := range assignments(routing.Partitions, consumers) {
-		highest = max(highest, busiest(routed, by, window, func(r traffic.Row) int { return owners[r.Key] }))
-	}
-	return highest
+	owners := rangeOwners(routing.Partitions, consumers)
+	return busiest(routed, by, window, func(r traffic.Row) int { return owners[r.Key] })
 }
 
 // randomDemand returns keys and a demand that some plan can usually meet.
@@ -179,7 +169,7 @@ func randomDemand(t *testing.T, random *rand.Rand) (*partition.KeyTable, plan.De
 		d.Consumers = int(between(1, 24))
 	}
 	if oneIn(5) {
-		d.MaxConsumers = int(between(2, 30))
+		d.MaxConsumers = max(d.Consumers, int(between(2, 30)))
 	}
 	if oneIn(4) {
 		d.MaxThreads = int(between(1, 8))
@@ -221,7 +211,7 @@ func TestFeasiblePlansHold(t *testing.T) {
 				assert.Check(t, p.Partitions >= d.Partitions && p.Partitions <= d.MaxPartitions, summary(a))
 				assert.Check(t, d.MaxConsumers == 0 || p.Consumers <= d.MaxConsumers, summary(a))
 				assert.Check(t, p.Threads <= a.Demand.MaxThreads && (d.PerThread || p.Threads == 1), summary(a))
-				assert.Check(t, p.KeepsOrder || d.AllowReorder || p.Choice == d.Choice, summary(a))
+				assert.Check(t, p.KeepsOrder || d.AllowReorder && !p.Choice.IgnoresOrder() || p.Choice == d.Choice, summary(a))
 				assert.Check(t, !d.Compacted || d.Partitions == 0 || *p.KeysMovedShare == 0, summary(a))
 				assert.Check(t, p.Utilisation <= p.UtilisationLimit+1e-6 && p.UtilisationLimit <= 1, summary(a))
 

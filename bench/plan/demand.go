@@ -13,6 +13,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A Demand holds the rates, capacity and goals to plan for. Rates are per second in the unit By.
@@ -40,11 +41,13 @@ type Demand struct {
 	OutageSeconds float64 `json:"outageSeconds,omitempty"` // length of a consumer outage to recover from
 	DrainSeconds  float64 `json:"drainSeconds,omitempty"`  // time allowed to clear the resulting backlog
 
-	Utilisation       float64 `json:"utilisation"`                 // of any partition or consumer; default 0.8
+	// Utilisation is the limit for any partition or consumer; default 0.8. A plan may exceed it, at a cost.
+	Utilisation       float64 `json:"utilisation"`
 	LatencyP99Seconds float64 `json:"latencyP99Seconds,omitempty"` // from arrival to completion
 	AllowReorder      bool    `json:"allowReorder,omitempty"`      // hot keys may lose their order
-	Choice            Choice  `json:"choice,omitempty"`            // used even if it reorders or fails its back-test
-	TableOnly         bool    `json:"tableOnly,omitempty"`         // rules out reserved partitions for hot keys
+	Unordered         bool    `json:"unordered,omitempty"`         // no key needs its order
+	Choice            Choice  `json:"choice,omitempty"`            // recommended whatever its cost, even if it reorders
+	TableOnly         bool    `json:"tableOnly,omitempty"`         // rules out Isolated, which a table cannot express
 
 	// Keys must stay on their partitions if the topic is compacted, or is joined with another by partition.
 	Compacted bool `json:"compacted,omitempty"`
@@ -55,28 +58,32 @@ type Demand struct {
 	RecordBytes      float64 `json:"recordBytes,omitempty"` // mean record size
 
 	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
-	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition
+	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition, up to MaxConsumers
+	// Assignor is that of the group. The default is that of the client library.
+	Assignor assignor.Assignor `json:"assignor"`
 
 	// To is a proposed partition count for an existing topic. If it is set, a feasible plan has exactly that count.
 	To int `json:"to,omitempty"`
 
-	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 1000
+	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 4000
 	MaxConsumers  int `json:"maxConsumers,omitempty"` // largest consumer group that a feasible plan may have
 	MaxThreads    int `json:"maxThreads"`             // per consumer; default 32
 
-	Cluster *cluster.Assignment `json:"-"` // brokers and existing partitions; may be nil
-	Seed    uint64              `json:"-"` // affects only the simulated metrics
+	Cluster *cluster.Assignment `json:"-"`    // brokers and existing partitions; may be nil
+	Seed    uint64              `json:"seed"` // affects only the simulated metrics
 }
 
 // The defaults and limits of a [Demand].
 const (
-	defaultUtilisation   = 0.8
-	DefaultReplication   = 3
-	DefaultMaxPartitions = 1000
-	DefaultMaxThreads    = 32
-	defaultWindow        = time.Minute
+	defaultUtilisation = 0.8 // Above it, queues grow quickly, and an outage takes over four times as long to make up.
+	DefaultReplication = 3
+	DefaultMaxThreads  = 32 // More would exceed the usual pools of database connections.
+	defaultWindow      = time.Minute
 
-	MaxPartitions = 4000 // upper limit of Demand.MaxPartitions
+	// MaxPartitions is the default and the upper limit of Demand.MaxPartitions. It is the usual limit for a whole broker.
+	// Below it, the cost of partitions keeps a plan small.
+	MaxPartitions = 4000
+	maxThreads    = 10_000 // upper limit of Demand.MaxThreads
 )
 
 // DefaultPartitionRate returns 10 MB/s. Managed services state about 5 to 15 MB/s.
@@ -86,7 +93,7 @@ func (d *Demand) setDefaults() {
 	d.By = cmp.Or(d.By, placement.Records)
 	d.Utilisation = cmp.Or(d.Utilisation, defaultUtilisation)
 	d.Replication = cmp.Or(d.Replication, DefaultReplication)
-	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, DefaultMaxPartitions), d.To)
+	d.MaxPartitions = max(cmp.Or(d.MaxPartitions, MaxPartitions), d.To)
 	d.MaxThreads = cmp.Or(d.MaxThreads, DefaultMaxThreads)
 	d.Producers = cmp.Or(d.Producers, 1)
 }
@@ -112,34 +119,36 @@ func (d *Demand) check() error {
 	switch {
 	case d.By != placement.Records && d.By != placement.Bytes:
 		return finding.Invalid("by", "use records or bytes", "the unit %q is unknown", d.By)
-	case d.Choice == Unchanged && d.Partitions == 0:
-		return finding.Invalid("partitions", "give today's count", "the choice %s is for an existing topic", d.Choice)
 	case d.To > 0 && d.Partitions == 0:
 		return finding.Invalid("partitions", "give today's count", "a proposed count is for an existing topic")
 	case d.To > 0 && d.To < d.Partitions:
 		return finding.Invalid("to", fmt.Sprintf("use %d or more, such as %d", d.Partitions, 2*d.Partitions),
 			"the topic has %d partitions, and Kafka cannot remove any", d.Partitions)
-	case d.To > d.Partitions && d.Choice == Unchanged:
-		return finding.Invalid("to", "remove it", "the choice %s keeps today's count", d.Choice)
-	case d.Choice != "" && !slices.Contains(Choices(false), d.Choice):
-		return finding.Invalid("choice", fmt.Sprint("use one of ", Choices(false)), "%q is unknown", d.Choice)
+	case d.Partitions == 0 && d.MaxPartitions > 0 && d.MaxPartitions < max(d.Consumers, weights.fewestPartitions):
+		return finding.Invalid("maxPartitions", fmt.Sprintf("use %d or more", max(d.Consumers, weights.fewestPartitions)),
+			"a new topic has at least %d partitions, and one for each consumer", weights.fewestPartitions)
+	case d.MaxConsumers > 0 && d.Consumers > d.MaxConsumers:
+		return finding.Conflict("maxConsumers", "consumers", fmt.Sprintf("use %d or more", d.Consumers),
+			"the group already has %d consumers, and a plan never shrinks it", d.Consumers)
+	case d.Assignor == assignor.ByLoad || !slices.Contains(assignor.All(), d.Assignor):
+		return finding.Invalid("assignor", "use one of Kafka's, such as range", "%q is not an assignor of Kafka", d.Assignor)
 	case d.OutageSeconds > 0 && d.DrainSeconds == 0:
 		return finding.Invalid("drainSeconds", "set the time to catch up", "an outage needs a drain time")
 	case d.MaxPartitions > 0 && d.Partitions > d.MaxPartitions && d.Partitions <= MaxPartitions:
 		return finding.Invalid("maxPartitions", fmt.Sprintf("use %d to %d", d.Partitions, MaxPartitions),
 			"the topic already has more than %d partitions", d.MaxPartitions)
 	}
-	slowest, fastest := 1e-4, 1e7 // the consumer rates that the simulator supports
-	if d.By == placement.Bytes {
-		slowest, fastest = 1000, 1e9
+	if err := d.checkChoice(); err != nil {
+		return err
 	}
+	slowest, fastest := d.consumerRates()
 	perSecond, longest := " "+string(d.By)+"/s", traffic.MaxDuration.Seconds()
 	if err := (bound{"consumerRate", d.ConsumerRate, slowest, fastest, perSecond}).check(); err != nil {
 		return err
 	}
 	for _, b := range []bound{
-		{"rate", d.Rate, traffic.MinRate, maxRate, perSecond},
-		{"partitionRate", d.PartitionRate.PerSecond, 1e-4, maxRate, "/s"},
+		{"rate", d.Rate, traffic.MinRate, UnlimitedRate, perSecond},
+		{"partitionRate", d.PartitionRate.PerSecond, 1e-4, UnlimitedRate, "/s"},
 		{"utilisation", d.Utilisation, 0.01, 1, ""},
 		{"windowSeconds", d.WindowSeconds, 0.001, longest, " s"},
 		{"growthPerYear", d.GrowthPerYear, -0.999, 1e100, " per year"},
@@ -155,7 +164,7 @@ func (d *Demand) check() error {
 		{"maxPartitions", float64(d.MaxPartitions), 1, MaxPartitions, ""},
 		{"consumers", float64(d.Consumers), 0, math.MaxInt32, ""},
 		{"maxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
-		{"maxThreads", float64(d.MaxThreads), 1, 10_000, ""},
+		{"maxThreads", float64(d.MaxThreads), 1, maxThreads, ""},
 		{"producers", float64(d.Producers), 1, 10_000, ""},
 	} {
 		if err := b.check(); err != nil && b.value != 0 {
@@ -165,8 +174,39 @@ func (d *Demand) check() error {
 	return nil
 }
 
-// maxRate is the highest rate in any unit.
-const maxRate = 1e15
+// consumerRates returns the range of ConsumerRate that the simulator supports.
+func (d *Demand) consumerRates() (slowest, fastest float64) {
+	if d.By == placement.Bytes {
+		return 1000, 1e9
+	}
+	return 1e-4, 1e7
+}
+
+// checkChoice rejects a selected remedy that contradicts the rest of the demand.
+func (d *Demand) checkChoice() error {
+	keepsCount := d.Choice == Today || d.Choice == Consumers
+	switch {
+	case d.Choice != "" && !slices.Contains(Choices(), d.Choice):
+		return finding.Invalid("choice", fmt.Sprint("use one of ", Choices()), "%q is unknown", d.Choice)
+	case keepsCount && d.Partitions == 0:
+		return finding.Conflict("partitions", "choice", "give today's count", "%s is for an existing topic", d.Choice)
+	case keepsCount && d.To > d.Partitions:
+		return finding.Conflict("to", "choice", "remove one of them", "%s keeps today's count", d.Choice)
+	case d.Choice == Partitions && d.To > 0 && d.To == d.Partitions:
+		return finding.Conflict("to", "choice", "remove one of them", "%s needs more than today's count", d.Choice)
+	case d.Choice == NoKey && d.Compacted:
+		return finding.Conflict("choice", "compacted", "remove one of them", "a compacted topic rejects records without a key")
+	case d.Choice == Threads && !d.PerThread:
+		return finding.Conflict("perThread", "choice", "give that time instead of the consumer's rate",
+			"threads need the time for one record")
+	case d.Choice == Threads && d.MaxThreads == 1:
+		return finding.Conflict("maxThreads", "choice", "use 2 or more", "one thread is a plain consumer")
+	}
+	return nil
+}
+
+// UnlimitedRate is the highest rate in any unit. A [Binding] has it in place of the write limit.
+const UnlimitedRate = 1e15
 
 // checkRates is like check, for the rates in records. These can depend on the traffic.
 func (d *Demand) checkRates() error {
@@ -249,6 +289,33 @@ func (d *Demand) isGiven(partitions int) bool {
 	return partitions == d.Partitions || partitions == d.To
 }
 
+// fewestConsumers returns the size of today's group, which a plan does not shrink. Without a stated size, a limit below
+// the partition count shows that the group does not have a consumer for each.
+func (d *Demand) fewestConsumers() int {
+	return cmp.Or(d.Consumers, min(d.Partitions, cmp.Or(d.MaxConsumers, d.Partitions)), 1)
+}
+
+// groupToday returns the number of today's consumers that have a partition. It is 0 for a new topic.
+func (d *Demand) groupToday() int { return min(d.fewestConsumers(), d.Partitions) }
+
+// mostThreads returns the highest number of threads in one consumer. A consumer's rate already includes any threads.
+func (d *Demand) mostThreads() int {
+	if d.PerThread {
+		return d.MaxThreads
+	}
+	return 1
+}
+
+// selects reports whether a remedy may be the recommendation, given Choice. To resize the group includes keeping it.
+func (d *Demand) selects(c Choice) bool {
+	return d.Choice == "" || d.Choice == c || d.Choice == Consumers && c == Today
+}
+
+// fullness returns the higher of the utilisations of a consumer and of a partition, as a share of its limit.
+func (d *Demand) fullness(consumer, written float64) float64 {
+	return max(consumer*d.ConsumerRate/d.consumerLimit(), written/d.Utilisation)
+}
+
 func (d *Demand) keysMustStay() bool { return d.Compacted || d.Joined }
 
 // roundingSlack is the relative tolerance for floating-point error.
@@ -283,6 +350,3 @@ func (d *Demand) serviceRate() float64 { return d.ConsumerRate * d.recordRate() 
 
 // processingP99 returns the 99th percentile of exponential processing times, in seconds.
 func (d *Demand) processingP99() float64 { return math.Log(100) / d.serviceRate() }
-
-// tooSlow reports whether even an idle consumer misses the latency target.
-func (d *Demand) tooSlow() bool { return d.processingP99()*latencyMargin > d.LatencyP99Seconds }

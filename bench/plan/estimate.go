@@ -9,7 +9,6 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"github.com/keyspread/keyspread/bench/internal/stats"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -47,7 +46,8 @@ type estimate struct {
 	windows []*window // the busiest is first
 	top     []topKey  // largest first
 
-	steadyByCount map[int][]load // caches steady, summed by partition
+	steadyByCount map[int][]load        // caches steady, summed by partition
+	placements    []partition.Placement // the result of place
 	overflow      overflowReplay
 	// inBytes is for a demand in records whose partitions have a limit in bytes, and is otherwise nil. Its rates count
 	// each record by its size relative to the mean.
@@ -57,13 +57,11 @@ type estimate struct {
 // A window holds the rates during one span. Variances describe the difference from another sample.
 type window struct {
 	span
-	total   load
-	steady  load      // converts estimate.steady to rates
-	bursty  []keyLoad // sorted by key
-	repeats int       // number of periods that are about as busy, or busier
-
-	tail    *stats.Weights // caches the hashed keys that are not in estimate.top
-	unkeyed float64        // rate that is not partitioned by key; set with tail
+	total  load
+	steady load      // converts estimate.steady to rates
+	bursty []keyLoad // sorted by key
+	// repeats is the number of periods of a measured trace that the window stands for, because they are about as busy.
+	repeats int
 }
 
 type keyLoad struct {
@@ -78,14 +76,6 @@ type topKey struct {
 	rates []float64 // by window
 }
 
-const (
-	maxTableKeys = 1000
-	busyWindows  = 8   // windows that are kept for their total rate
-	maxWindows   = 256 // including the windows in which top keys burst
-	// minKeyRecords is the number of records below which a key may be among the largest only by chance.
-	minKeyRecords = 10
-)
-
 // newEstimate analyses a sample that has at least one row. The limit is the rate that one partition may receive.
 func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *estimate {
 	t := &estimate{sample: s, digests: digests, scale: scale, steadyByCount: map[int][]load{}}
@@ -97,26 +87,27 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	}
 	steadySum := t.discountRareKeys(limit / scale / s.peak() * t.sum.rate)
 	busiest, steadyPeak := s.busiestWindows(bursts)
-	addWindow := func(at span) {
+	addWindow := func(at span, repeats int) {
 		if !slices.ContainsFunc(t.windows, func(w *window) bool { return w.to == at.to }) {
 			w := t.newWindow(at, bursts, steadySum)
-			w.repeats = sort.Search(len(busiest), func(i int) bool { return busiest[i].amount*scale < 0.9*w.total.rate })
+			w.repeats = repeats
 			t.windows = append(t.windows, w)
 		}
 	}
-	addWindow(busiest[0])
-	addWindow(steadyPeak)
+	addWindow(busiest[0], s.asBusy(busiest, busiest[0]))
+	addWindow(steadyPeak, s.asBusy(busiest, steadyPeak))
 	t.top = t.topKeys(bursts, t.windows[len(t.windows)-1].steady.rate)
-	for _, k := range t.top {
-		at, bursty := bursts[k.key]
-		if bursty && k.peak > hotFraction*limit && len(t.windows) < maxWindows &&
-			slices.Max(t.rates(k.key)) < 0.99*k.peak {
-			addWindow(at)
+	if t.bursty { // Otherwise all windows have the same key shares.
+		for _, at := range busiest[:min(len(busiest), weights.busyWindows)] {
+			addWindow(at, 1)
 		}
 	}
-	if t.bursty { // Otherwise all windows have the same key shares.
-		for _, at := range busiest[:min(len(busiest), busyWindows)] {
-			addWindow(at)
+	// These come last, so that a higher rate only adds windows to the trials, and never replaces one.
+	for _, k := range t.top {
+		at, bursty := bursts[k.key]
+		if bursty && k.peak > weights.hotKey*limit && len(t.windows) < weights.windows &&
+			slices.Max(t.rates(k.key)) < 0.99*k.peak { // A window that has nearly all of the burst is enough.
+			addWindow(at, 1)
 		}
 	}
 	for i := range t.top {
@@ -125,13 +116,22 @@ func newEstimate(s sample, digests *partition.Digests, scale, limit float64) *es
 	return t
 }
 
+// asBusy counts the periods that could be the busiest in another sample, if w is that in this one. They are those that
+// the error of the estimate cannot tell from w. A sample that is scaled to a stated peak has only that one peak.
+func (s sample) asBusy(busiest []span, w span) int {
+	if !s.measured {
+		return 1
+	}
+	return max(1, sort.Search(len(busiest), func(i int) bool { return busiest[i].amount*weights.estimateError < w.amount }))
+}
+
 // discountRareKeys sets the unseen part of keys with few records, and returns the sum of the steady keys. The limit
 // is the amount that fills a partition.
 //
 // A small sample exaggerates skew: the keys in it were lucky, and others are missing. Subtracting the variance from
 // the sum of squares corrects for this. The discount is at most half, in case the counts are exact.
 func (t *estimate) discountRareKeys(limit float64) (sum load) {
-	rare := func(l load) bool { return l.rate*l.rate < (minKeyRecords-0.5)*l.variance && l.rate < 0.75*limit }
+	rare := func(l load) bool { return l.rate*l.rate < (weights.keyRecords-0.5)*l.variance && l.rate < 0.75*limit }
 	var squares, variance float64
 	for _, l := range t.steady {
 		if rare(l) {
@@ -184,7 +184,7 @@ func (t *estimate) topKeys(bursts map[int]span, steadyScale float64) (top []topK
 		}
 		return t.steady[key].rate*steadyScale + bursts[key].amount*t.scale
 	}
-	for _, key := range traffic.Largest(maxTableKeys, len(t.steady), peak) {
+	for _, key := range traffic.Largest(weights.topKeys, len(t.steady), peak) {
 		if peak(key) > 0 {
 			top = append(top, topKey{key: key, peak: peak(key)})
 		}
@@ -202,6 +202,9 @@ func (t *estimate) peakRate() float64 { return t.windows[0].total.rate }
 func (t *estimate) keysAbove(rate float64) int {
 	return sort.Search(len(t.top), func(i int) bool { return t.top[i].peak <= rate*(1+roundingSlack) })
 }
+
+// isBursty reports whether a key that has records is hot in only some windows.
+func (t *estimate) isBursty(key int) bool { return t.steady[key].rate == 0 }
 
 func (t *estimate) loadOf(key int, w *window) load {
 	if i, ok := slices.BinarySearchFunc(w.bursty, key, func(a keyLoad, key int) int { return a.key - key }); ok {
@@ -221,8 +224,15 @@ func (t *estimate) rates(key int) []float64 {
 
 // loads returns the load of each partition in each window.
 func (t *estimate) loads(a allocation) [][]load {
-	steady := t.hashSteadyKeys(a)
 	loads := make([][]load, len(t.windows))
+	if a.keyless {
+		for i, w := range t.windows {
+			loads[i] = make([]load, a.partitions)
+			divide(loads[i], a.eachPartition(), w.total, 1)
+		}
+		return loads
+	}
+	steady := t.hashSteadyKeys(a)
 	for i, w := range t.windows {
 		loads[i] = make([]load, a.partitions)
 		for p, amount := range steady {
@@ -236,7 +246,11 @@ func (t *estimate) loads(a allocation) [][]load {
 			divide(loads[i], r.partitions, t.loadOf(r.key, w), 1)
 		}
 		if a.overflow != nil {
-			t.divert(loads[i], a, i)
+			split := t.splitLoads(loads[i], a, i)
+			split.divert(a.overflow, t.width)
+			for p, rate := range split.rates {
+				loads[i][p].rate = rate
+			}
 		}
 	}
 	return loads
@@ -249,8 +263,7 @@ func (t *estimate) hashSteadyKeys(a allocation) []load {
 	} else if sums := t.steadyByCount[a.hashed]; sums != nil {
 		return sums
 	}
-	sums, placements := make([]load, a.hashed), make([]partition.Placement, t.keys)
-	t.digests.Place(placements, a.hashed)
+	sums, placements := make([]load, a.hashed), t.place(a.hashed)
 	var unkeyed load
 	for key, amount := range t.steady {
 		if p, ok := placements[key].Partition(); ok {
@@ -262,6 +275,15 @@ func (t *estimate) hashSteadyKeys(a allocation) []load {
 	divide(sums, partitionNumbers[:a.hashed], unkeyed, 1)
 	t.steadyByCount[a.hashed] = sums
 	return sums
+}
+
+// place hashes every key to one of n partitions. The next call overwrites the result.
+func (t *estimate) place(n int) []partition.Placement {
+	if t.placements == nil {
+		t.placements = make([]partition.Placement, t.keys)
+	}
+	t.digests.Place(t.placements, n)
+	return t.placements
 }
 
 // byPartition sums loads that are indexed by key.
@@ -303,17 +325,37 @@ func (t *estimate) highestRate(a allocation, o owners) float64 {
 	return slices.Max(t.highestRates(a, o))
 }
 
+// estimatedRates returns the highest rate of each owner in the windows of the estimate.
+func (t *estimate) estimatedRates(a allocation, o owners) []float64 {
+	highest := make([]float64, slices.Max(o)+1)
+	for _, loads := range t.loads(a) {
+		for i, l := range o.sum(loads) {
+			highest[i] = max(highest[i], l.rate)
+		}
+	}
+	return highest
+}
+
+// hasExactRates reports whether the records themselves give the rates of an allocation, in every window.
+func (t *estimate) hasExactRates(a allocation) bool {
+	return t.measured && t.bucket == 0 && !a.keyless && (a.overflow == nil || !t.aggregated())
+}
+
+// rateAtLeast returns a lower bound for highestRate, without a pass over all records.
+func (t *estimate) rateAtLeast(a allocation, o owners) float64 {
+	rate := slices.Max(t.estimatedRates(a, o))
+	if t.hasExactRates(a) {
+		return rate / weights.estimateError
+	}
+	return rate
+}
+
 // highestRates returns the highest rate of each owner. For a measured trace, it is exact and covers every window.
 func (t *estimate) highestRates(a allocation, o owners) []float64 {
-	highest := make([]float64, slices.Max(o)+1)
-	if !t.measured || t.bucket > 0 || a.overflow != nil && t.aggregated() {
-		for _, loads := range t.loads(a) {
-			for i, l := range o.sum(loads) {
-				highest[i] = max(highest[i], l.rate)
-			}
-		}
-		return highest
+	if !t.hasExactRates(a) {
+		return t.estimatedRates(a, o)
 	}
+	highest := make([]float64, slices.Max(o)+1)
 	if a.overflow != nil {
 		return floats.ScaleTo(highest, t.scale, t.diverted(a).peaks(len(highest), func(p int) int { return o[p] }))
 	}

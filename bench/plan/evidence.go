@@ -55,17 +55,24 @@ const shownKeys = 6
 func (p *Planner) evidence(ctx context.Context, a *Advice, remedies []*remedy) (e *Evidence, err error) {
 	sized := map[Choice]*allocation{}
 	for _, r := range remedies {
-		sized[r.choice] = r.allocation
+		if r.candidate != nil {
+			sized[r.choice] = &r.allocation
+		}
 	}
 	baseline := p.unchanged(cmp.Or(p.demand.Partitions, p.evenCount()))
 	e = new(Evidence)
-	if a.Today == nil && sized[Partitions] != nil {
+	switch {
+	case a.Today != nil:
+		e.Hashing = a.Find(Today)
+	case sized[Partitions] != nil:
 		baseline = *sized[Partitions]
 		e.Hashing = a.Find(Partitions)
-	} else if e.Hashing, err = p.treatment(ctx, Unchanged, baseline, (*Planner).untreated); err != nil {
-		return nil, err
+	default:
+		if e.Hashing, err = p.treatment(ctx, Partitions, baseline, (*Planner).untreated); err != nil {
+			return nil, err
+		}
 	}
-	hot := p.top[:min(shownKeys, p.keysAbove(hotFraction*p.demand.partitionLimit()))]
+	hot := p.top[:min(shownKeys, p.hotKeys())]
 	for _, k := range hot {
 		e.Keys = append(e.Keys, p.hotKey(k.key, k.peak, nil))
 	}
@@ -88,7 +95,7 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, remedies []*remedy) (
 func (p *Planner) addTreatments(ctx context.Context, e *Evidence, a *Advice, baseline allocation) (err error) {
 	if overflow := a.Find(Overflow); overflow.Consumers > 0 {
 		e.Overflow = overflow
-		if p.exceedsCapacity(baseline) { // No routing could help on it.
+		if p.evenRate(baseline) > p.demand.consumerLimit() { // No routing could help on it.
 			baseline = keyHash(overflow.Partitions)
 		}
 	}
@@ -99,10 +106,10 @@ func (p *Planner) addTreatments(ctx context.Context, e *Evidence, a *Advice, bas
 			return err
 		}
 	}
-	if pinned := a.Find(Pinned); pinned.Reserved > 0 {
-		e.Isolation = pinned
+	if isolated := a.Find(Isolated); isolated.Consumers > 0 {
+		e.Isolation = isolated
 	} else if baseline.partitions > 1 {
-		e.Isolation, err = p.treatment(ctx, Pinned, baseline, (*Planner).isolated)
+		e.Isolation, err = p.treatment(ctx, Isolated, baseline, (*Planner).isolated)
 	}
 	return err
 }
@@ -113,29 +120,29 @@ func (*Planner) untreated(hashed allocation) allocation { return hashed }
 func (p *Planner) treatment(
 	ctx context.Context, c Choice, baseline allocation, treat func(*Planner, allocation) allocation,
 ) (_ *Proposal, err error) {
-	r := &remedy{choice: c, allocation: new(treat(p, baseline)), limits: p.fitter, obstacle: NotSelected}
-	if r.simulated, err = p.simulate(ctx, *r.allocation, p.demand.Seed); err != nil {
+	r := &remedy{choice: c, candidate: p.judge(c, treat(p, baseline)), ceiling: p.ceiling, obstacle: Overloaded}
+	if r.simulated, err = p.simulate(ctx, r.allocation, p.demand.Seed); err != nil {
 		return nil, err
 	}
 	if p.before != nil {
 		r.backtest = p.testLater(treat(p.before, baseline))
 	}
-	return p.proposal(ctx, r)
+	return p.proposal(r)
 }
 
 // maxCountWork limits the rows or keys that are placed for all of Evidence.Counts together.
 const maxCountWork = 500_000_000
 
-// addCounts covers today's count and those that the advice names. Below half the count for even load, none comes close.
+// addCounts covers today's count and those around the size of a group for plain hashing. Below half the count for even load, none comes close.
 func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
 	d := p.demand
 	fitting := p.evenCount()
-	if a.Margin != nil {
-		fitting = a.Margin.Smallest.Partitions
+	if hashing := a.Find(Partitions); hashing.Threads == 1 {
+		fitting = max(fitting, hashing.Consumers)
 	}
 	first := max(1, d.Partitions, min(d.throughputBound(), fitting)/2)
-	last := max(2*fitting, min(4*fitting, 48), a.Find(Partitions).Partitions*5/4)
-	last = min(last, d.MaxPartitions)
+	last := max(2*fitting, min(4*fitting, 48))
+	last = min(max(last, first*5/4), d.MaxPartitions)
 
 	work := p.keys
 	if p.measured {
@@ -185,12 +192,15 @@ func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation,
 	}
 	e.Replayed = t.Replays()
 	before := p.experiment(baseline, t, p.demand.Seed)
+	if p.demand.Partitions > 0 || planned != nil { // Otherwise no group has, or is told to change, the default settings.
+		before.Kafka = nil
+	}
 	forTenants, err := bench.TenantStrategies(before)
 	if err != nil {
 		return err
 	}
 	before.Strategies = append(before.Strategies, forTenants...)
-	results, err := quickRunner.Run(ctx, before)
+	results, err := Runner().Run(ctx, before)
 	if err != nil {
 		return err
 	}
@@ -214,5 +224,5 @@ func (p *Planner) runOn(ctx context.Context, a allocation, t *traffic.Traffic) (
 	}
 	e := p.experiment(a, t, p.demand.Seed)
 	e.Warmup = min(a.settling(), t.Duration/2)
-	return p.run(ctx, a, e)
+	return run(ctx, e)
 }

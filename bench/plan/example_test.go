@@ -32,5 +32,5 @@ func Example() {
 	fmt.Println(advice.Plans[1].Choice, advice.Plans[1].Obstacle, advice.Oversized.Key.Reveal())
 	// Output:
 	// true overflow 6 false
-	// unchanged key-too-large customer-7
+	// today key-too-large customer-7
 }

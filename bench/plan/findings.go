@@ -23,13 +23,12 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 		return nil, nil
 	}
 	add := func(f finding.Finding) { list = append(list, f) }
-	d, a := p.demand, *r.allocation
+	d, a := p.demand, r.allocation
 	if plan.Poll != nil {
 		add(p.pollFinding(plan.Poll))
 	}
-	if p.aboveLimit(r) {
-		highest := max(plan.Utilisation, p.written(a)/d.writeRate())
-		add(finding.Finding{Code: finding.AboveLimit, Value: highest, Limit: d.Utilisation})
+	if plan.Costs.Excess > 0 {
+		add(finding.Finding{Code: finding.AboveLimit, Value: max(r.utilisation, r.written), Limit: d.Utilisation})
 	}
 	list = append(list, p.keyRisks(r)...)
 	if a.overflow != nil {
@@ -48,7 +47,7 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 		add(finding.Finding{Code: finding.GroupTooLarge, Count: idle, Total: int64(d.Consumers)})
 	}
 	burst, bursts := finding.Find(r.simulated.Findings, finding.TemporaryOverload)
-	if p.measured && p.replays() && bursts &&
+	if p.replays() && bursts &&
 		p.resolution() <= int64(time.Second) && p.width > int64(time.Second) {
 		add(finding.Finding{Code: finding.ShortBursts, Duration: time.Duration(p.width), Value: burst.Value})
 	}
@@ -56,56 +55,71 @@ func (p *Planner) risks(ctx context.Context, r *remedy, plan *Proposal) (list []
 	if p.replays() && float64(step)/p.speed() >= float64(time.Second/2) && len(p.rows) > int(p.length()/step) {
 		add(finding.Finding{Code: finding.RoundedTimes, Duration: time.Duration(step)})
 	}
-	if slices.ContainsFunc(a.table, func(r route) bool { return len(p.source.Keys.Key(r.key)) == 0 }) {
-		add(finding.Finding{Code: finding.EmptyKeyRouted})
-	}
 	if d.Cluster != nil && a.partitions < len(d.Cluster.Brokers) {
 		add(finding.Finding{Code: finding.FewPartitions})
 	}
 	if d.Partitions > 0 {
 		list = append(list, placement.GrowthFindings(p.source.Client, d.Partitions, a.partitions)...)
-		if moved := *plan.KeysMovedShare; moved > 0 {
+		if moved := *plan.KeysMovedShare; moved > 0 && !d.Unordered && !a.keyless {
 			add(finding.Finding{Code: finding.PlanMovesKeys, Value: moved})
 		}
 	}
 	return list, nil
 }
 
-// keyRisks says what other hot keys would do to a remedy.
+// keyRisks says what the trials cannot show about the hot keys of a remedy.
 func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
-	add := func(f finding.Finding) { list = append(list, f) }
-	a := *r.allocation
+	d := p.demand
 	if r.backtest != nil && !r.backtest.Passed {
-		add(finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
+		list = append(list, finding.Finding{Code: finding.BacktestFailed, Value: r.backtest.Utilisation})
 	}
-	switch {
-	case a.overflow != nil:
-	case p.threatened(a):
-		key, surge := p.largestSurge()
-		name := p.source.Keys.Name(key, p.source.Encoding)
-		f := finding.Finding{Code: finding.HotKeysChange, Name: name, Value: surge / p.demand.ConsumerRate}
-		if d := p.demand; !d.keysMustStay() && !d.AllowReorder && d.Choice == "" {
+	if k := p.surgingKey(); k != nil && r.choice != Overflow && r.choice != NoKey {
+		name := p.source.Keys.Name(k.key, p.source.Encoding)
+		f := finding.Finding{Code: finding.HotKeysChange, Name: name, Value: k.peak / d.ConsumerRate}
+		if obstacle := p.forbids(Overflow); obstacle == "" || obstacle == BreaksOrder {
 			f.Subject = string(Overflow)
 		}
-		add(f)
-	case a.table != nil && p.source.KeySpace != nil:
-		add(finding.Finding{Code: finding.SyntheticRouting})
-	case a.table != nil && r.backtest == nil:
-		add(finding.Finding{Code: finding.UntestedTable})
-	case a.table == nil && a.tenants == nil && !p.keysAreStable() && !p.aboveLimit(r):
-		if risk := p.hashRisk(a); risk > maxHashRisk {
-			add(finding.Finding{Code: finding.LuckyHash, Value: risk})
-		}
+		list = append(list, f)
+	}
+	if r.table != nil && p.source.KeySpace != nil {
+		list = append(list, finding.Finding{Code: finding.SyntheticRouting})
 	}
 	return list
+}
+
+// surgingKey returns the largest hot key that is hot for only part of the trace, or nil. The trials repeat such a burst
+// under other names, but the next one can be larger.
+func (p *Planner) surgingKey() *topKey {
+	stable := p.trials().stable
+	for id := range min(p.hotKeys(), len(stable)) {
+		if k := &p.top[id]; p.isBursty(k.key) && !stable[id] {
+			return k
+		}
+	}
+	return nil
+}
+
+// keyMistakes returns a finding if the largest key is empty or nearly all the traffic, and is hot.
+// Such a key is usually a default value that was never meant to keep anything in order.
+func (p *Planner) keyMistakes() []finding.Finding {
+	if p.hotKeys() == 0 {
+		return nil
+	}
+	k := p.top[0]
+	share := k.peak / p.peakRate()
+	if share < weights.suspectShare && len(p.source.Keys.Key(k.key)) > 0 {
+		return nil
+	}
+	f := finding.Finding{Code: finding.SuspectKey, Name: p.source.Keys.Name(k.key, p.source.Encoding), Value: min(1, share)}
+	if obstacle := p.forbids(NoKey); obstacle == "" || obstacle == BreaksOrder {
+		f.Subject = string(NoKey)
+	}
+	return []finding.Finding{f}
 }
 
 // producerRisks says how overflow depends on the number of producers.
 func (p *Planner) producerRisks(ctx context.Context, a allocation) (list []finding.Finding, err error) {
 	producers := int64(a.overflow.Producers)
-	if most := int64(p.maxProducers(a.overflow)); producers > most {
-		list = append(list, finding.Finding{Code: finding.SparseProducers, Count: producers, Total: most})
-	}
 	fewer, err := p.simulate(ctx, misjudged(a, 0.5), p.demand.Seed)
 	if err != nil {
 		return nil, err
@@ -133,17 +147,17 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 
 // doubts lists the reasons to doubt the estimated rates.
 func (p *Planner) doubts() (list []finding.Finding) {
-	const tooLarge, wanted = 0.05, 0.02 // standard errors of the load of a full partition, relative to that load
 	add := func(f finding.Finding) { list = append(list, f) }
 	d := p.demand
 	if f, found := finding.Find(p.source.Findings, finding.SparseRecords); found && p.measured {
 		f.Severity = finding.Blocker
 		add(f)
 	}
+	// This is the standard error of the load of a full partition, relative to that load.
 	noise := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate
-	if noise > tooLarge && p.source.Keys.Sampling() == nil {
+	if noise > weights.noisyError && p.source.Keys.Sampling() == nil {
 		records, _ := p.source.Keys.Total()
-		needed := float64(records) * noise * noise / wanted / wanted
+		needed := float64(records) * square(noise/weights.wantedError)
 		magnitude := math.Pow10(int(math.Log10(needed)))
 		needed = math.Ceil(needed/magnitude) * magnitude
 		add(finding.Finding{Code: finding.NoisyPlan, Count: records, Total: int64(needed), Value: noise})
@@ -174,10 +188,9 @@ func (p *Planner) inputFindings(plan *Proposal) []finding.Finding {
 	}
 
 	// Sampling noise looks like skew, and could be the only reason to change the partition count.
-	const minPerPartition = 1000 // independent records
 	sampled, isSample := finding.Find(list, finding.SampledRecords)
 	weight, effectiveWeight := sampled.Count, sampled.Total
-	needed := minPerPartition * int64(n) * effectiveWeight
+	needed := weights.partitionRecords * int64(n) * effectiveWeight
 	if effectiveWeight > 1 && n != p.demand.Partitions && total < needed {
 		small := finding.Finding{Code: finding.SampleTooSmall, Severity: finding.Blocker, Count: total / weight}
 		if size := 2 * needed / weight; size < total/2 {

@@ -1,120 +1,41 @@
 package plan
 
 import (
-	"context"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
-	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/salting"
 )
 
-const (
-	// overflowSpare is the capacity of a plan relative to even load, rounded down. The excess needs somewhere to go, and
-	// calm traffic should stay below the budget. Today's topic is kept with less.
-	overflowSpare    = 1.58
-	minOverflowSpare = 1.2
-	// overflowTolerance is the factor by which a window may exceed the limits, because the router needs time to react.
-	overflowTolerance = 1.25
-	// keyRateFraction is the fraction of a partition's limit below which a key never moves.
-	keyRateFraction = 0.04
-
-	// A producer judges a partition by the records that it sent there during the decay time. A shorter time reacts
-	// faster, but is noisier.
-	wantedEvidence = 100 // records
-	minEvidence    = 2
-	minDecay       = 2 * time.Second
-)
-
-// The budget is the fraction of a partition's limit at which diverting starts. A lower one diverts more records, but
-// leaves room for the errors of producers that see few.
-const (
-	usualBudget    = 0.9
-	cautiousBudget = 0.82
-)
-
-// overflowing sizes the router. A key can use one thread on each partition, so threads save consumers but no partitions.
-func (f fitter) overflowing(ctx context.Context) *allocation {
-	// The tolerance must end at the capacity, and at what recovery needs, so the router aims below those.
-	f = f.with(func(d *Demand) { d.Utilisation = min(1, overflowTolerance*d.Utilisation) })
-	f.usable /= overflowTolerance
-	plain := f.first(ctx, f.overflowCounts(), f.groups, f.withOverflow)
-	if !f.demand.PerThread {
-		return plain
+// withOverflow adds the router, with the defaults of the simulator for what each partition can have at the same time.
+func (r ranker) withOverflow(a allocation) allocation {
+	d := r.demand
+	capacity := min(d.ConsumerRate, d.ConsumerRate*float64(a.threads)/float64(a.partitionsPerConsumer()), d.writeRate())
+	// The defaults aim below the default limit, so a stricter one lowers them in proportion.
+	capacity *= min(1, d.consumerLimit()/d.ConsumerRate/defaultUtilisation)
+	var recordBytes float64
+	if d.By == placement.Bytes {
+		recordBytes = d.recordBytes()
 	}
-	return threadsIfWorthIt(plain, f.first(ctx, f.overflowCounts(), f.threadedGroups, func(a allocation) *allocation {
-		a.threads = min(a.partitionsPerConsumer(), f.demand.MaxThreads)
-		return f.withOverflow(a)
-	}))
+	o := strategy.DefaultOverflow(capacity, recordBytes, d.Producers)
+	o.Decay = min(o.Decay, max(time.Duration(d.window()/decaysToSettle), time.Millisecond))
+	a.overflow = &o
+	return a
 }
 
-// overflowCounts is like counts. A new topic may have any count, because overflow does not depend on a lucky one.
-func (f fitter) overflowCounts() []int {
-	even := f.peakRate() / f.partitionLimit(keyHash(1))
-	lower := max(2, ceil(even*minOverflowSpare), int(min(even*overflowSpare, MaxPartitions+1)))
-	upper := min(4*lower, f.demand.MaxPartitions)
-	if f.demand.Partitions == 0 {
-		lower = min(max(lower, f.demand.Consumers), f.demand.MaxPartitions)
-		return slices.Collect(sizes(lower, max(lower, upper), 8))
-	}
-	counts := f.counts()
-	return between(counts, 1, max(upper, counts[0]))
-}
+// decaysToSettle is the number of decay times after which the router has followed 95% of a change.
+const decaysToSettle = 3
 
-// fairLimit returns the rate that every partition of an allocation can have at the same time.
-func (f fitter) fairLimit(a allocation) float64 {
-	return min(f.partitionLimit(a), f.threadLimit(), f.consumerLimit(a)/float64(a.partitionsPerConsumer()))
-}
-
-// withOverflow adds the router if the allocation has enough spare capacity for it.
-func (f fitter) withOverflow(a allocation) *allocation {
-	limit := f.fairLimit(a)
-	capacity := float64(a.partitions) * limit
-	fixed := f.demand.isGiven(a.partitions) || a.partitions == f.demand.MaxPartitions ||
-		a.consumers == f.demand.MaxConsumers
-	if a.consumers < 2 || capacity < minOverflowSpare*f.peakRate() ||
-		!fixed && capacity+limit <= overflowSpare*f.peakRate() {
-		return nil
-	}
-	a.overflow = f.overflowFor(a)
-	if f.fullness(a) > overflowTolerance {
-		return nil
-	}
-	return &a
-}
-
-// overflowFor chooses the parameters of the router.
-func (f fitter) overflowFor(a allocation) *salting.Overflow {
-	d, limit := f.demand, f.fairLimit(a)
-	o := &salting.Overflow{
-		KeyRate:       units.Round(keyRateFraction*limit, 3),
-		PartitionRate: units.Round(usualBudget*limit, 3),
-		Producers:     d.Producers,
-		ByBytes:       d.By == placement.Bytes,
-	}
-	wanted := wantedEvidence * float64(d.Producers) / f.recordBudget(o)
-	longest := float64(d.window()) / 3e9 // A slower router would leave a whole window overloaded.
-	if wanted > longest {
-		o.PartitionRate = units.Round(cautiousBudget*limit, 3)
-	}
-	seconds := min(max(wanted, minDecay.Seconds()), longest)
-	o.Decay = time.Duration(math.Ceil(units.Round(seconds, 2)*1e3)) * time.Millisecond
-	return o
-}
-
-// recordBudget returns the budget of a partition in records per second.
-func (f fitter) recordBudget(o *salting.Overflow) float64 {
-	return o.PartitionRate * f.demand.recordRate() / f.demand.designRate()
-}
-
-// maxProducers returns the number of producers up to which each sees enough records.
-func (f fitter) maxProducers(o *salting.Overflow) int {
-	return max(1, int(f.recordBudget(o)*o.Decay.Seconds()/minEvidence))
+// maxProducers returns the number of producers up to which each sends two records to a full partition during the decay
+// time. With fewer, it cannot tell that partition from an idle one.
+func (r ranker) maxProducers(o *salting.Overflow) int {
+	recordsPerSecond := o.PartitionRate * r.demand.recordRate() / r.demand.designRate()
+	return max(1, int(recordsPerSecond*o.Decay.Seconds()/2))
 }
 
 // misjudged returns an allocation whose topic has factor times as many producers as its router assumes.
@@ -139,62 +60,85 @@ func hastened(a allocation, decay time.Duration) allocation {
 	return a
 }
 
-// overflowHeadroom returns the highest rate of the topic that overloads nothing. The router keeps a hot partition near
-// its budget, so the load is not proportional to the rate.
-func (f fitter) overflowHeadroom(a allocation) float64 {
-	const steps = 6
-	full := f.withoutMargin()
-	low, high := 1.0, float64(a.partitions)*full.fairLimit(a)/f.peakRate()
-	for range steps {
-		growth := (low + high) / 2
-		o := *a.overflow // More traffic is the same as smaller limits.
-		o.KeyRate /= growth
-		o.PartitionRate /= growth
-		grown := a
-		grown.overflow = &o
-		if growth*full.fullness(grown) <= 1 {
-			low = growth
-		} else {
-			high = growth
-		}
-	}
-	return low * f.demand.designRate()
+// overflowFullness returns the load of an allocation as a share of its limits, if the traffic grows by a factor. The
+// router keeps a hot partition near its budget, so the load is not proportional to the rate.
+func (r ranker) overflowFullness(a allocation, growth float64) float64 {
+	o := *a.overflow // More traffic is the same as smaller budgets and limits.
+	o.KeyRate /= growth
+	o.PartitionRate /= growth
+	a.overflow = &o
+	return growth * r.demand.fullness(r.utilisation(a), r.writeUtilisation(a))
 }
 
-// divert applies the router to the partition loads of one window, as if traffic were a fluid. Each partition sheds
-// what its large keys send above the budget, and that fills the emptiest partitions to one level.
-func (t *estimate) divert(loads []load, a allocation, window int) {
-	o := a.overflow
-	movable, sudden := make([]float64, len(loads)), make([]bool, len(loads))
+// splitLoads are the rates of partitions, with the part of each that the overflow router may move.
+type splitLoads struct {
+	rates   []float64
+	movable []float64 // what large keys send above the key rate
+	sudden  []bool    // some of that is a burst, which the router must first notice
+}
+
+func newSplitLoads(n int) splitLoads {
+	return splitLoads{rates: make([]float64, n), movable: make([]float64, n), sudden: make([]bool, n)}
+}
+
+// markMovable notes that a key on a partition exceeds the key rate by so much. The excess may be negative.
+func (l splitLoads) markMovable(partition int, excess float64, sudden bool) {
+	if excess > 0 {
+		l.movable[partition] += excess
+		l.sudden[partition] = l.sudden[partition] || sudden
+	}
+}
+
+// splitLoads finds the movable part of the partition loads of one window.
+func (t *estimate) splitLoads(loads []load, a allocation, window int) splitLoads {
+	l := newSplitLoads(len(loads))
+	copy(l.rates, ratesOf(loads))
 	for _, k := range t.top {
-		if excess := k.rates[window] - o.KeyRate; excess > 0 {
-			home := a.home(t.digests, k.key)[0]
-			movable[home] += excess
-			sudden[home] = sudden[home] || t.steady[k.key].rate == 0
+		if excess := k.rates[window] - a.overflow.KeyRate; excess > 0 {
+			l.markMovable(a.home(t.digests, k.key)[0], excess, t.isBursty(k.key))
 		}
 	}
-	shed := 0.0
-	for p := range loads {
-		rest := loads[p].rate - movable[p]
+	return l
+}
+
+// divert applies the router to the rates of a window with the given width in ns, as if traffic were a fluid. Each
+// partition sheds what its large keys send above the budget, and that fills the emptiest partitions to one level.
+// It returns the rate that was shed.
+func (l splitLoads) divert(o *salting.Overflow, width int64) (shed float64) {
+	for p, rate := range l.rates {
+		rest := rate - l.movable[p]
 		kept := max(rest, o.PartitionRate)
-		if sudden[p] { // The decaying count takes this much before it reaches the budget.
-			kept += (kept - rest) * min(1, float64(o.Decay)/float64(t.width))
+		if l.sudden[p] { // The decaying count takes this much before it reaches the budget.
+			kept += (kept - rest) * min(1, float64(o.Decay)/float64(width))
 		}
-		shed += max(0, loads[p].rate-kept)
-		loads[p].rate = min(loads[p].rate, kept)
+		shed += max(0, rate-kept)
+		l.rates[p] = min(rate, kept)
 	}
-	level := shed
-	ascending := slices.Sorted(slices.Values(ratesOf(loads)))
+	if shed == 0 {
+		return 0
+	}
+	ascending := slices.Clone(l.rates)
+	slices.Sort(ascending)
+	filled, level := shed, 0.0
 	for i, rate := range ascending {
-		shed += rate
-		level = shed / float64(i+1)
+		filled += rate
+		level = filled / float64(i+1)
 		if i+1 < len(ascending) && level <= ascending[i+1] {
 			break
 		}
 	}
-	for p := range loads {
-		loads[p].rate = max(loads[p].rate, level)
+	for p := range l.rates {
+		l.rates[p] = max(l.rates[p], level)
 	}
+	return shed
+}
+
+// divertedRate returns the highest rate that the router sheds in any window.
+func (t *estimate) divertedRate(a allocation) (highest float64) {
+	for i, loads := range t.loads(keyHash(a.partitions)) {
+		highest = max(highest, t.splitLoads(loads, a, i).divert(a.overflow, t.width))
+	}
+	return highest
 }
 
 // An overflowReplay sends the records of a trace through the real router. It keeps the latest result.

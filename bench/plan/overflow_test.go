@@ -12,26 +12,14 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
-// Today's topic fits in every case. Overflow replaces it only if the next key that surges could overload it.
-func TestChangingKeysCallForOverflow(t *testing.T) {
+// Today's topic fits in every case, and a key of 4/s is no reason for a router. But if it comes and goes, the next one
+// may be larger.
+func TestChangingKeysAreAWarning(t *testing.T) {
 	calm := stream{"u", 500, 0, 600, 0.025, 1}
-	surge, stable := stream{"bot", 1, 480, 540, 0.25, 1}, stream{"bot", 1, 0, 600, 0.25, 1}
-	for name, c := range map[string]struct {
-		bot          stream
-		consumerRate float64
-		allowReorder bool
-		want         plan.Choice
-		warns        bool
-	}{
-		"a surge":           {bot: surge, consumerRate: 20, allowReorder: true, want: plan.Overflow},
-		"order is required": {bot: surge, consumerRate: 20, want: plan.Unchanged, warns: true},
-		"ample capacity":    {bot: surge, consumerRate: 40, allowReorder: true, want: plan.Unchanged},
-		"a stable key":      {bot: stable, consumerRate: 20, allowReorder: true, want: plan.Unchanged},
-	} {
-		d := plan.Demand{ConsumerRate: c.consumerRate, Partitions: 4, AllowReorder: c.allowReorder}
-		a := adviseTrace(t, d, 0, calm, c.bot)
-		assert.Check(t, a.Plans[0].Choice == c.want && planFor(t, a, plan.Unchanged).Feasible, "%s: %s", name, summary(a))
-		assert.Check(t, finding.Has(a.Findings, finding.HotKeysChange) == c.warns, name)
+	for bot, warns := range map[stream]bool{{"bot", 1, 480, 540, 0.25, 1}: true, {"bot", 1, 0, 600, 0.25, 1}: false} {
+		a := adviseTrace(t, plan.Demand{ConsumerRate: 20, Partitions: 4, AllowReorder: true}, 0, calm, bot)
+		assert.Check(t, a.Plans[0].Choice == plan.Today, summary(a))
+		assert.Equal(t, finding.Has(a.Findings, finding.HotKeysChange), warns)
 	}
 }
 
@@ -121,9 +109,9 @@ func TestOverflowRateHeadroom(t *testing.T) {
 	keys := withWhale(t, 10_000, 0.3)
 	a := advise(t, keys, plan.Demand{Partitions: 12, Rate: 6000, ConsumerRate: 1000, Choice: plan.Overflow})
 	best := a.Plans[0]
-	for factor, overloaded := range map[float64]bool{0.9: false, 1.1: true} {
+	for factor, above := range map[float64]bool{0.9: false, 1.1: true} {
 		r := simulate(t, a, best, steady(keys, factor*best.Headroom.Rate, 1e6))
-		assert.Equal(t, r.MeanUtilisation > 1, overloaded, "%v times the headroom: %v", factor, r.MeanUtilisation)
+		assert.Equal(t, r.Utilisation > 0.8, above, "%v times the headroom: %v", factor, r.Utilisation)
 	}
 }
 

@@ -7,10 +7,15 @@
 // The planner works in five steps:
 //
 //  1. It estimates the rate of every key in the worst time windows (sample.go, estimate.go).
-//  2. For each [Choice], it finds the smallest size that is within the limits (search.go, fit.go, overflow.go).
-//  3. It confirms each size with the Kafka model of package bench (simulate.go).
-//  4. It repeats the sizing on the first half of a trace, and tests the result on the second (backtest.go).
-//  5. It recommends the least change that is not ruled out (remedy.go).
+//  2. It lists the candidates of each [Choice]: a partition count, a group and a routing (candidates.go).
+//  3. It removes those that break a constraint, and finds the cheapest of the others (rank.go). The cost adds up what
+//     a candidate takes to run, the effort to get there, and what may go wrong (cost.go). Its risk comes from trials,
+//     in which the hot keys have other names (trials.go).
+//  4. It simulates the cheapest candidate of each choice with the Kafka model of package bench (simulate.go), and
+//     repeats the ranking on the first half of a trace to test the result on the second (backtest.go).
+//  5. It recommends the cheapest feasible plan (remedy.go).
+//
+// Every weight and threshold is in the variable weights, in cost.go, with its reason.
 //
 // README.md shows how well the advice holds on real and on generated traffic.
 package plan
@@ -30,6 +35,7 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // A source is the traffic and topic to plan for.
@@ -100,7 +106,7 @@ func needsRate(problem string, args ...any) error {
 	return finding.Invalid("rate", "give the peak rate", problem, args...)
 }
 
-// Advise returns a plan for each [Choice]. A plan that cannot be recommended has an [Obstacle].
+// Advise returns the cheapest plan of each [Choice] that applies. A plan that cannot be recommended has an [Obstacle].
 //
 // The traffic needs Keys or Users, and its Trace or Timeline reveals bursts. If it is nil, the planner assumes a
 // million equally busy keys. The topic has today's client, key encoding and partition count, which is 0 for a new
@@ -123,7 +129,7 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 		if d.Rate == 0 {
 			return nil, needsRate("there is no input with timestamps")
 		}
-		t = &traffic.Traffic{Users: traffic.Population{Count: 1e6}}
+		t = assumedTraffic()
 	}
 	p, err := New(t, topic, d)
 	if err != nil {
@@ -133,20 +139,34 @@ func advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	if err != nil {
 		return nil, err
 	}
-	if best := a.Plans[0]; assumed && best.Feasible && best.Threads == 1 {
-		a.Skew, err = skews(ctx, topic, d)
-	}
 	a.AssumedKeys = assumed
-	return a, err
+	return a, nil
+}
+
+// assumedTraffic stands in for a missing input. A million equally busy keys are practically even load.
+func assumedTraffic() *traffic.Traffic {
+	return &traffic.Traffic{Users: traffic.Population{Count: 1e6}}
 }
 
 func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
+	if c := p.demand.Choice; c.treatsHotKeys() && len(p.top) == 0 {
+		return nil, finding.Invalid("choice", "remove it", "%s has no effect, because the client hashes no frequent key", c)
+	}
 	p.prepareBacktest()
-	remedies, err := p.remedies(ctx)
+	if err := p.findIdleLatency(ctx); err != nil {
+		return nil, err
+	}
+	remedies, err := p.remedies(ctx, review)
 	if err != nil {
 		return nil, err
 	}
-	a, err := p.advice(ctx, p.recommend(remedies), remedies)
+	best := p.recommend(remedies)
+	for _, r := range remedies {
+		if r == best || review && r.simulated != nil { // Each back-test is another ranking, and only a review compares them.
+			r.backtest = p.backtest(ctx, r)
+		}
+	}
+	a, err := p.advice(ctx, best, remedies)
 	if err == nil && review && !finding.Blocked(a.Findings) {
 		a.Evidence, err = p.evidence(ctx, a, remedies)
 	}
@@ -156,10 +176,13 @@ func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 // A Planner holds the estimated rate of every key, for several questions about the same traffic.
 // It is not safe for concurrent use.
 type Planner struct {
-	fitter
-	source    source
-	simulated map[string]*bench.Result // by allocation and seed
-	history
+	ranker
+	source        source
+	before, after *Planner // for the halves of a trace; nil without usable times
+
+	simulated map[string]*bench.Result     // by allocation and seed
+	constant  map[*window]*traffic.Traffic // the key shares and the rate of each window that was simulated
+	idleP99   float64                      // see Need.IdleP99Seconds
 }
 
 // New returns a planner for traffic that is not nil. It takes the rate and the record size from the traffic where
@@ -173,6 +196,7 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 		d.Rate = t.Rate
 	}
 	d.setDefaults()
+	d.Assignor = cmp.Or(d.Assignor, assignor.Default(cmp.Or(topic.Client, new(partition.Client)).Name))
 	if err := d.check(); err != nil {
 		return nil, err
 	}
@@ -195,7 +219,7 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 		return nil, finding.Invalid("perTenant", "name the field that is the tenant", "the keys have no tenants")
 	case records == 0:
 		return nil, errors.New("the input has no records")
-	case source.Keys.Len() == 1 && source.Keys.HasNull():
+	case source.Keys.Len() == 1 && source.Keys.HasNull() && d.Choice != NoKey:
 		return nil, errors.New("no record has a key; to plan for even load, give only the rates")
 	case size > 0:
 		d.RecordBytes = float64(size) / float64(records)
@@ -255,26 +279,8 @@ func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *
 		s.measured = false
 		t.inBytes = newEstimate(s, digests, t.scale/d.RecordBytes, d.writeLimit())
 	}
-	f := fitter{estimate: t, demand: &d, usable: 1, minConsumers: cmp.Or(d.Consumers, d.Partitions, 1)}
-	return &Planner{fitter: f, source: source, simulated: map[string]*bench.Result{}}
-}
-
-// skews shows how Zipf distributions would change the plan for even load.
-func skews(ctx context.Context, topic partition.Topic, d Demand) (list []Skew, err error) {
-	d.MaxConsumers = 0
-	d.To = 0
-	for _, distribution := range []string{"zipf:0.6,keys=1e5", "zipf:0.8,keys=1e5", "zipf:1.1,keys=1e5"} {
-		space, _ := traffic.ParseKeySpace(distribution) // The texts are valid.
-		users := traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
-		p, err := New(&traffic.Traffic{Users: users}, topic, d)
-		if err != nil {
-			return nil, err
-		}
-		skew := Skew{Keys: distribution, TopKeyShare: p.steady[0].rate / p.sum.rate}
-		if a := p.first(ctx, p.counts(), p.groups, unchangedIf(p.isSafe)); a != nil {
-			skew.Partitions = &a.partitions
-		}
-		list = append(list, skew)
+	return &Planner{
+		ranker: newRanker(t, &d), source: source,
+		simulated: map[string]*bench.Result{}, constant: map[*window]*traffic.Traffic{},
 	}
-	return list, ctx.Err()
 }

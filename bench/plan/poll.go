@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/sim"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
 // Poll holds the consumer settings that keep a full poll within max.poll.interval.ms. A consumer that exceeds the
@@ -22,18 +23,17 @@ type Poll struct {
 var defaults = sim.DefaultKafka(sim.Eager)
 
 // kafka returns the settings of the clients. A nil Poll gives the defaults.
-func (p *Poll) kafka() *sim.Kafka {
-	k := *defaults
+func (p *Poll) kafka(a assignor.Assignor) *sim.Kafka {
+	k := sim.DefaultKafka(sim.Eager)
+	if a.ServerSide() {
+		k = sim.DefaultKafka(sim.ServerSide)
+	}
 	if p != nil {
 		k.MaxPollRecords = p.Records
 		k.MaxPollInterval = p.IntervalMS * int64(time.Millisecond)
 	}
-	return &k
+	return k
 }
-
-// maxEvictionRisk is the accepted probability that a full poll exceeds the interval. A group that polls once per
-// second then has an eviction every 30 years.
-const maxEvictionRisk = 1e-9
 
 // safePoll returns the settings that prevent evictions, or nil if the defaults do. It assumes full polls, because
 // any outage builds the backlog for them. A consumer with threads polls while they work, and needs none.
@@ -56,11 +56,11 @@ func (p *Planner) safePoll(a allocation) *Poll {
 	return &Poll{Records: 1, IntervalMS: min(int64(intervals)*interval.Milliseconds(), math.MaxInt32)}
 }
 
-// longestPoll returns the seconds that a poll of so many records exceeds with the probability maxEvictionRisk.
+// longestPoll returns the seconds that a poll of so many records exceeds with the probability weights.evictionRisk.
 // A sum of exponential processing times has a gamma distribution.
 func (p *Planner) longestPoll(records int64) float64 {
 	n, each := p.fullPoll(records)
-	return each * distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1-maxEvictionRisk)
+	return each * distuv.Gamma{Alpha: n, Beta: 1}.Quantile(1-weights.evictionRisk)
 }
 
 // fullPoll returns the number of records in the slowest kind of poll, and their mean processing time in seconds.
@@ -70,7 +70,7 @@ func (p *Planner) fullPoll(limit int64) (records, seconds float64) {
 		return float64(limit), 1 / d.ConsumerRate
 	}
 	size := d.recordBytes()
-	for _, hot := range p.top[:p.keysAbove(hotFraction*d.partitionLimit())] { // A hot key can fill a poll by itself.
+	for _, hot := range p.top[:p.hotKeys()] { // A hot key can fill a poll by itself.
 		size = max(size, float64(keys.Bytes(hot.key))/float64(max(1, keys.Records(hot.key))))
 	}
 	return min(float64(limit), math.Ceil(float64(defaults.FetchBytes)/size)), size / d.ConsumerRate

@@ -18,9 +18,10 @@ import (
 // advice describes the remedies, with the best one first.
 func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) (*Advice, error) {
 	d := p.demand
-	a := &Advice{Demand: *d, Need: d.need(), Margin: p.margin(ctx), Oversized: p.oversized()}
+	a := &Advice{Demand: *d, Need: d.need(), Oversized: p.oversized()}
+	a.Need.IdleP99Seconds = p.idleP99
 	for _, r := range remedies {
-		proposal, err := p.proposal(ctx, r)
+		proposal, err := p.proposal(r)
 		if err != nil {
 			return nil, err
 		}
@@ -32,12 +33,21 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 	}
 	p.describeTraffic(a)
 	if best.obstacle == "" {
-		a.Routing = p.deployable(*best.allocation)
-		a.Brokers = p.brokers(*best.allocation)
-		a.Plans[0].Headroom.FewestConsumers = best.limits.fewestConsumers(*best.allocation)
+		a.Routing = p.deployable(best.allocation)
+		a.Brokers = p.brokers(best.allocation)
+		a.Need.EvenConsumers = p.evenConsumers(ctx, best.candidate)
+	}
+	if best.obstacle == "" && best.choice == Today {
+		a.Plans[0].Headroom.ActRate = p.actRate(ctx, best.candidate)
+		a.Plans[0].Headroom.FewestConsumers = p.fewestConsumers(ctx, best.candidate)
+	}
+	a.Faster = p.faster()
+	var err error
+	if a.Binding, err = p.binding(ctx, best); err != nil {
+		return nil, err
 	}
 	risks, err := p.risks(ctx, best, a.Plans[0])
-	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), risks, p.doubts())...)
+	a.AddFindings(slices.Concat(p.inputFindings(a.Plans[0]), p.keyMistakes(), risks, p.doubts())...)
 	return a, cmp.Or(err, ctx.Err())
 }
 
@@ -57,43 +67,48 @@ func (p *Planner) describeTraffic(a *Advice) {
 	if p.by != d.By {
 		a.AssumedRecordBytes = d.recordBytes()
 	}
-	p.tail(busiest) // This sets unkeyed.
-	a.UnkeyedShare = busiest.unkeyed / p.peakRate()
+	for key := range p.keys {
+		if !p.digests.Rule(key).Decides() {
+			a.UnkeyedShare += p.loadOf(key, busiest).rate / p.peakRate()
+		}
+	}
+	if p.hotKeys() > 0 {
+		a.LargestKey = new(p.hotKey(p.top[0].key, p.top[0].peak, nil))
+	}
 	a.IgnoresKeys = p.source.Client.IgnoresKey()
 }
 
 // recordedRate returns the rate in the busiest window of a trace, before any scaling.
 func (p *Planner) recordedRate() float64 { return p.peak() * p.unit() / float64(p.width) * 1e9 }
 
-// proposal describes a remedy.
-func (p *Planner) proposal(ctx context.Context, r *remedy) (_ *Proposal, err error) {
+// proposal describes a remedy that has been confirmed.
+func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 	d := p.demand
 	out := &Proposal{
 		Choice: r.choice, Feasible: r.obstacle == "", Obstacle: r.obstacle, Partitions: p.evenCount(),
 		KeepsOrder: p.keepsOrder(r.choice), Backtest: r.backtest, Simulation: r.simulated, HotKeys: []HotKey{},
 	}
-	var a allocation
-	switch {
-	case r.allocation != nil:
-		a = *r.allocation
-		out.Headroom = p.headroom(a)
-	case r.choice == Unchanged, r.choice == Partitions && d.To > d.Partitions:
-		a = keyHash(d.Partitions)
-		if r.choice == Partitions {
-			a = keyHash(d.To)
-		}
-		if out.Simulation, err = p.simulate(ctx, a, d.Seed); err != nil {
-			return nil, err
-		}
-	default:
+	if r.candidate == nil {
 		return out, nil
 	}
-
+	a := r.allocation
+	if r.simulated != nil {
+		out.LatencyP99Seconds = r.simulated.LatencyP99Seconds
+		out.ReorderedShare = &r.simulated.ReorderedShare
+		out.DivertedShare = r.simulated.DivertedShare
+		if out.experiment, err = p.experimentFor(a, d.Seed); err != nil {
+			return nil, err
+		}
+	}
+	out.Headroom = p.headroom(r.candidate)
+	out.Risk = r.risk
+	out.Costs = p.costs(r.candidate)
+	out.Cost = out.Costs.Total()
 	out.Partitions = a.partitions
 	out.Consumers = a.members()
 	out.Threads = a.threads * a.consumers / a.members()
 	out.Poll = p.safePoll(a)
-	out.DecidedBy = r.limits.decidedBy(a)
+	out.DecidedBy = p.decidedBy(r)
 	if !math.IsInf(d.writeRate(), 1) {
 		for _, rate := range slices.Backward(slices.Sorted(slices.Values(p.writeRates(a)))) {
 			out.WriteLoads = append(out.WriteLoads, rate/d.writeRate())
@@ -102,15 +117,10 @@ func (p *Planner) proposal(ctx context.Context, r *remedy) (_ *Proposal, err err
 	}
 	out.Loads = p.consumerLoads(a)
 	out.Utilisation = out.Loads[0]
-	out.UtilisationLimit = r.limits.demand.Utilisation
-	if a.overflow != nil {
-		out.UtilisationLimit = min(1, overflowTolerance*d.Utilisation)
-	}
+	const shown = 1000 // Utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
+	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
 	out.HottestRate = p.highestRate(a, a.eachPartition())
 	out.Imbalance = out.HottestRate * float64(a.partitions) / p.peakRate()
-	out.LatencyP99Seconds = out.Simulation.LatencyP99Seconds
-	out.ReorderedShare = &out.Simulation.ReorderedShare
-	out.DivertedShare = out.Simulation.DivertedShare
 	if d.Partitions > 0 {
 		out.KeysMovedShare, out.RecordsMovedShare = p.churn(a)
 	}
@@ -132,13 +142,13 @@ func (p *Planner) evenCount() int {
 	return cmp.Or(d.To, min(max(d.throughputBound(), d.Partitions), d.MaxPartitions))
 }
 
-// decidedBy returns the limit that an allocation comes closest to.
-func (f fitter) decidedBy(a allocation) Limit {
-	d := f.demand
+// decidedBy returns the limit that a remedy comes closest to.
+func (p *Planner) decidedBy(r *remedy) Limit {
+	d := p.demand
 	switch {
-	case f.usable < 1:
+	case r.ceiling < p.ceiling:
 		return LatencyLimit
-	case f.written(a)/d.writeLimit() > f.utilisation(a)*d.ConsumerRate/d.consumerLimit():
+	case d.fullness(0, r.written) > d.fullness(r.utilisation, 0):
 		return PartitionLimit
 	case 1/d.recovery() < d.Utilisation:
 		return RecoveryLimit
@@ -146,18 +156,34 @@ func (f fitter) decidedBy(a allocation) Limit {
 	return ConsumerLimit
 }
 
-func (p *Planner) headroom(a allocation) *Headroom {
+func (p *Planner) headroom(c *candidate) *Headroom {
 	const outage = time.Hour
-	u := p.utilisation(a)
-	written := p.written(a) / p.demand.writeRate()
-	h := &Headroom{Rate: p.demand.designRate() / max(u, written), NewKeyRate: p.roomForNewKey(a)}
-	if a.overflow != nil {
-		h.Rate = p.overflowHeadroom(a)
+	d := p.demand
+	growth := 1 / d.fullness(c.utilisation, c.written)
+	if c.overflow != nil { // It cannot do better than even load.
+		even := d.fullness(p.evenRate(c.allocation)/float64(c.threads)/d.ConsumerRate, 0)
+		growth = highestWith(min(1, growth), 1/even, func(growth float64) bool {
+			return p.overflowFullness(c.allocation, growth) <= 1
+		})
 	}
-	if u < 1 {
+	h := &Headroom{Rate: growth * d.designRate(), NewKeyRate: p.roomForNewKey(c.allocation)}
+	if u := c.utilisation; u < 1 {
 		h.CatchUpSeconds = new(outage.Seconds() * u / (1 - u))
 	}
 	return h
+}
+
+// highestWith returns about the highest number from low to high that has a property, which low is taken to have.
+func highestWith(low, high float64, has func(float64) bool) float64 {
+	const halvings = 6 // The result is then within 2% of the range, and is shown with three digits.
+	for range halvings {
+		if middle := (low + high) / 2; has(middle) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	return low
 }
 
 // roomForNewKey returns the highest rate of a new key that overloads nothing, wherever it lands.
@@ -167,61 +193,16 @@ func (p *Planner) roomForNewKey(a allocation) float64 {
 		return max(0, float64(a.partitions)*a.overflow.PartitionRate-p.peakRate())
 	}
 	if a.isolates() && a.consumers == a.partitions { // A new key cannot reach the consumers of the isolated ones.
-		isolated := len(a.table)
-		a.table = nil
-		a = p.unplaced(a, isolated)
+		a.table = slices.Clone(a.table)
+		for i := range a.table {
+			a.table[i].partitions = nil
+		}
 	}
 	room := min(d.ConsumerRate*float64(a.threads)-p.busiestConsumer(a), d.writeRate()-p.written(a))
 	if a.hasThreads() {
 		room = min(room, d.ConsumerRate)
 	}
 	return max(0, room)
-}
-
-// fewestConsumers returns the smallest group that is safe with the same routing, or 0 if there is no smaller one.
-func (f fitter) fewestConsumers(a allocation) int {
-	if a.overflow != nil || a.tenants != nil || a.threads > 1 || f.usable < 1 {
-		return 0
-	}
-	f.minConsumers = 1
-	for _, consumers := range f.groups(a.partitions) {
-		fewer := a
-		fewer.consumers = consumers
-		if consumers < a.consumers && f.isSafe(fewer) {
-			return consumers
-		}
-	}
-	return 0
-}
-
-func (p *Planner) margin(ctx context.Context) *Margin {
-	f := p.with(func(d *Demand) {
-		d.MaxConsumers = 0
-		d.To = 0
-	})
-	f.minConsumers = math.MaxInt
-	describe := func(a allocation) *Fit {
-		return &Fit{Partitions: a.partitions, Utilisation: f.utilisation(a), Risk: max(f.hashRisk(a), f.samplingRisk(a))}
-	}
-	smallest := f.first(ctx, f.counts(), f.groups, unchangedIf(f.fitsTheseKeys))
-	if smallest == nil {
-		return nil
-	}
-	m := &Margin{Smallest: *describe(*smallest)}
-	if safe := f.first(ctx, f.counts(), f.groups, unchangedIf(f.isSafe)); safe != nil {
-		m.Safe = describe(*safe)
-	}
-	if m.Safe != nil && m.Safe.Partitions <= 2*smallest.partitions {
-		return m
-	}
-	lowest := 0.9 * m.Smallest.Utilisation // A smaller gain is not worth a mention.
-	for _, n := range between(f.counts(), smallest.partitions, 2*smallest.partitions) {
-		if a := keyHash(n); f.fitsTheseKeys(a) && f.utilisation(a) < lowest {
-			m.Evenest = describe(a)
-			lowest = m.Evenest.Utilisation
-		}
-	}
-	return m
 }
 
 // largestKeyLoad returns the key that fills the largest part of one thread or one partition, and which of them it is.
@@ -241,13 +222,17 @@ func (p *Planner) oversized() *Oversized {
 	if utilisation <= 1 {
 		return nil
 	}
+	peak := slices.Max(p.rates(key))
+	if largest, rate := p.largestKey(); largest == key { // The windows can miss a little of its burst.
+		peak = rate
+	}
 	o := &Oversized{
-		HotKey: p.hotKey(key, slices.Max(p.rates(key)), nil), Limit: limit, Utilisation: utilisation,
+		HotKey: p.hotKey(key, peak, nil), Limit: limit, Utilisation: utilisation,
 		PeakSeconds: float64(d.window()) / 1e9,
 	}
 	a := p.unchanged(cmp.Or(d.Partitions, p.evenCount()))
 	window := floats.MaxIdx(p.rates(key))
-	consumers := a.assignments()[0]
+	consumers := p.owners(a)
 	together := consumers.sum(p.loads(a)[window])[consumers[a.home(p.digests, key)[0]]].rate
 	own := p.rates(key)[window]
 	o.AloneSeconds = o.PeakSeconds * (o.Utilisation - 1)
@@ -266,16 +251,30 @@ func (p *Planner) hotKey(key int, peak float64, partitions []int) HotKey {
 // churn returns the shares of the hashed keys, and of their records, that an allocation moves from today's partitions.
 func (p *Planner) churn(to allocation) (ofKeys, ofRecords *float64) {
 	var keys, records, keysMoved, recordsMoved float64
-	from := keyHash(p.demand.Partitions)
-	before, after := from.router(p.digests), to.router(p.digests)
-	for key := range p.keys {
-		if !p.digests.Rule(key).Decides() {
+	if to.keyless {
+		return new(1.0), new(1.0)
+	}
+	// Hashing all keys at once is much quicker than routing each, and only tenants and listed keys need the latter.
+	before := slices.Clone(p.place(p.demand.Partitions))
+	after := p.place(to.hashed)
+	routed := slices.Repeat([]bool{to.tenants != nil}, p.keys)
+	for _, r := range to.table {
+		routed[r.key] = true
+	}
+	partitionsOf := to.router(p.digests)
+	for key, placement := range before {
+		home, hashed := placement.Partition()
+		if !hashed {
 			continue
 		}
 		n := float64(p.source.Keys.Records(key))
 		keys++
 		records += n
-		if !slices.Equal(before(key), after(key)) {
+		moved := after[key] != placement
+		if routed[key] {
+			moved = !slices.Equal(partitionsOf(key), []int{home})
+		}
+		if moved {
 			keysMoved++
 			recordsMoved += n
 		}

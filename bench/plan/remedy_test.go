@@ -3,6 +3,7 @@ package plan_test
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -25,47 +26,123 @@ func colliding(t *testing.T) map[string]int64 {
 	return records
 }
 
-// The first remedy that fits is recommended, although the next one fits too.
-func TestLeastChangeComesFirst(t *testing.T) {
-	even := weighted(t, users(5000))
+// Each remedy is the cheapest somewhere. Consumers process 1,000/s.
+func TestRecommendation(t *testing.T) {
+	even, whale := weighted(t, users(5000)), withWhale(t, 1000, 0.5)
 	for _, c := range []struct {
-		want, next plan.Choice
-		keys       *partition.KeyTable
-		demand     plan.Demand
+		want   plan.Choice
+		keys   *partition.KeyTable
+		demand plan.Demand
 	}{
-		{plan.Unchanged, plan.Threads, even, plan.Demand{Rate: 5000, Partitions: 12, PerThread: true}},
-		{plan.Threads, plan.Partitions, even, plan.Demand{Rate: 5000, Partitions: 4, PerThread: true}},
-		{plan.Partitions, plan.Threads, even, plan.Demand{Rate: 5000, PerThread: true}},
-		{plan.Partitions, plan.Pinned, weighted(t, colliding(t)), plan.Demand{Rate: 2500, Partitions: 4}},
-		{
-			plan.Pinned, plan.Overflow, weighted(t, colliding(t)),
-			plan.Demand{Rate: 2500, Partitions: 4, MaxPartitions: 4, AllowReorder: true},
-		},
-		{plan.Overflow, plan.Salted, withWhale(t, 1000, 0.5), plan.Demand{Rate: 4000, AllowReorder: true}},
+		{plan.Today, even, plan.Demand{Rate: 5000, Partitions: 12, PerThread: true}},
+		{plan.Consumers, even, plan.Demand{Rate: 4000, Partitions: 12, Consumers: 4}},
+		{plan.Threads, even, plan.Demand{Rate: 5000, Partitions: 4, PerThread: true}},
+		{plan.Partitions, even, plan.Demand{Rate: 5000, Partitions: 4}},
+		{plan.Pinned, weighted(t, colliding(t)), plan.Demand{Rate: 2500, Partitions: 4, MaxPartitions: 4}},
+		{plan.Isolated, withWhale(t, 5000, 0.33), plan.Demand{Rate: 2900, Partitions: 12}},
+		{plan.Overflow, whale, plan.Demand{Rate: 4000, Partitions: 12, AllowReorder: true}},
+		{plan.NoKey, whale, plan.Demand{Rate: 4000, Partitions: 12, Unordered: true}},
+		{plan.ShareGroup, even, plan.Demand{Rate: 5000, Partitions: 4, Unordered: true}},
 	} {
 		c.demand.ConsumerRate = 1000
 		a := advise(t, c.keys, c.demand)
-		assert.Check(t, a.Plans[0].Choice == c.want && a.Plans[0].Feasible && planFor(t, a, c.next).Feasible,
-			"want %s before %s: %s", c.want, c.next, summary(a))
-		assert.Check(t, !planFor(t, a, plan.ShareGroup).Feasible, "a share group must be selected")
+		assert.Check(t, a.Plans[0].Choice == c.want && a.Plans[0].Feasible, "want %s: %s", c.want, summary(a))
+		for _, p := range a.Plans {
+			assert.Check(t, !p.Feasible || p.Cost >= a.Plans[0].Cost, summary(a))
+			assert.Check(t, !p.Feasible || !p.Choice.IgnoresOrder() || c.demand.Unordered, summary(a))
+		}
 	}
 }
 
-// More change must save two thirds of the consumers, and more than 20. A thread can take 80/s.
-func TestLargeSavingJustifiesMoreChange(t *testing.T) {
-	keys := weighted(t, users(20_000))
-	for _, c := range []struct {
-		rate    float64
-		threads int
-		want    plan.Choice
-	}{
-		{5000, 5, plan.Threads},     // about 14 consumers instead of 70
-		{5000, 2, plan.Partitions},  // about 35 instead of 70
-		{1200, 32, plan.Partitions}, // 3 instead of about 16
-	} {
-		a := advise(t, keys, plan.Demand{Rate: c.rate, ConsumerRate: 100, PerThread: true, MaxThreads: c.threads})
-		assert.Check(t, a.Plans[0].Choice == c.want && planFor(t, a, plan.Threads).Feasible, "%+v: %s", c, summary(a))
+// Without a key, any thread can take any record. So the simulation must not queue the records of the former hot key.
+func TestNoKeyFreesTheThreads(t *testing.T) {
+	d := plan.Demand{Rate: 2000, ConsumerRate: 50, PerThread: true, Partitions: 3, Unordered: true}
+	a := advise(t, withWhale(t, 2000, 0.25), d)
+	p := a.Plans[0]
+	assert.Assert(t, p.Choice == plan.NoKey && p.Feasible && p.Partitions == 3, summary(a))
+	assert.Check(t, near(p.Simulation.MeanUtilisation, p.Utilisation, 0.05), p.Simulation.MeanUtilisation)
+	assert.Check(t, *p.LatencyP99Seconds < 1, *p.LatencyP99Seconds)
+}
+
+// Overflow needs our partitioner, and some clients send all null keys to one partition.
+func TestClientMustRunTheRemedy(t *testing.T) {
+	for name, want := range map[string]plan.Choice{"sarama": plan.NoKey, "librdkafka-murmur2": plan.ShareGroup} {
+		client, err := partition.Lookup(name)
+		assert.NilError(t, err)
+		a, err := plan.Advise(t.Context(), &traffic.Traffic{Keys: withWhale(t, 1000, 0.5)}, partition.Topic{Client: client},
+			plan.Demand{Rate: 4000, ConsumerRate: 1000, Partitions: 6, Unordered: true, MaxPartitions: 48})
+		assert.NilError(t, err)
+		assert.Check(t, a.Find(plan.Overflow).Obstacle == plan.OtherClient, summary(a))
+		assert.Check(t, a.Find(plan.NoKey).Feasible == (want == plan.NoKey), summary(a))
 	}
+}
+
+// Consumers that are faster by the stated factor, or have the stated threads, put today's topic just within the limit.
+func TestFaster(t *testing.T) {
+	keys := weighted(t, users(5000))
+	d := plan.Demand{Rate: 9000, ConsumerRate: 500, Partitions: 6, Consumers: 3}
+	factor := advise(t, keys, d).Faster.Factor
+	d.ConsumerRate *= factor
+	a := advise(t, keys, d)
+	assert.Check(t, a.Plans[0].Choice == plan.Today && near(a.Today.Utilisation, 0.8, 1e-6) && a.Faster == nil, summary(a))
+
+	d.ConsumerRate = 500
+	d.PerThread = true
+	assert.Equal(t, advise(t, keys, d).Faster.Threads, int(math.Ceil(factor)))
+	hot := advise(t, withWhale(t, 5000, 0.1), d).Faster
+	assert.Check(t, hot.Threads == 0 && near(hot.KeyUtilisation, 1.8, 0.001), "%+v", hot)
+}
+
+// Each limit is the only reason for a refusal, or for added partitions.
+func TestBindingLimit(t *testing.T) {
+	keys := weighted(t, users(5000))
+	for want, d := range map[plan.Limit]plan.Demand{
+		plan.MaxThreadsLimit:    {Partitions: 3, ConsumerRate: 50, PerThread: true},
+		plan.PartitionLimit:     {Partitions: 3, ConsumerRate: 5000, RecordBytes: 8000},
+		plan.MaxConsumersLimit:  {Partitions: 12, ConsumerRate: 1000, Consumers: 2, MaxConsumers: 4},
+		plan.MaxPartitionsLimit: {Partitions: 3, ConsumerRate: 1000, MaxPartitions: 5},
+		plan.CountLimit:         {Partitions: 3, ConsumerRate: 1000, To: 5},
+		plan.RecoveryLimit:      {Partitions: 12, ConsumerRate: 1000, Compacted: true, OutageSeconds: 3600, DrainSeconds: 1800},
+	} {
+		d.Rate = 6000
+		a := advise(t, keys, d)
+		assert.Assert(t, a.Binding != nil, "%s: %s", want, summary(a))
+		assert.Check(t, a.Binding.Limit == want && a.Binding.Plan.Feasible, "got %s, want %s", a.Binding.Limit, want)
+		if a.Plans[0].Feasible {
+			assert.Check(t, a.Plans[0].Partitions > d.Partitions && a.Binding.Plan.Partitions == d.Partitions, summary(a))
+		}
+	}
+}
+
+// The recommendation changes where the plan has said so.
+func TestRateAtWhichToAct(t *testing.T) {
+	keys, d := weighted(t, users(20_000)), plan.Demand{Rate: 9400, ConsumerRate: 1000, Partitions: 12}
+	a := advise(t, keys, d)
+	h := a.Plans[0].Headroom
+	assert.Assert(t, a.Plans[0].Choice == plan.Today && h.Rate < d.Rate && h.ActRate > d.Rate, "%+v: %s", h, summary(a))
+	for factor, keeps := range map[float64]bool{0.999: true, 1.01: false} {
+		d.Rate = factor * h.ActRate
+		assert.Equal(t, advise(t, keys, d).Plans[0].Choice == plan.Today, keeps)
+	}
+}
+
+func TestKeyMistakes(t *testing.T) {
+	d := plan.Demand{Rate: 1000, ConsumerRate: 2000, Partitions: 6}
+	records := users(1000)
+	records[""] = 5000
+	assert.Check(t, finding.Has(advise(t, weighted(t, records), d).Findings, finding.SuspectKey))
+	assert.Check(t, finding.Has(advise(t, withWhale(t, 1000, 0.95), d).Findings, finding.SuspectKey))
+	assert.Check(t, !finding.Has(advise(t, withWhale(t, 1000, 0.5), d).Findings, finding.SuspectKey))
+
+	// Hashing must keep any two of 30 keys apart, which takes far more consumers than their 20 for even load.
+	few := users(30)
+	for key := range few {
+		few[key] = 1e6
+	}
+	d = plan.Demand{Rate: 16_000, ConsumerRate: 1000, MaxPartitions: 1000, Choice: plan.Partitions}
+	assert.Equal(t, advise(t, weighted(t, users(20_000)), d).Need.EvenConsumers, 0)
+	a := advise(t, weighted(t, few), d)
+	assert.Check(t, a.Need.EvenConsumers == 20 && a.Plans[0].Consumers > 60, "%d: %s", a.Need.EvenConsumers, summary(a))
 }
 
 // A thread handles 50/s, and the topic has 2,000/s.
@@ -75,15 +152,14 @@ func TestThreads(t *testing.T) {
 	a := advise(t, keys, d)
 	p := a.Plans[0]
 	assert.Assert(t, p.Choice == plan.Threads && p.Feasible && p.KeepsOrder, summary(a))
-	assert.Check(t, p.Consumers >= 3 && p.Partitions >= 2*p.Consumers, "the group cannot lose or gain a consumer")
-	assert.Check(t, p.Consumers*p.Threads >= 50 && p.Utilisation > 0.779 && p.Utilisation <= 0.8, summary(a))
+	assert.Check(t, p.Consumers*p.Threads >= 50 && p.Utilisation > 0.779 && p.Utilisation <= 0.82, summary(a))
 
 	a = advise(t, withWhale(t, 20_000, 60.0/2000), d)
 	assert.Equal(t, planFor(t, a, plan.Threads).Obstacle, plan.KeyTooLarge)
 	assert.Check(t, !a.Plans[0].Feasible && near(a.Oversized.Utilisation, 1.2, 0.001), summary(a))
 
 	d.PerThread = false
-	assert.Equal(t, planFor(t, advise(t, keys, d), plan.Threads).Obstacle, plan.NeedsProcessingTime)
+	assert.Equal(t, advise(t, keys, d).Find(plan.Threads).Choice, plan.Choice(""))
 }
 
 // The first of 4 partitions has 137% of a consumer. More partitions, a table or threads would each help.
@@ -99,9 +175,14 @@ func TestKeysMustStay(t *testing.T) {
 		d.Partitions = 4
 		a = advise(t, keys, d)
 		assert.Check(t, !a.Plans[0].Feasible, summary(a))
-		for _, choice := range []plan.Choice{plan.Partitions, plan.Pinned, plan.Overflow} {
+		for _, choice := range []plan.Choice{plan.Partitions, plan.Pinned, plan.Overflow, plan.NoKey} {
 			assert.Equal(t, planFor(t, a, choice).Obstacle, plan.KeysMustStay, choice)
 		}
+
+		// In a share group, a key keeps its partition, but not the member that has its state.
+		unordered := d
+		unordered.Unordered = true
+		assert.Equal(t, advise(t, keys, unordered).Find(plan.ShareGroup).Feasible, d.Compacted)
 
 		d.PerThread = true
 		a = advise(t, keys, d)
@@ -121,17 +202,9 @@ func TestOrderOutweighsTheLimit(t *testing.T) {
 	assert.Check(t, a.Oversized == nil)
 	assertFitsOwnInput(t, a, &traffic.Traffic{Keys: keys})
 
-	d.AllowReorder = true
+	d.Choice = plan.Overflow
 	a = advise(t, keys, d)
 	assert.Check(t, a.Plans[0].Utilisation <= 0.8 && !finding.Has(a.Findings, finding.AboveLimit), summary(a))
-}
-
-// One key needs 82% of a consumer, so no plan is within the limit.
-func TestAboveTheLimitGrowthComesLast(t *testing.T) {
-	a := advise(t, withWhale(t, 5000, 0.4), plan.Demand{Rate: 2050, ConsumerRate: 1000, Partitions: 3})
-	growth := planFor(t, a, plan.Partitions)
-	assert.Assert(t, growth.Feasible && growth.Consumers < 25, summary(a))
-	assert.Check(t, a.Plans[0].Choice == plan.Pinned && a.Plans[0].Utilisation < growth.Utilisation, summary(a))
 }
 
 // Two consumers would be enough for 1,000/s.
@@ -140,37 +213,9 @@ func TestGroupNeverShrinks(t *testing.T) {
 		d := plan.Demand{Rate: 1000, ConsumerRate: 1000, Partitions: 12, Consumers: today}
 		a := advise(t, weighted(t, users(5000)), d)
 		p := a.Plans[0]
-		assert.Check(t, p.Choice == plan.Unchanged && p.Consumers == want, summary(a))
+		assert.Check(t, p.Choice == plan.Today && p.Consumers == want, summary(a))
 		assert.Equal(t, p.Headroom.FewestConsumers, 2)
 	}
-}
-
-// Each of five keys needs half a consumer, so that no two can share one.
-func TestNoIdleConsumers(t *testing.T) {
-	records := users(5)
-	for key := range records {
-		records[key] = 1e6
-	}
-	a := advise(t, weighted(t, records), plan.Demand{Rate: 2500, ConsumerRate: 1000})
-	assert.Check(t, a.Plans[0].Feasible && a.Plans[0].Consumers == 5, summary(a))
-	for _, p := range a.Plans {
-		assert.Check(t, !p.Feasible || p.Consumers <= 5, summary(a))
-	}
-}
-
-// A partition can take two of 20 large keys. Three of them meet with a probability of about 1140/n², so that a
-// risk of 5% needs about 150 partitions.
-func TestSafeCountCanBeTooLarge(t *testing.T) {
-	records := users(5000)
-	for key := range users(20) {
-		records[key] = 1e6
-	}
-	d := plan.Demand{Rate: 6000, ConsumerRate: 1000, MaxPartitions: 300, Choice: plan.Partitions}
-	a := advise(t, weighted(t, records), d)
-	p, m := a.Plans[0], a.Margin
-	assert.Check(t, m.Safe.Partitions >= 120 && m.Safe.Partitions <= 180, "%+v", m.Safe)
-	assert.Check(t, p.Feasible && p.Partitions <= 2*m.Smallest.Partitions, "%+v: %s", m.Smallest, summary(a))
-	assert.Check(t, finding.Has(a.Findings, finding.LuckyHash))
 }
 
 // The topic has 100 MB/s, for which two consumers are enough. A partition may use 80% of its rate.
@@ -196,7 +241,7 @@ func TestPartitionLimit(t *testing.T) {
 	}
 }
 
-// At each point that the headroom names, the busiest consumer is just full.
+// At the rate that the headroom names, the busiest consumer is at the limit. With the new key, it is just full.
 func TestHeadroom(t *testing.T) {
 	for choice, d := range map[plan.Choice]plan.Demand{
 		plan.Partitions: {ConsumerRate: 1000},
@@ -213,20 +258,17 @@ func TestHeadroom(t *testing.T) {
 		assert.Assert(t, p.Choice == choice && p.Feasible, summary(a))
 		h := p.Headroom
 		grown := simulate(t, a, p, steady(keys, h.Rate, 200_000))
-		assert.Check(t, near(grown.MeanUtilisation, 1, 0.03), "%s: %.3f at %.0f/s", choice, grown.MeanUtilisation, h.Rate)
+		assert.Check(t, near(grown.MeanUtilisation, 0.8, 0.03), "%s: %.3f at %.0f/s", choice, grown.MeanUtilisation, h.Rate)
 
 		// Ten records of the sample stand for 1/s.
-		busiest := func(records map[string]int64) (rate float64) {
+		busiest := func(records map[string]int64) float64 {
 			loads, err := a.Routing.Loads(weighted(t, records))
 			assert.NilError(t, err)
-			for _, owners := range assignments(p.Partitions, p.Consumers) {
-				sums := make([]float64, p.Consumers)
-				for i, load := range loads {
-					sums[owners[i]] += load / 10
-				}
-				rate = max(rate, slices.Max(sums))
+			owners, sums := rangeOwners(p.Partitions, p.Consumers), make([]float64, p.Consumers)
+			for i, load := range loads {
+				sums[owners[i]] += load / 10
 			}
-			return rate
+			return slices.Max(sums)
 		}
 		capacity := d.ConsumerRate * float64(p.Threads)
 		worst := h.NewKeyRate / d.ConsumerRate
@@ -255,7 +297,7 @@ func TestOversizedKeyWaits(t *testing.T) {
 		o.WaitSeconds:  {Keys: keys, Rate: 2500, Duration: time.Minute},
 		o.AloneSeconds: {Keys: weighted(t, map[string]int64{"whale": 1}), Rate: 1500, Duration: time.Minute},
 	} {
-		longest := *simulate(t, a, planFor(t, a, plan.Unchanged), sent).LatencyMaxSeconds
+		longest := *simulate(t, a, planFor(t, a, plan.Today), sent).LatencyMaxSeconds
 		assert.Check(t, near(longest, want, 0.05), "the last record waits %.1f s, want %.1f s", longest, want)
 	}
 }
@@ -264,7 +306,7 @@ func TestOversizedKeyWaits(t *testing.T) {
 func TestKeyJustBelowTheLimit(t *testing.T) {
 	a := advise(t, withWhale(t, 100_000, 0.79/6), plan.Demand{Rate: 6000, ConsumerRate: 1000, Choice: plan.Partitions})
 	best := a.Plans[0]
-	assert.Assert(t, best.Feasible && best.Partitions <= 60 && best.Utilisation <= 0.9, summary(a))
+	assert.Assert(t, best.Feasible && best.Partitions <= 60, summary(a))
 	assert.Assert(t, finding.Has(a.Findings, finding.AboveLimit))
 }
 
@@ -289,10 +331,10 @@ func TestSaltingCanSaveThePartitionsOfOverflow(t *testing.T) {
 	d.MaxPartitions = 1000
 	a := advise(t, withWhale(t, 10_000, 0.05), d)
 	assert.Assert(t, a.Plans[0].Choice == plan.Salted && a.Plans[0].Partitions == 12, summary(a))
-	assert.Assert(t, planFor(t, a, plan.Overflow).Feasible)
+	assert.Assert(t, planFor(t, a, plan.Overflow).Partitions > 100)
 }
 
-// A feasible plan has exactly the proposed count, even if today's would do, and plain hashing comes before threads.
+// A feasible plan has exactly the proposed count, even if today's would do.
 func TestProposedCount(t *testing.T) {
 	even := weighted(t, users(5000))
 	for _, c := range []struct {
@@ -302,12 +344,12 @@ func TestProposedCount(t *testing.T) {
 		demand   plan.Demand
 	}{
 		{plan.Partitions, "", even, plan.Demand{Rate: 1000, To: 7}},
-		{plan.Partitions, "", even, plan.Demand{Rate: 4000, To: 7, PerThread: true}},
+		{plan.Partitions, "", even, plan.Demand{Rate: 2000, To: 7, PerThread: true}},
 		{plan.Threads, "", even, plan.Demand{Rate: 9000, To: 7, PerThread: true}},
-		{plan.Unchanged, "", even, plan.Demand{Rate: 1000, To: 4}},
+		{plan.Today, "", even, plan.Demand{Rate: 1000, To: 4}},
 		{plan.Pinned, "", weighted(t, colliding(t)), plan.Demand{Rate: 2500, To: 4}},
 		{plan.Overflow, "", withWhale(t, 1000, 0.5), plan.Demand{Rate: 4000, To: 11, AllowReorder: true}},
-		{plan.Partitions, plan.NeedsPartitions, even, plan.Demand{Rate: 9000, To: 7}},
+		{plan.Partitions, plan.Overloaded, even, plan.Demand{Rate: 9000, To: 7}},
 		{plan.Partitions, plan.KeysMustStay, even, plan.Demand{Rate: 1000, To: 8, Compacted: true}},
 	} {
 		c.demand.ConsumerRate = 1000
@@ -319,8 +361,8 @@ func TestProposedCount(t *testing.T) {
 		for _, p := range a.Plans {
 			assert.Check(t, !p.Feasible || p.Partitions == c.demand.To, "%+v: %s", c.demand, summary(a))
 		}
-		if c.obstacle == plan.NeedsPartitions { // 9,000/s at 80% needs 11.25 partitions.
-			assert.Check(t, a.Margin.Smallest.Partitions == 12, "%+v", a.Margin)
+		if c.obstacle == plan.Overloaded { // 9,000/s at 80% needs 11.25 partitions.
+			assert.Check(t, a.Binding.Limit == plan.CountLimit && a.Binding.Plan.Partitions >= 12, "%+v", a.Binding)
 		}
 	}
 }

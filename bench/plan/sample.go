@@ -19,6 +19,7 @@ import (
 // A sample is recorded traffic in time order. Input without timestamps has one row per key, all at time 0.
 type sample struct {
 	rows    traffic.Trace
+	table   *partition.KeyTable
 	keys    int // upper bound of the key indexes
 	null    int // index of the null key, or -1
 	by      placement.Weight
@@ -38,15 +39,9 @@ type sample struct {
 // otherKeys is the key of a row that stands for many keys.
 const otherKeys = -1
 
-// A window needs this many records, in total and per partition, so that a few records cannot skew it.
-const (
-	minWindowRecords    = 1000
-	minPartitionRecords = 50
-)
-
 func newSample(source source, d *Demand) sample {
 	s := sample{
-		rows: source.Trace, keys: source.Keys.Len(), null: source.Keys.NullIndex(), by: d.By, measured: d.Rate == 0,
+		rows: source.Trace, table: source.Keys, keys: source.Keys.Len(), null: source.Keys.NullIndex(), by: d.By, measured: d.Rate == 0,
 	}
 	if _, size := source.Keys.Total(); size == 0 {
 		s.by = placement.Records // Assume equal record sizes.
@@ -74,7 +69,7 @@ func newSample(source source, d *Demand) sample {
 		stated /= d.recordBytes()
 	}
 	if !s.measured && stated > 2*s.peak()/float64(s.width)*1e9 {
-		s.widen(max(minWindowRecords, minPartitionRecords*d.throughputBound()))
+		s.widen(weights.windowRecords)
 	}
 	return s
 }
@@ -110,10 +105,10 @@ func (s *sample) useTimeline(t *traffic.Timeline, keys *partition.KeyTable) {
 }
 
 // widen doubles the window until the busiest one has enough records, or covers the sample.
-func (s *sample) widen(enough int) {
+func (s *sample) widen(enough float64) {
 	records := *s
 	records.by = placement.Records
-	for covered := s.covered(); records.width < covered && records.peak() < float64(enough); {
+	for covered := s.covered(); records.width < covered && records.peak() < enough; {
 		records.width = min(2*records.width, covered)
 	}
 	s.widened = s.widened || records.width > s.width
@@ -343,9 +338,8 @@ func (s sample) peak() (highest float64) {
 	return highest
 }
 
-// burstDeviance is the log-likelihood ratio above which a key's share of a window is not due to chance.
-// It equals about six standard deviations.
-const burstDeviance = 20
+// deviance returns the log-likelihood ratio of a Poisson count x against its expected value.
+func deviance(x, expected float64) float64 { return x*math.Log(x/expected) - (x - expected) }
 
 // bursts finds the keys whose share of some window is significantly above their overall share. It returns each
 // one's busiest window, with the key's own amount.
@@ -368,7 +362,7 @@ func (s sample) bursts(totals []load, sum load) map[int]span {
 				busiest[r.Key] = span{w.from, w.to, x}
 			}
 			expected, recordSize := w.amount*total.rate/sum.rate, total.variance/total.rate
-			if x > expected && deviance(x, expected) > burstDeviance*recordSize {
+			if x > expected && deviance(x, expected) > weights.burstDeviance*recordSize {
 				bursts[int(r.Key)] = span{}
 			}
 		}

@@ -1,12 +1,15 @@
 package plan
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"gonum.org/v1/gonum/floats"
 
@@ -17,8 +20,7 @@ import (
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
-	"github.com/keyspread/keyspread/partition/assignor"
-	"github.com/keyspread/keyspread/salting"
+	"github.com/keyspread/keyspread/partition/deploy"
 )
 
 // These constants set the number of records in a simulation of constant traffic.
@@ -33,9 +35,9 @@ func (p *Planner) meetsLatency(ctx context.Context, a allocation) (bool, error) 
 	if p.demand.LatencyP99Seconds == 0 {
 		return true, nil
 	}
-	for seed := range uint64(latencyRuns) {
+	for seed := range uint64(weights.latencyRuns) {
 		r, err := p.simulate(ctx, a, searchSeed+seed)
-		if err != nil || p99(r)*latencyMargin > p.demand.LatencyP99Seconds {
+		if err != nil || p99(r)*weights.latencyMargin > p.demand.LatencyP99Seconds {
 			return false, err
 		}
 		if r.Records >= maxSimulatedRecords*3/4 {
@@ -45,21 +47,41 @@ func (p *Planner) meetsLatency(ctx context.Context, a allocation) (bool, error) 
 	return true, nil
 }
 
-// A plan must beat the latency target by a factor of latencyMargin in each of latencyRuns simulations.
-const (
-	latencyRuns   = 3
-	latencyMargin = 1.1
-)
-
-// contradicts reports whether an allocation fails in its simulation.
-func (p *Planner) contradicts(r *bench.Result, a allocation) bool {
-	// A short run can exceed the calculated value by chance. Arrivals and processing times each add the variance of
-	// a Poisson count.
-	tolerance := 3 * math.Sqrt(2*float64(a.members())/float64(max(1, r.Records)))
-	if a.overflow != nil {
-		tolerance += a.overflow.Decay.Seconds() / r.DurationSeconds
+// findIdleLatency simulates consumers that take no time, if there is a latency target. No remedy can beat them.
+func (p *Planner) findIdleLatency(ctx context.Context) error {
+	if p.demand.LatencyP99Seconds == 0 {
+		return nil
 	}
-	overloaded := r.MeanUtilisation > max(1, p.utilisation(a)*(1+tolerance))
+	e, err := p.experimentFor(p.unchanged(cmp.Or(p.demand.Partitions, p.evenCount())), searchSeed)
+	if err != nil {
+		return err
+	}
+	_, e.Group.Service.Rate = p.demand.consumerRates()
+	r, err := run(ctx, e)
+	if err != nil {
+		return err
+	}
+	p.idleP99 = p99(r)
+	return nil
+}
+
+// contradicts reports whether a candidate fails in its simulation.
+func (p *Planner) contradicts(r *bench.Result, c *candidate) bool {
+	// A short run can exceed the calculated value by chance. Arrivals and processing times each add the variance of a
+	// Poisson count. Records without a key arrive in whole batches, each of which counts as one large arrival.
+	variance := 2.0
+	if c.keyless {
+		size := cmp.Or(float64(r.Bytes)/float64(max(1, r.Records)), assumedRecordBytes)
+		variance += float64(partition.DefaultUnkeyed(p.source.Client).BatchBytes) / size
+	}
+	// The highest of n normal values is about √(2 ln n) standard deviations above the mean, and rarely one more.
+	members := float64(c.members())
+	deviations := max(3, 1+math.Sqrt(2*math.Log(members)))
+	tolerance := deviations * math.Sqrt(variance*members/float64(max(1, r.Records)))
+	if c.overflow != nil { // The router starts without any history.
+		tolerance += c.overflow.Decay.Seconds() / r.DurationSeconds
+	}
+	overloaded := r.MeanUtilisation > max(1, c.utilisation*(1+tolerance))
 	return overloaded || r.Highest("evictions") > 0 || finding.Has(r.Findings, finding.LocksExpire)
 }
 
@@ -76,10 +98,11 @@ func (p *Planner) unit() float64 {
 	return 1
 }
 
-// replays reports whether the trace can be replayed. Aggregated rows cannot. Slowing a trace down much would turn
+// replays reports whether the trace is replayed. A sample is not, because its bursts would shrink as it is sped up to the
+// stated rate, and aggregated rows cannot be. Slowing a trace down much would turn
 // the producer's batches into bursts. One stray timestamp, such as 0, can make a trace too long for the simulator.
 func (p *Planner) replays() bool {
-	if !p.timed() || p.speed() < 0.5 || p.aggregated() {
+	if !p.measured || !p.timed() || p.speed() < 0.5 || p.aggregated() {
 		return false
 	}
 	length := float64(p.rows[len(p.rows)-1].Time) - float64(p.rows[0].Time)
@@ -89,53 +112,45 @@ func (p *Planner) replays() bool {
 	return slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return int(r.Key) != p.null })
 }
 
-// simulate returns the slower of two simulations: a replay of the trace, and the worst window as constant traffic.
-// A measured trace needs only the first. A trace that is sped up needs both, because its bursts become shorter.
-func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (r *bench.Result, err error) {
-	id := fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.hashed, a.table, a.overflow, seed)
-	if r = p.simulated[id]; r != nil && a.tenants == nil {
+// simulate runs the experiment of an allocation.
+func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
+	id := fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.hashed, a.table, a.overflow, seed)
+	if r := p.simulated[id]; r != nil && a.tenants == nil {
 		return r, nil
 	}
+	e, err := p.experimentFor(a, seed)
+	if err != nil {
+		return nil, err
+	}
+	r, err := run(ctx, e)
+	if err == nil && a.tenants == nil {
+		p.simulated[id] = r
+	}
+	return r, err
+}
+
+// experimentFor returns the experiment that gives the simulated figures of a plan: a replay of a measured trace, or else
+// Poisson arrivals at the key rates of the plan's worst window.
+func (p *Planner) experimentFor(a allocation, seed uint64) (*bench.Experiment, error) {
 	if p.replays() {
-		if r, err = p.replay(ctx, a, seed); err != nil {
-			return nil, err
-		}
+		speed := math.Round(p.speed()*1e6) / 1e6
+		e := p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed)
+		e.Warmup = min(a.settling(), e.Traffic.Length()/10)
+		return e, nil
 	}
-	if r == nil || !p.measured {
-		constant, err := p.simulateWorstWindow(ctx, a, seed)
-		if err != nil {
-			return nil, err
-		}
-		r = worseOf(r, constant)
+	t, err := p.trafficOf(p.decidingWindow(a))
+	if err != nil {
+		return nil, err
 	}
-	p.simulated[id] = r
-	return r, nil
-}
-
-// worseOf returns the slower result, with the higher loss of order. The replay may be nil.
-func worseOf(replay, constant *bench.Result) *bench.Result {
-	if replay == nil {
-		return constant
+	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
+	if a.overflow != nil { // The router must settle within half of a run, which may be twice as long for that.
+		a = hastened(a, time.Duration(maxSimulatedRecords/t.Rate/decaysToSettle*1e9))
+		records = max(records, 2*a.settling().Seconds()*t.Rate)
 	}
-	slower, other := *replay, constant
-	if p99(constant) > p99(replay) {
-		slower, other = *constant, replay
-	}
-	if other.ReorderedShare > slower.ReorderedShare {
-		slower.ReorderedShare = other.ReorderedShare
-		slower.DivertedShare = other.DivertedShare
-	}
-	return &slower
-}
-
-func (p *Planner) replay(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
-	speed := math.Round(p.speed()*1e6) / 1e6
-	if a.overflow != nil && !p.measured { // The bursts of a sample become shorter than they would be.
-		a = hastened(a, time.Duration(float64(p.width)/3/speed))
-	}
-	e := p.experiment(a, &traffic.Traffic{Keys: p.source.Keys, Trace: p.rows, Speed: speed}, seed)
-	e.Warmup = min(a.settling(), e.Traffic.Length()/10)
-	return p.run(ctx, a, e)
+	t.Duration = time.Duration(math.Ceil(min(records/t.Rate*1e9, float64(traffic.MaxDuration/2))))
+	e := p.experiment(a, t, seed)
+	e.Warmup = min(max(t.Duration/10, a.settling()), t.Duration/2) // The queues start empty.
+	return e, nil
 }
 
 // settling returns how long the router takes to learn the traffic. A simulated router starts without any history, and
@@ -144,28 +159,36 @@ func (a allocation) settling() time.Duration {
 	if a.overflow == nil {
 		return 0
 	}
-	return 3 * a.overflow.Decay
+	return decaysToSettle * a.overflow.Decay
 }
 
-// simulateWorstWindow sends Poisson arrivals at the key rates of the window with the busiest partition.
-func (p *Planner) simulateWorstWindow(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
-	deciding := a
-	if a.overflow != nil || a.salts() { // These reorder most where hashing would be worst.
-		deciding = keyHash(a.partitions)
+// decidingWindow returns the window that gives an allocation its utilisation. A router that splits keys makes that
+// about the same in all busy windows, so there it also counts how much plain hashing would leave it to do. Otherwise
+// the simulation could miss the time in which records lose their order.
+func (p *Planner) decidingWindow(a allocation) *window {
+	if len(p.windows) == 1 {
+		return p.windows[0]
 	}
-	keys, rate, err := p.keysOf(p.worstWindow(a, deciding))
-	if err != nil {
-		return nil, err
+	partitionsOf := a.router(p.digests)
+	splits := a.overflow != nil || !a.keyless && len(p.top) > 0 && len(partitionsOf(p.top[0].key)) > 1
+	var hashed [][]float64
+	if splits {
+		hashed = p.partitionRates(keyHash(a.partitions))
 	}
-	records := min(max(simulatedPerConsumer*float64(a.members()), minSimulatedRecords), maxSimulatedRecords)
-	if a.overflow != nil {
-		a = hastened(a, time.Duration(2*maxSimulatedRecords/rate/6*1e9))
-		records = max(records, 2*a.settling().Seconds()*rate)
+	scores := make([]float64, len(p.windows))
+	for i, loads := range p.loads(a) {
+		var key float64
+		if a.hasThreads() && !a.keyless && a.overflow == nil {
+			for _, k := range p.top {
+				key = max(key, k.rates[i]/float64(len(partitionsOf(k.key))))
+			}
+		}
+		scores[i] = p.utilisationOf(a, slices.Max(ratesOf(p.owners(a).sum(loads))), key)
+		if splits {
+			scores[i] += p.utilisationOf(a, slices.Max(hashed[i]), 0)
+		}
 	}
-	duration := time.Duration(math.Ceil(min(records/rate*1e9, float64(traffic.MaxDuration/2))))
-	e := p.experiment(a, &traffic.Traffic{Keys: keys, Rate: rate, Duration: duration}, seed)
-	e.Warmup = min(max(duration/10, a.settling()), duration/2)
-	return p.run(ctx, a, e)
+	return p.windows[floats.MaxIdx(scores)]
 }
 
 // worstWindow returns the window in which the busiest partitions of the allocations have the highest sum.
@@ -177,6 +200,19 @@ func (p *Planner) worstWindow(allocations ...allocation) *window {
 		}
 	}
 	return p.windows[floats.MaxIdx(highest)]
+}
+
+// trafficOf returns constant traffic with the key rates of a window, and without a duration. The plans share its table
+// of keys, which can be large.
+func (p *Planner) trafficOf(w *window) (*traffic.Traffic, error) {
+	if p.constant[w] == nil {
+		keys, rate, err := p.keysOf(w)
+		if err != nil {
+			return nil, err
+		}
+		p.constant[w] = &traffic.Traffic{Keys: keys, Rate: rate}
+	}
+	return new(*p.constant[w]), nil
 }
 
 // keysOf returns a table with the key shares of a window, and the window's rate in records per second.
@@ -221,12 +257,13 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 		Topic:   partition.Topic{Client: p.source.Client, Encoding: p.source.Encoding, Partitions: a.partitions},
 		Group: bench.Group{
 			Consumers: a.consumers,
-			Assignor:  p.worseAssignor(a),
+			Assignor:  d.Assignor,
 			Service:   sim.Service{Rate: d.ConsumerRate, PerByte: d.By == placement.Bytes, Distribution: sim.Exponential},
 		},
-		Strategies: []strategy.Strategy{p.strategy(a)},
-		Seed:       seed,
+		Kafka: p.safePoll(a).kafka(d.Assignor),
+		Seed:  seed,
 	}
+	p.setStrategy(e, a)
 	// Constant traffic stands for the worst window, so all of it counts as one. Its busiest minute would be only noise.
 	e.Peak = t.Duration
 	if t.Replays() {
@@ -238,53 +275,82 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 	return e
 }
 
-// worseAssignor returns the assignor that gives the busiest consumer the higher load.
-func (p *Planner) worseAssignor(a allocation) assignor.Assignor {
-	both := a.assignments()
-	if len(both) > 1 && p.highestRate(a, both[1]) > p.highestRate(a, both[0]) {
-		return assignor.RoundRobin
-	}
-	return assignor.Range
-}
+// Runner simulates an experiment once, as the planner does. With it, [Proposal.Experiment] gives the plan's own figures.
+func Runner() bench.Runner { return bench.Runner{SkipBaselines: true, MaxTimings: 1} }
 
-// quickRunner simulates each strategy once.
-var quickRunner = bench.Runner{SkipBaselines: true, MaxTimings: 1}
-
-func (p *Planner) run(ctx context.Context, a allocation, e *bench.Experiment) (*bench.Result, error) {
-	e.Kafka = p.safePoll(a).kafka()
-	results, err := quickRunner.Run(ctx, e)
+func run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
+	results, err := Runner().Run(ctx, e)
 	if err != nil {
 		return nil, err
 	}
 	return results[0], nil
 }
 
-func (p *Planner) strategy(a allocation) strategy.Strategy {
+// setStrategy gives an experiment the built-in strategy that routes as an allocation does. A scenario can name such a
+// strategy, and change its parameters.
+func (p *Planner) setStrategy(e *bench.Experiment, a allocation) {
+	var s strategy.Strategy = &strategy.KeyHash{}
+	routing := a.deployed
+	if routing == nil {
+		routing = p.deployable(a)
+	}
 	switch o := a.overflow; {
 	case a.shared:
-		return &strategy.ShareGroup{Consumers: a.members()}
+		s = &strategy.ShareGroup{Consumers: a.members()}
+	case a.keyless && p.source.Client.Null == partition.Sticky: // These two keep the keys, to count the lost order.
+		s = &strategy.Sticky{}
+	case a.keyless:
+		s = &strategy.RoundRobin{}
 	case o != nil:
-		return &strategy.Overflow{
+		s = &strategy.Overflow{
 			KeyRate: o.KeyRate, PartitionRate: &o.PartitionRate, Decay: o.Decay, Producers: o.Producers, ByBytes: o.ByBytes,
 		}
-	case a.tenants != nil && len(a.tenants.pools) > 1:
-		return a.tenants.strategy()
-	case a.table == nil:
-		return &strategy.KeyHash{}
+	case routing.Isolated != nil:
+		hot := strategy.HotSelection{Keys: namesIn(&e.Topic, routing.Isolated.Keys)}
+		s = &strategy.Isolated{HotSelection: hot, Partitions: routing.Isolated.Partitions, Place: "round-robin"}
+	case routing.Table != nil:
+		s = tableStrategy(&e.Topic, routing.Table)
+	case len(routing.Tenants) > 0:
+		s = tenantStrategy(routing.Tenants)
 	}
-	routes := map[string][]int{} // The stream numbers its keys differently.
-	for _, r := range a.table {
-		routes[string(p.source.Keys.Key(r.key))] = r.partitions
+	e.Strategies = []strategy.Strategy{s}
+}
+
+func tableStrategy(topic *partition.Topic, routes []deploy.Route) *strategy.LoadAware {
+	var keys []partition.KeyText
+	for _, r := range routes {
+		keys = append(keys, r.KeyText)
 	}
-	return strategy.Func(func(stream strategy.StreamInfo) (partition.Builder, error) {
-		table := salting.Table{}
-		for key := range stream.Keys.Len() {
-			if partitions, listed := routes[string(stream.Keys.Key(key))]; listed {
-				table[int32(key)] = partitions
-			}
+	s := new(strategy.LoadAware)
+	for i, name := range namesIn(topic, keys) {
+		s.Table = append(s.Table, strategy.Route{Key: name, Partitions: routes[i].Partitions})
+	}
+	return s
+}
+
+func tenantStrategy(tenants map[string]deploy.TenantPlan) *strategy.Tiered {
+	s := new(strategy.Tiered)
+	for _, name := range slices.Sorted(maps.Keys(tenants)) {
+		selection := strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(name)}}
+		s.Tiers = append(s.Tiers, strategy.Tier{TenantSelection: selection, Partitions: tenants[name].Partitions})
+	}
+	return s
+}
+
+// namesIn returns the names by which a strategy finds the keys of a plan in a topic. If the text of a key does not
+// determine its bytes, it switches the topic to hexadecimal names. That moves no key, because all are already encoded.
+func namesIn(topic *partition.Topic, keys []partition.KeyText) (names []partition.Name) {
+	var serialised [][]byte
+	for _, k := range keys {
+		key, _ := k.Bytes() // The planner has written the key, or deploy.Plan.Check has read it.
+		serialised = append(serialised, key)
+		text := topic.Encoding.Text(key)
+		if again, err := topic.Encoding.AppendKey(nil, text); err != nil || !bytes.Equal(again, key) || !utf8.ValidString(text) {
+			topic.Encoding = partition.Hex
 		}
-		return table.Builder(func(keys *partition.KeyTable, _ int) (partition.Router, error) {
-			return stream.ClientBuilder()(keys, a.hashed)
-		}), nil
-	})
+	}
+	for _, key := range serialised {
+		names = append(names, partition.KeyName(topic.Encoding.Text(key)))
+	}
+	return names
 }

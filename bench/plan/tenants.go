@@ -1,19 +1,16 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
 	"slices"
 
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
-
-// tenantHeadroom is the factor by which a tenant can exceed its peak rate before it reaches its quota.
-const tenantHeadroom = 1.2
 
 // A poolSet divides the partitions into pools. The first is shared, and each other belongs to one tenant.
 type poolSet struct {
@@ -33,8 +30,8 @@ type pool struct {
 }
 
 // tenantPools gives each large tenant a pool, in order of name.
-func (p *Planner) tenantPools(limit float64) *poolSet {
-	keys, indexes := p.source.Keys, map[string]int{}
+func (r ranker) tenantPools(limit float64) *poolSet {
+	keys, indexes := r.table, map[string]int{}
 	tenantOf := make([]int, keys.Len())
 	for key := range tenantOf {
 		if _, known := indexes[keys.Tenant(key)]; !known {
@@ -42,7 +39,7 @@ func (p *Planner) tenantPools(limit float64) *poolSet {
 		}
 		tenantOf[key] = indexes[keys.Tenant(key)]
 	}
-	peaks := p.peaks(len(indexes), func(key int) int { return tenantOf[key] })
+	peaks := r.peaks(len(indexes), func(key int) int { return tenantOf[key] })
 	t := &poolSet{pools: []*pool{{}}}
 	byTenant := slices.Repeat(t.pools, len(indexes))
 	for _, name := range slices.Sorted(maps.Keys(indexes)) {
@@ -50,37 +47,40 @@ func (p *Planner) tenantPools(limit float64) *poolSet {
 			continue
 		}
 		i := indexes[name]
-		if peaks[i]*p.scale*(1+roundingSlack) >= dedicatedFraction*limit {
+		if peaks[i]*r.scale*(1+roundingSlack) >= weights.tenantShare*limit {
 			byTenant[i] = &pool{tenant: name}
 			t.pools = append(t.pools, byTenant[i])
 		}
 		byTenant[i].tenants++
-		byTenant[i].peak = max(byTenant[i].peak, peaks[i]*p.scale)
+		byTenant[i].peak = max(byTenant[i].peak, peaks[i]*r.scale)
 	}
 	for _, tenant := range tenantOf {
 		t.poolOf = append(t.poolOf, byTenant[tenant])
 	}
-	for key, l := range p.others {
+	for key, l := range r.others {
 		t.poolOf[key].part += l.rate
 	}
-	for _, r := range p.rows {
-		if r.Key == otherKeys {
+	for _, row := range r.rows {
+		if row.Key == otherKeys {
 			for _, pool := range t.pools {
-				if pool.part*p.amount(r) > 0 {
-					pool.rows = append(pool.rows, r)
+				if pool.part*r.amount(row) > 0 {
+					pool.rows = append(pool.rows, row)
 				}
 			}
-		} else if p.amount(r) > 0 {
-			t.poolOf[r.Key].rows = append(t.poolOf[r.Key].rows, r)
+		} else if r.amount(row) > 0 {
+			t.poolOf[row.Key].rows = append(t.poolOf[row.Key].rows, row)
 		}
 	}
 	return t
 }
 
-// allocateTenants sizes every pool, or returns nil if one does not fit.
-func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
-	d := f.demand
-	t := p.tenantPools(f.usable * d.partitionLimit())
+// perTenant sizes every pool, or returns nil if one does not fit.
+func (r ranker) perTenant(ctx context.Context) *candidate {
+	d := r.demand
+	// The quotas come out of the spare capacity, so here the limit is a constraint.
+	limit := min(d.partitionLimit(), r.ceiling*d.ConsumerRate)
+	t := r.tenantPools(limit)
+	safe := 1.0 // the probability that no pool is overloaded
 	counts, total := make([]int, len(t.pools)), 0
 	// The shared pool is sized last, because it rounds the total up to a multiple of the current count.
 	for i, pool := range slices.Backward(t.pools) {
@@ -89,7 +89,8 @@ func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
 			if i == 0 && d.Partitions > 0 {
 				n += (d.Partitions - (total+n)%d.Partitions) % d.Partitions
 			}
-			if total+n <= d.MaxPartitions && !slices.Contains(candidates, n) {
+			tooFew := i == 0 && d.Partitions == 0 && total+n < weights.fewestPartitions
+			if !tooFew && total+n <= d.MaxPartitions && !slices.Contains(candidates, n) {
 				candidates = append(candidates, n)
 			}
 		}
@@ -99,10 +100,12 @@ func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
 			}
 			candidates = []int{d.To - total}
 		}
-		counts[i] = pool.size(ctx, f, candidates, t.poolOf)
-		if counts[i] == 0 {
+		sized := pool.size(ctx, r, limit, candidates, t.poolOf)
+		if sized == nil {
 			return nil
 		}
+		safe *= 1 - sized.risk
+		counts[i] = sized.partitions
 		total += counts[i]
 	}
 	free := partitionNumbers
@@ -111,22 +114,27 @@ func (p *Planner) allocateTenants(ctx context.Context, f fitter) *allocation {
 		pool.rows = nil
 	}
 	// Every partition has its own consumer. Otherwise a noisy tenant would still delay the others.
-	return &allocation{partitions: total, consumers: total, threads: 1, hashed: counts[0], tenants: t}
+	a := allocation{partitions: total, consumers: total, threads: 1, hashed: counts[0], tenants: t}
+	if total > cmp.Or(d.MaxConsumers, total) {
+		return nil
+	}
+	return &candidate{
+		choice: PerTenant, allocation: a, utilisation: r.utilisation(a), written: r.writeUtilisation(a), risk: 1 - safe,
+	}
 }
 
-// size returns the first count at which the pool fits with headroom, or 0. It also sets the quota.
+// size returns the cheapest of the counts at which the pool has room for its quotas, or nil. It also sets the quota.
 //
 // A large tenant's quota is the capacity of its partitions. A small tenant's quota is the spare capacity of the
 // busiest shared partition, so it does no harm even if all its records have one key.
-func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*pool) int {
-	limit := whole.usable * whole.demand.partitionLimit()
+func (o *pool) size(ctx context.Context, whole ranker, limit float64, counts []int, poolOf []*pool) (best *candidate) {
 	if len(counts) == 0 {
-		return 0
+		return nil
 	} else if len(o.rows) == 0 {
 		o.quota = limit
-		return counts[0]
+		return &candidate{allocation: keyHash(counts[0])}
 	}
-	f, s := whole, whole.sample
+	s := whole.sample
 	s.rows = o.rows
 	s.part = o.part
 	s.others = slices.Clone(s.others)
@@ -135,24 +143,37 @@ func (o *pool) size(ctx context.Context, whole fitter, counts []int, poolOf []*p
 			s.others[key] = load{}
 		}
 	}
-	f.estimate = newEstimate(s, whole.digests, whole.scale, limit)
-	f.minConsumers = math.MaxInt // A pool may have partitions without traffic.
+	alone := *whole.demand // The pool is ranked like a new topic with plain consumers.
+	alone.Partitions = 0
+	alone.PerThread = false
+	r := newRanker(newEstimate(s, whole.digests, whole.scale, limit), &alone)
+	usable := limit / weights.tenantRoom
 	if o.tenant == "" {
-		f.usable *= 1 - tenantHeadroom*o.peak/limit
-	} else {
-		f.usable /= tenantHeadroom
+		usable = limit - weights.tenantRoom*o.peak
 	}
-	a := f.first(ctx, counts, func(n int) []int { return []int{n} }, unchangedIf(f.isSafe))
-	if a == nil {
-		return 0
+	usable *= 1 + roundingSlack
+	for _, n := range counts {
+		a := keyHash(n)
+		if best != nil && r.costs(&candidate{allocation: a}).Running >= best.cost || ctx.Err() != nil {
+			break
+		}
+		if r.evenRate(a) > usable || r.busiestKey(a) > usable || r.busiestConsumer(a) > usable {
+			continue
+		}
+		if c := r.judge(Partitions, a); best == nil || c.cost < best.cost {
+			best = c
+		}
 	}
-	busiest := f.highestRate(*a, a.eachPartition())
+	if best == nil {
+		return nil
+	}
+	busiest := r.busiestConsumer(best.allocation)
 	if o.tenant == "" {
 		o.quota = limit - busiest
 	} else {
 		o.quota = o.peak * limit / busiest
 	}
-	return a.partitions
+	return best
 }
 
 func (t *poolSet) describe() (pools []Pool) {
@@ -169,14 +190,4 @@ func (t *poolSet) describe() (pools []Pool) {
 func (o *pool) wholeQuota() deploy.TenantPlan {
 	rate := int64(max(1, math.Floor(o.quota), math.Ceil(o.peak)))
 	return deploy.TenantPlan{Rate: rate, Burst: rate}
-}
-
-// strategy returns the simulator's form of the allocation.
-func (t *poolSet) strategy() *strategy.Tiered {
-	s := &strategy.Tiered{Tiers: []strategy.Tier{}}
-	for _, pool := range t.pools[1:] {
-		selection := strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(pool.tenant)}}
-		s.Tiers = append(s.Tiers, strategy.Tier{TenantSelection: selection, Partitions: len(pool.partitions)})
-	}
-	return s
 }

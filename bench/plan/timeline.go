@@ -60,7 +60,7 @@ func (p *Planner) timeline(keys []topKey) *Timeline {
 	for len(steps) > 1 && steps[1].Seconds < float64(p.width)/1e9 {
 		steps = steps[1:]
 	}
-	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: len(p.surges) > 0}
+	return &Timeline{Start: time.Unix(0, start).UTC(), Steps: steps, HotKeysChange: p.surgingKey() != nil}
 }
 
 // hasStrayTimes reports whether a few timestamps would squeeze all others into a small part of a chart.

@@ -76,29 +76,22 @@ func TestBurstInQuietPeriod(t *testing.T) {
 	}
 }
 
-// A table is recommended only if the keys that it lists stay hot. A key of 40/s needs two consumers.
+// A table passes only if the keys that it lists stay hot. A key of 40/s needs two consumers. A failure is a warning.
 func TestBacktest(t *testing.T) {
 	calm := stream{"u", 500, 0, 600, 0.05, 1}
 	hot := func(name string, from, to float64) stream { return stream{name, 1, from, to, 0.025, 1} }
-	d := plan.Demand{ConsumerRate: 20, AllowReorder: true}
-	for want, streams := range map[plan.Obstacle][]stream{
-		"":                  {calm, hot("bot", 0, 600)},
-		plan.StaleTable:     {calm, hot("bot", 60, 120), hot("bot", 480, 540)},
-		plan.BacktestFailed: {calm, hot("bot", 60, 120), hot("other", 480, 540)},
-	} {
-		a := adviseTrace(t, d, 0, streams...)
-		p, failed := planFor(t, a, plan.Salted), want == plan.BacktestFailed
-		assert.Equal(t, p.Obstacle, want)
-		assert.Check(t, p.Backtest.Passed != failed && p.Backtest.Utilisation > 2 == failed, "%q: %+v", want, p.Backtest)
+	for later, passes := range map[string]bool{"bot": true, "other": false} {
+		streams := []stream{calm, hot("bot", 60, 120), hot(later, 480, 540)}
+		a := adviseTrace(t, plan.Demand{ConsumerRate: 20, Choice: plan.Salted}, 0, streams...)
+		p := a.Plans[0]
+		assert.Check(t, p.Feasible && p.Backtest.Passed == passes && p.Backtest.Utilisation > 2 != passes, "%+v", p.Backtest)
+		assert.Equal(t, finding.Has(a.Findings, finding.BacktestFailed), !passes)
+
+		a = adviseTrace(t, plan.Demand{ConsumerRate: 20, AllowReorder: true}, 0, streams...)
 		assert.Check(t, a.Plans[0].Choice == plan.Overflow && a.Plans[0].Backtest.Passed, summary(a))
 	}
-
-	d.Choice = plan.Salted
-	a := adviseTrace(t, d, 0, calm, hot("bot", 60, 120), hot("other", 480, 540))
-	assert.Check(t, a.Plans[0].Feasible && finding.Has(a.Findings, finding.BacktestFailed), summary(a))
-	d.Rate = 60
-	a = advise(t, trace(t, 0, calm, hot("bot", 0, 600)).Keys, d)
-	assert.Check(t, a.Plans[0].Backtest == nil && finding.Has(a.Findings, finding.UntestedTable), summary(a))
+	a := advise(t, trace(t, 0, calm).Keys, plan.Demand{Rate: 60, ConsumerRate: 20})
+	assert.Check(t, a.Plans[0].Backtest == nil)
 }
 
 func TestTimelineAgreesWithTrace(t *testing.T) {

@@ -37,8 +37,9 @@ type planFile struct {
 		Choice                         string
 		Feasible, KeepsOrder           bool
 		Partitions, Consumers, Threads int
+		Risk, Cost                     float64
 	}
-	Findings []struct{ Code string }
+	Parameters struct{ Assignor string }
 }
 
 // A record has a time in seconds.
@@ -161,13 +162,6 @@ func rangeOwners(partitions, consumers int) (owners []int) {
 	return owners
 }
 
-func roundRobinOwners(partitions, consumers int) (owners []int) {
-	for partition := range partitions {
-		owners = append(owners, partition%consumers)
-	}
-	return owners
-}
-
 // peakRate returns the highest rate of any owner in any window.
 func peakRate(records []record, ownerOf func(record int) int) float64 {
 	counts := map[int]int{}
@@ -182,16 +176,14 @@ func peakRate(records []record, ownerOf func(record int) int) float64 {
 	return float64(highest) / windowSeconds
 }
 
-// measure returns the peak rate of the busiest consumer under the worse of two assignors, and the diverted share.
+// measure returns the peak rate of the busiest consumer under Java's default assignor, and the diverted share.
 func (p *planFile) measure(records []record, producers int, weight float64) (busiest, divertedShare float64) {
 	partitions := p.place(records)
 	if p.Overflow != nil {
 		divertedShare = float64(p.divert(records, partitions, producers, weight)) / float64(len(records))
 	}
-	consumers := p.Plans[0].Consumers
-	for _, owners := range [][]int{rangeOwners(p.Partitions, consumers), roundRobinOwners(p.Partitions, consumers)} {
-		busiest = max(busiest, weight*peakRate(records, func(i int) int { return owners[partitions[i]] }))
-	}
+	owners := rangeOwners(p.Partitions, p.Plans[0].Consumers)
+	busiest = weight * peakRate(records, func(i int) int { return owners[partitions[i]] })
 	return busiest, divertedShare
 }
 

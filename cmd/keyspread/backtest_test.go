@@ -37,7 +37,11 @@ func TestBacktest(t *testing.T) {
 		// The first 100,000 US domestic flights of 2001, keyed by origin airport. Source: US Bureau of Transportation
 		// Statistics, from the npm package vega-datasets 3.2.1.
 		"flights": readTrace(t, "testdata/backtest/flights-2001.csv.zst", "key", 3*time.Hour),
-		"swarms":  swarms(),
+		// These have the character of traces that we may not redistribute.
+		"swarms":        swarms(),
+		"drift":         drift(),
+		"conversations": conversations(),
+		"pages":         background(rand.New(rand.NewPCG(2016, 5)), 25, 20*windowSeconds, 2),
 	}
 	if dir := os.Getenv("KEYSPREAD_TRACES"); dir != "" {
 		list, err := os.ReadFile(filepath.Join(dir, "traces.txt"))
@@ -80,12 +84,12 @@ const manyProducers = 100
 type scoreboard struct {
 	rows     []string
 	diverted map[int][]float64 // shares of the overflow plans, by number of producers
-	factors  []float64         // by which the partition count changed with the rate
+	factors  []float64         // by which the cost rose for slower consumers
 }
 
 func (s *scoreboard) report(t *testing.T) {
-	t.Log("\n| case | options | choice | partitions / even load | later utilisation | diverted | warning |\n" +
-		"|---|---|---|--:|--:|--:|---|\n" + strings.Join(s.rows, "\n"))
+	t.Log("\n| case | options | choice | partitions | consumers | risk | later utilisation | diverted | miss |\n" +
+		"|---|---|---|--:|--:|--:|--:|--:|---|\n" + strings.Join(s.rows, "\n"))
 	for _, producers := range slices.Sorted(maps.Keys(s.diverted)) {
 		mean := 0.0
 		for _, share := range s.diverted[producers] {
@@ -97,9 +101,9 @@ func (s *scoreboard) report(t *testing.T) {
 	if len(s.factors) > 0 {
 		slices.Sort(s.factors)
 		median := s.factors[len(s.factors)/2]
-		t.Logf("A change of the rate by 5%% changes the count by a median factor of %.2f, and at most %.2f.",
+		t.Logf("Consumers that are 5%% slower raise the cost by a median factor of %.2f, and at most %.2f.",
 			median, slices.Max(s.factors))
-		assert.Check(t, median <= 1.2, "the count is not stable")
+		assert.Check(t, median <= 1.2, "the advice jumps")
 	}
 }
 
@@ -107,17 +111,19 @@ func (s *scoreboard) report(t *testing.T) {
 type backtestCase struct {
 	*testing.T
 	*halves
-	even   int
-	scores *scoreboard
+	even     int
+	slowdown float64 // by which the consumers are slower than that
+	scores   *scoreboard
 }
 
-func (c backtestCase) consumerRate() float64 { return c.peak / 0.8 / float64(c.even) }
+func (c backtestCase) consumerRate() float64 {
+	return (1 - c.slowdown) * c.peak / 0.8 / float64(c.even)
+}
 
 func (c backtestCase) checkReordered() {
 	s := c.score(1, "--allow-reorder")
 	assert.Check(c, s.plan != nil, "--allow-reorder: no recommendation")
-	assert.Check(c, s.utilisation <= 1, "--allow-reorder: a consumer is overloaded")
-	c.checkStable(s.plan, "--allow-reorder")
+	c.checkMonotonic(s.plan, "--allow-reorder")
 }
 
 func (c backtestCase) checkOverflow(producers int) {
@@ -126,15 +132,20 @@ func (c backtestCase) checkOverflow(producers int) {
 		c.Errorf("%d producers: no overflow plan", producers)
 		return
 	}
-	assert.Check(c, s.utilisation <= 1, "%d producers: a consumer is overloaded", producers)
-	assert.Check(c, 10*s.plan.Partitions <= 16*c.even, "%d producers: too many partitions", producers)
+	// A new topic must leave room for 1.5 times the rate, and the next count on the list can be a third higher. On these
+	// sparse traces, each of several producers sees few records, so their router needs more room to hold the limit.
+	most := 2 * c.even
+	if producers > 1 {
+		most += c.even / 2
+	}
+	assert.Check(c, s.plan.Plans[0].Consumers <= most, "%d producers: too many consumers", producers)
 	c.scores.diverted[producers] = append(c.scores.diverted[producers], s.diverted)
 }
 
 func (c backtestCase) checkOrdered() {
 	s := c.score(1)
 	if c.name == "flights" && c.even < 24 {
-		assert.Check(c, s.plan != nil && !s.warned, "stable keys must get a recommendation without a warning")
+		assert.Check(c, s.plan != nil && s.plan.Plans[0].Risk <= statedRisk, "stable keys must get a plan with a low risk")
 	}
 	if s.plan == nil {
 		return
@@ -144,22 +155,25 @@ func (c backtestCase) checkOrdered() {
 		keepsOrder = keepsOrder && len(route.Partitions) == 1
 	}
 	assert.Check(c, keepsOrder, "the recommendation gives up order")
-	assert.Check(c, s.utilisation <= 1 || s.warned, "a consumer is overloaded without a warning")
-	c.checkStable(s.plan)
+	c.checkMonotonic(s.plan)
 }
 
-// checkStable compares a plan with those for slightly different rates.
-func (c backtestCase) checkStable(base *planFile, options ...string) {
-	for _, change := range []float64{0.95, 1.05} {
-		other := c.plan(append([]string{"--rate", fmt.Sprintf("%f/s", change*c.peak)}, options...))
-		if base == nil || other == nil {
-			continue // The rate is at the limit of what any plan can do.
-		}
-		factor := float64(max(base.Partitions, other.Partitions)) / float64(min(base.Partitions, other.Partitions))
-		assert.Check(c, factor <= 2, "%v: %d partitions, but %d at %v times the rate",
-			options, base.Partitions, other.Partitions, change)
-		c.scores.factors = append(c.scores.factors, factor)
+// checkMonotonic compares a plan with the one for slower consumers, which must not cost less.
+func (c backtestCase) checkMonotonic(base *planFile, options ...string) {
+	slower := c
+	slower.slowdown = 0.05
+	other := slower.plan(options)
+	if base == nil || other == nil {
+		assert.Check(c, other == nil, "%v: only slower consumers have a plan", options)
+		return
 	}
+	ratio := other.Plans[0].Cost / base.Plans[0].Cost
+	lowest := 1.0
+	if other.Overflow != nil { // Its utilisation comes from a replay through the router, and so has a little noise.
+		lowest = 0.97
+	}
+	assert.Check(c, ratio >= lowest, "%v: slower consumers have %.3f times the cost", options, ratio)
+	c.scores.factors = append(c.scores.factors, ratio)
 }
 
 // plan runs the command on the first half. It returns nil if there is no recommendation.
@@ -178,7 +192,7 @@ func (c backtestCase) plan(options []string) *planFile {
 	best := p.Plans[0]
 	assert.Assert(c, best.Feasible && best.Partitions == p.Partitions, "%v: %+v", options, best)
 	assert.Assert(c, best.Threads <= 1, "%v: the consumer rate already includes any threads", options)
-	known := p.Client == "java" && p.Tenants == nil
+	known := p.Client == "java" && p.Tenants == nil && p.Parameters.Assignor == "range"
 	assert.Assert(c, known && (p.Overflow == nil || !p.Overflow.ByBytes), "%v: unknown routing", options)
 	return p
 }
@@ -186,29 +200,39 @@ func (c backtestCase) plan(options []string) *planFile {
 type score struct {
 	plan                  *planFile // nil without a recommendation
 	utilisation, diverted float64
-	warned                bool // about hot keys that change
 }
 
+// statedRisk is the risk above which a plan has said that it may well overload.
+const statedRisk = 0.25
+
 // score makes a plan, measures it on the second half, and adds a row to the table.
+//
+// A plan may overload only if it has stated a high risk, or if a key becomes over twice as large as any in the first
+// half, which no trial can foresee. Those cases are reported as misses. An overflow plan has no such excuse.
 func (c backtestCase) score(producers int, options ...string) score {
 	s := score{plan: c.plan(options)}
 	row := fmt.Sprintf("| %s, %d | %s |", c.name, c.even, strings.Join(options, " "))
 	if s.plan == nil {
-		c.scores.rows = append(c.scores.rows, row+" none | | | | |")
+		c.scores.rows = append(c.scores.rows, row+" none | | | | | | |")
 		return s
 	}
+	best := s.plan.Plans[0]
 	busiest, diverted := s.plan.measure(c.second, producers, c.weight)
 	s.utilisation = busiest / c.consumerRate()
 	s.diverted = diverted
-	warning := ""
-	for _, f := range s.plan.Findings {
-		if f.Code == "hot-keys-change" {
-			s.warned = true
-			warning = f.Code
-		}
+	var miss string
+	switch {
+	case s.utilisation <= 1:
+	case s.plan.Overflow == nil && best.Risk > statedRisk:
+		miss = "stated risk"
+	case s.plan.Overflow == nil && c.keyGrowth > 2:
+		miss = fmt.Sprintf("a key %.1f times as large", c.keyGrowth)
+	default:
+		miss = "unexplained"
+		c.Errorf("%v: %s reaches %.0f%%, at a stated risk of %.2f", options, best.Choice, 100*s.utilisation, best.Risk)
 	}
-	c.scores.rows = append(c.scores.rows, fmt.Sprintf("%s %s | %d / %d | %.0f%% | %.1f%% | %s |",
-		row, s.plan.Plans[0].Choice, s.plan.Partitions, c.even, 100*s.utilisation, 100*s.diverted, warning))
+	c.scores.rows = append(c.scores.rows, fmt.Sprintf("%s %s | %d | %d | %.0f%% | %.0f%% | %.1f%% | %s |",
+		row, best.Choice, best.Partitions, best.Consumers, 100*best.Risk, 100*s.utilisation, 100*s.diverted, miss))
 	return s
 }
 
@@ -219,6 +243,7 @@ type halves struct {
 	peak      float64 // records/s in the first half
 	second    []record
 	weight    float64 // of a record in the second half, so that growth is not held against a plan
+	keyGrowth float64 // the largest key of the second half, divided by that of the first
 }
 
 func split(t *testing.T, name string, records []record) *halves {
@@ -231,6 +256,8 @@ func split(t *testing.T, name string, records []record) *halves {
 	h.peak = peakRate(records[:at], everyone)
 	h.weight = min(1, h.peak/peakRate(h.second, everyone))
 
+	h.keyGrowth = h.weight * largestKey(h.second) / largestKey(records[:at])
+
 	file, err := os.Create(h.firstFile)
 	assert.NilError(t, err)
 	w := csv.NewWriter(file)
@@ -242,6 +269,17 @@ func split(t *testing.T, name string, records []record) *halves {
 	w.Flush()
 	assert.NilError(t, cmp.Or(w.Error(), file.Close()))
 	return h
+}
+
+// largestKey returns the highest rate of any key in any window.
+func largestKey(records []record) float64 {
+	numbers := map[string]int{}
+	return peakRate(records, func(i int) int {
+		if _, known := numbers[records[i].key]; !known {
+			numbers[records[i].key] = len(numbers)
+		}
+		return numbers[records[i].key]
+	})
 }
 
 // readTrace reads a CSV file whose times are ascending, and in RFC 3339 or Unix milliseconds. It compresses them so
@@ -277,13 +315,14 @@ func readTrace(t *testing.T, path, keyColumn string, period time.Duration) (reco
 	return records
 }
 
-// background returns Poisson arrivals whose keys have a Zipf distribution. The largest has about 2% of the records.
-func background(random *rand.Rand, rate, seconds float64) (records []record) {
+// background returns Poisson arrivals whose keys have a Zipf distribution. With an offset of 10, the largest has
+// about 2% of the records, and with 2 about 9%.
+func background(random *rand.Rand, rate, seconds, offset float64) (records []record) {
 	names := make([]string, 5000)
 	for i := range names {
 		names[i] = "key-" + strconv.Itoa(i)
 	}
-	zipf := rand.NewZipf(random, 1.1, 10, uint64(len(names)-1))
+	zipf := rand.NewZipf(random, 1.1, offset, uint64(len(names)-1))
 	for now := 0.0; now < seconds; now += random.ExpFloat64() / rate {
 		records = append(records, record{time: now, key: names[zipf.Uint64()]})
 	}
@@ -295,7 +334,7 @@ func background(random *rand.Rand, rate, seconds float64) (records []record) {
 func swarms() []record {
 	const seconds = 44 * windowSeconds
 	random := rand.New(rand.NewPCG(2016, 1))
-	records := background(random, 12, seconds)
+	records := background(random, 12, seconds, 10)
 	for swarm := range 14 {
 		start := random.Float64() * (seconds - 5*windowSeconds)
 		for range int(40 * math.Pow(12, random.Float64())) {
@@ -306,10 +345,40 @@ func swarms() []record {
 	return records
 }
 
+// drift resembles the vendors of a market. Each grows and fades over many windows, so that the largest change slowly.
+func drift() (records []record) {
+	const seconds = 40 * windowSeconds
+	random := rand.New(rand.NewPCG(2016, 3))
+	for vendor := range 1500 {
+		middle := (1.5*random.Float64() - 0.25) * seconds
+		life := (2 + 4*random.Float64()) * windowSeconds
+		for range int(6000 / math.Pow(float64(vendor+4), 0.9)) {
+			if at := middle + life*random.NormFloat64(); at > 0 && at < seconds {
+				records = append(records, record{time: at, key: "vendor-" + strconv.Itoa(vendor)})
+			}
+		}
+	}
+	return records
+}
+
+// conversations resembles a chat. The same people return, but send most of their messages in short bursts.
+func conversations() (records []record) {
+	const seconds = 18 * windowSeconds
+	random := rand.New(rand.NewPCG(2016, 4))
+	for _, start := range background(random, 4, seconds, 30) {
+		at := start.time
+		for range int(min(120, 3/math.Pow(1-random.Float64(), 0.6))) {
+			records = append(records, record{time: at, key: start.key})
+			at += random.ExpFloat64() / 10
+		}
+	}
+	return records
+}
+
 // largeTraffic has 50,000 records/s. A tenth of them belong to a key that changes every 40 seconds.
 func largeTraffic() []record {
 	random := rand.New(rand.NewPCG(2016, 2))
-	records := background(random, 50_000, 3*windowSeconds)
+	records := background(random, 50_000, 3*windowSeconds, 10)
 	hot := []string{"hot-1", "hot-2", "hot-3", "hot-4", "hot-5"}
 	for i, r := range records {
 		if random.IntN(10) == 0 {

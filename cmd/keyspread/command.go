@@ -68,6 +68,8 @@ type runner struct {
 
 	// findings are those of the inputs. They reach the output even if a result leaves them out.
 	findings []finding.Finding
+	// showsFindings is true if the command itself prints the findings of output that goes to a file.
+	showsFindings bool
 	// decides is true if people act on the exit code, which a blocker then sets.
 	decides bool
 }
@@ -251,9 +253,9 @@ func (r *runner) emit(d *reports.Document) error {
 	if err := r.encode(d); err != nil {
 		return err
 	}
-	if r.format != reports.Text && r.format != reports.Markdown && r.format != reports.HTML {
-		r.printFindings(d.AllFindings())
-	} else if r.output != "" && r.output != "-" && len(d.Sections) == 0 { // A review prints its own summary.
+	forPeople := r.format == reports.Text || r.format == reports.Markdown || r.format == reports.HTML
+	toFile := r.output != "" && r.output != "-"
+	if !r.showsFindings && (!forPeople || toFile && len(d.Sections) == 0) {
 		r.printFindings(d.AllFindings())
 	}
 	var failures []string
@@ -276,7 +278,7 @@ func (r *runner) emit(d *reports.Document) error {
 	if len(d.Checks) == 1 && d.Checks[0].Rule == views.PlanRule {
 		message = "no plan"
 	}
-	if r.format != reports.Text || r.output != "" { // Otherwise the failures are on the screen already.
+	if !r.showsFindings && (r.format != reports.Text || r.output != "") { // Otherwise the failures are on the screen already.
 		message += ":\n  " + strings.Join(failures, "\n  ")
 	}
 	if blocked {

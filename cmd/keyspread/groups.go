@@ -67,6 +67,7 @@ func (o *planOptions) watchGroups(r *runner) error {
 	if newTopic := r.isSet("partitions") && d.Partitions == 0; !newTopic {
 		d.Consumers = cmp.Or(d.Consumers, len(slowest.Members))
 	}
+	d.Assignor = cmp.Or(d.Assignor, slowest.Assignor)
 	if !stated {
 		d.ConsumerRate = units.Round(slowest.ConsumerRate, 3)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -42,9 +43,12 @@ func (r *runner) setKeys(text string) error {
 	return nil
 }
 
+// noOrder is the value of --ordered-by for records that need no order.
+const noOrder = "none"
+
 func (o *planOptions) orderedByFlag(r *runner) {
 	r.comparesKeys = true
-	bind(r, &o.orderedBy, nonEmpty, "ordered-by FIELD", "field whose order must be kept; --key A,B compares keys")
+	bind(r, &o.orderedBy, nonEmpty, "ordered-by FIELD", "field whose order must be kept, or none; --key A,B compares keys")
 }
 
 // chooseKey compares the keys in --key, and checks them against --ordered-by. One key that passes gets a full plan.
@@ -279,7 +283,6 @@ func (o planOptions) evaluate(r *runner, f *field, c *views.KeyCandidate, result
 
 // cost returns the criteria by which candidates are ranked, the most important first. Lower is better.
 func cost(result *views.KeyChoice, c *views.KeyCandidate) []int {
-	d := result.Demand
 	var orders int // If the user has not said whose order matters, more is safer.
 	for _, o := range c.Orders {
 		orders += oneIf(result.OrderedBy == "" && o.Repeated > 0 && o.Split == 0)
@@ -289,11 +292,8 @@ func cost(result *views.KeyChoice, c *views.KeyCandidate) []int {
 		oneIf(c.Reorders),
 		len(c.OrderFindings(result.OrderedBy)),
 		oneIf(!c.Today),
-		slices.Index(plan.Choices(d.Partitions == 0), c.Plan.Choice),
-		oneIf(d.Partitions > 0 && c.Plan.Partitions > d.Partitions),
-		// A key that leaves partitions idle must not win because it needs fewer consumers.
+		int(math.Round(c.Plan.Cost)), // Less than a consumer is no reason to prefer a key.
 		oneIf(c.Imbalance > metrics.UnevenImbalance),
-		max(c.Plan.Consumers, cmp.Or(d.Consumers, d.Partitions)),
 		-orders,
 		int(1000 * c.Imbalance),
 	}

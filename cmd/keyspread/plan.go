@@ -21,6 +21,7 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/scan"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition"
+	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/partition/deploy"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -29,7 +30,7 @@ var planCommand = command{
 	name:    "plan",
 	args:    "[INPUT]",
 	alias:   "review",
-	summary: "Compare the remedies for a topic, and recommend the smallest change",
+	summary: "Compare the remedies for a topic, and recommend the cheapest",
 	help: inputHelp + `
 Without it, load is even. -o x.html writes a review, x.json a plan. Exit code 3 means no plan.
 
@@ -39,12 +40,12 @@ Examples:
 }
 
 type planOptions struct {
-	demand          plan.Demand
-	stated          input.Settings
-	perTenant       bool
-	brokers, export string
-	name            string // of the topic
-	orderedBy       string
+	demand           plan.Demand
+	stated           input.Settings
+	perTenant, steps bool
+	brokers, export  string
+	name             string // of the topic
+	orderedBy        string
 	groupOptions
 
 	input   *input.Input     // nil without an INPUT
@@ -67,6 +68,7 @@ func (o *planOptions) flags(r *runner) {
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
 	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this new partition count")
 	bind(r, &d.Consumers, consumerCount, "consumers N", "group size today (default: detected, or one per partition)")
+	bind(r, &d.Assignor, assignor.Parse, "assignor NAME", "assignor of the group (default: detected, or the client's)")
 	o.groupFlags(r)
 	bind(r, &d.Producers, intRange(1, 10_000), "producers N", "number of producer instances, for overflow").def(1)
 	r.boolFlag(&d.Compacted, "compacted", "the topic is compacted, so keys must not move (default: detected)")
@@ -74,12 +76,14 @@ func (o *planOptions) flags(r *runner) {
 	bind(r, &o.name, nonEmpty, "topic NAME", "topic name (default: the file name)")
 	r.clientFlag(&o.stated)
 	r.encodingFlag(&o.stated)
-	bind(r, &d.Seed, parseSeed, "seed SEED", "seed for the simulation; sizes do not depend on it").def(1)
 	limitFlags(r, d, &o.perTenant)
 	o.orderedByFlag(r)
 	r.inputFlags()
+	r.group = inputGroup
+	bind(r, &d.Seed, parseSeed, "seed SEED", "seed for the simulation; sizes do not depend on it").def(1)
 	o.brokerFlags(r)
 	r.outputFlags()
+	r.boolFlag(&o.steps, "steps", "print the steps that carry out the plan")
 	bind(r, &o.export, nonEmpty, "export FILE", "write the routing table for hot keys as CSV")
 	r.chartFlags()
 	r.redactFlags()
@@ -120,6 +124,13 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	}
 	if err := o.checkConflicts(r); err != nil {
 		return nil, err
+	}
+	if o.orderedBy == noOrder {
+		o.demand.Unordered = true
+		o.orderedBy = ""
+	}
+	if c := o.demand.Choice; o.orderedBy != "" && c.IgnoresOrder() {
+		return nil, usagef("--choice %s keeps no order, but --ordered-by %s needs it; remove one of them", c, o.orderedBy)
 	}
 	if o.perTenant {
 		o.demand.Choice = plan.PerTenant
@@ -167,18 +178,32 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.writesReview() {
-		return nil, o.writeReview(r, file)
+	return nil, o.write(r, file)
+}
+
+// write writes a plan in the format that the user has asked for. If that goes to a file, the terminal still gets its
+// screen, because a plan can take minutes to repeat.
+func (o *planOptions) write(r *runner, file *views.PlanFile) (err error) {
+	screen := &views.PlanScreen{PlanFile: file, WithSteps: o.steps, WithBrokers: o.brokers != "", Verbose: r.verbose}
+	toFile := r.output != "" && r.output != "-"
+	r.showsFindings = toFile
+	switch {
+	case r.writesReview():
+		err = o.writeReview(r, file)
+	case r.format == reports.Text:
+		d := show(r, views.Screen, screen)
+		d.Charts = show(r, views.Plan, file).Charts
+		err = r.emit(d)
+	default:
+		err = r.emit(show(r, views.Plan, file))
 	}
-	d := show(r, views.Plan, file)
-	if file.Active == nil || r.format != reports.JSON || r.output == "" || r.output == "-" {
-		return d, nil
+	if !toFile || err != nil && exitCode(err) != exitCheckFailed {
+		return err
 	}
-	// A measurement takes too long to repeat just for reading it.
-	if err = r.emit(d); err != nil && exitCode(err) != exitCheckFailed {
-		return nil, err
-	}
-	return nil, errors.Join(err, reports.Encode(r.cli.App.Writer, reports.Text, d))
+	screen.SavedIn = r.output
+	d := show(r, views.Screen, screen)
+	d.Verbose = r.verbose
+	return errors.Join(err, reports.Encode(r.cli.App.Writer, reports.Text, d))
 }
 
 // checkBytes warns if a plan in records overlooks that hashing spreads the bytes much less evenly.
@@ -211,7 +236,7 @@ func (o *planOptions) publish(r *runner, a *plan.Advice) (*views.PlanFile, error
 	best := a.Plans[0]
 	file := &views.PlanFile{
 		Schema: deploy.Schema, Topic: o.name, Input: inputName(r.cli.Args().First()), Basis: "simulated", Advice: a,
-		Hashing: o.topic, Groups: groups,
+		Hashing: o.topic, Groups: groups, Source: o.source(r),
 	}
 	if !best.Feasible {
 		return file, nil
@@ -263,6 +288,12 @@ var demandFlags = map[string]struct{ flag, example string }{
 	"producers":         {"producers", ""},
 	"maxPartitions":     {"max-partitions", ""},
 	"perTenant":         {"per-tenant", "--tenant merchant_id"},
+	"compacted":         {"compacted", ""},
+	"choice":            {"choice", ""},
+	"consumers":         {"consumers", ""},
+	"maxConsumers":      {"max-consumers", ""},
+	"assignor":          {"assignor", ""},
+	"perThread":         {"processing-time", "--processing-time 20ms"},
 	"client":            {"client", "--client java"},
 	"times":             {"columns", "--columns time=-"},
 }
@@ -281,6 +312,9 @@ func demandError(r *runner, err error) error {
 		return usagef("--processing-time: %s is out of range; use 100ns to 10000s", r.cli.String("processing-time"))
 	case f.flag == "rate" && r.isSet("consumer-rate") && strings.Contains(r.cli.String("consumer-rate"), "B"):
 		f.example = "--rate 20MB/s"
+	}
+	if other, conflicts := demandFlags[invalid.Other]; conflicts {
+		f.flag += " with --" + other.flag
 	}
 	if f.example != "" {
 		return usagef("--%s: %s; %s, as in %s", f.flag, invalid.Problem, invalid.Fix, f.example)
@@ -335,7 +369,7 @@ func (o *planOptions) brokerFlags(r *runner) {
 func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
 	r.group = "Limits"
 	bind(r, &d.Utilisation, positive(units.ParseShare), "utilisation,utilization SHARE",
-		"maximum utilisation of any partition or consumer").def("80%")
+		"limit that a consumer or partition should stay within").def("80%")
 	bind(r, &d.PartitionRate, parsePartitionRate, "partition-rate RATE",
 		"write limit of one partition (default: 10MB/s, if sizes are known)")
 	r.flag("recover OUTAGE/DRAIN", "consumer outage and time to catch up, such as 30m/2h", func(text string) (err error) {
@@ -350,12 +384,12 @@ func limitFlags(r *runner, d *plan.Demand, perTenant *bool) {
 	})
 	bind(r, &d.LatencyP99Seconds, parseSeconds, "latency-p99 TIME", "maximum p99 latency")
 	bind(r, &d.MaxPartitions, partitionCount, "max-partitions N",
-		"largest count to consider").def(plan.DefaultMaxPartitions)
+		"largest count to consider").def(plan.MaxPartitions)
 	bind(r, &d.MaxConsumers, consumerCount, "max-consumers N", "largest consumer group to allow")
 	bind(r, &d.MaxThreads, intRange(1, 10_000), "max-threads N",
 		"most threads per consumer, with --processing-time").def(plan.DefaultMaxThreads)
 	r.boolFlag(&d.AllowReorder, "allow-reorder", "let the records of hot keys lose their order")
-	bind(r, &d.Choice, oneOf(plan.Choices(false)...), "choice NAME",
+	bind(r, &d.Choice, oneOf(plan.Choices()...), "choice NAME",
 		"select a remedy from the table instead of the recommendation")
 	r.boolFlag(perTenant, "per-tenant", "give large tenants their own partitions, and every tenant a quota")
 }

@@ -94,7 +94,7 @@ func TestBlockerWithdrawsEveryVerdict(t *testing.T) {
 	for line, verdicts := range map[string][]string{
 		plan:                        {"kafka-topics", "recommended", "fits"},
 		plan + " --format json":     {"kafka-topics", `"feasible": true`, `"contract"`, `"client"`},
-		plan + " --format csv":      {"unchanged,true", "partitions,true"},
+		plan + " --format csv":      {"today,true", "partitions,true"},
 		plan + " --format markdown": {"kafka-topics", "keeps up", "recommended"},
 		plan + " -o review.html":    {"keeps up", "The plan has room"},
 		check:                       {" pass ", "passed"},

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"path/filepath"
 	"strings"
 
@@ -12,7 +11,7 @@ import (
 // writesReview reports whether the output is a page for the people who approve a plan.
 func (r *runner) writesReview() bool { return r.format == reports.HTML || r.format == reports.Markdown }
 
-// writeReview writes the review, and prints a summary unless the review takes standard output.
+// writeReview writes the review, with the figures that Markdown links to.
 func (o *planOptions) writeReview(r *runner, file *views.PlanFile) error {
 	page := &views.ReviewPage{PlanFile: file, Command: r.commandLine(), Version: version()}
 	if o.input != nil {
@@ -24,20 +23,11 @@ func (o *planOptions) writeReview(r *runner, file *views.PlanFile) error {
 		view = views.ShortReview
 	}
 	d := show(r, view, page)
-	if r.output == "" || r.output == "-" {
-		return r.emit(d)
-	}
-	if r.format == reports.Markdown && r.figures == "" {
+	if r.output != "" && r.output != "-" && r.format == reports.Markdown && r.figures == "" {
 		dir := strings.TrimSuffix(r.output, filepath.Ext(r.output)) + "-figures"
 		if err := r.saveFigures(d, dir, reports.SVG); err != nil {
 			return err
 		}
 	}
-	err := r.emit(d)
-	if err != nil && exitCode(err) != exitCheckFailed {
-		return err
-	}
-	summary := show(r, views.ReviewSummary, file)
-	summary.Basis = strings.TrimSpace(summary.Basis + " The review is in " + r.output + ".")
-	return errors.Join(err, reports.Encode(r.cli.App.Writer, reports.Text, summary))
+	return r.emit(d)
 }

@@ -92,7 +92,8 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			c.input = strings.Replace(c.input, "DIR", dir, 1)
 			a := reviewOf(t, "%s -p 12 %s", c.input, c.rates).Advice
 			e := a.Evidence
-			assertSameJSON(t, "plan", a, jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates))
+			plain := jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates)
+			assertSameJSON(t, "plan", withoutExtras(a, plain), plain)
 			for _, r := range e.Resizes {
 				type churn struct {
 					Changes []struct{ KeysMovedShare float64 }
@@ -120,6 +121,21 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			}
 		})
 	}
+}
+
+// withoutExtras returns a review without the back-tests and the simulations that a plain advice leaves out.
+func withoutExtras(review, plain *plan.Advice) *plan.Advice {
+	a := *review
+	a.Plans = slices.Clone(a.Plans)
+	for i := 1; i < len(a.Plans); i++ {
+		p := *a.Plans[i]
+		p.Backtest = nil
+		if !p.Feasible && plain.Plans[i].ReorderedShare == nil {
+			p.LatencyP99Seconds, p.ReorderedShare, p.DivertedShare = nil, nil, nil
+		}
+		a.Plans[i] = &p
+	}
+	return &a
 }
 
 // The planner calculates the utilisation, and the simulator measures it from the records that it generates.
@@ -162,11 +178,13 @@ func TestReviewDecides(t *testing.T) {
 	}{
 		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*no more consumers.* out of order`,
 			"load traffic partitions lag ordering resize tenants"},
-		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*Overflow takes`,
+		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*overflow takes`,
 			"load traffic partitions lag ordering resize"},
 		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`, "load traffic partitions"},
-		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*24 more consumers.*must stop once`,
+		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*pinned.*must stop once`,
 			"load traffic partitions lag ordering resize"},
+		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
+			`times faster.*If you cannot, grow.*cannot be removed.*must stop once`, "load traffic partitions lag ordering resize"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `93.8%.*above the limit`,
 			"load traffic partitions lag ordering resize"},
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125.0%`,
@@ -177,7 +195,7 @@ func TestReviewDecides(t *testing.T) {
 			`equal shares.*threads each.*consumer's code`, "load partitions lag resize"},
 		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `12 more consumers.*out of order`,
 			"load traffic partitions lag ordering resize"},
-		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*Create 5`, "load partitions"},
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 5 consumers`, "load partitions"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if testing.Short() && name != "demo" {
@@ -302,7 +320,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 	for name, c := range map[string]struct{ trace, command, want string }{
 		"short burst": { // The partition gets 1,000 extra records, and has 33/s to spare.
 			burstTrace(burst{"bot", 30, 35, 200}), "plan trace.csv -p 6 --consumer-rate 50/s --format markdown",
-			`\| unchanged .* \| \d\d s \|`,
+			`\| today .* \| \d\d s \|`,
 		},
 		"peak without the hot key": { // 700/s exceed the 660/s of 12 consumers.
 			twoPeaks, "plan trace.csv -p 12 --consumer-rate 55/s --allow-reorder --format markdown",
@@ -325,8 +343,8 @@ func TestReviewFindsOverloads(t *testing.T) {
 			want: "At risk.*the p99 latency is not safely below 8 ms",
 		},
 		"small group": {
-			command: "plan example:airports -p 24 --consumers 16 --rate 2000/s --consumer-rate 250/s -o r.html",
-			want:    `salting +[1-7]\d\.\d% +24 +16`,
+			command: "simulate example:airports -p 24 --consumers 16 --rate 2000/s --consumer-rate 250/s -s salted",
+			want:    `peaks at [1-7]\d\.\d%`,
 		},
 		"barely overloaded": {
 			command: "plan example:airports -p 12 --rate 16.2/s --consumer-rate 2.5/s --format markdown",
@@ -348,7 +366,7 @@ func TestReviewFindsOverloads(t *testing.T) {
 		"too few consumers allowed": { // Plain hashing needs 36.
 			command: "plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --max-consumers 8 " +
 				"--format markdown || test $? = 3",
-			want: "allow 12 consumers with pinning",
+			want: "No plan fits 8 consumers.*pinned.*run 12 consumers",
 		},
 		"a tenant without simulated records": {
 			"key,count,tenant\na,9000000,big\nb,8000000,big\nc,1,small\n",
@@ -378,13 +396,6 @@ func TestReviewFindsOverloads(t *testing.T) {
 			assert.Check(t, is.Regexp(c.want, strings.ReplaceAll(shell(t, dir, c.command), "\n  ", " ")))
 		})
 	}
-}
-
-func TestReviewSummaryIsShort(t *testing.T) {
-	t.Parallel()
-	summary := shell(t, t.TempDir(), "keyspread plan example:npm -p 12 --rate 5000/s --consumer-rate 250/s --choice pinned -o r.html")
-	answer, _, _ := strings.Cut(summary, "\n\n")
-	assert.Check(t, strings.Count(answer, "\n") < 7 && strings.HasSuffix(summary, "The review is in r.html.\n"), summary)
 }
 
 func TestReviewOfManyPartitionsIsSmall(t *testing.T) {

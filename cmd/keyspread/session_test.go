@@ -117,7 +117,22 @@ func (s *session) run(ts *testscript.TestScript, code string, command []string) 
 	if s.code != want {
 		ts.Fatalf("got exit code %d, want %d", s.code, want)
 	}
+	checkOneScreen(ts, command)
 	return want
+}
+
+// checkOneScreen holds every plan in every script to the limits of the default output.
+func checkOneScreen(ts *testscript.TestScript, command []string) {
+	asksForMore := func(arg string) bool {
+		return slices.Contains([]string{"--verbose", "--steps", "--brokers", "--format"}, arg)
+	}
+	if len(command) < 2 || command[1] != "plan" || slices.ContainsFunc(command, asksForMore) {
+		return
+	}
+	screen := ts.ReadFile("stdout")
+	if lines, warnings := strings.Count(screen, "\n"), strings.Count(screen, "\nWarning: "); lines > 24 || warnings > 2 {
+		ts.Fatalf("the plan has %d lines and %d warnings", lines, warnings)
+	}
 }
 
 func (s *session) record(ts *testscript.TestScript, withStdout bool) {

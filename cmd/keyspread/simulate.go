@@ -268,7 +268,6 @@ func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, er
 	}
 	k.stated.Partitions = o.Partitions
 	k.demand.Utilisation = 1
-	k.demand.MaxPartitions = 1
 	if err := k.read(r); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -88,9 +89,39 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 	return s
 }
 
+// source returns what simulate needs to read the input of a plan again, or nil without an input.
+func (o *planOptions) source(r *runner) *views.Source {
+	if o.input == nil {
+		return nil
+	}
+	s := &views.Source{Path: r.args[0], Flags: map[string]string{}}
+	if path, err := scenario.RelativeSource(r.output, s.Path); err == nil { // Standard input has no other name.
+		s.Path = path
+	}
+	for _, flag := range sourceFlags {
+		if r.isSet(flag) {
+			s.Flags[flag] = r.cli.String(flag)
+		}
+	}
+	if scan := o.input.Scan; scan != nil && isTopic(s.Path) { // A relative time would mean other records tomorrow.
+		for flag, at := range map[string]time.Time{"since": scan.Since, "until": scan.Until} {
+			if !at.IsZero() {
+				s.Flags[flag] = at.Format(time.RFC3339)
+			}
+		}
+	}
+	return s
+}
+
+// sourceFlags select the records of an input and their fields. They hold no secrets, unlike those for a connection.
+var sourceFlags = []string{
+	"input-format", "columns", "key", "tenant", "null-marker", "skip-bad", "key-schema", "value-schema",
+	"since", "until", "sample",
+}
+
 // repeatCommand returns a command that makes the same plan again. For a live topic, it states all that was measured.
 func (o *planOptions) repeatCommand(r *runner) string {
-	without := []string{"output", "format", "figures", "chart", "verbose", "redact"}
+	without := []string{"output", "format", "figures", "chart", "verbose", "redact", "steps"}
 	if !isTopic(r.cli.Args().First()) {
 		return r.commandLine(without...)
 	}
@@ -103,6 +134,9 @@ func (o *planOptions) repeatCommand(r *runner) string {
 	}
 	if !r.isSet("consumer-rate", "processing-time") {
 		command += fmt.Sprintf(" --consumer-rate %s/s", strconv.FormatFloat(o.demand.ConsumerRate, 'f', -1, 64))
+	}
+	if len(o.groups) > 0 && o.groups[0].Assignor != "" && !r.isSet("assignor") {
+		command += " --assignor " + string(o.groups[0].Assignor)
 	}
 	if len(o.groups) > 1 {
 		command += " --group " + input.ShellQuote(o.groups[0].Name)

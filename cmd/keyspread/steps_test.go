@@ -39,12 +39,12 @@ func TestStepsSaveThePlan(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "my client.properties"), "")
 	const plan = "keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s --choice pinned " +
 		"--command-config 'my client.properties' -X sasl.password=hunter2"
-	redacted := shell(t, dir, plan+" --redact -o shared.json; cat shared.json")
+	redacted := shell(t, dir, plan+" --redact -o shared.json >/dev/null; cat shared.json")
 	assert.Check(t, !strings.Contains(redacted, "hunter2") && !strings.Contains(redacted, "ORD"))
 
 	steps := procedureOf(t, redacted).Steps
 	assert.Equal(t, steps[0].Action, "save-plan")
-	saved := shell(t, dir, steps[0].Command+"; cat plan.json")
+	saved := shell(t, dir, steps[0].Command+" >/dev/null; cat plan.json")
 	assert.Check(t, strings.Contains(saved, `"key": "ORD"`))
 	assert.DeepEqual(t, procedureOf(t, saved).Steps, steps[1:])
 	assert.Equal(t, steps[len(steps)-2].Command,

@@ -39,7 +39,7 @@ function addWhatIf(form) {
       case "verdict":
         return verdictOf(load);
       case "rate": {
-        const value = rate.dataset.exact * factorOf(rate) / Math.max(load.consumer, load.write);
+        const value = rate.dataset.exact * factorOf(rate) / Math.max(load.consumer / limit, load.write / writeLimit);
         return { text: inUnit(value, 3), value, tone: "" };
       }
     }

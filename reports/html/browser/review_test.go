@@ -101,7 +101,7 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 				row := b.remedy(c.choice)
 				assert.Check(t, is.Equal(row["utilisation"], units.FormatPercent(want)))
 				assert.Check(t, is.Equal(row["verdict"], verdicts[reports.ToneOf(want, 0.8)]))
-				assert.Check(t, is.Equal(row["lasts up to"], units.FormatRate(units.Round(rate/want, 3))))
+				assert.Check(t, is.Equal(row["limit reached at"], units.FormatRate(units.Round(0.8*rate/want, 3))))
 				assert.Check(t, math.Abs(b.drawnUtilisation()-want) < 0.01, "drawn: %g, want %g", b.drawnUtilisation(), want)
 				listed := strings.Contains(value[string](b, `all("output")[0].textContent`), c.choice)
 				assert.Check(t, is.Equal(listed, want <= 0.8))
@@ -125,11 +125,11 @@ func testWhatIf(t *testing.T, chromium context.Context) {
 // Faster consumers do not relieve a partition. At 100 MB/s, the busiest of 12 is at 96.4%, and that of 24 at 51.1%.
 func testWhatIfWrites(t *testing.T, chromium context.Context) {
 	path := filepath.Join(t.TempDir(), "writes.html")
-	mustExit(t, "plan example:flights --tenant - -p 12 --rate 100MB/s --consumer-rate 20MB/s -o "+path, 0)
+	mustExit(t, "plan example:flights --tenant - -p 12 --to 24 --rate 100MB/s --consumer-rate 20MB/s -o "+path, 0)
 	b := openTab(t, chromium, path, true)
 	b.enter(150, 200)
-	row := b.remedy("unchanged")
+	row := b.remedy("today")
 	assert.Check(t, is.Equal(row["verdict"], "write limit"))
-	assert.Check(t, is.Equal(row["lasts up to, per second"], "104 MB/s"))
+	assert.Check(t, is.Equal(row["limit reached at, per second"], "83 MB/s"))
 	assert.Check(t, math.Abs(b.drawnUtilisation()-1.5*0.511) < 0.01, "drawn: %g", b.drawnUtilisation())
 }

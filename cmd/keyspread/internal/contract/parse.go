@@ -285,6 +285,9 @@ func (c *Contract) readPlan(text []byte) error {
 	best := &plan.Proposal{
 		Choice: saved.Choice, Consumers: saved.Consumers, Threads: saved.Threads, UtilisationLimit: saved.UtilisationLimit,
 	}
-	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}}
+	c.advice = &plan.Advice{Demand: file.Parameters, Window: file.Window, Plans: []*plan.Proposal{best}, Routing: &file.Plan}
 	return nil
 }
+
+// Advice returns what a plan file has of its recommendation, or nil for any other contract.
+func (c *Contract) Advice() *plan.Advice { return c.advice }

@@ -38,6 +38,9 @@ func ForPlan(name string, today partition.Topic, t *traffic.Traffic, a *plan.Adv
 	} else if today.Client.IgnoresKey() {
 		c.MinDistinctKeys = 0
 	}
+	if best.Choice == plan.NoKey {
+		c.MinDistinctKeys = 0
+	}
 	change := partition.Change{From: today, To: today.Resized(n)}
 	if today.Partitions > 0 && !change.CleanSplit() { // This happens with reserved partitions and consistent hashing.
 		c.Acknowledged = []Acknowledgement{{

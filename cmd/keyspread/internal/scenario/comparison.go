@@ -1,22 +1,26 @@
 package scenario
 
 import (
+	"fmt"
+	"time"
+
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/sim"
 	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
+	"github.com/keyspread/keyspread/partition/assignor"
 )
 
-// Describe returns the scenario that is equivalent to a comparison of strategies on an input; see plan.Planner.Compare.
+// Describe returns the scenario that is equivalent to an experiment of the planner.
 // The source names the input, as [RelativeSource] does.
 func Describe(name, source string, e *bench.Experiment) *Scenario {
 	t, service := e.Traffic, e.Group.Service
 	s := &Scenario{
 		Name:     name,
 		Question: "What do salting and isolation gain and cost?",
-		Seed:     1,
+		Seed:     Seed(e.Seed),
 		Topic: TopicSpec{
 			Partitions: []int{e.Topic.Partitions}, Client: ClientName(e.Topic.Client.Name), KeyEncoding: e.Topic.Encoding.String(),
 		},
@@ -28,6 +32,16 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	if e.Group.Consumers != e.Topic.Partitions {
 		s.Consumers.Count = e.Group.Consumers
 	}
+	s.Consumers.Threads = e.Group.Threads
+	if e.Group.Assignor != assignor.Range {
+		s.Consumers.Assignor = Assignor(e.Group.Assignor)
+	}
+	if k, standard := e.Kafka, sim.DefaultKafka(sim.Eager); k != nil && k.MaxPollRecords != standard.MaxPollRecords {
+		s.Kafka.Consumer = Properties{ // The planner changes no others, and the interval only with the records.
+			"max.poll.records":     fmt.Sprint(k.MaxPollRecords),
+			"max.poll.interval.ms": fmt.Sprint(time.Duration(k.MaxPollInterval).Milliseconds()),
+		}
+	}
 	for _, compared := range e.Strategies {
 		s.Strategies = append(s.Strategies, SpecOf(compared))
 		if _, forTenants := compared.(strategy.TenantPolicy); forTenants {
@@ -37,6 +51,8 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 
 	s.Workload = Workload{Rate: units.RecordRate(t.Rate), Duration: units.Duration(t.Duration)}
 	s.Workload.Peak = units.Duration(e.Peak)
+	s.Workload.Warmup = units.Duration(e.Warmup)
+	s.Workload.Producers = t.Producers
 	switch {
 	case t.Replays():
 		s.Workload.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}

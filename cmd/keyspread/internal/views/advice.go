@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -13,15 +14,9 @@ import (
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/lag"
 )
 
-var remedyNames = map[plan.Choice]string{
-	plan.Unchanged: "today's topic", plan.Threads: "threads", plan.Partitions: "key hashing",
-	plan.Pinned: "pinning", plan.Overflow: "overflow", plan.Salted: "salting", plan.ShareGroup: "a share group",
-	plan.PerTenant: "per-tenant routing",
-}
-
-// summary says why a live group lags, what to do, and how long that lasts. Without a feasible plan, it says why there
-// is none.
-func (v planView) summary() []string {
+// decisionLines say why a live group lags, and what to do. Without a feasible plan, they say why there is none.
+// The doubts that could change the answer come first, and then whatever avoids a step that cannot be undone.
+func (v planView) decisionLines() []string {
 	if !v.best.Feasible {
 		return append(v.diagnosis(), v.refusal()...)
 	}
@@ -43,21 +38,40 @@ func (v planView) summary() []string {
 	if v.needsRepair() {
 		action = "The plan is for the time after that repair. " + action
 	}
-	lines := append(v.diagnosis(), action, join(" ", v.effect(), v.order()))
-	if v.best.Choice == plan.Partitions {
-		lines = append(lines, v.margin())
-	}
-	lines = append(lines, v.headroom())
-	if c := v.Demand.Choice; c != "" && c != v.best.Choice {
-		lines = append(lines, fmt.Sprintf("--choice %s is not needed here, so this plan does without it.", c))
+	var fragile, assumed string
+	if v.best.Risk > highRisk {
+		fragile = "This plan may hold only while the same keys stay hot."
 	}
 	if v.AssumedKeys {
-		lines = append(lines, "This assumes a million equally busy keys. Pass a sample of your keys to allow for skew.")
+		assumed = "This assumes a million equally busy keys. Pass a sample of your keys to allow for skew."
 	}
-	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+	return append(v.diagnosis(),
+		join(" ", v.suspectKey(), v.coarseKey(), fragile, action),
+		join(" ", v.effect(), v.overloadRisk(), v.order()),
+		v.migrationRisk(), assumed)
 }
 
-// action is the first line of a feasible plan.
+// suspectKey says that the largest key is probably a mistake. It is usually empty.
+func (v planView) suspectKey() string {
+	f, found := finding.Find(v.Findings, finding.SuspectKey)
+	if !found {
+		return ""
+	}
+	if v.best.Feasible && v.Demand.Unordered || v.best.Choice == plan.NoKey { // The table already has no-key.
+		return wording{risk: wordings[f.Code].risk}.of(f)
+	}
+	return Sentence(f)
+}
+
+// coarseKey says that the key, and not the traffic, is why the plan is so large. It is usually empty.
+func (v planView) coarseKey() string {
+	if v.Need.EvenConsumers == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The key is too coarse: with a finer one, %s would do.", units.Plural(v.Need.EvenConsumers, "consumer"))
+}
+
+// action says what to change for a feasible plan.
 func (v planView) action() string {
 	p := v.best
 	partitions, group := units.Plural(p.Partitions, "partition"), groupOf(p)
@@ -65,7 +79,7 @@ func (v planView) action() string {
 	switch today := v.Today; {
 	case today == nil:
 		size = fmt.Sprintf("Create %s, and run %s.", partitions, group)
-	case p.Partitions > today.Partitions:
+	case v.grows(p):
 		size = fmt.Sprintf("Grow the topic from %d to %s, and run %s.", today.Partitions, partitions, group)
 	case p.Consumers == today.Consumers && p.Threads == 1 && p.Choice != plan.ShareGroup:
 		size = fmt.Sprintf("Keep %s and %s.", partitions, group)
@@ -77,10 +91,92 @@ func (v planView) action() string {
 		poll = fmt.Sprintf("Set %s, or consumers will be evicted.", pollSettings(f))
 	}
 	var hashing string
-	if v.Site.Switches && v.Today != nil && !p.Choice.Routes() {
+	if v.changeTo(p).switches() && !p.Choice.Routes() {
 		hashing = fmt.Sprintf("Make every producer hash %s with the stock partitioner.", cmp.Or(v.Site.KeyField, "the key"))
 	}
-	return join(" ", poll, hashing, routingOf(p), size)
+	action := join(" ", hashing, routingOf(p), size)
+	if instead := v.insteadOfGrowth(true); instead != "" {
+		action = capitalise(instead) + ". If you cannot, " + lowerFirst(action)
+	}
+	return join(" ", poll, action)
+}
+
+func (v planView) grows(p *plan.Proposal) bool {
+	return v.Today != nil && p.Partitions > v.Today.Partitions
+}
+
+// insteadOfGrowth is a clause that says how to avoid the partitions that the recommendation adds. It may be empty.
+func (v planView) insteadOfGrowth(withFlags bool) string {
+	if !v.best.Feasible || !v.grows(v.best) {
+		return ""
+	}
+	switch b := v.Binding; {
+	case b == nil:
+		return v.faster(withFlags)
+	case b.Limit == plan.MaxThreadsLimit:
+		run := "run " + groupOf(b.Plan)
+		if routing := routingOf(b.Plan); routing != "" {
+			run = lowerFirst(strings.TrimSuffix(routing, ".")) + " and " + run
+		}
+		if withFlags {
+			run += ", as planned with " + v.liftingFlag()
+		}
+		return run
+	case withFlags:
+		return fmt.Sprintf("check whether your brokers sustain more than %s per partition, and plan with %s",
+			v.partitionRate(), v.liftingFlag())
+	}
+	return "check whether the brokers sustain more than " + v.partitionRate() + " per partition"
+}
+
+// faster is a clause that says how fast today's consumers must become to need no other change. It may be empty.
+func (v planView) faster(withFlags bool) string {
+	f := v.Faster
+	switch {
+	case f == nil:
+		return ""
+	case f.Threads > v.Demand.MaxThreads && withFlags:
+		return fmt.Sprintf("give each consumer %d threads, with --max-threads %[1]d", f.Threads)
+	case f.Threads > 0:
+		return fmt.Sprintf("give each consumer %d threads", f.Threads)
+	case v.Demand.PerThread: // Threads can do the rest, so only the largest key sets the factor.
+		return fmt.Sprintf("process each record %s faster and use threads", times(f.KeyUtilisation/v.limit()))
+	case f.KeyUtilisation > v.limit(): // One key cannot use several threads.
+		return fmt.Sprintf("make each consumer %s faster, with batches or a quicker handler", times(f.Factor))
+	}
+	return fmt.Sprintf("make each consumer %s faster, with threads or batches", times(f.Factor))
+}
+
+// times formats a factor. It rounds up to two digits, because a smaller factor would not be enough.
+func times(factor float64) string { return units.FormatNumber(roundUp(factor)) + " times" }
+
+func roundUp(x float64) float64 {
+	step := math.Pow10(int(math.Floor(math.Log10(x))) - 1)
+	return units.Round(math.Ceil(x/step-1e-9)*step, 2) // The slack keeps 1.5 from becoming 1.6.
+}
+
+// liftingFlag returns the flag and the value that give the plan of v.Binding.
+func (v planView) liftingFlag() string {
+	p := v.Binding.Plan
+	switch limit := v.Binding.Limit; limit {
+	case plan.MaxThreadsLimit:
+		return fmt.Sprint("--max-threads ", p.Threads)
+	case plan.MaxConsumersLimit:
+		return fmt.Sprint("--max-consumers ", p.Consumers)
+	case plan.MaxPartitionsLimit:
+		return fmt.Sprint("--max-partitions ", p.Partitions)
+	case plan.CountLimit:
+		return fmt.Sprint("--to ", p.Partitions)
+	case plan.RecoveryLimit:
+		// A consumer at u clears the backlog of an outage in u / (1 - u) times as long.
+		outage := v.Demand.OutageSeconds
+		drain := roundUp(outage * p.Utilisation / max(0.001, 1-p.Utilisation) / 60) // The flag allows a factor of 1000.
+		return fmt.Sprintf("--recover %v/%v", units.Duration(outage*1e9), units.Duration(drain*60e9))
+	}
+	// The write utilisation of the plan refers to the lifted limit, in the unit of the user's.
+	needed := cmp.Or(v.Demand.PartitionRate, plan.DefaultPartitionRate())
+	needed.PerSecond = roundUp(written(p) * plan.UnlimitedRate / v.Demand.Utilisation)
+	return "--partition-rate " + needed.String()
 }
 
 // groupOf describes the consumers of a plan.
@@ -109,11 +205,13 @@ func routingOf(p *plan.Proposal) string {
 		return fmt.Sprintf("Isolate key %s on a partition of its own.", hotKeyNames(p.HotKeys))
 	case p.Reserved > 1:
 		return fmt.Sprintf("Isolate %s on partitions of their own.", hotKeyNames(p.HotKeys))
-	case len(salted) > 0 && len(salted) < len(p.HotKeys):
+	case p.Choice == plan.NoKey:
+		return "Send a null key from every producer."
+	case p.Choice == plan.Salted && len(salted) < len(p.HotKeys):
 		return fmt.Sprintf("Salt %s, and pin %d more.", units.Plural(len(salted), "hot key"), len(p.HotKeys)-len(salted))
-	case len(salted) > 0:
+	case p.Choice == plan.Salted:
 		return fmt.Sprintf("Salt %s.", units.Plural(len(salted), "hot key"))
-	case len(p.HotKeys) > 0:
+	case p.Choice == plan.Pinned:
 		return fmt.Sprintf("Pin %s.", units.Plural(len(p.HotKeys), "hot key"))
 	}
 	return ""
@@ -151,267 +249,283 @@ func (v planView) designRate() string {
 	return v.rate(v.Need.Rate)
 }
 
-// effect gives the utilisation, and names the limit that decided.
+// effect gives the utilisation, and the limit that decides how long the plan lasts.
 func (v planView) effect() string {
 	p, d := v.best, v.Demand
-	text := fmt.Sprintf("At %s, the busiest consumer runs at %s", v.designRate(), units.FormatPercent(p.Utilisation))
+	at := v.designRate()
+	if v.insteadOfGrowth(true) != "" { // The decision names two plans.
+		at += " on " + units.Plural(p.Partitions, "partition")
+	}
+	text := fmt.Sprintf("At %s, the busiest consumer runs at %s", at, units.FormatPercent(p.Utilisation))
 	if today := v.Today; today != nil && units.FormatPercent(today.Utilisation) != units.FormatPercent(p.Utilisation) {
 		text += " instead of today's " + units.FormatPercent(today.Utilisation)
 	}
 	switch p.DecidedBy {
 	case plan.PartitionLimit:
-		return fmt.Sprintf("%s. The limit per partition decides: the busiest receives %s of %s.",
-			text, units.FormatPercent(value(p.WriteUtilisation)), v.partitionRate())
-	case plan.RecoveryLimit:
-		return fmt.Sprintf("%s. To recover in time, the limit is %s.",
-			text, units.FormatPercent(v.limit()))
+		text += fmt.Sprintf(", and the busiest partition receives %s of %s", units.FormatPercent(written(p)), v.partitionRate())
 	case plan.LatencyLimit:
 		return fmt.Sprintf("%s. The p99 latency limit of %s decides.", text, units.FormatSeconds(d.LatencyP99Seconds))
 	}
-	return fmt.Sprintf("%s (limit: %s).", text, units.FormatPercent(d.Utilisation))
+	return text + ". " + v.lasts()
+}
+
+// lasts says up to which rate the plan is within its limit, or that it is not.
+func (v planView) lasts() string {
+	p := v.best
+	limit := "the limit of " + units.FormatPercent(v.limit())
+	if p.DecidedBy == plan.PartitionLimit {
+		limit = "the limit of " + units.FormatPercent(v.Demand.Utilisation)
+	} else if p.DecidedBy == plan.RecoveryLimit {
+		limit += " (to recover in time)"
+	}
+	switch {
+	case p.Headroom.ActRate > 0:
+		return fmt.Sprintf("That is above %s, so the topic is at risk. Act before the rate reaches %s.",
+			limit, v.rate(units.Round(p.Headroom.ActRate, 3)))
+	case p.Costs.Excess > 0:
+		return fmt.Sprintf("That is above %s, so the plan is at risk.", limit)
+	}
+	return fmt.Sprintf("The plan reaches %s at %s.", limit, v.rate(units.Round(p.Headroom.Rate, 3)))
+}
+
+// notableRisk is the risk from which a sentence mentions it. The table always has it.
+const notableRisk = 0.1
+
+func (v planView) overloadRisk() string {
+	if v.best.Risk < notableRisk {
+		return ""
+	}
+	return fmt.Sprintf("If other keys become as hot, the risk of an overload is %s.", units.FormatPercent(v.best.Risk))
+}
+
+// migrationRisk says what can go wrong on the way to the plan. It is empty if nothing can.
+func (v planView) migrationRisk() string {
+	switch c := v.changeTo(v.best); {
+	case c.grows():
+		return "Adding partitions cannot be undone, and can lose or reorder records unless you follow the steps."
+	case c.pauses() && c.shares():
+		return "The switch can lose records unless you follow the steps."
+	case c.pauses():
+		return "The switch moves keys, and can reorder their records unless you follow the steps."
+	}
+	return ""
 }
 
 func (v planView) partitionRate() string {
 	return cmp.Or(v.Demand.PartitionRate, plan.DefaultPartitionRate()).Format()
 }
 
-// order says whose records stay in order.
+// order says whose records stay in order. It is empty if the user needs none.
 func (v planView) order() string {
 	switch p := v.best; {
 	case v.IgnoresKeys:
 		return "The client ignores keys, so their records are not kept in order."
-	case p.Choice == plan.ShareGroup:
+	case p.Choice.IgnoresOrder():
 		return "No key keeps its order."
+	case v.Demand.Unordered:
+		return ""
 	case p.Choice == plan.Overflow:
-		period := " at the peak"
-		if w := v.Window; w != nil && w.Replayed && !w.Scaled {
-			period = ""
-		}
-		return fmt.Sprintf("During an overload, hot keys lose their order. The router diverts %s of the records%s.",
-			units.FormatPercent(value(p.DivertedShare)), period)
-	case len(saltedKeys(p)) > 0:
+		return fmt.Sprintf("Hot keys lose their order: the router diverts %s of the records %s.",
+			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod())
+	case p.Choice == plan.Salted:
 		return fmt.Sprintf("The records of %s lose their order.", hotKeyNames(saltedKeys(p)))
 	case finding.Has(v.Findings, input.SplitKeys):
 		return "The plan assumes one partition for each key, but some keys of the input are on several."
-	case p.KeysMovedShare != nil && (*p.KeysMovedShare > 0 || v.Site.Switches):
+	case v.changeTo(p).pauses():
 		return "After the switch, every key keeps its order."
 	}
 	return "Every key keeps its order."
 }
 
-func (v planView) headroom() string {
+// reserves says what else than growth the plan survives.
+func (v planView) reserves() string {
 	h := v.best.Headroom
 	catchUp := "never catches up"
 	if h.CatchUpSeconds != nil {
 		catchUp = "needs " + units.FormatSeconds(*h.CatchUpSeconds) + " to catch up"
 	}
-	return fmt.Sprintf("The plan has room for %s in total, or for a new hot key of %s. "+
-		"After a one-hour outage at the peak, it %s.",
-		v.rate(units.Round(h.Rate, 3)), v.rate(units.Round(h.NewKeyRate, 2)), catchUp)
+	return fmt.Sprintf("The plan has room for a new hot key of %s. After a one-hour outage at the peak, it %s.",
+		v.rate(units.Round(h.NewKeyRate, 2)), catchUp)
 }
 
-// margin compares the smallest partition count with the safe one. It is empty if they are equal, if none fits, or if
-// the client does not hash keys.
-func (v planView) margin() string {
-	m := v.Margin
-	if m == nil || v.IgnoresKeys || m.Safe != nil && m.Safe.Partitions == m.Smallest.Partitions {
-		return ""
-	}
-	safe := "No count is safe."
-	if m.Safe != nil {
-		safe = fmt.Sprintf("The safe count is %d, at %s.", m.Safe.Partitions, units.FormatPercent(m.Safe.Utilisation))
-	}
+// otherSpeeds returns the sentences about faster consumers or a smaller group that the decision does not have.
+func (v planView) otherSpeeds(withFlags bool) string {
 	p := v.best
-	if p.Choice == plan.Partitions && m.Safe != nil && p.Partitions > m.Safe.Partitions && p.Consumers < p.Partitions {
-		safe += " The plan needs more, because its consumers share partitions."
-	}
-	fits := units.Plural(m.Smallest.Partitions, "partition") + " at " + units.FormatPercent(m.Smallest.Utilisation)
-	if e := m.Evenest; e != nil {
-		fits += fmt.Sprintf(", and %d at %s", e.Partitions, units.FormatPercent(e.Utilisation))
-	}
-	return fmt.Sprintf("With plain hashing and one consumer per partition, today's keys fit %s. "+
-		"If other keys become as hot, the risk of exceeding the limit on %d is %s. %s",
-		fits, m.Smallest.Partitions, units.FormatPercent(m.Smallest.Risk), safe)
-}
-
-// saving mentions the smaller groups that the recommendation does not ask for.
-func (v planView) saving() string {
-	if !v.best.Feasible || v.Today == nil || finding.Has(v.Findings, finding.BacktestFailed) {
+	switch {
+	case !p.Feasible || v.grows(p):
 		return ""
+	case p.Headroom.FewestConsumers > 0:
+		return fmt.Sprintf("A smaller group of %d would also be enough.", p.Headroom.FewestConsumers)
+	case v.Faster != nil && (v.Faster.Threads == 0 || v.Faster.Threads > v.Demand.MaxThreads):
+		return "To be within the limit without any other change, " + v.faster(withFlags) + "."
+	case p.Threads > 1 && p.Threads == v.Demand.MaxThreads && withFlags:
+		return fmt.Sprintf("The plan uses all %d threads that --max-threads allows.", p.Threads)
 	}
-	var ways []string
-	fewest := cmp.Or(v.best.Headroom.FewestConsumers, v.best.Consumers)
-	if fewest < v.best.Consumers {
-		ways = append(ways, fmt.Sprintf("%d with this plan", fewest))
-	}
-	for _, p := range v.Plans[1:] {
-		if p.Feasible && p.KeepsOrder && p.Consumers < min(fewest, v.Today.Consumers) {
-			ways = append(ways, fmt.Sprintf("%d with %s", p.Consumers, remedyNames[p.Choice]))
-		}
-	}
-	if ways == nil {
-		return ""
-	}
-	return "Fewer consumers would also be enough: " + strings.Join(ways, ", or ") + "."
+	return ""
 }
 
 // refusal explains why the first plan is not feasible, and names the ways out.
 func (v planView) refusal() []string {
+	var first clauses
+	if k := v.Oversized; v.best.Obstacle == plan.KeyTooLarge && v.suspectKey() == "" {
+		first.add(k.Key.IsZero(), "give these records distinct keys")
+		first.add(!k.Key.IsZero(), "use a finer key")
+	}
+	faster := v.faster(true)
+	first.add(faster != "" && v.best.Obstacle != plan.TooSlow, "%s", faster)
+	var ways string
+	if first != nil {
+		ways = capitalise(first.either()) + "."
+	}
+	if b := v.Binding; b != nil {
+		lift := fmt.Sprintf("Use %s for %s.", v.liftingFlag(), sizeOf(b.Plan))
+		if v.grows(b.Plan) {
+			lift += " Added partitions cannot be removed."
+		}
+		if ways != "" {
+			lift = "If you cannot, " + lowerFirst(lift)
+		}
+		ways = join(" ", ways, lift)
+	}
+	return []string{v.suspectKey(), join(" ", v.whyNoPlan(), ways), v.permissions()}
+}
+
+func sizeOf(p *plan.Proposal) string {
+	return units.Plural(p.Partitions, "partition") + " and " + groupOf(p)
+}
+
+// whyNoPlan names the constraint that causes a refusal.
+func (v planView) whyNoPlan() string {
 	p, d := v.best, v.Demand
-	if o := v.Find(plan.Overflow); p.Obstacle == plan.KeyTooLarge && v.Demand.AllowReorder && v.Demand.Choice == "" &&
-		o.Obstacle != plan.KeysMustStay {
-		p = o // Order was waived, so the obstacle is whatever stops the key from being split.
+	noPlan := "No plan"
+	if d.Choice != "" {
+		noPlan += " with --choice " + string(d.Choice)
 	}
-	if other := v.alternative(); other != nil && other.Obstacle == p.Obstacle && d.Choice == "" {
-		p = other // It may need fewer consumers.
-	}
-	var lines []string
+	noPlanFits := fmt.Sprintf("%s fits %s", noPlan, v.designRate())
 	switch {
-	case p.Obstacle == plan.KeyTooLarge || v.Oversized != nil && v.Demand.Choice == "" && !v.Demand.AllowReorder:
-		lines = v.oversizedKey()
-	case d.To > d.Partitions && (d.Compacted || d.Joined):
-		return []string{fmt.Sprintf("The topic cannot grow to %d partitions.", d.To), whyKeysMustStay(d.Compacted),
-			"Remove --to for a plan that moves no keys."}
-	case d.To > 0 && d.Choice == "" && p.Obstacle == plan.NeedsPartitions:
-		lines = []string{fmt.Sprintf("No plan with %s fits %s%s.", units.Plural(d.To, "partition"), v.designRate(),
-			v.forRecovery()), v.otherCount()}
-	case v.Demand.Choice != "":
-		lines = []string{fmt.Sprintf("The remedy %s does not work at %s.", p.Choice, v.designRate()), v.reason(p)}
-	case p.Obstacle == plan.KeysMustStay:
-		lines = []string{fmt.Sprintf("No plan fits %s without moving keys%s.", v.designRate(), v.forRecovery()), v.reason(p),
-			"Use a faster handler, or move the data to a new topic, which you can plan with -p 0."}
-	case p.Obstacle == plan.BacktestFailed || p.Obstacle == plan.StaleTable:
-		lines = []string{fmt.Sprintf("No plan for %s can be relied on, because the hot keys change.", v.designRate()),
-			fmt.Sprintf("To accept that risk with %s and %s, add --choice %s.",
-				units.Plural(p.Partitions, "partition"), groupOf(p), p.Choice)}
-		if v.Active != nil {
-			lines = append(lines, "If today's hot keys will stay, plan only for their period, as with --since 5m.")
+	case p.Obstacle == plan.TooSlow:
+		return v.tooSlow(noPlan)
+	case p.Obstacle == plan.OtherClient:
+		return fmt.Sprintf("The %s client cannot run the remedy %s.", v.Hashing.Client.Name, p.Choice)
+	case p.Obstacle == plan.TooManyProducers:
+		return fmt.Sprintf("%d producers are too many for overflow: each sees too few records to detect an overload.", d.Producers)
+	case v.Binding != nil && v.Binding.Limit == plan.PartitionLimit && p.Obstacle == plan.KeyTooLarge:
+		return v.oversizedKey()
+	case v.Binding != nil && !(v.Binding.Limit == plan.CountLimit && v.keysMustStay()):
+		return fmt.Sprintf("%s within %s.", noPlanFits, v.bindingLimit())
+	case p.Obstacle == plan.KeyTooLarge:
+		return v.oversizedKey()
+	case v.keysMustStay():
+		return fmt.Sprintf("%s without moving keys. %s To plan a new topic, use -p 0.", noPlanFits, whyKeysMustStay(d.Compacted))
+	case d.Choice != "":
+		return noPlanFits + "."
+	}
+	return noPlanFits + ", even if any one limit is lifted. Raise several limits at once, or use several topics."
+}
+
+// keysMustStay reports whether a remedy would fit if it were allowed to move keys.
+func (v planView) keysMustStay() bool {
+	return slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Obstacle == plan.KeysMustStay })
+}
+
+// bindingLimit names the limit of v.Binding as the user would state it.
+func (v planView) bindingLimit() string {
+	d := v.Demand
+	return map[plan.Limit]string{
+		plan.MaxThreadsLimit:    fmt.Sprint("--max-threads ", d.MaxThreads),
+		plan.MaxConsumersLimit:  fmt.Sprint("--max-consumers ", d.MaxConsumers),
+		plan.MaxPartitionsLimit: fmt.Sprint("--max-partitions ", d.MaxPartitions),
+		plan.CountLimit:         fmt.Sprint("--to ", d.To),
+		plan.PartitionLimit:     "the write limit of " + v.partitionRate() + " per partition",
+		plan.RecoveryLimit:      "the utilisation of " + units.FormatPercent(v.limit()) + " that --recover allows",
+	}[v.Binding.Limit]
+}
+
+// tooSlow says which part of the latency misses the target.
+func (v planView) tooSlow(noPlan string) string {
+	target := v.Demand.LatencyP99Seconds
+	text := fmt.Sprintf("%s keeps the p99 latency safely below %s.", noPlan, units.FormatSeconds(target))
+	switch clients, processing := v.Need.IdleP99Seconds, v.Need.ProcessingP99Seconds; {
+	case clients > processing && 2*clients > target: // No consumer is fast enough to leave them the rest.
+		return fmt.Sprintf("%s The clients and the network alone take %s. Raise --latency-p99.", text, units.FormatSeconds(clients))
+	case 2*processing > target:
+		return fmt.Sprintf("%s Exponential processing times alone have a p99 of %s. Use faster consumers, or raise "+
+			"--latency-p99.", text, units.FormatSeconds(processing))
+	case v.Window != nil && v.Window.Replayed && v.Window.Seconds > 1:
+		return text + " Plan for short bursts with --peak 1s, use faster consumers, or raise --latency-p99."
+	}
+	return text + " Use faster consumers, or raise --latency-p99."
+}
+
+// permissions names the flags that would allow one of the other plans. It may be empty.
+func (v planView) permissions() string {
+	if p := v.cheapest(func(p *plan.Proposal) bool { return p.Feasible }); p != nil {
+		return fmt.Sprintf("For a plan that fits, use --choice %s instead.", p.Choice)
+	}
+	var ways []string
+	hotKeys := v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && !p.Choice.IgnoresOrder() })
+	allKeys := v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && p.Choice.IgnoresOrder() })
+	permit := func(condition string, p *plan.Proposal) {
+		if v.Demand.Choice != "" {
+			ways = append(ways, fmt.Sprintf("If %s, use --choice %s.", condition, p.Choice))
+		} else {
+			ways = append(ways, fmt.Sprintf("If %s, add %s.", condition, orderFlag(p.Choice)))
 		}
-	default:
-		lines = []string{fmt.Sprintf("No plan meets your limits at %s%s.", v.designRate(), v.forRecovery()), v.reason(p)}
 	}
-	if d.To > 0 && p.Obstacle != plan.NeedsPartitions && v.Find(plan.Partitions).Obstacle == plan.NeedsPartitions {
-		lines = append(lines, v.otherCount())
+	if hotKeys != nil {
+		permit("hot keys may lose their order", hotKeys)
 	}
-	return append(lines, v.wayOut()...)
+	if allKeys != nil && v.suspectKey() == "" {
+		permit("no key needs its order", allKeys)
+	}
+	return strings.Join(ways, " ")
 }
 
-// otherCount names a partition count that fits where the proposed one does not.
-func (v planView) otherCount() string {
-	if d := v.Demand; d.Compacted || d.Joined {
-		return whyKeysMustStay(d.Compacted) + " For a new topic, replace --to with -p 0."
+// orderFlag returns the flag that allows a remedy to reorder records.
+func orderFlag(c plan.Choice) string {
+	if c.IgnoresOrder() {
+		return "--ordered-by none"
 	}
-	if v.Margin == nil {
-		return "With plain hashing, no count fits. Remove --to for a plan with any count."
-	}
-	fit := v.Margin.Smallest
-	return fmt.Sprintf("With plain hashing, %d partitions fit, at %s. Use --to %[1]d, or remove --to.",
-		fit.Partitions, units.FormatPercent(fit.Utilisation))
+	return "--allow-reorder"
 }
 
-// forRecovery names the limit on utilisation if it follows from the time to recover.
-func (v planView) forRecovery() string {
-	if limit := v.limit(); limit < v.Demand.Utilisation-1e-9 {
-		return fmt.Sprintf(", with utilisation at most %s to recover in time", units.FormatPercent(limit))
-	}
-	return ""
-}
-
-// wayOut names a flag that gives a feasible plan, if there is one.
-func (v planView) wayOut() []string {
-	for _, obstacle := range []plan.Obstacle{"", plan.BreaksOrder} {
-		for _, p := range v.Plans[1:] {
-			if p.Obstacle != obstacle {
-				continue
-			}
-			if p.Feasible {
-				return []string{fmt.Sprintf("For a plan that fits, use --choice %s instead.", p.Choice)}
-			}
-			flag := "--allow-reorder"
-			if v.Demand.Choice != "" {
-				flag = "--choice " + string(p.Choice)
-			}
-			return []string{fmt.Sprintf("If hot keys may lose their order, add %s.", flag)}
+// cheapest returns the cheapest of the plans that match, or nil.
+func (v planView) cheapest(matches func(*plan.Proposal) bool) (best *plan.Proposal) {
+	for _, p := range v.Plans {
+		if matches(p) && (best == nil || p.Cost < best.Cost) {
+			best = p
 		}
 	}
-	return nil
+	return best
 }
 
-func (v planView) oversizedKey() []string {
+func (v planView) oversizedKey() string {
 	k := v.Oversized
 	unit := v.worker()
-	ways := "Use a finer key or a faster handler."
 	if k.Limit == plan.PartitionLimit {
 		unit = "partition"
-		ways = "Use a finer key, or raise --partition-rate if your brokers sustain more."
 	}
-	if k.Key.IsZero() {
-		ways = "Give these records distinct keys."
+	text := fmt.Sprintf("Key %s alone needs %s of a %s, so no plan keeps its order.",
+		inSentence(k.Key), units.FormatPercent(k.Utilisation), unit)
+	if v.keysMustStay() {
+		text += " " + whyKeysMustStay(v.Demand.Compacted)
 	}
-	lines := []string{fmt.Sprintf("Key %s alone needs %s of a %s, so no plan keeps its order.",
-		inSentence(k.Key), units.FormatPercent(k.Utilisation), unit)}
-	if k.Limit == plan.ConsumerLimit {
-		wait := fmt.Sprintf("Without a change, after %s at its peak of %s, its records would wait %s",
-			units.FormatSeconds(k.PeakSeconds), v.rate(k.Rate), units.FormatSeconds(k.WaitSeconds))
-		if k.NeighbourShare > 0 {
-			wait += fmt.Sprintf(", and so would %s of the others. With a consumer to itself, the key would wait %s "+
-				"and delay no other", units.FormatPercent(k.NeighbourShare), units.FormatSeconds(k.AloneSeconds))
-		}
-		lines = append(lines, wait+".")
-	}
-	if v.Demand.Compacted || v.Demand.Joined {
-		ways = join(" ", v.reason(&plan.Proposal{Obstacle: plan.KeysMustStay}), ways)
-	}
-	return append(lines, ways)
+	return text
 }
 
-// whyNot explains a row of the table, unless its verdict or the back-test says enough.
-func (v planView) whyNot(p *plan.Proposal) string {
-	switch p.Obstacle {
-	case plan.NotNeeded, plan.KeyTooLarge, plan.NeedsPartitions, plan.BacktestFailed:
+// oversizedWait says what an oversized key does to a topic that stays as it is. It may be empty.
+func (v planView) oversizedWait() string {
+	k := v.Oversized
+	if k == nil || k.Limit != plan.ConsumerLimit || v.best.Feasible {
 		return ""
 	}
-	return v.reason(p)
-}
-
-// reason says why a plan is not feasible, and what to change.
-func (v planView) reason(p *plan.Proposal) string {
-	d := v.Demand
-	switch p.Obstacle {
-	case plan.NeedsPartitions:
-		return v.tooFewPartitions(p)
-	case plan.NeedsProcessingTime:
-		return "If the handler mostly waits, or has threads already, give --processing-time instead of --consumer-rate."
-	case plan.KeysMustStay:
-		return whyKeysMustStay(d.Compacted)
-	case plan.NeedsConsumers:
-		return fmt.Sprintf("This needs %d consumers. Allow them with --max-consumers %[1]d.", p.Consumers)
-	case plan.SlowProcessing:
-		return fmt.Sprintf("Exponential processing times alone have a p99 of %s. Use faster consumers, "+
-			"or raise --latency-p99.", units.FormatSeconds(v.Need.ProcessingP99Seconds))
-	case plan.SlowQueues:
-		fix := "Use faster consumers, or raise --latency-p99."
-		if w := v.Window; w != nil && w.Replayed && w.Seconds > 1 {
-			fix = "Plan for short bursts with --peak 1s, use faster consumers, or raise --latency-p99."
-		}
-		return fmt.Sprintf("No size keeps the p99 latency safely below %s. %s", units.FormatSeconds(d.LatencyP99Seconds), fix)
-	case plan.TooManyProducers:
-		return fmt.Sprintf("%d producers are too many: each sees too few records to detect an overload.", d.Producers)
-	case plan.Contradicted:
-		return "The plan fits by calculation, but simulated clients fall behind or repeat records."
-	case plan.BacktestFailed:
-		return "It failed its back-test."
-	case plan.StaleTable:
-		return "The largest routed key is hot for only part of the input."
-	case plan.BreaksOrder:
-		return "Hot keys would lose their order. To accept that, add --allow-reorder."
-	case plan.NotSelected:
-		if p.Choice == plan.ShareGroup {
-			return "Every key would lose its order. To accept that, add --choice share-group."
-		}
-		return "To select it, add --per-tenant."
+	wait := fmt.Sprintf("Without a change, after %s at its peak of %s, the key's records would wait %s",
+		units.FormatSeconds(k.PeakSeconds), v.rate(k.Rate), units.FormatSeconds(k.WaitSeconds))
+	if k.NeighbourShare > 0 {
+		wait += fmt.Sprintf(", and so would %s of the others. With a consumer to itself, the key would wait %s "+
+			"and delay no other", units.FormatPercent(k.NeighbourShare), units.FormatSeconds(k.AloneSeconds))
 	}
-	return ""
+	return wait + "."
 }
 
 func whyKeysMustStay(compacted bool) string {
@@ -419,22 +533,4 @@ func whyKeysMustStay(compacted bool) string {
 		return "The topic is compacted. If a key moves, its old records stay behind and are never replaced or deleted."
 	}
 	return "The topic is joined, or has state by partition. A key that moves loses its state and its join partner."
-}
-
-func (v planView) tooFewPartitions(p *plan.Proposal) string {
-	d := v.Demand
-	switch {
-	case p.Choice == plan.Unchanged && d.Choice == plan.Unchanged:
-		return fmt.Sprintf("Even with one consumer for each of its %s, the topic is overloaded.",
-			units.Plural(d.Partitions, "partition"))
-	case d.To > 0:
-		return v.otherCount()
-	case p.Choice == plan.ShareGroup:
-		return "A share group has at most 1,000 consumers, and cannot relieve a partition that is written too fast."
-	case d.MaxPartitions == plan.MaxPartitions || v.Need.Partitions > plan.MaxPartitions:
-		return fmt.Sprintf("No count up to %s fits. Use faster consumers or several topics.",
-			units.Plural(d.MaxPartitions, "partition"))
-	}
-	return fmt.Sprintf("No count up to %s fits. Use faster consumers or a finer key, or try --max-partitions %d.",
-		units.Plural(d.MaxPartitions, "partition"), plan.MaxPartitions)
 }

@@ -3,7 +3,6 @@ package views
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -23,10 +22,13 @@ func (v planView) decision() *reports.Decision {
 	switch {
 	case v.best.Feasible:
 		d.Action = v.instruction(v.best)
+		if instead := v.insteadOfGrowth(false); instead != "" {
+			d.Action = capitalise(instead) + ". If you cannot, " + lowerFirst(d.Action)
+		}
 		d.Cost = v.cost("It", v.best)
 	case other != nil:
 		d.Action = v.noPlan(other)
-		d.Cost = v.cost(capitalise(remedyName(other)), other)
+		d.Cost = v.cost("The remedy "+string(other.Choice), other)
 	default:
 		d.Action = v.noPlan(nil)
 		d.Cost = "This review cannot put a cost on that change."
@@ -72,7 +74,6 @@ func (v planView) status() (reports.Tone, string) {
 	load := v.peakLoad(p)
 	growth := v.Need.Rate / v.Demand.Rate
 	limit := units.FormatPercent(v.limit())
-	unchanged := v.Find(plan.Unchanged)
 	// An overload that only growth brings has not happened yet.
 	overload := func(utilisation float64) reports.Tone { return reports.ToneOf(utilisation/max(1, growth), 0) }
 
@@ -91,20 +92,24 @@ func (v planView) status() (reports.Tone, string) {
 	case v.missesLatency(p):
 		return reports.AtRisk, fmt.Sprintf("%s. But the p99 latency is not safely below %s.",
 			load, units.FormatSeconds(v.Demand.LatencyP99Seconds))
-	case finding.Has(v.Findings, finding.HotKeysChange), unchanged.Obstacle == plan.BacktestFailed,
-		v.Today != nil && v.best.Choice == plan.Overflow && v.Demand.Choice == "":
+	case finding.Has(v.Findings, finding.HotKeysChange):
 		return reports.AtRisk, load + ". But the hot keys change, and the next one could overload a consumer."
+	case p.Risk > highRisk || v.best.Feasible && p.Costs.Risk > 0 && v.best.Cost < p.Cost:
+		return reports.AtRisk, fmt.Sprintf("%s. But if other keys become as hot, the risk of an overload is %s.",
+			load, units.FormatPercent(p.Risk))
 	case v.Today == nil && !v.best.Feasible:
 		return reports.AtRisk, load + ", but no plan meets all requirements."
 	}
 	return reports.Fine, load + ", which is within the limit of " + limit + "."
 }
 
+// highRisk is the risk above which a topic is not called fine, even if no remedy is worth its cost.
+const highRisk = 0.25
+
 // missesLatency reports whether the latency target rules out the size of p.
 func (v planView) missesLatency(p *plan.Proposal) bool {
 	same := v.Find(p.Choice)
-	return same.Obstacle == plan.SlowQueues || same.Obstacle == plan.SlowProcessing ||
-		same.DecidedBy == plan.LatencyLimit && same.Consumers > p.Consumers
+	return same.Obstacle == plan.TooSlow
 }
 
 // peakLoad is a sentence without its end.
@@ -162,7 +167,10 @@ func (groups Groups) backlogs() string {
 
 // caution states the doubts that could change the answer.
 func (v planView) caution() string {
-	var doubts []string
+	doubts := []string{v.coarseKey()}
+	if f, suspect := finding.Find(v.Findings, finding.SuspectKey); suspect {
+		doubts = append(doubts, wording{risk: wordings[f.Code].risk}.of(f))
+	}
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
 		doubts = append(doubts, "This plan is wrong if a consumer processes several records at once, and that seems to be so.")
 	}
@@ -175,9 +183,6 @@ func (v planView) caution() string {
 	if client := v.Hashing.Client.Name; v.best.Feasible && len(v.best.Pools) > 1 && !strings.HasPrefix(client, "franz-go") {
 		doubts = append(doubts, fmt.Sprintf("Only franz-go can route by tenant, but the producers use %s.", client))
 	}
-	if c := v.Demand.Choice; c != "" && c != v.best.Choice {
-		doubts = append(doubts, fmt.Sprintf("The proposed remedy, %s, is not needed.", remedyNames[c]))
-	}
 	if v.AssumedKeys {
 		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
 	}
@@ -189,13 +194,18 @@ func (v planView) caution() string {
 
 // risk gives the first warning that the decision does not cover otherwise.
 func (v planView) risk() string {
-	covered := []finding.Code{lag.ParallelPartitions, lag.SlowerThanStated, finding.BacktestFailed, finding.PollTooSlow}
+	covered := []finding.Code{
+		lag.ParallelPartitions, lag.SlowerThanStated, finding.BacktestFailed, finding.PollTooSlow, finding.SuspectKey,
+	}
 	risks := slices.DeleteFunc(without(v.planFindings(), covered), func(f finding.Finding) bool {
 		return f.Severity != finding.Warning
 	})
-	var text string
+	text := v.overloadRisk()
+	if !v.best.Feasible {
+		text = ""
+	}
 	if len(risks) > 0 {
-		text = wording{risk: wordings[risks[0].Code].risk}.of(risks[0])
+		text = join(" ", text, wording{risk: wordings[risks[0].Code].risk}.of(risks[0]))
 	}
 	if len(risks) > 1 {
 		return text + " More warnings follow below."
@@ -218,7 +228,7 @@ func (v planView) instruction(p *plan.Proposal) string {
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
 		do.add(true, "let consumers take less at a time (%s)", pollSettings(f))
 	}
-	do.add(v.Site.Switches && v.Today != nil && !p.Choice.Routes(), "make every producer hash %s",
+	do.add(v.changeTo(p).switches() && !p.Choice.Routes(), "make every producer hash %s",
 		cmp.Or(v.Site.KeyField, "the key"))
 	if v.Today == nil {
 		do.add(true, "create %s", units.Plural(p.Partitions, "partition"))
@@ -226,6 +236,7 @@ func (v planView) instruction(p *plan.Proposal) string {
 		do.add(p.Partitions > v.Today.Partitions, "grow the topic from %d to %d partitions", v.Today.Partitions, p.Partitions)
 	}
 	do.add(p.Choice.Routes(), "%s", routingClause(p))
+	do.add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
 	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || p.Threads > 1 || p.Choice == plan.ShareGroup,
 		"run %s", groupClause(p))
 	for _, g := range v.growing() {
@@ -255,13 +266,13 @@ func routingClause(p *plan.Proposal) string {
 	case p.Choice == plan.PerTenant:
 		return "give every tenant a quota"
 	case p.Reserved == 1:
-		return fmt.Sprintf("give key %s a partition of its own (isolation)", hotKeyNames(p.HotKeys))
+		return fmt.Sprintf("give key %s a partition of its own (isolated)", hotKeyNames(p.HotKeys))
 	case p.Reserved > 1:
-		return fmt.Sprintf("give %d hot keys partitions of their own (isolation)", p.Reserved)
+		return fmt.Sprintf("give %d hot keys partitions of their own (isolated)", p.Reserved)
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("spread %s over several partitions (salting)", units.Plural(len(saltedKeys(p)), "hot key"))
+		return fmt.Sprintf("spread %s over several partitions (salted)", units.Plural(len(saltedKeys(p)), "hot key"))
 	}
-	return fmt.Sprintf("move %s to chosen partitions (pinning)", units.Plural(len(p.HotKeys), "hot key"))
+	return fmt.Sprintf("move %s to chosen partitions (pinned)", units.Plural(len(p.HotKeys), "hot key"))
 }
 
 // cost names the capacity, the work, the interruption and the order that a plan takes.
@@ -276,7 +287,7 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	takes.add(!c.isNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
 	takes.add(c.grows(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
 	takes.add(p.Threads > 1 || c.shares(), "a change to the consumer's code")
-	takes.add(c.routes() || c.switches(), "a change to every producer")
+	takes.add(c.routes() || c.switches() || c.dropsKey(), "a change to every producer")
 	takes.add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
 	if takes == nil {
 		return "Nothing."
@@ -301,7 +312,7 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 
 // simulatedPeriod names the time that the latency and reordering of the plans refer to.
 func (v planView) simulatedPeriod() string {
-	if w := v.Window; w != nil && w.Replayed && !w.Scaled {
+	if w := v.Window; w != nil && w.Replayed {
 		return "over the whole input"
 	}
 	return "at the peak"
@@ -312,71 +323,47 @@ func (v planView) alternative() *plan.Proposal {
 	if v.best.Feasible {
 		return nil
 	}
-	for _, obstacle := range []plan.Obstacle{"", plan.OtherCount, plan.NeedsConsumers, plan.BreaksOrder} {
-		plans := slices.DeleteFunc(slices.Clone(v.Plans), func(p *plan.Proposal) bool { return p.Obstacle != obstacle })
-		if obstacle == plan.NeedsConsumers { // The smallest group that needs no other concession.
-			plans = slices.DeleteFunc(plans, func(p *plan.Proposal) bool {
-				reorders := p.Choice == plan.ShareGroup || p.Choice.Reorders() && !v.Demand.AllowReorder
-				return reorders || p.Backtest != nil && !p.Backtest.Passed
-			})
-			slices.SortStableFunc(plans, func(a, b *plan.Proposal) int { return a.Consumers - b.Consumers })
-		}
-		if len(plans) > 0 {
-			return plans[0]
-		}
+	if v.Binding != nil {
+		return v.Binding.Plan
 	}
-	return nil
+	return cmp.Or(
+		v.cheapest(func(p *plan.Proposal) bool { return p.Feasible }),
+		v.cheapest(func(p *plan.Proposal) bool { return p.Obstacle == plan.BreaksOrder && !p.Choice.IgnoresOrder() }),
+	)
 }
 
-// noPlan says in one sentence why there is no plan, and names the ways out. The other plan may be nil.
+// noPlan says why there is no plan, and names the ways out. The other plan may be nil.
 func (v planView) noPlan(other *plan.Proposal) string {
 	d := v.Demand
-	faster := "make the consumers faster"
-	if factor := v.Evidence.Hashing.Utilisation / v.limit(); factor > 1 && !d.PerThread {
-		faster = "make the consumers " + units.FormatNumber(math.Ceil(10*factor)/10) + " times as fast"
-	}
-	why, way := "No plan meets the requirements", faster
-	if v.writesDecide(v.Evidence.Hashing) {
-		way = "allow more partitions"
-	}
-	switch obstacle := v.best.Obstacle; {
-	case v.Oversized != nil && v.Oversized.Limit == plan.PartitionLimit:
-		why, way = "No plan keeps every key in order", "use a finer key"
-	case v.Oversized != nil:
-		why, way = "No plan keeps every key in order", faster+", or use a finer key"
-	case obstacle == plan.KeysMustStay:
-		why, way = "The keys of this topic must not move", "migrate to a new topic"
-		if !v.writesDecide(v.Evidence.Hashing) {
-			way = faster + ", or " + way
-		}
-	case obstacle == plan.SlowQueues || obstacle == plan.SlowProcessing:
+	why, way := "No plan meets the requirements", v.faster(false)
+	switch {
+	case v.best.Obstacle == plan.TooSlow:
 		why, way = "No plan keeps the p99 latency safely below "+units.FormatSeconds(d.LatencyP99Seconds), "relax that target"
-	case obstacle == plan.NeedsConsumers:
-		why = "No plan fits " + units.Plural(d.MaxConsumers, "consumer")
-		way = "make them faster"
+	case v.Binding != nil:
+		why = "No plan fits " + map[plan.Limit]string{
+			plan.MaxThreadsLimit:    units.Plural(d.MaxThreads, "thread") + " per consumer",
+			plan.MaxConsumersLimit:  units.Plural(d.MaxConsumers, "consumer"),
+			plan.MaxPartitionsLimit: units.Plural(d.MaxPartitions, "partition"),
+			plan.CountLimit:         "the proposed " + units.Plural(d.To, "partition"),
+			plan.PartitionLimit:     v.partitionRate() + " per partition",
+			plan.RecoveryLimit:      "the time to recover",
+		}[v.Binding.Limit]
+	case v.best.Obstacle == plan.KeyTooLarge:
+		why, way = "No plan keeps every key in order", join(", or ", way, "use a finer key")
+	case v.keysMustStay():
+		why, way = "The keys of this topic must not move", join(", or ", way, "migrate to a new topic")
 	case d.Choice != "":
 		why = "The proposed remedy does not work"
-	case d.To > 0:
-		why = fmt.Sprintf("No plan works with the proposed %d partitions", d.To)
-	case obstacle == plan.BacktestFailed || obstacle == plan.StaleTable:
-		why = "No plan that keeps order is reliable, because the hot keys change"
 	}
 	switch {
 	case other == nil:
-		return fmt.Sprintf("%s: %s.", why, way)
+		return fmt.Sprintf("%s: %s.", why, cmp.Or(way, "use faster consumers or several topics"))
 	case other.Obstacle == plan.BreaksOrder:
-		return fmt.Sprintf("%s: %s, or accept some records out of order (%s).", why, way, remedyName(other))
-	case other.Obstacle == plan.NeedsConsumers:
-		return fmt.Sprintf("%s: %s, or allow %s with %s.", why, way, groupOf(other), remedyName(other))
+		return fmt.Sprintf("%s: %s.", why, join(", or ", way, fmt.Sprintf("accept some records out of order (%s)", other.Choice)))
+	case way == "":
+		return why + ". " + v.instruction(other)
 	}
-	return why + ". " + v.instruction(other)
-}
-
-func remedyName(p *plan.Proposal) string {
-	if p.Reserved > 0 {
-		return "isolation"
-	}
-	return remedyNames[p.Choice]
+	return fmt.Sprintf("%s: %s. If you cannot, %s", why, way, lowerFirst(v.instruction(other)))
 }
 
 // clauses are the parts of an enumeration.
@@ -388,10 +375,16 @@ func (c *clauses) add(applies bool, format string, args ...any) {
 	}
 }
 
-func (c clauses) String() string {
+func (c clauses) String() string { return c.joinedBy("and") }
+func (c clauses) either() string { return c.joinedBy("or") }
+
+func (c clauses) joinedBy(conjunction string) string {
 	last := len(c) - 1
-	return join(", and ", strings.Join(c[:last], ", "), c[last])
+	return join(", "+conjunction+" ", strings.Join(c[:last], ", "), c[last])
 }
 
 // capitalise needs a text that starts with an ASCII character.
 func capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
+// lowerFirst is the opposite of capitalise.
+func lowerFirst(s string) string { return strings.ToLower(s[:1]) + s[1:] }

@@ -84,8 +84,8 @@ func planWords(p *plan.Proposal) string {
 		group = fmt.Sprintf("%d × %d threads", p.Consumers, p.Threads)
 	}
 	size := fmt.Sprintf("%s, %s at %s", units.Plural(p.Partitions, "partition"), group, units.FormatPercent(p.Utilisation))
-	if p.Choice.Routes() || p.Choice == plan.ShareGroup {
-		return size + ", " + remedyNames[p.Choice]
+	if p.Choice.Routes() || p.Choice.IgnoresOrder() {
+		return size + ", " + string(p.Choice)
 	}
 	return size
 }
@@ -149,7 +149,7 @@ func (k *KeyChoice) refuse(d *reports.Document) {
 
 func (k *KeyChoice) recommend(d *reports.Document, best *KeyCandidate) {
 	d.Findings = Findings(best.Findings)
-	answer := fmt.Sprintf("%s as the key. Of the keys that work, it needs the least change: %s.",
+	answer := fmt.Sprintf("%s as the key. Of the keys that work, it has the cheapest plan: %s.",
 		best.Key, planWords(best.Plan))
 	switch {
 	case k.OrderedBy == "" && (best.Reorders || best.Order(best.Key).Repeated == 0):

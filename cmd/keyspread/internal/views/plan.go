@@ -3,8 +3,8 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -22,9 +22,10 @@ type PlanFile struct {
 	Schema       string `json:"schema"` // deploy.Schema
 	*deploy.Plan        // nil if the best plan is infeasible, or if it routes redacted names
 
-	Topic string `json:"topic"`
-	Input string `json:"input"`
-	Basis string `json:"basis"` // always "simulated"
+	Topic  string  `json:"topic"`
+	Input  string  `json:"input"`
+	Source *Source `json:"source,omitempty"` // nil without an input
+	Basis  string  `json:"basis"`            // always "simulated"
 	*plan.Advice
 	Groups
 	Hashing partition.Topic `json:"-"` // the client and key encoding, also without a Plan
@@ -35,25 +36,26 @@ type PlanFile struct {
 	Contract *contract.Planned `json:"contract,omitempty"` // nil if Plan is nil
 }
 
+// A Source says how to read the input of a plan again. The plan does not hold the keys, because they are private and
+// can be many, and every producer loads the file.
+type Source struct {
+	Path  string            `json:"path"`            // relative to the plan file; "-" for standard input
+	Flags map[string]string `json:"flags,omitempty"` // those that select the records and their fields
+}
+
 // PlanRule names the check that fails if there is no plan.
 const PlanRule = "plan"
 
-// Plan shows the recommendation and the table of remedies. It has a failed check if the first plan is not feasible.
+// Plan is the result of the plan command for programs and for charts. It has a failed check if the first plan is not
+// feasible.
 func Plan(f *PlanFile) *reports.Document {
 	v := f.view()
-	d := &reports.Document{
-		Title: "Capacity plan: " + cmp.Or(f.Input, f.Topic), Findings: Findings(f.Findings),
-		Basis: v.basis(), Result: f, Rows: v.csv().Each, Checks: v.checks(),
-	}
+	d := &reports.Document{Findings: Findings(f.Findings), Result: f, Rows: v.csv().Each, Checks: v.checks()}
 	if finding.Blocked(f.Findings) {
 		d.Findings = append(d.Findings, f.causes()...)
 		return d
 	}
-	d.Summary = v.summary()
-	d.Tables = append(d.Tables, v.remedies())
-	v.addReasoning(d)
 	f.Procedure = v.procedure()
-	d.Procedure = f.Procedure
 	if f.Evidence != nil {
 		d.Charts = append([]*reports.Chart{v.loadChart()}, v.evidenceCharts()...)
 	}
@@ -81,34 +83,36 @@ func (v planView) worker() string {
 }
 
 func (v planView) basis() string {
-	return join(" ", fmt.Sprintf("Simulated: %s per %s, exponential processing times, client %s, key encoding %s.",
-		v.rate(v.Demand.ConsumerRate), v.worker(), v.Hashing.Client.Name, v.Hashing.Encoding), v.measurement())
+	var encoding, assignor string
+	if v.Hashing.Encoding != partition.Raw {
+		encoding = fmt.Sprint("key encoding ", v.Hashing.Encoding)
+	}
+	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Consumers > 1 && p.Consumers < p.Partitions }) {
+		assignor = string(v.Demand.Assignor) + " assignor"
+	}
+	facts := join(", ", v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), "exponential processing times",
+		"client "+v.Hashing.Client.Name, encoding, assignor)
+	return join(" ", "Simulated: "+facts+".", v.measurement())
 }
 
 func (v planView) checks() []reports.Check {
 	if v.best.Feasible || v.best.Obstacle == plan.Blocked {
 		return nil
 	}
-	return []reports.Check{{Subject: v.Topic, Rule: PlanRule, Status: reports.Failed, Message: v.refusal()[0]}}
+	return []reports.Check{{Subject: v.Topic, Rule: PlanRule, Status: reports.Failed, Message: v.whyNoPlan()}}
 }
 
-// remedies returns the table of all plans, from the least to the most change.
-func (v planView) remedies() *reports.Table {
-	t := new(reports.Table)
-	for _, choice := range plan.Choices(v.Demand.Partitions == 0) {
-		p := v.Find(choice)
-		if p.Choice == "" {
-			continue
+// sized returns the plans that have a size, in the order of [plan.Choices].
+func (v planView) sized() (list []*plan.Proposal) {
+	for _, choice := range plan.Choices() {
+		if p := v.Find(choice); p.Consumers > 0 {
+			list = append(list, p)
 		}
-		sized := p.Consumers > 0
-		t.Add(
-			text("remedy", choice), text("changes", v.changes(p)), count("partitions", p.Partitions).If(sized), groupCell(p),
-			share("utilisation", p.Utilisation).If(sized), latencyCell("p99", p), share("reordered", p.ReorderedShare),
-			share("churn", p.KeysMovedShare).If(v.Demand.Partitions > 0), text("verdict", v.verdict(p)),
-			ratio("imbalance", p.Imbalance).If(sized).Verbose(),
-		)
 	}
-	return t
+	if plain := slices.Index(list, v.Find(plan.Partitions)); v.Today == nil && plain > 0 { // It is the baseline.
+		list[0], list[plain] = list[plain], list[0]
+	}
+	return list
 }
 
 func groupCell(p *plan.Proposal) reports.Cell {
@@ -127,47 +131,69 @@ func latencyCell(column string, p *plan.Proposal) reports.Cell {
 	return c
 }
 
-// changes names what a remedy changes above all.
-func (v planView) changes(p *plan.Proposal) string {
-	switch {
-	case p.Choice.Routes():
-		return "producers"
-	case p.Choice == plan.Partitions:
-		return "topic"
-	case p.Choice != plan.Unchanged:
-		return "consumer"
-	case p.Consumers != v.Today.Consumers:
-		return "group"
-	case p.Poll != nil:
-		return "settings"
-	}
-	return "nothing"
+var obstacleVerdicts = map[plan.Obstacle]string{
+	plan.KeyTooLarge: "one key is too large", plan.Overloaded: "overloaded", plan.OtherCount: "not the proposed count",
+	plan.KeysMustStay: "keys must not move", plan.OtherClient: "the client cannot run it", plan.BreaksOrder: "order is required",
+	plan.TooSlow: "latency too high", plan.Contradicted: "fails in simulation",
 }
 
-var obstacleLabels = map[plan.Obstacle]string{
-	plan.KeyTooLarge: "hot key", plan.NeedsPartitions: "overloaded", plan.NeedsProcessingTime: "unknown",
-	plan.NotNeeded: "not needed", plan.NeedsConsumers: "too large", plan.SlowProcessing: "too slow",
-	plan.SlowQueues: "too slow", plan.TooManyProducers: "unreliable", plan.Contradicted: "falls behind",
-	plan.BacktestFailed: "fails later", plan.StaleTable: "stale table", plan.BreaksOrder: "reorders",
-	plan.NotSelected: "on request", plan.KeysMustStay: "moves keys", plan.OtherCount: "other count",
-}
-
+// verdict says in a few words why a plan is, or is not, the recommendation.
 func (v planView) verdict(p *plan.Proposal) string {
 	switch {
-	case p.Obstacle == plan.NeedsPartitions && p.DecidedBy == plan.PartitionLimit:
-		return "write limit"
-	case p.Obstacle == plan.NeedsPartitions && p.DecidedBy == plan.RecoveryLimit && p.Utilisation < 1:
-		return "no recovery"
+	case p.Obstacle == plan.Overloaded && p.DecidedBy == plan.PartitionLimit:
+		return "above the write limit"
+	case p.Obstacle == plan.Overloaded && p.DecidedBy == plan.RecoveryLimit && p.Utilisation <= 1:
+		return "recovers too slowly"
 	case !p.Feasible:
-		return obstacleLabels[p.Obstacle]
-	case p == v.best && p.Choice == v.Demand.Choice:
+		return obstacleVerdicts[p.Obstacle]
+	case p.Choice == v.best.Choice && v.Demand.Choice != "":
 		return "selected"
-	case p == v.best:
+	case p.Choice == v.best.Choice:
 		return "recommended"
-	case v.worstTone(p) != reports.Fine:
-		return "above limit"
+	case !v.best.Feasible:
+		return "fits"
+	case p.Cost < v.best.Cost:
+		return "cheaper, not selected"
 	}
-	return "fits"
+	return v.costlierBy(p)
+}
+
+// costlierBy names the term of the cost in which a plan most exceeds the recommendation.
+func (v planView) costlierBy(p *plan.Proposal) string {
+	running, effort := "more partitions", "resizes the group"
+	switch {
+	case p.Consumers > v.best.Consumers:
+		running = "more consumers"
+	case p.Consumers*p.Threads > v.best.Consumers*v.best.Threads:
+		running = "more threads"
+	}
+	switch {
+	case v.grows(p) && !v.grows(v.best):
+		effort = "cannot be undone"
+	case p.Choice.Routes():
+		effort = "changes every producer"
+	case p.Choice == plan.NoKey:
+		effort = "drops the key"
+	case p.Threads > 1 || p.Choice == plan.ShareGroup:
+		effort = "changes the consumer"
+	}
+	own, best := p.Costs, v.best.Costs
+	verdict, largest := "no better", 0.0
+	for _, term := range []struct {
+		verdict string
+		more    float64
+	}{
+		{running, own.Running - best.Running},
+		{effort, own.Effort - best.Effort},
+		{"higher risk", own.Risk - best.Risk},
+		{"above the limit", own.Excess - best.Excess},
+		{"reorders more", own.Reordering - best.Reordering},
+	} {
+		if term.more > largest {
+			verdict, largest = term.verdict, term.more
+		}
+	}
+	return verdict
 }
 
 func (v planView) csv() *reports.Table {
@@ -179,7 +205,8 @@ func (v planView) csv() *reports.Table {
 			text("choice", p.Choice), boolean("feasible", p.Feasible), text("obstacle", p.Obstacle),
 			count("partitions", p.Partitions).If(sized), count("consumers", p.Consumers).If(sized),
 			count("threads", p.Threads).If(sized), count("routedKeys", len(p.HotKeys)),
-			share("utilisation", p.Utilisation).If(sized), seconds("latencyP99Seconds", p.LatencyP99Seconds),
+			share("utilisation", p.Utilisation).If(sized), share("risk", p.Risk).If(sized), number("cost", p.Cost).If(sized),
+			seconds("latencyP99Seconds", p.LatencyP99Seconds),
 			boolean("keepsOrder", p.KeepsOrder), share("reorderedShare", p.ReorderedShare),
 			share("keysMovedShare", p.KeysMovedShare),
 			share("backtestUtilisation", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
@@ -190,64 +217,23 @@ func (v planView) csv() *reports.Table {
 	return t
 }
 
-// addReasoning adds all that follows the table of remedies.
-func (v planView) addReasoning(d *reports.Document) {
-	v.addAlternatives(d)
-	v.addBacktest(d)
-	v.addAssumptions(d)
-	v.addEvidence(d, true)
-	v.addRouting(d, false)
-	v.addCalculation(d)
-	skew := d.Table("If the keys are skewed")
-	for _, s := range v.Skew {
-		partitions := count("safe partition count", s.Partitions)
-		if s.Partitions == nil {
-			partitions.Value = "none"
-		}
-		skew.Add(text("keys", s.Keys), share("largest key", s.TopKeyShare), partitions)
+// costTable shows the terms of every plan's cost.
+func (v planView) costTable() *reports.Table {
+	t := &reports.Table{Title: "The cost of each remedy, in consumers. The cheapest that is allowed is recommended."}
+	term := func(name string, x float64) reports.Cell { return number(name, math.Round(10*x)/10) }
+	for _, p := range v.sized() {
+		c := p.Costs
+		t.Add(
+			text("remedy", p.Choice), term("to run", c.Running), term("effort", c.Effort), term("risk", c.Risk),
+			term("above the limit", c.Excess), term("reordering", c.Reordering), term("cost", p.Cost),
+		)
 	}
-	addBrokers(d, v.Brokers)
+	return t
 }
 
-// addAlternatives explains the other remedies and counts.
-func (v planView) addAlternatives(d *reports.Document) {
-	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
-		d.Note("N × T means N consumers with T threads each. Threads assume a handler that mostly waits.")
-	}
-	if salted := v.Find(plan.Salted); v.best.Choice == plan.Overflow && salted.Feasible {
-		d.Note("Unlike salting, overflow also handles keys that become hot later. For a fixed list, add --choice salted.")
-	}
-	if v.best.Choice != plan.Partitions && v.best.Threads < 2 {
-		if margin := v.margin(); margin != "" {
-			d.Note("%s", margin)
-		}
-	}
-	if saving := v.saving(); saving != "" {
-		d.Note("%s", saving)
-	}
-	summary := strings.Join(v.summary(), " ")
-	for _, group := range groupBy(v.Plans, v.whyNot) {
-		var names []plan.Choice
-		for _, p := range group {
-			names = append(names, p.Choice)
-		}
-		if reason := v.whyNot(group[0]); reason != "" && !strings.Contains(summary, reason) {
-			d.Note("%s: %s", list(names, len(names)), reason)
-		}
-	}
-}
-
-func (v planView) addBacktest(d *reports.Document) {
-	var results []string
-	for _, p := range v.Plans {
-		if p.Backtest != nil {
-			results = append(results, fmt.Sprintf("%s %s", p.Choice, units.FormatPercent(p.Backtest.Utilisation)))
-		}
-	}
-	if results != nil {
-		d.Note("Back-test, sized on the first half of the input and applied to the second: %s.", list(results, len(results)))
-	}
-}
+// riskMeaning defines the column of that name.
+const riskMeaning = "Risk is the share of trials in which a consumer exceeds 100%. In a trial, other keys are as hot " +
+	"as today's, apart from those that the input shows to be hot throughout."
 
 func (v planView) addAssumptions(d *reports.Document) {
 	if v.best.Pools != nil {
@@ -275,7 +261,7 @@ func (v planView) addAssumptions(d *reports.Document) {
 			"Shorter bursts are not planned for.", length)
 	}
 	d.Explain("The busiest window of %s starts at %s.", length, w.Start.Format(time.RFC3339))
-	if !w.Replayed || w.Scaled {
+	if !w.Replayed {
 		d.Explain("Latency and reordering are for the worst window. Over the whole period, they can be much lower.")
 	}
 }
@@ -322,8 +308,4 @@ func (v planView) addCalculation(d *reports.Document) {
 		bound = fmt.Sprintf("max(T / P, T / C) = max(%.4g, %.4g)", need.Rate/need.PartitionRate, consumers)
 	}
 	d.Explain("Partitions for even load, with one %s each: %s, rounded up to %d", v.worker(), bound, need.Partitions)
-	if v.best.Feasible && v.best.Consumers < v.best.Partitions {
-		d.Explain("Utilisation holds for the range (Java's default) and round-robin assignors. " +
-			`For the others, run "keyspread assign".`)
-	}
 }

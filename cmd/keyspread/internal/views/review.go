@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
@@ -63,20 +62,6 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	return d
 }
 
-// ReviewSummary is for the terminal while the review goes to a file. Unlike the review, it says which flags to use.
-func ReviewSummary(f *PlanFile) *reports.Document {
-	v := f.view()
-	d := &reports.Document{Findings: Findings(v.planFindings())}
-	if finding.Blocked(f.Findings) {
-		d.Findings = append(Findings(f.Findings), f.causes()...)
-		return d
-	}
-	d.Summary = v.summary()
-	d.Tables = []*reports.Table{v.treatmentTable()}
-	d.Basis = "Simulated with Java clients."
-	return d
-}
-
 // migrationCodes are the findings of a plan that belong next to the steps that address them.
 var migrationCodes = []finding.Code{finding.AddsPartitions, finding.PlanMovesKeys}
 
@@ -114,26 +99,13 @@ func (v planView) remedySection() *reports.Document {
 	if v.best.Feasible {
 		s.Summarize("%s", v.lasts())
 	}
-	if saving := v.saving(); saving != "" {
-		s.Note("%s", saving)
-	}
-	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Latency and reordering are simulated %s.",
-		v.simulatedPeriod())
+	s.Notes = nonEmpty([]string{v.otherSpeeds(false)})
+	s.Basis = fmt.Sprintf("Utilisation is that of the busiest consumer. Latency and reordering are simulated %s. %s",
+		v.simulatedPeriod(), riskMeaning)
 	if v.Evidence.Hashing.Backtest != nil {
-		s.Basis += " The back-test sizes a remedy on the first half of the input, and gives its utilisation in the second."
+		s.Basis += " " + backtestMeaning
 	}
 	return s
-}
-
-func (v planView) lasts() string {
-	p := v.best
-	full := v.rate(units.Round(p.Headroom.Rate, 3))
-	text := fmt.Sprintf("The plan lasts up to %s, or %s the peak, before it is full.",
-		full, units.FormatRatio(p.Headroom.Rate/v.Need.Rate))
-	if p.Choice != plan.Overflow && p.DecidedBy != plan.PartitionLimit && v.toneOf(p) == reports.Fine && v.limit() < 1 {
-		text += fmt.Sprintf(" It reaches the limit at %s.", v.rate(units.Round(v.Need.Rate*v.limit()/p.Utilisation, 3)))
-	}
-	return text
 }
 
 func (v planView) whatIf() *reports.WhatIf {
@@ -149,99 +121,44 @@ func (v planView) whatIf() *reports.WhatIf {
 }
 
 var remedyGlosses = map[plan.Choice]string{
-	plan.Unchanged: "only resize the group", plan.Threads: "work in parallel, by key", plan.Partitions: "more partitions",
-	plan.Pinned: "place hot keys by load", plan.Overflow: "divert a key's excess", plan.Salted: "spread listed keys",
+	plan.Today: "change nothing", plan.Consumers: "only resize the group", plan.Threads: "work in parallel, by key",
+	plan.Partitions: "plain hashing", plan.Pinned: "place hot keys by load", plan.Isolated: "one partition per hot key",
+	plan.Salted: "spread listed keys", plan.Overflow: "divert a key's excess", plan.NoKey: "send a null key",
 	plan.ShareGroup: "share each partition", plan.PerTenant: "separate the tenants",
 }
 
-var obstacleGlosses = map[plan.Obstacle]string{
-	plan.KeyTooLarge: "one key is too large", plan.NeedsConsumers: "too many consumers",
-	plan.TooManyProducers: "too many producers", plan.BacktestFailed: "in the back-test",
-	plan.StaleTable: "the hot keys change", plan.BreaksOrder: "order is required", plan.KeysMustStay: "keys must stay",
-}
-
-// reviewTable is like the table of remedies in the terminal. It starts with today, and omits what does not apply.
+// reviewTable is like the table of remedies in the terminal, and has every plan that was simulated.
 func (v planView) reviewTable() *reports.Table {
 	t := &reports.Table{Whole: true}
-	add := func(name, gloss string, p *plan.Proposal) {
-		remedy := text("remedy", name)
-		remedy.Gloss = gloss
-		t.Add(slices.Concat(reports.Row{remedy, v.verdictCell(p)}, v.figures(p, true))...)
+	plans := slices.DeleteFunc(v.sized(), func(p *plan.Proposal) bool { return p.Simulation == nil })
+	if v.Today == nil && v.Find(plan.Partitions).Consumers == 0 { // The page judges the count for even load instead.
+		plans = slices.Insert(plans, 0, v.Evidence.Hashing)
 	}
-	if v.Today != nil && !v.isBaseline(v.Find(plan.Unchanged)) {
-		add("today", "change nothing", v.Evidence.Hashing)
-	}
-	for _, choice := range plan.Choices(v.Today == nil) {
-		p, gloss := v.Find(choice), remedyGlosses[choice]
-		moot := []plan.Obstacle{"", plan.NotNeeded, plan.NeedsProcessingTime, plan.NotSelected}
-		if p.Consumers == 0 && slices.Contains(moot, p.Obstacle) {
-			continue
-		}
-		name := string(choice)
-		switch {
-		case v.isBaseline(p):
-			gloss = "plain hashing"
-		case choice == plan.Unchanged:
-			name = "consumers"
-		case p.Reserved > 0:
-			gloss = "isolation of hot keys"
-		}
-		add(name, gloss, p)
+	for _, p := range plans {
+		remedy := text("remedy", p.Choice)
+		remedy.Gloss = remedyGlosses[p.Choice]
+		t.Add(slices.Concat(reports.Row{remedy, v.verdictCell(p)}, v.figures(p))...)
 	}
 	return t
 }
 
 func (v planView) verdictCell(p *plan.Proposal) reports.Cell {
 	c := text("verdict", v.verdict(p))
-	c.Gloss = v.verdictGloss(p)
 	c.Rescale = rescale(p, reports.Verdict)
-	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Backtest != nil && !p.Backtest.Passed
+	c.Rescale.Unconfirmed = v.Demand.LatencyP99Seconds > 0 || p.Obstacle == plan.Contradicted ||
+		p.Backtest != nil && !p.Backtest.Passed
+	if v.writesDecide(p) {
+		c.Gloss = "writes at " + units.FormatPercent(written(p))
+	}
 	switch {
-	case p == v.best && p.Feasible:
+	case p.Feasible && p.Choice == v.best.Choice:
 		c.Tone = reports.Recommended
-	case p == v.Evidence.Hashing && v.Today != nil:
-		c.Tone, _ = v.status()
-		if v.toneOf(p) == reports.Overloaded {
-			c.Tone = reports.Overloaded
-		}
-		c.Value = strings.ToLower(c.Tone.Label())
-	case p.Consumers == 0:
-		c.Value = "no size found"
-	case p.Feasible:
+	case p.Obstacle == plan.KeyTooLarge || p.Obstacle == plan.Overloaded:
 		c.Tone = v.worstTone(p)
-	case p.Obstacle == plan.KeyTooLarge || p.Obstacle == plan.NeedsPartitions:
-		c.Tone = v.worstTone(p)
-		c.Value = strings.ToLower(c.Tone.Label())
-		if d := v.Demand; d.MaxConsumers > 0 && p.Consumers > d.MaxConsumers {
-			c.Rescale.Caveat = obstacleLabels[plan.NeedsConsumers]
-		}
-	case p.Obstacle == plan.Contradicted || p.Obstacle == plan.TooManyProducers:
-		c.Rescale.Unconfirmed = true
-	default:
+	case !p.Feasible && !c.Rescale.Unconfirmed:
 		c.Rescale.Caveat = v.verdict(p)
 	}
 	return c
-}
-
-// verdictGloss says why a plan is not the recommendation.
-func (v planView) verdictGloss(p *plan.Proposal) string {
-	switch {
-	case p == v.best && p.Feasible:
-		return ""
-	case v.writesDecide(p):
-		return "writes at " + units.FormatPercent(written(p))
-	case p.Consumers == 0 && p.Obstacle == plan.NeedsPartitions && v.Demand.Partitions > 1 && v.Demand.To == 0:
-		return fmt.Sprint("among multiples of ", v.Demand.Partitions)
-	case !p.Feasible && p.Obstacle != plan.NotSelected:
-		return obstacleGlosses[p.Obstacle]
-	case p.Choice == plan.ShareGroup:
-		return "no key keeps its order"
-	case p.Choice.Routes():
-		return "changes every producer"
-	case v.changeTo(p).grows():
-		return "cannot be undone"
-	}
-	return ""
 }
 
 // rescale says how a figure of a plan follows the rates. The overflow router reacts to them, so its loads are not
@@ -253,15 +170,11 @@ func rescale(p *plan.Proposal, figure reports.Figure) *reports.Rescale {
 	return &reports.Rescale{Shows: figure, Consumer: p.Utilisation, Write: written(p)}
 }
 
-// figures returns the numbers of a plan. Both tables of a review use it, so that they agree.
-func (v planView) figures(p *plan.Proposal, withHeadroom bool) reports.Row {
-	if v.isBaseline(p) {
-		p = v.Evidence.Hashing // It has a back-test even if it does not fit.
-	}
-	sized := p.Consumers > 0
+// figures returns the numbers of a plan that has a size.
+func (v planView) figures(p *plan.Proposal) reports.Row {
 	follows := func(figure reports.Figure, c reports.Cell) reports.Cell {
 		c.Rescale = rescale(p, figure)
-		return c.If(sized)
+		return c
 	}
 	utilisation := share("utilisation", p.Utilisation)
 	utilisation.Tone = v.toneOf(p)
@@ -269,39 +182,23 @@ func (v planView) figures(p *plan.Proposal, withHeadroom bool) reports.Row {
 	if p.Backtest != nil {
 		backtest.Tone = reports.ToneOf(p.Backtest.Utilisation, v.limit())
 	}
-	lasts := rate("lasts up to", units.Round(v.highestRate(p), 3))
+	lasts := rate("limit reached at", units.Round(p.Headroom.Rate, 3))
 	if v.Demand.By == placement.Bytes {
-		lasts.Column, lasts.Unit = "lasts up to, per second", units.KindBytes
+		lasts.Column, lasts.Unit = "limit reached at, per second", units.KindBytes
 	}
 	return reports.Row{
-		follows(reports.Utilisation, utilisation), count("partitions", p.Partitions).If(sized), groupCell(p),
-		follows(reports.HighestRate, lasts.If(withHeadroom)), follows(reports.NeedsRun, latencyCell("p99 latency", p)),
+		follows(reports.Utilisation, utilisation), count("partitions", p.Partitions), groupCell(p),
+		follows(reports.HighestRate, lasts), follows(reports.NeedsRun, share("risk", p.Risk)),
+		follows(reports.NeedsRun, latencyCell("p99 latency", p)),
 		follows(reports.NeedsRun, share("reordered", p.ReorderedShare)), follows(reports.NeedsRun, backtest),
 	}
 }
 
-// highestRate is Headroom.Rate, also for a plan that does not fit.
-func (v planView) highestRate(p *plan.Proposal) float64 {
-	if p.Headroom != nil {
-		return p.Headroom.Rate
-	}
-	return v.Need.Rate / max(p.Utilisation, written(p))
-}
-
-func (v planView) treatmentTable() *reports.Table {
-	t := &reports.Table{Whole: true}
-	for _, way := range v.treatments() {
-		t.Add(append(reports.Row{text("routing", way.name)}, v.figures(way.Proposal, false)...)...)
-	}
-	return t
-}
-
 func (v planView) evidenceSection() *reports.Document {
-	s := &reports.Document{Title: "Evidence", Charts: v.evidenceCharts(), Tables: []*reports.Table{v.treatmentTable()}}
-	s.Tables[0].Title = "Ways to route the hot keys"
+	s := &reports.Document{Title: "Evidence", Charts: v.evidenceCharts()}
 	if v.treatments() != nil {
-		s.Basis = "Salting spreads each hot key over several partitions. Isolation gives it one of its own. " +
-			"With overflow, it leaves its partition only while that is too busy."
+		s.Basis = "A salted key is spread over several partitions, and an isolated key has one of its own. " +
+			"With overflow, a key leaves its partition only while that is too busy."
 	}
 	s.Findings = findingsWithoutFlags(without(v.Findings, migrationCodes))
 	s.Notes = v.diagnosis()
@@ -338,9 +235,10 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 		v.Hashing.Client.Name, v.Hashing.Encoding)
 	s.Note("%s", join(" ", fmt.Sprintf("The peak rate is %s. One %s processes %s, with exponential processing times.",
 		v.designRate(), v.worker(), v.rate(d.ConsumerRate)), v.measurement()))
-	if d.Consumers == 0 && v.Today != nil {
+	if d.Consumers == 0 && v.Today != nil && v.Today.Consumers == v.Today.Partitions {
 		s.Note("The topic has one consumer per partition today.")
 	}
+	s.Note("Consumers get their partitions from the %s assignor.", d.Assignor)
 	if d.PerThread {
 		s.Note("A consumer has one thread unless it is shown as N × T, for N consumers with T threads each. " +
 			"Threads assume a handler that mostly waits.")
@@ -353,9 +251,11 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 	s.Note("Lag and latency are simulated for Java clients. Brokers are never a bottleneck.")
 	v.addAssumptions(s)
 	if v.best.Feasible {
-		s.Explain("%s", v.headroom())
+		s.Explain("%s", v.reserves())
 	}
-	s.Explain("%s", v.margin())
+	costs := v.costTable()
+	costs.Verbose = true
+	s.Tables = append(s.Tables, costs)
 	v.addCalculation(s)
 	return s
 }

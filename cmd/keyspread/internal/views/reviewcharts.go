@@ -29,7 +29,7 @@ func (v planView) evidenceCharts() []*reports.Chart {
 func (v planView) baselineName() string {
 	switch {
 	case v.Today == nil:
-		return "with hashing"
+		return "with plain hashing"
 	case v.Need.Rate != v.Demand.Rate:
 		return "without a change"
 	}
@@ -39,7 +39,7 @@ func (v planView) baselineName() string {
 // isBaseline reports whether a plan has the topic, routing and group of the baseline.
 func (v planView) isBaseline(p *plan.Proposal) bool {
 	h := v.Evidence.Hashing
-	plain := p.Choice == plan.Unchanged || p.Choice == plan.Partitions
+	plain := p.Choice == plan.Today || p.Choice == plan.Partitions
 	return plain && p.Partitions == h.Partitions && p.Consumers == h.Consumers
 }
 
@@ -76,7 +76,7 @@ func (v planView) loadChart() *reports.Chart {
 		add(v.baselineName(), v.Evidence.Hashing)
 	}
 	if other := v.alternative(); other != nil && !v.isBaseline(other) {
-		add("with "+remedyName(other), other)
+		add("with the alternative, "+string(other.Choice), other)
 	} else if v.best.Feasible && (v.Today == nil || !v.isBaseline(v.best)) {
 		add("with the plan", v.best)
 	}
@@ -211,7 +211,7 @@ func (v planView) whyMorePartitions() string {
 	var aims clauses
 	aims.add(v.best.DecidedBy == plan.LatencyLimit, "the latency target")
 	aims.add(v.best.Consumers < v.best.Partitions, "its smaller group")
-	aims.add(true, "a margin for other hot keys")
+	aims.add(true, "room to grow, the risk from other hot keys")
 	aims.add(v.Today != nil, "a clean split of today's partitions")
 	return fmt.Sprintf("A count can fit by luck. The plan also weighs %s.", aims)
 }
@@ -258,50 +258,33 @@ func (v planView) lagChart() *reports.Chart {
 	return c
 }
 
-// A treatment is one way to handle hot keys.
-type treatment struct {
-	name string
-	*plan.Proposal
-}
-
-// treatments returns hashing and its alternatives, or nil if hot keys need none.
-func (v planView) treatments() []treatment {
+// treatments returns plain hashing and its alternatives, or nil if hot keys need none.
+func (v planView) treatments() []*plan.Proposal {
 	e := v.Evidence
-	all := []treatment{{"hashing", e.Hashing}, {"salting", e.Salting}, {"isolation", e.Isolation}, {"overflow", e.Overflow}}
-	all = slices.DeleteFunc(all, func(t treatment) bool { return t.Proposal == nil })
+	all := []*plan.Proposal{e.Hashing, e.Isolation, e.Salting, e.Overflow}
+	all = slices.DeleteFunc(all, func(p *plan.Proposal) bool { return p == nil })
 	if status, _ := v.status(); len(all) == 1 || v.needsNoRemedy() && status == reports.Fine {
 		return nil
 	}
-	switch other := v.alternative(); {
-	case slices.ContainsFunc(all, v.isProposed):
-	case other != nil:
-		all = append(all, treatment{"the alternative", other})
-	case v.best.Feasible:
-		all = append(all, treatment{"the plan", v.best})
+	if p := v.proposed(); p != nil {
+		all = append(slices.DeleteFunc(all, func(other *plan.Proposal) bool { return other.Choice == p.Choice }), p)
 	}
 	return all
 }
 
-// isProposed reports whether t is the plan or, without one, the alternative. It compares values, because a redacted
-// advice shares no pointers.
-func (v planView) isProposed(t treatment) bool {
-	p := v.alternative()
+// proposed returns the plan or, without one, the alternative. That may be nil.
+func (v planView) proposed() *plan.Proposal {
 	if v.best.Feasible {
-		p = v.best
+		return v.best
 	}
-	if p != nil && v.isBaseline(p) {
-		return v.isBaseline(t.Proposal)
-	}
-	return p != nil && t.Choice == p.Choice && t.Obstacle == p.Obstacle
+	return v.alternative()
 }
-
-func (v planView) isRecommended(t treatment) bool { return v.best.Feasible && v.isProposed(t) }
 
 func (v planView) orderingChart() *reports.Chart {
 	c := newOrderingChart(v.orderingTitle(), fmt.Sprintf("99%% of the records are done within the p99 latency. "+
 		"With overload, it keeps growing. Simulated %s.", v.simulatedPeriod()))
 	for _, t := range v.treatments() {
-		m := reports.Mark{Name: t.name}
+		m := reports.Mark{Name: string(t.Choice)}
 		m.X, m.Y = value(t.ReorderedShare), value(t.LatencyP99Seconds)
 		if h := v.Evidence.Hashing; t.Partitions != h.Partitions {
 			m.Name += ", " + units.Plural(t.Partitions, "partition")
@@ -309,11 +292,11 @@ func (v planView) orderingChart() *reports.Chart {
 			m.Name += ", " + units.Plural(t.Consumers, "consumer")
 		}
 		switch {
-		case v.worstTone(t.Proposal) == reports.Overloaded:
+		case v.worstTone(t) == reports.Overloaded:
 			m.Name += ": overloaded"
 			m.Tone = reports.Overloaded
 			m.Y = math.Inf(1)
-		case v.isRecommended(t):
+		case t == v.best && t.Feasible:
 			m.Name += " (" + v.verdict(v.best) + ")"
 			m.Tone = reports.Recommended
 		case t.Backtest != nil && t.Backtest.Utilisation > 1:
@@ -328,16 +311,15 @@ func (v planView) orderingChart() *reports.Chart {
 
 // orderingTitle is about the plan that the decision names.
 func (v planView) orderingTitle() string {
-	all := v.treatments()
-	i := slices.IndexFunc(all, v.isProposed)
+	p := v.proposed()
 	switch {
-	case i < 0:
+	case p == nil:
 		return "No way to route the hot keys gives a plan"
-	case all[i].KeepsOrder:
-		return capitalise(all[i].name) + " keeps up without losing order"
+	case p.KeepsOrder:
+		return fmt.Sprintf("The remedy %s keeps up without losing order", p.Choice)
 	}
-	return fmt.Sprintf("%s keeps up, and processes %s of the records out of order",
-		capitalise(all[i].name), units.FormatPercent(*all[i].ReorderedShare))
+	return fmt.Sprintf("The remedy %s keeps up, and processes %s of the records out of order",
+		p.Choice, units.FormatPercent(*p.ReorderedShare))
 }
 
 func (v planView) resizeChart() *reports.Chart {
@@ -356,12 +338,12 @@ func (v planView) resizeChart() *reports.Chart {
 		if r.Partitions == 2*today {
 			c.Title = "Doubling the topic would move " + units.FormatPercent(r.KeysMovedShare) + " of the keys"
 		}
-		if !p.Feasible || p.Choice.Routes() || r.Partitions != p.Partitions {
+		if !p.Feasible || p.Choice.Routes() || p.Choice == plan.NoKey || r.Partitions != p.Partitions {
 			add(fmt.Sprintf("hashing, %d to %d", today, r.Partitions), r.KeysMovedShare, "")
 		}
 	}
-	if p.Feasible && p.Choice.Routes() {
-		add(remedyName(p)+" (plan)", *p.KeysMovedShare, reports.Recommended)
+	if p.Feasible && (p.Choice.Routes() || p.Choice == plan.NoKey) {
+		add(string(p.Choice)+" (plan)", *p.KeysMovedShare, reports.Recommended)
 	} else if p.Feasible {
 		add("the plan, "+units.Plural(p.Partitions, "partition"), *p.KeysMovedShare, reports.Recommended)
 	}

@@ -45,7 +45,9 @@ type change struct {
 	partitionThreads int
 	groups           Groups // of a live topic; to has the consumers of the first
 	findings         []finding.Finding
-	forReview        bool // the reader does not run this command
+	// instead says how to do without the added partitions. It may be empty.
+	instead   string
+	forReview bool // the reader does not run this command
 }
 
 // procedure returns the steps of the best plan. It has none if that plan is not feasible.
@@ -59,6 +61,7 @@ func (v planView) procedure() reports.Procedure {
 func (v planView) changeTo(p *plan.Proposal) change {
 	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: p, groups: v.Groups}
 	c.findings = v.Findings
+	c.instead = v.insteadOfGrowth(false)
 	c.partitionThreads = int(math.Ceil(p.HottestRate / v.Need.ConsumerRate))
 	if v.Today != nil {
 		c.today.Consumers = v.Today.Consumers
@@ -71,17 +74,19 @@ func (c change) grows() bool  { return !c.isNew() && c.to.Partitions > c.today.P
 func (c change) routes() bool { return c.to.Choice.Routes() }
 func (c change) shares() bool { return c.to.Choice == plan.ShareGroup }
 
-func (c change) switches() bool { return c.Switches && !c.isNew() }
+func (c change) switches() bool { return c.Switches && !c.isNew() && !c.dropsKey() }
+func (c change) dropsKey() bool { return c.to.Choice == plan.NoKey }
 
 // reroutes reports whether the routing moves a key that is to keep its order.
 func (c change) reroutes() bool {
-	return c.switches() || len(saltedKeys(c.to)) < len(c.to.HotKeys) || c.to.Reserved > 0 || len(c.to.Pools) > 1
+	return c.switches() || len(saltedKeys(c.to)) < len(c.to.HotKeys) || len(c.to.Pools) > 1
 }
 
 // pauses reports whether the topic must be drained. A moved key could otherwise overtake its own older records, and a
 // share group, which starts at the end of the topic, would skip the backlog.
 func (c change) pauses() bool {
-	return !c.isNew() && (c.shares() || c.reroutes() || c.grows() && !c.client.IgnoresKey())
+	needsOrder := !c.today.Unordered && !c.dropsKey() && !c.client.IgnoresKey()
+	return !c.isNew() && (c.shares() || needsOrder && (c.reroutes() || c.grows()))
 }
 
 func (c change) changesGroup() bool {
@@ -90,7 +95,8 @@ func (c change) changesGroup() bool {
 }
 
 func (c change) isEmpty() bool {
-	return !c.changesGroup() && !c.grows() && !c.routes() && !c.switches() && c.to.Poll == nil && !c.groups.needsRepair()
+	return !c.changesGroup() && !c.grows() && !c.routes() && !c.switches() && !c.dropsKey() &&
+		c.to.Poll == nil && !c.groups.needsRepair()
 }
 
 // hint returns advice about a flag, which a review leaves out.
@@ -125,7 +131,7 @@ func (c change) procedure() reports.Procedure {
 			steps = append(steps, s)
 		}
 	}
-	add(c.assumptions() != nil, "confirm-consumers", c.confirmConsumers)
+	add(c.assumptions() != nil || c.instead != "", "confirm-consumers", c.confirmConsumers)
 	add(c.routes() && c.Save != "", "save-plan", c.savePlan)
 	add(c.groups.needsRepair(), "repair-consumers", c.repairConsumers)
 	add(c.isNew(), "create-topic", c.createTopic)
@@ -137,6 +143,7 @@ func (c change) procedure() reports.Procedure {
 	add(c.grows(), "add-partitions", c.addPartitions)
 	add(c.switches(), "switch-producers", c.switchProducers)
 	add(c.routes(), "deploy-partitioner", c.deployPartitioner)
+	add(c.dropsKey(), "drop-key", c.dropKey)
 	add(runs && !c.runsEarly(), "run-consumers", c.runConsumers)
 	add(c.pauses(), "resume-producers", c.resumeProducers)
 	// Only a live input says where a record has its tenant.
@@ -205,8 +212,20 @@ func (c change) assumptions() (list []string) {
 }
 
 func (c change) confirmConsumers() reports.Step {
-	return reports.Step{Text: fmt.Sprintf("Confirm that %s. If not, stop here%s.",
-		strings.Join(c.assumptions(), ", and that "), c.hint(", and plan with --processing-time"))}
+	var instead, confirm string
+	if c.instead != "" {
+		instead = fmt.Sprintf("If you can %s, do that and stop here.", c.instead)
+	}
+	if list := c.assumptions(); list != nil {
+		confirm = fmt.Sprintf("Confirm that %s. If not, stop here%s.",
+			strings.Join(list, ", and that "), c.hint(", and plan with --processing-time"))
+	}
+	return reports.Step{Text: join(" ", instead, confirm)}
+}
+
+func (c change) dropKey() reports.Step {
+	return reports.Step{Text: "Let every producer send a null key. An empty key is not null. " +
+		"If consumers read the key, first move it to a header or into the value."}
 }
 
 func (c change) repairConsumers() reports.Step {
@@ -279,13 +298,16 @@ func (c change) runConsumers() reports.Step {
 		s.Text += fmt.Sprintf(" Until the topic grows, only %d have work.", c.today.Partitions)
 	}
 	if c.sharesPartitions() {
-		s.Text += " The plan assumes the range (Java's default) or round-robin assignor."
+		s.Text += fmt.Sprintf(" The plan assumes the %s assignor.", c.today.Assignor)
 	}
 	if c.isNew() {
 		s.Properties = append([]string{"auto.offset.reset=earliest"}, pollProperties(c.to.Poll)...)
 	}
 	if threads := c.to.Threads; threads > 1 {
-		s.Text += fmt.Sprintf(" The threads must keep each key in order, and commit only finished offsets. "+
+		if !c.today.Unordered {
+			s.Text += " The threads must keep each key in order."
+		}
+		s.Text += fmt.Sprintf(" Commit only finished offsets. "+
 			"In Go, set Config.Concurrency = %d in bench/consumer. In Java, use LINE's Decaton, which counts threads "+
 			"per partition. Spring's concurrency adds consumers instead.", threads)
 		// Decaton's partitions cannot lend each other threads, so the mean may be too few for the busiest.
@@ -379,17 +401,14 @@ func (c change) deployPartitioner() reports.Step {
 			s.Properties = append(s.Properties, fmt.Sprint("keyspread.producers=", c.today.Producers))
 		}
 	case c.Table != "":
-		s.Text = fmt.Sprintf("Deploy %s to %s. Send each key that it lists to its partition.", c.Table, where)
-	case c.to.Choice == plan.Overflow || c.to.Reserved > 0:
-		flags := "--export table.csv"
-		if c.to.Choice == plan.Overflow {
-			flags = "--choice salted " + flags
-		}
-		s.Text = fmt.Sprintf("%s There is no partitioner for %s, so use franz-go with deploy.Load and plan.Partitioner. "+
-			"For a table that any client can use, plan with %s and follow those steps instead.", deploy, name, flags)
+		s.Text = fmt.Sprintf("Deploy %s to %s. Send each key that it lists to its partitions in turn.", c.Table, where)
+	case c.to.Choice == plan.Isolated:
+		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so send each key under \"isolated\" "+
+			"in %s to its own partition, from %d upwards. Hash all other keys as if the topic had %[4]d partitions.",
+			where, name, c.PlanFile, c.to.Partitions-c.to.Reserved)
 	default:
 		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so plan with "+
-			"--export table.csv, and send each key in that table to its partition.", where, name)
+			"--export table.csv, and send each key in that table to its partitions in turn.", where, name)
 	}
 	s.Text = join(" ", s.Text, guide)
 	return s
@@ -434,6 +453,7 @@ func (c change) undo() string {
 	add(c.isNew(), "Partitions can be added later, but never removed.")
 	add(c.grows(), "Partitions cannot be removed. Return to auto.offset.reset=latest only when every new partition has "+
 		"a committed offset.")
+	add(c.dropsKey(), "You can send the key again at any time. Its order holds once the backlog is gone.")
 	add(c.reroutes(), "Going back to the old routing moves keys, so stop the producers and drain every group first.")
 	add(c.routes() && !c.reroutes(), "Remove the routing from one producer at a time.")
 	if !c.isNew() {

@@ -28,7 +28,7 @@ func remedyCases() []remedyCase {
 		{Proposal: plan.Proposal{Choice: plan.PerTenant, Pools: make([]plan.Pool, 1)}},
 		{plan.Proposal{Choice: plan.Salted, HotKeys: []plan.HotKey{salted, pinned}}, true},
 		{plan.Proposal{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned}}, true},
-		{plan.Proposal{Choice: plan.Pinned, HotKeys: []plan.HotKey{pinned}, Reserved: 1}, true},
+		{plan.Proposal{Choice: plan.Isolated, HotKeys: []plan.HotKey{pinned}, Reserved: 1}, true},
 		{plan.Proposal{Choice: plan.PerTenant, Pools: make([]plan.Pool, 2)}, true},
 	}
 }
@@ -118,6 +118,21 @@ func checkOrder(t *testing.T, c change, movesOrderedKey bool) {
 	}
 	if c.to.Poll != nil && drains && !shares { // A group that is evicted never drains.
 		inOrder(setAt["max.poll.records=20"], "drain")
+	}
+}
+
+// Records that need no order may overtake each other, so the producers keep running. None may be skipped, though.
+func TestNoPauseWithoutOrder(t *testing.T) {
+	for _, choice := range []plan.Choice{plan.Partitions, plan.Pinned, plan.NoKey} {
+		c := testChange(t, "java", 6, plan.Proposal{Choice: choice, Partitions: 12, Consumers: 12})
+		c.today.Unordered = true
+		var actions []string
+		for _, s := range c.procedure().Steps {
+			actions = append(actions, s.Action)
+		}
+		configure, add := slices.Index(actions, "configure-consumers"), slices.Index(actions, "add-partitions")
+		assert.Check(t, !slices.Contains(actions, "pause-producers") && configure >= 0 && configure < add, actions)
+		assert.Equal(t, slices.Contains(actions, "drop-key"), choice == plan.NoKey)
 	}
 }
 

@@ -592,7 +592,7 @@ var wordings = map[finding.Code]wording{
 			"clients. The busiest consumer is at {{percent .Value}} there, and at {{percent .Limit}} by calculation.",
 		"{{if .Subject}}Consumers wait for fetches. Raise {{.Subject}}, or give their real throughput with " +
 			"--consumer-rate.{{else if .Count}}Use faster consumers or smaller records.{{else}}" +
-			"Leave more room, as with --utilisation 50%.{{end}}",
+			"Use faster consumers, or another remedy.{{end}}",
 	},
 	finding.GroupTooLarge: {
 		"With {{.Total}} consumers, {{.Count}} would be idle.", "Stop them, unless they are standbys.",
@@ -613,23 +613,16 @@ var wordings = map[finding.Code]wording{
 			"{{percent .Limit}} of the records. It also diverts far more if each key comes from only one producer.{{end}}",
 		"Keep --producers at the real number.",
 	},
-	finding.SparseProducers: {
-		"{{number .Count}} producers are too many for this traffic: each sees too few records to tell which " +
-			"partition is overloaded.",
-		"Use at most {{.Total}}, or send the records through fewer instances.",
-	},
 	finding.ShortBursts: {
 		"Bursts shorter than {{seconds .Duration}} load a consumer to {{percent .Value}}.",
 		"To plan for them, use --peak 1s.",
 	},
-	finding.LuckyHash: {
-		"The plan fits today's hot keys. If other keys become as hot, the risk of exceeding the limit is " +
-			"{{percent .Value}}.",
-		"Save the plan with -o plan.json, and run keyspread check on new samples.",
-	},
-	finding.EmptyKeyRouted: {
-		"The empty key is hot. Unlike a null key, it is hashed to one partition.",
-		"If the input is a file in which it means null, add --null-marker ''.",
+	finding.SuspectKey: {
+		"{{if .Name.Reveal}}Key {{name .Name}}{{else}}The empty key{{end}} has {{percent .Value}} of the traffic, " +
+			"which is probably a mistake{{if not .Name.Reveal}}: an empty key is not null{{end}}.",
+		"{{if .Subject}}Send a null key (no-key), and plan with --ordered-by none.{{else}}" +
+			"Give these records distinct keys.{{end}}" +
+			"{{if not .Name.Reveal}} If it means null in a file, add --null-marker ''.{{end}}",
 	},
 	finding.SyntheticRouting: {
 		"The keys are synthetic, so the routing does not apply to a real topic.",
@@ -672,19 +665,12 @@ var wordings = map[finding.Code]wording{
 	finding.BacktestFailed: {
 		"This remedy failed its back-test: sized on the first half of the input, it reaches {{percent " +
 			".Value}} in the second.",
-		"Plan from a longer trace, or leave more room with a lower --utilisation.",
+		"Plan from a longer trace, and alert on lag.",
 	},
 	finding.HotKeysChange: {
-		"Hot keys change over time: key {{name .Name}} rises by {{percent .Value}} of a consumer thread from " +
-			"one period to another. The next such key can overload a consumer.",
-		"{{if .Subject}}If hot keys may lose their order, add --allow-reorder for a plan that adapts. " +
-			"Otherwise alert{{else}}Alert{{end}} on lag, and run keyspread check on new traffic.",
-	},
-	finding.UntestedTable: {
-		"The routing was not tested against changing hot keys, because the input has no usable times. It " +
-			"helps only while the same keys stay hot.",
-		"Plan from a trace with times, or save the plan with -o plan.json and run keyspread check on later " +
-			"traffic.",
+		"Hot keys change: key {{name .Name}} needs {{percent .Value}} of a consumer thread, but only at times. " +
+			"The risk covers new keys of that size, and not larger ones.",
+		"Alert on lag{{if .Subject}}, or use --choice overflow if hot keys may lose their order{{end}}.",
 	},
 
 	// Checks.

@@ -1,0 +1,217 @@
+package plan
+
+// weights holds every number by which the planner judges, apart from the defaults of a [Demand]. If a recommendation
+// is wrong, change one of these, a constraint or the trials, and run the back-test again. Do not add a rule.
+//
+// The unit of cost is one consumer.
+var weights = struct {
+	partition, thread                           float64
+	resize, consumerCode, dropKey, grow, router float64
+	failure                                     float64
+	referenceThreads                            int
+	saltedReordering                            float64
+
+	routedCounts      int
+	fewestPartitions  int
+	room, roomForKey  float64
+	overflowImbalance float64
+	partitionsEach    float64
+
+	pinnedShare, isolatedShare float64
+	reservedShare              float64
+	saltedShares               []float64
+	saltsPerShare              float64
+	listedKeys                 int
+
+	trials, trialKeys, trialWindows int
+	stableFactor, turnover          float64
+	maxSamplingError                float64
+
+	windowRecords, keyRecords float64
+	burstDeviance             float64
+	topKeys, busyWindows      int
+	windows                   int
+	estimateError             float64
+
+	latencyMargin              float64
+	latencyRuns, latencyHalves int
+	evictionRisk               float64
+	tenantShare, tenantRoom    float64
+
+	hotKey, suspectShare, coarseFactor float64
+	noisyError, wantedError            float64
+	partitionRecords                   int64
+}{
+	// What a plan takes to run.
+
+	// A partition has no process of its own, but each replica takes files and memory, and lengthens a failover.
+	partition: 1.0 / 10,
+	// A waiting thread holds little more than a connection. The default number of them costs one more consumer.
+	thread: 1.0 / DefaultMaxThreads,
+
+	// What it takes to get there. A team would rather run this many more consumers than make the change.
+
+	resize:       1,  // It is one number in a deployment.
+	consumerCode: 3,  // Threads or a share group change one service, and its tests.
+	dropKey:      3,  // It is one line in the producers, and needs no pause.
+	grow:         10, // Every producer must stop, and the partitions can never be removed.
+	router:       10, // Every producer must load the plan, now and in the future.
+
+	// What may go wrong.
+
+	// A certain overload costs four times the consumers for even load. So a plan accepts a risk of 25% only if it
+	// would take as many consumers again to avoid that risk.
+	failure: 4,
+	// Even load is counted in consumers with the default number of threads, also if more are allowed. Otherwise a high
+	// limit on threads would make every overload look cheap.
+	referenceThreads: DefaultMaxThreads,
+	// In simulations, 40% to 60% of a salted key's records are overtaken by a later one on a shorter queue.
+	saltedReordering: 0.5,
+
+	// The constraints on a new or larger topic, whose count is hard to change again.
+
+	// Six partitions divide evenly among 1, 2, 3 or 6 consumers, and among the usual 3 brokers.
+	fewestPartitions: 6,
+	// With a consumer for each partition, the topic must take half as much traffic again.
+	room: 1.5,
+	// But no count helps a key that fills its consumer. So the room ends where the largest key needs this much of one,
+	// which leaves the rest for the other keys of its partition.
+	roomForKey: 0.7,
+	// Producers see only their own records, and react late. So a router that aims at 80% leaves a window at up to 100%.
+	overflowImbalance: 1.25,
+	// More partitions per consumer do not even out its load. They would only be more chances to win by a lucky hash.
+	partitionsEach: 4,
+	// A router that needs more than this many times the partitions of even load has missed its purpose.
+	routedCounts: 8,
+
+	// The keys that a router lists, by their rate relative to the mean partition. That does not depend on the topic's
+	// rate, so a higher rate never brings a cheaper candidate.
+
+	pinnedShare:   0.1,  // Smaller keys even out by themselves, and would make the table go stale sooner.
+	isolatedShare: 0.5,  // A smaller key would leave more than half of its partition unused.
+	reservedShare: 0.25, // Every key that is not listed, now or later, must fit into the other partitions.
+	// Salting costs order, so several lists compete. The short ones suit plain consumers. With threads, a far smaller
+	// key can be too large for its one thread.
+	saltedShares:  []float64{1, 1.0 / 4, 1.0 / 16, 1.0 / 64},
+	saltsPerShare: 4,  // Each part is then at most a quarter of a mean partition, and fits beside the hashed keys.
+	listedKeys:    64, // People must review the list, and a longer one goes stale sooner.
+
+	// The trials.
+
+	trials:       200, // A risk of 10% then has a standard error of 2 points.
+	trialKeys:    200, // Any other key has under 0.5% of the load, so their sum is nearly normal.
+	trialWindows: 16,  // These are the busiest windows, and the bursts of the largest keys.
+	// A key is hot throughout if its peaks in the thirds of a trace differ by less than this factor. With two halves,
+	// a burst in the middle would be in both.
+	stableFactor: 2,
+	// No trace proves that a key stays hot for ever, so in each trial this share of such keys is replaced. Otherwise a
+	// table could fill every consumer at no risk, and leave no room for a newcomer.
+	turnover: 0.1,
+	// This caps the sampling error of a load. A very small sample would otherwise rule out every plan, and it gets a
+	// warning instead.
+	maxSamplingError: 0.08,
+
+	// The estimator.
+
+	windowRecords: 1000, // In a window with fewer, a handful of records would be scaled up to a hot key.
+	keyRecords:    10,   // A key with fewer can be among the largest by chance.
+	burstDeviance: 20,   // This log-likelihood ratio is six standard deviations, so that a million keys have no false burst.
+	topKeys:       1000, // Only these get a rate in every window. With 4,000 partitions, no other key fills one.
+	busyWindows:   8,    // More windows with a high total rarely have other keys.
+	windows:       256,  // This limits the time for each candidate, if very many keys have bursts.
+	// The estimate gives steady keys their mean share, so a window can look this much busier than it was.
+	estimateError: 1.1,
+
+	// The latency target, and the consumer's settings.
+
+	latencyMargin: 1.1, // The Kafka model is accurate to about 10%.
+	latencyRuns:   3,   // The p99 of one short simulation is noisy.
+	latencyHalves: 5,   // A bisection then finds the highest utilisation to 3 points.
+	// A group that polls once per second then exceeds max.poll.interval.ms once in 30 years.
+	evictionRisk: 1e-9,
+
+	// Tenants.
+
+	tenantShare: 0.5, // A tenant that needs less of a partition would leave most of its own unused.
+	tenantRoom:  1.2, // A quota at the tenant's peak would throttle it on the next busy day.
+
+	// What the advice mentions.
+
+	hotKey:       0.1,  // A key that needs less of a consumer fits into the margin below the usual limit.
+	suspectShare: 0.9,  // So much traffic on one key is usually a constant or a default value.
+	coarseFactor: 3,    // Ordinary skew takes up to twice the consumers of even load.
+	noisyError:   0.05, // With this standard error, another sample often gives another plan.
+	wantedError:  0.02, // With this one, it rarely does.
+	// In a sampled scan with fewer independent records per partition, noise of over 3% looks like skew.
+	partitionRecords: 1000,
+}
+
+// Costs are the terms of a plan's cost, in consumers. The cheapest feasible plan is the recommendation.
+//
+// The last three are each 4 × even × a share from 0 to 1, where even is the number of consumers that evenly spread load
+// needs at the limit, and at least 1.
+type Costs struct {
+	Running float64 `json:"running"` // consumers + partitions/10 + threads/32
+	Effort  float64 `json:"effort"`  // of changing the group, its code, the producers and the partition count
+
+	Risk       float64 `json:"risk"`       // for the share of trials in which a consumer exceeds 100%
+	Excess     float64 `json:"excess"`     // for a utilisation above the limit, which counts fully at 100%
+	Reordering float64 `json:"reordering"` // for the calculated share of records out of order
+}
+
+// Total returns the sum of the terms.
+func (c Costs) Total() float64 { return c.Running + c.Effort + c.Risk + c.Excess + c.Reordering }
+
+// costs returns the costs of a candidate. They never fall if one of its figures rises, so the costs of a candidate
+// whose figures are not all known yet are a lower bound.
+func (r ranker) costs(c *candidate) Costs {
+	d := r.demand
+	failure := weights.failure * r.even()
+	costs := Costs{
+		Running: float64(c.members()) +
+			weights.partition*float64(c.partitions) +
+			weights.thread*float64(c.consumers*c.threads),
+		Effort: r.effort(c),
+		Risk:   failure * c.risk,
+	}
+	if above := max(c.utilisation, c.written) - d.Utilisation; above > roundingSlack && d.Utilisation < 1 {
+		costs.Excess = failure * above / (1 - d.Utilisation)
+	}
+	if !d.Unordered {
+		costs.Reordering = failure * c.reordered
+	}
+	return costs
+}
+
+// even returns the number of consumers that evenly spread load needs at the limit. It scales what may go wrong, because
+// an overload of a large group is worse than that of a small one.
+func (r ranker) even() float64 {
+	threads := min(r.demand.mostThreads(), weights.referenceThreads)
+	if c := r.demand.Choice; c == Consumers || c == ShareGroup { // The user has selected consumers without threads.
+		threads = 1
+	}
+	return max(1, r.peakRate()/(r.demand.consumerLimit()*float64(threads)))
+}
+
+// effort returns what it takes to get from today to a candidate. A new topic has none for its partitions and its group,
+// because it needs them anyway.
+func (r ranker) effort(c *candidate) (sum float64) {
+	d := r.demand
+	exists := d.Partitions > 0
+	if exists && c.members() != d.groupToday() {
+		sum += weights.resize
+	}
+	if exists && c.partitions > d.Partitions {
+		sum += weights.grow
+	}
+	if c.threads > 1 {
+		sum += weights.consumerCode
+	}
+	if c.choice == NoKey {
+		sum += weights.dropKey
+	}
+	if c.choice.Routes() {
+		sum += weights.router
+	}
+	return sum
+}

@@ -1,0 +1,106 @@
+package plan
+
+import (
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/partition/assignor"
+)
+
+// owners returns the consumer of each partition under the group's assignor, when that group is formed. The sticky
+// assignors and uniform can later deviate, because they depend on the order of joins. The trials cover that, because
+// they give the partitions other loads.
+func (r ranker) owners(a allocation) owners {
+	if a.consumers == a.partitions {
+		return a.eachPartition()
+	}
+	size := [2]int{a.partitions, a.consumers}
+	if o := r.assignments[size]; o != nil {
+		return o
+	}
+	members := make([]int32, a.consumers)
+	for i := range members {
+		members[i] = int32(i)
+	}
+	topics := []assignor.Topic{{Partitions: a.partitions}}
+	var o owners
+	for _, member := range assignor.NewGroup(searchSeed).Rebalance(r.demand.Assignor, topics, members)[0] {
+		o = append(o, int(member))
+	}
+	r.assignments[size] = o
+	return o
+}
+
+// utilisation returns the highest utilisation of any consumer, or of the one thread that a key can use.
+func (r ranker) utilisation(a allocation) float64 { return r.consumerLoads(a)[0] }
+
+// utilisationOf is like utilisation for known rates of the busiest consumer and of the largest key.
+func (r ranker) utilisationOf(a allocation, consumer, key float64) float64 {
+	return max(consumer/float64(a.threads), key) / r.demand.ConsumerRate
+}
+
+// writeUtilisation returns the rate of the busiest partition as a share of its write limit, or 0 without that limit.
+func (r ranker) writeUtilisation(a allocation) float64 {
+	if math.IsInf(r.demand.writeRate(), 1) {
+		return 0
+	}
+	return r.written(a) / r.demand.writeRate()
+}
+
+// busiestConsumer returns the highest rate of any consumer.
+func (r ranker) busiestConsumer(a allocation) float64 { return r.highestRate(a, r.owners(a)) }
+
+// consumerLoads returns the utilisation of each consumer in its own worst window, busiest first.
+func (r ranker) consumerLoads(a allocation) []float64 {
+	o := r.owners(a)
+	largestKeys := make([]float64, a.consumers)
+	if a.hasThreads() { // Without threads, a key is never busier than its consumer.
+		for p, rate := range r.largestKeyRates(a) {
+			largestKeys[o[p]] = max(largestKeys[o[p]], rate)
+		}
+	}
+	loads := r.highestRates(a, o)
+	for i, rate := range loads {
+		loads[i] = r.utilisationOf(a, rate, largestKeys[i])
+	}
+	loads = slices.Repeat(loads, a.members()/a.consumers)
+	slices.Sort(loads)
+	slices.Reverse(loads)
+	return loads
+}
+
+// busiestKey returns the highest rate that one key sends to one partition, where it has one thread.
+func (t *estimate) busiestKey(a allocation) float64 { return slices.Max(t.largestKeyRates(a)) }
+
+// largestKeyRates is like busiestKey for each partition. The rates are 0 if consumers need not keep a key in order.
+func (t *estimate) largestKeyRates(a allocation) []float64 {
+	if a.overflow != nil { // Any key may fill a partition.
+		return t.highestRates(a, a.eachPartition())
+	}
+	rates := make([]float64, a.partitions)
+	if a.keyless || a.shared {
+		return rates
+	}
+	partitionsOf := a.router(t.digests)
+	for _, k := range t.top {
+		partitions := partitionsOf(k.key)
+		for _, p := range partitions {
+			rates[p] = max(rates[p], k.peak/float64(len(partitions)))
+		}
+	}
+	return rates
+}
+
+// largestKey returns the key that has the highest rate in any window, among those that have one partition.
+func (t *estimate) largestKey() (key int, rate float64) {
+	if len(t.top) > 0 {
+		key, rate = t.top[0].key, t.top[0].peak
+	}
+	if t.hashesNull() && slices.Max(t.rates(t.null)) > rate {
+		return t.null, slices.Max(t.rates(t.null))
+	}
+	return key, rate
+}
+
+// hashesNull reports whether some records have no key, and the client sends them all to one partition.
+func (t *estimate) hashesNull() bool { return t.null >= 0 && t.digests.Rule(t.null).Decides() }

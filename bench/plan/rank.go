@@ -1,0 +1,266 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"sort"
+	"sync"
+)
+
+// A ranker finds the cheapest candidate of a remedy that meets the constraints of a demand. It only calculates, and
+// leaves the simulation to the [Planner].
+type ranker struct {
+	*estimate
+	demand *Demand
+	trials func() *trials
+	// assignments caches the owners of the partitions, by the numbers of partitions and of consumers.
+	assignments map[[2]int]owners
+
+	ceiling  float64 // the highest utilisation of a consumer; a latency target lowers it
+	evenKeys bool    // pretend that the keys are spread evenly
+}
+
+func newRanker(t *estimate, d *Demand) ranker {
+	return ranker{
+		estimate: t, demand: d, trials: sync.OnceValue(t.newTrials), assignments: map[[2]int]owners{},
+		ceiling: 1 / d.recovery(),
+	}
+}
+
+// with returns a ranker for a changed copy of the demand.
+func (r ranker) with(change func(*Demand)) ranker {
+	r.demand = new(*r.demand)
+	change(r.demand)
+	r.ceiling = 1 / r.demand.recovery()
+	return r
+}
+
+// A candidate is one size of a remedy, with the figures that decide its cost.
+type candidate struct {
+	choice Choice
+	allocation
+
+	utilisation float64 // of the busiest consumer, or of the thread of the largest key
+	written     float64 // utilisation of the busiest partition's write limit
+	risk        float64 // share of the trials in which a consumer exceeds 100%
+	reordered   float64 // calculated share of the records
+	cost        float64
+}
+
+// cheapestOf returns the cheapest candidate of several remedies, or nil. Of equal ones, it returns the first.
+func (r ranker) cheapestOf(ctx context.Context, choices []Choice) (best *candidate) {
+	bound := math.Inf(1)
+	for _, choice := range choices {
+		if c := r.cheapest(ctx, choice, bound); c != nil {
+			best = c
+			bound = c.cost
+		}
+	}
+	return best
+}
+
+// cheapest returns the cheapest candidate of a remedy, or nil if none meets the constraints at a cost below the bound.
+func (r ranker) cheapest(ctx context.Context, choice Choice, bound float64) *candidate {
+	s := search{ranker: r, choice: choice, bound: bound}
+	if choice == PerTenant {
+		if c := r.perTenant(ctx); c != nil && s.admits(c) {
+			return c
+		}
+		return nil
+	}
+	for _, n := range r.counts(choice) {
+		smallest := candidate{choice: choice, allocation: withGroup(n, min(n, r.demand.fewestConsumers()))}
+		if r.costs(&smallest).Running >= s.bound || ctx.Err() != nil {
+			break
+		}
+		for _, layout := range r.layouts(choice, n) {
+			s.tryGroups(layout)
+		}
+	}
+	return s.best
+}
+
+// A search holds the cheapest candidate of a remedy so far.
+type search struct {
+	ranker
+	choice Choice
+	best   *candidate
+	bound  float64 // the cost to beat
+}
+
+// admits reports whether the figures of a candidate are within the constraints, and would make it the cheapest. It sets
+// the cost. A candidate that fails with lower bounds for its figures also fails with the true ones.
+func (s *search) admits(c *candidate) bool {
+	c.cost = s.costs(c).Total()
+	return s.fits(c) && c.cost < s.bound
+}
+
+// fits reports whether a candidate is within the capacity of its consumers and its partitions.
+func (r ranker) fits(c *candidate) bool {
+	return c.utilisation <= r.ceiling*(1+roundingSlack) && c.written <= 1+roundingSlack
+}
+
+// tryGroups tries every group for a layout.
+func (s *search) tryGroups(a allocation) {
+	var key, writtenKey float64 // Only overflow can take load off the largest key after the layout is known.
+	if s.choice != Overflow {
+		key = s.busiestKey(a)
+		writtenKey = cmp.Or(s.inBytes, s.estimate).busiestKey(a)
+	}
+	for _, a.consumers = range s.groups(s.choice, a.partitions) {
+		// Most groups fail even with even load and the most threads, which takes no pass over the keys to see.
+		ideal := candidate{choice: s.choice, allocation: a}
+		_, most := s.threadRange(s.choice, a)
+		ideal.utilisation = max(s.evenRate(a)/float64(max(1, most)), key) / s.demand.ConsumerRate
+		ideal.written = max(s.peakRate()/float64(a.partitions), writtenKey) / s.demand.writeRate()
+		if !s.admits(&ideal) {
+			continue
+		}
+		for _, routed := range s.routed(s.choice, a) {
+			s.tryThreads(routed)
+		}
+	}
+}
+
+// evenRate returns a lower bound for the rate of the busiest consumer.
+func (r ranker) evenRate(a allocation) float64 { return r.peakRate() / float64(a.consumers) }
+
+// tryThreads tries every number of threads for an allocation. It learns the figures from the quickest to the slowest to
+// calculate, and stops as soon as they rule the candidate out.
+func (s *search) tryThreads(a allocation) {
+	f := s.figures(s.choice, a)
+	fewest, most := s.threadRange(s.choice, a)
+	fewest = max(fewest, ceil(s.evenRate(a)/s.demand.ConsumerRate))
+	for a.threads = fewest; a.threads <= most; a.threads++ {
+		c := candidate{choice: s.choice, allocation: a}
+		c.utilisation = s.utilisationOf(a, 0, f.largestKey)
+		if !s.admits(&c) {
+			return // More threads cost more, and do not help the largest key.
+		}
+		c.utilisation = s.utilisationOf(a, f.consumerAtLeast(), f.largestKey)
+		c.reordered = f.reordered()
+		if !s.admits(&c) || !s.leavesRoom(a, f) {
+			continue
+		}
+		c.risk = f.risk(a.threads)
+		if !s.admits(&c) {
+			continue
+		}
+		f.complete(&c)
+		if s.admits(&c) {
+			s.best = new(c)
+			s.bound = c.cost
+		}
+	}
+}
+
+// figures holds what the traffic does to an allocation with any number of threads. Each function calculates its result
+// on the first call. Rates are in the unit of the demand.
+type figures struct {
+	ranker
+	largestKey float64 // the highest rate that one key sends to one partition; 0 if the key can use several threads
+
+	consumerAtLeast func() float64   // lower bound for the rate of the busiest consumer
+	consumer        func() float64   // that rate itself, which for a trace takes a pass over all records
+	partition       func() float64   // estimated rate of the busiest partition
+	written         func() float64   // utilisation of the busiest partition's write limit
+	reordered       func() float64   // share of the records
+	trialPeaks      func() []float64 // rate of the busiest consumer in each trial, ascending
+}
+
+func (r ranker) figures(choice Choice, a allocation) *figures {
+	_, mostThreads := r.threadRange(choice, a)
+	mostThreads = max(mostThreads, a.threads)
+	f := &figures{
+		ranker:          r,
+		consumerAtLeast: sync.OnceValue(func() float64 { return r.rateAtLeast(a, r.owners(a)) }),
+		consumer:        sync.OnceValue(func() float64 { return r.busiestConsumer(a) }),
+		partition:       sync.OnceValue(func() float64 { return slices.Max(r.estimatedRates(a, a.eachPartition())) }),
+		written:         sync.OnceValue(func() float64 { return r.writeUtilisation(a) }),
+		reordered:       sync.OnceValue(func() float64 { return r.reorderedShare(choice, a) }),
+		trialPeaks:      sync.OnceValue(func() []float64 { return r.trials().peaks(a, r.owners(a), r.capacity(mostThreads)) }),
+	}
+	if a.overflow == nil { // With overflow, any key may fill its partition, which complete accounts for.
+		f.largestKey = r.busiestKey(a)
+	}
+	return f
+}
+
+// risk returns the share of the trials in which a consumer with so many threads exceeds 100%.
+func (f *figures) risk(threads int) float64 {
+	peaks := f.trialPeaks()
+	within := sort.SearchFloat64s(peaks, f.capacity(threads))
+	return float64(len(peaks)-within) / float64(len(peaks))
+}
+
+// capacity returns the rate at which a consumer with so many threads is at 100%.
+func (r ranker) capacity(threads int) float64 {
+	return r.demand.ConsumerRate * float64(threads) * (1 + roundingSlack)
+}
+
+// complete sets all figures of a candidate to their true values.
+func (f *figures) complete(c *candidate) {
+	key := f.largestKey
+	if c.overflow != nil && c.hasThreads() {
+		key = f.busiestKey(c.allocation)
+	}
+	c.utilisation = f.utilisationOf(c.allocation, f.consumer(), key)
+	c.written = f.written()
+	c.risk = f.risk(c.threads)
+	c.reordered = f.reordered()
+	c.cost = f.costs(c).Total()
+}
+
+// judge returns an allocation as a candidate, whether or not it meets the constraints.
+func (r ranker) judge(choice Choice, a allocation) *candidate {
+	c := &candidate{choice: choice, allocation: a}
+	r.figures(choice, a).complete(c)
+	return c
+}
+
+// leavesRoom reports whether a new or larger topic could take more traffic, with a consumer for each partition. Without
+// this constraint, the cheapest topic would soon have to grow again. A count that the user has given needs no room.
+func (r ranker) leavesRoom(a allocation, f *figures) bool {
+	d := r.demand
+	if d.isGiven(a.partitions) {
+		return true
+	}
+	growth := weights.room
+	if d.HorizonYears > 0 { // The rates are already those at the horizon.
+		growth = 1
+	}
+	if f.largestKey > 0 {
+		growth = max(1, min(growth, weights.roomForKey*d.ConsumerRate/f.largestKey))
+	}
+	// Above its budget, the overflow router keeps the partitions nearly even, and each has one thread.
+	busiest := weights.overflowImbalance * r.peakRate() / float64(a.partitions)
+	threads := 1
+	if a.overflow == nil {
+		busiest = f.partition()
+		threads = a.threads
+	}
+	capacity := min(d.ConsumerRate*float64(threads), d.writeRate())
+	return growth*busiest <= capacity*(1+roundingSlack)
+}
+
+// reorderedShare estimates the share of the records that a remedy processes out of order at the peak. It is rough, but
+// it grows smoothly with the rate, and a simulation of every candidate would take minutes.
+func (r ranker) reorderedShare(choice Choice, a allocation) (share float64) {
+	switch choice {
+	case Overflow:
+		return r.divertedRate(a) / r.peakRate()
+	case Salted:
+		for i := range r.windows {
+			salted := 0.0
+			for id, route := range a.table {
+				if len(route.partitions) > 1 {
+					salted += r.top[id].rates[i]
+				}
+			}
+			share = max(share, weights.saltedReordering*salted/r.peakRate())
+		}
+	}
+	return share // NoKey and ShareGroup are feasible only if no order is needed.
+}

@@ -1,0 +1,280 @@
+package plan
+
+import (
+	"cmp"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat/distuv"
+)
+
+// searchSeed is used for all randomness that decides a size, so that the size does not depend on the caller's seed.
+const searchSeed = 1
+
+// trials are other versions of the same traffic, as they could occur next week. Every candidate faces the same ones.
+//
+// In a trial, the keys have today's rates but new names, and so new partitions that no table knows. That one test
+// shows whether a count fits only by a lucky hash, and whether a table will go stale. A key keeps its name only if the
+// trace shows that it is hot throughout, and even then not in every trial. Without times nothing shows that, so all
+// keys keep their names in half of the trials.
+//
+// Only the largest keys are placed one by one. The others are even load, with the normal deviation that hashing gives
+// them. Finally each consumer gets the noise with which records arrive.
+type trials struct {
+	*estimate
+	windows   []trialWindow
+	stable    []bool     // by trialKey.id, whether the key is hot throughout; nil without usable times
+	keepsName [][]bool   // by trial and trialKey.id
+	hashes    [][]uint32 // of the new names, by trial and trialKey.id
+	normal    []float64  // draws from the standard normal distribution
+}
+
+// A trialWindow is a window of the estimate, reduced to what a trial needs.
+type trialWindow struct {
+	keys    []trialKey // the largest
+	total   float64    // rate of all records
+	rest    float64    // rate of the records that are not in keys
+	squares float64    // sum of the squared rates of the hashed keys in rest, from which their deviation follows
+
+	dispersion float64   // variance of a rate in another sample, divided by that rate
+	noise      []float64 // draws of the highest standardised error among all windows that are as busy
+}
+
+type trialKey struct {
+	id   int // index in estimate.top; the null key follows those
+	key  int
+	rate float64
+}
+
+// draws is the number of distinct values in a list of random draws. The list holds them twice, so that any start leaves
+// one for every partition.
+const draws = MaxPartitions + 96
+
+func (t *estimate) newTrials() *trials {
+	random := rand.New(rand.NewPCG(searchSeed, 0))
+	tr := &trials{estimate: t, normal: highestOfNormals(random, 1)}
+	tr.stable = t.stableKeys()
+	for trial := range weights.trials {
+		// The fixed length gives the keys the same luck in every estimate, however many there are.
+		hashes, keepsName := make([]uint32, weights.topKeys+1), make([]bool, weights.topKeys+1)
+		for id := range hashes {
+			hashes[id] = random.Uint32()
+			replaced := random.Float64() < weights.turnover
+			switch {
+			case id >= len(t.top): // The null key has no name to change.
+				keepsName[id] = true
+			case tr.stable == nil:
+				keepsName[id] = trial%2 == 0
+			default:
+				keepsName[id] = tr.stable[id] && !replaced
+			}
+		}
+		tr.hashes = append(tr.hashes, hashes)
+		tr.keepsName = append(tr.keepsName, keepsName)
+	}
+
+	steadySquares := 0.0
+	for key, l := range t.steady {
+		if t.digests.Rule(key).Decides() {
+			steadySquares += square(l.rate - l.unseen)
+		}
+	}
+	for _, w := range t.windows[:min(len(t.windows), weights.trialWindows)] {
+		tw := t.newTrialWindow(w, steadySquares)
+		tw.noise = highestOfNormals(random, w.repeats)
+		tr.windows = append(tr.windows, tw)
+	}
+	return tr
+}
+
+func square(x float64) float64 { return x * x }
+
+// highestOfNormals returns draws of the maximum of n standard normal variables, whose distribution function is Φⁿ.
+func highestOfNormals(random *rand.Rand, n int) []float64 {
+	list := make([]float64, draws)
+	for i := range list {
+		quantile := (float64(i) + 0.5) / draws
+		list[i] = distuv.UnitNormal.Quantile(math.Pow(quantile, 1/float64(n)))
+	}
+	random.Shuffle(draws, func(i, j int) { list[i], list[j] = list[j], list[i] })
+	return slices.Repeat(list, 2)
+}
+
+func (t *estimate) newTrialWindow(w *window, steadySquares float64) trialWindow {
+	tw := trialWindow{total: w.total.rate, rest: w.total.rate, squares: steadySquares * square(w.steady.rate)}
+	if w.total.rate > 0 {
+		tw.dispersion = w.total.variance / w.total.rate
+	}
+	for _, k := range w.bursty {
+		if t.digests.Rule(k.key).Decides() {
+			tw.squares += square(k.rate)
+		}
+	}
+	for id, k := range t.top {
+		tw.keys = append(tw.keys, trialKey{id: id, key: k.key, rate: t.loadOf(k.key, w).rate})
+	}
+	if t.hashesNull() {
+		tw.keys = append(tw.keys, trialKey{id: len(t.top), key: t.null, rate: t.loadOf(t.null, w).rate})
+	}
+	tw.keys = slices.DeleteFunc(tw.keys, func(k trialKey) bool { return k.rate == 0 })
+	slices.SortStableFunc(tw.keys, func(a, b trialKey) int { return cmp.Compare(b.rate, a.rate) })
+	tw.keys = tw.keys[:min(len(tw.keys), weights.trialKeys)]
+	for _, k := range tw.keys {
+		tw.rest -= k.rate
+		tw.squares -= square(k.rate)
+	}
+	tw.squares = max(0, tw.squares) // Rounding can leave less.
+	return tw
+}
+
+// stableKeys reports for each top key whether it is hot throughout the trace. It returns nil without usable times.
+//
+// It compares the key's peaks in the thirds of the trace. A peak may be lower where all traffic is lower, as at night.
+func (t *estimate) stableKeys() []bool {
+	periods := t.split(3)
+	if periods == nil {
+		return nil
+	}
+	ranks := make([]int, t.keys) // from 1; all other keys have rank 0
+	for i, k := range t.top {
+		ranks[k.key] = i + 1
+	}
+	var peaks [][]float64 // by period and rank
+	var totals []float64
+	for _, s := range periods {
+		peaks = append(peaks, s.peaks(len(t.top)+1, func(key int) int { return ranks[key] })[1:])
+		totals = append(totals, s.peak())
+	}
+	stable := slices.Repeat([]bool{true}, len(t.top))
+	for id := range stable {
+		for hot := range periods {
+			for calm := range periods {
+				expected := peaks[calm][id] * max(1, totals[hot]/totals[calm])
+				stable[id] = stable[id] && peaks[hot][id] <= weights.stableFactor*expected
+			}
+		}
+	}
+	return stable
+}
+
+// peaks returns the highest rate of any consumer in each trial, in ascending order. A trial ends early once it
+// has exceeded the given capacity, so a rate above that is only a lower bound.
+func (tr *trials) peaks(a allocation, consumers owners, capacity float64) []float64 {
+	// The overflow router acts on partitions. Otherwise it is quicker to add the keys to their consumers at once.
+	bins := consumers
+	if a.overflow != nil {
+		bins = a.eachPartition()
+	}
+	shares := make([]float64, slices.Max(bins)+1) // of the hashed partitions, by bin
+	for _, bin := range bins[:a.hashed] {
+		shares[bin] += 1 / float64(a.hashed)
+	}
+
+	peaks := make([]float64, weights.trials)
+	loads := newSplitLoads(len(shares))
+	byConsumer, staying := make([]float64, a.consumers), make([]float64, len(shares))
+	for _, w := range tr.windows {
+		p := tr.newPlacement(a, w, bins, shares)
+		for trial := range peaks {
+			if peaks[trial] > capacity {
+				continue
+			}
+			p.place(loads, trial)
+			noisy := loads.rates
+			if a.overflow != nil {
+				// The router evens out the noise as it does any other load. Only that of the load which must stay remains.
+				floats.SubTo(staying, loads.rates, loads.movable)
+				loads.divert(a.overflow, tr.width)
+				peaks[trial] = max(peaks[trial], slices.Max(consumers.sumRates(byConsumer, loads.rates)))
+				noisy = consumers.sumRates(byConsumer, staying)
+			}
+			peaks[trial] = max(peaks[trial], tr.busiest(noisy, w, trial))
+		}
+	}
+	slices.Sort(peaks)
+	return peaks
+}
+
+// A trialPlacement places the keys of one window for one allocation. A bin is a consumer, or a partition.
+type trialPlacement struct {
+	*trials
+	keys       []placedKey
+	bins       owners    // of the partitions
+	hashedBins owners    // of those to which a new name can be hashed
+	even       []float64 // the mean load that each bin gets from the small keys
+	deviations []float64 // the standard deviation of that load
+}
+
+type placedKey struct {
+	trialKey
+	partitions []int   // under its present name
+	movable    float64 // what the overflow router may divert, if that is above 0
+	sudden     bool    // the key has a burst
+}
+
+func (tr *trials) newPlacement(a allocation, w trialWindow, bins owners, shares []float64) trialPlacement {
+	p := trialPlacement{trials: tr, bins: bins, hashedBins: bins[:a.hashed]}
+	if a.keyless {
+		w = trialWindow{rest: w.total}
+	}
+	partitionsOf := a.router(tr.digests)
+	for _, k := range w.keys {
+		placed := placedKey{trialKey: k, partitions: partitionsOf(k.key)}
+		if a.overflow != nil && k.key != tr.null {
+			placed.movable = k.rate - a.overflow.KeyRate
+			placed.sudden = tr.isBursty(k.key)
+		}
+		p.keys = append(p.keys, placed)
+	}
+	for _, share := range shares {
+		p.even = append(p.even, w.rest*share)
+		// Each small key is in the bin with the probability of its share, which gives a binomial variance.
+		p.deviations = append(p.deviations, math.Sqrt(max(0, w.squares*share*(1-share))))
+	}
+	return p
+}
+
+// place sets the loads of the bins in one trial.
+func (p *trialPlacement) place(loads splitLoads, trial int) {
+	hashes, keepsName := p.hashes[trial], p.keepsName[trial]
+	normal := p.normal[hashes[0]%draws:]
+	for bin, even := range p.even {
+		loads.rates[bin] = even + p.deviations[bin]*normal[bin]
+	}
+	clear(loads.movable)
+	clear(loads.sudden)
+	for i := range p.keys {
+		k := &p.keys[i]
+		if !keepsName[k.id] {
+			// Unlike a remainder, this keeps a key at the same place in every count. Candidates then differ by their
+			// sizes more than by their luck.
+			bin := p.hashedBins[uint64(hashes[k.id])*uint64(len(p.hashedBins))>>32]
+			loads.rates[bin] += k.rate
+			loads.markMovable(bin, k.movable, k.sudden)
+			continue
+		}
+		for _, partition := range k.partitions {
+			loads.rates[p.bins[partition]] += k.rate / float64(len(k.partitions))
+			loads.markMovable(p.bins[partition], k.movable, k.sudden)
+		}
+	}
+}
+
+// busiest returns the highest rate of the consumers, once each has the noise of another sample.
+func (tr *trials) busiest(rates []float64, w trialWindow, trial int) (highest float64) {
+	noise := w.noise[tr.hashes[trial][1]%draws:]
+	for consumer, rate := range rates {
+		if rate <= 0 || rate <= highest && noise[consumer] <= 0 {
+			continue
+		}
+		// The total rate is given, so only the consumer's share of it varies.
+		deviation := math.Sqrt(w.dispersion * rate * max(0, 1-rate/w.total))
+		if !tr.measured {
+			deviation = min(deviation, weights.maxSamplingError*rate)
+		}
+		highest = max(highest, rate+deviation*noise[consumer])
+	}
+	return highest
+}

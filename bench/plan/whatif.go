@@ -1,0 +1,153 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+)
+
+// This file explains a recommendation by ranking again with one thing changed. None of it affects the recommendation.
+
+// faster returns how fast today's consumers must become, or nil if that is not what today's topic lacks.
+func (p *Planner) faster() *Faster {
+	d := p.demand
+	if d.Partitions == 0 {
+		return nil
+	}
+	today := p.unchanged(d.Partitions)
+	f := &Faster{Factor: d.fullness(p.utilisation(today), 0)}
+	if f.Factor <= 1+roundingSlack || p.writeUtilisation(today) > 1 {
+		return nil
+	}
+	_, key := p.largestKey()
+	f.KeyUtilisation = key / d.ConsumerRate
+	if d.PerThread && f.KeyUtilisation <= p.ceiling {
+		f.Threads = ceil(f.Factor)
+	}
+	return f
+}
+
+// A relaxation lifts one limit of a demand.
+type relaxation struct {
+	limit Limit
+	// hasDefault means that the user may never have chosen the limit. It must then not silently force added partitions.
+	hasDefault bool
+	applies    func(*Demand) bool
+	lift       func(*Demand)
+}
+
+// relaxations has the limits that are easiest to lift first.
+var relaxations = []relaxation{
+	{
+		limit: MaxThreadsLimit, hasDefault: true,
+		applies: func(d *Demand) bool { return d.PerThread },
+		lift:    func(d *Demand) { d.MaxThreads = maxThreads },
+	},
+	{
+		limit:   MaxConsumersLimit,
+		applies: func(d *Demand) bool { return d.MaxConsumers > 0 },
+		lift:    func(d *Demand) { d.MaxConsumers = 0 },
+	},
+	{
+		limit:   CountLimit,
+		applies: func(d *Demand) bool { return d.To > 0 },
+		lift:    func(d *Demand) { d.To = 0 },
+	},
+	{
+		limit:   MaxPartitionsLimit,
+		applies: func(d *Demand) bool { return d.MaxPartitions < MaxPartitions },
+		lift:    func(d *Demand) { d.MaxPartitions = MaxPartitions },
+	},
+	{
+		limit:   RecoveryLimit,
+		applies: func(d *Demand) bool { return d.OutageSeconds > 0 },
+		lift:    func(d *Demand) { d.OutageSeconds = 0 },
+	},
+	{
+		limit: PartitionLimit, hasDefault: true,
+		applies: func(d *Demand) bool { return d.writeLimit() < d.designRate() },
+		lift:    func(d *Demand) { d.PartitionRate.PerSecond = UnlimitedRate },
+	},
+}
+
+// binding returns the first limit without which there would be a plan. If the recommendation adds partitions that the
+// user has not asked for, it returns the first default without which the cheapest plan would not. It may return nil.
+func (p *Planner) binding(ctx context.Context, best *remedy) (*Binding, error) {
+	d := p.demand
+	refused := best.obstacle != ""
+	grows := func(c *candidate) bool { return d.Partitions > 0 && d.To == 0 && c.partitions > d.Partitions }
+	if !refused && !grows(best.candidate) || best.obstacle == TooSlow || best.obstacle == Contradicted {
+		return nil, nil
+	}
+	for _, relax := range relaxations {
+		if !relax.applies(d) || !refused && !relax.hasDefault {
+			continue
+		}
+		relaxed := *p
+		relaxed.ranker = p.with(func(d *Demand) {
+			d.Consumers = cmp.Or(d.Consumers, d.groupToday()) // A limit on the group must not also change today's.
+			d.PartitionRate = cmp.Or(d.PartitionRate, DefaultPartitionRate())
+			relax.lift(d)
+		})
+		c := relaxed.cheapestOf(ctx, relaxed.allowed())
+		if c == nil || !refused && grows(c) {
+			continue
+		}
+		r := &remedy{choice: c.choice, candidate: c, ceiling: relaxed.ceiling}
+		if err := relaxed.confirm(ctx, r, math.Inf(1)); err != nil {
+			return nil, err
+		}
+		if r.obstacle == "" && (refused || !grows(r.candidate)) {
+			proposal, err := relaxed.proposal(r)
+			return &Binding{Limit: relax.limit, Plan: proposal}, err
+		}
+	}
+	return nil, nil
+}
+
+// evenConsumers returns the group of the cheapest plan for evenly spread keys, if the best candidate needs several
+// times as many. Otherwise it returns 0.
+func (p *Planner) evenConsumers(ctx context.Context, best *candidate) int {
+	even := p.ranker
+	even.evenKeys = true
+	plain := slices.DeleteFunc(p.allowed(), func(c Choice) bool { return c.Routes() || c.IgnoresOrder() })
+	c := even.cheapestOf(ctx, plain)
+	if c == nil || float64(best.members()) <= weights.coarseFactor*float64(c.members()) {
+		return 0
+	}
+	return c.members()
+}
+
+// actRate returns the highest rate at which today's setup, which is above the limit, is still the recommendation.
+// It returns 0 for a setup within the limit.
+func (p *Planner) actRate(ctx context.Context, today *candidate) float64 {
+	if p.costs(today).Excess == 0 {
+		return 0
+	}
+	full := min(p.ceiling/today.utilisation, 1/today.written)
+	growth := highestWith(1, full, func(growth float64) bool {
+		grown := p.with(func(d *Demand) { // More traffic is the same as less capacity.
+			d.ConsumerRate /= growth
+			d.PartitionRate = cmp.Or(d.PartitionRate, DefaultPartitionRate())
+			d.PartitionRate.PerSecond /= growth
+		})
+		c := grown.cheapestOf(ctx, p.allowed())
+		return c != nil && c.choice == Today
+	})
+	return growth * p.demand.designRate()
+}
+
+// fewestConsumers returns the cheapest group for today's topic if it could shrink, or 0 if that is not smaller.
+func (p *Planner) fewestConsumers(ctx context.Context, today *candidate) int {
+	if p.demand.LatencyP99Seconds > 0 { // Only a simulation could tell.
+		return 0
+	}
+	fromOne := p.with(func(d *Demand) { d.Consumers = 1 })
+	fromOne.ceiling = p.demand.consumerLimit() / p.demand.ConsumerRate // A saving is not worth exceeding the limit.
+	c := fromOne.cheapestOf(ctx, []Choice{Today, Consumers})
+	if c == nil || c.consumers >= today.consumers {
+		return 0
+	}
+	return c.consumers
+}

@@ -1,0 +1,221 @@
+package views
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A PlanScreen is a plan as the terminal shows it.
+type PlanScreen struct {
+	*PlanFile
+	// Each of these adds to the one screen.
+	WithSteps, WithBrokers, Verbose bool
+	SavedIn                         string // the file that the command has written; may be empty
+}
+
+// The limits of the default output. The classic terminal has 24 lines, and people read two warnings, but not five.
+const (
+	screenLines    = 24
+	screenWarnings = 2
+)
+
+// summarisedCodes are the findings that the decision states in its own words. Keys that several tenants share matter
+// only to a per-tenant plan, which they block.
+var summarisedCodes = []finding.Code{
+	finding.SuspectKey, finding.PollTooSlow, finding.AboveLimit, finding.AddsPartitions, finding.PlanMovesKeys,
+	finding.SharedKeys,
+}
+
+// Screen shows the decision, the remedies, the warnings and what to run next. By default they
+// fit on one screen. It has a failed check if the first plan is not feasible.
+func Screen(s *PlanScreen) *reports.Document {
+	v := s.view()
+	all := screenParts{plans: v.sized(), notes: v.remarks(), warnings: len(v.Findings)}
+	shown := all
+	if !s.Verbose {
+		shown = s.fit(all)
+	}
+	d := s.document(shown)
+	if s.WithSteps {
+		d.Procedure = v.procedure()
+	}
+	if s.WithSteps && !s.Verbose && v.best.Feasible {
+		v.addRouting(d, false)
+	}
+	if s.WithBrokers || s.Verbose {
+		addBrokers(d, v.Brokers)
+	}
+	return d
+}
+
+// screenParts are the parts of a screen that can be shortened.
+type screenParts struct {
+	plans    []*plan.Proposal
+	notes    []string
+	warnings int // the most to show
+}
+
+// fit leaves out the least important parts, until the screen is short enough.
+func (s *PlanScreen) fit(parts screenParts) screenParts {
+	v := s.view()
+	parts.warnings = screenWarnings
+	// A remedy that is not allowed is worth a row only if it would be better than the recommendation.
+	parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool {
+		return v.best.Feasible && !p.Feasible && p.Choice != plan.Today && p.Cost >= v.best.Cost
+	})
+	dropRow := func(feasible bool) bool {
+		others := slices.DeleteFunc(slices.Clone(parts.plans), func(p *plan.Proposal) bool {
+			return p.Feasible != feasible || p.Choice == plan.Today || p.Choice == v.best.Choice
+		})
+		if len(others) == 0 {
+			return false
+		}
+		costliest := slices.MaxFunc(others, func(a, b *plan.Proposal) int { return cmp.Compare(a.Cost, b.Cost) })
+		parts.plans = slices.DeleteFunc(parts.plans, func(p *plan.Proposal) bool { return p == costliest })
+		return true
+	}
+	for lineCount(s.document(parts)) > screenLines {
+		switch {
+		case len(parts.notes) > 1:
+			parts.notes = parts.notes[:len(parts.notes)-1]
+		case dropRow(false):
+		case len(parts.notes) > 0:
+			parts.notes = nil
+		case parts.warnings > 1:
+			parts.warnings--
+		case dropRow(true):
+		case parts.warnings > 0: // The last line still counts it.
+			parts.warnings--
+		default:
+			return parts
+		}
+	}
+	return parts
+}
+
+func lineCount(d *reports.Document) int {
+	var text bytes.Buffer
+	_ = reports.Encode(&text, reports.Text, d) // A buffer cannot fail, and no table is streamed.
+	return bytes.Count(text.Bytes(), []byte("\n"))
+}
+
+// remarks are the sentences below the table, the most important first.
+func (v planView) remarks() []string {
+	var threads string
+	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
+		threads = "N × T means N consumers with T threads each. Threads assume a handler that mostly waits."
+	}
+	var live reports.Document
+	v.addEvidence(&live, true)
+	return nonEmpty(slices.Concat([]string{v.otherSpeeds(true), v.largestKey()}, live.Notes, []string{v.oversizedWait(), threads}))
+}
+
+// largestKey names the key behind the skew, unless no key is hot or the decision names it.
+func (v planView) largestKey() string {
+	k := v.LargestKey
+	if k == nil || v.suspectKey() != "" || v.Oversized != nil && !v.best.Feasible {
+		return ""
+	}
+	return fmt.Sprintf("The largest key, %s, has %s of the traffic, and alone needs %s of a %s.",
+		inSentence(k.Key), units.FormatPercent(k.Share), units.FormatPercent(k.Rate/v.Demand.ConsumerRate), v.worker())
+}
+
+func nonEmpty(lines []string) []string {
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+}
+
+func (s *PlanScreen) document(parts screenParts) *reports.Document {
+	v := s.view()
+	d := &reports.Document{Basis: v.basis(), Checks: v.checks()}
+	findings := Findings(v.Findings)
+	if finding.Blocked(v.Findings) {
+		findings = append(v.causes(), findings...)
+	} else {
+		d.Summary = nonEmpty(v.decisionLines())
+		d.Tables = []*reports.Table{v.remedyTable(parts.plans)}
+		d.Notes = parts.notes
+		if s.Verbose {
+			v.addDetails(d)
+		} else {
+			findings = Findings(without(v.Findings, summarisedCodes))
+		}
+	}
+	warnings := 0
+	for _, f := range findings {
+		if f.Severity == finding.Warning {
+			warnings++
+		}
+		if f.Severity != finding.Warning || warnings <= parts.warnings || s.Verbose {
+			d.Findings = append(d.Findings, f)
+		}
+	}
+	d.Next = s.next(warnings - parts.warnings)
+	return d
+}
+
+// next says what to run next, in one line.
+func (s *PlanScreen) next(hiddenWarnings int) string {
+	v := s.view()
+	var flags clauses
+	flags.add(v.best.Feasible && !s.WithSteps && !v.changeTo(v.best).isEmpty(), "--steps for the steps")
+	flags.add(s.SavedIn == "" && !finding.Blocked(v.Findings), "-o review.html for a review")
+	flags.add(!s.Verbose && hiddenWarnings <= 0, "--verbose for details")
+	flags.add(!s.Verbose && hiddenWarnings > 0, "--verbose for %s", units.Plural(hiddenWarnings, "more warning"))
+	var saved, add string
+	if s.SavedIn != "" {
+		saved = "Wrote " + s.SavedIn + "."
+	}
+	if flags != nil {
+		add = "Next: add " + flags.either() + "."
+	}
+	return join(" ", saved, add)
+}
+
+// remedyTable has a row for each of the plans.
+func (v planView) remedyTable(plans []*plan.Proposal) *reports.Table {
+	t := new(reports.Table)
+	for _, p := range plans {
+		verdict := v.verdict(p)
+		if p.Obstacle == plan.BreaksOrder {
+			verdict = "needs " + orderFlag(p.Choice)
+		}
+		t.Add(
+			text("remedy", p.Choice), count("partitions", p.Partitions), groupCell(p), share("utilisation", p.Utilisation),
+			share("risk", p.Risk), latencyCell("p99", p), share("reordered", p.ReorderedShare), text("verdict", verdict),
+		)
+	}
+	return t
+}
+
+// addDetails adds what only verbose output has.
+func (v planView) addDetails(d *reports.Document) {
+	d.Tables = append(d.Tables, v.costTable())
+	more := d.Table("")
+	for _, p := range v.sized() {
+		more.Add(
+			text("remedy", p.Choice), ratio("imbalance", p.Imbalance), share("keys moved", p.KeysMovedShare),
+			share("back-test", cmp.Or(p.Backtest, new(plan.Backtest)).Utilisation).If(p.Backtest != nil),
+		)
+	}
+	d.Tables = append(d.Tables, v.members())
+	d.Explain("%s", riskMeaning)
+	if v.best.Backtest != nil {
+		d.Explain("%s", backtestMeaning)
+	}
+	if v.best.Feasible {
+		d.Explain("%s", v.reserves())
+	}
+	v.addAssumptions(d)
+	v.addRouting(d, true)
+	v.addCalculation(d)
+}
+
+const backtestMeaning = "The back-test sizes a remedy on the first half of the input, and gives its utilisation in " +
+	"the second."
