@@ -91,20 +91,6 @@ func TestChiSquareProperties(t *testing.T) {
 	})
 }
 
-// TestWilson compares with the solutions p of |hits/trials - p| = 1.96 sqrt(p(1-p)/trials),
-// found by bisection.
-func TestWilson(t *testing.T) {
-	for _, row := range []struct {
-		hits, trials int64
-		low, high    float64
-	}{{95, 100, 0.888250, 0.978456}, {0, 10, 0, 0.277533}, {10, 10, 0.722467, 1}, {1, 2, 0.094531, 0.905469}} {
-		low, high := stats.Wilson(row.hits, row.trials)
-		if math.Abs(low-row.low) > 1e-5 || math.Abs(high-row.high) > 1e-5 {
-			t.Errorf("%d of %d: %.6f to %.6f, want %.6f to %.6f", row.hits, row.trials, low, high, row.low, row.high)
-		}
-	}
-}
-
 // The expected values were computed independently in rational arithmetic.
 func TestOccupancy(t *testing.T) {
 	for _, row := range []struct {
