@@ -1,0 +1,40 @@
+package plan
+
+import "context"
+
+// Cheapest returns the candidate that the ranking recommends, without simulating it, or nil. That is quick enough to
+// test the properties of the ranking on many demands.
+func (p *Planner) Cheapest(ctx context.Context) *Proposal {
+	c := p.cheapestOf(ctx, p.allowed())
+	if c == nil {
+		return nil
+	}
+	return &Proposal{
+		Choice: c.choice, Partitions: c.partitions, Consumers: c.members(), Threads: c.threads, Utilisation: c.utilisation,
+		Risk: c.risk, Cost: c.cost,
+	}
+}
+
+// CheapestOfAll is like Cheapest, but judges every candidate in full, without the bounds that shorten the search.
+func (p *Planner) CheapestOfAll() (cost float64, found bool) {
+	for _, choice := range p.allowed() {
+		for _, n := range p.counts(choice) {
+			for _, layout := range p.layouts(choice, n) {
+				for _, layout.consumers = range p.groups(choice, layout.partitions) {
+					for _, a := range p.routed(choice, layout) {
+						f := p.figures(choice, a)
+						fewest, most := p.threadRange(choice, a)
+						for a.threads = fewest; a.threads <= most; a.threads++ {
+							c := &candidate{choice: choice, allocation: a}
+							f.complete(c)
+							if p.fits(c) && p.leavesRoom(a, f) && (!found || c.cost < cost) {
+								cost, found = c.cost, true
+							}
+						}
+					}
+				}
+			}
+		}
+	}
+	return cost, found
+}

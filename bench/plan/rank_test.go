@@ -1,0 +1,247 @@
+package plan_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// A request is random traffic with a random demand.
+type request struct {
+	*testing.T
+	traffic *traffic.Traffic
+	demand  plan.Demand
+}
+
+// forRandomRequests runs a test on lists of keys and, in every fourth case, on a trace with bursts.
+func forRandomRequests(t *testing.T, short, long int, test func(request)) {
+	if !testing.Short() {
+		short = long
+	}
+	for seed := range short {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			random := rand.New(rand.NewPCG(uint64(seed), 50))
+			keys, d := randomDemand(t, random)
+			r := request{T: t, traffic: &traffic.Traffic{Keys: keys}, demand: d}
+			if seed%4 == 3 {
+				streams := []stream{{"u", 200 + random.IntN(500), 0, 600, 0.05, 1}, {"top", 3, 0, 600, 0.2 + random.Float64(), 1}}
+				for i := range 1 + random.IntN(3) {
+					from := 500 * random.Float64()
+					streams = append(streams, stream{fmt.Sprint("bot", i), 1, from, from + 60, 0.1 + random.Float64()/2, 1})
+				}
+				r.traffic = trace(t, 0, streams...)
+			}
+			t.Cleanup(func() {
+				if t.Failed() {
+					t.Logf("%+v", r.demand)
+				}
+			})
+			test(r)
+		})
+	}
+}
+
+func (r request) planner(change func(*plan.Demand)) *plan.Planner {
+	d := r.demand
+	change(&d)
+	p, err := plan.New(r.traffic, java(r), d)
+	assert.NilError(r, err)
+	return p
+}
+
+// cost returns that of the recommendation for a changed demand. A refusal has an infinite cost.
+func (r request) cost(change func(*plan.Demand)) float64 {
+	if best := r.planner(change).Cheapest(r.Context()); best != nil {
+		return best.Cost
+	}
+	return math.Inf(1)
+}
+
+func unchanged(*plan.Demand) {}
+
+// costSlack is far below any term of the cost. It allows for the router's rates, which are rounded to three digits.
+const costSlack = 0.02
+
+func TestCostFollowsTheRates(t *testing.T) {
+	forRandomRequests(t, 12, 60, func(r request) {
+		busier, faster := r.cost(unchanged), r.cost(unchanged)
+		for _, factor := range []float64{1.03, 1.1, 1.3, 1.7, 2.5} {
+			next := r.cost(func(d *plan.Demand) { d.Rate *= factor })
+			assert.Check(r, next >= busier-costSlack, "the cost falls from %g to %g at %g times the rate", busier, next, factor)
+			busier = next
+			next = r.cost(func(d *plan.Demand) { d.ConsumerRate *= factor })
+			assert.Check(r, next <= faster+costSlack, "the cost rises from %g to %g at %g times the speed", faster, next, factor)
+			faster = next
+		}
+	})
+}
+
+func TestAllowingMoreNeverCostsMore(t *testing.T) {
+	forRandomRequests(t, 12, 60, func(r request) {
+		r.demand.AllowReorder = false
+		if r.demand.MaxConsumers > 0 { // Otherwise the limit would also say how large today's group is.
+			r.demand.Consumers = max(r.demand.Consumers, 1)
+		}
+		base := r.cost(unchanged)
+		for name, allow := range map[string]func(*plan.Demand){
+			"reordering":   func(d *plan.Demand) { d.AllowReorder = true },
+			"no order":     func(d *plan.Demand) { d.Unordered = true },
+			"moving keys":  func(d *plan.Demand) { d.Compacted = false },
+			"consumers":    func(d *plan.Demand) { d.MaxConsumers += min(d.MaxConsumers, 3) },
+			"partitions":   func(d *plan.Demand) { d.MaxPartitions += 37 },
+			"many threads": func(d *plan.Demand) { d.MaxThreads = 45 },
+			"utilisation":  func(d *plan.Demand) { d.Utilisation += 0.07 },
+		} {
+			cost := r.cost(allow)
+			assert.Check(r, cost <= base+costSlack, "%s: the cost rises from %g to %g", name, base, cost)
+		}
+	})
+}
+
+// A demand cannot describe today's router or threads. So a plan with either must come back with the same size, and any
+// other as today.
+func TestPlanningAgainChangesNothing(t *testing.T) {
+	forRandomRequests(t, 24, 150, func(r request) {
+		r.demand.Choice = ""
+		first := r.planner(unchanged).Cheapest(r.Context())
+		if first == nil || first.Choice.Routes() {
+			return
+		}
+		again := r.planner(func(d *plan.Demand) {
+			d.Partitions = first.Partitions
+			d.Consumers = first.Consumers
+		}).Cheapest(r.Context())
+		assert.Assert(r, again != nil)
+		same := again.Partitions == first.Partitions && again.Consumers == first.Consumers && again.Threads <= first.Threads
+		assert.Check(r, same && (again.Choice == plan.Today || first.Threads > 1), "%+v, and then %+v", first, again)
+	})
+}
+
+// The experiment of a plan is run here with another seed, and the calculated utilisation must come out of it.
+func TestExperimentGivesThePlansFigures(t *testing.T) {
+	forRandomRequests(t, 4, 16, func(r request) {
+		a, err := plan.Advise(r.Context(), r.traffic, java(r), r.demand)
+		assert.NilError(r, err)
+		best := a.Plans[0]
+		if !best.Feasible {
+			return
+		}
+		saved, err := a.Experiment(r.traffic, java(r))
+		assert.NilError(r, err)
+		other := *best.Experiment()
+		other.Seed = 77
+		results, err := plan.Runner().Run(r.Context(), saved, &other)
+		assert.NilError(r, err)
+		assert.DeepEqual(r, results[0].Summary, best.Simulation.Summary)
+		lowest, highest := best.Utilisation-0.035, best.Utilisation+0.035
+		if best.Choice == plan.Overflow && a.Window != nil && !a.Window.Replayed {
+			// The plan also allows for the start of a burst, before the router acts. Constant traffic has no such start.
+			lowest -= 0.08
+		}
+		simulated := results[1].Utilisation
+		assert.Check(r, lowest < simulated && simulated < highest, "%.3f: %s", simulated, summary(a))
+	})
+}
+
+// The bounds of the search may skip only candidates that cannot win.
+func TestSearchFindsTheCheapest(t *testing.T) {
+	forRandomRequests(t, 4, 24, func(r request) {
+		smaller := func(d *plan.Demand) {
+			d.MaxPartitions = 36
+			d.MaxThreads = 6
+		}
+		want, found := r.planner(smaller).CheapestOfAll()
+		if !found {
+			want = math.Inf(1)
+		}
+		assert.Equal(r, r.cost(smaller), want)
+	})
+}
+
+// Even load needs 5,000 / 800 = 6.25 consumers, so each share of what may go wrong costs 25.
+func TestCostTerms(t *testing.T) {
+	d := plan.Demand{Rate: 5000, ConsumerRate: 1000, Partitions: 4, Consumers: 2, Choice: plan.Isolated}
+	p := advise(t, withWhale(t, 20_000, 0.18), d).Plans[0]
+	assert.Assert(t, p.Feasible && p.Partitions > 4 && near(p.Utilisation, 0.9, 0.001), "%+v", p)
+	n, consumers := float64(p.Partitions), float64(p.Consumers)
+	assert.Check(t, near(p.Costs.Running, consumers+n/10+consumers/32, 1e-9), "%+v", p.Costs)
+	assert.Check(t, p.Costs.Effort == 1+10+10 && p.Costs.Reordering == 0, "%+v", p.Costs)
+	assert.Check(t, near(p.Costs.Excess, 25*0.5, 0.01) && near(p.Costs.Risk, 25*p.Risk, 1e-9), "%+v", p.Costs)
+	assert.Equal(t, p.Cost, p.Costs.Total())
+}
+
+// The risk is compared with the real hash of renamed keys. Without times, half of the trials keep today's names.
+func TestRiskAgreesWithRenamedKeys(t *testing.T) {
+	keys, client := synthetic(t, "zipf:0.7,keys=1000"), java(t).Client
+	total, _ := keys.Total()
+	const rate = 40_000
+	for _, c := range []struct {
+		partitions   int
+		consumerRate float64
+	}{{12, 5500}, {12, 5800}, {24, 3800}, {48, 3000}} {
+		overloads := func(name func(key int) []byte) float64 {
+			loads := make([]int64, c.partitions)
+			for i := range keys.Len() {
+				loads[client.Place(name(i), c.partitions)] += keys.Records(i)
+			}
+			if float64(slices.Max(loads))/float64(total)*rate > c.consumerRate {
+				return 1
+			}
+			return 0
+		}
+		const trials = 1000
+		want := overloads(keys.Key) / 2
+		for trial := range trials {
+			want += overloads(func(key int) []byte { return fmt.Appendf(nil, "%d-%d", trial, key) }) / trials / 2
+		}
+		p, err := plan.New(&traffic.Traffic{Keys: keys}, java(t),
+			plan.Demand{Rate: rate, ConsumerRate: c.consumerRate, Partitions: c.partitions, Choice: plan.Today})
+		assert.NilError(t, err)
+		today := p.Cheapest(t.Context())
+		assert.Assert(t, today != nil, "%+v", c)
+		assert.Check(t, want > 0.02 && math.Abs(today.Risk-want) < 0.06, "%+v: the risk is %.3f, want %.3f", c, today.Risk, want)
+	}
+}
+
+// A key of 40/s needs two consumers, so a table helps only if it lists the key.
+func TestRiskOfATable(t *testing.T) {
+	calm := stream{"u", 500, 0, 600, 0.05, 1}
+	hot := func(name string, from, to float64) stream { return stream{name, 1, from, to, 0.025, 1} }
+	untimed := trace(t, 0, calm, hot("bot", 0, 600))
+	untimed.Trace = nil
+	for name, c := range map[string]struct {
+		traffic *traffic.Traffic
+		risk    float64
+	}{
+		"hot throughout": {trace(t, 0, calm, hot("bot", 0, 600)), 0.1},
+		"no times":       {untimed, 0.5},
+		"hot at times":   {trace(t, 0, calm, hot("bot", 60, 120), hot("bot", 480, 540)), 1},
+	} {
+		p, err := plan.New(c.traffic, java(t), plan.Demand{Rate: 60, ConsumerRate: 20, Partitions: 12, Choice: plan.Salted})
+		assert.NilError(t, err)
+		risk := p.Cheapest(t.Context()).Risk
+		assert.Check(t, math.Abs(risk-c.risk) < 0.05, "%s: the risk is %.2f", name, risk)
+	}
+}
+
+// A new or larger topic takes 1.5 times the rate, unless its largest key would first need 70% of a consumer.
+func TestRoomToGrow(t *testing.T) {
+	for share, factor := range map[float64]float64{0.001: 1.5, 0.1: 0.7 / 0.6, 0.13: 1} {
+		keys := withWhale(t, 20_000, share)
+		best := advise(t, keys, plan.Demand{Rate: 6000, ConsumerRate: 1000, Choice: plan.Partitions}).Plans[0]
+		assert.Check(t, factor*best.HottestRate <= 1000 && best.Partitions >= 6, "a key with %g: %+v", share, best)
+	}
+	even := weighted(t, users(20_000))
+	tooFew := advise(t, even, plan.Demand{Rate: 6000, ConsumerRate: 1000, MaxPartitions: 9})
+	assert.Check(t, !tooFew.Plans[0].Feasible && tooFew.Binding.Limit == plan.MaxPartitionsLimit)
+	given := advise(t, even, plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 4, To: 8}).Plans[0]
+	assert.Check(t, given.Feasible && given.Partitions == 8)
+}
