@@ -69,6 +69,23 @@ func (r *runner) isSet(names ...string) bool {
 	})
 }
 
+// setFlags applies values as if the user had given them.
+func (r *runner) setFlags(values map[string]string) error {
+	for _, o := range r.options {
+		value, given := values[o.names[0]]
+		if !given {
+			continue
+		}
+		if err := r.cli.Set(o.names[0], value); err != nil {
+			return err
+		}
+		if err := o.apply(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // commandLine returns the command as a shell would take it. It leaves out the given flags, those that can hold
 // secrets, and an output path outside the working directory.
 func (r *runner) commandLine(without ...string) string {

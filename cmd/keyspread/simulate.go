@@ -24,11 +24,12 @@ const trafficGroup = "Traffic"
 
 var simulateCommand = command{
 	name:    "simulate",
-	args:    "[INPUT|SCENARIO...]",
+	args:    "[INPUT|SCENARIO|PLAN...]",
 	summary: "Compare partitioning strategies on lag, latency, ordering and fairness",
 	help: `With --consumer-rate or --processing-time, simulate compares key hashing, salting and isolation for
 the keys of INPUT. If INPUT has tenants, it compares quotas, fair queuing, dedicated partitions and
 shuffle sharding by the latency of the other tenants. Without these flags, it runs one SCENARIO.
+A PLAN from "plan -o plan.json" runs as a scenario, on its own input or on the next argument.
 
 ` + inputHelp + "\n" + scenarioHelp + `
 See "keyspread guide scenarios". The exit code is 3 if an assertion in the scenario fails.
@@ -47,6 +48,7 @@ type simulateOptions struct {
 	scenario.Options
 	sweeps []scenario.Sweep
 	runs   int
+	isPlan bool // the first argument is a saved plan
 
 	// These are for an INPUT.
 	keys        planOptions
@@ -84,6 +86,11 @@ func defineSimulate(r *runner) action {
 			return listSimulations(r)
 		case schema:
 			return nil, r.print(string(scenario.Schema()) + "\n")
+		case len(r.args) > 0 && isPlanFile(r.args[0]):
+			o.isPlan = true
+			if showFile {
+				return nil, usagef("--show needs a scenario or an INPUT; for the scenario of a plan, use --format json")
+			}
 		case len(r.args) > 1:
 			return nil, usagef("give one scenario, not %d", len(r.args))
 		case showFile && r.names != nil:
@@ -109,6 +116,9 @@ func (o *simulateOptions) run(r *runner) (*reports.Document, error) {
 	}
 	simulator := r.simulator()
 	simulator.Runs = o.runs
+	if o.isPlan && !r.isSet("set", "sweep") { // A median of several timings would differ a little from the plan.
+		simulator.MaxTimings = plan.Runner().MaxTimings
+	}
 	var cases []scenario.Case
 	for _, s := range scenarios {
 		if err := r.redactSweeps(s); err != nil {
@@ -192,6 +202,9 @@ func (o *simulateOptions) warnOfOtherWindows(rows []*scenario.Row) {
 
 // load returns one scenario for each combination of swept values.
 func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Scenario, err error) {
+	if o.isPlan {
+		return o.loadPlan(r)
+	}
 	if hasKeys(r) {
 		return o.loadComparisons(r)
 	}
@@ -213,23 +226,34 @@ func (o *simulateOptions) loadComparisons(r *runner) (scenarios []*scenario.Scen
 	}
 	options := o.Options
 	options.Partitions = nil
-	options.Files = r.input
-	options.Note = r.input.Note
 	for _, c := range o.comparisons {
 		file, err := o.describe(c, r.args[0])
 		if err != nil {
 			return nil, err
 		}
-		if c.Traffic.Replays() {
-			options.Trace = c.Traffic
-		} else if c.Traffic.Keys != nil {
-			options.Sample = c.Traffic
-		}
-		more, err := file.Sweep(options, o.sweeps)
+		more, err := o.sweep(r, file, options, c.Traffic)
 		if err != nil {
-			return nil, r.configError(err)
+			return nil, err
 		}
 		scenarios = append(scenarios, more...)
+	}
+	return scenarios, nil
+}
+
+// sweep applies the options and the sweeps to a scenario that describes an experiment with the given traffic.
+func (o *simulateOptions) sweep(
+	r *runner, file *scenario.File, options scenario.Options, t *traffic.Traffic,
+) ([]*scenario.Scenario, error) {
+	options.Files = r.input
+	options.Note = r.input.Note
+	if t.Replays() {
+		options.Trace = t
+	} else if t.Keys != nil {
+		options.Sample = t
+	}
+	scenarios, err := file.Sweep(options, o.sweeps)
+	if err != nil {
+		return nil, r.configError(err)
 	}
 	return scenarios, nil
 }
