@@ -78,13 +78,13 @@ func (v planView) action() string {
 	var size string
 	switch today := v.Today; {
 	case today == nil:
-		size = fmt.Sprintf("Create %s, and run %s.", partitions, group)
+		size = fmt.Sprintf("create %s, and run %s", partitions, group)
 	case v.grows(p):
-		size = fmt.Sprintf("Grow the topic from %d to %s, and run %s.", today.Partitions, partitions, group)
+		size = fmt.Sprintf("grow the topic from %d to %s, and run %s", today.Partitions, partitions, group)
 	case p.Consumers == today.Consumers && p.Threads == 1 && p.Choice != plan.ShareGroup:
-		size = fmt.Sprintf("Keep %s and %s.", partitions, group)
+		size = fmt.Sprintf("keep %s and %s", partitions, group)
 	default:
-		size = fmt.Sprintf("Run %s. The topic can keep its %s.", group, partitions)
+		size = fmt.Sprintf("run %s. The topic can keep its %s", group, partitions)
 	}
 	var poll string
 	if f, slow := finding.Find(v.Findings, finding.PollTooSlow); slow {
@@ -92,13 +92,9 @@ func (v planView) action() string {
 	}
 	var hashing string
 	if v.changeTo(p).switches() && !p.Choice.Routes() {
-		hashing = fmt.Sprintf("Make every producer hash %s with the stock partitioner.", cmp.Or(v.Site.KeyField, "the key"))
+		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
 	}
-	action := join(" ", hashing, routingOf(p), size)
-	if instead := v.insteadOfGrowth(true); instead != "" {
-		action = capitalise(instead) + ". If you cannot, " + lowerFirst(action)
-	}
-	return join(" ", poll, action)
+	return join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size))
 }
 
 func (v planView) grows(p *plan.Proposal) bool {
@@ -114,10 +110,7 @@ func (v planView) insteadOfGrowth(withFlags bool) string {
 	case b == nil:
 		return v.faster(withFlags)
 	case b.Limit == plan.MaxThreadsLimit:
-		run := "run " + groupOf(b.Plan)
-		if routing := routingOf(b.Plan); routing != "" {
-			run = lowerFirst(strings.TrimSuffix(routing, ".")) + " and " + run
-		}
+		run := join(" and ", routingOf(b.Plan), "run "+groupOf(b.Plan))
 		if withFlags {
 			run += ", as planned with " + v.liftingFlag()
 		}
@@ -191,28 +184,28 @@ func groupOf(p *plan.Proposal) string {
 	return group
 }
 
-// routingOf tells producers what to do. It is empty if they stay unchanged.
+// routingOf is a clause that tells producers what to do. It is empty if they stay unchanged.
 func routingOf(p *plan.Proposal) string {
 	salted := saltedKeys(p)
 	switch {
 	case p.Choice == plan.Overflow:
-		return "Use the overflow partitioner in every producer."
+		return "use the overflow partitioner in every producer"
 	case len(p.Pools) == 1:
-		return "Give every tenant a quota."
+		return "give every tenant a quota"
 	case len(p.Pools) > 1:
-		return fmt.Sprintf("Dedicate partitions to %s, and give every tenant a quota.", units.Plural(len(p.Pools)-1, "tenant"))
+		return fmt.Sprintf("dedicate partitions to %s, and give every tenant a quota", units.Plural(len(p.Pools)-1, "tenant"))
 	case p.Reserved == 1:
-		return fmt.Sprintf("Isolate key %s on a partition of its own.", hotKeyNames(p.HotKeys))
+		return fmt.Sprintf("isolate key %s on a partition of its own", hotKeyNames(p.HotKeys))
 	case p.Reserved > 1:
-		return fmt.Sprintf("Isolate %s on partitions of their own.", hotKeyNames(p.HotKeys))
+		return fmt.Sprintf("isolate %s on partitions of their own", hotKeyNames(p.HotKeys))
 	case p.Choice == plan.NoKey:
-		return "Send a null key from every producer."
+		return "send a null key from every producer"
 	case p.Choice == plan.Salted && len(salted) < len(p.HotKeys):
-		return fmt.Sprintf("Salt %s, and pin %d more.", units.Plural(len(salted), "hot key"), len(p.HotKeys)-len(salted))
+		return fmt.Sprintf("salt %s, and pin %d more", units.Plural(len(salted), "hot key"), len(p.HotKeys)-len(salted))
 	case p.Choice == plan.Salted:
-		return fmt.Sprintf("Salt %s.", units.Plural(len(salted), "hot key"))
+		return fmt.Sprintf("salt %s", units.Plural(len(salted), "hot key"))
 	case p.Choice == plan.Pinned:
-		return fmt.Sprintf("Pin %s.", units.Plural(len(p.HotKeys), "hot key"))
+		return fmt.Sprintf("pin %s", units.Plural(len(p.HotKeys), "hot key"))
 	}
 	return ""
 }
@@ -373,20 +366,17 @@ func (v planView) refusal() []string {
 	}
 	faster := v.faster(true)
 	first.add(faster != "" && v.best.Obstacle != plan.TooSlow, "%s", faster)
-	var ways string
+	var preferred, lift, lasting string
 	if first != nil {
-		ways = capitalise(first.either()) + "."
+		preferred = first.either()
 	}
 	if b := v.Binding; b != nil {
-		lift := fmt.Sprintf("Use %s for %s.", v.liftingFlag(), sizeOf(b.Plan))
+		lift = fmt.Sprintf("use %s for %s", v.liftingFlag(), sizeOf(b.Plan))
 		if v.grows(b.Plan) {
-			lift += " Added partitions cannot be removed."
+			lasting = "added partitions cannot be removed"
 		}
-		if ways != "" {
-			lift = "If you cannot, " + lowerFirst(lift)
-		}
-		ways = join(" ", ways, lift)
 	}
+	ways := orElse(preferred, lift, lasting)
 	return []string{v.suspectKey(), join(" ", v.whyNoPlan(), ways), v.permissions()}
 }
 

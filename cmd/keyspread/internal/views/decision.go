@@ -21,10 +21,7 @@ func (v planView) decision() *reports.Decision {
 	other := v.alternative()
 	switch {
 	case v.best.Feasible:
-		d.Action = v.instruction(v.best)
-		if instead := v.insteadOfGrowth(false); instead != "" {
-			d.Action = capitalise(instead) + ". If you cannot, " + lowerFirst(d.Action)
-		}
+		d.Action = orElse(v.insteadOfGrowth(false), v.instruction(v.best))
 		d.Cost = v.cost("It", v.best)
 	case other != nil:
 		d.Action = v.noPlan(other)
@@ -221,7 +218,7 @@ func (v planView) risk() string {
 	return text
 }
 
-// instruction says in one sentence what to do.
+// instruction is a clause that says what to do.
 func (v planView) instruction(p *plan.Proposal) string {
 	var do clauses
 	do.add(v.needsRepair(), "repair the stuck or slow consumers")
@@ -247,7 +244,7 @@ func (v planView) instruction(p *plan.Proposal) string {
 		status, _ := v.status()
 		do.add(status != reports.Fine, "set an alert on their backlog")
 	}
-	return capitalise(do.String()) + "."
+	return do.String()
 }
 
 func groupClause(p *plan.Proposal) string {
@@ -361,9 +358,9 @@ func (v planView) noPlan(other *plan.Proposal) string {
 	case other.Obstacle == plan.BreaksOrder:
 		return fmt.Sprintf("%s: %s.", why, join(", or ", way, fmt.Sprintf("accept some records out of order (%s)", other.Choice)))
 	case way == "":
-		return why + ". " + v.instruction(other)
+		return why + ". " + sentences(v.instruction(other))
 	}
-	return fmt.Sprintf("%s: %s. If you cannot, %s", why, way, lowerFirst(v.instruction(other)))
+	return fmt.Sprintf("%s: %s. If you cannot, %s.", why, way, v.instruction(other))
 }
 
 // clauses are the parts of an enumeration.
@@ -386,5 +383,19 @@ func (c clauses) joinedBy(conjunction string) string {
 // capitalise needs a text that starts with an ASCII character.
 func capitalise(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
-// lowerFirst is the opposite of capitalise.
-func lowerFirst(s string) string { return strings.ToLower(s[:1]) + s[1:] }
+// sentences makes a sentence of each clause that is not empty.
+func sentences(list ...string) (text string) {
+	for _, clause := range nonEmpty(list) {
+		text = join(" ", text, capitalise(clause)+".")
+	}
+	return text
+}
+
+// orElse makes sentences of a preferred clause and of its fallback. Either may be empty.
+func orElse(preferred string, fallback ...string) string {
+	fallback = nonEmpty(fallback)
+	if preferred != "" && len(fallback) > 0 {
+		fallback[0] = "if you cannot, " + fallback[0]
+	}
+	return join(" ", sentences(preferred), sentences(fallback...))
+}
