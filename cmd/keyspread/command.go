@@ -254,8 +254,7 @@ func (r *runner) emit(d *reports.Document) error {
 		return err
 	}
 	forPeople := r.format == reports.Text || r.format == reports.Markdown || r.format == reports.HTML
-	toFile := r.output != "" && r.output != "-"
-	if !r.showsFindings && (!forPeople || toFile && len(d.Sections) == 0) {
+	if !r.showsFindings && (!forPeople || r.writesFile() && len(d.Sections) == 0) {
 		r.printFindings(d.AllFindings())
 	}
 	var failures []string
@@ -308,7 +307,7 @@ func (r *runner) write(encode func(io.Writer) error) error {
 	if r.writesImage() {
 		return usagef("this output is text, and not a chart; remove -o %s", r.output)
 	}
-	if r.output == "" || r.output == "-" {
+	if !r.writesFile() {
 		return encode(r.cli.App.Writer)
 	}
 	return reports.WriteFile(r.output, encode)
@@ -355,3 +354,6 @@ func (r *runner) note(line string) {
 }
 
 func (r *runner) notef(format string, args ...any) { r.note(fmt.Sprintf(format, args...)) }
+
+// writesFile reports whether the output goes to a file, and not to standard output.
+func (r *runner) writesFile() bool { return r.output != "" && r.output != "-" }

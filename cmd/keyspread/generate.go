@@ -118,7 +118,7 @@ func writeTrace(r *runner, c scenario.Case) error {
 	if err != nil {
 		return err
 	}
-	if r.output != "" && r.output != "-" {
+	if r.writesFile() {
 		r.notef("wrote %s to %s", units.Plural(records, "record"), r.output)
 	}
 	if c.Topic.Encoding != partition.Raw {

@@ -185,8 +185,7 @@ func (o *planOptions) advise(r *runner) (*reports.Document, error) {
 // screen, because a plan can take minutes to repeat.
 func (o *planOptions) write(r *runner, file *views.PlanFile) (err error) {
 	screen := &views.PlanScreen{PlanFile: file, WithSteps: o.steps, WithBrokers: o.brokers != "", Verbose: r.verbose}
-	toFile := r.output != "" && r.output != "-"
-	r.showsFindings = toFile
+	r.showsFindings = r.writesFile()
 	switch {
 	case r.writesReview():
 		err = o.writeReview(r, file)
@@ -197,7 +196,7 @@ func (o *planOptions) write(r *runner, file *views.PlanFile) (err error) {
 	default:
 		err = r.emit(show(r, views.Plan, file))
 	}
-	if !toFile || err != nil && exitCode(err) != exitCheckFailed {
+	if !r.writesFile() || err != nil && exitCode(err) != exitCheckFailed {
 		return err
 	}
 	screen.SavedIn = r.output

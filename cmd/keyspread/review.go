@@ -23,7 +23,7 @@ func (o *planOptions) writeReview(r *runner, file *views.PlanFile) error {
 		view = views.ShortReview
 	}
 	d := show(r, view, page)
-	if r.output != "" && r.output != "-" && r.format == reports.Markdown && r.figures == "" {
+	if r.writesFile() && r.format == reports.Markdown && r.figures == "" {
 		dir := strings.TrimSuffix(r.output, filepath.Ext(r.output)) + "-figures"
 		if err := r.saveFigures(d, dir, reports.SVG); err != nil {
 			return err

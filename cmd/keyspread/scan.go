@@ -114,7 +114,7 @@ func scanTopic(r *runner, url string, stated input.Settings, top int) (*reports.
 	if err != nil {
 		return nil, err
 	}
-	if r.format == reports.JSON && r.output != "" && r.output != "-" { // Save first, and then print the summary.
+	if r.format == reports.JSON && r.writesFile() { // Save first, and then print the summary.
 		if old, err := os.Stat(r.output); err == nil && old.Size() > 0 && r.kafka.stopped != nil {
 			r.output += ".partial" // The existing file may be a complete scan.
 		}

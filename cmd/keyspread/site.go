@@ -60,7 +60,7 @@ func (o *planOptions) site(r *runner, hasRealKeys bool) views.Site {
 		}
 		s.Switches = s.KeyField != "" || r.input.Columns.Partition == "-" && !hashed
 	}
-	if r.format != reports.JSON || r.output == "" || r.output == "-" || !hasRealKeys {
+	if r.format != reports.JSON || !r.writesFile() || !hasRealKeys {
 		s.PlanFile = "plan.json"
 		if s.Switches { // The deployed plan may have that name, and is needed to go back.
 			s.PlanFile = "new-plan.json"
