@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -44,15 +43,6 @@ func (r ranker) counts(choice Choice) (list []int) {
 		most = min(most, weights.routedCounts*max(d.throughputBound(), fewest))
 	}
 	return within(list, fewest, most)
-}
-
-// sizes yields numbers from lower to upper, inclusive. Each step is 1/divisor of the number, and at least 1.
-func sizes(lower, upper, divisor int) iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for n := lower; n <= upper && yield(n) && n < upper; {
-			n = min(n+max(1, n/divisor), upper)
-		}
-	}
 }
 
 // isRegular reports whether n has no prime factor above 5. Such counts divide evenly among many group sizes.

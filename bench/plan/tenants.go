@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"context"
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -190,4 +191,13 @@ func (t *poolSet) describe() (pools []Pool) {
 func (o *pool) wholeQuota() deploy.TenantPlan {
 	rate := int64(max(1, math.Floor(o.quota), math.Ceil(o.peak)))
 	return deploy.TenantPlan{Rate: rate, Burst: rate}
+}
+
+// sizes yields numbers from lower to upper, inclusive. Each step is 1/divisor of the number, and at least 1.
+func sizes(lower, upper, divisor int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for n := lower; n <= upper && yield(n) && n < upper; {
+			n = min(n+max(1, n/divisor), upper)
+		}
+	}
 }
