@@ -65,7 +65,8 @@ var weights = struct {
 	// Even load is counted in consumers with the default number of threads, also if more are allowed. Otherwise a high
 	// limit on threads would make every overload look cheap.
 	referenceThreads: DefaultMaxThreads,
-	// In simulations, 40% to 60% of a salted key's records are overtaken by a later one on a shorter queue.
+	// A salted key's record is overtaken if a later one finds a shorter queue. Half is a rough value for ranking: the
+	// share rises with the number of salts and the utilisation, and the table shows the simulated one.
 	saltedReordering: 0.5,
 
 	// The constraints on a new or larger topic, whose count is hard to change again.

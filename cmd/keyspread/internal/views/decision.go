@@ -100,7 +100,8 @@ func (v planView) status() (reports.Tone, string) {
 	return reports.Fine, load + ", which is within the limit of " + limit + "."
 }
 
-// highRisk is the risk above which a topic is not called fine, even if no remedy is worth its cost.
+// highRisk is the risk above which a topic is not called fine, even if no remedy is worth its cost. The back-test
+// uses the same value: a plan may overload later only if it has stated a higher risk.
 const highRisk = 0.25
 
 // missesLatency reports whether the latency target rules out the size of p.
