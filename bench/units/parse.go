@@ -36,6 +36,7 @@ const (
 	SizePattern       = `^(?:0|` + number + ` *` + sizeUnit + `)$`
 	RatePattern       = `^` + number + ` *(?:` + sizeUnit + `|[kKM])? *(?:/` + timeUnit + `)?$`
 	RecordRatePattern = `^` + number + ` *[kKM]? *(?:/` + timeUnit + `)?$`
+	QuantityPattern   = `^` + number + ` *[kKMG]$`
 	SharePattern      = `^` + number + ` *%?$`
 )
 
@@ -81,6 +82,20 @@ func ParseNumber(text string) (float64, error) {
 		return 0, invalid(text, "is not a number", "2.5 or 1e6")
 	}
 	return x, nil
+}
+
+// ParseQuantity is like [ParseNumber], and also accepts the suffixes k, M and G, as in 5M or 1.5k.
+func ParseQuantity(text string) (float64, error) {
+	text = strings.TrimSpace(text)
+	for suffix, exponent := range map[string]string{"k": "e3", "K": "e3", "M": "e6", "G": "e9"} {
+		if digits, found := strings.CutSuffix(text, suffix); found {
+			// Shift the decimal point, because 1.1 × 1000 is not 1100 in floating point.
+			if x, err := ParseNumber(strings.TrimSpace(digits) + exponent); err == nil {
+				return x, nil
+			}
+		}
+	}
+	return ParseNumber(text)
 }
 
 // ParseCount parses a whole number such as 10000, 10,000 or 1e6.

@@ -101,3 +101,16 @@ func TestParseCount(t *testing.T) {
 		}
 	}
 }
+
+func TestParseQuantity(t *testing.T) {
+	for text, want := range map[string]float64{"5M": 5e6, "1.1k": 1100, "2 G": 2e9, "1e6": 1e6, "400": 400} {
+		if got, err := ParseQuantity(text); err != nil || got != want {
+			t.Errorf("%s: got %g and %v, want %g", text, got, err, want)
+		}
+	}
+	for _, text := range []string{"5m", "M", "1e3k", "5MB"} { // A small m could also mean milli.
+		if got, err := ParseQuantity(text); err == nil {
+			t.Errorf("%s: got %g, want an error", text, got)
+		}
+	}
+}
