@@ -31,6 +31,9 @@ type Checker interface {
 	Check() (field string, problem *Problem)
 }
 
+// A Shorthand is a struct that can also be written as the value of one field, as in tenants: 400.
+type Shorthand interface{ ShorthandField() string }
+
 // A libraryChecker is like a Checker, for a struct of the library. It returns a *finding.FieldError.
 type libraryChecker interface{ Check() error }
 
@@ -145,10 +148,14 @@ func fieldsFix(t reflect.Type) string {
 }
 
 func (d *Document) object(n *Node, path string, v reflect.Value) error {
+	fields, names := fieldsOf(v.Type()), fieldNames(v.Type())
+	if short, ok := v.Addr().Interface().(Shorthand); ok && (n.Kind == Number || n.Kind == String) {
+		f := fields[slices.Index(names, short.ShorthandField())]
+		return d.checkedField(n, path, f, v.FieldByIndex(f.Index))
+	}
 	if n.Kind != Map {
 		return d.errorAtNode(n, path, n.describe()+" is not a mapping", fieldsFix(v.Type()))
 	}
-	fields, names := fieldsOf(v.Type()), fieldNames(v.Type())
 	var errs Errors
 	unknown := false
 	for _, entry := range n.Fields {
@@ -158,12 +165,7 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 			errs.Add(d.errorAtNode(entry.keyNode(), path, "unknown field "+Quote(entry.Name), Suggest(entry.Name, names)))
 			continue
 		}
-		f, path := fields[i], Join(path, entry.Name)
-		err := d.field(entry.Value, path, f, v.FieldByIndex(f.Index))
-		if err == nil {
-			err = d.validate(entry.Value, path, f, v.FieldByIndex(f.Index))
-		}
-		errs.Add(err)
+		errs.Add(d.checkedField(entry.Value, Join(path, entry.Name), fields[i], v.FieldByIndex(fields[i].Index)))
 	}
 	for _, f := range fields {
 		// An unknown field is probably a misspelling of the missing one, so do not report both.
@@ -187,18 +189,35 @@ func (d *Document) object(n *Node, path string, v reflect.Value) error {
 	return nil
 }
 
-// field is like decode, but a number with the tag unit:"rate" can also be written as in 500/s.
+func (d *Document) checkedField(n *Node, path string, f structField, v reflect.Value) error {
+	if err := d.field(n, path, f, v); err != nil {
+		return err
+	}
+	return d.validate(n, path, f, v)
+}
+
+// numberUnits holds the other spellings of a number with a unit tag: 500/s for unit:"rate", and 5M for unit:"count".
+var numberUnits = map[string]struct {
+	parse   func(string) (float64, error)
+	pattern string
+}{
+	"rate":  {units.ParseRecordRate, units.RecordRatePattern},
+	"count": {units.ParseQuantity, units.QuantityPattern},
+}
+
+// field is like decode, and also reads the numberUnits.
 func (d *Document) field(n *Node, path string, f structField, v reflect.Value) error {
-	if f.Tag.Get("unit") != "rate" || n.Kind != String {
+	unit, hasUnit := numberUnits[f.Tag.Get("unit")]
+	if !hasUnit || n.Kind != String {
 		return d.decode(n, path, v)
 	}
-	rate, err := units.ParseRecordRate(n.Text)
+	x, err := unit.parse(n.Text)
 	if err != nil {
 		return d.valueError(n, path, err)
 	}
 	plain := *n
 	plain.Kind = Number
-	plain.Text = strconv.FormatFloat(rate, 'f', -1, 64)
+	plain.Text = strconv.FormatFloat(x, 'f', -1, 64)
 	return d.decode(&plain, path, v)
 }
 

@@ -63,12 +63,15 @@ func generateSchema(root reflect.Type) *jsonschema.Schema {
 	for _, f := range fieldsOf(root) {
 		property := s.Properties.Value(f.name)
 		property.Description = f.Tag.Get("help")
-		if f.Tag.Get("unit") == "rate" {
-			property.Pattern = units.RecordRatePattern
+		if unit, ok := numberUnits[f.Tag.Get("unit")]; ok {
+			property.Pattern = unit.pattern
 		}
 		if f.Tag.Get("positive") == "true" {
 			property.ExclusiveMinimum = "0"
 		}
+	}
+	if short, ok := reflect.New(root).Interface().(Shorthand); ok {
+		return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{s, new(*s.Properties.Value(short.ShorthandField()))}}
 	}
 	return s
 }
@@ -118,7 +121,7 @@ func allowUnits(s *jsonschema.Schema) {
 	for p := s.Properties.Oldest(); p != nil; p = p.Next() {
 		allowUnits(p.Value)
 	}
-	if s.Type != "number" || s.Pattern == "" {
+	if s.Type != "number" && s.Type != "integer" || s.Pattern == "" {
 		return
 	}
 	plain, withUnit := *s, &jsonschema.Schema{Type: "string", Pattern: s.Pattern}
@@ -126,7 +129,7 @@ func allowUnits(s *jsonschema.Schema) {
 	if s.ExclusiveMinimum == "0" {
 		withUnit.Not = &jsonschema.Schema{Pattern: `^[^1-9]*$`}
 	}
-	if !regexp.MustCompile(s.Pattern).MatchString("1") { // Only 0 may omit the unit.
+	if s.Type == "number" && !regexp.MustCompile(s.Pattern).MatchString("1") { // Only 0 may omit the unit.
 		plain.Const = 0
 	}
 	*s = jsonschema.Schema{Description: s.Description, AnyOf: []*jsonschema.Schema{&plain, withUnit}}
