@@ -70,6 +70,8 @@ type Change struct {
 type Victims struct {
 	Of    []partition.Name // the noisy tenants; the default is the one with the highest peak rate
 	Above float64          // the factor by which a victim's latency rises; the default is 2
+	// Floor is a p99 latency that makes no tenant a victim. A tenant with a few records can have a very low one by chance.
+	Floor time.Duration
 }
 
 // withDefaults returns a copy of e in which no optional field is missing.

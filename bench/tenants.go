@@ -16,6 +16,7 @@ type tenantCollector struct {
 	loads     *collect.Tenants
 	warmup    int64
 	threshold float64            // see Victims.Above
+	floor     float64            // see Victims.Floor; in ns
 	excluded  int32              // the tenant that a baseline leaves out, or noTenant
 	baselines []*tenantCollector // one per noisy tenant
 }
@@ -29,6 +30,7 @@ func newTenantCollector(t *trial, slots int) *tenantCollector {
 		loads:     loads,
 		warmup:    warmup,
 		threshold: t.spec.Victims.Above,
+		floor:     float64(t.spec.Victims.Floor),
 		excluded:  t.spec.excluded,
 	}
 }
@@ -122,7 +124,7 @@ func (c *tenantCollector) compareWithBaselines(s *tenantShare) {
 		}
 	}
 	if s.baseline != nil {
-		s.victim = s.slowdown > c.threshold && p99-s.baseline.p99(s.tenant) > c.latencyNoise()
+		s.victim = s.slowdown > c.threshold && p99 > c.floor && p99-s.baseline.p99(s.tenant) > c.latencyNoise()
 	}
 }
 

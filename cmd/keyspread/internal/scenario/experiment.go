@@ -51,7 +51,7 @@ func (s *Scenario) experiment(n int) *bench.Experiment {
 		e.Changes = append(e.Changes, bench.Change{At: time.Duration(c.At), Partitions: c.Partitions, Consumers: c.Consumers})
 	}
 	if s.Victims != nil {
-		e.Victims = bench.Victims(*s.Victims)
+		e.Victims = bench.Victims{Of: s.Victims.Of, Above: s.Victims.Above}
 	}
 	return e
 }
