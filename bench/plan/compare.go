@@ -51,9 +51,9 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	if space := p.source.KeySpace; space != nil { // A scenario can then name the distribution.
+	if origin := p.source.Origin; origin != nil { // A scenario can then name the distribution.
 		t.Keys = nil
-		t.Users = traffic.Population{Count: space.KeyCount, Distribution: space.Distribution}
+		t.Users = traffic.Population{Count: origin.Traffic.Users.Count, Distribution: origin.Traffic.Users.Shape()}
 	}
 	replay := t.Replays()
 	c := &Comparison{Experiment: p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1)), OneWindow: p.bursty && !replay}

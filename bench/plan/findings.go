@@ -81,7 +81,7 @@ func (p *Planner) keyRisks(r *remedy) (list []finding.Finding) {
 		}
 		list = append(list, f)
 	}
-	if r.table != nil && p.source.KeySpace != nil {
+	if r.table != nil && p.source.Origin != nil {
 		list = append(list, finding.Finding{Code: finding.SyntheticRouting})
 	}
 	return list

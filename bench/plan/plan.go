@@ -55,12 +55,15 @@ func newSource(t *traffic.Traffic, topic partition.Topic) (s source, unusable st
 		s.Client, _ = partition.Lookup("java")
 	}
 	if s.Keys == nil {
-		s.KeySpace = &traffic.KeySpace{
-			Distribution: cmp.Or[traffic.Distribution](t.Users.Distribution, traffic.Uniform{}),
-			KeyCount:     t.Users.Count, Records: traffic.DefaultRecords,
+		space := traffic.KeySpace{
+			Distribution: t.Users.Shape(), KeyCount: t.Users.Count, Records: traffic.DefaultRecords,
 		}
-		s.Keys, err = s.KeySpace.Keys(searchSeed)
-		return s, "", err
+		drawn, err := space.Traffic(searchSeed, traffic.HeavyKeys)
+		if err != nil {
+			return s, "", err
+		}
+		s.Keys, s.Origin = drawn.Keys, drawn.Origin
+		return s, "", nil
 	}
 	total, _ := s.Keys.Total()
 	untimed := total

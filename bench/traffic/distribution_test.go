@@ -20,20 +20,20 @@ func TestParseDistribution(t *testing.T) {
 		text string
 		want KeySpace
 	}{
-		{"uniform", KeySpace{Uniform{}, defaultKeyCount, DefaultRecords}},
-		{"uniform,keys=1", KeySpace{Uniform{}, 1, DefaultRecords}},
-		{"zipf:1.05", KeySpace{Zipf{1.05}, defaultKeyCount, DefaultRecords}},
-		{"zipf:1.05,keys=1e6,records=1e9", KeySpace{Zipf{1.05}, 1e6, 1e9}},
-		{"zipf:0.99,records=0,keys=10_000", KeySpace{Zipf{0.99}, 10_000, 0}},
-		{" zipf : 1 , keys = 2.5e3 ", KeySpace{Zipf{1}, 2500, DefaultRecords}},
-		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", KeySpace{Zipf{0.001}, partition.MaxKeys, maxRecords}},
-		{"lognormal:0,1.5", KeySpace{LogNormal{0, 1.5}, defaultKeyCount, DefaultRecords}},
-		{"lognormal:-2.5,0,keys=7", KeySpace{LogNormal{-2.5, 0}, 7, DefaultRecords}},
-		{"pareto:1.16,records=12", KeySpace{Pareto{1.16}, defaultKeyCount, 12}},
-		{"hotset:20,80", KeySpace{HotSet{20, 80}, defaultKeyCount, DefaultRecords}},
-		{"hotset:20%,80 %", KeySpace{HotSet{20, 80}, defaultKeyCount, DefaultRecords}},
-		{"hotset:0.1,100,keys=1e3", KeySpace{HotSet{0.1, 100}, 1000, DefaultRecords}},
-		{"hotset:100,100", KeySpace{HotSet{100, 100}, defaultKeyCount, DefaultRecords}},
+		{"uniform", KeySpace{Distribution: Uniform{}, KeyCount: defaultKeyCount, Records: DefaultRecords}},
+		{"uniform,keys=1", KeySpace{Distribution: Uniform{}, KeyCount: 1, Records: DefaultRecords}},
+		{"zipf:1.05", KeySpace{Distribution: Zipf{1.05}, KeyCount: defaultKeyCount, Records: DefaultRecords}},
+		{"zipf:1.05,keys=1e6,records=1e9", KeySpace{Distribution: Zipf{1.05}, KeyCount: 1e6, Records: 1e9}},
+		{"zipf:0.99,records=0,keys=10_000", KeySpace{Distribution: Zipf{0.99}, KeyCount: 10_000, Records: 0}},
+		{" zipf : 1 , keys = 2.5e3 ", KeySpace{Distribution: Zipf{1}, KeyCount: 2500, Records: DefaultRecords}},
+		{"zipf:1E-3,keys=2147483647,records=9_007_199_254_740_991", KeySpace{Distribution: Zipf{0.001}, KeyCount: partition.MaxKeys, Records: maxRecords}},
+		{"lognormal:0,1.5", KeySpace{Distribution: LogNormal{0, 1.5}, KeyCount: defaultKeyCount, Records: DefaultRecords}},
+		{"lognormal:-2.5,0,keys=7", KeySpace{Distribution: LogNormal{-2.5, 0}, KeyCount: 7, Records: DefaultRecords}},
+		{"pareto:1.16,records=12", KeySpace{Distribution: Pareto{1.16}, KeyCount: defaultKeyCount, Records: 12}},
+		{"hotset:20,80", KeySpace{Distribution: HotSet{20, 80}, KeyCount: defaultKeyCount, Records: DefaultRecords}},
+		{"hotset:20%,80 %", KeySpace{Distribution: HotSet{20, 80}, KeyCount: defaultKeyCount, Records: DefaultRecords}},
+		{"hotset:0.1,100,keys=1e3", KeySpace{Distribution: HotSet{0.1, 100}, KeyCount: 1000, Records: DefaultRecords}},
+		{"hotset:100,100", KeySpace{Distribution: HotSet{100, 100}, KeyCount: defaultKeyCount, Records: DefaultRecords}},
 	} {
 		got, err := ParseKeySpace(c.text)
 		if err != nil || got != c.want {
@@ -61,24 +61,24 @@ func TestParseDistributionErrors(t *testing.T) {
 		{"zipf:inf", `column 6, "inf": S must be a number; use a value such as zipf:1.05`},
 		{"zipf:1e999", `column 6, "1e999": S must be a number; use a value such as zipf:1.05`},
 		{"zipf:keys=3", `column 6, "keys=3": S must be a number; use a value such as zipf:1.05`},
-		{"zipf:1, 2", `column 9, "2": unexpected parameter; write keys=… or records=…`},
-		{"zipf:1,", `column 8, "": unexpected parameter; write keys=… or records=…`},
-		{"zipf:1,key=3", `column 8, "key": unknown option; the options are keys=… and records=…`},
+		{"zipf:1, 2", `column 9, "2": unexpected parameter; write options such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%`},
+		{"zipf:1,", `column 8, "": unexpected parameter; write options such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%`},
+		{"zipf:1,key=3", `column 8, "key": unknown option; the options are keys, top-key, tenants, top-tenant, records`},
 		{"zipf:1,keys=0", `column 13, "0": fewer than 1 keys; write keys=1 or more`},
 		{"zipf:1,keys=-5", `column 13, "-5": fewer than 1 keys; write keys=1 or more`},
 		{"zipf:1,keys=3e9", `column 13, "3e9": more than 2147483647 keys; write keys=2147483647 or less`},
 		{"zipf:1,keys=1.5", `column 13, "1.5": not a whole number of keys; write keys=2`},
 		{"zipf:1,keys=0.2", `column 13, "0.2": not a whole number of keys; write keys=1`},
-		{"zipf:1,keys=10k", `column 13, "10k": not a whole number of keys; write digits, as in keys=1000000 or keys=1e6`},
-		{"zipf:1,keys=1__0", `column 13, "1__0": not a whole number of keys; write digits, as in keys=1000000 or keys=1e6`},
-		{"zipf:1,keys=0x10", `column 13, "0x10": not a whole number of keys; write digits, as in keys=1000000 or keys=1e6`},
+		{"zipf:1,keys=10m", `column 13, "10m": not a whole number of keys; write digits, as in keys=1000000, keys=1e6 or keys=1M`},
+		{"zipf:1,keys=1__0", `column 13, "1__0": not a whole number of keys; write digits, as in keys=1000000, keys=1e6 or keys=1M`},
+		{"zipf:1,keys=0x10", `column 13, "0x10": not a whole number of keys; write digits, as in keys=1000000, keys=1e6 or keys=1M`},
 		{"zipf:1,records=-1", `column 16, "-1": fewer than 0 records; write records=0 or more`},
 		{"zipf:1,records=1e16", `column 16, "1e16": more than 9007199254740991 records; write records=9007199254740991 or less`},
 		{"zipf:1,records=9007199254740993", `column 16, "9007199254740993": more than 9007199254740991 records; write records=9007199254740991 or less`},
 		{"zipf:1,records=1e300", `column 16, "1e300": more than 9007199254740991 records; write records=9007199254740991 or less`},
 		{"zipf:1,keys=2, keys=3", `column 16, "keys=3": given twice; remove one of the two`},
 		{"uniform:1", `column 9, "1": uniform takes no parameters; use a value such as uniform,keys=1e6`},
-		{"uniform,5", `column 9, "5": unexpected parameter; write keys=… or records=…`},
+		{"uniform,5", `column 9, "5": unexpected parameter; write options such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%`},
 		{"lognormal:1", `column 1, "lognormal": lognormal takes MU and SIGMA, but SIGMA is missing; use a value such as lognormal:0,1.5`},
 		{"lognormal:0,-1", `column 13, "-1": SIGMA must not be negative; use a value such as lognormal:0,1.5`},
 		{"pareto:1", `column 8, "1": A must be above 1 for the mean to be finite; use a value such as pareto:1.16`},
@@ -106,8 +106,10 @@ func TestParseDistributionErrors(t *testing.T) {
 }
 
 func TestValidate(t *testing.T) {
-	for _, d := range []KeySpace{{}, {Zipf{0}, 1, 1}, {Zipf{1}, 0, 1}, {Zipf{1}, 1, -1}, {Uniform{}, 1, maxRecords + 1},
-		{LogNormal{math.NaN(), 1}, 1, 1}} {
+	for _, d := range []KeySpace{
+		{}, {Distribution: Zipf{0}, KeyCount: 1}, {Distribution: Zipf{1}}, {Distribution: Zipf{1}, KeyCount: 1, Records: -1},
+		{Distribution: Uniform{}, KeyCount: 1, Records: maxRecords + 1}, {Distribution: LogNormal{math.NaN(), 1}, KeyCount: 1},
+	} {
 		if d.validate() == nil {
 			t.Errorf("%v: no error", d)
 		}
@@ -266,11 +268,11 @@ func TestTopShares(t *testing.T) {
 	} {
 		const digits = 5.1e-6 // The expected values have five decimals.
 		for _, n := range []int{100, 10_000, 200_000} {
-			w, err := KeySpace{c.distribution, n, 0}.Weights()
+			w, err := KeySpace{Distribution: c.distribution, KeyCount: n}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
-			control, err := KeySpace{c.control, n, 0}.Weights()
+			control, err := KeySpace{Distribution: c.control, KeyCount: n}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -326,7 +328,7 @@ func TestWeights(t *testing.T) {
 	cumulativeShare[HotSet{99.9999, 100}] = nil
 	for dist, share := range cumulativeShare {
 		for _, n := range []int{1, 2, 3, 100, 127, 128, 129, 130, 2047, 2048, 2049, 20_000} {
-			w, err := KeySpace{dist, n, 0}.Weights()
+			w, err := KeySpace{Distribution: dist, KeyCount: n}.Weights()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -388,7 +390,7 @@ func TestHotSet(t *testing.T) {
 		{HotSet{20, 80}, 1, 1, 1}, {HotSet{100, 100}, 10, 10, 1}, {HotSet{20, 100}, 10, 2, 1},
 		{HotSet{60, 62}, 3, 1, 0.38}, // rounding makes the one cold key the heaviest
 	} {
-		w, err := KeySpace{c.distribution, c.n, 0}.Weights()
+		w, err := KeySpace{Distribution: c.distribution, KeyCount: c.n}.Weights()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,7 +1,8 @@
 // Package traffic describes keys and their rates over time, synthetic or recorded.
 //
 // Start with [Traffic]. [FromRecords] builds one from your own keys and times, and a [KeySpace] draws record counts
-// per key without generating the records. Simulations and plans take the Traffic itself. [Traffic.Open] returns its
+// per key without generating the records. Simulations and plans take the Traffic itself, and [Traffic.Expected] lets
+// a plan see hot keys and bursts. [Traffic.Open] returns its
 // records as a [Stream]:
 //
 //	stream, err := traffic.Traffic{

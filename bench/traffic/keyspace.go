@@ -2,8 +2,7 @@ package traffic
 
 import (
 	"fmt"
-
-	"strconv"
+	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/partition"
@@ -12,9 +11,17 @@ import (
 // A KeySpace describes a synthetic set of keys and their record counts. [ParseKeySpace] reads one
 // from text, and [KeySpace.Keys] draws a key table from it.
 type KeySpace struct {
-	Distribution Distribution
-	KeyCount     int   // number of possible keys, 1 to [partition.MaxKeys]
-	Records      int64 // total records, 0 to 2^53 − 1
+	Distribution Distribution // nil if TopKey is set
+	KeyCount     int          // number of possible keys, 1 to [partition.MaxKeys]
+	Records      int64        // total records, 0 to 2^53 − 1
+
+	TopKey  float64    // share of the largest key; see [Population]
+	Tenants Population // optional
+}
+
+// Users returns the keys as the users of a [Traffic].
+func (d KeySpace) Users() Population {
+	return Population{Count: d.KeyCount, Distribution: d.Distribution, Top: d.TopKey}
 }
 
 // Defaults for [ParseKeySpace].
@@ -28,19 +35,29 @@ const maxRecords = 1<<53 - 1
 
 // String returns the syntax of [ParseKeySpace], such as zipf:1.05,keys=1000000,records=1000000000.
 func (d KeySpace) String() string {
-	dist := "?"
+	var parts []string
 	if d.Distribution != nil {
-		dist = d.Distribution.String()
+		parts = append(parts, d.Distribution.String())
 	}
-	return fmt.Sprintf("%s,%s=%d,%s=%d", dist, keysOption, d.KeyCount, recordsOption, d.Records)
+	add := func(option string, value any, isSet bool) {
+		if isSet {
+			parts = append(parts, fmt.Sprint(option, "=", value))
+		}
+	}
+	add(keysOption, d.KeyCount, true)
+	add(topKeyOption, percent(d.TopKey), d.TopKey > 0)
+	add(tenantsOption, d.Tenants.Count, d.Tenants.Count > 0)
+	add(topTenantOption, percent(d.Tenants.Top), d.Tenants.Top > 0)
+	add(recordsOption, d.Records, true)
+	return strings.Join(parts, ",")
 }
 
 // validate returns a [*finding.FieldError] if a parameter is out of range.
 func (d KeySpace) validate() error {
-	if d.Distribution == nil {
+	if d.Distribution == nil && d.TopKey == 0 {
 		return finding.Invalid("distribution", "name one of "+distributionNames(), "missing")
 	}
-	if _, problem, fix := d.Distribution.validate(); problem != "" {
+	if _, problem, fix := d.Users().Shape().validate(); problem != "" {
 		return finding.Invalid("distribution", fix, "%s", problem)
 	}
 	if problem, fix := keysRange.validate(int64(d.KeyCount)); problem != "" {
@@ -48,6 +65,12 @@ func (d KeySpace) validate() error {
 	}
 	if problem, fix := recordsRange.validate(d.Records); problem != "" {
 		return finding.Invalid("records", fix, "%s", problem)
+	}
+	if err := (Traffic{Users: d.Users(), Tenants: d.Tenants}).checkUsers(); err != nil {
+		return err
+	}
+	if d.Tenants.Count > d.KeyCount {
+		return tooManyTenants(d.KeyCount, d.Tenants.Count)
 	}
 	return nil
 }
@@ -59,10 +82,10 @@ func (d KeySpace) Weights() ([]float64, error) {
 		return nil, err
 	}
 	w := make([]float64, d.KeyCount)
-	blocks := blocksOf(len(w))
+	blocks, shape := blocksOf(len(w)), d.Users().Shape()
 	parallel(blocks, func(b int) {
 		start, end := blockBounds(b, len(w))
-		d.Distribution.fill(w[start:end], start+1, d.KeyCount)
+		shape.fill(w[start:end], start+1, d.KeyCount)
 	})
 	total := pairwiseSum(w)
 	parallel(blocks, func(b int) {
@@ -82,6 +105,7 @@ type numberRange struct {
 
 var (
 	keysRange    = numberRange{"keys", 1, partition.MaxKeys}
+	tenantsRange = numberRange{"tenants", 1, partition.MaxKeys}
 	recordsRange = numberRange{"records", 0, maxRecords}
 )
 
@@ -104,26 +128,33 @@ const keyPrefix = "user-"
 // The result depends only on d and the seed. Keys needs 16 bytes of temporary memory per key, and
 // fails if a field is out of range.
 func (d KeySpace) Keys(seed uint64) (*partition.KeyTable, error) {
+	t, err := d.Traffic(seed, EveryKey)
+	if err != nil {
+		return nil, err
+	}
+	return t.Keys, nil
+}
+
+// Traffic is like [KeySpace.Keys], and returns the table as traffic that knows its [Origin]. The error is a
+// [*finding.FieldError], also if the keys cannot be divided so that the largest tenant has its share.
+func (d KeySpace) Traffic(seed uint64, detail Detail) (*Traffic, error) {
 	weights, err := d.Weights()
 	if err != nil {
 		return nil, err
 	}
-	counts, err := multinomial(weights, d.Records, seed, keyCountStream)
-	if err != nil {
-		return nil, err
-	}
-	table := new(partition.KeyTable)
-	name := []byte(keyPrefix)
-	for i, n := range counts {
-		if n == 0 {
-			continue
-		}
-		name = strconv.AppendInt(name[:len(keyPrefix)], int64(i), 10)
-		if _, err := table.Add(name, n, 0, 0); err != nil {
+	keys := weightedKeys{weights: weights, name: syntheticUsers(d.Users()).appendName}
+	if d.Tenants.Count > 0 {
+		keys.tenants = numbered(tenantPrefix, d.Tenants.Count)
+		known := func() ([]float64, error) { return weights, nil }
+		if keys.tenant, err = assignTenants(d.KeyCount, known, d.Tenants, seed); err != nil {
 			return nil, err
 		}
 	}
-	return table, nil
+	table, err := keys.table(d.Records, seed, detail)
+	if err != nil {
+		return nil, trafficError(err)
+	}
+	return &Traffic{Keys: table, Origin: &Origin{Traffic{Users: d.Users(), Tenants: d.Tenants}, seed}}, nil
 }
 
 // keyCountStream identifies the random stream of [KeySpace.Keys].

@@ -65,7 +65,7 @@ func TestKeysDeterministic(t *testing.T) {
 
 // TestKeysOmitsEmpty checks that omitting keys without records does not rename the others.
 func TestKeysOmitsEmpty(t *testing.T) {
-	d := KeySpace{Uniform{}, 1000, 300}
+	d := KeySpace{Distribution: Uniform{}, KeyCount: 1000, Records: 300}
 	table, err := d.Keys(1)
 	if err != nil {
 		t.Fatal(err)

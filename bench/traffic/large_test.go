@@ -59,7 +59,7 @@ func BenchmarkSamplers(b *testing.B) {
 		for _, s := range []float64{0.5, 0.99, 1, 1.05, 2} {
 			b.Run(fmt.Sprintf("keys=%d/s=%g", keys, s), func(b *testing.B) {
 				random := rand.NewPCG(1, 2)
-				weights, err := KeySpace{Zipf{s}, keys, 0}.Weights()
+				weights, err := KeySpace{Distribution: Zipf{s}, KeyCount: keys}.Weights()
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -138,7 +138,7 @@ func BenchmarkMultinomial(b *testing.B) {
 	for _, dist := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
 		for _, records := range []int64{1e9, 1e10, 1e12} {
 			b.Run(fmt.Sprintf("%v/records=%.0e", dist, float64(records)), func(b *testing.B) {
-				d := KeySpace{dist, keys, records}
+				d := KeySpace{Distribution: dist, KeyCount: keys, Records: records}
 				weights, err := d.Weights()
 				if err != nil {
 					b.Fatal(err)
@@ -168,7 +168,7 @@ func BenchmarkMultinomial(b *testing.B) {
 func BenchmarkDistribute(b *testing.B) {
 	const keys = 10_000_000
 	for _, dist := range []Distribution{Uniform{}, Zipf{1.05}, LogNormal{0, 1.5}, Pareto{1.16}} {
-		weights, err := KeySpace{dist, keys, 0}.Weights()
+		weights, err := KeySpace{Distribution: dist, KeyCount: keys}.Weights()
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -1,8 +1,10 @@
 package traffic
 
 import (
+	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/xrash/smetrics"
@@ -12,9 +14,20 @@ import (
 )
 
 const (
-	keysOption    = "keys"
-	recordsOption = "records"
+	keysOption      = "keys"
+	topKeyOption    = "top-key"
+	tenantsOption   = "tenants"
+	topTenantOption = "top-tenant"
+	recordsOption   = "records"
 )
+
+var options = []string{keysOption, topKeyOption, tenantsOption, topTenantOption, recordsOption}
+
+// optionOf maps the field in an error about shares to its option.
+var optionOf = map[string]string{usersTop: topKeyOption, tenantsTop: topTenantOption, "tenants.count": tenantsOption}
+
+// exampleOptions is a description with all options that people need.
+const exampleOptions = "keys=5M,top-key=0.3%,tenants=400,top-tenant=20%"
 
 // A distributionSyntax describes the text form of one distribution.
 type distributionSyntax struct {
@@ -35,90 +48,130 @@ var distributions = []distributionSyntax{
 		func(v []float64) Distribution { return HotSet{v[0], v[1]} }},
 }
 
-// ParseKeySpace parses a distribution followed by options, as in zipf:1.05,keys=1e6,records=1e9.
+// ParseKeySpace parses a description of keys, such as keys=5M,top-key=0.3%,tenants=400,top-tenant=20%. Its options are:
+//
+//	keys=N                  default 1000000
+//	top-key=SHARE           of the records; default: all keys are equal
+//	tenants=N               default: none
+//	top-tenant=SHARE        of the records; default: all tenants have equally many keys
+//	records=N               default [DefaultRecords]
+//
+// Instead of top-key, a distribution can come first, as in zipf:1.05,keys=1e6:
 //
 //	uniform                 see [Uniform]
 //	zipf:S                  see [Zipf]
 //	lognormal:MU,SIGMA      see [LogNormal]
 //	pareto:A                see [Pareto]
 //	hotset:KEYS%,RECORDS%   see [HotSet]
-//	keys=N                  default 1000000
-//	records=N               default [DefaultRecords]
 //
-// Numbers may have exponents and underscores. Spaces around punctuation are ignored. The error is
-// a [*finding.FieldError].
-func ParseKeySpace(text string) (KeySpace, error) {
-	d := KeySpace{KeyCount: defaultKeyCount, Records: DefaultRecords}
+// Numbers may have exponents and underscores, and counts the suffix k, M or G. Spaces around punctuation are ignored.
+// The error is a [*finding.FieldError]. If numbers contradict each other, it names both.
+func ParseKeySpace(text string) (d KeySpace, err error) {
+	d = KeySpace{KeyCount: defaultKeyCount, Records: DefaultRecords}
 	parts := splitDistribution(text)
-	dist, options, err := parseDistribution(text, parts)
-	if err != nil {
-		return KeySpace{}, err
-	}
-	d.Distribution = dist
-	seen := map[string]bool{}
-	for _, f := range options {
-		name, value, found := f.cut("=")
-		if !found {
-			return KeySpace{}, f.fail(text, "unexpected parameter", "write keys=… or records=…")
-		}
-		r := keysRange
-		switch name.text {
-		case keysOption:
-		case recordsOption:
-			r = recordsRange
-		default:
-			return KeySpace{}, name.fail(text, "unknown option", "the options are keys=… and records=…")
-		}
-		if seen[name.text] {
-			return KeySpace{}, f.fail(text, "given twice", "remove one of the two")
-		}
-		seen[name.text] = true
-		n, err := value.integer(text, r)
-		if err != nil {
+	if name, _, isOption := parts[0].cut("="); !isOption || strings.Contains(name.text, ":") {
+		if d.Distribution, parts, err = parseDistribution(text, parts); err != nil {
 			return KeySpace{}, err
 		}
-		if name.text == keysOption {
-			d.KeyCount = int(n)
-		} else {
-			d.Records = n
+	}
+	seen := map[string]token{}
+	for _, part := range parts {
+		name, value, found := part.cut("=")
+		if !found {
+			return KeySpace{}, part.fail(text, "unexpected parameter", "write options such as "+exampleOptions)
+		}
+		if _, twice := seen[name.text]; twice {
+			return KeySpace{}, part.fail(text, "given twice", "remove one of the two")
+		}
+		seen[name.text] = part
+		if err := d.setOption(text, name, value); err != nil {
+			return KeySpace{}, err
 		}
 	}
+	if d.Tenants.Top > 0 && d.Tenants.Count == 0 {
+		return KeySpace{}, seen[topTenantOption].fail(text, "the number of tenants is missing", "add it, as in tenants=400")
+	}
+	if d.Distribution == nil && d.TopKey == 0 {
+		d.Distribution = Uniform{}
+	}
+	if invalid, ok := errors.AsType[*finding.FieldError](d.validate()); ok {
+		return KeySpace{}, seen[optionOf[invalid.Field]].fail(text, invalid.Problem, invalid.Fix)
+	}
 	return d, nil
+}
+
+func (d *KeySpace) setOption(text string, name, value token) (err error) {
+	var n int64
+	switch name.text {
+	case keysOption:
+		n, err = value.integer(text, keysRange)
+		d.KeyCount = int(n)
+	case tenantsOption:
+		n, err = value.integer(text, tenantsRange)
+		d.Tenants.Count = int(n)
+	case recordsOption:
+		d.Records, err = value.integer(text, recordsRange)
+	case topKeyOption:
+		d.TopKey, err = value.share(text, name.text)
+	case topTenantOption:
+		d.Tenants.Top, err = value.share(text, name.text)
+	default:
+		err = name.fail(text, "unknown option", "the options are "+strings.Join(options, ", "))
+	}
+	return err
+}
+
+// share requires the percent sign, because top-key=0.3 could mean 0.3% as well as 30%.
+func (p token) share(text, option string) (float64, error) {
+	if _, err := units.ParseNumber(p.text); err == nil {
+		return 0, p.fail(text, "a share needs a percent sign", fmt.Sprintf("write it like %s=0.3%% or %[1]s=30%%", option))
+	}
+	x, err := units.ParseShare(p.text)
+	if err != nil || x == 0 {
+		return 0, p.fail(text, "not a share above 0 and up to 100%", fmt.Sprintf("write it like %s=20%%", option))
+	}
+	return x, nil
 }
 
 // ParseDistribution parses a distribution without options, such as zipf:1.05. The error is a
 // [*finding.FieldError].
 func ParseDistribution(text string) (Distribution, error) {
-	dist, options, err := parseDistribution(text, splitDistribution(text))
+	dist, rest, err := parseDistribution(text, splitDistribution(text))
 	if err != nil {
 		return nil, err
 	}
-	if len(options) > 0 {
-		return nil, options[0].fail(text, "unexpected parameter", "options such as keys= are not allowed here")
+	if len(rest) > 0 {
+		return nil, rest[0].fail(text, "unexpected parameter", "options such as keys= are not allowed here")
 	}
 	return dist, nil
 }
 
-// IsKeySpace reports whether text starts with a distribution name and a colon or comma. It
-// distinguishes key spaces from file names and does not validate them. A file with such a name can
+// IsKeySpace reports whether text starts with a distribution name and a colon or comma, or has an option such as
+// keys=. It distinguishes key spaces from file names and does not validate them. A file with such a name can
 // be given as ./zipf:1.05.
 func IsKeySpace(text string) bool {
-	at := strings.IndexAny(text, ":,")
-	if at < 0 {
-		return false
+	if at := strings.IndexAny(text, ":,"); at >= 0 {
+		if _, ok := syntaxNamed(strings.ToLower(text[:at])); ok {
+			return true
+		}
 	}
-	_, ok := syntaxNamed(strings.ToLower(text[:at]))
-	return ok
+	// Exports are often in directories such as tenants=all/, so a slash means a file.
+	return !strings.ContainsAny(text, `/\`) && slices.ContainsFunc(splitDistribution(text), func(part token) bool {
+		name, _, found := part.cut("=")
+		return found && slices.Contains(options, name.text)
+	})
 }
 
-// SuggestKeySpace returns an example key space if text is a bare distribution name, and ""
-// otherwise.
+// SuggestKeySpace returns an example key space if text is a bare distribution name, or looks like an unknown option
+// such as users=5M. Otherwise it returns "".
 func SuggestKeySpace(text string) string {
-	l, ok := syntaxNamed(strings.ToLower(text))
-	if !ok {
-		return ""
+	if l, ok := syntaxNamed(strings.ToLower(text)); ok {
+		return l.example + ",keys=1e6"
 	}
-	return l.example + ",keys=1e6"
+	if strings.Contains(text, "=") && !strings.ContainsAny(text, `/\`) {
+		return exampleOptions
+	}
+	return ""
 }
 
 func syntaxNamed(name string) (distributionSyntax, bool) {
@@ -173,7 +226,7 @@ func splitDistribution(text string) []token {
 }
 
 // parseDistribution parses the leading tokens and returns the rest as options.
-func parseDistribution(text string, parts []token) (dist Distribution, options []token, err error) {
+func parseDistribution(text string, parts []token) (dist Distribution, rest []token, err error) {
 	name, first, hasNumbers := parts[0].cut(":")
 	form, known := syntaxNamed(name.text)
 	if !known {
@@ -246,12 +299,12 @@ func suggestDistribution(name string) string {
 
 func (p token) integer(text string, r numberRange) (int64, error) {
 	const beyond = 1 << 62 // Clamping prevents an overflow. The result is still out of range.
-	v, err := units.ParseNumber(p.text)
+	v, err := units.ParseQuantity(p.text)
 	n := int64(math.Round(max(-beyond, min(v, beyond))))
 	switch {
 	case err != nil:
 		return 0, p.fail(text, "not a whole number of "+r.unit,
-			fmt.Sprintf("write digits, as in %s=1000000 or %[1]s=1e6", r.unit))
+			fmt.Sprintf("write digits, as in %s=1000000, %[1]s=1e6 or %[1]s=1M", r.unit))
 	case v != math.Trunc(v):
 		return 0, p.fail(text, "not a whole number of "+r.unit, fmt.Sprintf("write %s=%d", r.unit, max(r.min, min(n, r.max))))
 	}

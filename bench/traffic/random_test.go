@@ -17,7 +17,7 @@ var oracleExponents = []float64{0.5, 0.99, 1, 1.2, 2}
 
 func zipfWeights(t testing.TB, s float64, n int) []float64 {
 	t.Helper()
-	w, err := KeySpace{Zipf{s}, n, 0}.Weights()
+	w, err := KeySpace{Distribution: Zipf{s}, KeyCount: n}.Weights()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -113,6 +113,20 @@ const maxWindows = 1 << 20
 type varying interface {
 	// peak returns the highest rate between two times in ns, as a multiple of the mean rate.
 	peak(from, to int64) float64
+	// mean is like peak for the mean rate between the two times.
+	mean(from, to int64) float64
+}
+
+func (b Bursts) mean(from, to int64) float64 {
+	period := int64(b.Period)
+	onUntil := func(t int64) int64 { return t/period*b.on() + min(t%period, b.on()) }
+	return float64(onUntil(to)-onUntil(from)) / float64(to-from) / b.On
+}
+
+func (d Diurnal) mean(from, to int64) float64 {
+	angle := func(t int64) float64 { return 2 * math.Pi * (float64(t) + float64(d.Start)) / float64(d.Day) }
+	half := math.Pi * float64(to-from) / float64(d.Day)
+	return 1 + d.Amplitude*math.Sin(angle(from)+half)*math.Sin(half)/half // the integral of the sine
 }
 
 // peak returns the relative rate of the busiest second, even for an interval between bursts. No

@@ -22,7 +22,7 @@ func TestRates(t *testing.T) {
 // TestStreamRates compares expected rates with generated records for each key scope.
 func TestStreamRates(t *testing.T) {
 	traffic := Traffic{
-		Duration: 100 * time.Second, Rate: 2000, Users: Population{40, Zipf{1}}, Tenants: Population{6, Zipf{1}}, Groups: Population{4, nil}, NullShare: 0.25,
+		Duration: 100 * time.Second, Rate: 2000, Users: Population{Count: 40, Distribution: Zipf{1}}, Tenants: Population{Count: 6, Distribution: Zipf{1}}, Groups: Population{Count: 4}, NullShare: 0.25,
 		Hot: []HotKey{
 			{Key: "user-3", Rate: 500, From: 20 * time.Second, To: 70 * time.Second}, {Key: "bot", Rate: 100},
 		},
@@ -69,7 +69,7 @@ func TestStreamRates(t *testing.T) {
 func TestTenantOf(t *testing.T) {
 	for _, key := range []Scope{ByUser, BySession, ByTenant, ByTenantUser, ByGroup} {
 		traffic := plainTraffic
-		traffic.Duration, traffic.Tenants, traffic.Groups, traffic.Key = 2*time.Second, Population{20, Zipf{1}}, Population{5, nil}, key
+		traffic.Duration, traffic.Tenants, traffic.Groups, traffic.Key = 2*time.Second, Population{Count: 20, Distribution: Zipf{1}}, Population{Count: 5}, key
 		if key == BySession {
 			traffic.Sessions = Sessions{Records: 5}
 		}
@@ -97,7 +97,7 @@ func TestTenantOf(t *testing.T) {
 
 func TestTenantRates(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Tenants = Population{10, Zipf{1}}
+	traffic.Tenants = Population{Count: 10, Distribution: Zipf{1}}
 	traffic.Hot = []HotKey{{Key: "user-3", Rate: 3000, From: time.Second, To: 6 * time.Second}}
 	f := recordTraffic(t, traffic, 3)
 	counts := make([]float64, 10)

@@ -101,7 +101,7 @@ func (s *streamPlan) initUsers() (err error) {
 		}
 		s.nullShare += (1 - s.nullShare) * null
 	default:
-		dist = t.Users.distribution()
+		dist = t.Users.Shape()
 		s.users = syntheticUsers(t.Users)
 	}
 	s.userFiller, err = s.users.newFiller(dist)
@@ -113,7 +113,7 @@ func (s *streamPlan) initGroups() (err error) {
 	if t.Tenants.Count > 0 {
 		p.tenants = numbered(tenantPrefix, t.Tenants.Count)
 		p.shared = nil
-		if p.tenant, err = assign(p.base, t.Tenants, s.generator(tenantStream)); err != nil {
+		if p.tenant, err = assignTenants(p.base, p.weights, t.Tenants, s.seed); err != nil {
 			return err
 		}
 	}

@@ -147,7 +147,7 @@ func countBy(column []int32, n int) []int64 {
 	return counts
 }
 
-var plainTraffic = Traffic{Duration: 20 * time.Second, Rate: 2000, Users: Population{1000, Zipf{1.05}}}
+var plainTraffic = Traffic{Duration: 20 * time.Second, Rate: 2000, Users: Population{Count: 1000, Distribution: Zipf{1.05}}}
 
 func drawTraffic(r *rapid.T) Traffic {
 	t := Traffic{
@@ -155,11 +155,11 @@ func drawTraffic(r *rapid.T) Traffic {
 		Rate:     rapid.Float64Range(1, 3000).Draw(r, "rate"),
 		Arrivals: rapid.SampledFrom([]Arrivals{nil, Poisson{}, Constant{}, Bursts{0.3, 100 * time.Millisecond}, Diurnal{1, time.Second, 0}}).Draw(r, "arrivals"),
 		Users: Population{
-			rapid.IntRange(1, 50).Draw(r, "users"),
-			rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "distribution"),
+			Count:        rapid.IntRange(1, 50).Draw(r, "users"),
+			Distribution: rapid.SampledFrom([]Distribution{nil, Zipf{1.05}, HotSet{20, 80}}).Draw(r, "distribution"),
 		},
-		Tenants: Population{rapid.IntRange(1, 60).Draw(r, "tenants"), Zipf{1.2}},
-		Groups:  Population{rapid.IntRange(1, 5).Draw(r, "groups"), nil},
+		Tenants: Population{Count: rapid.IntRange(1, 60).Draw(r, "tenants"), Distribution: Zipf{1.2}},
+		Groups:  Population{Count: rapid.IntRange(1, 5).Draw(r, "groups")},
 		Key:     rapid.SampledFrom([]Scope{"", ByUser, BySession, ByTenant, ByTenantUser, ByGroup}).Draw(r, "key"),
 		Order:   rapid.SampledFrom([]Scope{"", ByKey, ByUser, ByTenant}).Draw(r, "order"),
 
@@ -246,7 +246,7 @@ func TestFrom(t *testing.T) {
 
 func TestFromConcurrently(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Duration, traffic.Rate, traffic.Tenants = 8*time.Second, 10_001, Population{10, Zipf{1}}
+	traffic.Duration, traffic.Rate, traffic.Tenants = 8*time.Second, 10_001, Population{Count: 10, Distribution: Zipf{1}}
 	traffic.Sizes, traffic.Hot = UniformSizes{1, 100}, []HotKey{{Key: "tenant-2", Rate: 500}}
 	traffic.Key = ByTenant
 	whole := openTraffic(t, traffic, 9)
@@ -273,8 +273,8 @@ func TestFromConcurrently(t *testing.T) {
 // TestStreamGolden pins the records for a seed, which must not change between versions.
 func TestStreamGolden(t *testing.T) {
 	traffic := Traffic{
-		Duration: 2 * time.Second, Rate: 1000, Users: Population{1000, Zipf{1.05}}, Tenants: Population{20, Zipf{1.2}},
-		Groups:    Population{5, Zipf{1}},
+		Duration: 2 * time.Second, Rate: 1000, Users: Population{Count: 1000, Distribution: Zipf{1.05}}, Tenants: Population{Count: 20, Distribution: Zipf{1.2}},
+		Groups:    Population{Count: 5, Distribution: Zipf{1}},
 		NullShare: 0.1, Producers: 5, Sizes: UniformSizes{100, 1000},
 		Hot: []HotKey{{Key: "user-7", Rate: 300, From: time.Second, To: 1500 * time.Millisecond}},
 	}
@@ -332,7 +332,7 @@ func TestStreamGolden(t *testing.T) {
 func TestHotKeyPreservesBase(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Producers, traffic.Sizes, traffic.NullShare, traffic.Tenants = 4, UniformSizes{1, 1000}, 0.05,
-		Population{10, Zipf{1}}
+		Population{Count: 10, Distribution: Zipf{1}}
 	for _, a := range []Arrivals{Poisson{}, Constant{}, Bursts{0.5, time.Second}} {
 		traffic.Arrivals, traffic.Hot = a, nil
 		base := recordTraffic(t, traffic, 5)
@@ -409,8 +409,8 @@ func TestHotCounts(t *testing.T) {
 // TestHotGroups checks that the users of a hot tenant share its records by weight.
 func TestHotGroups(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Users = Population{40, Zipf{1}}
-	traffic.Tenants, traffic.Key, traffic.Order = Population{4, nil}, ByTenant, ByUser
+	traffic.Users = Population{Count: 40, Distribution: Zipf{1}}
+	traffic.Tenants, traffic.Key, traffic.Order = Population{Count: 4}, ByTenant, ByUser
 	traffic.Hot = []HotKey{{Key: "tenant-2", Rate: 50_000}, {Key: "whale", Rate: 1000}, {Key: "user-0", Rate: 2000}}
 	f := recordTraffic(t, traffic, 7)
 	f.check(t)
@@ -450,8 +450,8 @@ func TestHotGroups(t *testing.T) {
 
 func TestHotTenantWithoutUsers(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Users = Population{3, nil}
-	traffic.Tenants, traffic.Key = Population{10, nil}, ByTenant
+	traffic.Users = Population{Count: 3}
+	traffic.Tenants, traffic.Key = Population{Count: 10}, ByTenant
 	traffic.Hot = []HotKey{{Key: "tenant-9", Rate: 100}}
 	f := recordTraffic(t, traffic, 7)
 	f.check(t)
@@ -521,7 +521,7 @@ func TestColumnsFit(t *testing.T) {
 // TestTenants checks tenant sizes, and that membership is independent of a user's rank.
 func TestTenants(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Users.Count, traffic.Tenants = 10_000, Population{50, Zipf{1.2}}
+	traffic.Users.Count, traffic.Tenants = 10_000, Population{Count: 50, Distribution: Zipf{1.2}}
 	weights := zipfWeights(t, 1.2, 50)
 	want, err := apportion(weights, 10_000)
 	if err != nil {
@@ -567,7 +567,7 @@ func TestTenants(t *testing.T) {
 // TestGroups keys records by country and orders them by user.
 func TestGroups(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Groups, traffic.Key, traffic.Order = Population{5, Zipf{1}}, ByGroup, ByUser
+	traffic.Groups, traffic.Key, traffic.Order = Population{Count: 5, Distribution: Zipf{1}}, ByGroup, ByUser
 	f := recordTraffic(t, traffic, 11)
 	f.check(t)
 	if f.Keys().Len() != 5 || string(f.Keys().Key(4)) != "country-4" || f.Stream.Entities() != 1000 {
@@ -634,7 +634,7 @@ func TestSessions(t *testing.T) {
 // TestOrder checks the number of ordering entities for each key and order scope.
 func TestOrder(t *testing.T) {
 	traffic := plainTraffic
-	traffic.Tenants, traffic.Groups = Population{10, nil}, Population{3, nil}
+	traffic.Tenants, traffic.Groups = Population{Count: 10}, Population{Count: 3}
 	for _, c := range []struct {
 		key, order Scope
 		entities   int
@@ -735,7 +735,7 @@ func TestSizesStayInRange(t *testing.T) {
 func TestNextDoesNotAllocate(t *testing.T) {
 	traffic := plainTraffic
 	traffic.Duration, traffic.BatchSize = 60*time.Second, 256
-	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{5, nil}, 3, 0.1,
+	traffic.Tenants, traffic.Producers, traffic.NullShare, traffic.Sizes = Population{Count: 5}, 3, 0.1,
 		UniformSizes{100, 1500}
 	traffic.Hot = []HotKey{
 		{Key: "user-1", Rate: 1000}, {Key: "user-2", Rate: 1000, From: 20 * time.Second}, {Key: "user-3", Rate: 100},

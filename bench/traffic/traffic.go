@@ -26,7 +26,7 @@ type Traffic struct {
 	Timeline *Timeline           // the records of Keys by time bucket, for planning without a Trace
 	Observed *Observed           // the partitions that the records of Keys were read from
 
-	KeySpace *KeySpace // set if Keys were drawn from it, and not recorded
+	Origin *Origin // set if Keys were generated, and not recorded
 
 	Tenants Population // divides the users into tenant-0, …; overrides the tenants of Keys
 	Groups  Population // a second, independent division of the users
@@ -61,18 +61,23 @@ const (
 // A Population is a number of users, tenants or groups with a distribution of their weights.
 type Population struct {
 	Count        int
-	Distribution Distribution // default [Uniform]
+	Distribution Distribution // default [Uniform]; for tenants and groups, it divides the users
+
+	// Top is the share of the base records that the largest user or tenant has, from 1/Count to 1. It replaces
+	// Distribution; see [FitZipf]. Groups cannot have it.
+	Top float64
 }
 
-func (p Population) distribution() Distribution {
-	if p.Distribution == nil {
-		return Uniform{}
+// Shape returns the distribution of the weights, whether it is stated, fitted to Top, or the default.
+func (p Population) Shape() Distribution {
+	if p.Distribution != nil {
+		return p.Distribution
 	}
-	return p.Distribution
+	return FitZipf(p.Count, p.Top)
 }
 
 func (p Population) weights() ([]float64, error) {
-	return KeySpace{p.distribution(), p.Count, 0}.Weights()
+	return KeySpace{Distribution: p.Shape(), KeyCount: p.Count}.Weights()
 }
 
 // A Scope is the unit by which records are keyed or ordered.
@@ -150,7 +155,10 @@ func (t Traffic) checkUsers() *finding.FieldError {
 			}
 		}
 	}
-	return nil
+	if t.Groups.Top != 0 {
+		return finding.Invalid("groups.top", "give a distribution", "only users and tenants can have a largest share")
+	}
+	return checkShares(t.Users, t.Tenants)
 }
 
 func (p Population) check(field, example string) *finding.FieldError {
@@ -158,8 +166,8 @@ func (p Population) check(field, example string) *finding.FieldError {
 		return finding.Invalid(field+".count", "use a value such as "+example, "%d must be from 1 to %d", p.Count,
 			partition.MaxKeys)
 	}
-	if _, problem, fix := p.distribution().validate(); problem != "" {
-		return finding.Invalid(field+".distribution", fix, "%s: %s", p.distribution(), problem)
+	if _, problem, fix := p.Shape().validate(); problem != "" {
+		return finding.Invalid(field+".distribution", fix, "%s: %s", p.Shape(), problem)
 	}
 	return nil
 }

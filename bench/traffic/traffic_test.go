@@ -60,7 +60,7 @@ func TestTrafficErrors(t *testing.T) {
 		{"users.distribution: zipf:0: S must be above 0; use", func(t *Traffic) { t.Users.Distribution = Zipf{0} }},
 		{"users.distribution: zipf:-1: ", func(t *Traffic) { t.Users.Distribution = Zipf{-1} }},
 		{"tenants.count: 0 ", func(t *Traffic) { t.Tenants.Distribution = Zipf{1} }},
-		{"tenants.distribution: pareto:1: ", func(t *Traffic) { t.Tenants = Population{5, Pareto{1}} }},
+		{"tenants.distribution: pareto:1: ", func(t *Traffic) { t.Tenants = Population{Count: 5, Distribution: Pareto{1}} }},
 		{"groups.count: -5 ", func(t *Traffic) { t.Groups.Count = -5 }},
 		{`key: "users" is unknown; write user, session`, func(t *Traffic) { t.Key = "users" }},
 		{"tenants: required for keys that contain a tenant", func(t *Traffic) { t.Key = ByTenant }},
@@ -139,7 +139,7 @@ func TestTrafficErrors(t *testing.T) {
 
 // TestTrafficExtremes uses the limits of the valid ranges.
 func TestTrafficExtremes(t *testing.T) {
-	one := Population{1, nil}
+	one := Population{Count: 1}
 	for name, traffic := range map[string]Traffic{
 		"a nanosecond": {Duration: 1, Rate: MaxRate, Users: one},
 		"a century":    {Duration: MaxDuration, Rate: MinRate, Users: one},

@@ -170,6 +170,19 @@ func tableUsers(table *partition.KeyTable, tenants []string) (p *userSet, null f
 	return p, null, nil
 }
 
+// assignTenants gives a tenant to each of the users. It calls weights only if the tenants have shares of the records.
+func assignTenants(users int, weights func() ([]float64, error), tenants Population, seed uint64) (membership, error) {
+	random := splitmix.Source(partition.DrawBase(seed, tenantStream, 0))
+	if tenants.Top == 0 {
+		return assign(users, tenants, random)
+	}
+	w, err := weights()
+	if err != nil {
+		return nil, err
+	}
+	return assignByLoad(w, tenants, random)
+}
+
 // assign divides users among groups in proportion to the group weights. Membership is random and
 // independent of a user's rank.
 func assign(users int, groups Population, random splitmix.Source) (membership, error) {

@@ -300,13 +300,14 @@ func (r *runner) syntheticKeys(spec string, topic partition.Topic) (*input.Input
 		return nil, fmt.Errorf("%s: %w", spec, err)
 	}
 	r.notef("generating %v with seed %d", space, r.seed)
-	keys, err := space.Keys(r.seed)
+	t, err := space.Traffic(r.seed, traffic.EveryKey)
 	if err != nil {
 		return nil, err
 	}
+	keys := t.Keys
 	records, _ := keys.Total()
 	return &input.Input{
-		Name: spec, Traffic: &traffic.Traffic{Keys: keys, KeySpace: &space}, Topic: topic,
+		Name: spec, Traffic: t, Topic: topic,
 		Profile: &profile.Profile{Keys: keys, Sources: []profile.Source{{Name: spec, Records: records}}},
 	}, nil
 }

@@ -19,7 +19,7 @@ func topicName(path string, in *input.Input) string {
 	switch {
 	case in.Scan != nil:
 		return in.Scan.Topic
-	case path == "-" || in.Traffic.KeySpace != nil:
+	case path == "-" || in.Traffic.Origin != nil:
 		return "topic"
 	}
 	return fileStem(path)

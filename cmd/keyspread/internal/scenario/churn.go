@@ -106,7 +106,7 @@ func scenarioUsers(source string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("users: {count: %d, distribution: %s}", d.KeyCount, quoted(d.Distribution.String())), nil
+	return fmt.Sprintf("users: {count: %d, distribution: %s}", d.KeyCount, quoted(d.Users().Shape().String())), nil
 }
 
 // quoted returns a YAML string.

@@ -1,0 +1,331 @@
+package traffic
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// An Origin is the synthetic traffic from which keys were drawn.
+type Origin struct {
+	Traffic Traffic // has no Rate and no Duration if it stands for a [KeySpace]
+	Seed    uint64
+}
+
+// IsPlain reports whether the traffic has only synthetic users and their tenants, with shares that never change.
+func (o *Origin) IsPlain() bool {
+	t := o.Traffic
+	if t.Key == ByTenant {
+		t.Key = ByUser
+	}
+	t.Tenants = Population{}
+	return t.Keys == nil && t.CheckUnshaped() == nil
+}
+
+// LostOrder returns the scope whose records must stay in order although they have several keys, or "".
+func (o *Origin) LostOrder() Scope {
+	t := o.Traffic
+	if order := t.order(); order == ByTenant || order == ByUser && t.Key == BySession {
+		return order
+	}
+	return ""
+}
+
+// A Detail says how many of the synthetic keys a table lists.
+type Detail int
+
+const (
+	// EveryKey lists each key that has records. It takes about 50 bytes per key.
+	EveryKey Detail = iota
+	// HeavyKeys is the same up to a million keys. Beyond that, one light key stands for several of its tenant, as in
+	// [partition.Sampling], so that simulations need no more time or memory for 100 million keys than for one million.
+	// The standard deviation of a partition's load grows by at most 5%, or by that of a million equal keys.
+	HeavyKeys
+)
+
+// Expected converts traffic for a simulation, with its hot keys, bursts and tenants, to what the calculations of the
+// packages placement and plan read. The errors are those of [Traffic.Open].
+//
+// The Keys of the result have the expected shares of the whole run, and its Rate is that of the busiest period of the
+// length peak. If the shares change, it has a Timeline in the same proportions. A peak of 0 means one bucket of that
+// timeline, which is a second for a run of up to half an hour, and a minute for a day.
+//
+// A replay has records of its own, so its result is a Trace with the times of the replay, and has no Rate.
+func (t Traffic) Expected(seed uint64, peak time.Duration, detail Detail) (*Traffic, error) {
+	stream, err := t.Open(seed)
+	if err != nil {
+		return nil, err
+	}
+	if t.Replays() {
+		return stream.record()
+	}
+	rates := stream.Rates()
+	unkeyed := t.Rate * stream.nullShare
+	steps := rates.steps(unkeyed)
+	rate := units.Round(steps.peak(peak), 9) // The sum of a million rates is not exactly the stated one.
+	result := &Traffic{Keys: t.Keys, Observed: t.Observed, Rate: rate, Findings: t.Findings}
+	if t.Keys != nil && t.CheckUnshaped() == nil { // The recorded keys also have their own sizes and tenants.
+		return result, nil
+	}
+
+	keys := weightedKeys{
+		weights: rates.Mean(), unkeyed: unkeyed, recordBytes: t.MeanSize(), tenants: stream.keys.TenantNames(),
+		name:  func(b []byte, i int) []byte { return append(b, stream.keys.Key(i)...) },
+		index: map[int32]int{},
+	}
+	if keys.tenants != nil {
+		keys.tenant = make(membership, len(keys.weights))
+		for key := range keys.tenant {
+			keys.tenant[key] = stream.firstTenant(key)
+		}
+	}
+	for _, w := range rates.Windows {
+		keys.index[w.Key] = -1
+	}
+	result.Observed = nil // It describes the recorded counts.
+	result.Origin = &Origin{t, seed}
+	if result.Keys, err = keys.table(DefaultRecords, seed, detail); err != nil {
+		return nil, trafficError(err)
+	}
+	if rates.sharesChange() {
+		result.Timeline, err = steps.timeline(result.Keys, keys.index)
+	}
+	return result, err
+}
+
+// firstTenant returns the tenant of a key in the stream's table.
+func (s *Stream) firstTenant(key int) int32 {
+	if tenant, ok := s.TenantOf(key); ok {
+		return tenant
+	}
+	return int32(slices.Index(s.users.tenants, s.keys.Tenant(key)))
+}
+
+// record returns the records of a replay as a trace.
+func (s *Stream) record() (*Traffic, error) {
+	start := time.Unix(0, s.traffic.Trace[0].Time)
+	t, err := FromRecords(func(yield func(Record) bool) {
+		for b := new(partition.Batch); s.Next(b); {
+			for i, key := range b.Key {
+				r := Record{Time: start.Add(time.Duration(b.Time[i]))}
+				if key != partition.NullKey {
+					r.Key = s.keys.Key(int(key))
+				}
+				if b.Tenant != nil {
+					r.Tenant = s.users.tenants[b.Tenant[i]]
+				}
+				if b.Bytes != nil {
+					r.Bytes = int64(b.Bytes[i])
+				}
+				if !yield(r) {
+					return
+				}
+			}
+		}
+	})
+	if err == nil {
+		t.Findings = finding.Merge(s.traffic.Findings, t.Findings)
+	}
+	return t, err
+}
+
+// sharesChange reports whether any key's share of the traffic depends on the time.
+func (r *Rates) sharesChange() bool {
+	return slices.ContainsFunc(r.Windows, func(w Window) bool {
+		return r.arrivals != nil || w.From > 0 || w.To < r.Duration
+	})
+}
+
+// rateSteps holds the mean rates of a run in the buckets of a [Timeline], in records/s.
+type rateSteps struct {
+	width int64               // of a bucket, in seconds
+	total []float64           // by bucket
+	keys  map[int32][]float64 // for each key that has a [Window], by bucket
+}
+
+// steps needs the mean rate of the records without a key, because Rates does not have it.
+func (r *Rates) steps(unkeyed float64) rateSteps {
+	seconds := (r.Duration-1)/int64(time.Second) + 1
+	s := rateSteps{keys: map[int32][]float64{}}
+	s.width = widths[slices.IndexFunc(widths, func(w int64) bool { return seconds <= w*maxBuckets })]
+	s.total = make([]float64, (seconds-1)/s.width+1)
+	for _, w := range r.Windows {
+		if s.keys[w.Key] == nil {
+			s.keys[w.Key] = make([]float64, len(s.total))
+		}
+	}
+	base := pairwiseSum(r.Base) + unkeyed
+	width := s.width * int64(time.Second)
+	for i := range s.total {
+		from := int64(i) * width
+		to := min(from+width, r.Duration)
+		level := 1.0
+		if r.arrivals != nil {
+			level = r.arrivals.mean(from, to)
+		}
+		s.total[i] = base * level
+		for key, rates := range s.keys {
+			rates[i] = r.Base[key] * level
+		}
+		for _, w := range r.Windows {
+			overlap := max(0, min(to, w.To)-max(from, w.From))
+			extra := w.Rate * float64(overlap) / float64(to-from)
+			s.total[i] += extra
+			s.keys[w.Key][i] += extra
+		}
+	}
+	return s
+}
+
+// peak returns the highest mean rate of a period, which it rounds up to whole buckets.
+func (s rateSteps) peak(period time.Duration) (highest float64) {
+	buckets := int(math.Ceil(period.Seconds() / float64(s.width)))
+	buckets = min(max(1, buckets), len(s.total))
+	for end := buckets; end <= len(s.total); end++ {
+		highest = max(highest, pairwiseSum(s.total[end-buckets:end])/float64(buckets))
+	}
+	return highest
+}
+
+// timeline scales the rates to the totals of a table. The index gives the position of each key in that table.
+func (s rateSteps) timeline(keys *partition.KeyTable, index map[int32]int) (*Timeline, error) {
+	records, bytes := keys.Total()
+	scale := 1 / pairwiseSum(s.total)
+	counts := func(rate float64) (int64, int64) {
+		return int64(rate * scale * float64(records)), int64(rate * scale * float64(bytes))
+	}
+	t := &Timeline{Width: s.width}
+	for i, rate := range s.total {
+		records, bytes := counts(rate)
+		if err := t.Add(int64(i)*s.width, records, bytes); err != nil {
+			return nil, err
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(s.keys)) { // The order decides which keys a full bucket keeps.
+		for i, rate := range s.keys[key] {
+			if records, bytes := counts(rate); records > 0 && index[key] >= 0 {
+				t.AddHotKey(BucketKey{Bucket: i, Key: index[key], Records: records, Bytes: bytes})
+			}
+		}
+	}
+	return t, nil
+}
+
+// weightedKeys are synthetic keys that have no counts yet.
+type weightedKeys struct {
+	weights     []float64                    // by key, in any scale
+	unkeyed     float64                      // weight of the null key
+	name        func(b []byte, i int) []byte // appends the name of key i
+	tenant      membership                   // nil without tenants
+	tenants     []string
+	recordBytes float64 // 0 without sizes
+
+	// index has an entry for each key that must not be merged. The method table sets it to the key's position in the
+	// table, unless the key has no records.
+	index map[int32]int
+}
+
+// exactKeys is the most keys that [HeavyKeys] lists in full. A plan for so many takes a few seconds and 400 MB.
+const exactKeys = 1_000_000
+
+// A standIn is a key in a table, with the light keys that were merged into it.
+type standIn struct {
+	key    int32
+	weight float64
+}
+
+// standIns merges light keys of the same tenant, as [HeavyKeys] describes.
+//
+// The variance of a partition's load is proportional to the sum of the squared shares. If no stand-in has more than the
+// share s, they add at most s to that sum. So s can be a tenth of the true sum, which makes the deviation 5% larger.
+func (k weightedKeys) standIns() (list []standIn) {
+	var squares float64
+	for _, w := range k.weights {
+		squares += w * w
+	}
+	total := pairwiseSum(k.weights)
+	limit := max(squares/total/10, total/exactKeys)
+	limit = min(limit, total/(exactKeys/10)) // Beside one huge key, a plan that isolates it must still see the others as even.
+
+	open := slices.Repeat([]int{-1}, max(1, len(k.tenants))) // by tenant, the stand-in that takes further keys
+	for key, w := range k.weights {
+		last := &open[k.tenantOf(key)]
+		_, alone := k.index[int32(key)]
+		if !alone && *last >= 0 && list[*last].weight+w <= limit*(1+1e-9) {
+			list[*last].weight += w
+			continue
+		}
+		if !alone {
+			*last = len(list)
+		}
+		list = append(list, standIn{int32(key), w})
+	}
+	return list
+}
+
+func (k weightedKeys) tenantOf(key int) int {
+	if k.tenant == nil {
+		return 0
+	}
+	return int(k.tenant[key])
+}
+
+// table draws the counts of so many records. It omits the keys that get none.
+func (k weightedKeys) table(records int64, seed uint64, detail Detail) (*partition.KeyTable, error) {
+	weights := k.weights
+	keyOf := func(i int) int { return i }
+	var sampling *partition.Sampling
+	if detail == HeavyKeys && len(weights) > exactKeys {
+		list := k.standIns()
+		weights = make([]float64, len(list))
+		for i, s := range list {
+			weights[i] = s.weight
+		}
+		keyOf = func(i int) int { return int(list[i].key) }
+		sampling = &partition.Sampling{Keys: len(k.weights), Extra: make([]partition.Extra, 0, len(list)+1)}
+	}
+	keyed := len(weights)
+	if k.unkeyed > 0 {
+		weights = append(slices.Clip(weights), k.unkeyed)
+	}
+	counts, err := multinomial(weights, records, seed, keyCountStream)
+	if err != nil {
+		return nil, err
+	}
+
+	table := new(partition.KeyTable)
+	table.SetTenants(k.tenants)
+	size := func(records int64) int64 { return int64(math.Round(float64(records) * k.recordBytes)) }
+	name := []byte{}
+	for i, n := range counts {
+		if n == 0 {
+			continue
+		}
+		var tenant int
+		var extra int64
+		if i == keyed {
+			name = nil
+		} else {
+			key := keyOf(i)
+			name = k.name(name[:0], key)
+			tenant = k.tenantOf(key)
+			extra = int64(float64(n) * (1 - k.weights[key]/weights[i]))
+			if _, wanted := k.index[int32(key)]; wanted {
+				k.index[int32(key)] = table.Len()
+			}
+		}
+		if _, err := table.Add(name, n, size(n), tenant); err != nil {
+			return nil, err
+		}
+		if sampling != nil {
+			sampling.Extra = append(sampling.Extra, partition.Extra{Records: extra, Bytes: size(extra)})
+		}
+	}
+	table.MarkSampled(sampling)
+	return table, nil
+}
