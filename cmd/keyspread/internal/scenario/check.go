@@ -81,6 +81,10 @@ func (s *Scenario) trafficPath(field string) string {
 		return strings.TrimSuffix("workload.sizes."+w.Sizes.Name+"."+rest, ".")
 	case name == "trace" || name == "speed":
 		return "workload.replay." + field
+	case field == "users.top":
+		return "workload.topKey"
+	case field == "tenants.top":
+		return "workload.topTenant"
 	case field == "keys":
 		return "workload.profile"
 	case field == "":

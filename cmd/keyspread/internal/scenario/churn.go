@@ -124,7 +124,7 @@ func RelativeSource(file, source string) (string, error) {
 	case source == "-":
 		return "", errStdin
 	case strings.HasPrefix(source, ExamplePrefix), traffic.IsKeySpace(source), filepath.IsAbs(source),
-		strings.Contains(source, "://"):
+		strings.Contains(source, "://"), slices.Contains(Examples(), source):
 		return source, nil
 	}
 	if named, err := filepath.Rel(filepath.Dir(file), source); err == nil {

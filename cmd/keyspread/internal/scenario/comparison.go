@@ -57,7 +57,9 @@ func Describe(name, source string, e *bench.Experiment) *Scenario {
 	case t.Replays():
 		s.Workload.Replay = &ReplaySpec{Trace: source, Speed: t.Speed}
 	case t.Users.Count > 0:
-		s.Workload.Users = &Population{Count: t.Users.Count, Distribution: Distribution(t.Users.Distribution.String())}
+		s.Workload.Users, s.Workload.TopKey = populationOf(t.Users)
+		s.Workload.Tenants, s.Workload.TopTenant = populationOf(t.Tenants)
+		s.Workload.Key = KeyScope(t.Key)
 	default:
 		s.Workload.Profile = source
 	}

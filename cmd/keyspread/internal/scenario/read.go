@@ -121,6 +121,10 @@ func (f *File) scenario(o Options, sweepEdits []config.Edit, swept bool) (*Scena
 	if err != nil {
 		return nil, err
 	}
+	if w := &s.Workload; w.Keys > 0 { // All later steps know only the long form.
+		w.Users = &Population{Count: w.Keys}
+		w.Keys = 0
+	}
 	if o.Sample != nil {
 		s.useProfile()
 	}

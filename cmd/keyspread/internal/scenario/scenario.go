@@ -70,10 +70,13 @@ type Workload struct {
 	Duration  units.Duration   `json:"duration,omitempty" positive:"true" jsonschema:"example=10m" help:"Length of the run. With replay, defaults to the length of the trace."`
 	Rate      units.RecordRate `json:"rate,omitempty" positive:"true" jsonschema:"example=50000/s" help:"Mean record rate, excluding hot keys. Not allowed with replay."`
 	Arrivals  *Arrivals        `json:"arrivals,omitempty" help:"Arrival process. Default poisson."`
+	Keys      int              `json:"keys,omitempty" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000000" help:"Number of synthetic users, such as 5M. Short for users: {count: N}."`
+	TopKey    units.Share      `json:"topKey,omitempty" positive:"true" jsonschema:"maximum=1,example=0.003" help:"Share of the records that the most active user has, such as 0.3%. Replaces the users' distribution."`
 	Users     *Population      `json:"users,omitempty" help:"Synthetic users; user-0 is the most active."`
 	Profile   string           `json:"profile,omitempty" help:"Key list or profile file to use instead of users."`
 	Replay    *ReplaySpec      `json:"replay,omitempty" help:"Trace to replay instead of users."`
-	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants. The distribution sets each tenant's share of the users."`
+	Tenants   *Population      `json:"tenants,omitempty" help:"Tenants, or their number. The distribution sets each tenant's share of the users."`
+	TopTenant units.Share      `json:"topTenant,omitempty" positive:"true" jsonschema:"maximum=1,example=0.2" help:"Share of the records that the largest tenant has, such as 20%. Replaces the tenants' distribution."`
 	Groups    *Groups          `json:"groups,omitempty" help:"Another grouping of users, such as country."`
 	Key       KeyScope         `json:"key,omitempty" help:"Attribute used as the record key. Default user."`
 	Order     OrderScope       `json:"order,omitempty" help:"Scope in which ordering is measured. Default key, or user with session keys."`
@@ -90,6 +93,12 @@ type Workload struct {
 // Check implements config.Checker.
 func (w *Workload) Check() (string, *config.Problem) {
 	switch {
+	case w.Keys > 0 && w.Users != nil:
+		return "keys", config.Problemf("remove one", "cannot be combined with users")
+	case w.TopKey > 0 && w.Keys == 0 && w.Users == nil:
+		return "topKey", config.Problemf("add keys: 1M", "applies only to synthetic users")
+	case w.TopTenant > 0 && w.Tenants == nil:
+		return "topTenant", config.Problemf("add tenants: 400", "needs the number of tenants")
 	case w.Replay != nil && w.Rate != 0 && w.Users == nil: // With users, the traffic has a better error.
 		return "rate", config.Problemf("remove it, or set speed: 10", "cannot be combined with a trace")
 	case w.Replay != nil && w.Profile != "":
@@ -105,9 +114,12 @@ func (w *Workload) Check() (string, *config.Problem) {
 // A Population is a number of users or tenants with a popularity distribution. Each user or tenant
 // needs 30 to 80 bytes of memory.
 type Population struct {
-	Count        int          `json:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"`
+	Count        int          `json:"count" unit:"count" jsonschema:"minimum=1,maximum=20000000,example=1000"`
 	Distribution Distribution `json:"distribution,omitempty" help:"uniform (default), zipf:S, lognormal:MU,SIGMA, pareto:A or hotset:KEYS%,RECORDS%."`
 }
+
+// ShorthandField implements config.Shorthand.
+func (*Population) ShorthandField() string { return "count" }
 
 // Groups is a named [Population] of user groups.
 type Groups struct {

@@ -37,10 +37,10 @@ func (s *Scenario) resolveTraffic() (string, *config.Problem) {
 	if w.Replay != nil {
 		t.Speed = w.Replay.Speed
 	}
-	t.Users = w.Users.model()
-	t.Tenants = w.Tenants.model()
+	t.Users = w.Users.model(w.TopKey)
+	t.Tenants = w.Tenants.model(w.TopTenant)
 	if g := w.Groups; g != nil {
-		t.Groups = g.population().model()
+		t.Groups = g.population().model(0)
 		t.Group = g.Name.Reveal()
 	}
 	if w.Trends != nil {
@@ -69,12 +69,28 @@ func (s *Scenario) resolveTraffic() (string, *config.Problem) {
 	return "", nil
 }
 
-func (p *Population) model() traffic.Population {
+// model converts a population, whose largest member has the share top of the records unless that is 0.
+func (p *Population) model(top units.Share) traffic.Population {
 	if p == nil {
 		return traffic.Population{}
 	}
-	distribution, _ := traffic.ParseDistribution(cmp.Or(string(p.Distribution), "uniform")) // The decoder checked it.
-	return traffic.Population{Count: p.Count, Distribution: distribution}
+	m := traffic.Population{Count: p.Count, Top: float64(top)}
+	if top == 0 || p.Distribution != "" {
+		m.Distribution, _ = traffic.ParseDistribution(cmp.Or(string(p.Distribution), "uniform")) // The decoder checked it.
+	}
+	return m
+}
+
+// populationOf is the inverse of [Population.model].
+func populationOf(m traffic.Population) (_ *Population, top units.Share) {
+	if m.Count == 0 {
+		return nil, 0
+	}
+	p := &Population{Count: m.Count}
+	if m.Distribution != nil {
+		p.Distribution = Distribution(m.Distribution.String())
+	}
+	return p, units.Share(m.Top)
 }
 
 func (g *Groups) population() *Population {
@@ -90,6 +106,8 @@ func (s *Scenario) useProfile() {
 	if w := &s.Workload; w.Replay == nil {
 		w.Users = nil
 		w.Tenants = nil
+		w.TopKey = 0
+		w.TopTenant = 0
 		w.Groups = nil
 		w.Sessions = nil
 		w.Key = ""
