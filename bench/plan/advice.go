@@ -7,6 +7,7 @@ import (
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/cluster"
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/partition/deploy"
 )
@@ -32,6 +33,10 @@ type Advice struct {
 	Window    *Window         `json:"window,omitempty"`       // nil without times
 
 	LargestKey *HotKey `json:"largestKey,omitempty"` // nil unless it needs a noticeable part of a consumer
+	// Generated is set for traffic that was not recorded. KeyMargin is then set too, unless the first plan is
+	// infeasible or a key of any size fits.
+	Generated *Generated `json:"-"`
+	KeyMargin *KeyMargin `json:"keyMargin,omitempty"`
 
 	AssumedKeys        bool    `json:"assumedKeys,omitempty"`        // there was no traffic, so load is even
 	UnkeyedShare       float64 `json:"unkeyedShare,omitempty"`       // of the load; assumed to spread evenly
@@ -66,6 +71,7 @@ func (a *Advice) AddFindings(findings ...finding.Finding) {
 	a.Faster = nil
 	a.Binding = nil
 	a.Oversized = nil
+	a.KeyMargin = nil
 }
 
 // planCodes are the findings that describe a plan, and not the traffic.
@@ -86,6 +92,13 @@ func withoutMoot(findings []finding.Finding) []finding.Finding {
 	return slices.DeleteFunc(findings, func(f finding.Finding) bool {
 		return f.Severity < finding.Blocker && slices.Contains(moot, f.Code)
 	})
+}
+
+// Generated holds the assumptions behind synthetic traffic.
+type Generated struct {
+	Users, Tenants traffic.Population // either can be zero
+	LostOrder      traffic.Scope      // see [traffic.Origin.LostOrder]
+	PeakSeconds    float64            // length of the busiest period; 0 if the shares of the keys never change
 }
 
 // A Baseline is the load with unchanged producers at one partition count.

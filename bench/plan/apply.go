@@ -69,10 +69,10 @@ func (a *Advice) Apply(t *traffic.Traffic, topic partition.Topic) (*Load, error)
 		result.Findings = slices.DeleteFunc(result.Findings, func(old finding.Finding) bool { return old.Code == f.Code })
 		result.Findings = append(result.Findings, f)
 	}
-	if p.timed() {
+	if p.recordedInTime() {
 		result.Start = p.startOf(p.worstWindow(alloc))
 		result.Window = time.Duration(p.width)
-	} else if a.Window != nil {
+	} else if a.Window != nil && !p.timed() {
 		result.Findings = append(result.Findings, finding.Finding{Code: finding.NoTimes})
 	}
 	return result, nil

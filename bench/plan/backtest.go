@@ -17,10 +17,10 @@ type Backtest struct {
 	Passed bool `json:"passed"`
 }
 
-// prepareBacktest sets the planners for the two halves, if the traffic has usable times.
+// prepareBacktest sets the planners for the two halves, if the traffic was recorded with usable times.
 func (p *Planner) prepareBacktest() {
 	halves := p.split(2)
-	if halves == nil {
+	if halves == nil || !p.recordedInTime() {
 		return
 	}
 	first, second := halves[0], halves[1]

@@ -51,9 +51,9 @@ func (p *Planner) Compare(n int) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	if origin := p.source.Origin; origin != nil { // A scenario can then name the distribution.
+	if origin := p.source.Origin; origin != nil && origin.IsPlain() { // A scenario can then name the distribution.
 		t.Keys = nil
-		t.Users = traffic.Population{Count: origin.Traffic.Users.Count, Distribution: origin.Traffic.Users.Shape()}
+		t.Users, t.Tenants, t.Key = origin.Traffic.Users, origin.Traffic.Tenants, origin.Traffic.Key
 	}
 	replay := t.Replays()
 	c := &Comparison{Experiment: p.experiment(hashed, t, cmp.Or(p.demand.Seed, 1)), OneWindow: p.bursty && !replay}
@@ -91,15 +91,15 @@ func (p *Planner) comparedTraffic(allocations ...allocation) (*traffic.Traffic, 
 
 // constantTraffic returns the key rates of a window, for long enough to compare strategies on n partitions.
 func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
-	keys, rate, err := p.keysOf(w)
+	keys, rate, err := p.sharedKeysOf(w)
 	if err != nil {
 		return nil, err
 	}
-	if p.bursty && p.source.Keys.SharedKeys() > 0 {
-		if keys, err = shareLike(keys, p.source.Keys); err != nil {
-			return nil, err
-		}
-	}
+	return p.constantRun(keys, rate, n), nil
+}
+
+// constantRun sends keys at a rate in records per second, for long enough to compare strategies on n partitions.
+func (p *Planner) constantRun(keys *partition.KeyTable, rate float64, n int) *traffic.Traffic {
 	loaded := min(math.Ceil(p.demand.designRate()/p.demand.ConsumerRate), float64(n))
 	records := min(max(min(comparedRecords, comparedSeconds*rate), comparedPerConsumer*loaded), maxComparedRecords)
 	seconds := units.Round(records/rate, 2)
@@ -107,22 +107,42 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 		seconds = min(seconds, float64(p.width)/1e9)
 	}
 	duration := time.Duration(math.Round(seconds * 1e9))
-	return &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: duration}, nil
+	return &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: duration}
 }
 
-// shareLike divides each key's records among its tenants in source, which has the same keys with other counts.
-func shareLike(keys, source *partition.KeyTable) (*partition.KeyTable, error) {
-	counter := traffic.NewCounter()
-	for key := range keys.Len() {
-		factor := float64(keys.Records(key)) / float64(max(1, source.Records(key)))
+// sharedKeysOf is like keysOf, and also keeps the tenants of keys that have several.
+func (p *Planner) sharedKeysOf(w *window) (keys *partition.KeyTable, rate float64, err error) {
+	source := p.source.Keys
+	if keys, rate, err = p.keysOf(w); err != nil || !p.bursty || source.SharedKeys() == 0 {
+		return keys, rate, err
+	}
+	shared, err := scaled(source, func(key int, _ string) float64 {
+		return float64(keys.Records(key)) / float64(max(1, source.Records(key)))
+	})
+	return shared, rate, err
+}
+
+// scaled returns a copy of a table in which the load that each key has for each tenant is multiplied by a factor.
+func scaled(source *partition.KeyTable, factor func(key int, tenant string) float64) (*partition.KeyTable, error) {
+	table, index := new(partition.KeyTable), map[string]int{}
+	table.SetTenants(source.TenantNames())
+	for i, name := range source.TenantNames() {
+		index[name] = i
+	}
+	for key := range source.Len() {
+		if _, err := table.Add(source.Key(key), 0, 0, index[source.Tenant(key)]); err != nil {
+			return nil, err
+		}
 		for load := range source.Tenants(key) {
-			records, bytes := int64(factor*float64(load.Records)), int64(factor*float64(load.Bytes))
-			if err := counter.Add(keys.Key(key), records, bytes, load.Tenant); err != nil {
+			f := factor(key, load.Tenant)
+			records, bytes := int64(f*float64(load.Records)), int64(f*float64(load.Bytes))
+			if err := table.Count(key, records, bytes); err != nil {
 				return nil, err
 			}
+			table.Attribute(key, index[load.Tenant], records, bytes)
 		}
 	}
-	return counter.Table(), nil
+	return table, nil
 }
 
 // hottest selects the n largest keys, by name if that is wanted and every one of them has a name that is text.

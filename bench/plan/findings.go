@@ -171,7 +171,7 @@ func (p *Planner) doubts() (list []finding.Finding) {
 	listsKeys := slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return r.Key != otherKeys })
 	if p.capped {
 		add(finding.Finding{Code: finding.HiddenBursts, Count: traffic.MaxHotKeys})
-	} else if p.bucket > 0 && (!listsKeys || d.Choice == PerTenant) {
+	} else if p.bucket > 0 && p.recordedInTime() && (!listsKeys || d.Choice == PerTenant) {
 		add(finding.Finding{Code: finding.HiddenBursts})
 	}
 	return list

@@ -104,6 +104,10 @@ func checkTraffic(t *traffic.Traffic) error {
 	return t.CheckUnshaped()
 }
 
+// recordedInTime reports whether the traffic has real times. Generated traffic can also change over time, but its
+// second half is no evidence about its first, and its times are not dates.
+func (p *Planner) recordedInTime() bool { return p.timed() && p.source.Origin == nil }
+
 // needsRate returns the error for traffic whose peak rate is unknown.
 func needsRate(problem string, args ...any) error {
 	return finding.Invalid("rate", "give the peak rate", problem, args...)
@@ -116,7 +120,8 @@ func needsRate(problem string, args ...any) error {
 // topic. A nil client means the Java client.
 //
 // Invalid parameters yield a [*finding.FieldError]. So do the fields of the traffic that only a simulation applies:
-// Speed, Arrivals, and those of [traffic.Traffic.CheckUnshaped]. Traffic.Rate is the default rate in records.
+// Speed, Arrivals, and those of [traffic.Traffic.CheckUnshaped]. Convert such traffic with
+// [traffic.Traffic.Expected]. Traffic.Rate is the default rate in records.
 func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, false)
 }
@@ -193,10 +198,12 @@ type Planner struct {
 func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) {
 	d.Partitions = cmp.Or(d.Partitions, topic.Partitions)
 	if d.Rate == 0 && t.Rate != 0 {
-		if d.By == placement.Bytes {
+		if d.Rate = t.Rate; d.By == placement.Bytes {
+			d.Rate *= t.MeanSize()
+		}
+		if d.Rate == 0 {
 			return nil, needsRate("the rate of the traffic is in records, but the demand is in bytes")
 		}
-		d.Rate = t.Rate
 	}
 	d.setDefaults()
 	d.Assignor = cmp.Or(d.Assignor, assignor.Default(cmp.Or(topic.Client, new(partition.Client)).Name))

@@ -35,6 +35,7 @@ func (p *Planner) advice(ctx context.Context, best *remedy, remedies []*remedy) 
 	if best.obstacle == "" {
 		a.Routing = p.deployable(best.allocation)
 		a.Brokers = p.brokers(best.allocation)
+		a.KeyMargin = p.keyMargin(best.candidate)
 		a.Need.EvenConsumers = p.evenConsumers(ctx, best.candidate)
 	}
 	if best.obstacle == "" && best.choice == Today {
@@ -58,10 +59,16 @@ func (p *Planner) describeTraffic(a *Advice) {
 		today := p.unchanged(d.Partitions)
 		a.Today = &Baseline{Partitions: d.Partitions, Consumers: today.consumers, Utilisation: p.utilisation(today)}
 	}
-	if p.timed() {
+	if p.recordedInTime() {
 		a.Window = &Window{
 			Start: p.startOf(busiest), Seconds: float64(p.width) / 1e9,
 			Rate: p.recordedRate(), Widened: p.widened, Scaled: !p.measured, Replayed: p.replays(),
+		}
+	}
+	if origin := p.source.Origin; origin != nil {
+		a.Generated = &Generated{Users: origin.Traffic.Users, Tenants: origin.Traffic.Tenants, LostOrder: origin.LostOrder()}
+		if p.timed() {
+			a.Generated.PeakSeconds = float64(p.width / p.bucket * p.source.Timeline.Width)
 		}
 	}
 	if p.by != d.By {

@@ -57,7 +57,12 @@ func newSample(source source, d *Demand) sample {
 		if source.Trace != nil || source.Timeline == nil {
 			return s
 		}
-		s.useTimeline(source.Timeline, source.Keys)
+		timeline := *source.Timeline
+		// A scenario of a minute stands for a day, and its bursts are meant. So each of its steps lasts a whole window.
+		if source.Origin != nil && d.WindowSeconds == 0 {
+			timeline.Width = max(timeline.Width, int64(defaultWindow.Seconds()))
+		}
+		s.useTimeline(&timeline, source.Keys)
 	} else if s.aggregated() {
 		s.rows = slices.Clone(s.rows) // They belong to the caller.
 		s.removeJitter()

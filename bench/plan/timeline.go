@@ -26,7 +26,7 @@ const timelineSteps = 240
 
 // timeline returns nil if the traffic is too short to show a change.
 func (p *Planner) timeline(keys []topKey) *Timeline {
-	if !p.timed() || p.covered() < 2*p.width {
+	if !p.recordedInTime() || p.covered() < 2*p.width {
 		return nil
 	}
 	start, length := p.rows[0].Time, p.length()

@@ -1,0 +1,67 @@
+package plan_test
+
+import (
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+func described(t testing.TB, description string) *traffic.Traffic {
+	t.Helper()
+	space, err := traffic.ParseKeySpace(description)
+	assert.NilError(t, err)
+	drawn, err := space.Traffic(1, traffic.HeavyKeys)
+	assert.NilError(t, err)
+	return drawn
+}
+
+// The margin is calculated from a few keys. Here it is checked with whole new traffic that has the larger key.
+func TestKeyMargin(t *testing.T) {
+	for name, d := range map[string]plan.Demand{
+		"threads":   {Rate: 20_000, ConsumerRate: 125, PerThread: true},
+		"consumers": {Rate: 20_000, ConsumerRate: 2000},
+		"few":       {Rate: 6000, ConsumerRate: 2500, Partitions: 12, Consumers: 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const keys = 50_000
+			a, err := plan.Advise(t.Context(), described(t, "keys=50k,top-key=0.3%"), java(t), d)
+			assert.NilError(t, err)
+			m := a.KeyMargin
+			assert.Assert(t, near(m.Assumed, 0.003, 0.01) && m.Assumed < m.Limit && m.Limit < m.Overload, "%+v", m)
+			for share, want := range map[float64]float64{m.Limit: 0.8, m.Overload: 1} {
+				later, err := traffic.KeySpace{KeyCount: keys, TopKey: share, Records: 1e9}.Traffic(2, traffic.EveryKey)
+				assert.NilError(t, err)
+				load, err := a.Apply(later, java(t))
+				assert.NilError(t, err)
+				assert.Check(t, near(load.Utilisation, want, 0.02), "a key of %g gives %g", share, load.Utilisation)
+			}
+		})
+	}
+	recorded := advise(t, withWhale(t, 1000, 0.01), plan.Demand{Rate: 6000, ConsumerRate: 2500})
+	assert.Check(t, recorded.KeyMargin == nil)
+}
+
+func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
+	// The topic is busiest in the first burst, but the largest key comes later.
+	shaped := traffic.Traffic{Duration: time.Minute, Rate: 3000, Users: traffic.Population{Count: 5000}}
+	for _, key := range []string{"a", "b", "c", "d"} {
+		shaped.Hot = append(shaped.Hot, traffic.HotKey{Key: key, Rate: 500, From: 5 * time.Second, To: 10 * time.Second})
+	}
+	shaped.Hot = append(shaped.Hot, traffic.HotKey{Key: "late", Rate: 1500, From: 50 * time.Second, To: 53 * time.Second})
+	expected, err := shaped.Expected(1, 0, traffic.HeavyKeys)
+	assert.NilError(t, err)
+	a, err := plan.Review(t.Context(), expected, java(t), plan.Demand{ConsumerRate: 1000, Partitions: 12})
+	assert.NilError(t, err)
+	assert.Check(t, near(a.Need.Rate, 5000, 0.001), a.Need.Rate)
+	assert.Check(t, a.Oversized.Key.Reveal() == "late" && near(a.Oversized.Utilisation, 1.5, 0.001), "%+v", a.Oversized)
+
+	// Generated traffic has no dates, and is no evidence about itself.
+	assert.Check(t, a.Window == nil && a.Evidence.Timeline == nil)
+	for _, p := range a.Plans {
+		assert.Check(t, p.Backtest == nil, p.Choice)
+	}
+}

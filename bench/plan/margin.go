@@ -1,0 +1,96 @@
+package plan
+
+import (
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+// A KeyMargin says how wrong the guess of the largest key may be, for traffic that was generated and not recorded. Its
+// shares are of the peak rate. As the largest key grows, the next ones grow with it, as in [traffic.FitZipf].
+type KeyMargin struct {
+	Assumed float64 `json:"assumedShare"` // of the largest key in the traffic
+	// Limit is the share above which the plan exceeds its limit. It is Assumed for a plan that already does.
+	Limit float64 `json:"limitShare"`
+	// Overload is the share above which a consumer, a thread or a partition exceeds 100%.
+	Overload float64 `json:"overloadShare"`
+}
+
+// keyMargin returns nil for recorded traffic, and for a plan that no size of a key can overload.
+func (p *Planner) keyMargin(c *candidate) *KeyMargin {
+	// Overflow spreads a key of any size, and the other two ignore keys.
+	if p.source.Origin == nil || c.overflow != nil || c.keyless || c.shared || p.source.Client.IgnoresKey() {
+		return nil
+	}
+	assumed, withLargest := p.growingKeys(c.allocation)
+	if assumed == 0 {
+		return nil
+	}
+	// The share can be anything from one in a million to all, so the search halves its logarithm.
+	highest := func(fits func(consumer, written float64) bool) float64 {
+		low, high := assumed, 1.0
+		for high > low*1.002 { // The result is shown with two digits.
+			if middle := math.Sqrt(low * high); fits(withLargest(middle)) {
+				low = middle
+			} else {
+				high = middle
+			}
+		}
+		return low
+	}
+	survives := func(consumer, written float64) bool { return max(consumer, written) <= 1 }
+	if survives(withLargest(1)) {
+		return nil
+	}
+	withinLimit := func(consumer, written float64) bool { return p.demand.fullness(consumer, written) <= 1 }
+	return &KeyMargin{Assumed: assumed, Limit: highest(withinLimit), Overload: highest(survives)}
+}
+
+// growingKeys returns the share of the largest key, and a function that gives the utilisations of the busiest consumer
+// and the busiest partition if that share is higher. The total rate stays the same.
+//
+// Only the largest keys are placed again, and all others shrink alike. That takes microseconds, whereas new traffic
+// would take a second for each share.
+func (p *Planner) growingKeys(a allocation) (assumed float64, withLargest func(share float64) (consumer, written float64)) {
+	at := slices.Index(p.windows, p.decidingWindow(a))
+	w := p.windows[at]
+	rateOf := func(key int) float64 {
+		if !p.routable(key) {
+			return 0
+		}
+		return p.loadOf(key, w).rate
+	}
+	keys := traffic.Largest(weights.topKeys, p.keys, rateOf)
+	partitionsOf := a.router(p.digests)
+	rest := p.loads(a)[at]
+	restRate := w.total.rate
+	for _, key := range keys {
+		divide(rest, partitionsOf(key), load{rate: rateOf(key)}, -1)
+		restRate -= rateOf(key)
+	}
+
+	return rateOf(keys[0]) / p.peakRate(), func(share float64) (consumer, written float64) {
+		exponent := 0.0
+		if zipf, ok := traffic.FitZipf(p.source.Keys.Distinct(), share).(traffic.Zipf); ok {
+			exponent = zipf.S
+		}
+		loads := make([]load, a.partitions)
+		left, largestPart := w.total.rate, 0.0
+		for rank, key := range keys {
+			rate := min(left, share*p.peakRate()*math.Pow(float64(rank+1), -exponent))
+			if rank > 0 { // Traffic of another shape can have larger keys here, which only give way to the largest.
+				rate = min(left, max(rate, rateOf(key)*(1-share)))
+			}
+			partitions := partitionsOf(key)
+			divide(loads, partitions, load{rate: rate}, 1)
+			largestPart = max(largestPart, rate/float64(len(partitions)))
+			left -= rate
+		}
+		for partition, l := range rest {
+			loads[partition].add(l, left/max(restRate, roundingSlack))
+		}
+		busiest := slices.Max(ratesOf(p.owners(a).sum(loads)))
+		return p.utilisationOf(a, busiest, largestPart), slices.Max(ratesOf(loads)) / p.demand.writeRate()
+	}
+}
