@@ -71,6 +71,23 @@ func BenchmarkBaseline(b *testing.B) {
 	}
 }
 
+// BenchmarkDescription compares a plan for a description of 5 million keys with one for a file of a million.
+func BenchmarkDescription(b *testing.B) {
+	const flags = " --rate 20k/s --processing-time 8ms -o review.html"
+	program, dir := build(b, root), writeKeys(b, "keys=1M,top-key=0.3%")
+	var file, described usage
+	for b.Loop() {
+		for input, sum := range map[string]*usage{"keys.csv": &file, "keys=5M,top-key=0.3%,tenants=400,top-tenant=20%": &described} {
+			u := run(b, dir, program, strings.Fields("plan "+input+flags)...)
+			sum.wall += u.wall
+			sum.peak = max(sum.peak, u.peak)
+		}
+	}
+	b.ReportMetric(described.wall/file.wall, "x-file")
+	b.ReportMetric(described.peak/file.peak, "x-file-memory")
+	b.ReportMetric(described.wall*1e9/float64(b.N), "ns/op")
+}
+
 // writeKeys returns a directory with keys.csv.
 func writeKeys(b *testing.B, keySpace string) (dir string) {
 	space, err := traffic.ParseKeySpace(keySpace)

@@ -63,6 +63,8 @@ run partition/deploy 'Overflow$' 1s
 
 target '1 M keys, all remedies and the HTML page: x-baseline <= 2; peak-MB <= 600'
 run bench/speed 'Baseline/plan' 1x
+target 'a description of 5 M keys, against a file of 1 M, with 10% for noise: x-file <= 1.1; x-file-memory <= 1.1'
+run bench/speed 'Description$' 1x
 target 'no slower, with 5% for noise: x-baseline <= 1.05'
 run bench/speed 'Baseline/(simulate|scan)' 3x
 run bench/speed 'Baseline/(murmur2|claim)' 20x

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/contract"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
@@ -78,6 +79,9 @@ func (o *checkOptions) run(r *runner) (*reports.Document, error) {
 	}
 	if len(sampled) > 0 {
 		r.input.Newest = true
+		if slices.ContainsFunc(sampled, func(c *contract.Contract) bool { return c.Advice() != nil }) {
+			r.detail = traffic.HeavyKeys // The plan was made for these keys.
+		}
 		in, err := r.readKeys(sample, contract.Settings(sampled), input.Rows)
 		if _, ok := errors.AsType[*input.ReadError](err); ok && sampled[0].KeyEncoding != partition.Raw {
 			err = fmt.Errorf("%w (the contract's keyEncoding applies)", err)
@@ -144,7 +148,7 @@ func (o *checkOptions) readChanges(r *runner) (all []*contract.TopicChange, samp
 		switch plan, err := isTerraformFile(path); {
 		case err != nil:
 			return nil, "", err
-		case i == 0 || plan || o.sources.IsSource(path):
+		case i == 0 || plan || o.sources.IsSource(path) && !hasWorkload(path):
 			o.sources.Paths = append(o.sources.Paths, path)
 		case sample != "":
 			return nil, "", fmt.Errorf("%s and %s both look like key files; give one, and name contracts *.yaml", sample, path)
@@ -166,6 +170,15 @@ func (o *checkOptions) readChanges(r *runner) (all []*contract.TopicChange, samp
 		err = errors.Join(err, r.reportToGitHub(&reports.Document{Checks: []reports.Check{check}}))
 	}
 	return all, sample, err
+}
+
+// hasWorkload tells a scenario from the contracts and manifests, which are also YAML.
+func hasWorkload(path string) bool {
+	if !isFile(path) {
+		return slices.Contains(builtIn.names, path)
+	}
+	text, err := os.ReadFile(path)
+	return err == nil && scenario.HasWorkload(text, path)
 }
 
 // maxSourceBytes is enough for a Terraform plan, and bounds the memory if a key file is given first by mistake.

@@ -90,6 +90,8 @@ func (o *churnOptions) validate(r *runner) error {
 		return usagef("--format csv holds one table; remove --to or --sweep")
 	case o.scenario == "":
 		return nil
+	case isScenario(r.args[0]):
+		return usagef("%s is already a scenario; simulate the change with --set 'changes=[{at: 10s, partitions: 24}]'", r.args[0])
 	case o.scenario == "-" || filepath.Clean(o.scenario) == filepath.Clean(r.output):
 		return usagef("--scenario needs its own file, for example --scenario grow.yaml")
 	case clients*len(o.to) != 1 || o.effects.Lag == 0:
@@ -110,7 +112,7 @@ func (o *churnOptions) run(r *runner, path string) (*views.ChurnResults, error) 
 	if undecoded(in, stated) && o.toEncoding != nil {
 		return nil, usagef("--to-key-encoding needs the values of the keys; %s", decodeHint(in))
 	}
-	if in.Scan != nil || in.Detected {
+	if hasOwnCount(path, in) {
 		o.from = cmp.Or(o.from, in.Topic.Partitions)
 	}
 	if o.from == 0 {

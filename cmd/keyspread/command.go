@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka/serde"
@@ -62,6 +63,7 @@ type runner struct {
 	kafka   kafkaOptions
 	schemas func() (keys, values *serde.Schemas, err error) // set by schemaFlags
 	seed    uint64
+	detail  traffic.Detail // of generated keys; commands that simulate need only the heavy ones
 	redact  bool
 	names   *redact.Redactor // nil without --redact
 	noted   map[string]bool

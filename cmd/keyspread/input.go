@@ -16,7 +16,6 @@ import (
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
-	"github.com/keyspread/keyspread/cmd/keyspread/internal/profile"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/partition"
 )
@@ -26,7 +25,7 @@ const (
 	defaultPartitions = 12
 )
 
-const inputHelp = "INPUT is a file of keys, kafka://HOST:PORT/TOPIC, or an example such as example:airports."
+const inputHelp = "INPUT is a file, kafka://HOST:PORT/TOPIC, example:airports, a scenario, or keys=5M,top-key=0.3%."
 
 const scenarioHelp = "SCENARIO is a YAML file, - for standard input, or the name of a built-in scenario."
 
@@ -211,7 +210,10 @@ func (r *runner) distinctArguments() (paths []string) {
 // an error; see [input.Load].
 func (r *runner) load(path string, stated input.Settings, times input.Times) (*input.Input, error) {
 	if traffic.IsKeySpace(path) {
-		return r.syntheticKeys(path, stated.Topic())
+		return r.describedKeys(path, stated.Topic())
+	}
+	if isScenario(path) {
+		return r.scenarioKeys(path, stated)
 	}
 	return readFile(r, path, func(file io.Reader, name string) (*input.Input, error) {
 		options := r.input
@@ -281,35 +283,6 @@ func (r *runner) addEmptyPartitions(loads []input.PartitionLoads, n int) {
 			loads[i].Partitions = append(l.Partitions, input.PartitionLoad{Load: traffic.Load{Partition: n - 1}})
 		}
 	}
-}
-
-func (r *runner) syntheticKeys(spec string, topic partition.Topic) (*input.Input, error) {
-	const maxKeys, bytesPerKey = 100_000_000, 50
-	space, err := traffic.ParseKeySpace(spec)
-	switch {
-	case err != nil:
-		return nil, usageError(err)
-	case r.isSet("key", "tenant", "columns"):
-		return nil, usagef("synthetic keys have no columns; remove --key, --tenant and --columns")
-	case topic.Encoding != partition.Raw:
-		return nil, usagef("synthetic keys are strings such as user-0; remove the key encoding %v", topic.Encoding)
-	case space.KeyCount > maxKeys:
-		return nil, usagef("%s has too many keys; use at most keys=%d", spec, maxKeys)
-	}
-	if err := r.input.Memory.Fits(int64(space.KeyCount) * bytesPerKey); err != nil {
-		return nil, fmt.Errorf("%s: %w", spec, err)
-	}
-	r.notef("generating %v with seed %d", space, r.seed)
-	t, err := space.Traffic(r.seed, traffic.EveryKey)
-	if err != nil {
-		return nil, err
-	}
-	keys := t.Keys
-	records, _ := keys.Total()
-	return &input.Input{
-		Name: spec, Traffic: t, Topic: topic,
-		Profile: &profile.Profile{Keys: keys, Sources: []profile.Source{{Name: spec, Records: records}}},
-	}, nil
 }
 
 // A library is a set of built-in scenarios.

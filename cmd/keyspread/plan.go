@@ -32,10 +32,10 @@ var planCommand = command{
 	alias:   "review",
 	summary: "Compare the remedies for a topic, and recommend the cheapest",
 	help: inputHelp + `
-Without it, load is even. -o x.html writes a review, x.json a plan. Exit code 3 means no plan.
+Without INPUT, load is even. -o x.html writes a review, x.json a plan. Exit code 3 means no plan.
 
 Examples:
-  keyspread plan example:airports -p 12 --rate 20000/s --consumer-rate 2500/s -o review.html`,
+  keyspread plan keys=5M,top-key=0.3% --rate 20k/s --processing-time 8ms -o review.html`,
 	define: definePlan,
 }
 
@@ -134,6 +134,12 @@ func (o *planOptions) run(r *runner) (*reports.Document, error) {
 	}
 	if o.perTenant {
 		o.demand.Choice = plan.PerTenant
+	}
+	if err := o.useScenario(r); err != nil {
+		return nil, err
+	}
+	if o.lacksOnlyTime(r) {
+		return o.compareTimes(r)
 	}
 	if err := o.watchGroups(r); err != nil {
 		return nil, err
@@ -466,20 +472,21 @@ func (o *planOptions) readKeys(r *runner) error {
 		return nil
 	}
 	path := r.args[0]
+	r.detail = traffic.HeavyKeys
 	r.seed = 1 // Synthetic keys must not change with --seed, or the plan could.
 	o.stated.WhatIf = r.isSet("partitions") && o.stated.Partitions == nil
 	in, err := r.readKeys(path, o.stated, input.Rows)
 	if err != nil {
 		return err
 	}
-	if in.Traffic.Timeline == nil && d.Rate > 0 && r.isSet("peak") {
+	if in.Traffic.Timeline == nil && d.Rate > 0 && r.isSet("peak") && !isScenario(path) {
 		return usagef("%s has no timestamps for its keys; remove --peak", in.Name)
 	}
 	o.input = in
 	o.traffic = in.Traffic
 	d.Joined = d.Joined || finding.Has(in.Traffic.Findings, input.WindowedKeys) // Kafka Streams has state by partition.
 	o.topic = in.Topic.Resized(0)                                               // The demand has the count.
-	if !r.isSet("partitions") && (in.Detected || in.Scan != nil) {
+	if !r.isSet("partitions") && hasOwnCount(path, in) {
 		d.Partitions = cmp.Or(d.Partitions, in.Topic.Partitions)
 	}
 	o.name = cmp.Or(o.name, topicName(path, in))

@@ -28,7 +28,7 @@ var simulateCommand = command{
 	summary: "Compare partitioning strategies on lag, latency, ordering and fairness",
 	help: `With --consumer-rate or --processing-time, simulate compares key hashing, salting and isolation for
 the keys of INPUT. If INPUT has tenants, it compares quotas, fair queuing, dedicated partitions and
-shuffle sharding by the latency of the other tenants. Without these flags, it runs one SCENARIO.
+shuffle sharding by the latency of the other tenants. For a SCENARIO, these flags override the file.
 A PLAN from "plan -o plan.json" runs as a scenario, on its own input or on the next argument.
 
 ` + inputHelp + "\n" + scenarioHelp + `
@@ -97,6 +97,8 @@ func defineSimulate(r *runner) action {
 			return nil, usagef("--show prints the file unchanged; remove --show or --redact")
 		case showFile && hasKeys(r):
 			return nil, o.show(r)
+		case showFile && setsTraffic(r):
+			return nil, usagef("--show prints the file unchanged; remove --show or the flags for the traffic")
 		case showFile:
 			file, _, err := r.openScenario(builtIn, r.cli.Args().First())
 			if err != nil {
@@ -209,6 +211,11 @@ func (o *simulateOptions) load(r *runner, path string) (scenarios []*scenario.Sc
 		return o.loadComparisons(r)
 	}
 	file, err := readScenario(r, path, &o.Options)
+	if err == nil && setsTraffic(r) {
+		var overrides []string
+		overrides, err = o.flagOverrides(r, file)
+		o.Set = slices.Concat(overrides, o.Set)
+	}
 	if err == nil {
 		scenarios, err = file.Sweep(o.Options, o.sweeps)
 	}
@@ -276,19 +283,17 @@ func (o *simulateOptions) describe(c *plan.Comparison, source string) (*scenario
 }
 
 // hasKeys reports whether the argument is an INPUT instead of a scenario.
-func hasKeys(r *runner) bool {
+func hasKeys(r *runner) bool { return setsTraffic(r) && !isScenario(r.cli.Args().First()) }
+
+func setsTraffic(r *runner) bool {
 	return slices.ContainsFunc(r.options, func(o *option) bool { return o.group == trafficGroup && r.isSet(o.names[0]) })
 }
 
 // compare reads the INPUT, and returns one scenario for each partition count.
 func (o *simulateOptions) compare(r *runner) (comparisons []*plan.Comparison, err error) {
-	k, path := &o.keys, r.cli.Args().First()
-	switch {
-	case len(r.args) != 1:
+	k := &o.keys
+	if len(r.args) != 1 {
 		return nil, usagef("give one INPUT, such as keys.csv or example:airports")
-	case slices.Contains(builtIn.names, path) || slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(path)):
-		return nil, usagef("%s is a scenario, which sets its own traffic; change it with --set, "+
-			"as in --set workload.rate=8000/s --set consumers.service.rate=2500/s", path)
 	}
 	k.stated.Partitions = o.Partitions
 	k.demand.Utilisation = 1

@@ -46,7 +46,7 @@ func (o *simulateOptions) loadPlan(r *runner) ([]*scenario.Scenario, error) {
 	switch {
 	case len(r.args) > 2:
 		return nil, usagef("give a plan and at most one INPUT, not %d", len(r.args)-1)
-	case hasKeys(r):
+	case setsTraffic(r):
 		return nil, usagef("%s is a plan, which has its own rates and group; change them with --set, "+
 			"as in --set workload.rate=8000/s --set consumers.count=6", path)
 	}
@@ -104,6 +104,7 @@ func (r *runner) readPlannedInput(planPath string, topic partition.Topic) (path 
 			return "", nil, err
 		}
 	}
+	r.detail = traffic.HeavyKeys
 	r.seed = 1                      // The plan has drawn synthetic keys with this seed.
 	r.input.Columns.Partition = "-" // The plan says where records go, whatever partitions they are on now.
 	in, err := r.readKeys(path, input.Settings{Clients: []*partition.Client{topic.Client}, Encoding: &topic.Encoding}, input.Rows)
@@ -117,7 +118,8 @@ func (r *runner) readPlannedInput(planPath string, topic partition.Topic) (path 
 // its own directory, and names its input relative to the working directory.
 func findSource(planPath, source string) string {
 	switch beside := filepath.Join(filepath.Dir(planPath), source); {
-	case isTopic(source), traffic.IsKeySpace(source), strings.HasPrefix(source, scenario.ExamplePrefix):
+	case isTopic(source), traffic.IsKeySpace(source), strings.HasPrefix(source, scenario.ExamplePrefix),
+		slices.Contains(builtIn.names, source):
 		return source
 	case !filepath.IsAbs(source) && isFile(beside):
 		return beside

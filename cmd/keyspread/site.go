@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/kafka"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
@@ -19,10 +20,15 @@ func topicName(path string, in *input.Input) string {
 	switch {
 	case in.Scan != nil:
 		return in.Scan.Topic
-	case path == "-" || in.Traffic.Origin != nil:
+	case path == "-" || traffic.IsKeySpace(path):
 		return "topic"
 	}
 	return fileStem(path)
+}
+
+// hasOwnCount reports whether the partition count of an input is known, and not only a guess from its highest partition.
+func hasOwnCount(path string, in *input.Input) bool {
+	return in.Detected || in.Scan != nil || isScenario(path)
 }
 
 // site returns what the steps need to address a topic. The input may be nil.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -18,7 +19,7 @@ import (
 // The doubts that could change the answer come first, and then whatever avoids a step that cannot be undone.
 func (v planView) decisionLines() []string {
 	if !v.best.Feasible {
-		return append(v.diagnosis(), v.refusal()...)
+		return slices.Concat(v.diagnosis(), v.refusal(), []string{v.keyMargin()})
 	}
 	action := join(" ", v.action(), v.sizes())
 	if finding.Has(v.Findings, lag.ParallelPartitions) {
@@ -43,12 +44,42 @@ func (v planView) decisionLines() []string {
 		fragile = "This plan may hold only while the same keys stay hot."
 	}
 	if v.AssumedKeys {
-		assumed = "This assumes a million equally busy keys. Pass a sample of your keys to allow for skew."
+		assumed = assumesEvenKeys
 	}
 	return append(v.diagnosis(),
 		join(" ", v.suspectKey(), v.coarseKey(), fragile, action),
 		join(" ", v.effect(), v.overloadRisk(), v.order()),
-		v.migrationRisk(), assumed)
+		v.migrationRisk(), join(" ", assumed, v.keyMargin()))
+}
+
+const assumesEvenKeys = "This assumes a million equally busy keys. For skew, give an INPUT such as keys=1M,top-key=1%."
+
+// keyMargin says how large the largest key may be, if its size is only a guess. It is empty for recorded traffic.
+func (v planView) keyMargin() string {
+	if o := v.Oversized; o != nil && v.Generated != nil && !v.best.Feasible {
+		return fmt.Sprintf("To stay in order, a key must have under %s of the traffic.", shareAtMost(o.Share/o.Utilisation))
+	}
+	m := v.KeyMargin
+	if m == nil {
+		return ""
+	}
+	overload, rate := shareAtMost(m.Overload), v.rate(units.Round(roundDown(m.Overload)*v.Need.Rate, 3))
+	if roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
+		return fmt.Sprintf("The plan holds until the largest key has %s of the traffic, or %s.", overload, rate)
+	}
+	return fmt.Sprintf("The plan holds until the largest key has %s of the traffic, or %s. It exceeds the limit from %s.",
+		overload, rate, shareAtMost(m.Limit))
+}
+
+// shareAtMost formats a bound, which can be far below the 0.1% to which other shares are rounded.
+func shareAtMost(share float64) string {
+	return strconv.FormatFloat(roundDown(100*share), 'f', -1, 64) + "%"
+}
+
+// roundDown keeps two digits of a positive number.
+func roundDown(x float64) float64 {
+	digit := math.Pow10(int(math.Floor(math.Log10(x))) - 1)
+	return units.Round(math.Floor(x/digit+1e-9)*digit, 2)
 }
 
 // suspectKey says that the largest key is probably a mistake. It is usually empty.
@@ -317,6 +348,8 @@ func (v planView) order() string {
 		return "No key keeps its order."
 	case v.Demand.Unordered:
 		return ""
+	case v.Generated != nil && v.Generated.LostOrder != "":
+		return fmt.Sprintf("A %s has several keys, so no plan keeps its records in order.", v.Generated.LostOrder)
 	case p.Choice == plan.Overflow:
 		return fmt.Sprintf("Hot keys lose their order: the router diverts %s of the records %s.",
 			units.FormatPercent(value(p.DivertedShare)), v.simulatedPeriod())

@@ -184,6 +184,10 @@ func (v planView) caution() string {
 	if v.AssumedKeys {
 		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
 	}
+	if margin := v.keyMargin(); margin != "" && !v.AssumedKeys {
+		doubts = append(doubts, "The sizes of the keys are assumed, and not measured.")
+	}
+	doubts = append(doubts, v.keyMargin())
 	if v.Site.Switches && v.Today != nil {
 		doubts = append(doubts, "Today's load is that of plain hashing, which the producers may not use.")
 	}

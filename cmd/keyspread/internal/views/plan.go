@@ -90,7 +90,11 @@ func (v planView) basis() string {
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Consumers > 1 && p.Consumers < p.Partitions }) {
 		assignor = string(v.Demand.Assignor) + " assignor"
 	}
-	facts := join(", ", v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), "exponential processing times",
+	var window string
+	if seconds := v.windowSeconds(); seconds > 0 && v.Generated != nil { // People would expect the minute of simulate.
+		window = "busiest " + units.FormatSeconds(seconds) + " (see --peak)"
+	}
+	facts := join(", ", window, v.rate(v.Demand.ConsumerRate)+" per "+v.worker(), "exponential processing times",
 		"client "+v.Hashing.Client.Name, encoding, assignor)
 	return join(" ", "Simulated: "+facts+".", v.measurement())
 }
@@ -246,10 +250,10 @@ func (v planView) addAssumptions(d *reports.Document) {
 		d.Note("%s of the load is not partitioned by key and is assumed to spread evenly.",
 			units.FormatPercent(v.UnkeyedShare))
 	}
-	if v.Demand.RetentionSeconds > 0 && v.Window == nil {
+	if v.Demand.RetentionSeconds > 0 && v.windowSeconds() == 0 {
 		d.Note("Disk usage assumes that the peak rate lasts for the whole retention time.")
 	} else if v.Demand.RetentionSeconds > 0 {
-		d.Note("Disk usage follows the mean rate of the trace, not its peak.")
+		d.Note("Disk usage follows the mean rate of the traffic, not its peak.")
 	}
 	w := v.Window
 	if w == nil {

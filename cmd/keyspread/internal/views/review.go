@@ -8,6 +8,7 @@ import (
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -227,7 +228,9 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 	s := &reports.Document{Title: "Assumptions", Command: page.Command}
 	s.Basis = join(" ", "This command reproduces the review. Made with keyspread", page.Version) + "."
 	d := v.Demand
-	if !v.AssumedKeys {
+	if v.Generated != nil && !v.AssumedKeys {
+		s.Note("%s", v.generatedTraffic())
+	} else if !v.AssumedKeys {
 		s.Note("Future traffic is like %s, which has %s and %s.",
 			cmp.Or(v.Input, "standard input"), units.Plural(page.Records, "record"), units.Plural(page.Keys, "key"))
 	}
@@ -243,10 +246,10 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 		s.Note("A consumer has one thread unless it is shown as N × T, for N consumers with T threads each. " +
 			"Threads assume a handler that mostly waits.")
 	}
-	if v.Window == nil {
+	if window := v.windowSeconds(); window == 0 {
 		s.Note("Each key has a constant share of the traffic.")
 	} else {
-		s.Note("Utilisation is for the worst window of %s.", units.FormatSeconds(v.Window.Seconds))
+		s.Note("Utilisation is for the worst window of %s.", units.FormatSeconds(window))
 	}
 	s.Note("Lag and latency are simulated for Java clients. Brokers are never a bottleneck.")
 	v.addAssumptions(s)
@@ -258,4 +261,26 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 	s.Tables = append(s.Tables, costs)
 	v.addCalculation(s)
 	return s
+}
+
+// windowSeconds returns the period over which the plans average a rate, or 0 if the shares of the keys are constant.
+func (v planView) windowSeconds() float64 {
+	if v.Window != nil {
+		return v.Window.Seconds
+	}
+	return cmp.Or(v.Generated, new(plan.Generated)).PeakSeconds
+}
+
+// generatedTraffic says what the review assumes beyond the numbers that the user has given.
+func (v planView) generatedTraffic() string {
+	text := fmt.Sprintf("The traffic is generated from %s, and not measured.", v.Input)
+	for _, p := range []struct {
+		noun string
+		traffic.Population
+	}{{"user", v.Generated.Users}, {"tenant", v.Generated.Tenants}} {
+		if p.Count > 0 {
+			text += fmt.Sprintf(" Its %s follow the distribution %s.", units.Plural(p.Count, p.noun), p.Shape())
+		}
+	}
+	return text
 }

@@ -106,15 +106,18 @@ func lineCount(d *reports.Document) int {
 	return bytes.Count(text.Bytes(), []byte("\n"))
 }
 
+const threadsMeaning = "N × T means N consumers with T threads each. Threads assume a handler that mostly waits."
+
 // remarks are the sentences below the table, the most important first.
 func (v planView) remarks() []string {
 	var threads string
 	if slices.ContainsFunc(v.Plans, func(p *plan.Proposal) bool { return p.Threads > 1 }) {
-		threads = "N × T means N consumers with T threads each. Threads assume a handler that mostly waits."
+		threads = threadsMeaning
 	}
 	var live reports.Document
 	v.addEvidence(&live, true)
-	return nonEmpty(slices.Concat([]string{v.otherSpeeds(true), v.largestKey()}, live.Notes, []string{v.oversizedWait(), threads}))
+	return nonEmpty(slices.Concat([]string{v.otherSpeeds(true), v.largestKey()}, live.Notes,
+		[]string{v.oversizedWait(), threads}))
 }
 
 // largestKey names the key behind the skew, unless no key is hot or the decision names it.

@@ -1,0 +1,74 @@
+package views
+
+import (
+	"slices"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// A TimeComparison holds the advice for several processing times, for a user who has not given one.
+type TimeComparison struct {
+	Schema string        `json:"schema"` // set by Times
+	Input  string        `json:"input"`
+	Times  []TimedAdvice `json:"times"` // the shortest first
+}
+
+// A TimedAdvice is the advice for one processing time.
+type TimedAdvice struct {
+	ProcessingSeconds float64 `json:"processingSeconds"`
+	*plan.Advice
+}
+
+// Times shows the recommendation for each processing time. Threads are not for every consumer, so for a new topic it
+// also shows the count that consumers without them need.
+func Times(c *TimeComparison) *reports.Document {
+	c.Schema = schema("times")
+	t := new(reports.Table)
+	d := &reports.Document{Title: "Plans by processing time", Result: c, Rows: t.Each}
+	first := c.Times[0]
+	if finding.Blocked(first.Findings) {
+		d.Findings = Findings(first.Findings)
+		return d
+	}
+	d.Summarize("The plan for %s depends on how long one record takes. Choose the row that is closest to your consumer.",
+		units.Rate{PerSecond: first.Need.Rate}.Format())
+	if first.AssumedKeys {
+		d.Summarize("%s", assumesEvenKeys)
+	}
+	for _, a := range c.Times {
+		t.Add(timeRow(a)...)
+	}
+	d.Tables = []*reports.Table{t}
+	if i := slices.IndexFunc(c.Times, func(a TimedAdvice) bool { return !a.Plans[0].Feasible && a.Oversized != nil }); i >= 0 {
+		d.Note("From %s, key %s alone is too much for one thread.",
+			units.FormatSeconds(c.Times[i].ProcessingSeconds), inSentence(c.Times[i].Oversized.Key))
+	}
+	d.Note("%s", threadsMeaning)
+	d.Basis = "Simulated, with exponential processing times."
+	d.Next = "Next: add the time, as in --processing-time 20ms, for the whole plan."
+	return d
+}
+
+func timeRow(a TimedAdvice) reports.Row {
+	best := a.Plans[0]
+	remedy := string(best.Choice)
+	if !best.Feasible {
+		remedy = "none fits"
+	}
+	row := reports.Row{
+		text("processing time", units.FormatSeconds(a.ProcessingSeconds)), text("remedy", remedy),
+		count("partitions", best.Partitions).If(best.Feasible), groupCell(best).If(best.Feasible),
+		share("utilisation", best.Utilisation).If(best.Feasible),
+	}
+	if a.Today != nil { // Every remedy for an existing topic may use threads.
+		return row
+	}
+	plain := "none fits"
+	if p := a.Find(plan.Partitions); p.Feasible {
+		plain = units.Plural(p.Partitions, "partition") + ", " + units.Plural(p.Consumers, "consumer")
+	}
+	return append(row, text("without threads", plain))
+}
