@@ -38,6 +38,7 @@ func (m *markdownWriter) document(d *Page, heading string) error {
 		m.lines("**What to do:** ", x.Action)
 		m.lines("**What it costs:** ", x.Cost)
 		m.lines("**Risk:** ", x.Risk)
+		m.lines("**Tenants:** ", x.Tenants)
 	}
 	m.lines("", d.Summary...)
 	for _, t := range d.Tables {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
-	"github.com/keyspread/keyspread/bench/strategy"
 	"github.com/keyspread/keyspread/bench/traffic"
 )
 
@@ -33,19 +32,14 @@ type Evidence struct {
 	// plan. After is nil if that is infeasible. The records are the trace if Replayed, and else its worst window.
 	Before, After *bench.Result
 	Replayed      bool
-	Tenants       []TenantRun // the same records on the baseline's topic; nil with fewer than two tenants
+
+	Tenants *TenantReview // nil with fewer than two tenants
 }
 
 // A Resize is the share of the keys that move if today's topic grows, with unchanged producers.
 type Resize struct {
 	Partitions     int
 	KeysMovedShare float64
-}
-
-// A TenantRun is the result of a strategy that protects the other tenants from the busiest.
-type TenantRun struct {
-	Strategy strategy.Strategy
-	*bench.Result
 }
 
 // shownKeys is the highest length of Evidence.Keys.
@@ -88,6 +82,13 @@ func (p *Planner) evidence(ctx context.Context, a *Advice, remedies []*remedy) (
 	var planned *allocation
 	if best := a.Plans[0]; best.Feasible {
 		planned = sized[best.Choice]
+	}
+	hashed := *cmp.Or(sized[Partitions], &baseline)
+	if planned != nil && !a.Plans[0].Choice.Routes() && !a.Plans[0].Choice.IgnoresOrder() {
+		hashed = *planned
+	}
+	if e.Tenants, err = p.reviewTenants(ctx, a, hashed); err != nil {
+		return nil, err
 	}
 	return e, cmp.Or(p.addRuns(ctx, e, baseline, planned), ctx.Err())
 }
@@ -181,7 +182,7 @@ func (p *Planner) addResizes(e *Evidence, a *Advice) {
 	}
 }
 
-// addRuns simulates the baseline, the strategies for tenants, and the plan unless that is nil.
+// addRuns simulates the baseline, and the plan unless that is nil.
 func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation, planned *allocation) error {
 	t, err := p.comparedTraffic(baseline)
 	if err == nil && t.Replays() && p.hasStrayTimes() {
@@ -195,18 +196,8 @@ func (p *Planner) addRuns(ctx context.Context, e *Evidence, baseline allocation,
 	if p.demand.Partitions > 0 || planned != nil { // Otherwise no group has, or is told to change, the default settings.
 		before.Kafka = nil
 	}
-	forTenants, err := bench.TenantStrategies(before)
-	if err != nil {
+	if e.Before, err = run(ctx, before); err != nil {
 		return err
-	}
-	before.Strategies = append(before.Strategies, forTenants...)
-	results, err := Runner().Run(ctx, before)
-	if err != nil {
-		return err
-	}
-	e.Before = results[0]
-	for i, s := range forTenants {
-		e.Tenants = append(e.Tenants, TenantRun{s, results[1+i]})
 	}
 	if planned != nil {
 		e.After, err = p.runOn(ctx, *planned, t)

@@ -28,7 +28,7 @@ func Review(page *ReviewPage) *reports.Document {
 	v := page.view()
 	d := v.opening()
 	if d.Decision != nil {
-		d.Sections = []*reports.Document{v.remedySection(), v.evidenceSection(), v.stepSection()}
+		d.Sections = []*reports.Document{v.remedySection(), v.tenantSection(), v.evidenceSection(), v.stepSection()}
 	}
 	d.Sections = append(d.Sections, v.assumptionSection(page))
 	d.Sections = slices.DeleteFunc(d.Sections, func(s *reports.Document) bool { return s == nil })

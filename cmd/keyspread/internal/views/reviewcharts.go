@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -18,7 +17,7 @@ import (
 func (v planView) evidenceCharts() []*reports.Chart {
 	var d reports.Document
 	for _, chart := range []*reports.Chart{
-		v.trafficChart(), v.countsChart(), v.lagChart(), v.orderingChart(), v.resizeChart(), v.tenantChart(),
+		v.trafficChart(), v.countsChart(), v.lagChart(), v.orderingChart(), v.resizeChart(),
 	} {
 		d.AddChart(v.ofTopic(chart))
 	}
@@ -350,34 +349,6 @@ func (v planView) resizeChart() *reports.Chart {
 	if p.Feasible && *p.KeysMovedShare > 0 {
 		c.Title = fmt.Sprintf("The plan moves %s of the keys, with %s of the records",
 			units.FormatPercent(*p.KeysMovedShare), units.FormatPercent(*p.RecordsMovedShare))
-	}
-	return c
-}
-
-func (v planView) tenantChart() *reports.Chart {
-	e := v.Evidence
-	if e.Tenants == nil || !(value(e.Before.TenantP99MaxSeconds) > 0) {
-		return nil
-	}
-	c := newTenantChart("", fmt.Sprintf("All tenants but the busiest, %s, which a strategy may delay instead. %s",
-		inSentence(e.Before.NoisyTenants[0].Tenant), v.runBasis()))
-	addTenantLatency(c, v.baselineName(), e.Before, "")
-	for _, run := range e.Tenants {
-		name := "with " + strategyName(run.Strategy)
-		if slices.Contains(run.IncompleteLatencies, "tenantP99MaxSeconds") {
-			name += " (at least)"
-		}
-		addTenantLatency(c, name, run.Result, "")
-	}
-	shown := slices.MinFunc(c.Dots, func(a, b reports.Dot) int { return cmp.Compare(a.Value, b.Value) })
-	if e.After != nil && !v.isBaseline(v.best) {
-		addTenantLatency(c, "with the plan", e.After, reports.Recommended)
-		shown = c.Dots[len(c.Dots)-1]
-	}
-	c.Title = fmt.Sprintf("%s, other tenants wait up to %s %s",
-		v.runLength(), units.FormatSeconds(c.Dots[0].Value), c.Dots[0].Name)
-	if shown.Tone == reports.Recommended || 2*shown.Value < c.Dots[0].Value {
-		c.Title += fmt.Sprintf(", and %s %s", units.FormatSeconds(shown.Value), shown.Name)
 	}
 	return c
 }

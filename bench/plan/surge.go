@@ -1,0 +1,382 @@
+package plan
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A TenantReview answers the two questions that tenants raise: whether the tenant should be the key, and what happens
+// to the others when the largest tenant sends more than usual.
+type TenantReview struct {
+	Tenants int
+	Largest HotKey // the tenant with the highest rate in any window
+
+	// ByUser and ByTenant are the plans for the two keys. One of them is the advice itself. The other is nil if the
+	// tenant is the key, and the traffic does not show its users.
+	ByUser, ByTenant *Keying
+	Surge            *Surge // nil if the tenant would have to exceed [traffic.MaxRate]
+}
+
+// A Keying is the cheapest plan for one choice of the key.
+type Keying struct {
+	Planned bool // this is the key of the traffic
+	Keys    int
+	Largest HotKey
+	Plan    *Proposal // nil if none is feasible
+}
+
+// A Surge is a period in which every key of the largest tenant sends more, and all other keys send as much as before.
+type Surge struct {
+	// The surge hits the topic and group of the recommendation. The protections cannot be combined with a router for
+	// hot keys, so such a recommendation is replaced by the plan for plain hashing, or else by the baseline.
+	Partitions, Consumers, Threads int
+
+	// OverloadFactor is the factor on the tenant's rate at which a consumer reaches 100%. It is at most 1 if one already
+	// does. Factor is the simulated one.
+	OverloadFactor, Factor float64
+
+	Unprotected *bench.Result
+	Protections []Protection
+}
+
+// A Protection is a strategy that should keep a surge from delaying the other tenants. Result.Victims counts those that
+// are still delayed.
+type Protection struct {
+	Strategy strategy.Strategy // a quota, dedicated partitions or shuffle sharding
+	*bench.Result
+}
+
+const (
+	// surgeUtilisation is what the simulated surge gives the busiest consumer. A run has only thousands of records per
+	// consumer, and with less their backlog could be mistaken for ordinary queueing.
+	surgeUtilisation = 1.5
+	// DelayFactor is the rise of its p99 latency from which a tenant counts as delayed. The comparison is with a run
+	// without the largest tenant, and even the ordinary traffic of that tenant can double a latency.
+	DelayFactor = 10
+)
+
+// reviewTenants returns nil with fewer than two tenants.
+func (p *Planner) reviewTenants(ctx context.Context, a *Advice, hashed allocation) (r *TenantReview, err error) {
+	if !p.source.Keys.HasTenants() {
+		return nil, nil
+	}
+	peak := p.largestTenant()
+	if peak == nil {
+		return nil, nil
+	}
+	r = &TenantReview{
+		Tenants: len(peak.rates),
+		Largest: HotKey{Key: partition.TenantName(peak.tenant), Rate: peak.rate, Share: peak.rate / p.peakRate()},
+	}
+	if err := p.compareKeys(ctx, r, a.Plans[0], peak.window); err != nil {
+		return nil, err
+	}
+	r.Surge, err = p.surge(ctx, hashed, peak)
+	return r, err
+}
+
+// tenantShares yields the tenants of a key, with their shares of its load.
+func (p *Planner) tenantShares(key int) iter.Seq2[string, float64] {
+	keys := p.source.Keys
+	return func(yield func(string, float64) bool) {
+		total := float64(max(1, p.by.Of(keys.Records(key), keys.Bytes(key))))
+		for load := range keys.Tenants(key) {
+			if !yield(load.Tenant, float64(p.by.Of(load.Records, load.Bytes))/total) {
+				return
+			}
+		}
+	}
+}
+
+// A tenantPeak is the time at which the largest tenant is busiest.
+type tenantPeak struct {
+	tenant string
+	rate   float64
+	window *window            // the one of the estimate in which the tenant has its highest rate
+	rates  map[string]float64 // of every tenant in that window
+}
+
+// largestTenant returns nil with fewer than two tenants.
+func (p *Planner) largestTenant() *tenantPeak {
+	byWindow, highest := p.tenantRates(), map[string]float64{}
+	for _, rates := range byWindow {
+		for tenant, rate := range rates {
+			highest[tenant] = max(highest[tenant], rate)
+		}
+	}
+	// The estimate knows only the bursts of single keys. A trace also shows when many keys of a tenant are busy together.
+	if p.source.Trace != nil && p.timed() {
+		s, names := p.sample, p.source.Keys.TenantNames()
+		s.rows = slices.Clone(s.rows)
+		for i, row := range s.rows {
+			s.rows[i].Key = row.Tenant
+		}
+		for i, amount := range s.peaks(len(names), func(tenant int) int { return tenant }) {
+			if highest[names[i]] > 0 {
+				highest[names[i]] = amount * p.scale
+			}
+		}
+	}
+	if len(highest) < 2 {
+		return nil
+	}
+	tenant := slices.MaxFunc(slices.Sorted(maps.Keys(highest)), func(a, b string) int { return cmp.Compare(highest[a], highest[b]) })
+	at := traffic.Largest(1, len(byWindow), func(i int) float64 { return byWindow[i][tenant] })[0]
+	return &tenantPeak{tenant: tenant, rate: highest[tenant], window: p.windows[at], rates: byWindow[at]}
+}
+
+// tenantRates returns the rate of every tenant in each window. It leaves out the records that have no tenant.
+func (p *Planner) tenantRates() (byWindow []map[string]float64) {
+	steady := map[string]float64{}
+	for key, l := range p.steady {
+		for tenant, share := range p.tenantShares(key) {
+			steady[tenant] += share * l.rate
+		}
+	}
+	for _, w := range p.windows {
+		rates := make(map[string]float64, len(steady))
+		for tenant, amount := range steady {
+			rates[tenant] = amount * w.steady.rate
+		}
+		for _, k := range w.bursty {
+			for tenant, share := range p.tenantShares(k.key) {
+				rates[tenant] += share * k.rate
+			}
+		}
+		delete(rates, "")
+		byWindow = append(byWindow, rates)
+	}
+	return byWindow
+}
+
+// compareKeys sets the plans for both keys. The window is that of the largest tenant.
+func (p *Planner) compareKeys(ctx context.Context, r *TenantReview, best *Proposal, w *window) (err error) {
+	planned := p.keying()
+	planned.Planned = true
+	if best.Feasible {
+		planned.Plan = best
+	}
+	if !p.tenantIsKey() {
+		r.ByUser = planned
+		t, err := p.keyedByTenant(w)
+		if err == nil {
+			r.ByTenant, err = p.planFor(ctx, t)
+		}
+		return err
+	}
+	r.ByTenant = planned
+	origin := p.source.Origin
+	if origin == nil || origin.Traffic.Key != traffic.ByTenant || origin.Traffic.Hot != nil {
+		return nil // The hot keys would be tenants, which say nothing about users.
+	}
+	byUser := origin.Traffic
+	byUser.Key = traffic.ByUser
+	t, err := byUser.Expected(origin.Seed, 0, traffic.HeavyKeys)
+	if err == nil {
+		r.ByUser, err = p.planFor(ctx, t)
+	}
+	return err
+}
+
+// tenantIsKey reports whether each tenant has only one key, whatever that is called.
+func (p *Planner) tenantIsKey() bool {
+	keys := p.source.Keys
+	seen := map[string]bool{}
+	for key := range keys.Len() {
+		for load := range keys.Tenants(key) {
+			if key != p.null && seen[load.Tenant] {
+				return false
+			}
+			seen[load.Tenant] = seen[load.Tenant] || key != p.null
+		}
+	}
+	return true
+}
+
+func (p *Planner) keying() *Keying {
+	key, rate := p.largestKey()
+	return &Keying{Keys: p.source.Keys.Distinct(), Largest: p.hotKey(key, rate, nil)}
+}
+
+// keyedByTenant returns the traffic with the tenant as its key. A trace keeps its times, because the users of a tenant
+// can have a burst together that none of them has alone. Other traffic has the rates of one window.
+func (p *Planner) keyedByTenant(w *window) (*traffic.Traffic, error) {
+	keys, _, err := p.sharedKeysOf(w)
+	if p.source.Trace != nil {
+		keys = p.source.Keys
+	}
+	if err != nil {
+		return nil, err
+	}
+	counter := traffic.NewCounter()
+	index := map[string]int32{}
+	for key := range keys.Len() {
+		for load := range keys.Tenants(key) {
+			var name []byte // Without a tenant, a record has no key.
+			if load.Tenant != "" {
+				name = []byte(load.Tenant)
+			}
+			i, err := counter.Put(name, load.Records, load.Bytes, nil, partition.Extra{})
+			if err != nil {
+				return nil, err
+			}
+			index[load.Tenant] = int32(i)
+		}
+	}
+	t := &traffic.Traffic{Keys: counter.Table(), Trace: slices.Clone(p.source.Trace)}
+	for i, row := range t.Trace {
+		t.Trace[i].Key = index[keys.TenantNames()[row.Tenant]]
+		t.Trace[i].Tenant = 0
+	}
+	return t, nil
+}
+
+// planFor returns the cheapest plan for the same demand with other keys.
+func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic) (*Keying, error) {
+	d := *p.demand
+	d.Choice = ""
+	if p.measured && t.Trace != nil {
+		d.Rate = 0
+	}
+	other, err := New(t, partition.Topic{Client: p.source.Client}, d)
+	if err != nil {
+		return nil, err
+	}
+	k := other.keying()
+	c := other.cheapestOf(ctx, other.allowed())
+	if c == nil {
+		return k, ctx.Err()
+	}
+	r := &remedy{choice: c.choice, candidate: c, ceiling: other.ceiling}
+	if err := other.confirm(ctx, r, math.Inf(1)); err != nil || r.obstacle != "" {
+		return k, err
+	}
+	k.Plan, err = other.proposal(r)
+	return k, err
+}
+
+// surge simulates a surge of the largest tenant with plain hashing, and with each protection.
+func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*Surge, error) {
+	tenant, w := peak.tenant, peak.window
+	factorFor := p.surgeFactors(a, peak)
+	s := &Surge{
+		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
+		OverloadFactor: factorFor(1), Factor: units.Round(max(1, factorFor(surgeUtilisation)), 2),
+	}
+	keys, rate, err := p.sharedKeysOf(w)
+	growth := s.Factor * peak.rate / peak.rates[tenant] // from the tenant's rate in the window
+	rate *= 1 + (growth-1)*peak.rates[tenant]/w.total.rate
+	if err != nil || !(rate <= traffic.MaxRate) {
+		return nil, err
+	}
+	// A small sample has too few records to scale them without rounding errors.
+	records, _ := keys.Total()
+	precision := max(1, float64(traffic.DefaultRecords/records))
+	keys, err = scaled(keys, func(_ int, of string) float64 {
+		if of == tenant {
+			return precision * growth
+		}
+		return precision
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	e := p.experiment(a, p.constantRun(keys, rate, a.partitions), p.demand.Seed)
+	e.Victims = bench.Victims{
+		Of: []partition.Name{partition.TenantName(tenant)}, Above: DelayFactor,
+		Floor: time.Duration(DelayFactor * p.demand.processingP99() * 1e9), // Ordinary queueing at 90% reaches this.
+	}
+	runner := bench.Runner{MaxTimings: 1}
+	for i, protection := range append(e.Strategies, p.protections(a, peak, factorFor)...) {
+		e.Strategies = []strategy.Strategy{protection} // One run for all would need four times the memory for the keys.
+		results, err := runner.Run(ctx, e)
+		if err != nil {
+			return nil, err
+		}
+		if i == 0 {
+			s.Unprotected = results[0]
+		} else {
+			s.Protections = append(s.Protections, Protection{protection, results[0]})
+		}
+	}
+	return s, nil
+}
+
+// protections sizes each protection so that it would not slow any tenant down on an ordinary day.
+func (p *Planner) protections(a allocation, peak *tenantPeak, factorFor func(float64) float64) []strategy.Strategy {
+	d := p.demand
+	// The quota lets the tenant use a quarter of the margin between the limit and 100%, beyond which queues grow quickly.
+	factor := factorFor(d.Utilisation + (1-d.Utilisation)/4)
+	if factorFor(1) > 1 { // The consumers cope with the tenant's ordinary peak, even if above the limit.
+		factor = max(1, factor)
+	}
+	// A quota applies to every tenant, so it must also leave room for the second largest.
+	quota := peak.rate * factor
+	for other, rate := range peak.rates {
+		if other != peak.tenant {
+			quota = max(quota, weights.tenantRoom*rate)
+		}
+	}
+	limited := &strategy.Shared{Sharing: strategy.Sharing{Quota: &strategy.TenantQuota{
+		Rate:  units.Rate{PerSecond: math.Ceil(units.Round(quota, 2)), Bytes: d.By == placement.Bytes},
+		Burst: units.Duration(100 * time.Millisecond), // The default would let a backlog of a second through.
+	}}}
+
+	// Dedicated partitions protect nobody while their consumers also read shared ones. So they are a topic of their own,
+	// with enough further consumers for the tenant's ordinary peak.
+	consumers := ceil(peak.rate / d.consumerLimit() / float64(a.threads))
+	if p.tenantIsKey() {
+		consumers = 1
+	}
+	consumers = min(consumers, a.consumers)
+	dedicated := &strategy.Dedicated{
+		TenantSelection: strategy.TenantSelection{Tenants: []partition.Name{partition.TenantName(peak.tenant)}},
+		Partitions:      consumers * a.partitionsPerConsumer(), Topics: true, Consumers: consumers,
+	}
+	if a.partitions <= strategy.DefaultShardSize { // Every shard would be the whole topic.
+		return []strategy.Strategy{limited, dedicated}
+	}
+	return []strategy.Strategy{limited, dedicated, &strategy.ShuffleShard{}}
+}
+
+// surgeFactors returns a function for the factor on a tenant's peak rate at which the busiest of its consumers has a
+// utilisation.
+func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) func(utilisation float64) float64 {
+	tenant, w := peak.tenant, peak.window
+	byKey := make([]load, p.keys)
+	var largestKey float64
+	for key := range byKey {
+		for of, share := range p.tenantShares(key) {
+			if of == tenant {
+				byKey[key].rate = share * p.loadOf(key, w).rate
+			}
+		}
+		if p.routable(key) {
+			largestKey = max(largestKey, byKey[key].rate)
+		}
+	}
+	own := p.owners(a).sum(p.byPartition(a, byKey))
+	all := p.owners(a).sum(p.loads(a)[slices.Index(p.windows, w)])
+	return func(utilisation float64) float64 {
+		factor := utilisation * p.demand.ConsumerRate / largestKey // A key has only one thread.
+		for consumer, l := range own {
+			if l.rate > 0 {
+				factor = min(factor, 1+(utilisation*p.capacity(a.threads)-all[consumer].rate)/l.rate)
+			}
+		}
+		return factor * peak.rates[tenant] / peak.rate
+	}
+}

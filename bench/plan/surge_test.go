@@ -1,0 +1,77 @@
+package plan_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
+)
+
+func reviewTenants(t *testing.T, input *traffic.Traffic, d plan.Demand) (*plan.Advice, *plan.TenantReview) {
+	t.Helper()
+	a, err := plan.Review(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	return a, a.Evidence.Tenants
+}
+
+func TestSurgeOfTheLargestTenant(t *testing.T) {
+	// Each of 12 consumers is at 60%, and a quarter of that is one tenant's. So it fills them at 1 + 40/15 times its rate.
+	input := described(t, "keys=200k,tenants=40,top-tenant=25%")
+	a, r := reviewTenants(t, input, plan.Demand{Rate: 3600, ConsumerRate: 500, Partitions: 12})
+	assert.Check(t, r.Tenants == 40 && r.Largest.Key.Reveal() == "tenant-0" && near(r.Largest.Rate, 900, 0.01))
+	assert.Check(t, r.ByUser.Planned && r.ByUser.Plan == a.Plans[0])
+	assert.Check(t, r.ByTenant.Plan == nil && r.ByTenant.Keys == 40, "900/s do not fit one consumer")
+
+	s := r.Surge
+	assert.Check(t, near(s.OverloadFactor, 1+40.0/15, 0.05), s.OverloadFactor)
+	assert.Check(t, near(s.Unprotected.MeanUtilisation, 1.5, 0.05), s.Unprotected.MeanUtilisation)
+	assert.Check(t, *s.Unprotected.Victims == 39, "every tenant has users on every partition")
+	assert.Assert(t, len(s.Protections) == 3)
+	quota, dedicated, shuffle := s.Protections[0], s.Protections[1], s.Protections[2]
+	assert.Check(t, *quota.Victims == 0 && quota.Strategy.(*strategy.Shared).Quota.Rate.PerSecond > 900)
+	assert.Check(t, *dedicated.Victims == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
+	// Two shards of 3 among 12 partitions overlap with the probability 1 − C(9,3)/C(12,3), which is 62%.
+	assert.Check(t, near(float64(*shuffle.Victims), 0.62*39, 0.3), *shuffle.Victims)
+}
+
+func TestKeyingByTenant(t *testing.T) {
+	d := plan.Demand{Rate: 2000, ConsumerRate: 1000}
+	byTenant := traffic.Traffic{
+		Duration: time.Minute, Rate: 2000, Key: traffic.ByTenant,
+		Users: traffic.Population{Count: 20_000}, Tenants: traffic.Population{Count: 400, Top: 0.2},
+	}
+	keyed, err := byTenant.Expected(1, 0, traffic.HeavyKeys)
+	assert.NilError(t, err)
+
+	// Each review predicts the plan of the other.
+	ofUsers, fromUsers := reviewTenants(t, described(t, "keys=20k,tenants=400,top-tenant=20%"), d)
+	ofTenants, fromTenants := reviewTenants(t, keyed, d)
+	size := func(p *plan.Proposal) string { return fmt.Sprint(p.Choice, p.Partitions, p.Consumers) }
+	assert.Equal(t, size(fromUsers.ByTenant.Plan), size(ofTenants.Plans[0]))
+	assert.Equal(t, size(fromTenants.ByUser.Plan), size(ofUsers.Plans[0]))
+	assert.Check(t, fromTenants.ByTenant.Planned && !fromTenants.ByUser.Planned)
+}
+
+func TestTenantBurstOfManyUsers(t *testing.T) {
+	// For one minute of ten, 200 small users of one tenant are active together. No user has a burst worth noticing.
+	input, err := traffic.FromRecords(func(yield func(traffic.Record) bool) {
+		for i := range 6000 {
+			at := time.Unix(0, 0).Add(time.Duration(i) * 100 * time.Millisecond)
+			tenant := fmt.Sprint("t", i%50)
+			if i >= 3000 && i < 3600 {
+				tenant = "campaign"
+			}
+			yield(traffic.Record{Key: fmt.Append(nil, tenant, "-", i%200), Tenant: tenant, Time: at})
+		}
+	})
+	assert.NilError(t, err)
+	a, r := reviewTenants(t, input, plan.Demand{ConsumerRate: 5, Partitions: 6})
+	assert.Check(t, a.Plans[0].Feasible)
+	assert.Check(t, r.ByTenant.Plan == nil && near(r.ByTenant.Largest.Rate, 10, 0.01), "%+v", r.ByTenant)
+	assert.Check(t, r.Largest.Key.Reveal() == "campaign" && near(r.Largest.Rate, 10, 0.05), "%+v", r.Largest)
+}

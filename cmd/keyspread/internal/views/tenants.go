@@ -1,0 +1,228 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/reports"
+)
+
+// tenants returns nil unless the plan has been reviewed, and its traffic has tenants.
+func (v planView) tenants() *plan.TenantReview {
+	if v.Evidence == nil {
+		return nil
+	}
+	return v.Evidence.Tenants
+}
+
+// tenantVerdict answers both questions about tenants in a few sentences. It is empty without tenants.
+func (v planView) tenantVerdict() string {
+	if v.tenants() == nil {
+		return ""
+	}
+	return join(" ", v.keyVerdict(), v.surgeVerdict())
+}
+
+// keyVerdict compares keying by user with keying by tenant.
+func (v planView) keyVerdict() string {
+	r := v.tenants()
+	if r.ByUser == nil {
+		return ""
+	}
+	user, tenant := r.ByUser.Plan, r.ByTenant.Plan
+	needs := fmt.Sprintf("%s alone needs %s of a %s", inSentence(r.Largest.Key),
+		units.FormatPercent(units.Round(r.ByTenant.Largest.Rate/v.Demand.ConsumerRate, 3)), v.worker())
+	byUser := "Key by user"
+	if v.Generated == nil { // Recorded keys can be anything, such as orders.
+		byUser = "Keep the present key"
+	}
+	switch {
+	case user == nil && tenant == nil:
+		return fmt.Sprintf("Keying by tenant would not help: as a key, %s.", needs)
+	case tenant == nil:
+		return fmt.Sprintf("%s, and do not key by tenant: as a key, %s.", byUser, needs)
+	case user == nil:
+		return "Only the tenant works as the key."
+	case tenant.Choice.Reorders():
+		return fmt.Sprintf("%s. Keying by tenant would not keep a large tenant in order, because %s.", byUser, needs)
+	case tenant.Cost > user.Cost+1: // Less than a consumer is no reason to prefer a key.
+		return fmt.Sprintf("%s, unless a tenant's records must stay in order. Keying by tenant takes %s.", byUser, planWords(tenant))
+	}
+	return "Keying by tenant costs no more, and keeps each tenant's records in order."
+}
+
+// surgeVerdict says whom a surge of the largest tenant delays, and what contains it.
+func (v planView) surgeVerdict() string {
+	r := v.tenants()
+	s := r.Surge
+	if s == nil {
+		return ""
+	}
+	name := inSentence(r.Largest.Key)
+	cause := fmt.Sprintf("A surge of %s to %s its peak", name, times(s.Factor))
+	if s.Factor == 1 {
+		cause = "The present peak of " + name
+	}
+	if !v.surgesOnPlan() {
+		cause += " with plain hashing"
+	}
+	if victims(s.Unprotected) == 0 {
+		return cause + " would delay no other tenant."
+	}
+	var containing, failing clauses
+	for _, p := range s.Protections {
+		containing.add(victims(p.Result) == 0, "%s", protectionName(p.Strategy))
+		failing.add(victims(p.Result) > 0, "%s", protectionName(p.Strategy))
+	}
+	delays := fmt.Sprintf("%s would delay %s", cause, v.delayedTenants(s.Unprotected))
+	switch {
+	case containing == nil:
+		return sentences(delays, "no quota, dedicated partitions or shuffle sharding would contain that on this topic")
+	case failing == nil:
+		return sentences(delays, containing.either()+" would each contain that")
+	}
+	return sentences(delays, fmt.Sprintf("%s would contain that, but not %s", strings.Join(containing, " or "), strings.Join(failing, " or ")))
+}
+
+// surgesOnPlan reports whether the surge was simulated on the recommendation itself.
+func (v planView) surgesOnPlan() bool {
+	return v.best.Feasible && !v.best.Choice.Routes() && !v.best.Choice.IgnoresOrder()
+}
+
+func victims(r *bench.Result) int { return *cmp.Or(r.Victims, new(0)) }
+
+func (v planView) delayedTenants(r *bench.Result) string {
+	others := v.tenants().Tenants - 1
+	switch n := victims(r); {
+	case others == 1:
+		return "the other tenant"
+	case n < others:
+		return fmt.Sprintf("%s of the %s", units.FormatNumber(float64(n)), units.Plural(others, "other tenant"))
+	}
+	return "all " + units.Plural(others, "other tenant")
+}
+
+func protectionName(s strategy.Strategy) string {
+	switch s := s.(type) {
+	case *strategy.Shared:
+		return "a quota of " + s.Quota.Rate.Format() + " per tenant"
+	case *strategy.Dedicated:
+		return "dedicated partitions with " + units.Plural(s.Consumers, "more consumer")
+	}
+	return "shuffle sharding"
+}
+
+// tenantSection has the evidence for [planView.tenantVerdict]. It is nil without tenants.
+func (v planView) tenantSection() *reports.Document {
+	r := v.tenants()
+	if r == nil {
+		return nil
+	}
+	s := &reports.Document{Title: "Tenants"}
+	s.Summarize("The largest of %s is %s, with %s of the traffic at its peak.",
+		units.Plural(r.Tenants, "tenant"), inSentence(r.Largest.Key), units.FormatPercent(r.Largest.Share))
+	if r.ByUser != nil {
+		keys := s.Table("")
+		finer := "user"
+		if v.Generated == nil {
+			finer = "present key"
+		}
+		keys.Add(v.keyingRow(finer, r.ByUser)...)
+		keys.Add(v.keyingRow("tenant", r.ByTenant)...)
+	}
+	surge := r.Surge
+	if surge == nil {
+		return s
+	}
+	setup := fmt.Sprintf("With plain hashing on %s and %s", units.Plural(surge.Partitions, "partition"),
+		groupOf(&plan.Proposal{Consumers: surge.Consumers, Threads: surge.Threads}))
+	if surge.OverloadFactor > 1 {
+		s.Summarize("%s, a consumer is full when that tenant sends %s times as much.", setup,
+			units.FormatNumber(units.Round(surge.OverloadFactor, 2)))
+	} else {
+		s.Summarize("%s, a consumer of that tenant is already overloaded.", setup)
+	}
+	protections := s.Table("")
+	protections.Add(v.protectionRow("none", surge.Unprotected)...)
+	for _, p := range surge.Protections {
+		protections.Add(v.protectionRow(protectionName(p.Strategy), p.Result)...)
+	}
+	s.AddChart(v.ofTopic(v.tenantChart()))
+	s.Basis = fmt.Sprintf("%s A tenant is delayed if its p99 latency is over %d times that without the largest tenant. "+
+		"A quota holds the excess back at the producers. Dedicated partitions serve only the largest tenant, in a topic of its own. "+
+		""+
+		"Shuffle sharding limits each tenant to %d partitions. None of them speeds up the largest tenant itself.",
+		v.surgeBasis(), plan.DelayFactor, strategy.DefaultShardSize)
+	return s
+}
+
+func (v planView) keyingRow(key string, k *plan.Keying) reports.Row {
+	name, needs, order := text("key", key), text("plan", "none fits"), "none"
+	if k.Planned {
+		name.Gloss = "as reviewed"
+	}
+	needs.Tone = reports.Overloaded
+	if k.Plan != nil {
+		needs = text("plan", planWords(k.Plan))
+		order = "each " + key
+	}
+	if k.Plan != nil && !k.Plan.KeepsOrder {
+		order = "not the hot keys"
+	}
+	return reports.Row{
+		name, count("keys", k.Keys), share("largest key", k.Largest.Share),
+		share("its load on a "+v.worker(), k.Largest.Rate/v.Demand.ConsumerRate), needs, text("keeps the order of", order),
+	}
+}
+
+func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
+	verdict := text("verdict", "others are delayed")
+	verdict.Tone = reports.Overloaded
+	if victims(r) == 0 {
+		verdict = text("verdict", "contained")
+		verdict.Tone = reports.Fine
+	}
+	var own *float64
+	if i := slices.IndexFunc(r.TenantLoads, func(l bench.TenantLoad) bool { return l.Tenant == v.tenants().Largest.Key }); i >= 0 {
+		own = r.TenantLoads[i].LatencyP99Seconds
+	}
+	return reports.Row{
+		text("protection", name), verdict, count("tenants delayed", victims(r)),
+		seconds("their worst p99", r.TenantP99MaxSeconds), seconds("p99 of the largest", own),
+	}
+}
+
+func (v planView) surgeBasis() string {
+	r := v.tenants()
+	return fmt.Sprintf("Simulated: %s sends %s for %s, starting without lag.", inSentence(r.Largest.Key),
+		v.rate(units.Round(r.Largest.Rate*r.Surge.Factor, 2)), units.FormatSeconds(r.Surge.Unprotected.DurationSeconds))
+}
+
+func (v planView) tenantChart() *reports.Chart {
+	r := v.tenants()
+	if r == nil || r.Surge == nil || !(value(r.Surge.Unprotected.TenantP99MaxSeconds) > 0) {
+		return nil
+	}
+	c := newTenantChart("", v.surgeBasis())
+	addTenantLatency(c, "no protection", r.Surge.Unprotected, "")
+	c.Title = "In a surge of the largest tenant, the others wait up to " + units.FormatSeconds(c.Dots[0].Value)
+	var best *plan.Protection
+	for _, p := range r.Surge.Protections {
+		var tone reports.Tone
+		if victims(p.Result) == 0 {
+			tone = reports.Fine
+			best = cmp.Or(best, &p)
+		}
+		addTenantLatency(c, protectionName(p.Strategy), p.Result, tone)
+	}
+	if best != nil && victims(r.Surge.Unprotected) > 0 {
+		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(value(best.TenantP99MaxSeconds)), protectionName(best.Strategy))
+	}
+	return c
+}
