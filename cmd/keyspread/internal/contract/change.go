@@ -7,11 +7,13 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/config"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -31,6 +33,15 @@ type Acknowledgement struct {
 	To      string `json:"to" jsonschema:"minLength=1,example=18"`
 	In      string `json:"in,omitempty"` // selects one of several topics with the same name
 	Because string `json:"because" jsonschema:"minLength=1,example='consumers are drained first'"`
+}
+
+// Check implements config.Checker. It refuses the placeholder that a failed rule suggests, and others like it.
+func (a *Acknowledgement) Check() (string, *config.Problem) {
+	if !strings.ContainsFunc(a.Because, unicode.IsLetter) {
+		return "because", config.Problemf("say why the change is safe, as in 'consumers are drained first'",
+			"%s is not a reason", config.Quote(a.Because))
+	}
+	return "", nil
 }
 
 // A Change describes the difference from a [Baseline].

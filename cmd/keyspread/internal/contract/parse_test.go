@@ -370,8 +370,8 @@ func checkParseErrors(t *testing.T, inputs ...string) {
 
 // A terminal report can wrap the suggested acknowledgement at any space.
 func TestWrappedAcknowledgement(t *testing.T) {
-	words := strings.Fields(`{topic: 'a', acknowledged: {from: 3, to: deleted, in: 't.x["a"]', because: …}}`)
-	want := []contract.Acknowledgement{{From: "3", To: "deleted", In: `t.x["a"]`, Because: "…"}}
+	words := strings.Fields(`{topic: 'a', acknowledged: {from: 3, to: deleted, in: 't.x["a"]', because: unused}}`)
+	want := []contract.Acknowledgement{{From: "3", To: "deleted", In: `t.x["a"]`, Because: "unused"}}
 	for i := 1; i < len(words); i++ {
 		for j := i; j < len(words); j++ {
 			lines := []string{strings.Join(words[:i], " "), strings.Join(words[i:j], " "), strings.Join(words[j:], " ")}

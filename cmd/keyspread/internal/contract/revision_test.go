@@ -151,7 +151,8 @@ func outcomes(t *testing.T, paths string) (text string, fixes []string) {
 		for _, r := range v.Rules {
 			if !r.Passed {
 				text += "!"
-				fixes = append(fixes, regexp.MustCompile(`\{topic: .*\}|acknowledged: \[.*\]`).FindAllString(r.Message, 1)...)
+				message := strings.ReplaceAll(r.Message, "because: …", "because: it is unused")
+				fixes = append(fixes, regexp.MustCompile(`\{topic: .*\}|acknowledged: \[.*\]`).FindAllString(message, 1)...)
 			}
 		}
 		for _, f := range v.Findings {
