@@ -14,7 +14,7 @@ const (
 	PlacementSkipped finding.Code = "placement-skipped"
 	// UnknownCount means that the rule Subject lacks a partition count from the file or resource Other.
 	UnknownCount finding.Code = "unknown-count"
-	// UnreadableFile means that the file Subject is a template, or that it is invalid in the base.
+	// UnreadableFile means that the file Subject is a template, has an unknown format, or is invalid in the base.
 	UnreadableFile finding.Code = "unreadable-file"
 	// ChangeExcluded means that a topic is removed or resized in the file Subject, but others are checked.
 	ChangeExcluded finding.Code = "change-excluded"

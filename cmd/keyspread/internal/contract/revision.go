@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -63,15 +64,30 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 		}
 		changes = append(changes, t)
 	}
+	known := slices.Concat(before, after)
 	for _, path := range r.changed {
-		// Kustomize can remove, rename or resize a topic whose own file does not change.
-		file := filepath.Join(r.root, path)
-		text, _ := os.ReadFile(file) // A patch is deleted together with its line in the kustomization.
-		if isKustomize(text, path) && covers(patterns, file) {
+		hasTopics := slices.ContainsFunc(known, func(c *Contract) bool { return c.path == path })
+		isScenario := slices.ContainsFunc(given, func(c *Contract) bool { return relative(r.root, c.ScenarioPath()) == path })
+		if covers(patterns, filepath.Join(r.root, path)) && !hasTopics && !isScenario && r.mayChangeTopics(ctx, path) {
 			changes = append(changes, &TopicChange{After: unreadableFile(r.display(path))[0]})
 		}
 	}
 	return changes, nil
+}
+
+// partitionsField matches a YAML field such as partitions, numPartitions or partition_count, outside a comment.
+var partitionsField = regexp.MustCompile(`(?im)^[^#\n]*partition(s|s?[-_.]?count)["']? *:`)
+
+// mayChangeTopics reports whether a changed file that defines no topic in a known format can still remove, rename or
+// resize one. Kustomize can, and so can any tool whose file states a partition count, such as the values of a Helm chart.
+func (r *revision) mayChangeTopics(ctx context.Context, path string) bool {
+	// Either version can be missing.
+	now, _ := os.ReadFile(filepath.Join(r.root, path))
+	earlier, _ := git.Run(ctx, r.root, "show", r.name+":"+path)
+	if bytes.Equal(now, earlier) { // Only the index or the file's mode has changed.
+		return false
+	}
+	return isKustomize(now, path) || isYAML(path) && (partitionsField.Match(now) || partitionsField.Match(earlier))
 }
 
 // A revision is a git commit. Its paths are relative to root, with slashes.
@@ -105,7 +121,8 @@ func openRevision(ctx context.Context, name, path string) (*revision, error) {
 	r.files = list("ls-tree", "-rz", "--name-only", name)
 	edited := list("diff", "-z", "--name-only", "--no-renames", name, "--")
 	untracked := list("ls-files", "-z", "--others", "--exclude-standard")
-	r.changed = slices.DeleteFunc(append(edited, untracked...), func(file string) bool {
+	changed := slices.Sorted(slices.Values(append(edited, untracked...))) // After git rm, a new file is in both.
+	r.changed = slices.DeleteFunc(slices.Compact(changed), func(file string) bool {
 		return !isYAML(file) && filepath.Ext(file) != ".json"
 	})
 	return r, err

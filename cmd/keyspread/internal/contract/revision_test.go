@@ -169,6 +169,7 @@ func TestPullRequests(t *testing.T) {
 	assert.NilError(t, err)
 	const link = "-> ../"
 	const asJSON = `{"apiVersion": "v1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"partitions": %d}}`
+	const helm = "kafka:\n  provisioning:\n    topics:\n      - name: events\n        partitions: %d\n"
 	const six = "partitions: 6"
 	a, b, smaller := manifest("a", six), manifest("b", six), manifest("a", "partitions: 3")
 	east, west := manifest("a, namespace: east", six), manifest("a, namespace: west", six)
@@ -203,6 +204,12 @@ func TestPullRequests(t *testing.T) {
 			"prod", "a a!?adds-partitions"},
 		{"kustomization", files{x: a}, files{x: a, "prod/kustomization.yaml": "patches: [{target: {kind: KafkaTopic}}]"},
 			"prod", "a prod/kustomization.yaml?unreadable-file"},
+		{"Helm values", files{x: a, y: fmt.Sprintf(helm, 12)}, files{x: a, y: fmt.Sprintf(helm, 6)}, "prod",
+			"a " + y + "?unreadable-file"},
+		{"deleted Helm values", files{x: a, y: fmt.Sprintf(helm, 12)}, files{x: a}, "prod", "a " + y + "?unreadable-file"},
+		{"unchanged Helm values", files{x: a, y: fmt.Sprintf(helm, 12)}, files{x: a, y: fmt.Sprintf(helm, 12)}, "prod", "a"},
+		{"other operator", files{x: a}, files{x: a, y: "{apiVersion: v1, kind: Topic, spec: {partitionsCount: 3}}"}, "prod",
+			"a " + y + "?unreadable-file"},
 		{"growth that a contract forbids", files{x: a, y: limited},
 			files{x: manifest("a", "partitions: 24"), y: limited}, "prod", "a!?adds-partitions"},
 		{"growth under versioned offsets", files{x: a, y: versioned},

@@ -697,7 +697,8 @@ var wordings = map[finding.Code]wording{
 		"Check that every producer has the router, and that there are no more producers than in the plan.",
 	},
 	contract.UnreadableFile: {
-		"The topics in {{.Subject}} were not compared, because one version of it is a template or is invalid.",
+		"The topics in {{.Subject}} were not compared, because one version of it is a template, is invalid or has " +
+			"an unknown format.",
 		"Render both versions, as with helm template, and run keyspread check new.yaml --base old.yaml.",
 	},
 	contract.SecondDefinition: {
