@@ -26,6 +26,13 @@ const (
 	// SparseRecords means that an export has only Count records from Total offsets, so that its times understate the
 	// rate. It is a blocker if the rate is taken from them. Subject is the input.
 	SparseRecords Code = "sparse-records"
+	// UnusedCount means that each row of a table counts as one record, although a column may be its count. It is a
+	// blocker if that column gives other shares, or if the rate is taken from the times. Other selects the column, and
+	// Subject rules it out.
+	UnusedCount Code = "unused-count"
+	// RelativeWeights means that the counts are rates or shares on an arbitrary scale, so that they give no rate.
+	// Subject is the input.
+	RelativeWeights Code = "relative-weights"
 	// PartialScan means that reading a topic ended early.
 	PartialScan Code = "partial-scan"
 	// UntimedRecords means that the times were ignored, because Count of Total records have none.

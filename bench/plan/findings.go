@@ -149,9 +149,11 @@ func contradiction(simulated *bench.Result, calculated float64) finding.Finding 
 func (p *Planner) doubts() (list []finding.Finding) {
 	add := func(f finding.Finding) { list = append(list, f) }
 	d := p.demand
-	if f, found := finding.Find(p.source.Findings, finding.SparseRecords); found && p.measured {
-		f.Severity = finding.Blocker
-		add(f)
+	for _, code := range []finding.Code{finding.SparseRecords, finding.UnusedCount} { // These put the rate in doubt.
+		if f, found := finding.Find(p.source.Findings, code); found && p.measured {
+			f.Severity = finding.Blocker
+			add(f)
+		}
 	}
 	// This is the standard error of the load of a full partition, relative to that load.
 	noise := math.Sqrt(float64(d.throughputBound()-1)*p.sum.variance) / p.sum.rate

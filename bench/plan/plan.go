@@ -237,6 +237,8 @@ func New(t *traffic.Traffic, topic partition.Topic, d Demand) (*Planner, error) 
 	s := newSample(source, &d)
 	window := d.window()
 	switch {
+	case s.measured && finding.Has(source.Findings, finding.RelativeWeights):
+		return nil, needsRate("the input has only the proportions of its keys")
 	case s.measured && !s.timed():
 		return nil, needsRate("the input has no timestamps, or only one")
 	case s.measured && s.covered() < int64(time.Second):

@@ -46,6 +46,13 @@ func (r *runner) inputFlags() {
 		o.NullMarker, o.HasNullMarker = text, true
 		return nil
 	})
+	r.flag("totals KEY,...", "rows of a table that are totals, which are left out; or none", func(text string) error {
+		o.Totals = []string{}
+		if text != "none" {
+			o.Totals = strings.Split(text, ",")
+		}
+		return nil
+	})
 	bind(r, &o.SkipBad, intRange(0, math.MaxInt32), "skip-bad N", "skip up to N invalid lines, with a warning")
 	r.memoryFlag()
 	r.schemaFlags()
@@ -63,7 +70,7 @@ func (r *runner) fieldFlags() {
 // readingFlags returns the flags that another command needs to read the same records, each after a space.
 func (r *runner) readingFlags() (flags string) {
 	for _, flag := range []string{
-		"null-marker", "input-format", "columns", "skip-bad",
+		"null-marker", "input-format", "columns", "totals", "skip-bad",
 		"since", "until", "sample", "max-rate", "key", "tenant", "command-config",
 	} {
 		if r.isSet(flag) {

@@ -74,6 +74,9 @@ func mergeInputs(r *runner) (*profile.Profile, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(r.args) > 1 && finding.Has(in.Traffic.Findings, finding.RelativeWeights) {
+			return nil, usagef("%s has rates or shares, which cannot be added to another input; export counts", in.Name)
+		}
 		if f, found := finding.Find(in.Traffic.FindingsOn(in.Topic), finding.UnevenNullKeys); found {
 			piles = append(piles, f)
 		}

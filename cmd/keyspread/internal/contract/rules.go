@@ -164,8 +164,11 @@ func (k *checker) maxKeyShare() *RuleResult {
 		return r
 	}
 	r := k.limitResult(RuleMaxKeyShare, Share, subject, &share, float64(k.MaxKeyShare))
-	r.Message += fmt.Sprintf(" Key %s has %s of %s %s.", r.mention(k.keys.Name(k.sample.top, k.KeyEncoding)),
-		units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
+	load := fmt.Sprintf("%s of %s %s", units.FormatCount(k.sample.topLoad), units.FormatCount(k.sample.load), k.spread.By)
+	if finding.Has(k.spread.Findings, finding.RelativeWeights) {
+		load = "this share"
+	}
+	r.Message += fmt.Sprintf(" Key %s has %s.", r.mention(k.keys.Name(k.sample.top, k.KeyEncoding)), load)
 	if s := k.keys.Sampling(); s != nil && r.Passed && share+float64(s.Undercount)/float64(k.sample.records) > *r.Limit {
 		r.inconclusive()
 	} else if k.spread.Sampled() {

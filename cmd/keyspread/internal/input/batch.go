@@ -15,6 +15,7 @@ type row struct {
 	tenant  []byte
 	records int64
 	bytes   int64
+	weight  float64 // the value of a doubted count column
 
 	offset   int64     // 1 + the offset of the record, 0 if unknown
 	observed int       // 1 + the partition that the record was read from, 0 if unknown
@@ -23,6 +24,7 @@ type row struct {
 	err     *ReadError // why the row is bad; its position is added when its batch is counted
 	null    bool       // the key is null, and its text is ignored
 	counted bool       // the input gives the number of records
+	isSum   bool       // the row repeats the records of other rows; see [collector.addSum]
 }
 
 // rawKey returns the text of the key, which is nil only for the null key.
@@ -44,6 +46,8 @@ type batch struct {
 	encoded [][]byte       // by row; empty if the key encoding is raw
 	text    []byte         // holds the fields that are not part of the input's buffer
 	rowFacts
+
+	weighting weighting
 }
 
 // rowFacts holds what is known about rows and does not depend on their order.
@@ -52,6 +56,8 @@ type rowFacts struct {
 	noBytes    int // rows without a size
 	noKey      int // JSON objects without a key
 	quotedNull int // keys that are a quoted null marker
+
+	rounded int64 // records whose key a spreadsheet has rounded
 
 	integers, strings bool // the types of the keys in Parquet or JSON
 
@@ -62,6 +68,7 @@ type rowFacts struct {
 func (t *rowFacts) merge(other *rowFacts) {
 	t.blank += other.blank
 	t.noBytes += other.noBytes
+	t.rounded += other.rounded
 	t.noKey += other.noKey
 	t.quotedNull += other.quotedNull
 	t.integers = t.integers || other.integers
@@ -82,8 +89,8 @@ func (t *rowFacts) noteTopic(name []byte) {
 	}
 }
 
-func (b *batch) reset() {
-	*b = batch{rows: b.rows[:0], hints: b.hints[:0], encoded: b.encoded[:0], text: b.text[:0]}
+func (b *batch) reset(w weighting) {
+	*b = batch{rows: b.rows[:0], hints: b.hints[:0], encoded: b.encoded[:0], text: b.text[:0], weighting: w}
 }
 
 // newRow appends a row of one record. The result is valid until the next call.
@@ -117,8 +124,7 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 	case column == keyRole:
 		r.key, r.null = text, null
 	case column == countRole:
-		r.records, readErr = parseCount(text, countColumn, "records")
-		r.counted = true
+		readErr = b.weighting.set(r, text)
 	case column == bytesRole && (null || len(text) == 0):
 		b.noBytes++
 	case null:
@@ -140,11 +146,18 @@ func (b *batch) setField(r *row, column role, text []byte, null bool) (readErr *
 
 // findKeys encodes the keys of a batch and looks them up. It is safe for concurrent use.
 func (in *collector) findKeys(b *batch) {
+	for i := range b.rows {
+		r := &b.rows[i]
+		r.isSum = r.counted && r.err == nil && (string(r.key) == otherKeys || in.isTotal(r))
+		if isRounded(r.key) {
+			b.rounded += r.records
+		}
+	}
 	if in.encoding != partition.Raw {
 		var buffer []byte
 		for i := range b.rows {
 			var key []byte
-			if r := &b.rows[i]; r.err == nil && !r.null {
+			if r := &b.rows[i]; r.err == nil && !r.null && !r.isSum {
 				buffer, r.err = in.encodeKey(buffer, r.rawKey())
 				key = b.keep(buffer)
 			}

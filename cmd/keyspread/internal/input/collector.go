@@ -3,6 +3,7 @@ package input
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -36,6 +37,11 @@ type collector struct {
 	loads    loadTable                      // for formats without keys
 	onSample func(Sample) error             // if set, receives the rows instead of the counter
 	fatal    error                          // an error that SkipBad cannot skip
+
+	reading  reading   // of a table
+	other    []float64 // by key, the sum of a doubted count column
+	unlisted int64     // records in the rows of otherKeys
+	timeStep int64     // greatest common divisor of the times of counted rows, in seconds
 
 	totals   profile.Totals
 	counts   rowCounts
@@ -135,6 +141,10 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 	if readErr != nil {
 		return readErr
 	}
+	if r.isSum {
+		in.addSum(r)
+		return nil
+	}
 	in.shrink()
 	i, err := in.counter.PutFound(hint, key, r.records, r.bytes, r.tenant)
 	if err != nil {
@@ -145,6 +155,9 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 	}
 	in.rows++
 	in.counts.add(r, in.rows)
+	if in.reading.doubted {
+		in.addOther(i, r.weight)
+	}
 	if r.observed > 0 {
 		in.offsets.add(r)
 		in.notePartition(i, r)
@@ -158,6 +171,12 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 // noteTime adds a row to the timeline, and to the trace at a time in nanoseconds.
 func (in *collector) noteTime(key int, at int64, r *row) {
 	const rowBytes = 32
+	if r.counted {
+		in.timeline.Fine = true // The query in the guide gives minutes, which should last for a week.
+		for rest := r.at.second; rest != 0; {
+			in.timeStep, rest = rest, in.timeStep%rest
+		}
+	}
 	if err := in.timeline.AddKey(r.at.second, key, r.records, r.bytes); err != nil {
 		in.fatal = fmt.Errorf("%s: %w", in.name, err)
 	}
@@ -283,14 +302,18 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	}
 	in.addWarnings()
 	in.warnOfPartitionNumbers(keys)
-	if f, found := in.counts.total(in.rows); found && in.format != Uniq { // uniq -c writes no total.
-		in.warn(f)
+	in.warnOfTotal()
+	if err := in.finishTimes(keys); err != nil {
+		return nil, err
+	}
+	if in.reading.doubted {
+		in.compareReadings(keys)
 	}
 	for _, f := range in.offsets.findings() {
 		in.warn(f)
 	}
 	unique := keys.Len() >= minRows && int64(keys.Len()) >= in.rows-in.rows/50
-	if unique && in.mayHaveCount && in.Times != Replay && !in.Candidate {
+	if unique && in.mayHaveCount && !finding.Blocked(in.findings) && in.Times != Replay && !in.Candidate {
 		in.warn(finding.Finding{Code: NoRepeats})
 	}
 	t := &traffic.Traffic{Keys: keys}
@@ -324,6 +347,14 @@ func (in *collector) addWarnings() {
 	if in.skipped > 0 {
 		f := finding.Finding{Code: SkippedLines, Count: int64(in.skipped)}
 		if in.counts.skippedHeavy() {
+			f.Severity = finding.Blocker
+		}
+		in.warn(f)
+	}
+	// A Kafka tool prints the key that the producer sent, however odd that is.
+	if in.rounded > 0 && slices.Contains([]Format{CSV, TSV, Keys, Uniq, NDJSON, Parquet}, in.format) {
+		f := finding.Finding{Code: RoundedKeys, Count: in.rounded, Total: in.counts.records}
+		if in.rounded > in.counts.records/100 { // Fewer records cannot hide a hot key.
 			f.Severity = finding.Blocker
 		}
 		in.warn(f)

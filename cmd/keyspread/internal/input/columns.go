@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/keyspread/keyspread/bench/finding"
 )
 
 // Columns selects input columns or JSON members that do not have the standard names: key, count,
@@ -315,9 +313,11 @@ func (c Columns) timeRank(header []string) int {
 	return lowest
 }
 
-// describe lists the used and ignored columns. It warns if the input has no count but an ignored
-// column looks like one.
+// describe lists the used and ignored columns.
 func (in *collector) describe(index columnIndex, header []string) string {
+	if in.reading.doubted {
+		index[countRole] = -1
+	}
 	var names []string
 	for _, r := range roleOrder {
 		name := roleNames[r]
@@ -344,9 +344,6 @@ func (in *collector) describe(index columnIndex, header []string) string {
 		}
 		unused = append(unused, name)
 		in.mayHaveCount = !counted && in.Columns.Count != noColumn
-		if !counted && in.Times != Replay && looksLikeCount(name) {
-			in.warn(finding.Finding{Code: UnusedCount, Other: in.Columns.suggest([]string{name}, countRole)})
-		}
 	}
 	if len(unused) > 0 {
 		text += "; not used: " + quoteList(unused, 8)
@@ -367,18 +364,9 @@ func quoteList(names []string, shown int) string {
 	return strings.Join(list, ", ")
 }
 
-// countNames lists common names of count columns, without punctuation.
-var countNames = []string{
-	"n", "cnt", "num", "total", "records", "recordcount", "numrecords", "nrecords", "messages", "nummessages",
-	"messagecount", "msgs",
-	"events", "eventcount", "rows", "rowcount", "hits", "occurrences", "freq", "frequency", "qty", "quantity", "counts",
-}
-
-// looksLikeCount matches names such as cnt, record_count and count(*).
+// looksLikeCount matches names such as cnt, total, record_count and count(*).
 func looksLikeCount(name string) bool {
-	parts := words(name)
-	return slices.Contains(parts, countColumn) || slices.Contains(parts, "cnt") ||
-		slices.Contains(countNames, strings.Join(parts, ""))
+	return meaningOf(name) == recordCount || hasWord(name, []string{countColumn, "cnt", "total", "num"})
 }
 
 // words splits a column name into runs of lower-case letters.
@@ -416,7 +404,7 @@ func (c Columns) missingColumnError(r role, header []string) *ReadError {
 func (c Columns) noKeyError(header []string) *ReadError {
 	return &ReadError{
 		Field: "header", Problem: "no column is named key, the columns are " + quoteList(header, shownColumns),
-		Fix: "choose the key column, as in " + c.suggestKey(header),
+		Fix: "choose the key column, as in " + c.suggest(header, keyRole),
 	}
 }
 
@@ -445,14 +433,6 @@ func (c Columns) suggest(header []string, roles ...role) string {
 	return c.flags()
 }
 
-// suggestKey suggests a key column, and also a count column if one is likely.
-func (c Columns) suggestKey(header []string) string {
-	if _, counted := c.find(header, countRole); !counted {
-		c.Count = c.likely(header, countRole)
-	}
-	return c.suggest(header, keyRole)
-}
-
 // find returns the name of the first column in header that has the wanted role.
 func (c Columns) find(header []string, want role) (name string, ok bool) {
 	if parts := c.keyParts(header); want == keyRole && parts != nil {
@@ -472,6 +452,7 @@ func (c Columns) likely(header []string, r role) string {
 		keyRole: {
 			func(name string) bool { return strings.HasSuffix(name, "key") },
 			func(name string) bool { return strings.HasSuffix(name, "id") },
+			func(name string) bool { return meaningOf(name) == unknown && !looksLikeCount(name) },
 			func(name string) bool { return !looksLikeCount(name) && !strings.Contains(name, "offset") },
 		},
 		countRole:     {looksLikeCount},

@@ -246,20 +246,19 @@ func TestUsedColumns(t *testing.T) {
 	for label, test := range map[string]struct {
 		inputs []string // CSV, NDJSON, Parquet
 		want   string   // layout
-		hint   string   // the column that may be the count
 	}{
 		"others": {
 			[]string{"key,size,time,partition\na,1,noon,1\n", `{"key":"a","size":1,"time":"noon","partition":1}`, parquetOf(t, []sized{{"a", 1, "noon", 1}})},
-			`key, partition (each row counts 1); not used: "size"`, "",
+			`key, partition (each row counts 1); not used: "size"`,
 		},
-		"cnt":             {[]string{"key,cnt\na,5\n", `{"key":"a","cnt":5}` + "\n" + `{"key":"a","cnt":6,"x":1}`, parquetOf(t, []counted{{"a", 5}})}, `key (each row counts 1); not used: "cnt"`, "cnt"},
-		"count and n":     {[]string{"count,n,key\n1,2,a\n", `{"count":1,"n":2,"key":"a"}`, parquetOf(t, []whole{{1, 2, "a"}})}, `key, count; not used: "n"`, ""},
-		"many":            {[]string{"key,a,b,d,e,f,g,h,i,j\na,1,1,1,1,1,1,1,1,1\n", `{"key":"a","a":1,"b":1,"d":1,"e":1,"f":1,"g":1,"h":1,"i":1,"j":1}`}, `key (each row counts 1); not used: "a", "b", "d", "e", "f", "g", "h", "i", and 1 more`, ""},
-		"names in JSON":   {[]string{"Key,Tenant\na,1\n", `{"Key":"a","Tenant":1}`}, `key, tenant (each row counts 1)`, ""},
-		"control bytes":   {[]string{"key,\x1b[2J\na,1\n", "{\"key\":\"a\",\"\x1b[2J\":1}"}, `key (each row counts 1); not used: "\x1b[2J"`, ""},
-		"count(*)":        {[]string{"key,count(*)\na,1\n", `{"key":"a","count(*)":1}`}, `key (each row counts 1); not used: "count(*)"`, "count(*)"},
-		"Record_Count":    {[]string{"key,Record_Count\na,1\n", `{"key":"a","Record_Count":1}`}, `key (each row counts 1); not used: "Record_Count"`, "Record_Count"},
-		"country, totals": {[]string{"key,country,discount,account\na,1,1,1\n", `{"key":"a","country":1,"discount":1,"account":1}`}, `key (each row counts 1); not used: "country", "discount", "account"`, ""},
+		"cnt":             {[]string{"key,cnt\na,5\n", `{"key":"a","cnt":5}` + "\n" + `{"key":"b","cnt":6,"x":1}`, parquetOf(t, []counted{{"a", 5}})}, `key, "cnt" as count`},
+		"count and n":     {[]string{"count,n,key\n1,2,a\n", `{"count":1,"n":2,"key":"a"}`, parquetOf(t, []whole{{1, 2, "a"}})}, `key, count; not used: "n"`},
+		"many":            {[]string{"key,a,b,d,e,f,g,h,i,j\na,1,1,1,1,1,1,1,1,1\n", `{"key":"a","a":1,"b":1,"d":1,"e":1,"f":1,"g":1,"h":1,"i":1,"j":1}`}, `key (each row counts 1); not used: "a", "b", "d", "e", "f", "g", "h", "i", and 1 more`},
+		"names in JSON":   {[]string{"Key,Tenant\na,1\n", `{"Key":"a","Tenant":1}`}, `key, tenant (each row counts 1)`},
+		"control bytes":   {[]string{"key,\x1b[2J\na,1\n", "{\"key\":\"a\",\"\x1b[2J\":1}"}, `key (each row counts 1); not used: "\x1b[2J"`},
+		"count(*)":        {[]string{"key,count(*)\na,1\n", `{"key":"a","count(*)":1}`}, `key, "count(*)" as count`},
+		"Record_Count":    {[]string{"key,Record_Count\na,1\n", `{"key":"a","Record_Count":1}`}, `key, "Record_Count" as count`},
+		"country, totals": {[]string{"key,country,discount,account\na,1,1,1\n", `{"key":"a","country":1,"discount":1,"account":1}`}, `key (each row counts 1); not used: "country", "discount", "account"`},
 	} {
 		for i, input := range test.inputs {
 			_, sum, err := loadKeys(strings.NewReader(input), "x", Options{})
@@ -270,12 +269,8 @@ func TestUsedColumns(t *testing.T) {
 			if _, layout, _ := strings.Cut(sum.Layout, ": "); layout != test.want {
 				t.Errorf("%s, input %d: layout %q, want %q", label, i, sum.Layout, test.want)
 			}
-			var want []string
-			if test.hint != "" {
-				want = []string{"unused-count 0 --columns " + ShellQuote("count="+test.hint)}
-			}
-			if !slices.Equal(sum.Warnings, want) {
-				t.Errorf("%s, input %d: warnings %q, want %q", label, i, sum.Warnings, want)
+			if len(sum.Warnings) > 0 {
+				t.Errorf("%s, input %d: warnings %q", label, i, sum.Warnings)
 			}
 		}
 	}

@@ -40,13 +40,15 @@ func TestCompositeKey(t *testing.T) {
 }
 
 // The result of GROUP BY shop, region must not lose its counts.
-func TestCompositeKeyWithUnusedCount(t *testing.T) {
+func TestCompositeKeyWithInferredCount(t *testing.T) {
 	input := "shop,region,orders\n"
 	for i := range 2 * minRows {
 		input += fmt.Sprintf("s%d,%d,7\n", i%2, i/2)
 	}
-	_, _, err := loadKeys(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+region"}})
-	assert.ErrorContains(t, err, "use --key shop+region --columns count=3")
+	keys, _, err := loadKeys(strings.NewReader(input), "x", Options{Columns: Columns{Key: "shop+region"}})
+	assert.NilError(t, err)
+	records, _ := keys.Total()
+	assert.Equal(t, records, int64(7*2*minRows))
 }
 
 // The partitions in a file say nothing about another key.

@@ -2,14 +2,17 @@ package input
 
 import (
 	"bytes"
+	"fmt"
 	"regexp"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
-// TotalRow means that the row of key Name has Count records, which seems to be a sum of other rows.
+// TotalRow means that the row of key Name has Count records, which may be a sum of other rows. Other lists the
+// totals that were left out, each followed by a comma.
 const TotalRow finding.Code = "total-row"
 
 // rowCounts watches the counts of rows. If each row is one record, no single row can change a result. In a table of
@@ -22,7 +25,6 @@ type rowCounts struct {
 	largest    int64  // count of the largest row
 	largestKey []byte // its key before encoding; nil for the null key
 	largestRow int64  // its number, from 1
-	confirmed  bool   // the next row has the same key and one record, which marks it as a real key
 
 	bad        int64 // records in the bad lines whose counts are known
 	uncounted  bool  // some bad line has no known count
@@ -36,10 +38,8 @@ func (c *rowCounts) add(r *row, n int64) {
 		c.rows++
 	}
 	if r.records <= c.largest {
-		c.confirmed = c.confirmed || n == c.largestRow+1 && r.records == 1 && bytes.Equal(r.key, c.largestKey)
 		return
 	}
-	c.confirmed = false
 	c.largest = r.records
 	c.largestRow = n
 	c.largestKey = nil
@@ -76,37 +76,111 @@ func (c *rowCounts) safeToSkip(lines int) bool {
 func (c *rowCounts) skippedHeavy() bool { return c.present && (c.unreadable || !c.negligible(c.bad)) }
 
 var (
-	totalLabel      = regexp.MustCompile(`(?i)(^\W*|\s)(sub|grand)?[-_]?totals?(\W*$|\s)|^\W*sum\W*$`)
-	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^\W*$`)
+	totalLabel      = regexp.MustCompile(`(?i)(^\PL*|\s)(sub|grand)?[-_]?totals?(\PL*$|\s)|^\PL*sum\PL*$`)
+	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^[^\pL\pN]*$`)
 )
 
-// total returns a finding if the largest row is labelled as a total, or equals the sum of the others. Spreadsheets and
-// GROUP BY ROLLUP add such rows, which look like hot keys. No key is larger than the total that includes it.
-func (c *rowCounts) total(rows int64) (_ finding.Finding, found bool) {
-	if !c.present || rows < 3 || c.largest < 2 || c.confirmed {
-		return finding.Finding{}, false
+// mayBeTotal reports whether the largest row has two readings: a hot key, or a total that a spreadsheet or GROUP BY
+// ROLLUP has added. No key is larger than the total that includes it. Such a row has at least a third of the records,
+// so the two readings give different verdicts.
+func (c *rowCounts) mayBeTotal(rows int64) bool {
+	if !c.present || rows < 3 || c.largest < 2 {
+		return false
 	}
-	f := finding.Finding{Code: TotalRow, Count: c.largest}
-	if c.largestKey != nil {
-		f.Name = partition.KeyName(string(c.largestKey))
-	}
-	others := c.records - c.largest
 	const fewRows = 5
-	withSubtotals := others == 2*c.largest && rows > fewRows && maybeTotalLabel.Match(c.largestKey)
-	if withSubtotals || totalLabel.Match(c.largestKey) {
-		f.Severity = finding.Blocker
-		return f, true
+	others := c.records - c.largest
+	switch isLabel := maybeTotalLabel.Match(c.largestKey); {
+	case totalLabel.Match(c.largestKey):
+		return true
+	case isLabel:
+		return others == c.largest || others == 2*c.largest && rows > fewRows // Subtotals count every record again.
+	case others != c.largest || bytes.ContainsAny(c.largestKey, "0123456789"): // IDs have digits, and labels do not.
+		return false
 	}
-	if others != c.largest {
-		return finding.Finding{}, false
+	// The label may be in another language. A total is the first or the last row, but so is the largest of a few keys
+	// with shares such as 50%, 30% and 20%.
+	return c.largestRow == 1 && rows > fewRows || c.largestRow == rows && rows > 3
+}
+
+// warnOfTotal adds a blocker if the largest row may be a total, unless the user has said that none is.
+func (in *collector) warnOfTotal() {
+	hasNone := in.Totals != nil && len(in.Totals) == 0 || in.format == Uniq // uniq -c writes no total.
+	if hasNone || !in.counts.mayBeTotal(in.rows) {
+		return
 	}
-	// A real key can have exactly half of the records. That is likely if it has a digit, as IDs do and labels do not,
-	// and if there are few keys, with shares such as 50%, 30% and 20%.
-	unlikelyKey := !bytes.ContainsAny(c.largestKey, "0123456789") && (rows > fewRows || rows > 3 && c.largestRow == rows)
-	if unlikelyKey || maybeTotalLabel.Match(c.largestKey) {
-		f.Severity = finding.Blocker
-		return f, true
+	f := finding.Finding{Code: TotalRow, Severity: finding.Blocker, Count: in.counts.largest}
+	if key := in.counts.largestKey; key != nil {
+		f.Name = partition.KeyName(string(key))
 	}
-	const tiny = 10 // Counts such as 2, 1 and 1 are not even a reason for doubt.
-	return f, c.largest >= tiny
+	for _, label := range in.Totals {
+		f.Other += label + ","
+	}
+	in.warn(f)
+}
+
+// isTotal reports whether the user has named the key of a row as that of a total. The key may contain commas.
+func (in *collector) isTotal(r *row) bool {
+	if len(in.Totals) == 0 {
+		return false
+	}
+	label := string(r.key)
+	if r.null {
+		label = nullText
+	}
+	return strings.Contains(","+strings.Join(in.Totals, ",")+",", ","+label+",")
+}
+
+// otherKeys is the key of a row that has the rest of a time bucket, as in the query of the guide on inputs. The same
+// records are in the rows without a time, by key. So neither a burst nor the long tail needs a row per key and bucket.
+const otherKeys = "(other keys)"
+
+// addSum adds a row whose records are also in other rows.
+func (in *collector) addSum(r *row) {
+	if string(r.key) != otherKeys {
+		return
+	}
+	in.unlisted += r.records
+	in.trace = nil // A trace needs the key of every record.
+	if in.timeline != nil && r.at.known {
+		in.noteTime(-1, 0, r)
+	}
+}
+
+// finishTimes completes the timeline of a table of counts.
+func (in *collector) finishTimes(keys *partition.KeyTable) error {
+	t := in.timeline
+	if t == nil || !in.counts.present {
+		return nil
+	}
+	// If no key has a second row, an inferred time describes the key, as the day on which a user signed up does.
+	if in.reading.inferredTime && in.rows == int64(keys.Len()) && in.unlisted == 0 {
+		in.timeline, in.trace = nil, nil
+		return nil
+	}
+	untimed, _ := keys.Total()
+	for _, records := range t.Records {
+		untimed -= records
+	}
+	if in.unlisted > 0 && untimed != 0 {
+		return &ReadError{
+			Name: in.name, Problem: fmt.Sprintf("the rows of %s and those without a time differ in their sums", otherKeys),
+			Fix: "export the whole result of the query, without a limit on its rows, and give every record a time",
+		}
+	}
+	// The count of an hour belongs to the whole hour, and not to the narrower bucket in which the hour starts.
+	for _, width := range []int64{86400, 3600, 900, 300, 60} {
+		if len(t.Records) > 1 && in.timeStep%width == 0 && width%t.Width == 0 {
+			in.timeline = &traffic.Timeline{Width: width, Fine: true}
+			return in.timeline.Merge(t)
+		}
+	}
+	return nil
+}
+
+// roundedKey matches a long number as a spreadsheet or a data frame writes it, also as a part of a composite key.
+var roundedKey = regexp.MustCompile(`(^|:)\d([.,]\d+)?[eE]\+\d\d($|:)`)
+
+func isRounded(key []byte) bool {
+	plus := bytes.IndexByte(key, '+') // The regular expression is too slow for every key.
+	return plus > 0 && (key[plus-1] == 'E' || key[plus-1] == 'e') && roundedKey.Match(key)
 }

@@ -63,7 +63,7 @@ func (s sample) tableOr(separator byte) table {
 	if !ok {
 		return s.split(separator)
 	}
-	if _, named := s.names.find(t.first(), keyRole); named && t.hasHeader() || s.names.isSet() ||
+	if _, named := t.keyName(s.names); named && t.hasHeader() || s.names.isSet() ||
 		excelSeparator.Match(s.text) {
 		return t
 	}
@@ -74,7 +74,7 @@ func (s sample) tableOr(separator byte) table {
 // that they are reported as errors instead of making the whole input look like bare keys.
 func sniffDelimited(s sample, separator byte) (reason string, ok bool) {
 	t := s.split(separator)
-	if name, ok := s.names.find(t.first(), keyRole); ok {
+	if name, ok := t.keyName(s.names); ok {
 		return "because the first line names a column " + quote([]byte(name)), true
 	}
 	if s.names.isSet() || len(t.first()) < 2 {
@@ -180,7 +180,7 @@ type tableBatch struct {
 }
 
 func (d *tableReader) fill(b *tableBatch, text []byte, err error) {
-	b.reset()
+	b.reset(d.in.reading.weighting)
 	b.starts = b.starts[:0]
 	b.scanner = newCSVScanner(text, d.sample.separator, err == io.EOF)
 	record := &b.scanner.record
@@ -253,6 +253,13 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	}
 	in.Columns = in.Columns.resolve(header)
 	in.ignoreStalePartitions(header)
+	if isData {
+		t.rows = slices.Concat([][]string{header}, t.rows)
+	}
+	// The first row may be data, and the sample can end within a very long header.
+	if _, named := t.keyName(in.Columns); named && slices.Equal(t.first(), header) {
+		in.infer(t)
+	}
 	_, hasKey := in.Columns.find(header, keyRole)
 	if _, ok := in.Columns.find(header, partitionRole); in.onSample != nil && !(ok && hasKey) {
 		return cmp.Or(in.Columns.missing(header), in.Columns.noPairError(header))
@@ -277,9 +284,6 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	padded := func(cell string) bool { return cell != strings.TrimSpace(cell) }
 	if cells := t.column(d.columns[keyRole]); len(cells) > 1 && every(cells[1:], padded) {
 		in.warn(finding.Finding{Code: DecoratedKeys, Other: "spaces"})
-	}
-	if in.reason != "" && in.onSample == nil && !in.Candidate {
-		return t.checkUnusedCount(header, d.columns[keyRole], in.Columns)
 	}
 	return nil
 }

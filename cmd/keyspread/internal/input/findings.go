@@ -20,8 +20,8 @@ const (
 	DecoratedKeys finding.Code = "decorated-keys"
 	// WholeLines means that each line is one key, but seems to have parts. Other holds the flags that select one.
 	WholeLines finding.Code = "whole-lines"
-	// UnusedCount means that an ignored column is named like a count. Other holds the flags that select it.
-	UnusedCount finding.Code = "unused-count"
+	// RoundedKeys means that Count of Total records have a key such as 4.00002E+15. It is a blocker unless they are few.
+	RoundedKeys finding.Code = "rounded-keys"
 	// NoRepeats means that nearly every row has its own key, and counts as one record.
 	NoRepeats finding.Code = "no-repeated-keys"
 	// UntestedOrder means that the key Other may break the order of a field, whose values never repeat. Subject is the

@@ -75,6 +75,30 @@ func (s sample) firstObject() (has func(name string) bool) {
 	}
 }
 
+// objects returns the objects at the start of the sample as a table, whose columns are the members of the first.
+func (s sample) objects() (t table) {
+	var scanner jsonScanner
+	for rest := s.text; len(t.rows) < sampleRows; {
+		n, err := scanner.scan(rest)
+		if err != nil {
+			break
+		}
+		rest = rest[n:]
+		if t.rows == nil {
+			t.rows = [][]string{jsonNames(scanner.members)}
+		}
+		row := make([]string, len(t.first()))
+		for _, m := range scanner.members {
+			if i := slices.Index(t.first(), string(m.name)); i >= 0 {
+				text, _ := jsonText(m.value)
+				row[i] = string(text)
+			}
+		}
+		t.rows = append(t.rows, row)
+	}
+	return t
+}
+
 // A jsonReader adds the batches of a JSON input in order, and reads what they have left out.
 type jsonReader struct {
 	src    *source
@@ -98,6 +122,9 @@ type roleSet uint
 func readJSON(src *source, in *collector, columns *Columns) error {
 	j := &jsonReader{src: src, in: in}
 	j.columns.Store(columns)
+	if columns == nil {
+		in.infer(src.sample(sampleSize).objects())
+	}
 	if err := readChunks(src, in.batches(), "\n{", j.fill, j.addChunk); err != nil {
 		return err
 	}
@@ -146,7 +173,7 @@ type memberRole struct {
 
 // reset empties a batch.
 func (j *jsonReader) reset(b *jsonBatch) {
-	b.reset()
+	b.reset(j.in.reading.weighting)
 	b.places = b.places[:0]
 	b.length = 0
 	b.seen = 0
@@ -435,7 +462,7 @@ func (b *jsonBatch) missingKey(object []byte) *ReadError {
 	fix := "write " + key + ":null for the null key"
 	names.Key = ""
 	if b.format == NDJSON && names.likely(jsonNames(members), keyRole) != "" {
-		fix = "choose the key member, as in " + names.suggestKey(jsonNames(members)) + " or " + fix
+		fix = "choose the key member, as in " + names.suggest(jsonNames(members), keyRole) + " or " + fix
 	}
 	return &ReadError{Text: quote(object), Problem: "the object has no member " + key, Fix: fix}
 }

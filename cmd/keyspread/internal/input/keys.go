@@ -186,7 +186,7 @@ func (s sample) checkJSONKeys(line []byte) *ReadError {
 	}
 	fix := bareKeysFix
 	if (Columns{}).likely(names, keyRole) != "" {
-		fix = "if one member is the key, name it, as in " + Columns{}.suggestKey(names) + "; " + fix
+		fix = "if one member is the key, name it, as in " + Columns{}.suggest(names, keyRole) + "; " + fix
 	}
 	return s.errorAt(line, "the lines look like JSON records without a member named key", fix)
 }
@@ -209,7 +209,7 @@ func (s sample) keysWarning() finding.Finding {
 		return finding.Finding{Code: DecoratedKeys, Other: "double quotes"}
 	}
 	if line := s.find(90, isJSON); line != nil && (Columns{}).likely(memberNames(line), keyRole) != "" {
-		return finding.Finding{Code: WholeLines, Other: Columns{}.suggestKey(memberNames(line))}
+		return finding.Finding{Code: WholeLines, Other: Columns{}.suggest(memberNames(line), keyRole)}
 	}
 	prefixes := map[string]bool{}
 	line := s.find(100, func(line []byte) bool {
@@ -228,6 +228,9 @@ func (s sample) keysWarning() finding.Finding {
 func CheckKeys(text []byte, name string) error {
 	s := sample{text: text, whole: true}
 	readErr := cmp.Or(s.checkText(), s.checkKeys())
+	if line := s.find(1, isRounded); line != nil {
+		readErr = s.errorAt(line, "a spreadsheet has rounded this number, so it is not the real key", "")
+	}
 	if readErr == nil {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
@@ -136,6 +137,7 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	}
 	p.in.Columns = p.in.Columns.resolve(header)
 	p.in.ignoreStalePartitions(header)
+	p.in.infer(p.sample(header))
 	index, readErr := p.in.Columns.index(header, p.in.timeline != nil)
 	if readErr != nil {
 		return readErr
@@ -158,6 +160,58 @@ func (p *parquetReader) columns(root *parquet.Column) *ReadError {
 	p.in.header, p.in.layout = true, "parquet: "+p.in.describe(index, header)
 	p.in.integers = p.used[0].integer() && !p.composite
 	return nil
+}
+
+// sample returns the first rows as text. A column that cannot be read stays empty, which is an error only if it is used.
+func (p *parquetReader) sample(header []string) table {
+	t := table{rows: [][]string{header}}
+	for i, c := range p.parquet.Root().Columns() {
+		for row, cell := range p.firstCells(c) {
+			if row+1 == len(t.rows) {
+				t.rows = append(t.rows, make([]string, len(header)))
+			}
+			t.rows[row+1][i] = cell
+		}
+	}
+	return t
+}
+
+// firstCells returns values from the first page of a column, as they would be in a CSV file.
+func (p *parquetReader) firstCells(c *parquet.Column) (cells []string) {
+	var ignored error
+	defer recoverParquet(p.in.name, &ignored)
+	if !c.Leaf() || c.Repeated() || p.parquet.NumRows() == 0 ||
+		checkPages(p.file, &p.parquet.Metadata().RowGroups[0].Columns[c.Index()].MetaData) != nil {
+		return nil
+	}
+	pages := p.parquet.RowGroups()[0].ColumnChunks()[c.Index()].Pages()
+	defer pages.Close()
+	page, err := pages.ReadPage()
+	if err != nil {
+		return nil
+	}
+	defer parquet.Release(page)
+	values := make([]parquet.Value, sampleRows)
+	n, _ := page.Values().ReadValues(values) // The error is io.EOF for a short page.
+	asTime, _ := newParquetColumn(c, timeRole)
+	_, notCount := newParquetColumn(c, countRole)
+	for _, v := range values[:n] {
+		switch {
+		case v.IsNull():
+			cells = append(cells, "")
+		case asTime != nil && asTime.unit != 0:
+			var r row
+			_ = asTime.setInteger(new(batch), &r, v.Int64()) // An invalid time is reported if the column is used.
+			cells = append(cells, time.Unix(r.at.second, int64(r.at.nano)).UTC().Format(time.RFC3339Nano))
+		case notCount != nil && meaningOf(c.Name()) >= proportion:
+			cells = append(cells, "0") // A DECIMAL that is named like a count must be refused, and not ignored.
+		case notCount != nil:
+			cells = append(cells, strconv.Quote(v.String()))
+		default:
+			cells = append(cells, v.String())
+		}
+	}
+	return cells
 }
 
 // decode sends the pages of a column until stop is closed. It returns io.EOF after the last one.
@@ -218,7 +272,7 @@ func (p *parquetReader) start(b *parquetBatch) (work func()) {
 
 func (p *parquetReader) fill(b *parquetBatch, rows int) (err error) {
 	defer recoverParquet(p.in.name, &err)
-	b.reset()
+	b.reset(p.in.reading.weighting)
 	b.rows = append(b.rows, make([]row, rows)...)
 	for i := range b.rows {
 		b.rows[i].records = 1
@@ -327,6 +381,9 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 	isText := r == keyRole || r == tenantRole
 	readErr.Fix = fmt.Sprintf("cast it to a %s when exporting",
 		map[bool]string{true: "string or an integer", false: "BIGINT"}[isText])
+	if r == countRole {
+		readErr.Fix = "cast it to a BIGINT or a DOUBLE when exporting"
+	}
 	if !c.Leaf() || c.Repeated() {
 		return nil, readErr
 	}
@@ -348,7 +405,7 @@ func newParquetColumn(c *parquet.Column, r role) (*parquetColumn, *ReadError) {
 	}
 	switch column.kind {
 	case parquet.ByteArray, parquet.FixedLenByteArray:
-		if isText && whole && !decimal {
+		if (isText || r == countRole) && whole && !decimal { // A count can be text such as 12.5%.
 			return column, nil
 		}
 	case parquet.Int32, parquet.Int64:

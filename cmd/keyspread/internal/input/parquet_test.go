@@ -139,8 +139,8 @@ func TestParquetErrors(t *testing.T) {
 		{"fractions as keys", parquetOf(t, []real{{1.5}}), Options{}, `column key is a DOUBLE in x; cast it to a string or an integer when exporting`},
 		{"decimals", parquetOf(t, []price{{150}}), Options{}, `column key is a DECIMAL(18,2) in x; cast it to a string or an integer when exporting`},
 		{"lists", parquetOf(t, []repeated{{[]string{"a"}}}), Options{}, `column key is repeated or nested in x; cast it to a string or an integer when exporting`},
-		{"count in text", parquetOf(t, []textCount{{"a", "1"}}), Options{}, `column count is a STRING in x; cast it to a BIGINT when exporting`},
-		{"fraction", parquetOf(t, []counts{{"a", ptr(1.0)}, {"b", ptr(1.5)}}), Options{}, `x:2: count "1.5": not a whole number of records; write digits only`},
+		{"count in text", parquetOf(t, []textCount{{"a", "many"}}), Options{}, `x:1: count "many": not a whole number of records; write digits only`},
+		{"negative fraction", parquetOf(t, []counts{{"a", ptr(0.5)}, {"b", ptr(-1.5)}}), Options{}, `x:2: count "-1.5": not a rate or a share; write it like 1234.5, 3.4k/s or 12.5%`},
 		{"null count", parquetOf(t, []counts{{"a", nil}}), Options{}, `x:1: count "null": not a whole number of records; write digits only`},
 		{"encoding", good, encoded(t, "int32"), `x:1: key "a": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys`},
 		{"total", parquetOf(t, []struct {

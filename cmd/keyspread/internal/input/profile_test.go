@@ -207,7 +207,8 @@ func TestReadProfile(t *testing.T) {
 			want.Partitions = []traffic.Load{{Partition: 3, Records: row.records, Bytes: row.size}}
 		}
 		if diff := cmp.Diff([]any{[]string{fmt.Sprint(`"a" `, row.records, " ", row.size)}, want.Partitions, want.Timeline},
-			[]any{content(p.Keys), p.Partitions, p.Timeline}, cmpopts.IgnoreUnexported(traffic.Timeline{})); diff != "" {
+			[]any{content(p.Keys), p.Partitions, p.Timeline}, cmpopts.IgnoreUnexported(traffic.Timeline{}),
+			cmpopts.IgnoreFields(traffic.Timeline{}, "Fine")); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 		if sum.Layout != row.layout {

@@ -33,6 +33,10 @@ type Options struct {
 	// Columns selects columns with non-standard names. It is an error for formats without columns.
 	Columns Columns
 
+	// Totals lists the keys of rows that are totals, which are left out. The null key is \N. If the list is empty but not
+	// nil, no row is a total. Otherwise a row that may be a total is a blocker.
+	Totals []string
+
 	// Candidate means that the key is one of several to compare, so it is no surprise if it never repeats.
 	Candidate bool
 

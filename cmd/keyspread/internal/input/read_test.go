@@ -164,8 +164,8 @@ func TestReadErrors(t *testing.T) {
 		input   string
 		want    string
 	}{
-		{label: "count with exponent", input: "key,count\nuser-7,1e3\n", want: `orders.csv:2:8: count "1e3": not a whole number of records; write 1000`},
-		{label: "fraction", input: "key,count\na,1.5\n", want: `orders.csv:2:3: count "1.5": not a whole number of records; write digits only`},
+		{label: "decimal comma", input: "key;count\nuser-7;1,5\n", want: `orders.csv:2:8: count "1,5": not a whole number of records; write digits only`},
+		{label: "late fraction", input: "key,count\n" + strings.Repeat("a,1\n", sampleRows) + "a,1.5\n", want: `orders.csv:1002:3: count "1.5": not a whole number of records; write digits only`},
 		{label: "infinite", input: "key,count\na,Inf\n", want: `orders.csv:2:3: count "Inf": not a whole number of records; write digits only`},
 		{label: "text", input: "key,count\na,\x1b[2Jx\n", want: `orders.csv:2:3: count "\x1b[2Jx": not a whole number of records; write digits only`},
 		{label: "negative", input: "key,count\na,-5\n", want: `orders.csv:2:3: count "-5": negative number of records`},
@@ -185,7 +185,7 @@ func TestReadErrors(t *testing.T) {
 		{label: "key that the encoding rejects", options: encoded(t, "int32"), input: "key,count\n7,1\nx7,1\n", want: `orders.csv:3:1: key "x7": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
 		{label: "bare key that the encoding rejects", name: "-", options: encoded(t, "int32"), input: "7\n\n", want: `standard input:2:1: key "": not a decimal integer, which int32 requires; --key-encoding is int32: choose the encoding that matches the keys, or skip bad lines with --skip-bad 1`},
 		{label: "long text", input: "key,count\na," + long + "\n", want: `orders.csv:2:3: count "` + long[:60] + `…": not a whole number of records; write digits only`},
-		{label: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; choose the key column, as in --key id --columns count=total`},
+		{label: "no key column", input: "id,total\na,1\n", want: `orders.csv:1: header: no column is named key, the columns are "id", "total"; choose the key column, as in --key id`},
 		{label: "two key columns", input: "key,count,Key\na,1,b\n", want: `orders.csv:1: duplicate column "Key"; rename one of them`},
 		{label: "five columns without a header", input: "a,1,2,3,4\n", want: `orders.csv:1: no header names the key column, the first row is "a", "1", "2", "3", "4"; choose it by position, as in --key 1 if the first key is "a"`},
 		{label: "semicolons", options: Options{Format: CSV}, input: "key;count\na;1\n", want: `orders.csv:1: "key;count": separated by semicolons, not by commas; remove --input-format`},
@@ -292,7 +292,7 @@ func TestNotes(t *testing.T) {
 }
 
 func TestSummary(t *testing.T) {
-	table, sum, err := loadKeys(strings.NewReader("key,count,tenant,bytes\na,1,x,5\n\nb,2,x,\na,1,y,6\nc,1e3,x,1\n\\N,0,z,1\n\"\\N\",1,x,1\n"), "o.csv", Options{SkipBad: 1})
+	table, sum, err := loadKeys(strings.NewReader("key,count,tenant,bytes\na,1,x,5\n\nb,2,x,\na,1,y,6\nc,1x3,x,1\n\\N,0,z,1\n\"\\N\",1,x,1\n"), "o.csv", Options{SkipBad: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -322,7 +322,7 @@ type lineBatch struct {
 type linePlace struct{ line, column int }
 
 func (b *lineBatch) fill(lines *Lines, parse lineParser) {
-	b.reset()
+	b.reset(weighting{})
 	b.places = b.places[:0]
 	for number, line := range lines.All() {
 		line = b.keep(line)

@@ -10,18 +10,20 @@ import (
 	"strings"
 )
 
-// A table is the start of a delimited input. It is used to detect separator, header and columns.
+// A table is the start of an input that has columns. It is used to detect separator, header and columns.
 type table struct {
 	separator byte
 	rows      [][]string
 }
+
+// sampleRows is the most rows of a table.
+const sampleRows = 1000
 
 // excelSeparator matches the line with which Excel names the separator of a CSV file.
 var excelSeparator = regexp.MustCompile(`^"?sep=([,;|\t])"?\r?\n`)
 
 // split parses the first rows of the sample with the given separator.
 func (s sample) split(separator byte) table {
-	const maxRows = 1000
 	text := s.text[len(excelSeparator.Find(s.text)):]
 	if end := bytes.LastIndexByte(text, '\n'); !s.whole && end >= 0 {
 		text = text[:end]
@@ -31,7 +33,7 @@ func (s sample) split(separator byte) table {
 	r.LazyQuotes = true
 	r.FieldsPerRecord = -1
 	t := table{separator: separator}
-	for row, err := r.Read(); err == nil && len(t.rows) < maxRows; row, err = r.Read() {
+	for row, err := r.Read(); err == nil && len(t.rows) < sampleRows; row, err = r.Read() {
 		t.rows = append(t.rows, row)
 	}
 	return t
@@ -133,7 +135,7 @@ func columnNumbers(n int) (names []string) {
 // suggestColumns returns flags that select the most likely key column.
 func (t table) suggestColumns() string {
 	if t.hasHeader() || len(t.rows) == 0 {
-		return Columns{}.suggestKey(t.first())
+		return Columns{}.suggest(t.first(), keyRole)
 	}
 	key := max(0, slices.IndexFunc(t.first(), func(cell string) bool { return !isNumberOrTime(cell) }))
 	for i, cell := range t.first() {
@@ -152,38 +154,12 @@ func (t table) suggestColumns() string {
 // minRows is the minimum number of rows for heuristics that depend on repeated keys.
 const minRows = 20
 
-// checkUnusedCount returns an error if no key repeats and an unused column holds whole numbers. Such a table is
-// probably the result of GROUP BY key, and ignoring its counts would hide hot keys.
-func (t table) checkUnusedCount(header []string, key int, names Columns) *ReadError {
-	_, counted := names.find(header, countRole)
-	_, timed := names.find(header, timeRole)
-	keys, parts := t.column(key), names.keyParts(header)
-	for _, part := range parts {
-		for row, cell := range t.column(part)[:min(len(keys), len(t.column(part)))] {
-			keys[row] += "\x00" + cell
-		}
+// keyName returns the name of the key column in the header, which may be inferred.
+func (t table) keyName(c Columns) (name string, ok bool) {
+	if name, ok = c.find(t.first(), keyRole); ok || !t.hasHeader() {
+		return name, ok
 	}
-	if counted || timed || names.Count == noColumn || len(t.rows) < minRows || distinct(keys) < len(t.rows) {
-		return nil
-	}
-	for i, name := range header {
-		plain := columnName([]byte(name))
-		hasCount := func(row []string) bool {
-			return i < len(row) && isCount(row[i]) && !unixTime.MatchString(row[i])
-		}
-		if r, _ := names.role(plain); r != unused || plain == "" || plain == partitionColumn || strings.Contains(plain, "offset") ||
-			slices.Contains(parts, i) || !t.mostRows(hasCount) {
-			continue
-		}
-		with, without := names, names
-		with.Count = strconv.Itoa(i + 1)
-		without.Count = noColumn
-		return &ReadError{
-			Problem: fmt.Sprintf("no key repeats, so column %s may be the record count", quote([]byte(name))),
-			Fix:     fmt.Sprintf("if it is, use %s; otherwise use %s", with.flags(), without.flags()),
-		}
-	}
-	return nil
+	return t.read(c).find(t.first(), keyRole)
 }
 
 var unixTime = regexp.MustCompile(`^1[5-9]\d{8}(\d{3})*(\.\d+)?$`)

@@ -82,19 +82,19 @@ func explainBadCount(text []byte, unit string) (problem, fix string) {
 		return "the dot can be a decimal point or a thousands separator",
 			"remove the separators from all numbers, or round them"
 	}
-	f, err := strconv.ParseFloat(s, 64) // Suggest the plain form of numbers such as 1e3 and 1000.0.
-	if (err == nil || errors.Is(err, strconv.ErrRange)) && f >= 0 && f < 1<<53 && f == math.Trunc(f) {
-		return problem, fmt.Sprintf("write %.0f", f)
-	}
 	return problem, "write digits only"
 }
 
-// parseCount parses a non-negative integer, which may have thousands separators. The field name and unit appear in
-// the error.
+// parseCount parses a non-negative integer, which may be written like 20,000, 1000.0 or 1.2M. The field name and unit
+// appear in the error.
 func parseCount(text []byte, field, unit string) (int64, *ReadError) {
 	n, ok := parseUint(text)
 	if !ok {
 		n, ok = parseUint(withoutSeparators(text))
+	}
+	if !ok && !oneDot.Match(bytes.TrimSpace(text)) && field == countColumn { // In a size, B would mean bytes.
+		x, hasUnit, isNumber := parseWeight(string(text))
+		n, ok = int64(x), isNumber && !hasUnit && x == math.Trunc(x) && x < 1<<53
 	}
 	if !ok {
 		problem, fix := explainBadCount(text, unit)
@@ -218,7 +218,7 @@ func nanos(fraction []byte) (n int32) {
 
 var dateLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05",
 	"2006-01-02 15:04:05", "2006-01-02 15:04:05 UTC",
-	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly}
+	"2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700", time.DateOnly, "2006-01-02 15:04", "2006-01-02T15:04"}
 
 func parseDate(text []byte) (timestamp, error) {
 	const longest = 40

@@ -192,7 +192,7 @@ func checkBasis(v *contract.Verdict) string {
 	case v.Sampled:
 		basis += " of a sample"
 	}
-	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, units.Plural(v.Records, "record"),
+	return fmt.Sprintf("%s: %s, %s, %s, client %s.", basis, recordsRead(v.Records, v.Findings),
 		units.Plural(v.Keys, "key"), units.Plural(v.Partitions, v.Unit), v.Client)
 }
 

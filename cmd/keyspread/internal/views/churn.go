@@ -28,15 +28,15 @@ type ChurnResults struct {
 func Churn(s *ChurnResults) *reports.Document {
 	s.Schema = schema("churn")
 	d := &reports.Document{Result: s}
-	describe := func(input string, records int64, keys int) {
+	describe := func(input string, records int64, keys int, findings []finding.Finding) {
 		d.Title = join(": ", "Key movement", input)
-		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", units.Plural(records, "record"), units.Plural(keys, "key"))
+		d.Basis = fmt.Sprintf("Simulated placement of %s, %s.", recordsRead(records, findings), units.Plural(keys, "key"))
 	}
 	if len(s.Changes) > 0 {
-		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys)
+		describe(s.Changes[0].Input, s.Changes[0].Records, s.Changes[0].Keys, s.Changes[0].Findings)
 		churnChanges(d, s.Changes)
 	} else {
-		describe(s.Sweep.Input, s.Sweep.Records, s.Sweep.Keys)
+		describe(s.Sweep.Input, s.Sweep.Records, s.Sweep.Keys, s.Sweep.Findings)
 		s.Changes = []*placement.Movement{}
 	}
 	if s.Sweep != nil {

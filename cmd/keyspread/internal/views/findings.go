@@ -11,6 +11,7 @@ import (
 
 	"github.com/keyspread/keyspread/bench/finding"
 	"github.com/keyspread/keyspread/bench/units"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
 	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 )
@@ -36,6 +37,23 @@ var wordingFuncs = template.FuncMap{
 	"name":     inSentence,
 	"poll":     pollSettings,
 	"timespan": units.FormatSeconds,
+	"totals":   totalsValue,
+}
+
+// totalsValue returns the value of --totals that adds a key to the earlier ones.
+func totalsValue(earlier string, key partition.Name) string {
+	if key.IsZero() {
+		return input.ShellQuote(earlier + `\N`)
+	}
+	return input.ShellQuote(earlier + key.Reveal())
+}
+
+// recordsRead describes the records of an input. Their number is arbitrary if the input has only proportions.
+func recordsRead(n int64, findings []finding.Finding) string {
+	if finding.Has(findings, finding.RelativeWeights) {
+		return "relative weights"
+	}
+	return units.Plural(n, "record")
 }
 
 // Sentence words a finding. A code without a wording, as in a file from a later version, stands for itself.

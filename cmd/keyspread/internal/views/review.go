@@ -232,7 +232,7 @@ func (v planView) assumptionSection(page *ReviewPage) *reports.Document {
 		s.Note("%s", v.generatedTraffic())
 	} else if !v.AssumedKeys {
 		s.Note("Future traffic is like %s, which has %s and %s.",
-			cmp.Or(v.Input, "standard input"), units.Plural(page.Records, "record"), units.Plural(page.Keys, "key"))
+			cmp.Or(v.Input, "standard input"), recordsRead(page.Records, v.Findings), units.Plural(page.Keys, "key"))
 	}
 	s.Note("Producers use the partitioner of the %s client, with the key encoding %s.",
 		v.Hashing.Client.Name, v.Hashing.Encoding)

@@ -219,7 +219,7 @@ func loadUnit(by placement.Weight) units.Kind {
 
 func spreadBasis(results []*placement.Balance) string {
 	r := results[0]
-	input := units.Plural(r.Records, "record")
+	input := recordsRead(r.Records, r.Findings)
 	if r.By == placement.Bytes {
 		input = units.FormatBytes(float64(r.Bytes))
 	} else if r.By == placement.Lag {

@@ -142,9 +142,13 @@ var wordings = map[finding.Code]wording{
 		"Correct the lines, and remove --skip-bad.",
 	},
 	input.TotalRow: {
-		"Row {{name .Name}} {{if eq .Severity 1}}is probably{{else}}may be{{end}} a total of other rows of " +
-			"{{.Subject}}, and not a key with {{number .Count}} records.",
-		"Remove all totals and subtotals. If it is a key, move 1 of its count to a new row directly below it.",
+		"Row {{name .Name}} of {{.Subject}} is either a total of other rows, or the hottest key.",
+		"If it is a total, use --totals {{totals .Other .Name}}. If it is a key, use --totals none.",
+	},
+	input.RoundedKeys: {
+		"{{share .Count .Total}} of the records in {{.Subject}} have a key such as 4.00002E+15, which a spreadsheet has " +
+			"rounded. These are not the real keys, and the real ones have other partitions.",
+		"Export the keys again as text, and do not save the file from a spreadsheet.",
 	},
 	input.MissingOffsets: {
 		byOffsets + "{{.Subject}} has only {{number .Count}} records for {{number .Total}} offsets of partition " +
@@ -198,9 +202,14 @@ var wordings = map[finding.Code]wording{
 		"{{.Subject}}: each whole line is read as one key, which can hide a hot key.",
 		"If the key is only a part of the line, use {{.Other}}.",
 	},
-	input.UnusedCount: {
-		"{{.Subject}}: each row counts as 1 record, although another column is named like a count.",
-		"If it is the number of records, use {{.Other}}.",
+	finding.UnusedCount: {
+		"Each row counts as 1 record, but a column may say how many records it stands for. That would give " +
+			"{{if eq .Severity 1}}another answer{{else}}the same shares at another rate{{end}}.",
+		"If the column is a count, a rate or a share, use {{.Other}}. If each row is one record, use {{.Subject}}.",
+	},
+	finding.RelativeWeights: {
+		risk: "{{.Subject}} has rates or shares, and not counts. They are scaled to whole numbers of records, of which " +
+			"only the proportions matter.",
 	},
 	input.NoRepeats: {
 		"{{.Subject}}: few or no keys repeat and each row counts 1, so this input cannot show a hot key.",

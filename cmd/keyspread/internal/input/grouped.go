@@ -1,0 +1,272 @@
+package input
+
+import (
+	"cmp"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// A table such as hour,key,events has two readings: each row is one record, or a column says how many records the row
+// stands for. The name of the column and the structure of the first rows choose between them:
+//
+//	name                          rows are groups    rows are not groups
+//	events, cnt, f0_, share       the count          both readings
+//	value, total, any other       both readings      one record each
+//	amount, status, user_id       one record each    one record each
+//
+// Neither would be enough alone. The result of GROUP BY customer has the same structure as a list of orders with their
+// prices, and a record can have a field named events.
+
+// A meaning is what the name of a numeric column says about it. A later one is more likely to be the count.
+type meaning int
+
+const (
+	attribute meaning = iota // a property of one record
+	unknown
+	proportion // a rate or a share
+	recordCount
+)
+
+const countedNouns = `(event|request|req|message|msg|record|row|hit|order|call|click|view|edit|download|transaction|op)`
+
+var (
+	// These match the letters of a whole name, so that error_rate and retry_count remain unknown.
+	countName = regexp.MustCompile(`^(n|cnt|counts?|occurrences|freq(uency)?|` +
+		`(n|num|number|total|sum)?(of)?` + countedNouns + `s(total|count|sum)?|(total|` + countedNouns + `)(count|cnt))$`)
+	proportionName = regexp.MustCompile(`^(avg|mean)?(` + countedNouns + `s?|count|traffic|rate)?` +
+		`(rate|(share|pct|percent|percentage|fraction)(of(total|traffic))?|weight|throughput|[emqrt]ps|` +
+		`(per|s)(s|sec|second|min|minute|hour|day))$`)
+	// SQL engines give these names to a column without an alias.
+	unnamedAggregate = regexp.MustCompile(`^(count(_star)?\(.*\)|f\d+_|_c(ol)?\d+|expr\$\d+)$`)
+
+	attributeWords = strings.Fields(`id offset partition index unnamed seq sequence version status code type age price
+		amount cost size bytes length latency duration ms lat lon zip port year month week day hour minute time timestamp ts`)
+	aggregateWords  = strings.Fields("count cnt sum total per")
+	proportionWords = strings.Fields("per rate share pct percent avg mean")
+)
+
+func meaningOf(name string) meaning {
+	switch letters := strings.Join(words(strings.ReplaceAll(name, "%", "pct")), ""); {
+	case countName.MatchString(letters) || unnamedAggregate.MatchString(columnName([]byte(name))):
+		return recordCount
+	case proportionName.MatchString(letters):
+		return proportion
+	case strings.TrimSpace(name) == "" || hasWord(name, attributeWords) && !hasWord(name, aggregateWords):
+		return attribute
+	}
+	return unknown
+}
+
+func hasWord(name string, list []string) bool {
+	return slices.ContainsFunc(words(name), func(word string) bool { return slices.Contains(list, word) })
+}
+
+// A reading says how the rows of a table become records.
+type reading struct {
+	Columns // the user's, and those that were inferred
+	weighting
+	inferredTime bool
+}
+
+// read infers the columns that the user has not selected. The first row of the table is its header.
+func (t table) read(c Columns) reading {
+	r := reading{Columns: c}
+	header := t.first()
+	if len(t.rows) < 2 {
+		return r
+	}
+	var numbers, times, others []int // the columns without a role
+	perRecordTimes := false
+	for i, name := range header {
+		role, _ := c.role(columnName([]byte(name)))
+		isFree := role == unused && !slices.Contains(c.keyParts(header), i) && findColumn(header, name) == i
+		switch isTime := role == timeRole || t.mostCells(i, looksLikeTime); {
+		case isTime && (isFree || role == timeRole) && !t.isBucket(i):
+			perRecordTimes = true
+		case !isFree:
+		case isTime:
+			times = append(times, i)
+		case meaningOf(name) == unknown && t.mostCells(i, numeric.MatchString),
+			meaningOf(name) >= proportion && slices.ContainsFunc(t.column(i), numeric.MatchString): // <1% is then an error.
+			numbers = append(numbers, i)
+		default:
+			others = append(others, i)
+		}
+	}
+	if _, counted := c.find(header, countRole); !counted && c.Count == "" && numbers != nil {
+		count, isNamed := t.likeliestCount(numbers)
+		switch {
+		case isNamed && !perRecordTimes && t.isUnique(func(i int) bool { return i != count }):
+			r.Count = header[count]
+		case isNamed || !perRecordTimes && t.isUnique(func(i int) bool { return i != count && t.canGroupBy(c, i) }):
+			r.Count = header[count]
+			r.doubted = true
+		}
+		others = append(others, slices.DeleteFunc(numbers, func(i int) bool { return i == count })...)
+	}
+	name, counted := r.find(header, countRole)
+	if !counted || r.doubted {
+		return r
+	}
+	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) // The user can select any name.
+	r.scale = scaleFor(t.column(slices.Index(header, name))[1:], isProportion)
+	if _, timed := c.find(header, timeRole); !timed && c.Time == "" && len(times) == 1 {
+		r.Time = header[times[0]]
+		r.inferredTime = true
+	}
+	if _, keyed := c.find(header, keyRole); !keyed && c.Key == "" && len(others) == 1 && len(t.rows) > minRows {
+		r.Key = header[others[0]] // A few rows could be any report, such as one of topics and their sizes.
+	}
+	return r
+}
+
+// numeric matches the start of a number that is not negative. It also matches those that are then refused, because an
+// error is better than ignoring their column.
+var numeric = regexp.MustCompile(`^ *\.?\d[\d.,_'’\p{Zs}]*([eE][-+]?\d+|[kKMBG%]?|[\w ]*/\w+) *$`)
+
+func looksLikeTime(cell string) bool {
+	_, err := parseDate([]byte(cell))
+	return err == nil || unixTime.MatchString(cell)
+}
+
+// mostCells is like mostRows for one column. It ignores missing values, but needs one that is present.
+func (t table) mostCells(column int, f func(cell string) bool) bool {
+	cells := slices.DeleteFunc(t.column(column)[1:], func(cell string) bool {
+		return cell == "" || cell == nullText || cell == "null"
+	})
+	return len(slices.DeleteFunc(slices.Clone(cells), f))*10 < len(cells)
+}
+
+// repeats reports whether the values of a column occur at least twice on average.
+func (t table) repeats(column int) bool { return 2*distinct(t.column(column)[1:]) < len(t.rows) }
+
+// isBucket reports whether a column of times names periods, and not the moments of single records. Then rows share
+// their times. If the table is sorted by key, they may not, but the times are still whole minutes.
+func (t table) isBucket(column int) bool {
+	return t.repeats(column) || t.mostCells(column, func(cell string) bool {
+		at, _ := parseTime([]byte(cell))
+		return at.second%60 == 0 && at.nano == 0
+	})
+}
+
+// canGroupBy reports whether a column is the key, a period or a category. Others, such as the ID of a record, make the
+// rows unique whether or not they are groups.
+func (t table) canGroupBy(c Columns, column int) bool {
+	header := t.first()
+	role, _ := c.role(columnName([]byte(header[column])))
+	return role == keyRole || role == tenantRole || slices.Contains(c.keyParts(header), column) ||
+		t.repeats(column) || t.mostCells(column, looksLikeTime)
+}
+
+// isUnique reports whether no two rows agree in the selected columns, as in the result of GROUP BY.
+func (t table) isUnique(selected func(column int) bool) bool {
+	var columns []int
+	for column := range t.first() {
+		if selected(column) {
+			columns = append(columns, column)
+		}
+	}
+	var groups []string
+	for _, row := range t.rows[1:] {
+		var cells []string
+		for _, column := range columns {
+			cells = append(cells, row[min(column, len(row)-1)]) // A short row is an error later.
+		}
+		groups = append(groups, strings.Join(cells, "\x00"))
+	}
+	return distinct(groups) == len(groups)
+}
+
+// likeliestCount picks a column by its name. Of equal names, it picks the one whose largest row has the highest share,
+// because ignoring that column could hide most. It reports whether the name alone makes the column the count.
+func (t table) likeliestCount(columns []int) (count int, isNamed bool) {
+	named := func(i int) meaning { return meaningOf(t.first()[i]) }
+	topShare := func(i int) float64 {
+		var top, sum float64
+		for _, cell := range t.column(i)[1:] {
+			x, _, _ := parseWeight(cell)
+			top, sum = max(top, x), sum+x
+		}
+		return top / sum
+	}
+	count = slices.MaxFunc(columns, func(a, b int) int {
+		return cmp.Or(cmp.Compare(named(a), named(b)), cmp.Compare(topShare(a), topShare(b)))
+	})
+	hasRival := slices.ContainsFunc(columns, func(i int) bool { return i != count && named(i) == named(count) })
+	return count, named(count) >= proportion && !hasRival
+}
+
+// infer completes the columns from the first rows of a table, which start with its header.
+func (in *collector) infer(t table) {
+	if in.onSample != nil { // The partition of a key does not depend on its count.
+		return
+	}
+	in.reading = t.read(in.Columns)
+	in.Columns = in.reading.Columns
+	if in.reading.scale > 0 {
+		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
+		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
+	}
+}
+
+// addOther adds a row to the reading in which a doubted column is the count.
+func (in *collector) addOther(key int, weight float64) {
+	in.other = append(in.other, make([]float64, max(0, key+1-len(in.other)))...)
+	in.other[key] += weight
+}
+
+// compareReadings reports a doubted count. It is a blocker if the two readings differ in what verdicts depend on: the
+// share of the largest key, and that of the busiest partition. They always differ in the rate, which matters only to
+// those who take it from the times.
+func (in *collector) compareReadings(keys *partition.KeyTable) {
+	const (
+		tolerance       = 0.05 // A plan leaves more spare capacity than this, and the loads of a sample vary as much.
+		usualPartitions = 12
+	)
+	// A replay takes its rate from the times, and sampling may have omitted the other reading's hot key.
+	differ := in.Times == Replay || keys.Sampling() != nil
+	for _, n := range append([]int{usualPartitions}, in.Stated.Partitions...) {
+		if differ {
+			break
+		}
+		top, busiest := largestShares(keys, n, func(i int) float64 { return float64(keys.Records(i)) })
+		otherTop, otherBusiest := largestShares(keys, n, func(i int) float64 { return in.other[i] })
+		// A difference between small keys counts only if a partition would notice it. An unreadable number gives NaN,
+		// which is within no tolerance.
+		agree := math.Abs(top-otherTop) <= tolerance*max(top, 1/float64(n)) &&
+			math.Abs(busiest-otherBusiest) <= tolerance*busiest
+		differ = !agree
+	}
+	if !differ && (in.timeline == nil || len(in.timeline.Records) == 0) {
+		return
+	}
+	counted := in.Columns
+	counted.Key, counted.Tenant = "", "" // These have their own flags, which stay as they are.
+	single := counted
+	single.Count = noColumn
+	f := finding.Finding{Code: finding.UnusedCount, Severity: finding.Note, Subject: single.flags(), Other: counted.flags()}
+	if differ {
+		f.Severity = finding.Blocker
+	}
+	in.findings = append(in.findings, f)
+}
+
+// largestShares returns the shares of the largest key and of the busiest of n partitions. The client is not known yet,
+// but one hash shows as well as another whether two readings differ.
+func largestShares(keys *partition.KeyTable, n int, weight func(key int) float64) (top, busiest float64) {
+	loads, total := make([]float64, max(1, n)), 0.0
+	for i := range keys.Len() {
+		loads[int(partition.Murmur2(keys.Key(i))&math.MaxInt32)%len(loads)] += weight(i)
+		top = max(top, weight(i))
+		total += weight(i)
+	}
+	if total == 0 {
+		return 0, 0
+	}
+	return top / total, slices.Max(loads) / total
+}
