@@ -100,7 +100,7 @@ test-random: ## run the quick tests with random seeds; repeat a failure with RAP
 	RAPID_SEED=0 $(GO_TEST) -short -count 1 ./...
 	RAPID_SEED=0 $(GO_TEST) -count 1 -run 'TestReplaySafety' ./bench/consumer/deadletter -rapid.checks 2000
 
-test-long: ## run the tests that make test skips or makes smaller; needs git, Redis and Postgres (see .ci/services)
+test-long: ## run the tests that make test skips or makes smaller; needs git, Python, Redis and Postgres (see .ci/services)
 	$(GO) test -C .ci/tools -vet=off ./...
 	long=$$($(call tool,longtests) .) && $(GO_TEST) -timeout 30m -skip '$(SCALE)' $$long
 	$(GO_TEST) -short -tags purego ./partition
@@ -138,7 +138,7 @@ kafka-others:
 kafka-payments:
 	nice -n 5 $(GO) test -C $(PAYMENTS) -vet=off -tags kafka -count 1 -timeout 20m .
 
-test-spark: ## run the Spark job and compare it with scan; needs JDK 17, Maven and Python
+test-spark: ## compare the Spark job with scan, and run the SQL query on Spark; needs JDK 17, Maven and Python
 	$(GO_TEST) -tags spark -count 1 -timeout 20m -run '^TestSparkAgrees' ./cmd/keyspread
 
 test-browser: ## test the HTML output in Chromium; needs npm; SCREENSHOTS=DIR saves the pages

@@ -89,6 +89,14 @@ func Python(tb testing.TB, args ...string) *exec.Cmd {
 	return command(tb, venv+"/bin/python", append([]string{"-B", "-X", "utf8"}, args...)...)
 }
 
+// DuckDB returns a command that runs SQL statements in a new database in memory. Under -short it skips the test.
+func DuckDB(tb testing.TB, sql string) *exec.Cmd {
+	tb.Helper()
+	SkipIfShort(tb)
+	venv := install(tb, "python3 -m venv .; bin/python -m pip install -q duckdb==2.0.1", "")
+	return command(tb, venv+"/bin/python", "-B", "-c", "import duckdb, sys; duckdb.execute(sys.argv[1])", sql)
+}
+
 // Run returns the standard output of a command. It fails the test if the command fails.
 func Run(tb testing.TB, cmd *exec.Cmd) string {
 	tb.Helper()

@@ -172,3 +172,36 @@ func TestSparkAgreesWithScan(t *testing.T) {
 		writeFile(t, testedSparkJob, sparkJobDigest(t))
 	}
 }
+
+// sparkQuery runs the query in its first argument on each trace, and saves the result beside it.
+const sparkQuery = `
+import sys
+from pyspark.sql import SparkSession
+spark = SparkSession.builder.getOrCreate()
+for trace in sys.argv[2:]:
+    rows = spark.read.csv(trace, header=True)
+    rows.selectExpr("timestamp_millis(bigint(time)) AS time", "key").createOrReplaceTempView("records")
+    spark.sql(sys.argv[1]).coalesce(1).write.csv(trace + ".out", header=True)
+`
+
+func TestSparkAgreesWithTrace(t *testing.T) {
+	dir, cases := t.TempDir(), queryCases(t)
+	writeFile(t, filepath.Join(dir, "query.py"), sparkQuery)
+	cmd := servertest.Spark(t, filepath.Join(dir, "query.py"))
+	cmd.Dir = dir
+	cmd.Args = append(cmd.Args, guideQuery(t))
+	for _, c := range cases {
+		trace := filepath.Join(dir, c.name+".csv")
+		writeFile(t, trace, c.trace)
+		cmd.Args = append(cmd.Args, trace)
+	}
+	servertest.Run(t, cmd)
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			trace := filepath.Join(dir, c.name+".csv")
+			parts, _ := filepath.Glob(trace + ".out/part-*.csv")
+			assert.Equal(t, len(parts), 1)
+			c.compare(t, trace, parts[0])
+		})
+	}
+}
