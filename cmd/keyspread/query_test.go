@@ -128,11 +128,13 @@ func TestExportsOfDuckDB(t *testing.T) {
 	servertest.SkipIfShort(t)
 	dir := t.TempDir()
 	sql := `CREATE VIEW records AS SELECT TIMESTAMP '2026-01-05' + INTERVAL (i) MINUTE AS moment,
-		CASE WHEN i % 5 < 2 THEN 'whale' ELSE 'user-' || i % 1000 END AS user_id, i % 97 * 1.25 AS amount FROM range(10000) r(i);`
+		CASE WHEN i % 5 < 2 THEN 'whale' ELSE 'user-' || i % 1000 END AS user_id,
+		i % 97 * 1.25 AS amount FROM range(10000) r(i);`
 	queries := []string{
 		"SELECT user_id, count(*) FROM records GROUP BY 1",
 		`SELECT CAST(moment AS DATE) AS day, user_id, count(*) AS n FROM records GROUP BY 1, 2`,
-		`SELECT date_trunc('hour', moment) AS _col0, user_id AS key, count(*) AS _col2 FROM records GROUP BY 1, 2 ORDER BY 2, 1`,
+		`SELECT date_trunc('hour', moment) AS _col0, user_id AS key, count(*) AS _col2
+			FROM records GROUP BY 1, 2 ORDER BY 2, 1`,
 		"SELECT user_id AS key, count(*) / 7200 AS msgs_per_sec FROM records GROUP BY 1",
 		"SELECT user_id AS key, count(*) / 100 || '%' AS share FROM records GROUP BY 1",
 		"SELECT user_id AS key, amount FROM records",

@@ -79,7 +79,7 @@ func (s *Sources) compareRevision(ctx context.Context, given []*Contract) ([]*To
 var partitionsField = regexp.MustCompile(`(?im)^[^#\n]*partition(s|s?[-_.]?count)["']? *:`)
 
 // mayChangeTopics reports whether a changed file that defines no topic in a known format can still remove, rename or
-// resize one. Kustomize can, and so can any tool whose file states a partition count, such as the values of a Helm chart.
+// resize one. Kustomize can, and so can any tool whose file states a partition count, as a Helm chart's values do.
 func (r *revision) mayChangeTopics(ctx context.Context, path string) bool {
 	// Either version can be missing.
 	now, _ := os.ReadFile(filepath.Join(r.root, path))

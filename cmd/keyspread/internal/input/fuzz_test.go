@@ -18,6 +18,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+var weightSyntax = regexp.MustCompile(`\d ?([.%/kKMGB]|[eE][-+]?\d|[a-z]+/)|[.+]\d|-0|other keys`)
+
 // FuzzRead compares CSV, TSV and bare keys with a simple reference parser.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
@@ -59,7 +61,11 @@ func FuzzRead(f *testing.F) {
 		// The reference parser supports neither detection nor partitions.
 		if sum.Format == CSV || sum.Format == TSV || sum.Format == Keys {
 			o.Format = sum.Format
-			table, _, err = keysFrom(fuzzReader(data, false, size), "x", o)
+			table, sum, err = keysFrom(fuzzReader(data, false, size), "x", o)
+		}
+		// Nor does it infer columns, or know counts such as 1.5, 1e3 and 2k. TestGroupedExports covers those.
+		if weightSyntax.Match(data) || strings.Contains(sum.Layout, `" as `) {
+			return
 		}
 		if regexp.MustCompile(`(?i)partition|sep=`).Match(data) || err != nil && strings.Contains(err.Error(), "s, not by ") {
 			return

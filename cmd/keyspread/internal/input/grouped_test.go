@@ -124,7 +124,8 @@ func TestTracesHaveNoCounts(t *testing.T) {
 }
 
 func TestOtherKeys(t *testing.T) {
-	const minutes = "time,key,count\n2026-01-05 10:00,k0,30\n2026-01-05 10:00,(other keys),50\n2026-01-05 10:01,(other keys),20\n"
+	const minutes = "time,key,count\n2026-01-05 10:00,k0,30\n" +
+		"2026-01-05 10:00,(other keys),50\n2026-01-05 10:01,(other keys),20\n"
 	assert.Equal(t, readingOf(t, "x", minutes+",k0,10\n,k1,35\n,k2,25\n", Options{}), "40% per 60 s")
 	_, err := Load(strings.NewReader(minutes+",k0,10\n,k1,35\n"), "x", Options{Times: Rows})
 	assert.ErrorContains(t, err, otherKeys)
