@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"runtime"
 	"slices"
 	"time"
 	"unicode/utf8"
@@ -112,9 +113,14 @@ func (p *Planner) replays() bool {
 	return slices.ContainsFunc(p.rows, func(r traffic.Row) bool { return int(r.Key) != p.null })
 }
 
+// id identifies the simulation of an allocation without tenants.
+func (a allocation) id(seed uint64) string {
+	return fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.hashed, a.table, a.overflow, seed)
+}
+
 // simulate runs the experiment of an allocation.
 func (p *Planner) simulate(ctx context.Context, a allocation, seed uint64) (*bench.Result, error) {
-	id := fmt.Sprint(a.partitions, a.consumers, a.threads, a.shared, a.keyless, a.hashed, a.table, a.overflow, seed)
+	id := a.id(seed)
 	if r := p.simulated[id]; r != nil && a.tenants == nil {
 		return r, nil
 	}
@@ -278,7 +284,14 @@ func (p *Planner) experiment(a allocation, t *traffic.Traffic, seed uint64) *ben
 // Runner simulates an experiment once, as the planner does. With it, [Proposal.Experiment] gives the plan's own figures.
 func Runner() bench.Runner { return bench.Runner{SkipBaselines: true, MaxTimings: 1} }
 
+// manyKeys is the size from which setting up the keys of a simulation takes more time and memory than its records.
+const manyKeys = 100_000
+
 func run(ctx context.Context, e *bench.Experiment) (*bench.Result, error) {
+	if keys := e.Traffic.Keys; keys != nil && keys.Len() >= manyKeys {
+		// The tables of the previous simulation are garbage, but the collector would wait until the heap has doubled.
+		runtime.GC()
+	}
 	results, err := Runner().Run(ctx, e)
 	if err != nil {
 		return nil, err
