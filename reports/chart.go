@@ -23,7 +23,8 @@ type Chart struct {
 	Bars    []*Bars  // likewise
 	Dots    []Dot
 	HeatMap *HeatMap
-	// Limit, if positive, is a value of Loads or Dots that is marked with a dashed line.
+	// Limit, if positive, is a value of Loads or Dots, or a utilisation on the Y axis of Lines and Marks,
+	// that is marked with a dashed line.
 	Limit float64
 
 	// Link is the URL path of the drawn figure. If it is set, Markdown output embeds the figure.
@@ -44,12 +45,23 @@ type Line struct {
 	// Reference marks a limit or an expectation, which is drawn dashed.
 	Reference bool
 	Tone      Tone
+	Join      Join
 }
+
+// A Join says how the points of a line are connected.
+type Join int
+
+// The joins.
+const (
+	Ascending Join = iota // from left to right
+	InOrder               // as they are listed, for a curve whose parameter is on neither axis
+	Unjoined              // not at all, because the values between them are unknown
+)
 
 // A Point is a position in the units of the axes.
 type Point struct{ X, Y float64 }
 
-// A Mark is a labelled point. If Y is +Inf, it is drawn above the scale.
+// A Mark is a labelled point.
 type Mark struct {
 	Name string
 	Point
@@ -62,6 +74,8 @@ type Loads struct {
 	First   int    // position of the first value on the X axis
 	Values  []float64
 	Follows Scaling
+	// Keys marks what a hot key contributes to some bars. X is the position of the bar, and the name may be empty.
+	Keys []Mark
 }
 
 // Bars is the load of each partition, where the capacity is unknown.

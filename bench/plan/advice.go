@@ -161,7 +161,7 @@ type Proposal struct {
 	// its one thread if that is higher.
 	Utilisation float64 `json:"utilisation"`
 	// Loads holds the same for every consumer, busiest first.
-	Loads []float64 `json:"-"`
+	Loads []ConsumerLoad `json:"-"`
 	// UtilisationLimit is the limit for [Advice.Apply]: Demand.Utilisation, or the plan's own if that is higher.
 	UtilisationLimit float64 `json:"utilisationLimit"`
 	// WriteUtilisation is that of the busiest partition, relative to Demand.PartitionRate. It is nil without that limit.
@@ -194,6 +194,13 @@ type Proposal struct {
 	Pools    []Pool    `json:"pools,omitempty"`    // only for PerTenant; the shared pool is first
 
 	experiment *bench.Experiment // It is not a public field, because it holds the real keys.
+}
+
+// A ConsumerLoad is the utilisation of one consumer, with what its largest hot key needs of one thread.
+type ConsumerLoad struct {
+	Utilisation    float64
+	Key            partition.Name
+	KeyUtilisation float64 // 0 without a hot key, and if the routing gives no key a fixed part of a consumer
 }
 
 // Experiment returns the experiment of which Simulation is the result, or nil if there is none. The caller

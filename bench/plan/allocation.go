@@ -59,9 +59,14 @@ func (a *allocation) hasThreads() bool { return a.threads > 1 && !a.shared }
 // isolates reports whether keys have reserved partitions.
 func (a *allocation) isolates() bool { return a.table != nil && a.hashed < a.partitions }
 
+// pins reports whether a table sends some key to one partition that the key shares with others.
+func (a *allocation) pins() bool {
+	return !a.isolates() && slices.ContainsFunc(a.table, func(r route) bool { return len(r.partitions) == 1 })
+}
+
 // partitionNumbers holds 0, 1, 2, …, so that a range of partitions needs no allocation. It is read-only.
 var partitionNumbers = func() []int {
-	numbers := make([]int, 2*MaxPartitions) // A review also shows what doubling the count would move.
+	numbers := make([]int, 2*MaxPartitions) // Planner.Compare takes twice as many as a plan.
 	for i := range numbers {
 		numbers[i] = i
 	}

@@ -3,20 +3,21 @@ package plan
 import (
 	"cmp"
 	"context"
+	"math/rand/v2"
 	"slices"
 
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
 )
 
 // Evidence holds what a design review shows besides the plans. Wherever it covers a plan, it has that plan's numbers.
 type Evidence struct {
 	// Hashing is the baseline: today's topic and group or, for a new topic, the size for plain hashing.
 	Hashing *Proposal
-	// These treat the hot keys. Each is the plan of its remedy. Where salting or isolation has none, it is applied to
-	// the baseline's topic or, if that is too small for even load, to that of overflow. All are nil if no key is hot,
-	// and each if it is impossible.
-	Salting, Isolation, Overflow *Proposal
+	// Formula is plain hashing on the count for even load, Need.Partitions. It is nil for an existing topic.
+	Formula  *Proposal
+	Ordering *Ordering
 
 	Keys     []HotKey  // the largest, in order; only those that are hot
 	Timeline *Timeline // nil unless the traffic covers several windows
@@ -26,17 +27,24 @@ type Evidence struct {
 	Counts       []float64
 	CountsWrites bool
 	FirstCount   int
-	Resizes      []Resize // in ascending order; nil for a new topic
+
+	// Resizes has every count above ResizedFrom, up to four times the first plan's, in ascending order. ResizedFrom is
+	// today's count or, for a new topic, the plan's. Without a plan, the way out that reorders takes its place, or else
+	// the baseline. Resizes is nil if the client hashes no key.
+	Resizes     []Resize
+	ResizedFrom int
 
 	// Before and After send the same records through the baseline, with Kafka's default settings, and through the first
 	// plan. After is nil if that is infeasible. The records are the trace if Replayed, and else its worst window.
+	// Both are nil for a healthy topic and for a new one with a plan, unless there is a trace to replay.
 	Before, After *bench.Result
 	Replayed      bool
 
 	Tenants *TenantReview // nil with fewer than two tenants
 }
 
-// A Resize is the share of the keys that move if today's topic grows, with unchanged producers.
+// A Resize is the share of the keys that move if a topic grows, with unchanged producers. For a large table, it comes
+// from a sample of the keys, except at the plan's count and at the first three multiples.
 type Resize struct {
 	Partitions     int
 	KeysMovedShare float64
@@ -46,93 +54,77 @@ type Resize struct {
 const shownKeys = 6
 
 // evidence needs the remedies behind an advice that is not blocked.
-func (p *Planner) evidence(ctx context.Context, a *Advice, remedies []*remedy) (e *Evidence, err error) {
-	sized := map[Choice]*allocation{}
-	for _, r := range remedies {
-		if r.candidate != nil {
-			sized[r.choice] = &r.allocation
-		}
-	}
-	baseline := p.unchanged(cmp.Or(p.demand.Partitions, p.evenCount()))
+func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
 	e = new(Evidence)
+	baseline := p.unchanged(cmp.Or(p.demand.Partitions, p.evenCount()))
+	hashed := slices.IndexFunc(remedies, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
 	switch {
 	case a.Today != nil:
 		e.Hashing = a.Find(Today)
-	case sized[Partitions] != nil:
-		baseline = *sized[Partitions]
+	case hashed >= 0:
 		e.Hashing = a.Find(Partitions)
-	default:
-		if e.Hashing, err = p.treatment(ctx, Partitions, baseline, (*Planner).untreated); err != nil {
+		e.Formula, err = p.proposal(p.formula(baseline))
+		baseline = remedies[hashed].allocation
+	default: // The table of remedies shows the formula's count instead, so it needs all figures.
+		r := p.formula(baseline)
+		if r.simulated, err = p.simulate(ctx, baseline, p.demand.Seed); err != nil {
 			return nil, err
 		}
+		if p.before != nil {
+			r.backtest = p.testLater(baseline)
+		}
+		e.Formula, err = p.proposal(r)
+		e.Hashing = e.Formula
+	}
+	if err != nil {
+		return nil, err
 	}
 	hot := p.top[:min(shownKeys, p.hotKeys())]
 	for _, k := range hot {
 		e.Keys = append(e.Keys, p.hotKey(k.key, k.peak, nil))
 	}
-	if len(hot) > 0 {
-		if err := p.addTreatments(ctx, e, a, baseline); err != nil {
-			return nil, err
-		}
+	proposal := proposed(best, remedies)
+	if e.Ordering, err = p.ordering(ctx, proposal, remedies); err != nil {
+		return nil, err
 	}
 	e.Timeline = p.timeline(hot)
 	p.addCounts(ctx, e, a)
-	p.addResizes(e, a)
+	if proposal != nil {
+		p.addResizes(e, proposal.partitions)
+	} else {
+		p.addResizes(e, baseline.partitions)
+	}
+
+	surged := baseline // See Surge.Partitions.
+	if best.obstacle == "" && !best.choice.Routes() && !best.choice.IgnoresOrder() {
+		surged = best.allocation
+	} else if hashed >= 0 {
+		surged = remedies[hashed].allocation
+	}
+	if e.Tenants, err = p.reviewTenants(ctx, a, surged); err != nil {
+		return nil, err
+	}
 
 	var planned *allocation
-	if best := a.Plans[0]; best.Feasible {
-		planned = sized[best.Choice]
+	if best.obstacle == "" {
+		planned = &best.allocation
 	}
-	hashed := *cmp.Or(sized[Partitions], &baseline)
-	if planned != nil && !a.Plans[0].Choice.Routes() && !a.Plans[0].Choice.IgnoresOrder() {
-		hashed = *planned
-	}
-	if e.Tenants, err = p.reviewTenants(ctx, a, hashed); err != nil {
-		return nil, err
+	healthy := planned != nil && best.choice == Today && a.Plans[0].Poll == nil &&
+		p.demand.fullness(best.utilisation, best.written) <= 1
+	if (healthy || planned != nil && a.Today == nil) && !p.replays() {
+		return e, ctx.Err() // The runs would show only the noise of short queues.
 	}
 	return e, cmp.Or(p.addRuns(ctx, e, baseline, planned), ctx.Err())
 }
 
-func (p *Planner) addTreatments(ctx context.Context, e *Evidence, a *Advice, baseline allocation) (err error) {
-	if overflow := a.Find(Overflow); overflow.Consumers > 0 {
-		e.Overflow = overflow
-		if p.evenRate(baseline) > p.demand.consumerLimit() { // No routing could help on it.
-			baseline = keyHash(overflow.Partitions)
-		}
-	}
-	if salted := a.Find(Salted); salted.Consumers > 0 {
-		e.Salting = salted
-	} else if baseline.partitions > 1 {
-		if e.Salting, err = p.treatment(ctx, Salted, baseline, (*Planner).salted); err != nil {
-			return err
-		}
-	}
-	if isolated := a.Find(Isolated); isolated.Consumers > 0 {
-		e.Isolation = isolated
-	} else if baseline.partitions > 1 {
-		e.Isolation, err = p.treatment(ctx, Isolated, baseline, (*Planner).isolated)
-	}
-	return err
+// formula describes plain hashing on the count for even load, whether or not that fits. It is never feasible.
+func (p *Planner) formula(a allocation) *remedy {
+	return &remedy{choice: Partitions, candidate: p.judge(Partitions, a), ceiling: p.ceiling, obstacle: Overloaded}
 }
 
-func (*Planner) untreated(hashed allocation) allocation { return hashed }
-
-// treatment describes a routing that keeps the size of the baseline, whether or not that fits. It is never feasible.
-func (p *Planner) treatment(
-	ctx context.Context, c Choice, baseline allocation, treat func(*Planner, allocation) allocation,
-) (_ *Proposal, err error) {
-	r := &remedy{choice: c, candidate: p.judge(c, treat(p, baseline)), ceiling: p.ceiling, obstacle: Overloaded}
-	if r.simulated, err = p.simulate(ctx, r.allocation, p.demand.Seed); err != nil {
-		return nil, err
-	}
-	if p.before != nil {
-		r.backtest = p.testLater(treat(p.before, baseline))
-	}
-	return p.proposal(r)
-}
-
-// maxCountWork limits the rows or keys that are placed for all of Evidence.Counts together.
-const maxCountWork = 500_000_000
+// maxCountWork limits the rows or keys that are placed for all of Evidence.Counts together. With a million keys,
+// 48 counts still show how the utilisation falls, and take a quarter of a second.
+const maxCountWork = 48_000_000
 
 // addCounts covers today's count and those around the size of a group for plain hashing. Below half the count for even load, none comes close.
 func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
@@ -166,19 +158,46 @@ func (p *Planner) addCounts(ctx context.Context, e *Evidence, a *Advice) {
 	}
 }
 
-func (p *Planner) addResizes(e *Evidence, a *Advice) {
-	n := p.demand.Partitions
-	if n == 0 || a.IgnoresKeys {
-		return
+// The size of the sample for Evidence.Resizes.
+const (
+	resizeWork       = 4_000_000 // keys that are placed for all counts together, which takes about 50 ms
+	fewestResizeKeys = 2000      // A share then has a standard error of at most 1.1 points, which a chart hardly shows.
+)
+
+// addResizes covers the counts up to four times the planned one.
+func (p *Planner) addResizes(e *Evidence, planned int) {
+	from, last := cmp.Or(p.demand.Partitions, planned), 4*planned
+	e.ResizedFrom = from
+	var sample []int
+	random := rand.New(rand.NewPCG(searchSeed, 0))
+	// Every n-th key would not do: consecutive numbers and a weak hash would put the whole sample on few partitions.
+	chance := float64(max(fewestResizeKeys, resizeWork/(last-from))) / float64(p.keys)
+	before := slices.Clone(p.place(from))
+	for key, placement := range before {
+		if placement.Decided() && random.Float64() < chance {
+			sample = append(sample, key)
+		}
 	}
-	counts := []int{n + 1, n + (n+1)/2, 2 * n, min(3*n, 2*MaxPartitions)}
-	if grown := a.Find(Partitions); grown.Consumers > 0 && grown.Partitions > n {
-		counts = append(counts, grown.Partitions)
-	}
-	slices.Sort(counts)
-	for _, to := range slices.Compact(counts) {
-		moved, _ := p.churn(keyHash(to))
-		e.Resizes = append(e.Resizes, Resize{to, *moved})
+	for to := from + 1; to <= last && sample != nil; to++ {
+		var keys, moved float64
+		count := func(key int, after partition.Placement) {
+			if before[key].Decided() {
+				keys++
+				if after != before[key] {
+					moved++
+				}
+			}
+		}
+		if to == planned || to%from == 0 && to <= 4*from { // These get a number, which must be that of other commands.
+			for key, after := range p.place(to) {
+				count(key, after)
+			}
+		} else {
+			for _, key := range sample {
+				count(key, p.digests.PlaceKey(key, to))
+			}
+		}
+		e.Resizes = append(e.Resizes, Resize{to, moved / keys})
 	}
 }
 

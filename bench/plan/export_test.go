@@ -1,6 +1,10 @@
 package plan
 
-import "context"
+import (
+	"context"
+
+	"github.com/keyspread/keyspread/partition"
+)
 
 // Cheapest returns the candidate that the ranking recommends, without simulating it, or nil. That is quick enough to
 // test the properties of the ranking on many demands.
@@ -37,4 +41,9 @@ func (p *Planner) CheapestOfAll() (cost float64, found bool) {
 		}
 	}
 	return cost, found
+}
+
+// FoldSmallKeys returns the folded table of the planner's keys for n partitions.
+func (p *Planner) FoldSmallKeys(n int) (*partition.KeyTable, error) {
+	return p.foldSmallKeys(p.source.Keys, n)
 }

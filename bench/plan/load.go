@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -32,7 +33,7 @@ func (r ranker) owners(a allocation) owners {
 }
 
 // utilisation returns the highest utilisation of any consumer, or of the one thread that a key can use.
-func (r ranker) utilisation(a allocation) float64 { return r.consumerLoads(a)[0] }
+func (r ranker) utilisation(a allocation) float64 { return slices.Max(r.consumerLoads(a)) }
 
 // utilisationOf is like utilisation for known rates of the busiest consumer and of the largest key.
 func (r ranker) utilisationOf(a allocation, consumer, key float64) float64 {
@@ -50,7 +51,8 @@ func (r ranker) writeUtilisation(a allocation) float64 {
 // busiestConsumer returns the highest rate of any consumer.
 func (r ranker) busiestConsumer(a allocation) float64 { return r.highestRate(a, r.owners(a)) }
 
-// consumerLoads returns the utilisation of each consumer in its own worst window, busiest first.
+// consumerLoads returns the utilisation of each consumer in its own worst window. In a share group, it has one
+// value for the members of each partition.
 func (r ranker) consumerLoads(a allocation) []float64 {
 	o := r.owners(a)
 	largestKeys := make([]float64, a.consumers)
@@ -63,9 +65,35 @@ func (r ranker) consumerLoads(a allocation) []float64 {
 	for i, rate := range loads {
 		loads[i] = r.utilisationOf(a, rate, largestKeys[i])
 	}
+	return loads
+}
+
+// describeLoads returns the load of each member of the group, busiest first.
+func (p *Planner) describeLoads(a allocation) []ConsumerLoad {
+	var loads []ConsumerLoad
+	for _, utilisation := range p.consumerLoads(a) {
+		loads = append(loads, ConsumerLoad{Utilisation: utilisation})
+	}
+	if !a.keyless && !a.shared && a.overflow == nil { // Otherwise no key has a fixed part of a consumer.
+		owners, partitionsOf := p.owners(a), a.router(p.digests)
+		for _, k := range p.top[:p.hotKeys()] {
+			partitions, parts := partitionsOf(k.key), map[int]float64{}
+			for _, at := range partitions {
+				if a.hasThreads() { // Each partition of a salted key has its own thread.
+					parts[owners[at]] = 0
+				}
+				parts[owners[at]] += k.peak / float64(len(partitions)) / p.demand.ConsumerRate
+			}
+			for consumer, part := range parts {
+				if l := &loads[consumer]; part > l.KeyUtilisation {
+					l.Key = p.source.Keys.Name(k.key, p.source.Encoding)
+					l.KeyUtilisation = min(part, l.Utilisation) // The estimated windows can miss a little of a burst.
+				}
+			}
+		}
+	}
 	loads = slices.Repeat(loads, a.members()/a.consumers)
-	slices.Sort(loads)
-	slices.Reverse(loads)
+	slices.SortStableFunc(loads, func(a, b ConsumerLoad) int { return cmp.Compare(b.Utilisation, a.Utilisation) })
 	return loads
 }
 

@@ -126,7 +126,7 @@ func Advise(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d De
 	return advise(ctx, t, topic, d, false)
 }
 
-// Review is like [Advise], and also sets Advice.Evidence. That takes up to nine more simulations.
+// Review is like [Advise], and also sets Advice.Evidence. That takes about ten more simulations.
 func Review(ctx context.Context, t *traffic.Traffic, topic partition.Topic, d Demand) (*Advice, error) {
 	return advise(ctx, t, topic, d, true)
 }
@@ -176,7 +176,7 @@ func (p *Planner) advise(ctx context.Context, review bool) (*Advice, error) {
 	}
 	a, err := p.advice(ctx, best, remedies)
 	if err == nil && review && !finding.Blocked(a.Findings) {
-		a.Evidence, err = p.evidence(ctx, a, remedies)
+		a.Evidence, err = p.evidence(ctx, a, best, remedies)
 	}
 	return a, err
 }

@@ -122,8 +122,8 @@ func (p *Planner) proposal(r *remedy) (_ *Proposal, err error) {
 		}
 		out.WriteUtilisation = &out.WriteLoads[0]
 	}
-	out.Loads = p.consumerLoads(a)
-	out.Utilisation = out.Loads[0]
+	out.Loads = p.describeLoads(a)
+	out.Utilisation = out.Loads[0].Utilisation
 	const shown = 1000 // Utilisations are shown to 0.1%, so a finer limit could not be told from the plan's own figure.
 	out.UtilisationLimit = max(d.Utilisation, float64(ceil(shown*max(out.Utilisation, r.written)))/shown)
 	out.HottestRate = p.highestRate(a, a.eachPartition())

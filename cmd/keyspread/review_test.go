@@ -94,12 +94,11 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			e := a.Evidence
 			plain := jsonResult[plan.Advice](t, dir, "plan %s -p 12 %s", c.input, c.rates)
 			assertSameJSON(t, "plan", withoutExtras(a, plain), plain)
-			for _, r := range e.Resizes {
-				type churn struct {
-					Changes []struct{ KeysMovedShare float64 }
-				}
-				moved := jsonResult[churn](t, dir, "churn %s -p 12 --to %d", c.input, r.Partitions).Changes[0]
-				assertClose(t, "churn", r.KeysMovedShare, moved.KeysMovedShare)
+			type churn struct {
+				Changes []struct{ KeysMovedShare float64 }
+			}
+			for i, moved := range jsonResult[churn](t, dir, "churn %s -p 12 --to 13..48", c.input).Changes {
+				assertClose(t, "churn", e.Resizes[i].KeysMovedShare, moved.KeysMovedShare)
 			}
 			if name == "live topic" {
 				return // It has a burst, and spread shows the mean.
@@ -117,7 +116,7 @@ func TestReviewEqualsSingleCommands(t *testing.T) {
 			}
 			slices.Sort(shares)
 			for i, share := range shares {
-				assertClose(t, "the load of a consumer", e.Hashing.Loads[11-i], share*total)
+				assertClose(t, "the load of a consumer", e.Hashing.Loads[11-i].Utilisation, share*total)
 			}
 		})
 	}
@@ -177,25 +176,28 @@ func TestReviewDecides(t *testing.T) {
 		charts string
 	}{
 		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*no more consumers.* out of order`,
-			"load traffic partitions lag ordering resize tenants"},
+			"balance ordering churn traffic partitions lag tenants"},
 		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*overflow takes`,
-			"load traffic partitions lag ordering resize"},
-		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`, "load traffic partitions"},
+			"balance ordering churn traffic partitions lag"},
+		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`,
+			"balance ordering churn traffic partitions"},
 		"uneven": {airports + "20000/s", reports.Overloaded, `125.0%.*uneven.*pinned.*must stop once`,
-			"load traffic partitions lag ordering resize"},
+			"balance ordering churn traffic partitions lag"},
 		"growth": {airports + "20000/s --choice partitions", reports.Overloaded,
-			`times faster.*If you cannot, grow.*cannot be removed.*must stop once`, "load traffic partitions lag ordering resize"},
+			`times faster.*If you cannot, grow.*cannot be removed.*must stop once`,
+			"balance ordering churn traffic partitions lag"},
 		"above the limit": {airports + "15000/s", reports.AtRisk, `93.8%.*above the limit`,
-			"load traffic partitions lag ordering resize"},
+			"balance ordering churn traffic partitions lag"},
 		"only after growth": {airports + "10000/s --growth 100%/y --horizon 1y", reports.AtRisk, `After growth.*125.0%`,
-			"load traffic partitions lag ordering resize"},
+			"balance ordering churn traffic partitions lag"},
 		"compacted": {airports + "20000/s --compacted", reports.Overloaded, `must not move`,
-			"load traffic partitions lag ordering resize"},
+			"balance ordering churn traffic partitions lag"},
 		"threads": {"uniform,keys=5000 -p 12 --consumers 4 --rate 1000/s --processing-time 50ms", reports.Overloaded,
-			`equal shares.*threads each.*consumer's code`, "load partitions lag resize"},
+			`equal shares.*threads each.*consumer's code`, "balance ordering churn partitions lag"},
 		"share group": {airports + "20000/s --choice share-group", reports.Overloaded, `12 more consumers.*out of order`,
-			"load traffic partitions lag ordering resize"},
-		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 5 consumers`, "load partitions"},
+			"balance ordering churn traffic partitions lag"},
+		"new, without keys": {"--rate 1000/s --consumer-rate 300/s", reports.Fine, `new topic.*run 5 consumers`,
+			"balance ordering churn partitions"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if testing.Short() && name != "demo" {
@@ -227,7 +229,15 @@ func TestReviewDecides(t *testing.T) {
 func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 	t.Helper()
 	panels := d.Charts[0].Loads
-	assert.Check(t, is.Contains(d.Decision.Problem, units.FormatPercent(slices.Max(panels[0].Values))))
+	for _, panel := range panels {
+		assert.Check(t, is.Contains(d.Charts[0].Title, units.FormatPercent(slices.Max(panel.Values))))
+	}
+	judged := panels[0]
+	if a.Today == nil {
+		judged = panels[1]
+		assert.Check(t, is.Len(panels[0].Values, a.Need.Partitions))
+	}
+	assert.Check(t, is.Contains(d.Decision.Problem, units.FormatPercent(slices.Max(judged.Values))))
 	if a.Today != nil {
 		assert.Check(t, is.Len(panels[0].Values, a.Today.Consumers))
 		assertClose(t, "today's highest bar", slices.Max(panels[0].Values), a.Today.Utilisation)
@@ -246,13 +256,47 @@ func checkChartsAgree(t *testing.T, d *reports.Document, a *plan.Advice) {
 			}
 			assertClose(t, "the hot key's peak", highest, a.Oversized.Rate)
 		case c.Name == "ordering":
-			p := a.Find(plan.Overflow)
-			point := reports.Point{X: *p.ReorderedShare, Y: *p.LatencyP99Seconds}
-			assert.Check(t, slices.ContainsFunc(c.Marks, func(m reports.Mark) bool { return m.Point == point }))
+			checkOrderingChart(t, c, a)
+		case c.Name == "churn":
+			best, points := a.Plans[0], c.Lines[0].Points
+			stated := points[a.Evidence.ResizedFrom-1].Y // doubling
+			if best.Feasible {
+				assert.Check(t, is.Equal(points[len(points)-1].X, float64(4*best.Partitions)))
+			}
+			if best.Feasible && a.Today != nil && *best.KeysMovedShare > 0 {
+				stated = *best.KeysMovedShare
+			}
+			assert.Check(t, is.Contains(c.Title, units.FormatPercent(stated)))
 		case c.Name == "lag" && a.Today.Utilisation > 1.1:
 			points := c.Lines[0].Points
 			assertClose(t, "the lag at the end", points[len(points)-1].Y, float64(a.Evidence.Before.LagMax))
 		}
+	}
+}
+
+// checkOrderingChart requires that the plans on the chart's topic and group have the figures of the table, and that
+// the title has only figures of the chart or of the plan.
+func checkOrderingChart(t *testing.T, c *reports.Chart, a *plan.Advice) {
+	t.Helper()
+	o, best := a.Evidence.Ordering, a.Plans[0]
+	for _, choice := range []plan.Choice{plan.Today, plan.Isolated, plan.Overflow, plan.NoKey} {
+		p := a.Find(choice)
+		if p.Partitions == o.Partitions && p.Consumers == o.Consumers && p.Threads == o.Threads && p.Simulation != nil {
+			point := reports.Point{X: *p.ReorderedShare, Y: p.Utilisation}
+			assert.Check(t, slices.ContainsFunc(c.Marks, func(m reports.Mark) bool { return m.Point == point }), choice)
+		}
+	}
+	known := []string{units.FormatPercent(best.Utilisation)}
+	for _, m := range c.Marks {
+		known = append(known, units.FormatPercent(m.X), units.FormatPercent(m.Y))
+	}
+	stated := regexp.MustCompile(`[\d.,]*\d%`).FindAllString(c.Title, -1)
+	assert.Check(t, stated != nil, c.Title)
+	for _, figure := range stated {
+		assert.Check(t, is.Contains(known, figure))
+	}
+	if best.Feasible && best.Choice != plan.ShareGroup && o.Hashing.Utilisation > a.Demand.Utilisation {
+		assert.Check(t, is.Contains(stated, units.FormatPercent(best.Utilisation)))
 	}
 }
 

@@ -21,7 +21,7 @@ func topicName(path string, in *input.Input) string {
 	case in.Scan != nil:
 		return in.Scan.Topic
 	case path == "-" || traffic.IsKeySpace(path):
-		return "topic"
+		return views.UnnamedTopic
 	}
 	return fileStem(path)
 }

@@ -37,6 +37,7 @@ func truncate[T any](c *canvas, items []T, n int) []T {
 func (c *canvas) lines(chart *reports.Chart) error {
 	p := newPlot(chart.X, chart.Y)
 	var legend []legendEntry
+	var paths []plotter.XYs // what labels must not cover
 	lines, marks := truncate(c, chart.Lines, maxLines), truncate(c, chart.Marks, maxLines)
 	for i, series := range lines {
 		var points plotter.XYs
@@ -46,10 +47,18 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			}
 			points = append(points, plotter.XY(point))
 		}
-		slices.SortStableFunc(points, func(a, b plotter.XY) int { return cmp.Compare(a.X, b.X) })
+		if series.Join == reports.Ascending {
+			slices.SortStableFunc(points, func(a, b plotter.XY) int { return cmp.Compare(a.X, b.X) })
+		}
 		style := draw.LineStyle{Color: lineColours[i%len(lineColours)], Width: 1.8, Dashes: lineDashes[i%len(lineDashes)]}
 		if series.Tone != "" {
 			style.Color = toneColours[series.Tone]
+		}
+		if series.Join == reports.Unjoined || len(points) == 1 && !series.Reference {
+			p.Add(markers(points, style.Color, markRadius-vg.Length(min(2, len(points)/10))))
+			legend = append(legend, swatch(series.Name, style.Color))
+			paths = append(paths, slices.Collect(slices.Chunk(points, 1))...)
+			continue
 		}
 		if series.Reference {
 			style = referenceLine
@@ -60,20 +69,12 @@ func (c *canvas) lines(chart *reports.Chart) error {
 			style.Width, style.Dashes = 0.8, nil
 		}
 		p.Add(&plotter.Line{XYs: points, LineStyle: style})
-		if len(points) == 1 && !series.Reference {
-			p.Add(markers(points, style.Color, 5))
-			legend = append(legend, swatch(series.Name, style.Color))
-		} else {
-			legend = append(legend, legendEntry{series.Name, style})
-		}
+		legend = append(legend, legendEntry{series.Name, style})
+		paths = append(paths, points)
 	}
 	for _, m := range marks {
 		if err := checkValues(chart.X, m.X); err != nil {
 			return err
-		}
-		p.X.Max = max(p.X.Max, m.X)
-		if isUnbounded(m) {
-			continue
 		}
 		if err := checkValues(chart.Y, m.Y); err != nil {
 			return err
@@ -81,38 +82,41 @@ func (c *canvas) lines(chart *reports.Chart) error {
 		p.Add(markers(plotter.XYs{plotter.XY(m.Point)}, toneColours[m.Tone], markRadius))
 	}
 	extend(&p.X, chart.X.Log, 1.03)
-	if len(marks) > 0 {
-		makeRoomForMarks(p, chart.Y, marks)
+	if chart.Limit > 0 {
+		rule := func(y float64, label string, style draw.LineStyle) {
+			ends := plotter.XYs{{X: p.X.Min, Y: y}, {X: p.X.Max, Y: y}}
+			p.Add(&plotter.Line{XYs: ends, LineStyle: style})
+			legend = append(legend, legendEntry{format(chart.Y, y) + label, style})
+			paths = append(paths, ends)
+		}
+		rule(1, " full", capacityLine)
+		if chart.Limit < 1 {
+			rule(chart.Limit, " limit", referenceLine)
+		}
 	}
-	extend(&p.Y, chart.Y.Log, 1.1)
+	if chart.Y.Unit == units.KindShare && p.Y.Max <= 1 { // The room for labels must not suggest a share above 100%.
+		p.Y.Tick.Marker = plot.TickerFunc(func(low, high float64) []plot.Tick {
+			return ticker(chart.Y).Ticks(low, min(1, high))
+		})
+	}
+	if len(marks) > 0 && chart.Y.Log { // The labels need room.
+		extend(&p.Y, true, max(1.5, math.Pow(p.Y.Max/p.Y.Min, 0.12)))
+	}
+	if room := (p.Y.Max - p.Y.Min) / 6; chart.Limit > 0 && room > 0 {
+		// The limits give the scale its meaning, so it need not start at 0. That keeps close points apart.
+		p.Y.Min, p.Y.Max = max(0, p.Y.Min-room), p.Y.Max+room/2
+	} else {
+		extend(&p.Y, chart.Y.Log, 1.1)
+	}
 	c.legend(legend...)
 	c.caption(chart.Y.Label, axisStyle)
-	f := c.plot(p, max(c.plotHeight(), 22*vg.Length(len(marks))), chart.X.Label)
+	f := c.plot(p, max(c.plotHeight(), min(40*vg.Length(len(marks)), 300)), chart.X.Label)
 	c.hoverLines(f, chart, lines)
-	c.labelMarks(f, chart, marks)
+	c.labelMarks(f, chart, marks, paths)
 	return nil
 }
 
 const markRadius = 5
-
-func isUnbounded(m reports.Mark) bool { return math.IsInf(m.Y, 1) }
-
-// makeRoomForMarks extends the Y axis for the labels. Unbounded marks get a band at the top, which has no ticks.
-func makeRoomForMarks(p *plot.Plot, y reports.Axis, marks []reports.Mark) {
-	if p.Y.Min > p.Y.Max { // No value is finite.
-		p.Y.Min, p.Y.Max = 1, 1
-	}
-	room, band := 1.12, 1.4
-	if y.Log {
-		room = max(1.5, math.Pow(p.Y.Max/p.Y.Min, 0.12))
-		band = room * room
-	}
-	extend(&p.Y, y.Log, room)
-	if slices.ContainsFunc(marks, isUnbounded) {
-		p.Y.Tick.Marker = plot.ConstantTicks(ticker(y).Ticks(p.Y.Min, p.Y.Max))
-		p.Y.Max *= band
-	}
-}
 
 // hoverLines divides the plot into vertical strips. Each names the highest point of every line within it.
 func (c *canvas) hoverLines(f frame, chart *reports.Chart, lines []reports.Line) {
@@ -146,74 +150,31 @@ func describePoint(chart *reports.Chart, name string, p reports.Point) string {
 	return fmt.Sprintf("%s: %s at %s", shorten(name, 80), quantity(chart.Y, p.Y), quantity(chart.X, p.X))
 }
 
-// labelMarks writes each name at the nearest free place beside its point.
-func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark) {
-	const rowHeight, gap = 15, 12
-	position := func(m reports.Mark) (x, y vg.Length) { return f.x(m.X), min(f.y(m.Y), f.Max.Y-8) }
-	var taken []vg.Rectangle // the marks, then points along the lines, and then the labels
+// labelMarks writes the names of marks, and keeps them off the paths.
+func (c *canvas) labelMarks(f frame, chart *reports.Chart, marks []reports.Mark, paths []plotter.XYs) {
+	if len(marks) == 0 {
+		return
+	}
+	l := labeller{canvas: c, frame: f}
 	for _, m := range marks {
-		x, y := position(m)
-		taken = append(taken, rectangle(x-6, y-6, x+6, y+6))
-		if isUnbounded(m) {
-			arrow := draw.GlyphStyle{Color: toneColours[m.Tone], Radius: markRadius + 2, Shape: draw.PyramidGlyph{}}
-			f.DrawGlyphNoClip(arrow, vg.Point{X: x, Y: y})
-		}
+		l.solid = append(l.solid, around(f.at(m.X, m.Y), markRadius+1))
 	}
-	for _, line := range chart.Lines {
-		for i := 1; i < len(line.Points); i++ {
-			a, b := line.Points[i-1], line.Points[i]
-			from, step := vg.Point{X: f.x(a.X), Y: f.y(a.Y)}, vg.Point{X: f.x(b.X) - f.x(a.X), Y: f.y(b.Y) - f.y(a.Y)}
-			for t := 0.0; t <= 1; t += 5 / (1 + math.Hypot(float64(step.X), float64(step.Y))) {
-				at := from.Add(step.Scale(vg.Length(t)))
-				taken = append(taken, rectangle(at.X-2, at.Y-2, at.X+2, at.Y+2))
-			}
+	for _, path := range paths {
+		for i, to := range path {
+			from := path[max(0, i-1)]
+			l.addLine(f.at(from.X, from.Y), f.at(to.X, to.Y))
 		}
-	}
-	describe := func(m reports.Mark) string {
-		if isUnbounded(m) {
-			return m.Name + ", at " + quantity(chart.X, m.X)
-		}
-		return describePoint(chart, m.Name, m.Point)
 	}
 	for i, m := range marks {
-		x, y := position(m)
-		style := legendStyle
-		style.YAlign = draw.YCenter
-		style.Color = toneInks[m.Tone]
-		text := fit(c.escape(m.Name), style, f.Size().X-1)
-		width := style.Width(text)
-		// The candidates alternate between right and left, and between above and below.
-		for n := range 8 * maxLines {
-			side, row := vg.Length(1-n%2*2), vg.Length((n/2+1)/2*(n/2%2*2-1))
-			left := min(max(x+side*(gap+width/2)-width/2, f.Min.X), f.Max.X-width)
-			at := vg.Point{X: left, Y: y + row*rowHeight}
-			box := rectangle(left-3, at.Y-7, left+width+3, at.Y+7)
-			if box.Min.Y < f.Min.Y || box.Max.Y > f.Max.Y ||
-				slices.ContainsFunc(taken, func(r vg.Rectangle) bool { return overlap(r, box) }) {
-				continue
-			}
-			if end := min(max(x, left-2), box.Max.X+2); row != 0 && end != x {
-				c.StrokeLine2(leaderLine, x, y, end, at.Y)
-			} else if row != 0 {
-				c.StrokeLine2(leaderLine, x, y, x, min(max(y, box.Min.Y), box.Max.Y))
-			}
-			c.FillText(style, at, text)
-			c.hover(box, describe(m))
-			taken = append(taken, box)
-			break
-		}
+		c.hover(l.write(m.Name, f.at(m.X, m.Y), toneInks[m.Tone]), describePoint(chart, m.Name, m.Point))
 		var here []string
 		for j, other := range marks {
-			if overlap(taken[i], taken[j]) {
-				here = append(here, describe(other))
+			if overlap(l.solid[i], l.solid[j]) {
+				here = append(here, describePoint(chart, other.Name, other.Point))
 			}
 		}
-		c.hover(taken[i], here...)
+		c.hover(l.solid[i], here...)
 	}
-}
-
-func overlap(a, b vg.Rectangle) bool {
-	return a.Min.X < b.Max.X && b.Min.X < a.Max.X && a.Min.Y < b.Max.Y && b.Min.Y < a.Max.Y
 }
 
 func markers(points plotter.XYs, fill color.Color, radius vg.Length) plot.Plotter {

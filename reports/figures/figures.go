@@ -29,6 +29,8 @@ import (
 const (
 	fileWidth          = 720
 	minWidth, maxWidth = 340, 960
+	lineHeight         = 1.25 // times the font size
+	captionGap         = 5
 	dpi                = 192
 )
 
@@ -36,8 +38,8 @@ const (
 // height follows from the content. The element has no ids and no style sheet. Its transparent rectangles of the
 // class "value" each have a title element with the values at that place, on one or more lines.
 //
-// A script can rescale [reports.Loads] through groups with these classes: "title", "peak", "ticks", "rule" with its
-// data-height in pixels, and "bars" with one path for each of its data-values, which stands on data-zero.
+// A script can rescale [reports.Loads] through groups with these classes: "title", "peak", "ticks", "keys", "rule" with
+// its data-height in pixels, and "bars" with one path for each of its data-values, which stands on data-zero.
 //
 // Inline returns an error if the chart is empty or has a value that its axes cannot show.
 func Inline(chart *reports.Chart, width int) ([]byte, error) {
@@ -162,9 +164,9 @@ func (c *canvas) caption(s string, style text.Style) {
 	}
 	for _, line := range wrap(c.escape(s), style, c.Size().X) {
 		c.FillText(style, vg.Point{X: c.Min.X, Y: c.Max.Y}, line)
-		c.Max.Y -= 1.25 * style.Font.Size
+		c.Max.Y -= lineHeight * style.Font.Size
 	}
-	c.Max.Y -= 5
+	c.Max.Y -= captionGap
 }
 
 // plotHeight is the usual height of a plot with its axes.

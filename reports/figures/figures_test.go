@@ -34,7 +34,8 @@ func charts(s string, x float64) []*reports.Chart {
 		{Name: "panels", Bars: []*reports.Bars{{Name: s, Values: []float64{x, 0}}, {Name: s, Values: []float64{x / 2}}}},
 		{Name: "marks", Marks: []reports.Mark{{Name: s, Point: reports.Point{X: x, Y: x}}}},
 		{Name: "loads", Limit: 0.8, Loads: []*reports.Loads{
-			{Name: s, Values: []float64{x, 0.9}}, {Name: s, Values: []float64{0.5}},
+			{Name: s, Values: []float64{x, 0.9}, Keys: []reports.Mark{{Name: s, Point: reports.Point{Y: x / 2}}}},
+			{Name: s, Values: []float64{0.5}},
 		}},
 	}
 	for _, c := range all {
@@ -111,7 +112,17 @@ type image struct {
 		Length float64 `xml:"textLength,attr"`
 		Text   string  `xml:",chardata"`
 	} `xml:"text"`
-	Values []string `xml:"rect>title"`
+	Values  []string `xml:"-"`
+	Regions []region `xml:"rect"`
+}
+
+// A region shows values while the pointer is within it.
+type region struct {
+	X      float64 `xml:"x,attr"`
+	Y      float64 `xml:"y,attr"`
+	Width  float64 `xml:"width,attr"`
+	Height float64 `xml:"height,attr"`
+	Title  string  `xml:"title"`
 }
 
 func inline(t *testing.T, c *reports.Chart, width int) (parsed image, size int) {
@@ -122,6 +133,10 @@ func inline(t *testing.T, c *reports.Chart, width int) (parsed image, size int) 
 	}
 	if err != nil || !bytes.HasPrefix(svg, []byte("<svg ")) || regexp.MustCompile(`<style|<!| id=`).Match(svg) {
 		t.Fatalf("%s cannot be embedded: %v\n%s", c.Name, err, svg)
+	}
+	parsed.Regions = parsed.Regions[1:] // The first rectangle is the background.
+	for _, r := range parsed.Regions {
+		parsed.Values = append(parsed.Values, r.Title)
 	}
 	return parsed, len(svg)
 }
@@ -232,16 +247,29 @@ func TestColourMeansOverload(t *testing.T) {
 	assert.Equal(t, fills(&reports.Chart{Bars: []*reports.Bars{{Values: values}}}), [3]int{})
 }
 
-func TestUnboundedMarkIsAboveTheScale(t *testing.T) {
-	marks := []reports.Mark{{Name: "grows", Point: reports.Point{Y: math.Inf(1)}}, {Name: "b", Point: reports.Point{Y: 5}}}
-	for _, marks := range [][]reports.Mark{marks, marks[:1]} {
-		got, _ := inline(t, &reports.Chart{Marks: marks, Y: reports.Axis{Log: true}}, 400)
-		highest := got.Texts[0]
-		for _, text := range got.Texts {
-			if text.Y < highest.Y {
-				highest = text
-			}
+// The points crowd around the limit, as those of a good plan do.
+func TestLabelsAvoidMarksAndLimits(t *testing.T) {
+	c := &reports.Chart{Limit: 0.8, Marks: []reports.Mark{{Name: "label", Point: reports.Point{Y: 2.5}}}}
+	for i := range 7 {
+		at := reports.Point{X: 0.3 + float64(i)/200, Y: 0.77 + float64(i%3)/40}
+		c.Marks = append(c.Marks, reports.Mark{Name: fmt.Sprint("label of routing ", i), Point: at})
+	}
+	for _, width := range []int{340, 450, 720} {
+		got, _ := inline(t, c, width)
+		var boxes []vg.Rectangle
+		for _, r := range got.Regions { // Each mark has a region, and so has its label.
+			box := rectangle(vg.Length(r.X), vg.Length(r.Y), vg.Length(r.X+r.Width), vg.Length(r.Y+r.Height))
+			// The coordinates are rounded.
+			boxes = append(boxes, rectangle(box.Min.X+0.2, box.Min.Y+0.2, box.Max.X-0.2, box.Max.Y-0.2))
 		}
-		assert.Equal(t, highest.Text, "grows")
+		assert.Equal(t, len(boxes), 2*len(c.Marks))
+		top, low := boxes[1].Min.Y+6, boxes[3].Min.Y+6 // the centres of the marks at 250% and at 77%
+		for _, limit := range []vg.Length{0.8, 1} {
+			y := low + (top-low)*(limit-0.77)/(2.5-0.77)
+			boxes = append(boxes, rectangle(0, y, vg.Length(width), y))
+		}
+		for i := range c.Marks {
+			assert.Check(t, overlaps(boxes, boxes[2*i]) == 1, "label %d covers something at width %d", i, width)
+		}
 	}
 }

@@ -46,6 +46,8 @@ var (
 	slate  = color.NRGBA{0x66, 0x72, 0x80, 0xff}
 	silver = color.NRGBA{0xa9, 0xb4, 0xc0, 0xff} // bars without a capacity
 	purple = color.NRGBA{0x6f, 0x42, 0xa8, 0xff} // keys
+	// keyColour is for keys that are drawn on a tone, and so is darker than all of them.
+	keyColour = color.NRGBA{0x2e, 0x16, 0x55, 0xff}
 
 	ink   = color.NRGBA{0x1f, 0x23, 0x28, 0xff} // titles and reference lines
 	muted = color.NRGBA{0x57, 0x60, 0x6a, 0xff} // axes and labels; contrast 6:1 on white

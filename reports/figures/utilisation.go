@@ -39,21 +39,29 @@ func (c *canvas) loads(chart *reports.Chart) error {
 	for _, tone := range []reports.Tone{reports.Fine, reports.AtRisk, reports.Overloaded} {
 		legend = append(legend, swatch(toneLabels[tone], toneColours[tone]))
 	}
+	if slices.ContainsFunc(chart.Loads, func(l *reports.Loads) bool { return l.Keys != nil }) {
+		legend = append(legend, swatch("its largest hot key", keyColour))
+	}
 	c.legend(legend...)
 	c.panels(len(chart.Loads),
-		func(c *canvas, i int) { c.loadHeading(chart.Loads[i], chart.Limit) },
+		func(c *canvas, i int) { c.loadHeading(chart, chart.Loads[i]) },
 		func(c *canvas, i int, height vg.Length) { c.loadPanel(chart, chart.Loads[i], top, height) })
 	return nil
 }
 
-func (c *canvas) loadHeading(l *reports.Loads, limit float64) {
+func (c *canvas) loadHeading(chart *reports.Chart, l *reports.Loads) {
 	if l.Name == "" {
 		return
 	}
 	c.Max.Y -= 6
+	top := c.Max.Y
 	c.caption(l.Name, noteStyle)
+	for _, other := range chart.Loads { // The peaks stay level if only one name takes two lines.
+		lines := len(wrap(c.escape(other.Name), noteStyle, c.Size().X))
+		c.Max.Y = min(c.Max.Y, top-vg.Length(lines)*lineHeight*noteStyle.Font.Size-captionGap)
+	}
 	peak := slices.Max(l.Values)
-	tone := reports.ToneOf(peak, limit)
+	tone := reports.ToneOf(peak, chart.Limit)
 	style := peakStyle
 	style.Color = toneInks[tone]
 	c.group(`class="peak"`, func() { c.caption(units.FormatPercent(peak)+", "+toneLabels[tone], style) })
@@ -87,6 +95,9 @@ func (c *canvas) loadPanel(chart *reports.Chart, l *reports.Loads, top float64, 
 		c.FillText(noteStyle, vg.Point{X: min(max(x-width/2, f.Min.X), f.Max.X-width), Y: f.Max.Y}, c.escape(m.Name))
 	}
 	c.loadBars(f, l, chart.Limit)
+	if l.Keys != nil {
+		c.group(`class="keys"`, func() { c.loadKeys(f, l, chart.Limit) })
+	}
 
 	// One label is above its line and the other below, so they cannot overlap at any scale.
 	line := func(value float64, style draw.LineStyle, label string, align draw.YAlignment) {
@@ -128,6 +139,27 @@ func (c *canvas) loadBars(f frame, l *reports.Loads, limit float64) {
 			c.bar(f, column, toneColours[reports.ToneOf(column.value, limit)])
 		}
 	})
+}
+
+// loadKeys draws each hot key as a narrow bar within its consumer's bar, whose colour must stay visible.
+func (c *canvas) loadKeys(f frame, l *reports.Loads, limit float64) {
+	names := labeller{canvas: c, frame: f}
+	for _, column := range columnsOf(f, l.Values, l.First, maxBars) {
+		names.solid = append(names.solid, rectangle(column.left, f.y(0), column.right, f.y(column.value)+1))
+	}
+	for _, value := range []float64{1, limit} {
+		names.addLine(vg.Point{X: f.Min.X, Y: f.y(value)}, vg.Point{X: f.Max.X, Y: f.y(value)})
+	}
+	half := min(max((f.x(1)-f.x(0))/7, 0.4), 4)
+	for _, k := range l.Keys {
+		c.SetColor(keyColour)
+		c.Fill(rectangle(f.x(k.X)-half, f.y(0), f.x(k.X)+half, f.y(k.Y)).Path())
+	}
+	for _, k := range l.Keys {
+		if k.Name != "" {
+			names.write(shorten(k.Name, 24), f.at(k.X, l.Values[int(k.X)-l.First]), keyColour)
+		}
+	}
 }
 
 // A column is the place of one bar.

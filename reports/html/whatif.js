@@ -84,7 +84,7 @@ function addWhatIf(form) {
       if (heading && growth === 0) relabel(heading, needsRun, colour("muted"));
     });
     all(".rule", svg).forEach(rule => rule.setAttribute("transform", `translate(0 ${rule.dataset.height * (1 - zoom)})`));
-    all(".ticks, .value", svg).forEach(outdated => outdated.remove());
+    all(".ticks, .keys, .value", svg).forEach(outdated => outdated.remove());
     relabel(svg.querySelector(".title"), title, colour("text"));
     svg.ariaLabel = title;
   }

@@ -25,7 +25,7 @@ import (
 // checkDecision requires that the first screen is enough to decide, and that the page is short.
 func (b tab) checkDecision(status string) {
 	assert.Check(b, is.Equal(value[string](b, `all(".status")[0].textContent`), status))
-	for _, selector := range []string{".decision", "figure[data-name=load]"} {
+	for _, selector := range []string{".decision", "figure[data-name=balance]"} {
 		bottom := value[float64](b, `visible(%q)[0].getBoundingClientRect().bottom`, selector)
 		assert.Check(b, bottom <= 800, "%s ends at %.0f px", selector, bottom)
 	}
@@ -71,8 +71,8 @@ func (b tab) remedy(name string) map[string]string {
 
 // drawnUtilisation measures the highest bar of the plan against the line at 100%.
 func (b tab) drawnUtilisation() float64 {
-	return value[float64](b, `const bars = visible("[data-name=load] .bars").at(-1).getBoundingClientRect();
-		const full = visible("[data-name=load] .rule path").at(-2).getBoundingClientRect();
+	return value[float64](b, `const bars = visible("[data-name=balance] .bars").at(-1).getBoundingClientRect();
+		const full = visible("[data-name=balance] .rule path").at(-2).getBoundingClientRect();
 		bars.height / (bars.bottom - (full.top + full.bottom) / 2)`)
 }
 

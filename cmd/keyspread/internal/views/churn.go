@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -41,6 +42,10 @@ func Churn(s *ChurnResults) *reports.Document {
 	}
 	if s.Sweep != nil {
 		churnSweep(d, s.Sweep)
+	}
+	if c := s.comparisonChart(); c != nil {
+		c.Subtitle = d.Basis
+		d.Charts = slices.Insert(d.Charts, 0, c)
 	}
 	s.addSteps(d)
 	d.Note(`On average, this partitioner moves the "expected" share, and a consistent hash the "ideal" one.`)
@@ -209,6 +214,62 @@ func flowRows(changes []*placement.Movement) reports.RowSource {
 		}
 		return nil
 	}
+}
+
+// newChurnChart draws the share of the keys that move, against every count above from. It marks the multiples.
+func newChurnChart(from int, points []reports.Point) *reports.Chart {
+	c := &reports.Chart{
+		Name: "churn", Lines: []reports.Line{{Name: fmt.Sprintf("from %d to any count", from), Points: points}},
+		X: axis("new partition count", units.KindCount), Y: axis("keys that change their partition", units.KindShare),
+	}
+	for _, p := range points {
+		if int(p.X)%from != 0 {
+			continue
+		}
+		multiples := c.AddPoint(fmt.Sprintf("to a multiple of %d", from), p.X, p.Y)
+		multiples.Join, multiples.Tone = reports.Unjoined, reports.Fine
+		if int(p.X) <= 4*from { // Further multiples differ little, and their labels would hide the curve.
+			name := fmt.Sprintf("%.0f: %s", p.X, units.FormatPercent(p.Y))
+			c.Marks = append(c.Marks, reports.Mark{Name: name, Point: p, Tone: reports.Fine})
+		}
+	}
+	return c
+}
+
+// comparisonChart shows all changes and the whole sweep together. It returns nil for a single change.
+func (s *ChurnResults) comparisonChart() *reports.Chart {
+	const mostRows = 20 // that a figure has room for
+	changes := slices.DeleteFunc(slices.Clone(s.Changes), func(m *placement.Movement) bool { return m.Keys == 0 })
+	c := &reports.Chart{Name: "churn", X: axis("keys that change their partition", units.KindShare)}
+	var all []reports.Dot
+	for _, m := range changes {
+		all = append(all, reports.Dot{Name: changeName(m), Value: *m.KeysMovedShare, High: *m.KeysMovedShare})
+	}
+	switch {
+	case s.Sweep != nil && s.Sweep.Keys > 0:
+		var points []reports.Point
+		for _, r := range s.Sweep.Counts {
+			points = append(points, reports.Point{X: float64(r.Partitions), Y: *r.KeysMovedShare})
+			name := changeName(&placement.Movement{From: s.Sweep.From, To: s.Sweep.To.Resized(r.Partitions)})
+			all = append(all, reports.Dot{Name: name, Value: *r.KeysMovedShare})
+		}
+		c = newChurnChart(s.Sweep.From.Partitions, points)
+		for _, m := range changes {
+			c.AddPoint("to a listed count", float64(m.To.Partitions), *m.KeysMovedShare).Join = reports.Unjoined
+		}
+	case len(changes) < 2:
+		return nil
+	case len(changes) <= mostRows:
+		c.Dots = all
+	default:
+		c.X, c.Y = axis("new partition count", units.KindCount), c.X
+		for _, m := range changes {
+			c.AddPoint(m.From.Client.Name, float64(m.To.Partitions), *m.KeysMovedShare).Join = reports.Unjoined
+		}
+	}
+	least := slices.MinFunc(all, func(a, b reports.Dot) int { return cmp.Compare(a.Value, b.Value) })
+	c.Title = fmt.Sprintf("Going from %s moves the fewest keys: %s", least.Name, units.FormatPercent(least.Value))
+	return c
 }
 
 func flowChart(r *placement.Movement) *reports.Chart {

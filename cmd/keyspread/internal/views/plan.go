@@ -57,7 +57,7 @@ func Plan(f *PlanFile) *reports.Document {
 	}
 	f.Procedure = v.procedure()
 	if f.Evidence != nil {
-		d.Charts = append([]*reports.Chart{v.loadChart()}, v.evidenceCharts()...)
+		d.Charts = append([]*reports.Chart{v.balanceChart()}, v.evidenceCharts()...)
 		d.AddChart(v.ofTopic(v.tenantChart()))
 	}
 	return d

@@ -85,7 +85,7 @@ func (v planView) opening() *reports.Document {
 		return d
 	}
 	d.Decision = v.decision()
-	d.AddChart(v.loadChart())
+	d.AddChart(v.balanceChart())
 	d.Basis = "Producers write records to partitions, and consumers are the workers that process them. " +
 		"Records with one key, such as a customer, share a partition and so stay in order. " +
 		"A hot key has much of the traffic. The limit leaves room for bursts and outages."
@@ -197,7 +197,7 @@ func (v planView) figures(p *plan.Proposal) reports.Row {
 
 func (v planView) evidenceSection() *reports.Document {
 	s := &reports.Document{Title: "Evidence", Charts: v.evidenceCharts()}
-	if v.treatments() != nil {
+	if v.Evidence.Ordering.Salting != nil {
 		s.Basis = "A salted key is spread over several partitions, and an isolated key has one of its own. " +
 			"With overflow, a key leaves its partition only while that is too busy."
 	}

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -13,11 +14,12 @@ import (
 	"github.com/keyspread/keyspread/reports"
 )
 
-// evidenceCharts returns the charts that follow the main one. Each is left out if it has nothing to say.
+// evidenceCharts returns the charts that follow the main one. Every plan has the first two, and each of the others is
+// left out if it has nothing to say.
 func (v planView) evidenceCharts() []*reports.Chart {
 	var d reports.Document
 	for _, chart := range []*reports.Chart{
-		v.trafficChart(), v.countsChart(), v.lagChart(), v.orderingChart(), v.resizeChart(),
+		v.orderingChart(), v.churnChart(), v.trafficChart(), v.countsChart(), v.lagChart(),
 	} {
 		d.AddChart(v.ofTopic(chart))
 	}
@@ -47,22 +49,38 @@ func (v planView) needsNoRemedy() bool {
 	return v.best.Feasible && v.isBaseline(v.best) && v.toneOf(v.best) == reports.Fine
 }
 
-// loadChart draws the consumers or, if the write limit is the problem, the partitions.
-func (v planView) loadChart() *reports.Chart {
-	c := &reports.Chart{Name: "load", Limit: v.limit(), Y: axis("utilisation", units.KindShare)}
-	subject, meaning := "consumer", "the work that it gets, as a share of what it can do"
-	writes := v.writesDecide(v.Evidence.Hashing)
-	if writes {
-		subject, meaning = "partition", "what it receives, as a share of "+v.partitionRate()
+// writesAreCharted reports whether the write limit is the problem, so that charts show partitions and not consumers.
+func (v planView) writesAreCharted() bool {
+	return v.writesDecide(v.Evidence.Hashing) || v.Today == nil && v.writesDecide(v.Evidence.Formula)
+}
+
+// utilisationChart returns an empty chart of utilisations, and what they are the utilisations of.
+func (v planView) utilisationChart(name string) (_ *reports.Chart, subject string) {
+	c := &reports.Chart{Name: name, Limit: v.limit(), Y: axis("utilisation", units.KindShare)}
+	if v.writesAreCharted() {
 		c.Limit = v.Demand.Utilisation
+		return c, "partition"
+	}
+	return c, "consumer"
+}
+
+// balanceChart draws the load under the plan, beside that of today or of the formula's count.
+func (v planView) balanceChart() *reports.Chart {
+	c, subject := v.utilisationChart("balance")
+	e, meaning := v.Evidence, "the work that it gets, as a share of what it can do"
+	if v.writesAreCharted() {
+		meaning = "what it receives, as a share of " + v.partitionRate()
 	}
 	var peaks clauses
 	add := func(name string, p *plan.Proposal) {
-		l := &reports.Loads{Name: groupOf(p), First: 1, Values: p.Loads, Follows: reports.AsConsumer}
-		if writes {
-			l.Name = units.Plural(p.Partitions, "partition")
-			l.Values = p.WriteLoads
-			l.Follows = reports.AsWrite
+		l := consumerBars(p)
+		if v.writesAreCharted() {
+			l = &reports.Loads{
+				Name: units.Plural(p.Partitions, "partition"), First: 1, Values: p.WriteLoads, Follows: reports.AsWrite,
+			}
+		}
+		if !v.writesAreCharted() && p.Partitions != v.Demand.Partitions {
+			l.Name += " on " + units.Plural(p.Partitions, "partition")
 		}
 		if p.Choice == plan.Overflow {
 			l.Follows = ""
@@ -71,8 +89,11 @@ func (v planView) loadChart() *reports.Chart {
 		c.Loads = append(c.Loads, l)
 		peaks.add(true, "at %s %s", units.FormatPercent(l.Values[0]), name)
 	}
-	if v.Today != nil || !v.best.Feasible {
-		add(v.baselineName(), v.Evidence.Hashing)
+	if v.Today == nil {
+		add("with the formula's count", e.Formula)
+	}
+	if v.Today != nil || !v.best.Feasible && e.Hashing != e.Formula {
+		add(v.baselineName(), e.Hashing)
 	}
 	if other := v.alternative(); other != nil && !v.isBaseline(other) {
 		add("with the alternative, "+string(other.Choice), other)
@@ -84,13 +105,42 @@ func (v planView) loadChart() *reports.Chart {
 	if v.Window != nil {
 		c.Subtitle += " Each bar is from its own busiest time."
 	}
+	if v.Today == nil {
+		c.Subtitle += fmt.Sprintf(" The formula assumes even load, and divides %s by %s for each partition.",
+			v.rate(v.Need.Rate), v.rate(v.Need.PartitionRate))
+	}
+	if p := v.proposed(); p != nil && p.Threads > 1 && e.Keys != nil && !v.writesAreCharted() {
+		c.Subtitle += " A key has one thread, and a bar shows that thread if it is busier."
+	}
 	c.X = axis(subject+", busiest first", units.KindCount)
 	return v.ofTopic(c)
 }
 
+// consumerBars marks the hot keys, and names the two largest. More names would crowd a panel.
+func consumerBars(p *plan.Proposal) *reports.Loads {
+	l := &reports.Loads{Name: groupOf(p), First: 1, Follows: reports.AsConsumer}
+	for i, load := range p.Loads {
+		l.Values = append(l.Values, load.Utilisation)
+		if load.KeyUtilisation > 0 {
+			at := reports.Point{X: float64(l.First + i), Y: load.KeyUtilisation}
+			l.Keys = append(l.Keys, reports.Mark{Name: inCell(load.Key), Point: at})
+		}
+	}
+	slices.SortStableFunc(l.Keys, func(a, b reports.Mark) int { return cmp.Compare(b.Y, a.Y) })
+	for i := range l.Keys {
+		if i >= 2 || i == 1 && l.Keys[1].Name == l.Keys[0].Name {
+			l.Keys[i].Name = ""
+		}
+	}
+	return l
+}
+
+// UnnamedTopic stands in for the name of a topic whose input suggests none.
+const UnnamedTopic = "topic"
+
 // ofTopic names the topic, because a chart can stand alone. The chart may be nil.
 func (v planView) ofTopic(c *reports.Chart) *reports.Chart {
-	if c != nil && v.Input != "" {
+	if c != nil && v.Input != "" && v.Topic != UnnamedTopic {
 		c.Subtitle = "Topic " + v.Topic + ". " + c.Subtitle
 	}
 	return c
@@ -233,7 +283,7 @@ func (v planView) runLength() string {
 
 func (v planView) lagChart() *reports.Chart {
 	e := v.Evidence
-	if v.writesDecide(e.Hashing) && e.Hashing.Utilisation <= 1 {
+	if e.Before == nil || v.writesDecide(e.Hashing) && e.Hashing.Utilisation <= 1 {
 		return nil // The simulation has no write limit.
 	}
 	if v.needsNoRemedy() && !e.Replayed && v.best.Poll == nil || v.Today == nil && v.best.Feasible && !e.Replayed {
@@ -257,20 +307,6 @@ func (v planView) lagChart() *reports.Chart {
 	return c
 }
 
-// treatments returns plain hashing and its alternatives, or nil if hot keys need none.
-func (v planView) treatments() []*plan.Proposal {
-	e := v.Evidence
-	all := []*plan.Proposal{e.Hashing, e.Isolation, e.Salting, e.Overflow}
-	all = slices.DeleteFunc(all, func(p *plan.Proposal) bool { return p == nil })
-	if status, _ := v.status(); len(all) == 1 || v.needsNoRemedy() && status == reports.Fine {
-		return nil
-	}
-	if p := v.proposed(); p != nil {
-		all = append(slices.DeleteFunc(all, func(other *plan.Proposal) bool { return other.Choice == p.Choice }), p)
-	}
-	return all
-}
-
 // proposed returns the plan or, without one, the alternative. That may be nil.
 func (v planView) proposed() *plan.Proposal {
 	if v.best.Feasible {
@@ -279,76 +315,155 @@ func (v planView) proposed() *plan.Proposal {
 	return v.alternative()
 }
 
+var tradeNames = map[plan.Choice]string{
+	plan.Partitions: "hashing", plan.Pinned: "pinning", plan.Isolated: "isolation", plan.Salted: "salting",
+	plan.NoKey: "no key",
+}
+
+// orderingChart shows what giving up order buys, on one topic and group.
 func (v planView) orderingChart() *reports.Chart {
-	c := newOrderingChart(v.orderingTitle(), fmt.Sprintf("99%% of the records are done within the p99 latency. "+
-		"With overload, it keeps growing. Simulated %s.", v.simulatedPeriod()))
-	for _, t := range v.treatments() {
-		m := reports.Mark{Name: string(t.Choice)}
-		m.X, m.Y = value(t.ReorderedShare), value(t.LatencyP99Seconds)
-		if h := v.Evidence.Hashing; t.Partitions != h.Partitions {
-			m.Name += ", " + units.Plural(t.Partitions, "partition")
-		} else if t.Consumers != h.Consumers {
-			m.Name += ", " + units.Plural(t.Consumers, "consumer")
-		}
-		switch {
-		case v.worstTone(t) == reports.Overloaded:
-			m.Name += ": overloaded"
-			m.Tone = reports.Overloaded
-			m.Y = math.Inf(1)
-		case t == v.best && t.Feasible:
-			m.Name += " (" + v.verdict(v.best) + ")"
+	c, subject := v.utilisationChart("ordering")
+	o := v.Evidence.Ordering
+	c.X = axis("records processed out of order", units.KindShare)
+	c.Y.Label = "utilisation of the busiest " + subject
+	for _, t := range slices.Concat([]plan.Trade{o.Hashing}, o.Others, o.Salting) {
+		m := reports.Mark{Name: tradeName(t), Point: v.tradePoint(t)}
+		m.Tone = reports.ToneOf(m.Y, c.Limit)
+		if v.proposes(t) && v.best.Feasible {
+			m.Name += " (the plan)"
 			m.Tone = reports.Recommended
-		case t.Backtest != nil && t.Backtest.Utilisation > 1:
-			m.Name += " (overloaded in the back-test)"
+		} else if v.proposes(t) {
+			m.Name += " (the alternative)"
 		}
-		if m.Y > 0 {
-			c.Marks = append(c.Marks, m)
+		c.Marks = append(c.Marks, m)
+	}
+	if o.Salting != nil {
+		name := "salting " + units.Plural(o.SaltedKeys, "hot key")
+		curve := reports.Line{Name: name, Join: reports.InOrder, Points: []reports.Point{v.tradePoint(o.Hashing)}}
+		for _, t := range o.Salting {
+			curve.Points = append(curve.Points, v.tradePoint(t))
 		}
+		c.Lines = []reports.Line{curve}
+	}
+	c.Title = v.orderingTitle(subject, c.Limit)
+	c.Subtitle = fmt.Sprintf("Every point has %s and %s. Simulated %s.", units.Plural(o.Partitions, "partition"),
+		groupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}), v.simulatedPeriod())
+	if p := v.best; p.Feasible && !v.proposes(o.Hashing) && !slices.ContainsFunc(o.Others, v.proposes) {
+		c.Subtitle += fmt.Sprintf(" The plan has %s and %s.", units.Plural(p.Partitions, "partition"), groupOf(p))
+	}
+	hasOverflow := slices.ContainsFunc(o.Others, func(t plan.Trade) bool { return t.Choice == plan.Overflow })
+	if v.Evidence.Keys == nil {
+		c.Subtitle += " No key is hot, so there is nothing to salt, isolate or divert."
+	} else if o.Threads > 1 && !hasOverflow {
+		c.Subtitle += " Overflow is left out, because it needs a partition for each thread."
 	}
 	return c
 }
 
-// orderingTitle is about the plan that the decision names.
-func (v planView) orderingTitle() string {
-	p := v.proposed()
-	switch {
-	case p == nil:
-		return "No way to route the hot keys gives a plan"
-	case p.KeepsOrder:
-		return fmt.Sprintf("The remedy %s keeps up without losing order", p.Choice)
+func tradeName(t plan.Trade) string {
+	if t.Salts > 0 {
+		return units.Plural(t.Salts, "salt")
 	}
-	return fmt.Sprintf("The remedy %s keeps up, and processes %s of the records out of order",
-		p.Choice, units.FormatPercent(*p.ReorderedShare))
+	if t.Choice == plan.Salted && t.Pins {
+		return "salting and pinning"
+	}
+	return cmp.Or(tradeNames[t.Choice], string(t.Choice))
 }
 
-func (v planView) resizeChart() *reports.Chart {
-	if v.needsNoRemedy() || v.Evidence.Resizes == nil {
+func (v planView) tradePoint(t plan.Trade) reports.Point {
+	if v.writesAreCharted() {
+		return reports.Point{X: t.ReorderedShare, Y: t.WriteUtilisation}
+	}
+	return reports.Point{X: t.ReorderedShare, Y: t.Utilisation}
+}
+
+// proposes reports whether a point of the ordering chart is the plan or, without one, the alternative.
+func (v planView) proposes(t plan.Trade) bool {
+	p, o := v.proposed(), v.Evidence.Ordering
+	if p == nil || t.Salts > 0 || p.Partitions != o.Partitions || p.Consumers != o.Consumers || p.Threads != o.Threads {
+		return false
+	}
+	return t.Choice == p.Choice || t == o.Hashing && !p.Choice.Routes() && !p.Choice.Reorders()
+}
+
+// orderingTitle is about the proposal if that gives up order. Otherwise it is about the least reordering that is
+// within the limit or, failing that, about the lowest utilisation.
+func (v planView) orderingTitle(subject string, limit float64) string {
+	o := v.Evidence.Ordering
+	trades := slices.Concat(o.Others, o.Salting)
+	trades = slices.DeleteFunc(trades, func(t plan.Trade) bool { return !t.Choice.Reorders() })
+	stated := slices.MinFunc(trades, func(a, b plan.Trade) int {
+		p, q := v.tradePoint(a), v.tradePoint(b)
+		return cmp.Or(cmp.Compare(max(limit, p.Y), max(limit, q.Y)), cmp.Compare(p.X, q.X))
+	})
+	ordered := o.Hashing
+	if i := slices.IndexFunc(o.Others, v.proposes); i >= 0 && o.Others[i].Choice.Reorders() {
+		stated = o.Others[i]
+	} else if i >= 0 && v.best.KeepsOrder {
+		ordered = o.Others[i]
+	}
+	from, to, kept := v.tradePoint(o.Hashing), v.tradePoint(stated), v.tradePoint(ordered).Y
+	before, after := units.FormatPercent(from.Y), units.FormatPercent(to.Y)
+	switch {
+	case v.IgnoresKeys:
+		return "The producers ignore the key, so there is no order to give up"
+	case reports.ToneOf(kept, limit) == reports.Fine && !v.proposes(stated):
+		const noticeable = 0.05 // A smaller gain is within what the traffic varies from day to day.
+		verdict := "Giving up order buys nothing"
+		if slices.ContainsFunc(trades, func(t plan.Trade) bool { return v.tradePoint(t).Y < kept-noticeable }) {
+			verdict = "There is no need to give up order"
+		}
+		return fmt.Sprintf("%s: with %s, the busiest %s runs at %s",
+			verdict, tradeName(ordered), subject, units.FormatPercent(kept))
+	case before == after:
+		return fmt.Sprintf("Giving up order buys nothing: the busiest %s stays at %s", subject, before)
+	}
+	title := fmt.Sprintf("With %s, the busiest %s goes from %s to %s, and %s of the records lose their order",
+		tradeName(stated), subject, before, after, units.FormatPercent(to.X))
+	if p := v.best; p.Feasible && p.KeepsOrder {
+		planned := v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p)})
+		title += fmt.Sprintf(". The plan keeps the order, at %s", units.FormatPercent(planned.Y))
+	}
+	return title
+}
+
+// churnChart shows what growing the topic would move. It starts from today's count, because a change from there is
+// what the reader must approve, or else from the plan's.
+func (v planView) churnChart() *reports.Chart {
+	e, p := v.Evidence, v.best
+	if e.Resizes == nil {
 		return nil
 	}
-	c := &reports.Chart{
-		Name: "resize", X: axis("keys that change their partition", units.KindShare),
-		Subtitle: "A key that moves can overtake its own older records, so producers must stop for a resize. Simulated.",
+	var points []reports.Point
+	var shares []float64
+	for _, r := range e.Resizes {
+		points = append(points, reports.Point{X: float64(r.Partitions), Y: r.KeysMovedShare})
+		shares = append(shares, r.KeysMovedShare)
 	}
-	add := func(name string, moved float64, tone reports.Tone) {
-		c.Dots = append(c.Dots, reports.Dot{Name: name, Value: moved, High: moved, Tone: tone})
+	from := e.ResizedFrom
+	c := newChurnChart(from, points)
+	c.Subtitle = "Simulated with plain hashing. A key that moves can overtake its own older records."
+	slices.Sort(shares)
+	most := math.Floor(100 * shares[len(shares)/3]) // Two thirds of the counts move at least this percentage.
+	c.Title = fmt.Sprintf("Growing from %d to %d partitions would move %s of the keys, ",
+		from, 2*from, units.FormatPercent(points[from-1].Y))
+	c.Title += fmt.Sprintf("and most counts move %.0f%% or more", most)
+
+	start := reports.Mark{Name: fmt.Sprint("today: ", from), Point: reports.Point{X: float64(from)}}
+	switch {
+	case v.Today == nil && p.Feasible:
+		start.Name, start.Tone = fmt.Sprint("the plan: ", from), reports.Recommended
+	case v.Today == nil:
+		start.Name = units.Plural(from, "partition")
+	case p.Feasible && (*p.KeysMovedShare > 0 || p.Partitions != from):
+		moved := units.FormatPercent(*p.KeysMovedShare)
+		at := reports.Point{X: float64(p.Partitions), Y: *p.KeysMovedShare}
+		c.Marks = slices.DeleteFunc(c.Marks, func(m reports.Mark) bool { return m.Point == at })
+		planned := reports.Mark{Name: "the plan: " + moved, Point: at, Tone: reports.Recommended}
+		c.Marks = slices.Insert(c.Marks, 0, planned)
+		c.Title = fmt.Sprintf("The plan, with %s, moves %s of the keys and %s of the records",
+			units.Plural(p.Partitions, "partition"), moved, units.FormatPercent(*p.RecordsMovedShare))
 	}
-	p, today := v.best, v.Today.Partitions
-	for _, r := range v.Evidence.Resizes {
-		if r.Partitions == 2*today {
-			c.Title = "Doubling the topic would move " + units.FormatPercent(r.KeysMovedShare) + " of the keys"
-		}
-		if !p.Feasible || p.Choice.Routes() || p.Choice == plan.NoKey || r.Partitions != p.Partitions {
-			add(fmt.Sprintf("hashing, %d to %d", today, r.Partitions), r.KeysMovedShare, "")
-		}
-	}
-	if p.Feasible && (p.Choice.Routes() || p.Choice == plan.NoKey) {
-		add(string(p.Choice)+" (plan)", *p.KeysMovedShare, reports.Recommended)
-	} else if p.Feasible {
-		add("the plan, "+units.Plural(p.Partitions, "partition"), *p.KeysMovedShare, reports.Recommended)
-	}
-	if p.Feasible && *p.KeysMovedShare > 0 {
-		c.Title = fmt.Sprintf("The plan moves %s of the keys, with %s of the records",
-			units.FormatPercent(*p.KeysMovedShare), units.FormatPercent(*p.RecordsMovedShare))
-	}
+	c.Marks = slices.Insert(c.Marks, 0, start)
 	return c
 }

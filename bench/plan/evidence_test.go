@@ -1,0 +1,92 @@
+package plan_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"gotest.tools/v3/assert"
+
+	"github.com/keyspread/keyspread/bench/plan"
+	"github.com/keyspread/keyspread/bench/traffic"
+	"github.com/keyspread/keyspread/partition"
+)
+
+func review(t *testing.T, keys *partition.KeyTable, d plan.Demand) *plan.Advice {
+	t.Helper()
+	a, err := plan.Review(t.Context(), &traffic.Traffic{Keys: keys}, java(t), d)
+	assert.NilError(t, err)
+	return a
+}
+
+// Under modulo hashing, a key stays from n to m partitions with the probability gcd(n, m) / max(n, m).
+func TestResizesFollowTheory(t *testing.T) {
+	// There are so many keys and counts that most counts get only a sample.
+	a := review(t, weighted(t, users(30_000)), plan.Demand{Rate: 60_000, ConsumerRate: 1000})
+	e, n := a.Evidence, a.Plans[0].Partitions
+	assert.Equal(t, e.ResizedFrom, n)
+	assert.Equal(t, len(e.Resizes), 3*n)
+	for i, r := range e.Resizes {
+		assert.Equal(t, r.Partitions, n+1+i)
+		gcd := n
+		for rest := r.Partitions; rest != 0; {
+			gcd, rest = rest, gcd%rest
+		}
+		want := 1 - float64(gcd)/float64(r.Partitions)
+		assert.Check(t, math.Abs(r.KeysMovedShare-want) < 0.015, "got %+v, want %.3f", r, want)
+	}
+	assert.Equal(t, e.Formula.Consumers, 75) // 60,000/s at 80% of 1,000/s each
+	assert.Check(t, e.Ordering.Salting == nil, "no key is hot")
+}
+
+// The whale needs 200% of a consumer, and the other keys need a third of each of the 12 consumers.
+func TestOrderingOfOneHotKey(t *testing.T) {
+	const whale, others = 2.0, 1.0 / 3
+	for name, keys := range map[string]int{"few keys": 20_000, "so many keys that they are folded": 120_000} {
+		t.Run(name, func(t *testing.T) {
+			a := review(t, withWhale(t, keys, 1.0/3), plan.Demand{Rate: 6000, ConsumerRate: 1000, Partitions: 12})
+			assert.Assert(t, !a.Plans[0].Feasible)
+			o, loads := a.Evidence.Ordering, a.Find(plan.Today).Loads
+			assert.Equal(t, o.Hashing, plan.Trade{Choice: plan.Partitions, Utilisation: a.Today.Utilisation})
+			assert.Equal(t, loads[0].Utilisation, a.Today.Utilisation)
+			assert.Equal(t, loads[0].Key.Reveal(), "whale")
+			assert.Check(t, near(loads[0].KeyUtilisation, whale, 1e-6), "%+v", loads[0])
+			assert.Equal(t, loads[1].KeyUtilisation, 0.0)
+
+			var salts []int
+			for _, s := range o.Salting {
+				salts = append(salts, s.Salts)
+				assert.Check(t, near(s.Utilisation, others+whale/float64(s.Salts), 0.05), "%+v", s)
+				// Only the whale loses its order.
+				assert.Check(t, s.ReorderedShare > 0.1 && s.ReorderedShare < 1.0/3, "%+v", s)
+			}
+			assert.DeepEqual(t, salts, []int{2, 4, 8, 12})
+			// The plan salts the whale over all partitions too, and is simulated with every key.
+			salted, last := a.Find(plan.Salted), o.Salting[len(o.Salting)-1]
+			assert.Check(t, near(last.ReorderedShare, *salted.ReorderedShare, 0.03), "%+v", last)
+
+			wants := map[plan.Choice]float64{plan.Isolated: whale, plan.Overflow: 0.72, plan.NoKey: 0.5}
+			for choice, want := range wants {
+				got := o.Others[slices.IndexFunc(o.Others, func(t plan.Trade) bool { return t.Choice == choice })]
+				assert.Check(t, near(got.Utilisation, want, 0.01), "%+v", got)
+				assert.Equal(t, got.ReorderedShare > 0, choice.Reorders())
+			}
+		})
+	}
+}
+
+func TestFoldingKeepsEveryPartitionsLoad(t *testing.T) {
+	keys, topic := withWhale(t, 200_000, 0.1), java(t)
+	p, err := plan.New(&traffic.Traffic{Keys: keys}, topic, plan.Demand{Rate: 6000, ConsumerRate: 1000})
+	assert.NilError(t, err)
+	folded, err := p.FoldSmallKeys(7)
+	assert.NilError(t, err)
+	loads := func(keys *partition.KeyTable) (records [7]int64) {
+		for key := range keys.Len() {
+			records[topic.Client.Place(keys.Key(key), 7)] += keys.Records(key)
+		}
+		return records
+	}
+	assert.Equal(t, loads(folded), loads(keys))
+	assert.Check(t, folded.Len() < keys.Len()/3, "%d keys remain", folded.Len())
+}

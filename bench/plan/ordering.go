@@ -1,0 +1,221 @@
+package plan
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/partition"
+)
+
+// An Ordering shows what giving up order buys. It applies several routings to one topic and one group.
+type Ordering struct {
+	Partitions, Consumers, Threads int
+
+	Hashing Trade
+	// Salting spreads the same SaltedKeys keys over more and more partitions. It leaves out the counts that gain
+	// nothing, and is nil if no key is hot.
+	Salting    []Trade
+	SaltedKeys int
+	// Others has no key and, if they can treat a hot key, isolation and overflow. It also has the routing of
+	// the first plan, or of the way out of a refusal, if that is for the same topic and group.
+	Others []Trade
+}
+
+// A Trade holds what one routing gains and what it costs. The fields mean what they do in a [Proposal], and have the
+// same values as in a proposal with the same routing and size.
+type Trade struct {
+	Choice Choice
+	Salts  int  // per salted key; only in Ordering.Salting
+	Pins   bool // the routing pins some keys, also if its choice is to salt others
+
+	Utilisation, WriteUtilisation, ReorderedShare float64
+}
+
+// saltCounts are the points of Ordering.Salting. Each takes a simulation, and the gain is in the first few.
+var saltCounts = []int{2, 4, 8, 16, 64}
+
+// saltGain is the share by which more salts must lower the load. With less, their point would hide the one before.
+const saltGain = 0.02
+
+// proposed returns the best remedy or, if that is infeasible, the cheapest that only the order of hot keys rules out.
+// It may return nil.
+func proposed(best *remedy, remedies []*remedy) *remedy {
+	if best.obstacle == "" {
+		return best
+	}
+	for _, r := range slices.SortedStableFunc(slices.Values(remedies), cheaperFirst) {
+		if r.obstacle == BreaksOrder && !r.choice.IgnoresOrder() {
+			return r
+		}
+	}
+	return nil
+}
+
+// orderingSetup returns plain hashing on the topic and group for which the routings differ most usefully. A proposal
+// that gives up order must be among the points. Otherwise the question is whether giving up order would have saved the
+// setup that people start from, which needs the capacity for even load.
+func (p *Planner) orderingSetup(proposal *remedy) allocation {
+	d := p.demand
+	start := p.unchanged(p.evenCount())
+	if d.Partitions > 0 {
+		start = p.unchanged(d.Partitions)
+	}
+	tooSmall := p.evenRate(start) > d.ConsumerRate || p.peakRate()/float64(start.partitions) > d.writeRate()
+	switch {
+	case proposal != nil && !proposal.shared && (tooSmall || proposal.choice.Reorders()):
+		a := withGroup(proposal.partitions, proposal.consumers)
+		a.threads = proposal.threads
+		return a
+	case tooSmall:
+		return keyHash(p.evenCount())
+	}
+	return start
+}
+
+// ordering compares the routings. The proposal may be nil.
+func (p *Planner) ordering(ctx context.Context, proposal *remedy, remedies []*remedy) (_ *Ordering, err error) {
+	setup := p.orderingSetup(proposal)
+	o := &Ordering{Partitions: setup.partitions, Consumers: setup.consumers, Threads: setup.threads}
+	t := trader{Planner: p, folded: map[*partition.KeyTable]*partition.KeyTable{}}
+	if o.Hashing, err = t.trade(ctx, Partitions, setup); err != nil {
+		return nil, err
+	}
+
+	keyless := setup
+	keyless.keyless = true
+	routings := map[Choice]allocation{NoKey: keyless}
+	treatable := p.hotKeys() > 0 && setup.partitions > 1
+	if treatable {
+		routings[Isolated] = p.isolated(setup)
+		// The router's budget gives each partition one thread, so it says nothing about a group with more.
+		if a := p.withOverflow(setup); !a.hasThreads() && p.demand.Producers <= p.maxProducers(a.overflow) {
+			routings[Overflow] = a
+		}
+	}
+	for _, r := range remedies { // The chart must not contradict the table of remedies.
+		if r.candidate != nil && r.choice.Routes() &&
+			r.partitions == setup.partitions && r.consumers == setup.consumers && r.threads == setup.threads {
+			routings[r.choice] = r.allocation
+		}
+	}
+	for _, c := range Choices() {
+		a, possible := routings[c]
+		if possible && (c == Isolated || c == Overflow || c == NoKey || proposal != nil && c == proposal.choice) {
+			trade, err := t.trade(ctx, c, a)
+			if err != nil {
+				return nil, err
+			}
+			o.Others = append(o.Others, trade)
+		}
+	}
+	if !treatable {
+		return o, nil
+	}
+	o.SaltedKeys = min(p.hotKeys(), weights.listedKeys)
+	if proposal != nil && proposal.choice == Salted && !proposal.pins() { // The curve then passes the proposal.
+		o.SaltedKeys = len(proposal.table)
+	}
+	return o, t.addSalting(ctx, o, setup)
+}
+
+// A trader finds the figures of routings on one topic.
+type trader struct {
+	*Planner
+	folded map[*partition.KeyTable]*partition.KeyTable // caches foldSmallKeys
+}
+
+// addSalting varies the number of salts of the largest keys.
+func (t trader) addSalting(ctx context.Context, o *Ordering, setup allocation) error {
+	lowest := math.Inf(1)
+	for _, salts := range saltCounts {
+		salts = min(salts, setup.partitions)
+		a := setup
+		for _, k := range t.top[:o.SaltedKeys] {
+			a.table = append(a.table, route{k.key, spaced(a.home(t.digests, k.key)[0], salts, a.partitions)})
+		}
+		fullness := t.demand.fullness(t.utilisation(a), t.writeUtilisation(a))
+		if fullness > (1-saltGain)*lowest {
+			continue
+		}
+		lowest = fullness
+		trade, err := t.trade(ctx, Salted, a)
+		if err != nil {
+			return err
+		}
+		trade.Salts = salts
+		o.Salting = append(o.Salting, trade)
+	}
+	return nil
+}
+
+func (t trader) trade(ctx context.Context, c Choice, a allocation) (Trade, error) {
+	trade := Trade{Choice: c, Pins: a.pins(), Utilisation: t.utilisation(a), WriteUtilisation: t.writeUtilisation(a)}
+	if t.keepsOrder(c) {
+		return trade, nil
+	}
+	r, err := t.result(ctx, c, a)
+	if err == nil {
+		trade.ReorderedShare = r.ReorderedShare
+	}
+	return trade, err
+}
+
+// result is like simulate, but quicker for a large table of which only the hot keys can lose their order.
+func (t trader) result(ctx context.Context, c Choice, a allocation) (*bench.Result, error) {
+	onlyHotKeys := c == Salted || c == Overflow
+	if !onlyHotKeys || t.keys < manyKeys || t.replays() || t.simulated[a.id(t.demand.Seed)] != nil {
+		return t.simulate(ctx, a, t.demand.Seed)
+	}
+	e, err := t.experimentFor(a, t.demand.Seed)
+	if err != nil {
+		return nil, err
+	}
+	keys := e.Traffic.Keys
+	if t.folded[keys] == nil {
+		if t.folded[keys], err = t.foldSmallKeys(keys, a.partitions); err != nil {
+			return nil, err
+		}
+	}
+	e.Traffic.Keys = t.folded[keys]
+	return run(ctx, e)
+}
+
+// foldedKeys is about the size of a folded table. A merged key then has 0.002% of the traffic, so that even among 4,000
+// partitions it is too small for a router to treat, or for a thread to notice.
+const foldedKeys = 50_000
+
+// foldSmallKeys merges small keys that are hashed to the same one of n partitions. Every partition keeps its load.
+func (t *estimate) foldSmallKeys(keys *partition.KeyTable, n int) (*partition.KeyTable, error) {
+	type group struct {
+		key            int // gives the group its name, and so its partition
+		records, bytes int64
+	}
+	total, _ := keys.Total()
+	listed := make([]bool, keys.Len())
+	for _, k := range t.top {
+		listed[k.key] = true
+	}
+	var groups []group
+	open := make([]group, n)
+	for key, placement := range t.place(n) {
+		p, hashed := placement.Partition()
+		if !hashed || listed[key] {
+			groups = append(groups, group{key, keys.Records(key), keys.Bytes(key)})
+			continue
+		}
+		open[p] = group{key, open[p].records + keys.Records(key), open[p].bytes + keys.Bytes(key)}
+		if open[p].records > total/foldedKeys {
+			groups = append(groups, open[p])
+			open[p] = group{}
+		}
+	}
+	folded := new(partition.KeyTable)
+	for _, g := range append(groups, slices.DeleteFunc(open, func(g group) bool { return g.records == 0 })...) {
+		if _, err := folded.Add(keys.Key(g.key), g.records, g.bytes, 0); err != nil {
+			return nil, err
+		}
+	}
+	return folded, nil
+}
