@@ -6,9 +6,16 @@ import (
 	"strings"
 	"testing"
 
+	"gotest.tools/v3/assert"
+
 	"github.com/keyspread/keyspread/bench"
+	"github.com/keyspread/keyspread/bench/metrics"
+	"github.com/keyspread/keyspread/bench/placement"
+	"github.com/keyspread/keyspread/bench/strategy"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
+	"github.com/keyspread/keyspread/partition"
 	"github.com/keyspread/keyspread/reports"
 	"github.com/keyspread/keyspread/reports/figures"
 )
@@ -78,4 +85,51 @@ strategies: [key-hash, round-robin]
 			}
 		}
 	}
+}
+
+func TestSweepChartHasEveryRow(t *testing.T) {
+	row := func(s strategy.Strategy, latency float64, sweep ...scenario.Setting) *scenario.Row {
+		r := &scenario.Row{Parameters: s, Sweep: sweep, Result: new(bench.Result)}
+		r.LatencyP99Seconds = &latency
+		return r
+	}
+	chartOf := func(first, second string) *reports.Chart {
+		v := simulation{Document: new(reports.Document), results: []*scenario.Row{
+			row(new(strategy.KeyHash), 30), // It has no salts.
+			row(new(strategy.Salted), 9, scenario.Setting{Path: "salts", Value: first}),
+			row(new(strategy.Salted), 2, scenario.Setting{Path: "salts", Value: second}),
+		}}
+		v.latency, _ = metrics.Lookup("latencyP99Seconds")
+		v.charts()
+		return v.Charts[0]
+	}
+	c := chartOf("2", "8")
+	assert.DeepEqual(t, c.Lines, []reports.Line{
+		{Name: "hashing", Points: []reports.Point{{X: 2, Y: 30}, {X: 8, Y: 30}}},
+		{Name: "salting", Points: []reports.Point{{X: 2, Y: 9}, {X: 8, Y: 2}}},
+	})
+	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(2)), c.Title)
+	assert.Assert(t, strings.Contains(c.Title, units.FormatSeconds(30)))
+	assert.Equal(t, len(chartOf("few", "many").Dots), 3)
+}
+
+func TestChurnChartHasEveryChange(t *testing.T) {
+	java, err := partition.Lookup("java")
+	assert.NilError(t, err)
+	space := traffic.KeySpace{Distribution: traffic.Uniform{}, KeyCount: 2000, Records: 1e6}
+	keys, err := space.Keys(1)
+	assert.NilError(t, err)
+	input, topic := &traffic.Traffic{Keys: keys}, partition.Topic{Client: java, Partitions: 12}
+	change := partition.Change{From: topic, To: topic.Resized(40)}
+	changes, err := placement.Churns(t.Context(), input, change, []int{13, 24, 18}, placement.ChurnOptions{})
+	assert.NilError(t, err)
+	doubling := units.FormatPercent(*changes[1].KeysMovedShare)
+
+	c := Churn(&ChurnResults{Changes: changes}).Charts[0]
+	assert.Assert(t, len(c.Dots) == 3 && strings.Contains(c.Title, doubling), "%+v", c)
+
+	sweep, err := placement.SweepChurn(t.Context(), input, change, placement.ChurnOptions{})
+	assert.NilError(t, err)
+	c = Churn(&ChurnResults{Sweep: sweep}).Charts[0]
+	assert.Assert(t, len(c.Lines[0].Points) == 28 && len(c.Marks) == 2 && strings.Contains(c.Title, doubling), "%+v", c)
 }

@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -24,11 +25,26 @@ func (v simulation) charts() {
 	for _, r := range v.results {
 		settings = append(settings, r.Sweep...)
 	}
-	for _, same := range groupBy(settings, func(s scenario.Setting) string { return s.Path }) {
+	// The parameter with the most values comes first, because its charts need the fewest lines.
+	sweeps := groupBy(settings, func(s scenario.Setting) string { return s.Path })
+	values := func(same []scenario.Setting) int {
+		return len(groupBy(same, func(s scenario.Setting) string { return s.Value }))
+	}
+	slices.SortStableFunc(sweeps, func(a, b []scenario.Setting) int { return values(b) - values(a) })
+	for _, same := range sweeps {
 		v.sweepCharts(same[0].Path)
 	}
 	if len(v.Charts) > 0 {
 		return
+	}
+	if len(sweeps) > 0 { // The values are not numbers, so each result gets a row.
+		c := v.chart("sweep", v.sweepTitle(v.latency), logAxis(v.latency.Label, v.latency.Unit), reports.Axis{})
+		for _, r := range v.results {
+			if x := value(r.Value(v.latency.Name)); x > 0 {
+				c.Dots = append(c.Dots, reports.Dot{Name: v.sweptName(r, ""), Value: x, Low: x, High: x})
+			}
+		}
+		v.AddChart(c)
 	}
 	for _, results := range groupBy(v.results, func(r *scenario.Row) int { return r.Partitions }) {
 		charts := []*reports.Chart{v.loadChart(results), v.orderingChart(results), v.lagChart(results)}
@@ -123,7 +139,8 @@ func (v simulation) loadChart(results []*scenario.Row) *reports.Chart {
 
 // orderingChart has no data for a single row.
 func (v simulation) orderingChart(results []*scenario.Row) *reports.Chart {
-	c := newOrderingChart(contrast(results, "The p99 latency is", v.latency.Name), v.subtitle)
+	c := v.chart("ordering", contrast(results, "The p99 latency is", v.latency.Name),
+		axis("records processed out of order", units.KindShare), logAxis("p99 latency", units.KindSeconds))
 	if len(results) == 1 {
 		return c
 	}
@@ -174,14 +191,7 @@ func (v simulation) lagChart(results []*scenario.Row) *reports.Chart {
 	return c
 }
 
-// The review has the next three charts too.
-
-func newOrderingChart(title, subtitle string) *reports.Chart {
-	return &reports.Chart{
-		Name: "ordering", Title: title, Subtitle: subtitle,
-		X: axis("records processed out of order", units.KindShare), Y: logAxis("p99 latency", units.KindSeconds),
-	}
-}
+// The review has the next two charts too.
 
 func newTenantChart(title, subtitle string) *reports.Chart {
 	x := logAxis("worst p99 of other tenants", units.KindSeconds)
@@ -216,42 +226,90 @@ func addLag(c *reports.Chart, name string, r *bench.Result, tone reports.Tone) (
 	return highest
 }
 
-// sweepCharts plots imbalance and reordering against one swept parameter, if it is numeric.
+func lastField(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
+
+// sweptName names a row by its strategy and its swept values, apart from that of one path.
+func (v simulation) sweptName(r *scenario.Row, except string) string {
+	name := join(", ", strategyName(r.Parameters), string(r.Migration))
+	twins := slices.DeleteFunc(slices.Clone(v.results), func(other *scenario.Row) bool {
+		return !slices.Equal(other.Sweep, r.Sweep) || other.Partitions != r.Partitions ||
+			other.Migration != r.Migration || strategyName(other.Parameters) != strategyName(r.Parameters)
+	})
+	if len(twins) > 1 { // The scenario lists the strategy several times, with other parameters.
+		name += fmt.Sprintf(" #%d", slices.Index(twins, r)+1)
+	}
+	for _, s := range r.Sweep {
+		if s.Path != except {
+			name += ", " + lastField(s.Path) + " " + s.Value
+		}
+	}
+	if v.severalCounts {
+		name += fmt.Sprint(" on ", r.Partitions)
+	}
+	return name
+}
+
+// sweepTitle states the range of a metric over all rows.
+func (v simulation) sweepTitle(m metrics.Metric) string {
+	rows := slices.DeleteFunc(slices.Clone(v.results), func(r *scenario.Row) bool { return r.Value(m.Name) == nil })
+	if len(rows) == 0 {
+		return ""
+	}
+	byValue := func(a, b *scenario.Row) int { return cmp.Compare(*a.Value(m.Name), *b.Value(m.Name)) }
+	with := func(r *scenario.Row) string {
+		text := fmt.Sprintf("%s (%s)", m.Unit.Format(*r.Value(m.Name)), v.sweptName(r, ""))
+		if slices.Contains(r.IncompleteLatencies, m.Name) {
+			return "at least " + text
+		}
+		return text
+	}
+	return fmt.Sprintf("The %s ranges from %s to %s", m.Label,
+		with(slices.MinFunc(rows, byValue)), with(slices.MaxFunc(rows, byValue)))
+}
+
+// sweepCharts plots every row against one swept parameter, if that is numeric. The first chart has the latency that
+// decides between the rows.
 func (v simulation) sweepCharts(path string) {
-	lastField := func(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
 	name, x := lastField(path), axis(path, units.KindNumber)
 	if name == "distribution" {
 		name, x.Label = "skew", "Zipf exponent of "+path
 	}
-	imbalance := v.chart("sweep-"+name+"-imbalance", "Imbalance by "+name, x, axis("imbalance", units.KindRatio))
-	reordered := v.chart("sweep-"+name+"-reordered", "Reordering by "+name, x, axis("reordered records", units.KindShare))
+	positions := map[*scenario.Row]float64{}
 	for _, r := range v.results {
-		series, position := strategyName(r.Parameters), math.NaN()
-		for _, s := range r.Sweep {
-			if s.Path == path {
-				position, x.Unit = sweepValue(s.Value)
-			} else {
-				series += ", " + lastField(s.Path) + " " + s.Value
-			}
-		}
-		if v.severalCounts {
-			series += fmt.Sprint(" on ", r.Partitions)
-		}
-		if position >= 0 && r.Imbalance != nil {
-			imbalance.X, reordered.X = x, x
-			imbalance.AddPoint(series, position, *r.Imbalance)
-			reordered.AddPoint(series, position, r.ReorderedShare)
-		}
-	}
-	for _, r := range v.results {
-		if name == "skew" && len(r.Sweep) == 1 && !v.severalCounts && r.Strategy == "key-hash" && r.ImbalanceFloor != nil {
-			if position, _ := sweepValue(r.Sweep[0].Value); position >= 0 {
-				imbalance.AddPoint("lower bound without salting", position, *r.ImbalanceFloor).Reference = true
+		if i := slices.IndexFunc(r.Sweep, func(s scenario.Setting) bool { return s.Path == path }); i >= 0 {
+			if positions[r], x.Unit = sweepValue(r.Sweep[i].Value); math.IsNaN(positions[r]) {
+				return
 			}
 		}
 	}
-	v.AddChart(imbalance)
-	v.AddChart(reordered)
+	ends := slices.Sorted(maps.Values(positions))
+	imbalance, _ := metrics.Lookup("imbalance")
+	reordered, _ := metrics.Lookup("reorderedShare")
+	reordered.Label = "share of reordered records"
+	suffixes := []string{"latency", "imbalance", "reordered"}
+	for i, m := range []metrics.Metric{v.latency, imbalance, reordered} {
+		c := v.chart("sweep-"+name+"-"+suffixes[i], v.sweepTitle(m), x, axis(m.Label, m.Unit))
+		if m == v.latency {
+			c.Y = logAxis(m.Label, m.Unit)
+		}
+		for _, r := range v.results {
+			y := r.Value(m.Name)
+			if y == nil || c.Y.Log && *y == 0 {
+				continue
+			}
+			if position, swept := positions[r]; swept {
+				c.AddPoint(v.sweptName(r, path), position, *y)
+			} else { // The strategy lacks the parameter, and is the same for all its values.
+				c.AddPoint(v.sweptName(r, path), ends[0], *y)
+				c.AddPoint(v.sweptName(r, path), ends[len(ends)-1], *y)
+			}
+			if m == imbalance && name == "skew" && len(r.Sweep) == 1 && !v.severalCounts &&
+				r.Strategy == "key-hash" && r.ImbalanceFloor != nil {
+				c.AddPoint("lower bound without salting", positions[r], *r.ImbalanceFloor).Reference = true
+			}
+		}
+		v.AddChart(c)
+	}
 }
 
 // sweepValue converts a swept value to its base unit, so that 90s sorts before 2m. It returns NaN
