@@ -121,7 +121,7 @@ func (o *planOptions) source(r *runner) *views.Source {
 
 // sourceFlags select the records of an input and their fields. They hold no secrets, unlike those for a connection.
 var sourceFlags = []string{
-	"input-format", "columns", "key", "tenant", "null-marker", "skip-bad", "key-schema", "value-schema",
+	"input-format", "columns", "key", "tenant", "null-marker", "totals", "skip-bad", "key-schema", "value-schema",
 	"since", "until", "sample",
 }
 
