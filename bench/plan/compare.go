@@ -95,11 +95,6 @@ func (p *Planner) constantTraffic(w *window, n int) (*traffic.Traffic, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.constantRun(keys, rate, n), nil
-}
-
-// constantRun sends keys at a rate in records per second, for long enough to compare strategies on n partitions.
-func (p *Planner) constantRun(keys *partition.KeyTable, rate float64, n int) *traffic.Traffic {
 	loaded := min(math.Ceil(p.demand.designRate()/p.demand.ConsumerRate), float64(n))
 	records := min(max(min(comparedRecords, comparedSeconds*rate), comparedPerConsumer*loaded), maxComparedRecords)
 	seconds := units.Round(records/rate, 2)
@@ -107,7 +102,7 @@ func (p *Planner) constantRun(keys *partition.KeyTable, rate float64, n int) *tr
 		seconds = min(seconds, float64(p.width)/1e9)
 	}
 	duration := time.Duration(math.Round(seconds * 1e9))
-	return &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: duration}
+	return &traffic.Traffic{Keys: keys, Rate: units.Round(rate, 6), Duration: duration}, nil
 }
 
 // sharedKeysOf is like keysOf, and also keeps the tenants of keys that have several.

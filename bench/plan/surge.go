@@ -59,8 +59,8 @@ type Protection struct {
 }
 
 const (
-	// surgeUtilisation is what the simulated surge gives the busiest consumer. A run has only thousands of records per
-	// consumer, and with less their backlog could be mistaken for ordinary queueing.
+	// surgeUtilisation is what the simulated surge gives the busiest consumer. With less, its backlog would take a long
+	// run to tell from ordinary queueing.
 	surgeUtilisation = 1.5
 	// DelayFactor is the rise of its p99 latency from which a tenant counts as delayed. The comparison is with a run
 	// without the largest tenant, and even the ordinary traffic of that tenant can double a latency.
@@ -294,7 +294,7 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 		return nil, err
 	}
 
-	e := p.experiment(a, p.constantRun(keys, rate, a.partitions), p.demand.Seed)
+	e := p.experiment(a, &traffic.Traffic{Keys: keys, Rate: rate, Duration: p.surgeLength(rate)}, p.demand.Seed)
 	e.Victims = bench.Victims{
 		Of: []partition.Name{partition.TenantName(tenant)}, Above: DelayFactor,
 		Floor: time.Duration(DelayFactor * p.demand.processingP99() * 1e9), // Ordinary queueing at 90% reaches this.
@@ -313,6 +313,17 @@ func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*S
 		}
 	}
 	return s, nil
+}
+
+// surgeLength returns how long a surge with a rate in records per second is simulated.
+func (p *Planner) surgeLength(rate float64) time.Duration {
+	// At 150%, a record waits half as long as the surge has lasted. That must be well above the latency at which a tenant
+	// counts as delayed, also where the 12 ms of the clients and the network decide that.
+	seconds := max(10*DelayFactor*p.demand.processingP99(), 2)
+	// With fewer records, small tenants would have none. More would take too long, and too much memory for their backlog.
+	const fewestRecords = 100_000
+	seconds = min(max(seconds, fewestRecords/rate), maxReplayedRecords/rate)
+	return time.Duration(min(units.Round(seconds, 2)*1e9, float64(traffic.MaxDuration/2)))
 }
 
 // protections sizes each protection so that it would not slow any tenant down on an ordinary day.
@@ -353,25 +364,21 @@ func (p *Planner) protections(a allocation, peak *tenantPeak, factorFor func(flo
 }
 
 // surgeFactors returns a function for the factor on a tenant's peak rate at which the busiest of its consumers has a
-// utilisation.
+// utilisation. A key that overloads only its own thread does not count, because the other threads serve the other tenants.
 func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) func(utilisation float64) float64 {
 	tenant, w := peak.tenant, peak.window
 	byKey := make([]load, p.keys)
-	var largestKey float64
 	for key := range byKey {
 		for of, share := range p.tenantShares(key) {
 			if of == tenant {
 				byKey[key].rate = share * p.loadOf(key, w).rate
 			}
 		}
-		if p.routable(key) {
-			largestKey = max(largestKey, byKey[key].rate)
-		}
 	}
 	own := p.owners(a).sum(p.byPartition(a, byKey))
 	all := p.owners(a).sum(p.loads(a)[slices.Index(p.windows, w)])
 	return func(utilisation float64) float64 {
-		factor := utilisation * p.demand.ConsumerRate / largestKey // A key has only one thread.
+		factor := math.Inf(1)
 		for consumer, l := range own {
 			if l.rate > 0 {
 				factor = min(factor, 1+(utilisation*p.capacity(a.threads)-all[consumer].rate)/l.rate)

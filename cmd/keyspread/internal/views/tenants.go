@@ -65,12 +65,16 @@ func (v planView) surgeVerdict() string {
 		return ""
 	}
 	name := inSentence(r.Largest.Key)
-	cause := fmt.Sprintf("A surge of %s to %s its peak", name, times(s.Factor))
-	if s.Factor == 1 {
+	cause := fmt.Sprintf("A surge of %s to %s times its peak", name, units.FormatNumber(s.Factor))
+	switch {
+	case s.Factor == 1:
 		cause = "The present peak of " + name
+	case s.OverloadFactor > 1:
+		cause = fmt.Sprintf("Beyond %s times its peak, %s overloads a consumer. A surge to %s times",
+			units.FormatNumber(roundDown(s.OverloadFactor)), name, units.FormatNumber(s.Factor))
 	}
 	if !v.surgesOnPlan() {
-		cause += " with plain hashing"
+		cause = "Suppose that the keys are only hashed. " + cause
 	}
 	if victims(s.Unprotected) == 0 {
 		return cause + " would delay no other tenant."
@@ -144,7 +148,7 @@ func (v planView) tenantSection() *reports.Document {
 		groupOf(&plan.Proposal{Consumers: surge.Consumers, Threads: surge.Threads}))
 	if surge.OverloadFactor > 1 {
 		s.Summarize("%s, a consumer is full when that tenant sends %s times as much.", setup,
-			units.FormatNumber(units.Round(surge.OverloadFactor, 2)))
+			units.FormatNumber(roundDown(surge.OverloadFactor)))
 	} else {
 		s.Summarize("%s, a consumer of that tenant is already overloaded.", setup)
 	}
