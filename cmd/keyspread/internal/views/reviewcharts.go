@@ -346,11 +346,15 @@ func (v planView) orderingChart() *reports.Chart {
 		c.Lines = []reports.Line{curve}
 	}
 	c.Title = v.orderingTitle(subject, c.Limit)
-	c.Subtitle = fmt.Sprintf("Every point has %s and %s. Simulated %s.", units.Plural(o.Partitions, "partition"),
-		groupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}), v.simulatedPeriod())
+	setup := fmt.Sprintf("%s and %s", units.Plural(o.Partitions, "partition"),
+		groupOf(&plan.Proposal{Consumers: o.Consumers, Threads: o.Threads}))
+	c.Subtitle = fmt.Sprintf("Every point has %s.", setup)
 	if p := v.best; p.Feasible && !v.proposes(o.Hashing) && !slices.ContainsFunc(o.Others, v.proposes) {
-		c.Subtitle += fmt.Sprintf(" The plan has %s and %s.", units.Plural(p.Partitions, "partition"), groupOf(p))
+		c.Marks = append(c.Marks, reports.Mark{Name: "the plan", Point: v.plannedPoint(), Tone: reports.Recommended})
+		c.Subtitle = fmt.Sprintf("The plan has %s and %s. Every other point has %s.",
+			units.Plural(p.Partitions, "partition"), groupOf(p), setup)
 	}
+	c.Subtitle += fmt.Sprintf(" Simulated %s.", v.simulatedPeriod())
 	hasOverflow := slices.ContainsFunc(o.Others, func(t plan.Trade) bool { return t.Choice == plan.Overflow })
 	if v.Evidence.Keys == nil {
 		c.Subtitle += " No key is hot, so there is nothing to salt, isolate or divert."
@@ -375,6 +379,11 @@ func (v planView) tradePoint(t plan.Trade) reports.Point {
 		return reports.Point{X: t.ReorderedShare, Y: t.WriteUtilisation}
 	}
 	return reports.Point{X: t.ReorderedShare, Y: t.Utilisation}
+}
+
+func (v planView) plannedPoint() reports.Point {
+	p := v.best
+	return v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p), ReorderedShare: value(p.ReorderedShare)})
 }
 
 // proposes reports whether a point of the ordering chart is the plan or, without one, the alternative.
@@ -415,16 +424,14 @@ func (v planView) orderingTitle(subject string, limit float64) string {
 		}
 		return fmt.Sprintf("%s: with %s, the busiest %s runs at %s",
 			verdict, tradeName(ordered), subject, units.FormatPercent(kept))
+	case v.best.Feasible && v.best.KeepsOrder:
+		return fmt.Sprintf("The plan keeps every key in order at %s. With %s instead, the busiest %s would run at %s",
+			units.FormatPercent(v.plannedPoint().Y), tradeName(stated), subject, after)
 	case before == after:
 		return fmt.Sprintf("Giving up order buys nothing: the busiest %s stays at %s", subject, before)
 	}
-	title := fmt.Sprintf("With %s, the busiest %s goes from %s to %s, and %s of the records lose their order",
+	return fmt.Sprintf("With %s, the busiest %s goes from %s to %s, and %s of the records lose their order",
 		tradeName(stated), subject, before, after, units.FormatPercent(to.X))
-	if p := v.best; p.Feasible && p.KeepsOrder {
-		planned := v.tradePoint(plan.Trade{Utilisation: p.Utilisation, WriteUtilisation: written(p)})
-		title += fmt.Sprintf(". The plan keeps the order, at %s", units.FormatPercent(planned.Y))
-	}
-	return title
 }
 
 // churnChart shows what growing the topic would move. It starts from today's count, because a change from there is
