@@ -119,12 +119,10 @@ func (d *Demand) check() error {
 	switch {
 	case d.By != placement.Records && d.By != placement.Bytes:
 		return finding.Invalid("by", "use records or bytes", "the unit %q is unknown", d.By)
-	case d.To > 0 && d.Partitions == 0:
-		return finding.Invalid("partitions", "give today's count", "a proposed count is for an existing topic")
 	case d.To > 0 && d.To < d.Partitions:
 		return finding.Invalid("to", fmt.Sprintf("use %d or more, such as %d", d.Partitions, 2*d.Partitions),
 			"the topic has %d partitions, and Kafka cannot remove any", d.Partitions)
-	case d.Partitions == 0 && d.MaxPartitions > 0 && d.MaxPartitions < max(d.Consumers, weights.fewestPartitions):
+	case d.Partitions == 0 && d.To == 0 && d.MaxPartitions > 0 && d.MaxPartitions < max(d.Consumers, weights.fewestPartitions):
 		return finding.Invalid("maxPartitions", fmt.Sprintf("use %d or more", max(d.Consumers, weights.fewestPartitions)),
 			"a new topic has at least %d partitions, and one for each consumer", weights.fewestPartitions)
 	case d.MaxConsumers > 0 && d.Consumers > d.MaxConsumers:

@@ -56,7 +56,7 @@ const shownKeys = 6
 // evidence needs the remedies behind an advice that is not blocked.
 func (p *Planner) evidence(ctx context.Context, a *Advice, best *remedy, remedies []*remedy) (e *Evidence, err error) {
 	e = new(Evidence)
-	baseline := p.unchanged(cmp.Or(p.demand.Partitions, p.evenCount()))
+	baseline := p.unchanged(cmp.Or(p.demand.Partitions, min(p.demand.throughputBound(), p.demand.MaxPartitions)))
 	hashed := slices.IndexFunc(remedies, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
 	switch {
 	case a.Today != nil:

@@ -66,7 +66,7 @@ func (o *planOptions) flags(r *runner) {
 	trafficFlags(r, d)
 	bind(r, &d.Partitions, intRange(0, placement.MaxPartitions), "partitions,p N",
 		"partition count today, or 0 for a new topic (default: detected, or 0)")
-	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this new partition count")
+	bind(r, &d.To, intRange(1, plan.MaxPartitions), "to N", "plan for exactly this partition count")
 	bind(r, &d.Consumers, consumerCount, "consumers N", "group size today (default: detected, or one per partition)")
 	bind(r, &d.Assignor, assignor.Parse, "assignor NAME", "assignor of the group (default: detected, or the client's)")
 	o.groupFlags(r)
