@@ -41,10 +41,11 @@ type estimate struct {
 	scale   float64 // converts an amount in one window to a rate
 	sum     load    // amount of the whole sample
 
-	bursty  bool      // some key has bursts
-	steady  []load    // amount of each steady key in the whole sample; zero for bursty keys
-	windows []*window // the busiest is first
-	top     []topKey  // largest first
+	invented bool      // the keys come from a distribution
+	bursty   bool      // some key has bursts
+	steady   []load    // amount of each steady key in the whole sample; zero for bursty keys
+	windows  []*window // the busiest is first
+	top      []topKey  // largest first
 
 	steadyByCount map[int][]load        // caches steady, summed by partition
 	placements    []partition.Placement // the result of place

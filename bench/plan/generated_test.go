@@ -65,3 +65,17 @@ func TestPlanSeesEveryBurstOfAScenario(t *testing.T) {
 		assert.Check(t, p.Backtest == nil, p.Choice)
 	}
 }
+
+func TestFallbackWithoutThreads(t *testing.T) {
+	d := plan.Demand{Rate: 8000, ConsumerRate: 100, PerThread: true}
+	input := described(t, "keys=50k,top-key=0.3%")
+	withThreads, err := plan.Advise(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	d.MaxThreads = 1
+	without, err := plan.Advise(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	got, want := withThreads.Find(plan.Partitions), without.Plans[0]
+	assert.Equal(t, withThreads.Plans[0].Choice, plan.Threads)
+	assert.Equal(t, want.Choice, plan.Partitions) // A table of invented keys could not be deployed.
+	assert.Check(t, got.Partitions == want.Partitions && got.Consumers == want.Consumers, summary(withThreads))
+}

@@ -148,6 +148,7 @@ func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 		list = append(list, p.size(ctx, choice))
 	}
 	list = p.withoutIdleRouters(list)
+	p.sizeWithoutThreads(ctx, list)
 
 	// A remedy that already costs more than a feasible one is not worth enlarging to meet the latency target.
 	bound := math.Inf(1)
@@ -164,6 +165,20 @@ func (p *Planner) remedies(ctx context.Context, review bool) (list []*remedy, er
 		}
 	}
 	return list, ctx.Err()
+}
+
+// sizeWithoutThreads gives the row for plain consumers on a new topic the size that they would get if threads were
+// ruled out. People read that row as the fallback. But beside threads, hundreds of consumers are so costly that the
+// cheapest of them would run at 95%. The row can only become costlier, so the recommendation stays.
+func (p *Planner) sizeWithoutThreads(ctx context.Context, list []*remedy) {
+	i := slices.IndexFunc(list, func(r *remedy) bool { return r.choice == Partitions && r.candidate != nil })
+	if p.demand.Partitions > 0 || p.demand.mostThreads() == 1 || i < 0 || list[i] == p.recommend(list) {
+		return
+	}
+	plain := p.with(func(d *Demand) { d.MaxThreads = 1 })
+	if c := plain.cheapest(ctx, Partitions, math.Inf(1)); c != nil {
+		list[i].candidate = p.judge(Partitions, c.allocation)
+	}
 }
 
 // cheaperFirst orders remedies by their cost. Those without a size come last.
