@@ -150,6 +150,11 @@ func (o *planOptions) useScenario(r *runner) error {
 		d.By = unit
 		d.ConsumerRate = cmp.Or(group.Service.Rate, units.Round(1e9/group.Service.Mean(), 6)) // Quantiles have no rate.
 		d.PerThread = group.Threads > 1
+		// A handler that takes under a millisecond hardly waits, so threads would not help it.
+		if seconds := 1 / d.ConsumerRate; !d.PerThread && unit == placement.Records && seconds >= 0.001 {
+			r.notef("the consumers of %s have no threads; to allow them, add --processing-time %v", r.args[0],
+				units.Duration(units.Round(seconds*1e9, 3)))
+		}
 	}
 	if group.Threads > 1 && d.PerThread {
 		r.notef("%s has %d threads per consumer; the row today is without them", r.args[0], group.Threads)

@@ -13,17 +13,19 @@ import (
 // typicalTimes span what handlers take: work in memory, one database write, several of them, and a remote service.
 var typicalTimes = []time.Duration{time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, 100 * time.Millisecond}
 
-// lacksOnlyTime reports whether the request would be complete with a processing time. The other flags listed here ask
-// for something that only one plan can give.
+// lacksOnlyTime reports whether the request would be complete with a processing time.
 func (o *planOptions) lacksOnlyTime(r *runner) bool {
 	d := o.demand
 	live := len(r.args) > 0 && isTopic(r.args[0])
 	return d.ConsumerRate == 0 && d.Rate > 0 && d.By == placement.Records && !live && len(r.keys) < 2 && o.orderedBy == "" &&
-		!r.isSet("steps", "export", "chart", "figures", "group", "observe") && !r.writesImage()
+		!r.isSet("group", "observe")
 }
 
 // compareTimes plans for each typical processing time. People often know their rate before they have a consumer.
 func (o *planOptions) compareTimes(r *runner) (*reports.Document, error) {
+	if r.isSet("steps", "export", "chart", "figures") || r.writesImage() {
+		return nil, usagef("steps and charts are for one plan; " + giveRate)
+	}
 	o.demand.PerThread = true
 	o.demand.ConsumerRate = 1 / typicalTimes[0].Seconds()
 	if err := cmp.Or(o.read(r), r.checkRecordFlags()); err != nil {

@@ -63,12 +63,12 @@ func (v planView) keyMargin() string {
 	if m == nil {
 		return ""
 	}
-	overload, rate := shareAtMost(m.Overload), v.rate(units.Round(roundDown(m.Overload)*v.Need.Rate, 3))
+	overload := fmt.Sprintf("%s (%s)", shareAtMost(m.Overload), v.rate(units.Round(roundDown(m.Overload)*v.Need.Rate, 3)))
 	if roundDown(m.Limit) <= m.Assumed || roundDown(m.Limit) == roundDown(m.Overload) {
-		return fmt.Sprintf("The plan holds until the largest key has %s of the traffic, or %s.", overload, rate)
+		return fmt.Sprintf("The plan is overloaded if the largest key's share exceeds %s.", overload)
 	}
-	return fmt.Sprintf("The plan holds until the largest key has %s of the traffic, or %s. It exceeds the limit from %s.",
-		overload, rate, shareAtMost(m.Limit))
+	return fmt.Sprintf("The largest key's share may be %s within the limit, and %s before an overload.",
+		shareAtMost(m.Limit), overload)
 }
 
 // shareAtMost formats a bound, which can be far below the 0.1% to which other shares are rounded.
@@ -157,6 +157,8 @@ func (v planView) insteadOfGrowth(withFlags bool) string {
 func (v planView) faster(withFlags bool) string {
 	f := v.Faster
 	switch {
+	case f == nil && v.Today == nil && v.Oversized != nil && v.Oversized.Limit == plan.ConsumerLimit:
+		return fmt.Sprintf("process each record %s faster", times(v.Oversized.Utilisation/v.limit()))
 	case f == nil:
 		return ""
 	case f.Threads > v.Demand.MaxThreads && withFlags:
@@ -301,6 +303,9 @@ func (v planView) lasts() string {
 		limit = "the limit of " + units.FormatPercent(v.Demand.Utilisation)
 	} else if p.DecidedBy == plan.RecoveryLimit {
 		limit += " (to recover in time)"
+	}
+	if units.FormatPercent(p.Utilisation) == units.FormatPercent(v.limit()) && p.Costs.Excess > 0 {
+		return fmt.Sprintf("That is at %s, so there is no room to grow.", limit)
 	}
 	switch {
 	case p.Headroom.ActRate > 0:
@@ -539,7 +544,7 @@ func (v planView) oversizedKey() string {
 // oversizedWait says what an oversized key does to a topic that stays as it is. It may be empty.
 func (v planView) oversizedWait() string {
 	k := v.Oversized
-	if k == nil || k.Limit != plan.ConsumerLimit || v.best.Feasible {
+	if k == nil || k.Limit != plan.ConsumerLimit || v.best.Feasible || v.Today == nil {
 		return ""
 	}
 	wait := fmt.Sprintf("Without a change, after %s at its peak of %s, the key's records would wait %s",
