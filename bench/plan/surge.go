@@ -47,6 +47,9 @@ type Surge struct {
 	// does. Factor is the simulated one.
 	OverloadFactor, Factor float64
 
+	// OthersOverload is true if the other tenants overload a consumer by themselves, which no protection changes.
+	OthersOverload bool
+
 	Unprotected *bench.Result
 	Protections []Protection
 }
@@ -270,10 +273,11 @@ func (p *Planner) planFor(ctx context.Context, t *traffic.Traffic) (*Keying, err
 // surge simulates a surge of the largest tenant with plain hashing, and with each protection.
 func (p *Planner) surge(ctx context.Context, a allocation, peak *tenantPeak) (*Surge, error) {
 	tenant, w := peak.tenant, peak.window
-	factorFor := p.surgeFactors(a, peak)
+	factorFor, others := p.surgeFactors(a, peak)
 	s := &Surge{
 		Partitions: a.partitions, Consumers: a.consumers, Threads: a.threads,
 		OverloadFactor: factorFor(1), Factor: units.Round(max(1, factorFor(surgeUtilisation)), 2),
+		OthersOverload: others > 1,
 	}
 	keys, rate, err := p.sharedKeysOf(w)
 	growth := s.Factor * peak.rate / peak.rates[tenant] // from the tenant's rate in the window
@@ -365,7 +369,8 @@ func (p *Planner) protections(a allocation, peak *tenantPeak, factorFor func(flo
 
 // surgeFactors returns a function for the factor on a tenant's peak rate at which the busiest of its consumers has a
 // utilisation. A key that overloads only its own thread does not count, because the other threads serve the other tenants.
-func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) func(utilisation float64) float64 {
+// It also returns the highest utilisation that the other tenants cause by themselves.
+func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) (factorFor func(float64) float64, others float64) {
 	tenant, w := peak.tenant, peak.window
 	byKey := make([]load, p.keys)
 	for key := range byKey {
@@ -377,6 +382,12 @@ func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) func(utilisation 
 	}
 	own := p.owners(a).sum(p.byPartition(a, byKey))
 	all := p.owners(a).sum(p.loads(a)[slices.Index(p.windows, w)])
+	for consumer, l := range all {
+		others = max(others, (l.rate-own[consumer].rate)/p.capacity(a.threads))
+	}
+	for _, k := range p.top {
+		others = max(others, (p.loadOf(k.key, w).rate-byKey[k.key].rate)/p.demand.ConsumerRate)
+	}
 	return func(utilisation float64) float64 {
 		factor := math.Inf(1)
 		for consumer, l := range own {
@@ -385,5 +396,5 @@ func (p *Planner) surgeFactors(a allocation, peak *tenantPeak) func(utilisation 
 			}
 		}
 		return factor * peak.rates[tenant] / peak.rate
-	}
+	}, others
 }

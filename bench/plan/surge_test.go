@@ -31,7 +31,7 @@ func TestSurgeOfTheLargestTenant(t *testing.T) {
 	assert.Check(t, near(s.OverloadFactor, 1+40.0/15, 0.05), s.OverloadFactor)
 	assert.Check(t, near(s.Unprotected.MeanUtilisation, 1.5, 0.05), s.Unprotected.MeanUtilisation)
 	assert.Check(t, *s.Unprotected.Victims == 39, "every tenant has users on every partition")
-	assert.Assert(t, len(s.Protections) == 3)
+	assert.Assert(t, len(s.Protections) == 3 && !s.OthersOverload)
 	quota, dedicated, shuffle := s.Protections[0], s.Protections[1], s.Protections[2]
 	assert.Check(t, *quota.Victims == 0 && quota.Strategy.(*strategy.Shared).Quota.Rate.PerSecond > 900)
 	assert.Check(t, *dedicated.Victims == 0 && dedicated.Strategy.(*strategy.Dedicated).Consumers == 3)
@@ -74,4 +74,10 @@ func TestTenantBurstOfManyUsers(t *testing.T) {
 	assert.Check(t, a.Plans[0].Feasible)
 	assert.Check(t, r.ByTenant.Plan == nil && near(r.ByTenant.Largest.Rate, 10, 0.01), "%+v", r.ByTenant)
 	assert.Check(t, r.Largest.Key.Reveal() == "campaign" && near(r.Largest.Rate, 10, 0.05), "%+v", r.Largest)
+}
+
+func TestOtherTenantsCanOverloadByThemselves(t *testing.T) {
+	// The second key has 2.2%, which is 130% of a consumer, and cannot be in the same tenant as the first.
+	_, r := reviewTenants(t, described(t, "keys=40k,top-key=4%,tenants=300,top-tenant=5%"), plan.Demand{Rate: 3000, ConsumerRate: 50})
+	assert.Check(t, r.Surge.OthersOverload && r.Surge.Factor == 1)
 }

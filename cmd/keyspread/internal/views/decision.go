@@ -16,7 +16,7 @@ import (
 
 // decision is for a reader who knows neither Kafka nor the flags of this command.
 func (v planView) decision() *reports.Decision {
-	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: v.tenantVerdict()}
+	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: join(" ", v.tenantVerdicts()...)}
 	d.Status, d.Problem = v.status()
 	other := v.alternative()
 	switch {

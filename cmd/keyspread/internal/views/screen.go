@@ -117,7 +117,7 @@ func (v planView) remarks() []string {
 	var live reports.Document
 	v.addEvidence(&live, true)
 	return nonEmpty(slices.Concat([]string{v.otherSpeeds(true), v.largestKey()}, live.Notes,
-		[]string{v.oversizedWait(), threads, v.tenantVerdict()}))
+		[]string{v.oversizedWait(), threads}, v.tenantVerdicts()))
 }
 
 // largestKey names the key behind the skew, unless no key is hot or the decision names it.

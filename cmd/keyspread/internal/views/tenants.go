@@ -21,12 +21,12 @@ func (v planView) tenants() *plan.TenantReview {
 	return v.Evidence.Tenants
 }
 
-// tenantVerdict answers both questions about tenants in a few sentences. It is empty without tenants.
-func (v planView) tenantVerdict() string {
+// tenantVerdicts answers both questions about tenants in a few sentences each. It is nil without tenants.
+func (v planView) tenantVerdicts() []string {
 	if v.tenants() == nil {
-		return ""
+		return nil
 	}
-	return join(" ", v.keyVerdict(), v.surgeVerdict())
+	return []string{v.keyVerdict(), v.surgeVerdict()}
 }
 
 // keyVerdict compares keying by user with keying by tenant.
@@ -36,17 +36,17 @@ func (v planView) keyVerdict() string {
 		return ""
 	}
 	user, tenant := r.ByUser.Plan, r.ByTenant.Plan
-	needs := fmt.Sprintf("%s alone needs %s of a %s", inSentence(r.Largest.Key),
-		units.FormatPercent(units.Round(r.ByTenant.Largest.Rate/v.Demand.ConsumerRate, 3)), v.worker())
+	needs := fmt.Sprintf("%s needs %s times what one %s can do", inSentence(r.Largest.Key),
+		units.FormatNumber(units.Round(r.ByTenant.Largest.Rate/v.Demand.ConsumerRate, 2)), v.worker())
 	byUser := "Key by user"
 	if v.Generated == nil { // Recorded keys can be anything, such as orders.
 		byUser = "Keep the present key"
 	}
 	switch {
 	case user == nil && tenant == nil:
-		return fmt.Sprintf("Keying by tenant would not help: as a key, %s.", needs)
+		return fmt.Sprintf("Keying by tenant would not help, because %s.", needs)
 	case tenant == nil:
-		return fmt.Sprintf("%s, and do not key by tenant: as a key, %s.", byUser, needs)
+		return fmt.Sprintf("%s. Keying by tenant does not work, because %s.", byUser, needs)
 	case user == nil:
 		return "Only the tenant works as the key."
 	case tenant.Choice.Reorders():
@@ -74,24 +74,32 @@ func (v planView) surgeVerdict() string {
 			units.FormatNumber(roundDown(s.OverloadFactor)), name, units.FormatNumber(s.Factor))
 	}
 	if !v.surgesOnPlan() {
-		cause = "Suppose that the keys are only hashed. " + cause
+		cause = fmt.Sprintf("Suppose plain hashing with %s. %s", surgedGroup(s), cause)
+	}
+	var anyway string
+	if s.OthersOverload {
+		anyway = "Other tenants also overload a consumer by themselves."
 	}
 	if victims(s.Unprotected) == 0 {
-		return cause + " would delay no other tenant."
+		return join(" ", cause+" would delay no other tenant.", anyway)
 	}
 	var containing, failing clauses
 	for _, p := range s.Protections {
 		containing.add(victims(p.Result) == 0, "%s", protectionName(p.Strategy))
 		failing.add(victims(p.Result) > 0, "%s", protectionName(p.Strategy))
 	}
-	delays := fmt.Sprintf("%s would delay %s", cause, v.delayedTenants(s.Unprotected))
-	switch {
-	case containing == nil:
-		return sentences(delays, "no quota, dedicated partitions or shuffle sharding would contain that on this topic")
-	case failing == nil:
-		return sentences(delays, containing.either()+" would each contain that")
+	contain, fail := "no quota, dedicated partitions or shuffle sharding would contain that on this topic", ""
+	if containing != nil {
+		contain = strings.Join(containing, " or ") + " would contain that"
 	}
-	return sentences(delays, fmt.Sprintf("%s would contain that, but not %s", strings.Join(containing, " or "), strings.Join(failing, " or ")))
+	if containing != nil && failing != nil {
+		fail = failing.String() + " would not"
+	}
+	return join(" ", sentences(fmt.Sprintf("%s would delay %s", cause, v.delayedTenants(s.Unprotected)), contain, fail), anyway)
+}
+
+func surgedGroup(s *plan.Surge) string {
+	return groupOf(&plan.Proposal{Consumers: s.Consumers, Threads: s.Threads})
 }
 
 // surgesOnPlan reports whether the surge was simulated on the recommendation itself.
@@ -122,7 +130,7 @@ func protectionName(s strategy.Strategy) string {
 	return "shuffle sharding"
 }
 
-// tenantSection has the evidence for [planView.tenantVerdict]. It is nil without tenants.
+// tenantSection has the evidence for [planView.tenantVerdicts]. It is nil without tenants.
 func (v planView) tenantSection() *reports.Document {
 	r := v.tenants()
 	if r == nil {
@@ -145,7 +153,7 @@ func (v planView) tenantSection() *reports.Document {
 		return s
 	}
 	setup := fmt.Sprintf("With plain hashing on %s and %s", units.Plural(surge.Partitions, "partition"),
-		groupOf(&plan.Proposal{Consumers: surge.Consumers, Threads: surge.Threads}))
+		surgedGroup(surge))
 	if surge.OverloadFactor > 1 {
 		s.Summarize("%s, a consumer is full when that tenant sends %s times as much.", setup,
 			units.FormatNumber(roundDown(surge.OverloadFactor)))
@@ -161,7 +169,8 @@ func (v planView) tenantSection() *reports.Document {
 	s.Basis = fmt.Sprintf("%s A tenant is delayed if its p99 latency is over %d times that without the largest tenant. "+
 		"A quota holds the excess back at the producers. Dedicated partitions serve only the largest tenant, in a topic of its own. "+
 		""+
-		"Shuffle sharding limits each tenant to %d partitions. None of them speeds up the largest tenant itself.",
+		"Shuffle sharding limits each tenant to %d partitions, which a large tenant overloads sooner. "+
+		"None of them speeds up the largest tenant itself.",
 		v.surgeBasis(), plan.DelayFactor, strategy.DefaultShardSize)
 	return s
 }
@@ -213,13 +222,21 @@ func (v planView) tenantChart() *reports.Chart {
 	if r == nil || r.Surge == nil || !(value(r.Surge.Unprotected.TenantP99MaxSeconds) > 0) {
 		return nil
 	}
-	c := newTenantChart("", v.surgeBasis())
+	c := newTenantChart("", v.surgeBasis()+" An overloaded consumer falls further behind for as long as that lasts.")
 	addTenantLatency(c, "no protection", r.Surge.Unprotected, "")
-	c.Title = "In a surge of the largest tenant, the others wait up to " + units.FormatSeconds(c.Dots[0].Value)
+	c.Title = fmt.Sprintf("After %s at %s times its peak, the largest tenant makes the others wait up to %s",
+		units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatNumber(r.Surge.Factor), units.FormatSeconds(c.Dots[0].Value))
+	if r.Surge.Factor == 1 {
+		c.Title = fmt.Sprintf("After %s at the largest tenant's peak, the others wait up to %s",
+			units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatSeconds(c.Dots[0].Value))
+	}
+	if r.Surge.OthersOverload {
+		c.Subtitle += " Other tenants also overload a consumer by themselves."
+	}
 	var best *plan.Protection
 	for _, p := range r.Surge.Protections {
 		var tone reports.Tone
-		if victims(p.Result) == 0 {
+		if victims(p.Result) == 0 && !r.Surge.OthersOverload {
 			tone = reports.Fine
 			best = cmp.Or(best, &p)
 		}
