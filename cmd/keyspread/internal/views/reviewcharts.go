@@ -116,7 +116,7 @@ func (v planView) balanceChart() *reports.Chart {
 	return v.ofTopic(c)
 }
 
-// consumerBars marks the hot keys, and names the two largest. More names would crowd a panel.
+// consumerBars marks the hot keys, and names the largest. More names would crowd a panel.
 func consumerBars(p *plan.Proposal) *reports.Loads {
 	l := &reports.Loads{Name: groupOf(p), First: 1, Follows: reports.AsConsumer}
 	for i, load := range p.Loads {
@@ -127,8 +127,12 @@ func consumerBars(p *plan.Proposal) *reports.Loads {
 		}
 	}
 	slices.SortStableFunc(l.Keys, func(a, b reports.Mark) int { return cmp.Compare(b.Y, a.Y) })
+	named := 2
+	if len(l.Values) > 12 { // The bars are then narrower than a name, and two names could each mean either bar.
+		named = 1
+	}
 	for i := range l.Keys {
-		if i >= 2 || i == 1 && l.Keys[1].Name == l.Keys[0].Name {
+		if i >= named || i == 1 && l.Keys[1].Name == l.Keys[0].Name {
 			l.Keys[i].Name = ""
 		}
 	}
