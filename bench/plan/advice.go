@@ -105,6 +105,7 @@ type Generated struct {
 type Baseline struct {
 	Partitions  int     `json:"partitions"`
 	Consumers   int     `json:"consumers"`   // Demand.Consumers, but at most one per partition
+	Threads     int     `json:"threads"`     // in each consumer
 	Utilisation float64 `json:"utilisation"` // of the busiest consumer, in its worst window
 }
 

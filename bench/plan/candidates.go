@@ -109,13 +109,13 @@ func (r ranker) threadRange(choice Choice, a allocation) (fewest, most int) {
 		}
 		return fewest, most
 	case choice == Threads:
-		return 2, d.mostThreads()
+		return d.threadsToday() + 1, d.mostThreads()
 	case a.overflow != nil: // The budget of the router is for one number of threads.
 		return a.threads, a.threads
 	case choice == Today, choice == Consumers, choice == Partitions && (d.Partitions == 0 || d.To > 0):
-		return 1, 1 // The same sizes with threads are candidates of Threads.
+		return d.threadsToday(), d.threadsToday() // The same sizes with more threads are candidates of Threads.
 	}
-	return 1, d.mostThreads()
+	return d.threadsToday(), d.mostThreads()
 }
 
 // layouts lists the ways in which a remedy places keys on about n partitions, as far as they do not depend on the group.

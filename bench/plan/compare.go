@@ -17,7 +17,9 @@ import (
 )
 
 func (p *Planner) unchanged(n int) allocation {
-	return withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
+	a := withGroup(n, min(n, cmp.Or(p.demand.Consumers, p.demand.groupToday(), n)))
+	a.threads = p.demand.threadsToday()
+	return a
 }
 
 // A Comparison is an experiment with key hashing, salting and, if there are several partitions, isolation.

@@ -205,7 +205,7 @@ func (r ranker) effort(c *candidate) (sum float64) {
 	if exists && c.partitions > d.Partitions {
 		sum += weights.grow
 	}
-	if c.threads > 1 {
+	if c.threads > d.threadsToday() || c.shared {
 		sum += weights.consumerCode
 	}
 	if c.choice == NoKey {

@@ -59,10 +59,11 @@ type Demand struct {
 
 	Partitions int `json:"partitions,omitempty"` // partition count today; default: that of the topic
 	Consumers  int `json:"consumers,omitempty"`  // size of the group today; default: one per partition, up to MaxConsumers
+	Threads    int `json:"threads,omitempty"`    // in each consumer today; default 1; applies only with PerThread
 	// Assignor is that of the group. The default is that of the client library.
 	Assignor assignor.Assignor `json:"assignor"`
 
-	// To is a proposed partition count for an existing topic. If it is set, a feasible plan has exactly that count.
+	// To is a proposed partition count. If it is set, a feasible plan has exactly that count.
 	To int `json:"to,omitempty"`
 
 	MaxPartitions int `json:"maxPartitions"`          // largest partition count to consider; default 4000
@@ -162,6 +163,7 @@ func (d *Demand) check() error {
 		{"maxPartitions", float64(d.MaxPartitions), 1, MaxPartitions, ""},
 		{"consumers", float64(d.Consumers), 0, math.MaxInt32, ""},
 		{"maxConsumers", float64(d.MaxConsumers), 0, math.MaxInt32, ""},
+		{"threads", float64(d.Threads), 1, maxThreads, ""},
 		{"maxThreads", float64(d.MaxThreads), 1, maxThreads, ""},
 		{"producers", float64(d.Producers), 1, 10_000, ""},
 	} {
@@ -296,10 +298,18 @@ func (d *Demand) fewestConsumers() int {
 // groupToday returns the number of today's consumers that have a partition. It is 0 for a new topic.
 func (d *Demand) groupToday() int { return min(d.fewestConsumers(), d.Partitions) }
 
+// threadsToday returns the number of threads in each of today's consumers, which a plan does not lower.
+func (d *Demand) threadsToday() int {
+	if d.PerThread && d.Partitions > 0 {
+		return max(1, d.Threads)
+	}
+	return 1
+}
+
 // mostThreads returns the highest number of threads in one consumer. A consumer's rate already includes any threads.
 func (d *Demand) mostThreads() int {
 	if d.PerThread {
-		return d.MaxThreads
+		return max(d.MaxThreads, d.threadsToday())
 	}
 	return 1
 }

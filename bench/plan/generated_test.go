@@ -79,3 +79,18 @@ func TestFallbackWithoutThreads(t *testing.T) {
 	assert.Equal(t, want.Choice, plan.Partitions) // A table of invented keys could not be deployed.
 	assert.Check(t, got.Partitions == want.Partitions && got.Consumers == want.Consumers, summary(withThreads))
 }
+
+func TestTodayCanHaveThreads(t *testing.T) {
+	input := described(t, "keys=20k,top-key=2%")
+	d := plan.Demand{Rate: 4000, ConsumerRate: 200, PerThread: true, Partitions: 12, Consumers: 4, Threads: 8}
+	a, err := plan.Advise(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	today := a.Plans[0]
+	assert.Check(t, today.Choice == plan.Today && today.Threads == 8 && today.Costs.Effort == 0, summary(a))
+	assert.Check(t, near(today.Utilisation, today.Simulation.MeanUtilisation, 0.03) && today.Utilisation < 0.8)
+
+	d.Rate *= 1.5
+	a, err = plan.Advise(t.Context(), input, java(t), d)
+	assert.NilError(t, err)
+	assert.Check(t, a.Faster.Threads == 11 && a.Plans[0].Threads >= 8, summary(a))
+}

@@ -57,7 +57,9 @@ func (p *Planner) describeTraffic(a *Advice) {
 	d, busiest := p.demand, p.windows[0]
 	if d.Partitions > 0 {
 		today := p.unchanged(d.Partitions)
-		a.Today = &Baseline{Partitions: d.Partitions, Consumers: today.consumers, Utilisation: p.utilisation(today)}
+		a.Today = &Baseline{
+			Partitions: d.Partitions, Consumers: today.consumers, Threads: today.threads, Utilisation: p.utilisation(today),
+		}
 	}
 	if p.recordedInTime() {
 		a.Window = &Window{

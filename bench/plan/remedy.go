@@ -87,7 +87,7 @@ func (p *Planner) choices() []Choice {
 		case Consumers:
 			return d.groupToday() == d.Partitions
 		case Threads:
-			return d.mostThreads() == 1
+			return d.mostThreads() == d.threadsToday()
 		case Partitions:
 			return d.To > 0 && d.To == d.Partitions
 		case NoKey:

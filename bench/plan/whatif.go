@@ -23,7 +23,7 @@ func (p *Planner) faster() *Faster {
 	_, key := p.largestKey()
 	f.KeyUtilisation = key / d.ConsumerRate
 	if d.PerThread && f.KeyUtilisation <= p.ceiling {
-		f.Threads = ceil(f.Factor)
+		f.Threads = ceil(f.Factor * float64(today.threads))
 	}
 	return f
 }

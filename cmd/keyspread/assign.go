@@ -9,6 +9,7 @@ import (
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/units"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/input"
+	"github.com/keyspread/keyspread/cmd/keyspread/internal/scenario"
 	"github.com/keyspread/keyspread/cmd/keyspread/internal/views"
 	"github.com/keyspread/keyspread/partition/assignor"
 	"github.com/keyspread/keyspread/reports"
@@ -45,7 +46,7 @@ func defineAssign(r *runner) action {
 	)
 	group := consumerGroup{by: placement.Partitions}
 	bind(r, &consumers, countList(maxConsumers), "consumers N,...",
-		"number of consumers").required("4")
+		"number of consumers; required unless a scenario has it")
 	bind(r, &assignors, distinct(listOf(assignor.Parse)), "assignor NAME,...",
 		"assignors to compare").def(joinNames(assignor.All()))
 	bindRepeated(r, &group.topics, parseTopic, "topic NAME=PARTITIONS", "a topic with even load, instead of INPUT")
@@ -59,6 +60,21 @@ func defineAssign(r *runner) action {
 	r.outputFlags()
 	r.redactFlags()
 	return func() (*reports.Document, error) {
+		if path := r.cli.Args().First(); isScenario(path) {
+			_, defaults, err := r.scenarioDefaults(path, new(scenario.Options))
+			if err != nil {
+				return nil, err
+			}
+			if n := defaults.Group.Consumers; consumers == nil && n > 0 {
+				consumers = []int{n}
+			}
+			if own := defaults.Group.Assignor; own != "" && !r.isSet("assignor") {
+				assignors = []assignor.Assignor{own}
+			}
+		}
+		if consumers == nil {
+			return nil, usagef("--consumers is required, as in --consumers 4")
+		}
 		if r.isSet("topic") == (len(r.args) > 0) {
 			return nil, usagef("give either INPUT files or --topic flags, for example --topic orders=12")
 		}

@@ -100,6 +100,9 @@ func (r *runner) scenarioKeys(path string, stated input.Settings) (*input.Input,
 	if key := r.input.Columns.Key; defaults.Synthetic && key != "" {
 		o.Set = append(o.Set, "workload.key="+strconv.Quote(key))
 	}
+	if r.isSet("record-size") {
+		o.Set = append(o.Set, "workload.sizes={fixed: "+r.cli.String("record-size")+"}")
+	}
 	if stated.Encoding != nil {
 		o.Set = append(o.Set, "topic.keyEncoding="+strconv.Quote(stated.Encoding.String()))
 	}
@@ -146,7 +149,10 @@ func (o *planOptions) useScenario(r *runner) error {
 	if group.Service.PerByte {
 		unit = placement.Bytes
 	}
-	if d.ConsumerRate == 0 && cmp.Or(d.By, unit) == unit {
+	if d.ConsumerRate == 0 {
+		if cmp.Or(d.By, unit) != unit {
+			return usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate", r.args[0], unit)
+		}
 		d.By = unit
 		d.ConsumerRate = cmp.Or(group.Service.Rate, units.Round(1e9/group.Service.Mean(), 6)) // Quantiles have no rate.
 		d.PerThread = group.Threads > 1
@@ -156,11 +162,12 @@ func (o *planOptions) useScenario(r *runner) error {
 				units.Duration(units.Round(seconds*1e9, 3)))
 		}
 	}
-	if group.Threads > 1 && d.PerThread {
-		r.notef("%s has %d threads per consumer; the row today is without them", r.args[0], group.Threads)
-		if !r.isSet("max-threads") {
-			d.MaxThreads = max(d.MaxThreads, group.Threads)
-		}
+	d.Threads = group.Threads
+	if !r.isSet("max-threads") {
+		d.MaxThreads = max(d.MaxThreads, group.Threads)
+	}
+	if group.ParallelPartitions {
+		r.notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer", r.args[0])
 	}
 	isNew := d.Partitions == 0 && (r.isSet("partitions") || defaults.Partitions == nil)
 	if !isNew && !group.ParallelPartitions && d.MaxConsumers == 0 || group.Consumers <= d.MaxConsumers {

@@ -112,7 +112,7 @@ func (v planView) action() string {
 		size = fmt.Sprintf("create %s, and run %s", partitions, group)
 	case v.grows(p):
 		size = fmt.Sprintf("grow the topic from %d to %s, and run %s", today.Partitions, partitions, group)
-	case p.Consumers == today.Consumers && p.Threads == 1 && p.Choice != plan.ShareGroup:
+	case p.Consumers == today.Consumers && !v.addsThreads(p) && p.Choice != plan.ShareGroup:
 		size = fmt.Sprintf("keep %s and %s", partitions, group)
 	default:
 		size = fmt.Sprintf("run %s. The topic can keep its %s", group, partitions)
@@ -126,6 +126,10 @@ func (v planView) action() string {
 		hashing = fmt.Sprintf("make every producer hash %s with the stock partitioner", cmp.Or(v.Site.KeyField, "the key"))
 	}
 	return join(" ", poll, orElse(v.insteadOfGrowth(true), hashing, routingOf(p), size))
+}
+
+func (v planView) addsThreads(p *plan.Proposal) bool {
+	return p.Threads > max(1, cmp.Or(v.Today, new(plan.Baseline)).Threads)
 }
 
 func (v planView) grows(p *plan.Proposal) bool {

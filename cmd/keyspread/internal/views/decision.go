@@ -217,7 +217,7 @@ func (v planView) risk() string {
 		return join(" ", text, "The alternative needs a review of its own.")
 	case v.best.Feasible && v.changeTo(v.best).pauses():
 		return join(" ", text, "Unless the steps are followed in order, the switch can lose or reorder records.")
-	case v.best.Feasible && v.best.Threads > 1:
+	case v.best.Feasible && v.addsThreads(v.best):
 		return join(" ", text, "Threads help only if a consumer mostly waits, as for a database.")
 	}
 	return text
@@ -239,7 +239,7 @@ func (v planView) instruction(p *plan.Proposal) string {
 	}
 	do.add(p.Choice.Routes(), "%s", routingClause(p))
 	do.add(p.Choice == plan.NoKey, "let the producers send records without a key (no-key)")
-	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || p.Threads > 1 || p.Choice == plan.ShareGroup,
+	do.add(v.Today == nil || p.Consumers != v.Today.Consumers || v.addsThreads(p) || p.Choice == plan.ShareGroup,
 		"run %s", groupClause(p))
 	for _, g := range v.growing() {
 		do.add(true, "run %d in group %s", g.Consumers, g.Name)
@@ -288,7 +288,7 @@ func (v planView) cost(subject string, p *plan.Proposal) string {
 	takes.add(c.isNew(), "%s on %s", units.Plural(p.Consumers, "consumer"), units.Plural(p.Partitions, "partition"))
 	takes.add(!c.isNew() && consumers > 0, "%s", units.Plural(consumers, "more consumer"))
 	takes.add(c.grows(), "%s that cannot be removed", units.Plural(p.Partitions-c.today.Partitions, "more partition"))
-	takes.add(p.Threads > 1 || c.shares(), "a change to the consumer's code")
+	takes.add(v.addsThreads(p) || c.shares(), "a change to the consumer's code")
 	takes.add(c.routes() || c.switches() || c.dropsKey(), "a change to every producer")
 	takes.add(!c.isNew() && (p.Poll != nil || v.needsRepair()), "a restart of consumers")
 	if takes == nil {

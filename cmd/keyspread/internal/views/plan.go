@@ -179,7 +179,7 @@ func (v planView) costlierBy(p *plan.Proposal) string {
 		effort = "changes every producer"
 	case p.Choice == plan.NoKey:
 		effort = "drops the key"
-	case p.Threads > 1 || p.Choice == plan.ShareGroup:
+	case v.addsThreads(p) || p.Choice == plan.ShareGroup:
 		effort = "changes the consumer"
 	}
 	own, best := p.Costs, v.best.Costs

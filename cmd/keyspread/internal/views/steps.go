@@ -90,7 +90,8 @@ func (c change) pauses() bool {
 }
 
 func (c change) changesGroup() bool {
-	return c.to.Consumers > 0 && (c.isNew() || c.shares() || c.to.Threads > 1 || c.to.Consumers != c.today.Consumers) ||
+	return c.to.Consumers > 0 && (c.isNew() || c.shares() || c.to.Threads > max(1, c.today.Threads) ||
+		c.to.Consumers != c.today.Consumers) ||
 		c.groups.growing() != nil
 }
 
