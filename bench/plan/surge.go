@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"gonum.org/v1/gonum/floats"
+
 	"github.com/keyspread/keyspread/bench"
 	"github.com/keyspread/keyspread/bench/placement"
 	"github.com/keyspread/keyspread/bench/strategy"
@@ -22,6 +24,8 @@ import (
 type TenantReview struct {
 	Tenants int
 	Largest HotKey // the tenant with the highest rate in any window
+	// NoTenantShare is the share of the load that has no tenant. Keyed by tenant, those records have no key.
+	NoTenantShare float64
 
 	// ByUser and ByTenant are the plans for the two keys. One of them is the advice itself. The other is nil if the
 	// tenant is the key, and the traffic does not show its users.
@@ -83,6 +87,7 @@ func (p *Planner) reviewTenants(ctx context.Context, a *Advice, hashed allocatio
 		Tenants: len(peak.rates),
 		Largest: HotKey{Key: partition.TenantName(peak.tenant), Rate: peak.rate, Share: peak.rate / p.peakRate()},
 	}
+	r.NoTenantShare = max(0, 1-floats.Sum(slices.Sorted(maps.Values(peak.rates)))/peak.window.total.rate)
 	if err := p.compareKeys(ctx, r, a.Plans[0], peak.window); err != nil {
 		return nil, err
 	}

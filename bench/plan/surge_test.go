@@ -81,3 +81,12 @@ func TestOtherTenantsCanOverloadByThemselves(t *testing.T) {
 	_, r := reviewTenants(t, described(t, "keys=40k,top-key=4%,tenants=300,top-tenant=5%"), plan.Demand{Rate: 3000, ConsumerRate: 50})
 	assert.Check(t, r.Surge.OthersOverload && r.Surge.Factor == 1)
 }
+
+func TestRecordsWithoutATenant(t *testing.T) {
+	counter := traffic.NewCounter()
+	for i := range 1000 {
+		assert.NilError(t, counter.Add(fmt.Append(nil, "k", i), 1000, 0, []string{"", "", "", "a", "b"}[i%5]))
+	}
+	_, r := reviewTenants(t, &traffic.Traffic{Keys: counter.Table()}, plan.Demand{Rate: 1000, ConsumerRate: 1000})
+	assert.Check(t, r.Tenants == 2 && near(r.NoTenantShare, 0.6, 1e-6), "%+v", r)
+}

@@ -49,6 +49,9 @@ func (v planView) keyVerdict() string {
 		return fmt.Sprintf("%s. Keying by tenant does not work, because %s.", byUser, needs)
 	case user == nil:
 		return "Only the tenant works as the key."
+	case r.NoTenantShare >= 0.001: // Less would be shown as 0.0%, and can be a rounding error.
+		return fmt.Sprintf("%s. Keyed by tenant, the %s of the traffic that has no tenant would have no key, and lose its order.",
+			byUser, units.FormatPercent(r.NoTenantShare))
 	case tenant.Choice.Reorders():
 		return fmt.Sprintf("%s. Keying by tenant would not keep a large tenant in order, because %s.", byUser, needs)
 	case tenant.Cost > user.Cost+1: // Less than a consumer is no reason to prefer a key.
