@@ -31,7 +31,7 @@ const (
 	// Subject rules it out.
 	UnusedCount Code = "unused-count"
 	// RelativeWeights means that the counts are rates or shares on an arbitrary scale, so that they give no rate.
-	// Subject is the input.
+	// Subject is the input. It is a blocker if percentages add up to only Value, of which the largest row has Limit.
 	RelativeWeights Code = "relative-weights"
 	// PartialScan means that reading a topic ended early.
 	PartialScan Code = "partial-scan"

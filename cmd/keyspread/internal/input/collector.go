@@ -302,13 +302,14 @@ func (in *collector) finish() (*traffic.Traffic, error) {
 	}
 	in.addWarnings()
 	in.warnOfPartitionNumbers(keys)
-	in.warnOfTotal()
+	in.warnOfTotal(keys)
 	if err := in.finishTimes(keys); err != nil {
 		return nil, err
 	}
-	if in.reading.doubted {
+	if in.reading.doubted && (!in.reading.onlyIfRegular || isRegular(keys)) {
 		in.compareReadings(keys)
 	}
+	in.warnOfMissingShare()
 	for _, f := range in.offsets.findings() {
 		in.warn(f)
 	}

@@ -80,6 +80,9 @@ var (
 	maybeTotalLabel = regexp.MustCompile(`(?i)total|\b(sum|all\b)|^[^\pL\pN]*$`)
 )
 
+// fewRows is the size up to which a table often has round shares, so that one key has exactly half by chance.
+const fewRows = 5
+
 // mayBeTotal reports whether the largest row has two readings: a hot key, or a total that a spreadsheet or GROUP BY
 // ROLLUP has added. No key is larger than the total that includes it. Such a row has at least a third of the records,
 // so the two readings give different verdicts.
@@ -87,7 +90,6 @@ func (c *rowCounts) mayBeTotal(rows int64) bool {
 	if !c.present || rows < 3 || c.largest < 2 {
 		return false
 	}
-	const fewRows = 5
 	others := c.records - c.largest
 	switch isLabel := maybeTotalLabel.Match(c.largestKey); {
 	case totalLabel.Match(c.largestKey):
@@ -103,13 +105,21 @@ func (c *rowCounts) mayBeTotal(rows int64) bool {
 }
 
 // warnOfTotal adds a blocker if the largest row may be a total, unless the user has said that none is.
-func (in *collector) warnOfTotal() {
+func (in *collector) warnOfTotal(keys *partition.KeyTable) {
 	hasNone := in.Totals != nil && len(in.Totals) == 0 || in.format == Uniq // uniq -c writes no total.
-	if hasNone || !in.counts.mayBeTotal(in.rows) {
+	key, records := in.counts.largestKey, in.counts.largest
+	mayBeTotal := in.counts.mayBeTotal(in.rows)
+	if !mayBeTotal && in.counts.present && in.rows > int64(keys.Len()) {
+		// ROLLUP adds a row for each period, without a key. Together these rows have every record again.
+		largest := traffic.Largest(1, keys.Len(), keys.Records)[0]
+		key, records = keys.Key(largest), keys.Records(largest)
+		mayBeTotal = keys.Len() > fewRows && 2*records == in.counts.records && maybeTotalLabel.Match(key)
+	}
+	if hasNone || !mayBeTotal {
 		return
 	}
-	f := finding.Finding{Code: TotalRow, Severity: finding.Blocker, Count: in.counts.largest}
-	if key := in.counts.largestKey; key != nil {
+	f := finding.Finding{Code: TotalRow, Severity: finding.Blocker, Count: records}
+	if key != nil {
 		f.Name = partition.KeyName(string(key))
 	}
 	for _, label := range in.Totals {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
@@ -267,6 +268,9 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 	if !hasKey && !isData {
 		return d.defaultColumns(header)
 	}
+	if !hasKey && in.Columns.Key == "" { // The values, and not the numbers of the columns, show which is the key.
+		return d.noHeaderError()
+	}
 	in.header = !isData
 	if in.Columns.named(topicMember) == unused {
 		d.topic = 1 + slices.Index(header, topicMember)
@@ -292,6 +296,13 @@ func (d *tableReader) findColumns(header []string) (readErr *ReadError) {
 func (d *tableReader) defaultColumns(first []string) *ReadError {
 	names := d.in.Columns
 	switch {
+	case !names.isSet() && isTraceRow(first) && d.in.onSample == nil && d.sample.isGroupedWithoutHeader():
+		last := strconv.Itoa(d.width)
+		return &ReadError{
+			Problem: "there is no header, and each key has one row per period, so column " + last + " may be a count",
+			Fix: fmt.Sprintf("if it is, use %s; otherwise use %s", Columns{Key: "2", Time: "1", Count: last}.flags(),
+				Columns{Key: "2", Time: "1", Count: noColumn}.flags()),
+		}
 	case !names.isSet() && isTraceRow(first):
 		d.columns = newColumnIndex([]role{timeRole, keyRole, tenantRole, bytesRole}[:d.width]...)
 		return nil
@@ -304,8 +315,12 @@ func (d *tableReader) defaultColumns(first []string) *ReadError {
 	case d.sample.hasHeader() || names.isSet() && !slices.ContainsFunc(first, isNumberOrTime):
 		return cmp.Or(names.missing(first), names.noKeyError(first))
 	}
+	return d.noHeaderError()
+}
+
+func (d *tableReader) noHeaderError() *ReadError {
 	return &ReadError{
-		Problem: "no header names the key column, the first row is " + quoteList(first, shownColumns),
+		Problem: "no header names the key column, the first row is " + quoteList(d.sample.first(), shownColumns),
 		Fix:     "choose it by position, as in " + d.sample.suggestColumns(),
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/keyspread/keyspread/bench/finding"
+	"github.com/keyspread/keyspread/bench/traffic"
 	"github.com/keyspread/keyspread/partition"
 )
 
@@ -17,7 +18,10 @@ import (
 //	name                          rows are groups    rows are not groups
 //	events, cnt, f0_, share       the count          both readings
 //	value, total, any other       both readings      one record each
-//	amount, status, user_id       one record each    one record each
+//	amount, status, user_id       see below          one record each
+//
+// If many keys have exactly one row in every period, the rows are no records whatever their columns are called. Then
+// even amount or size gets both readings.
 //
 // Neither would be enough alone. The result of GROUP BY customer has the same structure as a list of orders with their
 // prices, and a record can have a field named events.
@@ -70,7 +74,9 @@ func hasWord(name string, list []string) bool {
 type reading struct {
 	Columns // the user's, and those that were inferred
 	weighting
-	inferredTime bool
+	inferredTime  bool
+	whole         float64 // what the count column adds up to if it has percentages of all records; otherwise 0
+	onlyIfRegular bool    // the count is doubted only if the whole table has a row per key and period
 }
 
 // read infers the columns that the user has not selected. The first row of the table is its header.
@@ -98,10 +104,17 @@ func (t table) read(c Columns) reading {
 			others = append(others, i)
 		}
 	}
-	if _, counted := c.find(header, countRole); !counted && c.Count == "" && numbers != nil {
+	_, keyed := c.find(header, keyRole)
+	_, counted := c.find(header, countRole)
+	seeksCount := !counted && c.Count == ""
+	if last := t.measurePerPeriod(c); seeksCount && numbers == nil && !perRecordTimes && last >= 0 {
+		r.Count = header[last]
+		r.doubted, r.onlyIfRegular = true, true
+	}
+	if seeksCount && numbers != nil {
 		count, isNamed := t.likeliestCount(numbers)
 		switch {
-		case isNamed && !perRecordTimes && t.isUnique(func(i int) bool { return i != count }):
+		case isNamed && !perRecordTimes && t.isUnique(func(i int) bool { return i != count && (!keyed || t.canGroupBy(c, i)) }):
 			r.Count = header[count]
 		case isNamed || !perRecordTimes && t.isUnique(func(i int) bool { return i != count && t.canGroupBy(c, i) }):
 			r.Count = header[count]
@@ -114,15 +127,56 @@ func (t table) read(c Columns) reading {
 		return r
 	}
 	isProportion := meaningOf(name) == proportion || hasWord(name, proportionWords) // The user can select any name.
-	r.scale = scaleFor(t.column(slices.Index(header, name))[1:], isProportion)
+	cells := t.column(slices.Index(header, name))[1:]
+	r.scale = scaleFor(cells, isProportion)
+	if len(cells) > 0 && strings.HasSuffix(strings.TrimSpace(cells[0]), "%") {
+		r.whole = 1
+	} else if hasWord(strings.ReplaceAll(name, "%", " pct"), []string{"pct", "percent", "percentage"}) {
+		r.whole = 100
+	}
 	if _, timed := c.find(header, timeRole); !timed && c.Time == "" && len(times) == 1 {
 		r.Time = header[times[0]]
 		r.inferredTime = true
 	}
-	if _, keyed := c.find(header, keyRole); !keyed && c.Key == "" && len(others) == 1 && len(t.rows) > minRows {
+	if !keyed && c.Key == "" && len(others) == 1 && len(t.rows) > minRows {
 		r.Key = header[others[0]] // A few rows could be any report, such as one of topics and their sizes.
 	}
 	return r
+}
+
+// measurePerPeriod returns the last column if the table looks like the result of GROUP BY period, key with one number
+// after those. Otherwise it returns -1.
+func (t table) measurePerPeriod(c Columns) int {
+	header := t.first()
+	last := len(header) - 1
+	if last < 2 || len(t.rows) < minRows {
+		return -1
+	}
+	hasPeriod := false
+	for i := range last {
+		hasPeriod = hasPeriod || t.mostCells(i, looksLikeTime) && t.isBucket(i)
+	}
+	role, _ := c.role(columnName([]byte(header[last])))
+	if !hasPeriod || role != unused && role != bytesRole || c.Bytes != "" ||
+		!t.mostCells(last, numeric.MatchString) || !t.isUnique(func(i int) bool { return i != last && t.canGroupBy(c, i) }) {
+		return -1
+	}
+	return last
+}
+
+// isGroupedWithoutHeader is like measurePerPeriod for rows such as 2026-03-01 00:00:00,m1,200000. Spark and Hive write
+// no header by default.
+func (t table) isGroupedWithoutHeader() bool {
+	header := columnNumbers(len(t.first()))
+	t.rows = slices.Concat([][]string{header}, t.rows)
+	return t.measurePerPeriod(Columns{Key: "2"}.resolve(header)) >= 0
+}
+
+// isRegular reports whether the most frequent keys have equally many rows, and more than one. In a grouped table they
+// have one in every period, whereas five keys of a trace hardly ever tie for the most records.
+func isRegular(keys *partition.KeyTable) bool {
+	top := traffic.Largest(5, keys.Len(), keys.Records)
+	return len(top) == 5 && keys.Records(top[0]) > 1 && keys.Records(top[0]) == keys.Records(top[4])
 }
 
 // numeric matches the start of a number that is not negative. It also matches those that are then refused, because an
@@ -185,7 +239,12 @@ func (t table) isUnique(selected func(column int) bool) bool {
 // likeliestCount picks a column by its name. Of equal names, it picks the one whose largest row has the highest share,
 // because ignoring that column could hide most. It reports whether the name alone makes the column the count.
 func (t table) likeliestCount(columns []int) (count int, isNamed bool) {
-	named := func(i int) meaning { return meaningOf(t.first()[i]) }
+	named := func(i int) meaning {
+		if name := t.first()[i]; len(columns) > 1 && looksLikeCount(name) { // A total is as likely as a rate beside it.
+			return max(meaningOf(name), proportion)
+		}
+		return meaningOf(t.first()[i])
+	}
 	topShare := func(i int) float64 {
 		var top, sum float64
 		for _, cell := range t.column(i)[1:] {
@@ -198,7 +257,7 @@ func (t table) likeliestCount(columns []int) (count int, isNamed bool) {
 		return cmp.Or(cmp.Compare(named(a), named(b)), cmp.Compare(topShare(a), topShare(b)))
 	})
 	hasRival := slices.ContainsFunc(columns, func(i int) bool { return i != count && named(i) == named(count) })
-	return count, named(count) >= proportion && !hasRival
+	return count, meaningOf(t.first()[count]) >= proportion && !hasRival
 }
 
 // infer completes the columns from the first rows of a table, which start with its header.
@@ -211,6 +270,23 @@ func (in *collector) infer(t table) {
 	if in.reading.scale > 0 {
 		in.Columns.Bytes = noColumn // Without a number of records, their size is unknown.
 		in.warn(finding.Finding{Code: finding.RelativeWeights, Severity: finding.Note})
+	}
+}
+
+// warnOfMissingShare adds a blocker if percentages add up to much less than 100%, as those of a top ten do. Scaled up to
+// the whole topic, every key would look several times as hot.
+func (in *collector) warnOfMissingShare() {
+	if in.reading.whole == 0 || in.reading.scale == 0 {
+		return
+	}
+	const rounding = 0.05 // Less does not change a key's share by more than the two readings may differ.
+	sum := float64(in.counts.records) / in.reading.scale
+	if areFractions := math.Abs(sum-1) <= rounding; !areFractions && sum/in.reading.whole < 1-rounding {
+		in.findings = slices.DeleteFunc(in.findings, func(f finding.Finding) bool { return f.Code == finding.RelativeWeights })
+		in.warn(finding.Finding{
+			Code: finding.RelativeWeights, Severity: finding.Blocker, Value: sum / in.reading.whole,
+			Limit: float64(in.counts.largest) / in.reading.scale / in.reading.whole,
+		})
 	}
 }
 

@@ -78,7 +78,13 @@ func TestGroupedExports(t *testing.T) {
 		{"time,key,temperature", "2026-01-05 10:0%[3]d," + pair, "20.5", "20", "1% per 1 s, note: unused-count"},
 
 		{"key,amount", pair, "330", "10", "1%, warning: no-repeated-keys"},
-		{"time,key,status", "2026-01-05 10:0%[3]d," + pair, "500", "200", "1% per 1 s"},
+		// No trace has exactly one record per key and hour. The first is what pandas writes for groupby().size().
+		{"hour,key,size", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1%, blocker: unused-count"},
+		{"hour,key,amount", "2026-01-05 0%[3]d:00," + pair, "330", "10", "1%, blocker: unused-count"},
+		{"key,rate,total", "%[1]s,0.5,%[2]s", "330", "10", doubted},
+		{"key,percent", pair, "3%", "0.1%", "23%, blocker: relative-weights"},
+		{"key,pct", pair, "39", "0", "100%, blocker: relative-weights"},
+		{"key,pct", pair, "0.25", "0.0075", relative},
 	} {
 		text := export(c.header+"\n", c.row, c.hot, c.cold)
 		assert.Check(t, readingOf(t, "x", text, Options{}) == c.want, "%s: %s", c.header, readingOf(t, "x", text, Options{}))
@@ -89,6 +95,19 @@ func TestGroupedExports(t *testing.T) {
 	assert.Equal(t, readingOf(t, "x", export("", pair, "33.5", "1.5"), Options{Columns: Columns{Key: "1"}}), doubted)
 	rates := export("key,writes_per_sec\n", pair, "330", "10")
 	assert.Equal(t, readingOf(t, "x", rates, Options{Columns: Columns{Count: "writes_per_sec"}}), relative)
+
+	// Without a header, the third column could also be a tenant.
+	bare := export("", "2026-01-05 0%[3]d:00:00,"+pair, "330", "10")
+	assert.Check(t, strings.Contains(readingOf(t, "x", bare, Options{}), "--key 2 --columns count=3,time=1"))
+	assert.Check(t, strings.Contains(readingOf(t, "x", bare, Options{Columns: Columns{Count: "3"}}), "--key 2 "))
+	assert.Equal(t, readingOf(t, "x", bare, Options{Columns: Columns{Key: "2", Count: "3", Time: "1"}}), "25% per 3600 s")
+
+	// An ID makes the rows of a trace unique, and ROLLUP adds a subtotal for each period.
+	trades := "trade,key,rate\n" + manyLines(300, func(i int) string { return fmt.Sprintf("T%d,k%d,%d.5", i, i%2*i, 1+i%2*150) })
+	assert.Equal(t, readingOf(t, "x", trades, Options{}), "50%, blocker: unused-count")
+	rollup := export("hour,key,events\n", "%[3]d,"+pair, "330", "10") + "1,,1320\n2,,1320\n3,,1320\n"
+	assert.Check(t, strings.Contains(readingOf(t, "x", rollup, Options{}), "blocker: total-row"))
+	assert.Equal(t, readingOf(t, "x", rollup, Options{Totals: []string{""}}), "25%")
 
 	// Both fixes settle the doubt.
 	text := export("key,value\n", pair, "330", "10")
@@ -113,10 +132,6 @@ func TestTracesHaveNoCounts(t *testing.T) {
 			in, err := Load(strings.NewReader(text), "x", Options{Times: Rows})
 			assert.NilError(t, err)
 			records, _ := in.Traffic.Keys.Total()
-			if name == "events" && header == "request" { // This is also the result of GROUP BY request, key.
-				assert.Check(t, records > 400)
-				continue
-			}
 			assert.Check(t, records == 400 && finding.Blocked(in.Findings) == (name == "events"), "%s and %s: %d records, %v",
 				header, name, records, in.Findings)
 		}
