@@ -41,11 +41,10 @@ type estimate struct {
 	scale   float64 // converts an amount in one window to a rate
 	sum     load    // amount of the whole sample
 
-	invented bool      // the keys come from a distribution
-	bursty   bool      // some key has bursts
-	steady   []load    // amount of each steady key in the whole sample; zero for bursty keys
-	windows  []*window // the busiest is first
-	top      []topKey  // largest first
+	bursty  bool      // some key has bursts
+	steady  []load    // amount of each steady key in the whole sample; zero for bursty keys
+	windows []*window // the busiest is first
+	top     []topKey  // largest first
 
 	steadyByCount map[int][]load        // caches steady, summed by partition
 	placements    []partition.Placement // the result of place

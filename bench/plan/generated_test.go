@@ -74,9 +74,8 @@ func TestFallbackWithoutThreads(t *testing.T) {
 	d.MaxThreads = 1
 	without, err := plan.Advise(t.Context(), input, java(t), d)
 	assert.NilError(t, err)
-	got, want := withThreads.Find(plan.Partitions), without.Plans[0]
+	got, want := withThreads.Find(plan.Partitions), without.Find(plan.Partitions)
 	assert.Equal(t, withThreads.Plans[0].Choice, plan.Threads)
-	assert.Equal(t, want.Choice, plan.Partitions) // A table of invented keys could not be deployed.
 	assert.Check(t, got.Partitions == want.Partitions && got.Consumers == want.Consumers, summary(withThreads))
 }
 

@@ -284,7 +284,6 @@ func withRecordCounts(s source, recordBytes float64) (*partition.KeyTable, error
 
 func plannerFor(source source, s sample, digests *partition.Digests, d Demand) *Planner {
 	t := newEstimate(s, digests, d.designRate()/s.peak(), d.partitionLimit())
-	t.invented = source.Origin != nil && source.Origin.IsPlain()
 	t.overflow = overflowReplay{keys: source.Keys, client: source.Client.ForEncoding(source.Encoding)}
 	if _, size := source.Keys.Total(); size > 0 && s.by == placement.Records && d.limitsBytes() &&
 		2*d.designRate() > d.writeLimit() {

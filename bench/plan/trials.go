@@ -18,8 +18,7 @@ const searchSeed = 1
 // In a trial, the keys have today's rates but new names, and so new partitions that no table knows. That one test
 // shows whether a count fits only by a lucky hash, and whether a table will go stale. A key keeps its name only if the
 // trace shows that it is hot throughout, and even then not in every trial. Without times nothing shows that, so all
-// keys keep their names in half of the trials. In a description of traffic, only the largest key stands for one that
-// its owners know, so the others never keep theirs.
+// keys keep their names in half of the trials.
 //
 // Only the largest keys are placed one by one. The others are even load, with the normal deviation that hashing gives
 // them. Finally each consumer gets the noise with which records arrive.
@@ -66,7 +65,6 @@ func (t *estimate) newTrials() *trials {
 			switch {
 			case id >= len(t.top): // The null key has no name to change.
 				keepsName[id] = true
-			case t.invented && id > 0:
 			case tr.stable == nil:
 				keepsName[id] = trial%2 == 0
 			default:
