@@ -320,7 +320,7 @@ func (v planView) proposed() *plan.Proposal {
 }
 
 var tradeNames = map[plan.Choice]string{
-	plan.Partitions: "hashing", plan.Pinned: "pinning", plan.Isolated: "isolation", plan.Salted: "salting",
+	plan.Partitions: "hashing", plan.Pinned: "pinned keys", plan.Isolated: "isolated keys", plan.Salted: "salted keys",
 	plan.NoKey: "no key",
 }
 
@@ -373,7 +373,7 @@ func tradeName(t plan.Trade) string {
 		return units.Plural(t.Salts, "salt")
 	}
 	if t.Choice == plan.Salted && t.Pins {
-		return "salting and pinning"
+		return "salted and pinned keys"
 	}
 	return cmp.Or(tradeNames[t.Choice], string(t.Choice))
 }
