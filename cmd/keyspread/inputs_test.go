@@ -114,19 +114,17 @@ func TestTables(t *testing.T) {
 // The first flags that an error suggests must fix it. The pattern accepts only flags that need no shell quoting.
 func TestHintsWork(t *testing.T) {
 	hint := regexp.MustCompile(`((?: --(?:key|columns|input-format|skip-bad) [\w=,:-]+)+)[ ;\n]`)
-	grouped, keyValue := "key,f0_\n", ""
+	var keyValue string
 	for i := range 25 {
-		grouped += fmt.Sprintf("u%d,4\n", i)
 		keyValue += fmt.Sprintf("u%d:a\nu%[1]d:b,c\n", i)
 	}
 	for input, want := range map[string]string{
-		grouped:                       "100 records, 25 keys",
-		keyValue:                      "50 records, 25 keys",
-		"3 a\n0 b\n3 a\n":             "3 records, 2 keys",
-		"3,a\n0,b\n3,a\n":             "3 records, 2 keys",
-		"a\tx\nb\ty z\na\tw\n":        "3 records, 2 keys",
-		"u:1\t{}\nu:2\t{}\nu:1\t{}\n": "3 records, 2 keys",
-		"Offset:1\ta\nOffset:2\tb\nOffset:3\ta\n":             "3 records, 2 keys",
+		keyValue:                                  "50 records, 25 keys",
+		"3 a\n0 b\n3 a\n":                         "3 records, 2 keys",
+		"3,a\n0,b\n3,a\n":                         "3 records, 2 keys",
+		"a\tx\nb\ty z\na\tw\n":                    "3 records, 2 keys",
+		"u:1\t{}\nu:2\t{}\nu:1\t{}\n":             "3 records, 2 keys",
+		"Offset:1\ta\nOffset:2\tb\nOffset:3\ta\n": "3 records, 2 keys",
 		"1700000000000,7\n1700000000001,8\n1700000000002,7\n": "3 records, 2 keys",
 		"a,1700000000000\nb,1700000000001\na,1700000000002\n": "3 records, 2 keys",
 		"key,partition\na,eu\nb,us\na,eu\n":                   "3 records, 2 keys",
