@@ -176,7 +176,7 @@ func TestReviewDecides(t *testing.T) {
 		charts string
 	}{
 		"demo": {demo + " --allow-reorder", reports.Overloaded, `editor-603.*overflow.*no more consumers.* out of order`,
-			"balance tenants ordering churn traffic partitions lag"},
+			"balance ordering churn traffic partitions lag tenants"},
 		"no plan": {demo + " --tenant -", reports.Overloaded, `No plan keeps every key in order.*overflow takes`,
 			"balance ordering churn traffic partitions lag"},
 		"healthy": {airports + "9000/s", reports.Fine, `Keep the 12 partitions.*Nothing`,

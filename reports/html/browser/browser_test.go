@@ -54,6 +54,8 @@ var testPages = []testPage{
 	{name: "no-plan", charts: true, status: "Overloaded", exit: exitCheckFailed, command: wikipedia + " --tenant -"},
 	{name: "healthy", charts: true, status: "Fine",
 		command: "plan example:airports -p 12 --rate 9000/s --consumer-rate 2500/s"},
+	{name: "described", charts: true, status: "Fine",
+		command: "plan keys=200k,top-key=0.3%,tenants=400,top-tenant=20% --rate 20k/s --processing-time 8ms"},
 	{name: "tenants", charts: true, status: "At risk",
 		command: "plan example:npm -p 24 --rate 90000/s --consumer-rate 5000/s"},
 	{name: "500-partitions", charts: true, status: "Overloaded",

@@ -16,7 +16,7 @@ import (
 
 // decision is for a reader who knows neither Kafka nor the flags of this command.
 func (v planView) decision() *reports.Decision {
-	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: join(" ", v.tenantVerdicts()...)}
+	d := &reports.Decision{Caution: v.caution(), Risk: v.risk(), Tenants: v.tenantSummary()}
 	d.Status, d.Problem = v.status()
 	other := v.alternative()
 	switch {
@@ -183,9 +183,6 @@ func (v planView) caution() string {
 	}
 	if v.AssumedKeys {
 		doubts = append(doubts, "This assumes a million equally busy keys. Real keys can need much more.")
-	}
-	if margin := v.keyMargin(); margin != "" && !v.AssumedKeys {
-		doubts = append(doubts, "The sizes of the keys are assumed, and not measured.")
 	}
 	doubts = append(doubts, v.keyMargin())
 	if v.Site.Switches && v.Today != nil {

@@ -58,7 +58,6 @@ func Plan(f *PlanFile) *reports.Document {
 	f.Procedure = v.procedure()
 	if f.Evidence != nil {
 		d.Charts = append([]*reports.Chart{v.balanceChart()}, v.evidenceCharts()...)
-		d.AddChart(v.ofTopic(v.tenantChart()))
 	}
 	return d
 }

@@ -28,7 +28,7 @@ func Review(page *ReviewPage) *reports.Document {
 	v := page.view()
 	d := v.opening()
 	if d.Decision != nil {
-		d.Sections = []*reports.Document{v.remedySection(), v.tenantSection(), v.evidenceSection(), v.stepSection()}
+		d.Sections = []*reports.Document{v.remedySection(), v.evidenceSection(), v.tenantSection(), v.stepSection()}
 	}
 	d.Sections = append(d.Sections, v.assumptionSection(page))
 	d.Sections = slices.DeleteFunc(d.Sections, func(s *reports.Document) bool { return s == nil })
@@ -40,6 +40,7 @@ func ShortReview(page *ReviewPage) *reports.Document {
 	v := page.view()
 	d := v.opening()
 	if d.Decision != nil {
+		d.Decision.Tenants = join(" ", v.tenantVerdicts()...) // There is no section about them.
 		remedies := v.remedySection()
 		// Of the evidence, one chart shows the cause, and one why the plan answers it.
 		reason := v.countsChart()

@@ -19,7 +19,7 @@ import (
 func (v planView) evidenceCharts() []*reports.Chart {
 	var d reports.Document
 	for _, chart := range []*reports.Chart{
-		v.orderingChart(), v.churnChart(), v.trafficChart(), v.countsChart(), v.lagChart(),
+		v.orderingChart(), v.churnChart(), v.trafficChart(), v.countsChart(), v.lagChart(), v.tenantChart(),
 	} {
 		d.AddChart(v.ofTopic(chart))
 	}

@@ -26,14 +26,40 @@ func (v planView) tenantVerdicts() []string {
 	if v.tenants() == nil {
 		return nil
 	}
-	return []string{v.keyVerdict(), v.surgeVerdict()}
+	choice, reason := v.keyChoice()
+	return nonEmpty([]string{join(" ", choice, reason), v.surgeVerdict()})
 }
 
-// keyVerdict compares keying by user with keying by tenant.
-func (v planView) keyVerdict() string {
+// tenantSummary is like tenantVerdicts in two lines, so that the first screen of a review keeps its chart.
+func (v planView) tenantSummary() string {
+	r := v.tenants()
+	if r == nil {
+		return ""
+	}
+	key, _ := v.keyChoice()
+	s := r.Surge
+	if s == nil {
+		return key
+	}
+	surge := "a surge of " + inSentence(r.Largest.Key)
+	if !v.surgesOnPlan() {
+		surge = "with plain hashing, " + surge
+	}
+	if victims(s.Unprotected) == 0 {
+		return join(" ", key, sentences(surge+" would delay no other tenant"))
+	}
+	surge += " would delay " + v.delayedTenants(s.Unprotected)
+	if i := slices.IndexFunc(s.Protections, func(p plan.Protection) bool { return victims(p.Result) == 0 }); i >= 0 {
+		surge += ", but not with " + protectionKind(s.Protections[i].Strategy) // The section has the others.
+	}
+	return join(" ", key, sentences(surge))
+}
+
+// keyChoice compares keying by user with keying by tenant. Both sentences can be empty.
+func (v planView) keyChoice() (choice, reason string) {
 	r := v.tenants()
 	if r.ByUser == nil {
-		return ""
+		return "", ""
 	}
 	user, tenant := r.ByUser.Plan, r.ByTenant.Plan
 	needs := fmt.Sprintf("%s needs %s times what one %s can do", inSentence(r.Largest.Key),
@@ -44,20 +70,20 @@ func (v planView) keyVerdict() string {
 	}
 	switch {
 	case user == nil && tenant == nil:
-		return fmt.Sprintf("Keying by tenant would not help, because %s.", needs)
+		return "", fmt.Sprintf("Keying by tenant would not help, because %s.", needs)
 	case tenant == nil:
-		return fmt.Sprintf("%s. Keying by tenant does not work, because %s.", byUser, needs)
+		return byUser + ".", fmt.Sprintf("Keying by tenant does not work, because %s.", needs)
 	case user == nil:
-		return "Only the tenant works as the key."
+		return "Only the tenant works as the key.", ""
 	case r.NoTenantShare >= 0.001: // Less would be shown as 0.0%, and can be a rounding error.
-		return fmt.Sprintf("%s. Keyed by tenant, the %s of the traffic that has no tenant would have no key, and lose its order.",
-			byUser, units.FormatPercent(r.NoTenantShare))
+		return byUser + ".", fmt.Sprintf("Keyed by tenant, the %s of the traffic that has no tenant would lose its order.",
+			units.FormatPercent(r.NoTenantShare))
 	case tenant.Choice.Reorders():
-		return fmt.Sprintf("%s. Keying by tenant would not keep a large tenant in order, because %s.", byUser, needs)
+		return byUser + ".", fmt.Sprintf("Keying by tenant would not keep a large tenant in order, because %s.", needs)
 	case tenant.Cost > user.Cost+1: // Less than a consumer is no reason to prefer a key.
-		return fmt.Sprintf("%s, unless a tenant's records must stay in order. Keying by tenant takes %s.", byUser, planWords(tenant))
+		return byUser + ", unless a tenant's records must stay in order.", "Keying by tenant takes " + planWords(tenant) + "."
 	}
-	return "Keying by tenant costs no more, and keeps each tenant's records in order."
+	return "Keying by tenant costs no more.", "It also keeps each tenant's records in order."
 }
 
 // surgeVerdict says whom a surge of the largest tenant delays, and what contains it.
@@ -123,14 +149,26 @@ func (v planView) delayedTenants(r *bench.Result) string {
 	return "all " + units.Plural(others, "other tenant")
 }
 
-func protectionName(s strategy.Strategy) string {
-	switch s := s.(type) {
+func protectionKind(s strategy.Strategy) string {
+	switch s.(type) {
 	case *strategy.Shared:
-		return "a quota of " + s.Quota.Rate.Format() + " per tenant"
+		return "a quota"
 	case *strategy.Dedicated:
-		return "dedicated partitions with " + units.Plural(s.Consumers, "more consumer")
+		return "dedicated partitions"
 	}
 	return "shuffle sharding"
+}
+
+// protectionName adds the size to the kind.
+func protectionName(s strategy.Strategy) string {
+	var size string
+	switch s := s.(type) {
+	case *strategy.Shared:
+		size = "of " + s.Quota.Rate.Format() + " per tenant"
+	case *strategy.Dedicated:
+		size = "with " + units.Plural(s.Consumers, "more consumer")
+	}
+	return join(" ", protectionKind(s), size)
 }
 
 // tenantSection has the evidence for [planView.tenantVerdicts]. It is nil without tenants.
@@ -142,6 +180,7 @@ func (v planView) tenantSection() *reports.Document {
 	s := &reports.Document{Title: "Tenants"}
 	s.Summarize("The largest of %s is %s, with %s of the traffic at its peak.",
 		units.Plural(r.Tenants, "tenant"), inSentence(r.Largest.Key), units.FormatPercent(r.Largest.Share))
+	s.Summary = append(s.Summary, join(" ", v.tenantVerdicts()...))
 	if r.ByUser != nil {
 		keys := s.Table("")
 		finer := "user"
@@ -155,20 +194,11 @@ func (v planView) tenantSection() *reports.Document {
 	if surge == nil {
 		return s
 	}
-	setup := fmt.Sprintf("With plain hashing on %s and %s", units.Plural(surge.Partitions, "partition"),
-		surgedGroup(surge))
-	if surge.OverloadFactor > 1 {
-		s.Summarize("%s, a consumer is full when that tenant sends %s times as much.", setup,
-			units.FormatNumber(roundDown(surge.OverloadFactor)))
-	} else {
-		s.Summarize("%s, a consumer of that tenant is already overloaded.", setup)
-	}
 	protections := s.Table("")
 	protections.Add(v.protectionRow("none", surge.Unprotected)...)
 	for _, p := range surge.Protections {
 		protections.Add(v.protectionRow(protectionName(p.Strategy), p.Result)...)
 	}
-	s.AddChart(v.ofTopic(v.tenantChart()))
 	s.Basis = fmt.Sprintf("%s A tenant is delayed if its p99 latency is over %d times that without the largest tenant. "+
 		"A quota holds the excess back at the producers. Dedicated partitions serve only the largest tenant, in a topic of its own. "+
 		""+
@@ -216,7 +246,8 @@ func (v planView) protectionRow(name string, r *bench.Result) reports.Row {
 
 func (v planView) surgeBasis() string {
 	r := v.tenants()
-	return fmt.Sprintf("Simulated: %s sends %s for %s, starting without lag.", inSentence(r.Largest.Key),
+	return fmt.Sprintf("Simulated on %s: %s sends %s for %s.", units.Plural(r.Surge.Partitions, "partition"),
+		inSentence(r.Largest.Key),
 		v.rate(units.Round(r.Largest.Rate*r.Surge.Factor, 2)), units.FormatSeconds(r.Surge.Unprotected.DurationSeconds))
 }
 
@@ -243,10 +274,10 @@ func (v planView) tenantChart() *reports.Chart {
 			tone = reports.Fine
 			best = cmp.Or(best, &p)
 		}
-		addTenantLatency(c, protectionName(p.Strategy), p.Result, tone)
+		addTenantLatency(c, protectionKind(p.Strategy), p.Result, tone)
 	}
 	if best != nil && victims(r.Surge.Unprotected) > 0 {
-		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(value(best.TenantP99MaxSeconds)), protectionName(best.Strategy))
+		c.Title += fmt.Sprintf(", or %s with %s", units.FormatSeconds(value(best.TenantP99MaxSeconds)), protectionKind(best.Strategy))
 	}
 	return c
 }
