@@ -172,7 +172,9 @@ func (in *collector) add(r *row, key []byte, hint traffic.Hint) *ReadError {
 func (in *collector) noteTime(key int, at int64, r *row) {
 	const rowBytes = 32
 	if r.counted {
-		in.timeline.Fine = true // The query in the guide gives minutes, which should last for a week.
+		// The query in the guide gives minutes, which a plan should keep for a week. A profile has wider buckets, so that
+		// merging the parts of an input gives the same profile as reading all of it.
+		in.timeline.Fine = in.timeline.Fine || in.Times == Rows
 		for rest := r.at.second; rest != 0; {
 			in.timeStep, rest = rest, in.timeStep%rest
 		}

@@ -162,7 +162,6 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 	if t == nil || !in.counts.present {
 		return nil
 	}
-	t.Fine = in.scan != nil // The buckets are complete, and only a scan keeps its minutes in a merge.
 	// If no key has a second row, an inferred time describes the key, as the day on which a user signed up does.
 	if in.reading.inferredTime && in.rows == int64(keys.Len()) && in.unlisted == 0 {
 		in.timeline, in.trace = nil, nil
@@ -181,10 +180,8 @@ func (in *collector) finishTimes(keys *partition.KeyTable) error {
 	// The count of an hour belongs to the whole hour, and not to the narrower bucket in which the hour starts.
 	for _, width := range []int64{86400, 3600, 900, 300, 60} {
 		if len(t.Records) > 1 && in.timeStep%width == 0 && width%t.Width == 0 {
-			in.timeline = &traffic.Timeline{Width: width, Fine: true}
-			err := in.timeline.Merge(t)
-			in.timeline.Fine = t.Fine
-			return err
+			in.timeline = &traffic.Timeline{Width: width, Fine: t.Fine}
+			return in.timeline.Merge(t)
 		}
 	}
 	return nil
