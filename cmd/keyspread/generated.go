@@ -151,7 +151,8 @@ func (o *planOptions) useScenario(r *runner) error {
 	}
 	if d.ConsumerRate == 0 {
 		if cmp.Or(d.By, unit) != unit {
-			return usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate", r.args[0], unit)
+			return usagef("the consumers of %s have a throughput in %s; give --rate in %[2]s too, or add --consumer-rate",
+				r.args[0], unit)
 		}
 		d.By = unit
 		d.ConsumerRate = cmp.Or(group.Service.Rate, units.Round(1e9/group.Service.Mean(), 6)) // Quantiles have no rate.

@@ -259,7 +259,8 @@ func (v planView) tenantChart() *reports.Chart {
 	c := newTenantChart("", v.surgeBasis()+" An overloaded consumer falls further behind for as long as that lasts.")
 	addTenantLatency(c, "no protection", r.Surge.Unprotected, "")
 	c.Title = fmt.Sprintf("After %s at %s times its peak, the largest tenant makes the others wait up to %s",
-		units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatNumber(r.Surge.Factor), units.FormatSeconds(c.Dots[0].Value))
+		units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatNumber(r.Surge.Factor),
+		units.FormatSeconds(c.Dots[0].Value))
 	if r.Surge.Factor == 1 {
 		c.Title = fmt.Sprintf("After %s at the largest tenant's peak, the others wait up to %s",
 			units.FormatSeconds(r.Surge.Unprotected.DurationSeconds), units.FormatSeconds(c.Dots[0].Value))

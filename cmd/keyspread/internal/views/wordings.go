@@ -211,7 +211,8 @@ var wordings = map[finding.Code]wording{
 		"{{if .Value}}The percentages in {{.Subject}} add up to only {{percent .Value}}, so the other keys are missing.{{else}}" +
 			"{{.Subject}} has rates or shares, and not counts. They are scaled to whole numbers of records, of which " +
 			"only the proportions matter.{{end}}",
-		"{{if .Value}}Export every key with its count, or describe the traffic instead, as in keys=1M,top-key={{percent .Limit}}.{{end}}",
+		"{{if .Value}}Export every key with its count, or describe the traffic instead, " +
+			"as in keys=1M,top-key={{percent .Limit}}.{{end}}",
 	},
 	input.NoRepeats: {
 		"{{.Subject}}: few or no keys repeat and each row counts 1, so this input cannot show a hot key.",
