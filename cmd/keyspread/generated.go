@@ -171,7 +171,9 @@ func (o *planOptions) useScenario(r *runner) error {
 		r.notef("the consumers of %s process partitions in parallel, so each partition counts as a consumer", r.args[0])
 	}
 	isNew := d.Partitions == 0 && (r.isSet("partitions") || defaults.Partitions == nil)
-	if !isNew && !group.ParallelPartitions && d.MaxConsumers == 0 || group.Consumers <= d.MaxConsumers {
+	// A plan never shrinks today's group, so a lower --max-consumers must replace the scenario's.
+	withinLimit := d.MaxConsumers == 0 || group.Consumers <= d.MaxConsumers
+	if !isNew && !group.ParallelPartitions && withinLimit {
 		d.Consumers = cmp.Or(d.Consumers, group.Consumers)
 	}
 	d.Assignor = cmp.Or(d.Assignor, group.Assignor)
