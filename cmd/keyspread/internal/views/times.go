@@ -22,6 +22,10 @@ type TimedAdvice struct {
 	*plan.Advice
 }
 
+func (a TimedAdvice) grows() bool {
+	return a.Today != nil && a.Plans[0].Feasible && a.Plans[0].Partitions > a.Today.Partitions
+}
+
 // Times shows the recommendation for each processing time. Threads are not for every consumer, so for a new topic it
 // also shows the count that consumers without them need.
 func Times(c *TimeComparison) *reports.Document {
@@ -45,6 +49,9 @@ func Times(c *TimeComparison) *reports.Document {
 	if i := slices.IndexFunc(c.Times, func(a TimedAdvice) bool { return !a.Plans[0].Feasible && a.Oversized != nil }); i >= 0 {
 		d.Note("From %s, key %s alone is too much for one thread.",
 			units.FormatSeconds(c.Times[i].ProcessingSeconds), inSentence(c.Times[i].Oversized.Key))
+	}
+	if slices.ContainsFunc(c.Times, TimedAdvice.grows) {
+		d.Note("Adding partitions cannot be undone. Measure the time first: the whole plan says how to avoid them.")
 	}
 	d.Note("%s", threadsMeaning)
 	d.Basis = "Simulated, with exponential processing times."
