@@ -220,13 +220,12 @@ func (p *Planner) keying() *Keying {
 
 // keyedByTenant returns the traffic with the tenant as its key. A trace keeps its times, because the users of a tenant
 // can have a burst together that none of them has alone. Other traffic has the rates of one window.
-func (p *Planner) keyedByTenant(w *window) (*traffic.Traffic, error) {
-	keys, _, err := p.sharedKeysOf(w)
-	if p.source.Trace != nil {
-		keys = p.source.Keys
-	}
-	if err != nil {
-		return nil, err
+func (p *Planner) keyedByTenant(w *window) (_ *traffic.Traffic, err error) {
+	keys := p.source.Keys
+	if p.source.Trace == nil {
+		if keys, _, err = p.sharedKeysOf(w); err != nil {
+			return nil, err
+		}
 	}
 	counter := traffic.NewCounter()
 	index := map[string]int32{}
