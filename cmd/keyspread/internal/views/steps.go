@@ -35,7 +35,9 @@ type Site struct {
 // A change describes what is to be done to a topic, its producers and its consumers.
 type change struct {
 	Site
-	client *partition.Client
+	client *partition.Client // of the producers
+	// consumer is the library of the consumers. It is nil if we know nothing about that library.
+	consumer *partition.Library
 	// today has the partitions and consumers before the change, which are 0 for a new topic. It also has the settings
 	// of such a topic, and the number of producers.
 	today plan.Demand
@@ -60,6 +62,7 @@ func (v planView) procedure() reports.Procedure {
 
 func (v planView) changeTo(p *plan.Proposal) change {
 	c := change{Site: v.Site, client: v.Hashing.Client, today: v.Demand, to: p, groups: v.Groups}
+	c.consumer = c.client.Library()
 	c.findings = v.Findings
 	c.instead = v.insteadOfGrowth(false)
 	c.partitionThreads = int(math.Ceil(p.HottestRate / v.Need.ConsumerRate))
@@ -304,16 +307,8 @@ func (c change) runConsumers() reports.Step {
 	if c.isNew() {
 		s.Properties = append([]string{"auto.offset.reset=earliest"}, pollProperties(c.to.Poll)...)
 	}
-	if threads := c.to.Threads; threads > 1 {
-		if !c.today.Unordered {
-			s.Text += " The threads must keep each key in order."
-		}
-		s.Text += fmt.Sprintf(" Commit only finished offsets. "+
-			"In Go, set Config.Concurrency = %d in bench/consumer. In Java, use LINE's Decaton, which counts threads "+
-			"per partition. Spring's concurrency adds consumers instead.", threads)
-		// Decaton's partitions cannot lend each other threads, so the mean may be too few for the busiest.
-		mean := (threads*c.to.Consumers + c.to.Partitions - 1) / c.to.Partitions
-		s.Properties = append(s.Properties, fmt.Sprint("decaton.partition.concurrency=", max(mean, c.partitionThreads)))
+	if c.to.Threads > 1 {
+		s = c.withThreads(s)
 	}
 	return s
 }
@@ -369,50 +364,6 @@ func (c change) switchProducers() reports.Step {
 		text += fmt.Sprintf(" They must hash keys as the %s client does.", c.client.Name)
 	}
 	return reports.Step{Text: text}
-}
-
-func (c change) deployPartitioner() reports.Step {
-	const (
-		guide  = `See "keyspread guide deploy".`
-		quotas = "A partitioner cannot delay records, so enforce the quotas with plan.Quota and tenancy.NewBucket."
-	)
-	where := "every producer"
-	if !c.isNew() && !c.pauses() {
-		where += ", one at a time"
-	}
-	deploy := fmt.Sprintf("Deploy %s to %s.", c.PlanFile, where)
-	if !c.Live {
-		deploy += fmt.Sprintf(" It applies only to the topic %s%s.", c.Topic, c.hint("; for another, plan with --topic"))
-	}
-	name := c.client.Name
-	var s reports.Step
-	switch {
-	case len(c.to.Pools) == 1:
-		s.Text = join(" ", deploy, quotas)
-	case len(c.to.Pools) > 1:
-		s.Text = join(" ", deploy, "Only franz-go can route tenants: use deploy.Load, and plan.Partitioner with "+
-			"Options.Tenant.", quotas)
-	case strings.HasPrefix(name, "franz-go-"): // The Java partitioner has only murmur2.
-		s.Text = deploy + " Use deploy.Load and plan.Partitioner."
-	case name == "java" || name == "franz-go":
-		s.Text = deploy + " With franz-go, use deploy.Load and plan.Partitioner. " +
-			"In Java, add the keyspread-partitioner jar and these properties."
-		s.Properties = []string{"partitioner.class=io.github.keyspread.PlanPartitioner", "keyspread.plan=" + c.PlanFile}
-		if c.to.Choice == plan.Overflow {
-			s.Properties = append(s.Properties, fmt.Sprint("keyspread.producers=", c.today.Producers))
-		}
-	case c.Table != "":
-		s.Text = fmt.Sprintf("Deploy %s to %s. Send each key that it lists to its partitions in turn.", c.Table, where)
-	case c.to.Choice == plan.Isolated:
-		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so send each key under \"isolated\" "+
-			"in %s to its own partition, from %d upwards. Hash all other keys as if the topic had %[4]d partitions.",
-			where, name, c.PlanFile, c.to.Partitions-c.to.Reserved)
-	default:
-		s.Text = fmt.Sprintf("Deploy the routing to %s. There is no partitioner for %s, so plan with "+
-			"--export table.csv, and send each key in that table to its partitions in turn.", where, name)
-	}
-	s.Text = join(" ", s.Text, guide)
-	return s
 }
 
 func (c change) resumeProducers() reports.Step {
